@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"hedgehog/node/api"
@@ -22,8 +23,15 @@ const operator = "operator"
 // patience is the timeout of an API call.
 const patience = 4 * time.Second
 
-// callAPI calls the API of the node on the machine.
+// signalAddress is the address of a node's port for signals, and signalsPath begins the paths there.
+const signalAddress, signalsPath = "127.0.0.1:8443", "/signals/"
+
+// callAPI calls the API of the node on the machine, or its port for signals.
 func (w *world) callAPI(ctx context.Context, m *machine, method, path string, body, answer any) error {
+	url, webhook := "http://127.0.0.1:8080/api/v1"+path, strings.HasPrefix(path, signalsPath)
+	if webhook {
+		url = "http://" + signalAddress + path
+	}
 	content, err := json.Marshal(body)
 	if err != nil {
 		return err
@@ -38,11 +46,14 @@ func (w *world) callAPI(ctx context.Context, m *machine, method, path string, bo
 			if m.running == nil {
 				return nil
 			}
+			if webhook {
+				return m.running.signals
+			}
 			return m.running.api
 		}
 		return w.connect(ctx, operator, nil, m.name, find, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 8080})
 	}}
-	r, err := http.NewRequestWithContext(ctx, method, "http://127.0.0.1:8080/api/v1"+path, bytes.NewReader(content))
+	r, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(content))
 	if err != nil {
 		return err
 	}
@@ -55,10 +66,10 @@ func (w *world) callAPI(ctx context.Context, m *machine, method, path string, bo
 	if err != nil {
 		return err
 	}
-	if response.StatusCode != http.StatusOK {
+	if response.StatusCode != http.StatusOK && response.StatusCode != http.StatusNoContent {
 		return &api.StatusError{Status: response.StatusCode, Message: string(bytes.TrimSpace(content))}
 	}
-	if answer == nil {
+	if answer == nil || len(content) == 0 {
 		return nil
 	}
 	return json.Unmarshal(content, answer)

@@ -55,6 +55,7 @@ type incarnation struct {
 	failed  error         // the error of Run
 	port    *port
 	api     *listener
+	signals *listener // nil without a port for signals
 
 	// Guarded by the world's mu.
 	calls    http.Handler // handles requests of other nodes, or nil
@@ -167,7 +168,11 @@ func (inc *incarnation) environment() node.Environment {
 				return w.raft.open(inc, c, slowStateMachine{s, inc}), nil
 			},
 		},
-		ListenAPI: func(context.Context, string) (net.Listener, error) {
+		ListenAPI: func(_ context.Context, address string) (net.Listener, error) {
+			if address == signalAddress {
+				inc.signals = newListener(inc, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 8443})
+				return inc.signals, nil
+			}
 			inc.api = newListener(inc, &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 8080})
 			return inc.api, nil
 		},
@@ -199,6 +204,9 @@ func (inc *incarnation) close(how string) {
 	inc.port.close()
 	if inc.api != nil {
 		_ = inc.api.Close()
+	}
+	if inc.signals != nil {
+		_ = inc.signals.Close()
 	}
 	inc.closeConnections(how)
 	inc.machine.w.networkChanged()

@@ -43,6 +43,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 	maps.Copy(mutants, signalMutants)
 	maps.Copy(mutants, perpetualMutants)
 	maps.Copy(mutants, matrixMutants)
+	maps.Copy(mutants, ownerMutants)
 	for name := range firstRuns {
 		if mutants[name] == nil {
 			t.Errorf("firstRuns has %q, which is no mutant", name)
@@ -110,6 +111,9 @@ func findMutant(t *testing.T, binary mutanttest.Binary, name string) foundMutant
 	if perpetualMutants[name] != nil {
 		mode = "-perpetuals"
 	}
+	if ownerMutants[name] != nil {
+		mode = "-owner"
+	}
 	var (
 		output []byte
 		err    error
@@ -143,7 +147,7 @@ func findMutant(t *testing.T, binary mutanttest.Binary, name string) foundMutant
 // runMutant runs the seeds from that of first to last, one after the other, until one fails.
 func runMutant(ctx context.Context, binary mutanttest.Binary, mutant string, first seedRun, last int) ([]byte, error) {
 	return binary.Run(ctx, mutant, "-test.run", "^TestSeeds$", "-test.timeout", "1h",
-		"-seeds", strconv.Itoa(last), "-worker", fmt.Sprint(first.seed, "/1"), "-first", first.mode, "-baskets="+strconv.FormatBool(*withBaskets))
+		"-seeds", strconv.Itoa(last), "-worker", fmt.Sprint(first.seed, "/1"), "-first", "-shrink=false", first.mode, "-baskets="+strconv.FormatBool(*withBaskets))
 }
 
 func ending(output []byte) []byte { return output[max(0, len(output)-4000):] }

@@ -79,6 +79,8 @@ func (s *totals) failures(rules []checkertest.Rule) (all []string) {
 // expectedRules returns the rules that the chosen kind of run is made for.
 func expectedRules() []checkertest.Rule {
 	switch {
+	case *owner:
+		return ownerRules
 	case *perpetuals:
 		return perpetualRules()
 	case *pairs, *aimed: // a cell fails by itself unless it is triggered, and aimed faults have their mutants

@@ -1,0 +1,640 @@
+package simulation_test
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+)
+
+// actionKind is something that an owner does, or that happens to one.
+type actionKind struct {
+	weight int // how often it is drawn
+	starts bool
+	routes []string // all that it may call, apart from GET
+	fits   func(*history, *ownStrategy) bool
+	// draw returns what the owner means, and the function that does it.
+	draw func(*dice, *ownStrategy) (string, func(*ownerRun))
+}
+
+func ofKinds(kinds ...strategyKind) func(*history, *ownStrategy) bool {
+	return func(_ *history, s *ownStrategy) bool { return slices.Contains(kinds, s.kind) }
+}
+
+func actionKinds() []actionKind {
+	always := func(*history, *ownStrategy) bool { return true }
+	spot := func(h *history, _ *ownStrategy) bool { return !h.perpetuals }
+	withFaults := func(h *history, _ *ownStrategy) bool { return h.faults }
+	withScript := func(_ *history, s *ownStrategy) bool { return s.hasScript() }
+	settings := []string{"PATCH /symbols/{symbol}", "POST /symbols/start", "PATCH /baskets/{name}", "POST /baskets/{name}/start", "POST /strategies"}
+	symbols := []string{"PATCH /symbols/{symbol}", "PATCH /symbols"}
+	return []actionKind{
+		{3, true, settings, ofKinds(builtIn, scripted, portfolio, rotating), drawStart},
+		{8, true, []string{"POST /orders", "PATCH /symbols/{symbol}"}, ofKinds(manualOrders), drawPurchase},
+		{7, false, settings, always, drawExits},
+		{2, false, settings, ofKinds(builtIn, scripted, portfolio, rotating), drawOtherSettings},
+		{7, false, settings, withScript, drawVersion},
+		{3, false, append(symbols, "POST /baskets/{name}/stop", "POST /positions/close"), always, drawStop},
+		{6, false, []string{"POST /orders"}, ofKinds(manualOrders), drawSale},
+		{2, false, []string{"POST /positions/close", "POST /orders/cancel", "POST /reconcile"}, always, drawClose},
+		{14, false, []string{"POST /baskets/{name}/signals", "POST /baskets/{name}/secret"}, ofKinds(portfolio), drawSignal},
+		{2, false, []string{"POST /halt", "POST /halt/unclaimed"}, always, drawHalt},
+		{3, false, []string{"PUT /limits"}, always, drawLimits},
+		{2, false, nil, spot, drawAtExchange},
+		{2, false, append(symbols, "DELETE /strategies/{name}", "POST /allow-real-money", "POST /cluster/assign"), always, drawUnrelated},
+		{4, false, []string{"POST /reconcile", "POST /positions/close"}, func(h *history, _ *ownStrategy) bool { return h.bnb }, drawFeeCoins},
+		{18, false, nil, always, drawMove},
+		{4, false, nil, func(_ *history, s *ownStrategy) bool {
+			return s.hasScript() || s.base == "trend" || s.base == "reversion"
+		}, drawCandle},
+		{1, false, nil, always, drawRestart},
+		{12, false, nil, withFaults, drawFault},
+		{2, false, []string{"POST /cluster/pin", "POST /cluster/drain", "POST /cluster/undrain", "POST /cluster/rebalance", "POST /cluster/transfer-leader"}, withFaults, drawHandover},
+		{2, false, []string{"POST /halt", "POST /orders", "POST /positions/adopt", "POST /positions/release"},
+			func(h *history, _ *ownStrategy) bool { return h.faults && !h.perpetuals }, drawRestore},
+	}
+}
+
+// exitFlags draws some exits. The owner often repeats earlier ones.
+func (d *dice) exitFlags() exitFlags {
+	if len(d.flags) > 0 && d.oneIn(3) {
+		return pick(d, d.flags...)
+	}
+	loss, distance := pick(d, 0.05, 0.05, 0.3), pick(d, 0.03, 0.1)
+	d.flags = append(d.flags, pick(d, exitFlags{"stop_loss": loss}, exitFlags{"stop_loss": loss}, exitFlags{"stop_loss": loss}, exitFlags{"stop_loss": 0},
+		exitFlags{"trailing_stop": distance}, exitFlags{"trailing_stop": distance, "trailing_from": 0.05}, exitFlags{"trailing_stop": distance, "trailing_from": 0.05, "stop_loss": loss},
+		pick(d, exitFlags{"take_profit": 0.06}, exitFlags{"max_age": 45}, exitFlags{"trailing_stop": 0})))
+	return d.flags[len(d.flags)-1]
+}
+
+func (d *dice) script() ownScript {
+	s := ownScript{sells: pick(d, "never", "below", "crossing", "crossing"), exits: pick(d, nil, exitFlags{"stop_loss": 0.05}, exitFlags{"stop_loss": 0.05},
+		exitFlags{"stop_loss": 0.3}, exitFlags{"trailing_stop": 0.1, "trailing_from": 0.05})}
+	if d.history.perpetuals {
+		s.short = d.history.strategies[0].name == "mine" // the same in all versions
+		return s
+	}
+	if s.decides = d.oneIn(2); s.decides && d.oneIn(6) {
+		s.sells = pick(d, "fails", "loops")
+	}
+	if d.oneIn(5) {
+		s.stop = 88
+	}
+	return s
+}
+
+// change is a change of a strategy's settings.
+type change struct {
+	starts  bool
+	flags   exitFlags
+	script  *ownScript
+	trading fields // further settings of its books
+	basket  fields // further settings of a basket, which need its start
+	mean    func(*intent)
+	weights []float64 // of a portfolio's symbols
+	// viaStart uses a basket's start, although the owner means only the settings.
+	viaStart bool
+}
+
+// apply sends a change, and tells the judge what it means.
+func (r *ownerRun) apply(s *ownStrategy, c change) {
+	books, trading := r.judge.booksOf(s), c.flags.fields()
+	if maps.Copy(trading, c.trading); !c.starts && !r.judge.exists(books[0]) {
+		return
+	}
+	if c.script != nil {
+		var stored struct{ Name string }
+		if _, err := r.send(http.MethodPost, "/strategies", fields{"name": "mine", "source": c.script.source()}, &stored); err != nil {
+			return
+		}
+		trading["strategy"] = "mine"
+	}
+	asked := func(i *intent) { i.flags = i.flags.with(c.flags) }
+	mean := func(i *intent) {
+		if asked(i); c.script != nil {
+			i.script = *c.script
+		}
+		if c.mean != nil {
+			c.mean(i)
+		}
+	}
+	loosens, start := r.judge.loosens(books, asked, mean), func(i *intent) { i.status = running }
+	settles := []func(bool, bool){r.judge.begin(books, mean)}
+	mayStart := c.starts || s.isBasket() && c.viaStart
+	settleStart := func(bool, bool) {}
+	if mayStart {
+		settleStart = r.judge.begin(books, func(i *intent) { mean(i); start(i) })
+		r.judge.restart(books)
+	}
+	for n, weight := range c.weights {
+		settles = append(settles, r.judge.begin(books[n:n+1], func(i *intent) { mean(i); start(i); i.weight = weight }))
+	}
+	warnings, repeated, err := r.sendSettings(s, c, trading)
+	if s.kind == portfolio && mayStart {
+		r.judge.rebalance(books)
+	}
+	warned := slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "started it again") })
+	for _, settle := range settles {
+		settle(err == nil, repeated)
+	}
+	if settleStart(err == nil && (c.starts || warned), repeated); err == nil && !repeated && loosens && r.judge.holds(books) {
+		r.judge.checkWarned(warnings)
+	}
+}
+
+func (r *ownerRun) sendSettings(s *ownStrategy, c change, trading fields) (warnings []string, repeated bool, err error) {
+	var answer struct {
+		Warnings []string
+		Settings []struct{ Warnings []string }
+		Failed   map[string]string
+	}
+	switch symbol, body := r.symbols[s.symbols[0]], (fields{"trading": trading}); {
+	case s.isBasket() && (c.starts || c.viaStart):
+		maps.Copy(body, c.basket)
+		weights := fields{}
+		for n, weight := range c.weights {
+			weights[r.symbols[s.symbols[n]]], body["weights"] = fmt.Sprint(weight), weights
+		}
+		repeated, err = r.send(http.MethodPost, "/baskets/"+s.name+"/start", body, &answer)
+	case s.isBasket():
+		repeated, err = r.send(http.MethodPatch, "/baskets/"+s.name, body, &answer)
+	case c.starts:
+		body["symbols"], body["book"], body["store"] = []string{symbol}, s.name, false
+		if repeated, err = r.send(http.MethodPost, "/symbols/start", body, &answer); err == nil && len(answer.Settings) == 0 {
+			err = errors.New(answer.Failed[symbol])
+		} else if err == nil {
+			answer.Warnings = answer.Settings[0].Warnings
+		}
+	default:
+		body["book"] = s.name
+		repeated, err = r.send(http.MethodPatch, "/symbols/"+symbol, body, &answer)
+	}
+	return answer.Warnings, repeated, err
+}
+
+func (d *dice) weight(s *ownStrategy) float64 {
+	weight := pick(d, 0.1, 0.4, 0.45, 0.5) * float64(3-len(s.symbols))
+	if d.history.perpetuals && d.oneIn(5) {
+		return -weight
+	}
+	return weight
+}
+
+func drawStart(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	budget, pause, drift := pick(d, 1000.0, 1000, 2000), pick(d, "0s", "0s", "1h"), s.kind == portfolio && !d.history.perpetuals && d.oneIn(3)
+	c := change{starts: true, trading: fields{"budget": fmt.Sprint(budget), "pause": pause}, basket: fields{}}
+	c.mean = func(i *intent) { i.budget, i.pauses, i.drifts = budget, pause != "0s", drift }
+	if !d.oneIn(5) {
+		c.flags = d.exitFlags()
+	}
+	if d.history.perpetuals {
+		c.trading["leverage"] = ownerLeverage
+	}
+	switch {
+	case s.hasScript():
+		c.script = new(d.script())
+	case s.kind == portfolio:
+		c.basket["drift"] = map[bool]string{false: "0", true: "0.05"}[drift]
+		for range s.symbols {
+			c.weights = append(c.weights, d.weight(s))
+		}
+	default:
+		c.trading["strategy"], c.trading["params"] = s.base, builtInParams[s.base]
+	}
+	if s.kind == rotating {
+		c.basket = fields{"top": pick(d, 1, 2), "hold": pick(d, 1, 2), "minutes": 1, "without": []string{"BNB"}}
+	}
+	return fmt.Sprintf("start %s in %v with %v %v %v, script %+v, weights %v", s.name, s.symbols, c.flags, c.trading, c.basket, c.script, c.weights),
+		func(r *ownerRun) { r.apply(s, c) }
+}
+
+func drawExits(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	c := change{flags: d.exitFlags(), viaStart: s.isBasket() && d.oneIn(2)}
+	return fmt.Sprintf("change the exits of %s to %v, with its start: %t", s.name, c.flags, c.viaStart), func(r *ownerRun) { r.apply(s, c) }
+}
+
+func drawOtherSettings(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	budget := pick(d, 500.0, 1000, 2000)
+	c := change{trading: fields{"budget": fmt.Sprint(budget)}, mean: func(i *intent) { i.budget = budget }, viaStart: s.kind == portfolio}
+	if s.base == "dca" && d.oneIn(2) {
+		c.trading["params"] = fields{"deviation": "0.06"}
+	}
+	return fmt.Sprintf("change %s to %v", s.name, c.trading), func(r *ownerRun) { r.apply(s, c) }
+}
+
+func drawVersion(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	c := change{script: new(d.script())}
+	if d.oneIn(2) {
+		c.flags = d.exitFlags()
+	}
+	return fmt.Sprintf("give %s the script %+v, with %v", s.name, *c.script, c.flags), func(r *ownerRun) { r.apply(s, c) }
+}
+
+func drawStop(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	how, all := pick(d, "stop", "stop", "finish", "stop and sell", "remove"), d.oneIn(3)
+	if s.isBasket() && d.oneIn(2) {
+		return "stop the basket " + s.name, func(r *ownerRun) {
+			r.command(r.judge.booksOf(s), func(i *intent) { i.status = min(i.status, finishing) }, http.MethodPost, "/baskets/"+s.name+"/stop", nil, nil)
+		}
+	}
+	return fmt.Sprintf("%s %s in its first symbol; all books there: %t", how, s.name, all), func(r *ownerRun) {
+		b := r.judge.booksOf(s)[0]
+		books, body, path := []*ownBook{b}, fields{"book": s.name, "trading": fields{"status": "stopping"}}, "/symbols/"+b.market.name
+		mean := func(i *intent) { i.status = stopped }
+		switch {
+		case how == "remove":
+			r.command(books, func(i *intent) { *i = intent{halt: i.halt, budgetLimit: i.budgetLimit} }, http.MethodPatch, path, fields{"book": s.name, "remove_book": true}, nil)
+			return
+		case how == "finish":
+			body["trading"], mean = fields{"status": "shutdown"}, func(i *intent) { i.status = finishing }
+		case all:
+			delete(body, "book")
+			books = r.judge.booksIn(b.market)
+		}
+		if r.command(books, mean, http.MethodPatch, path, body, nil) && how == "stop and sell" {
+			for _, p := range r.positionsOf(b) {
+				r.close(b, p)
+			}
+		}
+	}
+}
+
+// close closes a position. The strategy may open another.
+func (r *ownerRun) close(b *ownBook, p *api.Position) {
+	confirm := r.judge.orderSale(b, func(number int, l *lot) bool {
+		if number == p.Lot && !l.mayExit {
+			l.mayExit, l.mayExitAt = true, r.judge.now
+		}
+		l.closed = l.closed || number == p.Lot
+		return number == p.Lot
+	})
+	_, err := r.send(http.MethodPost, "/positions/close", api.PositionRequest{Symbol: p.Symbol, Book: p.Book, Number: p.Number}, nil)
+	confirm(err == nil)
+}
+
+func drawClose(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	n, how := d.IntN(100), pick(d, "close a position", "close a position", "cancel an order", "compare the account with the books")
+	return how + " of " + s.name, func(r *ownerRun) {
+		b := r.judge.booksOf(s)[n%len(s.symbols)]
+		switch open := r.positionsOf(b); {
+		case strings.HasPrefix(how, "compare"):
+			r.reconcile()
+		case len(open) == 0:
+		case how == "close a position":
+			r.close(b, open[n%len(open)])
+		default:
+			if orders := slices.DeleteFunc(open[n%len(open)].Orders, func(o strategy.Order) bool { return !o.Live() }); len(orders) > 0 {
+				_, _ = r.send(http.MethodPost, "/orders/cancel", api.CancelRequest{Symbol: b.market.name, ClientID: orders[0].ClientID}, nil) // it means nothing for the rules
+			}
+		}
+	}
+}
+
+func (r *ownerRun) reconcile() {
+	var all []api.Difference
+	if r.call(http.MethodPost, "/reconcile", nil, &all) == nil {
+		r.judge.checkTransfers(all)
+	}
+}
+
+func drawFeeCoins(d *dice, _ *ownStrategy) (string, func(*ownerRun)) {
+	sells := d.oneIn(2)
+	return fmt.Sprintf("compare the account with the books; sell the BNB first: %t", sells), func(r *ownerRun) {
+		if r.reconcile(); sells {
+			_, _ = r.send(http.MethodPost, "/positions/close", api.PositionRequest{Symbol: "BNBUSDT", Book: "manual"}, nil) // it may be sold already
+			time.Sleep(8 * time.Second)
+			r.reconcile()
+		}
+	}
+}
+
+func drawPurchase(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	factors, flags := pick(d, []float64{0}, []float64{0}, []float64{0.98}, []float64{0.99, 0.91}), exitFlags(nil)
+	if d.oneIn(2) {
+		flags = d.exitFlags()
+	}
+	return fmt.Sprintf("buy in %v at %v times the price, and set the exits %v", s.symbols, factors, flags), func(r *ownerRun) {
+		books := r.judge.booksOf(s)
+		for _, factor := range factors {
+			order := fields{"symbol": books[0].market.name, "side": "BUY", "spend": "500", "request_id": r.requestID()}
+			if price, _ := r.judge.price(books[0].market.name); factor > 0 {
+				order["price"] = fmt.Sprintf("%.2f", factor*price)
+			}
+			r.judge.restart(books)
+			settle := r.judge.begin(books, func(i *intent) { i.status, i.budget = running, 1 })
+			_, err := r.send(http.MethodPost, "/orders", order, nil)
+			settle(err == nil, true) // a refused order can have started the book
+		}
+		if flags != nil {
+			r.apply(s, change{flags: flags})
+		}
+	}
+}
+
+func drawSale(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	quantity, factor := pick(d, "", "", "2"), pick(d, 0, 0, 1.07)
+	return fmt.Sprintf("sell %q of the manual coins at %v times the price", quantity, factor), func(r *ownerRun) {
+		b := r.judge.booksOf(s)[0]
+		order := fields{"symbol": b.market.name, "side": "SELL", "request_id": r.requestID()}
+		if price, _ := r.judge.price(b.market.name); factor > 0 {
+			order["price"] = fmt.Sprintf("%.2f", factor*price)
+		}
+		if quantity != "" {
+			order["quantity"] = quantity
+		}
+		all := quantity == "" && factor == 0
+		confirm := r.judge.orderSale(b, func(_ int, l *lot) bool { l.mayPlan = true; return all })
+		var answer struct{ Warnings []string }
+		repeated, err := r.send(http.MethodPost, "/orders", order, &answer)
+		confirm(err == nil && !repeated && len(answer.Warnings) == 0)
+	}
+}
+
+func drawSignal(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	weights := make(map[int]float64)
+	for n := range s.symbols {
+		if n == 0 || d.oneIn(2) {
+			weights[n] = pick(d, 0, d.weight(s), d.weight(s), d.weight(s), d.weight(s))
+		}
+	}
+	webhook := d.oneIn(3)
+	if webhook && d.oneIn(3) {
+		return "sell with a webhook message that cannot be read", func(r *ownerRun) {
+			if path := r.webhook(s); path != "" {
+				_, err := r.send(http.MethodPost, path, fields{"request_id": r.requestID(), "symbol": r.symbols[s.symbols[0]], "action": "sell"}, nil)
+				r.judge.webhookAnswered(s, err)
+			}
+		}
+	}
+	return fmt.Sprintf("signal the weights %v; as a webhook: %t", weights, webhook), func(r *ownerRun) {
+		books, path, named := r.judge.booksOf(s), "/baskets/"+s.name+"/signals", fields{}
+		if webhook {
+			path = cmp.Or(r.webhook(s), path)
+		}
+		body := fields{"request_id": r.requestID(), "symbol": books[0].market.name, "weight": weights[0]}
+		if len(weights) > 1 {
+			body = fields{"request_id": body["request_id"], "weights": named}
+		}
+		var settles []func(bool, bool)
+		for n := range len(weights) {
+			named[books[n].market.name] = weights[n]
+			settles = append(settles, r.judge.begin(books[n:n+1], func(i *intent) { i.weight = weights[n] }))
+		}
+		r.judge.rebalance(books)
+		var answer struct{ Fate, Reason string }
+		repeated, err := r.send(http.MethodPost, path, body, &answer)
+		outdated := strings.Contains(answer.Reason, "was set later")
+		for _, settle := range settles {
+			settle(err == nil && !outdated, repeated || outdated)
+		}
+		if r.judge.rebalance(books); strings.HasPrefix(path, signalsPath) && !repeated {
+			r.judge.webhookAnswered(s, err)
+		}
+	}
+}
+
+// webhook returns the path of a portfolio's webhook, or "" if it has none.
+func (r *ownerRun) webhook(s *ownStrategy) string {
+	if r.secret == "" {
+		var answer api.SignalSecret
+		if _, err := r.send(http.MethodPost, "/baskets/"+s.name+"/secret", nil, &answer); err != nil {
+			return ""
+		}
+		r.secret = answer.Secret
+	}
+	return signalsPath + s.name + "/" + r.secret
+}
+
+func drawHalt(d *dice, _ *ownStrategy) (string, func(*ownerRun)) {
+	level, resumes := pick(d, "halt", "sell", ""), pick[time.Duration](d, 0, 5, 15)*time.Second
+	return fmt.Sprintf("set the halt to %q, and resume after %v unless that is 0", level, resumes), func(r *ownerRun) {
+		if r.halt(level) && level != "" {
+			_, _ = r.send(http.MethodPost, "/halt/unclaimed", nil, nil) // as the command does
+		}
+		if level != "" && resumes > 0 {
+			r.pass(resumes)
+			r.halt("")
+		}
+	}
+}
+
+func (r *ownerRun) halt(level string) bool {
+	if level == "" {
+		r.judge.resume()
+		defer r.judge.resume()
+	}
+	return r.command(r.judge.booksOf(nil), func(i *intent) {
+		if i.halt = level; level == "sell" {
+			i.weight = 0
+		}
+	}, http.MethodPost, "/halt", fields{"level": level}, nil)
+}
+
+func drawLimits(d *dice, _ *ownStrategy) (string, func(*ownerRun)) {
+	limits := pick(d, map[string]float64{"daily_loss": 30, "drawdown": 50}, map[string]float64{"daily_loss": 30, "drawdown": 50},
+		map[string]float64{"drawdown": 50}, map[string]float64{"daily_loss": 30}, map[string]float64{"budget": 800}, nil)
+	return fmt.Sprintf("set the limits %v", limits), func(r *ownerRun) {
+		r.judge.observe(func() { r.judge.limits.set(limits) })
+		body := fields{"assets": fields{"USDT": exitFlags(limits).fields()}}
+		if !r.command(r.judge.booksOf(nil), func(i *intent) { i.budgetLimit = limits["budget"] }, http.MethodPut, "/limits", body, nil) {
+			r.judge.observe(func() { r.judge.limits.unobservable = true })
+		}
+	}
+}
+
+func drawAtExchange(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	sells := !d.oneIn(3)
+	return fmt.Sprintf("cancel all orders in %v at the exchange; sell everything there: %t", s.symbols[:1], sells), func(r *ownerRun) {
+		m, engine := r.judge.markets[s.symbols[0]], r.venue.engine
+		symbol := m.name
+		_, _ = engine.CancelAll(sim.CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol}}) // there may be none
+		quantity := engine.Free(account, ownerCoins[s.symbols[0]]).RoundFloor(3)
+		if !sells || quantity.InexactFloat64() < 1 {
+			return
+		}
+		r.changeVenue(func(v *venue) { v.shortOf[symbol] = true })
+		r.judge.sellOutside(m)
+		_, err := engine.Place(sim.PlaceRequest{Account: account,
+			Order: exchange.OrderRequest{Symbol: symbol, ClientID: r.requestID(), Side: exchange.Sell, Type: exchange.Market, Quantity: quantity}})
+		r.must(err)
+	}
+}
+
+func drawUnrelated(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	what := pick(d, "collect_trades", "aggregating", "streaming", "assigned", "script", "real money")
+	return "turn off or remove what does not concern trading: " + what, func(r *ownerRun) {
+		m := r.judge.markets[s.symbols[0]]
+		switch what {
+		case "script":
+			_, _ = r.send(http.MethodDelete, "/strategies/mine", nil, nil) // it is refused while a book has it
+		case "real money":
+			_, _ = r.send(http.MethodPost, "/allow-real-money", nil, nil) // there is none
+		case "streaming", "assigned":
+			const off = 40 * time.Second
+			r.judge.unwatch(m, off)
+			for _, on := range []bool{false, true} {
+				if what == "streaming" {
+					_, _ = r.send(http.MethodPatch, "/symbols/"+m.name, fields{what: on}, nil) // the rules hold anyway
+				} else {
+					_, _ = r.send(http.MethodPost, "/cluster/assign", fields{"symbols": []string{m.name}, "unassign": !on}, nil)
+				}
+				if !on {
+					r.move(m.name, 92)
+					r.pass(off)
+				}
+			}
+		default:
+			_, _ = r.send(http.MethodPatch, "/symbols", fields{"symbols": r.symbols, "change": fields{what: false}}, nil)
+		}
+	}
+}
+
+func drawMove(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	symbol, factor := pick(d, s.symbols...), pick(d, 0.72, 0.9, 0.93, 0.97, 0.97, 1.03, 1.08, 1.08, 1.12, 1.3)
+	return fmt.Sprintf("the price of %s changes by the factor %v", ownerCoins[symbol], factor), func(r *ownerRun) {
+		price, _ := r.judge.price(r.symbols[symbol])
+		if price *= factor; price < 50 || price > 170 {
+			price = 100
+		}
+		r.move(r.symbols[symbol], math.Round(price*100)/100)
+	}
+}
+
+func drawCandle(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	price, quiet := pick(d, 94.0, 94, 94, 100, 106), pick[time.Duration](d, 0, 0, 50)*time.Second
+	return fmt.Sprintf("a candle of %s closes at %v, and nothing trades for %v", ownerCoins[s.symbols[0]], price, quiet), func(r *ownerRun) {
+		m := r.judge.markets[s.symbols[0]]
+		r.pass((2*time.Minute - 3*time.Second - r.now()%time.Minute) % time.Minute)
+		r.move(m.name, price)
+		r.judge.observe(func() { m.quietUntil = r.judge.now + quiet })
+		r.pass(5*time.Second + quiet)
+	}
+}
+
+func drawRestart(d *dice, _ *ownStrategy) (string, func(*ownerRun)) {
+	down := pick[time.Duration](d, 1, 8) * time.Second
+	return fmt.Sprintf("kill all nodes, and start them after %v", down), func(r *ownerRun) {
+		r.faulty.Wait()
+		r.judge.blind(down + restartBound)
+		r.judge.orderUnanswered()
+		r.killAll()
+		time.Sleep(down)
+		r.endOutage()
+		time.Sleep(restartBound / 2)
+	}
+}
+
+func drawFault(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	what := pick(d, "sales are refused", "sales are refused", "stop orders are refused", "cancellations are lost", "its node is killed",
+		"its node is killed before its next order", "its node is killed before its next order", "trades do not arrive")
+	lasts := pick[time.Duration](d, 40, 130) * time.Second
+	return fmt.Sprintf("fault for %s: %s, for %v", s.name, what, lasts), func(r *ownerRun) {
+		switch what {
+		case "sales are refused":
+			r.breakVenue(lasts, func(v *venue) *bool { return &v.refusesSales })
+		case "stop orders are refused":
+			r.breakVenue(lasts, func(v *venue) *bool { return &v.refusesStops })
+		case "cancellations are lost":
+			r.breakVenue(lasts, func(v *venue) *bool { return &v.losesCancels })
+		case "trades do not arrive":
+			r.judge.blind(failoverBound)
+			for _, m := range r.judge.markets {
+				r.judge.unwatch(m, lasts)
+			}
+			r.breakStreams(tradeStreams, true, r.names...)
+			r.during(lasts, func() { r.changeVenue(func(v *venue) { clear(v.silenced) }) })
+		default:
+			r.killOwner(r.symbols[s.symbols[0]], strings.HasSuffix(what, "order"), lasts)
+		}
+	}
+}
+
+func (r *ownerRun) breakVenue(d time.Duration, fault func(*venue) *bool) {
+	r.changeVenue(func(v *venue) { *fault(v) = true })
+	r.during(d, func() { r.changeVenue(func(v *venue) { *fault(v) = false }) })
+}
+
+// killOwner kills the node of a symbol, at once or when the log has its next order within a time. It returns soon.
+func (r *ownerRun) killOwner(symbol string, beforeOrder bool, within time.Duration) {
+	m, ordered := r.machines[r.recorder.ownerOf(symbol)], make(chan string, 1)
+	if m == nil {
+		return
+	}
+	if r.world.faults++; beforeOrder {
+		r.recorder.onNext(hook{m.name, orderCommitted}, func() { offer(ordered, symbol) })
+	} else {
+		ordered <- symbol
+	}
+	r.faulty.Go(func() {
+		select {
+		case <-ordered:
+		case <-time.After(within):
+			return
+		}
+		if len(r.runningMachines()) < len(r.names) {
+			return // the others would lose their quorum
+		}
+		r.judge.blind(failoverBound)
+		r.judge.orderUnanswered()
+		m.crash(killed)
+		time.Sleep(20 * time.Second)
+		r.judge.blind(commandLag) // symbols return
+		m.start()
+	})
+}
+
+func drawHandover(d *dice, _ *ownStrategy) (string, func(*ownerRun)) {
+	how, to := pick(d, "pin", "drain", "rebalance", "transfer-leader"), pick(d, "n1", "n2", "n3")
+	return fmt.Sprintf("move symbols or the leadership with %s %s", how, to), func(r *ownerRun) {
+		r.judge.blind(commandLag)
+		body := map[string]any{"pin": fields{"symbols": r.symbols, "node": to}, "drain": fields{"node": to}, "transfer-leader": fields{"node": to}}[how]
+		if _, err := r.send(http.MethodPost, "/cluster/"+how, body, nil); err == nil && how == "drain" {
+			time.Sleep(2 * time.Second)
+			_, _ = r.send(http.MethodPost, "/cluster/undrain", body, nil) // the rules hold anyway
+		}
+		r.judge.blind(commandLag)
+	}
+}
+
+const restoreMeaning = "restore a backup"
+
+func drawRestore(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	after := pick(d, "the price falls", "the price falls", "the owner halts and sells", "the owner buys and adopts", "the owner buys and releases")
+	return restoreMeaning + ", after which " + after, func(r *ownerRun) {
+		if r.faulty.Wait(); r.restored {
+			return
+		}
+		r.restored = true
+		backup, err := r.keepBackup()
+		r.must(err)
+		m, halted, unclaimed := r.judge.markets[s.symbols[0]], false, strings.Contains(after, "buys")
+		switch price, _ := r.judge.price(m.name); {
+		case unclaimed:
+			r.judge.untrack(m)
+			_, _ = r.send(http.MethodPost, "/orders", fields{"symbol": m.name, "side": "BUY", "spend": "100", "request_id": r.requestID()}, nil)
+		case strings.Contains(after, "halts"):
+			halted = r.halt("sell")
+		default:
+			r.move(m.name, math.Round(price*96.5)/100)
+		}
+		time.Sleep(2 * time.Second)
+		r.judge.restore(halted)
+		for _, name := range r.names {
+			r.kill(name)
+		}
+		r.must(r.startRestored(backup, halted, r.names...))
+		if r.pass(outcomeWait + restartBound); unclaimed {
+			_, _ = r.send(http.MethodPost, "/positions/"+strings.TrimSuffix(after[strings.LastIndex(after, " ")+1:], "s"), fields{"symbol": m.name}, nil) // a book may have them
+		}
+	}
+}

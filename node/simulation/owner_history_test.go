@@ -1,0 +1,379 @@
+package simulation_test
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
+	"hedgehog/node"
+	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
+)
+
+// history is what an owner does, and what happens meanwhile. It depends only on its seed, so any of its actions can be left out.
+type history struct {
+	okx, perpetuals bool
+	bnb             bool // the account pays its fees in BNB, which the owner buys
+	faults          bool // there are three nodes, and faults
+	strategies      []*ownStrategy
+	actions         []action
+}
+
+// action is a step of a history.
+type action struct {
+	number  int
+	meaning string // what the owner means, or what happens
+	routes  []string
+	do      func(*ownerRun)
+	wait    time.Duration // until the next action
+}
+
+// strategyKind is a way of trading.
+type strategyKind int
+
+const (
+	builtIn strategyKind = iota
+	scripted
+	manualOrders
+	portfolio
+	rotating // a basket that trades the most active symbols
+)
+
+// ownStrategy is something that the owner trades with. It has a book in each of its symbols.
+type ownStrategy struct {
+	kind    strategyKind
+	name    string
+	base    string // the built-in strategy of its books, or "" for a script or a portfolio
+	symbols []int  // indexes of ownerCoins
+}
+
+func (s *ownStrategy) isBasket() bool { return s.kind == portfolio || s.kind == rotating }
+func (s *ownStrategy) hasScript() bool {
+	return s.kind == scripted || s.kind == rotating && s.base == ""
+}
+
+var (
+	ownerCoins = []string{"LTC", "SOL"}
+	// builtInParams make each built-in strategy trade within minutes.
+	builtInParams = map[string]fields{
+		"naive":     {"chunks": "2", "profit_target": "0.06", "buy_down_interval": "0.02", "rebuy_interval": "0.05"},
+		"grid":      {"levels": "3", "width": "0.2"},
+		"dca":       {"safety_orders": "2", "deviation": "0.03", "profit_target": "0.12"},
+		"trend":     {"minutes": "1", "fast": "2", "slow": "3"},
+		"reversion": {"minutes": "1", "period": "2", "buy_below": "60", "sell_above": "80"},
+	}
+)
+
+// dice draws the values of a history. They are few, so that they coincide.
+type dice struct {
+	*rand.Rand
+	history *history
+	flags   []exitFlags // that the owner has given so far
+}
+
+func pick[T any](d *dice, values ...T) T { return values[d.IntN(len(values))] }
+func (d *dice) oneIn(n int) bool         { return d.IntN(n) == 0 }
+
+// drawHistory returns the history of a seed. Every fifth has faults.
+func drawHistory(seed uint64) history {
+	h := history{faults: seed%5 == 0}
+	d := &dice{Rand: rand.New(rand.NewPCG(seed, 64)), history: &h}
+	h.perpetuals = d.oneIn(6)
+	h.okx = h.perpetuals || d.oneIn(2)
+	h.bnb = !h.okx && d.oneIn(5)
+	kinds, add := actionKinds(), func(k *actionKind, s *ownStrategy) {
+		a := action{number: len(h.actions), routes: k.routes, wait: pick[time.Duration](d, 0, 1, 1, 4, 4, 4, 8, 20) * time.Second}
+		a.meaning, a.do = k.draw(d, s)
+		h.actions = append(h.actions, a)
+	}
+	for range pick(d, 1, 1, 2) {
+		if s := d.strategy(); s != nil {
+			h.strategies = append(h.strategies, s)
+			add(&kinds[slices.IndexFunc(kinds, func(k actionKind) bool { return k.starts && k.fits(&h, s) })], s)
+		}
+	}
+	for range 10 + d.IntN(6) {
+		s := pick(d, h.strategies...)
+		var choices []*actionKind
+		for i := range kinds {
+			if kinds[i].fits(&h, s) {
+				choices = append(choices, slices.Repeat([]*actionKind{&kinds[i]}, kinds[i].weight)...)
+			}
+		}
+		add(pick(d, choices...), s)
+	}
+	return h
+}
+
+// strategy returns another strategy, or nil if it cannot trade beside the earlier one.
+func (d *dice) strategy() *ownStrategy {
+	h := d.history
+	s := &ownStrategy{kind: pick(d, builtIn, builtIn, scripted, scripted, scripted, manualOrders, manualOrders, portfolio, portfolio, portfolio, rotating), symbols: []int{pick(d, 0, 0, 1)}}
+	bases := slices.Sorted(maps.Keys(builtInParams))
+	if h.perpetuals { // each has only one book
+		s.kind, s.symbols, bases = pick(d, builtIn, scripted, portfolio, portfolio, portfolio), []int{len(h.strategies)}, []string{"trend", "reversion"}
+	}
+	switch s.kind {
+	case builtIn:
+		s.base = pick(d, bases...)
+		s.name = s.base
+	case scripted:
+		s.name = "mine"
+	case manualOrders:
+		s.name = "manual"
+	case portfolio:
+		if s.name = "mix"; !h.perpetuals && d.oneIn(2) {
+			s.symbols = []int{0, 1}
+		}
+	case rotating:
+		s.name, s.base, s.symbols = "active", pick(d, "dca", "naive", ""), []int{0, 1}
+	}
+	if slices.ContainsFunc(h.strategies, func(other *ownStrategy) bool { return other.name == s.name }) {
+		return nil
+	}
+	return s
+}
+
+// describe returns the history as lines for a report.
+func (h history) describe() []string {
+	lines := []string{fmt.Sprintf("okx %t, perpetuals %t, fees in BNB %t, faults %t", h.okx, h.perpetuals, h.bnb, h.faults)}
+	for _, a := range h.actions {
+		lines = append(lines, fmt.Sprintf("%2d. %s; wait %v", a.number, a.meaning, a.wait))
+	}
+	return lines
+}
+
+// ownerRun carries out a history.
+type ownerRun struct {
+	*matrixRun
+	history
+	judge    *judge
+	routes   []string          // of the present action
+	requests int               // counts the requests with an id
+	secret   string            // of the portfolio's webhook
+	logged   map[string]string // the last status of each paper order; guarded by the recorder's mu
+	restored bool
+	faulty   sync.WaitGroup // faults that have yet to end
+}
+
+const (
+	// ownerStart leaves strategies enough closed candles, and a basket enough days of one minute.
+	ownerStart = 32*time.Minute + 10*time.Second
+	// restartBound is the time until a cluster trades again after its nodes have returned, and failoverBound after one has failed.
+	restartBound, failoverBound = 15 * time.Second, 10 * time.Second
+	// endBound limits the wait for what is due at the end of a history.
+	endBound = 2 * time.Minute
+)
+
+func (h history) run(w *world) error {
+	r := &ownerRun{matrixRun: &matrixRun{world: w, matrixPlan: matrixPlan{varied: true}}, history: h, logged: make(map[string]string)}
+	if err := r.openMarket(); err != nil {
+		return err
+	}
+	return r.play(func() {
+		for r.now() < ownerStart-time.Minute {
+			r.repeatPrices()
+			time.Sleep(time.Minute)
+		}
+		defer background(r.runMarket)()
+		time.Sleep(ownerStart - r.now())
+		r.startNodes()
+		defer r.faulty.Wait()
+		for _, a := range h.actions {
+			r.logf("owner: %d. %s", a.number, a.meaning)
+			r.routes = a.routes
+			a.do(r)
+			if r.pass(a.wait); r.judge.failed() {
+				return
+			}
+		}
+		r.faulty.Wait()
+		r.pass(quietTime + time.Second)
+		for end := r.now() + endBound; r.judge.waits() && r.now() < end; {
+			r.pass(quietTime + time.Second)
+		}
+	})
+}
+
+func (r *ownerRun) openMarket() error {
+	coins := ownerCoins
+	if r.bnb {
+		coins = append(slices.Clip(coins), "BNB")
+	}
+	var rules []exchange.Symbol
+	for _, coin := range coins {
+		s, err := rulesOf(coin + "USDT")
+		if err != nil {
+			return err
+		}
+		f := &s.Filters
+		f.TickSize, f.MinPrice, f.StepSize, f.MinQuantity, f.MaxNumAlgoOrders = decimal.New(1, -2), decimal.New(1, -2), decimal.New(1, -3), decimal.New(1, -3), 100
+		rules = append(rules, s)
+	}
+	r.addMachines(map[bool]int{false: 1, true: 3}[r.history.faults])
+	r.judge = newJudge(r.world, &r.history, rules, r.deliveredAlerts)
+	r.market = &scriptedMarket{
+		journal: r.judge.record, step: r.recordStep, fees: &feeSource{bnb: r.bnb},
+		unanswered: func(string) { r.judge.orderUnanswered() },
+	}
+	if err := r.open(rules); err != nil {
+		return err
+	}
+	r.recorder.endLog() // its rules expect neither an owner nor another seller
+	r.changeVenue(func(v *venue) { v.shortOf["BNBUSDT"] = true })
+	return nil
+}
+
+func (r *ownerRun) deliveredAlerts() []line {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.alerts
+}
+
+// recordStep makes journal entries of a step's orders, since a paper order exists only in the log. It reads none of the book's amounts.
+func (r *ownerRun) recordStep(s *replicated.StepChange) {
+	for _, p := range s.Positions {
+		for _, o := range p.Orders {
+			before, known := r.logged[o.ClientID]
+			if o.Status == "" || before == string(o.Status) {
+				continue
+			}
+			r.logged[o.ClientID] = string(o.Status)
+			e := sim.JournalEntry{Event: sim.JournalOrder, Symbol: s.Symbol, ClientOrderID: o.ClientID, Side: o.Side, Type: o.Type, StopPrice: o.StopPrice,
+				Quantity: o.OriginalQuantity, Status: exchange.New, Leverage: o.Leverage}
+			if !known {
+				r.judge.record(e)
+			}
+			if e.Event, e.Status = sim.JournalCancel, o.Status; o.ExecutedQuantity.IsPositive() {
+				e.Event, e.Quantity, e.Price = sim.JournalFill, o.ExecutedQuantity, o.QuoteQuantity.Div(o.ExecutedQuantity)
+			}
+			if o.Status.Done() {
+				r.judge.record(e)
+			}
+		}
+	}
+}
+
+// runMarket lets the judge look at each second, and repeats the prices every other second.
+func (r *ownerRun) runMarket(ctx context.Context) {
+	for n := 0; exchange.Sleep(ctx, time.Second+1) == nil; n++ {
+		if r.judge.look(); n%2 == 0 {
+			r.repeatPrices()
+		}
+	}
+}
+
+func (r *ownerRun) repeatPrices() {
+	for _, symbol := range r.symbols {
+		if price, quiet := r.judge.price(symbol); !quiet {
+			r.trade(symbol, price)
+		}
+	}
+}
+
+// move makes a trade at a new price. It keeps away from the close of a candle, so that the trade's candle is certain.
+func (r *ownerRun) move(symbol string, price float64) {
+	if second := (r.now() + time.Second) % time.Minute; second < 2*time.Second {
+		time.Sleep(2*time.Second - second)
+	}
+	r.judge.setPrice(symbol, price)
+	r.trade(symbol, price)
+}
+
+func (r *ownerRun) startNodes() {
+	r.backups = slices.ContainsFunc(r.actions, func(a action) bool { return strings.HasPrefix(a.meaning, restoreMeaning) })
+	r.configure = func(c *node.Config) {
+		c.Profile, c.Alerts.Node, c.Alerts.Location, c.SignalHTTP = "lan", c.Name, time.UTC, signalAddress
+		c.Alerts.TelegramURL, c.Alerts.TelegramToken, c.Alerts.TelegramChats = "https://"+c.Name+".invalid", "1:token", []int64{1}
+	}
+	for _, name := range r.names {
+		r.machines[name].start()
+		time.Sleep(r.randomDuration("next node", 100*time.Millisecond, 200*time.Millisecond))
+		r.await("there is a leader", func() bool { return r.raft.leaderName() != "" })
+	}
+	time.Sleep(time.Second)
+	if r.bnb {
+		r.insist(http.MethodPost, "/orders", fields{"symbol": "BNBUSDT", "side": "BUY", "spend": "30", "request_id": "fees"}, nil)
+	}
+}
+
+// pass lets time pass. After each quiet moment, the owner looks at the figures.
+func (r *ownerRun) pass(d time.Duration) {
+	if d <= quietTime {
+		time.Sleep(d)
+		return
+	}
+	time.Sleep(d - 100*time.Millisecond)
+	var f figures
+	began, m := r.now(), r.runningMachines()
+	if len(m) == 0 || !r.judge.isQuiet(began) {
+		return
+	}
+	get := func(path string, answer any) error {
+		return r.callAPI(context.Background(), m[0], http.MethodGet, path, nil, answer)
+	}
+	if cmp.Or(get("/positions", &f.positions), get("/overview", &f.overview), get("/baskets", &f.baskets)) == nil && r.judge.isQuiet(began) {
+		r.judge.checkFigures(&f)
+	}
+}
+
+// send sends a command until a node has accepted or refused it. repeated reports whether an earlier attempt may have had an effect.
+func (r *ownerRun) send(method, path string, body, answer any) (repeated bool, err error) {
+	matches := func(route string) bool {
+		return regexp.MustCompile("^" + regexp.MustCompile(`\{\w+\}`).ReplaceAllString(route, "[^/]+") + "$").MatchString(method + " " + path)
+	}
+	if method != http.MethodGet && !strings.HasPrefix(path, signalsPath) && !slices.ContainsFunc(r.routes, matches) {
+		r.must(fmt.Errorf("%s %s is not among the routes of its action", method, path))
+	}
+	for began := r.now(); ; repeated = true {
+		err = r.call(method, path, body, answer)
+		if refused, ok := errors.AsType[*api.StatusError](err); err == nil || ok && refused.Status < http.StatusInternalServerError {
+			return repeated, err
+		}
+		if r.now()-began > 30*time.Second {
+			return true, err
+		}
+		time.Sleep(time.Second)
+	}
+}
+
+// command sends a command that means a change for some books, and reports whether it was accepted.
+func (r *ownerRun) command(books []*ownBook, mean func(*intent), method, path string, body, answer any) bool {
+	settle := r.judge.begin(books, mean)
+	repeated, err := r.send(method, path, body, answer)
+	settle(err == nil, repeated)
+	return err == nil
+}
+
+func (r *ownerRun) requestID() string {
+	r.requests++
+	return fmt.Sprint("r", r.requests)
+}
+
+// positionsOf returns the open positions of a book, as the node lists them.
+func (r *ownerRun) positionsOf(b *ownBook) (open []*api.Position) {
+	_, _ = r.send(http.MethodGet, "/positions?symbol="+b.market.name, nil, &open) // then there is nothing to act on
+	return slices.DeleteFunc(open, func(p *api.Position) bool { return p.Book != b.strategy.name })
+}
+
+// during makes a fault last for a time, while the history goes on.
+func (r *ownerRun) during(d time.Duration, end func()) {
+	r.world.faults++
+	r.judge.disturb(d)
+	r.faulty.Go(func() {
+		time.Sleep(d)
+		end()
+	})
+}

@@ -1,0 +1,385 @@
+package simulation_test
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/node/checkertest"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
+)
+
+// The judge sees what the owner means, the answers to commands, the true prices, the exchange's journal and the delivered alerts.
+// It shares no code with the nodes, except for reading client order ids. This file follows the events; the rules are in
+// owner_rules_test.go.
+
+const (
+	// commandLag is the time in which a trader learns of a command, and its earlier orders arrive.
+	commandLag = 3 * time.Second
+	// quietTime is how long nothing must have happened before figures have to be true, and how long an exit must apply.
+	quietTime = 3 * time.Second
+	// dustValue is the value up to which coins count as none.
+	dustValue = 15
+)
+
+// ownMarket is a symbol as the judge sees it.
+type ownMarket struct {
+	name              string
+	price             float64
+	moved, quietUntil time.Duration
+	closes            [3]float64 // of the latest candles, the last one first
+	held, cash        float64    // of the whole account; held is negative if short
+	unwatchedUntil    time.Duration
+	// untracked ends the rules about single positions, because the owner or fees have taken coins that the books count on.
+	untracked bool
+	// soldFor is true while the owner's last sale at the exchange explains all that is missing.
+	soldFor bool
+}
+
+// ownBook is a strategy in one symbol.
+type ownBook struct {
+	intents
+	strategy *ownStrategy
+	market   *ownMarket
+	tag      string // in its client order ids
+	lots     map[int]*lot
+	previous *lot // of a perpetual: the position that a rebalancing has closed
+	reopens  bool // since then, its weight has had the same sign
+	cash     float64
+
+	weighted      time.Duration // when the owner's last command for its weight was known
+	rebalancing   time.Duration // until when a portfolio may sell for that command
+	pausedSince   time.Duration // 0: it is not paused
+	abandonedFrom time.Duration // when it must have noticed the owner's sale at the exchange; 0: there was none since its start
+}
+
+// ownOrder is an open order of a book.
+type ownOrder struct {
+	book *ownBook
+	lot  int
+	sim.JournalEntry
+}
+
+// expectation is an alert that has to arrive.
+type expectation struct {
+	rule        checkertest.Rule
+	words       []string
+	since       time.Duration
+	explanation string
+}
+
+type judge struct {
+	w      *world
+	alerts func() []line
+
+	mu       sync.Mutex // guards the following fields, and all that they point to
+	now      time.Duration
+	markets  []*ownMarket
+	books    []*ownBook
+	orders   map[string]ownOrder
+	expected []expectation
+	limits   lossLimits
+	volume   float64       // of all fills of perpetuals, whose fees the log does not show
+	active   time.Duration // when something has last happened
+	violated bool
+	waiting  bool // the last look has found something that is not decided yet
+
+	// No node may be trading before blindUntil. Orders may fail before disturbedUntil, and wait for an answer before unansweredUntil.
+	blindUntil, disturbedUntil, unansweredUntil time.Duration
+	// From calmFrom to calmUntil, a restored cluster has no cause for a critical alert about its books.
+	calmFrom, calmUntil time.Duration
+	transfers           bool // the owner has changed the account outside of the books
+}
+
+func newJudge(w *world, h *history, rules []exchange.Symbol, alerts func() []line) *judge {
+	j := &judge{w: w, alerts: alerts, orders: make(map[string]ownOrder)}
+	for i, s := range rules {
+		m := &ownMarket{name: s.Name, price: 100, closes: [3]float64{100, 100, 100}}
+		if i >= len(ownerCoins) {
+			m.price, m.untracked = priceOfBNB.Float(), true
+		}
+		j.markets = append(j.markets, m)
+	}
+	for _, s := range h.strategies {
+		for _, i := range s.symbols {
+			m := j.markets[i]
+			j.books = append(j.books, &ownBook{intents: intents{settled: []intent{{}}}, strategy: s, market: m, lots: make(map[int]*lot),
+				tag: orderTag(trader.Prefix("", 0, m.name, s.name))})
+		}
+	}
+	return j
+}
+
+// orderTag returns the part of an order id's prefix that identifies the book.
+func orderTag(prefix string) string { return prefix[strings.LastIndex(prefix, "-"):] }
+
+// observe applies an event between two looks at the positions.
+func (j *judge) observe(event func()) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.advance()
+	event()
+	j.advance()
+}
+
+func (j *judge) look() {
+	j.observe(func() {
+		j.waiting = false
+		for _, b := range j.books {
+			all := b.inForce(j.now)
+			for _, n := range slices.Sorted(maps.Keys(b.lots)) {
+				if !b.market.untracked {
+					j.checkSale(b, n, all)
+					j.checkStopOrders(b, n, all)
+				}
+			}
+		}
+		j.checkAlerts()
+		j.limits.sample(j.now, j.profit(), j.now >= j.blindUntil)
+	})
+}
+
+// advance closes candles, and lets each position follow the present price.
+func (j *judge) advance() {
+	now := j.w.now()
+	closed := now/time.Minute > j.now/time.Minute
+	j.now = now
+	for _, m := range j.markets {
+		if closed {
+			m.closes = [3]float64{m.price, m.closes[0], m.closes[1]}
+		}
+	}
+	for _, b := range j.books {
+		m, all := b.market, b.inForce(now)
+		b.reopens = b.reopens && now >= j.disturbedUntil && everyIntent(all, func(i *intent) bool { return i.weight*b.previous.sign > 0 && i.status == running })
+		for _, l := range b.lots {
+			l.follow(all, now, m.price, now-max(m.moved, j.blindUntil, m.unwatchedUntil, l.opened[1], b.changed) >= quietTime)
+			// A node can take some seconds to close a candle.
+			l.mayPlan = l.mayPlan || anyIntent(all, func(i *intent) bool {
+				return i.status != stopped && (i.script.sellsAt(m.closes[1], m.closes[0]) || i.script.sellsAt(m.closes[2], m.closes[1]))
+			})
+			if closed && now-l.opened[1] > quietTime && everyIntent(all, func(i *intent) bool { return i.status != stopped && i.script.sellsAt(m.closes[1], m.closes[0]) }) {
+				l.closing = now.Truncate(time.Minute)
+			}
+		}
+	}
+}
+
+// profit returns the account's profit at the true prices.
+func (j *judge) profit() (sum float64) {
+	for _, m := range j.markets {
+		sum += m.cash + m.held*m.price
+	}
+	return sum
+}
+
+func (j *judge) marketOf(symbol string) *ownMarket {
+	return j.markets[slices.IndexFunc(j.markets, func(m *ownMarket) bool { return m.name == symbol })]
+}
+
+// booksOf returns the books of a strategy, or all for nil.
+func (j *judge) booksOf(s *ownStrategy) []*ownBook {
+	return slices.DeleteFunc(slices.Clone(j.books), func(b *ownBook) bool { return s != nil && b.strategy != s })
+}
+
+// booksIn returns the books of a symbol.
+func (j *judge) booksIn(m *ownMarket) []*ownBook {
+	return slices.DeleteFunc(slices.Clone(j.books), func(b *ownBook) bool { return b.market != m })
+}
+
+// known returns the time by which traders act on what has just been accepted.
+func (j *judge) known() time.Duration { return max(j.now, j.disturbedUntil, j.blindUntil) + commandLag }
+
+// begin is intents.begin for several books.
+func (j *judge) begin(books []*ownBook, mean func(*intent)) (settle func(accepted, repeated bool)) {
+	var all []func(bool, bool, time.Duration)
+	j.observe(func() {
+		for _, b := range books {
+			all = append(all, b.begin(mean))
+		}
+	})
+	return func(accepted, repeated bool) {
+		j.observe(func() {
+			j.active = j.now
+			for _, settle := range all {
+				settle(accepted, repeated, j.known())
+			}
+		})
+	}
+}
+
+func (j *judge) price(symbol string) (price float64, quiet bool) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	m := j.marketOf(symbol)
+	return m.price, j.w.now() < m.quietUntil
+}
+
+func (j *judge) setPrice(symbol string, price float64) {
+	j.observe(func() {
+		m := j.marketOf(symbol)
+		m.price, m.moved, j.active = price, j.now, j.now
+	})
+}
+
+// blind notes that no node may trade for a time.
+func (j *judge) blind(d time.Duration) {
+	j.observe(func() { j.blindUntil = max(j.blindUntil, j.now+d) })
+	j.disturb(d)
+}
+
+// disturb notes that orders may fail for a time, and during the pause that follows failures. Earlier meanings can outlast that.
+func (j *judge) disturb(d time.Duration) {
+	j.observe(func() {
+		j.disturbedUntil, j.calmUntil = max(j.disturbedUntil, j.now+d+failoverBound), 0
+		for _, b := range j.books {
+			for _, p := range b.passing {
+				p.until = max(p.until, j.known())
+			}
+		}
+	})
+}
+
+func (j *judge) orderUnanswered() {
+	j.observe(func() { j.unansweredUntil = max(j.now, j.blindUntil) + outcomeWait + restartBound })
+}
+
+// record takes an entry of the exchange's journal.
+func (j *judge) record(e sim.JournalEntry) {
+	j.observe(func() {
+		if e.Event == sim.JournalReject {
+			return
+		}
+		j.active = j.now
+		m := j.marketOf(e.Symbol)
+		quantity, cash := j.book(m, &e)
+		id, err := trader.ParseOrderID(e.ClientOrderID)
+		at := slices.IndexFunc(j.books, func(b *ownBook) bool { return err == nil && b.tag == orderTag(id.Prefix) })
+		if at < 0 {
+			return
+		}
+		b := j.books[at]
+		b.cash += cash
+		switch {
+		case e.Event == sim.JournalOrder:
+			if j.orders[e.ClientOrderID] = (ownOrder{b, id.Lot, e}); id.Side == exchange.Buy {
+				j.checkPurchase(b, false)
+			}
+		case e.Event == sim.JournalFill && id.Side == exchange.Buy:
+			j.bought(b, id.Lot, &e, math.Abs(quantity))
+		case e.Event == sim.JournalFill:
+			j.sold(b, id, &e)
+		}
+		if e.Status.Done() {
+			delete(j.orders, e.ClientOrderID)
+		}
+	})
+}
+
+// book adds a fill to the account, and returns the changes of the coins and the cash.
+func (j *judge) book(m *ownMarket, e *sim.JournalEntry) (quantity, cash float64) {
+	if e.Event != sim.JournalFill {
+		return 0, 0
+	}
+	if quantity = e.Quantity.InexactFloat64(); e.Side == exchange.Sell {
+		quantity = -quantity
+	}
+	cash = -quantity * e.Price.InexactFloat64()
+	switch fee := e.Commission.InexactFloat64(); {
+	case e.Leverage > 0:
+		j.volume += math.Abs(cash)
+	case e.CommissionAsset == "USDT":
+		cash -= fee
+	case strings.HasPrefix(m.name, e.CommissionAsset):
+		quantity -= fee
+	}
+	m.held, m.cash = m.held+quantity, m.cash+cash
+	return quantity, cash
+}
+
+func (j *judge) bought(b *ownBook, number int, e *sim.JournalEntry, quantity float64) {
+	l, isNew, all := b.lots[number], b.lots[number] == nil, b.inForce(j.now)
+	if isNew {
+		l = &lot{sign: 1, perpetual: e.Leverage > 0, opened: [2]time.Duration{j.now, j.now}}
+		if b.lots[number] = l; e.Side == exchange.Sell {
+			l.sign = -1
+		}
+	}
+	l.add(all, quantity, e.Price.InexactFloat64())
+	if b.previous != nil && b.previous.sign == l.sign {
+		l.reopen(b.previous, b.reopens)
+	}
+	b.previous, b.reopens, b.market.soldFor = nil, false, false
+	j.checkPurchase(b, true)
+}
+
+func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
+	l := b.lots[id.Lot]
+	if l == nil {
+		return // dust
+	}
+	byExit := id.Leg > strategy.MaxLeg
+	j.checkReason(b, l, id.Leg, e)
+	if l.held -= e.Quantity.InexactFloat64(); l.held*b.market.price >= dustValue {
+		return
+	}
+	delete(b.lots, id.Lot)
+	switch all := b.inForce(j.now); {
+	case b.market.untracked:
+	case !byExit && l.perpetual && b.strategy.kind == portfolio:
+		b.previous, b.reopens = l, true
+	case byExit && b.strategy.kind == portfolio: // a signal that has come after the exit began counts
+		b.change(func(i *intent) { i.weight = 0 }, l.mayExit && b.weighted < l.mayExitAt && b.changed != forever, j.known())
+	case byExit && !l.closed && b.strategy.kind != manualOrders && everyIntent(all, func(i *intent) bool { return i.pauses && i.halt != "sell" }):
+		b.pausedSince = j.known()
+	}
+}
+
+// lossLimits follows the loss limits. Nodes see prices with a delay, so only a profit that has lasted counts.
+type lossLimits struct {
+	values       map[string]float64 // by name
+	profits      []float64          // of the latest seconds
+	start, high  float64            // the lowest that the nodes may have for the start of the day, and for the highest profit
+	reached      map[string]bool
+	unobservable bool // the judge does not know the profit that the nodes see
+}
+
+// limitSeconds is the time in which nodes notice a loss, and then cancel their buy orders.
+const limitSeconds = 25
+
+func (l *lossLimits) sample(now time.Duration, profit float64, watched bool) {
+	if l.profits = append(l.profits[max(0, len(l.profits)-limitSeconds+1):], profit); !watched || now < ownerStart {
+		l.profits = l.profits[:0]
+	}
+	if len(l.profits) < limitSeconds {
+		return
+	}
+	l.high = max(l.high, slices.Min(l.profits))
+	for name, from := range map[string]float64{"daily_loss": l.start, "drawdown": l.high} {
+		if limit := l.values[name]; limit > 0 && from-slices.Max(l.profits) > limit+10 {
+			l.reached[name] = true
+		}
+	}
+}
+
+// set takes new limits. Removing one ends its effect.
+func (l *lossLimits) set(values map[string]float64) {
+	l.values, l.profits = values, nil
+	if l.reached == nil {
+		l.reached = make(map[string]bool)
+	}
+	maps.DeleteFunc(l.reached, func(name string, _ bool) bool { return values[name] == 0 })
+}
+
+// resume lets losses count from now, or from a price of the last seconds.
+func (l *lossLimits) resume(profit float64, certain bool) {
+	l.unobservable = l.unobservable || !certain
+	l.start, l.high, l.profits = profit, profit, nil
+	clear(l.reached)
+}

@@ -1,0 +1,179 @@
+package simulation_test
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// slack is the relative difference between prices that the judge leaves to rounding, fees and remainders.
+const slack = 0.004
+
+// ownerLeverage gives a perpetual its margin stop at 10 %.
+const ownerLeverage = 5
+
+// lot is a position according to the journal. Where the judge cannot know a value, it has the range.
+type lot struct {
+	held, average float64
+	sign          float64 // -1 for a short position
+	perpetual     bool
+	ownStop       float64
+	mayOwnStop    float64
+
+	// bases are the average prices from which its exits may count now, and pastBases all that they have counted from.
+	bases, pastBases []float64
+	opened           [2]time.Duration // the earliest and the latest time from which its age may count
+	// best is the best price that its trailing stop may follow, and trailed the best one that it must follow, or 0.
+	best, trailed        float64
+	mayTrail, mustTrail  bool          // the price has reached trailing_from
+	mayExit, mayPlan     bool          // an exit, or else the strategy or a command, has had a reason to sell it
+	closed               bool          // the owner has closed it, which need not pause the book
+	mayExitAt            time.Duration // when mayExit became true
+	closing              time.Duration // the close of a candle at which its script should sell, until that is certain
+	exit, flat           timer         // since when an exit has applied, and its weight has been 0
+	broken, uncovered    timer         // since when its script has failed, and the exchange has lacked its stop
+	due                  timer         // since when it has had to be sold
+	dueFor               string
+	excused, stopCounted bool
+}
+
+// timer says since when a condition has been true, or is 0.
+type timer time.Duration
+
+// track updates the timer, and returns how long the condition has been true.
+func (t *timer) track(now time.Duration, holds bool) time.Duration {
+	if !holds {
+		*t = 0
+		return 0
+	}
+	*t = cmp.Or(*t, timer(now))
+	return now - time.Duration(*t)
+}
+
+// worse moves a price against the position by a fraction.
+func (l *lot) worse(price, fraction float64) float64 { return price * (1 - l.sign*fraction) }
+
+// beyond reports whether a price is worse than a level by more than a margin, which can be negative. 0 is no level.
+func (l *lot) beyond(price, level, margin float64) bool {
+	return level > 0 && l.sign*price <= l.sign*l.worse(level, margin)
+}
+
+// tighter returns the stop that is reached first. 0 is none.
+func (l *lot) tighter(a, b float64) float64 {
+	if a == 0 || b != 0 && l.sign*b > l.sign*a {
+		return b
+	}
+	return a
+}
+
+// stopLoss returns the stop that can rest at the exchange, for one meaning and one base.
+func (l *lot) stopLoss(i *intent, base, own float64) float64 {
+	if loss := i.exit("stop_loss"); loss > 0 {
+		own = l.tighter(own, l.worse(base, loss))
+	}
+	if l.perpetual {
+		return l.tighter(own, l.worse(base, 0.5/ownerLeverage))
+	}
+	return own
+}
+
+// trailingStop returns the trailing stop after a best price, or 0.
+func (l *lot) trailingStop(i *intent, best float64, started bool) float64 {
+	if distance := i.exit("trailing_stop"); distance > 0 && (started || i.exit("trailing_from") == 0) {
+		return l.worse(best, distance)
+	}
+	return 0
+}
+
+// requiredStops returns the loosest stop-loss and the loosest stop of any kind that the owner may mean. lag is the part of its
+// distance by which the trailing stop may be behind.
+func (l *lot) requiredStops(all []intent, lag float64) (stopLoss, stop float64) {
+	first := true
+	looser := func(a, b float64) float64 {
+		if first || b == 0 || a != 0 && l.sign*b < l.sign*a {
+			return b
+		}
+		return a
+	}
+	for _, i := range all {
+		trailing := l.worse(l.trailingStop(&i, l.trailed, l.mustTrail), lag*i.exit("trailing_stop"))
+		for _, base := range l.bases {
+			loss := l.stopLoss(&i, base, l.ownStop)
+			stopLoss, stop, first = looser(stopLoss, loss), looser(stop, l.tighter(loss, trailing)), false
+		}
+	}
+	return stopLoss, stop
+}
+
+// exitApplies reports whether an exit of one meaning sells at a price: certainly with a margin of slack, and possibly with -slack.
+func (l *lot) exitApplies(i *intent, now time.Duration, price, base, margin float64) bool {
+	own, best, started, opened := l.ownStop, l.trailed, l.mustTrail, l.opened[1]+2*time.Second
+	if margin < 0 {
+		own, best, started, opened = l.mayOwnStop, l.best, l.mayTrail, l.opened[0]-2*time.Second
+	}
+	profit, age := i.exit("take_profit"), time.Duration(i.exit("max_age"))*time.Second
+	return i.halt == "sell" || l.beyond(price, l.stopLoss(i, base, own), margin) || l.beyond(price, l.trailingStop(i, best, started), margin) ||
+		profit > 0 && l.beyond(l.worse(base, -profit), price, margin) || age > 0 && now >= opened+age
+}
+
+// follow takes the present price. watched reports whether a node has certainly seen it.
+func (l *lot) follow(all []intent, now time.Duration, price float64, watched bool) {
+	l.best = l.tighter(l.best, price)
+	reached := func(i *intent, best, base, margin float64) bool {
+		return i.exit("trailing_stop") > 0 && i.exit("trailing_from") > 0 && best > 0 && l.beyond(l.worse(base, -i.exit("trailing_from")), best, margin)
+	}
+	switch {
+	case !everyIntent(all, func(i *intent) bool { return i.exit("trailing_stop") > 0 }):
+		l.trailed, l.mustTrail = 0, false
+	case watched:
+		l.trailed = l.tighter(l.trailed, price)
+		l.mustTrail = l.mustTrail || everyIntent(all, func(i *intent) bool {
+			return !slices.ContainsFunc(l.bases, func(base float64) bool { return !reached(i, l.trailed, base, slack) })
+		})
+	}
+	for _, base := range l.bases {
+		l.mayTrail = l.mayTrail || anyIntent(all, func(i *intent) bool { return reached(i, l.best, base, -slack) })
+	}
+	for _, base := range l.pastBases {
+		if !l.mayExit && anyIntent(all, func(i *intent) bool { return l.exitApplies(i, now, price, base, -slack) }) {
+			l.mayExit, l.mayExitAt = true, now
+		}
+	}
+}
+
+// mustExit reports whether an exit certainly applies.
+func (l *lot) mustExit(all []intent, now time.Duration, price float64) bool {
+	return everyIntent(all, func(i *intent) bool {
+		return !slices.ContainsFunc(l.bases, func(base float64) bool { return !l.exitApplies(i, now, price, base, slack) })
+	})
+}
+
+// add takes a purchase. Highs before it count for a trailing stop only if they have started it.
+func (l *lot) add(all []intent, quantity, price float64) {
+	l.average = (l.held*l.average + quantity*price) / (l.held + quantity)
+	l.held += quantity
+	l.bases, l.pastBases = []float64{l.average}, append(l.pastBases, l.average)
+	waits := func(i *intent) bool { return i.exit("trailing_stop") > 0 && i.exit("trailing_from") > 0 }
+	if !l.mustTrail && anyIntent(all, waits) {
+		l.trailed = 0
+	}
+	if l.best = l.tighter(l.best, price); !l.mayTrail && everyIntent(all, waits) {
+		l.best = price
+	}
+	if everyIntent(all, func(i *intent) bool { return i.script.stop > 0 }) {
+		l.ownStop = all[0].script.stop
+	}
+	for _, i := range all {
+		l.mayOwnStop = max(l.mayOwnStop, i.script.stop)
+	}
+}
+
+// reopen gives a perpetual's new position the exits of the one that its portfolio has closed for another weight. Unless that is
+// certain, it may also have its own.
+func (l *lot) reopen(previous *lot, certain bool) {
+	l.best, l.mayTrail, l.opened[0] = l.tighter(l.best, previous.best), previous.mayTrail, previous.opened[0]
+	l.pastBases, l.bases = append(l.pastBases, previous.pastBases...), append(l.bases, previous.bases...)
+	if certain {
+		l.bases, l.opened[1], l.trailed, l.mustTrail = previous.bases, previous.opened[1], previous.trailed, previous.mustTrail
+	}
+}

@@ -1,0 +1,154 @@
+package simulation_test
+
+import (
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"hedgehog/node/api"
+)
+
+// These methods tell the judge of the meanings that are no change of an intent.
+
+// exists reports whether the owner has certainly started a book, and not removed it.
+func (j *judge) exists(b *ownBook) (exists bool) {
+	j.observe(func() { exists = everyIntent(b.settled, func(i *intent) bool { return i.budget > 0 }) })
+	return exists
+}
+
+// holds reports whether a book holds coins that nothing may be selling.
+func (j *judge) holds(books []*ownBook) (holds bool) {
+	j.observe(func() {
+		for _, b := range books {
+			for _, l := range b.lots {
+				holds = holds || !l.mayExit && !l.mayPlan
+			}
+		}
+	})
+	return holds
+}
+
+// restart means "start again", which allows purchases after a pause or a sale at the exchange.
+func (j *judge) restart(books []*ownBook) {
+	j.observe(func() {
+		for _, b := range books {
+			b.pausedSince, b.abandonedFrom = 0, 0
+		}
+	})
+}
+
+// rebalance allows a portfolio to sell for new weights or a new budget.
+func (j *judge) rebalance(books []*ownBook) {
+	j.observe(func() {
+		for _, b := range books {
+			b.weighted, b.rebalancing = j.known(), j.known()+actBound
+		}
+	})
+}
+
+// orderSale is called before a command to sell. allow notes the reason in a position, and reports whether all of it is meant.
+// confirm takes whether the command was accepted.
+func (j *judge) orderSale(b *ownBook, allow func(number int, l *lot) bool) (confirm func(accepted bool)) {
+	var meant []*lot
+	mark := func() {
+		for number, l := range b.lots {
+			if allow(number, l) {
+				meant = append(meant, l)
+			}
+		}
+	}
+	j.observe(mark)
+	return func(accepted bool) {
+		j.observe(func() {
+			for _, l := range meant {
+				if j.active = j.now; accepted {
+					l.becomeDue(j.now, "the owner has ordered its sale")
+				}
+			}
+			mark() // a purchase can have filled meanwhile
+		})
+	}
+}
+
+// webhookAnswered takes the outcome of a webhook message. Nobody reads its answer, so a refusal needs an alert.
+func (j *judge) webhookAnswered(s *ownStrategy, err error) {
+	if refused, ok := errors.AsType[*api.StatusError](err); ok && (refused.Status == http.StatusBadRequest || refused.Status == http.StatusConflict) {
+		j.observe(func() { j.expect(dueIsSold, "a webhook message was refused", "signal refused", s.name) })
+	}
+}
+
+// resume restarts the loss limits.
+func (j *judge) resume() {
+	j.observe(func() {
+		settled := !slices.ContainsFunc(j.markets, func(m *ownMarket) bool { return j.now < max(m.moved, j.blindUntil)+stopOrderBound })
+		j.limits.resume(j.profit(), settled)
+	})
+}
+
+// sellOutside is called before the owner sells all coins of a symbol at the exchange.
+func (j *judge) sellOutside(m *ownMarket) {
+	j.observe(func() {
+		for _, b := range j.booksIn(m) {
+			if len(b.lots) > 0 && !m.untracked {
+				b.abandonedFrom = max(j.now, m.unwatchedUntil) + actBound
+				if !j.stands(0, m.name, "outside of Hedgehog") && !slices.ContainsFunc(slices.Collect(maps.Values(b.lots)), func(l *lot) bool { return l.mayExit || l.mayPlan }) {
+					j.expect(boughtAsAsked, "the owner has sold the coins of "+b.String()+" at the exchange", m.name)
+				}
+			}
+			for _, l := range b.lots { // the proceeds belong to the book
+				b.cash += l.held * m.price
+			}
+			clear(b.lots)
+		}
+		m.soldFor = !m.untracked
+		m.untracked, j.transfers, j.limits.unobservable = true, true, true
+	})
+}
+
+// untrack ends the rules about a symbol's single positions, before the owner buys what a restore will lose.
+func (j *judge) untrack(m *ownMarket) {
+	j.observe(func() {
+		m.untracked, m.soldFor = true, false
+		for _, b := range j.booksIn(m) {
+			if b.strategy.kind == manualOrders {
+				b.change(func(i *intent) { i.status = running }, false, 0)
+				b.abandonedFrom = 0
+			}
+		}
+	})
+}
+
+// unwatch notes that nodes may see no trades of a symbol for a time.
+func (j *judge) unwatch(m *ownMarket, d time.Duration) {
+	j.disturb(d)
+	j.observe(func() { m.unwatchedUntil, j.limits.unobservable = max(m.unwatchedUntil, j.now+d+failoverBound), true })
+}
+
+// restore is called before all nodes are replaced with those of a backup. The owner has been told what that loses.
+func (j *judge) restore(halted bool) {
+	var calm bool
+	j.observe(func() {
+		calm = j.now > max(j.disturbedUntil, j.unansweredUntil) && !slices.ContainsFunc(j.markets, func(m *ownMarket) bool { return m.untracked })
+	})
+	j.blind(outcomeWait + restartBound)
+	j.observe(func() {
+		if j.transfers, j.limits.unobservable, j.expected = true, true, nil; calm {
+			j.w.checks(figuresTrue)
+			j.calmFrom, j.calmUntil = j.now, j.blindUntil
+		}
+		for _, b := range j.books {
+			b.pausedSince, b.abandonedFrom = 0, 0
+			if b.strategy.kind == portfolio { // its latest exits and signals are lost
+				b.change(func(i *intent) { i.weight = 0.5 }, false, 0)
+			}
+			if halted {
+				b.change(func(i *intent) { i.halt = "halt" }, true, j.now)
+			}
+			for _, l := range b.lots {
+				l.trailed, l.mustTrail, l.due, l.closing = 0, false, 0, 0
+			}
+		}
+	})
+}

@@ -1,0 +1,5 @@
+package simulation_test
+
+import "hedgehog/strategy/mutanttest"
+
+var ownerMutants = mutanttest.Mutants{}

@@ -1,0 +1,121 @@
+package simulation_test
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	owner       = flag.Bool("owner", false, "let a random owner give commands, and judge by what the owner means")
+	keptActions = flag.String("keep", "", "with -owner and -seed: take only the actions with these numbers, such as 0,3,4")
+	shrinks     = flag.Bool("shrink", true, "with -owner: leave out the actions that a violation does not need")
+)
+
+// TestOwner runs the first histories of -owner.
+func TestOwner(t *testing.T) {
+	defer func(o bool, n int) { *owner, *seeds = o, n }(*owner, *seeds)
+	*owner, *seeds = true, 6
+	if *worker == "" {
+		startWorkers(t)
+	} else {
+		runWorkerSeeds(t)
+	}
+}
+
+// runOwner runs the history of a seed. If that breaks a rule, it returns the result of a short history that breaks the same one.
+func runOwner(t *testing.T, seed uint64, verbose io.Writer) result {
+	h := drawHistory(seed)
+	if *keptActions != "" {
+		h.actions = slices.DeleteFunc(h.actions, func(a action) bool { return !slices.Contains(strings.Split(*keptActions, ","), fmt.Sprint(a.number)) })
+	}
+	*okx, *perpetuals = h.okx, h.perpetuals
+	r := runWorld(t, seed, verbose, h.run)
+	if len(r.violations) > 0 && *shrinks && verbose == nil {
+		h, r = shrink(h, r, func(h history) result { return runWorld(t, seed, nil, h.run) })
+	}
+	var numbers []string
+	for _, a := range h.actions {
+		numbers = append(numbers, fmt.Sprint(a.number))
+	}
+	if r.replay = fmt.Sprintf("-owner -seed %d -keep %s", seed, strings.Join(numbers, ",")); len(r.violations) > 0 {
+		r.violations = append(r.violations[:1], h.describe()...)
+	}
+	return r
+}
+
+// shrink leaves out ever smaller runs of actions, as long as the history breaks the same rule first.
+func shrink(h history, failed result, run func(history) result) (history, result) {
+	rule, _, _ := strings.Cut(failed.violations[0], ":")
+	for size := max(len(h.actions)/2, 1); size > 0; size /= 2 {
+		for end := len(h.actions); end > 0; end -= size {
+			shorter := h
+			shorter.actions = slices.Delete(slices.Clone(h.actions), max(end-size, 0), end)
+			if r := run(shorter); len(r.violations) > 0 && strings.HasPrefix(r.violations[0], rule+":") {
+				h, failed = shorter, r
+			}
+		}
+	}
+	return h, failed
+}
+
+func TestFailedHistoryShrinksToTheActionsThatItNeeds(t *testing.T) {
+	var h history
+	for n := range 20 {
+		h.actions = append(h.actions, action{number: n})
+	}
+	run := func(h history) (r result) {
+		has := func(n int) bool { return slices.ContainsFunc(h.actions, func(a action) bool { return a.number == n }) }
+		if has(3) && has(11) {
+			r.violations = []string{"stops-hold: the rule that failed first"}
+		} else if has(7) {
+			r.violations = []string{"figures-true: another rule"}
+		}
+		return r
+	}
+	if h, _ = shrink(h, run(h), run); len(h.actions) != 2 || h.actions[0].number != 3 || h.actions[1].number != 11 {
+		t.Errorf("actions %+v, want 3 and 11", h.actions)
+	}
+}
+
+// routesWithoutTrading are the routes other than GET that change neither orders nor what protects positions.
+var routesWithoutTrading = []string{
+	"POST /replay", "POST /scripts/check", "POST /previews", "POST /previews/weights", "POST /backtests", "DELETE /backtests/{id}", // research
+	"POST /searches", "DELETE /searches/{id}", "POST /history/fetch", "POST /history/downloads", "DELETE /history/downloads/{symbol}", "POST /history/files",
+	"POST /session", "DELETE /session", "POST /tokens", "DELETE /tokens/{name}", "POST /cluster/invite", "POST /cluster/rotate-secret", // access
+	"POST /cluster/remove", "POST /cluster/readmit", "POST /drill", // to symbols, these are a node that is drained, joins or is killed
+}
+
+func TestEveryRouteThatChangesTradingIsAnActionOfTheOwner(t *testing.T) {
+	description, err := os.ReadFile("../api/openapi.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	known := slices.Clone(routesWithoutTrading)
+	for _, k := range actionKinds() {
+		known = append(known, k.routes...)
+	}
+	var path string
+	var routes []string
+	for _, m := range regexp.MustCompile(`(?m)^  '?/api/v1(\S+?)'?:$|^    (post|put|patch|delete):$`).FindAllStringSubmatch(string(description), -1) {
+		if path = cmp.Or(m[1], path); m[2] != "" {
+			routes = append(routes, strings.ToUpper(m[2])+" "+path)
+		}
+	}
+	for _, route := range routes {
+		if !slices.Contains(known, route) {
+			t.Errorf("%s is no action of the owner: add one to owner_actions_test.go, or list it in routesWithoutTrading", route)
+		}
+	}
+	for _, route := range known {
+		if !slices.Contains(routes, route) {
+			t.Errorf("the API has no route %s", route)
+		}
+	}
+}
