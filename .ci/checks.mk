@@ -1,13 +1,13 @@
 # The parts of make check and make nightly, and the measurements. The Makefile includes this file.
 
 .PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
-  simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals matrix seeds seeds-binance seeds-okx \
-  seeds-pairs seeds-perpetuals seeds-faults mutants soak lasting lasting-faults faults failover bench bench-age bench-cost bench-peers FORCE
+  simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-owner matrix seeds seeds-binance \
+  seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-faults mutants soak lasting lasting-faults faults failover bench bench-age bench-cost bench-peers FORCE
 
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
 check-computed: FROM = 4 # make test runs the first three
-check-computed: format lint vulnerabilities page-check matrix simulate simulate-okx simulate-lasting simulate-signals simulate-pairs
+check-computed: format lint vulnerabilities page-check matrix simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-owner
 check-timed: build test test-slow race check-system
 # The fault runner has time limits, so it shares the machine with no other cluster.
 check-system: faults
@@ -78,7 +78,7 @@ OKX     ?= false
 LASTING ?= false
 SIGNALS ?= false
 PAIRS   ?= 4
-simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals matrix: bin/simulation.test
+simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-owner matrix: bin/simulation.test
 simulate: ## run clusters in the simulation, of the seeds FROM (1) to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals
 	$(SIMULATE) -okx=$(OKX) -lasting=$(LASTING) -signals=$(SIGNALS) -from $(FROM) -seeds $(SEEDS)
 ifneq ($(SIGNALS),true)
@@ -101,6 +101,10 @@ simulate-pairs: ## test protections under two faults, with PAIRS (4) seeds in ea
 	$(SIMULATE) -pairs -seeds $(PAIRS)
 	$(SIMULATE) -pairs -okx -seeds $(PAIRS)
 
+OWNER ?= 100
+simulate-owner: ## let a random owner give commands, in the histories up to OWNER (100)
+	$(SIMULATE) -test.timeout 0 -owner -from $(FROM) -seeds $(OWNER)
+
 simulate-perpetuals: ## paper trade perpetuals: SEEDS (300) with failovers, and all their rows of the matrix
 	$(SIMULATE) -perpetuals -seeds $(SEEDS)
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -perpetuals
@@ -111,7 +115,7 @@ matrix: ## test every protection under every fault, in both protocols
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -perpetuals -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
 
 # The parts of make nightly take at most 20 minutes each on two cores.
-seeds: seeds-binance seeds-okx seeds-pairs seeds-perpetuals seeds-faults ## run the seeds of make nightly: the next five targets
+seeds: seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-faults ## run the seeds of make nightly: the next six targets
 
 seeds-binance: ## 100 seeds in Binance's protocol, 52 with lasting faults, and 100 with signals
 seeds-okx: ## the same in OKX's protocol
@@ -120,6 +124,9 @@ seeds-binance seeds-okx:
 	$(MAKE) simulate OKX=$(OKX) SEEDS=100
 	$(MAKE) simulate OKX=$(OKX) SEEDS=52 LASTING=true
 	$(MAKE) simulate OKX=$(OKX) SEEDS=100 SIGNALS=true
+
+seeds-owner: ## 4,000 histories of the random owner
+	$(MAKE) simulate-owner OWNER=4000
 
 seeds-pairs: ## 500 seeds in each protocol, with protections under two faults
 	$(MAKE) simulate-pairs PAIRS=500

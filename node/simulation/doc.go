@@ -69,6 +69,16 @@
 //   - rests: an exit that can be an order at the exchange is one, and a sale that fails does not take it away.
 //   - no-false-alarm: under a harmless fault, no critical alert names the symbol.
 //
+// # The random owner
+//
+// With -owner, a seed is a history of commands, price moves and faults ("owner:" in the timeline). A failure prints the actions that
+// it needs, and a command with -keep that repeats only these.
+//
+// To add a command, add an actionKind to owner_actions_test.go. Its function sends the command, and tells the judge what the owner
+// means: usually a change of the book's intent (owner_intent_test.go). While a command is on its way or has no answer, several
+// intents may be in force. The judge builds its own positions from the journal (owner_lot_test.go), and applies the rules in
+// owner_rules_test.go. A new command should need no new rule.
+//
 // # Faults that last
 //
 // The faults of a usual run end within seconds, so no rule about time can fail because of them.

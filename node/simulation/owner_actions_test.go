@@ -32,7 +32,7 @@ func ofKinds(kinds ...strategyKind) func(*history, *ownStrategy) bool {
 }
 
 func actionKinds() []actionKind {
-	always := func(*history, *ownStrategy) bool { return true }
+	anyone := func(*history, *ownStrategy) bool { return true }
 	spot := func(h *history, _ *ownStrategy) bool { return !h.perpetuals }
 	withFaults := func(h *history, _ *ownStrategy) bool { return h.faults }
 	withScript := func(_ *history, s *ownStrategy) bool { return s.hasScript() }
@@ -41,23 +41,23 @@ func actionKinds() []actionKind {
 	return []actionKind{
 		{3, true, settings, ofKinds(builtIn, scripted, portfolio, rotating), drawStart},
 		{8, true, []string{"POST /orders", "PATCH /symbols/{symbol}"}, ofKinds(manualOrders), drawPurchase},
-		{7, false, settings, always, drawExits},
+		{7, false, settings, anyone, drawExits},
 		{2, false, settings, ofKinds(builtIn, scripted, portfolio, rotating), drawOtherSettings},
 		{7, false, settings, withScript, drawVersion},
-		{3, false, append(symbols, "POST /baskets/{name}/stop", "POST /positions/close"), always, drawStop},
+		{3, false, append(symbols, "POST /baskets/{name}/stop", "POST /positions/close"), anyone, drawStop},
 		{6, false, []string{"POST /orders"}, ofKinds(manualOrders), drawSale},
-		{2, false, []string{"POST /positions/close", "POST /orders/cancel", "POST /reconcile"}, always, drawClose},
+		{2, false, []string{"POST /positions/close", "POST /orders/cancel", "POST /reconcile"}, anyone, drawClose},
 		{14, false, []string{"POST /baskets/{name}/signals", "POST /baskets/{name}/secret"}, ofKinds(portfolio), drawSignal},
-		{2, false, []string{"POST /halt", "POST /halt/unclaimed"}, always, drawHalt},
-		{3, false, []string{"PUT /limits"}, always, drawLimits},
+		{2, false, []string{"POST /halt", "POST /halt/unclaimed"}, anyone, drawHalt},
+		{3, false, []string{"PUT /limits"}, anyone, drawLimits},
 		{2, false, nil, spot, drawAtExchange},
-		{2, false, append(symbols, "DELETE /strategies/{name}", "POST /allow-real-money", "POST /cluster/assign"), always, drawUnrelated},
+		{2, false, append(symbols, "DELETE /strategies/{name}", "POST /allow-real-money", "POST /cluster/assign"), anyone, drawUnrelated},
 		{4, false, []string{"POST /reconcile", "POST /positions/close"}, func(h *history, _ *ownStrategy) bool { return h.bnb }, drawFeeCoins},
-		{18, false, nil, always, drawMove},
+		{18, false, nil, anyone, drawMove},
 		{4, false, nil, func(_ *history, s *ownStrategy) bool {
 			return s.hasScript() || s.base == "trend" || s.base == "reversion"
 		}, drawCandle},
-		{1, false, nil, always, drawRestart},
+		{1, false, nil, anyone, drawRestart},
 		{12, false, nil, withFaults, drawFault},
 		{2, false, []string{"POST /cluster/pin", "POST /cluster/drain", "POST /cluster/undrain", "POST /cluster/rebalance", "POST /cluster/transfer-leader"}, withFaults, drawHandover},
 		{2, false, []string{"POST /halt", "POST /orders", "POST /positions/adopt", "POST /positions/release"},

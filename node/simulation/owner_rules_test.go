@@ -62,19 +62,20 @@ func (j *judge) waits() bool {
 func (b *ownBook) String() string { return b.strategy.name + " in " + b.market.name }
 
 // stands reports whether the owner has an alert with all the words that came at a time or later, and no message that it has ended.
+// Of several alerts with the same kind and symbol, the others end first.
 func (j *judge) stands(since time.Duration, words ...string) bool {
-	open := make(map[string]int) // by kind and symbol
+	open, wanted := make(map[string]int), make(map[string]int) // by kind and symbol
 	for _, l := range j.alerts() {
 		state, rest, _ := strings.Cut(l.text, ": ")
-		name := rest[:strings.IndexAny(rest+":", ":,(")]
-		switch name = strings.TrimSpace(name); {
-		case state == "Solved", state == "No longer due":
+		name := strings.TrimSpace(rest[:strings.IndexAny(rest+":", ":,(")])
+		if state == "Solved" || state == "No longer due" {
 			open[name] = max(open[name]-1, 0)
-		case l.at >= since && !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(l.text, word) }):
-			open[name]++
+			wanted[name] = min(wanted[name], open[name])
+		} else if open[name]++; l.at >= since && !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(l.text, word) }) {
+			wanted[name]++
 		}
 	}
-	return slices.ContainsFunc(slices.Collect(maps.Values(open)), func(n int) bool { return n > 0 })
+	return slices.ContainsFunc(slices.Collect(maps.Values(wanted)), func(n int) bool { return n > 0 })
 }
 
 // checkSale applies dueIsSold to a position.

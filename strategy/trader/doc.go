@@ -21,6 +21,11 @@
 // explains them. planner.wantedOrders returns the orders that should rest at the exchange for them, and planner.converge
 // places and cancels the difference. In a backtest on candles, an estimate defers what the invented prices must not cause.
 //
+// # Due sales
+//
+// A plan describes the present, but a market sale is a decision. planner.keepDue stores it in the position, and it is repeated until
+// it is done, whatever the strategy plans later.
+//
 // # Order states
 //
 // A client order id is used once. An order is committed to the replicated log as pending before it is sent, so the next

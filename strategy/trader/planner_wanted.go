@@ -108,6 +108,11 @@ func (pl *planner) reviseLimit(want *restingOrder, p *position) {
 			want.limit = target
 			return
 		}
+		// A position has one take-profit. A purchase need not change its price, but it has to grow.
+		if free := p.unsold(nil); pl.sellable(free) && !pl.saleWaits(p) && (!want.hasStop || pl.canFollow(p, o)) {
+			want.quantity = want.quantity.Add(pl.market.Symbol.FloorQuantity(free))
+			return
+		}
 	}
 	if want.hasStop {
 		pl.reviseStop(want, p)

@@ -49,6 +49,7 @@ export const exitNames: Record<NonNullable<Position["exit"]>, string> = {
   halt: "halt",
   liquidation: "liquidation",
   exchange: "exchange",
+  elsewhere: "sold elsewhere",
 };
 
 /** Returns the cost of what a position holds. */
