@@ -52,6 +52,7 @@ export const reasons: Record<ClosedPosition["reason"], string> = {
   halt: "Halt",
   liquidation: "Liquidation",
   exchange: "Exchange",
+  elsewhere: "Sold elsewhere",
 };
 
 const fieldOf = (name: string) => [budget, leverage, ...exits, slippage].find((f) => f.name === name);
