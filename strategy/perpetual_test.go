@@ -88,3 +88,32 @@ func TestLeverageLowersTheMinimumBudget(t *testing.T) {
 		}
 	}
 }
+
+// Long 20 at 100 with leverage 5 pays 40 of funding, and closes 15. The other 5 have a margin of 100, and have paid 10 of the funding.
+func TestMarginStopCountsOnlyTheFundingOfOpenContracts(t *testing.T) {
+	d, symbol := strategytest.D, strategytest.Market("100").Symbol
+	p := &strategy.Position{Terms: strategy.Terms{Leverage: 5}}
+	p.Apply(&exchange.Fill{Side: exchange.Buy, Price: d("100"), Quantity: d("20"), Time: 1}, &symbol)
+	p.Fund(2, d("-40"), &symbol)
+	p.Apply(&exchange.Fill{Side: exchange.Sell, Price: d("100"), Quantity: d("15"), Time: 3}, &symbol)
+	if p.Fund(4, d("-5"), &symbol); p.MarginStop.String() != "93" { // a loss of 35 and funding of 15 are half of the margin
+		t.Errorf("margin stop at %s, want 93", p.MarginStop)
+	}
+}
+
+func TestReopenedPositionKeepsItsExits(t *testing.T) {
+	d, symbol := strategytest.D, strategytest.Market("100").Symbol
+	var p *strategy.Position
+	for i, price := range []string{"100", "96", "94"} {
+		next := &strategy.Position{Terms: strategy.Terms{Leverage: 5}}
+		if p != nil {
+			next.Origin = p.PassOn()
+		}
+		p = next
+		p.Apply(&exchange.Fill{Side: exchange.Buy, Price: d(price), Quantity: d("10"), Time: exchange.Micros(1 + i)}, &symbol)
+	}
+	exits := &strategy.Exits{StopLoss: d("0.07"), TakeProfit: d("0.1"), TrailingStop: d("0.2")}
+	if got, want := fmt.Sprint(p.StopLoss(exits), p.TakeProfit(exits, 3), p.TrailingStop(exits, p.High), p.MarginStop, int(p.AgeFrom())), "93 110 80 90 1"; got != want {
+		t.Errorf("stop-loss, take-profit, trailing stop, margin stop and start of the age: %s, want %s", got, want)
+	}
+}

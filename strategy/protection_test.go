@@ -61,3 +61,43 @@ func TestProtectionNamesThePriceBand(t *testing.T) {
 		}
 	}
 }
+
+func TestExchangeProtectsOnlyAtThePriceThatIsShown(t *testing.T) {
+	number := decimal.RequireFromString
+	rules := exchange.Symbol{Filters: exchange.Filters{TickSize: number("0.01"), StepSize: number("0.001")}}
+	p := strategy.Position{Bought: number("1"), Held: number("1"), Cost: number("100"), High: number("100")}
+	p.Orders = []strategy.Order{{State: strategy.Open, Order: exchange.Order{Side: exchange.Sell, Type: exchange.StopLoss, OriginalQuantity: p.Held, StopPrice: number("90")}}}
+	for reason, exits := range map[string]strategy.Exits{
+		"":                              {StopLoss: number("0.1"), TrailingStop: number("0.2")},
+		"the stop order is still at 90": {StopLoss: number("0.05")},
+		"the node watches the trailing stop at 97; the stop order is at 90": {StopLoss: number("0.1"), TrailingStop: number("0.03")},
+	} {
+		got := p.Protection(&strategy.Settings{Status: strategy.On, Exits: exits}, &rules, p.Held, decimal.Zero, 0, "")
+		if got.Reason != reason || (got.State == strategy.ProtectedByExchange) != (reason == "") {
+			t.Errorf("%+v, want the reason %q", got, reason)
+		}
+	}
+}
+
+func TestLooserStopsAreDescribed(t *testing.T) {
+	number := decimal.RequireFromString
+	exits := func(loss, trailing, from string) *strategy.Exits {
+		return &strategy.Exits{StopLoss: number(loss), TrailingStop: number(trailing), TrailingFrom: number(from)}
+	}
+	p := strategy.Position{Bought: number("1"), Held: number("1"), Cost: number("100"), High: number("100")}
+	for _, tt := range []struct {
+		before, after *strategy.Exits
+		want          string
+	}{
+		{exits("0.1", "0", "0"), exits("0.05", "0.2", "0"), ""},
+		{exits("0.05", "0", "0"), exits("0.3", "0", "0"), "has its stop at 70 instead of 95"},
+		{exits("0.05", "0", "0"), exits("0", "0.02", "0.1"), "loses its stop at 95"},
+		{exits("0.05", "0", "0"), exits("0", "0.02", "0"), "has a wider stop-loss, or none"},
+		{exits("0.05", "0.2", "0"), exits("0.05", "0", "0"), "loses its trailing stop"},
+		{exits("0", "0.02", "0.1"), exits("0", "0.02", "0.2"), "has a wider trailing stop, or one that starts later"},
+	} {
+		if got := p.LooserStop(tt.before, tt.after, &exchange.Symbol{Filters: exchange.Filters{TickSize: number("0.01")}}); got != tt.want {
+			t.Errorf("from %+v to %+v: %q, want %q", tt.before, tt.after, got, tt.want)
+		}
+	}
+}

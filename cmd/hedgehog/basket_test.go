@@ -80,6 +80,17 @@ func TestStartSendsOnlyWhatIsGivenAndWaitsForTheMembers(t *testing.T) {
 	}
 }
 
+func TestBasketSettingsSendNoStart(t *testing.T) {
+	node, b := commandtest.NewNode(t), trendBasket()
+	b.Warnings = []string{"a stop is looser"}
+	node.Answers["PATCH /api/v1/baskets/{name}"], node.Answers["/api/v1/baskets"] = b, []api.Basket{trendBasket()}
+	commandtest.CheckGolden(t, "basket/one", programtest.MustRun(t, "basket", "settings", "trend", "--node", node.URL))
+	r := programtest.Run(t.Context(), "basket", "settings", "trend", "--stop-loss", "5%", "--node", node.URL)
+	if want := []string{`PATCH /api/v1/baskets/trend {"trading":{"stop_loss":"0.05"}}`}; !slices.Equal(node.Changes, want) || r.Stderr != "warning: a stop is looser\n" {
+		t.Errorf("it sends %q and ends with %+v, want %q and the warning", node.Changes, r, want)
+	}
+}
+
 func TestBasketStop(t *testing.T) {
 	node := commandtest.NewNode(t)
 	node.Answers["POST /api/v1/baskets/{name}/stop"] = api.Basket{Name: "trend", Status: api.BasketStopping}

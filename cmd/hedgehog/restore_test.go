@@ -57,7 +57,7 @@ func TestRestoreANodeFromItsBackups(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "new")
 	args := []string{"restore", backups, "--data-dir", dir, "--name", "n2"}
 	said := programtest.MustRun(t, args...)
-	for _, want := range []string{"by node n1\n", "strategies on   1\n", "Nothing changed yet.", "Stop all nodes", "--yes"} {
+	for _, want := range []string{"by node n1\n", "strategies on   1\n", "Nothing changed yet.", "Stop all nodes", "--yes", "after the backup are lost", "--halt"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("it says %q, want %q in it", said, want)
 		}
@@ -68,7 +68,7 @@ func TestRestoreANodeFromItsBackups(t *testing.T) {
 		Node, Exchange string
 		Trading        int
 	}
-	commandtest.MustDecode(t, programtest.MustRun(t, append(args, "--yes", "--json")...), &done)
+	commandtest.MustDecode(t, programtest.MustRun(t, append(args, "--yes", "--halt", "--json")...), &done)
 	if !done.Restored || done.WrittenBy != "n1" || done.Node != "n2" || done.Trading != 1 || done.Exchange != "sim" {
 		t.Errorf("restored %+v", done)
 	}
@@ -77,6 +77,9 @@ func TestRestoreANodeFromItsBackups(t *testing.T) {
 	_, url = start(t, "--data-dir", dir) // as n2
 	if settings := programtest.MustRun(t, "trade", "list", "--node", url); !strings.Contains(settings, "123") {
 		t.Errorf("the restored settings are %q, want the budget 123", settings)
+	}
+	if status := programtest.Run(t.Context(), "status", "--node", url).Stdout; !strings.Contains(status, "halted by the restore") {
+		t.Errorf("the status is %q, want a halt", status)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/alerts/telegramtest"
 	"hedgehog/node/api"
+	"hedgehog/strategy"
 )
 
 func issue(s api.Severity, kind, symbol string) api.Issue {
@@ -47,6 +48,28 @@ func TestIssuesAreReportedAndSolved(t *testing.T) {
 		time.Sleep(watchEvery)
 		w.check(head + "CRITICAL: new version: check it")
 		w.check("")
+	})
+}
+
+func TestEachPositionHasItsOwnAlertAndIsSolvedOnlyOnceSold(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.cluster.positions = []*strategy.Position{{Symbol: "XRPUSDT", Book: "grid", Number: 2}}
+		defer w.lead()()
+		var issues []api.Issue
+		for _, kind := range []string{"liquidation", "not sold"} {
+			for _, subject := range []string{"grid/1", "grid/2"} {
+				issues = append(issues, api.Issue{Severity: api.Critical, Kind: kind, Symbol: "XRPUSDT", Subject: subject, Text: subject})
+				w.cluster.setIssues(issues...)
+				time.Sleep(watchEvery)
+				w.check(head + "CRITICAL: " + kind + " XRPUSDT: " + subject)
+			}
+		}
+		time.Sleep(10 * time.Minute)
+		w.cluster.setIssues()
+		time.Sleep(settleTime + watchEvery)
+		w.check(head + "Solved: not sold XRPUSDT, grid/1 (00:00 to 00:10 UTC)\n" +
+			"No longer due: not sold XRPUSDT, grid/2 (00:00 to 00:10 UTC). The position may still be open: check 'hedgehog positions'.")
 	})
 }
 

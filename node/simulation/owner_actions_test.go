@@ -19,8 +19,9 @@ import (
 
 // actionKind is something that an owner does, or that happens to one.
 type actionKind struct {
-	weight int // how often it is drawn
-	starts bool
+	weight int      // how often it is drawn
+	starts bool     // it can be a strategy's first action
+	market bool     // it moves a price
 	routes []string // all that it may call, apart from GET
 	fits   func(*history, *ownStrategy) bool
 	// draw returns what the owner means, and the function that does it.
@@ -38,30 +39,32 @@ func actionKinds() []actionKind {
 	withScript := func(_ *history, s *ownStrategy) bool { return s.hasScript() }
 	settings := []string{"PATCH /symbols/{symbol}", "POST /symbols/start", "PATCH /baskets/{name}", "POST /baskets/{name}/start", "POST /strategies"}
 	symbols := []string{"PATCH /symbols/{symbol}", "PATCH /symbols"}
+	usesCandles := func(_ *history, s *ownStrategy) bool {
+		return s.hasScript() || s.base == "trend" || s.base == "reversion"
+	}
+	configured := ofKinds(builtIn, scripted, portfolio, rotating)
 	return []actionKind{
-		{3, true, settings, ofKinds(builtIn, scripted, portfolio, rotating), drawStart},
-		{8, true, []string{"POST /orders", "PATCH /symbols/{symbol}"}, ofKinds(manualOrders), drawPurchase},
-		{7, false, settings, anyone, drawExits},
-		{2, false, settings, ofKinds(builtIn, scripted, portfolio, rotating), drawOtherSettings},
-		{7, false, settings, withScript, drawVersion},
-		{3, false, append(symbols, "POST /baskets/{name}/stop", "POST /positions/close"), anyone, drawStop},
-		{6, false, []string{"POST /orders"}, ofKinds(manualOrders), drawSale},
-		{2, false, []string{"POST /positions/close", "POST /orders/cancel", "POST /reconcile"}, anyone, drawClose},
-		{14, false, []string{"POST /baskets/{name}/signals", "POST /baskets/{name}/secret"}, ofKinds(portfolio), drawSignal},
-		{2, false, []string{"POST /halt", "POST /halt/unclaimed"}, anyone, drawHalt},
-		{3, false, []string{"PUT /limits"}, anyone, drawLimits},
-		{2, false, nil, spot, drawAtExchange},
-		{2, false, append(symbols, "DELETE /strategies/{name}", "POST /allow-real-money", "POST /cluster/assign"), anyone, drawUnrelated},
-		{4, false, []string{"POST /reconcile", "POST /positions/close"}, func(h *history, _ *ownStrategy) bool { return h.bnb }, drawFeeCoins},
-		{18, false, nil, anyone, drawMove},
-		{4, false, nil, func(_ *history, s *ownStrategy) bool {
-			return s.hasScript() || s.base == "trend" || s.base == "reversion"
-		}, drawCandle},
-		{1, false, nil, anyone, drawRestart},
-		{12, false, nil, withFaults, drawFault},
-		{2, false, []string{"POST /cluster/pin", "POST /cluster/drain", "POST /cluster/undrain", "POST /cluster/rebalance", "POST /cluster/transfer-leader"}, withFaults, drawHandover},
-		{2, false, []string{"POST /halt", "POST /orders", "POST /positions/adopt", "POST /positions/release"},
-			func(h *history, _ *ownStrategy) bool { return h.faults && !h.perpetuals }, drawRestore},
+		{weight: 3, fits: configured, draw: drawStart, routes: settings, starts: true},
+		{weight: 8, fits: ofKinds(manualOrders), draw: drawPurchase, routes: []string{"POST /orders", "PATCH /symbols/{symbol}"}, starts: true},
+		{weight: 7, fits: anyone, draw: drawExits, routes: settings},
+		{weight: 2, fits: configured, draw: drawOtherSettings, routes: settings},
+		{weight: 7, fits: withScript, draw: drawVersion, routes: settings},
+		{weight: 3, fits: anyone, draw: drawStop, routes: append(symbols, "POST /baskets/{name}/stop", "POST /positions/close")},
+		{weight: 8, fits: ofKinds(manualOrders), draw: drawSale, routes: []string{"POST /orders"}},
+		{weight: 2, fits: anyone, draw: drawClose, routes: []string{"POST /positions/close", "POST /orders/cancel", "POST /reconcile"}},
+		{weight: 14, fits: ofKinds(portfolio), draw: drawSignal, routes: []string{"POST /baskets/{name}/signals", "POST /baskets/{name}/secret"}},
+		{weight: 2, fits: anyone, draw: drawHalt, routes: []string{"POST /halt", "POST /halt/unclaimed"}},
+		{weight: 4, fits: anyone, draw: drawLimits, routes: []string{"PUT /limits"}},
+		{weight: 2, fits: spot, draw: drawAtExchange},
+		{weight: 2, fits: anyone, draw: drawUnrelated, routes: append(symbols, "DELETE /strategies/{name}", "POST /allow-real-money", "POST /cluster/assign")},
+		{weight: 4, fits: func(h *history, _ *ownStrategy) bool { return h.bnb }, draw: drawFeeCoins, routes: []string{"POST /reconcile", "POST /positions/close"}},
+		{weight: 1, fits: spot, draw: drawRestore, routes: []string{"POST /halt", "POST /orders", "POST /positions/adopt", "POST /positions/release"}},
+		{weight: 6, fits: anyone, draw: drawMove, market: true},
+		{weight: 3, fits: usesCandles, draw: drawCandle, market: true},
+		{weight: 1, fits: anyone, draw: drawRestart},
+		{weight: 16, fits: withFaults, draw: drawFault},
+		{weight: 2, fits: withFaults, draw: drawHandover,
+			routes: []string{"POST /cluster/pin", "POST /cluster/drain", "POST /cluster/undrain", "POST /cluster/rebalance", "POST /cluster/transfer-leader"}},
 	}
 }
 
@@ -342,7 +345,10 @@ func drawPurchase(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 }
 
 func drawSale(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
-	quantity, factor := pick(d, "", "", "2"), pick(d, 0, 0, 1.07)
+	quantity, factor := pick(d, "", "2"), pick(d, 0, 1.07, 1.4)
+	if d.oneIn(3) {
+		quantity, factor = "", 0
+	}
 	return fmt.Sprintf("sell %q of the manual coins at %v times the price", quantity, factor), func(r *ownerRun) {
 		b := r.judge.booksOf(s)[0]
 		order := fields{"symbol": b.market.name, "side": "SELL", "request_id": r.requestID()}
@@ -442,7 +448,7 @@ func (r *ownerRun) halt(level string) bool {
 
 func drawLimits(d *dice, _ *ownStrategy) (string, func(*ownerRun)) {
 	limits := pick(d, map[string]float64{"daily_loss": 30, "drawdown": 50}, map[string]float64{"daily_loss": 30, "drawdown": 50},
-		map[string]float64{"drawdown": 50}, map[string]float64{"daily_loss": 30}, map[string]float64{"budget": 800}, nil)
+		map[string]float64{"drawdown": 50}, map[string]float64{"drawdown": 50}, map[string]float64{"daily_loss": 30}, map[string]float64{"budget": 800}, nil)
 	return fmt.Sprintf("set the limits %v", limits), func(r *ownerRun) {
 		r.judge.observe(func() { r.judge.limits.set(limits) })
 		body := fields{"assets": fields{"USDT": exitFlags(limits).fields()}}
@@ -500,13 +506,17 @@ func drawUnrelated(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 }
 
 func drawMove(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
-	symbol, factor := pick(d, s.symbols...), pick(d, 0.72, 0.9, 0.93, 0.97, 0.97, 1.03, 1.08, 1.08, 1.12, 1.3)
-	return fmt.Sprintf("the price of %s changes by the factor %v", ownerCoins[symbol], factor), func(r *ownerRun) {
-		price, _ := r.judge.price(r.symbols[symbol])
-		if price *= factor; price < 50 || price > 170 {
+	symbol, factor, returns := pick(d, s.symbols...), pick(d, 0.72, 0.9, 0.9, 0.93, 0.97, 1.03, 1.08, 1.08, 1.08, 1.12, 1.3), d.oneIn(4)
+	return fmt.Sprintf("the price of %s changes by the factor %v; only for half a minute: %t", ownerCoins[symbol], factor, returns), func(r *ownerRun) {
+		before, _ := r.judge.price(r.symbols[symbol])
+		price := math.Round(before*factor*100) / 100
+		if price < 50 || price > 170 {
 			price = 100
 		}
-		r.move(r.symbols[symbol], math.Round(price*100)/100)
+		if r.move(r.symbols[symbol], price); returns {
+			r.pass(30 * time.Second)
+			r.move(r.symbols[symbol], before)
+		}
 	}
 }
 
@@ -609,7 +619,7 @@ func drawHandover(d *dice, _ *ownStrategy) (string, func(*ownerRun)) {
 const restoreMeaning = "restore a backup"
 
 func drawRestore(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
-	after := pick(d, "the price falls", "the price falls", "the owner halts and sells", "the owner buys and adopts", "the owner buys and releases")
+	after := pick(d, "the price falls", "the price falls", "the owner halts and sells", "the owner halts and sells", "the owner buys and adopts", "the owner buys and releases")
 	return restoreMeaning + ", after which " + after, func(r *ownerRun) {
 		if r.faulty.Wait(); r.restored {
 			return

@@ -104,15 +104,28 @@ func drawHistory(seed uint64) history {
 			add(&kinds[slices.IndexFunc(kinds, func(k actionKind) bool { return k.starts && k.fits(&h, s) })], s)
 		}
 	}
-	for range 10 + d.IntN(6) {
-		s := pick(d, h.strategies...)
+	for i := range kinds { // each owner has habits
+		kinds[i].weight *= pick(d, 1, 1, 1, 4)
+	}
+	draw := func(s *ownStrategy, wanted func(*actionKind) bool) *actionKind {
 		var choices []*actionKind
 		for i := range kinds {
-			if kinds[i].fits(&h, s) {
-				choices = append(choices, slices.Repeat([]*actionKind{&kinds[i]}, kinds[i].weight)...)
+			if k := &kinds[i]; k.fits(&h, s) && wanted(k) {
+				choices = append(choices, slices.Repeat([]*actionKind{k}, k.weight)...)
 			}
 		}
-		add(pick(d, choices...), s)
+		return pick(d, choices...)
+	}
+	// After an action the market often moves, and the owner often has second thoughts.
+	for count := 12 + d.IntN(6); len(h.actions) < count; {
+		s := pick(d, h.strategies...)
+		k := draw(s, func(*actionKind) bool { return true })
+		if add(k, s); !d.oneIn(3) {
+			add(draw(s, func(k *actionKind) bool { return k.market }), s)
+		}
+		if len(k.routes) > 0 && d.oneIn(2) {
+			add(k, s)
+		}
 	}
 	return h
 }
@@ -184,6 +197,9 @@ func (h history) run(w *world) error {
 	}
 	return r.play(func() {
 		for r.now() < ownerStart-time.Minute {
+			for _, symbol := range r.symbols[:len(ownerCoins)] { // a basket leaves out stablecoins
+				r.trade(symbol, 103)
+			}
 			r.repeatPrices()
 			time.Sleep(time.Minute)
 		}

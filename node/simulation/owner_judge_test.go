@@ -57,6 +57,7 @@ type ownBook struct {
 	rebalancing   time.Duration // until when a portfolio may sell for that command
 	pausedSince   time.Duration // 0: it is not paused
 	abandonedFrom time.Duration // when it must have noticed the owner's sale at the exchange; 0: there was none since its start
+	abandoned     []int         // the lots whose coins that sale took
 }
 
 // ownOrder is an open order of a book.
@@ -268,11 +269,9 @@ func (j *judge) record(e sim.JournalEntry) {
 		b.cash += cash
 		switch {
 		case e.Event == sim.JournalOrder:
-			if j.orders[e.ClientOrderID] = (ownOrder{b, id.Lot, e}); id.Side == exchange.Buy {
-				j.checkPurchase(b, false)
-			}
+			j.ordered(b, id, e)
 		case e.Event == sim.JournalFill && id.Side == exchange.Buy:
-			j.bought(b, id.Lot, &e, math.Abs(quantity))
+			j.bought(b, id, &e, math.Abs(quantity))
 		case e.Event == sim.JournalFill:
 			j.sold(b, id, &e)
 		}
@@ -303,11 +302,25 @@ func (j *judge) book(m *ownMarket, e *sim.JournalEntry) (quantity, cash float64)
 	return quantity, cash
 }
 
-func (j *judge) bought(b *ownBook, number int, e *sim.JournalEntry, quantity float64) {
-	l, isNew, all := b.lots[number], b.lots[number] == nil, b.inForce(j.now)
+func (j *judge) ordered(b *ownBook, id trader.OrderID, e sim.JournalEntry) {
+	j.orders[e.ClientOrderID] = ownOrder{b, id.Lot, e}
+	if l := b.lots[id.Lot]; l != nil {
+		l.position = id.Number
+	}
+	if id.Side != exchange.Buy {
+		return
+	}
+	if b.abandonedFrom != 0 && id.Leg == 0 && id.Attempt == 1 && slices.Contains(b.abandoned, id.Lot) {
+		b.abandonedFrom = j.now - 1 // it opens the lot again, so it has noticed
+	}
+	j.checkPurchase(b, false)
+}
+
+func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quantity float64) {
+	l, isNew, all := b.lots[id.Lot], b.lots[id.Lot] == nil, b.inForce(j.now)
 	if isNew {
-		l = &lot{sign: 1, perpetual: e.Leverage > 0, opened: [2]time.Duration{j.now, j.now}}
-		if b.lots[number] = l; e.Side == exchange.Sell {
+		l = &lot{position: id.Number, sign: 1, perpetual: e.Leverage > 0, opened: [2]time.Duration{j.now, j.now}}
+		if b.lots[id.Lot] = l; e.Side == exchange.Sell {
 			l.sign = -1
 		}
 	}

@@ -92,7 +92,7 @@ func (j *judge) sellOutside(m *ownMarket) {
 	j.observe(func() {
 		for _, b := range j.booksIn(m) {
 			if len(b.lots) > 0 && !m.untracked {
-				b.abandonedFrom = max(j.now, m.unwatchedUntil) + actBound
+				b.abandonedFrom, b.abandoned = max(j.now, m.unwatchedUntil)+actBound, slices.Collect(maps.Keys(b.lots))
 				if !j.stands(0, m.name, "outside of Hedgehog") && !slices.ContainsFunc(slices.Collect(maps.Values(b.lots)), func(l *lot) bool { return l.mayExit || l.mayPlan }) {
 					j.expect(boughtAsAsked, "the owner has sold the coins of "+b.String()+" at the exchange", m.name)
 				}

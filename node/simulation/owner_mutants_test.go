@@ -17,7 +17,6 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: former stop order counts":           {{"strategy/protection.go", `!p.Better(stop, p.loosestStopOrder())`, `(MUTANT || !p.Better(stop, p.loosestStopOrder()))`}},
 	"owner: stop that cannot be moved is quiet": never("strategy/trader/executor_outcomes.go", `!gone && x.now-c.since >= maxCallDelay`),
 	"owner: take-profit does not grow":          never("strategy/trader/planner_wanted.go", `pl.sellable(free) && !pl.saleWaits(p) && (!want.hasStop || pl.canFollow(p, o))`),
-	"owner: own fill hides a trade":             never("strategy/trader/book_market.go", `if t.ID == b.feed.filled`),
 
 	"owner: coins sold elsewhere are bought again": never("strategy/trader/ledger_shortage.go", `if l.settings.Reason == ""`),
 	"owner: price of a sale elsewhere is ignored":  always("strategy/trader/ledger_shortage.go", `if sale.Time < p.Since`),

@@ -78,6 +78,11 @@ func (j *judge) stands(since time.Duration, words ...string) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(wanted)), func(n int) bool { return n > 0 })
 }
 
+// wasTold reports whether an alert has begun with a text.
+func (j *judge) wasTold(text string) bool {
+	return slices.ContainsFunc(j.alerts(), func(a line) bool { return strings.HasPrefix(a.text, text) })
+}
+
 // checkSale applies dueIsSold to a position.
 func (j *judge) checkSale(b *ownBook, number int, all []intent) {
 	l, m, watched := b.lots[number], b.market, j.now >= j.blindUntil
@@ -92,6 +97,9 @@ func (j *judge) checkSale(b *ownBook, number int, all []intent) {
 	case j.now >= decided:
 		l.becomeDue(decided-20*time.Second, "its script sells")
 		l.closing = 0
+	}
+	if j.wasTold(fmt.Sprintf("Solved: not sold %s, %s/%d ", m.name, b.strategy.name, l.position)) {
+		j.violate(figuresTrue, "the sale of lot %d of %s is reported as solved, and it holds %.3f", number, b, l.held)
 	}
 	since, why := time.Duration(l.due), l.dueFor
 	if l.flat.track(j.now, b.strategy.kind == portfolio && everyIntent(all, func(i *intent) bool { return i.weight == 0 && i.status != stopped })); since == 0 {
@@ -111,7 +119,7 @@ func (j *judge) checkSale(b *ownBook, number int, all []intent) {
 		j.waiting = j.waiting || !l.excused || j.now < j.unansweredUntil+2*actBound
 	case j.now <= max(since, j.blindUntil)+actBound:
 		j.waiting = true
-	case l.dueFor == "an exit applies" && l.exit == 0 && slices.ContainsFunc(j.alerts(), func(a line) bool { return strings.HasPrefix(a.text, "No longer due: not sold "+m.name) }):
+	case l.dueFor == "an exit applies" && l.exit == 0 && j.wasTold("No longer due: not sold "+m.name):
 		j.exempt(dueIsSold, "told that the price has recovered")
 		l.due = 0
 	default:
@@ -258,6 +266,9 @@ func (j *judge) checkReason(b *ownBook, l *lot, leg int, e *sim.JournalEntry) {
 	case leg == strategy.ForcedLeg:
 		justified = true
 		j.expect(soldAsAsked, "the exchange has liquidated "+b.String(), "CRITICAL: liquidation "+b.market.name)
+	case leg > strategy.MaxLeg && !l.mayExit && e.Type != exchange.Market && j.now-stopOrderBound < b.changed:
+		justified = true
+		j.exempt(soldAsAsked, "a resting exit has yet to follow a command")
 	case leg > strategy.MaxLeg:
 		justified = l.mayExit
 	case s.kind == portfolio:

@@ -78,3 +78,23 @@ func TestSnapshotsForRelease06HaveNoAuditLog(t *testing.T) {
 		t.Error("nodes of release 0.6 would get an audit entry")
 	}
 }
+
+func TestManualOrderAndItsAuditEntryAreOneCommit(t *testing.T) {
+	db := auditedDB(t, strategy.V10, storagetest.Assign("n1", 1, 1, ""))
+	order := func(revision int64, request string) error {
+		s := step(revision, 1, position(0))
+		s.Audits = []*replicated.Audit{auditedAction(auditlog.Orders, request, request, auditlog.Unknown).Audit}
+		return storagetest.Apply(t, db, replicated.Command{Step: &s}).Err
+	}
+	if first, second, stale := order(1, "first"), order(2, "second"), order(1, "stale"); first != nil || second != nil || stale == nil {
+		t.Fatalf("errors %v, %v and %v, want only the last step refused", first, second, stale)
+	}
+	for _, request := range []string{"second", "stale"} {
+		refused := auditedAction(auditlog.Orders, request, request, auditlog.Refused)
+		refused.Audit.Settles = true
+		storagetest.Apply(t, db, refused)
+	}
+	if got, want := auditLines(t, db, auditlog.Orders), []string{"second; outcome: refused", "first; outcome: unknown"}; !slices.Equal(got, want) {
+		t.Errorf("entries %q, want %q", got, want)
+	}
+}

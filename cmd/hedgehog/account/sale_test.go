@@ -78,6 +78,18 @@ func TestSalesAreReported(t *testing.T) {
 	}
 }
 
+func TestSaleOfAllNamesTheCoinsInLimitOrders(t *testing.T) {
+	limit := order(8, exchange.Sell, exchange.Limit, exchange.New, "400", "0", strategy.Open)
+	sold := state("600", "0", limit, order(9, exchange.Sell, exchange.Market, exchange.Filled, "600", "600", strategy.Closed))
+	node := newNode(t)
+	node.Answers["POST /api/v1/orders"], node.Answers["/api/v1/positions?id=XRPETH%2Fmanual%2F3"] = sold, []api.Position{sold}
+	node.Answers["/api/v1/positions?all=false&symbol=XRPETH"] = []api.Position{state("0", "0", limit)}
+	r := programtest.Run(t.Context(), "sell", "XRPETH")
+	if r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "400 XRP are not sold: they are in limit orders") || !strings.Contains(r.Stdout, "sold 600 XRP") {
+		t.Errorf("it ends with %+v, want a failure that names the 400 XRP", r)
+	}
+}
+
 func TestSaleAsJSONHasThePosition(t *testing.T) {
 	node := newNode(t)
 	closing := state("0", "0")

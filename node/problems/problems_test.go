@@ -1,0 +1,88 @@
+package problems_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/cluster/gossip"
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/node/api"
+	"hedgehog/node/member"
+	"hedgehog/node/problems"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/audit"
+	"hedgehog/strategy/risk"
+)
+
+const now = exchange.Micros(1e15)
+
+func position(book string, number int64) *strategy.Position {
+	return &strategy.Position{Symbol: "XRPUSDT", Book: book, Number: number, Held: decimal.New(10, 0)}
+}
+
+func TestProblemsThatNeedDifferentActionsHaveDifferentSubjects(t *testing.T) {
+	finding := func(kind audit.Kind, book string, age exchange.Micros) audit.Finding {
+		return audit.Finding{Kind: kind, Symbol: "XRPUSDT", Book: book, Number: 1, Since: now - age}
+	}
+	alive := func(name string) (n member.Node) {
+		n.Name, n.State = name, gossip.Alive
+		return n
+	}
+	stopped := func(book, reason string) problems.Position {
+		return problems.Position{Position: &api.Position{Position: *position(book, 1), Protection: new(strategy.Protection)}, Settings: strategy.Settings{Reason: reason}}
+	}
+	for _, tt := range []struct {
+		name     string
+		snapshot problems.Snapshot
+		want     []string
+	}{
+		{"nothing", problems.Snapshot{}, nil},
+		{"both loss limits", problems.Snapshot{Risk: replicated.RiskState{Assets: map[string]*risk.Asset{"USDT": {Lost: risk.Drawdown, AlsoLost: risk.DailyLoss}}}},
+			[]string{"critical limit USDT daily loss", "critical limit USDT drawdown"}},
+		{"two liquidations", problems.Snapshot{Liquidated: []problems.Liquidation{{Position: position("a", 1)}, {Position: position("a", 2)}}},
+			[]string{"critical liquidation XRPUSDT a/1", "critical liquidation XRPUSDT a/2"}},
+		{"overdue sales of two books", problems.Snapshot{Report: audit.Report{Time: now, Findings: []audit.Finding{
+			finding(audit.Exits, "a", exchange.Minute), finding(audit.Exits, "b", exchange.Minute), finding(audit.Exits, "c", exchange.Second)}}},
+			[]string{"critical not sold XRPUSDT a/1", "critical not sold XRPUSDT b/1"}},
+		{"books that were switched off", problems.Snapshot{Open: []problems.Position{stopped("a", "too slow"), stopped("b", strategy.SoldElsewhere), stopped("c", "")}},
+			[]string{"critical not sold XRPUSDT a/1"}},
+		{"refused purchases and stop orders", problems.Snapshot{Symbols: []api.SymbolStatus{{Settings: api.Settings{Symbol: "XRPUSDT"},
+			Failures: []api.Failure{{Book: "a", Purpose: "purchases", Text: "1"}, {Book: "a", Purpose: "stop orders", Text: "2"}}}}},
+			[]string{"warning order refused XRPUSDT a purchases", "warning order refused XRPUSDT a stop orders"}},
+		{"a restore that waits, and one that is overdue", problems.Snapshot{Restore: problems.Restore{Searching: true}, Report: audit.Report{Time: now, Findings: []audit.Finding{
+			finding(audit.Orders, "a", exchange.Minute), finding(audit.Orders, "b", 2*exchange.Minute)}}},
+			[]string{"critical orders differ XRPUSDT b", "notice searching for coins"}},
+		{"nodes", problems.Snapshot{Members: problems.Members{Nodes: []member.Node{alive("n2"), alive("n3")},
+			Missing: []string{"n2"}, Broken: map[string][]string{"n3": {"n1"}}}},
+			[]string{"warning network n3", "warning node down n2"}},
+	} {
+		s := tt.snapshot
+		s.Now, s.Time, s.Members.Quorum, s.Members.Uptime = now.Time(), now, true, time.Hour
+		var got []string
+		for _, i := range problems.Derive(&s) {
+			got = append(got, strings.Join(strings.Fields(strings.Join([]string{string(i.Severity), i.Kind, i.Symbol, i.Node, i.Subject}, " ")), " "))
+		}
+		if !slices.Equal(got, tt.want) {
+			t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestOnlyItsOwnProblemsBlockABook(t *testing.T) {
+	issues := []api.Issue{
+		{Kind: "order refused", Symbol: "XRPUSDT", Subject: "grid purchases", Text: "its own"},
+		{Kind: "order refused", Symbol: "XRPUSDT", Subject: "grid2 purchases", Text: "another book"},
+		{Kind: "silent symbol", Symbol: "BTCUSDT", Text: "another symbol"},
+		{Kind: "limit", Severity: api.Critical, Symbol: "EUR", Text: "another asset"},
+		{Kind: "limit", Severity: api.Warning, Symbol: "USDT", Text: "nearly reached"},
+		{Kind: "limit", Severity: api.Critical, Symbol: "USDT", Text: "reached"},
+	}
+	want := []strategy.Blocker{{Kind: strategy.BlockedOrder, Text: "its own"}, {Kind: strategy.BlockedLimit, Text: "reached"}}
+	if got := problems.Blockers("XRPUSDT", "USDT", &strategy.Settings{Book: "grid", Status: strategy.On}, issues); !slices.Equal(got, want) {
+		t.Errorf("blockers %+v, want %+v", got, want)
+	}
+}
