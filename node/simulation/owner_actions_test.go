@@ -60,7 +60,7 @@ func actionKinds() []actionKind {
 		{weight: 4, fits: func(h *history, _ *ownStrategy) bool { return h.bnb }, draw: drawFeeCoins, routes: []string{"POST /reconcile", "POST /positions/close"}},
 		{weight: 1, fits: spot, draw: drawRestore, routes: []string{"POST /halt", "POST /orders", "POST /positions/adopt", "POST /positions/release"}},
 		{weight: 6, fits: anyone, draw: drawMove, market: true},
-		{weight: 3, fits: usesCandles, draw: drawCandle, market: true},
+		{weight: 5, fits: usesCandles, draw: drawCandle, market: true},
 		{weight: 1, fits: anyone, draw: drawRestart},
 		{weight: 16, fits: withFaults, draw: drawFault},
 		{weight: 2, fits: withFaults, draw: drawHandover,
@@ -446,15 +446,27 @@ func (r *ownerRun) halt(level string) bool {
 	}, http.MethodPost, "/halt", fields{"level": level}, nil)
 }
 
-func drawLimits(d *dice, _ *ownStrategy) (string, func(*ownerRun)) {
-	limits := pick(d, map[string]float64{"daily_loss": 30, "drawdown": 50}, map[string]float64{"daily_loss": 30, "drawdown": 50},
-		map[string]float64{"drawdown": 50}, map[string]float64{"drawdown": 50}, map[string]float64{"daily_loss": 30}, map[string]float64{"budget": 800}, nil)
-	return fmt.Sprintf("set the limits %v", limits), func(r *ownerRun) {
-		r.judge.observe(func() { r.judge.limits.set(limits) })
-		body := fields{"assets": fields{"USDT": exitFlags(limits).fields()}}
-		if !r.command(r.judge.booksOf(nil), func(i *intent) { i.budgetLimit = limits["budget"] }, http.MethodPut, "/limits", body, nil) {
-			r.judge.observe(func() { r.judge.limits.unobservable = true })
-		}
+func drawLimits(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	both := map[string]float64{"daily_loss": 30, "drawdown": 50}
+	limits := pick(d, both, both, both, map[string]float64{"drawdown": 50}, map[string]float64{"daily_loss": 30}, map[string]float64{"budget": 800}, nil)
+	if len(limits) == 0 || d.oneIn(2) {
+		return fmt.Sprintf("set the limits %v", limits), func(r *ownerRun) { r.setLimits(limits) }
+	}
+	rest, removed := maps.Clone(limits), pick(d, slices.Sorted(maps.Keys(limits))...)
+	delete(rest, removed)
+	return fmt.Sprintf("set the limits %v, and remove %s after a dip of the price", limits, removed), func(r *ownerRun) {
+		r.setLimits(limits)
+		r.moveBriefly(r.symbols[s.symbols[0]], 0.8)
+		r.pass(12 * time.Second)
+		r.setLimits(rest)
+	}
+}
+
+func (r *ownerRun) setLimits(limits map[string]float64) {
+	r.judge.observe(func() { r.judge.limits.set(limits) })
+	body := fields{"assets": fields{"USDT": exitFlags(limits).fields()}}
+	if !r.command(r.judge.booksOf(nil), func(i *intent) { i.budgetLimit = limits["budget"] }, http.MethodPut, "/limits", body, nil) {
+		r.judge.observe(func() { r.judge.limits.unobservable = true })
 	}
 }
 
@@ -506,22 +518,35 @@ func drawUnrelated(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 }
 
 func drawMove(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
-	symbol, factor, returns := pick(d, s.symbols...), pick(d, 0.72, 0.9, 0.9, 0.93, 0.97, 1.03, 1.08, 1.08, 1.08, 1.12, 1.3), d.oneIn(4)
-	return fmt.Sprintf("the price of %s changes by the factor %v; only for half a minute: %t", ownerCoins[symbol], factor, returns), func(r *ownerRun) {
-		before, _ := r.judge.price(r.symbols[symbol])
-		price := math.Round(before*factor*100) / 100
-		if price < 50 || price > 170 {
-			price = 100
-		}
-		if r.move(r.symbols[symbol], price); returns {
-			r.pass(30 * time.Second)
-			r.move(r.symbols[symbol], before)
+	symbol, factor, briefly := pick(d, s.symbols...), pick(d, 0.72, 0.9, 0.9, 0.93, 0.96, 1.03, 1.08, 1.08, 1.08, 1.12, 1.3), d.oneIn(5)
+	return fmt.Sprintf("the price of %s changes by the factor %v; only for half a minute: %t", ownerCoins[symbol], factor, briefly), func(r *ownerRun) {
+		if briefly {
+			r.moveBriefly(r.symbols[symbol], factor)
+		} else {
+			r.moveBy(r.symbols[symbol], factor)
 		}
 	}
 }
 
+// moveBy changes a price by a factor, and returns the former one. A price that would go too far returns to 100.
+func (r *ownerRun) moveBy(symbol string, factor float64) (before float64) {
+	before, _ = r.judge.price(symbol)
+	price := math.Round(before*factor*100) / 100
+	if price < 50 || price > 170 {
+		price = 100
+	}
+	r.move(symbol, price)
+	return before
+}
+
+func (r *ownerRun) moveBriefly(symbol string, factor float64) {
+	before := r.moveBy(symbol, factor)
+	r.pass(30 * time.Second)
+	r.move(symbol, before)
+}
+
 func drawCandle(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
-	price, quiet := pick(d, 94.0, 94, 94, 100, 106), pick[time.Duration](d, 0, 0, 50)*time.Second
+	price, quiet := pick(d, 96.0, 96, 96, 100, 104), pick[time.Duration](d, 0, 0, 50)*time.Second
 	return fmt.Sprintf("a candle of %s closes at %v, and nothing trades for %v", ownerCoins[s.symbols[0]], price, quiet), func(r *ownerRun) {
 		m := r.judge.markets[s.symbols[0]]
 		r.pass((2*time.Minute - 3*time.Second - r.now()%time.Minute) % time.Minute)
@@ -547,7 +572,7 @@ func drawRestart(d *dice, _ *ownStrategy) (string, func(*ownerRun)) {
 func drawFault(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	what := pick(d, "sales are refused", "sales are refused", "stop orders are refused", "cancellations are lost", "its node is killed",
 		"its node is killed before its next order", "its node is killed before its next order", "trades do not arrive")
-	lasts := pick[time.Duration](d, 40, 130) * time.Second
+	lasts := pick[time.Duration](d, 40, 130, 130) * time.Second
 	return fmt.Sprintf("fault for %s: %s, for %v", s.name, what, lasts), func(r *ownerRun) {
 		switch what {
 		case "sales are refused":
@@ -628,14 +653,14 @@ func drawRestore(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		backup, err := r.keepBackup()
 		r.must(err)
 		m, halted, unclaimed := r.judge.markets[s.symbols[0]], false, strings.Contains(after, "buys")
-		switch price, _ := r.judge.price(m.name); {
+		switch {
 		case unclaimed:
 			r.judge.untrack(m)
 			_, _ = r.send(http.MethodPost, "/orders", fields{"symbol": m.name, "side": "BUY", "spend": "100", "request_id": r.requestID()}, nil)
 		case strings.Contains(after, "halts"):
 			halted = r.halt("sell")
 		default:
-			r.move(m.name, math.Round(price*96.5)/100)
+			r.moveBy(m.name, 0.965)
 		}
 		time.Sleep(2 * time.Second)
 		r.judge.restore(halted)

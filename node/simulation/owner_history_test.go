@@ -236,6 +236,9 @@ func (r *ownerRun) openMarket() error {
 		}
 		f := &s.Filters
 		f.TickSize, f.MinPrice, f.StepSize, f.MinQuantity, f.MaxNumAlgoOrders = decimal.New(1, -2), decimal.New(1, -2), decimal.New(1, -3), decimal.New(1, -3), 100
+		if coin == "BNB" { // so that fees leave less than its position would sell
+			f.StepSize = decimal.New(1, -5)
+		}
 		rules = append(rules, s)
 	}
 	r.addMachines(map[bool]int{false: 1, true: 3}[r.history.faults])

@@ -70,8 +70,8 @@ type ownScript struct {
 // scriptRules has the condition on which a script sells, as series and for decide.
 var scriptRules = map[string][2]string{
 	"never":    {"False", "False"},
-	"below":    {"close < 95", "m.close[-1] < 95"},
-	"crossing": {"crossed_below(close, 95)", "m.close[-2] >= 95 and m.close[-1] < 95"},
+	"below":    {"close < 97", "m.close[-1] < 97"},
+	"crossing": {"crossed_below(close, 97)", "m.close[-2] >= 97 and m.close[-1] < 97"},
 	"fails":    {"", `m.memory["missing"]`},
 	"loops":    {"", "len([i for i in range(1000000000) if i < 0])"},
 }
@@ -83,9 +83,9 @@ func (s ownScript) source() string {
 	}
 	switch rule := scriptRules[s.sells]; {
 	case s.decides:
-		text += fmt.Sprintf("def decide(m):\n    if m.held:\n        return sell() if %s else None\n    return buy(spend = m.budget / 2%s) if m.close[-1] > 95 else None\n", rule[1], stop)
+		text += fmt.Sprintf("def decide(m):\n    if m.held:\n        return sell() if %s else None\n    return buy(spend = m.budget / 2%s) if m.close[-1] > 97 else None\n", rule[1], stop)
 	case s.short:
-		text += fmt.Sprintf("sell_short(entry = close > 1, exit = %s)\n", strings.NewReplacer("< 95", "> 105", "below(close, 95", "above(close, 105").Replace(rule[0]))
+		text += fmt.Sprintf("sell_short(entry = close > 1, exit = %s)\n", strings.NewReplacer("< 97", "> 103", "below(close, 97", "above(close, 103").Replace(rule[0]))
 	default:
 		text += fmt.Sprintf("entry = close > 1\nexit = %s\n%s\n", rule[0], strings.TrimPrefix(stop, ", "))
 	}
@@ -104,7 +104,7 @@ func (s ownScript) sellsAt(previous, last float64) bool {
 	if s.short {
 		previous, last = 200-previous, 200-last
 	}
-	return last < 95 && (s.sells == "below" || s.sells == "crossing" && previous >= 95)
+	return last < 97 && (s.sells == "below" || s.sells == "crossing" && previous >= 97)
 }
 
 func (s ownScript) isBroken() bool { return s.sells == "fails" || s.sells == "loops" }

@@ -340,6 +340,7 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 	byExit := id.Leg > strategy.MaxLeg
 	j.checkReason(b, l, id.Leg, e)
 	if l.held -= e.Quantity.InexactFloat64(); l.held*b.market.price >= dustValue {
+		l.position = -1 // the rest may go on as another one
 		return
 	}
 	delete(b.lots, id.Lot)

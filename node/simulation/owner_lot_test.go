@@ -14,7 +14,7 @@ const ownerLeverage = 5
 
 // lot is a position according to the journal. Where the judge cannot know a value, it has the range.
 type lot struct {
-	position      int64 // its number in the latest order
+	position      int64 // its number in the latest order, or -1
 	held, average float64
 	sign          float64 // -1 for a short position
 	perpetual     bool

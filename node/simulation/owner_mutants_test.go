@@ -13,10 +13,11 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: settings start a basket":                   {{"node/app/baskets.go", `Name: name, KeepStatus: true`, `Name: name, KeepStatus: !MUTANT`}},
 	"owner: basket starts again without a warning":     {{"node/app/baskets.go", `case c.KeepStatus, before`, `case MUTANT, c.KeepStatus, before`}},
 
-	"owner: looser stop has no warning":         never("node/app/stops.go", `how != ""`),
-	"owner: former stop order counts":           {{"strategy/protection.go", `!p.Better(stop, p.loosestStopOrder())`, `(MUTANT || !p.Better(stop, p.loosestStopOrder()))`}},
-	"owner: stop that cannot be moved is quiet": never("strategy/trader/executor_outcomes.go", `!gone && x.now-c.since >= maxCallDelay`),
-	"owner: take-profit does not grow":          never("strategy/trader/planner_wanted.go", `pl.sellable(free) && !pl.saleWaits(p) && (!want.hasStop || pl.canFollow(p, o))`),
+	"owner: looser stop has no warning":           never("node/app/stops.go", `how != ""`),
+	"owner: former stop order counts":             {{"strategy/protection.go", `!p.Better(stop, p.loosestStopOrder())`, `(MUTANT || !p.Better(stop, p.loosestStopOrder()))`}},
+	"owner: stop that cannot be moved is quiet":   never("strategy/trader/executor_outcomes.go", `!gone && x.now-c.since >= maxCallDelay`),
+	"owner: changed stop waits for further fills": never("strategy/trader/book.go", `if !b.perpetual && !reflect.DeepEqual(s.Exits, b.settings.Exits)`),
+	"owner: take-profit does not grow":            never("strategy/trader/planner_wanted.go", `pl.sellable(free) && !pl.saleWaits(p) && (!want.hasStop || pl.canFollow(p, o))`),
 
 	"owner: coins sold elsewhere are bought again": never("strategy/trader/ledger_shortage.go", `if l.settings.Reason == ""`),
 	"owner: price of a sale elsewhere is ignored":  always("strategy/trader/ledger_shortage.go", `if sale.Time < p.Since`),

@@ -266,9 +266,6 @@ func (j *judge) checkReason(b *ownBook, l *lot, leg int, e *sim.JournalEntry) {
 	case leg == strategy.ForcedLeg:
 		justified = true
 		j.expect(soldAsAsked, "the exchange has liquidated "+b.String(), "CRITICAL: liquidation "+b.market.name)
-	case leg > strategy.MaxLeg && !l.mayExit && e.Type != exchange.Market && j.now-stopOrderBound < b.changed:
-		justified = true
-		j.exempt(soldAsAsked, "a resting exit has yet to follow a command")
 	case leg > strategy.MaxLeg:
 		justified = l.mayExit
 	case s.kind == portfolio:
