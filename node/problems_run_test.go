@@ -124,7 +124,7 @@ func (r *problemRun) must(err error) {
 }
 
 // request sends a request such as "POST /halt" to n1, and checks the status of the response.
-func (r *problemRun) request(route, body string, want int) {
+func (r *problemRun) request(route, body string, want int) []byte {
 	r.t.Helper()
 	method, path, _ := strings.Cut(route, " ")
 	request, err := http.NewRequestWithContext(r.t.Context(), method, fmt.Sprint("http://", r.nodes["n1"].node.Address(), "/api/v1", path), strings.NewReader(body))
@@ -133,9 +133,11 @@ func (r *problemRun) request(route, body string, want int) {
 	response, err := httpClient(r.t).Do(request)
 	r.must(err)
 	defer func() { _ = response.Body.Close() }()
-	if answer, _ := io.ReadAll(response.Body); response.StatusCode != want {
+	answer, _ := io.ReadAll(response.Body)
+	if response.StatusCode != want {
 		r.t.Fatalf("%s %s: %s %s", route, body, response.Status, answer)
 	}
+	return answer
 }
 
 // step is something that the user, the exchange or a machine does.

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"bytes"
 	"cmp"
 	"io/fs"
 	"log/slog"
@@ -18,6 +19,7 @@ import (
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node"
+	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/strategy"
 )
@@ -102,6 +104,12 @@ var problemCases = map[string]problemCase{
 	"another cluster offers the coins": {alerts: "CRITICAL: another cluster XRPUSDT, CRITICAL: coins differ XRPUSDT", given: withTrailing,
 		cause: steps{foreignOrder(otherClustersOrder, exchange.Sell, "0.6")}, fix: steps{foreignCancel(otherClustersOrder)}},
 
+	"sale at the exchange": {alerts: "WARNING: sold elsewhere XRPUSDT", given: withTrailing,
+		cause: steps{foreignOrder("web", exchange.Sell, "0.45")}, fix: steps{userBuys}},
+	"sale of savings at the exchange": {alerts: "WARNING: sold elsewhere XRPUSDT", never: "CRITICAL",
+		given: append(steps{foreignOrder("savings", exchange.Buy, "0.51")}, withTrailing...), cause: steps{foreignOrder("web", exchange.Sell, "0.45")},
+		fix: steps{userSends("POST /positions/close", `{"symbol":"XRPUSDT","book":"manual","number":0,"release":true}`), userBuys}},
+
 	"no money above the reserve": {alerts: "WARNING: order refused XRPUSDT", given: steps{userSends("PUT /limits", `{"assets":{"USDT":{"reserve":"99999"}}}`)},
 		cause: steps{userSets("naive", `"status":"on","budget":"100"`)}, fix: steps{userSends("PUT /limits", `{}`)}},
 	"new symbol": {alerts: "NOTICE: waiting for candles XRPUSDT",
@@ -176,7 +184,17 @@ func TestProblemIsReportedAndSolved(t *testing.T) {
 func (p problemCase) test(t *testing.T) {
 	const settled = 40 * time.Second // a problem is reported as solved half a minute after its end
 	r, alerts := startProblemRun(t, p), strings.Split(p.alerts, ", ")
-	solved := func(alert string) string { return "Solved" + alert[strings.Index(alert, ":"):] + " (" }
+	ended := func(alert string) bool {
+		kind := regexp.MustCompile(`: ([a-z -]+)\b(?: |$)`).FindStringSubmatch(alert)[1]
+		solved := "Solved" + alert[strings.Index(alert, ":"):]
+		if told := r.received(solved+" (") || r.received(solved+", "); told || !api.IsEvent(kind) {
+			if api.IsEvent(kind) {
+				t.Errorf("the event %q is reported as solved", alert)
+			}
+			return told
+		}
+		return !bytes.Contains(r.request("GET /overview", "", http.StatusOK), []byte(`"kind":"`+kind+`"`))
+	}
 	p.given.run(r)
 	if p.cause != nil && slices.ContainsFunc(alerts, r.received) {
 		t.Fatal("an alert has arrived before its cause")
@@ -190,7 +208,7 @@ func (p problemCase) test(t *testing.T) {
 	p.useless.run(r)
 	time.Sleep(settled)
 	for _, alert := range alerts {
-		if r.received(solved(alert)) {
+		if ended(alert) {
 			t.Fatalf("%q is reported as solved while its cause lasts", alert)
 		}
 	}
@@ -198,7 +216,11 @@ func (p problemCase) test(t *testing.T) {
 	p.fix.run(r)
 	deadline = time.Now().Add(2*time.Minute + settled)
 	for _, alert := range alerts {
-		r.await(solved(alert), deadline)
+		for ; !ended(alert); time.Sleep(time.Second) {
+			if time.Now().After(deadline) {
+				t.Fatalf("%q has not ended by %s", alert, deadline.UTC().Format(time.TimeOnly))
+			}
+		}
 	}
 	if p.never != "" && r.received(p.never) {
 		t.Errorf("false alert %q", p.never)

@@ -56,7 +56,7 @@ const (
 
 	ExitLiquidation ExitReason = "liquidation" // the margin is lost
 	ExitExchange    ExitReason = "exchange"    // auto-deleveraging, a delisting, or an order that was not the position's
-	ExitElsewhere   ExitReason = "elsewhere"   // its coins were sold or withdrawn outside of Hedgehog
+	ExitElsewhere   ExitReason = "elsewhere"   // its coins were sold or withdrawn outside of Hedgehog, or a user has released it
 )
 
 // AutomaticExits are the reasons that come from the settings or the exchange, and not from a command.

@@ -205,7 +205,7 @@ func (r *Reports) take(now time.Time, c Config, linesOf map[issueID][]string) []
 			continue
 		case i.To == 0:
 			lines = append(lines, linesOf[i.id()]...)
-			if i.Severity == api.Critical && len(lines) > texts && fitting(lines) < len(lines) { // the next message has it
+			if len(lines) > texts && fitting(lines) < len(lines) { // the next message has it
 				kept = append(kept, i)
 				continue
 			}

@@ -212,12 +212,13 @@ func TestSecondFailureOfANodeIsReportedAtOnce(t *testing.T) {
 	})
 }
 
-func TestCriticalIssuesThatDoNotFitFollowInTheNextMessage(t *testing.T) {
+func TestIssuesThatDoNotFitFollowInTheNextMessage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		var issues []api.Issue
 		for i := range 20 {
-			issues = append(issues, api.Issue{Severity: api.Critical, Kind: "not sold", Symbol: fmt.Sprintf("S%dUSDT", i), Text: strings.Repeat("long ", 50)})
+			issues = append(issues, api.Issue{Severity: []api.Severity{api.Critical, api.Warning}[i%2], Kind: "not sold", Symbol: fmt.Sprintf("S%dUSDT", i),
+				Text: strings.Repeat("long ", 50)})
 		}
 		w.cluster.setIssues(issues...)
 		defer w.lead()()

@@ -112,7 +112,7 @@ func PositionSubject(book string, number int64) string { return fmt.Sprint(book,
 
 // IsEvent reports whether issues of a kind tell of something that has happened. They are listed for a while, and nothing solves them.
 func IsEvent(kind string) bool {
-	return slices.Contains([]string{"liquidation", "basket exit", "signal refused", "signal expired"}, kind)
+	return slices.Contains([]string{"liquidation", "basket exit", "signal refused", "signal expired", "sold elsewhere"}, kind)
 }
 
 // NoQuorum reports whether the issue says that the node has no quorum.
@@ -198,6 +198,8 @@ type PositionRequest struct {
 	Symbol string `json:"symbol" value:"symbol"`
 	Book   string `json:"book"`
 	Number int64  `json:"number"`
+	// Ends the position without a sale, and leaves its coins to you. Its strategy then buys nothing until you start it again.
+	Release bool `json:"release,omitempty"`
 }
 
 // String returns the position's id, such as XRPUSDT/grid/3.

@@ -286,10 +286,13 @@ type Problem struct {
 	Error string `json:"error"`
 }
 
+// OutsideSale is the Failure.Purpose of a sale that may have been meant for the strategy's coins.
+const OutsideSale = "outside sale"
+
 // Failure is why a strategy does not trade as planned.
 type Failure struct {
 	Book string `json:"book,omitempty"` // missing while all strategies wait after a restore
-	// What fails: settings, decisions, purchases, sales or stop orders; or stopped, or restore.
+	// What fails: settings, decisions, purchases, sales or stop orders; or stopped, restore, or outside sale.
 	Purpose string `json:"purpose"`
 	Text    string `json:"text"`
 }

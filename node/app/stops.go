@@ -15,7 +15,7 @@ import (
 // looserStops is the one rule for stops: it returns a warning for each held position whose stop a change weakens, other than by
 // naming that exit. Call it before the change is committed. before are the symbol's books that the change concerns.
 //
-// Only settings can weaken a stop. A strategy's own stop, a margin stop and a trailing stop that has started only tighten.
+// Only settings can weaken a stop: prices, purchases and scripts' decisions move one only as its setting says.
 func (st *Settings) looserStops(ctx context.Context, symbol string, change json.RawMessage, before ...strategy.Settings) (warnings []string) {
 	open, err := st.db.Replicated.OpenPositions(ctx, symbol)
 	if err != nil {
@@ -30,7 +30,7 @@ func (st *Settings) looserStops(ctx context.Context, symbol string, change json.
 				continue
 			}
 			if how := p.LooserStop(&asked.Exits, &after.Exits, &rules); how != "" {
-				warnings = append(warnings, fmt.Sprintf("%s: position %s %s, because its script declares other exits now. To keep a stop, set it with %s.",
+				warnings = append(warnings, fmt.Sprintf("%s: position %s %s, because its script declares other exits now. To keep an exit, set its flag, as in %s.",
 					symbol, api.PositionSubject(p.Book, p.Number), how, stopCommand(symbol, &book)))
 			}
 		}
@@ -40,9 +40,9 @@ func (st *Settings) looserStops(ctx context.Context, symbol string, change json.
 
 func stopCommand(symbol string, book *strategy.Settings) string {
 	if book.Basket {
-		return fmt.Sprintf("'hedgehog basket settings %s'", book.Book)
+		return fmt.Sprintf("'hedgehog basket settings %s --stop-loss PERCENT'", book.Book)
 	}
-	return fmt.Sprintf("'hedgehog trade settings %s --book %s'", symbol, book.Book)
+	return fmt.Sprintf("'hedgehog trade settings %s --book %s --stop-loss PERCENT'", symbol, book.Book)
 }
 
 // looserBookStops is looserStops for a change of symbols. It returns the warnings by symbol.

@@ -1,6 +1,7 @@
 package parts
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 	"hedgehog/node/metrics"
 	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
 
@@ -75,6 +77,10 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 			if text != "" {
 				s.Failures = append(s.Failures, api.Failure{Book: book.Book, Purpose: trader.Purpose(purpose).String(), Text: text})
 			}
+		}
+		if p := book.UnclearSale(r.exchangeTime()); p != nil && !slices.ContainsFunc(stored.Books, func(b strategy.Settings) bool { return b.Reason == strategy.SoldElsewhere }) {
+			s.Failures = append(s.Failures, api.Failure{Book: book.Book, Purpose: api.OutsideSale, Text: fmt.Sprintf("coins were sold outside of Hedgehog. The account had others, "+
+				"so the strategy keeps its positions and can sell these. If you meant its coins, use 'hedgehog position release %s/%s/%d'", p.Symbol, p.Book, p.Number)})
 		}
 		if book.Waiting != "" {
 			s.Waiting = append(s.Waiting, book.Book+" "+book.Waiting)

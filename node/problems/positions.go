@@ -122,7 +122,7 @@ func failedBookIssues(open []Position) (issues []api.Issue) {
 
 func cannotSell(symbol, book string, position int64, reason string, since exchange.Micros) api.Issue {
 	return api.Issue{Severity: api.Critical, Kind: string(audit.Exits), Symbol: symbol, Subject: api.PositionSubject(book, position), Since: since,
-		Text: fmt.Sprintf("%s: strategy %s cannot sell: %s. Fix the cause, or sell at the exchange.", symbol, book, strings.TrimSuffix(reason, "."))}
+		Text: fmt.Sprintf("%s: strategy %s cannot sell: %s. Fix the cause, or sell at the exchange and then use 'hedgehog position release'.", symbol, book, strings.TrimSuffix(reason, "."))}
 }
 
 func liquidationIssues(all []Liquidation) (issues []api.Issue) {

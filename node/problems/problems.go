@@ -49,6 +49,7 @@ const (
 	issueExitsOff    = "exits off"
 	issueUnprotected = "unprotected"
 	issueLiquidation = "liquidation"
+	issueElsewhere   = "sold elsewhere"
 
 	issueSearching  = "searching for coins"
 	issueRolledBack = "rolled back"

@@ -61,9 +61,13 @@ func failureIssues(s *api.SymbolStatus) (issues []api.Issue) {
 		add("", api.Warning, s.TradingError)
 	}
 	for _, f := range s.Failures {
-		if f.Book == "" {
+		switch {
+		case f.Book == "":
 			add(f.Purpose, api.Notice, f.Text)
-		} else {
+		case f.Purpose == api.OutsideSale, f.Text == strategy.SoldElsewhere:
+			issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueElsewhere, Symbol: s.Symbol, Subject: f.Book + " " + f.Purpose,
+				Text: fmt.Sprintf("%s, strategy %s: %s.", s.Symbol, f.Book, f.Text)})
+		default:
 			add(f.Book+" "+f.Purpose, api.Warning, f.Book+": "+f.Text)
 		}
 	}

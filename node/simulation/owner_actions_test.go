@@ -55,7 +55,7 @@ func actionKinds() []actionKind {
 		{weight: 14, fits: ofKinds(portfolio), draw: drawSignal, routes: []string{"POST /baskets/{name}/signals", "POST /baskets/{name}/secret"}},
 		{weight: 2, fits: anyone, draw: drawHalt, routes: []string{"POST /halt", "POST /halt/unclaimed"}},
 		{weight: 4, fits: anyone, draw: drawLimits, routes: []string{"PUT /limits"}},
-		{weight: 2, fits: spot, draw: drawAtExchange},
+		{weight: 2, fits: spot, draw: drawAtExchange, routes: []string{"POST /positions/close"}},
 		{weight: 2, fits: anyone, draw: drawUnrelated, routes: append(symbols, "DELETE /strategies/{name}", "POST /allow-real-money", "POST /cluster/assign")},
 		{weight: 4, fits: func(h *history, _ *ownStrategy) bool { return h.bnb }, draw: drawFeeCoins, routes: []string{"POST /reconcile", "POST /positions/close"}},
 		{weight: 1, fits: spot, draw: drawRestore, routes: []string{"POST /halt", "POST /orders", "POST /positions/adopt", "POST /positions/release"}},
@@ -138,12 +138,13 @@ func (r *ownerRun) apply(s *ownStrategy, c change) {
 	if mayStart {
 		settleStart = r.judge.begin(books, func(i *intent) { mean(i); start(i) })
 		r.judge.restart(books)
+		r.judge.rebalance(books)
 	}
 	for n, weight := range c.weights {
 		settles = append(settles, r.judge.begin(books[n:n+1], func(i *intent) { mean(i); start(i); i.weight = weight }))
 	}
 	warnings, repeated, err := r.sendSettings(s, c, trading)
-	if s.kind == portfolio && mayStart {
+	if mayStart {
 		r.judge.rebalance(books)
 	}
 	warned := slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "started it again") })
@@ -471,9 +472,10 @@ func (r *ownerRun) setLimits(limits map[string]float64) {
 }
 
 func drawAtExchange(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
-	sells := !d.oneIn(3)
-	return fmt.Sprintf("cancel all orders in %v at the exchange; sell everything there: %t", s.symbols[:1], sells), func(r *ownerRun) {
-		m, engine := r.judge.markets[s.symbols[0]], r.venue.engine
+	then := pick(d, "do nothing else", "sell everything there", "sell everything there and release the positions")
+	sells := strings.HasPrefix(then, "sell")
+	return fmt.Sprintf("cancel all orders in %v at the exchange, and %s", s.symbols[:1], then), func(r *ownerRun) {
+		m, engine, open := r.judge.markets[s.symbols[0]], r.venue.engine, r.positionsOf(r.judge.booksOf(s)[0])
 		symbol := m.name
 		_, _ = engine.CancelAll(sim.CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol}}) // there may be none
 		quantity := engine.Free(account, ownerCoins[s.symbols[0]]).RoundFloor(3)
@@ -485,6 +487,11 @@ func drawAtExchange(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		_, err := engine.Place(sim.PlaceRequest{Account: account,
 			Order: exchange.OrderRequest{Symbol: symbol, ClientID: r.requestID(), Side: exchange.Sell, Type: exchange.Market, Quantity: quantity}})
 		r.must(err)
+		for _, p := range open {
+			if strings.Contains(then, "release") && p.Held.IsPositive() {
+				_, _ = r.send(http.MethodPost, "/positions/close", api.PositionRequest{Symbol: p.Symbol, Book: p.Book, Number: p.Number, Release: true}, nil) // it may have ended
+			}
+		}
 	}
 }
 

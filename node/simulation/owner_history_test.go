@@ -207,6 +207,7 @@ func (h history) run(w *world) error {
 		time.Sleep(ownerStart - r.now())
 		r.startNodes()
 		defer r.faulty.Wait()
+		defer r.judge.report()
 		for _, a := range h.actions {
 			r.logf("owner: %d. %s", a.number, a.meaning)
 			r.routes = a.routes

@@ -79,17 +79,18 @@ type judge struct {
 	w      *world
 	alerts func() []line
 
-	mu       sync.Mutex // guards the following fields, and all that they point to
-	now      time.Duration
-	markets  []*ownMarket
-	books    []*ownBook
-	orders   map[string]ownOrder
-	expected []expectation
-	limits   lossLimits
-	volume   float64       // of all fills of perpetuals, whose fees the log does not show
-	active   time.Duration // when something has last happened
-	violated bool
-	waiting  bool // the last look has found something that is not decided yet
+	mu        sync.Mutex // guards the following fields, and all that they point to
+	now       time.Duration
+	markets   []*ownMarket
+	books     []*ownBook
+	orders    map[string]ownOrder
+	expected  []expectation
+	limits    lossLimits
+	volume    float64          // of all fills of perpetuals, whose fees the log does not show
+	active    time.Duration    // when something has last happened
+	broken    checkertest.Rule // the first one, or ""
+	violation string
+	waiting   bool // the last look has found something that is not decided yet
 
 	// No node may be trading before blindUntil. Orders may fail before disturbedUntil, and wait for an answer before unansweredUntil.
 	blindUntil, disturbedUntil, unansweredUntil time.Duration

@@ -26,7 +26,7 @@ type lot struct {
 	opened           [2]time.Duration // the earliest and the latest time from which its age may count
 	// best is the best price that its trailing stop may follow, and trailed the best one that it must follow, or 0.
 	best, trailed        float64
-	mayTrail, mustTrail  bool          // the price has reached trailing_from
+	mayTrail, mustTrail  bool          // its trailing stop has started
 	mayExit, mayPlan     bool          // an exit, or else the strategy or a command, has had a reason to sell it
 	closed               bool          // the owner has closed it, which need not pause the book
 	mayExitAt            time.Duration // when mayExit became true
@@ -121,7 +121,8 @@ func (l *lot) exitApplies(i *intent, now time.Duration, price, base, margin floa
 func (l *lot) follow(all []intent, now time.Duration, price float64, watched bool) {
 	l.best = l.tighter(l.best, price)
 	reached := func(i *intent, best, base, margin float64) bool {
-		return i.exit("trailing_stop") > 0 && i.exit("trailing_from") > 0 && best > 0 && l.beyond(l.worse(base, -i.exit("trailing_from")), best, margin)
+		from := i.exit("trailing_from")
+		return i.exit("trailing_stop") > 0 && best > 0 && (from == 0 || l.beyond(l.worse(base, -from), best, margin))
 	}
 	switch {
 	case !everyIntent(all, func(i *intent) bool { return i.exit("trailing_stop") > 0 }):

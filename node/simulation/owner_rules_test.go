@@ -35,10 +35,9 @@ var ownerRules = []checkertest.Rule{stopsHold, dueIsSold, boughtAsAsked, figures
 const stopOrderBound = 15 * time.Second
 
 func (j *judge) violate(rule checkertest.Rule, format string, args ...any) {
-	if !j.violated {
-		j.w.recorder.addViolation(string(rule), "at %.1f: %s", j.now.Seconds(), fmt.Sprintf(format, args...))
+	if j.broken == "" {
+		j.broken, j.violation = rule, fmt.Sprintf("at %.1f: %s", j.now.Seconds(), fmt.Sprintf(format, args...))
 	}
-	j.violated = true
 }
 
 // exempt counts the use of an exemption from a rule.
@@ -49,14 +48,21 @@ func (j *judge) exempt(rule checkertest.Rule, why string) {
 func (j *judge) failed() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.violated
+	return j.broken != ""
+}
+
+// report passes the first violation to the recorder, which may be holding its lock when the judge finds it.
+func (j *judge) report() {
+	if j.failed() {
+		j.w.recorder.addViolation(string(j.broken), "%s", j.violation)
+	}
 }
 
 // waits reports whether a rule has yet to be decided.
 func (j *judge) waits() bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.waiting && !j.violated
+	return j.waiting && j.broken == ""
 }
 
 func (b *ownBook) String() string { return b.strategy.name + " in " + b.market.name }

@@ -12,7 +12,7 @@ import (
 
 // Coins implements Host. If it cannot find out where missing coins have gone, it reports none as missing, so that the
 // book sells what is free and asks again.
-func (h bookHost) Coins(ctx context.Context, since exchange.Micros) (c trader.Coins, err error) {
+func (h bookHost) Coins(ctx context.Context, since exchange.Micros, released bool) (c trader.Coins, err error) {
 	n, asset := h.books.node, h.market.Symbol.BaseAsset
 	account, err := n.Client.Account(ctx)
 	if err != nil {
@@ -28,17 +28,17 @@ func (h bookHost) Coins(ctx context.Context, since exchange.Micros) (c trader.Co
 			c.Free, c.Missing = b.Free, c.Missing.Sub(b.Free).Sub(b.Locked)
 		}
 	}
-	if c.Missing.Sign() <= 0 {
+	if c.Missing.Sign() <= 0 && !released {
 		return c, nil
 	}
 	if c.Sales, err = h.outsideSales(ctx); err == nil {
 		c.Fees, err = n.DB.Replicated.FeesSince(ctx, asset, since)
 	}
-	if err != nil {
+	if err != nil && !released {
 		n.Log.Warn("sales outside of Hedgehog not read, trying again", "symbol", h.market.Symbol.Name, "error", err)
 		return trader.Coins{Free: c.Free}, nil
 	}
-	return c, nil
+	return c, err
 }
 
 // outsideSales returns the account's latest sales in the symbol that this cluster has not ordered.
@@ -58,6 +58,23 @@ func (h bookHost) outsideSales(ctx context.Context) ([]exchange.Fill, error) {
 		outside[o.ID] = !strings.HasPrefix(o.ClientID, trader.ClusterPrefix(cluster)) && trader.PositionB596399(o.ClientID) == 0
 	}
 	return slices.DeleteFunc(fills, func(f exchange.Fill) bool { return f.Side != exchange.Sell || !outside[f.OrderID] }), nil
+}
+
+// An outside sale is reported once the book has had the time to write its coins off, and for an hour.
+const saleUnclearAfter, saleUnclearFor = 20 * exchange.Second, exchange.Hour
+
+// UnclearSale returns a position that has kept its coins although some were sold outside of Hedgehog, or nil. The account had others,
+// and only the user knows which were meant.
+func (s *Status) UnclearSale(now exchange.Micros) *strategy.Position {
+	if age := now - s.SoldOutside; age < saleUnclearAfter || age > saleUnclearFor {
+		return nil
+	}
+	for _, p := range s.Positions {
+		if p.Held.Sign() > 0 && p.Since < s.SoldOutside && !p.Released {
+			return p
+		}
+	}
+	return nil
 }
 
 // heldSince returns when the oldest of the positions got its first coins, or now.

@@ -108,7 +108,7 @@ func (h host) Fee(ctx context.Context) decimal.Decimal {
 	return h.fee(ctx)
 }
 
-func (host) Coins(context.Context, exchange.Micros) (trader.Coins, error) {
+func (host) Coins(context.Context, exchange.Micros, bool) (trader.Coins, error) {
 	panic("the trader asks for the balance, although no sale has failed")
 }
 

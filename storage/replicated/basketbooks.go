@@ -174,7 +174,7 @@ func (c *SettingsChange) CheckBaskets(s Settings) (err error) {
 }
 
 func belongsToBasket(name string) error {
-	return fmt.Errorf("%w: the books called %s belong to a basket: change it with 'hedgehog basket settings %[2]s', or choose another --book", ErrConflict, name)
+	return fmt.Errorf("%w: the books called %s belong to a basket: change it with 'hedgehog basket settings %[2]s' or 'basket start', or choose another --book", ErrConflict, name)
 }
 
 // takeName prepares for a new book that is not a basket's. A basket with its name is deleted if it has ended, and

@@ -261,7 +261,11 @@ func (c *SettingsChange) changeBooks(s *Settings, version strategy.ClusterVersio
 		}
 		if c.RemoveBook {
 			if b.Status != strategy.Off {
-				return fmt.Errorf("%w: book %s of %s is %s: shut it down first", ErrConflict, b.Book, s.Symbol, b.Status)
+				advice := "shut it down first"
+				if b.Status == strategy.Shutdown {
+					advice = "wait until it has sold its positions, or use 'hedgehog trade stop --sell'"
+				}
+				return fmt.Errorf("%w: book %s of %s is %s: %s", ErrConflict, b.Book, s.Symbol, b.Status, advice)
 			}
 			books = slices.Delete(books, i, i+1)
 			break

@@ -31,7 +31,7 @@ func checkCoins(r *Reading) (found []Finding) {
 		case short:
 			f.Reason, f.Amount = fmt.Sprintf("the account has less %s than the strategies hold", asset), missing.Neg()
 			f.Missing = true
-			f.Advice = "They buy nothing meanwhile. If it was sold, withdrawn or used for fees, buy it back or close the positions; 'hedgehog balance' shows both amounts"
+			f.Advice = "They buy nothing meanwhile. Buy it back, or give up the positions that lack it with 'hedgehog position release'; 'hedgehog balance' shows both amounts"
 		case m.Rules.FloorQuantity(missing.Add(needed[asset])).Sign() > 0:
 			f.Reason = fmt.Sprintf("other orders need the %s that the strategies hold", asset)
 			f.Advice = "Cancel them, or the positions cannot be sold; 'hedgehog reconcile' lists those that Hedgehog has not placed"

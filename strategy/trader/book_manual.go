@@ -124,6 +124,27 @@ func (b *Book) ClosePosition(now exchange.Micros, number int64) error {
 	return nil
 }
 
+// ReleasePosition cancels the orders of an open position, and then writes it off without a sale.
+func (b *Book) ReleasePosition(now exchange.Micros, number int64) error {
+	b.now = now
+	p := b.ledger.positions.withNumber(number)
+	switch {
+	case p == nil || p.End != 0:
+		return errNoPosition
+	case b.perpetual:
+		return errors.New("a perpetual holds no coins: close its position")
+	case b.tick == 0:
+		return ErrNoPrice
+	}
+	p.Released, p.Exit, p.exitWaits = true, strategy.ExitElsewhere, false
+	b.explainExit(p)
+	b.ledger.save(p)
+	b.syncPrice()
+	b.planner.exit(p)
+	b.finish(now)
+	return nil
+}
+
 // CancelOrder cancels an open order. Strategies may place another one.
 func (b *Book) CancelOrder(now exchange.Micros, clientID string) error {
 	b.now = now

@@ -1,6 +1,8 @@
 package trader
 
 import (
+	"slices"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
@@ -54,6 +56,9 @@ func (b *Book) Update(now exchange.Micros, u *exchange.OrderUpdate) {
 	b.now = now
 	b.handleFills(now, u.Fills)
 	switch p, o := b.ledger.positions.find(u.ClientID); {
+	case o == nil && IsOutsideSale(u) && slices.ContainsFunc(b.ledger.positions.open, (*position).holding):
+		b.executor.noteOther(&u.Order)
+		b.executor.balance.request(now, true)
 	case o == nil && b.executor.noteOther(&u.Order):
 	case o == nil, o.State == strategy.Closed:
 		return
@@ -162,6 +167,15 @@ func (b *Book) Reconcile(now, asOf exchange.Micros, open []exchange.Order) error
 	return nil
 }
 
+// IsOutsideSale reports whether an update has fills of a spot sale that no cluster has ordered.
+func IsOutsideSale(u *exchange.OrderUpdate) bool {
+	if u.Side != exchange.Sell || len(u.Fills) == 0 || exchange.IsPerpetual(u.Symbol) {
+		return false
+	}
+	_, err := ParseOrderID(u.ClientID)
+	return err != nil && PositionB596399(u.ClientID) == 0
+}
+
 // Coins is what the account shows of a book's base asset.
 type Coins struct {
 	Free    decimal.Decimal
@@ -176,11 +190,20 @@ type Coins struct {
 func (b *Book) Available(now exchange.Micros, coins Coins) {
 	b.now, b.ledger.outflow = now, coins
 	b.executor.balanceRead(coins.Free, coins.Missing)
-	for i := len(b.ledger.positions.open) - 1; i >= 0; i-- { // backwards, since one may end
-		if p := b.ledger.positions.open[i]; p.shortage.refused {
+	b.syncPrice()
+	for _, p := range slices.Clone(b.ledger.positions.open) { // one may end
+		switch {
+		case b.tick == 0 && !p.shortage.refused:
+			b.executor.balance.needed = true // what is left may be dust, or not
+			continue
+		case p.Released && !p.live():
+			b.ledger.writeOffAll(p)
+		case p.shortage.refused:
 			b.ledger.writeOff(p)
-			b.planner.endIfDone(p)
+		case !b.ledger.writeOffSold(p):
+			continue
 		}
+		b.planner.endIfDone(p)
 	}
 	b.planner.checkExits()
 	b.decide(strategy.Timer)
@@ -194,11 +217,13 @@ func (b *Book) BalanceFailed(now exchange.Micros) {
 	b.finish(now)
 }
 
-// SetCoins takes a change of the check's findings about the book's coins. While the account lacks some, the book buys nothing.
-// Once they are back or free, a book that waits for them reads its balance at once.
+// SetCoins takes a change of the check's findings about the book's coins. While the account lacks some, the book buys nothing, and
+// looks for their sale. Once they are back or free, a book that waits for them reads its balance at once.
 func (b *Book) SetCoins(now exchange.Micros, lacking bool) {
 	b.now, b.lacksCoins = now, lacking && !b.definition.Requests // a manual order is the user's own decision
-	if !lacking {
+	if lacking {
+		b.executor.balance.request(now, true)
+	} else {
 		b.executor.balance.hasten(now)
 		b.decide(strategy.Timer)
 	}

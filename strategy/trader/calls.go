@@ -129,13 +129,13 @@ func (c *call) queryFailed(now exchange.Micros, o *strategy.Order, notFound bool
 	return false
 }
 
-// balanceReads schedules the reads of the base asset's balance while positions have a shortage.
+// balanceReads schedules the reads of the base asset's balance while positions may lack coins.
 type balanceReads struct {
 	schedule
 	needed bool
 }
 
-// request schedules a read after a sale that the balance did not cover. first reports whether that is new for its position.
+// request schedules a read. first reports whether its cause is new, such as a position's first sale that the balance did not cover.
 func (r *balanceReads) request(now exchange.Micros, first bool) {
 	if !r.needed {
 		r.needed, r.schedule = true, schedule{at: now, delay: firstBalanceDelay, maxDelay: maxBalanceDelay}

@@ -137,3 +137,61 @@ func TestFillDoesNotHideTheTradeThatCausedIt(t *testing.T) {
 		t.Errorf("exit %q, want the stop-loss", p.Exit)
 	}
 }
+
+// outsideSale reports that the user has sold a quantity at the exchange, and returns the fill.
+func (h *holder) outsideSale(quantity, price string) []exchange.Fill {
+	fills := []exchange.Fill{{Side: exchange.Sell, Quantity: d(quantity), Price: d(price), Time: h.now}}
+	h.Update(h.now, &exchange.OrderUpdate{Fills: fills, Order: exchange.Order{Symbol: "XRPUSDT", ClientID: "web_1", Side: exchange.Sell, Type: exchange.Market, Status: exchange.Filled}})
+	return fills
+}
+
+func TestSaleElsewhereIsBookedAlthoughNoOrderNeedsTheCoins(t *testing.T) {
+	for _, tt := range []struct{ name, sold, free, missing, want string }{
+		{"all", "100", "0", "100", "0 110 true"},
+		{"a part", "40", "60", "40", "60 44 true"},
+		{"a part, and the rest is withdrawn", "40", "0", "100", "60 44 true"},
+		{"other coins", "100", "100", "0", "100 0 false"},
+		{"the coins of this book or another", "100", "100", "100", "100 0 false"},
+	} {
+		h := driveHolder(t, strategy.Exits{})
+		h.want("commit")
+		p, sales := h.Positions()[0], h.outsideSale(tt.sold, "1.1")
+		h.want("balance")
+		h.Available(h.now, trader.Coins{Free: d(tt.free), Missing: d(tt.missing), Sales: sales})
+		h.drain()
+		if got := fmt.Sprint(p.Held, p.Income, h.Fault() != nil); got != tt.want {
+			t.Errorf("%s: held, income and whether it stops: %s, want %s", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestReleasedPositionIsNeverSold(t *testing.T) {
+	h := driveProtected(t)
+	sales := h.outsideSale("100", "1.1")
+	h.drain()
+	h.Available(h.now, trader.Coins{}) // the account had other coins
+	if err := h.ReleasePosition(h.now, 0); err != nil {
+		t.Fatal(err)
+	}
+	h.want("commit", "cancel 0-0-s2t-1")
+	h.canceled("0-0-s2t-1", "0")
+	h.want("commit", "balance")
+	next := h.succeed(script(func(*strategy.Input) []strategy.TargetOrder { return []strategy.TargetOrder{{Side: exchange.Sell}} }))
+	next.trade(9, "0.5")
+	next.want("balance")
+	p := next.Positions()[0]
+	next.Available(next.now, trader.Coins{Free: d("100"), Sales: sales})
+	if next.want("commit"); p.End == 0 || p.Exit != strategy.ExitElsewhere || p.Profit().String() != "10" || next.Fault() == nil {
+		t.Errorf("position %+v and fault %v, want it ended with a profit of 10, and the book stopped", p, next.Fault())
+	}
+}
+
+func TestRunningTrailingStopOutlastsALaterStartAtAProfit(t *testing.T) {
+	h := driveHolder(t, strategy.Exits{TrailingStop: d("0.05")})
+	h.move("1.1")
+	h.drain()
+	h.setExits(strategy.Exits{TrailingStop: d("0.05"), TrailingFrom: d("0.5")})
+	if h.move("1.04"); h.Positions()[0].Exit != strategy.ExitTrailingStop {
+		t.Errorf("exit %q, want the trailing stop", h.Positions()[0].Exit)
+	}
+}

@@ -57,13 +57,15 @@ func (l *ledger) saveHighs() {
 // trailFrom records from when highs count for a position's trailing stop, unless that is known, and forgets it without such a stop.
 // It reports whether the position has changed.
 func (l *ledger) trailFrom(p *position, since exchange.Micros) bool {
-	if !l.exits().trails(p) {
-		since, p.Trailing = 0, p.Trailing && l.settings.TrailingStop.Sign() > 0
+	trails := l.exits().trails(p)
+	if !trails {
+		since = 0
 	} else if p.TrailedSince != 0 {
-		return false
+		since = p.TrailedSince
 	}
-	changed := p.TrailedSince != since
-	p.TrailedSince = since
+	started := l.settings.TrailingStop.Sign() > 0 && (p.Trailing || trails && l.settings.TrailingFrom.IsZero())
+	changed := p.TrailedSince != since || p.Trailing != started
+	p.TrailedSince, p.Trailing = since, started
 	return changed
 }
 

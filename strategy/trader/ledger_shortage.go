@@ -43,24 +43,54 @@ func (l *ledger) applyBalance(free, missing decimal.Decimal) (again bool) {
 	return again
 }
 
-// writeOff takes the confirmed shortage out of a position. What the account has sold elsewhere counts at the prices of those
-// sales, and the rest at its cost. Unless fees explain it all, the book must stop buying.
+// writeOff takes the confirmed shortage out of a position. Unless fees explain it all, the book must stop buying.
 func (l *ledger) writeOff(p *position) {
 	quantity := p.shortage.confirmed
 	if quantity.Sign() <= 0 || l.price.IsZero() {
 		return
 	}
-	missing := quantity.Sub(l.bookOutsideSales(p, quantity))
-	if missing.Sign() > 0 {
-		l.withdrawMissing(p, missing, p.Invested().DivRound(p.Held, 2*exchange.UnitPlaces))
-	}
+	missing := l.takeOut(p, quantity)
 	p.shortage = shortage{refused: true, quantity: p.shortage.quantity.Sub(quantity), missing: p.shortage.missing.Sub(quantity)}
 	if p.shortage.quantity.IsZero() {
 		p.shortage = shortage{}
 	}
-	if missing.Equal(quantity) && !l.sellable(missing.Sub(l.outflow.Fees)) { // fees or dust
-		return
+	if !missing.Equal(quantity) || l.sellable(missing.Sub(l.outflow.Fees)) { // neither fees nor dust
+		l.noteLeft(p)
 	}
+}
+
+// writeOffSold takes the coins out of a position that the account lacks and has sold elsewhere. Unlike writeOff, it waits for no
+// order to be refused, since those sales are evidence. It reports whether there were any.
+func (l *ledger) writeOffSold(p *position) bool {
+	c, unlocked := &l.outflow, p.Held.Sub(p.onOrder(nil))
+	lacking := decimal.Min(c.Missing, unlocked.Sub(c.Free))
+	c.Free = decimal.Max(decimal.Zero, c.Free.Sub(unlocked))
+	sold := l.bookOutsideSales(p, lacking)
+	if c.Missing = c.Missing.Sub(sold); sold.IsZero() {
+		return false
+	}
+	l.noteLeft(p)
+	return true
+}
+
+// writeOffAll takes all coins out of a position, whether or not the account has them.
+func (l *ledger) writeOffAll(p *position) {
+	l.takeOut(p, p.Held)
+	p.shortage = shortage{}
+	l.noteLeft(p)
+}
+
+// takeOut takes a quantity out of a position. What the account has sold elsewhere counts at the prices of those sales. It
+// returns the rest, which counts at its cost.
+func (l *ledger) takeOut(p *position, quantity decimal.Decimal) (missing decimal.Decimal) {
+	if missing = quantity.Sub(l.bookOutsideSales(p, quantity)); missing.Sign() > 0 {
+		l.withdrawMissing(p, missing, p.Invested().DivRound(p.Held, 2*exchange.UnitPlaces))
+	}
+	return missing
+}
+
+// noteLeft stops the book after coins of a position have left it, and gives the position its exit if these were all.
+func (l *ledger) noteLeft(p *position) {
 	if l.settings.Reason == "" && l.exitsApply() { // a reason would turn the exits on
 		l.state.MustStop = true
 	}

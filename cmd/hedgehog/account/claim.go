@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 )
 
@@ -24,10 +25,51 @@ func adoptCommand() *cli.Command {
 }
 
 func releaseCommand() *cli.Command {
-	return claimCommand("release", "stop managing coins that no strategy holds after a restore",
+	release := claimCommand("release", "stop managing a position, or coins that no strategy holds after a restore",
 		"After this command, Hedgehog neither reports nor sells them. It\n"+
-			"cancels the lost strategy's open orders, including its stop-losses. Example:\n\n"+
-			"  hedgehog position release XRPUSDT", (*api.Client).ReleaseCoins)
+			"cancels the lost strategy's open orders, including its stop-losses.\n\n"+
+			"With a position, it cancels its orders and ends it without a sale. Use that if you have sold its coins yourself, or\n"+
+			"want to keep them. They count at the prices of your sales in the symbol, or else at their cost. The strategy buys\n"+
+			"nothing until you start it again. Examples:\n\n"+
+			"  hedgehog position release XRPUSDT\n"+
+			"  hedgehog position release XRPUSDT/grid/3", (*api.Client).ReleaseCoins)
+	ofSymbol := release.Action
+	release.ArgsUsage, release.Action = "SYMBOL|POSITION", func(c *cli.Context) error {
+		if request, err := api.ParsePosition(c.Args().First()); err == nil && c.NArg() == 1 {
+			return releasePosition(c, request)
+		}
+		return ofSymbol(c)
+	}
+	return release
+}
+
+func releasePosition(c *cli.Context, request api.PositionRequest) error {
+	node, err := command.Client(c)
+	if err != nil {
+		return err
+	}
+	before, err := node.Position(c.Context, request)
+	if err != nil {
+		return err
+	}
+	request.Release = true
+	look := "hedgehog trade positions " + request.Symbol + " --all"
+	ending, err := node.ClosePosition(c.Context, request)
+	if err != nil {
+		return orInterrupted(c, err, look)
+	}
+	positions := follow([]*api.Position{before}, &ending)
+	if err := await(c, node, positions, saleTimeout, "to be released", func(f *followed) bool { return f.held().IsZero() }); err != nil {
+		return orInterrupted(c, fmt.Errorf("it is being released: %w; check with: %s", err, look), look)
+	}
+	p := positions[0].latest
+	if !positions[0].held().IsZero() {
+		return fmt.Errorf("%s is not released yet, since its orders are open or the account cannot be read. The cluster keeps trying; check with: %s", request, look)
+	}
+	return command.Print(c, p, func(w io.Writer) {
+		_, _ = fmt.Fprintf(w, "%s: released %s %s, with a profit of %s; its strategy buys nothing until you start it again\n",
+			request, p.Withdrawn.Sub(before.Withdrawn), p.BaseAsset, human.Money(p.Profit()))
+	})
 }
 
 func claimCommand(name, usage, description string, send func(*api.Client, context.Context, string) (api.Claim, error)) *cli.Command {

@@ -151,7 +151,7 @@ func printPosition(c *cli.Context, answer *api.Position) error {
 func PositionCommand() *cli.Command {
 	return &cli.Command{
 		Name:        "position",
-		Usage:       "list and close positions, or claim coins after a restore",
+		Usage:       "list, close and release positions, or claim coins after a restore",
 		Description: "A position lasts from its first buy order to its last sell order. Other bots call it a trade.",
 		Subcommands: []*cli.Command{{
 			Name:      "close",
