@@ -15,6 +15,7 @@ import (
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
+	"hedgehog/strategy"
 )
 
 // earnRoute shows all XRP in Simple Earn while subscribed is set.
@@ -91,7 +92,7 @@ func (c *coinsTest) problem() string {
 		c.t.Fatal(err)
 	}
 	for _, i := range o.Issues {
-		if i.Kind == "coins differ" {
+		if i.Kind == "coins differ" || i.Kind == "sold elsewhere" {
 			return i.Text
 		}
 	}
@@ -146,8 +147,8 @@ func TestOnlyFeesSinceThePurchaseExplainMissingBNB(t *testing.T) {
 		if _, err := c.engine.Place(sim.PlaceRequest{Account: "hedgehog", Order: sale}); err != nil {
 			t.Fatal(err)
 		}
-		if c.trade(35, 0.5e8); c.problem() == "" {
-			t.Error("earlier fees hide the sale of 0.04 BNB")
+		if c.trade(35, 0.5e8); !strings.Contains(c.problem(), strategy.SoldElsewhere) {
+			t.Errorf("problem %q: earlier fees hide the sale of 0.04 BNB", c.problem())
 		}
 	})
 }

@@ -30,7 +30,7 @@ type Restore struct {
 
 // expects reports whether a finding only shows that the books are still as old as the backup. read is the time of its report.
 func (r *Restore) expects(f *audit.Finding, read exchange.Micros) bool {
-	waiting := r.Searching || r.Final != 0 && f.Since < r.Final && read < r.Final+audit.LastsFor
+	waiting := r.Searching || f.Since < r.Final
 	return waiting && (f.Kind == audit.Orders || f.Kind == audit.Coins) && read-f.Since < restoreWait
 }
 

@@ -36,7 +36,7 @@ var matrixMutants = mutanttest.Mutants{
 	}
 	if h.Level == strategy.NotHalted {`}},
 
-	"matrix: take-profit table":  never("strategy/exits.go", `e.TakeProfitTable.Step(now-p.Since) != nil`),
+	"matrix: take-profit table":  never("strategy/exits.go", `e.TakeProfitTable.Step(now-p.AgeFrom()) != nil`),
 	"matrix: resting table step": {{"strategy/scriptexits.go", `case !x.Declarable():`, `case !x.Declarable(), MUTANT && x.Name == "take_profit":`}},
 	"matrix: trailing from a profit": {{"strategy/exits.go", `p.Better(p.PriceAtProfit(e.TrailingFrom), high)`,
 		`(MUTANT || p.Better(p.PriceAtProfit(e.TrailingFrom), high))`}},

@@ -108,19 +108,19 @@ var mutants = mutanttest.Mutants{
 
 	// The trader's protocol. The mutants of its rules that package trader implements are there.
 	"order sent before its step is committed": {{"node/trading/trader.go",
-		`refused, err := t.log.Commit(ctx, step)`,
+		`refused, err := t.log.Commit(ctx, step, audits)`,
 		`commit := t.log.Commit
 		if MUTANT {
-			commit = func(_ context.Context, s strategy.Step) (map[string]*strategy.Refusal, error) {
+			commit = func(_ context.Context, s strategy.Step, a []*replicated.Audit) (map[string]*strategy.Refusal, error) {
 				t.calls.Go(func() {
 					ctx, cancel := withGracePeriod(t.ctx, commitTimeout)
 					defer cancel()
-					_, _ = t.log.Commit(ctx, s)
+					_, _ = t.log.Commit(ctx, s, a)
 				})
 				return nil, nil
 			}
 		}
-		refused, err := commit(ctx, step)`}},
+		refused, err := commit(ctx, step, audits)`}},
 	"step of a former owner accepted": {
 		{"storage/replicated/steps.go",
 			`if a.Node != node || a.Epoch != epoch {`,

@@ -35,8 +35,13 @@ func (j *judge) restart(books []*ownBook) {
 	j.observe(func() {
 		for _, b := range books {
 			b.pausedSince, b.abandonedFrom = 0, 0
+			j.expected = slices.DeleteFunc(j.expected, func(e expectation) bool { return e.explanation == soldOutside(b) })
 		}
 	})
+}
+
+func soldOutside(b *ownBook) string {
+	return "the owner has sold the coins of " + b.String() + " at the exchange"
 }
 
 // rebalance allows a portfolio to sell for new weights or a new budget.
@@ -93,8 +98,9 @@ func (j *judge) sellOutside(m *ownMarket) {
 		for _, b := range j.booksIn(m) {
 			if len(b.lots) > 0 && !m.untracked {
 				b.abandonedFrom, b.abandoned = max(j.now, m.unwatchedUntil)+actBound, slices.Collect(maps.Keys(b.lots))
-				if !j.stands(0, m.name, "outside of Hedgehog") && !slices.ContainsFunc(slices.Collect(maps.Values(b.lots)), func(l *lot) bool { return l.mayExit || l.mayPlan }) {
-					j.expect(boughtAsAsked, "the owner has sold the coins of "+b.String()+" at the exchange", m.name)
+				selling := slices.ContainsFunc(slices.Collect(maps.Values(b.lots)), func(l *lot) bool { return l.mayExit || l.mayPlan || l.broken != 0 })
+				if !selling && !j.stands(0, m.name, "outside of Hedgehog") {
+					j.expect(boughtAsAsked, soldOutside(b), m.name)
 				}
 			}
 			for _, l := range b.lots { // the proceeds belong to the book

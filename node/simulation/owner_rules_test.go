@@ -232,7 +232,12 @@ func (j *judge) checkPurchase(b *ownBook, filled bool) {
 			spent -= other.cash
 		}
 	}
-	within := func(used, budget float64) bool { return !filled || used <= 1.03*budget+dustValue }
+	sized := filled // at the price of its fill
+	if filled && *perpetuals && j.now-b.market.moved < time.Second {
+		sized = false
+		j.exempt(boughtAsAsked, "contracts were counted before the price moved")
+	}
+	within := func(used, budget float64) bool { return !sized || used <= 1.03*budget+dustValue }
 	forbidden := ""
 	switch {
 	case !anyIntent(all, func(i *intent) bool { return i.status == running && i.halt == "" }):

@@ -56,9 +56,11 @@ func (b *Book) Update(now exchange.Micros, u *exchange.OrderUpdate) {
 	b.now = now
 	b.handleFills(now, u.Fills)
 	switch p, o := b.ledger.positions.find(u.ClientID); {
-	case o == nil && IsOutsideSale(u) && slices.ContainsFunc(b.ledger.positions.open, (*position).holding):
+	case o == nil && !b.definition.Requests && IsOutsideSale(u): // manual holdings can wait for SetCoins: no plan acts on them
 		b.executor.noteOther(&u.Order)
-		b.executor.balance.request(now, true)
+		if slices.ContainsFunc(b.ledger.positions.open, (*position).holding) {
+			b.executor.balance.request(now, true)
+		}
 	case o == nil && b.executor.noteOther(&u.Order):
 	case o == nil, o.State == strategy.Closed:
 		return
