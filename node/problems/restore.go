@@ -28,10 +28,11 @@ type Restore struct {
 	Rules     map[string]exchange.Symbol // of the symbols with unclaimed coins
 }
 
-// expects reports whether a finding only shows that the books are still as old as the backup. read is the time of its report.
+// expects reports whether a finding only shows that the books are still as old as the backup, and no stop is at stake.
+// read is the time of its report.
 func (r *Restore) expects(f *audit.Finding, read exchange.Micros) bool {
 	waiting := r.Searching || f.Since < r.Final
-	return waiting && (f.Kind == audit.Orders || f.Kind == audit.Coins) && read-f.Since < restoreWait
+	return waiting && !f.AtStop && (f.Kind == audit.Orders || f.Kind == audit.Coins) && read-f.Since < restoreWait
 }
 
 // Covers reports whether the search has looked at an order of a symbol with unclaimed coins.

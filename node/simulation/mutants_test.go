@@ -19,7 +19,7 @@ import (
 	"hedgehog/strategy/mutanttest"
 )
 
-// mutantSeeds is the number of seeds within which the simulation must detect each mutant.
+// mutantSeeds is the number of seeds within which the simulation must detect each mutant, unless firstRuns has a later one.
 const mutantSeeds = 500
 
 var chosenMutants = flag.String("mutants", "", "test the mutants whose names match this regular expression; empty for none")
@@ -212,4 +212,27 @@ var firstRuns = map[string]seedRun{
 	"lasting: lowered basket leaves buy orders":             {"-lasting", 9},
 	"lasting: evidence never expires":                       {"-lasting", 10},
 	"lasting: lowered limit leaves buy orders":              {"-lasting", 22},
+
+	"owner: former stop order counts":                  {"-owner", 3},
+	"owner: restore raises an alarm":                   {"-owner", 4},
+	"owner: changed stop waits for further fills":      {"-owner", 4},
+	"owner: coins sold elsewhere are bought again":     {"-owner", 5},
+	"owner: candle waits for a trade":                  {"-owner", 11},
+	"owner: flag with the script's value is forgotten": {"-owner", 11},
+	"owner: switched-off script only warns":            {"-owner", 32},
+	"owner: looser stop has no warning":                {"-owner", 36},
+	"owner: sale of all is quiet about coins":          {"-owner", 76},
+	"owner: restore does not halt":                     {"-owner", 81},
+	"owner: alerts have no subject":                    {"-owner", 86},
+	"owner: unsold coins count as solved":              {"-owner", 111},
+	"owner: second loss limit is forgotten":            {"-owner", 112},
+	"owner: price of a sale elsewhere is ignored":      {"-owner", 133},
+	"owner: write-off counts as a transfer":            {"-owner", 195},
+	"owner: basket starts again without a warning":     {"-owner", 213},
+	"owner: purchase ends the trailing stop":           {"-owner", 541},
+	"owner: reopened perpetual has new exits":          {"-owner", 642},
+	"owner: settings start a basket":                   {"-owner", 716},
+	"owner: take-profit does not grow":                 {"-owner", 1559},
+	"owner: market sale is not stored":                 {"-owner", 1875},
+	"owner: stop that cannot be moved is quiet":        {"-owner", 2835},
 }

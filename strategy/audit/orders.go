@@ -39,7 +39,30 @@ func checkOrders(r *Reading) (found []Finding) {
 			})
 		}
 	}
+	for m, b := range r.books() {
+		if m.passedStopOfAPurchase(b) {
+			for i := range found {
+				found[i].AtStop = found[i].AtStop || found[i].Symbol == m.Rules.Name
+			}
+		}
+	}
 	return found
+}
+
+// passedStopOfAPurchase reports whether the price is beyond the stop that a live limit buy order of a book would have by itself.
+func (m *Market) passedStopOfAPurchase(b *Book) bool {
+	one := decimal.New(1, 0)
+	for _, p := range b.Positions {
+		for i := range p.Orders {
+			if o := &p.Orders[i]; o.Opens() && o.Live() && o.Price.Sign() > 0 {
+				bought := strategy.Position{Bought: one, Held: one, Cost: o.Price, High: o.Price, Stop: p.Stop}
+				if m.mustSell(b, bought.Terms, bought.HighestStop(&b.Settings.Exits)) {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // OrderWithoutBook returns the id of the open order that no book has, if the finding is about one.
