@@ -107,7 +107,7 @@ var problemCases = map[string]problemCase{
 	"sale at the exchange": {alerts: "WARNING: sold elsewhere XRPUSDT", given: withTrailing,
 		cause: steps{foreignOrder("web", exchange.Sell, "0.45")}, fix: steps{userBuys}},
 	"sale of savings at the exchange": {alerts: "WARNING: sold elsewhere XRPUSDT", never: "CRITICAL",
-		given: append(steps{foreignOrder("savings", exchange.Buy, "0.51")}, withTrailing...), cause: steps{foreignOrder("web", exchange.Sell, "0.45")},
+		given: steps{foreignOrder("savings", exchange.Buy, "0.51"), foreignOrder("more", exchange.Buy, "0.51"), withTrailing.run}, cause: steps{foreignOrder("web", exchange.Sell, "0.45")},
 		fix: steps{userSends("POST /positions/close", `{"symbol":"XRPUSDT","book":"manual","number":0,"release":true}`), userBuys}},
 
 	"no money above the reserve": {alerts: "WARNING: order refused XRPUSDT", given: steps{userSends("PUT /limits", `{"assets":{"USDT":{"reserve":"99999"}}}`)},

@@ -70,7 +70,7 @@ func (s *Status) UnclearSale(now exchange.Micros) *strategy.Position {
 		return nil
 	}
 	for _, p := range s.Positions {
-		if p.Held.Sign() > 0 && p.Since < s.SoldOutside && !p.Released {
+		if p.Held.Sign() > 0 && p.Since <= s.SoldOutside && !p.Released {
 			return p
 		}
 	}

@@ -169,6 +169,11 @@ func (t *Trader) takeRequests() {
 		}
 		t.perform()
 	}
+	t.answerCommitted()
+}
+
+// answerCommitted ends the requests whose results are in the log.
+func (t *Trader) answerCommitted() {
 	if len(t.waiting) > 0 && t.book.AllCommitted() {
 		for _, r := range t.waiting {
 			r.done <- nil
@@ -179,6 +184,7 @@ func (t *Trader) takeRequests() {
 
 // refuseRequests ends the requests that are left when Run ends.
 func (t *Trader) refuseRequests() {
+	t.answerCommitted() // such as the one that has ended a book's last position
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.ended = true
