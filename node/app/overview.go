@@ -38,16 +38,12 @@ type Overview struct {
 
 // Get returns the money and the problems of the cluster.
 func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
-	safety, err := ov.db.RiskState(ctx)
-	if err != nil {
-		return api.Overview{}, err
-	}
 	statuses, missing, err := ov.status.ofNodes(ctx, queryTimeout)
 	if err != nil {
 		return api.Overview{}, err
 	}
 	symbols := mergeStatus(statuses).Symbols
-	risks, err := ov.db.SymbolRisks(ctx)
+	safety, risks, err := ov.db.RiskStateWithSymbols(ctx)
 	if err != nil {
 		return api.Overview{}, err
 	}

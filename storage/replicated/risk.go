@@ -82,6 +82,19 @@ type RiskState struct {
 
 // RiskState returns them in one consistent read.
 func (db *DB) RiskState(ctx context.Context) (s RiskState, err error) {
+	return db.riskState(ctx, func(sqlite.Querier) error { return nil })
+}
+
+// RiskStateWithSymbols adds SymbolRisks to that read, so that the assets are the sums of the symbols.
+func (db *DB) RiskStateWithSymbols(ctx context.Context) (s RiskState, symbols map[string]*risk.Symbol, err error) {
+	s, err = db.riskState(ctx, func(q sqlite.Querier) (err error) {
+		symbols, err = symbolRisks(ctx, q)
+		return err
+	})
+	return s, symbols, err
+}
+
+func (db *DB) riskState(ctx context.Context, also func(sqlite.Querier) error) (s RiskState, err error) {
 	err = db.file.View(ctx, func(q sqlite.Querier) (err error) {
 		if s.Limits, err = storedLimits(ctx, q); err != nil {
 			return err
@@ -95,8 +108,10 @@ func (db *DB) RiskState(ctx context.Context) (s RiskState, err error) {
 		if s.Reconciled, _, err = document[Reconciliation](ctx, q, reconciledDocument); err != nil {
 			return err
 		}
-		s.Assets, err = assetRisks(ctx, q)
-		return err
+		if s.Assets, err = assetRisks(ctx, q); err != nil {
+			return err
+		}
+		return also(q)
 	})
 	if err != nil {
 		return RiskState{}, fmt.Errorf("read account and limits: %w", err)
@@ -106,8 +121,12 @@ func (db *DB) RiskState(ctx context.Context) (s RiskState, err error) {
 
 // SymbolRisks returns the money of all books by symbol.
 func (db *DB) SymbolRisks(ctx context.Context) (map[string]*risk.Symbol, error) {
+	return symbolRisks(ctx, db.file)
+}
+
+func symbolRisks(ctx context.Context, q sqlite.Querier) (map[string]*risk.Symbol, error) {
 	symbols := make(map[string]*risk.Symbol)
-	err := db.file.Each(ctx, func(row sqlite.Scanner) error {
+	err := q.Each(ctx, func(row sqlite.Scanner) error {
 		var name string
 		var text []byte
 		if err := row.Scan(&name, &text); err != nil {
