@@ -152,3 +152,26 @@ func TestOnlyFeesSinceThePurchaseExplainMissingBNB(t *testing.T) {
 		}
 	})
 }
+
+func TestSaleElsewhereIsBookedOnlyOnce(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCoinsTest(t)
+		c.order(exchange.Buy, "XRPUSDT", 1000)
+		c.order(exchange.Buy, "XRPUSDT", 1000)
+		c.trade(2, 0.6e8)
+		sale := exchange.OrderRequest{Symbol: "XRPUSDT", ClientID: "user", Side: exchange.Sell, Type: exchange.Market, Quantity: decimal.New(1000, 0)}
+		if _, err := c.engine.Place(sim.PlaceRequest{Account: "hedgehog", Order: sale}); err != nil {
+			t.Fatal(err)
+		}
+		for number := range int64(2) {
+			if _, err := c.node.ClosePosition(t.Context(), api.PositionRequest{Symbol: "XRPUSDT", Book: "manual", Number: number, Release: true}); err != nil {
+				t.Fatal(err)
+			}
+			c.trade(3, 0.6e8)
+		}
+		o, err := c.node.Overview(t.Context())
+		if err != nil || len(o.Assets) != 1 || o.Assets[0].Realized.Round(0).String() != "99" || !o.Assets[0].Invested.IsZero() {
+			t.Errorf("assets %+v, error %v; want nothing held, and 1000 × 0.1 less 1.10 of fees as the profit", o.Assets, err)
+		}
+	})
+}

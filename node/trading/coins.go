@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
@@ -31,7 +32,7 @@ func (h bookHost) Coins(ctx context.Context, since exchange.Micros, released boo
 	if c.Missing.Sign() <= 0 && !released {
 		return c, nil
 	}
-	if c.Sales, err = h.outsideSales(ctx); err == nil {
+	if c.Sales, err = h.outsideSales(ctx, since); err == nil {
 		c.Fees, err = n.DB.Replicated.FeesSince(ctx, asset, since)
 	}
 	if err != nil && !released {
@@ -41,8 +42,8 @@ func (h bookHost) Coins(ctx context.Context, since exchange.Micros, released boo
 	return c, err
 }
 
-// outsideSales returns the account's latest sales in the symbol that this cluster has not ordered.
-func (h bookHost) outsideSales(ctx context.Context) ([]exchange.Fill, error) {
+// outsideSales returns the account's sales in the symbol since a time that this cluster has neither ordered nor booked.
+func (h bookHost) outsideSales(ctx context.Context, since exchange.Micros) ([]exchange.Fill, error) {
 	client, symbol := h.books.node.Client, h.market.Symbol.Name
 	fills, err := client.RecentFills(ctx, symbol, recoverOrders)
 	if err != nil {
@@ -57,7 +58,27 @@ func (h bookHost) outsideSales(ctx context.Context) ([]exchange.Fill, error) {
 	for _, o := range orders {
 		outside[o.ID] = !strings.HasPrefix(o.ClientID, trader.ClusterPrefix(cluster)) && trader.PositionB596399(o.ClientID) == 0
 	}
-	return slices.DeleteFunc(fills, func(f exchange.Fill) bool { return f.Side != exchange.Sell || !outside[f.OrderID] }), nil
+	var booked decimal.Decimal
+	for p, err := range h.books.node.DB.Replicated.SelectPositions(ctx, symbol, "", since) {
+		if err != nil {
+			return nil, err
+		}
+		booked = booked.Add(p.Withdrawn)
+	}
+	fills = slices.DeleteFunc(fills, func(f exchange.Fill) bool { return f.Side != exchange.Sell || !outside[f.OrderID] || f.Time < since })
+	return withoutFirst(fills, booked), nil
+}
+
+// withoutFirst returns the fills without a quantity at their start.
+func withoutFirst(fills []exchange.Fill, quantity decimal.Decimal) []exchange.Fill {
+	for len(fills) > 0 && !quantity.LessThan(fills[0].Quantity) {
+		quantity, fills = quantity.Sub(fills[0].Quantity), fills[1:]
+	}
+	if len(fills) > 0 {
+		f, rest := &fills[0], fills[0].Quantity.Sub(quantity)
+		f.Quantity, f.Commission = rest, f.Commission.Mul(rest).DivRound(f.Quantity, exchange.UnitPlaces)
+	}
+	return fills
 }
 
 // An outside sale is reported once the book has had the time to write its coins off, and for an hour.

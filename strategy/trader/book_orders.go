@@ -182,7 +182,7 @@ func IsOutsideSale(u *exchange.OrderUpdate) bool {
 type Coins struct {
 	Free    decimal.Decimal
 	Missing decimal.Decimal // how much less the account has than all books hold
-	// Sales are the account's latest sales in the symbol that no book has ordered, oldest first.
+	// Sales are the account's latest sales in the symbol that no book has ordered or booked, oldest first.
 	Sales []exchange.Fill
 	// Fees is what other books have paid in the asset since the book's oldest position was opened.
 	Fees decimal.Decimal

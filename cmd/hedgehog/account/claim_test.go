@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/exchange"
@@ -59,4 +60,15 @@ func TestHaltReportsWhatARestoreHasLeft(t *testing.T) {
 			t.Errorf("%s: %+v, want %q and the error %q", tt.args, r, tt.says, tt.fails)
 		}
 	}
+}
+
+func TestReleasedPositionIsReported(t *testing.T) {
+	node, ended := newNode(t), state("1000", "1000")
+	ended.Cost, ended.Income = number("10"), number("12.5")
+	node.Answers["POST /api/v1/positions/close"] = state("0", "0")
+	node.Answers["/api/v1/positions?id=XRPETH%2Fmanual%2F3"] = commandtest.InTurn([]api.Position{state("0", "0")}, []api.Position{ended})
+	if says, want := programtest.MustRun(t, "position", "release", "xrpeth/manual/3"), "XRPETH/manual/3: released 1000 XRP, with a profit of 2.50;"; !strings.HasPrefix(says, want) {
+		t.Errorf("says %q, want %q", says, want)
+	}
+	checkChanges(t, node, `POST /api/v1/positions/close {"symbol":"XRPETH","book":"manual","number":3,"release":true}`)
 }

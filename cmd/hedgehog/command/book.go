@@ -203,6 +203,9 @@ func FormatStage(p *strategy.Position) string {
 	}
 	switch held := p.Held.Sign() > 0; {
 	case p.End != 0 && p.Exit != "":
+		if p.Exit == strategy.ExitElsewhere {
+			return "closed " + exit
+		}
 		return "closed by " + exit
 	case p.End != 0 && p.Bought.IsZero() && (p.Renewed || slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Done() })):
 		return "renewed"
