@@ -195,7 +195,7 @@ func (r *Reports) take(now time.Time, c Config, linesOf map[issueID][]string) []
 		_, tooSoon := r.Last[i.repeatKey()]
 		texts := len(linesOf[i.id()]) // 0 if the issue is gone
 		isNew := !i.Reported || texts > max(i.Texts, 1)
-		failsAgain := tooSoon && !i.Reported && i.To == 0 && i.Symbol == "" // people believe that the node or the cluster works
+		failsAgain := tooSoon && !i.Reported && i.To == 0 && (i.Symbol == "" || i.Subject != "") // people believe that it works
 		switch {
 		case c.isQuiet(now, i.Severity), tooSoon && (isNew && !failsAgain || i.Repeated), !isNew && i.To == 0, i.settling(now):
 			if i.To == 0 {

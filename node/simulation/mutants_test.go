@@ -232,6 +232,8 @@ var firstRuns = map[string]seedRun{
 	"owner: purchase ends the trailing stop":           {"-owner", 541},
 	"owner: reopened perpetual has new exits":          {"-owner", 642},
 	"owner: settings start a basket":                   {"-owner", 716},
+	"owner: solved problem returns quietly":            {"-owner", 1015},
+	"owner: candle waits after missed trades":          {"-owner", 2010},
 	"owner: take-profit does not grow":                 {"-owner", 1559},
 	"owner: market sale is not stored":                 {"-owner", 1875},
 	"owner: stop that cannot be moved is quiet":        {"-owner", 2835},

@@ -99,7 +99,7 @@ func (j *judge) sellOutside(m *ownMarket) {
 			if len(b.lots) > 0 && !m.untracked {
 				b.abandonedFrom, b.abandoned = max(j.now, m.unwatchedUntil)+actBound, slices.Collect(maps.Keys(b.lots))
 				selling := slices.ContainsFunc(slices.Collect(maps.Values(b.lots)), func(l *lot) bool { return l.mayExit || l.mayPlan || l.broken != 0 })
-				if !selling && !j.stands(0, m.name, "outside of Hedgehog") {
+				if !selling && everyIntent(b.settled, func(i *intent) bool { return i.status == running }) && !j.stands(0, m.name, "outside of Hedgehog") {
 					j.expect(boughtAsAsked, soldOutside(b), m.name)
 				}
 			}

@@ -21,6 +21,7 @@ type feed struct {
 	confirmed exchange.Micros // the time of the latest quote
 	missed    exchange.Micros // the time of the latest trade that only a quote has shown
 	expired   exchange.Micros // when candles were last discarded for lack of trades
+	reloaded  exchange.Micros // the time of the latest missed trade then; without another, the market is quiet
 
 	// filled is the id of the latest trade that is known only from fills. A simulated exchange fills resting orders at their
 	// limits with the id of a trade beyond them, so that trade and the fills nearer to it still count.
@@ -170,7 +171,7 @@ func (b *Book) Quote(now, at exchange.Micros, price exchange.Units) {
 // a candle that has closed becomes missing.
 func (b *Book) Silence(now, missed exchange.Micros) (expired bool) {
 	f := &b.feed
-	if missed == 0 {
+	if missed == 0 || missed == f.reloaded && missed == f.missed {
 		if b.candles.Close(f.confirmed - quoteLag) {
 			b.now = now
 			b.decide(strategy.CandleClosed)
@@ -179,7 +180,7 @@ func (b *Book) Silence(now, missed exchange.Micros) (expired bool) {
 		return b.candles.Outdated()
 	}
 	if now-f.expired >= expireEvery && b.candles.Expire(now-quoteLag) {
-		f.expired, expired = now, true
+		f.expired, f.reloaded, expired = now, missed, true
 	}
 	if missed > f.missed && f.confirmed > f.streamed() {
 		b.now, f.missed = now, missed
