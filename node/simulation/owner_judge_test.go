@@ -49,6 +49,7 @@ type ownBook struct {
 	market   *ownMarket
 	tag      string // in its client order ids
 	lots     map[int]*lot
+	emptied  *lot // the latest that was sold; a buy order of its position can still fill
 	previous *lot // of a perpetual: the position that a rebalancing has closed
 	reopens  bool // since then, its weight has had the same sign
 	cash     float64
@@ -326,6 +327,9 @@ func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quant
 		}
 	}
 	l.add(all, quantity, e.Price.InexactFloat64())
+	if before := b.emptied; isNew && before != nil && before.position == id.Number {
+		l.best, l.mayTrail, l.mayExit, l.opened[0] = l.tighter(l.best, before.best), before.mayTrail, before.mayExit, before.opened[0]
+	}
 	if b.previous != nil && b.previous.sign == l.sign {
 		l.reopen(b.previous, b.reopens)
 	}
@@ -345,6 +349,7 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 		return
 	}
 	delete(b.lots, id.Lot)
+	b.emptied, l.position = l, id.Number
 	switch all := b.inForce(j.now); {
 	case b.market.untracked:
 	case !byExit && l.perpetual && b.strategy.kind == portfolio:
