@@ -27,7 +27,7 @@ type watcher struct {
 	reports Reports
 	summary Summary
 	loaded  bool
-	// left is the number of issues above maxIssues that people know of, and leftTold when they were told.
+	// left is the number of issues above maxIssues that was last reported, and leftTold the time of that report.
 	left     int
 	leftTold time.Time
 

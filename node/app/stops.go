@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"hedgehog/node/api"
+	"hedgehog/node/problems"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
@@ -25,33 +26,32 @@ func (st *Settings) looserStops(ctx context.Context, symbol string, change json.
 	for _, book := range before {
 		asked, errAsked := book.Merge(withField(change, "script_exits", nil))
 		after, errAfter := book.MergeIn(st.member.Version(), change)
+		if errAsked != nil || errAfter != nil {
+			continue // the commit fails, too
+		}
 		for _, p := range open {
-			if p.Book != book.Book || errAsked != nil || errAfter != nil { // then the commit fails, too
+			if p.Book != book.Book {
 				continue
 			}
 			if how := p.LooserStop(&asked.Exits, &after.Exits, &rules); how != "" {
 				warnings = append(warnings, fmt.Sprintf("%s: position %s %s, because its script declares other exits now. To keep an exit, set its flag, as in %s.",
-					symbol, api.PositionSubject(p.Book, p.Number), how, stopCommand(symbol, &book)))
+					symbol, api.PositionSubject(p.Book, p.Number), how, problems.StopCommand(symbol, book.Book, book.Basket)))
 			}
 		}
 	}
 	return warnings
 }
 
-func stopCommand(symbol string, book *strategy.Settings) string {
-	if book.Basket {
-		return fmt.Sprintf("'hedgehog basket settings %s --stop-loss PERCENT'", book.Book)
-	}
-	return fmt.Sprintf("'hedgehog trade settings %s --book %s --stop-loss PERCENT'", symbol, book.Book)
-}
-
 // looserBookStops is looserStops for a change of symbols. It returns the warnings by symbol.
 func (st *Settings) looserBookStops(ctx context.Context, c *replicated.SettingsChange) map[string][]string {
+	if len(c.Trading) == 0 {
+		return nil
+	}
 	warnings := make(map[string][]string)
 	for _, symbol := range c.Symbols {
 		s, err := st.db.Replicated.Settings(ctx, symbol)
 		books := slices.DeleteFunc(s.Books, func(b strategy.Settings) bool { return c.Book != "" && b.Book != c.Book || c.Skips(b) })
-		if err == nil && len(c.Trading) > 0 && len(books) > 0 {
+		if err == nil && len(books) > 0 {
 			warnings[symbol] = st.looserStops(ctx, symbol, c.Trading, books...)
 		}
 	}

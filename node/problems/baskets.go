@@ -54,7 +54,7 @@ func choiceIssues(b *replicated.BasketState, now exchange.Micros) (issues []api.
 	}
 	for _, symbol := range b.Delisted {
 		if t := b.Totals[symbol]; t.Positions > 0 {
-			add(symbol, 0, "%s was delisted, and basket %s cannot sell it: %s %s of the budget stay in use. Ask the exchange what becomes of the coins.",
+			add(symbol, 0, "%s was delisted, and basket %s cannot sell it: %s %s of the budget remain in use. Contact the exchange about the coins.",
 				symbol, b.Name(), t.Used.Round(2), b.Quote)
 		}
 	}

@@ -84,7 +84,8 @@ func TestMissingCoinsAreOneIssueForEachSymbol(t *testing.T) {
 	}
 
 	open := positionsOf(strategy.Unprotected, "coins are missing", 1)
-	open[0].Explained = true
+	evidence := audit.Evidence{Findings: report.Lasting()}
+	open[0].Explained = evidence.Against(&open[0].Position.Position) != nil
 	if issues := protectionIssues(open, new(Restore), now); len(issues) > 0 {
 		t.Errorf("further issues %+v, want none about the same", issues)
 	}

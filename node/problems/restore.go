@@ -101,6 +101,14 @@ func settingCoversStop(p *strategy.Position, loss decimal.Decimal) bool {
 	return p.Stop.LessThan(set.Mul(sameStop))
 }
 
+// StopCommand returns the quoted command that sets a book's stop-loss. basket reports whether the book belongs to a basket.
+func StopCommand(symbol, book string, basket bool) string {
+	if basket {
+		return fmt.Sprintf("'hedgehog basket settings %s --stop-loss PERCENT'", book)
+	}
+	return fmt.Sprintf("'hedgehog trade settings %s --book %s --stop-loss PERCENT'", symbol, book)
+}
+
 // lostStopIssues returns a problem for each book with positions whose stop a restore has lost, or found only at the exchange.
 func lostStopIssues(open []Position) (issues []api.Issue) {
 	for _, p := range open {
@@ -108,10 +116,7 @@ func lostStopIssues(open []Position) (issues []api.Issue) {
 			continue
 		}
 		book := p.Settings
-		command := fmt.Sprintf("'hedgehog trade settings %s --book %s --stop-loss PERCENT'", p.Symbol, p.Book)
-		if book.Basket {
-			command = fmt.Sprintf("'hedgehog basket settings %s --stop-loss PERCENT'", p.Book)
-		}
+		command := StopCommand(p.Symbol, p.Book, book.Basket)
 		issue := api.Issue{Severity: api.Warning, Kind: issueLostStop, Symbol: p.Symbol, Subject: p.Book}
 		switch {
 		case p.RestoredStop == strategy.StopKept && book.StopLoss.Sign() > 0 && settingCoversStop(&p.Position.Position, book.StopLoss):

@@ -329,7 +329,7 @@ func (r *ownerRun) startNodes() {
 	}
 }
 
-// pass lets time pass. After each quiet moment, the owner looks at the figures.
+// pass sleeps for d. If nothing has happened for quietTime by then, it checks the figures.
 func (r *ownerRun) pass(d time.Duration) {
 	if d <= quietTime {
 		time.Sleep(d)
@@ -388,7 +388,7 @@ func (r *ownerRun) positionsOf(b *ownBook) (open []*api.Position) {
 	return slices.DeleteFunc(open, func(p *api.Position) bool { return p.Book != b.strategy.name })
 }
 
-// during makes a fault last for a time, while the history goes on.
+// during calls end after d to stop a fault. It does not block.
 func (r *ownerRun) during(d time.Duration, end func()) {
 	r.world.faults++
 	r.judge.disturb(d)

@@ -38,7 +38,7 @@ type lot struct {
 	excused, stopCounted bool
 }
 
-// timer says since when a condition has been true, or is 0.
+// timer is the time at which a condition became true, or 0.
 type timer time.Duration
 
 // track updates the timer, and returns how long the condition has been true.

@@ -10,7 +10,7 @@ import (
 	"hedgehog/node/api"
 )
 
-// These methods tell the judge of the meanings that are no change of an intent.
+// These methods record the meanings that do not change an intent.
 
 // exists reports whether the owner has certainly started a book, and not removed it.
 func (j *judge) exists(b *ownBook) (exists bool) {
@@ -132,7 +132,7 @@ func (j *judge) unwatch(m *ownMarket, d time.Duration) {
 	j.observe(func() { m.unwatchedUntil, j.limits.unobservable = max(m.unwatchedUntil, j.now+d+failoverBound), true })
 }
 
-// restore is called before all nodes are replaced with those of a backup. The owner has been told what that loses.
+// restore is called before all nodes are replaced with those of a backup. The restore command warns about what is lost.
 func (j *judge) restore(halted bool) {
 	var calm bool
 	j.observe(func() {

@@ -84,8 +84,8 @@ func (j *judge) stands(since time.Duration, words ...string) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(wanted)), func(n int) bool { return n > 0 })
 }
 
-// wasTold reports whether an alert has begun with a text.
-func (j *judge) wasTold(text string) bool {
+// hasAlert reports whether a delivered alert starts with text.
+func (j *judge) hasAlert(text string) bool {
 	return slices.ContainsFunc(j.alerts(), func(a line) bool { return strings.HasPrefix(a.text, text) })
 }
 
@@ -104,7 +104,7 @@ func (j *judge) checkSale(b *ownBook, number int, all []intent) {
 		l.becomeDue(decided-20*time.Second, "its script sells")
 		l.closing = 0
 	}
-	if j.wasTold(fmt.Sprintf("Solved: not sold %s, %s/%d ", m.name, b.strategy.name, l.position)) {
+	if j.hasAlert(fmt.Sprintf("Solved: not sold %s, %s/%d ", m.name, b.strategy.name, l.position)) {
 		j.violate(figuresTrue, "the sale of lot %d of %s is reported as solved, and it holds %.3f", number, b, l.held)
 	}
 	since, why := time.Duration(l.due), l.dueFor
@@ -125,7 +125,7 @@ func (j *judge) checkSale(b *ownBook, number int, all []intent) {
 		j.waiting = j.waiting || !l.excused || j.now < j.unansweredUntil+2*actBound
 	case j.now <= max(since, j.blindUntil)+actBound:
 		j.waiting = true
-	case l.dueFor == "an exit applies" && l.exit == 0 && j.wasTold("No longer due: not sold "+m.name):
+	case l.dueFor == "an exit applies" && l.exit == 0 && j.hasAlert("No longer due: not sold "+m.name):
 		j.exempt(dueIsSold, "told that the price has recovered")
 		l.due = 0
 	default:
@@ -262,7 +262,7 @@ func (j *judge) checkPurchase(b *ownBook, filled bool) {
 	}
 }
 
-// checkReason applies soldAsAsked to a fill. The order's id says whether it claims to be an exit or the strategy's.
+// checkReason applies soldAsAsked to a fill. The leg in the order id distinguishes exits from the strategy's sales.
 func (j *judge) checkReason(b *ownBook, l *lot, leg int, e *sim.JournalEntry) {
 	if b.market.untracked {
 		j.exempt(soldAsAsked, "coins have left the account")
@@ -416,7 +416,7 @@ func (j *judge) checkTransfers(all []api.Difference) {
 		}
 		for _, d := range all {
 			if !d.Problem && d.Order == "" {
-				j.violate(figuresTrue, "the owner has transferred nothing, and is told: %s", d.Text)
+				j.violate(figuresTrue, "reconcile reports a transfer that never happened: %s", d.Text)
 			}
 		}
 	})

@@ -73,7 +73,7 @@ func (l *ledger) writeOffSold(p *position) bool {
 	return true
 }
 
-// writeOffAll takes all coins out of a position, whether or not the account has them.
+// writeOffAll writes off all of a position's coins, even if the account still holds them.
 func (l *ledger) writeOffAll(p *position) {
 	l.takeOut(p, p.Held)
 	p.shortage = shortage{}

@@ -44,21 +44,11 @@ func releaseCommand() *cli.Command {
 }
 
 func releasePosition(c *cli.Context, request api.PositionRequest) error {
-	node, err := command.Client(c)
-	if err != nil {
-		return err
-	}
-	before, err := node.Position(c.Context, request)
-	if err != nil {
-		return err
-	}
 	request.Release = true
-	look := "hedgehog trade positions " + request.Symbol + " --all"
-	ending, err := node.ClosePosition(c.Context, request)
+	node, positions, look, err := endPosition(c, request)
 	if err != nil {
-		return orInterrupted(c, err, look)
+		return err
 	}
-	positions := follow([]*api.Position{before}, &ending)
 	if err := await(c, node, positions, saleTimeout, "to be released", func(f *followed) bool { return f.held().IsZero() }); err != nil {
 		return orInterrupted(c, fmt.Errorf("it is being released: %w; check with: %s", err, look), look)
 	}
@@ -68,7 +58,7 @@ func releasePosition(c *cli.Context, request api.PositionRequest) error {
 	}
 	return command.Print(c, p, func(w io.Writer) {
 		_, _ = fmt.Fprintf(w, "%s: released %s %s, with a profit of %s; its strategy buys nothing until you start it again\n",
-			request, p.Withdrawn.Sub(before.Withdrawn), p.BaseAsset, human.Money(p.Profit()))
+			request, p.Withdrawn.Sub(positions[0].before.Withdrawn), p.BaseAsset, human.Money(p.Profit()))
 	})
 }
 

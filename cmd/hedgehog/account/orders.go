@@ -167,20 +167,10 @@ func PositionCommand() *cli.Command {
 				if err != nil || c.NArg() != 1 {
 					return command.UsageErrorf(c, "want one position, such as XRPUSDT/grid/3: hedgehog trade positions lists them")
 				}
-				node, err := command.Client(c)
+				node, positions, look, err := endPosition(c, request)
 				if err != nil {
 					return err
 				}
-				before, err := node.Position(c.Context, request)
-				if err != nil {
-					return err
-				}
-				look := "hedgehog trade positions " + request.Symbol + " --all"
-				closing, err := node.ClosePosition(c.Context, request)
-				if err != nil {
-					return orInterrupted(c, err, look)
-				}
-				positions := follow([]*api.Position{before}, &closing)
 				if err := awaitSold(c, node, positions); err != nil {
 					return orInterrupted(c, fmt.Errorf("the order was placed, but its result is unknown: %w; check with: %s", err, look), look)
 				}
@@ -188,6 +178,23 @@ func PositionCommand() *cli.Command {
 			},
 		}, adoptCommand(), releaseCommand()},
 	}
+}
+
+// endPosition sends a request to close or release a position, and follows that position. look is the command that shows the result.
+func endPosition(c *cli.Context, request api.PositionRequest) (node *api.Client, positions []*followed, look string, err error) {
+	if node, err = command.Client(c); err != nil {
+		return nil, nil, "", err
+	}
+	before, err := node.Position(c.Context, request)
+	if err != nil {
+		return nil, nil, "", err
+	}
+	look = "hedgehog trade positions " + request.Symbol + " --all"
+	ending, err := node.ClosePosition(c.Context, request)
+	if err != nil {
+		return nil, nil, "", orInterrupted(c, err, look)
+	}
+	return node, follow([]*api.Position{before}, &ending), look, nil
 }
 
 // OrderCommand returns "hedgehog order".
