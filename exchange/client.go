@@ -44,6 +44,15 @@ type Pinger interface {
 	PingStreams(ctx context.Context) error
 }
 
+// Replacer is an Exchange that can cancel an order and place its successor with one request.
+type Replacer interface {
+	// ReplaceOrder cancels an open order without fills, with the other order of its OCO, and places o only if that succeeds. So of
+	// several requests for the same order, at most one places its successor.
+	//
+	// Its errors mean the same for o as those of PlaceOrder. After ErrOrderRejected, the order may have been cancelled all the same.
+	ReplaceOrder(ctx context.Context, cancel OrderRef, o OrderRequest) (OrderUpdate, error)
+}
+
 // PingOrder is the client order id that Pinger.Ping queries. No order has it.
 const PingOrder = "ping"
 

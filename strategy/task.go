@@ -27,4 +27,7 @@ type Progress struct {
 	Task int64 `json:"task"` // its number
 	// Done reports whether no order follows, and the totals of the step have all fills.
 	Done bool `json:"done,omitempty"`
+	// Waits reports whether a task without an order waits only for unknown orders, and Selling is how much these may sell.
+	Waits   bool            `json:"waits,omitempty"`
+	Selling decimal.Decimal `json:"selling,omitzero"`
 }

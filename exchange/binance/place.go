@@ -23,7 +23,16 @@ func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (excha
 	if err := o.Validate(); err != nil {
 		return exchange.OrderUpdate{}, fmt.Errorf("place order %q: %w: %w", o.ClientID, exchange.ErrOrderRejected, err)
 	}
-	update, err := place(ctx, c, placement[exchange.OrderUpdate]{
+	update, err := place(ctx, c, c.placementOf(o))
+	if err != nil {
+		return exchange.OrderUpdate{}, fmt.Errorf("place order %q %s %s: %w", o.ClientID, o.Symbol, link.Terms(o), err)
+	}
+	return update, nil
+}
+
+// placementOf returns the request that places an order.
+func (c *Client) placementOf(o exchange.OrderRequest) placement[exchange.OrderUpdate] {
+	return placement[exchange.OrderUpdate]{
 		request: request{
 			method:   http.MethodPost,
 			path:     "/api/v3/order",
@@ -39,11 +48,7 @@ func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (excha
 		find: func(ctx context.Context) (exchange.OrderUpdate, error) {
 			return c.orderWithFills(ctx, exchange.OrderRef{Symbol: o.Symbol, ClientID: o.ClientID})
 		},
-	})
-	if err != nil {
-		return exchange.OrderUpdate{}, fmt.Errorf("place order %q %s %s: %w", o.ClientID, o.Symbol, link.Terms(o), err)
 	}
-	return update, nil
 }
 
 // TestOrder has the exchange check an order without placing it.

@@ -79,6 +79,24 @@ func (c *Client) PlaceOCO(ctx context.Context, o exchange.OCORequest) (above, be
 	return exchange.OrderUpdate{Order: orders[0].Order}, exchange.OrderUpdate{Order: orders[1].Order}, nil
 }
 
+// ReplaceOrder implements exchange.Replacer.
+func (c *Client) ReplaceOrder(ctx context.Context, cancel exchange.OrderRef, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
+	if ctx.Err() != nil {
+		return exchange.OrderUpdate{}, context.Cause(ctx)
+	}
+	done, err := c.engine.Replace(ReplaceRequest{
+		Cancel: CancelRequest{Account: c.account, Ref: cancel, Only: exchange.New, UserAgent: c.userAgent},
+		Place:  PlaceRequest{Account: c.account, Order: o, UserAgent: c.userAgent},
+	})
+	if err != nil {
+		return exchange.OrderUpdate{}, orderError(o.Symbol, err)
+	}
+	if err := errors.Join(done.CancelErr, done.PlaceErr); err != nil {
+		return exchange.OrderUpdate{}, fmt.Errorf("%w: %w", exchange.ErrOrderRejected, err)
+	}
+	return *done.Placed.OrderUpdate(), nil
+}
+
 // CancelOrder implements exchange.Exchange.
 func (c *Client) CancelOrder(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error) {
 	if ctx.Err() != nil {

@@ -1,10 +1,12 @@
 package checkertest
 
 import (
+	"slices"
 	"strings"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
 )
 
 // book is the state of a book according to the journal and the replicated log.
@@ -85,7 +87,10 @@ func (c *Checker) updateBook(s *symbolState, o *order) {
 	case o.givenUp || o.status.Done() && !o.filled():
 	case o.Side == exchange.Sell:
 		c.checks(SoldIsBought)
-		if o.status == exchange.New && b.selling.GreaterThan(b.held) {
+		if o.filled() && b.held.IsNegative() {
+			c.violate(SoldIsBought, o.Symbol, "%s: the book has sold %s more than it has bought", describe(o.JournalEntry), b.held.Neg())
+		}
+		if o.status == exchange.New && b.selling.Sub(s.givenUpSales(p)).GreaterThan(b.held) {
 			c.violate(SoldIsBought, o.Symbol, "%s: the book sells %s in all and has %s after commissions", describe(o.JournalEntry), b.selling, b.held)
 		}
 	case c.applies(WithinBudget, s.foreignSale || b.hasTasks) && b.budget.GreaterThan(c.cfg.Budget.Mul(budgetTolerance)):
@@ -97,6 +102,15 @@ func (c *Checker) updateBook(s *symbolState, o *order) {
 	if !c.cfg.LogRecorded && o.Side == exchange.Buy && !o.givenUp && (o.status == exchange.New || o.filled()) {
 		c.checkLimits(s, o.updated, o.ClientOrderID, o.status == exchange.New && len(p.orders) == 1)
 	}
+}
+
+// givenUpSales returns what a position's open orders can sell that lock no coins, and that were given up in an account without other
+// coins. Either they or their successors find none.
+func (s *symbolState) givenUpSales(p *position) decimal.Decimal {
+	return openSells(slices.DeleteFunc(slices.Clone(p.orders), func(o *order) bool {
+		intent := s.intents[o.ClientOrderID]
+		return !o.unreserved || o.givenUp || intent == nil || intent.State != strategy.Missing
+	}))
 }
 
 // usageOf returns the usage of a position. The budget in use is the amount that its buy orders have

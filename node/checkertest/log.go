@@ -39,6 +39,9 @@ func (c *Checker) RecordStep(step *strategy.Step, refused map[string]*strategy.R
 				o.Refused = refused[o.ClientID]
 				s.intents[o.ClientID] = &o
 			}
+			if o := &p.Orders[i]; o.State == strategy.Missing && !o.Opens() && !c.cfg.OtherCoins {
+				s.intents[o.ClientID].State = strategy.Missing
+			}
 		}
 	}
 	if step.Progress.Task != 0 {
@@ -73,11 +76,16 @@ func (c *Checker) RecordStatus(at exchange.Micros, node string, index uint64, sy
 
 // ExpectLate records that the exchange will accept an order, and the other one of its list, after it has answered that
 // the outcome is unknown. By then the order's deadline can have passed, and the symbol can have another
-// owner.
+// owner. The same holds for the cancellation of the order that it replaces.
 func (c *Checker) ExpectLate(clientID string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.late[clientID] = true
+	for _, s := range c.symbols {
+		if intent := s.intents[clientID]; intent != nil && intent.Cancels != "" {
+			c.lateCancel[intent.Cancels] = true
+		}
+	}
 }
 
 // ExpectLateCancel records that the exchange will cancel an order, and the other one of its list, after it has answered

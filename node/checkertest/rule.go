@@ -23,7 +23,7 @@ const (
 	// SentOnce: no client order id is used for two orders, or sent again after its order
 	// was accepted.
 	SentOnce Rule = "sent-once"
-	// SoldIsBought: a book sells no more than it has bought minus the commissions.
+	// SoldIsBought: a book sells no more than it has bought minus the commissions, and its open orders cannot either.
 	SoldIsBought Rule = "sold-is-bought"
 	// WithinBudget: the positions of a book and its open buy orders cost no more than its
 	// budget. Orders that were accepted after they had been given up do not count.

@@ -45,11 +45,13 @@
 // run without a process of their own. TLS, the libraries for Raft and gossip, and the operating system are not covered; the fault
 // tests with real processes in cmd/hedgehog cover them.
 //
+// In half of the seeds, the account has other coins of each symbol, which no book may sell.
+//
 // Every third seed has a basket with more members than places, which a user stops and changes; with -baskets, every
 // seed has one.
 //
 // With -aimed, a run has no users, and repeats one of the faults in aimed_faults_test.go. These hold back single kinds of
-// requests, such as renewals or orders, until the moment at which they do the most harm.
+// requests, such as renewals or orders, until the moment at which they do the most harm. The exchange accepts some orders late.
 //
 // # The protection matrix
 //

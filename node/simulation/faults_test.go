@@ -48,6 +48,9 @@ func (f *faultInjector) run(d time.Duration) {
 	end := f.w.now() + d
 	faults := f.faults()
 	f.w.recorder.disturbUntil("", end) // heal adds the rest
+	if *aimed {
+		f.acceptLateFor(d, 5, usualLateness)
+	}
 	for f.w.now() < end && !f.w.endsEarly() {
 		faults[f.random.IntN(len(faults))]()
 		f.w.faults++

@@ -167,9 +167,6 @@ func (j *judge) checkStopOrders(b *ownBook, number int, all []intent) {
 	case since == 0:
 	case lacking <= bound:
 		j.waiting = true
-	case j.now < j.unansweredUntil:
-		j.exempt(stopsHold, "an order has no answer")
-		l.uncovered = 0
 	case j.stands(since-commandLag, b.market.name), j.stands(0, "CRITICAL", b.market.name), j.stands(0, b.market.name, "stop order"), j.stands(0, "CRITICAL: exchange"):
 		j.exempt(stopsHold, "alert")
 		l.uncovered = 0

@@ -81,11 +81,17 @@ const (
 )
 
 func (f *faultInjector) acceptLate() {
-	w, percent, most := f.w, 10+f.random.IntN(50), usualLateness
+	percent, most := 10+f.random.IntN(50), usualLateness
 	if f.oneIn(4) {
 		most = maxLateness
 	}
-	f.serverFault(f.randomDuration(500*time.Millisecond, 4*time.Second), fmt.Sprintf("accepts %d %% of the orders late", percent),
+	f.acceptLateFor(f.randomDuration(500*time.Millisecond, 4*time.Second), percent, most)
+}
+
+// acceptLateFor has the exchange accept a percentage of the orders up to most late, for the duration d.
+func (f *faultInjector) acceptLateFor(d time.Duration, percent int, most time.Duration) {
+	w := f.w
+	f.serverFault(d, fmt.Sprintf("accepts %d %% of the orders late", percent),
 		func(v *binanceserver.Faults) {
 			v.AcceptLate = func(clientID string) time.Duration {
 				clientID = clientIDOf(clientID)

@@ -24,6 +24,7 @@ type Books struct {
 	Account  *AccountCache
 	Fees     *Fees
 	Settings *SettingsFeed
+	Unsent   Unsent
 
 	node        *Node
 	promptReads *rate.Limiter // see promptPerMinute

@@ -29,6 +29,7 @@ func (h bookHost) Coins(ctx context.Context, since exchange.Micros, released boo
 			c.Free, c.Missing = b.Free, c.Missing.Sub(b.Free).Sub(b.Locked)
 		}
 	}
+	c.Alone = h.alone(ctx)
 	if c.Missing.Sign() <= 0 && !released {
 		return c, nil
 	}
@@ -40,6 +41,33 @@ func (h bookHost) Coins(ctx context.Context, since exchange.Micros, released boo
 		return trader.Coins{Free: c.Free}, nil
 	}
 	return c, err
+}
+
+// alone returns trader.Coins.Alone. An earlier release would buy again while a sale that was given up can still arrive.
+func (h bookHost) alone(ctx context.Context) bool {
+	db, own := h.books.node.DB, &h.market.Symbol
+	all, err := db.Replicated.AllSettings(ctx)
+	if err != nil || h.books.node.Member.Version().Before(strategy.V10) {
+		return false
+	}
+	open, err := db.Replicated.OpenPositions(ctx, "")
+	if err != nil {
+		return false
+	}
+	for _, s := range all {
+		other := func(b strategy.Settings) bool {
+			holds := slices.ContainsFunc(open, func(p *strategy.Position) bool { return p.Symbol == s.Symbol && p.Book == b.Book })
+			return (s.Symbol != own.Name || b.Book != h.book) && (b.Status != strategy.Off || holds)
+		}
+		if !slices.ContainsFunc(s.Books, other) {
+			continue
+		}
+		rules, err := h.books.node.Symbols.LastRules(ctx, s.Symbol)
+		if err != nil || rules.BaseAsset == own.BaseAsset || rules.QuoteAsset == own.BaseAsset {
+			return false
+		}
+	}
+	return true
 }
 
 // outsideSales returns the account's sales in the symbol since a time that this cluster has neither ordered nor booked.

@@ -3,6 +3,7 @@ package trading
 import (
 	"context"
 	"errors"
+	"time"
 
 	"hedgehog/cluster/lease"
 	"hedgehog/data/bus"
@@ -16,6 +17,7 @@ import (
 // bookHost is the node as the Host of a book.
 type bookHost struct {
 	books   *Books
+	book    string
 	market  strategy.Market // at the start of the trader
 	decided func(tradeID int64)
 }
@@ -74,6 +76,19 @@ type meteredClient struct {
 func (m meteredClient) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
 	sent := m.node.Now()
 	update, err := m.Client.PlaceOrder(ctx, o)
+	m.observe(&o, sent, err)
+	return update, err
+}
+
+// ReplaceOrder is the same for a client that is an exchange.Replacer.
+func (m meteredClient) ReplaceOrder(ctx context.Context, cancel exchange.OrderRef, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
+	sent := m.node.Now()
+	update, err := m.Client.(exchange.Replacer).ReplaceOrder(ctx, cancel, o)
+	m.observe(&o, sent, err)
+	return update, err
+}
+
+func (m meteredClient) observe(o *exchange.OrderRequest, sent time.Time, err error) {
 	m.node.Metrics.ObserveOrder(string(o.Side), outcomeOf(err), m.node.Now().Sub(sent))
 	if errors.Is(err, exchange.ErrOrderRejected) && !errors.Is(err, exchange.ErrInsufficientBalance) {
 		m.node.Symbols.Refresh() // the rules may have changed
@@ -81,7 +96,6 @@ func (m meteredClient) PlaceOrder(ctx context.Context, o exchange.OrderRequest) 
 	if (errors.Is(err, exchange.ErrUnauthorized) || errors.Is(err, exchange.ErrRestrictedLocation)) && m.node.KeyRejected != nil {
 		m.node.KeyRejected()
 	}
-	return update, err
 }
 
 // outcomeOf returns the outcome for an error of PlaceOrder.

@@ -21,12 +21,20 @@ func (t *Trader) send(a trader.Action) {
 		return
 	}
 	t.host.Decided(t.tradeID)
+	keys := []OrderKey{{o.ClientID, o.Deadline}, {a.Stop.ClientID, o.Deadline}}
+	if a.Stop.Symbol == "" {
+		keys = keys[:1]
+	}
+	t.options.Unsent.remove(keys...)
 	join, done := t.sent.Next()
 	t.call(func(ctx context.Context) func() {
 		defer done()
 		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
 		defer cancel()
 		updates, err := trader.Place(join(ctx), t.exchange, &a, nil)
+		if err != nil && !trader.LeavesOutcomeOpen(err) {
+			t.options.Unsent.add(t.options.Now(), keys...)
+		}
 		return func() {
 			if err != nil {
 				t.logger.Warn("order not placed", "client_order_id", o.ClientID, "side", o.Side, "price", o.Price, "quantity", o.Quantity, "error", err)

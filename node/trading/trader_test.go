@@ -113,6 +113,7 @@ func (host) Coins(context.Context, exchange.Micros, bool) (trader.Coins, error) 
 }
 
 func (h host) Rules(context.Context) (exchange.Symbol, error) { return h.market.Symbol, nil }
+func (host) NeverSent(context.Context, trading.OrderKey) bool { return false }
 func (host) Decided(int64)                                    {}
 func (host) Refused(string)                                   {}
 

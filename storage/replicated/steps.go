@@ -97,7 +97,7 @@ func (c *StepChange) validate() error {
 
 // hasTasksOrRenewals reports whether the step has fields of strategy.V05 for these.
 func (c *StepChange) hasTasksOrRenewals() bool {
-	return c.Progress != strategy.Progress{} || slices.ContainsFunc(c.Positions, func(p *strategy.Position) bool {
+	return c.Progress.Task != 0 || c.Progress.Done || c.Progress.Waits || slices.ContainsFunc(c.Positions, func(p *strategy.Position) bool {
 		return p != nil && (p.Renewed || p.FirstLeg != 0 || len(p.SoldLegs) > 0)
 	})
 }

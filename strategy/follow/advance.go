@@ -192,6 +192,10 @@ func (s *State) plan(symbols []string, now exchange.Micros, books Books, version
 	for _, symbol := range symbols {
 		m, b := s.Members[symbol], books[symbol]
 		late := now-m.Since > patience
+		if m.Stage == settling && m.sellsAnyway(symbol, value, b) && (m.Weight.IsZero() || priced) {
+			m.Stage = due
+			s.credit(symbol, b)
+		}
 		if m.Stage == due && (m.Weight.IsZero() || m.mustClose(symbol, b) || priced || late) {
 			s.choose(symbol, value, b)
 			m.Reopens = m.Reopens || m.reopens(symbol) && !version.Before(strategy.V10)
@@ -220,6 +224,18 @@ func (s *State) plan(symbols []string, now exchange.Micros, books Books, version
 		return awaits > 0 && sales >= awaits
 	})
 	s.grant(buyers, cash, value, sales, books)
+}
+
+// sellsAnyway reports whether a member that is settling has to sell, whatever becomes of the unknown orders that its book waits for.
+func (m *Member) sellsAnyway(symbol string, value decimal.Decimal, b strategy.BookState) bool {
+	switch {
+	case b.Progress.Task != m.Task.Number || !b.Progress.Waits || b.Totals.Positions == 0:
+		return false
+	case m.Weight.IsZero() || exchange.IsPerpetual(symbol):
+		return m.Weight.IsZero() || m.mustClose(symbol, b)
+	default:
+		return m.excess(b.Totals, value).GreaterThan(b.Progress.Selling.Mul(m.Price))
+	}
 }
 
 // choose has a member that is due sell, wait for cash, or rest.

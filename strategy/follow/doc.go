@@ -31,7 +31,8 @@
 // # Invariants
 //
 // Task numbers only rise, and a task's progress is in the same step as its order. A book gets a task with an order only
-// after it has reported the previous task done; to end one early, it gets a task without an order. The log refuses a
+// after it has reported the previous task done; to end one early, it gets a task without an order. Only a sale that is
+// needed in any case can follow while the book waits for an unknown order. The log refuses a
 // purchase unless it is for the present task and within the cash set aside, and the exits of a step apply before that
 // check. So cash is never negative, except after a withdrawal or an order that was accepted after it was given up.
 package follow

@@ -47,17 +47,26 @@ type follower struct {
 // Decide implements strategy.Strategy.
 func (f *follower) Decide(in *strategy.Input) (strategy.Plan, error) {
 	p, plan := in.Position(0), strategy.Plan{Progress: in.Progress}
-	if o := liveOrder(p); o != nil { // its outcome comes first
+	if o := liveOrder(p); o != nil { // its answer comes first
 		plan.Orders = []strategy.TargetOrder{{Side: o.Intent(), Leg: o.Leg, Keep: true}}
 		return plan, nil
 	}
 	if p != nil && p.Exit != "" || in.Task.Number < in.Progress.Task { // settings can arrive late
 		return plan, nil
 	}
-	if in.Task.Number > in.Progress.Task {
+	if plan.Progress.Waits, plan.Progress.Selling = false, decimal.Zero; in.Task.Number > in.Progress.Task {
 		plan.Progress = strategy.Progress{Task: in.Task.Number}
 	}
-	if plan.Renew = !f.symbol.Perpetual() && f.isWorn(p, in); plan.Renew || plan.Progress.Done || in.Task.Number == 0 {
+	ofTask, selling, unknown := unknownOrders(p)
+	if plan.Renew = !f.symbol.Perpetual() && !unknown && f.isWorn(p, in); plan.Renew || plan.Progress.Done || in.Task.Number == 0 {
+		return plan, nil
+	}
+	if ofTask { // the task ends with their outcome, and only sales need not wait for it
+		if in.Task.Side == "" {
+			plan.Progress.Waits, plan.Progress.Selling = true, selling
+		} else if o, ok := f.order(p, in); ok && o.Side == exchange.Sell {
+			plan.Orders = []strategy.TargetOrder{o}
+		}
 		return plan, nil
 	}
 	if f.symbol.Perpetual() {
@@ -106,10 +115,21 @@ func (f *follower) isWorn(p *strategy.Position, in *strategy.Input) bool {
 	return f.isEnough(in.Remainder, in.Price) || p != nil && p.Held.Sign() > 0 && (p.Sold.Sign() > 0 || freeLeg(p, exchange.Buy) >= renewAfter)
 }
 
-// liveOrder returns the order of a task that is open or may be, or nil.
+// unknownOrders reports whether the outcome of a task's order is unknown, how much such orders may sell, and whether that of any order is.
+func unknownOrders(p *strategy.Position) (ofTask bool, selling decimal.Decimal, some bool) {
+	for i := 0; p != nil && i < len(p.Orders); i++ {
+		o := &p.Orders[i]
+		if some = some || o.State == strategy.Unknown; o.State == strategy.Unknown && o.Role() == strategy.RoleStrategy {
+			ofTask, selling = true, selling.Add(o.Unsold())
+		}
+	}
+	return ofTask, selling, some
+}
+
+// liveOrder returns the order of a task that is pending or open, or nil.
 func liveOrder(p *strategy.Position) *strategy.Order {
 	for i := 0; p != nil && i < len(p.Orders); i++ {
-		if o := &p.Orders[i]; o.Live() && o.Role() == strategy.RoleStrategy {
+		if o := &p.Orders[i]; o.Live() && o.State != strategy.Unknown && o.Role() == strategy.RoleStrategy {
 			return o
 		}
 	}

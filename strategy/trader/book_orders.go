@@ -47,6 +47,9 @@ func (b *Book) SendFailed(now exchange.Micros, clientID string, err error) {
 	}
 	if b.executor.sendFailed(p, o, err) {
 		b.orderEnded(p, o)
+	} else {
+		b.planner.checkExits()
+		b.decide(strategy.Timer)
 	}
 	b.finish(now)
 }
@@ -66,7 +69,8 @@ func (b *Book) Update(now exchange.Micros, u *exchange.OrderUpdate) {
 		return
 	case b.executor.update(p, o, u):
 		b.orderEnded(p, o)
-	case !o.Status.Done() && b.planner.waiting:
+	case !o.Status.Done() && (b.planner.waiting || p.Exit != ""):
+		b.planner.checkExits()
 		b.decide(strategy.Timer)
 	}
 	b.finish(now)
@@ -134,8 +138,11 @@ func (b *Book) QueryFailed(now exchange.Micros, clientID string, err error) {
 	b.now = now
 	p, o := b.ledger.positions.find(clientID)
 	if c := b.executor.calls.of(clientID); o != nil && c != nil {
-		if b.executor.queryFailed(p, o, c, err) {
+		if pending := o.State == strategy.Pending; b.executor.queryFailed(p, o, c, err) {
 			b.orderEnded(p, o)
+		} else if pending {
+			b.planner.checkExits()
+			b.decide(strategy.Timer)
 		}
 		b.finish(now)
 	}
@@ -186,6 +193,8 @@ type Coins struct {
 	Sales []exchange.Fill
 	// Fees is what other books have paid in the asset since the book's oldest position was opened.
 	Fees decimal.Decimal
+	// Alone says that no other book holds the asset or can get some, and that every later owner would honour an early give-up.
+	Alone bool
 }
 
 // Available takes the outcome of a Balance action.
@@ -193,6 +202,9 @@ func (b *Book) Available(now exchange.Micros, coins Coins) {
 	b.now, b.ledger.outflow = now, coins
 	b.executor.balanceRead(coins.Free, coins.Missing)
 	b.syncPrice()
+	if p, o := b.executor.giveUpSoleSale(&coins); o != nil {
+		b.orderEnded(p, o)
+	}
 	for _, p := range slices.Clone(b.ledger.positions.open) { // one may end
 		switch {
 		case b.tick == 0 && !p.shortage.refused:

@@ -7,11 +7,6 @@ import (
 	"hedgehog/strategy"
 )
 
-// giveUpAfter is how long after Order.SendBy an order that the exchange does not have is given up.
-// The exchange can accept an order seconds after it has reported an unknown outcome. An order that a failed owner has
-// left pending gets the same time: it may have been sent, with that answer on the way.
-const giveUpAfter = exchange.Minute
-
 // schedule is the timing of a request that is repeated until it succeeds.
 type schedule struct {
 	at              exchange.Micros // when the next attempt is due
@@ -39,6 +34,7 @@ type call struct {
 	clientID string
 	since    exchange.Micros // when the first attempt was due
 	asked    exchange.Micros // when the latest one was requested
+	absent   bool            // a query after the order's deadline has not found it, and the balance is being read
 	last     bool            // the order is given up if it is not found once more
 }
 
@@ -111,9 +107,9 @@ func (c *call) cancelFailed(now exchange.Micros, gone bool) {
 // queryFailed schedules what follows a query of o that has failed, or reports that o is to be given up. That takes a query
 // after the deadline that does not find it, a cancellation, and a last query.
 func (c *call) queryFailed(now exchange.Micros, o *strategy.Order, notFound bool) (giveUp bool) {
-	deadline := o.SendBy + giveUpAfter
+	deadline := o.GiveUpTime()
 	if o.State == strategy.Open { // it was accepted
-		deadline = c.since + giveUpAfter
+		deadline = c.since + strategy.GiveUpAfter
 	}
 	switch {
 	case !notFound || c.asked < deadline:

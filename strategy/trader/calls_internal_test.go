@@ -41,11 +41,11 @@ func TestOrderIsGivenUpAfterACancellationAndALastQuery(t *testing.T) {
 	var late []ActionKind // from the deadline on
 	for now, givenUp := exchange.Micros(0), false; !givenUp; {
 		kinds, next := started(&s, now)
-		if now >= giveUpAfter {
+		if now >= strategy.GiveUpAfter {
 			late = append(late, kinds...)
 		}
 		switch {
-		case now > giveUpAfter || len(late) > 3:
+		case now > strategy.GiveUpAfter || len(late) > 3:
 			t.Fatalf("not given up at %d, after the calls %v", now, late)
 		case len(kinds) == 0:
 			now = next
@@ -72,7 +72,7 @@ func TestOrderIsNotGivenUpWithoutAnAnswer(t *testing.T) {
 		_, next := started(&s, now)
 		now, pause = next, next-now
 	}
-	if now <= giveUpAfter || pause != maxCallDelay {
+	if now <= strategy.GiveUpAfter || pause != maxCallDelay {
 		t.Errorf("pause of %d at %d, want %d after the deadline", pause, now, maxCallDelay)
 	}
 }

@@ -31,6 +31,7 @@ type executor struct {
 	calls      calls
 	balance    balanceReads
 	others     otherStops
+	lateUntil  exchange.Micros // until then, a sale that was given up early could meet the coins of a new purchase
 
 	backoff     backoff
 	blockers    Blockers
@@ -50,9 +51,13 @@ func (x *executor) transition(o *strategy.Order, to strategy.OrderState) {
 			x.OnUnexpected(err)
 		}
 	}
+	from := o.State
 	if o.State = to; !o.Live() {
 		o.Canceling = false
 		x.calls.end(o.ClientID)
+	}
+	if from == strategy.Missing || to == strategy.Missing {
+		x.updateLateUntil()
 	}
 	if to == strategy.Closed {
 		o.Fills = nil
@@ -61,27 +66,12 @@ func (x *executor) transition(o *strategy.Order, to strategy.OrderState) {
 
 func canTransition(from, to strategy.OrderState) bool {
 	switch from {
-	case strategy.Pending:
+	case strategy.Pending, strategy.Unknown, strategy.Missing:
 		return to != strategy.Pending
-	case strategy.Unknown, strategy.Missing:
-		return to != strategy.Pending && to != strategy.Void
 	case strategy.Open:
 		return to == strategy.Open || to == strategy.Closed || to == strategy.Missing
 	default:
 		return false
-	}
-}
-
-// resume continues with the orders of the previous owner. Pending ones may have been sent.
-func (x *executor) resume() {
-	for p := range x.ledger.positions.all {
-		for i := range p.Orders {
-			if o := &p.Orders[i]; inFlight(o) {
-				x.investigate(o)
-			} else if o.State == strategy.Open && o.Canceling {
-				x.calls.request(Cancel, o.ClientID, x.now)
-			}
-		}
 	}
 }
 
@@ -97,23 +87,20 @@ func (x *executor) parseID(clientID string) (OrderID, error) {
 	return id, err
 }
 
-// investigate queries an order until its outcome is known.
-func (x *executor) investigate(o *strategy.Order) {
-	x.transition(o, strategy.Unknown)
-	x.calls.request(Query, o.ClientID, x.now)
-}
-
 // mayBuy reports whether buy orders may be placed and stay open.
 func (x *executor) mayBuy() bool {
 	if x.leaving || x.lacksCoins || x.ledger.state.MustStop {
 		return false
 	}
-	return x.settings.MayBuy(x.conditions) && x.now >= x.ledger.state.PausedUntil
+	return x.settings.MayBuy(x.conditions) && x.now >= x.pausedUntil()
 }
 
+// pausedUntil returns when the book may buy again after an exit, or after a sale that it has given up early.
+func (x *executor) pausedUntil() exchange.Micros { return max(x.ledger.state.PausedUntil, x.lateUntil) }
+
 // add creates a pending order, if the budget and the exchange's filters allow it. It is sent after the next commit.
-// r.Side is its intent. add changes r.
-func (x *executor) add(p *position, leg int, r *exchange.OrderRequest) error {
+// r.Side is its intent. add changes r. replaced is the order that the same request cancels first, or nil.
+func (x *executor) add(p *position, leg int, r *exchange.OrderRequest, replaced *strategy.Order) error {
 	if err := x.checkMarket(r.Side); err != nil {
 		return err
 	}
@@ -128,8 +115,12 @@ func (x *executor) add(p *position, leg int, r *exchange.OrderRequest) error {
 	if err := x.checkFilters(r); err != nil {
 		return err
 	}
-	if id.Side == exchange.Sell && !r.Type.HasStopPrice() && p.unsold(nil).LessThan(r.Quantity) { // it includes the remainder
+	if id.Side == exchange.Sell && !r.Type.HasStopPrice() && p.unsold(replaced).LessThan(r.Quantity) { // it includes the remainder
 		x.ledger.takeRemainder(p)
+	}
+	var cancels string
+	if replaced != nil {
+		cancels = replaced.ClientID
 	}
 	p.dropReplaced(id.Side, leg)
 	p.Orders = append(p.Orders, strategy.Order{
@@ -137,7 +128,7 @@ func (x *executor) add(p *position, leg int, r *exchange.OrderRequest) error {
 			Symbol: r.Symbol, ClientID: r.ClientID, ListID: exchange.NoList, Side: r.Side, Type: r.Type,
 			Price: r.Price, StopPrice: r.StopPrice, OriginalQuantity: r.Quantity, Time: x.now,
 		},
-		Terms: p.Terms, Leg: leg, Attempt: id.Attempt, State: strategy.Pending, Spend: spend, SendBy: x.now + x.sendTimeout,
+		Terms: p.Terms, Leg: leg, Attempt: id.Attempt, State: strategy.Pending, Spend: spend, SendBy: x.now + x.sendTimeout, Cancels: cancels,
 	})
 	x.planned = append(x.planned, r.ClientID)
 	x.ledger.save(p)
@@ -239,7 +230,10 @@ func (x *executor) dispatch(now exchange.Micros) exchange.Micros {
 	}
 	nextCall := x.calls.start(now, func(kind ActionKind, clientID string) {
 		_, o := x.ledger.positions.find(clientID)
-		x.act(kind).Ref = exchange.OrderRef{Symbol: o.Symbol, ID: o.ID, ClientID: o.ClientID, Type: o.Type}
+		a := x.act(kind)
+		if a.Ref = refOf(o); o.Status == "" {
+			a.SendBy = o.SendBy
+		}
 	})
 	return min(nextCall, x.balance.start(now, func() { x.act(Balance) }))
 }
@@ -271,10 +265,12 @@ func (x *executor) send(p *position, o *strategy.Order) (ended bool) {
 	case o.Refused != nil:
 		x.fail(op, o.Refused)
 		x.underfunded = x.underfunded || o.Refused.Kind == strategy.RefusedHeldCoins && x.retryOrders
-	case o.Canceling, x.now >= o.SendBy, o.Opens() && !x.mayBuy():
+	case o.Canceling, x.now >= o.SendBy, o.Opens() && !x.mayBuy(), o.Cancels != "" && !p.order(o.Cancels).Live():
 	default:
 		a := x.act(Send)
-		setRequest(&a.Order, o)
+		if setRequest(&a.Order, o); o.Cancels != "" {
+			a.Ref = refOf(p.order(o.Cancels))
+		}
 		if other := p.order(o.Pair); other != nil {
 			setRequest(&a.Stop, other)
 		}

@@ -16,7 +16,7 @@ func sentOrder(t *testing.T) (*executor, *position, *strategy.Order) {
 	t.Helper()
 	l := emptyLedger(t)
 	x := &executor{env: l.env, ledger: l, prefix: Prefix("abcde", 1, "XRPUSDT", "test"), sendTimeout: sendTimeout, backoff: newBackoff()}
-	if err := x.add(l.open(0), 0, new(buy600)); err != nil {
+	if err := x.add(l.open(0), 0, new(buy600), nil); err != nil {
 		t.Fatal(err)
 	}
 	wantActions(t, x, Commit)
@@ -46,7 +46,7 @@ func TestExecutorFollowsAnOrderWithAnUnknownOutcome(t *testing.T) {
 		wantActions(t, x, next)
 	}
 	want(x.sendFailed(p, o, exchange.ErrUnknownOutcome), strategy.Unknown, Query)
-	if err := x.add(x.ledger.open(1), 0, new(buy600)); !errors.Is(err, exchange.ErrOrderRejected) {
+	if err := x.add(x.ledger.open(1), 0, new(buy600), nil); !errors.Is(err, exchange.ErrOrderRejected) {
 		t.Errorf("a second order of 600 in a budget of 1,000: %v", err)
 	}
 	x.cancel(o)

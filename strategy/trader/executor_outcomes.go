@@ -24,16 +24,22 @@ var (
 	saleGrowth = decimal.New(125, -2)
 )
 
+// LeavesOutcomeOpen reports whether the exchange may have an order although its Send action has failed with err.
+func LeavesOutcomeOpen(err error) bool {
+	return errors.Is(err, exchange.ErrUnknownOutcome) || errors.Is(err, exchange.ErrDuplicateOrder)
+}
+
 // sendFailed handles the error of a pending order, and reports whether the order has ended.
 func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended bool) {
-	if errors.Is(err, exchange.ErrUnknownOutcome) || errors.Is(err, exchange.ErrDuplicateOrder) {
-		x.investigate(o)
-		if other := p.order(o.Pair); other != nil && other.State == strategy.Pending {
-			x.investigate(other)
-		}
-		return false
+	if LeavesOutcomeOpen(err) {
+		x.unanswered(p, o)
+		return !o.Live()
 	}
 	switch {
+	case o.Cancels != "" && errors.Is(err, exchange.ErrOrderRejected): // two requests show which part fails
+		if p.irreplaceable = o.Cancels; p.order(o.Cancels).Live() {
+			x.calls.request(Query, o.Cancels, x.now)
+		}
 	case errors.Is(err, exchange.ErrNoPosition), isStandby(o):
 		x.reduceFailed(p, o, err, errors.Is(err, exchange.ErrNoPosition))
 	case !x.halve(p, o, err):
@@ -129,6 +135,9 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 		p.Exit = restingExit(o)
 		x.explainRestingExit(p, o)
 	}
+	if x.cancelReplace {
+		x.noteReplacement(p, o)
+	}
 	switch {
 	case !o.Status.Done():
 		x.accepted(p, o)
@@ -144,6 +153,7 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 
 // accepted handles an order that is open at the exchange.
 func (x *executor) accepted(p *position, o *strategy.Order) {
+	superseded := o.State == strategy.Missing && p.hasLaterAttempt(o) && !isStandby(o)
 	if op := ordering(p.Lot, o.Intent()); o.State != strategy.Open {
 		x.transition(o, strategy.Open)
 		if !o.Type.HasStopPrice() || !x.backoff.waits(op, x.now) { // a stop that was put back rests until the sale's retry
@@ -159,7 +169,7 @@ func (x *executor) accepted(p *position, o *strategy.Order) {
 	}
 	x.calls.end(o.ClientID, Query, Fills)
 	switch {
-	case o.Canceling, p.End != 0, p.Last(o.Intent(), o.Leg) != o && !isStandby(o): // a late order is no longer needed
+	case o.Canceling, p.End != 0, superseded: // a late order is no longer needed
 		o.Canceling = true
 		x.calls.request(Cancel, o.ClientID, x.now)
 	case !hasAllFills(o):
@@ -201,7 +211,7 @@ func (x *executor) close(p *position, o *strategy.Order) {
 
 // void ends an order that was certainly not accepted, and the other order of its OCO.
 func (x *executor) void(p *position, o *strategy.Order) {
-	if other := p.order(o.Pair); other != nil && other.State == strategy.Pending {
+	if other := p.order(o.Pair); other != nil && other.Status == "" && !isSettled(other) {
 		x.transition(other, strategy.Void)
 	}
 	x.end(p, o, strategy.Void)
@@ -225,15 +235,23 @@ func (x *executor) cancelFailed(c *call, err error) {
 	c.cancelFailed(x.now, gone)
 }
 
-// queryFailed handles the error of the call c, and reports whether its order was given up.
+// queryFailed handles the error of the call c, and reports whether its order has ended.
 func (x *executor) queryFailed(p *position, o *strategy.Order, c *call, err error) (ended bool) {
 	notFound, delisted := errors.Is(err, exchange.ErrUnknownOrder), x.isDelisted(err)
 	switch {
-	case o.State == strategy.Missing && notFound && !delisted:
+	case errors.Is(err, ErrNeverSent) && o.Status == "":
+		x.void(p, o)
+		return true
+	case o.State == strategy.Missing && notFound && !delisted && !isGivenUpEarly(o, x.now):
 		x.calls.end(o.ClientID) // until Reconcile asks again
 	case delisted || c.queryFailed(x.now, o, notFound):
 		x.end(p, o, strategy.Missing)
 		return true
+	case o.State == strategy.Pending:
+		x.unanswered(p, o)
+		return !o.Live()
+	case notFound:
+		x.askWhetherAlone(o, c)
 	}
 	return false
 }

@@ -317,7 +317,7 @@ func (l *ledger) takeRemainder(p *position) {
 
 // cover deducts a negative remainder from a position before it sells.
 func (l *ledger) cover(p *position) {
-	if l.state.Remainder.IsNegative() && p.Held.Sign() > 0 && !p.selling() {
+	if l.state.Remainder.IsNegative() && p.Held.Sign() > 0 && !p.has(func(o *strategy.Order) bool { return isLiveSale(o) && !isUnknown(o) }) {
 		l.takeRemainder(p)
 	}
 }

@@ -193,7 +193,7 @@ func (s *positionSet) remainderCosts(remainderCost decimal.Decimal) decimal.Deci
 }
 
 // lateSaleFor is how long after Order.SendBy a sell order that was given up may have sold what is missing.
-const lateSaleFor = 2 * giveUpAfter
+const lateSaleFor = 2 * strategy.GiveUpAfter
 
 // lateSales returns what sell orders that were given up may have sold.
 func (s *positionSet) lateSales(now exchange.Micros) (quantity decimal.Decimal) {

@@ -26,10 +26,16 @@ func inFlight(o *strategy.Order) bool {
 	return o.State == strategy.Pending || o.State == strategy.Unknown
 }
 
+func isUnknown(o *strategy.Order) bool    { return o.State == strategy.Unknown }
 func isLiveSale(o *strategy.Order) bool   { return o.Live() && !o.Opens() }
 func isLiveStop(o *strategy.Order) bool   { return o.Live() && o.Type.HasStopPrice() }
 func isPlainStop(o *strategy.Order) bool  { return isLiveStop(o) && o.Pair == "" }
 func isPairedStop(o *strategy.Order) bool { return o.Pair != "" && o.Type.HasStopPrice() }
+
+// isGivenUpEarly reports whether o is a sale that the book no longer waits for, although its minute has not ended.
+func isGivenUpEarly(o *strategy.Order, now exchange.Micros) bool {
+	return o.State == strategy.Missing && !o.Opens() && o.Status == "" && now < o.GiveUpTime()
+}
 
 func isMarketSale(o *strategy.Order) bool {
 	return !o.Opens() && o.Type == exchange.Market
@@ -68,12 +74,12 @@ func isStandby(o *strategy.Order) bool {
 	return o.Perpetual() && o.Type.HasStopPrice() && o.ExecutedQuantity.IsZero()
 }
 
-// locks reports whether o is a resting exit that must be cancelled before the target can be placed.
+// locks reports whether o is a resting exit that must be cancelled before the target can be placed. An unknown one just keeps its coins.
 func locks(o *strategy.Order, t *strategy.TargetOrder) bool {
-	if t.Side != exchange.Sell || !o.Live() || o.Leg == t.Leg || o.Perpetual() {
+	if t.Side != exchange.Sell || !holdsCoins(o) || isUnknown(o) || o.Leg == t.Leg || o.Perpetual() {
 		return false
 	}
-	return o.Role() == strategy.RoleStop && o.Pair == "" || o.Role() == strategy.RoleTakeProfit
+	return o.Role() != strategy.RoleStrategy || t.Leg == strategy.ExitLeg
 }
 
 // isUnfilled reports whether an ended order counts towards maxUnfilled. Rejected sales do not: their position backs off.
@@ -101,6 +107,10 @@ func restingExit(o *strategy.Order) strategy.ExitReason {
 	default:
 		return ""
 	}
+}
+
+func refOf(o *strategy.Order) exchange.OrderRef {
+	return exchange.OrderRef{Symbol: o.Symbol, ID: o.ID, ClientID: o.ClientID, Type: o.Type}
 }
 
 // setRequest makes an empty request the one that places an order, and returns it.

@@ -84,13 +84,13 @@ func (w *world) judgeContracts(e sim.JournalEntry) {
 	}
 }
 
-// checkContractStop checks that no position at the exchange lacks a stop for longer than the longest backoff, unless an outcome is unknown.
+// checkContractStop checks that no position at the exchange lacks a stop for longer than the longest backoff, once its entry is known.
 func (w *world) checkContractStop() {
 	c := w.contracts
-	unknown := slices.ContainsFunc(w.owner.Positions(), func(p *strategy.Position) bool {
-		return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.State == strategy.Unknown })
+	hidden := slices.ContainsFunc(w.owner.Positions(), func(p *strategy.Position) bool {
+		return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Opens() && o.State == strategy.Unknown })
 	})
-	if c.size.IsZero() || len(c.stops) > 0 || unknown || w.now-w.since < second {
+	if c.size.IsZero() || len(c.stops) > 0 || hidden || w.now-w.since < second {
 		c.safe = w.now
 	} else if w.now-c.safe > 40*second {
 		w.fail("the position of %s has no stop (%s)", c.size, w.owner.Blockers())

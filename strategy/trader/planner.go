@@ -84,10 +84,11 @@ func (pl *planner) open(targets []strategy.TargetOrder) {
 // adjust applies the targets of an open position.
 func (pl *planner) adjust(p *position, targets []strategy.TargetOrder) {
 	if p.busy() {
-		pl.waiting = true
-		return
+		if pl.waiting = true; p.awaitsAnswer() {
+			return
+		}
 	}
-	if first := firstLeg(targets); first > p.FirstLeg && !pl.perpetual && pl.executor.mayBuy() && p.Held.Sign() > 0 {
+	if first := firstLeg(targets); first > p.FirstLeg && !pl.perpetual && pl.executor.mayBuy() && p.Held.Sign() > 0 && !p.has(isUnknown) {
 		if p = pl.renew(p); p == nil {
 			return
 		}
@@ -95,7 +96,7 @@ func (pl *planner) adjust(p *position, targets []strategy.TargetOrder) {
 	}
 	for i := range p.Orders {
 		o := &p.Orders[i]
-		if keepsStop := o.Pair != "" && !pl.canReplace(); keepsStop || !o.Live() || o.Role() != strategy.RoleStrategy {
+		if keepsStop := o.Pair != "" && !pl.canReplace(); keepsStop || !o.Live() || isUnknown(o) || o.Role() != strategy.RoleStrategy {
 			continue
 		}
 		at := slices.IndexFunc(targets, func(t strategy.TargetOrder) bool { return t.Side == o.Intent() && t.Leg == o.Leg && p.owns(&t) })
@@ -104,7 +105,7 @@ func (pl *planner) adjust(p *position, targets []strategy.TargetOrder) {
 			pl.waiting = true
 		}
 	}
-	if pl.waiting && p.busy() {
+	if pl.waiting && p.awaitsAnswer() {
 		return // nothing new until the cancellation is done
 	}
 	for i := range targets {
@@ -121,7 +122,7 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	case t.FirstLeg > 0 && pl.perpetual:
 		pl.executor.fail(op, errNoRenewal)
 		return
-	case t.Keep, last.Live(), !p.owns(t), pl.executor.backoff.targetWaits(t, pl.now),
+	case t.Keep, p.hasOrder(t.Side, t.Leg), !p.owns(t), pl.executor.backoff.targetWaits(t, pl.now),
 		t.Side == exchange.Buy && (last.Done() || !pl.mayAdd(p, t)),
 		t.Side == exchange.Sell && p.hasSold(t, symbol):
 		return
@@ -145,17 +146,17 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	if p.Perpetual() && t.Spend.Sign() > 0 && r.Quantity.IsZero() {
 		pl.executor.fail(op, fmt.Errorf("%w: the margin is too small for the step size %s: raise the budget", exchange.ErrOrderRejected, symbol.Filters.StepSize))
 	}
-	if isEmpty(&r) || last != nil && tooSmall(&r, symbol, pl.price) {
+	if isEmpty(&r) || (last != nil || p.has(isUnknown)) && tooSmall(&r, symbol, pl.price) {
 		return
 	}
-	if locking != nil {
+	if locking != nil && !pl.sellsInPlaceOf(p, t, locking) {
 		pl.explainOrder(p, t)
 		pl.unlock(p, t, &r)
 		return
 	}
 	err := pl.checkOwnExits(t)
 	if err == nil {
-		err = pl.executor.add(p, t.Leg, &r)
+		err = pl.executor.add(p, t.Leg, &r, locking)
 	}
 	switch {
 	case err != nil:
@@ -169,9 +170,10 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	}
 }
 
-// mayAdd reports whether a position may get an order for a target that buys.
+// mayAdd reports whether a position may get an order for a target that buys. That waits for every unknown order: the strategy may
+// count on its outcome.
 func (pl *planner) mayAdd(p *position, t *strategy.TargetOrder) bool {
-	if !pl.executor.mayBuy() || t.Short != p.Short {
+	if !pl.executor.mayBuy() || t.Short != p.Short || p.has(isUnknown) {
 		return false
 	}
 	return !p.Perpetual() || pl.mayEnter(p)
@@ -197,7 +199,7 @@ func (pl *planner) size(r *exchange.OrderRequest, p *position, t *strategy.Targe
 	case t.Side == exchange.Sell && t.Quantity.IsZero():
 		r.Quantity = symbol.FloorQuantity(p.unsold(except).Add(pl.ledger.state.Remainder))
 	case t.Side == exchange.Sell:
-		r.Quantity = symbol.FloorQuantity(decimal.Min(t.Quantity.Sub(quantity), p.unsold(except)))
+		r.Quantity = symbol.FloorQuantity(decimal.Min(t.Quantity.Sub(quantity).Sub(pl.unanswered(p, t, except)), p.unsold(except)))
 	case t.Quantity.Sign() > 0:
 		r.Quantity = symbol.FloorQuantity(t.Quantity.Sub(quantity))
 	case p.Perpetual():
@@ -210,6 +212,18 @@ func (pl *planner) size(r *exchange.OrderRequest, p *position, t *strategy.Targe
 	if t.Side == exchange.Sell && r.Type == exchange.Market {
 		r.Quantity = p.nextSale(r.Quantity, symbol, pl.price)
 	}
+}
+
+// unanswered returns how much of a target's sale unknown orders may have done, without those that are to replace except. A portfolio's
+// task names what is to remain, so all legs count.
+func (pl *planner) unanswered(p *position, t *strategy.TargetOrder, except *strategy.Order) (quantity decimal.Decimal) {
+	for i := range p.Orders {
+		o := &p.Orders[i]
+		if isUnknown(o) && !replaces(o, except) && (o.Leg == t.Leg || pl.followTasks && o.Role() == strategy.RoleStrategy) {
+			quantity = quantity.Add(p.reserved(i))
+		}
+	}
+	return quantity
 }
 
 // matches reports whether an open order has the terms of the target.
@@ -258,7 +272,7 @@ func (pl *planner) orderEnded(p *position, ended *strategy.Order) (replaced bool
 	if !pl.retryOrders && isDisplaced(ended) && p.followsPlan() { // strategies ask again by themselves
 		if !ended.Opens() {
 			ended.Replace = true
-		} else if ended.ExecutedQuantity.IsZero() && pl.executor.add(p, ended.Leg, setRequest(new(exchange.OrderRequest), ended)) == nil {
+		} else if ended.ExecutedQuantity.IsZero() && pl.executor.add(p, ended.Leg, setRequest(new(exchange.OrderRequest), ended), nil) == nil {
 			return true
 		}
 	}

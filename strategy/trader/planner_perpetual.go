@@ -75,6 +75,15 @@ func (pl *planner) unwind(late, open *position) (changed bool) {
 			pl.ledger.save(p)
 		}
 	}
+	if open.Held.IsZero() && open.Since != 0 { // the late position cannot wait for its unknown orders, which only reduce
+		for i := range open.Orders {
+			if o := &open.Orders[i]; isUnknown(o) && !o.Opens() {
+				pl.executor.end(open, o, strategy.Missing)
+			}
+		}
+		pl.endIfFlat(open)
+		return changed || open.End != 0
+	}
 	if open.Held.Sign() <= 0 || late.Signed(late.Held).IsNegative() == open.Short {
 		return changed
 	}

@@ -45,7 +45,8 @@ func (r *restingOrder) isLive() bool {
 func same(a, b *decimal.Decimal) bool { return *a == *b || a.Equal(*b) }
 
 // wantedOrders appends the orders that should rest for a position: one for each live order that can change, and last one for the
-// coins without an order. A live order that is not listed stays, as all do while the position waits for fills or outcomes.
+// coins without an order. A live order that is not listed stays, as all do while the position waits for fills or answers.
+// An unknown order stays too, and keeps only its own coins.
 func (pl *planner) wantedOrders(wanted []restingOrder, p *position) []restingOrder {
 	if p.Perpetual() {
 		return pl.wantedReduceOnly(wanted, p)
@@ -57,11 +58,11 @@ func (pl *planner) wantedOrders(wanted []restingOrder, p *position) []restingOrd
 	if !hasExit && !p.has(isRestingExit) {
 		return wanted
 	}
-	if p.busy() || p.filling(pl.now) {
+	if p.awaitsAnswer() || p.filling(pl.now) {
 		return wanted
 	}
 	for i := range p.Orders {
-		if o := &p.Orders[i]; holdsCoins(o) {
+		if o := &p.Orders[i]; holdsCoins(o) && !isUnknown(o) {
 			wanted = append(wanted, restingOrder{})
 			want := &wanted[len(wanted)-1]
 			if want.keep(p, o); want.hasLimit {
@@ -71,7 +72,7 @@ func (pl *planner) wantedOrders(wanted []restingOrder, p *position) []restingOrd
 			}
 		}
 	}
-	if !hasExit || p.has(isPlainStop) { // a position has one plain stop, which grows when it is replaced
+	if !hasExit || p.hasOrder(exchange.Sell, strategy.StopLeg) { // a position has one plain stop, which grows when it is replaced
 		return wanted
 	}
 	if free := p.unsold(nil); pl.sellable(free) && !pl.saleWaits(p) {
@@ -125,7 +126,7 @@ func (pl *planner) reviseLimit(want *restingOrder, p *position) {
 // table has reached a step since it was placed: there was none before, or its target was outside the exchange's price band.
 func (pl *planner) revisePlainStop(want *restingOrder, p *position) {
 	o := want.live
-	if free := p.unsold(nil); pl.sellable(free) {
+	if free := p.unsold(o).Sub(o.Unsold()); pl.sellable(free) {
 		if pl.replaceStop(want, p, p.unsold(o)) {
 			want.quantity = want.quantity.Add(pl.market.Symbol.FloorQuantity(free))
 		}
@@ -200,7 +201,7 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 	var want restingOrder
 	for i := len(p.Orders) - 1; i >= 0; i-- {
 		switch o := &p.Orders[i]; {
-		case !isLiveStop(o) || o.Canceling:
+		case !isLiveStop(o) || o.Canceling || isUnknown(o):
 		case want.live != nil:
 			wanted = append(wanted, restingOrder{live: o, liveStop: o})
 		case inFlight(o) || !isStandby(o):
@@ -209,7 +210,7 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 			want.keep(p, o)
 		}
 	}
-	closing := p.has(func(o *strategy.Order) bool { return isMarketSale(o) && o.Live() && o.State != strategy.Unknown })
+	closing := p.has(func(o *strategy.Order) bool { return isMarketSale(o) && o.Live() && !isUnknown(o) })
 	if closing || p.filling(pl.now) {
 		return wanted
 	}

@@ -49,6 +49,8 @@ const (
 	CodeNoSuchOrder        Code = -2013
 	CodeKeyFormat          Code = -2014
 	CodeKeyRejected        Code = -2015
+	CodeReplacePartly      Code = -2021 // only one part of a cancelReplace has succeeded
+	CodeReplaceFailed      Code = -2022
 	CodeOrderArchived      Code = -2026
 	CodeOrderIDMismatch    Code = -2039
 	CodeNoReferencePrice   Code = -2043
@@ -128,7 +130,8 @@ func (e *Error) Is(target error) bool {
 		switch e.Code {
 		case CodeFilterFailure, CodeOrderRejected, CodePrecision, CodeInvalidSide, CodeInvalidSymbol,
 			CodeInvalidOrderType, CodeInvalidTIF, CodeIllegalChars, CodeMandatoryMissing, CodeNotRequired, CodeInvalidParameter,
-			CodeOCOType, CodeBuyLimitAbove, CodeSellLimitBelow, CodeBuyStopBelow, CodeSellStopAbove, CodeBuyProfitAbove, CodeSellProfitBelow:
+			CodeOCOType, CodeBuyLimitAbove, CodeSellLimitBelow, CodeBuyStopBelow, CodeSellStopAbove, CodeBuyProfitAbove, CodeSellProfitBelow,
+			CodeReplacePartly, CodeReplaceFailed:
 			return true
 		}
 		return false

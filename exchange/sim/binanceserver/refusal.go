@@ -21,8 +21,6 @@ const (
 	codeDuplicateSymbols     wire.Code = -1151
 	codeCancelRestrictions   wire.Code = -1145
 	codeInvalidTimeUnit      wire.Code = -1194
-	codeReplacePartlyFailed  wire.Code = -2021
-	codeReplaceFailed        wire.Code = -2022
 	codeSubscribedAlready    wire.Code = -2035
 	codeNotSubscribed        wire.Code = -2036
 )

@@ -61,10 +61,10 @@ func (s *Server) replaceOrder(r *request) (any, error) {
 
 // replaceError returns the error if a part of a request to replace an order has failed.
 func replaceError(done sim.Replacement, answer replacementJSON) error {
-	failure := refuse(codeReplacePartlyFailed, "Order cancel-replace partially failed.")
+	failure := refuse(wire.CodeReplacePartly, "Order cancel-replace partially failed.")
 	failure.Status = http.StatusConflict
 	if done.CancelErr != nil && (done.PlaceErr != nil || !done.Attempted) {
-		failure = refuse(codeReplaceFailed, "Order cancel-replace failed.")
+		failure = refuse(wire.CodeReplaceFailed, "Order cancel-replace failed.")
 	}
 	if limited := new(wire.Error); errors.As(done.PlaceErr, &limited) && limited.Code == wire.CodeTooManyOrders {
 		failure.Status = http.StatusTooManyRequests

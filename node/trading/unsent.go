@@ -1,0 +1,106 @@
+package trading
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// UnsentPath is that of the call with which nodes ask each other about an OrderKey.
+const UnsentPath = "/unsent"
+
+// unsentTimeout is how long a trader waits for the answers of the other nodes. It asks again with each query.
+const unsentTimeout = 997 * time.Millisecond
+
+// OrderKey identifies an order. The client order id is not enough: if a step is lost, the next trader uses its ids again.
+type OrderKey struct {
+	ClientID string          `json:"client_order_id"`
+	SendBy   exchange.Micros `json:"send_by"`
+}
+
+// Unsent has the orders of this node's traders that may be in the log, but that the exchange has not got or has rejected. A trader that
+// loses its lease can neither send them nor commit their end, and its successor would wait a minute for them.
+//
+// The zero value is empty, and a nil Unsent stays so. It is safe for concurrent use.
+type Unsent struct {
+	mu     sync.Mutex
+	orders map[OrderKey]bool
+}
+
+// Has reports whether the order is unsent. That is final once another trader has the book.
+func (u *Unsent) Has(o OrderKey) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.orders[o]
+}
+
+// add adds orders, and forgets those for which nobody waits any more.
+func (u *Unsent) add(now exchange.Micros, orders ...OrderKey) {
+	if u == nil || len(orders) == 0 {
+		return
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.orders == nil {
+		u.orders = make(map[OrderKey]bool)
+	}
+	maps.DeleteFunc(u.orders, func(o OrderKey, _ bool) bool { return now > o.SendBy+strategy.GiveUpAfter })
+	for _, o := range orders {
+		u.orders[o] = true
+	}
+}
+
+func (u *Unsent) remove(orders ...OrderKey) {
+	if u == nil {
+		return
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, o := range orders {
+		delete(u.orders, o)
+	}
+}
+
+// newOrders returns the orders that may be sent once a step is committed.
+func newOrders(s *strategy.Step) (orders []OrderKey) {
+	for _, p := range s.Positions {
+		for i := range p.Orders {
+			if o := &p.Orders[i]; slices.Contains(s.Orders, o.ClientID) {
+				orders = append(orders, OrderKey{o.ClientID, o.SendBy})
+			}
+		}
+	}
+	return orders
+}
+
+// NeverSent implements Host. A node that does not answer, or runs an earlier release, knows nothing.
+func (h bookHost) NeverSent(ctx context.Context, o OrderKey) bool {
+	if h.books.Unsent.Has(o) {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, unsentTimeout)
+	defer cancel()
+	var asking sync.WaitGroup
+	var unsent atomic.Bool
+	m := h.books.node.Member
+	for _, p := range m.Peers() {
+		if p.Name == m.Name() {
+			continue
+		}
+		asking.Go(func() {
+			var answer bool
+			if m.Query(ctx, p.Name, UnsentPath, o, &answer) == nil && answer {
+				unsent.Store(true)
+				cancel()
+			}
+		})
+	}
+	asking.Wait()
+	return unsent.Load()
+}

@@ -1,0 +1,154 @@
+package trader
+
+import (
+	"errors"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// The exchange can accept an order until a minute after its deadline; see strategy.Order.GiveUpTime. This file has the cases in which
+// an unknown order ends earlier, because it cannot be accepted or can do no harm.
+
+// ErrNeverSent is the outcome of a Query if the trader that has created the order knows that the exchange has not accepted it.
+var ErrNeverSent = errors.New("the order was never sent")
+
+// resume continues with the orders of the previous owner. Pending ones have usually been sent, so they stay pending for
+// one query.
+func (x *executor) resume() {
+	for p := range x.ledger.positions.all {
+		for i := range p.Orders {
+			switch o := &p.Orders[i]; {
+			case inFlight(o), isGivenUpEarly(o, x.now):
+				x.calls.request(Query, o.ClientID, x.now)
+			case o.State == strategy.Open && o.Canceling:
+				x.calls.request(Cancel, o.ClientID, x.now)
+			}
+		}
+	}
+	x.updateLateUntil()
+}
+
+// unanswered makes a pending order unknown, and queries it until its outcome is known. The position's next sale can follow at once,
+// but the delay doubles with each further one without an answer.
+func (x *executor) unanswered(p *position, o *strategy.Order) {
+	earlier := 0
+	for i := range p.Orders {
+		if k := &p.Orders[i]; !k.Opens() && !isPairedStop(k) && (isUnknown(k) || isGivenUpEarly(k, x.now)) {
+			earlier++
+		}
+	}
+	if op := (Operation{p.Lot, Selling}); earlier > 0 && !o.Opens() && !isPairedStop(o) {
+		if o.Type.HasStopPrice() {
+			op.Purpose = Protecting
+		}
+		x.backoff.delay(op, x.now+firstDelay<<min(earlier-1, delayDoublings))
+	}
+	for _, k := range [...]*strategy.Order{o, p.order(o.Pair)} {
+		if k != nil && k.State == strategy.Pending {
+			x.transition(k, strategy.Unknown)
+			x.calls.request(Query, k.ClientID, x.now)
+		}
+	}
+	x.ledger.touch(p) // users see what the log has
+	x.voidRivals(p)
+}
+
+// noteReplacement is called with each update of an order, before that changes its state.
+func (x *executor) noteReplacement(p *position, o *strategy.Order) {
+	if o.Status.Done() && p.hasSuccessor(o) {
+		o.Canceling = true
+	}
+	if o.Cancels != "" && o.State != strategy.Open { // the exchange has accepted it, so it has cancelled its predecessor
+		for i := range p.Orders {
+			if k := &p.Orders[i]; k.Live() && (k.ClientID == o.Cancels || k.Pair == o.Cancels) {
+				k.Canceling = true
+				x.calls.request(Query, k.ClientID, x.now)
+			}
+		}
+	}
+	x.voidRivals(p)
+}
+
+// voidRivals ends the unknown orders that can no longer cancel their predecessor: another one has, or the exchange has ended it.
+func (x *executor) voidRivals(p *position) {
+	for i := range p.Orders {
+		o := &p.Orders[i]
+		if o.Cancels == "" || o.Status != "" || !isUnknown(o) {
+			continue
+		}
+		if p.has(func(k *strategy.Order) bool {
+			return k.Cancels == o.Cancels && k.Status != "" || k.ClientID == o.Cancels && k.Status.Done() && k.Status != exchange.Canceled
+		}) {
+			x.end(p, o, strategy.Void)
+		}
+	}
+}
+
+// soleSale returns an unknown sale of all the coins that the book has, if its deadline has passed and no other order is live.
+func (x *executor) soleSale() (*position, *strategy.Order) {
+	positions := &x.ledger.positions
+	if len(positions.open) != 1 || x.perpetual || x.tick == 0 {
+		return nil, nil
+	}
+	p := positions.open[0]
+	at := slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Live() })
+	if at < 0 {
+		return nil, nil
+	}
+	sale := &p.Orders[at]
+	if sale.Opens() || x.now < sale.SendBy || x.sellable(p.unsold(nil).Add(x.ledger.state.Remainder)) {
+		return nil, nil
+	}
+	for other := range positions.all {
+		if other.has(func(o *strategy.Order) bool {
+			if o == sale || o.Pair == sale.ClientID {
+				return !isUnknown(o)
+			}
+			return o.Live() || o.Opens() && canAppear(o, x.now)
+		}) {
+			return nil, nil
+		}
+	}
+	return p, sale
+}
+
+// askWhetherAlone reads the balance for giveUpSoleSale after a query has not found o. Each read causes another query, so there is one.
+func (x *executor) askWhetherAlone(o *strategy.Order, c *call) {
+	if _, sale := x.soleSale(); sale == o && c.asked >= o.SendBy && !c.absent {
+		c.absent = true
+		x.balance.request(x.now, true)
+	}
+}
+
+// giveUpSoleSale gives up an unknown sale early if the account has exactly its coins. The exchange can then execute that order or its
+// successor, but not both. It returns the order, or nil.
+func (x *executor) giveUpSoleSale(coins *Coins) (*position, *strategy.Order) {
+	p, o := x.soleSale()
+	if o == nil || !coins.Alone || !x.calls.of(o.ClientID).absent {
+		return nil, nil
+	}
+	if others := coins.Free.Sub(o.OriginalQuantity); others.IsNegative() || x.sellable(others) || x.sellable(coins.Missing.Abs()) {
+		return nil, nil
+	}
+	for _, k := range [...]*strategy.Order{o, p.order(o.Pair)} {
+		if k != nil {
+			x.end(p, k, strategy.Missing)
+			x.calls.request(Query, k.ClientID, x.now+firstDelay)
+		}
+	}
+	return p, o
+}
+
+// updateLateUntil is called when an order becomes missing, or stops being so.
+func (x *executor) updateLateUntil() {
+	x.lateUntil = 0
+	for p := range x.ledger.positions.all {
+		for i := range p.Orders {
+			if o := &p.Orders[i]; isGivenUpEarly(o, x.now) {
+				x.lateUntil = max(x.lateUntil, o.GiveUpTime())
+			}
+		}
+	}
+}

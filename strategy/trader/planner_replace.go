@@ -1,0 +1,55 @@
+package trader
+
+import (
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// With Config.CancelReplace, a market sale or a new stop cancels the resting stop in its own request. If that request is lost, the stop
+// stays. And it can be repeated at once, because only the request that cancels the stop places its order.
+
+// replaceable returns the order that the position's next sale can replace, or nil. It is a stop order or an OCO's limit order without
+// fills, and the only sale that the exchange is known to have.
+func (pl *planner) replaceable(p *position) (found *strategy.Order) {
+	if !pl.cancelReplace || p.shortage.refused || pl.ledger.state.Remainder.IsNegative() {
+		return nil
+	}
+	for i := range p.Orders {
+		switch o := &p.Orders[i]; {
+		case !isLiveSale(o), isUnknown(o) && o.Pair == "":
+		case o.State != strategy.Open, o.Canceling, o.Status != exchange.New, !carriesStop(o), o.ClientID == p.irreplaceable:
+			return nil
+		case isPairedStop(o):
+		case found != nil:
+			return nil
+		default:
+			found = o
+		}
+	}
+	return found
+}
+
+// sellsInPlaceOf reports whether the order for a target replaces the resting exit that locks its coins. A manual order does not, since
+// its user waits for the outcome of one attempt.
+func (pl *planner) sellsInPlaceOf(p *position, t *strategy.TargetOrder, locking *strategy.Order) bool {
+	return t.Price.IsZero() && (pl.retryOrders || t.Leg == strategy.ExitLeg) && pl.replaceable(p) == locking
+}
+
+// movesInPlace reports whether a wanted stop order replaces the live one. An OCO cannot be placed that way.
+func (pl *planner) movesInPlace(p *position, want *restingOrder) bool {
+	if want.live == nil || want.live != pl.replaceable(p) || !isPlainStop(want.live) || want.hasLimit || !want.hasStop {
+		return false
+	}
+	if p.awaitsAnswer() || pl.setTarget(new(restingOrder), p, want.quantity) {
+		return false
+	}
+	price, ok := pl.newStop(p, want.quantity) // the exchange checks its limit of stop orders before it cancels
+	return ok && price.Equal(want.stop)
+}
+
+// withdraw cancels a sell order unless an unanswered one is to replace it. Afterwards, nobody could tell which request has cancelled it.
+func (pl *planner) withdraw(p *position, o *strategy.Order) {
+	if !pl.cancelReplace || !p.hasSuccessor(o) {
+		pl.executor.cancel(o)
+	}
+}
