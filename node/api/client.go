@@ -212,6 +212,11 @@ func (c *Client) Buying(ctx context.Context) ([]*Position, error) {
 	return get[[]*Position](ctx, c, "/positions", url.Values{"buying": {"true"}})
 }
 
+// Unanswered returns the positions with an order that the exchange does not have but may still accept, also if they have ended.
+func (c *Client) Unanswered(ctx context.Context) ([]*Position, error) {
+	return get[[]*Position](ctx, c, "/positions", url.Values{"unanswered": {"true"}})
+}
+
 // Candles returns the latest stored candles of the given length in minutes, oldest first.
 func (c *Client) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
 	return c.CandlesPage(ctx, symbol, minutes, limit, Page{})

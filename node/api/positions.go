@@ -35,6 +35,9 @@ type Position struct {
 	ReplacedStop decimal.Decimal `json:"replaced_stop,omitzero"`
 	// The nearest price at which a limit order or the take-profit closes it. Missing if there is none, or if protection is missing.
 	TargetPrice decimal.Decimal `json:"target_price,omitzero"`
+	// One text for each order that the exchange does not have but may still accept, with what to do. Missing in the answers to
+	// requests that change the position.
+	Unanswered []string `json:"unanswered,omitempty"`
 	// Whether this answers the repetition of an order by hand that has ended or is open. Nothing was placed.
 	Duplicate bool `json:"duplicate,omitempty"`
 	// In the answer to a market sale of everything: what it has left in limit orders.

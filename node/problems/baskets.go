@@ -26,7 +26,7 @@ func (b *Basket) Issues(now exchange.Micros, causes []api.Issue) []api.Issue {
 	if b.Follow == nil {
 		return issues
 	}
-	return append(issues, signalIssues(b.Name(), b.Follow, b.Signals, now, func(symbol string) string {
+	return append(issues, signalIssues(b.Name(), b.Follow, b.Signals, b.Totals, now, func(symbol string) string {
 		if all := Blockers(symbol, b.Quote, &strategy.Settings{Book: b.Name(), Status: strategy.On}, causes); len(all) > 0 {
 			return all[0].Text
 		}
@@ -96,13 +96,21 @@ const (
 
 // signalIssues returns the issues of a portfolio, given its latest signals, newest first. why returns the problem
 // that keeps a symbol from being traded, or "".
-func signalIssues(name string, s *follow.State, latest []follow.Record, now exchange.Micros, why func(symbol string) string) (issues []api.Issue) {
+func signalIssues(name string, s *follow.State, latest []follow.Record, totals map[string]strategy.Totals, now exchange.Micros, why func(symbol string) string) (issues []api.Issue) {
 	counts := make(map[string]int)
 	add := func(severity api.Severity, kind string, r *follow.Record, since exchange.Micros, format string, args ...any) {
 		if counts[kind]++; counts[kind] <= maxPerKind {
 			issues = append(issues, api.Issue{Severity: severity, Kind: kind, Subject: fmt.Sprintf("%s signal %d", name, r.Number), Since: since,
 				Text: strings.TrimSpace(fmt.Sprintf(format, args...))})
 		}
+	}
+	holds := func(r *follow.Record) bool {
+		for symbol := range r.Weights {
+			if m := s.Members[symbol]; m != nil && m.Weight.IsZero() && totals[symbol].Positions > 0 {
+				return true
+			}
+		}
+		return false
 	}
 	for i := range latest {
 		r := &latest[i]
@@ -112,7 +120,7 @@ func signalIssues(name string, s *follow.State, latest []follow.Record, now exch
 		// A restore ends signals of any age. The basket lacks their weights until the next one.
 		case r.Fate == follow.Expired && (now-r.Received < reportFor+s.BuyTimeout.Micros() || i == 0 && !s.Stopped):
 			add(api.Warning, issueSignalExpired, r, 0, "Signal %d for portfolio %s has expired: %s. Send a new one if you still want it.", r.Number, name, r.Reason)
-		case r.Own() && slices.Contains(strategy.AutomaticExits, exit) && now-r.Received < reportFor:
+		case r.Own() && slices.Contains(strategy.AutomaticExits, exit) && now-r.Received < reportFor && !holds(r):
 			add(api.Notice, issueBasketExit, r, r.Received, "Portfolio %s has closed %s (%s). It reopens it only after a new signal or new weights.",
 				name, strings.Join(slices.Sorted(maps.Keys(r.Weights)), ", "), strings.ReplaceAll(r.Source, "_", " "))
 		}

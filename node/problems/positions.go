@@ -11,6 +11,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
+	"hedgehog/strategy/trader"
 )
 
 // Position is an open position with its protection.
@@ -32,6 +33,8 @@ const (
 	LiquidatedFor = exchange.Hour
 	// unprotectedAfter is how long a position may be unprotected before that is an issue. A failover takes some seconds.
 	unprotectedAfter = exchange.Minute
+	// unansweredAfter is the same for a position that waits for a sell order. By then, it will wait the whole minute.
+	unansweredAfter = 10 * exchange.Second
 )
 
 // findingIssues returns the lasting findings of a report as problems. Missing coins are one for each symbol, and others one
@@ -89,6 +92,10 @@ func protectionIssues(open []Position, restore *Restore, now exchange.Micros) []
 			if !late {
 				issue.Severity = api.Warning
 			}
+		case awaitsOrder(p.Protection, now):
+			issue.Severity = api.Warning
+			issue.Text = fmt.Sprintf("Position %s/%s/%d is unprotected until %s: %s. A second order could sell other coins of the account. "+
+				"If you cannot wait, sell at the exchange.", p.Symbol, p.Book, p.Number, trader.Clock(p.Protection.Until), p.Protection.Reason)
 		case !late, p.Explained:
 			continue
 		}
@@ -106,6 +113,13 @@ func protectionIssues(open []Position, restore *Restore, now exchange.Micros) []
 		issues = append(issues, *i)
 	}
 	return issues
+}
+
+// awaitsOrder reports whether a position is in the usual wait for a sell order. If that lasts longer, or other waits follow, the
+// position is unprotected like any other.
+func awaitsOrder(p *strategy.Protection, now exchange.Micros) bool {
+	waited := now - (p.Until - strategy.GiveUpAfter) - unansweredAfter
+	return p.Until != 0 && waited >= 0 && waited < strategy.GiveUpAfter && now-p.Since < 2*unprotectedAfter
 }
 
 // failedBookIssues returns a problem for each book that holds coins although its strategy was switched off, and can never sell them.

@@ -31,16 +31,19 @@ func TestSignalIssues(t *testing.T) {
 		{"expired by a restore", []follow.Record{record("c", "secret", follow.Expired, exchange.Day)}, "signal expired: Signal 7 for portfolio model has expired: a reason. Send a new one if you still want it."},
 		{"expired long before another", []follow.Record{done, record("c", "secret", follow.Expired, exchange.Day)}, ""},
 		{"stop-loss", []follow.Record{record("#7", "stop_loss", follow.Done, 0)}, "basket exit: Portfolio model has closed BTCUSDT (stop loss). It reopens it only after a new signal or new weights."},
+		{"stop-loss that has not sold yet", []follow.Record{record("#7", "stop_loss", follow.Accepted, 0)}, ""},
 		{"closed by hand", []follow.Record{record("#7", "manual", follow.Done, 0)}, ""},
 		{"just accepted", []follow.Record{record("d", "secret", follow.Accepted, exchange.Minute)}, ""},
 		{"waiting", []follow.Record{record("d", "secret", follow.Accepted, 2*exchange.Minute)}, "signal waits: Signal 7 for portfolio model still waits for BTCUSDT. No money for BTCUSDT."},
 	} {
 		s := &follow.State{Rule: follow.Rule{BuyTimeout: 120 * strategy.Minute}, Members: map[string]*follow.Member{"BTCUSDT": {Signal: 7}, "ETHUSDT": {}}}
+		totals := make(map[string]strategy.Totals)
 		if r := &tt.latest[0]; r.Fate == follow.Accepted {
+			totals["BTCUSDT"] = strategy.Totals{Positions: 1}
 			s.Open = []follow.Work{{Record: r}}
 		}
 		var got strings.Builder
-		for _, i := range signalIssues("model", s, tt.latest, now, func(symbol string) string { return "No money for " + symbol + "." }) {
+		for _, i := range signalIssues("model", s, tt.latest, totals, now, func(symbol string) string { return "No money for " + symbol + "." }) {
 			got.WriteString(i.Kind + ": " + i.Text)
 		}
 		if got.String() != tt.want {

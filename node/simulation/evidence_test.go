@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"hedgehog/exchange"
@@ -242,7 +243,7 @@ func (w *world) isFalseAlarm(i api.Issue) bool {
 		return false
 	case i.Kind == "orders differ":
 		return true
-	case i.Kind == "not sold" && w.recorder.salesWait(i.Symbol):
+	case (i.Kind == "not sold" || strings.Contains(i.Text, "has no answer")) && w.recorder.salesWait(i.Symbol):
 		return false
 	default:
 		return !w.missesCoins(i.Symbol)

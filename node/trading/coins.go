@@ -4,9 +4,11 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/storage/market"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
@@ -81,20 +83,80 @@ func (h bookHost) outsideSales(ctx context.Context, since exchange.Micros) ([]ex
 	if err != nil {
 		return nil, err
 	}
-	cluster, _ := h.books.node.Member.Cluster()
 	outside := make(map[int64]bool)
-	for _, o := range orders {
-		outside[o.ID] = !strings.HasPrefix(o.ClientID, trader.ClusterPrefix(cluster)) && trader.PositionB596399(o.ClientID) == 0
+	for i := range orders {
+		outside[orders[i].ID] = h.isOutside(&orders[i])
 	}
-	var booked decimal.Decimal
-	for p, err := range h.books.node.DB.Replicated.SelectPositions(ctx, symbol, "", since) {
-		if err != nil {
-			return nil, err
-		}
-		booked = booked.Add(p.Withdrawn)
+	booked, err := h.withdrawn(ctx, since)
+	if err != nil {
+		return nil, err
 	}
 	fills = slices.DeleteFunc(fills, func(f exchange.Fill) bool { return f.Side != exchange.Sell || !outside[f.OrderID] || f.Time < since })
 	return withoutFirst(fills, booked), nil
+}
+
+// isOutside reports whether this cluster has not placed an order.
+func (h bookHost) isOutside(o *exchange.Order) bool {
+	cluster, _ := h.books.node.Member.Cluster()
+	return !strings.HasPrefix(o.ClientID, trader.ClusterPrefix(cluster)) && trader.PositionB596399(o.ClientID) == 0
+}
+
+// withdrawn returns what the symbol's positions have written off, of those that were open after a time.
+func (h bookHost) withdrawn(ctx context.Context, since exchange.Micros) (quantity decimal.Decimal, _ error) {
+	for p, err := range h.books.node.DB.Replicated.SelectPositions(ctx, h.market.Symbol.Name, "", since) {
+		if err != nil {
+			return quantity, err
+		}
+		quantity = quantity.Add(p.Withdrawn)
+	}
+	return quantity, nil
+}
+
+// storedOrders is how many of a symbol's latest orders UnbookedSale reads.
+const storedOrders = 200
+
+// UnbookedSale implements Host.
+func (h bookHost) UnbookedSale(ctx context.Context, since exchange.Micros) (at exchange.Micros, _ error) {
+	orders, err := h.books.node.DB.Market.Orders(ctx, market.OrderFilter{Symbol: h.market.Symbol.Name, Limit: storedOrders})
+	var sold, value decimal.Decimal
+	for i := range orders {
+		if o := &orders[i]; trader.IsOutsideSale(o) && o.ExecutedQuantity.Sign() > 0 && o.UpdateTime >= since {
+			at, sold, value = max(at, o.UpdateTime), sold.Add(o.ExecutedQuantity), value.Add(o.QuoteQuantity)
+		}
+	}
+	if err != nil || at == 0 {
+		return 0, err
+	}
+	booked, err := h.withdrawn(ctx, since)
+	if err != nil || !h.market.Symbol.Sellable(sold.Sub(booked), exchange.AveragePrice(value, sold)) {
+		return 0, err
+	}
+	return at, nil
+}
+
+// ordersStoredAfter is how long the node takes to store the orders that it has missed; see package parts.
+const ordersStoredAfter = 23 * time.Second
+
+// followSales looks among the stored orders for an outside sale that the stream has not delivered to this trader.
+func (t *Trader) followSales() {
+	if !t.salesDue.Swap(false) {
+		return
+	}
+	t.salesAwaited = false
+	since := heldSince(t.book.Positions(), trader.Never)
+	if since == trader.Never || exchange.IsPerpetual(t.book.Market().Symbol.Name) {
+		return
+	}
+	t.call(func(ctx context.Context) func() {
+		at, err := t.host.UnbookedSale(ctx, since)
+		if err != nil {
+			return t.retryLater(ctx, err, "stored orders not read, trying again", t.Reconcile)
+		}
+		return func() {
+			t.soldOutside = max(t.soldOutside, at)
+			t.publishStatus()
+		}
+	})
 }
 
 // withoutFirst returns the fills without a quantity at their start.

@@ -112,10 +112,11 @@ func (host) Coins(context.Context, exchange.Micros, bool) (trader.Coins, error) 
 	panic("the trader asks for the balance, although no sale has failed")
 }
 
-func (h host) Rules(context.Context) (exchange.Symbol, error) { return h.market.Symbol, nil }
-func (host) NeverSent(context.Context, trading.OrderKey) bool { return false }
-func (host) Decided(int64)                                    {}
-func (host) Refused(string)                                   {}
+func (h host) Rules(context.Context) (exchange.Symbol, error)                       { return h.market.Symbol, nil }
+func (host) NeverSent(context.Context, trading.OrderKey) bool                       { return false }
+func (host) UnbookedSale(context.Context, exchange.Micros) (exchange.Micros, error) { return 0, nil }
+func (host) Decided(int64)                                                          {}
+func (host) Refused(string)                                                         {}
 
 // memoryLog is a replicated log in memory.
 type memoryLog struct {

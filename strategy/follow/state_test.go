@@ -346,6 +346,20 @@ func TestSupersededTaskEndsBeforeTheNext(t *testing.T) {
 	b.wantRecord(2, "A=-50", "")
 }
 
+// A has 60 coins, and an unknown order may sell 20 of them.
+func TestSignalSellsBesideAnUnknownOrderIfItMustInAnyCase(t *testing.T) {
+	for signal, want := range map[string]string{"A=0": "A sells to 0", "A=0.3": "A sells to 30", "A=0.5": "A ends", "A=0.6": "A ends"} {
+		b := holding(t, listed())
+		b.send(0, "A=0.4")
+		b.send(0, signal)
+		b.wantTasks("A ends")
+		state := b.books["A"]
+		state.Progress = strategy.Progress{Task: b.Members["A"].Task.Number, Waits: true, Selling: d("20")}
+		b.step("A", state)
+		b.wantTasks(want)
+	}
+}
+
 func TestOnlyALaterSignalBuysAfterAnExit(t *testing.T) {
 	b := holding(t, follow.Change{Drift: new(d("0.05")), Every: new("day")})
 	b.wait(exchange.Minute)

@@ -59,7 +59,7 @@ func (b *Book) Update(now exchange.Micros, u *exchange.OrderUpdate) {
 	b.now = now
 	b.handleFills(now, u.Fills)
 	switch p, o := b.ledger.positions.find(u.ClientID); {
-	case o == nil && !b.definition.Requests && IsOutsideSale(u): // manual holdings can wait for SetCoins: no plan acts on them
+	case o == nil && !b.definition.Requests && len(u.Fills) > 0 && IsOutsideSale(&u.Order): // manual holdings can wait for SetCoins: no plan acts on them
 		b.executor.noteOther(&u.Order)
 		if slices.ContainsFunc(b.ledger.positions.open, (*position).holding) {
 			b.executor.balance.request(now, true)
@@ -176,13 +176,13 @@ func (b *Book) Reconcile(now, asOf exchange.Micros, open []exchange.Order) error
 	return nil
 }
 
-// IsOutsideSale reports whether an update has fills of a spot sale that no cluster has ordered.
-func IsOutsideSale(u *exchange.OrderUpdate) bool {
-	if u.Side != exchange.Sell || len(u.Fills) == 0 || exchange.IsPerpetual(u.Symbol) {
+// IsOutsideSale reports whether o is a spot sell order that no cluster has placed.
+func IsOutsideSale(o *exchange.Order) bool {
+	if o.Side != exchange.Sell || exchange.IsPerpetual(o.Symbol) {
 		return false
 	}
-	_, err := ParseOrderID(u.ClientID)
-	return err != nil && PositionB596399(u.ClientID) == 0
+	_, err := ParseOrderID(o.ClientID)
+	return err != nil && PositionB596399(o.ClientID) == 0
 }
 
 // Coins is what the account shows of a book's base asset.

@@ -263,6 +263,8 @@ func sales(positions []*followed, left func(*followed) decimal.Decimal) []Sale {
 			s.Left, s.Positions = s.Left.Add(quantity), append(s.Positions, requestOf(f.before).String())
 			if f.latest.Exit == "" && quantity.Equal(f.latest.InLimitSales()) {
 				s.Reason = "they are in limit orders: to sell them now, use hedgehog position close " + requestOf(f.before).String()
+			} else if len(f.latest.Unanswered) > 0 {
+				s.Reason = strings.Join(f.latest.Unanswered, " ") + " The cluster keeps trying"
 			}
 		}
 	}

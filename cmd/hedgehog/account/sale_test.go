@@ -139,17 +139,18 @@ func TestHaltReportsOrdersAndSales(t *testing.T) {
 	node.Answers["/api/v1/positions?id=XRPETH%2Fmanual%2F3"] = commandtest.InTurn([]api.Position{before}, []api.Position{after})
 	r := programtest.Run(t.Context(), "halt", "--sell", "--yes")
 	commandtest.CheckGolden(t, "halt_sell", r.Stdout)
-	if want := "XRPETH " + late.ClientID + ": the exchange does not know it"; r.Code != program.ExitFailure || !strings.Contains(r.Stderr, want) {
-		t.Errorf("%+v, want exit code 1 and %q", r, want)
+	if r.Code != 0 {
+		t.Errorf("%+v, want exit code 0: nothing is left to cancel", r)
 	}
 	var got struct {
 		api.Account
 		Canceled int              `json:"canceled_orders"`
 		Open     []strategy.Order `json:"open_orders"`
+		GivenUp  []strategy.Order `json:"given_up_orders"`
 		Sales    []map[string]string
 	}
 	commandtest.MustDecode(t, programtest.Run(t.Context(), "halt", "--sell", "--yes", "--json").Stdout, &got)
-	if got.Halt.Level != strategy.HaltSell || got.Canceled != 2 || len(got.Open) != 1 || got.Open[0].ClientID != late.ClientID || len(got.Sales) != 1 {
+	if got.Halt.Level != strategy.HaltSell || got.Canceled != 2 || len(got.Open) != 0 || len(got.GivenUp) != 1 || got.GivenUp[0].ClientID != late.ClientID || len(got.Sales) != 1 {
 		t.Errorf("%+v", got)
 	}
 }

@@ -1,6 +1,7 @@
 package account
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,8 +32,9 @@ const (
 // halted is what "hedgehog halt" prints as JSON.
 type halted struct {
 	api.Account
-	Canceled int              `json:"canceled_orders"` // number of buy orders
-	Open     []strategy.Order `json:"open_orders"`     // buy orders that may still be filled
+	Canceled int              `json:"canceled_orders"`           // number of buy orders
+	Open     []strategy.Order `json:"open_orders"`               // buy orders that may still be filled
+	GivenUp  []strategy.Order `json:"given_up_orders,omitempty"` // buy orders that the exchange did not have a minute after their deadline
 	Sales    []Sale           `json:"sales,omitempty"`
 	// Unclaimed is what a restore has left without a book. Its cancelled and open buy orders are part of the above.
 	Unclaimed api.Unclaimed `json:"unclaimed,omitzero"`
@@ -118,18 +120,16 @@ func errStillOpen(orders []strategy.Order) error {
 	text := "trading is halted, but buy orders may still be filled:"
 	for i := range orders[:min(len(orders), most)] {
 		o := &orders[i]
-		why := "the exchange has not confirmed its cancellation"
-		if o.State == strategy.Missing {
-			why = "the exchange does not know it, but a delayed request could still place it within an hour"
-		} else if o.State != strategy.Open {
-			why = "it is not known whether the exchange has accepted it, which can take a minute to find out"
+		why := fmt.Sprintf("The exchange has not confirmed the cancellation of the order %s of %s: cancel it there.", o.ClientID, o.Symbol)
+		if o.State != strategy.Open {
+			why = cmp.Or(trader.Doubt(o, exchange.MicrosOf(time.Now())), fmt.Sprintf("The order %s of %s is being sent.", o.ClientID, o.Symbol))
 		}
-		text += fmt.Sprintf("\n  %s %s: %s", o.Symbol, o.ClientID, why)
+		text += "\n  " + why
 	}
 	if len(orders) > most {
 		text += fmt.Sprintf("\n  and %d more", len(orders)-most)
 	}
-	return errors.New(text + "\nrun this command again, or cancel them at the exchange; to see why a node cannot: hedgehog status")
+	return errors.New(text + "\nthen run this command again; to see what hinders the nodes: hedgehog status")
 }
 
 // haltUnclaimed cancels the buy orders that a restore has left without a book. Nodes of earlier releases know of none.
@@ -181,8 +181,10 @@ func (h *halted) addOrders(f *followed) {
 		ended := slices.ContainsFunc(f.before.Orders, func(b strategy.Order) bool { return b.ClientID == o.ClientID && !trader.CanFill(&b, now) })
 		switch {
 		case !o.Opens() || ended:
-		case trader.CanFill(&o, now):
+		case o.Live():
 			h.Open = append(h.Open, o)
+		case trader.CanFill(&o, now):
+			h.GivenUp = append(h.GivenUp, o)
 		case o.Status == exchange.Canceled:
 			h.Canceled++
 		}
@@ -199,6 +201,9 @@ func (h *halted) write(w io.Writer, zone *time.Location) {
 		if s.Quantity.Sign() > 0 {
 			fmt.Fprintf(w, "%s: %s %s are left without a strategy\n", s.Symbol, s.Quantity, s.BaseAsset)
 		}
+	}
+	if n := len(h.GivenUp); n > 0 {
+		_, _ = fmt.Fprintf(w, "buy orders that are not at the exchange and were given up: %d; there is nothing to cancel; to list them: hedgehog orders --open\n", n)
 	}
 	if len(h.Open) == 0 {
 		return

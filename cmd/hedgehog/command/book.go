@@ -17,6 +17,7 @@ import (
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 	"hedgehog/strategy/follow"
+	"hedgehog/strategy/trader"
 )
 
 // FormatState returns the word for the status of a strategy whose positions are not known.
@@ -240,6 +241,8 @@ func FormatProtection(p *strategy.Protection, now exchange.Micros) string {
 	switch {
 	case p == nil || p.State == strategy.NoStopLoss && p.Reason == "":
 		return "-"
+	case p.State == strategy.Unprotected && p.Until > now:
+		return fmt.Sprintf("UNPROTECTED until %s: %s", trader.Clock(p.Until), p.Reason)
 	case p.State == strategy.Unprotected:
 		return fmt.Sprintf("UNPROTECTED for %s: %s", strategy.Duration(max(0, now-p.Since)/1e6*1e9), p.Reason)
 	case p.Reason != "":

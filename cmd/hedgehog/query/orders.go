@@ -17,10 +17,12 @@ func OrdersCommand() *cli.Command {
 		Name:      "orders",
 		Usage:     "show orders",
 		ArgsUsage: "[SYMBOL]",
-		Description: "The newest stored orders of a symbol, or of all symbols, newest first. Example:\n\n" +
+		Description: "The newest stored orders of a symbol, or of all symbols, newest first. A warning follows for each order\n" +
+			"that the exchange does not have but may still accept. Example:\n\n" +
 			"  hedgehog orders XRPUSDT --open",
 		Flags: command.ClientFlags(command.PageFlags(50, &cli.BoolFlag{Name: "open", Usage: "only orders that can still fill", DisableDefaultText: true})...),
 		Action: rows[exchange.Order]{
+			after:  warnOfUnanswered,
 			symbol: command.OptionalSymbol,
 			time:   func(o exchange.Order) exchange.Micros { return o.Time },
 			read: func(c *cli.Context, node *api.Client, symbol string, limit int, page api.Page) ([]exchange.Order, error) {
@@ -34,6 +36,16 @@ func OrdersCommand() *cli.Command {
 				return []any{command.FormatTime(o.Time, zone), o.Symbol, o.Side, command.FormatPrice(&o), o.OriginalQuantity, o.ExecutedQuantity, o.Status, o.ID, o.ClientID}
 			},
 		}.print,
+	}
+}
+
+// warnOfUnanswered warns of the orders that the exchange has never shown, which are therefore not stored.
+func warnOfUnanswered(c *cli.Context, node *api.Client, symbol string) {
+	positions, _ := node.Unanswered(c.Context) // earlier releases know of none
+	for _, p := range positions {
+		if symbol == "" || p.Symbol == symbol {
+			command.Warn(c, p.Unanswered...)
+		}
 	}
 }
 

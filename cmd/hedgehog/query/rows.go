@@ -23,6 +23,8 @@ type rows[T any] struct {
 	none   func(symbol string) string
 	header []any
 	cells  func(T, *time.Location) []any
+	// after is called when the rows are printed. It may be nil.
+	after func(c *cli.Context, node *api.Client, symbol string)
 }
 
 func (r rows[T]) print(c *cli.Context) error {
@@ -41,6 +43,9 @@ func (r rows[T]) print(c *cli.Context) error {
 	found, err := r.read(c, node, symbol, limit, page)
 	if err != nil {
 		return err
+	}
+	if r.after != nil {
+		defer r.after(c, node, symbol)
 	}
 	return command.Print(c, found, func(w io.Writer) {
 		first := page == api.Page{}

@@ -136,6 +136,7 @@ export const fills = (symbol: string, limit: number) => call<Fill[]>("GET", "/fi
 /** With all, it includes the 200 that have ended last. */
 export const positions = (symbol: string, all: boolean) => call<Position[]>("GET", `/positions${query({ symbol, all, limit: 200 })}`);
 export const openPositions = () => call<Position[]>("GET", "/positions").then(data);
+export const unansweredPositions = () => call<Position[]>("GET", "/positions?unanswered=true").then(data);
 export const closedPositions = (limit: number) => call<Position[]>("GET", `/positions${query({ closed: true, limit })}`).then(data);
 export const tradingEvents = (limit: number) => call<TradingEvent[]>("GET", `/trading/events${query({ limit })}`).then(data);
 export const positionFills = (limit: number, search = "") => call<PositionFill[]>("GET", `/positions/fills${query({ limit, search })}`).then(data);

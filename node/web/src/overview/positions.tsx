@@ -25,6 +25,21 @@ export function showWithoutStop(): void {
 const shownClosed = 200;
 
 const closed = polled(() => api.closedPositions(shownClosed));
+const unanswered = polled(() => api.unansweredPositions());
+
+/** The orders that the exchange does not have but may still accept, in the words of the commands. */
+function Unanswered() {
+  const texts = unanswered.value?.flatMap((p) => p.unanswered ?? []) ?? [];
+  if (texts.length === 0) return null;
+  return (
+    <details class="strip unanswered">
+      <summary>{texts.length === 1 ? "1 order has no answer" : `${texts.length} orders have no answer`}</summary>
+      {texts.map((text) => (
+        <p key={text}>{text}</p>
+      ))}
+    </details>
+  );
+}
 
 interface Buy {
   position: Position;
@@ -59,6 +74,7 @@ export function Positions() {
         />
         {tab === "closed" && (ended ?? 0) > shownClosed && <span class="count end wide">the latest {shownClosed}</span>}
       </div>
+      <Unanswered />
       {shown.value === "exposed" && (
         <p class="strip filter">
           Only positions without stop-loss protection.

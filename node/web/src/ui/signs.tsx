@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import type { Book, Protection } from "../api.gen";
-import { assetsOf, change, gain, money, nothing, stamp } from "../format";
+import { assetsOf, change, clock, gain, money, nothing, stamp } from "../format";
 import { symbolPath } from "../route";
 import { Icon } from "./icon";
 
@@ -118,7 +118,7 @@ export function Protected({ protection }: { protection: Protection | undefined }
   return (
     <span class={`sign ${tone}`} title={protection.reason ?? help}>
       <Icon name={icon} />
-      {name}
+      {protection.until_us ? `${name} until ${clock(protection.until_us)}` : name}
     </span>
   );
 }

@@ -1,0 +1,194 @@
+package trader_test
+
+import (
+	"slices"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
+	"hedgehog/strategy/trader"
+)
+
+// drivePortfolio returns a portfolio's book that has bought 100 at 1, and has sent its stop at 0.5.
+func drivePortfolio(t *testing.T, cancelReplace bool) *driver {
+	d := driveFollower(t, "0.5")
+	d.Book = trader.New(trader.Config{Definition: &follow.Definition, Settings: d.Settings(), Market: d.Market(),
+		Prefix: trader.Prefix("abcde", 2, "XRPUSDT", "test"), CancelReplace: cancelReplace})
+	if err := d.Start(d.now); err != nil {
+		t.Fatal(err)
+	}
+	d.trade(1, "1")
+	d.task(exchange.Buy, "-100")
+	d.want("commit", "send "+entryID)
+	d.executes(entryID, "1")
+	d.want("commit", "send "+stopID)
+	return d
+}
+
+func (d *driver) unanswered(order string) {
+	d.SendFailed(d.now, d.id(order), exchange.ErrUnknownOutcome)
+}
+
+// wantSent checks the orders that the next actions send, each as its id and quantity.
+func (d *driver) wantSent(orders ...string) {
+	d.t.Helper()
+	before := make(map[string]bool)
+	for id := range d.orders {
+		before[id] = true
+	}
+	d.drain()
+	var got []string
+	for id, o := range d.orders {
+		if !before[id] {
+			got = append(got, id+" "+o.Quantity.String())
+		}
+	}
+	if slices.Sort(got); !slices.Equal(got, orders) {
+		d.t.Fatalf("sent %q, want %q", got, orders)
+	}
+}
+
+func TestUnknownSaleOfAPartLeavesTheRestToItsStopAndToTheNextSignal(t *testing.T) {
+	d := drivePortfolio(t, false)
+	d.accepted(stopID)
+	d.task(exchange.Sell, "80")
+	d.drain()
+	d.canceled(stopID, "0")
+	d.wantSent("0-0-s0-1 20")
+	d.unanswered("0-0-s0-1")
+	d.wantSent("0-0-s2t-2 80")
+	d.accepted("0-0-s2t-2")
+
+	d.task("", "0")
+	if p := d.step().Progress; p.Done || !p.Waits || !p.Selling.Equal(amount("20")) {
+		t.Errorf("progress %+v, want a wait for the sale of 20", p)
+	}
+	d.Committed(d.now)
+	d.task(exchange.Sell, "30")
+	d.drain()
+	d.canceled("0-0-s2t-2", "0")
+	d.wantSent("0-0-s0-2 50")
+	d.executes("0-0-s0-2", "1")
+	d.wantSent("0-0-s2t-3 30")
+}
+
+func TestUnknownPurchaseDoesNotDelayTheExit(t *testing.T) {
+	d := drivePortfolio(t, false)
+	d.accepted(stopID)
+	d.task(exchange.Buy, "-150")
+	d.wantSent("0-0-b1-1 0")
+	d.unanswered("0-0-b1-1")
+	d.wantSent()
+	if err := d.ClosePosition(d.now, 0); err != nil {
+		t.Fatal(err)
+	}
+	d.drain()
+	d.canceled(stopID, "0")
+	d.wantSent(exitID + " 100")
+	d.executes(exitID, "1")
+	d.executes("0-0-b1-1", "1")
+	d.wantSent("0-0-s2s-2 50")
+}
+
+func TestSaleInPlaceOfAStopIsRepeatedUntilOneSucceeds(t *testing.T) {
+	d := drivePortfolio(t, true)
+	d.accepted(stopID)
+	if err := d.ClosePosition(d.now, 0); err != nil {
+		t.Fatal(err)
+	}
+	d.want("commit", "send "+exitID) // without a cancellation
+	d.unanswered(exitID)
+	d.want("commit", "query "+exitID, "send 0-0-s2s-2")
+	d.unanswered("0-0-s2s-2")
+	d.wantSent()
+	d.trade(2, "1") // a second later
+	d.wantSent("0-0-s2s-3 100")
+	d.executes("0-0-s2s-3", "1")
+	d.canceled(stopID, "0")
+	if d.wantSent(); len(d.Positions()) > 0 {
+		t.Errorf("the position waits for requests that can no longer sell: %+v", d.Positions()[0].Orders)
+	}
+}
+
+// The lost request may have cancelled the stop, and then it has sold.
+func TestSaleIsNotRepeatedOnceItsStopIsGone(t *testing.T) {
+	d := drivePortfolio(t, true)
+	d.accepted(stopID)
+	d.task(exchange.Sell, "0")
+	d.wantSent("0-0-s0-1 100")
+	d.canceled(stopID, "0")
+	d.unanswered("0-0-s0-1")
+	d.wantSent()
+}
+
+func TestRejectedReplacementIsFollowedByTwoRequests(t *testing.T) {
+	d := drivePortfolio(t, true)
+	d.accepted(stopID)
+	d.task(exchange.Sell, "0")
+	d.wantSent("0-0-s0-1 100")
+	d.SendFailed(d.now, d.id("0-0-s0-1"), exchange.ErrOrderRejected)
+	d.want("commit", "cancel "+stopID)
+	d.canceled(stopID, "0")
+	d.wantSent("0-0-s0-2 100")
+}
+
+func TestSaleOfEverythingIsGivenUpEarlyOnlyWithoutOtherCoins(t *testing.T) {
+	for name, tt := range map[string]struct {
+		coins trader.Coins
+		want  []string
+	}{
+		"no others":           {trader.Coins{Free: amount("100"), Alone: true}, []string{"0-0-s2t-2 100"}},
+		"the user's":          {trader.Coins{Free: amount("150"), Missing: amount("-50"), Alone: true}, nil},
+		"the user's, locked":  {trader.Coins{Free: amount("100"), Missing: amount("-50"), Alone: true}, nil},
+		"another book":        {trader.Coins{Free: amount("100")}, nil},
+		"the order is hidden": {trader.Coins{Alone: true}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := drivePortfolio(t, false)
+			d.unanswered(stopID)
+			d.want("query " + stopID)
+			d.QueryFailed(d.now, d.id(stopID), exchange.ErrUnknownOrder)
+			d.trade(2, "1") // at the deadline
+			d.TimerFired(d.now)
+			d.want("query " + stopID)
+			d.QueryFailed(d.now, d.id(stopID), exchange.ErrUnknownOrder)
+			d.want("balance")
+			d.Available(d.now, tt.coins)
+			if d.wantSent(tt.want...); tt.want == nil {
+				return
+			}
+			d.accepted("0-0-s2t-2")
+			d.task(exchange.Buy, "-150")
+			d.wantSent()
+			d.QueryFailed(d.now, d.id(stopID), trader.ErrNeverSent)
+			d.wantSent("0-0-b1-1 0")
+		})
+	}
+}
+
+func TestPerpetualsCloseIsRepeatedAndItsNextEntryWaits(t *testing.T) {
+	d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
+	if err := d.ClosePosition(d.now, 0); err != nil {
+		t.Fatal(err)
+	}
+	d.wantSent(exitID + " 500")
+	d.unanswered(exitID)
+	d.wantSent("0-0-s2s-2 500")
+	d.executes("0-0-s2s-2", "1")
+	d.canceled(stopID, "0")
+	for end := d.orders[exitID].Deadline + exchange.Minute; d.now < end; d.TimerFired(d.now) {
+		d.wantSent()
+		d.QueryFailed(d.now, d.id(exitID), exchange.ErrUnknownOrder)
+		d.now += second
+	}
+	for range 3 { // a query, a cancellation and the last query
+		d.drain()
+		d.CancelFailed(d.now, d.id(exitID), exchange.ErrUnknownOrder)
+		d.drain()
+		d.QueryFailed(d.now, d.id(exitID), exchange.ErrUnknownOrder)
+	}
+	if d.drain(); d.orders["1-0-b0-1"].ClientID == "" {
+		t.Errorf("no entry follows after the minute: %+v", d.Positions())
+	}
+}
