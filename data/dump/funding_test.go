@@ -66,6 +66,23 @@ func TestImplausibleFundingRatesGetANote(t *testing.T) {
 	}
 }
 
+func TestFundingAtTheStatedIntervalGetsNoNote(t *testing.T) {
+	const header = "calc_time,funding_interval_hours,last_funding_rate\n"
+	for rows, want := range map[string]string{
+		header + "1704096000003,1,0.0001\n1704099600000,1,0.0001":                 "",
+		"1704096000,4,0.0001\n1704103200,2,0.0001\n1704110400,2,0.0001":           "",
+		"time,Funding Interval,rate\n1704096000,1h,0.0001\n1704099600,1h,0.0001":  "",
+		header + "1704096000,8,0.0001\n1704099600,8,0.0001":                       "the rates average ±0.01 % every 1h",
+		header + "1704096000,0,0.0001\n1704099600,-1,0.0001\n1704103200,x,0.0001": "the rates average ±0.01 % every 1h",
+		header + "1704096000,1,0.01\n1704099600,1,0.01":                           "the rates average ±1 % every 1h",
+	} {
+		f, err := readFunding(t, "funding.csv", rows, dump.Options{})
+		if got, _, _ := strings.Cut(f.Note(), ","); err != nil || got != want {
+			t.Errorf("%q: note %q, %v; want %q", rows, f.Note(), err, want)
+		}
+	}
+}
+
 const twoPerpetuals = "symbol,time,rate\nBTCUSDT.P,1704096000,0.001\nETHUSDT.P,1704096000,0.002"
 
 func TestSymbolOptionSelectsFundingRates(t *testing.T) {
