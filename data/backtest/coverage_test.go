@@ -1,6 +1,7 @@
 package backtest_test
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
@@ -50,5 +51,39 @@ func TestCoverageOfCandles(t *testing.T) {
 	want := backtest.Coverage{From: c.From, To: c.To, Share: d("0.65"), Gaps: 2, Longest: backtest.Gap{From: start + 4*hour, To: start + 6*hour}}
 	if got := mustRun(t, c, inBatches(trades, 3)).Coverage; fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("coverage %+v, want %+v", got, want)
+	}
+}
+
+func TestSkippedIDsOfAPerpetualAreNoGap(t *testing.T) {
+	const start = exchange.Micros(1704067200_000_000)
+	for _, tt := range []struct {
+		name, symbol string
+		ids          int64
+		pause        exchange.Micros
+		gap          bool
+	}{
+		{"a single id", "LTCUSDT.P", 1, 0, false},
+		{"a burst", "LTCUSDT.P", 1000, exchange.Minute, false},
+		{"a quiet market", "LTCUSDT.P", 10, exchange.Hour, false},
+		{"a busy minute", "LTCUSDT.P", 1001, exchange.Minute, true},
+		{"some minutes", "LTCUSDT.P", 11, exchange.Minute + 1, true},
+		{"hours of a quiet market", "LTCUSDT.P", 1, exchange.Hour + 1, true},
+		{"spot", "XRPUSDT", 1, 0, true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			trades := backtest.Memory([]exchange.Trade{
+				{ID: 1, Time: start, Price: 50e8, Quantity: 1e8}, {ID: 2 + tt.ids, Time: start + tt.pause, Price: 50e8, Quantity: 1e8},
+			})
+			c := backtest.DefaultConfig(mustSymbol(t, tt.symbol), localScript(t, "volume", "timeframe = \"1h\"\nentry, exit = volume == 200, volume == 300"))
+			c.Settings.Budget = d("1000")
+			_, err := backtest.Run(t.Context(), c, trades)
+			if _, hole := errors.AsType[*backtest.HoleError](err); hole != tt.gap || !hole && err != nil {
+				t.Errorf("error %v, want a gap: %t", err, tt.gap)
+			}
+			c.AllowHoles = true
+			if got := mustRun(t, c, trades); got.Coverage.Gaps > 0 != tt.gap || got.Missing != tt.ids {
+				t.Errorf("%d ids missing, coverage %+v", got.Missing, got.Coverage)
+			}
+		})
 	}
 }

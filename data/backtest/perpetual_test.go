@@ -231,6 +231,28 @@ func TestPerpetualsAgreeWithAPlainComputation(t *testing.T) {
 	}
 }
 
+func TestSkippedIDsChangeNoResult(t *testing.T) {
+	definition := localScript(t, "volume", byVolume)
+	for seed := range uint64(10) {
+		random := rand.New(rand.NewPCG(seed, 1))
+		c, candles := randomPerpetual(t, definition, random)
+		c.CandleMinutes = 0
+		trades := backtest.AppendCandles(nil, 1, 60, candles)
+		describe := func() string {
+			o := mustRun(t, c, backtest.Memory(trades))
+			return fmt.Sprint(o.Cycles, o.Profit, o.Coverage, o.Warning, lines(o.orders))
+		}
+		want, skipped := describe(), int64(0)
+		for i := range trades {
+			skipped += random.Int64N(2)
+			trades[i].ID += skipped
+		}
+		if got := describe(); got != want {
+			t.Fatalf("seed %d:\n got %.300s\nwant %.300s", seed, got, want)
+		}
+	}
+}
+
 func TestSkippingChangesNoResultOfAPerpetual(t *testing.T) {
 	definition := localScript(t, "volume", byVolume)
 	for seed := range uint64(50) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 
+	"hedgehog/data/imported"
 	"hedgehog/exchange"
 )
 
@@ -45,7 +46,7 @@ type feed struct {
 	last    exchange.Trade // latest trade taken
 	trades  int64          // number of trades taken
 	missing int64          // number of missing ids between them
-	gaps    gaps           // the times of those
+	gaps    gaps           // the times of those, except for ids that a perpetual skips
 
 	minutes int            // length of the candles from which the trades were made; 0: real trades
 	closed  exchange.Trade // last trade before the candle of last
@@ -168,11 +169,14 @@ func (f *feed) check(t exchange.Trade) error {
 		return fmt.Errorf("trade %d of %s is of %s, the one before of %s: times must not go backwards",
 			t.ID, f.symbol, stamp(t.Time), stamp(f.last.Time))
 	case t.ID > f.last.ID+1:
-		if !f.holes {
-			return &HoleError{Symbol: f.symbol, First: f.last.ID + 1, Last: t.ID - 1}
+		n := t.ID - f.last.ID - 1
+		if !imported.SkippedIDs(f.symbol, n, t.Time-f.last.Time) {
+			if !f.holes {
+				return &HoleError{Symbol: f.symbol, First: f.last.ID + 1, Last: t.ID - 1}
+			}
+			f.gaps.add(f.last.Time, t.Time)
 		}
-		f.missing += t.ID - f.last.ID - 1
-		f.gaps.add(f.last.Time, t.Time)
+		f.missing += n
 	}
 	if t.Price <= 0 || t.Quantity <= 0 {
 		return fmt.Errorf("trade %d of %s: price %s and quantity %s must be above 0, with at most 16 decimal places", t.ID, f.symbol, t.Price, t.Quantity)

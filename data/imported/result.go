@@ -1,5 +1,6 @@
-// Package imported describes the result of importing a file of trades or candles, and rounds their prices. It is
-// apart from the packages that read and store the files, so that clients of the API and backtests need not link them.
+// Package imported describes the result of importing a file of trades or candles, rounds their prices, and knows
+// which ids they may skip. It is apart from the packages that read and store the files, so that clients of the API and
+// backtests need not link them.
 package imported
 
 import (

@@ -65,7 +65,7 @@ func holeAdvice(r *load.Request, symbol string, aggregate bool) string {
 	case aggregate:
 		return ", which are ids of aggregate trades: fetch them with hedgehog data download " + symbol + " --kind aggTrades --from DATE --to DATE"
 	case exchange.IsPerpetual(symbol):
-		return ": fetch them with hedgehog data download " + symbol + " --from DATE --to DATE (Binance's futures archive can skip single ids)"
+		return ": fetch them with hedgehog data download " + symbol + " --from DATE --to DATE"
 	default:
 		return ": fetch them with hedgehog data fill " + symbol
 	}
