@@ -41,6 +41,31 @@ type StoredHistory struct {
 	Missing int64 `json:"missing"`
 }
 
+// StoredRange describes the rows of one kind that a node has of a symbol, and their gaps: GET /history/ranges.
+type StoredRange struct {
+	Symbol    string          `json:"symbol"`
+	Kind      string          `json:"kind" enum:"trades,aggTrades,candles,funding"`
+	Minutes   int             `json:"minutes,omitempty"` // length of the candles
+	Count     int64           `json:"count"`
+	FirstID   int64           `json:"first_id,omitempty"` // only for trades
+	LastID    int64           `json:"last_id,omitempty"`  // only for trades
+	FirstTime exchange.Micros `json:"first_time"`         // for candles, the start time
+	LastTime  exchange.Micros `json:"last_time"`          // for candles, the start time
+	// Number of rows that are missing between the first and the last. It includes the ids that a perpetual skips.
+	Missing   int64  `json:"missing"`
+	HoleCount int64  `json:"hole_count"` // number of gaps
+	Holes     []Hole `json:"holes"`      // the first 100 gaps
+}
+
+// Hole is a gap between two stored rows. One between candles can be a time without trades.
+type Hole struct {
+	FirstID int64           `json:"first_id,omitempty"` // first missing id of trades
+	LastID  int64           `json:"last_id,omitempty"`  // last missing id of trades
+	Missing int64           `json:"missing"`            // number of rows
+	After   exchange.Micros `json:"after"`              // time of the last row before it
+	Before  exchange.Micros `json:"before"`             // time of the first row after it
+}
+
 // DownloadRequest asks a node to download history from its exchange: POST /history/downloads.
 type DownloadRequest struct {
 	Symbol string `json:"symbol" value:"symbol"`
@@ -95,6 +120,11 @@ type ImportedFile struct {
 // History returns the past of a symbol that the node has stored.
 func (c *Client) History(ctx context.Context, symbol string) (History, error) {
 	return get[History](ctx, c, "/history", url.Values{"symbol": {symbol}})
+}
+
+// StoredRanges returns the history that the node has of a symbol, or of all symbols if it is empty.
+func (c *Client) StoredRanges(ctx context.Context, symbol string) ([]StoredRange, error) {
+	return get[[]StoredRange](ctx, c, "/history/ranges", url.Values{"symbol": {symbol}})
 }
 
 // StartDownload starts a download of history from the node's exchange.

@@ -7,6 +7,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/copies"
+	"hedgehog/node/imports"
 	"hedgehog/storage/market"
 )
 
@@ -68,4 +69,26 @@ func (h *History) Coverage(ctx context.Context, q api.SymbolQuery) (api.ClusterC
 	}
 	ranges, silent, err := h.copier.Coverage(ctx, q.Symbol)
 	return api.ClusterCoverage{Ranges: append([]api.Coverage{}, ranges...), Silent: silent}, err
+}
+
+// Ranges returns the history that this node has stored, with its imports and downloads.
+func (h *History) Ranges(ctx context.Context, q api.SymbolQuery) (all []api.StoredRange, err error) {
+	symbols := []string{q.Symbol}
+	if q.Symbol == "" {
+		_ = h.db.Flush(ctx, "") // collectors report the error
+		if symbols, err = h.db.HistorySymbols(ctx); err != nil {
+			return nil, err
+		}
+	} else if !exchange.ValidSymbolName(q.Symbol) {
+		return nil, invalid("symbol %.50q: want a name such as XRPUSDT", q.Symbol)
+	}
+	all = []api.StoredRange{}
+	for _, symbol := range symbols {
+		ranges, err := imports.Store{DB: h.db}.StoredRanges(ctx, symbol)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, ranges...)
+	}
+	return all, nil
 }

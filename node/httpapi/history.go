@@ -13,6 +13,7 @@ import (
 func (srv *Server) historyEndpoints() []endpoint {
 	return []endpoint{
 		{"GET /api/v1/history", access.Read, "Get the periods for which this node has trades and candles of a symbol", query(srv.app.Research.History)},
+		{"GET /api/v1/history/ranges", access.Read, "List the history that this node has stored, with its gaps", query(srv.app.History.Ranges)},
 		{"GET /api/v1/history/coverage", access.Read, "List which nodes have which ranges of the cluster's history", query(srv.app.History.Coverage)},
 		{"POST /api/v1/history/fetch", access.Read, "Copy the cluster's history that this node lacks, and stream the progress; closing the connection stops it",
 			custom(srv.postFetch).takes(api.FetchRequest{}).gives(api.FetchProgress{}).as(jsonLines).means("Lines of JSON, each a FetchProgress.")},

@@ -45,7 +45,7 @@ func (db *DB) Ranges(ctx context.Context, symbol string) ([]Range, error) {
 	db.flushToRead(ctx, symbol)
 	var all []Range
 	for _, s := range allSeries(symbol) {
-		r, err := db.readRange(ctx, s)
+		r, err := db.readRange(ctx, s, func(Hole) bool { return true })
 		if err != nil {
 			return nil, fmt.Errorf("read ranges of %s: %s: %w", symbol, s.kind, err)
 		}
@@ -58,6 +58,17 @@ func (db *DB) Ranges(ctx context.Context, symbol string) ([]Range, error) {
 		all = append(all, r)
 	}
 	return all, err
+}
+
+// Range is Ranges for the trades, the aggregate trades or the candles of one length. It calls keep for each hole, in order.
+// If that returns false, the hole counts only in Missing.
+func (db *DB) Range(ctx context.Context, symbol, kind string, minutes int, keep func(Hole) bool) (Range, error) {
+	db.flushToRead(ctx, symbol)
+	r, err := db.readRange(ctx, series{symbol, kind, minutes, max(1, int64(exchange.Minutes(minutes)))}, keep)
+	if err != nil {
+		return Range{}, fmt.Errorf("read range of %s: %s: %w", symbol, kind, err)
+	}
+	return r, nil
 }
 
 // Extents is like Ranges for trades and candles, but does not look for the holes, and so reads only the ends of the history.
@@ -134,14 +145,18 @@ func (db *DB) symbolsIn(ctx context.Context, table string) ([]string, error) {
 		) SELECT symbol FROM found WHERE symbol IS NOT NULL`, table))
 }
 
-func (db *DB) readRange(ctx context.Context, s series) (Range, error) {
+func (db *DB) readRange(ctx context.Context, s series, keep func(Hole) bool) (Range, error) {
 	r := Range{Symbol: s.symbol, Kind: s.kind, Minutes: s.minutes, Holes: []Hole{}}
 	var last span
 	add := func(p span, count int64) {
 		if r.Count == 0 {
 			r.FirstID, r.FirstTime = p.first, p.firstTime
 		} else if p.first > last.last+s.step {
-			r.addHole(s.holeBetween(last, p))
+			if h := s.holeBetween(last, p); keep(h) {
+				r.addHole(h)
+			} else {
+				r.Missing += h.Missing
+			}
 		}
 		r.Count += count
 		r.LastID, r.LastTime, last = p.last, p.lastTime, p

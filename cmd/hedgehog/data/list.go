@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"strings"
 	"time"
 
@@ -14,8 +15,8 @@ import (
 	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/node/imports"
 	"hedgehog/storage"
-	"hedgehog/storage/market"
 )
 
 // maxHoles is the number of gaps that the text output lists. JSON has more.
@@ -30,7 +31,7 @@ func listCommand() *cli.Command {
 			"period, and gaps. A gap in the ids of trades means that trades are missing, which hedgehog\n" +
 			"data fill downloads. A gap between candles can be a period without trades.\n\n" +
 			"For a running member of a cluster, a second table shows which nodes have a copy of each range.\n" +
-			"--copies and --node show only that, also as JSON. Examples:\n\n" +
+			"--copies shows only that, also as JSON. Examples:\n\n" +
 			"  hedgehog data list XRPETH\n" +
 			"  hedgehog data list --copies --json",
 		Flags: []cli.Flag{
@@ -49,9 +50,39 @@ func listCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return listCopies(c, node, symbol, "")
+			if c.Bool("copies") {
+				return listCopies(c, node, symbol, "")
+			}
+			return listNode(c, node, symbol)
 		},
 	}
+}
+
+// copiesTitle precedes the copies if they follow the stored history.
+const copiesTitle = "\ncopies in the cluster:\n"
+
+// listNode prints the history that a running node has stored, and the copies in its cluster.
+func listNode(c *cli.Context, node *api.Client, symbol string) error {
+	stored, err := node.StoredRanges(c.Context, symbol)
+	if status, ok := errors.AsType[*api.StatusError](err); ok && status.Status == http.StatusNotFound {
+		command.Warn(c, "imports and downloads are not listed: the node must be upgraded to report them")
+		return listCopies(c, node, symbol, "")
+	} else if err != nil {
+		return err
+	}
+	coverage, err := askCopies(c, node, symbol)
+	if err != nil {
+		return err
+	}
+	document := struct {
+		api.ClusterCoverage
+		Stored []api.StoredRange `json:"stored"`
+	}{coverage, stored}
+	err = command.Print(c, document, func(w io.Writer) { writeRanges(w, stored, command.Zone(c)) })
+	if err != nil || c.Bool("json") || len(coverage.Ranges) == 0 {
+		return err
+	}
+	return printCopies(c, coverage, copiesTitle)
 }
 
 // listDirectory prints the history in the data directory, and the copies in its cluster.
@@ -78,7 +109,7 @@ func listDirectory(c *cli.Context, symbol string) (err error) {
 		return err
 	}
 	if cluster.Offline == nil && !c.Bool("json") {
-		cluster.Offline = listCopies(c, cluster.Node, symbol, "\ncopies in the cluster:\n")
+		cluster.Offline = listCopies(c, cluster.Node, symbol, copiesTitle)
 	}
 	if cluster.Offline != nil {
 		command.Warn(c, cluster.Unasked())
@@ -88,13 +119,23 @@ func listDirectory(c *cli.Context, symbol string) (err error) {
 
 // listCopies prints which nodes have which ranges, after a title.
 func listCopies(c *cli.Context, node *api.Client, symbol, title string) error {
-	coverage, err := node.Coverage(c.Context, symbol)
+	coverage, err := askCopies(c, node, symbol)
 	if err != nil {
 		return err
 	}
+	return printCopies(c, coverage, title)
+}
+
+// askCopies returns which nodes have which ranges, and warns of nodes that do not say.
+func askCopies(c *cli.Context, node *api.Client, symbol string) (api.ClusterCoverage, error) {
+	coverage, err := node.Coverage(c.Context, symbol)
 	if len(coverage.Silent) > 0 {
 		command.Warn(c, fmt.Sprintf("the copies on %s are not listed: a node must be running and upgraded to report them", strings.Join(coverage.Silent, ", ")))
 	}
+	return coverage, err
+}
+
+func printCopies(c *cli.Context, coverage api.ClusterCoverage, title string) error {
 	bound := func(t exchange.Micros) string {
 		if t == 0 {
 			return "-"
@@ -112,7 +153,7 @@ func listCopies(c *cli.Context, node *api.Client, symbol, title string) error {
 }
 
 // ranges returns the stored history of the symbol, or of all symbols if it is empty.
-func ranges(c *cli.Context, db *storage.DB, node *api.Client, symbol string) ([]market.Range, error) {
+func ranges(c *cli.Context, db *storage.DB, node *api.Client, symbol string) ([]api.StoredRange, error) {
 	symbols := []string{symbol}
 	if symbol == "" {
 		var err error
@@ -123,7 +164,7 @@ func ranges(c *cli.Context, db *storage.DB, node *api.Client, symbol string) ([]
 	began, done := time.Now(), new(command.Fraction)
 	stop := command.ShowProgress(c, func() string { return "reading the stored history: " + command.FormatProgress(began, done.Get()) })
 	defer stop()
-	all := []market.Range{}
+	all := []api.StoredRange{}
 	for i, symbol := range symbols {
 		done.Set(float64(i) / float64(len(symbols)))
 		if node != nil { // the query makes a running node write its buffered trades
@@ -131,7 +172,7 @@ func ranges(c *cli.Context, db *storage.DB, node *api.Client, symbol string) ([]
 				node = nil // the file is at most five seconds behind
 			}
 		}
-		ranges, err := db.Market.Ranges(c.Context, symbol)
+		ranges, err := imports.Store{DB: db.Market}.StoredRanges(c.Context, symbol)
 		if err != nil {
 			return nil, err
 		}
@@ -140,7 +181,7 @@ func ranges(c *cli.Context, db *storage.DB, node *api.Client, symbol string) ([]
 	return all, nil
 }
 
-func writeRanges(w io.Writer, ranges []market.Range, zone *time.Location) {
+func writeRanges(w io.Writer, ranges []api.StoredRange, zone *time.Location) {
 	if len(ranges) == 0 {
 		fmt.Fprintln(w, "no history stored; to get some: hedgehog data download SYMBOL --from DATE")
 		return

@@ -1,6 +1,7 @@
 package data_test
 
 import (
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
@@ -33,8 +34,20 @@ func TestRunningNodeDownloadsAndImports(t *testing.T) {
 	if sent.Code != program.ExitFailure || sent.Stdout != direct.Stdout || sent.Stderr != want {
 		t.Errorf("through the node: %+v\nwithout: %+v", sent, direct)
 	}
-	if list := programtest.MustRun(t, "data", "list", "--data-dir", dir); strings.Count(list, "candles 60m") != 3 {
+	list := programtest.MustRun(t, "data", "list", "--data-dir", dir)
+	if strings.Count(list, "candles 60m") != 3 {
 		t.Errorf("stored:\n%s", list)
+	}
+	if got := programtest.MustRun(t, "data", "list", "--node", url); got != list {
+		t.Errorf("listed through the node:\n%swithout:\n%s", got, list)
+	}
+	var document struct {
+		Ranges []any
+		Stored []struct{ Count int }
+	}
+	text := programtest.MustRun(t, "data", "list", "XRPUSDT", "--node", url, "--json")
+	if err := json.Unmarshal([]byte(text), &document); err != nil || document.Ranges == nil || len(document.Stored) != 1 || document.Stored[0].Count != 48 {
+		t.Errorf("listed %s, %v", text, err)
 	}
 
 	// A download is the same file as an export from the directory.

@@ -1,6 +1,7 @@
 package data_test
 
 import (
+	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -72,5 +73,18 @@ func TestMistakesWithPerpetualsStoreNothing(t *testing.T) {
 	programtest.MustRun(t, "data", "import", "--data-dir", dir, "--symbol", "BTCUSDT.P", prices, rates)
 	if list := programtest.MustRun(t, "data", "list", "--data-dir", dir); strings.Count(list, "BTCUSDT.P") != 2 || !strings.Contains(list, "funding") {
 		t.Errorf("stored:\n%s", list)
+	}
+}
+
+func TestListShowsOnlyRealGapsOfAPerpetual(t *testing.T) {
+	rows := "id,price,qty,quote_qty,time,is_buyer_maker\n"
+	for i := range 150 { // more than a list of gaps has
+		rows += fmt.Sprintf("%d,100,1,100,%d,true\n", 1+2*i, 1704153600000+i)
+	}
+	dir, file := t.TempDir(), mustWrite(t, "BTCUSDT.P-trades-2024-01-02.csv", rows+"900,100,1,100,1704160800000,true\n")
+	programtest.MustRun(t, "data", "import", "--data-dir", dir, file)
+	list := strings.Join(strings.Fields(programtest.MustRun(t, "data", "list", "--data-dir", dir)), " ")
+	if !strings.Contains(list, " 1-900 749 1 gaps") || !strings.HasSuffix(list, " 300-899") {
+		t.Errorf("listed %s", list)
 	}
 }
