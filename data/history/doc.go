@@ -8,6 +8,6 @@
 // is stored remains stored when Run fails or is canceled, and the next Run continues from
 // there without storing anything twice. Memory use does not depend on the amount of data.
 //
-// The package accesses the database through the interfaces ImportStore, TradeStore and
-// Sink.
+// The package accesses the database through the interfaces ImportStore, TradeStore,
+// HoleFinder and Sink.
 package history

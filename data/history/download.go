@@ -127,6 +127,7 @@ func (c DownloadConfig) series() series { return series{c.Symbol, c.Kind, c.Minu
 
 // Sink imports downloaded dumps.
 type Sink interface {
+	HoleFinder
 	// Imported reports whether the dump with this name and SHA-256 was imported completely.
 	Imported(ctx context.Context, name string, sum [sha256.Size]byte) (bool, error)
 	// Import imports the dump at path with Importer.Run. The dump's checksum file is beside
@@ -137,6 +138,7 @@ type Sink interface {
 // StoreSink is the Sink that imports into a store.
 type StoreSink struct {
 	ImportStore
+	HoleFinder
 	Notes []string // about the rows that were left out
 }
 
@@ -207,8 +209,12 @@ func (d *Downloader) Run(ctx context.Context) error {
 	} else if exchange.IsPerpetual(d.cfg.Symbol) {
 		plan = append(planFunding(d.cfg.Symbol, d.cfg.From.Time(), d.cfg.To.Time()), plan...)
 	}
-	d.state.begin(plan)
+	d.state.begin()
 	if err := d.downloadFiles(ctx, plan); err != nil {
+		return err
+	}
+	hadHoles, err := d.fillHoles(ctx)
+	if err != nil {
 		return err
 	}
 	absent, incomplete := d.state.result()
@@ -225,13 +231,18 @@ func (d *Downloader) Run(ctx context.Context) error {
 			}
 		}
 	}
+	if hadHoles {
+		if err := d.noteHoles(ctx); err != nil {
+			return err
+		}
+	}
 	for _, f := range absent {
 		if f.rates && d.cfg.Now().Sub(f.to) < monthlyDelay {
 			d.notes = append(d.notes, fmt.Sprintf("the archive has no funding rates for %s yet, so backtests assume them: download again after %s",
 				f.from.Format("January 2006"), f.to.Add(monthlyDelay).Format(time.DateOnly)))
-			continue
+		} else if !f.optional {
+			incomplete.Absent = append(incomplete.Absent, f.name)
 		}
-		incomplete.Absent = append(incomplete.Absent, f.name)
 	}
 	if incomplete.empty() {
 		return nil
@@ -239,7 +250,7 @@ func (d *Downloader) Run(ctx context.Context) error {
 	return incomplete
 }
 
-// Notes returns remarks on funding rates that are not published yet. Call it after Run.
+// Notes returns remarks on gaps, and on funding rates that are not published yet. Call it after Run.
 func (d *Downloader) Notes() []string { return d.notes }
 
 // splitRecent removes from the end of absent the dumps that the archive may not have
@@ -261,6 +272,7 @@ func (d *Downloader) splitRecent(absent []archiveFile, end exchange.Micros) ([]a
 // arrive. Each connection waits until its dump can be imported, so the number of dumps that
 // wait on disk is limited.
 func (d *Downloader) downloadFiles(ctx context.Context, plan []archiveFile) error {
+	d.state.addFiles(plan)
 	complete := make(chan archiveFile)
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error {
@@ -345,13 +357,14 @@ func (d *Downloader) fetchFile(ctx context.Context, f archiveFile) (got bool, er
 }
 
 // importFile imports a dump. If the dump is invalid, importFile records that and keeps the
-// file. It returns an error only if the store fails or has different trades.
+// file. It returns an error only if the store fails or has different trades. A day that differs from
+// its month counts as invalid.
 func (d *Downloader) importFile(ctx context.Context, f archiveFile) error {
 	d.state.setImporting(f)
 	path := d.path(f)
 	err := d.sink.Import(ctx, path)
 	if err != nil {
-		if _, failed := errors.AsType[*StoreError](err); failed || errors.Is(err, ErrContradiction) || ctx.Err() != nil {
+		if _, failed := errors.AsType[*StoreError](err); failed || errors.Is(err, ErrContradiction) && !f.fills || ctx.Err() != nil {
 			return fmt.Errorf("downloaded %s: %w", f.name, err)
 		}
 		d.state.addRejected(f, err)

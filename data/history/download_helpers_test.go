@@ -22,6 +22,7 @@ import (
 	"testing"
 	"time"
 
+	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/exchange"
 )
@@ -253,6 +254,8 @@ func (s *sink) Imported(_ context.Context, name string, sum [sha256.Size]byte) (
 	content, known := s.dumps[name]
 	return known && sha256.Sum256(content) == sum, nil
 }
+
+func (s *sink) Holes(context.Context, dump.Name, func(from, to exchange.Micros)) error { return nil }
 
 func (s *sink) Import(ctx context.Context, path string) error {
 	if ctx.Err() != nil {

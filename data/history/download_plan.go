@@ -31,6 +31,9 @@ type archiveFile struct {
 	days []archiveFile
 	// rates is set for a dump of funding rates.
 	rates bool
+	// fills is set for the dump of a day that is needed for a hole in that of its month. It is optional if the day has
+	// rows already, or the symbol may not have been listed.
+	fills, optional bool
 }
 
 // dayCount returns the number of days that the dump counts for in the progress.

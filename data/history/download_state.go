@@ -68,6 +68,7 @@ type downloadState struct {
 	days       float64 // of the period
 	daysDone   float64
 	inProgress map[string]fileProgress // by name of the dump
+	months     []archiveFile           // imported monthly dumps of trades or candles
 	absent     []archiveFile
 	damaged    []string
 	rejected   []error
@@ -101,12 +102,19 @@ func (s *downloadState) snapshot() DownloadProgress {
 	return p
 }
 
-func (s *downloadState) begin(plan []archiveFile) {
+func (s *downloadState) begin() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.progress = DownloadProgress{Files: len(plan)}
+	s.progress = DownloadProgress{}
 	s.days, s.daysDone, s.inProgress = 0, 0, make(map[string]fileProgress)
-	s.absent, s.damaged, s.rejected = nil, nil, nil
+	s.months, s.absent, s.damaged, s.rejected = nil, nil, nil, nil
+}
+
+// addFiles records that dumps will be downloaded.
+func (s *downloadState) addFiles(plan []archiveFile) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.progress.Files += len(plan)
 	for _, f := range plan {
 		s.days += f.dayCount()
 	}
@@ -158,7 +166,16 @@ func (s *downloadState) setImporting(f archiveFile) {
 func (s *downloadState) addDone(f archiveFile) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if f.dayCount() > 1 {
+		s.months = append(s.months, f)
+	}
 	s.finish(f)
+}
+
+func (s *downloadState) importedMonths() []archiveFile {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.months
 }
 
 func (s *downloadState) addAbsent(f archiveFile) {

@@ -17,9 +17,16 @@ import (
 
 func TestUnlistedPerpetualComesFromTheFuturesArchive(t *testing.T) {
 	t.Parallel()
+	var february string
+	for day := range int64(28) {
+		start := 1769904000000 + day*86400000
+		february += fmt.Sprintf("%d,2,3,1,2,5,%d,10,4,1,2,0\n", start, start+86399999)
+	}
+	first, rest, _ := strings.Cut(february, "\n") // only a daily dump has the first day
 	files := map[string]string{
+		"daily/klines/SOLUSDT/1d/SOLUSDT-1d-2026-02-01.zip":           first,
 		"daily/klines/SOLUSDT/1d/SOLUSDT-1d-2026-01-31.zip":           "1769817600000,2,3,1,2,5,1769903999999,10,4,1,2,0\n",
-		"monthly/klines/SOLUSDT/1d/SOLUSDT-1d-2026-02.zip":            "1769904000000,2,3,1,2,5,1769990399999,10,4,1,2,0\n",
+		"monthly/klines/SOLUSDT/1d/SOLUSDT-1d-2026-02.zip":            rest,
 		"daily/klines/SOLUSDT/1d/SOLUSDT-1d-2026-03-01.zip":           "1772323200000,2,3,1,2,5,1772409599999,10,4,1,2,0\n",
 		"monthly/fundingRate/SOLUSDT/SOLUSDT-fundingRate-2026-02.zip": "1769904000002,8,-0.0003\n",
 	}
@@ -46,7 +53,7 @@ func TestUnlistedPerpetualComesFromTheFuturesArchive(t *testing.T) {
 	f, from := start(t, server.URL), exchange.MicrosOfMillis(1769817600000)
 	f.mustStart(t, api.DownloadRequest{Symbol: "SOLUSDT.P", Minutes: 1440, FromUS: from, ToUS: from + 30*exchange.Day})
 	d := f.ended("SOLUSDT.P")
-	if d.State != api.DownloadDone || d.Written != 4 || len(d.Notes) != 2 || !strings.Contains(d.Notes[0], "no funding rates for March 2026 yet") ||
+	if d.State != api.DownloadDone || d.Written != 31 || len(d.Notes) != 2 || !strings.Contains(d.Notes[0], "no funding rates for March 2026 yet") ||
 		d.Notes[1] != "not in the archive (1): SOLUSDT.P-fundingRate-2026-01.zip" {
 		t.Errorf("download %+v", d)
 	}

@@ -64,7 +64,7 @@ func downloadCommand() *cli.Command {
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
 			store := storeWithReserve(c, db)
-			sink := &history.StoreSink{ImportStore: store}
+			sink := &history.StoreSink{ImportStore: store, HoleFinder: store}
 			defer func() {
 				for _, note := range sink.Notes {
 					fmt.Fprintln(c.App.ErrWriter, "note:", note)
