@@ -75,6 +75,8 @@ type Config struct {
 	// accept the request until window after it: window is the receive window, which is shorter
 	// for an order with a deadline, plus the maximum error of the clock estimate.
 	Guard func(ctx context.Context, symbol string, timestamp time.Time, window time.Duration) error
+	// Upgrading reports whether nodes of the previous release may take over the client's orders. If it is nil, they do not.
+	Upgrading func() bool
 	// Now returns the local time, with a monotonic reading. The default is time.Now.
 	// Timers do not use it.
 	Now func() time.Time

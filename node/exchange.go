@@ -16,6 +16,7 @@ import (
 	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 )
 
 // connection is the client of the exchange.
@@ -38,6 +39,7 @@ func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err
 		}
 		return m.Guard().Check(symbol, timestamp, window)
 	}
+	config.Upgrading = func() bool { return m.Version().Before(strategy.V10) }
 	config.Jitter = n.env.Jitter
 	config.Now = time.Now
 	n.env.Exchange(&config)

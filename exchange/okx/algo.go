@@ -24,7 +24,7 @@ const algoTypes = wire.TypeConditional + "," + wire.TypeOCO
 type algo struct {
 	id int64
 	// legs are its orders before it is triggered. Of an OCO, the first is the stop-loss with the id of the algo order, and the
-	// second has the next id. That one is free, because the lowest bits of the exchange's ids are 0.
+	// second has that of profitID.
 	legs      []exchange.Order
 	state     string
 	triggered string  // sl or tp; can be empty
@@ -69,13 +69,19 @@ func parseAlgo(w wire.Algo) (algo, error) {
 	}
 	if w.OrdType == wire.TypeOCO {
 		stop, profit := &a.legs[0], &a.legs[1]
-		clientID, maker := decodeTag(w.AlgoClOrdID, w.Tag)
-		stop.ListID, profit.ListID, profit.ID, profit.ClientID = a.id, a.id, a.id+1, decodeID(clientID, a.id+1)
-		if maker && profit.Type == exchange.TakeProfitLimit {
+		kind, clientID := decodeTag(w.AlgoClOrdID, w.Tag)
+		stop.ListID, profit.ListID, profit.ID = a.id, a.id, profitID(a.id, kind)
+		profit.ClientID = decodeID(clientID, profit.ID)
+		if (kind == tagMaker || kind == tagMakerV09) && profit.Type == exchange.TakeProfitLimit {
 			profit.Type, profit.StopPrice = exchange.LimitMaker, decimal.Decimal{}
 		}
 	}
 	return a, p.err
+}
+
+// has reports whether ref refers to one of the algo order's legs.
+func (a algo) has(ref exchange.OrderRef) bool {
+	return slices.ContainsFunc(a.legs, func(leg exchange.Order) bool { return view{Order: leg}.is(ref) })
 }
 
 // waits reports whether the algo order waits for its trigger price.
@@ -193,4 +199,14 @@ func (c *Client) knownAlgo(id int64) (algo, bool) {
 	defer c.mu.Unlock()
 	a, ok := c.algos[id]
 	return a, ok
+}
+
+// knownOwner is knownAlgo for the algo order that has an order with an id.
+func (c *Client) knownOwner(ref exchange.OrderRef) (algo, bool) {
+	for _, id := range []int64{ref.ID, ref.ID - ProfitOffset, ref.ID - profitOffsetV09} {
+		if a, ok := c.knownAlgo(id); ok && a.has(ref) {
+			return a, true
+		}
+	}
+	return algo{}, false
 }

@@ -47,12 +47,10 @@ func (c *Client) assumeOpen(ref exchange.OrderRef) (view, bool) {
 	if ref.Type == exchange.Limit {
 		return order{Order: exchange.Order{Symbol: ref.Symbol, ID: ref.ID, ClientID: ref.ClientID, Type: ref.Type, Status: exchange.New}}.view(), true
 	}
-	for _, id := range []int64{ref.ID, ref.ID - 1} { // it can be the second order of an OCO
-		if a, ok := c.knownAlgo(id); ok {
-			for _, v := range a.views(nil) {
-				if v.is(ref) && v.waiting != 0 {
-					return v, true
-				}
+	if a, ok := c.knownOwner(ref); ok {
+		for _, v := range a.views(nil) {
+			if v.is(ref) && v.waiting != 0 {
+				return v, true
 			}
 		}
 	}

@@ -19,7 +19,7 @@ const newFillsAge = 71 * time.Hour
 
 // Fills implements exchange.Exchange.
 func (c *Client) Fills(ctx context.Context, symbol string, orderID int64) ([]exchange.Fill, error) {
-	v, err := c.find(ctx, exchange.OrderRef{Symbol: symbol, ID: orderID})
+	v, err := c.findFilled(ctx, symbol, orderID)
 	if errors.Is(err, exchange.ErrUnknownOrder) {
 		return nil, nil
 	}

@@ -2,6 +2,7 @@ package okx
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -39,19 +40,19 @@ func decodeID(encoded string, id int64) string {
 // An OCO has the client order id of its stop-loss. Its tag describes the other order: a letter for the type, a digit in base
 // 36 for the number of characters that both encoded ids start with, and the rest of its id.
 const (
-	tagMaker      = 'M' // an exchange.LimitMaker
-	tagTakeProfit = 'T'
+	tagMaker      = 'L' // an exchange.LimitMaker
+	tagTakeProfit = 'P'
 )
 
+// ProfitOffset is what the second order of an OCO adds to the id of the algo order. The lowest 12 bits of OKX's ids count the
+// orders of one server in a millisecond, which are far fewer. The sum keeps its place in a list that is sorted by id.
+const ProfitOffset = 2048
+
 // encodeTag returns the tag of an OCO. The ids are encoded.
-func encodeTag(stopID, profitID string, maker bool) (string, error) {
+func encodeTag(kind byte, stopID, profitID string) (string, error) {
 	common := 0
 	for common < min(len(stopID), len(profitID)) && stopID[common] == profitID[common] {
 		common++
-	}
-	kind := tagTakeProfit
-	if maker {
-		kind = tagMaker
 	}
 	tag := string(kind) + strconv.FormatInt(int64(common), 36) + profitID[common:]
 	if len(tag) > wire.MaxTag {
@@ -60,18 +61,18 @@ func encodeTag(stopID, profitID string, maker bool) (string, error) {
 	return tag, nil
 }
 
-// decodeTag reverses encodeTag. profitID is empty if the tag is from another program.
-func decodeTag(stopID, tag string) (profitID string, maker bool) {
-	if len(tag) < 2 {
-		return "", false
+// decodeTag reverses encodeTag. It returns zero values if the tag is from another program.
+func decodeTag(stopID, tag string) (kind byte, profitID string) {
+	if len(tag) < 2 || !slices.Contains([]byte{tagMaker, tagTakeProfit, tagMakerV09, tagTakeProfitV09}, tag[0]) {
+		return 0, ""
 	}
 	common, err := strconv.ParseUint(tag[1:2], 36, 8)
 	if err != nil || int(common) > len(stopID) {
-		return "", false
+		return 0, ""
 	}
-	profitID, maker = stopID[:common]+tag[2:], tag[0] == tagMaker
-	if again, _ := encodeTag(stopID, profitID, maker); again != tag || profitID == stopID {
-		return "", false
+	kind, profitID = tag[0], stopID[:common]+tag[2:]
+	if again, _ := encodeTag(kind, stopID, profitID); again != tag || profitID == stopID {
+		return 0, ""
 	}
-	return profitID, maker
+	return kind, profitID
 }

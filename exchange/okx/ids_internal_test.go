@@ -15,13 +15,14 @@ func FuzzClientIDsAreRestored(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stop, profit string, maker bool) {
 		first, errFirst := encodeID(stop)
 		second, errSecond := encodeID(profit)
-		tag, err := encodeTag(first, second, maker)
+		kind := map[bool]byte{true: tagMaker, false: tagTakeProfit}[maker]
+		tag, err := encodeTag(kind, first, second)
 		if errors.Join(errFirst, errSecond, err) != nil || stop == profit {
 			return
 		}
-		restored, isMaker := decodeTag(first, tag)
-		if decodeID(first, 1) != stop || decodeID(restored, 1) != profit || isMaker != maker || !wire.ValidID(tag, wire.MaxTag) {
-			t.Errorf("%q with the tag %q becomes %q and %q, maker %t", first, tag, decodeID(first, 1), decodeID(restored, 1), isMaker)
+		decoded, restored := decodeTag(first, tag)
+		if decodeID(first, 1) != stop || decodeID(restored, 1) != profit || decoded != kind || !wire.ValidID(tag, wire.MaxTag) {
+			t.Errorf("%q with the tag %q becomes %q and %q, kind %c", first, tag, decodeID(first, 1), decodeID(restored, 1), decoded)
 		}
 	})
 }

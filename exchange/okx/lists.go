@@ -151,7 +151,7 @@ func (c *Client) AllOrders(ctx context.Context, symbol string, fromID int64, lim
 	}
 	s := span{limit: limit}
 	if fromID != 0 {
-		s = span{from: fromID - 1} // the id can be that of the second order of an OCO
+		s = span{from: fromID - ProfitOffset} // the id can be that of the second order of an OCO
 	}
 	orders, err := c.orders(ctx, symbol, s, algoStates, getOpenOrders, getNewOrders, getOldOrders)
 	if err != nil {

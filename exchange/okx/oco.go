@@ -39,7 +39,8 @@ func (c *Client) placeOCO(ctx context.Context, o exchange.OCORequest) (pair, err
 			return pair{}, err
 		}
 	}
-	r, err := ocoRequest(stop, profit)
+	kind := c.tagKind(profit.Type)
+	r, err := ocoRequest(stop, profit, kind)
 	if err != nil {
 		return pair{}, fmt.Errorf("%w: %w", exchange.ErrOrderRejected, err)
 	}
@@ -47,19 +48,19 @@ func (c *Client) placeOCO(ctx context.Context, o exchange.OCORequest) (pair, err
 		Symbol: stop.Symbol, ClientID: stop.ClientID,
 		Send: func(ctx context.Context) (pair, error) {
 			id, err := c.submit(ctx, r)
-			return pair{c.accepted(stop, id, id), c.accepted(profit, id+1, id)}, err
+			return pair{c.accepted(stop, id, id), c.accepted(profit, profitID(id, kind), id)}, err
 		},
 		Same: func(p pair) bool { return link.SameTerms(p[0].Order, stop) && link.SameTerms(p[1].Order, profit) },
 		Find: func(ctx context.Context) (pair, error) { return c.findPair(ctx, stop.ClientID) },
 	})
 }
 
-func ocoRequest(stop, profit exchange.OrderRequest) (r request, err error) {
+func ocoRequest(stop, profit exchange.OrderRequest, kind byte) (r request, err error) {
 	r = orderRequest(stop)
 	b := r.body.(*orderBody)
 	b.OrdType = wire.TypeOCO
 	b.addLeg(profit)
-	b.Tag, err = encodeTag(b.AlgoClOrdID, escaper.Replace(profit.ClientID), profit.Type == exchange.LimitMaker)
+	b.Tag, err = encodeTag(kind, b.AlgoClOrdID, escaper.Replace(profit.ClientID))
 	return r, err
 }
 

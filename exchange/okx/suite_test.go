@@ -41,6 +41,7 @@ func serve(tb testing.TB, changes ...func(*okxserver.Config)) *market {
 	m := &market{TB: tb, symbol: exchangetest.Symbol()}
 	back, front := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{m.symbol})), okxserver.DefaultConfig()
 	back.Commission, back.Balances, front.LimitFactor = exchangetest.Commission(), exchangetest.Balances(), 1000
+	front.ConsecutiveIDs = true
 	for _, change := range changes {
 		change(&front)
 	}
@@ -133,7 +134,7 @@ func TestSimulatedExchangeAnswersQuestions(t *testing.T) {
 			answers = append(answers, r.Note+r.Skipped)
 		}
 	}))
-	want := []string{"the oldest that passed: 29", "of 2 orders", `tag "T`, "fails with code 51008", "did not exceed the limit", "0 of 2 were unknown",
+	want := []string{"the oldest that passed: 29", "of 2 orders", `tag "P`, "fails with code 51008", "did not exceed the limit", "0 of 2 were unknown",
 		"mode 1 accepts it with the trade mode cash", "refused when it is placed", "the others are not subscribed", "it is accepted"}
 	if !slices.EqualFunc(answers, want, strings.Contains) {
 		t.Errorf("answers %q, want them with %q", answers, want)

@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/okx"
 	"hedgehog/exchange/okx/wire"
 )
 
@@ -32,8 +33,8 @@ func triggeredOCO(ctx context.Context, s *session) error {
 		if o.AlgoID != a.AlgoID {
 			s.differ("the new order has the algoId "+a.AlgoID+", with which Hedgehog books its fills at once", "%q", o.AlgoID)
 		}
-		if id, _ := strconv.ParseInt(o.OrdID, 10, 64); id%2 != 0 {
-			s.differ("even order ids, since Hedgehog gives the second order of an OCO the id after the first", "%s", o.OrdID)
+		if id, _ := strconv.ParseInt(o.OrdID, 10, 64); id&okx.ProfitOffset != 0 {
+			s.differ("order ids that end in a small counter, since Hedgehog adds 2048 to an OCO's id for its second order", "%s", o.OrdID)
 		}
 		s.result.Note = fmt.Sprintf("the new order names its OCO, so its fills are booked; tag %q, algoClOrdId %q, clOrdId %q", o.Tag, o.AlgoClOrdID, o.ClOrdID)
 		return nil

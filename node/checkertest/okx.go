@@ -42,12 +42,15 @@ func (j *OKXJournal) Translate(e sim.JournalEntry) sim.JournalEntry {
 		e.OrderID, j.stops[e.OrderListID] = okxserver.ID(e.OrderID), e.ClientOrderID
 	default:
 		e.OrderID = okxserver.ID(e.OrderID-1) + 1
+		if strings.IndexAny(e.Tag, "LP") == 0 { // release 0.9 has M and T
+			e.OrderID += 2047
+		}
 		// The tag has the type, the length of the start that both client ids have in common, and the rest of this one.
 		if stop := j.stops[e.OrderListID]; len(e.Tag) >= 2 {
 			common, _ := strconv.ParseUint(e.Tag[1:2], 36, 8) // an invalid id violates OwnOrders
 			e.ClientOrderID = stop[:min(int(common), len(stop))] + e.Tag[2:]
 		}
-		if strings.HasPrefix(e.Tag, "M") {
+		if strings.IndexAny(e.Tag, "LM") == 0 {
 			e.Type, e.StopPrice = exchange.LimitMaker, decimal.Zero
 		}
 	}

@@ -16,12 +16,14 @@ func TestOKXJournalShowsAnOCOAsNodesSeeIt(t *testing.T) {
 		id       int64
 		clientID string
 		kind     exchange.OrderType
+		tag      string
 		want     string
 	}{
-		{7, "aZs0sZ1", exchange.StopLoss, "BTC-USDT +0 a-s0s-1 STOP_LOSS"},
-		{8, "sim-7", exchange.TakeProfitLimit, "BTC-USDT +1 a-s0-1 LIMIT_MAKER"},
+		{7, "aZs0sZ1", exchange.StopLoss, "M4Z1", "BTC-USDT +0 a-s0s-1 STOP_LOSS"},
+		{8, "sim-7", exchange.TakeProfitLimit, "M4Z1", "BTC-USDT +1 a-s0-1 LIMIT_MAKER"},
+		{8, "sim-7", exchange.TakeProfitLimit, "L4Z1", "BTC-USDT +2048 a-s0-1 LIMIT_MAKER"},
 	} {
-		e := j.Translate(sim.JournalEntry{Event: sim.JournalOrder, Symbol: "BTCUSDT", OrderID: c.id, ClientOrderID: c.clientID, Type: c.kind, OrderListID: 3, Tag: "M4Z1"})
+		e := j.Translate(sim.JournalEntry{Event: sim.JournalOrder, Symbol: "BTCUSDT", OrderID: c.id, ClientOrderID: c.clientID, Type: c.kind, OrderListID: 3, Tag: c.tag})
 		if got := fmt.Sprintf("%s %+d %s %s", e.Symbol, e.OrderID-okxserver.ID(7), e.ClientOrderID, e.Type); got != c.want {
 			t.Errorf("got %s, want %s", got, c.want)
 		}

@@ -51,7 +51,7 @@ func (s *Server) placeAlgo(r *request) (result wire.Result, err error) {
 	r.checkQuantity(p)
 	switch kind := r.oneOf("ordType", wire.TypeConditional, wire.TypeOCO); {
 	case kind == wire.TypeOCO:
-		result.AlgoID, err = s.submitOCO(r, p, s.stopOrder(r, symbol, p.Order, stopLoss), s.stopOrder(r, symbol, p.Order, takeProfit))
+		result.AlgoID, err = s.submitOCO(r, s.view(r.account, symbol), p, s.stopOrder(r, symbol, p.Order, stopLoss), s.stopOrder(r, symbol, p.Order, takeProfit))
 	case r.params["slTriggerPx"] != "": // OKX ignores a take-profit beside it
 		p.Order = s.stopOrder(r, symbol, p.Order, stopLoss)
 		result.AlgoID, err = s.submit(r, p)
@@ -66,7 +66,7 @@ func (s *Server) placeAlgo(r *request) (result wire.Result, err error) {
 }
 
 // submitOCO places an OCO in the Engine and returns its algoId.
-func (s *Server) submitOCO(r *request, p sim.PlaceRequest, stop, profit exchange.OrderRequest) (string, error) {
+func (s *Server) submitOCO(r *request, v view, p sim.PlaceRequest, stop, profit exchange.OrderRequest) (string, error) {
 	if err := s.admit(r); err != nil {
 		return "", err
 	}
@@ -88,7 +88,8 @@ func (s *Server) submitOCO(r *request, p sim.PlaceRequest, stop, profit exchange
 	if err != nil {
 		return "", err
 	}
-	return itoa(ID(min(orders[0].ID, orders[1].ID))), nil
+	head, _ := v.find(min(orders[0].ID, orders[1].ID), "")
+	return itoa(v.algoID(head)), nil
 }
 
 // isAlgo reports whether o is the head of an algo order.
@@ -99,7 +100,7 @@ func (r *request) findAlgo(v view) (sim.Order, bool) {
 	if r.params["algoId"] != "" {
 		id := r.number("algoId", 0)
 		o, found := v.find(engineID(id), "")
-		return o, found && isAlgo(o) && ID(o.ID) == id
+		return o, found && isAlgo(o) && v.algoID(o) == id
 	}
 	r.require("algoClOrdId")
 	o, found := v.find(0, r.id("algoClOrdId", wire.MaxClientID))
@@ -115,7 +116,7 @@ func (s *Server) cancelAlgo(r *request) (wire.Result, error) {
 	case !found || o.Status.Done() || placed(o):
 		return wire.Result{AlgoID: r.params["algoId"], AlgoClOrdID: r.params["algoClOrdId"]}, cancelFailed()
 	}
-	return wire.Result{AlgoID: itoa(ID(o.ID)), AlgoClOrdID: clientID(o)}, s.withdraw(r, v, o, true)
+	return wire.Result{AlgoID: itoa(v.algoID(o)), AlgoClOrdID: clientID(o)}, s.withdraw(r, v, o, true)
 }
 
 func (s *Server) algoOrder(r *request) (any, error) {
@@ -152,7 +153,7 @@ func algos(r *request, entries []entry, states ...string) []wire.Algo {
 		r.oneOf("ordType", "conditional,oco", "oco,conditional") // no others can be combined
 	}
 	found, limit := []wire.Algo{}, r.limit(100)
-	for _, e := range newestFirst(r, entries, func(e entry) int64 { return ID(e.ID) }) {
+	for _, e := range newestFirst(r, entries, func(e entry) int64 { return e.view.algoID(*e.Order) }) {
 		if len(found) == limit {
 			break
 		}

@@ -33,6 +33,9 @@ type Config struct {
 	AccountMode int
 	// QuoteAssets are those of the symbols that accounts may trade, as in some countries. Empty means all.
 	QuoteAssets []string
+	// ConsecutiveIDs gives an OCO that directly follows another one the next id, as OKX does within a millisecond. The function ID
+	// does not hold for such OCOs.
+	ConsecutiveIDs bool
 	// LimitFactor multiplies the limits of requests and connections.
 	LimitFactor int
 	// MaxSilence is the time after which a websocket is closed if nothing was sent to the client.

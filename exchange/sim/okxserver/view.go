@@ -10,7 +10,7 @@ import (
 	"hedgehog/exchange/sim"
 )
 
-// Like those of OKX, ids are multiples of 4096, and too large for a float64.
+// Like those of OKX, ids are too large for a float64, and their lowest 12 bits are a counter; see Config.ConsecutiveIDs.
 const (
 	firstID   = 1 << 60
 	idShift   = 13
@@ -21,8 +21,8 @@ const (
 // stop-loss, whose id in the Engine is one below that of its take-profit.
 func ID(engineID int64) int64 { return firstID + engineID<<idShift }
 
-// engineID is the inverse of ID and ordID.
-func engineID(id int64) int64 { return (id - firstID) >> idShift }
+// engineID is the inverse of ID, ordID and view.algoID.
+func engineID(id int64) int64 { return (id-firstID)>>idShift + 2*(id%triggered) }
 
 // ordID returns the ordId of an order, or of the order that a stop order places.
 func ordID(o sim.Order) int64 {
@@ -65,10 +65,12 @@ type view struct {
 	engine  *sim.Engine
 	account string
 	symbol  exchange.Symbol
+
+	consecutive bool // Config.ConsecutiveIDs
 }
 
 func (s *Server) view(account string, symbol exchange.Symbol) view {
-	return view{s.engine, account, symbol}
+	return view{s.engine, account, symbol, s.cfg.ConsecutiveIDs}
 }
 
 // find returns the order with an id of the Engine or else a client id.
@@ -85,6 +87,16 @@ func (v view) head(o sim.Order) sim.Order {
 		}
 	}
 	return o
+}
+
+// algoID returns the id of the algo order with the head o.
+func (v view) algoID(o sim.Order) int64 {
+	if v.consecutive && o.ListID != exchange.NoList {
+		if before, found := v.find(o.ID-1, ""); found && follows(before) {
+			return v.algoID(v.head(before)) + 1
+		}
+	}
+	return ID(o.ID)
 }
 
 // legs returns the present orders of the algo order with the head o.
@@ -184,7 +196,7 @@ func (v view) order(o sim.Order) wire.Order {
 	}
 	if o.Type.HasStopPrice() {
 		head := v.head(o)
-		w.AlgoID, w.AlgoClOrdID, w.Source = itoa(ID(head.ID)), clientID(head), wire.SourceStop
+		w.AlgoID, w.AlgoClOrdID, w.Source = itoa(v.algoID(head)), clientID(head), wire.SourceStop
 	}
 	if o.ExecutedQuantity.IsZero() {
 		return w
@@ -206,7 +218,7 @@ func (v view) order(o sim.Order) wire.Order {
 func (v view) algo(legs []sim.Order) wire.Algo {
 	head := legs[0]
 	w := wire.Algo{
-		InstType: wire.Spot, InstID: instID(v.symbol), AlgoID: itoa(ID(head.ID)), AlgoClOrdID: clientID(head), OrdIDs: []string{}, Tag: head.Tag,
+		InstType: wire.Spot, InstID: instID(v.symbol), AlgoID: itoa(v.algoID(head)), AlgoClOrdID: clientID(head), OrdIDs: []string{}, Tag: head.Tag,
 		TradeMode: wire.Cash, Side: side(head.Side), OrdType: wire.TypeConditional, State: wire.StateLive, Size: head.OriginalQuantity.String(),
 		TargetCcy: wire.TargetBase, ActualSize: "0", Created: millis(head.Time), Updated: millis(head.Time),
 	}
