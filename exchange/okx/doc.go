@@ -10,7 +10,8 @@
 //     order with the algo order's ids. An OCO is one algo order, and callers see two (algo.go). Algo orders reserve no
 //     balance. The LimitMaker of an OCO is placed only when the market reaches its price, and can then take liquidity.
 //   - Queries of algo orders have a low limit, so those that are triggered together are read together (triggered.go).
-//   - The limits of market orders are in US dollars. Symbols have them in the quote asset, with a margin (dollars.go).
+//   - The maximum of market orders and the unpublished minimum of all orders are in US dollars. Symbols have them in the
+//     quote asset, with a margin (dollars.go).
 //   - An account may trade only some of the listed symbols. The others are restricted (offered.go).
 //   - OKX only confirms that it has received a cancellation, so the client queries the order until it has ended (cancel.go).
 //   - A LimitMaker that would take liquidity is not rejected, but expires.

@@ -9,7 +9,7 @@ import (
 	"hedgehog/exchange/okx/wire"
 )
 
-// OKX limits the value of market orders in US dollars, and Hedgehog needs the limit in the quote asset.
+// OKX limits the value of orders in US dollars, and Hedgehog needs the limits in the quote asset.
 
 // stablecoins are the quote assets that are worth a dollar.
 var stablecoins = []string{"USDT", "USDC", "USD", "USDG"}
@@ -30,9 +30,7 @@ const ratesTimeout = 3 * time.Second
 
 // updateRates reads the prices of the quote assets that need a rate. If that fails, the former rates stay.
 func (c *Client) updateRates(ctx context.Context, instruments []instrument) {
-	needsRate := func(in instrument) bool {
-		return in.maxDollars.IsPositive() && !slices.Contains(stablecoins, in.QuoteAsset)
-	}
+	needsRate := func(in instrument) bool { return !slices.Contains(stablecoins, in.QuoteAsset) }
 	if !slices.ContainsFunc(instruments, needsRate) {
 		return
 	}
@@ -40,7 +38,7 @@ func (c *Client) updateRates(ctx context.Context, instruments []instrument) {
 	defer cancel()
 	prices, err := c.pricesOf(ctx, wire.Spot)
 	if err != nil {
-		c.log.Warn("prices of quote assets not read, estimating the limits of market orders", "error", err)
+		c.log.Warn("prices of quote assets not read, estimating the limits of orders", "error", err)
 		return
 	}
 	c.mu.Lock()
@@ -78,4 +76,19 @@ func (c *Client) fromDollars(dollars decimal.Decimal, asset string) decimal.Deci
 	}
 	amount := dollars.DivRound(rate, 8)
 	return amount.RoundFloor(3 - int32(amount.NumDigits()) - amount.Exponent())
+}
+
+// minValue returns the smallest value of an order in an asset. OKX does not publish it; users report a dollar. The result is
+// worth at least that, in two significant digits. It is 0 without a rate, since a guess could make a whole position too small
+// to sell. The caller holds c.mu.
+func (c *Client) minValue(asset string) decimal.Decimal {
+	if slices.Contains(stablecoins, asset) {
+		return decimal.New(1, 0)
+	}
+	rate, known := c.rates[asset]
+	if !known {
+		return decimal.Zero
+	}
+	amount := maxMargin.Div(rate)
+	return amount.RoundCeil(2 - int32(amount.NumDigits()) - amount.Exponent())
 }

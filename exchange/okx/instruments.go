@@ -63,6 +63,7 @@ func (c *Client) exchangeInfo(ctx context.Context, symbol string) (exchange.Exch
 		if in.maxDollars.IsPositive() {
 			in.Filters.MarketMaxNotional = c.fromDollars(in.maxDollars, in.QuoteAsset)
 		}
+		in.Filters.NotionalFilter, in.Filters.MinNotional, in.Filters.ApplyMinToMarket = "NOTIONAL", c.minValue(in.QuoteAsset), true
 		c.instruments[in.Name] = in
 		info.Symbols = append(info.Symbols, in.Symbol)
 	}

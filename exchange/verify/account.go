@@ -13,7 +13,7 @@ func account(ctx context.Context, s *session) error {
 	if s.market.Sign() <= 0 {
 		return stopError{fmt.Errorf("%s has no trades yet; choose another symbol", s.symbol.Name)}
 	}
-	s.plan = newPlan(s.symbol, s.market)
+	s.plan = newPlan(s.symbol, s.market, s.OKX != nil)
 	if err := s.symbol.CheckOrder(new(s.order(exchange.Limit)), exchange.MarketState{AveragePrice: s.market}); err != nil {
 		return stopError{fmt.Errorf("no order far from the market is possible; choose another symbol: %w", err)}
 	}

@@ -22,7 +22,7 @@ type plan struct {
 const maxOpen = 3
 
 // newPlan returns prices that are as far from the market price as the filters allow, up to 30 %.
-func newPlan(symbol exchange.Symbol, market decimal.Decimal) plan {
+func newPlan(symbol exchange.Symbol, market decimal.Decimal, atOKX bool) plan {
 	f := symbol.Filters
 	one, two := decimal.NewFromInt(1), decimal.NewFromInt(2)
 	down, up := decimal.New(7, -1), decimal.New(13, -1)
@@ -35,7 +35,11 @@ func newPlan(symbol exchange.Symbol, market decimal.Decimal) plan {
 	}
 	p := plan{low: symbol.FloorPrice(market.Mul(down)), high: symbol.FloorPrice(market.Mul(up))}
 	if p.low.Sign() > 0 {
-		least := f.MinNotional.Mul(decimal.New(12, -1)).Div(p.low)
+		margin := decimal.New(12, -1)
+		if atOKX { // its minimum is only assumed
+			margin = decimal.New(5, 0)
+		}
+		least := f.MinNotional.Mul(margin).Div(p.low)
 		p.quantity = symbol.FloorQuantity(decimal.Max(least, f.MinQuantity)).Add(f.StepSize)
 	}
 	return p

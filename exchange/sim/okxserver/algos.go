@@ -33,6 +33,7 @@ func (s *Server) stopOrder(r *request, symbol exchange.Symbol, o exchange.OrderR
 	} else if r.inQuote() {
 		r.fail(invalid("tgtCcy")) // the stop orders of the Engine have a quantity
 	}
+	s.checkMinimum(r, symbol, o)
 	switch last, traded := s.quote(symbol); {
 	case !traded:
 	case o.Side == t.above && !o.StopPrice.GreaterThan(last.Price.Decimal()):

@@ -60,6 +60,9 @@ func (s *Server) symbols(r *request) []exchange.Symbol {
 // Instrument returns a symbol with the name and the rules that it has in OKX's protocol.
 func Instrument(s exchange.Symbol) exchange.Symbol {
 	s.Filters = *filtersOf(s)
+	if isDollar(s.QuoteAsset) && !s.Perpetual() { // in other assets, it depends on their price
+		s.Filters.NotionalFilter, s.Filters.MinNotional, s.Filters.ApplyMinToMarket = "NOTIONAL", minDollars, true
+	}
 	s.Name = wire.Symbol(instID(s))
 	return s
 }
@@ -67,7 +70,7 @@ func Instrument(s exchange.Symbol) exchange.Symbol {
 // priceLimit is the name of the filter for prices that are too far through the market.
 const priceLimit = "PRICE_LIMIT"
 
-// filtersOf returns the rules of an instrument. Unlike the symbol, it has no minimum value, and can have a finer step.
+// filtersOf returns the published rules of an instrument. Unlike the symbol, it has no minimum value, and can have a finer step.
 func filtersOf(s exchange.Symbol) *exchange.Filters {
 	f, unit := s.Filters, decimal.New(1, -exchange.UnitPlaces)
 	tick, step := f.TickSize, f.StepSize
@@ -98,8 +101,14 @@ func fineStep(s exchange.Symbol, step decimal.Decimal) decimal.Decimal {
 	return step
 }
 
-// maxLimitDollars is the largest value of an order with a limit price.
-var maxLimitDollars = decimal.New(20_000_000, 0)
+var (
+	// minDollars is the smallest value of an order. The list of instruments does not have it.
+	minDollars = decimal.New(1, 0)
+	// maxLimitDollars is the largest value of an order with a limit price.
+	maxLimitDollars = decimal.New(20_000_000, 0)
+)
+
+func isDollar(asset string) bool { return asset == "USDT" || asset == "USDC" || asset == "USD" }
 
 func (s *Server) time(*request) (any, error) {
 	return []wire.Time{{Time: itoa(s.engine.Now().UnixMilli())}}, nil
@@ -139,12 +148,20 @@ func (s *Server) offers(symbol exchange.Symbol) bool {
 
 // inDollars converts an amount of an asset with its latest price in USDT. An asset without one is worth a dollar.
 func (s *Server) inDollars(amount decimal.Decimal, asset string) decimal.Decimal {
-	if symbol, err := s.symbol(asset + "-USDT"); err == nil {
-		if q, traded := s.quote(symbol); traded {
-			return amount.Mul(q.Price.Decimal()).Truncate(exchange.UnitPlaces)
-		}
+	if price, known := s.dollarPrice(asset); known {
+		return amount.Mul(price).Truncate(exchange.UnitPlaces)
 	}
 	return amount
+}
+
+// dollarPrice returns the latest price of an asset in USDT.
+func (s *Server) dollarPrice(asset string) (price decimal.Decimal, known bool) {
+	symbol, err := s.symbol(asset + "-USDT")
+	if err != nil || isDollar(asset) {
+		return decimal.New(1, 0), isDollar(asset)
+	}
+	q, traded := s.quote(symbol)
+	return q.Price.Decimal(), traded
 }
 
 // quote is the newest trade of a symbol. It was made at the best bid or ask, and the other is one tick away.

@@ -79,6 +79,7 @@ func (s *Server) place(r *request) (wire.Result, error) {
 	} else {
 		r.checkQuantity(p)
 	}
+	s.checkMinimum(r, symbol, *o)
 	s.checkValue(r, symbol, o)
 	if r.expTime != 0 {
 		if o.Deadline = min(o.Deadline, r.expTime); r.expTime < exchange.MicrosOf(s.engine.Now()) {
@@ -94,6 +95,20 @@ func (s *Server) place(r *request) (wire.Result, error) {
 	}
 	result.OrdID = id
 	return result, err
+}
+
+// checkMinimum checks the value of an order at its limit price, or else at the last price.
+func (s *Server) checkMinimum(r *request, symbol exchange.Symbol, o exchange.OrderRequest) {
+	if r.err != nil {
+		return
+	}
+	if last, _ := s.quote(symbol); !o.Type.HasPrice() {
+		o.Price = last.Price.Decimal()
+	}
+	value := o.QuoteAmount.Add(o.Quantity.Mul(o.Price))
+	if rate, known := s.dollarPrice(symbol.QuoteAsset); known && value.IsPositive() && value.Mul(rate).LessThan(minDollars) {
+		r.fail(belowMinimum())
+	}
 }
 
 // marketReserve is how much of its value at the last price a market purchase of a quantity needs.
