@@ -40,10 +40,19 @@ type symbolJSON struct {
 	BaseCommission      any             `json:"baseCommissionPrecision"`
 	QuoteCommission     any             `json:"quoteCommissionPrecision"`
 	OrderTypes          any             `json:"orderTypes"`
+	IcebergAllowed      any             `json:"icebergAllowed"`
+	OCOAllowed          any             `json:"ocoAllowed"`
+	OTOAllowed          any             `json:"otoAllowed"`
+	QuoteAmountAllowed  any             `json:"quoteOrderQtyMarketAllowed"`
+	TrailingAllowed     any             `json:"allowTrailingStop"`
+	ReplaceAllowed      any             `json:"cancelReplaceAllowed"`
+	MarginAllowed       any             `json:"isMarginTradingAllowed"`
 	SpotAllowed         any             `json:"isSpotTradingAllowed"`
 	Filters             []filterJSON    `json:"filters"`
 	Permissions         any             `json:"permissions"`
 	PermissionSets      json.RawMessage `json:"permissionSets,omitempty"`
+	SelfTradeDefault    any             `json:"defaultSelfTradePreventionMode"`
+	SelfTradeModes      any             `json:"allowedSelfTradePreventionModes"`
 	Generated           string          `json:"generatedPrices,omitempty"` // only at the simulated exchange
 }
 
@@ -294,7 +303,9 @@ func MarshalExchangeInfo(info exchange.ExchangeInfo) ([]byte, error) {
 			QuoteCommission:     8,
 			OrderTypes: []exchange.OrderType{exchange.Limit, exchange.LimitMaker, exchange.Market, exchange.StopLoss,
 				exchange.StopLossLimit, exchange.TakeProfit, exchange.TakeProfitLimit},
-			SpotAllowed: true,
+			SpotAllowed: true, OCOAllowed: true, QuoteAmountAllowed: true, ReplaceAllowed: true,
+			MarginAllowed: false, OTOAllowed: false, IcebergAllowed: false, TrailingAllowed: false,
+			SelfTradeDefault: "NONE", SelfTradeModes: SelfTradePreventionModes,
 			Filters:     filtersJSON(s.Filters),
 			Permissions: []string{"SPOT"}, PermissionSets: permissions,
 			Generated: string(s.Generated),

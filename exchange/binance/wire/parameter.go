@@ -11,3 +11,6 @@ func LegParameter(leg, name string) string {
 	}
 	return leg + strings.ToUpper(name[:1]) + name[1:]
 }
+
+// SelfTradePreventionModes are the values of the parameter selfTradePreventionMode.
+var SelfTradePreventionModes = []string{"NONE", "EXPIRE_TAKER", "EXPIRE_MAKER", "EXPIRE_BOTH", "DECREMENT", "TRANSFER"}

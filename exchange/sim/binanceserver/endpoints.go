@@ -25,6 +25,7 @@ var endpoints = []endpoint{
 	{rest: "GET /api/v3/ping", method: "ping", weight: fixedWeight(1), handle: (*Server).ping},
 	{rest: "GET /api/v3/time", method: "time", weight: fixedWeight(1), handle: (*Server).time},
 	{rest: "GET /api/v3/exchangeInfo", method: "exchangeInfo", weight: fixedWeight(20), params: "symbol symbols", handle: (*Server).exchangeInfo},
+	{rest: "GET /api/v3/executionRules", method: "executionRules", weight: rulesWeight, params: "symbol symbols", handle: (*Server).executionRules},
 	{rest: "GET /api/v3/trades", method: "trades.recent", weight: fixedWeight(25), params: "symbol limit", handle: (*Server).trades},
 	{rest: "GET /api/v3/historicalTrades", method: "trades.historical", weight: fixedWeight(25), params: "symbol limit fromId", handle: (*Server).trades},
 	{rest: "GET /api/v3/aggTrades", method: "trades.aggregate", weight: fixedWeight(4), params: "symbol fromId startTime endTime limit", handle: (*Server).aggTrades},

@@ -7,14 +7,19 @@ import (
 	"hedgehog/exchange/binance/wire"
 )
 
-// keyRightsJSON has the rights of an API key that the simulated exchange knows. The real one has more.
+// keyRightsJSON has the rights of an API key. The simulated exchange grants none for transfers and other markets.
 type keyRightsJSON struct {
 	IPRestrict                     bool  `json:"ipRestrict"`
 	CreateTime                     int64 `json:"createTime"`
 	EnableReading                  bool  `json:"enableReading"`
 	EnableWithdrawals              bool  `json:"enableWithdrawals"`
 	EnableSpotAndMarginTrading     bool  `json:"enableSpotAndMarginTrading"`
-	TradingAuthorityExpirationTime int64 `json:"tradingAuthorityExpirationTime,omitempty"`
+	TradingAuthorityExpirationTime int64 `json:"tradingAuthorityExpirationTime"` // 0: never
+	EnableInternalTransfer         bool  `json:"enableInternalTransfer"`
+	PermitsUniversalTransfer       bool  `json:"permitsUniversalTransfer"`
+	EnableVanillaOptions           bool  `json:"enableVanillaOptions"`
+	EnableFutures                  bool  `json:"enableFutures"`
+	EnableMargin                   bool  `json:"enableMargin"`
 }
 
 func (s *Server) keyRights(r *request) (any, error) {

@@ -14,7 +14,8 @@ func TestKeyRightsAreReported(t *testing.T) {
 		c.KeyRights = exchange.KeyRights{Read: true, Withdraw: true, Created: exchange.MicrosOf(noon), TradeUntil: exchange.MicrosOf(noon.Add(time.Hour))}
 	}})
 	got := f.signed(t, "GET", "/sapi/v1/account/apiRestrictions", "")
-	sameJSON(t, got.body, `{"ipRestrict":false,"createTime":1748779200000,"enableReading":true,"enableWithdrawals":true,
+	sameJSON(t, got.body, `{"ipRestrict":false,"enableInternalTransfer":false,"permitsUniversalTransfer":false,
+		"enableVanillaOptions":false,"enableFutures":false,"enableMargin":false,"createTime":1748779200000,"enableReading":true,"enableWithdrawals":true,
 		"enableSpotAndMarginTrading":false,"tradingAuthorityExpirationTime":1748782800000}`)
 }
 

@@ -3,6 +3,7 @@ package binanceserver
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
@@ -25,7 +26,12 @@ func (s *Server) exchangeInfo(r *request) (any, error) {
 		return nil, r.err
 	}
 	info := s.engine.Info()
-	info.Symbols = symbols
+	info.Symbols = slices.Clone(symbols)
+	for i := range info.Symbols {
+		if symbol := &info.Symbols[i]; symbol.Permissions == nil {
+			symbol.Permissions = [][]string{{"SPOT"}}
+		}
+	}
 	info.ServerTime = exchange.MicrosOf(s.now())
 	if r.unit == micros {
 		// MarshalExchangeInfo writes milliseconds. Multiplied by 1000 they become microseconds.
@@ -33,6 +39,23 @@ func (s *Server) exchangeInfo(r *request) (any, error) {
 	}
 	document, err := wire.MarshalExchangeInfo(info)
 	return json.RawMessage(document), err
+}
+
+// executionRules returns no rule for each symbol: the Engine has no price range.
+func (s *Server) executionRules(r *request) (any, error) {
+	symbols, _ := r.symbols(s)
+	rules := make([]map[string]any, len(symbols))
+	for i, symbol := range symbols {
+		rules[i] = map[string]any{"symbol": symbol.Name, "rules": []any{}}
+	}
+	return map[string]any{"symbolRules": rules}, r.err
+}
+
+func rulesWeight(p params) int {
+	if p["symbol"] == "" && p["symbols"] == "" {
+		return 40
+	}
+	return min(2*(1+strings.Count(p["symbols"], ",")), 40)
 }
 
 // symbols returns the symbols named by the parameter symbol or symbols, or all symbols. single is true

@@ -66,8 +66,7 @@ func (r *request) setType(o *exchange.OrderRequest, symbol exchange.Symbol, leg 
 	r.notRequired(rename("trailingDelta"))
 	r.notRequired(rename("icebergQty"))
 	if r.has("selfTradePreventionMode") {
-		terms.SelfTradePrevention = r.choice("selfTradePreventionMode", invalid("selfTradePreventionMode"),
-			"NONE", "EXPIRE_TAKER", "EXPIRE_MAKER", "EXPIRE_BOTH", "DECREMENT", "TRANSFER")
+		terms.SelfTradePrevention = r.choice("selfTradePreventionMode", invalid("selfTradePreventionMode"), wire.SelfTradePreventionModes...)
 	}
 	return terms
 }
