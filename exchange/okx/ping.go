@@ -2,10 +2,12 @@ package okx
 
 import (
 	"context"
+	"errors"
 	"net/url"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/link"
+	"hedgehog/exchange/okx/wire"
 )
 
 var _ exchange.Pinger = (*Client)(nil)
@@ -18,6 +20,9 @@ func (c *Client) Ping(ctx context.Context) error {
 	}
 	return c.link.Ping(ctx, func() (link.Response, error) {
 		resp, err := c.attempt(ctx, r)
+		if e, ok := errors.AsType[*wire.Error](err); ok && (e.Code == wire.CodeRegion || e.Code == wire.CodeOtherCoins) {
+			err = nil // the key was accepted, and the symbol does not matter
+		}
 		return resp.Response, err
 	})
 }

@@ -29,3 +29,10 @@ func TestPingOfStreamsReusesItsResult(t *testing.T) {
 		t.Errorf("%d connections, want 1", got)
 	}
 }
+
+func TestPingFailedIfTheAccountMayNotTradeItsSymbol(t *testing.T) {
+	for _, code := range []string{"51155", "50123"} {
+		x := &canned{answers: map[string]string{"trade/order": `200 {"code":"` + code + `","msg":"Not this one.","data":[]}`}}
+		must(t, x.client(t).Ping(t.Context()))
+	}
+}

@@ -45,6 +45,7 @@ const (
 	CodeUnknownKey        = "50119"
 	CodeNoPermission      = "50120"
 	CodeBlockedAddress    = "50121" // the exchange blocks this IP address
+	CodeOtherCoins        = "50123" // the key is limited to other coins
 	CodeParameter         = "51000"
 	CodeUnknownInstrument = "51001"
 	CodeNoOrderID         = "51003"
@@ -73,6 +74,7 @@ const (
 	CodeCancelTimeout     = "51412" // also for an algo order that was triggered
 	CodeUnknownOrder      = "51603"
 	CodeNotActivated      = "54109" // the account has not activated the pairs in USDC
+	CodeKYC               = "59113" // the account's KYC level is below 2
 
 	CodeLoginTimestamp  = "60004"
 	CodeLoginKey        = "60005"
