@@ -40,6 +40,8 @@ type Config struct {
 	// Header has further headers of every request, such as the one that selects a demo mode.
 	Header http.Header
 
+	// IPv4 restricts connections to IPv4. Otherwise IPv6 is preferred.
+	IPv4 bool
 	// DialTimeout limits the time to connect, including the TLS and websocket handshakes.
 	DialTimeout time.Duration
 	// RequestTimeout limits the time of a REST request up to the end of its response. The

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
@@ -46,6 +47,7 @@ const (
 	PassphraseInvalid  = "passphrase-invalid"
 	KeyExpires         = "key-expires"
 	CoinsInEarn        = "coins-in-earn"
+	AccountLimited     = "account-limited"
 )
 
 const (
@@ -152,6 +154,23 @@ func rejection(err error) Finding {
 	if !ok || key.Field == exchange.KeyMissing {
 		return Finding{KeyMissing, Error, "There is no API key: set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET."}
 	}
+	f := advise(key)
+	f.Text += " The exchange says: " + printable(key.Error())
+	return f
+}
+
+// printable replaces the characters of an exchange's message that could break a line or control a terminal.
+func printable(text string) string {
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return ' '
+		}
+		return r
+	}, text)
+}
+
+// advise returns what to do about a rejected key.
+func advise(key *exchange.KeyError) Finding {
 	switch key.Field {
 	case exchange.KeyPassphrase:
 		return Finding{PassphraseInvalid, Error, "HEDGEHOG_API_PASSPHRASE does not belong to the API key: set it to the passphrase that you chose for the key, or create a new key if you have lost it."}
@@ -198,6 +217,8 @@ func (r *Report) checkRights(rights exchange.KeyRights, allowWithdrawals bool, n
 func (r *Report) checkAccount() {
 	if !r.Account.CanTrade {
 		r.add(Error, AccountBlocked, "%s", cmp.Or(r.Account.Obstacle, "The account may not trade: log in at the exchange to see why."))
+	} else if r.Account.Obstacle != "" {
+		r.add(Warning, AccountLimited, "%s", r.Account.Obstacle)
 	}
 	if !slices.ContainsFunc(r.Account.Balances, func(b exchange.Balance) bool { return b.Free.Add(b.Locked).IsPositive() }) {
 		r.add(Notice, AccountEmpty, "The account is empty: deposit money before you start trading.")

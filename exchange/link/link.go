@@ -126,6 +126,9 @@ func (l *Link) BadFrame(err error) {
 func (l *Link) dialNetwork(ctx context.Context, network, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, l.cfg.DialTimeout)
 	defer cancel()
+	if l.cfg.IPv4 {
+		network = "tcp4"
+	}
 	return l.cfg.Dial(ctx, network, address)
 }
 

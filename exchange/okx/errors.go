@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -16,6 +17,16 @@ import (
 // keyAdvice is what to do about a key that the exchange rejects.
 const keyAdvice = "OKX rejects the API key: check that it still exists and may be used from this machine's public IP address, and " +
 	"that --exchange has the region and the mode of its account (okx, okx-eea, okx-us, okx-au or okx-tr, each also with -demo)."
+
+// addressAdvice is keyAdvice for a request from another address than the key's.
+const addressAdvice = "OKX does not accept the API key from this machine's address: add the address to the key at OKX. " +
+	"If OKX sees an IPv6 address and the key lists the IPv4 one, use --exchange-ipv4."
+
+// kycAdvice is what to do about a KYC level that is too low.
+const kycAdvice = "orders need KYC level 2, so complete the identity verification at OKX"
+
+// apiKeyFormat matches OKX's API keys, which some of its messages quote.
+var apiKeyFormat = regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`)
 
 // openEnvelope returns the data of a response, or the exchange's error. The result of an order counts before the code of the
 // envelope.
@@ -58,6 +69,7 @@ func statusError(e endpoint, status int) error {
 
 // explain adds to an error of the exchange what its code says about the API key or the account.
 func explain(e *wire.Error) error {
+	e.Message = apiKeyFormat.ReplaceAllString(e.Message, "***")
 	switch {
 	case e.Code == wire.CodeBlockedAddress:
 		return fmt.Errorf("%w: %w", exchange.ErrRestrictedLocation, e)
@@ -67,6 +79,10 @@ func explain(e *wire.Error) error {
 		return fmt.Errorf("%w: the account has not activated USDC pairs, so open this pair at OKX and choose Trade once", e)
 	case e.Code == wire.CodeRegion:
 		return fmt.Errorf("%w: OKX does not offer this symbol in the account's country, so choose another one", e)
+	case e.Code == wire.CodeOtherCoins:
+		return fmt.Errorf("%w: the API key is limited to other coins, so allow this symbol's for it at OKX", e)
+	case e.Code == wire.CodeKYC:
+		return fmt.Errorf("%w: %s", e, kycAdvice)
 	case !e.Is(exchange.ErrUnauthorized):
 		return e
 	}
@@ -78,6 +94,8 @@ func explain(e *wire.Error) error {
 		key.Field = exchange.KeySecret
 	case wire.CodeNoPassphrase, wire.CodeWrongPassphrase, wire.CodeLoginPassphrase:
 		key.Field = exchange.KeyPassphrase
+	case wire.CodeWrongAddress:
+		key.Advice = addressAdvice
 	default:
 		key.Advice = keyAdvice
 	}

@@ -3,6 +3,7 @@ package verify
 import (
 	"context"
 	"log/slog"
+	"net"
 	"net/http"
 	"slices"
 	"time"
@@ -16,6 +17,11 @@ import (
 // Symbol and Orders are left to the caller, who must also call closeIdle when the checks have ended.
 func NewTarget(x registry.Entry, log *slog.Logger) (target Target, closeIdle func(), err error) {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true}
+	if x.Config.IPv4 {
+		transport.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "tcp4", address)
+		}
+	}
 	traffic := &Traffic{Transport: transport}
 	x.Config.Transport = traffic
 	x.Config.RecvWindow = 5 * time.Second // the exchange's default, long enough for slow networks

@@ -138,7 +138,8 @@ func (w *Watcher) check(ctx context.Context) (next time.Duration, err error) {
 func (w *Watcher) logChanges(last, report keycheck.Report) {
 	levels := map[keycheck.Severity]slog.Level{keycheck.Error: slog.LevelError, keycheck.Warning: slog.LevelWarn, keycheck.Notice: slog.LevelInfo}
 	for _, f := range report.Findings {
-		if !last.Has(f.Code) {
+		// The text of an error has the exchange's reason, which can change.
+		if !last.Has(f.Code) || f.Severity == keycheck.Error && !slices.Contains(last.Findings, f) {
 			w.log.Log(context.Background(), levels[f.Severity], "problem with the API key or its account", "problem", f.Code, "text", f.Text)
 		}
 	}

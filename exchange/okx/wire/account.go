@@ -6,6 +6,7 @@ type AccountConfig struct {
 	MainUID     string `json:"mainUid"`
 	Level       string `json:"acctLv"`  // the account mode: 1 spot, 2 futures, 3 and 4 margin
 	FeeType     string `json:"feeType"` // 1: fees are always in the quote asset
+	KYCLevel    string `json:"kycLv"`   // of the main account's identity verification, 0 to 3
 	Label       string `json:"label"`
 	Permissions string `json:"perm"` // read_only, trade and withdraw, separated by commas
 	Addresses   string `json:"ip"`   // that may use the key, separated by commas; empty: all

@@ -10,6 +10,7 @@ import (
 func (s *Server) accountConfig(r *request) (any, error) {
 	id, rights := s.engine.Account(r.account).ID, s.cfg.KeyRights
 	c := wire.AccountConfig{UID: id, MainUID: id, Level: strconv.Itoa(s.cfg.AccountMode), FeeType: "0", Label: "simulated", Permissions: "read_only"}
+	c.KYCLevel = strconv.Itoa(s.cfg.KYCLevel)
 	if rights.Withdraw {
 		c.Permissions += ",withdraw"
 	}

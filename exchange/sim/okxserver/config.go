@@ -31,6 +31,8 @@ type Config struct {
 	Demo bool
 	// AccountMode is that of all accounts, from 1 to 4. In 3 and 4, orders with the trade mode cash are rejected.
 	AccountMode int
+	// KYCLevel is that of all accounts, from 0 to 3. Below 2, orders are rejected.
+	KYCLevel int
 	// QuoteAssets are those of the symbols that accounts may trade, as in some countries. Empty means all.
 	QuoteAssets []string
 	// ConsecutiveIDs gives an OCO that directly follows another one the next id, as OKX does within a millisecond. The function ID
@@ -50,6 +52,7 @@ func DefaultConfig() Config {
 		Keys:           []Key{{APIKey: DefaultAPIKey, Account: "hedgehog", Secret: DefaultAPISecret, Passphrase: DefaultPassphrase}},
 		KeyRights:      exchange.KeyRights{Read: true, Trade: true, IPRestricted: true},
 		AccountMode:    1,
+		KYCLevel:       2,
 		LimitFactor:    1,
 		MaxSilence:     30 * time.Second,
 		ShutdownNotice: time.Minute,
@@ -68,6 +71,8 @@ func (c Config) Validate() error {
 	switch {
 	case c.AccountMode < 1 || c.AccountMode > 4:
 		return fmt.Errorf("config field AccountMode %d: want 1 to 4", c.AccountMode)
+	case c.KYCLevel < 0 || c.KYCLevel > 3:
+		return fmt.Errorf("config field KYCLevel %d: want 0 to 3", c.KYCLevel)
 	case c.LimitFactor < 1:
 		return fmt.Errorf("config field LimitFactor %d: want 1 or more", c.LimitFactor)
 	}

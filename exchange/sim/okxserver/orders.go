@@ -21,6 +21,9 @@ func (s *Server) newOrder(r *request, idParameter string) (sim.PlaceRequest, exc
 	if s.cfg.AccountMode > 2 {
 		r.fail(refusal(wire.CodeAccountMode, "You can't complete this request under your current account mode."))
 	}
+	if s.cfg.KYCLevel < 2 {
+		r.fail(refusal(wire.CodeKYC, "Complete the identity verification to place orders."))
+	}
 	if !s.offers(symbol) {
 		r.fail(refusal(wire.CodeRegion, "This pair is not available in the country of the account."))
 	}
