@@ -41,6 +41,8 @@ type Config struct {
 	// streams and the WebSocket API. Empty: the exchange's own. They need TLS, except on loopback
 	// addresses.
 	RESTURL, StreamURL, APIURL string
+	// ExchangeIPv4 restricts the connections to the exchange to IPv4.
+	ExchangeIPv4 bool
 	// HTTP is the address of the API, HOST:PORT. Callers on other machines need a token.
 	HTTP string
 	// SignalHTTP is an address that takes only signals with the secret of a basket, HOST:PORT. Empty: none.
@@ -103,6 +105,8 @@ type Config struct {
 	SimPrices exchange.PriceKind
 	// Wallet has the play money for the exchanges sim and paper, by asset.
 	Wallet map[string]decimal.Decimal
+	// Commission is the fee of each spot fill with play money, as a fraction.
+	Commission decimal.Decimal
 	// Slippage is the fraction by which market orders and triggered stops with play money fill worse than the latest trade.
 	Slippage decimal.Decimal
 	// NewAccount moves the cluster to the account of this node. It deletes the positions and profits of
@@ -136,6 +140,7 @@ func DefaultConfig() Config {
 		SimSymbols:    []string{"BTCUSDT", "ETHUSDT", "BNBUSDT", "XRPUSDT", "SOLUSDT", "DOGEUSDT", "LTCUSDT", "XRPETH"},
 		SimSeed:       1,
 		Wallet:        paper.DefaultWallet(),
+		Commission:    exchange.DefaultFee,
 		Version:       "dev",
 	}
 }
@@ -170,6 +175,9 @@ func (c Config) Validate() error {
 		errs = append(errs, errors.New("API key and API secret: want both or none"))
 	}
 	errs = append(errs, c.validateCluster(), c.Alerts.Validate(), sim.CheckSlippage(c.Slippage))
+	if c.Commission.IsNegative() || c.Commission.GreaterThanOrEqual(decimal.New(1, 0)) {
+		errs = append(errs, fmt.Errorf("commission %s: want at least 0 and less than 100%%", c.Commission))
+	}
 	if c.MaxBackfill < 1 {
 		errs = append(errs, fmt.Errorf("backfill limit %d: want at least 1 trade", c.MaxBackfill))
 	}
@@ -293,7 +301,7 @@ func (c Config) exchange() (registry.Entry, error) {
 		return x, err
 	}
 	x.Config.UserAgent = fmt.Sprintf("hedgehog/%s (%s)", c.Version, c.Name)
-	x.Config.RecvWindow = c.recvWindow()
+	x.Config.RecvWindow, x.Config.IPv4 = c.recvWindow(), c.ExchangeIPv4
 	err = c.replaceURLs(&x.Config)
 	if x.Paper {
 		return x, err // without the API key, so that nothing can be bought
@@ -359,7 +367,7 @@ func (c Config) member(api net.Addr) member.Config {
 }
 
 // SharedSettings are the flags of the settings that all nodes of a cluster have in common.
-var SharedSettings = []string{"exchange", "rest-url", "stream-url", "ws-api-url", "profile", "sim-symbols", "sim-seed", "wallet", "slippage"}
+var SharedSettings = []string{"exchange", "rest-url", "stream-url", "ws-api-url", "profile", "sim-symbols", "sim-seed", "wallet", "slippage", "commission"}
 
 // sharedSettings returns the values of SharedSettings, without empty ones.
 func (c Config) sharedSettings() map[string]string {
@@ -373,6 +381,9 @@ func (c Config) sharedSettings() map[string]string {
 	}
 	if !c.Slippage.IsZero() {
 		settings["slippage"] = c.Slippage.Shift(2).String() + "%"
+	}
+	if !c.Commission.Equal(exchange.DefaultFee) {
+		settings["commission"] = c.Commission.Shift(2).String() + "%"
 	}
 	maps.DeleteFunc(settings, func(_, value string) bool { return value == "" })
 	return settings

@@ -20,7 +20,7 @@ import (
 // owner of a symbol finds its orders in the replicated log.
 func (n *Node) openPaper(market paper.Market, config exchange.Config, db *storage.DB, m *member.Member) (exchange.Client, error) {
 	c := paper.DefaultConfig()
-	c.Now, c.Wallet, c.Slippage = config.Now, n.config.Wallet, n.config.Slippage
+	c.Now, c.Wallet, c.Slippage, c.Commission = config.Now, n.config.Wallet, n.config.Slippage, n.config.Commission
 	c.Lease = func(symbol string) (epoch uint64, ok bool) {
 		_, epoch, ok = m.Guard().Until(symbol)
 		// Once the node has applied the assignment, it has all steps of earlier epochs.

@@ -51,13 +51,13 @@ func TestPaperOrdersFillAfterARestart(t *testing.T) {
 	}
 }
 
-func TestPaperOrdersHaveTheSlippageOfTheNode(t *testing.T) {
+func TestPaperOrdersHaveTheSlippageAndTheFeeOfTheNode(t *testing.T) {
 	t.Parallel()
 	m := newExchange(t)
 	n := startNode(t, func(c *node.Config) {
 		socket := strings.Replace(m.url, "http", "ws", 1)
 		c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "paper", m.url, socket, socket+"/ws-api/v3"
-		c.Slippage = decimal.New(5, -4)
+		c.Slippage, c.Commission = decimal.New(5, -4), decimal.New(35, -4)
 	})
 	n.mustChange(t, "XRPUSDT", allParts())
 	var placing sync.WaitGroup // it waits for a trade
@@ -70,6 +70,10 @@ func TestPaperOrdersHaveTheSlippageOfTheNode(t *testing.T) {
 	m.tradeUntil(t, n, "0.5", "a purchase for 50.025", func(api.SymbolStatus) bool {
 		orders, _ := n.Orders(t.Context(), "XRPUSDT", false, 10)
 		return slices.ContainsFunc(orders, func(o exchange.Order) bool { return o.QuoteQuantity.String() == "50.025" })
+	})
+	m.tradeUntil(t, n, "0.5", "99.65 XRP after the fee", func(api.SymbolStatus) bool {
+		balances, _ := n.Balances(t.Context())
+		return slices.ContainsFunc(balances, func(b api.Balance) bool { return b.Asset == "XRP" && b.Free.String() == "99.65" })
 	})
 }
 
@@ -131,5 +135,16 @@ func TestFundingDuringOutagesIsBookedOnce(t *testing.T) {
 		if err != nil || len(balances) != 1 || !balances[0].Free.Equal(wallet.Add(profit)) || !p.Profit().Equal(profit) {
 			t.Errorf("profit %s and balances %+v, %v; want a profit of %s in both", p.Profit(), balances, err, profit)
 		}
+	})
+}
+
+func TestAccountHasTheFeesOfTheExchange(t *testing.T) {
+	t.Parallel()
+	m := newExchange(t)
+	n := startNode(t, func(c *node.Config) { c.Exchange = m.url })
+	n.mustChange(t, "XRPUSDT", allParts())
+	m.tradeUntil(t, n, "0.5", "the account's fees", func(api.SymbolStatus) bool {
+		a, _ := n.Account(t.Context())
+		return a.Fees != nil && a.Fees.String() == "0.1 % for makers, 0.1 % for takers"
 	})
 }

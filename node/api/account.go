@@ -13,6 +13,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -37,9 +38,22 @@ type Account struct {
 	// The kind of prices, if the exchange generates them.
 	Prices exchange.PriceKind `json:"prices,omitempty"`
 	// Whether nobody has verified Hedgehog at the exchange yet. To allow real money then needs the parameter unverified.
-	Unverified bool            `json:"unverified,omitempty"`
-	Halt       Halt            `json:"halt"`
-	Limits     strategy.Limits `json:"limits"`
+	Unverified bool `json:"unverified,omitempty"`
+	// The account's usual fees. Missing in the overview, and until the exchange has accepted the API key of the node that answers.
+	Fees   *Fees           `json:"fees,omitempty"`
+	Halt   Halt            `json:"halt"`
+	Limits strategy.Limits `json:"limits"`
+}
+
+// Fees are the rates of an account as fractions: 0.001 is 0.1 %. Some symbols can have others.
+type Fees struct {
+	Maker decimal.Decimal `json:"maker"`
+	Taker decimal.Decimal `json:"taker"`
+}
+
+// String returns both rates in percent.
+func (f Fees) String() string {
+	return human.Percent(f.Maker) + " for makers, " + human.Percent(f.Taker) + " for takers"
 }
 
 // Halt is the state of the emergency stop, and the request that changes it: POST /halt. Exits stay active at every

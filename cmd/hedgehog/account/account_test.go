@@ -126,6 +126,19 @@ func TestConfirmationOnATerminal(t *testing.T) {
 	checkChanges(t, node)
 }
 
+func TestAllowRealMoneyShowsTheFees(t *testing.T) {
+	node := newNode(t)
+	account := node.Answers["/api/v1/account"].(api.Account)
+	account.Fees = &api.Fees{Maker: decimal.New(2, -3), Taker: decimal.New(35, -4)}
+	node.Answers["/api/v1/account"], node.Answers["POST /api/v1/allow-real-money"] = account, account
+	asked, _ := programtest.RunOnTerminal(t, "no\n", "trade", "allow-real-money")
+	for _, output := range []string{asked, programtest.MustRun(t, "trade", "allow-real-money", "--yes")} {
+		if !strings.Contains(output, "0.2 % for makers, 0.35 % for takers") {
+			t.Errorf("output %q", output)
+		}
+	}
+}
+
 func TestAllowRealMoneyNeedsARealAccount(t *testing.T) {
 	node := newNode(t)
 	node.Answers["/api/v1/account"] = api.Account{Money: strategy.Paper}

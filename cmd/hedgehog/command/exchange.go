@@ -2,12 +2,13 @@ package command
 
 import "github.com/urfave/cli/v2"
 
-// ExchangeURLFlags returns the flags for the URLs of the exchange's APIs. They have no default.
+// ExchangeURLFlags returns the flags for the addresses of the exchange's APIs. They have no default.
 func ExchangeURLFlags() []cli.Flag {
 	return []cli.Flag{
 		RESTURLFlag(""),
 		&cli.StringFlag{Name: "stream-url", Usage: "use the exchange's market streams at `URL`", EnvVars: []string{"HEDGEHOG_STREAM_URL"}},
 		&cli.StringFlag{Name: "ws-api-url", Usage: "use the exchange's WebSocket API at `URL`", EnvVars: []string{"HEDGEHOG_WS_API_URL"}},
+		&cli.BoolFlag{Name: "exchange-ipv4", Usage: "connect to the exchange only by IPv4, for an API key that lists no IPv6 address", DisableDefaultText: true, EnvVars: []string{"HEDGEHOG_EXCHANGE_IPV4"}},
 	}
 }
 

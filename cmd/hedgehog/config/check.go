@@ -172,7 +172,7 @@ func withoutEffect(name string, values map[string]string) string {
 		if values["exchange"] != registry.Sim {
 			return "it is for exchange: sim"
 		}
-	case "wallet", "slippage":
+	case "wallet", "slippage", "commission":
 		if !paper {
 			return "it is for exchange: sim and exchange: paper"
 		}

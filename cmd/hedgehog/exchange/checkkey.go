@@ -14,6 +14,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
 	"hedgehog/exchange/keycheck"
+	"hedgehog/node/api"
 )
 
 // checkKeyCommand returns "hedgehog exchange check-key".
@@ -24,8 +25,8 @@ func checkKeyCommand() *cli.Command {
 		Description: "It checks what the API key may do, whether it is restricted to IP addresses, the account, and\n" +
 			"this machine's clock. It places no orders. Set the API key as for a node: HEDGEHOG_API_KEY and\n" +
 			"HEDGEHOG_API_SECRET, at OKX also HEDGEHOG_API_PASSPHRASE. A node makes the same check when it\n" +
-			"starts, and every hour. The command also shows the round-trip time, and warns about coins in\n" +
-			"Binance Earn.\n\n" +
+			"starts, and every hour. The command also shows the account's fees and the round-trip time, and\n" +
+			"warns about coins in Binance Earn.\n\n" +
 			"The exit code is 1 if the key must not or cannot trade. Binance's demo mode and testnet do not\n" +
 			"report what a key may do. Examples:\n\n" +
 			"  hedgehog exchange check-key\n" +
@@ -47,6 +48,7 @@ type keyReport struct {
 	// AccountID is empty if the exchange rejects the key.
 	AccountID string              `json:"account_id,omitempty"`
 	Rights    *exchange.KeyRights `json:"rights,omitempty"` // nil: unknown
+	Fees      *api.Fees           `json:"fees,omitempty"`   // nil: the exchange rejects the key
 	Findings  []keycheck.Finding  `json:"findings"`
 	// RoundTrip is that of the fastest of three requests; 0: not measured.
 	RoundTrip exchange.Micros `json:"round_trip_us,omitempty"`
@@ -76,6 +78,7 @@ func runCheckKey(c *cli.Context) error {
 	}
 	if checked.Account != nil {
 		report.AccountID = checked.Account.ID
+		report.Fees = &api.Fees{Maker: checked.Account.MakerCommission, Taker: checked.Account.TakerCommission}
 	}
 	if err := command.Print(c, report, report.print); err != nil {
 		return err
@@ -93,6 +96,9 @@ func (r keyReport) print(w io.Writer) {
 	}
 	if r.Rights != nil {
 		command.Row(w, "the key may", rightsText(*r.Rights))
+	}
+	if r.Fees != nil {
+		command.Row(w, "fees", r.Fees.String())
 	}
 	if r.RoundTrip > 0 {
 		command.Row(w, "round trip", roundTripText(time.Duration(r.RoundTrip)*time.Microsecond))

@@ -133,6 +133,7 @@ func chosenExchange(c *cli.Context, withKey bool) (x registry.Entry, err error) 
 	config := node.DefaultConfig()
 	config.Exchange, config.Version = c.String("exchange"), c.App.Version
 	config.RESTURL, config.StreamURL, config.APIURL = c.String("rest-url"), c.String("stream-url"), c.String("ws-api-url")
+	config.ExchangeIPv4 = c.Bool("exchange-ipv4")
 	if x, err := registry.Find(config.Exchange); err == nil && x.Paper {
 		return x, command.UsageErrorf(c, "--exchange %s runs only in a node: choose binance-demo, or start 'hedgehog exchange' and use its URL", x.Name)
 	}

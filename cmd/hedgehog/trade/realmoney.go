@@ -38,6 +38,9 @@ func allowRealMoneyCommand() *cli.Command {
 				return fmt.Errorf("the cluster has no account with real money: it trades with %s", account.Money.Label())
 			}
 			name := fmt.Sprintf("account %s at %s", account.ID, account.Exchange)
+			if account.Fees != nil {
+				name += fmt.Sprintf(" (fees: %s)", account.Fees)
+			}
 			if !account.RealMoneyAllowed {
 				text, allow := "This allows orders with REAL MONEY on "+name+".", node.AllowRealMoney
 				if account.Unverified {
