@@ -1,8 +1,10 @@
 package node_test
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
@@ -91,4 +93,77 @@ func TestKeyOfOKXNeedsAPassphrase(t *testing.T) {
 	if err := c.Validate(); err == nil || !strings.Contains(err.Error(), "HEDGEHOG_API_PASSPHRASE") {
 		t.Errorf("error %v", err)
 	}
+}
+
+func TestOCOsOfThePreviousReleaseAreBookedAndStoredOnce(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const symbol = "XRP-USDT"
+		ctx, m, dir := t.Context(), newExchange(t), t.TempDir()
+		must := func(_ any, err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		okx, err := okxserver.New(okxserver.DefaultConfig(), m.engine, discardLog())
+		must(okx, err)
+		listener, err := networkOf(t).Listen(ctx, "127.0.0.1:0")
+		must(listener, err)
+		web := &http.Server{Handler: okx.Handler(http.NotFoundHandler())}
+		go func() { _ = web.Serve(listener) }()
+		t.Cleanup(func() {
+			okx.Close()
+			_ = web.Close()
+		})
+		start := func(env node.Environment) *testNode {
+			return startNodeIn(t, env, func(c *node.Config) { c.Exchange, c.DataDir = "okx+http://"+listener.Addr().String(), dir })
+		}
+		// await waits until the stored take-profits, newest first, have these offsets from their OCOs' ids and these statuses.
+		await := func(n *testNode, price, want string) {
+			t.Helper()
+			waitFor(t, want, func() (string, bool) {
+				m.trade(t, nextTradeID(m), price)
+				orders, _ := n.Orders(ctx, symbol, false, 100)
+				var got []string
+				for _, o := range orders {
+					if o.Type == exchange.LimitMaker {
+						got = append(got, fmt.Sprintf("%+d %s", o.ID-o.ListID, o.Status))
+					}
+				}
+				return strings.Join(got, ", "), strings.Join(got, ", ") == want
+			})
+		}
+		exits := func(n *testNode, stop string) {
+			must(n.Change(ctx, symbol, api.Change{Book: "manual", Trading: []byte(`{"take_profit":"0.1","stop_loss":"` + stop + `"}`)}))
+		}
+
+		old := environment(t)
+		old.Exchange = func(c *exchange.Config) { c.Dial, c.Upgrading = networkOf(t).Dial, func() bool { return true } }
+		n := start(old)
+		buy := api.ManualOrder{Symbol: symbol, Side: exchange.Buy, Spend: decimal.New(50, 0)}
+		exits(n, "0.3")
+		waitFor(t, "the purchase", func() (any, bool) {
+			m.trade(t, nextTradeID(m), "0.5")
+			_, err := n.PlaceOrder(ctx, buy)
+			return err, err == nil
+		})
+		await(n, "0.5", "+1 NEW")
+		m.trade(t, nextTradeID(m), "0.54")
+		must(n.PlaceOrder(ctx, buy))
+		await(n, "0.54", "+1 NEW, +1 NEW")
+		must(nil, n.stop())
+		m.trade(t, nextTradeID(m), "0.56") // triggers the first take-profit
+		m.trade(t, nextTradeID(m), "0.56")
+
+		n = start(environment(t))
+		await(n, "0.56", "+1 NEW, +1 FILLED")
+		m.tradeUntil(t, n, "0.56", "the sale to be booked", func(api.SymbolStatus) bool {
+			balances, _ := n.Balances(ctx)
+			return slices.ContainsFunc(balances, func(b api.Balance) bool {
+				return b.Asset == "XRP" && b.Books.IsPositive() && b.Books.LessThan(decimal.New(100, 0))
+			})
+		})
+		exits(n, "0.2")
+		await(n, "0.56", "+2048 NEW, +1 CANCELED, +1 FILLED")
+	})
 }

@@ -23,9 +23,12 @@ func (r *refusingLocation) RoundTrip(request *http.Request) (*http.Response, err
 }
 
 func TestStatusSaysThatTheExchangeDoesNotServeTheLocation(t *testing.T) {
-	t.Parallel()
+	inVirtualTime(t, statusSaysThatTheExchangeDoesNotServeTheLocation) // the node asks again after two seconds
+}
+
+func statusSaysThatTheExchangeDoesNotServeTheLocation(t *testing.T) {
 	x := new(refusingLocation)
-	env := node.DefaultEnvironment()
+	env := environment(t)
 	env.Exchange = func(c *exchange.Config) { c.Transport = x }
 	n := openNode(t, "", env, func(c *node.Config) { c.Exchange = "http://127.0.0.1:1" })
 	overview := waitFor(t, "the issue", func() (api.Overview, bool) {
