@@ -201,3 +201,13 @@ func TestRejectedOrderHasTheKeyChecked(t *testing.T) {
 		running.Wait()
 	})
 }
+
+func TestLogHasEachNewReasonForARejectedKey(t *testing.T) {
+	watch(t, errRejected, func(t *testing.T, w *watched) {
+		w.exchange.change(func(f *fake) { f.accountErr = &wire.Error{Code: wire.CodeKeyRejected, Message: "Another reason."} })
+		after(5 * time.Minute)
+		if n := strings.Count(w.log.String(), "Another reason (code -2015"); n != 1 {
+			t.Errorf("the reason is logged %d times: %s", n, &w.log)
+		}
+	})
+}
