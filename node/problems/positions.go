@@ -33,7 +33,7 @@ const (
 	LiquidatedFor = exchange.Hour
 	// unprotectedAfter is how long a position may be unprotected before that is an issue. A failover takes some seconds.
 	unprotectedAfter = exchange.Minute
-	// unansweredAfter is the same for a position that waits for a sell order. By then, it will wait the whole minute.
+	// unansweredAfter is the same for a position that waits for a sell order. Most answers come earlier.
 	unansweredAfter = 10 * exchange.Second
 )
 
@@ -81,7 +81,8 @@ func protectionIssues(open []Position, restore *Restore, now exchange.Micros) []
 		after = restoreWait
 	}
 	for _, p := range open {
-		late := p.Protection.State == strategy.Unprotected && now-p.Protection.Since >= after
+		age := now - p.Protection.Since
+		late := p.Protection.State == strategy.Unprotected && age >= after
 		of := group{p.Symbol, p.Book, p.Protection.Reason}
 		issue := api.Issue{Severity: api.Critical, Kind: issueUnprotected, Symbol: p.Symbol, Subject: p.Book, Since: p.Protection.Since,
 			Text: fmt.Sprintf("Positions of %s (%s) have a stop-loss that would not execute: %s. Look at 'hedgehog trade positions %[1]s'.", p.Symbol, p.Book, p.Protection.Reason)}
@@ -92,7 +93,7 @@ func protectionIssues(open []Position, restore *Restore, now exchange.Micros) []
 			if !late {
 				issue.Severity = api.Warning
 			}
-		case awaitsOrder(p.Protection, now):
+		case p.Protection.Until != 0 && age >= unansweredAfter && age < unansweredAfter+strategy.GiveUpAfter: // the usual wait
 			issue.Severity = api.Warning
 			issue.Text = fmt.Sprintf("Position %s/%s/%d is unprotected until %s: %s. A second order could sell other coins of the account. "+
 				"If you cannot wait, sell at the exchange.", p.Symbol, p.Book, p.Number, trader.Clock(p.Protection.Until), p.Protection.Reason)
@@ -113,13 +114,6 @@ func protectionIssues(open []Position, restore *Restore, now exchange.Micros) []
 		issues = append(issues, *i)
 	}
 	return issues
-}
-
-// awaitsOrder reports whether a position is in the usual wait for a sell order. If that lasts longer, or other waits follow, the
-// position is unprotected like any other.
-func awaitsOrder(p *strategy.Protection, now exchange.Micros) bool {
-	waited := now - (p.Until - strategy.GiveUpAfter) - unansweredAfter
-	return p.Until != 0 && waited >= 0 && waited < strategy.GiveUpAfter && now-p.Since < 2*unprotectedAfter
 }
 
 // failedBookIssues returns a problem for each book that holds coins although its strategy was switched off, and can never sell them.

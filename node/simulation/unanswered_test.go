@@ -18,7 +18,7 @@ import (
 
 // besideOtherCoins runs a test on a cluster that has one position with a stop-loss, in an account with other coins of its asset.
 // The symbol's owner is not the leader.
-func besideOtherCoins(t *testing.T, test func(m *stopMarket, f *faultInjector, owner *machine)) {
+func besideOtherCoins(t *testing.T, test func(t *testing.T, m *stopMarket, f *faultInjector, owner *machine)) {
 	if testing.Short() {
 		t.Skip("runs a cluster for minutes of virtual time")
 	}
@@ -29,7 +29,7 @@ func besideOtherCoins(t *testing.T, test func(m *stopMarket, f *faultInjector, o
 		defer m.end()
 		m.buy(1)
 		f := &faultInjector{w: m.world, random: rand.New(rand.NewPCG(m.seed, 1))}
-		test(m, f, f.followingOwner())
+		test(t, m, f, f.followingOwner())
 		if violations := m.recorder.violations(); len(violations) > 0 {
 			t.Error(violations)
 		}
@@ -53,7 +53,7 @@ func (m *stopMarket) wantIssue(text string) {
 }
 
 func TestOrderThatALivingNodeHasNeverSentCausesNoWait(t *testing.T) {
-	besideOtherCoins(t, func(m *stopMarket, f *faultInjector, owner *machine) {
+	besideOtherCoins(t, func(t *testing.T, m *stopMarket, f *faultInjector, owner *machine) {
 		m.cancelByHand()
 		time.Sleep(500 * time.Millisecond) // the next order follows a second after the cancellation
 		release := f.intercept(owner, proposals, func(serve func()) {
@@ -70,7 +70,7 @@ func TestOrderThatALivingNodeHasNeverSentCausesNoWait(t *testing.T) {
 }
 
 func TestOrderOfADeadNodeIsShownEverywhereUntilItIsGivenUp(t *testing.T) {
-	besideOtherCoins(t, func(m *stopMarket, f *faultInjector, owner *machine) {
+	besideOtherCoins(t, func(t *testing.T, m *stopMarket, f *faultInjector, owner *machine) {
 		lost := make(chan time.Time, 1)
 		defer f.intercept(owner, orders, func(func()) {
 			lost <- m.venue.now()
@@ -78,7 +78,7 @@ func TestOrderOfADeadNodeIsShownEverywhereUntilItIsGivenUp(t *testing.T) {
 		})()
 		m.cancelByHand()
 		earliest := (<-lost).Add(time.Minute)
-		time.Sleep(20 * time.Second)
+		time.Sleep(10 * time.Second)
 
 		var positions []*api.Position
 		m.must(m.callAPI(t.Context(), m.runningMachines()[0], http.MethodGet, "/positions?unanswered=true", nil, &positions))
@@ -91,6 +91,7 @@ func TestOrderOfADeadNodeIsShownEverywhereUntilItIsGivenUp(t *testing.T) {
 			t.Errorf("protection %+v, want none until a minute after the deadline", shown)
 		}
 		clock := until.Add(time.Second - 1).UTC().Format(time.TimeOnly)
+		time.Sleep(10 * time.Second)
 		m.wantIssue("is unprotected until " + clock)
 		var differences []api.Difference
 		m.must(m.callAPI(t.Context(), m.runningMachines()[0], http.MethodPost, "/reconcile", struct{}{}, &differences))
@@ -108,7 +109,7 @@ func TestOrderOfADeadNodeIsShownEverywhereUntilItIsGivenUp(t *testing.T) {
 }
 
 func TestOutsideSaleThatNoStreamHasDeliveredIsReported(t *testing.T) {
-	besideOtherCoins(t, func(m *stopMarket, _ *faultInjector, owner *machine) {
+	besideOtherCoins(t, func(t *testing.T, m *stopMarket, _ *faultInjector, owner *machine) {
 		quantity := m.venue.engine.OpenOrders(account, m.symbols[0])[0].OriginalQuantity
 		m.breakStreams(orderStreams, true, m.names...)
 		m.cancelByHand()

@@ -79,6 +79,12 @@ func (f *Fees) outdatedCommission(ctx context.Context, symbols []string, next ma
 		if now.Sub(read).Abs() >= commissionAge { // also if a node's clock was wrong
 			return symbol, nil
 		}
+		if f.node.Paper { // its rates cost no request, and can change with each start
+			rates, err := f.readCommission(ctx, symbol)
+			if err != nil || !rates.Highest().Equal(stored[symbol].Highest()) {
+				return symbol, err
+			}
+		}
 		next[symbol] = read.Add(commissionAge)
 	}
 	return "", nil

@@ -113,3 +113,16 @@ func TestFeeIncludesSpecialRatesAndTaxes(t *testing.T) {
 		}
 	})
 }
+
+func TestChangedFeeOfPlayMoneyIsStoredAtOnce(t *testing.T) {
+	f, put := newStoringFees(t)
+	rates := func(symbol string, taker int64) exchange.Commission {
+		return exchange.Commission{Symbol: symbol, Standard: exchange.CommissionRates{Taker: decimal.New(taker, -4)}}
+	}
+	put(rates("A", 35))
+	put(rates("B", 10))
+	f.node.Paper, f.node.Client = true, commissions{bySymbol: map[string]exchange.Commission{"A": rates("A", 35), "B": rates("B", 35)}}
+	if got, err := f.outdatedCommission(t.Context(), []string{"A", "B"}, make(map[string]time.Time)); got != "B" || err != nil {
+		t.Errorf("outdated is %q, %v, want B", got, err)
+	}
+}

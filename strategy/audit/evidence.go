@@ -54,6 +54,9 @@ func (e *Evidence) Against(p *strategy.Position) *Finding {
 // Confirm returns the protection that the books claim for a position if there is evidence for it and none against it, and
 // otherwise why the position is unprotected.
 func (e *Evidence) Confirm(p *strategy.Position, claimed strategy.Protection) strategy.Protection {
+	if e.Now > claimed.Until+answerFor { // the exchange cannot be asked, so nobody knows when the wait ends
+		claimed.Until = 0
+	}
 	if claimed.State == strategy.NoStopLoss || claimed.State == strategy.Unprotected {
 		return claimed
 	}

@@ -116,6 +116,16 @@ func (r *Reading) EndedSales(last *Report) (orders []*strategy.Order) {
 	return orders
 }
 
+// AwaitsOrder reports whether the outcome of an order is unknown, so that UpToDate can stay false for a minute.
+func (r *Reading) AwaitsOrder() bool {
+	for _, o := range r.orders() {
+		if o.State == strategy.Unknown {
+			return true
+		}
+	}
+	return false
+}
+
 // UpToDate reports whether the live orders of the books are open at the exchange and have executed the same there.
 // Otherwise the books may lack fills. The reading must have the orders of all symbols.
 func (r *Reading) UpToDate() bool {

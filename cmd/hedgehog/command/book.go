@@ -241,7 +241,7 @@ func FormatProtection(p *strategy.Protection, now exchange.Micros) string {
 	switch {
 	case p == nil || p.State == strategy.NoStopLoss && p.Reason == "":
 		return "-"
-	case p.State == strategy.Unprotected && p.Until > now:
+	case p.Until != 0:
 		return fmt.Sprintf("UNPROTECTED until %s: %s", trader.Clock(p.Until), p.Reason)
 	case p.State == strategy.Unprotected:
 		return fmt.Sprintf("UNPROTECTED for %s: %s", strategy.Duration(max(0, now-p.Since)/1e6*1e9), p.Reason)
