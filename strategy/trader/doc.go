@@ -31,7 +31,7 @@
 // A client order id is used once. An order is committed to the replicated log as pending before it is sent, so the next
 // owner of the symbol knows every order that may exist. Only executor.transition changes the state.
 //
-//	         no answer, or a failover      not found for a minute
+//	         no answer, or not found       not found for a minute
 //	pending ─────────────────────> unknown ─────────────────────> missing
 //	 │   │                            │ found                      ^   │
 //	 │   │         accepted           v          vanished          │   │
@@ -40,9 +40,15 @@
 //	 v                                v final, with all fills
 //	void                            closed
 //
-// An order that is final when it is first seen skips open. A recovery makes a missing order unknown again, and a delisting makes
-// any live order missing. An unknown order blocks its position and its share of the budget, nothing else. Reconcile looks for a
+// An order that is final when it is first seen skips open. An unknown or missing one becomes void once it is certain that it was
+// not accepted. A recovery makes a missing order unknown again, and a delisting makes any live order missing. Reconcile looks for a
 // missing order for an hour. If it appears, it is booked, and cancelled if another order has replaced it.
+//
+// # Unknown orders
+//
+// An unknown order keeps its quantity or its share of the budget, and delays the purchases of its position. Other coins get their
+// stops and exits. The sales that can still execute add up to no more than the position holds, unless the exchange can execute only one
+// of them; see position.reserved and executor.giveUpSoleSale. docs/design/reliability.md has all cases.
 //
 // # Remainders
 //
