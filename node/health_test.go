@@ -246,14 +246,24 @@ func TestStopIsSoldWithin15SecondsWhenItsOwnerLosesTheExchange(t *testing.T) {
 	}
 }
 
+// loseSale has the owner of XRPUSDT send a sale that never arrives. It returns that node.
+func (c *faultyCluster) loseSale() (owner string, cut time.Time) {
+	owner = c.owners()["XRPUSDT"]
+	c.faults[owner].route.set(routeSilent)
+	cut = time.Now()
+	_, _ = c.nodes[owner].PlaceOrder(c.t.Context(), api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Sell}) // its outcome is unknown
+	return owner, cut
+}
+
 func TestSuccessorWaitsAMinuteForASaleWithAnUnknownOutcome(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		c := startFaultyCluster(t, threeSymbols...)
 		c.buyWithTrailingStop()
-		owner := c.owners()["XRPUSDT"]
-		c.faults[owner].route.set(routeSilent)
-		cut := time.Now()
-		_, _ = c.nodes[owner].PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Sell}) // its outcome is unknown
+		own := exchange.OrderRequest{Symbol: "XRPUSDT", ClientID: "own", Side: exchange.Buy, Type: exchange.Market, Quantity: decimal.New(500, 0)}
+		if _, err := c.exchange.engine.Place(sim.PlaceRequest{Account: "hedgehog", Order: own}); err != nil {
+			t.Fatal(err)
+		}
+		owner, cut := c.loseSale()
 		c.tradeFor(time.Minute-time.Since(cut), "0.41")
 		if !strings.Contains(c.nodes[owner].log.String(), "unknown whether an order was placed") {
 			t.Fatalf("%s has sent no sale", owner)
@@ -262,6 +272,18 @@ func TestSuccessorWaitsAMinuteForASaleWithAnUnknownOutcome(t *testing.T) {
 			t.Errorf("sales %+v and owners %v, want no sale yet and nothing left at %s", sales, c.owners(), owner)
 		}
 		c.tradeFor(20*time.Second, "0.41")
+		if sales := c.accepted(exchange.Sell); len(sales) != 1 {
+			t.Errorf("sales %+v, want one", sales)
+		}
+	})
+}
+
+func TestSuccessorSellsAtOnceIfTheAccountHasNoOtherCoins(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startFaultyCluster(t, threeSymbols...)
+		c.buyWithTrailingStop()
+		_, cut := c.loseSale()
+		c.tradeFor(20*time.Second-time.Since(cut), "0.41")
 		if sales := c.accepted(exchange.Sell); len(sales) != 1 {
 			t.Errorf("sales %+v, want one", sales)
 		}

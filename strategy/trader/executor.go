@@ -51,12 +51,11 @@ func (x *executor) transition(o *strategy.Order, to strategy.OrderState) {
 			x.OnUnexpected(err)
 		}
 	}
-	from := o.State
 	if o.State = to; !o.Live() {
 		o.Canceling = false
 		x.calls.end(o.ClientID)
 	}
-	if from == strategy.Missing || to == strategy.Missing {
+	if to == strategy.Missing || isSettled(o) && x.now < x.lateUntil {
 		x.updateLateUntil()
 	}
 	if to == strategy.Closed {

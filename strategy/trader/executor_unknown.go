@@ -141,12 +141,12 @@ func (x *executor) giveUpSoleSale(coins *Coins) (*position, *strategy.Order) {
 	return p, o
 }
 
-// updateLateUntil is called when an order becomes missing, or stops being so.
+// updateLateUntil is called when an order is given up or ends. One that has appeared late counts until it is cancelled.
 func (x *executor) updateLateUntil() {
 	x.lateUntil = 0
 	for p := range x.ledger.positions.all {
 		for i := range p.Orders {
-			if o := &p.Orders[i]; isGivenUpEarly(o, x.now) {
+			if o := &p.Orders[i]; isGivenUpEarly(o, x.now) || isLiveSale(o) && p.End != 0 {
 				x.lateUntil = max(x.lateUntil, o.GiveUpTime())
 			}
 		}
