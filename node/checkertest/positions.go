@@ -176,6 +176,21 @@ func (c *Checker) checkStoredOrders(s *symbolState, b *storedBook, settled excha
 	}
 }
 
+// addOutsideFees adds to want the commissions in other assets that a book has taken over from the sales of others, up to all of them.
+func (c *Checker) addOutsideFees(s *symbolState, want, got amounts) {
+	outside := make(amounts)
+	for _, o := range s.orders {
+		if c.foreign[o.ClientOrderID] {
+			outside.addFills(s.rules, o)
+		}
+	}
+	for asset, all := range outside {
+		if taken := got[asset].Sub(want[asset]); asset != s.rules.BaseAsset && asset != s.rules.QuoteAsset && taken.IsNegative() {
+			want.add(asset, decimal.Max(taken, all))
+		}
+	}
+}
+
 // checkTotals checks that all positions of a book, with its remainder, add up to its fills.
 func (c *Checker) checkTotals(s *symbolState, b *book, stored *storedBook) {
 	c.checks(ProfitsExact)
@@ -196,6 +211,7 @@ func (c *Checker) checkTotals(s *symbolState, b *book, stored *storedBook) {
 	if withdrawn := stored.withdrawn(); withdrawn.Sign() > 0 {
 		got.add(base, withdrawn)
 		got[quote] = want[quote] // no fill has the price at which it was written off
+		c.addOutsideFees(s, want, got)
 	}
 	for asset := range got {
 		want.add(asset, decimal.Zero)

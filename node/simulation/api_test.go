@@ -118,8 +118,9 @@ func (w *world) notTrading(seen map[string]int64) string {
 				continue
 			}
 			state = ""
+			soldByHand := w.venue.lacksCoins(symbol) && slices.ContainsFunc(row.Books, func(b strategy.Settings) bool { return b.Reason == strategy.SoldElsewhere })
 			switch {
-			case !w.allOn(row.Books) && w.mayBeOff(symbol): // a shutdown took effect late
+			case !w.allOn(row.Books) && (w.mayBeOff(symbol) || soldByHand): // a shutdown took effect late, or a book waits for its user
 				_ = w.callAPI(context.Background(), m, http.MethodPatch, "/symbols/"+symbol, statusChange(strategy.On), nil)
 				state = symbol + " is being turned on; "
 			case row.Node != name || !w.allOn(row.Books) || !allTraded(row.Books, row.Parts) || row.OpenPositions == 0 && !*withSignals || !row.StreamConnected:
