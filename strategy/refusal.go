@@ -28,6 +28,7 @@ const (
 	RefusedReserve      = "reserve"
 	RefusedBalance      = "balance"
 	RefusedHeldCoins    = "held coins"
+	RefusedLateSale     = "late sale"
 	RefusedBasketBudget = "basket budget"
 	RefusedBasketFull   = "basket full" // not a problem: another symbol was first, and the book waits for a slot
 )
@@ -53,7 +54,7 @@ type Refusal struct {
 	LastPrice decimal.Decimal `json:"last_price,omitzero"`
 	Count     int             `json:"count,omitempty"`     // positions or basket slots in use
 	MaxCount  int             `json:"max_count,omitempty"` // the limit for positions, slots or orders a minute
-	Age       time.Duration   `json:"age,omitempty"`       // of the last price
+	Age       time.Duration   `json:"age,omitempty"`       // of the last price, or how long a late sale can still arrive
 	MaxAge    time.Duration   `json:"max_age,omitempty"`
 
 	Weights   bool `json:"weights,omitempty"`    // the basket has weights instead of slots
@@ -102,6 +103,8 @@ func (r *Refusal) sentence(v ClusterVersion) string {
 			return fmt.Sprintf("the loss limits lack a current price of %s: nothing is bought with %s until a node has reported one", r.Symbol, r.Asset)
 		}
 		return fmt.Sprintf("the last price of %s is %s old and the limit is %s", r.Symbol, Duration(r.Age), Duration(r.MaxAge))
+	case RefusedLateSale:
+		return fmt.Sprintf("a sell order of %s has no answer, and could sell the new coins: nothing is bought for %d s", r.Symbol, r.Age/time.Second+1)
 	case RefusedDistance:
 		return fmt.Sprintf("the order's price of %s is too far from the last price of %s: the limit is %s %%", r.Price, r.LastPrice, r.Limit.Shift(2))
 	case RefusedPositions:

@@ -1,6 +1,7 @@
 package binance
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -38,19 +39,21 @@ func decodeReplaced(body []byte) (exchange.OrderUpdate, error) {
 	return decodePlaced(parts.Placed)
 }
 
-// openPart returns the error of a failed cancelReplace's new order if that leaves its outcome open, such as a timeout. Otherwise
-// it returns nil.
-func openPart(code wire.Code, body []byte) *wire.Error {
+// withParts completes the error of a failed cancelReplace with the reason. If the new order's error leaves its outcome open, such as a
+// timeout, it returns that one instead.
+func withParts(e wire.Error, body []byte) wire.Error {
 	var failure struct {
 		Data struct {
-			Placed *wire.Error `json:"newOrderResponse"`
+			Canceled wire.Error `json:"cancelResponse"`
+			Placed   wire.Error `json:"newOrderResponse"`
 		} `json:"data"`
 	}
-	if code != wire.CodeReplacePartly && code != wire.CodeReplaceFailed || json.Unmarshal(body, &failure) != nil {
-		return nil
+	if e.Code != wire.CodeReplacePartly && e.Code != wire.CodeReplaceFailed || json.Unmarshal(body, &failure) != nil {
+		return e
 	}
-	if part := failure.Data.Placed; part != nil && leavesOutcomeOpen(part) {
-		return part
+	if placed := failure.Data.Placed; placed.Code != 0 && leavesOutcomeOpen(&placed) {
+		return placed
 	}
-	return nil
+	e.Message += " " + cmp.Or(failure.Data.Placed.Message, failure.Data.Canceled.Message)
+	return e
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -71,7 +72,7 @@ func TestOnlyOneOfTwoReplacementsSells(t *testing.T) {
 func TestOrderThatHasSoldIsNotReplaced(t *testing.T) {
 	withOCO(t, func(ctx context.Context, s *simulated, resting exchange.OrderRef, sale func(string) exchange.OrderRequest) {
 		s.trade(t, "0.39")
-		if _, err := s.client.ReplaceOrder(ctx, resting, sale("late")); !errors.Is(err, exchange.ErrOrderRejected) || len(s.orders()) != 2 {
+		if _, err := s.client.ReplaceOrder(ctx, resting, sale("late")); !errors.Is(err, exchange.ErrOrderRejected) || !strings.Contains(err.Error(), "Unknown order") || len(s.orders()) != 2 {
 			t.Errorf("error %v with the orders %v, want a rejection and no new order", err, s.statuses())
 		}
 	})

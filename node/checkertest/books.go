@@ -6,7 +6,6 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/strategy"
 )
 
 // book is the state of a book according to the journal and the replicated log.
@@ -90,7 +89,7 @@ func (c *Checker) updateBook(s *symbolState, o *order) {
 		if o.filled() && b.held.IsNegative() {
 			c.violate(SoldIsBought, o.Symbol, "%s: the book has sold %s more than it has bought", describe(o.JournalEntry), b.held.Neg())
 		}
-		if o.status == exchange.New && b.selling.Sub(s.givenUpSales(p)).GreaterThan(b.held) {
+		if o.status == exchange.New && b.selling.Sub(s.soleSales(p)).GreaterThan(b.held) {
 			c.violate(SoldIsBought, o.Symbol, "%s: the book sells %s in all and has %s after commissions", describe(o.JournalEntry), b.selling, b.held)
 		}
 	case c.applies(WithinBudget, s.foreignSale || b.hasTasks) && b.budget.GreaterThan(c.cfg.Budget.Mul(budgetTolerance)):
@@ -104,12 +103,12 @@ func (c *Checker) updateBook(s *symbolState, o *order) {
 	}
 }
 
-// givenUpSales returns what a position's open orders can sell that lock no coins, and that were given up in an account without other
+// soleSales returns what a position's open orders can sell that lock no coins, and that were repeated in an account without other
 // coins. Either they or their successors find none.
-func (s *symbolState) givenUpSales(p *position) decimal.Decimal {
+func (s *symbolState) soleSales(p *position) decimal.Decimal {
 	return openSells(slices.DeleteFunc(slices.Clone(p.orders), func(o *order) bool {
 		intent := s.intents[o.ClientOrderID]
-		return !o.unreserved || o.givenUp || intent == nil || intent.State != strategy.Missing
+		return !o.unreserved || o.givenUp || intent == nil || !intent.Sole
 	}))
 }
 

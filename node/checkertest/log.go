@@ -39,8 +39,8 @@ func (c *Checker) RecordStep(step *strategy.Step, refused map[string]*strategy.R
 				o.Refused = refused[o.ClientID]
 				s.intents[o.ClientID] = &o
 			}
-			if o := &p.Orders[i]; o.State == strategy.Missing && !o.Opens() && !c.cfg.OtherCoins {
-				s.intents[o.ClientID].State = strategy.Missing
+			if o := &p.Orders[i]; o.Sole && !c.cfg.OtherCoins {
+				s.intents[o.ClientID].Sole = true
 			}
 		}
 	}

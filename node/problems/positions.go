@@ -95,7 +95,7 @@ func protectionIssues(open []Position, restore *Restore, now exchange.Micros) []
 			}
 		case p.Protection.Until != 0 && age >= unansweredAfter && age < unansweredAfter+strategy.GiveUpAfter: // the usual wait
 			issue.Severity = api.Warning
-			issue.Text = fmt.Sprintf("Position %s is unprotected until %s: %s. A second order could sell other coins of the account. "+
+			issue.Text = fmt.Sprintf("Position %s is unprotected until %s: %s. With a second order, both could be executed. "+
 				"If you cannot wait, sell at the exchange and use 'hedgehog position release %[1]s'.", fmt.Sprintf("%s/%s/%d", p.Symbol, p.Book, p.Number), trader.Clock(p.Protection.Until), p.Protection.Reason)
 		case !late, p.Explained:
 			continue

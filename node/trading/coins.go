@@ -45,7 +45,7 @@ func (h bookHost) Coins(ctx context.Context, since exchange.Micros, released boo
 	return c, err
 }
 
-// alone returns trader.Coins.Alone. An earlier release would buy again while a sale that was given up can still arrive.
+// alone returns trader.Coins.Alone. An earlier release would buy again while the sale can still arrive.
 func (h bookHost) alone(ctx context.Context) bool {
 	db, own := h.books.node.DB, &h.market.Symbol
 	all, err := db.Replicated.AllSettings(ctx)

@@ -45,7 +45,7 @@ func (c *StepChange) validate() error {
 		return err
 	}
 	if c.Open {
-		if c.Revision != 0 || c.Generation != 0 || c.NextNumber != 0 || len(c.Memory) > 0 || c.PausedUntil != 0 ||
+		if c.Revision != 0 || c.Generation != 0 || c.NextNumber != 0 || len(c.Memory) > 0 || c.PausedUntil != 0 || c.LateUntil != 0 ||
 			!c.Remainder.IsZero() || !c.RemainderCost.IsZero() || len(c.Positions) > 0 || len(c.Orders) > 0 || len(c.Receipts) > 0 {
 			return invalid("open", c.Open, "only a node, symbol, book and epoch beside it")
 		}
@@ -67,7 +67,7 @@ func (c *StepChange) validate() error {
 		return invalid("number of positions", len(c.Positions), fmt.Sprint("at most ", maxPositions))
 	}
 	err = cmp.Or(validNumber("revision", c.Revision, 1), validNumber("next_number", c.NextNumber, 0), validNumber("paused_until", int64(c.PausedUntil), 0),
-		validNumber("generation", c.Generation, 0), validNumber("task", c.Progress.Task, 0),
+		validNumber("late_until", int64(c.LateUntil), 0), validNumber("generation", c.Generation, 0), validNumber("task", c.Progress.Task, 0),
 		validNumber("last_funding", c.LastFunding, 0), validNumber("last_forced", c.LastForced, 0),
 		validAmounts(amount{"remainder", c.Remainder}, amount{"remainder_cost", c.RemainderCost}))
 	if err == nil {

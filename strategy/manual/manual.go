@@ -130,8 +130,10 @@ func (m manual) sell(in *strategy.Input, orders []order, r *strategy.Request) ([
 				leg = max(leg, o.Leg+1)
 			}
 		}
+		// While the new order waits for a resting exit, an earlier attempt in its leg would look like its end.
+		waits := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Live() && o.Role() != strategy.RoleStrategy })
 		for i := range p.Orders {
-			if o := &p.Orders[i]; o.Side == exchange.Sell && o.Role() == strategy.RoleStrategy && o.ExecutedQuantity.Sign() > 0 {
+			if o := &p.Orders[i]; o.Side == exchange.Sell && o.Role() == strategy.RoleStrategy && (waits || o.ExecutedQuantity.Sign() > 0) {
 				leg = max(leg, o.Leg+1)
 			}
 		}

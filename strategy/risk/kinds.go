@@ -17,6 +17,7 @@ const (
 	Reserve      = strategy.RefusedReserve
 	Balance      = strategy.RefusedBalance
 	HeldCoins    = strategy.RefusedHeldCoins
+	LateSale     = strategy.RefusedLateSale
 	BasketBudget = strategy.RefusedBasketBudget
 	BasketFull   = strategy.RefusedBasketFull
 )
@@ -26,7 +27,7 @@ const Resume = strategy.Resume
 
 // Kinds returns the kinds of refusals that are reported to users.
 func Kinds() []string {
-	return []string{RealMoney, Halted, PriceAge, Distance, Positions, OrderRate, Budget, SymbolBudget, DailyLoss, Drawdown, Reserve, Balance, HeldCoins, BasketBudget}
+	return []string{RealMoney, Halted, PriceAge, Distance, Positions, OrderRate, Budget, SymbolBudget, DailyLoss, Drawdown, Reserve, Balance, HeldCoins, LateSale, BasketBudget}
 }
 
 // Kind returns the kind of a refusal, or "" for nil.

@@ -47,8 +47,8 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 		return nil, ErrEnded
 	case r.Side == exchange.Buy && b.conditions.Halt != strategy.NotHalted:
 		return nil, errors.New("trading is halted: resume it with " + strategy.Resume)
-	case r.Side == exchange.Buy && now < b.executor.lateUntil:
-		return nil, fmt.Errorf("a sell order without an answer can still arrive, and would sell the new coins: try again in %d s", (b.executor.lateUntil-now)/exchange.Second+1)
+	case r.Side == exchange.Buy && now < b.ledger.state.LateUntil:
+		return nil, fmt.Errorf("a sell order has no answer, and could sell the new coins: try again after %s", Clock(b.ledger.state.LateUntil))
 	case r.Side == exchange.Buy && !b.executor.mayBuy():
 		return nil, fmt.Errorf("strategy %s is being stopped: try again in a moment", b.settings.Book)
 	case b.strategy == nil:

@@ -193,7 +193,7 @@ type Coins struct {
 	Sales []exchange.Fill
 	// Fees is what other books have paid in the asset since the book's oldest position was opened.
 	Fees decimal.Decimal
-	// Alone says that no other book holds the asset or can get some, and that every later owner would honour an early give-up.
+	// Alone says that no other book holds the asset or can get some, and that the cluster knows Order.Sole.
 	Alone bool
 }
 
@@ -202,9 +202,7 @@ func (b *Book) Available(now exchange.Micros, coins Coins) {
 	b.now, b.ledger.outflow = now, coins
 	b.executor.balanceRead(coins.Free, coins.Missing)
 	b.syncPrice()
-	if p, o := b.executor.giveUpSoleSale(&coins); o != nil {
-		b.orderEnded(p, o)
-	}
+	b.executor.markSole(&coins)
 	for _, p := range slices.Clone(b.ledger.positions.open) { // one may end
 		switch {
 		case b.tick == 0 && !p.shortage.refused:

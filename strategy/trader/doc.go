@@ -40,7 +40,7 @@
 //	 v                                v final, with all fills
 //	void                            closed
 //
-// An order that is final when it is first seen skips open. An unknown or missing one becomes void once it is certain that it was
+// An order that is final when it is first seen skips open. An unknown one becomes void once it is certain that it was
 // not accepted. A recovery makes a missing order unknown again, and a delisting makes any live order missing. Reconcile looks for a
 // missing order for an hour. If it appears, it is booked, and cancelled if another order has replaced it.
 //
@@ -48,7 +48,7 @@
 //
 // An unknown order keeps its quantity or its share of the budget, and delays the purchases of its position. Other coins get their
 // stops and exits. The sales that can still execute add up to no more than the position holds, unless the exchange can execute only one
-// of them; see position.reserved and executor.giveUpSoleSale. docs/design/reliability.md has all cases.
+// of them; see position.reserved. docs/design/reliability.md has all cases.
 //
 // # Remainders
 //

@@ -9,7 +9,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// answerTime is how long after its deadline a pending order counts as unanswered. Its node may have failed.
+// answerTime is how long after its deadline a pending order counts as unanswered, and how long giving it up usually takes.
 const answerTime = 5 * exchange.Second
 
 // Doubt describes an order that the exchange does not have but may still accept, with what to do about it. It returns "" for other
@@ -19,13 +19,11 @@ func Doubt(o *strategy.Order, now exchange.Micros) string {
 	switch {
 	case isPairedStop(o): // its limit order stands for both
 		return ""
-	case isGivenUpEarly(o, now):
-		return fmt.Sprintf("%s has no answer, and was replaced. The strategy buys nothing until %s.", name, Clock(o.GiveUpTime()))
 	case canAppear(o, now):
 		return fmt.Sprintf("%s is not at the exchange, and was given up. There is nothing to cancel. Hedgehog looks for it until %s.", name, Clock(o.SendBy+missingFor))
 	case !isUnknown(o) && (o.State != strategy.Pending || now < o.SendBy+answerTime):
 		return ""
-	case now < o.GiveUpTime():
+	case now < o.GiveUpTime()+answerTime:
 		return fmt.Sprintf("%s has no answer, and may still arrive. There is nothing to cancel yet: wait until %s.", name, Clock(o.GiveUpTime()))
 	default:
 		return name + " has no answer, and no node has been able to ask the exchange for it. Look for it there, and at 'hedgehog status'."

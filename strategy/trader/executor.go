@@ -31,7 +31,6 @@ type executor struct {
 	calls      calls
 	balance    balanceReads
 	others     otherStops
-	lateUntil  exchange.Micros // until then, a sale that was given up early could meet the coins of a new purchase
 
 	backoff     backoff
 	blockers    Blockers
@@ -55,7 +54,7 @@ func (x *executor) transition(o *strategy.Order, to strategy.OrderState) {
 		o.Canceling = false
 		x.calls.end(o.ClientID)
 	}
-	if to == strategy.Missing || isSettled(o) && x.now < x.lateUntil {
+	if x.ledger.state.LateUntil != 0 {
 		x.updateLateUntil()
 	}
 	if to == strategy.Closed {
@@ -65,8 +64,10 @@ func (x *executor) transition(o *strategy.Order, to strategy.OrderState) {
 
 func canTransition(from, to strategy.OrderState) bool {
 	switch from {
-	case strategy.Pending, strategy.Unknown, strategy.Missing:
+	case strategy.Pending, strategy.Unknown:
 		return to != strategy.Pending
+	case strategy.Missing:
+		return to != strategy.Pending && to != strategy.Void
 	case strategy.Open:
 		return to == strategy.Open || to == strategy.Closed || to == strategy.Missing
 	default:
@@ -94,8 +95,10 @@ func (x *executor) mayBuy() bool {
 	return x.settings.MayBuy(x.conditions) && x.now >= x.pausedUntil()
 }
 
-// pausedUntil returns when the book may buy again after an exit, or after a sale that it has given up early.
-func (x *executor) pausedUntil() exchange.Micros { return max(x.ledger.state.PausedUntil, x.lateUntil) }
+// pausedUntil returns when the book may buy again after an exit, or after a sale that may arrive late.
+func (x *executor) pausedUntil() exchange.Micros {
+	return max(x.ledger.state.PausedUntil, x.ledger.state.LateUntil)
+}
 
 // add creates a pending order, if the budget and the exchange's filters allow it. It is sent after the next commit.
 // r.Side is its intent. add changes r. replaced is the order that the same request cancels first, or nil.
@@ -230,7 +233,7 @@ func (x *executor) dispatch(now exchange.Micros) exchange.Micros {
 	nextCall := x.calls.start(now, func(kind ActionKind, clientID string) {
 		_, o := x.ledger.positions.find(clientID)
 		a := x.act(kind)
-		if a.Ref = refOf(o); o.Status == "" {
+		if a.Ref = refOf(o); inFlight(o) {
 			a.SendBy = o.SendBy
 		}
 	})

@@ -37,6 +37,9 @@ func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended 
 	}
 	switch {
 	case o.Cancels != "" && errors.Is(err, exchange.ErrOrderRejected): // two requests show which part fails
+		if !x.retryOrders && o.Role() == strategy.RoleStrategy {
+			x.refusal = err // a manual order is not repeated
+		}
 		if p.irreplaceable = o.Cancels; p.order(o.Cancels).Live() {
 			x.calls.request(Query, o.Cancels, x.now)
 		}
@@ -153,7 +156,7 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 
 // accepted handles an order that is open at the exchange.
 func (x *executor) accepted(p *position, o *strategy.Order) {
-	superseded := o.State == strategy.Missing && p.hasLaterAttempt(o) && !isStandby(o)
+	superseded := o.State == strategy.Missing && p.Last(o.Intent(), o.Leg) != o && !isStandby(o)
 	if op := ordering(p.Lot, o.Intent()); o.State != strategy.Open {
 		x.transition(o, strategy.Open)
 		if !o.Type.HasStopPrice() || !x.backoff.waits(op, x.now) { // a stop that was put back rests until the sale's retry
@@ -168,6 +171,7 @@ func (x *executor) accepted(p *position, o *strategy.Order) {
 		}
 	}
 	x.calls.end(o.ClientID, Query, Fills)
+	superseded = superseded || o.Sole && p.Held.LessThan(p.onOrder(nil))
 	switch {
 	case o.Canceling, p.End != 0, superseded: // a late order is no longer needed
 		o.Canceling = true
@@ -211,7 +215,7 @@ func (x *executor) close(p *position, o *strategy.Order) {
 
 // void ends an order that was certainly not accepted, and the other order of its OCO.
 func (x *executor) void(p *position, o *strategy.Order) {
-	if other := p.order(o.Pair); other != nil && other.Status == "" && !isSettled(other) {
+	if other := p.order(o.Pair); other != nil && inFlight(other) {
 		x.transition(other, strategy.Void)
 	}
 	x.end(p, o, strategy.Void)
@@ -239,10 +243,10 @@ func (x *executor) cancelFailed(c *call, err error) {
 func (x *executor) queryFailed(p *position, o *strategy.Order, c *call, err error) (ended bool) {
 	notFound, delisted := errors.Is(err, exchange.ErrUnknownOrder), x.isDelisted(err)
 	switch {
-	case errors.Is(err, ErrNeverSent) && o.Status == "":
+	case errors.Is(err, ErrNeverSent) && inFlight(o):
 		x.void(p, o)
 		return true
-	case o.State == strategy.Missing && notFound && !delisted && !isGivenUpEarly(o, x.now):
+	case o.State == strategy.Missing && notFound && !delisted:
 		x.calls.end(o.ClientID) // until Reconcile asks again
 	case delisted || c.queryFailed(x.now, o, notFound):
 		x.end(p, o, strategy.Missing)
@@ -251,7 +255,7 @@ func (x *executor) queryFailed(p *position, o *strategy.Order, c *call, err erro
 		x.unanswered(p, o)
 		return !o.Live()
 	case notFound:
-		x.askWhetherAlone(o, c)
+		x.askWhetherSole(o, c)
 	}
 	return false
 }

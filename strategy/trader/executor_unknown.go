@@ -9,7 +9,7 @@ import (
 )
 
 // The exchange can accept an order until a minute after its deadline; see strategy.Order.GiveUpTime. This file has the cases in which
-// an unknown order ends earlier, because it cannot be accepted or can do no harm.
+// the book need not wait that long, because the order cannot be accepted or can do no harm.
 
 // ErrNeverSent is the outcome of a Query if the trader that has created the order knows that the exchange has not accepted it.
 var ErrNeverSent = errors.New("the order was never sent")
@@ -20,14 +20,13 @@ func (x *executor) resume() {
 	for p := range x.ledger.positions.all {
 		for i := range p.Orders {
 			switch o := &p.Orders[i]; {
-			case inFlight(o), isGivenUpEarly(o, x.now):
+			case inFlight(o):
 				x.calls.request(Query, o.ClientID, x.now)
 			case o.State == strategy.Open && o.Canceling:
 				x.calls.request(Cancel, o.ClientID, x.now)
 			}
 		}
 	}
-	x.updateLateUntil()
 }
 
 // unanswered makes a pending order unknown, and queries it until its outcome is known. The position's next sale can follow at once,
@@ -35,7 +34,7 @@ func (x *executor) resume() {
 func (x *executor) unanswered(p *position, o *strategy.Order) {
 	earlier := 0
 	for i := range p.Orders {
-		if k := &p.Orders[i]; !k.Opens() && !isPairedStop(k) && (isUnknown(k) || isGivenUpEarly(k, x.now)) {
+		if k := &p.Orders[i]; !k.Opens() && !isPairedStop(k) && isUnknown(k) {
 			earlier++
 		}
 	}
@@ -86,14 +85,15 @@ func (x *executor) voidRivals(p *position) {
 	}
 }
 
-// soleSale returns an unknown sale of all the coins that the book has, if its deadline has passed and no other order is live.
+// soleSale returns an unknown sale of all the coins that the book has, if its deadline has passed, it is not marked as sole yet, and no
+// other order can change what the book holds.
 func (x *executor) soleSale() (*position, *strategy.Order) {
 	positions := &x.ledger.positions
 	if len(positions.open) != 1 || x.perpetual || x.tick == 0 {
 		return nil, nil
 	}
 	p := positions.open[0]
-	at := slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Live() })
+	at := slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Live() && !o.Sole })
 	if at < 0 {
 		return nil, nil
 	}
@@ -103,7 +103,7 @@ func (x *executor) soleSale() (*position, *strategy.Order) {
 	}
 	for other := range positions.all {
 		if other.has(func(o *strategy.Order) bool {
-			if o == sale || o.Pair == sale.ClientID {
+			if o == sale || o.Pair == sale.ClientID || o.Sole && o.Live() {
 				return !isUnknown(o)
 			}
 			return o.Live() || o.Opens() && canAppear(o, x.now)
@@ -114,41 +114,43 @@ func (x *executor) soleSale() (*position, *strategy.Order) {
 	return p, sale
 }
 
-// askWhetherAlone reads the balance for giveUpSoleSale after a query has not found o. Each read causes another query, so there is one.
-func (x *executor) askWhetherAlone(o *strategy.Order, c *call) {
+// askWhetherSole reads the balance for markSole after a query has not found o. Each read causes another query, so there is only one.
+func (x *executor) askWhetherSole(o *strategy.Order, c *call) {
 	if _, sale := x.soleSale(); sale == o && c.asked >= o.SendBy && !c.absent {
 		c.absent = true
 		x.balance.request(x.now, true)
 	}
 }
 
-// giveUpSoleSale gives up an unknown sale early if the account has exactly its coins. The exchange can then execute that order or its
-// successor, but not both. It returns the order, or nil.
-func (x *executor) giveUpSoleSale(coins *Coins) (*position, *strategy.Order) {
+// markSole sets Order.Sole of an unknown sale if the account has exactly its coins.
+func (x *executor) markSole(coins *Coins) {
 	p, o := x.soleSale()
 	if o == nil || !coins.Alone || !x.calls.of(o.ClientID).absent {
-		return nil, nil
+		return
 	}
 	if others := coins.Free.Sub(o.OriginalQuantity); others.IsNegative() || x.sellable(others) || x.sellable(coins.Missing.Abs()) {
-		return nil, nil
+		return
 	}
-	for _, k := range [...]*strategy.Order{o, p.order(o.Pair)} {
-		if k != nil {
-			x.end(p, k, strategy.Missing)
-			x.calls.request(Query, k.ClientID, x.now+firstDelay)
-		}
+	if o.Sole = true; o.Pair != "" {
+		p.order(o.Pair).Sole = true
 	}
-	return p, o
+	x.ledger.save(p)
+	x.updateLateUntil()
 }
 
-// updateLateUntil is called when an order is given up or ends. One that has appeared late counts until it is cancelled.
+// updateLateUntil sets BookState.LateUntil. If a sole order has been executed, its successors are the ones that could sell new coins.
 func (x *executor) updateLateUntil() {
-	x.lateUntil = 0
+	var until exchange.Micros
 	for p := range x.ledger.positions.all {
 		for i := range p.Orders {
-			if o := &p.Orders[i]; isGivenUpEarly(o, x.now) || isLiveSale(o) && p.End != 0 {
-				x.lateUntil = max(x.lateUntil, o.GiveUpTime())
+			o := &p.Orders[i]
+			competes := func(k *strategy.Order) bool {
+				return k.Sole && k.State != strategy.Void && (k == o || inFlight(o) && o.SendBy < k.GiveUpTime())
+			}
+			if isLiveSale(o) && x.now < o.GiveUpTime() && p.has(competes) {
+				until = max(until, o.GiveUpTime())
 			}
 		}
 	}
+	x.ledger.setLateUntil(until)
 }

@@ -102,6 +102,12 @@ func (l *ledger) setProgress(progress strategy.Progress) {
 	}
 }
 
+func (l *ledger) setLateUntil(until exchange.Micros) {
+	if until != l.state.LateUntil {
+		l.state.LateUntil, l.changed = until, true
+	}
+}
+
 // addReceipt records a request, and drops the oldest receipt if there are too many.
 func (l *ledger) addReceipt(r strategy.Receipt) {
 	kept := l.state.Receipts[max(0, len(l.state.Receipts)+1-strategy.MaxReceipts):]

@@ -32,11 +32,6 @@ func isLiveStop(o *strategy.Order) bool   { return o.Live() && o.Type.HasStopPri
 func isPlainStop(o *strategy.Order) bool  { return isLiveStop(o) && o.Pair == "" }
 func isPairedStop(o *strategy.Order) bool { return o.Pair != "" && o.Type.HasStopPrice() }
 
-// isGivenUpEarly reports whether o is a sale that the book no longer waits for, although its minute has not ended.
-func isGivenUpEarly(o *strategy.Order, now exchange.Micros) bool {
-	return o.State == strategy.Missing && !o.Opens() && o.Status == "" && now < o.GiveUpTime()
-}
-
 func isMarketSale(o *strategy.Order) bool {
 	return !o.Opens() && o.Type == exchange.Market
 }

@@ -149,7 +149,7 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	if isEmpty(&r) || (last != nil || p.has(isUnknown)) && tooSmall(&r, symbol, pl.price) {
 		return
 	}
-	if locking != nil && !pl.sellsInPlaceOf(p, t, locking) {
+	if locking != nil && (r.Type != exchange.Market || locking != pl.replaceable(p)) {
 		pl.explainOrder(p, t)
 		pl.unlock(p, t, &r)
 		return

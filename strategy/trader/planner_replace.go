@@ -29,12 +29,6 @@ func (pl *planner) replaceable(p *position) (found *strategy.Order) {
 	return found
 }
 
-// sellsInPlaceOf reports whether the order for a target replaces the resting exit that locks its coins. A manual order does not, since
-// its user waits for the outcome of one attempt.
-func (pl *planner) sellsInPlaceOf(p *position, t *strategy.TargetOrder, locking *strategy.Order) bool {
-	return t.Price.IsZero() && (pl.retryOrders || t.Leg == strategy.ExitLeg) && pl.replaceable(p) == locking
-}
-
 // movesInPlace reports whether a wanted stop order replaces the live one. An OCO cannot be placed that way.
 func (pl *planner) movesInPlace(p *position, want *restingOrder) bool {
 	if want.live == nil || want.live != pl.replaceable(p) || !isPlainStop(want.live) || want.hasLimit || !want.hasStop {

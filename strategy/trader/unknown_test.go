@@ -133,7 +133,7 @@ func TestRejectedReplacementIsFollowedByTwoRequests(t *testing.T) {
 	d.wantSent("0-0-s0-2 100")
 }
 
-func TestSaleOfEverythingIsGivenUpEarlyOnlyWithoutOtherCoins(t *testing.T) {
+func TestSaleOfEverythingIsRepeatedOnlyWithoutOtherCoins(t *testing.T) {
 	for name, tt := range map[string]struct {
 		coins trader.Coins
 		want  []string
@@ -160,7 +160,10 @@ func TestSaleOfEverythingIsGivenUpEarlyOnlyWithoutOtherCoins(t *testing.T) {
 			}
 			d.accepted("0-0-s2t-2")
 			d.task(exchange.Buy, "-150")
-			d.wantSent()
+			if d.wantSent(); d.step().LateUntil != d.orders[stopID].Deadline+exchange.Minute {
+				t.Error("the log does not learn how long other books must wait")
+			}
+			d.Committed(d.now)
 			d.QueryFailed(d.now, d.id(stopID), trader.ErrNeverSent)
 			d.wantSent("0-0-b1-1 0")
 		})

@@ -208,7 +208,7 @@ func (h *halted) write(w io.Writer, zone *time.Location) {
 	if len(h.Open) == 0 {
 		return
 	}
-	fmt.Fprintln(w, "\nThese buy orders may still be filled. The cluster keeps trying to cancel them:")
+	fmt.Fprintln(w, "\nThese buy orders may still be filled. The cluster cancels them as soon as it can:")
 	command.Row(w, "SYMBOL", "ORDER", "QUANTITY", "PRICE", "STATE")
 	for i := range h.Open {
 		o := &h.Open[i]
