@@ -207,3 +207,27 @@ func TestFeesHaveAValueOnlyIfAllPricesAreKnown(t *testing.T) {
 		t.Errorf("value %s without a price of OKB, want none", got)
 	}
 }
+
+func TestNoBookBuysWhileAnotherOnesSaleCanArriveLate(t *testing.T) {
+	l, other := newLedger(strategy.AssetLimits{}), strategy.BookState{Book: "other", Totals: strategy.Totals{Asset: "USDT"}}
+	report := func(until exchange.Micros) {
+		step := strategy.Step{BookState: other, Time: l.now}
+		step.LateUntil = until
+		l.rules.Apply(&step, &other, &step.Totals, &l.symbol, l.assets)
+		other = step.BookState
+	}
+	want := func(kind, when string) {
+		t.Helper()
+		if got := risk.Kind(l.buy("1", "10")); got != kind {
+			t.Errorf("%s, the refusal is %q, want %q", when, got, kind)
+		}
+	}
+	report(l.now + minute)
+	want(risk.LateSale, "within the minute")
+	want(risk.LateSale, "after a step of the buyer")
+	l.now += minute
+	want("", "after the minute")
+	report(l.now + minute)
+	report(0)
+	want("", "once the sale is void")
+}

@@ -18,6 +18,7 @@ type feed struct {
 	traded  exchange.Micros // the time of the latest trade that was not late
 	quoted  exchange.Micros // the time of the latest quote with a new price
 
+	inherited bool            // no trade has arrived since SetPrice, whose price can be seconds old
 	confirmed exchange.Micros // the time of the latest quote
 	missed    exchange.Micros // the time of the latest trade that only a quote has shown
 	expired   exchange.Micros // when candles were last discarded for lack of trades
@@ -86,7 +87,7 @@ func (b *Book) Trade(now exchange.Micros, t exchange.Trade) {
 // handleTrade shows a trade to the exits, and then to the strategy. It reports false if the trade was skipped; otherwise, call finish.
 func (b *Book) handleTrade(now exchange.Micros, t exchange.Trade) bool {
 	previous := b.tick
-	b.in.TradeID, b.tick, b.feed.arrived = t.ID, t.Price, now
+	b.in.TradeID, b.tick, b.feed.arrived, b.feed.inherited = t.ID, t.Price, now, false
 	if t.Time < b.feed.quoted && b.feed.quoted-t.Time <= exchange.MaxStreamDelay {
 		// Exits keep the newer quote. To a trailing stop that it has raised, the late trade would look like a fall.
 		b.now = now
@@ -143,7 +144,7 @@ func (b *Book) SetPrice(now, at exchange.Micros, price exchange.Units) {
 	if b.tick != 0 {
 		return
 	}
-	b.now, b.tick, b.feed.arrived, b.feed.traded = now, price, at, now
+	b.now, b.tick, b.feed.arrived, b.feed.traded, b.feed.inherited = now, price, at, now, true
 	b.planner.checkExits()
 	if b.followTasks || len(b.ledger.positions.open) > 0 { // a quiet symbol must hold up neither its basket nor a sale
 		b.decide(strategy.Timer)

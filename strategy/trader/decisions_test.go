@@ -195,3 +195,19 @@ func TestRunningTrailingStopOutlastsALaterStartAtAProfit(t *testing.T) {
 		t.Errorf("exit %q, want the trailing stop", h.Positions()[0].Exit)
 	}
 }
+
+// The node's latest price can be older than a high that the exchange's candles show.
+func TestPriceFromBeforeAMissedHighIsNoFall(t *testing.T) {
+	h := driveHolder(t, strategy.Exits{TrailingStop: amount("0.05")})
+	d := h.succeed(script(func(*strategy.Input) []strategy.TargetOrder { return nil }))
+	p := d.Positions()[0]
+	old, high := p.High, []trader.High{{Time: d.now, Price: p.High.Mul(amount("1.1"))}}
+	d.SetPrice(d.now, d.now-second, exchange.MustParseUnits(old.String()))
+	if d.RaiseHighs(d.now, d.now, high) || p.Exit != "" {
+		t.Fatalf("the high %s counts beside the older price %s; exit %q", high[0].Price, old, p.Exit)
+	}
+	d.Quote(d.now+5*second, d.now+5*second, exchange.MustParseUnits(old.String()))
+	if !d.RaiseHighs(d.now+5*second, d.now, high) || p.Exit != strategy.ExitTrailingStop {
+		t.Errorf("exit %q after the price was confirmed, want the trailing stop", p.Exit)
+	}
+}
