@@ -104,7 +104,7 @@ func (r *Refusal) sentence(v ClusterVersion) string {
 		}
 		return fmt.Sprintf("the last price of %s is %s old and the limit is %s", r.Symbol, Duration(r.Age), Duration(r.MaxAge))
 	case RefusedLateSale:
-		return fmt.Sprintf("a sell order of %s has no answer, and could sell the new coins: nothing is bought for %d s", r.Symbol, r.Age/time.Second+1)
+		return fmt.Sprintf("a sell order of %s has no answer, and could sell the new coins: purchases wait up to a minute", r.Symbol)
 	case RefusedDistance:
 		return fmt.Sprintf("the order's price of %s is too far from the last price of %s: the limit is %s %%", r.Price, r.LastPrice, r.Limit.Shift(2))
 	case RefusedPositions:

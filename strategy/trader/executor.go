@@ -265,7 +265,9 @@ func (x *executor) send(p *position, o *strategy.Order) (ended bool) {
 		x.backoff.reset(op)
 		x.backoff.delay(op, x.now+firstDelay)
 	case o.Refused != nil:
-		x.fail(op, o.Refused)
+		if x.fail(op, o.Refused); o.Refused.Kind == strategy.RefusedLateSale {
+			x.backoff.shorten(op, x.now+exchange.Micros(o.Refused.Age.Microseconds()))
+		}
 		x.underfunded = x.underfunded || o.Refused.Kind == strategy.RefusedHeldCoins && x.retryOrders
 	case o.Canceling, x.now >= o.SendBy, o.Opens() && !x.mayBuy(), o.Cancels != "" && !p.order(o.Cancels).Live():
 	default:
