@@ -3,6 +3,7 @@ package app
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"strings"
 
@@ -10,7 +11,11 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/exports"
 	"hedgehog/storage/replicated"
+	"hedgehog/storage/sqlite"
 )
+
+// ErrExportsBusy is returned by Export while the node sends as many as it can.
+var ErrExportsBusy = fmt.Errorf("the node is sending %d other exports: wait for one to end, or ask another node", sqlite.MaxDownloads)
 
 // ExportFile describes the file of an export.
 type ExportFile struct {
@@ -19,7 +24,7 @@ type ExportFile struct {
 }
 
 // Export fetches the rows, and writes them to the writer that open returns. After an error, the file is truncated.
-// Exports run one at a time, since each can hold a database connection for as long as its client takes.
+// Each export can hold a database connection for as long as its client takes, so their number is limited.
 func (mk *Market) Export(ctx context.Context, q api.ExportQuery, open func(ExportFile) io.Writer) (err error) {
 	q.Format = cmp.Or(q.Format, string(export.CSV))
 	if err := exports.Check(q); err != nil {
@@ -35,8 +40,8 @@ func (mk *Market) Export(ctx context.Context, q api.ExportQuery, open func(Expor
 		return api.WithGaps(&requestError{replicated.ErrConflict, "the export may be incomplete: try again later, or add allow_gaps=true"}, file.Gaps)
 	}
 	file.Name, file.ContentType = exportName(q, len(file.Gaps) > 0)
-	if err := mk.exporting.Acquire(ctx, 1); err != nil {
-		return err
+	if !mk.exporting.TryAcquire(1) {
+		return ErrExportsBusy
 	}
 	defer mk.exporting.Release(1)
 	format := export.Format(q.Format)

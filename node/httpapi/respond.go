@@ -23,6 +23,7 @@ import (
 	"hedgehog/node/trading"
 	"hedgehog/node/worker"
 	"hedgehog/storage/replicated"
+	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 )
 
@@ -73,7 +74,7 @@ var statuses = []struct {
 	{http.StatusUnauthorized, []error{access.ErrUnknownToken}},
 	{http.StatusForbidden, []error{member.ErrForbidden}},
 	{http.StatusTooManyRequests, []error{access.ErrTooManyTries}},
-	{http.StatusServiceUnavailable, []error{app.ErrUnknownOutcome, app.ErrExchange}},
+	{http.StatusServiceUnavailable, []error{app.ErrUnknownOutcome, app.ErrExchange, sqlite.ErrBusy, app.ErrExportsBusy}},
 	{http.StatusBadRequest, []error{app.ErrInvalid, app.ErrSettings, replicated.ErrInvalid, replicated.ErrNewerPeer, imports.ErrInvalid, start.ErrInvalid}},
 	{http.StatusConflict, []error{replicated.ErrConflict, replicated.ErrOlderPeer, trading.ErrNoTrader, backtests.ErrNoReport, imports.ErrBusy}},
 	{http.StatusMisdirectedRequest, []error{cluster.ErrNotLeader, consensus.ErrNotLeader, cluster.ErrUnknownMember}},
@@ -110,6 +111,9 @@ func (srv *Server) writeError(w http.ResponseWriter, r *http.Request, err error)
 	status := statusOf(err)
 	if status == http.StatusInternalServerError {
 		srv.log.Error("request failed", "method", r.Method, "path", r.URL.Path, "error", err)
+	}
+	if errors.Is(err, sqlite.ErrBusy) || errors.Is(err, app.ErrExportsBusy) {
+		w.Header().Set("Retry-After", "5")
 	}
 	if status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", `Bearer realm="hedgehog"`)

@@ -17,14 +17,14 @@ func (f *File) Prepared(t *testing.T) (writer, reader int) {
 		defer p.release(c)
 		return len(c.prepared)
 	}
-	return prepared(f.writer), prepared(f.reader)
+	return prepared(f.writer), prepared(f.reader[Own])
 }
 
 // PagesRead returns how often the queries have needed a page of the database since the last call. None may be running.
 func (f *File) PagesRead(t *testing.T) (pages int) {
 	t.Helper()
-	for range len(f.reader.idle) {
-		c := <-f.reader.idle
+	for range len(f.reader[Own].idle) {
+		c := <-f.reader[Own].idle
 		for _, counter := range []sqlite.DBStatusOp{sqlite.DBStatusCacheHit, sqlite.DBStatusCacheMiss} {
 			err := c.conn.Raw(func(conn any) error {
 				n, _, err := conn.(sqlite.DBStatus).Status(counter, true)
@@ -35,7 +35,7 @@ func (f *File) PagesRead(t *testing.T) (pages int) {
 				t.Fatal(err)
 			}
 		}
-		f.reader.release(c)
+		f.reader[Own].release(c)
 	}
 	return pages
 }

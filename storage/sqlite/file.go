@@ -9,10 +9,7 @@ import (
 	"path/filepath"
 )
 
-// maxReaders is the maximum number of concurrent queries; further ones wait.
-const maxReaders = 4
-
-// File is an open database file. Its queries run on the connections for reading. It is safe for
+// File is an open database file. Its queries run on the connections for reading of their Lane. It is safe for
 // concurrent use. Close must not be called before all other methods have returned.
 type File struct {
 	Querier
@@ -20,7 +17,7 @@ type File struct {
 	lock    *fileLock // nil when opened by OpenReadOnly
 	version int64     // of the schema
 	writer  *pool     // one connection; nil when opened by OpenReadOnly
-	reader  *pool     // up to maxReaders connections, which cannot write
+	reader  *readers
 	writes  writeStats
 }
 
@@ -50,7 +47,7 @@ func openWith(path string, open func(*File) error) (*File, error) {
 		return nil, fmt.Errorf("open database: %w", err)
 	}
 	f := &File{path: path}
-	if f.reader, err = newPool(path, maxReaders, "query_only(1)"); err == nil {
+	if f.reader, err = newReaders(path); err == nil {
 		f.Querier = f.reader
 		err = open(f)
 	}
@@ -96,7 +93,7 @@ func (f *File) openToRead(ctx context.Context) (err error) {
 	if !initialized {
 		return fmt.Errorf("%w: it is empty", ErrOlderVersion)
 	}
-	f.version, err = currentVersion(ctx, f.reader.db)
+	f.version, err = currentVersion(ctx, f.reader[Own].db)
 	return err
 }
 

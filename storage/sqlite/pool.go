@@ -6,13 +6,15 @@ import (
 	"database/sql/driver"
 	"errors"
 	"net/url"
+	"time"
 )
 
 // pool holds up to a fixed number of connections and opens them on demand.
 type pool struct {
-	db   *sql.DB
-	idle chan *connection
-	open chan struct{} // holds one element for each open connection
+	db    *sql.DB
+	idle  chan *connection
+	open  chan struct{} // holds one element for each open connection
+	queue chan struct{} // holds one element for each query that waits; nil: any number may wait, for any time
 }
 
 // newPool returns a pool of up to size connections, which run the given pragmas when they
@@ -42,7 +44,19 @@ func (p *pool) acquire(ctx context.Context) (*connection, error) {
 		return c, nil
 	default:
 	}
+	var expired <-chan time.Time
+	if p.queue != nil {
+		select {
+		case p.queue <- struct{}{}:
+			defer func() { <-p.queue }()
+			expired = time.After(maxWait)
+		default:
+			return nil, ErrBusy
+		}
+	}
 	select {
+	case <-expired:
+		return nil, ErrBusy
 	case c := <-p.idle:
 		return c, nil
 	case p.open <- struct{}{}:

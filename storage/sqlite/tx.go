@@ -79,11 +79,12 @@ func (tx Tx) EachRaw(ctx context.Context, visit func(row []driver.Value) error, 
 // View runs do in a read transaction. All queries of do see the database as it was at the
 // first of them.
 func (f *File) View(ctx context.Context, do func(Querier) error) error {
-	c, err := f.reader.acquire(ctx)
+	p := f.reader.of(ctx)
+	c, err := p.acquire(ctx)
 	if err != nil {
 		return Classify(err)
 	}
-	defer f.reader.release(c)
+	defer p.release(c)
 	return Classify(c.transaction(ctx, "BEGIN", func() error { return do(c) }))
 }
 
@@ -96,11 +97,12 @@ type ReadTx struct {
 
 // BeginRead begins a transaction like that of View. The caller must end it.
 func (f *File) BeginRead(ctx context.Context) (*ReadTx, error) {
-	c, err := f.reader.acquire(ctx)
+	p := f.reader.of(ctx)
+	c, err := p.acquire(ctx)
 	if err != nil {
 		return nil, Classify(err)
 	}
-	tx := &ReadTx{Querier: c, pool: f.reader, conn: c}
+	tx := &ReadTx{Querier: c, pool: p, conn: c}
 	if _, err := c.Exec(ctx, "BEGIN"); err != nil {
 		tx.End()
 		return nil, Classify(err)

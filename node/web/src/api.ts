@@ -139,8 +139,10 @@ export const openPositions = () => call<Position[]>("GET", "/positions").then(da
 export const unansweredPositions = () => call<Position[]>("GET", "/positions?unanswered=true").then(data);
 export const closedPositions = (limit: number) => call<Position[]>("GET", `/positions${query({ closed: true, limit })}`).then(data);
 export const tradingEvents = (limit: number) => call<TradingEvent[]>("GET", `/trading/events${query({ limit })}`).then(data);
-export const positionFills = (limit: number, search = "") => call<PositionFill[]>("GET", `/positions/fills${query({ limit, search })}`).then(data);
-export const auditLog = (limit: number, search: string, kind: string) => call<AuditEntry[]>("GET", `/audit${query({ limit, search, kind })}`).then(data);
+export const positionFills = (limit: number, search = "", signal: AbortSignal | null = null) =>
+  call<PositionFill[]>("GET", `/positions/fills${query({ limit, search })}`, undefined, signal).then(data);
+export const auditLog = (limit: number, search: string, kind: string, signal: AbortSignal | null = null) =>
+  call<AuditEntry[]>("GET", `/audit${query({ limit, search, kind })}`, undefined, signal).then(data);
 export const trades = (symbol: string, limit: number) => call<TradeEvent[]>("GET", "/trades" + query({ symbol, limit }));
 export const candles = (symbol: string, minutes: number, limit: number) =>
   call<Candle[]>("GET", "/candles" + query({ symbol, minutes, limit }));

@@ -16,7 +16,7 @@ const rows = 200;
 /** The time after the last key until a search starts, in milliseconds. */
 const typingPause = 250;
 
-async function load(kind: Kind, search: string) {
+async function load(kind: Kind, search: string, signal: AbortSignal) {
   let problem = "";
   const failed = (error: Error) => {
     problem = error.message;
@@ -25,8 +25,8 @@ async function load(kind: Kind, search: string) {
   // Signals would hide the other changes.
   const auditKinds = kind === "changes" && !search ? "settings,safety,orders,cluster,access" : "";
   const [fills, changes] = await Promise.all([
-    kind === "all" || kind === "orders" ? api.positionFills(rows, search).catch(failed) : [],
-    kind === "all" || kind === "changes" ? api.auditLog(rows, search, auditKinds).catch(failed) : [],
+    kind === "all" || kind === "orders" ? api.positionFills(rows, search, signal).catch(failed) : [],
+    kind === "all" || kind === "changes" ? api.auditLog(rows, search, auditKinds, signal).catch(failed) : [],
   ]);
   return { fills, changes, problem };
 }
@@ -39,7 +39,7 @@ export function ActivityView() {
     const timer = setTimeout(() => setSearch(typed.trim()), typingPause);
     return () => clearTimeout(timer);
   }, [typed]);
-  const stored = useMemo(() => polled(() => load(kind, search)), [kind, search]).value;
+  const stored = useMemo(() => polled((signal) => load(kind, search, signal)), [kind, search]).value;
   const unrecorded = (trading.value ?? []).filter((e) => !isRecorded(e, stored?.changes ?? []));
   const isShown = (e: Entry) => (kind === "all" || e.kind === kind) && (e.kind !== "cluster" || matches(e, search));
   const found =

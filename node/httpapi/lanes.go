@@ -1,0 +1,40 @@
+package httpapi
+
+import (
+	"net/http"
+	"strings"
+
+	"hedgehog/node/access"
+	"hedgehog/storage/sqlite"
+)
+
+// lanes has the endpoints whose lane does not follow from their role; see laneOf.
+var lanes = map[string]sqlite.Lane{
+	"POST /api/v1/halt":  sqlite.Own,
+	"GET /api/v1/export": sqlite.Downloads,
+
+	"GET /api/v1/status": sqlite.Lookups, "GET /api/v1/overview": sqlite.Lookups, "GET /api/v1/account": sqlite.Lookups,
+	"GET /api/v1/balances": sqlite.Lookups, "GET /api/v1/positions": sqlite.Lookups, "GET /api/v1/profit": sqlite.Lookups,
+	"GET /api/v1/symbols": sqlite.Lookups, "GET /api/v1/symbols/{symbol}": sqlite.Lookups, "GET /api/v1/baskets": sqlite.Lookups,
+	"GET /api/v1/why": sqlite.Lookups, "GET /api/v1/cluster": sqlite.Lookups, "GET /api/v1/cluster/symbols": sqlite.Lookups,
+	"GET /api/v1/live": sqlite.Lookups, "GET /api/v1/watch": sqlite.Lookups, "GET /metrics": sqlite.Lookups, "GET /readyz": sqlite.Lookups,
+}
+
+// laneOf returns the database connections that a user's request gets. A new read counts as a search until lanes says otherwise.
+func laneOf(e endpoint) sqlite.Lane {
+	if lane, listed := lanes[e.pattern]; listed {
+		return lane
+	}
+	if e.role == access.Read || strings.HasPrefix(e.pattern, http.MethodGet) {
+		return sqlite.Searches
+	}
+	return sqlite.Changes
+}
+
+// inLane returns the handler of an endpoint for users' requests, which never take the connections that trading needs.
+func inLane(e endpoint) handler {
+	lane := laneOf(e)
+	return func(w http.ResponseWriter, r *http.Request) error {
+		return e.handle(w, r.WithContext(sqlite.InLane(r.Context(), lane)))
+	}
+}

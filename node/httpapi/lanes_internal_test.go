@@ -1,0 +1,41 @@
+package httpapi
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"testing"
+
+	"hedgehog/node/access"
+	"hedgehog/storage/sqlite"
+)
+
+func TestOnlyAHaltSharesConnectionsWithTrading(t *testing.T) {
+	endpoints := new(Server).endpoints()
+	for _, e := range endpoints {
+		var lane sqlite.Lane
+		e.handle = func(_ http.ResponseWriter, r *http.Request) error {
+			lane = sqlite.LaneOf(r.Context())
+			return nil
+		}
+		_ = inLane(e)(nil, httptest.NewRequest(http.MethodGet, "/", nil))
+		if (lane == sqlite.Own) != (e.pattern == "POST /api/v1/halt") || lane == sqlite.Changes && e.role == access.Read {
+			t.Errorf("%s for the role %s is in lane %d", e.pattern, e.role, lane)
+		}
+	}
+	for pattern := range lanes {
+		if !slices.ContainsFunc(endpoints, func(e endpoint) bool { return e.pattern == pattern }) {
+			t.Errorf("%s has a lane, but is no endpoint", pattern)
+		}
+	}
+}
+
+func TestBusyNodeSaysWhenToTryAgain(t *testing.T) {
+	srv, answer := &Server{log: slog.New(slog.DiscardHandler)}, httptest.NewRecorder()
+	srv.writeError(answer, httptest.NewRequest(http.MethodGet, "/", nil), fmt.Errorf("read the audit log: %w", sqlite.ErrBusy))
+	if answer.Code != http.StatusServiceUnavailable || answer.Header().Get("Retry-After") == "" {
+		t.Errorf("status %d with %v, want 503 and Retry-After", answer.Code, answer.Header())
+	}
+}
