@@ -20,8 +20,10 @@ type Session struct {
 	Tokens    bool            `json:"tokens"` // whether tokens exist, so that callers need one
 	Node      string          `json:"node"`
 	Version   string          `json:"version"`
-	// The id of the node's cluster, empty until it has one. Callers can compare it before they send a token.
+	// The id of the node's cluster, empty until it has one. It is public, so it does not prove that the answer is from a node.
 	ClusterID string `json:"cluster_id,omitempty"`
+	// The answer to the header Hedgehog-Challenge, with which commands check that the node knows their token before they send it.
+	Proof string `json:"proof,omitempty"`
 }
 
 // Login starts a session: POST /session. The response sets the session cookie. DELETE /session ends the session.
@@ -54,6 +56,9 @@ type MadeToken struct {
 // SetToken sets the token that the client sends with every request. It must be called
 // before the first request.
 func (c *Client) SetToken(token access.Secret) { c.token = token }
+
+// HasToken reports whether the client has a token.
+func (c *Client) HasToken() bool { return c.token != "" }
 
 // credentials returns the headers that identify the client.
 func (c *Client) credentials() http.Header {

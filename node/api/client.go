@@ -32,13 +32,13 @@ const (
 
 // Client calls the API of a node. It is safe for concurrent use once it is configured.
 type Client struct {
-	base    *url.URL
-	http    *http.Client
-	dial    func(ctx context.Context, network, address string) (net.Conn, error) // of websockets
-	token   access.Secret
-	agent   string
-	timeout time.Duration // of requests whose response is not streamed
-	missing func(nodes []string, gaps []Gap)
+	base      *url.URL
+	plain     *connector
+	withToken *connector // nil: plain
+	token     access.Secret
+	agent     string
+	timeout   time.Duration // of requests whose response is not streamed
+	missing   func(nodes []string, gaps []Gap)
 }
 
 // NewClient returns a client for the node at the given URL. The scheme may be omitted.
@@ -50,7 +50,7 @@ func NewClient(node string) (*Client, error) {
 	if err != nil || base.Host == "" || base.Scheme != "http" && base.Scheme != "https" {
 		return nil, fmt.Errorf("node %q: want an address such as %s", exchange.RedactURL(node), DefaultNode)
 	}
-	return &Client{base: base, http: &http.Client{Transport: transport}, dial: new(net.Dialer).DialContext, timeout: callTimeout}, nil
+	return &Client{base: base, plain: &connector{transport, new(net.Dialer).DialContext}, timeout: callTimeout}, nil
 }
 
 // At returns a client for another node with the same token.
@@ -72,9 +72,7 @@ func (c *Client) Address() string { return c.base.String() }
 func (c *Client) SetTimeout(d time.Duration) { c.timeout = d }
 
 // SetDial sets the function that opens connections. It must be called before the first request.
-func (c *Client) SetDial(dial func(ctx context.Context, network, address string) (net.Conn, error)) {
-	c.http, c.dial = &http.Client{Transport: &http.Transport{DialContext: dial, ExpectContinueTimeout: callTimeout}}, dial
-}
+func (c *Client) SetDial(dial Dial) { c.plain = newConnector(dial) }
 
 // OnMissing sets a function that is called when a response is incomplete, with the names
 // of the nodes that did not respond, and the gaps of a list. It must be called before the first request.
@@ -382,14 +380,18 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 		request.Header.Set("Content-Type", kind)
 	}
 	if file, ok := body.(fs.File); ok { // the node refuses a file that does not fit before it is sent
+		request.Body = io.NopCloser(file) // it must stay open after ErrUnproven
 		if stat, err := file.Stat(); err == nil && stat.Mode().IsRegular() {
 			request.ContentLength = stat.Size()
 			request.Header.Set("Expect", "100-continue")
 		}
 	}
 	maps.Copy(request.Header, c.credentials())
-	response, err := c.http.Do(request)
+	client := http.Client{Transport: c.connector().transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	response, err := client.Do(request)
 	switch {
+	case errors.Is(err, ErrUnproven) && c.token != "":
+		return c.withoutToken().send(ctx, method, path, query, body)
 	case err != nil && ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	case err != nil:
@@ -419,9 +421,12 @@ func statusError(response *http.Response) error {
 	e := &StatusError{Status: response.StatusCode}
 	var p Problem
 	text, err := io.ReadAll(io.LimitReader(response.Body, maxLine))
-	if err == nil && json.Unmarshal(text, &p) == nil && p.Error != "" {
+	switch to := response.Header.Get("Location"); {
+	case to != "" && response.StatusCode/100 == 3:
+		e.Message = fmt.Sprintf("the answer is a redirect to %.200q, which is not followed: give the node's own address with --node", exchange.RedactURL(to))
+	case err == nil && json.Unmarshal(text, &p) == nil && p.Error != "":
 		e.Message = p.Error
-	} else {
+	default:
 		e.Message = fmt.Sprintf("the node answers with status %s", response.Status)
 	}
 	// The client uses only the fields and the addresses of its own release.
@@ -442,17 +447,34 @@ func unwrapURL(err error) error {
 	return err
 }
 
-// transport is http.DefaultTransport with connections that discard unsent data when they are closed. Otherwise the system
-// would go on sending a command after it has failed, and it could overwrite a later one.
+// Dial opens a connection.
+type Dial func(ctx context.Context, network, address string) (net.Conn, error)
+
+// connector opens the connections of a client.
+type connector struct {
+	transport *http.Transport
+	dial      Dial // of websockets
+}
+
+func newConnector(dial Dial) *connector {
+	return &connector{&http.Transport{DialContext: discardOnClose(dial), ExpectContinueTimeout: callTimeout}, dial}
+}
+
+// transport is http.DefaultTransport with discardOnClose.
 var transport = func() *http.Transport {
 	t := http.DefaultTransport.(*http.Transport).Clone()
-	dial := t.DialContext
-	t.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+	t.DialContext = discardOnClose(t.DialContext)
+	return t
+}()
+
+// discardOnClose makes connections discard unsent data when they are closed. Otherwise the system would go on sending a
+// command after it has failed, and it could overwrite a later one.
+func discardOnClose(dial Dial) Dial {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		conn, err := dial(ctx, network, address)
 		if tcp, ok := conn.(*net.TCPConn); ok {
 			_ = tcp.SetLinger(0)
 		}
 		return conn, err
 	}
-	return t
-}()
+}

@@ -71,12 +71,12 @@ const liveTimeout = 15 * time.Second
 func (c *Client) Live(ctx context.Context) (*Live, error) {
 	address := c.base.JoinPath("/api/v1/live")
 	address.Scheme = map[string]string{"http": "ws", "https": "wss"}[address.Scheme]
-	dialer := websocket.Dialer{Proxy: http.ProxyFromEnvironment, HandshakeTimeout: callTimeout}
+	dialer := websocket.Dialer{Proxy: c.connector().transport.Proxy, HandshakeTimeout: callTimeout}
 	// The dialer observes ctx only while it connects, not during the handshake. The
 	// kernel completes the connection even if the node hangs.
 	stopClose := func() bool { return true }
 	dialer.NetDialContext = func(dialing context.Context, network, address string) (net.Conn, error) {
-		connection, err := c.dial(dialing, network, address)
+		connection, err := c.connector().dial(dialing, network, address)
 		if err == nil {
 			stopClose = context.AfterFunc(ctx, func() { connection.Close() })
 		}
@@ -86,6 +86,8 @@ func (c *Client) Live(ctx context.Context) (*Live, error) {
 	stopClose()
 	switch {
 	case err == nil:
+	case errors.Is(err, ErrUnproven) && c.token != "":
+		return c.withoutToken().Live(ctx)
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	case response != nil:

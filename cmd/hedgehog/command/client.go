@@ -102,6 +102,9 @@ func ClientAt(c *cli.Context, address string) (*api.Client, error) {
 	}
 	node.SetToken(token)
 	node.SetUserAgent(api.CLIAgent)
+	if access.IsLoopbackHost(hostOf(node.Address())) {
+		useGuard(node, c.App.ErrWriter)
+	}
 	if token != "" && node.IsPlaintext() {
 		fmt.Fprintf(c.App.ErrWriter, "warning: the token is sent to %s unencrypted; use an https address\n", exchange.RedactURL(address))
 	}

@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -18,11 +17,11 @@ import (
 // probeTimeout is how long a node has to say which cluster it belongs to.
 const probeTimeout = 3 * time.Second
 
-// fallback opens the connections of a client of the default node. While that node is down, it connects to another one
-// of the same cluster. It acts only if a connection cannot be opened, so no request is sent twice.
+// fallback opens the connections of a client of the default node. While that node is down, or another program has its
+// port, it connects to another node of the same cluster. It acts before a request is sent, so none is sent twice.
 type fallback struct {
+	guard  guard
 	direct api.Client // the same client without the fallback
-	notes  io.Writer
 
 	mu      sync.Mutex // guards what follows
 	cluster string     // the id of the default node's cluster; fixed once a node has been reached
@@ -31,20 +30,35 @@ type fallback struct {
 
 // useFallback makes a client use other nodes while its own is down. It writes to notes which one.
 func useFallback(node *api.Client, notes io.Writer) {
-	f := &fallback{direct: *node, notes: notes}
-	node.SetDial(f.dial)
+	withToken := &fallback{guard: useGuard(node, notes)}
+	withToken.direct = *node
+	node.SetTokenDial(withToken.dial)
+
+	plain := &fallback{guard: withToken.guard, direct: withToken.direct}
+	plain.guard.node.SetToken("")
+	plain.direct.SetToken("")
+	node.SetDial(plain.dial)
 }
 
 func (f *fallback) dial(ctx context.Context, network, usual string) (net.Conn, error) {
-	if strings.TrimSuffix(f.direct.Address(), "/") != "http://"+usual { // api.Client.At has chosen another node
-		return new(net.Dialer).DialContext(ctx, network, usual)
+	if hostOf(f.direct.Address()) != usual { // api.Client.At has chosen another node
+		return f.guard.dial(ctx, network, usual)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.current != "" && f.current != usual {
-		return f.dialOther(ctx, network, usual, errors.New("no other node of its cluster answers either"))
+	conn, err := f.dialAny(ctx, usual, probeTimeout)
+	if errors.Is(err, context.DeadlineExceeded) { // the node may be starting or busy
+		conn, err = f.dialAny(ctx, usual, answerTimeout)
 	}
-	conn, err := new(net.Dialer).DialContext(ctx, network, usual)
+	return conn, f.guard.warn(err)
+}
+
+// dialAny connects to the node that was reached last, or else to another one. The default node has timeout to answer.
+func (f *fallback) dialAny(ctx context.Context, usual string, timeout time.Duration) (net.Conn, error) {
+	if f.current != "" && f.current != usual {
+		return f.dialOther(ctx, usual, rememberedNodes(f.cluster), errors.New("no other node of its cluster answers either"))
+	}
+	conn, _, err := f.guard.open(ctx, usual, timeout, true)
 	if f.current == "" {
 		if err == nil {
 			f.current = usual
@@ -53,29 +67,31 @@ func (f *fallback) dial(ctx context.Context, network, usual string) (net.Conn, e
 		f.cluster = RememberedCluster(usual)
 	}
 	if err != nil {
-		return f.dialOther(ctx, network, usual, err)
+		return f.dialOther(ctx, usual, slices.DeleteFunc(rememberedNodes(f.cluster), func(a string) bool { return a == usual }), err)
 	}
 	return conn, nil
 }
 
-// dialOther connects to a remembered node that belongs to the cluster, the current one if possible. If there is
-// none, it returns down.
-func (f *fallback) dialOther(ctx context.Context, network, usual string, down error) (net.Conn, error) {
-	addresses := rememberedNodes(f.cluster)
+// dialOther connects to a node of the cluster at one of the addresses, the current one if possible. If there is none,
+// it returns down, or api.ErrUnproven if a node would take the request without the token.
+func (f *fallback) dialOther(ctx context.Context, usual string, addresses []string, down error) (net.Conn, error) {
 	if i := slices.Index(addresses, f.current); i > 0 {
 		addresses[0], addresses[i] = addresses[i], addresses[0]
 	}
 	for _, address := range addresses {
-		session, err := Identify(ctx, address)
-		if err != nil || session.ClusterID != f.cluster {
-			continue
+		conn, session, err := f.guard.open(ctx, address, probeTimeout, true)
+		if errors.Is(err, api.ErrUnproven) && session.ClusterID == f.cluster && !errors.Is(down, api.ErrUnproven) {
+			down = err
 		}
-		conn, err := new(net.Dialer).DialContext(ctx, network, address)
 		if err != nil {
 			continue
 		}
+		if session.ClusterID != f.cluster {
+			_ = conn.Close()
+			continue
+		}
 		if address != f.current && address != usual {
-			_, _ = fmt.Fprintf(f.notes, "note: no node answers at %s; using node %.63s of the same cluster at %s\n", usual, session.Node, address)
+			_, _ = fmt.Fprintf(f.guard.notes, "note: no node answers at %s; using node %.63s of the same cluster at %s\n", usual, session.Node, address)
 		}
 		f.current = address
 		return conn, nil
@@ -102,15 +118,18 @@ func (f *fallback) remember(ctx context.Context, usual string) {
 	if err != nil {
 		return
 	}
-	addresses := []string{usual}
-	for _, n := range status.Nodes {
-		if n.State == api.StateAlive {
-			addresses = append(addresses, n.HTTP)
-		}
+	if address, err := netip.ParseAddrPort(usual); err == nil {
+		_ = RememberNode(address, status.ClusterID)
 	}
-	for _, text := range addresses {
-		if address, err := netip.ParseAddrPort(text); err == nil {
-			_ = RememberNode(address, status.ClusterID)
+	self := slices.IndexFunc(status.Nodes, func(n api.ClusterNode) bool { return n.Name == status.Node })
+	for _, n := range status.Nodes {
+		address, err := netip.ParseAddrPort(n.HTTP)
+		if err != nil || n.State != api.StateAlive || !address.Addr().IsLoopback() {
+			continue
+		}
+		_ = RememberNode(address, status.ClusterID)
+		if self >= 0 && n.Version == status.Nodes[self].Version && proofRequired(usual) { // the same program gives proofs too
+			requireProof(address.String())
 		}
 	}
 }

@@ -15,7 +15,8 @@ func UserDir() (string, error) {
 	return filepath.Join(dir, "hedgehog"), err
 }
 
-// nodesDir returns the directory of the remembered nodes. It has a file for each address, with the id of a cluster.
+// nodesDir returns the directory of the remembered nodes. It has a file for each address, with the id of a cluster,
+// and the files of proofFile.
 func nodesDir() (string, error) {
 	dir, err := UserDir()
 	return filepath.Join(dir, "nodes"), err
@@ -48,9 +49,40 @@ func RememberedCluster(address string) string {
 	return string(id)
 }
 
+// proofFile returns the path of the file that exists if the node at the address is known to give proofs, "" if the user
+// has no directory for it.
+func proofFile(address string) string {
+	dir, err := nodesDir()
+	if err != nil {
+		return ""
+	}
+	return filepath.Join(dir, address+".proof")
+}
+
+// requireProof stores that the node at an address gives proofs. A command works without this, so errors are ignored.
+func requireProof(address string) {
+	if path := proofFile(address); path != "" && !proofRequired(address) && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+		_ = os.WriteFile(path, nil, 0o600)
+	}
+}
+
+func proofRequired(address string) bool {
+	_, err := os.Stat(proofFile(address))
+	return err == nil
+}
+
+// hostOf returns the host and port of a plain HTTP URL without a path or user, "" for other URLs.
+func hostOf(url string) string {
+	host := strings.TrimSuffix(strings.TrimPrefix(url, "http://"), "/")
+	if strings.ContainsAny(host, "/@") {
+		return ""
+	}
+	return host
+}
+
 // isRemembered reports whether the URL is the plain HTTP address of a remembered node.
 func isRemembered(url string) bool {
-	address, err := netip.ParseAddrPort(strings.TrimSuffix(strings.TrimPrefix(url, "http://"), "/"))
+	address, err := netip.ParseAddrPort(hostOf(url))
 	return err == nil && RememberedCluster(address.String()) != ""
 }
 
