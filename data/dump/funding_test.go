@@ -1,9 +1,11 @@
 package dump_test
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -111,6 +113,44 @@ func TestInvalidFundingFilesSayWhy(t *testing.T) {
 		if _, err := readFunding(t, "funding.csv", text, dump.Options{}); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
+	}
+}
+
+// heapSampler is a context that records the largest live heap. Each read of a file calls Err.
+type heapSampler struct {
+	context.Context
+	peak uint64
+}
+
+func (h *heapSampler) Err() error {
+	h.peak = max(h.peak, liveHeap())
+	return nil
+}
+
+func liveHeap() uint64 {
+	var stats runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&stats)
+	return stats.HeapAlloc
+}
+
+func TestWideFundingFileIsNotHeldInMemory(t *testing.T) {
+	const rows, others = 500, 990
+	text := []byte("time,rate" + strings.Repeat(",x", others) + "\n")
+	for i := range rows {
+		text = fmt.Appendf(text, "%d,0.0001%s\n", 1704096000+i*28800, strings.Repeat(",1", others))
+	}
+	path := filepath.Join(t.TempDir(), "funding.csv")
+	if err := os.WriteFile(path, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	before, heap := liveHeap(), &heapSampler{Context: t.Context()}
+	f, err := dump.ReadFunding(heap, path, dump.Options{})
+	if err != nil || len(f.Rates) != rows {
+		t.Fatalf("%d rates, %v", len(f.Rates), err)
+	}
+	if heap.peak > before+uint64(len(text)) {
+		t.Errorf("a file of %d bytes took %d bytes of memory", len(text), heap.peak-before)
 	}
 }
 
