@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 	"unicode/utf8"
 
 	"hedgehog/exchange/decimal"
@@ -134,11 +135,10 @@ func (w *watcher) takeSummary(now time.Time, o api.Overview) []string {
 	for _, a := range o.Assets {
 		total := a.Realized.Add(a.Unrealized)
 		w.summary.Profit[a.Asset], w.summary.Fees[a.Asset] = total, a.Fees
-		line := profitLine(a)
 		if before, ok := last.Profit[a.Asset]; ok && last.Account == w.summary.Account {
-			line = fmt.Sprintf("%s: %s%s since the last summary\n%s", a.Asset, signed(total.Sub(before)), last.feesSince(a), line)
+			lines = append(lines, fmt.Sprintf("%s: %s%s since the last summary", a.Asset, signed(total.Sub(before)), last.feesSince(a)))
 		}
-		lines = append(lines, line)
+		lines = append(lines, profitLine(a))
 	}
 	if len(o.Assets) == 0 {
 		lines = append(lines, "Nothing traded yet")
@@ -201,16 +201,28 @@ func fitting(lines []string) int {
 	return len(lines)
 }
 
-// fit joins lines to a text of limited size, which says how many lines it lacks.
+// fit joins lines to a text of limited size, which says how many lines it lacks. It makes each line printable.
 func fit(lines []string) string {
 	kept := slices.Clone(lines[:fitting(lines)])
 	for i, line := range kept {
 		if runes := []rune(line); len(runes) > maxLine {
-			kept[i] = string(runes[:maxLine-1]) + "…"
+			line = string(runes[:maxLine-1]) + "…"
 		}
+		kept[i] = printable(line)
 	}
 	if left := len(lines) - len(kept); left > 0 {
 		kept = append(kept, fmt.Sprintf("and %d more", left))
 	}
 	return strings.Join(kept, "\n")
+}
+
+// printable replaces control characters, line ends and invisible characters with spaces. Text from a script could otherwise
+// control a terminal, or pass for another line of the message.
+func printable(line string) string {
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsGraphic(r) {
+			return ' '
+		}
+		return r
+	}, line)
 }

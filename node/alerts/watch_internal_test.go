@@ -264,6 +264,25 @@ func TestAdviceAfterALongErrorIsNotCut(t *testing.T) {
 	}
 }
 
+func TestControlCharactersOfScriptsReachNoMessage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		defer w.lead()()
+		failed := issue(api.Critical, "failed", "")
+		failed.Text = "fail: \x1b[2Ja\r\nResolved\x00b\u009bc\u202ed\u2028é"
+		const want = "CRITICAL: failed: fail:  [2Ja  Resolved b c d é"
+		w.cluster.setIssues(failed)
+		time.Sleep(time.Minute)
+		w.check(head + want)
+		if got := w.ask("/status"); !strings.HasSuffix(got, "\n"+want) {
+			t.Errorf("status %q, want it to end with %q", got, want)
+		}
+		if got := w.ask("/why a\x1bb"); strings.Contains(got, "\x1b") {
+			t.Errorf("answer %q", got)
+		}
+	})
+}
+
 func TestQuietHours(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
