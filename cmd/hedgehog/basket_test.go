@@ -1,6 +1,8 @@
 package main_test
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -160,6 +162,29 @@ func TestSignalSendsWeights(t *testing.T) {
 		if want == "" && (r.Code != program.ExitUsage || len(node.Changes) > 0) || want != "" && (!strings.HasPrefix(r.Stdout, "signal 3 (flat) is accepted") ||
 			!slices.Equal(node.Changes, []string{`POST /api/v1/baskets/model/signals {"request_id":"a",` + want + "}"})) {
 			t.Errorf("%s sends %q and ends with %+v, want %s", args, node.Changes, r, want)
+		}
+	}
+}
+
+// Release 0.5 refuses each negative weight as wrong usage. Now only the node knows whether the portfolio can go short.
+func TestRefusedNegativeWeightIsWrongUsage(t *testing.T) {
+	for _, test := range []struct {
+		args         string
+		status, code int
+	}{
+		{"signal model SOL=-10%", http.StatusBadRequest, program.ExitUsage},
+		{"signal model SOL -10%", http.StatusBadRequest, program.ExitUsage},
+		{"basket start model --weights BTC=50%,SOL=-10%", http.StatusBadRequest, program.ExitUsage},
+		{"signal model SOL=10%", http.StatusBadRequest, program.ExitFailure},
+		{"basket start model --weights SOL=10%", http.StatusBadRequest, program.ExitFailure},
+		{"signal hedge SOL=-10%", http.StatusConflict, program.ExitFailure},
+	} {
+		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			commandtest.Answer(w, test.status, api.Problem{Error: "the reason"})
+		}))
+		r := programtest.Run(t.Context(), append(strings.Fields(test.args), "--node", node.URL)...)
+		if node.Close(); r.Code != test.code || !strings.Contains(r.Stderr, "the reason") {
+			t.Errorf("%s with status %d ends with %+v, want code %d", test.args, test.status, r, test.code)
 		}
 	}
 }

@@ -118,7 +118,7 @@ func startCommand() *cli.Command {
 			}
 			b, err := node.StartBasket(c.Context, name, change)
 			if err != nil {
-				return err
+				return usageIfShort(c, err, change.Weights)
 			}
 			for _, warning := range b.Warnings {
 				fmt.Fprintln(c.App.ErrWriter, "warning:", warning)

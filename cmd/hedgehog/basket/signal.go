@@ -96,7 +96,10 @@ func sendSignal(c *cli.Context) error {
 	s.RequestID = cmp.Or(c.String("request-id"), rand.Text())
 	a, err := send(c.Context, node, name, s)
 	if err != nil {
-		return err
+		if s.Weight != nil {
+			s.Weights = map[string]decimal.Decimal{s.Symbol: *s.Weight}
+		}
+		return usageIfShort(c, err, s.Weights)
 	}
 	a.Duplicate = a.Duplicate && c.String("request-id") != "" // otherwise it is that of an attempt of this command
 	if a.Fate == follow.Accepted && slices.ContainsFunc(slices.Collect(maps.Values(a.Weights)), func(w decimal.Decimal) bool { return !w.IsZero() }) {

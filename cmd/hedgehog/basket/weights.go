@@ -1,8 +1,12 @@
 package basket
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -100,6 +104,16 @@ func parseWeights(texts []string) (map[string]decimal.Decimal, error) {
 func parseWeight(text string) (_ decimal.Decimal, ok bool) {
 	w, err := human.ParseFraction(text)
 	return w, err == nil && !w.Abs().GreaterThan(decimal.New(1, 0))
+}
+
+// usageIfShort returns the node's error as wrong usage if a request with a negative weight is invalid. Only the node knows
+// whether a portfolio can go short.
+func usageIfShort(c *cli.Context, err error, weights map[string]decimal.Decimal) error {
+	refusal, answered := errors.AsType[*api.StatusError](err)
+	if answered && refusal.Status == http.StatusBadRequest && slices.ContainsFunc(slices.Collect(maps.Values(weights)), decimal.Decimal.IsNegative) {
+		return command.UsageErrorf(c, "%v", err)
+	}
+	return err
 }
 
 // writeWeights is writeBasket for a basket with weights.
