@@ -88,16 +88,19 @@ func ends(period, boundaries int) (from, to int) {
 func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q api.ReportQuery, now exchange.Micros) ([]*book, []exchange.Micros, error) {
 	var books []*book
 	byName, first := make(map[[2]string]*book), now
+	var settings replicated.Settings
+	var purchases map[string]*strategy.Position
 	for _, p := range current {
-		position, err := db.FirstPurchase(ctx, p.Symbol, p.Book)
-		if err != nil {
-			return nil, nil, err
+		if settings.Symbol != p.Symbol { // both include all books of the symbol
+			var err error
+			if settings, err = db.Settings(ctx, p.Symbol); err != nil {
+				return nil, nil, err
+			}
+			if purchases, err = db.FirstPurchases(ctx, p.Symbol); err != nil {
+				return nil, nil, err
+			}
 		}
-		settings, err := db.Settings(ctx, p.Symbol)
-		if err != nil {
-			return nil, nil, err
-		}
-		if position != nil {
+		if position := purchases[p.Book]; position != nil {
 			own, _ := settings.Book(p.Book)
 			b := newBook(p, &own, position)
 			books, byName[[2]string{p.Symbol, p.Book}], first = append(books, b), b, min(first, b.start)

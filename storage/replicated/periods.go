@@ -2,7 +2,11 @@ package replicated
 
 import (
 	"context"
+	"database/sql/driver"
 	"fmt"
+	"math"
+	"strconv"
+	"strings"
 
 	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
@@ -26,35 +30,69 @@ func (db *DB) EachStatement(ctx context.Context, symbol string, since func(State
 		if err != nil {
 			return fmt.Errorf("read the books: %w", err)
 		}
-		for _, s := range all {
-			numbers := "SELECT number" + fromEnded(s.Symbol) + " AND book = ?2"
-			positions, err := sqlite.Collect(ctx, q, scanPosition, selectPositions+" WHERE symbol = ?1 AND book = ?2 AND number IN ("+
-				numbers+" AND end_time = 0 UNION ALL "+numbers+" AND end_time >= ?3) ORDER BY number", s.Symbol, s.Book, int64(since(s)))
+		for len(all) > 0 {
+			n := 1
+			for n < len(all) && all[n].Symbol == all[0].Symbol {
+				n++
+			}
+			rows, err := rowsSince(ctx, q, all[:n], since)
 			if err != nil {
-				return fmt.Errorf("read positions of book %s of %s: %w", s.Book, s.Symbol, err)
+				return fmt.Errorf("find positions of %s: %w", all[0].Symbol, err)
 			}
-			if err := visit(s, positions); err != nil {
-				return err
+			for _, s := range all[:n] {
+				positions, err := sqlite.Collect(ctx, q, scanPosition, selectPositions+" WHERE rowid IN (SELECT value FROM json_each(?)) ORDER BY number",
+					"["+strings.Join(rows[s.Book], ",")+"]")
+				if err != nil {
+					return fmt.Errorf("read positions of book %s of %s: %w", s.Book, s.Symbol, err)
+				}
+				if err := visit(s, positions); err != nil {
+					return err
+				}
 			}
+			all = all[n:]
 		}
 		return nil
 	})
 }
 
-// FirstPurchase returns the stored position of a book that was filled first, or nil.
-func (db *DB) FirstPurchase(ctx context.Context, symbol, book string) (*strategy.Position, error) {
-	// Positions can fill in any order, but one that started after a fill cannot precede it.
-	const filled = " FROM positions WHERE symbol = ?1 AND book = ?2 AND position ->> 'held_since' > 0"
-	p, err := scanPosition(db.file.Row(ctx, `WITH oldest AS (SELECT max(start_time, position ->> 'held_since') AS time`+filled+` ORDER BY number LIMIT 1)
-		SELECT position`+filled+` AND number IN (SELECT number`+fromEnded(symbol)+` AND book = ?2 AND start_time <= (SELECT time FROM oldest))
-		ORDER BY position ->> 'held_since', number LIMIT 1`, symbol, book))
-	switch {
-	case sqlite.IsNoRows(err):
-		return nil, nil
-	case err != nil:
-		return nil, fmt.Errorf("read the first position of book %s of %s: %w", book, symbol, err)
+// rowsSince returns the row ids of the positions that are open or have ended since a time, by book. The books are of one symbol.
+// The index mixes their positions, so a query for each book would read those of all.
+func rowsSince(ctx context.Context, q sqlite.Querier, books []Statement, since func(Statement) exchange.Micros) (map[string][]string, error) {
+	times, earliest := make(map[string]int64), int64(math.MaxInt64)
+	for _, s := range books {
+		times[s.Book] = int64(since(s))
+		earliest = min(earliest, times[s.Book])
 	}
-	return p, nil
+	rows, selected := make(map[string][]string), "SELECT book, end_time, rowid"+fromEnded(books[0].Symbol)
+	err := q.EachRaw(ctx, func(row []driver.Value) error {
+		if book, end := row[0].(string), row[1].(int64); end == 0 || end >= times[book] {
+			rows[book] = append(rows[book], strconv.FormatInt(row[2].(int64), 10))
+		}
+		return nil
+	}, selected+" AND end_time = 0 UNION ALL "+selected+" AND end_time >= ?2", books[0].Symbol, earliest)
+	return rows, err
+}
+
+// FirstPurchases returns the stored position that was filled first, for each book of a symbol that has one.
+func (db *DB) FirstPurchases(ctx context.Context, symbol string) (map[string]*strategy.Position, error) {
+	// Positions can fill in any order, but one that started after a fill cannot precede it. CROSS JOIN makes SQLite read the index once.
+	const filled = " AND position ->> 'held_since' > 0"
+	first := make(map[string]*strategy.Position)
+	err := db.file.Each(ctx, func(row sqlite.Scanner) error {
+		p, err := scanPosition(row)
+		if err == nil {
+			first[p.Book] = p
+		}
+		return err
+	}, `WITH oldest AS MATERIALIZED (SELECT book, (SELECT max(start_time, position ->> 'held_since') FROM positions
+			WHERE symbol = ?1 AND book = b.book`+filled+` ORDER BY number LIMIT 1) AS time FROM book_states b WHERE symbol = ?1)
+		SELECT position FROM (SELECT position, row_number() OVER (PARTITION BY book ORDER BY position ->> 'held_since', number) AS place
+			FROM positions WHERE rowid IN (SELECT p.rowid FROM positions p INDEXED BY positions_by_symbol CROSS JOIN oldest USING (book)
+				WHERE symbol = ?1 AND start_time <= time)`+filled+`) WHERE place = 1`, symbol)
+	if err != nil {
+		return nil, fmt.Errorf("read the first positions of %s: %w", symbol, err)
+	}
+	return first, nil
 }
 
 // BookNames returns the names of all books that have ever run, by symbol. It includes removed ones and those of earlier accounts.
