@@ -90,6 +90,8 @@ func TestPortfolioDecidesWhatASignalMeans(t *testing.T) {
 		{`"symbol":"BTC","action":"enter_short","weight":0`, `{"BTCUSDT":"0"}`, `{"BTCUSDT.P":"0"}`, ""},
 		{`"symbol":"BTC","weight":-0.5`, "want 0 to 1", `{"BTCUSDT.P":"-0.5"}`, ""},
 		{`"weights":{"btcusdt.p":0.5,"ETH":"-30%"}`, refused, `{"BTCUSDT.P":"0.5","ETH-USDT.P":"-0.3"}`, ""},
+		{`"weights":{"USDT":-0.1}`, "cannot borrow", "cannot borrow", ""},
+		{`"weights":{"BTC":1,"usdt":-0.00000001}`, `{"BTCUSDT":"1"}`, `{"BTCUSDT.P":"1"}`, ""},
 		{`"weights":{"BTC":-0.1,"BTCUSDT.P":0.1}`, refused, "BTCUSDT.P has two weights", ""},
 	} {
 		t.Run(tt.fields, func(t *testing.T) {

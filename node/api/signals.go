@@ -131,6 +131,9 @@ func (n Names) BySymbol(weights map[string]decimal.Decimal) (map[string]decimal.
 	all := make(map[string]decimal.Decimal)
 	for _, name := range slices.Sorted(maps.Keys(weights)) {
 		if strings.EqualFold(name, n.Quote) { // the rest is cash anyway
+			if w := weights[name]; w.Round(4).IsNegative() { // a sender that computes the rest has rounding errors
+				return nil, fmt.Errorf("weight %s of %s: want 0 to 1, since a portfolio cannot borrow cash", w, n.Quote)
+			}
 			continue
 		}
 		symbol, err := n.Symbol(name)
