@@ -85,6 +85,12 @@ func (a ager) positions(ctx context.Context, tx sqlite.Tx, b strategy.BookState,
 	if err != nil {
 		return err
 	}
+	// The book's own purchases have lower numbers, so they must have begun earlier.
+	_, err = tx.Exec(ctx, `UPDATE positions SET start_time = ?3, position = json_set(position, '$.start_time', ?3, '$.held_since', ?3)
+		WHERE symbol = ?1 AND book = ?2 AND position ->> 'held_since' > 0`, b.Symbol, b.Book, int64(a.now-a.pause*exchange.Micros(count+1)))
+	if err != nil {
+		return err
+	}
 	deleted := max(0, AgedOrders/2/a.books-replicated.KeepPositions)
 	first := b.NextNumber + int64(deleted)
 	_, err = tx.Exec(ctx, numbers+`INSERT INTO positions SELECT ?2, ?3, number, ended - ?6 / 2, ended, 1, 1, ?7,
