@@ -82,6 +82,9 @@ func (s *soak) wipe(l loss) {
 	candidates := without(s.names[1:], s.copy.node)
 	victim := candidates[l.pick%len(candidates)]
 	s.begin(l, victim)
+	// A drain while the minority is cut off can make the victim the only voter, whose loss needs a restore.
+	s.operator.keepVoters = l.kind == wipedVoter
+	defer func() { s.operator.keepVoters = false }()
 	defer s.operator.start()()
 	if l.kind == wiped {
 		s.c.kill(victim)

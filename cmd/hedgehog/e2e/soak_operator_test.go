@@ -27,6 +27,8 @@ type operator struct {
 	clients []*api.Client
 	history checkertest.History // of the budgets
 	budgets int                 // number of budgets sent so far
+	// keepVoters prevents drains. It must not change while the operator is started.
+	keepVoters bool
 	// acknowledged and unanswered are the numbers of successful and failed requests of any kind.
 	acknowledged, unanswered int
 }
@@ -74,6 +76,9 @@ func (o *operator) change(ctx context.Context) {
 	var err error
 	switch o.random.IntN(10) {
 	case 0:
+		if o.keepVoters {
+			return
+		}
 		_, err = client.ChangeNode(ctx, "drain", api.NodeRequest{Node: node})
 	case 1:
 		_, err = client.ChangeNode(ctx, "undrain", api.NodeRequest{Node: node})
