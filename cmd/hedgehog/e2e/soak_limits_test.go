@@ -16,6 +16,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -75,8 +76,10 @@ func (s *soak) reconcile() {
 		for {
 			found, err := s.c.any().client.Reconcile(ctx) // it waits for a moment without a fill
 			// A sale waits for up to a minute for an order whose outcome a fault has left unknown.
-			selling := slices.ContainsFunc(found, func(d api.Difference) bool { return strings.Contains(d.Text, "should have been sold") })
-			if err == nil && !selling {
+			waiting := slices.ContainsFunc(found, func(d api.Difference) bool {
+				return strings.Contains(d.Text, "should have been sold") || strings.Contains(d.Text, "has no answer")
+			})
+			if err == nil && !waiting {
 				return found
 			}
 			if ctx.Err() != nil {
@@ -85,6 +88,10 @@ func (s *soak) reconcile() {
 		}
 	}
 	for _, d := range append(compare(), compare()...) {
+		accepted := func(e sim.JournalEntry) bool { return e.Event == sim.JournalOrder && e.ClientOrderID == d.Order }
+		if strings.Contains(d.Text, "is not at the exchange, and was given up") && !slices.ContainsFunc(s.c.entries(), accepted) {
+			continue // the journal confirms it
+		}
 		t.Errorf("difference between the books and the account: %s", d.Text)
 	}
 	db := openDatabase(t, s.c.members[s.c.leader()].database())
