@@ -200,7 +200,7 @@ var firstRuns = map[string]seedRun{
 	"order sent again after a time-out":                     {"-busy", 2},
 	"stop-loss that is set later is not placed":             {"-busy", 2},
 	"basket has any number of places":                       {"-busy", 3},
-	"basket has any budget":                                 {"-busy", 18},
+	"basket has any budget":                                 {"-busy", 189},
 	"backfill begins one too late":                          {"-busy", 16},
 	"reconnect forgets where it was":                        {"-busy", 16},
 	"lasting: order updates are trusted":                    {"-lasting", 4},
