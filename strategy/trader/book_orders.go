@@ -48,8 +48,7 @@ func (b *Book) SendFailed(now exchange.Micros, clientID string, err error) {
 	if b.executor.sendFailed(p, o, err) {
 		b.orderEnded(p, o)
 	} else {
-		b.planner.checkExits()
-		b.decide(strategy.Timer)
+		b.replan()
 	}
 	b.finish(now)
 }
@@ -70,8 +69,7 @@ func (b *Book) Update(now exchange.Micros, u *exchange.OrderUpdate) {
 	case b.executor.update(p, o, u):
 		b.orderEnded(p, o)
 	case !o.Status.Done() && (b.planner.waiting || p.Exit != ""):
-		b.planner.checkExits()
-		b.decide(strategy.Timer)
+		b.replan()
 	}
 	b.finish(now)
 }
@@ -141,8 +139,7 @@ func (b *Book) QueryFailed(now exchange.Micros, clientID string, err error) {
 		if pending := o.State == strategy.Pending; b.executor.queryFailed(p, o, c, err) {
 			b.orderEnded(p, o)
 		} else if pending {
-			b.planner.checkExits()
-			b.decide(strategy.Timer)
+			b.replan()
 		}
 		b.finish(now)
 	}
@@ -174,6 +171,12 @@ func (b *Book) Reconcile(now, asOf exchange.Micros, open []exchange.Order) error
 	b.executor.queryUnlisted(listed, asOf)
 	b.finish(now)
 	return nil
+}
+
+// replan continues the exits and the plan that have waited for an order's answer.
+func (b *Book) replan() {
+	b.planner.checkExits()
+	b.decide(strategy.Timer)
 }
 
 // IsOutsideSale reports whether o is a spot sell order that no cluster has placed.
@@ -217,8 +220,7 @@ func (b *Book) Available(now exchange.Micros, coins Coins) {
 		}
 		b.planner.endIfDone(p)
 	}
-	b.planner.checkExits()
-	b.decide(strategy.Timer)
+	b.replan()
 	b.finish(now)
 }
 
