@@ -17,7 +17,7 @@ import (
 type Node struct {
 	// MayTrade says that the node has an exchange account.
 	MayTrade bool
-	// Paper says that the account is one of play money.
+	// Paper says that the account uses play money.
 	Paper bool
 	// Announced is closed when the node's account is committed. Traders wait for it, because the checks of real money
 	// and of the wallet need the account.

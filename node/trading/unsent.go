@@ -12,7 +12,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// UnsentPath is that of the call with which nodes ask each other about an OrderKey.
+// UnsentPath is the path of the peer call that reports whether an order is unsent.
 const UnsentPath = "/unsent"
 
 // unsentTimeout is how long a trader waits for the answers of the other nodes. It asks again with each query.
@@ -24,7 +24,7 @@ type OrderKey struct {
 	SendBy   exchange.Micros `json:"send_by"`
 }
 
-// Unsent has the orders of this node's traders that may be in the log, but that the exchange has not got or has rejected. A trader that
+// Unsent has the orders of this node's traders that may be in the log, but that the exchange has not received or has rejected. A trader that
 // loses its lease can neither send them nor commit their end, and its successor would wait a minute for them.
 //
 // The zero value is empty, and a nil Unsent stays so. It is safe for concurrent use.

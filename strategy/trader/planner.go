@@ -170,8 +170,8 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	}
 }
 
-// mayAdd reports whether a position may get an order for a target that buys. That waits for every unknown order: the strategy may
-// count on its outcome.
+// mayAdd reports whether a position may get a buy order for a target. Purchases wait until no order is unknown, because the
+// strategy may depend on the outcome.
 func (pl *planner) mayAdd(p *position, t *strategy.TargetOrder) bool {
 	if !pl.executor.mayBuy() || t.Short != p.Short || p.has(isUnknown) {
 		return false
@@ -214,8 +214,8 @@ func (pl *planner) size(r *exchange.OrderRequest, p *position, t *strategy.Targe
 	}
 }
 
-// unanswered returns how much of a target's sale unknown orders may have done, without those that are to replace except. A portfolio's
-// task names what is to remain, so all legs count.
+// unanswered returns how much of a target's quantity unknown orders may have sold, ignoring the replacements of except. A portfolio's
+// task specifies the quantity to keep, so all legs count.
 func (pl *planner) unanswered(p *position, t *strategy.TargetOrder, except *strategy.Order) (quantity decimal.Decimal) {
 	for i := range p.Orders {
 		o := &p.Orders[i]

@@ -41,7 +41,7 @@ func (pl *planner) movesInPlace(p *position, want *restingOrder) bool {
 	return ok && price.Equal(want.stop)
 }
 
-// withdraw cancels a sell order unless an unanswered one is to replace it. Afterwards, nobody could tell which request has cancelled it.
+// withdraw cancels a sell order unless its replacement is unanswered. Otherwise it would be unclear which request cancelled it.
 func (pl *planner) withdraw(p *position, o *strategy.Order) {
 	if !pl.cancelReplace || !p.hasSuccessor(o) {
 		pl.executor.cancel(o)
