@@ -11,7 +11,7 @@ import (
 	"hedgehog/strategy/strategytest"
 )
 
-// worked returns the strategy with the settings of the worked case in docs/strategies/naive.md.
+// worked returns the strategy with the settings of the worked case in doc.go.
 func worked(tb testing.TB, set ...string) strategy.Strategy {
 	m := strategytest.Market("0.43183010")
 	m.Budget = strategytest.D("100")
