@@ -126,7 +126,7 @@ func TestBacktestOfWeightsSaysWhatIsWrong(t *testing.T) {
 
 func TestMessagesOfTheManualAreSignals(t *testing.T) {
 	filled := strings.NewReplacer("{{timenow}}", "2026-03-01T12:00:00Z", "{{ticker}}", "BTCUSDT", "{{strategy.market_position}}", "flat")
-	messages := messageLine.FindAllStringSubmatch(read(t, "docs/trading/webhooks.md"), -1)
+	messages := messageLine.FindAllStringSubmatch(read(t, "docs/trading/webhooks.md")+read(t, "docs/reference/signals.md"), -1)
 	for _, m := range messages {
 		if _, err := api.ReadSignal([]byte(filled.Replace(m[1]))); err != nil {
 			t.Errorf("%s: %v", m[1], err)
@@ -201,7 +201,7 @@ func TestCommandsAndProgramOfTheManualOnSignals(t *testing.T) {
 	programtest.MustRun(t, "status", "--wait", "60s")
 	checkPreviewOfWeights(t, apiURL)
 	secret := ""
-	for _, args := range commandsIn(weights+page, "basket", "signal") {
+	for _, args := range commandsIn(weights+page, "portfolio", "signal") {
 		r := programtest.Run(t.Context(), args...)
 		if t.Logf("hedgehog %s\n%s%s", strings.Join(args, " "), r.Stdout, r.Stderr); r.Code != 0 {
 			t.Fatalf("exit code %d", r.Code)

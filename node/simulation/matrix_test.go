@@ -135,11 +135,11 @@ func TestManualListsTheExcusesOfTheMatrix(t *testing.T) {
 		}
 		table += fmt.Sprintf("| %s | %s | %s | %s |\n", f.name, strings.Join(rows, ", "), e.reason, e.told)
 	}
-	manual, err := os.ReadFile("../../docs/trading/stop-losses.md")
+	manual, err := os.ReadFile("../../docs/reference/exits.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(string(manual), table+"\n") {
-		t.Errorf("docs/trading/stop-losses.md lacks this table:%s", table)
+		t.Errorf("docs/reference/exits.md lacks this table:%s", table)
 	}
 }
