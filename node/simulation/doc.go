@@ -47,6 +47,9 @@
 //
 // In half of the seeds, the account has other coins of each symbol, which no book may sell.
 //
+// A run counts each rule's checks and exemptions. From 40 seeds on, it fails if a rule never applied; from 100 on, also if stop
+// orders were in place less than 99 % of the time.
+//
 // Every third seed has a basket with more members than places, which a user stops and changes; with -baskets, every
 // seed has one.
 //
@@ -74,7 +77,8 @@
 // # The random owner
 //
 // With -owner, a seed is a history of commands, price moves and faults ("owner:" in the timeline). A failure prints the actions that
-// it needs, and a command with -keep that repeats only these.
+// it needs, and a command with -keep that repeats only these. Every fifth history has three nodes, faults and restores. After a
+// sale at the exchange, the rules about single positions end for that symbol.
 //
 // To add a command, add an actionKind to owner_actions_test.go. Its function sends the command, and tells the judge what the owner
 // means: usually a change of the book's intent (owner_intent_test.go). While a command is on its way or has no answer, several
@@ -126,6 +130,7 @@
 //
 // With -perpetuals, the nodes run paper-okx on the simulated exchange's market data. There is no journal, so the oracles check
 // the cluster's orders against the market's trades. TestMatrix then has the long and short rows in matrix_perpetuals_test.go.
+// Three faults do not apply, since no order leaves the node: the price band, refused sales and the order stream.
 //
 // In TestSeeds, a script and three portfolios keep reversing positions around a funding time, while prices gap and owners fail.
 // Rates can be late or missing. In every eighth seed, all nodes are down for two hours. The rules are in perpetuals_oracle_test.go:
