@@ -121,7 +121,7 @@ func TestDocumentedScripts(t *testing.T) {
 		t.Skip("takes half a minute with the race detector")
 	}
 	const tutorial = "docs/strategies/script-tutorial.md"
-	for page, want := range map[string]int{tutorial: 1, "docs/reference/script-language.md": 2, "docs/start/from-freqtrade.md": 2} {
+	for page, want := range map[string]int{tutorial: 1, "README.md": 1, "docs/reference/script-language.md": 2, "docs/start/from-freqtrade.md": 2} {
 		blocks := strings.Split(read(t, page), "```python\n")[1:]
 		for i, block := range blocks {
 			source, _, _ := strings.Cut(block, "```")

@@ -163,17 +163,17 @@ func (ts *terminals) awaitTrades(symbols ...string) {
 	}
 }
 
-// walkThrough returns the four commands of the README.
+// walkThrough returns the four commands of the README's walk-through.
 func walkThrough(t *testing.T) (lines []string) {
 	readme, err := os.ReadFile("../../../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, match := range regexp.MustCompile(`(?m)^    (hedgehog (?:node|cluster assign) [^#\n]*)`).FindAllSubmatch(readme, -1) {
+	for _, match := range regexp.MustCompile(`(?m)^    (hedgehog (?:node|trade start BTCUSDT) [^#\n]*)`).FindAllSubmatch(readme, -1) {
 		lines = append(lines, strings.TrimSpace(string(match[1])))
 	}
 	if len(lines) != 4 {
-		t.Fatalf("the README has the commands %q, want three nodes and an assignment", lines)
+		t.Fatalf("the README has the commands %q, want three nodes and a start of trading", lines)
 	}
 	return lines
 }
@@ -205,7 +205,11 @@ func TestThreeTerminals(t *testing.T) {
 	ts.nodes["c"].printed(`data directory +\.hedgehog-c\n`)
 	ask("a")
 	ts.awaitVoters(names...)
-	ts.expect(lines[3], 0, "3 symbols assigned")
+	ts.expect(lines[3], 0, "BTCUSDT: grid trading", "ETHUSDT: grid trading", "XRPUSDT: grid trading")
+	ts.awaitTrades(symbols...)
+	until(ts, "a position", "hedgehog positions", func(positions []json.RawMessage) bool { return len(positions) > 0 })
+	ts.expect("hedgehog cluster assign SOLUSDT LTCUSDT --start", 0, "2 symbols assigned")
+	symbols = append(symbols, "SOLUSDT", "LTCUSDT")
 	ts.awaitTrades(symbols...)
 
 	for _, name := range names {
