@@ -31,10 +31,7 @@ for platform in "$@"; do
   os=${platform%/*} arch=${platform#*/}
   name=hedgehog-$version-$os-$arch
   MAKEFLAGS="" make --silent install BIN="$work/$platform/hedgehog" RUN="$work/$here/hedgehog" DESTDIR="$work" PREFIX="/$name" >&2
-  install -D -m 644 -t "$work/$name/share/doc/hedgehog" LICENSE README.md CHANGELOG.md CONTRIBUTING.md
-  find docs strategy/script/examples/*.star -type f | while read -r file; do
-    install -D -m 644 "$file" "$work/$name/share/doc/hedgehog/$file"
-  done
+  deploy/manual.sh "$work/$name/share/doc/hedgehog"
   tar --directory "$work" --create --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner "$name" |
     gzip -9n >"$out/$name.tar.gz"
   if [ "$os" = linux ]; then

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path"
 	"regexp"
 	"slices"
@@ -40,17 +41,23 @@ func anchors(page string) (all []string) {
 
 // links returns what a file refers to, as paths in the repository with anchors: the links of a page of the manual,
 // and the pages that code, help, messages and the web page mention.
-func links(t *testing.T, name string) (targets []string) {
+func links(t *testing.T, name string) []string {
 	switch cmp.Or(path.Ext(name), path.Base(name)) {
 	case "Makefile", "Dockerfile", ".go", ".ts", ".tsx", ".mjs", ".star", ".sql", ".sh", ".mk", ".yml", ".yaml", ".service":
 		return mention.FindAllString(read(t, name), -1)
 	case ".md":
-		for _, link := range markdownLink.FindAllStringSubmatch(codeBlock.ReplaceAllString(read(t, name), ""), -1) {
-			if strings.HasPrefix(link[1], "#") {
-				targets = append(targets, name+link[1])
-			} else {
-				targets = append(targets, path.Join(path.Dir(name), link[1]))
-			}
+		return pageLinks(name, read(t, name))
+	}
+	return nil
+}
+
+// pageLinks returns the targets of the links in the page with the name.
+func pageLinks(name, page string) (targets []string) {
+	for _, link := range markdownLink.FindAllStringSubmatch(codeBlock.ReplaceAllString(page, ""), -1) {
+		if strings.HasPrefix(link[1], "#") {
+			targets = append(targets, name+link[1])
+		} else {
+			targets = append(targets, path.Join(path.Dir(name), link[1]))
 		}
 	}
 	return targets
@@ -87,6 +94,36 @@ func TestLinksToTheManualWorkAndEveryPageHasOne(t *testing.T) {
 	for _, page := range pages {
 		if !linked[page] {
 			t.Errorf("docs/README.md does not list %s", page)
+		}
+	}
+}
+
+func TestPackagedManualHasNoDeadLink(t *testing.T) {
+	dir := t.TempDir()
+	if out, err := exec.CommandContext(t.Context(), "../../deploy/manual.sh", dir).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	packaged, linked := os.DirFS(dir), make(map[string]bool)
+	err := fs.WalkDir(packaged, ".", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || path.Ext(name) != ".md" {
+			return err
+		}
+		page, err := fs.ReadFile(packaged, name)
+		for _, target := range pageLinks(name, string(page)) {
+			file, _, _ := strings.Cut(target, "#")
+			linked[file] = true
+			if _, err := fs.Stat(packaged, file); err != nil {
+				t.Errorf("%s refers to %s, which is not packaged", name, file)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range []string{"docs/README.md", "deploy/systemd/hedgehog.service", "node/api/openapi.yaml", "strategy/script/examples/cross.star"} {
+		if !linked[file] {
+			t.Errorf("the packaged manual has no link to %s", file)
 		}
 	}
 }
