@@ -212,3 +212,16 @@ func TestFloatsAreNearestAlsoNextToATie(t *testing.T) {
 		}
 	}
 }
+
+func FuzzParse(f *testing.F) {
+	for _, text := range []string{"0", "-0.0", "1.50", "-12.345", ".5", "5.", "-", "-.5", "1.2.3", "1..2", "1-", "+1", "1e3", "", "999999999999999999", "9999999999999999999"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		want, wantErr := library.NewFromString(text)
+		got, err := decimal.NewFromString(text)
+		if (err == nil) != (wantErr == nil) || err == nil && (got.Exponent() != want.Exponent() || got.Coefficient().Cmp(want.Coefficient()) != 0) {
+			t.Errorf("%q: got %de%d, %v; want %de%d, %v", text, got.Coefficient(), got.Exponent(), err, want.Coefficient(), want.Exponent(), wantErr)
+		}
+	})
+}

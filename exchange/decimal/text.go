@@ -11,8 +11,31 @@ import (
 
 // NewFromString parses a number, which may have an exponent. Use exchange.ParseAmount for text from outside.
 func NewFromString(text string) (Decimal, error) {
+	if d, ok := parsePlain(text); ok {
+		return d, nil
+	}
 	d, err := library.NewFromString(text)
 	return fromLibrary(d), err
+}
+
+// parsePlain parses the usual case without allocating: up to 18 characters that are digits, a minus sign and a point between digits.
+func parsePlain[T string | []byte](text T) (d Decimal, ok bool) {
+	sign, n, point := int64(1), int64(0), len(text)-1
+	for i := range len(text) {
+		switch c := text[i]; {
+		case i > 17:
+			return d, false
+		case '0' <= c && c <= '9':
+			n, ok = n*10+int64(c-'0'), true
+		case c == '-' && i == 0:
+			sign = -1
+		case c == '.' && ok && i < point && point == len(text)-1:
+			point = i
+		default:
+			return d, false
+		}
+	}
+	return New(sign*n, int32(point+1-len(text))), ok
 }
 
 // RequireFromString is like NewFromString but panics on an error. It is meant for constants.
@@ -76,6 +99,12 @@ func (d *Decimal) UnmarshalJSON(text []byte) error {
 	if string(text) == "null" {
 		return nil
 	}
+	if n := len(text); n > 2 && text[0] == '"' && text[n-1] == '"' {
+		if plain, ok := parsePlain(text[1 : n-1]); ok {
+			*d = plain
+			return nil
+		}
+	}
 	var decoded library.Decimal
 	err := decoded.UnmarshalJSON(text)
 	*d = fromLibrary(decoded)
@@ -83,9 +112,14 @@ func (d *Decimal) UnmarshalJSON(text []byte) error {
 }
 
 // Scan implements sql.Scanner for text and numbers.
-func (d *Decimal) Scan(value any) error {
+func (d *Decimal) Scan(value any) (err error) {
+	if text, ok := value.(string); ok {
+		if *d, ok = parsePlain(text); ok {
+			return nil
+		}
+	}
 	var decoded library.Decimal
-	err := decoded.Scan(value)
+	err = decoded.Scan(value)
 	*d = fromLibrary(decoded)
 	return err
 }
