@@ -28,7 +28,7 @@ type StateMachine interface {
 	ApplyBatch(commands []Command) []any
 
 	// LastIndex returns the index of the last command whose effects are stored, or 0 if
-	// there is none. It is called after every batch and must read the stored value.
+	// there is none. After a batch whose last result is an error, it tells whether the batch was stored.
 	LastIndex() (uint64, error)
 
 	// Snapshot captures the present state, including LastIndex. write writes it and is
@@ -99,27 +99,20 @@ func (a *applier) apply(commands []Command) ([]any, error) {
 	}
 	answers := a.fsm.ApplyBatch(commands)
 	last := commands[len(commands)-1].Index
-	stored, err := a.fsm.LastIndex()
-	switch {
-	case err != nil:
-		return nil, a.fail(fmt.Errorf("read the state machine's index: %w", err))
-	case stored < last:
-		return nil, a.fail(fmt.Errorf("commands %d to %d: %w", commands[0].Index, last, firstError(answers)))
-	case len(answers) != len(commands):
+	if len(answers) != len(commands) {
 		return nil, a.fail(fmt.Errorf("commands %d to %d: %d results for %d commands", commands[0].Index, last, len(answers), len(commands)))
 	}
-	a.applied = stored
-	return answers, nil
-}
-
-// firstError returns the first error among the results of a batch that was not stored.
-func firstError(answers []any) error {
-	for _, answer := range answers {
-		if err, ok := answer.(error); ok {
-			return err
+	if failure, failed := answers[len(answers)-1].(error); failed {
+		stored, err := a.fsm.LastIndex()
+		if err != nil {
+			return nil, a.fail(fmt.Errorf("read the state machine's index: %w", err))
+		}
+		if stored < last {
+			return nil, a.fail(fmt.Errorf("commands %d to %d: %w", commands[0].Index, last, failure))
 		}
 	}
-	return errors.New("not stored, for an unknown reason")
+	a.applied = last
+	return answers, nil
 }
 
 func (a *applier) fail(err error) error {

@@ -107,6 +107,9 @@ func (k registered[H, Q, A]) coverAll(ctx context.Context, w Want) (ranges []api
 	return ranges, silent, err
 }
 
+// maxHoldingAge is the age from which this node's holding is read again before it is used: a user may have pruned meanwhile.
+const maxHoldingAge = time.Second
+
 // eachSurvey calls visit for each wanted symbol. An error of one symbol does not stop the others.
 func (k registered[H, Q, A]) eachSurvey(ctx context.Context, w Want, visit func(*survey[H]) error) error {
 	symbols, err := []string{w.Symbol}, w.validate()
@@ -128,20 +131,29 @@ func (k registered[H, Q, A]) eachSurvey(ctx context.Context, w Want, visit func(
 		if deadline.IsZero() { // a node that hangs must not use up the time for copying from the others
 			deadline = time.Now().Add(w.Wait)
 		}
+		// All holdings are read first, because a query between two small copies would keep them from sharing a transaction.
+		surveys, unread := make([]*survey[H], len(batch)), make([]error, len(batch))
 		for i, symbol := range batch {
 			s := &survey[H]{Want: w, peers: make(map[string]H), silent: silent, asked: asked, deadline: deadline}
-			s.Symbol = symbol
+			s.Symbol, surveys[i] = symbol, s
 			for node, all := range holdings {
 				s.peers[node] = all[i]
 			}
-			if s.mine, err = k.holding(ctx, s.Want); err == nil {
+			s.mine, unread[i] = k.holding(ctx, s.Want)
+		}
+		read := time.Now()
+		for i, s := range surveys {
+			if time.Since(read) > maxHoldingAge {
+				s.mine, unread[i] = k.holding(ctx, s.Want)
+			}
+			if err = unread[i]; err == nil {
 				err = visit(s)
 			}
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
 			if err != nil {
-				errs = append(errs, fmt.Errorf("%s: %w", symbol, err))
+				errs = append(errs, fmt.Errorf("%s: %w", s.Symbol, err))
 			}
 		}
 	}

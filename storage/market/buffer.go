@@ -44,8 +44,8 @@ func (db *DB) WriteBuffered(ctx context.Context, symbol string, data Batch) erro
 	return err
 }
 
-// Flush commits the buffered trades of symbol, or of all symbols if it is empty. Trades that cannot be written stay in
-// the buffer. Flush does not sync the file.
+// Flush writes the buffered trades of symbol, or of all symbols if it is empty. Trades that cannot be written stay in
+// the buffer. Flush does not sync the file, and its commit can be deferred.
 func (db *DB) Flush(ctx context.Context, symbol string) (err error) {
 	if !db.Buffered(symbol) {
 		return nil

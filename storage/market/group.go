@@ -113,19 +113,24 @@ func (db *DB) writeIndependent(ctx context.Context, batches []*groupedBatch) {
 	}
 }
 
-// writeBatches stores the batches in one transaction and sets their results.
+// writeBatches stores the batches in one transaction and sets their results. The commit of small ones is deferred.
 func (db *DB) writeBatches(ctx context.Context, batches []*groupedBatch) error {
-	err := db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
-		for _, b := range batches {
-			var err error
-			if b.written, err = putBatch(ctx, tx, b.Batch); err != nil {
-				return err
-			}
+	kept, trades := make([]Batch, len(batches)), 0
+	for i, b := range batches {
+		kept[i] = Batch{Trades: slices.Clone(b.Trades), Orders: slices.Clone(b.Orders), Candles: slices.Clone(b.Candles)}
+		trades += len(b.Trades)
+	}
+	written, err := sqlite.Defer(ctx, db.file, func(ctx context.Context, tx sqlite.Tx) (written []Written, err error) {
+		written = make([]Written, len(kept))
+		for i := 0; i < len(kept) && err == nil; i++ {
+			written[i], err = putBatch(ctx, tx, kept[i])
 		}
-		return nil
-	})
-	for _, b := range batches {
-		b.err = err
+		return written, err
+	}, func([]Written) bool { return trades < MaxTradeBlock })
+	for i, b := range batches {
+		if b.err = err; err == nil {
+			b.written = written[i]
+		}
 	}
 	return err
 }

@@ -92,26 +92,26 @@ func (b block) cut(k keys) (part block, ok bool) {
 
 // PutTradeBlocks stores blocks of symbol in one transaction, and returns the number of new trades. Stored trades stay as
 // they are. It returns sqlite.ErrInvalid if a block is damaged or has an impossible trade, and ErrIDsRestarted if restarts
-// is lower than in a call of SetIDRestarts.
+// is lower than in a call of SetIDRestarts. The commit of few trades is deferred, so the caller must not change blocks afterwards.
 func (db *DB) PutTradeBlocks(ctx context.Context, symbol string, restarts int64, blocks []TradeBlock) (written int64, err error) {
 	s := tradeSeries(symbol)
 	spans, err := s.validateBlocks(blocks) // before the transaction, for which other writers wait
 	if err == nil {
-		err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
+		written, err = sqlite.Defer(ctx, db.file, func(ctx context.Context, tx sqlite.Tx) (written int64, err error) {
 			if stored, err := s.idRestarts(ctx, tx); err != nil {
-				return err
+				return 0, err
 			} else if stored > restarts {
-				return ErrIDsRestarted
+				return 0, ErrIDsRestarted
 			}
 			for i, p := range spans {
 				n, err := s.putBlock(ctx, tx, p, blocks[i].Data)
 				if err != nil {
-					return err
+					return 0, err
 				}
 				written += n
 			}
-			return nil
-		})
+			return written, nil
+		}, func(written int64) bool { return written > 0 && written < MaxTradeBlock })
 	}
 	if err != nil {
 		return 0, fmt.Errorf("write blocks of %s: %w", symbol, err)

@@ -31,6 +31,9 @@ type Result struct {
 	// Err is the reason why the command failed and changed nothing: ErrInvalid,
 	// ErrConflict, ErrUnknownSymbol, ErrUnknownNode or ErrUnknownToken.
 	Err error
+
+	// routine is set for the frequent commands that affect nothing in memory. A node that lacks them is like any follower that lags.
+	routine bool
 }
 
 // ApplyEntries applies entries in order and returns a result for each. All changes and the
@@ -42,12 +45,12 @@ type Result struct {
 //
 // ApplyEntries returns an error only if it has applied none of the entries: ErrNewerPeer,
 // or a failure of the database. It does not flush to disk. After a loss of power the last
-// entries may be missing together with their index, and must be applied again from the log.
+// entries may be missing together with their index, and must be applied again from the log. So may routine entries
+// after a crash, since their commit is deferred; see sqlite.Defer. The caller must not change entries afterwards.
 func (db *DB) ApplyEntries(ctx context.Context, entries []Entry) ([]Result, error) {
-	var results []Result
-	err := db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) (err error) {
-		results, err = applyEntries(ctx, tx, entries)
-		return err
+	apply := func(ctx context.Context, tx sqlite.Tx) ([]Result, error) { return applyEntries(ctx, tx, entries) }
+	results, err := sqlite.Defer(ctx, db.file, apply, func(results []Result) bool {
+		return !slices.ContainsFunc(results, func(r Result) bool { return !r.routine })
 	})
 	if err != nil {
 		return nil, fmt.Errorf("apply %d entries: %w", len(entries), err)
@@ -97,6 +100,7 @@ func applyEntry(ctx context.Context, tx sqlite.Tx, e Entry) (Result, error) {
 	r, err := applyCommand(ctx, tx, e, c, change)
 	scope := change.scope()
 	r.Scope = Scope{All: scope.All, Symbols: append(r.Scope.Symbols, scope.Symbols...)}
+	r.routine = (c.Step != nil || c.Marks != nil || c.Watermarks != nil || c.Commission != nil) && !r.Scope.All && len(r.Scope.Symbols) == 0
 	return r, err
 }
 

@@ -42,6 +42,7 @@ type Collecting struct {
 
 // Settings returns the settings of symbol, or ErrUnknownSymbol.
 func (db *DB) Settings(ctx context.Context, symbol string) (Settings, error) {
+	ctx = sqlite.OnlyCommitted(ctx) // no routine command changes them
 	s, err := scanSettings(db.file.Row(ctx, selectSettings+" WHERE symbol = ?", symbol))
 	switch {
 	case sqlite.IsNoRows(err):

@@ -51,6 +51,9 @@ type Snapshot struct {
 
 // Snapshot returns the present replicated state. The caller must release it.
 func (db *DB) Snapshot(ctx context.Context) (*Snapshot, error) {
+	if err := db.file.Commit(ctx); err != nil {
+		return nil, fmt.Errorf("begin a snapshot: %w", err)
+	}
 	tx, err := db.file.BeginRead(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("begin a snapshot: %w", err)

@@ -80,9 +80,7 @@ func (c *connection) transaction(ctx context.Context, begin string, do func() er
 	uncanceled, committed := context.WithoutCancel(ctx), false
 	defer func() {
 		if !committed {
-			// Ignore the error: if ROLLBACK fails, SQLite has already rolled back by
-			// itself, or no transaction was begun.
-			_, _ = c.Exec(uncanceled, "ROLLBACK")
+			c.rollBack()
 		}
 	}()
 	if _, err := c.Exec(ctx, begin); err != nil {
@@ -98,6 +96,9 @@ func (c *connection) transaction(ctx context.Context, begin string, do func() er
 	committed = err == nil
 	return err
 }
+
+// rollBack ends the transaction. If that fails, SQLite has already rolled back by itself, or no transaction was begun.
+func (c *connection) rollBack() { _, _ = c.Exec(context.Background(), "ROLLBACK") }
 
 // setSynchronous sets the durability of the transactions that follow.
 func (c *connection) setSynchronous(ctx context.Context, d Synchronous) error {

@@ -19,6 +19,8 @@ type File struct {
 	writer  *pool     // one connection; nil when opened by OpenReadOnly
 	reader  *readers
 	writes  writeStats
+
+	deferred deferredWrites
 }
 
 // Open opens the database at path for reading and writing. It creates the database if there
@@ -46,8 +48,8 @@ func openWith(path string, open func(*File) error) (*File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open database: %w", err)
 	}
-	f := &File{path: path}
-	if f.reader, err = newReaders(path); err == nil {
+	f := &File{path: path, deferred: deferredWrites{begun: make(chan struct{}, 1)}}
+	if f.reader, err = newReaders(path, f.deferred.await); err == nil {
 		f.Querier = f.reader
 		err = open(f)
 	}
@@ -74,7 +76,17 @@ func (f *File) open(ctx context.Context, convert func(*File) error) (err error) 
 			return err
 		}
 	}
-	return f.MigrateTo(ctx, math.MaxInt64)
+	if err := f.MigrateTo(ctx, math.MaxInt64); err != nil {
+		return err
+	}
+	// The journals of savepoints would go to temporary files. Migrations need such files, to sort large tables.
+	c, err := f.writer.acquire(ctx)
+	if err != nil {
+		return err
+	}
+	defer f.writer.release(c)
+	_, err = c.conn.ExecContext(ctx, "PRAGMA temp_store = MEMORY")
+	return err
 }
 
 func (f *File) openWriter() (err error) {

@@ -48,12 +48,14 @@ func LaneOf(ctx context.Context) Lane {
 // readers has a pool for each lane. It implements Querier.
 type readers [len(laneSizes)]*pool
 
-func newReaders(path string) (r *readers, err error) {
+// newReaders returns pools that call before for each query or transaction.
+func newReaders(path string, before func(context.Context)) (r *readers, err error) {
 	r = new(readers)
 	for lane, size := range laneSizes {
 		if r[lane], err = newPool(path, size, "query_only(1)"); err != nil {
 			return r, err
 		}
+		r[lane].before = before
 	}
 	r[Searches].queue = make(chan struct{}, maxWaiting)
 	return r, nil

@@ -11,10 +11,11 @@ import (
 
 // pool holds up to a fixed number of connections and opens them on demand.
 type pool struct {
-	db    *sql.DB
-	idle  chan *connection
-	open  chan struct{} // holds one element for each open connection
-	queue chan struct{} // holds one element for each query that waits; nil: any number may wait, for any time
+	db     *sql.DB
+	idle   chan *connection
+	open   chan struct{}         // holds one element for each open connection
+	queue  chan struct{}         // holds one element for each query that waits; nil: any number may wait, for any time
+	before func(context.Context) // called by acquire; may be nil
 }
 
 // newPool returns a pool of up to size connections, which run the given pragmas when they
@@ -36,6 +37,9 @@ func newPool(path string, size int, pragmas ...string) (*pool, error) {
 // acquire returns a connection and waits if all are in use. The caller must release it. It
 // prefers an open connection, for its prepared statements.
 func (p *pool) acquire(ctx context.Context) (*connection, error) {
+	if p.before != nil {
+		p.before(ctx)
+	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}

@@ -19,6 +19,13 @@ const (
 
 // Update runs do in a write transaction. It waits while another transaction is writing.
 func (f *File) Update(ctx context.Context, d Synchronous, do func(Tx) error) error {
+	return f.write(ctx, func(c *connection) error {
+		return f.transact(ctx, c, d, func() error { return do(Tx{c}) })
+	})
+}
+
+// write calls do with the connection for writing.
+func (f *File) write(ctx context.Context, do func(*connection) error) error {
 	if f.writer == nil {
 		return ErrReadOnly
 	}
@@ -31,16 +38,20 @@ func (f *File) Update(ctx context.Context, d Synchronous, do func(Tx) error) err
 	}
 	defer f.writer.release(c)
 	acquired := time.Now()
-	err = Classify(f.transact(ctx, c, d, do))
+	err = Classify(do(c))
 	f.writes.record(ctx, acquired.Sub(start), time.Since(acquired), err)
 	return err
 }
 
-func (f *File) transact(ctx context.Context, c *connection, d Synchronous, do func(Tx) error) error {
+// transact runs do in a transaction of its own, after the deferred writes.
+func (f *File) transact(ctx context.Context, c *connection, d Synchronous, do func() error) error {
+	if err := f.deferred.commit(c); err != nil {
+		return err
+	}
 	if err := c.setSynchronous(ctx, d); err != nil {
 		return err
 	}
-	return c.transaction(ctx, "BEGIN IMMEDIATE", func() error { return do(Tx{c}) })
+	return c.transaction(ctx, "BEGIN IMMEDIATE", do)
 }
 
 // Tx is a write transaction. Its statements never wait for a lock, so they do not
@@ -112,7 +123,6 @@ func (f *File) BeginRead(ctx context.Context) (*ReadTx, error) {
 
 // End ends the transaction.
 func (tx *ReadTx) End() {
-	// Ignore the error: nothing was changed, and if ROLLBACK fails, no transaction was begun.
-	_, _ = tx.conn.Exec(context.Background(), "ROLLBACK")
+	tx.conn.rollBack()
 	tx.pool.release(tx.conn)
 }
