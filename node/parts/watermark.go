@@ -22,8 +22,10 @@ const (
 	// maxWatermarkLag new trades, which any exchange returns in one request.
 	maxWatermarkAge = 20 * time.Second
 	maxWatermarkLag = 100
-	// flushEvery is the longest time that collected trades wait in memory.
-	flushEvery = 5 * time.Second
+	// Collected trades wait in memory for flushPerSymbol times the number of symbols with new ones, since each rewrites a block
+	// and an index entry. Watermarks wait at least as long.
+	flushPerSymbol               = 600 * time.Millisecond
+	minFlushPause, maxFlushPause = 5 * time.Second, time.Minute
 	// watermarkTimeout is how long the first trades of a symbol wait in memory for the
 	// cluster to know its watermark. It is longer than an election. Without a majority the
 	// trades are stored after it nevertheless.
@@ -48,8 +50,9 @@ func (r *Runner) ReportWatermarks(ctx context.Context) error {
 		}
 		change := r.watermarks(reported)
 		sinceFlush, sinceReport = sinceFlush+watermarkEvery, sinceReport+watermarkEvery
-		due := len(change.Watermarks) > 0 && (sinceReport >= cmp.Or(r.config.WatermarkAge, maxWatermarkAge) || r.urgent(change, reported))
-		if due || sinceFlush >= flushEvery {
+		pause := min(max(time.Duration(len(change.Watermarks))*flushPerSymbol, minFlushPause), maxFlushPause)
+		due := len(change.Watermarks) > 0 && (sinceReport >= cmp.Or(r.config.WatermarkAge, max(maxWatermarkAge, pause)) || r.urgent(change, reported))
+		if due || sinceFlush >= pause {
 			r.flush(ctx, change)
 			sinceFlush = 0
 		}
