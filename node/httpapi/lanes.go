@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"net/http"
+	"strconv"
 	"strings"
 
 	"hedgehog/node/access"
@@ -31,10 +32,22 @@ func laneOf(e endpoint) sqlite.Lane {
 	return sqlite.Changes
 }
 
+// A node sends up to maxLongLists responses at a time that may have more than longList rows. They stay in memory after their queries.
+const (
+	longList     = 1000
+	maxLongLists = 4
+)
+
 // inLane returns the handler of an endpoint for users' requests, which never take the connections that trading needs.
-func inLane(e endpoint) handler {
+func (srv *Server) inLane(e endpoint) handler {
 	lane := laneOf(e)
 	return func(w http.ResponseWriter, r *http.Request) error {
+		if rows, _ := strconv.Atoi(r.URL.Query().Get("limit")); rows > longList {
+			defer srv.longLists.Add(-1)
+			if srv.longLists.Add(1) > maxLongLists {
+				return sqlite.ErrBusy
+			}
+		}
 		return e.handle(w, r.WithContext(sqlite.InLane(r.Context(), lane)))
 	}
 }

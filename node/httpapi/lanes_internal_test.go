@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -20,7 +21,7 @@ func TestOnlyAHaltSharesConnectionsWithTrading(t *testing.T) {
 			lane = sqlite.LaneOf(r.Context())
 			return nil
 		}
-		_ = inLane(e)(nil, httptest.NewRequest(http.MethodGet, "/", nil))
+		_ = new(Server).inLane(e)(nil, httptest.NewRequest(http.MethodGet, "/", nil))
 		if (lane == sqlite.Own) != (e.pattern == "POST /api/v1/halt") || lane == sqlite.Changes && e.role == access.Read {
 			t.Errorf("%s for the role %s is in lane %d", e.pattern, e.role, lane)
 		}
@@ -37,5 +38,25 @@ func TestBusyNodeSaysWhenToTryAgain(t *testing.T) {
 	srv.writeError(answer, httptest.NewRequest(http.MethodGet, "/", nil), fmt.Errorf("read the audit log: %w", sqlite.ErrBusy))
 	if answer.Code != http.StatusServiceUnavailable || answer.Header().Get("Retry-After") == "" {
 		t.Errorf("status %d with %v, want 503 and Retry-After", answer.Code, answer.Header())
+	}
+}
+
+func TestLongListsAreLimitedAndShortOnesAreNot(t *testing.T) {
+	var list handler
+	depth := 0
+	get := func(limit string) error { return list(nil, httptest.NewRequest(http.MethodGet, "/?limit="+limit, nil)) }
+	var e endpoint
+	e.handle = func(_ http.ResponseWriter, r *http.Request) error {
+		if r.URL.Query().Get("limit") == "1000" {
+			return nil
+		}
+		depth++
+		return errors.Join(get("1000"), get("1001")) // while this one is being sent
+	}
+	list = new(Server).inLane(e)
+	for round := 1; round <= 2; round++ {
+		if err := get("1001"); !errors.Is(err, sqlite.ErrBusy) || depth != 4*round {
+			t.Errorf("%d long lists after round %d, then %v; want 4 in each and a refusal", depth, round, err)
+		}
 	}
 }

@@ -48,8 +48,10 @@ func TestNodeRunsOnAnAgedDirectory(t *testing.T) {
 	ageDirectory(t, dir, 40)
 	n := startAged(t, "n1", dir)
 	n.trade()
+	for _, address := range n.getAll() {
+		n.tradeInFlood(address)
+	}
 	n.awaitBackup()
-	n.getAll()
 	n.join().checkMemory("joining")
 	n.checkMemory("all")
 }
@@ -87,7 +89,13 @@ func BenchmarkAge(b *testing.B) {
 	step("start and trade", func() { n = startAged(b, "n1", filepath.Join(dir, "aged")); n.trade() })
 	step("backup", n.awaitBackup)
 	step("snapshot", func() { n.forceSnapshot(n.fillEvents) })
-	step("every GET route", n.getAll)
+	var largest []string
+	step("every GET route", func() { largest = n.getAll() })
+	step("floods", func() {
+		for _, address := range largest {
+			n.tradeInFlood(address)
+		}
+	})
 	young := startAged(b, "n1", filepath.Join(dir, "new"))
 	young.trade()
 	step("views", func() { compareViews(b, young, n) })
@@ -231,7 +239,8 @@ type describedRoute struct {
 }
 
 // getAll requests every GET route: without options and with each one, for all symbols and for one, and with the highest limit.
-func (n *agedNode) getAll() {
+// It returns the addresses that cost most: for each route all symbols with the highest limit, and a search that finds nothing.
+func (n *agedNode) getAll() (largest []string) {
 	var description struct {
 		Paths map[string]struct{ Get *describedRoute }
 	}
@@ -263,6 +272,8 @@ func (n *agedNode) getAll() {
 				path = strings.Replace(path, "{"+p.Name+"}", values[p.Name], 1)
 			case path == "/api/v1/export" && p.Name == "from_us": // it has a period in place of a limit
 				base.Set(p.Name, fmt.Sprint(time.Now().Add(-time.Hour).UnixMicro()))
+			case p.Name == "search":
+				largest = append(largest, path+"?search=nosuch")
 			case p.Name == "limit":
 				maximum = fmt.Sprint("&limit=", p.Schema.Maximum)
 			case p.Name == "symbol" || p.Schema.Type == "boolean":
@@ -286,7 +297,9 @@ func (n *agedNode) getAll() {
 				n.get(address + maximum)
 			}
 		}
+		largest = append(largest, path+"?"+base.Encode()+maximum)
 	}
+	return largest
 }
 
 // getLittle is get for a request that needs few rows. It fails if the node reads as much as a scan of the orders, fills or
@@ -368,11 +381,15 @@ func (n *agedNode) figure(file, name string) int {
 }
 
 // seconds returns the node's processor time.
-func (n *agedNode) seconds() (seconds float64) {
-	_, stat, _ := strings.Cut(n.proc("stat"), ") ")
+func (n *agedNode) seconds() float64 { return processorSeconds(n.t, n.command.Process.Pid) }
+
+func processorSeconds(t testing.TB, pid int) (seconds float64) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	check(t, err)
+	_, stat, _ := strings.Cut(string(text), ") ")
 	for _, ticks := range strings.Fields(stat)[11:13] {
 		hundredths, err := strconv.ParseFloat(ticks, 64)
-		check(n.t, err)
+		check(t, err)
 		seconds += hundredths / 100
 	}
 	return seconds
