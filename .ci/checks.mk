@@ -179,9 +179,10 @@ bench-age: ## measure a node on a data directory of five years; fails beyond 300
 
 # In a network namespace of its own, the loopback device counts only the benchmark's packets.
 COST ?= Writes|Traffic|Signal
-bench-cost: bin/e2e.test bin/hedgehog-ba533b9 ## measure disk writes, idle traffic and signals beside release 0.5 (Linux); COST=regexp chooses
-	unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' - \
-		bin/e2e.test -test.run '^$$' -test.bench '^BenchmarkCost($(COST))' -test.benchtime 1x -released $(abspath bin/hedgehog-ba533b9)
+cost = unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' - \
+	bin/e2e.test -test.run '^$$' -test.bench '^BenchmarkCost($(shell printf '%s\n' $(1) | grep -E '$(COST)' | paste -sd '|'))$$' -test.benchtime 1x -released $(abspath bin/hedgehog-$(2))
+bench-cost: bin/e2e.test bin/hedgehog-ba533b9 bin/hedgehog-29fa757 ## measure disk writes, traffic, signals and orders beside releases 0.5 and 0.9 (Linux); COST=regexp chooses
+	$(call cost,Writes Traffic,ba533b9); idle=$$?; $(call cost,Signal Orders Quiet,29fa757) && exit $$idle
 
 PYTHON ?= bin/peers/bin/python
 bench-peers: build ## measure scripts beside vectorbt and release 0.4, RUNS (3) times each

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
 )
 
@@ -42,7 +43,7 @@ func reportRatio(b *testing.B, unit string, figures [2]float64, limit float64) {
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(figures[0], unit)
 	b.ReportMetric(figures[1], "released-"+unit)
-	b.ReportMetric(ratio, "ratio")
+	b.ReportMetric(ratio, "ratio-"+unit)
 	if ratio > limit {
 		b.Errorf("%.2f %s, and %.2f in the release: the ratio is %.3f, want at most %.3f", figures[0], unit, figures[1], ratio, limit)
 	}
@@ -77,27 +78,34 @@ func (c *cluster) measureAndStop(counter func() float64) float64 {
 // BenchmarkCostWrites measures what a node writes to its disk, on average. The cluster trades, collects and aggregates ten
 // symbols with a trade a second each. Its orders are too far from the price to fill.
 func BenchmarkCostWrites(b *testing.B) {
-	var symbols []string
-	for i := range 10 {
-		symbols = append(symbols, fmt.Sprintf("S%dUSDT", i))
-	}
+	symbols := numberedSymbols(10)
 	var daily [2]float64
 	for i, at := range comparedPrograms(b) {
 		c := openMarket(b, symbols, "--rate", "1", "--prices", "realistic")
 		c.startCompared(at)
 		c.command(append(strings.Fields("trade start --budget 100 --set chunks=2 --set buy_down_interval=0.05"), symbols...)...)
 		c.awaitTrading(symbols...)
-		daily[i] = c.measureAndStop(func() (mean float64) {
-			for _, m := range c.running() {
-				mean += procCounter(b, fmt.Sprintf("/proc/%d/io", m.command.Process.Pid), "\nwrite_bytes:") / 3
-			}
-			return mean
-		})
-		if daily[i] == 0 {
-			b.Fatal("no writes were counted: set TMPDIR to a directory on a disk")
-		}
+		daily[i] = c.measureAndStop(func() float64 { return c.written(b) })
 	}
 	reportRatio(b, "GB/day", daily, 1.0/5)
+}
+
+// written returns the bytes that each node has written to its disk, on average.
+func (c *cluster) written(b *testing.B) (mean float64) {
+	for _, m := range c.running() {
+		mean += procCounter(b, fmt.Sprintf("/proc/%d/io", m.command.Process.Pid), "\nwrite_bytes:") / 3
+	}
+	if mean == 0 {
+		b.Fatal("no writes were counted: set TMPDIR to a directory on a disk")
+	}
+	return mean
+}
+
+func numberedSymbols(count int) (symbols []string) {
+	for i := range count {
+		symbols = append(symbols, fmt.Sprintf("S%dUSDT", i))
+	}
+	return symbols
 }
 
 // BenchmarkCostTraffic measures all packets of three nodes without symbols, with their headers. That includes the health probes
@@ -147,4 +155,66 @@ func BenchmarkCostSignal(b *testing.B) {
 		medians[i] = delays[i][costSignals/2].Seconds() * 1000
 	}
 	reportRatio(b, "median-ms", medians, 1.1) // Raft's timers are random, so equal programs differ by a few percent
+}
+
+// usage is what a cluster has used so far, on each node, and the orders that its exchange has accepted.
+type usage struct{ bytes, seconds, orders float64 }
+
+// measureTogether starts a cluster of each program with a function, and returns what they use in the same costPeriod, so that
+// other load on the machine hits both.
+func measureTogether(b *testing.B, start func(environment) *cluster, warmUp time.Duration) (used [2]usage) {
+	programs := comparedPrograms(b)
+	clusters := [2]*cluster{start(programs[0]), start(programs[1])}
+	read := func(sign float64) {
+		for i, c := range clusters {
+			used[i].bytes += sign * c.written(b)
+			for _, m := range c.running() {
+				used[i].seconds += sign * processorSeconds(b, m.command.Process.Pid) / 3
+			}
+		}
+	}
+	time.Sleep(warmUp)
+	began := time.Now()
+	read(-1)
+	time.Sleep(costPeriod)
+	read(1)
+	for i, c := range clusters {
+		for _, e := range c.entries() {
+			if at := e.Time.Time().Sub(began); e.Event == sim.JournalOrder && 0 <= at && at < costPeriod {
+				used[i].orders++
+			}
+		}
+		c.awaitMembers(3)
+	}
+	return used
+}
+
+// BenchmarkCostOrders measures what an order costs each node, with 90 books that sell a second after each purchase.
+func BenchmarkCostOrders(b *testing.B) {
+	used := measureTogether(b, func(at environment) *cluster {
+		c := openMarket(b, numberedSymbols(30), "--rate", "1", "--prices", "realistic", "--balance", "USDT=100000000")
+		c.startCompared(at)
+		for _, book := range []string{"a", "b", "c"} {
+			const busy = " --strategy naive --budget 500 --set chunks=1 --set buy_down_interval=0 --max-age 1s --buy-timeout 10s --pause 0s"
+			c.command(append(strings.Fields("trade start --book "+book+busy), c.symbols...)...)
+		}
+		return c
+	}, costWarmUp)
+	now, released := used[0], used[1]
+	b.Logf("%.0f orders, and %.0f in the release", now.orders, released.orders)
+	reportRatio(b, "KB/order", [2]float64{now.bytes / 1e3 / now.orders, released.bytes / 1e3 / released.orders}, 1.0/3)
+	reportRatio(b, "ms/order", [2]float64{now.seconds * 1e3 / now.orders, released.seconds * 1e3 / released.orders}, 1.0/2)
+}
+
+// BenchmarkCostQuiet measures what each node writes for 300 symbols that hold positions, and have a trade every five seconds.
+func BenchmarkCostQuiet(b *testing.B) {
+	const commissionsRead = 110 * time.Second // each node reads those of one symbol a second, once a day
+	used := measureTogether(b, func(at environment) *cluster {
+		c := openMarket(b, numberedSymbols(300), "--rate", "0.2", "--prices", "realistic", "--balance", "USDT=100000000")
+		c.startCompared(at)
+		c.command(append(strings.Fields("trade start --strategy dca --budget 500"), c.symbols...)...)
+		return c
+	}, commissionsRead)
+	daily := 24 / costPeriod.Hours() / 1e9
+	reportRatio(b, "GB/day", [2]float64{used[0].bytes * daily, used[1].bytes * daily}, 1.0/5)
 }
