@@ -265,6 +265,9 @@ func (c Config) sendTimeout() time.Duration {
 	return max(trader.DefaultSendTimeout, commitTime+c.recvWindow())
 }
 
+// slowStep returns how long a commit may take. A longer one shows a load at which heartbeats and leases are about to be late too.
+func (c Config) slowStep() time.Duration { return member.Profiles()[c.Profile].Consensus.Heartbeat / 3 }
+
 // recoverAfter returns trader.RecoverAfter for the deadline of this profile's orders.
 func (c Config) recoverAfter() time.Duration {
 	return trader.RecoverAfter + c.sendTimeout() - trader.DefaultSendTimeout

@@ -105,7 +105,7 @@ func openCalls(port member.Port, address func(node string) (string, error)) memb
 			}
 			return port.Dial(ctx, peer.Call, at, node)
 		},
-		MaxIdleConnsPerHost: 8,
+		MaxIdleConnsPerHost: 48, // more than the steps in progress, each of which would otherwise need a handshake
 		IdleConnTimeout:     time.Minute,
 	}
 	return portCalls{transport, port.Listener(peer.Call)}

@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -18,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"hedgehog/cluster/consensus"
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -42,6 +45,7 @@ type nodeFaults struct {
 	stalled     atomic.Bool // its renewals are lost
 	callsFail   atomic.Bool // all of its calls to other nodes, but not Raft
 	diskIsShort atomic.Bool
+	commitTime  atomic.Int64 // the time that the node needs for each command while it leads
 }
 
 // startFaultyCluster returns a cluster that has streamed and stored the symbols for a while. n1 leads.
@@ -79,6 +83,11 @@ func (c *faultyCluster) start(name string) {
 	open := env.OpenCalls
 	env.OpenCalls = func(p member.Port, address func(string) (string, error)) member.Calls {
 		return faultyCalls{open(p, address), f}
+	}
+	openConsensus := env.OpenConsensus
+	env.OpenConsensus = func(c consensus.Config, m consensus.StateMachine, l net.Listener, d consensus.Dial, log *slog.Logger) (member.Consensus, error) {
+		raft, err := openConsensus(c, m, l, d, log)
+		return limitedLog{raft, &f.commitTime, make(chan struct{}, 1)}, err
 	}
 	c.env = env
 	c.testCluster.start(name)

@@ -86,6 +86,8 @@ var problemCases = map[string]problemCase{
 	"full disk": {alerts: "WARNING: disk n1",
 		cause: steps{func(r *problemRun) { r.faults["n1"].diskIsShort.Store(true) }},
 		fix:   steps{func(r *problemRun) { r.faults["n1"].diskIsShort.Store(false) }}},
+	"slow commits": {alerts: "WARNING: overload n1", configure: func(_ *problemRun, c *node.Config) { c.Profile = "lan" },
+		cause: steps{commitsTake(600 * time.Millisecond), userSets("naive", `"status":"on","budget":"100","buy_timeout":"1s"`)}, fix: steps{commitsTake(0)}},
 	"failing disk": {alerts: "CRITICAL: database n1", given: steps{func(r *problemRun) { r.collect("XRPUSDT") }},
 		cause: steps{func(r *problemRun) { r.faults["n1"].writesFail.Store(true) }},
 		fix:   steps{func(r *problemRun) { r.faults["n1"].writesFail.Store(false) }}},

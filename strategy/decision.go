@@ -145,5 +145,5 @@ const (
 	BlockedCandles   BlockerKind = "candles"    // candles are missing
 	BlockedStrategy  BlockerKind = "strategy"   // invalid settings, or a script error
 	BlockedOrder     BlockerKind = "order"      // an order is rejected or throttled, or its outcome is unknown
-	BlockedNode      BlockerKind = "node"       // no node runs the strategy, or that node does not answer
+	BlockedNode      BlockerKind = "node"       // no node runs the strategy, or that node does not answer or is overloaded
 )

@@ -132,7 +132,7 @@ func (st *Status) exchangeStatus() api.ExchangeStatus {
 func (st *Status) issues(symbols []api.SymbolStatus) []api.Issue {
 	n := problems.Node{
 		Name: st.member.Name(), Time: st.exchangeTime(), Health: st.health(), Quorum: st.member.Raft().Quorum,
-		SymbolsErr: st.symbols.Status().Err, BackupProblem: st.backupProblem(),
+		SymbolsErr: st.symbols.Status().Err, BackupProblem: st.backupProblem(), OverloadedSince: st.books.Steps.OverloadedSince(st.exchangeTime()),
 	}
 	n.Successor = len(n.Health.Faults) > 0 && st.member.HasSuccessor()
 	if st.account != nil {

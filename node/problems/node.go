@@ -25,6 +25,7 @@ type Node struct {
 	Discarded         string // the directory with a state that a rebuild has discarded
 	BackupProblem     string
 	Sales             []BlockedSale
+	OverloadedSince   exchange.Micros // see trading.StepQueue
 }
 
 // BlockedSale is why a book of the node would not sell as its strategy wants. The check cannot find most of these: only the trader
@@ -66,6 +67,11 @@ func OfNode(n *Node) (issues []api.Issue) {
 	}
 	if n.BackupProblem != "" {
 		add(api.Warning, issueBackup, n.BackupProblem)
+	}
+	if n.OverloadedSince != 0 && !n.Health.Has(cluster.FaultStalled) { // otherwise the cause is the same
+		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueOverload, Node: n.Name, Since: n.OverloadedSince,
+			Text: fmt.Sprintf("The orders of node %s are late, because the cluster is overloaded or slow. Sales go first, and purchases wait. "+
+				"Run fewer strategies, or check the processors, disks and network of all nodes.", n.Name)})
 	}
 	for _, s := range n.Sales {
 		if n.Time-s.Since >= audit.LastsFor {

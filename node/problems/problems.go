@@ -39,6 +39,7 @@ const (
 	issueDisk     = "disk"
 	issueUnstable = "unstable node"
 	issueBackup   = "backup"
+	issueOverload = "overload"
 
 	issueOrder      = "order refused"
 	issueSilent     = "silent symbol"

@@ -25,6 +25,7 @@ type Books struct {
 	Fees     *Fees
 	Settings *SettingsFeed
 	Unsent   Unsent
+	Steps    *StepQueue
 
 	node        *Node
 	promptReads *rate.Limiter // see promptPerMinute
@@ -52,6 +53,7 @@ type view struct {
 // NewBooks returns Books without traders. Settings.Run and Fees.Refresh have to run while books are traded.
 func NewBooks(n *Node) *Books {
 	return &Books{Account: newAccountCache(n), Fees: newFees(n), Settings: newSettingsFeed(n), node: n, views: make(map[string]*view),
+		Steps:       NewStepQueue(exchange.Micros(n.SlowStep.Microseconds())),
 		promptReads: perMinute(promptPerMinute), idQueries: perMinute(queriesPerMinute)}
 }
 

@@ -28,6 +28,8 @@ type Node struct {
 	LateChanges time.Duration
 	// SendTimeout is how long after the decision an order may be sent; 0: the traders' default.
 	SendTimeout time.Duration
+	// SlowStep is the time for a commit beyond which the node holds back purchases.
+	SlowStep time.Duration
 	// RecoverAfter is how long books wait after the cluster was recovered.
 	RecoverAfter time.Duration
 	Now          func() time.Time

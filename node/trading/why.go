@@ -33,7 +33,12 @@ func (t *Trader) Why(ctx context.Context) trader.Why {
 // Why explains the state of a book whose symbol this node owns. failure is the error that ended its previous trader, or "".
 func (bs *Books) Why(ctx context.Context, symbol string, book *strategy.Settings, failure string) trader.Why {
 	if t, err := bs.Trader(symbol, book.Book); err == nil {
-		return t.Why(ctx)
+		w := t.Why(ctx)
+		if bs.Steps.OverloadedSince(bs.node.exchangeTime()) != 0 {
+			w.Blockers = append(w.Blockers, strategy.Blocker{Kind: strategy.BlockedNode,
+				Text: "the cluster is overloaded or slow, so orders are late, and purchases wait for sales: check 'hedgehog status'"})
+		}
+		return w
 	}
 	if book.Status == strategy.Off {
 		return trader.Why{}

@@ -23,6 +23,7 @@ type executor struct {
 	ledger      *ledger
 	prefix      string
 	sendTimeout exchange.Micros
+	admit       func() bool // see Config.Admit
 
 	actions    []Action
 	planned    []string // ids of the pending orders that are not in a step yet
@@ -98,6 +99,18 @@ func (x *executor) mayBuy() bool {
 // pausedUntil returns when the book may buy again after an exit, or after a sale that may arrive late.
 func (x *executor) pausedUntil() exchange.Micros {
 	return max(x.ledger.state.PausedUntil, x.ledger.state.LateUntil)
+}
+
+// admissionDelay is how long a purchase waits if it is not admitted.
+const admissionDelay = exchange.Second / 2
+
+// yields delays a purchase of the strategy that is not admitted, and reports whether it does. A step that has orders takes more.
+func (x *executor) yields(op Operation) bool {
+	if op.Purpose != Buying || !x.retryOrders || x.admit == nil || len(x.planned) > 0 || x.admit() {
+		return false
+	}
+	x.backoff.delay(op, x.now+admissionDelay)
+	return true
 }
 
 // add creates a pending order, if the budget and the exchange's filters allow it. It is sent after the next commit.

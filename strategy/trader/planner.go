@@ -132,6 +132,8 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	case pl.estimate.defersOrder(t, pl.price, &pl.settings.Exits):
 		pl.deferred = true
 		return
+	case pl.executor.yields(op):
+		return
 	}
 	r := exchange.OrderRequest{Symbol: p.Symbol, Side: t.Side, Type: exchange.Limit, Price: symbol.LimitPrice(t.Side, t.Price)}
 	if t.Price.IsZero() {

@@ -1,0 +1,67 @@
+package trading
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"hedgehog/strategy/risk"
+)
+
+// commitTimeout is how long Run tries to commit what has happened after ctx has ended. The symbol's
+// next owner waits for it.
+const commitTimeout = 250 * time.Millisecond
+
+// queueStep commits the next step when it is its turn. Until then, the book can add to it.
+func (t *Trader) queueStep() {
+	turn, begun := t.options.Steps.join(t.options.Now())
+	if begun {
+		t.commit(turn)
+		return
+	}
+	t.turn = turn
+	t.call(func(ctx context.Context) func() {
+		turn.await(ctx)
+		return func() {
+			t.turn = nil
+			t.book.Waited(t.options.Now())
+			t.commit(turn)
+		}
+	})
+}
+
+// commit writes the next step to the log, and ends its turn.
+func (t *Trader) commit(turn *turn) {
+	step, err := t.book.Step()
+	if err != nil {
+		t.options.Steps.leave(turn, t.options.Now())
+		t.err = err
+		return
+	}
+	t.keepEnded(&step)
+	t.options.Unsent.add(t.options.Now(), newOrders(&step)...)
+	audits := t.audits
+	t.audits = nil
+	t.call(func(ctx context.Context) func() {
+		ctx, cancel := withGracePeriod(ctx, commitTimeout)
+		defer cancel()
+		refused, err := t.log.Commit(ctx, step, audits)
+		t.options.Steps.leave(turn, t.options.Now())
+		return func() {
+			if err != nil {
+				t.err = errors.Join(t.err, fmt.Errorf("commit a step of %s: %w", step.Symbol, err))
+				return
+			}
+			for id, reason := range refused {
+				if reason.Kind == risk.BasketFull {
+					continue
+				}
+				t.logger.Warn("order refused by a limit", "client_order_id", id, "reason", reason)
+				t.host.Refused(reason.Kind)
+			}
+			t.book.Refused(refused)
+			t.book.Committed(t.options.Now())
+		}
+	})
+}
