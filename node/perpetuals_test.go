@@ -131,6 +131,8 @@ func TestShortPositionSurvivesAFailoverAndARestart(t *testing.T) {
 		waitFor(t, "a new owner", func() (string, bool) { o := r.owners()[perpetual]; return o, o == "n1" || o == "n3" })
 		r.awaitPerpetual("receive funding", func(p *api.Position) bool { return !p.Funding.IsZero() && isProtected(p) })
 		r.wantMoney("0.048 19.75", "0.048", "899.75 100.048")
+		funded := r.awaitPerpetual("stay open", isProtected)
+		r.wantFigures("value and margin", "480 100.048", funded.PositionValue, funded.OpenMargin)
 
 		r.faults["n2"].stalled.Store(false)
 		restartWithoutN3(r)
@@ -190,6 +192,31 @@ func TestShortPositionAfterAnOutage(t *testing.T) {
 				steps{userOpens(true, `"trailing_stop":"0.2"`), nodeStops("n1"), aMinutePasses, priceMoves(tt.missed), priceMoves(tt.then), aMinutePasses, nodeStarts("n1")}.run(r)
 				p := r.awaitPerpetual("be closed", func(p *api.Position) bool { return p.End != 0 })
 				r.wantFigures("exit and profit", tt.exit, p.Exit, p.Profit())
+			})
+		})
+	}
+}
+
+// The exchange must spare the position one tick before the price that the node shows, and liquidate it there.
+func TestExchangeLiquidatesAtTheShownPrice(t *testing.T) {
+	for name, tt := range map[string]struct {
+		short        bool
+		shown, price string
+		exit         strategy.ExitReason
+	}{
+		"long before":  {false, "0.4081", "0.4082", strategy.ExitStopLoss}, // 100 + 1000 × (price - 0.5) = 2 % × 1000 × price
+		"long at":      {false, "0.4081", "0.4081", strategy.ExitLiquidation},
+		"short before": {true, "0.5883", "0.5882", strategy.ExitStopLoss},
+		"short at":     {true, "0.5883", "0.5883", strategy.ExitLiquidation},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				r := startProblemRun(t, problemCase{perpetuals: true})
+				userOpens(tt.short, `"stop_loss":"0.2"`)(r)
+				r.wantFigures("at risk", "value 500.00, margin 100.00, liquidation at "+tt.shown, r.awaitPerpetual("stay open", isProtected).AtRisk())
+				priceMoves(tt.price)(r)
+				p := r.awaitPerpetual("be closed", func(p *api.Position) bool { return p.End != 0 })
+				r.wantFigures("exit, and nothing at risk", string(tt.exit), p.Exit, p.AtRisk())
 			})
 		})
 	}

@@ -70,7 +70,7 @@ func (e *Engine) liquidate(a *account, m *market, t exchange.Trade) (*exchange.B
 	if p.Size.IsZero() || e.cfg.LateTrades && t.Time < p.Since {
 		return nil, nil
 	}
-	if value := p.Size.Mul(t.Price.Decimal()); p.offset().Add(value).GreaterThan(value.Abs().Mul(MaintenanceRate)) {
+	if value := p.Size.Mul(t.Price.Decimal()); p.offset().Add(value).GreaterThan(value.Abs().Mul(exchange.MaintenanceRate)) {
 		return nil, nil
 	}
 	at := max(t.Time, p.Since)

@@ -8,9 +8,6 @@ import (
 	"hedgehog/exchange/decimal"
 )
 
-// MaintenanceRate is the fraction of its value at or below which a position's equity causes its liquidation.
-var MaintenanceRate = decimal.New(2, -2)
-
 const (
 	pricePlaces = 2 * exchange.UnitPlaces // of prices and values that result from a division
 	keepSizes   = 1000                    // entries of Position.History
@@ -129,7 +126,7 @@ func (e *Engine) acceptPerpetual(a *account, m *market, o *Order, r *exchange.Or
 		return errReduceOnly
 	case o.ReduceOnly:
 		return checkImmediate(o, last)
-	case r.Leverage < 1 || exchange.Margin(decimal.New(1, 0), r.Leverage).LessThanOrEqual(MaintenanceRate):
+	case r.Leverage < 1 || exchange.Margin(decimal.New(1, 0), r.Leverage).LessThanOrEqual(exchange.MaintenanceRate):
 		return refusal(wire.CodeInvalidParameter, "Leverage is not valid.")
 	case !p.Size.IsZero() && (p.Leverage != r.Leverage || p.reducible(o.Side).IsPositive()):
 		return refusal(wire.CodeOrderRejected, "The open position has another direction or leverage.")

@@ -7,6 +7,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -26,6 +27,14 @@ type Position struct {
 	Unrealized *decimal.Decimal `json:"unrealized,omitempty"`
 	// The price at which unrealized was computed.
 	LastPrice *decimal.Decimal `json:"last_price,omitempty"`
+	// Value of held at last_price, in the quote asset. Only for a perpetual, and missing like unrealized.
+	PositionValue decimal.Decimal `json:"position_value,omitzero"`
+	// The collateral that a liquidation takes: the initial margin plus the funding of held. Only for a perpetual that holds
+	// something. Missing in the answers to requests that change the position.
+	OpenMargin decimal.Decimal `json:"margin,omitzero"`
+	// The price at which the exchange liquidates the position. Missing like margin, and if no price does, as in a long
+	// position with leverage 1.
+	LiquidationPrice decimal.Decimal `json:"liquidation_price,omitzero"`
 	// Who sells the position when the price falls to its stop-loss. Missing when it has ended, and in the answers to
 	// requests that change it.
 	Protection *strategy.Protection `json:"protection,omitempty"`
@@ -42,6 +51,22 @@ type Position struct {
 	Duplicate bool `json:"duplicate,omitempty"`
 	// In the answer to a market sale of everything: what it has left in limit orders.
 	Warnings []string `json:"warnings,omitempty"`
+}
+
+// AtRisk returns a text such as "value 5000.00, margin 1000.00, liquidation at 117.55". It is empty unless the position
+// holds a perpetual's contracts.
+func (p *Position) AtRisk() string {
+	if p.OpenMargin.IsZero() {
+		return ""
+	}
+	text := "margin " + human.Money(p.OpenMargin)
+	if !p.PositionValue.IsZero() {
+		text = "value " + human.Money(p.PositionValue) + ", " + text
+	}
+	if p.LiquidationPrice.IsZero() {
+		return text + ", no liquidation price"
+	}
+	return text + ", liquidation at " + p.LiquidationPrice.String()
 }
 
 // PositionFill is what an order of a position has bought or sold: GET /positions/fills.
