@@ -12,10 +12,10 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/human"
 )
 
 // Severity says what a Finding means for trading.
@@ -155,18 +155,8 @@ func rejection(err error) Finding {
 		return Finding{KeyMissing, Error, "There is no API key: set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET."}
 	}
 	f := advise(key)
-	f.Text += " The exchange says: " + printable(key.Error())
+	f.Text += " The exchange says: " + human.Printable(key.Error())
 	return f
-}
-
-// printable replaces the characters of an exchange's message that could break a line or control a terminal.
-func printable(text string) string {
-	return strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return ' '
-		}
-		return r
-	}, text)
 }
 
 // advise returns what to do about a rejected key.

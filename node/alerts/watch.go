@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 	"time"
-	"unicode"
 	"unicode/utf8"
 
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 )
 
@@ -208,21 +208,10 @@ func fit(lines []string) string {
 		if runes := []rune(line); len(runes) > maxLine {
 			line = string(runes[:maxLine-1]) + "…"
 		}
-		kept[i] = printable(line)
+		kept[i] = human.Printable(line)
 	}
 	if left := len(lines) - len(kept); left > 0 {
 		kept = append(kept, fmt.Sprintf("and %d more", left))
 	}
 	return strings.Join(kept, "\n")
-}
-
-// printable replaces control characters, line ends and invisible characters with spaces. Text from a script could otherwise
-// control a terminal, or pass for another line of the message.
-func printable(line string) string {
-	return strings.Map(func(r rune) rune {
-		if !unicode.IsGraphic(r) {
-			return ' '
-		}
-		return r
-	}, line)
 }
