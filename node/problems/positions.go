@@ -135,9 +135,13 @@ func cannotSell(symbol, book string, position int64, reason string, since exchan
 
 func liquidationIssues(all []Liquidation) (issues []api.Issue) {
 	for _, p := range all {
+		price := ""
+		if o := p.Last(exchange.Sell, strategy.ForcedLeg); o != nil && o.ExecutedQuantity.IsPositive() {
+			price = " at " + exchange.AveragePrice(o.QuoteQuantity, o.ExecutedQuantity).String()
+		}
 		issues = append(issues, api.Issue{Severity: api.Critical, Kind: issueLiquidation, Symbol: p.Symbol, Subject: api.PositionSubject(p.Book, p.Number), Since: p.End,
-			Text: fmt.Sprintf("Position %s/%s/%d (%s) was liquidated and lost %s %s. Consider a lower --leverage, or stop the strategy.",
-				p.Symbol, p.Book, p.Number, p.Label(), human.Money(p.Profit().Neg()), p.Asset)})
+			Text: fmt.Sprintf("Position %s/%s/%d (%s) was liquidated%s and lost %s %s. Consider a lower --leverage, or stop the strategy.",
+				p.Symbol, p.Book, p.Number, p.Label(), price, human.Money(p.Profit().Neg()), p.Asset)})
 	}
 	return issues
 }
