@@ -77,6 +77,8 @@ func (j *judge) stands(since time.Duration, words ...string) bool {
 		if state == "Solved" || state == "No longer due" {
 			open[name] = max(open[name]-1, 0)
 			wanted[name] = min(wanted[name], open[name])
+		} else if state != "CRITICAL" && state != "WARNING" && state != "NOTICE" {
+			continue // a message about a trade excuses nothing
 		} else if open[name]++; l.at >= since && !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(l.text, word) }) {
 			wanted[name]++
 		}
