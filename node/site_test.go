@@ -87,11 +87,16 @@ type site struct {
 }
 
 // startSite starts the nodes n1, n2 and so on with a profile, on an exchange with threeSymbols.
-func startSite(t *testing.T, nodes int, profile string) *site {
+func startSite(t *testing.T, nodes int, profile string, changes ...func(*site, *node.Config)) *site {
 	config := sim.DefaultConfig(simulatedInfo(t, threeSymbols...))
 	config.Journal = filepath.Join(t.TempDir(), "journal")
 	s := &site{routes: make(map[string]*exchangeRoute), healed: make(chan struct{}), random: rand.New(rand.NewPCG(1, 2))}
-	s.testCluster = startClusterWith(t, serveExchange(t, config), func(c *node.Config) { c.Profile, c.Bind = profile, bindOf(c.Name) })
+	s.testCluster = startClusterWith(t, serveExchange(t, config), func(c *node.Config) {
+		c.Profile, c.Bind = profile, bindOf(c.Name)
+		for _, change := range changes {
+			change(s, c)
+		}
+	})
 	for i := range nodes {
 		name := fmt.Sprint("n", i+1)
 		s.names, s.dirs[name], s.routes[name] = append(s.names, name), storagetest.Dir(t), newExchangeRoute(networkOf(t))

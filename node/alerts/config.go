@@ -33,7 +33,7 @@ type Config struct {
 	URLs []exchange.Secret
 	// HeartbeatURL is requested every minute while the cluster works. Empty: no heartbeat.
 	HeartbeatURL exchange.Secret
-	// Kinds selects the issues that are reported, by their severity or kind.
+	// Kinds selects the issues that are reported, by their severity or kind, and the trades: entry, exit or stop-loss.
 	Kinds []string
 	// Interval is the minimum time between two messages about the same issue with the same severity.
 	Interval time.Duration
@@ -49,11 +49,11 @@ type Config struct {
 	Transport http.RoundTripper
 }
 
-// DefaultConfig returns a configuration that reports all issues, but has no service to send them to.
+// DefaultConfig returns a configuration that reports all issues and stop-losses, but has no service to send them to.
 func DefaultConfig() Config {
 	return Config{
 		TelegramURL: "https://api.telegram.org",
-		Kinds:       []string{string(api.Critical), string(api.Warning), string(api.Notice)},
+		Kinds:       []string{string(api.Critical), string(api.Warning), string(api.Notice), kindStopLoss},
 		Interval:    5 * time.Minute,
 		Location:    time.Local,
 	}
@@ -134,9 +134,12 @@ func SplitURLs(list exchange.Secret) []exchange.Secret {
 
 // selects reports whether an issue is one that the configuration selects.
 func (c Config) selects(i api.Issue) bool {
-	return slices.ContainsFunc(c.Kinds, func(k string) bool {
-		return strings.EqualFold(k, string(i.Severity)) || strings.EqualFold(k, i.Kind) || strings.EqualFold(k, formerKinds[i.Kind])
-	})
+	return c.names(string(i.Severity)) || c.names(i.Kind) || c.names(formerKinds[i.Kind])
+}
+
+// names reports whether Kinds has a severity or a kind.
+func (c Config) names(kind string) bool {
+	return slices.ContainsFunc(c.Kinds, func(k string) bool { return strings.EqualFold(k, kind) })
 }
 
 // formerKinds are the kinds that issues had in earlier releases, which configurations may still name.

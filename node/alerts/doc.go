@@ -8,9 +8,11 @@
 //     lost, but never carried out twice.
 //   - An alert is committed after one service has accepted it. If the leader fails in between, the alert
 //     is sent twice, but never lost.
+//   - Trades are read from the stored positions. Each service has a Cursor, which is committed after the service
+//     has accepted a message. If the leader fails in between, that message is sent twice.
 //
 // Every node also runs RunFallback, which sends the critical alerts that the State does not show as delivered.
 //
-// Run starts a goroutine for each service, one that watches the issues of the cluster, one that reads
-// commands, and one for the heartbeat. None of them holds up trading or the others.
+// Run starts two goroutines for each service (alerts and trades), one that watches the issues of the cluster,
+// one that reads commands, and one for the heartbeat. None of them holds up trading or the others.
 package alerts

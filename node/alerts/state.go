@@ -10,7 +10,7 @@ import (
 	"hedgehog/exchange/decimal"
 )
 
-// State is what the next leader has to know. As JSON it has at most 16 KB.
+// State is what the next leader has to know. As JSON it has at most 16 KB, and Trades another 24 KB.
 type State struct {
 	// Revision is 1 in the first committed state, and one more in each further one.
 	Revision int64 `json:"revision"`
@@ -24,6 +24,8 @@ type State struct {
 	Reports Reports `json:"reports"`
 	// Summary describes the last daily summary.
 	Summary Summary `json:"summary"`
+	// Trades has the cursor of each service, by its name. A leader of release 0.9 drops it, and the next one begins anew.
+	Trades map[string]Cursor `json:"trades,omitempty"`
 }
 
 // Summary describes a daily summary.

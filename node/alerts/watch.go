@@ -89,7 +89,7 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 	})
 	lines := w.reports.take(now, w.config, linesByIssue(issues)) // also if the commit failed: the news may be why
 	if left > 0 && (len(lines) > 0 || left > w.left && now.Sub(w.leftTold) >= w.config.Interval) {
-		lines, w.left, w.leftTold = append(lines, fmt.Sprintf("%d more issues: see hedgehog status", left)), left, now
+		lines, w.left, w.leftTold = append(lines, fmt.Sprintf("%d more problems: see hedgehog status", left)), left, now
 	}
 	w.left = min(w.left, left)
 	lines = append(lines, w.takeSummary(now, o)...)

@@ -143,7 +143,7 @@ func TestCriticalIssueIsReportedDespiteManyWarnings(t *testing.T) {
 		w.received()
 		w.cluster.setIssues(append([]api.Issue{issue(api.Critical, "disk", "")}, issues...)...)
 		time.Sleep(watchEvery)
-		w.check(head + "CRITICAL: disk: check it\n1 more issues: see hedgehog status")
+		w.check(head + "CRITICAL: disk: check it\n1 more problems: see hedgehog status")
 	})
 }
 

@@ -15,7 +15,7 @@ func AlertFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringSliceFlag{Name: "telegram-chat", Usage: "send alerts to the Telegram chat with the `ID`, which can control trading; can be repeated", EnvVars: env("TELEGRAM_CHAT")},
 		&cli.StringFlag{Name: "telegram-url", Usage: "reach Telegram's API at `URL`", Value: defaults.TelegramURL, EnvVars: env("TELEGRAM_URL")},
-		&cli.StringSliceFlag{Name: "alert-kinds", Usage: "send only alerts of these `KINDS`: critical, warning, notice or the name of a kind", Value: cli.NewStringSlice(defaults.Kinds...), EnvVars: env("ALERT_KINDS")},
+		&cli.StringSliceFlag{Name: "alert-kinds", Usage: "send only alerts of these `KINDS`: critical, warning, notice, the name of a kind, or for trades entry, exit and stop-loss", Value: cli.NewStringSlice(defaults.Kinds...), EnvVars: env("ALERT_KINDS")},
 		&cli.DurationFlag{Name: "alert-interval", Usage: "repeat an alert about the same problem at most once in `TIME`", Value: defaults.Interval, EnvVars: env("ALERT_INTERVAL")},
 		&cli.StringFlag{Name: "alert-quiet", Usage: "hold back alerts during `HOURS` such as 22:00-07:00, except critical ones", EnvVars: env("ALERT_QUIET")},
 		&cli.BoolFlag{Name: "alert-quiet-critical", Usage: "hold back critical alerts too", DisableDefaultText: true, EnvVars: env("ALERT_QUIET_CRITICAL")},

@@ -1,0 +1,241 @@
+package alerts
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+	"hedgehog/strategy/manual"
+)
+
+// The kinds of messages about trades. They have no severity, so Config.Kinds must name them.
+const (
+	kindEntry    = "entry"     // an order that has opened or enlarged a position
+	kindExit     = "exit"      // a closed position
+	kindStopLoss = "stop-loss" // a position that a stop or a liquidation has closed
+)
+
+// maxSingles is the number of trades that a message lists one by one.
+const maxSingles = 5
+
+// trade is an entry or an exit.
+type trade struct {
+	id           string
+	time         exchange.Micros
+	kind         string
+	liquidated   bool
+	symbol, book string
+	number       int64           // of the position
+	what         string          // such as "bought 40 at 0.5"
+	cost, profit decimal.Decimal // of an exit, in the quote asset
+	reason       string
+}
+
+// tradeID returns a short hash, to keep the State small.
+func tradeID(names ...any) string {
+	sum := sha256.Sum256(fmt.Appendln(nil, names...))
+	return base64.RawURLEncoding.EncodeToString(sum[:6])
+}
+
+// entryOf returns the entry that an order of a position has made.
+func entryOf(p *strategy.Position, o *strategy.Order) trade {
+	opened, _ := verbs(p)
+	t := trade{id: tradeID(o.ClientID), time: o.UpdateTime, kind: kindEntry, symbol: p.Symbol, book: p.Book, number: p.Number}
+	t.what = fmt.Sprintf("%s %s at %s", opened, o.ExecutedQuantity, exchange.AveragePrice(o.QuoteQuantity, o.ExecutedQuantity))
+	if p.Perpetual() {
+		t.what += fmt.Sprintf(" with leverage %d×", p.Leverage)
+	}
+	if t.reason = reasonOf(p, p.EntryDecision); p.Since < o.Time { // the decision is that of the first entry
+		t.reason = "it adds to the position"
+	}
+	return t
+}
+
+// exitOf returns the exit of a finished position.
+func exitOf(p *strategy.Position) trade {
+	t := trade{
+		id: tradeID(p.Symbol, p.Book, p.Number, int64(p.End)), time: p.End, kind: kindExit, liquidated: p.Exit == strategy.ExitLiquidation,
+		symbol: p.Symbol, book: p.Book, number: p.Number, cost: p.Cost, profit: p.Profit(), reason: reasonOf(p, p.ExitDecision),
+	}
+	if p.Exit == strategy.ExitStopLoss || p.Exit == strategy.ExitTrailingStop || t.liquidated {
+		t.kind = kindStopLoss
+	}
+	if p.Exit != "" && p.ExitDecision == nil {
+		t.reason = strings.ReplaceAll(string(p.Exit), "_", " ")
+	}
+	opened, closed := verbs(p)
+	entry, exit := p.FillPrices()
+	if t.what = fmt.Sprintf("%s %s at %s, %s at %s", closed, p.Sold, exit, opened, entry); exit.IsZero() {
+		t.what = fmt.Sprintf("closed without an order, %s at %s", opened, entry)
+	}
+	return t
+}
+
+// verbs returns the words for the entry and the exit of a position.
+func verbs(p *strategy.Position) (opened, closed string) {
+	if p.Short {
+		return "sold short", "bought back"
+	}
+	return "bought", "sold"
+}
+
+// reasonOf returns the conditions that were true in a decision, or else its action. d may be nil.
+func reasonOf(p *strategy.Position, d *strategy.Decision) string {
+	switch {
+	case p.Book == manual.Name && (d == nil || p.Exit == ""):
+		return "a manual order"
+	case d == nil:
+		return "an order of the strategy"
+	}
+	var conditions []string
+	holds := false // the latest term with depth 0
+	for _, t := range d.Terms {
+		switch {
+		case t.Depth == 0:
+			holds = t.Value == "true"
+		case t.Depth > 1 || !holds || t.Value != "true":
+		case t.Detail == "":
+			conditions = append(conditions, t.Text)
+		default:
+			conditions = append(conditions, t.Text+" ("+t.Detail+")")
+		}
+	}
+	return inert(cmp.Or(strings.Join(conditions, "; "), d.Action))
+}
+
+// active matches the start of what chats turn into a command, a link or a mention even in plain text: /halt, https://host,
+// @everyone and Slack's <!channel>.
+var active = regexp.MustCompile(`(?:^|[^\w<>])/\b|@\b|<[!#]`)
+
+// inert adds spaces to a script's text so that it stays text in a chat.
+func inert(text string) string {
+	return active.ReplaceAllStringFunc(text, func(match string) string {
+		if match[0] == '<' {
+			return "< " + match[1:]
+		}
+		return match + " "
+	})
+}
+
+// selectsTrade reports whether the configuration selects a trade. A liquidation is left to its critical alert, if that is sent.
+func (c Config) selectsTrade(t trade) bool {
+	if t.liquidated && c.selects(api.Issue{Severity: api.Critical, Kind: string(strategy.ExitLiquidation)}) {
+		return false
+	}
+	return c.names(t.kind) || t.kind == kindStopLoss && c.names(kindExit)
+}
+
+// line describes the trade.
+func (t trade) line(asset string) string {
+	text := fmt.Sprintf("%s %s: %s", strings.ToUpper(t.kind), api.PositionRequest{Symbol: t.symbol, Book: t.book, Number: t.number}, t.what)
+	if t.kind != kindEntry {
+		text += ", " + profitText(t.profit, t.cost, asset)
+	}
+	return text + ". Reason: " + t.reason
+}
+
+// profitText returns a text such as "profit +0.38 USDT (+1.9 %)".
+func profitText(profit, cost decimal.Decimal, asset string) string {
+	text := strings.TrimSpace("profit " + money(profit) + " " + asset)
+	if cost.IsPositive() {
+		text += " (" + signed(profit.Shift(2).DivRound(cost, 2)) + " %)"
+	}
+	return text
+}
+
+// money formats a profit or a loss with few digits.
+func money(d decimal.Decimal) string { return signed(human.RoundMoney(d)) }
+
+// tradeLines returns the lines of one message about trades, given their quote assets by symbol. If there are too many, it
+// summarizes all but the stop-losses, or else all.
+func tradeLines(trades []trade, assets map[string]string) []string {
+	for _, summarized := range [][]string{nil, {kindEntry, kindExit}} {
+		var lines []string
+		var rest []trade
+		for _, t := range trades {
+			if slices.Contains(summarized, t.kind) {
+				rest = append(rest, t)
+			} else if len(lines) <= maxSingles {
+				lines = append(lines, t.line(assets[t.symbol]))
+			}
+		}
+		singles := len(lines)
+		lines = append(lines, summaryLines(rest, assets)...)
+		if singles <= maxSingles && fitting(lines) >= min(singles+1, len(lines)) { // the totals must fit too
+			return lines
+		}
+	}
+	return summaryLines(trades, assets)
+}
+
+// summaryLines returns a line with the totals, and one for each strategy. Those with stop-losses come first.
+func summaryLines(trades []trade, assets map[string]string) []string {
+	if len(trades) == 0 {
+		return nil
+	}
+	total, strategies := tally{}, make(map[string]tally)
+	for _, t := range trades {
+		name := t.symbol + "/" + t.book
+		total, strategies[name] = total.add(t, assets[t.symbol]), strategies[name].add(t, assets[t.symbol])
+	}
+	names := slices.SortedFunc(maps.Keys(strategies), func(a, b string) int {
+		return cmp.Or(cmp.Compare(strategies[b].stops, strategies[a].stops), cmp.Compare(a, b))
+	})
+	if len(names) == 1 {
+		return []string{fmt.Sprintf("SUMMARY %s: %s", names[0], total)}
+	}
+	lines := []string{"SUMMARY: " + total.String()}
+	for _, name := range names {
+		lines = append(lines, fmt.Sprintf("%s: %s", name, strategies[name]))
+	}
+	return lines
+}
+
+// tally adds up trades.
+type tally struct {
+	entries, exits, stops int
+	profit                map[string]decimal.Decimal // by quote asset
+}
+
+func (s tally) add(t trade, asset string) tally {
+	if t.kind == kindEntry {
+		s.entries++
+		return s
+	}
+	if s.exits++; t.kind == kindStopLoss {
+		s.stops++
+	}
+	if s.profit == nil {
+		s.profit = make(map[string]decimal.Decimal)
+	}
+	s.profit[asset] = s.profit[asset].Add(t.profit)
+	return s
+}
+
+func (s tally) String() string {
+	var parts []string
+	if s.entries == 1 {
+		parts = append(parts, "1 entry")
+	} else if s.entries > 1 {
+		parts = append(parts, fmt.Sprint(s.entries, " entries"))
+	}
+	if s.stops > 0 {
+		parts = append(parts, fmt.Sprintf("%s (%d by stop-loss)", human.Count(s.exits, "exit"), s.stops))
+	} else if s.exits > 0 {
+		parts = append(parts, human.Count(s.exits, "exit"))
+	}
+	for _, asset := range slices.Sorted(maps.Keys(s.profit)) {
+		parts = append(parts, profitText(s.profit[asset], decimal.Zero, asset))
+	}
+	return strings.Join(parts, ", ")
+}
