@@ -129,7 +129,7 @@ func inert(text string) string {
 
 // selectsTrade reports whether the configuration selects a trade. A liquidation is left to its critical alert, if that is sent.
 func (c Config) selectsTrade(t trade) bool {
-	if t.liquidated && c.selects(api.Issue{Severity: api.Critical, Kind: string(strategy.ExitLiquidation)}) {
+	if t.liquidated && (c.names(string(api.Critical)) || c.names(string(strategy.ExitLiquidation))) {
 		return false
 	}
 	return c.names(t.kind) || t.kind == kindStopLoss && c.names(kindExit)
