@@ -247,6 +247,7 @@ func TestOpenPerpetualExplainsItsStopsAndHowToSwitch(t *testing.T) {
 		r := startProblemRun(t, problemCase{perpetuals: true})
 		userOpens(true, `"trailing_stop":"0.03"`)(r)
 		p := r.awaitPerpetual("stay open", isProtected)
+		r.awaitWhy(perpetual, `short 5×, value 500.00, margin 100.00, liquidation at 0.5883`)
 		r.wantFigures("stops", "the node watches the trailing stop at 0.515; the stop order is at 0.55", p.Protection.Reason)
 		for _, book := range []string{"own", "trend"} {
 			_, err := r.nodes["n1"].Change(t.Context(), perpetual, api.Change{Book: book, Trading: []byte(`{"strategy":"trend"}`)})

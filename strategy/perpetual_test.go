@@ -99,6 +99,10 @@ func TestMarginStopCountsOnlyTheFundingOfOpenContracts(t *testing.T) {
 	if p.Fund(4, d("-5"), &symbol); p.MarginStop.String() != "93" { // a loss of 35 and funding of 15 are half of the margin
 		t.Errorf("margin stop at %s, want 93", p.MarginStop)
 	}
+	symbol.Filters.TickSize = d("0.01")
+	if got := p.Liquidation(&symbol); got.String() != "84.69" { // 85 + 5 × (price - 100) = 2 % × 5 × price
+		t.Errorf("liquidation at %s, want 84.69", got)
+	}
 }
 
 func TestReopenedPositionKeepsItsExits(t *testing.T) {

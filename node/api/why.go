@@ -43,6 +43,8 @@ type BookWhy struct {
 	Blockers []strategy.Blocker `json:"blockers,omitempty"`
 	// Each text completes "waits for".
 	Waiting []string `json:"waiting,omitempty"`
+	// The direction, value, margin and liquidation price of its position in a perpetual. Missing without one.
+	AtRisk string `json:"at_risk,omitempty"`
 	// The last decision. Missing until the symbol's current owner has made one.
 	Decision *strategy.Decision `json:"decision,omitempty"`
 	// When the next candle closes or an order is retried. A candle closes with the first trade from then on. Missing if
@@ -162,6 +164,9 @@ func (t *whyText) book(b *BookWhy) {
 			blocker.Text += " until " + t.time(blocker.Until)
 		}
 		t.line(1, label+blocker.Text)
+	}
+	if b.AtRisk != "" {
+		t.line(1, b.AtRisk)
 	}
 	t.waiting(b.Waiting)
 	t.decision("last decision", b.Decision)

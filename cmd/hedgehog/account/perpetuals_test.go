@@ -17,7 +17,7 @@ func shortState(closed string, status exchange.Status, s strategy.OrderState) []
 	p := state(closed, "0", order(1, exchange.Buy, exchange.StopLoss, status, "1000", "0", s))
 	p.Symbol, p.Book, p.Terms = "XRPETH.P", "trend", strategy.Terms{Short: true, Leverage: 5}
 	p.Orders[0].Terms, p.StopPrice, p.ReplacedStop = p.Terms, number("1.1"), number("1.2")
-	p.Funding = number("-2.5")
+	p.Funding, p.PositionValue, p.OpenMargin, p.LiquidationPrice = number("-2.5"), number("1020"), number("197.5"), number("1.175")
 	return []api.Position{p}
 }
 
@@ -36,8 +36,9 @@ func TestCommandsKnowShortPositions(t *testing.T) {
 		"halt --sell --yes":               "buy orders cancelled: 0 XRPETH.P: closed 1000 XRP",
 		"position close XRPETH.P/trend/3": "closed 1000 XRP",
 		"trade positions":                 "holding 1000 short 5×",
-		"status":                          "stop at 1.1; the margin stop has replaced the wider stop at 1.2; funding -2.50",
+		"status":                          "stop at 1.1; the margin stop has replaced the wider stop at 1.2; funding -2.50; value 1020.00, margin 197.50, liquidation at 1.175",
 		"positions":                       "funding -2.50",
+		"positions XRPETH.P":              "1020.00 197.50 1.175",
 		"balance":                         "MARGIN ETH 0 0 0 200",
 		"profit":                          "funding of -2.50 ETH",
 	} {

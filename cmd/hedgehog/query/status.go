@@ -156,7 +156,7 @@ func writeOverview(w io.Writer, o api.Overview) {
 	}
 }
 
-// writePerpetuals writes the direction and the stop of each position in a perpetual.
+// writePerpetuals writes the direction, the stop and the risk of each position in a perpetual.
 func writePerpetuals(w io.Writer, open []*api.Position) {
 	for _, p := range open {
 		if !p.Perpetual() || p.Held.IsZero() {
@@ -172,6 +172,9 @@ func writePerpetuals(w io.Writer, open []*api.Position) {
 		}
 		if !p.Funding.IsZero() {
 			text += "; funding " + human.Money(p.Funding)
+		}
+		if risk := p.AtRisk(); risk != "" {
+			text += "; " + risk
 		}
 		command.Row(w, "perpetual", text)
 	}

@@ -276,6 +276,23 @@ func TestHoldingsAndMissingStopLossesAreShown(t *testing.T) {
 	}
 }
 
+func TestLiquidationPriceIsShownOnScreenAndInASnapshot(t *testing.T) {
+	s := newScreen(t, nowhere, 80, 24)
+	s.sendAll()
+	s.send(positionsMsg{{
+		Position:      strategy.Position{Symbol: "BTCUSDT", Held: decimal.New(50, 0), Terms: strategy.Terms{Short: true, Leverage: 5}},
+		PositionValue: decimal.New(5000, 0), OpenMargin: decimal.New(995, 0), LiquidationPrice: decimal.New(11755, -2),
+	}})
+	s.cursor = position{false, "BTCUSDT"}
+	var once strings.Builder
+	s.snapshot().Write(&once, time.UTC)
+	for _, text := range []string{s.text(), once.String()} {
+		if want := "BTCUSDT: short 5×, value 5000.00, margin 995.00, liquidation at 117.55"; !strings.Contains(text, want) {
+			t.Errorf("want %q in\n%s", want, text)
+		}
+	}
+}
+
 func TestErrorsOfTheNodeAreShown(t *testing.T) {
 	node := toptest.New(t)
 	node.Refuse(&api.StatusError{Status: 403, Message: "this takes the role trade"})

@@ -115,6 +115,11 @@ func (s Snapshot) Write(w io.Writer, zone *time.Location) {
 			fmt.Fprintf(w, "%s\t%s\n", issue.Severity, clean(command.FormatIssue(issue)))
 		}
 	}
+	for _, r := range s.Symbols {
+		if r.AtRisk != "" {
+			_, _ = fmt.Fprintf(w, "perpetual\t%s: %s\n", clean(r.Symbol), r.AtRisk)
+		}
+	}
 	c := s.Cluster
 	fmt.Fprintf(w, "%s\t%s\n", "leader", leaderOf(c))
 	fmt.Fprintf(w, "%s\t%s\n", "quorum", quorumOf(c))

@@ -51,6 +51,7 @@ type state struct {
 	// protection is by symbol that of the position that is protected worst.
 	protection map[string]*strategy.Protection
 	holding    map[string]int     // number of positions that hold something, by symbol; nil if unknown
+	atRisk     map[string]string  // Row.AtRisk, by symbol
 	counts     map[string][]count // of trades, by symbol, oldest first
 	nodeTime   exchange.Micros
 
@@ -95,12 +96,15 @@ func (s *state) apply(what any) {
 	case ratesMsg:
 		s.rates = api.Rates(what)
 	case positionsMsg:
-		s.protection, s.holding = make(map[string]*strategy.Protection), make(map[string]int)
+		s.protection, s.holding, s.atRisk = make(map[string]*strategy.Protection), make(map[string]int), make(map[string]string)
 		for _, p := range what {
 			if p.Held.Sign() <= 0 {
 				continue
 			}
 			s.holding[p.Symbol]++
+			if risk := p.AtRisk(); risk != "" {
+				s.atRisk[p.Symbol] = p.Label() + ", " + risk
+			}
 			if known := s.protection[p.Symbol]; p.Protection != nil && (known == nil || isWorse(p.Protection, known)) {
 				s.protection[p.Symbol] = p.Protection
 			}
@@ -237,6 +241,8 @@ type Row struct {
 	OpenPositions   int      `json:"open_positions"`
 	// Protection is that of the position that is protected worst, nil if unknown or if there is none.
 	Protection *strategy.Protection `json:"protection,omitempty"`
+	// AtRisk has the direction, value, margin and liquidation price of a perpetual's position.
+	AtRisk string `json:"at_risk,omitempty"`
 	// Profit is that of all that was sold, and ProfitDay that of the positions that ended in the last 24 hours. They
 	// are in the quote asset, and nil if unknown or if there never was a position.
 	Profit    *decimal.Decimal `json:"profit"`
@@ -290,7 +296,7 @@ func (s *state) rows() []Row {
 	for _, symbol := range slices.Sorted(maps.Keys(rows)) {
 		row := rows[symbol]
 		row.Protection, row.noQuorum = s.protection[symbol], s.cluster != nil && !s.cluster.Quorum
-		row.zone = s.zone
+		row.AtRisk, row.zone = s.atRisk[symbol], s.zone
 		row.Problem = row.findProblem(s.nodeTime)
 		s.addFigures(&row)
 		sorted = append(sorted, row)

@@ -255,7 +255,11 @@ func (m *model) detail() string {
 	case r.status == nil:
 		return r.Symbol + ": not active; press s to start trading"
 	}
-	text := r.Symbol + ": " + clean(command.FormatBooks(r.status.Books, func(id string) []strategy.Param { return m.params[id] }))
+	text := r.Symbol + ": "
+	if r.AtRisk != "" { // first, since the line is cut off
+		text += r.AtRisk + "; "
+	}
+	text += clean(command.FormatBooks(r.status.Books, func(id string) []strategy.Param { return m.params[id] }))
 	if r.Protection != nil {
 		text += ", stop-loss: " + clean(command.FormatProtection(r.Protection, m.nodeTime))
 	}

@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 )
@@ -76,7 +77,14 @@ func writePage(w io.Writer, positions []*api.Position, all bool, page api.Page, 
 // writePositions writes a table of positions.
 func writePositions(w io.Writer, positions []*api.Position, zone *time.Location) {
 	now := exchange.MicrosOf(time.Now())
-	command.Row(w, "POSITION", "STATE", "HELD", "AVERAGE PRICE", "ORDERS", "STOP-LOSS", "PROFIT", "OPENED", "CLOSED")
+	leveraged := slices.ContainsFunc(positions, func(p *api.Position) bool { return p.AtRisk() != "" })
+	row := func(cells ...any) {
+		if !leveraged {
+			cells = slices.Delete(cells, 4, 7) // value, margin and liquidation
+		}
+		command.Row(w, cells...)
+	}
+	row("POSITION", "STATE", "HELD", "AVERAGE PRICE", "VALUE", "MARGIN", "LIQUIDATION", "ORDERS", "STOP-LOSS", "PROFIT", "OPENED", "CLOSED")
 	for _, p := range positions {
 		profit := "-"
 		if p.End != 0 {
@@ -90,7 +98,15 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 			profit += " with funding " + human.Money(p.Funding)
 		}
 		boughtAt, _ := p.FillPrices()
-		command.Row(w, command.PositionID(&p.Position), command.FormatStage(&p.Position), command.FormatHeld(&p.Position), boughtAt,
+		row(command.PositionID(&p.Position), command.FormatStage(&p.Position), command.FormatHeld(&p.Position), boughtAt,
+			unlessZero(p.PositionValue, human.Money), unlessZero(p.OpenMargin, human.Money), unlessZero(p.LiquidationPrice, decimal.Decimal.String),
 			command.FormatOrders(&p.Position), command.FormatProtection(p.Protection, now), profit, command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone))
 	}
+}
+
+func unlessZero(d decimal.Decimal, format func(decimal.Decimal) string) string {
+	if d.IsZero() {
+		return "-"
+	}
+	return format(d)
 }
