@@ -1,6 +1,7 @@
 // The tables of positions, for all symbols or for one.
 
 import type { Position } from "./api.gen";
+import { hasMargin, liquidationOf, marginOf, positionValue } from "./atrisk";
 import { sign } from "./decimal";
 import { age, assetsOf, change, fixed, quantity, stamp, termsOf } from "./format";
 import { exitNames, investedIn, profitOf, protectionOf } from "./orders";
@@ -142,8 +143,24 @@ export function OpenPositions({ positions, ofSymbol = false }: Props) {
       {ofSymbol && (
         <small class="narrow dim">{p.stop_price ? `stop ${priceText(p, p.stop_price)}` : "no stop-loss"}</small>
       )}
+      {p.liquidation_price && (
+        <small class="at-risk dim" title="Liquidation price">
+          liq. {liquidationOf(p)}
+        </small>
+      )}
     </>
   );
+  const bounds = (p: Position) => (
+    <>
+      <Bounds of={p} />
+      {hasMargin(p) && (
+        <small class="at-risk dim">
+          value {positionValue(p)} · margin {marginOf(p)}
+        </small>
+      )}
+    </>
+  );
+  const leveraged = positions.some(hasMargin);
   const result = (p: Position) => {
     const profit = unrealized(p);
     return profit === null ? <Nothing /> : <Result of={p} profit={profit} cost={investedIn(p)} ofSymbol={ofSymbol} />;
@@ -172,7 +189,7 @@ export function OpenPositions({ positions, ofSymbol = false }: Props) {
       ? { head: "Quantity", end: true, wide: true, class: "roomy", cell: (p) => quantity(p.held) }
       : { head: "Cost", end: true, wide: true, cell: (p) => <Cost of={p} amount={investedIn(p).toFixed(8)} /> },
     { head: "Entry", end: true, cell: entry },
-    { head: "Stop-loss and target", title: boundsTitle, wide: true, class: "apart", cell: (p) => <Bounds of={p} /> },
+    { head: "Stop-loss and target", title: boundsTitle, wide: true, class: "apart", cell: bounds },
     ofSymbol && { head: "Protection", wide: true, cell: (p) => <Protected protection={p.protection} /> },
     {
       head: "Unrealized",
@@ -190,6 +207,7 @@ export function OpenPositions({ positions, ofSymbol = false }: Props) {
       rows={positions}
       id={id}
       {...explained}
+      mark={() => (leveraged ? "explained tall" : "explained")}
       empty="No open positions"
       columns={columns.filter((c) => c !== false)}
     />

@@ -1,6 +1,6 @@
 // The steps with a short position in a perpetual, with a fake node.
 
-import { check, phone, sound } from "../lib.mjs";
+import { check, desktop, phone, sound } from "../lib.mjs";
 import { within } from "./within.mjs";
 
 const symbol = "XRPUSDT.P";
@@ -10,11 +10,12 @@ function addShorts(w) {
   const short = { symbol, book: "trend", short: true, leverage: 3 };
   const books = [{ ...w.settings[0].books[1], book: "trend", strategy: "trend", status: "on", leverage: 3 }];
   const stop = { ...w.positions[0].orders[0], ...short, type: "STOP_LOSS", stop_price: "0.525" };
+  const atRisk = { position_value: "43.21", margin: "14.63", liquidation_price: "0.5847" };
   w.strategies = w.strategies.map((s) => ({ ...s, perpetuals: s.name === "trend" }));
   w.status.symbols.push({ ...w.status.symbols[3], symbol, books });
   w.settings.push(w.status.symbols.at(-1), { ...w.settings[0], symbol: "ETHUSDT.P", books: [] });
   w.positions = [
-    { ...w.positions[1], ...short, orders: [stop], cost: "15", bought_at: "0.45", unrealized: "1.79" },
+    { ...w.positions[1], ...short, ...atRisk, orders: [stop], cost: "15", bought_at: "0.45", unrealized: "1.79" },
     { ...w.positions[2], ...short, exit: "liquidation" },
   ];
   w.profits = [
@@ -36,13 +37,35 @@ export const steps = [
         await page.getByRole("tab", { name: /^Closed/ }).click();
         await page.getByRole("row", { name: /short 3×.*liquidation/ }).waitFor();
         await page.getByRole("button", { name: "Free to invest" }).click();
-        await page.getByRole("cell", { name: "14.63" }).waitFor();
+        await page.getByRole("cell", { name: "14.63", exact: true }).waitFor();
         await page.keyboard.press("Escape");
         await page.evaluate((hash) => location.assign(hash), `#/symbols/${symbol}`);
         await position.waitFor();
         check((await page.getByRole("button", { name: /^(Buy|Sell) XRP/ }).count()) === 0, "manual orders are offered");
         await page.getByRole("button", { name: /^Close position/ }).click();
         await page.getByText("This buys back 100 XRP at").waitFor();
+      }),
+  ],
+  [
+    "a perpetual's position shows its value, margin and liquidation price, also on a phone",
+    () =>
+      within(addShorts, async (page, w) => {
+        const figures = /Value\s*43\.21\s*Margin\s*14\.63\s*Liquidation price\s*0\.5847/;
+        const row = page.getByRole("row", { name: /short 3×.*liq\. 0\.5847.*value 43\.21 · margin 14\.63/ });
+        await row.waitFor();
+        const hidden = await row.evaluate((r) => r.closest(".scroll").scrollWidth - r.closest(".scroll").clientWidth);
+        check(hidden === 0, `${hidden} pixels of the table are hidden`);
+        await page.setViewportSize(phone);
+        await page.getByText("liq. 0.5847").click();
+        await page.locator("dialog").getByText(figures).waitFor();
+        await sound(page, "a position on a phone");
+        w.why = { time_us: 0, books: [{ symbol, book: "trend", state: "holding", at_risk: "liquidation at 0.5847" }] };
+        await page.evaluate((hash) => location.assign(hash), `#/symbols/${symbol}`);
+        await page.setViewportSize(desktop);
+        await page.getByRole("article", { name: "trend" }).getByText(figures).waitFor();
+        await row.waitFor();
+        await page.getByRole("button", { name: "Why? Explain trend" }).click();
+        await page.locator("dialog").getByText("Liquidation at 0.5847.").waitFor();
       }),
   ],
   [

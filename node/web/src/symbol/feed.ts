@@ -35,6 +35,9 @@ function withExits(p: Position, from: Position | undefined): Position {
     protection: from.protection,
     unrealized: from.held === p.held ? from.unrealized : undefined,
     last_price: from.last_price,
+    position_value: from.position_value,
+    margin: from.margin,
+    liquidation_price: from.liquidation_price,
     replaced_stop: from.replaced_stop,
     stop_price: from.stop_price,
     target_price: from.target_price,
@@ -214,7 +217,7 @@ export class Feed {
     }
   }
 
-  /** Loads the positions' protection, stop, target, fill prices and unrealized profit, which live events lack. */
+  /** Loads the positions' protection, exits, margin, fill prices and unrealized profit, which live events lack. */
   private async loadProtection(): Promise<void> {
     try {
       const ended = [...this.positions.value.values()].some((p) => !open(p) && !p.sold_at && Number(p.sold) > 0);

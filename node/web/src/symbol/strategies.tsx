@@ -2,6 +2,7 @@
 
 import * as api from "../api";
 import type { Book, Position, Profit, Strategy, Why } from "../api.gen";
+import { hasMargin } from "../atrisk";
 import { changeBasket } from "../basketsettings";
 import { sign } from "../decimal";
 import { fixed, gain, isPerpetual, rough, sentence, share } from "../format";
@@ -10,9 +11,9 @@ import { assets, pauseOf, statuses } from "../prices";
 import { sumOf } from "../profit";
 import { backtest, stopItems, strategyItems } from "../start/actions";
 import { changeStrategy, startStrategy } from "../start/open";
-import { byHand, strategyOf } from "../start/plan";
+import { byHand, inPortfolio, strategyOf } from "../start/plan";
 import { Badge, Button, Empty, Gain, Icon, Loading, Menu, Meter, State, useAnswer } from "../ui";
-import { useWhy, WhyLine } from "../why";
+import { AtRisk, useWhy, WhyLine } from "../why";
 import type { Feed } from "./feed";
 import { settingsText, stopText } from "./words";
 
@@ -117,6 +118,9 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
             <dd>{gain(p?.funding ?? "0", quote)}</dd>
           </>
         )}
+        {held.filter(hasMargin).map((position) => (
+          <AtRisk key={position.number} of={position} />
+        ))}
         <dt>Stop-loss</dt>
         <dd class={stop.tone}>{stop.text}</dd>
         {p && p.counted > 0 && (

@@ -3,6 +3,7 @@
 import { useMemo } from "preact/hooks";
 import * as api from "../api";
 import type { BookWhy, Decision, Position, Term, Why } from "../api.gen";
+import { hasMargin, liquidationOf, marginOf, positionValue } from "../atrisk";
 import { clock, day, moment, price, sentence } from "../format";
 import { polled } from "../polled";
 import { decimalsOf } from "../prices";
@@ -72,6 +73,7 @@ export function Explanation({ name, book }: { name: string; book: string | undef
               {next(b.next_decision_us, "at the next trade")}
             </h3>
             <Blockers of={b} />
+            {b.at_risk && <p>{sentence(b.at_risk)}</p>}
             <Waiting texts={b.waiting} />
             {b.decision && <Decided title="Last decision" symbol={b.symbol} decision={b.decision} />}
           </section>
@@ -96,6 +98,20 @@ function Waiting({ texts }: { texts: string[] | undefined }) {
   ));
 }
 
+/** The value, margin and liquidation price of a position, as the entries of a description list. */
+export function AtRisk({ of: p }: { of: Position }) {
+  return (
+    <>
+      <dt>Value</dt>
+      <dd>{positionValue(p)}</dd>
+      <dt>Margin</dt>
+      <dd>{marginOf(p)}</dd>
+      <dt>Liquidation price</dt>
+      <dd>{liquidationOf(p)}</dd>
+    </>
+  );
+}
+
 /** Opens the stored decisions of a position. */
 export function showPosition(p: Position): void {
   const part = (title: string, d: Decision | undefined, missing: string) => (
@@ -105,6 +121,11 @@ export function showPosition(p: Position): void {
   );
   openDialog(() => (
     <DialogForm title={`${p.book} #${p.number} on ${p.symbol}`}>
+      {hasMargin(p) && (
+        <dl class="pairs">
+          <AtRisk of={p} />
+        </dl>
+      )}
       {part(p.short ? "Why it sold short" : "Why it bought", p.entry_decision, "No entry decision was recorded.")}
       {p.end_time || p.exit
         ? part(p.short ? "Why it covered" : "Why it sold", p.exit_decision, "No exit decision was recorded.")
