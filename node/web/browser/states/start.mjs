@@ -60,7 +60,7 @@ export const steps = [
           await page.getByRole("tab", { name: /^Closed/ }).click();
           await page.getByRole("table", { name: "Closed positions" }).getByText("0.4319").waitFor();
           await page.getByRole("button", { name: "Sell XRPUSDT" }).click();
-          await dialogOf(page).getByText("there are none. naive holds 100 XRP").waitFor();
+          await dialogOf(page).getByText("no manually bought coins to sell. naive holds 100 XRP").waitFor();
         },
         { at },
       ),
@@ -226,6 +226,33 @@ export const steps = [
             all === `[${stopping},["POST","/positions/close",{"symbol":"XRPUSDT","book":"naive","number":2}]]`,
             `sent ${all}`,
           );
+        },
+        { at },
+      ),
+  ],
+  [
+    "Sell without manual coins stops the strategies, and also sells what they buy until they are off",
+    () =>
+      within(
+        () => {},
+        async (page, w) => {
+          await page.getByRole("button", { name: "Sell XRPUSDT" }).click();
+          await page.setViewportSize(phone);
+          await dialogOf(page).getByRole("button", { name: "Stop the strategies and sell…" }).click();
+          await dialogOf(page).getByText("Stop all strategies on XRPUSDT and sell?").waitFor();
+          await sound(page, "the confirmation");
+          check(w.changed.length === 0, "something is sent before the confirmation");
+          const [grid] = w.settings[3].books;
+          grid.status = "stopping";
+          w.asked = [];
+          await dialogOf(page).getByRole("button", { name: "Stop and sell" }).click();
+          await until("the page to ask again", () => w.asked.filter((p) => p === "/symbols/XRPUSDT").length > 1);
+          w.positions.push({ ...w.positions[1], book: "grid", number: 7 });
+          grid.status = "off";
+          await page.getByText("XRPUSDT is stopped, and sells 2 positions").waitFor();
+          const sent = w.changed.map(([, path, body]) => `${path} ${body.book} ${body.trading?.status ?? body.number}`);
+          const want = "/symbols/XRPUSDT undefined stopping,/positions/close naive 2,/positions/close grid 7";
+          check(sent.join() === want, `sent ${sent}`);
         },
         { at },
       ),

@@ -108,14 +108,46 @@ function stopAndSell(symbol: string, book: string, running: boolean): void {
     note: <MoneyBadge />,
     run: async () => {
       if (running) await api.change(symbol, { book, trading: { status: "stopping" } });
-      const held = (await api.positions(symbol, false)).data.filter((p) => p.book === book && holds(p));
-      const failures: string[] = [];
-      for (const p of held) await api.closePosition(p).catch((e: Error) => failures.push(`#${p.number}: ${e.message}`));
-      if (failures.length > 0)
-        throw new Error(`${book} has stopped buying, but these positions are not sold: ${failures.join("; ")}`);
-      return `${book} on ${symbol} ${verb.toLowerCase()}s ${count(held.length, "position")}`;
+      return `${book} on ${symbol} ${verb.toLowerCase()}s ${await closeStopped(symbol, book)}`;
     },
   });
+}
+
+/** Asks for confirmation, and then stops all strategies of a symbol and sells its positions, as trade stop --sell does. */
+export function stopAllAndSell(symbol: string): void {
+  confirm({
+    title: `Stop all strategies on ${symbol} and sell?`,
+    text: "Their orders are cancelled, and all positions in this symbol are sold at the market price, manual ones too. Baskets and portfolios stop trading it as well.",
+    action: "Stop and sell",
+    danger: true,
+    note: <MoneyBadge />,
+    run: async () => {
+      await api.change(symbol, { trading: { status: "stopping" } });
+      return `${symbol} is stopped, and sells ${await closeStopped(symbol)}`;
+    },
+  });
+}
+
+/** How long a sale waits for the entry orders to be cancelled, in milliseconds. */
+const stopTimeout = 10_000;
+
+/**
+ * Closes the positions of a stopping strategy, or of all in the symbol, and returns how many: "2 positions". It first waits
+ * for the entry orders to be cancelled, or what they buy meanwhile would stay.
+ */
+async function closeStopped(symbol: string, book?: string): Promise<string> {
+  const meant = (of: { book: string }) => book === undefined || of.book === book;
+  const stopping = async () => (await api.setting(symbol)).books.some((b) => meant(b) && b.status === "stopping");
+  const failures: string[] = [];
+  for (const end = Date.now() + stopTimeout; failures.length === 0 && (await stopping()); ) {
+    if (Date.now() > end) failures.push("entry orders may still be open");
+    else await new Promise((resolve) => setTimeout(resolve, 200));
+  }
+  const held = (await api.positions(symbol, false)).data.filter((p) => meant(p) && holds(p));
+  for (const p of held)
+    await api.closePosition(p).catch((e: Error) => failures.push(`${p.book} #${p.number}: ${e.message}`));
+  if (failures.length > 0) throw new Error(`Not everything is closed: ${failures.join("; ")}`);
+  return count(held.length, "position");
 }
 
 function remove(symbol: string, book: string): void {

@@ -2,15 +2,16 @@
 
 import { useState } from "preact/hooks";
 import * as api from "../api";
-import type { Order, Position } from "../api.gen";
+import type { Order, Position, Profit } from "../api.gen";
 import { sign } from "../decimal";
 import { numberOf } from "../draft";
 import { quantity } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { assets, profits, statuses } from "../prices";
+import { stopAllAndSell } from "../start/actions";
 import { withMoney } from "../start/plan";
 import { moneyName, overview } from "../store";
-import { confirm, DialogForm, Input, Notice, openDialog } from "../ui";
+import { Button, confirm, DialogForm, Input, Notice, openDialog } from "../ui";
 
 /** Opens the form for an order by hand. */
 export function trade(symbol: string, side: Order["side"]): void {
@@ -31,6 +32,13 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
   const what = buys
     ? `buy ${symbol} for ${amount} ${quote}`
     : `sell ${amount === "" ? "all manual holdings" : `${amount} ${base}`} on ${symbol}`;
+  const holders = buys ? null : holdersOf(symbol);
+  if (holders && !holders.manual)
+    return (
+      <DialogForm title={`Sell ${symbol}`}>
+        <Holders symbol={symbol} />
+      </DialogForm>
+    );
   return (
     <DialogForm
       title={`${verb} ${symbol}`}
@@ -84,17 +92,35 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
   );
 }
 
-/** Says who holds a symbol's coins, since a manual sale cannot sell those of strategies. */
+/** Returns the strategies that hold a symbol's coins, with the manual orders apart, or null until that is known. */
+function holdersOf(symbol: string): { manual: Profit | undefined; others: Profit[] } | null {
+  const holding = profits.value?.filter((p) => p.symbol === symbol && p.holding > 0);
+  const manual = holding?.find((p) => p.book === "manual");
+  return holding ? { manual, others: holding.filter((p) => p !== manual) } : null;
+}
+
+/** Says who holds a symbol's coins, and offers to sell those of strategies, which a manual sale cannot. */
 function Holders({ symbol }: { symbol: string }) {
-  if (!profits.value) return null;
-  const holding = profits.value.filter((p) => p.symbol === symbol && p.holding > 0);
-  const own = holding.find((p) => p.book === "manual");
-  const others = holding.filter((p) => p !== own).map((p) => `${p.book} holds ${quantity(p.held)} ${p.base_asset}`);
+  const holders = holdersOf(symbol);
+  if (!holders) return null;
+  const { manual, others } = holders;
+  const held = (p: Profit) => `${quantity(p.held)} ${p.base_asset}`;
   return (
-    <Notice tone={own ? "plain" : "warn"}>
-      This sells only manually bought coins: {own ? `${quantity(own.held)} ${own.base_asset}` : "there are none"}.
-      {others.length > 0 && ` ${others.join(", ")}. To sell these, close their positions.`}
-    </Notice>
+    <>
+      <Notice>
+        {manual
+          ? `This sells only manually bought coins: ${held(manual)}.`
+          : "You have no manually bought coins to sell."}
+        {others.length > 0 && ` ${others.map((p) => `${p.book} holds ${held(p)}`).join(", ")}.`}
+      </Notice>
+      {others.length > 0 && (
+        <div class="row">
+          <Button need="trade" onClick={() => stopAllAndSell(symbol)}>
+            Stop the strategies and sell…
+          </Button>
+        </div>
+      )}
+    </>
   );
 }
 
