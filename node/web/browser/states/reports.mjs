@@ -1,6 +1,7 @@
 // The steps of the view Reports, with a fake node.
 
 import { readFileSync } from "node:fs";
+import { addAsset } from "../fake.mjs";
 import { check, overflow } from "../lib.mjs";
 import { fits, within } from "./within.mjs";
 
@@ -33,8 +34,31 @@ async function download(page, name) {
   return `${file.suggestedFilename()}\n${readFileSync(await file.path(), "utf8")}`;
 }
 
+/** Adds a small loss in ETH, which is worth 2,000 USDT, to a report of the last hours. */
+function twoAssets(w) {
+  change(w);
+  addAsset(w);
+  const { whole } = w.profitReport;
+  whole.totals.unshift({ ...whole.totals[0], quote_asset: "ETH", profit: "-0.001", fees_paid: "0.0001", won: 1 });
+  Object.assign(whole, { from_us: w.equity[100].time_us, to_us: Date.now() * 1000 });
+}
+
 export const steps = [
-  fits("reports", "#/reports", "Some figures are missing.", { change }),
+  fits("reports", "#/reports", "Some figures are missing.", { change: twoAssets, chart: true }),
+  [
+    "the report opens with one total in one currency, and its chart ends there",
+    () =>
+      within(
+        twoAssets,
+        async (page) => {
+          await page.getByText(/Profit\s*−9\.50\s*USDT.*Win rate\s*50%\s*Fees\s*1\.45 \+ 0\.004 BNB/).waitFor();
+          check((await page.locator(".figures").count()) === 1, "there are several totals");
+          const last = await page.getByRole("img", { name: "Profit over the period" }).getAttribute("data-last");
+          check(Math.abs(Number(last) + 9.5) < 1e-6, `the chart ends at ${last}`);
+        },
+        { at: "#/reports" },
+      ),
+  ],
   [
     "the report and the fills of the chosen days are downloaded, after their warnings",
     () =>

@@ -10,6 +10,11 @@ export interface Point {
 
 const maxPoints = 400;
 
+const profitAt = (p: EquityPoint, rates: Record<string, string>) =>
+  (Number(p.realized) + Number(p.unrealized)) * Number(rates[p.asset] ?? 0);
+
+const sumOf = (byAsset: Map<string, number>) => [...byAsset.values()].reduce((a, b) => a + b, 0);
+
 /**
  * Adds up the profits of all assets, each at its rate, from a time until now, both in seconds. The last point is total,
  * the present profit. The points are evenly spaced, since the chart draws them so. recorded is sorted by time.
@@ -31,9 +36,22 @@ export function curveOf(
   for (let time = Math.ceil(from / step) * step; time + 60 <= now; time += step) {
     for (; next < recorded.length && recorded[next]!.time_us / 1e6 <= time; next++) {
       const p = recorded[next]!;
-      latest.set(p.asset, (Number(p.realized) + Number(p.unrealized)) * Number(rates[p.asset] ?? 0));
+      latest.set(p.asset, profitAt(p, rates));
     }
-    points.push({ time, value: [...latest.values()].reduce((a, b) => a + b, 0) });
+    points.push({ time, value: sumOf(latest) });
   }
   return [...points, { time: now, value: total }];
+}
+
+/** Is like curveOf, but has only the profit that was made from a time on. total is the profit of that period. */
+export function periodCurveOf(
+  recorded: EquityPoint[],
+  rates: Record<string, string>,
+  from: number,
+  to: number,
+  total: number,
+): Point[] {
+  const earlier = recorded.filter((p) => p.time_us / 1e6 < from);
+  const before = sumOf(new Map(earlier.map((p) => [p.asset, profitAt(p, rates)])));
+  return curveOf(recorded, rates, from, to, before + total).map((p) => ({ ...p, value: p.value - before }));
 }

@@ -124,7 +124,7 @@ function Summary({
   );
 }
 
-function Curve({ points, label }: { points: Point[]; label: string }) {
+export function Curve({ points, label }: { points: Point[]; label: string }) {
   const draw = useRef<(points: Point[]) => void>(null);
   const bare = onPhone();
   const element = useChart((chart) => {

@@ -1,6 +1,7 @@
 // The periods that a report offers, its rows, and its CSV file.
 
 import type { PeriodProfit, ReportPeriod } from "../api.gen";
+import { add, multiply, sign, sum } from "../decimal";
 
 export const presets = ["This week", "Last week", "This month", "Last month", "This year", "Last year", "All time"];
 
@@ -25,6 +26,39 @@ export type Row = PeriodProfit & Pick<ReportPeriod, "from_us" | "to_us">;
 
 export function rowsOf(periods: ReportPeriod[]): Row[] {
   return periods.flatMap(({ from_us, to_us, books }) => books.map((b) => ({ ...b, from_us, to_us })));
+}
+
+/**
+ * Converts the totals of quote assets to a currency, and adds them up. Assets without a rate are left out, and if that is
+ * all of them, it returns null. An amount is null if one of its parts is.
+ */
+export function totalOf(totals: PeriodProfit[], rates: Record<string, string>, currency: string): PeriodProfit | null {
+  const rated = totals.filter((t) => rates[t.quote_asset]);
+  if (rated.length === 0) return null;
+  const all = (field: "profit" | "realized" | "unrealized" | "buy_and_hold" | "fees_paid" | "fees_value" | "funding") =>
+    sum(rated.map((t) => multiply(t[field] ?? "0", rates[t.quote_asset]!)));
+  const known = (field: "profit" | "unrealized" | "buy_and_hold") =>
+    rated.every((t) => t[field] !== null) ? all(field) : null;
+  const [closed, won] = [rated.reduce((n, t) => n + t.closed, 0), rated.reduce((n, t) => n + t.won, 0)];
+  const fees: Record<string, string> = {};
+  for (const [asset, paid] of rated.flatMap((t) => Object.entries(t.fees ?? {})))
+    fees[asset] = add(fees[asset] ?? "0", paid);
+  const feesValued = rated.every((t) => !t.fees || t.fees_value) && sign(all("fees_value")) > 0;
+  return {
+    quote_asset: currency,
+    profit: known("profit"),
+    realized: all("realized"),
+    unrealized: known("unrealized"),
+    buy_and_hold: known("buy_and_hold"),
+    fees_paid: all("fees_paid"),
+    ...(rated.some((t) => t.fees) && { fees }),
+    ...(feesValued && { fees_value: all("fees_value") }),
+    ...(rated.some((t) => t.funding) && { funding: all("funding") }),
+    closed,
+    won,
+    win_rate: closed > 0 ? (won / closed).toFixed(4) : null,
+    price_change: null,
+  };
 }
 
 /** Formats the fees in other assets: 0.05 BNB. */

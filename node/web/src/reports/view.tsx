@@ -1,10 +1,14 @@
-// The view Reports: each strategy's profit in a period, compared with buy-and-hold, and downloads.
+// The view Reports: the profit in a period, in all and by strategy, compared with buy-and-hold, and downloads.
 
 import "./reports.css";
 import { useState } from "preact/hooks";
 import * as api from "../api";
-import type { PeriodProfit } from "../api.gen";
-import { date, day, fixed, money, sentence } from "../format";
+import type { PeriodProfit, ReportPeriod } from "../api.gen";
+import { date, day, fixed, gain, money, sentence } from "../format";
+import { periodCurveOf } from "../overview/curve";
+import { equity, rates } from "../overview/data";
+import { Curve } from "../overview/profit";
+import { currency } from "../store";
 import {
   Button,
   Change,
@@ -24,7 +28,7 @@ import {
 import { parseWallTime, zone } from "../zone";
 import { FillsDialog, save } from "./download";
 import { useOutcome } from "./outcome";
-import { addDays, csvOf, daysOf, otherFees, presets, type Row, rowsOf } from "./rows";
+import { addDays, csvOf, daysOf, otherFees, presets, type Row, rowsOf, totalOf } from "./rows";
 
 const midnight = (date: string) => (date ? Math.max(1, parseWallTime(`${date}T00:00`) * 1000) : 0);
 
@@ -85,9 +89,7 @@ export function ReportsView() {
         </Notice>
       ))}
       {!report && !error && <Loading />}
-      {report?.whole.totals.map((t) => (
-        <Total key={t.quote_asset} total={t} />
-      ))}
+      {report && report.whole.totals.length > 0 && <Summary period={report.whole} />}
       {report && (
         <Table
           caption="Profit by strategy"
@@ -120,6 +122,32 @@ const fees = (p: PeriodProfit) => (
     {p.fees && ` + ${otherFees(p)}`}
   </>
 );
+
+/** The profit of all quote assets as one sum, and over time. */
+function Summary({ period: { totals, from_us, to_us } }: { period: ReportPeriod }) {
+  const [prices, recorded, asset] = [rates.value, equity.value, currency.value];
+  if (!prices) return <Loading />;
+  const total = totalOf(totals, prices, asset);
+  const end = Math.floor(Math.min(to_us / 1e6, Date.now() / 1000));
+  const points =
+    recorded && total?.profit ? periodCurveOf(recorded, prices, from_us / 1e6, end, Number(total.profit)) : [];
+  const parts = totals.map((t) => `${t.profit ? gain(t.profit, t.quote_asset) : "unknown"}\u00a0${t.quote_asset}`);
+  const without = totals.map((t) => t.quote_asset).filter((a) => !prices[a]);
+  return (
+    <>
+      {total && <Total total={total} />}
+      {totals.some((t) => t.quote_asset !== asset) && (
+        <p class="report-parts dim">
+          By quote asset: {parts.join(", ")}.{" "}
+          {without.length > 0
+            ? `The total is without ${without.join(", ")}: the exchange has given no price in ${asset}.`
+            : "The total converts them at today's prices."}
+        </p>
+      )}
+      {points.length > 1 && <Curve points={points} label={`Profit over the period in ${asset}`} />}
+    </>
+  );
+}
 
 function Total({ total }: { total: PeriodProfit }) {
   return (
