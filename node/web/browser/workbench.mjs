@@ -10,7 +10,7 @@ const url = `${JSON.parse(process.argv[2]).nodes.n1}/`;
 const patience = 120_000;
 
 const browser = await launch();
-// The node refuses the backtest of a script with an error, and a comparison before the first trade. On a busy machine it
+// The node refuses the backtest of a script with an error, and a comparison without candles. On a busy machine it
 // can lack capacity for a moment.
 const { page, problems } = await open(browser, {
   url,

@@ -138,6 +138,8 @@ export const positions = (symbol: string, all: boolean) => call<Position[]>("GET
 export const openPositions = () => call<Position[]>("GET", "/positions").then(data);
 export const unansweredPositions = () => call<Position[]>("GET", "/positions?unanswered=true").then(data);
 export const closedPositions = (limit: number) => call<Position[]>("GET", `/positions${query({ closed: true, limit })}`).then(data);
+export const lastClosedPosition = (symbol: string, book: string) =>
+  call<Position[]>("GET", `/positions${query({ symbol, book, closed: true, limit: 1 })}`).then(data);
 export const tradingEvents = (limit: number) => call<TradingEvent[]>("GET", `/trading/events${query({ limit })}`).then(data);
 export const positionFills = (limit: number, search = "", signal: AbortSignal | null = null) =>
   call<PositionFill[]>("GET", `/positions/fills${query({ limit, search })}`, undefined, signal).then(data);

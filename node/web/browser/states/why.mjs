@@ -50,6 +50,7 @@ export const steps = [
           const book = { symbol: "XRPUSDT", book: "naive" };
           w.strategies = w.strategies.map((s) => ({ ...s, books: [{ ...book, status: "on" }] }));
           w.why = { time_us, books: [{ ...book, state: "waiting", decision }] };
+          w.positions = [];
           w.changes = () => [400, { error: "there is nothing to compare" }];
         },
         async (page) => {
@@ -61,7 +62,7 @@ export const steps = [
             await sound(page, `${size.width} wide`);
           }
         },
-        { at: "#/strategies/naive", expected: [/status of 400.*previews$/] },
+        { at: "#/strategies/naive" },
       ),
   ],
   [

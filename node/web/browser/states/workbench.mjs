@@ -28,6 +28,41 @@ const previewing = (more) => (w) => {
 
 export const steps = [
   [
+    "the tab Live shows the symbol that was just started, also if the strategy trades another",
+    () =>
+      within(
+        (w) => {
+          previewing(() => ({}))(w);
+          const books = [{ symbol: "BTCUSDT", book: "trend", status: "on" }];
+          w.strategies = w.strategies.map((s) => (s.name === "trend" ? { ...s, books } : s));
+          const preview = w.changes;
+          w.changes = (method, path, request) => {
+            if (path !== "/symbols/start") return preview(method, path, request);
+            books.push({ symbol: request.symbols[0], book: request.book, status: "on" });
+            return [200, { failed: {} }];
+          };
+        },
+        async (page, w) => {
+          await page.getByRole("tab", { name: "Live" }).click();
+          await page.getByRole("link", { name: "Open BTCUSDT" }).waitFor();
+          await page.getByRole("button", { name: "Start…" }).click();
+          await page
+            .locator("dialog")
+            .getByRole("button", { name: /^Symbol:/ })
+            .click();
+          await page.locator(".picker button", { hasText: "LTCUSDT" }).click();
+          await page.locator("dialog").getByRole("button", { name: "Start with" }).click();
+          await page.getByRole("link", { name: "Open LTCUSDT" }).waitFor();
+          await page.getByText("No orders to compare yet").waitFor();
+          check(
+            !w.changed.some(([, , body]) => body?.compare_live),
+            "a comparison is requested before the first order",
+          );
+        },
+        { at: "#/strategies/trend" },
+      ),
+  ],
+  [
     "a backtest names the history that it lacks, and offers shorter candles",
     () =>
       within(

@@ -24,7 +24,7 @@ export interface Trial {
   unsaved?: { source: string; note: string; save: () => Promise<string> } | undefined;
   /** The period and the slippage of the backtest. */
   period?: Period | undefined;
-  started: (strategy: string, symbol: string) => void | Promise<void>;
+  started: (strategy: string, placed: { symbol: string; book: string }) => void | Promise<void>;
 }
 
 interface Options {
@@ -108,7 +108,7 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
       const id = (await trial.unsaved?.save()) ?? strategy.name;
       // The comparison with a backtest needs the stored trades.
       const warnings = await api.start(symbol, { store: true, book: name, trading: { ...trading, strategy: id } });
-      await trial.started(id, symbol);
+      await trial.started(id, { symbol, book: name });
       return { text: `${id} trades ${symbol}`, warnings };
     }
     const warnings = await api.start(symbol, { book: name, trading, ...(!keep && { store: false }) });

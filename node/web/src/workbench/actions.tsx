@@ -9,6 +9,7 @@ import { loadCatalog, nameFault, scriptName, versionOf, versions } from "./catal
 import { NameInput } from "./chooser";
 import * as requests from "./requests";
 import { readDraft, writeDraft } from "./saved";
+import { liveChoice } from "./tab";
 import type { Trial } from "./trial";
 
 export function Actions({ trial: t, started }: { trial: Trial; started: (id: string) => void }) {
@@ -62,8 +63,9 @@ function start(t: Trial, started: (id: string) => void): void {
       draft: t.draft,
       ...(t.unsaved && { unsaved }),
       period: { from_us: from, to_us: to, ...(t.request.slippage && { slippage: t.request.slippage }) },
-      started: async (id) => {
+      started: async (id, placed) => {
         await (t.unsaved ? openSaved(t, id) : loadCatalog());
+        liveChoice.value = placed;
         started(id);
       },
     },

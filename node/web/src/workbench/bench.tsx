@@ -82,7 +82,7 @@ export function Bench({ kept, ...subject }: Subject & { kept: string[] | undefin
           />
         )}
         {open === "Saved" && (kept?.length ? <Comparison key={kept.join()} ids={kept} /> : <KeptList list={list} />)}
-        {open === "Live" && <LiveTrading name={t.name} />}
+        {open === "Live" && <LiveTrading name={t.name} id={t.id} />}
         {open === "Data" && <Data market={t.market} minutes={t.minutes} />}
       </div>
     </>

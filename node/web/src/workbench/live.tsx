@@ -1,7 +1,7 @@
 // The tab Live: what a strategy has traded, beside the backtest of the same time.
 
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import * as api from "../api";
 import { sentence } from "../format";
 import { pauseOf } from "../prices";
@@ -17,13 +17,17 @@ import { hasNoOrders, warmupOf } from "./liveplan";
 import { useLoaded } from "./load";
 import * as requests from "./requests";
 import { ResultView } from "./result";
+import { liveChoice } from "./tab";
 
-const keyOf = (b: PlacedBook) => `${b.symbol} ${b.book}`;
+const keyOf = (b: { symbol: string; book: string }) => `${b.symbol} ${b.book}`;
 
-export function LiveTrading({ name }: { name: string }) {
+/** id is the open version of the strategy, which is shown unless the user has chosen another. */
+export function LiveTrading({ name, id }: { name: string; id: string }) {
   const books = booksOf(name);
-  const [chosen, choose] = useState("");
-  const book = books.find((b) => keyOf(b) === chosen) ?? books.find((b) => b.status !== "off") ?? books[0];
+  const running = books.filter((b) => b.status !== "off");
+  const chosen = liveChoice.value && keyOf(liveChoice.value);
+  const book =
+    books.find((b) => keyOf(b) === chosen) ?? running.find((b) => b.strategy.name === id) ?? running[0] ?? books[0];
   if (!book) {
     return (
       <section class="panel grow">
@@ -33,7 +37,7 @@ export function LiveTrading({ name }: { name: string }) {
       </section>
     );
   }
-  const others = books.map((b) => ({ name: keyOf(b), help: b.strategy.name, run: () => choose(keyOf(b)) }));
+  const others = books.map((b) => ({ name: keyOf(b), help: b.strategy.name, run: () => (liveChoice.value = b) }));
   const head = (
     <div class="strip traded">
       {books.length > 1 ? (
@@ -57,7 +61,7 @@ export function LiveTrading({ name }: { name: string }) {
       </a>
     </div>
   );
-  if (may("trade")) return <Repeated key={keyOf(book)} book={book} head={head} />;
+  if (may("trade")) return <Repeated key={`${keyOf(book)} ${book.strategy.name}`} book={book} head={head} />;
   return (
     <section class="panel grow">
       {head}
@@ -87,13 +91,22 @@ function SoFar({ book: { symbol, book, status } }: { book: PlacedBook }) {
   );
 }
 
+/** Reports whether a strategy has opened a position since a time. Until then, the node refuses a comparison. */
+async function hasOrdered(symbol: string, book: string, since: number): Promise<boolean> {
+  const [open, closed] = await Promise.all([api.positions(symbol, false), api.lastClosedPosition(symbol, book)]);
+  return [...open.data, ...closed].some((p) => p.book === book && p.start_time >= since);
+}
+
 function Repeated({ book: { symbol, book, strategy }, head }: { book: PlacedBook; head: ComponentChildren }) {
   const history = useHistory(symbol);
   const state = history.download?.state;
   // What the book has traded before this version existed cannot be repeated with it.
   const request = { symbol, book, from_us: strategy.added_us ?? 0, compare_live: true, allow_holes: true };
+  const ordered = useLoaded(symbol, () => hasOrdered(symbol, book, request.from_us), {
+    again: (yes) => (yes ? 0 : 3000),
+  });
   const { data, error } = useLoaded(
-    JSON.stringify([request, history.known?.stored]),
+    ordered.data || ordered.error ? JSON.stringify([request, history.known?.stored]) : null,
     (signal) => requests.preview(request, signal),
     { again: (d) => (d?.live?.trades.length ? 20_000 : 3000) },
   );
@@ -133,7 +146,7 @@ function Repeated({ book: { symbol, book, strategy }, head }: { book: PlacedBook
       />
     );
   }
-  if (hasNoOrders(error))
+  if (ordered.data === false || hasNoOrders(error))
     return (
       <section class="panel grow">
         {head}
