@@ -1,7 +1,7 @@
 // The steps of the view Cluster, with a fake node.
 
 import { tell } from "../fake.mjs";
-import { check, sound, until } from "../lib.mjs";
+import { check, phone, sound, until } from "../lib.mjs";
 import { fits, within } from "./within.mjs";
 
 /** Makes the cluster one of five nodes with 400 symbols. */
@@ -14,6 +14,22 @@ function enlarge(w) {
 
 export const steps = [
   fits("cluster", "#/cluster", "Quorum"),
+  [
+    "the figures of the summary stand apart on a phone",
+    () =>
+      within(
+        () => {},
+        async (page) => {
+          await page.getByText("3 of 4").waitFor();
+          const boxes = await page
+            .locator(".ticker .figures > div")
+            .evaluateAll((all) => all.map((e) => e.getBoundingClientRect().toJSON()));
+          const touches = (b, i) => i > 0 && b.top === boxes[i - 1].top && b.left - boxes[i - 1].right < 12;
+          check(boxes.length === 5 && !boxes.some(touches), JSON.stringify(boxes));
+        },
+        { at: "#/cluster", size: phone },
+      ),
+  ],
   [
     "five nodes with 400 symbols fit the window",
     () =>
@@ -48,10 +64,10 @@ export const steps = [
         () => {},
         async (page, w) => {
           const summary = page.getByRole("region", { name: "Summary" });
-          await summary.getByText(/Quorum\s*Yes\s*Leader\s*n1 term 4\s*Symbols traded\s*3 of 4/).waitFor();
+          await summary.getByText(/Quorum\s*Yes\s*Leader\s*n1\s*Symbols traded\s*3 of 4/).waitFor();
           w.cluster.quorum = false;
           tell(w);
-          await summary.getByText(/Quorum\s*No\s*Leader\s*– term 4\s*Symbols traded\s*0 of 4/).waitFor();
+          await summary.getByText(/Quorum\s*No\s*Leader\s*–\s*Symbols traded\s*0 of 4/).waitFor();
           check((await page.locator("[data-node]").getByText("Leader").count()) === 0, "a node is called the leader");
           check(
             (await page.getByRole("img", { name: "traded", exact: true }).count()) === 0,
@@ -90,17 +106,18 @@ export const steps = [
       within(
         () => {},
         async (page, w) => {
-          await page
-            .locator("[data-node=n2]")
-            .getByText(/^1\.[12]\ss$/)
-            .waitFor();
+          await page.locator("[data-node=n2]").getByRole("img", { name: "traded", exact: true }).waitFor();
+          check((await page.locator("[data-node]").getByText("Cannot trade").count()) === 0, "it is marked too early");
           w.status = {
             ...w.status,
             symbols: w.status.symbols.map((s) => (s.node === "n2" ? { ...s, lease_ms: undefined } : s)),
           };
           tell(w);
-          await page.locator("[data-node=n2]").getByText("no lease").waitFor();
-          check((await page.getByText("no lease").count()) === 1, "other nodes are marked too");
+          await page.locator("[data-node=n2]").getByText("Cannot trade").waitFor();
+          check(
+            (await page.locator("[data-node]").getByText("Cannot trade").count()) === 1,
+            "other nodes are marked too",
+          );
         },
         { at: "#/cluster" },
       ),

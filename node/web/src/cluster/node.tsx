@@ -1,7 +1,7 @@
 // The panel of a node, with its symbols.
 
 import type { ClusterNode, ClusterStatus, ClusterSymbol } from "../api.gen";
-import { age, assetsOf, fixed, isPerpetual, stamp } from "../format";
+import { age, assetsOf, isPerpetual, stamp } from "../format";
 import { statuses } from "../prices";
 import { symbolPath } from "../route";
 import { missing, moves, now, status, symbols } from "../store";
@@ -36,7 +36,7 @@ export function NodePanel({ cluster: c, node: n }: { cluster: ClusterStatus; nod
         </Badge>
         {n.faults && <Badge tone="warn">{n.excluded ? "Excluded" : "Unhealthy"}</Badge>}
         {n.draining && <Badge tone="warn">Draining</Badge>}
-        {alive && lease === 0 && <Badge tone="warn">No lease</Badge>}
+        {alive && lease === 0 && <Badge tone="warn">Cannot trade</Badge>}
         {alive && missing.value.includes(n.name) && <Badge tone="warn">No answer</Badge>}
       </div>
       {n.faults?.map((f) => (
@@ -50,8 +50,6 @@ export function NodePanel({ cluster: c, node: n }: { cluster: ClusterStatus; nod
           {owned.length}
           {load !== owned.length && <span class="dim">, weight {load}</span>}
         </dd>
-        <dt title="The node may send orders for this long. It renews the lease several times a second.">Lease</dt>
-        <dd>{alive && c.quorum && lease ? `${fixed(lease / 1000, 1)}\u00a0s` : <Nothing />}</dd>
         <dt>Version</dt>
         <dd>
           <span class="sign">{n.release ?? (n.version || <Nothing />)}</span>

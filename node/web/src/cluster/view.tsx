@@ -39,9 +39,7 @@ function Summary({ cluster: c }: { cluster: ClusterStatus }) {
           {members.filter((n) => n.state === "alive").length} <small class="dim">of {members.length}</small>
         </Figure>
         <Figure name="Quorum">{c.quorum ? "Yes" : <span class="danger">No</span>}</Figure>
-        <Figure name="Leader">
-          {leaderOf(c) || <Nothing />} <small class="dim">term {c.term}</small>
-        </Figure>
+        <Figure name="Leader">{leaderOf(c) || <Nothing />}</Figure>
         <Figure name="Symbols traded">
           {traded} <small class="dim">of {symbols.value?.length ?? 0}</small>
         </Figure>
