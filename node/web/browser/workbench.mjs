@@ -88,7 +88,7 @@ await run([
       await page.keyboard.insertText(script);
       await page.locator(".cm-lintRange-error").waitFor();
       check(await button("Start…").isDisabled(), "a script with an error can be started");
-      await page.getByRole("list", { name: "Findings" }).getByRole("button", { name: "Line 9" }).click();
+      await page.getByRole("list", { name: "Problems of the script" }).getByRole("button", { name: "Line 9" }).click();
       await page.keyboard.press("End");
       await page.keyboard.press("Shift+Home");
       await page.keyboard.type("f = ta.em");

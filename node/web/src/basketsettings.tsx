@@ -5,7 +5,7 @@ import * as api from "./api";
 import type { Basket, BasketChange, Strategy } from "./api.gen";
 import { changesOf, type Draft, draftOf, faultsOf, settingsOf } from "./draft";
 import { MoneyBadge } from "./frame/money";
-import { hasWeights } from "./portfolio/draft";
+import { hasWeights, kindOf } from "./portfolio/draft";
 import { PortfolioForm } from "./portfolio/form";
 import { BookFields, Loaded } from "./start/fields";
 import { withMoney } from "./start/plan";
@@ -15,7 +15,7 @@ import { confirm, DialogForm, Input, Notice, openDialog } from "./ui";
 /** Opens the form to change a basket and start it. Without a name, the form creates a new one. */
 export function changeBasket(name?: string): void {
   openDialog(() => (
-    <Loaded title="Basket" load={api.baskets}>
+    <Loaded title={name ? `Settings for ${name}` : "Start a basket"} load={api.baskets}>
       {(all, strategies) => {
         const basket = all.find((b) => b.name === name);
         return basket && hasWeights(basket) ? (
@@ -32,14 +32,14 @@ export function changeBasket(name?: string): void {
 export function stopBasket(b: Basket): void {
   const { name } = b;
   confirm({
-    title: `Finish basket ${name}?`,
+    title: `Finish ${kindOf(b)} ${name}?`,
     text: hasWeights(b)
       ? "It stops buying and keeps its positions. Exits, and signals that lower a weight, still sell."
       : "It stops buying, and runs until its positions have closed as planned.",
     action: "Finish",
     run: async () => {
       await api.stopBasket(name);
-      return `Basket ${name} is finishing`;
+      return `The ${kindOf(b)} ${name} is finishing`;
     },
   });
 }
@@ -100,12 +100,12 @@ function BasketForm({
   );
   const [rule, setRule] = useState(ruleOf(basket));
   const strategy = strategies.find((s) => s.name === draft.strategy)!;
-  const taken = !basket && all.some((b) => b.name === draft.book);
+  const taken = !basket && all.find((b) => b.name === draft.book);
   const nameFault =
     draft.book === ""
       ? "Enter a name."
       : taken
-        ? `A basket named ${draft.book} already exists: choose another name.`
+        ? `A ${kindOf(taken)} named ${draft.book} already exists: choose another name.`
         : "";
   const change = {
     // A new basket gets the quote asset that the form shows. The node's default depends on the account.
@@ -118,26 +118,22 @@ function BasketForm({
     <>
       <h3>Which symbols</h3>
       <Input
-        label="Members"
+        label="Symbols"
         help="How many of the most active symbols."
         decimal
         error={countFault(rule.top)}
         {...field("top")}
       />
       <Input
-        label="Slots"
-        help="How many can be held at once. Each gets an equal share of the budget."
+        label="Max positions"
+        help="How many symbols can be held at once. Each gets an equal share of the budget."
         decimal
         error={countFault(rule.hold)}
         {...field("hold")}
       />
-      <Input label="Quote asset" help="The currency for members and budget." {...field("quote")} />
-      <Input
-        label="Exclude"
-        help="Assets or symbols that are never members, such as WBTC, PAXG."
-        {...field("without")}
-      />
-      {on && <Notice>Saving also reselects the members.</Notice>}
+      <Input label="Quote asset" help="The currency of the symbols and the budget." {...field("quote")} />
+      <Input label="Exclude" help="Assets or symbols that it never buys, such as WBTC, PAXG." {...field("without")} />
+      {on && <Notice>Saving also selects the symbols again.</Notice>}
     </>
   );
   return (
@@ -149,7 +145,7 @@ function BasketForm({
       note={<MoneyBadge />}
       run={async () => {
         const { warnings } = await api.startBasket(draft.book, change);
-        return { text: `Basket ${draft.book} is choosing its members`, warnings };
+        return { text: `Basket ${draft.book} is choosing its symbols`, warnings };
       }}
     >
       <BookFields

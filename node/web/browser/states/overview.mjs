@@ -330,10 +330,10 @@ export const steps = [
       within(addBasket, async (page) => {
         const table = strategiesOf(page);
         const dialog = page.getByRole("dialog");
-        await table.getByRole("row", { name: /basket trend .*2 of 2 slots used.*\+13\.50\s?\+1\.4%/ }).waitFor();
+        await table.getByRole("row", { name: /basket trend .*2 of 2 positions.*\+13\.50\s?\+1\.4%/ }).waitFor();
         check((await table.getByRole("link", { name: "ADAUSDT" }).count()) === 0, "a member has a row of its own");
         await page.getByRole("button", { name: "Top 2" }).click();
-        await table.getByRole("row", { name: /^ADAUSDT.*Needs a slot/ }).waitFor();
+        await table.getByRole("row", { name: /^ADAUSDT.*At max positions/ }).waitFor();
         await table.getByRole("row", { name: /^SOLUSDT.*\+15\.50/ }).waitFor();
         await page.getByRole("button", { name: "Top 2" }).click();
         await page.getByRole("button", { name: "Search the strategies" }).click();
@@ -357,7 +357,7 @@ export const steps = [
         await page.getByRole("button", { name: "Start a basket" }).click();
         await dialog.getByText("A basket named trend already exists").waitFor();
         await dialog.getByLabel(/^Name/).fill("wide");
-        await dialog.getByLabel(/^Members/).fill("50");
+        await dialog.getByLabel(/^Symbols/).fill("50");
         await sound(page, "a new basket");
         const [, path, body] = await submit(page, w, "Start with play money");
         check(
@@ -380,6 +380,26 @@ export const steps = [
         const change = JSON.stringify(await submit(page, w, "Save"));
         check(change === '["POST","/baskets/trend/start",{"without":["WBTC","PAXG"],"trading":{}}]', change);
       }),
+  ],
+  [
+    "a portfolio's symbol is called a portfolio",
+    () =>
+      within(
+        (w) => {
+          addPortfolio(w);
+          const sol = w.settings.find((s) => s.symbol === "SOLUSDT");
+          sol.books = [{ ...sol.books[0], book: "core", strategy: "follow" }];
+        },
+        async (page) => {
+          const card = page.getByRole("article", { name: "core" });
+          await card.getByText("Portfolio").waitFor();
+          await card.getByRole("button", { name: "More for core" }).click();
+          await page.getByRole("menuitem", { name: "Portfolio settings…" }).waitFor();
+          const text = await card.textContent();
+          check(!/basket|follow|backtest/i.test(text), text);
+        },
+        { at: "#/symbols/SOLUSDT" },
+      ),
   ],
   [
     "a portfolio is started beside its backtest, and shows its weights, its signals and the address for alerts",

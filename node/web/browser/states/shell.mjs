@@ -259,7 +259,7 @@ export const steps = [
     () =>
       within(
         () => {},
-        async (page) => {
+        async (page, w) => {
           await page
             .getByRole("row", { name: /^XRP\s?USDT.*grid, naive.*Holding 1.*trades, candles, orders.*n2/ })
             .waitFor();
@@ -274,7 +274,11 @@ export const steps = [
           await page.getByRole("menu").waitFor();
           await page.keyboard.press("ArrowDown");
           await page.keyboard.press("Enter");
-          await page.getByRole("dialog").getByText("Store candles").waitFor();
+          await page.getByRole("dialog").getByLabel("Record trades and candles").uncheck();
+          await page.getByRole("dialog").getByRole("button", { name: "Save" }).click();
+          await page.getByText("recording settings of XRPETH are saved").waitFor();
+          const sent = JSON.stringify(w.changed.at(-1)[2]);
+          check(sent === '{"collect_trade_events":false,"collect_ohlc":false}', sent);
         },
         { at: "#/symbols" },
       ),

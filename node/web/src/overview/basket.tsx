@@ -12,9 +12,9 @@ import { showWhy } from "../why";
 import { baskets } from "./data";
 
 export const memberStates: Record<BasketMember["state"], string> = {
-  open: "Has a slot",
+  open: "Has a position",
   ready: "Ready",
-  waiting: "Needs a slot",
+  waiting: "At max positions",
   blocked: "Blocked",
   leaving: "Leaving",
   stopped: "Stopped",
@@ -26,9 +26,12 @@ export function showMembers(name: string): void {
   openDialog(() => {
     const b = baskets.value?.find((other) => other.name === name);
     return (
-      <DialogForm title={`${b && hasWeights(b) ? "Portfolio" : "Basket"} ${name}`} note={b && <Buttons basket={b} />}>
+      <DialogForm
+        title={b ? `${hasWeights(b) ? "Portfolio" : "Basket"} ${name}` : name}
+        note={b && <Buttons basket={b} />}
+      >
         {!b ? (
-          <p class="dim">The basket does not exist any more.</p>
+          <p class="dim">It does not exist any more.</p>
         ) : hasWeights(b) ? (
           <Portfolio basket={b} states={memberStates} />
         ) : (
@@ -61,7 +64,7 @@ function Buttons({ basket }: { basket: Basket }) {
 function nextChoice(b: Basket): string {
   if (!b.next_choice_us) return "";
   const due = b.choosing || b.next_choice_us <= now.value * 1000;
-  return due ? "The members are being chosen." : `Next selection: ${stamp(b.next_choice_us, now.value)}.`;
+  return due ? "The symbols are being chosen." : `Next selection: ${stamp(b.next_choice_us, now.value)}.`;
 }
 
 function Members({ basket: b }: { basket: Basket }) {
@@ -81,16 +84,16 @@ function Members({ basket: b }: { basket: Basket }) {
     <>
       <p class="soft">
         The top {b.top} in {b.quote} by volume{b.without.length > 0 && `, without ${b.without.join(", ")}`}. {b.open} of{" "}
-        {count(b.hold, "slot")} are used, and each may cost {money(b.book.budget, b.quote)} {b.quote}.{" "}
+        {count(b.hold, "position")} are open, and each may cost {money(b.book.budget, b.quote)} {b.quote}.{" "}
         {money(b.used, b.quote)} of {money(b.budget, b.quote)} {b.quote} are in use. {nextChoice(b)}
       </p>
       <div class="panel candidates">
         <Table<BasketMember>
-          caption={`Members of ${b.name}`}
+          caption={`Symbols of ${b.name}`}
           dense
           rows={b.members}
           id={(m) => m.symbol}
-          empty="No members"
+          empty="No symbols"
           columns={[...candidate, { head: "State", class: "prose", cell: state }]}
         />
       </div>

@@ -5,7 +5,7 @@ import type { BasketMember } from "../api.gen";
 import { changeBasket, stopBasket } from "../basketsettings";
 import { add, multiply, sign } from "../decimal";
 import { price, rough, share } from "../format";
-import { hasWeights } from "../portfolio/draft";
+import { hasWeights, kindOf } from "../portfolio/draft";
 import { startPortfolio } from "../portfolio/form";
 import { decimalsOf, pauseOf, priceOf, profits, statuses, tickers } from "../prices";
 import { strategyItems } from "../start/actions";
@@ -213,7 +213,7 @@ function Name({ row: r, open, toggle }: { row: Row; open: boolean; toggle: (key:
         <button type="button" class="sign fold" aria-expanded={open} onClick={() => toggle(r.key)}>
           <Icon name={open ? "down" : "right"} class="dim" />
           <b>{hasWeights(r.basket) ? "Portfolio" : `Top ${r.basket.top}`}</b>{" "}
-          <span class="unseen">basket {r.name}</span>
+          <span class="unseen">{hasWeights(r.basket) ? r.name : `basket ${r.name}`}</span>
         </button>
       ) : (
         <SymbolName symbol={r.symbol} quote={r.quote} link />
@@ -244,7 +244,7 @@ function Day({ row: r }: { row: Row }) {
     return (
       <button type="button" class="link" onClick={() => showMembers(r.name)}>
         {hasWeights(r.basket) ? "Weights" : `${r.basket.open} of ${r.basket.hold}`}
-        <span class="wide">{hasWeights(r.basket) ? " and signals" : " slots used"}</span>
+        <span class="wide">{hasWeights(r.basket) ? " and signals" : " positions"}</span>
       </button>
     );
   }
@@ -332,12 +332,12 @@ function Actions({ row: r }: { row: Row }) {
   const on = r.basket.status === "on";
   return (
     <Menu
-      label={`Actions for basket ${r.name}`}
+      label={`Actions for ${kindOf(r.basket)} ${r.name}`}
       class={small}
       items={[
         hasWeights(r.basket)
           ? { name: "Weights", help: "Allocation, signals and webhook URL", run: () => showMembers(r.name) }
-          : { name: "Members", help: "Included and excluded symbols", run: () => showMembers(r.name) },
+          : { name: "Symbols", help: "Included and excluded symbols", run: () => showMembers(r.name) },
         { name: on ? "Settings…" : "Start…", need: "trade", run: () => changeBasket(r.name) },
         on && {
           name: "Finish",

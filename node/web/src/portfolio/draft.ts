@@ -13,6 +13,9 @@ export type Draft = Record<
 /** Reports whether a basket has weights. */
 export const hasWeights = (b: Basket): boolean => b.cash !== undefined;
 
+/** Returns what users call it: the API has portfolios among its baskets. */
+export const kindOf = (b: Basket) => (hasWeights(b) ? "portfolio" : "basket");
+
 const inPercent = (fraction = "0") => (sign(fraction) !== 0 ? trim(multiply(fraction, "100")) : "");
 
 export function draftOf(b?: Basket): Draft {

@@ -34,7 +34,7 @@ export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket |
   const faults = faultsOf(draft);
   const valid = Object.keys(faults).length === 0;
   const taken = !basket && all.some((b) => b.name === name);
-  const nameFault = name === "" ? "Enter a name." : taken ? `A basket named ${name} already exists.` : "";
+  const nameFault = name === "" ? "Enter a name." : taken ? `A portfolio or basket named ${name} already exists.` : "";
   const field = (key: keyof Draft) => ({
     value: draft[key],
     error: faults[key],

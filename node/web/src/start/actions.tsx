@@ -10,7 +10,7 @@ import { strategyPath } from "../route";
 import { confirm, type MenuItem } from "../ui";
 import { commonOf, readDraft, readSetup, writeDraft, writeSetup } from "../workbench/saved";
 import { changeStrategy, startStrategy } from "./open";
-import { byHand } from "./plan";
+import { byHand, inPortfolio } from "./plan";
 
 type Items = (MenuItem | false)[];
 
@@ -50,9 +50,8 @@ export function stopItems(symbol: string, { book, status }: Book, holding: numbe
 export function strategyItems(symbol: string, b: Book, holding: number): Items {
   if (b.basket) {
     return [
-      { name: "Basket settings…", need: "trade", run: () => changeBasket(b.book) },
-      b.status === "on" &&
-        b.strategy !== "follow" && { name: "Exclude…", need: "trade", run: () => leaveOut(symbol, b.book) },
+      { name: `${inPortfolio(b) ? "Portfolio" : "Basket"} settings…`, need: "trade", run: () => changeBasket(b.book) },
+      b.status === "on" && !inPortfolio(b) && { name: "Exclude…", need: "trade", run: () => leaveOut(symbol, b.book) },
     ];
   }
   return [

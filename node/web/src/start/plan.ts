@@ -9,6 +9,9 @@ import { dayUS } from "../format";
 /** Reports whether settings are those of the orders by hand. */
 export const byHand = (b: Pick<Book, "strategy">): boolean => b.strategy === "manual";
 
+/** Reports whether settings are those of a portfolio's symbol. */
+export const inPortfolio = (b: Pick<Book, "strategy">): boolean => b.strategy === "follow";
+
 /** Returns the strategy of a book. The node lists none for the orders by hand. */
 export function strategyOf(book: Book, all: Strategy[]): Strategy {
   return (

@@ -74,7 +74,7 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
   const quote = assets(symbol)[1];
   const total = p && sumOf([p]);
   const part = (amount = "0") => Number(amount) / Number(b.budget);
-  const settings = settingsText(b, strategy);
+  const settings = inPortfolio(b) ? "" : settingsText(b, strategy);
   const stop = stopText(b, held, isPerpetual(symbol));
   return (
     <article class="book" aria-label={b.book}>
@@ -83,7 +83,7 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
         <small>
           <State status={b.status} holding={held.length} pausedUntil={pauseOf(symbol, b.book)} />
         </small>
-        {b.basket && <Badge>Basket</Badge>}
+        {b.basket && <Badge>{inPortfolio(b) ? "Portfolio" : "Basket"}</Badge>}
         {total && (
           <>
             <span class="end">
@@ -144,7 +144,7 @@ function Buttons({ symbol, book: b, holding }: { symbol: string; book: Book; hol
       <Button small need="trade" label={`Settings for ${b.book}`} onClick={settings}>
         Settings
       </Button>
-      {!byHand(b) && (
+      {!byHand(b) && !inPortfolio(b) && (
         <Button small label={`Backtest ${b.book}`} onClick={() => backtest(symbol, b)}>
           Backtest
         </Button>

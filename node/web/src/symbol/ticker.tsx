@@ -27,7 +27,7 @@ export function Ticker({ feed, decimals }: { feed: Feed; decimals: number }) {
   const spot = !isPerpetual(symbol);
   const start = () => startStrategy({ symbol });
   const rare: (MenuItem | false)[] = [
-    { name: "Data…", help: "Streaming and storage", need: "trade", run: () => changeData(symbol) },
+    { name: "Recording…", help: "Keep its history for backtests", need: "trade", run: () => changeData(symbol) },
     owner !== undefined && { name: "Move…", help: "To another node", need: "admin", run: () => move(owner) },
   ];
   return (

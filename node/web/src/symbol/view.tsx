@@ -53,7 +53,7 @@ function Problems({ feed }: { feed: Feed }) {
   const problems = [
     feed.error.value,
     s?.halted ? `${s.symbol}: ${s.halted}${since}${outlook}` : s?.trading_error,
-    s?.streaming && !s.stream_connected && "the market data stream is disconnected",
+    s?.streaming && !s.stream_connected && "the connection for live prices is lost",
     ...(s?.parts ?? []).map(
       (p) => p.last_error && `${p.name} restarted ${count(p.restarts, "time")}, last error: ${p.last_error}`,
     ),

@@ -10,7 +10,7 @@ import { polled } from "../polled";
 import { decimalsOf, priceOf, profits, tickers } from "../prices";
 import { startStrategy } from "../start/open";
 import { cluster, status, symbols } from "../store";
-import { changeData } from "../symbol/data";
+import { changeData, records, switchesOf } from "../symbol/data";
 import {
   Button,
   Change,
@@ -81,8 +81,8 @@ const standingOf = (r: Row) => ({
   holding: r.sum?.holding ?? 0,
   pausedUntil: pausedUntil(r),
 });
-const stateOf = (r: Row) =>
-  r.settings.books.length === 0 ? (r.settings.streaming ? "Streaming" : "") : stateName(standingOf(r));
+const untraded = ({ settings: s }: Row) => (records(switchesOf(s)) ? "Recording" : s.streaming ? "Live prices" : "");
+const stateOf = (r: Row) => (r.settings.books.length === 0 ? untraded(r) : stateName(standingOf(r)));
 const strategiesOf = (r: Row) => r.settings.books.map((b) => b.book).join(", ");
 
 function priceCell({ symbol }: Row) {
@@ -231,7 +231,7 @@ function Actions({ symbol }: { symbol: string }) {
       class="button quiet square small"
       items={[
         { name: "Start a strategy…", need: "trade", run: () => startStrategy({ symbol }) },
-        { name: "Data…", help: "Streaming and storage", need: "trade", run: () => changeData(symbol) },
+        { name: "Recording…", help: "Keep its history for backtests", need: "trade", run: () => changeData(symbol) },
         movable && { name: "Move…", help: "Run it on another node", need: "admin", run: () => move(assigned) },
       ]}
     />

@@ -85,7 +85,7 @@ export function Editor(props: Props) {
           <code class="accent">{atCursor.signature}</code> {atCursor.text}
         </p>
       )}
-      <ul class="findings" aria-label="Findings" aria-live="polite">
+      <ul class="findings" aria-label="Problems of the script" aria-live="polite">
         {findings.map((f) => (
           <li key={`${f.line} ${f.column} ${f.message}`}>
             <Badge tone={f.severity === "error" ? "danger" : "warn"}>
