@@ -35,7 +35,7 @@ func TestSellWithoutManualCoinsIsRefusedAtOnce(t *testing.T) {
 		for _, n := range c.nodes {
 			waitForProfit(t, n, "the purchase", func(p api.Profit) bool { return p.Holding > 0 })
 		}
-		refused(" XRP. To sell a strategy's coins, close its positions, or run 'hedgehog trade stop XRPUSDT --book naive --sell'")
+		refused(" XRP. To stop the symbol's strategies and sell all their coins, run 'hedgehog trade stop XRPUSDT --sell'")
 	})
 }
 
