@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"log/slog"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"time"
@@ -88,7 +89,7 @@ func (st *Status) Local(ctx context.Context, _ struct{}) (api.Status, error) {
 		Node:          st.member.Name(),
 		Version:       st.version,
 		UptimeSeconds: int64(st.now().Sub(st.started).Seconds()),
-		DataDir:       st.dataDir,
+		DataDir:       absolute(st.dataDir),
 		Access:        access,
 		Goroutines:    runtime.NumGoroutine(),
 		Exchange:      st.exchangeStatus(),
@@ -156,4 +157,12 @@ func (st *Status) issues(symbols []api.SymbolStatus) []api.Issue {
 		}
 	}
 	return problems.OfNode(&n)
+}
+
+// absolute returns a path that commands can open from any working directory.
+func absolute(path string) string {
+	if abs, err := filepath.Abs(path); err == nil {
+		return abs
+	}
+	return path
 }

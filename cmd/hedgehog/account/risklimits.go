@@ -59,7 +59,7 @@ func LimitsCommand() *cli.Command {
 		Flags:       command.ClientFlags(),
 		Subcommands: []*cli.Command{setLimitsCommand()},
 		Action: func(c *cli.Context) error {
-			asset, err := command.OptionalSymbol(c)
+			asset, err := command.OptionalName(c)
 			if err != nil {
 				return err
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/backtest"
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
@@ -75,7 +76,8 @@ func holeAdvice(r *load.Request, symbol string, aggregate bool) string {
 func noTradesAdvice(c *cli.Context, r *load.Request, e *load.NoTradesError) error {
 	where, fetch := "in the dumps", "name further ones with --file"
 	if len(r.Files) == 0 {
-		where = "in the database of " + c.String("data-dir")
+		dir, _ := local.Directory(c) // it has been read
+		where = "in the database of " + dir
 		fetch = fmt.Sprintf("fetch them with hedgehog data download %s --from DATE --to DATE, or name dumps with --file", e.Symbol)
 	}
 	switch {

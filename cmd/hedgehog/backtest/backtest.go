@@ -45,8 +45,8 @@ func Command() *cli.Command {
 			"strategy at the same time. Each has its own --budget, and all spend the same --wallet.\n\n" +
 			"With --top or --hold instead of symbols, it tests a basket: each day it chooses the most active\n" +
 			"symbols, which share --budget. That needs the daily candles of all symbols (hedgehog data download\n" +
-			"--quote USDT). Members are traded on their stored trades, or else on their shortest candles.\n\n" +
-			"With --weights or --symbols, it tests a portfolio, as hedgehog basket start runs it.\n" +
+			"--quote USDT). Its symbols are traded on their stored trades, or else on their shortest candles.\n\n" +
+			"With --weights or --symbols, it tests a portfolio, as hedgehog portfolio start runs it.\n" +
 			"With candles, it decides at a close and trades at the next open.\n\n" +
 			"A strategy can spend its budget minus its losses. With a larger --wallet it spends\n" +
 			"the whole budget again, as in live trading on a larger account.\n\n" +
@@ -184,6 +184,7 @@ func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finis
 			fmt.Fprintln(c.App.ErrWriter, warning)
 		}
 	}
+	notes := append([]string{"Data: " + sourceOf(c) + "."}, result.notes...)
 	switch first := result.Results[0]; {
 	case c.Bool("csv") && r.Single():
 		return report.CSV(c.App.Writer, first)
@@ -194,12 +195,12 @@ func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finis
 			backtest.Result
 			incomplete
 		}{first, incomplete{b.Gaps}}
-		return command.Print(c, document, func(w io.Writer) { writeResult(w, first, b.Parts[0].Symbol, result.notes, command.Zone(c)) })
+		return command.Print(c, document, func(w io.Writer) { writeResult(w, first, b.Parts[0].Symbol, notes, command.Zone(c)) })
 	default:
 		document := struct {
 			backtest.Portfolio
 			incomplete
 		}{result.Portfolio, incomplete{b.Gaps}}
-		return command.Print(c, document, func(w io.Writer) { writePortfolio(w, result.Portfolio, result.notes, command.Zone(c)) })
+		return command.Print(c, document, func(w io.Writer) { writePortfolio(w, result.Portfolio, notes, command.Zone(c)) })
 	}
 }

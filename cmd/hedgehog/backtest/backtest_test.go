@@ -45,6 +45,11 @@ func mustBacktest(t testing.TB, args ...string) string {
 	return r.Stdout
 }
 
+// withoutSource removes the sentence that names a backtest's directory or files.
+func withoutSource(output string) string {
+	return regexp.MustCompile(`(?s)Data: .*?Settings:`).ReplaceAllString(output, "Settings:")
+}
+
 func TestBacktestOutput(t *testing.T) {
 	dump := commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", commandtest.PastTrades(3000))
 	commandtest.CheckGolden(t, "backtest", mustBacktest(t, "--file", dump))
@@ -475,7 +480,7 @@ func TestUnknownRulesAreTheSameForStoredTradesAndAFile(t *testing.T) {
 	commandtest.MustClose(t, db)
 	stored := programtest.Run(t.Context(), "backtest", "SHIBUSDT", "--data-dir", dir)
 	file := programtest.Run(t.Context(), "backtest", "SHIBUSDT", "--file", commandtest.MustDump(t, "SHIBUSDT-trades-2019-10-11.csv", trades))
-	if !strings.Contains(stored.Stdout, "Rules of SHIBUSDT: assumed; SHIB for USDT,") || stored.Stdout != file.Stdout {
+	if !strings.Contains(stored.Stdout, "Rules of SHIBUSDT: assumed; SHIB for USDT,") || withoutSource(stored.Stdout) != withoutSource(file.Stdout) {
 		t.Errorf("from the database:\n%s%s\nfrom the file:\n%s", stored.Stderr, stored.Stdout, file.Stdout)
 	}
 }

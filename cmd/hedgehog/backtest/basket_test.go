@@ -87,7 +87,7 @@ func TestBasketSaysWhatIsMissing(t *testing.T) {
 		{"--hold 0", program.ExitUsage, "--hold 0"},
 		{"--top 2 AUSDT", program.ExitUsage, "a basket chooses its symbols"},
 		{"--top 2 --strategy grid,trend", program.ExitUsage, "a basket has one strategy"},
-		{"--top 2 --book grid", program.ExitUsage, "--book is for given symbols: all members of a basket have the same settings"},
+		{"--top 2 --book grid", program.ExitUsage, "--book is for given symbols: all symbols of a basket have the same settings"},
 		{"--top 2 --file a.csv", program.ExitUsage, "--file is for given symbols: a basket chooses from all symbols in the database"},
 		{"--top 2 --compare-live", program.ExitUsage, "--compare-live is for given symbols: it repeats their strategies"},
 	} {

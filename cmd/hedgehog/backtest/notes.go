@@ -181,11 +181,11 @@ func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) [
 		}
 	}
 	if coarse > 0 {
-		notes = append(notes, fmt.Sprintf("The strategy decides from candles of %s, but %d of %d members have only longer ones: fetch them with %s.",
+		notes = append(notes, fmt.Sprintf("The strategy decides from candles of %s, but %d of %d symbols have only longer ones: fetch them with %s.",
 			human.Count(needed, "minute"), coarse, len(b.Parts), downloadAdvice(r, needed)))
 	}
 	if guessed > 0 {
-		notes = append(notes, fmt.Sprintf("The rules of %d of %d members are assumed: they trade %s, or more for prices below 0.0001; --exchange-info FILE gives the exchange's own.",
+		notes = append(notes, fmt.Sprintf("The rules of %d of %d symbols are assumed: they trade %s, or more for prices below 0.0001; --exchange-info FILE gives the exchange's own.",
 			guessed, len(b.Parts), load.AssumedRules))
 	}
 	if warnings := warningsOf(results); len(warnings) > 0 {

@@ -36,7 +36,7 @@ func OptimizeCommand() *cli.Command {
 			"With several symbols, each trial trades all of them with the same settings and a budget for\n" +
 			"each, in the period in which all have trades.\n\n" +
 			objectiveHelp() + "\n\n" +
-			"Completed trials are saved next to the database. If the command is interrupted,\n" +
+			"Completed trials are saved in --data-dir, also with --node. If the command is interrupted,\n" +
 			"run it again to continue. All trials of an optimization use the same trades, rules and costs.\n" +
 			"Examples:\n\n" +
 			"  hedgehog optimize XRPETH --param profit_target=0.0005:0.01:20 --param chunks=1,3,5\n" +
@@ -57,7 +57,7 @@ func OptimizeCommand() *cli.Command {
 			&cli.StringFlag{Name: "name", Usage: "save the optimization as `NAME`", DefaultText: "derived from symbol, trades, rules and costs"},
 			&cli.IntFlag{Name: "top", Usage: "show the best `N` of each window", Value: 10},
 			candlesFlag(),
-		}, tradeFlags(), setupFlags(), command.ClientFlags(csvFlag())),
+		}, tradeFlags(), setupFlags(), []cli.Flag{csvFlag(), command.TokenFlag(), command.TimezoneFlag(), command.JSONFlag()}),
 		Action: runOptimize,
 		Subcommands: []*cli.Command{
 			listCommand(),
@@ -161,7 +161,7 @@ func runOptimize(c *cli.Context) (err error) {
 	}
 	noteRounding(c.App.ErrWriter, b.Parts)
 	o.Source = settingsSource(&b.Parts[0])
-	o.generated, o.Gaps = b.Generated, b.Gaps
+	o.data, o.generated, o.Gaps = sourceOf(c), b.Generated, b.Gaps
 	return o.print(c, s.top)
 }
 

@@ -53,7 +53,7 @@ func TestOptimizeOutput(t *testing.T) {
 	dir := newPast(t, 600)
 	args := strings.Fields("--param profit_target=0.0005:0.002:4 --param chunks=1,5 --walk-forward 2 --top 2 --objective realized")
 	first := optimized(t, dir, args...)
-	commandtest.CheckGolden(t, "optimize", first)
+	commandtest.CheckGolden(t, "optimize", strings.Replace(first, dir, "DIR", 1))
 	again := optimized(t, dir, append(args, "--jobs", "1")...)
 	if want := strings.Replace(first, " 0 of them from earlier runs", " 16 of them from earlier runs", 1); again != want {
 		t.Errorf("the second time it prints\n%s\nwant\n%s", again, want)

@@ -31,7 +31,8 @@ type outcome struct {
 	Choices choices `json:"choices,omitempty"`
 	optimize.Report
 	incomplete
-	generated bool // the prices are generated
+	data      string // where the market data is from; empty for a saved optimization
+	generated bool   // the prices are generated
 }
 
 // print prints the outcome in the format that the flags select. The text has the top trials.
@@ -69,6 +70,9 @@ func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 			trials += len(window.Trials)
 		}
 		fmt.Fprintf(w, "optimization %s: %s on %s of %s, %d of them from earlier runs\n", o.Study, human.Count(trials, "trial"), human.Count(o.Trades, "trade"), o.Symbol, o.Kept)
+		if o.data != "" {
+			_, _ = fmt.Fprintln(w, "data:", o.data)
+		}
 		fmt.Fprintf(w, "current settings, from %s: %s\n", o.Source, settingsText(&o.Base, o.Choices))
 		if !slices.Contains(optimize.FigureNames(), string(o.Objective)) {
 			fmt.Fprintf(w, "score: %s\n", o.Objective)

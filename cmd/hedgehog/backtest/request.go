@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -24,7 +25,7 @@ func tradeFlags() []cli.Flag {
 	return slices.Concat(command.PeriodFlags(), []cli.Flag{
 		&cli.StringSliceFlag{Name: "file", Usage: "use the trades, candles or funding rates in `FILE`, in any form that hedgehog data import reads; can be repeated",
 			DefaultText: "the trades in the database"},
-	}, local.TableFlags(), []cli.Flag{local.DataDirFlag()})
+	}, local.TableFlags(), []cli.Flag{local.DataDirFlag(), local.NodeFlag("read the database of the node at `URL`, which must run on this machine")})
 }
 
 // setupFlags returns the flags that select settings, rules and costs.
@@ -172,11 +173,11 @@ func basketOf(c *cli.Context) (_ *load.Basket, err error) {
 	case strings.Contains(c.String("strategy"), ","):
 		return nil, command.UsageErrorf(c, "--strategy %.50q: a basket has one strategy, as in live trading: test one after the other", c.String("strategy"))
 	case c.IsSet("book"):
-		return nil, command.UsageErrorf(c, "--book is for given symbols: all members of a basket have the same settings, those of --strategy, --set and the other flags")
+		return nil, command.UsageErrorf(c, "--book is for given symbols: all symbols of a basket have the same settings, those of --strategy, --set and the other flags")
 	case c.IsSet("file"):
 		return nil, command.UsageErrorf(c, "--file is for given symbols: a basket chooses from all symbols in the database, so store the files with hedgehog data import")
 	case c.Bool("compare-live"):
-		return nil, command.UsageErrorf(c, "--compare-live is for given symbols: it repeats their strategies, not the choice of a basket's members")
+		return nil, command.UsageErrorf(c, "--compare-live is for given symbols: it repeats their strategies, not the choice of a basket's symbols")
 	}
 	return b, nil
 }
@@ -192,6 +193,23 @@ func openDatabase(c *cli.Context, r *load.Request) (*storage.DB, error) {
 		return nil, fmt.Errorf("%s has no candles: fetch them with %s", c.String("data-dir"), downloadAdvice(r, r.Basket.Minutes))
 	}
 	return db, err
+}
+
+// sourceOf names where the market data of a backtest comes from.
+func sourceOf(c *cli.Context) string {
+	const most = 3
+	files := c.StringSlice("file")
+	if len(files) == 0 {
+		return local.DirectorySource(c)
+	}
+	var names []string
+	for _, path := range files[:min(len(files), most)] {
+		names = append(names, filepath.Base(path))
+	}
+	if len(files) > most {
+		names = append(names, fmt.Sprintf("and %d more", len(files)-most))
+	}
+	return strings.Join(names, ", ")
 }
 
 // closeDatabase closes the result of openDatabase.
@@ -244,5 +262,8 @@ func start(c *cli.Context, db *storage.DB, r *load.Request, memory int64, hooks 
 	warnOfUnused(c, r, &setup)
 	warnOfScripts(c.App.ErrWriter, setup.Parts)
 	inform(c.App.ErrWriter, &setup)
+	if c.Bool("json") || c.Bool("csv") || r.CompareLive { // other output names it
+		local.NoteSource(c, sourceOf(c))
+	}
 	return b, nil
 }

@@ -50,7 +50,7 @@ func TestGuessedRulesAndALateStartChangedTheResult(t *testing.T) {
 			dir := t.TempDir()
 			inCase(t, test.name, "data import "+test.files, "--data-dir", dir)
 			stored := inCase(t, test.name, "backtest "+test.args, "--candles", "--data-dir", dir)
-			if file := inCase(t, test.name, "backtest "+test.args+" --file "+strings.ReplaceAll(test.files, " ", " --file ")); file != stored {
+			if file := inCase(t, test.name, "backtest "+test.args+" --file "+strings.ReplaceAll(test.files, " ", " --file ")); withoutSource(file) != withoutSource(stored) {
 				t.Errorf("from files: %s\nfrom the database: %s", file, stored)
 			}
 			for _, want := range test.want {

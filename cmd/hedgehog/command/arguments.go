@@ -6,6 +6,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/exchange/sim"
@@ -13,10 +14,14 @@ import (
 
 // NoArguments returns a usage error if there are arguments.
 func NoArguments(c *cli.Context) error {
-	if c.Args().Present() {
-		return UsageErrorf(c, "unexpected argument %q%s", c.Args().First(), DidYouMean(synonym(c)))
+	if !c.Args().Present() {
+		return nil
 	}
-	return nil
+	suggestion := synonym(c)
+	if _, _, isSymbol := exchange.SplitSymbol(strings.ToUpper(c.Args().First())); isSymbol {
+		suggestion = forSymbols(c.Command.HelpName)
+	}
+	return UsageErrorf(c, "unexpected argument %q%s", c.Args().First(), DidYouMean(suggestion))
 }
 
 // Symbols returns the arguments, all of which must be symbols; see Symbol.
@@ -32,37 +37,6 @@ func Symbols(c *cli.Context) ([]string, error) {
 	return symbols, nil
 }
 
-// Symbol returns the name of a symbol in any common spelling.
-func Symbol(c *cli.Context, text string) (string, error) {
-	symbol, err := human.FindSymbol(text, func(name string) bool { return symbolExists(c, name) })
-	if err != nil {
-		return "", UsageErrorf(c, "%q is not a symbol, such as XRPUSDT", text)
-	}
-	return symbol, nil
-}
-
-// storedSymbols is the key of SetStoredSymbols in the application's metadata.
-const storedSymbols = "stored symbols"
-
-// SetStoredSymbols gives the application the function that looks a symbol up for commands with --data-dir.
-func SetStoredSymbols(app *cli.App, has func(c *cli.Context, name string) bool) {
-	app.Metadata[storedSymbols] = has
-}
-
-// symbolExists reports whether the command's database, or else its node, has a symbol with exactly this name.
-// If they cannot be read, the command reports that when it needs them.
-func symbolExists(c *cli.Context, name string) bool {
-	if has, ok := c.App.Metadata[storedSymbols].(func(*cli.Context, string) bool); ok && c.String("data-dir") != "" {
-		return has(c, name)
-	}
-	node, err := Client(c)
-	if err != nil {
-		return false
-	}
-	s, err := node.Symbol(c.Context, name)
-	return err == nil && s.Symbol == name
-}
-
 // RequireSymbols is Symbols for commands that need at least one.
 func RequireSymbols(c *cli.Context) ([]string, error) {
 	symbols, err := Symbols(c)
@@ -74,12 +48,12 @@ func RequireSymbols(c *cli.Context) ([]string, error) {
 
 // RequireSymbol returns the only argument, which must be a symbol.
 func RequireSymbol(c *cli.Context) (string, error) {
+	if c.NArg() > 1 {
+		return "", UsageErrorf(c, "want one symbol, not %d", c.NArg())
+	}
 	symbols, err := RequireSymbols(c)
 	if err != nil {
 		return "", err
-	}
-	if len(symbols) > 1 {
-		return "", UsageErrorf(c, "want one symbol, not %d", len(symbols))
 	}
 	return symbols[0], nil
 }
@@ -90,6 +64,14 @@ func OptionalSymbol(c *cli.Context) (string, error) {
 		return "", nil
 	}
 	return RequireSymbol(c)
+}
+
+// OptionalName is OptionalSymbol, but leaves the name of an asset as it is.
+func OptionalName(c *cli.Context) (string, error) {
+	if c.NArg() != 1 {
+		return OptionalSymbol(c)
+	}
+	return Spelling(c, c.Args().First())
 }
 
 // List returns the values of a flag that can be repeated and can have a list of values. A flag without

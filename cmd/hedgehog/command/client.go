@@ -14,11 +14,14 @@ import (
 	"hedgehog/node/api"
 )
 
+// NodeVariable is the environment variable with the address of the node.
+const NodeVariable = "HEDGEHOG_NODE"
+
 // ClientFlags returns a command's own flags, followed by those that Client and Print
 // read.
 func ClientFlags(own ...cli.Flag) []cli.Flag {
 	return append(own,
-		&cli.StringFlag{Name: "node", Usage: "talk to the node at `URL`", Value: api.DefaultNode, EnvVars: []string{"HEDGEHOG_NODE"}},
+		&cli.StringFlag{Name: "node", Usage: "talk to the node at `URL`", Value: api.DefaultNode, EnvVars: []string{NodeVariable}},
 		TokenFlag(),
 		TimezoneFlag(),
 		JSONFlag(),
@@ -49,7 +52,7 @@ func Limit(c *cli.Context) (int, error) {
 func Client(c *cli.Context) (*api.Client, error) {
 	address := NodeAddress(c)
 	node, err := ClientAt(c, address)
-	if err == nil && (address == "" || address == Getenv(c, "HEDGEHOG_NODE") && isRemembered(node.Address())) {
+	if err == nil && (address == "" || address == Getenv(c, NodeVariable) && isRemembered(node.Address())) {
 		useFallback(node, c.App.ErrWriter)
 	}
 	return node, err
@@ -60,11 +63,11 @@ func Client(c *cli.Context) (*api.Client, error) {
 func NodeAddress(c *cli.Context) string {
 	if _, namesOwner := c.Value("node").(cli.StringSlice); !namesOwner {
 		if !c.IsSet("node") {
-			return ""
+			return Getenv(c, NodeVariable)
 		}
 		return c.String("node")
 	}
-	address := Getenv(c, "HEDGEHOG_NODE")
+	address := Getenv(c, NodeVariable)
 	for _, value := range c.StringSlice("node") {
 		if strings.Contains(value, ":") {
 			address = value

@@ -13,7 +13,7 @@ import (
 // PageFlags returns a command's own flags, followed by LimitFlag and those that Page reads.
 func PageFlags(rows int, own ...cli.Flag) []cli.Flag {
 	return append(own, LimitFlag(rows),
-		&cli.StringFlag{Name: "until", Usage: "show only rows up to `TIME`, such as 2026-03-01 or 2026-03-01T14:30"},
+		&cli.StringFlag{Name: "until", Usage: "show only rows up to `TIME`, such as 2026-03-01, 2026-03-01T14:30 or 7d"},
 		&cli.IntFlag{Name: "skip", Usage: "leave out the newest `N` rows", DefaultText: "none"},
 	)
 }

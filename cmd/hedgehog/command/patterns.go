@@ -22,8 +22,10 @@ func Patterns(c *cli.Context) ([]string, error) {
 		}
 		for _, text := range list {
 			pattern := strings.ToUpper(text)
-			if symbol, err := Symbol(c, text); err == nil {
-				pattern = symbol
+			if symbol, err := Spelling(c, text); err == nil {
+				if pattern, err = OfAsset(c, symbol); err != nil {
+					return nil, err
+				}
 			}
 			if named := plain.Replace(pattern); !exchange.ValidSymbolName(named) && strings.Trim(pattern, "*") != "" || pattern == "" {
 				return nil, UsageErrorf(c, "%q is neither a symbol, such as XRPUSDT, nor a pattern, such as XRP*", text)

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"errors"
 	"strconv"
 	"strings"
 	"time"
@@ -14,7 +15,7 @@ import (
 // PeriodFlags returns the flags that Period reads.
 func PeriodFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "from", Usage: "start at `TIME`: a date, or a date and a time such as 2019-10-11T08:30", DefaultText: "the beginning"},
+		&cli.StringFlag{Name: "from", Usage: "start at `TIME`: a date, a time such as 2019-10-11T08:30, or an age such as 7d", DefaultText: "the beginning"},
 		&cli.StringFlag{Name: "to", Usage: "end before `TIME`: --to 2019-10-12 includes the 11th but not the 12th", DefaultText: "the end"},
 	}
 }
@@ -34,7 +35,7 @@ func Period(c *cli.Context) (from, to exchange.Micros, err error) {
 	return from, to, nil
 }
 
-// Time returns the value of a flag that has a date or a time after 1970, and 0 if it is
+// Time returns the value of a flag that has a date or a time after 1970, or an age such as 7d. It returns 0 if the flag is
 // not set. A time without a zone is in that of Zone.
 func Time(c *cli.Context, flag string) (exchange.Micros, error) {
 	text := c.String(flag)
@@ -42,8 +43,14 @@ func Time(c *cli.Context, flag string) (exchange.Micros, error) {
 		return 0, nil
 	}
 	t, err := human.ParseTime(text, Zone(c))
-	if err != nil {
+	if age, ok := ParseAge(text); err != nil && ok {
+		return max(1, exchange.MicrosOf(time.Now().Add(-age))), nil
+	}
+	if _, ambiguous := errors.AsType[*human.AmbiguousTimeError](err); ambiguous {
 		return 0, UsageErrorf(c, "--%s %.50q: %v", flag, text, err)
+	}
+	if err != nil {
+		return 0, UsageErrorf(c, "--%s %.50q: %v, or an age such as 7d", flag, text, err)
 	}
 	at := exchange.MicrosOf(t)
 	if at <= 0 {

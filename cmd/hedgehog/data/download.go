@@ -29,7 +29,7 @@ func downloadCommand() *cli.Command {
 			"A perpetual such as BTCUSDT.P comes from Binance's futures archive, with its funding rates.\n\n" +
 			"If the command is interrupted, run it again to continue. If the archive lacks dumps, they are\n" +
 			"listed at the end and the exit code is 1.\n\n" +
-			"With --node, a running node downloads from its own exchange, also from a simulated one.\n\n" +
+			"With --node or HEDGEHOG_NODE, a running node downloads from its own exchange, also from a simulated one.\n\n" +
 			"--quote downloads the candles of all symbols of a quote asset, delisted ones too, for the\n" +
 			"backtest of a basket. It takes whole months, and daily candles from 30 days earlier. Examples:\n\n" +
 			"  hedgehog data download XRPUSDT --from 2026-01-01 --to 2026-03-15\n" +
@@ -50,7 +50,7 @@ func downloadCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			if c.IsSet("node") {
+			if local.UsesNode(c) {
 				return downloadAtNode(c, config)
 			}
 			rest, err := restClient(c)

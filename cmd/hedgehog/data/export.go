@@ -51,7 +51,7 @@ func exportCommand() *cli.Command {
 				return err
 			}
 			write := order.readDirectory
-			if c.IsSet("node") {
+			if local.UsesNode(c) {
 				write = order.download
 			}
 			return order.report(c, write(c))
@@ -64,8 +64,9 @@ type exportRequest struct {
 	Kind   string        `json:"kind"`
 	Symbol string        `json:"symbol,omitempty"` // empty for all
 	Format export.Format `json:"format"`
-	File   string        `json:"file"` // - for the standard output
-	Rows   int64         `json:"rows"` // exported ones
+	File   string        `json:"file"`   // - for the standard output
+	Source string        `json:"source"` // the node or directory, as text
+	Rows   int64         `json:"rows"`   // exported ones
 	api.ExportNotes
 
 	query   api.ExportQuery
@@ -141,6 +142,7 @@ func (o *exportRequest) readDirectory(c *cli.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
+	o.Source = local.DirectorySource(c)
 	cluster, err := local.OpenCluster(c, db)
 	if err != nil {
 		return err
@@ -171,12 +173,13 @@ func (o *exportRequest) readDirectory(c *cli.Context) (err error) {
 	return err
 }
 
-// download gets the file from the node of --node.
+// download gets the file from the command's node.
 func (o *exportRequest) download(c *cli.Context) error {
 	node, err := command.Client(c)
 	if err != nil {
 		return err
 	}
+	o.Source = local.NodeSource(c)
 	var received counter
 	write := func(w io.Writer) (err error) {
 		var gaps []api.Gap
@@ -231,14 +234,15 @@ func (o *exportRequest) report(c *cli.Context, err error) error {
 		command.Warn(c, fmt.Sprintf("there are no such %s; hedgehog data list shows what is stored", rowsName(o.Kind)))
 	}
 	if o.File == "-" {
+		local.NoteSource(c, o.Source)
 		return nil
 	}
-	summary := fmt.Sprintf("%d %s exported to %s", o.Rows, rowsName(o.Kind), o.File)
+	summary := fmt.Sprintf("%d %s exported to %s from %s", o.Rows, rowsName(o.Kind), o.File, o.Source)
 	if o.Format.IsTax() { // a fee can have a row of its own
-		summary = fmt.Sprintf("%d rows exported to %s", o.Rows, o.File)
+		summary = fmt.Sprintf("%d rows exported to %s from %s", o.Rows, o.File, o.Source)
 	}
 	if len(o.Gaps) > 0 {
-		summary += ", which may be incomplete"
+		summary += "; the file may be incomplete"
 	}
 	return command.Print(c, o, func(w io.Writer) { _, _ = fmt.Fprintln(w, summary) })
 }

@@ -52,7 +52,6 @@ func storedHistory(t testing.TB) (dir string) {
 
 func TestExportSelectsRows(t *testing.T) {
 	dir := storedHistory(t)
-	t.Setenv("HEDGEHOG_DATA_DIR", dir)
 	for _, test := range []struct{ args, want string }{
 		{"trades", "1 2 3"},
 		{"trades xrpeth --from 2019-10-11T12:00:01Z", "2 3"},
@@ -67,7 +66,7 @@ func TestExportSelectsRows(t *testing.T) {
 		{"candles --minutes 1", "1"},
 		{"candles --timeframe 1m", "1"},
 	} {
-		lines := strings.Split(strings.TrimSpace(programtest.MustRun(t, append([]string{"data", "export"}, strings.Fields(test.args+" --output -")...)...)), "\n")
+		lines := strings.Split(strings.TrimSpace(programtest.MustRun(t, append([]string{"data", "export", "--data-dir", dir}, strings.Fields(test.args+" --output -")...)...)), "\n")
 		var got []string
 		for _, line := range lines[1:] {
 			got = append(got, strings.Split(line, ",")[1])
@@ -81,7 +80,7 @@ func TestExportSelectsRows(t *testing.T) {
 func TestExportChoosesParquetByExtension(t *testing.T) {
 	dir := storedHistory(t)
 	path := filepath.Join(t.TempDir(), "trades.parquet")
-	if got, want := programtest.MustRun(t, "data", "export", "trades", "--data-dir", dir, "--output", path), "3 trades exported to "+path+"\n"; got != want {
+	if got, want := programtest.MustRun(t, "data", "export", "trades", "--data-dir", dir, "--output", path), "3 trades exported to "+path+" from the directory "+dir+"\n"; got != want {
 		t.Errorf("printed %q, want %q", got, want)
 	}
 	rows, err := parquet.ReadFile[struct {
@@ -108,7 +107,7 @@ func TestEmptyExportPrintsAWarning(t *testing.T) {
 	dir := storedHistory(t)
 	path := filepath.Join(t.TempDir(), "equity.csv")
 	r := programtest.Run(t.Context(), "data", "export", "equity", "--data-dir", dir, "--output", path)
-	if r.Code != program.ExitOK || r.Stdout != "0 finished positions exported to "+path+"\n" || !strings.HasPrefix(r.Stderr, "warning: there are no such finished positions") {
+	if r.Code != program.ExitOK || r.Stdout != "0 finished positions exported to "+path+" from the directory "+dir+"\n" || !strings.HasPrefix(r.Stderr, "warning: there are no such finished positions") {
 		t.Errorf("%+v", r)
 	}
 	if alias := programtest.Run(t.Context(), "data", "export", "positions", "--data-dir", dir, "--output", path, "--force"); alias.Stdout != r.Stdout {
@@ -125,7 +124,7 @@ func TestExportFromARunningNode(t *testing.T) {
 	held := commandtest.MustOpenDatabase(t, dir)
 	defer commandtest.MustClose(t, held)
 	path := filepath.Join(t.TempDir(), "x.csv")
-	if got, want := programtest.MustRun(t, "data", "export", "trades", "--data-dir", dir, "--output", path), "3 trades exported to "+path+"\n"; got != want {
+	if got, want := programtest.MustRun(t, "data", "export", "trades", "--data-dir", dir, "--output", path), "3 trades exported to "+path+" from the directory "+dir+"\n"; got != want {
 		t.Errorf("printed %q, want %q", got, want)
 	}
 }

@@ -137,6 +137,8 @@ func symbolAtExchange(c *cli.Context) (string, error) {
 	switch name := c.String("exchange"); {
 	case err != nil || name == binance:
 		return symbol, err
+	case name == okx && !strings.ContainsAny(c.Args().First(), "/-_"):
+		return human.Hyphenate(symbol), nil
 	case name == okx:
 		return human.Hyphenate(c.Args().First()), nil
 	default:

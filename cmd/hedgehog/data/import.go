@@ -61,7 +61,7 @@ func importCommand() *cli.Command {
 			if file, symbol := unclearMarket(config.Files); file != "" && config.Options.Symbol == "" {
 				return command.UsageErrorf(c, "%s would be stored as spot prices, but comes with funding rates: add --symbol %s, or import spot files separately", file, symbol)
 			}
-			if c.IsSet("node") {
+			if local.UsesNode(c) {
 				return importAtNode(c, config.Files)
 			}
 			db, err := openOrAdviseNode(c)

@@ -140,7 +140,7 @@ func TestUsageErrors(t *testing.T) {
 		{"data prune --keep -5d", `--keep "-5d": want a time such as 90d or 12h, more than 0; see hedgehog data prune --help`},
 		{"data prune --keep 0h", `--keep "0h": want a time such as 90d or 12h, more than 0; see hedgehog data prune --help`},
 		{"data prune --keep 999999999999d", `--keep "999999999999d": want a time such as 90d or 12h, more than 0; see hedgehog data prune --help`},
-		{"data prune --before then", `--before "then": want a date such as 2019-10-11 or a time such as 2019-10-11T08:30:00Z; see hedgehog data prune --help`},
+		{"data prune --before then", `--before "then": want a date such as 2019-10-11 or a time such as 2019-10-11T08:30:00Z, or an age such as 7d; see hedgehog data prune --help`},
 	} {
 		t.Run(test.args, func(t *testing.T) {
 			programtest.CheckFailure(t, programtest.Run(t.Context(), strings.Fields(test.args)...), program.ExitUsage, test.want)

@@ -30,7 +30,7 @@ func listCommand() *cli.Command {
 		Description: "The trades, aggregate trades and candles of a symbol, or of all symbols: how many, the\n" +
 			"period, and gaps. A gap in the ids of trades means that trades are missing, which hedgehog\n" +
 			"data fill downloads. A gap between candles can be a period without trades.\n\n" +
-			"For a running member of a cluster, a second table shows which nodes have a copy of each range.\n" +
+			"For a running node of a cluster, a second table shows which nodes have a copy of each range.\n" +
 			"--copies shows only that, also as JSON. Examples:\n\n" +
 			"  hedgehog data list XRPETH\n" +
 			"  hedgehog data list --copies --json",
@@ -43,7 +43,7 @@ func listCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			if !c.IsSet("node") {
+			if !local.UsesNode(c) {
 				return listDirectory(c, symbol)
 			}
 			node, err := command.Client(c)

@@ -25,16 +25,11 @@ import (
 	"hedgehog/storage/sqlite"
 )
 
-// nodeFlag returns the flag with which a running node does the work. It has neither a default nor a variable, since the
-// history would otherwise go to another data directory than the one that the user has chosen.
-func nodeFlag() cli.Flag {
-	return &cli.StringFlag{Name: "node", Usage: "let the running node at `URL` store the history", DefaultText: "write to --data-dir"}
-}
+// nodeFlag returns the flag with which a running node stores the history.
+func nodeFlag() cli.Flag { return local.NodeFlag("let the running node at `URL` store the history") }
 
 // sourceNodeFlag is nodeFlag for commands that read.
-func sourceNodeFlag() cli.Flag {
-	return &cli.StringFlag{Name: "node", Usage: "ask the running node at `URL`", DefaultText: "read --data-dir"}
-}
+func sourceNodeFlag() cli.Flag { return local.NodeFlag("ask the running node at `URL`") }
 
 // openOrAdviseNode opens the database for writing. If it is in use, the error names the flag for a running node.
 func openOrAdviseNode(c *cli.Context) (*storage.DB, error) {
@@ -55,7 +50,7 @@ func storeWithReserve(c *cli.Context, db *storage.DB) imports.Store {
 func downloadAtNode(c *cli.Context, config history.DownloadConfig) error {
 	for _, flag := range []string{"quote", "base-url", "exchange", "rest-url", "keep-files"} {
 		if c.IsSet(flag) {
-			return command.UsageErrorf(c, "--%s does not work with --node: a node downloads one symbol from its own exchange", flag)
+			return command.UsageErrorf(c, "--%s does not work with a running node, which downloads one symbol from its own exchange: use --data-dir", flag)
 		}
 	}
 	request := api.DownloadRequest{Symbol: config.Symbol, FromUS: config.From, ToUS: config.To}
@@ -63,7 +58,7 @@ func downloadAtNode(c *cli.Context, config history.DownloadConfig) error {
 	case dump.Klines:
 		request.Minutes = config.Minutes
 	case dump.AggTrades:
-		return command.UsageErrorf(c, "--kind %s does not work with --node: want trades or klines", config.Kind)
+		return command.UsageErrorf(c, "--kind %s does not work with a running node: want trades or klines, or use --data-dir", config.Kind)
 	}
 	node, err := command.Client(c)
 	if err != nil {
@@ -73,6 +68,7 @@ func downloadAtNode(c *cli.Context, config history.DownloadConfig) error {
 	if err != nil {
 		return err
 	}
+	noteNode(c, "downloads from its own exchange")
 	if d, err = awaitDownload(c, node, d); err != nil {
 		return err
 	}
@@ -83,6 +79,13 @@ func downloadAtNode(c *cli.Context, config history.DownloadConfig) error {
 		err = errors.Join(fmt.Errorf("the download has ended as %s; run the command again to continue", d.State), errorOf(d.Error))
 	}
 	return errors.Join(command.Print(c, d, func(w io.Writer) { fmt.Fprintf(w, "%s: %d new %s stored\n", d.Symbol, d.Written, downloaded(config)) }), err)
+}
+
+// noteNode says what a node does, unless the command line names the node.
+func noteNode(c *cli.Context, does string) {
+	if !c.IsSet("node") {
+		_, _ = fmt.Fprintf(c.App.ErrWriter, "note: %s %s; to use a directory instead, add --data-dir\n", local.NodeSource(c), does)
+	}
 }
 
 // awaitDownload shows the progress of a download until it has ended.
@@ -115,6 +118,7 @@ func importAtNode(c *cli.Context, files []string) error {
 	if err != nil {
 		return err
 	}
+	noteNode(c, "stores the files")
 	var done atomic.Int64
 	stop := command.ShowProgress(c, func() string { return fmt.Sprintf("%d of %s", done.Load(), human.Count(len(files), "file")) })
 	defer stop()

@@ -57,7 +57,7 @@ func TestRunningNodeDownloadsAndImports(t *testing.T) {
 			path := filepath.Join(t.TempDir(), name)
 			r := programtest.Run(t.Context(), "data", "export", "candles", "XRPUSDT", flag, value, "--output", path)
 			content, err := os.ReadFile(path)
-			if files = append(files, string(content)); err != nil || r.Stdout != "48 candles exported to "+path+"\n" {
+			if files = append(files, string(content)); err != nil || !strings.HasPrefix(r.Stdout, "48 candles exported to "+path+" from node ") || !strings.HasSuffix(r.Stdout, value+"\n") {
 				t.Errorf("export with %s: %+v, %v", flag, r, err)
 			}
 		}

@@ -30,7 +30,7 @@ func pruneCommand() *cli.Command {
 			"  hedgehog data prune XRPETH --before 2019-10-01",
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "delete data older than `TIME`, such as 90d or 12h"},
-			&cli.StringFlag{Name: "before", Usage: "delete data from before `TIME`: a date, or a date and a time such as 2019-10-11T08:30"},
+			&cli.StringFlag{Name: "before", Usage: "delete data from before `TIME`: a date, a time such as 2019-10-11T08:30, or an age such as 7d"},
 			&cli.BoolFlag{Name: "candles", Usage: "delete candles and funding rates too", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "dry-run", Usage: "show what would be deleted, and delete nothing", DisableDefaultText: true},
 			local.WritableDataDirFlag(), command.TimezoneFlag(), command.JSONFlag(),

@@ -101,7 +101,7 @@ func runVerify(c *cli.Context) error {
 
 // verifyTarget returns the exchange that the flags and the environment choose.
 func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err error) {
-	symbol, err := command.OptionalSymbol(c)
+	symbol, err := command.OptionalName(c)
 	if err != nil {
 		return target, nil, err
 	}

@@ -112,9 +112,10 @@ func NewApp(stdout, stderr io.Writer) *cli.App {
 			"  hedgehog trade start XRPUSDT --budget 100\n" +
 			"  hedgehog trade positions\n" +
 			"  hedgehog trade stop XRPUSDT\n\n" +
-			"Commands talk to the node at --node URL or HEDGEHOG_NODE. Without these they use the node at\n" +
-			"127.0.0.1:8080. Without --node, they fail over to its cluster's other local nodes. With --json\n" +
-			"they print JSON for scripts. Flags can come before or after arguments.\n\n" +
+			"Commands use the node at --node URL or HEDGEHOG_NODE, or else at 127.0.0.1:8080. Without --node,\n" +
+			"they fail over to its cluster's other local nodes. Backtests, optimizations and hedgehog data can\n" +
+			"use a directory instead: --data-dir or HEDGEHOG_DATA_DIR, or .hedgehog if no node is named.\n\n" +
+			"With --json, commands print JSON for scripts. Flags can come before or after arguments.\n\n" +
 			"Exit codes: 0 success, 1 failure, 2 wrong usage, 3 no node answers.",
 		Commands:              allCommands(),
 		CustomAppHelpTemplate: appHelp,
@@ -128,7 +129,7 @@ func NewApp(stdout, stderr io.Writer) *cli.App {
 		ErrWriter:                 stderr,
 		Metadata:                  make(map[string]any),
 	}
-	command.SetStoredSymbols(app, local.HasSymbol)
+	command.SetStoredSymbols(app, local.Symbols{})
 	for _, c := range app.Commands {
 		setDefaults(c)
 	}

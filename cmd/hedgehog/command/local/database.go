@@ -20,6 +20,9 @@ import (
 // databaseFile is the name of a node's database in its data directory.
 const databaseFile = "hedgehog.db"
 
+// dataDirVariable is the environment variable of --data-dir.
+const dataDirVariable = "HEDGEHOG_DATA_DIR"
+
 // ErrNoDatabase is returned when the data directory has no database.
 var ErrNoDatabase = errors.New("there is no database")
 
@@ -34,17 +37,24 @@ func WritableDataDirFlag() cli.Flag {
 }
 
 func dataDirFlag(usage string) cli.Flag {
-	return &cli.StringFlag{Name: "data-dir", Usage: usage, Value: node.DefaultConfig().DataDir, EnvVars: []string{"HEDGEHOG_DATA_DIR"}}
+	return &cli.StringFlag{Name: "data-dir", Usage: usage, Value: node.DefaultConfig().DataDir, EnvVars: []string{dataDirVariable}}
 }
 
-// OpenDatabaseToRead opens the node's database in the data directory for reading, even if
+// OpenDatabaseToRead opens the node's database in the command's Directory for reading, even if
 // a node is running on it. The error is ErrNoDatabase if there is none. The caller closes
 // the database.
 func OpenDatabaseToRead(c *cli.Context) (*storage.DB, error) {
+	dir, err := Directory(c)
+	if err != nil {
+		return nil, err
+	}
+	if dir != c.String("data-dir") { // a node runs on it
+		return storage.OpenReadOnly(c.Context, filepath.Join(dir, databaseFile))
+	}
 	return OpenFileToRead(c, databaseFile, noDatabase(c))
 }
 
-// OpenFileToRead is OpenDatabaseToRead for another file in the data directory; missing is
+// OpenFileToRead is OpenDatabaseToRead for a file in --data-dir; missing is
 // the error if it does not exist. A file with an older schema is migrated if no other
 // process uses it.
 func OpenFileToRead(c *cli.Context, file string, missing error) (*storage.DB, error) {
@@ -83,6 +93,9 @@ func openToWrite(c *cli.Context, path string) (*storage.DB, error) {
 // node is running on it; the error is ErrNoDatabase if there is none. The caller closes
 // the database.
 func OpenDatabase(c *cli.Context) (*storage.DB, error) {
+	if UsesNode(c) {
+		return nil, fmt.Errorf("this command needs the directory of a stopped node, and cannot use %s: name the directory with --data-dir", NodeSource(c))
+	}
 	path, err := inDataDir(c, databaseFile)
 	if err != nil {
 		return nil, err
@@ -106,20 +119,6 @@ func OpenOrCreateFile(c *cli.Context, file string) (*storage.DB, error) {
 	}
 	db, err := openToWrite(c, path)
 	return db, withDataDir(c, err)
-}
-
-// HasSymbol reports whether the node's database can be read, and has a symbol with exactly this name.
-func HasSymbol(c *cli.Context, name string) bool {
-	db, err := OpenDatabaseToRead(c)
-	if err != nil {
-		return false
-	}
-	defer func() { _ = db.Close() }()
-	if _, err := db.Replicated.Settings(c.Context, name); err == nil {
-		return true
-	}
-	stored, _ := db.Market.Extents(c.Context, name)
-	return len(stored) > 0
 }
 
 func noDatabase(c *cli.Context) error {

@@ -41,7 +41,7 @@ func Announce(dataDir, node, url string) (withdraw func(), err error) {
 	return withdraw, atomicfile.Write(path, string(text)+"\n", true)
 }
 
-// Cluster is the cluster of --data-dir, as a command that reads the directory sees it.
+// Cluster is the cluster of a data directory, as a command that reads the directory sees it.
 type Cluster struct {
 	Others  []string    // the other members
 	Node    *api.Client // the node that runs on the directory; nil if Offline is set
@@ -50,37 +50,47 @@ type Cluster struct {
 	c *cli.Context
 }
 
-// OpenCluster looks for the node that runs on --data-dir, whose database is db.
+// OpenCluster looks for the node that runs on the command's Directory, whose database is db.
 func OpenCluster(c *cli.Context, db *storage.DB) (*Cluster, error) {
+	dir, err := Directory(c)
+	if err != nil {
+		return nil, err
+	}
 	members, err := db.Replicated.MemberNames(c.Context)
 	if err != nil {
 		return nil, err
 	}
 	cl := &Cluster{c: c}
-	if self := Owner(c.String("data-dir")); len(members) > 1 {
+	if self := Owner(dir); len(members) > 1 {
 		cl.Others = slices.DeleteFunc(members, func(name string) bool { return name == self })
 	}
-	cl.Node, cl.Offline = runningNode(c, c.String("data-dir"))
+	cl.Node, cl.Offline = runningNode(c, dir)
 	return cl, nil
 }
 
 // runningNode returns a client of the node that runs on a directory. It sends no token to any other node.
 func runningNode(c *cli.Context, dir string) (*api.Client, error) {
-	var r running
-	text, err := command.ReadText(filepath.Join(dir, runningFile))
-	if err != nil || json.Unmarshal(text, &r) != nil || !sameFile(dir, r.Dir) {
+	r, announced := readRunning(dir)
+	if !announced {
 		return nil, fmt.Errorf("no node runs on %s; start it, or use another node", dir)
 	}
 	cluster, err := member.ClusterOf(dir)
 	if err != nil {
 		return nil, err
 	}
-	for _, url := range []string{r.URL, command.Getenv(c, "HEDGEHOG_NODE")} { // a certificate can require the second
+	for _, url := range []string{r.URL, command.NodeAddress(c)} { // a certificate can require the second
 		if s, err := command.Identify(c.Context, url); err == nil && s.Node == r.Node && s.ClusterID == cluster {
 			return command.ClientAt(c, url)
 		}
 	}
 	return nil, fmt.Errorf("node %.63s does not answer at %.100s; start it, or set HEDGEHOG_NODE to its address", r.Node, r.URL)
+}
+
+// readRunning returns what a node has announced for this very directory.
+func readRunning(dir string) (r running, ok bool) {
+	text, err := command.ReadText(filepath.Join(dir, runningFile))
+	ok = err == nil && json.Unmarshal(text, &r) == nil && sameFile(dir, r.Dir)
+	return r, ok
 }
 
 func sameFile(a, b string) bool {
