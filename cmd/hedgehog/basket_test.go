@@ -57,7 +57,7 @@ func TestBasketShowsWhoWaitsAndWhoIsNotIn(t *testing.T) {
 	if got := programtest.MustRun(t, "basket", "--json", "--node", node.URL); !strings.Contains(got, `"state": "waiting"`) {
 		t.Errorf("JSON: %s", got)
 	}
-	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "basket", "grid", "--node", node.URL), program.ExitFailure, `no basket "grid"`)
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "basket", "grid", "--node", node.URL), program.ExitFailure, `no basket or portfolio "grid"`)
 }
 
 func TestStartSendsOnlyWhatIsGivenAndWaitsForTheMembers(t *testing.T) {
@@ -107,7 +107,7 @@ func TestStatusShowsBaskets(t *testing.T) {
 	node, b := commandtest.NewNode(t), trendBasket()
 	node.Answers["/api/v1/baskets"] = []api.Basket{b}
 	node.Status = []api.Status{{Symbols: []api.SymbolStatus{{Settings: api.Settings{Symbol: "BTCUSDT", Books: []strategy.Settings{b.Book}}}}}}
-	if said := programtest.MustRun(t, "status", "--node", node.URL); !strings.Contains(said, "trend trading, 2 of 2 slots") {
+	if said := programtest.MustRun(t, "status", "--node", node.URL); !strings.Contains(said, "trend trading, 2 of 2 positions") {
 		t.Errorf("status: %s", said)
 	}
 }

@@ -60,7 +60,7 @@ func checkFirstEvents(t *testing.T) {
 		})
 		<-subscribed.Done()
 	}
-	programtest.MustRun(t, "trade", "start", "XRPUSDT")
+	mustStart(t, "trade", "start", "XRPUSDT")
 	programtest.MustRun(t, "stream", "start", "XRPUSDT")
 	watching.Wait()
 }
@@ -80,7 +80,7 @@ func TestNodeKeepsItsNameAfterItsHostWasRenamed(t *testing.T) {
 	if status.Node != "former" {
 		t.Errorf("the node's name is %q, want the one that it had before", status.Node)
 	}
-	programtest.MustRun(t, "trade", "start", "XRPUSDT", "--node", url)
+	mustStart(t, "trade", "start", "XRPUSDT", "--node", url)
 	if shown := programtest.MustRun(t, "config", "show", "--data-dir", dir); !strings.Contains(shown, "former") {
 		t.Errorf("config show does not have the node's name:\n%s", shown)
 	}

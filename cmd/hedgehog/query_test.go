@@ -171,7 +171,7 @@ func TestJSONOutputOfQueries(t *testing.T) {
 		t.Errorf("no traded symbols as JSON: %q, want an empty array", got)
 	}
 	var changed []api.Settings
-	commandtest.MustDecode(t, programtest.MustRun(t, "trade", "start", "XRPETH", "--json"), &changed)
+	commandtest.MustDecode(t, mustStart(t, "trade", "start", "XRPETH", "--json"), &changed)
 	if len(changed) != 1 || !changed[0].Traded() {
 		t.Errorf("changed settings %+v", changed)
 	}

@@ -32,7 +32,7 @@ func stop(t *testing.T, n *programtest.Process) {
 func TestRestoreANodeFromItsBackups(t *testing.T) {
 	old, backups := t.TempDir(), t.TempDir()
 	n, url := start(t, "--name", "n1", "--data-dir", old, "--backup-dir", "off")
-	programtest.MustRun(t, "trade", "start", "XRPUSDT", "--budget", "123", "--node", url)
+	mustStart(t, "trade", "start", "XRPUSDT", "--budget", "123", "--node", url)
 	stop(t, n)
 	n, _ = start(t, "--name", "n1", "--data-dir", old, "--backup-dir", backups)
 	for range time.Tick(5 * time.Millisecond) { // the node writes one when it starts

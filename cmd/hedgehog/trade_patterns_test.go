@@ -31,7 +31,7 @@ func TestPatternsAndListsSelectEachSymbolOnce(t *testing.T) {
 	} {
 		t.Run(args, func(t *testing.T) {
 			node := nodeWithUSDT(t)
-			programtest.MustRun(t, strings.Fields(args)...)
+			mustStart(t, strings.Fields(args)...)
 			if len(node.Changes) != 1 || !strings.HasPrefix(node.Changes[0], want+" {") {
 				t.Errorf("changes %q, want one of %s", node.Changes, want)
 			}
@@ -55,7 +55,7 @@ func TestPatternWithoutAMatchChangesNothing(t *testing.T) {
 
 func TestPatternWarnsOfThePerpetualsThatKeepTrading(t *testing.T) {
 	node := nodeWithUSDT(t)
-	programtest.MustRun(t, "trade", "start", "XRPUSDT", "XRPUSDT.P", "--strategy", "trend")
+	mustStart(t, "trade", "start", "XRPUSDT", "XRPUSDT.P", "--strategy", "trend")
 	r := programtest.Run(t.Context(), "trade", "shutdown", "*")
 	if !strings.Contains(r.Stderr, "XRPUSDT.P is not included") || node.Settings["XRPUSDT.P"].Books[0].Status != strategy.On {
 		t.Errorf("errors %q after the changes %q", r.Stderr, node.Changes)
@@ -68,8 +68,8 @@ func TestPatternWarnsOfThePerpetualsThatKeepTrading(t *testing.T) {
 
 func TestPatternEndsOnlySymbolsWithTheBook(t *testing.T) {
 	node := nodeWithUSDT(t)
-	programtest.MustRun(t, "trade", "start", "XRP*", "--strategy", "grid")
-	programtest.MustRun(t, "trade", "start", "BTCUSDT")
+	mustStart(t, "trade", "start", "XRP*", "--strategy", "grid")
+	mustStart(t, "trade", "start", "BTCUSDT")
 	programtest.MustRun(t, "trade", "shutdown", "*USDT", "--book", "grid")
 	if last := node.Changes[len(node.Changes)-1]; !strings.HasPrefix(last, "XRPUSDT {") {
 		t.Errorf("change %s, want one of XRPUSDT", last)
@@ -80,10 +80,10 @@ func TestStartAddsUpTheBudgetsAlsoInADryRun(t *testing.T) {
 	node := nodeWithUSDT(t)
 	programtest.MustRun(t, "trade", "settings", "XRPUSDT", "--strategy", "grid", "--budget", "50")
 	const want = "XRPUSDT: grid trading, budget 50\nBTCUSDT: naive trading, budget 1000\nthe budget is per symbol: these 2 can spend 1050 together\n"
-	if said := programtest.MustRun(t, "trade", "start", "XRPUSDT", "*USDT", "--dry-run"); said != want+"dry run, nothing changed\n" || len(node.Changes) != 1 {
+	if said := mustStart(t, "trade", "start", "XRPUSDT", "*USDT", "--dry-run"); said != want+"dry run, nothing changed\n" || len(node.Changes) != 1 {
 		t.Errorf("dry run says %q, changes %q", said, node.Changes)
 	}
-	if said := programtest.MustRun(t, "trade", "start", "XRPUSDT", "*USDT"); said != want+storing {
+	if said := mustStart(t, "trade", "start", "XRPUSDT", "*USDT"); said != want+storing {
 		t.Errorf("says %q, want %q", said, want+storing)
 	}
 }

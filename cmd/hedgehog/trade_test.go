@@ -62,7 +62,7 @@ func TestStartSwitchesOnWhatTradingNeeds(t *testing.T) {
 	} {
 		t.Run(test.args, func(t *testing.T) {
 			node := commandtest.NewNode(t)
-			said := programtest.MustRun(t, append(strings.Fields("trade start "+test.args), "--node", node.URL)...)
+			said := mustStart(t, append(strings.Fields("trade start "+test.args), "--node", node.URL)...)
 			if want := []string{test.change}; !slices.Equal(node.Changes, want) {
 				t.Errorf("changes %q, want %q", node.Changes, want)
 			}
@@ -88,7 +88,7 @@ func TestStartKeepsWhatTheUserHasChosenToStore(t *testing.T) {
 		t.Run(test.commands, func(t *testing.T) {
 			node := commandtest.NewNode(t)
 			for line := range strings.SplitSeq(test.commands, ";") {
-				programtest.MustRun(t, append(strings.Fields(line), "--node", node.URL)...)
+				mustStart(t, append(strings.Fields(line), "--node", node.URL)...)
 			}
 			if got := node.Settings["XRPETH"].Collecting; got != test.want {
 				t.Errorf("stores %+v, want %+v", got, test.want)
@@ -103,10 +103,10 @@ func TestStartWithoutABook(t *testing.T) {
 	t.Setenv("HEDGEHOG_NODE", node.URL)
 	programtest.MustRun(t, "trade", "settings", "XRPETH", "--strategy", "grid", "--budget", "500")
 	programtest.MustRun(t, "trade", "settings", "XRPETH", "--set", "levels=7")
-	if said, want := programtest.MustRun(t, "trade", "start", "XRPETH", "BNBBTC"), "XRPETH: grid trading, budget 500, levels 7\nBNBBTC: naive trading, budget 1000\n"+perSymbol+storing; said != want {
+	if said, want := mustStart(t, "trade", "start", "XRPETH", "BNBBTC"), "XRPETH: grid trading, budget 500\nBNBBTC: naive trading, budget 1000\n"+perSymbol+storing; said != want {
 		t.Errorf("says %q, want %q", said, want)
 	}
-	programtest.MustRun(t, "trade", "start", "XRPETH", "--strategy", "naive")
+	mustStart(t, "trade", "start", "XRPETH", "--strategy", "naive")
 	r := programtest.Run(t.Context(), "trade", "settings", "XRPETH", "--budget", "10")
 	programtest.CheckFailure(t, r, program.ExitFailure,
 		"XRPETH has several strategies: choose one with --book: grid trading, budget 500, levels 7; naive trading, budget 1000")
@@ -117,7 +117,7 @@ func TestStartWorksWithANodeOfAnEarlierRelease(t *testing.T) {
 		node := commandtest.NewNode(t)
 		node.Earlier = earlier
 		node.Settings["XRPETH"] = api.Settings{Symbol: "XRPETH", Books: []strategy.Settings{strategy.DefaultSettings("grid")}}
-		const books = "XRPETH: grid trading, budget 5\nBNBBTC: naive trading, budget 5\n" + perSymbol
+		const books = "XRPETH: grid trading, budget 1000 → 5\nBNBBTC: naive trading, budget 5\n" + perSymbol
 		for _, step := range []struct{ flag, says string }{{"--dry-run", books + "dry run, nothing changed\n"}, {"--dry-run=false", books + storing}} {
 			r := programtest.Run(t.Context(), "trade", "start", "XRPETH", "NOPE", "BNBBTC", "--budget", "5", step.flag, "--node", node.URL)
 			if r.Code != program.ExitFailure || r.Stdout != step.says || !strings.Contains(r.Stderr, `unknown symbol: "NOPE"`) {
@@ -135,21 +135,21 @@ func TestStartTookTheBookOfOrdersByHandForAStrategy(t *testing.T) {
 	node := commandtest.NewNode(t)
 	t.Setenv("HEDGEHOG_NODE", node.URL)
 	programtest.MustRun(t, "trade", "settings", "XRPETH", "--strategy", "manual", "--budget", "7")
-	for _, want := range []string{"naive trading, budget 500", "naive trading, budget 600"} {
+	for _, want := range []string{"naive trading, budget 500", "naive trading, budget 500 → 600"} {
 		budget := want[len(want)-3:]
-		said := programtest.MustRun(t, "trade", "start", "XRPETH", "--budget", budget, "--no-store")
-		if want = "XRPETH: manual stopped, budget 7; " + want + "\n"; said != want {
+		said := mustStart(t, "trade", "start", "XRPETH", "--budget", budget, "--no-store")
+		if want = "XRPETH: " + want + "\n"; said != want {
 			t.Errorf("says %q, want %q", said, want)
 		}
 	}
-	if said, want := programtest.MustRun(t, "trade", "start", "XRPETH", "--book", "manual"), "XRPETH: manual trading, budget 7; naive trading, budget 600\n"; said != want {
+	if said, want := mustStart(t, "trade", "start", "XRPETH", "--book", "manual"), "XRPETH: manual trading, budget 7\n"; said != want {
 		t.Errorf("says %q, want %q", said, want)
 	}
 }
 
 func TestStartSaysThatNothingIsBought(t *testing.T) {
 	const (
-		halted    = "warning: entries are blocked while trading is halted; to resume: hedgehog resume\n"
+		halted    = "warning: entries are blocked while trading is halted; hedgehog resume ends the halt for all strategies, and restarts the loss limits\n"
 		forbidden = "warning: nothing is bought until orders with real money are allowed: hedgehog trade allow-real-money\n"
 	)
 	for _, test := range []struct {
@@ -165,7 +165,7 @@ func TestStartSaysThatNothingIsBought(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			node := commandtest.NewNode(t)
 			node.Answers["/api/v1/account"] = test.account
-			r := programtest.Run(t.Context(), "trade", "start", "XRPETH", "--json", "--node", node.URL)
+			r := programtest.Run(t.Context(), "trade", "start", "XRPETH", "--stop-loss", "5%", "--json", "--node", node.URL)
 			if r.Code != program.ExitOK || r.Stderr != test.want {
 				t.Errorf("exit code %d, errors %q, want %q", r.Code, r.Stderr, test.want)
 			}
@@ -177,8 +177,8 @@ func TestStartSaysThatNothingIsBought(t *testing.T) {
 func TestStopWaitsAndSaysWhatItLeaves(t *testing.T) {
 	node := commandtest.NewNode(t)
 	t.Setenv("HEDGEHOG_NODE", node.URL)
-	programtest.MustRun(t, "trade", "start", "XRPETH", "--strategy", "grid", "--stop-loss", "5%")
-	programtest.MustRun(t, "trade", "start", "XRPETH", "--strategy", "naive")
+	mustStart(t, "trade", "start", "XRPETH", "--strategy", "grid", "--stop-loss", "5%")
+	mustStart(t, "trade", "start", "XRPETH", "--strategy", "naive")
 	positions := []*api.Position{held("grid", 3), held("naive", 8)}
 	node.Answers["/api/v1/positions?all=false&symbol=XRPETH"] = positions
 
@@ -199,7 +199,7 @@ func TestStopWaitsAndSaysWhatItLeaves(t *testing.T) {
 func TestStopSellsOnlyThePositionsOfItsStrategy(t *testing.T) {
 	node := commandtest.NewNode(t)
 	t.Setenv("HEDGEHOG_NODE", node.URL)
-	programtest.MustRun(t, "trade", "start", "XRPETH", "--strategy", "grid")
+	mustStart(t, "trade", "start", "XRPETH", "--strategy", "grid")
 	sold := held("grid", 3)
 	sold.BaseAsset, sold.Sold, sold.Held, sold.End = "XRP", sold.Bought, decimal.Zero, commandtest.Noon
 	node.Answers["/api/v1/positions?all=false&symbol=XRPETH"] = []*api.Position{held("grid", 3), held("naive", 8)}
@@ -252,8 +252,8 @@ func TestExitsAreTurnedOnAgain(t *testing.T) {
 func TestShutdownAndRemove(t *testing.T) {
 	node := commandtest.NewNode(t)
 	t.Setenv("HEDGEHOG_NODE", node.URL)
-	programtest.MustRun(t, "trade", "start", "XRPETH", "--strategy", "grid")
-	programtest.MustRun(t, "trade", "start", "XRPETH", "--strategy", "naive")
+	mustStart(t, "trade", "start", "XRPETH", "--strategy", "grid")
+	mustStart(t, "trade", "start", "XRPETH", "--strategy", "naive")
 	node.Changes = nil
 	if said, want := programtest.MustRun(t, "trade", "shutdown", "XRPETH"),
 		"XRPETH: grid, naive will open nothing more, and stop when the last position is closed\n"; said != want {

@@ -33,7 +33,7 @@ func TestWhyAlignsConditionsAndKeepsTextAsText(t *testing.T) {
 	if got := programtest.MustRun(t, "why", "ETHUSDT", "--json", "--node", node.URL); !strings.Contains(got, `"detail": "41.7"`) {
 		t.Errorf("JSON: %s", got)
 	}
-	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "why"), program.ExitUsage, "name one symbol")
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "why", "ETHUSDT", "dip"), program.ExitUsage, "name one symbol")
 }
 
 func TestWhySelectsOneBook(t *testing.T) {

@@ -11,7 +11,7 @@ exchange: paper
 
 data-dir: /var/lib/hedgehog
 
-# The page and the API. Before other machines can use them, create a token: see man hedgehog-token.
+# The web UI and the API. Before other machines can use them, create a token: see man hedgehog-token.
 http: 127.0.0.1:8080
 
 # For a cluster, run "sudo hedgehog cluster init" on the first server and "sudo hedgehog join" on the others.

@@ -32,9 +32,10 @@ func BuyCommand() *cli.Command {
 
 // SellCommand returns "hedgehog sell".
 func SellCommand() *cli.Command {
-	return orderCommand(exchange.Sell, "sell manual holdings; for a strategy's coins, see position close",
+	return orderCommand(exchange.Sell, "sell manual holdings; for a strategy's coins, see trade stop --sell",
 		"It sells at the market price, or at a limit price with --price. Coins in earlier limit orders stay there; a market\n"+
-			"sale of all names them, and exits with 1. To sell the position of a strategy: hedgehog position close. Examples:\n\n"+
+			"sale of all names them, and exits with 1. To stop the symbol's strategies and sell their coins too:\n"+
+			"hedgehog trade stop SYMBOL --sell. For a single position: hedgehog position close. Examples:\n\n"+
 			"  hedgehog sell XRPUSDT\n"+
 			"  hedgehog sell XRPUSDT --quantity 50 --price 0.55",
 		&cli.StringFlag{Name: "quantity", Usage: "sell `AMOUNT` of the base asset", DefaultText: "all"})
@@ -158,7 +159,7 @@ func PositionCommand() *cli.Command {
 			Usage:     "sell a position at the market price",
 			ArgsUsage: "POSITION",
 			Description: "POSITION is as hedgehog trade positions shows it. Its strategy continues and can open a new one; to\n" +
-				"prevent that, first use hedgehog trade shutdown. The command waits, and says what was sold, missing and left.\n" +
+				"prevent that, first use hedgehog trade finish. The command waits, and says what was sold, missing and left.\n" +
 				"The exit code is 1 if more than dust is left. Example:\n\n" +
 				"  hedgehog position close XRPUSDT/grid/3",
 			Flags: command.ClientFlags(),

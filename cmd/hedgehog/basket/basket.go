@@ -28,7 +28,7 @@ func Command() *cli.Command {
 		Aliases:   []string{"portfolio"},
 		Usage:     "trade the most active symbols with one budget, or hold a portfolio",
 		ArgsUsage: "[NAME]",
-		Description: "It shows the baskets: their members, the slots and budget in use, which members wait for a slot, and why\n" +
+		Description: "It shows the baskets: their symbols, the positions and budget in use, which symbols wait to buy, and why\n" +
 			"other symbols are excluded. With a name, it lists every excluded symbol. For a portfolio, it shows the target\n" +
 			"and actual weights. Examples:\n\n" +
 			"  hedgehog basket\n" +
@@ -52,7 +52,7 @@ func listCommand() *cli.Command {
 
 func show(c *cli.Context) error {
 	if c.NArg() > 1 {
-		return command.UsageErrorf(c, "want one basket, not %d", c.NArg())
+		return command.UsageErrorf(c, "want one basket or portfolio, not %d", c.NArg())
 	}
 	node, err := command.Client(c)
 	if err != nil {
@@ -68,12 +68,12 @@ func show(c *cli.Context) error {
 	}
 	if named {
 		if all = slices.DeleteFunc(all, func(b api.Basket) bool { return b.Name != name }); len(all) == 0 {
-			return fmt.Errorf("there is no basket %.50q: to see all, use 'hedgehog basket'", name)
+			return fmt.Errorf("there is no basket or portfolio %.50q: to see all, use 'hedgehog basket'", name)
 		}
 	}
 	return command.Print(c, all, func(w io.Writer) {
 		if len(all) == 0 {
-			fmt.Fprintln(w, "no baskets; to start one: hedgehog basket start trend --budget 1000")
+			fmt.Fprintln(w, "no baskets or portfolios; to start one: hedgehog basket start trend --budget 1000")
 		}
 		for i, b := range all {
 			if i > 0 {
@@ -90,7 +90,7 @@ func startCommand() *cli.Command {
 		Name:      "start",
 		Usage:     "start or change a basket or portfolio",
 		ArgsUsage: "NAME",
-		Description: "The members are the symbols with the highest volume of the last 7 days, without stable coins, leveraged\n" +
+		Description: "A basket trades the symbols with the highest volume of the last 7 days, without stable coins, leveraged\n" +
 			"tokens and new symbols. They are chosen now and after each midnight UTC. At most --hold of them have a\n" +
 			"position or a buy order at a time, and each may cost --budget divided by --hold.\n\n" +
 			"The strategy is the one called NAME, unless --strategy names another.\n\n" +
@@ -101,10 +101,10 @@ func startCommand() *cli.Command {
 			"changes it without that. Examples:\n\n" +
 			"  hedgehog basket start trend --budget 1000 --stop-loss 10%\n" +
 			"  hedgehog basket start dips --strategy dca --budget 2000 --top 50 --hold 10 --without WBTC,PAXG\n" +
-			"  hedgehog basket start core --budget 5000 --weights BTC=60%,ETH=40% --drift 5%\n" +
-			"  hedgehog basket start save --budget 20 --weights BTC=100% --every day --add 20\n" +
-			"  hedgehog basket start model --budget 3000 --symbols BTC,ETH,SOL --stop-loss 10%\n" +
-			"  hedgehog basket start hedge --budget 3000 --symbols BTCUSDT.P,ETHUSDT.P --leverage 2\n\n" +
+			"  hedgehog portfolio start core --budget 5000 --weights BTC=60%,ETH=40% --drift 5%\n" +
+			"  hedgehog portfolio start save --budget 20 --weights BTC=100% --every day --add 20\n" +
+			"  hedgehog portfolio start model --budget 3000 --symbols BTC,ETH,SOL --stop-loss 10%\n" +
+			"  hedgehog portfolio start hedge --budget 3000 --symbols BTCUSDT.P,ETHUSDT.P --leverage 2\n\n" +
 			settings.Strategies(),
 		Flags: command.ClientFlags(startFlags()...),
 		Action: func(c *cli.Context) error {
@@ -122,6 +122,9 @@ func startCommand() *cli.Command {
 			}
 			for _, warning := range b.Warnings {
 				fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
+			}
+			if b.Cash == nil && command.LacksStop(c.Context, node, b.Book) {
+				command.Warn(c, command.NoStopWarning(b.Name, b.Budget.String()+" "+b.Quote))
 			}
 			if err := awaitChoice(c, node, &b); err != nil {
 				fmt.Fprintf(c.App.ErrWriter, "warning: the basket is started, but %v\n", err)
@@ -141,11 +144,12 @@ func startCommand() *cli.Command {
 func settingsCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "settings",
-		Usage:     "change the exits or the strategy of a basket, and start nothing",
+		Usage:     "change the settings of a basket or portfolio, and start nothing",
 		ArgsUsage: "NAME",
-		Description: "A basket or a symbol that you have stopped stays stopped. Without flags it shows the basket. Weights, members and\n" +
-			"a portfolio's budget change with hedgehog basket start. Example:\n\n" +
-			"  hedgehog basket settings core --stop-loss 5%",
+		Description: "A basket or a symbol that you have stopped stays stopped. Without flags it shows the basket. Weights, symbols and\n" +
+			"a portfolio's budget change with hedgehog portfolio start. Examples:\n\n" +
+			"  hedgehog basket settings trend --stop-loss 10%\n" +
+			"  hedgehog portfolio settings core --stop-loss 5%",
 		Flags: command.ClientFlags(settings.Flags()...),
 		Action: func(c *cli.Context) error {
 			trading, err := settings.Change(c)
@@ -179,7 +183,7 @@ func startFlags() []cli.Flag {
 	rule := basket.DefaultRule()
 	flags := slices.Concat([]cli.Flag{
 		&cli.IntFlag{Name: "top", Usage: fmt.Sprintf("trade the `N` most active symbols, at most %d", basket.MaxTop), Value: rule.Top},
-		&cli.IntFlag{Name: "hold", Usage: "have a position or a buy order in at most `N` symbols at a time; with --symbols, long is 100% divided by N, by default their number", Value: basket.DefaultHold},
+		&cli.IntFlag{Name: "hold", Usage: "max positions: have a position or a buy order in at most `N` symbols at a time; with --symbols, long is 100% divided by N, by default their number", Value: basket.DefaultHold},
 		&cli.StringFlag{Name: "quote", Usage: "trade symbols with the quote asset `ASSET`", DefaultText: rule.Quote + ", if the account may trade in it"},
 		&cli.StringSliceFlag{Name: "without", Usage: `leave out these assets or symbols: ` + "`NAMES`" + ` such as WBTC,PAXG; "" for none`},
 		&cli.StringFlag{Name: "book", Usage: "call the basket `NAME`; the argument is then the strategy"},
@@ -244,7 +248,7 @@ func withStrategy(trading json.RawMessage, name string) (json.RawMessage, error)
 
 func requireName(c *cli.Context) (string, error) {
 	if c.NArg() != 1 || c.Args().First() == "" {
-		return "", command.UsageErrorf(c, "want the name of one basket, such as trend")
+		return "", command.UsageErrorf(c, "want the name of one basket or portfolio")
 	}
 	return c.Args().First(), nil
 }
@@ -258,7 +262,7 @@ func awaitChoice(c *cli.Context, node *api.Client, b *api.Basket) error {
 		return nil
 	}
 	defer command.ShowProgress(c, func() string { return "reading the daily candles of all symbols" })()
-	pending := errors.New("its members are not chosen yet: the leader keeps trying, and its log says why")
+	pending := errors.New("its symbols are not chosen yet: the leader keeps trying, and its log says why")
 	err := command.Poll(c.Context, choiceTimeout, func(ctx context.Context) error {
 		all, err := node.Baskets(ctx)
 		for _, latest := range all {
@@ -272,7 +276,7 @@ func awaitChoice(c *cli.Context, node *api.Client, b *api.Basket) error {
 		return err
 	})
 	if err != nil && err != pending {
-		return fmt.Errorf("its members are not known: %w", err)
+		return fmt.Errorf("its symbols are not known: %w", err)
 	}
 	return err
 }

@@ -164,6 +164,9 @@ func formatWeights(r follow.Record) string {
 	for _, symbol := range slices.Sorted(maps.Keys(r.Weights)) {
 		texts = append(texts, symbol+" "+human.Percent(r.Weights[symbol]))
 	}
+	if !r.Whole && len(texts) == 0 { // the signal could not be read
+		return "-"
+	}
 	if !r.Whole {
 		return "only " + strings.Join(texts, ", ")
 	}

@@ -39,7 +39,7 @@ func writeBasket(w io.Writer, b api.Basket, params command.Params, zone *time.Lo
 		state := string(m.State)
 		switch {
 		case m.State == api.MemberWaiting:
-			state = "waiting for a slot"
+			state = "waiting for a position to close"
 		case m.Reason != "":
 			state += ": " + m.Reason
 		}

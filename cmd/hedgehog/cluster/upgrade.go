@@ -173,7 +173,7 @@ func nextToUpgrade(s api.ClusterStatus, version string) (*api.ClusterNode, error
 		return nil, fmt.Errorf("the cluster has no quorum while %s is down, so all trading would pause: add nodes until there are three, or accept a pause of some seconds and install %s there now", next.Name, version)
 	}
 	if s.FaultsMakeNeeded(next.Name) {
-		return nil, fmt.Errorf("all trading would pause while %s is down: first repair the faults that 'hedgehog cluster status' lists", next.Name)
+		return nil, fmt.Errorf("all trading would pause while %s is down: first solve the problems that 'hedgehog cluster status' lists", next.Name)
 	}
 	return next, nil
 }

@@ -103,7 +103,7 @@ func FormatBook(b strategy.Settings, params Params) string {
 	return fmt.Sprintf("%s %s, %s", b.Book, FormatState(b.Status), FormatSettings(b, params))
 }
 
-// FormatBasket formats the status of a basket and what it uses: "trend trading, 3 of 5 places, 600.00 of 1000 USDT used,
+// FormatBasket formats the status of a basket and what it uses: "trend trading, 3 of 5 positions, 600.00 of 1000 USDT used,
 // profit 2.10".
 func FormatBasket(b api.Basket) string {
 	state := map[api.BasketStatus]strategy.Status{api.BasketOn: strategy.On, api.BasketStopping: strategy.Shutdown, api.BasketOff: strategy.Off}[b.Status]
@@ -114,7 +114,7 @@ func FormatBasket(b api.Basket) string {
 		return fmt.Sprintf("%s %s, worth %s %s of which %s are cash, profit %s%s", b.Name, FormatState(state),
 			human.Money(*b.Value), b.Quote, human.Money(*b.Cash), human.Money(b.Profit), api.LessFees(b.Fees))
 	}
-	return fmt.Sprintf("%s %s, %d of %s, %s of %s %s used, profit %s%s", b.Name, FormatState(state), b.Open, human.Count(b.Hold, "slot"),
+	return fmt.Sprintf("%s %s, %d of %s, %s of %s %s used, profit %s%s", b.Name, FormatState(state), b.Open, human.Count(b.Hold, "position"),
 		human.Money(b.Used), b.Budget, b.Quote, human.Money(b.Profit), api.LessFees(b.Fees))
 }
 
@@ -169,7 +169,7 @@ func WarnIfNothingIsBought(c *cli.Context, node *api.Client) {
 		return
 	}
 	if account.Halt.Level != strategy.NotHalted {
-		fmt.Fprintln(c.App.ErrWriter, "warning: entries are blocked while trading is halted; to resume: hedgehog resume")
+		fmt.Fprintln(c.App.ErrWriter, "warning: entries are blocked while trading is halted; hedgehog resume ends the halt for all strategies, and restarts the loss limits")
 	}
 	if account.Money == strategy.RealMoney && !account.RealMoneyAllowed {
 		fmt.Fprintln(c.App.ErrWriter, "warning: nothing is bought until orders with real money are allowed: hedgehog trade allow-real-money")

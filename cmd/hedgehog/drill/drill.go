@@ -165,7 +165,7 @@ func choose(s api.ClusterStatus, name string) (string, error) {
 	case found == s.Node:
 		return "", fmt.Errorf("this command talks to %s, and could not watch the others: choose another node, or another --node URL", found)
 	case s.FaultsMakeNeeded(found):
-		return "", fmt.Errorf("the other nodes could not take over from %s: first repair the faults that 'hedgehog cluster status' lists", found)
+		return "", fmt.Errorf("the other nodes could not take over from %s: first solve the problems that 'hedgehog cluster status' lists", found)
 	}
 	return found, nil
 }

@@ -63,7 +63,8 @@ func run(t testing.TB, args ...string) outcome {
 func must(t testing.TB, args ...string) string {
 	t.Helper()
 	o := run(t, args...)
-	if o.code != 0 || o.stderr != "" {
+	// Most tests trade without a stop-loss.
+	if o.code != 0 || o.stderr != "" && (strings.Count(o.stderr, "\n") > 1 || !strings.Contains(o.stderr, " has no stop-loss, ")) {
 		t.Fatalf("hedgehog %s: exit code %d, errors %q", strings.Join(args, " "), o.code, o.stderr)
 	}
 	return o.stdout

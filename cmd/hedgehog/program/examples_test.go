@@ -76,7 +76,7 @@ func TestEveryExampleIsAValidCommandLine(t *testing.T) {
 		args := shellWords(t, line)[1:]
 		if err := app.RunContext(t.Context(), append([]string{app.Name}, program.Arrange(app, args)...)); err != nil {
 			t.Errorf("%s: %v", line, err)
-		} else if !strings.HasPrefix(line+" ", got+" ") || got == "" {
+		} else if !strings.HasPrefix(strings.Replace(line, "hedgehog portfolio ", "hedgehog basket ", 1)+" ", got+" ") || got == "" {
 			t.Errorf("%s runs %q", line, got)
 		}
 	}

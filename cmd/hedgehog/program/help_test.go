@@ -39,10 +39,15 @@ Other: exchange man completion version`
 
 // retiredTerms maps patterns to the terms that replace them. Flags such as --commission keep their names.
 var retiredTerms = map[string]string{
-	`the page`:                     "the web UI",
-	`baskets? with weights`:        "portfolio",
-	`fates?`:                       "status",
-	`(a|the) places?`:              "slot",
+	`the page`:               "the web UI",
+	`baskets? with weights`:  "portfolio",
+	`fates?`:                 "status",
+	`(a|the) places?|slots?`: "max positions",
+	`books?`:                 "strategy",
+	`basket's members|its members|portfolio member`: "symbols",
+	`trade shutdown`: "trade finish",
+	`basket start \w+ --budget \d+ --(weights|symbols)`: "portfolio start",
+	`findings?`:                    "problem",
 	`remainders?`:                  "dust",
 	`study|studies|(a|the) search`: "optimization",
 	`length of (a|the) candles?|candles of length`: "timeframe",

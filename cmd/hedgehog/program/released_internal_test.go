@@ -42,11 +42,17 @@ func TestReleasedCommandsAndFlagsWork(t *testing.T) {
 		}
 		for line := range strings.Lines(string(content)) {
 			command, rest, isFlag := strings.Cut(strings.TrimSpace(line), " --")
+			// A command's name may have become an alias.
+			found, _, unknown := findCommand(app, strings.Fields(command)[1:])
 			if !isFlag {
-				if !slices.Contains(commandLines(app.Commands, "hedgehog"), command) {
+				if found == nil || len(unknown) > 0 {
 					t.Errorf("%s: no command %s", filepath.Base(path), command)
 				}
 				continue
+			}
+			want := command
+			if found != nil && len(unknown) == 0 {
+				want = command[:strings.LastIndex(command, " ")+1] + found.Name
 			}
 			names, takesValue := strings.CutSuffix(rest, " value")
 			for _, name := range strings.Split(strings.TrimSuffix(names, " switch"), " --") {
@@ -56,7 +62,7 @@ func TestReleasedCommandsAndFlagsWork(t *testing.T) {
 				}
 				ran = ""
 				err := app.RunContext(t.Context(), append([]string{app.Name}, arrange(app, translateB596399(args, io.Discard))...))
-				if invalid := err != nil && strings.Contains(err.Error(), "invalid value"); !invalid && ran != command {
+				if invalid := err != nil && strings.Contains(err.Error(), "invalid value"); !invalid && ran != want {
 					t.Errorf("%s: %s: %v, and %q ran", filepath.Base(path), strings.Join(args, " "), err, ran)
 				}
 			}

@@ -1,12 +1,14 @@
 package query
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/charmbracelet/x/ansi"
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
@@ -14,6 +16,7 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/storage/auditlog"
+	"hedgehog/strategy/follow"
 )
 
 // LogCommand returns "hedgehog log".
@@ -33,24 +36,72 @@ func LogCommand() *cli.Command {
 			&cli.StringFlag{Name: "kind", Usage: "only these `KINDS`: settings, safety, orders, signals, cluster, access (admins only)"},
 			&cli.StringFlag{Name: "since", Usage: "only changes since `WHEN`: a time such as 2026-03-01, or an age such as 12h"},
 		)...),
-		Action: rows[api.AuditEntry]{
-			symbol: func(c *cli.Context) (string, error) { return strings.Join(c.Args().Slice(), " "), nil },
-			time:   func(e api.AuditEntry) exchange.Micros { return e.Time },
-			read:   readLog,
-			none:   func(string) string { return "no changes found" },
-			header: []any{"TIME", "BY", "ACTION", "CHANGES"},
-			cells: func(e api.AuditEntry, zone *time.Location) []any {
-				return []any{e.Time.Time().In(zone).Format("2006-01-02 15:04:05 MST"), e.By, e.Action, strings.Join(e.Lines, "; ")}
-			},
-		}.print,
+		Action: printLog,
 	}
+}
+
+func printLog(c *cli.Context) error {
+	var params command.Params
+	return rows[api.AuditEntry]{
+		symbol: func(c *cli.Context) (string, error) { return strings.Join(c.Args().Slice(), " "), nil },
+		time:   func(e api.AuditEntry) exchange.Micros { return e.Time },
+		read: func(c *cli.Context, node *api.Client, search string, limit int, page api.Page) ([]api.AuditEntry, error) {
+			params = command.ParamsAt(c.Context, node)
+			return readLog(c, node, search, limit, page)
+		},
+		none:   func(string) string { return "no changes found" },
+		header: []any{"TIME", "BY", "ACTION", "CHANGES"},
+		cells: func(e api.AuditEntry, zone *time.Location) []any {
+			action := e.Action
+			if slices.ContainsFunc(e.Changes, func(c auditlog.Change) bool { return strategyOf(c) == follow.Name }) {
+				action = strings.Replace(action, "basket", "portfolio", 1)
+			}
+			return []any{e.Time.Time().In(zone).Format("2006-01-02 15:04:05 MST"), e.By, action, changeLines(e.Entry, params)}
+		},
+	}.print(c)
+}
+
+// changesWidth is the width of the column with the changes. With the others, it fits into 120 characters.
+const changesWidth = 54
+
+// changeLines describes the changes of an entry in the user's terms, in lines of at most changesWidth.
+func changeLines(e auditlog.Entry, params command.Params) (lines continued) {
+	for _, c := range e.Changes {
+		line := (&auditlog.Entry{Changes: []auditlog.Change{{Symbols: c.Symbols, Name: c.Name}}}).Lines()[0]
+		if line != "" && len(c.Fields) > 0 {
+			line += ":"
+		}
+		for i, f := range c.Fields {
+			text := command.FormatField(f, strategyOf(c), params)
+			if i < len(c.Fields)-1 {
+				text += ","
+			}
+			switch {
+			case line == "":
+				line = text
+			case ansi.StringWidth(line+" "+text) > changesWidth:
+				lines, line = append(lines, line), "  "+text
+			default:
+				line += " " + text
+			}
+		}
+		lines = append(lines, line)
+	}
+	e.Changes = nil
+	return strings.Split(ansi.Wrap(strings.Join(append(lines, e.Lines()...), "\n"), changesWidth, ""), "\n")
+}
+
+// strategyOf returns the strategy of a changed book. If the change has none, it is probably the one with the book's name.
+func strategyOf(c auditlog.Change) string {
+	if i := slices.IndexFunc(c.Fields, func(f auditlog.Field) bool { return f.Name == "strategy" }); i >= 0 {
+		return cmp.Or(c.Fields[i].New, c.Fields[i].Old)
+	}
+	return c.Name
 }
 
 func readLog(c *cli.Context, node *api.Client, search string, limit int, page api.Page) (entries []api.AuditEntry, err error) {
 	q := api.AuditQuery{Search: search, By: c.String("by"), Kind: c.String("kind"), Limit: limit, Page: page}
-	if age, ok := command.ParseAge(c.String("since")); ok {
-		q.SinceUS = max(0, exchange.MicrosOf(time.Now().Add(-age)))
-	} else if q.SinceUS, err = command.Time(c, "since"); err != nil {
+	if q.SinceUS, err = command.Time(c, "since"); err != nil {
 		return nil, command.UsageErrorf(c, "--since %.50q: want a time such as 2026-03-01, or an age such as 12h", c.String("since"))
 	}
 	for _, name := range human.SplitList(q.Kind) {

@@ -3,6 +3,7 @@ package query
 import (
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -60,10 +61,27 @@ func (r rows[T]) print(c *cli.Context) error {
 		command.Row(w, r.header...)
 		zone := command.Zone(c)
 		for _, row := range found {
-			command.Row(w, r.cells(row, zone)...)
+			writeRow(w, r.cells(row, zone))
 		}
 		if len(found) == limit {
 			command.WriteNextPage(w, api.NextPage(page, found, r.time))
 		}
 	})
+}
+
+// continued is the last cell of a row if it has several lines. It has at least one.
+type continued []string
+
+func writeRow(w io.Writer, cells []any) {
+	last := len(cells) - 1
+	lines, ok := cells[last].(continued)
+	if !ok {
+		command.Row(w, cells...)
+		return
+	}
+	for _, line := range lines {
+		cells[last] = line
+		command.Row(w, cells...)
+		cells = slices.Repeat([]any{""}, last+1)
+	}
 }

@@ -15,6 +15,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/start"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 )
 
 func settingsCommand() *cli.Command {
@@ -99,7 +100,11 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 		}
 		fmt.Fprintf(w, "%s %s: %s\n", s.Symbol, b.Book, command.FormatState(b.Status))
 		if b.Basket {
-			command.Row(w, "basket", b.Book, "to change these settings: hedgehog basket settings "+b.Book)
+			kind := "basket"
+			if follow.Is(&b) {
+				kind = "portfolio"
+			}
+			command.Row(w, kind, b.Book, "to change these settings: hedgehog "+kind+" settings "+b.Book)
 		}
 		command.Row(w, "strategy", b.Strategy)
 		command.Row(w, "budget", b.Budget)

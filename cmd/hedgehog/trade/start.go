@@ -16,6 +16,7 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/start"
+	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 )
 
@@ -58,6 +59,7 @@ func startCommand() *cli.Command {
 
 // startSymbols sends a request, and prints the books.
 func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) error {
+	before, _ := node.Symbols(c.Context, false) // without them, the output has all settings
 	started, err := node.Start(c.Context, request)
 	if refused, ok := errors.AsType[*api.StatusError](err); ok && refused.Status == http.StatusNotFound {
 		started, err = start.Symbols(c.Context, node, request) // the node is of release 520b5db or earlier
@@ -73,8 +75,9 @@ func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) er
 		return failed
 	}
 	printWarnings(c, started.Settings)
+	warnOfNoStop(c, node, started)
 	err = command.Print(c, started.Settings, func(w io.Writer) {
-		writeStarted(w, started, command.ParamsAt(c.Context, node))
+		writeStarted(w, before, started, command.ParamsAt(c.Context, node))
 		if request.DryRun {
 			fmt.Fprintln(w, "dry run, nothing changed")
 		} else if len(started.Storing) > 0 {
@@ -87,13 +90,51 @@ func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) er
 	return errors.Join(err, failed)
 }
 
-// writeStarted writes the books of the symbols and, if there are several symbols, the sum of their budgets.
-func writeStarted(w io.Writer, started api.StartedSymbols, params command.Params) {
+// warnOfNoStop warns of the started books that have no stop, once for all symbols with the same strategy and budget.
+// A perpetual always has its margin stop.
+func warnOfNoStop(c *cli.Context, node *api.Client, started api.StartedSymbols) {
+	type group struct{ book, strategy, budget string }
+	var groups []group
+	symbols, books := make(map[group][]string), make(map[group]strategy.Settings)
+	for _, s := range started.Settings {
+		for _, b := range selectBooks(s.Books, started.Books[s.Symbol]) {
+			if b.HasStop() || exchange.IsPerpetual(s.Symbol) {
+				continue
+			}
+			_, quote, _ := exchange.SplitSymbol(s.Symbol)
+			g := group{b.Book, b.Strategy, strings.TrimSpace(b.Budget.String() + " " + quote)}
+			if symbols[g] == nil {
+				groups, books[g] = append(groups, g), b
+			}
+			symbols[g] = append(symbols[g], s.Symbol)
+		}
+	}
+	for _, g := range groups {
+		switch n := len(symbols[g]); {
+		case !command.LacksStop(c.Context, node, books[g]):
+		case n == 1:
+			command.Warn(c, symbols[g][0]+": "+command.NoStopWarning(g.book, g.budget))
+		default:
+			command.Warn(c, command.NoStopWarning(g.book, fmt.Sprintf("%s in each of %d symbols", g.budget, n)))
+		}
+	}
+}
+
+// writeStarted writes each new book, what has changed in the others and, if there are several symbols, the sum of their budgets.
+func writeStarted(w io.Writer, before []api.Settings, started api.StartedSymbols, params command.Params) {
 	var sum decimal.Decimal
 	quotes := make(map[string]bool)
+	former := make(map[string][]strategy.Settings)
+	for _, s := range before {
+		former[s.Symbol] = s.Books
+	}
 	for _, s := range started.Settings {
-		fmt.Fprintf(w, "%s: %s\n", s.Symbol, command.FormatBooks(s.Books, params))
 		for _, book := range selectBooks(s.Books, started.Books[s.Symbol]) {
+			text := command.FormatBook(book, params)
+			if was := selectBooks(former[s.Symbol], book.Book); len(was) > 0 {
+				text = command.FormatBookChange(was[0], book, params)
+			}
+			_, _ = fmt.Fprintf(w, "%s: %s\n", s.Symbol, text)
 			sum = sum.Add(book.Budget)
 		}
 		_, quote, _ := strings.Cut(human.Hyphenate(strings.TrimSuffix(s.Symbol, exchange.PerpetualSuffix)), "-")

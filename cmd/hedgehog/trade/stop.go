@@ -29,9 +29,9 @@ func stopCommand() *cli.Command {
 		ArgsUsage: patternArgs,
 		Description: "It waits until the buy orders are cancelled, and shows the positions that are left. These keep their sell\n" +
 			"orders, stop-losses and other exits, but a script's exit and trail end, and signals no longer sell them.\n" +
-			"To sell them as the strategy would: hedgehog trade shutdown.\n\n" +
+			"To sell them as the strategy would: hedgehog trade finish.\n\n" +
 			"--sell sells them at the market price and waits; without --book, that includes manually bought coins.\n" +
-			"A portfolio member's weight becomes 0. The exit code is 1 if more than dust is left. Examples:\n\n" +
+			"In a portfolio, the symbol's weight becomes 0. The exit code is 1 if more than dust is left. Examples:\n\n" +
 			"  hedgehog trade stop XRPUSDT\n" +
 			"  hedgehog trade stop XRPUSDT --book dca --sell\n" +
 			"  hedgehog trade stop '*USDT' --book grid",
@@ -104,7 +104,7 @@ func writeZeroWeights(w io.Writer, stopped []api.Settings, sold []*api.Position)
 	for _, s := range stopped {
 		for _, b := range s.Books {
 			if follow.Is(&b) && slices.ContainsFunc(sold, func(p *api.Position) bool { return p.Symbol == s.Symbol && p.Book == b.Book }) {
-				_, _ = fmt.Fprintf(w, "%s: this sets its weight in portfolio %s to 0; to trade it again: hedgehog basket start %[2]s, then send a signal\n", s.Symbol, b.Book)
+				_, _ = fmt.Fprintf(w, "%s: this sets its weight in portfolio %s to 0; to trade it again: hedgehog portfolio start %[2]s, then send a signal\n", s.Symbol, b.Book)
 			}
 		}
 	}
@@ -151,10 +151,10 @@ func positionsOf(ctx context.Context, node *api.Client, symbols []api.Settings, 
 	return all, nil
 }
 
-func shutdownCommand() *cli.Command {
+func finishCommand() *cli.Command {
 	return changeCommand(change{
-		name: "shutdown", aliases: []string{"finish"}, usage: "open nothing more, and stop when the last position is closed", needsBook: true,
-		example: "hedgehog trade shutdown XRPUSDT",
+		name: "finish", aliases: []string{"shutdown"}, usage: "open nothing more, and stop when the last position is closed", needsBook: true,
+		example: "hedgehog trade finish XRPUSDT",
 		flags:   []cli.Flag{bookFlag(allBooks)},
 		to: func(c *cli.Context) (api.Change, error) {
 			return command.StatusChange(c.String("book"), strategy.Shutdown), nil

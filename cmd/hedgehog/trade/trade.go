@@ -27,7 +27,7 @@ func Command() *cli.Command {
 		Subcommands: []*cli.Command{
 			startCommand(),
 			stopCommand(),
-			shutdownCommand(),
+			finishCommand(),
 			listCommand(listing{of: "trading", on: isTradedOrSwitchedOff,
 				start: "hedgehog trade start", header: []any{"STRATEGIES"},
 				cells: func(s api.Settings, params command.Params) []any { return []any{command.FormatBooks(s.Books, params)} }}),

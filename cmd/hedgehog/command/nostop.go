@@ -1,0 +1,34 @@
+package command
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/follow"
+	"hedgehog/strategy/manual"
+)
+
+// setsStop matches a script's line that gives stop or trail a value.
+var setsStop = regexp.MustCompile(`(?m)^[^#\n]*\b(stop|trail)\s*(,[\w\s,]*)?=[^=]`)
+
+// LacksStop reports whether a strategy has no stop in its settings, and sets none in its script. Portfolios and manual
+// orders are no strategies here. It does not consider the margin stop of a perpetual.
+func LacksStop(ctx context.Context, node *api.Client, b strategy.Settings) bool {
+	if b.HasStop() || b.Strategy == manual.Name || follow.Is(&b) {
+		return false
+	}
+	if _, err := builtin.Find(b.Strategy); err == nil {
+		return true
+	}
+	script, _ := node.Strategy(ctx, b.Strategy) // a needless warning is better than none
+	return !setsStop.MatchString(script.Source)
+}
+
+// NoStopWarning returns the warning for a strategy that LacksStop. budget has its unit.
+func NoStopWarning(name, budget string) string {
+	return fmt.Sprintf("%s has no stop-loss, and can lose its whole budget of %s; to set one, repeat the command with --stop-loss 5%%", name, budget)
+}
