@@ -34,6 +34,10 @@ func (c *testCluster) editDatabase(name string, statements ...string) {
 	}
 	for _, statement := range statements {
 		result, err := db.ExecContext(c.t.Context(), statement)
+		for end := time.Now().Add(5 * time.Second); err != nil && strings.Contains(err.Error(), "SQLITE_BUSY") && time.Now().Before(end); {
+			time.Sleep(time.Millisecond) // SQLite's own timeout would let no virtual time pass
+			result, err = db.ExecContext(c.t.Context(), statement)
+		}
 		if err != nil {
 			c.t.Fatal(err)
 		}

@@ -1,6 +1,7 @@
 package parts
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -85,7 +86,7 @@ func (r *Runner) collectPart(symbol string, topics []bus.Topic) *part {
 		sub.Close()
 		ctx, cancel := context.WithTimeout(context.Background(), config.Grace)
 		defer cancel()
-		if err := r.db.Market.Flush(ctx, symbol); err != nil {
+		if err := cmp.Or(r.db.Market.Flush(ctx, symbol), r.db.File.Commit(ctx)); err != nil {
 			r.log.Error("latest trades not stored", "symbol", symbol, "error", err)
 		}
 	}}

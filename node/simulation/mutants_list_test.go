@@ -107,7 +107,7 @@ var mutants = mutanttest.Mutants{
 		o, err`}},
 
 	// The trader's protocol. The mutants of its rules that package trader implements are there.
-	"order sent before its step is committed": {{"node/trading/trader.go",
+	"order sent before its step is committed": {{"node/trading/commit.go",
 		`refused, err := t.log.Commit(ctx, step, audits)`,
 		`commit := t.log.Commit
 		if MUTANT {
@@ -172,7 +172,7 @@ var mutants = mutanttest.Mutants{
 	"halt ignored by the log": {{"strategy/risk/rules.go",
 		`case r.Halt != strategy.NotHalted:`,
 		`case r.Halt != strategy.NotHalted && !MUTANT:`}},
-	"refused order sent anyway": {{"node/trading/trader.go",
+	"refused order sent anyway": {{"node/trading/commit.go",
 		`t.book.Refused(refused)`,
 		`if !MUTANT {
 				t.book.Refused(refused)
