@@ -99,7 +99,7 @@ func TestBlockedPortfolioNamesItsOwnOrder(t *testing.T) {
 		withPortfolio.run(r)
 		r.awaitWhy("core", `^core is on\n  waits for a signal\n`)
 		steps{userSends("PUT /limits", `{"assets":{"USDT":{"budget":"10"}}}`), userSets("a", `"strategy":"dca","status":"on","budget":"1000"`), userGoesLong}.run(r)
-		r.awaitWhy("core", `core is blocked\n.*every running member is blocked.*core in XRPUSDT is blocked.*cannot buy: budget.*its purchase \(signal \d\); share 0 %, target weight 100 %`)
+		r.awaitWhy("core", `core is blocked\n.*every running symbol is blocked.*core in XRPUSDT is blocked.*cannot buy: budget.*its purchase \(signal \d\); share 0 %, target weight 100 %`)
 		own := regexp.MustCompile(`^[^;]*cannot buy: budget[^;]*needs 100\b`)
 		baskets, err := r.nodes["n1"].Baskets(t.Context())
 		r.must(err)

@@ -21,8 +21,8 @@ func TestWhyNamesASilentOwnerAndAFailure(t *testing.T) {
 func TestWhySaysThatNoMemberCanBuy(t *testing.T) {
 	for state, want := range map[api.WhyState]string{
 		api.WhyHolding: "a signal",
-		api.WhyStopped: "a signal; all its members are stopped",
-		api.WhyBlocked: "its blockers to clear: every running member is blocked",
+		api.WhyStopped: "a signal; all its symbols are stopped",
+		api.WhyBlocked: "its blockers to clear: every running symbol is blocked",
 	} {
 		w := api.Why{Basket: &api.BasketWhy{Status: api.BasketOn, Waiting: []string{"a signal"}}, Books: []api.BookWhy{{State: api.WhyStopped}, {State: state}}}
 		if noteIdleMembers(&w); w.Basket.Waiting[0] != want {

@@ -257,13 +257,13 @@ func TestBasketSaysWhyOthersAreNotIn(t *testing.T) {
 		for _, c := range b.Others {
 			got = append(got, fmt.Sprintf("%s %d: %s", c.Symbol, c.Rank, c.Reason))
 		}
-		if want := []string{"C 2: members stay up to rank 3", "D 4: not among the top 2"}; !slices.Equal(got, want) {
+		if want := []string{"C 2: symbols stay up to rank 3", "D 4: not among the top 2"}; !slices.Equal(got, want) {
 			w.t.Errorf("others %q, want %q", got, want)
 		}
 		if b.Open != 1 || b.Used.String() != "100" || b.Profit.String() != "10" || b.Unrealized.String() != "10" || time.Until(b.NextChoiceUS.Time()) != day/2 {
 			w.t.Errorf("basket %+v, want one place, 100 used, a profit of 10, and a choice at midnight", b)
 		}
 		w.start(replicated.BasketChange{Without: &[]string{"A", "B", "C", "D"}})
-		w.after(0, "A leaving, B leaving", "has no members")
+		w.after(0, "A leaving, B leaving", "has no symbols")
 	})
 }

@@ -76,7 +76,7 @@ func candidate(b *replicated.BasketState, c basket.Choice) api.BasketCandidate {
 	case slices.Contains(b.Without, c.Symbol): // stopped since the choice
 		c.Reason = basket.Excluded
 	case c.Rank <= b.Top:
-		c.Reason = fmt.Sprintf("members stay up to rank %d", b.StayRank())
+		c.Reason = fmt.Sprintf("symbols stay up to rank %d", b.StayRank())
 	default:
 		c.Reason = fmt.Sprintf("not among the top %d", b.Top)
 	}

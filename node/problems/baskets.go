@@ -48,9 +48,9 @@ func choiceIssues(b *replicated.BasketState, now exchange.Micros) (issues []api.
 	switch late := now.Time().Sub(b.Due().Time()); {
 	case !b.On(), b.Follow != nil:
 	case late >= lateChoice, b.Chosen == 0 && late >= lateFirstChoice:
-		add("", b.Due(), "The members of basket %s cannot be chosen, so they stay as they are: the leader's log says why.", b.Name())
+		add("", b.Due(), "The symbols of basket %s cannot be chosen, so they stay as they are: the leader's log says why.", b.Name())
 	case b.Chosen != 0 && len(b.Members) == 0:
-		add("", 0, "Basket %s has no members: 'hedgehog basket' says why.", b.Name())
+		add("", 0, "Basket %s has no symbols: 'hedgehog basket' says why.", b.Name())
 	}
 	for _, symbol := range b.Delisted {
 		if t := b.Totals[symbol]; t.Positions > 0 {

@@ -97,7 +97,7 @@ func withStatusOn(change json.RawMessage) (on json.RawMessage, strategyID string
 	var fields map[string]json.RawMessage
 	var given struct{ Strategy, Status string }
 	if len(change) > 0 && (json.Unmarshal(change, &fields) != nil || json.Unmarshal(change, &given) != nil) {
-		return nil, "", errors.New(`want an object with fields of a book, such as {"strategy":"grid","budget":"100"}`)
+		return nil, "", errors.New(`want an object with fields of a strategy, such as {"strategy":"grid","budget":"100"}`)
 	}
 	if given.Status != "" && given.Status != string(strategy.On) {
 		return nil, "", fmt.Errorf("status %.50q: want on, or none", given.Status)

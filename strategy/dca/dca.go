@@ -98,7 +98,7 @@ func (s *dca) Explain(in *strategy.Input, _ strategy.Plan) strategy.Explanation 
 	p := in.Position(0)
 	if p == nil || p.Bought.IsZero() {
 		first := strategy.AmountTerm("first purchase in "+s.market.Symbol.QuoteAsset, s.first)
-		first.Detail = "a cycle starts whenever nothing is held"
+		first.Detail = "a position starts whenever nothing is held"
 		return strategy.Explanation{Entry: []strategy.Term{first}}
 	}
 	target := p.AveragePrice().Mul(s.target)

@@ -19,7 +19,7 @@ func TestWhyNamesTheBooksBlockers(t *testing.T) {
 	for want, cause := range map[string]func(*driver){
 		"price no trade has arrived":            func(*driver) {},
 		"node its node is shutting down":        func(d *driver) { sent(d); d.Leave(d.now) },
-		"slot its basket has no free slot":      func(d *driver) { d.SetConditions(d.now, strategy.Conditions{BasketFull: true}); sent(d) },
+		"slot its basket has its maximum":       func(d *driver) { d.SetConditions(d.now, strategy.Conditions{BasketFull: true}); sent(d) },
 		"order cannot buy: budget":              func(d *driver) { d.set(func(s *strategy.Settings) { s.Budget = amount("10") }); sent(d) },
 		"order cannot buy: " + rejected.Error(): func(d *driver) { sent(d); d.SendFailed(d.now, d.id(buy), rejected) },
 		"order the exchange has not confirmed":  func(d *driver) { sent(d); d.SendFailed(d.now, d.id(buy), exchange.ErrUnknownOutcome) },
