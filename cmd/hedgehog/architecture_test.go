@@ -19,7 +19,7 @@ func TestArchitectureNamesFilesAndFunctionsThatExist(t *testing.T) {
 	if len(mentions) < 40 {
 		t.Fatalf("%d files found in the paths, want at least 40", len(mentions))
 	}
-	for _, m := range sourceMention.FindAllStringSubmatch(rest, -1) {
+	for _, m := range sourceMention.FindAllStringSubmatch(rest+read(t, "CONTRIBUTING.md"), -1) {
 		if strings.Contains(m[1], "/") {
 			mentions = append(mentions, m)
 		}
