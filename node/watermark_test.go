@@ -272,3 +272,16 @@ func TestNewOwnerStoresAllTradesAfterTheWatermark(t *testing.T) {
 		close(g.release)
 	})
 }
+
+func TestOtherProcessesSeeTheHistoryThatANodeHasFetched(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startFaultyCluster(t, "XRPUSDT")
+		c.tradeFor(10*time.Second, "0.5")
+		for _, name := range []string{"n1", "n2", "n3"} {
+			gaps, err := c.nodes[name].Fetch(t.Context(), api.FetchRequest{Kind: "trades", Symbols: []string{"XRPUSDT"}}, func(int64) {})
+			if s := readStoredTrades(t, c.dirs[name]); err != nil || len(gaps) > 0 || s.trades != 20 {
+				t.Errorf("%s has stored %+v, with the gaps %v, %v; want 20 trades", name, s, gaps, err)
+			}
+		}
+	})
+}

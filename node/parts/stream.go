@@ -1,7 +1,6 @@
 package parts
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -86,7 +85,7 @@ func (r *Runner) collectPart(symbol string, topics []bus.Topic) *part {
 		sub.Close()
 		ctx, cancel := context.WithTimeout(context.Background(), config.Grace)
 		defer cancel()
-		if err := cmp.Or(r.db.Market.Flush(ctx, symbol), r.db.File.Commit(ctx)); err != nil {
+		if err := r.db.Market.Flush(ctx, symbol); err != nil {
 			r.log.Error("latest trades not stored", "symbol", symbol, "error", err)
 		}
 	}}

@@ -33,7 +33,7 @@ func (db *DB) WriteBuffered(ctx context.Context, symbol string, data Batch) erro
 		return nil
 	}
 	if len(data.Trades)+len(data.Candles) > 0 { // they must not appear before earlier trades
-		if err := db.Flush(ctx, symbol); err != nil {
+		if err := db.writeBuffer(ctx, symbol); err != nil {
 			return err
 		}
 	}
@@ -44,9 +44,14 @@ func (db *DB) WriteBuffered(ctx context.Context, symbol string, data Batch) erro
 	return err
 }
 
-// Flush writes the buffered trades of symbol, or of all symbols if it is empty. Trades that cannot be written stay in
-// the buffer. Flush does not sync the file, and its commit can be deferred.
-func (db *DB) Flush(ctx context.Context, symbol string) (err error) {
+// Flush commits the buffered trades of symbol, or of all symbols if it is empty, and all deferred writes, so that other processes
+// see them. Trades that cannot be written stay in the buffer. Flush does not sync the file.
+func (db *DB) Flush(ctx context.Context, symbol string) error {
+	return cmp.Or(db.writeBuffer(ctx, symbol), db.file.Commit(ctx))
+}
+
+// writeBuffer is Flush without the commit.
+func (db *DB) writeBuffer(ctx context.Context, symbol string) (err error) {
 	if !db.Buffered(symbol) {
 		return nil
 	}
@@ -78,8 +83,8 @@ func (db *DB) Buffered(symbol string) bool {
 	return len(db.buffer.trades[symbol]) > 0 || symbol == "" && db.buffer.count > 0
 }
 
-// flushToRead is Flush before a query. Stored trades stay readable on a full disk, so it leaves errors to WriteBuffered.
-func (db *DB) flushToRead(ctx context.Context, symbol string) { _ = db.Flush(ctx, symbol) }
+// flushToRead is writeBuffer before a query. Stored trades stay readable on a full disk, so it leaves errors to WriteBuffered.
+func (db *DB) flushToRead(ctx context.Context, symbol string) { _ = db.writeBuffer(ctx, symbol) }
 
 // add buffers all of the trades or none, and reports which. Invalid trades are left to Write, which rejects them.
 func (b *tradeBuffer) add(symbol string, trades []*exchange.TradeEvent) bool {

@@ -66,7 +66,7 @@ func (db *DB) MissingTrades(ctx context.Context, symbol string, ids exchange.IDR
 	if missing, err := db.missingInFile(ctx, symbol, ids); err != nil || len(missing) == 0 {
 		return missing, err
 	}
-	if err := db.Flush(ctx, symbol); err != nil {
+	if err := db.writeBuffer(ctx, symbol); err != nil {
 		return nil, err
 	}
 	return db.missingInFile(ctx, symbol, ids)

@@ -18,6 +18,7 @@ const (
 type deferredWrites struct {
 	pending atomic.Pointer[pendingCommit] // nil: queries have nothing to wait for
 	begun   chan struct{}                 // has a value after pending was set
+	failed  atomic.Bool                   // the latest commit has failed, so there are writes without a pending one
 
 	// These belong to the holder of the connection for writing.
 	enabled bool             // RunCommits is running
@@ -116,6 +117,7 @@ func (d *deferredWrites) commit(c *connection) (err error) {
 	if d.open = false; err == nil {
 		d.writes = nil
 	}
+	d.failed.Store(err != nil)
 	if p := d.pending.Swap(nil); p != nil {
 		close(p.done)
 	}
@@ -148,7 +150,7 @@ func (d *deferredWrites) await(ctx context.Context) {
 
 // Commit commits the writes of Defer. Call it before a query that must see them even if the disk is slow.
 func (f *File) Commit(ctx context.Context) error {
-	if f.writer == nil {
+	if f.deferred.pending.Load() == nil && !f.deferred.failed.Load() {
 		return nil
 	}
 	return f.write(ctx, f.deferred.commit)

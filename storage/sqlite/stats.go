@@ -15,7 +15,7 @@ import (
 type Stats struct {
 	// Waiting is the number of writes that wait for another one to finish.
 	Waiting int64
-	// Writes is the number of write transactions since Open. Failed is the number of those
+	// Writes is the number of writes and commits of deferred ones since Open. Failed is the number of those
 	// that failed because of the disk or the database file.
 	Writes, Failed int64
 	// Size is the size of the database file and Log that of its write-ahead log, in bytes;
