@@ -58,15 +58,16 @@ func TestAssetStandsForItsSymbolOnlyWhereThatIsClear(t *testing.T) {
 
 func TestStartWithoutAnyStopWarns(t *testing.T) {
 	for line, want := range map[string]string{
-		"XRPETH":                          "warning: XRPETH: naive has no stop-loss, and can lose its whole budget of 1000 ETH; to set one, repeat the command with --stop-loss 5%\n",
-		"XRPETH --dry-run":                "budget of 1000 ETH",
-		"XRPETH LTCETH --budget 7":        "budget of 7 ETH in each of 2 symbols",
-		"XRPETH --strategy commented@1":   "commented has no stop-loss",
-		"XRPETH --stop-loss 5%":           "",
-		"XRPETH --trailing-stop 5%":       "",
-		"XRPETH --strategy stopped@1":     "",
-		"XRPETH --strategy decided@1":     "",
-		"XRPETH --book manual --budget 1": "",
+		"XRPETH":                                       "warning: XRPETH: naive has no stop-loss, and can lose its whole budget of 1000 ETH; to set one, repeat the command with --stop-loss 5%\n",
+		"XRPETH --dry-run":                             "budget of 1000 ETH",
+		"XRPETH LTCETH --budget 7":                     "budget of 7 ETH in each of 2 symbols",
+		"XRPETH --strategy commented@1":                "commented has no stop-loss",
+		"XRPETH --stop-loss 5%":                        "",
+		"XRPETH --trailing-stop 1% --trailing-from 5%": "has no stop-loss",
+		"XRPETH --trailing-stop 5%":                    "",
+		"XRPETH --strategy stopped@1":                  "",
+		"XRPETH --strategy decided@1":                  "",
+		"XRPETH --book manual --budget 1":              "",
 	} {
 		node := commandtest.NewNode(t)
 		node.Settings["LTCETH"] = api.Settings{Symbol: "LTCETH"}

@@ -15,10 +15,15 @@ import (
 // setsStop matches a script's line that gives stop or trail a value.
 var setsStop = regexp.MustCompile(`(?m)^[^#\n]*\b(stop|trail)\s*(,[\w\s,]*)?=[^=]`)
 
-// LacksStop reports whether a strategy has no stop in its settings, and sets none in its script. Portfolios and manual
+// StopsFromTheStart reports whether the settings limit the loss of a position that has never gained.
+func StopsFromTheStart(b strategy.Settings) bool {
+	return b.StopLoss.Sign() > 0 || b.TrailingStop.Sign() > 0 && b.TrailingFrom.IsZero()
+}
+
+// LacksStop reports whether a strategy has no such stop in its settings, and sets none in its script. Portfolios and manual
 // orders are no strategies here. It does not consider the margin stop of a perpetual.
 func LacksStop(ctx context.Context, node *api.Client, b strategy.Settings) bool {
-	if b.HasStop() || b.Strategy == manual.Name || follow.Is(&b) {
+	if StopsFromTheStart(b) || b.Strategy == manual.Name || follow.Is(&b) {
 		return false
 	}
 	if _, err := builtin.Find(b.Strategy); err == nil {

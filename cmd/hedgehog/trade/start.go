@@ -98,7 +98,7 @@ func warnOfNoStop(c *cli.Context, node *api.Client, started api.StartedSymbols) 
 	symbols, books := make(map[group][]string), make(map[group]strategy.Settings)
 	for _, s := range started.Settings {
 		for _, b := range selectBooks(s.Books, started.Books[s.Symbol]) {
-			if b.HasStop() || exchange.IsPerpetual(s.Symbol) {
+			if command.StopsFromTheStart(b) || exchange.IsPerpetual(s.Symbol) {
 				continue
 			}
 			_, quote, _ := exchange.SplitSymbol(s.Symbol)
