@@ -38,7 +38,9 @@ func (r *remote) stop(ctx context.Context, c command) (string, error) {
 	if i := slices.IndexFunc(selected, isNamed); i >= 0 {
 		selected = selected[i : i+1]
 	} else if given != "" {
-		selected = slices.DeleteFunc(selected, func(s Strategy) bool { return !strings.EqualFold(given, s.Symbol) && !strings.EqualFold(given, s.Name) })
+		selected = slices.DeleteFunc(selected, func(s Strategy) bool {
+			return !strings.EqualFold(given, s.Symbol) && !isAssetOf(given, s.Symbol) && !strings.EqualFold(given, s.Name)
+		})
 	}
 	switch {
 	case len(selected) == 0 && given == "":

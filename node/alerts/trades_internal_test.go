@@ -318,7 +318,10 @@ func TestStrategyIsStoppedAfterAConfirmation(t *testing.T) {
 		if want := []string{"/stop_grid", "/stop_XRPUSDT_grid", "/stop XRPUSDT my_dca", "/stop ETHUSDT.P trend"}; !slices.Equal(commands, want) {
 			t.Fatalf("commands %q, want %q", commands, want)
 		}
-		for command, want := range map[string]string{"/stop xrpusdt": "/stop XRPUSDT my_dca", "/stop trend": "/yes_", "/stop BTCUSDT": "No such strategy"} {
+		for command, want := range map[string]string{
+			"/stop xrpusdt": "/stop XRPUSDT my_dca", "/stop trend": "/yes_", "/stop BTCUSDT": "No such strategy",
+			"/stop xrp": "/stop XRPUSDT my_dca", "/why xrp": "XRPUSDT is waiting",
+		} {
 			if got := w.ask(command); !strings.Contains(got, want) || len(w.cluster.stopped) > 0 {
 				t.Errorf("%s: answer %q, stopped %v", command, got, w.cluster.stopped)
 			}
