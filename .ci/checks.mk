@@ -178,7 +178,7 @@ bench-age: ## measure a node on a data directory of five years; fails beyond 300
 	$(GO) test -run '^$$' -bench '^BenchmarkAge$$' -benchtime 1x -timeout 0 ./cmd/hedgehog/e2e $(if $(AGED),-aged $(abspath $(AGED)))
 
 # In a network namespace of its own, the loopback device counts only the benchmark's packets.
-COST ?= Writes|Traffic|Signal
+COST ?= .
 cost = unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' - \
 	bin/e2e.test -test.run '^$$' -test.bench '^BenchmarkCost($(shell printf '%s\n' $(1) | grep -E '$(COST)' | paste -sd '|'))$$' -test.benchtime 1x -released $(abspath bin/hedgehog-$(2))
 bench-cost: bin/e2e.test bin/hedgehog-ba533b9 bin/hedgehog-29fa757 ## measure disk writes, traffic, signals and orders beside releases 0.5 and 0.9 (Linux); COST=regexp chooses
