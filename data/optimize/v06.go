@@ -15,6 +15,7 @@ const v07Version = 6
 const v08Version = 7
 
 // v09Version is the definition's version in release 0.9. A strategy's market sale was lost if its signal ended before it was done.
+// A series that combined two symbols' candles of a longer timeframe had the script's timeframe.
 const v09Version = 8
 
 // outdated reports whether later corrections can change the results of a study. Those in release 0.7 spare the strategies that
@@ -25,6 +26,8 @@ func (d *Definition) outdated() bool {
 	case d.Version > v09Version:
 		return false
 	case (d.PartialFills || d.Latency > 0) && !slices.Contains([]string{"naive", "grid", "dca"}, d.Strategy): // these sell with limit orders
+		return true
+	case d.Source != "" && d.Candles != "":
 		return true
 	case d.Version > v08Version:
 		return false

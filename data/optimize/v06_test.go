@@ -50,6 +50,7 @@ func TestAStudyOfRelease07To09ContinuesOnlyIfItsResultsStand(t *testing.T) {
 		{7, optimize.Definition{Strategy: "grid", PartialFills: true}, true},
 		{8, optimize.Definition{Strategy: "grid", PartialFills: true, MarketDefinition: candles}, true},
 		{8, optimize.Definition{Source: "digest", MarketDefinition: candles}, true},
+		{8, optimize.Definition{Source: "digest", Candles: "of another symbol"}, false},
 		{8, optimize.Definition{Source: "digest", Latency: 1}, false},
 		{8, optimize.Definition{Strategy: "trend", PartialFills: true}, false},
 		{7, optimize.Definition{Strategy: "grid", PartialFills: true, Others: []optimize.MarketDefinition{{Rules: exchange.Symbol{Name: "BTCUSDT.P"}}}}, false},

@@ -110,12 +110,22 @@ func (p *program) load(ctx context.Context, given map[string]float64) (*instance
 			return i, err
 		}
 	}
+	i, err := p.loadSeries(ctx, given, 0)
+	if i.builder != nil && i.builder.Provisional && i.series[0].Minutes != 0 {
+		return p.loadSeries(ctx, given, i.series[0].Minutes)
+	}
+	return i, err
+}
+
+// loadSeries is load for a script with series. timeframe is that of an earlier run in minutes, or 0.
+func (p *program) loadSeries(ctx context.Context, given map[string]float64, timeframe int) (*instance, error) {
 	i := &instance{program: p, given: given}
 	rewritten, err := p.rewritten()
 	if err != nil {
 		return i, p.explain(err)
 	}
 	i.builder, i.plotted = newBuilder(i), make(map[string]bool)
+	i.builder.Series[0].Minutes = timeframe
 	return i, i.load(ctx, rewritten)
 }
 

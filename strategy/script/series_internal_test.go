@@ -127,6 +127,36 @@ func TestLaterCandlesChangeNoSeries(t *testing.T) {
 	}
 }
 
+// The other symbols have the candles of the traded one, so each formula must equal its twin that reads only those.
+func TestSymbolsOfOneTimeframeKeepIt(t *testing.T) {
+	const symbols = "x, y = candles(5, 999, 'AAAUSDT'), candles(5, 999, 'BBBUSDT')\nown = candles(5)\nentry, exit = False, False\na, b = %s\nplot(%s, 'line')"
+	past, minutes := randomPast(5200), []int{200, 201, 204, 205, 1039, 1040, 1041, 5039, 5040, 5044, 5045, 5100}
+	values := func(pair, formula string) (all []float64) {
+		r := loadSource(t, fmt.Sprintf(symbols, pair, formula))
+		if r.Error != "" {
+			t.Fatalf("%s of %s: %s", formula, pair, r.Error)
+		}
+		checkBlocks(t, past, r.Rules, minutes)
+		for _, n := range minutes {
+			_, in := inputsAt(past, r.Rules, n)
+			plan, _ := series.NewRules(r.Rules, strategy.Market{}).Decide(in)
+			all = append(all, plan.Indicators[0].Values[0])
+		}
+		return all
+	}
+	for _, formula := range []string{
+		"ta.sma(a.close / b.open, 10)", "(a.close - b.open).shift(2) + close", "ta.correl(a.close, b.high, 9)", "bars_since(crossed_above(a.close, b.open))",
+		"scan(lambda p, u, v: p + u - v, a.close, b.open, start = 0)", "ta.ema(ta.rsi(a.close) - ta.rsi(b.low) + own.volume, 5)",
+	} {
+		want := values("own, own", formula)
+		for _, pair := range []string{"own, x", "x, own", "x, y", "y, x"} {
+			if got := values(pair, formula); !slices.Equal(got, want) {
+				t.Errorf("%s of %s is\n%v, want\n%v", formula, pair, got, want)
+			}
+		}
+	}
+}
+
 func TestValuesOfSeries(t *testing.T) {
 	nan := math.NaN()
 	closes := []float64{4, 2, 2, 6, 1, 3, 8}
@@ -194,6 +224,9 @@ func TestWarmupIsWhatSeriesNeed(t *testing.T) {
 		"b = candles(5, symbol = 'BTCUSDT')\nentry = b.low > ta.sma(b.high, 300)": "[{ 1 200} {BTCUSDT 5 300}]",
 		"b = candles(5)\nentry = ta.sma(close - b.low.shift(250), 11) > 0":        "[{ 1 200} { 5 253}]",
 		"b = candles(5)\na = ta.sma(b.close, 300)\ndef decide(m): pass":           "[{ 1 200} { 5 300}]",
+
+		"warmup = 2\nentry = ta.sma(candles(5, symbol = 'BTCUSDT').low / candles(5).low, 9) > 1":           "[{ 1 2} {BTCUSDT 5 9} { 5 9}]",
+		"entry = ta.sma(candles(1, symbol = 'BTCUSDT').low / candles(1, symbol = 'ETHUSDT').low, 300) > 1": "[{ 1 300} {BTCUSDT 1 300} {ETHUSDT 1 300}]",
 
 		"warmup = 2\nentry = ta.sma(candles(5, symbol = 'BTCUSDT').low, 9) > 1": "[{ 1 2} {BTCUSDT 5 9}]",
 		"warmup = 2\nentry = ta.ema(candles(5, symbol = 'BTCUSDT').low, 9) > 1": "[{ 1 2} {BTCUSDT 5 200}]",

@@ -51,7 +51,7 @@ const (
 const (
 	constant Op = "constant"
 	shift    Op = "shift"
-	align    Op = "align"  // the value of the latest longer candle that has closed
+	align    Op = "align"  // the value of the argument's latest candle that has closed
 	call     Op = "call"   // all results of a function, one after the other
 	result   Op = "result" // one of these
 	scan     Op = "scan"   // its arguments are the step, the start and the previous value
