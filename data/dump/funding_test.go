@@ -38,6 +38,10 @@ var fundingFiles = []struct{ file, text, symbol string }{
 	{"funding.json", `{"code":"0","data":[{"instId":"BTC-USDT-SWAP","realizedRate":"0.0001","fundingTime":"1704096000000"},` +
 		`{"instId":"BTC-USDT-SWAP","realizedRate":"-0.000025","fundingTime":"1704124800000"}]}`, "BTC-USDT.P"},
 	{"funding.csv", "time,rate\n1704092400,\n1704096000,0.0001\n1704099600,NaN\n1704124800,-0.000025", ""},
+	{"kraken-funding.json", `{"result":"success","rates":[{"timestamp":"2024-01-01T08:00:00.000Z","fundingRate":0.00002,"relativeFundingRate":0.0001},` +
+		`{"timestamp":"2024-01-01T16:00:00.000Z","fundingRate":-1.05,"relativeFundingRate":-2.5e-5}]}`, ""},
+	{"ccxt-funding.json", `[{"info":{"symbol":"XRPUSDT","fundingRate":"0.05","a":[{"b":"]"}]},"symbol":"XRP/USDT:USDT","fundingRate":0.0001,"timestamp":1704096000000,"datetime":"2024-01-01T08:00:00.000Z"},` +
+		`{"info":{},"symbol":"XRP/USDT:USDT","fundingRate":-2.5e-05,"timestamp":1704124800000,"datetime":"2024-01-01T16:00:00.000Z"}]`, "XRPUSDT.P"},
 	{"fundingrates.csv", "instrument_name,funding_rate,funding_time\nBTC-USDT-SWAP,0.0001,1704096000000\nBTC-USDT-SWAP,-0.000025,1704124800000", "BTC-USDT.P"},
 }
 

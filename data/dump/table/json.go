@@ -15,7 +15,8 @@ import (
 const maxDepth = 16
 
 // readJSON reads JSON. Each array or object that contains no other one is a row, unless it is
-// a member of an object. That covers arrays of rows, also as a member, and a row on each line.
+// a member of an object. That covers arrays of rows, also as a member, and a row on each line. An object in
+// an array is always a row, and each of its members is one cell, such as the "info" of ccxt.
 func (f *File) readJSON(yield func(Row) bool) error {
 	s, err := f.decode()
 	if err != nil {
@@ -84,6 +85,7 @@ type jsonScanner struct {
 	open    []byte // brackets and braces that are not closed yet
 	text    []byte // since the last one of them, opening or closing
 	isRow   bool   // text begins with the bracket or brace of a row
+	nested  int    // how many of open are inside a row
 	members bool   // an array or object was a member of an object
 
 	inString, escaped bool
@@ -123,8 +125,12 @@ func (s *jsonScanner) next() ([]byte, error) {
 			if len(s.open) == 0 || s.open[len(s.open)-1] != c-2 { // '[' and '{' are 2 below their counterparts
 				return nil, fmt.Errorf("the JSON has a %c that closes nothing", c)
 			}
+			if s.open = s.open[:len(s.open)-1]; s.nested > 0 {
+				s.nested--
+				continue
+			}
 			text, isRow := s.text, s.isRow
-			s.open, s.text, s.isRow = s.open[:len(s.open)-1], s.text[:0], false
+			s.text, s.isRow = s.text[:0], false
 			if isRow {
 				return text, nil
 			}
@@ -138,8 +144,9 @@ func (s *jsonScanner) begin(c byte) error {
 		return errors.New("the JSON is nested too deeply")
 	}
 	member := len(s.open) > 0 && s.open[len(s.open)-1] == '{'
-	if member && len(s.open) > 1 && s.open[len(s.open)-2] == '[' {
-		return errors.New("a row of the JSON contains an array or object: want numbers or strings")
+	if s.nested > 0 || member && len(s.open) > 1 && s.open[len(s.open)-2] == '[' {
+		s.open, s.nested = append(s.open, c), s.nested+1
+		return nil
 	}
 	// With orient="split", pandas writes the names of the columns as a member.
 	s.isRow = !member || bytes.Contains(s.text, []byte(`"columns"`))
