@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"time"
 
@@ -27,11 +28,11 @@ func readSignals(ctx context.Context, path string, opts dump.Options, quote stri
 	if err != nil {
 		return nil, err
 	}
-	sent, err := parseSignals(ctx, text, opts)
+	names := api.Names{Quote: quote, Perpetuals: state.Perpetuals(), Exists: func(symbol string) bool { return state.Members[symbol] != nil }}
+	sent, err := parseSignals(ctx, text, opts, names)
 	if err != nil {
 		return nil, err
 	}
-	names := api.Names{Quote: quote, Perpetuals: state.Perpetuals(), Exists: func(symbol string) bool { return state.Members[symbol] != nil }}
 	all, long := make([]follow.Signal, len(sent)), state.Long()
 	for i, s := range sent {
 		all[i], err = s.Resolve(names, long)
@@ -50,13 +51,13 @@ func readSignals(ctx context.Context, path string, opts dump.Options, quote stri
 
 // parseSignals parses JSON messages, in lines or an array, or a table with a row of weights for each signal. Times without a zone
 // are read as those of candles, so that no signal trades before it was known.
-func parseSignals(ctx context.Context, text []byte, opts dump.Options) (all []api.Signal, err error) {
+func parseSignals(ctx context.Context, text []byte, opts dump.Options, names api.Names) (all []api.Signal, err error) {
 	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
 		all, err = parseSignalLines(text, cmp.Or(opts.Zone, time.UTC))
 	} else if messageArray.Match(text) {
 		all, err = parseSignalArray(text, cmp.Or(opts.Zone, time.UTC))
 	} else if len(bytes.TrimSpace(text)) > 0 {
-		all, err = parseSignalTable(ctx, text, opts)
+		all, err = parseSignalTable(ctx, text, opts, names)
 	}
 	if err == nil && len(all) == 0 {
 		err = errors.New("the file has no signals: want a JSON message in each line, or CSV with the header time,BTC,ETH")
@@ -105,13 +106,14 @@ func parseSignal(message []byte, zone *time.Location) (api.Signal, error) {
 	return s, err
 }
 
-func parseSignalTable(ctx context.Context, text []byte, opts dump.Options) (all []api.Signal, err error) {
+func parseSignalTable(ctx context.Context, text []byte, opts dump.Options, names api.Names) (all []api.Signal, err error) {
 	rows, err := dump.ReadDated(ctx, text, "signals.csv", opts)
 	if err != nil {
 		return nil, err
 	}
+	removeRemarks(rows, names)
 	for _, row := range rows {
-		if len(row.Values) == 0 && len(all) == 0 { // such as while a moving window fills; nothing is held yet
+		if row.Blank() && len(all) == 0 { // such as while a moving window fills; nothing is held yet
 			continue
 		}
 		weights, err := api.ReadWeights(row.Values)
@@ -124,4 +126,22 @@ func parseSignalTable(ctx context.Context, text []byte, opts dump.Options) (all 
 		all = append(all, api.Signal{Time: row.Time.Time().UTC(), Weights: weights})
 	}
 	return all, nil
+}
+
+// removeRemarks removes the columns that name no symbol of the basket, and have no number in any row.
+func removeRemarks(rows []dump.DatedRow, names api.Names) {
+	weighted := make(map[string]bool) // by the names of the columns
+	for _, row := range rows {
+		for name, text := range row.Values {
+			if weighted[name] {
+				continue
+			}
+			symbol, _ := names.Symbol(name)
+			_, err := human.ParseFraction(text)
+			weighted[name] = names.Exists(symbol) || err == nil
+		}
+	}
+	for _, row := range rows {
+		maps.DeleteFunc(row.Values, func(name, _ string) bool { return !weighted[name] })
+	}
 }

@@ -8,9 +8,12 @@ import (
 
 	"hedgehog/data/dump"
 	"hedgehog/exchange/decimal"
+	"hedgehog/node/api"
 )
 
 var newYork = dump.Options{Zone: time.FixedZone("-05", -5*3600)}
+
+var members = api.Names{Quote: "USDT", Exists: func(symbol string) bool { return symbol == "BTCUSDT" || symbol == "ETHUSDT" }}
 
 var signalFiles = []struct {
 	name, text string
@@ -22,7 +25,7 @@ var signalFiles = []struct {
 	{"table", "time, BTC,ETH\r\n2026-03-01 12:00, 60%, 0.4\r\n\r\n2026-03-02,0,\r\n", dump.Options{}, "03-01 12:00 map[BTC:0.6 ETH:0.4]; 03-02 00:00 map[BTC:0]; "},
 	{"table in a zone", "time,BTC\n2026-03-01 12:00,1\n2026-03-02,0\n", newYork, "03-01 17:00 map[BTC:1]; 03-02 00:00 map[BTC:0]; "},
 	{"index of times", ",BTC\n2026-03-01 12:00:00+00:00,0.3333333333333333\n", newYork, "03-01 12:00 map[BTC:0.33333333]; "},
-	{"index of numbers", ",time,BTC,ETH\n0,2026-02-28,NaN,\n1,2026-03-01,NaN,1\n", dump.Options{}, "03-01 00:00 map[ETH:1]; "},
+	{"index of numbers", ",time,BTC,ETH\n0,2026-02-28,NaN,\n1,2026-03-01,,1\n", dump.Options{}, "03-01 00:00 map[ETH:1]; "},
 	{"semicolons", "sep=;\nDate;BTC;ETH\n01.03.2026;0,125;12,5%\n", dump.Options{}, "03-01 00:00 map[BTC:0.125 ETH:0.125]; "},
 	{"tabs", "time\tBTC\n3/1/2026\t1\n3/15/2026\t0\n", dump.Options{}, "03-01 00:00 map[BTC:1]; 03-15 00:00 map[BTC:0]; "},
 	{"given order", "time,BTC\n3/1/2026,1\n", dump.Options{Dates: dump.MonthFirst}, "03-01 00:00 map[BTC:1]; "},
@@ -31,7 +34,12 @@ var signalFiles = []struct {
 	{"coin named TIME", ",BTC,TIME\n2026-03-01,0,1\n", dump.Options{}, "03-01 00:00 map[BTC:0 TIME:1]; "},
 	{"array", `[{"time":"2026-03-01 12:00","symbol":"BTC","weight":1}, {"time":"2026-03-02","weights":{"ETH":1}}]`, newYork, "03-01 17:00 map[]BTC 1; 03-02 00:00 map[ETH:1]; "},
 	{"array of rows", `[{"time":"2026-03-01","BTC":1}]`, dump.Options{}, "03-01 00:00 map[BTC:1]; "},
+	{"remarks", "time,BTC,Why?\n2026-02-28,,wait\n2026-03-01,1,\"up, at last\"\n2026-03-02,0,\n", dump.Options{}, "03-01 00:00 map[BTC:1]; 03-02 00:00 map[BTC:0]; "},
 
+	{"NaN beside a weight", "time,BTC,ETH\n2026-03-01,0.5,0.5\n2026-03-02,NaN,0.5\n", dump.Options{}, `line 3: weight "NaN" of "BTC"`},
+	{"only NaN for a symbol", "time,BTC,ETH\n2026-03-01,nan,0.5\n", dump.Options{}, `line 2: weight "nan" of "BTC"`},
+	{"null in an array of rows", `[{"time":"2026-03-01","BTC":null,"ETH":1}]`, dump.Options{}, `weight "null" of "BTC"`},
+	{"text among the weights of another symbol", "time,BTC,SOL\n2026-03-01,0,x\n2026-03-02,0,1\n", dump.Options{}, `line 2: weight "x" of "SOL"`},
 	{"array without a time", `[{"time":"2026-03-01","weights":{}}, {"request_id":"a","weights":{}}]`, dump.Options{}, `signal 2: a past signal needs a "time"`},
 	{"incomplete array", `[{"time":"2026-03-01","weights":{}},`, dump.Options{}, "invalid JSON array"},
 	{"unclear order", "time,BTC\n3/1/2026,1\n", dump.Options{}, "--dates day-first"},
@@ -47,7 +55,7 @@ var signalFiles = []struct {
 
 func TestFilesOfSignals(t *testing.T) {
 	for _, tt := range signalFiles {
-		all, err := parseSignals(t.Context(), []byte(tt.text), tt.opts)
+		all, err := parseSignals(t.Context(), []byte(tt.text), tt.opts, members)
 		got := ""
 		for _, s := range all {
 			got += fmt.Sprint(s.Time.Format("01-02 15:04 "), s.Weights)
@@ -67,7 +75,7 @@ func FuzzFileOfSignals(f *testing.F) {
 		f.Add([]byte(tt.text))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		all, _ := parseSignals(t.Context(), text, newYork)
+		all, _ := parseSignals(t.Context(), text, newYork, members)
 		for _, s := range all {
 			if s.Time.IsZero() || s.Weights == nil && s.Symbol == "" {
 				t.Errorf("incomplete signal %+v", s)
