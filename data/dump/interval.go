@@ -8,8 +8,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/strategy"
 )
 
 var (
@@ -37,27 +39,47 @@ func parseLength(text string) (length exchange.Micros, ok bool) {
 
 // formatLength formats the length of candles as the exchange does.
 func formatLength(length exchange.Micros) string {
-	for i, unit := range []exchange.Micros{exchange.Day, exchange.Hour, exchange.Minute} {
+	for i, unit := range []exchange.Micros{7 * exchange.Day, exchange.Day, exchange.Hour, exchange.Minute} {
 		if length%unit == 0 {
-			return fmt.Sprintf("%d%c", length/unit, "dhm"[i])
+			return fmt.Sprintf("%d%c", length/unit, "wdhm"[i])
 		}
 	}
 	return fmt.Sprintf("%ds", length/exchange.Second)
 }
 
-var errInterval = errors.New("want 1m, 5m, 15m, 1h, 4h or 1d")
-
 // ParseInterval returns the minutes of an interval such as 1h or 60. They are one of exchange.CandleMinutes.
 func ParseInterval(text string) (minutes int, err error) {
+	return parseMinutes(text, exchange.CandleMinutes[:])
+}
+
+// parseTimeframe is ParseInterval for the candles of a file, which can have any of strategy.Timeframes.
+func parseTimeframe(text string) (minutes int, err error) {
+	return parseMinutes(text, strategy.Timeframes)
+}
+
+func parseMinutes(text string, valid []int) (minutes int, err error) {
 	minutes, err = strconv.Atoi(text)
 	if err != nil {
 		length, _ := parseLength(strings.ToUpper(strings.TrimSpace(text)))
 		minutes = int(length / exchange.Minute)
 	}
-	if !slices.Contains(exchange.CandleMinutes[:], minutes) {
-		return 0, errInterval
+	if slices.Contains(valid, minutes) {
+		return minutes, nil
 	}
-	return minutes, nil
+	names := make([]string, len(valid))
+	for i, length := range valid {
+		names[i] = strategy.TimeframeName(length)
+	}
+	return 0, fmt.Errorf("want %s or %s", strings.Join(names[:len(names)-1], ", "), names[len(names)-1])
+}
+
+// CheckStorable returns an error for candles of a length that the database does not keep.
+func (n Name) CheckStorable() error {
+	if n.Kind != Klines || slices.Contains(exchange.CandleMinutes[:], n.Minutes) {
+		return nil
+	}
+	return fmt.Errorf("candles of %s cannot be stored: use the file with hedgehog backtest --file, or import candles of %s",
+		strategy.TimeframeName(n.Minutes), strategy.TimeframeName(exchange.BaseMinutes(n.Minutes)))
 }
 
 // commonLengths are the lengths of candles in minutes that exchanges have below a day.
@@ -72,7 +94,7 @@ func isCommon(length exchange.Micros) bool {
 func (s *survey) findInterval() (err error) {
 	if s.has(colInterval) {
 		text := s.cell(s.sample[0], colInterval)
-		if s.name.Minutes, err = ParseInterval(text); err != nil {
+		if s.name.Minutes, err = parseTimeframe(text); err != nil {
 			return fmt.Errorf("line %d: interval %.60q: %w", s.firstLine, text, err)
 		}
 		s.name.Minutes = cmp.Or(s.opts.Minutes, s.name.Minutes)
@@ -84,7 +106,7 @@ func (s *survey) findInterval() (err error) {
 		return err
 	}
 	length := s.measure(claimed, starts, lengths)
-	switch minutes, unsupported := ParseInterval(formatLength(length)); {
+	switch minutes, unsupported := parseTimeframe(formatLength(length)); {
 	case length == 0:
 		return errors.New("the timeframe is unknown: give it with --interval, such as --interval 1h")
 	case unsupported != nil:
@@ -93,7 +115,11 @@ func (s *survey) findInterval() (err error) {
 		return fmt.Errorf("it has candles of %s, not of %s: correct --interval", formatLength(length), formatLength(claimed))
 	case claimed != 0 && claimed != length:
 		return fmt.Errorf("its name says %s, but its timestamps imply %s: specify which is right with --interval", formatLength(claimed), formatLength(length))
-	case !slices.ContainsFunc(starts, func(t exchange.Micros) bool { return t%length == 0 || t%exchange.Minute != 0 && s.has(colEnd) }):
+	case minutes == exchange.WeekMinutes && starts[0].Time().Weekday() != time.Monday:
+		return fmt.Errorf("a candle begins on a %s in UTC, but weeks begin on Monday: use daily candles", starts[0].Time().Weekday())
+	case !slices.ContainsFunc(starts, func(t exchange.Micros) bool {
+		return exchange.CandleStart(t, minutes) == t || t%exchange.Minute != 0 && s.has(colEnd)
+	}):
 		// Whole days of the archive are off the minute. They have ends, and their rows are left out.
 		return fmt.Errorf("a candle begins at %s, but those of %s are counted from midnight UTC; if the times are local, give their zone with --timezone",
 			starts[0].Time().Format("15:04:05 UTC"), formatLength(length))

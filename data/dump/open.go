@@ -19,7 +19,7 @@ type Options struct {
 	// Symbol is the symbol of the rows, whatever the file's name says. If the file has a column of
 	// symbols, it selects the rows that have the SameSymbol.
 	Symbol string
-	// Minutes is the length of the candles, one of exchange.CandleMinutes, whatever the file's name
+	// Minutes is the length of the candles, one of strategy.Timeframes, whatever the file's name
 	// says. If the file has a column of lengths, it selects the rows.
 	Minutes int
 	// Columns replace the header. They come from ParseColumns.

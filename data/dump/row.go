@@ -170,7 +170,7 @@ func (w *row) begin(cells int) {
 	}
 	if w.has(colInterval) {
 		var err error
-		if name.Minutes, err = ParseInterval(w.text(colInterval)); err != nil {
+		if name.Minutes, err = parseTimeframe(w.text(colInterval)); err != nil {
 			w.fail(colInterval, "%v", err)
 		}
 	}
@@ -284,7 +284,7 @@ func (w row) asCandle() (c exchange.Candle, err error) {
 		w.fail(colHigh, "want the highest of the prices; if the columns have another order, name them with --columns")
 	case c.Low.GreaterThan(c.Open) || c.Low.GreaterThan(c.Close):
 		w.fail(colLow, "want the lowest of the prices; if the columns have another order, name them with --columns")
-	case c.StartTime%length != 0 || end > c.StartTime+length:
+	case exchange.CandleStart(c.StartTime, c.Minutes) != c.StartTime || end > c.StartTime+length:
 		w.leaveOut(&w.leftOut.OffGrid)
 	case w.order.follows(id, c.StartTime):
 		w.accept(id, c.StartTime)

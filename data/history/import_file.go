@@ -198,8 +198,13 @@ func (f *importFile) sendFunding(ctx context.Context) error {
 	return f.sendChunk(ctx, c)
 }
 
-// sendChunk sends c to f.chunks, unless a row is in the future.
+// sendChunk sends c to f.chunks, unless a row is in the future or cannot be stored.
 func (f *importFile) sendChunk(ctx context.Context, c chunk) error {
+	for _, p := range c.parts {
+		if err := p.name.CheckStorable(); err != nil {
+			return fmt.Errorf("%s: %w", f.path, err)
+		}
+	}
 	if err := f.checkTimes(c); err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 func TableFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "symbol", Usage: "the files have `SYMBOL`; selects the rows of files with a column of symbols", DefaultText: "from the file or its name"},
-		&cli.StringFlag{Name: "interval", Usage: "the candles' `TIMEFRAME`: 1m, 5m, 15m, 1h, 4h or 1d", DefaultText: "from their times"},
+		&cli.StringFlag{Name: "interval", Usage: "the candles' `TIMEFRAME`, such as 5m or 1h", DefaultText: "from their times"},
 		&cli.StringFlag{Name: "columns", Usage: "the files have the columns `NAMES`, such as time,open,high,low,close,-,volume; - skips one", DefaultText: "from the header"},
 		&cli.StringFlag{Name: "dates", Usage: "dates such as 01/02/2024 in the files have the `ORDER` day-first or month-first", DefaultText: "from the dates"},
 		&cli.StringFlag{Name: "decimal", Usage: "numbers in the files have the decimal `SEPARATOR` point or comma", DefaultText: "from the numbers"},
