@@ -59,6 +59,23 @@ func Windows(markets []Market, windows int, split decimal.Decimal) ([]Window, er
 	return all, nil
 }
 
+// Shortened returns a warning for each market that lacks more than 1 % of the others' period, which Windows then leaves
+// out for all. Each market must have trades.
+func Shortened(markets []Market) (warnings []string) {
+	begin, end := exchange.Micros(math.MaxInt64), exchange.Micros(0)
+	for _, m := range markets {
+		begin, end = min(begin, m.Trades.First().Time), max(end, m.Trades.Last().Time)
+	}
+	format := func(t exchange.Micros) string { return t.Time().UTC().Format("2006-01-02 15:04") }
+	for _, m := range markets {
+		if first, last := m.Trades.First().Time, m.Trades.Last().Time; first-begin+end-last > (end-begin)/100 {
+			warnings = append(warnings, fmt.Sprintf("%s shortens the optimization for all symbols, since it has prices only from %s to %s UTC: "+
+				"leave it out to use more of the period from %s to %s", m.Symbol.Name, format(first), format(last), format(begin), format(end)))
+		}
+	}
+	return warnings
+}
+
 // aligned returns consecutive windows with the times between their parts moved to the nearest start of a candle, if trades of
 // the markets are made from candles.
 func aligned(windows []Window, markets []Market) []Window {

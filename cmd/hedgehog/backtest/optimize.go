@@ -236,7 +236,7 @@ func runStudy(c *cli.Context, s search, markets []optimize.Market, studies *stor
 		}
 		return nil, err
 	}
-	report.Warnings = slices.Insert(report.Warnings, 0, definition.Warnings()...)
+	report.Warnings = slices.Insert(report.Warnings, 0, append(definition.Warnings(), optimize.Shortened(markets)...)...)
 	return &outcome{Study: s.name, Symbol: s.symbol(), Trades: definition.AllTrades(), Kept: study.Progress().Kept, Choices: definition.Choices, Report: report}, nil
 }
 
