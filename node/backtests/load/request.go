@@ -39,6 +39,8 @@ type Request struct {
 	// Files have the trades or candles of the Symbols. Without files, they are read from the database.
 	Files       []string
 	FileOptions dump.Options
+
+	fileSymbols map[[2]string]string // see symbolOfFile
 }
 
 // Options are the part of a request that applies to all symbols and strategies.
