@@ -87,6 +87,10 @@ func newReader(ctx context.Context, content io.ReaderAt, size int64, file string
 	if f.Plain() && r.likeArchive() {
 		return r, r.readLines(f)
 	}
+	if batches := f.Batches(); batches != nil && r.likeFreqtrade() {
+		r.readBatches(batches)
+		return r, nil
+	}
 	rows := func(yield func(table.Row, error) bool) {
 		for row, err := range f.Rows() {
 			if (err != nil || r.firstLine > 0 && row.Line >= r.firstLine) && !yield(row, err) {

@@ -25,6 +25,7 @@ type Reader struct {
 	nextRow    func() (table.Row, error, bool)
 	stop       func()
 	rowShare   float64
+	feather    featherCandles // if nextRow is its method
 
 	line   int               // number of the last line, starting at 1
 	name   Name              // of the last row
@@ -160,7 +161,11 @@ func (r *Reader) NextCandle() (exchange.Candle, error) {
 		r.heldErr = nil
 		return exchange.Candle{}, err
 	}
-	after, err := next(r, Klines, row.asCandle)
+	var after exchange.Candle
+	var err error
+	if !r.convertCandle(&after) {
+		after, err = next(r, Klines, row.asCandle)
+	}
 	c := r.held
 	r.held, r.heldErr = after, err
 	return c, nil

@@ -2,6 +2,7 @@ package table
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -32,8 +33,23 @@ func checkHeld(size uint64) error {
 // maxFooter is the maximum size in bytes of the footer of a feather file, which has 24 bytes for each batch.
 const maxFooter = 4 << 20
 
-// readFeather reads a feather file, one batch of rows at a time.
+// readFeather reads the rows of a feather file.
 func (f *File) readFeather(yield func(Row) bool) error {
+	var invalid error
+	err := f.readBatches(func(names []string) bool { return yield(Row{Cells: names}) }, func(b *Batch) bool {
+		for i := range b.Len() {
+			var row Row
+			if row, invalid = b.Row(i); invalid != nil || !yield(row) {
+				return false
+			}
+		}
+		return true
+	})
+	return cmp.Or(err, invalid)
+}
+
+// readBatches passes the names of a feather file's columns to header, and then each batch to yield, until one returns false.
+func (f *File) readBatches(header func([]string) bool, yield func(*Batch) bool) error {
 	var r *ipc.FileReader
 	var batches int
 	err := decoding("feather", func() (err error) {
@@ -56,31 +72,21 @@ func (f *File) readFeather(yield func(Row) bool) error {
 	for i := range cells {
 		cells[i] = r.Schema().Field(i).Name
 	}
-	if !yield(Row{Cells: cells}) {
+	if !header(cells) {
 		return nil
 	}
-	line := 0
-	for n := range batches {
-		var batch arrow.RecordBatch
-		if err := decoding("feather", func() (err error) { batch, err = r.RecordBatch(n); return err }); err != nil {
+	b := &Batch{cells: cells, batches: batches}
+	for ; b.number < batches; b.number++ {
+		if err := decoding("feather", func() (err error) { b.columns, err = r.RecordBatch(b.number); return err }); err != nil {
 			return err
 		}
-		if batch.NumRows() > maxBuffer/8 {
-			return fmt.Errorf("a batch has %d rows, want at most %d", batch.NumRows(), maxBuffer/8)
+		if b.columns.NumRows() > maxBuffer/8 {
+			return fmt.Errorf("a batch has %d rows, want at most %d", b.columns.NumRows(), maxBuffer/8)
 		}
-		for row := range int(batch.NumRows()) {
-			err := decoding("feather", func() error {
-				for i := range cells {
-					cells[i] = arrowCell(batch.Column(i), row)
-				}
-				return nil
-			})
-			line++
-			share := (float64(n) + float64(row)/float64(batch.NumRows())) / float64(batches)
-			if err != nil || !yield(Row{Line: line, Cells: cells, Share: share}) {
-				return err
-			}
+		if !yield(b) {
+			return nil
 		}
+		b.before += b.Len()
 	}
 	return nil
 }
@@ -93,15 +99,18 @@ var flatTypes = []byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 18, 19, 20}
 // library allocates whatever the lengths in it ask for, and running out of memory ends the program.
 func checkFeatherSchema(content *io.SectionReader) error {
 	const trailer = 4 + len("ARROW1") // the size of the footer and the magic
-	data := make([]byte, min(content.Size(), maxFooter))
-	if _, err := content.ReadAt(data, content.Size()-int64(len(data))); err != nil {
+	tail, end := make([]byte, trailer), content.Size()-int64(trailer)
+	if _, err := content.ReadAt(tail, max(end, 0)); err != nil && err != io.EOF {
 		return err
 	}
-	end := len(data) - trailer
-	if !bytes.HasSuffix(data, []byte("ARROW1")) || end < 0 || int64(binary.LittleEndian.Uint32(data[end:])) > int64(end) {
+	size := int64(binary.LittleEndian.Uint32(tail))
+	if !bytes.HasSuffix(tail, []byte("ARROW1")) || size > min(end, maxFooter) {
 		return errors.New("its end is missing or damaged")
 	}
-	data = data[end-int(binary.LittleEndian.Uint32(data[end:])) : end]
+	data := make([]byte, size)
+	if _, err := content.ReadAt(data, end-size); err != nil {
+		return err
+	}
 	// The numbers of members in File.fbs and Schema.fbs.
 	const footerSchema, schemaFields, schemaMetadata, fieldType, fieldChildren, fieldMetadata = 1, 1, 2, 2, 5, 6
 	footer := tableAt(data, 0)

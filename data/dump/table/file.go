@@ -28,6 +28,7 @@ type File struct {
 	rows    Rows
 	unpack  func() (*stream, error) // nil for feather and Parquet
 	packed  bool                    // it is a gzip or a zip
+	feather bool
 	text    textFormat
 }
 
@@ -41,7 +42,7 @@ func Open(ctx context.Context, content io.ReaderAt, size int64, name string) (*F
 	}
 	switch {
 	case bytes.HasPrefix(magic, []byte("ARROW1")):
-		f.rows = rowsOf(f.readFeather)
+		f.rows, f.feather = rowsOf(f.readFeather), true
 		return f, nil
 	case bytes.HasPrefix(magic, []byte("PAR1")):
 		f.rows = rowsOf(f.readParquet)
