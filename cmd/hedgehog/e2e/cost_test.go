@@ -44,9 +44,11 @@ func reportRatio(b *testing.B, unit string, figures [2]float64, limit float64) {
 	b.ReportMetric(figures[0], unit)
 	b.ReportMetric(figures[1], "released-"+unit)
 	b.ReportMetric(ratio, "ratio-"+unit)
+	report := b.Logf // a benchmark that fails prints no metrics
 	if ratio > limit {
-		b.Errorf("%.2f %s, and %.2f in the release: the ratio is %.3f, want at most %.3f", figures[0], unit, figures[1], ratio, limit)
+		report = b.Errorf
 	}
+	report("%.2f %s, and %.2f in the release: the ratio is %.3f, want at most %.3f", figures[0], unit, figures[1], ratio, limit)
 }
 
 // procCounter returns the number after a label in a file of /proc.
