@@ -73,15 +73,8 @@ func serve(priority int) error {
 	if err := child.Confine(r.Memory); err != nil {
 		return err
 	}
-	answers := make(chan []byte)
-	go receive(in, answers)       // ends with the process
 	runtime.GOMAXPROCS(job.Cores) // 0 changes nothing
-	ctx := context.Background()
-	db, err := storage.OpenReadOnly(ctx, r.Database)
-	if err != nil {
-		return err
-	}
-	var mu sync.Mutex // guards out
+	var mu sync.Mutex             // guards out
 	out := gob.NewEncoder(os.Stdout)
 	send := func(m message) error {
 		mu.Lock()
@@ -97,6 +90,15 @@ func serve(priority int) error {
 		advice := cmp.Or(job.Advice, "look for a slow loop in the script, or ask for less")
 		_ = send(message{Error: fmt.Sprintf("the %s took longer than %s of processor time: %s", r.Job, human.Duration(limit), advice)})
 	}()
+	// This read blocks a thread, which may hold the only processor until the runtime's monitor takes it back. Without the timer
+	// above, that monitor can sleep for a minute.
+	answers := make(chan []byte)
+	go receive(in, answers) // ends with the process
+	ctx := context.Background()
+	db, err := storage.OpenReadOnly(ctx, r.Database)
+	if err != nil {
+		return err
+	}
 	result, err := job.run(ctx, Env[any]{DB: db, Memory: r.Memory, Ask: asker(send, answers), Report: func(progress any) {
 		if text, err := json.Marshal(progress); err == nil {
 			_ = send(message{Progress: text}) // the last message has the same error
