@@ -361,7 +361,7 @@ export const steps = [
           await page.getByRole("heading", { name: "Activity", level: 1 }).waitFor();
           await page.getByRole("link", { name: "Symbols", exact: true }).click();
           await page.getByRole("button", { name: "Actions for XRPUSDT" }).click();
-          await page.getByRole("menuitem", { name: /^Data/ }).click();
+          await page.getByRole("menuitem", { name: /^Recording/ }).click();
           await page.getByRole("dialog").waitFor();
           await page.goBack();
           await page.getByRole("heading", { name: "Activity", level: 1 }).waitFor();
