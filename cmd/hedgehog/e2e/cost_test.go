@@ -20,6 +20,8 @@ const (
 	costPeriod = time.Minute
 	// costSignals is the number of signals that each cluster gets.
 	costSignals = 120
+
+	noWrites = "no writes were counted: set TMPDIR to a directory on a disk"
 )
 
 // comparedPrograms returns the environments of this program and of the release.
@@ -44,11 +46,12 @@ func reportRatio(b *testing.B, unit string, figures [2]float64, limit float64) {
 	b.ReportMetric(figures[0], unit)
 	b.ReportMetric(figures[1], "released-"+unit)
 	b.ReportMetric(ratio, "ratio-"+unit)
-	report := b.Logf // a benchmark that fails prints no metrics
+	text := fmt.Sprintf("%.2f %s, and %.2f in the release: the ratio is %.3f", figures[0], unit, figures[1], ratio)
 	if ratio > limit {
-		report = b.Errorf
+		b.Errorf("%s, want at most %.3f", text, limit)
+	} else {
+		b.Log(text) // a benchmark that fails prints no metrics
 	}
-	report("%.2f %s, and %.2f in the release: the ratio is %.3f, want at most %.3f", figures[0], unit, figures[1], ratio, limit)
 }
 
 // procCounter returns the number after a label in a file of /proc.
@@ -88,6 +91,9 @@ func BenchmarkCostWrites(b *testing.B) {
 		c.command(append(strings.Fields("trade start --budget 100 --set chunks=2 --set buy_down_interval=0.05"), symbols...)...)
 		c.awaitTrading(symbols...)
 		daily[i] = c.measureAndStop(func() float64 { return c.written(b) })
+		if daily[i] == 0 {
+			b.Fatal(noWrites)
+		}
 	}
 	reportRatio(b, "GB/day", daily, 1.0/5)
 }
@@ -96,9 +102,6 @@ func BenchmarkCostWrites(b *testing.B) {
 func (c *cluster) written(b *testing.B) (mean float64) {
 	for _, m := range c.running() {
 		mean += procCounter(b, fmt.Sprintf("/proc/%d/io", m.command.Process.Pid), "\nwrite_bytes:") / 3
-	}
-	if mean == 0 {
-		b.Fatal("no writes were counted: set TMPDIR to a directory on a disk")
 	}
 	return mean
 }
@@ -185,6 +188,9 @@ func measureTogether(b *testing.B, start func(environment) *cluster, warmUp time
 			if at := e.Time.Time().Sub(began); e.Event == sim.JournalOrder && 0 <= at && at < costPeriod {
 				used[i].orders++
 			}
+		}
+		if used[i].bytes == 0 {
+			b.Fatal(noWrites)
 		}
 		c.awaitMembers(3)
 	}
