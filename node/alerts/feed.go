@@ -29,16 +29,16 @@ const (
 	maxSentOfAll = 2000
 )
 
-// Cursor says which trades a service has received. Trades are not committed in the order of their times, so a time alone
+// Cursor records which trades a service has received. Trades are not committed in the order of their times, so a time alone
 // would skip some.
 type Cursor struct {
-	// Time is the exchange's time up to which all trades are dealt with.
+	// Time is the exchange's time up to which all trades have been processed.
 	Time exchange.Micros `json:"time"`
 	// Sent has the ids of the later ones that were sent.
 	Sent []string `json:"sent,omitempty"`
 }
 
-// feed reports trades to one service. It has no queue: the stored positions are read again until the service has them.
+// feed reports trades to one service. It keeps no queue, and rereads the stored positions until delivery succeeds.
 type feed struct {
 	*Alerts
 	state   *sharedState

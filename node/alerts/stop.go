@@ -15,7 +15,7 @@ type Strategy struct {
 // words returns the arguments of /stop that select the strategy.
 func (s Strategy) words() []string { return strings.Fields(s.Symbol + " " + s.Name) }
 
-// describe returns the name of the strategy, and what becomes of its positions after a stop.
+// describe returns the name of the strategy, and a sentence on how stopping it affects its positions.
 func (s Strategy) describe() (name, positions string) {
 	switch {
 	case s.Portfolio:

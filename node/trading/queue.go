@@ -9,7 +9,7 @@ import (
 	"hedgehog/exchange"
 )
 
-// StepQueue has the steps of a node's books that are not committed yet. It lets them into the log in turns, purchases last, and
+// StepQueue holds the steps of a node's books that are not committed yet. It limits concurrent commits, runs purchases last, and
 // holds back new purchases while steps are slow. Its methods are safe for concurrent use.
 type StepQueue struct {
 	mu         sync.Mutex

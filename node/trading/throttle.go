@@ -25,7 +25,7 @@ type throttle struct {
 	// quota is the number of purchases in a period. Each leads to more steps and to an exit, which cannot be held back, so a slow
 	// step is enough to lower it.
 	quota int
-	// window is the number of steps on their way into the log. More would only wait at the leader, where they delay halts and
+	// window is the number of concurrent commits. More would only wait at the leader, where they delay halts and
 	// their orders miss their deadlines. A late commit lowers it.
 	window int
 

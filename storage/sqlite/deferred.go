@@ -20,7 +20,7 @@ type deferredWrites struct {
 	begun   chan struct{}                 // has a value after pending was set
 	failed  atomic.Bool                   // the latest commit has failed, so there are writes without a pending one
 
-	// These belong to the holder of the connection for writing.
+	// These are guarded by the write connection.
 	enabled bool             // RunCommits is running
 	writes  []func(Tx) error // in order
 	open    bool             // a transaction has the writes; otherwise it was rolled back, and they must be repeated
@@ -131,7 +131,7 @@ func OnlyCommitted(ctx context.Context) context.Context {
 	return context.WithValue(ctx, committedKey{}, true)
 }
 
-// await is called before a query. It has the deferred writes committed, so that the query sees them.
+// await is called before a query. It waits for a commit of the deferred writes, so that the query sees them.
 func (d *deferredWrites) await(ctx context.Context) {
 	p := d.pending.Load()
 	if p == nil || ctx.Value(committedKey{}) != nil {

@@ -13,8 +13,8 @@
 // without those after it. The node then gets them again: market data from the exchange,
 // replicated state from the Raft log, which is flushed before a command is applied.
 //
-// Defer goes further for the writes that each order causes: they share a transaction for up to a second, so the end of
-// the process can lose them in the same way. Queries see them all the same, because each has them committed first.
+// Writes made with Defer share a transaction for up to a second, so a crash can also lose them. Queries still
+// see them, because a query commits that transaction first.
 //
 // Sync flushes everything written so far. Call it before telling other nodes that data is
 // stored, because they will not fetch it again.
