@@ -81,7 +81,7 @@ func (i *instance) compute(key callKey, columns []*column, lookback int) *call {
 	for at := range real {
 		real[at] = real[at][:known]
 	}
-	results, err := key.indicator.results(real, key.numbers, lookback)
+	results, err := key.indicator.results(real, key.numbers, lookback, false)
 	if err != nil {
 		return nil
 	}

@@ -61,7 +61,7 @@ func (f *formula) column() *column {
 	}
 	s := i.series[n.Source]
 	window := i.evaluator().Until(f.node, s.time)
-	return &column{values: latest(window, s.Count), window: window, source: source{price: n.Price()}, computed: true}
+	return &column{values: latest(window, s.Count), window: window, source: source{price: n.Price(), numbered: n.Numbered}, computed: true}
 }
 
 // Len implements starlark.Indexable.
@@ -173,6 +173,7 @@ func (c *column) Binary(token syntax.Token, other starlark.Value, side starlark.
 			return nil, fmt.Errorf("%s: %d and %d numbers: want the same length", op, len(c.values), len(v.values))
 		}
 		y = v.widest()
+		result.source.numbered = c.source.numbered || v.source.numbered
 		result.source.price = c.source.price != v.source.price || c.source.price && op == series.Add
 	case starlark.Int, starlark.Float:
 		f, _ := starlark.AsFloat(v)

@@ -98,6 +98,8 @@ var formulas = []string{
 	"ta.sma(scan(lambda p, a, b: where(a > b, p + 1, 0), close, long.close, start = 0), 5)", "fill(ta.pivotlow(low), close)",
 	"value_when(defined(ta.pivothigh(high, 3, 2)), high.shift(2))", "ta.bbands(close, 20, sample = True)",
 	"ta.vwap(long.high, long.low, long.close, long.volume)", "ta.ema(long.close).shift(1) - close", "ta.ema(close - ta.rsi(long.close)).shift(9)", "(close > ta.sma(long.low, 3)).shift(40)",
+	"bar_index.shift(150)", "ta.correl(close, bar_index, 20)", "ta.correl(long.close, long.bar_index, 9) + close", "ta.bbands(bar_index + close, 20)",
+	"bar_index - value_when(close > open, bar_index)",
 }
 
 const plotted = "long = candles(5)\nentry = False\nexit = False\nplot(%s, 'line')"
@@ -183,6 +185,8 @@ func TestValuesOfSeries(t *testing.T) {
 		"bars_since(close == 2)":              {nan, 0, 0, 1, 2, 3, 4},
 		"value_when(close < 3, close * 2)":    {nan, 4, 4, 4, 2, 2, 2},
 		"hour * 10 + weekday":                 {115, 115, 115, 115, 115, 115, 115},
+		"bar_index - 1001460":                 {0, 1, 2, 3, 4, 5, 6},
+		"long.bar_index * 5 - bar_index":      {nan, nan, nan, nan, -4, -5, -6},
 		"long.high + close":                   {nan, nan, nan, nan, 7, 9, 14},
 
 		"defined(6 / (close - 2))":               {1, 0, 0, 1, 1, 1, 1},
@@ -270,6 +274,8 @@ func TestMistakesWithSeries(t *testing.T) {
 		"entry = ta.sma(ta.macd(close), 3) < 20":                          "several results",
 		"entry = close > open\n  and volume > 0":                          "put parentheses around",
 		"entry, exit = True, None":                                        "exit = False if only",
+		"entry = ta.sum(bar_index * bar_index) > 1":                       "use ta.var",
+		"bar_index = 3\nentry = close > bar_index * bar_index":            "",
 		"entry = ta.maxindex(close) > 1":                                  "only for decide",
 		"entry = max(close) > 1":                                          "ta.max(close, 20)",
 		"entry = ta.sma(candles(5, 20).close, 30) > 1":                    "count 20, but its series need 30",
@@ -322,7 +328,7 @@ func addChoices(f *testing.F, n int) {
 // Whatever graph a script builds, later candles change no value, and a search makes the orders that a node does.
 func FuzzGraph(f *testing.F) {
 	grammar := map[rune][]string{
-		'S': {"close", "high", "volume", "hour", "long.close", "long.volume", "(S + S)", "(S - N)", "(S * S)", "(N / S)", "(S / S)", "(S % N)", "abs(S)", "min(S, S)",
+		'S': {"close", "high", "volume", "hour", "bar_index", "long.close", "long.volume", "(S + S)", "(S - N)", "(S * S)", "(N / S)", "(S / S)", "(S % N)", "abs(S)", "min(S, S)",
 			"S.shift(P)", "where(C, S, N)", "bars_since(C)", "value_when(C, S)", "ta.ema(S, P)", "ta.sma(S, P)", "ta.rsi(S, P)", "ta.ln(S)",
 			"ta.bbands(S, P)[2]", "ta.atr(S, S, S, P)", "ta.correl(S, S, P)", "ta.sar(S, S)", "ta.macd(S, P, P, P)[1]", "ta.kama(S, P)"},
 		'C': {"(close > open)", "(S > S)", "(S <= N)", "(S == S)", "(C and C)", "(C or C)", "(not C)", "C.shift(P)", "crossed_below(S, S)"},
@@ -337,7 +343,8 @@ func FuzzGraph(f *testing.F) {
 		source := expand(grammar, "long = candles(5)\nx = S\nplot(x, 'x')\nentry = x > S or C\nplot(entry, 'entry')\nexit = C", &choices)
 		r := loadSource(t, source)
 		if r.Error != "" {
-			if !strings.Contains(r.Error, "want at most") && !strings.Contains(r.Error, "want 2 or more") && !strings.Contains(r.Error, tooDeep) {
+			if !strings.Contains(r.Error, "want at most") && !strings.Contains(r.Error, "want 2 or more") && !strings.Contains(r.Error, tooDeep) &&
+				!strings.Contains(r.Error, "use ta.var") {
 				t.Fatalf("%s\n%s", source, r.Error)
 			}
 			return

@@ -118,9 +118,10 @@ entry, exit, stop, close = 0.515, "never", 0.02, 3
 other = candles(5, 10)
 unknown = len(other.close)
 def where(x): return x
+def bar_index(x): return x
 def decide(m):
     high = m.high[-close:]
-    if high[-1] > where(entry) and m.close != m.close:
+    if high[-1] > where(bar_index(entry)) and m.close != m.close:
         return buy(spend = 100 * stop + unknown)`)
 	in := input(40, 1000*minute)
 	in.Candles = append(in.Candles, in.Candles[0])

@@ -85,8 +85,12 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 		return b.indicator(i, given[:i.Columns], numbers)
 	}
 	real, windows := make([][]float64, 0, series.MaxColumns), make([]*column, 0, series.MaxColumns)
+	numbered := false
 	for at, name := range i.Params[:i.Columns] {
 		given[at] = withoutGaps(given[at])
+		if c, ok := given[at].(*column); ok && c.source.numbered {
+			numbered = true
+		}
 		values, err := valuesOf(given[at])
 		real = append(real, values)
 		if c, ok := given[at].(*column); ok && c.window != nil && (len(windows) == 0 || len(c.window) == len(windows[0].window)) {
@@ -121,14 +125,14 @@ func (i *indicator) call(thread *starlark.Thread, _ *starlark.Builtin, args star
 		for _, values := range shared.results {
 			results = append(results, values[:len(real[0])])
 		}
-	} else if results, err = i.results(slices.Clone(real), numbers, lookback); err != nil {
+	} else if results, err = i.results(slices.Clone(real), numbers, lookback, numbered); err != nil {
 		return nil, err
 	}
 	var from source
 	if c, ok := given[0].(*column); ok {
 		from = c.source
 	}
-	from.price = from.price && i.Price
+	from.price, from.numbered = from.price && i.Price, numbered
 	tuple := make(starlark.Tuple, len(results))
 	for r, values := range results {
 		c := &column{values: latest(values, length), source: from, computed: strings.HasPrefix(i.Name, "pivot")}
@@ -178,7 +182,7 @@ func days(volume starlark.Value) (starlark.Value, error) {
 
 // results computes the function. It is not defined before the first number of an argument, such as the result of
 // another function, and then for as many more values as lookback.
-func (i *indicator) results(real [][]float64, numbers series.Numbers, lookback int) ([][]float64, error) {
+func (i *indicator) results(real [][]float64, numbers series.Numbers, lookback int, numbered bool) ([][]float64, error) {
 	undefined := undefinedOf(real)
 	if len(real[0])-undefined <= lookback {
 		return nil, i.tooFew(len(real[0]), undefined+lookback+1)
@@ -189,7 +193,11 @@ func (i *indicator) results(real [][]float64, numbers series.Numbers, lookback i
 			real[at] = real[at][undefined:]
 		}
 	}
-	results, err := i.Compute(real, numbers)
+	compute := i.Compute
+	if numbered {
+		compute = i.ComputeNumbered
+	}
+	results, err := compute(real, numbers)
 	for r, values := range results {
 		for at := range lookback {
 			values[at] = math.NaN() // the library has zeros, which look like results

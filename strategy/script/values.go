@@ -34,10 +34,11 @@ type column struct {
 	computed bool // by an operator or as pivots, so that it can have gaps
 }
 
-// source says what the numbers of a column are, for charts.
+// source says what the numbers of a column are.
 type source struct {
-	price  bool   // they are prices
-	symbol string // they are from the candles of another symbol
+	price    bool   // they are prices
+	symbol   string // they are from the candles of another symbol
+	numbered bool   // see series.Node
 }
 
 func (c *column) Type() string               { return "numbers" }
@@ -109,18 +110,29 @@ func (s *candles) AttrNames() []string { return columnNames }
 
 // Attr implements starlark.HasAttrs.
 func (s *candles) Attr(name string) (starlark.Value, error) {
-	for i, n := range columnNames {
-		if n == name {
-			if !s.owner.ready {
-				if s.owner.readCandles = true; s.owner.builder != nil {
-					return s.owner.builder.value(s.owner.builder.Column(s.index, series.Columns[i]))
-				}
-			}
-			window := s.window(i)
-			return &column{values: latest(window, s.Count), window: window, origin: origin{series: s, index: i}, source: source{i != volume, s.Symbol}}, nil
+	i := slices.Index(columnNames, name)
+	if i < 0 && name != string(series.BarIndex) {
+		return nil, nil
+	}
+	if !s.owner.ready {
+		if s.owner.readCandles = true; s.owner.builder != nil {
+			return s.owner.builder.value(s.owner.builder.Column(s.index, series.Op(name)))
 		}
 	}
-	return nil, nil
+	if i < 0 {
+		return s.barIndex(), nil
+	}
+	window := s.window(i)
+	return &column{values: latest(window, s.Count), window: window, origin: origin{series: s, index: i}, source: source{price: i != volume, symbol: s.Symbol}}, nil
+}
+
+// barIndex returns the numbers of the candles.
+func (s *candles) barIndex() *column {
+	window := make([]float64, len(s.window(closing)))
+	for at := range window {
+		window[at] = float64(series.BarIndexAt(s.time, exchange.Minutes(s.Minutes)) - len(window) + 1 + at)
+	}
+	return &column{values: latest(window, s.Count), window: window, source: source{numbered: true}}
 }
 
 // window returns the values of a column that indicators are computed from.

@@ -271,6 +271,10 @@ func (e *Evaluator) fill(to []float64, n *Node, c *source) {
 		for i := range to {
 			to[i] = float64(((first + exchange.Micros(i)*c.length).Time().UTC().Weekday() + 6) % 7)
 		}
+	case BarIndex:
+		for i := range to {
+			to[i] = float64(BarIndexAt(first, c.length) + i)
+		}
 	case PositionEntry, PositionProfit, PositionAge:
 		e.held.fill(to, n.Op, c)
 	case previous: // outside of its scan
@@ -295,7 +299,10 @@ func (e *Evaluator) fill(to []float64, n *Node, c *source) {
 	}
 }
 
-// call computes the latest values of a scan, or of each result of a function. A function begins where all arguments are defined.
+// BarIndexAt returns the BarIndex of the candle of a length that closes at a time.
+func BarIndexAt(closed, length exchange.Micros) int { return int(closed/length) - 1 }
+
+// call computes the latest values of each result of a function. A function begins where all arguments are defined.
 func (e *Evaluator) call(to []float64, n *Node, f *Function) {
 	length, window := len(to)/f.Results, len(e.sources[n.Source].Close)
 	real, first := make([][]float64, f.Columns), 0
@@ -310,7 +317,7 @@ func (e *Evaluator) call(to []float64, n *Node, f *Function) {
 		ta.LastEma(to, real[0][first:], int(n.Numbers[0]))
 		return
 	}
-	if n.Function == "bbands" && window-first > n.Lookback+length && n.Numbers[0] > 1 && n.Numbers[3] == 0 { // with a simple average
+	if n.Function == "bbands" && !n.Numbered && window-first > n.Lookback+length && n.Numbers[0] > 1 && n.Numbers[3] == 0 { // with a simple average
 		ta.LastBBands(to[:length], to[length:2*length], to[2*length:], real[0][first:], int(n.Numbers[0]), n.Numbers[1], n.Numbers[2])
 		return
 	}
@@ -319,7 +326,11 @@ func (e *Evaluator) call(to []float64, n *Node, f *Function) {
 		for at := range real {
 			real[at] = real[at][first:]
 		}
-		results, _ = f.Compute(real, n.Numbers) // without results, nothing is defined
+		compute := f.Compute
+		if n.Numbered {
+			compute = f.ComputeNumbered
+		}
+		results, _ = compute(real, n.Numbers) // without results, nothing is defined
 	}
 	for r := range f.Results {
 		var defined []float64

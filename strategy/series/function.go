@@ -140,6 +140,30 @@ func (f *Function) Compute(real [][]float64, numbers Numbers) (results [][]float
 	return results, nil
 }
 
+// ComputeNumbered is Compute for arguments that are computed from BarIndex. Their squares have more digits than a float, so a
+// function that squares gets their distances from the first values. Other arguments keep the library's bits, and scripts their orders.
+func (f *Function) ComputeNumbered(real [][]float64, numbers Numbers) ([][]float64, error) {
+	if !slices.Contains(squaring, f.Name) {
+		return f.Compute(real, numbers)
+	}
+	distances := make([][]float64, len(real))
+	for at, values := range real {
+		distances[at] = make([]float64, len(values))
+		for i, v := range values {
+			distances[at][i] = v - values[0]
+		}
+	}
+	results, err := f.Compute(distances, numbers)
+	if f.Price {
+		for _, values := range results {
+			for i := range values {
+				values[i] += real[0][0]
+			}
+		}
+	}
+	return results, err
+}
+
 // measure returns Variant.Lookback and Variant.Fails. It computes the function for a long curve, since the library does not tell.
 func (f *Function) measure(numbers Numbers) (first, fails int) {
 	length := 200

@@ -128,6 +128,9 @@ var functions = map[string]struct {
 var rolling = strings.Fields("aroon aroonosc avgprice beta cci correl donchian hma ichimoku linearreg linearreg_slope ln max medprice mfi midpoint midprice " +
 	"min minmax mom pivothigh pivotlow roc rocp rocr sma stddev sum trange trima typprice var willr wma")
 
+// squaring are the functions that sum up the squares of their arguments.
+var squaring = strings.Fields("bbands correl stddev var")
+
 // oscillators are the functions whose arguments need ta.Enlarge.
 var oscillators = strings.Fields("adx adxr bop cmo dmi dx minus_di plus_di rsi stochrsi stochrsi_tv")
 

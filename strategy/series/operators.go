@@ -17,6 +17,8 @@ const (
 	Volume  Op = "volume"
 	Hour    Op = "hour"
 	Weekday Op = "weekday"
+	// BarIndex is the number of the candle since 1970, so it does not depend on where a history begins.
+	BarIndex Op = "bar_index"
 )
 
 // Columns are the columns of candles.

@@ -35,6 +35,7 @@ func (b *Builder) inherit(n *Node) {
 			b.fail("scan: it cannot use the previous value of another scan: use that scan's result with shift(1)")
 		}
 		n.Scan, n.Position = max(n.Scan, of.Scan), n.Position || of.Position
+		n.Numbered = n.Numbered || of.Numbered && !of.Condition
 	}
 	switch {
 	case n.Scan == 0:
