@@ -80,6 +80,7 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"", "", "length of a candle", "timeframe in minutes", "wording"},
 	{"", "", "another length or symbol", "another timeframe or symbol", "wording"},
 	{"", "", "is there again at the next call", "persists between calls", "wording"},
+	{"", "", "which is start at first.", "which is start at first; a tuple as start gives it several values.", "scan can have several values"},
 }
 
 const timeframes = `\"1m\", \"3m\", \"5m\", \"15m\", \"30m\", \"1h\", \"2h\", \"4h\", \"6h\", \"12h\", \"1d\" or \"1w\"`

@@ -156,7 +156,7 @@ func TestMistakesWithPositionAndScan(t *testing.T) {
 		"scan(max, close)":                       "missing argument for start",
 		"scan(max, 'a', start = 0)":              "scan: got string",
 		"scan(lambda p: p > 1, start = 0)":       "start a condition with True or False",
-		"scan(lambda p: (p, p), start = 0)":      "the result of its function: got tuple",
+		"scan(lambda p: (p, p), start = 0)":      "returns 2 values, but start has 1",
 		"scan(lambda p: ta.sma(p), start = 0)":   "cannot take the previous value",
 		"scan(lambda p: 1 if p else 0, start=0)": "where(condition, a, b)",
 		"fill(close, False)":                     "fill: got bool",

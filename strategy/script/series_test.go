@@ -64,6 +64,10 @@ def decide(m):
         return buy(spend = m.budget)`},
 		"longer candles": {"long = candles(5, 30)\nentry = ta.ema(long.close, 5) > ta.sma(long.close, 9) and close < open and hour != 3\n" +
 			"exit = ta.rsi(long.close, 3) < 40 or bars_since(close < open) > 2\n", market},
+		"several values": {`up, line = scan(lambda up, line, x: (x > line, where(up, max(line, x * 0.998), x * 1.001)),
+  close, start = (False, close))
+entry, exit = up and ta.correl(close, bar_index, 9) > 0, not up or bar_index % 7 == 0
+`, market},
 		"own exits": {"entry = ta.rsi(close) < 45\nexit = ta.rsi(close) > 70\nstop = close * 0.996\ntarget = close * 1.01\ntrail = ta.min(low, 9) * 0.998\nsize = 0.5\n", `
 def decide(m):
     if m.held:

@@ -198,11 +198,16 @@ func (w *windowCheck) accumulates(function syntax.Expr) bool {
 			params, body = def.Params, only.Result
 		}
 	}
-	if len(params) == 0 {
-		return false
+	steps := []syntax.Expr{body}
+	if several, ok := withoutParentheses(body).(*syntax.TupleExpr); ok {
+		steps = several.List
 	}
-	previous, ok := params[0].(*syntax.Ident)
-	return ok && keeps(body, previous.Name)
+	for at, param := range params[:min(len(params), len(steps))] {
+		if previous, ok := param.(*syntax.Ident); ok && keeps(steps[at], previous.Name) {
+			return true
+		}
+	}
+	return false
 }
 
 // keeps reports whether an expression carries a variable on in full, whatever its conditions are.

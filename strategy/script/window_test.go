@@ -121,6 +121,8 @@ func TestValuesThatDependOnTheWindowGetAWarning(t *testing.T) {
 		"def f(p): return p + 1\nscan(f, start = 0)":                  "never resets",
 		"scan(lambda p, x: where(x > 1, p + 1, 0), close, start = 0)": "",
 		"scan(lambda p, x: p + (x - p) / 9, close, start = 0)":        "",
+		"scan(lambda a, b, x: (x, b + a), close, start = (0, 0))":     "never resets",
+		"scan(lambda a, b, x: (x + b, a), close, start = (0, 0))":     "",
 		"scan(max, position.profit, start = 0)":                       "",
 	} {
 		got := script.Warnings(strategy.Script{Source: top + source})

@@ -33,27 +33,19 @@ type source struct {
 }
 
 type state struct {
-	source   *source   // for whose candles it has values
-	earlier  int       // number of values before those of a block that are needed
-	sources  uint32    // has a bit for each Series that it depends on
-	function *Function // of a call
-	known    bool
-	values   []float64 // for the latest candles of its source
-	space    []float64
-	steps    []float64                   // the values within its scan
-	shared   func() *strategy.PastColumn // in an optimization; it returns nil if there is no room
+	source  *source // for whose candles it has values
+	earlier int     // number of values before those of a block that are needed
+	sources uint32  // has a bit for each Series that it depends on
+	results int
+	known   bool
+	values  []float64 // for the latest candles of its source
+	space   []float64
+	steps   []float64                   // the values within its scan
+	shared  func() *strategy.PastColumn // in an optimization; it returns nil if there is no room
 
 	signaled      bool // signals are known
 	signals       strategy.Signals
 	sharedSignals strategy.PastSignals // in an optimization, or nil
-}
-
-// results returns the number of results of a node.
-func (s *state) results() int {
-	if s.function == nil {
-		return 1
-	}
-	return s.function.Results
 }
 
 // whole is state.earlier of a node that is needed for the whole window.
@@ -82,8 +74,8 @@ func NewEvaluator(g *Graph) *Evaluator {
 		if n.Position {
 			e.dependent = append(e.dependent, Ref(at))
 		}
-		if n.Op == call || n.Op == scan {
-			earlier, s.function = whole, Functions()[n.Function]
+		if s.results = n.results(); n.Op == call || n.Op == scan {
+			earlier = whole
 		}
 		for _, arg := range n.args() {
 			e.nodes[arg].earlier = max(e.nodes[arg].earlier, earlier)
@@ -158,7 +150,7 @@ func (e *Evaluator) share(series int, past *strategy.PastSeries) {
 			text = append(text, sums[arg][:]...)
 		}
 		if sums[at] = sha256.Sum256(text); n.Scan == 0 && !n.Position && s.sources == 1<<series {
-			size := s.results() * min(strategy.BlockLength+s.earlier, strategy.MaxCandles)
+			size := s.results * min(strategy.BlockLength+s.earlier, strategy.MaxCandles)
 			column := past.PopularColumn
 			if n.Op == call || n.Op == scan {
 				column = past.Column
@@ -240,7 +232,7 @@ func (e *Evaluator) compute(node Ref) {
 		each := e.length(n.Args[0])
 		s.values = e.nodes[n.Args[0]].values[int(n.Numbers[0])*each:][:each]
 	default:
-		if all := length * s.results(); c.past != nil && s.shared != nil && s.shared() != nil {
+		if all := length * s.results; c.past != nil && s.shared != nil && s.shared() != nil {
 			s.values = c.past.Shared(s.shared(), c.Time, all, func(to []float64) { e.fill(to, n, c) })
 		} else {
 			e.fill(s.own(all), n, c)
@@ -262,7 +254,7 @@ func (e *Evaluator) fill(to []float64, n *Node, c *source) {
 	case call:
 		e.call(to, n, Functions()[n.Function])
 	case scan:
-		rightAlign(to, e.scan(n, len(c.Close)))
+		e.scan(to, n, len(c.Close))
 	case Hour:
 		for i := range to {
 			to[i] = float64((first + exchange.Micros(i)*c.length).Time().UTC().Hour())

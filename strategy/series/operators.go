@@ -53,10 +53,11 @@ const (
 const (
 	constant Op = "constant"
 	shift    Op = "shift"
-	align    Op = "align"  // the value of the argument's latest candle that has closed
-	call     Op = "call"   // all results of a function, one after the other
-	result   Op = "result" // one of these
-	scan     Op = "scan"   // its arguments are the step, the start and the previous value
+	align    Op = "align"    // the value of the argument's latest candle that has closed
+	call     Op = "call"     // all results of a function, one after the other
+	result   Op = "result"   // one of these, or of a scan's variables
+	scan     Op = "scan"     // the first variable, with the values of all, one after the other; its number counts them
+	variable Op = "variable" // its arguments are the step, the start, the previous value and the next variable
 	previous Op = "previous"
 )
 
