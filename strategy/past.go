@@ -138,7 +138,7 @@ func (s *PastSeries) PopularColumn(key any, size int) *PastColumn {
 	const minRequests, maxKeys = 8, 10_000
 	s.mu.Lock()
 	c, requests := s.columns[key], s.requests[key]+1
-	if len(s.requests) < maxKeys {
+	if requests > 1 || len(s.requests) < maxKeys {
 		s.requests[key] = requests
 	}
 	s.mu.Unlock()

@@ -40,3 +40,19 @@ func TestSignalsLeaveMostMemoryToIndicators(t *testing.T) {
 		t.Errorf("%d conditions, want 10 that stay available", kept)
 	}
 }
+
+// Each trial of a large script asks for thousands of columns that no other trial has.
+func TestColumnsBecomePopularAmongManyOthers(t *testing.T) {
+	one := func(int) strategy.Candles { return strategy.Candles{Close: []float64{1}, Time: exchange.Minute} }
+	s := strategy.NewPast(one, 1<<20).Series(1)
+	var common *strategy.PastColumn
+	for trial := range 8 {
+		common = s.PopularColumn("common", 1)
+		for node := range 4000 {
+			s.PopularColumn([2]int{trial, node}, 1)
+		}
+	}
+	if common == nil {
+		t.Error("the column that all trials have is not kept")
+	}
+}

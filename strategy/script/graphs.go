@@ -16,8 +16,12 @@ type graphs struct {
 	nodes  int                  // in all of them
 }
 
-// maxKeptNodes limits the graphs to about 10 MB.
-const maxKeptNodes = 1 << 15
+const (
+	// maxKeptNodes limits the graphs to about 10 MB.
+	maxKeptNodes = 1 << 15
+	// minKeptGraphs is the number that is kept whatever their size, for the trials that run at once. The largest take 1 MB each.
+	minKeptGraphs = 64
+)
 
 // find returns the response for the parameters, or nil. It must not be changed.
 func (g *graphs) find(params map[string]float64) *response {
@@ -31,7 +35,7 @@ func (g *graphs) find(params map[string]float64) *response {
 func (g *graphs) add(params map[string]float64, r *response) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.loaded == nil || g.nodes >= maxKeptNodes {
+	if g.loaded == nil || g.nodes >= maxKeptNodes && len(g.loaded) >= minKeptGraphs {
 		g.loaded, g.nodes = make(map[string]*response), 0
 	}
 	g.loaded[paramsKey(params)] = r

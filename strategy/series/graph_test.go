@@ -51,8 +51,8 @@ func TestBuilderRefusesWhatItCannotCompute(t *testing.T) {
 		"only for decide":           func(b *series.Builder, x series.Ref) { call(b, "maxindex", x, 5) },
 		"want a multiple":           func(b *series.Builder, _ series.Ref) { b.Series[0].Minutes = 3; b.Column(1, series.Close) },
 		"a day has more than":       func(b *series.Builder, x series.Ref) { b.Day(x) },
-		"too many series":           repeat(500, func(b *series.Builder, _ series.Ref, i int) { b.Number(float64(i)) }),
-		"too many indicators":       repeat(51, func(b *series.Builder, x series.Ref, i int) { call(b, "sma", x, 2+i) }),
+		"too many series":           repeat(5000, func(b *series.Builder, _ series.Ref, i int) { b.Number(float64(i)) }),
+		"too many indicators":       repeat(501, func(b *series.Builder, x series.Ref, i int) { call(b, "sma", x, 2+i) }),
 		"a chart can have 10 plots": repeat(11, func(b *series.Builder, x series.Ref, i int) { b.Plot(fmt.Sprint(i), x) }),
 		"another plot has the name": repeat(2, func(b *series.Builder, x series.Ref, _ int) { b.Plot("x", x) }),
 	} {
@@ -68,7 +68,7 @@ func TestEqualNodesAreOne(t *testing.T) {
 	b := newBuilder(1)
 	average := func(period int) series.Ref { return call(b, "sma", b.Column(0, series.Close), period) }
 	first := average(5)
-	for range 100 { // more than the limit of indicators
+	for range 1000 { // more than the limit of indicators
 		if again := average(5); again != first || b.Err() != nil {
 			t.Fatalf("node %d, %v; want %d", again, b.Err(), first)
 		}

@@ -77,3 +77,15 @@ func TestFilesCanHaveEveryTimeframeOfScripts(t *testing.T) {
 		t.Errorf("the import of 30m candles: %+v", r)
 	}
 }
+
+// All conditions begin to hold at 100, and the last price is 110.
+func TestScriptsOfTheSizeOfPublicStrategiesRun(t *testing.T) {
+	file := flatCandles(t, "AAAUSDT", 60, 0, 130, func(i int) int { return 80 + 20*min(i/110, 1) + 10*(i/120) })
+	for _, conditions := range []string{"close > ta.sma(close, n) for n in range(2, 72)", "close > 90 + n / 100 for n in range(300)"} {
+		script := tempFile(t, "large.star", "timeframe, warmup, entry, exit = '1h', 100, True, False\nfor c in ["+conditions+"]:\n  entry = entry and c")
+		r := programtest.Run(t.Context(), "backtest", "AAAUSDT", "--strategy", script, "--file", file, "--budget", "1000", "--commission", "0", "--json")
+		if r.Code != program.ExitOK || !strings.Contains(r.Stdout, `"profit": "100"`) {
+			t.Errorf("%s: want a profit of 100: %+v", conditions, r)
+		}
+	}
+}
