@@ -81,6 +81,8 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"", "", "another length or symbol", "another timeframe or symbol", "wording"},
 	{"", "", "is there again at the next call", "persists between calls", "wording"},
 	{"", "", "which is start at first.", "which is start at first; a tuple as start gives it several values.", "scan can have several values"},
+	{"", "", `\"2h\", \"4h\", \"6h\",`, `\"2h\", \"3h\", \"4h\", \"6h\", \"8h\",`, "there are more timeframes"},
+	{"", "", "2h, 4h, 6h,", "2h, 3h, 4h, 6h, 8h,", "the same"},
 }
 
 const timeframes = `\"1m\", \"3m\", \"5m\", \"15m\", \"30m\", \"1h\", \"2h\", \"4h\", \"6h\", \"12h\", \"1d\" or \"1w\"`

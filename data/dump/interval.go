@@ -83,7 +83,7 @@ func (n Name) CheckStorable() error {
 }
 
 // commonLengths are the lengths of candles in minutes that exchanges have below a day.
-var commonLengths = []exchange.Micros{1, 3, 5, 10, 15, 30, 60, 120, 240, 360, 480, 720}
+var commonLengths = []exchange.Micros{1, 3, 5, 10, 15, 30, 60, 120, 180, 240, 360, 480, 720}
 
 func isCommon(length exchange.Micros) bool {
 	return length == exchange.Second ||

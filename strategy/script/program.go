@@ -212,7 +212,7 @@ func (i *instance) interruptAfter(ctx context.Context) (stop func() bool) {
 }
 
 // timeframeNames lists strategy.Timeframes.
-const timeframeNames = `"1m", "3m", "5m", "15m", "30m", "1h", "2h", "4h", "6h", "12h", "1d" or "1w"`
+const timeframeNames = `"1m", "3m", "5m", "15m", "30m", "1h", "2h", "3h", "4h", "6h", "8h", "12h", "1d" or "1w"`
 
 // minutes returns the length of a candle.
 func minutes(v starlark.Value) (int, error) {

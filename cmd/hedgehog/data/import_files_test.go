@@ -77,7 +77,7 @@ func TestImportFlagsDecideWhatAFileLeavesOpen(t *testing.T) {
 		t.Errorf("stored\n%s", got)
 	}
 	for flag, want := range map[string]string{
-		"--interval=3h": "want 1m, 3m", "--columns=time,opne": `there is no column "opne"`, "--columns=time,open,high,low,volume": "candles also need close",
+		"--interval=7h": "want 1m, 3m", "--columns=time,opne": `there is no column "opne"`, "--columns=time,open,high,low,volume": "candles also need close",
 		"--dates=us": "want day-first or month-first", "--decimal=dot": "want point or comma", "--symbol=a b": "want a symbol",
 	} {
 		if r := programtest.Run(t.Context(), "data", "import", "--data-dir", dir, file, flag); r.Code != program.ExitUsage || !strings.Contains(r.Stderr, want) {
