@@ -33,7 +33,7 @@ type problemRun struct {
 func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	const token = "1:token"
 	r := &problemRun{backups: filepath.Join(t.TempDir(), "backups"), telegram: telegramtest.New(token)}
-	symbols := []string{"XRPUSDT"}
+	symbols := append([]string{"XRPUSDT"}, p.others...)
 	if p.perpetuals {
 		symbols = append(symbols, "XRPUSDT.P")
 	}
@@ -42,17 +42,23 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 		market.url = servePerpetuals(t, market.engine)
 	}
 	r.price.Store("0.5")
+	trade := func(at time.Time) {
+		id := nextTradeID(market)
+		for _, symbol := range symbols {
+			_ = market.engine.Trade(exchange.TradeEvent{ // fails while the symbol is halted
+				Symbol: symbol, ID: id, Price: exchange.MustParseUnits(r.price.Load().(string)), Quantity: 1000e8,
+				TradeTime: exchange.MicrosOf(at),
+			})
+		}
+	}
+	for ago := p.history; ago > 0; ago -= time.Minute {
+		trade(time.Now().Add(-ago))
+	}
 	var trading sync.WaitGroup
 	t.Cleanup(trading.Wait)
 	trading.Go(func() {
 		for exchange.Sleep(t.Context(), time.Second) == nil {
-			id := nextTradeID(market)
-			for _, symbol := range symbols {
-				_ = market.engine.Trade(exchange.TradeEvent{ // fails while the symbol is halted
-					Symbol: symbol, ID: id, Price: exchange.MustParseUnits(r.price.Load().(string)), Quantity: 1000e8,
-					TradeTime: exchange.MicrosOf(time.Now()),
-				})
-			}
+			trade(time.Now())
 		}
 	})
 	r.faultyCluster = &faultyCluster{faults: make(map[string]*nodeFaults), testCluster: startClusterWith(t, market, func(c *node.Config) {

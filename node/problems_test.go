@@ -30,6 +30,8 @@ type problemCase struct {
 	within    time.Duration // after the cause; a minute by default
 	never     string        // the beginning of a false alert
 	nodes     int           // 1 by default
+	others    []string      // further symbols of the exchange, at the price of XRPUSDT
+	history   time.Duration // since the symbols' first trades; 0: they begin with the run
 	configure func(*problemRun, *node.Config)
 	// perpetuals selects paper trading at OKX, which also lists XRP-USDT.P.
 	perpetuals bool

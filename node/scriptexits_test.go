@@ -87,3 +87,31 @@ func TestPositionSeriesAndScanExitOnTimeAfterAFailover(t *testing.T) {
 		}
 	})
 }
+
+// One candle of three minutes closes high, just before the failover. The next one is the first below it, and the candle's number
+// delays the sale by a minute. A scan that counted in minutes would have 2 by then.
+func TestScanOfTwoSymbolsExitsOnTimeAfterAFailover(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{nodes: 3, others: []string{"LTCUSDT"}, history: 10 * time.Minute})
+		steps{
+			userSends("POST /cluster/assign", `{"symbols":["XRPUSDT"],"node":"n2"}`),
+			userRunsScript(`timeframe = "1m"
+total = candles("3m", 2).close + candles("3m", 2, symbol = "LTCUSDT").close
+peak, below = scan(lambda peak, below, x: (max(peak, x), where(x < peak, below + 1, 0)), total, start = (0, 0))
+entry = close < 0.51
+exit = peak == 1.4 and below == 1 and bar_index % 3 == 0`),
+		}.run(r)
+		r.awaitWhy("XRPUSDT", "own is holding")
+		peak := time.Now().Add(5 * time.Second).Truncate(3 * time.Minute).Add(3 * time.Minute)
+		priceMoves("0.7")(r)
+		time.Sleep(time.Until(peak) + 10*time.Second)
+		priceMoves("0.6")(r)
+		r.faults["n2"].stalled.Store(true)
+		time.Sleep(4 * time.Minute)
+		fills := r.exchange.engine.Fills("hedgehog", "XRPUSDT", sim.FillQuery{})
+		r.faults["n2"].stalled.Store(false)
+		if len(fills) != 2 || fills[1].Time.Time().Sub(peak) < 4*time.Minute {
+			t.Errorf("fills %+v, want a purchase, and a sale four minutes after %s", fills, peak)
+		}
+	})
+}

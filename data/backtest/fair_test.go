@@ -165,8 +165,9 @@ func fairCases(t *testing.T) (all []fairCase) {
 	thin := newFairCase(t, localScript(t, "thin", "timeframe = \"15m\"\nwarmup = 2\n"+alwaysBuy)) // its stop sells only a part
 	thin.length, thin.start, thin.PartialFills, thin.Settings.Budget = 50, walkStart/4, true, d("3000")
 	thin.Settings.Exits = strategy.Exits{StopLoss: d("0.001"), MaxAge: strategy.Duration(15 * time.Minute)}
-	all = append(all, thin)
-	return all
+	filtered := newFairCase(t, localScript(t, "filter", "timeframe = \"15m\"\nwarmup = 3\n"+trendFilter))
+	filtered.length = 50
+	return append(all, thin, filtered)
 }
 
 // thinCases returns cases with partial fills whose orders are larger than the market allows.
@@ -216,6 +217,11 @@ func perpetualCases(t *testing.T, spot []fairCase) (all []fairCase) {
 	}
 	return all
 }
+
+// trendFilter would earn if a scan's variables or the candles' numbers were a candle ahead.
+const trendFilter = `level, slope = scan(lambda a, b, x: ((a + b + x) / 2, (x - a) / 2), close, start = (close, 0))
+entry = slope > 0 and ta.correl(close, bar_index, 2) > 0
+exit = not entry`
 
 // breakEven sells a part at a profit, and then raises its stop.
 const breakEven = `def decide(m):
