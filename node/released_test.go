@@ -83,6 +83,8 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"", "", "which is start at first.", "which is start at first; a tuple as start gives it several values.", "scan can have several values"},
 	{"", "", `\"2h\", \"4h\", \"6h\",`, `\"2h\", \"3h\", \"4h\", \"6h\", \"8h\",`, "there are more timeframes"},
 	{"", "", "2h, 4h, 6h,", "2h, 3h, 4h, 6h, 8h,", "the same"},
+	{"", "", "leg=0, stop=None, target=None)", "leg=0, stop=None, target=None, name=None)", "a new argument"},
+	{"", "", "leg=0, stop=None)", "leg=0, stop=None, name=None)", "a new argument"},
 }
 
 const timeframes = `\"1m\", \"3m\", \"5m\", \"15m\", \"30m\", \"1h\", \"2h\", \"4h\", \"6h\", \"12h\", \"1d\" or \"1w\"`

@@ -148,6 +148,8 @@ func fairCases(t *testing.T) (all []fairCase) {
 		{"limit", "entry = close > 0\nexit = close < low.shift(1)\nentry_price = close * 0.9995"},
 		{"trail", "entry = close > open\nexit = False\ntrail = low * 0.9998"},
 		{"position", "entry = close > 0\nexit = position.profit > 0.0005 or position.age >= 3 or low < position.entry * 0.999\nentry_price = close * 0.9998"},
+		{"extremes", "entry = {'up': close > open, 'down': close < open}\nexit = {'back': position.entered('up') and close < position.high, " +
+			"'rebound': position.entered('down') and close > position.low}\nentry_price = close * 0.9998"},
 		{"again", "def decide(m):\n    if m.close[-1] < m.low[-2]:\n        return sell()\n    if not m.held:\n        return buy(spend = m.budget)"},
 	} {
 		c := newFairCase(t, localScript(t, s[0], "timeframe = \"15m\"\nwarmup = 2\n"+s[1]))
@@ -207,6 +209,7 @@ func perpetualCases(t *testing.T, spot []fairCase) (all []fairCase) {
 		{"market", "short", "sell_short(entry = close > 0, exit = close > high.shift(1))"},
 		{"trail", "short", "sell_short(entry = close < open, exit = False, trail = high * 1.0002)"},
 		{"position", "short", "sell_short(entry = close > 0, exit = position.profit > 0.0005 or position.age >= 3 or high > position.entry * 1.001)"},
+		{"extremes", "short", "sell_short(entry = {'any': close > 0}, exit = {'back': close < position.high}, trail = position.low * 1.001)"},
 	}
 	random := rand.New(rand.NewPCG(*walkSeed, 3))
 	for i := range *walkMixes / 2 {

@@ -9,6 +9,22 @@ import (
 	"hedgehog/strategy"
 )
 
+func TestStoredNamesAreBoundedAndNeedV10(t *testing.T) {
+	for name, valid := range map[string]bool{"dip": true, "a\x1b[2J": false, strings.Repeat("x", strategy.MaxName+1): false} {
+		for _, p := range []*strategy.Position{{EntryName: name}, {ExitName: name}, {DueSales: []strategy.DueSale{{Name: name}}}} {
+			p.Symbol, p.Book = "XRPUSDT", "own"
+			state := strategy.BookState{Symbol: p.Symbol, Book: p.Book, Epoch: 1, Revision: 1, NextNumber: 1, Totals: strategy.Totals{Asset: "USDT"}}
+			c := replicated.Command{Step: &replicated.StepChange{Node: "n1", Step: strategy.Step{BookState: state, Positions: []*strategy.Position{p}}}}
+			if _, err := c.Encode(); (err == nil) != valid || c.Version() != strategy.V10 {
+				t.Errorf("%+v: %v, version %d", p, err, c.Version())
+			}
+			if c.Step.Step = c.Step.For(strategy.V07); !c.Version().Before(strategy.V10) {
+				t.Errorf("%+v: nodes of release 0.9 cannot store it", p)
+			}
+		}
+	}
+}
+
 func TestStoredDecisionsAreBoundedAndNeedV07(t *testing.T) {
 	for _, d := range []strategy.Decision{
 		{Action: strings.Repeat("ü", strategy.MaxTermText)},

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 )
@@ -71,6 +72,25 @@ func rowsSince(ctx context.Context, q sqlite.Querier, books []Statement, since f
 		return nil
 	}, selected+" AND end_time = 0 UNION ALL "+selected+" AND end_time >= ?2", books[0].Symbol, earliest)
 	return rows, err
+}
+
+// EachNamed visits the finished positions of a book that have an entry name or an exit name, and ended from a time until before another.
+func (db *DB) EachNamed(ctx context.Context, symbol, book string, from, to exchange.Micros, visit func(end exchange.Micros, entry, exit string, profit decimal.Decimal)) error {
+	err := db.file.Each(ctx, func(row sqlite.Scanner) error {
+		var end int64
+		var entry, exit string
+		var profit decimal.Decimal
+		err := row.Scan(&end, &entry, &exit, &profit)
+		if err == nil {
+			visit(exchange.Micros(end), entry, exit, profit)
+		}
+		return err
+	}, "SELECT end_time, ifnull(position ->> 'entry_name', ''), ifnull(position ->> 'exit_name', ''), profit"+fromEnded(symbol)+
+		` AND book = ?2 AND finished = 1 AND end_time >= ?3 AND end_time < ?4 AND instr(position, '_name":')`, symbol, book, int64(from), int64(to))
+	if err != nil {
+		return fmt.Errorf("read the named positions of book %s of %s: %w", book, symbol, err)
+	}
+	return nil
 }
 
 // FirstPurchases returns the stored position that was filled first, for each book of a symbol that has one.

@@ -354,11 +354,19 @@ func validPosition(p *strategy.Position) error {
 	if err := cmp.Or(p.EntryDecision.Validate(), p.ExitDecision.Validate()); err != nil {
 		return asInvalid(err)
 	}
+	if err := cmp.Or(validOrderName(p.EntryName), validOrderName(p.ExitName)); err != nil {
+		return err
+	}
+	if x := p.Extremes; x != nil {
+		if err := cmp.Or(validNumber("until_us", int64(x.Until), 1), validAmounts(amount{"high", x.High}, amount{"low", x.Low})); err != nil {
+			return err
+		}
+	}
 	for i, s := range p.DueSales {
 		if s.Leg < 0 || s.Leg > strategy.MaxLeg || i > strategy.MaxLeg {
 			return invalid("leg of a due sale", s.Leg, fmt.Sprint("0 to ", strategy.MaxLeg, ", each once"))
 		}
-		if err := validAmounts(amount{"quantity of a due sale", s.Quantity}); err != nil {
+		if err := cmp.Or(validAmounts(amount{"quantity of a due sale", s.Quantity}), validOrderName(s.Name)); err != nil {
 			return err
 		}
 	}
@@ -377,7 +385,18 @@ func validPosition(p *strategy.Position) error {
 			amount{"income", p.Income}, amount{"held", p.Held}, amount{"withdrawn", p.Withdrawn}, amount{"high", p.High}))
 }
 
+// validOrderName checks the name of an entry or an exit, which may be empty.
+func validOrderName(name string) error {
+	if name == "" || strategy.CheckName(name) == nil {
+		return nil
+	}
+	return asInvalid(strategy.CheckName(name))
+}
+
 func validOrder(o *strategy.Order) error {
+	if err := validOrderName(o.Name); err != nil {
+		return err
+	}
 	switch o.State {
 	case strategy.Pending, strategy.Unknown, strategy.Open, strategy.Closed, strategy.Void, strategy.Missing:
 	default:

@@ -100,6 +100,13 @@ func (b *builder) label(name string, node series.Ref, v starlark.Value, exit, sh
 	}
 	l := labeler{sourceMap: b.owner.program.sourceMap(), nodes: b.Nodes}
 	l.add(0, name, nil, node, v)
+	if conditions, ok := v.(*starlark.Dict); ok {
+		for key, condition := range conditions.Entries() {
+			text, _ := nameOf(key) // named has checked both
+			part, _ := b.operand(condition, true)
+			l.add(1, text, nil, part, condition)
+		}
+	}
 	if len(l.labels) > maxLabels {
 		l.labels = append(l.labels[:maxLabels], series.Label{Text: "… (more conditions)", Depth: 1})
 	}

@@ -17,9 +17,11 @@ type openPosition struct {
 
 var errPositionInDecide = errors.New("position is for scripts with entry and exit: in decide, use m.entry and m.opened")
 
-func (openPosition) String() string      { return "position" }
-func (openPosition) Type() string        { return "position" }
-func (openPosition) AttrNames() []string { return []string{"age", "entry", "profit"} }
+func (openPosition) String() string { return "position" }
+func (openPosition) Type() string   { return "position" }
+func (openPosition) AttrNames() []string {
+	return []string{"age", "entered", "entry", "high", "low", "profit"}
+}
 
 // Truth implements starlark.Value. It cannot return an error, so the script fails later.
 func (p openPosition) Truth() starlark.Bool {
@@ -33,7 +35,9 @@ func (p openPosition) Attr(name string) (starlark.Value, error) {
 	case p.builder.owner.program.decides:
 		return nil, errPositionInDecide
 	case !slices.Contains(p.AttrNames(), name):
-		return nil, starlark.NoSuchAttrError("position has no ." + name + ": want position.entry, position.profit or position.age")
+		return nil, starlark.NoSuchAttrError("position has no ." + name + ": want position.entry, position.profit, position.age, position.high, position.low or position.entered(name)")
+	case name == "entered":
+		return starlark.NewBuiltin("position.entered", p.builder.entered), nil
 	}
 	return p.builder.value(p.builder.Position(series.Op("position." + name)))
 }

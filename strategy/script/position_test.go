@@ -149,7 +149,7 @@ func TestStopAndTargetSeeTheOrderPriceAsEntry(t *testing.T) {
 func TestMistakesWithPositionAndScan(t *testing.T) {
 	for source, want := range map[string]string{
 		"entry = position.age > 1":               "apply while nothing is held",
-		"exit = position.size > 0":               "want position.entry, position.profit or position.age",
+		"exit = position.size > 0":               "want position.entry, position.profit, position.age",
 		"exit = position and close > 1":          "position is not a condition",
 		"a = position.age\ndef decide(m): pass":  "in decide, use m.entry",
 		"scan()":                                 "missing argument for function",

@@ -56,7 +56,7 @@ func (b *builder) readBesideShort(globals starlark.StringDict) error {
 	}
 	for _, r := range results { // a stop that is ignored would go unnoticed
 		if v := globals[r.name]; isSet(v) && r.name != "size" {
-			if node, err := b.operand(v, r.condition); err != nil || node != *r.node(&b.Short) {
+			if node, err := b.result(v, r.condition, r.exit, false); err != nil || node != *r.node(&b.Short) {
 				return fmt.Errorf("%s is for long positions, but the script has no entry: add one, or use only the arguments of sell_short", r.name)
 			}
 		}

@@ -62,7 +62,7 @@ func lacksCount(call *syntax.CallExpr) bool {
 }
 
 // laterFields are fields of m that take time to keep, so only scripts that name one have them.
-var laterFields = []string{"opened", "peak", "equity"}
+var laterFields = []string{"opened", "peak", "equity", "entry_name"}
 
 // namesLaterField reports whether a script names one of laterFields.
 func namesLaterField(tree *syntax.File) (found bool) {

@@ -163,6 +163,7 @@ type lot struct {
 	// These are set only for scripts that use laterFields.
 	Opened exchange.Micros // time of the first fill
 	Peak   float64         // highest price since then
+	Name   string          // of its entry
 
 	cost float64 // of all purchases, if the position has bought again after a sale; see lotsOf
 }
@@ -239,7 +240,7 @@ func (m *market) Attr(name string) (starlark.Value, error) {
 		default:
 			return starlark.Float(held), nil
 		}
-	case "opened", "peak", "equity":
+	case "opened", "peak", "equity", "entry_name":
 		return m.laterField(name), nil
 	default:
 		return m.series.Attr(name)
@@ -249,9 +250,13 @@ func (m *market) Attr(name string) (starlark.Value, error) {
 // laterField returns one of laterFields, or nil if m does not have it.
 func (m *market) laterField(name string) starlark.Value {
 	var held, peak float64
+	var entryName string // of the oldest lot
 	opened := exchange.Micros(math.MaxInt64)
 	for _, l := range m.lots {
 		if l.Held > 0 {
+			if l.Opened < opened {
+				entryName = l.Name
+			}
 			held, peak, opened = held+l.Held, max(peak, l.Peak), min(opened, l.Opened)
 		}
 	}
@@ -262,8 +267,10 @@ func (m *market) laterField(name string) starlark.Value {
 		held += m.funds.Remainder
 		m.readPrice = m.readPrice || held != 0
 		return starlark.Float(m.budget + m.funds.Cash + float64(held*m.price)) // rounded, so that no processor fuses the operations
-	case held == 0:
+	case held == 0, name == "entry_name" && entryName == "":
 		return starlark.None
+	case name == "entry_name":
+		return starlark.String(entryName)
 	case name == "peak":
 		return starlark.Float(peak)
 	default:
@@ -286,7 +293,8 @@ type order struct {
 	Lot, Leg               int
 	Price, Quantity, Spend float64
 	Stop, Target           float64
-	NamesLot               bool // the script has given Lot
+	Name                   string // of the entry or exit
+	NamesLot               bool   // the script has given Lot
 }
 
 // trades reports whether o is more than sell(stop = …), which only raises a stop.
@@ -301,16 +309,22 @@ type orderValue struct {
 func (o *orderValue) String() string { return strings.ToLower(string(o.Side)) + "(…)" }
 func (o *orderValue) Type() string   { return "order" }
 
-// newOrder implements buy(spend, quantity, price, lot, leg, stop, target) and sell(quantity, price, lot, leg, stop).
+// newOrder implements buy(spend, quantity, price, lot, leg, stop, target, name) and sell(quantity, price, lot, leg, stop, name).
 func newOrder(_ *starlark.Thread, b *starlark.Builtin, args starlark.Tuple, kwargs []starlark.Tuple) (starlark.Value, error) {
 	o := &orderValue{order: order{Side: exchange.Side(strings.ToUpper(b.Name()))}}
-	var spend, quantity, price, stop, target starlark.Value
-	pairs := []any{"quantity?", &quantity, "price?", &price, "lot?", &o.Lot, "leg?", &o.Leg, "stop?", &stop, "target?", &target}
+	var spend, quantity, price, stop, target, name starlark.Value
+	pairs := []any{"quantity?", &quantity, "price?", &price, "lot?", &o.Lot, "leg?", &o.Leg, "stop?", &stop, "target?", &target, "name?", &name}
 	if o.Side == exchange.Buy {
 		pairs = append([]any{"spend?", &spend}, pairs...)
 	}
 	if err := starlark.UnpackArgs(b.Name(), args, kwargs, pairs...); err != nil {
 		return nil, err
+	}
+	if isSet(name) {
+		var err error
+		if o.Name, err = nameOf(name); err != nil {
+			return nil, fmt.Errorf("%s: %w", b.Name(), err)
+		}
 	}
 	o.NamesLot = len(args) > argsBeforeLot(b.Name()) || slices.ContainsFunc(kwargs, func(pair starlark.Tuple) bool { return pair[0] == starlark.String("lot") })
 	for _, v := range []struct {

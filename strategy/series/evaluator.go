@@ -267,8 +267,8 @@ func (e *Evaluator) fill(to []float64, n *Node, c *source) {
 		for i := range to {
 			to[i] = float64(BarIndexAt(first, c.length) + i)
 		}
-	case PositionEntry, PositionProfit, PositionAge:
-		e.held.fill(to, n.Op, c)
+	case PositionEntry, PositionProfit, PositionAge, PositionHigh, PositionLow, positionEntered:
+		e.held.fill(to, n, c)
 	case previous: // outside of its scan
 		rightAlign(to, nil)
 	case shift:

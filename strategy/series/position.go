@@ -11,6 +11,10 @@ const (
 	PositionEntry  Op = "position.entry"  // the average entry price
 	PositionProfit Op = "position.profit" // close / entry - 1, negated for a short position
 	PositionAge    Op = "position.age"    // the number of candles that have closed since the first fill
+	PositionHigh   Op = "position.high"   // the highest price since the first fill
+	PositionLow    Op = "position.low"    // the lowest
+
+	positionEntered Op = "position.entered" // see Builder.Entered
 )
 
 // Position returns one of the position's series.
@@ -19,17 +23,22 @@ func (b *Builder) Position(op Op) Ref {
 	if op == PositionEntry {
 		n.Level = 1
 	}
+	if op == PositionHigh || op == PositionLow { // they are stored together, so each needs both columns
+		n.Level, n.Args[0], n.Args[1] = 1, b.Column(0, High), b.Column(0, Low)
+	}
 	return b.add(n)
 }
 
 // holding is all that series know about the position. The zero value is none.
 type holding struct {
-	entry float64
-	since exchange.Micros
-	short bool
+	entry  float64
+	since  exchange.Micros
+	short  bool
+	name   string // of the entry
+	stored extremes
 }
 
-// holdingOf returns all lots as one position.
+// holdingOf returns all lots as one position, which has the name and the stored extremes of the oldest.
 func holdingOf(positions []*strategy.Position) (h holding) {
 	total := 0.0
 	for _, p := range positions {
@@ -37,7 +46,7 @@ func holdingOf(positions []*strategy.Position) (h holding) {
 			continue
 		}
 		if total == 0 || p.Since < h.since {
-			h.since, h.short = p.Since, p.Short
+			h.since, h.short, h.name, h.stored = p.Since, p.Short, p.EntryName, extremesOf(p.Extremes)
 		}
 		held := p.Held.InexactFloat64()
 		total += held
@@ -77,14 +86,20 @@ func (e *Evaluator) hold(h holding) {
 }
 
 // fill computes one of the position's series for the latest candles of c.
-func (h holding) fill(to []float64, op Op, c *source) {
-	age, count := c.after(h.since), 0                  // at the last candle; number of defined values
-	if h != (holding{}) && h.since < c.Time+c.length { // a fill can overtake the trade that closes a candle
+func (h *holding) fill(to []float64, n *Node, c *source) {
+	age, count := c.after(h.since), 0                   // at the last candle; number of defined values
+	if *h != (holding{}) && h.since < c.Time+c.length { // a fill can overtake the trade that closes a candle
 		count = min(age+1, len(to))
 	}
 	rightAlign(to[:len(to)-count], nil)
 	to = to[len(to)-count:]
-	switch op {
+	switch n.Op {
+	case PositionHigh, PositionLow:
+		h.fillExtremes(to, n.Op, c)
+	case positionEntered:
+		for i := range to {
+			to[i] = float64(bit(h.name == n.Function))
+		}
 	case PositionEntry:
 		for i := range to {
 			to[i] = h.entry

@@ -137,13 +137,17 @@ func (x *executor) add(p *position, leg int, r *exchange.OrderRequest, replaced 
 	if replaced != nil {
 		cancels = replaced.ClientID
 	}
+	var name string // the rest of an order keeps it
+	if last := p.Last(id.Side, leg); last != nil {
+		name = last.Name
+	}
 	p.dropReplaced(id.Side, leg)
 	p.Orders = append(p.Orders, strategy.Order{
 		Order: exchange.Order{
 			Symbol: r.Symbol, ClientID: r.ClientID, ListID: exchange.NoList, Side: r.Side, Type: r.Type,
 			Price: r.Price, StopPrice: r.StopPrice, OriginalQuantity: r.Quantity, Time: x.now,
 		},
-		Terms: p.Terms, Leg: leg, Attempt: id.Attempt, State: strategy.Pending, Spend: spend, SendBy: x.now + x.sendTimeout, Cancels: cancels,
+		Terms: p.Terms, Leg: leg, Attempt: id.Attempt, State: strategy.Pending, Spend: spend, SendBy: x.now + x.sendTimeout, Cancels: cancels, Name: name,
 	})
 	x.planned = append(x.planned, r.ClientID)
 	x.ledger.save(p)
@@ -168,6 +172,7 @@ func (x *executor) force(p *position, f *exchange.Fill) *strategy.Order {
 		u.QuoteQuantity = shown.Price.Mul(f.Quantity)
 		x.OnClose(&u)
 	}
+	p.takeName(o)
 	x.ledger.apply(p, f)
 	x.ledger.save(p)
 	return o

@@ -54,6 +54,20 @@ func (l *ledger) saveHighs() {
 	}
 }
 
+// saveExtremes carries out strategy.Plan.Extremes.
+func (l *ledger) saveExtremes(x *strategy.Extremes) {
+	var oldest *position
+	for _, p := range l.positions.open {
+		if p.Held.Sign() > 0 && (oldest == nil || p.Since < oldest.Since) {
+			oldest = p
+		}
+	}
+	if oldest != nil {
+		oldest.Extremes = x
+		l.save(oldest)
+	}
+}
+
 // trailFrom records from when highs count for a position's trailing stop, unless that is known, and forgets it without such a stop.
 // It reports whether the position has changed.
 func (l *ledger) trailFrom(p *position, since exchange.Micros) bool {
@@ -176,7 +190,7 @@ func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *po
 	next.Renewed, next.FirstLeg, next.lastFill, next.maxSale = true, p.FirstLeg, p.lastFill, p.maxSale
 	next.RestoredStop = p.RestoredStop
 	next.TrailedSince, next.Trailing, next.DueSales = p.TrailedSince, p.Trailing, due
-	next.EntryDecision = p.EntryDecision
+	next.EntryDecision, next.EntryName, next.Extremes = p.EntryDecision, p.EntryName, p.Extremes
 	if !l.followTasks { // tasks never repeat a sale
 		next.SoldLegs = p.soldLegs()
 	}
@@ -226,6 +240,7 @@ func (l *ledger) applyFills(p *position, o *strategy.Order, fills []exchange.Fil
 			} else {
 				o.Fills = append(o.Fills, *f)
 			}
+			p.takeName(o)
 			l.apply(p, f)
 		}
 	}

@@ -160,6 +160,9 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	if err == nil {
 		err = pl.executor.add(p, t.Leg, &r, locking)
 	}
+	if err == nil {
+		p.Orders[len(p.Orders)-1].Name = t.Name
+	}
 	switch {
 	case err != nil:
 		pl.executor.fail(op, err)

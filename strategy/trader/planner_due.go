@@ -27,7 +27,7 @@ func (pl *planner) keepDue(p *position, targets []strategy.TargetOrder) []strate
 		planned++
 		at := slices.IndexFunc(p.DueSales, func(s strategy.DueSale) bool { return s.Leg == t.Leg })
 		if at < 0 {
-			p.DueSales = append(slices.Clip(p.DueSales), strategy.DueSale{Leg: t.Leg, Quantity: t.Quantity})
+			p.DueSales = append(slices.Clip(p.DueSales), strategy.DueSale{Leg: t.Leg, Quantity: t.Quantity, Name: t.Name})
 			pl.ledger.save(p)
 		} else if due := p.DueSales[at].Quantity; !due.Equal(t.Quantity) {
 			p.DueSales = slices.Clone(p.DueSales)
@@ -84,5 +84,5 @@ func dueTargets(p *position) (targets []strategy.TargetOrder) {
 }
 
 func dueTarget(p *position, s strategy.DueSale) strategy.TargetOrder {
-	return strategy.TargetOrder{Lot: p.Lot, Leg: s.Leg, Side: exchange.Sell, Short: p.Short, Quantity: s.Quantity}
+	return strategy.TargetOrder{Lot: p.Lot, Leg: s.Leg, Side: exchange.Sell, Short: p.Short, Quantity: s.Quantity, Name: s.Name}
 }
