@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -61,6 +62,38 @@ func TestTableOfAPortfolioContinuesAfterARestore(t *testing.T) {
 		r.wantExitOrders("120")
 		time.Sleep(90 * time.Second)
 		r.wantExitOrders("110")
+	})
+}
+
+// The exit needs the name and the high from the previous owner's time.
+func TestNamesAndExtremesSurviveAFailover(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{nodes: 3})
+		steps{
+			userSends("POST /cluster/assign", `{"symbols":["XRPUSDT"],"node":"n2"}`),
+			userRunsScript("timeframe = '1m'\nentry = {'never': close > 9, 'dip': close < 0.51}\n" +
+				"exit = {'late': position.age > 99, 'fall': position.entered('dip') and position.age >= 5 and position.high == 0.7 and position.low == 0.5}"),
+		}.run(r)
+		r.awaitWhy("XRPUSDT", `own is holding.*entry at [^\n]*buy at the market price \(dip\)\n +entry\ttrue\tany of:\n +never\tfalse`)
+		for _, price := range []string{"0.7", "0.6"} {
+			priceMoves(price)(r)
+			time.Sleep(70 * time.Second)
+		}
+		r.faults["n2"].stalled.Store(true)
+		time.Sleep(3 * time.Minute)
+		fills := r.exchange.engine.Fills("hedgehog", "XRPUSDT", sim.FillQuery{})
+		r.faults["n2"].stalled.Store(false)
+		if len(fills) != 2 || fills[1].Time/exchange.Minute != fills[0].Time/exchange.Minute+5 {
+			t.Fatalf("fills %+v, want a purchase, and a sale five candles later", fills)
+		}
+		report, err := r.nodes["n1"].ProfitReport(t.Context(), api.ReportQuery{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		total := report.Whole.Totals[0]
+		if got, want := fmt.Sprint(total.ProfitByName), fmt.Sprintf("{[{dip 1 1 %s}] [{fall 1 1 %[1]s}]}", total.Realized); got != want {
+			t.Errorf("profit by name %s, want %s", got, want)
+		}
 	})
 }
 

@@ -17,6 +17,7 @@ type cycles struct {
 	earned, lost  decimal.Decimal // by the cycles with a profit and by the others
 	exits         []Exit          // sorted by reason
 	months        []Month         // sorted
+	names         strategy.ProfitByName
 
 	// The latest result of monthOf.
 	monthStart, monthEnd exchange.Micros
@@ -42,6 +43,7 @@ func (c *cycles) count(changed []*strategy.Position) {
 		}
 		c.addExit(Exit{Reason: cmp.Or(p.Exit, ByStrategy), Cycles: 1, Profit: profit})
 		c.addMonth(Month{Month: c.monthOf(p.End), Cycles: 1, Profit: profit})
+		c.names.Count(p.EntryName, p.ExitName, profit)
 		c.list(p)
 	}
 }
@@ -102,6 +104,7 @@ func (c *cycles) add(other *cycles) {
 	c.finished += other.finished
 	c.won += other.won
 	c.earned, c.lost = c.earned.Add(other.earned), c.lost.Add(other.lost)
+	c.names = c.names.Plus(other.names)
 	for _, e := range other.exits {
 		c.addExit(e)
 	}
@@ -115,6 +118,7 @@ func (c *cycles) performance() Performance {
 	p := Performance{
 		Cycles: c.finished, Won: c.won, Realized: c.earned.Sub(c.lost),
 		Exits: append([]Exit{}, c.exits...), Months: append([]Month{}, c.months...), // never null in JSON
+		ProfitByName: c.names.Plus(strategy.ProfitByName{}),
 	}
 	if c.finished > 0 {
 		n := decimal.NewFromInt(int64(c.finished))

@@ -55,7 +55,7 @@ func entryOf(p *strategy.Position, o *strategy.Order) trade {
 	if p.Perpetual() {
 		t.what += fmt.Sprintf(" with leverage %d×", p.Leverage)
 	}
-	if t.reason = reasonOf(p, p.EntryDecision); p.Since < o.Time { // the decision is that of the first entry
+	if t.reason = reasonOf(p, p.EntryDecision, p.EntryName); p.Since < o.Time { // the decision is that of the first entry
 		t.reason = "it adds to the position"
 	}
 	return t
@@ -65,7 +65,7 @@ func entryOf(p *strategy.Position, o *strategy.Order) trade {
 func exitOf(p *strategy.Position) trade {
 	t := trade{
 		id: tradeID(p.Symbol, p.Book, p.Number, int64(p.End)), time: p.End, kind: kindExit, liquidated: p.Exit == strategy.ExitLiquidation,
-		symbol: p.Symbol, book: p.Book, number: p.Number, cost: p.Cost, profit: p.Profit(), reason: reasonOf(p, p.ExitDecision),
+		symbol: p.Symbol, book: p.Book, number: p.Number, cost: p.Cost, profit: p.Profit(), reason: reasonOf(p, p.ExitDecision, p.ExitName),
 	}
 	if p.Exit == strategy.ExitStopLoss || p.Exit == strategy.ExitTrailingStop || t.liquidated {
 		t.kind = kindStopLoss
@@ -89,9 +89,11 @@ func verbs(p *strategy.Position) (opened, closed string) {
 	return "bought", "sold"
 }
 
-// reasonOf returns the conditions that were true in a decision, or else its action. d may be nil.
-func reasonOf(p *strategy.Position, d *strategy.Decision) string {
+// reasonOf returns the name of an entry or exit, or the conditions that were true in its decision, or else the action. d may be nil.
+func reasonOf(p *strategy.Position, d *strategy.Decision, name string) string {
 	switch {
+	case name != "":
+		return inert(name)
 	case p.Book == manual.Name && (d == nil || p.Exit == ""):
 		return "a manual order"
 	case d == nil:

@@ -114,6 +114,19 @@ func TestTradesHavePriceProfitAndReason(t *testing.T) {
 	})
 }
 
+func TestTradesHaveTheirNamesAsText(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		defer w.leadFor(kindEntry, kindExit)()
+		p := closed(3, "0.45", "")
+		p.EntryName, p.ExitName = "dip", "/halt @all"
+		w.store(p)
+		time.Sleep(watchEvery)
+		w.check(head + "ENTRY XRPUSDT/grid/3: bought 40 at 0.5. Reason: dip\n" +
+			"EXIT XRPUSDT/grid/3: sold 40 at 0.45, bought at 0.5, profit -2 USDT (-10 %). Reason: / halt @ all")
+	})
+}
+
 func TestUsersTextStaysText(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

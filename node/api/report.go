@@ -69,6 +69,7 @@ type PeriodProfit struct {
 	// The book's current budget times price_change. Without a budget of its own, the profit of keeping the coins that it held
 	// at the start, or first bought. Null if a price is not known.
 	BuyAndHold *decimal.Decimal `json:"buy_and_hold"`
+	strategy.ProfitByName
 }
 
 // ProfitReport returns the profit of a period.

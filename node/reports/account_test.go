@@ -149,6 +149,7 @@ func (b *testBook) choose(random *rand.Rand, leg int) {
 	default:
 		o.Side, o.Quantity = exchange.Sell, decimal.Zero
 	}
+	o.Name = []string{"", "a", "b"}[len(b.fills)%3]
 	b.plan.Orders = []strategy.TargetOrder{o}
 }
 

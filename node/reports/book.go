@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -11,12 +12,14 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
 )
 
 // book is a book in a report.
 type book struct {
 	api.Profit // as of now
 	running    bool
+	builtIn    bool            // its strategy gives no names
 	start      exchange.Micros // of the first purchase
 	startPrice decimal.Decimal
 	startCoins decimal.Decimal
@@ -28,6 +31,7 @@ type book struct {
 type span struct {
 	period   int
 	from, to mark
+	names    strategy.ProfitByName
 }
 
 // mark is the state of a book just before a time.
@@ -42,6 +46,8 @@ func newBook(current api.Profit, settings *strategy.Settings, first *strategy.Po
 		Profit: current, running: settings.Status == strategy.On,
 		start: first.Since, startPrice: first.AveragePrice(), startCoins: first.Bought,
 	}
+	_, err := builtin.Find(cmp.Or(settings.Strategy, current.Book))
+	b.builtIn = err == nil
 	earliest := exchange.Micros(math.MaxInt64)
 	for i := range first.Orders {
 		o := &first.Orders[i]
@@ -80,9 +86,25 @@ func (b *book) split(s *replicated.Statement, bookings []strategy.Booking, bound
 		started := b.start < bounds[to] || bounds[to] == now
 		tradesLater := b.start >= bounds[from] || len(bookings) > 0 && bookings[len(bookings)-1].Time >= bounds[from]
 		if started && (b.running || tradesLater || !marks[from].Held.IsZero()) {
-			b.spans = append(b.spans, &span{period, marks[from], marks[to]})
+			b.spans = append(b.spans, &span{period: period, from: marks[from], to: marks[to]})
 		}
 	}
+}
+
+// countNames adds the closed positions with names to the spans. Only the books of scripts are searched, since that reads
+// every position of the period.
+func (b *book) countNames(ctx context.Context, db *replicated.DB) error {
+	if b.builtIn || len(b.spans) == 0 {
+		return nil
+	}
+	whole := b.spans[len(b.spans)-1]
+	return db.EachNamed(ctx, b.Symbol, b.Book, whole.from.time, whole.to.time, func(end exchange.Micros, entry, exit string, profit decimal.Decimal) {
+		for _, s := range b.spans {
+			if s.from.time <= end && end < s.to.time {
+				s.names.Count(entry, exit, profit)
+			}
+		}
+	})
 }
 
 // findPrices completes the prices of the spans.
@@ -108,6 +130,7 @@ func (b *book) row(s *span) api.PeriodProfit {
 	row := api.PeriodProfit{
 		Symbol: b.Symbol, Book: b.Book, QuoteAsset: b.QuoteAsset,
 		Realized: change.Realized, FeesPaid: change.Commission, Fees: change.Fees, Funding: change.Funding, Closed: change.Closed, Won: change.Won,
+		ProfitByName: s.names,
 	}
 	if from.hasValue() && to.hasValue() {
 		row.Profit = new(to.Profit(to.price).Sub(from.Profit(from.price)))

@@ -42,6 +42,9 @@ func Profit(ctx context.Context, db *replicated.DB, prices *Prices, current []ap
 		if err := b.findPrices(ctx, prices, now, deadline); err != nil {
 			return api.ProfitReport{}, err
 		}
+		if err := b.countNames(ctx, db); err != nil {
+			return api.ProfitReport{}, err
+		}
 		for _, s := range b.spans {
 			row := b.row(s)
 			periods[s.period].Books = append(periods[s.period].Books, row)
@@ -152,6 +155,7 @@ func summarize(p *api.ReportPeriod, assets map[string]*risk.Asset) {
 		t.Profit, t.BuyAndHold = addKnown(t.Profit, row.Profit), addKnown(t.BuyAndHold, row.BuyAndHold)
 		t.Realized, t.FeesPaid, t.Fees = t.Realized.Add(row.Realized), t.FeesPaid.Add(row.FeesPaid), api.AddFees(t.Fees, row.Fees)
 		t.Closed, t.Won, t.Funding = t.Closed+row.Closed, t.Won+row.Won, t.Funding.Add(row.Funding)
+		t.ProfitByName = t.Plus(row.ProfitByName)
 	}
 	p.Totals = []api.PeriodProfit{}
 	for _, asset := range slices.Sorted(maps.Keys(totals)) {

@@ -64,6 +64,33 @@ func sumOf(periods ...api.ReportPeriod) string {
 	return fmt.Sprint(sums)
 }
 
+func TestProfitByNameIsThatOfThePositionsClosedInThePeriod(t *testing.T) {
+	a := newAccount(t, 2, strategy.RealMoney)
+	r := a.report(api.ReportQuery{By: "week"})
+	for _, period := range append(r.Periods, r.Whole) {
+		got, want := make(map[string]decimal.Decimal), make(map[string]decimal.Decimal)
+		for _, b := range a.books {
+			for _, p := range b.positions {
+				for kind, name := range map[string]string{" entry ": p.EntryName, " exit ": p.ExitName} {
+					if key := b.symbol.QuoteAsset + kind + name; name != "" && p.Finished() && period.FromUS <= p.End && p.End < period.ToUS {
+						want[key] = want[key].Add(p.Income).Sub(p.Cost)
+					}
+				}
+			}
+		}
+		for _, total := range period.Totals {
+			for kind, names := range map[string][]strategy.NameProfit{" entry ": total.ByEntryName, " exit ": total.ByExitName} {
+				for _, n := range names {
+					got[total.QuoteAsset+kind+n.Name] = n.Profit
+				}
+			}
+		}
+		if fmt.Sprint(got) != fmt.Sprint(want) || len(r.Whole.Totals[1].ByEntryName) != 2 {
+			t.Errorf("from %v: %v, want %v", period.FromUS.Time(), got, want)
+		}
+	}
+}
+
 func TestAdjacentPeriodsAddUp(t *testing.T) {
 	for seed := range uint64(6) {
 		a, random := newAccount(t, seed, strategy.RealMoney), rand.New(rand.NewPCG(seed, 1))

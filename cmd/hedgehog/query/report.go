@@ -15,6 +15,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
+	"hedgehog/strategy"
 )
 
 // printReport is "hedgehog profit" for a period.
@@ -89,9 +90,25 @@ func writeReport(w io.Writer, r *api.ProfitReport, zone *time.Location) {
 	}
 	rows("total", r.Whole)
 	fmt.Fprintln(w)
+	writeNames(w, "ENTRY NAME", r.Whole.Totals, func(t *api.PeriodProfit) []strategy.NameProfit { return t.ByEntryName })
+	writeNames(w, "EXIT NAME", r.Whole.Totals, func(t *api.PeriodProfit) []strategy.NameProfit { return t.ByExitName })
 	for _, t := range r.Whole.Totals {
 		writeTotal(w, t.QuoteAsset, api.Profit{Realized: t.Realized, Unrealized: t.Unrealized, Fees: t.Fees, FeesValue: t.FeesValue, Funding: t.Funding})
 	}
+}
+
+// writeNames writes a table of the profit by the names of entries or exits, if there are any.
+func writeNames(w io.Writer, title string, totals []api.PeriodProfit, of func(*api.PeriodProfit) []strategy.NameProfit) {
+	if !slices.ContainsFunc(totals, func(t api.PeriodProfit) bool { return len(of(&t)) > 0 }) {
+		return
+	}
+	command.Row(w, title, "CLOSED", "WON", "PROFIT", "ASSET")
+	for _, t := range totals {
+		for _, n := range of(&t) {
+			command.Row(w, n.Name, n.Closed, n.Won, human.Money(n.Profit), t.QuoteAsset)
+		}
+	}
+	fmt.Fprintln(w)
 }
 
 func percent(fraction *decimal.Decimal, places int32) string {

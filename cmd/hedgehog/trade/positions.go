@@ -1,6 +1,7 @@
 package trade
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -78,13 +79,17 @@ func writePage(w io.Writer, positions []*api.Position, all bool, page api.Page, 
 func writePositions(w io.Writer, positions []*api.Position, zone *time.Location) {
 	now := exchange.MicrosOf(time.Now())
 	leveraged := slices.ContainsFunc(positions, func(p *api.Position) bool { return p.AtRisk() != "" })
+	named := slices.ContainsFunc(positions, func(p *api.Position) bool { return p.EntryName != "" || p.ExitName != "" })
 	row := func(cells ...any) {
+		if !named {
+			cells = cells[:len(cells)-2]
+		}
 		if !leveraged {
 			cells = slices.Delete(cells, 4, 7) // value, margin and liquidation
 		}
 		command.Row(w, cells...)
 	}
-	row("POSITION", "STATE", "HELD", "AVERAGE PRICE", "VALUE", "MARGIN", "LIQUIDATION", "ORDERS", "STOP-LOSS", "PROFIT", "OPENED", "CLOSED")
+	row("POSITION", "STATE", "HELD", "AVERAGE PRICE", "VALUE", "MARGIN", "LIQUIDATION", "ORDERS", "STOP-LOSS", "PROFIT", "OPENED", "CLOSED", "ENTRY NAME", "EXIT NAME")
 	for _, p := range positions {
 		profit := "-"
 		if p.End != 0 {
@@ -100,7 +105,8 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 		boughtAt, _ := p.FillPrices()
 		row(command.PositionID(&p.Position), command.FormatStage(&p.Position), command.FormatHeld(&p.Position), boughtAt,
 			unlessZero(p.PositionValue, human.Money), unlessZero(p.OpenMargin, human.Money), unlessZero(p.LiquidationPrice, decimal.Decimal.String),
-			command.FormatOrders(&p.Position), command.FormatProtection(p.Protection, now), profit, command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone))
+			command.FormatOrders(&p.Position), command.FormatProtection(p.Protection, now), profit, command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone),
+			cmp.Or(p.EntryName, "-"), cmp.Or(p.ExitName, "-"))
 	}
 }
 

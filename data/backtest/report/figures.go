@@ -186,8 +186,16 @@ func closed(p *backtest.Performance, quote string) []Figure {
 		}
 		figures = append(figures, Figure{"closed by " + reason(string(e.Reason)), strconv.Itoa(e.Cycles), "", "for a profit of " + in(quote, e.Profit)})
 	}
-	figures = append(figures, annual(p.Annual)...)
+	figures = slices.Concat(figures, byName("entry ", p.ByEntryName, quote), byName("exit ", p.ByExitName, quote), annual(p.Annual))
 	return append(figures, Figure{"orders", strconv.Itoa(p.Orders), "", human.Count(p.Fills, "fill")})
+}
+
+// byName returns a figure for each name of an entry or an exit.
+func byName(kind string, names []strategy.NameProfit, quote string) (figures []Figure) {
+	for _, n := range names {
+		figures = append(figures, Figure{kind + n.Name, strconv.Itoa(n.Closed), "", fmt.Sprintf("for a profit of %s; %d won", in(quote, n.Profit), n.Won)})
+	}
+	return figures
 }
 
 func won(p *backtest.Performance) Figure {

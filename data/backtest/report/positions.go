@@ -59,7 +59,24 @@ func Positions(results []backtest.Result, limit int, quote string, zone *time.Lo
 	if hasPerpetual(results) {
 		t.addPerpetuals(2-first, func(row int) (bool, decimal.Decimal) { return all[row].Short, all[row].Funding })
 	}
+	t.addOptional("entry name", func(row int) string { return all[row].EntryName })
+	t.addOptional("exit name", func(row int) string { return all[row].ExitName })
 	return t
+}
+
+// addOptional appends a column, unless all its cells are empty.
+func (t *Table) addOptional(column string, cell func(row int) string) {
+	used := false
+	for i := range t.Rows {
+		used = used || cell(i) != ""
+	}
+	if !used {
+		return
+	}
+	t.Columns = append(t.Columns, column)
+	for i := range t.Rows {
+		t.Rows[i] = append(t.Rows[i], cmp.Or(cell(i), "-"))
+	}
 }
 
 // addPerpetuals adapts a table of positions to perpetuals. It inserts their direction at a column, and appends their funding.
@@ -94,6 +111,7 @@ func OpenPositions(r *backtest.Result, quote string, zone *time.Location) Table 
 	if exchange.IsPerpetual(r.Symbol) {
 		t.addPerpetuals(0, func(row int) (bool, decimal.Decimal) { return r.Open[row].Short, r.Open[row].Funding })
 	}
+	t.addOptional("entry name", func(row int) string { return r.Open[row].EntryName })
 	return t
 }
 
@@ -115,13 +133,18 @@ func PositionsCSV(w io.Writer, results []backtest.Result) error {
 	if hasPerpetual(results) {
 		header = append(header, "short", "leverage", "funding")
 	}
+	all, unnamed := positionsOf(results), len(header)
+	if slices.ContainsFunc(all, func(p position) bool { return p.EntryName != "" || p.ExitName != "" }) {
+		header = append(header, "entry_name", "exit_name")
+	}
 	_ = out.Write(header)
-	for _, p := range positionsOf(results) {
-		_ = out.Write([]string{
+	for _, p := range all {
+		record := []string{
 			p.of.Symbol, p.of.Settings.Strategy, p.EntryTime.Time().Format(csvTime), p.EntryPrice.String(), p.ExitTime.Time().Format(csvTime), p.ExitPrice.String(),
 			string(p.Reason), decimal.New(int64(p.Duration), -6).String(), p.Quantity.String(), p.Cost.String(), p.Profit.String(), p.ProfitShare.String(),
 			strconv.FormatBool(p.Short), leverage(p.of), p.Funding.String(),
-		}[:len(header)])
+		}
+		_ = out.Write(append(record[:unnamed], p.EntryName, p.ExitName)[:len(header)])
 	}
 	return out.Flush()
 }

@@ -69,6 +69,26 @@ func mustHTML(tb testing.TB, p report.Page) string {
 	return page.String()
 }
 
+func TestNamesStayTextAndAddColumnsOnlyIfUsed(t *testing.T) {
+	p := mustRun(t, walk(5000))
+	var plain, named bytes.Buffer
+	if err := report.PositionsCSV(&plain, []backtest.Result{p.Result}); err != nil || strings.Contains(plain.String()+mustHTML(t, p), "entry_name") {
+		t.Errorf("error %v, or columns for names that no position has", err)
+	}
+	const name = "=<i>dip</i>"
+	p.Result.Positions[0].EntryName = name
+	p.Result.Count(name, "", d("1"))
+	if err := report.PositionsCSV(&named, []backtest.Result{p.Result}); err != nil {
+		t.Fatal(err)
+	}
+	if lines := strings.Split(named.String(), "\n"); !strings.HasSuffix(lines[0], ",profit_share,entry_name,exit_name") || !strings.HasSuffix(lines[1], ",'"+name+",") {
+		t.Errorf("CSV begins with %q", lines[:2])
+	}
+	if page := mustHTML(t, p); strings.Contains(page, name) || strings.Count(page, "=&lt;i&gt;dip") != 2 {
+		t.Error("want the name as text in the page's figures and positions")
+	}
+}
+
 func TestPageHasChartsAndFigures(t *testing.T) {
 	p := mustRun(t, walk(5000))
 	if p.Result.Fills < 20 {
