@@ -1,6 +1,6 @@
 // Formatting of amounts, percentages, times and durations.
 
-import type { Account } from "./api.gen";
+import type { Account, NameProfit } from "./api.gen";
 import { group, multiply, places, round, sign, trim } from "./decimal";
 import { wallTime } from "./zone";
 
@@ -183,3 +183,9 @@ export function assetsOf(symbol: string, quote = ""): [base: string, quote: stri
   const [, base = symbol, usual = ""] = quotes.exec(symbol) ?? [];
   return [base, usual];
 }
+
+/** Returns the results by name as one list, in which each name says whether it is an entry's or an exit's. */
+export const namesOf = (r: { by_entry_name?: NameProfit[]; by_exit_name?: NameProfit[] }): NameProfit[] => [
+  ...(r.by_entry_name ?? []).map((n) => ({ ...n, name: `Entry: ${n.name}` })),
+  ...(r.by_exit_name ?? []).map((n) => ({ ...n, name: `Exit: ${n.name}` })),
+];

@@ -42,11 +42,13 @@ export function nameColumns<T>(of: (row: T) => Position, detail: (row: T) => str
     </button>
   );
   const terms = (row: T) => of(row).leverage && <span class="terms soft"> {termsOf(of(row))}</span>;
+  const entryName = (row: T) => of(row).entry_name && <span class="dim"> {of(row).entry_name}</span>;
   if (ofSymbol) {
     const cell = (row: T) => (
       <>
         <b>{of(row).book}</b> {number(row)}
         {terms(row)}
+        {entryName(row)}
         <small class="narrow dim">{detail(row)}</small>
       </>
     );
@@ -65,6 +67,7 @@ export function nameColumns<T>(of: (row: T) => Position, detail: (row: T) => str
     <>
       <span class="soft">{of(row).book}</span> {number(row)}
       {terms(row)}
+      {entryName(row)}
     </>
   );
   return [
@@ -216,7 +219,7 @@ export function OpenPositions({ positions, ofSymbol = false }: Props) {
 
 function closedBy(p: Position): string {
   const missing = sign(p.withdrawn ?? "0") > 0 ? `, ${quantity(p.withdrawn!)} were not on the account` : "";
-  return (p.exit ? exitNames[p.exit] : "strategy") + missing;
+  return (p.exit ? exitNames[p.exit] : (p.exit_name ?? "strategy")) + missing;
 }
 
 /** Positions that have bought and sold, in the given order. */

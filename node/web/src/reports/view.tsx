@@ -4,7 +4,7 @@ import "./reports.css";
 import { useState } from "preact/hooks";
 import * as api from "../api";
 import type { PeriodProfit, ReportPeriod } from "../api.gen";
-import { date, day, fixed, gain, money, sentence } from "../format";
+import { date, day, fixed, gain, money, namesOf, sentence } from "../format";
 import { periodCurveOf } from "../overview/curve";
 import { equity, rates } from "../overview/data";
 import { Curve } from "../overview/profit";
@@ -99,11 +99,37 @@ export function ReportsView() {
           empty="Nothing was traded or held in this period."
         />
       )}
+      {report && <Names totals={report.whole.totals} />}
       <p class="strip">
         Profit is the realized profit plus the change of the unrealized profit, after fees. Fees in other assets, such
         as BNB, are not deducted. Buy and hold invests the whole budget.
       </p>
     </section>
+  );
+}
+
+/** The closed positions of the whole period by the names of scripts' entries and exits. */
+function Names({ totals }: { totals: PeriodProfit[] }) {
+  const rows = totals.flatMap((t) => namesOf(t).map((n) => ({ ...n, asset: t.quote_asset })));
+  if (rows.length === 0) return null;
+  return (
+    <Table
+      caption="Profit by name"
+      rows={rows}
+      id={(r) => `${r.asset} ${r.name}`}
+      empty=""
+      columns={[
+        { head: "Name", main: true, sort: (r) => r.name, cell: (r) => r.name },
+        {
+          head: "Profit",
+          end: true,
+          sort: (r) => Number(r.profit),
+          cell: (r) => <Gain amount={r.profit} asset={r.asset} unit />,
+        },
+        { head: "Closed", end: true, sort: (r) => r.closed, cell: (r) => r.closed },
+        { head: "Won", end: true, sort: (r) => r.won, cell: (r) => r.won },
+      ]}
+    />
   );
 }
 

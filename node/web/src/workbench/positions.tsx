@@ -1,8 +1,8 @@
-// The lists of a backtest: its positions, their sums by month and by exit, and what the script has printed.
+// The lists of a backtest: its positions, their sums by month, exit and name, and what the script has printed.
 
 import { useState } from "preact/hooks";
 import type { BacktestChart, ChartTrade, ClosedPosition, Result, ScriptLog } from "../api.gen";
-import { age, assetsOf, date, gain, isPerpetual, minute, termsOf } from "../format";
+import { age, assetsOf, date, gain, isPerpetual, minute, namesOf, termsOf } from "../format";
 import { Change, Gain, Nothing, Scroll, Table, Tabs } from "../ui";
 import { priceText, reasons, whole } from "./words";
 
@@ -30,11 +30,13 @@ export function Lists({ result: r, chart, decimals, selected, pick }: Props) {
   const leverage = isPerpetual(r.symbol) ? (r.settings.leverage ?? 1) : 0;
   const own: Listed[] = chart?.trades ?? r.positions ?? [];
   const omitted = omittedOf(own, r.cycles);
+  const names = namesOf(r).map((n) => ({ ...n, cycles: n.closed }));
   const tabs = [
     ...(live ? [{ id: "live", name: "Live positions", count: live.length }] : []),
     { id: "positions", name: live ? "In the backtest" : "Positions", count: omitted + own.length },
     { id: "months", name: "Months" },
     { id: "exits", name: "Exits" },
+    ...(names.length > 0 ? [{ id: "names", name: "Names" }] : []),
     { id: "output", name: "Output" },
   ].filter(({ id }) => !r.flaws || id === "live" || id === "output");
   const open = tabs.some(({ id }) => id === chosen) ? chosen : "output";
@@ -76,6 +78,7 @@ export function Lists({ result: r, chart, decimals, selected, pick }: Props) {
       {open === "exits" && (
         <Sums head="Closed by" rows={(r.exits ?? []).map((e) => ({ ...e, name: reasons[e.reason] }))} result={r} />
       )}
+      {open === "names" && <Sums head="Name" rows={names} result={r} />}
       {open === "output" && <Output log={chart?.printed} />}
     </section>
   );
@@ -94,7 +97,7 @@ interface PositionsProps {
   pick?: ((p: Listed) => void) | undefined;
 }
 
-const closedBy = (p: Listed) => (p.open ? "Still open" : reasons[p.reason]);
+const closedBy = (p: Listed) => (p.open ? "Still open" : (p.exit_name ?? reasons[p.reason]));
 
 function Positions({ title, list, omitted, leverage, quote, decimals, selected, pick }: PositionsProps) {
   const rows = list.map((p, i) => ({ p, number: omitted + i + 1 })).reverse();
@@ -128,6 +131,7 @@ function Positions({ title, list, omitted, leverage, quote, decimals, selected, 
           cell: ({ p }) => (
             <>
               {date(p.entry_time)} <span class="dim">{minute(p.entry_time)}</span>
+              {p.entry_name && <span class="soft"> {p.entry_name}</span>}
               <small class="narrow dim">
                 {leverage > 0 && `${termsOf(p, leverage)} · `}
                 {closedBy(p)}

@@ -36,7 +36,7 @@ export function Why({ position: p, number, indicators, decimals, close }: Props)
         ] satisfies Pair[])
       : []),
   ];
-  const [known, around] = p.entry ? [values(p.entry), market(p.entry)] : [[], []];
+  const [known, around]: [Pair[], Pair[]] = p.entry ? [values(p.entry), market(p.entry)] : [[], []];
   const stop = p.stops?.at(-1);
   const end: Pair[] = p.exit
     ? [...values(p.exit), ...market(p.exit)]
@@ -44,6 +44,8 @@ export function Why({ position: p, number, indicators, decimals, close }: Props)
       ? []
       : [["Closed by", reasons[p.reason]]];
   if (stop && !p.exit) end.push(["Stop", price(stop.price)]);
+  if (p.exit_name) end.unshift(["Exit name", p.exit_name]);
+  if (p.entry_name) around.unshift(["Entry name", p.entry_name]);
   if (p.funding) end.push(["Funding", gain(p.funding, "")]);
   end.push(["Cost", money(p.cost, "")], ["Profit", gain(p.profit, "")]);
   return (
