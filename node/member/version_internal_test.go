@@ -33,7 +33,7 @@ func TestUpgradedClusterDoesNotWaitForAMemberThatIsDown(t *testing.T) {
 	m := &Member{gossip: fixedGossip{}}
 	m.state.Store(&cluster.State{Members: map[string]cluster.Member{"n2": {}}})
 	m.version.Store(int64(next))
-	if err := m.CheckKnown(next); err != nil {
+	if err := m.checkKnown(next); err != nil {
 		t.Error(err)
 	}
 }
@@ -56,11 +56,25 @@ func TestNewCommandsWaitForTheOldestMember(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			m := &Member{gossip: fixedGossip{members: test.members}}
 			m.state.Store(&cluster.State{Members: map[string]cluster.Member{"n1": {}, "n2": {}}})
-			err := m.CheckKnown(test.version)
+			err := m.checkKnown(test.version)
 			if allowed := test.older == ""; allowed != (err == nil) || !allowed && (!errors.Is(err, replicated.ErrOlderPeer) || !strings.Contains(err.Error(), "upgrade node "+test.older)) {
 				t.Errorf("got %v, want an error about %q", err, test.older)
 			}
 		})
+	}
+}
+
+// With --bootstrap-expect, the founder is a member before the others.
+func TestUpgradeWaitsForAnOlderNodeThatIsJoining(t *testing.T) {
+	for _, joining := range []strategy.ClusterVersion{strategy.Oldest, replicated.CommandVersion} {
+		nodes := []gossip.Member{knows("n1", replicated.CommandVersion), knows("n2", joining)}
+		nodes[0].State, nodes[1].State = gossip.Alive, gossip.Alive
+		m := New(Config{Name: "n1"}, Environment{Now: time.Now}, nil, nil)
+		m.gossip = fixedGossip{members: nodes}
+		m.state.Store(&cluster.State{Members: map[string]cluster.Member{"n1": {}}})
+		if got := m.commonVersion(); got != joining {
+			t.Errorf("version %d while a node of version %d joins", got, joining)
+		}
 	}
 }
 
