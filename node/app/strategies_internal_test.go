@@ -25,8 +25,15 @@ func TestScriptsStartOnlyIfAllNodesCanRunThem(t *testing.T) {
 		"def never(): return bar_index":                          "bar_index",
 		"def decide(m): print(m.bar_index)":                      "bar_index",
 		"x = scan(lambda a, b: (b, a), start = (0, 1))":          "a scan with several values",
-		"timeframe = '3h'":                       "the timeframe 3h",
-		"x = candles('8h')\ndef decide(m): pass": "the timeframe 8h",
+		"all = dict(a = True)\nentry = all":                      "named entries or exits",
+		"sell_short(close > 1, {'a': True})":                     "named entries or exits",
+		"def decide(m): return sell(name = 'a')":                 "named entries or exits",
+		"def decide(m): print(m.entry_name)":                     "named entries or exits",
+		"entry = {'a': True}\ndef decide(m): pass":               "",
+		"trail = position.high":                                  "position.high",
+		"position = candles('1h')\nexit = position.high > high":  "",
+		"timeframe = '3h'":                                       "the timeframe 3h",
+		"x = candles('8h')\ndef decide(m): pass":                 "the timeframe 8h",
 	} {
 		d, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: top + source}, nil)
 		if err != nil {

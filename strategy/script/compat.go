@@ -1,13 +1,15 @@
 package script
 
 import (
-	"strings"
+	"slices"
 
 	"go.starlark.net/syntax"
 
 	"hedgehog/strategy"
 	"hedgehog/strategy/series"
 )
+
+const namedOrders = "named entries or exits"
 
 // needsV10 implements strategy.Definition.NeedsV10.
 func (i *instance) needsV10() string {
@@ -16,11 +18,11 @@ func (i *instance) needsV10() string {
 			return "the timeframe " + strategy.TimeframeName(s.Minutes)
 		}
 	}
-	switch {
-	case i.program.numbered:
-		return string(series.BarIndex)
-	case i.builder == nil:
-		return ""
+	switch g := i.graph; {
+	case i.program.needsV10 != "" || i.builder == nil:
+		return i.program.needsV10
+	case len(g.EntryNames)+len(g.ExitNames)+len(g.Short.EntryNames)+len(g.Short.ExitNames) > 0:
+		return namedOrders
 	case i.builder.scansSeveral:
 		return "a scan with several values"
 	default:
@@ -28,20 +30,31 @@ func (i *instance) needsV10() string {
 	}
 }
 
-// usesBarIndex reports whether a script's text uses bar_index, even where it never runs. A name that the script defines itself
-// does not count.
-func usesBarIndex(source string) (found bool) {
-	const name = string(series.BarIndex)
-	if strings.Contains(source, name) {
-		walkResolved(source, func(n syntax.Node) bool {
-			switch n := n.(type) {
-			case *syntax.Ident:
-				found = found || isPredeclared(n, name)
-			case *syntax.DotExpr:
-				found = found || n.Name.Name == name
+// namesV10Feature returns something that V10 added and that a script's text uses, even where it never runs, or "". A name that
+// the script defines itself does not count.
+func namesV10Feature(source string) (feature string) {
+	const barIndex = string(series.BarIndex)
+	walkResolved(source, func(n syntax.Node) bool {
+		switch n := n.(type) {
+		case *syntax.Ident:
+			if isPredeclared(n, barIndex) {
+				feature = barIndex
 			}
-			return !found
-		})
-	}
-	return found
+		case *syntax.DotExpr:
+			switch field := n.Name.Name; {
+			case field == barIndex:
+				feature = barIndex
+			case field == "entry_name":
+				feature = namedOrders
+			case isPredeclared(n.X, "position") && slices.Contains([]string{"high", "low", "entered"}, field):
+				feature = "position." + field
+			}
+		case *syntax.CallExpr:
+			if (isPredeclared(n.Fn, "buy") || isPredeclared(n.Fn, "sell")) && hasArgument(n, "name") {
+				feature = namedOrders
+			}
+		}
+		return feature == ""
+	})
+	return feature
 }

@@ -123,27 +123,6 @@ func TestMadeUpNamesCannotGrowAReport(t *testing.T) {
 	}
 }
 
-func TestScriptsThatRelease09CannotRun(t *testing.T) {
-	for source, want := range map[string]bool{
-		"all = dict(a = True)\nentry = all":                     true,
-		"sell_short(close > 1, {'a': True})":                    true,
-		"trail = position.high":                                 true,
-		"def decide(m): return sell(name = 'a')":                true,
-		"def decide(m): print(m.entry_name)":                    true,
-		"position = candles('1h')\nexit = position.high > high": false,
-		"entry = {'a': True}\ndef decide(m): pass":              false,
-	} {
-		h, err := script.Open(t.Context(), strategy.Script{Name: "x", Source: "timeframe, entry, exit = 1, True, False\n" + source}, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := h.NeedsV10(); (got != "") != want {
-			t.Errorf("%s: needs %q", source, got)
-		}
-		h.Close()
-	}
-}
-
 // extremesOf returns the extremes of a position that was opened by an order, after some of its candles have closed.
 func extremesOf(trades []exchange.Trade, entry exchange.Order, age int) (high, low float64) {
 	high, low = fillPrice(entry), fillPrice(entry)

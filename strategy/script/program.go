@@ -40,10 +40,10 @@ type program struct {
 	file     string
 	source   string
 	summary  string
-	exits    bool // see maySetExits
-	fields   bool // m has the laterFields
-	decides  bool // it defines decide
-	numbered bool // it uses bar_index
+	exits    bool   // see maySetExits
+	fields   bool   // m has the laterFields
+	decides  bool   // it defines decide
+	needsV10 string // see namesV10Feature
 	// plain is the script as it is written, or nil if it has the names of series or no decide. A script that works without
 	// series stays as it is, whatever the names of its variables.
 	plain     *starlark.Program
@@ -64,7 +64,7 @@ func compile(name, source string) (*program, error) {
 	} else if _, err := p.rewritten(); err != nil {
 		return nil, p.explain(err)
 	}
-	p.fields, p.numbered = namesLaterField(tree), usesBarIndex(source)
+	p.fields, p.needsV10 = namesLaterField(tree), namesV10Feature(source)
 	p.exits = maySetExits(tree) || SellsShort(source)
 	if len(tree.Stmts) > 0 {
 		if s, ok := tree.Stmts[0].(*syntax.ExprStmt); ok {
