@@ -21,14 +21,16 @@ const (
 	BasketOff      BasketStatus = "off"      // it has no position and no order
 )
 
-// Basket is a strategy that trades the most active symbols with one budget, or holds weights of named ones: GET /baskets.
-// Amounts are in its quote asset.
+// Basket is a strategy that trades given symbols or the most active ones with one budget, or holds weights of named ones:
+// GET /baskets. Amounts are in its quote asset.
 type Basket struct {
 	// Name of the basket and of its books.
 	Name   string       `json:"name"`
 	Status BasketStatus `json:"status"`
 	Quote  string       `json:"quote"`
 	Top    int          `json:"top"` // number of members
+	// The symbols that its strategy was given, in their order. Missing if it trades the most active ones, or has weights.
+	Symbols []string `json:"symbols,omitempty"`
 	// Base assets and symbols that are never members.
 	Without []string `json:"without"`
 	// Number of places: symbols that may have a position or a buy order. open is the number that are taken.
@@ -49,7 +51,7 @@ type Basket struct {
 	Fees map[string]decimal.Decimal `json:"fees,omitempty"`
 	// Whether the members have not been chosen since the basket was started or changed.
 	Choosing bool `json:"choosing"`
-	// When the members are chosen next. It is in the past while that is being tried. Missing unless the basket is on.
+	// When the members are chosen next. It is in the past while that is being tried. Missing unless the basket is on and chooses them.
 	NextChoiceUS exchange.Micros `json:"next_choice_us,omitempty"`
 	// The members by rank, and then the symbols that are leaving.
 	Members []BasketMember `json:"members"`
@@ -81,7 +83,7 @@ type Basket struct {
 // BasketCandidate is a symbol at the latest choice of a basket.
 type BasketCandidate struct {
 	Symbol string `json:"symbol"`
-	// 1 for the highest volume. Missing if the symbol is left out.
+	// 1 for the highest volume, or for the first of the given symbols. Missing if the symbol is left out.
 	Rank int `json:"rank,omitempty"`
 	// Mean daily volume of 7 days.
 	Volume decimal.Decimal `json:"volume"`
@@ -126,8 +128,8 @@ type BasketChange struct {
 	Quote *string `json:"quote,omitempty"`
 	// Number of members; by default 20.
 	Top *int `json:"top,omitempty"`
-	// Number of symbols that may have a position or a buy order; by default 5. In a basket with weights, the position long is the
-	// weight 1/hold, and the default is the number of its symbols.
+	// Number of symbols that may have a position or a buy order; by default 5, or the number of its symbols if they are named.
+	// In a basket with weights, the position long is the weight 1/hold.
 	Hold *int `json:"hold,omitempty"`
 	// Base assets and symbols that are never members. The list replaces the present one.
 	Without *[]string `json:"without,omitempty"`
@@ -136,11 +138,12 @@ type BasketChange struct {
 	// The fields of a Book that change, such as {"budget":"1000"}. The budget is that of the whole basket, and a new one
 	// needs it. The strategy is by default that with the basket's name.
 	Trading json.RawMessage `json:"trading,omitempty" value:"book"`
-	// Fractions of the basket's value to hold, by asset or symbol, such as {"BTC":"0.6","ETH":"0.4"}. The rest is cash. With weights
-	// or symbols, a new basket has no strategy, and trades only the symbols that these two name.
+	// Fractions of the basket's value to hold, by asset or symbol, such as {"BTC":"0.6","ETH":"0.4"}. The rest is cash. With weights,
+	// a new basket has no strategy, and trades only the symbols of weights and symbols.
 	Weights map[string]decimal.Decimal `json:"weights,omitzero" value:"fraction"`
-	// Further assets or symbols that signals may name. The list replaces the present one. A symbol that is in neither this nor weights
-	// any more is sold.
+	// Assets or symbols. The list replaces the present one. If trading names a strategy, or the basket has one for given symbols, that
+	// strategy trades them; a symbol that is dropped keeps its positions and their exits. Otherwise the basket has weights, and
+	// signals may name them; a symbol that is in neither this nor weights any more is sold.
 	Symbols []string `json:"symbols,omitzero" value:"symbol"`
 	// Rebalance when a share is further from its weight than this fraction of the value; 0 for never, the default.
 	Drift *decimal.Decimal `json:"drift,omitempty" value:"fraction"`

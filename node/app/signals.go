@@ -99,7 +99,11 @@ func (bs *Baskets) withWeights(ctx context.Context, name string) (replicated.Bas
 
 // names returns what finds the symbols for a basket.
 func (bs *Baskets) names(ctx context.Context, b *replicated.Basket, quote string) api.Names {
-	return api.Names{Quote: quote, Perpetuals: b.Follow.Perpetuals(), Exists: func(symbol string) bool {
+	perpetuals := b.Follow.Perpetuals()
+	if slices.ContainsFunc(b.Symbols, exchange.IsPerpetual) {
+		perpetuals = b.Symbols
+	}
+	return api.Names{Quote: quote, Perpetuals: perpetuals, Exists: func(symbol string) bool {
 		if b.Follow != nil && b.Follow.Members[symbol] != nil {
 			return true
 		}
@@ -169,20 +173,8 @@ func (bs *Baskets) checkWeights(ctx context.Context, before *replicated.BasketSt
 		if before.Follow != nil && before.Follow.Members[symbol] != nil {
 			continue
 		}
-		if exchange.IsPerpetual(symbol) { // refused with a real account
-			if _, err := bs.symbols.Settings(ctx, symbol); err != nil {
-				return err
-			}
-		}
-		rules, err := bs.symbols.Rules(symbol)
-		if err != nil {
-			return fmt.Errorf("%w: the exchange has no symbol %s: check the spelling, and --quote", ErrSettings, symbol)
-		}
-		if err := bs.settings.checkOpen(ctx, rules); err != nil {
+		if err := bs.checkSymbol(ctx, symbol, "portfolio", after.Quote); err != nil {
 			return err
-		}
-		if rules.QuoteAsset != after.Quote {
-			return fmt.Errorf("%w: %s is traded in %s, and the portfolio in %s: choose another symbol, or --quote %[3]s", ErrSettings, symbol, rules.QuoteAsset, after.Quote)
 		}
 	}
 	return bs.checkBudget(ctx, before, after)

@@ -133,7 +133,7 @@ func (c *Chooser) choose(ctx context.Context, b *replicated.BasketState, now exc
 			choice.Delisted = append(choice.Delisted, symbol)
 		}
 	}
-	ranks := b.On() && b.Follow == nil
+	ranks := b.On() && b.Ranks()
 	if ranks {
 		if choice.Ranking, err = c.rank(ctx, b, listed, now); err != nil {
 			return err

@@ -21,6 +21,12 @@ func Describe(b *replicated.BasketState, ranking []basket.Choice, prices map[str
 		Hold: b.Hold, Open: b.Usage.Open, Budget: b.Settings.Budget, Used: b.Usage.Used, Full: b.Usage.Full(), Book: b.Book(),
 		Members: []api.BasketMember{}, Others: []api.BasketCandidate{},
 	}
+	if b.Given() {
+		d.Symbols, d.Top, ranking = b.Symbols, len(b.Symbols), nil
+		for i, symbol := range b.Symbols {
+			ranking = append(ranking, basket.Choice{Symbol: symbol, Rank: i + 1})
+		}
+	}
 	candidates := make(map[string]api.BasketCandidate)
 	for _, c := range ranking {
 		candidates[c.Symbol] = candidate(b, c)
@@ -61,7 +67,10 @@ func Describe(b *replicated.BasketState, ranking []basket.Choice, prices map[str
 	}
 	slices.SortStableFunc(d.Members, func(x, y api.BasketMember) int { return cmp.Compare(order(x), order(y)) })
 	if b.On() {
-		d.Status, d.Choosing, d.NextChoiceUS = api.BasketOn, b.Chosen == 0, b.Due()
+		d.Status = api.BasketOn
+	}
+	if b.On() && b.Ranks() {
+		d.Choosing, d.NextChoiceUS = b.Chosen == 0, b.Due()
 	}
 	if b.Follow != nil {
 		describeWeights(&d, b)
@@ -75,6 +84,8 @@ func candidate(b *replicated.BasketState, c basket.Choice) api.BasketCandidate {
 	case slices.Contains(b.Members, c.Symbol), c.Reason != "":
 	case slices.Contains(b.Without, c.Symbol): // stopped since the choice
 		c.Reason = basket.Excluded
+	case b.Given():
+		c.Reason = "the basket is stopped"
 	case c.Rank <= b.Top:
 		c.Reason = fmt.Sprintf("symbols stay up to rank %d", b.StayRank())
 	default:

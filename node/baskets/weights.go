@@ -40,7 +40,7 @@ func CheckWithdrawal(b *replicated.BasketState, amount decimal.Decimal) error {
 func describeWeights(d *api.Basket, b *replicated.BasketState) {
 	s := b.Follow
 	cash, value := valueOf(b)
-	d.Top, d.Full, d.Choosing, d.NextChoiceUS = len(s.Symbols()), false, false, 0
+	d.Top, d.Full = len(s.Symbols()), false
 	d.Cash, d.Value, d.Added, d.HasSecret = &cash, &value, s.Added, b.SecretHash != ""
 	d.Drift, d.Every, d.Add, d.MaxDelay, d.NextRebalanceUS = s.Drift, s.Every, s.Add, &s.MaxDelay, s.Due
 	for _, symbol := range s.Symbols() {

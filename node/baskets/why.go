@@ -25,6 +25,8 @@ func Why(b *replicated.BasketState) *api.BasketWhy {
 		}
 	case b.Follow != nil:
 		add("%s", triggers(b))
+	case b.Given() && len(b.Members) == 0:
+		add("symbols to trade: 'hedgehog basket start %s' with --symbols", d.Name)
 	case d.Choosing || len(b.Members) == 0:
 		add("the selection of its members")
 	case d.Full:

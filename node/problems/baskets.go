@@ -46,7 +46,7 @@ func choiceIssues(b *replicated.BasketState, now exchange.Micros) (issues []api.
 		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueBasket, Symbol: symbol, Subject: b.Name(), Since: since, Text: fmt.Sprintf(format, args...)})
 	}
 	switch late := now.Time().Sub(b.Due().Time()); {
-	case !b.On(), b.Follow != nil:
+	case !b.On(), !b.Ranks():
 	case late >= lateChoice, b.Chosen == 0 && late >= lateFirstChoice:
 		add("", b.Due(), "The symbols of basket %s cannot be chosen, so they stay as they are: the leader's log says why.", b.Name())
 	case b.Chosen != 0 && len(b.Members) == 0:

@@ -35,6 +35,8 @@ type BasketChange struct {
 	Without *[]string `json:"without,omitempty"`
 	Minutes *int      `json:"minutes,omitempty"`
 	Hold    *int      `json:"hold,omitempty"`
+	// Symbols replaces the given symbols, and lets those that were stopped trade again.
+	Symbols []string `json:"symbols,omitempty"`
 	// Trading changes Basket.Settings as described at strategy.Settings.Merge.
 	Trading json.RawMessage `json:"trading,omitempty"`
 	// Weights makes a new basket one with weights, or changes one that has them.
@@ -54,6 +56,12 @@ func (c *BasketChange) mergeIn(version strategy.ClusterVersion, b Basket) (_ Bas
 	put(&b.Without, c.Without)
 	put(&b.Minutes, c.Minutes)
 	put(&b.Hold, c.Hold)
+	if len(c.Symbols) > 0 {
+		b.Symbols, b.Without = c.Symbols, nil
+	}
+	if b.Given() && (c.Top != nil || c.Without != nil || c.Weights != nil || b.Follow != nil) {
+		return Basket{}, fmt.Errorf("basket %s trades given symbols with a strategy: change them with --symbols, or choose another name for --top, --without or a portfolio", b.Name())
+	}
 	if b.Settings, err = b.Settings.MergeIn(version, c.Trading); err != nil {
 		return Basket{}, err
 	}
@@ -121,8 +129,16 @@ func (c *BasketChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 	if c.KeepStatus {
 		return Result{Applied: 1}, next.configure(ctx, tx)
 	}
+	if next.Given() {
+		next.Members = next.Wanted()
+	}
 	if err := next.start(ctx, tx, &b); err != nil {
 		return Result{}, err
+	}
+	if next.Given() {
+		if err := next.startGiven(ctx, tx); err != nil {
+			return Result{}, err
+		}
 	}
 	if next.Follow != nil {
 		return Result{Applied: 1}, next.startWeights(ctx, tx, c)
@@ -169,6 +185,15 @@ func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket) error 
 		return err
 	}
 	return b.put(ctx, tx)
+}
+
+// startGiven starts the books of given symbols at once, so that the start fails if one of them cannot have a book.
+func (b *Basket) startGiven(ctx context.Context, tx sqlite.Tx) error {
+	// All members know the command, but the leader may not have raised the cluster's version yet.
+	if _, err := (&UpgradeChange{Version: strategy.V10}).apply(ctx, tx); err != nil {
+		return err
+	}
+	return b.setMembers(ctx, tx, b.Members, b.Started)
 }
 
 // configure stores the basket, and gives its settings to its books. Each keeps its status, and the reason for it.
@@ -271,7 +296,9 @@ func (c *BasketChoice) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 		return Result{Applied: 1}, err
 	}
 	var members []string
-	if b.On() {
+	if b.Given() {
+		members = b.Members
+	} else if b.On() {
 		if members = basket.In(c.Ranking); len(members) > b.Top {
 			return Result{}, invalid("number of members", len(members), fmt.Sprint("at most ", b.Top))
 		}

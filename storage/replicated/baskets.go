@@ -22,7 +22,8 @@ const (
 	rankingDocument = "ranking:"
 )
 
-// Basket is a strategy that trades the most active symbols with one budget, or holds weights of named ones. Each member has a book with its name.
+// Basket is a strategy that trades given symbols or the most active ones with one budget, or holds weights of named ones. Each
+// member has a book with its name.
 type Basket struct {
 	basket.Rule
 	// Hold is the number of symbols that may have a position or a buy order.
@@ -41,7 +42,7 @@ type Basket struct {
 	Deducted decimal.Decimal `json:"deducted,omitzero"`
 	// FormerHold is risk.Basket.FormerHold.
 	FormerHold int `json:"former_hold,omitempty"`
-	// Follow is set if the basket has weights. It then has no places, and a choice only finds what is delisted.
+	// Follow is set if the basket has weights. It then has no places.
 	Follow *follow.State `json:"follow,omitempty"`
 	// SecretHash is the SHA-256 of the secret that may send it signals, in hexadecimal. Empty: there is none.
 	SecretHash string `json:"secret_hash,omitempty"`
@@ -57,6 +58,9 @@ func (b *Basket) Name() string { return b.Settings.Book }
 
 // On reports whether the basket is started.
 func (b *Basket) On() bool { return b.Settings.Status == strategy.On }
+
+// Ranks reports whether its members are the most active symbols. Otherwise a choice only finds what is delisted.
+func (b *Basket) Ranks() bool { return b.Follow == nil && !b.Given() }
 
 // Book returns the settings of a member's book.
 func (b *Basket) Book() strategy.Settings {

@@ -157,7 +157,7 @@ func (c Command) Version() strategy.ClusterVersion {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
 	case c.Step != nil && (c.Step.NeedsV10() || len(c.Step.Audits) > 0), c.Audit != nil && c.Audit.Settles,
-		c.Basket != nil && c.Basket.KeepStatus, c.Signal != nil && c.Signal.Refusal != "":
+		c.Basket != nil && (c.Basket.KeepStatus || len(c.Basket.Symbols) > 0), c.Signal != nil && c.Signal.Refusal != "":
 		return strategy.V10
 	case c.Audit != nil, c.hasPerpetual():
 		return strategy.V07

@@ -29,7 +29,7 @@ func (s Settings) CheckNewBook() error {
 	b := &s.Books[0]
 	advice := removalAdvice(s.Symbol, b.Book)
 	if b.Basket {
-		advice = "take the symbol out of that portfolio; it is free 2 to 12 minutes after its position has closed"
+		advice = "take the symbol out of that basket or portfolio; it is free 2 to 12 minutes after its position has closed"
 	}
 	return fmt.Errorf("%w: a perpetual can have only one strategy, and %s has %s: %s", ErrConflict, s.Symbol, b.Book, advice)
 }

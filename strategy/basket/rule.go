@@ -1,4 +1,4 @@
-// Package basket chooses the symbols of a basket: one strategy that trades the most active symbols with one budget.
+// Package basket chooses the symbols of a basket: one strategy that trades given symbols, or the most active ones, with one budget.
 // The choice is a function of the exchange's rules, closed daily candles and the present members. The leader of a
 // cluster and backtests both call Rule.Choose, so they choose alike.
 package basket
@@ -26,6 +26,8 @@ const (
 type Rule struct {
 	// Quote is the quote asset of all members, such as USDT.
 	Quote string `json:"quote"`
+	// Symbols are the members, if the user has given them. Top has no effect then, and Without has those that were stopped.
+	Symbols []string `json:"symbols,omitempty"`
 	// Top is the number of members.
 	Top int `json:"top"`
 	// Without has base assets and symbols that are never members.
@@ -40,7 +42,7 @@ func DefaultRule() Rule { return Rule{Quote: "USDT", Top: 20, Minutes: 24 * 60} 
 
 // Validate returns an error that names every invalid field and its value.
 func (r Rule) Validate() error {
-	var errs []error
+	errs := []error{validateSymbols(r.Symbols)}
 	if !exchange.ValidSymbolName(r.Quote) {
 		errs = append(errs, fmt.Errorf("quote %.60q: want an asset such as USDT", r.Quote))
 	}
@@ -56,6 +58,31 @@ func (r Rule) Validate() error {
 		errs = append(errs, fmt.Errorf("minutes %d: want one of %v", r.Minutes, exchange.CandleMinutes))
 	}
 	return errors.Join(errs...)
+}
+
+func validateSymbols(symbols []string) error {
+	if len(symbols) > MaxTop {
+		return fmt.Errorf("%d symbols: want at most %d", len(symbols), MaxTop)
+	}
+	for i, symbol := range symbols {
+		switch {
+		case !exchange.ValidSymbolName(symbol):
+			return fmt.Errorf("symbol %.60q: want a name such as BTCUSDT", symbol)
+		case slices.Contains(symbols[:i], symbol):
+			return fmt.Errorf("%s is given twice", symbol)
+		case exchange.IsPerpetual(symbol) != exchange.IsPerpetual(symbols[0]):
+			return fmt.Errorf("%s and %s cannot share a basket: want only spot symbols, or only perpetuals", symbols[0], symbol)
+		}
+	}
+	return nil
+}
+
+// Given reports whether the user has named the symbols, so that there is nothing to choose.
+func (r Rule) Given() bool { return len(r.Symbols) > 0 }
+
+// Wanted returns the given symbols that are not left out, sorted by name.
+func (r Rule) Wanted() []string {
+	return slices.DeleteFunc(slices.Sorted(slices.Values(r.Symbols)), func(symbol string) bool { return slices.Contains(r.Without, symbol) })
 }
 
 // ValidateHold returns an error if a basket cannot have that number of places.

@@ -14,7 +14,6 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
-	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
@@ -26,7 +25,7 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:      "basket",
 		Aliases:   []string{"portfolio"},
-		Usage:     "trade the most active symbols with one budget, or hold a portfolio",
+		Usage:     "trade several symbols with one budget, or hold a portfolio",
 		ArgsUsage: "[NAME]",
 		Description: "It shows the baskets: their symbols, the positions and budget in use, which symbols wait to buy, and why\n" +
 			"other symbols are excluded. With a name, it lists every excluded symbol. For a portfolio, it shows the target\n" +
@@ -89,17 +88,19 @@ func startCommand() *cli.Command {
 	return &cli.Command{
 		Name:      "start",
 		Usage:     "start or change a basket or portfolio",
-		ArgsUsage: "NAME",
-		Description: "A basket trades the symbols with the highest volume of the last 7 days, without stable coins, leveraged\n" +
-			"tokens and new symbols. They are chosen now and after each midnight UTC. At most --hold of them have a\n" +
-			"position or a buy order at a time, and each may cost --budget divided by --hold.\n\n" +
-			"The strategy is the one called NAME, unless --strategy names another.\n\n" +
-			"With --weights or --symbols, it starts a portfolio, which has no strategy. It holds those symbols at the\n" +
+		ArgsUsage: "NAME [SYMBOL…]",
+		Description: "A basket trades the given symbols. Without any, it trades those with the highest volume of the last 7 days,\n" +
+			"except stable coins, leveraged tokens and new symbols, chosen now and after each midnight UTC. At most --hold\n" +
+			"symbols have a position or a buy order at a time, and each may cost --budget divided by --hold.\n\n" +
+			"The strategy is the one called NAME, unless --strategy names another. --symbols with --strategy is the same as\n" +
+			"symbols as arguments. A symbol that is dropped from the list keeps its position and its exits.\n\n" +
+			"With --weights, or --symbols without --strategy, it starts a portfolio. That holds those symbols at the\n" +
 			"target weights set by --weights or 'hedgehog signal'. Its budget is the money put in: raise it to\n" +
 			"deposit, and lower it to withdraw. A symbol that is dropped from both lists is sold.\n\n" +
 			"An existing basket keeps any settings that you leave out. A stopped one starts again; hedgehog basket settings\n" +
 			"changes it without that. Examples:\n\n" +
 			"  hedgehog basket start trend --budget 1000 --stop-loss 10%\n" +
+			"  hedgehog basket start pairs --strategy trend --budget 1000 --symbols BTC,ETH,SOL,XRP --hold 2\n" +
 			"  hedgehog basket start dips --strategy dca --budget 2000 --top 50 --hold 10 --without WBTC,PAXG\n" +
 			"  hedgehog portfolio start core --budget 5000 --weights BTC=60%,ETH=40% --drift 5%\n" +
 			"  hedgehog portfolio start save --budget 20 --weights BTC=100% --every day --add 20\n" +
@@ -115,6 +116,11 @@ func startCommand() *cli.Command {
 			node, err := command.Client(c)
 			if err != nil {
 				return err
+			}
+			if c.NArg() > 1 {
+				if err := addArguments(c, node, name, &change); err != nil {
+					return err
+				}
 			}
 			b, err := node.StartBasket(c.Context, name, change)
 			if err != nil {
@@ -183,7 +189,7 @@ func startFlags() []cli.Flag {
 	rule := basket.DefaultRule()
 	flags := slices.Concat([]cli.Flag{
 		&cli.IntFlag{Name: "top", Usage: fmt.Sprintf("trade the `N` most active symbols, at most %d", basket.MaxTop), Value: rule.Top},
-		&cli.IntFlag{Name: "hold", Usage: "max positions: have a position or a buy order in at most `N` symbols at a time; with --symbols, long is 100% divided by N, by default their number", Value: basket.DefaultHold},
+		&cli.IntFlag{Name: "hold", Usage: "max positions: have a position or a buy order in at most `N` symbols at a time; with given symbols, by default their number; in a portfolio, long is 100% divided by N", Value: basket.DefaultHold},
 		&cli.StringFlag{Name: "quote", Usage: "trade symbols with the quote asset `ASSET`", DefaultText: rule.Quote + ", if the account may trade in it"},
 		&cli.StringSliceFlag{Name: "without", Usage: `leave out these assets or symbols: ` + "`NAMES`" + ` such as WBTC,PAXG; "" for none`},
 		&cli.StringFlag{Name: "book", Usage: "call the basket `NAME`; the argument is then the strategy"},
@@ -198,8 +204,8 @@ func startFlags() []cli.Flag {
 
 // requestedStart returns the name of the basket and the settings that the command line gives.
 func requestedStart(c *cli.Context) (name string, change api.BasketChange, err error) {
-	if name, err = requireName(c); err != nil {
-		return "", change, err
+	if name = c.Args().First(); name == "" {
+		return "", change, errNoName(c)
 	}
 	if change.Trading, err = settings.Change(c); err != nil {
 		return "", change, err
@@ -235,6 +241,26 @@ func requestedStart(c *cli.Context) (name string, change api.BasketChange, err e
 	return name, change, err
 }
 
+// addArguments adds the symbols after a basket's name to a change. It names the strategy, or they would be a portfolio's.
+func addArguments(c *cli.Context, node *api.Client, name string, change *api.BasketChange) error {
+	if change.HasWeights() {
+		return command.UsageErrorf(c, "symbols as arguments are for a strategy: leave out --symbols and the flags of portfolios")
+	}
+	all, err := node.Baskets(c.Context)
+	if err != nil {
+		return err
+	}
+	runs := name
+	if i := slices.IndexFunc(all, func(b api.Basket) bool { return b.Name == name }); i >= 0 {
+		if runs = all[i].Book.Strategy; all[i].Cash != nil {
+			return command.UsageErrorf(c, "%s is a portfolio: give its symbols with --symbols", name)
+		}
+	}
+	change.Symbols = c.Args().Tail()
+	change.Trading, err = withStrategy(change.Trading, runs)
+	return err
+}
+
 // withStrategy adds a strategy to a change of settings, unless it has one.
 func withStrategy(trading json.RawMessage, name string) (json.RawMessage, error) {
 	fields := map[string]any{"strategy": name}
@@ -248,9 +274,13 @@ func withStrategy(trading json.RawMessage, name string) (json.RawMessage, error)
 
 func requireName(c *cli.Context) (string, error) {
 	if c.NArg() != 1 || c.Args().First() == "" {
-		return "", command.UsageErrorf(c, "want the name of one basket or portfolio")
+		return "", errNoName(c)
 	}
 	return c.Args().First(), nil
+}
+
+func errNoName(c *cli.Context) error {
+	return command.UsageErrorf(c, "want the name of one basket or portfolio")
 }
 
 // choiceTimeout is how long the start command waits for the members.
@@ -258,7 +288,7 @@ const choiceTimeout = 2 * time.Minute
 
 // awaitChoice waits until the members of a basket are chosen, and updates it.
 func awaitChoice(c *cli.Context, node *api.Client, b *api.Basket) error {
-	if b.Cash != nil { // its members are named
+	if b.Cash != nil || len(b.Symbols) > 0 { // its members are named
 		return nil
 	}
 	defer command.ShowProgress(c, func() string { return "reading the daily candles of all symbols" })()
@@ -308,8 +338,6 @@ func stopCommand() *cli.Command {
 				switch {
 				case b.Status == api.BasketOff:
 					fmt.Fprintf(w, "%s is off\n", b.Name)
-				case len(b.Members) > 0 && exchange.IsPerpetual(b.Members[0].Symbol):
-					_, _ = fmt.Fprintf(w, "%s opens nothing more and keeps its positions; to close them: hedgehog signal %[1]s flat\n", b.Name)
 				case b.Cash != nil:
 					fmt.Fprintf(w, "%s opens nothing more and keeps its positions; to close them: hedgehog signal %[1]s flat\n", b.Name)
 				default:

@@ -24,7 +24,7 @@ import (
 func WeightFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringSliceFlag{Name: "weights", Usage: "hold these `SHARES` of the portfolio's value, such as BTC=60%,ETH=40%; the rest is cash"},
-		&cli.StringSliceFlag{Name: "symbols", Usage: "let signals set the weights of these `ASSETS`, such as BTC,ETH,SOL"},
+		&cli.StringSliceFlag{Name: "symbols", Usage: "trade these `ASSETS` or symbols, such as BTC,ETH,SOL: with --strategy, or else as signals say"},
 		&cli.StringFlag{Name: "drift", Usage: "rebalance when a share is off its weight by `PERCENT` of the value, such as 5%"},
 		&cli.StringFlag{Name: "every", Usage: "rebalance every `PERIOD`: day, week, month, quarter or never; at midnight UTC"},
 		&cli.StringFlag{Name: "add", Usage: "deposit `AMOUNT` of the quote asset on the --every schedule"},

@@ -19,6 +19,9 @@ func writeBasket(w io.Writer, b api.Basket, params command.Params, zone *time.Lo
 	}
 	command.Row(w, "basket", command.FormatBasket(b))
 	rule := fmt.Sprintf("the top %d in %s", b.Top, b.Quote)
+	if len(b.Symbols) > 0 {
+		rule = strings.Join(b.Symbols, ", ")
+	}
 	if len(b.Without) > 0 {
 		rule += ", without " + strings.Join(b.Without, ", ")
 	}
@@ -43,7 +46,7 @@ func writeBasket(w io.Writer, b api.Basket, params command.Params, zone *time.Lo
 		case m.Reason != "":
 			state += ": " + m.Reason
 		}
-		command.Row(w, m.Symbol, rank(m.BasketCandidate), m.Volume.Round(0), m.Positions, human.Money(m.Used), human.Money(m.Profit), state)
+		command.Row(w, m.Symbol, rank(m.BasketCandidate), volume(b, m.BasketCandidate), m.Positions, human.Money(m.Used), human.Money(m.Profit), state)
 	}
 }
 
@@ -52,6 +55,14 @@ func rank(c api.BasketCandidate) any {
 		return "-"
 	}
 	return c.Rank
+}
+
+// volume returns the volume of a symbol, which is not known for given ones.
+func volume(b api.Basket, c api.BasketCandidate) any {
+	if len(b.Symbols) > 0 {
+		return "-"
+	}
+	return c.Volume.Round(0)
 }
 
 // examples is the number of symbols that are named for each reason, unless all are listed.
@@ -66,7 +77,7 @@ func writeOthers(w io.Writer, b api.Basket, all bool) {
 	if all {
 		command.Row(w, "NOT IN", "RANK", "VOLUME A DAY", "WHY")
 		for _, c := range b.Others {
-			command.Row(w, c.Symbol, rank(c), c.Volume.Round(0), c.Reason)
+			command.Row(w, c.Symbol, rank(c), volume(b, c), c.Reason)
 		}
 		return
 	}
