@@ -297,7 +297,7 @@ func (l *ledger) updateTotals() {
 	t.Asset, t.Positions = l.market.Symbol.QuoteAsset, len(l.positions.open)
 	t.Held, t.Invested, t.Buying, t.Offset = l.state.Remainder, l.state.RemainderCost, decimal.Zero, decimal.Zero
 	if l.settings.Basket {
-		t.Used = l.usedBudget()
+		t.Used = l.usedInBasket()
 	}
 	for p := range l.positions.all {
 		if !p.Held.IsZero() {
@@ -313,6 +313,23 @@ func (l *ledger) updateTotals() {
 // usedBudget returns the part of the budget that the positions and the remainder use.
 func (l *ledger) usedBudget() decimal.Decimal {
 	return l.positions.usedBudget().Add(decimal.Max(decimal.Zero, l.state.RemainderCost))
+}
+
+// usedInBasket is usedBudget as it counts against a basket's budget. A perpetual's entry is an order for a quantity, so slippage
+// can raise its cost above its share, and so can funding. Neither may keep the last slot empty.
+func (l *ledger) usedInBasket() decimal.Decimal {
+	used, share := l.usedBudget(), l.settings.Budget
+	if !l.perpetual || l.followTasks || !used.GreaterThan(share) {
+		return used
+	}
+	margin := decimal.Zero
+	for _, p := range l.positions.open {
+		margin = margin.Add(p.Margin()).Add(p.unspent())
+	}
+	if margin.GreaterThan(share.Add(share.Mul(strategy.BudgetSlack))) { // such as after the share was lowered
+		return margin
+	}
+	return share
 }
 
 // addRemainder moves the coins of a position, with their cost, to the remainder.
