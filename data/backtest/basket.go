@@ -9,6 +9,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
+	"hedgehog/strategy/basket"
 	"hedgehog/strategy/risk"
 	"hedgehog/strategy/trader"
 )
@@ -20,11 +21,18 @@ type Basket struct {
 	Budget decimal.Decimal `json:"budget"`
 }
 
+// GivenBasket returns the basket in which symbols of one quote asset share hold slots. It has no days.
+func GivenBasket(symbols []string, quote string, hold int, budget decimal.Decimal) Basket {
+	rule := basket.DefaultRule()
+	rule.Symbols, rule.Top, rule.Quote = symbols, len(symbols), quote
+	return Basket{Selection: Selection{Rule: rule, Days: []BasketDay{}}, Hold: hold, Budget: budget}
+}
+
 // RunBasket is RunPortfolio for a basket, with a task for each symbol that was ever a member. Their budgets are
 // replaced by a share of the basket's. If amount is 0, the wallet has the budget and nothing else. BuyAndHold is that
-// of the first day's members.
+// of the first day's members. Given symbols are members throughout, and at the same time get slots in their order.
 func RunBasket(ctx context.Context, b Basket, amount decimal.Decimal, tasks []Task) (Portfolio, error) {
-	if b.Hold < 1 || len(b.Days) == 0 {
+	if b.Hold < 1 || len(b.Days) == 0 && !b.Given() {
 		return Portfolio{}, errors.New("backtest: a basket needs slots and days")
 	}
 	tasks = slices.Clone(tasks)
@@ -44,7 +52,8 @@ func RunBasket(ctx context.Context, b Basket, amount decimal.Decimal, tasks []Ta
 	}
 	all.runs = w.runs
 	for _, r := range w.runs {
-		r.wallet, r.member = w, &member{places: all, changes: b.Changes(r.config.Symbol.Name), wake: trader.Never}
+		name := r.config.Symbol.Name
+		r.wallet, r.member = w, &member{places: all, changes: b.Changes(name), in: b.Given(), rank: slices.Index(b.Symbols, name), wake: trader.Never}
 	}
 	if err := all.run(ctx); err != nil {
 		return Portfolio{}, err
@@ -53,7 +62,7 @@ func RunBasket(ctx context.Context, b Basket, amount decimal.Decimal, tasks []Ta
 	p.Basket = &b
 	var shares []decimal.Decimal
 	for i := range p.Results {
-		if r := &p.Results[i]; slices.Contains(b.Days[0].Members, r.Symbol) {
+		if r := &p.Results[i]; b.Given() || slices.Contains(b.Days[0].Members, r.Symbol) {
 			shares = append(shares, r.BuyAndHoldShare)
 		}
 	}
@@ -76,6 +85,7 @@ type member struct {
 	places  *places
 	changes []exchange.Micros // that are still to come
 	in      bool              // it is a member now
+	rank    int               // its index among the given symbols, or -1
 	// wake is trader.Never unless the book waits for a place. Then it is when one became free, or 0 until then.
 	wake exchange.Micros
 	// delisted is set when its trades have ended, to the next midnight, and gone when that has come.
@@ -105,7 +115,7 @@ func (p *places) run(ctx context.Context) error {
 		file(r, more)
 	}
 	for now := exchange.Micros(0); len(active) > 0; {
-		r := slices.MinFunc(active, func(a, b *run) int { return cmp.Compare(a.nextEvent(), b.nextEvent()) })
+		r := slices.MinFunc(active, compareTurns)
 		if now = max(now, r.nextEvent()); r.member.delisted != 0 {
 			r.member.gone, active = true, without(active, r)
 		} else if more, err := r.nextInBasket(ctx); err != nil {
@@ -161,6 +171,16 @@ func (r *run) nextEvent() exchange.Micros {
 		return r.member.delisted
 	}
 	return r.feed.rest()[0].Time
+}
+
+// compareTurns orders runs by their next events. Of given symbols at the same time, those with a position come first, since
+// they may free a place. The others follow in the order of the list.
+func compareTurns(a, b *run) int {
+	if c := cmp.Compare(a.nextEvent(), b.nextEvent()); c != 0 || a.member.rank < 0 {
+		return c
+	}
+	open := func(r *run) int { return min(r.limits.state.Totals.Positions, 1) }
+	return cmp.Or(cmp.Compare(open(b), open(a)), cmp.Compare(a.member.rank, b.member.rank))
 }
 
 // due returns the time from which trades must not be skipped.

@@ -29,6 +29,8 @@ type Config struct {
 	// changes the values of the Parameters, and one trial per window uses them unchanged for
 	// comparison. Order, Fill and Progress are ignored.
 	Backtest backtest.Config
+	// Hold, if it is not 0, is the number of slots that the markets share. The budget is then that of all together.
+	Hold int
 	// Parameters are the settings to vary, with the values to try.
 	Parameters []Parameter
 	Method     Method

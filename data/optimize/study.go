@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
 )
 
 // Store stores the trials of a study. Its methods are never called concurrently.
@@ -85,6 +86,9 @@ func New(config Config, markets []Market, windows []Window, store Store) (*Study
 
 // validate returns an error if the strategy does not allow the settings in one of the markets.
 func (s *Study) validate(settings strategy.Settings) error {
+	if s.config.Hold > 0 {
+		settings.Budget = (&risk.Basket{Hold: s.config.Hold, Budget: settings.Budget}).Share()
+	}
 	for _, m := range s.markets {
 		c := m.backtest(s.config.Backtest)
 		c.Settings = settings
@@ -216,10 +220,10 @@ func (s *Study) runTrial(ctx context.Context, t *Trial) error {
 	config := s.config.Backtest
 	config.Settings = t.Settings
 	var err error
-	if t.In, err = s.in[t.Window].run(ctx, config); err != nil {
+	if t.In, err = s.in[t.Window].run(ctx, config, s.config.Hold); err != nil {
 		return fmt.Errorf("in sample: %w", err)
 	}
-	if t.Out, err = s.out[t.Window].run(ctx, config); err != nil {
+	if t.Out, err = s.out[t.Window].run(ctx, config, s.config.Hold); err != nil {
 		return fmt.Errorf("out of sample: %w", err)
 	}
 	s.mu.Lock()

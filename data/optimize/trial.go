@@ -18,7 +18,7 @@ type Trial struct {
 }
 
 // Figures are the results of one of a trial's two backtests. Amounts are in the quote asset. Shares are
-// fractions: 0.01 is 1 %. With several symbols, they are those of all together, each with its own budget.
+// fractions: 0.01 is 1 %. With several symbols, they are those of all together.
 type Figures struct {
 	// Flaws make the other figures meaningless. A trial with any in sample ranks last.
 	Flaws []backtest.Flaw `json:"flaws,omitempty"`
@@ -51,8 +51,9 @@ type Figures struct {
 	Liquidations    int             `json:"liquidations,omitempty"`
 }
 
-// figuresOf returns the figures of backtests with the same budget. all is their performance together.
-func figuresOf(all *backtest.Performance, results []backtest.Result) Figures {
+// figuresOf returns the figures of backtests with the same budget. all is their performance together, with
+// that many budgets.
+func figuresOf(all *backtest.Performance, results []backtest.Result, budgets int) Figures {
 	f := Figures{
 		From: results[0].From, Cycles: all.Cycles, Profit: all.Profit, ProfitShare: all.ProfitShare, Realized: all.Realized, Fees: all.Fees,
 		MaxDrawdownShare: all.MaxDrawdownShare, BuyAndHoldShare: all.BuyAndHoldShare, WinRate: all.WinRate, ProfitFactor: all.ProfitFactor,
@@ -70,6 +71,6 @@ func figuresOf(all *backtest.Performance, results []backtest.Result) Figures {
 		f.From, f.To = min(f.From, r.From), max(f.To, r.To)
 		f.Trades, f.Refused, f.Exposure = f.Trades+r.Trades, f.Refused+r.Refused, f.Exposure.Add(r.Exposure)
 	}
-	f.Exposure = f.Exposure.DivRound(decimal.NewFromInt(int64(len(results))), scorePlaces)
+	f.Exposure = f.Exposure.DivRound(decimal.NewFromInt(int64(budgets)), scorePlaces)
 	return f
 }

@@ -36,6 +36,7 @@ func Command() *cli.Command {
 			"  hedgehog backtest XRPETH --strategy cross.star --set fast=5\n" +
 			"  hedgehog backtest BTCUSDT.P --strategy trend --candles --leverage 3\n" +
 			"  hedgehog backtest BTCUSDT ETHUSDT --strategy grid,trend --budget 500 --wallet 1000\n" +
+			"  hedgehog backtest BTCUSDT ETHUSDT SOLUSDT --strategy trend --budget 1000 --hold 2\n" +
 			"  hedgehog backtest --strategy trend --budget 1000 --top 20 --hold 5 --from 2025-01-01\n" +
 			"  hedgehog backtest --budget 5000 --weights BTC=60%,ETH=40% --drift 5% --candles\n" +
 			"  hedgehog backtest --budget 3000 --symbols BTC,ETH,SOL --signals past.csv --candles\n" +
@@ -43,10 +44,12 @@ func Command() *cli.Command {
 			"  hedgehog backtest XRPETH --file XRPETH-trades-2019-10-11.zip --budget 10 --orders orders.csv\n\n" +
 			"With several symbols, or several strategies separated by commas, each symbol is traded with each\n" +
 			"strategy at the same time. Each has its own --budget, and all spend the same --wallet.\n\n" +
+			"With symbols and --hold, it tests a basket: they share --budget, and at most --hold of them have\n" +
+			"a position at a time. --symbols with --strategy or --hold does the same.\n\n" +
 			"With --top or --hold instead of symbols, it tests a basket: each day it chooses the most active\n" +
 			"symbols, which share --budget. That needs the daily candles of all symbols (hedgehog data download\n" +
 			"--quote USDT). Its symbols are traded on their stored trades, or else on their shortest candles.\n\n" +
-			"With --weights or --symbols, it tests a portfolio, as hedgehog portfolio start runs it.\n" +
+			"With --weights or --signals, it tests a portfolio, as hedgehog portfolio start runs it.\n" +
 			"With candles, it decides at a close and trades at the next open.\n\n" +
 			"A strategy can spend its budget minus its losses. With a larger --wallet it spends\n" +
 			"the whole budget again, as in live trading on a larger account.\n\n" +
@@ -90,9 +93,12 @@ func runBacktest(c *cli.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, closeDatabase(db)) }()
 	if hasWeights(c) {
-		if err := addWeights(c, db, &r); err != nil {
-			return err
-		}
+		err = addWeights(c, db, &r)
+	} else {
+		err = addSymbols(c, db, &r)
+	}
+	if err != nil {
+		return err
 	}
 	defer paceCollector()()
 	var read command.Fraction

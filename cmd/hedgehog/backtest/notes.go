@@ -49,12 +49,12 @@ func warnOfScripts(w io.Writer, parts []load.Part) {
 	}
 }
 
-// inform prints what the user should know about the trades and the rules of each symbol, before the backtest runs. A basket
-// has too many symbols for that.
+// inform prints what the user should know about the trades and the rules of each symbol, before the backtest runs. The most
+// active symbols are too many for that.
 func inform(w io.Writer, s *load.Setup) {
 	for i := range s.Parts {
 		p := &s.Parts[i]
-		if s.Basket != nil || i > 0 && p.Symbol.Name == s.Parts[i-1].Symbol.Name {
+		if s.Ranks() || i > 0 && p.Symbol.Name == s.Parts[i-1].Symbol.Name {
 			continue
 		}
 		for _, f := range slices.Concat(p.Source.Files, p.Source.FundingFiles) {
@@ -119,7 +119,7 @@ func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rules
 	for i := range b.Parts {
 		p := &b.Parts[i]
 		add("Settings: " + settingsSource(p) + ".")
-		if b.Basket == nil {
+		if !b.Ranks() {
 			add(fmt.Sprintf("Rules of %s: %s.", p.Symbol.Name, p.DescribeRules(rulesSource[p.RulesFrom])))
 		}
 		if p.Source.Aggregate {
@@ -127,13 +127,13 @@ func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rules
 		}
 		add(b.Notes(p)...)
 	}
-	if b.Basket != nil {
+	if b.Ranks() {
 		add(basketNotes(r, b, results)...)
 	}
 	if b.Weights != nil {
 		add(weightsNotes(results)...)
 	}
-	if b.Basket == nil && !r.Single() { // a single result has its warning among the figures
+	if !b.Ranks() && !r.Single() { // a single result has its warning among the figures
 		add(warningsOf(results)...)
 	}
 	return b.WithOrigin(notes)

@@ -34,7 +34,7 @@ func OptimizeCommand() *cli.Command {
 			"is shown next to it. Settings that are good only in sample are overfitted. With\n" +
 			"--walk-forward 5 the period has five windows, each of which is split like that.\n\n" +
 			"With several symbols, each trial trades all of them with the same settings and a budget for\n" +
-			"each, in the period in which all have trades.\n\n" +
+			"each, in the period in which all have trades. With --hold they share one budget, as a basket.\n\n" +
 			objectiveHelp() + "\n\n" +
 			"Completed trials are saved in --data-dir, also with --node. If the command is interrupted,\n" +
 			"run it again to continue. All trials of an optimization use the same trades, rules and costs.\n" +
@@ -56,6 +56,8 @@ func OptimizeCommand() *cli.Command {
 			&cli.StringFlag{Name: "memory", Usage: "use at most `SIZE` of memory for trades, 40 bytes each, and indicators", Value: "4GiB"},
 			&cli.StringFlag{Name: "name", Usage: "save the optimization as `NAME`", DefaultText: "derived from symbol, trades, rules and costs"},
 			&cli.IntFlag{Name: "top", Usage: "show the best `N` of each window", Value: 10},
+			&cli.IntFlag{Name: "hold", Usage: "let `N` of the symbols be open at a time, each with an equal part of the budget", DefaultText: "each has the budget"},
+			&cli.StringSliceFlag{Name: "symbols", Usage: "instead of arguments, let these `ASSETS` or symbols share the budget, such as BTC,ETH,SOL"},
 			candlesFlag(),
 		}, tradeFlags(), setupFlags(), []cli.Flag{csvFlag(), command.TokenFlag(), command.TimezoneFlag(), command.JSONFlag()}),
 		Action: runOptimize,
@@ -88,12 +90,13 @@ func (s *search) symbol() string { return strings.Join(s.symbols, ",") }
 
 // searchOf returns the search for the flags.
 func searchOf(c *cli.Context) (search, error) {
-	symbols, err := command.RequireSymbols(c)
+	symbols, hold, err := symbolsOf(c)
 	if err != nil {
 		return search{}, err
 	}
 	s := search{symbols: symbols, config: optimize.DefaultConfig(backtest.Config{}), name: c.String("name"), top: c.Int("top")}
 	s.config.Method, s.config.Objective = optimize.Method(c.String("method")), optimize.Objective(c.String("objective"))
+	s.config.Hold = hold
 	s.config.Trials, s.config.Seed, s.config.Windows = c.Int("trials"), c.Uint64("seed"), c.Int("walk-forward")
 	if s.config.Split, err = command.Share(c, "split"); err != nil {
 		return search{}, err
@@ -132,6 +135,10 @@ func runOptimize(c *cli.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeDatabase(db)) }()
+	if err := addSymbols(c, db, &r); err != nil {
+		return err
+	}
+	s.symbols, r.Hold = r.Symbols, s.config.Hold
 	var read command.Fraction
 	b, err := start(c, db, &r, s.memory, load.Hooks{Progress: read.Set})
 	if err != nil {

@@ -119,7 +119,8 @@ func strategyOf(c *cli.Context, name string) (chosen load.Strategy, err error) {
 	return chosen, err
 }
 
-// backtestRequestOf returns the request of the command backtest. That of a basket with weights still needs addWeights.
+// backtestRequestOf returns the request of the command backtest. That of a basket with weights still needs addWeights,
+// and any other addSymbols.
 func backtestRequestOf(c *cli.Context) (r load.Request, err error) {
 	if hasWeights(c) {
 		if err := checkWeightFlags(c); err != nil {
@@ -128,9 +129,10 @@ func backtestRequestOf(c *cli.Context) (r load.Request, err error) {
 		return requestOf(c, nil, []string{""})
 	}
 	var symbols []string
+	var hold int
 	b, err := basketOf(c)
 	if b == nil && err == nil {
-		symbols, err = command.RequireSymbols(c)
+		symbols, hold, err = symbolsOf(c)
 	}
 	if err != nil {
 		return r, err
@@ -138,7 +140,7 @@ func backtestRequestOf(c *cli.Context) (r load.Request, err error) {
 	if r, err = requestOf(c, symbols, strings.Split(c.String("strategy"), ",")); err != nil {
 		return r, err
 	}
-	if r.Basket = b; b != nil && r.From == 0 {
+	if r.Basket, r.Hold = b, hold; b != nil && r.From == 0 {
 		return r, command.UsageErrorf(c, "no start given: use --from, such as --from 2026-01-01")
 	}
 	if c.IsSet("wallet") {
@@ -155,9 +157,57 @@ func backtestRequestOf(c *cli.Context) (r load.Request, err error) {
 	return r, nil
 }
 
-// basketOf returns the basket of the flags, or nil if they ask for none.
+// symbolsOf returns the arguments or the names in --symbols, and the number of slots that they share, or 0.
+func symbolsOf(c *cli.Context) (symbols []string, hold int, err error) {
+	switch {
+	case !c.IsSet("symbols"):
+		if symbols, err = command.RequireSymbols(c); err != nil || !c.IsSet("hold") {
+			return symbols, 0, err
+		}
+	case c.NArg() > 0:
+		return nil, 0, command.UsageErrorf(c, "give the symbols either as arguments or with --symbols")
+	default:
+		symbols = command.List(c, "symbols")
+	}
+	if hold = min(len(symbols), basket.MaxTop); c.IsSet("hold") {
+		hold = c.Int("hold")
+	}
+	switch err := basket.ValidateHold(hold); {
+	case err != nil:
+		return nil, 0, command.UsageErrorf(c, "--%v", err)
+	case strings.Contains(c.String("strategy"), ","):
+		return nil, 0, errSeveralStrategies(c)
+	case c.IsSet("book"), c.Bool("compare-live"):
+		return nil, 0, command.UsageErrorf(c, "--book and --compare-live are for symbols with their own budgets: leave them out, or --hold and --symbols")
+	}
+	return symbols, hold, nil
+}
+
+// addSymbols replaces the names of --symbols in a request with their symbols. db may be nil.
+func addSymbols(c *cli.Context, db *storage.DB, r *load.Request) error {
+	if !c.IsSet("symbols") {
+		return nil
+	}
+	names, err := namesOf(c, db, r)
+	if err != nil {
+		return err
+	}
+	resolved, err := (&api.BasketChange{Symbols: r.Symbols}).Resolve(names)
+	if err != nil {
+		return command.UsageErrorf(c, "--symbols %v", err)
+	}
+	r.Symbols = resolved.Symbols
+	return nil
+}
+
+func errSeveralStrategies(c *cli.Context) error {
+	return command.UsageErrorf(c, "--strategy %.50q: a basket has one strategy, as in live trading: test one after the other", c.String("strategy"))
+}
+
+// basketOf returns the basket of the most active symbols that the flags ask for, or nil.
 func basketOf(c *cli.Context) (_ *load.Basket, err error) {
-	if !slices.ContainsFunc(basketFlags(), func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) }) {
+	given := c.NArg() > 0 || c.IsSet("symbols")
+	if !c.IsSet("top") && !c.IsSet("without") && (!c.IsSet("quote") || c.IsSet("symbols")) && (!c.IsSet("hold") || given) {
 		return nil, nil
 	}
 	b := &load.Basket{Rule: basket.DefaultRule(), Hold: c.Int("hold")}
@@ -168,10 +218,10 @@ func basketOf(c *cli.Context) (_ *load.Basket, err error) {
 	switch err := cmp.Or(b.Validate(), basket.ValidateHold(b.Hold)); {
 	case err != nil:
 		return nil, command.UsageErrorf(c, "--%v", err)
-	case c.NArg() > 0:
-		return nil, command.UsageErrorf(c, "a basket chooses its symbols: give either symbols, or --top, --hold, --quote and --without")
+	case given:
+		return nil, command.UsageErrorf(c, "a basket chooses its symbols: give either symbols, or --top, --quote and --without")
 	case strings.Contains(c.String("strategy"), ","):
-		return nil, command.UsageErrorf(c, "--strategy %.50q: a basket has one strategy, as in live trading: test one after the other", c.String("strategy"))
+		return nil, errSeveralStrategies(c)
 	case c.IsSet("book"):
 		return nil, command.UsageErrorf(c, "--book is for given symbols: all symbols of a basket have the same settings, those of --strategy, --set and the other flags")
 	case c.IsSet("file"):

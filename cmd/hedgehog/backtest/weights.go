@@ -1,6 +1,7 @@
 package backtest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,8 +26,13 @@ func weightFlags() []cli.Flag {
 		&cli.StringFlag{Name: "signals", Usage: "send the portfolio the signals in `FILE`: JSON lines with a time, or CSV with the header time,BTC,ETH"})
 }
 
+// hasWeights reports whether the flags ask for a portfolio. --symbols alone can also be for a strategy.
 func hasWeights(c *cli.Context) bool {
-	return slices.ContainsFunc(weightFlags(), func(f cli.Flag) bool { return c.IsSet(f.Names()[0]) })
+	forStrategy := c.IsSet("strategy") || c.IsSet("hold")
+	return slices.ContainsFunc(weightFlags(), func(f cli.Flag) bool {
+		name := f.Names()[0]
+		return c.IsSet(name) && (name != "symbols" || !forStrategy)
+	})
 }
 
 // checkWeightFlags returns an error if flags are missing for a basket with weights, or do not fit one.
@@ -46,17 +52,23 @@ func checkWeightFlags(c *cli.Context) error {
 	}
 }
 
-// addWeights completes the request of a basket with weights. db may be nil.
-func addWeights(c *cli.Context, db *storage.DB, r *load.Request) (err error) {
+// namesOf returns what finds the symbols for the names in flags. db may be nil.
+func namesOf(c *cli.Context, db *storage.DB, r *load.Request) (_ api.Names, err error) {
 	var stored []string
 	if db != nil && len(r.Files) == 0 {
-		if stored, err = db.Market.HistorySymbols(c.Context); err != nil {
-			return err
-		}
+		stored, err = db.Market.HistorySymbols(c.Context)
 	}
-	names := api.Names{Quote: strings.ToUpper(c.String("quote")), Exists: func(symbol string) bool {
+	return api.Names{Quote: strings.ToUpper(cmp.Or(c.String("quote"), places.DefaultRule().Quote)), Exists: func(symbol string) bool {
 		return slices.Contains(stored, symbol) || r.Rules != nil && slices.ContainsFunc(r.Rules.Symbols, func(s exchange.Symbol) bool { return s.Name == symbol })
-	}}
+	}}, err
+}
+
+// addWeights completes the request of a basket with weights. db may be nil.
+func addWeights(c *cli.Context, db *storage.DB, r *load.Request) error {
+	names, err := namesOf(c, db, r)
+	if err != nil {
+		return err
+	}
 	var change api.BasketChange
 	if err := basket.RequestedWeights(c, &change); err != nil {
 		return err

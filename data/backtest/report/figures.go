@@ -59,7 +59,7 @@ func PortfolioFigures(p backtest.Portfolio, zone *time.Location) []Figure {
 		bothHit, reduced = bothHit+r.BothHit, reduced+r.Reduced
 	}
 	held := "the wallet spent at the first prices"
-	if p.Basket != nil {
+	if p.Basket != nil && !p.Basket.Given() {
 		held = "the wallet spent on the first day's members"
 	}
 	wallet := []Figure{{"wallet", p.Wallet.String() + " " + p.Asset, "", "initial"}}
@@ -79,6 +79,10 @@ func basket(b *backtest.Basket) []Figure {
 	if b == nil {
 		return nil
 	}
+	slots := Figure{"slots", strconv.Itoa(b.Hold), "", "share a budget of " + b.Budget.String() + " " + b.Quote}
+	if b.Given() {
+		return []Figure{slots}
+	}
 	joined := 0
 	for i, d := range b.Days[1:] {
 		for _, symbol := range d.Members {
@@ -90,7 +94,7 @@ func basket(b *backtest.Basket) []Figure {
 	return []Figure{
 		{"symbols", strconv.Itoa(b.Candidates), "", fmt.Sprintf("had daily candles; %d of them were delisted", b.Delisted)},
 		{"members", strconv.Itoa(len(b.Members())), "", fmt.Sprintf("in all; %d times one joined after the first day", joined)},
-		{"slots", strconv.Itoa(b.Hold), "", "share a budget of " + b.Budget.String() + " " + b.Quote},
+		slots,
 	}
 }
 

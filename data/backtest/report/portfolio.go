@@ -43,7 +43,7 @@ func portfolioRow(symbol, strategy, budget string, p *backtest.Performance, refu
 
 // PortfolioTitle returns the symbols of a portfolio, separated by commas, or what a basket has.
 func PortfolioTitle(p backtest.Portfolio) string {
-	if p.Basket != nil {
+	if p.Basket != nil && !p.Basket.Given() {
 		return fmt.Sprintf("Top %d in %s", p.Basket.Top, p.Basket.Quote)
 	}
 	var names []string

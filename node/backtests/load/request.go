@@ -19,6 +19,8 @@ type Request struct {
 	Strategies []Strategy
 	// Basket chooses the symbols of each day. It needs a database, the start of the period, and exactly one strategy.
 	Basket *Basket
+	// Hold, if it is not 0, makes the Symbols a basket with that many slots. It needs exactly one strategy.
+	Hold int
 	// Weights makes the Symbols a basket with weights. Its only strategy has no name.
 	Weights *backtest.Weights
 
@@ -77,7 +79,7 @@ type Basket struct {
 	Hold int // number of symbols that may have a position or a buy order
 }
 
-// Single reports whether the request has one symbol with one strategy, and neither a wallet nor weights.
+// Single reports whether the request has one symbol with one strategy, and no wallet, slots or weights.
 func (r *Request) Single() bool {
-	return len(r.Symbols) == 1 && len(r.Strategies) == 1 && r.Wallet.IsZero() && r.Weights == nil
+	return len(r.Symbols) == 1 && len(r.Strategies) == 1 && r.Wallet.IsZero() && r.Hold == 0 && r.Weights == nil
 }

@@ -2,7 +2,6 @@ package load
 
 import (
 	"context"
-	"fmt"
 
 	"hedgehog/data/backtest"
 	"hedgehog/data/optimize"
@@ -14,11 +13,8 @@ func (b *Backtest) Vary(texts []string) (base backtest.Config, varied []optimize
 	base = b.Tasks[0].Config
 	base.Limits = nil       // they would hide how good the settings are
 	base.Candles = b.stored // trials run at the same time
-	for _, t := range b.Tasks {
-		if first, own := base.Symbol, t.Config.Symbol; own.QuoteAsset != first.QuoteAsset {
-			return base, nil, &InvalidError{fmt.Errorf("%s is traded for %s, but %s for %s: profits add up only for symbols with the same quote asset",
-				first.Name, first.QuoteAsset, own.Name, own.QuoteAsset)}
-		}
+	if err := b.checkQuotes(); err != nil {
+		return base, nil, &InvalidError{err}
 	}
 	for _, text := range texts {
 		p, err := optimize.ParseParameter(base.Definition, text)

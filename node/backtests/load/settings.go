@@ -39,7 +39,7 @@ func (r *Request) part(ctx context.Context, db *storage.DB, m Market, chosen Str
 // a basket always have the defaults.
 func (r *Request) settings(ctx context.Context, db *storage.DB, symbol, name string) (s strategy.Settings, fromBook bool, err error) {
 	defaults := strategy.DefaultSettings(cmp.Or(name, builtin.Default))
-	if db == nil || r.Basket != nil {
+	if db == nil || r.Basket != nil || r.Hold != 0 {
 		return defaults, false, nil
 	}
 	stored, err := db.Replicated.Settings(ctx, symbol)
