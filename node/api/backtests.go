@@ -31,6 +31,11 @@ const (
 // BacktestRequest requests a backtest on stored trades or candles, which the node first fetches from the others: POST /backtests and POST /previews.
 type BacktestRequest struct {
 	Symbol string `json:"symbol" value:"symbol"`
+	// Symbols that share the budget as a basket, with symbol among them. The result and the chart are those of symbol, and
+	// the chart's basket has the figures of all. A search uses only those.
+	Symbols []string `json:"symbols,omitempty" value:"symbol"`
+	// Number of these symbols that may have a position or a buy order; by default all.
+	Hold int `json:"hold,omitempty"`
 	// Only trades with from_us <= trade time < to_us are used. 0 means no limit.
 	FromUS exchange.Micros `json:"from_us,omitempty"`
 	ToUS   exchange.Micros `json:"to_us,omitempty"`
@@ -61,8 +66,10 @@ type Backtest struct {
 	ID          string            `json:"id"`
 	Name        string            `json:"name,omitempty"` // from the request
 	Symbol      string            `json:"symbol"`
-	FromUS      exchange.Micros   `json:"from_us"` // from the request; 0 means no limit
-	ToUS        exchange.Micros   `json:"to_us"`   // from the request; 0 means no limit
+	Symbols     []string          `json:"symbols,omitempty"` // that share the budget, from the request
+	Hold        int               `json:"hold,omitempty"`    // number of their slots
+	FromUS      exchange.Micros   `json:"from_us"`           // from the request; 0 means no limit
+	ToUS        exchange.Micros   `json:"to_us"`             // from the request; 0 means no limit
 	Settings    strategy.Settings `json:"settings"`
 	AllowHoles  bool              `json:"allow_holes"`
 	Candles     bool              `json:"candles,omitempty"`      // whether the trades are estimated from candles
@@ -132,6 +139,21 @@ type BacktestChart struct {
 	Gaps []Gap `json:"gaps,omitempty"`
 	// Only with compare_live.
 	Live *LiveTrading `json:"live,omitempty"`
+	// Only with symbols.
+	Basket *BasketResult `json:"basket,omitempty"`
+}
+
+// BasketResult has the figures of all symbols that share a budget in a backtest.
+type BasketResult struct {
+	// What makes the figures meaningless.
+	Flaws       []backtest.Flaw `json:"flaws,omitempty"`
+	Profit      decimal.Decimal `json:"profit"`       // in the quote asset, with open positions at their last prices
+	ProfitShare decimal.Decimal `json:"profit_share"` // of the budget
+	// The largest fall from a peak, as a fraction of it.
+	MaxDrawdownShare decimal.Decimal `json:"max_drawdown_share"`
+	Cycles           int             `json:"cycles"` // number of closed positions
+	// The profit of each symbol.
+	Profits map[string]decimal.Decimal `json:"profits"`
 }
 
 // LiveTrading is what a book has traded, beside the backtest of the same time.

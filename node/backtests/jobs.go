@@ -16,6 +16,7 @@ import (
 	"hedgehog/data/backtest/check"
 	"hedgehog/data/backtest/report"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
 	"hedgehog/node/worker"
@@ -105,7 +106,10 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 	var recorder chart.Recorder
 	reports := rate.Sometimes{Interval: 200 * time.Millisecond}
 	b, err := t.Setup.Start(ctx, env.DB, load.Hooks{
-		Print: func(_, text string) {
+		Print: func(symbol, text string) {
+			if symbol != t.part().Symbol.Name {
+				return
+			}
 			out.Printed.Print(text)
 			recorder.Print(text)
 		},
@@ -114,7 +118,8 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 	if err != nil {
 		return out, err
 	}
-	config := &b.Tasks[0].Config
+	shown := &b.Tasks[t.Shown]
+	config := &shown.Config
 	config.Position, config.Skipped = recorder.Position, recorder.Skipped
 	config.Decided = func(in *strategy.Input, indicators []strategy.Indicator, err error) {
 		if recorder.Decided(in, indicators); err != nil && len(out.Findings) == 0 {
@@ -122,7 +127,7 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 		}
 	}
 	adjust(config)
-	b.Tasks[0].Trades = recorder.Watch(*config, b.Tasks[0].Trades)
+	shown.Trades = recorder.Watch(*config, shown.Trades)
 	if b.CompareLive {
 		recorder.LiveStart = b.Live[0][0].Start
 		compared, err := b.Compare(ctx)
@@ -140,7 +145,7 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 		if err != nil {
 			return out, t.addAdvice(err)
 		}
-		out.Result = all.Results[0]
+		out.Result, out.Basket = all.Results[t.Shown], basketResult(&all)
 	}
 	out.Chart, out.Notes = recorder.Chart(out.Result), t.notes()
 	for _, f := range out.Result.Flaws {
@@ -149,6 +154,21 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 		}
 	}
 	return out, nil
+}
+
+// basketResult returns the figures of a basket as a whole, or nil if p is none.
+func basketResult(p *backtest.Portfolio) *api.BasketResult {
+	if p.Basket == nil {
+		return nil
+	}
+	r := &api.BasketResult{
+		Flaws: p.Flaws, Profit: p.Profit, ProfitShare: p.ProfitShare, MaxDrawdownShare: p.MaxDrawdownShare, Cycles: p.Cycles,
+		Profits: make(map[string]decimal.Decimal),
+	}
+	for i := range p.Results {
+		r.Profits[p.Results[i].Symbol] = p.Results[i].Profit
+	}
+	return r
 }
 
 // addAdvice adds to the error of a backtest what the user can do about it.

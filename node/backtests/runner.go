@@ -93,6 +93,9 @@ func (r *Runner) Add(t Task) (api.Backtest, error) {
 		AllowHoles: t.Setup.AllowHoles, Candles: t.Setup.Candles, CompareLive: t.Setup.CompareLive, State: api.BacktestWaiting, Settings: p.Settings,
 		Slippage: t.Setup.Slippage, Gaps: t.Setup.Gaps,
 	}}}
+	if b := t.Setup.Basket; b != nil {
+		j.state.Symbols, j.state.Hold = b.Symbols, b.Hold
+	}
 	if p.Script != nil {
 		j.state.Source = p.Script.Source
 	}

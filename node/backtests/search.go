@@ -67,6 +67,7 @@ func runSearch(ctx context.Context, env worker.Env[searchProgress], t SearchTask
 		return api.SearchResult{}, t.addAdvice(err)
 	}
 	result := searchResult(report, config.Parameters)
+	result.Warnings = append(result.Warnings, optimize.Shortened(markets)...)
 	if warning := t.part().ShortWarning(); warning != "" {
 		result.Warnings = append(result.Warnings, warning)
 	}
@@ -87,7 +88,9 @@ func (t *SearchTask) config(b *load.Backtest) (optimize.Config, error) {
 		return optimize.Config{}, err
 	}
 	c := optimize.DefaultConfig(base)
-	c.Parameters = varied
+	if c.Parameters = varied; b.Basket != nil {
+		c.Hold = b.Basket.Hold
+	}
 	c.Trials, c.Objective = cmp.Or(t.Trials, 200), cmp.Or(t.Objective, c.Objective)
 	c.Jobs = min(max(runtime.GOMAXPROCS(0)-1, 1), maxSearchJobs) // leaves a core to previews
 	if !t.Split.IsZero() {

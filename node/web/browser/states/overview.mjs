@@ -367,6 +367,15 @@ export const steps = [
             body.trading.budget === "1000",
           `${path} ${JSON.stringify(body)}`,
         );
+        await page.getByRole("button", { name: "Start a basket" }).click();
+        await dialog.getByLabel(/^Name/).fill("pairs");
+        await dialog.getByLabel(/^Symbol list/).fill("btc.p, eth.p");
+        await dialog.getByLabel(/^Leverage/).fill("2");
+        const [, , given] = await submit(page, w, "Start with play money");
+        check(
+          given.symbols.join() === "BTC.P,ETH.P" && given.hold === 5 && !given.top && given.trading.leverage === 2,
+          JSON.stringify(given),
+        );
         await choose(page, "Actions for basket trend", "Finish");
         check((await submit(page, w, "Finish"))[1] === "/baskets/trend/stop", "the basket is not stopped");
         await page.getByRole("button", { name: "Top 2" }).click();

@@ -73,7 +73,7 @@ function Members({ basket: b }: { basket: Basket }) {
   const candidate: Column<BasketCandidate>[] = [
     { head: "Rank", end: true, cell: (c) => c.rank ?? <Nothing /> },
     { head: "Symbol", main: true, cell: (c) => <SymbolName symbol={c.symbol} quote={b.quote} link /> },
-    { head: "Daily volume", end: true, wide: true, cell: (c) => compact(Number(c.volume)) },
+    { head: "Daily volume", end: true, wide: true, cell: (c) => (b.symbols ? <Nothing /> : compact(Number(c.volume))) },
   ];
   const state = (m: BasketMember) => (
     <>
@@ -83,9 +83,10 @@ function Members({ basket: b }: { basket: Basket }) {
   return (
     <>
       <p class="soft">
-        The top {b.top} in {b.quote} by volume{b.without.length > 0 && `, without ${b.without.join(", ")}`}. {b.open} of{" "}
-        {count(b.hold, "position")} are open, and each may cost {money(b.book.budget, b.quote)} {b.quote}.{" "}
-        {money(b.used, b.quote)} of {money(b.budget, b.quote)} {b.quote} are in use. {nextChoice(b)}
+        {b.symbols?.join(", ") ?? `The top ${b.top} in ${b.quote} by volume`}
+        {b.without.length > 0 && `, without ${b.without.join(", ")}`}. {b.open} of {count(b.hold, "position")} are open,
+        and each may cost {money(b.book.budget, b.quote)} {b.quote}. {money(b.used, b.quote)} of{" "}
+        {money(b.budget, b.quote)} {b.quote} are in use. {nextChoice(b)}
       </p>
       <div class="panel candidates">
         <Table<BasketMember>

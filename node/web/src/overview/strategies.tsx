@@ -212,7 +212,7 @@ function Name({ row: r, open, toggle }: { row: Row; open: boolean; toggle: (key:
       {"basket" in r ? (
         <button type="button" class="sign fold" aria-expanded={open} onClick={() => toggle(r.key)}>
           <Icon name={open ? "down" : "right"} class="dim" />
-          <b>{hasWeights(r.basket) ? "Portfolio" : `Top ${r.basket.top}`}</b>{" "}
+          <b>{hasWeights(r.basket) ? "Portfolio" : r.basket.symbols ? "Basket" : `Top ${r.basket.top}`}</b>{" "}
           <span class="unseen">{hasWeights(r.basket) ? r.name : `basket ${r.name}`}</span>
         </button>
       ) : (

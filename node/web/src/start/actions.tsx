@@ -65,7 +65,7 @@ export function strategyItems(symbol: string, b: Book, holding: number): Items {
 
 /** Opens a strategy in the workbench, with the symbol and its settings there. */
 export function backtest(symbol: string, b: Book): void {
-  writeSetup({ ...readSetup(), symbol, common: commonOf(b) });
+  writeSetup({ ...readSetup(), symbol, symbols: [], common: commonOf(b) });
   writeDraft(b.strategy, { ...readDraft(b.strategy), params: b.params ?? {} });
   location.hash = strategyPath(b.strategy);
 }

@@ -1,6 +1,7 @@
 // What the user can do with the strategy on the bench: keep its backtest, save it, and trade with it.
 
 import { useState } from "preact/hooks";
+import { changeBasket } from "../basketsettings";
 import { moment } from "../format";
 import { strategyPath } from "../route";
 import { startStrategy } from "../start/open";
@@ -50,12 +51,21 @@ export function Actions({ trial: t, started }: { trial: Trial; started: (id: str
 const nextVersion = (name: string) => versionOf(versions(name)[0]?.name ?? "") + 1;
 
 function start(t: Trial, started: (id: string) => void): void {
-  const { symbol, from, to } = t.market.setup;
+  const { symbol, symbols, hold, from, to } = t.market.setup;
   const unsaved = {
     source: t.source ?? "",
     note: `Saves the draft as version ${nextVersion(t.name)}.`,
     save: async () => (await requests.addStrategy(t.name, t.source!)).name,
   };
+  if (symbols.length > 0) {
+    const save = async () => {
+      const id = await unsaved.save();
+      await openSaved(t, id);
+      return id;
+    };
+    changeBasket(undefined, { strategy: t.strategy, draft: t.draft, symbols, hold, ...(t.unsaved && { save }) });
+    return;
+  }
   startStrategy({
     symbol,
     trial: {

@@ -17,7 +17,8 @@ export const ended = (b: Backtest) => b.state === "done" || b.state === "failed"
 /** Returns the figures of a backtest, if it has any that mean something. */
 export const figuresOf = (b: Backtest) => (b.summary?.flaws ? undefined : b.summary);
 
-export const subjectOf = (b: Backtest) => `${b.settings.strategy} on ${b.symbol}`;
+export const subjectOf = (b: Backtest) =>
+  `${b.settings.strategy} on ${b.symbol}${b.symbols ? ` in a basket of ${b.symbols.length}` : ""}`;
 
 export const labelOf = (b: Backtest) => b.name || subjectOf(b);
 

@@ -147,6 +147,8 @@ function reopen(b: Run): void {
     writeDraft(id, { ...(b.source && !stored && { source: b.source }), params: b.settings.params ?? {} });
     writeSetup({
       symbol: b.symbol,
+      symbols: b.symbols ?? [],
+      hold: b.hold ?? 0,
       from: b.from_us,
       to: b.to_us,
       data: b.candles ? "candles" : "trades",

@@ -1,10 +1,12 @@
 // The choice of what a strategy is tested on: the symbol, the period and the kind of history.
 
 import { useState } from "preact/hooks";
+import { countFault, namesOf } from "../basketsettings";
 import { day, dayUS } from "../format";
 import { status } from "../store";
 import { Button, Icon, Input, Menu, Popover, SymbolName } from "../ui";
 import { parseWallTime } from "../zone";
+import type { Setup } from "./saved";
 import type { Market } from "./trial";
 import { periodText } from "./words";
 
@@ -14,6 +16,7 @@ export function MarketChoice({ market }: { market: Market }) {
   const end = Math.max(0, ...rows.map((r) => r.to_us)) || Date.now() * 1000;
   const from = setup.from || Math.min(...rows.map((r) => r.from_us));
   const period = Number.isFinite(from) ? periodText(from, (setup.to || end) - 1) : "All history";
+  const basket = setup.symbols.length > 0 ? `${setup.hold} of ${setup.symbols.length}` : "Alone";
   const down = <Icon name="down" />;
   return (
     <>
@@ -30,6 +33,25 @@ export function MarketChoice({ market }: { market: Market }) {
           <Symbols
             choose={(symbol) => {
               set({ symbol });
+              close();
+            }}
+          />
+        )}
+      </Popover>
+      <Popover
+        label={`Basket: ${basket}`}
+        button={
+          <>
+            {basket}
+            {down}
+          </>
+        }
+      >
+        {(close) => (
+          <Basket
+            setup={setup}
+            choose={(part) => {
+              set(part);
               close();
             }}
           />
@@ -102,6 +124,35 @@ function Symbols({ choose }: { choose: (symbol: string) => void }) {
         </button>
       ))}
     </>
+  );
+}
+
+function Basket({ setup, choose }: { setup: Setup; choose: (part: Partial<Setup>) => void }) {
+  const [text, setText] = useState(setup.symbols.join(", ") || setup.symbol);
+  const [hold, setHold] = useState(String(setup.hold || 1));
+  const names = namesOf(text.replace(/[/_]/g, ""));
+  const symbols = names.length > 1 ? names : [];
+  const submit = (e: Event) => {
+    e.preventDefault();
+    choose({
+      symbols,
+      hold: Number(hold),
+      symbol: names.includes(setup.symbol) ? setup.symbol : (names[0] ?? setup.symbol),
+    });
+  };
+  return (
+    <form class="form" onSubmit={submit}>
+      <Input
+        label="Symbol list"
+        help="Symbols that share the budget, such as BTCUSDT, ETHUSDT."
+        value={text}
+        set={setText}
+      />
+      <Input label="Max positions" decimal error={countFault(hold)} value={hold} set={setHold} />
+      <Button submit disabled={countFault(hold) !== ""}>
+        Use these symbols
+      </Button>
+    </form>
   );
 }
 

@@ -2,7 +2,9 @@
 
 import type { ComponentChildren } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
-import type { BacktestChart, ChartTrade, Result } from "../api.gen";
+import type { BacktestChart, BasketResult, ChartTrade, Result } from "../api.gen";
+import { assetsOf, change, count, gain, percent } from "../format";
+import { Gain } from "../ui";
 import { Compared } from "./compared";
 import { ProfitPanel } from "./curves";
 import { Assumptions, CaveatLine, CertaintyLine, Figures, Flaws } from "./figures";
@@ -43,6 +45,7 @@ export function ResultView({ result: r, chart, busy = false, stale = false, abov
     <>
       <section class="panel grow market">
         {above}
+        {chart.basket && <Together basket={chart.basket} shown={r.symbol} />}
         <Gaps gaps={chart.gaps} />
         <div class={`outcome${dimmed}`} aria-busy={busy}>
           {r.flaws ? (
@@ -84,5 +87,26 @@ export function ResultView({ result: r, chart, busy = false, stale = false, abov
         {!r.flaws && <ProfitPanel chart={chart} pick={(us) => setFocus({ from: us, to: us })} />}
       </div>
     </>
+  );
+}
+
+/** The figures of all symbols that share the budget. */
+function Together({ basket: b, shown }: { basket: BasketResult; shown: string }) {
+  const quote = assetsOf(shown)[1];
+  const each = Object.entries(b.profits).map(([symbol, profit]) => `${symbol} ${gain(profit, quote)}`);
+  return (
+    <p class="strip traded">
+      {b.flaws ? (
+        <b class="warn">The basket's result is invalid: {b.flaws[0]?.message}.</b>
+      ) : (
+        <span>
+          <b>Whole basket:</b> <Gain amount={b.profit} asset={quote} /> ({change(Number(b.profit_share))}),{" "}
+          {count(b.cycles, "closed position")}, max drawdown {percent(b.max_drawdown_share)}
+        </span>
+      )}
+      <span class="dim">
+        {each.join(", ")}. Below: only {shown}.
+      </span>
+    </p>
   );
 }

@@ -15,6 +15,10 @@ export interface Changes {
 /** What a strategy is tested on. All strategies share it, so that their results can be compared. */
 export interface Setup {
   symbol: string;
+  /** The symbols that share the budget as a basket; none if the symbol is tested alone. */
+  symbols: string[];
+  /** How many of them can have a position. */
+  hold: number;
   /** The period in microseconds; 0 means no limit. */
   from: number;
   to: number;
@@ -85,6 +89,8 @@ export function readSetup(): Setup {
   const time = (value: unknown) => (Number.isSafeInteger(value) ? (value as number) : 0);
   return {
     symbol: typeof s.symbol === "string" ? s.symbol : "",
+    symbols: Array.isArray(s.symbols) ? s.symbols.filter((one) => typeof one === "string") : [],
+    hold: time(s.hold),
     from: time(s.from),
     to: time(s.to),
     data: s.data === "trades" || s.data === "candles" ? s.data : "",

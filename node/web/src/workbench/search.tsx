@@ -157,7 +157,9 @@ export function Search({ request, params, draft, apply }: Props) {
           <Notice>The script, symbol or period has changed since this optimization.</Notice>
         )}
         {running ? (
-          <Empty title={`Optimizing on ${job.symbol}`}>
+          <Empty
+            title={`Optimizing on ${request.symbols?.includes(job.symbol) ? request.symbols.join(", ") : job.symbol}`}
+          >
             <div class="progress">
               <progress
                 max={job.trials || 1}

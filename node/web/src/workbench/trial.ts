@@ -61,6 +61,7 @@ export function useTrial({ id, stored, original }: Subject) {
   // The request leaves out the defaults of a script, so that it need not wait for the check.
   const request: BacktestRequest = {
     symbol: market.setup.symbol,
+    ...(market.setup.symbols.length > 0 && { symbols: market.setup.symbols, hold: market.setup.hold }),
     from_us: market.setup.from,
     to_us: market.setup.to,
     candles: market.data === "candles",
@@ -156,7 +157,9 @@ export type Market = ReturnType<typeof useMarket>;
 function useMarket() {
   const [chosen, setChosen] = useState(readSetup);
   const [first] = useState(() => status.peek()?.symbols?.[0]?.symbol ?? "BTCUSDT");
-  const setup = { ...chosen, symbol: chosen.symbol || first };
+  const symbol = chosen.symbol || first;
+  // A symbol outside of the basket is tested alone.
+  const setup = { ...chosen, symbol, symbols: chosen.symbols.includes(symbol) ? chosen.symbols : [] };
   const history = useHistory(setup.symbol);
   const stored = available(history.known);
   const data = setup.data || (stored.length > 0 && !stored.some((s) => s.kind === "candles") ? "trades" : "candles");
@@ -168,7 +171,8 @@ function useMarket() {
   const spelled = history.known?.symbol;
   // biome-ignore lint/correctness/useExhaustiveDependencies: only a new answer counts
   useLayoutEffect(() => {
-    if (spelled && spelled !== setup.symbol) set({ symbol: spelled });
+    if (spelled && spelled !== setup.symbol)
+      set({ symbol: spelled, symbols: setup.symbols.map((s) => (s === symbol ? spelled : s)) });
   }, [spelled]);
   return { setup, set, data, history, rows: stored.filter((s) => (s.kind === "candles") === (data === "candles")) };
 }
