@@ -19,16 +19,24 @@ import (
 func startNodeWithCandles(t *testing.T) *testNode {
 	t.Helper()
 	n := startNode(t, func(c *node.Config) { c.SimSymbols = []string{"XRPUSDT"} })
+	importWave(t, n, "XRPUSDT")
+	return n
+}
+
+// importWave imports those candles for each symbol.
+func importWave(t *testing.T, n *testNode, symbols ...string) {
+	t.Helper()
 	file := []byte("time,open,high,low,close,volume\n")
 	price := func(hour int) float64 { return 1 + math.Sin(float64(hour)/8)/10 }
 	for hour := range 1000 {
 		open, end := price(hour), price(hour+1)
 		file = fmt.Appendf(file, "%d,%.4f,%.4f,%.4f,%.4f,1000000\n", 1704067200+3600*hour, open, max(open, end), min(open, end), end)
 	}
-	if f, err := n.ImportFile(t.Context(), api.FileQuery{Name: "XRPUSDT.csv"}, strings.NewReader(string(file))); err != nil || f.Written != 1000 {
-		t.Fatalf("imported %+v, %v", f, err)
+	for _, symbol := range symbols {
+		if f, err := n.ImportFile(t.Context(), api.FileQuery{Name: symbol + ".csv"}, strings.NewReader(string(file))); err != nil || f.Written != 1000 {
+			t.Fatalf("imported %+v, %v", f, err)
+		}
 	}
-	return n
 }
 
 // search runs a search until it has ended.
