@@ -164,7 +164,9 @@ func (r *ownerRun) sendSettings(s *ownStrategy, c change, trading fields) (warni
 	}
 	switch symbol, body := r.symbols[s.symbols[0]], (fields{"trading": trading}); {
 	case s.isBasket() && (c.starts || c.viaStart):
-		maps.Copy(body, c.basket)
+		if maps.Copy(body, c.basket); s.given && c.starts {
+			body["symbols"] = r.symbols[:len(s.symbols)]
+		}
 		weights := fields{}
 		for n, weight := range c.weights {
 			weights[r.symbols[s.symbols[n]]], body["weights"] = fmt.Sprint(weight), weights
@@ -217,6 +219,10 @@ func drawStart(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	}
 	if s.kind == rotating {
 		c.basket = fields{"top": pick(d, 1, 2), "hold": pick(d, 1, 2), "minutes": 1, "without": []string{"BNB"}}
+	}
+	if s.given {
+		delete(c.basket, "top")
+		delete(c.basket, "without")
 	}
 	return fmt.Sprintf("start %s in %v with %v %v %v, script %+v, weights %v", s.name, s.symbols, c.flags, c.trading, c.basket, c.script, c.weights),
 		func(r *ownerRun) { r.apply(s, c) }

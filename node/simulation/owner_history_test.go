@@ -57,6 +57,7 @@ type ownStrategy struct {
 	name    string
 	base    string // the built-in strategy of its books, or "" for a script or a portfolio
 	symbols []int  // indexes of ownerCoins
+	given   bool   // a rotating basket is given its symbols
 }
 
 func (s *ownStrategy) isBasket() bool { return s.kind == portfolio || s.kind == rotating }
@@ -152,6 +153,7 @@ func (d *dice) strategy() *ownStrategy {
 		}
 	case rotating:
 		s.name, s.base, s.symbols = "active", pick(d, "dca", "naive", ""), []int{0, 1}
+		s.given = s.base == "dca" // another draw would change the histories of all seeds with a basket
 	}
 	if slices.ContainsFunc(h.strategies, func(other *ownStrategy) bool { return other.name == s.name }) {
 		return nil
