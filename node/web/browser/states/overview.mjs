@@ -370,7 +370,7 @@ export const steps = [
         await page.getByRole("button", { name: "Start a basket" }).click();
         await dialog.getByLabel(/^Name/).fill("pairs");
         await dialog.getByLabel(/^Symbol list/).fill("btc.p, eth.p");
-        await dialog.getByLabel(/^Leverage/).fill("2");
+        await dialog.getByLabel(/^Leverage/).selectOption("2");
         const [, , given] = await submit(page, w, "Start with play money");
         check(
           given.symbols.join() === "BTC.P,ETH.P" && given.hold === 5 && !given.top && given.trading.leverage === 2,
