@@ -209,6 +209,9 @@ func TestListThatCouldNotTradeIsRefused(t *testing.T) {
 				t.Errorf("%q: %v, want %q", symbols, err, refusals[symbols])
 			}
 		}
+		if _, err := start("pairs", `,"strategy":"grid"`, "SOL.P"); err == nil || !strings.Contains(err.Error(), "cannot trade a perpetual") {
+			t.Errorf("grid on a perpetual: %v", err)
+		}
 		if _, err := n.StartBasket(t.Context(), "first", api.BasketChange{Top: new(3)}); err == nil || !strings.Contains(err.Error(), "trades given symbols") {
 			t.Errorf("top of a list: %v", err)
 		}
