@@ -139,7 +139,7 @@ const (
 	BlockedLimit     BlockerKind = "limit"      // a risk limit refuses purchases
 	BlockedRealMoney BlockerKind = "real_money" // orders with real money are not allowed yet
 	BlockedMarket    BlockerKind = "market"     // the exchange accepts no orders for the symbol
-	BlockedPause     BlockerKind = "pause"      // the pause after an exit
+	BlockedPause     BlockerKind = "pause"      // the pause after an exit or several losses
 	BlockedSlot      BlockerKind = "slot"       // the basket has no free slot
 	BlockedPrice     BlockerKind = "price"      // no trades arrive
 	BlockedCandles   BlockerKind = "candles"    // candles are missing

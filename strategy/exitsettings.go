@@ -1,6 +1,7 @@
 package strategy
 
 import (
+	"cmp"
 	"fmt"
 
 	"hedgehog/exchange"
@@ -24,6 +25,24 @@ type Exits struct {
 	// How long a buy order may be open without a fill while the price is above it. It is then cancelled, and the
 	// strategy decides anew.
 	BuyTimeout Duration `json:"buy_timeout" value:"duration"`
+	// Pause after this many positions in one symbol have closed with a loss within the loss window.
+	MaxLosses  decimal.Decimal `json:"max_losses,omitzero" value:"number"`
+	LossWindow Duration        `json:"loss_window,omitzero" value:"duration"` // how long a loss counts; one day unless it is set
+	LossPause  Duration        `json:"loss_pause,omitzero" value:"duration"`  // length of the pause after losses; the loss window unless it is set
+}
+
+// MostLosses is the maximum of Exits.MaxLosses.
+const MostLosses = 100
+
+// TooManyLosses reports whether a number of losses reaches MaxLosses.
+func (e *Exits) TooManyLosses(n int) bool {
+	return e.MaxLosses.Sign() > 0 && int64(n) >= e.MaxLosses.IntPart()
+}
+
+// LossTimes returns LossWindow and LossPause, or their defaults.
+func (e *Exits) LossTimes() (window, pause Duration) {
+	window = cmp.Or(e.LossWindow, Day)
+	return window, cmp.Or(e.LossPause, window)
 }
 
 // StopLossPrice returns the price at which StopLoss sells a position with the average price.
@@ -35,6 +54,9 @@ func (e *Exits) StopLossPrice(average decimal.Decimal) decimal.Decimal {
 func (e *Exits) Warning() string {
 	if e.TrailingFrom.Sign() > 0 && e.TrailingStop.IsZero() {
 		return "trailing_from has no effect without a trailing stop: set its distance, as in --trailing-stop 2%"
+	}
+	if e.MaxLosses.IsZero() && (e.LossWindow > 0 || e.LossPause > 0) {
+		return "loss_window and loss_pause have no effect without a number of losses: set it, as in --max-losses 3"
 	}
 	return ""
 }
@@ -65,7 +87,7 @@ var AutomaticExits = []ExitReason{ExitStopLoss, ExitTrailingStop, ExitTakeProfit
 // ExitSetting describes a field of Exits. The two forms of the take-profit are one setting.
 type ExitSetting struct {
 	Name      string          // in JSON, scripts and searches; its flag has hyphens instead of underscores
-	Unit      Unit            // Fraction or Nanoseconds
+	Unit      Unit            // Fraction, Count or Nanoseconds
 	Help      string          // the usage of its flag
 	Note      string          // follows the value in a backtest's report
 	Low, High decimal.Decimal // the range that a search tries if the user gives none
@@ -126,6 +148,27 @@ var ExitSettings = []*ExitSetting{
 		Note:  "until an unfilled buy order is cancelled",
 		field: func(e *Exits) any { return &e.BuyTimeout },
 	},
+	{
+		Name: "max_losses", Unit: Count, Low: decimal.New(1, 0), High: decimal.New(10, 0), Optional: true,
+		Help:   "block entries after `N` losing positions within --loss-window, counted per symbol and strategy; raising it ends such a pause",
+		Note:   "losing positions in a symbol that start a pause",
+		field:  func(e *Exits) any { return &e.MaxLosses },
+		script: func(e *ScriptExits) any { return &e.MaxLosses },
+	},
+	{
+		Name: "loss_window", Unit: Nanoseconds, Low: (60 * Minute).Number(), High: (7 * Day).Number(), Optional: true,
+		Help:   "count a loss for `TIME` towards --max-losses; 1d unless it is set",
+		Note:   "in which losses are counted",
+		field:  func(e *Exits) any { return &e.LossWindow },
+		script: func(e *ScriptExits) any { return &e.LossWindow },
+	},
+	{
+		Name: "loss_pause", Unit: Nanoseconds, Low: (60 * Minute).Number(), High: (7 * Day).Number(), Optional: true,
+		Help:   "block entries for `TIME` after --max-losses; as long as --loss-window unless it is set",
+		Note:   "without buying after these losses",
+		field:  func(e *Exits) any { return &e.LossPause },
+		script: func(e *ScriptExits) any { return &e.LossPause },
+	},
 }
 
 // FindExitSetting returns the exit setting with a name, or nil.
@@ -173,6 +216,9 @@ func (x *ExitSetting) check(n decimal.Decimal) error {
 	}
 	if err := exchange.CheckAmount(x.Name, n); err != nil {
 		return err
+	}
+	if x.Unit == Count && (n.IsNegative() || n.GreaterThan(decimal.New(MostLosses, 0)) || !n.Equal(n.Truncate(0))) {
+		return fmt.Errorf("%s %s: want a whole number from 1 to %d, or 0 for none", x.Name, n, MostLosses)
 	}
 	if n.IsNegative() || x.belowOne && n.GreaterThanOrEqual(whole) {
 		return fmt.Errorf("%s %s: want a fraction of the price such as 0.05 (5 %%), or 0 for none", x.Name, n)

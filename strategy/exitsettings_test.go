@@ -20,7 +20,7 @@ func TestEveryFieldOfAScriptsExitsIsInTheTable(t *testing.T) {
 
 // testExitFields sets each field of T through JSON. Only the setting with the field's name may see the value, and it must copy it.
 func testExitFields[T any](t *testing.T, get func(*strategy.ExitSetting, *T) strategy.ExitValue, set func(*strategy.ExitSetting, *T, strategy.ExitValue)) {
-	examples := map[string]string{"fraction": "0.05", "duration": "3d", "table": "0s=0.07,1h=0.02"}
+	examples := map[string]string{"fraction": "0.05", "number": "3", "duration": "3d", "table": "0s=0.07,1h=0.02"}
 	for _, field := range reflect.VisibleFields(reflect.TypeFor[T]()) {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		example := examples[field.Tag.Get("value")]

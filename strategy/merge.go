@@ -42,6 +42,8 @@ func (s Settings) MergeIn(version ClusterVersion, change json.RawMessage) (Setti
 		Table  *ProfitTable                `json:"take_profit_table"`
 		Script json.RawMessage             `json:"script_exits"`
 		Own    json.RawMessage             `json:"own_exits"`
+		Amount *decimal.Decimal            `json:"budget"`
+		From   json.RawMessage             `json:"reinvest_from"`
 	}{Settings: s}
 	d := json.NewDecoder(bytes.NewReader(change))
 	d.DisallowUnknownFields()
@@ -63,7 +65,13 @@ func (s Settings) MergeIn(version ClusterVersion, change json.RawMessage) (Setti
 	if merged.Own != nil {
 		return Settings{}, errors.New("own_exits: only nodes set it")
 	}
+	if merged.From != nil {
+		return Settings{}, errors.New("reinvest_from: only nodes set it")
+	}
 	after, named := merged.Settings, namedExits(change)
+	if merged.Amount != nil { // even the same amount replaces what reinvesting has made of it
+		after.Budget, after.ReinvestFrom = *merged.Amount, nil
+	}
 	after.setTakeProfit(merged.Fixed, merged.Table)
 	declared := s.ScriptExits
 	if merged.Script != nil {

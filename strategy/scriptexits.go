@@ -16,6 +16,9 @@ type ScriptExits struct {
 	TakeProfit      decimal.Decimal `json:"take_profit,omitzero" value:"fraction"`
 	TakeProfitTable ProfitTable     `json:"take_profit_table,omitempty" value:"table"`
 	MaxAge          Duration        `json:"max_age,omitzero" value:"duration"`
+	MaxLosses       decimal.Decimal `json:"max_losses,omitzero" value:"number"`
+	LossWindow      Duration        `json:"loss_window,omitzero" value:"duration"`
+	LossPause       Duration        `json:"loss_pause,omitzero" value:"duration"`
 }
 
 // Declarable reports whether scripts can declare the setting.

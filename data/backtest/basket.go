@@ -50,7 +50,7 @@ func RunBasket(ctx context.Context, b Basket, amount decimal.Decimal, tasks []Ta
 	if amount.IsZero() {
 		w.amount, w.reduces = b.Budget, true
 	}
-	all.runs = w.runs
+	all.runs, all.budget = w.runs, b.Budget
 	for _, r := range w.runs {
 		name := r.config.Symbol.Name
 		r.wallet, r.member = w, &member{places: all, changes: b.Changes(name), in: b.Given(), rank: slices.Index(b.Symbols, name), wake: trader.Never}
@@ -75,7 +75,8 @@ func RunBasket(ctx context.Context, b Basket, amount decimal.Decimal, tasks []Ta
 
 // places is what the runs of a basket share.
 type places struct {
-	limits risk.Basket // of which nothing is used
+	limits risk.Basket     // of which nothing is used
+	budget decimal.Decimal // with the closed profit of all runs, if they reinvest
 	rule   *Selection
 	runs   []*run
 }

@@ -2,6 +2,7 @@ package backtest
 
 import (
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 
@@ -59,6 +60,9 @@ func (o observed) SetUpcoming(next func(n int) []strategy.Input) {
 		b.SetUpcoming(next)
 	}
 }
+
+// SetBudget implements strategy.Resizer.
+func (o observed) SetBudget(budget decimal.Decimal) { strategy.SetBudget(o.Strategy, budget) }
 
 // observePositions calls Position, if it is set.
 func (c *Config) observePositions(now exchange.Micros, changed []*strategy.Position) {

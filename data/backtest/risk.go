@@ -84,6 +84,7 @@ func (r *run) commit() []*strategy.Position {
 	r.book.BorrowStep(step)
 	if r.member != nil {
 		l.rules.Basket = r.member.places.used(r)
+		r.reinvest(l.rules.Basket, &l.state.Totals, &step.Totals)
 	}
 	if f := r.follower; f != nil {
 		l.rules.Tasks, l.rules.Floor = true, f.state.Step(step, f.books)

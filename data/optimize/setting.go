@@ -19,10 +19,10 @@ import (
 var budget = strategy.Param{Name: "budget", Unit: strategy.Number, Low: decimal.New(10, 0), High: decimal.New(10_000, 0)}
 
 // isParam reports whether a name means the script's parameter even if another setting has it, too. A script that declares exits
-// passes such a parameter on. trailing_from was a free name until release 0.6.
+// passes such a parameter on. trailing_from was a free name until release 0.6, and strategy.SettingsOfV10 until 0.9.
 func isParam(s *strategy.Settings, name string) bool {
 	_, exists := s.Params[name]
-	return exists && (s.ScriptExits != nil || name == "trailing_from")
+	return exists && (s.ScriptExits != nil || name == "trailing_from" || slices.Contains(strategy.SettingsOfV10, name))
 }
 
 // isBudget reports whether a name means the budget.
@@ -101,21 +101,21 @@ func Text(s *strategy.Settings, name string) string {
 	case name == "take_profit" && len(s.TakeProfitTable) > 0:
 		return s.TakeProfitTable.Percent()
 	default:
-		return textOf(name, value(s, name))
+		return textOf(s, name, value(s, name))
 	}
 }
 
 // Texts returns the values of the parameter as Text does.
-func (p Parameter) Texts() []string {
+func (p Parameter) Texts(s *strategy.Settings) []string {
 	texts := make([]string, len(p.Values))
 	for i, v := range p.Values {
-		texts[i] = textOf(p.Name, v)
+		texts[i] = textOf(s, p.Name, v)
 	}
 	return texts
 }
 
-func textOf(name string, v decimal.Decimal) string {
-	if x := strategy.FindExitSetting(name); x != nil {
+func textOf(s *strategy.Settings, name string, v decimal.Decimal) string {
+	if x := exitSetting(s, name); x != nil {
 		return x.Unit.Text(v)
 	}
 	return v.String()
@@ -146,7 +146,7 @@ func set(s *strategy.Settings, name string, v decimal.Decimal) {
 func complete(d *strategy.Definition, s strategy.Settings) strategy.Settings {
 	s.Params, _ = d.Complete(s.Params) // no error: Config.Validate has checked them
 	s, _ = d.WithExits(s)              // and has run the script
-	s.Book, s.Status = s.Strategy, strategy.Off
+	s.Book, s.Status, s.ReinvestFrom = s.Strategy, strategy.Off, nil
 	return s
 }
 

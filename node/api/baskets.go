@@ -39,6 +39,8 @@ type Basket struct {
 	// Maximum amount that all positions and buy orders together may cost. used is what they do cost.
 	Budget decimal.Decimal `json:"budget"`
 	Used   decimal.Decimal `json:"used"`
+	// The budget with the profits and losses that the basket has reinvested. Missing unless it reinvests.
+	PresentBudget decimal.Decimal `json:"present_budget,omitzero"`
 	// Whether no other symbol can be opened, for lack of a place or of budget.
 	Full bool `json:"full"`
 	// The settings of each member's book. Its budget is the basket's divided by hold.
@@ -179,4 +181,12 @@ func (c *Client) StartBasket(ctx context.Context, name string, change BasketChan
 // StopBasket stops a basket's purchases.
 func (c *Client) StopBasket(ctx context.Context, name string) (Basket, error) {
 	return post[Basket](ctx, c, "/baskets/"+url.PathEscape(name)+"/stop", nil)
+}
+
+// Spendable returns the present budget of a basket that reinvests, and the budget of any other.
+func (b *Basket) Spendable() decimal.Decimal {
+	if b.PresentBudget.IsZero() {
+		return b.Budget
+	}
+	return b.PresentBudget
 }

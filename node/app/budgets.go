@@ -57,7 +57,7 @@ func (st *Settings) bookBudgetWarnings(ctx context.Context, symbols []string, c 
 				if planned[quote] == nil {
 					planned[quote] = make(budgets)
 				}
-				planned[quote][budgetOwner{symbol, before.Book}] = after.Budget
+				planned[quote][budgetOwner{symbol, before.Book}], _ = st.db.Replicated.PresentBudget(ctx, symbol, after) // the change reports errors
 			}
 		}
 	}
@@ -80,7 +80,7 @@ func (st *Settings) basketBudgetWarnings(ctx context.Context, before, after *rep
 	if !isNewBudget(&before.Settings, &after.Settings) {
 		return nil
 	}
-	budget, shares := after.Settings.Budget, make(map[string]decimal.Decimal)
+	budget, shares := after.PresentBudget(), make(map[string]decimal.Decimal)
 	switch {
 	case after.Follow == nil:
 		shares["each member"] = after.Book().Budget
@@ -162,7 +162,7 @@ func (st *Settings) committed(ctx context.Context, quote string) (all budgets, i
 	all = make(budgets)
 	for i := range baskets {
 		if b := &baskets[i]; b.Quote == quote && spends(&b.Settings) {
-			all[budgetOwner{name: b.Name()}] = b.Settings.Budget
+			all[budgetOwner{name: b.Name()}] = b.PresentBudget()
 		}
 	}
 	inBasket := make(map[budgetOwner]bool)
@@ -170,7 +170,9 @@ func (st *Settings) committed(ctx context.Context, quote string) (all budgets, i
 		for _, b := range s.Books {
 			owner := budgetOwner{s.Symbol, b.Book}
 			if inBasket[owner] = b.Basket; !b.Basket && spends(&b) && st.quoteOf(s.Symbol) == quote {
-				all[owner] = b.Budget
+				if all[owner], err = st.db.Replicated.PresentBudget(ctx, s.Symbol, b); err != nil {
+					return nil, invested, err
+				}
 			}
 		}
 	}

@@ -140,7 +140,7 @@ func searchResult(report optimize.Report, varied []optimize.Parameter) api.Searc
 		Luck:        w.Luck, LuckText: w.LuckText(), Warnings: []string{}, Flaws: report.Flaws,
 	}
 	for _, p := range varied {
-		r.Varied = append(r.Varied, api.VariedSetting{Name: p.Name, Values: p.Texts()})
+		r.Varied = append(r.Varied, api.VariedSetting{Name: p.Name, Values: p.Texts(&report.Base)})
 	}
 	for _, warning := range report.Warnings {
 		r.Warnings = append(r.Warnings, strings.TrimPrefix(warning, "window 1: "))

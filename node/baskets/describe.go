@@ -27,6 +27,9 @@ func Describe(b *replicated.BasketState, ranking []basket.Choice, prices map[str
 			ranking = append(ranking, basket.Choice{Symbol: symbol, Rank: i + 1})
 		}
 	}
+	if b.Settings.Reinvest {
+		d.PresentBudget = b.PresentBudget()
+	}
 	candidates := make(map[string]api.BasketCandidate)
 	for _, c := range ranking {
 		candidates[c.Symbol] = candidate(b, c)

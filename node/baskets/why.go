@@ -30,7 +30,7 @@ func Why(b *replicated.BasketState) *api.BasketWhy {
 	case d.Choosing || len(b.Members) == 0:
 		add("the selection of its members")
 	case d.Full:
-		add("a position to close: %d of %d positions and %s of %s %s are in use", d.Open, d.Hold, human.Money(d.Used), human.Money(d.Budget), d.Quote)
+		add("a position to close: %d of %d positions and %s of %s %s are in use", d.Open, d.Hold, human.Money(d.Used), human.Money(d.Spendable()), d.Quote)
 	default:
 		add("its symbols to buy: %d of %d positions are free", d.Hold-d.Open, d.Hold)
 	}

@@ -65,6 +65,7 @@ func (c *BasketChange) mergeIn(version strategy.ClusterVersion, b Basket) (_ Bas
 	if b.Settings, err = b.Settings.MergeIn(version, c.Trading); err != nil {
 		return Basket{}, err
 	}
+	b.settleBudget()
 	if c.Weights != nil || b.Follow != nil {
 		if err := c.mergeWeights(&b, &before); err != nil {
 			return Basket{}, err
@@ -121,6 +122,9 @@ func (c *BasketChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 		return Result{}, asInvalid(err)
 	}
 	if err := next.keepShares(ctx, tx, &b); err != nil {
+		return Result{}, err
+	}
+	if err := next.fitShares(ctx, tx); err != nil {
 		return Result{}, err
 	}
 	if err := next.Book().Validate(); err != nil { // its share of the budget
@@ -241,10 +245,11 @@ func (b *Basket) stop(ctx context.Context, tx sqlite.Tx, now exchange.Micros) er
 	return err
 }
 
-// stopBaskets stops all baskets.
+// stopBaskets stops all baskets for another account, in which they have earned nothing.
 func stopBaskets(ctx context.Context, tx sqlite.Tx) error {
 	all, err := storedBaskets(ctx, tx)
 	for i := 0; err == nil && i < len(all); i++ {
+		all[i].Earned, all[i].MaxShare = decimal.Zero, decimal.Zero
 		err = all[i].stop(ctx, tx, 0)
 	}
 	return err

@@ -42,6 +42,9 @@ type Basket struct {
 	Deducted decimal.Decimal `json:"deducted,omitzero"`
 	// FormerHold is risk.Basket.FormerHold.
 	FormerHold int `json:"former_hold,omitempty"`
+	// Earned is the closed profit of its books that strategy.Settings.Reinvest counts, and MaxShare is risk.Basket.MaxShare.
+	Earned   decimal.Decimal `json:"earned,omitzero"`
+	MaxShare decimal.Decimal `json:"max_share,omitzero"`
 	// Follow is set if the basket has weights. It then has no places.
 	Follow *follow.State `json:"follow,omitempty"`
 	// SecretHash is the SHA-256 of the secret that may send it signals, in hexadecimal. Empty: there is none.
@@ -78,7 +81,7 @@ func (b *Basket) Due() exchange.Micros {
 }
 
 func (b *Basket) limits() risk.Basket {
-	return risk.Basket{Hold: b.Hold, Budget: b.Settings.Budget, Deducted: b.Deducted, FormerHold: b.FormerHold}
+	return risk.Basket{Hold: b.Hold, Budget: b.PresentBudget(), Deducted: b.Deducted, FormerHold: b.FormerHold, MaxShare: b.MaxShare}
 }
 
 // count returns the usage with that of a symbol's book. Without a position, the book counts if remainders do, and unless
@@ -129,7 +132,12 @@ func (b *Basket) resize(ctx context.Context, tx sqlite.Tx, usage risk.Basket) (s
 		return nil, nil
 	}
 	b.Deducted, b.FormerHold = usage.Deducted, usage.FormerHold
-	if _, err := tx.Exec(ctx, "UPDATE books SET settings = json_set(settings, '$.budget', ?) WHERE book = ?", usage.Share().String(), b.Name()); err != nil {
+	return b.putShares(ctx, tx, usage.Share())
+}
+
+// putShares stores the basket, gives its books a share as their budget, and returns their symbols.
+func (b *Basket) putShares(ctx context.Context, tx sqlite.Tx, share decimal.Decimal) ([]string, error) {
+	if _, err := tx.Exec(ctx, "UPDATE books SET settings = json_set(settings, '$.budget', ?) WHERE book = ?", share.String(), b.Name()); err != nil {
 		return nil, err
 	}
 	books, err := b.books(ctx, tx)

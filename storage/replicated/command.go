@@ -159,6 +159,8 @@ func (c Command) Version() strategy.ClusterVersion {
 	case c.Step != nil && (c.Step.NeedsV10() || len(c.Step.Audits) > 0), c.Audit != nil && c.Audit.Settles,
 		c.Basket != nil && (c.Basket.KeepStatus || len(c.Basket.Symbols) > 0), c.Signal != nil && c.Signal.Refusal != "":
 		return strategy.V10
+	case c.Settings != nil && strategy.ChangeNeedsV10(c.Settings.Trading), c.Basket != nil && strategy.ChangeNeedsV10(c.Basket.Trading):
+		return strategy.V10
 	case c.Audit != nil, c.hasPerpetual():
 		return strategy.V07
 	case c.Settings != nil && strategy.ChangeNeedsV07(c.Settings.Trading), c.Basket != nil && strategy.ChangeNeedsV07(c.Basket.Trading):

@@ -156,6 +156,9 @@ func (c *SettingsChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error
 			if err := chooseVersions(ctx, tx, s.Books); err != nil {
 				return Result{}, err
 			}
+			if err := settleBudgets(ctx, tx, s); err != nil {
+				return Result{}, err
+			}
 			if err := replaceBooks(ctx, tx, s.Symbol, before, s.Books); err != nil {
 				return Result{}, err
 			}
@@ -184,7 +187,7 @@ func (c *SettingsChange) completeResult(ctx context.Context, tx sqlite.Tx, r Res
 	r.Settings, err = storedSettingsOf(ctx, tx, c.Symbols)
 	for i := range r.Settings {
 		_ = c.change(&r.Settings[i], version) // a later command may have made it impossible
-		err = errors.Join(err, chooseVersions(ctx, tx, r.Settings[i].Books))
+		err = errors.Join(err, chooseVersions(ctx, tx, r.Settings[i].Books), settleBudgets(ctx, tx, &r.Settings[i]))
 	}
 	return r, err
 }

@@ -63,11 +63,15 @@ func (c *StepChange) validate() error {
 	if len(c.Memory) > maxMemory || !utf8.Valid(c.Memory) {
 		return invalid("memory size", len(c.Memory), fmt.Sprint("at most ", maxMemory, " bytes of UTF-8"))
 	}
+	if len(c.Losses) > strategy.MostLosses {
+		return invalid("number of losses", len(c.Losses), fmt.Sprint("at most ", strategy.MostLosses))
+	}
 	if len(c.Positions) > maxPositions {
 		return invalid("number of positions", len(c.Positions), fmt.Sprint("at most ", maxPositions))
 	}
 	err = cmp.Or(validNumber("revision", c.Revision, 1), validNumber("next_number", c.NextNumber, 0), validNumber("paused_until", int64(c.PausedUntil), 0),
 		validNumber("late_until", int64(c.LateUntil), 0), validNumber("generation", c.Generation, 0), validNumber("task", c.Progress.Task, 0),
+		validNumber("loss_pause_until", int64(c.LossPauseUntil), 0),
 		validNumber("last_funding", c.LastFunding, 0), validNumber("last_forced", c.LastForced, 0),
 		validAmounts(amount{"remainder", c.Remainder}, amount{"remainder_cost", c.RemainderCost}))
 	if err == nil {
@@ -232,6 +236,9 @@ func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, b *Basket, f
 		rules.Basket = new(risk.Basket)
 		*rules.Basket, err = b.usage(ctx, tx, c.Symbol)
 	}
+	if hasPlaces && err == nil {
+		r.Scope.Symbols, err = b.reinvest(ctx, tx, rules.Basket, &stored.Totals, totals)
+	}
 	if err != nil {
 		return err
 	}
@@ -245,8 +252,12 @@ func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, b *Basket, f
 	if hasPlaces {
 		remainders := !rules.Version.Before(strategy.V05Risk)
 		before, after := b.count(*rules.Basket, c.Symbol, &stored.Totals, remainders), b.count(*rules.Basket, c.Symbol, totals, remainders)
-		if r.Scope.Symbols, err = b.resize(ctx, tx, after); err != nil {
+		resized, err := b.resize(ctx, tx, after)
+		if err != nil {
 			return err
+		}
+		if len(resized) > 0 {
+			r.Scope.Symbols = resized
 		}
 		if len(r.Scope.Symbols) == 0 && before.Full() != after.Full() {
 			r.Scope.Symbols = []string{c.Symbol} // with each symbol, nodes read ClusterState.FullBaskets

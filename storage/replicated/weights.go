@@ -26,6 +26,8 @@ func (c *BasketChange) mergeWeights(b *Basket, before *Basket) (err error) {
 		return errors.New("a portfolio has the symbols of --weights and --symbols: leave out --top and --without")
 	case b.Settings.Strategy != follow.Name || len(b.Settings.Params) > 0:
 		return errors.New("a portfolio has no strategy and no parameters: leave them out")
+	case b.Settings.Reinvest:
+		return strategy.ErrPortfolioReinvests
 	case before.Follow != nil && b.Quote != before.Quote:
 		return fmt.Errorf("basket %s trades in %s: start one with another name", b.Name(), before.Quote)
 	}

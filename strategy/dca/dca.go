@@ -32,10 +32,12 @@ var Definition = strategy.Definition{
 // safetyOrder is a purchase below the first one.
 type safetyOrder struct {
 	price decimal.Decimal // as a fraction of the price of the first purchase
+	part  decimal.Decimal // as a multiple of the first purchase
 	spend decimal.Decimal // in the quote asset
 }
 
 type dca struct {
+	parts        decimal.Decimal // the budget as a multiple of the first purchase
 	market       strategy.Market
 	first        decimal.Decimal // amount of the first purchase, in the quote asset
 	safetyOrders []safetyOrder
@@ -50,7 +52,7 @@ func newDCA(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
 	parts, part := one, one // of the budget, in units of the first purchase
 	for range p.Int("safety_orders") {
 		price = price.Sub(distance)
-		s.safetyOrders = append(s.safetyOrders, safetyOrder{price: price, spend: part})
+		s.safetyOrders = append(s.safetyOrders, safetyOrder{price: price, part: part})
 		distance = distance.Mul(p["step_scale"]).Round(places)
 		parts, part = parts.Add(part), part.Mul(p["volume_scale"]).Round(places)
 	}
@@ -61,15 +63,21 @@ func newDCA(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
 	if err := m.CheckBudget(parts); err != nil {
 		return nil, fmt.Errorf("%w, a lower volume_scale or fewer safety_orders", err)
 	}
-	s.first, _ = m.Budget.QuoRem(parts, places)
-	for i := range s.safetyOrders {
-		s.safetyOrders[i].spend = s.safetyOrders[i].spend.Mul(s.first)
-	}
+	s.parts = parts
+	s.SetBudget(m.Budget)
 	return s, nil
 }
 
 // places is the number of decimal places of amounts and fractions.
 const places = 16
+
+// SetBudget implements strategy.Resizer.
+func (s *dca) SetBudget(budget decimal.Decimal) {
+	s.first, _ = budget.QuoRem(s.parts, places)
+	for i := range s.safetyOrders {
+		s.safetyOrders[i].spend = s.safetyOrders[i].part.Mul(s.first)
+	}
+}
 
 // Decide implements strategy.Strategy.
 func (s *dca) Decide(in *strategy.Input) (strategy.Plan, error) {

@@ -16,6 +16,8 @@ type Basket struct {
 	// FormerHold is the Hold from before it was lowered, while more places are taken than there are; otherwise 0. The shares
 	// follow it, or all of those symbols would get larger orders.
 	FormerHold int
+	// MaxShare limits the shares of a basket that reinvests, and is 0 in others; see Reinvest.
+	MaxShare decimal.Decimal
 	// Open is the number of places that are taken, and Used the part of the budget.
 	Open int
 	Used decimal.Decimal
@@ -52,6 +54,9 @@ func (b *Basket) count(t *strategy.Totals, takesPlace bool, sign int) {
 // Share returns the budget of each book.
 func (b *Basket) Share() decimal.Decimal {
 	share, _ := b.Budget.Sub(b.Deducted).QuoRem(decimal.NewFromInt(int64(max(b.Hold, b.FormerHold))), exchange.UnitPlaces)
+	if b.MaxShare.Sign() > 0 {
+		return decimal.Max(strategy.LeastBudget, decimal.Min(share, b.MaxShare))
+	}
 	return share
 }
 

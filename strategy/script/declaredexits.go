@@ -89,6 +89,10 @@ func (a exitArg) Unpack(v starlark.Value) (err error) {
 		var age strategy.Duration
 		age, err = unpackAge(v)
 		value.Number = age.Number()
+	case a.setting.Unit == strategy.Count:
+		if value.Number, err = unpackFraction(v); err != nil {
+			err = fmt.Errorf("got %.50s, want a whole number or a param", v.Type())
+		}
 	default:
 		value.Number, err = unpackFraction(v)
 	}

@@ -96,9 +96,9 @@ func (x *executor) mayBuy() bool {
 	return x.settings.MayBuy(x.conditions) && x.now >= x.pausedUntil()
 }
 
-// pausedUntil returns when the book may buy again after an exit, or after a sale that may arrive late.
+// pausedUntil returns when the book may buy again after an exit, several losses, or a sale that may arrive late.
 func (x *executor) pausedUntil() exchange.Micros {
-	return max(x.ledger.state.PausedUntil, x.ledger.state.LateUntil)
+	return max(x.ledger.state.PausedUntil, x.ledger.state.LossPauseUntil, x.ledger.state.LateUntil)
 }
 
 // admissionDelay is how long a purchase waits if it is not admitted.
@@ -201,7 +201,7 @@ func (x *executor) fitBudget(r *exchange.OrderRequest, freed decimal.Decimal) er
 	if r.Side == exchange.Sell || !x.enforceBudget {
 		return nil
 	}
-	budget, used, cost := x.settings.Budget, x.ledger.usedBudget().Sub(freed), orderCost(r, x.price)
+	budget, used, cost := x.ledger.budget(), x.ledger.usedBudget().Sub(freed), orderCost(r, x.price)
 	total := used.Add(cost)
 	fits := func(d decimal.Decimal) bool { return !d.GreaterThan(budget.Mul(strategy.BudgetTolerance)) }
 	if !total.GreaterThan(budget) || fits(total) { // the first test saves arithmetic
@@ -212,6 +212,10 @@ func (x *executor) fitBudget(r *exchange.OrderRequest, freed decimal.Decimal) er
 		if isDust || shrink(r, budget.Sub(used), &x.market.Symbol, x.price) {
 			return nil
 		}
+	}
+	// After a loss, the other positions have more than their part of the budget.
+	if x.settings.Reinvest && fits(cost) && shrink(r, budget.Sub(used), &x.market.Symbol, x.price) {
+		return nil
 	}
 	return &budgetError{x.market.Symbol.QuoteAsset, used, budget, cost}
 }

@@ -244,6 +244,9 @@ func (pl *planner) matches(p *position, o *strategy.Order, t *strategy.TargetOrd
 	r := exchange.OrderRequest{Side: o.Intent(), Type: o.Type, Price: o.Price}
 	pl.size(&r, p, t, o)
 	if o.Opens() && r.Quantity.GreaterThan(o.OriginalQuantity) { // it stays smaller while money is short
+		if pl.barelyGrown(o.OriginalQuantity, r.Quantity) {
+			return true
+		}
 		fitted := r
 		return pl.executor.underfunded || pl.executor.fitBudget(&fitted, o.Price.Mul(o.OriginalQuantity)) == nil && fitted.Quantity.LessThan(r.Quantity)
 	}
@@ -252,7 +255,7 @@ func (pl *planner) matches(p *position, o *strategy.Order, t *strategy.TargetOrd
 
 // revokeBuys cancels all buy orders if buying is not allowed. Otherwise it cancels those of the last lots until the rest fits the budget.
 func (pl *planner) revokeBuys() {
-	open, budget := pl.ledger.positions.open, pl.settings.Budget
+	open, budget := pl.ledger.positions.open, pl.ledger.budget()
 	if !pl.executor.mayBuy() {
 		for _, p := range open {
 			pl.executor.cancelBuys(p) // all of them
@@ -329,6 +332,7 @@ func (pl *planner) endIfDone(p *position) {
 		return
 	}
 	pl.ledger.end(p)
+	pl.ledger.countLoss(p)
 	if p.Exit != "" {
 		pl.ledger.pause()
 	}

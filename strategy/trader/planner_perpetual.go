@@ -35,6 +35,7 @@ func (pl *planner) endIfFlat(p *position) {
 		return
 	}
 	pl.ledger.end(p)
+	pl.ledger.countLoss(p)
 	if p.Exit != "" {
 		pl.ledger.pause()
 	}

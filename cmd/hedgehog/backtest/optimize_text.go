@@ -105,6 +105,9 @@ func settingsText(s *strategy.Settings, named choices) string {
 	if s.Leverage > 0 {
 		text += fmt.Sprintf(" with %d× leverage", s.Leverage)
 	}
+	if s.Reinvest {
+		text += ", reinvesting"
+	}
 	for _, name := range optimize.Names(s) {
 		text += ", " + name + " " + named.format(s, name, optimize.Format)
 	}

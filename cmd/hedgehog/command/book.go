@@ -114,13 +114,20 @@ func FormatBasket(b api.Basket) string {
 		return fmt.Sprintf("%s %s, worth %s %s of which %s are cash, profit %s%s", b.Name, FormatState(state),
 			human.Money(*b.Value), b.Quote, human.Money(*b.Cash), human.Money(b.Profit), api.LessFees(b.Fees))
 	}
+	budget := b.Budget.String()
+	if b.Book.Reinvest {
+		budget = human.Money(b.PresentBudget)
+	}
 	return fmt.Sprintf("%s %s, %d of %s, %s of %s %s used, profit %s%s", b.Name, FormatState(state), b.Open, human.Count(b.Hold, "position"),
-		human.Money(b.Used), b.Budget, b.Quote, human.Money(b.Profit), api.LessFees(b.Fees))
+		human.Money(b.Used), budget, b.Quote, human.Money(b.Profit), api.LessFees(b.Fees))
 }
 
 // FormatSettings is FormatBook without the name and the status.
 func FormatSettings(b strategy.Settings, params Params) string {
 	texts := []string{"budget " + b.Budget.String()}
+	if b.Reinvest {
+		texts = append(texts, "reinvesting")
+	}
 	if b.Strategy != b.Book {
 		texts = slices.Insert(texts, 0, "strategy "+b.Strategy)
 	}

@@ -58,6 +58,7 @@ func FormatField(f auditlog.Field, strategyID string, params Params) string {
 // 500 → 700".
 func FormatBookChange(before, after strategy.Settings, params Params) string {
 	before.Status, before.Reason, before.OwnExits, before.ScriptExits = after.Status, after.Reason, after.OwnExits, after.ScriptExits
+	before.ReinvestFrom = after.ReinvestFrom
 	from, _ := auditlog.Flatten(before) // cannot fail for settings that were read from JSON
 	to, _ := auditlog.Flatten(after)
 	fields := auditlog.Object{}.Change(from, to).Fields

@@ -12,6 +12,8 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/settings"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/start"
 	"hedgehog/strategy"
@@ -56,7 +58,13 @@ func settingsCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return command.Print(c, list[0], func(w io.Writer) { writeSettings(w, list[0], c.String("book"), strategies) })
+			var profits []api.Profit
+			if slices.ContainsFunc(list[0].Books, func(b strategy.Settings) bool { return b.Reinvest }) {
+				if profits, err = node.Profit(c.Context, list[0].Symbol); err != nil {
+					return err
+				}
+			}
+			return command.Print(c, list[0], func(w io.Writer) { writeSettings(w, list[0], c.String("book"), strategies, profits) })
 		},
 	}
 }
@@ -89,7 +97,7 @@ func changeBook(c *cli.Context, node *api.Client, s api.Settings, trading json.R
 }
 
 // writeSettings writes the settings of the named book, or of all without a name.
-func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.Strategy) {
+func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.Strategy, profits []api.Profit) {
 	books := selectBooks(s.Books, book)
 	if len(books) == 0 {
 		fmt.Fprintf(w, "%s is not traded%s; to start: hedgehog trade start %[1]s\n", s.Symbol, only(book))
@@ -108,6 +116,9 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 		}
 		command.Row(w, "strategy", b.Strategy)
 		command.Row(w, "budget", b.Budget)
+		if b.Reinvest {
+			command.Row(w, "reinvest", "on", "the present budget is "+human.Money(presentBudget(&b, profits)))
+		}
 		if exchange.IsPerpetual(s.Symbol) {
 			command.Row(w, "leverage", b.EntryLeverage(), "applies to the next position")
 		}
@@ -134,6 +145,16 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 			command.Row(w, "exits", "off", "until the strategy is started, or turned on with --exits on")
 		}
 	}
+}
+
+// presentBudget returns a book's budget with what it has reinvested.
+func presentBudget(b *strategy.Settings, profits []api.Profit) decimal.Decimal {
+	for i := range profits {
+		if p := &profits[i]; p.Book == b.Book && !p.PresentBudget.IsZero() {
+			return p.PresentBudget
+		}
+	}
+	return b.Budget
 }
 
 // paramsOf returns the parameters of the named strategy.

@@ -278,6 +278,9 @@ type delayed struct {
 	started bool
 }
 
+// SetBudget implements strategy.Resizer.
+func (d *delayed) SetBudget(budget decimal.Decimal) { strategy.SetBudget(d.Strategy, budget) }
+
 // Decide implements strategy.Strategy.
 func (d *delayed) Decide(in *strategy.Input) (strategy.Plan, error) {
 	if !d.started && in.Time < d.start-startWindow {

@@ -44,11 +44,13 @@ func PortfolioCSV(w io.Writer, p backtest.Portfolio) error {
 type layout struct {
 	params               []string
 	allExits, perpetuals bool
+	settingsOfV10        bool
 }
 
 func layoutFor(results []backtest.Result) layout {
 	allExits := slices.ContainsFunc(results, func(r backtest.Result) bool { return r.Settings.NeedsV07() })
-	return layout{paramNames(results), allExits || hasPerpetual(results), hasPerpetual(results)}
+	ofV10 := slices.ContainsFunc(results, func(r backtest.Result) bool { return r.Settings.NeedsV10() })
+	return layout{paramNames(results), allExits || hasPerpetual(results), hasPerpetual(results), ofV10}
 }
 
 // paramNames returns the names of the parameters of the results' strategies, each once.
@@ -89,9 +91,12 @@ func record(r *backtest.Result, shown layout) []field {
 		{"from", r.From.Time().Format(csvTime)}, {"to", r.To.Time().Format(csvTime)},
 		{"strategy", r.Settings.Strategy}, {"budget", r.Settings.Budget.String()},
 	}
+	if shown.settingsOfV10 {
+		fields = append(fields, field{"reinvest", own(strconv.FormatBool(r.Settings.Reinvest))})
+	}
 	for _, name := range shown.params {
 		f := field{name: name}
-		if shown.perpetuals && (name == "leverage" || name == "funding") {
+		if shown.perpetuals && (name == "leverage" || name == "funding") || shown.settingsOfV10 && slices.Contains(strategy.SettingsOfV10, name) {
 			f.name = "param_" + name
 		}
 		if value, has := r.Settings.Params[name]; has {
@@ -100,6 +105,9 @@ func record(r *backtest.Result, shown layout) []field {
 		fields = append(fields, f)
 	}
 	for _, x := range strategy.ExitSettings {
+		if !shown.settingsOfV10 && slices.Contains(strategy.SettingsOfV10, x.Name) {
+			continue
+		}
 		v := x.Get(&r.Settings.Exits)
 		if shown.allExits || x.Name != "trailing_from" {
 			fields = append(fields, field{x.Name, own(x.Unit.Text(v.Number))})

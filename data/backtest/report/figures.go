@@ -253,6 +253,9 @@ func Settings(r backtest.Result, symbol exchange.Symbol) []Figure {
 		figures[1].Note = "for a position's margin and entry fee"
 		figures = append(figures, Figure{"leverage", leverage(&r) + "×", "", "position size divided by margin"})
 	}
+	if s.Reinvest {
+		figures = append(figures, Figure{"reinvest", "on", "", "closed positions change the budget"})
+	}
 	for _, p := range r.Definition.Params {
 		f := Figure{Name: words(p.Name), Value: p.Text(s.Params[p.Name]), Note: p.Help}
 		if p.Unit == strategy.Fraction {

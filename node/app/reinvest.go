@@ -1,0 +1,33 @@
+package app
+
+import (
+	"encoding/json"
+	"slices"
+
+	"hedgehog/strategy"
+)
+
+// withoutEchoedBudget is withoutEcho for reinvesting. A client that sends back the budget that it has read does not mean a new one,
+// which would undo the losses so far.
+func withoutEchoedBudget(change json.RawMessage, books []strategy.Settings) json.RawMessage {
+	var sent strategy.Settings
+	if json.Unmarshal(change, &sent) == nil && sent.ReinvestFrom != nil &&
+		!slices.ContainsFunc(books, func(b strategy.Settings) bool { return b.ReinvestFrom == nil || !b.Budget.Equal(sent.Budget) }) {
+		change = withField(change, "budget", nil)
+	}
+	return withField(change, "reinvest_from", nil)
+}
+
+// withoutUnused returns a change without strategy.SettingsOfV10 if they are off and stay off. Forms send all settings, and older
+// nodes refuse even their names.
+func withoutUnused(change json.RawMessage, books []strategy.Settings) json.RawMessage {
+	for _, before := range books {
+		if after, err := before.Merge(change); err != nil || before.NeedsV10() || after.NeedsV10() {
+			return change
+		}
+	}
+	for _, name := range strategy.SettingsOfV10 {
+		change = withField(change, name, nil)
+	}
+	return change
+}

@@ -1,0 +1,59 @@
+package replicated_test
+
+import (
+	"testing"
+
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+)
+
+func TestBasketStoresWhatItReinvests(t *testing.T) {
+	l := newBasketLog(t, "A", "B", "C")
+	earn := func(symbol, profit string) {
+		l.step(symbol, func(s *strategy.Step, _ []*strategy.Position) { s.Totals.Cash = s.Totals.Cash.Add(dec(profit)) })
+	}
+	set := func(trading string) { l.must(l.start(replicated.BasketChange{Trading: []byte(trading)})) }
+	want := func(after, budget, share string) {
+		t.Helper()
+		if b := l.basket(); !b.PresentBudget().Equal(dec(budget)) || !b.Books["C"].Budget.Equal(dec(share)) {
+			t.Errorf("after %s: budget %s with shares of %s, want %s and %s", after, b.PresentBudget(), b.Books["C"].Budget, budget, share)
+		}
+	}
+	earn("A", "100")
+	set(`{"reinvest":true}`)
+	want("turning it on", "30", "15")
+	earn("A", "6")
+	earn("B", "4")
+	want("profits in two symbols", "40", "20")
+	l.must(l.start(replicated.BasketChange{Stop: true}))
+	set(`{"reinvest":true}`)
+	l.must(l.choice("A", "B", "C"))
+	want("a restart", "40", "20")
+	set(`{"budget":"30"}`)
+	want("the same budget again", "30", "15")
+	l.wantBuy("A", "")
+	earn("B", "-4")
+	want("a loss beside an open position", "26", "11")
+	if usage := l.basket().Usage; usage.Full() {
+		t.Error("the loss has taken a slot")
+	}
+	set(`{"reinvest":false}`)
+	earn("B", "50")
+	want("turning it off", "26", "13")
+	set(`{"reinvest":true}`)
+	earn("B", "-50")
+	want("losing more than all", "0.00000001", "0.00000001")
+}
+
+func TestOlderNodesGetNoSettingsThatTheyDoNotKnow(t *testing.T) {
+	for change, needs := range map[string]bool{
+		`{"reinvest":false}`: true, `{"MAX_LOSSES":"3"}`: true, `{"script_exits":{"loss_pause":"1h"}}`: true,
+		`{"budget":"5","params":{"reinvest":"1","max_losses":"2"},"script_exits":null}`: false,
+	} {
+		for _, c := range []replicated.Command{trading("A", change), {Basket: &replicated.BasketChange{Trading: []byte(change)}}} {
+			if (c.Version() == strategy.V10) != needs {
+				t.Errorf("%s has the version %d", change, c.Version())
+			}
+		}
+	}
+}

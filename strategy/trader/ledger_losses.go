@@ -1,0 +1,36 @@
+package trader
+
+import (
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// countLoss counts a position that has just ended towards Exits.MaxLosses, and starts the pause if there are that many. The count
+// begins again after it. Positions that a user has closed or a portfolio has rebalanced are left out.
+func (l *ledger) countLoss(p *position) {
+	if l.settings.MaxLosses.IsZero() || !l.pauseAfterExit || p.Sold.Sign() <= 0 || p.Profit().Sign() >= 0 {
+		return
+	}
+	if byStrategy := p.Exit == "" && !l.followTasks; !byStrategy && !slices.Contains(strategy.AutomaticExits, p.Exit) {
+		return
+	}
+	if l.now < l.state.LossPauseUntil {
+		return
+	}
+	window, pause := l.settings.LossTimes()
+	expired := func(at exchange.Micros) bool { return at <= l.now-window.Micros() || l.state.LossPauseUntil != 0 }
+	l.state.Losses, l.state.LossPauseUntil = append(slices.DeleteFunc(slices.Clone(l.state.Losses), expired), l.now), 0
+	if l.settings.TooManyLosses(len(l.state.Losses)) {
+		l.state.LossPauseUntil = l.estimate.deadline(l.now + pause.Micros())
+	}
+}
+
+// forgetLosses ends the count of losses and their pause if the setting is off, or now allows more than have started the pause.
+func (l *ledger) forgetLosses() {
+	losses := len(l.state.Losses)
+	if losses > 0 && l.settings.MaxLosses.IsZero() || l.state.LossPauseUntil != 0 && !l.settings.TooManyLosses(losses) {
+		l.state.Losses, l.state.LossPauseUntil, l.changed = nil, 0, true
+	}
+}

@@ -1,0 +1,51 @@
+package trader
+
+import (
+	"reflect"
+
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// budget returns the maximum amount that all positions together may cost now.
+func (l *ledger) budget() decimal.Decimal {
+	if !l.settings.Reinvest {
+		return l.settings.Budget
+	}
+	return l.settings.PresentBudget(l.state.ClosedProfit(l.positions.views))
+}
+
+// reinvest gives the strategy the present budget before a decision. Its cash leaves out the closed profit, which the budget has.
+func (b *Book) reinvest() {
+	closed := b.ledger.state.ClosedProfit(b.ledger.positions.views)
+	b.in.Cash = b.in.Cash.Sub(closed)
+	if budget := b.settings.PresentBudget(closed); !budget.Equal(b.market.Budget) {
+		b.market.Budget = budget
+		strategy.SetBudget(b.strategy, budget)
+	}
+}
+
+// isNewShare reports whether Configure gets only another share of a basket that reinvests. That happens after each position
+// in any of its symbols, which is too often to create the strategy again.
+func (b *Book) isNewShare(s strategy.Settings, m *strategy.Market) bool {
+	if !s.Reinvest || !s.Basket || s.Budget.Equal(b.settings.Budget) {
+		return false
+	}
+	s.Budget = b.settings.Budget
+	return b.strategy != nil && reflect.DeepEqual(s, b.settings) && reflect.DeepEqual(*m, b.market)
+}
+
+// takeShare is Configure for a new share. A purchase that was too large for the basket is tried again at once.
+func (b *Book) takeShare(share decimal.Decimal) {
+	b.settings.Budget = share
+	b.executor.backoff.resetAll()
+	b.planner.revokeBuys()
+	b.decide(strategy.Timer)
+	b.finish(b.now)
+}
+
+// barelyGrown reports whether profits have raised the quantity of a buy order by too little to replace it. Otherwise each sale
+// of a grid would replace all its orders.
+func (e *env) barelyGrown(placed, wanted decimal.Decimal) bool {
+	return e.settings.Reinvest && wanted.Sub(placed).LessThan(placed.Mul(strategy.BudgetSlack))
+}
