@@ -105,6 +105,9 @@ type change struct {
 	basket  fields // further settings of a basket, which need its start
 	mean    func(*intent)
 	weights []float64 // of a portfolio's symbols
+	// budget is the new budget, or 0. reinvest turns reinvesting on or off, unless it is nil.
+	budget   float64
+	reinvest *bool
 	// viaStart uses a basket's start, although the owner means only the settings.
 	viaStart bool
 }
@@ -122,12 +125,19 @@ func (r *ownerRun) apply(s *ownStrategy, c change) {
 		}
 		trading["strategy"] = "mine"
 	}
+	if c.budget > 0 {
+		trading["budget"] = fmt.Sprint(c.budget)
+	}
+	if c.reinvest != nil {
+		trading["reinvest"] = *c.reinvest
+	}
+	fund := r.judge.fund(s, c.budget, c.reinvest)
 	asked := func(i *intent) { i.flags = i.flags.with(c.flags) }
 	mean := func(i *intent) {
 		if asked(i); c.script != nil {
 			i.script = *c.script
 		}
-		if c.mean != nil {
+		if fund(i); c.mean != nil {
 			c.mean(i)
 		}
 	}
@@ -198,8 +208,12 @@ func (d *dice) weight(s *ownStrategy) float64 {
 
 func drawStart(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	budget, pause, drift := pick(d, 1000.0, 1000, 2000), pick(d, "0s", "0s", "1h"), s.kind == portfolio && !d.history.perpetuals && d.oneIn(3)
-	c := change{starts: true, trading: fields{"budget": fmt.Sprint(budget), "pause": pause}, basket: fields{}}
-	c.mean = func(i *intent) { i.budget, i.pauses, i.drifts = budget, pause != "0s", drift }
+	c := change{starts: true, budget: budget, reinvest: d.reinvest(s), trading: fields{"pause": pause}, basket: fields{}}
+	lossPauses := s.kind != portfolio && d.money.IntN(8) == 0
+	if c.trading["max_losses"] = "0"; lossPauses {
+		c.trading["max_losses"] = "1"
+	}
+	c.mean = func(i *intent) { i.pauses, i.drifts, i.lossPauses = pause != "0s", drift, lossPauses }
 	if !d.oneIn(5) {
 		c.flags = d.exitFlags()
 	}
@@ -224,7 +238,7 @@ func drawStart(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		delete(c.basket, "top")
 		delete(c.basket, "without")
 	}
-	return fmt.Sprintf("start %s in %v with %v %v %v, script %+v, weights %v", s.name, s.symbols, c.flags, c.trading, c.basket, c.script, c.weights),
+	return fmt.Sprintf("start %s in %v with %s, %v %v %v, script %+v, weights %v", s.name, s.symbols, c.money(), c.flags, c.trading, c.basket, c.script, c.weights),
 		func(r *ownerRun) { r.apply(s, c) }
 }
 
@@ -235,11 +249,14 @@ func drawExits(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 
 func drawOtherSettings(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	budget := pick(d, 500.0, 1000, 2000)
-	c := change{trading: fields{"budget": fmt.Sprint(budget)}, mean: func(i *intent) { i.budget = budget }, viaStart: s.kind == portfolio}
+	c := change{budget: budget, reinvest: d.reinvest(s), trading: fields{}, viaStart: s.kind == portfolio}
+	if c.reinvest != nil && d.money.IntN(3) > 0 {
+		c.budget = 0
+	}
 	if s.base == "dca" && d.oneIn(2) {
 		c.trading["params"] = fields{"deviation": "0.06"}
 	}
-	return fmt.Sprintf("change %s to %v", s.name, c.trading), func(r *ownerRun) { r.apply(s, c) }
+	return fmt.Sprintf("change %s to %s, %v", s.name, c.money(), c.trading), func(r *ownerRun) { r.apply(s, c) }
 }
 
 func drawVersion(d *dice, s *ownStrategy) (string, func(*ownerRun)) {

@@ -79,6 +79,7 @@ var (
 
 // dice draws the values of a history. They are few, so that they coincide.
 type dice struct {
+	money *rand.Rand // draws reinvesting and pauses after losses, so that the other actions of a seed do not depend on them
 	*rand.Rand
 	history *history
 	flags   []exitFlags // that the owner has given so far
@@ -90,7 +91,7 @@ func (d *dice) oneIn(n int) bool         { return d.IntN(n) == 0 }
 // drawHistory returns the history of a seed. Every fifth has faults.
 func drawHistory(seed uint64) history {
 	h := history{faults: seed%5 == 0}
-	d := &dice{Rand: rand.New(rand.NewPCG(seed, 64)), history: &h}
+	d := &dice{Rand: rand.New(rand.NewPCG(seed, 64)), history: &h, money: rand.New(rand.NewPCG(seed, 68))}
 	h.perpetuals = d.oneIn(6)
 	h.okx = h.perpetuals || d.oneIn(2)
 	h.bnb = !h.okx && d.oneIn(5)

@@ -21,6 +21,10 @@ type intent struct {
 	weight float64 // of a portfolio's symbol; negative for a short position
 	drifts bool    // the portfolio rebalances by itself
 	halt   string  // the level, as in the API
+	// reinvests adds the strategy's realized profit beyond from to the budget.
+	reinvests  bool
+	from       float64
+	lossPauses bool // it buys nothing after a loss, for longer than any history
 	// budgetLimit is the risk limit for all books together, or 0.
 	budgetLimit float64
 }

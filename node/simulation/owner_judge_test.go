@@ -86,6 +86,7 @@ type judge struct {
 	books     []*ownBook
 	orders    map[string]ownOrder
 	expected  []expectation
+	realized  map[*ownStrategy][]realizedProfit // after each sale
 	limits    lossLimits
 	volume    float64          // of all fills of perpetuals, whose fees the log does not show
 	active    time.Duration    // when something has last happened
@@ -101,7 +102,7 @@ type judge struct {
 }
 
 func newJudge(w *world, h *history, rules []exchange.Symbol, alerts func() []line) *judge {
-	j := &judge{w: w, alerts: alerts, orders: make(map[string]ownOrder)}
+	j := &judge{w: w, alerts: alerts, orders: make(map[string]ownOrder), realized: make(map[*ownStrategy][]realizedProfit)}
 	for i, s := range rules {
 		m := &ownMarket{name: s.Name, price: 100, closes: [3]float64{100, 100, 100}}
 		if i >= len(ownerCoins) {
@@ -276,6 +277,7 @@ func (j *judge) record(e sim.JournalEntry) {
 			j.bought(b, id, &e, math.Abs(quantity))
 		case e.Event == sim.JournalFill:
 			j.sold(b, id, &e)
+			j.realize(b.strategy)
 		}
 		if e.Status.Done() {
 			delete(j.orders, e.ClientOrderID)
@@ -344,6 +346,7 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 	}
 	byExit := id.Leg > strategy.MaxLeg
 	j.checkReason(b, l, id.Leg, e)
+	l.gained += l.sign * (e.Price.InexactFloat64() - l.average) * e.Quantity.InexactFloat64()
 	if l.held -= e.Quantity.InexactFloat64(); l.held*b.market.price >= dustValue {
 		l.position = -1 // the rest may go on as another one
 		return
@@ -357,6 +360,8 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 	case byExit && b.strategy.kind == portfolio: // a signal that has come after the exit began counts
 		b.change(func(i *intent) { i.weight = 0 }, l.mayExit && b.weighted < l.mayExitAt && b.changed != forever, j.known())
 	case byExit && !l.closed && b.strategy.kind != manualOrders && everyIntent(all, func(i *intent) bool { return i.pauses && i.halt != "sell" }):
+		b.pausedSince = j.known()
+	case l.gained < -1 && !l.closed && everyIntent(all, func(i *intent) bool { return i.lossPauses && i.halt != "sell" }):
 		b.pausedSince = j.known()
 	}
 }

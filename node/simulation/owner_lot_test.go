@@ -18,6 +18,7 @@ type lot struct {
 	held, average float64
 	sign          float64 // -1 for a short position
 	perpetual     bool
+	gained        float64 // by its sales, before fees
 	ownStop       float64
 	mayOwnStop    float64
 

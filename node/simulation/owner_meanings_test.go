@@ -107,6 +107,7 @@ func (j *judge) sellOutside(m *ownMarket) {
 				b.cash += l.held * m.price
 			}
 			clear(b.lots)
+			j.realize(b.strategy)
 		}
 		m.soldFor = !m.untracked
 		m.untracked, j.transfers, j.limits.unobservable = true, true, true

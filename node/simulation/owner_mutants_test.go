@@ -14,6 +14,9 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: settings start a basket":                   {{"node/app/baskets.go", `Name: name, KeepStatus: true`, `Name: name, KeepStatus: !MUTANT`}},
 	"owner: basket starts again without a warning":     {{"node/app/baskets.go", `case c.KeepStatus, before`, `case MUTANT, c.KeepStatus, before`}},
 
+	"owner: losses are not reinvested": {{"strategy/reinvest.go", `if s.ReinvestFrom == nil || s.Basket {`, `if s.ReinvestFrom == nil || s.Basket || MUTANT && closed.LessThan(*s.ReinvestFrom) {`}},
+	"owner: losses start no pause":     always("strategy/trader/ledger_losses.go", `if l.settings.MaxLosses.IsZero() || !l.pauseAfterExit`),
+
 	"owner: looser stop has no warning":           never("node/app/stops.go", `how != ""`),
 	"owner: former stop order counts":             {{"strategy/protection.go", `!p.Better(stop, p.loosestStopOrder())`, `(MUTANT || !p.Better(stop, p.loosestStopOrder()))`}},
 	"owner: stop that cannot be moved is quiet":   never("strategy/trader/executor_outcomes.go", `!gone && x.now-c.since >= maxCallDelay`),

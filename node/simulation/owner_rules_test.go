@@ -244,7 +244,7 @@ func (j *judge) checkPurchase(b *ownBook, filled bool) {
 	case s.kind == portfolio && !anyIntent(all, func(i *intent) bool { return i.weight != 0 }):
 		forbidden = "its weight is 0"
 	case b.pausedSince != 0 && j.now > b.pausedSince:
-		forbidden = "it pauses after an exit"
+		forbidden = "it pauses after an exit or a loss"
 	case b.abandonedFrom != 0 && j.now > max(b.abandonedFrom, j.disturbedUntil+actBound):
 		forbidden = "the owner has sold its coins at the exchange"
 	case len(j.limits.reached) > 0 && !j.limits.unobservable:
@@ -253,7 +253,7 @@ func (j *judge) checkPurchase(b *ownBook, filled bool) {
 		forbidden = fmt.Sprintf("all books have then spent %.0f", total)
 	case s.kind == portfolio && !*perpetuals && !anyIntent(all, func(i *intent) bool { return within(spent, i.budget) }):
 		forbidden = fmt.Sprintf("it has then spent %.0f more than it has got", spent)
-	case s.kind != portfolio && s.kind != manualOrders && !anyIntent(all, func(i *intent) bool { return within(own, i.budget) }):
+	case s.kind != portfolio && s.kind != manualOrders && !anyIntent(all, func(i *intent) bool { return within(own, j.allowed(s, i)) }):
 		forbidden = fmt.Sprintf("it then holds coins for %.0f", own)
 	}
 	if forbidden != "" {
