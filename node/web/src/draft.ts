@@ -24,6 +24,14 @@ export const budget: Field = {
   default: "1000",
 };
 
+export const reinvest: Field = {
+  name: "reinvest",
+  help: "profits and losses of closed positions change the budget, from now on",
+  unit: "count",
+  default: "0",
+  choices: ["off", "on"],
+};
+
 export const leverage: Field = {
   name: "leverage",
   help: "position value as a multiple of its margin. A change applies to the next position",
@@ -33,7 +41,7 @@ export const leverage: Field = {
 
 export const exits = exitFields;
 
-const common = [budget, leverage, ...exits];
+const common = [budget, reinvest, leverage, ...exits];
 
 /** The values of the form: the text of each field by name. */
 export interface Draft {
@@ -43,10 +51,12 @@ export interface Draft {
   params: Record<string, string>;
 }
 
+/** Returns the text of a field for its value in the API. A switch is 0 or 1. */
+export const textFor = (f: Field, value: unknown) =>
+  String(typeof value === "boolean" ? Number(value) : (value ?? f.default));
+
 const texts = (fields: Field[], values?: Record<string, unknown>) =>
-  Object.fromEntries(
-    fields.map((f) => [f.name, String(values ? (values[f.name] ?? f.default) : (f.initial ?? f.default))]),
-  );
+  Object.fromEntries(fields.map((f) => [f.name, textFor(f, values ? values[f.name] : f.initial)]));
 
 /** Returns the draft of a book, or of a new one with the default settings. */
 export function draftOf(s: Strategy, b?: Book): Draft {
@@ -60,10 +70,11 @@ export function draftOf(s: Strategy, b?: Book): Draft {
 
 /** Returns all settings of a draft in the form of the API. Only a perpetual gets the leverage. */
 export function settingsOf(d: Draft, symbol = ""): Partial<Book> {
-  const { leverage, ...rest } = d.common;
+  const { leverage, reinvest, ...rest } = d.common;
   return {
     strategy: d.strategy,
     ...rest,
+    reinvest: reinvest === "1",
     ...(isPerpetual(symbol) && { leverage: Number(leverage) }),
     params: d.params,
   };
@@ -199,6 +210,7 @@ export function changesOf(s: Strategy, b: Book, d: Draft): { trading: Partial<Bo
     });
   const trading: Partial<Book> = Object.fromEntries(changed(common, before.common, d.common));
   if (trading.leverage) trading.leverage = Number(trading.leverage);
+  if ("reinvest" in trading) trading.reinvest = d.common.reinvest === "1";
   const params = changed(s.params, before.params, d.params);
   if (params.length > 0) trading.params = Object.fromEntries(params);
   return { trading, list };

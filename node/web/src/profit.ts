@@ -6,6 +6,8 @@ import { isPerpetual } from "./format";
 
 /** The money of some books, in one asset. */
 export interface Sum extends Record<"realized" | "unrealized" | "budget" | "invested" | "buying", string> {
+  /** What reinvesting has added to the budget. Negative after losses. */
+  reinvested: string;
   /** Realized and unrealized. Like the recorded profit over time, it is before feesValue. */
   profit: string;
   /** The value of the commissions in other assets, and those whose price is not known, such as "0.05 BNB". */
@@ -41,6 +43,7 @@ export function sumOf(books: Profit[], baskets: Basket[] = []): Sum {
     profit: add(realized, unrealized),
     unpricedFees: [...unpricedFees].map(([asset, paid]) => `${paid} ${asset}`),
     budget: sum([...own.map((p) => (sign(p.budget) > 0 ? p.budget : p.invested)), ...shared.map((b) => b.budget)]),
+    reinvested: sum([...own, ...shared].map((b) => subtract(b.present_budget ?? b.budget, b.budget))),
     invested: sum(books.map((p) => p.invested)),
     buying: sum(books.map((p) => p.buying)),
     holding: books.reduce((n, p) => n + p.holding, 0),

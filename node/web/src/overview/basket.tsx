@@ -86,7 +86,7 @@ function Members({ basket: b }: { basket: Basket }) {
         {b.symbols?.join(", ") ?? `The top ${b.top} in ${b.quote} by volume`}
         {b.without.length > 0 && `, without ${b.without.join(", ")}`}. {b.open} of {count(b.hold, "position")} are open,
         and each may cost {money(b.book.budget, b.quote)} {b.quote}. {money(b.used, b.quote)} of{" "}
-        {money(b.budget, b.quote)} {b.quote} are in use. {nextChoice(b)}
+        {money(b.present_budget ?? b.budget, b.quote)} {b.quote} are in use. {nextChoice(b)}
       </p>
       <div class="panel candidates">
         <Table<BasketMember>

@@ -1,7 +1,7 @@
 // How much of the risk limits is used.
 
 import type { AssetLimits, Limits } from "../api.gen";
-import { multiply, sign } from "../decimal";
+import { add, multiply, sign } from "../decimal";
 import type { AssetSum } from "./total";
 
 export interface Use {
@@ -33,7 +33,7 @@ export function usesOf(assets: AssetSum[], limits: Limits): Use[] {
   };
   const invested = nearest("Invested", "budget", (a) => ({ amount: a.invested, buying: a.buying, loss: false }));
   return [
-    sign(invested.limit) > 0 ? invested : { ...invested, limit: assets[0]!.budget },
+    sign(invested.limit) > 0 ? invested : { ...invested, limit: add(assets[0]!.budget, assets[0]!.reinvested) },
     nearest("Loss today", "daily_loss", (a) => ({ amount: sign(a.day) < 0 ? multiply(a.day, "-1") : "0" })),
     nearest("Drawdown", "drawdown", (a) => ({ amount: a.drawdown })),
   ];

@@ -285,9 +285,10 @@ function RowState({ row: r }: { row: Line }) {
 /** What is invested, in the currency of the total, or else in its own asset. */
 function Invested({ row: r }: { row: Row }) {
   const rate = rates.value?.[r.quote];
-  const part = (amount: string) => Number(amount) / Number(budgetOf(r));
+  const budget = add(budgetOf(r), r.sum.reinvested);
+  const part = (amount: string) => Number(amount) / Number(budget);
   return (
-    <span class="row" title={`${rough(r.sum.invested, r.quote)} of ${rough(budgetOf(r), r.quote)} ${r.quote}`}>
+    <span class="row" title={`${rough(r.sum.invested, r.quote)} of ${rough(budget, r.quote)} ${r.quote}`}>
       {sign(r.sum.invested) > 0 ? (
         <span class="num">
           {rate ? rough(multiply(r.sum.invested, rate), currency.value) : rough(r.sum.invested, r.quote)}

@@ -17,6 +17,7 @@ import {
   optionsOf,
   type Rejection,
   rangeOf,
+  reinvest,
   shown,
   textOf,
   wantOf,
@@ -147,7 +148,7 @@ interface BookProps {
 export const availableText = (free: string | undefined, quote: string) =>
   free === undefined ? "" : ` ${rough(free, quote)} ${quote} available.`;
 
-const rare = exits.filter((f) => f.name === "pause" || f.name === "buy_timeout");
+const rare = exits.filter((f) => ["pause", "buy_timeout", "max_losses", "loss_window", "loss_pause"].includes(f.name));
 const advanced = exits.filter((f) => f.name === "trailing_from" || f.name === "take_profit_table");
 
 /** The inputs for the strategy, budget, parameters and exits of a draft. */
@@ -186,6 +187,7 @@ export function BookFields(p: BookProps) {
           unit: quote,
           help: `${p.perpetual ? "Its position's margin and entry fee" : "The maximum total cost of its positions"}.${availableText(p.free, quote)}`,
         })}
+        {input("common", reinvest)}
         {p.perpetual && input("common", leverage)}
       </div>
       {strategy.params.length > 0 && (

@@ -73,7 +73,8 @@ interface CardProps {
 function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
   const quote = assets(symbol)[1];
   const total = p && sumOf([p]);
-  const part = (amount = "0") => Number(amount) / Number(b.budget);
+  const budget = p?.present_budget ?? b.budget;
+  const part = (amount = "0") => Number(amount) / Number(budget);
   const settings = inPortfolio(b) ? "" : settingsText(b, strategy);
   const stop = stopText(b, held, isPerpetual(symbol));
   return (
@@ -99,8 +100,7 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
         <span class="dim">Invested</span>
         {sign(b.budget) > 0 ? <Meter used={part(p?.invested)} pending={part(p?.buying)} /> : <span />}
         <span class="num">
-          {rough(p?.invested ?? "0", quote)}{" "}
-          {sign(b.budget) > 0 && <span class="dim">of {rough(b.budget, quote)}</span>}
+          {rough(p?.invested ?? "0", quote)} {sign(b.budget) > 0 && <span class="dim">of {rough(budget, quote)}</span>}
         </span>
       </div>
       <dl class="pairs small">
@@ -108,6 +108,12 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
           <>
             <dt>Settings</dt>
             <dd title={settings}>{settings}</dd>
+          </>
+        )}
+        {b.reinvest && !b.basket && (
+          <>
+            <dt>Reinvesting</dt>
+            <dd>began with {rough(b.budget, quote)}</dd>
           </>
         )}
         {isPerpetual(symbol) && (

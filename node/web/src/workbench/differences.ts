@@ -3,12 +3,13 @@
 import type { Book } from "../api.gen";
 import { settingText } from "./words";
 
-const ignored = new Set(["book", "strategy", "status", "reason", "params", "script_exits"]);
+const ignored = new Set(["book", "strategy", "status", "reason", "params", "script_exits", "reinvest_from"]);
 
 /** Returns, for each book, the settings that are not the same in all books, such as "levels 20". */
 export function differences(books: Book[]): string[][] {
   const all = books.map((b) => {
-    const exits = Object.entries(b).filter(([name]) => !ignored.has(name)) as [string, string][];
+    const settings = { ...b, reinvest: b.reinvest ? "1" : "0" };
+    const exits = Object.entries(settings).filter(([name]) => !ignored.has(name)) as [string, string][];
     return new Map([...Object.entries(b.params ?? {}), ...exits]);
   });
   const names = new Set(all.flatMap((settings) => [...settings.keys()]));

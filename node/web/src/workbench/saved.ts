@@ -1,7 +1,7 @@
 // What the workbench keeps in the browser: drafts, and the market on which they are tested.
 
 import type { Book } from "../api.gen";
-import { budget, exits, type Field, leverage } from "../draft";
+import { budget, exits, type Field, leverage, reinvest, textFor } from "../draft";
 import { store, stored } from "../stored";
 
 /** The changes of a strategy that are not saved in the cluster. */
@@ -111,9 +111,9 @@ export const writeLatest = (id: string) => store("strategy", id);
 /** Returns the text of a book's budget, leverage and exits. */
 export const commonOf = (b: Book) =>
   Object.fromEntries(
-    [budget, ...(b.leverage ? [leverage] : []), ...exits].map((f) => [
+    [budget, reinvest, ...(b.leverage ? [leverage] : []), ...exits].map((f) => [
       f.name,
-      String(b[f.name as keyof Book] ?? f.default),
+      textFor(f, b[f.name as keyof Book]),
     ]),
   );
 

@@ -3,7 +3,7 @@
 import { useId } from "preact/hooks";
 import type { Param } from "../api.gen";
 import { compare } from "../decimal";
-import { budget, exits, leverage, numberOf, optionsOf, shown, withCommon } from "../draft";
+import { budget, exits, leverage, numberOf, optionsOf, reinvest, shown, withCommon } from "../draft";
 import { assetsOf, isPerpetual, rough } from "../format";
 import { FieldInput } from "../start/fields";
 import { may } from "../store";
@@ -53,6 +53,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
       <div class="strip">
         <p class="cut summed">
           <span class="dim">Budget</span> {amount === null ? common.budget : rough(amount, quote)} {quote}
+          {common.reinvest === "1" && ", reinvesting"}
           {(perpetual ? [leverage, ...active] : active).map((f) => (
             <span key={f.name}>
               {" "}
@@ -78,7 +79,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
           <Popover label="Change the budget, the exits and the slippage" class="link end fixed" button="Change">
             {() => (
               <div class="form">
-                {[budget, ...(perpetual ? [leverage] : []), ...exits].map((f) => (
+                {[budget, reinvest, ...(perpetual ? [leverage] : []), ...exits].map((f) => (
                   <FieldInput
                     key={f.name}
                     field={f}

@@ -2,7 +2,7 @@
 
 import type { ClosedPosition, Coverage } from "../api.gen";
 import { group } from "../decimal";
-import { budget, exits, labelOf, leverage, shown } from "../draft";
+import { budget, exits, labelOf, leverage, reinvest, shown } from "../draft";
 import { date, fixed, lengthName, nothing, percent } from "../format";
 import { slippage } from "./saved";
 
@@ -55,7 +55,7 @@ export const reasons: Record<ClosedPosition["reason"], string> = {
   elsewhere: "Sold elsewhere",
 };
 
-const fieldOf = (name: string) => [budget, leverage, ...exits, slippage].find((f) => f.name === name);
+const fieldOf = (name: string) => [budget, reinvest, leverage, ...exits, slippage].find((f) => f.name === name);
 
 /** Returns the label of a setting, of which only the name is known. A parameter has the name that its script uses. */
 export function settingName(name: string): string {
