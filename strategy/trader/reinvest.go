@@ -15,14 +15,14 @@ func (l *ledger) budget() decimal.Decimal {
 	return l.settings.PresentBudget(l.state.ClosedProfit(l.positions.views))
 }
 
-// reinvest gives the strategy the present budget before a decision. Its cash leaves out the closed profit, which the budget has.
-func (b *Book) reinvest() {
-	closed := b.ledger.state.ClosedProfit(b.ledger.positions.views)
-	b.in.Cash = b.in.Cash.Sub(closed)
+// reinvest gives the strategy the present budget before a decision. It returns the closed profit.
+func (b *Book) reinvest() (closed decimal.Decimal) {
+	closed = b.ledger.state.ClosedProfit(b.ledger.positions.views)
 	if budget := b.settings.PresentBudget(closed); !budget.Equal(b.market.Budget) {
 		b.market.Budget = budget
 		strategy.SetBudget(b.strategy, budget)
 	}
+	return closed
 }
 
 // isNewShare reports whether Configure gets only another share of a basket that reinvests. That happens after each position
