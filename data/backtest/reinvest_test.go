@@ -33,7 +33,9 @@ func (s *wholeBudget) Decide(*strategy.Input) (strategy.Plan, error) {
 
 // Two symbols share 1000. Each buys with its whole share, and again after its exit. A moves once, and B later.
 func TestBasketReinvestsTheProfitsOfAllItsSymbols(t *testing.T) {
-	definition := strategy.Definition{Name: "allin", New: func(m strategy.Market, _ strategy.Params) (strategy.Strategy, error) { return &wholeBudget{m.Budget}, nil }}
+	definition := strategy.Definition{Name: "allin", New: func(m strategy.Market, _ strategy.Params) (strategy.Strategy, error) {
+		return &wholeBudget{m.Budget}, nil
+	}}
 	for name, tt := range map[string]struct {
 		a, b           string // the prices after the moves from 1
 		againA, againB float64
