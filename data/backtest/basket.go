@@ -60,6 +60,9 @@ func RunBasket(ctx context.Context, b Basket, amount decimal.Decimal, tasks []Ta
 	}
 	p := w.result()
 	p.Basket = &b
+	if tasks[0].Config.Settings.Reinvest {
+		p.measureByWallet()
+	}
 	var shares []decimal.Decimal
 	for i := range p.Results {
 		if r := &p.Results[i]; b.Given() || slices.Contains(b.Days[0].Members, r.Symbol) {

@@ -51,8 +51,7 @@ func (p *Portfolio) addDeposits(deposits []deposit, days []float64) {
 		}
 		point.Equity = point.Equity.Add(g.added)
 	}
-	added := g.added
-	p.Wallet = initial.Add(added)
+	p.Wallet = initial.Add(g.added)
 	p.ProfitShare = p.Profit.DivRound(p.Wallet, sharePlaces)
 
 	g = growth{deposits: deposits, equity: initial.RoughFloat64(), factor: 1}
@@ -64,12 +63,16 @@ func (p *Portfolio) addDeposits(deposits []deposit, days []float64) {
 	p.Annual = annual(p.To-p.From, g.factor, p.MaxDrawdownShare.RoughFloat64(), factors)
 
 	for i := range p.Results {
-		r := &p.Results[i]
-		r.Settings.Budget, r.Annual = p.Wallet, Annual{}
-		r.ProfitShare, r.MaxDrawdownShare = r.Profit.DivRound(p.Wallet, sharePlaces), r.MaxDrawdown.DivRound(p.Wallet, sharePlaces)
-		r.BuyAndHold, r.Exposure = r.BuyAndHoldShare.Mul(p.Wallet), r.Exposure.Mul(initial).DivRound(p.Wallet, sharePlaces)
-		for n := range r.Curve {
-			r.Curve[n].Equity = r.Curve[n].Equity.Add(added)
-		}
+		p.Results[i].rebase(initial, p.Wallet)
+	}
+}
+
+// rebase makes a result that was computed for one budget refer to another. It drops the annual figures.
+func (r *Result) rebase(from, to decimal.Decimal) {
+	r.Settings.Budget, r.Annual = to, Annual{}
+	r.ProfitShare, r.MaxDrawdownShare = r.Profit.DivRound(to, sharePlaces), r.MaxDrawdown.DivRound(to, sharePlaces)
+	r.BuyAndHold, r.Exposure = r.BuyAndHoldShare.Mul(to), r.Exposure.Mul(from).DivRound(to, sharePlaces)
+	for n := range r.Curve {
+		r.Curve[n].Equity = r.Curve[n].Equity.Add(to.Sub(from))
 	}
 }

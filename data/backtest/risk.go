@@ -84,7 +84,7 @@ func (r *run) commit() []*strategy.Position {
 	r.book.BorrowStep(step)
 	if r.member != nil {
 		l.rules.Basket = r.member.places.used(r)
-		r.reinvest(l.rules.Basket, &l.state.Totals, &step.Totals)
+		r.reinvest(l.rules.Basket, step, &l.state)
 	}
 	if f := r.follower; f != nil {
 		l.rules.Tasks, l.rules.Floor = true, f.state.Step(step, f.books)
@@ -95,7 +95,7 @@ func (r *run) commit() []*strategy.Position {
 		r.book.Refused(refused)
 	}
 	for _, reason := range refused {
-		if reason.Kind == risk.BasketFull && r.member != nil {
+		if reason.Kind == risk.BasketFull && r.member != nil && l.rules.Basket.Full() { // otherwise it only needs its new share
 			r.member.wake = 0
 			r.book.SetConditions(r.now, strategy.Conditions{BasketFull: true})
 		}

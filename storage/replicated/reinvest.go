@@ -79,13 +79,14 @@ func (b *Basket) fitShares(ctx context.Context, q sqlite.Querier) error {
 
 // reinvest adds the profit of a book's step to the budget. others is the usage without that book, and gets the new limits. It
 // returns the symbols that have a new share.
-func (b *Basket) reinvest(ctx context.Context, tx sqlite.Tx, others *risk.Basket, before, after *strategy.Totals) ([]string, error) {
-	profit, resize := risk.Earned(before, after)
-	if !b.Settings.Reinvest || !resize {
+func (b *Basket) reinvest(ctx context.Context, tx sqlite.Tx, others *risk.Basket, step *strategy.Step, before *strategy.BookState, after *strategy.Totals) ([]string, error) {
+	if !b.Settings.Reinvest {
 		return nil, nil
 	}
-	b.Earned = b.Earned.Add(profit)
-	others.Reinvest(b.PresentBudget())
+	b.Earned = b.Earned.Add(risk.Earned(&before.Totals, after))
+	if !others.ReinvestStep(b.PresentBudget(), step, before, after) {
+		return nil, nil
+	}
 	b.MaxShare = others.MaxShare
 	return b.putShares(ctx, tx, others.Share())
 }

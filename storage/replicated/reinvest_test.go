@@ -5,6 +5,7 @@ import (
 
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
 )
 
 func TestBasketStoresWhatItReinvests(t *testing.T) {
@@ -43,6 +44,19 @@ func TestBasketStoresWhatItReinvests(t *testing.T) {
 	set(`{"reinvest":true}`)
 	earn("B", "-50")
 	want("losing more than all", "0.00000001", "0.00000001")
+}
+
+func TestFreeSlotGetsWhatAnOpenPositionLeaves(t *testing.T) {
+	l := newBasketLog(t, "A", "B", "C")
+	l.must(l.start(replicated.BasketChange{Trading: []byte(`{"reinvest":true}`)}))
+	l.wantBuy("A", "")
+	l.step("A", func(s *strategy.Step, _ []*strategy.Position) { // funding
+		s.Totals.Cash, s.Totals.Used = s.Totals.Cash.Sub(dec("1")), s.Totals.Used.Add(dec("1"))
+	})
+	if b := l.basket(); b.Usage.Full() || !b.Books["B"].Budget.Equal(dec("14")) {
+		t.Errorf("usage %+v with shares of %s, want room for the 14 that are left of 30", b.Usage, b.Books["B"].Budget)
+	}
+	l.wantBuy("B", risk.BasketFull) // it still has the share of 15, and only waits for the new one
 }
 
 func TestOlderNodesGetNoSettingsThatTheyDoNotKnow(t *testing.T) {

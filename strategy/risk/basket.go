@@ -24,7 +24,8 @@ type Basket struct {
 	// Remainders is the part of Used that books without a position hold.
 	Remainders decimal.Decimal
 
-	slack decimal.Decimal // 0 for new orders
+	slack   decimal.Decimal // 0 for new orders
+	resized bool            // ReinvestStep has changed the shares
 }
 
 // Add counts a book. Without a position it takes no place, and uses the cost of its remainder.

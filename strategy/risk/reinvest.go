@@ -6,10 +6,9 @@ import (
 	"hedgehog/strategy"
 )
 
-// Earned returns the closed profit of a step of a basket's book, and whether a basket that reinvests needs new shares for it.
-func Earned(before, after *strategy.Totals) (profit decimal.Decimal, resize bool) {
-	profit = closedProfit(after).Sub(closedProfit(before))
-	return profit, !profit.IsZero() || before.Positions > 0 && after.Positions == 0
+// Earned returns the closed profit of a step of a basket's book.
+func Earned(before, after *strategy.Totals) decimal.Decimal {
+	return closedProfit(after).Sub(closedProfit(before))
 }
 
 // closedProfit is strategy.BookState.ClosedProfit for a basket's book, from its totals alone. It also has what open positions
@@ -29,4 +28,35 @@ func (b *Basket) Reinvest(budget decimal.Decimal) {
 		share, _ := budget.Sub(b.Used).QuoRem(decimal.NewFromInt(int64(free)), exchange.UnitPlaces)
 		b.MaxShare = decimal.Max(strategy.LeastBudget, share)
 	}
+}
+
+// ReinvestStep is Reinvest before Rules.Apply, with the same arguments. b has what the other books use, and budget includes what
+// the step has earned. It reports whether the books need their shares again: after a close, or if costs such as funding have
+// left a free place less than a share.
+func (b *Basket) ReinvestStep(budget decimal.Decimal, step *strategy.Step, before *strategy.BookState, totals *strategy.Totals) bool {
+	kept, all := *totals, *b
+	for _, o := range newBuys(step, before.NextNumber) { // they are not allowed yet
+		if kept.Used = kept.Used.Sub(o.value); o.opens {
+			kept.Positions--
+		}
+	}
+	if kept.Positions > 0 {
+		all.Add(&kept)
+	}
+	closed := before.Totals.Positions > 0 && kept.Positions == 0 || !Earned(&before.Totals, totals).IsZero()
+	if cramped := all.Open < all.Hold && all.Full(); !closed && !cramped {
+		return false
+	}
+	share := b.Share()
+	b.Reinvest(budget)
+	all.Reinvest(budget)
+	b.MaxShare = decimal.Min(b.MaxShare, all.MaxShare) // it must fit this book's next order, and a free place
+	b.resized = !b.Share().Equal(share)
+	return closed || b.resized
+}
+
+// outdates reports whether the first order of a book has its size from an earlier share. The book then waits as for a place,
+// and orders again when it gets the present share.
+func (b *Basket) outdates(amount decimal.Decimal) bool {
+	return b.resized || b.MaxShare.Sign() > 0 && !b.covers(amount) && amount.GreaterThan(b.Share().Mul(strategy.BudgetTolerance))
 }

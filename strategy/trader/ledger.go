@@ -316,10 +316,11 @@ func (l *ledger) usedBudget() decimal.Decimal {
 }
 
 // usedInBasket is usedBudget as it counts against a basket's budget. A perpetual's entry is an order for a quantity, so slippage
-// can raise its cost above its share, and so can funding. Neither may keep the last slot empty.
+// can raise its cost above its share, and so can funding. Neither may keep the last slot empty. A basket that reinvests
+// makes its shares smaller instead, so there the result must not depend on the share.
 func (l *ledger) usedInBasket() decimal.Decimal {
 	used, share := l.usedBudget(), l.settings.Budget
-	if !l.perpetual || l.followTasks || !used.GreaterThan(share) {
+	if !l.perpetual || l.followTasks || l.settings.Reinvest || !used.GreaterThan(share) {
 		return used
 	}
 	margin := decimal.Zero

@@ -24,7 +24,7 @@ func PortfolioTable(p backtest.Portfolio) Table {
 	for i := range p.Results {
 		r := &p.Results[i]
 		refused += r.Refused
-		rows = append(rows, portfolioRow(r.Symbol, r.Settings.Strategy, r.Settings.Budget.String(), &r.Performance, r.Refused))
+		rows = append(rows, portfolioRow(r.Symbol, r.Settings.Strategy, human.RoundMoney(r.Settings.Budget).String(), &r.Performance, r.Refused))
 	}
 	return Table{
 		Columns: []string{"symbol", "strategy", "budget", "profit", "%", "buy and hold", "max drawdown", "positions won", "Sharpe", "refused"},
