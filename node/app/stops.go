@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/problems"
 	"hedgehog/storage/replicated"
@@ -14,7 +16,8 @@ import (
 )
 
 // looserStops is the one rule for stops: it returns a warning for each held position whose stop a change weakens, other than by
-// naming that exit. Call it before the change is committed. before are the symbol's books that the change concerns.
+// naming that exit, and adds lostExits. Call it before the change is committed. before are the symbol's books that
+// the change concerns.
 //
 // Only settings can weaken a stop: prices, purchases and scripts' decisions move one only as its setting says.
 func (st *Settings) looserStops(ctx context.Context, symbol string, change json.RawMessage, before ...strategy.Settings) (warnings []string) {
@@ -37,6 +40,35 @@ func (st *Settings) looserStops(ctx context.Context, symbol string, change json.
 				warnings = append(warnings, fmt.Sprintf("%s: position %s %s, because its script declares other exits now. To keep an exit, set its flag, as in %s.",
 					symbol, api.PositionSubject(p.Book, p.Number), how, problems.StopCommand(symbol, book.Book, book.Basket)))
 			}
+		}
+		if after.Strategy != book.Strategy || !reflect.DeepEqual(after.Params, book.Params) {
+			warnings = append(warnings, st.lostExits(ctx, &rules, &after, open)...)
+		}
+	}
+	return warnings
+}
+
+// lostExits returns a warning for each open position of a book that the exits of its new script do not fit.
+func (st *Settings) lostExits(ctx context.Context, rules *exchange.Symbol, book *strategy.Settings, open []*strategy.Position) (warnings []string) {
+	open = slices.DeleteFunc(slices.Clone(open), func(p *strategy.Position) bool { return p.Book != book.Book })
+	if len(open) == 0 {
+		return nil
+	}
+	definition, closeStrategy, err := findStrategy(ctx, st.workers, st.db.Replicated, book.Strategy)
+	if err != nil {
+		return nil // the check of the change reports it
+	}
+	defer closeStrategy()
+	instance, err := definition.Instance(*book, strategy.Market{Symbol: *rules, Leverage: book.Leverage})
+	script, ok := instance.(interface {
+		CheckExit(*strategy.Position) error
+	})
+	if err != nil || !ok {
+		return nil
+	}
+	for _, p := range open {
+		if err := script.CheckExit(p); err != nil {
+			warnings = append(warnings, fmt.Sprintf("%s: %s may never sell position %s: %v.", p.Symbol, book.Strategy, api.PositionSubject(p.Book, p.Number), err))
 		}
 	}
 	return warnings

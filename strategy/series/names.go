@@ -44,11 +44,6 @@ func (r *Rules) firstName(names []Name, now exchange.Micros) string {
 var errUnknownEntry = errors.New("the open position has none of this script's entry names, so position.entered is false for it: " +
 	"wait for a stop or another exit, or use 'hedgehog position close'")
 
-// lacksName reports whether the script asks for the name of a position that an earlier version has opened, or a restore has rebuilt.
-func (r *Rules) lacksName() bool {
-	return r.readsName && len(r.EntryNames) > 0 && !r.hasEntry(r.values.held.name)
-}
-
 // has reports whether a node has one of the operators.
 func (g *Graph) has(ops ...Op) bool {
 	for at := range g.Nodes {
