@@ -130,7 +130,7 @@ func startCommand() *cli.Command {
 				fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
 			}
 			if b.Cash == nil && command.LacksStop(c.Context, node, b.Book) {
-				command.Warn(c, command.NoStopWarning(b.Name, b.Budget.String()+" "+b.Quote))
+				command.Warn(c, command.NoStopWarning(b.Name, command.FormatBudget(b.Budget)+" "+b.Quote))
 			}
 			if err := awaitChoice(c, node, &b); err != nil {
 				fmt.Fprintf(c.App.ErrWriter, "warning: the basket is started, but %v\n", err)
@@ -152,11 +152,11 @@ func settingsCommand() *cli.Command {
 		Name:      "settings",
 		Usage:     "change the settings of a basket or portfolio, and start nothing",
 		ArgsUsage: "NAME",
-		Description: "A basket or a symbol that you have stopped stays stopped. Without flags it shows the basket. Weights, symbols and\n" +
-			"a portfolio's budget change with hedgehog portfolio start. Examples:\n\n" +
+		Description: "A basket or a symbol that you have stopped stays stopped. Without flags it shows the basket. Symbols, --hold,\n" +
+			"weights and a portfolio's budget change only with hedgehog basket start. Examples:\n\n" +
 			"  hedgehog basket settings trend --stop-loss 10%\n" +
 			"  hedgehog portfolio settings core --stop-loss 5%",
-		Flags: command.ClientFlags(settings.Flags()...),
+		Flags: command.ClientFlags(settingsFlags("")...),
 		Action: func(c *cli.Context) error {
 			trading, err := settings.Change(c)
 			if err != nil {
@@ -187,16 +187,21 @@ func settingsCommand() *cli.Command {
 
 func startFlags() []cli.Flag {
 	rule := basket.DefaultRule()
-	flags := slices.Concat([]cli.Flag{
+	return slices.Concat([]cli.Flag{
 		&cli.IntFlag{Name: "top", Usage: fmt.Sprintf("trade the `N` most active symbols, at most %d", basket.MaxTop), Value: rule.Top},
 		&cli.IntFlag{Name: "hold", Usage: "max positions: have a position or a buy order in at most `N` symbols at a time; with given symbols, by default their number; in a portfolio, long is 100% divided by N", Value: basket.DefaultHold},
 		&cli.StringFlag{Name: "quote", Usage: "trade symbols with the quote asset `ASSET`", DefaultText: rule.Quote + ", if the account may trade in it"},
 		&cli.StringSliceFlag{Name: "without", Usage: `leave out these assets or symbols: ` + "`NAMES`" + ` such as WBTC,PAXG; "" for none`},
 		&cli.StringFlag{Name: "book", Usage: "call the basket `NAME`; the argument is then the strategy"},
-	}, WeightFlags(), []cli.Flag{maxDelayFlag()}, settings.Flags())
+	}, WeightFlags(), []cli.Flag{maxDelayFlag()}, settingsFlags("; a new basket needs it"))
+}
+
+// settingsFlags is settings.Flags for a basket. The help of --budget ends with the note.
+func settingsFlags(note string) []cli.Flag {
+	flags := settings.Flags()
 	for _, f := range flags {
 		if f, ok := f.(*cli.StringFlag); ok && f.Name == "budget" {
-			f.Usage = "spend at most `AMOUNT` of the quote asset on all symbols together; a new basket needs it"
+			f.Usage = "spend at most `AMOUNT` of the quote asset on all symbols together" + note
 		}
 	}
 	return flags

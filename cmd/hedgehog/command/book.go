@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
@@ -114,7 +115,7 @@ func FormatBasket(b api.Basket) string {
 		return fmt.Sprintf("%s %s, worth %s %s of which %s are cash, profit %s%s", b.Name, FormatState(state),
 			human.Money(*b.Value), b.Quote, human.Money(*b.Cash), human.Money(b.Profit), api.LessFees(b.Fees))
 	}
-	budget := b.Budget.String()
+	budget := FormatBudget(b.Budget)
 	if b.Book.Reinvest {
 		budget = human.Money(b.PresentBudget)
 	}
@@ -122,9 +123,17 @@ func FormatBasket(b api.Basket) string {
 		human.Money(b.Used), budget, b.Quote, human.Money(b.Profit), api.LessFees(b.Fees))
 }
 
+// FormatBudget rounds a budget as other money, without zeros at the end. Shares and reinvested budgets have many places.
+func FormatBudget(budget decimal.Decimal) string {
+	if budget.Equal(strategy.LeastBudget) {
+		return "0"
+	}
+	return human.RoundMoney(budget).String()
+}
+
 // FormatSettings is FormatBook without the name and the status.
 func FormatSettings(b strategy.Settings, params Params) string {
-	texts := []string{"budget " + b.Budget.String()}
+	texts := []string{"budget " + FormatBudget(b.Budget)}
 	if b.Reinvest {
 		texts = append(texts, "reinvesting")
 	}

@@ -115,7 +115,7 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 			command.Row(w, kind, b.Book, "to change these settings: hedgehog "+kind+" settings "+b.Book)
 		}
 		command.Row(w, "strategy", b.Strategy)
-		command.Row(w, "budget", b.Budget)
+		command.Row(w, "budget", command.FormatBudget(b.Budget))
 		if b.Reinvest {
 			command.Row(w, "reinvest", "on", "the present budget is "+human.Money(presentBudget(&b, profits)))
 		}

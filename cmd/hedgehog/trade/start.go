@@ -102,7 +102,7 @@ func warnOfNoStop(c *cli.Context, node *api.Client, started api.StartedSymbols) 
 				continue
 			}
 			_, quote, _ := exchange.SplitSymbol(s.Symbol)
-			g := group{b.Book, b.Strategy, strings.TrimSpace(b.Budget.String() + " " + quote)}
+			g := group{b.Book, b.Strategy, strings.TrimSpace(command.FormatBudget(b.Budget) + " " + quote)}
 			if symbols[g] == nil {
 				groups, books[g] = append(groups, g), b
 			}
