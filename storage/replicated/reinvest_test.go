@@ -59,6 +59,23 @@ func TestFreeSlotGetsWhatAnOpenPositionLeaves(t *testing.T) {
 	l.wantBuy("B", risk.BasketFull) // it still has the share of 15, and only waits for the new one
 }
 
+func TestOrderInTheStepOfACloseWaitsForTheNewShare(t *testing.T) {
+	l := newBasketLog(t, "A", "B", "C")
+	l.must(l.start(replicated.BasketChange{Trading: []byte(`{"reinvest":true}`)}))
+	l.wantBuy("A", "")
+	r := l.step("A", func(s *strategy.Step, open []*strategy.Position) { // it closes with a profit of 10, and orders for 15 again
+		open[0].End, open[0].Orders[0].State = l.now, strategy.Void
+		b := buying(0, s.NextNumber)
+		b.Positions[0].Symbol, b.Positions[0].Orders[0].Symbol = "A", "A"
+		s.Positions, s.Orders, s.NextNumber = append(open, b.Positions...), b.Orders, b.NextNumber
+		s.Totals.Cash = s.Totals.Cash.Add(dec("10"))
+	})
+	if share := l.basket().Books["A"].Budget; risk.Kind(r.Refused["c-new"]) != risk.BasketFull || !share.Equal(dec("20")) {
+		t.Errorf("refusals %v and a share of %s, want the order to wait for a share of 20", r.Refused, share)
+	}
+	l.wantBuy("A", "")
+}
+
 func TestOlderNodesGetNoSettingsThatTheyDoNotKnow(t *testing.T) {
 	for change, needs := range map[string]bool{
 		`{"reinvest":false}`: true, `{"MAX_LOSSES":"3"}`: true, `{"script_exits":{"loss_pause":"1h"}}`: true,
