@@ -77,6 +77,9 @@ type Config struct {
 	// accept the request until window after it: window is the receive window, which is shorter
 	// for an order with a deadline, plus the maximum error of the clock estimate.
 	Guard func(ctx context.Context, symbol string, timestamp time.Time, window time.Duration) error
+	// OwnsOrder reports whether the cluster has chosen a client order id. The fills of all other orders of a perpetual are
+	// bills. If it is nil, the cluster has no orders.
+	OwnsOrder func(clientID string) bool
 	// Upgrading reports whether nodes of the previous release may take over the client's orders. If it is nil, they do not.
 	Upgrading func() bool
 	// Now returns the local time, with a monotonic reading. The default is time.Now.

@@ -5,7 +5,7 @@ import "time"
 // KeyRights is what an API key may do.
 type KeyRights struct {
 	Read     bool `json:"read"`
-	Trade    bool `json:"trade"` // on the spot market
+	Trade    bool `json:"trade"` // in the client's market: spot or futures
 	Withdraw bool `json:"withdraw"`
 	// IPRestricted reports whether only some IP addresses may use the key.
 	IPRestricted bool   `json:"ip_restricted"`
