@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -20,17 +19,17 @@ var intervals = map[int]string{1: "1m", 5: "5m", 15: "15m", 60: "1h", 240: "4h",
 // Candles returns up to limit (1 to 1000) of the latest candles of symbol; see
 // exchange.Exchange. The exchange has none for times at which it was down. They are filled in
 // as candles without trades.
-func (c *Client) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
+func (c *core) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
 	return c.candles(ctx, symbol, minutes, limit, url.Values{})
 }
 
 // CandlesBefore implements exchange.Exchange.
-func (c *Client) CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error) {
+func (c *core) CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error) {
 	return c.candles(ctx, symbol, minutes, 1000, url.Values{"endTime": {strconv.FormatInt((before - 1).Millis(), 10)}})
 }
 
 // candles returns the last limit candles of those that params select.
-func (c *Client) candles(ctx context.Context, symbol string, minutes, limit int, params url.Values) ([]exchange.Candle, error) {
+func (c *core) candles(ctx context.Context, symbol string, minutes, limit int, params url.Values) ([]exchange.Candle, error) {
 	if err := link.CheckPage(symbol, limit); err != nil {
 		return nil, fmt.Errorf("candles: %w", err)
 	}
@@ -39,12 +38,7 @@ func (c *Client) candles(ctx context.Context, symbol string, minutes, limit int,
 		return nil, fmt.Errorf("candles of %d minutes: want one of %v", minutes, exchange.CandleMinutes)
 	}
 	maps.Copy(params, url.Values{"symbol": {symbol}, "interval": {interval}, "limit": {strconv.Itoa(limit)}})
-	r := request{
-		method: http.MethodGet,
-		path:   "/api/v3/klines",
-		params: params,
-		cost:   cost{weight: 2, highPriority: true},
-	}
+	r := c.market.candles(limit).get(params)
 	candles, err := fetch(ctx, c, r, func(body []byte) ([]exchange.Candle, error) { return decodeCandles(body, symbol, minutes, limit) })
 	if err == nil && len(candles) > 0 {
 		err = c.link.CheckTime(ctx, candles[len(candles)-1].StartTime)

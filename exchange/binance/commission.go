@@ -15,7 +15,7 @@ func (c *Client) Commission(ctx context.Context, symbol string) (exchange.Commis
 		return exchange.Commission{}, fmt.Errorf("commission: %w: %q", exchange.ErrUnknownSymbol, symbol)
 	}
 	r := signedRead("/api/v3/account/commission", url.Values{"symbol": {symbol}}, cost{weight: 20})
-	commission, err := fetch(ctx, c, r, func(body []byte) (exchange.Commission, error) { return decodeCommission(body, symbol) })
+	commission, err := fetch(ctx, c.core, r, func(body []byte) (exchange.Commission, error) { return decodeCommission(body, symbol) })
 	if err != nil {
 		return exchange.Commission{}, fmt.Errorf("commission of %s: %w", symbol, err)
 	}

@@ -1,6 +1,8 @@
 package binance
 
 import (
+	"time"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/link"
 )
@@ -36,3 +38,27 @@ func Testnet() exchange.Config {
 // At returns the configuration, without keys, for a simulated exchange at baseURL, such
 // as http://host:port.
 func At(baseURL string) exchange.Config { return link.SimulatedConfig(baseURL, "/ws-api/v3") }
+
+// LateChanges is how long after a perpetual's takeover a stop, a cancellation or a setting of its former owner could take
+// effect. Only the exchange's gateway checks their receive window, and the time from there on is not documented.
+const LateChanges = 30 * time.Second
+
+// FuturesProduction returns the configuration for the real USDⓈ-M futures market, without keys.
+func FuturesProduction() exchange.Config {
+	return forFutures(link.DefaultConfig("https://fapi.binance.com", "wss://fstream.binance.com", "wss://fstream.binance.com/private/ws"))
+}
+
+// FuturesDemo is Demo for futures.
+func FuturesDemo() exchange.Config {
+	return forFutures(link.DefaultConfig("https://demo-fapi.binance.com", "wss://demo-fstream.binance.com", "wss://demo-fstream.binance.com/private/ws"))
+}
+
+// FuturesAt is At for futures.
+func FuturesAt(baseURL string) exchange.Config {
+	return forFutures(link.SimulatedConfig(baseURL, "/private/ws"))
+}
+
+func forFutures(c exchange.Config) exchange.Config {
+	c.ReadTimeout = 4 * time.Minute // a ping comes every three
+	return c
+}

@@ -28,7 +28,7 @@ func DecodeOrderUpdate(message []byte) (*exchange.OrderUpdate, error) {
 }
 
 func DecodeOrders(body []byte) ([]exchange.Order, error) {
-	return (&Client{log: slog.New(slog.DiscardHandler)}).decodeOrders(body)
+	return (&Client{&core{log: slog.New(slog.DiscardHandler)}}).decodeOrders(body)
 }
 
 // Decode is decode for a frame that must be a trade.

@@ -20,7 +20,7 @@ func (c *Client) KeyRights(ctx context.Context) (exchange.KeyRights, error) {
 	}
 	r := signedRead("/sapi/v1/account/apiRestrictions", url.Values{}, cost{weight: 1})
 	r.wholeMillis = true
-	rights, err := fetch(ctx, c, r, decodeKeyRights)
+	rights, err := fetch(ctx, c.core, r, decodeKeyRights)
 	var rejected *wire.Error
 	if errors.As(err, &rejected) && rejected.Status == http.StatusNotFound {
 		err = fmt.Errorf("%w: %w", exchange.ErrNotSupported, err)

@@ -25,7 +25,7 @@ func (c *Client) PlaceOCO(ctx context.Context, o exchange.OCORequest) (above, be
 	if err := o.Validate(); err != nil {
 		return fail(fmt.Errorf("%w: %w", exchange.ErrOrderRejected, err))
 	}
-	both, err := place(ctx, c, placement[pair]{
+	both, err := place(ctx, c.core, placement[pair]{
 		request: request{
 			method:   http.MethodPost,
 			path:     "/api/v3/orderList/oco",

@@ -2,7 +2,6 @@ package binance
 
 import (
 	"context"
-	"net/http"
 	"net/url"
 
 	"hedgehog/exchange"
@@ -12,10 +11,10 @@ import (
 var _ exchange.Pinger = (*Client)(nil)
 
 // Ping implements exchange.Pinger. It queries an order that does not exist, which is the cheapest signed read.
-func (c *Client) Ping(ctx context.Context) error {
-	r := request{method: http.MethodGet, path: "/api/v3/time", cost: cost{weight: 1, highPriority: true}}
+func (c *core) Ping(ctx context.Context) error {
+	r := c.market.time.get(nil)
 	if c.sign != nil {
-		r = signedRead("/api/v3/order", url.Values{"symbol": {"BTCUSDT"}, "origClientOrderId": {exchange.PingOrder}}, cost{weight: 4, highPriority: true})
+		r = c.market.order.signed(url.Values{"symbol": {c.market.symbol("BTCUSDT")}, "origClientOrderId": {exchange.PingOrder}})
 		r.probe = true
 	}
 	return c.link.Ping(ctx, func() (link.Response, error) {
@@ -25,4 +24,4 @@ func (c *Client) Ping(ctx context.Context) error {
 }
 
 // PingStreams implements exchange.Pinger.
-func (c *Client) PingStreams(ctx context.Context) error { return c.trades.Ping(ctx) }
+func (c *core) PingStreams(ctx context.Context) error { return c.trades.Ping(ctx) }

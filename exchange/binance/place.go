@@ -23,7 +23,7 @@ func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (excha
 	if err := o.Validate(); err != nil {
 		return exchange.OrderUpdate{}, fmt.Errorf("place order %q: %w: %w", o.ClientID, exchange.ErrOrderRejected, err)
 	}
-	update, err := place(ctx, c, c.placementOf(o))
+	update, err := place(ctx, c.core, c.placementOf(o))
 	if err != nil {
 		return exchange.OrderUpdate{}, fmt.Errorf("place order %q %s %s: %w", o.ClientID, o.Symbol, link.Terms(o), err)
 	}
@@ -113,7 +113,7 @@ type placement[T any] struct {
 }
 
 // place sends p and finds out what became of it; see PlaceOrder.
-func place[T any](ctx context.Context, c *Client, p placement[T]) (T, error) {
+func place[T any](ctx context.Context, c *core, p placement[T]) (T, error) {
 	placed, err := link.Place(ctx, c.link, link.Placement[T]{
 		Symbol: p.request.guarded, ClientID: p.clientID, Same: p.same, Find: p.find,
 		Send: func(ctx context.Context) (placed T, err error) {

@@ -29,7 +29,7 @@ func fetchOptional(ctx context.Context, c *Client, path, symbol string, decode f
 		return decimal.Zero, fmt.Errorf("price range: %w: %q", exchange.ErrUnknownSymbol, symbol)
 	}
 	r := request{method: http.MethodGet, path: path, params: url.Values{"symbol": {symbol}}, cost: cost{weight: 2}}
-	value, err := fetch(ctx, c, r, decode)
+	value, err := fetch(ctx, c.core, r, decode)
 	var rejected *wire.Error
 	if errors.As(err, &rejected) && (rejected.Status == http.StatusNotFound || rejected.Code == wire.CodeNoReferencePrice) {
 		return decimal.Zero, nil

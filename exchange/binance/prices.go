@@ -4,16 +4,14 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 )
 
 // Prices implements exchange.Exchange.
-func (c *Client) Prices(ctx context.Context) (map[string]decimal.Decimal, error) {
-	r := request{method: http.MethodGet, path: "/api/v3/ticker/price", cost: cost{weight: 4, highPriority: true}}
-	prices, err := fetch(ctx, c, r, decodePrices)
+func (c *core) Prices(ctx context.Context) (map[string]decimal.Decimal, error) {
+	prices, err := fetch(ctx, c, c.market.prices.get(nil), c.market.decodePrices)
 	if err != nil {
 		return nil, fmt.Errorf("prices: %w", err)
 	}
@@ -21,7 +19,7 @@ func (c *Client) Prices(ctx context.Context) (map[string]decimal.Decimal, error)
 }
 
 // decodePrices leaves out invalid entries: exits in other symbols can depend on the answer.
-func decodePrices(body []byte) (map[string]decimal.Decimal, error) {
+func (m *market) decodePrices(body []byte) (map[string]decimal.Decimal, error) {
 	var tickers []struct {
 		Symbol string `json:"symbol"`
 		Price  string `json:"price"`
@@ -32,7 +30,7 @@ func decodePrices(body []byte) (map[string]decimal.Decimal, error) {
 	prices := make(map[string]decimal.Decimal, len(tickers))
 	for _, t := range tickers {
 		if price, err := exchange.ParseAmount(t.Price); err == nil && price.IsPositive() && exchange.ValidSymbolName(t.Symbol) {
-			prices[t.Symbol] = price
+			prices[m.symbol(t.Symbol)] = price
 		}
 	}
 	return prices, nil

@@ -17,7 +17,7 @@ func (c *Client) Order(ctx context.Context, ref exchange.OrderRef) (exchange.Ord
 	if err != nil {
 		return exchange.Order{}, fmt.Errorf("query %s: %w", ref, err)
 	}
-	order, err := fetch(ctx, c, signedRead("/api/v3/order", params, cost{weight: 4, highPriority: true}), decodeOrder)
+	order, err := fetch(ctx, c.core, signedRead("/api/v3/order", params, cost{weight: 4, highPriority: true}), decodeOrder)
 	if err != nil {
 		return exchange.Order{}, fmt.Errorf("query %s: %w", ref, err)
 	}
@@ -45,7 +45,7 @@ func (c *Client) OpenOrders(ctx context.Context, symbol string) ([]exchange.Orde
 		params.Set("symbol", symbol)
 		weight = 6
 	}
-	orders, err := fetch(ctx, c, signedRead("/api/v3/openOrders", params, cost{weight: weight, highPriority: true}), c.decodeOrders)
+	orders, err := fetch(ctx, c.core, signedRead("/api/v3/openOrders", params, cost{weight: weight, highPriority: true}), c.decodeOrders)
 	if err != nil {
 		return nil, fmt.Errorf("open orders %q: %w", symbol, err)
 	}
@@ -70,7 +70,7 @@ func (c *Client) AllOrders(ctx context.Context, symbol string, fromID int64, lim
 		}
 		return orders, err
 	}
-	orders, err := fetch(ctx, c, signedRead("/api/v3/allOrders", params, cost{weight: 20, highPriority: true}), decode)
+	orders, err := fetch(ctx, c.core, signedRead("/api/v3/allOrders", params, cost{weight: 20, highPriority: true}), decode)
 	if err != nil {
 		return nil, fmt.Errorf("all orders %s: %w", symbol, err)
 	}
@@ -120,7 +120,7 @@ func (c *Client) Fills(ctx context.Context, symbol string, orderID int64) ([]exc
 func (c *Client) fillsFrom(ctx context.Context, symbol string, orderID, fromID int64) ([]exchange.Fill, error) {
 	r := signedRead("/api/v3/myTrades", url.Values{"symbol": {symbol}, "orderId": {strconv.FormatInt(orderID, 10)},
 		"limit": {strconv.Itoa(fillsPage)}, "fromId": {strconv.FormatInt(fromID, 10)}}, cost{weight: 5, highPriority: true})
-	fills, err := fetch(ctx, c, r, func(body []byte) ([]exchange.Fill, error) {
+	fills, err := fetch(ctx, c.core, r, func(body []byte) ([]exchange.Fill, error) {
 		fills, err := decodeFills(body, orderID)
 		if err == nil && len(fills) > 0 && fills[0].TradeID < fromID {
 			return nil, fmt.Errorf("fill %d: want a trade id of %d or more", fills[0].TradeID, fromID)
@@ -140,7 +140,7 @@ func (c *Client) RecentFills(ctx context.Context, symbol string, limit int) ([]e
 		return nil, fmt.Errorf("recent fills: %w", err)
 	}
 	r := signedRead("/api/v3/myTrades", url.Values{"symbol": {symbol}, "limit": {strconv.Itoa(limit)}}, cost{weight: 20})
-	fills, err := fetch(ctx, c, r, func(body []byte) ([]exchange.Fill, error) { return decodeFills(body, 0) })
+	fills, err := fetch(ctx, c.core, r, func(body []byte) ([]exchange.Fill, error) { return decodeFills(body, 0) })
 	if err != nil {
 		return nil, fmt.Errorf("recent fills of %s: %w", symbol, err)
 	}
@@ -150,7 +150,7 @@ func (c *Client) RecentFills(ctx context.Context, symbol string, limit int) ([]e
 // Account returns the balances above 0 and the commission rates.
 func (c *Client) Account(ctx context.Context) (exchange.Account, error) {
 	r := signedRead("/api/v3/account", url.Values{"omitZeroBalances": {"true"}}, cost{weight: 20, highPriority: true})
-	account, err := fetch(ctx, c, r, decodeAccount)
+	account, err := fetch(ctx, c.core, r, decodeAccount)
 	if err != nil {
 		return exchange.Account{}, fmt.Errorf("account: %w", err)
 	}

@@ -22,7 +22,7 @@ func (c *Client) ReplaceOrder(ctx context.Context, cancel exchange.OrderRef, o e
 	p.request.params.Set("cancelOrderId", strconv.FormatInt(cancel.ID, 10))
 	p.request.params.Set("cancelRestrictions", "ONLY_NEW")
 	p.request.params.Set("cancelReplaceMode", "STOP_ON_FAILURE")
-	update, err := place(ctx, c, p)
+	update, err := place(ctx, c.core, p)
 	if err != nil {
 		return exchange.OrderUpdate{}, fmt.Errorf("replace %s by %q %s: %w", cancel, o.ClientID, link.Terms(o), err)
 	}

@@ -13,7 +13,7 @@ type sharing struct{ account, address int }
 // Of other programs, the client knows only the counts in the exchange's responses. The order
 // limit of a day is not divided; only the exchange enforces it. A client can always send one
 // request per interval, even if that is more than its share.
-func (c *Client) ShareLimits(account, address int) { c.limits.setSharing(sharing{account, address}) }
+func (c *core) ShareLimits(account, address int) { c.limits.setSharing(sharing{account, address}) }
 
 // clients returns the number of clients among which the limit of w is divided.
 func (s sharing) clients(w *window) int {

@@ -23,7 +23,18 @@ const (
 // TradeDecoder decodes the messages of a connection of market streams. It keeps the names of
 // the symbols, so that not every trade allocates its own. The zero value is ready to use. A
 // TradeDecoder must be used by a single goroutine.
-type TradeDecoder struct{ symbols map[string]string }
+type TradeDecoder struct {
+	futures bool              // the messages are aggregate trades of perpetuals
+	symbols map[string]string // by the exchange's name
+}
+
+// market returns the market whose messages d decodes.
+func (d *TradeDecoder) market() *market {
+	if d.futures {
+		return &futuresMarket
+	}
+	return &spotMarket
+}
 
 // symbol returns the symbol called value. It returns an error if the name is invalid.
 func (d *TradeDecoder) symbol(value []byte) (string, error) {
@@ -37,8 +48,8 @@ func (d *TradeDecoder) symbol(value []byte) (string, error) {
 	if d.symbols == nil || len(d.symbols) >= 2*maxStreams {
 		d.symbols = make(map[string]string)
 	}
-	d.symbols[name] = name
-	return name, nil
+	d.symbols[name] = d.market().symbol(name)
+	return d.symbols[name], nil
 }
 
 // tradeFrame is the state of decoding a message.
@@ -46,7 +57,7 @@ type tradeFrame struct {
 	trade    *exchange.TradeEvent
 	decoder  *TradeDecoder
 	hasEvent bool // there is a field e
-	hasID    bool // there is a field t
+	hasID    bool // there is a field with the id
 	shutdown bool // it is a serverShutdown event
 	response bool // it is a response to a request
 	nested   bool // decoding the data of a combined stream
@@ -71,7 +82,7 @@ func (d *TradeDecoder) decode(frame []byte) (*exchange.TradeEvent, frameKind, er
 	case t.Symbol == "":
 		missing = "s"
 	case !f.hasID:
-		missing = "t"
+		missing = d.market().tradeID
 	case t.Price == 0:
 		missing = "p"
 	case t.Quantity == 0:
@@ -143,16 +154,18 @@ func (f *tradeFrame) field(key, value []byte, kind jsonparser.ValueType, _ int) 
 	switch key[0] {
 	case 'e':
 		f.hasEvent, f.shutdown = true, string(value) == "serverShutdown"
-		if string(value) != "trade" && !f.shutdown {
-			return fmt.Errorf("e %.50q: want trade", value)
+		if want := f.decoder.market().tradeEvent; string(value) != want && !f.shutdown {
+			return fmt.Errorf("e %.50q: want %s", value, want)
 		}
 	case 's':
 		var err error
 		t.Symbol, err = f.decoder.symbol(value)
 		return err
-	case 't':
-		f.hasID = true
-		return setID(&t.ID, "t", value)
+	case 't', 'a':
+		if id := f.decoder.market().tradeID; string(key) == id {
+			f.hasID = true
+			return setID(&t.ID, id, value)
+		}
 	case 'p':
 		return setPositive(&t.Price, "p", value)
 	case 'q':
@@ -212,19 +225,26 @@ func setPositive(to *exchange.Units, field string, value []byte) error {
 	return nil
 }
 
-// decodeTrades decodes a list of trades of the REST API. It returns an error if the list
-// is not sorted by id.
+// tradeResponse is a trade in a response of the REST API.
+type tradeResponse struct {
+	ID           *int64         `json:"id"`
+	Price        exchange.Units `json:"price"`
+	Qty          exchange.Units `json:"qty"`
+	Time         int64          `json:"time"`
+	IsBuyerMaker bool           `json:"isBuyerMaker"`
+}
+
+// decodeTrades decodes a list of trades of the REST API.
 func decodeTrades(body []byte, symbol string) ([]exchange.TradeEvent, error) {
-	var items []struct {
-		ID           *int64         `json:"id"`
-		Price        exchange.Units `json:"price"`
-		Qty          exchange.Units `json:"qty"`
-		Time         int64          `json:"time"`
-		IsBuyerMaker bool           `json:"isBuyerMaker"`
-	}
+	var items []tradeResponse
 	if err := json.Unmarshal(body, &items); err != nil {
 		return nil, err
 	}
+	return tradeEvents(items, symbol)
+}
+
+// tradeEvents validates and converts a list of trades. It returns an error if the list is not sorted by id.
+func tradeEvents(items []tradeResponse, symbol string) ([]exchange.TradeEvent, error) {
 	trades := make([]exchange.TradeEvent, 0, len(items))
 	last := int64(-1)
 	for _, a := range items {

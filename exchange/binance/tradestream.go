@@ -16,28 +16,28 @@ import (
 const maxStreams = 1024
 
 // StreamTrades passes the trades of symbol to sink as they happen; see exchange.Exchange.
-func (c *Client) StreamTrades(ctx context.Context, symbol string, sink exchange.TradeSink) error {
+func (c *core) StreamTrades(ctx context.Context, symbol string, sink exchange.TradeSink) error {
 	return c.trades.Stream(ctx, symbol, sink)
 }
 
 // tradeProtocol describes the market streams. Naming the streams in the URL would need no request, but no response
 // would tell when they are active. Trades between the handshake and that moment would be lost.
-func (c *Client) tradeProtocol() link.TradeProtocol {
+func (c *core) tradeProtocol() link.TradeProtocol {
 	return link.TradeProtocol{
 		MaxStreams: maxStreams, SymbolsPerRequest: 200,
 		// The exchange allows 5 messages a second, of which one is left for a pong.
 		RequestEvery: 400 * time.Millisecond, RequestsAtOnce: 2,
 		CheckSymbol: c.checkSymbol,
 		Dial: func(ctx context.Context) (*link.Conn, error) {
-			return c.dial(ctx, c.cfg.StreamURL+"/ws?timeUnit=MICROSECOND", cost{highPriority: true}, nil)
+			return c.dial(ctx, c.cfg.StreamURL+c.market.streamPath, cost{highPriority: true}, nil)
 		},
-		Request:    newStreamRequest,
+		Request:    c.market.newStreamRequest,
 		NewHandler: c.newTradeHandler,
 	}
 }
 
 // dial opens a websocket and calls subscribe with it, unless that is nil. price is the cost of both.
-func (c *Client) dial(ctx context.Context, address string, price cost, subscribe func(*link.Conn) error) (*link.Conn, error) {
+func (c *core) dial(ctx context.Context, address string, price cost, subscribe func(*link.Conn) error) (*link.Conn, error) {
 	return c.link.Dial(ctx, link.Socket{
 		URL: address, Subscribe: subscribe,
 		Reserve: func(ctx context.Context) (func(), error) {
@@ -57,19 +57,19 @@ type streamRequest struct {
 	Params []string `json:"params"`
 }
 
-func newStreamRequest(id int64, subscribe bool, symbols []string) any {
+func (m *market) newStreamRequest(id int64, subscribe bool, symbols []string) any {
 	r := streamRequest{ID: id, Method: "UNSUBSCRIBE"}
 	if subscribe {
 		r.Method = "SUBSCRIBE"
 	}
 	for _, symbol := range symbols {
-		r.Params = append(r.Params, strings.ToLower(symbol)+"@trade")
+		r.Params = append(r.Params, strings.ToLower(m.name(symbol))+"@"+m.tradeEvent)
 	}
 	return r
 }
 
-func (c *Client) newTradeHandler(conn *link.TradeConn) func([]byte) error {
-	var decoder TradeDecoder
+func (c *core) newTradeHandler(conn *link.TradeConn) func([]byte) error {
+	decoder := TradeDecoder{futures: c.market.futures}
 	return func(frame []byte) error {
 		switch t, kind, err := decoder.decode(frame); {
 		case err != nil:

@@ -23,13 +23,15 @@ const okxScheme = "okx+http"
 
 // Entry is an exchange that users can choose.
 type Entry struct {
-	Name        string // "url" or "okx-url" for an exchange that is chosen by its URL
+	Name        string // "url", "okx-url" or "binance-futures-url" for an exchange that is chosen by its URL
 	Description string // prices and money
 	// Paper says that nodes keep the orders themselves, with package paper. NewClient then returns a
 	// client for the market data only.
 	Paper     bool
 	Simulated bool // it has the default credentials of simulated exchanges
 	TestMoney bool // its accounts have play money
+	// Futures says that it lists only perpetuals, whose trades are Binance's aggregate trades.
+	Futures bool
 	// Unverified says that no user has sent a report of "hedgehog exchange verify" for its protocol yet. Orders with real
 	// money then need a permission of their own.
 	Unverified bool
@@ -66,6 +68,7 @@ func exchanges() []Entry {
 		// the user decides about the stored trades.
 		{Name: "binance-demo", TestMoney: true, Description: "play money at Binance, with realistic prices", KeepsTradeIDs: true, Config: binance.Demo(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		{Name: "binance-testnet", TestMoney: true, Description: "play money at Binance, with prices of its own", Config: binance.Testnet(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
+		{Name: "paper-binance-futures", Description: "the real prices of Binance's perpetuals and play money", Paper: true, Futures: true, KeepsTradeIDs: true, SlowHistory: true, Config: binance.FuturesProduction(), NewClient: newFutures},
 		{Name: "paper-okx", Archive: "okx", Description: "the real prices of OKX and play money", Paper: true, KeepsTradeIDs: true, SlowHistory: true, Config: okx.Global.Production(), NewClient: newOKXWithSwaps},
 		atOKX(Entry{Name: "okx", Archive: "okx", Description: "real prices and real money", Unverified: true, Config: okx.Global.Production()}),
 		atOKX(Entry{Name: "okx-eea", Archive: "okx", Description: "okx for accounts in the European Economic Area", Unverified: true, Config: okx.EEA.Production()}),
@@ -95,6 +98,10 @@ func newOKXWithSwaps(c exchange.Config, log *slog.Logger) (exchange.Client, erro
 
 func newBinance(c exchange.Config, log *slog.Logger) (exchange.Client, error) {
 	return binance.New(c, log)
+}
+
+func newFutures(c exchange.Config, log *slog.Logger) (exchange.Client, error) {
+	return binance.NewFutures(c, log)
 }
 
 // Names returns the names of the exchanges.

@@ -76,6 +76,8 @@ type Error struct {
 	Status  int    `json:"-"` // HTTP status
 	Code    Code   `json:"code"`
 	Message string `json:"msg"`
+	// Futures reports whether the error is from the futures API, where some codes have another meaning.
+	Futures bool `json:"-"`
 }
 
 // FilterFailure returns the error for an order that violates the named filter.
@@ -116,6 +118,9 @@ func (e *Error) As(target any) bool {
 
 // Is reports whether e corresponds to target, a sentinel of package exchange.
 func (e *Error) Is(target error) bool {
+	if e.Futures && e.isForFutures(target) {
+		return true
+	}
 	switch target {
 	case exchange.ErrUnknownSymbol:
 		return e.Code == CodeInvalidSymbol

@@ -53,6 +53,7 @@ type symbolJSON struct {
 	PermissionSets      json.RawMessage `json:"permissionSets,omitempty"`
 	SelfTradeDefault    any             `json:"defaultSelfTradePreventionMode"`
 	SelfTradeModes      any             `json:"allowedSelfTradePreventionModes"`
+	ContractType        string          `json:"contractType,omitempty"`    // only for futures
 	Generated           string          `json:"generatedPrices,omitempty"` // only at the simulated exchange
 }
 
@@ -81,6 +82,8 @@ type filterJSON struct {
 	MaxNumOrders      json.RawMessage `json:"maxNumOrders,omitempty"`
 	MaxNumAlgoOrders  json.RawMessage `json:"maxNumAlgoOrders,omitempty"`
 	MaxPosition       json.RawMessage `json:"maxPosition,omitempty"`
+	Notional          json.RawMessage `json:"notional,omitempty"` // only for futures, as the next one
+	Limit             json.RawMessage `json:"limit,omitempty"`
 }
 
 // ParseExchangeInfo parses an exchange info document, the response of
@@ -92,6 +95,11 @@ type filterJSON struct {
 // unknown types are ignored: the exchange adds new ones occasionally, and checks every
 // order itself.
 func ParseExchangeInfo(document []byte) (exchange.ExchangeInfo, error) {
+	return parseInfo(document, parseSymbol)
+}
+
+// parseInfo parses an exchange info document with a function for its symbols.
+func parseInfo(document []byte, parse func(symbolJSON) (exchange.Symbol, error)) (exchange.ExchangeInfo, error) {
 	var doc infoJSON
 	if err := json.Unmarshal(document, &doc); err != nil {
 		return exchange.ExchangeInfo{}, fmt.Errorf("exchange info: %w", err)
@@ -112,7 +120,7 @@ func ParseExchangeInfo(document []byte) (exchange.ExchangeInfo, error) {
 		err := json.Unmarshal(raw, &s)
 		var symbol exchange.Symbol
 		if err == nil {
-			symbol, err = parseSymbol(s)
+			symbol, err = parse(s)
 		}
 		if err != nil {
 			info.Skipped = append(info.Skipped, exchange.SkippedSymbol{Name: fmt.Sprintf("%.60s", s.Symbol), Reason: err})

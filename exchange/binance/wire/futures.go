@@ -1,0 +1,77 @@
+package wire
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"hedgehog/exchange"
+)
+
+// The error codes of the futures API that the client handles.
+const (
+	CodeBalanceInsufficient Code = -2018
+	CodeMarginInsufficient  Code = -2019
+	CodeReduceOnlyRejected  Code = -2022
+	CodeLeverageTooLow      Code = -2028 // the last of the rejections from CodeBalanceInsufficient on
+	CodeSameMarginType      Code = -4046
+	CodePositionSide        Code = -4061 // the order does not fit the account's position mode
+	CodeDuplicateClientID   Code = -4116
+	CodeReduceOnlyMargin    Code = -4118
+	CodeTradesTooOld        Code = -4166
+	CodeEngineTimestamp     Code = -5028 // the receive window has ended before the matching engine
+)
+
+// isForFutures is Is for the codes that only the futures API has.
+func (e *Error) isForFutures(target error) bool {
+	switch target {
+	case exchange.ErrDuplicateOrder:
+		return e.Code == CodeDuplicateClientID
+	case exchange.ErrInsufficientBalance:
+		return e.Code == CodeBalanceInsufficient || e.Code == CodeMarginInsufficient
+	case exchange.ErrNoPosition:
+		return e.Code == CodeReduceOnlyRejected || e.Code == CodeReduceOnlyMargin
+	case exchange.ErrOrderRejected: // the codes from -4000 on are about filters and execution
+		return e.Code <= CodeBalanceInsufficient && e.Code >= CodeLeverageTooLow || e.Code <= -4000 && e.Code != CodeEngineTimestamp
+	case exchange.ErrStaleTimestamp:
+		return e.Code == CodeEngineTimestamp
+	default:
+		return false
+	}
+}
+
+// Overloaded reports whether the futures API has answered that it has not executed the request, in spite of its status 503.
+func (e *Error) Overloaded() bool {
+	return e.Futures && (e.Code == CodeBusy || strings.TrimSuffix(e.Message, ".") == "Service Unavailable")
+}
+
+// errDated is the reason for leaving out a future with a delivery date.
+var errDated = errors.New("not a perpetual")
+
+// ParseFuturesInfo is ParseExchangeInfo for GET /fapi/v1/exchangeInfo. It returns the perpetuals, with names such as BTCUSDT.P.
+func ParseFuturesInfo(document []byte) (exchange.ExchangeInfo, error) {
+	info, err := parseInfo(document, parsePerpetual)
+	info.Skipped = slices.DeleteFunc(info.Skipped, func(s exchange.SkippedSymbol) bool { return errors.Is(s.Reason, errDated) })
+	for i := range info.Skipped {
+		info.Skipped[i].Name += exchange.PerpetualSuffix
+	}
+	return info, err
+}
+
+func parsePerpetual(s symbolJSON) (exchange.Symbol, error) {
+	switch {
+	case !strings.Contains(s.ContractType, "PERPETUAL") || s.Symbol == "":
+		return exchange.Symbol{}, errDated
+	case s.ContractType == "TRADIFI_PERPETUAL": // they need an agreement, and their markets close
+		return exchange.Symbol{}, fmt.Errorf("perpetuals on shares and commodities are %w", exchange.ErrSymbolNotSupported)
+	}
+	s.Symbol += exchange.PerpetualSuffix
+	// The price band limits only limit prices, which Hedgehog does not send. On spot it also limits stop prices.
+	s.Filters = slices.DeleteFunc(s.Filters, func(f filterJSON) bool { return f.Type == "PERCENT_PRICE" })
+	for i := range s.Filters {
+		f := &s.Filters[i]
+		f.MinNotional, f.ApplyToMarket, f.MaxNumOrders, f.MaxNumAlgoOrders = f.Notional, rawFlag(true), f.Limit, f.Limit
+	}
+	return parseSymbol(s)
+}
