@@ -2,6 +2,7 @@ package trader
 
 import (
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 
@@ -11,6 +12,12 @@ const billDelay = exchange.Minute
 // BillCursor returns the latest bills that the book has.
 func (b *Book) BillCursor() exchange.BillCursor {
 	return exchange.BillCursor{Funding: b.ledger.state.LastFunding, Forced: b.ledger.state.LastForced}
+}
+
+// Placed reports whether a client order id is one of the book's. The fills of other orders can be bills.
+func (b *Book) Placed(clientID string) bool {
+	_, err := b.executor.parseID(clientID)
+	return err == nil
 }
 
 // NeedsBills reports whether a position can still get a bill.
@@ -45,15 +52,26 @@ func (b *Book) Bill(now exchange.Micros, bill *exchange.Bill) bool {
 			p.Exit = strategy.ExitLiquidation
 		}
 		b.explainExit(p)
-		b.orderEnded(p, b.executor.force(p, bill.Fill))
+		b.orderEnded(p, b.executor.force(p, upTo(bill.Fill, p.Held)))
 	}
 	b.finish(now)
 	return true
+}
+
+// upTo returns the part of a fill that is not above a quantity. The rest has closed or opened the user's own contracts.
+func upTo(f *exchange.Fill, quantity decimal.Decimal) *exchange.Fill {
+	if !f.Quantity.GreaterThan(quantity) {
+		return f
+	}
+	part := *f
+	part.Quantity, part.Commission = quantity, f.Commission.Mul(quantity).DivRound(f.Quantity, exchange.UnitPlaces)
+	return &part
 }
 
 // Billed reports that Bill has accepted all bills up to a time. That settles the positions that ended a minute before it.
 func (b *Book) Billed(now, until exchange.Micros) {
 	b.now = now
 	b.ledger.settleBilled(until - billDelay)
+	b.planner.setStopAside()
 	b.finish(now)
 }

@@ -26,11 +26,15 @@ type feed struct {
 
 	// filled is the id of the latest trade that is known only from fills. A simulated exchange fills resting orders at their
 	// limits with the id of a trade beyond them, so that trade and the fills nearer to it still count.
-	filled int64
+	filled    int64
+	aggregate bool // see Config.AggregateTrades
 }
 
 // isNew reports whether a fill is news about the price, given the id and the price of the latest trade.
 func (f *feed) isNew(fill *exchange.Fill, latest int64, price exchange.Units) bool {
+	if f.aggregate {
+		return false
+	}
 	if fill.TradeID != latest || latest != f.filled {
 		return fill.TradeID > latest
 	}

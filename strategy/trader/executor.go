@@ -121,7 +121,11 @@ func (x *executor) add(p *position, leg int, r *exchange.OrderRequest, replaced 
 	}
 	id := p.nextID(x.prefix, r.Side, leg)
 	r.ClientID = id.String()
-	setTerms(r, p.Terms, r.Side)
+	if setTerms(r, p.Terms, r.Side); p.Perpetual() {
+		if err := x.checkStopsLeft(r); err != nil {
+			return err
+		}
+	}
 	if err := x.fitBudget(r, decimal.Zero); err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ const (
 	fillsDelay = 2 * exchange.Second
 	// halvingDelay is the delay before a rejected sale is retried at half the size.
 	halvingDelay = exchange.Second / 4
-	// quietFailures is how often a reduce-only order may find no position before that is reported.
+	// quietFailures is how often a reduce-only order may find no position, or an entry may find one, before that is reported.
 	quietFailures = 2
 )
 
@@ -44,7 +44,10 @@ func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended 
 			x.calls.request(Query, o.Cancels, x.now)
 		}
 	case errors.Is(err, exchange.ErrNoPosition), isStandby(o):
+		p.exitRefused = p.exitRefused || isMarketSale(o)
 		x.reduceFailed(p, o, err, errors.Is(err, exchange.ErrNoPosition))
+	case errors.Is(err, exchange.ErrNotFlat) && x.backoff.failures[Operation{p.Lot, Buying}].count < quietFailures:
+		x.backoff.fail(Operation{p.Lot, Buying}, x.now) // the exchange may still list the previous position
 	case !x.halve(p, o, err):
 		x.rejected(p, o, err)
 	}
@@ -68,9 +71,13 @@ func (x *executor) reduceFailed(p *position, o *strategy.Order, err error, mayBe
 }
 
 // halve limits the next market sale to half the size of a rejected one, since exchanges have unpublished size limits. If no
-// smaller sale is possible, the size was not the cause: it removes the limit and reports false.
+// smaller sale is possible, the size was not the cause: it removes the limit and reports false. For a perpetual, only a filter
+// can be such a limit.
 func (x *executor) halve(p *position, o *strategy.Order, err error) bool {
 	if !isMarketSale(o) || !errors.Is(err, exchange.ErrOrderRejected) || errors.Is(err, exchange.ErrInsufficientBalance) {
+		return false
+	}
+	if _, filtered := errors.AsType[*exchange.FilterError](err); p.Perpetual() && !filtered {
 		return false
 	}
 	if p.maxSale = o.OriginalQuantity.Mul(half); !x.sellable(p.maxSale) {

@@ -42,6 +42,12 @@ func ClusterPrefix(cluster string) string {
 	return cluster[:min(len(cluster), clusterChars)] + separator
 }
 
+// HasPrefix reports whether a client order id is one of the cluster with a ClusterPrefix.
+func HasPrefix(clientID, clusterPrefix string) bool {
+	id, err := ParseOrderID(clientID)
+	return err == nil && strings.HasPrefix(id.Prefix, clusterPrefix)
+}
+
 // String returns the client order id, for example "k3f9a-1-x7b2qz-2s-0-b0-1". It has at most 36
 // characters for up to two billion positions.
 func (id OrderID) String() string {

@@ -257,7 +257,7 @@ func (l *ledger) apply(p *position, f *exchange.Fill) {
 	totals.Cash = totals.Cash.Add(p.Apply(f, symbol))
 	p.changed, p.lastFill = true, l.now
 	p.Unbilled = p.End != 0 && p.Perpetual() && l.lateBills // a late order
-	if asset := f.CommissionAsset; !f.Commission.IsZero() && asset != symbol.BaseAsset && asset != symbol.QuoteAsset {
+	if asset := f.CommissionAsset; p.PaidInOtherAsset(f, symbol) {
 		fees := make(map[string]decimal.Decimal) // earlier steps share the old map
 		maps.Copy(fees, totals.Fees)
 		fees[asset] = fees[asset].Add(f.Commission)

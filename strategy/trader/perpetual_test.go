@@ -248,3 +248,67 @@ func TestPerpetualRefusesManualOrdersCoinsAndLimitOrders(t *testing.T) {
 		t.Errorf("errors %q", errs)
 	}
 }
+
+func TestForcedFillIsBookedOnlyUpToThePosition(t *testing.T) {
+	d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
+	d.Bill(d.now, &exchange.Bill{ID: 1, Time: d.now, Fill: &exchange.Fill{
+		Side: exchange.Buy, Price: amount("1.01"), Quantity: amount("1000"), Commission: amount("2"), CommissionAsset: "USDT", Time: d.now,
+	}})
+	d.want("commit", "cancel "+stopID)
+	if p := d.Position(0); !p.Held.IsZero() || !p.Profit().Equal(amount("-6")) {
+		t.Errorf("holds %s with a profit of %s, want 0 and -6", p.Held, p.Profit())
+	}
+}
+
+func TestFeesInOtherAssetsAreNotPaidFromTheMargin(t *testing.T) {
+	for _, asset := range []string{"BNB", "XRP"} {
+		d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
+		d.Bill(d.now, &exchange.Bill{ID: 1, Time: d.now, Fill: &exchange.Fill{
+			Side: exchange.Buy, Price: amount("1"), Quantity: amount("500"), Commission: amount("0.3"), CommissionAsset: asset, Time: d.now,
+		}})
+		if p, totals := d.Position(0), d.step().Totals; !totals.Cash.IsZero() || !p.Fees[asset].Equal(amount("0.3")) || !totals.Fees[asset].Equal(amount("0.3")) {
+			t.Errorf("fees %v and totals %+v, want only 0.3 %s", p.Fees, totals, asset)
+		}
+	}
+}
+
+func TestStopIsSetAsideForARefusedExitAndPutBack(t *testing.T) {
+	const again = "0-0-s2s-2"
+	d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
+	d.halt(strategy.HaltSell)
+	d.want("commit", "send "+exitID)
+	d.SendFailed(d.now, d.id(exitID), exchange.ErrNoPosition)
+	d.want("commit")
+	d.Billed(d.now, d.now)
+	d.want("cancel " + stopID)
+	d.canceled(stopID, "0")
+	d.want("commit", "send "+again)
+	d.wantExit(again, exchange.Buy, "500", "0")
+	d.SendFailed(d.now, d.id(again), exchange.ErrNoPosition)
+	d.want("commit", "send 0-0-s2t-2")
+}
+
+func TestOnlyAFilterHalvesAPerpetualsExit(t *testing.T) {
+	for want, refusal := range map[string]error{"500": exchange.ErrOrderRejected, "250": &exchange.FilterError{Filter: "MARKET_LOT_SIZE"}} {
+		d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
+		d.halt(strategy.HaltSell)
+		d.want("commit", "send "+exitID)
+		d.SendFailed(d.now, d.id(exitID), refusal)
+		d.wait(second)
+		d.want("commit", "send 0-0-s2s-2")
+		d.wantExit("0-0-s2s-2", exchange.Buy, want, "0")
+	}
+}
+
+func TestEntryIntoASymbolInUseIsReportedOnlyIfThatLasts(t *testing.T) {
+	d := drivePerpetual(t, new(strategy.TargetOrder), strategy.Exits{})
+	d.trade(1, "1")
+	for i, id := range []string{entryID, "1-0-b0-1", "2-0-b0-1"} {
+		d.want("commit", "send "+id)
+		d.wantBlockers()
+		d.SendFailed(d.now, d.id(id), exchange.ErrNotFlat)
+		d.want("commit")
+		d.wait(second << i)
+	}
+	d.wantBlockers(exchange.ErrNotFlat)
+}

@@ -292,6 +292,10 @@ func (pl *planner) orderEnded(p *position, ended *strategy.Order) (replaced bool
 			}
 		}
 	}
+	if p.stopAside && !p.awaitsAnswer() {
+		p.stopAside = false
+		pl.executor.backoff.delay(Operation{p.Lot, Selling}, 0)
+	}
 	pl.ledger.cover(p)
 	pl.endIfDone(p)
 	pl.dropDone(p)

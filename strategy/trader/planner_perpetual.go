@@ -23,6 +23,45 @@ func (pl *planner) superseded(p *position) bool {
 	return p.Perpetual() && pl.ledger.positions.ofLot(p.Lot) != p
 }
 
+// setStopAside cancels the stop of a position that the bills have left open although its exit found nothing to reduce: the stop
+// may claim the contracts. The exit is repeated as soon as the stop is gone. If it fails again, protect puts the stop back.
+func (pl *planner) setStopAside() {
+	p := pl.ledger.positions.ofLot(0)
+	if p == nil || !p.exitRefused || p.has(func(o *strategy.Order) bool { return isMarketSale(o) && o.Live() }) {
+		return
+	}
+	if p.exitRefused = false; pl.leaving || !pl.canReplace() {
+		return
+	}
+	for i := range p.Orders {
+		if o := &p.Orders[i]; isStandby(o) && o.State == strategy.Open && pl.executor.cancel(o) {
+			p.stopAside = true
+		}
+	}
+}
+
+// maxStops is how many stops of a perpetual the exchange may have at once: one, and its successor.
+const maxStops = 2
+
+var errStopsLeft = errors.New("the exchange may still have an earlier stop order, which it does not let Hedgehog cancel: check its open orders")
+
+// checkStopsLeft returns an error if stops that the exchange has accepted and not ended rule out an order. One that it no longer
+// admits to can still trigger, and would close the next position.
+func (x *executor) checkStopsLeft(r *exchange.OrderRequest) error {
+	left := 0
+	for p := range x.ledger.positions.all {
+		for i := range p.Orders {
+			if o := &p.Orders[i]; isStandby(o) && o.Status == exchange.New && CanFill(o, x.now) {
+				left++
+			}
+		}
+	}
+	if !r.ReduceOnly && left > 0 || r.Type.HasStopPrice() && left >= maxStops {
+		return errStopsLeft
+	}
+	return nil
+}
+
 // endIfFlat is endIfDone for a perpetual, which leaves no remainder.
 func (pl *planner) endIfFlat(p *position) {
 	if p.End != 0 || p.Held.Sign() > 0 || p.buying() {

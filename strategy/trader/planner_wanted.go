@@ -195,7 +195,7 @@ func (pl *planner) setTarget(want *restingOrder, p *position, quantity decimal.D
 // wantedReduceOnly is the part of wantedOrders for a perpetual, where only one stop rests. That locks nothing, so it stays during
 // an exit, and until the exchange has accepted its successor.
 func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restingOrder {
-	if p.Held.Sign() <= 0 || pl.superseded(p) {
+	if p.Held.Sign() <= 0 || p.stopAside || pl.superseded(p) {
 		return wanted
 	}
 	var want restingOrder
