@@ -17,6 +17,7 @@ import (
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
 )
 
 // connection is the client of the exchange.
@@ -38,6 +39,10 @@ func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err
 			return errAwaitsSuccessor
 		}
 		return m.Guard().Check(symbol, timestamp, window)
+	}
+	config.OwnsOrder = func(clientID string) bool {
+		id, _ := m.Cluster()
+		return trader.HasPrefix(clientID, trader.ClusterPrefix(id))
 	}
 	config.Upgrading = func() bool { return m.Version().Before(strategy.V10) }
 	config.Jitter = n.env.Jitter

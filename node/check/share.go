@@ -120,9 +120,13 @@ func (c *Checker) Evidence() func(symbol string) audit.Evidence {
 		if !watched {
 			watch.Halted, _ = c.symbols.Halted(symbol)
 		}
+		var liquidation *audit.Liquidation
+		if l, reported := report.Liquidations[symbol]; reported {
+			liquidation = &l
+		}
 		return audit.Evidence{
 			Now: now, Checked: report.Fresh(now), Failed: failed, Findings: findings[symbol],
-			Unpriced: slices.Contains(report.Unpriced, symbol), Watch: watch,
+			Unpriced: slices.Contains(report.Unpriced, symbol), Liquidation: liquidation, Watch: watch,
 			Assigned: exchange.MicrosOf(assignments[symbol].Since),
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"hedgehog/node/api"
 	"hedgehog/strategy"
+	"hedgehog/strategy/audit"
 )
 
 // Blockers returns what keeps a book from trading: its status, and those of the issues that concern it. quote is the quote asset
@@ -32,6 +33,8 @@ func Blockers(symbol, quote string, book *strategy.Settings, issues []api.Issue)
 			add(strategy.BlockedLimit, i.Text)
 		case i.Symbol != symbol:
 		case i.Kind == issueOrder && strings.HasPrefix(i.Subject, book.Book+" "):
+			add(strategy.BlockedOrder, i.Text)
+		case i.Kind == string(audit.Positions):
 			add(strategy.BlockedOrder, i.Text)
 		case i.Kind == issueMarket:
 			add(strategy.BlockedMarket, i.Text)

@@ -116,7 +116,7 @@ func doubted(issues []api.Issue, self string) (kept []api.Issue) {
 	var differing []string
 	for _, i := range issues {
 		switch {
-		case i.Kind == string(audit.Orders), i.Kind == string(audit.Coins):
+		case i.Kind == string(audit.Orders), i.Kind == string(audit.Coins), i.Kind == string(audit.Positions):
 			differing = append(differing, i.Symbol)
 			continue
 		case i.Symbol != "":

@@ -48,7 +48,7 @@ func (e Evidence) Prompt(report, before *audit.Report) {
 			if report != before && report.Has(audit.Orders, symbol, book) {
 				t.Reconcile()
 			}
-			if report != before && exchange.IsPerpetual(symbol) && report.Has(audit.Exits, symbol, book) {
+			if report != before && exchange.IsPerpetual(symbol) && (report.Has(audit.Exits, symbol, book) || report.Has(audit.Positions, symbol, book)) {
 				t.wantBills()
 			}
 			if before.Has(audit.Coins, symbol, book) && !report.Has(audit.Coins, symbol, book) {

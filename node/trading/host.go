@@ -90,7 +90,7 @@ func (m meteredClient) ReplaceOrder(ctx context.Context, cancel exchange.OrderRe
 
 func (m meteredClient) observe(o *exchange.OrderRequest, sent time.Time, err error) {
 	m.node.Metrics.ObserveOrder(string(o.Side), outcomeOf(err), m.node.Now().Sub(sent))
-	if errors.Is(err, exchange.ErrOrderRejected) && !errors.Is(err, exchange.ErrInsufficientBalance) {
+	if errors.Is(err, exchange.ErrOrderRejected) && !errors.Is(err, exchange.ErrInsufficientBalance) && !errors.Is(err, exchange.ErrNotFlat) {
 		m.node.Symbols.Refresh() // the rules may have changed
 	}
 	if (errors.Is(err, exchange.ErrUnauthorized) || errors.Is(err, exchange.ErrRestrictedLocation)) && m.node.KeyRejected != nil {

@@ -1,6 +1,7 @@
 package trading
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -41,6 +42,9 @@ func (bs *Books) recoverBook(ctx context.Context, b *trader.Book, began exchange
 	orders, err := bs.node.Client.AllOrders(ctx, symbol, 0, recoverOrders)
 	if err != nil {
 		return err
+	}
+	if exchange.IsPerpetual(symbol) { // its stops have their own sequence of ids
+		slices.SortStableFunc(orders, func(a, b exchange.Order) int { return cmp.Compare(a.Time, b.Time) })
 	}
 	fills, err := bs.node.Client.RecentFills(ctx, symbol, recoverOrders)
 	if err != nil {

@@ -3,6 +3,7 @@ package trading
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"time"
 
 	"hedgehog/exchange"
@@ -37,7 +38,11 @@ func (t *Trader) send(a trader.Action) {
 		}
 		return func() {
 			if err != nil {
-				t.logger.Warn("order not placed", "client_order_id", o.ClientID, "side", o.Side, "price", o.Price, "quantity", o.Quantity, "error", err)
+				level := slog.LevelWarn
+				if errors.Is(err, exchange.ErrNotFlat) { // normal after an exit; the book reports it if it lasts
+					level = slog.LevelInfo
+				}
+				t.logger.Log(t.ctx, level, "order not placed", "client_order_id", o.ClientID, "side", o.Side, "price", o.Price, "quantity", o.Quantity, "error", err)
 				t.book.SendFailed(t.options.Now(), o.ClientID, err)
 				if o.ReduceOnly {
 					t.wantBills()

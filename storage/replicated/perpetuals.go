@@ -114,3 +114,11 @@ func (db *DB) Margins(ctx context.Context) (map[string]Margin, error) {
 	}
 	return margins, nil
 }
+
+// LockedMargins is Margins for an account at a futures exchange, whose locked balances include them. Other accounts get none.
+func (db *DB) LockedMargins(ctx context.Context, futures bool) (map[string]Margin, error) {
+	if !futures {
+		return nil, nil
+	}
+	return db.Margins(ctx)
+}

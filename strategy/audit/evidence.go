@@ -32,6 +32,8 @@ type Evidence struct {
 	Failed bool
 	// Unpriced reports whether it has no price for the symbol, although one is needed.
 	Unpriced bool
+	// Liquidation is that of the latest Report, or nil.
+	Liquidation *Liquidation
 	// Watch is that of the symbol's owner.
 	Watch
 	// Assigned is when the symbol got its owner, by the leader's clock.
@@ -43,7 +45,7 @@ func (e *Evidence) newOwner() bool { return max(e.Now-e.Assigned, e.Assigned-e.N
 
 // Against returns the lasting finding about a position, or nil. The cause of an exit that has failed comes before the exit.
 func (e *Evidence) Against(p *strategy.Position) *Finding {
-	for _, kind := range [...]Kind{Coins, Orders, Exits} {
+	for _, kind := range [...]Kind{Coins, Orders, Positions, Exits} {
 		if i := slices.IndexFunc(e.Findings, func(f Finding) bool { return f.Kind == kind && f.Concerns(p) }); i >= 0 {
 			return &e.Findings[i]
 		}

@@ -148,10 +148,7 @@ func (r *Reading) Foreign() []exchange.Order {
 }
 
 // placed reports whether the cluster has chosen an order id.
-func (r *Reading) placed(clientID string) bool {
-	id, err := trader.ParseOrderID(clientID)
-	return err == nil && strings.HasPrefix(id.Prefix, r.Prefix)
-}
+func (r *Reading) placed(clientID string) bool { return trader.HasPrefix(clientID, r.Prefix) }
 
 // byID returns the open orders by client order id.
 func (a *Account) byID() map[string]*exchange.Order {

@@ -1,6 +1,7 @@
 package audit_test
 
 import (
+	"strings"
 	"testing"
 
 	"hedgehog/exchange"
@@ -44,5 +45,32 @@ func TestContractsAreNotCoins(t *testing.T) {
 	f.has("9")
 	if found := audit.Check(f.Reading); len(found) != 1 || found[0].Symbol != "LTCUSDT" || !found[0].Amount.Equal(amount("-1")) {
 		t.Errorf("found %+v, want one coin missing in the spot book", found)
+	}
+}
+
+func TestPositionIsComparedWithTheExchanges(t *testing.T) {
+	for _, tt := range []struct {
+		there exchange.Position
+		want  string
+	}{
+		{exchange.Position{Size: amount("-10"), Liquidation: amount("110.01")}, ""},
+		{exchange.Position{Size: amount("-10"), Liquidation: amount("110")}, "before its stop"},
+		{exchange.Position{Size: amount("-10"), Cross: true}, "cross margin"},
+		{exchange.Position{Size: amount("-11")}, "is larger"},
+		{exchange.Position{Size: amount("-9")}, "whole position"},
+		{exchange.Position{Size: amount("10")}, "whole position"},
+		{exchange.Position{}, "whole position"},
+	} {
+		f := newFixture()
+		f.addPerpetual(true, "100")
+		if f.Account.Futures, tt.there.Symbol = true, "LTCUSDT.P"; !tt.there.Size.IsZero() {
+			f.Account.Positions = []exchange.Position{tt.there}
+		}
+		delete(f.Markets, "LTCUSDT")
+		f.Account.Open = f.Account.Open[1:]
+		found := audit.Check(f.Reading)
+		if (len(found) == 0) != (tt.want == "") || len(found) > 0 && (found[0].Kind != audit.Positions || !strings.Contains(found[0].Reason, tt.want)) {
+			t.Errorf("%+v: found %+v", tt, found)
+		}
 	}
 }

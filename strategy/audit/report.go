@@ -35,6 +35,8 @@ type Report struct {
 	Prices map[string]Price `json:"prices,omitempty"`
 	// Unpriced are the symbols for which that has failed, sorted.
 	Unpriced []string `json:"unpriced,omitempty"`
+	// Liquidations are those that the exchange has reported, by symbol.
+	Liquidations map[string]Liquidation `json:"liquidations,omitempty"`
 	// Symbols are those that have open orders, sorted. AllRead is the time of the latest reading that asked for all symbols.
 	Symbols []string        `json:"symbols,omitempty"`
 	AllRead exchange.Micros `json:"all_read_us"`
@@ -56,7 +58,8 @@ func (r *Report) Follow(in *Reading) *Report {
 		}
 		slices.Sort(next.Symbols)
 		next.Symbols = slices.Compact(next.Symbols)
-		if a.Symbols == nil {
+		next.Liquidations = in.liquidations()
+		if a.Symbols == nil && !a.StopsOnly {
 			next.AllRead = in.Time
 		}
 	}

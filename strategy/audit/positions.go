@@ -1,0 +1,101 @@
+package audit
+
+import (
+	"fmt"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// Liquidation is the price at which the exchange says that it liquidates a position; 0: at none.
+type Liquidation struct {
+	Number int64           `json:"number"` // of the position
+	Price  decimal.Decimal `json:"price"`
+}
+
+// checkPositions finds the perpetuals in which the exchange has another position than their book, or liquidates it before its stop.
+func checkPositions(r *Reading) (found []Finding) {
+	if !r.Account.Futures {
+		return nil
+	}
+	for symbol, m := range r.Markets {
+		there := r.Account.position(symbol)
+		book, p, size := m.contracts()
+		f := Finding{Kind: Positions, Symbol: symbol, Number: NoPosition, Asset: m.Rules.BaseAsset, Amount: there.Size.Sub(size)}
+		if p != nil {
+			f.Book, f.Number = p.Book, AllPositions
+		}
+		switch {
+		case p == nil && (there.Size.IsZero() || !m.Traded):
+			continue
+		case p == nil:
+			f.Reason = "the exchange has a position that no strategy has opened"
+			f.Advice = "Hedgehog gives it no stop, and opens nothing in the symbol meanwhile. Close it at the exchange, or stop the strategy"
+		case f.Amount.Sign() == size.Sign():
+			f.Reason = "the position at the exchange is larger than the strategy's, whose stop does not cover the rest"
+			f.Advice = "Close the strategy's position with 'hedgehog position close', and the rest at the exchange"
+		case !f.Amount.IsZero():
+			f.Reason = "the exchange does not have the strategy's whole position"
+			f.Advice = "Check the position at the exchange, and look for the cause in 'hedgehog status'"
+		case there.Cross:
+			f.Reason = "the position has cross margin, so it can lose the whole wallet"
+			f.Advice = "Close it with 'hedgehog position close'; the next one gets isolated margin"
+		case there.Liquidation.Sign() > 0 && !p.Better(p.StopLoss(&book.Settings.Exits), there.Liquidation):
+			f.Reason = "the exchange would liquidate the position before its stop"
+			f.Advice = "Set a tighter --stop-loss, add margin at the exchange, or close it with 'hedgehog position close'"
+		default:
+			continue
+		}
+		if f.Key = "position " + symbol; p != nil { // a fill between the two readings must not look like the previous one
+			f.Key += fmt.Sprint(" ", p.Number, " ", size)
+		}
+		found = append(found, f)
+	}
+	return found
+}
+
+// position returns the account's position in a symbol. Its size is 0 if there is none.
+func (a *Account) position(symbol string) exchange.Position {
+	if i := slices.IndexFunc(a.Positions, func(p exchange.Position) bool { return p.Symbol == symbol }); i >= 0 {
+		return a.Positions[i]
+	}
+	return exchange.Position{}
+}
+
+// contracts returns a perpetual's latest position that holds something with its book, or nil, and the signed size of all.
+func (m *Market) contracts() (book *Book, latest *strategy.Position, size decimal.Decimal) {
+	for _, b := range m.Books {
+		for _, p := range b.Positions {
+			if size = size.Add(p.Signed(p.Held)); !p.Held.IsZero() && (latest == nil || p.Since > latest.Since) {
+				book, latest = b, p
+			}
+		}
+	}
+	return book, latest, size
+}
+
+// liquidations returns the liquidation prices of the positions that the exchange has as their books do, by symbol.
+func (r *Reading) liquidations() map[string]Liquidation {
+	if len(r.Account.Positions) == 0 {
+		return nil
+	}
+	all := make(map[string]Liquidation)
+	for symbol, m := range r.Markets {
+		there := r.Account.position(symbol)
+		if _, p, size := m.contracts(); p != nil && p.Since < r.Time && there.Size.Equal(size) {
+			all[symbol] = Liquidation{p.Number, there.Liquidation}
+		}
+	}
+	return all
+}
+
+// ForeignPositions returns the account's positions in the symbols in which no book runs or holds anything.
+func (r *Reading) ForeignPositions() []exchange.Position {
+	return slices.DeleteFunc(slices.Clone(r.Account.Positions), func(there exchange.Position) bool {
+		m := r.Markets[there.Symbol]
+		_, p, _ := m.contracts()
+		return p != nil || m.Traded
+	})
+}
