@@ -55,7 +55,7 @@ func (g Gap) String() string {
 
 // Coverage is a range of the cluster's history of which the same nodes have a copy.
 type Coverage struct {
-	Kind    string          `json:"kind" enum:"trades,candles,orders"` // orders include their fills
+	Kind    string          `json:"kind" enum:"trades,candles,orders,funding"` // orders include their fills
 	Symbol  string          `json:"symbol"`
 	Minutes int             `json:"minutes,omitempty"`  // length of the candles
 	FromUS  exchange.Micros `json:"from_us,omitempty"`  // the range begins at this time or later

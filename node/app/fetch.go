@@ -35,6 +35,11 @@ func (h *History) Fetch(ctx context.Context, r api.FetchRequest, copied func(row
 			return nil, err
 		}
 		gaps = append(gaps, more...)
+		if exchange.IsPerpetual(symbol) && (r.Kind == copies.Trades || r.Kind == copies.Candles) { // a backtest needs the rates too
+			if _, err := h.copier.Fetch(ctx, copies.Want{Kind: copies.Funding, Symbol: symbol, From: max(r.FromUS-exchange.Day, 0), Wait: queryTimeout}); err != nil {
+				return nil, err
+			}
+		}
 	}
 	_ = h.db.Flush(ctx, "") // collectors report the error
 	return api.ReportedGaps(gaps, maxGaps), nil

@@ -45,7 +45,7 @@ func (rs *Research) elsewhere(ctx context.Context, symbol string) (all []api.Sto
 		otherVersion := r.Kind == copies.Candles && slices.ContainsFunc(coverage.Ranges, func(o api.Coverage) bool {
 			return own(o) && o.Minutes == r.Minutes && o.FromUS <= r.FromUS && r.ToUS <= o.ToUS
 		})
-		if r.Kind == copies.Orders || len(r.Nodes) == 0 || own(r) || otherVersion {
+		if r.Kind == copies.Orders || r.Kind == copies.Funding || len(r.Nodes) == 0 || own(r) || otherVersion {
 			continue
 		}
 		i := slices.IndexFunc(all, func(h api.StoredHistory) bool { return h.Minutes == r.Minutes })

@@ -20,6 +20,7 @@ const (
 	Trades  = "trades"
 	Candles = "candles"
 	Orders  = "orders" // with their fills
+	Funding = "funding"
 )
 
 // DefaultCopies is the default number of nodes that store each collected trade.
@@ -37,6 +38,8 @@ type Config struct {
 	Fills func(ctx context.Context, symbol string, orderID int64) ([]exchange.Fill, error)
 	// Importing reports whether a file is being imported. Its trades may not be marked as imported yet.
 	Importing func() bool
+	// Upgrading reports whether members can be of a release that does not share funding rates. If it is nil, none is.
+	Upgrading func() bool
 	Now       func() time.Time
 }
 
@@ -60,12 +63,13 @@ type Copier struct {
 	wake    chan struct{}
 }
 
-// New returns a Copier.
+// New returns a Copier. It records funding rates if client is an exchange.FundingSource.
 func New(config Config, db *storage.DB, members Cluster, client exchange.TradeHistory, log *slog.Logger) *Copier {
 	c := &Copier{config: config, db: db, cluster: members, log: log, kinds: make(map[string]anyKind), wake: make(chan struct{}, 1)}
 	c.orders = newOrders(c)
 	register(c, Orders, c.orders)
 	register(c, Candles, newCandles(c))
+	register(c, Funding, newFunding(c, client))
 	register(c, Trades, newTrades(c, client))
 	return c
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 )
 
@@ -122,6 +123,12 @@ func (k registered[H, Q, A]) eachSurvey(ctx context.Context, w Want, visit func(
 	var deadline time.Time
 	var errs []error
 	living, silent := k.copier.otherMembers()
+	if w.Kind == Funding {
+		symbols = slices.DeleteFunc(symbols, func(symbol string) bool { return !exchange.IsPerpetual(symbol) })
+		if upgrading := k.copier.config.Upgrading; upgrading != nil && upgrading() {
+			living, silent = nil, nil
+		}
+	}
 	for batch := range slices.Chunk(symbols, maxSymbols) {
 		asked := k.copier.config.Now()
 		holdings, failed := k.askHoldings(ctx, living, HoldingsRequest{w, batch})

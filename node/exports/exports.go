@@ -40,8 +40,8 @@ func Check(q api.ExportQuery) error {
 	return err
 }
 
-// Needs returns the history to fetch before an export. There is none for aggregate trades and funding rates, which nodes do not share, and
-// for positions, which are replicated.
+// Needs returns the history to fetch before an export. There is none for aggregate trades, which nodes do not share, for
+// funding rates, which every node copies in the background, and for positions, which are replicated.
 func Needs(q api.ExportQuery) (r api.FetchRequest, ok bool) {
 	r = api.FetchRequest{Minutes: q.Minutes, FromUS: q.FromUS, ToUS: q.ToUS}
 	if q.Symbol != "" {

@@ -21,10 +21,23 @@ type FundingRate struct {
 
 // PutFundingRates stores the funding rates of a perpetual, and returns how many are new or replace a different one.
 func (db *DB) PutFundingRates(ctx context.Context, symbol string, rates []exchange.FundingRate) (written int64, err error) {
+	return db.putFundingRates(ctx, symbol, rates, true)
+}
+
+// AddFundingRates is like PutFundingRates, but replaces no rate.
+func (db *DB) AddFundingRates(ctx context.Context, symbol string, rates []exchange.FundingRate) error {
+	if len(rates) == 0 {
+		return nil
+	}
+	_, err := db.putFundingRates(ctx, symbol, rates, false)
+	return err
+}
+
+func (db *DB) putFundingRates(ctx context.Context, symbol string, rates []exchange.FundingRate, replace bool) (written int64, err error) {
 	err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
 		for _, r := range rates {
 			n, err := tx.Exec(ctx, `INSERT INTO funding_rates (symbol, funding_time, rate) VALUES (?1, ?2, ?3)
-				ON CONFLICT DO UPDATE SET rate = ?3 WHERE rate <> ?3`, symbol, int64(r.Time), r.Rate.String())
+				ON CONFLICT DO UPDATE SET rate = ?3 WHERE rate <> ?3 AND ?4`, symbol, int64(r.Time), r.Rate.String(), replace)
 			if err != nil {
 				return err
 			}
@@ -61,6 +74,16 @@ func (db *DB) FundingRates(ctx context.Context, symbol string, from, to exchange
 	return rates, nil
 }
 
+// FundingDigest summarizes the times of the funding rates of symbol in [from, to).
+func (db *DB) FundingDigest(ctx context.Context, symbol string, from, to exchange.Micros) (d Digest, err error) {
+	err = db.file.Row(ctx, `SELECT coalesce(min(funding_time), 0), coalesce(max(funding_time), 0), count(*), coalesce(sum(funding_time / 1000000), 0)
+		FROM funding_rates WHERE symbol = ? AND funding_time >= ? AND funding_time < ?`, symbol, int64(from), int64(to)).Scan(&d.First, &d.Last, &d.Rows, &d.Hash)
+	if err != nil {
+		return d, fmt.Errorf("summarize the funding rates of %s: %w", symbol, err)
+	}
+	return d, nil
+}
+
 // fundingRange describes the stored funding rates. The interval varies, so only a pause above the longest one is a hole.
 func (db *DB) fundingRange(ctx context.Context, symbol string) (Range, error) {
 	rates, err := db.FundingRates(ctx, symbol, 0, 0)
@@ -78,14 +101,16 @@ func (db *DB) fundingRange(ctx context.Context, symbol string) (Range, error) {
 
 // pruneFunding deletes the funding rates before o.Before. They are few enough for one transaction.
 func (db *DB) pruneFunding(ctx context.Context, symbol string, o PruneOptions) (Pruned, error) {
-	const old = "FROM funding_rates WHERE symbol = ? AND funding_time < ?"
 	p := Pruned{Symbol: symbol, Kind: KindFunding}
-	err := db.file.Row(ctx, "SELECT count(*), coalesce(min(funding_time), 0) "+old, symbol, int64(o.Before)).Scan(&p.Rows, &p.From)
-	if err != nil || p.Rows == 0 || o.DryRun {
+	d, err := db.FundingDigest(ctx, symbol, 0, o.Before)
+	if p.Rows, p.From = d.Rows, d.First; err != nil || p.Rows == 0 || o.DryRun {
+		return p, err
+	}
+	if err := db.MarkPruned(ctx, symbol, KindFunding, 0, int64(d.Last)+1); err != nil {
 		return p, err
 	}
 	return p, db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
-		_, err := tx.Exec(ctx, "DELETE "+old, symbol, int64(o.Before))
+		_, err := tx.Exec(ctx, "DELETE FROM funding_rates WHERE symbol = ? AND funding_time < ?", symbol, int64(o.Before))
 		return err
 	})
 }

@@ -107,7 +107,7 @@ func (db *DB) MarkPruned(ctx context.Context, symbol, kind string, minutes int, 
 	})
 }
 
-// PrunedBefore returns the trade id or the candle's start time below which this node has pruned a kind of history, or 0.
+// PrunedBefore returns the trade id, or the time of a candle or funding rate, below which this node has pruned a kind of history, or 0.
 // minutes is the length of the candles, and 0 for trades.
 func (db *DB) PrunedBefore(ctx context.Context, symbol, kind string, minutes int) (key int64, err error) {
 	err = db.file.Row(ctx, "SELECT pruned_before FROM deleted_history WHERE symbol = ? AND kind = ? AND minutes = ?", symbol, kind, minutes).Scan(&key)
