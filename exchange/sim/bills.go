@@ -66,11 +66,11 @@ func (e *Engine) Liquidate(account, symbol string, next *exchange.Trade) (*excha
 }
 
 func (e *Engine) liquidate(a *account, m *market, t exchange.Trade) (*exchange.Bill, error) {
-	p := &a.ledger(m.rules.Name).position
-	if p.Size.IsZero() || e.cfg.LateTrades && t.Time < p.Since {
-		return nil, nil
+	if e.cfg.Netting {
+		return nil, e.liquidateAtMark(a, m, t.Price)
 	}
-	if value := p.Size.Mul(t.Price.Decimal()); p.offset().Add(value).GreaterThan(value.Abs().Mul(exchange.MaintenanceRate)) {
+	p := &a.ledger(m.rules.Name).position
+	if p.Size.IsZero() || e.cfg.LateTrades && t.Time < p.Since || p.maintainedAt(t.Price.Decimal()) {
 		return nil, nil
 	}
 	at := max(t.Time, p.Since)

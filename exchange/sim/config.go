@@ -37,6 +37,9 @@ type Config struct {
 	Balances map[string]decimal.Decimal
 	// AnyBalance accepts orders whatever the balances are, which can fall below 0.
 	AnyBalance bool
+	// Netting gives perpetuals the rules of a real exchange, which the package's documentation describes. It cannot be used
+	// with Lean, LateTrades or ShareTrades.
+	Netting bool
 	// LateTrades tells that trades can arrive late. Each then fills only orders that were accepted before it
 	// happened. A perpetual's stop fills at the trade's time, since that decides which funding is due.
 	LateTrades bool

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"cmp"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 )
@@ -8,8 +10,8 @@ import (
 // bnb is the asset in which accounts can pay commissions, at a discount.
 const bnb = "BNB"
 
-// discountFactor is the fraction of a commission that is left when it is paid in BNB.
-var discountFactor = decimal.New(75, -2)
+// The fractions of a commission that are left when it is paid in BNB.
+var discountFactor, perpetualDiscountFactor = decimal.New(75, -2), decimal.New(9, -1)
 
 // PayCommissionsInBNB sets whether accounts pay their commissions in BNB. As on the real
 // exchange, that needs a sufficient free balance of BNB; otherwise the commission is deducted
@@ -28,19 +30,22 @@ func (e *Engine) discount(account string, changes []change) {
 	}
 	spent := e.spentBNB(account, changes)
 	for _, c := range changes {
-		if c.Fill == nil || exchange.IsPerpetual(c.Order.Symbol) {
+		perpetual := exchange.IsPerpetual(c.Order.Symbol)
+		if c.Fill == nil || perpetual && !e.cfg.Netting || c.Order.Forced() != "" {
 			continue
 		}
-		name := e.accountOf(c.Order.ID, account)
+		name := e.state.accountOf(c.Order.ID, account)
 		price := e.priceOfBNB(e.state.markets[c.Order.Symbol].rules.QuoteAsset)
 		if price.Sign() <= 0 {
 			continue
 		}
-		value := c.Fill.Commission // in the quote asset
-		if c.Fill.Side == exchange.Buy {
+		value, factor := c.Fill.Commission, discountFactor // in the quote asset
+		if perpetual {
+			factor = perpetualDiscountFactor
+		} else if c.Fill.Side == exchange.Buy {
 			value = value.Mul(c.Fill.Price)
 		}
-		commission := value.Mul(discountFactor).DivRound(price, exchange.UnitPlaces)
+		commission := value.Mul(factor).DivRound(price, exchange.UnitPlaces)
 		total := spent[name].Add(commission)
 		if total.GreaterThan(e.state.account(name).balance(bnb).Free) {
 			continue
@@ -56,7 +61,7 @@ func (e *Engine) spentBNB(account string, changes []change) map[string]decimal.D
 	paid, locked := make(map[int64]decimal.Decimal), make(map[int64]decimal.Decimal) // by order
 	for _, c := range changes {
 		o := &c.Order
-		if lockedAsset(&e.state.markets[o.Symbol].rules, o.Side) != bnb {
+		if lockedAsset(&e.state.markets[o.Symbol].rules, o.Side) != bnb || exchange.IsPerpetual(o.Symbol) {
 			continue
 		}
 		locked[o.ID] = o.locked()
@@ -71,15 +76,15 @@ func (e *Engine) spentBNB(account string, changes []change) map[string]decimal.D
 		if o := e.state.orders[id]; o != nil {
 			amount = amount.Sub(o.lockedWithOther())
 		}
-		name := e.accountOf(id, account)
+		name := e.state.accountOf(id, account)
 		spent[name] = spent[name].Add(decimal.Max(decimal.Zero, amount.Add(paid[id])))
 	}
 	return spent
 }
 
 // accountOf returns the account of an order, which is ofNew if the order is not stored yet.
-func (e *Engine) accountOf(id int64, ofNew string) string {
-	if o := e.state.orders[id]; o != nil {
+func (s *state) accountOf(id int64, ofNew string) string {
+	if o := s.orders[id]; o != nil {
 		return o.account.name
 	}
 	return ofNew
@@ -90,7 +95,7 @@ func (e *Engine) priceOfBNB(asset string) decimal.Decimal {
 	if asset == bnb {
 		return decimal.New(1, 0)
 	}
-	m := e.state.markets[bnb+asset]
+	m := cmp.Or(e.state.markets[bnb+asset], e.state.markets[bnb+asset+exchange.PerpetualSuffix])
 	if m == nil {
 		return decimal.Zero
 	}

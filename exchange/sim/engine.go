@@ -123,11 +123,15 @@ func (e *Engine) SetSymbol(s exchange.Symbol) error {
 	if s.BaseAsset != old.BaseAsset || s.QuoteAsset != old.QuoteAsset || s.Filters.AvgPriceMinutes != old.Filters.AvgPriceMinutes {
 		return fmt.Errorf("set symbol %s: the assets and the period of the average price cannot change", s.Name)
 	}
+	e.setRules(m, s)
+	return nil
+}
+
+func (e *Engine) setRules(m *market, s exchange.Symbol) {
 	m.rules = s
 	symbols := slices.Clone(e.cfg.Info.Symbols) // callers of Info have the old ones
 	symbols[slices.IndexFunc(symbols, func(listed exchange.Symbol) bool { return listed.Name == s.Name })] = s
 	e.cfg.Info.Symbols = symbols
-	return nil
 }
 
 // SetInfo replaces the exchange info. Orders of symbols that it lacks are rejected. A restart loses the
@@ -161,14 +165,22 @@ func (e *Engine) Delist(symbol string) error {
 	if err != nil {
 		return fmt.Errorf("delist %q: %w", symbol, err)
 	}
-	for _, account := range slices.Sorted(maps.Keys(e.state.accounts)) {
-		r := CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol}}
-		if _, err := e.cancelAll(r); err != nil && !errors.Is(err, exchange.ErrUnknownOrder) {
-			return fmt.Errorf("delist %s: %w", symbol, err)
-		}
+	if err := e.cancelEveryone(symbol); err != nil {
+		return fmt.Errorf("delist %s: %w", symbol, err)
 	}
 	m.listed, m.rules.Status = false, exchange.StatusDelisted
 	e.cfg.Info.Symbols = slices.DeleteFunc(slices.Clone(e.cfg.Info.Symbols), func(s exchange.Symbol) bool { return s.Name == symbol })
+	return nil
+}
+
+// cancelEveryone cancels the open orders of all accounts in a symbol.
+func (e *Engine) cancelEveryone(symbol string) error {
+	for _, account := range slices.Sorted(maps.Keys(e.state.accounts)) {
+		r := CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol}}
+		if _, err := e.cancelAll(r); err != nil && !errors.Is(err, exchange.ErrUnknownOrder) {
+			return err
+		}
+	}
 	return nil
 }
 

@@ -3,6 +3,7 @@ package sim
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -41,6 +42,8 @@ type JournalEntry struct {
 	Leverage   int             `json:"leverage,omitempty"`
 	ReduceOnly bool            `json:"reduce_only,omitempty"`
 	Funding    decimal.Decimal `json:"funding,omitzero"` // received; negative if paid
+	// Position is the account's signed size after a fill, with Config.Netting.
+	Position decimal.Decimal `json:"position,omitzero"`
 }
 
 // JournalEvent is the kind of a JournalEntry.
@@ -56,7 +59,9 @@ const (
 	JournalReject  JournalEvent = "reject"  // order rejected
 
 	JournalFunding     JournalEvent = "funding"     // funding paid or received
-	JournalLiquidation JournalEvent = "liquidation" // position closed at its bankruptcy price
+	JournalLiquidation JournalEvent = "liquidation" // position closed for lack of margin
+	JournalADL         JournalEvent = "adl"         // position reduced by auto-deleveraging
+	JournalSettlement  JournalEvent = "settlement"  // position closed at the end of a listing
 )
 
 // openJournal opens the journal for appending. last are the journal lines of the last change in
@@ -128,6 +133,10 @@ func (s *state) journalEntries(r *record) []JournalEntry {
 		if c.Fill != nil {
 			entry.Price, entry.Quantity, entry.TradeID = c.Fill.Price, c.Fill.Quantity, c.Fill.TradeID
 			entry.Commission, entry.CommissionAsset = c.Fill.Commission, c.Fill.CommissionAsset
+			if s.nets(s.market(entry.Symbol)) {
+				entry.Event = cmp.Or(c.Order.Forced(), event)
+				entry.Position = s.sizeAfter(r.Changes[:i+1], account, r.Account, entry.Symbol)
+			}
 		}
 		entries = append(entries, entry)
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"math"
 	"slices"
 
 	"hedgehog/exchange"
@@ -68,6 +69,45 @@ func (p *Position) offset() decimal.Decimal {
 	return margin.Sub(p.Notional)
 }
 
+// Equity returns the margin with funding and unrealized profit at a price.
+func (p *Position) Equity(price decimal.Decimal) decimal.Decimal {
+	return p.offset().Add(p.Size.Mul(price))
+}
+
+// maintainedAt reports whether the equity at a price is above the maintenance margin.
+func (p *Position) maintainedAt(price decimal.Decimal) bool {
+	value := p.Size.Mul(price)
+	return p.offset().Add(value).GreaterThan(value.Abs().Mul(exchange.MaintenanceRate))
+}
+
+// LiquidationPrice returns the price at which the position is liquidated, or 0 if there is none.
+func (p *Position) LiquidationPrice() decimal.Decimal {
+	if p.Size.IsZero() {
+		return decimal.Zero
+	}
+	return decimal.Max(decimal.Zero, p.priceAt(exchange.MaintenanceRate))
+}
+
+// Realized returns the profit that each fill realizes, without fees and funding. The fills must begin with a flat position.
+func Realized(fills []exchange.Fill) []decimal.Decimal {
+	var p Position
+	profits := make([]decimal.Decimal, len(fills))
+	for i := range fills {
+		before := exchange.Margin(p.Notional, 1)
+		free := p.settle(&fills[i], 1).Add(fills[i].Commission)
+		profits[i] = free.Add(exchange.Margin(p.Notional, 1)).Sub(before)
+	}
+	return profits
+}
+
+// signed returns the change in size that a fill causes.
+func signed(f *exchange.Fill) decimal.Decimal {
+	if f.Side == exchange.Sell {
+		return f.Quantity.Neg()
+	}
+	return f.Quantity
+}
+
 // priceAt returns the price at which an open position's equity is a fraction of its value, rounded toward more equity.
 func (p *Position) priceAt(fraction decimal.Decimal) decimal.Decimal {
 	price, rest := p.offset().QuoRem(p.Size.Abs().Mul(fraction).Sub(p.Size), pricePlaces)
@@ -85,12 +125,9 @@ func (p *Position) reducible(side exchange.Side) decimal.Decimal {
 	return p.Size.Abs()
 }
 
-// settle books a fill, and returns the change in the free balance. The leverage matters only if the position is flat.
+// settle books a fill, and returns the change in the free balance. The leverage matters only if the fill opens a position.
 func (p *Position) settle(f *exchange.Fill, leverage int) decimal.Decimal {
-	before, size := p.offset(), f.Quantity
-	if f.Side == exchange.Sell {
-		size = size.Neg()
-	}
+	before, size := p.offset(), signed(f)
 	if p.Size.IsZero() {
 		p.Leverage, p.Since = leverage, f.Time
 	}
@@ -100,6 +137,9 @@ func (p *Position) settle(f *exchange.Fill, leverage int) decimal.Decimal {
 	case f.Quantity.LessThan(held):
 		p.Notional = p.Notional.Sub(p.Notional.Mul(f.Quantity).DivRound(held, pricePlaces))
 		p.Funding = p.Funding.Sub(p.Funding.Mul(f.Quantity).DivRound(held, exchange.UnitPlaces))
+	case f.Quantity.GreaterThan(held):
+		p.Notional, p.Funding = f.Quantity.Sub(held).Mul(f.Price), decimal.Zero
+		p.Leverage, p.Since = leverage, f.Time
 	default:
 		p.Notional, p.Funding = decimal.Zero, decimal.Zero
 	}
@@ -118,22 +158,31 @@ var (
 // acceptPerpetual sets the terms of a new order for a perpetual, or returns the reason to reject it.
 func (e *Engine) acceptPerpetual(a *account, m *market, o *Order, r *exchange.OrderRequest) *wire.Error {
 	p, last := &a.ledger(o.Symbol).position, m.average.last.Price.Decimal()
-	o.Leverage, o.ReduceOnly = int16(r.Leverage), r.ReduceOnly
+	o.Leverage, o.ReduceOnly = int16(min(r.Leverage, math.MaxInt16)), r.ReduceOnly
 	switch {
+	case e.cfg.Netting:
+		return e.acceptNetted(a, m, o)
 	case o.Type != exchange.Market && (o.Type != exchange.StopLoss || !o.ReduceOnly):
 		return errPerpetualType
 	case o.ReduceOnly && p.reducible(o.Side).LessThan(o.OriginalQuantity):
 		return errReduceOnly
 	case o.ReduceOnly:
 		return checkImmediate(o, last)
-	case r.Leverage < 1 || exchange.Margin(decimal.New(1, 0), r.Leverage).LessThanOrEqual(exchange.MaintenanceRate):
-		return refusal(wire.CodeInvalidParameter, "Leverage is not valid.")
 	case !p.Size.IsZero() && (p.Leverage != r.Leverage || p.reducible(o.Side).IsPositive()):
 		return refusal(wire.CodeOrderRejected, "The open position has another direction or leverage.")
 	}
-	value := o.OriginalQuantity.Mul(e.state.takerPrice(o, last))
+	return e.checkMargin(a, m, o, o.OriginalQuantity)
+}
+
+// checkMargin returns the reason why an order cannot open a quantity.
+func (e *Engine) checkMargin(a *account, m *market, o *Order, quantity decimal.Decimal) *wire.Error {
+	leverage := int(o.Leverage)
+	if leverage < 1 || exchange.Margin(decimal.New(1, 0), leverage).LessThanOrEqual(exchange.MaintenanceRate) {
+		return refusal(wire.CodeInvalidParameter, "Leverage is not valid.")
+	}
+	value := quantity.Mul(e.state.takerPrice(o, m.average.last.Price.Decimal()))
 	fee := value.Mul(e.cfg.PerpetualCommission).Truncate(exchange.UnitPlaces)
-	if !e.covers(a, m.rules.QuoteAsset, exchange.Margin(value, r.Leverage).Add(fee)) {
+	if !e.covers(a, m.rules.QuoteAsset, exchange.Margin(value, leverage).Add(fee)) {
 		return refusal(wire.CodeOrderRejected, wire.MessageInsufficientBalance)
 	}
 	return nil
@@ -141,12 +190,7 @@ func (e *Engine) acceptPerpetual(a *account, m *market, o *Order, r *exchange.Or
 
 // reduce appends the changes of a triggered reduce-only stop. It closes at most the quantity that the earlier changes leave.
 func (s *state) reduce(changes []change, o *order, available liquidity, now exchange.Micros) []change {
-	left := o.account.ledger(o.Symbol).position.reducible(o.Side)
-	for i := range changes {
-		if f := changes[i].Fill; f != nil && s.orders[f.OrderID].account == o.account {
-			left = left.Sub(f.Quantity)
-		}
-	}
+	left := s.reducibleAfter(changes, o)
 	if !left.IsPositive() {
 		return append(changes, expired(o.Order, NoPosition, now))
 	}
@@ -155,5 +199,9 @@ func (s *state) reduce(changes []change, o *order, available liquidity, now exch
 	}
 	working := o.Order
 	working.WorkingTime, working.UpdateTime = now, now
+	if s.cfg.Netting {
+		working.Origin = &Origin{TriggeredID: s.lastOrderID + 1 + int64(len(changes)), Requested: o.OriginalQuantity}
+		working.OriginalQuantity = decimal.Min(o.OriginalQuantity, left)
+	}
 	return s.take(append(changes, change{Execution: ExecutionNew, Order: working}), o.market, &working, available, now)
 }

@@ -43,7 +43,8 @@ type market struct {
 	maximum decimal.Decimal // see Engine.SetMarketMaximum
 
 	perpetual bool
-	holders   []*account // that have had a position in the perpetual
+	holders   []*account      // that have had a position in the perpetual
+	markShift decimal.Decimal // see Engine.ShiftMark
 
 	// With Config.ShareTrades, fills have taken this quantity of the trade takenFrom, or of that period of Config.Available.
 	taken     decimal.Decimal
@@ -236,6 +237,9 @@ func (s *state) applyChange(r *record, c *change) {
 		o.market.book.remove(o)
 		o.Order = c.Order
 		o.market.book.add(o)
+		if o.Origin != nil {
+			s.lastOrderID = max(s.lastOrderID, o.Origin.TriggeredID)
+		}
 	}
 	if m := o.market; s.cfg.PartialFills && c.Execution == ExecutionNew && !o.Immediate() && o.marketable(m.average.last.Price.Decimal()) {
 		m.book.takers = append(m.book.takers, o)
@@ -264,6 +268,10 @@ func (s *state) settle(a *account, m *market, o *Order, f *exchange.Fill) {
 	if m.perpetual {
 		b := a.balance(m.rules.QuoteAsset)
 		b.Free = b.Free.Add(m.position(a).settle(f, int(o.Leverage)))
+		if f.CommissionAsset != b.Asset {
+			other := a.balance(f.CommissionAsset)
+			b.Free, other.Free = b.Free.Add(f.Commission), other.Free.Sub(f.Commission)
+		}
 		return
 	}
 	a.settle(&m.rules, f)

@@ -1,0 +1,197 @@
+package sim
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/decimal"
+)
+
+// This file has the rules of Config.Netting.
+
+// StatusSettling is the status of a perpetual after Engine.Settle.
+const StatusSettling = "SETTLING"
+
+// LiquidationFee is the fraction of its value that a liquidated position pays, as far as its margin lasts.
+var LiquidationFee = decimal.New(125, -4)
+
+// Origin describes how the exchange has made an order. It is shared and must not be changed.
+type Origin struct {
+	// Forced is JournalLiquidation, JournalADL or JournalSettlement for an order that the account has not placed.
+	Forced JournalEvent `json:"forced,omitempty"`
+	// TriggeredID is the id that a stop gets when it is triggered, from the sequence of order ids. Requested is its quantity
+	// before it was cut down.
+	TriggeredID int64           `json:"triggered_id,omitempty"`
+	Requested   decimal.Decimal `json:"requested,omitzero"`
+}
+
+// Forced returns the reason why the exchange has placed the order, or "" if the account has.
+func (o *Order) Forced() JournalEvent {
+	if o.Origin == nil {
+		return ""
+	}
+	return o.Origin.Forced
+}
+
+// nets reports whether the rules of Config.Netting apply to a market.
+func (s *state) nets(m *market) bool { return s.cfg.Netting && m.perpetual }
+
+// acceptNetted is acceptPerpetual with Config.Netting.
+func (e *Engine) acceptNetted(a *account, m *market, o *Order) *wire.Error {
+	p, last := &a.ledger(o.Symbol).position, m.average.last.Price.Decimal()
+	held := p.reducible(o.Side)
+	switch {
+	case o.Type.HasStopPrice() && (o.Type != exchange.StopLoss || !o.ReduceOnly):
+		return errPerpetualType
+	case o.Type.HasStopPrice(): // it meets the position only when it is triggered
+	case o.ReduceOnly && held.IsZero():
+		return errReduceOnly
+	case o.ReduceOnly:
+		o.OriginalQuantity = decimal.Min(o.OriginalQuantity, held)
+	case o.OriginalQuantity.GreaterThan(held):
+		if rejected := e.checkMargin(a, m, o, o.OriginalQuantity.Sub(held)); rejected != nil {
+			return rejected
+		}
+	}
+	return checkImmediate(o, last)
+}
+
+// mark returns the mark price at a last price.
+func (m *market) mark(last exchange.Units) decimal.Decimal {
+	return m.rules.FloorPrice(last.Decimal().Add(last.Decimal().Mul(m.markShift)))
+}
+
+// MarkPrice returns a perpetual's mark price, which is 0 before the first trade.
+func (e *Engine) MarkPrice(symbol string) decimal.Decimal {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	m := e.state.market(symbol)
+	if m == nil {
+		return decimal.Zero
+	}
+	return m.mark(m.average.last.Price)
+}
+
+// ShiftMark makes a perpetual's mark price differ from the last price by a fraction, such as -0.1, and liquidates the
+// positions that it reaches. A restart loses the shift.
+func (e *Engine) ShiftMark(symbol string, fraction decimal.Decimal) error {
+	return e.withNetted(symbol, func(m *market) error {
+		m.markShift = fraction
+		for _, a := range m.holders {
+			if err := e.liquidateAtMark(a, m, m.average.last.Price); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// Deleverage closes up to a quantity of an account's position at the mark price, without a fee.
+func (e *Engine) Deleverage(account, symbol string, quantity decimal.Decimal) error {
+	return e.withNetted(symbol, func(m *market) error {
+		a := e.state.account(account)
+		quantity = decimal.Min(quantity, a.ledger(symbol).position.Size.Abs())
+		return e.force(a, m, JournalADL, quantity, m.mark(m.average.last.Price), decimal.Zero)
+	})
+}
+
+// Settle ends a perpetual's listing: it cancels its orders, closes its positions at the mark price with the usual fee, and
+// sets StatusSettling. Queries still work.
+func (e *Engine) Settle(symbol string) error {
+	return e.withNetted(symbol, func(m *market) error {
+		if err := e.cancelEveryone(symbol); err != nil {
+			return err
+		}
+		price := m.mark(m.average.last.Price)
+		for _, a := range m.holders {
+			quantity := a.ledger(symbol).position.Size.Abs()
+			if err := e.force(a, m, JournalSettlement, quantity, price, quantity.Mul(price).Mul(e.cfg.PerpetualCommission)); err != nil {
+				return err
+			}
+		}
+		rules := m.rules
+		rules.Status = StatusSettling
+		e.setRules(m, rules)
+		return nil
+	})
+}
+
+// Accounts returns the sorted names of the accounts.
+func (e *Engine) Accounts() []string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return slices.Sorted(maps.Keys(e.state.accounts))
+}
+
+// withNetted calls change with the Engine locked.
+func (e *Engine) withNetted(symbol string, change func(*market) error) error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	m, err := e.market(symbol)
+	if err != nil {
+		return fmt.Errorf("%s: %w", symbol, err)
+	}
+	if !e.state.nets(m) {
+		return fmt.Errorf("%s: want a perpetual of an engine with Config.Netting", symbol)
+	}
+	return change(m)
+}
+
+// liquidateAtMark closes a position whose equity at the mark price is too low. It never loses more than its margin.
+func (e *Engine) liquidateAtMark(a *account, m *market, last exchange.Units) error {
+	p, price := &a.ledger(m.rules.Name).position, m.mark(last)
+	if p.Size.IsZero() || p.maintainedAt(price) {
+		return nil
+	}
+	if p.Equity(price).IsNegative() {
+		price = p.priceAt(decimal.Zero)
+	}
+	fee := decimal.Min(p.Equity(price), p.Size.Abs().Mul(price).Mul(LiquidationFee))
+	return e.force(a, m, JournalLiquidation, p.Size.Abs(), price, fee)
+}
+
+// force reduces a position with an order of the exchange, which has the client id that Binance gives it.
+func (e *Engine) force(a *account, m *market, reason JournalEvent, quantity, price, fee decimal.Decimal) error {
+	if !quantity.IsPositive() {
+		return nil
+	}
+	now := e.micros()
+	id := e.nextOrderID(now)
+	r := PlaceRequest{Account: a.name, Order: exchange.OrderRequest{
+		Symbol: m.rules.Name, ClientID: fmt.Sprint("autoclose-", id), Side: exchange.Sell, Type: exchange.Limit, Price: price, Quantity: quantity,
+	}}
+	if reason == JournalADL {
+		r.Order.ClientID = "adl_autoclose"
+	} else if reason == JournalSettlement {
+		r.Order.ClientID = "settlement_" + r.Order.ClientID
+	}
+	if a.ledger(m.rules.Name).position.Size.IsNegative() {
+		r.Order.Side = exchange.Buy
+	}
+	o := Order{Terms: Terms{TimeInForce: ImmediateOrCancel, ReduceOnly: true}, Origin: &Origin{Forced: reason}}
+	o.init(&r.Order, id, now)
+	changes := e.state.fill(e.state.newChanges(), m, &o, 0, price, quantity, false, now)
+	changes[0].Fill.Commission = fee.Truncate(exchange.UnitPlaces)
+	return e.place(&r, changes, now)
+}
+
+// sizeAfter returns an account's position after the fills among changes of one perpetual that are not applied yet.
+// ofNew is the account of new orders.
+func (s *state) sizeAfter(changes []change, account, ofNew, symbol string) decimal.Decimal {
+	size := s.account(account).ledger(symbol).position.Size
+	for i := range changes {
+		if f := changes[i].Fill; f != nil && s.accountOf(f.OrderID, ofNew) == account {
+			size = size.Add(signed(f))
+		}
+	}
+	return size
+}
+
+// reducibleAfter returns the quantity that an open order can close after changes that are not applied yet.
+func (s *state) reducibleAfter(changes []change, o *order) decimal.Decimal {
+	p := Position{Size: s.sizeAfter(changes, o.account.name, "", o.Symbol)}
+	return p.reducible(o.Side)
+}
