@@ -56,6 +56,8 @@ type Config struct {
 	MessagesPerSecond int
 	// ConnectionsPer5Minutes is the limit of websocket connections that an IP address may open.
 	ConnectionsPer5Minutes int
+	// FuturesLimits are the rate limits of the futures API. Those of spot are in the Engine's exchange info.
+	FuturesLimits []exchange.RateLimit
 	// Now is the clock for timestamps and limits; nil means the clock of the Engine.
 	Now func() time.Time
 }
@@ -74,6 +76,11 @@ func DefaultConfig() Config {
 		MaxBody:                64 << 10,
 		MessagesPerSecond:      5,
 		ConnectionsPer5Minutes: 300,
+		FuturesLimits: []exchange.RateLimit{
+			{Type: limitWeight, Interval: "MINUTE", IntervalNum: 1, Limit: 2400},
+			{Type: limitOrders, Interval: "MINUTE", IntervalNum: 1, Limit: 1200},
+			{Type: limitOrders, Interval: "SECOND", IntervalNum: 10, Limit: 300},
+		},
 	}
 }
 

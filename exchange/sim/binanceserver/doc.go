@@ -11,8 +11,16 @@
 // There are REST endpoints under /api/v3 and /sapi/v1, market streams under /ws and /stream, and the
 // WebSocket API under /ws-api/v3. REST and WebSocket API share one table of endpoints, in
 // endpoints.go, so a request means the same in both. All types of orders are supported. Of the
-// order lists there are only OCOs. Listen keys, which the real exchange has abolished, are not
-// implemented.
+// order lists there are only OCOs. Listen keys, which the real exchange has abolished for spot, are not
+// implemented there.
+//
+// # Futures
+//
+// The Engine's perpetuals, which need sim.Config.Netting, are served in the USDⓈ-M protocol: REST under /fapi, market streams
+// under /market, and the user data stream under /private. BTCUSDT.P is BTCUSDT there. It has limits of its own, and shares keys,
+// faults and the wallet with spot. The only algo orders are reduce-only stops by the last price. Margin is always isolated,
+// whatever a symbol's setting says, and orders are refused in hedge mode. Each trade is one aggregate trade. A restart loses
+// settings, listen keys and past funding rates.
 //
 // # Requests
 //

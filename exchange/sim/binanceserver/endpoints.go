@@ -142,14 +142,18 @@ func (s *Server) journalReject(r *request, err error) {
 	side, _ := exchange.ParseSide(r.params["side"])
 	kind, _ := exchange.ParseOrderType(r.params["type"])
 	reject, _ := wireError(err)
+	if r.has("triggerPrice") {
+		kind = exchange.StopLoss
+	}
 	s.engine.JournalRejected(sim.PlaceRequest{Account: account, UserAgent: r.agent, Order: exchange.OrderRequest{
-		Symbol:    validOrEmpty(r.params["symbol"], exchange.ValidSymbolName),
-		ClientID:  validOrEmpty(cmp.Or(r.params["newClientOrderId"], r.params["aboveClientOrderId"]), exchange.ValidClientID),
-		Side:      side,
-		Type:      kind,
-		Price:     amountOrZero(r.params["price"]),
-		StopPrice: amountOrZero(r.params["stopPrice"]),
-		Quantity:  amountOrZero(r.params["quantity"]),
+		Symbol:     validOrEmpty(r.params["symbol"]+s.suffix, exchange.ValidSymbolName),
+		ClientID:   validOrEmpty(cmp.Or(r.params["newClientOrderId"], r.params["aboveClientOrderId"], r.params["clientAlgoId"]), exchange.ValidClientID),
+		Side:       side,
+		Type:       kind,
+		Price:      amountOrZero(r.params["price"]),
+		StopPrice:  amountOrZero(cmp.Or(r.params["stopPrice"], r.params["triggerPrice"])),
+		Quantity:   amountOrZero(r.params["quantity"]),
+		ReduceOnly: r.params["reduceOnly"] == "true",
 	}}, reject)
 }
 

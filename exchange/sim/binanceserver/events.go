@@ -15,6 +15,9 @@ import (
 // open subscribes to a stream. The returned function ends the subscription. As on the real exchange, a
 // stream that does not exist is accepted and sends nothing.
 func (c *streamClient) open(name string) (cancel func()) {
+	if c.server.suffix != "" {
+		return c.server.futures.open(c, name)
+	}
 	if stream, all := strings.CutPrefix(name, "!"); all {
 		return c.follow(name, c.server.allSymbolsSource(stream, c.unit), time.Second, c.server.engine.Info().Names()...)
 	}
@@ -191,13 +194,13 @@ func (s *Server) allSymbolsSource(name string, unit timeUnit) eventSource {
 		return nil
 	}
 	sent := make(map[string]int64) // ids of trades, by symbol
-	for _, rules := range s.engine.Info().Symbols {
+	for _, rules := range s.listed() {
 		last, _ := s.newest(rules.Name)
 		sent[rules.Name] = lastID(last)
 	}
 	return func() ([]any, error) {
 		changed := []any{}
-		for _, rules := range s.engine.Info().Symbols {
+		for _, rules := range s.listed() {
 			last, err := s.newest(rules.Name)
 			if err != nil {
 				continue // no longer listed

@@ -3,6 +3,7 @@ package binanceserver
 import (
 	"io"
 	"net/http"
+	"time"
 
 	"github.com/gorilla/websocket"
 
@@ -48,6 +49,10 @@ func (s *Server) refuseOrder() error {
 	if !s.now().Before(until) {
 		return nil
 	}
+	return tooManyOrders(until)
+}
+
+func tooManyOrders(until time.Time) error {
 	return &rateLimitError{until: until, cause: &wire.Error{
 		Status: http.StatusTooManyRequests, Code: wire.CodeTooManyOrders, Message: "Too many new orders.",
 	}}

@@ -7,7 +7,7 @@ import (
 	"hedgehog/exchange/binance/wire"
 )
 
-// keyRightsJSON has the rights of an API key. The simulated exchange grants none for transfers and other markets.
+// keyRightsJSON has the rights of an API key. The simulated exchange grants none for transfers, margin and options.
 type keyRightsJSON struct {
 	IPRestrict                     bool  `json:"ipRestrict"`
 	CreateTime                     int64 `json:"createTime"`
@@ -27,6 +27,7 @@ func (s *Server) keyRights(r *request) (any, error) {
 	return keyRightsJSON{
 		IPRestrict: k.IPRestricted, CreateTime: k.Created.Millis(), EnableReading: k.Read, EnableWithdrawals: k.Withdraw,
 		EnableSpotAndMarginTrading: k.Trade, TradingAuthorityExpirationTime: k.TradeUntil.Millis(),
+		EnableFutures: k.Trade && len(s.futures.listed()) > 0,
 	}, nil
 }
 

@@ -20,7 +20,11 @@ const manyKlines = 500
 // klines returns arrays of open time, open, high, low, close, volume, close time, quote volume, number
 // of trades, volume and quote volume bought by takers, and "0".
 func (s *Server) klines(r *request) (any, error) {
-	symbol, limit := r.symbol(s), r.limit()
+	return s.klinesUpTo(r, 1000)
+}
+
+func (s *Server) klinesUpTo(r *request, most int64) (any, error) {
+	symbol, limit := r.symbol(s), r.limitUpTo(500, most)
 	start, end := r.timeRange(false)
 	interval, known := intervals[r.required("interval")]
 	if !known {

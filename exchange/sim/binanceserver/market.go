@@ -68,7 +68,7 @@ func (r *request) symbols(s *Server) (symbols []exchange.Symbol, single bool) {
 	case r.has("symbol"):
 		return []exchange.Symbol{r.symbol(s)}, true
 	case !r.has("symbols"):
-		return s.engine.Info().Symbols, false
+		return s.listed(), false
 	}
 	var names []string
 	if err := json.Unmarshal([]byte(r.params["symbols"]), &names); err != nil {
@@ -76,7 +76,7 @@ func (r *request) symbols(s *Server) (symbols []exchange.Symbol, single bool) {
 		return nil, false
 	}
 	for i, name := range names {
-		symbol, err := s.engine.Symbol(name)
+		symbol, err := s.symbol(name)
 		switch {
 		case err != nil:
 			r.fail(err)

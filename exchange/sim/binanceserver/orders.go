@@ -196,7 +196,11 @@ func (s *Server) openOrders(r *request) (any, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	return orderAnswers(slices.DeleteFunc(s.engine.OpenOrders(r.account, symbol.Name), s.faults.Hidden), r.unit), nil
+	return orderAnswers(s.visibleOpenOrders(r.account, symbol.Name), r.unit), nil
+}
+
+func (s *Server) visibleOpenOrders(account, symbol string) []sim.Order {
+	return slices.DeleteFunc(s.engine.OpenOrders(account, symbol), func(o sim.Order) bool { return !s.serves(o.Symbol) || s.faults.Hidden(o) })
 }
 
 func (s *Server) allOrders(r *request) (any, error) {
@@ -246,6 +250,9 @@ func (s *Server) orderLimits(r *request) (any, error) {
 
 // orderCounts returns the limits of unfilled orders with the usage of account.
 func (s *Server) orderCounts(account string) []count {
+	if s.suffix != "" {
+		return s.futures.orders.counts(limitOrders, account, s.now())
+	}
 	tenSeconds, day := s.engine.OrderCount(account)
 	var counts []count
 	for _, l := range s.limits {

@@ -3,6 +3,7 @@ package binanceserver
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -53,7 +54,7 @@ type window struct {
 }
 
 // cost is the amount by which a request or handshake uses up the limits.
-type cost struct{ weight, requests, connections int }
+type cost struct{ weight, requests, connections, orders int }
 
 func (c cost) of(limitType string) int {
 	switch limitType {
@@ -63,6 +64,8 @@ func (c cost) of(limitType string) int {
 		return c.requests
 	case limitConnections:
 		return c.connections
+	case limitOrders:
+		return c.orders
 	default:
 		return 0
 	}
@@ -70,11 +73,16 @@ func (c cost) of(limitType string) int {
 
 // newLimiter returns a limiter for those of the rates that apply to IP addresses.
 func newLimiter(rates []exchange.RateLimit, connectionsPer5Minutes int) (*limiter, error) {
-	l := &limiter{clients: make(map[string]*usage)}
 	rates = append(rates[:len(rates):len(rates)],
 		exchange.RateLimit{Type: limitConnections, Interval: "MINUTE", IntervalNum: 5, Limit: connectionsPer5Minutes})
+	return limiterOf(rates, limitWeight, limitRequests, limitConnections)
+}
+
+// limiterOf returns a limiter for the rates of some types.
+func limiterOf(rates []exchange.RateLimit, types ...string) (*limiter, error) {
+	l := &limiter{clients: make(map[string]*usage)}
 	for _, r := range rates {
-		if r.Type != limitWeight && r.Type != limitRequests && r.Type != limitConnections {
+		if !slices.Contains(types, r.Type) {
 			continue
 		}
 		length, err := intervalOf(r)
@@ -111,6 +119,9 @@ func (l *limiter) charge(client string, c cost, now time.Time) error {
 	for i, limit := range l.limits {
 		if c.of(limit.Type) == 0 || u.windows[i].used <= limit.Limit {
 			continue
+		}
+		if limit.Type == limitOrders {
+			return tooManyOrders(u.windows[i].start.Add(limit.length))
 		}
 		if u.rejected++; u.rejected > rejectsBeforeBan {
 			u.bannedUntil = now.Add(min(shortestBan<<min(u.bans, 20), longestBan))
@@ -183,12 +194,16 @@ type count struct {
 
 // weights returns the request weight limits with the usage of client.
 func (l *limiter) weights(client string, now time.Time) []count {
+	return l.counts(limitWeight, client, now)
+}
+
+func (l *limiter) counts(limitType, client string, now time.Time) []count {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	u := l.usage(client, now)
 	var counts []count
 	for i, limit := range l.limits {
-		if limit.Type == limitWeight {
+		if limit.Type == limitType {
 			counts = append(counts, count{limit.RateLimit, u.windows[i].used})
 		}
 	}

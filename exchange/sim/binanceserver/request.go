@@ -94,11 +94,27 @@ func (r *request) optionalSymbol(s *Server) exchange.Symbol {
 	if r.err != nil || name == "" {
 		return exchange.Symbol{}
 	}
-	symbol, err := s.engine.Symbol(name)
+	symbol, err := s.symbol(name)
 	if err != nil {
 		r.fail(err)
 	}
 	return symbol
+}
+
+// symbol returns the symbol with a name of a request.
+func (s *Server) symbol(name string) (exchange.Symbol, error) {
+	if exchange.IsPerpetual(name) {
+		return exchange.Symbol{}, refuse(wire.CodeInvalidSymbol, "Invalid symbol.")
+	}
+	return s.engine.Symbol(name + s.suffix)
+}
+
+// serves reports whether one of the Engine's symbols belongs to this API: spot or futures.
+func (s *Server) serves(symbol string) bool { return exchange.IsPerpetual(symbol) == (s.suffix != "") }
+
+// listed returns the symbols of this API.
+func (s *Server) listed() []exchange.Symbol {
+	return slices.DeleteFunc(slices.Clone(s.engine.Info().Symbols), func(symbol exchange.Symbol) bool { return !s.serves(symbol.Name) })
 }
 
 // integer returns an optional non-negative integer, 0 by default.
@@ -115,12 +131,14 @@ func (r *request) integer(name string) int64 {
 }
 
 // limit returns the parameter limit, from 1 to 1000 and 500 by default.
-func (r *request) limit() int {
+func (r *request) limit() int { return r.limitUpTo(500, 1000) }
+
+func (r *request) limitUpTo(byDefault int, most int64) int {
 	if !r.has("limit") {
-		return 500
+		return byDefault
 	}
 	n := r.integer("limit")
-	if r.err == nil && (n < 1 || n > 1000) {
+	if r.err == nil && (n < 1 || n > most) {
 		r.fail(invalid("limit"))
 	}
 	return int(n)

@@ -21,6 +21,9 @@ func (s *Server) serveREST(w http.ResponseWriter, hr *http.Request, e *endpoint)
 	if r.unit, err = parseTimeUnit(hr.Header.Get("X-MBX-TIME-UNIT")); err != nil {
 		r.fail(err)
 	}
+	if s.suffix != "" {
+		r.unit = millis // the futures API has no other
+	}
 	body, err := s.formBody(w, hr)
 	if err != nil {
 		r.fail(err)

@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,6 +35,10 @@ type Server struct {
 	faults   *fault.Injector
 	// computing has an element while many klines are computed.
 	computing chan struct{}
+
+	// futures serves the futures API, with a copy of the Server that has other limits and a suffix.
+	futures *futures
+	suffix  string // that the Engine's names of symbols have, and those in requests lack
 }
 
 // New returns a Server for engine.
@@ -64,11 +70,14 @@ func New(cfg Config, engine *sim.Engine, log *slog.Logger) (*Server, error) {
 			s.methods[e.method] = e
 		}
 	}
+	if err := s.addFutures(); err != nil {
+		return nil, fmt.Errorf("simulated exchange: %w", err)
+	}
 	return s, nil
 }
 
 // Handler returns the HTTP handler, for callers that do not use Run. They must call Close to end
-// the websocket connections.
+// the websocket connections, and RunFunding if positions are to pay funding.
 func (s *Server) Handler() http.Handler {
 	mux := http.NewServeMux()
 	for i := range endpoints {
@@ -80,6 +89,7 @@ func (s *Server) Handler() http.Handler {
 	mux.HandleFunc("GET /ws/{streams...}", s.serveRawStream)
 	mux.HandleFunc("GET /stream", s.serveCombinedStream)
 	mux.HandleFunc("GET /ws-api/v3", s.serveAPI)
+	s.futures.route(mux)
 	mux.HandleFunc("/", s.serveUnknown)
 	return s.firewall(mux)
 }
@@ -89,6 +99,11 @@ func (s *Server) Handler() http.Handler {
 // returns an error if l fails. It always closes l.
 func (s *Server) Run(ctx context.Context, l net.Listener) error {
 	defer s.Close()
+	var funding sync.WaitGroup
+	defer funding.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	funding.Go(func() { s.RunFunding(ctx) })
 	return socket.Serve(ctx, l, s.Handler(), s.log)
 }
 
@@ -97,6 +112,7 @@ func (s *Server) Run(ctx context.Context, l net.Listener) error {
 func (s *Server) Close() {
 	s.faults.Close()
 	s.conns.Close()
+	s.futures.close()
 }
 
 // conn is a websocket connection with the format that its client wants.
@@ -112,7 +128,12 @@ func (s *Server) newConn(unit timeUnit) (*conn, error) {
 	c.Conn = s.conns.Add(socket.Config{
 		MaxAge: s.cfg.MaxConnectionAge, Notice: s.cfg.ShutdownNotice, PingInterval: s.cfg.PingInterval, PongWait: s.cfg.PongWait,
 		QueueLimit: s.cfg.QueueLimit, MaxFrame: s.cfg.MaxFrame,
-		AppendTrade: func(b []byte, t *exchange.TradeEvent) []byte { return appendTrade(b, t, c.combined.Load(), unit) },
+		AppendTrade: func(b []byte, t *exchange.TradeEvent) []byte {
+			if s.suffix != "" {
+				return append(b, c.wrap(strings.ToLower(bare(t.Symbol))+"@aggTrade", aggregateEventOf(t))...)
+			}
+			return appendTrade(b, t, c.combined.Load(), unit)
+		},
 	})
 	if c.Conn == nil {
 		return nil, &wire.Error{Status: http.StatusServiceUnavailable, Code: codeShuttingDown, Message: "This service is no longer available."}

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
+	"math"
 	"strings"
 	"unicode"
 
@@ -85,6 +86,10 @@ func (s *Server) checkTiming(r *request) error {
 	r.required("timestamp")
 	timestamp := r.time("timestamp")
 	window := r.recvWindow()
+	if s.suffix != "" { // the futures API knows only whole milliseconds
+		r.integer("recvWindow")
+		timestamp = exchange.MicrosOfMillis(min(r.integer("timestamp"), math.MaxInt64/1000))
+	}
 	if r.err != nil {
 		return r.err
 	}

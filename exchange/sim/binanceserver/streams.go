@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -21,6 +22,7 @@ const maxStreams = 1024
 type streamClient struct {
 	*conn
 	server  *Server
+	url     *url.URL          // of the handshake
 	streams map[string]func() // functions that cancel the subscriptions, by stream name
 }
 
@@ -53,7 +55,7 @@ func (s *Server) serveStreams(w http.ResponseWriter, r *http.Request, names stri
 	}
 	defer s.conns.Remove(conn.Conn)
 	conn.combined.Store(combined)
-	c := &streamClient{conn: conn, server: s, streams: make(map[string]func())}
+	c := &streamClient{conn: conn, server: s, url: r.URL, streams: make(map[string]func())}
 	defer c.unsubscribeAll()
 	// Subscribe before the handshake, so that the client gets all trades since it is connected.
 	if failure := c.subscribe(streams); failure != nil {

@@ -25,6 +25,9 @@ type eventJSON struct {
 // report sends the events for r: the order, its list and the changed balances. It is called with the Engine
 // locked.
 func (s *subscription) report(r sim.Report) {
+	if exchange.IsPerpetual(r.Update.Symbol) {
+		return
+	}
 	s.send(executionOf(&r, s.conn.unit))
 	if len(r.List) > 0 {
 		s.send(listStatusOf(&r, s.conn.unit))

@@ -46,6 +46,29 @@ type Set struct {
 	ForgetCanceled time.Duration
 	// RepeatFrames sends each update of an order twice.
 	RepeatFrames bool
+
+	// Only Binance's futures have the following faults. There, a stop that Hide denies cannot be cancelled either.
+
+	// StopsRefused refuses all stops.
+	StopsRefused bool
+	// ExitsBlocked refuses a reduce-only order while another one or a stop is open.
+	ExitsBlocked bool
+	// FillFirst reports the fill of a triggered stop before the trigger.
+	FillFirst bool
+	// RenameTriggered gives the order of a triggered stop a client id of its own.
+	RenameTriggered bool
+	// HedgeMode and MultiAssets are settings of all accounts. Orders are refused in hedge mode.
+	HedgeMode, MultiAssets bool
+	// PositionLag is the age of the sizes in answers about positions.
+	PositionLag time.Duration
+	// MaintenanceRate is the rate in the published brackets; 0 means exchange.MaintenanceRate, by which the Engine liquidates.
+	MaintenanceRate decimal.Decimal
+	// FundingInterval is the time between funding payments, in whole hours; 0 means sim.FundingInterval.
+	FundingInterval time.Duration
+	// FundingDelay is how long after the hour funding is paid.
+	FundingDelay time.Duration
+	// FundingRate is the rate of the next payments; 0 means sim.DefaultFundingRate.
+	FundingRate decimal.Decimal
 }
 
 // Injector has the present faults of a server, and does the work that they delay. It is safe for concurrent use.

@@ -31,7 +31,7 @@ func Install(t *testing.T, name, version, file string) string {
 	if err != nil {
 		cache = t.TempDir()
 	}
-	dir := filepath.Join(cache, "hedgehog", name+"-"+version)
+	dir := filepath.Join(cache, "hedgehog", filepath.Base(name)+"-"+version)
 	library := filepath.Join("node_modules", name, file)
 	if _, err := os.Stat(filepath.Join(dir, library)); err == nil {
 		return filepath.Join(dir, library)
