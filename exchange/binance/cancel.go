@@ -32,12 +32,21 @@ func (c *Client) cancel(ctx context.Context, ref exchange.OrderRef) (exchange.Or
 	if err != nil {
 		return exchange.Order{}, err
 	}
+	return c.sendCancel(ctx, ref, "/api/v3/order", params, decodeCancelled, c.Order)
+}
+
+// orderQuery is exchange.Exchange.Order.
+type orderQuery func(context.Context, exchange.OrderRef) (exchange.Order, error)
+
+// sendCancel sends the request that cancels an order, and finds out what became of it; see Client.CancelOrder.
+func (c *core) sendCancel(ctx context.Context, ref exchange.OrderRef, path string, params url.Values,
+	decode func([]byte, exchange.OrderRef) (exchange.Order, error), query orderQuery) (exchange.Order, error) {
 	if err := c.link.CheckCancel(ref); err != nil {
 		return exchange.Order{}, err
 	}
 	resp, err := c.send(ctx, request{
 		method:  http.MethodDelete,
-		path:    "/api/v3/order",
+		path:    path,
 		params:  params,
 		cost:    cost{weight: 1, highPriority: true},
 		signed:  true,
@@ -45,7 +54,7 @@ func (c *Client) cancel(ctx context.Context, ref exchange.OrderRef) (exchange.Or
 	})
 	if err == nil {
 		var order exchange.Order
-		if order, err = decodeCancelled(resp.Body, ref); err == nil {
+		if order, err = decode(resp.Body, ref); err == nil {
 			return order, nil
 		}
 		err = link.Unanswered(fmt.Errorf("response: %w", err))
@@ -53,7 +62,7 @@ func (c *Client) cancel(ctx context.Context, ref exchange.OrderRef) (exchange.Or
 	if !mayHaveExecuted(err) {
 		return exchange.Order{}, err
 	}
-	return c.findCancelled(ctx, ref, err)
+	return c.findCancelled(ctx, ref, query, err)
 }
 
 // decodeCancelled decodes the response to cancelling an order. If the order was part of an
@@ -79,12 +88,12 @@ func decodeCancelled(body []byte, ref exchange.OrderRef) (exchange.Order, error)
 
 // findCancelled finds out whether an order was cancelled, after the request has failed
 // with cause.
-func (c *Client) findCancelled(ctx context.Context, ref exchange.OrderRef, cause error) (exchange.Order, error) {
+func (c *core) findCancelled(ctx context.Context, ref exchange.OrderRef, query orderQuery, cause error) (exchange.Order, error) {
 	c.log.Warn("unknown whether an order was cancelled, querying it", "symbol", ref.Symbol, "order_id", ref.ID,
 		"client_order_id", ref.ClientID, "error", cause)
 	ctx, cancel := context.WithTimeout(ctx, c.link.ResponseTimeout())
 	defer cancel()
-	found, err := c.Order(ctx, ref)
+	found, err := query(ctx, ref)
 	switch {
 	case err != nil:
 		return exchange.Order{}, link.UnknownOutcome(cause, err)

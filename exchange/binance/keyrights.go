@@ -18,9 +18,14 @@ func (c *Client) KeyRights(ctx context.Context) (exchange.KeyRights, error) {
 	if c.cfg.RESTURL == Demo().RESTURL || c.cfg.RESTURL == Testnet().RESTURL {
 		return exchange.KeyRights{}, fmt.Errorf("rights of the API key: %w", exchange.ErrNotSupported)
 	}
+	return c.keyRights(ctx, false)
+}
+
+// keyRights reads the rights from the spot API. With futures, Trade is the right to trade those.
+func (c *core) keyRights(ctx context.Context, futures bool) (exchange.KeyRights, error) {
 	r := signedRead("/sapi/v1/account/apiRestrictions", url.Values{}, cost{weight: 1})
 	r.wholeMillis = true
-	rights, err := fetch(ctx, c.core, r, decodeKeyRights)
+	rights, err := fetch(ctx, c, r, func(body []byte) (exchange.KeyRights, error) { return decodeKeyRights(body, futures) })
 	var rejected *wire.Error
 	if errors.As(err, &rejected) && rejected.Status == http.StatusNotFound {
 		err = fmt.Errorf("%w: %w", exchange.ErrNotSupported, err)
@@ -31,12 +36,13 @@ func (c *Client) KeyRights(ctx context.Context) (exchange.KeyRights, error) {
 	return rights, nil
 }
 
-func decodeKeyRights(body []byte) (exchange.KeyRights, error) {
+func decodeKeyRights(body []byte, futures bool) (exchange.KeyRights, error) {
 	var a struct {
 		IPRestrict                     *bool `json:"ipRestrict"`
 		EnableReading                  *bool `json:"enableReading"`
 		EnableSpotAndMarginTrading     *bool `json:"enableSpotAndMarginTrading"`
 		EnableWithdrawals              *bool `json:"enableWithdrawals"`
+		EnableFutures                  bool  `json:"enableFutures"`
 		CreateTime                     int64 `json:"createTime"`
 		TradingAuthorityExpirationTime int64 `json:"tradingAuthorityExpirationTime"`
 	}
@@ -53,6 +59,9 @@ func decodeKeyRights(body []byte) (exchange.KeyRights, error) {
 	until, err := microsOf("tradingAuthorityExpirationTime", a.TradingAuthorityExpirationTime)
 	if err != nil {
 		return exchange.KeyRights{}, err
+	}
+	if futures {
+		a.EnableSpotAndMarginTrading, until = &a.EnableFutures, 0 // only the right for spot expires
 	}
 	return exchange.KeyRights{
 		Read: *a.EnableReading, Trade: *a.EnableSpotAndMarginTrading, Withdraw: *a.EnableWithdrawals,

@@ -21,14 +21,18 @@ func (c *Client) StreamOrders(ctx context.Context, sink exchange.OrderSink) erro
 	if c.sign == nil {
 		return fmt.Errorf("stream orders: %w", exchange.ErrNoKey)
 	}
-	return c.link.Stream(ctx, &orderFeed{client: c, sink: sink}, c.log.With("stream", "orders"))
+	return c.link.Stream(ctx, &orderFeed{client: c, sharedSink: sharedSink{sink: sink}}, c.log.With("stream", "orders"))
 }
 
-// orderFeed is the feed of the account's order updates. While a connection is being
-// replaced, two goroutines read updates, and the sink can get an update twice.
+// orderFeed is the feed of the account's order updates.
 type orderFeed struct {
+	sharedSink
 	client *Client
+}
 
+// sharedSink is the sink of a feed of orders. While a connection is being replaced, two goroutines read updates, and the
+// sink can get an update twice.
+type sharedSink struct {
 	mu   sync.Mutex // held during calls of the sink
 	sink exchange.OrderSink
 }
@@ -119,7 +123,7 @@ func retryHeader(rejected []byte) http.Header {
 	return http.Header{"Retry-After": {strconv.FormatFloat(seconds, 'f', 0, 64)}}
 }
 
-func (f *orderFeed) Connected(ctx context.Context) error {
+func (f *sharedSink) Connected(ctx context.Context) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.sink.Connected(ctx)
@@ -153,7 +157,7 @@ func (f *orderFeed) Read(ctx context.Context, sc *link.StreamConn) error {
 	}
 }
 
-func (f *orderFeed) deliver(ctx context.Context, u *exchange.OrderUpdate) error {
+func (f *sharedSink) deliver(ctx context.Context, u *exchange.OrderUpdate) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.sink.OrderUpdate(ctx, u)

@@ -17,7 +17,7 @@ func (c *Client) Order(ctx context.Context, ref exchange.OrderRef) (exchange.Ord
 	if err != nil {
 		return exchange.Order{}, fmt.Errorf("query %s: %w", ref, err)
 	}
-	order, err := fetch(ctx, c.core, signedRead("/api/v3/order", params, cost{weight: 4, highPriority: true}), decodeOrder)
+	order, err := fetch(ctx, c.core, c.market.order.signed(params), decodeOrder)
 	if err != nil {
 		return exchange.Order{}, fmt.Errorf("query %s: %w", ref, err)
 	}

@@ -234,6 +234,8 @@ func decodeFills(body []byte, orderID int64) ([]exchange.Fill, error) {
 		Time            int64  `json:"time"`
 		IsBuyer         bool   `json:"isBuyer"`
 		IsMaker         bool   `json:"isMaker"`
+		Buyer           bool   `json:"buyer"` // the names of the futures API
+		Maker           bool   `json:"maker"`
 	}
 	if err := json.Unmarshal(body, &items); err != nil {
 		return nil, err
@@ -253,10 +255,10 @@ func decodeFills(body []byte, orderID int64) ([]exchange.Fill, error) {
 			Quantity:        a.Qty.Decimal,
 			Commission:      a.Commission.Decimal,
 			CommissionAsset: a.CommissionAsset,
-			Maker:           a.IsMaker,
+			Maker:           a.IsMaker || a.Maker,
 			Time:            at,
 		}
-		if a.IsBuyer {
+		if a.IsBuyer || a.Buyer {
 			fill.Side = exchange.Buy
 		}
 		if err := checkFill(fill); err != nil {

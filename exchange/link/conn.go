@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -97,7 +98,8 @@ func (l *Link) handshake(ctx context.Context, s Socket) (*Conn, error) {
 		return nil, s.Rejected(resp.Request.URL.Path, Response{Status: resp.StatusCode, Header: resp.Header, Body: body})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: websocket %s: %w", exchange.ErrUnavailable, s.URL, err)
+		address, _, _ := strings.Cut(s.URL, "?") // the query can have a listen key
+		return nil, fmt.Errorf("%w: websocket %s: %w", exchange.ErrUnavailable, address, err)
 	}
 	l.stats.connections.Add(1)
 	ws.SetReadLimit(maxFrame)

@@ -79,9 +79,11 @@ func Terms(o exchange.OrderRequest) string {
 	return text
 }
 
-// SameTerms reports whether the order have has the terms of the request want.
+// SameTerms reports whether the order have has the terms of the request want. The exchange can cut a reduce-only order down
+// to the position.
 func SameTerms(have exchange.Order, want exchange.OrderRequest) bool {
+	cutDown := want.ReduceOnly && have.OriginalQuantity.LessThan(want.Quantity)
 	return have.Symbol == want.Symbol && have.ClientID == want.ClientID && have.Side == want.Side && have.Type == want.Type &&
 		have.Price.Equal(want.Price) && have.StopPrice.Equal(want.StopPrice) &&
-		(have.OriginalQuantity.Equal(want.Quantity) || !want.QuoteAmount.IsZero())
+		(have.OriginalQuantity.Equal(want.Quantity) || cutDown || !want.QuoteAmount.IsZero())
 }

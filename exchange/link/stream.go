@@ -214,6 +214,9 @@ func (sc *StreamConn) EndReplaced(d time.Duration) (stop func() bool) {
 	return time.AfterFunc(d, sc.replaces.conn.close).Stop
 }
 
+// Close ends the connection as if it was lost. It interrupts ReadMessage.
+func (sc *StreamConn) Close() { sc.conn.close() }
+
 // ReplaceSoon requests that the connection is replaced.
 func (sc *StreamConn) ReplaceSoon() {
 	select {

@@ -21,6 +21,9 @@ const Sim = "sim"
 // would reach the real exchange as if it had play money.
 const okxScheme = "okx+http"
 
+// futuresScheme is okxScheme for Binance's protocol for futures.
+const futuresScheme = "binance-futures+http"
+
 // Entry is an exchange that users can choose.
 type Entry struct {
 	Name        string // "url", "okx-url" or "binance-futures-url" for an exchange that is chosen by its URL
@@ -69,6 +72,7 @@ func exchanges() []Entry {
 		{Name: "binance-demo", TestMoney: true, Description: "play money at Binance, with realistic prices", KeepsTradeIDs: true, Config: binance.Demo(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		{Name: "binance-testnet", TestMoney: true, Description: "play money at Binance, with prices of its own", Config: binance.Testnet(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		{Name: "paper-binance-futures", Description: "the real prices of Binance's perpetuals and play money", Paper: true, Futures: true, KeepsTradeIDs: true, SlowHistory: true, Config: binance.FuturesProduction(), NewClient: newFutures},
+		atFutures(Entry{Name: "binance-futures-demo", Description: "perpetuals with play money at Binance", TestMoney: true, Config: binance.FuturesDemo()}),
 		{Name: "paper-okx", Archive: "okx", Description: "the real prices of OKX and play money", Paper: true, KeepsTradeIDs: true, SlowHistory: true, Config: okx.Global.Production(), NewClient: newOKXWithSwaps},
 		atOKX(Entry{Name: "okx", Archive: "okx", Description: "real prices and real money", Unverified: true, Config: okx.Global.Production()}),
 		atOKX(Entry{Name: "okx-eea", Archive: "okx", Description: "okx for accounts in the European Economic Area", Unverified: true, Config: okx.EEA.Production()}),
@@ -87,6 +91,13 @@ func exchanges() []Entry {
 func atOKX(e Entry) Entry {
 	e.NeedsPassphrase, e.KeepsTradeIDs, e.ValidateSecret, e.NewClient = true, !e.Simulated, okx.ValidateSecret, newOKX
 	e.LateChanges, e.SlowHistory, e.PagedOrders = okx.LateChanges, true, true
+	return e
+}
+
+// atFutures completes the entry of an exchange that has accounts and Binance's API for futures.
+func atFutures(e Entry) Entry {
+	e.Futures, e.KeepsTradeIDs, e.ValidateSecret, e.NewClient = true, !e.Simulated, binance.ValidateSecret, newFutures
+	e.LateChanges, e.SlowHistory = binance.LateChanges, true
 	return e
 }
 
@@ -128,6 +139,10 @@ func Find(nameOrURL string) (Entry, error) {
 		u.Scheme = "http"
 		return atOKX(Entry{Name: "okx-url", Simulated: true, Config: okx.At(u.String())}), nil
 	}
+	if err == nil && u.Host != "" && u.Scheme == futuresScheme {
+		u.Scheme = "http"
+		return FuturesAt(u.String()), nil
+	}
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return Entry{}, fmt.Errorf("exchange %q: want %s or the URL of a simulated exchange such as http://127.0.0.1:9090", exchange.RedactURL(nameOrURL), strings.Join(Names(), ", "))
 	}
@@ -143,4 +158,9 @@ func Unverified(name string) bool {
 // At returns the exchange at a URL, which has the API of Binance, such as a simulated exchange.
 func At(url string) Entry {
 	return Entry{Name: "url", Simulated: true, Config: binance.At(url), ValidateSecret: binance.ValidateSecret, NewClient: newBinance}
+}
+
+// FuturesAt is At for Binance's API for futures.
+func FuturesAt(url string) Entry {
+	return atFutures(Entry{Name: "binance-futures-url", Simulated: true, Config: binance.FuturesAt(url)})
 }

@@ -23,6 +23,9 @@ const (
 	CodeEngineTimestamp     Code = -5028 // the receive window has ended before the matching engine
 )
 
+// futuresFilters are the filters that reject an order for its size, by their error codes.
+var futuresFilters = map[Code]string{-4005: "MARKET_LOT_SIZE", -4131: "PERCENT_PRICE"}
+
 // isForFutures is Is for the codes that only the futures API has.
 func (e *Error) isForFutures(target error) bool {
 	switch target {
