@@ -107,6 +107,7 @@ func (f *futures) newAlgo(r *request) (any, error) {
 	r.choice("algoType", invalid("algoType"), "CONDITIONAL")
 	r.choice("type", refuse(wire.CodeInvalidOrderType, "Invalid orderType."), stopMarket)
 	r.notRequired("price")
+	p.Filters.PercentPriceFilter = "" // the band limits only the prices of limit orders
 	p.Order.Type, p.Order.StopPrice = exchange.StopLoss, r.amount("triggerPrice", symbol.QuoteAssetPrecision)
 	if cmp.Or(r.params["workingType"], "CONTRACT_PRICE") != "CONTRACT_PRICE" {
 		r.fail(invalid("workingType"))
