@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/url"
 	"slices"
 	"time"
@@ -65,6 +66,7 @@ func (c *Futures) Bills(ctx context.Context, symbol string, after exchange.BillC
 // forcedFills returns those after the cursor, sorted by id. It reads back to scan.until, or to the week of the cluster's latest
 // entry, and sets scan.begin the first time.
 func (c *Futures) forcedFills(ctx context.Context, symbol string, after exchange.BillCursor, scan *billScan, now exchange.Micros) (bills []exchange.Bill, _ error) {
+	isOwnChild := c.ownChildren(symbol, now)
 	for s := range weeks(scan.until, now) {
 		if s.from = max(s.from, scan.until-clearanceLag); scan.until == 0 {
 			scan.begin = s.from
@@ -83,7 +85,7 @@ func (c *Futures) forcedFills(ctx context.Context, symbol string, after exchange
 			o := orders[f.OrderID]
 			own := c.owns(o.ClientID)
 			if !own && f.TradeID > after.Forced {
-				if own, err = c.isOwnChild(ctx, o, now); err != nil {
+				if own, err = isOwnChild(ctx, o); err != nil {
 					return nil, err
 				}
 			}
@@ -155,28 +157,29 @@ func (c *Futures) forcedOrder(ctx context.Context, symbol string, id int64, s sp
 	return ordinary{}, cmp.Or(err, exchange.ErrUnknownOrder)
 }
 
-// isOwnChild reports whether a stop of the cluster has placed an order that has another client order id.
-func (c *Futures) isOwnChild(ctx context.Context, o ordinary, now exchange.Micros) (bool, error) {
-	if !o.reduces || o.Type != exchange.Market || byExchange(o.ClientID) {
-		return false, nil
-	}
-	// The stop is among the latest before the order, and can have waited for weeks.
-	if _, ok := c.known.parent(o); !ok {
-		for s := range weeks(0, now) {
-			if s.from > o.Time {
-				continue
-			}
-			stops, err := c.stopsDuring(ctx, o.Symbol, s)
+// ownChildren returns a function that reports whether a stop of the cluster has placed an order that has another client
+// order id. Such a stop is among the latest before the order, and can have waited for weeks. Each week is listed once at most.
+func (c *Futures) ownChildren(symbol string, now exchange.Micros) func(context.Context, ordinary) (bool, error) {
+	unread := slices.Collect(weeks(0, now))
+	oldest := exchange.Micros(math.MaxInt64) // the time of the cluster's oldest stop that was listed
+	return func(ctx context.Context, o ordinary) (bool, error) {
+		if !o.reduces || o.Type != exchange.Market || byExchange(o.ClientID) {
+			return false, nil
+		}
+		for _, known := c.known.parent(o); !known && oldest > o.Time && len(unread) > 0; unread = unread[1:] {
+			stops, err := c.stopsDuring(ctx, symbol, unread[0])
 			if err != nil {
 				return false, err
 			}
-			if slices.ContainsFunc(stops, func(s stop) bool { return s.Time <= o.Time && c.owns(s.ClientID) }) {
-				break
+			for _, s := range stops {
+				if c.owns(s.ClientID) {
+					oldest = min(oldest, s.Time)
+				}
 			}
 		}
+		s, ok, err := c.findParent(ctx, o)
+		return ok && c.owns(s.ClientID), err
 	}
-	s, ok, err := c.findParent(ctx, o)
-	return ok && c.owns(s.ClientID), err
 }
 
 // income is a change of the wallet.

@@ -33,7 +33,7 @@ type memory struct {
 type symbolMemory struct {
 	stops    map[int64]stop     // by id; their states can be outdated
 	orders   map[int64]ordinary // by id; only their terms are reliable, and a final status
-	plain    map[string]bool    // the client order ids of reducing orders that are no children
+	plain    map[string]bool    // the client order ids of the cluster's reducing orders that are no children
 	scan     billScan
 	brackets []bracket
 	fetched  exchange.Micros // when the brackets were
@@ -178,7 +178,9 @@ func (c *Futures) findParent(ctx context.Context, o ordinary) (s stop, ok bool, 
 	}
 	candidates := []stop{{Order: exchange.Order{ClientID: o.ClientID}}}
 	if !c.owns(o.ClientID) {
-		candidates = c.known.stops(o.Symbol, func(s stop) bool { return s.child == 0 && s.Side == o.Side && !s.Status.Done() })
+		candidates = c.known.stops(o.Symbol, func(s stop) bool {
+			return s.child == 0 && s.Side == o.Side && !s.Status.Done() && s.Time <= o.Time+exchange.Second
+		})
 	}
 	var undecided error
 	for _, candidate := range candidates {
@@ -193,7 +195,7 @@ func (c *Futures) findParent(ctx context.Context, o ordinary) (s stop, ok bool, 
 	if s, ok = c.known.parent(o); ok {
 		return s, true, nil
 	}
-	if undecided == nil {
+	if c.owns(o.ClientID) {
 		c.known.with(o.Symbol, func(known *symbolMemory) { known.plain[o.ClientID] = true })
 	}
 	return stop{}, false, undecided

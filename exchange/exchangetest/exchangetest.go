@@ -63,16 +63,17 @@ func Balances() map[string]decimal.Decimal {
 	return map[string]decimal.Decimal{"币安人生": dec("1000"), "USDT": dec("1000")}
 }
 
+// suite is a list of tests.
+type suite []struct {
+	name string
+	test func(ctx context.Context, t *testing.T, f Fixture)
+}
+
 // Run runs the test suite. It calls open for each test.
 func Run(t *testing.T, open func(t *testing.T) Fixture) {
-	for _, tt := range []struct {
-		name string
-		test func(ctx context.Context, t *testing.T, f Fixture)
-	}{
+	RunCommon(t, open)
+	suite{
 		{"has no difference that package verify reports", hasNoDifference},
-		{"returns the rules of its symbol and the commission rates", returnsRules},
-		{"returns the latest prices", returnsPrices},
-		{"returns candles of all trades", returnsCandles},
 		{"locks the balance of open orders", locksBalance},
 		{"rejects orders that exceed the balance", rejectsBeyondBalance},
 		{"rejects orders after their deadline", rejectsAfterDeadline},
@@ -94,14 +95,27 @@ func Run(t *testing.T, open func(t *testing.T) Fixture) {
 		{"expires one order of an OCO when the other fills or triggers", endsOCO},
 		{"rejects invalid OCOs", rejectsOCO},
 		{"is safe for concurrent use", isSafeForConcurrentUse},
+		{"streams the updates of a triggered stop order", streamsTriggeredStops},
+		{"streams the updates of both orders of an OCO", streamsOCO},
+	}.run(t, open)
+}
+
+// RunCommon runs the part of the suite that also applies to perpetuals.
+func RunCommon(t *testing.T, open func(t *testing.T) Fixture) {
+	suite{
+		{"returns the rules of its symbol and the commission rates", returnsRules},
+		{"returns the latest prices", returnsPrices},
+		{"returns candles of all trades", returnsCandles},
 		{"returns the error of a trade sink", returnsTradeSinkError},
 		{"ends the trade stream with the cause of its context", endsTradesWithCause},
 		{"streams the update of a filled order", streamsFill},
-		{"streams the updates of a triggered stop order", streamsTriggeredStops},
-		{"streams the updates of both orders of an OCO", streamsOCO},
 		{"returns the error of an order sink", returnsOrderSinkError},
 		{"ends the order stream with the cause of its context", endsOrdersWithCause},
-	} {
+	}.run(t, open)
+}
+
+func (s suite) run(t *testing.T, open func(t *testing.T) Fixture) {
+	for _, tt := range s {
 		t.Run(tt.name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeoutCause(t.Context(), timeout, fmt.Errorf("the test takes longer than %s", timeout))
 			defer cancel()
@@ -114,7 +128,11 @@ func dec(s string) decimal.Decimal { return decimal.RequireFromString(s) }
 
 // order returns a limit order for the fixture's symbol.
 func (f Fixture) order(clientID string, side exchange.Side, price, quantity string) exchange.OrderRequest {
-	return exchange.OrderRequest{Type: exchange.Limit, Symbol: f.Symbol.Name, ClientID: clientID, Side: side, Price: dec(price), Quantity: dec(quantity)}
+	o := exchange.OrderRequest{Type: exchange.Limit, Symbol: f.Symbol.Name, ClientID: clientID, Side: side, Price: dec(price), Quantity: dec(quantity)}
+	if f.Symbol.Perpetual() {
+		o.Leverage = 1
+	}
+	return o
 }
 
 // request returns an order without quantity and prices for the fixture's symbol.

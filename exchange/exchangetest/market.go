@@ -38,13 +38,17 @@ func returnsRules(ctx context.Context, t *testing.T, f Fixture) {
 	if !account.CanTrade {
 		t.Error("the account cannot trade")
 	}
-	wantAmount(t, "maker commission", account.MakerCommission, Commission().String())
+	fee := Commission()
+	if f.Symbol.Perpetual() {
+		fee = exchange.DefaultPerpetualFee
+	}
+	wantAmount(t, "maker commission", account.MakerCommission, fee.String())
 	commission, err := f.Exchange.Commission(ctx, f.Symbol.Name)
 	if err != nil {
 		t.Fatalf("commission: %v", err)
 	}
 	rate, _ := commission.Rate(exchange.Buy, true)
-	wantAmount(t, "commission of a maker who buys", rate, Commission().String())
+	wantAmount(t, "commission of a maker who buys", rate, fee.String())
 }
 
 func returnsPrices(ctx context.Context, t *testing.T, f Fixture) {

@@ -53,3 +53,14 @@ func TestRealMoneyAtOKXIsUnverified(t *testing.T) {
 		t.Error("a URL with TLS passes for a simulated exchange")
 	}
 }
+
+func TestFuturesAccountsWaitForLateChanges(t *testing.T) {
+	for _, chosen := range []string{"binance-futures-demo", "binance-futures+http://127.0.0.1:9090"} {
+		if e, err := registry.Find(chosen); err != nil || !e.Futures || !e.SlowHistory || e.LateChanges == 0 || !e.TestMoney && !e.Simulated {
+			t.Errorf("%s: %+v, %v", chosen, e, err)
+		}
+	}
+	if _, err := registry.Find("binance-futures+https://exchange.example"); err == nil {
+		t.Error("a URL with TLS passes for a simulated exchange")
+	}
+}
