@@ -305,7 +305,9 @@ func (c Config) exchange() (registry.Entry, error) {
 	}
 	x.Config.UserAgent = fmt.Sprintf("hedgehog/%s (%s)", c.Version, c.Name)
 	x.Config.RecvWindow, x.Config.IPv4 = c.recvWindow(), c.ExchangeIPv4
-	err = c.replaceURLs(&x.Config)
+	if err = c.replaceURLs(&x.Config); err == nil {
+		err = x.CheckAddress()
+	}
 	if x.Paper {
 		return x, err // without the API key, so that nothing can be bought
 	}

@@ -35,6 +35,9 @@ func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err
 	config := n.exchange.Config
 	c.url = config.RESTURL
 	config.Guard = func(_ context.Context, symbol string, timestamp time.Time, window time.Duration) error {
+		if n.exchange.RealFutures() { // whatever the replicated state allows
+			return registry.ErrRealFutures
+		}
 		if awaitsSuccessor(m) {
 			return errAwaitsSuccessor
 		}
@@ -104,7 +107,7 @@ func (c connection) shareLimits(ctx context.Context, m *member.Member) error {
 func (n *Node) importsConfig() imports.Config {
 	c := imports.Config{
 		DataDir: n.config.DataDir, UserAgent: n.exchange.Config.UserAgent, MaxFile: imports.MaxFile,
-		Unlimited: n.exchange.Name == registry.Sim, Now: n.env.Now,
+		Unlimited: n.exchange.Name == registry.Sim, Futures: n.exchange.Futures, Now: n.env.Now,
 		Room: func() int64 { return n.env.RoomForImports(n.config.DataDir) },
 	}
 	if n.config.RESTURL == "" {

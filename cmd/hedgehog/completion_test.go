@@ -41,7 +41,7 @@ func TestCandidates(t *testing.T) {
 		{"status --token-file ", ":files"},
 		{"node --data-dir ", ":dirs"},
 		{"node --profile l", "local lan"},
-		{"node --exchange binance-", "binance-demo binance-testnet"},
+		{"node --exchange binance-", "binance-demo binance-testnet binance-futures binance-futures-demo"},
 		{"node --profile=w", "--profile=wan"},
 		{"node --log-format ", "auto text json"},
 		{"data export trades --format ", "csv parquet"},

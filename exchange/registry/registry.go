@@ -71,7 +71,8 @@ func exchanges() []Entry {
 		// the user decides about the stored trades.
 		{Name: "binance-demo", TestMoney: true, Description: "play money at Binance, with realistic prices", KeepsTradeIDs: true, Config: binance.Demo(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		{Name: "binance-testnet", TestMoney: true, Description: "play money at Binance, with prices of its own", Config: binance.Testnet(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
-		{Name: "paper-binance-futures", Description: "the real prices of Binance's perpetuals and play money", Paper: true, Futures: true, KeepsTradeIDs: true, SlowHistory: true, Config: binance.FuturesProduction(), NewClient: newFutures},
+		{Name: "paper-binance-futures", Archive: "binance", Description: "the real prices of Binance's perpetuals and play money", Paper: true, Futures: true, KeepsTradeIDs: true, SlowHistory: true, Config: binance.FuturesProduction(), NewClient: newFutures},
+		atFutures(Entry{Name: "binance-futures", Archive: "binance", Description: "perpetuals with real money at Binance; it gets no orders yet", Unverified: true, Config: binance.FuturesProduction()}),
 		atFutures(Entry{Name: "binance-futures-demo", Description: "perpetuals with play money at Binance", TestMoney: true, Config: binance.FuturesDemo()}),
 		{Name: "paper-okx", Archive: "okx", Description: "the real prices of OKX and play money", Paper: true, KeepsTradeIDs: true, SlowHistory: true, Config: okx.Global.Production(), NewClient: newOKXWithSwaps},
 		atOKX(Entry{Name: "okx", Archive: "okx", Description: "real prices and real money", Unverified: true, Config: okx.Global.Production()}),

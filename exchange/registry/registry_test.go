@@ -42,7 +42,7 @@ func TestErrorForAnUnknownExchangeHasAllNames(t *testing.T) {
 func TestRealMoneyAtOKXIsUnverified(t *testing.T) {
 	for _, name := range registry.Names() {
 		e, _ := registry.Find(name)
-		if want := strings.Contains(e.Config.RESTURL, "okx") && !e.Paper && e.Config.Header.Get("x-simulated-trading") != "1"; registry.Unverified(name) != want {
+		if want := strings.Contains(e.Config.RESTURL, "okx") && !e.Paper && e.Config.Header.Get("x-simulated-trading") != "1" || name == "binance-futures"; registry.Unverified(name) != want {
 			t.Errorf("%s: unverified is %t", name, !want)
 		}
 	}

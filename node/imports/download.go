@@ -111,7 +111,7 @@ func (r *Runner) validate(request api.DownloadRequest) error {
 	return r.checkDisk(0)
 }
 
-// inFuturesArchive reports whether a symbol's history comes from Binance's futures archive. A node on Binance lists no
+// inFuturesArchive reports whether a symbol's history comes from Binance's futures archive. A node on Binance's spot market lists no
 // perpetuals, but can backtest them.
 func (r *Runner) inFuturesArchive(symbol string) bool {
 	return exchange.IsPerpetual(symbol) && r.config.Archive != "" && !r.config.OKX
@@ -209,6 +209,9 @@ func (r *Runner) interval(usual time.Duration) time.Duration {
 	if r.config.Unlimited {
 		return 0
 	}
+	if r.config.Futures { // requests weigh more there, and the limit is lower
+		return 5 * usual
+	}
 	return usual
 }
 
@@ -258,6 +261,7 @@ func (r *Runner) fetchTrades(ctx context.Context, d *download) (notes []string, 
 	config := history.DefaultFill(d.request.Symbol)
 	config.From, config.To, config.BeyondStored, config.Keep = d.request.FromUS, d.request.ToUS, true, true
 	config.RequestInterval = r.interval(tradeInterval)
+	d.store.Futures = false // the API has the same trades as the stream
 	filler, err := history.NewFiller(config, r.exchange, d.store)
 	if err != nil {
 		return nil, err
@@ -288,6 +292,8 @@ func (r *Runner) fetchArchive(ctx context.Context, d *download) (notes []string,
 	config.Dir = filepath.Join(r.config.DataDir, "downloads")
 	if config.Minutes = d.request.Minutes; config.Minutes > 0 {
 		config.Kind = dump.Klines
+	} else if r.config.Futures {
+		config.Kind = dump.AggTrades
 	}
 	sink := &archiveSink{pacedStore: d.store}
 	downloader, err := history.NewDownloader(config, sink, r.exchange, d.store)

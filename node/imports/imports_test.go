@@ -88,7 +88,7 @@ type fixture struct {
 	room   atomic.Int64 // on the disk
 }
 
-func start(t *testing.T, archive string) *fixture {
+func start(t *testing.T, archive string, changes ...func(*imports.Config)) *fixture {
 	t.Helper()
 	clock := func() time.Time { return now }
 	generated, err := sim.NewGeneratedMarket([]string{"XRPUSDT", "BTCUSDT", "ETHUSDT", "LTCUSDT.P"}, clock)
@@ -103,6 +103,9 @@ func start(t *testing.T, archive string) *fixture {
 	f.room.Store(1 << 40)
 	f.pool = worker.NewPool(filepath.Join(f.dir, "hedgehog.db"))
 	config := imports.Config{DataDir: f.dir, Archive: archive, Unlimited: true, MaxFile: 1 << 20, Room: f.room.Load, Now: clock}
+	for _, change := range changes {
+		change(&config)
+	}
 	f.Runner = imports.New(config, f.db.Market, f.pool, f.market, f.market, slog.New(slog.DiscardHandler))
 	ended := make(chan error)
 	go func() { ended <- f.Run(t.Context()) }()

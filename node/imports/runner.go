@@ -35,6 +35,8 @@ type Config struct {
 	Archive   string
 	OKX       bool   // Archive is OKX's archive
 	UserAgent string // for the archive
+	// Futures reports whether the exchange is Binance's futures, whose aggregate trades the node records as trades.
+	Futures bool
 	// Unlimited reports whether the exchange has no request limits.
 	Unlimited bool
 	// MaxFile is the size of the largest file that Import takes, in bytes.

@@ -1,7 +1,9 @@
 package parts
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"time"
 
 	"hedgehog/data/aggregator"
@@ -44,7 +46,13 @@ func (r *Runner) streamPart(symbol string) *part {
 // historyPart is a part of its own, so that the stream goes on while trades that it has missed
 // can't be fetched.
 func (r *Runner) historyPart(symbol string) *part {
-	return &part{name: partHistory, run: r.view(symbol).streamer.Load().RunHistory, release: func() {}}
+	s := r.view(symbol).streamer.Load()
+	return &part{name: partHistory, release: func() {}, run: func(ctx context.Context) error {
+		if r.config.Futures { // a long backfill would use the whole request limit for minutes
+			ctx = exchange.WithLowPriority(ctx)
+		}
+		return s.RunHistory(ctx)
+	}}
 }
 
 // lastStored returns the highest trade id of the symbol that is stored on any node, -1 if
@@ -57,6 +65,11 @@ func (r *Runner) lastStored(ctx context.Context, symbol string) (int64, bool, er
 	}
 	if _, err := r.db.Collection(ctx, symbol); err != nil { // deletes trades with outdated ids
 		return 0, false, err
+	}
+	if r.config.Futures {
+		if single, err := r.db.Market.HasImportedTrades(ctx, symbol); err != nil || single {
+			return 0, false, cmp.Or(err, fmt.Errorf("the data directory has imported single trades of %s, and the aggregate trades of %s have other ids: give the node another one with --data-dir", symbol, r.config.Exchange))
+		}
 	}
 	id, known, err := r.db.Market.LastTradeID(ctx, symbol)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/registry"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -30,7 +31,11 @@ func OfAccount(s replicated.RiskState) []api.Issue {
 		issues = append(issues, api.Issue{Severity: api.Critical, Kind: issueHalted, Text: text + ": resume it with " + resume + ".", Since: s.Halt.Time})
 	}
 	if s.Account.Money == strategy.RealMoney && !s.Account.RealMoneyAllowed {
-		issues = append(issues, api.Issue{Severity: api.Notice, Kind: issueRealMoney, Text: "Orders with real money are not allowed yet: allow them with 'hedgehog trade allow-real-money'."})
+		text := "Orders with real money are not allowed yet: allow them with 'hedgehog trade allow-real-money'."
+		if registry.RealFutures(s.Account.Exchange) {
+			text = "Orders with real money are not possible at binance-futures yet: use --exchange binance-futures-demo."
+		}
+		issues = append(issues, api.Issue{Severity: api.Notice, Kind: issueRealMoney, Text: text})
 	}
 	for name, a := range s.Assets {
 		l := s.Limits.Assets[name]

@@ -97,6 +97,15 @@ func (db *DB) HasImported(ctx context.Context, symbol string, minutes int) (bool
 	return has, nil
 }
 
+// HasImportedTrades reports whether files with single trades of symbol were imported.
+func (db *DB) HasImportedTrades(ctx context.Context, symbol string) (has bool, err error) {
+	err = db.file.Row(ctx, "SELECT EXISTS (SELECT 1 FROM imported_dumps WHERE symbol = ? AND kind = ?)", symbol, KindTrades).Scan(&has)
+	if err != nil {
+		return false, fmt.Errorf("look up imports of %s: %w", symbol, err)
+	}
+	return has, nil
+}
+
 // ImportedFiles returns the sorted names under which imports of symbol are recorded. Each begins with the name of a file.
 func (db *DB) ImportedFiles(ctx context.Context, symbol string) ([]string, error) {
 	names, err := sqlite.Collect(ctx, db.file, sqlite.ScanText, "SELECT name FROM imported_dumps WHERE symbol = ? ORDER BY name", symbol)

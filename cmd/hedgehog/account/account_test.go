@@ -327,3 +327,11 @@ func TestUsageErrors(t *testing.T) {
 		programtest.CheckFailureContains(t, programtest.Run(t.Context(), strings.Fields(test.args)...), program.ExitUsage, test.want)
 	}
 }
+
+func TestAllowRealMoneyRefusesBinanceFutures(t *testing.T) {
+	node := newNode(t)
+	node.Answers["/api/v1/account"] = api.Account{Exchange: "binance-futures", Money: strategy.RealMoney, Unverified: true}
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "trade", "allow-real-money", "--yes", "--unverified"), program.ExitFailure,
+		"hedgehog exchange verify --exchange binance-futures-demo --orders")
+	checkChanges(t, node)
+}

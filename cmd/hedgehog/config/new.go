@@ -75,7 +75,7 @@ func answers(c *cli.Context, dir string) (map[string]string, error) {
 	var exchanges strings.Builder
 	for _, name := range registry.Names() {
 		x, _ := registry.Find(name)
-		fmt.Fprintf(&exchanges, "  %-16s %s\n", name, x.Description)
+		fmt.Fprintf(&exchanges, "  %-22s %s\n", name, x.Description)
 	}
 	q.ask("exchange", exchanges.String()+"Exchange", usual.Exchange)
 	q.ask("name", "Name of the node, unique in its cluster", usual.Name)

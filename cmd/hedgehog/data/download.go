@@ -26,7 +26,8 @@ func downloadCommand() *cli.Command {
 		ArgsUsage: "[SYMBOL]",
 		Description: "It downloads the exchange's public dumps, verifies their checksums and imports them. Recent\n" +
 			"trades that are not in the archive yet come from the exchange's API. No API key is needed.\n" +
-			"A perpetual such as BTCUSDT.P comes from Binance's futures archive, with its funding rates.\n\n" +
+			"A perpetual such as BTCUSDT.P comes from Binance's futures archive, with its funding rates.\n" +
+			"The data directory of a node at Binance's futures gets aggregate trades instead of single ones.\n\n" +
 			"If the command is interrupted, run it again to continue. If the archive lacks dumps, they are\n" +
 			"listed at the end and the exit code is 1.\n\n" +
 			"With --node or HEDGEHOG_NODE, a running node downloads from its own exchange, also from a simulated one.\n\n" +
@@ -63,7 +64,13 @@ func downloadCommand() *cli.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
-			store := storeWithReserve(c, db)
+			store, err := storeWithReserve(c, db)
+			if err != nil {
+				return err
+			}
+			if store.Futures && exchange.IsPerpetual(config.Symbol) && config.Kind == dump.Trades {
+				config.Kind = dump.AggTrades
+			}
 			sink := &history.StoreSink{ImportStore: store, HoleFinder: store}
 			defer func() {
 				for _, note := range sink.Notes {

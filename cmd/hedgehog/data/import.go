@@ -69,7 +69,11 @@ func importCommand() *cli.Command {
 				return err
 			}
 			defer func() { err = errors.Join(err, db.Close()) }()
-			importer, err := history.NewImporter(config, storeWithReserve(c, db))
+			store, err := storeWithReserve(c, db)
+			if err != nil {
+				return err
+			}
+			importer, err := history.NewImporter(config, store)
 			if err != nil {
 				return err
 			}

@@ -18,6 +18,7 @@ import (
 	"hedgehog/data/history"
 	"hedgehog/data/imported"
 	"hedgehog/exchange/human"
+	"hedgehog/exchange/registry"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/imports"
@@ -40,10 +41,12 @@ func openOrAdviseNode(c *cli.Context) (*storage.DB, error) {
 	return db, err
 }
 
-// storeWithReserve returns a store that leaves the same reserve on the disk as a node.
-func storeWithReserve(c *cli.Context, db *storage.DB) imports.Store {
+// storeWithReserve returns a store that leaves the same reserve on the disk as a node, and refuses the same trades.
+func storeWithReserve(c *cli.Context, db *storage.DB) (imports.Store, error) {
+	state, err := db.Replicated.RiskState(c.Context)
+	x, _ := registry.Find(state.Account.Exchange) // a directory that no node has used has none
 	machine := node.Environment{DiskSpace: node.DiskSpace}
-	return imports.Store{DB: db.Market, Room: func() int64 { return machine.RoomForImports(c.String("data-dir")) }}
+	return imports.Store{DB: db.Market, Room: func() int64 { return machine.RoomForImports(c.String("data-dir")) }, Futures: x.Futures}, err
 }
 
 // downloadAtNode starts a download on the node and waits for it to finish. Ctrl-C cancels the download.

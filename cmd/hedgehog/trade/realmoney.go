@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange/registry"
 	"hedgehog/strategy"
 )
 
@@ -16,6 +17,7 @@ func allowRealMoneyCommand() *cli.Command {
 		Usage: "allow orders with real money",
 		Description: "A cluster with the key of a real account buys nothing until you allow it once for that account.\n" +
 			"Set the risk limits first: hedgehog limits set.\n\n" +
+			"It refuses binance-futures for now: use binance-futures-demo and 'hedgehog exchange verify'.\n\n" +
 			"At OKX it needs --unverified: Hedgehog relies on behaviour that OKX does not document, and no user\n" +
 			"has confirmed it yet with 'hedgehog exchange verify --exchange okx-demo --orders'. Examples:\n\n" +
 			"  hedgehog trade allow-real-money\n" +
@@ -36,6 +38,9 @@ func allowRealMoneyCommand() *cli.Command {
 			}
 			if account.Money != strategy.RealMoney {
 				return fmt.Errorf("the cluster has no account with real money: it trades with %s", account.Money.Label())
+			}
+			if registry.RealFutures(account.Exchange) {
+				return registry.ErrRealFutures
 			}
 			name := fmt.Sprintf("account %s at %s", account.ID, account.Exchange)
 			if account.Fees != nil {

@@ -32,9 +32,20 @@ func (s *Source) chooseStored(ctx context.Context, db *storage.DB, candles bool)
 	return err
 }
 
-// chooseTrades selects single trades or, if the period has none, aggregate trades. It reports whether there are any.
+// chooseTrades selects single trades or, if the period has none, aggregate trades. For a perpetual it selects the kind with more
+// trades, since a node at Binance's futures downloads the one and records the other. It reports whether there are any.
 func (s *Source) chooseTrades(ctx context.Context, db *storage.DB) (found bool, err error) {
-	for _, s.Aggregate = range []bool{false, true} {
+	more := false
+	if exchange.IsPerpetual(s.Symbol) {
+		chosen := market.TradeRange{From: s.From, To: s.To}
+		first, last, err := db.Market.TradeIDs(ctx, s.Symbol, chosen)
+		firstAgg, lastAgg, errAgg := db.Market.AggTradeIDs(ctx, s.Symbol, chosen)
+		if err != nil || errAgg != nil {
+			return false, errors.Join(err, errAgg)
+		}
+		more = lastAgg-firstAgg > last-first
+	}
+	for _, s.Aggregate = range []bool{more, !more} {
 		if found, err := s.hasTrades(ctx, db); err != nil || found {
 			return found, err
 		}
