@@ -191,7 +191,9 @@ func (r *Report) checkRights(rights exchange.KeyRights, allowWithdrawals bool, n
 	case rights.Withdraw:
 		r.add(Error, Withdrawals, "The API key may withdraw, so anyone who steals it can empty the account: turn off withdrawals for it at the exchange, or accept the risk with --allow-withdrawals.")
 	}
-	if !rights.Trade {
+	if !rights.Trade && r.Account.Futures {
+		r.add(Error, NoTrading, "The API key may not trade futures: turn on Enable Futures for it at the exchange.")
+	} else if !rights.Trade {
 		r.add(Error, NoTrading, "The API key may not trade: turn on spot trading for it at the exchange.")
 	} else if until := rights.TradeUntil; until != 0 && until.Time().Before(now.Add(expiryNotice)) {
 		r.add(Warning, TradingExpires, "The API key may trade only until %s: restrict it to IP addresses at the exchange, then it does not expire.", until.Time().Format("2006-01-02 15:04 MST"))
@@ -211,7 +213,11 @@ func (r *Report) checkAccount() {
 		r.add(Warning, AccountLimited, "%s", r.Account.Obstacle)
 	}
 	if !slices.ContainsFunc(r.Account.Balances, func(b exchange.Balance) bool { return b.Free.Add(b.Locked).IsPositive() }) {
-		r.add(Notice, AccountEmpty, "The account is empty: deposit money before you start trading.")
+		text := "The account is empty: deposit money before you start trading."
+		if r.Account.Futures {
+			text = "The futures wallet is empty: transfer money to it before you start trading."
+		}
+		r.add(Notice, AccountEmpty, "%s", text)
 	}
 }
 

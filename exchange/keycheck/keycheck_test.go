@@ -62,6 +62,7 @@ func TestFindings(t *testing.T) {
 			f.account.Balances = []exchange.Balance{{Asset: "LDO", Free: one}, {Asset: "LDXRP", Free: one}, {Asset: "LDBTC"}, {Asset: "LDLDO", Free: one}}
 			o.WarnOfEarn = true
 		}, "warning coins-in-earn", "has XRP, LDO in Binance Earn", true},
+		{"no right to trade futures", func(f *fake, _ *keycheck.Options) { f.account.Futures, f.rights.Trade = true, false }, "error no-trading", "Enable Futures", false},
 		{"no key", func(f *fake, _ *keycheck.Options) { f.accountErr = exchange.ErrUnauthorized }, "error key-missing", "set HEDGEHOG_API_KEY", false},
 		{"no valid key", func(f *fake, _ *keycheck.Options) { f.accountErr = rejected(wire.CodeKeyFormat) }, "error key-invalid", "copy the whole key", false},
 		{"a rejected key", func(f *fake, _ *keycheck.Options) { f.accountErr = rejected(wire.CodeKeyRejected) }, "error key-rejected", "IP address", false},

@@ -32,6 +32,9 @@ func (s *session) unlisted() string {
 	if s.OKX != nil {
 		return "NOBODY-USDT"
 	}
+	if s.Futures != nil {
+		return "NOBODYUSDT" + exchange.PerpetualSuffix
+	}
 	return "NOBODYUSDT"
 }
 
@@ -108,6 +111,9 @@ func requestWeight(ctx context.Context, s *session) error {
 		return err
 	}
 	s.result.Note = "used in this minute: " + s.checkCount("X-MBX-USED-WEIGHT-1M")
+	if s.Futures != nil { // it has only milliseconds
+		return nil
+	}
 	var response struct {
 		ServerTime int64 `json:"serverTime"`
 	}

@@ -125,12 +125,17 @@ func (s *session) cancelOrders(ctx context.Context) error {
 	}
 	// The exchange can still accept an order that it has not answered.
 	time.Sleep(lag)
-	return errors.Join(
-		fmt.Errorf("look for open orders of %s at the exchange: cancel those whose client order id begins with %s", s.symbol.Name, s.prefix),
-		s.cancelOpen(ctx))
+	advice := fmt.Sprintf("look for open orders of %s at the exchange: cancel those whose client order id begins with %s", s.symbol.Name, s.prefix)
+	if s.Futures != nil {
+		advice += ", and close the position if there is one"
+	}
+	return errors.Join(errors.New(advice), s.cancelOpen(ctx))
 }
 
 func (s *session) cancelOpen(ctx context.Context) error {
+	if s.Futures != nil {
+		return s.flatten(ctx)
+	}
 	done, err := await(ctx, func() (bool, error) {
 		own, _, err := s.openOrders(ctx)
 		for _, o := range own {

@@ -17,13 +17,13 @@ import (
 // Symbol and Orders are left to the caller, who must also call closeIdle when the checks have ended.
 func NewTarget(x registry.Entry, log *slog.Logger) (target Target, closeIdle func(), err error) {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true}
-	if x.Config.IPv4 {
+	if transport.DialContext = x.Config.Dial; x.Config.IPv4 {
 		transport.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "tcp4", address)
 		}
 	}
 	traffic := &Traffic{Transport: transport}
-	x.Config.Transport = traffic
+	x.Config.Transport, x.Config.OwnsOrder = traffic, ownsOrder
 	x.Config.RecvWindow = 5 * time.Second // the exchange's default, long enough for slow networks
 	client, err := x.NewClient(x.Config, log)
 	if err != nil {
@@ -35,7 +35,10 @@ func NewTarget(x registry.Entry, log *slog.Logger) (target Target, closeIdle fun
 	if err != nil {
 		return Target{}, nil, err
 	}
-	target = Target{Exchange: client, Late: late, Traffic: traffic, StreamURL: x.Config.StreamURL}
+	target = Target{Exchange: client, Late: late, Traffic: traffic, StreamURL: x.Config.StreamURL, LateChanges: x.LateChanges}
+	if x.Futures {
+		target.Futures, _ = client.(FuturesProbe)
+	}
 	if c, ok := client.(*okx.Client); ok {
 		target.OKX = new(c.Probe())
 	}

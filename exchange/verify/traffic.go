@@ -42,13 +42,16 @@ func (t *Traffic) RoundTrip(r *http.Request) (*http.Response, error) {
 	defer t.mu.Unlock()
 	t.request, t.status, t.header, t.body = request, response.StatusCode, response.Header, nil
 	// OKX's errors about a key can quote it.
-	private := r.URL.Path == "/api/v3/account" && response.StatusCode == http.StatusOK ||
+	private := privatePath.MatchString(r.URL.Path) && response.StatusCode == http.StatusOK ||
 		strings.HasPrefix(r.URL.Path, "/api/v5/account/") || strings.HasPrefix(r.URL.Path, "/api/v5/") && response.StatusCode == http.StatusUnauthorized
 	if !private {
 		response.Body = &recordedBody{response.Body, t, request}
 	}
 	return response, nil
 }
+
+// privatePath matches the paths at which Binance sends balances, or the key of the order stream.
+var privatePath = regexp.MustCompile(`^/api/v3/account$|^/fapi/v\d/(account|balance|income|listenKey)$`)
 
 // recordedBody passes what is read from a response to a Traffic.
 type recordedBody struct {

@@ -31,7 +31,12 @@ type Target struct {
 	StreamURL string
 	// OKX has the same account as Exchange if that has the API of OKX. Otherwise it is nil.
 	OKX *okx.Probe
-	// Rounds is how often the questions to OKX repeat a request; 0: they are not asked. They need Orders, and play money.
+	// Futures has the same account as Exchange if that is Binance's futures. Otherwise it is nil. Orders then opens and closes
+	// positions, so it needs play money, Rounds, and a Symbol without a position.
+	Futures FuturesProbe
+	// LateChanges is registry.Entry.LateChanges.
+	LateChanges time.Duration
+	// Rounds is how often the questions repeat a request; 0: OKX is not asked. They need Orders, and play money.
 	Rounds int
 }
 
@@ -55,6 +60,9 @@ type Difference struct {
 	Response string `json:"response,omitempty"`
 }
 
+// idPrefix begins the client order ids of all runs.
+const idPrefix = "verify-"
+
 // checkTimeout limits the time of a check.
 const checkTimeout = 90 * time.Second
 
@@ -66,16 +74,20 @@ type check struct {
 
 // Run runs the checks one after the other and passes each result to done. It returns an error if
 // the checks cannot be run, such as for a symbol that the exchange does not list, and the cause
-// when ctx ends. Before it returns, it cancels the orders that are still open. If that fails, the
-// error says which ones the user has to cancel.
+// when ctx ends. Before it returns, it cancels the orders that are still open, and closes its position. If that fails, the
+// error says what the user has to do.
 func Run(ctx context.Context, target Target, done func(Result)) (err error) {
-	s := &session{Target: target, prefix: fmt.Sprintf("verify-%x-", time.Now().UnixMilli())}
+	s := &session{Target: target, prefix: fmt.Sprintf("%s%x-", idPrefix, time.Now().UnixMilli())}
 	market, orders := marketChecks, orderChecks
 	if target.OKX != nil {
 		market = slices.DeleteFunc(slices.Clone(market), func(c check) bool { return slices.Contains(binanceChecks, c.name) })
 	}
 	if target.OKX != nil && target.Rounds > 0 {
 		orders = slices.Concat(orders, questions)
+	}
+	if target.Futures != nil {
+		// The last check needs a ping, which comes only every three minutes there.
+		market, orders = slices.Concat(market[:len(market)-1], futuresMarketChecks), futuresChecks
 	}
 	if err := s.runAll(ctx, market, done); err != nil || !target.Orders {
 		return err

@@ -26,14 +26,14 @@ func checkKeyCommand() *cli.Command {
 			"this machine's clock. It places no orders. Set the API key as for a node: HEDGEHOG_API_KEY and\n" +
 			"HEDGEHOG_API_SECRET, at OKX also HEDGEHOG_API_PASSPHRASE. A node makes the same check when it\n" +
 			"starts, and every hour. The command also shows the account's fees and the round-trip time, and\n" +
-			"warns about coins in Binance Earn.\n\n" +
-			"The exit code is 1 if the key must not or cannot trade. Binance's demo mode and testnet do not\n" +
+			"warns about coins in Binance Earn. For futures, it also checks the account's position and margin modes.\n\n" +
+			"The exit code is 1 if the key must not or cannot trade. Binance's demo accounts and testnet do not\n" +
 			"report what a key may do. Examples:\n\n" +
 			"  hedgehog exchange check-key\n" +
 			"  sudo hedgehog exchange check-key    # with the API key of the Debian package's service\n" +
 			"  hedgehog exchange check-key --exchange binance-demo --json",
 		Flags: slices.Concat([]cli.Flag{
-			&cli.StringFlag{Name: "exchange", Usage: "the key's `EXCHANGE`: binance, binance-demo, okx, okx-demo, another one of 'hedgehog node', or the URL of a simulated exchange", Value: "binance", EnvVars: []string{"HEDGEHOG_EXCHANGE"}},
+			&cli.StringFlag{Name: "exchange", Usage: "the key's `EXCHANGE`: binance, binance-demo, binance-futures-demo, okx, okx-demo, another one of 'hedgehog node', or the URL of a simulated exchange", Value: "binance", EnvVars: []string{"HEDGEHOG_EXCHANGE"}},
 			command.AllowWithdrawalsFlag(),
 			&cli.BoolFlag{Name: "json", Usage: "print the result as JSON", DisableDefaultText: true},
 		}, command.ExchangeURLFlags()),

@@ -7,12 +7,14 @@ import (
 	"io"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
 	nodecommand "hedgehog/cmd/hedgehog/node"
+	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/verify"
@@ -35,12 +37,16 @@ func verifyCommand() *cli.Command {
 			"At OKX, --orders needs a demo account, and HEDGEHOG_API_PASSPHRASE. It then also asks ten questions\n" +
 			"that OKX's documentation leaves open, for which it buys and sells a little with play money. That\n" +
 			"takes about three minutes.\n\n" +
+			"At Binance's futures, SYMBOL is " + defaultSymbol + ".P, and --orders needs binance-futures-demo and a symbol\n" +
+			"without a position or orders. It sets isolated margin and leverage 2 there, and asks nine questions, for\n" +
+			"which it opens and closes the smallest positions. It closes them even if you interrupt it.\n\n" +
 			"Please send the report, even if there are no differences: open an issue of the project and\n" +
 			"attach the file that --json writes. It contains no keys and no balances. Examples:\n\n" +
 			"  hedgehog exchange verify --exchange binance\n" +
-			"  hedgehog exchange verify --exchange binance-demo --orders --json > report.json",
+			"  hedgehog exchange verify --exchange binance-demo --orders --json > report.json\n" +
+			"  hedgehog exchange verify --exchange binance-futures-demo --orders --json > report.json",
 		Flags: slices.Concat([]cli.Flag{
-			&cli.StringFlag{Name: "exchange", Usage: "check `EXCHANGE`: binance, binance-demo, okx, okx-demo, another one of 'hedgehog node', or the URL of a simulated exchange", Value: "binance-demo", EnvVars: []string{"HEDGEHOG_EXCHANGE"}},
+			&cli.StringFlag{Name: "exchange", Usage: "check `EXCHANGE`: binance, binance-demo, binance-futures-demo, okx, okx-demo, another one of 'hedgehog node', or the URL of a simulated exchange", Value: "binance-demo", EnvVars: []string{"HEDGEHOG_EXCHANGE"}},
 			&cli.BoolFlag{Name: "orders", Usage: "also place small orders and cancel them", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "json", Usage: "print the report as JSON", DisableDefaultText: true},
 		}, command.ExchangeURLFlags()),
@@ -50,7 +56,7 @@ func verifyCommand() *cli.Command {
 
 const defaultSymbol = "BTCUSDT"
 
-// questionRounds is how often each request of the questions to OKX is sent.
+// questionRounds is how often each request of the questions is sent.
 const questionRounds = 20
 
 // verifyReport is the output of --json.
@@ -77,7 +83,7 @@ func runVerify(c *cli.Context) error {
 		progress = c.App.ErrWriter
 	}
 	fmt.Fprintf(progress, "Checking %s with %s.\n", report.Exchange, report.Symbol)
-	if report.Orders && target.OKX != nil {
+	if report.Orders && target.Rounds > 0 {
 		fmt.Fprintln(progress, "Small orders are placed with play money, and a few of them fill. Do not trade this symbol meanwhile.")
 	} else if report.Orders {
 		fmt.Fprintln(progress, "Small buy orders are placed far below the market price and cancelled. Do not trade this symbol meanwhile.")
@@ -110,7 +116,7 @@ func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err e
 	if err != nil {
 		return target, nil, err
 	}
-	if orders && x.Unverified {
+	if orders && (x.Unverified || x.RealFutures()) {
 		return target, nil, command.UsageErrorf(c, "--orders would use real money at %[1]s: choose --exchange %[1]s-demo, with the API key of a demo account", x.Name)
 	}
 	if orders && x.Config.APIKey == "" {
@@ -122,6 +128,9 @@ func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err e
 			symbol = verify.OKXSymbol(c.Context, target.Exchange)
 		}
 		symbol, target.Rounds = human.Hyphenate(symbol), questionRounds
+	}
+	if x.Futures {
+		symbol, target.Rounds = strings.TrimSuffix(cmp.Or(symbol, defaultSymbol), exchange.PerpetualSuffix)+exchange.PerpetualSuffix, questionRounds
 	}
 	target.Symbol, target.Orders = cmp.Or(symbol, defaultSymbol), orders
 	return target, closeIdle, err

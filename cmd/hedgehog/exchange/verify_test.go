@@ -138,6 +138,7 @@ func TestVerifyNeedsWhatItChecks(t *testing.T) {
 		want string
 	}{
 		{"orders without a key", []string{"--exchange", "binance", "--orders"}, program.ExitUsage, "set HEDGEHOG_API_KEY"},
+		{"orders with real futures", []string{"--exchange", "binance-futures", "--rest-url", "http://127.0.0.1:1", "--orders"}, program.ExitUsage, "choose --exchange binance-futures-demo"},
 		{"the exchange in a node", []string{"--exchange", "sim"}, program.ExitUsage, "start 'hedgehog exchange'"},
 		{"no exchange", []string{"--exchange", "nowhere"}, program.ExitUsage, `exchange "nowhere"`},
 	} {

@@ -1,0 +1,219 @@
+package verify_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"hedgehog/cluster/networktest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/registry"
+	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/binanceserver"
+	"hedgehog/exchange/verify"
+)
+
+const (
+	perpetual = "XRPUSDT.P"
+	account   = "hedgehog"
+)
+
+// futures is a simulated futures exchange whose price swings by 0.4 %.
+type futures struct {
+	engine *sim.Engine
+	server *binanceserver.Server
+	target verify.Target
+}
+
+func serveFutures(t *testing.T, faults binanceserver.Faults, idStep int64) *futures {
+	rules, err := sim.SymbolFor(perpetual)
+	must(t, err)
+	config, log, f := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{rules})), slog.New(slog.DiscardHandler), new(futures)
+	config.Netting = true
+	f.engine, err = sim.New(config)
+	must(t, err)
+	f.server, err = binanceserver.New(binanceserver.DefaultConfig(), f.engine, log)
+	must(t, err)
+	f.server.ChangeFaults(func(all *binanceserver.Faults) { *all = faults })
+	var network networktest.Network
+	listener, err := network.Listen(t.Context(), "127.0.0.1:0")
+	must(t, err)
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() { _ = f.server.Run(t.Context(), listener) })
+	running.Go(func() {
+		for id := int64(1); exchange.Sleep(t.Context(), 310*time.Millisecond) == nil; id += idStep {
+			price := exchange.MustParseUnits(fmt.Sprintf("0.%d", 5020-id%5*5))
+			_ = f.engine.Trade(exchange.TradeEvent{Symbol: perpetual, ID: id, Price: price, Quantity: 1000e8, TradeTime: exchange.MicrosOf(time.Now())})
+		}
+	})
+	time.Sleep(10 * time.Second)
+
+	x, err := registry.Find("binance-futures+http://" + listener.Addr().String())
+	must(t, err)
+	x.Config.APIKey, x.Config.Secret, x.Config.Dial = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret, network.Dial
+	var closeIdle func()
+	f.target, closeIdle, err = verify.NewTarget(x, log)
+	must(t, err)
+	t.Cleanup(closeIdle)
+	f.target.Symbol, f.target.Orders, f.target.Rounds = perpetual, true, 3
+	return f
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// run returns a line for each result.
+func (f *futures) run(ctx context.Context) (report string, err error) {
+	err = verify.Run(ctx, f.target, func(r verify.Result) {
+		report += fmt.Sprintf("%s: %s%s\n", r.Check, r.Note, r.Skipped)
+		for _, d := range r.Differences {
+			report += fmt.Sprintf("DIFFERENT %s: want %s, got %s: %s\n", r.Check, d.Want, d.Got, d.Response)
+		}
+	})
+	return report, err
+}
+
+// wantPosition checks the engine's position, and that there is no open order.
+func (f *futures) wantPosition(t *testing.T, size string) {
+	t.Helper()
+	open, err := sim.NewClient(f.engine, account, "test").OpenOrders(t.Context(), perpetual)
+	if got := f.engine.Position(account, perpetual).Size; got.String() != size || len(open) > 0 || err != nil {
+		t.Errorf("the position is %s with the open orders %v (%v), want %s and none", got, open, err, size)
+	}
+}
+
+// intercepted lets a test change the requests of the questions, and their answers.
+type intercepted struct {
+	verify.FuturesProbe
+	intercept func(request string, params url.Values, send func() ([]byte, error)) ([]byte, error)
+}
+
+func (p intercepted) Probe(ctx context.Context, method, path string, params url.Values) ([]byte, error) {
+	return p.intercept(method+" "+path, params, func() ([]byte, error) { return p.FuturesProbe.Probe(ctx, method, path, params) })
+}
+
+func TestAnswersOfTheFuturesExchange(t *testing.T) {
+	type sender = func() ([]byte, error)
+	for name, c := range map[string]struct {
+		faults    binanceserver.Faults
+		idStep    int64
+		intercept func(*futures, url.Values, sender) ([]byte, error)
+		want      []string // in the report, with all of its differences
+	}{
+		"as documented": {want: []string{
+			"0 gaps in", "orders: a second after its deadline, one is refused (-1021", "stops: a second after its deadline, one is refused (-1021",
+			"0 of 3 were unknown", "with a quantity, the first is accepted, the second accepted, and 2 are open",
+			"the exit is accepted, and the stop outlives its position, and is NEW in the next one", "for twice the position, it is accepted",
+			"without a position, it is refused (-2022", "is FINISHED, and its order has the client id verify-", "the position is 0", "question 9, stop without a position: it ends as",
+		}},
+		"other harmless answers": {
+			faults: binanceserver.Faults{ExitsBlocked: true, RenameTriggered: true, FillFirst: true, PositionLag: time.Second, Hide: func(string) time.Duration { return time.Second }},
+			want:   []string{"3 of 3 were unknown", "the exit is refused (-4118", "the take-profit is refused (-4118", "an exit beside a stop is refused"},
+		},
+		"no stops": {faults: binanceserver.Faults{StopsRefused: true}, want: []string{
+			"DIFFERENT entry, stop and exit", "DIFFERENT question 2", "DIFFERENT question 3", "DIFFERENT question 7", "DIFFERENT question 8", "DIFFERENT question 9", "-4120",
+		}},
+		"no deadlines": {intercept: func(_ *futures, params url.Values, send sender) ([]byte, error) {
+			params.Del("timestamp")
+			return send()
+		}, want: []string{"DIFFERENT question 1", "DIFFERENT question 2"}},
+		"reduce-only is ignored": {intercept: func(_ *futures, params url.Values, send sender) ([]byte, error) {
+			if !params.Has("algoType") {
+				params.Del("reduceOnly")
+			}
+			return send()
+		}, want: []string{"DIFFERENT question 6", "opens no position, got the position is -17.2"}},
+		"a leftover stop sells": {intercept: func(f *futures, _ url.Values, send sender) ([]byte, error) {
+			body, err := send()
+			if strings.Contains(string(body), "REJECTED") && f.engine.Position(account, perpetual).Size.IsZero() {
+				err = f.server.TradeByHand(account, perpetual, decimal.New(-172, -1))
+			}
+			return body, err
+		}, want: []string{"DIFFERENT question 9"}},
+		"gaps in the ids": {idStep: 2, want: []string{"DIFFERENT ids of aggregate trades", "DIFFERENT past trades", "DIFFERENT trade stream"}},
+		"a triggered stop names no order": {intercept: func(_ *futures, _ url.Values, send sender) ([]byte, error) {
+			body, err := send()
+			return []byte(strings.ReplaceAll(string(body), "actualOrderId", "other")), err
+		}, want: []string{"DIFFERENT question 7"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				f := serveFutures(t, c.faults, max(c.idStep, 1))
+				if c.intercept != nil {
+					f.target.Futures = intercepted{f.target.Futures, func(_ string, params url.Values, send sender) ([]byte, error) { return c.intercept(f, params, send) }}
+				}
+				report, err := f.run(t.Context())
+				t.Log("\n" + report)
+				must(t, err)
+				for _, want := range c.want {
+					if !strings.Contains(report, want) {
+						t.Errorf("the report lacks %q", want)
+					}
+				}
+				for line := range strings.Lines(report) {
+					if check, _, _ := strings.Cut(strings.Replace(line, ":", ",", 1), ","); strings.HasPrefix(line, "DIFFERENT") && !strings.Contains(fmt.Sprint(c.want), check) {
+						t.Errorf("false difference: %s", line)
+					}
+				}
+				f.wantPosition(t, "0")
+			})
+		})
+	}
+}
+
+func TestFuturesAreFlatAfterAnInterruptOrALostAnswer(t *testing.T) {
+	errInterrupt := errors.New("interrupt")
+	for _, lost := range []bool{false, true} {
+		for _, at := range []int{2, 6, 7, 15, 22, 30} { // orders of several kinds
+			synctest.Test(t, func(t *testing.T) {
+				f := serveFutures(t, binanceserver.Faults{PositionLag: 3 * time.Second}, 1)
+				ctx, interrupt := context.WithCancelCause(t.Context())
+				defer interrupt(nil)
+				orders := 0
+				f.target.Futures = intercepted{f.target.Futures, func(request string, _ url.Values, send func() ([]byte, error)) ([]byte, error) {
+					body, err := send()
+					if !strings.HasPrefix(request, http.MethodPost) {
+						return body, err
+					}
+					if orders++; orders == at && lost {
+						return nil, exchange.ErrUnavailable
+					} else if orders == at {
+						interrupt(errInterrupt)
+					}
+					return body, err
+				}}
+				report, err := f.run(ctx)
+				if lost && !strings.Contains(fmt.Sprint(err), "close the position if there is one") || !lost && !errors.Is(err, errInterrupt) {
+					t.Errorf("order %d, answer lost: %t: error %v after\n%s", at, lost, err, report)
+				}
+				f.wantPosition(t, "0")
+			})
+		}
+	}
+}
+
+func TestFuturesAreLeftAloneIfTheyAreInUse(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := serveFutures(t, binanceserver.Faults{}, 1)
+		must(t, f.server.TradeByHand(account, perpetual, decimal.New(-12, 0)))
+		if _, err := f.run(t.Context()); err == nil || !strings.Contains(err.Error(), "choose another symbol") {
+			t.Errorf("error %v", err)
+		}
+		f.wantPosition(t, "-12")
+	})
+}
