@@ -108,7 +108,7 @@ function RealPrices({ symbol }: { symbol: string }) {
         This cluster's exchange generates its prices. A paper node has real prices and play money, and needs no account:
       </p>
       <p>
-        <code>hedgehog node --exchange {isPerpetual(symbol) ? "paper-okx" : "paper"} --data-dir paper</code>
+        <code>hedgehog node --exchange {isPerpetual(symbol) ? "paper-binance-futures" : "paper"} --data-dir paper</code>
       </p>
       <p>
         Open its web UI, and copy the script into a new strategy there. On a machine that runs another node, it needs
