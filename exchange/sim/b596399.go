@@ -24,11 +24,11 @@ func (s *state) convertB596399(r *record) error {
 	case r.Kind == kindTrade:
 		for i := range r.Fills {
 			f := &r.Fills[i]
-			o := s.orders[f.OrderID]
-			if o == nil {
+			m := s.market(f.Symbol)
+			if m == nil || m.orders[f.OrderID] == nil {
 				return fmt.Errorf("trade record: %s order %d is not known", f.Symbol, f.OrderID)
 			}
-			filled := change{Execution: ExecutionTrade, Order: o.Order, Fill: f}
+			filled := change{Execution: ExecutionTrade, Order: m.orders[f.OrderID].Order, Fill: f}
 			filled.Order.add(f)
 			r.Changes = append(r.Changes, filled)
 		}

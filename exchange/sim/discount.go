@@ -34,7 +34,7 @@ func (e *Engine) discount(account string, changes []change) {
 		if c.Fill == nil || perpetual && !e.cfg.Netting || c.Order.Forced() != "" {
 			continue
 		}
-		name := e.state.accountOf(c.Order.ID, account)
+		name := e.state.accountOf(&c.Order, account)
 		price := e.priceOfBNB(e.state.markets[c.Order.Symbol].rules.QuoteAsset)
 		if price.Sign() <= 0 {
 			continue
@@ -58,13 +58,14 @@ func (e *Engine) discount(account string, changes []change) {
 // spentBNB returns how much of the free BNB the orders of the changes pay or lock, by account. It is not there for
 // commissions.
 func (e *Engine) spentBNB(account string, changes []change) map[string]decimal.Decimal {
-	paid, locked := make(map[int64]decimal.Decimal), make(map[int64]decimal.Decimal) // by order
-	for _, c := range changes {
+	paid, latest := make(map[int64]decimal.Decimal), make(map[int64]*Order) // by id; the changes are of one symbol
+	for i := range changes {
+		c := &changes[i]
 		o := &c.Order
 		if lockedAsset(&e.state.markets[o.Symbol].rules, o.Side) != bnb || exchange.IsPerpetual(o.Symbol) {
 			continue
 		}
-		locked[o.ID] = o.locked()
+		latest[o.ID] = o
 		if f := c.Fill; f != nil && o.Side == exchange.Buy {
 			paid[o.ID] = paid[o.ID].Add(f.Quantity.Mul(f.Price))
 		} else if f != nil {
@@ -72,20 +73,21 @@ func (e *Engine) spentBNB(account string, changes []change) map[string]decimal.D
 		}
 	}
 	spent := make(map[string]decimal.Decimal)
-	for id, amount := range locked {
-		if o := e.state.orders[id]; o != nil {
-			amount = amount.Sub(o.lockedWithOther())
+	for id, o := range latest {
+		amount := o.locked()
+		if stored := e.state.stored(o); stored != nil {
+			amount = amount.Sub(stored.lockedWithOther())
 		}
-		name := e.state.accountOf(id, account)
+		name := e.state.accountOf(o, account)
 		spent[name] = spent[name].Add(decimal.Max(decimal.Zero, amount.Add(paid[id])))
 	}
 	return spent
 }
 
 // accountOf returns the account of an order, which is ofNew if the order is not stored yet.
-func (s *state) accountOf(id int64, ofNew string) string {
-	if o := s.orders[id]; o != nil {
-		return o.account.name
+func (s *state) accountOf(o *Order, ofNew string) string {
+	if stored := s.stored(o); stored != nil {
+		return stored.account.name
 	}
 	return ofNew
 }

@@ -119,7 +119,7 @@ func (s *state) journalEntries(r *record) []JournalEntry {
 	for i := range r.Changes {
 		c := &r.Changes[i]
 		account, userAgent, event := r.Account, r.UserAgent, journalEvents[c.Execution]
-		if o := s.orders[c.Order.ID]; o != nil {
+		if o := s.stored(&c.Order); o != nil {
 			account = o.account.name
 			if r.Kind == kindTrade {
 				userAgent = o.userAgent

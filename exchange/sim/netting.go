@@ -160,14 +160,12 @@ func (e *Engine) force(a *account, m *market, reason JournalEvent, quantity, pri
 	}
 	now := e.micros()
 	id := e.nextOrderID(now)
-	r := PlaceRequest{Account: a.name, Order: exchange.OrderRequest{
-		Symbol: m.rules.Name, ClientID: fmt.Sprint("autoclose-", id), Side: exchange.Sell, Type: exchange.Limit, Price: price, Quantity: quantity,
-	}}
-	if reason == JournalADL {
-		r.Order.ClientID = "adl_autoclose"
-	} else if reason == JournalSettlement {
-		r.Order.ClientID = "settlement_" + r.Order.ClientID
+	clientIDs := map[JournalEvent]string{
+		JournalLiquidation: fmt.Sprint("autoclose-", id), JournalADL: "adl_autoclose", JournalSettlement: fmt.Sprint("settlement_autoclose-", id),
 	}
+	r := PlaceRequest{Account: a.name, Order: exchange.OrderRequest{
+		Symbol: m.rules.Name, ClientID: clientIDs[reason], Side: exchange.Sell, Type: exchange.Limit, Price: price, Quantity: quantity,
+	}}
 	if a.ledger(m.rules.Name).position.Size.IsNegative() {
 		r.Order.Side = exchange.Buy
 	}
@@ -183,7 +181,7 @@ func (e *Engine) force(a *account, m *market, reason JournalEvent, quantity, pri
 func (s *state) sizeAfter(changes []change, account, ofNew, symbol string) decimal.Decimal {
 	size := s.account(account).ledger(symbol).position.Size
 	for i := range changes {
-		if f := changes[i].Fill; f != nil && s.accountOf(f.OrderID, ofNew) == account {
+		if f := changes[i].Fill; f != nil && s.accountOf(&changes[i].Order, ofNew) == account {
 			size = size.Add(signed(f))
 		}
 	}

@@ -90,7 +90,7 @@ func (e *Engine) Prune(account, symbol string) {
 		if !o.Status.Done() || o.other != nil && !o.other.Status.Done() || slices.Contains(o.market.book.takers, o) {
 			return false
 		}
-		delete(s.orders, o.ID)
+		delete(o.market.orders, o.ID)
 		s.spare = append(s.spare, o)
 		return true
 	})

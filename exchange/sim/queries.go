@@ -56,7 +56,7 @@ func (e *Engine) OpenOrders(account, symbol string) []Order {
 			open = append(open, o.Order)
 		}
 	}
-	slices.SortFunc(open, func(a, b Order) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(open, func(a, b Order) int { return compareIDs(&a, &b) })
 	return open
 }
 
@@ -158,11 +158,14 @@ func (e *Engine) OrderCount(account string) (inTenSeconds, inDay int) {
 // client id, it returns the newest.
 func (e *Engine) find(account string, ref exchange.OrderRef) *order {
 	if ref.ID != 0 {
-		o := e.state.orders[ref.ID]
-		if o == nil || o.account.name != account || o.Symbol != ref.Symbol {
+		m := e.state.market(ref.Symbol)
+		if m == nil {
 			return nil
 		}
-		return o
+		if o := m.orders[ref.ID]; o != nil && o.account.name == account {
+			return o
+		}
+		return nil
 	}
 	a := e.state.account(account)
 	if o := a.open[ref.ClientID]; o != nil && o.Symbol == ref.Symbol {

@@ -25,7 +25,6 @@ func (e *Engine) Forget(symbol string) error {
 			continue
 		}
 		for _, o := range l.orders {
-			delete(e.state.orders, o.ID)
 			if a.open[o.ClientID] == o {
 				delete(a.open, o.ClientID)
 			}

@@ -15,7 +15,6 @@ type state struct {
 	cfg      Config
 	accounts map[string]*account
 	markets  map[string]*market // none is replaced or deleted, since there are pointers to them
-	orders   map[int64]*order   // by id, all that are kept
 
 	lastOrderID     int64
 	lastExecutionID int64
@@ -36,7 +35,8 @@ type state struct {
 // market is the state of one symbol.
 type market struct {
 	rules   exchange.Symbol
-	listed  bool // false if it is delisted, or only an earlier run had the symbol
+	listed  bool             // false if it is delisted, or only an earlier run had the symbol
+	orders  map[int64]*order // by id, all that are kept; restored orders of other symbols can have the same ids
 	book    book
 	history history
 	average average
@@ -56,7 +56,9 @@ type market struct {
 
 func newMarket(rules exchange.Symbol, listed bool, keep int) *market {
 	window := exchange.Minutes(rules.Filters.AvgPriceMinutes)
-	return &market{rules: rules, listed: listed, perpetual: rules.Perpetual(), history: history{keep: keep}, average: average{window: window}}
+	return &market{
+		rules: rules, listed: listed, perpetual: rules.Perpetual(), orders: make(map[int64]*order), history: history{keep: keep}, average: average{window: window},
+	}
 }
 
 // The kinds of records, with the fields that they use. The first three are changes, the others
@@ -105,7 +107,6 @@ func newState(cfg Config) *state {
 		cfg:      cfg,
 		accounts: make(map[string]*account),
 		markets:  make(map[string]*market),
-		orders:   make(map[int64]*order),
 	}
 	for _, rules := range cfg.Info.Symbols {
 		s.markets[rules.Name] = newMarket(rules, true, cfg.KeepTrades)
@@ -137,6 +138,9 @@ func (s *state) market(symbol string) *market {
 	}
 	return s.lastMarket
 }
+
+// stored returns the kept order of which o is a state, or nil. Its symbol must be known.
+func (s *state) stored(o *Order) *order { return s.market(o.Symbol).orders[o.ID] }
 
 // apply applies a record. It returns an error, and changes nothing, if the record does not match
 // the state.
@@ -185,7 +189,7 @@ func (s *state) applyChanges(r *record) error {
 		return fmt.Errorf("%s record without an order", r.Kind)
 	}
 	for i := range changes {
-		if o := &changes[i].Order; s.market(o.Symbol) == nil || r.Kind != kindPlace && s.orders[o.ID] == nil {
+		if o := &changes[i].Order; s.market(o.Symbol) == nil || r.Kind != kindPlace && s.stored(o) == nil {
 			return fmt.Errorf("%s record: %s order %d is not known", r.Kind, o.Symbol, o.ID)
 		}
 	}
@@ -219,7 +223,7 @@ func (s *state) addTrade(t *exchange.TradeEvent) error {
 
 // applyChange changes an order, or adds it if it is new, and books the balances.
 func (s *state) applyChange(r *record, c *change) {
-	o := s.orders[c.Order.ID]
+	o := s.stored(&c.Order)
 	var before decimal.Decimal
 	if o == nil {
 		o = s.addOrder(r, &c.Order)
@@ -284,7 +288,7 @@ func (s *state) restoreOrder(r *record) error {
 		return errors.New("order record without order or account")
 	case s.markets[r.Order.Symbol] == nil:
 		return fmt.Errorf("order %d: symbol %q is not known", r.Order.ID, r.Order.Symbol)
-	case s.orders[r.Order.ID] != nil:
+	case s.stored(r.Order) != nil:
 		return fmt.Errorf("order %d exists already", r.Order.ID)
 	}
 	s.addOrder(r, r.Order)
@@ -305,7 +309,7 @@ func (s *state) addOrder(r *record, state *Order) *order {
 	o.account, o.market, o.userAgent, o.other = a, s.market(state.Symbol), r.UserAgent, nil
 	if o.ListID != exchange.NoList {
 		// The two orders of a list have consecutive ids.
-		if other := s.orders[o.ID-1]; other != nil && other.ListID == o.ListID {
+		if other := o.market.orders[o.ID-1]; other != nil && other.ListID == o.ListID {
 			o.other, other.other = other, o
 		}
 	}
@@ -313,9 +317,9 @@ func (s *state) addOrder(r *record, state *Order) *order {
 		o.market.book.add(o)
 		a.open[o.ClientID] = o
 	}
-	s.orders[o.ID] = o
+	o.market.orders[o.ID] = o
 	for _, old := range a.ledger(o.Symbol).add(o, s.cfg.KeepOrders) {
-		delete(s.orders, old.ID)
+		delete(o.market.orders, old.ID)
 	}
 	return o
 }

@@ -179,8 +179,12 @@ func (s *state) snapshot(write func(record) error) error {
 		a := s.accounts[name]
 		records = append(records, record{Kind: kindAccount, Account: name, Balances: a.allBalances(), Counts: &a.counts})
 	}
-	for _, id := range slices.Sorted(maps.Keys(s.orders)) {
-		o := s.orders[id]
+	var orders []*order
+	for _, m := range s.markets {
+		orders = slices.AppendSeq(orders, maps.Values(m.orders))
+	}
+	slices.SortFunc(orders, func(a, b *order) int { return compareIDs(&a.Order, &b.Order) })
+	for _, o := range orders {
 		records = append(records, record{Kind: kindOrder, Account: o.account.name, Order: &o.Order, UserAgent: o.userAgent})
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.accounts)) {

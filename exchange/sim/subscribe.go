@@ -137,7 +137,7 @@ func (e *Engine) publish(changes []change, cancelID string, now exchange.Micros)
 		if e.cfg.Lean && i+1 < len(changes) && c.Fill == nil && changes[i+1].Order.ID == c.Order.ID {
 			continue // the next report supersedes it
 		}
-		o := e.state.orders[c.Order.ID]
+		o := e.state.stored(&c.Order)
 		r := Report{
 			Account:     o.account.name,
 			Execution:   c.Execution,
@@ -150,7 +150,7 @@ func (e *Engine) publish(changes []change, cancelID string, now exchange.Micros)
 			r.Update.Fills = []exchange.Fill{*c.Fill}
 		}
 		rest := changes[i+1:]
-		if !e.cfg.Lean && !slices.ContainsFunc(rest, func(c change) bool { return e.state.orders[c.Order.ID].account == o.account }) {
+		if !e.cfg.Lean && !slices.ContainsFunc(rest, func(c change) bool { return e.state.stored(&c.Order).account == o.account }) {
 			rules := &o.market.rules
 			assets := []string{rules.BaseAsset, rules.QuoteAsset}
 			if e.payInBNB && !slices.Contains(assets, bnb) {
