@@ -164,7 +164,8 @@ func (c *Futures) merge(stops []stop, orders []ordinary) []exchange.Order {
 }
 
 // AllOrders implements exchange.Exchange, except that the most recent orders are sorted by time: stops have a range of ids of
-// their own. Each week costs two requests. So a limit below 1000 gets only the orders of the last week, and open stops.
+// their own. Each week costs two requests. So a limit below 1000 gets only open stops, and the orders since the latest
+// week that has any.
 func (c *Futures) AllOrders(ctx context.Context, symbol string, fromID int64, limit int) ([]exchange.Order, error) {
 	orders, err := c.history(ctx, symbol, fromID, limit)
 	if err != nil {
@@ -180,8 +181,7 @@ func (c *Futures) AllOrders(ctx context.Context, symbol string, fromID int64, li
 
 // history returns at least the orders that AllOrders needs, oldest first.
 func (c *Futures) history(ctx context.Context, symbol string, fromID int64, limit int) ([]exchange.Order, error) {
-	spans, err := c.weeksFor(ctx, symbol, limit)
-	if err != nil {
+	if err := link.CheckPage(symbol, limit); err != nil {
 		return nil, err
 	}
 	stops, err := c.openStops(ctx, symbol)
@@ -189,18 +189,17 @@ func (c *Futures) history(ctx context.Context, symbol string, fromID int64, limi
 		return nil, err
 	}
 	var orders []ordinary
-	for s := range spans {
+	err = c.searchBack(ctx, symbol, func(s span) (bool, error) {
 		moreOrders, err := c.ordersDuring(ctx, symbol, s) // first, so that the stop of each child names it
 		if err != nil {
-			return nil, err
+			return false, err
 		}
 		moreStops, err := c.stopsDuring(ctx, symbol, s)
-		if err != nil {
-			return nil, err
-		}
-		if orders, stops = append(moreOrders, orders...), append(stops, moreStops...); fromID == 0 && len(orders) >= limit {
-			break
-		}
+		orders, stops = append(moreOrders, orders...), append(stops, moreStops...)
+		return fromID == 0 && enough(len(orders), limit), err
+	})
+	if err != nil {
+		return nil, err
 	}
 	// A symbol has one position at a time, so only the first exit can be the child of an older stop.
 	if i := slices.IndexFunc(orders, func(o ordinary) bool { return o.reduces }); i >= 0 {
@@ -236,21 +235,19 @@ func (c *Futures) RecentFills(ctx context.Context, symbol string, limit int) ([]
 }
 
 func (c *Futures) recentFills(ctx context.Context, symbol string, limit int) (fills []exchange.Fill, _ error) {
-	spans, err := c.weeksFor(ctx, symbol, limit)
-	if err != nil {
+	if err := link.CheckPage(symbol, limit); err != nil {
 		return nil, err
 	}
-	for s := range spans {
+	err := c.searchBack(ctx, symbol, func(s span) (bool, error) {
 		more, err := c.fillsDuring(ctx, symbol, 0, s)
 		if err == nil && len(more) > 0 {
 			_, err = c.stopsDuring(ctx, symbol, s) // they name their children
 		}
-		if err != nil {
-			return nil, err
-		}
-		if fills = append(more, fills...); len(fills) >= limit {
-			break
-		}
+		fills = append(more, fills...)
+		return enough(len(fills), limit), err
+	})
+	if err != nil {
+		return nil, err
 	}
 	stopOf := map[int64]int64{}
 	for _, s := range c.known.stops(symbol, func(s stop) bool { return s.child != 0 }) {
@@ -265,23 +262,30 @@ func (c *Futures) recentFills(ctx context.Context, symbol string, limit int) (fi
 // span is the times from one to another, both included.
 type span struct{ from, to exchange.Micros }
 
-// weeksFor returns the weeks in which AllOrders and RecentFills search. Before the oldest fill there are only orders
-// that the exchange has forgotten, or that are open.
-func (c *Futures) weeksFor(ctx context.Context, symbol string, limit int) (iter.Seq[span], error) {
-	if err := link.CheckPage(symbol, limit); err != nil {
-		return nil, err
-	}
+// enough reports whether a search for the most recent items ends. Only one for a whole page goes on after a week with any.
+func enough(found, limit int) bool { return found >= limit || found > 0 && limit < pageSize }
+
+// searchBack calls read for one week after another, the latest first, until it reports that it is done. It ends with the week
+// of the oldest fill: earlier orders are open, or the exchange has forgotten them.
+func (c *Futures) searchBack(ctx context.Context, symbol string, read func(span) (done bool, _ error)) error {
 	now, err := c.measuredNow(ctx)
-	from := now - 6*exchange.Day
-	if err == nil && limit == pageSize {
-		var first []exchange.Fill
-		r := userTrades.signed(url.Values{"symbol": {symbol}, "fromId": {"0"}, "limit": {"1"}})
-		first, err = fetch(ctx, c.core, r, func(body []byte) ([]exchange.Fill, error) { return decodeUserTrades(body, symbol, 0) })
-		if len(first) > 0 {
-			from = min(from, first[0].Time)
+	if err != nil {
+		return err
+	}
+	var oldest []exchange.Fill
+	for s := range weeks(0, now) {
+		if done, err := read(s); done || err != nil {
+			return err
+		}
+		if len(oldest) == 0 {
+			r := userTrades.signed(url.Values{"symbol": {symbol}, "fromId": {"0"}, "limit": {"1"}})
+			oldest, err = fetch(ctx, c.core, r, func(body []byte) ([]exchange.Fill, error) { return decodeUserTrades(body, symbol, 0) })
+		}
+		if len(oldest) == 0 || oldest[0].Time >= s.from {
+			break
 		}
 	}
-	return weeks(from, now), err
+	return err
 }
 
 // weeks returns the weeks from now back to the one that contains from, as far as the exchange keeps them.

@@ -265,6 +265,18 @@ func TestTriggeredStopIsOneOrder(t *testing.T) {
 	}
 }
 
+// A node that starts compares the latest orders with its data, which can be an old copy.
+func TestLatestOrdersAreFoundAfterWeeks(t *testing.T) {
+	withFutures(t, func(f *futures) {
+		f.place(entryOf("2"))
+		f.place(exitOf("2"))
+		time.Sleep(20 * 24 * time.Hour)
+		if orders, err := f.client.AllOrders(f.ctx, perpetual, 0, 100); err != nil || len(orders) != 2 || orders[1].ClientID != "exit" {
+			f.Errorf("orders %+v, %v", orders, err)
+		}
+	})
+}
+
 // wantHistory checks what a client that knows nothing reads of an entry and its triggered stop.
 func (f *futures) wantHistory(entry, stop int64) {
 	f.restart()
