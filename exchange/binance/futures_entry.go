@@ -26,7 +26,7 @@ var maxMaintenance = decimal.New(25, -2)
 // prepareEntry returns an error unless the account allows an entry, the symbol is flat and without orders, and the position
 // would be far enough from its liquidation. It then sets the symbol's leverage and isolated margin, if they differ.
 func (c *Futures) prepareEntry(ctx context.Context, o exchange.OrderRequest) error {
-	ctx, cancel, err := c.link.WithDeadline(ctx, o.Deadline)
+	ctx, cancel, err := c.link.WithDeadline(exchange.WithRegular(ctx), o.Deadline) // the rest of the rate limit is for exits
 	if err != nil {
 		return err
 	}

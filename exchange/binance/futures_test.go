@@ -180,6 +180,26 @@ func TestEntryIsRefused(t *testing.T) {
 	}
 }
 
+func TestEntriesLeaveTheLastRequestsToExits(t *testing.T) {
+	withFutures(t, func(f *futures) {
+		f.must(f.front.TradeByHand(holder, perpetual, amountOf("2")))
+		time.Sleep(time.Second) // into the minute
+		for range 52 { // 2,080 of 2,400
+			_, err := f.client.OpenStops(f.ctx, "")
+			f.must(err)
+		}
+		for range 40 {
+			o := entryOf("2")
+			o.Deadline = exchange.MicrosOf(time.Now()) + exchange.Second
+			_, _ = f.client.PlaceOrder(f.ctx, o)
+		}
+		start := time.Now()
+		if u := f.place(exitOf("2")); len(u.Fills) != 1 || time.Since(start) > 0 {
+			f.Errorf("exit %+v after %s", u, time.Since(start))
+		}
+	})
+}
+
 func TestExitsAreCutDownOrFindNoPosition(t *testing.T) {
 	withFutures(t, func(f *futures) {
 		late := entryOf("2")
