@@ -1,13 +1,13 @@
 # The parts of make check and make nightly, and the measurements. The Makefile includes this file.
 
 .PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
-  simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-owner matrix seeds seeds-binance \
-  seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-faults mutants soak lasting lasting-faults faults failover bench bench-age bench-cost bench-peers FORCE
+  simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-futures simulate-owner matrix seeds seeds-binance \
+  seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures seeds-faults mutants soak lasting lasting-faults faults failover bench bench-age bench-cost bench-peers FORCE
 
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
 check-computed: FROM = 4 # make test runs the first three
-check-computed: format lint vulnerabilities page-check matrix simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-owner
+check-computed: format lint vulnerabilities page-check matrix simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-futures simulate-owner
 check-timed: build test test-slow race check-system
 # The fault runner has time limits, so it shares the machine with no other cluster.
 check-system: faults
@@ -78,7 +78,7 @@ OKX     ?= false
 LASTING ?= false
 SIGNALS ?= false
 PAIRS   ?= 4
-simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-owner matrix: bin/simulation.test
+simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-futures seeds-futures matrix-futures simulate-owner matrix: bin/simulation.test
 simulate: ## run clusters in the simulation, of the seeds FROM (1) to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals
 	$(SIMULATE) -okx=$(OKX) -lasting=$(LASTING) -signals=$(SIGNALS) -from $(FROM) -seeds $(SEEDS)
 ifneq ($(SIGNALS),true)
@@ -109,13 +109,18 @@ simulate-perpetuals: ## paper trade perpetuals: SEEDS (300) with failovers, and 
 	$(SIMULATE) -perpetuals -seeds $(SEEDS)
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -perpetuals
 
+simulate-futures:
+	$(SIMULATE) -futures -seeds 4
+	$(SIMULATE) -futures -owner -seeds 10
+	$(SIMULATE) -test.run '^TestMatrix$$' -futures -row '.* (stop-loss|script exit|liquidation)' -fault 'order stream dead|sales refused|user adds contracts'
+
 matrix: ## test every protection under every fault, in both protocols
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*'
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -okx
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -perpetuals -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
 
 # The parts of make nightly take at most 20 minutes each on two cores.
-seeds: seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-faults ## run the seeds of make nightly: the next six targets
+seeds: seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures seeds-faults ## run the seeds of make nightly: the next eight targets
 
 seeds-binance: ## 100 seeds in Binance's protocol, 52 with lasting faults, and 100 with signals
 seeds-okx: ## the same in OKX's protocol
@@ -133,6 +138,13 @@ seeds-pairs: ## 500 seeds in each protocol, with protections under two faults
 
 seeds-perpetuals: ## 500 seeds with perpetuals, and all their rows of the matrix
 	$(MAKE) simulate-perpetuals SEEDS=500
+
+seeds-futures: ## 500 seeds with an account at Binance's futures
+	$(SIMULATE) -test.timeout 0 -futures -seeds 500
+
+matrix-futures: ## the whole matrix and 500 histories of the random owner with such an account
+	$(SIMULATE) -test.timeout 0 -test.run '^TestMatrix$$' -fault '.*' -futures
+	$(SIMULATE) -test.timeout 0 -futures -owner -seeds 500
 
 seeds-faults: ## 150 seeds with the real Raft and gossip, under faults of ports, links and disks
 	go test ./node -run '^TestRandomFaults$$' -timeout 30m -fault-seeds 150

@@ -143,6 +143,14 @@
 //
 // From 40 seeds on, both kinds of bills must have occurred before, during and after a failover.
 //
+// # Futures
+//
+// With -futures, the same runs, the matrix and the random owner use an account at Binance's futures. The matrix then has all
+// columns, and two more: the user adds contracts, and exits are refused beside a stop. The seeds add late and hidden orders, liquidations by
+// the mark price, auto-deleveraging and the user's own trades. All these runs have the rules in futures_oracle_test.go, which
+// computes positions and the wallet from the journal. At the end of a seed, the cluster has neither contracts nor orders, and each
+// symbol that the user has not traded shows the profit that the wallet has gained.
+//
 // # Changing the simulation
 //
 // Time comes from testing/synctest, with a separate clock for each machine. Goroutines that

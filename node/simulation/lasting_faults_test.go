@@ -103,10 +103,10 @@ const (
 	orderStreams streamKind = "order updates"
 )
 
-// streamEvents has texts by which the events of both protocols are recognized.
+// streamEvents has texts by which the events of all protocols are recognized.
 var streamEvents = map[streamKind][]string{
-	tradeStreams: {`"e":"trade"`, `"channel":"trades-all"`},
-	orderStreams: {`"executionReport"`, `"algoClOrdId"`},
+	tradeStreams: {`"e":"trade"`, `"e":"aggTrade"`, `"channel":"trades-all"`},
+	orderStreams: {`"executionReport"`, `"ORDER_TRADE_UPDATE"`, `"ALGO_UPDATE"`, `"algoClOrdId"`},
 }
 
 // breakStreams breaks streams of the nodes. Silent ones stay connected. Others end, and cannot connect again.
@@ -126,7 +126,7 @@ func (w *world) breakStreams(kind streamKind, silent bool, nodes ...string) {
 // serveStream serves a request for a websocket.
 func (v *venue) serveStream(answer http.ResponseWriter, r *http.Request) {
 	kind := tradeStreams
-	if slices.Contains([]string{"/ws-api/v3", "/ws/v5/private"}, r.URL.Path) {
+	if slices.Contains([]string{"/ws-api/v3", "/ws/v5/private", "/private/ws"}, r.URL.Path) {
 		kind = orderStreams
 	}
 	v.w.mu.Lock()
@@ -366,7 +366,7 @@ func (w *world) startRestored(file string, halted bool, nodes ...string) error {
 	}
 	w.recorder.endLog()
 	w.raft.restart(servers, index, term)
-	if *perpetuals {
+	if onPaper() {
 		w.followRestoredLog()
 	}
 	for _, name := range nodes {

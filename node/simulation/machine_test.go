@@ -122,8 +122,10 @@ func (m *machine) start() {
 	if *okx {
 		config.Exchange, config.APIPassphrase = "okx+"+config.Exchange, okxserver.DefaultPassphrase
 	}
-	if *perpetuals {
-		w.onPaper(&config)
+	if *futures {
+		config.Exchange = "binance-futures+" + config.Exchange
+	} else if onPaper() {
+		w.paperTrade(&config)
 	}
 	if w.configure != nil {
 		w.configure(&config)

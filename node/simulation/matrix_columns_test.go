@@ -20,6 +20,7 @@ type matrixFault struct {
 	excused *excuse
 
 	notOnPaper string // why it does not apply to paper trading
+	exitsOnly  bool   // it does not apply to the rows of limits
 }
 
 // excuse says why some protections cannot act under a fault, and what the user must be told instead.
@@ -87,7 +88,7 @@ func (e *excuse) covers(p *protection) bool {
 	case p.forbids != nil:
 		return p.cancels && !e.onlySales
 	default:
-		return !p.rests || p.direction != "" // on paper, a node fills resting orders too
+		return !p.rests || onPaper() // on paper, a node fills resting orders too
 	}
 }
 

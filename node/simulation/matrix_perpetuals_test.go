@@ -12,6 +12,7 @@ import (
 	"hedgehog/exchange/decimal"
 	okxclient "hedgehog/exchange/okx"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
@@ -81,7 +82,7 @@ func (p protection) asPerpetual(d direction) protection {
 		settings["budget"] = "100.25"
 	}
 	p.direction, p.settings = d, settings
-	if p.later != nil { // a restore rolls paper orders back with the books
+	if p.later != nil && onPaper() { // a restore rolls paper orders back with the books
 		p.prepare, p.later = p.later, nil
 	}
 	p.elsewhere, p.cancels = p.forbids != nil, false
@@ -119,13 +120,30 @@ func (c *cell) closePosition() error {
 	return c.run.call(http.MethodPost, "/positions/close", open[0], nil)
 }
 
-// paperFaults returns the columns for -perpetuals.
-func paperFaults() []matrixFault {
-	columns := slices.DeleteFunc(slices.Clone(matrixFaults), func(f matrixFault) bool { return f.notOnPaper != "" })
+// futuresFaults are the columns that only an account at a futures exchange has.
+var futuresFaults = []matrixFault{
+	{name: "user adds contracts", exitsOnly: true, begin: func(r *matrixRun) {
+		for _, c := range r.cells {
+			r.tradeByHand(c.symbol, 3*c.direction.sign())
+		}
+	}},
+	{name: "exits refused beside a stop", exitsOnly: true, begin: func(r *matrixRun) {
+		r.venue.changeFaults(func(f *binanceserver.Faults) { f.ExitsBlocked = true })
+	}},
+}
+
+// perpetualFaults returns the columns for -perpetuals and -futures.
+func perpetualFaults() []matrixFault {
+	columns := slices.Concat(matrixFaults, futuresFaults)
+	if onPaper() {
+		columns = slices.DeleteFunc(slices.Clone(matrixFaults), func(f matrixFault) bool { return f.notOnPaper != "" })
+	}
 	for i, f := range columns {
 		switch f.name {
 		case "exchange too slow for the profile":
-			columns[i].excused = nil // no order travels
+			if onPaper() {
+				columns[i].excused = nil // no order travels
+			}
 		case "script failing": // see cell.failingScript
 			columns[i].excused = &excuse{rows: scriptRows, told: "an alert that the script has no exit", alert: "SYMBOL.*has no exit", solved: "order refused SYMBOL"}
 		}
@@ -138,6 +156,9 @@ func paperFaults() []matrixFault {
 func (f *matrixFault) split(rows []protection) [][]protection {
 	var shared, apart []protection
 	for _, p := range rows {
+		if f.exitsOnly && p.forbids != nil {
+			continue
+		}
 		if p.direction != "" && f.name == "script failing" && f.excused.covers(&p) {
 			apart = append(apart, p)
 		} else {
@@ -147,8 +168,8 @@ func (f *matrixFault) split(rows []protection) [][]protection {
 	return [][]protection{shared, apart}
 }
 
-// onPaper has a node paper trade on the simulated exchange's market data.
-func (w *world) onPaper(c *node.Config) {
+// paperTrade has a node paper trade on the simulated exchange's market data.
+func (w *world) paperTrade(c *node.Config) {
 	at := okxclient.At("http://127.0.0.1") // others need TLS; the simulated network ignores the host
 	c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "paper-okx", at.RESTURL, at.StreamURL, at.APIURL
 	c.Wallet, c.Slippage = make(map[string]decimal.Decimal), decimal.Zero
@@ -193,6 +214,26 @@ func (c *cell) recordStep(s *replicated.StepChange) {
 			}
 		}
 	}
+}
+
+// recordFutures passes an entry of the journal to the oracle, as one of a long position. Fills that are not the cluster's
+// count only as far as they close its contracts.
+func (c *cell) recordFutures(e sim.JournalEntry) {
+	if c.direction == short {
+		e.Side = e.Side.Opposite()
+	}
+	if e.Event != sim.JournalFill && !isForced(&e) {
+		c.record(e)
+		return
+	}
+	if e.Symbol != c.symbol { // the user's probe
+		c.observe(func() { delete(c.open, e.OrderID) })
+		return
+	}
+	price, own := c.direction.mirror(e.Price.InexactFloat64()), math.Abs(c.run.venue.futures.of(c.symbol).own)
+	c.observe(func() { own -= c.held })
+	e.Event, e.Price, e.Quantity = sim.JournalFill, decimal.RequireFromString(fmt.Sprintf("%.8f", price)), decimal.RequireFromString(fmt.Sprintf("%.3f", math.Abs(own)))
+	c.record(e)
 }
 
 func fillPrice(o *strategy.Order) float64 {

@@ -156,6 +156,9 @@ func (r *matrixRun) openMarket() error {
 			c.observe(func() { c.waitsUntil = cmp.Or(c.waitsUntil, c.now+outcomeWait) })
 		},
 	}
+	if *futures {
+		r.market.journal, r.market.step = func(e sim.JournalEntry) { bySymbol[e.Symbol].recordFutures(e) }, nil
+	}
 	return r.open(rules)
 }
 

@@ -44,7 +44,7 @@ func TestMatrix(t *testing.T) {
 			fmt.Print(r.timeline)
 		}
 		if failed := r.failure(); failed != "" {
-			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -okx=%t -perpetuals=%t -fault '%s', and -row NAME for one cell\n", failed, *okx, *perpetuals, p.faultNames())
+			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -okx=%t -perpetuals=%t -futures=%t -fault '%s', and -row NAME for one cell\n", failed, *okx, *perpetuals, *futures, p.faultNames())
 			t.Fail()
 		}
 	}
@@ -58,8 +58,8 @@ func matrixPlans() (plans []matrixPlan) {
 	}
 	groups := make([][]protection, 1)
 	all, columns := protections, matrixFaults
-	if *perpetuals {
-		all, columns = perpetualRows(), paperFaults()
+	if *perpetuals = *perpetuals || *futures; *perpetuals {
+		all, columns = perpetualRows(), perpetualFaults()
 	}
 	for _, p := range all {
 		switch last := &groups[len(groups)-1]; {

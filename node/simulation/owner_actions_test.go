@@ -34,7 +34,7 @@ func ofKinds(kinds ...strategyKind) func(*history, *ownStrategy) bool {
 
 func actionKinds() []actionKind {
 	anyone := func(*history, *ownStrategy) bool { return true }
-	spot := func(h *history, _ *ownStrategy) bool { return !h.perpetuals }
+	withAccount := func(h *history, _ *ownStrategy) bool { return !h.perpetuals || *futures }
 	withFaults := func(h *history, _ *ownStrategy) bool { return h.faults }
 	withScript := func(_ *history, s *ownStrategy) bool { return s.hasScript() }
 	settings := []string{"PATCH /symbols/{symbol}", "POST /symbols/start", "PATCH /baskets/{name}", "POST /baskets/{name}/start", "POST /strategies"}
@@ -55,10 +55,10 @@ func actionKinds() []actionKind {
 		{weight: 14, fits: ofKinds(portfolio), draw: drawSignal, routes: []string{"POST /baskets/{name}/signals", "POST /baskets/{name}/secret"}},
 		{weight: 2, fits: anyone, draw: drawHalt, routes: []string{"POST /halt", "POST /halt/unclaimed"}},
 		{weight: 4, fits: anyone, draw: drawLimits, routes: []string{"PUT /limits"}},
-		{weight: 2, fits: spot, draw: drawAtExchange, routes: []string{"POST /positions/close"}},
+		{weight: 2, fits: withAccount, draw: drawAtExchange, routes: []string{"POST /positions/close"}},
 		{weight: 2, fits: anyone, draw: drawUnrelated, routes: append(symbols, "DELETE /strategies/{name}", "POST /allow-real-money", "POST /cluster/assign")},
 		{weight: 4, fits: func(h *history, _ *ownStrategy) bool { return h.bnb }, draw: drawFeeCoins, routes: []string{"POST /reconcile", "POST /positions/close"}},
-		{weight: 1, fits: spot, draw: drawRestore, routes: []string{"POST /halt", "POST /orders", "POST /positions/adopt", "POST /positions/release"}},
+		{weight: 1, fits: withAccount, draw: drawRestore, routes: []string{"POST /halt", "POST /orders", "POST /positions/adopt", "POST /positions/release"}},
 		{weight: 6, fits: anyone, draw: drawMove, market: true},
 		{weight: 5, fits: usesCandles, draw: drawCandle, market: true},
 		{weight: 1, fits: anyone, draw: drawRestart},
@@ -496,19 +496,32 @@ func (r *ownerRun) setLimits(limits map[string]float64) {
 
 func drawAtExchange(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	then := pick(d, "do nothing else", "sell everything there", "sell everything there and release the positions")
+	if *futures && d.oneIn(2) {
+		quantity := pick(d, 1.0, -1, 200, -200)
+		return fmt.Sprintf("trade %v in %v at the exchange", quantity, s.symbols[:1]), func(r *ownerRun) {
+			r.judge.share(r.judge.markets[s.symbols[0]])
+			r.tradeByHand(r.symbols[s.symbols[0]], quantity)
+		}
+	}
 	sells := strings.HasPrefix(then, "sell")
 	return fmt.Sprintf("cancel all orders in %v at the exchange, and %s", s.symbols[:1], then), func(r *ownerRun) {
 		m, engine, open := r.judge.markets[s.symbols[0]], r.venue.engine, r.positionsOf(r.judge.booksOf(s)[0])
 		symbol := m.name
 		_, _ = engine.CancelAll(sim.CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol}}) // there may be none
 		quantity := engine.Free(account, ownerCoins[s.symbols[0]]).RoundFloor(3)
-		if !sells || quantity.InexactFloat64() < 1 {
+		if *futures {
+			quantity = engine.Position(account, symbol).Size
+		}
+		if !sells || quantity.Abs().InexactFloat64() < 1 {
 			return
 		}
 		r.changeVenue(func(v *venue) { v.shortOf[symbol] = true })
 		r.judge.sellOutside(m)
-		_, err := engine.Place(sim.PlaceRequest{Account: account,
-			Order: exchange.OrderRequest{Symbol: symbol, ClientID: r.requestID(), Side: exchange.Sell, Type: exchange.Market, Quantity: quantity}})
+		order := exchange.OrderRequest{Symbol: symbol, ClientID: r.requestID(), Side: exchange.Sell, Type: exchange.Market, Quantity: quantity.Abs(), ReduceOnly: *futures}
+		if quantity.IsNegative() {
+			order.Side = exchange.Buy
+		}
+		_, err := engine.Place(sim.PlaceRequest{Account: account, Order: order})
 		r.must(err)
 		for _, p := range open {
 			if strings.Contains(then, "release") && p.Held.IsPositive() {

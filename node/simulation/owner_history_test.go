@@ -92,9 +92,9 @@ func (d *dice) oneIn(n int) bool         { return d.IntN(n) == 0 }
 func drawHistory(seed uint64) history {
 	h := history{faults: seed%5 == 0}
 	d := &dice{Rand: rand.New(rand.NewPCG(seed, 64)), history: &h, money: rand.New(rand.NewPCG(seed, 68))}
-	h.perpetuals = d.oneIn(6)
-	h.okx = h.perpetuals || d.oneIn(2)
-	h.bnb = !h.okx && d.oneIn(5)
+	h.perpetuals = d.oneIn(6) || *futures
+	h.okx = !*futures && (h.perpetuals || d.oneIn(2))
+	h.bnb = !h.okx && !*futures && d.oneIn(5)
 	kinds, add := actionKinds(), func(k *actionKind, s *ownStrategy) {
 		a := action{number: len(h.actions), routes: k.routes, wait: pick[time.Duration](d, 0, 1, 1, 4, 4, 4, 8, 20) * time.Second}
 		a.meaning, a.do = k.draw(d, s)

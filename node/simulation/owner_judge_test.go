@@ -240,6 +240,9 @@ func (j *judge) blind(d time.Duration) {
 
 // disturb notes that orders may fail for a time, and during the pause that follows failures. Earlier meanings can outlast that.
 func (j *judge) disturb(d time.Duration) {
+	if *futures {
+		j.w.venue.futures.blind(d + failoverBound)
+	}
 	j.observe(func() {
 		j.disturbedUntil, j.calmUntil = max(j.disturbedUntil, j.now+d+failoverBound), 0
 		for _, b := range j.books {
@@ -262,8 +265,19 @@ func (j *judge) record(e sim.JournalEntry) {
 		}
 		j.active = j.now
 		m := j.marketOf(e.Symbol)
-		quantity, cash := j.book(m, &e)
 		id, err := trader.ParseOrderID(e.ClientOrderID)
+		if *futures {
+			e.Leverage = ownerLeverage // as on paper, where exits have it too
+		}
+		if books := j.booksIn(m); isForced(&e) { // as on paper, where it is an order of the position
+			j.unansweredUntil = max(j.unansweredUntil, j.now+actBound) // the time that nodes have to book it
+			m.cash -= e.Commission.InexactFloat64()
+			if e.Event = sim.JournalFill; len(books) > 0 {
+				books[0].cash -= e.Commission.InexactFloat64()
+				id, err = trader.OrderID{Prefix: books[0].tag, Side: exchange.Sell, Leg: strategy.ForcedLeg}, nil
+			}
+		}
+		quantity, cash := j.book(m, &e)
 		at := slices.IndexFunc(j.books, func(b *ownBook) bool { return err == nil && b.tag == orderTag(id.Prefix) })
 		if at < 0 {
 			return

@@ -96,7 +96,7 @@ func (j *judge) resume() {
 func (j *judge) sellOutside(m *ownMarket) {
 	j.observe(func() {
 		for _, b := range j.booksIn(m) {
-			if len(b.lots) > 0 && !m.untracked {
+			if len(b.lots) > 0 && !m.untracked && !*futures { // a perpetual's strategy goes on, as after any forced fill
 				b.abandonedFrom, b.abandoned = max(j.now, m.unwatchedUntil)+actBound, slices.Collect(maps.Keys(b.lots))
 				selling := slices.ContainsFunc(slices.Collect(maps.Values(b.lots)), func(l *lot) bool { return l.mayExit || l.mayPlan || l.broken != 0 })
 				if !selling && everyIntent(b.settled, func(i *intent) bool { return i.status == running }) && !j.stands(0, m.name, "outside of Hedgehog") {
@@ -104,7 +104,7 @@ func (j *judge) sellOutside(m *ownMarket) {
 				}
 			}
 			for _, l := range b.lots { // the proceeds belong to the book
-				b.cash += l.held * m.price
+				b.cash += l.sign * l.held * m.price
 			}
 			clear(b.lots)
 			j.realize(b.strategy)
@@ -123,6 +123,18 @@ func (j *judge) untrack(m *ownMarket) {
 				b.change(func(i *intent) { i.status = running }, false, 0)
 				b.abandonedFrom = 0
 			}
+		}
+	})
+}
+
+// share ends the rules about a perpetual's single positions, before the owner trades it at the exchange. Those of
+// futuresAccount go on.
+func (j *judge) share(m *ownMarket) {
+	j.untrack(m)
+	j.observe(func() {
+		j.transfers, j.limits.unobservable, j.calmUntil = true, true, 0
+		for _, b := range j.booksIn(m) {
+			clear(b.lots)
 		}
 	})
 }

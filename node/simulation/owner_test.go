@@ -44,7 +44,7 @@ func runOwner(t *testing.T, seed uint64, verbose io.Writer) result {
 	for _, a := range h.actions {
 		numbers = append(numbers, fmt.Sprint(a.number))
 	}
-	if r.replay = fmt.Sprintf("-owner -seed %d -keep %s", seed, strings.Join(numbers, ",")); len(r.violations) > 0 {
+	if r.replay = fmt.Sprintf("-owner -futures=%t -seed %d -keep %s", *futures, seed, strings.Join(numbers, ",")); len(r.violations) > 0 {
 		r.violations = append(r.violations[:1], h.describe()...)
 	}
 	return r

@@ -51,7 +51,7 @@ const (
 // reversingScript holds a position in the direction of the last candle.
 const reversingScript = "entry, exit = close >= open, close < open\nsell_short(entry = exit, exit = entry)\n"
 
-// perpetualRun is a run in which three nodes paper trade perpetuals, while their owners keep failing.
+// perpetualRun is a run in which three nodes trade perpetuals, while their owners keep failing.
 type perpetualRun struct {
 	*matrixRun
 	injector *faultInjector
@@ -78,6 +78,9 @@ func runPerpetuals(w *world) error {
 	}
 	r.configure = func(c *node.Config) { c.Profile = "lan" }
 	return r.play(func() {
+		if *futures {
+			defer r.prepareFutures()()
+		}
 		for _, symbol := range r.symbols {
 			defer background(func(ctx context.Context) { r.makeTrades(ctx, symbol) })()
 		}
@@ -93,7 +96,13 @@ func runPerpetuals(w *world) error {
 		}
 		r.injector.heal()
 		r.insist(http.MethodPost, "/halt", fields{"level": "sell"}, nil)
-		r.judge(r.awaitBills())
+		if !*futures {
+			r.judge(r.awaitBills())
+			return
+		}
+		r.awaitLateOrders()
+		r.checkAdoption(r.awaitBills())
+		r.judgeFutures()
 	})
 }
 
@@ -104,6 +113,11 @@ func (r *perpetualRun) sincePhase() time.Duration {
 
 func (r *perpetualRun) tradeWithFaults() {
 	defer background(r.sendSignals)()
+	if *futures {
+		f := &faultInjector{w: r.world, random: rand.New(rand.NewPCG(r.seed, uint64(r.now()/time.Hour)))}
+		r.venue.futures.blind(tradingTime + restartBound + maxHidden)
+		defer background(func(ctx context.Context) { r.disturbExchange(ctx, f) })()
+	}
 	for r.sincePhase() < tradingTime {
 		r.failOwner()
 	}
@@ -287,7 +301,11 @@ func (r *perpetualRun) noteTakeover(s *replicated.StepChange) {
 // awaitBills waits until all positions have ended and expect no more bills, and returns them. Meanwhile the symbols move
 // once more, so that a new owner restores ended positions.
 func (r *perpetualRun) awaitBills() []*api.Position {
-	r.awaitPositions("open", actBound, func(p *api.Position) bool { return p.End == 0 })
+	bound := actBound
+	if *futures { // an order without an answer holds back the next one
+		bound += outcomeBound
+	}
+	r.awaitPositions("open", bound, func(p *api.Position) bool { return p.End == 0 })
 	time.Sleep(billsWait)
 	r.owner = r.injector.other(r.recorder.ownerOf(r.symbols[0]))
 	r.pin()

@@ -81,6 +81,8 @@ func expectedRules() []checkertest.Rule {
 	switch {
 	case *owner:
 		return ownerRules
+	case *futures:
+		return futuresRules
 	case *perpetuals:
 		return perpetualRules()
 	case *pairs, *aimed: // a cell fails by itself unless it is triggered, and aimed faults have their mutants

@@ -100,7 +100,9 @@ func (f *faultInjector) acceptLateFor(d time.Duration, percent int, most time.Du
 				}
 				lateness := w.randomDuration("how late "+clientID, 500*time.Millisecond, most)
 				w.logf("exchange: accepts %s in %v", clientID, lateness)
-				w.recorder.checker.ExpectLate(clientID)
+				if w.recorder.checker.ExpectLate(clientID); *futures {
+					w.venue.futures.acceptsLate(clientID)
+				}
 				w.recorder.disturbUntil("", w.now()+lateness)
 				w.mu.Lock()
 				defer w.mu.Unlock()

@@ -1,0 +1,165 @@
+package simulation_test
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/node/checkertest"
+	"hedgehog/strategy/trader"
+)
+
+// The rules of every run with -futures. They need only the exchange's journal.
+const (
+	// exitReduces: every exit is reduce-only, and its fills bring the account's position closer to 0.
+	exitReduces checkertest.Rule = "exit-reduces"
+	// entersFlat: an entry finds neither a position nor an open order in its symbol.
+	entersFlat checkertest.Rule = "enters-flat"
+	// ownContracts: exits close only what the cluster has opened, and nobody else has closed.
+	ownContracts checkertest.Rule = "own-contracts"
+)
+
+// orderRules are the checker's rules that do not assume a spot market.
+var orderRules = []checkertest.Rule{checkertest.OneTrader, checkertest.Epochs, checkertest.OwnOrders, checkertest.SentOnce, checkertest.InTime}
+
+// contracts is a perpetual according to the journal.
+type contracts struct {
+	size, own float64 // signed; own is the cluster's part of the size
+	cash      float64 // sales minus purchases and fees, plus funding
+	funding   float64
+	open      map[string]bool // orders by client id
+	changed   time.Duration   // when somebody else has last traded
+	shared    bool            // the user has traded
+}
+
+// futuresAccount follows the account in the journal, and applies the rules.
+type futuresAccount struct {
+	w *world
+
+	mu      sync.Mutex // guards the following fields
+	symbols map[string]*contracts
+	late    map[string]bool // client ids of orders that the exchange accepts late
+	// blindUntil is the time before which nodes may be unable to read the account or to cancel a stop.
+	blindUntil time.Duration
+}
+
+func newFuturesAccount(w *world) *futuresAccount {
+	a := &futuresAccount{w: w, symbols: make(map[string]*contracts), late: make(map[string]bool)}
+	for _, symbol := range w.symbols {
+		a.symbols[symbol] = &contracts{open: make(map[string]bool)}
+	}
+	return a
+}
+
+func isForced(e *sim.JournalEntry) bool {
+	return e.Event == sim.JournalLiquidation || e.Event == sim.JournalADL || e.Event == sim.JournalSettlement
+}
+
+// signedQuantity returns the change in size that a fill causes.
+func signedQuantity(e *sim.JournalEntry) float64 {
+	if e.Side == exchange.Sell {
+		return -e.Quantity.InexactFloat64()
+	}
+	return e.Quantity.InexactFloat64()
+}
+
+// reduced returns a size after a fill that can only close it.
+func reduced(size, by float64) float64 {
+	if size*by >= 0 {
+		return size
+	}
+	return math.Copysign(max(0, math.Abs(size)-math.Abs(by)), size)
+}
+
+func (a *futuresAccount) expect(rule checkertest.Rule, exempt, holds bool, e *sim.JournalEntry) {
+	if c := a.symbols[e.Symbol]; a.w.applies(rule, exempt) && !holds {
+		a.w.recorder.addViolation(string(rule), "at %.3f: %s %s %s %s, reduce-only %t; the account had %.3f, the cluster %.3f, and the open orders %v",
+			a.w.now().Seconds(), e.Event, e.ClientOrderID, e.Side, e.Quantity, e.ReduceOnly, c.size, c.own, slices.Sorted(maps.Keys(c.open)))
+	}
+}
+
+func (a *futuresAccount) record(e sim.JournalEntry) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	c, now := a.symbols[e.Symbol], a.w.now()
+	if c == nil || e.Event == sim.JournalReject {
+		return
+	}
+	id, err := trader.ParseOrderID(e.ClientOrderID)
+	ours, entry, by := err == nil, err == nil && id.Side == exchange.Buy, signedQuantity(&e)
+	switch {
+	case e.Event == sim.JournalFunding:
+		c.cash, c.funding = c.cash+e.Funding.InexactFloat64(), c.funding+e.Funding.InexactFloat64()
+	case e.Event == sim.JournalOrder && entry:
+		// The exchange has no way to make an entry depend on the position, so the user can be faster.
+		raced := c.changed != 0 && now < c.changed+raceBound || a.late[e.ClientOrderID]
+		a.expect(entersFlat, raced, same(c.size, 0) && len(c.open) == 0, &e)
+	case e.Event == sim.JournalOrder && ours:
+		a.expect(exitReduces, false, e.ReduceOnly, &e)
+	case e.Event == sim.JournalFill && entry:
+		c.own += by
+	case e.Event == sim.JournalFill && ours:
+		a.expect(exitReduces, false, c.size*by < 0 && math.Abs(by) <= math.Abs(c.size)+tolerance, &e)
+		// A stop that rests, or an order on its way, cannot know that somebody has just replaced the cluster's contracts.
+		unaware := c.changed != 0 && now < max(c.changed, a.blindUntil)+actBound || a.late[e.ClientOrderID]
+		a.expect(ownContracts, unaware, c.own*by < 0 && math.Abs(by) <= math.Abs(c.own)+tolerance, &e)
+		c.own = reduced(c.own, by)
+	case e.Event == sim.JournalFill, isForced(&e):
+		if c.own*by < 0 || c.changed == 0 || same(c.own, 0) {
+			c.changed = now
+		}
+		c.own, c.shared = reduced(c.own, by), c.shared || !isForced(&e)
+	}
+	if e.Event == sim.JournalFill || isForced(&e) {
+		c.size, c.cash = c.size+by, c.cash-by*e.Price.InexactFloat64()
+		if strings.HasSuffix(e.Symbol, e.CommissionAsset+exchange.PerpetualSuffix) {
+			c.cash -= e.Commission.InexactFloat64()
+		}
+		a.expect("exchange", false, same(c.size, e.Position.InexactFloat64()), &e)
+	}
+	if e.Event == sim.JournalOrder {
+		c.open[e.ClientOrderID] = true
+	} else if e.Status.Done() {
+		delete(c.open, e.ClientOrderID)
+	}
+}
+
+// raceBound is the longest time between a node's look at a position and the arrival of its entry.
+const raceBound = 5 * time.Second
+
+// of returns a copy of a symbol's state.
+func (a *futuresAccount) of(symbol string) contracts {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	c := *a.symbols[symbol]
+	c.open = maps.Clone(c.open)
+	return c
+}
+
+func (a *futuresAccount) acceptsLate(clientID string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.late[clientID] = true
+}
+
+// blind notes that nodes may be unable to act on the account for a time.
+func (a *futuresAccount) blind(d time.Duration) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.blindUntil = max(a.blindUntil, a.w.now()+d)
+}
+
+// checkedEntry returns a journal entry for the checker, and whether that understands it.
+func checkedEntry(e sim.JournalEntry) (sim.JournalEntry, bool) {
+	id, err := trader.ParseOrderID(e.ClientOrderID)
+	_, sentByNode := checkertest.ParseUserAgent(e.UserAgent)
+	if err == nil {
+		e.Side = id.Side
+	}
+	return e, sentByNode && (e.Event == sim.JournalOrder || e.Event == sim.JournalCancel || e.Event == sim.JournalReject)
+}

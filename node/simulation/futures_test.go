@@ -1,0 +1,156 @@
+package simulation_test
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"net/http"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/binanceserver"
+	"hedgehog/node/api"
+	"hedgehog/node/checkertest"
+)
+
+// This file has what a perpetualRun does differently with -futures.
+
+// futuresRules are the rules and the cases that many seeds must reach.
+var futuresRules = append([]checkertest.Rule{
+	exitReduces, entersFlat, ownContracts, "never-adopts", "closed", "profit", "wallet", "funding", "liquidation", "adl", "late order", "trade by hand",
+}, orderRules...)
+
+// onPaper reports whether the nodes paper trade, so that the exchange's journal stays empty.
+func onPaper() bool { return *perpetuals && !*futures }
+
+// prepareFutures draws the exchange's habits, and starts its funding. The returned function ends that.
+func (r *perpetualRun) prepareFutures() (stop func()) {
+	r.market.journal, r.market.step = func(e sim.JournalEntry) {
+		if isForced(&e) || e.Event == sim.JournalFunding {
+			r.checks(checkertest.Rule(e.Event))
+		}
+	}, nil
+	habits := binanceserver.Faults{
+		FundingInterval: time.Hour, FundingDelay: r.randomDuration("funding delay", 0, 5*time.Second),
+		FundingRate: decimal.New(int64(2*r.randomInt("rate", 300)-299), -5),
+		FillFirst:   r.choose("fill first", 2) == 0, RenameTriggered: r.choose("renamed", 2) == 0, ExitsBlocked: r.choose("blocked", 4) == 0,
+	}
+	r.venue.changeFaults(func(f *binanceserver.Faults) { *f = habits })
+	return background(r.venue.front.RunFunding)
+}
+
+// disturbExchange causes faults of the exchange until ctx is canceled. In every third seed, the user trades the last symbol too.
+func (r *perpetualRun) disturbExchange(ctx context.Context, f *faultInjector) {
+	faults := []func(){
+		f.acceptLate, f.acceptLate, f.acceptLate, f.hideOrders, f.lagQueries, f.slowExchange, f.failingExchange, f.dropStreams, f.reorderUpdates,
+		f.refuseOrders, f.expireOrders, f.refuseStops, f.lagPositions, f.shiftMark, f.deleverage, r.venue.front.ExpireListenKeys,
+	}
+	if r.seed%3 == 0 {
+		byHand := func() { r.tradeByHand(r.symbols[len(r.symbols)-1], float64(f.random.IntN(7))-3.5) }
+		faults = append(faults, byHand, byHand, byHand)
+	}
+	for exchange.Sleep(ctx, f.randomDuration(200*time.Millisecond, 5*time.Second)) == nil {
+		faults[f.random.IntN(len(faults))]()
+	}
+}
+
+func (f *faultInjector) refuseStops() {
+	f.serverFault(f.randomDuration(time.Second, 6*time.Second), "refuses stops",
+		func(v *binanceserver.Faults) { v.StopsRefused = true }, func(v *binanceserver.Faults) { v.StopsRefused = false })
+}
+
+func (f *faultInjector) lagPositions() {
+	lag := f.randomDuration(10*time.Millisecond, time.Second)
+	f.serverFault(f.randomDuration(time.Second, 6*time.Second), "shows positions "+lag.String()+" late",
+		func(v *binanceserver.Faults) { v.PositionLag = lag }, func(v *binanceserver.Faults) { v.PositionLag = 0 })
+}
+
+// shiftMark liquidates a symbol's position of one direction, although no trade reaches its stop.
+func (f *faultInjector) shiftMark() {
+	symbol, shift := f.randomSymbol(), decimal.New(int64(6*f.random.IntN(2)-3), -1)
+	f.w.logf("the mark price of %s jumps by %s", symbol, shift)
+	for _, shift := range []decimal.Decimal{shift, decimal.Zero} {
+		if err := f.w.venue.engine.ShiftMark(symbol, shift); err != nil {
+			f.w.recorder.addViolation("exchange", "%v", err)
+		}
+	}
+}
+
+func (f *faultInjector) deleverage() {
+	if err := f.w.venue.engine.Deleverage(account, f.randomSymbol(), decimal.New(1+f.random.Int64N(6000), -3)); err != nil {
+		f.w.recorder.addViolation("exchange", "%v", err)
+	}
+}
+
+// tradeByHand has the user buy a quantity at the exchange, or sell a negative one.
+func (w *world) tradeByHand(symbol string, quantity float64) {
+	w.logf("the user trades %v of %s at the exchange", quantity, symbol)
+	if w.checks("trade by hand"); w.venue.front.TradeByHand(account, symbol, decimal.RequireFromString(fmt.Sprintf("%.3f", quantity))) != nil {
+		w.recorder.addViolation("exchange", "the user's order is refused")
+	}
+}
+
+// awaitLateOrders waits until the exchange has accepted all orders that it will, and the nodes have had time to react.
+func (r *perpetualRun) awaitLateOrders() {
+	r.world.mu.Lock()
+	until := r.venue.lateUntil
+	r.world.mu.Unlock()
+	if until > 0 {
+		r.checks("late order")
+	}
+	time.Sleep(until + actBound - r.now())
+}
+
+// judgeFutures compares each node's books and wallet with the journal, after all positions have ended.
+func (r *perpetualRun) judgeFutures() {
+	time.Sleep(settleTime)
+	wallet, flat := float64(initialBalance), true
+	for _, symbol := range r.symbols {
+		c := r.venue.futures.of(symbol)
+		wallet, flat = wallet+c.cash, flat && same(c.size, 0)
+		r.expect("closed", math.Abs(c.own) < tolerance && len(c.open) == 0, "the cluster has left %.3f of %s, and the orders %v", c.own, symbol, c.open)
+	}
+	r.expect("traded", wallet != initialBalance, "no position was opened")
+	for _, name := range r.names {
+		var profits []api.Profit
+		var balances []api.Balance
+		r.must(r.callAPI(r.tb.Context(), r.machines[name], http.MethodGet, "/profit", nil, &profits))
+		r.must(r.callAPI(r.tb.Context(), r.machines[name], http.MethodGet, "/balances", nil, &balances))
+		shown := make(map[string]earnings)
+		for _, p := range profits {
+			shown[p.Symbol] = earnings{p.Realized.InexactFloat64(), p.Funding.InexactFloat64()}
+		}
+		for _, symbol := range r.symbols {
+			if c, got := r.venue.futures.of(symbol), shown[symbol]; r.applies("profit", c.shared) {
+				r.expect("profit", same(got.profit, c.cash) && same(got.funding, c.funding), "%s shows %+v for %s, want %v with %v of funding", name, got, symbol, c.cash, c.funding)
+			}
+		}
+		for _, b := range balances {
+			if b.Asset == "USDT" && flat {
+				r.expect("wallet", same(b.Free.InexactFloat64(), wallet) && b.Locked.IsZero() && b.Margin.IsZero(), "%s shows %+v, want %v, all free", name, b, wallet)
+			}
+		}
+	}
+}
+
+// checkAdoption checks that no position has bought more than its own entries have.
+func (r *perpetualRun) checkAdoption(positions []*api.Position) {
+	filled := make(map[string]float64)
+	r.recorder.mu.Lock()
+	for _, e := range r.recorder.journal {
+		if e.Event == sim.JournalFill {
+			filled[e.ClientOrderID] += e.Quantity.InexactFloat64()
+		}
+	}
+	r.recorder.mu.Unlock()
+	for _, p := range positions {
+		for _, o := range p.Orders {
+			if o.Intent() == exchange.Buy {
+				r.expect("never-adopts", same(o.ExecutedQuantity.InexactFloat64(), filled[o.ClientID]),
+					"%s has opened %s of %s, and the journal has %v", o.ClientID, o.ExecutedQuantity, p.Symbol, filled[o.ClientID])
+			}
+		}
+	}
+}
