@@ -254,6 +254,10 @@ func (x *executor) queryFailed(p *position, o *strategy.Order, c *call, err erro
 		x.void(p, o)
 		return true
 	case o.State == strategy.Missing && notFound && !delisted:
+		if p.absent == nil {
+			p.absent = make(map[string]exchange.Micros)
+		}
+		p.absent[o.ClientID] = c.asked
 		x.calls.end(o.ClientID) // until Reconcile asks again
 	case delisted || c.queryFailed(x.now, o, notFound):
 		x.end(p, o, strategy.Missing)

@@ -78,15 +78,14 @@ func (s *positionSet) find(clientID string) (*position, *strategy.Order) {
 
 // billed returns the last position that opened before a bill, or nil. It compares only the exchange's own times.
 func (s *positionSet) billed(bill *exchange.Bill, now exchange.Micros) (found *position, known bool) {
-	mayAppear := func(o *strategy.Order) bool {
-		return o.Opens() && canAppear(o, now) && o.SendBy < bill.Time+billDelay
-	}
 	known = true
 	for p := range s.all {
 		if p.buying() {
 			return nil, false
 		}
-		known = known && !p.has(mayAppear)
+		known = known && !p.has(func(o *strategy.Order) bool { // a missing entry may have filled before the bill
+			return o.Opens() && canAppear(o, now) && max(o.SendBy, p.absent[o.ClientID]) < bill.Time+billDelay
+		})
 		fits := p.Since != 0 && p.Since < bill.Time
 		if bill.Fill != nil {
 			fits = p.Held.Sign() > 0 && p.Since <= bill.Time && p.Mirror(bill.Fill.Side) == exchange.Sell

@@ -260,6 +260,31 @@ func TestForcedFillIsBookedOnlyUpToThePosition(t *testing.T) {
 	}
 }
 
+// All later bills wait with it, and so would a liquidation of the next position.
+func TestBillWaitsForAMissingEntryOnlyUntilALaterQuery(t *testing.T) {
+	d := drivePerpetual(t, new(strategy.TargetOrder), strategy.Exits{})
+	d.trade(1, "1")
+	d.want("commit", "send "+entryID)
+	d.loses(entryID)
+	d.want("commit", "send 1-0-b0-1")
+	d.executes("1-0-b0-1", "1")
+	bill := &exchange.Bill{ID: 1, Time: d.now - second, Funding: amount("-1")} // the user's, unless the entry has filled
+	for _, wait := range []exchange.Micros{second, 2 * exchange.Minute} {
+		if d.Bill(d.now, bill) {
+			t.Fatal("the bill has not waited for the entry")
+		}
+		d.now += wait
+		if err := d.Reconcile(d.now, d.now, nil); err != nil {
+			t.Fatal(err)
+		}
+		d.take()
+		d.QueryFailed(d.now, d.id(entryID), exchange.ErrUnknownOrder)
+	}
+	if !d.Bill(d.now, bill) {
+		t.Error("the bill still waits")
+	}
+}
+
 func TestFeesInOtherAssetsAreNotPaidFromTheMargin(t *testing.T) {
 	for _, asset := range []string{"BNB", "XRP"} {
 		d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
