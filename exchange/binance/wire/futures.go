@@ -28,6 +28,7 @@ var futuresFilters = map[Code]string{-4005: "MARKET_LOT_SIZE", -4131: "PERCENT_P
 
 // isForFutures is Is for the codes that only the futures API has.
 func (e *Error) isForFutures(target error) bool {
+	//lint:ignore errorlint as in Is, target is a sentinel
 	switch target {
 	case exchange.ErrDuplicateOrder:
 		return e.Code == CodeDuplicateClientID
