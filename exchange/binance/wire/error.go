@@ -121,7 +121,7 @@ func (e *Error) As(target any) bool {
 
 // Is reports whether e corresponds to target, a sentinel of package exchange.
 func (e *Error) Is(target error) bool {
-	if e.Futures && e.isForFutures(target) {
+	if e.Futures && (futuresError{e.Code}).Is(target) {
 		return true
 	}
 	switch target {

@@ -26,9 +26,11 @@ const (
 // futuresFilters are the filters that reject an order for its size, by their error codes.
 var futuresFilters = map[Code]string{-4005: "MARKET_LOT_SIZE", -4131: "PERCENT_PRICE"}
 
-// isForFutures is Is for the codes that only the futures API has.
-func (e *Error) isForFutures(target error) bool {
-	//lint:ignore errorlint as in Is, target is a sentinel
+// futuresError is an Error of the futures API.
+type futuresError struct{ Code Code }
+
+// Is is Error.Is for the codes that only the futures API has.
+func (e futuresError) Is(target error) bool {
 	switch target {
 	case exchange.ErrDuplicateOrder:
 		return e.Code == CodeDuplicateClientID
