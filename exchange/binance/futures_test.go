@@ -184,7 +184,7 @@ func TestEntriesLeaveTheLastRequestsToExits(t *testing.T) {
 	withFutures(t, func(f *futures) {
 		f.must(f.front.TradeByHand(holder, perpetual, amountOf("2")))
 		time.Sleep(time.Second) // into the minute
-		for range 52 { // 2,080 of 2,400
+		for range 52 {          // 2,080 of 2,400
 			_, err := f.client.OpenStops(f.ctx, "")
 			f.must(err)
 		}
