@@ -16,6 +16,8 @@ const (
 	// commissionEvery is the minimum time between two reads. 60 of them a minute use a fifth of
 	// the exchange's request limit.
 	commissionEvery = time.Second
+	// futuresCommissionPause is added at a futures exchange, whose limit is lower.
+	futuresCommissionPause = 59 * time.Second
 	// commissionPause follows a failed read. The symbol itself has to wait ten times as long, so
 	// that it does not hold up the others.
 	commissionPause = time.Minute
@@ -48,6 +50,9 @@ func (f *Fees) Refresh(ctx context.Context, markets Markets) error {
 		symbol, err := f.outdatedCommission(ctx, markets.Traded(), next)
 		if err == nil && symbol != "" {
 			err = f.refreshCommission(ctx, symbol)
+		}
+		if err == nil && exchange.IsPerpetual(symbol) && !f.node.Paper {
+			err = exchange.Sleep(ctx, futuresCommissionPause)
 		}
 		if err == nil || ctx.Err() != nil {
 			continue
@@ -130,16 +135,17 @@ func (f *Fees) storedFee(ctx context.Context, symbol string, other decimal.Decim
 
 // fee returns the fee with which strategies calculate in a symbol: the highest that a fill can cost. While the symbol's
 // rates are not known, it is that of the account, which lacks special rates and taxes. It does not wait long for the
-// exchange, because positions need a trader.
+// exchange, because positions need a trader. A futures exchange has a lower request limit, so only Refresh asks it.
 func (f *Fees) fee(ctx context.Context, symbol string, account *exchange.Account) decimal.Decimal {
 	ctx, cancel := context.WithTimeout(ctx, marketTimeout)
 	defer cancel()
 	stored, _, err := f.stored.get(ctx, symbol)
 	rates, ok := stored[symbol]
-	if err == nil && !ok { // Refresh stores them when the symbol is traded
+	if err == nil && !ok && !account.Futures { // Refresh stores them when the symbol is traded
 		rates, err = f.readCommission(ctx, symbol)
+		ok = true
 	}
-	if fee := rates.Highest(); err == nil && fee.LessThan(decimal.New(1, 0)) {
+	if fee := rates.Highest(); err == nil && ok && fee.LessThan(decimal.New(1, 0)) {
 		return fee
 	}
 	return decimal.Max(account.MakerCommission, account.TakerCommission)

@@ -14,6 +14,8 @@ const (
 	MaxEvery = exchange.Minute
 	// perOrder lengthens the time for accounts with many orders, whose list has many pages at some exchanges.
 	perOrder = 5 * exchange.Second / 1000
+	// futuresEvery is the time after a reading of all symbols at a futures exchange, whose request limit is lower.
+	futuresEvery = 7 * exchange.Second
 	// LastsFor is how long a finding must be in every reading before it counts: normally three.
 	LastsFor = 9 * exchange.Second
 	// overdueFor is how long a report is evidence after the next one was due. It leaves a second for the error of clocks, so
@@ -53,6 +55,9 @@ func (r *Report) Follow(in *Reading) *Report {
 	next := &Report{Time: in.Time, Next: in.Time + Every, Findings: Check(in), Prices: in.Prices, Unpriced: in.Unpriced, AllRead: r.AllRead}
 	if a := in.Account; a != nil {
 		next.Next = in.Time + min(max(Every, perOrder*exchange.Micros(len(a.Open))), MaxEvery)
+		if a.Futures && a.Symbols == nil {
+			next.Next = max(next.Next, in.Time+futuresEvery)
+		}
 		for i := range a.Open {
 			next.Symbols = append(next.Symbols, a.Open[i].Symbol)
 		}
@@ -83,7 +88,8 @@ func (r *Report) Supersedes(other *Report) bool {
 	if r.Index != other.Index && r.Time < other.Next+behindFor && other.Time < r.Next+behindFor {
 		return r.Index > other.Index
 	}
-	return r.Time > other.Time
+	// Without the names, nodes that have read at the same time would each keep their own report, and go on reading together.
+	return r.Time > other.Time || r.Time == other.Time && r.Node > other.Node
 }
 
 // Lasting returns the findings that count.

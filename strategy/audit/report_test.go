@@ -116,3 +116,10 @@ func TestProtectionNeedsEvidence(t *testing.T) {
 		})
 	}
 }
+
+func TestOneOfTwoSimultaneousReportsSupersedesTheOther(t *testing.T) {
+	a, b := &audit.Report{Node: "n1", Time: 1, Next: 1 + audit.Every}, &audit.Report{Node: "n2", Time: 1, Next: 1 + audit.Every}
+	if a.Supersedes(b) == b.Supersedes(a) || a.Supersedes(a) {
+		t.Error("the nodes would not agree on whose turn it is")
+	}
+}
