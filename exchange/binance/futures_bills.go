@@ -90,7 +90,7 @@ func (c *Futures) forcedFills(ctx context.Context, symbol string, after exchange
 				}
 			}
 			if entered = entered || own && !o.reduces; !own {
-				found = append(found, exchange.Bill{ID: f.TradeID, Time: f.Time, Fill: &f, Liquidation: isLiquidation(o.ClientID)})
+				found = append(found, exchange.Bill{ID: f.TradeID, Time: f.Time, Fill: &f, Liquidation: isLiquidation(o.ClientID), Manual: !byExchange(o.ClientID)})
 			}
 		}
 		if bills = append(found, bills...); entered {

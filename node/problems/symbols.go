@@ -64,8 +64,8 @@ func failureIssues(s *api.SymbolStatus) (issues []api.Issue) {
 		switch {
 		case f.Book == "":
 			add(f.Purpose, api.Notice, f.Text)
-		case f.Purpose == api.OutsideSale, f.Text == strategy.SoldElsewhere:
-			if f.Purpose != api.OutsideSale && s.Held.Sign() > 0 {
+		case f.Purpose == api.OutsideSale, strategy.LeftElsewhere(f.Text):
+			if f.Text == strategy.SoldElsewhere && s.Held.Sign() > 0 {
 				f.Text += ". Positions that are left can still sell: to give one up, use 'hedgehog position release'"
 			}
 			issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueElsewhere, Symbol: s.Symbol, Subject: f.Book + " " + f.Purpose,
