@@ -21,6 +21,7 @@ import (
 // testExchange is a simulated exchange with a server on loopback. Tests make its trades.
 type testExchange struct {
 	engine  *sim.Engine
+	server  *binanceserver.Server
 	url     string
 	journal string
 	stop    func() // stops the server
@@ -51,7 +52,7 @@ func serveExchange(t testing.TB, config sim.Config) *testExchange {
 			t.Errorf("close exchange: %v", err)
 		}
 	})
-	return &testExchange{engine: engine, url: "http://" + listener.Addr().String(), journal: config.Journal, stop: cancel}
+	return &testExchange{engine: engine, server: srv, url: "http://" + listener.Addr().String(), journal: config.Journal, stop: cancel}
 }
 
 func discardLog() *slog.Logger { return slog.New(slog.DiscardHandler) }

@@ -52,15 +52,29 @@ func onPaperOKX(c *node.Config) {
 
 // userOpens opens a position of 1,000 XRP at 0.5 with leverage 5. Its margin is 100 USDT, and its entry fee 0.25.
 func userOpens(short bool, exit string) step {
+	return steps{userStarts(short, exit), func(r *problemRun) { r.awaitPerpetual("be protected", isProtected) }}.run
+}
+
+// perpetual returns the exchange's name of the perpetual.
+func (r *problemRun) perpetual() string {
+	if r.contracts != nil {
+		return future
+	}
+	return perpetual
+}
+
+// userStarts starts the strategy of userOpens, which enters whenever a candle closes at 0.5.
+func userStarts(short bool, exit string) step {
 	source := "timeframe, warmup = '1m', 1\nentry, exit = close == 0.5, False"
 	if short {
 		source = "timeframe, warmup = '1m', 1\nentry, exit = False, False\nsell_short(entry = close == 0.5, exit = False)"
 	}
-	return steps{
-		userSends("POST /strategies", fmt.Sprintf(`{"name":"own","source":%q}`, source)),
-		userSends("POST /symbols/start", `{"symbols":["XRP-USDT.P"],"trading":{"strategy":"own","budget":"100.25","leverage":5,`+exit+`}}`),
-		func(r *problemRun) { r.awaitPerpetual("be protected", isProtected) },
-	}.run
+	return func(r *problemRun) {
+		steps{
+			userSends("POST /strategies", fmt.Sprintf(`{"name":"own","source":%q}`, source)),
+			userSends("POST /symbols/start", `{"symbols":["`+r.perpetual()+`"],"trading":{"strategy":"own","budget":"100.25","leverage":5,`+exit+`}}`),
+		}.run(r)
+	}
 }
 
 func isProtected(p *api.Position) bool {
@@ -73,7 +87,7 @@ func isBilled(p *api.Position) bool { return p.End != 0 && !p.Unbilled }
 func (r *problemRun) awaitPerpetual(goal string, reached func(*api.Position) bool) *api.Position {
 	r.t.Helper()
 	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(2 * time.Second) {
-		all, err := r.nodes["n1"].Positions(r.t.Context(), perpetual, true)
+		all, err := r.nodes["n1"].Positions(r.t.Context(), r.perpetual(), true)
 		if len(all) == 1 && reached(all[0]) {
 			return all[0]
 		}

@@ -24,20 +24,28 @@ import (
 // problemRun is a cluster that streams XRPUSDT, and a user who reads its alerts in Telegram.
 type problemRun struct {
 	*faultyCluster
-	backups  string       // the directory
-	price    atomic.Value // of the trades, as a string
-	telegram *telegramtest.Server
-	inbox    []string // the lines of all messages
+	backups   string       // the directory
+	price     atomic.Value // of the trades, as a string
+	telegram  *telegramtest.Server
+	inbox     []string   // the lines of all messages
+	contracts *contracts // only with futures
 }
 
 func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	const token = "1:token"
 	r := &problemRun{backups: filepath.Join(t.TempDir(), "backups"), telegram: telegramtest.New(token)}
 	symbols := append([]string{"XRPUSDT"}, p.others...)
-	if p.perpetuals {
+	if p.perpetuals || p.futures {
 		symbols = append(symbols, "XRPUSDT.P")
 	}
-	market := serveExchange(t, sim.DefaultConfig(simulatedInfo(t, symbols...)))
+	config := sim.DefaultConfig(simulatedInfo(t, symbols...))
+	if p.futures {
+		r.contracts = followContracts(t, &config)
+	}
+	market := serveExchange(t, config)
+	if p.futures {
+		market.url = "binance-futures+" + market.url
+	}
 	if p.perpetuals {
 		market.url = servePerpetuals(t, market.engine)
 	}
@@ -82,7 +90,7 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	if p.nodes == 3 {
 		r.waitForVoters("n1", "n2", "n3")
 	}
-	if p.perpetuals {
+	if p.perpetuals || p.futures {
 		return r
 	}
 	userSends("PATCH /symbols/XRPUSDT", `{"streaming":true}`)(r)

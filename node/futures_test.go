@@ -1,0 +1,271 @@
+package node_test
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/binanceserver"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+)
+
+const differs = "CRITICAL: position differs XRPUSDT.P"
+
+// futuresScenario is something that the exchange or the user does to an account at a futures exchange.
+type futuresScenario struct {
+	steps    steps
+	others   []string // see problemCase
+	critical []string // the beginnings of the critical alerts that may arrive
+}
+
+var futuresScenarios = map[string]futuresScenario{
+	"liquidation by the mark price": {critical: []string{"CRITICAL: liquidation"}, steps: steps{
+		strategyGoesLong, // the loss is 93.40, the entry fee 0.25, and the liquidation fee 1.25 % of 406.60
+		func(r *problemRun) {
+			r.must(r.exchange.engine.ShiftMark(future, decimal.New(-185, -3)))
+			r.price.Store("0.499")
+		},
+		exchangeHas("0", 0), positionEnds("liquidation -98.7325"), profitIsTheWallets, alertArrives("CRITICAL: liquidation XRPUSDT.P"),
+	}},
+	"deleveraging of a part": {steps: steps{
+		strategyGoesLong, func(r *problemRun) { r.must(r.exchange.engine.Deleverage("hedgehog", future, decimal.New(400, 0))) },
+		exchangeHas("0", 0), positionEnds("exchange 0.5997"), nodeStops("n1"), nodeStarts("n1"), timePasses(5 * time.Second), profitIsTheWallets,
+		priceMoves("0.5"), timePasses(40 * time.Second), exchangeHas("1000", 1),
+	}},
+	"settlement of a delisted symbol": {steps: steps{
+		strategyGoesLong, func(r *problemRun) { r.must(r.exchange.engine.Settle(future)) },
+		positionEnds("exchange 0.4995"), timePasses(time.Minute), profitIsTheWallets,
+	}},
+	"user closes": {steps: steps{
+		strategyGoesLong, userTrades("-1000"), exchangeHas("0", 0), positionEnds("exchange 0.4995"), profitIsTheWallets, rejectedAtMost(0),
+		alertArrives("WARNING: sold elsewhere XRPUSDT.P"), priceMoves("0.5"), timePasses(time.Minute), exchangeHas("0", 0),
+		userSends("POST /symbols/start", `{"symbols":["XRPUSDT.P"],"book":"own"}`), exchangeHas("1000", 1),
+	}},
+	"user closes unseen by the stream": {critical: []string{"CRITICAL: silent symbol"}, steps: steps{
+		strategyGoesLong, streamFails, userTrades("-1000"), exchangeHas("0", 0), positionEnds("exchange 0.4995"), rejectedAtMost(0),
+	}},
+	"user is short before the entry": {critical: []string{differs}, steps: steps{
+		timePasses(time.Second), userTrades("-500"), reconcileSays("position of -500 in XRPUSDT.P was not opened by Hedgehog", false),
+		userStarts(false, stopAt046), alertArrives(differs), whySays(`cannot buy: .*in use at the exchange`), exchangeHas("-500", 0),
+		userTrades("500"), timePasses(time.Minute), exchangeHas("1000", 1),
+	}},
+	"user adds, and the stop fills": {critical: []string{differs}, steps: steps{
+		strategyGoesLong, userTrades("2000"), alertArrives(differs),
+		func(r *problemRun) {
+			r.awaitPerpetual("be unprotected", func(p *api.Position) bool { return p.Protection.State == strategy.Unprotected })
+		},
+		priceMoves("0.46"), exchangeHas("2000", 0), positionEnds("stop_loss -40.48"), reconcileSays("a position that no strategy has opened", true),
+		userCloses, timePasses(30 * time.Second), exchangeHas("2000", 0),
+	}},
+	"user reverses in one fill": {critical: []string{differs}, steps: steps{
+		strategyGoesLong, userTrades("-2000"), alertArrives(differs), positionEnds("exchange 0.4995"), exchangeHas("-1000", 0), rejectedAtMost(0),
+	}},
+	"denied stop": {critical: []string{"CRITICAL: orders differ"}, steps: steps{
+		userOpens(false, stopAt046), stopsAreDenied, userSends("PATCH /symbols/"+future, `{"book":"own","trading":{"stop_loss":"0.07"}}`),
+		timePasses(40 * time.Second), userSends("PATCH /symbols/"+future, `{"book":"own","trading":{"stop_loss":"0.06"}}`),
+		timePasses(2 * time.Minute), alertArrives("WARNING: order refused XRPUSDT.P"), exchangeHas("1000", 2),
+		userCloses, userResumes, timePasses(150 * time.Second), exchangeHas("0", 2), whySays(`earlier stop order|not confirmed`),
+		noFaults, timePasses(100 * time.Second), exchangeHas("1000", 1),
+	}},
+	"all stops are refused": {steps: steps{
+		exchangeFails(func(f *binanceserver.Faults) { f.StopsRefused = true }), userStarts(false, stopAt046),
+		func(r *problemRun) { r.awaitPerpetual("open", func(p *api.Position) bool { return p.Held.Sign() > 0 }) },
+		alertArrives("WARNING: order refused XRPUSDT.P"), whySays("only the node watches the stop"),
+		priceMoves("0.46"), exchangeHas("0", 0), positionEnds("stop_loss -40.48"), profitIsTheWallets,
+	}},
+	"stop fills first under a new id": {steps: steps{
+		exchangeFails(func(f *binanceserver.Faults) { f.FillFirst, f.RenameTriggered = true, true }), strategyGoesLong,
+		priceMoves("0.46"), exchangeHas("0", 0), positionEnds("stop_loss -40.48"), timePasses(70 * time.Second), positionEnds("stop_loss -40.48"), profitIsTheWallets,
+	}},
+	"exit is cut down": {steps: steps{
+		strategyGoesLong, streamFails, func(r *problemRun) { userTrades("-400")(r); userCloses(r) },
+		exchangeHas("0", 0), positionEnds("exchange 0.4995"), profitIsTheWallets, rejectedAtMost(1), noOrderIsUnknown,
+	}},
+	"exit is refused beside the stop": {steps: steps{
+		strategyGoesLong, exchangeFails(func(f *binanceserver.Faults) { f.ExitsBlocked = true }), userCloses,
+		exchangeHas("0", 0), positionEnds("halt 0.4995"), profitIsTheWallets, rejectedAtMost(1),
+	}},
+	"rest below the minimum value": {steps: steps{
+		strategyGoesLong, userTrades("-999"), exchangeHas("0", 0), positionEnds("exchange 0.4995"), profitIsTheWallets,
+	}},
+	"listen key expires": {steps: steps{
+		strategyGoesLong, func(r *problemRun) { r.exchange.server.ExpireListenKeys(); r.price.Store("0.46") },
+		positionEnds("stop_loss -40.48"), profitIsTheWallets, orderStreamWorks,
+	}},
+	"hedge mode between positions": {critical: []string{"CRITICAL: api key"}, steps: steps{
+		strategyGoesLong, priceMoves("0.46"), exchangeHas("0", 0), exchangeFails(func(f *binanceserver.Faults) { f.HedgeMode = true }),
+		priceMoves("0.5"), whySays("(?i)cannot buy: .*hedge mode"), exchangeHas("0", 0),
+		noFaults, timePasses(70 * time.Second), exchangeHas("1000", 1),
+	}},
+	"late hourly funding during a reversal": {steps: steps{fundingMeetsAReversal, profitIsTheWallets}},
+	"fees in BNB": {others: []string{"BNBUSDT.P"}, steps: steps{
+		func(r *problemRun) { r.exchange.engine.PayCommissionsInBNB(true) }, strategyGoesLong, reconcileSays("", false), userCloses,
+		positionEnds("halt 1"), profitIsTheWallets, feesAreTheJournals, reconcileSays("", false),
+	}},
+	"wallet with margin": {critical: []string{"CRITICAL: limit"}, steps: steps{
+		reconcileSays("", false), strategyGoesLong, reconcileSays("", false), showsLiquidationAt("0.40816"), marginIsCountedOnce,
+		userSends("PUT /limits", `{"assets":{"USDT":{"daily_loss":"15"}}}`), priceMoves("0.48"), alertArrives("CRITICAL: limit USDT"),
+	}},
+}
+
+func TestFuturesScenario(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts a node for each scenario")
+	}
+	for name, s := range futuresScenarios {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				r := startProblemRun(t, problemCase{futures: true, others: s.others, history: 3 * time.Minute})
+				defer r.received("") // logs the alerts
+				s.steps.run(r)
+				r.wantCriticalOnly(append(s.critical, "CRITICAL: halted")...)
+			})
+		})
+	}
+}
+
+func (r *problemRun) wantCriticalOnly(allowed ...string) {
+	r.received("")
+	for _, line := range r.inbox {
+		if strings.HasPrefix(line, "CRITICAL") && !slices.ContainsFunc(allowed, func(a string) bool { return strings.HasPrefix(line, a) }) {
+			r.t.Errorf("false alert %q", line)
+		}
+	}
+}
+
+var stopsAreDenied = exchangeFails(func(f *binanceserver.Faults) {
+	f.Hide = func(clientID string) time.Duration {
+		if strings.Contains(clientID, "-s2t-") {
+			return time.Hour
+		}
+		return 0
+	}
+})
+
+func noOrderIsUnknown(r *problemRun) {
+	p := r.awaitPerpetual("end", func(p *api.Position) bool { return p.End != 0 })
+	if slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.State != strategy.Closed && o.State != strategy.Void }) {
+		r.t.Errorf("orders %+v, want all settled", p.Orders)
+	}
+}
+
+// orderStreamWorks checks that the next position's stop is booked faster than the check could find its fill.
+func orderStreamWorks(r *problemRun) {
+	steps{priceMoves("0.5"), timePasses(time.Minute), exchangeHas("1000", 1)}.run(r)
+	userTrades("-1000")(r)
+	time.Sleep(100 * time.Millisecond)
+	if _, stops := r.contracts.state(future); len(stops) > 0 {
+		r.t.Errorf("the stops %v are still open", stops)
+	}
+}
+
+func showsLiquidationAt(price string) step {
+	return func(r *problemRun) {
+		r.awaitPerpetual("show the exchange's liquidation price", func(p *api.Position) bool { return strings.HasPrefix(p.LiquidationPrice.String(), price) })
+	}
+}
+
+func feesAreTheJournals(r *problemRun) {
+	paid := decimal.Zero
+	for _, e := range r.contracts.of(sim.JournalFill) {
+		if e.CommissionAsset == "BNB" {
+			paid = paid.Add(e.Commission)
+		}
+	}
+	if p := r.awaitPerpetual("end", func(p *api.Position) bool { return p.End != 0 }); paid.IsZero() || !p.Fees["BNB"].Equal(paid) {
+		r.t.Errorf("fees %v, want %s BNB", p.Fees, paid)
+	}
+}
+
+// marginIsCountedOnce checks the wallet of 1,000 after an entry with a margin of 100 and a fee of 0.25.
+func marginIsCountedOnce(r *problemRun) {
+	balances, err := r.nodes["n1"].Balances(r.t.Context())
+	r.must(err)
+	usdt := balances[len(balances)-1]
+	r.wantFigures("free, locked and margin", "899.75 0 100", usdt.Free, usdt.Locked, usdt.Margin)
+	time.Sleep(70 * time.Second) // for two readings of the balance
+	overview, err := r.nodes["n1"].Overview(r.t.Context())
+	r.must(err)
+	r.wantFigures("free for the limits", "899.75", overview.Assets[0].Free)
+	r.request("POST /symbols/start", `{"symbols":["XRPUSDT.P"],"book":"own","trading":{"budget":"1001"}}`, http.StatusBadRequest)
+}
+
+// fundingMeetsAReversal reverses a portfolio's position between a full hour and its payment, and closes it after the next one.
+func fundingMeetsAReversal(r *problemRun) {
+	signal := func(position string) step {
+		return func(r *problemRun) {
+			userSends("POST /baskets/core/signals", `{"symbol":"XRP","position":"`+position+`","time":"`+time.Now().Format(time.RFC3339)+`"}`)(r)
+		}
+	}
+	// The node is off for most of each hour, which saves simulating it.
+	untilHour := func(before time.Duration) step {
+		return func(r *problemRun) {
+			hour := time.Now().Truncate(time.Hour).Add(time.Hour)
+			steps{nodeStops("n1"), timePasses(time.Until(hour) - time.Minute), nodeStarts("n1")}.run(r)
+			time.Sleep(time.Until(hour) - before)
+		}
+	}
+	steps{
+		exchangeFails(func(f *binanceserver.Faults) { f.FundingInterval, f.FundingDelay = time.Hour, 4*time.Second }),
+		userSends("POST /baskets/core/start", `{"symbols":["XRPUSDT.P"],"trading":{"budget":"100.25","leverage":5}}`),
+		signal("long"), exchangeHas("1000", 1), untilHour(time.Second), signal("short"), timePasses(10 * time.Second),
+		untilHour(-3 * time.Second), signal("flat"), exchangeHas("0", 0), timePasses(3 * time.Minute),
+	}.run(r)
+	positions, err := r.nodes["n1"].Positions(r.t.Context(), future, true)
+	r.must(err)
+	var paid, booked []string
+	for _, e := range r.contracts.of(sim.JournalFunding) {
+		paid = append(paid, e.Funding.String())
+	}
+	for _, p := range positions {
+		for _, payment := range p.Payments {
+			booked = append(booked, payment.Amount.String())
+		}
+	}
+	if slices.Sort(paid); len(paid) != 2 || !slices.Equal(paid, slices.Sorted(slices.Values(booked))) {
+		r.t.Errorf("the exchange has paid %v, and the positions have %v; want two payments", paid, booked)
+	}
+}
+
+func TestThirtyPositionsUseAtMostHalfOfTheRequestLimit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates 30 symbols for five minutes")
+	}
+	inVirtualTime(t, func(t *testing.T) {
+		symbols, weights := []string{future}, []string{`"XRP":"0.03"`}
+		for i := range 29 {
+			coin := fmt.Sprintf("C%c%c", 'A'+i/26, 'A'+i%26)
+			symbols, weights = append(symbols, coin+"USDT.P"), append(weights, fmt.Sprintf(`%q:"-0.03"`, coin))
+		}
+		r := startProblemRun(t, problemCase{futures: true, nodes: 3, others: symbols[1:]})
+		defer r.received("")
+		wantAll := func(flat bool) {
+			for _, symbol := range symbols {
+				if size, stops := r.contracts.state(symbol); flat != (size == "0") || flat != (len(stops) == 0) {
+					t.Errorf("%s has %s and the stops %v", symbol, size, stops)
+				}
+			}
+		}
+		userSends("POST /baskets/core/start", `{"symbols":["`+strings.Join(symbols, `","`)+`"],"trading":{"budget":"900","leverage":2}}`)(r)
+		userSends("POST /baskets/core/signals", `{"weights":{`+strings.Join(weights, ",")+`},"time":"`+time.Now().Format(time.RFC3339)+`"}`)(r)
+		time.Sleep(time.Until(time.Now().Truncate(time.Minute).Add(3 * time.Minute))) // starting and opening all at once uses up the limit
+		wantAll(false)
+		for range 2 { // traders list their orders every second minute
+			time.Sleep(time.Until(time.Now().Add(time.Second).Truncate(time.Minute).Add(time.Minute - time.Millisecond)))
+			used := r.exchange.server.FuturesWeight("127.0.0.1")
+			if t.Logf("weight %d", used); used == 0 || used > 1200 {
+				t.Errorf("the cluster has used a weight of %d in a minute, want at most 1200", used)
+			}
+		}
+		steps{userCloses, timePasses(3 * time.Second)}.run(r)
+		wantAll(true)
+		profitIsTheWallets(r)
+		r.wantCriticalOnly("CRITICAL: halted")
+	})
+}
