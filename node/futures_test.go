@@ -3,6 +3,7 @@ package node_test
 import (
 	"fmt"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
+	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
@@ -108,6 +110,15 @@ var futuresScenarios = map[string]futuresScenario{
 		func(r *problemRun) { r.exchange.engine.PayCommissionsInBNB(true) }, strategyGoesLong, reconcileSays("", false), userCloses,
 		positionEnds("halt 1"), profitIsTheWallets, feesAreTheJournals, reconcileSays("", false),
 	}},
+	"older disk": {critical: []string{"CRITICAL: rolled back"}, steps: steps{
+		userOpens(true, `"stop_loss":"0.08","pause":"0s"`), priceMoves("0.54"), timePasses(time.Minute), exchangeHas("0", 0), diskMissesTheEntry,
+		timePasses(80 * time.Second), exchangeHas("-1000", 1), reconcileSays("", false), userCloses, exchangeHas("0", 0), profitIsTheWallets,
+	}},
+	"basket": {others: []string{"CAAUSDT.P"}, steps: steps{
+		userSends("POST /strategies", `{"name":"own","source":"timeframe, warmup = '1m', 1\nentry, exit = close == 0.5, False"}`),
+		userSends("POST /baskets/own/start", `{"symbols":["XRPUSDT.P","CAAUSDT.P"],"hold":2,"trading":{"strategy":"own","budget":"200.5","leverage":5}}`),
+		exchangeHas("1000", 1), userCloses, exchangeHas("0", 0), profitIsTheWallets,
+	}},
 	"wallet with margin": {critical: []string{"CRITICAL: limit"}, steps: steps{
 		reconcileSays("", false), strategyGoesLong, reconcileSays("", false), showsLiquidationAt("0.40816"), marginIsCountedOnce,
 		userSends("PUT /limits", `{"assets":{"USDT":{"daily_loss":"15"}}}`), priceMoves("0.48"), alertArrives("CRITICAL: limit USDT"),
@@ -163,6 +174,16 @@ func orderStreamWorks(r *problemRun) {
 	if _, stops := r.contracts.state(future); len(stops) > 0 {
 		r.t.Errorf("the stops %v are still open", stops)
 	}
+}
+
+// diskMissesTheEntry restarts the node with a copy of its data from before a short position was opened.
+func diskMissesTheEntry(r *problemRun) {
+	older := r.t.TempDir()
+	r.stop("n1")
+	r.must(os.CopyFS(older, os.DirFS(r.dirs["n1"])))
+	steps{nodeStarts("n1"), priceMoves("0.5"), timePasses(40 * time.Second), exchangeHas("-1000", 1), priceMoves("0.499"), nodeStops("n1")}.run(r)
+	r.dirs["n1"] = older
+	r.start("n1")
 }
 
 func showsLiquidationAt(price string) step {
@@ -267,5 +288,24 @@ func TestThirtyPositionsUseAtMostHalfOfTheRequestLimit(t *testing.T) {
 		wantAll(true)
 		profitIsTheWallets(r)
 		r.wantCriticalOnly("CRITICAL: halted")
+	})
+}
+
+func TestUsersPositionInAnUnknownSymbolDoesNotStopTheCheck(t *testing.T) {
+	const unknown = "CAAUSDT.P"
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{futures: true, others: []string{unknown}, history: 3 * time.Minute, configure: func(r *problemRun, _ *node.Config) {
+			r.must(r.exchange.server.TradeByHand("hedgehog", unknown, decimal.New(100, 0)))
+			rules, err := sim.SymbolFor(unknown)
+			r.must(err)
+			rules.Filters.TickSize = decimal.New(-1, 0) // so the node skips it
+			r.must(r.exchange.engine.SetSymbol(rules))
+		}})
+		if _, err := r.nodes["n1"].Change(t.Context(), unknown, allParts()); err == nil {
+			t.Fatal("the node knows the symbol")
+		}
+		steps{strategyGoesLong, reconcileSays("position of 100 in "+unknown, false), timePasses(20 * time.Second)}.run(r)
+		r.awaitPerpetual("stay protected", isProtected)
+		r.wantCriticalOnly()
 	})
 }
