@@ -169,6 +169,16 @@ func (c *Set) Show(views []strategy.Candles) bool {
 	return true
 }
 
+// ValidUntil returns when the candles of Show are no longer the latest ones, or the greatest time if there are no series. The
+// next one has then ended, although only a trade or Close closes it.
+func (c *Set) ValidUntil() exchange.Micros {
+	until := never
+	for _, s := range c.series {
+		until = min(until, cmp.Or(s.end(), never))
+	}
+	return until
+}
+
 // NextClose returns when the next candle closes that can change something, or the greatest time if there are no series.
 // The strategy needs none before the time from.
 func (c *Set) NextClose(from exchange.Micros) exchange.Micros {

@@ -295,6 +295,7 @@ func (x *executor) send(p *position, o *strategy.Order) (ended bool) {
 			x.backoff.shorten(op, x.now+exchange.Micros(o.Refused.Age.Microseconds()))
 		}
 		x.underfunded = x.underfunded || o.Refused.Kind == strategy.RefusedHeldCoins && x.retryOrders
+	case o.Opens() && p.signalEnd != 0 && x.now >= p.signalEnd: // the log was slow
 	case o.Canceling, x.now >= o.SendBy, o.Opens() && !x.mayBuy(), o.Cancels != "" && !p.order(o.Cancels).Live():
 	default:
 		a := x.act(Send)

@@ -22,16 +22,21 @@ type planner struct {
 	round    int  // counts the plans
 	waiting  bool // a part of the latest plan waits for the outcome of an order
 	deferred bool // a part of it waits for the next candle; see estimate.defersOrder
+
+	signalEnd exchange.Micros // see apply
 }
 
 // apply compares the orders of a plan with the existing ones. It adds those that are missing and cancels the others.
-func (pl *planner) apply(targets []strategy.TargetOrder) {
+//
+// signalEnd is when the candle after those of the plan ends. From then on, its buy orders are neither added nor sent, whatever
+// they have waited for. The strategy decides again when that candle is closed. Sales and open orders are not affected.
+func (pl *planner) apply(targets []strategy.TargetOrder, signalEnd exchange.Micros) {
 	byLot := func(a, b strategy.TargetOrder) int { return cmp.Compare(a.Lot, b.Lot) }
 	if len(targets) > 1 && !slices.IsSortedFunc(targets, byLot) {
 		slices.SortStableFunc(targets, byLot)
 	}
 	pl.round++
-	pl.waiting, pl.deferred = false, false
+	pl.waiting, pl.deferred, pl.signalEnd = false, false, signalEnd
 	pl.executor.backoff.expire(pl.now)
 	for len(targets) > 0 {
 		n := 1
@@ -51,7 +56,7 @@ func (pl *planner) apply(targets []strategy.TargetOrder) {
 			pl.sellDue(p)
 		}
 	}
-	if len(pl.executor.blockers) > 0 {
+	if len(pl.executor.blockers) > 0 && pl.now < signalEnd { // otherwise no purchase was retried
 		pl.executor.dropBlockers(Buying)
 	}
 }
@@ -170,6 +175,7 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 		pl.explainOrder(p, t)
 		pl.pair(p)
 	default:
+		p.signalEnd = pl.signalEnd
 		pl.setOwnExits(p, t)
 		pl.explainOrder(p, t)
 	}
@@ -178,7 +184,7 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 // mayAdd reports whether a position may get a buy order for a target. Purchases wait until no order is unknown, because the
 // strategy may depend on the outcome.
 func (pl *planner) mayAdd(p *position, t *strategy.TargetOrder) bool {
-	if !pl.executor.mayBuy() || t.Short != p.Short || p.has(isUnknown) {
+	if !pl.executor.mayBuy() || pl.now >= pl.signalEnd || t.Short != p.Short || p.has(isUnknown) {
 		return false
 	}
 	return !p.Perpetual() || pl.mayEnter(p)
