@@ -38,6 +38,7 @@ func FormatState(status strategy.Status) string {
 // FormatHolding describes a strategy that trades, as the page does: "holding 3" with the number of its positions
 // that hold something, or else "paused until 15:04 UTC" after an exit, or "waiting". pausedUntil is 0 without a pause.
 func FormatHolding(positions int, pausedUntil exchange.Micros, zone *time.Location) string {
+	pausedUntil = (pausedUntil + exchange.Minute - 1) / exchange.Minute * exchange.Minute // rounded up, or it would look overdue
 	switch {
 	case positions > 0:
 		return fmt.Sprintf("holding %d", positions)

@@ -2,6 +2,7 @@ package command_test
 
 import (
 	"testing"
+	"time"
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
@@ -26,6 +27,15 @@ func TestFormatProtection(t *testing.T) {
 	}
 	if got := command.FormatProtection(&strategy.Protection{State: strategy.NoStopLoss}, now); got != "-" {
 		t.Errorf("without a stop-loss: %q", got)
+	}
+}
+
+func TestEndOfAPauseIsRoundedUp(t *testing.T) {
+	const minute = 1570795200 * exchange.Second
+	for until, want := range map[exchange.Micros]string{minute: "12:00", minute + 54*exchange.Second: "12:01"} {
+		if got := command.FormatHolding(0, until, time.UTC); got != "paused until "+want+" UTC" {
+			t.Errorf("got %q, want %s", got, want)
+		}
 	}
 }
 
