@@ -179,6 +179,11 @@ func TestSymbolThatLeavesTheListKeepsItsStopAndItsSlot(t *testing.T) {
 			}
 		}
 
+		if w, _ := n.Why(t.Context(), "BTCUSDT"); !strings.HasPrefix(w.Text(time.UTC), "pairs in BTCUSDT is stopped") ||
+			!strings.Contains(w.Text(time.UTC), "BTCUSDT has left pairs, which is still on") {
+			t.Errorf("why of the dropped symbol: %s", w.Text(time.UTC))
+		}
+
 		// A symbol that was stopped stays out until it is named again.
 		n.mustChange(t, "ETHUSDT", api.Change{Trading: []byte(`{"status":"stopping"}`)})
 		start(api.BasketChange{Hold: new(1)})
@@ -188,6 +193,26 @@ func TestSymbolThatLeavesTheListKeepsItsStopAndItsSlot(t *testing.T) {
 			t.Errorf("members %+v", b.Members)
 		}
 	})
+}
+
+func TestPausedSymbolOfABasketIsNotReady(t *testing.T) {
+	for want, exits := range map[string]string{"after an exit": `"pause":"1h"`, "after several losses": `"pause":"1s","max_losses":"1"`} {
+		t.Run(want, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				n := startCluster(t, newExchangeWithPast(t, "BTCUSDT"), "n1").any()
+				if _, err := n.AddScript(t.Context(), api.NewScript{Name: "always", Source: "timeframe = \"1m\"\nwarmup = 1\nentry = close > 0\nexit = close < 0\n"}); err != nil {
+					t.Fatal(err)
+				}
+				trading := `{"strategy":"always","budget":"1000","max_age":"3s",` + exits + `}`
+				if _, err := n.StartBasket(t.Context(), "pairs", api.BasketChange{Symbols: []string{"BTC"}, Trading: []byte(trading)}); err != nil {
+					t.Fatal(err)
+				}
+				if b := n.waitForBasket(t, api.MemberBlocked); b.Members[0].Reason != "paused "+want {
+					t.Errorf("members %+v", b.Members)
+				}
+			})
+		})
+	}
 }
 
 func TestListThatCouldNotTradeIsRefused(t *testing.T) {

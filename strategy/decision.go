@@ -135,6 +135,7 @@ type BlockerKind string
 // The kinds of blockers.
 const (
 	BlockedStopped   BlockerKind = "stopped"    // a user or a failure has stopped the strategy
+	BlockedDropped   BlockerKind = "dropped"    // the symbol has left a basket that is still on
 	BlockedHalt      BlockerKind = "halted"     // trading is halted in the cluster
 	BlockedLimit     BlockerKind = "limit"      // a risk limit refuses purchases
 	BlockedRealMoney BlockerKind = "real_money" // orders with real money are not allowed yet

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -106,7 +107,8 @@ func (w *Why) Text(zone *time.Location) string {
 		t.waiting(b.Waiting)
 	}
 	for _, b := range w.Books {
-		if w.Basket != nil || w.Books[0].Symbol != w.Books[len(w.Books)-1].Symbol {
+		dropped := slices.ContainsFunc(b.Blockers, func(c strategy.Blocker) bool { return c.Kind == strategy.BlockedDropped })
+		if dropped || w.Basket != nil || w.Books[0].Symbol != w.Books[len(w.Books)-1].Symbol {
 			b.Book += " in " + b.Symbol
 		}
 		if t.Len() > 0 {

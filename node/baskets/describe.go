@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -79,6 +80,23 @@ func Describe(b *replicated.BasketState, ranking []basket.Choice, prices map[str
 		describeWeights(&d, b)
 	}
 	return d
+}
+
+// NotePauses marks the members that would be ready as blocked if they are paused. states can include those of other strategies.
+func NotePauses(d *api.Basket, states []strategy.BookState, now exchange.Micros) {
+	for i := range states {
+		s := &states[i]
+		if s.Book != d.Name || now >= max(s.PausedUntil, s.LossPauseUntil) {
+			continue
+		}
+		reason := "paused after an exit"
+		if s.LossPauseUntil >= s.PausedUntil {
+			reason = "paused after several losses"
+		}
+		if at := slices.IndexFunc(d.Members, func(m api.BasketMember) bool { return m.Symbol == s.Symbol && m.State == api.MemberReady }); at >= 0 {
+			d.Members[at].State, d.Members[at].Reason = api.MemberBlocked, reason
+		}
+	}
 }
 
 // candidate returns a symbol of the ranking with the reason why it is no member.

@@ -6,6 +6,7 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 )
 
 // Why explains a basket or a portfolio as a whole.
@@ -51,6 +52,17 @@ func MemberWaiting(b *replicated.BasketState) map[string]string {
 		waiting[m.Symbol] = fmt.Sprintf("%s; share %s, target weight %s", text, human.Percent(*m.Share), human.Percent(*m.Weight))
 	}
 	return waiting
+}
+
+// Dropped returns a blocker if the explanation is that of a symbol that has left a running basket, and otherwise none.
+func Dropped(all []replicated.BasketState, w *api.BookWhy) []strategy.Blocker {
+	for i := range all {
+		b := &all[i]
+		if _, has := b.Books[w.Symbol]; has && b.Name() == w.Book && b.On() && state(b, w.Symbol) == api.MemberLeaving {
+			return []strategy.Blocker{{Kind: strategy.BlockedDropped, Text: fmt.Sprintf("%s has left %s, which is still on", w.Symbol, w.Book)}}
+		}
+	}
+	return nil
 }
 
 // triggers lists the events that make a portfolio trade.
