@@ -51,8 +51,8 @@ func (b *Book) Bill(now exchange.Micros, bill *exchange.Bill) bool {
 		if p.Exit = strategy.ExitExchange; bill.Liquidation {
 			p.Exit = strategy.ExitLiquidation
 		}
-		if bill.Manual && b.settings.Reason == "" { // the strategy must not reopen what the user has closed
-			b.ledger.state.MustStop = true
+		if bill.Manual { // the strategy must not reopen what the user has closed
+			b.ledger.requestStop()
 		}
 		b.explainExit(p)
 		b.orderEnded(p, b.executor.force(p, upTo(bill.Fill, p.Held)))

@@ -91,9 +91,7 @@ func (l *ledger) takeOut(p *position, quantity decimal.Decimal) (missing decimal
 
 // noteLeft stops the book after coins of a position have left it, and gives the position its exit if these were all.
 func (l *ledger) noteLeft(p *position) {
-	if l.settings.Reason == "" && l.exitsApply() { // a reason would turn the exits on
-		l.state.MustStop = true
-	}
+	l.requestStop()
 	if ordered := p.Exit == strategy.ExitManual || p.Exit == strategy.ExitHalt; !ordered && !l.sellable(p.Held) {
 		p.Exit = strategy.ExitElsewhere
 		l.explainExit(p)
@@ -118,6 +116,13 @@ func (l *ledger) bookOutsideSales(p *position, most decimal.Decimal) (booked dec
 }
 
 // withdrawMissing books a quantity that has left the account without a known sale. The account has received nothing for it.
+// requestStop sets BookState.MustStop.
+func (l *ledger) requestStop() {
+	if l.settings.Reason == "" && l.exitsApply() { // a reason would turn the exits on
+		l.state.MustStop = true
+	}
+}
+
 func (l *ledger) withdrawMissing(p *position, quantity, price decimal.Decimal) {
 	t := &l.state.Totals
 	t.Missing, t.MissingValue = t.Missing.Add(quantity), t.MissingValue.Add(quantity.Mul(price))
