@@ -42,6 +42,7 @@ func TestEveryMutantIsFound(t *testing.T) {
 	maps.Copy(mutants, lastingMutants)
 	maps.Copy(mutants, signalMutants)
 	maps.Copy(mutants, perpetualMutants)
+	maps.Copy(mutants, futuresMutants)
 	maps.Copy(mutants, matrixMutants)
 	maps.Copy(mutants, ownerMutants)
 	for name := range firstRuns {
@@ -110,6 +111,9 @@ func findMutant(t *testing.T, binary mutanttest.Binary, name string) foundMutant
 	}
 	if perpetualMutants[name] != nil {
 		mode = "-perpetuals"
+	}
+	if futuresMutants[name] != nil {
+		mode = "-futures"
 	}
 	if ownerMutants[name] != nil {
 		mode = "-owner"

@@ -13,3 +13,14 @@ var perpetualMutants = mutanttest.Mutants{
 	}
 	if len(trades) > 0 {`}},
 }
+
+// futuresMutants are the bugs that -futures must find.
+var futuresMutants = mutanttest.Mutants{
+	"futures: market exit is not reduce-only": {{"exchange/binance/futures_place.go", `r.params.Set("reduceOnly", "true")`, `if !MUTANT || o.Type != exchange.Market {
+			r.params.Set("reduceOnly", "true")
+		}`}},
+	"futures: entry ignores the user's position": never("exchange/binance/futures_entry.go", `case len(positions) > 0`),
+	"futures: fee of a liquidation is lost": {{"exchange/binance/futures_bills.go", `f.Commission = f.Commission.Sub(fee.Amount.Decimal)`, `if !MUTANT {
+			f.Commission = f.Commission.Sub(fee.Amount.Decimal)
+		}`}},
+}
