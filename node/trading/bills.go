@@ -1,11 +1,13 @@
 package trading
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // billsEvery is how often the trader of a perpetual reads its bills when nothing suggests a new one.
@@ -34,18 +36,37 @@ func (t *Trader) followBills() {
 	if r.reading = t.book.NeedsBills(); !r.reading {
 		return
 	}
-	symbol, after := t.book.Market().Symbol.Name, t.book.BillCursor()
+	symbol, after, needsPosition := t.book.Market().Symbol.Name, t.book.BillCursor(), t.book.NeedsPosition()
 	t.call(func(ctx context.Context) func() {
+		var account exchange.Account
+		var accountErr error
+		if needsPosition {
+			account, accountErr = t.exchange.Account(ctx)
+		}
 		bills, until, err := t.exchange.Bills(ctx, symbol, after)
+		err = cmp.Or(err, accountErr)
 		if err != nil && ctx.Err() == nil {
 			t.logger.Warn("funding and liquidations not read, trying again", "error", err)
 		}
 		return func() {
+			if account.Futures {
+				t.book.PositionRead(t.options.Now(), sizeOf(&account, symbol))
+			}
 			if r.reading = false; err != nil || !t.bookBills(bills, until) {
 				r.timer.Reset(retryPause)
 			}
 		}
 	})
+}
+
+// sizeOf returns the signed size of an account's position.
+func sizeOf(a *exchange.Account, symbol string) decimal.Decimal {
+	for _, p := range a.Positions {
+		if p.Symbol == symbol {
+			return p.Size
+		}
+	}
+	return decimal.Zero
 }
 
 // bookBills reports false if a bill has to wait for its position's fills.

@@ -75,6 +75,36 @@ func upTo(f *exchange.Fill, quantity decimal.Decimal) *exchange.Fill {
 func (b *Book) Billed(now, until exchange.Micros) {
 	b.now = now
 	b.ledger.settleBilled(until - billDelay)
+	b.writeOffGone(until)
 	b.planner.setStopAside()
 	b.finish(now)
+}
+
+// NeedsPosition reports whether PositionRead should come before the next bills, because an exit has found nothing to reduce.
+func (b *Book) NeedsPosition() bool {
+	p := b.ledger.positions.ofLot(0)
+	return p != nil && (p.exitRefused || p.goneAt != 0)
+}
+
+// PositionRead takes the signed size of the account's position at the exchange.
+func (b *Book) PositionRead(now exchange.Micros, size decimal.Decimal) {
+	switch p := b.ledger.positions.ofLot(0); {
+	case p == nil:
+	case p.Held.Sign() <= 0 || !size.IsZero() && size.IsNegative() == p.Short:
+		p.goneAt = 0
+	case p.goneAt <= p.lastFill:
+		p.goneAt = now
+	}
+}
+
+// writeOffGone closes, at their entry price, contracts that the account lacks although no bill up to a time explains it. Their
+// entry has then closed an opposite position, which the user opened while the order was on its way.
+func (b *Book) writeOffGone(until exchange.Micros) {
+	p := b.ledger.positions.ofLot(0)
+	if p == nil || p.goneAt <= p.lastFill || until < p.goneAt || p.Held.Sign() <= 0 || p.has(inFlight) {
+		return
+	}
+	p.Exit, p.goneAt = strategy.ExitExchange, 0
+	b.explainExit(p)
+	b.orderEnded(p, b.executor.force(p, &exchange.Fill{Side: p.Mirror(exchange.Sell), Quantity: p.Held, Price: p.heldPrice(), Time: b.now}))
 }

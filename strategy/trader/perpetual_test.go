@@ -260,6 +260,27 @@ func TestForcedFillIsBookedOnlyUpToThePosition(t *testing.T) {
 	}
 }
 
+// Its entry has closed the user's opposite position, which leaves no bill.
+func TestContractsThatTheAccountLacksAreWrittenOffOnceTheBillsAreComplete(t *testing.T) {
+	for size, want := range map[string]string{"0": "0", "20": "0", "-500": "500"} {
+		d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
+		d.halt(strategy.HaltSell)
+		d.want("commit", "send "+exitID)
+		d.SendFailed(d.now, d.id(exitID), exchange.ErrNoPosition)
+		if d.now += second; !d.NeedsPosition() {
+			t.Fatal("the position is not read")
+		}
+		d.PositionRead(d.now, amount("0"))
+		if d.Billed(d.now, d.now-1); d.Position(0).Held.IsZero() {
+			t.Error("written off while a bill could still explain it")
+		}
+		d.PositionRead(d.now+second, amount(size))
+		if d.Billed(d.now+second, d.now); !d.Position(0).Held.Equal(amount(want)) || want == "0" && !d.Position(0).Profit().IsZero() {
+			t.Errorf("the account has %s: got %+v, want it to hold %s", size, d.Position(0), want)
+		}
+	}
+}
+
 // All later bills wait with it, and so would a liquidation of the next position.
 func TestBillWaitsForAMissingEntryOnlyUntilALaterQuery(t *testing.T) {
 	d := drivePerpetual(t, new(strategy.TargetOrder), strategy.Exits{})
