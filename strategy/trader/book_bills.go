@@ -1,6 +1,8 @@
 package trader
 
 import (
+	"slices"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
@@ -74,6 +76,7 @@ func upTo(f *exchange.Fill, quantity decimal.Decimal) *exchange.Fill {
 // Billed reports that Bill has accepted all bills up to a time. That settles the positions that ended a minute before it.
 func (b *Book) Billed(now, until exchange.Micros) {
 	b.now = now
+	b.writeOffExcess(until - billDelay)
 	b.ledger.settleBilled(until - billDelay)
 	b.writeOffGone(until)
 	b.planner.setStopAside()
@@ -107,4 +110,26 @@ func (b *Book) writeOffGone(until exchange.Micros) {
 	p.Exit, p.goneAt = strategy.ExitExchange, 0
 	b.explainExit(p)
 	b.orderEnded(p, b.executor.force(p, &exchange.Fill{Side: p.Mirror(exchange.Sell), Quantity: p.Held, Price: p.heldPrice(), Time: b.now}))
+}
+
+// writeOffExcess takes back, at its own price, what a late exit has closed beyond its ended position before a time, if the book
+// has no other contracts. These were the user's.
+func (b *Book) writeOffExcess(before exchange.Micros) {
+	positions := &b.ledger.positions
+	if len(positions.open) > 0 || slices.ContainsFunc(positions.ended, func(p *position) bool { return p.live() || p.Held.IsPositive() }) {
+		return
+	}
+	for _, p := range positions.ended {
+		if !p.Held.IsNegative() {
+			continue
+		}
+		last := p.lastExecuted()
+		f := exchange.Fill{
+			Side: p.Mirror(exchange.Buy), Quantity: p.Held.Abs(), Price: exchange.AveragePrice(last.QuoteQuantity, last.ExecutedQuantity), Time: b.now,
+		}
+		// It may also have closed an entry that is still missing.
+		if _, known := positions.billed(&exchange.Bill{Time: last.UpdateTime, Fill: &f}, b.now); known && last.UpdateTime <= before {
+			b.executor.force(p, &f)
+		}
+	}
 }

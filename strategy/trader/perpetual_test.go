@@ -281,6 +281,26 @@ func TestContractsThatTheAccountLacksAreWrittenOffOnceTheBillsAreComplete(t *tes
 	}
 }
 
+func TestLateExitThatClosesTheUsersContractsDoesNotBlockTheBook(t *testing.T) {
+	d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
+	d.halt(strategy.HaltSell)
+	d.want("commit", "send "+exitID)
+	d.SendFailed(d.now, d.id(exitID), exchange.ErrUnknownOutcome)
+	d.take()
+	d.executes(stopID, "1")
+	d.take()
+	d.SendFailed(d.now, d.id("0-0-s2s-2"), exchange.ErrNoPosition) // its repetition
+	d.take()
+	d.executes(exitID, "1.02")
+	for _, want := range []string{"-500", "0"} { // at first, an entry's fills could still explain it
+		d.Billed(d.now, d.now)
+		if p := d.Position(0); !p.Held.Equal(amount(want)) || want == "0" && !p.Profit().IsZero() {
+			t.Errorf("holds %s with a profit of %s, want %s", p.Held, p.Profit(), want)
+		}
+		d.now += 2 * exchange.Minute
+	}
+}
+
 // All later bills wait with it, and so would a liquidation of the next position.
 func TestBillWaitsForAMissingEntryOnlyUntilALaterQuery(t *testing.T) {
 	d := drivePerpetual(t, new(strategy.TargetOrder), strategy.Exits{})
