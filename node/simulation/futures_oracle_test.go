@@ -102,7 +102,7 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 	case e.Event == sim.JournalOrder && ours:
 		a.expect(exitReduces, false, e.ReduceOnly, &e)
 	case e.Event == sim.JournalFill && entry:
-		c.own += by
+		c.own += reduced(by, c.size-c.own) // it first closes an opposite position of the user
 	case e.Event == sim.JournalFill && ours:
 		a.expect(exitReduces, false, c.size*by < 0 && math.Abs(by) <= math.Abs(c.size)+tolerance, &e)
 		// A stop that rests, or an order on its way, cannot know that somebody has just replaced the cluster's contracts.

@@ -13,6 +13,7 @@ import (
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node/api"
 	"hedgehog/node/checkertest"
+	"hedgehog/strategy"
 )
 
 // This file has what a perpetualRun does differently with -futures.
@@ -147,7 +148,7 @@ func (r *perpetualRun) checkAdoption(positions []*api.Position) {
 	r.recorder.mu.Unlock()
 	for _, p := range positions {
 		for _, o := range p.Orders {
-			if o.Intent() == exchange.Buy {
+			if o.Intent() == exchange.Buy && o.Leg != strategy.ForcedLeg { // that only takes back the excess of a late exit
 				r.expect("never-adopts", same(o.ExecutedQuantity.InexactFloat64(), filled[o.ClientID]),
 					"%s has opened %s of %s, and the journal has %v", o.ClientID, o.ExecutedQuantity, p.Symbol, filled[o.ClientID])
 			}

@@ -96,7 +96,7 @@ func (j *judge) resume() {
 func (j *judge) sellOutside(m *ownMarket) {
 	j.observe(func() {
 		for _, b := range j.booksIn(m) {
-			if len(b.lots) > 0 && !m.untracked && !*futures { // a perpetual's strategy goes on, as after any forced fill
+			if len(b.lots) > 0 && !m.untracked {
 				b.abandonedFrom, b.abandoned = max(j.now, m.unwatchedUntil)+actBound, slices.Collect(maps.Keys(b.lots))
 				selling := slices.ContainsFunc(slices.Collect(maps.Values(b.lots)), func(l *lot) bool { return l.mayExit || l.mayPlan || l.broken != 0 })
 				if !selling && everyIntent(b.settled, func(i *intent) bool { return i.status == running }) && !j.stands(0, m.name, "outside of Hedgehog") {
