@@ -33,9 +33,13 @@ func checkOrders(r *Reading) (found []Finding) {
 	}
 	for id, o := range open {
 		if r.placed(id) {
+			advice := fmt.Sprintf("Cancel it with 'hedgehog order cancel %s'", id)
+			if o.Type.HasStopPrice() && !r.Account.position(o.Symbol).Size.IsZero() {
+				advice = fmt.Sprintf("It may be the only stop of the open position: close that first, and then cancel it with 'hedgehog order cancel %s'", id)
+			}
 			found = append(found, Finding{
 				Kind: Orders, Key: "order " + id, Symbol: o.Symbol, Number: NoPosition, Order: id, Amount: o.OriginalQuantity,
-				Reason: fmt.Sprintf("order %s is open at the exchange, and no strategy has it", id), Advice: fmt.Sprintf("Cancel it with 'hedgehog order cancel %s'", id),
+				Reason: fmt.Sprintf("order %s is open at the exchange, and no strategy has it", id), Advice: advice,
 			})
 		}
 	}

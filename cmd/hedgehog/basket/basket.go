@@ -180,6 +180,9 @@ func settingsCommand() *cli.Command {
 			for _, warning := range b.Warnings {
 				_, _ = fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
 			}
+			if c.IsSet("leverage") {
+				_, _ = fmt.Fprintln(c.App.ErrWriter, "note: the leverage applies to each symbol's next position")
+			}
 			return command.Print(c, b, func(w io.Writer) { writeBasket(w, b, command.ParamsAt(c.Context, node), command.Zone(c)) })
 		},
 	}
