@@ -68,6 +68,27 @@ var futuresScenarios = map[string]futuresScenario{
 	"user reverses in one fill": {critical: []string{differs}, steps: steps{
 		strategyGoesLong, userTrades("-2000"), alertArrives(differs), positionEnds("exchange 0.4995"), exchangeHas("-1000", 0), rejectedAtMost(0),
 	}},
+	"user adds and takes it back": {critical: []string{differs}, steps: steps{
+		strategyGoesLong, userTrades("300"), timePasses(30 * time.Second), nodeStops("n1"), nodeStarts("n1"), userTrades("-300"),
+		timePasses(70 * time.Second), exchangeHas("1000", 1), reconcileSays("", false),
+		userTrades("300"), userTrades("-400"), exchangeHas("0", 0), positionEnds("exchange 0.4995"),
+	}},
+	"user adds, and the exit is late": {critical: []string{differs}, steps: steps{
+		strategyGoesLong, queriesLag(20 * time.Second), userTrades("2500"), ordersAreLate(8 * time.Second), userCloses, whySays("outcome of an unanswered order"),
+		timePasses(90 * time.Second), exchangeHas("2500", 0), positionEnds("halt 0.4995"),
+	}},
+	"user closes and reopens around a refused exit": {critical: []string{differs, "CRITICAL: not sold"}, steps: steps{
+		strategyGoesLong, queriesLag(20 * time.Second), userTrades("-1000"), userCloses, timePasses(2 * time.Second), userTrades("1000"),
+		timePasses(90 * time.Second), exchangeHas("1000", 0), positionEnds("exchange 0.4995"), rejectedAtMost(1),
+	}},
+	"user opens between two late exits": {critical: []string{differs}, steps: steps{
+		strategyGoesLong, ordersAreLate(10 * time.Second), userCloses, timePasses(5 * time.Second), userTrades("2500"),
+		exchangeHas("1500", 0), positionEnds("halt 0.4995"), alertArrives(differs + ": Hedgehog has closed 1000 of your own contracts"),
+	}},
+	"all orders are late": {steps: steps{
+		ordersAreLate(8 * time.Second), userStarts(false, stopAt046), timePasses(20 * time.Second), exchangeHas("1000", 1), priceMoves("0.501"), userCloses,
+		exchangeHas("0", 0), timePasses(time.Minute), positionEnds("halt 0.4995"), profitIsTheWallets, rejectedAtMost(1),
+	}},
 	"denied stop": {critical: []string{"CRITICAL: orders differ"}, steps: steps{
 		userOpens(false, stopAt046), stopsAreDenied, userSends("PATCH /symbols/"+future, `{"book":"own","trading":{"stop_loss":"0.07"}}`),
 		timePasses(40 * time.Second), userSends("PATCH /symbols/"+future, `{"book":"own","trading":{"stop_loss":"0.06"}}`),
@@ -158,6 +179,14 @@ var stopsAreDenied = exchangeFails(func(f *binanceserver.Faults) {
 		return 0
 	}
 })
+
+func ordersAreLate(d time.Duration) step {
+	return exchangeFails(func(f *binanceserver.Faults) { f.AcceptLate = func(string) time.Duration { return d } })
+}
+
+func queriesLag(d time.Duration) step {
+	return exchangeFails(func(f *binanceserver.Faults) { f.QueryLag = d })
+}
 
 func noOrderIsUnknown(r *problemRun) {
 	p := r.awaitPerpetual("end", func(p *api.Position) bool { return p.End != 0 })

@@ -14,6 +14,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
 )
 
@@ -75,7 +76,8 @@ type Snapshot struct {
 	Symbols    []api.SymbolStatus
 	Unassigned map[string]bool
 	Open       []Position
-	Liquidated []Liquidation // within LiquidatedFor
+	Liquidated []Liquidation        // within LiquidatedFor
+	Exceeded   []*strategy.Position // those with an Excess, within LiquidatedFor
 	Baskets    []Basket
 	Report     audit.Report // the latest comparison with the exchange
 	Restore    Restore
@@ -87,7 +89,7 @@ func Derive(s *Snapshot) []api.Issue {
 	now := exchange.MicrosOf(s.Now)
 	issues := slices.Concat(OfAccount(s.Risk), s.Members.issues(s.Now), slices.Concat(s.Nodes...),
 		findingIssues(s.Restore.Explain(&s.Report), &s.Restore), protectionIssues(s.Open, &s.Restore, now), failedBookIssues(s.Open), lostStopIssues(s.Open),
-		liquidationIssues(s.Liquidated), s.Restore.Issues(), rollbackIssues(s.Rollback, now))
+		liquidationIssues(s.Liquidated), excessIssues(s.Exceeded), s.Restore.Issues(), rollbackIssues(s.Rollback, now))
 	for i := range s.Symbols {
 		issues = append(issues, symbolIssues(&s.Symbols[i], s.Unassigned[s.Symbols[i].Symbol], now)...)
 	}

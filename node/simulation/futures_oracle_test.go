@@ -113,7 +113,11 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 		if c.own*by < 0 || c.changed == 0 || same(c.own, 0) {
 			c.changed = now
 		}
-		c.own, c.shared = reduced(c.own, by), c.shared || !isForced(&e)
+		taken := by
+		if added := c.size - c.own; !isForced(&e) && added*by < 0 { // the user closes the contracts that they have added first
+			taken = reduced(by, added)
+		}
+		c.own, c.shared = reduced(c.own, taken), c.shared || !isForced(&e)
 	}
 	if e.Event == sim.JournalFill || isForced(&e) {
 		c.size, c.cash = c.size+by, c.cash-by*e.Price.InexactFloat64()

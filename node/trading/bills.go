@@ -1,7 +1,6 @@
 package trading
 
 import (
-	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
@@ -18,6 +17,8 @@ type billReader struct {
 	timer   *time.Timer // nil for a spot symbol
 	wanted  atomic.Bool
 	reading bool
+
+	readingPosition bool
 }
 
 // wantBills schedules a read. It is safe for concurrent use.
@@ -36,25 +37,38 @@ func (t *Trader) followBills() {
 	if r.reading = t.book.NeedsBills(); !r.reading {
 		return
 	}
-	symbol, after, needsPosition := t.book.Market().Symbol.Name, t.book.BillCursor(), t.book.NeedsPosition()
+	symbol, after := t.book.Market().Symbol.Name, t.book.BillCursor()
 	t.call(func(ctx context.Context) func() {
-		var account exchange.Account
-		var accountErr error
-		if needsPosition {
-			account, accountErr = t.exchange.Account(ctx)
-		}
 		bills, until, err := t.exchange.Bills(ctx, symbol, after)
-		err = cmp.Or(err, accountErr)
 		if err != nil && ctx.Err() == nil {
 			t.logger.Warn("funding and liquidations not read, trying again", "error", err)
 		}
 		return func() {
-			if account.Futures {
-				t.book.PositionRead(t.options.Now(), sizeOf(&account, symbol))
-			}
 			if r.reading = false; err != nil || !t.bookBills(bills, until) {
 				r.timer.Reset(retryPause)
 			}
+		}
+	})
+}
+
+// followPosition reads the account's position if the book asks for it and no read is running, and then the bills.
+func (t *Trader) followPosition() {
+	r := &t.bills
+	if r.timer == nil || r.readingPosition || !t.book.TakePositionRequest() {
+		return
+	}
+	r.readingPosition = true
+	symbol, asked := t.book.Market().Symbol.Name, t.options.Now()
+	t.call(func(ctx context.Context) func() {
+		account, err := t.exchange.Account(ctx)
+		if err != nil && ctx.Err() == nil {
+			t.logger.Warn("position not read", "error", err)
+		}
+		return func() {
+			if r.readingPosition = false; account.Futures {
+				t.book.PositionRead(t.options.Now(), asked, sizeOf(&account, symbol))
+			}
+			r.wanted.Store(true)
 		}
 	})
 }

@@ -44,8 +44,8 @@ func (b *Book) Bill(now exchange.Micros, bill *exchange.Bill) bool {
 		return false
 	}
 	b.ledger.passBill(bill)
-	switch {
-	case p == nil:
+	switch fill := b.ledger.netAdded(bill); {
+	case p == nil, bill.Fill != nil && fill == nil:
 	case bill.Fill == nil:
 		b.ledger.fund(p, bill.Time, bill.Funding)
 		b.planner.checkExits()
@@ -57,7 +57,7 @@ func (b *Book) Bill(now exchange.Micros, bill *exchange.Bill) bool {
 			b.ledger.requestStop()
 		}
 		b.explainExit(p)
-		b.orderEnded(p, b.executor.force(p, upTo(bill.Fill, p.Held)))
+		b.orderEnded(p, b.executor.force(p, upTo(fill, p.Held)))
 	}
 	b.finish(now)
 	return true
@@ -78,24 +78,38 @@ func (b *Book) Billed(now, until exchange.Micros) {
 	b.now = now
 	b.writeOffExcess(until - billDelay)
 	b.ledger.settleBilled(until - billDelay)
+	if p := b.ledger.positions.ofLot(0); p != nil && until >= p.account.refused {
+		p.account.refused, p.account.lacked = 0, 0
+	}
 	b.writeOffGone(until)
 	b.planner.setStopAside()
 	b.finish(now)
 }
 
-// NeedsPosition reports whether PositionRead should come before the next bills, because an exit has found nothing to reduce.
-func (b *Book) NeedsPosition() bool {
-	p := b.ledger.positions.ofLot(0)
-	return p != nil && (p.exitRefused || p.goneAt != 0)
+// TakePositionRequest reports whether the book has asked for the account's position since the previous call. Call PositionRead
+// then, and read the bills after it. If the read fails, the book asks again.
+func (b *Book) TakePositionRequest() (wanted bool) {
+	if p := b.ledger.positions.ofLot(0); p != nil {
+		wanted, p.account.wanted = p.account.wanted, false
+	}
+	return wanted
 }
 
-// PositionRead takes the signed size of the account's position at the exchange.
-func (b *Book) PositionRead(now exchange.Micros, size decimal.Decimal) {
-	switch p := b.ledger.positions.ofLot(0); {
-	case p == nil:
-	case p.Held.Sign() <= 0 || !size.IsZero() && size.IsNegative() == p.Short:
+// PositionRead takes the signed size of the account's position, for which the exchange was asked at a time.
+func (b *Book) PositionRead(now, asked exchange.Micros, size decimal.Decimal) {
+	p := b.ledger.positions.ofLot(0)
+	if p == nil {
+		return
+	}
+	a := &p.account
+	a.size, a.asked, a.read = p.Signed(size), asked, now
+	if a.refused != 0 && a.size.LessThan(p.Held) {
+		a.lacked = asked
+	}
+	switch {
+	case p.Held.Sign() <= 0 || a.size.IsPositive():
 		p.goneAt = 0
-	case p.goneAt <= p.lastFill:
+	case a.refused != 0 && p.goneAt <= p.lastFill:
 		p.goneAt = now
 	}
 }
@@ -105,6 +119,10 @@ func (b *Book) PositionRead(now exchange.Micros, size decimal.Decimal) {
 func (b *Book) writeOffGone(until exchange.Micros) {
 	p := b.ledger.positions.ofLot(0)
 	if p == nil || p.goneAt <= p.lastFill || until < p.goneAt || p.Held.Sign() <= 0 || p.has(inFlight) {
+		return
+	}
+	if !p.account.isFresh(b.now) { // the read may have lagged
+		p.account.wanted = true
 		return
 	}
 	p.Exit, p.goneAt = strategy.ExitExchange, 0

@@ -62,6 +62,9 @@ func (x *executor) reduceFailed(p *position, o *strategy.Order, err error, mayBe
 	if o.Type.HasStopPrice() {
 		op.Purpose = Protecting
 	}
+	if mayBeGone {
+		p.account.refuse(x.now)
+	}
 	if mayBeGone && x.backoff.failures[op].count < quietFailures {
 		x.backoff.fail(op, x.now)
 	} else {

@@ -24,6 +24,8 @@ func (x *executor) resume() {
 				x.calls.request(Query, o.ClientID, x.now)
 			case o.State == strategy.Open && o.Canceling:
 				x.calls.request(Cancel, o.ClientID, x.now)
+			case x.shared && o.State == strategy.Void && isMarketSale(o) && o == p.Last(exchange.Sell, o.Leg): // it may have found no position
+				p.account.refuse(x.now)
 			}
 		}
 	}
@@ -33,6 +35,7 @@ func (x *executor) resume() {
 // but the delay doubles with each further one without an answer.
 func (x *executor) unanswered(p *position, o *strategy.Order) {
 	earlier := 0
+	p.account.doubted = x.now
 	for i := range p.Orders {
 		if k := &p.Orders[i]; !k.Opens() && !isPairedStop(k) && isUnknown(k) {
 			earlier++

@@ -139,7 +139,7 @@ func (l *ledger) pause() {
 func (l *ledger) create(number int64, lot int, start exchange.Micros) *position {
 	p := l.positions.blank()
 	p.Symbol, p.Book, p.Number, p.Lot, p.Start = l.market.Symbol.Name, l.settings.Book, number, lot, start
-	l.state.NextNumber = max(l.state.NextNumber, number+1)
+	l.state.NextNumber, l.state.Added = max(l.state.NextNumber, number+1), decimal.Zero
 	l.positions.insert(p)
 	return p
 }
@@ -240,6 +240,11 @@ func (l *ledger) applyFills(p *position, o *strategy.Order, fills []exchange.Fil
 			} else {
 				o.Fills = append(o.Fills, *f)
 			}
+			if l.shared && !o.Opens() && l.positions.holdsAll(p, l.now) {
+				if f = upTo(f, p.Held); f.Quantity.IsZero() { // see strategy.Position.Excess
+					continue
+				}
+			}
 			p.takeName(o)
 			l.apply(p, f)
 		}
@@ -272,6 +277,23 @@ func (l *ledger) passBill(bill *exchange.Bill) {
 	} else {
 		l.state.LastForced = bill.ID
 	}
+}
+
+// netAdded counts a fill of the user against the contracts that the user has added. It returns the rest, or nil.
+func (l *ledger) netAdded(bill *exchange.Bill) *exchange.Fill {
+	f, p := bill.Fill, l.positions.ofLot(0)
+	if !bill.Manual || p == nil || p.Held.Sign() <= 0 || bill.Time < p.Since {
+		return f
+	}
+	if p.Mirror(f.Side) == exchange.Buy {
+		l.state.Added = l.state.Added.Add(f.Quantity)
+		return nil
+	}
+	rest := f.Quantity.Sub(l.state.Added)
+	if l.state.Added = decimal.Max(decimal.Zero, rest.Neg()); rest.Sign() <= 0 {
+		return nil
+	}
+	return upTo(f, rest)
 }
 
 func (l *ledger) fund(p *position, at exchange.Micros, amount decimal.Decimal) {

@@ -97,6 +97,16 @@ func (s *positionSet) billed(bill *exchange.Bill, now exchange.Micros) (found *p
 	return found, known || found != nil
 }
 
+// holdsAll reports whether p.Held is certainly all that the book has: no other position has contracts, and no entry can still fill.
+func (s *positionSet) holdsAll(p *position, now exchange.Micros) bool {
+	for k := range s.all {
+		if k != p && !k.Held.IsZero() || k.has(func(o *strategy.Order) bool { return o.Opens() && CanFill(o, now) }) {
+			return false
+		}
+	}
+	return p.Since != 0 && !p.Held.IsNegative()
+}
+
 // insert adds a position.
 func (s *positionSet) insert(p *position) {
 	if p.End != 0 {

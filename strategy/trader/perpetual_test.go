@@ -267,14 +267,14 @@ func TestContractsThatTheAccountLacksAreWrittenOffOnceTheBillsAreComplete(t *tes
 		d.halt(strategy.HaltSell)
 		d.want("commit", "send "+exitID)
 		d.SendFailed(d.now, d.id(exitID), exchange.ErrNoPosition)
-		if d.now += second; !d.NeedsPosition() {
+		if d.now += second; !d.TakePositionRequest() {
 			t.Fatal("the position is not read")
 		}
-		d.PositionRead(d.now, amount("0"))
+		d.PositionRead(d.now, d.now, amount("0"))
 		if d.Billed(d.now, d.now-1); d.Position(0).Held.IsZero() {
 			t.Error("written off while a bill could still explain it")
 		}
-		d.PositionRead(d.now+second, amount(size))
+		d.PositionRead(d.now+second, d.now+second, amount(size))
 		if d.Billed(d.now+second, d.now); !d.Position(0).Held.Equal(amount(want)) || want == "0" && !d.Position(0).Profit().IsZero() {
 			t.Errorf("the account has %s: got %+v, want it to hold %s", size, d.Position(0), want)
 		}

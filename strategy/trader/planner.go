@@ -137,7 +137,7 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	case pl.estimate.defersOrder(t, pl.price, &pl.settings.Exits):
 		pl.deferred = true
 		return
-	case pl.executor.yields(op):
+	case pl.executor.yields(op), pl.shared && t.Side == exchange.Sell && p.unsold(nil).IsPositive() && pl.holdsBack(p, Selling):
 		return
 	}
 	r := exchange.OrderRequest{Symbol: p.Symbol, Side: t.Side, Type: exchange.Limit, Price: symbol.LimitPrice(t.Side, t.Price)}

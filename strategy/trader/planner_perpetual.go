@@ -30,6 +30,9 @@ func (pl *planner) setStopAside() {
 	if p == nil || !p.exitRefused || p.has(func(o *strategy.Order) bool { return isMarketSale(o) && o.Live() }) {
 		return
 	}
+	if pl.shared && pl.awaitsBills(p) {
+		return
+	}
 	if p.exitRefused = false; pl.leaving || !pl.canReplace() {
 		return
 	}
