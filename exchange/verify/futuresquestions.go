@@ -114,7 +114,7 @@ func twoStops(ctx context.Context, s *session) error {
 	for _, kind := range []struct {
 		name   string
 		change []string
-	}{{"with a quantity", nil}, {"with closePosition", []string{"closePosition", "true", "quantity", "", "reduceOnly", ""}}} {
+	}{{"with a quantity", nil}, {"with closePosition, which Hedgehog does not use", []string{"closePosition", "true", "quantity", "", "reduceOnly", ""}}} {
 		if err := s.reopen(ctx); err != nil {
 			return err
 		}
