@@ -26,7 +26,7 @@ export const budget: Field = {
 
 export const reinvest: Field = {
   name: "reinvest",
-  help: "profits and losses of closed positions change the budget, from now on",
+  help: "from now on, each closed position adds its profit or loss to the budget",
   unit: "count",
   default: "0",
   choices: ["off", "on"],

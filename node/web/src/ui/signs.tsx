@@ -83,7 +83,8 @@ interface Standing {
 
 /** Returns the words for the state of a strategy. */
 export function stateName({ status, holding, pausedUntil }: Standing): string {
-  const idle = pausedUntil ? `Paused until ${stamp(pausedUntil, Date.now())}` : "Waiting";
+  // The end is rounded up to a minute, or it would look overdue.
+  const idle = pausedUntil ? `Paused until ${stamp(Math.ceil(pausedUntil / 60e6) * 60e6, Date.now())}` : "Waiting";
   return {
     on: holding > 0 ? `Holding ${holding}` : idle,
     shutdown: "Finishing",
