@@ -71,7 +71,7 @@ func (w *world) judgeContracts(e sim.JournalEntry) {
 	case sim.JournalFunding:
 		c.funding = c.funding.Add(e.Funding)
 		c.fundings++
-	case sim.JournalLiquidation, sim.JournalFill:
+	case sim.JournalLiquidation, sim.JournalADL, sim.JournalSettlement, sim.JournalFill:
 		if e.Side == exchange.Sell {
 			e.Quantity = e.Quantity.Neg()
 		}
