@@ -58,7 +58,7 @@ var problemCases = map[string]problemCase{
 		cause: steps{priceMoves("0.4")}, fix: steps{userResumes}},
 	"gap against a short position": {alerts: "CRITICAL: liquidation XRP-USDT.P", within: 10 * time.Second, never: "CRITICAL: not sold", perpetuals: true,
 		given: steps{userOpens(true, `"stop_loss":"0.05"`)}, cause: steps{priceMoves("0.7")}, fix: steps{anHourPasses}},
-	"contracts added by hand": {alerts: "CRITICAL: position differs XRPUSDT.P", never: "CRITICAL: unprotected", futures: true,
+	"contracts added manually": {alerts: "CRITICAL: position differs XRPUSDT.P", never: "CRITICAL: unprotected", futures: true,
 		given: steps{strategyGoesLong}, cause: steps{userTrades("500")}, fix: steps{userTrades("-1500")}},
 	"new account": {alerts: "NOTICE: real money not allowed", configure: asRealExchange, fix: steps{userSends("POST /allow-real-money", `{}`)}},
 

@@ -262,7 +262,7 @@ func (c *Futures) recentFills(ctx context.Context, symbol string, limit int) (fi
 // span is the times from one to another, both included.
 type span struct{ from, to exchange.Micros }
 
-// enough reports whether a search for the most recent items ends. Only one for a whole page goes on after a week with any.
+// enough reports whether a search has found enough items. If limit is less than a page, the first week with any items suffices.
 func enough(found, limit int) bool { return found >= limit || found > 0 && limit < pageSize }
 
 // searchBack calls read for one week after another, the latest first, until it reports that it is done. It ends with the week

@@ -358,7 +358,7 @@ func TestBillsExplainTheWallet(t *testing.T) {
 			f.must(f.engine.Deleverage(holder, perpetual, amountOf("0.5")))
 			f.must(f.engine.Settle(perpetual))
 		}, 2, 0},
-		"closed by hand": {func(f *futures) { f.must(f.front.TradeByHand(holder, perpetual, amountOf("-2"))) }, 1, 0},
+		"closed manually": {func(f *futures) { f.must(f.front.TradeByHand(holder, perpetual, amountOf("-2"))) }, 1, 0},
 	} {
 		for _, down := range []time.Duration{0, 20 * 24 * time.Hour} {
 			t.Run(fmt.Sprint(name, ", read after ", down), func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 // futuresDemo is the name of Binance's demo account for futures.
 const futuresDemo = "binance-futures-demo"
 
-// ErrRealFutures is returned for everything that would send orders to a real futures account.
+// ErrRealFutures is returned when an operation would send orders to a real futures account.
 var ErrRealFutures = errors.New("orders with real money are not possible at binance-futures yet: trade on the demo account with --exchange " + futuresDemo +
 	", and send us the report of 'hedgehog exchange verify --exchange " + futuresDemo + " --orders'")
 

@@ -33,7 +33,7 @@ type Entry struct {
 	Paper     bool
 	Simulated bool // it has the default credentials of simulated exchanges
 	TestMoney bool // its accounts have play money
-	// Futures says that it lists only perpetuals, whose trades are Binance's aggregate trades.
+	// Futures reports whether it lists only perpetuals, whose trades are Binance's aggregate trades.
 	Futures bool
 	// Unverified says that no user has sent a report of "hedgehog exchange verify" for its protocol yet. Orders with real
 	// money then need a permission of their own.

@@ -161,7 +161,7 @@ func exitBesideStop(ctx context.Context, s *session) error {
 	return nil
 }
 
-// outlive closes a position beside a stop, opens the next one, and describes what becomes of the stop.
+// outlive closes a position while its stop is open, opens a new position, and describes the stop's resulting state.
 func (s *session) outlive(ctx context.Context, params url.Values) (story string, err error) {
 	if err := s.reopen(ctx); err != nil {
 		return "", err

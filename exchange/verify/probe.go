@@ -19,7 +19,7 @@ import (
 
 // FuturesProbe reaches Binance's futures without the client's checks and remedies, which would hide the exchange's answers.
 type FuturesProbe interface {
-	// Probe sends one signed request. It keeps the timestamp and the receive window if params has them.
+	// Probe sends one signed request. A timestamp or receive window in params overrides the default.
 	Probe(ctx context.Context, method, path string, params url.Values) ([]byte, error)
 	Clock() exchange.ClockEstimate
 }

@@ -33,7 +33,7 @@ type contracts struct {
 	cash      float64 // sales minus purchases and fees, plus funding
 	funding   float64
 	open      map[string]bool // orders by client id
-	changed   time.Duration   // when somebody else has last traded
+	changed   time.Duration   // time of the latest manual or forced fill
 	shared    bool            // the user has traded
 }
 
@@ -105,7 +105,7 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 		c.own += reduced(by, c.size-c.own) // it first closes an opposite position of the user
 	case e.Event == sim.JournalFill && ours:
 		a.expect(exitReduces, false, c.size*by < 0 && math.Abs(by) <= math.Abs(c.size)+tolerance, &e)
-		// A stop that rests, or an order on its way, cannot know that somebody has just replaced the cluster's contracts.
+		// A resting stop or an in-flight order can fill before the cluster learns that the user has replaced its contracts.
 		unaware := c.changed != 0 && now < max(c.changed, a.blindUntil)+actBound || a.late[e.ClientOrderID]
 		a.expect(ownContracts, unaware, c.own*by < 0 && math.Abs(by) <= math.Abs(c.own)+tolerance, &e)
 		c.own = reduced(c.own, by)

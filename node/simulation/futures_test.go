@@ -20,7 +20,7 @@ import (
 
 // futuresRules are the rules and the cases that many seeds must reach.
 var futuresRules = append([]checkertest.Rule{
-	exitReduces, entersFlat, ownContracts, "never-adopts", "closed", "profit", "wallet", "funding", "liquidation", "adl", "late order", "trade by hand",
+	exitReduces, entersFlat, ownContracts, "never-adopts", "closed", "profit", "wallet", "funding", "liquidation", "adl", "late order", "manual trade",
 }, orderRules...)
 
 // onPaper reports whether the nodes paper trade, so that the exchange's journal stays empty.
@@ -88,7 +88,7 @@ func (f *faultInjector) deleverage() {
 // tradeByHand has the user buy a quantity at the exchange, or sell a negative one.
 func (w *world) tradeByHand(symbol string, quantity float64) {
 	w.logf("the user trades %v of %s at the exchange", quantity, symbol)
-	if w.checks("trade by hand"); w.venue.front.TradeByHand(account, symbol, decimal.RequireFromString(fmt.Sprintf("%.3f", quantity))) != nil {
+	if w.checks("manual trade"); w.venue.front.TradeByHand(account, symbol, decimal.RequireFromString(fmt.Sprintf("%.3f", quantity))) != nil {
 		w.recorder.addViolation("exchange", "the user's order is refused")
 	}
 }

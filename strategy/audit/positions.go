@@ -9,7 +9,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// Liquidation is the price at which the exchange says that it liquidates a position; 0: at none.
+// Liquidation is a position's liquidation price as reported by the exchange. Price is 0 if there is none.
 type Liquidation struct {
 	Number int64           `json:"number"` // of the position
 	Price  decimal.Decimal `json:"price"`

@@ -45,7 +45,7 @@ type futures struct {
 	mu         sync.Mutex // guards the fields below; the Engine may be locked before it, never after
 	settings   map[holding]settings
 	listenKeys map[string]*listenKey // the active ones, by account
-	serial     int                   // of the latest listen key or order by hand
+	serial     int                   // sequence number of the latest listen key or manual order
 	rates      map[string][]exchange.FundingRate
 	// fundedSince is when rates begins, or 0. The default rate applies before.
 	fundedSince exchange.Micros

@@ -184,7 +184,7 @@ export function assetsOf(symbol: string, quote = ""): [base: string, quote: stri
   return [base, usual];
 }
 
-/** Returns the results by name as one list, in which each name says whether it is an entry's or an exit's. */
+/** Returns the results by name as one list, with each name labelled as an entry or an exit. */
 export const namesOf = (r: { by_entry_name?: NameProfit[]; by_exit_name?: NameProfit[] }): NameProfit[] => [
   ...(r.by_entry_name ?? []).map((n) => ({ ...n, name: `Entry: ${n.name}` })),
   ...(r.by_exit_name ?? []).map((n) => ({ ...n, name: `Exit: ${n.name}` })),
