@@ -9,12 +9,14 @@ import (
 	"hedgehog/exchange"
 )
 
-// The error codes of the futures API that the client handles.
+// The error codes of the futures API that its clients handle.
 const (
 	CodeBalanceInsufficient Code = -2018
 	CodeMarginInsufficient  Code = -2019
+	CodeWouldTrigger        Code = -2021
 	CodeReduceOnlyRejected  Code = -2022
 	CodeLeverageTooLow      Code = -2028 // the last of the rejections from CodeBalanceInsufficient on
+	CodeQuantityTooLarge    Code = -4005
 	CodeSameMarginType      Code = -4046
 	CodePositionSide        Code = -4061 // the order does not fit the account's position mode
 	CodeDuplicateClientID   Code = -4116
@@ -24,7 +26,7 @@ const (
 )
 
 // futuresFilters are the filters that reject an order for its size, by their error codes.
-var futuresFilters = map[Code]string{-4005: "MARKET_LOT_SIZE", -4131: "PERCENT_PRICE"}
+var futuresFilters = map[Code]string{CodeQuantityTooLarge: "MARKET_LOT_SIZE", -4131: "PERCENT_PRICE"}
 
 // futuresError is an Error of the futures API.
 type futuresError struct{ Code Code }

@@ -12,12 +12,8 @@ import (
 	"hedgehog/exchange/sim"
 )
 
-// open subscribes to a stream. The returned function ends the subscription. As on the real exchange, a
-// stream that does not exist is accepted and sends nothing.
+// open is api.open for spot.
 func (c *streamClient) open(name string) (cancel func()) {
-	if c.server.suffix != "" {
-		return c.server.futures.open(c, name)
-	}
 	if stream, all := strings.CutPrefix(name, "!"); all {
 		return c.follow(name, c.server.allSymbolsSource(stream, c.unit), time.Second, c.server.engine.Info().Names()...)
 	}

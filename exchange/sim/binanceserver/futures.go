@@ -10,30 +10,20 @@ import (
 	"hedgehog/exchange/binance/wire"
 )
 
-// Error codes of the futures API. Some have another meaning in the spot API.
+// Error codes of the futures API that package wire does not need.
 const (
-	codeSymbolStatus     wire.Code = -1122
-	codeNoListenKey      wire.Code = -1125
-	codeNoMargin         wire.Code = -2019
-	codeWouldTrigger     wire.Code = -2021
-	codeReduceOnly       wire.Code = -2022
-	codeTooManyOpen      wire.Code = -2025
-	codeQuantityTooLarge wire.Code = -4005
-	codeTickSize         wire.Code = -4014
-	codePriceBand        wire.Code = -4016
-	codeInvalidLeverage  wire.Code = -4028
-	codeSameMarginType   wire.Code = -4046
-	codeMarginHasOrders  wire.Code = -4047
-	codeMarginHasSize    wire.Code = -4048
-	codePositionSide     wire.Code = -4061
-	codeDuplicateID      wire.Code = -4116
-	codeExitBlocked      wire.Code = -4118
-	codeAlgoOnly         wire.Code = -4120
-	codeLowerLeverage    wire.Code = -4161
-	codeMinNotional      wire.Code = -4164
-	codeSearchWindow     wire.Code = -4166
-	codeWouldTake        wire.Code = -5022
-	codeLateAtEngine     wire.Code = -5028
+	codeSymbolStatus    wire.Code = -1122
+	codeNoListenKey     wire.Code = -1125
+	codeTooManyOpen     wire.Code = -2025
+	codeTickSize        wire.Code = -4014
+	codePriceBand       wire.Code = -4016
+	codeInvalidLeverage wire.Code = -4028
+	codeMarginHasOrders wire.Code = -4047
+	codeMarginHasSize   wire.Code = -4048
+	codeAlgoOnly        wire.Code = -4120
+	codeLowerLeverage   wire.Code = -4161
+	codeMinNotional     wire.Code = -4164
+	codeWouldTake       wire.Code = -5022
 )
 
 // futures serves the USDⓈ-M API.
@@ -59,24 +49,25 @@ type object = map[string]any
 
 // addFutures sets s.futures.
 func (s *Server) addFutures() (err error) {
-	s.futures = &futures{
+	f := &futures{
 		unsubscribe: make(map[string]func()),
 		settings:    make(map[holding]settings), listenKeys: make(map[string]*listenKey), rates: make(map[string][]exchange.FundingRate),
 	}
-	own := *s
-	own.suffix, own.limits = exchange.PerpetualSuffix, s.cfg.FuturesLimits
-	// The real exchange pings every 3 minutes instead of 20 seconds, waits 10 minutes, and accepts 10 messages a second.
-	own.cfg.PingInterval, own.cfg.PongWait, own.cfg.MessagesPerSecond = 9*s.cfg.PingInterval, 10*s.cfg.PongWait, 2*s.cfg.MessagesPerSecond
-	if own.limiter, err = newLimiter(own.limits, s.cfg.ConnectionsPer5Minutes); err != nil {
+	s.futures, f.Server = f, &Server{s.core, api{
+		suffix: exchange.PerpetualSuffix, wholeMillis: true, limits: s.cfg.FuturesLimits, open: f.openStream, appendTrade: (*conn).appendAggregate,
+		orderCounts: func(account string) []count { return f.orders.counts(limitOrders, account, f.now()) },
+		// The real exchange pings every 3 minutes instead of 20 seconds, waits 10 minutes, and accepts 10 messages a second.
+		pingInterval: 9 * s.pingInterval, pongWait: 10 * s.pongWait, messagesPerSecond: 2 * s.messagesPerSecond,
+	}}
+	if f.limiter, err = newLimiter(f.limits, f.cfg.ConnectionsPer5Minutes); err != nil {
 		return err
 	}
-	s.futures.Server = &own
-	if s.futures.orders, err = limiterOf(own.limits, limitOrders); err != nil {
+	if f.orders, err = limiterOf(f.limits, limitOrders); err != nil {
 		return err
 	}
-	for _, key := range s.cfg.Keys {
-		if s.futures.unsubscribe[key.Account] == nil {
-			s.futures.unsubscribe[key.Account] = s.engine.SubscribeReports(key.Account, s.futures.report)
+	for _, key := range f.cfg.Keys {
+		if f.unsubscribe[key.Account] == nil {
+			f.unsubscribe[key.Account] = f.engine.SubscribeReports(key.Account, f.report)
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 )
@@ -70,7 +71,7 @@ func (f *futures) setMarginType(r *request) (any, error) {
 	s := f.settingsOf(r.account, symbol)
 	switch {
 	case s.isolated == isolated:
-		return nil, refuse(codeSameMarginType, "No need to change margin type.")
+		return nil, refuse(wire.CodeSameMarginType, "No need to change margin type.")
 	case len(f.engine.OpenOrders(r.account, symbol)) > 0:
 		return nil, refuse(codeMarginHasOrders, "Margin type cannot be changed if there exists open orders.")
 	case !f.engine.Position(r.account, symbol).Size.IsZero():

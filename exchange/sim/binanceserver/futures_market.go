@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 )
@@ -62,8 +64,9 @@ func aggregateFields(t *exchange.TradeEvent) string {
 		t.ID, t.Price, t.Quantity, 2*t.ID, 2*t.ID+1, t.TradeTime.Millis(), t.BuyerIsMaker)
 }
 
-func aggregateEventOf(t *exchange.TradeEvent) []byte {
-	return fmt.Appendf(nil, `{"e":"aggTrade","E":%d,"s":"%s",%s}`, t.EventTime.Millis(), bare(t.Symbol), aggregateFields(t))
+func (c *conn) appendAggregate(b []byte, t *exchange.TradeEvent) []byte {
+	event := fmt.Appendf(nil, `{"e":"aggTrade","E":%d,"s":"%s",%s}`, t.EventTime.Millis(), bare(t.Symbol), aggregateFields(t))
+	return append(b, c.wrap(strings.ToLower(bare(t.Symbol))+"@aggTrade", event)...)
 }
 
 type futuresTrade exchange.TradeEvent
@@ -93,7 +96,7 @@ func (f *futures) aggregates(r *request) (any, error) {
 		trades, err = f.engine.Trades(symbol.Name, 0, limit)
 	}
 	if oldest := f.ago(keepAggregates); start != 0 && start < oldest || r.has("fromId") && len(trades) > 0 && trades[0].TradeTime < oldest {
-		return nil, refuse(codeSearchWindow, "Search window is restricted to recent 2 days only.")
+		return nil, refuse(wire.CodeTradesTooOld, "Search window is restricted to recent 2 days only.")
 	}
 	answer := make([]*futuresTrade, len(trades))
 	for i := range trades {

@@ -36,7 +36,7 @@ func (f *futures) orderRequest(r *request, clientID string) (sim.PlaceRequest, e
 		Quantity: r.amount("quantity", int(symbol.QuantityScale().Places())), ReduceOnly: r.boolean("reduceOnly"),
 	}
 	if f.faults.Current().HedgeMode || cmp.Or(r.params["positionSide"], "BOTH") != "BOTH" {
-		r.fail(refuse(codePositionSide, "Order's position side does not match user's setting."))
+		r.fail(refuse(wire.CodePositionSide, "Order's position side does not match user's setting."))
 	}
 	if r.err == nil && !o.ReduceOnly {
 		o.Leverage = f.settingsOf(r.account, symbol.Name).leverage
@@ -81,7 +81,7 @@ func (f *futures) newOrder(r *request) (any, error) {
 	}
 	if p.Order.ReduceOnly && f.faults.Current().ExitsBlocked &&
 		slices.ContainsFunc(f.engine.OpenOrders(r.account, p.Order.Symbol), func(o sim.Order) bool { return o.ReduceOnly }) {
-		r.fail(refuse(codeExitBlocked, "ReduceOnly Order Failed. Please check your existing position and open orders."))
+		r.fail(refuse(wire.CodeReduceOnlyMargin, "ReduceOnly Order Failed. Please check your existing position and open orders."))
 	}
 	o, err := f.submit(r, p)
 	if err != nil {
@@ -158,14 +158,14 @@ func (s *Server) TradeByHand(account, symbol string, quantity decimal.Decimal) e
 
 // futuresRefusals has the errors of the futures API by the Engine's messages, which are those of spot.
 var futuresRefusals = map[string]*wire.Error{
-	wire.MessageDuplicate:                         refuse(codeDuplicateID, "ClientOrderId is duplicated."),
-	wire.MessageInsufficientBalance:               refuse(codeNoMargin, "Margin is insufficient."),
+	wire.MessageDuplicate:                         refuse(wire.CodeDuplicateClientID, "ClientOrderId is duplicated."),
+	wire.MessageInsufficientBalance:               refuse(wire.CodeMarginInsufficient, "Margin is insufficient."),
 	wire.MessageMarketClosed:                      refuse(codeSymbolStatus, "Invalid symbol status."),
-	wire.MessageWouldTrigger:                      refuse(codeWouldTrigger, "Order would immediately trigger."),
+	wire.MessageWouldTrigger:                      refuse(wire.CodeWouldTrigger, "Order would immediately trigger."),
 	wire.MessageWouldTake:                         refuse(codeWouldTake, "Due to the order could not be executed as maker, the Post Only order will be rejected."),
 	wire.FilterFailure("PRICE_FILTER").Message:    refuse(codeTickSize, "Price not increased by tick size."),
 	wire.FilterFailure("PERCENT_PRICE").Message:   refuse(codePriceBand, "Limit price is too far from the mark price."),
-	wire.FilterFailure("MARKET_LOT_SIZE").Message: refuse(codeQuantityTooLarge, "Quantity greater than max quantity."),
+	wire.FilterFailure("MARKET_LOT_SIZE").Message: refuse(wire.CodeQuantityTooLarge, "Quantity greater than max quantity."),
 	wire.FilterFailure("MAX_NUM_ORDERS").Message:  refuse(codeTooManyOpen, "Reach max open order limit."),
 	wire.FilterFailure("NOTIONAL").Message:        refuse(codeMinNotional, "Order's notional must be no smaller than the minimum (unless you choose reduce only)."),
 }
@@ -175,9 +175,9 @@ func futuresError(err error) error {
 	refused, isRefusal := errors.AsType[*wire.Error](err)
 	switch {
 	case errors.Is(err, exchange.ErrNoPosition):
-		return refuse(codeReduceOnly, "ReduceOnly Order is rejected.")
+		return refuse(wire.CodeReduceOnlyRejected, "ReduceOnly Order is rejected.")
 	case errors.Is(err, exchange.ErrStaleTimestamp):
-		return refuse(codeLateAtEngine, "Timestamp for this request is outside of the ME recvWindow.")
+		return refuse(wire.CodeEngineTimestamp, "Timestamp for this request is outside of the ME recvWindow.")
 	case isRefusal && futuresRefusals[refused.Message] != nil:
 		return futuresRefusals[refused.Message]
 	default:

@@ -38,8 +38,8 @@ type userEvent struct {
 	ListenKey string `json:"listenKey,omitempty"`
 }
 
-// open is streamClient.open for futures. Each stream exists only under its own path.
-func (f *futures) open(c *streamClient, name string) (cancel func()) {
+// openStream is api.open for futures. Each stream exists only under its own path.
+func (f *futures) openStream(c *streamClient, name string) (cancel func()) {
 	if strings.HasPrefix(c.url.Path, "/private/") {
 		return f.listen(c, name)
 	}

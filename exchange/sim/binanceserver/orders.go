@@ -248,11 +248,8 @@ func (s *Server) orderLimits(r *request) (any, error) {
 	return rateLimitAnswers(s.orderCounts(r.account)), nil
 }
 
-// orderCounts returns the limits of unfilled orders with the usage of account.
-func (s *Server) orderCounts(account string) []count {
-	if s.suffix != "" {
-		return s.futures.orders.counts(limitOrders, account, s.now())
-	}
+// unfilledOrders is api.orderCounts for spot.
+func (s *Server) unfilledOrders(account string) []count {
 	tenSeconds, day := s.engine.OrderCount(account)
 	var counts []count
 	for _, l := range s.limits {

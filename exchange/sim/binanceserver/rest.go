@@ -21,8 +21,8 @@ func (s *Server) serveREST(w http.ResponseWriter, hr *http.Request, e *endpoint)
 	if r.unit, err = parseTimeUnit(hr.Header.Get("X-MBX-TIME-UNIT")); err != nil {
 		r.fail(err)
 	}
-	if s.suffix != "" {
-		r.unit = millis // the futures API has no other
+	if s.wholeMillis {
+		r.unit = millis
 	}
 	body, err := s.formBody(w, hr)
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,23 +21,39 @@ import (
 
 // Server serves one simulated exchange. It is safe for concurrent use.
 type Server struct {
+	*core
+	api // spot's; the futures API has a Server of its own, with the same core
+}
+
+// core is what the APIs for spot and for futures share.
+type core struct {
 	cfg      Config
 	engine   *sim.Engine
 	log      *slog.Logger
 	now      func() time.Time
-	limits   []exchange.RateLimit
 	keys     map[string]Key       // by API key
 	methods  map[string]*endpoint // by WebSocket API method
-	limiter  *limiter
 	upgrader websocket.Upgrader
 	conns    *socket.Group
 	faults   *fault.Injector
+	futures  *futures
 	// computing has an element while many klines are computed.
 	computing chan struct{}
+}
 
-	// futures serves the futures API, with a copy of the Server that has other limits and a suffix.
-	futures *futures
-	suffix  string // that the Engine's names of symbols have, and those in requests lack
+// api is how they differ in the handlers that they share.
+type api struct {
+	suffix      string // that the Engine's names of symbols have, and those in requests lack
+	wholeMillis bool   // times have no finer unit
+	limits      []exchange.RateLimit
+	limiter     *limiter
+	orderCounts func(account string) []count // returns the order limits with their usage
+
+	pingInterval, pongWait time.Duration
+	messagesPerSecond      int
+	// open subscribes to a stream. As on the real exchange, one that does not exist is accepted and sends nothing.
+	open        func(c *streamClient, name string) (cancel func())
+	appendTrade func(c *conn, b []byte, t *exchange.TradeEvent) []byte
 }
 
 // New returns a Server for engine.
@@ -46,13 +61,13 @@ func New(cfg Config, engine *sim.Engine, log *slog.Logger) (*Server, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("simulated exchange: %w", err)
 	}
-	s := &Server{
-		cfg: cfg, engine: engine, log: log, now: cfg.Now, limits: engine.Info().RateLimits,
-		keys:    make(map[string]Key),
-		methods: make(map[string]*endpoint),
-		conns:   socket.NewGroup(),
-
-		computing: make(chan struct{}, 1),
+	s := &Server{core: &core{
+		cfg: cfg, engine: engine, log: log, now: cfg.Now, conns: socket.NewGroup(),
+		keys: make(map[string]Key), methods: make(map[string]*endpoint), computing: make(chan struct{}, 1),
+	}}
+	s.api = api{
+		limits: engine.Info().RateLimits, orderCounts: s.unfilledOrders, open: (*streamClient).open, appendTrade: (*conn).appendTrade,
+		pingInterval: cfg.PingInterval, pongWait: cfg.PongWait, messagesPerSecond: cfg.MessagesPerSecond,
 	}
 	if s.now == nil {
 		s.now = engine.Now
@@ -126,19 +141,18 @@ type conn struct {
 func (s *Server) newConn(unit timeUnit) (*conn, error) {
 	c := &conn{unit: unit}
 	c.Conn = s.conns.Add(socket.Config{
-		MaxAge: s.cfg.MaxConnectionAge, Notice: s.cfg.ShutdownNotice, PingInterval: s.cfg.PingInterval, PongWait: s.cfg.PongWait,
+		MaxAge: s.cfg.MaxConnectionAge, Notice: s.cfg.ShutdownNotice, PingInterval: s.pingInterval, PongWait: s.pongWait,
 		QueueLimit: s.cfg.QueueLimit, MaxFrame: s.cfg.MaxFrame,
-		AppendTrade: func(b []byte, t *exchange.TradeEvent) []byte {
-			if s.suffix != "" {
-				return append(b, c.wrap(strings.ToLower(bare(t.Symbol))+"@aggTrade", aggregateEventOf(t))...)
-			}
-			return appendTrade(b, t, c.combined.Load(), unit)
-		},
+		AppendTrade: func(b []byte, t *exchange.TradeEvent) []byte { return s.appendTrade(c, b, t) },
 	})
 	if c.Conn == nil {
 		return nil, &wire.Error{Status: http.StatusServiceUnavailable, Code: codeShuttingDown, Message: "This service is no longer available."}
 	}
 	return c, nil
+}
+
+func (c *conn) appendTrade(b []byte, t *exchange.TradeEvent) []byte {
+	return appendTrade(b, t, c.combined.Load(), c.unit)
 }
 
 // wrap adds the name of its stream to an event if the client wants it.

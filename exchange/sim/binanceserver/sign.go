@@ -86,7 +86,7 @@ func (s *Server) checkTiming(r *request) error {
 	r.required("timestamp")
 	timestamp := r.time("timestamp")
 	window := r.recvWindow()
-	if s.suffix != "" { // the futures API knows only whole milliseconds
+	if s.wholeMillis {
 		r.integer("recvWindow")
 		timestamp = exchange.MicrosOfMillis(min(r.integer("timestamp"), math.MaxInt64/1000))
 	}

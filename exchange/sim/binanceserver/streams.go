@@ -66,7 +66,7 @@ func (s *Server) serveStreams(w http.ResponseWriter, r *http.Request, names stri
 	if ws == nil {
 		return
 	}
-	err = conn.Run(ws, s.cfg.MessagesPerSecond, c.handleMessage, c.shutdownEvent)
+	err = conn.Run(ws, s.messagesPerSecond, c.handleMessage, c.shutdownEvent)
 	s.log.Debug("stream connection ended", "client", client, "reason", err)
 }
 
@@ -92,7 +92,7 @@ func (c *streamClient) subscribe(names []string) *streamError {
 		return badRequest("too many streams; at most %d are allowed", maxStreams)
 	}
 	for name := range added {
-		c.streams[name] = c.open(name)
+		c.streams[name] = c.server.open(c, name)
 	}
 	return nil
 }
