@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/decimal"
 )
 
@@ -53,7 +54,7 @@ func (s *session) deadlines(ctx context.Context, tolerated time.Duration, order 
 			s.result.Note = "a second after its deadline, one is " + text
 		}
 		if !o.accepted() {
-			if !strings.Contains(text, "(-1021,") && !strings.Contains(text, "(-5028,") {
+			if o.refusal != wire.CodeTimestamp && o.refusal != wire.CodeEngineTimestamp {
 				return fmt.Errorf("it is %s: want a refusal only for its time", text)
 			}
 			continue
@@ -315,7 +316,7 @@ func (s *session) triggerStop(ctx context.Context, between func() error) (stop r
 		price := s.symbol.FloorPrice(last[0].Price.Decimal()).Sub(s.symbol.Filters.TickSize.Mul(decimal.NewFromInt(ticks)))
 		var text string
 		if stop, text, err = s.try(ctx, s.stopAt(price)); err == nil && !stop.accepted() {
-			if err = errAgain; !strings.Contains(text, "(-2021,") { // it would trigger at once
+			if err = errAgain; stop.refusal != wire.CodeWouldTrigger {
 				err = errors.New("the stop is " + text)
 			}
 		}

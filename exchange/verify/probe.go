@@ -43,6 +43,8 @@ type rawOrder struct {
 	AlgoStatus    string          `json:"algoStatus"`
 	ActualOrderID json.RawMessage `json:"actualOrderId"` // a text, empty until the stop is triggered
 	CreateTime    int64           `json:"createTime"`
+
+	refusal wire.Code // why session.try has not placed it
 }
 
 // ref returns the path and the parameters with which the order is queried or cancelled.
@@ -82,18 +84,6 @@ func refused(err error) bool {
 	answer, ok := errors.AsType[*wire.Error](err)
 	return ok && answer.Status == http.StatusBadRequest && answer.Code != wire.CodeUnexpectedResponse &&
 		!errors.Is(err, exchange.ErrUnavailable) && !errors.Is(err, exchange.ErrRateLimited) && !errors.Is(err, exchange.ErrUnauthorized)
-}
-
-// outcome describes the result of a request for a note. It returns errors other than refusals.
-func outcome(err error) (string, error) {
-	switch answer, _ := errors.AsType[*wire.Error](err); {
-	case err == nil:
-		return "accepted", nil
-	case refused(err):
-		return fmt.Sprintf("refused (%d, %.100s)", answer.Code, strings.TrimRight(answer.Message, ". ")), nil
-	default:
-		return "", err
-	}
 }
 
 // entry returns the parameters of a market order that opens the checks' long position.
@@ -136,11 +126,13 @@ func (s *session) send(ctx context.Context, params url.Values) (o rawOrder, err 
 	return o, err
 }
 
-// try is send for an order that may be refused. It returns the outcome as a text.
+// try is send for an order that may be refused, which is no error. It also returns the outcome as a text for a note.
 func (s *session) try(ctx context.Context, params url.Values) (o rawOrder, text string, err error) {
-	o, err = s.send(ctx, params)
-	text, err = outcome(err)
-	return o, text, err
+	if o, err = s.send(ctx, params); !refused(err) {
+		return o, "accepted", err
+	}
+	answer, _ := errors.AsType[*wire.Error](err)
+	return rawOrder{refusal: answer.Code}, fmt.Sprintf("refused (%d, %.100s)", answer.Code, strings.TrimRight(answer.Message, ". ")), nil
 }
 
 func (o rawOrder) accepted() bool { return o.OrderID != 0 || o.AlgoID != 0 }
