@@ -115,10 +115,19 @@ func (db *DB) Margins(ctx context.Context) (map[string]Margin, error) {
 	return margins, nil
 }
 
-// LockedMargins is Margins for an account at a futures exchange, whose locked balances include them. Other accounts get none.
-func (db *DB) LockedMargins(ctx context.Context, futures bool) (map[string]Margin, error) {
-	if !futures {
-		return nil, nil
+// WithoutMargins returns the totals of an account's balances by asset, less the books' initial margins if the account is at a
+// futures exchange. Other accounts' balances do not include them.
+func (db *DB) WithoutMargins(ctx context.Context, balances []exchange.Balance, futures bool) (map[string]decimal.Decimal, error) {
+	totals := make(map[string]decimal.Decimal)
+	for _, b := range balances {
+		totals[b.Asset] = b.Free.Add(b.Locked)
 	}
-	return db.Margins(ctx)
+	if !futures {
+		return totals, nil
+	}
+	margins, err := db.Margins(ctx)
+	for asset, m := range margins {
+		totals[asset] = totals[asset].Sub(m.Initial)
+	}
+	return totals, err
 }
