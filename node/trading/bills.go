@@ -9,8 +9,9 @@ import (
 	"hedgehog/exchange/decimal"
 )
 
-// billsEvery is how often the trader of a perpetual reads its bills when nothing suggests a new one.
-const billsEvery = time.Minute
+// billsEvery is how often the trader of a perpetual reads its bills when nothing suggests a new one. It also reads them
+// when it lists its orders. With a divisor of reconcileEvery, it would then read them twice.
+const billsEvery = time.Minute + time.Second
 
 // billReader schedules the reads of a perpetual's funding payments and forced fills. No stream announces them.
 type billReader struct {

@@ -17,7 +17,7 @@ const (
 	// the exchange's request limit.
 	commissionEvery = time.Second
 	// futuresCommissionPause is added at a futures exchange, whose limit is lower.
-	futuresCommissionPause = 59 * time.Second
+	futuresCommissionPause = 299 * time.Second
 	// commissionPause follows a failed read. The symbol itself has to wait ten times as long, so
 	// that it does not hold up the others.
 	commissionPause = time.Minute

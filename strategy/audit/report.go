@@ -15,7 +15,7 @@ const (
 	// perOrder lengthens the time for accounts with many orders, whose list has many pages at some exchanges.
 	perOrder = 5 * exchange.Second / 1000
 	// futuresEvery is the time after a reading of all symbols at a futures exchange, whose request limit is lower.
-	futuresEvery = 7 * exchange.Second
+	futuresEvery = 10 * exchange.Second
 	// LastsFor is how long a finding must be in every reading before it counts: normally three.
 	LastsFor = 9 * exchange.Second
 	// overdueFor is how long a report is evidence after the next one was due. It leaves a second for the error of clocks, so
