@@ -285,7 +285,7 @@ func fundingMeetsAReversal(r *problemRun) {
 
 func TestThirtyPositionsUseAtMostHalfOfTheRequestLimit(t *testing.T) {
 	if testing.Short() {
-		t.Skip("simulates 30 symbols for five minutes")
+		t.Skip("simulates 30 symbols for six minutes")
 	}
 	inVirtualTime(t, func(t *testing.T) {
 		symbols, weights := []string{future}, []string{`"XRP":"0.03"`}
@@ -295,6 +295,17 @@ func TestThirtyPositionsUseAtMostHalfOfTheRequestLimit(t *testing.T) {
 		}
 		r := startProblemRun(t, problemCase{futures: true, nodes: 3, others: symbols[1:]})
 		defer r.received("")
+		// pass lets the rest of a minute pass, and then whole ones, and checks the weight of each.
+		pass := func(minutes int) {
+			for range minutes {
+				time.Sleep(time.Until(time.Now().Truncate(time.Minute).Add(time.Minute - time.Microsecond)))
+				used := r.exchange.server.FuturesWeight("127.0.0.1")
+				if t.Logf("weight %d", used); used == 0 || used > 1200 {
+					t.Errorf("the cluster has used a weight of %d in the minute up to %s, want at most 1200", used, time.Now().UTC().Format(time.TimeOnly))
+				}
+				time.Sleep(time.Microsecond)
+			}
+		}
 		wantAll := func(flat bool) {
 			for _, symbol := range symbols {
 				if size, stops := r.contracts.state(symbol); flat != (size == "0") || flat != (len(stops) == 0) {
@@ -304,19 +315,17 @@ func TestThirtyPositionsUseAtMostHalfOfTheRequestLimit(t *testing.T) {
 		}
 		userSends("POST /baskets/core/start", `{"symbols":["`+strings.Join(symbols, `","`)+`"],"trading":{"budget":"900","leverage":2}}`)(r)
 		userSends("POST /baskets/core/signals", `{"weights":{`+strings.Join(weights, ",")+`},"time":"`+time.Now().Format(time.RFC3339)+`"}`)(r)
-		time.Sleep(time.Until(time.Now().Truncate(time.Minute).Add(3 * time.Minute))) // starting and opening all at once uses up the limit
+		pass(3)
 		wantAll(false)
-		for range 2 { // traders list their orders every second minute
-			time.Sleep(time.Until(time.Now().Add(time.Second).Truncate(time.Minute).Add(time.Minute - time.Millisecond)))
-			used := r.exchange.server.FuturesWeight("127.0.0.1")
-			if t.Logf("weight %d", used); used == 0 || used > 1200 {
-				t.Errorf("the cluster has used a weight of %d in a minute, want at most 1200", used)
-			}
-		}
+		r.stop("n3")
+		pass(2)
 		steps{userCloses, timePasses(3 * time.Second)}.run(r)
 		wantAll(true)
+		pass(1)
 		profitIsTheWallets(r)
-		r.wantCriticalOnly("CRITICAL: halted")
+		if r.wantCriticalOnly("CRITICAL: halted"); r.received("WARNING: order refused") {
+			t.Error("an entry that waits was reported as refused")
+		}
 	})
 }
 

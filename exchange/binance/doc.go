@@ -11,7 +11,8 @@
 // within it, and the files named futures_* have the rest.
 //
 // Beyond the guarantees of package link, the client respects the rate limits. Requests wait while a
-// limit is exhausted, and orders have priority over reads of low priority (ratelimiter.go).
+// limit is exhausted, and orders have priority over reads of low priority (ratelimiter.go). For futures,
+// what can wait keeps to half of the limit (pace.go).
 //
 // API keys have the type exchange.Secret, which prints as "[redacted]". Errors do not contain
 // URLs, because those include the signature.

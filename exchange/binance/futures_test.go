@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -196,6 +197,55 @@ func TestEntriesLeaveTheLastRequestsToExits(t *testing.T) {
 		start := time.Now()
 		if u := f.place(exitOf("2")); len(u.Fills) != 1 || time.Since(start) > 0 {
 			f.Errorf("exit %+v after %s", u, time.Since(start))
+		}
+	})
+}
+
+func TestHistoryAndEntriesKeepToHalfOfTheRequestLimit(t *testing.T) {
+	withFutures(t, func(f *futures) {
+		f.must(f.front.TradeByHand(holder, perpetual, amountOf("2")))
+		ctx, cancel := context.WithCancel(exchange.WithLowPriority(f.ctx))
+		var reading sync.WaitGroup
+		defer reading.Wait()
+		defer cancel()
+		reading.Go(func() {
+			for ctx.Err() == nil {
+				_, _ = f.client.TradesFrom(ctx, perpetual, 0, 1)
+			}
+		})
+		// minute checks the account every ten seconds, and spends the weight of each entry that is admitted.
+		minute := func(entries int) (admitted, pages int) {
+			before := f.requests("GET", "/fapi/v1/aggTrades")
+			for i := range 120 {
+				time.Sleep(499 * time.Millisecond)
+				if i%20 == 10 {
+					_, err := f.client.OpenOrders(exchange.WithRegular(f.ctx), "")
+					f.must(err)
+				}
+				for ; admitted < entries && f.client.AdmitEntry(); admitted++ {
+					_, err := f.client.Commission(f.ctx, perpetual)
+					f.must(err)
+				}
+			}
+			if used := f.front.FuturesWeight("127.0.0.1"); used > 1200 {
+				f.Errorf("a weight of %d in a minute, want at most 1200", used)
+			}
+			return admitted, f.requests("GET", "/fapi/v1/aggTrades") - before
+		}
+		if _, pages := minute(0); pages < 15 {
+			f.Errorf("%d pages of history in a minute, want at least 15", pages)
+		}
+		if admitted, pages := minute(100); admitted < 20 || pages > 6 {
+			f.Errorf("%d entries and %d pages in a minute, want at least 20 entries before the pages", admitted, pages)
+		}
+		start := time.Now()
+		awaited, stop := context.WithTimeout(ctx, time.Minute)
+		defer stop()
+		_, err := f.client.TradesFrom(awaited, perpetual, 0, 1)
+		f.must(err)
+		f.place(stopOf("2", "95"))
+		if f.place(exitOf("2")); time.Since(start) > 0 {
+			f.Errorf("a read with a deadline, a stop and an exit have waited %s", time.Since(start))
 		}
 	})
 }

@@ -16,6 +16,7 @@ type market struct {
 	futures bool
 	suffix  string               // what Hedgehog adds to the exchange's name of a symbol
 	limits  []exchange.RateLimit // apply until the exchange info has been read
+	history pace                 // of requests with low priority and no deadline
 
 	time, info, prices, order endpoint
 	candles                   func(limit int) endpoint
@@ -36,7 +37,7 @@ var spotMarket = market{
 }
 
 var futuresMarket = market{
-	futures: true, suffix: exchange.PerpetualSuffix,
+	futures: true, suffix: exchange.PerpetualSuffix, history: historyPace,
 	limits: []exchange.RateLimit{
 		{Type: "REQUEST_WEIGHT", Interval: "MINUTE", IntervalNum: 1, Limit: 2400},
 		{Type: "ORDERS", Interval: "SECOND", IntervalNum: 10, Limit: 300},
