@@ -38,6 +38,8 @@ type executor struct {
 	serial      int   // of the latest blocker
 	refusal     error // why the latest manual order was not placed
 	underfunded bool  // the account did not cover a buy order; see affordable
+
+	yielded exchange.Micros // when a purchase was last not admitted
 }
 
 // transition changes the state of an order; see the diagram in the package documentation. An unexpected change panics in
@@ -110,6 +112,7 @@ func (x *executor) yields(op Operation) bool {
 		return false
 	}
 	x.backoff.delay(op, x.now+admissionDelay)
+	x.yielded = x.now
 	return true
 }
 

@@ -20,6 +20,7 @@ func TestWhyNamesTheBooksBlockers(t *testing.T) {
 		"price no trade has arrived":            func(*driver) {},
 		"node its node is shutting down":        func(d *driver) { sent(d); d.Leave(d.now) },
 		"slot its basket has its maximum":       func(d *driver) { d.SetConditions(d.now, strategy.Conditions{BasketFull: true}); sent(d) },
+		"order its next order waits":            func(d *driver) { d.busy = true; sent(d) },
 		"order cannot buy: budget":              func(d *driver) { d.set(func(s *strategy.Settings) { s.Budget = amount("10") }); sent(d) },
 		"order cannot buy: " + rejected.Error(): func(d *driver) { sent(d); d.SendFailed(d.now, d.id(buy), rejected) },
 		"order the exchange has not confirmed":  func(d *driver) { sent(d); d.SendFailed(d.now, d.id(buy), exchange.ErrUnknownOutcome) },
