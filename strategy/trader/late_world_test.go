@@ -20,13 +20,15 @@ type journal struct {
 	stops    map[string]sim.JournalEntry // that rest, by client order id
 	accepted map[string]bool             // client order ids
 	latest   map[[2]int]string           // by lot and leg: the purchase that was sent last
+	sent     map[string]fate             // by client order id
 }
 
 func newJournal() *journal {
-	return &journal{make(map[int64]decimal.Decimal), make(map[string]sim.JournalEntry), make(map[string]bool), make(map[[2]int]string)}
+	return &journal{make(map[int64]decimal.Decimal), make(map[string]sim.JournalEntry), make(map[string]bool), make(map[[2]int]string), make(map[string]fate)}
 }
 
 func (j *journal) noteSent(clientID string) {
+	j.sent[clientID] = inTime
 	if id, _ := trader.ParseOrderID(clientID); id.Side == exchange.Buy {
 		j.latest[[2]int{id.Lot, id.Leg}] = clientID
 	}
@@ -76,37 +78,6 @@ func (w *world) checkOwnCoins(step *strategy.Step) {
 	}
 }
 
-// exposure is the time that positions spend without a stop order, each weighted by the part of its coins that has none.
-type exposure struct {
-	all        float64 // seconds
-	unanswered float64 // while the exchange lacks an order of the position whose deadline has passed, for up to a minute
-}
-
-// measureExposure adds to w.exposure ten times a second.
-func (w *world) measureExposure() {
-	j, price := w.journal, decimal.New(w.price, -4)
-	for number, held := range j.held {
-		p, bare := w.positions[number], held
-		if p == nil || p.End != 0 {
-			continue
-		}
-		for _, o := range p.Orders {
-			bare = bare.Sub(j.stops[o.ClientID].Quantity)
-		}
-		if !w.symbol.Sellable(bare, price) {
-			continue
-		}
-		seconds := bare.Div(held).InexactFloat64() / 10
-		w.exposure.all += seconds
-		if slices.ContainsFunc(p.Orders, func(o strategy.Order) bool {
-			return !j.accepted[o.ClientID] && o.State != strategy.Void && w.now > o.SendBy && w.now < o.SendBy+exchange.Minute
-		}) {
-			w.exposure.unanswered += seconds
-		}
-	}
-	w.after(second/10, w.measureExposure)
-}
-
 // lateScenario returns a world with a tight stop-loss, in which orders are up to 30 seconds late, and the user does nothing.
 func lateScenario(tb testing.TB, seed uint64) *world {
 	tb.Helper()
@@ -119,7 +90,6 @@ func lateScenario(tb testing.TB, seed uint64) *world {
 		w.settings.TakeProfit = d("0.006")
 	}
 	drawProfitExits(tb, w, rand.New(rand.NewPCG(seed, 7)))
-	w.after(0, w.measureExposure)
 	return w
 }
 
@@ -128,20 +98,18 @@ func TestLateOrdersDoubleNoPurchaseAndSellNoOtherCoins(t *testing.T) {
 	if testing.Short() {
 		count /= 5
 	}
-	failed, sums := 0, make(map[string]exposure)
+	failed, sums := 0, make(exposure)
 	for seed := *first; seed < *first+count && failed < *most; seed++ {
 		w := lateScenario(t, seed)
+		w.after(0, func() { w.measureExposure(sums, make(map[string]decimal.Decimal)) })
 		if err := w.run(300*second, 200*second); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 			if failed++; failed == 1 {
 				t.Log("\n" + strings.Join(w.trace[max(0, len(w.trace)-*lines):], "\n"))
 			}
 		}
-		for _, group := range []string{"all", w.definition.Name + map[bool]string{true: ", alone", false: ", beside other coins"}[w.own["XRP"].IsZero()]} {
-			sums[group] = exposure{sums[group].all + w.exposure.all, sums[group].unanswered + w.exposure.unanswered}
-		}
 	}
 	for _, group := range slices.Sorted(maps.Keys(sums)) {
-		t.Logf("%s: %.0f s without a stop order, %.0f s of them beside an unanswered order", group, sums[group].all, sums[group].unanswered)
+		t.Logf("%7.0f s %s", sums[group], group)
 	}
 }
