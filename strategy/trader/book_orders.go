@@ -205,7 +205,7 @@ func (b *Book) Available(now exchange.Micros, coins Coins) {
 	b.now, b.ledger.outflow = now, coins
 	b.executor.balanceRead(coins.Free, coins.Missing)
 	b.syncPrice()
-	b.executor.markSole(&coins)
+	b.executor.noteAlone(&coins)
 	for _, p := range slices.Clone(b.ledger.positions.open) { // one may end
 		switch {
 		case b.tick == 0 && !p.shortage.refused:

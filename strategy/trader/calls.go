@@ -35,6 +35,7 @@ type call struct {
 	since    exchange.Micros // when the first attempt was due
 	asked    exchange.Micros // when the latest one was requested
 	absent   bool            // a query after the order's deadline has not found it, and the balance is being read
+	alone    bool            // that balance had only the order's coins
 	last     bool            // the order is given up if it is not found once more
 }
 

@@ -234,6 +234,9 @@ func (x *executor) void(p *position, o *strategy.Order) {
 func (x *executor) end(p *position, o *strategy.Order, state strategy.OrderState) {
 	x.transition(o, state)
 	x.ledger.save(p)
+	if x.ledger.state.LateUntil != 0 {
+		x.markSole()
+	}
 	if x.retryOrders && isUnfilled(o) {
 		x.backoff.countUnfilled(o.Intent(), x.now)
 	}

@@ -89,19 +89,19 @@ func (x *executor) voidRivals(p *position) {
 }
 
 // soleSale returns an unknown sale of all the coins that the book has, if its deadline has passed, it is not marked as sole yet, and no
-// other order can change what the book holds.
+// other sale can change what the book holds.
 func (x *executor) soleSale() (*position, *strategy.Order) {
-	positions := &x.ledger.positions
-	if len(positions.open) != 1 || x.perpetual || x.tick == 0 {
+	positions, holds := &x.ledger.positions, func(p *position) bool { return p.Held.Sign() > 0 }
+	at := slices.IndexFunc(positions.open, holds)
+	if at < 0 || slices.ContainsFunc(positions.open[at+1:], holds) || x.perpetual || x.tick == 0 {
 		return nil, nil
 	}
-	p := positions.open[0]
-	at := slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Live() && !o.Sole })
-	if at < 0 {
+	p := positions.open[at]
+	if at = slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return isLiveSale(&o) && !o.Sole }); at < 0 {
 		return nil, nil
 	}
 	sale := &p.Orders[at]
-	if sale.Opens() || x.now < sale.SendBy || x.sellable(p.unsold(nil).Add(x.ledger.state.Remainder)) {
+	if x.now < sale.SendBy || x.sellable(p.unsold(nil).Add(x.ledger.state.Remainder)) {
 		return nil, nil
 	}
 	for other := range positions.all {
@@ -109,7 +109,7 @@ func (x *executor) soleSale() (*position, *strategy.Order) {
 			if o == sale || o.Pair == sale.ClientID || o.Sole && o.Live() {
 				return !isUnknown(o)
 			}
-			return o.Live() || o.Opens() && canAppear(o, x.now)
+			return o.Live() && !(o.Opens() && x.retryOrders) // a manual purchase would not be placed again
 		}) {
 			return nil, nil
 		}
@@ -117,7 +117,7 @@ func (x *executor) soleSale() (*position, *strategy.Order) {
 	return p, sale
 }
 
-// askWhetherSole reads the balance for markSole after a query has not found o. Each read causes another query, so there is only one.
+// askWhetherSole reads the balance for noteAlone after a query has not found o. Each read causes another query, so there is only one.
 func (x *executor) askWhetherSole(o *strategy.Order, c *call) {
 	if _, sale := x.soleSale(); sale == o && c.asked >= o.SendBy && !c.absent {
 		c.absent = true
@@ -125,20 +125,41 @@ func (x *executor) askWhetherSole(o *strategy.Order, c *call) {
 	}
 }
 
-// markSole sets Order.Sole of an unknown sale if the account has exactly its coins.
-func (x *executor) markSole(coins *Coins) {
-	p, o := x.soleSale()
+// noteAlone pauses purchases, which cancels the open ones, if the account has exactly the coins of an unknown sale.
+func (x *executor) noteAlone(coins *Coins) {
+	_, o := x.soleSale()
 	if o == nil || !coins.Alone || !x.calls.of(o.ClientID).absent {
 		return
 	}
 	if others := coins.Free.Sub(o.OriginalQuantity); others.IsNegative() || x.sellable(others) || x.sellable(coins.Missing.Abs()) {
 		return
 	}
+	x.calls.of(o.ClientID).alone = true
+	x.updateLateUntil()
+	x.markSole()
+}
+
+// isAlone reports whether o is an unknown sale that had all coins of the account when the balance was read.
+func (x *executor) isAlone(o *strategy.Order) bool {
+	c := x.calls.of(o.ClientID)
+	return isUnknown(o) && c != nil && c.alone
+}
+
+// markSole sets Order.Sole of a sale that is alone, once the book's purchases have ended without adding coins.
+func (x *executor) markSole() {
+	p, o := x.soleSale()
+	if o == nil || !x.isAlone(o) {
+		return
+	}
+	for other := range x.ledger.positions.all {
+		if other.buying() {
+			return
+		}
+	}
 	if o.Sole = true; o.Pair != "" {
 		p.order(o.Pair).Sole = true
 	}
 	x.ledger.save(p)
-	x.updateLateUntil()
 }
 
 // updateLateUntil sets BookState.LateUntil. If a sole order has been executed, its successors are the ones that could sell new coins.
@@ -148,7 +169,7 @@ func (x *executor) updateLateUntil() {
 		for i := range p.Orders {
 			o := &p.Orders[i]
 			competes := func(k *strategy.Order) bool {
-				return k.Sole && k.State != strategy.Void && (k == o || inFlight(o) && o.SendBy < k.GiveUpTime())
+				return (k.Sole || x.isAlone(k)) && k.State != strategy.Void && (k == o || inFlight(o) && o.SendBy < k.GiveUpTime())
 			}
 			if isLiveSale(o) && x.now < o.GiveUpTime() && p.has(competes) {
 				until = max(until, o.GiveUpTime())

@@ -170,6 +170,47 @@ func TestSaleOfEverythingIsRepeatedOnlyWithoutOtherCoins(t *testing.T) {
 	}
 }
 
+func TestOpenPurchaseIsCancelledSoThatASaleOfEverythingCanBeRepeated(t *testing.T) {
+	const purchase = "1-1-b0-1"
+	for name, tt := range map[string]struct {
+		free, actions, executed string
+		want                    []string
+	}{
+		"no others":          {"100", "commit, cancel " + purchase, "0", []string{"0-0-s2t-2 100"}},
+		"the purchase fills": {"100", "commit, cancel " + purchase, "50", []string{"1-1-s2t-1 50"}},
+		"the user's":         {"150", "", "", nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := drive(t, func(*strategy.Input) []strategy.TargetOrder {
+				return []strategy.TargetOrder{
+					{Lot: 0, Side: exchange.Buy, Price: amount("1"), Quantity: amount("100"), Stop: amount("0.5")},
+					{Lot: 1, Side: exchange.Buy, Price: amount("0.9"), Quantity: amount("100"), Stop: amount("0.5")},
+				}
+			})
+			d.trade(1, "1")
+			d.wantSent(entryID+" 100", purchase+" 100")
+			d.accepted(purchase)
+			d.filled(entryID)
+			d.wantSent(stopID + " 100")
+			d.trade(2, "1") // at the deadline
+			d.unanswered(stopID)
+			d.want("query " + stopID)
+			d.QueryFailed(d.now, d.id(stopID), exchange.ErrUnknownOrder)
+			d.want("balance")
+			d.Available(d.now, trader.Coins{Free: amount(tt.free), Alone: true})
+			if got := d.drain(); got != tt.actions {
+				t.Fatalf("actions %q, want %q", got, tt.actions)
+			}
+			if tt.executed != "" {
+				d.canceled(purchase, tt.executed)
+			}
+			d.wantSent(tt.want...)
+			d.trade(3, "1")
+			d.wantSent() // no purchase while the first stop can arrive
+		})
+	}
+}
+
 func TestPerpetualsCloseIsRepeatedAndItsNextEntryWaits(t *testing.T) {
 	d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
 	if err := d.ClosePosition(d.now, 0); err != nil {
