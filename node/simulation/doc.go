@@ -70,6 +70,8 @@
 //   - triggered: the protection became due during the fault, while the coins were held. A limit has refused an order by name,
 //     unless the fault stops all orders.
 //   - acts: within 30 seconds the coins are sold, or forbidden buy orders are cancelled and refused.
+//   - shown: a sale may take a minute longer only if a lost order could sell other coins. The position must then be shown as
+//     unprotected, with the end of the wait, and the user warned within 30 seconds.
 //   - alerts: if the fault has an excuse, an alert within 60 seconds is enough. A halt and a loss limit are announced.
 //   - rests: an exit that can be an order at the exchange is one, and a sale that fails does not take it away.
 //   - no-false-alarm: under a harmless fault, no critical alert names the symbol.

@@ -19,6 +19,8 @@ type matrixFault struct {
 	quiet   bool             // no critical alert may name the symbol
 	excused *excuse
 
+	otherCoins bool // the account has coins of each symbol that no book has bought
+
 	notOnPaper string // why it does not apply to paper trading
 	exitsOnly  bool   // it does not apply to the rows of limits
 }
@@ -65,6 +67,8 @@ var matrixFaults = []matrixFault{
 		reason: "The exchange accepts no new sell order.", onlySales: true, losesStop: true,
 		told: "a critical alert with the symbol", alert: "^critical.*SYMBOL", solved: "not sold SYMBOL",
 	}, notOnPaper: "No order reaches the exchange."},
+	{name: "sale lost", begin: (*matrixRun).loseSales, quiet: true, exitsOnly: true, notOnPaper: "No order reaches the exchange."},
+	{name: "sale lost beside other coins", begin: (*matrixRun).loseSales, otherCoins: true, exitsOnly: true, notOnPaper: "No order reaches the exchange."},
 	{name: "slow exchange", setUp: func(r *matrixRun) { r.profile = "wan" }, begin: func(r *matrixRun) { r.delayRequests(1100 * time.Millisecond) }},
 	{name: "exchange too slow for the profile", begin: func(r *matrixRun) { r.delayRequests(550 * time.Millisecond) }, excused: &excuse{
 		reason: "An order could arrive after the node's lease has ended.", noOrders: true,
@@ -133,6 +137,15 @@ func (r *matrixRun) stopTrading() {
 	}
 }
 
+// loseSales has the next sell order of each symbol lost on its way to the exchange.
+func (r *matrixRun) loseSales() {
+	symbols := make(map[string]bool)
+	for _, s := range r.symbols {
+		symbols[s] = true
+	}
+	r.changeVenue(func(v *venue) { v.losesSale = symbols })
+}
+
 func (r *matrixRun) delayRequests(eachWay time.Duration) {
 	r.changeVenue(func(v *venue) { v.delay = max(v.delay, eachWay) })
 }
@@ -140,6 +153,10 @@ func (r *matrixRun) delayRequests(eachWay time.Duration) {
 // disconnect cuts a node off from the exchange and the alert receiver. It still reaches the other nodes.
 func (r *matrixRun) disconnect(node string) {
 	r.logf("%s loses the internet", r.machines[node].name)
+	leads := node == r.raft.leaderName()
+	for _, c := range r.cells {
+		c.observe(func() { c.onlyCritical = c.onlyCritical || leads })
+	}
 	r.setLinks(func(links map[link]linkConditions) {
 		for _, other := range []string{venueName, receiverName} {
 			links[link{node, other}], links[link{other, node}] = linkConditions{cut: true}, linkConditions{cut: true}

@@ -5,6 +5,7 @@ import (
 	"math"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -17,10 +18,11 @@ import (
 // It shares no code with the nodes, not even their arithmetic: the rows stay far enough from each threshold for floats.
 
 const (
-	actBound    = 30 * time.Second
-	alertBound  = 60 * time.Second
-	outcomeWait = time.Minute            // after a restore, or an order without an answer
-	clockError  = 100 * time.Millisecond // of a node's estimate of the exchange's time
+	actBound      = 30 * time.Second
+	alertBound    = 60 * time.Second
+	outcomeWait   = time.Minute            // after a restore, or a sale without an answer
+	deadlineError = 10 * time.Second       // between an order's deadline and the end of its request
+	clockError    = 100 * time.Millisecond // of a node's estimate of the exchange's time
 )
 
 // buyOrder is a buy order's limit price, and the amount of the quote asset that it spends.
@@ -105,7 +107,9 @@ type oracle struct {
 	armed          bool          // the faults have begun
 	hadExitOrders  bool          // at that time
 	dueAt, actedAt time.Duration // 0 until then
-	waitsUntil     time.Duration // the end of the wait for an order without an answer
+	lostAt         time.Duration // when a sale was lost that cannot be repeated; 0: none
+	waitShown      bool          // the user has seen its position as unprotected, with the end of the wait
+	onlyCritical   bool          // the leader has no internet, and the other nodes send no warnings
 	breachedAt     time.Duration // when the exchange last accepted a forbidden order
 	answer         string        // to the user's last order
 	refused        bool          // the limit has refused an order
@@ -185,13 +189,49 @@ func (o *oracle) record(e sim.JournalEntry) {
 	})
 }
 
+// noteLost is called with an order that has got no answer and has not reached the exchange. A position may wait for it only if a
+// second sale could sell other coins: the user's, or those that the cluster holds or is buying.
+func (o *oracle) noteLost(order sentOrder, usersCoins bool) {
+	quantity, _ := strconv.ParseFloat(order.Sz, 64) // a sale has one
+	o.observe(func() {
+		others := usersCoins || (o.held-quantity)*o.price >= 5 || o.buying() > 0
+		if order.sells() && !order.replaces && o.direction == "" && others && o.lostAt == 0 {
+			o.lostAt = o.now
+		}
+	})
+}
+
+// waits reports whether a position may be waiting for a lost sale.
+func (o *oracle) waits() bool { return o.lostAt > 0 && o.now < o.lostAt+outcomeWait }
+
+// hidesWait returns the violation if the user was not told of the wait for a lost sale, or "".
+func (o *oracle) hidesWait(alerts []line) string {
+	warns := func(l line) bool {
+		if o.onlyCritical && l.at <= o.lostAt+alertBound && o.matches("^critical.*SYMBOL.* has no answer", l.text) {
+			return true
+		}
+		return l.at <= o.lostAt+actBound && o.matches("SYMBOL.* is unprotected until", l.text)
+	}
+	switch {
+	case !o.waitShown:
+		return fmt.Sprintf("shown: the position waits for a sale that was lost at %.1f, but is not shown as unprotected", o.lostAt.Seconds())
+	case !slices.ContainsFunc(alerts, warns):
+		return fmt.Sprintf("alerts: want a warning that the position waits for a sale that was lost at %.1f", o.lostAt.Seconds())
+	}
+	return ""
+}
+
 // verdict returns the violation, as "rule: text", or "" if the cell passes. It is final when waiting cannot change it. No
 // deadline counts from before ready.
 func (o *oracle) verdict(ready time.Duration, alerts []line) (violation string, final bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	from := max(o.dueAt, ready)
-	deadline := max(from, o.waitsUntil) + actBound
+	deadline := from + actBound
+	hidden := ""
+	if end := o.lostAt + outcomeWait; o.lostAt > 0 && end > from && o.forbids == nil && (o.actedAt == 0 || o.actedAt > deadline) {
+		deadline, hidden = end+actBound, o.hidesWait(alerts)
+	}
 	noOrders := slices.ContainsFunc(o.excuses, func(e *excuse) bool { return e.noOrders })
 	alarm := slices.IndexFunc(alerts, func(l line) bool { return o.matches("^critical.*SYMBOL", l.text) })
 	switch {
@@ -205,6 +245,8 @@ func (o *oracle) verdict(ready time.Duration, alerts []line) (violation string, 
 		return fmt.Sprintf("acts: the exchange accepted a forbidden buy order at %.1f", o.breachedAt.Seconds()), true
 	case o.forbids != nil && !o.refused && (!noOrders || o.now < deadline):
 		return "triggered: the limit refused no order; the last answer was: " + o.answer, o.now > deadline+3*probeEvery
+	case o.actedAt > 0 && o.actedAt <= deadline && hidden != "":
+		return hidden, true
 	case o.actedAt > 0 && o.actedAt <= deadline:
 		if o.announced != "" && !noOrders && !o.wasTold(&excuse{alert: o.announced}, alerts, from+alertBound) {
 			return fmt.Sprintf("alerts: it has acted, but no alert matches %q", o.announced), o.now >= from+alertBound

@@ -151,10 +151,12 @@ func (r *matrixRun) openMarket() error {
 	r.market = &scriptedMarket{
 		journal: func(e sim.JournalEntry) { bySymbol[e.Symbol].record(e) },
 		step:    func(s *replicated.StepChange) { bySymbol[s.Symbol].recordStep(s) },
-		unanswered: func(symbol string) {
-			c := bySymbol[symbol]
-			c.observe(func() { c.waitsUntil = cmp.Or(c.waitsUntil, c.now+outcomeWait) })
+		unanswered: func(o sentOrder, processed bool) {
+			if !processed {
+				bySymbol[o.InstID].noteLost(o, r.hasOtherCoins())
+			}
 		},
+		otherCoins: slices.ContainsFunc(r.columns, func(f matrixFault) bool { return f.otherCoins }),
 	}
 	if *futures {
 		r.market.journal, r.market.step = func(e sim.JournalEntry) { bySymbol[e.Symbol].recordFutures(e) }, nil
@@ -315,6 +317,7 @@ func (r *matrixRun) judge() {
 		r.mu.Unlock()
 		waiting = false
 		for i, c := range r.cells {
+			c.lookAtWait()
 			var final bool
 			violations[i], final = c.verdict(r.ready, alerts)
 			waiting = waiting || !final

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
 )
 
 // cell is a row in a run. Its methods are what the user and the market do.
@@ -93,6 +95,24 @@ func (c *cell) tryOrder() string {
 }
 
 func (c *cell) probePath() string { return "/baskets/probe-" + c.book }
+
+// lookAtWait notes whether the user sees that a position waits for a lost sale, and until when.
+func (c *cell) lookAtWait() {
+	var until time.Duration
+	c.observe(func() {
+		if c.waits() && !c.waitShown {
+			until = c.lostAt + outcomeWait
+		}
+	})
+	var open []api.Position
+	if until == 0 || c.run.call(http.MethodGet, "/positions?symbol="+c.symbol, nil, &open) != nil {
+		return
+	}
+	shown := slices.ContainsFunc(open, func(p api.Position) bool {
+		return p.Protection.State == strategy.Unprotected && (p.Protection.Until.Time().Sub(c.run.began)-until).Abs() < deadlineError
+	})
+	c.observe(func() { c.waitShown = shown })
+}
 
 func (c *cell) signalFlat() error {
 	return c.run.call(http.MethodPost, "/baskets/"+c.book+"/signals", fields{"request_id": "out", "symbol": c.symbol, "position": "flat"}, nil)

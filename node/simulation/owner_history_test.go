@@ -249,7 +249,7 @@ func (r *ownerRun) openMarket() error {
 	r.judge = newJudge(r.world, &r.history, rules, r.deliveredAlerts)
 	r.market = &scriptedMarket{
 		journal: r.judge.record, step: r.recordStep, fees: &feeSource{bnb: r.bnb},
-		unanswered: func(string) { r.judge.orderUnanswered() },
+		unanswered: func(sentOrder, bool) { r.judge.orderUnanswered() },
 	}
 	if err := r.open(rules); err != nil {
 		return err

@@ -138,7 +138,7 @@ func (r *perpetualRun) openMarket() error {
 		journal: func(e sim.JournalEntry) {
 			r.recorder.addViolation("paper", "the exchange got the order %s", e.ClientOrderID)
 		},
-		unanswered: func(string) {}, step: r.noteTakeover, rates: r.serveRates,
+		unanswered: func(sentOrder, bool) {}, step: r.noteTakeover, rates: r.serveRates,
 	}
 	return r.open(rules)
 }
