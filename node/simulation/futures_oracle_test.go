@@ -20,8 +20,6 @@ const (
 	exitReduces checkertest.Rule = "exit-reduces"
 	// entersFlat: an entry finds neither a position nor an open order in its symbol.
 	entersFlat checkertest.Rule = "enters-flat"
-	// ownContracts: exits close only what the cluster has opened, and nobody else has closed.
-	ownContracts checkertest.Rule = "own-contracts"
 )
 
 // orderRules are the checker's rules that do not assume a spot market.
@@ -32,26 +30,34 @@ type contracts struct {
 	size, own float64 // signed; own is the cluster's part of the size
 	cash      float64 // sales minus purchases and fees, plus funding
 	funding   float64
-	open      map[string]bool // orders by client id
-	changed   time.Duration   // time of the latest manual or forced fill
-	shared    bool            // the user has traded
+	ownCash   float64             // cash of the cluster's contracts alone, without funding
+	open      map[string]bool     // orders by client id
+	changed   time.Duration       // time of the latest manual or forced fill
+	exits     map[string]exitFill // the latest of each of the cluster's orders, by client id
+	shared    bool                // the user has traded
+}
+
+type exitFill struct {
+	at   time.Duration
+	stop bool
 }
 
 // futuresAccount follows the account in the journal, and applies the rules.
 type futuresAccount struct {
 	w *world
 
-	mu      sync.Mutex // guards the following fields
-	symbols map[string]*contracts
-	late    map[string]bool // client ids of orders that the exchange accepts late
-	// blindUntil is the time before which nodes may be unable to read the account or to cancel a stop.
-	blindUntil time.Duration
+	mu          sync.Mutex // guards the following fields
+	symbols     map[string]*contracts
+	late        map[string]bool          // client ids of orders that the exchange accepts late
+	sent        map[string]time.Duration // by client id; for a stop that is late, when the exchange has accepted it
+	blindSpans  []blindSpan
+	overreaches []overreach
 }
 
 func newFuturesAccount(w *world) *futuresAccount {
-	a := &futuresAccount{w: w, symbols: make(map[string]*contracts), late: make(map[string]bool)}
+	a := &futuresAccount{w: w, symbols: make(map[string]*contracts), late: make(map[string]bool), sent: make(map[string]time.Duration)}
 	for _, symbol := range w.symbols {
-		a.symbols[symbol] = &contracts{open: make(map[string]bool)}
+		a.symbols[symbol] = &contracts{open: make(map[string]bool), exits: make(map[string]exitFill)}
 	}
 	return a
 }
@@ -92,6 +98,10 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 	}
 	id, err := trader.ParseOrderID(e.ClientOrderID)
 	ours, entry, by := err == nil, err == nil && id.Side == exchange.Buy, signedQuantity(&e)
+	own, fee := c.own, 0.0
+	if strings.HasSuffix(e.Symbol, e.CommissionAsset+exchange.PerpetualSuffix) {
+		fee = e.Commission.InexactFloat64()
+	}
 	switch {
 	case e.Event == sim.JournalFunding:
 		c.cash, c.funding = c.cash+e.Funding.InexactFloat64(), c.funding+e.Funding.InexactFloat64()
@@ -100,15 +110,18 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 		raced := c.changed != 0 && now < c.changed+raceBound || a.late[e.ClientOrderID]
 		a.expect(entersFlat, raced, same(c.size, 0) && len(c.open) == 0, &e)
 	case e.Event == sim.JournalOrder && ours:
-		a.expect(exitReduces, false, e.ReduceOnly, &e)
+		if a.expect(exitReduces, false, e.ReduceOnly, &e); e.Type.HasStopPrice() {
+			a.sent[e.ClientOrderID] = now
+		}
 	case e.Event == sim.JournalFill && entry:
-		c.own += reduced(by, c.size-c.own) // it first closes an opposite position of the user
+		c.own += reduced(by, c.size-c.own)      // it first closes an opposite position of the user
+		c.ownCash -= fee * (1 - (c.own-own)/by) // it pays the whole fee all the same
+		a.checkOwn(&e, c, math.Abs(by-c.own+own), true)
 	case e.Event == sim.JournalFill && ours:
 		a.expect(exitReduces, false, c.size*by < 0 && math.Abs(by) <= math.Abs(c.size)+tolerance, &e)
-		// A resting stop or an in-flight order can fill before the cluster learns that the user has replaced its contracts.
-		unaware := c.changed != 0 && now < max(c.changed, a.blindUntil)+actBound || a.late[e.ClientOrderID]
-		a.expect(ownContracts, unaware, c.own*by < 0 && math.Abs(by) <= math.Abs(c.own)+tolerance, &e)
 		c.own = reduced(c.own, by)
+		a.checkOwn(&e, c, math.Abs(by-c.own+own), false)
+		c.exits[e.ClientOrderID] = exitFill{now, e.Type.HasStopPrice()}
 	case e.Event == sim.JournalFill, isForced(&e):
 		if c.own*by < 0 || c.changed == 0 || same(c.own, 0) {
 			c.changed = now
@@ -120,10 +133,8 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 		c.own, c.shared = reduced(c.own, taken), c.shared || !isForced(&e)
 	}
 	if e.Event == sim.JournalFill || isForced(&e) {
-		c.size, c.cash = c.size+by, c.cash-by*e.Price.InexactFloat64()
-		if strings.HasSuffix(e.Symbol, e.CommissionAsset+exchange.PerpetualSuffix) {
-			c.cash -= e.Commission.InexactFloat64()
-		}
+		paid := by*e.Price.InexactFloat64() + fee
+		c.size, c.cash, c.ownCash = c.size+by, c.cash-paid, c.ownCash-paid*(c.own-own)/by
 		a.expect("exchange", false, same(c.size, e.Position.InexactFloat64()), &e)
 	}
 	if e.Event == sim.JournalOrder {
@@ -131,6 +142,25 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 	} else if e.Status.Done() {
 		delete(c.open, e.ClientOrderID)
 	}
+}
+
+// checkOwn takes a fill of the cluster, and how many of the user's contracts it has closed.
+func (a *futuresAccount) checkOwn(e *sim.JournalEntry, c *contracts, quantity float64, entry bool) {
+	if quantity < tolerance {
+		a.w.checks(ownContracts)
+		return
+	}
+	o := overreach{JournalEntry: *e, quantity: quantity, entry: entry, rival: c.changed, sent: a.sent[e.ClientOrderID], filled: a.w.now()}
+	stop := e.Type.HasStopPrice()
+	for id, other := range c.exits {
+		if id != e.ClientOrderID && (stop || other.stop) { // the stop stays during an exit; two market orders need not race
+			o.rival = max(o.rival, other.at)
+		}
+	}
+	if stop {
+		o.rival = max(o.rival, o.sent)
+	}
+	a.overreaches = append(a.overreaches, o)
 }
 
 // raceBound is the longest time between a node's look at a position and the arrival of its entry.
@@ -149,13 +179,6 @@ func (a *futuresAccount) acceptsLate(clientID string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.late[clientID] = true
-}
-
-// blind notes that nodes may be unable to act on the account for a time.
-func (a *futuresAccount) blind(d time.Duration) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.blindUntil = max(a.blindUntil, a.w.now()+d)
 }
 
 // checkedEntry returns a journal entry for the checker, and whether that understands it.

@@ -20,7 +20,7 @@ import (
 
 // futuresRules are the rules and the cases that many seeds must reach.
 var futuresRules = append([]checkertest.Rule{
-	exitReduces, entersFlat, ownContracts, "never-adopts", "closed", "profit", "wallet", "funding", "liquidation", "adl", "late order", "manual trade",
+	exitReduces, entersFlat, ownContracts, "never-adopts", "closed", "profit", "own-profit", "excess", "wallet", "funding", "liquidation", "adl", "late order", "manual trade",
 }, orderRules...)
 
 // onPaper reports whether the nodes paper trade, so that the exchange's journal stays empty.
@@ -42,15 +42,31 @@ func (r *perpetualRun) prepareFutures() (stop func()) {
 	return background(r.venue.front.RunFunding)
 }
 
-// disturbExchange causes faults of the exchange until ctx is canceled. In every third seed, the user trades the last symbol too.
+// userTrades reports whether the user trades the last symbol too.
+func (r *perpetualRun) userTrades() bool { return *futures && r.seed%3 == 0 }
+
+// disturbExchange causes faults of the exchange until ctx is canceled.
 func (r *perpetualRun) disturbExchange(ctx context.Context, f *faultInjector) {
-	faults := []func(){
-		f.acceptLate, f.acceptLate, f.acceptLate, f.hideOrders, f.lagQueries, f.slowExchange, f.failingExchange, f.dropStreams, f.reorderUpdates,
-		f.refuseOrders, f.expireOrders, f.refuseStops, f.lagPositions, f.shiftMark, f.deleverage, r.venue.front.ExpireListenKeys,
+	interrupting := func(fault func()) func() {
+		return func() {
+			r.venue.futures.blind(rereadBound) // until the stream is back
+			fault()
+		}
 	}
-	if r.seed%3 == 0 {
-		byHand := func() { r.tradeByHand(r.symbols[len(r.symbols)-1], float64(f.random.IntN(7))-3.5) }
-		faults = append(faults, byHand, byHand, byHand)
+	faults := []func(){
+		f.acceptLate, f.acceptLate, f.acceptLate, f.hideOrders, f.lagQueries, f.slowExchange, f.failingExchange, interrupting(f.dropStreams), f.reorderUpdates,
+		f.refuseOrders, f.expireOrders, f.refuseStops, f.lagPositions, f.shiftMark, f.deleverage, interrupting(r.venue.front.ExpireListenKeys),
+	}
+	if symbol := r.symbols[len(r.symbols)-1]; r.userTrades() {
+		byHand := func() { r.tradeByHand(symbol, float64(f.random.IntN(7))-3.5) }
+		replace := func() { // the user closes the position, and opens the same one again
+			if size := r.venue.futures.of(symbol).size; !same(size, 0) {
+				r.tradeByHand(symbol, -size)
+				time.Sleep(f.randomDuration(time.Millisecond, time.Second))
+				r.tradeByHand(symbol, size)
+			}
+		}
+		faults = append(faults, byHand, byHand, byHand, replace, replace)
 	}
 	for exchange.Sleep(ctx, f.randomDuration(200*time.Millisecond, 5*time.Second)) == nil {
 		faults[f.random.IntN(len(faults))]()
@@ -126,6 +142,8 @@ func (r *perpetualRun) judgeFutures() {
 		for _, symbol := range r.symbols {
 			if c, got := r.venue.futures.of(symbol), shown[symbol]; r.applies("profit", c.shared) {
 				r.expect("profit", same(got.profit, c.cash) && same(got.funding, c.funding), "%s shows %+v for %s, want %v with %v of funding", name, got, symbol, c.cash, c.funding)
+			} else {
+				r.expect("own-profit", same(got.profit-got.funding, c.ownCash), "%s shows %+v for %s, want %v before funding", name, got, symbol, c.ownCash)
 			}
 		}
 		for _, b := range balances {
@@ -134,6 +152,20 @@ func (r *perpetualRun) judgeFutures() {
 			}
 		}
 	}
+}
+
+// checkExcess checks that the positions know how many of the user's contracts their orders have closed.
+func (r *perpetualRun) checkExcess(positions []*api.Position) {
+	var booked, closed float64
+	for _, p := range positions {
+		booked += p.Excess().InexactFloat64()
+	}
+	r.venue.futures.mu.Lock()
+	for _, o := range r.venue.futures.overreaches {
+		closed += o.quantity
+	}
+	r.venue.futures.mu.Unlock()
+	r.expect("excess", same(booked, closed), "the cluster has closed %.3f of the user's contracts, and reports %.3f", closed, booked)
 }
 
 // checkAdoption checks that no position has bought more than its own entries have.
@@ -148,7 +180,7 @@ func (r *perpetualRun) checkAdoption(positions []*api.Position) {
 	r.recorder.mu.Unlock()
 	for _, p := range positions {
 		for _, o := range p.Orders {
-			if o.Intent() == exchange.Buy && o.Leg != strategy.ForcedLeg { // that only takes back the excess of a late exit
+			if o.Intent() == exchange.Buy && o.Leg != strategy.ForcedLeg { // that only takes back an excess
 				r.expect("never-adopts", same(o.ExecutedQuantity.InexactFloat64(), filled[o.ClientID]),
 					"%s has opened %s of %s, and the journal has %v", o.ClientID, o.ExecutedQuantity, p.Symbol, filled[o.ClientID])
 			}

@@ -117,7 +117,9 @@ func (r *matrixRun) play(steps func()) (err error) {
 			panic(p)
 		}
 	}()
-	steps()
+	if steps(); *futures {
+		r.judgeOverreaches()
+	}
 	return nil
 }
 
@@ -191,14 +193,20 @@ func (r *matrixRun) startNodes() {
 		}
 	}
 	r.configure = func(c *node.Config) {
-		c.Profile, c.Alerts.Node, c.Alerts.Location = r.profile, c.Name, time.UTC
-		c.Alerts.TelegramURL, c.Alerts.TelegramToken, c.Alerts.TelegramChats = "https://"+c.Name+".invalid", "1:token", []int64{1}
+		c.Profile = r.profile
+		alertByTelegram(c)
 	}
 	time.Sleep(clusterStart)
 	if !r.backups { // a run with a restore needs this time
 		time.Sleep(backupEvery + restoredBound)
 	}
 	r.formCluster()
+}
+
+// alertByTelegram has a node send its alerts to the receiver.
+func alertByTelegram(c *node.Config) {
+	c.Alerts.Node, c.Alerts.Location = c.Name, time.UTC
+	c.Alerts.TelegramURL, c.Alerts.TelegramToken, c.Alerts.TelegramChats = "https://"+c.Name+".invalid", "1:token", []int64{1}
 }
 
 func (r *matrixRun) formCluster() {

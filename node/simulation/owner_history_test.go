@@ -318,8 +318,8 @@ func (r *ownerRun) move(symbol string, price float64) {
 func (r *ownerRun) startNodes() {
 	r.backups = slices.ContainsFunc(r.actions, func(a action) bool { return strings.HasPrefix(a.meaning, restoreMeaning) })
 	r.configure = func(c *node.Config) {
-		c.Profile, c.Alerts.Node, c.Alerts.Location, c.SignalHTTP = "lan", c.Name, time.UTC, signalAddress
-		c.Alerts.TelegramURL, c.Alerts.TelegramToken, c.Alerts.TelegramChats = "https://"+c.Name+".invalid", "1:token", []int64{1}
+		c.Profile, c.SignalHTTP = "lan", signalAddress
+		alertByTelegram(c)
 	}
 	for _, name := range r.names {
 		r.machines[name].start()

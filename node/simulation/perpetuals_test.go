@@ -76,7 +76,11 @@ func runPerpetuals(w *world) error {
 	if err := r.openMarket(); err != nil {
 		return err
 	}
-	r.configure = func(c *node.Config) { c.Profile = "lan" }
+	r.configure = func(c *node.Config) {
+		if c.Profile = "lan"; r.userTrades() {
+			alertByTelegram(c)
+		}
+	}
 	return r.play(func() {
 		if *futures {
 			defer r.prepareFutures()()
@@ -88,9 +92,10 @@ func runPerpetuals(w *world) error {
 		r.formCluster()
 		r.startBooks()
 		if r.tradeWithFaults(); r.hours > 1 {
-			r.noteFailure(r.names)
+			outage := tradingFrom + time.Duration(r.hours-1)*time.Hour - r.now()
+			r.noteFailure(r.names, outage)
 			r.killAll()
-			time.Sleep(tradingFrom + time.Duration(r.hours-1)*time.Hour - r.now())
+			time.Sleep(outage)
 			r.endOutage()
 			r.tradeWithFaults()
 		}
@@ -101,7 +106,9 @@ func runPerpetuals(w *world) error {
 			return
 		}
 		r.awaitLateOrders()
-		r.checkAdoption(r.awaitBills())
+		positions := r.awaitBills()
+		r.checkAdoption(positions)
+		r.checkExcess(positions)
 		r.judgeFutures()
 	})
 }
@@ -115,7 +122,6 @@ func (r *perpetualRun) tradeWithFaults() {
 	defer background(r.sendSignals)()
 	if *futures {
 		f := &faultInjector{w: r.world, random: rand.New(rand.NewPCG(r.seed, uint64(r.now()/time.Hour)))}
-		r.venue.futures.blind(tradingTime + restartBound + maxHidden)
 		defer background(func(ctx context.Context) { r.disturbExchange(ctx, f) })()
 	}
 	for r.sincePhase() < tradingTime {
@@ -264,7 +270,7 @@ func (r *perpetualRun) failOwner() {
 			}()
 		}
 	}
-	r.noteFailure(victims)
+	r.noteFailure(victims, d)
 	time.Sleep(d + 1) // wait for the partition to heal
 }
 
@@ -275,8 +281,11 @@ func offer(to chan<- string, symbol string) {
 	}
 }
 
-// noteFailure notes that the nodes' symbols may be about to fail over.
-func (r *perpetualRun) noteFailure(nodes []string) {
+// noteFailure notes that the nodes fail for a time, so that their symbols may be about to fail over.
+func (r *perpetualRun) noteFailure(nodes []string, d time.Duration) {
+	if *futures {
+		r.venue.futures.blind(d + failoverBound)
+	}
 	for symbol, t := range r.tapes {
 		if slices.Contains(nodes, r.recorder.ownerOf(symbol)) {
 			r.mu.Lock()

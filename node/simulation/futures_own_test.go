@@ -1,0 +1,125 @@
+package simulation_test
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/binanceserver"
+	"hedgehog/node/checkertest"
+)
+
+// ownContracts: the cluster's orders close none of the user's contracts. The only exemption is a race with another fill, which
+// no node could know of in time. It must be alerted.
+const ownContracts checkertest.Rule = "own-contracts"
+
+const (
+	// reactBound is the time from a fill until a node without faults sends no order that ignores it, and has cancelled its stop.
+	reactBound = 2 * time.Second
+	// slowRequest is the duration from which a request counts as failed.
+	slowRequest = 300 * time.Millisecond
+	// rereadBound and recancelBound are the longest pauses after a failed read, and after a failed request about a stop.
+	rereadBound, recancelBound = 3 * time.Second, 10 * time.Second
+)
+
+// blindSpan is a time in which nodes may be unable to act on a symbol, or on all for "".
+type blindSpan struct {
+	symbol   string
+	from, to time.Duration
+	read     bool // a read has failed, so an exit may have gone ahead without it
+}
+
+// overreach is a fill of the cluster that has closed contracts of the user.
+type overreach struct {
+	sim.JournalEntry
+	quantity float64
+	entry    bool
+	// rival is the time of the latest fill that can have raced with the order. A stop's acceptance counts too.
+	rival, sent, filled time.Duration
+}
+
+// blind notes that nodes may be unable to act on the account for a time.
+func (a *futuresAccount) blind(d time.Duration) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.blindSpans = append(a.blindSpans, blindSpan{from: a.w.now(), to: a.w.now() + d})
+}
+
+// follow notes a node's request. Call the result with its outcome.
+func (a *futuresAccount) follow(r *http.Request, o sentOrder) (done func(*http.Response)) {
+	began, lags := a.w.now(), false
+	a.w.venue.front.ChangeFaults(func(f *binanceserver.Faults) { lags = f.QueryLag > 0 && strings.HasSuffix(r.URL.Path, "/userTrades") })
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if o.Side != "" {
+		a.sent[o.ClOrdID] = began
+	}
+	return func(answer *http.Response) {
+		s := blindSpan{from: began, to: a.w.now() + rereadBound, read: r.Method == http.MethodGet}
+		if o.InstID != exchange.PerpetualSuffix {
+			s.symbol = o.InstID
+		}
+		if failed := answer == nil || answer.StatusCode != http.StatusOK || a.w.now()-began > slowRequest; !failed && !lags {
+			return
+		}
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		if a.blindSpans = append(a.blindSpans, s); strings.HasSuffix(r.URL.Path, "/algoOrder") {
+			a.blindSpans = append(a.blindSpans, blindSpan{s.symbol, began, a.w.now() + recancelBound, false})
+		}
+	}
+}
+
+// raced reports whether no node could have prevented an overreach. A market order must have been sent right after its rival, or
+// beside a failed read: a failover is no excuse. A stop must have triggered before the nodes had reactBound without a fault.
+func (a *futuresAccount) raced(o *overreach) bool {
+	spans := slices.DeleteFunc(slices.Clone(a.blindSpans), func(s blindSpan) bool { return s.symbol != "" && s.symbol != o.Symbol })
+	switch {
+	case o.entry:
+		return o.sent < o.rival+raceBound
+	case !o.Type.HasStopPrice():
+		return o.sent < o.rival+reactBound || slices.ContainsFunc(spans, func(s blindSpan) bool { return s.read && s.from <= o.sent && o.sent <= s.to })
+	}
+	slices.SortFunc(spans, func(a, b blindSpan) int { return int(a.from - b.from) })
+	calm := o.rival
+	for _, s := range spans {
+		if s.from < calm+reactBound {
+			calm = max(calm, s.to)
+		}
+	}
+	return o.filled < calm+reactBound
+}
+
+// judgeOverreaches applies ownContracts to the fills that have closed the user's contracts, at the end of a run.
+func (r *matrixRun) judgeOverreaches() {
+	a := r.venue.futures
+	a.mu.Lock()
+	all := slices.Clone(a.overreaches)
+	a.mu.Unlock()
+	for _, o := range all {
+		alerts := func(l line) bool {
+			return l.at >= o.filled && strings.HasPrefix(l.text, "CRITICAL: position differs "+o.Symbol) && strings.Contains(l.text, "of your own contracts")
+		}
+		alerted := func() bool {
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			return slices.ContainsFunc(r.alerts, alerts)
+		}
+		for end := r.now() + outcomeWait + alertBound; !alerted() && r.now() < end; {
+			time.Sleep(time.Second)
+		}
+		a.mu.Lock()
+		raced := a.raced(&o)
+		a.mu.Unlock()
+		what := fmt.Sprintf("at %.3f, %s has closed %.3f of the user's contracts in %s", o.filled.Seconds(), o.ClientOrderID, o.quantity, o.Symbol)
+		if r.applies(ownContracts, raced) {
+			r.recorder.addViolation(string(ownContracts), "%s; it was sent at %.3f, and nodes could know of the fill at %.3f", what, o.sent.Seconds(), o.rival.Seconds())
+		} else if !alerted() {
+			r.recorder.addViolation(string(ownContracts), "%s, and no alert says so", what)
+		}
+	}
+}
