@@ -59,17 +59,20 @@ func (r *perpetualRun) disturbExchange(ctx context.Context, f *faultInjector) {
 	}
 	if symbol := r.symbols[len(r.symbols)-1]; r.userTrades() {
 		byHand := func() { r.tradeByHand(symbol, float64(f.random.IntN(7))-3.5) }
-		replace := func() { // the user closes the position, and opens the same one again
-			if size := r.venue.futures.of(symbol).size; !same(size, 0) {
-				r.tradeByHand(symbol, -size)
-				time.Sleep(f.randomDuration(time.Millisecond, time.Second))
-				r.tradeByHand(symbol, size)
-			}
-		}
-		faults = append(faults, byHand, byHand, byHand, replace, replace)
+		faults = append(faults, byHand, byHand, byHand, r.replaceByHand)
 	}
 	for exchange.Sleep(ctx, f.randomDuration(200*time.Millisecond, 5*time.Second)) == nil {
 		faults[f.random.IntN(len(faults))]()
+	}
+}
+
+// replaceByHand has the user close all or half of the last symbol's position, and open as much again.
+func (r *perpetualRun) replaceByHand() {
+	symbol := r.symbols[len(r.symbols)-1]
+	if size := r.venue.futures.of(symbol).size / float64(1+r.randomInt("replaced part", 2)); math.Abs(size) > 0.01 {
+		r.tradeByHand(symbol, -size)
+		time.Sleep(r.randomDuration("replacement", time.Millisecond, 500*time.Millisecond))
+		r.tradeByHand(symbol, size)
 	}
 }
 

@@ -270,7 +270,9 @@ func (r *perpetualRun) failOwner() {
 			}()
 		}
 	}
-	r.noteFailure(victims, d)
+	if r.noteFailure(victims, d); r.userTrades() && r.randomInt("user replaces", 2) == 0 {
+		r.replaceByHand()
+	}
 	time.Sleep(d + 1) // wait for the partition to heal
 }
 
