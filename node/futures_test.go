@@ -85,6 +85,19 @@ var futuresScenarios = map[string]futuresScenario{
 		strategyGoesLong, ordersAreLate(10 * time.Second), userCloses, timePasses(5 * time.Second), userTrades("2500"),
 		exchangeHas("1500", 0), positionEnds("halt 0.4995"), alertArrives(differs + ": Hedgehog has closed 1000 of your own contracts"),
 	}},
+	"user replaces the position while the lists lag": {critical: []string{differs}, steps: steps{
+		strategyGoesLong, queriesLag(20 * time.Second), userTrades("-1000"), userTrades("1000"), timePasses(time.Second), userCloses,
+		timePasses(30 * time.Second), exchangeHas("1000", 0), positionEnds("exchange 0.4995"),
+	}},
+	"user replaces the position unseen by the stream": {critical: []string{differs, "CRITICAL: silent symbol"}, steps: steps{
+		strategyGoesLong, streamFails, timePasses(5 * time.Second), userTrades("-1000"), userTrades("1000"), userCloses,
+		timePasses(10 * time.Second), exchangeHas("1000", 0), positionEnds("exchange 0.4995"),
+	}},
+	"stop closes what the user has replaced while no node runs": {critical: []string{differs}, steps: steps{
+		// 400 gain 0.001 each and 600 lose 0.04; the fees are 0.25, 0.1002 and 0.138
+		strategyGoesLong, nodeStops("n1"), userTrades("-400"), userTrades("400"), priceMoves("0.46"), exchangeHas("0", 0), nodeStarts("n1"),
+		alertArrives(differs + ": Hedgehog has closed 400 of your own contracts"), positionEnds("exchange -24.0882"),
+	}},
 	"all orders are late": {steps: steps{
 		ordersAreLate(8 * time.Second), userStarts(false, stopAt046), timePasses(20 * time.Second), exchangeHas("1000", 1), priceMoves("0.501"), userCloses,
 		exchangeHas("0", 0), timePasses(time.Minute), positionEnds("halt 0.4995"), profitIsTheWallets, rejectedAtMost(1),

@@ -149,8 +149,8 @@ func liquidationIssues(all []Liquidation) (issues []api.Issue) {
 func excessIssues(all []*strategy.Position) (issues []api.Issue) {
 	for _, p := range all {
 		issues = append(issues, api.Issue{Severity: api.Critical, Kind: string(audit.Positions), Symbol: p.Symbol, Subject: api.PositionSubject(p.Book, p.Number), Since: p.End,
-			Text: fmt.Sprintf("Hedgehog has closed %s of your own contracts in %s, because two orders that closed position %[2]s/%s/%d were both executed. "+
-				"Check your position at the exchange.", p.Excess(), p.Symbol, p.Book, p.Number)})
+			Text: fmt.Sprintf("Hedgehog has closed %s of your own contracts in %s, because an order of position %[2]s/%s/%d has crossed with another trade. "+
+				"They do not count for the strategy. Check your position at the exchange.", p.Excess(), p.Symbol, p.Book, p.Number)})
 	}
 	return issues
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/decimal"
 )
 
 // billsEvery is how often the trader of a perpetual reads its bills when nothing suggests a new one. It also reads them
@@ -31,7 +30,10 @@ func (t *Trader) wantBills() {
 // followBills starts a read if one is wanted and none is running.
 func (t *Trader) followBills() {
 	r := &t.bills
-	if r.timer == nil || r.reading || !r.wanted.Swap(false) {
+	if r.timer == nil || r.reading {
+		return
+	}
+	if requested := t.book.TakeBillRequest(); !r.wanted.Swap(false) && !requested {
 		return
 	}
 	r.timer.Reset(billsEvery)
@@ -45,7 +47,11 @@ func (t *Trader) followBills() {
 			t.logger.Warn("funding and liquidations not read, trying again", "error", err)
 		}
 		return func() {
-			if r.reading = false; err != nil || !t.bookBills(bills, until) {
+			failed := err != nil || !t.bookBills(bills, until)
+			if r.reading = false; failed {
+				t.book.BillsFailed(t.options.Now())
+			}
+			if failed || t.book.LacksBills() {
 				r.timer.Reset(retryPause)
 			}
 		}
@@ -67,21 +73,11 @@ func (t *Trader) followPosition() {
 		}
 		return func() {
 			if r.readingPosition = false; account.Futures {
-				t.book.PositionRead(t.options.Now(), asked, sizeOf(&account, symbol))
+				t.book.PositionRead(t.options.Now(), asked, exchange.PositionIn(account.Positions, symbol).Size)
 			}
 			r.wanted.Store(true)
 		}
 	})
-}
-
-// sizeOf returns the signed size of an account's position.
-func sizeOf(a *exchange.Account, symbol string) decimal.Decimal {
-	for _, p := range a.Positions {
-		if p.Symbol == symbol {
-			return p.Size
-		}
-	}
-	return decimal.Zero
 }
 
 // bookBills reports false if a bill has to wait for its position's fills.

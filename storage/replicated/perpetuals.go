@@ -78,7 +78,12 @@ func validPerpetual(p *strategy.Position) error {
 			return err
 		}
 	}
-	return cmp.Or(validOrigin(p.Origin),
+	for i := range p.Orders {
+		if err := validAmounts(amount{"excess", p.Orders[i].Excess}); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(validOrigin(p.Origin), validAmounts(amount{"added", p.Added}),
 		validAmounts(amount{"notional", p.Notional}, amount{"funding", p.Funding}, amount{"closed_funding", p.ClosedFunding}, amount{"margin_stop", p.MarginStop}))
 }
 

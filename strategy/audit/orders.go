@@ -34,7 +34,7 @@ func checkOrders(r *Reading) (found []Finding) {
 	for id, o := range open {
 		if r.placed(id) {
 			advice := fmt.Sprintf("Cancel it with 'hedgehog order cancel %s'", id)
-			if o.Type.HasStopPrice() && !r.Account.position(o.Symbol).Size.IsZero() {
+			if o.Type.HasStopPrice() && !exchange.PositionIn(r.Account.Positions, o.Symbol).Size.IsZero() {
 				advice = fmt.Sprintf("It may be the only stop of the open position: close that first, and then cancel it with 'hedgehog order cancel %s'", id)
 			}
 			found = append(found, Finding{

@@ -21,7 +21,7 @@ func checkPositions(r *Reading) (found []Finding) {
 		return nil
 	}
 	for symbol, m := range r.Markets {
-		there := r.Account.position(symbol)
+		there := exchange.PositionIn(r.Account.Positions, symbol)
 		book, p, size := m.contracts()
 		f := Finding{Kind: Positions, Symbol: symbol, Number: NoPosition, Asset: m.Rules.BaseAsset, Amount: there.Size.Sub(size)}
 		if p != nil {
@@ -56,14 +56,6 @@ func checkPositions(r *Reading) (found []Finding) {
 	return found
 }
 
-// position returns the account's position in a symbol. Its size is 0 if there is none.
-func (a *Account) position(symbol string) exchange.Position {
-	if i := slices.IndexFunc(a.Positions, func(p exchange.Position) bool { return p.Symbol == symbol }); i >= 0 {
-		return a.Positions[i]
-	}
-	return exchange.Position{}
-}
-
 // contracts returns a perpetual's latest position that holds something with its book, or nil, and the signed size of all.
 func (m *Market) contracts() (book *Book, latest *strategy.Position, size decimal.Decimal) {
 	for _, b := range m.Books {
@@ -83,7 +75,7 @@ func (r *Reading) liquidations() map[string]Liquidation {
 	}
 	all := make(map[string]Liquidation)
 	for symbol, m := range r.Markets {
-		there := r.Account.position(symbol)
+		there := exchange.PositionIn(r.Account.Positions, symbol)
 		if _, p, size := m.contracts(); p != nil && p.Since < r.Time && there.Size.Equal(size) {
 			all[symbol] = Liquidation{p.Number, there.Liquidation}
 		}

@@ -1,6 +1,7 @@
 package trader
 
 import (
+	"cmp"
 	"slices"
 
 	"hedgehog/exchange"
@@ -44,23 +45,35 @@ func (b *Book) Bill(now exchange.Micros, bill *exchange.Bill) bool {
 		return false
 	}
 	b.ledger.passBill(bill)
-	switch fill := b.ledger.netAdded(bill); {
-	case p == nil, bill.Fill != nil && fill == nil:
-	case bill.Fill == nil:
-		b.ledger.fund(p, bill.Time, bill.Funding)
-		b.planner.checkExits()
-	default:
-		if p.Exit = strategy.ExitExchange; bill.Liquidation {
-			p.Exit = strategy.ExitLiquidation
+	if p == nil && bill.Manual && !b.ledger.positions.noteOvertaking(bill) {
+		p, _ = b.ledger.positions.billed(&exchange.Bill{Time: bill.Time}, now) // it may get the funding of these contracts
+	}
+	if p != nil {
+		if b.settleOvertaking(p); bill.Fill == nil {
+			b.ledger.fund(p, bill)
+			b.planner.checkExits()
+		} else {
+			b.bookFill(p, bill)
 		}
-		if bill.Manual { // the strategy must not reopen what the user has closed
-			b.ledger.requestStop()
-		}
-		b.explainExit(p)
-		b.orderEnded(p, b.executor.force(p, upTo(fill, p.Held)))
 	}
 	b.finish(now)
 	return true
+}
+
+// bookFill books the part of a bill's fill that has closed the position's contracts.
+func (b *Book) bookFill(p *position, bill *exchange.Bill) {
+	closed, added := divide(p.Terms, bill, p.heldAt(bill.Time, bill.Fill.TradeID), p.Added)
+	if b.ledger.setAdded(p, added); closed.Sign() <= 0 {
+		return
+	}
+	if p.Exit = strategy.ExitExchange; bill.Liquidation {
+		p.Exit = strategy.ExitLiquidation
+	}
+	if bill.Manual { // the strategy must not reopen what the user has closed
+		b.ledger.requestStop()
+	}
+	b.explainExit(p)
+	b.orderEnded(p, b.executor.force(p, upTo(bill.Fill, closed)))
 }
 
 // upTo returns the part of a fill that is not above a quantity. The rest has closed or opened the user's own contracts.
@@ -76,7 +89,11 @@ func upTo(f *exchange.Fill, quantity decimal.Decimal) *exchange.Fill {
 // Billed reports that Bill has accepted all bills up to a time. That settles the positions that ended a minute before it.
 func (b *Book) Billed(now, until exchange.Micros) {
 	b.now = now
-	b.writeOffExcess(until - billDelay)
+	b.planner.bills.ended(false)
+	for _, p := range slices.Collect(b.ledger.positions.all) { // one may end
+		b.settleOvertaking(p)
+		p.account.streamed = slices.DeleteFunc(p.account.streamed, func(bill exchange.Bill) bool { return bill.Time <= until })
+	}
 	b.ledger.settleBilled(until - billDelay)
 	if p := b.ledger.positions.ofLot(0); p != nil && until >= p.account.refused {
 		p.account.refused, p.account.lacked = 0, 0
@@ -84,6 +101,50 @@ func (b *Book) Billed(now, until exchange.Micros) {
 	b.writeOffGone(until)
 	b.planner.setStopAside()
 	b.finish(now)
+}
+
+// BillsFailed reports that a read of the bills has failed, or that Bill has not accepted one.
+func (b *Book) BillsFailed(now exchange.Micros) {
+	b.now = now
+	b.planner.bills.ended(true)
+	b.finish(now)
+}
+
+// TakeBillRequest reports whether an exit has asked for the bills since the previous call. Call it while no read is running.
+// Read them then, and call Billed or BillsFailed.
+func (b *Book) TakeBillRequest() (wanted bool) {
+	r := &b.planner.bills
+	wanted, r.reading, r.wanted = r.wanted, r.reading || r.wanted, false
+	return wanted
+}
+
+// LacksBills reports whether the order stream has shown a fill whose bill has not arrived.
+func (b *Book) LacksBills() bool {
+	p := b.ledger.positions.ofLot(0)
+	return p != nil && len(p.account.streamed) > 0
+}
+
+// noteStreamed keeps the fills of somebody else's order until their bills arrive, and reports whether there are any.
+func (b *Book) noteStreamed(u *exchange.OrderUpdate) bool {
+	p := b.ledger.positions.ofLot(0)
+	if p == nil || len(u.Fills) == 0 || b.Placed(u.ClientID) {
+		return false
+	}
+	for _, f := range u.Fills {
+		bill := exchange.Bill{ID: f.TradeID, Time: f.Time, Fill: &f, Manual: true}
+		at, known := slices.BinarySearchFunc(p.account.streamed, bill.ID, func(k exchange.Bill, id int64) int { return cmp.Compare(k.ID, id) })
+		if !known && !b.BillCursor().Has(&bill) {
+			p.account.streamed = slices.Insert(p.account.streamed, at, bill)
+		}
+	}
+	return true
+}
+
+// resumeExit continues an exit whose check has ended; see planner.checksFirst.
+func (b *Book) resumeExit() {
+	if p := b.ledger.positions.ofLot(0); p != nil && b.planner.endCheck(p) {
+		b.replan()
+	}
 }
 
 // TakePositionRequest reports whether the book has asked for the account's position since the previous call. Call PositionRead
@@ -114,8 +175,8 @@ func (b *Book) PositionRead(now, asked exchange.Micros, size decimal.Decimal) {
 	}
 }
 
-// writeOffGone closes, at their entry price, contracts that the account lacks although no bill up to a time explains it. Their
-// entry has then closed an opposite position, which the user opened while the order was on its way.
+// writeOffGone writes off contracts that the account lacks although no bill up to a time explains it. The user has then opened
+// an opposite position just before their entry.
 func (b *Book) writeOffGone(until exchange.Micros) {
 	p := b.ledger.positions.ofLot(0)
 	if p == nil || p.goneAt <= p.lastFill || until < p.goneAt || p.Held.Sign() <= 0 || p.has(inFlight) {
@@ -125,29 +186,5 @@ func (b *Book) writeOffGone(until exchange.Micros) {
 		p.account.wanted = true
 		return
 	}
-	p.Exit, p.goneAt = strategy.ExitExchange, 0
-	b.explainExit(p)
-	b.orderEnded(p, b.executor.force(p, &exchange.Fill{Side: p.Mirror(exchange.Sell), Quantity: p.Held, Price: p.heldPrice(), Time: b.now}))
-}
-
-// writeOffExcess takes back, at its own price, what a late exit has closed beyond its ended position before a time, if the book
-// has no other contracts. These were the user's.
-func (b *Book) writeOffExcess(before exchange.Micros) {
-	positions := &b.ledger.positions
-	if len(positions.open) > 0 || slices.ContainsFunc(positions.ended, func(p *position) bool { return p.live() || p.Held.IsPositive() }) {
-		return
-	}
-	for _, p := range positions.ended {
-		if !p.Held.IsNegative() {
-			continue
-		}
-		last := p.lastExecuted()
-		f := exchange.Fill{
-			Side: p.Mirror(exchange.Buy), Quantity: p.Held.Abs(), Price: exchange.AveragePrice(last.QuoteQuantity, last.ExecutedQuantity), Time: b.now,
-		}
-		// It may also have closed an entry that is still missing.
-		if _, known := positions.billed(&exchange.Bill{Time: last.UpdateTime, Fill: &f}, b.now); known && last.UpdateTime <= before {
-			b.executor.force(p, &f)
-		}
-	}
+	b.writeOffEntry(p, p.Held, b.now)
 }

@@ -60,7 +60,7 @@ func (x *executor) transition(o *strategy.Order, to strategy.OrderState) {
 	if x.ledger.state.LateUntil != 0 {
 		x.updateLateUntil()
 	}
-	if to == strategy.Closed {
+	if to == strategy.Closed && (!x.shared || o.Opens()) { // see position.closings
 		o.Fills = nil
 	}
 }
@@ -172,6 +172,9 @@ func (x *executor) force(p *position, f *exchange.Fill) *strategy.Order {
 		Terms: p.Terms, Leg: id.Leg, Attempt: id.Attempt, State: strategy.Closed, SendBy: f.Time,
 	})
 	o := &p.Orders[len(p.Orders)-1]
+	if x.shared && !o.Opens() {
+		o.Fills = []exchange.Fill{*f}
+	}
 	if x.OnClose != nil && o.ID != 0 {
 		shown := *f // a bankruptcy price has more places than lists and exports should show
 		shown.Price, shown.Commission = exchange.RoundPrice(f.Price), f.Commission.Round(exchange.UnitPlaces)
@@ -299,6 +302,7 @@ func (x *executor) send(p *position, o *strategy.Order) (ended bool) {
 		}
 		x.underfunded = x.underfunded || o.Refused.Kind == strategy.RefusedHeldCoins && x.retryOrders
 	case o.Opens() && p.signalEnd != 0 && x.now >= p.signalEnd: // the log was slow
+	case x.shared && !o.Opens() && p.ownHeld().LessThan(o.OriginalQuantity): // the user was faster than the log
 	case o.Canceling, x.now >= o.SendBy, o.Opens() && !x.mayBuy(), o.Cancels != "" && !p.order(o.Cancels).Live():
 	default:
 		a := x.act(Send)

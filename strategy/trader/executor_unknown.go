@@ -24,7 +24,8 @@ func (x *executor) resume() {
 				x.calls.request(Query, o.ClientID, x.now)
 			case o.State == strategy.Open && o.Canceling:
 				x.calls.request(Cancel, o.ClientID, x.now)
-			case x.shared && o.State == strategy.Void && isMarketSale(o) && o == p.Last(exchange.Sell, o.Leg): // it may have found no position
+			case x.shared && (o.State == strategy.Void && isMarketSale(o) || o.Status == exchange.Expired) && o == p.Last(exchange.Sell, o.Leg):
+				// It may have found no position, or a liquidation has ended it.
 				p.account.refuse(x.now)
 			}
 		}

@@ -139,7 +139,7 @@ func (l *ledger) pause() {
 func (l *ledger) create(number int64, lot int, start exchange.Micros) *position {
 	p := l.positions.blank()
 	p.Symbol, p.Book, p.Number, p.Lot, p.Start = l.market.Symbol.Name, l.settings.Book, number, lot, start
-	l.state.NextNumber, l.state.Added = max(l.state.NextNumber, number+1), decimal.Zero
+	l.state.NextNumber = max(l.state.NextNumber, number+1)
 	l.positions.insert(p)
 	return p
 }
@@ -240,11 +240,6 @@ func (l *ledger) applyFills(p *position, o *strategy.Order, fills []exchange.Fil
 			} else {
 				o.Fills = append(o.Fills, *f)
 			}
-			if l.shared && !o.Opens() && l.positions.holdsAll(p, l.now) {
-				if f = upTo(f, p.Held); f.Quantity.IsZero() { // see strategy.Position.Excess
-					continue
-				}
-			}
 			p.takeName(o)
 			l.apply(p, f)
 		}
@@ -277,29 +272,38 @@ func (l *ledger) passBill(bill *exchange.Bill) {
 	} else {
 		l.state.LastForced = bill.ID
 	}
+	for _, p := range l.positions.open {
+		p.account.streamed = slices.DeleteFunc(p.account.streamed, func(k exchange.Bill) bool { return k.ID <= l.state.LastForced })
+	}
 }
 
-// netAdded counts a fill of the user against the contracts that the user has added. It returns the rest, or nil.
-func (l *ledger) netAdded(bill *exchange.Bill) *exchange.Fill {
-	f, p := bill.Fill, l.positions.ofLot(0)
-	if !bill.Manual || p == nil || p.Held.Sign() <= 0 || bill.Time < p.Since {
-		return f
+func (l *ledger) setAdded(p *position, added decimal.Decimal) {
+	if !added.Equal(p.Added) {
+		p.Added = added
+		l.save(p)
 	}
-	if p.Mirror(f.Side) == exchange.Buy {
-		l.state.Added = l.state.Added.Add(f.Quantity)
-		return nil
-	}
-	rest := f.Quantity.Sub(l.state.Added)
-	if l.state.Added = decimal.Max(decimal.Zero, rest.Neg()); rest.Sign() <= 0 {
-		return nil
-	}
-	return upTo(f, rest)
 }
 
-func (l *ledger) fund(p *position, at exchange.Micros, amount decimal.Decimal) {
-	totals := &l.state.Totals
+// addExcess records that a quantity of an order was for the user's contracts.
+func (l *ledger) addExcess(p *position, o *strategy.Order, quantity decimal.Decimal) {
+	if o.Excess = o.Excess.Add(quantity); p.End != 0 && o.Leg != strategy.ForcedLeg {
+		p.End = l.now // only recent positions are alerted
+	}
+	l.save(p)
+}
+
+// fund books a position's share of a funding payment, which is for the user's contracts too.
+func (l *ledger) fund(p *position, bill *exchange.Bill) {
+	totals, amount := &l.state.Totals, bill.Funding
+	if !p.Added.IsZero() {
+		held := p.heldAt(exchange.CandleStart(bill.Time, 60), 0) // it is due at the full hour
+		if held.Sign() <= 0 {
+			return
+		}
+		amount = amount.Mul(held).DivRound(held.Add(decimal.Max(decimal.Zero, p.Added)), exchange.UnitPlaces)
+	}
 	totals.Cash, totals.Funding = totals.Cash.Add(amount), totals.Funding.Add(amount)
-	p.Fund(at, amount, &l.market.Symbol)
+	p.Fund(bill.Time, amount, &l.market.Symbol)
 	l.save(p)
 }
 
@@ -308,6 +312,11 @@ func (l *ledger) settleBilled(since exchange.Micros) {
 	for _, p := range l.positions.ended {
 		if p.Unbilled && max(p.End, p.lastFill) <= since && p.Held.IsZero() {
 			p.Unbilled = false
+			for i := range p.Orders {
+				if o := &p.Orders[i]; o.State == strategy.Closed {
+					o.Fills = nil
+				}
+			}
 			l.save(p)
 		}
 	}

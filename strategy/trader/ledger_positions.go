@@ -76,7 +76,8 @@ func (s *positionSet) find(clientID string) (*position, *strategy.Order) {
 	return nil, nil
 }
 
-// billed returns the last position that opened before a bill, or nil. It compares only the exchange's own times.
+// billed returns the last position that opened before a bill, or nil. For a fill, it must have had contracts then. It compares
+// only the exchange's own times.
 func (s *positionSet) billed(bill *exchange.Bill, now exchange.Micros) (found *position, known bool) {
 	known = true
 	for p := range s.all {
@@ -88,23 +89,13 @@ func (s *positionSet) billed(bill *exchange.Bill, now exchange.Micros) (found *p
 		})
 		fits := p.Since != 0 && p.Since < bill.Time
 		if bill.Fill != nil {
-			fits = p.Held.Sign() > 0 && p.Since <= bill.Time && p.Mirror(bill.Fill.Side) == exchange.Sell
+			fits = p.Since <= bill.Time && (bill.Manual || p.Mirror(bill.Fill.Side) == exchange.Sell) && p.heldAt(bill.Time, bill.Fill.TradeID).IsPositive()
 		}
 		if fits && (found == nil || p.Since > found.Since) {
 			found = p
 		}
 	}
 	return found, known || found != nil
-}
-
-// holdsAll reports whether p.Held is certainly all that the book has: no other position has contracts, and no entry can still fill.
-func (s *positionSet) holdsAll(p *position, now exchange.Micros) bool {
-	for k := range s.all {
-		if k != p && !k.Held.IsZero() || k.has(func(o *strategy.Order) bool { return o.Opens() && CanFill(o, now) }) {
-			return false
-		}
-	}
-	return p.Since != 0 && !p.Held.IsNegative()
 }
 
 // insert adds a position.

@@ -23,19 +23,19 @@ func (e entering) Decide(*strategy.Input) (strategy.Plan, error) {
 }
 
 // drivePerpetual starts a book that always wants an entry, with a margin of 100 and leverage 5.
-func drivePerpetual(t *testing.T, entry *strategy.TargetOrder, exits strategy.Exits) *driver {
+func drivePerpetual(t *testing.T, entry *strategy.TargetOrder, exits strategy.Exits, options ...func(*trader.Config)) *driver {
 	entry.Side, entry.Spend = exchange.Buy, amount("100")
 	d := driveSymbol(t, "XRPUSDT.P", &strategy.Definition{Perpetuals: true, New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) {
 		return entering{entry}, nil
-	}}, strategy.BookState{})
+	}}, strategy.BookState{}, options...)
 	d.set(func(s *strategy.Settings) { s.Leverage, s.Exits = 5, exits })
 	return d
 }
 
 // driveShort returns a book that is short 500 at 1, with its stop at the exchange.
-func driveShort(t *testing.T, entry strategy.TargetOrder, exits strategy.Exits) *driver {
+func driveShort(t *testing.T, entry strategy.TargetOrder, exits strategy.Exits, options ...func(*trader.Config)) *driver {
 	entry.Short = true
-	d := drivePerpetual(t, &entry, exits)
+	d := drivePerpetual(t, &entry, exits, options...)
 	d.trade(1, "1")
 	d.want("commit", "send "+entryID)
 	d.executes(entryID, "1")
@@ -278,26 +278,6 @@ func TestContractsThatTheAccountLacksAreWrittenOffOnceTheBillsAreComplete(t *tes
 		if d.Billed(d.now+second, d.now); !d.Position(0).Held.Equal(amount(want)) || want == "0" && !d.Position(0).Profit().IsZero() {
 			t.Errorf("the account has %s: got %+v, want it to hold %s", size, d.Position(0), want)
 		}
-	}
-}
-
-func TestLateExitThatClosesTheUsersContractsDoesNotBlockTheBook(t *testing.T) {
-	d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
-	d.halt(strategy.HaltSell)
-	d.want("commit", "send "+exitID)
-	d.SendFailed(d.now, d.id(exitID), exchange.ErrUnknownOutcome)
-	d.take()
-	d.executes(stopID, "1")
-	d.take()
-	d.SendFailed(d.now, d.id("0-0-s2s-2"), exchange.ErrNoPosition) // its repetition
-	d.take()
-	d.executes(exitID, "1.02")
-	for _, want := range []string{"-500", "0"} { // at first, an entry's fills could still explain it
-		d.Billed(d.now, d.now)
-		if p := d.Position(0); !p.Held.Equal(amount(want)) || want == "0" && !p.Profit().IsZero() {
-			t.Errorf("holds %s with a profit of %s, want %s", p.Held, p.Profit(), want)
-		}
-		d.now += 2 * exchange.Minute
 	}
 }
 

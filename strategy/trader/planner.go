@@ -18,6 +18,7 @@ type planner struct {
 	executor *executor
 
 	resting []restingOrder // a buffer for protect
+	bills   billReads
 
 	round    int  // counts the plans
 	waiting  bool // a part of the latest plan waits for the outcome of an order
@@ -137,7 +138,7 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	case pl.estimate.defersOrder(t, pl.price, &pl.settings.Exits):
 		pl.deferred = true
 		return
-	case pl.executor.yields(op), pl.shared && t.Side == exchange.Sell && p.unsold(nil).IsPositive() && pl.holdsBack(p, Selling):
+	case pl.executor.yields(op), pl.shared && t.Side == exchange.Sell && p.unsold(nil).IsPositive() && (pl.holdsBack(p, Selling) || pl.checksFirst(p)):
 		return
 	}
 	r := exchange.OrderRequest{Symbol: p.Symbol, Side: t.Side, Type: exchange.Limit, Price: symbol.LimitPrice(t.Side, t.Price)}
@@ -222,6 +223,9 @@ func (pl *planner) size(r *exchange.OrderRequest, p *position, t *strategy.Targe
 	}
 	if t.Side == exchange.Sell && r.Type == exchange.Market {
 		r.Quantity = p.nextSale(r.Quantity, symbol, pl.price)
+	}
+	if t.Side == exchange.Sell && pl.shared {
+		r.Quantity = decimal.Min(r.Quantity, symbol.FloorQuantity(p.ownHeld().Sub(p.onOrder(except))))
 	}
 }
 

@@ -67,7 +67,7 @@ func (x *executor) checkStopsLeft(r *exchange.OrderRequest) error {
 
 // endIfFlat is endIfDone for a perpetual, which leaves no remainder.
 func (pl *planner) endIfFlat(p *position) {
-	if p.End != 0 || p.Held.Sign() > 0 || p.buying() {
+	if pl.takeBackExcess(p); p.End != 0 || p.Held.Sign() > 0 || p.buying() {
 		return
 	}
 	for i := range p.Orders {
@@ -89,6 +89,9 @@ func (pl *planner) endIfFlat(p *position) {
 // the book has no other. The exchange merges it with any other one; then both are closed, and the result is a strategy.ErrFault.
 func (pl *planner) settleLateContracts() (fault error) {
 	positions := &pl.ledger.positions
+	for p := range positions.all {
+		pl.takeBackExcess(p)
+	}
 	for i := 0; i < len(positions.ended); i++ {
 		late, open := positions.ended[i], positions.ofLot(0)
 		switch {

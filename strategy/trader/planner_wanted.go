@@ -199,10 +199,11 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 		return wanted
 	}
 	var want restingOrder
+	held := p.ownHeld()
 	for i := len(p.Orders) - 1; i >= 0; i-- {
 		switch o := &p.Orders[i]; {
 		case !isLiveStop(o) || o.Canceling || isUnknown(o):
-		case want.live != nil:
+		case want.live != nil, held.IsZero():
 			wanted = append(wanted, restingOrder{live: o, liveStop: o})
 		case inFlight(o) || !isStandby(o):
 			return wanted
@@ -211,10 +212,10 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 		}
 	}
 	closing := p.has(func(o *strategy.Order) bool { return isMarketSale(o) && o.Live() && !isUnknown(o) })
-	if closing || p.filling(pl.now) {
+	if closing || p.account.checkBy != 0 || held.IsZero() || p.filling(pl.now) {
 		return wanted
 	}
-	rules, quantity := pl.exits(), pl.market.Symbol.FloorQuantity(p.Held)
+	rules, quantity := pl.exits(), pl.market.Symbol.FloorQuantity(held)
 	var current bool
 	if o := want.live; o != nil && want.quantity.Equal(quantity) {
 		current = want.stop.Equal(rules.stopPrice(p)) || rules.lags(p, o) && pl.now < o.SendBy+moveDelay

@@ -1,0 +1,128 @@
+package trader
+
+import (
+	"cmp"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// With Config.SharedPosition, the book learns of its own fills and of the user's in any order. It books each one as it comes. If a
+// position then holds less than nothing, its latest closing fills were for the user's contracts, and are taken back.
+
+// closing is a fill that reduces a position, less what was taken back.
+type closing struct {
+	exchange.Fill
+	order *strategy.Order
+}
+
+func compareFills(a, b exchange.Fill) int {
+	return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.TradeID, b.TradeID))
+}
+
+// closings returns those that the position still has, oldest first. They are valid until it gets another order.
+func (p *position) closings() (all []closing) {
+	for i := range p.Orders {
+		o := &p.Orders[i]
+		if o.Opens() {
+			continue
+		}
+		excess := o.Excess
+		for _, f := range slices.Backward(slices.SortedFunc(slices.Values(o.Fills), compareFills)) {
+			if rest := f.Quantity.Sub(excess); rest.IsPositive() {
+				all = append(all, closing{*upTo(&f, rest), o})
+			}
+			excess = decimal.Max(decimal.Zero, excess.Sub(f.Quantity))
+		}
+	}
+	slices.SortStableFunc(all, func(a, b closing) int { return compareFills(a.Fill, b.Fill) })
+	return all
+}
+
+// heldAt returns what the position held after its entry and the fills up to a time and trade id.
+func (p *position) heldAt(at exchange.Micros, tradeID int64) decimal.Decimal {
+	held := p.Held
+	for _, c := range p.closings() {
+		if compareFills(c.Fill, exchange.Fill{Time: at, TradeID: tradeID}) > 0 {
+			held = held.Add(c.Quantity)
+		}
+	}
+	return held
+}
+
+// divide returns the part of a bill's fill that closes the book's contracts, given how many it holds and how many the user has
+// added. The rest changes the latter. The user closes additions first, and the exchange the book's contracts.
+func divide(terms strategy.Terms, bill *exchange.Bill, held, added decimal.Decimal) (closed, addedAfter decimal.Decimal) {
+	quantity := bill.Fill.Quantity
+	switch {
+	case terms.Mirror(bill.Fill.Side) == exchange.Buy:
+		return decimal.Zero, added.Add(quantity)
+	case bill.Manual:
+		closed = decimal.Max(decimal.Zero, decimal.Min(held, quantity.Sub(decimal.Max(decimal.Zero, added))))
+		return closed, added.Sub(quantity).Add(closed)
+	default:
+		closed = decimal.Min(held, quantity)
+		return closed, decimal.Max(decimal.Zero, added.Sub(quantity).Add(closed))
+	}
+}
+
+// takeBackExcess reverses, with their fees, the fills that have closed more than a position held. It leaves those to
+// settleLateContracts that may have closed another position of the book.
+func (pl *planner) takeBackExcess(p *position) {
+	if !pl.shared || !p.Held.IsNegative() {
+		return
+	}
+	all := p.closings()
+	if len(all) == 0 {
+		return
+	}
+	last := all[len(all)-1]
+	if other, known := pl.ledger.positions.billed(&exchange.Bill{Time: last.Time, Fill: &last.Fill}, pl.now); !known || other != nil && other.Held.IsPositive() {
+		return
+	}
+	f := *upTo(&last.Fill, p.Held.Neg())
+	f.Side, f.Commission, f.OrderID = f.Side.Opposite(), f.Commission.Neg(), 0
+	pl.ledger.addExcess(p, last.order, f.Quantity)
+	pl.executor.force(p, &f)
+	pl.takeBackExcess(p)
+}
+
+// writeOffEntry closes, at their entry price, contracts that never existed: their entry has closed an opposite position of the user.
+func (b *Book) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.Micros) {
+	entry := &p.Orders[slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Opens() && o.ExecutedQuantity.IsPositive() })]
+	price := entry.QuoteQuantity.DivRound(entry.ExecutedQuantity, 2*exchange.UnitPlaces)
+	b.ledger.addExcess(p, entry, quantity)
+	p.Exit, p.goneAt = strategy.ExitExchange, 0
+	b.explainExit(p)
+	b.orderEnded(p, b.executor.force(p, &exchange.Fill{Side: p.Mirror(exchange.Sell), Quantity: quantity, Price: price, Time: at}))
+}
+
+// noteOvertaking records a fill of the user that has come after an entry was sent into a flat symbol, and before its first fill. It
+// reports whether the bill is one. The entry was sent by its deadline, or by the time when it got no answer.
+func (s *positionSet) noteOvertaking(bill *exchange.Bill) bool {
+	for p := range s.all {
+		sent := func(o *strategy.Order) bool {
+			return o.Opens() && min(o.SendBy, cmp.Or(p.account.doubted, Never)) < bill.Time
+		}
+		if bill.Time < p.Since && p.has(sent) {
+			_, p.account.overtaken = divide(p.Terms, bill, decimal.Zero, p.account.overtaken)
+			return true
+		}
+	}
+	return false
+}
+
+// settleOvertaking books the user's position that a late entry has met, after all bills before that entry.
+func (b *Book) settleOvertaking(p *position) {
+	size := p.account.overtaken
+	if size.IsZero() {
+		return
+	}
+	netted := decimal.Max(decimal.Zero, decimal.Min(size.Neg(), p.heldAt(p.Since-1, 0)))
+	p.account.overtaken = decimal.Zero
+	if b.ledger.setAdded(p, p.Added.Add(size).Add(netted)); netted.IsPositive() {
+		b.writeOffEntry(p, netted, p.Since)
+	}
+}

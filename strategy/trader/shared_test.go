@@ -1,0 +1,198 @@
+package trader_test
+
+import (
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
+)
+
+func sharing(c *trader.Config) { c.SharedPosition = true }
+
+// driveShared is driveShort at an exchange where the user can trade too.
+func driveShared(t *testing.T) *driver {
+	d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{}, sharing)
+	d.Billed(d.now, d.now-exchange.Minute)
+	d.now += second
+	return d
+}
+
+// userFill returns the bill of a trade that the user makes now. A negative quantity is a sale.
+func (d *driver) userFill(id int64, quantity, price string) *exchange.Bill {
+	f := exchange.Fill{TradeID: id, Side: exchange.Buy, Price: amount(price), Quantity: amount(quantity).Abs(), Time: d.now}
+	if amount(quantity).IsNegative() {
+		f.Side = exchange.Sell
+	}
+	d.now += second
+	return &exchange.Bill{ID: id, Time: f.Time, Fill: &f, Manual: true}
+}
+
+func (d *driver) streams(bills ...*exchange.Bill) {
+	for _, b := range bills {
+		d.Update(d.now, &exchange.OrderUpdate{Order: exchange.Order{Symbol: "XRPUSDT.P", ClientID: "web_1", Side: b.Fill.Side}, Fills: []exchange.Fill{*b.Fill}})
+	}
+}
+
+func (d *driver) readsBills(bills ...*exchange.Bill) {
+	d.TakeBillRequest()
+	for _, b := range bills {
+		if !d.Bill(d.now, b) {
+			d.t.Fatalf("bill %d waits", b.ID)
+		}
+	}
+	d.Billed(d.now, d.now-exchange.Minute)
+}
+
+// exits has the book send its exit, after a check that finds nothing.
+func (d *driver) exits() {
+	d.t.Helper()
+	d.halt(strategy.HaltSell)
+	d.want("commit", "query "+stopID)
+	d.accepted(stopID)
+	d.readsBills()
+	d.want("commit", "send "+exitID)
+}
+
+func (d *driver) wantResult(held, profit, excess string) {
+	d.t.Helper()
+	if p := d.Position(0); !p.Held.Equal(amount(held)) || !p.Profit().Equal(amount(profit)) || !p.Excess().Equal(amount(excess)) {
+		d.t.Errorf("holds %s with a profit of %s and an excess of %s, want %s, %s and %s", p.Held, p.Profit(), p.Excess(), held, profit, excess)
+	}
+}
+
+func TestExitWaitsForItsCheckAtMostASecondAndNotWhileReadsFail(t *testing.T) {
+	for name, before := range map[string]func(*driver){
+		"failed": func(d *driver) { d.BillsFailed(d.now) },
+		"hangs":  func(d *driver) { d.wait(second) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := driveShared(t)
+			d.halt(strategy.HaltSell)
+			if d.want("commit", "query "+stopID); !d.TakeBillRequest() {
+				t.Fatal("the bills are not read")
+			}
+			before(d)
+			d.want("commit", "send "+exitID)
+			d.SendFailed(d.now, d.id(exitID), exchange.ErrOrderRejected)
+			d.want("commit")
+			d.wait(2 * second)
+			d.want("commit", "send 0-0-s2s-2")
+		})
+	}
+}
+
+func TestCheckFindsAStopThatHasFilledUnseen(t *testing.T) {
+	d := driveShared(t)
+	d.halt(strategy.HaltSell)
+	d.want("commit", "query "+stopID)
+	d.readsBills()
+	d.want()
+	d.executes(stopID, "1.1")
+	d.want("commit")
+}
+
+func TestStreamedFillsLimitExitAndStopBeforeTheirBills(t *testing.T) {
+	d := driveShared(t)
+	d.BillsFailed(d.now)
+	closed, reopened := d.userFill(2, "200", "1"), d.userFill(3, "-200", "1")
+	d.streams(reopened, closed, closed)
+	d.want("commit", "send 0-0-s2t-2")
+	d.wantExit("0-0-s2t-2", exchange.Buy, "300", "1.1")
+	d.halt(strategy.HaltSell)
+	d.want("commit", "send "+exitID)
+	d.wantExit(exitID, exchange.Buy, "300", "0")
+
+	d = driveShared(t)
+	d.BillsFailed(d.now)
+	d.halt(strategy.HaltSell) // its exit is being committed
+	d.streams(d.userFill(2, "500", "1"), d.userFill(3, "-500", "1"))
+	if got := d.drain(); d.id(exitID) != "" || !d.Position(0).Last(exchange.Sell, strategy.StopLeg).Canceling {
+		t.Errorf("actions %q, want no exit, and the stop cancelled", got)
+	}
+}
+
+func TestStopThatIsAboutToTriggerIsCancelledIfTheUserHasAdded(t *testing.T) {
+	d := driveShared(t)
+	d.set(func(s *strategy.Settings) { s.TrailingStop = amount("0.02") })
+	d.readsBills(d.userFill(2, "-100", "1"))
+	d.drain()
+	d.trade(2, "1.1")
+	d.want("commit", "cancel "+stopID)
+	d.readsBills()
+	d.want()
+	d.canceled(stopID, "0")
+	d.want("commit", "send "+exitID)
+}
+
+// The user closes 200 at 0.9, and the stop fills 500 at 1.1.
+func TestFillsAreBookedInTheExchangesOrderWhicheverIsKnownFirst(t *testing.T) {
+	for _, userFirst := range []bool{true, false} {
+		for _, billFirst := range []bool{true, false} {
+			d := driveShared(t)
+			d.halt(strategy.HaltBuying)
+			early := d.userFill(2, "200", "0.9")
+			reopened := d.userFill(3, "-200", "0.9")
+			stop := d.execution(d.orders[stopID], "1.1")
+			bills, profit, excess := []*exchange.Bill{early, reopened}, "-10", "200"
+			if d.now += second; !userFirst {
+				bills, profit, excess = []*exchange.Bill{d.userFill(2, "200", "0.9")}, "-50", "0"
+			}
+			if billFirst {
+				d.readsBills(bills...)
+			}
+			d.Update(d.now, &stop)
+			d.readsBills(bills...)
+			d.wantResult("0", profit, excess)
+		}
+	}
+}
+
+func TestAdditionThatTheUserHasClosedIsNoExcess(t *testing.T) {
+	d := driveShared(t)
+	d.halt(strategy.HaltBuying)
+	added, closed := d.userFill(2, "-300", "1"), d.userFill(3, "300", "0.9")
+	d.executes(stopID, "1.1")
+	d.readsBills(added, closed)
+	d.wantResult("0", "-50", "0")
+}
+
+func TestLateExitThatClosesTheUsersContractsIsTakenBack(t *testing.T) {
+	d := driveShared(t)
+	d.exits()
+	d.SendFailed(d.now, d.id(exitID), exchange.ErrUnknownOutcome)
+	d.drain()
+	d.executes(stopID, "1")
+	d.drain()
+	d.now += second
+	late := d.execution(d.orders[exitID], "1.02")
+	late.Fills[0].Commission, late.Fills[0].CommissionAsset = amount("0.25"), "USDT"
+	d.Update(d.now, &late)
+	d.wantResult("0", "0", "500")
+	if p := d.Position(0); !p.Commission().IsZero() || p.End == 0 {
+		t.Errorf("position %+v, want it ended without a fee", p)
+	}
+}
+
+func TestLateEntryThatClosesTheUsersPositionHoldsOnlyTheRest(t *testing.T) {
+	d := drivePerpetual(t, &strategy.TargetOrder{Short: true}, strategy.Exits{}, sharing)
+	d.trade(1, "1")
+	d.want("commit", "send "+entryID)
+	d.SendFailed(d.now, d.id(entryID), exchange.ErrUnknownOutcome)
+	d.now += second / 2
+	long := d.userFill(2, "200", "0.9")
+	d.executes(entryID, "1")
+	d.readsBills(long)
+	d.wantResult("300", "-60", "200") // that is the margin of the rest
+}
+
+func TestFundingIsSharedWithTheUsersContracts(t *testing.T) {
+	for quantity, want := range map[string]string{"-1500": "-1", "800": "0"} {
+		d := driveShared(t)
+		d.readsBills(d.userFill(2, quantity, "1"))
+		d.now += exchange.Hour
+		if d.Bill(d.now, &exchange.Bill{ID: 1, Time: d.now, Funding: amount("-4")}); !d.Position(0).Funding.Equal(amount(want)) {
+			t.Errorf("the user trades %s: funding %s, want %s", quantity, d.Position(0).Funding, want)
+		}
+	}
+}
