@@ -43,7 +43,7 @@ func (c *Copier) Wake() {
 
 func (c *Copier) round(ctx context.Context) {
 	for _, name := range slices.Sorted(maps.Keys(c.kinds)) {
-		gaps, err := c.kinds[name].fetchAll(ctx, Want{Kind: name, Wait: roundWait}, true)
+		gaps, err := c.kinds[name].fetchAll(ctx, Want{Kind: name, Background: true, Wait: roundWait})
 		switch {
 		case ctx.Err() != nil:
 			return

@@ -34,7 +34,7 @@ func (t *trades) read(ctx context.Context, q blocksQuery) (member.Bytes, error) 
 	if !exchange.ValidSymbolName(q.Symbol) || q.IDs.First < 0 {
 		return nil, fmt.Errorf("trades of %.60q from id %d: want a symbol and an id", q.Symbol, q.IDs.First)
 	}
-	ctx = sqlite.OnlyCommitted(ctx) // the blocks were in a holding, and this node may be storing copies itself
+	ctx = market.WithoutBuffered(sqlite.OnlyCommitted(ctx)) // the blocks were in a holding, and this node may be storing copies itself
 	var a blocksAnswer
 	h, err := t.holding(ctx, Want{Symbol: q.Symbol, From: q.Since})
 	if err != nil || h.End == 0 || h.Restarts != q.Restarts {

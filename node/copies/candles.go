@@ -103,14 +103,14 @@ func (k candles) collectedSince(ctx context.Context, set market.RowSet, imports 
 func (k candles) fetch(ctx context.Context, s *survey[heldCandles]) (gaps []api.Gap, err error) {
 	k.mu.Lock()
 	copyDue, repairDue := k.now() >= k.nextCopy[s.Symbol], k.now() >= k.nextRepair[s.Symbol]
-	if s.background && repairDue {
+	if s.Background && repairDue {
 		k.nextRepair[s.Symbol] = k.now() + repairPause
 	}
 	k.mu.Unlock()
-	if !s.background || copyDue {
+	if !s.Background || copyDue {
 		gaps, err = copyFromPeers(ctx, k.comparer, s, func(ctx context.Context, node string) ([]api.Gap, error) { return k.copyFrom(ctx, s, node) })
 	}
-	if err != nil || s.background && !repairDue {
+	if err != nil || s.Background && !repairDue {
 		return gaps, err
 	}
 	// After a pause in collecting, the missed trades are stored at once, but no candle until the next one ends.
@@ -118,7 +118,7 @@ func (k candles) fetch(ctx context.Context, s *survey[heldCandles]) (gaps []api.
 	if err != nil && !errors.Is(err, replicated.ErrUnknownSymbol) {
 		return nil, err
 	}
-	latest := !s.background && !s.PeersOnly && set.Aggregating && set.Collecting.OHLC
+	latest := !s.Background && !s.PeersOnly && set.Aggregating && set.Collecting.OHLC
 	limited, cancel := s.copying(ctx)
 	defer cancel()
 	if err := k.repair(limited, periodOf(s.Want, 0), latest); limited.Err() == nil {
@@ -136,7 +136,7 @@ func (k candles) copyFrom(ctx context.Context, s *survey[heldCandles], node stri
 			continue
 		}
 		p := periodOf(s.Want, minutes)
-		if s.background || s.SkipPruned {
+		if s.Background || s.SkipPruned {
 			pruned, err := k.c.db.Market.PrunedBefore(context.WithoutCancel(ctx), s.Symbol, market.KindCandles, minutes)
 			if err != nil {
 				return nil, err
@@ -215,7 +215,7 @@ func (k candles) store(ctx context.Context, s *survey[heldCandles], copied []exc
 	if len(copied) == 0 {
 		return nil
 	}
-	if s.background {
+	if s.Background {
 		k.mu.Lock()
 		k.nextCopy[s.Symbol] = k.now() + candlePause
 		k.mu.Unlock()

@@ -254,7 +254,7 @@ func copyFromPeers[H any](ctx context.Context, k *comparer, s *survey[H], from f
 		if err != nil {
 			return nil, err
 		}
-		if gaps = append(gaps, more...); len(more) == 0 && s.background {
+		if gaps = append(gaps, more...); len(more) == 0 && s.Background {
 			k.mu.Lock()
 			k.complete[source{node, s.Symbol}] = completeCopy{exchange.MicrosOf(s.asked), a.Epoch}
 			k.mu.Unlock()

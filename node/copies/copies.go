@@ -82,6 +82,8 @@ type Want struct {
 	From    exchange.Micros `json:"from,omitempty"`    // inclusive; 0: no bound
 	To      exchange.Micros `json:"to,omitempty"`      // exclusive; 0: no bound
 	Last    int             `json:"last,omitempty"`    // only this number of the newest rows; 0: all
+	// Background is set if no reader has asked. Then what nodes have buffered can wait for the next round.
+	Background bool `json:"background,omitempty"`
 	// PeersOnly forbids requests to the exchange.
 	PeersOnly bool `json:"-"`
 	// SkipPruned leaves out what this node has pruned. It is for fetches that no user has asked for.
@@ -109,7 +111,7 @@ func (c *Copier) Fetch(ctx context.Context, w Want) ([]api.Gap, error) {
 	if !ok {
 		return nil, fmt.Errorf("unknown kind of history %.60q", w.Kind)
 	}
-	gaps, err := k.fetchAll(ctx, w, false)
+	gaps, err := k.fetchAll(ctx, w)
 	if err != nil {
 		return nil, fmt.Errorf("fetch %s: %w", w.Kind, err)
 	}

@@ -64,7 +64,7 @@ func (k *funding) fetch(ctx context.Context, s *survey[market.Digest]) ([]api.Ga
 		return nil, err
 	}
 	p := periodOf(s.Want, 0)
-	if s.background || s.SkipPruned {
+	if s.Background || s.SkipPruned {
 		p.From = max(p.From, exchange.Micros(pruned))
 	}
 	limited, cancel := s.copying(ctx)
@@ -72,12 +72,12 @@ func (k *funding) fetch(ctx context.Context, s *survey[market.Digest]) ([]api.Ga
 	for _, node := range slices.Sorted(maps.Keys(s.peers)) {
 		from, theirs := source{node, s.Symbol}, s.peers[node]
 		k.mu.Lock()
-		known := s.background && k.copied[from] == theirs
+		known := s.Background && k.copied[from] == theirs
 		k.mu.Unlock()
 		if known || theirs.Rows == 0 || theirs == s.mine {
 			continue
 		}
-		if err = errors.Join(err, k.copyFrom(limited, node, p)); err == nil && s.background {
+		if err = errors.Join(err, k.copyFrom(limited, node, p)); err == nil && s.Background {
 			k.mu.Lock()
 			k.copied[from] = theirs
 			k.mu.Unlock()
@@ -117,14 +117,14 @@ func (k *funding) record(ctx context.Context, s *survey[market.Digest], pruned e
 	last := k.recorded[s.Symbol]
 	k.mu.Unlock()
 	due := now/exchange.Hour != last/exchange.Hour || (now-rateDelay)/exchange.Hour != (last-rateDelay)/exchange.Hour
-	if !due || k.source == nil || !assigned || s.background && a.Node != k.c.cluster.Name() {
+	if !due || k.source == nil || !assigned || s.Background && a.Node != k.c.cluster.Name() {
 		return nil
 	}
 	if set, err := k.c.db.Replicated.Settings(ctx, s.Symbol); errors.Is(err, replicated.ErrUnknownSymbol) || err == nil && !set.Streaming {
 		return nil
 	}
 	stored, err := k.holding(ctx, Want{Symbol: s.Symbol})
-	if err != nil || stored.Last >= now-now%exchange.Hour || s.background && !k.mayRequest(now) {
+	if err != nil || stored.Last >= now-now%exchange.Hour || s.Background && !k.mayRequest(now) {
 		return err
 	}
 	trades, err := k.c.db.Market.Inventory(ctx, s.Symbol)

@@ -12,6 +12,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/storage/market"
 )
 
 // kind is one kind of history. H describes what a node stores, Q is a request for rows, and A is the response. They are
@@ -33,12 +34,11 @@ type kind[H, Q, A any] interface {
 // survey is what the members hold of one symbol.
 type survey[H any] struct {
 	Want
-	background bool // no reader has asked
-	mine       H
-	peers      map[string]H // by node
-	silent     []string     // members that have not said what they hold, sorted
-	asked      time.Time    // before the peers were asked
-	deadline   time.Time    // the end of Want.Wait
+	mine     H
+	peers    map[string]H // by node
+	silent   []string     // members that have not said what they hold, sorted
+	asked    time.Time    // before the peers were asked
+	deadline time.Time    // the end of Want.Wait
 }
 
 // copying returns the context for requests that copy rows. It ends after Want.Wait.
@@ -64,7 +64,7 @@ func (s *survey[H]) silentGap() api.Gap {
 type anyKind interface {
 	answerHolding(ctx context.Context, w Want) (any, error)
 	answerRead(ctx context.Context, query json.RawMessage) (any, error)
-	fetchAll(ctx context.Context, w Want, background bool) ([]api.Gap, error)
+	fetchAll(ctx context.Context, w Want) ([]api.Gap, error)
 	coverAll(ctx context.Context, w Want) (ranges []api.Coverage, silent []string, err error)
 }
 
@@ -78,6 +78,13 @@ func register[H, Q, A any](c *Copier, name string, k kind[H, Q, A]) {
 }
 
 func (k registered[H, Q, A]) answerHolding(ctx context.Context, w Want) (any, error) {
+	return k.held(ctx, w)
+}
+
+func (k registered[H, Q, A]) held(ctx context.Context, w Want) (H, error) {
+	if w.Background {
+		ctx = market.WithoutBuffered(ctx)
+	}
 	return k.holding(ctx, w)
 }
 
@@ -89,9 +96,8 @@ func (k registered[H, Q, A]) answerRead(ctx context.Context, query json.RawMessa
 	return k.read(ctx, q)
 }
 
-func (k registered[H, Q, A]) fetchAll(ctx context.Context, w Want, background bool) (gaps []api.Gap, err error) {
+func (k registered[H, Q, A]) fetchAll(ctx context.Context, w Want) (gaps []api.Gap, err error) {
 	err = k.eachSurvey(ctx, w, func(s *survey[H]) error {
-		s.background = background
 		more, err := k.fetch(ctx, s)
 		gaps = append(gaps, more...)
 		return err
@@ -146,12 +152,12 @@ func (k registered[H, Q, A]) eachSurvey(ctx context.Context, w Want, visit func(
 			for node, all := range holdings {
 				s.peers[node] = all[i]
 			}
-			s.mine, unread[i] = k.holding(ctx, s.Want)
+			s.mine, unread[i] = k.held(ctx, s.Want)
 		}
 		read := time.Now()
 		for i, s := range surveys {
 			if time.Since(read) > maxHoldingAge {
-				s.mine, unread[i] = k.holding(ctx, s.Want)
+				s.mine, unread[i] = k.held(ctx, s.Want)
 			}
 			if err = unread[i]; err == nil {
 				err = visit(s)

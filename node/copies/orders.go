@@ -80,7 +80,7 @@ func (k orders) fetch(ctx context.Context, s *survey[heldOrders]) ([]api.Gap, er
 		}
 		return gaps, err
 	})
-	if err != nil || s.background || s.PeersOnly { // the symbol's owner reads the latest orders at the exchange
+	if err != nil || s.Background || s.PeersOnly { // the symbol's owner reads the latest orders at the exchange
 		return gaps, err
 	}
 	more, err := k.fetchFills(ctx, s)

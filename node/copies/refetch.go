@@ -36,7 +36,7 @@ func (f *tradeFetch) refetch(ctx, copying context.Context, ids exchange.IDSet) e
 		return nil
 	}
 	retry := readerRetry
-	if f.plan.background {
+	if f.plan.Background {
 		limited, cancel := context.WithDeadline(copying, f.plan.deadline.Add(refetchWait-roundWait))
 		defer cancel()
 		retry, copying = backgroundRetry, limited
@@ -102,7 +102,7 @@ func (f *tradeFetch) narrow(ctx, copying context.Context, all exchange.IDRun) (e
 	from, to := f.plan.period(all)
 	if since := max(f.plan.From, f.horizon); since > from {
 		around, err := f.locate(copying, ids, since)
-		if err == nil && f.plan.background && around.First > ids.First {
+		if err == nil && f.plan.Background && around.First > ids.First {
 			err = f.expire(ctx, around.First)
 		}
 		if err != nil {

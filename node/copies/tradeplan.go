@@ -138,7 +138,7 @@ func (p *tradePlan) known() exchange.IDSet {
 
 // wanted returns the trades that this node should have after the fetch.
 func (p *tradePlan) wanted() exchange.IDSet {
-	if p.background {
+	if p.Background {
 		return p.assigned()
 	}
 	ids := p.known()
@@ -220,7 +220,7 @@ func (p *tradePlan) place(have, candidates []string) []string {
 
 // refetchable returns the missing trades that may be requested from the exchange.
 func (p *tradePlan) refetchable(missing exchange.IDSet, failures map[string]string) exchange.IDSet {
-	if p.PeersOnly || p.background && len(failures) > 0 { // the next round tries the node again
+	if p.PeersOnly || p.Background && len(failures) > 0 { // the next round tries the node again
 		return nil
 	}
 	return missing.Intersect(p.record.IDs()).Intersect(p.known())

@@ -125,7 +125,7 @@ func (e sourceError) Error() string { return string(e) }
 func (t *trades) fetch(ctx context.Context, s *survey[tradeHolding]) ([]api.Gap, error) {
 	p := t.plan(s)
 	f := &tradeFetch{trades: t, plan: p, missing: p.wanted().Without(s.mine.stored)}
-	if s.background && t.config.KeepTrades > 0 {
+	if s.Background && t.config.KeepTrades > 0 {
 		f.horizon = max(0, min(p.latest(), exchange.MicrosOf(t.config.Now()))-exchange.Micros(t.config.KeepTrades.Microseconds()))
 	}
 	copying, cancel := s.copying(ctx)

@@ -1,6 +1,7 @@
 package market_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync"
@@ -47,8 +48,8 @@ func TestBufferedTradesShareATransaction(t *testing.T) {
 	if n := db.File.Stats().Writes - before; n != 1 {
 		t.Errorf("%d transactions, want 1", n)
 	}
-	writeBuffered(t, db, "A", 51, 51+1024) // one more than the buffer holds
-	wantInFile(t, db, 1125)
+	writeBuffered(t, db, "A", 51, 51+2048) // one more than the buffer holds
+	wantInFile(t, db, 2149)
 }
 
 func TestReadersSeeBufferedTrades(t *testing.T) {
@@ -141,4 +142,67 @@ func TestBufferedTradesDoNotOutlastAReset(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantInFile(t, db, 0)
+}
+
+// bufferCandle writes the candle of a minute, and the trade that has closed it.
+func bufferCandle(t *testing.T, db *storage.DB, minute int64) {
+	t.Helper()
+	writeBuffered(t, db, "A", minute+1, minute+1)
+	if err := db.Market.WriteBuffered(t.Context(), "A", market.Batch{Candles: []*exchange.Candle{candle(exchange.Micros(minute)*exchange.Minute, 1, "2")}}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestCandlesWaitWithTheirTradesUntilTheyAreRead(t *testing.T) {
+	db, ctx := storagetest.New(t), t.Context()
+	m, written := db.Market, int64(0)
+	writeBuffered(t, db, "A", 1, 1)
+	for name, count := range map[string]func(context.Context) int64{
+		"LastCandle": func(ctx context.Context) int64 {
+			c, _, _ := m.LastCandle(ctx, "A", 1)
+			return int64(c.StartTime / exchange.Minute)
+		},
+		"CandlePeriod": func(ctx context.Context) int64 {
+			_, last, _, _ := m.CandlePeriod(ctx, "A", 1)
+			return int64(last / exchange.Minute)
+		},
+		"Candles": func(ctx context.Context) int64 {
+			c, _ := m.Candles(ctx, "A", 1, market.CandleRange{})
+			return int64(len(c))
+		},
+		"IntactCandles": func(ctx context.Context) int64 {
+			c, _ := m.IntactCandles(ctx, market.RowSet{Symbol: "A", Minutes: 1}, 0, market.Forever)
+			return int64(len(c))
+		},
+		"Digests": func(ctx context.Context) (rows int64) {
+			all, _ := m.Digests(ctx, market.RowSet{Symbol: "A", Minutes: 1}, 0, market.Forever, market.Forever)
+			for _, d := range all {
+				rows += d.Rows
+			}
+			return rows
+		},
+		"SelectCandles": func(ctx context.Context) int64 {
+			return int64(len(storagetest.Select(t, m.SelectCandles(ctx, sqlite.Selection{}, 0), func(c exchange.Candle) int { return c.Minutes })))
+		},
+	} {
+		written++
+		bufferCandle(t, db, written)
+		if got := count(market.WithoutBuffered(ctx)); got != written-1 {
+			t.Errorf("%s finds %d candles without the buffered one, want %d", name, got, written-1)
+		}
+		wantInFile(t, db, written)
+		if got := count(ctx); got != written {
+			t.Errorf("%s finds %d candles, want %d", name, got, written)
+		}
+		wantInFile(t, db, written+1)
+	}
+}
+
+// Without stored trades, a candle that a crash has lost could not be built again.
+func TestCandlesWithoutTradesAreNotBuffered(t *testing.T) {
+	db := storagetest.New(t)
+	writeBuffered(t, db, "A", 1, 1)
+	if err := db.Market.WriteBuffered(t.Context(), "A", market.Batch{Candles: []*exchange.Candle{candle(0, 1, "2")}}); err != nil || db.Market.Buffered("A") {
+		t.Errorf("the candle is not written at once: %v", err)
+	}
 }

@@ -70,6 +70,7 @@ func Supersedes(c, old *exchange.UnitCandle) bool { return compareProgress(c, ol
 // ReplaceCandles stores candles that were built from complete trades, in order of time. Unlike PutCandles, it also replaces
 // candles with a greater volume, unless they may be imported. It returns the number of changes.
 func (db *DB) ReplaceCandles(ctx context.Context, s RowSet, candles []exchange.UnitCandle) (written int64, err error) {
+	db.flushCandles(ctx, s.Symbol) // or they could replace these afterwards
 	replaces := func(c, old *exchange.UnitCandle) bool { return hashCandle(c) != hashCandle(old) }
 	if imported, err := db.HasImported(ctx, s.Symbol, s.Minutes); err != nil {
 		return 0, err

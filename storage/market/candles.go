@@ -16,6 +16,7 @@ import (
 // LastCandle returns the latest stored candle of symbol with the given length; ok is false
 // if there is none. It skips damaged blocks, so that their candles are built again.
 func (db *DB) LastCandle(ctx context.Context, symbol string, minutes int) (c exchange.Candle, ok bool, err error) {
+	db.flushCandles(ctx, symbol)
 	for upTo := int64(math.MaxInt64); upTo >= 0; {
 		b, err := candleSeries(symbol, minutes).candleBlockUpTo(ctx, db.file, upTo)
 		if err != nil {
@@ -35,6 +36,7 @@ func (db *DB) LastCandle(ctx context.Context, symbol string, minutes int) (c exc
 // CandlePeriod returns the start times of the first and the last stored candle of symbol with the
 // given length; ok is false if there are none.
 func (db *DB) CandlePeriod(ctx context.Context, symbol string, minutes int) (first, last exchange.Micros, ok bool, err error) {
+	db.flushCandles(ctx, symbol)
 	all, ok, err := candleSeries(symbol, minutes).extent(ctx, db.file)
 	if err != nil {
 		return 0, 0, false, fmt.Errorf("read extent of the %s candles of %s: %w", symbol, human.Count(minutes, "minute"), err)
@@ -51,6 +53,7 @@ type CandleRange struct {
 
 // Candles returns the selected candles of symbol with the given length, sorted by time.
 func (db *DB) Candles(ctx context.Context, symbol string, minutes int, r CandleRange) ([]exchange.Candle, error) {
+	db.flushCandles(ctx, symbol)
 	var candles []exchange.Candle // latest first
 	var buffer []exchange.UnitCandle
 	from, end, limit := int64(r.From), cmp.Or(int64(r.To), math.MaxInt64), cmp.Or(r.Limit, math.MaxInt)
@@ -97,6 +100,7 @@ func (db *DB) CandleBatches(ctx context.Context, symbol string, minutes int, fro
 // an error, eachCandleBlock stops and returns it unchanged. Blocks can be joined meanwhile, so visit gets the
 // time from which on it has not seen the candles. It must not keep the block's data.
 func (db *DB) eachCandleBlock(ctx context.Context, s series, from, end int64, visit func(b candleBlock, from int64) error) error {
+	db.flushCandles(ctx, s.symbol)
 	var buffer []byte
 	for from < end {
 		b, err := s.candleBlockFrom(ctx, db.file, buffer, from)

@@ -45,6 +45,9 @@ func (m digestsByStart) add(d Digest, step exchange.Micros) {
 // Digests divides the rows in [from, to) at the multiples of step, and returns the digests of the periods that have rows, in
 // order. Digests of whole days are cached: the first call reads the whole set, and later ones only the days that have changed.
 func (db *DB) Digests(ctx context.Context, s RowSet, from, to, step exchange.Micros) ([]Digest, error) {
+	if s.Minutes > 0 {
+		db.flushCandles(ctx, s.Symbol)
+	}
 	sums := make(digestsByStart)
 	add := func(d Digest) { sums.add(d, step) }
 	first, end := dayOf(from+exchange.Day-1), dayOf(to)

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"sync"
 
-	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
 )
 
@@ -31,6 +30,6 @@ type DB struct {
 func New(file *sqlite.File) *DB {
 	return &DB{
 		file: file, group: writeGroup{lead: make(chan struct{}, 1)},
-		buffer: tradeBuffer{trades: make(map[string][]*exchange.TradeEvent), writable: make(map[string]bool)},
+		buffer: tradeBuffer{waiting: make(map[string]Batch), writable: make(map[string]bool)},
 	}
 }

@@ -77,6 +77,7 @@ func (db *DB) SelectAggTrades(ctx context.Context, s sqlite.Selection) iter.Seq2
 // all lengths if minutes is 0, sorted by symbol, length and start time. It reads like CandleBatches.
 func (db *DB) SelectCandles(ctx context.Context, s sqlite.Selection, minutes int) iter.Seq2[exchange.Candle, error] {
 	return func(yield func(exchange.Candle, error) bool) {
+		db.flushCandles(ctx, s.Symbol)
 		all, err := sqlite.Collect(ctx, db.file, func(row sqlite.Scanner) (s series, err error) { return s, row.Scan(&s.symbol, &s.minutes) },
 			"SELECT symbol, minutes FROM history_counts WHERE minutes > 0 AND ?1 IN ('', symbol) AND ?2 IN (0, minutes) ORDER BY symbol, minutes", s.Symbol, minutes)
 		if err != nil {
