@@ -60,6 +60,7 @@ func (t *Trader) commit(turn *turn) {
 				t.logger.Warn("order refused by a limit", "client_order_id", id, "reason", reason)
 				t.host.Refused(reason.Kind)
 			}
+			t.flushing = false
 			t.book.Refused(refused)
 			t.book.Committed(t.options.Now())
 		}

@@ -429,6 +429,24 @@ func TestNewsOfOtherOrdersDoesNotKeepTheLogBehind(t *testing.T) {
 	})
 }
 
+func TestNewsAfterAStepWaitsASecondForTheNextOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := start(t, nil)
+		time.Sleep(900 * time.Millisecond) // a flush is due soon after the start
+		f.trade("0.4")
+		for _, want := range []strategy.OrderState{strategy.Pending, strategy.Open} {
+			time.Sleep(600 * time.Millisecond)
+			synctest.Wait()
+			if o := f.log.last(t).Last(exchange.Buy, 0); o.State != want {
+				t.Errorf("the order is %s in the log, want %s", o.State, want)
+			}
+		}
+		if err := f.stop(); !errors.Is(err, errStop) {
+			t.Errorf("run: %v", err)
+		}
+	})
+}
+
 // While the order stream is interrupted, only the response says what has become of an order.
 func TestResponseWithoutNewsIsCommitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
