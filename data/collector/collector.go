@@ -80,7 +80,10 @@ type Collector struct {
 	progress progress
 }
 
-const initialBatch = 64 // messages
+const (
+	initialBatch = 64                      // messages
+	busyBatch    = bus.DefaultCapacity / 4 // events from which there is no Config.Pause
+)
 
 // New returns a Collector of the events of sub. cfg must be valid. The caller closes
 // sub after Run has returned.
@@ -116,8 +119,12 @@ func (c *Collector) Run(ctx context.Context) error {
 // ended, or until storeCtx ends.
 func (c *Collector) collect(receiveCtx, storeCtx context.Context) error {
 	for {
+		written := c.pending.size()
 		if err := c.flush(receiveCtx, storeCtx); err != nil {
 			return err
+		}
+		if c.cfg.Pause > 0 && written > 0 && written+c.sub.Waiting() < busyBatch {
+			_ = exchange.Sleep(receiveCtx, c.cfg.Pause) // the queue is emptied even after the context has ended
 		}
 		n, err := c.sub.NextBatch(receiveCtx, c.messages)
 		if err != nil {

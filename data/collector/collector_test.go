@@ -85,6 +85,42 @@ func TestReplayedTradesAreNotStored(t *testing.T) {
 	}
 }
 
+func TestEventsGatherInThePauseUnlessTheyAreMany(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := bus.New()
+		sub := subscribe(b, bus.DefaultCapacity)
+		defer sub.Close()
+		config, store := collector.DefaultConfig(), new(memory)
+		config.Pause = time.Second
+		stop := start(collector.New(config, sub, store, slog.New(slog.DiscardHandler)))
+		var last int64
+		send := func(n, wantStored int) {
+			t.Helper()
+			for range n {
+				last++
+				publish(t, b, trade(last))
+				synctest.Wait()
+			}
+			if got := len(store.ids()); got != wantStored {
+				t.Errorf("%d of %d trades are stored, want %d", got, last, wantStored)
+			}
+		}
+		send(10, 1)
+		time.Sleep(time.Second)
+		synctest.Wait()
+		send(1000, 10)
+		time.Sleep(time.Second)
+		synctest.Wait()
+		if got := len(store.ids()); got != 1010 {
+			t.Errorf("%d trades are stored after two pauses, want all 1010", got)
+		}
+		send(3, 1010)
+		if err := stop(); err != nil || !slices.Equal(store.ids(), count(1, last)) {
+			t.Errorf("run: %v; %d of %d trades are stored", err, len(store.ids()), last)
+		}
+	})
+}
+
 func TestFailedWriteIsRetriedUntilItSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := bus.New()

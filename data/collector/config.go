@@ -10,6 +10,9 @@ type Config struct {
 	// BatchSize is the largest number of events in one write. A batch is also limited
 	// by the capacity of the subscription's queue.
 	BatchSize int
+	// Pause is the time after a write in which events gather for the next one, which saves processor time. There is none while
+	// events arrive so fast that they could fill the queue. Optional.
+	Pause time.Duration
 	// FirstRetry is the pause after the first failed write. Each further pause is 1.5
 	// times as long, up to LongestRetry.
 	FirstRetry time.Duration

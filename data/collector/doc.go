@@ -6,9 +6,9 @@
 // topics, and restarts it after an error.
 //
 // A Collector takes all queued events, up to Config.BatchSize, passes them to the
-// store, and takes the next ones. It never waits for a batch to fill: while
+// store, and takes the next ones. Without Config.Pause it never waits for a batch to fill: while
 // writes are fast, batches are small; when they are slow, batches grow. A node's store
-// buffers trades (market.DB.WriteBuffered), so stored means visible to the node's readers.
+// buffers trades and candles (market.DB.WriteBuffered), so stored means visible to the node's readers.
 //
 // Ordering: events are written in the order in which they were published, across all
 // topics. A candle is never stored before the trades that it was built from.

@@ -17,6 +17,13 @@ import (
 // partCopyOrders is the name of the part that copyOrdersPart returns.
 const partCopyOrders = "copy orders"
 
+const (
+	// copyPause is how long that part lets updates gather. The symbol's owner stores them at once.
+	copyPause = 499 * time.Millisecond
+	// copyQueue is the number of updates that can gather without delaying the account's stream.
+	copyQueue = 8 * bus.DefaultCapacity
+)
+
 // databaseLag is how far the exchange's answers about past orders may be behind.
 const databaseLag = 20 * time.Second
 
@@ -77,8 +84,10 @@ func (r *Runner) catchUp(ctx context.Context, symbol string, second bool, newest
 // copyOrdersPart returns a part that stores order updates regardless of which node owns the symbol. Orders can fill
 // while a symbol has no owner, and an owner can fail before it stores an update.
 func (r *Runner) copyOrdersPart() *part {
-	sub := r.bus.Subscribe(bus.Options{Name: partCopyOrders}, bus.AccountOrders)
-	c := collector.New(r.collectorConfig(), sub, wantedOrders{r, r.config.Store(store{r.db})}, r.log)
+	sub := r.bus.Subscribe(bus.Options{Name: partCopyOrders, Capacity: copyQueue}, bus.AccountOrders)
+	config := r.collectorConfig()
+	config.Pause = copyPause
+	c := collector.New(config, sub, wantedOrders{r, r.config.Store(store{r.db})}, r.log)
 	return &part{name: partCopyOrders, run: c.Run, release: sub.Close}
 }
 

@@ -21,6 +21,9 @@ const (
 	upsertOrder = `INSERT OR REPLACE INTO orders (symbol, order_id, client_order_id, order_list_id, side, type, status, price, stop_price, original_quantity,
 		executed_quantity, quote_quantity, order_time, update_time) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`
 
+	// updateOrder leaves most indexes alone.
+	updateOrder = "UPDATE orders SET status = ?, executed_quantity = ?, quote_quantity = ?, update_time = ? WHERE symbol = ? AND order_id = ?"
+
 	insertFill = `INSERT INTO fills (symbol, order_id, trade_id, side, price, quantity, commission,
 		commission_asset, maker, fill_time) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING`
 )
@@ -53,8 +56,9 @@ func putOrder(ctx context.Context, tx sqlite.Tx, o exchange.Order) (latest excha
 		if stored.Time != 0 || o.Time == 0 {
 			return stored, 0, nil
 		}
-		stored.Time = o.Time
+		accepted := o.Time
 		o = stored
+		o.Time = accepted
 	case o.ClientID != stored.ClientID: // after a reset the exchange assigns the same ids to new orders
 		if _, err := tx.Exec(ctx, "DELETE FROM fills WHERE symbol = ? AND order_id = ?", o.Symbol, o.ID); err != nil {
 			return o, 0, err
@@ -62,9 +66,19 @@ func putOrder(ctx context.Context, tx sqlite.Tx, o exchange.Order) (latest excha
 	case o.Time == 0: // not every update has the time of acceptance
 		o.Time = stored.Time
 	}
+	if err == nil && sameTerms(&o, &stored) {
+		written, err = tx.Exec(ctx, updateOrder, o.Status, sqlite.AmountText(o.ExecutedQuantity), sqlite.AmountText(o.QuoteQuantity), int64(o.UpdateTime), o.Symbol, o.ID)
+		return o, written, err
+	}
 	written, err = tx.Exec(ctx, upsertOrder, o.Symbol, o.ID, o.ClientID, o.ListID, o.Side, o.Type, o.Status, sqlite.AmountText(o.Price), sqlite.AmountText(o.StopPrice),
 		sqlite.AmountText(o.OriginalQuantity), sqlite.AmountText(o.ExecutedQuantity), sqlite.AmountText(o.QuoteQuantity), int64(o.Time), int64(o.UpdateTime))
 	return o, written, err
+}
+
+// sameTerms reports whether two states of an order differ at most in what updateOrder sets.
+func sameTerms(a, b *exchange.Order) bool {
+	return a.ClientID == b.ClientID && a.ListID == b.ListID && a.Side == b.Side && a.Type == b.Type && a.Time == b.Time &&
+		a.Price.Equal(b.Price) && a.StopPrice.Equal(b.StopPrice) && a.OriginalQuantity.Equal(b.OriginalQuantity)
 }
 
 // putFills stores fills of the order o and returns the number of new ones.
