@@ -19,17 +19,17 @@ type StateMachine struct{ DB *replicated.DB }
 
 // ApplyBatch applies committed commands in one transaction.
 func (m StateMachine) ApplyBatch(commands []consensus.Command) []any {
-	answers, _ := m.apply(commands) // each answer has the error
+	answers, _ := applyWith(m.DB.ApplyEntries, commands) // each answer has the error
 	return answers
 }
 
-func (m StateMachine) apply(commands []consensus.Command) ([]any, error) {
+func applyWith(apply func(context.Context, []replicated.Entry) ([]replicated.Result, error), commands []consensus.Command) ([]any, error) {
 	entries := make([]replicated.Entry, len(commands))
 	for i, c := range commands {
 		entries[i] = replicated.Entry{Index: c.Index, Term: c.Term, Data: c.Data}
 	}
 	answers := make([]any, len(commands))
-	results, err := m.DB.ApplyEntries(context.Background(), entries)
+	results, err := apply(context.Background(), entries)
 	for i := range answers {
 		if err != nil {
 			answers[i] = err
@@ -89,7 +89,11 @@ func (r replica) ApplyBatch(commands []consensus.Command) []any {
 
 // applyAndLoad applies committed commands in one transaction and updates the node's state.
 func (r replica) applyAndLoad(commands []consensus.Command) []any {
-	answers, err := r.apply(commands)
+	apply := r.DB.ApplyEntries
+	if r.member.proposers.Load() == 0 {
+		apply = r.DB.ApplyUnattended
+	}
+	answers, err := applyWith(apply, commands)
 	var changed replicated.Scope
 	for i, a := range answers {
 		if result, ok := a.(replicated.Result); ok {

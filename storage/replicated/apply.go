@@ -48,7 +48,10 @@ type Result struct {
 // entries may be missing together with their index, and must be applied again from the log. So may routine entries
 // after a crash, since their commit is deferred; see sqlite.Defer. The caller must not change entries afterwards.
 func (db *DB) ApplyEntries(ctx context.Context, entries []Entry) ([]Result, error) {
-	apply := func(ctx context.Context, tx sqlite.Tx) ([]Result, error) { return applyEntries(ctx, tx, entries) }
+	return db.write(ctx, entries, func(ctx context.Context, tx sqlite.Tx) ([]Result, error) { return applyAfterBacklog(ctx, tx, entries) })
+}
+
+func (db *DB) write(ctx context.Context, entries []Entry, apply func(context.Context, sqlite.Tx) ([]Result, error)) ([]Result, error) {
 	results, err := sqlite.Defer(ctx, db.file, apply, func(results []Result) bool {
 		return !slices.ContainsFunc(results, func(r Result) bool { return !r.routine })
 	})
@@ -98,6 +101,9 @@ func applyEntry(ctx context.Context, tx sqlite.Tx, e Entry) (Result, error) {
 	}
 	change := c.changes()[0] // DecodeCommand has checked that there is exactly one
 	r, err := applyCommand(ctx, tx, e, c, change)
+	if c.Step == nil {
+		tx.ClearMemo() // see stepInput
+	}
 	scope := change.scope()
 	r.Scope = Scope{All: scope.All, Symbols: append(r.Scope.Symbols, scope.Symbols...)}
 	r.routine = (c.Step != nil || c.Marks != nil || c.Watermarks != nil || c.Commission != nil) && !r.Scope.All && len(r.Scope.Symbols) == 0

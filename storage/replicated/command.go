@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
+	"strconv"
 
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
@@ -241,6 +243,19 @@ func DecodeCommand(data []byte) (Command, error) {
 		return Command{}, fmt.Errorf("decode command: %w", err)
 	}
 	return e.Command, nil
+}
+
+// encodedStep matches the beginning of an encoded step with a ProposalID.
+var encodedStep = regexp.MustCompile(`^\{"v":([0-9]{1,4}),"proposal":"[^"]*","step":`)
+
+// IsStep reports whether data looks like an encoded step of at most a version. Unlike DecodeCommand, it takes next to no time.
+func IsStep(data []byte, upTo strategy.ClusterVersion) bool {
+	match := encodedStep.FindSubmatch(data)
+	if match == nil {
+		return false
+	}
+	version, _ := strconv.Atoi(string(match[1])) // these are digits
+	return strategy.ClusterVersion(version) <= upTo
 }
 
 // decodeStrictly decodes a single JSON value and rejects unknown fields.

@@ -139,16 +139,28 @@ func (db *DB) SelectPositions(ctx context.Context, symbol, book string, since ex
 		selected+" AND end_time = 0 UNION ALL "+selected+" AND end_time >= ?3", symbol, book, int64(max(since, 1)))
 }
 
+// indexed are the columns of a position that indexes have besides its key.
+type indexed struct {
+	start, end        int64
+	finished, settled bool
+	profit            string
+}
+
 // PutPosition stores a new position or replaces a stored one. It deletes one that has ended because its basket had no
 // place for it.
 func PutPosition(ctx context.Context, tx sqlite.Tx, p *strategy.Position, isNew bool) error {
 	const key = " WHERE symbol = ? AND book = ? AND number = ?"
+	var stored indexed
 	if !isNew {
-		before, err := sqlite.Collect(ctx, tx, scanPosition, selectPositions+key+" AND settled = 1", p.Symbol, p.Book, p.Number)
-		if err == nil {
-			err = changeSums(ctx, tx, p.Symbol, p.Book, -1, before...)
+		var before *strategy.Position
+		err := tx.Row(ctx, "SELECT start_time, end_time, finished, settled, profit FROM positions"+key, p.Symbol, p.Book, p.Number).
+			Scan(&stored.start, &stored.end, &stored.finished, &stored.settled, &stored.profit)
+		if stored.settled {
+			if before, err = scanPosition(tx.Row(ctx, selectPositions+key, p.Symbol, p.Book, p.Number)); err == nil {
+				err = changeSums(ctx, tx, p.Symbol, p.Book, -1, before)
+			}
 		}
-		if err != nil {
+		if err != nil && !sqlite.IsNoRows(err) {
 			return err
 		}
 	}
@@ -163,11 +175,15 @@ func PutPosition(ctx context.Context, tx sqlite.Tx, p *strategy.Position, isNew 
 	if len(text) > maxPosition {
 		return invalid("size", len(text), fmt.Sprint("at most ", maxPosition, " bytes"))
 	}
+	next := indexed{int64(p.Start), int64(p.End), p.Finished(), Settled(p), sqlite.AmountText(p.Profit())}
+	args := []any{next.start, next.end, next.finished, next.settled, next.profit, string(text), p.Symbol, p.Book, p.Number}
 	statement := "UPDATE positions SET start_time = ?, end_time = ?, finished = ?, settled = ?, profit = ?, position = ?" + key
 	if isNew {
 		statement = "INSERT INTO positions (start_time, end_time, finished, settled, profit, position, symbol, book, number) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
+	} else if next == stored { // SQLite would rewrite three indexes nevertheless
+		statement, args = "UPDATE positions SET position = ?"+key, args[5:]
 	}
-	n, err := tx.Exec(ctx, statement, int64(p.Start), int64(p.End), p.Finished(), Settled(p), sqlite.AmountText(p.Profit()), string(text), p.Symbol, p.Book, p.Number)
+	n, err := tx.Exec(ctx, statement, args...)
 	switch {
 	case err != nil:
 		return err

@@ -120,9 +120,12 @@ func (c *StepChange) hasDecisions() bool {
 
 func (c *StepChange) scope() Scope { return Scope{} }
 
+// stepInput is the sqlite.Memo key of what steps read, and only other commands and the steps of baskets change.
+type stepInput struct{ kind, name string }
+
 // checkOwner returns ErrConflict unless a symbol is assigned to a node in an epoch.
 func checkOwner(ctx context.Context, tx sqlite.Tx, symbol, node string, epoch int64) error {
-	a, err := storedAssignment(ctx, tx, symbol)
+	a, err := sqlite.Memo(tx, stepInput{"assignment", symbol}, func() (Assignment, error) { return storedAssignment(ctx, tx, symbol) })
 	if err != nil {
 		return err
 	}
@@ -160,6 +163,9 @@ func (c *StepChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 		}
 	}
 	b, floor, err := c.tellBasket(ctx, tx)
+	if b != nil || err != nil {
+		defer tx.ClearMemo()
+	}
 	if err != nil {
 		return Result{}, err
 	}
@@ -197,8 +203,11 @@ func (c *StepChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 // tellBasket returns the basket of the step's book, or nil. One with weights learns of the step's exits, and says what it may
 // spend; see follow.State.Step.
 func (c *StepChange) tellBasket(ctx context.Context, tx sqlite.Tx) (_ *Basket, floor *decimal.Decimal, err error) {
-	b, exists, err := document[Basket](ctx, tx, basketDocument+c.Book)
-	if err != nil || !exists {
+	b, err := sqlite.Memo(tx, stepInput{"basket", c.Book}, func() (*Basket, error) {
+		b, _, err := document[*Basket](ctx, tx, basketDocument+c.Book)
+		return b, err
+	})
+	if err != nil || b == nil {
 		return nil, nil, err
 	}
 	if b.Follow != nil {
@@ -208,7 +217,7 @@ func (c *StepChange) tellBasket(ctx context.Context, tx sqlite.Tx) (_ *Basket, f
 		}
 		floor = b.Follow.Step(&c.Step, books)
 	}
-	return &b, floor, nil
+	return b, floor, nil
 }
 
 // applyLimits adds the step's changes to the money of its symbol and asset, and refuses the orders that
@@ -226,7 +235,7 @@ func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, b *Basket, f
 	if err != nil {
 		return err
 	}
-	rules, err := riskRules(ctx, tx)
+	rules, err := sqlite.Memo(tx, stepInput{kind: "rules"}, func() (risk.Rules, error) { return riskRules(ctx, tx) })
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,8 @@ type connection struct {
 	prepared    map[string]*sql.Stmt
 	raw         map[string]rawStmt // statements of the driver, used by eachRaw
 	synchronous Synchronous        // current setting; empty: unknown
+	memo        map[any]any        // see Memo
+	last        func() error       // see Tx.BeforeCommit; may be nil
 }
 
 // Exec runs the statement and returns the number of rows it inserted, changed or deleted.
@@ -77,13 +79,13 @@ func (c *connection) prepare(ctx context.Context, text string) (*sql.Stmt, error
 // succeeds and rolls back otherwise.
 func (c *connection) transaction(ctx context.Context, begin string, do func() error) error {
 	// The transaction has to end even if ctx is canceled meanwhile.
-	uncanceled, committed := context.WithoutCancel(ctx), false
+	committed := false
 	defer func() {
 		if !committed {
 			c.rollBack()
 		}
 	}()
-	if _, err := c.Exec(ctx, begin); err != nil {
+	if err := c.begin(ctx, begin); err != nil {
 		return err
 	}
 	if err := do(); err != nil {
@@ -92,8 +94,27 @@ func (c *connection) transaction(ctx context.Context, begin string, do func() er
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	_, err := c.Exec(uncanceled, "COMMIT")
+	err := c.commit()
 	committed = err == nil
+	return err
+}
+
+// begin runs a statement that starts a transaction.
+func (c *connection) begin(ctx context.Context, statement string) error {
+	clear(c.memo)
+	c.last = nil
+	_, err := c.Exec(ctx, statement)
+	return err
+}
+
+// commit ends the transaction. The caller must roll back after an error.
+func (c *connection) commit() error {
+	if c.last != nil {
+		if err := c.last(); err != nil {
+			return err
+		}
+	}
+	_, err := c.Exec(context.Background(), "COMMIT")
 	return err
 }
 

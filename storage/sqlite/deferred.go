@@ -75,7 +75,7 @@ func (d *deferredWrites) add(ctx context.Context, c *connection, first func() er
 		if err := c.setSynchronous(ctx, SyncNormal); err != nil {
 			return err
 		}
-		if _, err := c.Exec(context.WithoutCancel(ctx), "BEGIN IMMEDIATE"); err != nil {
+		if err := c.begin(context.WithoutCancel(ctx), "BEGIN IMMEDIATE"); err != nil {
 			return err
 		}
 	}
@@ -111,7 +111,7 @@ func (d *deferredWrites) commit(c *connection) (err error) {
 			}
 			return err
 		})
-	} else if _, err = c.Exec(ctx, "COMMIT"); err != nil {
+	} else if err = c.commit(); err != nil {
 		c.rollBack()
 	}
 	if d.open = false; err == nil {

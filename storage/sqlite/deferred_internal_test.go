@@ -71,6 +71,25 @@ func (d *deferring) want(f *File, want string) {
 	}
 }
 
+func TestLastPartOfATransactionRunsOnceAndSurvivesARollback(t *testing.T) {
+	withDeferring(t, func(d *deferring) {
+		_, err := Defer(d.t.Context(), d.File, func(ctx context.Context, tx Tx) (bool, error) {
+			tx.BeforeCommit(func() error {
+				_, err := tx.Exec(ctx, "INSERT INTO texts VALUES ('z')")
+				return err
+			})
+			return true, nil
+		}, func(bool) bool { return true })
+		d.must(errors.Join(err, d.add("a", true, nil)))
+		if d.add("x", true, errors.New("failed")) == nil {
+			t.Error("the write has not failed")
+		}
+		d.want(d.File, "az")
+		d.must(d.add("b", true, nil))
+		d.want(d.File, "azb")
+	})
+}
+
 func TestDeferredWritesAreCommittedInTime(t *testing.T) {
 	for cause, commit := range map[string]func(*deferring){
 		"a query":                  func(d *deferring) { d.want(d.File, "ab") },

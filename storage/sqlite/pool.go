@@ -69,7 +69,7 @@ func (p *pool) acquire(ctx context.Context) (*connection, error) {
 			<-p.open
 			return nil, err
 		}
-		return &connection{conn: conn, prepared: make(map[string]*sql.Stmt), raw: make(map[string]rawStmt)}, nil
+		return &connection{conn: conn, prepared: make(map[string]*sql.Stmt), raw: make(map[string]rawStmt), memo: make(map[any]any)}, nil
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}

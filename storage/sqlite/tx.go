@@ -87,6 +87,25 @@ func (tx Tx) EachRaw(ctx context.Context, visit func(row []driver.Value) error, 
 	return tx.conn.EachRaw(ctx, visit, text, args...)
 }
 
+// BeforeCommit makes do the last part of the transaction, in place of the function of an earlier call. If do fails, so does the commit.
+func (tx Tx) BeforeCommit(do func() error) { tx.conn.last = do }
+
+// Memo returns the result of read, which it calls only once for a key in a transaction. Writes of Defer share theirs. Call ClearMemo
+// after a statement that can change such a result.
+func Memo[T any](tx Tx, key any, read func() (T, error)) (T, error) {
+	if v, ok := tx.conn.memo[key]; ok {
+		return v.(T), nil
+	}
+	v, err := read()
+	if err == nil {
+		tx.conn.memo[key] = v
+	}
+	return v, err
+}
+
+// ClearMemo discards the results of Memo.
+func (tx Tx) ClearMemo() { clear(tx.conn.memo) }
+
 // View runs do in a read transaction. All queries of do see the database as it was at the
 // first of them.
 func (f *File) View(ctx context.Context, do func(Querier) error) error {

@@ -1,0 +1,62 @@
+package replicated
+
+import (
+	"context"
+	"slices"
+
+	"hedgehog/storage/sqlite"
+)
+
+// maxBacklog is the most steps that wait. It bounds the delay of the next query or other command to about ten milliseconds.
+const maxBacklog = 32
+
+// backlog has the steps of a transaction that are not applied yet. They take much less processor time in a row than one by one.
+type backlog struct{ entries []Entry }
+
+// backlogKey is the sqlite.Memo key of a transaction's backlog.
+type backlogKey struct{}
+
+func backlogOf(tx sqlite.Tx) *backlog {
+	b, _ := sqlite.Memo(tx, backlogKey{}, func() (*backlog, error) { return new(backlog), nil })
+	return b
+}
+
+// ApplyUnattended is ApplyEntries for a node on which no proposer waits for the results. It may put steps off until the commit, and
+// return empty results for them. Queries see no difference, since they wait for the commit.
+func (db *DB) ApplyUnattended(ctx context.Context, entries []Entry) ([]Result, error) {
+	if slices.ContainsFunc(entries, func(e Entry) bool { return !IsStep(e.Data, CommandVersion) }) {
+		return db.ApplyEntries(ctx, entries)
+	}
+	return db.write(ctx, entries, func(ctx context.Context, tx sqlite.Tx) ([]Result, error) {
+		baskets, err := sqlite.Memo(tx, stepInput{kind: "any basket"}, func() (exists bool, err error) {
+			err = tx.Row(ctx, "SELECT EXISTS (SELECT 1 FROM documents WHERE name GLOB '"+basketDocument+"*')").Scan(&exists)
+			return exists, err
+		})
+		if err != nil {
+			return nil, err
+		}
+		b := backlogOf(tx)
+		if baskets || len(b.entries)+len(entries) > maxBacklog { // the steps of baskets can have a Scope
+			return applyAfterBacklog(ctx, tx, entries)
+		}
+		b.entries = append(b.entries, entries...)
+		tx.BeforeCommit(func() error { return b.apply(context.WithoutCancel(ctx), tx) })
+		return slices.Repeat([]Result{{routine: true}}, len(entries)), nil
+	})
+}
+
+func applyAfterBacklog(ctx context.Context, tx sqlite.Tx, entries []Entry) ([]Result, error) {
+	if err := backlogOf(tx).apply(ctx, tx); err != nil {
+		return nil, err
+	}
+	return applyEntries(ctx, tx, entries)
+}
+
+// apply empties the backlog.
+func (b *backlog) apply(ctx context.Context, tx sqlite.Tx) (err error) {
+	if entries := b.entries; len(entries) > 0 {
+		b.entries = nil
+		_, err = applyEntries(ctx, tx, entries)
+	}
+	return err
+}
