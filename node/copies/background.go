@@ -2,6 +2,7 @@ package copies
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -44,6 +45,9 @@ func (c *Copier) Wake() {
 func (c *Copier) round(ctx context.Context) {
 	for _, name := range slices.Sorted(maps.Keys(c.kinds)) {
 		gaps, err := c.kinds[name].fetchAll(ctx, Want{Kind: name, Background: true, Wait: roundWait})
+		if name == Candles {
+			err = errors.Join(err, c.candles.storeRound(ctx))
+		}
 		switch {
 		case ctx.Err() != nil:
 			return

@@ -15,7 +15,7 @@ import (
 const (
 	// bulkCandles are the one-minute candles of the longest step, about half a megabyte.
 	bulkCandles = 32 * 1440
-	// candlePause is the minimum time between two background copies of a symbol's candles. Each costs a transaction, and
+	// candlePause is the minimum time between two background copies of a symbol's candles. Each rewrites blocks, and
 	// candles that are lost with a disk can be built again.
 	candlePause = 5 * exchange.Minute
 	// repairPause is the time between two background checks of a symbol's candles against its trades.
@@ -28,10 +28,12 @@ type candles struct {
 	// These are guarded by mu.
 	nextCopy, nextRepair map[string]exchange.Micros // by symbol
 	checked              map[symbolDay]dayState
+
+	unstored *[]exchange.Candle // what the present round of background copies has received; see storeRound
 }
 
 func newCandles(c *Copier) candles {
-	return candles{newComparer(c, Candles, bulkCandles), make(map[string]exchange.Micros), make(map[string]exchange.Micros), make(map[symbolDay]dayState)}
+	return candles{newComparer(c, Candles, bulkCandles), make(map[string]exchange.Micros), make(map[string]exchange.Micros), make(map[symbolDay]dayState), new([]exchange.Candle)}
 }
 
 // heldCandles has the candles that a node shares, by length.
@@ -101,6 +103,9 @@ func (k candles) collectedSince(ctx context.Context, set market.RowSet, imports 
 }
 
 func (k candles) fetch(ctx context.Context, s *survey[heldCandles]) (gaps []api.Gap, err error) {
+	if s.Background {
+		ctx = market.WithoutBuffered(ctx)
+	}
 	k.mu.Lock()
 	copyDue, repairDue := k.now() >= k.nextCopy[s.Symbol], k.now() >= k.nextRepair[s.Symbol]
 	if s.Background && repairDue {
@@ -219,10 +224,23 @@ func (k candles) store(ctx context.Context, s *survey[heldCandles], copied []exc
 		k.mu.Lock()
 		k.nextCopy[s.Symbol] = k.now() + candlePause
 		k.mu.Unlock()
+		if *k.unstored = append(*k.unstored, copied...); len(*k.unstored) < market.MaxCandleBlock {
+			return nil
+		}
+		return k.storeRound(ctx)
 	}
 	rows, err := k.c.db.Market.PutCandles(context.WithoutCancel(ctx), copied)
 	if s.Copied != nil {
 		s.Copied(rows)
+	}
+	return err
+}
+
+// storeRound stores the background copies of many symbols in one transaction.
+func (k candles) storeRound(ctx context.Context) (err error) {
+	if copied := *k.unstored; len(copied) > 0 {
+		*k.unstored = nil
+		_, err = k.c.db.Market.PutCandles(context.WithoutCancel(ctx), copied)
 	}
 	return err
 }

@@ -60,15 +60,16 @@ type Copier struct {
 	log     *slog.Logger
 	kinds   map[string]anyKind
 	orders  orders
+	candles candles
 	wake    chan struct{}
 }
 
 // New returns a Copier. It records funding rates if client is an exchange.FundingSource.
 func New(config Config, db *storage.DB, members Cluster, client exchange.TradeHistory, log *slog.Logger) *Copier {
 	c := &Copier{config: config, db: db, cluster: members, log: log, kinds: make(map[string]anyKind), wake: make(chan struct{}, 1)}
-	c.orders = newOrders(c)
+	c.orders, c.candles = newOrders(c), newCandles(c)
 	register(c, Orders, c.orders)
-	register(c, Candles, newCandles(c))
+	register(c, Candles, c.candles)
 	register(c, Funding, newFunding(c, client))
 	register(c, Trades, newTrades(c, client))
 	return c
