@@ -32,6 +32,7 @@ type Consensus struct {
 	serversLock   chan struct{}             // holds a value while SetServers runs
 	stopped       chan struct{}             // closed when Run has ended
 	elected       atomic.Pointer[time.Time] // nil unless this node leads
+	proposers     atomic.Int64              // number of running calls of Propose
 
 	mu        sync.Mutex
 	started   bool
@@ -133,6 +134,7 @@ func (c *Consensus) open(start Start) (*raftInstance, error) {
 	if err != nil {
 		return nil, err
 	}
+	fsm.proposers = &c.proposers
 	logger := newHclogAdapter(c.log)
 	stores, err := openStores(c.config.Dir, logger)
 	if err != nil {

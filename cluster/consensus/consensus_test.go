@@ -68,6 +68,25 @@ func TestProposeReturnsTheErrorOfTheStateMachine(t *testing.T) {
 	})
 }
 
+func TestOnlyTheProposersNodeNeedsResults(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, nodes := newCluster(t, 3)
+		first := leader(t, nodes...)
+		first.propose(t, "a")
+		first.propose(t, "b")
+		for _, n := range nodes {
+			n.fsm.waitFor(t, []string{"a", "b"})
+			want := 0
+			if n == first {
+				want = 2
+			}
+			if n.fsm.attended != want {
+				t.Errorf("%d commands were attended, want %d", n.fsm.attended, want)
+			}
+		}
+	})
+}
+
 func TestProposeRejectsCommandsThatAreTooLarge(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(t, newNetwork(), "n1").founding().start(t)

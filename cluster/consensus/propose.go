@@ -22,6 +22,8 @@ func (c *Consensus) Propose(ctx context.Context, data []byte) (any, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("propose: %w", err)
 	}
+	c.proposers.Add(1)
+	defer c.proposers.Add(-1)
 	future, err := c.call(ctx, func(r *raft.Raft, timeout time.Duration) raft.Future {
 		return r.Apply(data, timeout)
 	})

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 )
@@ -13,6 +14,7 @@ import (
 type Command struct {
 	Index, Term uint64
 	Data        []byte
+	Unattended  bool // no proposer on this node waits for the result
 }
 
 // StateMachine is this node's copy of the replicated state, stored on disk. Its methods
@@ -44,8 +46,9 @@ type StateMachine interface {
 // already applied. After a batch could not be stored, it applies nothing more: the
 // library would continue with the next batch and leave a gap.
 type applier struct {
-	fsm    StateMachine
-	failed chan struct{} // closed when failure is set
+	fsm       StateMachine
+	failed    chan struct{} // closed when failure is set
+	proposers *atomic.Int64 // see Consensus; may be nil
 
 	mu       sync.Mutex
 	applied  uint64 // the state machine's last stored index
@@ -72,9 +75,10 @@ func (a *applier) ApplyBatch(logs []*raft.Log) []any {
 	results := make([]any, len(logs))
 	commands := make([]Command, 0, len(logs))
 	places := make([]int, 0, len(logs))
+	unattended := a.proposers != nil && a.proposers.Load() == 0
 	for i, entry := range logs {
 		if entry.Type == raft.LogCommand && entry.Index > a.applied {
-			commands = append(commands, Command{Index: entry.Index, Term: entry.Term, Data: entry.Data})
+			commands = append(commands, Command{Index: entry.Index, Term: entry.Term, Data: entry.Data, Unattended: unattended})
 			places = append(places, i)
 		}
 	}

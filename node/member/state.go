@@ -19,13 +19,16 @@ type StateMachine struct{ DB *replicated.DB }
 
 // ApplyBatch applies committed commands in one transaction.
 func (m StateMachine) ApplyBatch(commands []consensus.Command) []any {
-	answers, _ := applyWith(m.DB.ApplyEntries, commands) // each answer has the error
+	answers, _ := m.apply(commands) // each answer has the error
 	return answers
 }
 
-func applyWith(apply func(context.Context, []replicated.Entry) ([]replicated.Result, error), commands []consensus.Command) ([]any, error) {
-	entries := make([]replicated.Entry, len(commands))
+func (m StateMachine) apply(commands []consensus.Command) ([]any, error) {
+	entries, apply := make([]replicated.Entry, len(commands)), m.DB.ApplyUnattended
 	for i, c := range commands {
+		if !c.Unattended {
+			apply = m.DB.ApplyEntries
+		}
 		entries[i] = replicated.Entry{Index: c.Index, Term: c.Term, Data: c.Data}
 	}
 	answers := make([]any, len(commands))
@@ -89,11 +92,7 @@ func (r replica) ApplyBatch(commands []consensus.Command) []any {
 
 // applyAndLoad applies committed commands in one transaction and updates the node's state.
 func (r replica) applyAndLoad(commands []consensus.Command) []any {
-	apply := r.DB.ApplyEntries
-	if r.member.proposers.Load() == 0 {
-		apply = r.DB.ApplyUnattended
-	}
-	answers, err := applyWith(apply, commands)
+	answers, err := r.apply(commands)
 	var changed replicated.Scope
 	for i, a := range answers {
 		if result, ok := a.(replicated.Result); ok {

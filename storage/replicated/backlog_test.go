@@ -5,9 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/sqlite"
@@ -119,6 +122,34 @@ func TestIsStep(t *testing.T) {
 	} {
 		if got := replicated.IsStep([]byte(data), replicated.CommandVersion); got != want {
 			t.Errorf("%s: got %t", data, got)
+		}
+	}
+}
+
+func TestIdempotentCommandsChangeNothingTheSecondTime(t *testing.T) {
+	db := owned(t)
+	held := buying(1, 0)
+	held.Totals.Held = dec("10")
+	mustStep(t, db, held)
+	amounts := map[string]decimal.Decimal{"A": dec("2"), "USDT": dec("5")}
+	for i, tt := range []struct {
+		replicated.Command
+		idempotent bool
+	}{
+		{replicated.Command{Marks: &replicated.MarksChange{Node: "n1", Time: held.Time, Prices: amounts}}, true},
+		{replicated.Command{Marks: &replicated.MarksChange{Node: "n1", Time: held.Time, Balances: amounts}}, false},
+		{replicated.Command{Watermarks: &replicated.WatermarksChange{Node: "n1", Epochs: map[string]int64{"A": 1}, Watermarks: map[string]int64{"A": 7}}}, true},
+		{replicated.Command{Commission: &replicated.Commission{Commission: exchange.Commission{Symbol: "A"}, ReadTime: 1}}, true},
+	} {
+		var rows [2]string
+		for n := range rows {
+			if r := storagetest.Apply(t, db, tt.Command); r.Err != nil {
+				t.Fatal(r.Err)
+			}
+			_, rows[n], _ = strings.Cut(storagetest.Hash(t, db), ":")
+		}
+		if same := rows[0] == rows[1]; same != tt.idempotent || tt.Idempotent() != tt.idempotent {
+			t.Errorf("command %d: same rows %t, Idempotent %t; want %t", i, same, tt.Idempotent(), tt.idempotent)
 		}
 	}
 }

@@ -191,6 +191,11 @@ func (c Command) Version() strategy.ClusterVersion {
 	}
 }
 
+// Idempotent reports whether the command is a regular report that may be applied twice. It needs no ProposalID, which every node would store.
+func (c Command) Idempotent() bool {
+	return c.Marks != nil && len(c.Marks.Balances)+len(c.Marks.FeePrices) == 0 || c.Watermarks != nil && !c.Watermarks.Reset || c.Commission != nil
+}
+
 // Encode returns the command in the form in which it is written to the Raft log. It returns
 // ErrInvalid, with the field and its value, if the command is invalid.
 func (c Command) Encode() ([]byte, error) {
