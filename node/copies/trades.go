@@ -76,6 +76,9 @@ func (t *trades) symbols(ctx context.Context) ([]string, error) {
 }
 
 func (t *trades) holding(ctx context.Context, w Want) (h tradeHolding, err error) {
+	if w.Background { // the rounds of all nodes coincide, and each query would end the transaction that copies share
+		ctx = sqlite.OnlyCommitted(ctx)
+	}
 	if h.record, err = t.db.Collection(ctx, w.Symbol); err != nil || h.record.End == 0 {
 		return h, err
 	}
