@@ -121,8 +121,12 @@ func signalIssues(name string, s *follow.State, latest []follow.Record, totals m
 		case r.Fate == follow.Expired && (now-r.Received < reportFor+s.BuyTimeout.Micros() || i == 0 && !s.Stopped):
 			add(api.Warning, issueSignalExpired, r, 0, "Signal %d for portfolio %s has expired: %s. Send a new one if you still want it.", r.Number, name, r.Reason)
 		case r.Own() && slices.Contains(strategy.AutomaticExits, exit) && now-r.Received < reportFor && !holds(r):
-			add(api.Notice, issueBasketExit, r, r.Received, "Portfolio %s has closed %s (%s). It reopens it only after a new signal or new weights.",
-				name, strings.Join(slices.Sorted(maps.Keys(r.Weights)), ", "), strings.ReplaceAll(r.Source, "_", " "))
+			symbols := strings.Join(slices.Sorted(maps.Keys(r.Weights)), ", ")
+			what := fmt.Sprintf("has closed %s (%s)", symbols, strings.ReplaceAll(r.Source, "_", " "))
+			if exit == strategy.ExitExchange {
+				what = "no longer holds " + symbols + ", which was closed at the exchange"
+			}
+			add(api.Notice, issueBasketExit, r, r.Received, "Portfolio %s %s. It reopens it only after a new signal or new weights.", name, what)
 		}
 	}
 	for _, w := range s.Open {

@@ -31,6 +31,7 @@ func TestSignalIssues(t *testing.T) {
 		{"expired by a restore", []follow.Record{record("c", "secret", follow.Expired, exchange.Day)}, "signal expired: Signal 7 for portfolio model has expired: a reason. Send a new one if you still want it."},
 		{"expired long before another", []follow.Record{done, record("c", "secret", follow.Expired, exchange.Day)}, ""},
 		{"stop-loss", []follow.Record{record("#7", "stop_loss", follow.Done, 0)}, "basket exit: Portfolio model has closed BTCUSDT (stop loss). It reopens it only after a new signal or new weights."},
+		{"closed at the exchange", []follow.Record{record("#7", "exchange", follow.Done, 0)}, "basket exit: Portfolio model no longer holds BTCUSDT, which was closed at the exchange. It reopens it only after a new signal or new weights."},
 		{"stop-loss that has not sold yet", []follow.Record{record("#7", "stop_loss", follow.Accepted, 0)}, ""},
 		{"closed by hand", []follow.Record{record("#7", "manual", follow.Done, 0)}, ""},
 		{"just accepted", []follow.Record{record("d", "secret", follow.Accepted, exchange.Minute)}, ""},
