@@ -186,7 +186,10 @@ func (t *whyText) decision(title string, d *strategy.Decision) {
 	if d.Candle != 0 && d.Time-d.Candle >= exchange.Minute {
 		candle = ", candle closed at " + t.time(d.Candle)
 	}
-	t.line(1, fmt.Sprintf("%s at %s (price %s%s): %s", title, t.time(d.Time), d.Price, candle, d.Action))
+	if title += " at " + t.time(d.Time); !d.Price.IsZero() { // a node can learn of an exit before it has a price
+		title += fmt.Sprintf(" (price %s%s)", d.Price, candle)
+	}
+	t.line(1, title+": "+d.Action)
 	if d.Note != "" {
 		t.line(2, "note: "+d.Note)
 	}
