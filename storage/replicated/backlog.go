@@ -24,7 +24,7 @@ func backlogOf(tx sqlite.Tx) *backlog {
 // ApplyUnattended is ApplyEntries for a node on which no proposer waits for the results. It may put steps off until the commit, and
 // return empty results for them. Queries see no difference, since they wait for the commit.
 func (db *DB) ApplyUnattended(ctx context.Context, entries []Entry) ([]Result, error) {
-	if slices.ContainsFunc(entries, func(e Entry) bool { return !IsStep(e.Data, CommandVersion) }) {
+	if slices.ContainsFunc(entries, func(e Entry) bool { return !IsStep(e.Data) }) {
 		return db.ApplyEntries(ctx, entries)
 	}
 	return db.write(ctx, entries, func(ctx context.Context, tx sqlite.Tx) ([]Result, error) {

@@ -120,7 +120,7 @@ func TestIsStep(t *testing.T) {
 		`{"v":1,"proposal":"\",\"step\":","halt":{}}`:       false,
 		"": false,
 	} {
-		if got := replicated.IsStep([]byte(data), replicated.CommandVersion); got != want {
+		if got := replicated.IsStep([]byte(data)); got != want {
 			t.Errorf("%s: got %t", data, got)
 		}
 	}

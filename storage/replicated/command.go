@@ -253,14 +253,14 @@ func DecodeCommand(data []byte) (Command, error) {
 // encodedStep matches the beginning of an encoded step with a ProposalID.
 var encodedStep = regexp.MustCompile(`^\{"v":([0-9]{1,4}),"proposal":"[^"]*","step":`)
 
-// IsStep reports whether data looks like an encoded step of at most a version. Unlike DecodeCommand, it takes next to no time.
-func IsStep(data []byte, upTo strategy.ClusterVersion) bool {
+// IsStep reports whether data looks like an encoded step of a known version. Unlike DecodeCommand, it takes next to no time.
+func IsStep(data []byte) bool {
 	match := encodedStep.FindSubmatch(data)
 	if match == nil {
 		return false
 	}
 	version, _ := strconv.Atoi(string(match[1])) // these are digits
-	return strategy.ClusterVersion(version) <= upTo
+	return strategy.ClusterVersion(version) <= CommandVersion
 }
 
 // decodeStrictly decodes a single JSON value and rejects unknown fields.
