@@ -86,8 +86,12 @@ var futuresScenarios = map[string]futuresScenario{
 		exchangeHas("1500", 0), positionEnds("halt 0.4995"), alertArrives(differs + ": Hedgehog has closed 1000 of your own contracts"),
 	}},
 	"user replaces the position while the lists lag": {critical: []string{differs}, steps: steps{
-		strategyGoesLong, queriesLag(20 * time.Second), userTrades("-1000"), userTrades("1000"), timePasses(time.Second), userCloses,
+		strategyGoesLong, queriesLag(14 * time.Second), userTrades("-1000"), userTrades("1000"), timePasses(time.Second), userCloses,
 		timePasses(30 * time.Second), exchangeHas("1000", 0), positionEnds("exchange 0.4995"),
+	}},
+	"user replaces the position while the lists lag until its exit is overdue": {critical: []string{differs, "CRITICAL: not sold"}, steps: steps{
+		strategyGoesLong, queriesLag(35 * time.Second), userTrades("-1000"), userTrades("1000"), timePasses(time.Second), userCloses,
+		alertArrives("CRITICAL: not sold"), timePasses(30 * time.Second), exchangeHas("1000", 0), positionEnds("exchange 0.4995"),
 	}},
 	"user replaces the position unseen by the stream": {critical: []string{differs, "CRITICAL: silent symbol"}, steps: steps{
 		strategyGoesLong, streamFails, timePasses(5 * time.Second), userTrades("-1000"), userTrades("1000"), userCloses,
