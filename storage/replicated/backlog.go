@@ -10,7 +10,7 @@ import (
 // maxBacklog is the most steps that wait. It bounds the delay of the next query or other command to about ten milliseconds.
 const maxBacklog = 32
 
-// backlog has the steps of a transaction that are not applied yet. They take much less processor time in a row than one by one.
+// backlog holds the steps of a transaction that are not applied yet. Applying them in a batch takes less CPU time.
 type backlog struct{ entries []Entry }
 
 // backlogKey is the sqlite.Memo key of a transaction's backlog.
@@ -21,7 +21,7 @@ func backlogOf(tx sqlite.Tx) *backlog {
 	return b
 }
 
-// ApplyUnattended is ApplyEntries for a node on which no proposer waits for the results. It may put steps off until the commit, and
+// ApplyUnattended is ApplyEntries for a node on which no proposer waits for the results. It may defer steps until the commit, and
 // return empty results for them. Queries see no difference, since they wait for the commit.
 func (db *DB) ApplyUnattended(ctx context.Context, entries []Entry) ([]Result, error) {
 	if slices.ContainsFunc(entries, func(e Entry) bool { return !IsStep(e.Data) }) {

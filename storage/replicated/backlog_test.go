@@ -93,12 +93,12 @@ func TestStateDoesNotDependOnHowEntriesShareTransactions(t *testing.T) {
 			t.Error("a backlog gives another state")
 		}
 		if postponed < 70 || postponed >= 77 {
-			t.Errorf("%d of 77 steps were put off, want all but those that found the backlog full", postponed)
+			t.Errorf("%d of 77 steps were deferred, want all but those that found the backlog full", postponed)
 		}
 	})
 }
 
-func TestStepsOfBasketsAreNotPutOff(t *testing.T) {
+func TestStepsOfBasketsAreNotDeferred(t *testing.T) {
 	l := newBasketLog(t, "A", "B")
 	l.wantBuy("B", "")
 	index, _, _ := l.Replicated.Applied(t.Context())

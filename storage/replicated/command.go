@@ -253,7 +253,7 @@ func DecodeCommand(data []byte) (Command, error) {
 // encodedStep matches the beginning of an encoded step with a ProposalID.
 var encodedStep = regexp.MustCompile(`^\{"v":([0-9]{1,4}),"proposal":"[^"]*","step":`)
 
-// IsStep reports whether data looks like an encoded step of a known version. Unlike DecodeCommand, it takes next to no time.
+// IsStep reports whether data looks like an encoded step of a known version. Unlike DecodeCommand, it reads only a prefix.
 func IsStep(data []byte) bool {
 	match := encodedStep.FindSubmatch(data)
 	if match == nil {

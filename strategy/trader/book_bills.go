@@ -124,7 +124,7 @@ func (b *Book) LacksBills() bool {
 	return p != nil && len(p.account.streamed) > 0
 }
 
-// noteStreamed keeps the fills of somebody else's order until their bills arrive, and reports whether there are any.
+// noteStreamed stores the fills of a foreign order until their bills arrive, and reports whether there are any.
 func (b *Book) noteStreamed(u *exchange.OrderUpdate) bool {
 	p := b.ledger.positions.ofLot(0)
 	if p == nil || len(u.Fills) == 0 || b.Placed(u.ClientID) {

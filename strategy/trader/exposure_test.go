@@ -12,20 +12,20 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-// fate is what has happened to the request that places an order.
-type fate string
+// delivery is the outcome of a request that places an order.
+type delivery string
 
 const (
-	inTime  fate = "delivered"
-	delayed fate = "late"
-	lost    fate = "lost"
+	deliveredOnTime delivery = "delivered"
+	deliveredLate   delivery = "late"
+	lostInTransit   delivery = "lost"
 )
 
-// exposure has the seconds that positions spend without a stop order, by cause. Each position is weighted by the part of its coins
-// that is concerned. Coins are unprotected if they have no stop order, and no node would sell them at the stop either.
+// exposure holds the seconds that positions spend without a stop order, by cause. Each position is weighted by the affected fraction
+// of its coins. Coins are unprotected if they have no stop order, and no node would sell them at the stop either.
 type exposure map[string]float64
 
-// measureExposure adds to sums ten times a second. tried has the results of earlier trials.
+// measureExposure adds to sums ten times a second. tried caches the results of tryStop.
 func (w *world) measureExposure(sums exposure, tried map[string]decimal.Decimal) {
 	j, price := w.journal, decimal.New(w.price, -4)
 	for number, held := range j.held {
@@ -52,8 +52,8 @@ func (w *world) measureExposure(sums exposure, tried map[string]decimal.Decimal)
 		case !w.symbol.Sellable(bare, price):
 		case unanswered != nil:
 			const beside = "unprotected, beside an unanswered order"
-			kind, others, f := w.kindOf(unanswered), w.otherCoins(number), cmp.Or(j.sent[unanswered.ClientID], "not sent")
-			add(bare, "unprotected", beside, beside+", account: "+others, beside+", order: "+kind, fmt.Sprint(beside, ", request: ", f))
+			kind, others, outcome := w.kindOf(unanswered), w.otherCoins(number), cmp.Or(j.sent[unanswered.ClientID], "not sent")
+			add(bare, "unprotected", beside, beside+", account: "+others, beside+", order: "+kind, fmt.Sprint(beside, ", request: ", outcome))
 		case w.owner == nil:
 			add(bare, "unprotected", "unprotected, while no node trades")
 		default:
@@ -95,7 +95,7 @@ func (w *world) kindOf(o *strategy.Order) string {
 	return "first " + kind
 }
 
-// otherCoins says whose coins a second sale of a position could sell.
+// otherCoins describes the coins that a second sale of a position could sell.
 func (w *world) otherCoins(number int64) string {
 	if !w.own["XRP"].IsZero() {
 		return "the user's coins"
@@ -130,7 +130,7 @@ func (w *world) soldAtStop(number int64, tried map[string]decimal.Decimal) decim
 	return tried[key]
 }
 
-// tryStop shows a price below the stop to a book that has only p, and returns what that and its stop orders sell. Cancellations
+// tryStop passes a price below the stop to a book that has only p, and returns what the book and its stop orders sell. Cancellations
 // succeed at once, and queries get no answer.
 func (w *world) tryStop(p *strategy.Position) (sold decimal.Decimal) {
 	kept := make(map[string]strategy.Order) // not cancelled

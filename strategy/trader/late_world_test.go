@@ -20,15 +20,18 @@ type journal struct {
 	stops    map[string]sim.JournalEntry // that rest, by client order id
 	accepted map[string]bool             // client order ids
 	latest   map[[2]int]string           // by lot and leg: the purchase that was sent last
-	sent     map[string]fate             // by client order id
+	sent     map[string]delivery         // by client order id
 }
 
 func newJournal() *journal {
-	return &journal{make(map[int64]decimal.Decimal), make(map[string]sim.JournalEntry), make(map[string]bool), make(map[[2]int]string), make(map[string]fate)}
+	return &journal{
+		held: make(map[int64]decimal.Decimal), stops: make(map[string]sim.JournalEntry), accepted: make(map[string]bool),
+		latest: make(map[[2]int]string), sent: make(map[string]delivery),
+	}
 }
 
 func (j *journal) noteSent(clientID string) {
-	j.sent[clientID] = inTime
+	j.sent[clientID] = deliveredOnTime
 	if id, _ := trader.ParseOrderID(clientID); id.Side == exchange.Buy {
 		j.latest[[2]int{id.Lot, id.Leg}] = clientID
 	}

@@ -74,7 +74,7 @@ func (p *position) withStreamed() (held, added decimal.Decimal) {
 	return held, added
 }
 
-// ownHeld returns the contracts that nobody else is known to have closed.
+// ownHeld returns Held less the contracts that streamed foreign fills have closed.
 func (p *position) ownHeld() decimal.Decimal {
 	held, _ := p.withStreamed()
 	return held
