@@ -150,3 +150,19 @@ func TestTradingStopsWhileTheExchangeHaltsASymbol(t *testing.T) {
 		t.Errorf("events of the cluster: %s", got)
 	}
 }
+
+// A node that does not stream a symbol sees no trade that would tell it of the end of a halt.
+func TestNewOwnerDoesNotRelyOnAnOldHalt(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		m := newExchange(t)
+		m.changeRules(t, func(s *exchange.Symbol) { s.Status = exchange.StatusHalt })
+		n := startCluster(t, m, "n1").any()
+		n.mustChange(t, "XRPUSDT", book(`"budget":"100"`))
+		m.changeRules(t, func(s *exchange.Symbol) { s.Status = exchange.StatusTrading })
+		n.mustChange(t, "XRPUSDT", allParts())
+		time.Sleep(3 * time.Second)
+		if s, err := n.Status(t.Context()); err != nil || len(s.Symbols) != 1 || s.Symbols[0].Halted != "" {
+			t.Errorf("status %+v, %v; want a symbol that is not halted", s.Symbols, err)
+		}
+	})
+}

@@ -37,6 +37,7 @@ func (r *Runner) ordersPart(symbol string, epoch uint64) *part {
 	if v.completeIn.Load() != epoch {
 		signal(v.missedOrders)
 	}
+	r.symbols.Acquired(symbol)
 	run := func(ctx context.Context) error {
 		var again <-chan time.Time
 		var newest exchange.Micros // of the orders in the first answer
