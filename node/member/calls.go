@@ -96,11 +96,11 @@ func (m *Member) call(ctx context.Context, do func(*http.Request) (*http.Respons
 		}
 		return &CallError{Node: node, Status: response.StatusCode, Reason: p.Error}
 	}
-	body := io.LimitReader(response.Body, MaxCall)
+	body, err := io.ReadAll(io.LimitReader(response.Body, MaxCall)) // to the end, or the connection would be closed
 	if raw, ok := answer.(*Bytes); ok {
-		*raw, err = io.ReadAll(body)
-	} else {
-		err = json.NewDecoder(body).Decode(answer)
+		*raw = body
+	} else if err == nil {
+		err = json.Unmarshal(body, answer)
 	}
 	if err != nil {
 		return fmt.Errorf("answer of %s to %s: %w", node, path, err)
