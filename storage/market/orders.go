@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
@@ -31,7 +32,7 @@ const (
 // putOrders stores the updates in order and returns the numbers of orders and fills that it
 // added or changed.
 func putOrders(ctx context.Context, tx sqlite.Tx, updates []*exchange.OrderUpdate) (orders, fills int64, err error) {
-	for _, u := range updates {
+	for _, u := range withoutOutdated(updates) {
 		latest, n, err := putOrder(ctx, tx, u.Order)
 		orders += n
 		if err == nil && len(u.Fills) > 0 && latest.ClientID == u.ClientID { // or they are from before a reset
@@ -43,6 +44,23 @@ func putOrders(ctx context.Context, tx sqlite.Tx, updates []*exchange.OrderUpdat
 		}
 	}
 	return orders, fills, nil
+}
+
+// withoutOutdated returns the updates without those that have no fills and that a later one replaces completely.
+func withoutOutdated(updates []*exchange.OrderUpdate) (needed []*exchange.OrderUpdate) {
+	type key struct {
+		symbol string
+		id     int64
+	}
+	next := make(map[key]*exchange.OrderUpdate)
+	for _, u := range slices.Backward(updates) {
+		k := key{u.Symbol, u.ID}
+		if n := next[k]; n == nil || len(u.Fills) > 0 || n.ClientID != u.ClientID || n.Time == 0 || !n.Supersedes(&u.Order) {
+			needed, next[k] = append(needed, u), u
+		}
+	}
+	slices.Reverse(needed)
+	return needed
 }
 
 // putOrder stores o unless the stored order is as recent or newer, and returns the order's latest state.

@@ -57,7 +57,7 @@ func TestWritingABatchAgainChangesNothing(t *testing.T) {
 		Orders:  []*exchange.OrderUpdate{update(1, exchange.New, "0"), update(1, exchange.Filled, "10", fill(1, 7, "4"), fill(1, 8, "6"))},
 		Candles: []*exchange.Candle{candle(0, 3, "2")},
 	}
-	if w, want := storagetest.Write(t, db, b), (market.Written{Trades: 3, Orders: 2, Fills: 2, Candles: 1}); w != want {
+	if w, want := storagetest.Write(t, db, b), (market.Written{Trades: 3, Orders: 1, Fills: 2, Candles: 1}); w != want {
 		t.Errorf("first: %+v, want %+v", w, want)
 	}
 	if w := storagetest.Write(t, db, b); w != (market.Written{}) {
