@@ -100,7 +100,7 @@ func runBacktest(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	defer paceCollector()()
+	defer command.PaceCollector()()
 	var read command.Fraction
 	b, err := start(c, db, &r, 0, load.Hooks{Progress: read.Set, Print: func(symbol, text string) {
 		if !r.Single() {

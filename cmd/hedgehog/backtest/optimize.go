@@ -156,7 +156,7 @@ func runOptimize(c *cli.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, studies.Close()) }()
-	defer paceCollector()()
+	defer command.PaceCollector()()
 	markets, size, err := readMarkets(c, s, b, &read)
 	if err != nil {
 		return withAdvice(c, &r, b.Parts, err)

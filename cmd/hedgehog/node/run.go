@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"os"
 	"strings"
 	"sync"
 	"syscall"
@@ -85,6 +86,9 @@ func runOnce(c *cli.Context, addresses *detector) error {
 		return err
 	}
 
+	if os.Getenv("GOGC") == "" {
+		defer command.PaceCollector()()
+	}
 	ctx, stop := context.WithCancelCause(c.Context)
 	var announcing sync.WaitGroup
 	defer announcing.Wait()

@@ -1,4 +1,4 @@
-package backtest
+package command
 
 import (
 	"runtime"
@@ -14,8 +14,8 @@ const (
 	leastHeap = 4 << 20
 )
 
-// pacer lets about the same amount of garbage pile up, however many trades and indicators are kept. By default it would be as
-// much as is kept: twice the memory for many, and constant collections for few.
+// pacer lets about the same amount of garbage pile up, however much data is kept. By default it would be as much as is kept: twice
+// the memory for a long backtest, and constant collections for a short one or a node.
 type pacer struct {
 	original int // percent of the collector
 
@@ -23,8 +23,8 @@ type pacer struct {
 	stopped bool
 }
 
-// paceCollector changes the collector's setting after each collection, until stop is called.
-func paceCollector() (stop func()) {
+// PaceCollector changes the garbage collector's setting after each collection, until stop is called.
+func PaceCollector() (stop func()) {
 	p := &pacer{original: debug.SetGCPercent(100)}
 	p.adjust()
 	return p.stop
