@@ -64,7 +64,7 @@ func scanBookState(row sqlite.Scanner) (s strategy.BookState, err error) {
 	if err := row.Scan(&text); err != nil {
 		return s, err
 	}
-	return s, json.Unmarshal(text, &s)
+	return s, decode(text, &s)
 }
 
 func PutBookState(ctx context.Context, tx sqlite.Tx, s strategy.BookState) error {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"regexp"
 	"slices"
 	"strconv"
@@ -261,17 +260,4 @@ func IsStep(data []byte) bool {
 	}
 	version, _ := strconv.Atoi(string(match[1])) // these are digits
 	return strategy.ClusterVersion(version) <= CommandVersion
-}
-
-// decodeStrictly decodes a single JSON value and rejects unknown fields.
-func decodeStrictly(data []byte, into any) error {
-	d := json.NewDecoder(bytes.NewReader(data))
-	d.DisallowUnknownFields()
-	if err := d.Decode(into); err != nil {
-		return err
-	}
-	if _, err := d.Token(); err != io.EOF {
-		return fmt.Errorf("unexpected data after byte %d", d.InputOffset())
-	}
-	return nil
 }

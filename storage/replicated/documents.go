@@ -16,7 +16,7 @@ func document[T any](ctx context.Context, q sqlite.Querier, name string) (d T, e
 		return d, false, nil
 	}
 	if err == nil {
-		err = json.Unmarshal(text, &d)
+		err = decode(text, &d)
 	}
 	if err != nil {
 		return d, false, fmt.Errorf("document %s: %w", name, err)

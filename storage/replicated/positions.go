@@ -48,7 +48,7 @@ func scanPosition(row sqlite.Scanner) (*strategy.Position, error) {
 		return nil, err
 	}
 	p := new(strategy.Position)
-	return p, json.Unmarshal(text, p)
+	return p, decode(text, p)
 }
 
 // storedForms returns the result of Stored for each position.

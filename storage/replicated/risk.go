@@ -42,7 +42,7 @@ func symbolRisk(ctx context.Context, q sqlite.Querier, symbol string) (*risk.Sym
 	if err != nil {
 		return nil, err
 	}
-	return s, json.Unmarshal(text, s)
+	return s, decode(text, s)
 }
 
 // assetRisks returns the sums of all books by quote asset.
@@ -55,7 +55,7 @@ func assetRisks(ctx context.Context, q sqlite.Querier) (map[string]*risk.Asset, 
 			return err
 		}
 		assets[name] = new(risk.Asset)
-		return json.Unmarshal(text, assets[name])
+		return decode(text, assets[name])
 	}, "SELECT asset, risk FROM asset_risks")
 	return assets, err
 }
@@ -133,7 +133,7 @@ func symbolRisks(ctx context.Context, q sqlite.Querier) (map[string]*risk.Symbol
 			return err
 		}
 		symbols[name] = new(risk.Symbol)
-		return json.Unmarshal(text, symbols[name])
+		return decode(text, symbols[name])
 	}, "SELECT symbol, risk FROM symbol_risks")
 	if err != nil {
 		return nil, fmt.Errorf("read the money of all symbols: %w", err)

@@ -340,7 +340,7 @@ func scanSettings(row sqlite.Scanner) (s Settings, err error) {
 	var books []byte
 	err = row.Scan(&s.Symbol, &s.Streaming, &s.Aggregating, &s.Collecting.TradeEvents, &s.Collecting.Orders, &s.Collecting.OHLC, &books)
 	if err == nil {
-		err = json.Unmarshal(books, &s.Books)
+		err = decode(books, &s.Books)
 	}
 	return s, err
 }

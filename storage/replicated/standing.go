@@ -2,7 +2,6 @@ package replicated
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -53,13 +52,13 @@ func readLedger(ctx context.Context, q sqlite.Querier, assets map[string]*risk.A
 			return err
 		}
 		b, s := new(risk.Book), new(risk.Symbol)
-		if err := json.Unmarshal(totals, &b.Totals); err != nil {
+		if err := decode(totals, &b.Totals); err != nil {
 			return err
 		}
 		if assets[b.Totals.Asset] != nil {
 			l.Books[key], l.Symbols[key.Symbol] = b, s
 		}
-		return json.Unmarshal(sums, s)
+		return decode(sums, s)
 	}, "SELECT symbol, book, state -> 'totals', risk FROM book_states JOIN symbol_risks USING (symbol) WHERE state ->> '$.totals.buying' <> '0'")
 	if err != nil {
 		return nil, err

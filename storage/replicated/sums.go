@@ -2,7 +2,6 @@ package replicated
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 
 	"hedgehog/exchange/decimal"
@@ -98,7 +97,7 @@ func completeSums(ctx context.Context, tx sqlite.Tx) error {
 				return err
 			}
 			var p strategy.Position
-			if err := json.Unmarshal(text, &p); err != nil {
+			if err := decode(text, &p); err != nil {
 				return fmt.Errorf("%w: position %.100q: %w", ErrInvalid, text, err)
 			}
 			s.add(&p, 1)
