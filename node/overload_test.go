@@ -16,10 +16,11 @@ import (
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
-// limitedLog commits one command after the other, each in a given time, like a cluster that has no processor time to spare.
+// limitedLog commits one step or other command after the other, each in a given time, like a cluster that has no processor time to spare.
 type limitedLog struct {
 	member.Consensus
 	each *atomic.Int64 // a time.Duration
@@ -28,8 +29,9 @@ type limitedLog struct {
 
 func (l limitedLog) Propose(ctx context.Context, command []byte) (any, error) {
 	if each := time.Duration(l.each.Load()); each > 0 {
+		c, _ := replicated.DecodeCommand(command) // the log refuses an invalid one
 		l.busy <- struct{}{}
-		time.Sleep(each)
+		time.Sleep(each * time.Duration(max(1, len(c.Steps))))
 		<-l.busy
 	}
 	return l.Consensus.Propose(ctx, command)
@@ -39,7 +41,7 @@ func commitsTake(d time.Duration) step {
 	return func(r *problemRun) { r.faults["n1"].commitTime.Store(int64(d)) }
 }
 
-// overloadRun is a node whose log takes 16 commands a second, which is enough for about 8 orders.
+// overloadRun is a node whose log takes 16 steps a second, which is enough for about 8 orders.
 type overloadRun struct {
 	*problemRun
 	prices map[string]exchange.Units

@@ -28,6 +28,7 @@ type Books struct {
 	Steps    *StepQueue
 
 	node        *Node
+	group       *groupCommit
 	promptReads *rate.Limiter // see promptPerMinute
 	idQueries   *rate.Limiter // see queriesPerMinute
 
@@ -54,6 +55,7 @@ type view struct {
 func NewBooks(n *Node) *Books {
 	return &Books{Account: newAccountCache(n), Fees: newFees(n), Settings: newSettingsFeed(n), node: n, views: make(map[string]*view),
 		Steps:       NewStepQueue(exchange.Micros(n.SlowStep.Microseconds())),
+		group:       &groupCommit{propose: n.Member.Propose},
 		promptReads: perMinute(promptPerMinute), idQueries: perMinute(queriesPerMinute)}
 }
 

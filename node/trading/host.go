@@ -42,6 +42,7 @@ func (h bookHost) Refused(kind string) { h.books.node.Metrics.ObserveRefusal(kin
 // stepLog is the Log of a symbol's books under an epoch.
 type stepLog struct {
 	node   *Node
+	group  *groupCommit
 	symbol string
 	epoch  uint64
 }
@@ -51,10 +52,13 @@ func (l stepLog) Commit(ctx context.Context, s strategy.Step, audits []*replicat
 	s.Epoch = int64(l.epoch)
 	version := l.node.Member.Version()
 	change := &replicated.StepChange{Node: l.node.Member.Name(), Step: s.For(version)}
-	if !version.Before(strategy.V10) {
+	var result replicated.Result
+	if version.Before(strategy.V10) {
+		result, err = l.node.Member.Propose(ctx, replicated.Command{Step: change})
+	} else {
 		change.Audits = audits
+		result, err = l.group.commit(ctx, change)
 	}
-	result, err := l.node.Member.Propose(ctx, replicated.Command{Step: change})
 	if err != nil {
 		return nil, err
 	}

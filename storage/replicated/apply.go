@@ -24,6 +24,7 @@ type Result struct {
 	Applied  int        // number of the command's elements that took effect or were in effect already
 	// Refused has the reasons for the orders of Command.Step that were refused, by client order id.
 	Refused map[string]*strategy.Refusal
+	Steps   []Result // for Command.Steps: the result of each
 	// Tokens are the tokens that the command has created or revoked. It is empty for a
 	// repeated proposal.
 	Tokens []Token
@@ -32,7 +33,8 @@ type Result struct {
 	// ErrConflict, ErrUnknownSymbol, ErrUnknownNode or ErrUnknownToken.
 	Err error
 
-	// routine is set for the frequent commands that affect nothing in memory. A node that lacks them is like any follower that lags.
+	// routine is set for the frequent commands that affect nothing in memory, and for which no other node waits. A node that lacks
+	// them is like any follower that lags.
 	routine bool
 }
 
@@ -101,12 +103,14 @@ func applyEntry(ctx context.Context, tx sqlite.Tx, e Entry) (Result, error) {
 	}
 	change := c.changes()[0] // DecodeCommand has checked that there is exactly one
 	r, err := applyCommand(ctx, tx, e, c, change)
-	if c.Step == nil {
+	steps := c.AllSteps()
+	if len(steps) == 0 || r.Err != nil {
 		tx.ClearMemo() // see stepInput
 	}
 	scope := change.scope()
 	r.Scope = Scope{All: scope.All, Symbols: append(r.Scope.Symbols, scope.Symbols...)}
-	r.routine = (c.Step != nil || c.Marks != nil || c.Watermarks != nil || c.Commission != nil) && !r.Scope.All && len(r.Scope.Symbols) == 0
+	frequent := len(steps) > 0 && !steps[0].Open || c.Marks != nil || c.Watermarks != nil || c.Commission != nil
+	r.routine = frequent && !r.Scope.All && len(r.Scope.Symbols) == 0
 	return r, err
 }
 

@@ -7,8 +7,8 @@ import (
 	"hedgehog/storage/sqlite"
 )
 
-// maxBacklog is the most steps that wait. It bounds the delay of the next query or other command to about ten milliseconds.
-const maxBacklog = 32
+// maxBacklog is the most bytes of steps that wait. It bounds the delay of the next query or other command to about ten milliseconds.
+const maxBacklog = 32 << 10
 
 // backlog holds the steps of a transaction that are not applied yet. Applying them in a batch takes less CPU time.
 type backlog struct{ entries []Entry }
@@ -36,13 +36,20 @@ func (db *DB) ApplyUnattended(ctx context.Context, entries []Entry) ([]Result, e
 			return nil, err
 		}
 		b := backlogOf(tx)
-		if baskets || len(b.entries)+len(entries) > maxBacklog { // the steps of baskets can have a Scope
+		if baskets || sizeOf(b.entries)+sizeOf(entries) > maxBacklog { // the steps of baskets can have a Scope
 			return applyAfterBacklog(ctx, tx, entries)
 		}
 		b.entries = append(b.entries, entries...)
 		tx.BeforeCommit(func() error { return b.apply(context.WithoutCancel(ctx), tx) })
 		return slices.Repeat([]Result{{routine: true}}, len(entries)), nil
 	})
+}
+
+func sizeOf(entries []Entry) (bytes int) {
+	for _, e := range entries {
+		bytes += len(e.Data)
+	}
+	return bytes
 }
 
 func applyAfterBacklog(ctx context.Context, tx sqlite.Tx, entries []Entry) ([]Result, error) {

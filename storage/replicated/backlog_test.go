@@ -114,10 +114,11 @@ func TestIsStep(t *testing.T) {
 	encoded := func(c replicated.Command) []byte { return storagetest.Entry(t, 1, c).Data }
 	plain := replicated.Command{ProposalID: "n1/2/3", Step: new(step(1, 0))}
 	for data, want := range map[string]bool{
-		string(encoded(plain)):                              true,
-		string(encoded(storagetest.Assign("n1", 1, 1, ""))): false,
-		`{"v":9999,"proposal":"p","step":{}}`:               false,
-		`{"v":1,"proposal":"\",\"step\":","halt":{}}`:       false,
+		string(encoded(plain)):                                                        true,
+		string(encoded(storagetest.Assign("n1", 1, 1, ""))):                           false,
+		string(encoded(replicated.Command{ProposalID: "p", Steps: plain.AllSteps()})): true,
+		`{"v":9999,"proposal":"p","step":{}}`:                                         false,
+		`{"v":1,"proposal":"\",\"step\":","halt":{}}`:                                 false,
 		"": false,
 	} {
 		if got := replicated.IsStep([]byte(data)); got != want {

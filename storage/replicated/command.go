@@ -48,6 +48,7 @@ type Command struct {
 	Member     *MemberChange     `json:"member,omitempty"`
 	Assign     []Assignment      `json:"assign,omitempty"` // chooses the nodes that run symbols; see assignChange
 	Step       *StepChange       `json:"step,omitempty"`
+	Steps      []*StepChange     `json:"steps,omitempty"` // takes several steps; see stepGroup
 	Watermarks *WatermarksChange `json:"watermarks,omitempty"`
 	Token      *TokenChange      `json:"token,omitempty"`
 	Commission *Commission       `json:"commission,omitempty"`
@@ -82,6 +83,7 @@ func (c Command) changes() (set []change) {
 		{c.Member != nil, c.Member},
 		{len(c.Assign) > 0, assignChange(c.Assign)},
 		{c.Step != nil, c.Step},
+		{len(c.Steps) > 0, stepGroup(c.Steps)},
 		{c.Watermarks != nil, c.Watermarks},
 		{c.Token != nil, c.Token},
 		{c.Commission != nil, c.Commission},
@@ -157,7 +159,7 @@ func (c Command) Version() strategy.ClusterVersion {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
-	case c.Step != nil && (c.Step.NeedsV10() || len(c.Step.Audits) > 0), c.Audit != nil && c.Audit.Settles,
+	case len(c.Steps) > 0, c.Step != nil && (c.Step.NeedsV10() || len(c.Step.Audits) > 0), c.Audit != nil && c.Audit.Settles,
 		c.Basket != nil && (c.Basket.KeepStatus || len(c.Basket.Symbols) > 0), c.Signal != nil && c.Signal.Refusal != "":
 		return strategy.V10
 	case c.Settings != nil && strategy.ChangeNeedsV10(c.Settings.Trading), c.Basket != nil && strategy.ChangeNeedsV10(c.Basket.Trading):
@@ -202,8 +204,11 @@ func (c Command) Encode() ([]byte, error) {
 		return nil, fmt.Errorf("encode command: %w", err)
 	}
 	if c.Step != nil {
-		c.Step = new(*c.Step) // the caller keeps its own
-		c.Step.Positions = storedForms(c.Step.Positions)
+		c.Step = c.Step.stored()
+	}
+	c.Steps = slices.Clone(c.Steps) // the caller keeps its own
+	for i, s := range c.Steps {
+		c.Steps[i] = s.stored()
 	}
 	var data bytes.Buffer
 	e := json.NewEncoder(&data)
@@ -249,10 +254,10 @@ func DecodeCommand(data []byte) (Command, error) {
 	return e.Command, nil
 }
 
-// encodedStep matches the beginning of an encoded step with a ProposalID.
-var encodedStep = regexp.MustCompile(`^\{"v":([0-9]{1,4}),"proposal":"[^"]*","step":`)
+// encodedStep matches the beginning of an encoded step or group of steps with a ProposalID.
+var encodedStep = regexp.MustCompile(`^\{"v":([0-9]{1,4}),"proposal":"[^"]*","steps?":`)
 
-// IsStep reports whether data looks like an encoded step of a known version. Unlike DecodeCommand, it reads only a prefix.
+// IsStep reports whether data looks like encoded steps of a known version. Unlike DecodeCommand, it reads only a prefix.
 func IsStep(data []byte) bool {
 	match := encodedStep.FindSubmatch(data)
 	if match == nil {
