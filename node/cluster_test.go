@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/peer"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -454,6 +455,23 @@ func TestNodeCannotRenewTheLeaseOfAnother(t *testing.T) {
 		}
 		if status, err := c.postAs(id, "/renew", `{"node":"n1","run":1}`); err != nil || status != http.StatusForbidden {
 			t.Errorf("status %d, %v; want 403", status, err)
+		}
+	})
+}
+
+// A node answers a change when it has applied it. Followers would otherwise wait for the leader's next regular message.
+func TestFollowersApplyAChangeAtOnce(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newExchange(t), "n1", "n2", "n3")
+		for name, r := range c.nodes {
+			for _, on := range []bool{true, false, true, false} {
+				time.Sleep(time.Second)
+				began := time.Now()
+				r.mustChange(t, "XRPUSDT", api.Change{Aggregating: &on})
+				if took := time.Since(began); took > consensus.LocalTiming().Commit/10 {
+					t.Errorf("a change at %s took %v", name, took)
+				}
+			}
 		}
 	})
 }

@@ -23,8 +23,8 @@ type Timing struct {
 	// LeaderLease is how long a leader stays in office without responses from a quorum.
 	// It must be at most Heartbeat.
 	LeaderLease time.Duration
-	// Commit is how soon an idle leader tells its followers the new commit index. It
-	// bounds how far a follower's state lags behind. Nothing is sent if the follower
+	// Commit is how soon a leader without further entries tells its followers the new commit
+	// index. A follower's state can lag twice as long. Nothing is sent if the follower
 	// knows the index.
 	Commit time.Duration
 	// RPC is the timeout for dialing a peer and for one request with its response.
@@ -38,7 +38,7 @@ func LocalTiming() Timing {
 		Heartbeat:   250 * time.Millisecond,
 		Election:    250 * time.Millisecond,
 		LeaderLease: 250 * time.Millisecond,
-		Commit:      10 * time.Millisecond,
+		Commit:      50 * time.Millisecond,
 		RPC:         time.Second,
 	}
 }
@@ -49,7 +49,7 @@ func LANTiming() Timing {
 		Heartbeat:   350 * time.Millisecond,
 		Election:    350 * time.Millisecond,
 		LeaderLease: 350 * time.Millisecond,
-		Commit:      20 * time.Millisecond,
+		Commit:      80 * time.Millisecond,
 		RPC:         2 * time.Second,
 	}
 }
@@ -61,7 +61,7 @@ func WANTiming() Timing {
 		Heartbeat:   1500 * time.Millisecond,
 		Election:    1500 * time.Millisecond,
 		LeaderLease: 1500 * time.Millisecond,
-		Commit:      50 * time.Millisecond,
+		Commit:      100 * time.Millisecond,
 		RPC:         10 * time.Second,
 	}
 }

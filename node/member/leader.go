@@ -51,6 +51,20 @@ func (m *Member) othersHaveLeft() bool {
 // Barrier returns nil when this node leads and has applied everything that was committed before the call.
 func (m *Member) Barrier(ctx context.Context) error { return m.consensus.Barrier(ctx) }
 
+// announceCommits lets the followers apply changes at once, until ctx ends. They learn that an entry is committed from the next
+// one, or else only after consensus.Timing.Commit. So it appends an empty entry after each command that is not routine.
+func (m *Member) announceCommits(ctx context.Context) {
+	for committed := m.changesCommitted.Wait(); ; {
+		select {
+		case <-committed:
+			committed = m.changesCommitted.Wait()
+			_ = m.consensus.Barrier(ctx) // the followers only wait longer
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
 // leaderLog writes the controller's decisions to the replicated log.
 type leaderLog struct{ *Member }
 

@@ -33,9 +33,9 @@ type Result struct {
 	// ErrConflict, ErrUnknownSymbol, ErrUnknownNode or ErrUnknownToken.
 	Err error
 
-	// routine is set for the frequent commands that affect nothing in memory, and for which no other node waits. A node that lacks
+	// Routine is set for the frequent commands that affect nothing in memory, and for which no other node waits. A node that lacks
 	// them is like any follower that lags.
-	routine bool
+	Routine bool
 }
 
 // ApplyEntries applies entries in order and returns a result for each. All changes and the
@@ -55,7 +55,7 @@ func (db *DB) ApplyEntries(ctx context.Context, entries []Entry) ([]Result, erro
 
 func (db *DB) write(ctx context.Context, entries []Entry, apply func(context.Context, sqlite.Tx) ([]Result, error)) ([]Result, error) {
 	results, err := sqlite.Defer(ctx, db.file, apply, func(results []Result) bool {
-		return !slices.ContainsFunc(results, func(r Result) bool { return !r.routine })
+		return !slices.ContainsFunc(results, func(r Result) bool { return !r.Routine })
 	})
 	if err != nil {
 		return nil, fmt.Errorf("apply %d entries: %w", len(entries), err)
@@ -110,7 +110,7 @@ func applyEntry(ctx context.Context, tx sqlite.Tx, e Entry) (Result, error) {
 	scope := change.scope()
 	r.Scope = Scope{All: scope.All, Symbols: append(r.Scope.Symbols, scope.Symbols...)}
 	frequent := len(steps) > 0 && !steps[0].Open || c.Marks != nil || c.Watermarks != nil || c.Commission != nil
-	r.routine = frequent && !r.Scope.All && len(r.Scope.Symbols) == 0
+	r.Routine = frequent && !r.Scope.All && len(r.Scope.Symbols) == 0
 	return r, err
 }
 

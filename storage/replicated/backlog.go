@@ -41,7 +41,7 @@ func (db *DB) ApplyUnattended(ctx context.Context, entries []Entry) ([]Result, e
 		}
 		b.entries = append(b.entries, entries...)
 		tx.BeforeCommit(func() error { return b.apply(context.WithoutCancel(ctx), tx) })
-		return slices.Repeat([]Result{{routine: true}}, len(entries)), nil
+		return slices.Repeat([]Result{{Routine: true}}, len(entries)), nil
 	})
 }
 
