@@ -82,7 +82,7 @@ func (cs *Contacts) run(ctx context.Context) error {
 			outside = 0
 		case outside > noticeAfter:
 			outside = 0
-			own, err := cs.report(), cs.raft.Resign(successors)
+			own, err := view.Reports[cs.self], cs.raft.Resign(successors)
 			cs.log.Warn("leadership given up, since other nodes work better", "successors", successors,
 				"stalled", own.Stalled, "unreachable", own.Unreachable, "error", err)
 		}

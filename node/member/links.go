@@ -106,11 +106,11 @@ func (cs *Contacts) BrokenLinks() map[string][]string {
 	return links
 }
 
-// SilentVoters returns the voters that do not answer the leader's Raft requests. It leaves out those that have only just
-// returned, since the leader's report can be older.
-func (cs *Contacts) SilentVoters() []string {
+// SilentVoters returns the voters that do not answer the leader's Raft requests, according to a View. It leaves out those
+// that have only just returned, since the leader's report can be older.
+func (cs *Contacts) SilentVoters(view quorum.View) []string {
 	leader, _ := cs.raft.Leader()
-	return slices.DeleteFunc(slices.Clone(cs.View().Reports[leader.Name].Silent), func(name string) bool {
+	return slices.DeleteFunc(slices.Clone(view.Reports[leader.Name].Silent), func(name string) bool {
 		seen, _ := cs.seen(name)
 		return cs.now().Sub(seen.Since) < cs.rounds(noticeAfter)
 	})
