@@ -126,9 +126,7 @@ func startCommand() *cli.Command {
 			if err != nil {
 				return usageIfShort(c, err, change.Weights)
 			}
-			for _, warning := range b.Warnings {
-				fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
-			}
+			command.Warn(c, b.Warnings...)
 			if b.Cash == nil && command.LacksStop(c.Context, node, b.Book) {
 				command.Warn(c, command.NoStopWarning(b.Name, command.FormatBudget(b.Budget)+" "+b.Quote))
 			}
@@ -177,9 +175,7 @@ func settingsCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			for _, warning := range b.Warnings {
-				_, _ = fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
-			}
+			command.Warn(c, b.Warnings...)
 			if c.IsSet("leverage") {
 				_, _ = fmt.Fprintln(c.App.ErrWriter, "note: the leverage applies to each symbol's next position")
 			}

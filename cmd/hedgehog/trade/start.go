@@ -156,7 +156,7 @@ func printWarnings(c *cli.Context, changed []api.Settings) {
 		for _, warning := range s.Warnings {
 			if !printed[warning] {
 				printed[warning] = true
-				fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
+				command.Warn(c, warning)
 			}
 		}
 	}
