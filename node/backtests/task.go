@@ -2,6 +2,7 @@ package backtests
 
 import (
 	"fmt"
+	"strings"
 
 	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
@@ -39,10 +40,8 @@ func (t *Task) CheckTrades() error {
 // notes returns the task's notes, and those on its trades.
 func (t *Task) notes() []string {
 	notes, p := append([]string{}, t.Notes...), t.part()
-	if p.Source.Aggregate && p.Symbol.Perpetual() {
-		notes = append(notes, fmt.Sprintf("The downloaded or imported aggregate trades of %s are used, since the period has fewer other trades.", p.Symbol.Name))
-	} else if p.Source.Aggregate {
-		notes = append(notes, fmt.Sprintf("Single trades of %s are not stored for this period, so aggregate trades are used.", p.Symbol.Name))
+	if note := p.AggregateNote(); note != "" {
+		notes = append(notes, strings.ToUpper(note[:1])+note[1:]+".")
 	}
 	return t.Setup.WithOrigin(append(notes, t.Setup.Notes(p)...))
 }

@@ -65,10 +65,11 @@ func inform(w io.Writer, s *load.Setup) {
 				fmt.Fprintf(w, "note: the times of %s have no zone, and are read as %s; --timezone gives another\n", f.Path, f.Zone)
 			}
 		}
-		if p.Source.Aggregate && p.Symbol.Perpetual() {
-			_, _ = fmt.Fprintf(w, "note: the downloaded or imported aggregate trades of %s are used, since the period has fewer other trades\n", p.Symbol.Name)
-		} else if p.Source.Aggregate {
-			fmt.Fprintf(w, "note: single trades of %s are not stored for this period, so aggregate trades are used; to get single trades: hedgehog data download %[1]s\n", p.Symbol.Name)
+		if note := p.AggregateNote(); note != "" {
+			if !p.Symbol.Perpetual() {
+				note += "; to get single trades: hedgehog data download " + p.Symbol.Name
+			}
+			_, _ = fmt.Fprintln(w, "note:", note)
 		}
 		if p.RulesFrom == load.Guessed {
 			fmt.Fprintf(w, "note: the rules of %s are %s; --exchange-info FILE gives the exchange's own\n", p.Symbol.Name, p.DescribeRules(""))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math"
 
 	"hedgehog/data/backtest"
@@ -30,6 +31,18 @@ func (s *Source) chooseStored(ctx context.Context, db *storage.DB, candles bool)
 		s.Missing.First, s.Missing.Last, err = db.Market.TradePeriod(ctx, s.Symbol)
 	}
 	return err
+}
+
+// AggregateNote says why aggregate trades are used, in lower case and without a period. It returns "" if they are not.
+func (p *Part) AggregateNote() string {
+	switch {
+	case !p.Source.Aggregate:
+		return ""
+	case p.Symbol.Perpetual():
+		return fmt.Sprintf("the downloaded or imported aggregate trades of %s are used, since the period has fewer other trades", p.Symbol.Name)
+	default:
+		return fmt.Sprintf("single trades of %s are not stored for this period, so aggregate trades are used", p.Symbol.Name)
+	}
 }
 
 // chooseTrades selects single trades or, if the period has none, aggregate trades. For a perpetual it selects the kind with more
