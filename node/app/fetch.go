@@ -77,23 +77,11 @@ func (h *History) Coverage(ctx context.Context, q api.SymbolQuery) (api.ClusterC
 }
 
 // Ranges returns the history that this node has stored, with its imports and downloads.
-func (h *History) Ranges(ctx context.Context, q api.SymbolQuery) (all []api.StoredRange, err error) {
-	symbols := []string{q.Symbol}
+func (h *History) Ranges(ctx context.Context, q api.SymbolQuery) ([]api.StoredRange, error) {
 	if q.Symbol == "" {
 		_ = h.db.Flush(ctx, "") // collectors report the error
-		if symbols, err = h.db.HistorySymbols(ctx); err != nil {
-			return nil, err
-		}
 	} else if !exchange.ValidSymbolName(q.Symbol) {
 		return nil, invalid("symbol %.50q: want a name such as XRPUSDT", q.Symbol)
 	}
-	all = []api.StoredRange{}
-	for _, symbol := range symbols {
-		ranges, err := imports.Store{DB: h.db}.StoredRanges(ctx, symbol)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, ranges...)
-	}
-	return all, nil
+	return imports.Store{DB: h.db}.StoredRanges(ctx, q.Symbol, func(string, float64) {})
 }

@@ -36,8 +36,26 @@ func (s Store) Holes(ctx context.Context, name dump.Name, visit func(from, to ex
 	return err
 }
 
-// StoredRanges describes the stored history of a symbol.
-func (s Store) StoredRanges(ctx context.Context, symbol string) (all []api.StoredRange, err error) {
+// StoredRanges describes the stored history of a symbol, or of all symbols if it is empty. Before it reads one, it calls begin
+// with its name and the fraction that is done.
+func (s Store) StoredRanges(ctx context.Context, symbol string, begin func(symbol string, done float64)) (all []api.StoredRange, err error) {
+	symbols := []string{symbol}
+	if symbol == "" {
+		if symbols, err = s.HistorySymbols(ctx); err != nil {
+			return nil, err
+		}
+	}
+	all = []api.StoredRange{}
+	for i, symbol := range symbols {
+		begin(symbol, float64(i)/float64(len(symbols)))
+		if all, err = s.appendRanges(ctx, all, symbol); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+func (s Store) appendRanges(ctx context.Context, all []api.StoredRange, symbol string) ([]api.StoredRange, error) {
 	ranges, err := s.Ranges(ctx, symbol)
 	if err != nil {
 		return nil, err

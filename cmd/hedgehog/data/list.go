@@ -154,31 +154,17 @@ func printCopies(c *cli.Context, coverage api.ClusterCoverage, title string) err
 
 // ranges returns the stored history of the symbol, or of all symbols if it is empty.
 func ranges(c *cli.Context, db *storage.DB, node *api.Client, symbol string) ([]api.StoredRange, error) {
-	symbols := []string{symbol}
-	if symbol == "" {
-		var err error
-		if symbols, err = db.Market.HistorySymbols(c.Context); err != nil {
-			return nil, err
-		}
-	}
 	began, done := time.Now(), new(command.Fraction)
 	stop := command.ShowProgress(c, func() string { return "reading the stored history: " + command.FormatProgress(began, done.Get()) })
 	defer stop()
-	all := []api.StoredRange{}
-	for i, symbol := range symbols {
-		done.Set(float64(i) / float64(len(symbols)))
+	return imports.Store{DB: db.Market}.StoredRanges(c.Context, symbol, func(next string, fraction float64) {
+		done.Set(fraction)
 		if node != nil { // the query makes a running node write its buffered trades
-			if _, err := node.History(c.Context, symbol); err != nil {
+			if _, err := node.History(c.Context, next); err != nil {
 				node = nil // the file is at most five seconds behind
 			}
 		}
-		ranges, err := imports.Store{DB: db.Market}.StoredRanges(c.Context, symbol)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, ranges...)
-	}
-	return all, nil
+	})
 }
 
 func writeRanges(w io.Writer, ranges []api.StoredRange, zone *time.Location) {
