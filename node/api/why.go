@@ -163,6 +163,9 @@ func (t *whyText) book(b *BookWhy) {
 	t.line(0, b.Book+" is "+state+t.next(b.NextDecisionUS, "; next decision at the next trade"))
 	for _, blocker := range b.Blockers {
 		if blocker.Until != 0 {
+			if blocker.Kind == strategy.BlockedOrder {
+				blocker.Until += exchange.Second - 1 // rounded up, as by trader.Clock
+			}
 			blocker.Text += " until " + t.time(blocker.Until)
 		}
 		t.line(1, label+blocker.Text)
