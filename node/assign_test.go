@@ -64,6 +64,9 @@ func TestAssignmentThatCannotHappenSaysWhy(t *testing.T) {
 		c.faults["n3"].stalled.Store(true) // gossip still finds it alive
 		time.Sleep(3 * time.Second)
 		refused("n3 does not renew its lease", "n3", "XRPUSDT")
+		if got := newAuditor(t, c.nodes["n1"]).log("")[0]; got.Action != "cluster assign" || !slices.Equal(got.Lines, []string{"XRPUSDT: node n3", "outcome: refused"}) {
+			t.Errorf("the audit log has %s %q, want a refused assignment", got.Action, got.Lines)
+		}
 		c.faults["n3"].stalled.Store(false)
 		c.stop("n3")
 		time.Sleep(time.Second)

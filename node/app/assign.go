@@ -3,10 +3,12 @@ package app
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
 	"slices"
+	"strconv"
 
 	"hedgehog/cluster"
 	"hedgehog/cluster/assign"
@@ -14,6 +16,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
+	"hedgehog/storage/auditlog"
 	"hedgehog/storage/replicated"
 )
 
@@ -70,7 +73,25 @@ func (c *Cluster) Assign(ctx context.Context, request api.AssignRequest) (api.Pl
 		return api.Plan{}, fmt.Errorf("%w: %w", member.ErrNotReady, err)
 	}
 	owners, err := c.move(ctx, names, request.Node)
+	if errors.Is(err, replicated.ErrConflict) {
+		c.member.Record(ctx, c.member.Entry(ctx, "", refusedMove(before, planned, names, request.Node)))
+	}
 	return api.Plan{Symbols: names, Moves: movesTo(before, owners)}, err
+}
+
+// refusedMove returns the audit entry that replaces the committed attempts of a move. The symbols stay assigned with their new
+// weights, so it keeps those changes.
+func refusedMove(before, planned *cluster.State, names []string, node string) auditlog.Entry {
+	fields := func(s cluster.Symbol, node string) map[string]string {
+		return map[string]string{"assigned": strconv.FormatBool(s.Enabled), "weight": strconv.Itoa(max(s.Weight, 1)), "node": node}
+	}
+	entry := auditlog.Entry{Kind: auditlog.Cluster, Action: "cluster assign", Outcome: auditlog.Refused}
+	var changes []auditlog.Change
+	for _, name := range names {
+		changes = append(changes, auditlog.Object{Symbol: name}.Change(fields(before.Symbols[name], ""), fields(planned.Symbols[name], node)))
+	}
+	entry.Add(changes)
+	return entry
 }
 
 // moveAttempts is how often a move is committed. The leader can overwrite one with a plan that it has made just before.
