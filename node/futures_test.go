@@ -17,7 +17,7 @@ import (
 	"hedgehog/strategy"
 )
 
-const differs = "CRITICAL: position differs XRPUSDT.P"
+const differs, differenceSolved = "CRITICAL: position differs XRPUSDT.P", "Solved: position differs XRPUSDT.P"
 
 // futuresScenario is something that the exchange or the user does to an account at a futures exchange.
 type futuresScenario struct {
@@ -67,6 +67,10 @@ var futuresScenarios = map[string]futuresScenario{
 	}},
 	"user reverses in one fill": {critical: []string{differs}, steps: steps{
 		strategyGoesLong, userTrades("-2000"), alertArrives(differs), positionEnds("exchange 0.4995"), exchangeHas("-1000", 0), rejectedAtMost(0),
+	}},
+	"user reverses, and removes the strategy": {critical: []string{differs}, steps: steps{
+		strategyGoesLong, userTrades("-2000"), alertArrives(differs), differenceLasts, reconcileSays("hedgehog trade remove", true),
+		userSends("PATCH /symbols/"+future, `{"book":"own","remove_book":true}`), alertArrives(differenceSolved), exchangeHas("-1000", 0),
 	}},
 	"user adds and takes it back": {critical: []string{differs}, steps: steps{
 		strategyGoesLong, userTrades("300"), timePasses(30 * time.Second), nodeStops("n1"), nodeStarts("n1"), userTrades("-300"),
@@ -203,6 +207,13 @@ func ordersAreLate(d time.Duration) step {
 
 func queriesLag(d time.Duration) step {
 	return exchangeFails(func(f *binanceserver.Faults) { f.QueryLag = d })
+}
+
+// differenceLasts checks that the alert about the user's contracts is not solved, although their strategy has stopped itself.
+func differenceLasts(r *problemRun) {
+	if time.Sleep(4 * time.Minute); !r.received("WARNING: sold elsewhere") || r.received(differenceSolved) {
+		r.t.Fatalf("alerts %q, want a stopped strategy and a difference that is not solved", r.inbox)
+	}
 }
 
 func noOrderIsUnknown(r *problemRun) {

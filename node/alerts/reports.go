@@ -67,8 +67,7 @@ func (i Issue) settling(now time.Time) bool {
 	return i.To != 0 && (now.Sub(i.To.Time()) < settleTime || now.Before(i.earliestEnd))
 }
 
-// endLine returns the line about an issue that is gone. A sale is solved only if its position has ended. The user's own contracts are
-// an issue only beside a running strategy, and one can stop itself.
+// endLine returns the line about an issue that is gone. A sale is solved only if its position has ended.
 func (i Issue) endLine(now time.Time, zone *time.Location) string {
 	from, to, layout := i.From.Time().In(zone), i.To.Time().In(zone), "15:04"
 	if now.Sub(from) >= 24*time.Hour {
@@ -77,9 +76,6 @@ func (i Issue) endLine(now time.Time, zone *time.Location) string {
 	what := fmt.Sprintf("%s (%s to %s)", strings.TrimSuffix(i.id().String()+", "+i.Subject, ", "), from.Format(layout), to.Format(layout+" MST"))
 	if i.Kind == string(audit.Exits) && !i.sold {
 		return "No longer due: " + what + ". The position may still be open: check 'hedgehog positions'."
-	}
-	if i.Kind == string(audit.Positions) && i.Subject == "" {
-		what += ". If the strategy has stopped, your own position may still be open, without a stop."
 	}
 	return "Solved: " + what
 }

@@ -51,19 +51,6 @@ func TestIssuesAreReportedAndSolved(t *testing.T) {
 	})
 }
 
-func TestEndOfAnAlertAboutTheUsersContractsSaysThatTheyMayBeOpen(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
-		defer w.lead()()
-		w.cluster.setIssues(issue(api.Critical, "position differs", "XRPUSDT.P"))
-		time.Sleep(watchEvery)
-		w.check(head + "CRITICAL: position differs XRPUSDT.P: check it")
-		w.cluster.setIssues()
-		time.Sleep(detectTime + watchEvery)
-		w.check(head + "Solved: position differs XRPUSDT.P (00:00 to 00:00 UTC). If the strategy has stopped, your own position may still be open, without a stop.")
-	})
-}
-
 func TestEachPositionHasItsOwnAlertAndIsSolvedOnlyOnceSold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

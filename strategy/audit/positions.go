@@ -28,11 +28,14 @@ func checkPositions(r *Reading) (found []Finding) {
 			f.Book, f.Number = p.Book, AllPositions
 		}
 		switch {
-		case p == nil && (there.Size.IsZero() || !m.Traded):
+		case p == nil && (there.Size.IsZero() || !m.inUse()):
 			continue
 		case p == nil:
 			f.Reason = "the exchange has a position that no strategy has opened"
 			f.Advice = "Hedgehog gives it no stop, and opens nothing in the symbol meanwhile. Close it at the exchange, or stop the strategy"
+			if m.StoppedItself {
+				f.Advice = "Hedgehog gives it no stop. Close it at the exchange, or remove the stopped strategy with 'hedgehog trade remove'"
+			}
 		case f.Amount.Sign() == size.Sign():
 			f.Reason = "the position at the exchange is larger than the strategy's, whose stop does not cover the rest"
 			f.Advice = "Close the strategy's position with 'hedgehog position close', and the rest at the exchange"
@@ -55,6 +58,9 @@ func checkPositions(r *Reading) (found []Finding) {
 	}
 	return found
 }
+
+// inUse reports whether the user has started a book and not stopped it, and so may expect the symbol's position to be protected.
+func (m *Market) inUse() bool { return m.Traded || m.StoppedItself }
 
 // contracts returns a perpetual's latest position that holds something with its book, or nil, and the signed size of all.
 func (m *Market) contracts() (book *Book, latest *strategy.Position, size decimal.Decimal) {
@@ -83,11 +89,11 @@ func (r *Reading) liquidations() map[string]Liquidation {
 	return all
 }
 
-// ForeignPositions returns the account's positions in the symbols in which no book runs or holds anything.
+// ForeignPositions returns the account's positions in the symbols in which no book runs, has stopped itself or holds anything.
 func (r *Reading) ForeignPositions() []exchange.Position {
 	return slices.DeleteFunc(slices.Clone(r.Account.Positions), func(there exchange.Position) bool {
 		m := r.Markets[there.Symbol]
 		_, p, _ := m.contracts()
-		return p != nil || m.Traded
+		return p != nil || m.inUse()
 	})
 }
