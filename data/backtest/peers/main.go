@@ -23,6 +23,7 @@ var scripts embed.FS
 type bench struct {
 	program, released, python string
 	runs                      int
+	only                      string // a rule; "": all
 	dir                       string // for scripts and data
 }
 
@@ -32,6 +33,7 @@ func main() {
 	flag.StringVar(&b.released, "released", "", "the `program` of release 0.4, to compare a single backtest with")
 	flag.StringVar(&b.python, "python", "python3", "a Python `interpreter` that has vectorbt")
 	flag.IntVar(&b.runs, "runs", 3, "`number` of runs of each tool")
+	flag.StringVar(&b.only, "only", "", "measure only the tasks of this `rule`, averages or bands, beside vectorbt")
 	flag.Parse()
 	if err := b.run(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -43,6 +45,10 @@ func (b *bench) run() (err error) {
 	if b.runs < 1 {
 		return fmt.Errorf("-runs %d: want 1 or more", b.runs)
 	}
+	chosen := slices.DeleteFunc(slices.Clone(tasks), func(t task) bool { return b.only != "" && t.rule != b.only })
+	if len(chosen) == 0 {
+		return fmt.Errorf("-only %q: want averages or bands", b.only)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if b.dir, err = os.MkdirTemp("", "hedgehog-peers"); err != nil {
@@ -52,11 +58,14 @@ func (b *bench) run() (err error) {
 	if err := os.CopyFS(b.dir, scripts); err != nil {
 		return err
 	}
-	for _, t := range tasks {
+	for _, t := range chosen {
 		fmt.Println(t.title)
 		if err := b.measure(ctx, t); err != nil {
 			return err
 		}
+	}
+	if b.only != "" {
+		return nil
 	}
 	fmt.Println("the bands with a take-profit table and position.profit, beside the plain bands, for a million orders")
 	return b.measurePerOrder(ctx)
