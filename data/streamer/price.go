@@ -30,6 +30,8 @@ type Quote struct {
 	Traded exchange.Micros
 	// Polled is set if the price was requested, and Missed if the stream has failed to deliver the latest trade.
 	Polled, Missed bool
+	// StreamOff is set by the symbol's owner if streaming is switched off. Missed is then false.
+	StreamOff bool
 }
 
 // Current reports whether the quote is recent enough to act on.

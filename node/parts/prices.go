@@ -9,7 +9,8 @@ import (
 func (r *Runner) Quote(symbol string) streamer.Quote {
 	v := r.view(symbol)
 	q := v.price.Quote()
-	q.Missed = q.Missed && v.streamer.Load() != nil // a stream that is switched off misses nothing
+	q.StreamOff = v.streamer.Load() == nil
+	q.Missed = q.Missed && !q.StreamOff // a stream that is switched off misses nothing
 	return q
 }
 

@@ -7,7 +7,7 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: flag with the script's value is forgotten": {{"strategy/scriptexits.go", `!slices.Contains(own, x.Name)`, `(MUTANT || !slices.Contains(own, x.Name))`}},
 	"owner: market sale is not stored":                 always("strategy/trader/planner_due.go", `if !pl.retryOrders || pl.followTasks`),
 	"owner: candle waits for a trade":                  {{"strategy/trader/book_market.go", `if b.candles.Close(`, `if !MUTANT && b.candles.Close(`}},
-	"owner: candle waits after missed trades":          never("strategy/trader/book_market.go", `missed == f.reloaded`),
+	"owner: candle waits after missed trades":          never("strategy/trader/book_market.go", `unseen == f.reloaded`),
 	"owner: purchase ends the trailing stop":           {{"strategy/exits.go", `&& !p.Trailing`, `&& (MUTANT || !p.Trailing)`}},
 	"owner: second loss limit is forgotten":            always("strategy/risk/risk.go", `if a.Lost == "" || version.Before(strategy.V10)`),
 	"owner: reopened perpetual has new exits":          never("strategy/trader/planner.go", `targets[entry].Reopens`),

@@ -66,7 +66,7 @@ func (t *Trader) noteRead(b *trader.Blocker, err error) {
 // blockedSale returns why the book's coins would not be sold as planned. Its Err is nil if they would.
 func (t *Trader) blockedSale() trader.Blocker {
 	if slices.ContainsFunc(t.book.Positions(), func(p *strategy.Position) bool { return p.Held.Sign() > 0 }) {
-		for _, b := range [...]trader.Blocker{t.book.BlockedSale(), t.unreadCandles, t.highs.unread} {
+		for _, b := range [...]trader.Blocker{t.book.BlockedSale(), t.unreadCandles, t.unstreamed, t.highs.unread} {
 			if b.Err == nil {
 				continue
 			}

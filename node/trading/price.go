@@ -2,6 +2,7 @@ package trading
 
 import (
 	"context"
+	"errors"
 
 	"hedgehog/data/streamer"
 	"hedgehog/exchange"
@@ -59,10 +60,17 @@ func (t *Trader) takeQuote(now exchange.Micros, q *streamer.Quote) {
 			t.missed, t.highs.wanted = missed, true
 		}
 	}
-	if q.Polled && t.book.Silence(now, missed) {
+	var unstreamed error
+	if q.StreamOff && t.book.Candles().Shortest() > 0 {
+		unstreamed = errStreamOff
+	}
+	t.noteRead(&t.unstreamed, unstreamed)
+	if q.Polled && !q.StreamOff && t.book.Silence(now, missed) {
 		t.loadCandles()
 	}
 }
+
+var errStreamOff = errors.New("streaming is off: start it with 'hedgehog stream start'")
 
 // awaitRules reads the symbol's rules again if the book needs that before new settings replace its exits. If they cannot
 // be read, the known ones apply: the user's new stop matters more than a halt that is unlikely.

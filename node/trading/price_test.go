@@ -182,3 +182,58 @@ func TestCandlesCloseOnceWithoutAStream(t *testing.T) {
 		}
 	})
 }
+
+// watchCloses returns a trader whose strategy buys once, and the close of each candle when it first decides on that.
+func watchCloses(t *testing.T) (*fixture, *[]float64) {
+	var closes []float64
+	return start(t, func(f *fixture) {
+		f.definition = &strategy.Definition{
+			Series: func(strategy.Params) []strategy.Series { return []strategy.Series{{Minutes: 1, Count: 1}} },
+			New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) {
+				return &closeWatcher{closes: &closes}, nil
+			},
+		}
+	}), &closes
+}
+
+type closeWatcher struct {
+	closes *[]float64
+	latest exchange.Micros
+}
+
+func (w *closeWatcher) Decide(in *strategy.Input) (strategy.Plan, error) {
+	if c := in.Candles[0]; c.Time != w.latest {
+		*w.closes, w.latest = append(*w.closes, c.Close[len(c.Close)-1]), c.Time
+	}
+	return buyOnce{}.Decide(in)
+}
+
+// A poll cannot tell that a trade was missed before the stream's latest start, but its price shows it.
+func TestCandleDoesNotCloseAtAPriceThatAPollHasDisproved(t *testing.T) {
+	for streamOff, want := range map[bool][]float64{false: {0.4, 0.5, 0.5}, true: {0.4, 0.5}} {
+		synctest.Test(t, func(t *testing.T) {
+			f, closes := watchCloses(t)
+			f.trade("0.4")
+			time.Sleep(time.Minute)
+			f.trade("0.4")
+			time.Sleep(10 * time.Second)
+			f.miss("0.5")
+			for range 26 {
+				time.Sleep(5 * time.Second)
+				f.trader.Prompt(streamer.Quote{Price: exchange.MustParseUnits("0.5"), Time: exchange.MicrosOf(time.Now()), Polled: true, StreamOff: streamOff})
+				synctest.Wait()
+			}
+			if blocked := f.trader.Status().BlockedSale.Err; (blocked != nil) != streamOff {
+				t.Errorf("streaming is off: %t, and sales are blocked by %v", streamOff, blocked)
+			}
+			f.trade("0.5")
+			f.poll("0.5", false)
+			if blocked := f.trader.Status().BlockedSale.Err; blocked != nil {
+				t.Errorf("sales are blocked by %v after the stream has returned", blocked)
+			}
+			if _ = f.stop(); !slices.Equal(*closes, want) {
+				t.Errorf("streaming is off: %t, and candles closed at %v, want %v", streamOff, *closes, want)
+			}
+		})
+	}
+}

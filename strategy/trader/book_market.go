@@ -176,7 +176,11 @@ func (b *Book) Quote(now, at exchange.Micros, price exchange.Units) {
 // a candle that has closed becomes missing.
 func (b *Book) Silence(now, missed exchange.Micros) (expired bool) {
 	f := &b.feed
-	if missed == 0 || missed == f.reloaded && missed == f.missed {
+	unseen := missed
+	if missed == 0 && f.quoted > f.streamed() { // the trade was before the stream's start
+		unseen = f.quoted
+	}
+	if unseen == 0 || unseen == f.reloaded && missed <= f.missed {
 		if b.candles.Close(f.confirmed - quoteLag) {
 			b.now = now
 			b.decide(strategy.CandleClosed)
@@ -185,7 +189,7 @@ func (b *Book) Silence(now, missed exchange.Micros) (expired bool) {
 		return b.candles.Outdated()
 	}
 	if now-f.expired >= expireEvery && b.candles.Expire(now-quoteLag) {
-		f.expired, f.reloaded, expired = now, missed, true
+		f.expired, f.reloaded, expired = now, unseen, true
 	}
 	if missed > f.missed && f.confirmed > f.streamed() {
 		b.now, f.missed = now, missed
