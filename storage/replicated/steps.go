@@ -73,7 +73,7 @@ func (c *StepChange) validate() error {
 		validNumber("late_until", int64(c.LateUntil), 0), validNumber("generation", c.Generation, 0), validNumber("task", c.Progress.Task, 0),
 		validNumber("loss_pause_until", int64(c.LossPauseUntil), 0),
 		validNumber("last_funding", c.LastFunding, 0), validNumber("last_forced", c.LastForced, 0),
-		validAmounts(amount{"remainder", c.Remainder}, amount{"remainder_cost", c.RemainderCost}))
+		validAmounts(amount{"remainder", c.Remainder}, amount{"remainder_cost", c.RemainderCost}, amount{"remainder_high", c.RemainderHigh}))
 	if err == nil {
 		err = cmp.Or(validTotals(&c.Totals), validReceipts(c.Receipts))
 	}

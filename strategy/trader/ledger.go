@@ -122,6 +122,12 @@ func (l *ledger) setLateUntil(until exchange.Micros) {
 	}
 }
 
+func (l *ledger) setRemainderHigh(high decimal.Decimal) {
+	if !high.Equal(l.state.RemainderHigh) {
+		l.state.RemainderHigh, l.changed = high, true
+	}
+}
+
 // addReceipt records a request, and drops the oldest receipt if there are too many.
 func (l *ledger) addReceipt(r strategy.Receipt) {
 	kept := l.state.Receipts[max(0, len(l.state.Receipts)+1-strategy.MaxReceipts):]
@@ -381,7 +387,7 @@ func (l *ledger) addRemainder(p *position) {
 func (l *ledger) takeRemainder(p *position) {
 	quantity, cost := l.state.Remainder, l.state.RemainderCost
 	p.Bought, p.Cost, p.Held = p.Bought.Add(quantity), p.Cost.Add(cost), p.Held.Add(quantity)
-	l.state.Remainder, l.state.RemainderCost = decimal.Zero, decimal.Zero
+	l.state.Remainder, l.state.RemainderCost, l.state.RemainderHigh = decimal.Zero, decimal.Zero, decimal.Zero
 	l.save(p)
 }
 

@@ -1,9 +1,12 @@
 package trader_test
 
 import (
+	"slices"
 	"testing"
 
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
 )
 
 // The remainder changes the average price of the position that takes it over, and so the price of its take-profit.
@@ -23,4 +26,47 @@ func TestTakeProfitWithARemainderIsPlacedOnce(t *testing.T) {
 	d.accepted("0-0-s2u-1")
 	d.trade(2, "0.95")
 	d.want()
+}
+
+// The remainder has cost 1 a coin, and each price is seen by another owner, which has only the stored state.
+func TestRemainderHasATrailingStop(t *testing.T) {
+	for _, tt := range []struct {
+		name, from, stopLoss string
+		prices               []string // only the last one may sell
+		want                 strategy.ExitReason
+	}{
+		{"before its start", "0.05", "0", []string{"1.04", "0.5"}, ""},
+		{"after its start", "0.05", "0", []string{"1.05", "1.02", "1.01"}, strategy.ExitTrailingStop},
+		{"after a rise", "0.05", "0", []string{"1.05", "1.5", "1.46", "1.45"}, strategy.ExitTrailingStop},
+		{"without a start", "0", "0", []string{"1.5", "1.46", "1.45"}, strategy.ExitTrailingStop},
+		{"above a stop-loss", "0.05", "0.1", []string{"1.5", "1.45"}, strategy.ExitTrailingStop},
+		{"at a stop-loss", "0.05", "0.1", []string{"1.04", "0.9"}, strategy.ExitStopLoss},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			state, got := strategy.BookState{Remainder: amount("60"), RemainderCost: amount("60")}, strategy.ExitReason("")
+			for _, price := range tt.prices {
+				if got != "" {
+					t.Fatalf("sold before the price %s", price)
+				}
+				d := driveSymbol(t, "XRPUSDT", &strategy.Definition{}, state, func(c *trader.Config) {
+					c.Settings.Status = strategy.Off
+					c.Settings.Exits = strategy.Exits{TrailingStop: amount("0.03"), TrailingFrom: amount(tt.from), StopLoss: amount(tt.stopLoss)}
+				})
+				d.trade(1, decimal.Max(amount("1"), state.RemainderHigh).String())
+				d.trade(2, price)
+				if slices.ContainsFunc(d.Actions(), func(a trader.Action) bool { return a.Kind == trader.Commit }) {
+					step, err := d.Step()
+					if err != nil {
+						t.Fatal(err)
+					}
+					if state = step.BookState; len(step.Positions) > 0 {
+						got = step.Positions[0].Exit
+					}
+				}
+			}
+			if got != tt.want || got != "" && !state.RemainderHigh.IsZero() {
+				t.Errorf("exit %q and a high of %s left, want the exit %q", got, state.RemainderHigh, tt.want)
+			}
+		})
+	}
 }
