@@ -3,6 +3,7 @@ package node_test
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"log/slog"
 	"math"
 	"net"
@@ -15,6 +16,7 @@ import (
 	"hedgehog/cluster/peer"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
@@ -209,5 +211,28 @@ func TestStoppedMemberFreesItsPerpetual(t *testing.T) {
 		if _, err := n.StartBasket(t.Context(), "next", change); err != nil || strings.Contains(n.log.String(), "part failed") {
 			t.Errorf("start of another portfolio: %v\n%s", err, n.log.String())
 		}
+	})
+}
+
+func TestPortfolioDoesNotReopenAPerpetualBeyondItsStop(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{futures: true})
+		signal := func(id, weight string) step {
+			return userSends("POST /baskets/model/signals", fmt.Sprintf(`{"request_id":%q,"symbol":%q,"weight":%q}`, id, future, weight))
+		}
+		fillsAre := func(want int) step {
+			return func(r *problemRun) {
+				if fills := r.contracts.of(sim.JournalFill); len(fills) != want {
+					t.Fatalf("%d fills, want %d: %+v", len(fills), want, fills)
+				}
+			}
+		}
+		steps{
+			userSends("POST /baskets/model/start", fmt.Sprintf(`{"symbols":[%q],"trading":{"budget":"1000","leverage":2,"stop_loss":"0.05"}}`, future)),
+			signal("open", "0.5"), timePasses(15 * time.Second), fillsAre(1),
+			userHalts, signal("halve", "0.25"), exchangeHas("0", 0), priceMoves("0.47"), userResumes,
+			alertArrives("NOTICE: basket exit"), priceMoves("0.48"), timePasses(10 * time.Second), fillsAre(2),
+			priceMoves("0.46"), signal("again", "0.25"), timePasses(15 * time.Second), fillsAre(3),
+		}.run(r)
 	})
 }

@@ -53,6 +53,8 @@ type ownBook struct {
 	previous *lot // of a perpetual: the position that a rebalancing has closed
 	reopens  bool // since then, its weight has had the same sign
 	cash     float64
+	// mayHaveEnded is set if an exit may have kept previous from reopening. A later command then opens a position with its own exits.
+	mayHaveEnded bool
 
 	weighted      time.Duration // when the owner's last command for its weight was known
 	rebalancing   time.Duration // until when a portfolio may sell for that command
@@ -162,6 +164,7 @@ func (j *judge) advance() {
 	for _, b := range j.books {
 		m, all := b.market, b.inForce(now)
 		b.reopens = b.reopens && now >= j.disturbedUntil && everyIntent(all, func(i *intent) bool { return i.weight*b.previous.sign > 0 && i.status == running })
+		b.mayHaveEnded = b.reopens && (b.mayHaveEnded || b.previous.mayEndUnopened(all, now, m.price))
 		for _, l := range b.lots {
 			l.follow(all, now, m.price, now-max(m.moved, j.blindUntil, m.unwatchedUntil, l.opened[1], b.changed) >= quietTime)
 			// A node can take some seconds to close a candle.
@@ -205,7 +208,7 @@ func (j *judge) begin(books []*ownBook, mean func(*intent)) (settle func(accepte
 	var all []func(bool, bool, time.Duration)
 	j.observe(func() {
 		for _, b := range books {
-			all = append(all, b.begin(mean))
+			all, b.reopens = append(all, b.begin(mean)), b.reopens && !b.mayHaveEnded
 		}
 	})
 	return func(accepted, repeated bool) {

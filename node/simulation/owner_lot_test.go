@@ -180,3 +180,10 @@ func (l *lot) reopen(previous *lot, certain bool) {
 		l.bases, l.opened[1], l.trailed, l.mustTrail = previous.bases, previous.opened[1], previous.trailed, previous.mustTrail
 	}
 }
+
+// mayEndUnopened reports whether an exit may end a position that is about to be reopened.
+func (l *lot) mayEndUnopened(all []intent, now time.Duration, price float64) bool {
+	return slices.ContainsFunc(l.bases, func(base float64) bool {
+		return anyIntent(all, func(i *intent) bool { return i.halt == "" && l.exitApplies(i, now, price, base, -slack) })
+	})
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -357,4 +358,37 @@ func TestEntryIntoASymbolInUseIsReportedOnlyIfThatLasts(t *testing.T) {
 		d.wait(second << i)
 	}
 	d.wantBlockers(exchange.ErrNotFlat)
+}
+
+// The position was opened at 1 an hour ago, reached 1.2, and was closed for a new weight.
+func TestPositionIsNotReopenedBeyondItsExits(t *testing.T) {
+	for _, tt := range []struct {
+		exits strategy.Exits
+		price string
+		want  strategy.ExitReason
+	}{
+		{strategy.Exits{StopLoss: amount("0.05")}, "0.96", ""},
+		{strategy.Exits{StopLoss: amount("0.05")}, "0.95", strategy.ExitStopLoss},
+		{strategy.Exits{}, "0.9", strategy.ExitStopLoss}, // the margin stop
+		{strategy.Exits{TrailingStop: amount("0.1")}, "1.08", strategy.ExitTrailingStop},
+		{strategy.Exits{TakeProfit: amount("0.3")}, "1.3", strategy.ExitTakeProfit},
+		{strategy.Exits{MaxAge: strategy.Duration(time.Hour)}, "1", strategy.ExitMaxAge},
+	} {
+		origin := &strategy.Origin{Terms: strategy.Terms{Leverage: 5}, Price: amount("1"), High: amount("1.2"), MarginStop: amount("0.9"), Since: (1_600_000_000 - 3600) * second}
+		d := drivePerpetual(t, &strategy.TargetOrder{Reopens: true}, tt.exits, func(c *trader.Config) { c.State.LastOrigin, c.Settings.Task.Number = origin, 1 })
+		if d.trade(1, tt.price); tt.want == "" {
+			d.want("commit", "send "+entryID)
+			continue
+		}
+		d.Actions()
+		step, err := d.Step()
+		if err != nil || len(step.Orders) > 0 || len(step.Positions) != 1 || step.Positions[0].Exit != tt.want || step.Positions[0].End == 0 {
+			t.Errorf("at %s: the orders %v and the error %v, want only the exit %s", tt.price, step.Orders, err, tt.want)
+			continue
+		}
+		d.Committed(d.now)
+		d.trade(2, "1.1")
+		d.Configure(d.now, d.Settings(), d.Market()) // it decides again before its portfolio has withdrawn the task
+		d.want()
+	}
 }

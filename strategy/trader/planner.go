@@ -24,7 +24,8 @@ type planner struct {
 	waiting  bool // a part of the latest plan waits for the outcome of an order
 	deferred bool // a part of it waits for the next candle; see estimate.defersOrder
 
-	signalEnd exchange.Micros // see apply
+	signalEnd  exchange.Micros // see apply
+	exitedTask int64           // see exitsBeforeEntry
 }
 
 // apply compares the orders of a plan with the existing ones. It adds those that are missing and cancels the others.
@@ -75,7 +76,9 @@ func (pl *planner) open(targets []strategy.TargetOrder) {
 	p.round, p.FirstLeg = pl.round, firstLeg(targets)
 	p.Terms = pl.terms(targets[entry].Short)
 	if last := pl.ledger.state.LastOrigin; targets[entry].Reopens && last != nil && last.Short == p.Short {
-		p.Origin = last
+		if p.Origin = last; pl.exitsBeforeEntry(p) {
+			return
+		}
 	}
 	for i := range targets {
 		if targets[i].Side == exchange.Buy {
