@@ -5,11 +5,13 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 var (
@@ -81,6 +83,37 @@ func TestFailedHistoryShrinksToTheActionsThatItNeeds(t *testing.T) {
 	}
 	if h, _ = shrink(h, run(h), run); len(h.actions) != 2 || h.actions[0].number != 3 || h.actions[1].number != 11 {
 		t.Errorf("actions %+v, want 3 and 11", h.actions)
+	}
+}
+
+func TestRestartedBasketDoesNotBuyInTheCandleOfItsSale(t *testing.T) {
+	defer func(o, p bool) { *okx, *perpetuals = o, p }(*okx, *perpetuals)
+	*okx, *perpetuals = false, false
+	for _, decides := range []bool{false, true} {
+		s := &ownStrategy{kind: rotating, name: "active", symbols: []int{0}, given: true}
+		var held []bool
+		routes := []string{"POST /strategies", "POST /baskets/{name}/start", "POST /baskets/{name}/stop", "POST /positions/close"}
+		h := history{strategies: []*ownStrategy{s}, actions: []action{{routes: routes, do: func(r *ownerRun) {
+			books := r.judge.booksOf(s)
+			start := change{starts: true, budget: 1000, script: &ownScript{sells: "never", decides: decides}, trading: fields{"pause": "0s"}}
+			look := func(after time.Duration) {
+				r.pass(after)
+				r.judge.observe(func() { held = append(held, len(books[0].lots) > 0) })
+			}
+			r.apply(s, start)
+			look(10 * time.Second)
+			for _, p := range r.positionsOf(books[0]) {
+				r.close(books[0], p)
+			}
+			r.command(books, func(i *intent) { i.status = finishing }, http.MethodPost, "/baskets/active/stop", nil, nil)
+			r.pass(5 * time.Second)
+			r.apply(s, start)
+			look(20 * time.Second)
+			look(20 * time.Second) // in the next candle
+		}}}}
+		if r, want := runWorld(t, 1, nil, h.run), []bool{true, false, true}; len(r.violations) > 0 || !slices.Equal(held, want) {
+			t.Errorf("with decide: %t: it holds coins: %v, want %v; violations %q", decides, held, want, r.violations)
+		}
 	}
 }
 

@@ -17,6 +17,8 @@ type ledger struct {
 	outflow   Coins // of the latest balance read
 	changed   bool  // a commit is needed
 	ends      int   // counts the positions that have ended
+
+	lastSold exchange.Micros // see Config.LastSold
 }
 
 // newLedger returns a ledger with the state and the positions of the latest step.
@@ -207,7 +209,9 @@ func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *po
 // end ends a position without live orders. Its coins go to the remainder.
 func (l *ledger) end(p *position) {
 	p.End, p.DueSales = l.now, nil
-	l.ends++
+	if l.ends++; p.Sold.Sign() > 0 {
+		l.lastSold = l.now
+	}
 	l.save(p)
 	if p.Perpetual() && l.followTasks && p.Since != 0 {
 		l.state.LastOrigin = p.PassOn()
