@@ -161,7 +161,13 @@ func (b *Book) Quote(now, at exchange.Micros, price exchange.Units) {
 	if price <= 0 || b.tick == 0 || at <= max(b.feed.streamed()+quoteLag, b.feed.confirmed) {
 		return
 	}
-	if b.feed.confirmed = at; price == b.tick {
+	b.feed.confirmed = at
+	b.setQuote(now, at, price)
+}
+
+// setQuote shows the exits a price that is newer than the stream's.
+func (b *Book) setQuote(now, at exchange.Micros, price exchange.Units) {
+	if price == b.tick {
 		return
 	}
 	b.now, b.tick, b.feed.quoted = now, price, at

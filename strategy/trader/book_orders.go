@@ -56,7 +56,7 @@ func (b *Book) SendFailed(now exchange.Micros, clientID string, err error) {
 // Update takes the state of an order, from a response or the order stream. Updates can repeat and arrive out of order.
 func (b *Book) Update(now exchange.Micros, u *exchange.OrderUpdate) {
 	b.now = now
-	b.handleFills(now, u.Fills)
+	b.handleFills(now, u)
 	switch p, o := b.ledger.positions.find(u.ClientID); {
 	case o == nil && !b.definition.Requests && len(u.Fills) > 0 && IsOutsideSale(&u.Order): // manual holdings can wait for SetCoins: no plan acts on them
 		b.executor.noteOther(&u.Order)
@@ -80,11 +80,15 @@ func (b *Book) Update(now exchange.Micros, u *exchange.OrderUpdate) {
 const maxFillAge = 2 * exchange.Second
 
 // handleFills treats fills as trades, so that the strategy sees a trade before the order update that it has caused.
-func (b *Book) handleFills(now exchange.Micros, fills []exchange.Fill) {
-	for i := range fills {
-		f := &fills[i]
+func (b *Book) handleFills(now exchange.Micros, u *exchange.OrderUpdate) {
+	for i := range u.Fills {
+		f := &u.Fills[i]
 		b.estimate.noteFill(f.Side == exchange.Sell && !b.perpetual) // contracts are not sold in parts
-		if !b.feed.isNew(f, b.in.TradeID, b.tick) || b.in.TradeID == 0 && now-f.Time > maxFillAge {
+		if !b.feed.isNew(f, b.in.TradeID, b.tick) {
+			b.quoteEntry(now, u, f)
+			continue
+		}
+		if b.in.TradeID == 0 && now-f.Time > maxFillAge {
 			continue
 		}
 		price, ok := exchange.UnitsOf(f.Price) // with slippage, it has more places than any trade
@@ -94,6 +98,19 @@ func (b *Book) handleFills(now exchange.Micros, fills []exchange.Fill) {
 		if b.feed.filled = f.TradeID; b.handleTrade(now, exchange.Trade{ID: f.TradeID, Time: f.Time, Price: price}) {
 			b.finish(now)
 		}
+	}
+}
+
+// quoteEntry takes the fill of a market entry as a quote if its id cannot show that it is newer than the book's price. Otherwise
+// a price from before the purchase could trigger its exits.
+func (b *Book) quoteEntry(now exchange.Micros, u *exchange.OrderUpdate, fill *exchange.Fill) {
+	f := &b.feed
+	if idsTell := !f.aggregate && f.filled != b.in.TradeID; idsTell || b.tick == 0 || fill.Time <= max(f.streamed(), f.confirmed, f.quoted) {
+		return
+	}
+	_, o := b.ledger.positions.find(u.ClientID)
+	if price, ok := exchange.UnitsOf(fill.Price); ok && o != nil && o.Opens() && o.Type == exchange.Market {
+		b.setQuote(now, fill.Time, price)
 	}
 }
 

@@ -211,3 +211,23 @@ func TestPriceFromBeforeAMissedHighIsNoFall(t *testing.T) {
 		t.Errorf("exit %q after the price was confirmed, want the trailing stop", p.Exit)
 	}
 }
+
+// The stream is silent, and the price has risen from 0.8 to 1. The book knows 0.8 from a fill of the same trade, or from a stream
+// whose ids are not those of fills.
+func TestPriceFromBeforeAPurchaseTriggersNoExit(t *testing.T) {
+	for _, aggregate := range []bool{false, true} {
+		buys := script(func(*strategy.Input) []strategy.TargetOrder {
+			return []strategy.TargetOrder{{Side: exchange.Buy, Quantity: amount("100")}}
+		})
+		definition := &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buys, nil }}
+		d := driveSymbol(t, "XRPUSDT", definition, strategy.BookState{}, func(c *trader.Config) { c.AggregateTrades, c.Settings.StopLoss = aggregate, amount("0.05") })
+		d.trade(1, "0.8")
+		d.want("commit", "send 0-0-b0-1")
+		d.Update(d.now, &exchange.OrderUpdate{Fills: []exchange.Fill{{TradeID: 2, Side: exchange.Buy, Price: amount("0.8"), Time: d.now}}})
+		d.now += second
+		u := d.execution(d.orders["0-0-b0-1"], "1")
+		u.Fills[0].TradeID = 2
+		d.Update(d.now, &u)
+		d.want("commit", "send 0-0-s2t-1")
+	}
+}
