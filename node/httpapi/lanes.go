@@ -1,9 +1,12 @@
 package httpapi
 
 import (
+	"context"
 	"net/http"
 	"strconv"
 	"strings"
+	"sync"
+	"time"
 
 	"hedgehog/node/access"
 	"hedgehog/storage/sqlite"
@@ -49,5 +52,33 @@ func (srv *Server) inLane(e endpoint) handler {
 			}
 		}
 		return e.handle(w, r.WithContext(sqlite.InLane(r.Context(), lane)))
+	}
+}
+
+// Lookups do much of their work outside of the database. If dozens of them ran at a time, Raft and the leases would wait too long for
+// a processor. So maxLookups have a turn at a time. A turn ends after maxTurn, since a lookup can also wait for a node or its client.
+const (
+	maxLookups = 2
+	maxTurn    = 251 * time.Millisecond
+)
+
+// turns has a value for each lookup that has a turn.
+type turns chan struct{}
+
+// limit returns the handler of an endpoint, which waits for its turn if it is a lookup.
+func (t turns) limit(e endpoint) handler {
+	if laneOf(e) != sqlite.Lookups {
+		return e.handle
+	}
+	return func(w http.ResponseWriter, r *http.Request) error {
+		select {
+		case t <- struct{}{}:
+		case <-r.Context().Done():
+			return context.Cause(r.Context())
+		}
+		end := sync.OnceFunc(func() { <-t })
+		defer end()
+		defer time.AfterFunc(maxTurn, end).Stop()
+		return e.handle(w, r)
 	}
 }

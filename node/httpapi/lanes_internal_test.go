@@ -7,7 +7,10 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"hedgehog/node/access"
 	"hedgehog/storage/sqlite"
@@ -58,5 +61,32 @@ func TestLongListsAreLimitedAndShortOnesAreNot(t *testing.T) {
 		if err := get("1001"); !errors.Is(err, sqlite.ErrBusy) || depth != 4*round {
 			t.Errorf("%d long lists after round %d, then %v; want 4 in each and a refusal", depth, round, err)
 		}
+	}
+}
+
+func TestLookupsTakeTurnsAndAHaltDoesNot(t *testing.T) {
+	for _, tt := range []struct {
+		pattern    string
+		each, want time.Duration // of one request, and of six
+	}{
+		{"GET /api/v1/positions", 10 * time.Millisecond, 30 * time.Millisecond},
+		{"GET /api/v1/live", time.Hour, time.Hour + 2*maxTurn},
+		{"POST /api/v1/halt", time.Second, time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			e := endpoint{pattern: tt.pattern}
+			e.handle = func(http.ResponseWriter, *http.Request) error {
+				time.Sleep(tt.each)
+				return nil
+			}
+			handle, began := make(turns, maxLookups).limit(e), time.Now()
+			var requests sync.WaitGroup
+			for range 6 {
+				requests.Go(func() { _ = handle(nil, httptest.NewRequest(http.MethodGet, "/", nil)) })
+			}
+			if requests.Wait(); time.Since(began) != tt.want {
+				t.Errorf("six requests of %s took %v, want %v", tt.pattern, time.Since(began), tt.want)
+			}
+		})
 	}
 }
