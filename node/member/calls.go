@@ -96,11 +96,11 @@ func (m *Member) call(ctx context.Context, do func(*http.Request) (*http.Respons
 		}
 		return &CallError{Node: node, Status: response.StatusCode, Reason: p.Error}
 	}
-	body, err := io.ReadAll(io.LimitReader(response.Body, MaxCall)) // to the end, or the connection would be closed
+	body := io.LimitReader(response.Body, MaxCall)
 	if raw, ok := answer.(*Bytes); ok {
-		*raw = body
-	} else if err == nil {
-		err = json.Unmarshal(body, answer)
+		*raw, err = io.ReadAll(body)
+	} else if err = json.NewDecoder(body).Decode(answer); err == nil {
+		_, _ = io.Copy(io.Discard, body) // or the connection would be closed; a node that a drill kills sends no end
 	}
 	if err != nil {
 		return fmt.Errorf("answer of %s to %s: %w", node, path, err)
