@@ -1,6 +1,10 @@
 package replicated
 
 import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+
 	jsonv2 "github.com/go-json-experiment/json"
 	jsonv1 "github.com/go-json-experiment/json/v1"
 )
@@ -19,6 +23,12 @@ func decodeStrictly(data []byte, into any) error {
 	if jsonv2.Unmarshal(data, into, strict) == nil {
 		return nil
 	}
-	// The library varies the wording of its own errors on purpose. Those of encoding/json take another pass over the data.
-	return jsonv2.Unmarshal(data, into, strict, jsonv1.ReportErrorsWithLegacySemantics(true))
+	// The library varies the wording of its errors on purpose, so they come from encoding/json.
+	d := json.NewDecoder(bytes.NewReader(data))
+	d.DisallowUnknownFields()
+	if err := d.Decode(into); err != nil {
+		return err
+	}
+	_, _ = d.Token() // the only other cause
+	return fmt.Errorf("unexpected data after byte %d", d.InputOffset())
 }
