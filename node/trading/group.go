@@ -41,8 +41,10 @@ func (c *groupCommit) commit(ctx context.Context, s *replicated.StepChange) (rep
 	case <-ctx.Done():
 		return replicated.Result{}, context.Cause(ctx)
 	}
+	i := slices.Index(g.steps, s)
+	time.Sleep(time.Duration(i)) // the books then compete for rate limits, and the simulation needs an order
 	if len(g.results) == len(g.steps) {
-		return g.results[slices.Index(g.steps, s)], nil
+		return g.results[i], nil
 	}
 	return c.propose(ctx, replicated.Command{Step: s})
 }
