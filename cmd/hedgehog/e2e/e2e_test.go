@@ -206,8 +206,9 @@ func TestKillingTheExchangeLosesNothing(t *testing.T) {
 	}
 	t.Parallel()
 	// At full speed the replay could end before the trader knows the outcome of its orders. At this speed a
-	// day takes 18 s.
-	r := record(t, []exchangetest.Day{exchangetest.FirstDay}, "4800", "--data-dir", t.TempDir())
+	// day takes 18 s. A kill can leave a sale unanswered. If the account had no other coins, the strategy would then cancel
+	// its purchases and pause for a minute.
+	r := record(t, []exchangetest.Day{exchangetest.FirstDay}, "4800", "--data-dir", t.TempDir(), "--balance", "XRP=10000")
 	random := rand.New(rand.NewPCG(3, 0))
 	for i := range 2 {
 		after := r.trades[i*2000+random.IntN(2000)].id
