@@ -114,7 +114,7 @@ func resetTrading(ctx context.Context, tx sqlite.Tx) error {
 	}
 	for _, b := range books {
 		var s strategy.Settings
-		if err := json.Unmarshal([]byte(b[1]), &s); err != nil {
+		if err := decode([]byte(b[1]), &s); err != nil {
 			return err
 		}
 		s.Status = strategy.Off

@@ -35,7 +35,7 @@ func (a alertStateChange) apply(ctx context.Context, tx sqlite.Tx) (Result, erro
 		return Result{}, err
 	}
 	var r revision
-	if err := json.Unmarshal(a, &r); err != nil {
+	if err := decode(a, &r); err != nil {
 		return Result{}, asInvalid(err)
 	}
 	if r.Revision != stored.Revision+1 {

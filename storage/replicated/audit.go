@@ -130,7 +130,7 @@ type AuditRow struct {
 func scanAuditRow(s sqlite.Scanner) (row AuditRow, err error) {
 	var text []byte
 	if err = s.Scan(&row.Number, &text); err == nil {
-		err = json.Unmarshal(text, &row.Entry)
+		err = decode(text, &row.Entry)
 	}
 	return row, err
 }

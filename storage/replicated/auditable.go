@@ -23,7 +23,7 @@ func (c *SettingsChange) action() (auditlog.Kind, string) {
 	switch {
 	case c.RemoveBook:
 		return auditlog.Settings, "trade remove"
-	case json.Unmarshal(c.Trading, &book) != nil: // there is none
+	case decode(c.Trading, &book) != nil: // there is none
 		return auditlog.Settings, "data settings"
 	}
 	verbs := map[strategy.Status]string{strategy.On: "start", strategy.Stopping: "stop", strategy.Shutdown: "finish"}

@@ -2,7 +2,6 @@ package replicated
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -186,7 +185,7 @@ func bySymbol[T any](ctx context.Context, q sqlite.Querier, query string, args .
 		if err := row.Scan(&symbol, &text); err != nil {
 			return err
 		}
-		err := json.Unmarshal(text, &value)
+		err := decode(text, &value)
 		all[symbol] = value
 		return err
 	}, query, args...)
@@ -197,7 +196,7 @@ func storedBaskets(ctx context.Context, q sqlite.Querier) ([]Basket, error) {
 	return sqlite.Collect(ctx, q, func(row sqlite.Scanner) (b Basket, err error) {
 		var text []byte
 		if err = row.Scan(&text); err == nil {
-			err = json.Unmarshal(text, &b)
+			err = decode(text, &b)
 		}
 		return b, err
 	}, "SELECT document FROM documents WHERE name GLOB '"+basketDocument+"*' ORDER BY name")

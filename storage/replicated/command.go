@@ -236,7 +236,7 @@ func DecodeCommand(data []byte) (Command, error) {
 		var versioned struct {
 			Version strategy.ClusterVersion `json:"v"`
 		}
-		if json.Unmarshal(data, &versioned) == nil {
+		if decode(data, &versioned) == nil {
 			e.Version = versioned.Version
 		}
 	}

@@ -40,7 +40,7 @@ func (db *DB) Commissions(ctx context.Context) (map[string]Commission, error) {
 	_, err := sqlite.Collect(ctx, db.file, func(row sqlite.Scanner) (c Commission, err error) {
 		var rates string
 		if err = row.Scan(&rates, &c.ReadTime); err == nil {
-			err = json.Unmarshal([]byte(rates), &c.Commission)
+			err = decode([]byte(rates), &c.Commission)
 		}
 		commissions[c.Symbol] = c
 		return c, err

@@ -3,7 +3,6 @@ package replicated
 import (
 	"context"
 	"database/sql/driver"
-	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -91,7 +90,7 @@ func readStatements(ctx context.Context, q sqlite.Querier, symbol string) (all [
 			return nil
 		}
 		var book strategy.BookState
-		if err := json.Unmarshal(state, &book); err != nil {
+		if err := decode(state, &book); err != nil {
 			return fmt.Errorf("state of book %s of %s: %w", s.Book, s.Symbol, err)
 		}
 		s.Open, s.Finished, s.Won, s.Totals = len(s.Positions), s.Deleted+stored.finished, stored.won, book.Totals

@@ -3,7 +3,9 @@ package replicated
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 
 	jsonv2 "github.com/go-json-experiment/json"
 	jsonv1 "github.com/go-json-experiment/json/v1"
@@ -15,20 +17,27 @@ var (
 	strict  = jsonv2.JoinOptions(lenient, jsonv2.RejectUnknownMembers(true))
 )
 
-// decode decodes a single JSON value.
-func decode(data []byte, into any) error { return jsonv2.Unmarshal(data, into, lenient) }
+// decode decodes a single JSON value. If that fails, encoding/json decides: every node must get the same error, also those of earlier
+// releases, and the faster library varies its wording on purpose.
+func decode(data []byte, into any) error {
+	if jsonv2.Unmarshal(data, into, lenient) == nil {
+		return nil
+	}
+	return json.Unmarshal(data, into)
+}
 
-// decodeStrictly is decode, but rejects unknown fields. Its errors are the same on every node.
+// decodeStrictly is decode, but rejects unknown fields.
 func decodeStrictly(data []byte, into any) error {
 	if jsonv2.Unmarshal(data, into, strict) == nil {
 		return nil
 	}
-	// The library varies the wording of its errors on purpose, so they come from encoding/json.
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.DisallowUnknownFields()
 	if err := d.Decode(into); err != nil {
 		return err
 	}
-	_, _ = d.Token() // the only other cause
-	return fmt.Errorf("unexpected data after byte %d", d.InputOffset())
+	if _, err := d.Token(); !errors.Is(err, io.EOF) {
+		return fmt.Errorf("unexpected data after byte %d", d.InputOffset())
+	}
+	return nil
 }

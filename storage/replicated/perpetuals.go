@@ -3,7 +3,6 @@ package replicated
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -109,7 +108,7 @@ func (db *DB) Margins(ctx context.Context) (map[string]Margin, error) {
 		if err := row.Scan(&asset, &text); err != nil {
 			return err
 		}
-		err := json.Unmarshal(text, &p)
+		err := decode(text, &p)
 		margins[asset] = Margin{margins[asset].Initial.Add(p.Margin()), margins[asset].Funding.Add(p.OpenFunding())}
 		return err
 	}, `SELECT risk ->> 'asset', position FROM positions INDEXED BY positions_unsettled CROSS JOIN symbol_risks USING (symbol)

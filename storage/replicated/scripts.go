@@ -147,7 +147,7 @@ const selectScripts = "SELECT script FROM scripts"
 func scanScript(row sqlite.Scanner) (s strategy.Script, err error) {
 	var text []byte
 	if err = row.Scan(&text); err == nil {
-		err = json.Unmarshal(text, &s)
+		err = decode(text, &s)
 	}
 	return s, err
 }

@@ -215,7 +215,7 @@ func (c *SettingsChange) switchesOn() bool {
 	var book struct {
 		Status strategy.Status `json:"status"`
 	}
-	err := json.Unmarshal(c.Trading, &book)
+	err := decode(c.Trading, &book)
 	return err == nil && book.Status != "" && book.Status != strategy.Off
 }
 

@@ -3,7 +3,6 @@ package replicated
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"regexp"
 
@@ -110,7 +109,7 @@ func (db *DB) Signals(ctx context.Context, basket string, limit int) ([]follow.R
 	all, err := sqlite.Collect(ctx, db.file, func(row sqlite.Scanner) (r follow.Record, err error) {
 		var text []byte
 		if err = row.Scan(&text); err == nil {
-			err = json.Unmarshal(text, &r)
+			err = decode(text, &r)
 		}
 		return r, err
 	}, "SELECT document FROM documents WHERE name BETWEEN ? AND ? ORDER BY document ->> 'number' DESC LIMIT ?", prefix, prefix+"~", limit)

@@ -214,7 +214,7 @@ func (l *snapshotReader) header() (snapshotHeader, error) {
 	switch {
 	case err != nil:
 		return h, err
-	case json.Unmarshal(line, &h) != nil || h.Format != snapshotFormat || h.Version < 1 ||
+	case decode(line, &h) != nil || h.Format != snapshotFormat || h.Version < 1 ||
 		h.Generation < 1 || h.Index > math.MaxInt64 || h.Term > math.MaxInt64: // the maximum in SQLite
 		return h, fmt.Errorf("%w: it begins with %.100q", ErrCorruptSnapshot, line)
 	case h.Version > snapshotVersion:
