@@ -33,12 +33,13 @@ func TestCopiesOfTradesAreRestoredAfterARemoval(t *testing.T) {
 				awaitStream := func(connected bool) {
 					waitFor(t, "the stream to start or stop", func() (api.Status, bool) {
 						s, err := c.nodes["n3"].Status(t.Context())
-						return s, err == nil && connected == (len(s.Symbols) == 1 && s.Symbols[0].StreamConnected)
+						return s, err == nil && len(s.Symbols) == 1 && s.Symbols[0].StreamConnected == connected
 					})
 				}
-				stopCollecting := func() {
-					n1.mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(false), CollectTrades: ptr(false)})
+				stopCollecting := func() { // in two steps, since the status omits an inactive symbol even while its stream still runs
+					n1.mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(false)})
 					awaitStream(false)
+					n1.mustChange(t, "XRPUSDT", api.Change{CollectTrades: ptr(false)})
 				}
 				trade := func(first, last int64) {
 					for id := first; id <= last; id++ {
