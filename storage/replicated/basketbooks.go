@@ -247,31 +247,3 @@ func (b *Basket) leaveOut(ctx context.Context, tx sqlite.Tx, symbol string) erro
 	b.Revision++
 	return b.put(ctx, tx)
 }
-
-// markBasketBooks gives the generation that is about to end to the baskets' books that have taken no step. They then look for
-// lost orders like all others. Otherwise a basket would find a sale, but not the purchase that has spent its proceeds.
-func markBasketBooks(ctx context.Context, tx sqlite.Tx) error {
-	generation, _, err := generations(ctx, tx)
-	if err != nil {
-		return err
-	}
-	all, err := storedBaskets(ctx, tx)
-	if err != nil {
-		return err
-	}
-	for _, b := range all {
-		states, err := b.states(ctx, tx)
-		if err != nil {
-			return err
-		}
-		for _, symbol := range b.Members {
-			if s := states[symbol]; s.Generation == 0 {
-				s.Symbol, s.Book, s.Generation, s.Totals.Asset = symbol, b.Name(), generation, b.Quote
-				if err := PutBookState(ctx, tx, s); err != nil {
-					return err
-				}
-			}
-		}
-	}
-	return nil
-}

@@ -1,12 +1,14 @@
 package replicated
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
+	"hedgehog/strategy/manual"
 )
 
 // Book returns what the trader of a book continues with: the state of the book, its open
@@ -55,6 +57,40 @@ func clearMemory(ctx context.Context, tx sqlite.Tx, symbol, book string) error {
 	s.Memory = nil
 	s.Revision++ // a late step of the former strategy would bring its memory back
 	return PutBookState(ctx, tx, s)
+}
+
+// markUnstepped gives the generation that is about to end to the books that buy by themselves and have taken no step. They then look
+// for lost orders like all others, instead of spending their budget again. Release 0.9 does so only for baskets' books.
+func markUnstepped(ctx context.Context, tx sqlite.Tx, onlyBaskets bool) error {
+	generation, _, err := generations(ctx, tx)
+	if err != nil {
+		return err
+	}
+	baskets, err := storedBaskets(ctx, tx)
+	if err != nil {
+		return err
+	}
+	var books []strategy.BookState
+	for _, b := range baskets {
+		for _, symbol := range b.Members {
+			books = append(books, strategy.BookState{Symbol: symbol, Book: b.Name(), Totals: strategy.Totals{Asset: b.Quote}})
+		}
+	}
+	err = tx.Each(ctx, func(row sqlite.Scanner) error {
+		var s strategy.BookState
+		err := row.Scan(&s.Symbol, &s.Book)
+		books = append(books, s)
+		return err
+	}, "SELECT symbol, book FROM books WHERE settings ->> 'status' = 'on' AND settings ->> 'strategy' <> ? AND NOT ?", manual.Name, onlyBaskets)
+	for i := 0; err == nil && i < len(books); i++ {
+		book := &books[i]
+		var s strategy.BookState
+		if s, err = scanBookState(tx.Row(ctx, selectBookState, book.Symbol, book.Book)); s.Generation == 0 && (err == nil || sqlite.IsNoRows(err)) {
+			s.Symbol, s.Book, s.Generation, s.Totals.Asset = book.Symbol, book.Book, generation, cmp.Or(book.Totals.Asset, s.Totals.Asset)
+			err = PutBookState(ctx, tx, s)
+		}
+	}
+	return err
 }
 
 const selectBookState = "SELECT state FROM book_states WHERE symbol = ? AND book = ?"

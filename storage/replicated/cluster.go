@@ -131,15 +131,15 @@ func (db *DB) Clear(ctx context.Context) error {
 // the log. Call it while the cluster is recovered from this node's file: after the log was applied,
 // and before the snapshot is taken from which the other nodes get the state.
 func (db *DB) StartGeneration(ctx context.Context, least int64) error {
-	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error { return startGeneration(ctx, tx, least) })
+	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error { return startGeneration(ctx, tx, least, CommandVersion) })
 	if err != nil {
 		return fmt.Errorf("start generation: %w", err)
 	}
 	return nil
 }
 
-func startGeneration(ctx context.Context, tx sqlite.Tx, least int64) error {
-	if err := markBasketBooks(ctx, tx); err != nil {
+func startGeneration(ctx context.Context, tx sqlite.Tx, least int64, version strategy.ClusterVersion) error {
+	if err := markUnstepped(ctx, tx, version.Before(strategy.V10)); err != nil {
 		return err
 	}
 	_, err := tx.Exec(ctx, "UPDATE replicated SET generation = max(generation + 1, ?)", least)

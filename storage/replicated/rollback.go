@@ -54,7 +54,11 @@ func (c *RollbackChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error
 	if err := checkOwner(ctx, tx, c.Symbol, c.Node, c.Epoch); err != nil {
 		return Result{}, err
 	}
-	if err := startGeneration(ctx, tx, GenerationAt(c.Time.Time())); err != nil {
+	version, err := clusterVersion(ctx, tx)
+	if err != nil {
+		return Result{}, err
+	}
+	if err := startGeneration(ctx, tx, GenerationAt(c.Time.Time()), version); err != nil {
 		return Result{}, err
 	}
 	stored := storedRollback{Rollback: c.Rollback, Origin: origin}
