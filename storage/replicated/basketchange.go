@@ -136,7 +136,7 @@ func (c *BasketChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 	if next.Given() {
 		next.Members = next.Wanted()
 	}
-	if err := next.start(ctx, tx, &b); err != nil {
+	if err := next.start(ctx, tx, &b, version); err != nil {
 		return Result{}, err
 	}
 	if next.Given() {
@@ -165,12 +165,17 @@ func admitBasket(ctx context.Context, tx sqlite.Tx) error {
 }
 
 // start stores the basket, and gives its settings to the books that it had before.
-func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket) error {
+func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket, version strategy.ClusterVersion) error {
 	books, err := b.revise(ctx, tx)
 	if err != nil {
 		return err
 	}
+	states, err := b.states(ctx, tx)
+	if err != nil {
+		return err
+	}
 	for _, symbol := range slices.Sorted(maps.Keys(books)) {
+		failed := books[symbol].Reason != "" && !slices.Contains(b.Without, symbol)
 		switch {
 		case !books[symbol].Basket:
 			return fmt.Errorf("%w: %s has a book %s already: remove it, or give the basket another name and --strategy %s", ErrConflict, symbol, b.Name(), b.Settings.Strategy)
@@ -178,6 +183,8 @@ func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket) error 
 			return fmt.Errorf("%w: basket %s trades in %s: stop it and wait until it is off, or start one with another name", ErrConflict, b.Name(), before.Quote)
 		case slices.Contains(b.Members, symbol):
 			err = b.join(ctx, tx, symbol)
+		case failed && states[symbol].Totals.Positions > 0 && !version.Before(strategy.V10):
+			err = b.putBook(ctx, tx, symbol, strategy.Shutdown, "") // otherwise its strategy would never sell them, and no alert say so
 		default:
 			err = b.putBook(ctx, tx, symbol, books[symbol].Status, "")
 		}

@@ -288,6 +288,33 @@ func TestFailedBookStaysOffUntilTheNextStart(t *testing.T) {
 	l.wantBooks("A on, B on")
 }
 
+func TestNextStartLetsAFailedFormerMemberCloseItsPosition(t *testing.T) {
+	for _, tt := range []struct {
+		name    string
+		version strategy.ClusterVersion
+		stopped bool // by the user, after the failure
+		want    string
+	}{
+		{"failed", strategy.V10, false, "A shutdown, B on"},
+		{"also stopped by the user", strategy.V10, true, "A off, B on"},
+		{"beside nodes of 0.9", strategy.V10 - 1, false, "A off, B on"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			l := newBasketLog(t, "A", "B")
+			l.must(replicated.Command{Upgrade: &replicated.UpgradeChange{Version: tt.version}})
+			l.wantBuy("A", "")
+			l.must(trading("A", `{"status":"stopping","reason":"it loops"}`))
+			if tt.stopped {
+				l.must(trading("A", `{"status":"stopping"}`))
+			}
+			l.finish("A")
+			l.must(l.choice("B"))
+			l.must(l.start(replicated.BasketChange{}))
+			l.wantBooks(tt.want)
+		})
+	}
+}
+
 func TestStoppedMemberIsLeftOut(t *testing.T) {
 	l := newBasketLog(t, "A", "B")
 	late := l.choice("A", "B")
