@@ -52,3 +52,34 @@ func TestChangesOfABasketWarnOfWhatTheyDo(t *testing.T) {
 		start(api.BasketChange{Hold: new(1), Trading: latest}, "basket settings", false) // that has no --hold
 	})
 }
+
+func TestStopOfASymbolNamesTheBasketsThatCanStillChooseIt(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := startCluster(t, newExchangeWithPast(t, "BTCUSDT", "ETHUSDT", "SOLUSDT"), "n1").any()
+		const naive = `"strategy":"naive","budget":"500","params":{"buy_down_interval":"0.05"}`
+		start := func(without ...string) {
+			t.Helper()
+			if _, err := n.StartBasket(t.Context(), "top", api.BasketChange{Top: new(1), Without: &without, Trading: []byte("{" + naive + "}")}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		stop := func(symbol, book, want string) {
+			t.Helper()
+			s, err := n.Change(t.Context(), symbol, api.Change{Book: book, Trading: []byte(`{"status":"stopping"}`)})
+			_, advice, _ := strings.Cut(strings.Join(s.Warnings, " "), "To prevent that: ")
+			if err != nil || advice != want {
+				t.Errorf("stop of %q in %s: warnings %q, %v; want the advice %q", book, symbol, s.Warnings, err, want)
+			}
+		}
+		start("SOL")
+		member := n.waitForBasket(t, api.MemberOpen).Members[0].Symbol
+		other := map[string]string{"BTCUSDT": "ETHUSDT", "ETHUSDT": "BTCUSDT"}[member]
+		n.mustChange(t, other, api.Change{Book: "own", Trading: []byte("{" + naive + "}")})
+
+		stop(other, "own", "")
+		stop(other, "", "hedgehog basket start top --without SOL,"+other)
+		stop(member, "", "")
+		start("SOL", other)
+		stop(other, "", "")
+	})
+}

@@ -217,6 +217,12 @@ func TestStopSellsOnlyThePositionsOfItsStrategy(t *testing.T) {
 	if said := programtest.MustRun(t, "trade", "stop", "XRPETH", "--book", "grid", "--sell"); !strings.Contains(said, "sets its weight in portfolio grid to 0") {
 		t.Errorf("for a portfolio's member, it says %q", said)
 	}
+	settings := node.Settings["XRPETH"]
+	settings.Warnings = []string{"its exits stay active", "basket top " + api.CanStillChoose}
+	node.Settings["XRPETH"] = settings
+	if r := programtest.Run(t.Context(), "trade", "stop", "XRPETH", "--book", "grid", "--sell"); !strings.Contains(r.Stderr, "basket top") || strings.Contains(r.Stderr, "exits") {
+		t.Errorf("it warns %q, want only of the basket", r.Stderr)
+	}
 }
 
 func TestProfitEndsWithTheConvertedTotal(t *testing.T) {

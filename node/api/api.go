@@ -167,6 +167,9 @@ type Settings struct {
 	Warnings []string `json:"warnings,omitempty"`
 }
 
+// CanStillChoose is part of the warning that a basket can buy a symbol whose strategies were all stopped.
+const CanStillChoose = "can still choose and buy it"
+
 // Traded reports whether a strategy trades the symbol, or still has orders to cancel.
 func (s *Settings) Traded() bool {
 	return slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status != strategy.Off })

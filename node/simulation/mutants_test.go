@@ -219,7 +219,7 @@ var firstRuns = map[string]seedRun{
 
 	"owner: former stop order counts":                  {"-owner", 3},
 	"owner: restore raises an alarm":                   {"-owner", 4},
-	"owner: changed stop waits for further fills":      {"-owner", 4},
+	"owner: changed stop waits for further fills":      {"-owner", 9508},
 	"owner: coins sold elsewhere are bought again":     {"-owner", 5},
 	"owner: candle waits for a trade":                  {"-owner", 11},
 	"owner: flag with the script's value is forgotten": {"-owner", 11},
@@ -243,4 +243,7 @@ var firstRuns = map[string]seedRun{
 	"owner: take-profit does not grow":                 {"-owner", 1559},
 	"owner: market sale is not stored":                 {"-owner", 1875},
 	"owner: stop that cannot be moved is quiet":        {"-owner", 2835},
+	"owner: stop is quiet about a basket":              {"-owner", 13180},
+	"owner: restored book spends its budget again":     {"-owner", 14179},
+	"owner: start abandons a failed member":            {"-owner", 16562},
 }

@@ -288,7 +288,9 @@ func drawStop(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 			delete(body, "book")
 			books = r.judge.booksIn(b.market)
 		}
-		if r.command(books, mean, http.MethodPatch, path, body, nil) && how == "stop and sell" {
+		var answer struct{ Warnings []string }
+		accepted := r.command(books, mean, http.MethodPatch, path, body, &answer)
+		if r.judge.notStopped(books, answer.Warnings); accepted && how == "stop and sell" {
 			for _, p := range r.positionsOf(b) {
 				r.close(b, p)
 			}
@@ -305,7 +307,9 @@ func (r *ownerRun) close(b *ownBook, p *api.Position) {
 		l.closed = l.closed || number == p.Lot
 		return number == p.Lot
 	})
+	r.judge.observe(func() { b.closed[p.Number] = false })
 	_, err := r.send(http.MethodPost, "/positions/close", api.PositionRequest{Symbol: p.Symbol, Book: p.Book, Number: p.Number}, nil)
+	r.judge.observe(func() { b.closed[p.Number] = err == nil })
 	confirm(err == nil)
 }
 

@@ -53,6 +53,8 @@ type ownBook struct {
 	previous *lot // of a perpetual: the position that a rebalancing has closed
 	reopens  bool // since then, its weight has had the same sign
 	cash     float64
+	// closed has the positions that the owner has closed, and whether that is certain. A buy order can still fill after that.
+	closed map[int64]bool
 	// mayHaveEnded is set if an exit may have kept previous from reopening. A later command then opens a position with its own exits.
 	mayHaveEnded bool
 
@@ -116,7 +118,7 @@ func newJudge(w *world, h *history, rules []exchange.Symbol, alerts func() []lin
 		for _, i := range s.symbols {
 			m := j.markets[i]
 			j.books = append(j.books, &ownBook{intents: intents{settled: []intent{{}}}, strategy: s, market: m, lots: make(map[int]*lot),
-				tag: orderTag(trader.Prefix("", 0, m.name, s.name))})
+				closed: make(map[int64]bool), tag: orderTag(trader.Prefix("", 0, m.name, s.name))})
 		}
 	}
 	return j
@@ -348,6 +350,11 @@ func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quant
 	l.add(all, quantity, e.Price.InexactFloat64())
 	if before := b.emptied; isNew && before != nil && before.position == id.Number {
 		l.best, l.mayTrail, l.mayExit, l.opened[0] = l.tighter(l.best, before.best), before.mayTrail, before.mayExit, before.opened[0]
+	}
+	if certain, closed := b.closed[id.Number]; isNew && closed {
+		if l.closed, l.mayExit, l.mayExitAt = true, true, j.now; certain {
+			l.becomeDue(j.now, "the owner has closed its position")
+		}
 	}
 	if b.previous != nil && b.previous.sign == l.sign {
 		l.reopen(b.previous, b.reopens)

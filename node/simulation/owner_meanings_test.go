@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"hedgehog/node/api"
@@ -36,6 +37,17 @@ func (j *judge) restart(books []*ownBook) {
 		for _, b := range books {
 			b.pausedSince, b.abandonedFrom = 0, 0
 			j.expected = slices.DeleteFunc(j.expected, func(e expectation) bool { return e.explanation == soldOutside(b) })
+		}
+	})
+}
+
+// notStopped takes the warnings of a stop. They can tell the owner that it does not reach a basket.
+func (j *judge) notStopped(books []*ownBook, warnings []string) {
+	j.observe(func() {
+		for _, b := range books {
+			if strings.Contains(strings.Join(warnings, " "), "basket "+b.strategy.name+" can still choose") {
+				b.change(func(i *intent) { i.status = running }, false, 0)
+			}
 		}
 	})
 }
@@ -159,6 +171,9 @@ func (j *judge) restore(halted bool) {
 		}
 		for _, b := range j.books {
 			b.pausedSince, b.abandonedFrom = 0, 0
+			for number := range b.closed {
+				b.closed[number] = false
+			}
 			if b.strategy.kind == portfolio { // its latest exits and signals are lost
 				b.change(func(i *intent) { i.weight = 0.5 }, false, 0)
 			}

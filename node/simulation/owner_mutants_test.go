@@ -13,6 +13,8 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: reopened perpetual has new exits":          never("strategy/trader/planner.go", `targets[entry].Reopens`),
 	"owner: settings start a basket":                   {{"node/app/baskets.go", `Name: name, KeepStatus: true`, `Name: name, KeepStatus: !MUTANT`}},
 	"owner: basket starts again without a warning":     {{"node/app/baskets.go", `case c.KeepStatus, before`, `case MUTANT, c.KeepStatus, before`}},
+	"owner: stop is quiet about a basket":              never("node/app/warnings.go", `b.On() && b.Ranks()`),
+	"owner: start abandons a failed member":            never("storage/replicated/basketchange.go", `failed && states[symbol].Totals.Positions > 0`),
 
 	"owner: losses are not reinvested": {{"strategy/reinvest.go", `if s.ReinvestFrom == nil || s.Basket {`, `if s.ReinvestFrom == nil || s.Basket || MUTANT && closed.LessThan(*s.ReinvestFrom) {`}},
 	"owner: losses start no pause":     always("strategy/trader/ledger_losses.go", `if l.settings.MaxLosses.IsZero() || !l.pauseAfterExit`),
@@ -27,6 +29,7 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: price of a sale elsewhere is ignored":  always("strategy/trader/ledger_shortage.go", `if sale.Time < p.Since`),
 	"owner: write-off counts as a transfer":        never("node/app/reconcile.go", `!t.Missing.IsZero()`),
 	"owner: restore does not halt":                 never("node/restore.go", `if err == nil && c.Halt`),
+	"owner: restored book spends its budget again": always("storage/replicated/cluster.go", `version.Before(strategy.V10)`),
 	"owner: restore raises an alarm":               never("node/problems/restore.go", `return waiting`),
 
 	"owner: alerts have no subject": {{"node/problems/problems.go", `func sortIssues(issues []api.Issue) []api.Issue {`, `func sortIssues(issues []api.Issue) []api.Issue {

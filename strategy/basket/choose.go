@@ -132,7 +132,7 @@ func (r Rule) summarize(days []exchange.Candle, today exchange.Micros) (s summar
 // reject returns the reason why a symbol cannot be a member, or an empty string.
 func (r Rule) reject(s *exchange.Symbol, past *summary, bases map[string]bool, member bool) string {
 	switch {
-	case slices.ContainsFunc(r.Without, func(name string) bool { return isCalled(s, name) }):
+	case r.Excludes(s):
 		return Excluded
 	case s.Halted() != "" && (!member || s.Status == exchange.StatusDelisted):
 		// Members stay, since a halt is often maintenance of the whole exchange. In a long one their volume falls.
@@ -149,6 +149,11 @@ func (r Rule) reject(s *exchange.Symbol, past *summary, bases map[string]bool, m
 		return Coarse
 	}
 	return ""
+}
+
+// Excludes reports whether Without names a symbol or its base asset.
+func (r Rule) Excludes(s *exchange.Symbol) bool {
+	return slices.ContainsFunc(r.Without, func(name string) bool { return isCalled(s, name) })
 }
 
 // isCalled reports whether name is the base asset of a symbol, or the symbol as Binance or OKX would write it.

@@ -47,7 +47,9 @@ func stopCommand() *cli.Command {
 			if len(changed) == 0 {
 				return failed
 			}
-			if !c.Bool("sell") { // the warnings are about the positions that stay
+			if c.Bool("sell") {
+				printBasketWarnings(c, changed)
+			} else {
 				printWarnings(c, changed)
 			}
 			progress := command.ShowProgress(c, func() string { return "waiting until the buy orders are cancelled" })
@@ -71,6 +73,17 @@ func stopCommand() *cli.Command {
 				}
 			}), failed)
 		},
+	}
+}
+
+// printBasketWarnings prints the warnings of a stop that remain true after a sale. The others are about the positions that stay.
+func printBasketWarnings(c *cli.Context, stopped []api.Settings) {
+	for _, s := range stopped {
+		for _, warning := range s.Warnings {
+			if strings.Contains(warning, api.CanStillChoose) {
+				command.Warn(c, warning)
+			}
+		}
 	}
 }
 
