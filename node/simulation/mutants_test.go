@@ -246,4 +246,5 @@ var firstRuns = map[string]seedRun{
 	"owner: stop is quiet about a basket":              {"-owner", 13180},
 	"owner: restored book spends its budget again":     {"-owner", 14179},
 	"owner: start abandons a failed member":            {"-owner", 16562},
+	"owner: stop without answers is quiet":             {"-owner", 21010},
 }

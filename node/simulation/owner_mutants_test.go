@@ -22,6 +22,7 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: looser stop has no warning":           never("node/app/stops.go", `how != ""`),
 	"owner: former stop order counts":             {{"strategy/protection.go", `!p.Better(stop, p.loosestStopOrder())`, `(MUTANT || !p.Better(stop, p.loosestStopOrder()))`}},
 	"owner: stop that cannot be moved is quiet":   never("strategy/trader/executor_outcomes.go", `!gone && x.now-c.since >= maxCallDelay`),
+	"owner: stop without answers is quiet":        never("strategy/trader/executor_unknown.go", `if carriesStop(o)`),
 	"owner: changed stop waits for further fills": never("strategy/trader/book.go", `if !b.perpetual && !reflect.DeepEqual(s.Exits, b.settings.Exits)`),
 	"owner: take-profit does not grow":            never("strategy/trader/planner_wanted.go", `pl.sellable(free) && !pl.saleWaits(p) && (!want.hasStop || pl.canFollow(p, o))`),
 

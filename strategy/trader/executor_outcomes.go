@@ -211,6 +211,9 @@ func (x *executor) close(p *position, o *strategy.Order) {
 			x.blockers.clear(op)
 		}
 		err := fmt.Errorf("order %s was ended by the exchange or cancelled manually: %s", o.ClientID, o.End())
+		if carriesStop(o) {
+			err = fmt.Errorf("the stop %w", err)
+		}
 		if p.Perpetual() && op.Purpose == Selling {
 			x.reduceFailed(p, o, err, o.Status == exchange.Expired)
 		} else {

@@ -2,6 +2,7 @@ package trader
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"hedgehog/exchange"
@@ -13,6 +14,9 @@ import (
 
 // ErrNeverSent is the outcome of a Query if the trader that has created the order knows that the exchange has not accepted it.
 var ErrNeverSent = errors.New("the order was never sent")
+
+// quietAttempts is how many of a position's sell orders may lack an answer before a further stop order without one is reported.
+const quietAttempts = 2
 
 // resume continues with the orders of the previous owner. Pending ones have usually been sent, so they stay pending for
 // one query.
@@ -47,6 +51,9 @@ func (x *executor) unanswered(p *position, o *strategy.Order) {
 			op.Purpose = Protecting
 		}
 		x.backoff.delay(op, x.now+firstDelay<<min(earlier-1, delayDoublings))
+	}
+	if carriesStop(o) && (earlier >= quietAttempts || x.freeStops() <= 0) { // without a slot, no attempt follows for a minute
+		x.block(Operation{p.Lot, Protecting}, fmt.Errorf("the exchange answers no request for it: %w", exchange.ErrUnknownOutcome))
 	}
 	for _, k := range [...]*strategy.Order{o, p.order(o.Pair)} {
 		if k != nil && k.State == strategy.Pending {

@@ -1,7 +1,9 @@
 package trader_test
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"hedgehog/exchange"
@@ -108,6 +110,35 @@ func TestSaleInPlaceOfAStopIsRepeatedUntilOneSucceeds(t *testing.T) {
 	d.canceled(stopID, "0")
 	if d.wantSent(); len(d.Positions()) > 0 {
 		t.Errorf("the position waits for requests that can no longer sell: %+v", d.Positions()[0].Orders)
+	}
+}
+
+func TestStopThatGetsNoAnswerIsReported(t *testing.T) {
+	for slots, attempts := range map[int]int{5: 3, 2: 1} {
+		d := drivePortfolio(t, true)
+		d.accepted(stopID)
+		d.setRules(func(s *exchange.Symbol) { s.Filters.MaxNumAlgoOrders = slots })
+		d.set(func(s *strategy.Settings) { s.StopLoss = amount("0.1") })
+		var order string
+		for attempt := range attempts {
+			d.wantBlockers()
+			order = fmt.Sprint("0-0-s2t-", attempt+2)
+			d.wantSent(order + " 100")
+			d.unanswered(order)
+			d.wait(exchange.Micros(attempt) * exchange.Second)
+		}
+		d.wantBlockers(exchange.ErrUnknownOutcome)
+		d.accepted(order)
+		d.wantBlockers()
+	}
+}
+
+func TestStopThatWasCancelledByHandIsNamed(t *testing.T) {
+	d := drivePortfolio(t, true)
+	d.accepted(stopID)
+	d.canceled(stopID, "0")
+	if got, want := d.Blockers().String(), "the stop order "+d.id(stopID)+" was ended"; !strings.HasPrefix(got, want) {
+		t.Errorf("blockers %q, want %q", got, want)
 	}
 }
 
