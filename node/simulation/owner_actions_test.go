@@ -121,6 +121,9 @@ func (r *ownerRun) apply(s *ownStrategy, c change) {
 	if c.script != nil {
 		var stored struct{ Name string }
 		if _, err := r.send(http.MethodPost, "/strategies", fields{"name": "mine", "source": c.script.source()}, &stored); err != nil {
+			if refused, ok := errors.AsType[*api.StatusError](err); ok && refused.Status == http.StatusBadRequest {
+				r.must(err) // otherwise the history would test nothing
+			}
 			return
 		}
 		trading["strategy"] = "mine"

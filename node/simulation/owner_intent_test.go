@@ -85,6 +85,9 @@ func (s ownScript) source() string {
 	if s.stop > 0 {
 		stop = fmt.Sprint(", stop = ", s.stop)
 	}
+	if s.stop > 0 && !s.decides {
+		stop += " + 0 * close" // it has to be a series
+	}
 	switch rule := scriptRules[s.sells]; {
 	case s.decides:
 		text += fmt.Sprintf("def decide(m):\n    if m.held:\n        return sell() if %s else None\n    return buy(spend = m.budget / 2%s) if m.close[-1] > 97 else None\n", rule[1], stop)

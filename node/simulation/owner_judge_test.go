@@ -22,6 +22,8 @@ import (
 const (
 	// commandLag is the time in which a trader learns of a command, and its earlier orders arrive.
 	commandLag = 3 * time.Second
+	// tradeLag is the time in which a trader learns of a trade.
+	tradeLag = 100 * time.Millisecond
 	// quietTime is how long nothing must have happened before figures have to be true, and how long an exit must apply.
 	quietTime = 3 * time.Second
 	// dustValue is the value up to which coins count as none.
@@ -31,7 +33,7 @@ const (
 // ownMarket is a symbol as the judge sees it.
 type ownMarket struct {
 	name              string
-	price             float64
+	price, former     float64
 	moved, quietUntil time.Duration
 	closes            [3]float64 // of the latest candles, the last one first
 	held, cash        float64    // of the whole account; held is negative if short
@@ -169,6 +171,9 @@ func (j *judge) advance() {
 		b.mayHaveEnded = b.reopens && (b.mayHaveEnded || b.previous.mayEndUnopened(all, now, m.price))
 		for _, l := range b.lots {
 			l.follow(all, now, m.price, now-max(m.moved, j.blindUntil, m.unwatchedUntil, l.opened[1], b.changed) >= quietTime)
+			if b.changed == forever && now-m.moved < tradeLag && l.opened[1] < m.moved { // the command can overtake the trade
+				l.allowExit(all, now, m.former)
+			}
 			// A node can take some seconds to close a candle.
 			l.mayPlan = l.mayPlan || anyIntent(all, func(i *intent) bool {
 				return i.status != stopped && (i.script.sellsAt(m.closes[1], m.closes[0]) || i.script.sellsAt(m.closes[2], m.closes[1]))
@@ -233,7 +238,7 @@ func (j *judge) price(symbol string) (price float64, quiet bool) {
 func (j *judge) setPrice(symbol string, price float64) {
 	j.observe(func() {
 		m := j.marketOf(symbol)
-		m.price, m.moved, j.active = price, j.now, j.now
+		m.former, m.price, m.moved, j.active = m.price, price, j.now, j.now
 	})
 }
 

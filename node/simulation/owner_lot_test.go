@@ -137,6 +137,11 @@ func (l *lot) follow(all []intent, now time.Duration, price float64, watched boo
 	for _, base := range l.bases {
 		l.mayTrail = l.mayTrail || anyIntent(all, func(i *intent) bool { return reached(i, l.best, base, -slack) })
 	}
+	l.allowExit(all, now, price)
+}
+
+// allowExit notes whether an exit may apply at a price.
+func (l *lot) allowExit(all []intent, now time.Duration, price float64) {
 	for _, base := range l.pastBases {
 		if !l.mayExit && anyIntent(all, func(i *intent) bool { return l.exitApplies(i, now, price, base, -slack) }) {
 			l.mayExit, l.mayExitAt = true, now
