@@ -3,6 +3,7 @@ package trading
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -87,8 +88,11 @@ func (t *Trader) followCandles() {
 	case t.book.Candles().Outdated():
 		t.loadCandles()
 	default:
-		t.noteRead(&t.unreadCandles, nil)
-		t.setWaiting(describeWait(t.book.CandleWait()))
+		var tooFew error
+		if t.setWaiting(describeWait(t.book.CandleWait())); t.candleWait != "" {
+			tooFew = errors.New("it " + t.candleWait)
+		}
+		t.noteRead(&t.unreadCandles, tooFew)
 	}
 }
 

@@ -237,3 +237,30 @@ func TestCandleDoesNotCloseAtAPriceThatAPollHasDisproved(t *testing.T) {
 		})
 	}
 }
+
+func TestSalesCountAsBlockedWhileTheExchangeHasTooFewCandles(t *testing.T) {
+	for _, status := range []strategy.Status{strategy.On, strategy.Shutdown} {
+		synctest.Test(t, func(t *testing.T) {
+			f, _ := watchCloses(t)
+			f.trade("0.4")
+			time.Sleep(time.Minute)
+			f.trade("0.4")
+			held := f.trader.Status().Positions
+			if _ = f.stop(); len(held) != 1 {
+				t.Fatalf("positions %+v, want one", held)
+			}
+			f.definition.Series = func(strategy.Params) []strategy.Series { return []strategy.Series{{Minutes: 1, Count: 4}} }
+			settings := strategy.DefaultSettings("naive")
+			settings.Status = status
+			f.run(settings, strategy.BookState{NextNumber: 1}, held...)
+			for minute, want := range []bool{false, true, true, false} {
+				f.trade("0.4")
+				if blocked := f.trader.Status().BlockedSale.Err; (blocked != nil) != want {
+					t.Errorf("%s, minute %d: sales are blocked by %v, want blocked: %t", status, minute, blocked, want)
+				}
+				time.Sleep(time.Minute)
+			}
+			_ = f.stop()
+		})
+	}
+}

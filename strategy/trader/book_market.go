@@ -221,9 +221,9 @@ func (b *Book) LoadCandles(now exchange.Micros, of strategy.Series, candles []ex
 	return true
 }
 
-// CandleWait returns the series that is complete last, if the strategy is on and waits for one.
+// CandleWait returns the series that is complete last, if the strategy runs and waits for one.
 func (b *Book) CandleWait() candle.Wait {
-	if b.settings.Status != strategy.On {
+	if b.settings.Status != strategy.On && b.settings.Status != strategy.Shutdown {
 		return candle.Wait{}
 	}
 	return b.candles.Wait(b.now)
