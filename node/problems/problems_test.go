@@ -72,6 +72,17 @@ func TestProblemsThatNeedDifferentActionsHaveDifferentSubjects(t *testing.T) {
 	}
 }
 
+func TestOnlyAPortfolioIsToldThatItMaySellItsOtherCoins(t *testing.T) {
+	for book, want := range map[string]bool{"mix": true, "grid": false} {
+		symbol := api.SymbolStatus{Failures: []api.Failure{{Book: book, Purpose: "stopped", Text: strategy.SoldElsewhere}},
+			Settings: api.Settings{Symbol: "XRPUSDT", Books: []strategy.Settings{{Book: "grid", Strategy: "grid"}, {Book: "mix", Strategy: "follow", Basket: true}}}}
+		issues := problems.Derive(&problems.Snapshot{Symbols: []api.SymbolStatus{symbol}})
+		if got := slices.ContainsFunc(issues, func(i api.Issue) bool { return strings.Contains(i.Text, "can sell its other coins") }); got != want {
+			t.Errorf("%s: %+v, want the hint: %t", book, issues, want)
+		}
+	}
+}
+
 func TestOnlyItsOwnProblemsBlockABook(t *testing.T) {
 	issues := []api.Issue{
 		{Kind: "order refused", Symbol: "XRPUSDT", Subject: "grid purchases", Text: "its own"},

@@ -8,6 +8,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 )
 
 // silentAfter is how long a symbol may be without a connected stream before that is an issue.
@@ -67,6 +68,10 @@ func failureIssues(s *api.SymbolStatus) (issues []api.Issue) {
 		case f.Purpose == api.OutsideSale, strategy.LeftElsewhere(f.Text):
 			if f.Text == strategy.SoldElsewhere && s.Held.Sign() > 0 {
 				f.Text += ". Positions that are left can still sell: to give one up, use 'hedgehog position release'"
+			}
+			isPortfolio := func(b strategy.Settings) bool { return b.Book == f.Book && follow.Is(&b) }
+			if strings.HasPrefix(f.Text, strategy.SoldElsewhere) && slices.ContainsFunc(s.Books, isPortfolio) {
+				f.Text += ". With --drift or --every, the portfolio rebalances what is left, which can sell its other coins"
 			}
 			issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueElsewhere, Symbol: s.Symbol, Subject: f.Book + " " + f.Purpose,
 				Text: fmt.Sprintf("%s, strategy %s: %s.", s.Symbol, f.Book, f.Text)})

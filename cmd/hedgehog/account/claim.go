@@ -30,7 +30,8 @@ func releaseCommand() *cli.Command {
 			"cancels the lost strategy's open orders, including its stop-losses.\n\n"+
 			"With a position, it cancels its orders and ends it without a sale. Use that if you have sold its coins yourself, or\n"+
 			"want to keep them. They count at the prices of your sales in the symbol, or else at their cost. The strategy buys\n"+
-			"nothing until you start it again. Examples:\n\n"+
+			"nothing until you start it again. A portfolio with --drift or --every rebalances what is left, which can sell its\n"+
+			"other coins. Examples:\n\n"+
 			"  hedgehog position release XRPUSDT\n"+
 			"  hedgehog position release XRPUSDT/grid/3", (*api.Client).ReleaseCoins)
 	ofSymbol := release.Action
