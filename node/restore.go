@@ -92,7 +92,7 @@ func Restore(ctx context.Context, c RestoreConfig) (r Restoration, err error) {
 	r, err = readBackup(ctx, c.Source, db)
 	if err == nil && c.Halt && !r.Halted {
 		r.Halted = true
-		err = db.Replicated.StartHalted(ctx, replicated.Halt{Level: strategy.HaltBuying, By: "the restore", Time: exchange.MicrosOf(time.Now())})
+		err = db.Replicated.StartHalted(ctx, replicated.Halt{Level: strategy.HaltBuying, By: replicated.ByRestore, Time: exchange.MicrosOf(time.Now())})
 	}
 	if err == nil && !c.DryRun {
 		err = createCluster(ctx, dir, c.Name, r.Cluster, db)

@@ -64,7 +64,7 @@ func (r *Restore) Issues() (issues []api.Issue) {
 	if r.Searching {
 		issues = append(issues, api.Issue{Severity: api.Notice, Kind: issueSearching,
 			Text: "The cluster was restored or recovered, and is searching the account for coins that its strategies lack: look again in a minute. " +
-				"Halts, stops and settings from after its backup are lost: check them now."})
+				"Halts, stops, settings, signals and releases of coins from after its backup are lost: repeat them now."})
 	}
 	for _, c := range r.Coins {
 		rules := r.Rules[c.Symbol]

@@ -18,6 +18,10 @@ const haltDocument = "halt"
 // MaxReason is the maximum length of Halt.Reason in bytes.
 const MaxReason = maxText
 
+// ByRestore is Halt.By of a cluster that was restored with a halt. Portfolios then do not rebalance by themselves, since their
+// weights and budgets may be outdated.
+const ByRestore = "the restore"
+
 // Halt is the state of the emergency stop. In a command it replaces the stored one.
 type Halt struct {
 	// Level is strategy.NotHalted to resume trading. The limits of losses then count from now on.

@@ -12,6 +12,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 	"hedgehog/strategy/risk"
 )
 
@@ -127,7 +128,18 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 			}
 		}
 	}
-	tasked, err := followAll(ctx, tx, m.Time, m.tellWeights)
+	halt, _, err := document[Halt](ctx, tx, haltDocument)
+	if err != nil {
+		return Result{}, err
+	}
+	tasked, err := followAll(ctx, tx, m.Time, func(s *follow.State, books follow.Books) {
+		for symbol, price := range m.Prices {
+			s.Mark(symbol, price, m.Time)
+		}
+		if halt.By != ByRestore || rules.Version.Before(strategy.V10) {
+			s.Tick(m.Time, books)
+		}
+	})
 	return Result{Applied: len(changed), Scope: Scope{Symbols: tasked}}, err
 }
 

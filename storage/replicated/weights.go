@@ -146,11 +146,3 @@ func (db *DB) AwaitedPrices(ctx context.Context) (symbols []string, err error) {
 	}
 	return symbols, err
 }
-
-// tellWeights passes the prices and the time to a basket with weights.
-func (m *MarksChange) tellWeights(s *follow.State, books follow.Books) {
-	for symbol, price := range m.Prices {
-		s.Mark(symbol, price, m.Time)
-	}
-	s.Tick(m.Time, books)
-}

@@ -26,7 +26,8 @@ func Command() *cli.Command {
 			"strategies, positions, profits, limits and access tokens of the cluster. This command creates\n" +
 			"the data directory of a new cluster's first node from a backup, or from the latest one in DIR.\n" +
 			"Orders that are newer than the backup are not lost: the new cluster finds them at the exchange.\n" +
-			"Later halts, stops and changes of settings are lost. To check them before anything is bought, add --halt.\n\n" +
+			"Later halts, stops, settings, signals and releases of coins are lost. To repeat them before anything is\n" +
+			"bought or rebalanced, add --halt.\n\n" +
 			"1. Stop all nodes of the old cluster permanently. Otherwise both clusters trade the same positions.\n" +
 			"   If a majority of the nodes still has its data, start these instead: you need no backup.\n" +
 			"2. Run the command without --yes: it checks the backup completely and changes nothing.\n" +
@@ -37,7 +38,7 @@ func Command() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data-dir", Usage: "create the node's data in `DIR`", Value: usual.DataDir, EnvVars: []string{"HEDGEHOG_DATA_DIR"}},
 			&cli.StringFlag{Name: "name", Usage: "the `NAME` of the new cluster's first node", Value: usual.Name, DefaultText: "the host's name", EnvVars: []string{"HEDGEHOG_NAME"}},
-			&cli.BoolFlag{Name: "halt", Usage: "start halted: exits work, but nothing is bought until hedgehog resume", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "halt", Usage: "start halted: exits work, but nothing is bought or rebalanced until hedgehog resume", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "yes", Usage: "restore the backup; without it nothing is changed", DisableDefaultText: true},
 			command.TimezoneFlag(), command.JSONFlag(),
 		},
@@ -94,7 +95,8 @@ func (r restoration) write(w io.Writer, c *cli.Context) {
 	if r.Halted {
 		command.Row(w, "halted", "yes: resume trading with 'hedgehog resume'")
 	}
-	_, _ = fmt.Fprintln(w, "\nHalts, stopped strategies and changed stop-losses from after the backup are lost: repeat them when the node runs.")
+	_, _ = fmt.Fprintln(w, "\nHalts, stopped strategies and changed stop-losses from after the backup are lost: repeat them when the node runs.\n"+
+		"So are budgets, signals and releases of coins. Exits can sell coins that you had released, about a minute after the start.")
 	switch {
 	case r.Halted:
 	case r.Restored:
