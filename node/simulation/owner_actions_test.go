@@ -700,6 +700,7 @@ func drawRestore(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 			return
 		}
 		r.restored = true
+		began := r.now()
 		backup, err := r.keepBackup()
 		r.must(err)
 		m, halted, unclaimed := r.judge.markets[s.symbols[0]], false, strings.Contains(after, "buys")
@@ -713,6 +714,7 @@ func drawRestore(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 			r.moveBy(m.name, 0.965)
 		}
 		time.Sleep(2 * time.Second)
+		r.judge.loseMembers(began)
 		r.judge.restore(halted)
 		for _, name := range r.names {
 			r.kill(name)

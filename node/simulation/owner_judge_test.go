@@ -60,6 +60,7 @@ type ownBook struct {
 	// mayHaveEnded is set if an exit may have kept previous from reopening. A later command then opens a position with its own exits.
 	mayHaveEnded bool
 
+	ordered       time.Duration // when it last placed a buy order
 	weighted      time.Duration // when the owner's last command for its weight was known
 	rebalancing   time.Duration // until when a portfolio may sell for that command
 	pausedSince   time.Duration // 0: it is not paused
@@ -338,7 +339,7 @@ func (j *judge) ordered(b *ownBook, id trader.OrderID, e sim.JournalEntry) {
 	if id.Side != exchange.Buy {
 		return
 	}
-	if b.abandonedFrom != 0 && id.Leg == 0 && id.Attempt == 1 && slices.Contains(b.abandoned, id.Lot) {
+	if b.ordered = j.now; b.abandonedFrom != 0 && id.Leg == 0 && id.Attempt == 1 && slices.Contains(b.abandoned, id.Lot) {
 		b.abandonedFrom = j.now - 1 // it opens the lot again, so it has noticed
 	}
 	j.checkPurchase(b, false)

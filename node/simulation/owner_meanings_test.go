@@ -157,6 +157,18 @@ func (j *judge) unwatch(m *ownMarket, d time.Duration) {
 	j.observe(func() { m.unwatchedUntil, j.limits.unobservable = max(m.unwatchedUntil, j.now+d+failoverBound), true })
 }
 
+// loseMembers is untrack for the symbols that a basket may have chosen, and has bought, since a backup.
+func (j *judge) loseMembers(backup time.Duration) {
+	j.observe(func() {
+		chosen := (backup-commandLag)/time.Minute < j.now/time.Minute
+		for _, b := range j.books {
+			if chosen && b.strategy.kind == rotating && !b.strategy.given && b.ordered > backup {
+				b.market.untracked, b.market.soldFor = true, false
+			}
+		}
+	})
+}
+
 // restore is called before all nodes are replaced with those of a backup. The restore command warns about what is lost.
 func (j *judge) restore(halted bool) {
 	var calm bool
