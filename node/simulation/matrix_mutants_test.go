@@ -41,7 +41,7 @@ var matrixMutants = mutanttest.Mutants{
 	"matrix: trailing from a profit": {{"strategy/exits.go", `p.Better(p.PriceAtProfit(e.TrailingFrom), high)`,
 		`(MUTANT || p.Better(p.PriceAtProfit(e.TrailingFrom), high))`}},
 
-	"matrix: short liquidation": never("node/trading/bills.go", `t.book.NeedsBills()`),
+	"matrix: short liquidation": never("node/trading/bills.go", `t.book.Bills.Needed()`),
 
 	"matrix: drawdown, buy orders stay open": {{"node/trading/conditions.go",
 		`if halt == strategy.NotHalted && c.lost[symbol] &&`,

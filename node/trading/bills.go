@@ -33,14 +33,14 @@ func (t *Trader) followBills() {
 	if r.timer == nil || r.reading {
 		return
 	}
-	if requested := t.book.TakeBillRequest(); !r.wanted.Swap(false) && !requested {
+	if requested := t.book.Bills.TakeRequest(); !r.wanted.Swap(false) && !requested {
 		return
 	}
 	r.timer.Reset(billsEvery)
-	if r.reading = t.book.NeedsBills(); !r.reading {
+	if r.reading = t.book.Bills.Needed(); !r.reading {
 		return
 	}
-	symbol, after := t.book.Market().Symbol.Name, t.book.BillCursor()
+	symbol, after := t.book.Market().Symbol.Name, t.book.Bills.Cursor()
 	t.call(func(ctx context.Context) func() {
 		bills, until, err := t.exchange.Bills(ctx, symbol, after)
 		if err != nil && ctx.Err() == nil {
@@ -49,9 +49,9 @@ func (t *Trader) followBills() {
 		return func() {
 			failed := err != nil || !t.bookBills(bills, until)
 			if r.reading = false; failed {
-				t.book.BillsFailed(t.options.Now())
+				t.book.Bills.Failed(t.options.Now())
 			}
-			if failed || t.book.LacksBills() {
+			if failed || t.book.Bills.Lacking() {
 				r.timer.Reset(retryPause)
 			}
 		}
@@ -61,7 +61,7 @@ func (t *Trader) followBills() {
 // followPosition reads the account's position if the book asks for it and no read is running, and then the bills.
 func (t *Trader) followPosition() {
 	r := &t.bills
-	if r.timer == nil || r.readingPosition || !t.book.TakePositionRequest() {
+	if r.timer == nil || r.readingPosition || !t.book.Bills.TakePositionRequest() {
 		return
 	}
 	r.readingPosition = true
@@ -73,7 +73,7 @@ func (t *Trader) followPosition() {
 		}
 		return func() {
 			if r.readingPosition = false; account.Futures {
-				t.book.PositionRead(t.options.Now(), asked, exchange.PositionIn(account.Positions, symbol).Size)
+				t.book.Bills.PositionRead(t.options.Now(), asked, exchange.PositionIn(account.Positions, symbol).Size)
 			}
 			r.wanted.Store(true)
 		}
@@ -84,12 +84,12 @@ func (t *Trader) followPosition() {
 func (t *Trader) bookBills(bills []exchange.Bill, until exchange.Micros) bool {
 	for i := range bills {
 		b := &bills[i]
-		if !t.book.Bill(t.options.Now(), b) {
+		if !t.book.Bills.Add(t.options.Now(), b) {
 			return false
 		}
 		t.logger.Info("bill read", "id", b.ID, "funding", b.Funding, "liquidation", b.Liquidation)
 		t.perform()
 	}
-	t.book.Billed(t.options.Now(), until)
+	t.book.Bills.Complete(t.options.Now(), until)
 	return true
 }

@@ -12,19 +12,26 @@ import (
 // billDelay is how long after its end a position can get a bill. It covers the difference between clocks.
 const billDelay = exchange.Minute
 
-// BillCursor returns the latest bills that the book has.
-func (b *Book) BillCursor() exchange.BillCursor {
+// Bills is the part of a Book that takes what happens to a perpetual without the book's orders: funding, liquidations, and the
+// user's own trades. Its methods are events of the Book.
+type Bills struct {
+	*planner
+	book *Book
+}
+
+// Cursor returns the latest bills that the book has.
+func (b Bills) Cursor() exchange.BillCursor {
 	return exchange.BillCursor{Funding: b.ledger.state.LastFunding, Forced: b.ledger.state.LastForced}
 }
 
 // Placed reports whether a client order id is one of the book's. The fills of other orders can be bills.
-func (b *Book) Placed(clientID string) bool {
+func (b Bills) Placed(clientID string) bool {
 	_, err := b.executor.parseID(clientID)
 	return err == nil
 }
 
-// NeedsBills reports whether a position can still get a bill.
-func (b *Book) NeedsBills() bool {
+// Needed reports whether a position can still get a bill.
+func (b Bills) Needed() bool {
 	for p := range b.ledger.positions.all {
 		if p.Perpetual() && NeedsTrader(&p.Position, b.now) {
 			return true
@@ -33,10 +40,10 @@ func (b *Book) NeedsBills() bool {
 	return false
 }
 
-// Bill books a bill, in one step with its cursor. Pass bills in order; they may repeat. A bill for none of the book's positions
-// only moves the cursor. Bill reports false while an entry's fills are unknown: pass the bill again then, before any later one.
-func (b *Book) Bill(now exchange.Micros, bill *exchange.Bill) bool {
-	if b.BillCursor().Has(bill) {
+// Add books a bill, in one step with its cursor. Pass bills in order; they may repeat. A bill for none of the book's positions
+// only moves the cursor. Add reports false while an entry's fills are unknown: pass the bill again then, before any later one.
+func (b Bills) Add(now exchange.Micros, bill *exchange.Bill) bool {
+	if b.Cursor().Has(bill) {
 		return true
 	}
 	b.now = now
@@ -56,12 +63,12 @@ func (b *Book) Bill(now exchange.Micros, bill *exchange.Bill) bool {
 			b.bookFill(p, bill)
 		}
 	}
-	b.finish(now)
+	b.book.finish(now)
 	return true
 }
 
 // bookFill books the part of a bill's fill that has closed the position's contracts.
-func (b *Book) bookFill(p *position, bill *exchange.Bill) {
+func (b Bills) bookFill(p *position, bill *exchange.Bill) {
 	closed, added := divide(p.Terms, bill, p.heldAt(bill.Time, bill.Fill.TradeID), p.Added)
 	if b.ledger.setAdded(p, added); closed.Sign() <= 0 {
 		return
@@ -73,7 +80,7 @@ func (b *Book) bookFill(p *position, bill *exchange.Bill) {
 		b.ledger.requestStop()
 	}
 	b.explainExit(p)
-	b.orderEnded(p, b.executor.force(p, upTo(bill.Fill, closed)))
+	b.book.orderEnded(p, b.executor.force(p, upTo(bill.Fill, closed)))
 }
 
 // upTo returns the part of a fill that is not above a quantity. The rest has closed or opened the user's own contracts.
@@ -86,8 +93,8 @@ func upTo(f *exchange.Fill, quantity decimal.Decimal) *exchange.Fill {
 	return &part
 }
 
-// Billed reports that Bill has accepted all bills up to a time. That settles the positions that ended a minute before it.
-func (b *Book) Billed(now, until exchange.Micros) {
+// Complete reports that Add has accepted all bills up to a time. That settles the positions that ended a minute before it.
+func (b Bills) Complete(now, until exchange.Micros) {
 	b.now = now
 	b.planner.bills.ended(false)
 	for _, p := range slices.Collect(b.ledger.positions.all) { // one may end
@@ -100,32 +107,32 @@ func (b *Book) Billed(now, until exchange.Micros) {
 	}
 	b.writeOffGone(until)
 	b.planner.setStopAside()
-	b.finish(now)
+	b.book.finish(now)
 }
 
-// BillsFailed reports that a read of the bills has failed, or that Bill has not accepted one.
-func (b *Book) BillsFailed(now exchange.Micros) {
+// Failed reports that a read of the bills has failed, or that Add has not accepted one.
+func (b Bills) Failed(now exchange.Micros) {
 	b.now = now
 	b.planner.bills.ended(true)
-	b.finish(now)
+	b.book.finish(now)
 }
 
-// TakeBillRequest reports whether an exit has asked for the bills since the previous call. Call it while no read is running.
-// Read them then, and call Billed or BillsFailed.
-func (b *Book) TakeBillRequest() (wanted bool) {
+// TakeRequest reports whether an exit has asked for the bills since the previous call. Call it while no read is running.
+// Read them then, and call Complete or Failed.
+func (b Bills) TakeRequest() (wanted bool) {
 	r := &b.planner.bills
 	wanted, r.reading, r.wanted = r.wanted, r.reading || r.wanted, false
 	return wanted
 }
 
-// LacksBills reports whether the order stream has shown a fill whose bill has not arrived.
-func (b *Book) LacksBills() bool {
+// Lacking reports whether the order stream has shown a fill whose bill has not arrived.
+func (b Bills) Lacking() bool {
 	p := b.ledger.positions.ofLot(0)
 	return p != nil && len(p.account.streamed) > 0
 }
 
 // noteStreamed stores the fills of a foreign order until their bills arrive, and reports whether there are any.
-func (b *Book) noteStreamed(u *exchange.OrderUpdate) bool {
+func (b Bills) noteStreamed(u *exchange.OrderUpdate) bool {
 	p := b.ledger.positions.ofLot(0)
 	if p == nil || len(u.Fills) == 0 || b.Placed(u.ClientID) {
 		return false
@@ -133,23 +140,16 @@ func (b *Book) noteStreamed(u *exchange.OrderUpdate) bool {
 	for _, f := range u.Fills {
 		bill := exchange.Bill{ID: f.TradeID, Time: f.Time, Fill: &f, Manual: true}
 		at, known := slices.BinarySearchFunc(p.account.streamed, bill.ID, func(k exchange.Bill, id int64) int { return cmp.Compare(k.ID, id) })
-		if !known && !b.BillCursor().Has(&bill) {
+		if !known && !b.Cursor().Has(&bill) {
 			p.account.streamed = slices.Insert(p.account.streamed, at, bill)
 		}
 	}
 	return true
 }
 
-// resumeExit continues an exit whose check has ended; see planner.checksFirst.
-func (b *Book) resumeExit() {
-	if p := b.ledger.positions.ofLot(0); p != nil && b.planner.endCheck(p) {
-		b.replan()
-	}
-}
-
 // TakePositionRequest reports whether the book has asked for the account's position since the previous call. Call PositionRead
 // then, and read the bills after it. If the read fails, the book asks again.
-func (b *Book) TakePositionRequest() (wanted bool) {
+func (b Bills) TakePositionRequest() (wanted bool) {
 	if p := b.ledger.positions.ofLot(0); p != nil {
 		wanted, p.account.wanted = p.account.wanted, false
 	}
@@ -157,7 +157,7 @@ func (b *Book) TakePositionRequest() (wanted bool) {
 }
 
 // PositionRead takes the signed size of the account's position, for which the exchange was asked at a time.
-func (b *Book) PositionRead(now, asked exchange.Micros, size decimal.Decimal) {
+func (b Bills) PositionRead(now, asked exchange.Micros, size decimal.Decimal) {
 	p := b.ledger.positions.ofLot(0)
 	if p == nil {
 		return
@@ -177,7 +177,7 @@ func (b *Book) PositionRead(now, asked exchange.Micros, size decimal.Decimal) {
 
 // writeOffGone writes off contracts that the account lacks although no bill up to a time explains it. The user has then opened
 // an opposite position just before their entry.
-func (b *Book) writeOffGone(until exchange.Micros) {
+func (b Bills) writeOffGone(until exchange.Micros) {
 	p := b.ledger.positions.ofLot(0)
 	if p == nil || p.goneAt <= p.lastFill || until < p.goneAt || p.Held.Sign() <= 0 || p.has(inFlight) {
 		return

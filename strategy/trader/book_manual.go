@@ -61,7 +61,7 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 	}
 	before := b.plan.orders
 	err = b.ask(strategy.Event{Kind: strategy.Requested, Request: &r})
-	orders := b.requested(before)
+	orders := b.planner.requested(b.plan.orders, before)
 	if n := len(orders); r.ID != "" && n > 0 {
 		b.ledger.addReceipt(strategy.Receipt{ID: r.ID, Terms: r.Terms(), Position: orders[n-1].Position, Order: orders[n-1].ClientID})
 	}
@@ -69,15 +69,15 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 	return orders, err
 }
 
-// requested returns the orders of the latest plan that the previous one did not have.
-func (b *Book) requested(before []strategy.TargetOrder) (orders []Requested) {
-	for _, t := range b.plan.orders {
-		p := b.ledger.positions.ofLot(t.Lot)
+// requested returns the orders of a plan that the previous one did not have.
+func (pl *planner) requested(plan, before []strategy.TargetOrder) (orders []Requested) {
+	for _, t := range plan {
+		p := pl.ledger.positions.ofLot(t.Lot)
 		sameLeg := func(o strategy.TargetOrder) bool { return o.Lot == t.Lot && o.Side == t.Side && o.Leg == t.Leg }
 		if p == nil || slices.ContainsFunc(before, sameLeg) {
 			continue
 		}
-		id := p.nextID(b.executor.prefix, t.Side, t.Leg)
+		id := p.nextID(pl.executor.prefix, t.Side, t.Leg)
 		if last := p.Last(t.Side, t.Leg); last != nil && last.State == strategy.Pending && !last.Canceling { // it was just added
 			id.Attempt = last.Attempt
 		}

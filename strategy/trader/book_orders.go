@@ -63,7 +63,7 @@ func (b *Book) Update(now exchange.Micros, u *exchange.OrderUpdate) {
 		if slices.ContainsFunc(b.ledger.positions.open, (*position).holding) {
 			b.executor.balance.request(now, true)
 		}
-	case o == nil && b.shared && b.noteStreamed(u):
+	case o == nil && b.shared && b.Bills.noteStreamed(u):
 		b.executor.noteOther(&u.Order)
 	case o == nil && b.executor.noteOther(&u.Order):
 	case o == nil, o.State == strategy.Closed:

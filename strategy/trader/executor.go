@@ -3,6 +3,7 @@ package trader
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -384,6 +385,21 @@ func (x *executor) block(op Operation, err error) {
 	x.blockers.clear(op)
 	x.serial++
 	x.blockers = append(x.blockers, Blocker{op, err, x.serial, since})
+}
+
+// allBlockers returns the blockers, after those that stand for throttled orders.
+func (x *executor) allBlockers() Blockers {
+	blockers := x.blockers
+	if len(x.backoff.failures) == 0 {
+		return blockers
+	}
+	for _, side := range [...]exchange.Side{exchange.Buy, exchange.Sell} {
+		if op := ordering(AllLots, side); x.backoff.scheduled(op) && (side == exchange.Sell || x.mayBuy()) {
+			err := fmt.Errorf("%d %s orders of the strategy have ended within a minute without a fill: the next ones wait", maxUnfilled, strings.ToLower(string(side)))
+			blockers = append(Blockers{{Operation: op, Err: err}}, blockers...)
+		}
+	}
+	return blockers
 }
 
 // dropBlockers clears the blockers of orders that are no longer needed. Call it after they had their chance to be retried.

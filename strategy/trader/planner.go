@@ -393,3 +393,20 @@ func firstLeg(targets []strategy.TargetOrder) (first int) {
 	}
 	return first
 }
+
+// complete reports whether a shutdown or stop has nothing left to do.
+func (pl *planner) complete() bool {
+	if pl.ledger.state.MustStop {
+		return false
+	}
+	switch positions := &pl.ledger.positions; pl.settings.Status {
+	case strategy.Shutdown:
+		return !positions.needTrader(pl.now)
+	case strategy.Off:
+		return !positions.needTrader(pl.now) && !pl.watchesRemainder()
+	case strategy.Stopping:
+		return !slices.ContainsFunc(positions.open, func(p *position) bool { return p.buying() || p.busy() })
+	default:
+		return false
+	}
+}

@@ -90,13 +90,13 @@ func (pl *planner) takeBackExcess(p *position) {
 }
 
 // writeOffEntry closes, at their entry price, contracts that never existed: their entry has closed an opposite position of the user.
-func (b *Book) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.Micros) {
+func (b Bills) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.Micros) {
 	entry := &p.Orders[slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Opens() && o.ExecutedQuantity.IsPositive() })]
 	price := entry.QuoteQuantity.DivRound(entry.ExecutedQuantity, 2*exchange.UnitPlaces)
 	b.ledger.addExcess(p, entry, quantity)
 	p.Exit, p.goneAt = strategy.ExitExchange, 0
 	b.explainExit(p)
-	b.orderEnded(p, b.executor.force(p, &exchange.Fill{Side: p.Mirror(exchange.Sell), Quantity: quantity, Price: price, Time: at}))
+	b.book.orderEnded(p, b.executor.force(p, &exchange.Fill{Side: p.Mirror(exchange.Sell), Quantity: quantity, Price: price, Time: at}))
 }
 
 // noteOvertaking records a fill of the user that has come after an entry was sent into a flat symbol, and before its first fill. It
@@ -115,7 +115,7 @@ func (s *positionSet) noteOvertaking(bill *exchange.Bill) bool {
 }
 
 // settleOvertaking books the user's position that a late entry has met, after all bills before that entry.
-func (b *Book) settleOvertaking(p *position) {
+func (b Bills) settleOvertaking(p *position) {
 	size := p.account.overtaken
 	if size.IsZero() {
 		return

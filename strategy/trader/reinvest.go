@@ -35,15 +35,6 @@ func (b *Book) isNewShare(s strategy.Settings, m *strategy.Market) bool {
 	return b.strategy != nil && reflect.DeepEqual(s, b.settings) && reflect.DeepEqual(*m, b.market)
 }
 
-// takeShare is Configure for a new share. A purchase that was too large for the basket is tried again at once.
-func (b *Book) takeShare(share decimal.Decimal) {
-	b.settings.Budget = share
-	b.executor.backoff.resetAll()
-	b.planner.revokeBuys()
-	b.decide(strategy.Timer)
-	b.finish(b.now)
-}
-
 // barelyGrown reports whether profits have raised the quantity of a buy order by too little to replace it. Otherwise each sale
 // of a grid would replace all its orders.
 func (e *env) barelyGrown(placed, wanted decimal.Decimal) bool {
