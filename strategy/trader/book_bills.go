@@ -175,11 +175,16 @@ func (b Bills) PositionRead(now, asked exchange.Micros, size decimal.Decimal) {
 	}
 }
 
+// wasGone reports whether the account has lacked the position's contracts after its latest fill, and by a time.
+func (p *position) wasGone(by exchange.Micros) bool {
+	return p.lastFill < p.goneAt && p.goneAt <= by && p.Held.Sign() > 0
+}
+
 // writeOffGone writes off contracts that the account lacks although no bill up to a time explains it. The user has then opened
 // an opposite position just before their entry.
 func (b Bills) writeOffGone(until exchange.Micros) {
 	p := b.ledger.positions.ofLot(0)
-	if p == nil || p.goneAt <= p.lastFill || until < p.goneAt || p.Held.Sign() <= 0 || p.has(inFlight) {
+	if p == nil || !p.wasGone(until) || p.has(inFlight) {
 		return
 	}
 	if !p.account.isFresh(b.now) { // the read may have lagged

@@ -26,7 +26,7 @@ func (b *Book) Highs() (highs []High) {
 // RaiseHighs raises the highs of positions to prices that the book may have missed. It does nothing and reports false while the
 // book's own price is from before asOf.
 func (b *Book) RaiseHighs(now, asOf exchange.Micros, reached []High) bool {
-	if b.tick == 0 || b.feed.confirmed < asOf && (b.feed.inherited || b.feed.streamed() < asOf) {
+	if b.tick == 0 || !b.feed.isFrom(asOf) {
 		return false
 	}
 	b.now = now

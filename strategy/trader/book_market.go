@@ -44,6 +44,11 @@ func (f *feed) isNew(fill *exchange.Fill, latest int64, price exchange.Units) bo
 	return fill.Price.GreaterThan(price.Decimal())
 }
 
+// isFrom reports whether the price is known to be from a time or later.
+func (f *feed) isFrom(at exchange.Micros) bool {
+	return f.confirmed >= at || !f.inherited && f.streamed() >= at
+}
+
 // streamed returns the time of the stream's latest price.
 func (f *feed) streamed() exchange.Micros {
 	if f.arrived-f.traded > exchange.MaxStreamDelay {
@@ -140,7 +145,10 @@ func (b *Book) HasPrice() bool { return b.tick != 0 }
 
 // NeedsPrice reports whether the book has something to watch, but no price.
 func (b *Book) NeedsPrice() bool {
-	return b.tick == 0 && (len(b.ledger.positions.open) > 0 || b.planner.watchesRemainder() || b.followTasks)
+	if b.HasPrice() {
+		return false
+	}
+	return len(b.ledger.positions.open) > 0 || b.planner.watchesRemainder() || b.followTasks
 }
 
 // SetPrice takes the price and the time of the last trade before the book's start, unless it has seen a later one.
@@ -223,7 +231,7 @@ func (b *Book) LoadCandles(now exchange.Micros, of strategy.Series, candles []ex
 
 // CandleWait returns the series that is complete last, if the strategy runs and waits for one.
 func (b *Book) CandleWait() candle.Wait {
-	if b.settings.Status != strategy.On && b.settings.Status != strategy.Shutdown {
+	if !b.runs() {
 		return candle.Wait{}
 	}
 	return b.candles.Wait(b.now)

@@ -58,7 +58,7 @@ func (b *Book) Update(now exchange.Micros, u *exchange.OrderUpdate) {
 	b.now = now
 	b.handleFills(now, u)
 	switch p, o := b.ledger.positions.find(u.ClientID); {
-	case o == nil && !b.definition.Requests && len(u.Fills) > 0 && IsOutsideSale(&u.Order): // manual holdings can wait for SetCoins: no plan acts on them
+	case o == nil && !b.definition.Requests && hasOutsideFills(u): // manual holdings can wait for SetCoins: no plan acts on them
 		b.executor.noteOther(&u.Order)
 		if slices.ContainsFunc(b.ledger.positions.open, (*position).holding) {
 			b.executor.balance.request(now, true)
@@ -105,11 +105,12 @@ func (b *Book) handleFills(now exchange.Micros, u *exchange.OrderUpdate) {
 // a price from before the purchase could trigger its exits.
 func (b *Book) quoteEntry(now exchange.Micros, u *exchange.OrderUpdate, fill *exchange.Fill) {
 	f := &b.feed
-	if idsTell := !f.aggregate && f.filled != b.in.TradeID; idsTell || b.tick == 0 || fill.Time <= max(f.streamed(), f.confirmed, f.quoted) {
+	idsTell := !f.aggregate && f.filled != b.in.TradeID
+	if idsTell || b.tick == 0 || fill.Time <= max(f.streamed(), f.confirmed, f.quoted) {
 		return
 	}
 	_, o := b.ledger.positions.find(u.ClientID)
-	if price, ok := exchange.UnitsOf(fill.Price); ok && o != nil && o.Opens() && o.Type == exchange.Market {
+	if price, ok := exchange.UnitsOf(fill.Price); ok && o != nil && isMarketEntry(o) {
 		b.setQuote(now, fill.Time, price)
 	}
 }
@@ -205,6 +206,10 @@ func IsOutsideSale(o *exchange.Order) bool {
 	}
 	_, err := ParseOrderID(o.ClientID)
 	return err != nil && PositionB596399(o.ClientID) == 0
+}
+
+func hasOutsideFills(u *exchange.OrderUpdate) bool {
+	return len(u.Fills) > 0 && IsOutsideSale(&u.Order)
 }
 
 // Coins is what the account shows of a book's base asset.

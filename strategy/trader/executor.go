@@ -109,7 +109,8 @@ const admissionDelay = exchange.Second / 2
 
 // yields delays a purchase of the strategy that is not admitted, and reports whether it does. A step that has orders takes more.
 func (x *executor) yields(op Operation) bool {
-	if op.Purpose != Buying || !x.retryOrders || x.admit == nil || len(x.planned) > 0 || x.admit() {
+	mayWait := op.Purpose == Buying && x.retryOrders && len(x.planned) == 0
+	if !mayWait || x.admit == nil || x.admit() {
 		return false
 	}
 	x.backoff.delay(op, x.now+admissionDelay)
@@ -363,7 +364,8 @@ func (x *executor) revoke(p *position, refusals map[string]*strategy.Refusal) (c
 // fail reports why an order was not placed, and delays the next attempt.
 func (x *executor) fail(op Operation, err error) {
 	p := x.ledger.positions.ofLot(op.Lot)
-	if isExit := op.Purpose == Protecting || p != nil && p.Exit != ""; isExit || x.retryOrders {
+	isExit := op.Purpose == Protecting || p != nil && p.Exit != ""
+	if isExit || x.retryOrders {
 		x.block(op, err)
 	} else {
 		x.refusal = err

@@ -28,8 +28,7 @@ func (x *executor) resume() {
 				x.calls.request(Query, o.ClientID, x.now)
 			case o.State == strategy.Open && o.Canceling:
 				x.calls.request(Cancel, o.ClientID, x.now)
-			case x.shared && (o.State == strategy.Void && isMarketSale(o) || o.Status == exchange.Expired) && o == p.Last(exchange.Sell, o.Leg):
-				// It may have found no position, or a liquidation has ended it.
+			case x.shared && mayHaveFoundNothing(o) && o == p.Last(exchange.Sell, o.Leg):
 				p.account.refuse(x.now)
 			}
 		}
@@ -88,9 +87,11 @@ func (x *executor) voidRivals(p *position) {
 		if o.Cancels == "" || o.Status != "" || !isUnknown(o) {
 			continue
 		}
-		if p.has(func(k *strategy.Order) bool {
-			return k.Cancels == o.Cancels && k.Status != "" || k.ClientID == o.Cancels && k.Status.Done() && k.Status != exchange.Canceled
-		}) {
+		rivalAccepted := func(k *strategy.Order) bool { return k.Cancels == o.Cancels && k.Status != "" }
+		predecessorEnded := func(k *strategy.Order) bool {
+			return k.ClientID == o.Cancels && k.Status.Done() && k.Status != exchange.Canceled
+		}
+		if p.has(rivalAccepted) || p.has(predecessorEnded) {
 			x.end(p, o, strategy.Void)
 		}
 	}
@@ -99,9 +100,12 @@ func (x *executor) voidRivals(p *position) {
 // soleSale returns an unknown sale of all the coins that the book has, if its deadline has passed, it is not marked as sole yet, and no
 // other sale can change what the book holds.
 func (x *executor) soleSale() (*position, *strategy.Order) {
+	if x.perpetual || x.tick == 0 {
+		return nil, nil
+	}
 	positions, holds := &x.ledger.positions, func(p *position) bool { return p.Held.Sign() > 0 }
 	at := slices.IndexFunc(positions.open, holds)
-	if at < 0 || slices.ContainsFunc(positions.open[at+1:], holds) || x.perpetual || x.tick == 0 {
+	if at < 0 || slices.ContainsFunc(positions.open[at+1:], holds) {
 		return nil, nil
 	}
 	p := positions.open[at]
@@ -114,7 +118,8 @@ func (x *executor) soleSale() (*position, *strategy.Order) {
 	}
 	for other := range positions.all {
 		if other.has(func(o *strategy.Order) bool {
-			if o == sale || o.Pair == sale.ClientID || o.Sole && o.Live() {
+			isSale := o == sale || o.Pair == sale.ClientID
+			if isSale || o.Sole && o.Live() {
 				return !isUnknown(o)
 			}
 			return o.Live() && !(o.Opens() && x.retryOrders) // a manual purchase would not be placed again
@@ -177,7 +182,9 @@ func (x *executor) updateLateUntil() {
 		for i := range p.Orders {
 			o := &p.Orders[i]
 			competes := func(k *strategy.Order) bool {
-				return (k.Sole || x.isAlone(k)) && k.State != strategy.Void && (k == o || inFlight(o) && o.SendBy < k.GiveUpTime())
+				overlaps := k == o || inFlight(o) && o.SendBy < k.GiveUpTime()
+				isSole := k.Sole || x.isAlone(k)
+				return isSole && overlaps && k.State != strategy.Void
 			}
 			if isLiveSale(o) && x.now < o.GiveUpTime() && p.has(competes) {
 				until = max(until, o.GiveUpTime())

@@ -79,7 +79,8 @@ func (l *ledger) trailFrom(p *position, since exchange.Micros) bool {
 	} else if p.TrailedSince != 0 {
 		since = p.TrailedSince
 	}
-	started := l.settings.TrailingStop.Sign() > 0 && (p.Trailing || trails && l.settings.TrailingFrom.IsZero())
+	startsAtOnce := trails && l.settings.TrailingFrom.IsZero()
+	started := l.settings.TrailingStop.Sign() > 0 && (p.Trailing || startsAtOnce)
 	changed := p.TrailedSince != since || p.Trailing != started
 	p.TrailedSince, p.Trailing = since, started
 	return changed
@@ -361,7 +362,8 @@ func (l *ledger) usedBudget() decimal.Decimal {
 // makes its shares smaller instead, so there the result must not depend on the share.
 func (l *ledger) usedInBasket() decimal.Decimal {
 	used, share := l.usedBudget(), l.settings.Budget
-	if !l.perpetual || l.followTasks || l.settings.Reinvest || !used.GreaterThan(share) {
+	fixedShare := !l.followTasks && !l.settings.Reinvest
+	if !l.perpetual || !fixedShare || !used.GreaterThan(share) {
 		return used
 	}
 	margin := decimal.Zero
@@ -397,7 +399,7 @@ func (l *ledger) takeRemainder(p *position) {
 
 // cover deducts a negative remainder from a position before it sells.
 func (l *ledger) cover(p *position) {
-	if l.state.Remainder.IsNegative() && p.Held.Sign() > 0 && !p.has(func(o *strategy.Order) bool { return isLiveSale(o) && !isUnknown(o) }) {
+	if l.state.Remainder.IsNegative() && p.Held.Sign() > 0 && !p.has(isActiveSale) {
 		l.takeRemainder(p)
 	}
 }

@@ -10,7 +10,7 @@ import (
 // countLoss counts a position that has just ended towards Exits.MaxLosses, and starts the pause if there are that many. The count
 // begins again after it. Positions that a user has closed or a portfolio has rebalanced are left out.
 func (l *ledger) countLoss(p *position) {
-	if l.settings.MaxLosses.IsZero() || !l.pauseAfterExit || p.Sold.Sign() <= 0 || p.Profit().Sign() >= 0 {
+	if l.settings.MaxLosses.IsZero() || !l.pauseAfterExit || !p.hasLost() {
 		return
 	}
 	if byStrategy := p.Exit == "" && !l.followTasks; !byStrategy && !slices.Contains(strategy.AutomaticExits, p.Exit) {
@@ -27,10 +27,14 @@ func (l *ledger) countLoss(p *position) {
 	}
 }
 
+func (p *position) hasLost() bool { return p.Sold.Sign() > 0 && p.Profit().Sign() < 0 }
+
 // forgetLosses ends the count of losses and their pause if the setting is off, or now allows more than have started the pause.
 func (l *ledger) forgetLosses() {
 	losses := len(l.state.Losses)
-	if losses > 0 && l.settings.MaxLosses.IsZero() || l.state.LossPauseUntil != 0 && !l.settings.TooManyLosses(losses) {
+	turnedOff := losses > 0 && l.settings.MaxLosses.IsZero()
+	raised := l.state.LossPauseUntil != 0 && !l.settings.TooManyLosses(losses)
+	if turnedOff || raised {
 		l.state.Losses, l.state.LossPauseUntil, l.changed = nil, 0, true
 	}
 }

@@ -89,7 +89,8 @@ func (s *positionSet) billed(bill *exchange.Bill, now exchange.Micros) (found *p
 		})
 		fits := p.Since != 0 && p.Since < bill.Time
 		if bill.Fill != nil {
-			fits = p.Since <= bill.Time && (bill.Manual || p.Mirror(bill.Fill.Side) == exchange.Sell) && p.heldAt(bill.Time, bill.Fill.TradeID).IsPositive()
+			concerns := bill.Manual || p.Mirror(bill.Fill.Side) == exchange.Sell
+			fits = concerns && p.Since <= bill.Time && p.heldAt(bill.Time, bill.Fill.TradeID).IsPositive()
 		}
 		if fits && (found == nil || p.Since > found.Since) {
 			found = p

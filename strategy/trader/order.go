@@ -32,8 +32,17 @@ func isLiveStop(o *strategy.Order) bool   { return o.Live() && o.Type.HasStopPri
 func isPlainStop(o *strategy.Order) bool  { return isLiveStop(o) && o.Pair == "" }
 func isPairedStop(o *strategy.Order) bool { return o.Pair != "" && o.Type.HasStopPrice() }
 
-func isMarketSale(o *strategy.Order) bool {
-	return !o.Opens() && o.Type == exchange.Market
+func isMarketEntry(o *strategy.Order) bool    { return o.Opens() && o.Type == exchange.Market }
+func isMarketSale(o *strategy.Order) bool     { return !o.Opens() && o.Type == exchange.Market }
+func isLiveMarketSale(o *strategy.Order) bool { return isMarketSale(o) && o.Live() }
+
+// isActive reports whether o is open, or about to be: it is live, and has not failed to get an answer.
+func isActive(o *strategy.Order) bool     { return o.Live() && !isUnknown(o) }
+func isActiveSale(o *strategy.Order) bool { return isActive(o) && !o.Opens() }
+
+// mayHaveFoundNothing reports whether a reduce-only order has ended as it does without a position, or after a liquidation.
+func mayHaveFoundNothing(o *strategy.Order) bool {
+	return o.State == strategy.Void && isMarketSale(o) || o.Status == exchange.Expired
 }
 
 // isOpenLimit reports whether o is an accepted order with a limit price.

@@ -97,7 +97,7 @@ func (pl *planner) adjust(p *position, targets []strategy.TargetOrder) {
 			return
 		}
 	}
-	if first := firstLeg(targets); first > p.FirstLeg && !pl.perpetual && pl.executor.mayBuy() && p.Held.Sign() > 0 && !p.has(isUnknown) {
+	if first := firstLeg(targets); first > p.FirstLeg && pl.mayRenew(p) {
 		if p = pl.renew(p); p == nil {
 			return
 		}
@@ -105,7 +105,8 @@ func (pl *planner) adjust(p *position, targets []strategy.TargetOrder) {
 	}
 	for i := range p.Orders {
 		o := &p.Orders[i]
-		if keepsStop := o.Pair != "" && !pl.canReplace(); keepsStop || !o.Live() || isUnknown(o) || o.Role() != strategy.RoleStrategy {
+		keepsStop := o.Pair != "" && !pl.canReplace()
+		if keepsStop || !isActive(o) || o.Role() != strategy.RoleStrategy {
 			continue
 		}
 		at := slices.IndexFunc(targets, func(t strategy.TargetOrder) bool { return t.Side == o.Intent() && t.Leg == o.Leg && p.owns(&t) })
@@ -141,7 +142,7 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	case pl.estimate.defersOrder(t, pl.price, &pl.settings.Exits):
 		pl.deferred = true
 		return
-	case pl.executor.yields(op), pl.shared && t.Side == exchange.Sell && p.unsold(nil).IsPositive() && (pl.holdsBack(p, Selling) || pl.checksFirst(p)):
+	case pl.executor.yields(op), pl.shared && t.Side == exchange.Sell && pl.delaysSale(p):
 		return
 	}
 	r := exchange.OrderRequest{Symbol: p.Symbol, Side: t.Side, Type: exchange.Limit, Price: symbol.LimitPrice(t.Side, t.Price)}
@@ -157,7 +158,8 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	if p.Perpetual() && t.Spend.Sign() > 0 && r.Quantity.IsZero() {
 		pl.executor.fail(op, fmt.Errorf("%w: the margin is too small for the step size %s: raise the budget", exchange.ErrOrderRejected, symbol.Filters.StepSize))
 	}
-	if isEmpty(&r) || (last != nil || p.has(isUnknown)) && tooSmall(&r, symbol, pl.price) {
+	isRest := last != nil || p.has(isUnknown)
+	if isEmpty(&r) || isRest && tooSmall(&r, symbol, pl.price) {
 		return
 	}
 	if locking != nil && (r.Type != exchange.Market || locking != pl.replaceable(p)) {
@@ -183,6 +185,12 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 		pl.setOwnExits(p, t)
 		pl.explainOrder(p, t)
 	}
+}
+
+// mayRenew reports whether a new position may take over the coins of p.
+func (pl *planner) mayRenew(p *position) bool {
+	hasKnownCoins := p.Held.Sign() > 0 && !p.has(isUnknown)
+	return hasKnownCoins && !pl.perpetual && pl.executor.mayBuy()
 }
 
 // mayAdd reports whether a position may get a buy order for a target. Purchases wait until no order is unknown, because the
@@ -237,7 +245,10 @@ func (pl *planner) size(r *exchange.OrderRequest, p *position, t *strategy.Targe
 func (pl *planner) unanswered(p *position, t *strategy.TargetOrder, except *strategy.Order) (quantity decimal.Decimal) {
 	for i := range p.Orders {
 		o := &p.Orders[i]
-		if isUnknown(o) && !replaces(o, except) && (o.Leg == t.Leg || pl.followTasks && o.Role() == strategy.RoleStrategy) {
+		if !isUnknown(o) || replaces(o, except) {
+			continue
+		}
+		if o.Leg == t.Leg || pl.followTasks && o.Role() == strategy.RoleStrategy {
 			quantity = quantity.Add(p.reserved(i))
 		}
 	}
@@ -333,7 +344,8 @@ func (pl *planner) endIfDone(p *position) {
 			return
 		}
 	}
-	if justBought := p.Sold.IsZero() && p.Exit == "" && p.Last(exchange.Buy, 0).Done(); justBought && pl.sellable(held.Add(remainder)) {
+	justBought := p.Sold.IsZero() && p.Exit == "" && p.Last(exchange.Buy, 0).Done()
+	if justBought && pl.sellable(held.Add(remainder)) {
 		pl.ledger.takeRemainder(p) // if each small purchase ended its position, the strategy would never stop buying
 		return
 	}

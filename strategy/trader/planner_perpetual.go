@@ -47,7 +47,7 @@ func (pl *planner) superseded(p *position) bool {
 // may claim the contracts. The exit is repeated as soon as the stop is gone. If it fails again, protect puts the stop back.
 func (pl *planner) setStopAside() {
 	p := pl.ledger.positions.ofLot(0)
-	if p == nil || !p.exitRefused || p.has(func(o *strategy.Order) bool { return isMarketSale(o) && o.Live() }) {
+	if p == nil || !p.exitRefused || p.has(isLiveMarketSale) {
 		return
 	}
 	if pl.shared && pl.awaitsBills(p) {

@@ -117,7 +117,8 @@ func (pl *planner) endCheck(p *position) bool {
 		c := pl.executor.calls.of(o.ClientID)
 		return isLiveStop(o) && c != nil && (c.busy || c.at <= pl.now)
 	})
-	if pl.now < a.checkBy && !r.failing && (reading || asking) {
+	mayWait := pl.now < a.checkBy && !r.failing
+	if mayWait && (reading || asking) {
 		return false
 	}
 	a.checkBy, a.checked, r.failing = 0, pl.now, r.failing || reading
@@ -130,6 +131,11 @@ func (a *accountView) refuse(now exchange.Micros) { a.doubted, a.refused, a.want
 
 func (a *accountView) isFresh(now exchange.Micros) bool {
 	return a.read != 0 && a.asked >= a.doubted && now <= a.read+positionFreshFor
+}
+
+// delaysSale reports whether the strategy's next sale has to wait, because it could close the user's contracts.
+func (pl *planner) delaysSale(p *position) bool {
+	return p.unsold(nil).IsPositive() && (pl.holdsBack(p, Selling) || pl.checksFirst(p))
 }
 
 // holdsBack delays a position's next exit or stop if it could close the user's contracts, and reports whether it does.
@@ -173,5 +179,8 @@ func (pl *planner) awaitsBills(p *position) bool {
 	if p.goneAt > p.lastFill {
 		return true
 	}
-	return a.refused != 0 && (!a.isFresh(pl.now) || a.lacked > p.lastFill || !a.size.Equal(p.Held.Add(p.Added)))
+	if a.refused == 0 {
+		return false
+	}
+	return !a.isFresh(pl.now) || a.lacked > p.lastFill || !a.size.Equal(p.Held.Add(p.Added))
 }

@@ -211,7 +211,7 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 			want.keep(p, o)
 		}
 	}
-	closing := p.has(func(o *strategy.Order) bool { return isMarketSale(o) && o.Live() && !isUnknown(o) })
+	closing := p.has(func(o *strategy.Order) bool { return isMarketSale(o) && isActive(o) })
 	if closing || p.account.checkBy != 0 || held.IsZero() || p.filling(pl.now) {
 		return wanted
 	}

@@ -15,6 +15,12 @@ func (l *ledger) budget() decimal.Decimal {
 	return l.settings.PresentBudget(l.state.ClosedProfit(l.positions.views))
 }
 
+// exhausted reports whether the budget is too small for an order.
+func (l *ledger) exhausted() bool {
+	left := l.budget()
+	return left.Equal(strategy.LeastBudget) || !l.perpetual && left.LessThan(l.market.Symbol.Filters.MinNotional)
+}
+
 // reinvest gives the strategy the present budget before a decision. It returns the closed profit.
 func (b *Book) reinvest() (closed decimal.Decimal) {
 	closed = b.ledger.state.ClosedProfit(b.ledger.positions.views)
