@@ -36,7 +36,7 @@ func (j *judge) restart(books []*ownBook) {
 	j.observe(func() {
 		for _, b := range books {
 			b.pausedSince, b.abandonedFrom = 0, 0
-			j.expected = slices.DeleteFunc(j.expected, func(e expectation) bool { return e.explanation == soldOutside(b) })
+			j.forgetSale(b)
 		}
 	})
 }
@@ -50,6 +50,11 @@ func (j *judge) notStopped(books []*ownBook, warnings []string) {
 			}
 		}
 	})
+}
+
+// forgetSale ends the wait for the alert about a sale at the exchange. The owner has started the book again, or removed it.
+func (j *judge) forgetSale(b *ownBook) {
+	j.expected = slices.DeleteFunc(j.expected, func(e expectation) bool { return e.explanation == soldOutside(b) })
 }
 
 func soldOutside(b *ownBook) string {
@@ -110,8 +115,8 @@ func (j *judge) sellOutside(m *ownMarket) {
 		for _, b := range j.booksIn(m) {
 			if len(b.lots) > 0 && !m.untracked {
 				b.abandonedFrom, b.abandoned = max(j.now, m.unwatchedUntil)+actBound, slices.Collect(maps.Keys(b.lots))
-				selling := slices.ContainsFunc(slices.Collect(maps.Values(b.lots)), func(l *lot) bool { return l.mayExit || l.mayPlan || l.broken != 0 })
-				if !selling && everyIntent(b.settled, func(i *intent) bool { return i.status == running }) && !j.stands(0, m.name, "outside of Hedgehog") {
+				selling := slices.ContainsFunc(slices.Collect(maps.Values(b.lots)), func(l *lot) bool { return l.mayExit || l.mayPlan })
+				if !selling && everyIntent(b.settled, func(i *intent) bool { return i.status == running && !i.script.isBroken() }) && !j.stands(0, m.name, "outside of Hedgehog") {
 					j.expect(boughtAsAsked, soldOutside(b), m.name)
 				}
 			}
