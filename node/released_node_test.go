@@ -27,6 +27,7 @@ type solitaryNode struct {
 	api    *pipeListener
 	gossip *fixedGossip
 	calls  *peerCalls
+	behind time.Duration // how far its clock is behind the exchange's
 
 	ctx     context.Context // ends with the node
 	running sync.WaitGroup
@@ -42,7 +43,14 @@ func startSolitaryNode(t *testing.T, dir string, symbols ...string) (s *solitary
 // startSolitaryNodeWith is startSolitaryNode with a change of the node's configuration.
 func startSolitaryNodeWith(t *testing.T, dir string, change func(*node.Config, *node.Environment), symbols ...string) (s *solitaryNode, stop func()) {
 	t.Helper()
+	return startSolitaryNodeBehind(t, dir, 0, change, symbols...)
+}
+
+// startSolitaryNodeBehind is startSolitaryNodeWith for a node whose clock is behind the exchange's.
+func startSolitaryNodeBehind(t *testing.T, dir string, behind time.Duration, change func(*node.Config, *node.Environment), symbols ...string) (s *solitaryNode, stop func()) {
+	t.Helper()
 	s = &solitaryNode{
+		behind: behind,
 		market: newPipeListener(9090), api: newPipeListener(8080),
 		gossip: &fixedGossip{changed: make(chan struct{}, 1)}, calls: &peerCalls{ready: make(chan struct{})},
 	}
@@ -84,7 +92,7 @@ func (s *solitaryNode) startMarket(t *testing.T, dir string, symbols []string) (
 		listed = append(listed, rules)
 	}
 	config := sim.DefaultConfig(sim.InfoFor(listed))
-	config.DataDir = dir
+	config.DataDir, config.Now = dir, func() time.Time { return time.Now().Add(s.behind) }
 	var err error
 	if s.engine, err = sim.New(config); err != nil {
 		t.Fatal(err)

@@ -28,7 +28,8 @@ type restorable struct {
 	t      *testing.T
 	dir    string
 	stop   func()
-	backup string // the path of the one to restore
+	backup string        // the path of the one to restore
+	behind time.Duration // how far the node's clock is behind the exchange's, from its next start
 }
 
 // withRestorable runs a test with a restorable that streams LTCUSDT.
@@ -45,7 +46,7 @@ func withRestorable(t *testing.T, test func(r *restorable)) {
 }
 
 func (r *restorable) start() {
-	r.solitaryNode, r.stop = startSolitaryNodeWith(r.t, r.dir, copyOften, "LTCUSDT", "BTCUSDT")
+	r.solitaryNode, r.stop = startSolitaryNodeBehind(r.t, r.dir, r.behind, copyOften, "LTCUSDT", "BTCUSDT")
 }
 
 // backUp waits for a backup of the present state.

@@ -85,7 +85,7 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 		if book.Waiting != "" {
 			s.Waiting = append(s.Waiting, book.Book+" "+book.Waiting)
 		}
-		if book.PausedUntil > exchange.MicrosOf(r.config.Now()) {
+		if book.PausedUntil > r.exchangeTime() {
 			if s.PausedUntilUS == nil {
 				s.PausedUntilUS = make(map[string]exchange.Micros)
 			}

@@ -247,4 +247,5 @@ var firstRuns = map[string]seedRun{
 	"owner: restored book spends its budget again":     {"-owner", 14179},
 	"owner: start abandons a failed member":            {"-owner", 16562},
 	"owner: stop without answers is quiet":             {"-owner", 21010},
+	"owner: restore compares two clocks":               {"-owner", 32514},
 }

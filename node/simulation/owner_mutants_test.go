@@ -31,6 +31,7 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: write-off counts as a transfer":        never("node/app/reconcile.go", `!t.Missing.IsZero()`),
 	"owner: restore does not halt":                 never("node/restore.go", `if err == nil && c.Halt`),
 	"owner: restored book spends its budget again": always("storage/replicated/cluster.go", `version.Before(strategy.V10)`),
+	"owner: restore compares two clocks":           {{"node/unclaimed/search.go", `s.client.Clock().Exchange(s.config.Now())`, `map[bool]time.Time{false: s.client.Clock().Exchange(s.config.Now()), true: s.config.Now()}[MUTANT]`}},
 	"owner: restore raises an alarm":               never("node/problems/restore.go", `return waiting`),
 
 	"owner: alerts have no subject": {{"node/problems/problems.go", `func sortIssues(issues []api.Issue) []api.Issue {`, `func sortIssues(issues []api.Issue) []api.Issue {

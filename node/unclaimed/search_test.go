@@ -23,7 +23,7 @@ func (restoredCluster) Change(context.Context, replicated.Command) (replicated.R
 
 // tenCoins is an account with 10 XRP and no orders. It records whose order history is read.
 type tenCoins struct {
-	exchange.Exchange
+	exchange.Client
 	searched []string
 }
 

@@ -24,7 +24,8 @@ const (
 type Unclaimed struct {
 	// Generation is the one in which the search was made; 0: there was none. It has covered all earlier ones.
 	Generation int64 `json:"generation"`
-	// Final is when the search began that no order of an earlier generation can have followed. 0: it is still to come.
+	// Final is when the search began that no order of an earlier generation can have followed, by the exchange's clock.
+	// 0: it is still to come.
 	Final exchange.Micros `json:"final,omitempty"`
 	// Oldest is the lowest generation that the search covers. Earlier searches have dealt with lower ones.
 	Oldest int64            `json:"oldest"`
