@@ -90,9 +90,9 @@ func Restore(ctx context.Context, c RestoreConfig) (r Restoration, err error) {
 		return r, err
 	}
 	r, err = readBackup(ctx, c.Source, db)
-	if err == nil && c.Halt && !r.Halted {
+	if err == nil && c.Halt {
 		r.Halted = true
-		err = db.Replicated.StartHalted(ctx, replicated.Halt{Level: strategy.HaltBuying, By: replicated.ByRestore, Time: exchange.MicrosOf(time.Now())})
+		err = db.Replicated.StartHalted(ctx, exchange.MicrosOf(time.Now()))
 	}
 	if err == nil && !c.DryRun {
 		err = createCluster(ctx, dir, c.Name, r.Cluster, db)

@@ -18,10 +18,6 @@ const haltDocument = "halt"
 // MaxReason is the maximum length of Halt.Reason in bytes.
 const MaxReason = maxText
 
-// ByRestore is Halt.By of a cluster that was restored with a halt. Portfolios then do not rebalance by themselves, since their
-// weights and budgets may be outdated.
-const ByRestore = "the restore"
-
 // Halt is the state of the emergency stop. In a command it replaces the stored one.
 type Halt struct {
 	// Level is strategy.NotHalted to resume trading. The limits of losses then count from now on.
@@ -29,6 +25,14 @@ type Halt struct {
 	Reason string             `json:"reason,omitempty"`
 	By     string             `json:"by,omitempty"` // who has halted trading
 	Time   exchange.Micros    `json:"time"`
+}
+
+// storedHalt is the document of the halt.
+type storedHalt struct {
+	Halt
+	// Restored is set from a restore with a halt until the next resume. Portfolios then do not rebalance by themselves, since
+	// their weights and budgets may be outdated.
+	Restored bool `json:"restored,omitempty"`
 }
 
 func (h *Halt) validate() error {
@@ -60,12 +64,35 @@ func (h *Halt) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 			return Result{}, err
 		}
 	}
-	return Result{Applied: 1}, putDocument(ctx, tx, haltDocument, h)
+	restored, err := awaitsResume(ctx, tx)
+	if err != nil {
+		return Result{}, err
+	}
+	return Result{Applied: 1}, putDocument(ctx, tx, haltDocument, storedHalt{*h, restored && h.Level != strategy.NotHalted})
 }
 
-// StartHalted stores a halt outside of the log, for a new cluster with the state of a former one.
-func (db *DB) StartHalted(ctx context.Context, h Halt) error {
-	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error { return putDocument(ctx, tx, haltDocument, h) })
+// awaitsResume returns storedHalt.Restored, if all nodes know it.
+func awaitsResume(ctx context.Context, q sqlite.Querier) (bool, error) {
+	h, _, err := document[storedHalt](ctx, q, haltDocument)
+	if err != nil || !h.Restored {
+		return false, err
+	}
+	version, err := clusterVersion(ctx, q)
+	return !version.Before(strategy.V10), err
+}
+
+// StartHalted halts a new cluster with the state of a former one, outside of the log. It keeps a halt of the former one.
+func (db *DB) StartHalted(ctx context.Context, now exchange.Micros) error {
+	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error {
+		h, _, err := document[Halt](ctx, tx, haltDocument)
+		if err != nil {
+			return err
+		}
+		if h.Level == strategy.NotHalted {
+			h = Halt{Level: strategy.HaltBuying, By: "the restore", Time: now}
+		}
+		return putDocument(ctx, tx, haltDocument, storedHalt{h, true})
+	})
 	if err != nil {
 		return fmt.Errorf("store the halt: %w", err)
 	}

@@ -128,7 +128,7 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 			}
 		}
 	}
-	halt, _, err := document[Halt](ctx, tx, haltDocument)
+	waits, err := awaitsResume(ctx, tx)
 	if err != nil {
 		return Result{}, err
 	}
@@ -136,7 +136,7 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 		for symbol, price := range m.Prices {
 			s.Mark(symbol, price, m.Time)
 		}
-		if halt.By != ByRestore || rules.Version.Before(strategy.V10) {
+		if !waits {
 			s.Tick(m.Time, books)
 		}
 	})

@@ -187,19 +187,31 @@ func TestRecoveryAndANewAccountEndSignals(t *testing.T) {
 
 // The backup may have outdated weights or an outdated budget, and a rebalancing would sell for them.
 func TestPortfolioDoesNotRebalanceDuringTheHaltOfARestore(t *testing.T) {
-	for by, want := range map[string]string{replicated.ByRestore: "done", "a user": "done accepted"} {
+	for _, c := range []struct {
+		halted, restored bool
+		want             string
+	}{{false, true, "done"}, {true, true, "done"}, {true, false, "done accepted"}} {
 		l := newWeightsLog(t)
 		l.must(replicated.Command{Upgrade: &replicated.UpgradeChange{Version: strategy.V10}})
 		l.must(l.start(replicated.BasketChange{Weights: &follow.Change{Drift: new(dec("0.05"))}}))
 		l.must(l.signal("a", "A", "0.5"))
 		l.wantTaskBuy("A", "")
 		l.fill("A")
-		if err := l.Replicated.StartHalted(t.Context(), replicated.Halt{Level: strategy.HaltBuying, By: by, Time: l.now}); err != nil {
-			t.Fatal(err)
+		halt := replicated.Command{Halt: &replicated.Halt{Level: strategy.HaltCancel, By: "a user", Time: l.now}}
+		if c.halted {
+			l.must(halt)
+		}
+		if c.restored {
+			if err := l.Replicated.StartHalted(t.Context(), l.now); err != nil {
+				t.Fatal(err)
+			}
 		}
 		rise := replicated.Command{Marks: &replicated.MarksChange{Node: "n1", Time: l.now, Prices: map[string]decimal.Decimal{"A": dec("4.5")}}}
 		l.must(rise)
-		l.wantFates(want)
+		l.wantFates(c.want)
+		l.must(halt)
+		l.must(rise)
+		l.wantFates(c.want)
 		l.must(replicated.Command{Halt: &replicated.Halt{Time: l.now}})
 		l.must(rise)
 		l.wantFates("done accepted")
