@@ -17,17 +17,14 @@ import (
 // This file has everything that the audit log reads of the state. It must read no secret, hash or script source.
 
 func (c *SettingsChange) action() (auditlog.Kind, string) {
-	var book struct {
-		Status strategy.Status `json:"status"`
-	}
 	switch {
 	case c.RemoveBook:
 		return auditlog.Settings, "trade remove"
-	case decode(c.Trading, &book) != nil: // there is none
+	case len(c.Trading) == 0:
 		return auditlog.Settings, "data settings"
 	}
 	verbs := map[strategy.Status]string{strategy.On: "start", strategy.Stopping: "stop", strategy.Shutdown: "finish"}
-	return auditlog.Settings, "trade " + cmp.Or(verbs[book.Status], "settings")
+	return auditlog.Settings, "trade " + cmp.Or(verbs[c.Status()], "settings")
 }
 
 func (c *SettingsChange) observe(ctx context.Context, tx sqlite.Tx) (auditlog.State, error) {

@@ -212,11 +212,19 @@ func (c *SettingsChange) switchesOn() bool {
 			return true
 		}
 	}
+	status := c.Status()
+	return status != "" && status != strategy.Off
+}
+
+// Status returns the status that c gives to books, or "" if it keeps theirs.
+func (c *SettingsChange) Status() strategy.Status {
 	var book struct {
 		Status strategy.Status `json:"status"`
 	}
-	err := decode(c.Trading, &book)
-	return err == nil && book.Status != "" && book.Status != strategy.Off
+	if decode(c.Trading, &book) != nil {
+		return ""
+	}
+	return book.Status
 }
 
 // putSettings updates the settings of a symbol that has some, except for its books.
