@@ -237,6 +237,23 @@ func TestProfitEndsWithTheConvertedTotal(t *testing.T) {
 	}
 }
 
+// A user who names the wrong strategy would otherwise believe that the running one has the new stop.
+func TestSettingsThatAddAStrategySaySo(t *testing.T) {
+	node := commandtest.NewNode(t)
+	t.Setenv("HEDGEHOG_NODE", node.URL)
+	mustStart(t, "trade", "start", "XRPETH", "--strategy", "grid")
+	for _, c := range []struct{ flag, name, want string }{
+		{"--strategy", "grid", ""},
+		{"--strategy", "dca", "XRPETH had no strategy dca, so it was added, but not started. This did not change grid."},
+		{"--book", "gird", "XRPETH had no strategy gird, so it was added, but not started. This did not change "},
+	} {
+		r := programtest.Run(t.Context(), "trade", "settings", "XRPETH", c.flag, c.name, "--stop-loss", "3%")
+		if !strings.Contains(r.Stderr, c.want) || c.want == "" && r.Stderr != "" {
+			t.Errorf("%s %s: it warns %q, want %q", c.flag, c.name, r.Stderr, c.want)
+		}
+	}
+}
+
 func TestExitsAreTurnedOnAgain(t *testing.T) {
 	node := commandtest.NewNode(t)
 	t.Setenv("HEDGEHOG_NODE", node.URL)

@@ -93,7 +93,18 @@ func changeBook(c *cli.Context, node *api.Client, s api.Settings, trading json.R
 	}
 	changed, err := node.ChangeAll(c.Context, []string{s.Symbol}, api.Change{Book: names[0], Trading: trading})
 	printWarnings(c, changed)
+	if others := bookNames(s.Books); err == nil && len(others) > 0 && !slices.Contains(others, names[0]) {
+		command.Warn(c, fmt.Sprintf("%s had no strategy %s, so it was added, but not started. This did not change %s. To undo it: hedgehog trade remove %[1]s --book %[2]s",
+			s.Symbol, names[0], strings.Join(others, " or ")))
+	}
 	return changed, err
+}
+
+func bookNames(books []strategy.Settings) (names []string) {
+	for i := range books {
+		names = append(names, books[i].Book)
+	}
+	return names
 }
 
 // writeSettings writes the settings of the named book, or of all without a name.
