@@ -22,8 +22,8 @@ import (
 const (
 	// commandLag is the time in which a trader learns of a command, and its earlier orders arrive.
 	commandLag = 3 * time.Second
-	// tradeLag is the time in which a trader learns of a trade.
-	tradeLag = 100 * time.Millisecond
+	// tradeLag is the time in which a trader learns of a trade. While its stream is silent, it polls, and takes pollLag.
+	tradeLag, pollLag = 100 * time.Millisecond, 6 * time.Second
 	// quietTime is how long nothing must have happened before figures have to be true, and how long an exit must apply.
 	quietTime = 3 * time.Second
 	// dustValue is the value up to which coins count as none.
@@ -170,9 +170,10 @@ func (j *judge) advance() {
 		m, all := b.market, b.inForce(now)
 		b.reopens = b.reopens && now >= j.disturbedUntil && everyIntent(all, func(i *intent) bool { return i.weight*b.previous.sign > 0 && i.status == running })
 		b.mayHaveEnded = b.reopens && (b.mayHaveEnded || b.previous.mayEndUnopened(all, now, m.price))
+		unseen := now-m.moved < tradeLag || now < m.unwatchedUntil && now-m.moved < pollLag
 		for _, l := range b.lots {
 			l.follow(all, now, m.price, now-max(m.moved, j.blindUntil, m.unwatchedUntil, l.opened[1], b.changed) >= quietTime)
-			if b.changed == forever && now-m.moved < tradeLag && l.opened[1] < m.moved { // the command can overtake the trade
+			if b.changed == forever && unseen && l.opened[1] < m.moved { // the command can overtake the trade
 				l.allowExit(all, now, m.former)
 			}
 			// A node can take some seconds to close a candle.
