@@ -248,4 +248,5 @@ var firstRuns = map[string]seedRun{
 	"owner: start abandons a failed member":            {"-owner", 16562},
 	"owner: stop without answers is quiet":             {"-owner", 21010},
 	"owner: restore compares two clocks":               {"-owner", 32514},
+	"owner: failed stop is retried at once":            {"-owner", 39149},
 }

@@ -24,6 +24,7 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: stop that cannot be moved is quiet":   never("strategy/trader/executor_outcomes.go", `!gone && x.now-c.since >= maxCallDelay`),
 	"owner: stop without answers is quiet":        never("strategy/trader/executor_unknown.go", `if carriesStop(o)`),
 	"owner: changed stop waits for further fills": never("strategy/trader/book.go", `if !b.perpetual && !reflect.DeepEqual(s.Exits, b.settings.Exits)`),
+	"owner: failed stop is retried at once":       always("strategy/trader/planner_resting.go", `if !pl.stopWaits(p)`),
 	"owner: take-profit does not grow":            never("strategy/trader/planner_wanted.go", `pl.sellable(free) && !pl.saleWaits(p) && (!want.hasStop || pl.canFollow(p, o))`),
 
 	"owner: coins sold elsewhere are bought again": never("strategy/trader/ledger_shortage.go", `if l.settings.Reason == ""`),

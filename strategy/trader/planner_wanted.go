@@ -146,7 +146,7 @@ func (pl *planner) reviseStop(want *restingOrder, p *position) {
 	stop, rules := want.liveStop, pl.exits()
 	switch {
 	case rules.lags(p, stop):
-		delayed := pl.now < stop.SendBy+moveDelay || pl.saleWaits(p) && !p.saleRefused
+		delayed := pl.now < stop.SendBy+moveDelay || pl.stopWaits(p)
 		if !delayed && pl.canFollow(p, stop) {
 			want.stop = rules.stopPrice(p)
 		}
@@ -235,6 +235,9 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 func (pl *planner) saleWaits(p *position) bool {
 	return pl.executor.backoff.waits(Operation{p.Lot, Selling}, pl.now)
 }
+
+// stopWaits reports whether that failure, such as a rate limit, would also hit a stop order.
+func (pl *planner) stopWaits(p *position) bool { return pl.saleWaits(p) && !p.saleRefused }
 
 // acceptsStop reports whether the exchange would accept a stop order of the position now, given a slot.
 func (pl *planner) acceptsStop(p *position, price, quantity decimal.Decimal) bool {

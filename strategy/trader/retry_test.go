@@ -1,0 +1,67 @@
+package trader_test
+
+import (
+	"strings"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// failSends fails all orders with an error until the book rests, and returns their number. No time passes, and cancellations succeed.
+func (d *driver) failSends(err error) (sent int) {
+	for actions := d.take(); len(actions) > 0 && sent < 100; actions = d.take() {
+		for _, action := range actions {
+			switch kind, id, _ := strings.Cut(action, " "); kind {
+			case "send":
+				sent++
+				d.SendFailed(d.now, d.id(id), err)
+			case "cancel":
+				d.canceled(id, "0")
+			}
+		}
+	}
+	return sent
+}
+
+// An immediate retry would fill the log, could get the address banned, and would keep a trader from ending.
+func TestFailedOrdersAreRetriedOnlyAfterADelay(t *testing.T) {
+	spot := func(cancelReplace bool) func(*testing.T) *driver {
+		return func(t *testing.T) *driver {
+			d := drivePortfolio(t, cancelReplace)
+			d.accepted(stopID)
+			return d
+		}
+	}
+	books := map[string]func(*testing.T) *driver{"spot": spot(false), "spot with cancel-replace": spot(true), "perpetual": func(t *testing.T) *driver {
+		return driveShort(t, strategy.TargetOrder{}, strategy.Exits{StopLoss: amount("0.08")})
+	}}
+	commands := map[string]func(*driver){
+		"tighter stop": func(d *driver) { d.set(func(s *strategy.Settings) { s.StopLoss = s.StopLoss.Mul(amount("0.5")) }) },
+		"looser stop":  func(d *driver) { d.set(func(s *strategy.Settings) { s.StopLoss = s.StopLoss.Mul(amount("1.1")) }) },
+		"take-profit": func(d *driver) {
+			d.set(func(s *strategy.Settings) { s.TakeProfit, s.StopLoss = amount("0.1"), amount("0.05") })
+		},
+		"close": func(d *driver) {
+			if err := d.ClosePosition(d.now, 0); err != nil {
+				d.t.Fatal(err)
+			}
+		},
+	}
+	failures := []error{exchange.ErrRateLimited, exchange.ErrUnauthorized, exchange.ErrUnavailable, exchange.ErrStaleTimestamp, exchange.ErrOrderRejected}
+	for book, start := range books {
+		for command, give := range commands {
+			t.Run(book+", "+command, func(t *testing.T) {
+				for _, err := range failures {
+					d := start(t)
+					give(d)
+					first := d.failSends(err)
+					d.wait(exchange.Minute)
+					if later := d.failSends(err); first == 0 || first > 3 || later == 0 || later > 3 {
+						t.Errorf("%v: it sends %d orders at once and %d a minute later, want 1 to 3 each time", err, first, later)
+					}
+				}
+			})
+		}
+	}
+}
