@@ -85,7 +85,7 @@
 // To add a command, add an actionKind to owner_actions_test.go. Its function sends the command, and tells the judge what the owner
 // means: usually a change of the book's intent (owner_intent_test.go). While a command is on its way or has no answer, several
 // intents may be in force. The judge builds its own positions from the journal (owner_lot_test.go), and applies the rules in
-// owner_rules_test.go. A new command should need no new rule.
+// owner_rules_test.go. A new command should need no new rule. Beside these, no-busy-loop watches how fast a book writes to the log.
 //
 // # Faults that last
 //
