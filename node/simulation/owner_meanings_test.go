@@ -116,7 +116,8 @@ func (j *judge) sellOutside(m *ownMarket) {
 			if len(b.lots) > 0 && !m.untracked {
 				b.abandonedFrom, b.abandoned = max(j.now, m.unwatchedUntil)+actBound, slices.Collect(maps.Keys(b.lots))
 				selling := slices.ContainsFunc(slices.Collect(maps.Values(b.lots)), func(l *lot) bool { return l.mayExit || l.mayPlan })
-				if !selling && everyIntent(b.settled, func(i *intent) bool { return i.status == running && !i.script.isBroken() }) && !j.stands(0, m.name, "outside of Hedgehog") {
+				told := j.stands(0, m.name, "outside of Hedgehog") || j.stands(0, m.name, b.strategy.name, "switched off") // a new script starts nothing
+				if !selling && !told && everyIntent(b.settled, func(i *intent) bool { return i.status == running && !i.script.isBroken() }) {
 					j.expect(boughtAsAsked, soldOutside(b), m.name)
 				}
 			}
