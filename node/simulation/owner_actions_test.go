@@ -283,9 +283,7 @@ func drawStop(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		mean := func(i *intent) { i.status = stopped }
 		switch {
 		case how == "remove":
-			if r.command(books, func(i *intent) { *i = intent{halt: i.halt, budgetLimit: i.budgetLimit} }, http.MethodPatch, path, fields{"book": s.name, "remove_book": true}, nil) {
-				r.judge.observe(func() { r.judge.forgetSale(b) })
-			}
+			r.command(books, func(i *intent) { *i = intent{halt: i.halt, budgetLimit: i.budgetLimit} }, http.MethodPatch, path, fields{"book": s.name, "remove_book": true}, nil)
 			return
 		case how == "finish":
 			body["trading"], mean = fields{"status": "shutdown"}, func(i *intent) { i.status = finishing }

@@ -170,6 +170,9 @@ func (j *judge) advance() {
 		m, all := b.market, b.inForce(now)
 		b.reopens = b.reopens && now >= j.disturbedUntil && everyIntent(all, func(i *intent) bool { return i.weight*b.previous.sign > 0 && i.status == running })
 		b.mayHaveEnded = b.reopens && (b.mayHaveEnded || b.previous.mayEndUnopened(all, now, m.price))
+		if !anyIntent(all, func(i *intent) bool { return i.status == running }) {
+			j.forgetSale(b)
+		}
 		unseen := now-m.moved < tradeLag || now < m.unwatchedUntil && now-m.moved < pollLag
 		for _, l := range b.lots {
 			l.follow(all, now, m.price, now-max(m.moved, j.blindUntil, m.unwatchedUntil, l.opened[1], b.changed) >= quietTime)

@@ -52,7 +52,8 @@ func (j *judge) notStopped(books []*ownBook, warnings []string) {
 	})
 }
 
-// forgetSale ends the wait for the alert about a sale at the exchange. The owner has started the book again, or removed it.
+// forgetSale ends the wait for the alert about a sale at the exchange. That says that the book buys no more, which is no
+// news once the owner has stopped it, and false after a start.
 func (j *judge) forgetSale(b *ownBook) {
 	j.expected = slices.DeleteFunc(j.expected, func(e expectation) bool { return e.explanation == soldOutside(b) })
 }
