@@ -88,7 +88,9 @@ func TestSellAndStartAgain(t *testing.T) {
 	run := func(line string) programtest.Result { return programtest.Run(t.Context(), strings.Fields(line)...) }
 	programtest.MustRun(t, "status", "--wait", "1m")
 	mustStart(t, "trade", "start", "XRP", "--strategy", "dca", "--budget", "500")
-	programtest.MustRun(t, "trade", "settings", "XRP", "--strategy", "grid", "--set", "width=0.02", "--stop-loss", "5%")
+	if r := run("trade settings XRP --strategy grid --set width=0.02 --stop-loss 5%"); r.Code != program.ExitOK || !strings.Contains(r.Stderr, "did not change dca") {
+		t.Fatalf("a second strategy: %+v, want it added with a warning", r)
+	}
 	if err := command.Poll(t.Context(), time.Minute, func(context.Context) error {
 		if r := run("why XRP"); !strings.Contains(r.Stdout, "dca is holding") {
 			return fmt.Errorf("dca does not buy: %+v", r)

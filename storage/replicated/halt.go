@@ -84,14 +84,14 @@ func awaitsResume(ctx context.Context, q sqlite.Querier) (bool, error) {
 // StartHalted halts a new cluster with the state of a former one, outside of the log. It keeps a halt of the former one.
 func (db *DB) StartHalted(ctx context.Context, now exchange.Micros) error {
 	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error {
-		h, _, err := document[Halt](ctx, tx, haltDocument)
+		halt, _, err := document[Halt](ctx, tx, haltDocument)
 		if err != nil {
 			return err
 		}
-		if h.Level == strategy.NotHalted {
-			h = Halt{Level: strategy.HaltBuying, By: "the restore", Time: now}
+		if halt.Level == strategy.NotHalted {
+			halt = Halt{Level: strategy.HaltBuying, By: "the restore", Time: now}
 		}
-		return putDocument(ctx, tx, haltDocument, storedHalt{h, true})
+		return putDocument(ctx, tx, haltDocument, storedHalt{halt, true})
 	})
 	if err != nil {
 		return fmt.Errorf("store the halt: %w", err)
