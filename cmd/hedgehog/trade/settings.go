@@ -93,11 +93,24 @@ func changeBook(c *cli.Context, node *api.Client, s api.Settings, trading json.R
 	}
 	changed, err := node.ChangeAll(c.Context, []string{s.Symbol}, api.Change{Book: names[0], Trading: trading})
 	printWarnings(c, changed)
-	if others := bookNames(s.Books); err == nil && len(others) > 0 && !slices.Contains(others, names[0]) {
-		command.Warn(c, fmt.Sprintf("%s had no strategy %s, so it was added, but not started. This did not change %s. To undo it: hedgehog trade remove %[1]s --book %[2]s",
-			s.Symbol, names[0], strings.Join(others, " or ")))
+	if err == nil {
+		warnIfWrongBook(c, node, s, names[0])
 	}
 	return changed, err
+}
+
+// warnIfWrongBook warns if the user has probably meant another book than the changed one. s is from before the change.
+func warnIfWrongBook(c *cli.Context, node *api.Client, s api.Settings, book string) {
+	switch books := selectBooks(s.Books, book); {
+	case len(books) == 0 && len(s.Books) > 0:
+		command.Warn(c, fmt.Sprintf("%s had no strategy %s, so it was added, but not started. This did not change %s. To undo it: hedgehog trade remove %[1]s --book %[2]s",
+			s.Symbol, book, strings.Join(bookNames(s.Books), " or ")))
+	case len(books) > 0 && books[0].Status == strategy.Off:
+		if holders := booksWithCoins(c.Context, node, s.Symbol); len(holders) > 0 && !slices.Contains(holders, book) {
+			command.Warn(c, fmt.Sprintf("%s of %s is stopped and holds no coins. This did not change %s, which holds some: choose it with --book",
+				book, s.Symbol, strings.Join(holders, " or ")))
+		}
+	}
 }
 
 func bookNames(books []strategy.Settings) (names []string) {
