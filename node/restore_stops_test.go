@@ -73,6 +73,7 @@ func TestRestoreKeepsANewerStopUntilTheSettingChanges(t *testing.T) {
 			r.t.Error("the stop order was replaced")
 		}
 		r.wantProblem("lost stop", api.Warning, "hedgehog basket settings model --stop-loss")
+		r.wantProblem("lost stop", api.Warning, "It stays at 95,")
 
 		r.call("POST /baskets/model/start", `{"trading":{"stop_loss":"0.1"}}`, nil)
 		r.price("100")

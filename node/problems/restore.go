@@ -111,6 +111,7 @@ func StopCommand(symbol, book string, basket bool) string {
 
 // lostStopIssues returns a problem for each book with positions whose stop a restore has lost, or found only at the exchange.
 func lostStopIssues(open []Position) (issues []api.Issue) {
+	reported := make(map[[4]string]bool)
 	for _, p := range open {
 		if p.RestoredStop == "" || p.Held.Sign() <= 0 {
 			continue
@@ -122,15 +123,15 @@ func lostStopIssues(open []Position) (issues []api.Issue) {
 		case p.RestoredStop == strategy.StopKept && book.StopLoss.Sign() > 0 && settingCoversStop(&p.Position.Position, book.StopLoss):
 			continue
 		case p.RestoredStop == strategy.StopKept:
-			issue.Text = fmt.Sprintf("%s: the exchange has a higher stop for %s than the restored settings. It stays, but new positions will not get it: set it again with %s.", p.Symbol, p.Book, command)
+			issue.Text = fmt.Sprintf("%s: the exchange has a higher stop for %s than the restored settings. It stays at %s, but new positions will not get it: set it again with %s.", p.Symbol, p.Book, p.Stop, command)
 		case p.HasStop(&book.Exits):
 			issue.Text = fmt.Sprintf("%s: the restore has lost the script's stop for a position of %s, so only the stop in its settings applies: close the position, or change that with %s.", p.Symbol, p.Book, command)
 		default:
 			issue.Severity = api.Critical
 			issue.Text = fmt.Sprintf("%s: a position of %s has no stop, because the backup lacks what its script has set: close the position, or set one with %s.", p.Symbol, p.Book, command)
 		}
-		if !slices.ContainsFunc(issues, func(i api.Issue) bool { return i.Text == issue.Text }) {
-			issues = append(issues, issue)
+		if kind := [4]string{p.Symbol, p.Book, string(p.RestoredStop), string(issue.Severity)}; !reported[kind] {
+			reported[kind], issues = true, append(issues, issue)
 		}
 	}
 	return issues
