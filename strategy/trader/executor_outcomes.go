@@ -168,6 +168,7 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 func (x *executor) accepted(p *position, o *strategy.Order) {
 	superseded := o.State == strategy.Missing && p.Last(o.Intent(), o.Leg) != o && !isStandby(o)
 	if op := ordering(p.Lot, o.Intent()); o.State != strategy.Open {
+		x.keepLate(p, o)
 		x.transition(o, strategy.Open)
 		if !o.Type.HasStopPrice() || !x.backoff.waits(op, x.now) { // a stop that was put back rests until the sale's retry
 			x.backoff.delay(op, 0)

@@ -175,6 +175,22 @@ func (x *executor) markSole() {
 	x.ledger.save(p)
 }
 
+// keepLate is called when an order is accepted. A sole one now locks all coins, so it can stay if only unanswered stop and limit orders
+// compete with it: these become sole instead. Otherwise an exchange that is always late would never have a stop order.
+func (x *executor) keepLate(p *position, o *strategy.Order) {
+	isRival := func(k *strategy.Order) bool { return isLiveSale(k) && k != o && k.Pair != o.ClientID }
+	prevails := func(k *strategy.Order) bool { return isRival(k) && (!inFlight(k) || isMarketSale(k)) }
+	if !o.Sole || !isUnknown(o) || p.has(prevails) {
+		return
+	}
+	for i := range p.Orders {
+		if k := &p.Orders[i]; isRival(k) && !k.Sole {
+			k.Sole = true
+			x.ledger.save(p)
+		}
+	}
+}
+
 // updateLateUntil sets BookState.LateUntil. If a sole order has been executed, its successors are the ones that could sell new coins.
 func (x *executor) updateLateUntil() {
 	var until exchange.Micros

@@ -1,6 +1,7 @@
 package trader_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -197,6 +198,47 @@ func TestSaleOfEverythingIsRepeatedOnlyWithoutOtherCoins(t *testing.T) {
 			d.Committed(d.now)
 			d.QueryFailed(d.now, d.id(stopID), trader.ErrNeverSent)
 			d.wantSent("0-0-b1-1 0")
+		})
+	}
+}
+
+// If every order is late, each arrives while its repetition is under way. Cancelling them all would leave no stop at the exchange.
+func TestLateStopStaysBesideItsRepetition(t *testing.T) {
+	const repetition = "0-0-s2t-2"
+	for name, then := range map[string]func(*driver){
+		"the repetition is rejected": func(d *driver) {
+			d.SendFailed(d.now, d.id(repetition), errors.Join(exchange.ErrOrderRejected, exchange.ErrInsufficientBalance))
+			d.want("commit", "balance")
+			d.Available(d.now, trader.Coins{Alone: true})
+			d.wait(2 * second)
+			d.want()
+			d.wantBlockers()
+		},
+		"it is accepted for coins that the user has added": func(d *driver) {
+			d.accepted(repetition)
+			d.want("cancel " + repetition)
+		},
+		"it gets no answer, and does not delay a sale": func(d *driver) {
+			d.unanswered(repetition)
+			d.want("query " + repetition)
+			d.halt(strategy.HaltSell)
+			d.want("commit", "cancel "+stopID)
+			d.canceled(stopID, "0")
+			d.wantSent("0-0-s2s-1 100")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := drivePortfolio(t, false)
+			d.trade(2, "1") // at the deadline
+			d.unanswered(stopID)
+			d.want("query " + stopID)
+			d.QueryFailed(d.now, d.id(stopID), exchange.ErrUnknownOrder)
+			d.want("balance")
+			d.Available(d.now, trader.Coins{Free: amount("100"), Alone: true})
+			d.wantSent(repetition + " 100")
+			d.accepted(stopID)
+			d.want("commit")
+			then(d)
 		})
 	}
 }
