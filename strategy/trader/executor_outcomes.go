@@ -166,9 +166,12 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 
 // accepted handles an order that is open at the exchange.
 func (x *executor) accepted(p *position, o *strategy.Order) {
-	superseded := o.State == strategy.Missing && p.Last(o.Intent(), o.Leg) != o && !isStandby(o)
+	stays, yielding := p.resolveCompetition(o)
+	for _, id := range yielding {
+		p.order(id).Sole = true
+		x.ledger.save(p)
+	}
 	if op := ordering(p.Lot, o.Intent()); o.State != strategy.Open {
-		x.keepLate(p, o)
 		x.transition(o, strategy.Open)
 		if !o.Type.HasStopPrice() || !x.backoff.waits(op, x.now) { // a stop that was put back rests until the sale's retry
 			x.backoff.delay(op, 0)
@@ -182,9 +185,8 @@ func (x *executor) accepted(p *position, o *strategy.Order) {
 		}
 	}
 	x.calls.end(o.ClientID, Query, Fills)
-	superseded = superseded || o.Sole && p.Held.LessThan(p.onOrder(nil))
 	switch {
-	case o.Canceling, p.End != 0, superseded: // a late order is no longer needed
+	case o.Canceling, p.End != 0, !stays: // a late order is no longer needed
 		o.Canceling = true
 		x.calls.request(Cancel, o.ClientID, x.now)
 	case !hasAllFills(o):

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 
@@ -61,7 +62,7 @@ func (x *executor) unanswered(p *position, o *strategy.Order) {
 		}
 	}
 	x.ledger.touch(p) // users see what the log has
-	x.voidRivals(p)
+	x.voidReplacements(p)
 }
 
 // noteReplacement is called with each update of an order, before that changes its state.
@@ -77,21 +78,21 @@ func (x *executor) noteReplacement(p *position, o *strategy.Order) {
 			}
 		}
 	}
-	x.voidRivals(p)
+	x.voidReplacements(p)
 }
 
-// voidRivals ends the unknown orders that can no longer cancel their predecessor: another one has, or the exchange has ended it.
-func (x *executor) voidRivals(p *position) {
+// voidReplacements ends the unknown orders that can no longer cancel their predecessor: another one has, or the exchange has ended it.
+func (x *executor) voidReplacements(p *position) {
 	for i := range p.Orders {
 		o := &p.Orders[i]
 		if o.Cancels == "" || o.Status != "" || !isUnknown(o) {
 			continue
 		}
-		rivalAccepted := func(k *strategy.Order) bool { return k.Cancels == o.Cancels && k.Status != "" }
+		otherAccepted := func(k *strategy.Order) bool { return k.Cancels == o.Cancels && k.Status != "" }
 		predecessorEnded := func(k *strategy.Order) bool {
 			return k.ClientID == o.Cancels && k.Status.Done() && k.Status != exchange.Canceled
 		}
-		if p.has(rivalAccepted) || p.has(predecessorEnded) {
+		if p.has(otherAccepted) || p.has(predecessorEnded) {
 			x.end(p, o, strategy.Void)
 		}
 	}
@@ -175,20 +176,36 @@ func (x *executor) markSole() {
 	x.ledger.save(p)
 }
 
-// keepLate is called when an order is accepted. A sole one now locks all coins, so it can stay if only unanswered stop and limit orders
-// compete with it: these become sole instead. Otherwise an exchange that is always late would never have a stop order.
-func (x *executor) keepLate(p *position, o *strategy.Order) {
-	isRival := func(k *strategy.Order) bool { return isLiveSale(k) && k != o && k.Pair != o.ClientID }
-	prevails := func(k *strategy.Order) bool { return isRival(k) && (!inFlight(k) || isMarketSale(k)) }
-	if !o.Sole || !isUnknown(o) || p.has(prevails) {
-		return
+// resolveCompetition reports whether an order that the exchange has accepted stays, and returns the client ids of the sales that
+// become sole in its place. It changes nothing.
+//
+// An order that was given up does not stay if it has a successor. A sole order stays if the position has the coins for all its sales.
+// When it arrives late, it locks all coins, so unanswered stop and limit orders yield to it. Otherwise an exchange that is always late
+// would never have a stop order. An open order or a market sale does not yield.
+func (p *position) resolveCompetition(o *strategy.Order) (stays bool, yielding []string) {
+	if o.State == strategy.Missing && p.Last(o.Intent(), o.Leg) != o && !isStandby(o) {
+		return false, nil
 	}
+	if !o.Sole {
+		return true, nil
+	}
+	competes := func(k *strategy.Order) bool { return isLiveSale(k) && k != o && k.Pair != o.ClientID }
+	prevails := func(k *strategy.Order) bool { return competes(k) && (!inFlight(k) || isMarketSale(k)) }
+	othersYield := isUnknown(o) && !p.has(prevails)
+
+	var selling decimal.Decimal
 	for i := range p.Orders {
-		if k := &p.Orders[i]; isRival(k) && !k.Sole {
-			k.Sole = true
-			x.ledger.save(p)
+		switch k := &p.Orders[i]; {
+		case k == o:
+			selling = selling.Add(p.reservedOnceOpen(i))
+		case !k.Live(), isPairedStop(k) && k.Pair == o.ClientID:
+		case othersYield && competes(k) && !k.Sole:
+			yielding = append(yielding, k.ClientID)
+		default:
+			selling = selling.Add(p.reserved(i))
 		}
 	}
+	return !p.Held.LessThan(selling), yielding
 }
 
 // updateLateUntil sets BookState.LateUntil. If a sole order has been executed, its successors are the ones that could sell new coins.
