@@ -49,7 +49,7 @@ func (t *Trader) followBills() {
 		return func() {
 			failed := err != nil || !t.bookBills(bills, until)
 			if r.reading = false; failed {
-				t.book.Bills.Failed(t.options.Now())
+				t.book.BillsFailed(t.options.Now())
 			}
 			if failed || t.book.Bills.Lacking() {
 				r.timer.Reset(retryPause)
@@ -84,12 +84,12 @@ func (t *Trader) followPosition() {
 func (t *Trader) bookBills(bills []exchange.Bill, until exchange.Micros) bool {
 	for i := range bills {
 		b := &bills[i]
-		if !t.book.Bills.Add(t.options.Now(), b) {
+		if !t.book.AddBill(t.options.Now(), b) {
 			return false
 		}
 		t.logger.Info("bill read", "id", b.ID, "funding", b.Funding, "liquidation", b.Liquidation)
 		t.perform()
 	}
-	t.book.Bills.Complete(t.options.Now(), until)
+	t.book.BillsRead(t.options.Now(), until)
 	return true
 }

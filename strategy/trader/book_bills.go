@@ -12,113 +12,36 @@ import (
 // billDelay is how long after its end a position can get a bill. It covers the difference between clocks.
 const billDelay = exchange.Minute
 
-// Bills is the part of a Book that takes what happens to a perpetual without the book's orders: funding, liquidations, and the
-// user's own trades. Its methods are events of the Book.
+// Bills tells the owner of a Book what to read about a perpetual's funding, liquidations, and the user's own trades. Pass the bills
+// to Book.AddBill.
 type Bills struct {
-	*planner
-	book *Book
+	planner *planner
 }
 
 // Cursor returns the latest bills that the book has.
 func (b Bills) Cursor() exchange.BillCursor {
-	return exchange.BillCursor{Funding: b.ledger.state.LastFunding, Forced: b.ledger.state.LastForced}
+	state := &b.planner.ledger.state
+	return exchange.BillCursor{Funding: state.LastFunding, Forced: state.LastForced}
 }
 
 // Placed reports whether a client order id is one of the book's. The fills of other orders can be bills.
 func (b Bills) Placed(clientID string) bool {
-	_, err := b.executor.parseID(clientID)
+	_, err := b.planner.executor.parseID(clientID)
 	return err == nil
 }
 
 // Needed reports whether a position can still get a bill.
 func (b Bills) Needed() bool {
-	for p := range b.ledger.positions.all {
-		if p.Perpetual() && NeedsTrader(&p.Position, b.now) {
+	for p := range b.planner.ledger.positions.all {
+		if p.Perpetual() && NeedsTrader(&p.Position, b.planner.now) {
 			return true
 		}
 	}
 	return false
 }
 
-// Add books a bill, in one step with its cursor. Pass bills in order; they may repeat. A bill for none of the book's positions
-// only moves the cursor. Add reports false while an entry's fills are unknown: pass the bill again then, before any later one.
-func (b Bills) Add(now exchange.Micros, bill *exchange.Bill) bool {
-	if b.Cursor().Has(bill) {
-		return true
-	}
-	b.now = now
-	p, known := b.ledger.positions.billed(bill, now)
-	if !known {
-		return false
-	}
-	b.ledger.passBill(bill)
-	if p == nil && bill.Manual && !b.ledger.positions.noteOvertaking(bill) {
-		p, _ = b.ledger.positions.billed(&exchange.Bill{Time: bill.Time}, now) // it may get the funding of these contracts
-	}
-	if p != nil {
-		if b.settleOvertaking(p); bill.Fill == nil {
-			b.ledger.fund(p, bill)
-			b.planner.checkExits()
-		} else {
-			b.bookFill(p, bill)
-		}
-	}
-	b.book.finish(now)
-	return true
-}
-
-// bookFill books the part of a bill's fill that has closed the position's contracts.
-func (b Bills) bookFill(p *position, bill *exchange.Bill) {
-	closed, added := divide(p.Terms, bill, p.heldAt(bill.Time, bill.Fill.TradeID), p.Added)
-	if b.ledger.setAdded(p, added); closed.Sign() <= 0 {
-		return
-	}
-	if p.Exit = strategy.ExitExchange; bill.Liquidation {
-		p.Exit = strategy.ExitLiquidation
-	}
-	if bill.Manual { // the strategy must not reopen what the user has closed
-		b.ledger.requestStop()
-	}
-	b.explainExit(p)
-	b.book.orderEnded(p, b.executor.force(p, upTo(bill.Fill, closed)))
-}
-
-// upTo returns the part of a fill that is not above a quantity. The rest has closed or opened the user's own contracts.
-func upTo(f *exchange.Fill, quantity decimal.Decimal) *exchange.Fill {
-	if !f.Quantity.GreaterThan(quantity) {
-		return f
-	}
-	part := *f
-	part.Quantity, part.Commission = quantity, f.Commission.Mul(quantity).DivRound(f.Quantity, exchange.UnitPlaces)
-	return &part
-}
-
-// Complete reports that Add has accepted all bills up to a time. That settles the positions that ended a minute before it.
-func (b Bills) Complete(now, until exchange.Micros) {
-	b.now = now
-	b.planner.bills.ended(false)
-	for _, p := range slices.Collect(b.ledger.positions.all) { // one may end
-		b.settleOvertaking(p)
-		p.account.streamed = slices.DeleteFunc(p.account.streamed, func(bill exchange.Bill) bool { return bill.Time <= until })
-	}
-	b.ledger.settleBilled(until - billDelay)
-	if p := b.ledger.positions.ofLot(0); p != nil && until >= p.account.refused {
-		p.account.refused, p.account.lacked = 0, 0
-	}
-	b.writeOffGone(until)
-	b.planner.setStopAside()
-	b.book.finish(now)
-}
-
-// Failed reports that a read of the bills has failed, or that Add has not accepted one.
-func (b Bills) Failed(now exchange.Micros) {
-	b.now = now
-	b.planner.bills.ended(true)
-	b.book.finish(now)
-}
-
 // TakeRequest reports whether an exit has asked for the bills since the previous call. Call it while no read is running.
-// Read them then, and call Complete or Failed.
+// Read them then, and call Book.BillsRead or Book.BillsFailed.
 func (b Bills) TakeRequest() (wanted bool) {
 	r := &b.planner.bills
 	wanted, r.reading, r.wanted = r.wanted, r.reading || r.wanted, false
@@ -127,13 +50,13 @@ func (b Bills) TakeRequest() (wanted bool) {
 
 // Lacking reports whether the order stream has shown a fill whose bill has not arrived.
 func (b Bills) Lacking() bool {
-	p := b.ledger.positions.ofLot(0)
+	p := b.planner.ledger.positions.ofLot(0)
 	return p != nil && len(p.account.streamed) > 0
 }
 
 // noteStreamed stores the fills of a foreign order until their bills arrive, and reports whether there are any.
 func (b Bills) noteStreamed(u *exchange.OrderUpdate) bool {
-	p := b.ledger.positions.ofLot(0)
+	p := b.planner.ledger.positions.ofLot(0)
 	if p == nil || len(u.Fills) == 0 || b.Placed(u.ClientID) {
 		return false
 	}
@@ -150,7 +73,7 @@ func (b Bills) noteStreamed(u *exchange.OrderUpdate) bool {
 // TakePositionRequest reports whether the book has asked for the account's position since the previous call. Call PositionRead
 // then, and read the bills after it. If the read fails, the book asks again.
 func (b Bills) TakePositionRequest() (wanted bool) {
-	if p := b.ledger.positions.ofLot(0); p != nil {
+	if p := b.planner.ledger.positions.ofLot(0); p != nil {
 		wanted, p.account.wanted = p.account.wanted, false
 	}
 	return wanted
@@ -158,7 +81,7 @@ func (b Bills) TakePositionRequest() (wanted bool) {
 
 // PositionRead takes the signed size of the account's position, for which the exchange was asked at a time.
 func (b Bills) PositionRead(now, asked exchange.Micros, size decimal.Decimal) {
-	p := b.ledger.positions.ofLot(0)
+	p := b.planner.ledger.positions.ofLot(0)
 	if p == nil {
 		return
 	}
@@ -175,6 +98,85 @@ func (b Bills) PositionRead(now, asked exchange.Micros, size decimal.Decimal) {
 	}
 }
 
+// AddBill books a bill, in one step with its cursor. Pass bills in order; they may repeat. A bill for none of the book's positions
+// only moves the cursor. It reports false while an entry's fills are unknown: pass the bill again then, before any later one.
+func (b *Book) AddBill(now exchange.Micros, bill *exchange.Bill) bool {
+	if b.Bills.Cursor().Has(bill) {
+		return true
+	}
+	b.now = now
+	p, known := b.ledger.positions.billed(bill, now)
+	if !known {
+		return false
+	}
+	b.ledger.passBill(bill)
+	if p == nil && bill.Manual && !b.ledger.positions.noteOvertaking(bill) {
+		p, _ = b.ledger.positions.billed(&exchange.Bill{Time: bill.Time}, now) // it may get the funding of these contracts
+	}
+	if p != nil {
+		b.settleOvertaking(p)
+		if bill.Fill == nil {
+			b.ledger.fund(p, bill)
+			b.planner.checkExits()
+		} else {
+			b.bookFill(p, bill)
+		}
+	}
+	b.finish(now)
+	return true
+}
+
+// bookFill books the part of a bill's fill that has closed the position's contracts.
+func (b *Book) bookFill(p *position, bill *exchange.Bill) {
+	closed, added := divide(p.Terms, bill, p.heldAt(bill.Time, bill.Fill.TradeID), p.Added)
+	b.ledger.setAdded(p, added)
+	if closed.Sign() <= 0 {
+		return
+	}
+	if p.Exit = strategy.ExitExchange; bill.Liquidation {
+		p.Exit = strategy.ExitLiquidation
+	}
+	if bill.Manual { // the strategy must not reopen what the user has closed
+		b.ledger.requestStop()
+	}
+	b.explainExit(p)
+	b.orderEnded(p, b.executor.force(p, upTo(bill.Fill, closed)))
+}
+
+// upTo returns the part of a fill that is not above a quantity. The rest has closed or opened the user's own contracts.
+func upTo(f *exchange.Fill, quantity decimal.Decimal) *exchange.Fill {
+	if !f.Quantity.GreaterThan(quantity) {
+		return f
+	}
+	part := *f
+	part.Quantity, part.Commission = quantity, f.Commission.Mul(quantity).DivRound(f.Quantity, exchange.UnitPlaces)
+	return &part
+}
+
+// BillsRead reports that AddBill has accepted all bills up to a time. That settles the positions that ended a minute before it.
+func (b *Book) BillsRead(now, until exchange.Micros) {
+	b.now = now
+	b.planner.bills.ended(false)
+	for _, p := range slices.Collect(b.ledger.positions.all) { // one may end
+		b.settleOvertaking(p)
+		p.account.streamed = slices.DeleteFunc(p.account.streamed, func(bill exchange.Bill) bool { return bill.Time <= until })
+	}
+	b.ledger.settleBilled(until - billDelay)
+	if p := b.ledger.positions.ofLot(0); p != nil && until >= p.account.refused {
+		p.account.refused, p.account.lacked = 0, 0
+	}
+	b.writeOffGone(until)
+	b.planner.setStopAside()
+	b.finish(now)
+}
+
+// BillsFailed reports that a read of the bills has failed, or that AddBill has not accepted one.
+func (b *Book) BillsFailed(now exchange.Micros) {
+	b.now = now
+	b.planner.bills.ended(true)
+	b.finish(now)
+}
+
 // wasGone reports whether the account has lacked the position's contracts after its latest fill, and by a time.
 func (p *position) wasGone(by exchange.Micros) bool {
 	return p.lastFill < p.goneAt && p.goneAt <= by && p.Held.Sign() > 0
@@ -182,7 +184,7 @@ func (p *position) wasGone(by exchange.Micros) bool {
 
 // writeOffGone writes off contracts that the account lacks although no bill up to a time explains it. The user has then opened
 // an opposite position just before their entry.
-func (b Bills) writeOffGone(until exchange.Micros) {
+func (b *Book) writeOffGone(until exchange.Micros) {
 	p := b.ledger.positions.ofLot(0)
 	if p == nil || !p.wasGone(until) || p.has(inFlight) {
 		return
@@ -192,4 +194,28 @@ func (b Bills) writeOffGone(until exchange.Micros) {
 		return
 	}
 	b.writeOffEntry(p, p.Held, b.now)
+}
+
+// settleOvertaking books the user's position that a late entry has met, after all bills before that entry.
+func (b *Book) settleOvertaking(p *position) {
+	size := p.account.overtaken
+	if size.IsZero() {
+		return
+	}
+	netted := decimal.Max(decimal.Zero, decimal.Min(size.Neg(), p.heldAt(p.Since-1, 0)))
+	p.account.overtaken = decimal.Zero
+	b.ledger.setAdded(p, p.Added.Add(size).Add(netted))
+	if netted.IsPositive() {
+		b.writeOffEntry(p, netted, p.Since)
+	}
+}
+
+// writeOffEntry closes, at their entry price, contracts that never existed: their entry has closed an opposite position of the user.
+func (b *Book) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.Micros) {
+	entry := &p.Orders[slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Opens() && o.ExecutedQuantity.IsPositive() })]
+	price := entry.QuoteQuantity.DivRound(entry.ExecutedQuantity, 2*exchange.UnitPlaces)
+	b.ledger.addExcess(p, entry, quantity)
+	p.Exit, p.goneAt = strategy.ExitExchange, 0
+	b.explainExit(p)
+	b.orderEnded(p, b.executor.force(p, &exchange.Fill{Side: p.Mirror(exchange.Sell), Quantity: quantity, Price: price, Time: at}))
 }

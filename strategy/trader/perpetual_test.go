@@ -103,10 +103,10 @@ func TestShortExitsAtTheLastPriceAndKeepsItsStopUntilFlat(t *testing.T) {
 func TestFundingOnlyTightensTheMarginStopWhichMovesWithoutAGap(t *testing.T) {
 	const moved = "0-0-s2t-2"
 	d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
-	d.Bills.Add(d.now, &exchange.Bill{ID: 1, Time: d.now, Funding: amount("-30")}) // for an earlier book's position
+	d.AddBill(d.now, &exchange.Bill{ID: 1, Time: d.now, Funding: amount("-30")}) // for an earlier book's position
 	d.wait(second)
 	for range 2 {
-		d.Bills.Add(d.now, &exchange.Bill{ID: 2, Time: d.now, Funding: amount("-5")})
+		d.AddBill(d.now, &exchange.Bill{ID: 2, Time: d.now, Funding: amount("-5")})
 	}
 	d.want("commit", "send "+moved)
 	d.wantExit(moved, exchange.Buy, "500", "1.09")
@@ -114,7 +114,7 @@ func TestFundingOnlyTightensTheMarginStopWhichMovesWithoutAGap(t *testing.T) {
 	d.want()
 	d.accepted(moved)
 	d.want("cancel " + stopID)
-	d.Bills.Add(d.now, &exchange.Bill{ID: 3, Time: d.now, Funding: amount("20")})
+	d.AddBill(d.now, &exchange.Bill{ID: 3, Time: d.now, Funding: amount("20")})
 	if step := d.step(); len(step.Orders) > 0 || step.LastFunding != 3 || !step.Totals.Cash.Equal(amount("-85")) {
 		t.Errorf("step %+v, want no order, cursor 3 and a cash of -85", step)
 	}
@@ -132,7 +132,9 @@ func TestMissedLowMovesAShortsTrailingStop(t *testing.T) {
 
 func TestPartialForcedFillClosesTheRest(t *testing.T) {
 	d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
-	d.Bills.Add(d.now, &exchange.Bill{ID: 1, Time: d.now, Fill: &exchange.Fill{Side: exchange.Buy, Price: amount("0.9"), Quantity: amount("200"), Time: d.now}})
+	d.AddBill(d.now, &exchange.Bill{ID: 1, Time: d.now, Fill: &exchange.Fill{
+		Side: exchange.Buy, Price: amount("0.9"), Quantity: amount("200"), Time: d.now,
+	}})
 	d.want("commit", "send "+exitID)
 	d.wantExit(exitID, exchange.Buy, "300", "0")
 	d.executes(exitID, "1.01")
@@ -144,7 +146,8 @@ func TestPartialForcedFillClosesTheRest(t *testing.T) {
 		t.Errorf("the forced fill has realized %s, want 20 of 17: %+v", forced, p)
 	}
 	for _, after := range []exchange.Micros{exchange.Minute - 1, exchange.Minute} {
-		if d.Bills.Complete(d.now+after, d.now+after); p.Unbilled != (after < exchange.Minute) {
+		d.BillsRead(d.now+after, d.now+after)
+		if p.Unbilled != (after < exchange.Minute) {
 			t.Errorf("unbilled after %d µs: %t", after, p.Unbilled)
 		}
 	}
@@ -203,7 +206,9 @@ func TestRecoveryRestoresShortsAndProtectsOnlyTheLatest(t *testing.T) {
 	d.trade(2, "1")
 	d.want("commit", "send 1-0-s2t-1")
 	d.wantExit("1-0-s2t-1", exchange.Buy, "500", "1.1")
-	d.Bills.Add(d.now, &exchange.Bill{ID: 1, Time: recent[0].Time + 1, Liquidation: true, Fill: &exchange.Fill{Side: exchange.Buy, Price: amount("0.96"), Quantity: amount("500")}})
+	d.AddBill(d.now, &exchange.Bill{ID: 1, Time: recent[0].Time + 1, Liquidation: true, Fill: &exchange.Fill{
+		Side: exchange.Buy, Price: amount("0.96"), Quantity: amount("500"),
+	}})
 	if p := d.Position(0); p.End == 0 || p.Exit != strategy.ExitLiquidation || !p.Profit().Equal(amount("-80")) {
 		t.Errorf("position %+v, want a liquidation that loses 80", p)
 	}
@@ -229,7 +234,7 @@ func TestLimitsCountAShortsMarginAndLossesButAllowItsExits(t *testing.T) {
 		d.want("send " + entryID)
 		d.executes(entryID, "1")
 		d.trade(2, "1.04")
-		d.Bills.Add(d.now, &exchange.Bill{ID: 1, Time: d.now, Funding: amount("-1")})
+		d.AddBill(d.now, &exchange.Bill{ID: 1, Time: d.now, Funding: amount("-1")})
 		rules.Halt = strategy.HaltBuying
 		if got := commit(); got != 0 || !assets["USDT"].Profit().Equal(amount("-21")) || !symbol.NeedsPrice() {
 			t.Errorf("%d refusals and a profit of %s, want the stop and -21: %+v", got, assets["USDT"].Profit(), symbol)
@@ -252,7 +257,7 @@ func TestPerpetualRefusesManualOrdersCoinsAndLimitOrders(t *testing.T) {
 
 func TestForcedFillIsBookedOnlyUpToThePosition(t *testing.T) {
 	d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
-	d.Bills.Add(d.now, &exchange.Bill{ID: 1, Time: d.now, Fill: &exchange.Fill{
+	d.AddBill(d.now, &exchange.Bill{ID: 1, Time: d.now, Fill: &exchange.Fill{
 		Side: exchange.Buy, Price: amount("1.01"), Quantity: amount("1000"), Commission: amount("2"), CommissionAsset: "USDT", Time: d.now,
 	}})
 	d.want("commit", "cancel "+stopID)
@@ -272,11 +277,13 @@ func TestContractsThatTheAccountLacksAreWrittenOffOnceTheBillsAreComplete(t *tes
 			t.Fatal("the position is not read")
 		}
 		d.Bills.PositionRead(d.now, d.now, amount("0"))
-		if d.Bills.Complete(d.now, d.now-1); d.Position(0).Held.IsZero() {
+		d.BillsRead(d.now, d.now-1)
+		if d.Position(0).Held.IsZero() {
 			t.Error("written off while a bill could still explain it")
 		}
 		d.Bills.PositionRead(d.now+second, d.now+second, amount(size))
-		if d.Bills.Complete(d.now+second, d.now); !d.Position(0).Held.Equal(amount(want)) || want == "0" && !d.Position(0).Profit().IsZero() {
+		d.BillsRead(d.now+second, d.now)
+		if !d.Position(0).Held.Equal(amount(want)) || want == "0" && !d.Position(0).Profit().IsZero() {
 			t.Errorf("the account has %s: got %+v, want it to hold %s", size, d.Position(0), want)
 		}
 	}
@@ -292,7 +299,7 @@ func TestBillWaitsForAMissingEntryOnlyUntilALaterQuery(t *testing.T) {
 	d.executes("1-0-b0-1", "1")
 	bill := &exchange.Bill{ID: 1, Time: d.now - second, Funding: amount("-1")} // the user's, unless the entry has filled
 	for _, wait := range []exchange.Micros{second, 2 * exchange.Minute} {
-		if d.Bills.Add(d.now, bill) {
+		if d.AddBill(d.now, bill) {
 			t.Fatal("the bill has not waited for the entry")
 		}
 		d.now += wait
@@ -302,7 +309,7 @@ func TestBillWaitsForAMissingEntryOnlyUntilALaterQuery(t *testing.T) {
 		d.take()
 		d.QueryFailed(d.now, d.id(entryID), exchange.ErrUnknownOrder)
 	}
-	if !d.Bills.Add(d.now, bill) {
+	if !d.AddBill(d.now, bill) {
 		t.Error("the bill still waits")
 	}
 }
@@ -310,7 +317,7 @@ func TestBillWaitsForAMissingEntryOnlyUntilALaterQuery(t *testing.T) {
 func TestFeesInOtherAssetsAreNotPaidFromTheMargin(t *testing.T) {
 	for _, asset := range []string{"BNB", "XRP"} {
 		d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})
-		d.Bills.Add(d.now, &exchange.Bill{ID: 1, Time: d.now, Fill: &exchange.Fill{
+		d.AddBill(d.now, &exchange.Bill{ID: 1, Time: d.now, Fill: &exchange.Fill{
 			Side: exchange.Buy, Price: amount("1"), Quantity: amount("500"), Commission: amount("0.3"), CommissionAsset: asset, Time: d.now,
 		}})
 		if p, totals := d.Position(0), d.step().Totals; !totals.Cash.IsZero() || !p.Fees[asset].Equal(amount("0.3")) || !totals.Fees[asset].Equal(amount("0.3")) {
@@ -326,7 +333,7 @@ func TestStopIsSetAsideForARefusedExitAndPutBack(t *testing.T) {
 	d.want("commit", "send "+exitID)
 	d.SendFailed(d.now, d.id(exitID), exchange.ErrNoPosition)
 	d.want("commit")
-	d.Bills.Complete(d.now, d.now)
+	d.BillsRead(d.now, d.now)
 	d.want("cancel " + stopID)
 	d.canceled(stopID, "0")
 	d.want("commit", "send "+again)

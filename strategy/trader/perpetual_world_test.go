@@ -111,8 +111,8 @@ func (w *world) runContracts() {
 		w.fail("bills: %v", err)
 	}
 	w.toOwner(w.between(1000, 8*second), func(b *trader.Book) {
-		if !slices.ContainsFunc(bills, func(bill exchange.Bill) bool { return !b.Bills.Add(w.now, &bill) }) {
-			b.Bills.Complete(w.now, until)
+		if !slices.ContainsFunc(bills, func(bill exchange.Bill) bool { return !b.AddBill(w.now, &bill) }) {
+			b.BillsRead(w.now, until)
 		}
 		if b.Fault() != nil && w.settings.Status == strategy.On {
 			w.contracts.faults++

@@ -89,16 +89,6 @@ func (pl *planner) takeBackExcess(p *position) {
 	pl.takeBackExcess(p)
 }
 
-// writeOffEntry closes, at their entry price, contracts that never existed: their entry has closed an opposite position of the user.
-func (b Bills) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.Micros) {
-	entry := &p.Orders[slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Opens() && o.ExecutedQuantity.IsPositive() })]
-	price := entry.QuoteQuantity.DivRound(entry.ExecutedQuantity, 2*exchange.UnitPlaces)
-	b.ledger.addExcess(p, entry, quantity)
-	p.Exit, p.goneAt = strategy.ExitExchange, 0
-	b.explainExit(p)
-	b.book.orderEnded(p, b.executor.force(p, &exchange.Fill{Side: p.Mirror(exchange.Sell), Quantity: quantity, Price: price, Time: at}))
-}
-
 // noteOvertaking records a fill of the user that has come after an entry was sent into a flat symbol, and before its first fill. It
 // reports whether the bill is one. The entry was sent by its deadline, or by the time when it got no answer.
 func (s *positionSet) noteOvertaking(bill *exchange.Bill) bool {
@@ -112,17 +102,4 @@ func (s *positionSet) noteOvertaking(bill *exchange.Bill) bool {
 		}
 	}
 	return false
-}
-
-// settleOvertaking books the user's position that a late entry has met, after all bills before that entry.
-func (b Bills) settleOvertaking(p *position) {
-	size := p.account.overtaken
-	if size.IsZero() {
-		return
-	}
-	netted := decimal.Max(decimal.Zero, decimal.Min(size.Neg(), p.heldAt(p.Since-1, 0)))
-	p.account.overtaken = decimal.Zero
-	if b.ledger.setAdded(p, p.Added.Add(size).Add(netted)); netted.IsPositive() {
-		b.writeOffEntry(p, netted, p.Since)
-	}
 }

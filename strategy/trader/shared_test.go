@@ -13,7 +13,7 @@ func sharing(c *trader.Config) { c.SharedPosition = true }
 // driveShared is driveShort at an exchange where the user can trade too.
 func driveShared(t *testing.T) *driver {
 	d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{}, sharing)
-	d.Bills.Complete(d.now, d.now-exchange.Minute)
+	d.BillsRead(d.now, d.now-exchange.Minute)
 	d.now += second
 	return d
 }
@@ -37,11 +37,11 @@ func (d *driver) streams(bills ...*exchange.Bill) {
 func (d *driver) readsBills(bills ...*exchange.Bill) {
 	d.Bills.TakeRequest()
 	for _, b := range bills {
-		if !d.Bills.Add(d.now, b) {
+		if !d.AddBill(d.now, b) {
 			d.t.Fatalf("bill %d waits", b.ID)
 		}
 	}
-	d.Bills.Complete(d.now, d.now-exchange.Minute)
+	d.BillsRead(d.now, d.now-exchange.Minute)
 }
 
 // exits has the book send its exit, after a check that finds nothing.
@@ -63,7 +63,7 @@ func (d *driver) wantResult(held, profit, excess string) {
 
 func TestExitWaitsForItsCheckAtMostASecondAndNotWhileReadsFail(t *testing.T) {
 	for name, before := range map[string]func(*driver){
-		"failed": func(d *driver) { d.Bills.Failed(d.now) },
+		"failed": func(d *driver) { d.BillsFailed(d.now) },
 		"hangs":  func(d *driver) { d.wait(second) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -94,7 +94,7 @@ func TestCheckFindsAStopThatHasFilledUnseen(t *testing.T) {
 
 func TestStreamedFillsLimitExitAndStopBeforeTheirBills(t *testing.T) {
 	d := driveShared(t)
-	d.Bills.Failed(d.now)
+	d.BillsFailed(d.now)
 	closed, reopened := d.userFill(2, "200", "1"), d.userFill(3, "-200", "1")
 	d.streams(reopened, closed, closed)
 	d.want("commit", "send 0-0-s2t-2")
@@ -104,7 +104,7 @@ func TestStreamedFillsLimitExitAndStopBeforeTheirBills(t *testing.T) {
 	d.wantExit(exitID, exchange.Buy, "300", "0")
 
 	d = driveShared(t)
-	d.Bills.Failed(d.now)
+	d.BillsFailed(d.now)
 	d.halt(strategy.HaltSell) // its exit is being committed
 	d.streams(d.userFill(2, "500", "1"), d.userFill(3, "-500", "1"))
 	if got := d.drain(); d.id(exitID) != "" || !d.Position(0).Last(exchange.Sell, strategy.StopLeg).Canceling {
@@ -191,7 +191,8 @@ func TestFundingIsSharedWithTheUsersContracts(t *testing.T) {
 		d := driveShared(t)
 		d.readsBills(d.userFill(2, quantity, "1"))
 		d.now += exchange.Hour
-		if d.Bills.Add(d.now, &exchange.Bill{ID: 1, Time: d.now, Funding: amount("-4")}); !d.Position(0).Funding.Equal(amount(want)) {
+		d.AddBill(d.now, &exchange.Bill{ID: 1, Time: d.now, Funding: amount("-4")})
+		if !d.Position(0).Funding.Equal(amount(want)) {
 			t.Errorf("the user trades %s: funding %s, want %s", quantity, d.Position(0).Funding, want)
 		}
 	}
