@@ -2,6 +2,7 @@ package candle
 
 import (
 	"math"
+	"slices"
 	"sort"
 
 	"hedgehog/exchange"
@@ -23,6 +24,8 @@ type series struct {
 	past *strategy.PastSeries
 	// ahead is a copy that already has the candles of upcoming trades, or nil.
 	ahead *series
+	// earlier is the view from before the series became missing, until it is loaded again.
+	earlier strategy.Candles
 
 	start                      exchange.Micros // of the current candle; 0 before the first trade
 	first, highest, lowest, at exchange.Units  // prices of the current candle
@@ -49,7 +52,7 @@ func (s *series) end() exchange.Micros {
 func (s *series) add(t *exchange.Trade) (closed bool) {
 	if s.Symbol != "" {
 		if closed = s.start != 0 && t.Time >= s.end(); closed {
-			s.start = 0 // the owner has to get the new candle
+			s.outdate()
 		}
 		return closed
 	}
@@ -168,6 +171,39 @@ func (s *series) load(candles []exchange.Candle) bool {
 		s.traded = exchange.VolumeOf(current.Volume)
 	}
 	return true
+}
+
+// remember keeps the view of a series that is about to become missing.
+func (s *series) remember() {
+	if s.complete() {
+		s.earlier = s.view()
+	}
+}
+
+// outdate makes another symbol's series missing, because the owner has to get its new candle.
+func (s *series) outdate() {
+	s.remember()
+	s.start = 0
+}
+
+// emptied returns the series that replaces s when its candles are discarded.
+func (s *series) emptied() *series {
+	s.remember()
+	empty := newSeries(s.Series)
+	empty.earlier = s.earlier
+	return empty
+}
+
+// differsFromEarlier reports whether a candle has other values than in s.earlier.
+func (s *series) differsFromEarlier() bool {
+	a, b := s.earlier, s.view()
+	end := len(b.Close) - int(max(b.Time-a.Time, 0)/s.length) // the later candles are new
+	n := min(len(a.Close), end)
+	if n <= 0 {
+		return false
+	}
+	differ := func(before, now []float64) bool { return !slices.Equal(before[len(before)-n:], now[end-n:end]) }
+	return differ(a.Open, b.Open) || differ(a.High, b.High) || differ(a.Low, b.Low) || differ(a.Close, b.Close) || differ(a.Volume, b.Volume)
 }
 
 // complete reports whether there are as many closed candles as the strategy needs.

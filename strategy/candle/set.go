@@ -18,6 +18,7 @@ type Set struct {
 	series   []*series
 	past     *strategy.Past          // see NewSet
 	upcoming func() []exchange.Trade // see NewSet
+	changes  int                     // see Changes
 
 	// upcomingInputs and lastUpcoming reuse these buffers.
 	inputs []strategy.Input
@@ -73,7 +74,7 @@ func (c *Set) Outdated() bool {
 func (c *Set) Drop() {
 	for i, s := range c.series {
 		if s.Symbol == "" {
-			c.series[i] = newSeries(s.Series)
+			c.series[i] = s.emptied()
 		}
 	}
 }
@@ -82,7 +83,7 @@ func (c *Set) Drop() {
 func (c *Set) Expire(at exchange.Micros) (expired bool) {
 	for i, s := range c.series {
 		if s.start != 0 && at >= s.end() {
-			c.series[i], expired = newSeries(s.Series), true
+			c.series[i], expired = s.emptied(), true
 		}
 	}
 	return expired
@@ -121,7 +122,7 @@ func (c *Set) Close(at exchange.Micros) (closed bool) {
 		case s.start == 0 || at < s.end():
 			continue
 		case s.Symbol != "":
-			s.start = 0 // the owner has to get the new candle
+			s.outdate()
 		default:
 			s.closeUntil(at)
 		}
@@ -146,15 +147,25 @@ func (c *Set) Load(now exchange.Micros, of strategy.Series, candles []exchange.C
 	for _, s := range c.series {
 		switch {
 		case s.Series != of || s.complete():
+			continue
 		case s.Symbol != "":
 			s.start = exchange.CandleStart(now, s.Minutes)
 			s.loadClosed(candles, s.start)
 		case !s.load(candles):
 			return false
 		}
+		if s.differsFromEarlier() {
+			c.changes++
+		}
+		if s.complete() {
+			s.earlier = strategy.Candles{}
+		}
 	}
 	return true
 }
+
+// Changes returns how often Load has changed a candle that the set could show before.
+func (c *Set) Changes() int { return c.changes }
 
 // Show puts the closed candles of each series into views. It reports false if a series is missing.
 func (c *Set) Show(views []strategy.Candles) bool {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
 
@@ -51,5 +52,43 @@ func TestCandlesAreKeptUntilTheyAreDropped(t *testing.T) {
 	}
 	if addMinutes(&c, 14, 15); !c.Outdated() || !slices.Equal(c.Missing(), []strategy.Series{other}) {
 		t.Errorf("missing %v, want the other symbol's series after its candle has closed", c.Missing())
+	}
+}
+
+func TestOnlyReloadsThatChangeAnEarlierCandleCount(t *testing.T) {
+	// load passes the minutes up to last, which is the current one. The minute corrected has another volume.
+	load := func(c *Set, of strategy.Series, last, corrected int64) {
+		var candles []exchange.Candle
+		for n := last - 5; n <= last; n++ {
+			price := decimal.New(n, 0)
+			candle := exchange.Candle{StartTime: exchange.Micros(n) * exchange.Minute, Open: price, High: price, Low: price, Close: price}
+			if n == corrected {
+				candle.Volume = price
+			}
+			candles = append(candles, candle)
+		}
+		c.Load(exchange.Micros(last)*exchange.Minute, of, candles)
+	}
+	own, other := strategy.Series{Minutes: 1, Count: 5}, strategy.Series{Symbol: "BTCUSDT", Minutes: 1, Count: 5}
+	for name, tt := range map[string]struct {
+		of      strategy.Series
+		discard func(*Set)
+	}{
+		"dropped":                    {own, (*Set).Drop},
+		"dropped twice":              {own, func(c *Set) { c.Drop(); addMinutes(c, 21, 22); c.Drop() }},
+		"expired":                    {own, func(c *Set) { c.Expire(22 * exchange.Minute) }},
+		"another symbol, by a trade": {other, func(c *Set) { addMinutes(c, 22, 22) }},
+		"another symbol, by time":    {other, func(c *Set) { c.Close(22 * exchange.Minute) }},
+	} {
+		for corrected, want := range map[int64]int{0: 0, 17: 1, 19: 1, 20: 0} {
+			var c Set
+			c.Reset([]strategy.Series{tt.of})
+			load(&c, tt.of, 20, 0)
+			tt.discard(&c)
+			load(&c, tt.of, 22, corrected)
+			if c.Changes() != want || len(c.Missing()) > 0 {
+				t.Errorf("%s, minute %d corrected: %d changes and %v missing, want %d", name, corrected, c.Changes(), c.Missing(), want)
+			}
+		}
 	}
 }

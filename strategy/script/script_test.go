@@ -259,7 +259,7 @@ func TestScriptSeesCandlesThatWereLoadedAgain(t *testing.T) {
 	h := host(t, "x", "timeframe = \"1m\"\nwarmup = 40\ndef decide(m):\n    return sell() if m.close[-1] < 0.5 else None")
 	s, in := strategytest.New(t, h.Definition(), strategytest.Market("0.52")), input(40, 1000*minute)
 	for want, price := range []float64{0.52, 0.4} {
-		in.Candles[0].Close[39] = price
+		in.Candles[0].Close[39], in.CandleChanges = price, want
 		if plan, err := s.Decide(&in); err != nil || len(plan.Orders) != want {
 			t.Errorf("after a close at %v: the orders %v and the error %v, want %d", price, plan.Orders, err, want)
 		}
