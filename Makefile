@@ -59,6 +59,7 @@ test-all: bin/tools/gotestsum ## run all tests, or those in PACKAGES that match 
 
 lint: lint-new ## run all linters
 	.ci/lint $(NEW_CHECKS) $(MODULES)
+	$(GO) -C .ci/tools test -vet=off ./...
 
 check: check-computed check-timed ## check everything that must hold before a commit
 

@@ -40,7 +40,7 @@ format: ## list the Go files that need gofmt -w, and fail if there are any
 	@! gofmt -l $$(git ls-files '*.go') | sed 's/$$/: not formatted: run gofmt -w on it/' | grep .
 
 # The analyzers in .ci/tools/lint that apply to new code only.
-NEW_CHECKS := errcheck,errorlint,exhaustive,scannererr
+NEW_CHECKS := errcheck,errorlint,exhaustive,scannererr,ifcall,linewidth
 lint-new: bin/tools/lint lint-modules ## run the linters that apply to new Go, TypeScript and shell code
 	.ci/lint-new $(NEW_CHECKS) $(MODULES)
 

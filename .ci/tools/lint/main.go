@@ -1,4 +1,4 @@
-// Lint is staticcheck with more analyzers: those of go vet, and three that make lint-new applies to new code only.
+// Lint is staticcheck with more analyzers: those of go vet, and others that make lint-new applies to new code only.
 // One program loads each package once, and keeps the findings of all analyzers in one cache.
 package main
 
@@ -36,6 +36,7 @@ func main() {
 		adapt(errcheck.Analyzer),
 		adapt(enable(errorlint.NewAnalyzer(), "errorf")),
 		adapt(enable(exhaustive.Analyzer, "d"))) // a default case covers the missing ones
+	cmd.AddAnalyzers(adapt(ifCall), adapt(lineWidth))
 
 	cmd.ParseFlags(os.Args[1:])
 	cmd.Run()

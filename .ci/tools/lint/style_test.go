@@ -1,0 +1,15 @@
+package main
+
+import (
+	"testing"
+
+	"golang.org/x/tools/go/analysis/analysistest"
+)
+
+func TestIfCall(t *testing.T) {
+	analysistest.Run(t, analysistest.TestData(), ifCall, "ifcall")
+}
+
+func TestLineWidth(t *testing.T) {
+	analysistest.Run(t, analysistest.TestData(), lineWidth, "linewidth")
+}
