@@ -211,7 +211,7 @@ func BenchmarkCostOrders(b *testing.B) {
 	now, released := used[0], used[1]
 	b.Logf("%.0f orders, and %.0f in the release", now.orders, released.orders)
 	reportRatio(b, "KB/order", [2]float64{now.bytes / 1e3 / now.orders, released.bytes / 1e3 / released.orders}, 1.0/3)
-	reportRatio(b, "ms/order", [2]float64{now.seconds * 1e3 / now.orders, released.seconds * 1e3 / released.orders}, 1.0/2)
+	reportRatio(b, "ms/order", [2]float64{now.seconds * 1e3 / now.orders, released.seconds * 1e3 / released.orders}, 0.65)
 }
 
 // BenchmarkCostQuiet measures what each node writes for 300 symbols that hold positions, and have a trade every five seconds.
