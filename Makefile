@@ -40,17 +40,18 @@ GOTESTSUM  = bin/tools/gotestsum --format pkgname --format-hide-empty-pkg
 TEST_FLAGS = -vet=off -timeout 20m -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -parallel 4 -run '$(TESTS)'
 SLOWEST    = ./node ./cmd/hedgehog/e2e ./node/web
 PACKAGES  ?= $(SLOWEST) ./...
-TESTS     ?= .
+TESTS     ?=
 # Compilers, linters and tests are faster if they collect garbage less often.
 build test test-all race lint lint-new check-computed check-system: export GOGC ?= 400
 # Property tests draw the same values each time. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
+# Without TESTS, -short runs only the tests of ./node that node/main_test.go lists.
 test: bin/tools/gotestsum ## test every package, without the slowest tests
 	$(GOTESTSUM) --hide-summary skipped -- -short $(TEST_FLAGS) $(PACKAGES)
 
-test-slow: ## run the tests that make test skips or shortens
-	@slow=$$(.ci/slow-tests) && $(MAKE) --no-print-directory test-all PACKAGES="$(SLOWEST) $$(echo "$$slow" | cut -d' ' -f1 | uniq | xargs)" \
+test-slow: ## run the tests that make test skips or shortens, and all of ./node
+	@slow=$$(.ci/slow-tests) && $(MAKE) --silent test-all PACKAGES="$(SLOWEST) $$(echo "$$slow" | cut -d' ' -f1 | uniq | xargs)" \
 	  TESTS="^($$(echo "$$slow" | cut -d' ' -f2 | paste -sd'|' -))\$$\$$"
 
 test-all: bin/tools/gotestsum ## run all tests, or those in PACKAGES that match TESTS
@@ -63,7 +64,9 @@ lint: lint-new ## run all linters
 
 check: check-computed check-timed ## check everything that must hold before a commit
 
-nightly: fuzz mutants seeds lasting-faults old-releases ## run the fuzzers, the mutants, hundreds of seeds, lasting faults, and upgrades from old releases
+nightly: ## run all shards, the fuzzers, the mutants, hundreds of seeds, lasting faults, and upgrades from old releases
+	@failed=; for part in $(NIGHTLY); do $(MAKE) $$part || failed="$$failed $$part"; done; \
+	  if [ "$$failed" ]; then echo "these parts failed:$$failed" >&2; exit 1; fi
 
 # The built page is committed, so only those who change its sources need npm.
 page: page-modules ## rebuild the page after a change of its sources (needs npm)

@@ -2,7 +2,19 @@
 
 .PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
   simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-futures simulate-owner matrix seeds seeds-binance \
-  seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures seeds-faults mutants soak lasting lasting-faults faults failover bench bench-age bench-cost bench-peers FORCE
+  seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures seeds-faults mutants soak lasting lasting-faults faults failover bench bench-age bench-cost bench-peers \
+  nightly-parts shard-0 shard-1 shard-2 shard-3 FORCE
+
+# The shard chooses the repetitions that make check runs: the quarter of make race, the protocol of simulate-lasting, and
+# IN_SHARD. It is committed and not derived from the commit, so CI runs the same tests as the author of a change.
+SHARD ?= $(shell cat .ci/shard)
+export SHARD := $(strip $(SHARD))
+ifneq ($(words $(SHARD)) $(filter 0 1 2 3,$(SHARD)),1 $(SHARD))
+$(error the shard is "$(SHARD)": SHARD and .ci/shard must be 0, 1, 2 or 3)
+endif
+IN_SHARD_1 = package-check
+IN_SHARD_3 = stop-and-upgrade-$(firstword $(OLD))
+IN_SHARD   = $(IN_SHARD_$(SHARD))
 
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
@@ -11,7 +23,7 @@ check-computed: format lint vulnerabilities page-check matrix simulate simulate-
 check-timed: build test test-slow race check-system
 # The fault runner has time limits, so it shares the machine with no other cluster.
 check-system: faults
-	$(MAKE) --jobs 3 upgrade-check package-check
+	$(MAKE) --jobs 2 upgrade-from-$(RELEASED) $(IN_SHARD)
 
 # go tool ignores -trimpath, and would compile the standard library again.
 bin/tools/gotestsum:   TOOL = gotest.tools/gotestsum
@@ -63,7 +75,7 @@ node/web/node_modules/.package-lock.json: node/web/package.json node/web/package
 page-check: ## test the page's sources, and check that the built page is current, if npm is installed
 	@.ci/page-check
 
-race: bin/tools/gotestsum ## run the short tests of concurrent code with the race detector
+race: bin/tools/gotestsum ## run the short tests of concurrent code with the race detector; of ./node and the simulation, the quarter of SHARD
 	.ci/race $(GOTESTSUM) --
 
 FUZZTIME     ?= 2000x
@@ -88,10 +100,9 @@ endif
 simulate-okx:
 	$(SIMULATE) -okx -seeds 5
 
-# Each lasting fault alone, and in Binance's protocol also with a second one.
+# Each lasting fault alone, and in Binance's protocol also with a second one. Odd shards have OKX's protocol.
 simulate-lasting:
-	$(SIMULATE) -lasting -seeds 26
-	$(SIMULATE) -lasting -okx -seeds 13
+	$(SIMULATE) -lasting $(if $(filter 1 3,$(SHARD)),-okx -seeds 13,-seeds 26)
 
 simulate-signals:
 	$(SIMULATE) -signals -seeds 3
@@ -119,8 +130,16 @@ matrix: ## test every protection under every fault, in both protocols
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -okx
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -perpetuals -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
 
-# The parts of make nightly take at most 20 minutes each on two cores.
-seeds: seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures seeds-faults ## run the seeds of make nightly: the next eight targets
+# The parts of make nightly take at most 20 minutes each on two cores. The workflow runs each in a job of its own.
+SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures seeds-faults
+NIGHTLY    := shard-0 shard-1 shard-2 shard-3 fuzz mutants $(SEED_PARTS) lasting-faults old-releases
+nightly-parts: ## list the parts of make nightly
+	@echo $(NIGHTLY)
+
+shard-0 shard-1 shard-2 shard-3: shard-%:
+	$(MAKE) --keep-going SHARD=$* race simulate-lasting $(IN_SHARD_$*)
+
+seeds: $(SEED_PARTS) ## run the seeds of make nightly: the next eight targets
 
 seeds-binance: ## 100 seeds in Binance's protocol, 52 with lasting faults, and 100 with signals
 seeds-okx: ## the same in OKX's protocol

@@ -2,8 +2,6 @@ name: CI
 on:
   push:
   pull_request:
-  schedule:
-    - cron: "17 2 * * *"
 permissions:
   contents: read
 jobs:
@@ -13,7 +11,7 @@ jobs:
     container:
       image: node:22-bookworm
       options: --privileged --init
-    timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 45 }}
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@v5
         with:
@@ -24,5 +22,3 @@ jobs:
       - run: git config --global --add safe.directory '*'
       - run: apt-get update && apt-get install --yes --no-install-recommends iproute2
       - run: .ci/run
-      - if: github.event_name == 'schedule'
-        run: make nightly

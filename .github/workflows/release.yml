@@ -5,7 +5,10 @@ on:
 permissions:
   contents: write
 jobs:
+  nightly:
+    uses: ./.github/workflows/nightly.yml
   release:
+    needs: nightly
     runs-on: ubuntu-latest
     timeout-minutes: 45
     steps:

@@ -1,0 +1,42 @@
+name: Nightly
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+  workflow_call: # by a release
+permissions:
+  contents: read
+jobs:
+  list:
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v5
+      - id: list
+        shell: bash
+        run: make --silent nightly-parts | jq --raw-input --raw-output '"parts=\(split(" "))"' >>"$GITHUB_OUTPUT"
+  part:
+    name: ${{ matrix.part }}
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.list.outputs.parts) }}
+    runs-on: ubuntu-latest
+    # The tests of faults make network namespaces and loop devices.
+    container:
+      image: node:22-bookworm
+      options: --privileged --init
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # for the tests with earlier releases
+      - uses: actions/setup-go@v6
+        with:
+          go-version: 1.26.x
+      - run: git config --global --add safe.directory '*'
+      - run: apt-get update && apt-get install --yes --no-install-recommends iproute2 systemd
+      - run: make ${{ matrix.part }}
