@@ -16,7 +16,6 @@ import (
 	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
-	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
 
@@ -47,7 +46,6 @@ func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err
 		id, _ := m.Cluster()
 		return trader.HasPrefix(clientID, trader.ClusterPrefix(id))
 	}
-	config.Upgrading = func() bool { return m.Version().Before(strategy.V10) }
 	config.Jitter = n.env.Jitter
 	config.Now = time.Now
 	n.env.Exchange(&config)

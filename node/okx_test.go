@@ -138,7 +138,7 @@ func TestOCOsOfThePreviousReleaseAreBookedAndStoredOnce(t *testing.T) {
 		}
 
 		old := environment(t)
-		old.Exchange = func(c *exchange.Config) { c.Dial, c.Upgrading = networkOf(t).Dial, func() bool { return true } }
+		old.Exchange = func(c *exchange.Config) { c.Dial, c.FormerOCOIDs = networkOf(t).Dial, true }
 		n := start(old)
 		buy := api.ManualOrder{Symbol: symbol, Side: exchange.Buy, Spend: decimal.New(50, 0)}
 		exits(n, "0.3")

@@ -134,6 +134,7 @@ func TestUpgradeRefusesTooLargeAStep(t *testing.T) {
 		{"a single node", "0.10.0", []string{"0.6.0"}, "n1" + bothWays},
 		{"through the previous release", "0.9.0", []string{"0.6.0", "0.6.0", "0.6.0"}, ""},
 		{"from the previous release", "0.10.0", []string{"0.9.0", "0.9.0", "0.9.0"}, ""},
+		{"one release is skipped", "0.11.0", []string{"0.9.0", "0.9.0", "0.9.0"}, "cannot share a cluster with 0.11.0. Either upgrade through 0.10, with"},
 		{"one was left behind", "0.10.0", []string{"0.10.0", "0.10.0", "0.6.0"}, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -141,7 +142,7 @@ func TestUpgradeRefusesTooLargeAStep(t *testing.T) {
 			node.Symbols, node.Plan, node.Status.Nodes = nil, api.Plan{}, node.Status.Nodes[:len(test.versions)]
 			for i, version := range test.versions {
 				node.Status.Nodes[i].Version = version
-				node.Status.Nodes[i].Excluded = release.Refuses(test.versions[0], version)
+				node.Status.Nodes[i].Excluded = release.Through(version, test.versions[0]) != ""
 			}
 			for range 100 {
 				node.Later = append(node.Later, install(test.to))

@@ -12,10 +12,10 @@ func refOf(u exchange.OrderUpdate) exchange.OrderRef {
 }
 
 // placeTwoOCOs places OCOs with consecutive ids, and returns the take-profit of the first, at 0.6, and both orders of the second.
-func placeTwoOCOs(t *testing.T, m *market, upgrading bool) (profit, otherProfit, otherStop exchange.OrderUpdate) {
+func placeTwoOCOs(t *testing.T, m *market, formerIDs bool) (profit, otherProfit, otherStop exchange.OrderUpdate) {
 	t.Helper()
 	config := m.config
-	config.Upgrading = func() bool { return upgrading }
+	config.FormerOCOIDs = formerIDs
 	c := newClient(t, config)
 	m.trade("0.5", "1000")
 	profit, stop, err := c.PlaceOCO(t.Context(), oco(m.symbol.Name, "0.4", "0.6"))
@@ -35,12 +35,12 @@ func TestTakeProfitHadTheIDOfTheNextOCO(t *testing.T) {
 	want(t, len(slices.CompactFunc(orders, func(a, b exchange.Order) bool { return a.ID == b.ID })), err, "4")
 }
 
-// While it is upgrading, the client places OCOs as release 0.9 does. Stored orders and positions have their ids.
+// Stored orders and positions have the ids of OCOs, also of those that release 0.9 has placed.
 func TestOCOsKeepTheirIDsInAnotherClient(t *testing.T) {
 	t.Parallel()
-	for upgrading, offset := range map[bool]string{true: "1", false: "2048"} {
+	for formerIDs, offset := range map[bool]string{true: "1", false: "2048"} {
 		m := serve(t)
-		profit, otherProfit, otherStop := placeTwoOCOs(t, m, upgrading)
+		profit, otherProfit, otherStop := placeTwoOCOs(t, m, formerIDs)
 		want(t, profit.ID-profit.ListID, nil, offset)
 		m.trade("0.6", "1000")
 		m.trade("0.61", "1000")
@@ -64,7 +64,7 @@ func TestOCOsKeepTheirIDsInAnotherClient(t *testing.T) {
 		must(t, err)
 		for _, u := range []exchange.OrderUpdate{profit, otherProfit} {
 			if !slices.ContainsFunc(listed, func(o exchange.Order) bool { return o.ID == u.ID && o.ClientID == u.ClientID }) {
-				t.Errorf("upgrading %t: order %d is not among %+v", upgrading, u.ID, listed)
+				t.Errorf("former ids %t: order %d is not among %+v", formerIDs, u.ID, listed)
 			}
 		}
 	}

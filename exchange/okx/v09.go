@@ -14,10 +14,10 @@ const (
 	profitOffsetV09  = 1
 )
 
-// tagKind returns the first letter for the tag of a new OCO. Release 0.9 knows only its own.
+// tagKind returns the first letter for the tag of a new OCO.
 func (c *Client) tagKind(profit exchange.OrderType) byte {
 	maker, other := byte(tagMaker), byte(tagTakeProfit)
-	if c.cfg.Upgrading != nil && c.cfg.Upgrading() {
+	if c.cfg.FormerOCOIDs {
 		maker, other = tagMakerV09, tagTakeProfitV09
 	}
 	if profit == exchange.LimitMaker {

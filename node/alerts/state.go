@@ -24,7 +24,7 @@ type State struct {
 	Reports Reports `json:"reports"`
 	// Summary describes the last daily summary.
 	Summary Summary `json:"summary"`
-	// Trades has the cursor of each service, by its name. A leader of release 0.9 drops it, and the next one begins anew.
+	// Trades has the cursor of each service, by its name.
 	Trades map[string]Cursor `json:"trades,omitempty"`
 }
 

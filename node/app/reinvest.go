@@ -17,17 +17,3 @@ func withoutEchoedBudget(change json.RawMessage, books []strategy.Settings) json
 	}
 	return withField(change, "reinvest_from", nil)
 }
-
-// withoutUnused returns a change without strategy.SettingsOfV10 if they are off and stay off. Forms send all settings, and older
-// nodes refuse even their names.
-func withoutUnused(change json.RawMessage, books []strategy.Settings) json.RawMessage {
-	for _, before := range books {
-		if after, err := before.Merge(change); err != nil || before.NeedsV10() || after.NeedsV10() {
-			return change
-		}
-	}
-	for _, name := range strategy.SettingsOfV10 {
-		change = withField(change, name, nil)
-	}
-	return change
-}

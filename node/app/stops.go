@@ -28,7 +28,7 @@ func (st *Settings) looserStops(ctx context.Context, symbol string, change json.
 	rules, _ := st.symbols.LastRules(ctx, symbol) // without them, prices are not rounded
 	for _, book := range before {
 		asked, errAsked := book.Merge(withField(change, "script_exits", nil))
-		after, errAfter := book.MergeIn(st.member.Version(), change)
+		after, errAfter := book.Merge(change)
 		if errAsked != nil || errAfter != nil {
 			continue // the commit fails, too
 		}

@@ -38,8 +38,6 @@ type Config struct {
 	Fills func(ctx context.Context, symbol string, orderID int64) ([]exchange.Fill, error)
 	// Importing reports whether a file is being imported. Its trades may not be marked as imported yet.
 	Importing func() bool
-	// Upgrading reports whether members can be of a release that does not share funding rates. If it is nil, none is.
-	Upgrading func() bool
 	Now       func() time.Time
 }
 

@@ -3,7 +3,6 @@ package copies_test
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"testing"
 	"time"
 
@@ -75,18 +74,5 @@ func TestFundingRatesAreRecordedByTheOwnerAndCopied(t *testing.T) {
 		c.check(err)
 		n1.wantRates("[20:0.02 0:0.02 4:0.02]")
 		c.wantRequests(1)
-	})
-}
-
-func TestOlderNodesAreNotAskedForFundingRates(t *testing.T) {
-	withCluster(t, func(t *testing.T, c *testCluster, n1, _, _ *testNode) {
-		n1.ownPerpetual()
-		n1.Copier = copies.New(copies.Config{Now: time.Now, Room: func() int64 { return 1 }, Upgrading: func() bool { return true }},
-			n1.db, n1, &c.exchange, slog.New(slog.DiscardHandler))
-		gaps, err := n1.Fetch(t.Context(), copies.Want{Kind: copies.Funding, Symbol: perpetual})
-		if len(gaps) > 0 || err != nil || c.calls.Load() > 0 {
-			t.Errorf("gaps %v, error %v and %d calls of other nodes, want none", gaps, err, c.calls.Load())
-		}
-		n1.wantRates("[16:0.02 20:0.02]")
 	})
 }

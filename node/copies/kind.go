@@ -131,9 +131,6 @@ func (k registered[H, Q, A]) eachSurvey(ctx context.Context, w Want, visit func(
 	living, silent := k.copier.otherMembers()
 	if w.Kind == Funding {
 		symbols = slices.DeleteFunc(symbols, func(symbol string) bool { return !exchange.IsPerpetual(symbol) })
-		if upgrading := k.copier.config.Upgrading; upgrading != nil && upgrading() {
-			living, silent = nil, nil
-		}
 	}
 	for batch := range slices.Chunk(symbols, maxSymbols) {
 		asked := k.copier.config.Now()

@@ -2,11 +2,9 @@ package member
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -102,16 +100,9 @@ func (cs *Contacts) exchangeReports(ctx context.Context) {
 	for _, name := range names {
 		calls.Go(func() {
 			var theirs quorum.Report
-			err := cs.query(ctx, name, ReportPath, own, &theirs)
-			refusal, refused := errors.AsType[*CallError](err)
-			cs.update(name, func(c *contact, now time.Time) {
-				switch {
-				case err == nil && theirs.Validate(peer.CheckName) == nil:
-					c.answered, c.report, c.reported = now, theirs, now
-				case refused && refusal.Status == http.StatusNotFound: // release 0.9 neither reports nor calls
-					c.answered, c.called = now, now
-				}
-			})
+			if cs.query(ctx, name, ReportPath, own, &theirs) == nil && theirs.Validate(peer.CheckName) == nil {
+				cs.update(name, func(c *contact, now time.Time) { c.answered, c.report, c.reported = now, theirs, now })
+			}
 		})
 	}
 	calls.Wait()

@@ -71,7 +71,7 @@ func (m *Member) AnswerElections(context.Context) (known []Election, err error) 
 }
 
 // followElections adds the events of all elections until ctx ends. In each term it asks every other node once for those
-// that this one has missed. It records the present leader too, since nodes of release 0.9 do not answer.
+// that this one has missed. It records the present leader too, in case no node answers.
 func (m *Member) followElections(ctx context.Context) error {
 	asked := make(map[string]uint64) // the term in which each node has answered
 	for exchange.Sleep(ctx, electionPause) == nil {

@@ -14,7 +14,7 @@ import (
 
 // TCP can deliver a call long after its sender has given up. A resume or a looser stop-loss would then overwrite what the user
 // has decided since. So a call expires when its sender stops waiting. Clocks may differ, so that time is given as the receiver's
-// uptime, which the sender knows from earlier answers. Nodes of release 0.9 neither send nor check it.
+// uptime, which the sender knows from earlier answers.
 const (
 	expiresHeader = "Hedgehog-Expires" // of a call
 	uptimeHeader  = "Hedgehog-Uptime"  // of its answer

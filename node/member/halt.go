@@ -34,7 +34,7 @@ func (m *Member) AnswerHalt(ctx context.Context, r HaltRequest) (HaltReport, err
 	return HaltReport{Latest: m.LatestHalt(), Replica: halt, Index: index}, err
 }
 
-// haltReports returns the reports of the nodes that answer within a lease, by name. Release 0.9 does not answer.
+// haltReports returns the reports of the nodes that answer within a lease, by name.
 func (m *Member) haltReports(ctx context.Context, index uint64) map[string]HaltReport {
 	ctx, cancel := context.WithTimeout(ctx, m.config.Timings.Lease.Lease)
 	defer cancel()

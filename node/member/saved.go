@@ -161,7 +161,7 @@ func (m *Member) useSecrets() error {
 	var members, guests []peer.Identity
 	var keys [][]byte
 	for _, secret := range m.secrets {
-		id, err := peer.NewMemberIdentity(secret, m.config.Name, now, m.claims(), m.accept)
+		id, err := peer.NewMemberIdentity(secret, m.config.Name, now, m.claims(), m.meet)
 		if err != nil {
 			return err
 		}

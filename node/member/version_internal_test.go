@@ -98,22 +98,22 @@ func TestNodesThatCannotApplyTheLogAreNotAdmitted(t *testing.T) {
 	}
 }
 
-func TestConnectionsAreJudgedByGossipIfTheCertificateLacksTheVersion(t *testing.T) {
+func TestConnectionsAreJudgedByTheVersionInTheCertificate(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		certificate strategy.ClusterVersion
 		gossip      []gossip.Member
 		want        error
 	}{
-		{"the previous release", 0, []gossip.Member{knows("n2", strategy.Oldest)}, nil},
+		{"the previous release", strategy.Oldest, nil, nil},
 		{"an older release", 0, []gossip.Member{knows("n2", strategy.Oldest-1)}, errOlderRelease},
-		{"not seen yet", 0, []gossip.Member{knows("n3", strategy.Oldest)}, errUnknownRelease},
+		{"an older release, not seen yet", 0, nil, errOlderRelease},
 		{"this release, not seen yet", replicated.CommandVersion, nil, nil},
 		{"this release, last seen before its upgrade", replicated.CommandVersion, []gossip.Member{knows("n2", strategy.Oldest-1)}, nil},
 	} {
 		m := New(Config{Name: "n1"}, Environment{Now: time.Now}, nil, nil)
 		m.gossip = fixedGossip{members: test.gossip}
-		if err := m.accept(peer.Remote{Name: "n2", Claims: &peer.Claims{Commands: int(test.certificate)}}); !errors.Is(err, test.want) {
+		if err := m.meet(peer.Remote{Name: "n2", Claims: &peer.Claims{Commands: int(test.certificate)}}); !errors.Is(err, test.want) {
 			t.Errorf("%s: %v, want %v", test.name, err, test.want)
 		}
 	}

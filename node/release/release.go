@@ -9,14 +9,16 @@ import (
 )
 
 // next is the version that the next release will have.
-const next = "0.10.0"
+const next = "0.11.0"
 
-const (
-	// Previous is the latest release. Its nodes can share a cluster with those of this program.
-	Previous = "0.9"
-	// oldest is the first release that has strategy.Oldest, the cluster version of Previous.
-	oldest = "0.7"
-)
+// cutoff says that the nodes of releases after last refuse those of releases before oldest.
+type cutoff struct{ last, oldest string }
+
+// cutoffs has an entry for each release since 0.9, in order. The oldest release is the first with the cluster version of last.
+var cutoffs = []cutoff{
+	{last: "0.9", oldest: "0.7"},
+	{last: "0.10", oldest: "0.10"},
+}
 
 // numbers has the number of each release by the first seven digits of its commit.
 var numbers = map[string]string{
@@ -29,6 +31,7 @@ var numbers = map[string]string{
 	"1f97544": "0.7",
 	"19ef931": "0.8",
 	"29fa757": "0.9",
+	"e8ec4f4": "0.10",
 }
 
 // Version returns the version of a build, given the one that Go has recorded for its module. A tag such as v0.5.0
@@ -73,11 +76,16 @@ func Same(a, b string) bool {
 	return a == b || a+".0" == b || a == b+".0"
 }
 
-// Refuses reports whether nodes of the version to are known to refuse those of the version from, so that there is no
-// rolling upgrade between them. It is false if one of them is no version number.
-func Refuses(to, from string) bool {
-	to, from = "v"+Name(to), "v"+Name(from)
-	return semver.Compare(semver.MajorMinor(to), "v"+Previous) > 0 && semver.IsValid(from) && semver.Compare(from, "v"+oldest) < 0
+// Through returns the latest release that a cluster of the version from can be upgraded to node by node, if nodes of the
+// version to are known to refuse it. It returns "" if they accept it, or if one of the two is no version number.
+func Through(from, to string) string {
+	from, to = "v"+Name(from), semver.MajorMinor("v"+Name(to))
+	for _, c := range cutoffs {
+		if semver.IsValid(from) && semver.Compare(from, "v"+c.oldest) < 0 && semver.Compare(to, "v"+c.last) > 0 {
+			return c.last
+		}
+	}
+	return ""
 }
 
 // commit returns up to seven characters after the version's last hyphen.

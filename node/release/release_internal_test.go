@@ -81,34 +81,38 @@ func TestSame(t *testing.T) {
 	}
 }
 
-func TestRefuses(t *testing.T) {
-	for _, tt := range []struct {
-		to, from string
-		want     bool
-	}{
-		{"0.10.0", "0.9.0", false},
-		{"0.10.0", "0.7.0-dev.20261228201000-1f97544", false},
-		{"0.10.0", "0.7.0-dev.20261228101000-0123456", true},
-		{"0.10", "0.6.0", true},
-		{"0.10.0-dev", "af35d8b", true},
-		{"2.0", "0.0.0-20261226075557-520b5dbf5489+dirty", true},
-		{"0.9.0", "0.6.0", false},
-		{"0.9.1", "0.6.0", false},
-		{"29fa757", "0.5.0", false},
-		{"0.10.0", "dev", false},
-		{"0.10.0", "", false},
-		{"dev", "0.6.0", false},
+func TestThrough(t *testing.T) {
+	for _, tt := range []struct{ from, to, want string }{
+		{"0.9.0", "0.10.0", ""},
+		{"0.7.0-dev.20261228201000-1f97544", "0.10.0", ""},
+		{"0.7.0-dev.20261228101000-0123456", "0.10.0", "0.9"},
+		{"0.6.0", "0.10", "0.9"},
+		{"af35d8b", "0.10.0-dev", "0.9"},
+		{"0.0.0-20261226075557-520b5dbf5489+dirty", "2.0", "0.9"},
+		{"0.6.0", "0.9.0", ""},
+		{"0.6.0", "0.9.1", ""},
+		{"0.5.0", "29fa757", ""},
+		{"dev", "0.10.0", ""},
+		{"", "0.10.0", ""},
+		{"0.6.0", "dev", ""},
+		{"0.10.0", "0.11.0", ""},
+		{"0.10.0-dev.20261231050000-e8ec4f4", "0.11.0-dev", ""},
+		{"29fa757", "0.11.0-dev", "0.10"},
+		{"0.7.0", "0.11.0", "0.10"},
+		{"0.6.0", "0.11.0", "0.9"},
+		{"0.9.0", "e8ec4f4", ""},
 	} {
-		if got := Refuses(tt.to, tt.from); got != tt.want {
-			t.Errorf("Refuses(%q, %q) = %t, want %t", tt.to, tt.from, got, tt.want)
+		if got := Through(tt.from, tt.to); got != tt.want {
+			t.Errorf("Through(%q, %q) = %q, want %q", tt.from, tt.to, got, tt.want)
 		}
 	}
 }
 
-func TestPreviousIsTheLatestRelease(t *testing.T) {
+func TestCutoffsEndWithTheLatestRelease(t *testing.T) {
+	last := cutoffs[len(cutoffs)-1].last
 	for _, number := range numbers {
-		if semver.Compare("v"+number, "v"+Previous) > 0 {
-			t.Errorf("release %s is after %s: raise Previous, oldest and strategy.Oldest", number, Previous)
+		if semver.Compare("v"+number, "v"+last) > 0 {
+			t.Errorf("release %s is after %s: add a cutoff, and raise strategy.Oldest", number, last)
 		}
 	}
 }

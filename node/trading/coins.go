@@ -45,11 +45,8 @@ func (h bookHost) Coins(ctx context.Context, since exchange.Micros, released boo
 	return c, err
 }
 
-// alone returns trader.Coins.Alone. An earlier release would buy again while the sale can still arrive.
+// alone returns trader.Coins.Alone.
 func (h bookHost) alone(ctx context.Context) bool {
-	if h.books.node.Member.Version().Before(strategy.V10) {
-		return false
-	}
 	db, own := h.books.node.DB, &h.market.Symbol
 	all, err := db.Replicated.AllSettings(ctx)
 	if err != nil {

@@ -50,15 +50,7 @@ type stepLog struct {
 // Commit commits a step, and then publishes the positions that it has changed.
 func (l stepLog) Commit(ctx context.Context, s strategy.Step, audits []*replicated.Audit) (refused map[string]*strategy.Refusal, err error) {
 	s.Epoch = int64(l.epoch)
-	version := l.node.Member.Version()
-	change := &replicated.StepChange{Node: l.node.Member.Name(), Step: s.For(version)}
-	var result replicated.Result
-	if version.Before(strategy.V10) {
-		result, err = l.node.Member.Propose(ctx, replicated.Command{Step: change})
-	} else {
-		change.Audits = audits
-		result, err = l.group.commit(ctx, change)
-	}
+	result, err := l.group.commit(ctx, &replicated.StepChange{Node: l.node.Member.Name(), Step: s, Audits: audits})
 	if err != nil {
 		return nil, err
 	}

@@ -79,7 +79,7 @@ func newOrders(s *strategy.Step) (orders []OrderKey) {
 	return orders
 }
 
-// NeverSent implements Host. A node that does not answer, or runs an earlier release, knows nothing.
+// NeverSent implements Host. A node that does not answer knows nothing.
 func (h bookHost) NeverSent(ctx context.Context, o OrderKey) bool {
 	if h.books.Unsent.Has(o) {
 		return true

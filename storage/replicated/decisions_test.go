@@ -18,9 +18,6 @@ func TestStoredNamesAreBoundedAndNeedV10(t *testing.T) {
 			if _, err := c.Encode(); (err == nil) != valid || c.Version() != strategy.V10 {
 				t.Errorf("%+v: %v, version %d", p, err, c.Version())
 			}
-			if c.Step.Step = c.Step.For(strategy.V07); !c.Version().Before(strategy.V10) {
-				t.Errorf("%+v: nodes of release 0.9 cannot store it", p)
-			}
 		}
 	}
 }

@@ -37,13 +37,12 @@ var predeclared = []string{"ta", "math", "param", "candles", "buy", "sell", "rou
 
 // program is a compiled script. It is safe for concurrent use.
 type program struct {
-	file     string
-	source   string
-	summary  string
-	exits    bool   // see maySetExits
-	fields   bool   // m has the laterFields
-	decides  bool   // it defines decide
-	needsV10 string // see namesV10Feature
+	file    string
+	source  string
+	summary string
+	exits   bool // see maySetExits
+	fields  bool // m has the laterFields
+	decides bool // it defines decide
 	// plain is the script as it is written, or nil if it has the names of series or no decide. A script that works without
 	// series stays as it is, whatever the names of its variables.
 	plain     *starlark.Program
@@ -64,7 +63,7 @@ func compile(name, source string) (*program, error) {
 	} else if _, err := p.rewritten(); err != nil {
 		return nil, p.explain(err)
 	}
-	p.fields, p.needsV10 = namesLaterField(tree), namesV10Feature(source)
+	p.fields = namesLaterField(tree)
 	p.exits = maySetExits(tree) || SellsShort(source)
 	if len(tree.Stmts) > 0 {
 		if s, ok := tree.Stmts[0].(*syntax.ExprStmt); ok {

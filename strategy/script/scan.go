@@ -25,7 +25,6 @@ func (b *builder) scan(t *starlark.Thread, f *starlark.Builtin, args starlark.Tu
 	}
 	over := args[min(len(args), 1):]
 	firsts, several := variablesOf(first)
-	b.scansSeveral = b.scansSeveral || several
 	var refs []series.Ref
 	for _, v := range slices.Concat(firsts, over) {
 		node, err := b.operand(v, isCondition(v))

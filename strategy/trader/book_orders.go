@@ -220,7 +220,7 @@ type Coins struct {
 	Sales []exchange.Fill
 	// Fees is what other books have paid in the asset since the book's oldest position was opened.
 	Fees decimal.Decimal
-	// Alone says that no other book holds the asset or can get some, and that the cluster knows Order.Sole.
+	// Alone says that no other book holds the asset or can get some.
 	Alone bool
 }
 

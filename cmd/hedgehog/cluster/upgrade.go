@@ -126,14 +126,14 @@ func checkStep(s api.ClusterStatus, version string) error {
 		case n.Role == api.RoleNone:
 		case release.Same(n.Version, version):
 			upgraded = &s.Nodes[i]
-		case old == nil && release.Refuses(version, n.Version):
+		case old == nil && release.Through(n.Version, version) != "":
 			old = &s.Nodes[i]
 		}
 	}
 	if old == nil {
 		return nil
 	}
-	ways := fmt.Sprintf("Either upgrade through %s, with 'hedgehog cluster upgrade --to %[1]s', or stop", release.Previous)
+	ways := fmt.Sprintf("Either upgrade through %s, with 'hedgehog cluster upgrade --to %[1]s', or stop", release.Through(old.Version, version))
 	if upgraded != nil {
 		ways = upgraded.Name + " has been upgraded already, so stop"
 	}

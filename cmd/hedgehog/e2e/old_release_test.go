@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/node/api"
+	"hedgehog/node/release"
 	"hedgehog/strategy"
 )
 
@@ -32,7 +33,11 @@ func TestOldClusterIsUpgradedWithAllNodesStopped(t *testing.T) {
 			t.Errorf("exit code %d, errors %q; want 1 and %q", o.code, o.stderr, texts)
 		}
 	}
-	wantFailure(run(t, "cluster", "upgrade", "--yes", "--node", c.any().url), "cannot share a cluster", "cluster upgrade --to 0.9", "stop all nodes")
+	through := "--to 0.9"
+	if slices.Contains([]string{"0.7", "0.8", "0.9"}, release.Name(clusterStatus(t, c.any()).Nodes[0].Version)) {
+		through = "--to 0.10"
+	}
+	wantFailure(run(t, "cluster", "upgrade", "--yes", "--node", c.any().url), "cannot share a cluster", through, "stop all nodes")
 	wantFailure(run(t, "node", "--name", "n4", "--data-dir", t.TempDir(), "--exchange", c.exchange, "--http", "127.0.0.1:0",
 		"--bind", commandtest.NodeAddress(t), "--secret-file", c.secret(), "--profile", c.profile, "--join", c.any().advertise),
 		"cannot share a cluster", "upgrade that cluster first")
