@@ -45,6 +45,9 @@ type Environment struct {
 	// RecoverAfter is how long a cluster that was recovered or restored waits before it trades; 0:
 	// a minute more than the deadline of orders. Only tests can wait for less: they know that no order is on its way.
 	RecoverAfter time.Duration
+	// StaggerStep, unless it is nil, is called with a step's place in its group before its book continues. The books of a group
+	// then compete for rate limits, so the simulation delays them to get a repeatable order.
+	StaggerStep func(place int)
 }
 
 // DefaultEnvironment returns the environment with the system's clock, network and disk.

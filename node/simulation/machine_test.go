@@ -156,6 +156,7 @@ func (inc *incarnation) environment() node.Environment {
 	}
 	return node.Environment{
 		WatermarkAge: watermarkAge,
+		StaggerStep:  func(place int) { time.Sleep(time.Duration(place)) },
 		Environment: member.Environment{
 			Now: m.now,
 			OpenPort: func(context.Context, member.Config, time.Time, *slog.Logger) (member.Port, error) {

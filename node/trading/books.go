@@ -55,7 +55,7 @@ type view struct {
 func NewBooks(n *Node) *Books {
 	return &Books{Account: newAccountCache(n), Fees: newFees(n), Settings: newSettingsFeed(n), node: n, views: make(map[string]*view),
 		Steps:       NewStepQueue(exchange.Micros(n.SlowStep.Microseconds())),
-		group:       &groupCommit{propose: n.Member.Propose},
+		group:       &groupCommit{propose: n.Member.Propose, stagger: n.StaggerStep},
 		promptReads: perMinute(promptPerMinute), idQueries: perMinute(queriesPerMinute)}
 }
 

@@ -17,6 +17,7 @@ const gatherTime = 3001 * time.Microsecond
 // groupCommit proposes the steps that a node's books take at about the same time as one command. It is safe for concurrent use.
 type groupCommit struct {
 	propose func(context.Context, replicated.Command) (replicated.Result, error)
+	stagger func(place int) // Node.StaggerStep
 
 	mu        sync.Mutex
 	gathering *stepGroup // nil if no step waits
@@ -42,7 +43,9 @@ func (c *groupCommit) commit(ctx context.Context, s *replicated.StepChange) (rep
 		return replicated.Result{}, context.Cause(ctx)
 	}
 	i := slices.Index(g.steps, s)
-	time.Sleep(time.Duration(i)) // the books then compete for rate limits, and the simulation needs an order
+	if c.stagger != nil {
+		c.stagger(i)
+	}
 	if len(g.results) == len(g.steps) {
 		return g.results[i], nil
 	}

@@ -35,6 +35,8 @@ type Node struct {
 	Now          func() time.Time
 	// KeyRejected is called when the exchange has refused an order because of the API key. It may be nil.
 	KeyRejected func()
+	// StaggerStep is node.Environment.StaggerStep.
+	StaggerStep func(place int)
 
 	DB      *storage.DB
 	Client  exchange.Client
