@@ -9,20 +9,30 @@ import (
 type priority int
 
 const (
-	low priority = iota
+	history priority = iota
+	low
 	regular
 )
 
 type priorityKey struct{}
 
-// WithLowPriority returns a context for requests of low priority, such as those for history. They leave a large part of
-// the exchange's request limits to others.
+// WithHistory returns a context for requests of the lowest priority, such as those that fetch past trades in the background.
+// They are requests of low priority that also wait for all others where the exchange's request limit is low.
+func WithHistory(ctx context.Context) context.Context {
+	return context.WithValue(ctx, priorityKey{}, history)
+}
+
+// History reports whether the priority of ctx is that of WithHistory.
+func History(ctx context.Context) bool { return ctx.Value(priorityKey{}) == history }
+
+// WithLowPriority returns a context for requests that are not urgent but that someone waits for, such as those for a chart.
+// They leave a large part of the exchange's request limits to others.
 func WithLowPriority(ctx context.Context) context.Context {
 	return context.WithValue(ctx, priorityKey{}, low)
 }
 
-// LowPriority reports whether the priority of ctx is that of WithLowPriority.
-func LowPriority(ctx context.Context) bool { return ctx.Value(priorityKey{}) == low }
+// LowPriority reports whether the priority of ctx is that of WithLowPriority or WithHistory.
+func LowPriority(ctx context.Context) bool { return ctx.Value(priorityKey{}) == low || History(ctx) }
 
 // WithRegular returns a context for the requests of a regular check. They may use more of the request limits than those
 // of low priority, and leave the last part to traders.

@@ -56,7 +56,7 @@ func (a *Aggregator) replaceCandles(ctx context.Context, now exchange.Micros) er
 		g.early = g.early && !early
 		g.due = now + recordsDelay                                    // after an error
 		count := min((now-g.first)/exchange.Minutes(minutes)+2, 1000) // with the current one
-		candles, err := a.exchange.Candles(exchange.WithLowPriority(ctx), a.symbol, minutes, int(count))
+		candles, err := a.exchange.Candles(exchange.WithHistory(ctx), a.symbol, minutes, int(count))
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}

@@ -204,7 +204,7 @@ func TestEntriesLeaveTheLastRequestsToExits(t *testing.T) {
 func TestHistoryAndEntriesKeepToHalfOfTheRequestLimit(t *testing.T) {
 	withFutures(t, func(f *futures) {
 		f.must(f.front.TradeByHand(holder, perpetual, amountOf("2")))
-		ctx, cancel := context.WithCancel(exchange.WithLowPriority(f.ctx))
+		ctx, cancel := context.WithCancel(exchange.WithHistory(f.ctx))
 		var reading sync.WaitGroup
 		defer reading.Wait()
 		defer cancel()
@@ -239,13 +239,11 @@ func TestHistoryAndEntriesKeepToHalfOfTheRequestLimit(t *testing.T) {
 			f.Errorf("%d entries and %d pages in a minute, want at least 20 entries before the pages", admitted, pages)
 		}
 		start := time.Now()
-		awaited, stop := context.WithTimeout(ctx, time.Minute)
-		defer stop()
-		_, err := f.client.TradesFrom(awaited, perpetual, 0, 1)
+		_, err := f.client.TradesFrom(exchange.WithLowPriority(ctx), perpetual, 0, 1)
 		f.must(err)
 		f.place(stopOf("2", "95"))
 		if f.place(exitOf("2")); time.Since(start) > 0 {
-			f.Errorf("a read with a deadline, a stop and an exit have waited %s", time.Since(start))
+			f.Errorf("a read of low priority, a stop and an exit have waited %s", time.Since(start))
 		}
 	})
 }

@@ -16,7 +16,7 @@ type market struct {
 	futures bool
 	suffix  string               // what Hedgehog adds to the exchange's name of a symbol
 	limits  []exchange.RateLimit // apply until the exchange info has been read
-	history pace                 // of requests with low priority and no deadline
+	history pace                 // of requests with exchange.WithHistory
 
 	time, info, prices, order endpoint
 	candles                   func(limit int) endpoint

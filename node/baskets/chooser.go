@@ -161,7 +161,7 @@ func (c *Chooser) rank(ctx context.Context, b *replicated.BasketState, listed []
 		}
 	}
 	day := b.Day(now)
-	reading, ctx := errgroup.WithContext(exchange.WithLowPriority(ctx))
+	reading, ctx := errgroup.WithContext(exchange.WithHistory(ctx))
 	reading.SetLimit(readers)
 	fresh := make([]bool, len(markets))
 	for i := range markets {

@@ -137,7 +137,7 @@ func (k *funding) record(ctx context.Context, s *survey[market.Digest], pruned e
 		since = min(since, trades.Collected[0].From)
 	}
 	p := periodOf(Want{Symbol: s.Symbol, From: max(stored.Last+1, since-rateLookback, now-maxRateAge, pruned)}, 0)
-	rates, err := k.source.FundingRates(exchange.WithLowPriority(ctx), s.Symbol, p.From)
+	rates, err := k.source.FundingRates(ctx, s.Symbol, p.From)
 	if err != nil && !errors.Is(err, exchange.ErrNotSupported) && !errors.Is(err, exchange.ErrUnknownSymbol) {
 		return sourceError(fmt.Sprintf("the exchange did not send them: %v", err))
 	}

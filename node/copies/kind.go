@@ -41,12 +41,13 @@ type survey[H any] struct {
 	deadline time.Time    // the end of Want.Wait
 }
 
-// copying returns the context for requests that copy rows. It ends after Want.Wait.
+// copying returns the context for requests that copy rows. It ends after Want.Wait. Without that limit, requests
+// to the exchange can wait for all others.
 func (s *survey[H]) copying(ctx context.Context) (context.Context, context.CancelFunc) {
 	if s.Wait <= 0 {
-		return context.WithCancel(ctx)
+		return context.WithCancel(exchange.WithHistory(ctx))
 	}
-	return context.WithDeadline(ctx, s.deadline)
+	return context.WithDeadline(exchange.WithLowPriority(ctx), s.deadline)
 }
 
 // silentGap returns the wanted range as an uncertain gap that names the silent nodes.

@@ -108,7 +108,7 @@ func (k orders) fetchFills(ctx context.Context, s *survey[heldOrders]) ([]api.Ga
 	if err != nil || len(incomplete) == 0 {
 		return nil, err
 	}
-	asking, cancel := s.copying(exchange.WithLowPriority(ctx))
+	asking, cancel := s.copying(ctx)
 	defer cancel()
 	reason := "no node has all fills, and neither has the exchange"
 	for _, o := range slices.Backward(incomplete) {

@@ -149,7 +149,7 @@ func (f *tradeFetch) page(ctx context.Context, first int64, limit int) ([]exchan
 		first = -1 // 0 would return the latest trades
 	}
 	if f.limiter.Wait(ctx) == nil {
-		page, err := f.history.TradesFrom(exchange.WithLowPriority(ctx), f.plan.Symbol, first, limit)
+		page, err := f.history.TradesFrom(ctx, f.plan.Symbol, first, limit)
 		if err == nil {
 			return page, nil
 		}

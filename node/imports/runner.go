@@ -127,9 +127,9 @@ func (r *Runner) checkDisk(size int64) error {
 	}
 }
 
-// whileDiskHasRoom calls do with a context for requests of low priority, which ends when the disk is nearly full.
+// whileDiskHasRoom calls do with a context for requests of history, which ends when the disk is nearly full.
 func (r *Runner) whileDiskHasRoom(ctx context.Context, do func(context.Context) error) error {
-	ctx, cancel := context.WithCancelCause(exchange.WithLowPriority(ctx))
+	ctx, cancel := context.WithCancelCause(exchange.WithHistory(ctx))
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	defer cancel(nil)

@@ -51,7 +51,7 @@ func (r *Runner) ordersPart(symbol string, epoch uint64) *part {
 			case <-ctx.Done():
 				return context.Cause(ctx)
 			}
-			if err := r.catchUp(exchange.WithLowPriority(ctx), symbol, again == nil, &newest); err != nil {
+			if err := r.catchUp(exchange.WithHistory(ctx), symbol, again == nil, &newest); err != nil {
 				signal(v.missedOrders)
 				return err
 			}

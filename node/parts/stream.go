@@ -49,7 +49,7 @@ func (r *Runner) historyPart(symbol string) *part {
 	s := r.view(symbol).streamer.Load()
 	return &part{name: partHistory, release: func() {}, run: func(ctx context.Context) error {
 		if r.config.Futures { // a long backfill would use the whole request limit for minutes
-			ctx = exchange.WithLowPriority(ctx)
+			ctx = exchange.WithHistory(ctx)
 		}
 		return s.RunHistory(ctx)
 	}}

@@ -3,16 +3,12 @@ package trading
 import (
 	"context"
 	"slices"
-	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
-
-// highsTimeout is how long a read may take. Without a deadline, it would wait behind history at a futures exchange.
-const highsTimeout = 10 * time.Minute
 
 // highsEvery is the shortest time between two reads of missed highs.
 const highsEvery = 15 * exchange.Second
@@ -52,9 +48,7 @@ func (t *Trader) followHighs() {
 	}
 	h.reading, h.asked = true, now
 	t.call(func(ctx context.Context) func() {
-		reading, cancel := context.WithTimeout(exchange.WithLowPriority(ctx), highsTimeout)
-		defer cancel()
-		found, err := readHighs(reading, t.exchange, symbol, known, now)
+		found, err := readHighs(exchange.WithLowPriority(ctx), t.exchange, symbol, known, now)
 		return func() {
 			h.reading, h.found, h.foundAt = false, found, t.options.Now()
 			t.noteRead(&h.unread, err)
