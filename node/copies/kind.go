@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/node/member"
 	"hedgehog/storage/market"
 )
 
@@ -176,16 +176,12 @@ func (k registered[H, Q, A]) askHoldings(ctx context.Context, nodes []string, q 
 	c := k.copier
 	ctx, cancel := context.WithTimeout(ctx, holdingsTimeout+time.Duration(len(q.Symbols))*timeoutPerSymbol)
 	defer cancel()
-	answers, errs := make([][]H, len(nodes)), make([]error, len(nodes))
-	var asking sync.WaitGroup
-	for i, node := range nodes {
-		asking.Go(func() {
-			if errs[i] = c.cluster.Query(ctx, node, HoldingsPath, q, &answers[i]); errs[i] == nil {
-				errs[i] = validateHoldings(answers[i], len(q.Symbols))
-			}
-		})
-	}
-	asking.Wait()
+	answers, errs := member.AskAll(nodes, func(node string) (theirs []H, err error) {
+		if err := c.cluster.Query(ctx, node, HoldingsPath, q, &theirs); err != nil {
+			return nil, err
+		}
+		return theirs, validateHoldings(theirs, len(q.Symbols))
+	})
 	holdings = make(map[string][]H)
 	for i, node := range nodes {
 		if errs[i] != nil {

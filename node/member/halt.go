@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -38,34 +37,27 @@ func (m *Member) AnswerHalt(ctx context.Context, r HaltRequest) (HaltReport, err
 func (m *Member) haltReports(ctx context.Context, index uint64) map[string]HaltReport {
 	ctx, cancel := context.WithTimeout(ctx, m.config.Timings.Lease.Lease)
 	defer cancel()
-	var (
-		asking  sync.WaitGroup
-		mu      sync.Mutex
-		reports = make(map[string]HaltReport)
-	)
-	ask := func(node string) {
-		var report HaltReport
-		var err error
-		if request := (HaltRequest{Index: index}); node == m.config.Name {
-			report, err = m.AnswerHalt(ctx, request)
-		} else {
-			err = m.Query(ctx, node, HaltPath, request, &report)
-		}
-		if err != nil {
-			m.log.Debug("node does not report its halt", "peer", node, "error", err)
-			return
-		}
-		mu.Lock()
-		defer mu.Unlock()
-		reports[node] = report
-	}
+	nodes, request := []string{m.config.Name}, HaltRequest{Index: index}
 	for _, p := range m.Peers() {
 		if p.Name != m.config.Name {
-			asking.Go(func() { ask(p.Name) })
+			nodes = append(nodes, p.Name)
 		}
 	}
-	ask(m.config.Name)
-	asking.Wait()
+	answers, errs := AskAll(nodes, func(node string) (report HaltReport, err error) {
+		if node == m.config.Name {
+			return m.AnswerHalt(ctx, request)
+		}
+		err = m.Query(ctx, node, HaltPath, request, &report)
+		return report, err
+	})
+	reports := make(map[string]HaltReport)
+	for i, node := range nodes {
+		if errs[i] != nil {
+			m.log.Debug("node does not report its halt", "peer", node, "error", errs[i])
+			continue
+		}
+		reports[node] = answers[i]
+	}
 	return reports
 }
 
