@@ -28,6 +28,11 @@ type connection struct {
 	account func(context.Context) (replicated.Account, error)
 }
 
+// clock returns a function that estimates the time of the exchange's clock. Until that is measured, it returns the local time.
+func (c connection) clock(now func() time.Time) func() exchange.Micros {
+	return func() exchange.Micros { return exchange.MicrosOf(c.client.Clock().Exchange(now())) }
+}
+
 // openExchange returns a client of the exchange. It sends an order only if the node has a lease that
 // outlasts the order's receive window, and is not about to lose its symbols for not reaching the exchange.
 func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err error) {

@@ -28,12 +28,12 @@ type Overview struct {
 	symbols   *symbols.Registry
 	check     *check.Checker
 	lost      *lostCoins
-	baskets   *Baskets
 	status    *Status
 	positions *Positions
 	log       *slog.Logger
 
-	waiting waiting
+	exchangeTime func() exchange.Micros
+	waiting      waiting
 }
 
 // Get returns the money and the problems of the cluster.

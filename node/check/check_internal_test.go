@@ -3,7 +3,6 @@ package check
 import (
 	"encoding/json"
 	"testing"
-	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
@@ -43,18 +42,4 @@ func FuzzStatement(f *testing.F) {
 			}
 		}
 	})
-}
-
-// unmeasured is an exchange whose clock has not been measured yet.
-type unmeasured struct{ exchange.Client }
-
-func (unmeasured) Clock() exchange.ClockEstimate { return exchange.ClockEstimate{} }
-
-// With the zero estimate, the time was centuries ago, and the pause until the node's turn overflowed.
-func TestTimeIsTheLocalOneUntilTheClockIsMeasured(t *testing.T) {
-	local := time.Unix(1_800_000_000, 0)
-	c := &Checker{client: unmeasured{}, config: Config{Now: func() time.Time { return local }}}
-	if got := c.now().Time(); !got.Equal(local) {
-		t.Errorf("the time is %v, want %v", got, local)
-	}
 }

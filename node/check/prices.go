@@ -85,6 +85,6 @@ func (c *Checker) requestAll(ctx context.Context, r *audit.Reading) {
 // setPrice takes a price that the exchange has just reported.
 func (c *Checker) setPrice(r *audit.Reading, symbol string, price decimal.Decimal) {
 	if units, ok := exchange.UnitsOf(price); ok && units > 0 {
-		r.Markets[symbol].Price, r.Prices[symbol] = price, audit.Price{Value: units, Time: c.now()}
+		r.Markets[symbol].Price, r.Prices[symbol] = price, audit.Price{Value: units, Time: c.config.ExchangeTime()}
 	}
 }

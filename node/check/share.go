@@ -82,7 +82,7 @@ func (c *Checker) fetch(ctx context.Context, node string) {
 	var s Statement
 	err := c.cluster.Get(ctx, node, Path, &s)
 	if err == nil {
-		err = s.validate(c.now())
+		err = s.validate(c.config.ExchangeTime())
 	}
 	if err != nil {
 		c.log.Debug("evidence not fetched", "peer", node, "error", err)
@@ -106,7 +106,7 @@ func (c *Checker) statements() map[string]Statement {
 
 // Evidence returns a function that gives the evidence about a symbol, as it is now.
 func (c *Checker) Evidence() func(symbol string) audit.Evidence {
-	report, all, assignments, now := c.Report(), c.statements(), c.cluster.State().Assignments, c.now()
+	report, all, assignments, now := c.Report(), c.statements(), c.cluster.State().Assignments, c.config.ExchangeTime()
 	c.mu.Lock()
 	failed := c.failed > report.Time
 	c.mu.Unlock()

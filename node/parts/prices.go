@@ -2,7 +2,6 @@ package parts
 
 import (
 	"hedgehog/data/streamer"
-	"hedgehog/exchange"
 )
 
 // Quote returns the latest price of a symbol that this node streams or trades.
@@ -25,9 +24,4 @@ func (r *Runner) watched() (all []streamer.Watched) {
 		}
 	}
 	return all
-}
-
-// exchangeTime returns the estimated time of the exchange's clock.
-func (r *Runner) exchangeTime() exchange.Micros {
-	return exchange.MicrosOf(r.client.Clock().Exchange(r.config.Now()))
 }

@@ -59,7 +59,7 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 		s.StreamConnected = stats.Connections > 0
 		s.LastTradeID, s.TradesPublished = stats.LastID, stats.Published
 		s.TradesBackfilled, s.TradesMissing = stats.Backfilled, stats.Missing
-		s.SilentSinceUS = v.price.SilentSince(r.exchangeTime())
+		s.SilentSinceUS = v.price.SilentSince(r.config.ExchangeTime())
 	}
 	if q := v.price.Quote(); q.Price > 0 && len(s.Parts) > 0 {
 		s.LastPrice, s.PriceTimeUS = new(q.Price.Decimal()), q.Time
@@ -78,14 +78,14 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 				s.Failures = append(s.Failures, api.Failure{Book: book.Book, Purpose: trader.Purpose(purpose).String(), Text: text})
 			}
 		}
-		if p := book.UnclearSale(r.exchangeTime()); p != nil && !slices.ContainsFunc(stored.Books, func(b strategy.Settings) bool { return b.Reason == strategy.SoldElsewhere }) {
+		if p := book.UnclearSale(r.config.ExchangeTime()); p != nil && !slices.ContainsFunc(stored.Books, func(b strategy.Settings) bool { return b.Reason == strategy.SoldElsewhere }) {
 			s.Failures = append(s.Failures, api.Failure{Book: book.Book, Purpose: api.OutsideSale, Text: fmt.Sprintf("coins were sold outside of Hedgehog. The account had others, "+
 				"so the strategy keeps its positions and can sell these. If you meant its coins, use 'hedgehog position release %s/%s/%d'", p.Symbol, p.Book, p.Number)})
 		}
 		if book.Waiting != "" {
 			s.Waiting = append(s.Waiting, book.Book+" "+book.Waiting)
 		}
-		if book.PausedUntil > r.exchangeTime() {
+		if book.PausedUntil > r.config.ExchangeTime() {
 			if s.PausedUntilUS == nil {
 				s.PausedUntilUS = make(map[string]exchange.Micros)
 			}

@@ -25,7 +25,7 @@ func (r *Runner) streamPart(symbol string) *part {
 		Symbol: symbol,
 		OnTrade: func(t *exchange.TradeEvent) {
 			arrivals.Add(t, r.client.Clock())
-			v.price.Streamed(r.exchangeTime(), t)
+			v.price.Streamed(r.config.ExchangeTime(), t)
 			r.symbols.Traded(symbol, t.TradeTime)
 		},
 		OnConnected: func() { r.takeovers.resumed(symbol, r.config.Now()) },
@@ -130,7 +130,7 @@ const copyWait = 10 * time.Second
 // fetchOpenCandles copies what an aggregator continues from: the latest candles, and the trades of the longest open one. It
 // reports whether some may be missing.
 func (r *Runner) fetchOpenCandles(ctx context.Context, symbol string) (missing bool) {
-	day := exchange.CandleStart(r.exchangeTime()-10*exchange.Minute, 1440) // the former owner may have failed before midnight
+	day := exchange.CandleStart(r.config.ExchangeTime()-10*exchange.Minute, 1440) // the former owner may have failed before midnight
 	for _, w := range []copies.Want{{Kind: copies.Candles, From: day - exchange.Day}, {Kind: copies.Trades, From: day}} {
 		w.Symbol, w.PeersOnly, w.SkipPruned, w.Wait = symbol, true, true, copyWait
 		gaps, err := r.copies.Fetch(ctx, w)

@@ -31,7 +31,7 @@ func newAccountCache(n *Node) *AccountCache {
 	read := func(ctx context.Context, _ []string) (exchange.Account, error) { return n.Client.Account(ctx) }
 	a.rights = shared[exchange.Account]{now: n.micros, maxAge: accountAge, fetch: read}
 	a.balances = shared[exchange.Account]{now: n.micros, maxAge: balancesAge, fetch: read}
-	a.openOrders = shared[map[string][]exchange.Order]{now: n.exchangeTime, fetch: a.fetchOpenOrders}
+	a.openOrders = shared[map[string][]exchange.Order]{now: n.ExchangeTime, fetch: a.fetchOpenOrders}
 	return a
 }
 

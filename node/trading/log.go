@@ -33,7 +33,7 @@ func (l *scriptLog) latest() []api.LogLine {
 func (bs *Books) logOf(symbol, book string) func(text string) {
 	v := bs.view(symbol)
 	return func(text string) {
-		v.log.add(api.LogLine{TimeUS: bs.node.exchangeTime(), Book: book, Text: text})
+		v.log.add(api.LogLine{TimeUS: bs.node.ExchangeTime(), Book: book, Text: text})
 		bs.node.Log.Info("strategy printed", "symbol", symbol, "book", book, "text", text)
 	}
 }

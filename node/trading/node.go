@@ -33,6 +33,8 @@ type Node struct {
 	// RecoverAfter is how long books wait after the cluster was recovered.
 	RecoverAfter time.Duration
 	Now          func() time.Time
+	// ExchangeTime returns the estimated time of the exchange's clock.
+	ExchangeTime func() exchange.Micros
 	// KeyRejected is called when the exchange has refused an order because of the API key. It may be nil.
 	KeyRejected func()
 	// StaggerStep is node.Environment.StaggerStep.
@@ -48,11 +50,6 @@ type Node struct {
 }
 
 func (n *Node) micros() exchange.Micros { return exchange.MicrosOf(n.Now()) }
-
-// exchangeTime returns the estimated time of the exchange's clock.
-func (n *Node) exchangeTime() exchange.Micros {
-	return exchange.MicrosOf(n.Client.Clock().Exchange(n.Now()))
-}
 
 // Markets are the symbols that a node trades. Its methods are safe for concurrent use.
 type Markets interface {

@@ -67,7 +67,7 @@ func (bs *Books) recoverBook(ctx context.Context, b *trader.Book, began exchange
 	if err != nil {
 		return err
 	}
-	b.Recover(bs.node.exchangeTime(), slices.DeleteFunc(recent, func(u exchange.OrderUpdate) bool { return ended(u.ClientID) }))
+	b.Recover(bs.node.ExchangeTime(), slices.DeleteFunc(recent, func(u exchange.OrderUpdate) bool { return ended(u.ClientID) }))
 	return nil
 }
 

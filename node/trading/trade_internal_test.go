@@ -21,7 +21,8 @@ type noExchange struct{ exchange.Client }
 func newNode() *Node {
 	log := slog.New(slog.DiscardHandler)
 	m := member.New(member.Config{Name: "n1"}, member.Environment{Now: time.Now}, nil, log)
-	return &Node{RecvWindow: time.Second, Now: time.Now, Client: noExchange{}, Member: m, Bus: bus.New(), Log: log}
+	micros := func() exchange.Micros { return exchange.MicrosOf(time.Now()) }
+	return &Node{RecvWindow: time.Second, Now: time.Now, ExchangeTime: micros, Client: noExchange{}, Member: m, Bus: bus.New(), Log: log}
 }
 
 // A lost lease used to count as a failure if the supervisor saw it before it stopped the

@@ -34,7 +34,7 @@ func (t *Trader) Why(ctx context.Context) trader.Why {
 func (bs *Books) Why(ctx context.Context, symbol string, book *strategy.Settings, failure string) trader.Why {
 	if t, err := bs.Trader(symbol, book.Book); err == nil {
 		w := t.Why(ctx)
-		if bs.Steps.OverloadedSince(bs.node.exchangeTime()) != 0 {
+		if bs.Steps.OverloadedSince(bs.node.ExchangeTime()) != 0 {
 			w.Blockers = append(w.Blockers, strategy.Blocker{Kind: strategy.BlockedNode,
 				Text: "the cluster is overloaded or slow, so orders are late, and purchases wait for sales: check 'hedgehog status'"})
 		}
