@@ -119,7 +119,10 @@ func TestIsStep(t *testing.T) {
 		string(encoded(replicated.Command{ProposalID: "p", Steps: plain.AllSteps()})): true,
 		`{"v":9999,"proposal":"p","step":{}}`:                                         false,
 		`{"v":1,"proposal":"\",\"step\":","halt":{}}`:                                 false,
-		"": false,
+		`{"v":1,"proposal":"a\"b","step":{}}`:                                         true,
+		`{"v":1,"proposal":{"step":1}}`:                                               false,
+		`{"v":1,"proposal":"p","ste`:                                                  false,
+		"":                                                                            false,
 	} {
 		if got := replicated.IsStep([]byte(data)); got != want {
 			t.Errorf("%s: got %t", data, got)

@@ -5,9 +5,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
+
+	"github.com/go-json-experiment/json/jsontext"
 
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
@@ -254,15 +255,26 @@ func DecodeCommand(data []byte) (Command, error) {
 	return e.Command, nil
 }
 
-// encodedStep matches the beginning of an encoded step or group of steps with a ProposalID.
-var encodedStep = regexp.MustCompile(`^\{"v":([0-9]{1,4}),"proposal":"[^"]*","steps?":`)
-
-// IsStep reports whether data looks like encoded steps of a known version. Unlike DecodeCommand, it reads only a prefix.
+// IsStep reports whether data looks like encoded steps of a known version, with a ProposalID. Unlike DecodeCommand, it reads only the
+// first three keys, which Encode writes in the order of the fields.
 func IsStep(data []byte) bool {
-	match := encodedStep.FindSubmatch(data)
-	if match == nil {
+	d := jsontext.NewDecoder(bytes.NewBuffer(data)) // it reads a Buffer in place
+	next := func() string {
+		token, err := d.ReadToken()
+		if err != nil {
+			return ""
+		}
+		return token.String()
+	}
+	if next() != "{" || next() != "v" {
 		return false
 	}
-	version, _ := strconv.Atoi(string(match[1])) // these are digits
-	return strategy.ClusterVersion(version) <= CommandVersion
+	if version, err := strconv.Atoi(next()); err != nil || strategy.ClusterVersion(version) > CommandVersion {
+		return false
+	}
+	if next() != "proposal" || d.SkipValue() != nil {
+		return false
+	}
+	key := next()
+	return key == "step" || key == "steps"
 }
