@@ -1,6 +1,7 @@
 package main_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -415,11 +416,41 @@ func TestTradeOutput(t *testing.T) {
 	}
 }
 
+const openPositions = "/api/v1/positions?all=false&symbol="
+
+func TestTradeListNamesStoppedSymbolsWithPositions(t *testing.T) {
+	node := commandtest.NewNode(t)
+	t.Setenv("HEDGEHOG_NODE", node.URL)
+	const off = "trading is off for all symbols; to start it: hedgehog trade start SYMBOL\n"
+	const note = "stopped, but with open positions: %s; to see them: hedgehog positions\n"
+	if r := programtest.Run(t.Context(), "trade", "list"); r.Code != program.ExitOK || r.Stdout != off ||
+		!strings.HasPrefix(r.Stderr, "warning: cannot check whether stopped symbols have open positions: ") {
+		t.Errorf("without the positions: %+v, want the list and a warning", r)
+	}
+	other := held("grid", 1)
+	other.Symbol = "BNBBTC"
+	node.Answers[openPositions] = []*api.Position{held("grid", 1), other, held("naive", 2)}
+	if said, want := programtest.MustRun(t, "trade", "list"), off+fmt.Sprintf(note, "BNBBTC, XRPETH"); said != want {
+		t.Errorf("says %q, want %q", said, want)
+	}
+	if said := programtest.MustRun(t, "trade", "list", "--json"); said != "[]\n" {
+		t.Errorf("JSON %q, want an empty array", said)
+	}
+	mustStart(t, "trade", "start", "XRPETH")
+	if said, want := programtest.MustRun(t, "trade", "list"), fmt.Sprintf(note, "BNBBTC"); !strings.HasSuffix(said, want) {
+		t.Errorf("says %q, want it to end with %q", said, want)
+	}
+	if said := programtest.MustRun(t, "trade", "list", "XRPETH"); strings.Contains(said, "BNBBTC") {
+		t.Errorf("says %q about XRPETH", said)
+	}
+}
+
 func TestTradeListHasScriptsThatWereSwitchedOff(t *testing.T) {
 	node := commandtest.NewNode(t)
 	node.Settings = map[string]api.Settings{"XRPETH": {Symbol: "XRPETH", Streaming: true, Books: []strategy.Settings{
 		{Book: "cross", Strategy: "cross@1", Status: strategy.Off, Reason: "it needs too much memory"},
 	}}}
+	node.Answers[openPositions] = []*api.Position{}
 	if said := programtest.MustRun(t, "trade", "list", "--node", node.URL); !strings.Contains(said, "cross stopped") || !strings.Contains(said, "it needs too much memory") {
 		t.Errorf("trade list says %q", said)
 	}

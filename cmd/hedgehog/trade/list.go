@@ -27,6 +27,8 @@ type listing struct {
 	start  string // the command that switches it on
 	header []any
 	cells  func(api.Settings, command.Params) []any
+	// footer, if set, writes a line about the symbols that are not listed. It is left out for JSON and for named symbols.
+	footer func(c *cli.Context, node *api.Client, listed []api.Settings)
 }
 
 // listCommand returns the command. Symbols in its arguments are listed in any case.
@@ -52,7 +54,11 @@ func listCommand(l listing) *cli.Command {
 			if len(listed) == 0 && err != nil {
 				return err
 			}
-			return errors.Join(command.Print(c, listed, func(w io.Writer) { l.write(w, listed, command.ParamsAt(c.Context, node)) }), err)
+			printErr := command.Print(c, listed, func(w io.Writer) { l.write(w, listed, command.ParamsAt(c.Context, node)) })
+			if l.footer != nil && len(symbols) == 0 && !c.Bool("json") {
+				l.footer(c, node, listed)
+			}
+			return errors.Join(printErr, err)
 		},
 	}
 }

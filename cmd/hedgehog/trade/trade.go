@@ -1,7 +1,10 @@
 package trade
 
 import (
+	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -16,6 +19,26 @@ func isTradedOrSwitchedOff(s api.Settings) bool {
 	return s.Traded() || slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Reason != "" })
 }
 
+// noteOpenPositions names the symbols that are not listed although they have open positions, whose orders and exits remain.
+func noteOpenPositions(c *cli.Context, node *api.Client, listed []api.Settings) {
+	open, err := node.Positions(c.Context, "", false)
+	if err != nil {
+		command.Warn(c, "cannot check whether stopped symbols have open positions: "+err.Error())
+		return
+	}
+	stopped := make(map[string]bool)
+	for _, p := range open {
+		stopped[p.Symbol] = true
+	}
+	for _, s := range listed {
+		delete(stopped, s.Symbol)
+	}
+	if len(stopped) > 0 {
+		names := strings.Join(slices.Sorted(maps.Keys(stopped)), ", ")
+		_, _ = fmt.Fprintf(c.App.Writer, "stopped, but with open positions: %s; to see them: hedgehog positions\n", names)
+	}
+}
+
 // Command returns "hedgehog trade".
 func Command() *cli.Command {
 	return &cli.Command{
@@ -28,7 +51,7 @@ func Command() *cli.Command {
 			startCommand(),
 			stopCommand(),
 			finishCommand(),
-			listCommand(listing{of: "trading", on: isTradedOrSwitchedOff,
+			listCommand(listing{of: "trading", on: isTradedOrSwitchedOff, footer: noteOpenPositions,
 				start: "hedgehog trade start", header: []any{"STRATEGIES"},
 				cells: func(s api.Settings, params command.Params) []any { return []any{command.FormatBooks(s.Books, params)} }}),
 			settingsCommand(),
