@@ -72,6 +72,12 @@ var futuresScenarios = map[string]futuresScenario{
 		strategyGoesLong, userTrades("-2000"), alertArrives(differs), differenceLasts, reconcileSays("hedgehog trade remove", true),
 		userSends("PATCH /symbols/"+future, `{"book":"own","remove_book":true}`), alertArrives(differenceSolved), exchangeHas("-1000", 0),
 	}},
+	"user reverses, and stops the basket": {critical: []string{differs}, steps: steps{
+		userSends("POST /strategies", `{"name":"own","source":"timeframe, warmup = '1m', 1\nentry, exit = close == 0.5, False"}`),
+		userSends("POST /baskets/own/start", `{"symbols":["XRPUSDT.P"],"hold":1,"trading":{"strategy":"own","budget":"100.25","leverage":5}}`),
+		exchangeHas("1000", 1), userTrades("-2000"), alertArrives(differs), differenceLasts, reconcileSays("'hedgehog basket stop own'", true),
+		userSends("POST /baskets/own/stop", ""), alertArrives(differenceSolved), exchangeHas("-1000", 0),
+	}},
 	"user adds and takes it back": {critical: []string{differs}, steps: steps{
 		strategyGoesLong, userTrades("300"), timePasses(30 * time.Second), nodeStops("n1"), nodeStarts("n1"), userTrades("-300"),
 		timePasses(70 * time.Second), exchangeHas("1000", 1), reconcileSays("", false),

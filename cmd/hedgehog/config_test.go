@@ -173,6 +173,9 @@ func TestInvalidFiles(t *testing.T) {
 			inDirectory(t, test.content)
 			r := programtest.Run(t.Context(), "node", "--config", "hedgehog.yaml", "--data-dir", t.TempDir())
 			programtest.CheckFailureContains(t, r, program.ExitUsage, test.want)
+			if test.name == "too large" && strings.Count(r.Stderr, "hedgehog.yaml") != 1 {
+				t.Errorf("errors %q do not name the file once", r.Stderr)
+			}
 			if test.name == "an invalid setting" && !strings.Contains(r.Stderr, "hedgehog config check hedgehog.yaml") {
 				t.Errorf("errors %q do not lead to the line", r.Stderr)
 			}

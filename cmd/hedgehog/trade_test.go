@@ -41,6 +41,18 @@ func TestCommandsChangeOnlyTheirSetting(t *testing.T) {
 	}
 }
 
+func TestStopSaysOnceThatSomethingIsOff(t *testing.T) {
+	for part, off := range map[string]string{"stream": "streaming is off", "aggregate": "building candles is off"} {
+		node := commandtest.NewNode(t)
+		t.Setenv("HEDGEHOG_NODE", node.URL)
+		mustStart(t, "trade", "start", "XRPETH")
+		want := "XRPETH: " + off + "\n  to start it: hedgehog " + part + " start XRPETH\n"
+		if said := programtest.MustRun(t, part, "stop", "XRPETH"); said != want {
+			t.Errorf("says %q, want %q", said, want)
+		}
+	}
+}
+
 // perSymbol ends the output of a start of XRPETH and BNBBTC.
 const perSymbol = "the budget is per symbol, in the quote asset of each of the 2\n"
 

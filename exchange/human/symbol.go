@@ -2,12 +2,17 @@ package human
 
 import (
 	"errors"
+	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"hedgehog/exchange"
 )
 
 var errSymbol = errors.New("want a symbol such as XRPUSDT or XRP/USDT")
+
+// ErrLongSymbol is returned when a symbol's name exceeds exchange.MaxSymbolName.
+var ErrLongSymbol = fmt.Errorf("want a symbol of at most %d characters", exchange.MaxSymbolName)
 
 // ParseSymbol returns the exchange's name for a symbol in any common spelling: btcusdt, btc-usdt, BTC/USDT
 // and BTC_USDT are BTCUSDT. BTC/USDT:USDT is BTCUSDT.P.
@@ -15,6 +20,9 @@ func ParseSymbol(text string) (string, error) {
 	name := upperSymbol(text)
 	if i := strings.IndexAny(name, "/-_"); i > 0 && name[0] != '.' && i < len(name)-1 && !strings.ContainsAny(name[i+1:], "/-_") {
 		name = name[:i] + name[i+1:]
+	}
+	if utf8.RuneCountInString(name) > exchange.MaxSymbolName {
+		return "", ErrLongSymbol
 	}
 	if !exchange.ValidSymbolName(name) {
 		return "", errSymbol

@@ -33,7 +33,9 @@ func checkPositions(r *Reading) (found []Finding) {
 		case p == nil:
 			f.Reason = "the exchange has a position that no strategy has opened"
 			f.Advice = "Hedgehog gives it no stop, and opens nothing in the symbol meanwhile. Close it at the exchange, or stop the strategy"
-			if m.StoppedItself {
+			if m.StoppedBasket != "" { // its books cannot be removed
+				f.Advice = "Hedgehog gives it no stop. Close it at the exchange, or stop the basket with 'hedgehog basket stop " + m.StoppedBasket + "'"
+			} else if m.StoppedItself {
 				f.Advice = "Hedgehog gives it no stop. Close it at the exchange, or remove the stopped strategy with 'hedgehog trade remove'"
 			}
 		case f.Amount.Sign() == size.Sign():

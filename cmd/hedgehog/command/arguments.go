@@ -111,7 +111,7 @@ func SymbolList(c *cli.Context, flag string) ([]string, error) {
 	for _, value := range List(c, flag) {
 		symbol, err := human.FindSymbol(value, func(string) bool { return true })
 		if err != nil {
-			return nil, UsageErrorf(c, "--%s: %q is not a symbol, such as XRPUSDT", flag, value)
+			return nil, UsageErrorf(c, "--%s: %s", flag, notASymbol(value, err))
 		}
 		symbols = append(symbols, symbol)
 	}

@@ -1,6 +1,8 @@
 package command
 
 import (
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -23,9 +25,17 @@ func Symbol(c *cli.Context, text string) (string, error) {
 func Spelling(c *cli.Context, text string) (string, error) {
 	name, err := human.FindSymbol(text, func(name string) bool { return catalogOf(c).Has(c, name) })
 	if err != nil {
-		return "", UsageErrorf(c, "%q is not a symbol, such as XRPUSDT", text)
+		return "", UsageErrorf(c, "%s", notASymbol(text, err))
 	}
 	return name, nil
+}
+
+// notASymbol describes the error of human.FindSymbol for a text.
+func notASymbol(text string, err error) string {
+	if errors.Is(err, human.ErrLongSymbol) {
+		return fmt.Sprintf("%q: %v", text, err)
+	}
+	return fmt.Sprintf("%q is not a symbol, such as XRPUSDT", text)
 }
 
 // OfAsset returns the only symbol in use whose base asset has the name, or else the only spot symbol of that asset. It

@@ -43,12 +43,13 @@ func load(c *cli.Context, path string, chosen bool) error {
 	case errors.Is(err, fs.ErrPermission) && !chosen:
 		command.SetConfigFile(c, command.ConfigFile{Ignored: err})
 		return nil
-	case err != nil:
-		problems = []problem{{0, err.Error()}}
 	}
-	lines := make([]string, len(problems))
-	for i, p := range sorted(problems) {
-		lines[i] = p.in(path)
+	var lines []string
+	if err != nil {
+		lines = append(lines, err.Error()) // it names the file
+	}
+	for _, p := range sorted(problems) {
+		lines = append(lines, p.in(path))
 	}
 	if len(lines) > 0 && isNode(c) {
 		return command.UsageErrorf(c, "%s", strings.Join(lines, "\n"))

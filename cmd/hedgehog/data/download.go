@@ -210,10 +210,14 @@ func download(c *cli.Context, downloader *history.Downloader, config history.Dow
 
 // downloaded names the rows that a download stores.
 func downloaded(config history.DownloadConfig) string {
-	if exchange.IsPerpetual(config.Symbol) {
-		return config.Kind.String() + " and funding rates"
+	rows := config.Kind.String()
+	if config.Kind == dump.Klines {
+		rows = "candles"
 	}
-	return config.Kind.String()
+	if exchange.IsPerpetual(config.Symbol) {
+		rows += " and funding rates"
+	}
+	return rows
 }
 
 // downloadLine returns the progress of a download.

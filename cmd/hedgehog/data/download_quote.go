@@ -89,7 +89,7 @@ func (d *quoteDownload) symbols(c *cli.Context, config history.DownloadConfig, r
 }
 
 func (d *quoteDownload) write(w io.Writer) {
-	fmt.Fprintf(w, "%s in %s: %s of klines downloaded (%s)\n", human.Count(d.Symbols, "symbol"), d.Quote, human.Count(d.Files, "dump"), megabytes(d.Bytes))
+	fmt.Fprintf(w, "%s in %s: %s of candles downloaded (%s)\n", human.Count(d.Symbols, "symbol"), d.Quote, human.Count(d.Files, "dump"), megabytes(d.Bytes))
 	if !d.WithDelisted {
 		fmt.Fprintln(w, "Delisted symbols are missing, so backtests of baskets will look too good.")
 	}

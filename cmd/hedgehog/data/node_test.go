@@ -21,7 +21,7 @@ func TestRunningNodeDownloadsAndImports(t *testing.T) {
 	from := time.Now().UTC().AddDate(0, 0, -5)
 	download := []string{"data", "download", "xrp/usdt", "--timeframe", "1h", "--from", from.Format(time.DateOnly), "--to", from.AddDate(0, 0, 2).Format(time.DateOnly)}
 	programtest.CheckFailureContains(t, programtest.Run(t.Context(), append(download, "--data-dir", dir)...), program.ExitFailure, "add its address, such as --node")
-	if got := programtest.MustRun(t, append(download, "--node", url)...); got != "XRPUSDT: 48 new klines stored\n" {
+	if got := programtest.MustRun(t, append(download, "--node", url)...); got != "XRPUSDT: 48 new candles stored\n" {
 		t.Errorf("download printed %q", got)
 	}
 

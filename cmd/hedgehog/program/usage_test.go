@@ -48,6 +48,8 @@ func TestUsageErrors(t *testing.T) {
 		{"--node x orders", "unknown flag --node: flags go after the command that they belong to; see hedgehog --help"},
 		{"orders A B", "want one symbol, not 2; see hedgehog orders --help"},
 		{"orders xrp+eth", `"xrp+eth" is not a symbol, such as XRPUSDT; see hedgehog orders --help`},
+		{"orders " + strings.Repeat("X", 51),
+			`"` + strings.Repeat("X", 51) + `": want a symbol of at most 50 characters; see hedgehog orders --help`},
 		{"orders --limit 0", "--limit 0: want 1 to 10000; see hedgehog orders --help"},
 		{"orders --limit many", `--limit "many": want a whole number; see hedgehog orders --help`},
 		{"orders --node ftp://x", `node "ftp://x": want an address such as http://127.0.0.1:8080; see hedgehog orders --help`},

@@ -63,8 +63,9 @@ func changeCommand(ch change) *cli.Command {
 			}
 			return errors.Join(command.Print(c, changed, func(w io.Writer) {
 				for _, s := range changed {
-					fmt.Fprintf(w, "%s: %s\n", s.Symbol, ch.done(s))
-					if hint := missingStep(s); hint != "" {
+					done := ch.done(s)
+					fmt.Fprintf(w, "%s: %s\n", s.Symbol, done)
+					if hint := strings.TrimPrefix(missingStep(s), done+"; "); hint != "" { // a stop has just said what is off
 						fmt.Fprintf(w, "  %s\n", hint)
 					}
 				}
