@@ -62,7 +62,9 @@ func (b Bills) noteStreamed(u *exchange.OrderUpdate) bool {
 	}
 	for _, f := range u.Fills {
 		bill := exchange.Bill{ID: f.TradeID, Time: f.Time, Fill: &f, Manual: true}
-		at, known := slices.BinarySearchFunc(p.account.streamed, bill.ID, func(k exchange.Bill, id int64) int { return cmp.Compare(k.ID, id) })
+		at, known := slices.BinarySearchFunc(p.account.streamed, bill.ID, func(k exchange.Bill, id int64) int {
+			return cmp.Compare(k.ID, id)
+		})
 		if !known && !b.Cursor().Has(&bill) {
 			p.account.streamed = slices.Insert(p.account.streamed, at, bill)
 		}
