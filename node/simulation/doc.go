@@ -153,6 +153,20 @@
 // computes positions and the wallet from the journal. At the end of a seed, the cluster has neither contracts nor orders, and each
 // symbol that the user has not traded shows the profit that the wallet has gained.
 //
+// # Mutants
+//
+// A mutant is a deliberate bug that shows that a rule can fail. The lists are in mutants_list_test.go and the files whose names end
+// in _mutants_test.go. Add a mutant for a new rule, and make it blunt enough for a seed up to 100. A single fix gets an ordinary
+// test instead.
+//
+// testdata/mutants.tsv has the kind of run, the seed and the broken rule of each mutant outside the matrix. TestEveryMutantIsFound
+// tries that run first. If it does not break the rule any more, the test searches the seeds up to 100 for one that does. With
+// -update, it records what it has found:
+//
+//	go test ./node/simulation -run TestEveryMutantIsFound -v -mutants lease -update
+//
+// To let a mutant break another rule, delete its line first. Check that the former rule keeps a mutant.
+//
 // # Changing the simulation
 //
 // Time comes from testing/synctest, with a separate clock for each machine. Goroutines that

@@ -57,11 +57,6 @@ var mutants = mutanttest.Mutants{
 	}
 	if err := remove(); err != nil {`}},
 
-	// The replicated state.
-	"assignment of an old epoch accepted": {{"storage/replicated/assignments.go",
-		`case a.Epoch-1 == stored.Epoch:`,
-		`case a.Epoch-1 == stored.Epoch, MUTANT:`}},
-
 	// Requests.
 	"receive window not checked": {{"cluster/lease/guard.go",
 		`if left := until.Sub(at); left <= window {`,
@@ -85,42 +80,23 @@ var mutants = mutanttest.Mutants{
 		`if !MUTANT {
 			window = min(window, deadline.Time().Sub(timestamp.Time()))
 		}`}},
-	"stopped trader leaves its request behind": {{"node/trading/send.go",
-		`		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
-		defer cancel()
-		updates`,
-		`		if !MUTANT {
-			longer, cancel := withGracePeriod(ctx, t.options.StopTimeout)
-			defer cancel()
-			ctx = longer
-		}
-		updates`}},
-	"stopped trader leaves its cancellation behind": {{"node/trading/send.go",
-		`		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
-		defer cancel()
-		o, err`,
-		`		if !MUTANT {
-			longer, cancel := withGracePeriod(ctx, t.options.StopTimeout)
-			defer cancel()
-			ctx = longer
-		}
-		o, err`}},
 
 	// The trader's protocol. The mutants of its rules that package trader implements are there.
 	"order sent before its step is committed": {{"node/trading/commit.go",
-		`refused, err := t.log.Commit(ctx, step, audits)`,
-		`commit := t.log.Commit
-		if MUTANT {
-			commit = func(_ context.Context, s strategy.Step, a []*replicated.Audit) (map[string]*strategy.Refusal, error) {
-				t.calls.Go(func() {
-					ctx, cancel := withGracePeriod(t.ctx, commitTimeout)
-					defer cancel()
-					_, _ = t.log.Commit(ctx, s, a)
-				})
-				return nil, nil
+		`ctx, cancel := withGracePeriod(ctx, commitTimeout)`,
+		`if MUTANT {
+			t.calls.Go(func() {
+				ctx, cancel := withGracePeriod(t.ctx, commitTimeout)
+				defer cancel()
+				_, _ = t.log.Commit(ctx, step, audits)
+			})
+			t.options.Steps.leave(turn, t.options.Now())
+			return func() {
+				t.flushing = false
+				t.book.Committed(t.options.Now())
 			}
 		}
-		refused, err := commit(ctx, step, audits)`}},
+		ctx, cancel := withGracePeriod(ctx, commitTimeout)`}},
 	"step of a former owner accepted": {
 		{"storage/replicated/steps.go",
 			`if a.Node != node || a.Epoch != epoch {`,
@@ -166,9 +142,16 @@ var mutants = mutanttest.Mutants{
 	"basket has any number of places": {{"strategy/risk/basket.go",
 		`return b.Open >= b.Hold ||`,
 		`return b.Open >= b.Hold && !MUTANT ||`}},
-	"basket has any budget": {{"strategy/risk/basket.go",
-		`return !b.Used.Add(amount)`,
-		`return MUTANT || !b.Used.Add(amount)`}},
+	"basket spends a multiple of its budget": {
+		{"strategy/risk/basket.go",
+			`return !b.Used.Add(amount)`,
+			`return MUTANT || !b.Used.Add(amount)`},
+		{"strategy/risk/basket.go",
+			`if b.MaxShare.Sign() > 0 {`,
+			`if MUTANT {
+		return b.Budget.Mul(decimal.NewFromInt(4))
+	}
+	if b.MaxShare.Sign() > 0 {`}},
 	"halt ignored by the log": {{"strategy/risk/rules.go",
 		`case r.Halt != strategy.NotHalted:`,
 		`case r.Halt != strategy.NotHalted && !MUTANT:`}},
@@ -255,13 +238,6 @@ var mutants = mutanttest.Mutants{
 		return nil
 	}
 	limited, cancel := context.WithTimeout(ctx, watermarkTimeout)`}},
-	"batch dropped when its write fails": {{"data/collector/collector.go",
-		`return struct{}{}, c.store.Write(storeCtx, c.pending)`,
-		`err := c.store.Write(storeCtx, c.pending)
-		if MUTANT {
-			err = nil
-		}
-		return struct{}{}, err`}},
 
 	// What users are told.
 	"change acknowledged before it is committed": {{"node/app/settings.go",

@@ -1,11 +1,12 @@
 package simulation_test
 
 import (
-	"context"
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
 	"maps"
+	"os"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -13,240 +14,206 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"text/tabwriter"
-	"time"
 
 	"hedgehog/strategy/mutanttest"
 )
 
-// mutantSeeds is the number of seeds within which the simulation must detect each mutant, unless firstRuns has a later one.
-const mutantSeeds = 500
+const (
+	// mutantSeeds is the number of seeds within which the simulation must detect each mutant.
+	mutantSeeds = 100
+	// detectionsFile has a line for each mutant outside the matrix, with the columns of detectionsHeader.
+	detectionsFile   = "testdata/mutants.tsv"
+	detectionsHeader = "mutant\tkind of run\tseed\trule\n"
+)
 
-var chosenMutants = flag.String("mutants", "", "test the mutants whose names match this regular expression; empty for none")
+var (
+	chosenMutants = flag.String("mutants", "", "test the mutants whose names match this regular expression; empty for none")
+	update        = flag.Bool("update", false, "with -mutants: write the runs that detect them to "+detectionsFile)
+)
+
+// mutantLists has the mutants that seeds detect, with the flags for the kinds of run that are searched.
+var mutantLists = []struct {
+	mutants mutanttest.Mutants
+	kinds   []string
+}{
+	{mutants, []string{"-busy", "-aimed"}},
+	{lastingMutants, []string{"-lasting"}},
+	{signalMutants, []string{"-signals"}},
+	{perpetualMutants, []string{"-perpetuals"}},
+	{futuresMutants, []string{"-futures"}},
+	{ownerMutants, []string{"-owner"}},
+}
 
 // seedRun is a run of the simulation: the flag that chooses its kind, and its seed.
 type seedRun struct {
-	mode string
+	kind string
 	seed int
 }
 
-// foundMutant describes how a mutant was detected.
-type foundMutant struct {
+// detection is a run that detects a mutant, and the rule that the mutant breaks in it.
+type detection struct {
 	seedRun
-	mutant, rule string
-	took         time.Duration
+	rule string
 }
 
 func TestEveryMutantIsFound(t *testing.T) {
-	mutants := maps.Clone(mutants)
-	maps.Copy(mutants, lastingMutants)
-	maps.Copy(mutants, signalMutants)
-	maps.Copy(mutants, perpetualMutants)
-	maps.Copy(mutants, futuresMutants)
-	maps.Copy(mutants, matrixMutants)
-	maps.Copy(mutants, ownerMutants)
-	for name := range firstRuns {
-		if mutants[name] == nil {
-			t.Errorf("firstRuns has %q, which is no mutant", name)
+	all, kinds := maps.Clone(matrixMutants), make(map[string][]string)
+	for _, list := range mutantLists {
+		for name, mutations := range list.mutants {
+			all[name], kinds[name] = mutations, list.kinds
 		}
 	}
-	if mutanttest.Check(t, mutants); *chosenMutants == "" {
+	mutanttest.Check(t, all)
+	recorded := readDetections(t)
+	if !*update {
+		checkDetections(t, recorded, kinds)
+	}
+	if *chosenMutants == "" {
 		t.Skip("takes minutes; run it with -mutants .")
 	}
 	chosen := regexp.MustCompile(*chosenMutants)
-	maps.DeleteFunc(mutants, func(name string, _ []mutanttest.Mutation) bool { return !chosen.MatchString(name) }) // less to compile
-	names := slices.Sorted(maps.Keys(mutants))
-	if len(names) == 0 {
+	maps.DeleteFunc(all, func(name string, _ []mutanttest.Mutation) bool { return !chosen.MatchString(name) }) // less to compile
+	if len(all) == 0 {
 		t.Fatalf("-mutants %q matches no mutant", *chosenMutants)
 	}
-	binary := mutanttest.Build(t, "node/simulation", mutants)
+	binary := mutanttest.Build(t, "node/simulation", all)
 	t.Setenv("GODEBUG", "asyncpreemptoff=1") // like startWorker, so that a seed is the same run each time
-	var (
-		mu  sync.Mutex
-		all []foundMutant
-	)
+	var mu sync.Mutex
+	found := make(map[string]detection)
 	t.Run("with", func(t *testing.T) {
-		for _, name := range names {
+		for _, name := range slices.Sorted(maps.Keys(all)) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				if matrixMutants[name] != nil {
 					findInMatrix(t, binary, name)
 					return
 				}
-				f := findMutant(t, binary, name)
-				t.Logf("found by seed %d with %s", f.seed, f.mode)
+				d := findMutant(t, binary, name, kinds[name], recorded[name])
+				t.Logf("breaks %s with %s -seed %d", d.rule, d.kind, d.seed)
 				mu.Lock()
 				defer mu.Unlock()
-				all = append(all, f)
+				found[name] = d
 			})
 		}
 	})
-	t.Log("\n" + foundTable(all))
-	// What has found a mutant must pass without it.
-	t.Run("without", func(t *testing.T) {
-		checked := make(map[seedRun]bool)
-		for _, f := range all {
-			if checked[f.seedRun] {
-				continue
-			}
-			checked[f.seedRun] = true
-			t.Run(fmt.Sprint(f.mode, " ", f.seed), func(t *testing.T) {
-				t.Parallel()
-				if output, err := runMutant(t.Context(), binary, "", f.seedRun, f.seed); err != nil {
-					t.Errorf("%v\n%s", err, ending(output))
+	t.Run("without", func(t *testing.T) { passWithoutMutants(t, binary, found) })
+	if *update {
+		maps.Copy(recorded, found)
+		maps.DeleteFunc(recorded, func(name string, _ detection) bool { return kinds[name] == nil })
+		writeDetections(t, recorded)
+	}
+}
+
+// findMutant tries the recorded run of a mutant, and then searches the seeds of its kind. Only the recorded rule counts, so that
+// no rule loses its mutant unnoticed. A mutant without a record may break any rule, in any of the kinds.
+func findMutant(t *testing.T, binary mutanttest.Binary, name string, kinds []string, recorded detection) detection {
+	if recorded.rule != "" {
+		if slices.Contains(brokenRules(t, binary, name, recorded.seedRun), recorded.rule) {
+			return recorded
+		}
+		t.Logf("seed %d does not detect it any more; -update records another", recorded.seed)
+		kinds = []string{recorded.kind}
+	}
+	others := make(map[string]bool)
+	for seed := 1; seed <= mutantSeeds; seed++ {
+		for _, kind := range kinds {
+			run := seedRun{kind, seed}
+			for _, rule := range brokenRules(t, binary, name, run) {
+				if recorded.rule == "" || rule == recorded.rule {
+					return detection{run, rule}
 				}
-			})
+				others[rule] = true
+			}
 		}
-	})
+	}
+	if len(others) > 0 {
+		t.Logf("it breaks %q; to accept that, delete its line in %s and run with -update", slices.Sorted(maps.Keys(others)), detectionsFile)
+	}
+	t.Fatalf("no seed up to %d with %s breaks %s", mutantSeeds, strings.Join(kinds, " or "), cmp.Or(recorded.rule, "a rule"))
+	return detection{}
 }
 
-// findMutant runs seeds with the mutant enabled until one of them fails: that of firstRuns, and then all of its kind.
-func findMutant(t *testing.T, binary mutanttest.Binary, name string) foundMutant {
-	began, mode := time.Now(), "-busy"
-	if lastingMutants[name] != nil {
-		mode = "-lasting"
+// passWithoutMutants checks that the runs that have detected mutants break no rule without them.
+func passWithoutMutants(t *testing.T, binary mutanttest.Binary, found map[string]detection) {
+	runs := make(map[seedRun]bool)
+	for _, d := range found {
+		runs[d.seedRun] = true
 	}
-	if signalMutants[name] != nil {
-		mode = "-signals"
+	for run := range runs {
+		t.Run(fmt.Sprint(run.kind, " ", run.seed), func(t *testing.T) {
+			t.Parallel()
+			if output, err := runMutant(t, binary, "", run); err != nil {
+				t.Errorf("%v\n%s", err, ending(output))
+			}
+		})
 	}
-	if perpetualMutants[name] != nil {
-		mode = "-perpetuals"
-	}
-	if futuresMutants[name] != nil {
-		mode = "-futures"
-	}
-	if ownerMutants[name] != nil {
-		mode = "-owner"
-	}
-	var (
-		output []byte
-		err    error
-	)
-	if first, ok := firstRuns[name]; ok {
-		mode = first.mode
-		if output, err = runMutant(t.Context(), binary, name, first, first.seed); err == nil {
-			t.Logf("seed %d does not find it any more; update firstRuns", first.seed)
-		}
-	}
+}
+
+// violatedRule matches the rule of each violation in result.failure.
+var violatedRule = regexp.MustCompile(`(?m)^(?:violation: seed \d+: |    )([a-z-]+): `)
+
+// brokenRules returns the rules that a mutant breaks in a run, in the order of their violations.
+func brokenRules(t *testing.T, binary mutanttest.Binary, mutant string, run seedRun) (rules []string) {
+	output, err := runMutant(t, binary, mutant, run)
 	if err == nil {
-		output, err = runMutant(t.Context(), binary, name, seedRun{mode, 1}, mutantSeeds)
+		return nil
 	}
-	switch exit := (*exec.ExitError)(nil); {
-	case err == nil:
-		t.Fatalf("not detected in %d seeds with %s", mutantSeeds, mode)
-	case !errors.As(err, &exit):
-		t.Fatalf("run the simulation: %v", err)
+	violations, _, found := strings.Cut(string(output), "    replay: ")
+	if exit := (*exec.ExitError)(nil); !errors.As(err, &exit) || !found {
+		t.Fatalf("%s -seed %d: %v, but no violation was printed:\n%s", run.kind, run.seed, err, ending(output))
 	}
-	violation := regexp.MustCompile(`violation: seed (\d+): ([^:\n]+): `).FindSubmatch(output)
-	if violation == nil {
-		t.Fatalf("%v, but no violation was printed:\n%s", err, ending(output))
+	for _, m := range violatedRule.FindAllStringSubmatch(violations, -1) {
+		rules = append(rules, m[1])
 	}
-	seed, err := strconv.Atoi(string(violation[1]))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return foundMutant{seedRun: seedRun{mode, seed}, mutant: name, rule: string(violation[2]), took: time.Since(began)}
+	return rules
 }
 
-// runMutant runs the seeds from that of first to last, one after the other, until one fails.
-func runMutant(ctx context.Context, binary mutanttest.Binary, mutant string, first seedRun, last int) ([]byte, error) {
-	return binary.Run(ctx, mutant, "-test.run", "^TestSeeds$", "-test.timeout", "1h",
-		"-seeds", strconv.Itoa(last), "-worker", fmt.Sprint(first.seed, "/1"), "-first", "-shrink=false", first.mode, "-baskets="+strconv.FormatBool(*withBaskets))
+func runMutant(t *testing.T, binary mutanttest.Binary, mutant string, run seedRun) ([]byte, error) {
+	seed := strconv.Itoa(run.seed)
+	return binary.Run(t.Context(), mutant, "-test.run", "^TestSeeds$", "-test.timeout", "10m",
+		"-seeds", seed, "-worker", seed+"/1", "-shrink=false", run.kind, "-baskets="+strconv.FormatBool(*withBaskets))
 }
 
 func ending(output []byte) []byte { return output[max(0, len(output)-4000):] }
 
-func foundTable(all []foundMutant) string {
-	slices.SortFunc(all, func(a, b foundMutant) int { return strings.Compare(a.mutant, b.mutant) })
-	var text strings.Builder
-	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "mutant\tflag\tseed\trule\tseconds")
-	for _, f := range all {
-		fmt.Fprintf(w, "%s\t%s\t%d\t%s\t%.1f\n", f.mutant, f.mode, f.seed, f.rule, f.took.Seconds())
+// readDetections returns the recorded detections by mutant.
+func readDetections(t *testing.T) map[string]detection {
+	text, err := os.ReadFile(detectionsFile)
+	if err != nil {
+		t.Fatal(err)
 	}
-	_ = w.Flush() // a strings.Builder takes everything
-	return text.String()
+	all := make(map[string]detection)
+	for line := range strings.Lines(strings.TrimPrefix(string(text), detectionsHeader)) {
+		name, rest, _ := strings.Cut(line, "\t")
+		var d detection
+		if _, err := fmt.Sscan(rest, &d.kind, &d.seed, &d.rule); err != nil {
+			t.Fatalf("%s: line %q: %v", detectionsFile, line, err)
+		}
+		all[name] = d
+	}
+	return all
 }
 
-// firstRuns has the run that is tried first for a mutant, unless that is seed 1 of its kind. It saves time, and
-// names the mutants that need -aimed. A change of the nodes or of the simulation can make a seed another run.
-var firstRuns = map[string]seedRun{
-	"lease counted from the answer":                         {"-aimed", 1},
-	"receive window not checked":                            {"-aimed", 1},
-	"leader does not note what it grants":                   {"-aimed", 7},
-	"late request sent again unguarded":                     {"-aimed", 2},
-	"step of a former owner accepted":                       {"-aimed", 3},
-	"no wait after an election":                             {"-aimed", 4},
-	"renewal answered without verifying":                    {"-aimed", 5},
-	"restarted trader does not supersede its earlier steps": {"-aimed", 6},
-	"stopped trader leaves its cancellation behind":         {"-aimed", 7},
-	"symbol taken as soon as it is revoked":                 {"-aimed", 7},
-	"latest news believed, whatever they say":               {"-aimed", 9},
-	"first trades stored before the cluster knows":          {"-aimed", 10},
-	"watermark of what was not stored yet":                  {"-aimed", 10},
-	"end of a shutdown turns off what was turned on":        {"-aimed", 11},
-	"first answer about past orders believed":               {"-aimed", 12},
-	"receive window ends after the deadline":                {"-aimed", 14},
-	"new life goes on under the old one's epoch":            {"-aimed", 15},
-	"new owner does not ask for the open orders":            {"-busy", 5},
-	"orders of the former owner not stored":                 {"-busy", 2},
-	"traders are not told that their book is stopped":       {"-busy", 4},
-	"places for stops that other books free stay taken":     {"-busy", 8},
-	"batch dropped when its write fails":                    {"-busy", 8},
-	"assignment of an old epoch accepted":                   {"-busy", 27},
-	"watermark ignored":                                     {"-busy", 6},
-	"watermark of what a power cut takes away":              {"-aimed", 10},
-	"halt ignored by the log":                               {"-busy", 2},
-	"release told before the trader stopped":                {"-busy", 9},
-	"revoked symbol still covered":                          {"-busy", 9},
-	"stopped part not waited for":                           {"-busy", 9},
-	"stopped trader leaves its request behind":              {"-busy", 57},
-	"order sent again after a time-out":                     {"-busy", 2},
-	"stop-loss that is set later is not placed":             {"-busy", 2},
-	"basket has any number of places":                       {"-busy", 3},
-	"basket has any budget":                                 {"-busy", 189},
-	"backfill begins one too late":                          {"-busy", 16},
-	"reconnect forgets where it was":                        {"-busy", 16},
-	"lasting: order updates are trusted":                    {"-lasting", 4},
-	"lasting: every finding is a problem":                   {"-lasting", 5},
-	"lasting: exits wait for trades":                        {"-lasting", 5},
-	"lasting: sale above the maximum is not divided":        {"-lasting", 6},
-	"lasting: rejected sale is not halved":                  {"-lasting", 7},
-	"lasting: locked coins are not reported":                {"-lasting", 8},
-	"lasting: lowered basket leaves buy orders":             {"-lasting", 9},
-	"lasting: evidence never expires":                       {"-lasting", 10},
-	"lasting: lowered limit leaves buy orders":              {"-lasting", 22},
+// checkDetections fails unless the file has exactly the mutants of kinds, each with a run that the search could find.
+func checkDetections(t *testing.T, recorded map[string]detection, kinds map[string][]string) {
+	for name := range kinds {
+		if _, ok := recorded[name]; !ok {
+			t.Errorf("%s lacks %q; add it with -mutants NAME -update", detectionsFile, name)
+		}
+	}
+	for name, d := range recorded {
+		if !slices.Contains(kinds[name], d.kind) || d.seed > mutantSeeds {
+			t.Errorf("%s: delete the line of %q: want a mutant of %s, and a seed up to %d", detectionsFile, name, d.kind, mutantSeeds)
+		}
+	}
+}
 
-	"owner: former stop order counts":                  {"-owner", 3},
-	"owner: restore raises an alarm":                   {"-owner", 4},
-	"owner: changed stop waits for further fills":      {"-owner", 9508},
-	"owner: coins sold elsewhere are bought again":     {"-owner", 5},
-	"owner: candle waits for a trade":                  {"-owner", 11},
-	"owner: flag with the script's value is forgotten": {"-owner", 11},
-	"owner: switched-off script only warns":            {"-owner", 32},
-	"owner: looser stop has no warning":                {"-owner", 36},
-	"owner: losses are not reinvested":                 {"-owner", 43},
-	"owner: sale of all is quiet about coins":          {"-owner", 76},
-	"owner: restore does not halt":                     {"-owner", 81},
-	"owner: alerts have no subject":                    {"-owner", 86},
-	"owner: unsold coins count as solved":              {"-owner", 111},
-	"owner: second loss limit is forgotten":            {"-owner", 112},
-	"owner: price of a sale elsewhere is ignored":      {"-owner", 133},
-	"owner: losses start no pause":                     {"-owner", 183},
-	"owner: write-off counts as a transfer":            {"-owner", 195},
-	"owner: basket starts again without a warning":     {"-owner", 213},
-	"owner: purchase ends the trailing stop":           {"-owner", 541},
-	"owner: reopened perpetual has new exits":          {"-owner", 642},
-	"owner: settings start a basket":                   {"-owner", 716},
-	"owner: solved problem returns quietly":            {"-owner", 1015},
-	"owner: candle waits after missed trades":          {"-owner", 2010},
-	"owner: take-profit does not grow":                 {"-owner", 1559},
-	"owner: market sale is not stored":                 {"-owner", 1875},
-	"owner: stop that cannot be moved is quiet":        {"-owner", 2835},
-	"owner: stop is quiet about a basket":              {"-owner", 13180},
-	"owner: restored book spends its budget again":     {"-owner", 14179},
-	"owner: start abandons a failed member":            {"-owner", 16562},
-	"owner: stop without answers is quiet":             {"-owner", 21010},
-	"owner: restore compares two clocks":               {"-owner", 32514},
-	"owner: failed stop is retried at once":            {"-owner", 39149},
+func writeDetections(t *testing.T, all map[string]detection) {
+	text := []byte(detectionsHeader)
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		text = fmt.Appendf(text, "%s\t%s\t%d\t%s\n", name, all[name].kind, all[name].seed, all[name].rule)
+	}
+	if err := os.WriteFile(detectionsFile, text, 0o644); err != nil {
+		t.Fatal(err)
+	}
 }

@@ -20,7 +20,8 @@ var futuresMutants = mutanttest.Mutants{
 			r.params.Set("reduceOnly", "true")
 		}`}},
 	"futures: entry ignores the user's position": never("exchange/binance/futures_entry.go", `case len(positions) > 0`),
-	"futures: fee of a liquidation is lost": {{"exchange/binance/futures_bills.go", `f.Commission = f.Commission.Sub(fee.Amount.Decimal)`, `if !MUTANT {
-			f.Commission = f.Commission.Sub(fee.Amount.Decimal)
-		}`}},
+	"futures: fees are not booked": {{"strategy/trader/ledger.go", `totals.Cash = totals.Cash.Add(p.Apply(f, symbol))`, `if MUTANT {
+		f.Commission = decimal.Zero
+	}
+	totals.Cash = totals.Cash.Add(p.Apply(f, symbol))`}},
 }
