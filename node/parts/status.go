@@ -78,7 +78,8 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 				s.Failures = append(s.Failures, api.Failure{Book: book.Book, Purpose: trader.Purpose(purpose).String(), Text: text})
 			}
 		}
-		if p := book.UnclearSale(r.config.ExchangeTime()); p != nil && !slices.ContainsFunc(stored.Books, func(b strategy.Settings) bool { return b.Reason == strategy.SoldElsewhere }) {
+		soldElsewhere := func(b strategy.Settings) bool { return b.Reason == strategy.SoldElsewhere }
+		if p := book.UnclearSale(r.config.ExchangeTime()); p != nil && !slices.ContainsFunc(stored.Books, soldElsewhere) {
 			s.Failures = append(s.Failures, api.Failure{Book: book.Book, Purpose: api.OutsideSale, Text: fmt.Sprintf("coins were sold outside of Hedgehog. The account had others, "+
 				"so the strategy keeps its positions and can sell these. If you meant its coins, use 'hedgehog position release %s/%s/%d'", p.Symbol, p.Book, p.Number)})
 		}
