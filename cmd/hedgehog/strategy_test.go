@@ -148,6 +148,7 @@ func TestBooksShowTheNamesOfChoices(t *testing.T) {
 	book.Strategy, book.Status, book.Params = "mine@2", strategy.On, strategy.Params{"average": decimal.New(1, 0), "period": decimal.New(1, 0)}
 	node.Settings["XRPUSDT"] = api.Settings{Symbol: "XRPUSDT", Books: []strategy.Settings{book}}
 	node.Answers["/api/v1/strategies/mine@2"] = api.Strategy{Params: []strategy.Param{{Name: "average", Choices: []string{"sma", "ema"}}, {Name: "period"}}}
+	node.Answers[openPositions] = []*api.Position{}
 	if got := programtest.MustRun(t, "trade", "list", "--node", node.URL); !strings.Contains(got, "average ema, period 1") {
 		t.Errorf("no name of the choice in:\n%s", got)
 	}
