@@ -34,8 +34,9 @@ type elections struct {
 	byTerm map[uint64]Election
 }
 
-// add adds an election, and reports whether it is new.
-func (l *elections) add(e Election) bool {
+// add adds an election, and reports whether it is new. Events are listed by their times, which come from several clocks. So add moves the
+// time as far as the order of the terms needs, and leaves a microsecond for each term that is not known yet.
+func (l *elections) add(e *Election) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if _, known := l.byTerm[e.Term]; known {
@@ -44,7 +45,17 @@ func (l *elections) add(e Election) bool {
 	if l.byTerm == nil {
 		l.byTerm = make(map[uint64]Election)
 	}
-	if l.byTerm[e.Term] = e; len(l.byTerm) <= MaxEvents {
+	for term, other := range l.byTerm {
+		if term < e.Term {
+			e.Time = max(e.Time, other.Time+exchange.Micros(e.Term-term))
+		}
+	}
+	for term, other := range l.byTerm {
+		if term > e.Term {
+			e.Time = min(e.Time, other.Time-exchange.Micros(term-e.Term))
+		}
+	}
+	if l.byTerm[e.Term] = *e; len(l.byTerm) <= MaxEvents {
 		return true
 	}
 	oldest := slices.Min(slices.Collect(maps.Keys(l.byTerm)))
@@ -54,7 +65,7 @@ func (l *elections) add(e Election) bool {
 
 // elected adds the event of an election, unless the node has it already.
 func (m *Member) elected(e Election) {
-	if m.elections.add(e) {
+	if m.elections.add(&e) {
 		m.events.add(api.ClusterEvent{TimeUS: e.Time, Kind: "leader", Node: e.Leader, Text: fmt.Sprintf("leads term %d", e.Term)})
 		m.changed.Notify()
 	}
