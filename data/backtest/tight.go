@@ -66,7 +66,7 @@ func (r *run) noteOwnExits(changed []*strategy.Position) {
 			entry = limit.RoughFloat64()
 		}
 		r.ownStop.add(p.Stop, entry)
-		r.ownTarget.add(p.Target, entry)
+		r.ownTarget.add(p.Orders[len(p.Orders)-1].Target, entry)
 	}
 }
 

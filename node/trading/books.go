@@ -133,9 +133,9 @@ func (bs *Books) Reconcile(symbol string) {
 	}
 }
 
-// CancelUnprotectedBuys has all traders with a stop-loss stop buying, and waits until their buy orders have ended or ctx
-// has.
-func (bs *Books) CancelUnprotectedBuys(ctx context.Context) {
+// Leave has all traders with a stop-loss stop buying. It waits until their buy orders have ended and their stop orders are in place, or
+// until ctx has ended.
+func (bs *Books) Leave(ctx context.Context) {
 	var leaving sync.WaitGroup
 	bs.mu.Lock()
 	symbols := slices.Sorted(maps.Keys(bs.views)) // the simulation needs an order
@@ -144,7 +144,8 @@ func (bs *Books) CancelUnprotectedBuys(ctx context.Context) {
 		for _, t := range bs.view(symbol).running() {
 			leaving.Go(func() {
 				if err := t.Leave(ctx); err != nil {
-					bs.node.Log.Warn("buy orders may stay open while no node trades", "symbol", symbol, "book", t.Status().Book, "error", err)
+					bs.node.Log.Warn("buy orders may stay open, or stop orders be missing, while no node trades",
+						"symbol", symbol, "book", t.Status().Book, "error", err)
 				}
 			})
 		}

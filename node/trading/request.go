@@ -132,7 +132,7 @@ func placed(p *strategy.Position, clientID string, refusal error) (bool, error) 
 	}
 }
 
-// Leave cancels the orders that could buy something that nobody protects, and waits until they have ended; see
+// Leave cancels the orders that could buy something that nobody protects, and waits until all orders are settled; see
 // trader.Book.Leave. It is safe for concurrent use.
 func (t *Trader) Leave(ctx context.Context) error {
 	for {

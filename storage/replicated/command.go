@@ -19,7 +19,7 @@ const (
 	// it with every change of their fields or their effect, and return it from Command.Version
 	// for the commands that have changed: nodes that apply a command differently would no longer
 	// have the same state.
-	CommandVersion = strategy.V10
+	CommandVersion = strategy.V11
 	// maxCommand is the maximum size of an encoded command in bytes. Assigning 3,000
 	// symbols takes a tenth of it.
 	maxCommand = 4 << 20
@@ -160,6 +160,8 @@ func (c Command) Version() strategy.ClusterVersion {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
+	case slices.ContainsFunc(c.AllSteps(), func(s *StepChange) bool { return s != nil && s.NeedsV11() }):
+		return strategy.V11
 	case len(c.Steps) > 0, c.Step != nil && (c.Step.NeedsV10() || len(c.Step.Audits) > 0), c.Audit != nil && c.Audit.Settles,
 		c.Basket != nil && (c.Basket.KeepStatus || len(c.Basket.Symbols) > 0), c.Signal != nil && c.Signal.Refusal != "":
 		return strategy.V10

@@ -59,8 +59,9 @@ func (m manual) Decide(in *strategy.Input) (strategy.Plan, error) {
 	}
 	plan := strategy.Plan{Memory: orders}
 	for _, o := range orders {
+		last := in.Position(o.Lot).Last(o.Side, o.Leg)
 		plan.Orders = append(plan.Orders, strategy.TargetOrder{
-			Lot: o.Lot, Leg: o.Leg, Side: o.Side, Price: o.Price, Quantity: o.Quantity, Spend: o.Spend, Keep: in.Position(o.Lot).Last(o.Side, o.Leg).Live(),
+			Lot: o.Lot, Leg: o.Leg, Side: o.Side, Price: o.Price, Quantity: o.Quantity, Spend: o.Spend, Keep: last.Live() || last.Owed(),
 		})
 	}
 	return plan, nil
@@ -69,6 +70,9 @@ func (m manual) Decide(in *strategy.Input) (strategy.Plan, error) {
 // ended reports whether nothing more is to be placed for an order, of which last is the latest attempt. What is
 // left of a buy order is not bought later. An order that was not placed is not tried again: the user was told so.
 func ended(o order, last *strategy.Order) bool {
+	if last.Owed() {
+		return false
+	}
 	if o.Side == exchange.Buy {
 		return !last.Live()
 	}

@@ -51,6 +51,8 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 		return nil, fmt.Errorf("a sell order has no answer, and could sell the new coins: try again after %s", Clock(b.ledger.state.LateUntil))
 	case r.Side == exchange.Buy && !b.executor.mayBuy():
 		return nil, fmt.Errorf("strategy %s is being stopped: try again in a moment", b.settings.Book)
+	case r.Side == exchange.Sell && b.planner.replacesSale():
+		return nil, errors.New("a limit sell is being placed again: try again in a moment")
 	case b.strategy == nil:
 		return nil, fmt.Errorf("strategy %s is not traded: %s", b.settings.Book, b.Blockers())
 	}
@@ -65,8 +67,21 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 	if n := len(orders); r.ID != "" && n > 0 {
 		b.ledger.addReceipt(strategy.Receipt{ID: r.ID, Terms: r.Terms(), Position: orders[n-1].Position, Order: orders[n-1].ClientID})
 	}
+	for _, o := range orders {
+		b.withdrawOwedSales(b.ledger.positions.withNumber(o.Position))
+	}
 	b.finish(now)
 	return orders, err
+}
+
+// withdrawOwedSales lets a new manual order of a position take the place of the sales that could not be placed again.
+func (b *Book) withdrawOwedSales(p *position) {
+	for i := 0; i < len(p.Orders); i++ { // a decision can change the orders
+		if o := &p.Orders[i]; isOwedSale(o) {
+			b.planner.giveUp(p, o)
+			b.decideOn(strategy.Event{Kind: strategy.Withdrawn, Position: &p.Position, Order: o})
+		}
+	}
 }
 
 // requested returns the orders of a plan that the previous one did not have.
@@ -151,8 +166,11 @@ func (b *Book) ReleasePosition(now exchange.Micros, number int64) error {
 func (b *Book) CancelOrder(now exchange.Micros, clientID string) error {
 	b.now = now
 	p, o := b.ledger.positions.find(clientID)
-	if !o.Live() {
+	if !o.Live() && !o.Owed() {
 		return errNoOrder
+	}
+	if o.Owed() {
+		b.planner.giveUp(p, o)
 	}
 	b.executor.cancel(o)
 	if !b.retryOrders {

@@ -118,8 +118,9 @@ func (b *Book) quoteEntry(now exchange.Micros, u *exchange.OrderUpdate, fill *ex
 // orderEnded passes the end of an order to the planner, and then to the strategy.
 func (b *Book) orderEnded(p *position, o *strategy.Order) {
 	b.lastEnded = *o
+	replaced := b.planner.orderEnded(p, o)
 	o = &b.lastEnded
-	replaced, canceled := b.planner.orderEnded(p, o), o.Status != exchange.Filled && o.Type != exchange.Market
+	canceled := o.Status != exchange.Filled && o.Type != exchange.Market
 	switch closed := o.State == strategy.Closed; {
 	case p.Perpetual() && p.Since != 0 && p.Held.IsZero(): // its stop outlives its last fill, and the strategy waits for both
 		if p.End != 0 {

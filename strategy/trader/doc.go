@@ -26,6 +26,10 @@
 // A plan describes the present, but a market sale is a decision. planner.keepDue stores it in the position, and it is repeated until
 // it is done, whatever the strategy plans later.
 //
+// # Owed orders
+//
+// A limit order that the trader cancels unasked, or whose placement fails, is owed. planner.placeOwed places its rest again.
+//
 // # Order states
 //
 // A client order id is used once. An order is committed to the replicated log as pending before it is sent, so the next

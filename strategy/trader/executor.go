@@ -54,6 +54,9 @@ func (x *executor) transition(o *strategy.Order, to strategy.OrderState) {
 			x.OnUnexpected(err)
 		}
 	}
+	if accepted := o.State != strategy.Open && (to == strategy.Open || to == strategy.Closed); accepted && !o.Canceling {
+		o.Returns = false
+	}
 	if o.State = to; !o.Live() {
 		o.Canceling = false
 		x.calls.end(o.ClientID)
@@ -147,8 +150,11 @@ func (x *executor) add(p *position, leg int, r *exchange.OrderRequest, replaced 
 		cancels = replaced.ClientID
 	}
 	var name string // the rest of an order keeps it
+	// A strategy need not repeat a limit sale. A manual order is tried once, since the user gets the error.
+	owed := x.retryOrders && id.Side == exchange.Sell && r.Type == exchange.Limit && leg <= strategy.MaxLeg
 	if last := p.Last(id.Side, leg); last != nil {
-		name = last.Name
+		name, owed = last.Name, owed || last.Owed() && r.Type == exchange.Limit
+		last.Returns = false
 	}
 	p.dropReplaced(id.Side, leg)
 	p.Orders = append(p.Orders, strategy.Order{
@@ -156,7 +162,8 @@ func (x *executor) add(p *position, leg int, r *exchange.OrderRequest, replaced 
 			Symbol: r.Symbol, ClientID: r.ClientID, ListID: exchange.NoList, Side: r.Side, Type: r.Type,
 			Price: r.Price, StopPrice: r.StopPrice, OriginalQuantity: r.Quantity, Time: x.now,
 		},
-		Terms: p.Terms, Leg: leg, Attempt: id.Attempt, State: strategy.Pending, Spend: spend, SendBy: x.now + x.sendTimeout, Cancels: cancels, Name: name,
+		Terms: p.Terms, Leg: leg, Attempt: id.Attempt, State: strategy.Pending, Spend: spend, SendBy: x.now + x.sendTimeout,
+		Cancels: cancels, Name: name, Returns: owed,
 	})
 	x.planned = append(x.planned, r.ClientID)
 	x.ledger.save(p)
@@ -320,12 +327,27 @@ func (x *executor) send(p *position, o *strategy.Order) (ended bool) {
 	return true
 }
 
-// cancel cancels an order and the other order of its OCO. It reports false if the order has ended or is being cancelled.
+// cancel cancels an order and the other order of its OCO for good. It reports false if the order has ended or is being cancelled.
 func (x *executor) cancel(o *strategy.Order) bool {
+	if o.Returns || isPairedStop(o) {
+		p, limit := x.ledger.positions.find(o.ClientID)
+		if isPairedStop(o) {
+			limit = p.order(o.Pair)
+		}
+		if limit != nil && limit.Returns && (limit.Live() || !limit.Opens()) { // planner.placeRest gives up an owed purchase
+			limit.Returns, limit.Replace = false, false
+			x.ledger.save(p)
+		}
+	}
+	return x.requestCancel(o)
+}
+
+// requestCancel is cancel, but keeps Order.Returns.
+func (x *executor) requestCancel(o *strategy.Order) bool {
 	if !o.Live() || o.Canceling || o.Status.Done() {
 		return false
 	}
-	o.Canceling = true
+	o.Canceling, o.Replace = true, o.Returns && !o.Opens()
 	if o.State == strategy.Open { // otherwise its outcome comes first
 		x.calls.request(Cancel, o.ClientID, x.now)
 	}
@@ -365,9 +387,12 @@ func (x *executor) revoke(p *position, refusals map[string]*strategy.Refusal) (c
 func (x *executor) fail(op Operation, err error) {
 	p := x.ledger.positions.ofLot(op.Lot)
 	isExit := op.Purpose == Protecting || p != nil && p.Exit != ""
-	if isExit || x.retryOrders {
+	switch {
+	case isExit || x.retryOrders:
 		x.block(op, err)
-	} else {
+	case p != nil && p.owes(op.Purpose):
+		x.block(op, fmt.Errorf("%w; %s", err, owedAdvice(p, op.Purpose)))
+	default:
 		x.refusal = err
 	}
 	if op.Purpose == Selling && p != nil {
@@ -412,7 +437,7 @@ func (x *executor) dropBlockers(purpose Purpose) {
 			return false
 		case purpose != Buying && (p == nil || p.Held.Sign() <= 0):
 			return true
-		case purpose == Selling && (p.closing() || p.shortage.refused):
+		case purpose == Selling && (p.closing() || p.shortage.refused), p != nil && p.owes(purpose):
 			return false
 		default:
 			return !x.backoff.scheduled(b.Operation) && (p == nil || !p.busy())

@@ -144,7 +144,7 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 		o.Order = u.Order
 		x.ledger.touch(p)
 	}
-	if o.ExecutedQuantity.Sign() > 0 && p.Exit == "" {
+	if p.Exit == "" && beginsExit(o, &x.market.Symbol) {
 		p.Exit = restingExit(o)
 		x.explainRestingExit(p, o)
 	}
@@ -184,6 +184,10 @@ func (x *executor) accepted(p *position, o *strategy.Order) {
 			x.blockers.clear(op)
 		}
 	}
+	if o.Returns && !o.Canceling && !x.suspending { // the previous owner has not got to cancel it
+		o.Returns = false
+		x.ledger.save(p)
+	}
 	x.calls.end(o.ClientID, Query, Fills)
 	switch {
 	case o.Canceling, p.End != 0, !stays: // a late order is no longer needed
@@ -207,6 +211,9 @@ func (x *executor) close(p *position, o *strategy.Order) {
 		x.backoff.reset(op)
 		x.blockers.clear(op)
 	case o.Canceling, p.End != 0:
+	case o.Returns && o.Status == exchange.Canceled: // by the previous owner
+	case other.Live() && isPairedStop(o) && other.ExecutedQuantity.IsZero():
+		p.pairsFrom = x.now + pairDelay
 	case other.Live(), other != nil && other.ExecutedQuantity.Sign() > 0: // the normal end of an OCO
 	default: // an immediate retry could loop forever
 		if o.ExecutedQuantity.Sign() > 0 {

@@ -95,6 +95,16 @@ func (l *ledger) trailFromNow() {
 	}
 }
 
+// restartHighs has a trailing stop that is added to open positions count from the present price.
+func (l *ledger) restartHighs() {
+	for _, p := range l.positions.open {
+		if p.holding() && (l.tick != 0 || !p.Short) { // without a price, the next one is the high
+			p.High = l.tick.Decimal()
+			l.touch(p)
+		}
+	}
+}
+
 // dropRestoredStops lets a new stop-loss setting replace the stops that a recovery has kept or lost.
 func (l *ledger) dropRestoredStops() {
 	for _, p := range l.positions.open {
@@ -250,6 +260,9 @@ func (l *ledger) applyFills(p *position, o *strategy.Order, fills []exchange.Fil
 				o.Fills = fills[i : i+1 : i+1] // most orders have one fill, and updates are immutable
 			} else {
 				o.Fills = append(o.Fills, *f)
+			}
+			if o.Target.Sign() > 0 {
+				p.Target, o.Target = o.Target, decimal.Zero
 			}
 			p.takeName(o)
 			l.apply(p, f)

@@ -26,6 +26,7 @@ func inFlight(o *strategy.Order) bool {
 	return o.State == strategy.Pending || o.State == strategy.Unknown
 }
 
+func isOwedSale(o *strategy.Order) bool   { return o.Owed() && !o.Opens() }
 func isUnknown(o *strategy.Order) bool    { return o.State == strategy.Unknown }
 func isLiveSale(o *strategy.Order) bool   { return o.Live() && !o.Opens() }
 func isLiveStop(o *strategy.Order) bool   { return o.Live() && o.Type.HasStopPrice() }
@@ -111,6 +112,15 @@ func restingExit(o *strategy.Order) strategy.ExitReason {
 	default:
 		return ""
 	}
+}
+
+// beginsExit reports whether the fills of o end the position, if o is an exit. The rest of a partly filled take-profit stays at its
+// price, unless the exchange could not take it again.
+func beginsExit(o *strategy.Order, symbol *exchange.Symbol) bool {
+	if o.ExecutedQuantity.Sign() <= 0 {
+		return false
+	}
+	return o.Role() != strategy.RoleTakeProfit || !symbol.Sellable(o.OriginalQuantity.Sub(o.ExecutedQuantity), o.Price)
 }
 
 func refOf(o *strategy.Order) exchange.OrderRef {

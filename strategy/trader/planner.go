@@ -106,13 +106,13 @@ func (pl *planner) adjust(p *position, targets []strategy.TargetOrder) {
 	for i := range p.Orders {
 		o := &p.Orders[i]
 		keepsStop := o.Pair != "" && !pl.canReplace()
-		if keepsStop || !isActive(o) || o.Role() != strategy.RoleStrategy {
+		if keepsStop && o.Live() || !isActive(o) && !o.Owed() || o.Role() != strategy.RoleStrategy {
 			continue
 		}
 		at := slices.IndexFunc(targets, func(t strategy.TargetOrder) bool { return t.Side == o.Intent() && t.Leg == o.Leg && p.owns(&t) })
 		if at < 0 || !targets[at].Keep && !pl.matches(p, o, &targets[at]) {
 			pl.executor.cancel(o)
-			pl.waiting = true
+			pl.waiting = pl.waiting || o.Live()
 		}
 	}
 	if pl.waiting && p.awaitsAnswer() {
@@ -161,6 +161,9 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 	isRest := last != nil || p.has(isUnknown)
 	if isEmpty(&r) || isRest && tooSmall(&r, symbol, pl.price) {
 		return
+	}
+	if r.Type == exchange.Limit && t.Quantity.Sign() > 0 && !p.unsold(nil).LessThan(r.Quantity) {
+		locking = nil // it needs none of those coins
 	}
 	if locking != nil && (r.Type != exchange.Market || locking != pl.replaceable(p)) {
 		pl.explainOrder(p, t)
@@ -263,7 +266,7 @@ func (pl *planner) matches(p *position, o *strategy.Order, t *strategy.TargetOrd
 	case o.Type == exchange.Market:
 		return true // it is about to fill
 	case t.Side == exchange.Sell && t.Quantity.IsZero(): // it may include a remainder
-		return !o.Unsold().LessThan(pl.market.Symbol.FloorQuantity(p.unsold(o)))
+		return !o.Unsold().LessThan(pl.market.Symbol.FloorQuantity(p.unsold(o).Add(p.lockedByExits(t))))
 	}
 	r := exchange.OrderRequest{Side: o.Intent(), Type: o.Type, Price: o.Price}
 	pl.size(&r, p, t, o)
@@ -274,12 +277,20 @@ func (pl *planner) matches(p *position, o *strategy.Order, t *strategy.TargetOrd
 		fitted := r
 		return pl.executor.underfunded || pl.executor.fitBudget(&fitted, o.Price.Mul(o.OriginalQuantity)) == nil && fitted.Quantity.LessThan(r.Quantity)
 	}
+	if !o.Opens() && r.Quantity.Equal(o.Unsold()) { // it has all coins that are left, after a partial fill
+		sold, _ := p.executed(t.Side, t.Leg, o)
+		return !t.Quantity.Sub(sold).LessThan(o.OriginalQuantity)
+	}
 	return r.Quantity.Equal(o.OriginalQuantity)
 }
 
 // revokeBuys cancels all buy orders if buying is not allowed. Otherwise it cancels those of the last lots until the rest fits the budget.
 func (pl *planner) revokeBuys() {
 	open, budget := pl.ledger.positions.open, pl.ledger.budget()
+	if pl.suspendsBuys() {
+		pl.suspendBuys()
+		return
+	}
 	if !pl.executor.mayBuy() {
 		for _, p := range open {
 			pl.executor.cancelBuys(p) // all of them
@@ -299,20 +310,18 @@ func (pl *planner) revokeBuys() {
 	}
 }
 
-// orderEnded continues with a position after one of its orders has ended. It reports whether the order was replaced.
-func (pl *planner) orderEnded(p *position, ended *strategy.Order) (replaced bool) {
+// orderEnded continues with a position after one of its orders has ended. It reports whether the order is to return.
+func (pl *planner) orderEnded(p *position, ended *strategy.Order) (owed bool) {
 	if !pl.retryOrders && isDisplaced(ended) && p.followsPlan() { // strategies ask again by themselves
-		if !ended.Opens() {
-			ended.Replace = true
-		} else if ended.ExecutedQuantity.IsZero() && pl.executor.add(p, ended.Leg, setRequest(new(exchange.OrderRequest), ended), nil) == nil {
-			return true
-		}
+		ended.Returns = !ended.Opens() || ended.ExecutedQuantity.IsZero()
+		pl.executor.backoff.delay(ordering(p.Lot, ended.Intent()), 0)
 	}
+	owed = ended.Returns && p.followsPlan()
 	if p.Held.LessThan(p.onOrder(nil)) { // a late order has sold the same coins, or a commission was paid with them
 		for i := range p.Orders {
 			if o := &p.Orders[i]; isLiveSale(o) && !o.Canceling && !isStandby(o) {
-				o.Replace = isStrategyLimit(o)
-				pl.executor.cancel(o)
+				o.Returns = isStrategyLimit(o)
+				pl.executor.requestCancel(o)
 			}
 		}
 	}
@@ -324,7 +333,8 @@ func (pl *planner) orderEnded(p *position, ended *strategy.Order) (replaced bool
 	pl.endIfDone(p)
 	pl.dropDone(p)
 	pl.checkExits()
-	return pl.replace(p, ended)
+	pl.placeOwed(p) // before the strategy decides, which would otherwise price it anew
+	return owed
 }
 
 // endIfDone ends a position that has no live order and nothing to sell.
@@ -352,7 +362,7 @@ func (pl *planner) endIfDone(p *position) {
 	if p.Sold.Sign() > 0 {
 		pl.executor.cancelBuys(p)
 	}
-	if p.live() {
+	if p.live() || p.Sold.IsZero() && p.owes(Buying) {
 		return
 	}
 	pl.ledger.writeOff(p)

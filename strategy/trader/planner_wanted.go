@@ -84,7 +84,9 @@ func (pl *planner) wantedOrders(wanted []restingOrder, p *position) []restingOrd
 // wantedNew is the part of wantedOrders for a quantity without an order.
 func (pl *planner) wantedNew(wanted []restingOrder, p *position, quantity decimal.Decimal) []restingOrder {
 	want := restingOrder{quantity: quantity}
-	if pl.setTarget(&want, p, quantity) {
+	// A node that leaves does not replace a take-profit to let it grow, so further coins get a stop order of their own.
+	cannotGrow := pl.leaving && p.hasOrder(exchange.Sell, strategy.ProfitLeg)
+	if !cannotGrow && pl.setTarget(&want, p, quantity) {
 		return append(wanted, want)
 	}
 	if want.stop, want.hasStop = pl.newStop(p, quantity); want.hasStop {
@@ -117,13 +119,13 @@ func (pl *planner) reviseLimit(want *restingOrder, p *position) {
 	}
 	if want.hasStop {
 		pl.reviseStop(want, p)
-	} else if stop, ok := pl.pairedStop(p, o.Price, o.Unsold()); ok && pl.sellable(o.Unsold()) {
+	} else if stop, ok := pl.pairedStop(p, o.Price, o.Unsold()); ok && pl.sellable(o.Unsold()) && pl.now >= p.pairsFrom {
 		want.hasStop, want.stop = true, stop
 	}
 }
 
-// revisePlainStop revises a live stop order without a limit order. It takes further coins, or becomes an OCO if the take-profit
-// table has reached a step since it was placed: there was none before, or its target was outside the exchange's price band.
+// revisePlainStop revises a live stop order without a limit order. It takes further coins, or becomes an OCO if the position
+// has a take-profit that can rest.
 func (pl *planner) revisePlainStop(want *restingOrder, p *position) {
 	o := want.live
 	if free := p.unsold(o).Sub(o.Unsold()); pl.sellable(free) {
@@ -132,11 +134,8 @@ func (pl *planner) revisePlainStop(want *restingOrder, p *position) {
 		}
 		return
 	}
-	if step := pl.settings.TakeProfitTable.Step(pl.exits().tableTime(p) - p.Since); step != nil && step.Age > 0 && !pl.saleWaits(p) {
-		isNew := o.SendBy-pl.executor.sendTimeout < pl.estimate.deadline(p.Since+step.Age.Micros())
-		if isNew && pl.canFollow(p, o) && pl.setTarget(want, p, o.Unsold()) {
-			return
-		}
+	if pl.exits().hasTakeProfit(p) && !pl.saleWaits(p) && pl.canFollow(p, o) && pl.setTarget(want, p, o.Unsold()) {
+		return
 	}
 	pl.reviseStop(want, p)
 }
@@ -238,6 +237,14 @@ func (pl *planner) saleWaits(p *position) bool {
 
 // stopWaits reports whether that failure, such as a rate limit, would also hit a stop order.
 func (pl *planner) stopWaits(p *position) bool { return pl.saleWaits(p) && !p.saleRefused }
+
+// owesStop reports whether the position lacks a stop order for a reason that can pass within seconds: a sale that is not done, a
+// failure, or the end of an OCO's stop with a partial fill.
+func (pl *planner) owesStop(p *position) bool {
+	partlySold := func(o *strategy.Order) bool { return isLimitSale(o) && o.ExecutedQuantity.Sign() > 0 }
+	passes := p.closing() || pl.stopWaits(p) || pl.now < p.pairsFrom || p.has(partlySold)
+	return passes && p.Held.Sign() > 0 && p.HasStopLoss(&pl.settings.Exits) && !p.Covered(&pl.market.Symbol, pl.price)
+}
 
 // acceptsStop reports whether the exchange would accept a stop order of the position now, given a slot.
 func (pl *planner) acceptsStop(p *position, price, quantity decimal.Decimal) bool {

@@ -6,6 +6,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	"hedgehog/strategy/manual"
 	"hedgehog/strategy/trader"
 )
 
@@ -92,5 +93,21 @@ func TestRecoveredStopThatHasFilledStartsThePause(t *testing.T) {
 	d.Recover(d.now, []exchange.OrderUpdate{filled(exchange.Buy, 0, exchange.Market, "1"), filled(exchange.Sell, strategy.StopLeg, exchange.StopLoss, "0.9")})
 	if p := d.step().Positions[0]; p.Exit != strategy.ExitStopLoss || d.PausedUntil() != d.now+exchange.Minute {
 		t.Errorf("paused until %d at %d; position %+v", d.PausedUntil(), d.now, p)
+	}
+}
+
+// Since the backup, the order may have returned, filled, or been cancelled by the user.
+func TestOwedPurchaseWasPlacedAgainAfterARestore(t *testing.T) {
+	id := trader.OrderID{Prefix: trader.Prefix("abcde", 1, "XRPUSDT", "test"), Side: exchange.Buy, Attempt: 1}
+	owed := strategy.Order{Attempt: 1, State: strategy.Closed, Returns: true, Order: exchange.Order{Symbol: "XRPUSDT", ClientID: id.String(),
+		Side: exchange.Buy, Type: exchange.Limit, Status: exchange.Canceled, OriginalQuantity: amount("100"), Price: amount("0.9")}}
+	d := driveSymbol(t, "XRPUSDT", &manual.Definition, strategy.BookState{NextNumber: 1, Generation: 1}, func(c *trader.Config) {
+		c.Positions = []*strategy.Position{{Symbol: "XRPUSDT", Book: "test", Orders: []strategy.Order{owed}}}
+	})
+	d.Recover(d.now, nil)
+	d.trade(1, "1")
+	d.want("commit")
+	if open := d.Positions(); len(open) > 0 {
+		t.Errorf("the position stays open without an order: %+v", open[0])
 	}
 }

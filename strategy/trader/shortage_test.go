@@ -145,7 +145,7 @@ func TestPartlyFilledTargetHasAStopLossAgain(t *testing.T) {
 	})
 	d.want("commit")
 	d.trade(3, "1.9")
-	d.want("cancel 0-0-s0-1")
+	d.want("commit", "cancel 0-0-s0-1") // the log first learns that the order is to return
 	d.canceled("0-0-s0-1", "50")
 	d.want("commit", "send 0-0-s0-2")
 	if got := d.orders["0-0-s0-2"].Quantity; !got.Equal(amount("61.1")) {
