@@ -125,10 +125,10 @@ func TestScriptThatPlacesOrdersWithoutEndLeavesTheLimitToSales(t *testing.T) {
 	if _, err := n.PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Buy, Quantity: decimal.New(1000, 0)}); err != nil {
 		t.Fatal(err)
 	}
-	// Each purchase and sale of lot 0 is the occasion to replace the order of lot 1.
+	// Each purchase of lot 0 is the occasion to replace the order of lot 1.
 	n.mustAddScript(t, scriptOf("busy", `m.memory["n"] = m.memory.get("n", 0) + 1
     replaced = buy(spend = 10, price = 0.3 + 0.001 * (m.memory["n"] % 9), lot = 1)
-    return [replaced, sell(lot = 0) if 0 in m.lots and m.lots[0].held else buy(spend = 10, price = m.price * 1.02, lot = 0)]`))
+    return [replaced, buy(quantity = 15, price = m.price * 1.02, leg = round(m.held / 15))]`))
 	change := allPartsWith(`"strategy":"busy"`)
 	change.Book = "busy"
 	n.mustChange(t, "XRPUSDT", change)
