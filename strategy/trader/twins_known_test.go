@@ -1,0 +1,111 @@
+package trader_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+func startWith(settings settingValues) minute {
+	return minute{step: step{kind: startStep, settings: settings}}
+}
+func changeTo(settings settingValues) minute {
+	return minute{step: step{kind: changeStep, settings: settings}}
+}
+func moveTo(price float64) minute        { return minute{step: step{kind: moveStep, price: price}} }
+func touchAt(price float64) minute       { return minute{step: step{kind: touchStep, price: price}} }
+func orderOf(r strategy.Request) minute  { return minute{step: step{kind: orderStep, request: r}} }
+func returns(calls ...scriptCall) minute { return minute{calls: calls} }
+
+// TestKnownStoriesEndAsTheUserMeans has stories that once lost money, with what the exchange must have at their end. A manual book
+// begins with 3.996 coins at 100. The detour is taken in the last minute.
+func TestKnownStoriesEndAsTheUserMeans(t *testing.T) {
+	const all = 3.996
+	stop, bracket := settingValues{"stop_loss": "0.1"}, settingValues{"stop_loss": "0.1", "take_profit": "0.1"}
+	sale := orderOf(strategy.Request{Side: exchange.Sell, Price: d("120.55")})
+	movedSale := []minute{startWith(stop), sale, changeTo(settingValues{"stop_loss": "0.05"})}
+	saleAndStop := []openOrder{{limitSale, 120.55, all}, {stopOrder, 95, all}}
+	refusedSale := []minute{ // its price leaves the exchange's band
+		startWith(settingValues{"stop_loss": "0.25"}), orderOf(strategy.Request{Side: exchange.Sell, Price: d("490")}), moveTo(85),
+		{}, {}, {}, {}, {}, changeTo(settingValues{"stop_loss": "0.3"}),
+	}
+	purchase := scriptCall{buy: true, amount: 400}
+	for _, test := range []struct {
+		name, book, detour string
+		minutes            []minute
+		coins              float64
+		orders             []openOrder
+		told               string
+	}{
+		{name: "a partly filled take-profit keeps its price", minutes: []minute{startWith(bracket), touchAt(111)},
+			coins: all - 0.3, orders: []openOrder{{limitSale, 110, all - 0.3}, {stopOrder, 90, all - 0.3}}},
+		{name: "a partly filled take-profit keeps its price if trades are late", detour: "slow trades",
+			minutes: []minute{startWith(bracket), {step: step{kind: touchStep, price: 111, lasts: second / 2}}},
+			coins:   all - 0.3, orders: []openOrder{{limitSale, 110, all - 0.3}, {stopOrder, 90, all - 0.3}}},
+		{name: "a sale that is cancelled at the exchange stays cancelled", detour: "cancelled at the exchange",
+			minutes: []minute{startWith(stop), sale, {step: step{kind: cancelStep}}}, coins: all, orders: []openOrder{{stopOrder, 90, all}}},
+		{name: "a refused sale is a problem", minutes: refusedSale, coins: all, orders: []openOrder{{stopOrder, 70, all}}, told: "is placed again"},
+		{name: "a new sale replaces a refused one", minutes: append(refusedSale, orderOf(strategy.Request{Side: exchange.Sell, Price: d("110")})),
+			coins: all, orders: []openOrder{{limitSale, 110, all}, {stopOrder, 70, all}}},
+		{name: "an invalid sale leaves a refused one", told: "is placed again", coins: all, orders: []openOrder{{stopOrder, 70, all}},
+			minutes: append(refusedSale, orderOf(strategy.Request{Side: exchange.Sell, Price: d("12000")}), minute{})},
+		{name: "a shutdown waits for the stop of a partly filled take-profit", detour: "restart during the step",
+			minutes: []minute{startWith(bracket), touchAt(111)},
+			coins:   all - 0.3, orders: []openOrder{{limitSale, 110, all - 0.3}, {stopOrder, 90, all - 0.3}}},
+		{name: "a take-profit that follows the stop-loss rests", minutes: []minute{startWith(stop), changeTo(settingValues{"take_profit": "0.1"})},
+			coins: all, orders: []openOrder{{limitSale, 110, all}, {stopOrder, 90, all}}},
+		{name: "a limit sale outlasts a rate limit", detour: "rate limit", minutes: movedSale, coins: all, orders: saleAndStop},
+		{name: "a limit sale outlasts a new tick", detour: "new tick", minutes: movedSale, coins: all, orders: saleAndStop},
+		{name: "a limit sale outlasts a cancel-only market", detour: "cancel only", minutes: movedSale, coins: all, orders: saleAndStop},
+		{name: "a limit sale outlasts slow order events", detour: "slow order events", minutes: movedSale, coins: all, orders: saleAndStop},
+		{name: "a limit sale outlasts a kill", detour: "kill at a cancellation", minutes: movedSale, coins: all, orders: saleAndStop},
+		{name: "a shutdown places the stop that it moves", detour: "restart during the step", minutes: movedSale, coins: all, orders: saleAndStop},
+		{name: "a limit purchase outlasts a restart", detour: "restart",
+			minutes: []minute{startWith(stop), orderOf(strategy.Request{Side: exchange.Buy, Quantity: d("2"), Price: d("95")})},
+			coins:   all, orders: []openOrder{{limitPurchase, 95, 2}, {stopOrder, 90, all}}},
+		{name: "a partly filled limit purchase stays",
+			minutes: slices.Concat([]minute{startWith(nil), orderOf(strategy.Request{Side: exchange.Buy, Quantity: d("2"), Price: d("95")}),
+				touchAt(94)}, make([]minute, 12)),
+			coins: all + 0.3, orders: []openOrder{{limitPurchase, 95, 1.7}}},
+		{name: "a new trailing stop ignores earlier highs", coins: all, minutes: []minute{startWith(settingValues{"trailing_stop": "0.2"}),
+			moveTo(130), changeTo(settingValues{"trailing_stop": "0"}), moveTo(112), changeTo(settingValues{"trailing_stop": "0.05"})}},
+
+		{name: "a script buys and sells once in a candle", book: scriptBook,
+			minutes: []minute{startWith(nil), returns(scriptCall{buy: true, amount: 400, price: 101}, scriptCall{})}},
+		{name: "a script's purchase leaves its sale", book: scriptBook,
+			minutes: []minute{startWith(nil), returns(purchase), returns(scriptCall{price: 110}),
+				returns(scriptCall{buy: true, leg: 1, amount: 180, price: 90})},
+			coins: all, orders: []openOrder{{limitSale, 110, all}, {limitPurchase, 90, 2}}},
+		{name: "a target counts from its order's fill", book: scriptBook,
+			minutes: []minute{startWith(nil), returns(purchase), returns(scriptCall{buy: true, leg: 1, amount: 170, price: 85, target: 97})},
+			coins:   all, orders: []openOrder{{limitPurchase, 85, 2}}},
+		{name: "a sale of all grows beside a stop", book: scriptBook,
+			minutes: []minute{startWith(stop), returns(purchase), returns(scriptCall{amount: 1, price: 110}), returns(scriptCall{price: 110})},
+			coins:   all, orders: []openOrder{{limitSale, 110, all}, {stopOrder, 90, all}}},
+		{name: "a sale without effect is a problem", book: scriptBook, detour: string(quantityForAll),
+			minutes: []minute{startWith(nil), returns(purchase), returns(scriptCall{amount: 2.5}), returns(scriptCall{})},
+			coins:   all - 2.5, told: "leaves coins in lot 0"},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			s := story{book: "manual", minutes: test.minutes}
+			if test.book != "" {
+				s.book = test.book
+			}
+			how := twin{minutes: 1 << (len(s.minutes) - 1)}
+			if test.detour != "" {
+				how.detour = detours[slices.IndexFunc(detours, func(d detour) bool { return d.name == test.detour })]
+			}
+			for s.seed = range 8 { // other latencies, in both protocols
+				r := tell(t, s, how)
+				got := r.outcomes[len(s.minutes)-1]
+				want := outcome{held: test.coins, orders: test.orders, worth: got.worth}
+				if want.difference(got) != "" || len(got.faults) > 0 || !strings.Contains(got.told, test.told) || test.told == "" && got.told != "" {
+					t.Fatalf("seed %d: %s %q\nwant %s%s", s.seed, got, got.faults, want, test.told)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,181 @@
+package trader_test
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+const (
+	// smallQuantity is about the exchange's minimum order.
+	smallQuantity = 0.1
+	// priceTolerance allows for the rounding to another tick.
+	priceTolerance = 0.002
+	// worthTolerance allows for that rounding in fills, in USDT.
+	worthTolerance = 1.5
+)
+
+// outcome is the account at the end of a minute, according to the exchange.
+type outcome struct {
+	price, budget float64
+	held          float64
+	worth         float64 // the change of the money, plus the coins at the latest price
+	orders        []openOrder
+	fills         int
+	purchases     int  // the number of their fills
+	filling       bool // a buy order is partly filled
+	selling       bool // a limit sale is partly filled
+
+	watchesTarget bool // before the step, a position had a take-profit, but its coins were in a limit sale of the strategy
+
+	told   string // the errors and problems that the user sees
+	faults []string
+}
+
+// openOrder is an order without its id.
+type openOrder struct {
+	kind            orderKind
+	price, quantity float64
+}
+
+type orderKind string
+
+const (
+	limitPurchase orderKind = "limit purchase"
+	limitSale     orderKind = "limit sale"
+	stopOrder     orderKind = "stop order"
+)
+
+func (r *storyRun) outcome() outcome {
+	o := r.readExchange()
+	o.told = strings.Join(r.told, "; ") + r.owner.Blockers().String()
+	o.price, o.budget, o.watchesTarget = r.level, r.settings.Budget.InexactFloat64(), r.watchesTarget
+	if r.problem != nil {
+		r.faults = append(r.faults, r.problem.Error())
+	}
+	if o.told == "" && r.lacksStop() {
+		r.faults = append(r.faults, "a shown stop does not rest")
+	}
+	if o.told == "" && r.lacksTarget() {
+		r.faults = append(r.faults, "a shown target does not rest")
+	}
+	o.faults, r.told, r.faults = r.faults, nil, nil
+	return o
+}
+
+func (r *storyRun) readExchange() (o outcome) {
+	for _, k := range r.openOrders() {
+		open := openOrder{limitSale, k.Price.InexactFloat64(), k.OriginalQuantity.Sub(k.ExecutedQuantity).InexactFloat64()}
+		switch {
+		case k.StopPrice.IsPositive():
+			open.kind, open.price = stopOrder, k.StopPrice.InexactFloat64()
+		case k.Side == exchange.Buy:
+			open.kind, o.filling = limitPurchase, o.filling || k.ExecutedQuantity.IsPositive()
+		default:
+			o.selling = o.selling || k.ExecutedQuantity.IsPositive()
+		}
+		o.orders = append(o.orders, open)
+	}
+	for _, b := range r.engine.Account("a").Balances {
+		if total := b.Free.Add(b.Locked); b.Asset == r.symbol.BaseAsset {
+			o.held = total.InexactFloat64()
+		} else if b.Asset == r.symbol.QuoteAsset {
+			o.worth = total.Sub(initial).InexactFloat64()
+		}
+	}
+	o.worth, o.fills = o.worth+o.held*r.level, len(r.filled)
+	for _, e := range r.filled {
+		if e.Side == exchange.Buy {
+			o.purchases++
+		}
+	}
+	return o
+}
+
+// shownPositions returns the open positions with coins that can be sold.
+func (r *storyRun) shownPositions() []*strategy.Position {
+	return slices.DeleteFunc(slices.Clone(r.owner.Positions()), func(p *strategy.Position) bool {
+		return p.Held.InexactFloat64() < smallQuantity
+	})
+}
+
+// lacksStop reports whether the exchange lacks a stop that a position shows, without a reason that the user can see.
+func (r *storyRun) lacksStop() bool {
+	o := r.readExchange()
+	return slices.ContainsFunc(r.shownPositions(), func(p *strategy.Position) bool {
+		stop, _ := p.Bracket(&r.settings, &r.symbol, r.now)
+		shown := p.Protection(&r.settings, &r.symbol, p.Held, decimal.NewFromFloat(r.level), o.stops(), "")
+		resting := o.quantityAt(stopOrder, stop.InexactFloat64())
+		return stop.IsPositive() && shown.Reason == "" && resting < p.Held.InexactFloat64()-smallQuantity
+	})
+}
+
+// lacksTarget reports whether the exchange has no limit sale for a position that shows a target. If the strategy has a limit sale of its
+// own, that counts: a node watches a nearer take-profit.
+func (r *storyRun) lacksTarget() bool {
+	o := r.readExchange()
+	return slices.ContainsFunc(r.shownPositions(), func(p *strategy.Position) bool {
+		_, target := p.Bracket(&r.settings, &r.symbol, r.now)
+		return target.IsPositive() && p.InLimitSales().IsZero() && o.quantityAt(limitSale, target.InexactFloat64()) == 0
+	})
+}
+
+// committed returns about what the coins and the buy orders are worth.
+func (o outcome) committed() (amount float64) {
+	for _, k := range o.orders {
+		if k.kind == limitPurchase {
+			amount += k.price * k.quantity
+		}
+	}
+	return amount + o.held*o.price
+}
+
+func (o outcome) stops() (count int) {
+	for _, k := range o.orders {
+		if k.kind == stopOrder {
+			count++
+		}
+	}
+	return count
+}
+
+// sharesPrice reports whether two limit sales have the same price. The exchange fills the older one first.
+func (o outcome) sharesPrice() bool {
+	return slices.ContainsFunc(o.orders, func(k openOrder) bool { return k.kind == limitSale && o.quantityAt(k.kind, k.price) > k.quantity })
+}
+
+// quantityAt adds up the orders of a kind near a price, since it does not matter how they are divided.
+func (o outcome) quantityAt(kind orderKind, price float64) (quantity float64) {
+	for _, k := range o.orders {
+		if k.kind == kind && math.Abs(k.price-price) <= priceTolerance*price {
+			quantity += k.quantity
+		}
+	}
+	return quantity
+}
+
+// difference names the first thing in which two outcomes differ, or returns "".
+func (o outcome) difference(other outcome) string {
+	differ := func(a, b float64) bool { return math.Abs(a-b) > smallQuantity+priceTolerance*a }
+	if differ(o.held, other.held) {
+		return "coins"
+	}
+	for _, k := range slices.Concat(o.orders, other.orders) {
+		if differ(o.quantityAt(k.kind, k.price), other.quantityAt(k.kind, k.price)) {
+			return string(k.kind)
+		}
+	}
+	if math.Abs(o.worth-other.worth) > worthTolerance {
+		return "money"
+	}
+	return ""
+}
+
+func (o outcome) String() string {
+	return fmt.Sprintf("coins %.3f, money %+.2f, orders %v %s", o.held, o.worth, o.orders, o.told)
+}
