@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"runtime"
+	"runtime/metrics"
 	"slices"
 	"strings"
 	"sync"
@@ -413,12 +414,26 @@ type counter struct {
 func (c *counter) PutTrades(_ context.Context, _ string, trades []exchange.Trade) (int64, error) {
 	if c.puts%8 == 0 {
 		runtime.GC()
-		var m runtime.MemStats
-		runtime.ReadMemStats(&m)
-		c.most = max(c.most, m.HeapAlloc)
+		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}} // without what the readers have allocated since
+		metrics.Read(live)
+		c.most = max(c.most, live[0].Value.Uint64())
 	}
 	c.puts++
 	return int64(len(trades)), nil
+}
+
+// mustDump writes a dump in small parts, and returns its path. The collector could keep a buffer with all of it alive, since it scans
+// a preempted goroutine conservatively.
+func mustDump(tb testing.TB, path string, first, last int64) string {
+	tb.Helper()
+	file, err := os.Create(path)
+	for ; first <= last && err == nil; first += 1000 {
+		_, err = file.Write(dumpOf(first, min(first+999, last)))
+	}
+	if err := errors.Join(err, file.Close()); err != nil {
+		tb.Fatal(err)
+	}
+	return path
 }
 
 func TestImportMemoryDoesNotGrowWithRows(t *testing.T) {
@@ -426,7 +441,7 @@ func TestImportMemoryDoesNotGrowWithRows(t *testing.T) {
 	peak := func(files int64, rows int64) uint64 {
 		var paths []string
 		for i := range files {
-			paths = append(paths, mustFile(t, dir, fmt.Sprintf("XRPETH-trades-%d-%d.csv", rows, i), dumpOf(1+i*rows, rows+i*rows)))
+			paths = append(paths, mustDump(t, filepath.Join(dir, fmt.Sprintf("XRPETH-trades-%d-%d.csv", rows, i)), 1+i*rows, rows+i*rows))
 		}
 		store := &counter{archiveStore: newArchiveStore()}
 		if _, err := importInto(t, t.Context(), store, paths...); err != nil {
