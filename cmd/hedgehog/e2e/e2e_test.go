@@ -183,7 +183,9 @@ func TestKillingTheNodeLosesNothingAndSendsNothingTwice(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			r := record(t, test.days, "max")
+			// A kill can leave a sale unanswered. If the account had no other coins, the strategy would then cancel its purchases
+			// and pause for a minute.
+			r := record(t, test.days, "max", "--balance", "XRP=10000")
 			awaitCollecting(t, r.database())
 			// Divide the first half of the trades into equal parts, and kill the node once in each.
 			random := rand.New(rand.NewPCG(test.seed, 0))
