@@ -110,6 +110,16 @@ func (e *Engine) Symbol(name string) (exchange.Symbol, error) {
 	return m.rules, nil
 }
 
+// LastRules is Symbol, but also knows delisted symbols. ok is false for one that was never listed.
+func (e *Engine) LastRules(name string) (rules exchange.Symbol, ok bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if m := e.state.market(name); m != nil {
+		return m.rules, true
+	}
+	return exchange.Symbol{}, false
+}
+
 // SetSymbol changes the status and the filters of a listed symbol. Open orders stay as they
 // are. A restart loses the change.
 func (e *Engine) SetSymbol(s exchange.Symbol) error {

@@ -58,8 +58,8 @@ func push(arg wire.Arg, item any) []byte {
 
 // frames returns the frames of a channel for the change of an order.
 func (s *Server) frames(arg wire.Arg, r *sim.Report) [][]byte {
-	symbol, err := s.engine.Symbol(r.Update.Symbol)
-	if err != nil { // no longer listed
+	symbol, ok := s.engine.LastRules(r.Update.Symbol) // a delisting must not swallow the reports before it
+	if !ok {
 		return nil
 	}
 	var frames [][]byte
