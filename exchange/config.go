@@ -80,7 +80,7 @@ type Config struct {
 	// OwnsOrder reports whether the cluster has chosen a client order id. The fills of all other orders of a perpetual are
 	// bills. If it is nil, the cluster has no orders.
 	OwnsOrder func(clientID string) bool
-	// FormerOCOIDs has OKX's client place OCOs as release 0.9 did. Tests set it, since such OCOs can still be open.
+	// FormerOCOIDs makes OKX's client place OCOs as release 0.9 did. Tests set it, since such OCOs can still be open.
 	FormerOCOIDs bool
 	// Now returns the local time, with a monotonic reading. The default is time.Now.
 	// Timers do not use it.

@@ -11,7 +11,7 @@ import (
 // next is the version that the next release will have.
 const next = "0.11.0"
 
-// cutoff says that the nodes of releases after last refuse those of releases before oldest.
+// cutoff records that the nodes of releases after last refuse those of releases before oldest.
 type cutoff struct{ last, oldest string }
 
 // cutoffs has an entry for each release since 0.9, in order. The oldest release is the first with the cluster version of last.

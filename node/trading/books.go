@@ -133,7 +133,7 @@ func (bs *Books) Reconcile(symbol string) {
 	}
 }
 
-// Leave has all traders with a stop-loss stop buying. It waits until their buy orders have ended and their stop orders are in place, or
+// Leave makes all traders with a stop-loss stop buying. It waits until their buy orders have ended and their stop orders are in place, or
 // until ctx has ended.
 func (bs *Books) Leave(ctx context.Context) {
 	var leaving sync.WaitGroup

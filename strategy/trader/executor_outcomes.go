@@ -184,7 +184,7 @@ func (x *executor) accepted(p *position, o *strategy.Order) {
 			x.blockers.clear(op)
 		}
 	}
-	if o.Returns && !o.Canceling && !x.suspending { // the previous owner has not got to cancel it
+	if o.Returns && !o.Canceling && !x.suspending { // the previous owner stopped before it canceled the order
 		o.Returns = false
 		x.ledger.save(p)
 	}

@@ -95,7 +95,7 @@ func (l *ledger) trailFromNow() {
 	}
 }
 
-// restartHighs has a trailing stop that is added to open positions count from the present price.
+// restartHighs resets the highs of open positions, so that a new trailing stop starts from the current price.
 func (l *ledger) restartHighs() {
 	for _, p := range l.positions.open {
 		if p.holding() && (l.tick != 0 || !p.Short) { // without a price, the next one is the high

@@ -137,7 +137,7 @@ func (pl *planner) replacesSale() bool {
 	})
 }
 
-// owedAdvice tells the user what becomes of a manual order that could not be placed again.
+// owedAdvice returns the advice to show for a manual order that could not be placed again.
 func owedAdvice(p *position, purpose Purpose) string {
 	if purpose == Selling {
 		return "your limit sell is placed again as soon as possible, unless you replace it with 'hedgehog sell'"

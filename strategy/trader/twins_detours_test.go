@@ -10,7 +10,7 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-// detour is a way to tell a story that must leave the same orders and money at the exchange.
+// detour is a variation of a story that must leave the same orders and money at the exchange.
 type detour struct {
 	name     string
 	fits     func(story) bool // nil: all stories

@@ -34,14 +34,14 @@ var storyParams = map[string]strategy.Params{
 	"dca":   {"safety_orders": d("2"), "deviation": d("0.03"), "profit_target": d("0.12")},
 }
 
-// twin says how a story is told. The zero value tells it without a detour.
+// twin configures a run of a story. The zero value runs it without a detour.
 type twin struct {
 	detour  detour
 	minutes uint // has a bit for each minute in which the detour is taken
 	variant int  // chooses among the forms of the detour
 }
 
-// storyRun tells a story in a world without faults. It plays the market, the user and what a node does beside its book.
+// storyRun runs a story in a world without faults. It plays the market, the user and what a node does beside its book.
 type storyRun struct {
 	*world
 	twin

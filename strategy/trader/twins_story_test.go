@@ -13,7 +13,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// story is a history of one book without faults. It says nothing about what is right.
+// story is a history of one book without faults. It has no expected result.
 type story struct {
 	seed    uint64
 	book    string // the name of a built-in strategy, or scriptBook

@@ -20,7 +20,7 @@ var (
 // maxExempt is the share of the twins whose comparison may end by an exemption.
 const maxExempt = 0.03
 
-// TestTwinsAgree tells each story without a detour, and then with each detour that fits. After each minute, the exchange must have the
+// TestTwinsAgree runs each story without a detour, and then with each detour that fits. After each minute, the exchange must have the
 // same orders and money for both. So it needs no rule for each feature. A failure prints the story without what it does not need.
 func TestTwinsAgree(t *testing.T) {
 	count, chosen := *stories, regexp.MustCompile(*chosenDetours)
