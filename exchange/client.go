@@ -53,6 +53,12 @@ type Replacer interface {
 	ReplaceOrder(ctx context.Context, cancel OrderRef, o OrderRequest) (OrderUpdate, error)
 }
 
+// OrderLimiter is an Exchange whose rate limits can delay orders for more than a few seconds.
+type OrderLimiter interface {
+	// OrderDelay returns how long the two sell orders of an OCO would have to wait now, or 0. It does not block.
+	OrderDelay() time.Duration
+}
+
 // PingOrder is the client order id that Pinger.Ping queries. No order has it.
 const PingOrder = "ping"
 

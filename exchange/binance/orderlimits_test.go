@@ -144,6 +144,21 @@ func TestOrderLimitCountsUnfilledOrders(t *testing.T) {
 	}
 }
 
+func TestOrderDelayIsTheWaitOfTwoOrders(t *testing.T) {
+	withSimulated(t, limited(weightLimit, orderLimit), func(ctx context.Context, t *testing.T, s *simulated) {
+		if _, err := s.client.ExchangeInfo(ctx); err != nil {
+			t.Fatal(err)
+		}
+		atMinute()
+		for placed := range orderLimit.Limit {
+			if delay, fits := s.client.OrderDelay(), placed+2 <= orderLimit.Limit; fits != (delay == 0) {
+				t.Errorf("a delay of %s after %d of %d orders", delay, placed, orderLimit.Limit)
+			}
+			s.mustPlace(ctx, t, fmt.Sprint(placed))
+		}
+	})
+}
+
 // The client cannot know the count after orders have filled. It must not stop placing
 // orders for a whole day because of an old count.
 func TestOrdersOfADayAreLimitedByTheExchange(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
@@ -27,6 +28,11 @@ func (c *Client) ReplaceOrder(ctx context.Context, cancel exchange.OrderRef, o e
 		return exchange.OrderUpdate{}, fmt.Errorf("replace %s by %q %s: %w", cancel, o.ClientID, link.Terms(o), err)
 	}
 	return update, nil
+}
+
+// OrderDelay implements exchange.OrderLimiter.
+func (c *Client) OrderDelay() time.Duration {
+	return c.limits.delay(cost{weight: 1, orders: 2, highPriority: true})
 }
 
 func decodeReplaced(body []byte) (exchange.OrderUpdate, error) {
