@@ -1,10 +1,12 @@
 package strategy_test
 
 import (
+	"strings"
 	"testing"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
 )
 
@@ -98,6 +100,35 @@ func TestLooserStopsAreDescribed(t *testing.T) {
 	} {
 		if got := p.LooserStop(tt.before, tt.after, &exchange.Symbol{Filters: exchange.Filters{TickSize: number("0.01")}}); got != tt.want {
 			t.Errorf("from %+v to %+v: %q, want %q", tt.before, tt.after, got, tt.want)
+		}
+	}
+}
+
+func TestWatchedTargetSaysWhyNoOrderSellsAtTheTakeProfit(t *testing.T) {
+	rules, err := sim.SymbolFor("XRPUSDT")
+	if err != nil {
+		t.Fatal(err)
+	}
+	number := decimal.RequireFromString
+	sale := func(price, quantity string) strategy.Order {
+		o := exchange.Order{Side: exchange.Sell, Type: exchange.Limit, Price: number(price), OriginalQuantity: number(quantity)}
+		return strategy.Order{Order: o, State: strategy.Open}
+	}
+	for _, tt := range []struct {
+		takeProfit string
+		orders     []strategy.Order
+		want       string
+	}{
+		{"0", nil, ""},
+		{"0.1", []strategy.Order{sale("1.1", "100")}, ""},
+		{"0.1", []strategy.Order{sale("1.05", "40"), sale("1.1", "60")}, ""},
+		{"0.1", []strategy.Order{sale("1.2", "40"), sale("1.1", "60")}, "not at the exchange yet"},
+		{"9", nil, "filters"},
+	} {
+		p := strategy.Position{Symbol: rules.Name, Bought: number("100"), Held: number("100"), Cost: number("100"), Orders: tt.orders}
+		s := strategy.Settings{Status: strategy.On, Exits: strategy.Exits{TakeProfit: number(tt.takeProfit)}}
+		if got := p.WatchedTarget(&s, &rules, number("1"), 0); !strings.Contains(got, tt.want) || tt.want == "" && got != "" {
+			t.Errorf("take-profit %s with %d orders: %q, want %q", tt.takeProfit, len(tt.orders), got, tt.want)
 		}
 	}
 }

@@ -44,6 +44,9 @@ type Position struct {
 	ReplacedStop decimal.Decimal `json:"replaced_stop,omitzero"`
 	// The nearest price at which a limit order or the take-profit closes it. Missing if there is none, or if protection is missing.
 	TargetPrice decimal.Decimal `json:"target_price,omitzero"`
+	// Why a node watches the take-profit, which then works only while one runs. Missing if orders at the exchange sell everything at
+	// that price or below it, or if protection is missing.
+	TargetWatched string `json:"target_watched,omitempty"`
 	// One text for each order that the exchange does not have but may still accept, with what to do. Missing in the answers to
 	// requests that change the position.
 	Unanswered []string `json:"unanswered,omitempty"`

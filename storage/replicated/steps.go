@@ -433,11 +433,14 @@ func validOrder(o *strategy.Order) error {
 	if o.Pair != "" && !exchange.ValidClientID(o.Pair) {
 		return invalid("pair", fmt.Sprintf("%.40q", o.Pair), "the client_order_id of another order")
 	}
-	if err := validAmounts(amount{"own_target", o.Target}); err != nil {
+	if err := validAmounts(amount{"own_target", o.Target}, amount{"own_price", o.OwnPrice}); err != nil {
 		return err
 	}
 	if o.Target.IsNegative() {
 		return invalid("own_target", o.Target, "a price")
+	}
+	if o.OwnPrice.IsNegative() {
+		return invalid("own_price", o.OwnPrice, "a price")
 	}
 	if o.Leg < 0 || o.Leg > strategy.PairLeg+strategy.ProfitLeg {
 		return invalid("leg", o.Leg, fmt.Sprint("0 to ", strategy.PairLeg+strategy.ProfitLeg))

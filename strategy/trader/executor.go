@@ -24,7 +24,8 @@ type executor struct {
 	ledger      *ledger
 	prefix      string
 	sendTimeout exchange.Micros
-	admit       func() bool // see Config.Admit
+	admit       func() bool          // see Config.Admit
+	orderDelay  func() time.Duration // see Config.OrderDelay
 
 	actions    []Action
 	planned    []string // ids of the pending orders that are not in a step yet

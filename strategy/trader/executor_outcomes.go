@@ -103,6 +103,8 @@ func (x *executor) rejected(p *position, o *strategy.Order, err error) {
 	case filter != nil && filter.Filter == "MAX_NUM_ALGO_ORDERS", // another book took the slot, so the node watches the stop
 		o.Pair != "" && errors.Is(err, exchange.ErrPriceReached): // the limit order alone will sell at once
 		x.backoff.fail(op, x.now)
+	case !errors.Is(err, exchange.ErrOrderRejected) && carriesStop(o) && !p.Covered(&x.market.Symbol, x.price):
+		x.fail(op, fmt.Errorf("%w; the position has no stop order meanwhile", err))
 	case !errors.Is(err, exchange.ErrOrderRejected):
 		x.failTogether(op, err)
 	default:
@@ -144,7 +146,7 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 		o.Order = u.Order
 		x.ledger.touch(p)
 	}
-	if p.Exit == "" && beginsExit(o, &x.market.Symbol) {
+	if p.Exit == "" && beginsExit(o, &x.market.Symbol) && !p.sharesTarget(o) {
 		p.Exit = restingExit(o)
 		x.explainRestingExit(p, o)
 	}
@@ -162,6 +164,15 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 		return true
 	}
 	return false
+}
+
+// sharesTarget reports whether o is a take-profit, and another limit sale of the position waits for the same price or a lower one.
+// A small trade can fill one of them alone.
+func (p *position) sharesTarget(o *strategy.Order) bool {
+	return takesProfit(o) && p.has(func(k *strategy.Order) bool {
+		waits := isLimitSale(k) && k.Status != exchange.Filled || isOwedSale(k)
+		return k != o && waits && !k.Price.GreaterThan(o.Price)
+	})
 }
 
 // accepted handles an order that is open at the exchange.
@@ -212,6 +223,7 @@ func (x *executor) close(p *position, o *strategy.Order) {
 		x.blockers.clear(op)
 	case o.Canceling, p.End != 0:
 	case o.Returns && o.Status == exchange.Canceled: // by the previous owner
+	case o.Status == exchange.Canceled && p.wasToReplace(o): // by a request whose new order has failed
 	case other.Live() && isPairedStop(o) && other.ExecutedQuantity.IsZero():
 		p.pairsFrom = x.now + pairDelay
 	case other.Live(), other != nil && other.ExecutedQuantity.Sign() > 0: // the normal end of an OCO
@@ -220,10 +232,7 @@ func (x *executor) close(p *position, o *strategy.Order) {
 			x.backoff.reset(op) // partial fills are progress
 			x.blockers.clear(op)
 		}
-		err := fmt.Errorf("order %s was ended by the exchange or cancelled manually: %s", o.ClientID, o.End())
-		if carriesStop(o) {
-			err = fmt.Errorf("the stop %w", err)
-		}
+		err := p.endedError(o)
 		if p.Perpetual() && op.Purpose == Selling {
 			x.reduceFailed(p, o, err, o.Status == exchange.Expired)
 		} else {
@@ -234,6 +243,25 @@ func (x *executor) close(p *position, o *strategy.Order) {
 		}
 	}
 	x.end(p, o, strategy.Closed)
+}
+
+// wasToReplace reports whether the position has an order whose request was to cancel o or its OCO.
+func (p *position) wasToReplace(o *strategy.Order) bool {
+	return p.has(func(k *strategy.Order) bool {
+		return k.Cancels != "" && (k.Cancels == o.ClientID || k.Cancels == o.Pair)
+	})
+}
+
+// endedError returns the error for an order that has ended unasked. An OCO is named after the limit sale that was asked for, if it has one.
+func (p *position) endedError(o *strategy.Order) error {
+	if limit := p.order(o.Pair); limit != nil && limit.Role() == strategy.RoleStrategy {
+		o = limit
+	}
+	kind := "order"
+	if carriesStop(o) && o.Role() != strategy.RoleStrategy {
+		kind = "the stop order"
+	}
+	return fmt.Errorf("%s %s was ended by the exchange or cancelled manually: %s", kind, o.ClientID, o.End())
 }
 
 // void ends an order that was certainly not accepted, and the other order of its OCO.

@@ -1,6 +1,8 @@
 package trader
 
 import (
+	"fmt"
+	"hash/crc32"
 	"maps"
 	"math"
 	"strings"
@@ -59,7 +61,7 @@ func (x *executor) noteOther(o *exchange.Order) (freed bool) {
 		return false // a repeated update of an order that the book has replaced
 	}
 	if freed = x.others.note(x.now, o); freed {
-		x.backoff.resetStops() // the book may have lost this slot to the other one
+		x.backoff.spreadStops(x.now, crc32.ChecksumIEEE(fmt.Append(nil, x.prefix, o.ID)))
 	}
 	return freed
 }

@@ -198,7 +198,7 @@ func (p *position) resolveCompetition(o *strategy.Order) (stays bool, yielding [
 		switch k := &p.Orders[i]; {
 		case k == o:
 			selling = selling.Add(p.reservedOnceOpen(i))
-		case !k.Live(), isPairedStop(k) && k.Pair == o.ClientID:
+		case !k.Live(), isPairedStop(k) && k.Pair == o.ClientID, o.State == strategy.Open && p.isEnding(k):
 		case othersYield && competes(k) && !k.Sole:
 			yielding = append(yielding, k.ClientID)
 		default:
@@ -206,6 +206,23 @@ func (p *position) resolveCompetition(o *strategy.Order) (stays bool, yielding [
 		}
 	}
 	return !p.Held.LessThan(selling), yielding
+}
+
+// isEnding reports whether an order or the other one of its OCO is being cancelled or has ended.
+func (p *position) isEnding(o *strategy.Order) bool {
+	other := p.order(o.Pair)
+	return o.Canceling || other != nil && (other.Canceling || isPairedStop(o) && !other.Live())
+}
+
+// oversells reports whether the sales that are to stay exceed what the position holds.
+func (p *position) oversells() bool {
+	var selling decimal.Decimal
+	for i := range p.Orders {
+		if o := &p.Orders[i]; o.Live() && !p.isEnding(o) {
+			selling = selling.Add(p.reserved(i))
+		}
+	}
+	return p.Held.LessThan(selling)
 }
 
 // updateLateUntil sets BookState.LateUntil. If a sole order has been executed, its successors are the ones that could sell new coins.

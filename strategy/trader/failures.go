@@ -101,6 +101,9 @@ const (
 	delayDoublings = 5
 )
 
+// slotDoublings limits the wait for a free slot to eight seconds.
+const slotDoublings = 3
+
 // maxUnfilled is how many orders of one side may end without a fill in a minute. The strategy's next ones, except market
 // sales, wait for the end of that minute. The exchange limits the unfilled orders of the account, which all books share.
 const maxUnfilled = 50
@@ -166,6 +169,18 @@ func (s *backoff) reset(op Operation) { delete(s.failures, op) }
 
 func (s *backoff) resetStops() {
 	maps.DeleteFunc(s.failures, func(op Operation, _ failure) bool { return op.Purpose == Protecting })
+}
+
+// spreadStops sets new delays for failed stop orders after a slot has become free, since they may have lost one to another book. All
+// books learn of it at once. So after the second failure, each waits for a time that draw chooses, and the first one takes the slot.
+func (s *backoff) spreadStops(now exchange.Micros, draw uint32) {
+	for op, f := range s.failures {
+		if op.Purpose == Protecting && f.count > 1 {
+			s.delay(op, now+1+exchange.Micros(draw)%(firstDelay<<min(f.count-1, slotDoublings)))
+		} else if op.Purpose == Protecting {
+			s.delay(op, 0)
+		}
+	}
 }
 
 func (s *backoff) resetAll() {

@@ -102,12 +102,17 @@ func hasAllFills(o *strategy.Order) bool {
 	return !known.LessThan(o.ExecutedQuantity)
 }
 
+// takesProfit reports whether o rests at the position's take-profit: as that exit, or as a farther limit sale that it has lowered.
+func takesProfit(o *strategy.Order) bool {
+	return o.Role() == strategy.RoleTakeProfit || o.OwnPrice.Sign() > 0
+}
+
 // restingExit returns the exit for which an order rests at the exchange, or "".
 func restingExit(o *strategy.Order) strategy.ExitReason {
 	switch {
 	case o.Type.HasStopPrice():
 		return strategy.ExitStopLoss
-	case o.Role() == strategy.RoleTakeProfit:
+	case takesProfit(o):
 		return strategy.ExitTakeProfit
 	default:
 		return ""
@@ -120,7 +125,7 @@ func beginsExit(o *strategy.Order, symbol *exchange.Symbol) bool {
 	if o.ExecutedQuantity.Sign() <= 0 {
 		return false
 	}
-	return o.Role() != strategy.RoleTakeProfit || !symbol.Sellable(o.OriginalQuantity.Sub(o.ExecutedQuantity), o.Price)
+	return !takesProfit(o) || !symbol.Sellable(o.OriginalQuantity.Sub(o.ExecutedQuantity), o.Price)
 }
 
 func refOf(o *strategy.Order) exchange.OrderRef {

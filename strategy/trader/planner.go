@@ -98,7 +98,7 @@ func (pl *planner) adjust(p *position, targets []strategy.TargetOrder) {
 		}
 	}
 	if first := firstLeg(targets); first > p.FirstLeg && pl.mayRenew(p) {
-		if p = pl.renew(p); p == nil {
+		if p = pl.renew(p, targets); p == nil {
 			return
 		}
 		p.round, p.FirstLeg = pl.round, first
@@ -110,6 +110,9 @@ func (pl *planner) adjust(p *position, targets []strategy.TargetOrder) {
 			continue
 		}
 		at := slices.IndexFunc(targets, func(t strategy.TargetOrder) bool { return t.Side == o.Intent() && t.Leg == o.Leg && p.owns(&t) })
+		if at >= 0 && o.OwnPrice.Sign() > 0 {
+			pl.updateOwnPrice(p, o, &targets[at])
+		}
 		if at < 0 || !targets[at].Keep && !pl.matches(p, o, &targets[at]) {
 			pl.executor.cancel(o)
 			pl.waiting = pl.waiting || o.Live()
@@ -120,6 +123,14 @@ func (pl *planner) adjust(p *position, targets []strategy.TargetOrder) {
 	}
 	for i := range targets {
 		pl.place(p, &targets[i])
+	}
+}
+
+// updateOwnPrice lets a limit sale that rests at the take-profit stay while its target moves above that.
+func (pl *planner) updateOwnPrice(p *position, o *strategy.Order, t *strategy.TargetOrder) {
+	if price := pl.market.Symbol.LimitPrice(t.Side, t.Price); !t.Keep && price.GreaterThan(o.Price) && !price.Equal(o.OwnPrice) {
+		o.OwnPrice = price
+		pl.ledger.save(p)
 	}
 }
 
@@ -182,7 +193,7 @@ func (pl *planner) place(p *position, t *strategy.TargetOrder) {
 		pl.executor.fail(op, err)
 	case t.Side == exchange.Sell:
 		pl.explainOrder(p, t)
-		pl.pair(p)
+		pl.addExits(p)
 	default:
 		p.signalEnd = pl.signalEnd
 		pl.setOwnExits(p, t)
@@ -261,7 +272,7 @@ func (pl *planner) unanswered(p *position, t *strategy.TargetOrder, except *stra
 // matches reports whether an open order has the terms of the target.
 func (pl *planner) matches(p *position, o *strategy.Order, t *strategy.TargetOrder) bool {
 	switch {
-	case !o.Price.Equal(pl.market.Symbol.LimitPrice(t.Side, t.Price)):
+	case !o.AskedPrice().Equal(pl.market.Symbol.LimitPrice(t.Side, t.Price)):
 		return false
 	case o.Type == exchange.Market:
 		return true // it is about to fill
@@ -317,7 +328,7 @@ func (pl *planner) orderEnded(p *position, ended *strategy.Order) (owed bool) {
 		pl.executor.backoff.delay(ordering(p.Lot, ended.Intent()), 0)
 	}
 	owed = ended.Returns && p.followsPlan()
-	if p.Held.LessThan(p.onOrder(nil)) { // a late order has sold the same coins, or a commission was paid with them
+	if p.oversells() { // a late order has sold the same coins, or a commission was paid with them
 		for i := range p.Orders {
 			if o := &p.Orders[i]; isLiveSale(o) && !o.Canceling && !isStandby(o) {
 				o.Returns = isStrategyLimit(o)
@@ -333,7 +344,9 @@ func (pl *planner) orderEnded(p *position, ended *strategy.Order) (owed bool) {
 	pl.endIfDone(p)
 	pl.dropDone(p)
 	pl.checkExits()
-	pl.placeOwed(p) // before the strategy decides, which would otherwise price it anew
+	if !p.renewing {
+		pl.placeOwed(p) // before the strategy decides, which would otherwise price it anew
+	}
 	return owed
 }
 
@@ -378,13 +391,23 @@ func (pl *planner) endIfDone(p *position) {
 }
 
 // renew moves the coins of a long-lived position to a new one, so that no position has more than a few hundred orders. It
-// returns nil until the position's orders are cancelled.
-func (pl *planner) renew(p *position) *position {
+// returns nil until the position's orders are cancelled. The limit sales that the targets keep return in the new position.
+func (pl *planner) renew(p *position, targets []strategy.TargetOrder) *position {
 	if !p.live() {
-		return pl.ledger.carryOver(p, pl.ledger.state.NextNumber, pl.now)
+		next := pl.ledger.carryOver(p, pl.ledger.state.NextNumber, pl.now)
+		pl.passOwedSales(p, next)
+		return next
 	}
 	for i := 0; i < len(p.Orders) && pl.canReplace(); i++ {
-		pl.executor.cancel(&p.Orders[i])
+		o := &p.Orders[i]
+		kept := slices.ContainsFunc(targets, func(t strategy.TargetOrder) bool { return t.Keep && o.Is(t.Side, t.Leg) })
+		if kept && isLimitSale(o) {
+			o.Returns, p.renewing = true, true
+			pl.ledger.save(p)
+			pl.executor.requestCancel(o)
+		} else if !isPairedStop(o) || !o.Canceling {
+			pl.executor.cancel(o)
+		}
 	}
 	pl.waiting = true
 	return nil
@@ -400,7 +423,7 @@ func (pl *planner) renewFirst() bool {
 	case p.Exit != "":
 		return false
 	default:
-		p = pl.renew(p)
+		p = pl.renew(p, nil)
 	}
 	if p != nil && pl.sellable(pl.ledger.state.Remainder) {
 		pl.ledger.takeRemainder(p)

@@ -81,7 +81,7 @@ func (pl *planner) placeOwed(p *position) {
 // placeRest places the rest of an owed order, if it can.
 func (pl *planner) placeRest(p *position, o *strategy.Order) {
 	symbol, side := &pl.market.Symbol, o.Intent()
-	t := strategy.TargetOrder{Lot: p.Lot, Leg: o.Leg, Side: side, Price: o.Price}
+	t := strategy.TargetOrder{Lot: p.Lot, Leg: o.Leg, Side: side, Price: o.AskedPrice()}
 	rest := o.OriginalQuantity.Sub(o.ExecutedQuantity)
 	var locking *strategy.Order
 	if side == exchange.Sell && p.unsold(nil).LessThan(rest) {
@@ -89,7 +89,7 @@ func (pl *planner) placeRest(p *position, o *strategy.Order) {
 		rest = decimal.Min(rest, p.unsold(locking))
 	}
 	r := exchange.OrderRequest{
-		Symbol: p.Symbol, Side: side, Type: exchange.Limit, Price: symbol.LimitPrice(side, o.Price), Quantity: symbol.FloorQuantity(rest),
+		Symbol: p.Symbol, Side: side, Type: exchange.Limit, Price: symbol.LimitPrice(side, t.Price), Quantity: symbol.FloorQuantity(rest),
 	}
 	switch {
 	case side == exchange.Buy && (pl.buyTimedOut(p) || !pl.executor.mayBuy() && !pl.suspendsBuys()):
@@ -105,7 +105,24 @@ func (pl *planner) placeRest(p *position, o *strategy.Order) {
 		if err := pl.executor.add(p, t.Leg, &r, nil); err != nil {
 			pl.executor.fail(ordering(p.Lot, side), err)
 		} else if side == exchange.Sell {
-			pl.pair(p)
+			pl.addExits(p)
+		}
+	}
+}
+
+// passOwedSales moves the owed sales of a position to the one that renews it, as orders that were never sent.
+func (pl *planner) passOwedSales(p, next *position) {
+	for i := range p.Orders {
+		if o := &p.Orders[i]; isOwedSale(o) {
+			id := next.nextID(pl.executor.prefix, exchange.Sell, o.Leg)
+			next.Orders = append(next.Orders, strategy.Order{
+				Order: exchange.Order{
+					Symbol: o.Symbol, ClientID: id.String(), ListID: exchange.NoList, Side: o.Side, Type: exchange.Limit,
+					Price: o.AskedPrice(), OriginalQuantity: o.OriginalQuantity.Sub(o.ExecutedQuantity), Time: pl.now,
+				},
+				Leg: o.Leg, Attempt: id.Attempt, State: strategy.Void, SendBy: pl.now, Name: o.Name, Returns: true,
+			})
+			o.Returns = false
 		}
 	}
 }

@@ -98,20 +98,21 @@ func (pl *planner) wantedNew(wanted []restingOrder, p *position, quantity decima
 // reviseLimit revises a live limit order, which is the strategy's or a take-profit, and the stop of its OCO.
 func (pl *planner) reviseLimit(want *restingOrder, p *position) {
 	o, rules := want.live, pl.exits()
-	if o.Role() == strategy.RoleTakeProfit {
-		if !rules.hasTakeProfit(p) {
-			want.hasLimit = false
-			return
-		}
-		// An OCO stays at a higher step of the table while its stop could not be placed again. The node watches the lower target.
-		target := rules.targetPrice(p)
-		higherStep := len(rules.TakeProfitTable) > 0 && want.hasStop && o.Price.GreaterThan(target)
-		stays := higherStep && (pl.saleWaits(p) || !pl.canFollow(p, o))
-		if !stays && !same(&o.Price, &target) {
-			want.limit = target
-			return
-		}
-		// A position has one take-profit. A purchase need not change its price, but it has to grow.
+	var price decimal.Decimal
+	switch {
+	case o.Role() == strategy.RoleStrategy:
+		price = rules.salePrice(p, o)
+	case rules.hasTakeProfit(p):
+		price = rules.targetPrice(p)
+	default:
+		want.hasLimit = false
+		return
+	}
+	if !same(&o.Price, &price) && pl.mayMove(want, p, price) {
+		want.limit = price
+		return
+	}
+	if o.Role() == strategy.RoleTakeProfit { // a position has one, so it grows after a purchase
 		if free := p.unsold(nil); pl.sellable(free) && !pl.saleWaits(p) && (!want.hasStop || pl.canFollow(p, o)) {
 			want.quantity = want.quantity.Add(pl.market.Symbol.FloorQuantity(free))
 			return
@@ -122,6 +123,17 @@ func (pl *planner) reviseLimit(want *restingOrder, p *position) {
 	} else if stop, ok := pl.pairedStop(p, o.Price, o.Unsold()); ok && pl.sellable(o.Unsold()) && pl.now >= p.pairsFrom {
 		want.hasStop, want.stop = true, stop
 	}
+}
+
+// mayMove reports whether a live limit order may be cancelled for another price. One below that price would sell too early. One
+// above it stays while it or its stop could not be placed again, and the node watches the lower target.
+func (pl *planner) mayMove(want *restingOrder, p *position, price decimal.Decimal) bool {
+	o := want.live
+	if o.Price.LessThan(price) {
+		return true
+	}
+	losesStop := want.hasStop && (pl.saleWaits(p) || !pl.canFollow(p, o))
+	return !losesStop && (o.Role() != strategy.RoleStrategy || pl.acceptsLimit(price, o.Unsold()))
 }
 
 // revisePlainStop revises a live stop order without a limit order. It takes further coins, or becomes an OCO if the position
@@ -179,16 +191,23 @@ func (pl *planner) setTarget(want *restingOrder, p *position, quantity decimal.D
 	if !rules.hasTakeProfit(p) {
 		return false
 	}
-	r := exchange.OrderRequest{Symbol: p.Symbol, Side: exchange.Sell, Type: exchange.Limit, Quantity: quantity, Price: rules.targetPrice(p)}
+	price := rules.targetPrice(p)
 	alone := p.Target.IsZero() && !p.HasStopLoss(rules.Exits) // no stop depends on it, so a refusal is reported and retried
-	if !alone && rules.symbol.CheckOrder(&r, exchange.MarketState{AveragePrice: pl.price}) != nil {
+	if !alone && !pl.acceptsLimit(price, quantity) {
 		return false
 	}
-	want.hasLimit, want.limit = true, r.Price
+	want.hasLimit, want.limit = true, price
 	if want.live == nil {
-		want.stop, want.hasStop = pl.pairedStop(p, r.Price, quantity)
+		want.stop, want.hasStop = pl.pairedStop(p, price, quantity)
 	}
 	return true
+}
+
+// acceptsLimit reports whether the exchange's filters allow a limit sale.
+func (pl *planner) acceptsLimit(price, quantity decimal.Decimal) bool {
+	symbol := &pl.market.Symbol
+	r := exchange.OrderRequest{Symbol: symbol.Name, Side: exchange.Sell, Type: exchange.Limit, Quantity: quantity, Price: price}
+	return symbol.CheckOrder(&r, exchange.MarketState{AveragePrice: pl.price}) == nil
 }
 
 // wantedReduceOnly is the part of wantedOrders for a perpetual, where only one stop rests. That locks nothing, so it stays during

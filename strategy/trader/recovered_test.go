@@ -81,6 +81,27 @@ func TestRecoveryKeepsOnlyAStopAboveThatOfTheSettings(t *testing.T) {
 	}
 }
 
+func TestTakeProfitThatIsAddedAfterARestoreRests(t *testing.T) {
+	d := driveFollower(t, "0.1")
+	d.task(exchange.Buy, "-100")
+	d.want("commit", "send "+entryID)
+	id := trader.OrderID{Prefix: trader.Prefix("abcde", 1, "XRPUSDT", d.Settings().Book), Side: exchange.Sell, Leg: strategy.StopLeg, Attempt: 1}
+	buy := exchange.OrderRequest{Symbol: "XRPUSDT", ClientID: d.id(entryID), Side: exchange.Buy, Type: exchange.Market, Quantity: amount("100")}
+	d.orders[stopID] = exchange.OrderRequest{Symbol: "XRPUSDT", ClientID: id.String(), Side: exchange.Sell, Type: exchange.StopLoss,
+		Quantity: amount("100"), StopPrice: amount("0.9")}
+	d.Recover(d.now, []exchange.OrderUpdate{d.execution(buy, "1"), {Order: exchange.Order{Symbol: "XRPUSDT", ClientID: id.String(),
+		Side: exchange.Sell, Type: exchange.StopLoss, Status: exchange.New, OriginalQuantity: amount("100"), StopPrice: amount("0.9")}}})
+	d.executes(entryID, "1")
+	d.accepted(stopID)
+	d.drain()
+	d.set(func(s *strategy.Settings) { s.TakeProfit = amount("0.1") })
+	d.drain()
+	d.canceled(stopID, "0")
+	if d.wantSent("0-0-s2u-1 100"); !d.orders["0-0-s2u-1"].Price.Equal(amount("1.1")) {
+		t.Errorf("the take-profit is at %s, want 1.1", d.orders["0-0-s2u-1"].Price)
+	}
+}
+
 func TestRecoveredStopThatHasFilledStartsThePause(t *testing.T) {
 	d := driveDefinition(t, bracketed("1", "0.9", "0", "0"), strategy.BookState{})
 	settings := d.Settings()

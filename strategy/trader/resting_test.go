@@ -1,10 +1,17 @@
 package trader_test
 
 import (
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
+	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/manual"
+	"hedgehog/strategy/trader"
 )
 
 func TestExitIsPlacedAgainAfterAPause(t *testing.T) {
@@ -67,5 +74,166 @@ func TestStopLossTakesThePlaceThatAnotherBookHasFreed(t *testing.T) {
 	b.SendFailed(b.now, b.orders["0-0-s2t-1"].ClientID, &exchange.FilterError{Symbol: "XRPUSDT", Filter: "MAX_NUM_ALGO_ORDERS"})
 	if b.Blockers().String() != "" {
 		t.Errorf("problem %q, want none if another book has taken the place", b.Blockers().String())
+	}
+}
+
+// Twenty books wait for a slot, and one becomes free every minute. A request takes a quarter of a second.
+func TestBooksThatWaitForASlotDoNotAllTryForIt(t *testing.T) {
+	const count, freed, latency = 20, 15, second / 4
+	var books []*driver
+	announce := func(id int64, status exchange.Status, except *driver) {
+		for _, b := range books {
+			if b != except {
+				b.Update(b.now, &exchange.OrderUpdate{Order: exchange.Order{ID: id, Side: exchange.Sell, Type: exchange.StopLoss, Status: status}})
+			}
+		}
+	}
+	for n := range count {
+		b := driveSymbol(t, "XRPUSDT", bracketed("1", "0.9", "0", "0"), strategy.BookState{}, func(c *trader.Config) {
+			c.Prefix, c.Market.Symbol.Filters.MaxNumAlgoOrders = trader.Prefix("abcde", 2, "XRPUSDT", fmt.Sprint("book", n)), freed
+		})
+		b.trade(1, "1")
+		b.drain()
+		books = append(books, b)
+	}
+	for id := range int64(freed) {
+		announce(100+id, exchange.New, nil)
+	}
+	for _, b := range books {
+		b.filled(entryID)
+		b.wantSent()
+	}
+	rejected := 0
+	for id := range int64(freed) {
+		announce(100+id, exchange.Filled, nil)
+		taken := false
+		for at := exchange.Micros(0); at < exchange.Minute; at += latency {
+			sent := make([][]string, count)
+			for i, b := range books {
+				sent[i] = slices.DeleteFunc(strings.Split(b.drain(), ", "), func(action string) bool { return !strings.HasPrefix(action, "send ") })
+			}
+			for i, b := range books {
+				for _, action := range sent[i] {
+					if order := strings.TrimPrefix(action, "send "); taken {
+						rejected++
+						b.SendFailed(b.now, b.id(order), &exchange.FilterError{Symbol: "XRPUSDT", Filter: "MAX_NUM_ALGO_ORDERS"})
+					} else {
+						taken = true
+						b.accepted(order)
+						announce(200+id, exchange.New, b)
+					}
+				}
+				b.wait(latency)
+			}
+			if !taken && at > 9*second {
+				t.Fatalf("slot %d stays free", id)
+			}
+		}
+	}
+	if rejected > 3*count {
+		t.Errorf("%d orders were rejected, want at most three for each book", rejected)
+	}
+}
+
+// driveManualOCO returns a manual book whose limit sale of 100 at 1.2 rests with a stop at 0.9.
+func driveManualOCO(t *testing.T, option func(*trader.Config)) *driver {
+	b := driveManual(t, option)
+	b.request(strategy.Request{Side: exchange.Sell, Price: d("1.2")})
+	b.drain()
+	b.canceled(stopID, "0")
+	b.wantSent("0-0-s0-1 100")
+	b.accepted("0-0-s0-1")
+	b.pairedStop("0-0-s0-1", exchange.New)
+	b.drain()
+	return b
+}
+
+// driveManual returns a manual book that holds 100 at 1, with a stop at 0.9.
+func driveManual(t *testing.T, option func(*trader.Config)) *driver {
+	b := driveSymbol(t, "XRPUSDT", &manual.Definition, strategy.BookState{}, option)
+	b.set(func(s *strategy.Settings) { s.StopLoss = d("0.1") })
+	b.trade(1, "1")
+	b.request(strategy.Request{Side: exchange.Buy, Quantity: d("100"), Price: d("1")})
+	b.drain()
+	b.filled(entryID)
+	b.drain()
+	b.accepted(stopID)
+	return b
+}
+
+func (d *driver) request(r strategy.Request) {
+	d.t.Helper()
+	if _, err := d.Request(d.now, r); err != nil {
+		d.t.Fatal(err)
+	}
+}
+
+// pairedStop reports the status of the stop in the OCO of a limit order.
+func (d *driver) pairedStop(limit string, status exchange.Status) {
+	for _, o := range d.Positions()[0].Orders {
+		if o.Pair == d.id(limit) {
+			o.ID, o.Status, o.UpdateTime = 2, status, d.now
+			d.Update(d.now, &exchange.OrderUpdate{Order: o.Order})
+			return
+		}
+	}
+	d.t.Fatalf("%s has no stop", limit)
+}
+
+func TestRateLimitKeepsAnOCOUnlessItWouldSellTooEarly(t *testing.T) {
+	for stop, stays := range map[string]bool{"0.05": true, "0.2": false} {
+		var delay time.Duration
+		b := driveManualOCO(t, func(c *trader.Config) { c.OrderDelay = func() time.Duration { return delay } })
+		delay = 20 * time.Second
+		b.set(func(s *strategy.Settings) { s.StopLoss = d(stop) })
+		if stays {
+			b.want()
+			delay = 0
+			b.wait(20 * second)
+		}
+		b.want("commit", "cancel 0-0-s0-1")
+		b.canceled("0-0-s0-1", "0")
+		b.pairedStop("0-0-s0-1", exchange.Canceled)
+		b.wantSent("0-0-s0-2 100")
+		b.SendFailed(b.now, b.id("0-0-s0-2"), exchange.ErrRateLimited)
+		if got := b.Blockers().String(); !strings.Contains(got, "the position has no stop order") {
+			t.Errorf("stop %s: blockers %q, want the missing stop", stop, got)
+		}
+	}
+}
+
+func TestFailedManualSaleIsNotReportedAsAStopOrder(t *testing.T) {
+	b := driveManual(t, func(c *trader.Config) { c.CancelReplace = true })
+	b.request(strategy.Request{Side: exchange.Sell})
+	b.wantSent("0-0-s0-1 100")
+	b.SendFailed(b.now, b.id("0-0-s0-1"), exchange.ErrOrderRejected)
+	b.canceled(stopID, "0")
+	if b.wantSent("0-0-s2t-2 100"); !errors.Is(b.Refusal(), exchange.ErrOrderRejected) {
+		t.Errorf("a refused sale: %v", b.Refusal())
+	}
+
+	b = driveManualOCO(t, func(*trader.Config) {})
+	b.canceled("0-0-s0-1", "0")
+	b.pairedStop("0-0-s0-1", exchange.Expired)
+	if err := b.Refusal(); err == nil || !strings.HasPrefix(err.Error(), "order "+b.id("0-0-s0-1")) {
+		t.Errorf("an ended sale: %v", err)
+	}
+}
+
+// An unanswered take-profit is repeated only if the exchange cannot execute both copies.
+func TestUnansweredTakeProfitWaitsOnlyBesideOtherCoins(t *testing.T) {
+	for free, want := range map[string][]string{"100": {"0-0-s2u-2 100"}, "150": nil} {
+		b := driveDefinition(t, bracketed("1", "0", "1.1", "0"), strategy.BookState{})
+		b.trade(1, "1")
+		b.drain()
+		b.filled(entryID)
+		b.wantSent("0-0-s2u-1 100")
+		b.trade(2, "1") // at the deadline
+		b.unanswered("0-0-s2u-1")
+		b.drain()
+		b.QueryFailed(b.now, b.id("0-0-s2u-1"), exchange.ErrUnknownOrder)
+		b.want("balance")
+		b.Available(b.now, trader.Coins{Free: d(free), Alone: true})
+		b.wantSent(want...)
 	}
 }

@@ -198,5 +198,7 @@ func (m runMinute) orderAndCancel(r strategy.Request) {
 	m.at(22, func() {
 		m.withOwner(func(b *trader.Book) { _, _ = b.Request(m.now, r) }) // the book may hold nothing, or be halted
 	})
-	m.at(26, func() { m.cancelLimits(func(o exchange.Order) bool { return o.Price.Equal(r.Price) }) })
+	m.at(26, func() { // a take-profit can lower the price of a sale
+		m.cancelLimits(func(o exchange.Order) bool { return o.Price.Equal(r.Price) || o.OriginalQuantity.Equal(r.Quantity) })
+	})
 }

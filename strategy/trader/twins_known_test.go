@@ -28,6 +28,8 @@ func TestKnownStoriesEndAsTheUserMeans(t *testing.T) {
 	sale := orderOf(strategy.Request{Side: exchange.Sell, Price: d("120.55")})
 	movedSale := []minute{startWith(stop), sale, changeTo(settingValues{"stop_loss": "0.05"})}
 	saleAndStop := []openOrder{{limitSale, 120.55, all}, {stopOrder, 95, all}}
+	lowered := []minute{startWith(stop), sale, changeTo(settingValues{"take_profit": "0.1"})}
+	targetAndStop := []openOrder{{limitSale, 110, all}, {stopOrder, 90, all}}
 	refusedSale := []minute{ // its price leaves the exchange's band
 		startWith(settingValues{"stop_loss": "0.25"}), orderOf(strategy.Request{Side: exchange.Sell, Price: d("490")}), moveTo(85),
 		{}, {}, {}, {}, {}, changeTo(settingValues{"stop_loss": "0.3"}),
@@ -57,6 +59,13 @@ func TestKnownStoriesEndAsTheUserMeans(t *testing.T) {
 			coins:   all - 0.3, orders: []openOrder{{limitSale, 110, all - 0.3}, {stopOrder, 90, all - 0.3}}},
 		{name: "a take-profit that follows the stop-loss rests", minutes: []minute{startWith(stop), changeTo(settingValues{"take_profit": "0.1"})},
 			coins: all, orders: []openOrder{{limitSale, 110, all}, {stopOrder, 90, all}}},
+		{name: "a nearer take-profit rests in place of a limit sale", minutes: lowered, coins: all, orders: targetAndStop},
+		{name: "a nearer take-profit rests after a kill", detour: "kill at a cancellation", minutes: lowered, coins: all, orders: targetAndStop},
+		{name: "a limit sale returns to its price without the take-profit", detour: "kill at a cancellation",
+			minutes: append(lowered, changeTo(settingValues{"take_profit": "0", "stop_loss": "0.05"})), coins: all, orders: saleAndStop},
+		{name: "a small trade leaves the other order at the take-profit",
+			minutes: []minute{startWith(bracket), orderOf(strategy.Request{Side: exchange.Sell, Quantity: d("0.3"), Price: d("120")}), touchAt(111)},
+			coins:   all - 0.3, orders: []openOrder{{limitSale, 110, all - 0.3}, {stopOrder, 90, all - 0.3}}},
 		{name: "a limit sale outlasts a rate limit", detour: "rate limit", minutes: movedSale, coins: all, orders: saleAndStop},
 		{name: "a limit sale outlasts a new tick", detour: "new tick", minutes: movedSale, coins: all, orders: saleAndStop},
 		{name: "a limit sale outlasts a cancel-only market", detour: "cancel only", minutes: movedSale, coins: all, orders: saleAndStop},
@@ -79,6 +88,10 @@ func TestKnownStoriesEndAsTheUserMeans(t *testing.T) {
 			minutes: []minute{startWith(nil), returns(purchase), returns(scriptCall{price: 110}),
 				returns(scriptCall{buy: true, leg: 1, amount: 180, price: 90})},
 			coins: all, orders: []openOrder{{limitSale, 110, all}, {limitPurchase, 90, 2}}},
+		{name: "a script's sale outlasts the renewal of its position", book: scriptBook,
+			minutes: []minute{startWith(stop), returns(purchase), returns(scriptCall{price: 110}),
+				returns(scriptCall{buy: true, leg: 100, amount: 184, price: 92}), {}},
+			coins: all, orders: []openOrder{{limitSale, 110, all}, {stopOrder, 90, all}}},
 		{name: "a target counts from its order's fill", book: scriptBook,
 			minutes: []minute{startWith(nil), returns(purchase), returns(scriptCall{buy: true, leg: 1, amount: 170, price: 85, target: 97})},
 			coins:   all, orders: []openOrder{{limitPurchase, 85, 2}}},

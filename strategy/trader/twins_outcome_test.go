@@ -2,6 +2,7 @@ package trader_test
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -31,8 +32,6 @@ type outcome struct {
 	filling       bool // a buy order is partly filled
 	selling       bool // a limit sale is partly filled
 
-	watchesTarget bool // before the step, a position had a take-profit, but its coins were in a limit sale of the strategy
-
 	told   string // the errors and problems that the user sees
 	faults []string
 }
@@ -54,7 +53,7 @@ const (
 func (r *storyRun) outcome() outcome {
 	o := r.readExchange()
 	o.told = strings.Join(r.told, "; ") + r.owner.Blockers().String()
-	o.price, o.budget, o.watchesTarget = r.level, r.settings.Budget.InexactFloat64(), r.watchesTarget
+	o.price, o.budget = r.level, r.settings.Budget.InexactFloat64()
 	if r.problem != nil {
 		r.faults = append(r.faults, r.problem.Error())
 	}
@@ -115,14 +114,27 @@ func (r *storyRun) lacksStop() bool {
 	})
 }
 
-// lacksTarget reports whether the exchange has no limit sale for a position that shows a target. If the strategy has a limit sale of its
-// own, that counts: a node watches a nearer take-profit.
+// lacksTarget reports whether the exchange's limit sales at or below the positions' take-profits are too few for their coins.
 func (r *storyRun) lacksTarget() bool {
-	o := r.readExchange()
-	return slices.ContainsFunc(r.shownPositions(), func(p *strategy.Position) bool {
-		_, target := p.Bracket(&r.settings, &r.symbol, r.now)
-		return target.IsPositive() && p.InLimitSales().IsZero() && o.quantityAt(limitSale, target.InexactFloat64()) == 0
-	})
+	o, wanted := r.readExchange(), make(map[float64]float64)
+	for _, p := range r.shownPositions() {
+		if r.settings.ExitsApply() && p.HasTakeProfit(&r.settings.Exits, r.now) {
+			wanted[p.TakeProfit(&r.settings.Exits, r.now).InexactFloat64()] += p.Held.InexactFloat64() - smallQuantity
+		}
+	}
+	var coins float64
+	for _, target := range slices.Sorted(maps.Keys(wanted)) {
+		var resting float64
+		for _, k := range o.orders {
+			if k.kind == limitSale && k.price <= target*(1+priceTolerance) {
+				resting += k.quantity
+			}
+		}
+		if coins += wanted[target]; resting < coins {
+			return true
+		}
+	}
+	return false
 }
 
 // committed returns about what the coins and the buy orders are worth.

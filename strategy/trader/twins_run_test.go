@@ -60,8 +60,7 @@ type storyRun struct {
 	told    []string      // the errors that the user has got in this minute
 	faults  []string      // what is wrong in this minute, whatever a twin does
 
-	watchesTarget bool      // see outcome
-	outcomes      []outcome // of each minute
+	outcomes []outcome // of each minute
 }
 
 // tell runs a story.
@@ -328,14 +327,11 @@ func (r *storyRun) request(request strategy.Request) {
 	})
 }
 
-// lookBeforeStep notes what may be over by the end of the minute: a problem with the script's decision, and a watched take-profit.
+// lookBeforeStep notes a problem with the script's decision, which may be over by the end of the minute.
 func (r *storyRun) lookBeforeStep() {
 	if r.owner == nil {
 		return
 	}
-	r.watchesTarget = slices.ContainsFunc(r.shownPositions(), func(p *strategy.Position) bool {
-		return p.InLimitSales().IsPositive() && p.HasTakeProfit(&r.settings.Exits, r.now+exchange.Hour)
-	})
 	if warning := r.owner.Blockers().ByPurpose()[trader.Deciding]; warning != "" {
 		r.told = append(r.told, warning)
 	}

@@ -112,8 +112,6 @@ func exemption(original, other *storyRun, n int) string {
 		return "dca cancels its purchases only at its next decision after a partial sale"
 	case max(want.stops(), got.stops(), before.stops()) >= other.symbol.Filters.MaxNumAlgoOrders:
 		return "all stop orders are in use"
-	case (inParts || other.tradeDelay > 0) && original.filledIn(n, passesWatchedTarget):
-		return "the price passes both a limit sale and a take-profit that the node watches"
 	case other.detour.spelling == saleSaidOnce && other.story.minutes[n].step.kind == cancelStep:
 		return "the user cancels a sale that the script no longer repeats"
 	case other.detour.spelling == reversedList && min(want.committed(), got.committed()) > want.budget-largePurchase:
@@ -127,8 +125,7 @@ func exemption(original, other *storyRun, n int) string {
 	}
 }
 
-func passesWatchedTarget(s step, o outcome) bool { return s.kind == moveStep && o.watchesTarget }
-func changesSeveral(s step, _ outcome) bool      { return len(s.settings) > 1 }
+func changesSeveral(s step, _ outcome) bool { return len(s.settings) > 1 }
 
 // filledIn reports whether an order has filled in a minute of some kind, up to the last one.
 func (r *storyRun) filledIn(last int, kind func(step, outcome) bool) bool {

@@ -243,6 +243,44 @@ func TestLateStopStaysBesideItsRepetition(t *testing.T) {
 	}
 }
 
+// OKX's OCO locks no coins, so it accepts the repetition too.
+func TestLateOCOStaysWhenItsRepetitionIsCancelled(t *testing.T) {
+	const first, repetition = "0-0-s2u-1", "0-0-s2u-2"
+	for _, stopFirst := range []bool{false, true} {
+		d := driveDefinition(t, bracketed("1", "0.9", "1.1", "0"), strategy.BookState{})
+		report := func(id string, limit func(string), stop exchange.Status) {
+			if stopFirst {
+				d.pairedStop(id, stop)
+			}
+			limit(id)
+			if !stopFirst {
+				d.pairedStop(id, stop)
+			}
+		}
+		d.trade(1, "1")
+		d.drain()
+		d.filled(entryID)
+		d.wantSent(first + " 100")
+		d.trade(2, "1") // at the deadline
+		d.unanswered(first)
+		d.drain()
+		d.QueryFailed(d.now, d.id(first), exchange.ErrUnknownOrder)
+		d.want("balance")
+		d.Available(d.now, trader.Coins{Free: amount("100"), Alone: true})
+		d.wantSent(repetition + " 100")
+		report(first, d.accepted, exchange.New)
+		report(repetition, d.accepted, exchange.New)
+		report(first, d.accepted, exchange.New) // again
+		report(repetition, func(id string) { d.canceled(id, "0") }, exchange.Canceled)
+		d.drain()
+		for _, o := range d.Positions()[0].Orders {
+			if stays := o.Attempt == 1 && !o.Opens(); stays != (o.Live() && !o.Canceling) {
+				t.Errorf("stop first %t: %s is %s, and is being cancelled: %t", stopFirst, o.ClientID, o.State, o.Canceling)
+			}
+		}
+	}
+}
+
 func TestOpenPurchaseIsCancelledSoThatASaleOfEverythingCanBeRepeated(t *testing.T) {
 	const purchase = "1-1-b0-1"
 	for name, tt := range map[string]struct {

@@ -295,7 +295,7 @@ func FormatOrders(p *strategy.Position) string {
 	var texts []string
 	for i := range p.Orders {
 		o := &p.Orders[i]
-		if !o.Live() {
+		if !o.Live() && (!o.Owed() || p.End != 0) {
 			continue
 		}
 		quantity := o.OriginalQuantity.String()
@@ -305,6 +305,12 @@ func FormatOrders(p *strategy.Position) string {
 		text := fmt.Sprintf("%s %s at %s", strings.ToLower(string(o.Side)), quantity, FormatPrice(&o.Order))
 		if o.Status == exchange.PartiallyFilled {
 			text += ", partially filled"
+		}
+		if o.OwnPrice.Sign() > 0 {
+			text += fmt.Sprintf(", lowered from %s to the take-profit", o.OwnPrice)
+		}
+		if o.Owed() {
+			text += ", to be placed again"
 		}
 		texts = append(texts, text)
 	}

@@ -108,6 +108,11 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 			command.FormatOrders(&p.Position), command.FormatProtection(p.Protection, now), profit, command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone),
 			cmp.Or(p.EntryName, "-"), cmp.Or(p.ExitName, "-"))
 	}
+	for _, p := range positions {
+		if p.TargetWatched != "" && !p.Perpetual() { // a perpetual's is always watched
+			fmt.Fprintf(w, "%s: only a node watches the take-profit: %s\n", command.PositionID(&p.Position), p.TargetWatched)
+		}
+	}
 }
 
 func unlessZero(d decimal.Decimal, format func(decimal.Decimal) string) string {

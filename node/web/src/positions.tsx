@@ -120,7 +120,9 @@ function Bounds({ of: p }: { of: Position }) {
         stop={optional(p.stop_price)}
         target={optional(p.target_price)}
       />
-      {bound(p.target_price)}
+      <span title={p.target_watched && `Only a node watches the take-profit: ${p.target_watched}`}>
+        {bound(p.target_price)}
+      </span>
       {p.protection?.state === "unprotected" && (
         <span class="sign danger" role="img" aria-label={protectionOf(p, now.value)} title={protectionOf(p, now.value)}>
           <Icon name="warn" />
