@@ -2,7 +2,6 @@ package strategy
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"hedgehog/exchange"
@@ -27,16 +26,7 @@ func (a Amounts) Sub(b Amounts) Amounts {
 	a.Cash, a.Held, a.Realized = a.Cash.Sub(b.Cash), a.Held.Sub(b.Held), a.Realized.Sub(b.Realized)
 	a.Commission, a.Closed, a.Won = a.Commission.Sub(b.Commission), a.Closed-b.Closed, a.Won-b.Won
 	a.Offset, a.Funding = a.Offset.Sub(b.Offset), a.Funding.Sub(b.Funding)
-	if len(b.Fees) > 0 {
-		fees := make(map[string]decimal.Decimal)
-		maps.Copy(fees, a.Fees)
-		for asset, paid := range b.Fees {
-			if fees[asset] = fees[asset].Sub(paid); fees[asset].IsZero() {
-				delete(fees, asset)
-			}
-		}
-		a.Fees = fees
-	}
+	a.Fees = combineFees(a.Fees, b.Fees, decimal.Decimal.Sub)
 	return a
 }
 
@@ -54,12 +44,14 @@ type Booking struct {
 	Amounts
 }
 
+// LateBookings is how long after the end of its position a booking can be, for the fill of an order that was given up. A later fill
+// counts at that time.
+const LateBookings = exchange.Hour
+
 // Bookings returns how the positions of one book, which are sorted by number, changed its amounts. The result is sorted by time.
-// No booking is later than the end of its position, so positions that ended before a time do not matter from then on.
 //
-// Positions keep neither single fills nor their fees. So an order counts at its last update, and a position's fees are
-// divided among its orders by value. Coins that move between positions stay in the book, and have no booking.
-// Funding counts when it was due.
+// A spot position has a booking for each posting. A perpetual's order counts at its last update, its fees are divided among its orders
+// by value, and funding counts when it was due.
 func Bookings(positions []*Position) (all []Booking) {
 	type renewal struct {
 		lot int
@@ -77,7 +69,11 @@ func Bookings(positions []*Position) (all []Booking) {
 		if p.Renewed {
 			carried[renewal{p.Lot, p.Start}] = inherited
 		}
-		all = p.appendBookings(all, own)
+		if p.averagesAll() {
+			all = p.appendAveragedBookings(all, own)
+		} else {
+			all = p.appendBookings(all)
+		}
 	}
 	for r, c := range carried { // without a predecessor
 		all = append(all, Booking{r.at, Amounts{Held: c.baseFee.Neg(), Commission: c.commission}})
@@ -86,78 +82,24 @@ func Bookings(positions []*Position) (all []Booking) {
 	return all
 }
 
-// purchase is a bought quantity with its fee in the base asset, and the value of its fees in the quote asset.
-type purchase struct{ quantity, baseFee, commission decimal.Decimal }
-
-// purchases separates the position's own purchases from those of its predecessor. A renewal moves coins with their fees, so it
-// needs those that were passed on to the successor.
-func (p *Position) purchases(passedOn purchase) (own, inherited purchase) {
-	commission, _ := p.commissions()
-	all := purchase{
-		p.Bought.Add(passedOn.quantity), p.Bought.Sub(p.Sold).Sub(p.Held).Add(passedOn.baseFee), commission.Add(passedOn.commission),
+func (p *Position) appendBookings(all []Booking) []Booking {
+	for e, realized := range p.realizations {
+		b := e.booking(realized)
+		if p.End != 0 {
+			b.Time = min(b.Time, p.End+LateBookings)
+		}
+		if !e.Moved || !realized.IsZero() {
+			all = append(all, b)
+		}
 	}
-	bought, _ := p.booked(exchange.Buy)
-	if !p.Renewed || !all.quantity.GreaterThan(bought) {
-		return all, purchase{}
-	}
-	own = purchase{bought, prorate(all.baseFee, bought, all.quantity), prorate(all.commission, bought, all.quantity)}
-	return own, purchase{all.quantity.Sub(bought), all.baseFee.Sub(own.baseFee), all.commission.Sub(own.commission)}
+	return p.appendEnd(all)
 }
 
-func (p *Position) appendBookings(all []Booking, own purchase) []Booking {
-	bought, spent := p.booked(exchange.Buy)
-	sold, received := p.booked(exchange.Sell)
-	_, saleFee := p.commissions()
-	cost := spent
-	if own.baseFee.IsZero() {
-		cost = cost.Add(own.commission)
+func (e *Posting) booking(realized decimal.Decimal) Booking {
+	if e.Moved { // the coins stay in the book
+		return Booking{e.Time, Amounts{Realized: realized}}
 	}
-	if bought.IsZero() && !p.Renewed && p.Start < p.Since { // adopted coins
-		all = append(all, Booking{p.Since, Amounts{Cash: p.Cost.Neg(), Held: p.Bought}})
-	}
-	// If only one side has paid in the symbol's assets, as when the BNB ran out, the other fees belong to the other side.
-	exempt, charged := exchange.Side(""), spent.Add(received)
-	switch {
-	case spent.IsZero() || received.IsZero() || own.commission.IsZero() == saleFee.IsZero():
-	case saleFee.IsZero():
-		exempt, charged = exchange.Buy, received
-	default:
-		exempt, charged = exchange.Sell, spent
-	}
-	// After the orders, rest has withdrawals and rounding differences.
-	rest := Booking{max(p.Start, p.Since), Amounts{
-		Cash: p.Income.Sub(cost), Held: bought.Sub(own.baseFee).Sub(p.Sold), Realized: p.Profit().Add(p.Invested()),
-		Commission: own.commission.Add(saleFee), Fees: p.Fees,
-	}}
-	for i := range p.Orders {
-		o := &p.Orders[i]
-		quantity, value := o.Booked()
-		if quantity.IsZero() {
-			continue
-		}
-		b := Booking{Time: max(o.UpdateTime, p.Since)}
-		if p.End != 0 {
-			b.Time = min(b.Time, p.End)
-		}
-		if o.Side == exchange.Buy {
-			b.Commission = prorate(own.commission, value, spent)
-			b.Cash, b.Held = prorate(cost, value, spent).Neg(), quantity.Sub(prorate(own.baseFee, quantity, bought))
-		} else {
-			b.Commission = prorate(saleFee, value, received)
-			b.Cash, b.Held, b.Realized = value.Sub(b.Commission), quantity.Neg(), p.Realized(o)
-		}
-		if o.Side != exempt {
-			b.Fees = maps.Clone(p.Fees)
-		}
-		for asset, paid := range b.Fees {
-			b.Fees[asset] = prorate(paid, value, charged)
-		}
-		all, rest = append(all, b), Booking{max(rest.Time, b.Time), rest.Sub(b.Amounts)}
-	}
-	if p.End != 0 && (rest.Time > p.End || !sold.Equal(p.Sold)) {
-		rest.Time = p.End
-	}
-	return p.appendEnd(append(all, rest))
+	return Booking{e.Time, Amounts{Cash: e.Income.Sub(e.Cost), Held: e.Held, Realized: realized, Commission: e.Commission, Fees: e.Fees}}
 }
 
 func (p *Position) appendContractBookings(all []Booking) []Booking {

@@ -14,9 +14,10 @@ var xrpusdt = exchange.Symbol{BaseAsset: "XRP", QuoteAsset: "USDT", Filters: exc
 func fill(p *strategy.Position, side exchange.Side, quantity, price, commission, asset string) {
 	d := decimal.RequireFromString
 	f := exchange.Fill{Side: side, Quantity: d(quantity), Price: d(price), Commission: d(commission), CommissionAsset: asset, Time: 1}
+	f.OrderID = int64(len(p.Orders) + 1)
 	p.Apply(&f, &xrpusdt)
 	p.Orders = append(p.Orders, strategy.Order{State: strategy.Closed, Order: exchange.Order{
-		Side: side, ExecutedQuantity: f.Quantity, QuoteQuantity: f.Quantity.Mul(f.Price),
+		ID: f.OrderID, Side: side, ExecutedQuantity: f.Quantity, QuoteQuantity: f.Quantity.Mul(f.Price),
 	}})
 }
 

@@ -55,6 +55,15 @@ func newBook(current api.Profit, settings *strategy.Settings, first *strategy.Po
 			b.startPrice, b.startCoins, earliest = exchange.AveragePrice(value, quantity), quantity, o.UpdateTime
 		}
 	}
+	if len(first.Postings) > 0 { // unlike its order, a posting does not grow later
+		if e := &first.Postings[0]; e.OrderID != 0 && e.Bought.Sign() > 0 {
+			value := e.Cost
+			if e.Held.Equal(e.Bought) { // the commission is part of the cost
+				value = value.Sub(e.Commission)
+			}
+			b.startPrice, b.startCoins = exchange.AveragePrice(value, e.Bought), e.Bought
+		}
+	}
 	if settings.Basket { // its members take turns with one budget
 		b.Budget = decimal.Zero
 	}

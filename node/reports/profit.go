@@ -115,9 +115,9 @@ func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q a
 	}
 	since := func(s replicated.Statement) exchange.Micros {
 		if b := byName[[2]string{s.Symbol, s.Book}]; b != nil && bounds[0] <= b.start && startsFromZero(&s, q) {
-			return bounds[1] // the first period needs no positions
+			return bounds[1] - strategy.LateBookings // the first period needs no positions
 		}
-		return bounds[0]
+		return bounds[0] - strategy.LateBookings
 	}
 	rows := 0
 	err = db.EachStatement(ctx, q.Symbol, since, func(s replicated.Statement, positions []*strategy.Position) error {

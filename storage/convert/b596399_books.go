@@ -254,5 +254,6 @@ func (c *converterB596399) copyOrders(ctx context.Context, tx sqlite.Tx, p *stra
 		}
 		p.Orders = append(p.Orders, order)
 	}
+	p.Postings, p.Disposed = nil, strategy.Disposal{} // the cluster does not have strategy.V11 yet
 	return nil
 }

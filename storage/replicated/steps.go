@@ -328,10 +328,8 @@ func validTotals(t *strategy.Totals) error {
 	if !exchange.ValidSymbolName(t.Asset) {
 		return invalid("asset", fmt.Sprintf("%.40q", t.Asset), "the name of an asset")
 	}
-	for _, asset := range slices.Sorted(maps.Keys(t.Fees)) {
-		if err := cmp.Or(validText("asset", asset), validAmounts(amount{"fees", t.Fees[asset]})); err != nil {
-			return err
-		}
+	if err := validFees(t.Fees); err != nil {
+		return err
 	}
 	return cmp.Or(validNumber("positions", int64(t.Positions), 0), validAmounts(amount{"cash", t.Cash}, amount{"held", t.Held},
 		amount{"invested", t.Invested}, amount{"buying", t.Buying}, amount{"used", t.Used}, amount{"offset", t.Offset}, amount{"funding", t.Funding},
@@ -354,10 +352,8 @@ func validReceipts(receipts []strategy.Receipt) error {
 }
 
 func validPosition(p *strategy.Position) error {
-	for _, asset := range slices.Sorted(maps.Keys(p.Fees)) {
-		if err := cmp.Or(validText("asset", asset), validAmounts(amount{"fees", p.Fees[asset]})); err != nil {
-			return err
-		}
+	if err := cmp.Or(validFees(p.Fees), validPostings(p)); err != nil {
+		return err
 	}
 	for i := range p.Orders {
 		o := &p.Orders[i]
@@ -403,6 +399,33 @@ func validPosition(p *strategy.Position) error {
 		validNumber("trailed_since", int64(p.TrailedSince), 0),
 		validNumber("end_time", int64(p.End), 0), validAmounts(amount{"bought", p.Bought}, amount{"cost", p.Cost}, amount{"sold", p.Sold},
 			amount{"income", p.Income}, amount{"held", p.Held}, amount{"withdrawn", p.Withdrawn}, amount{"high", p.High}))
+}
+
+func validPostings(p *strategy.Position) error {
+	for i := range p.Postings {
+		e := &p.Postings[i]
+		err := cmp.Or(validNumber("time_us", int64(e.Time), 0), validNumber("order_id", e.OrderID, 0), validFees(e.Fees),
+			validAmounts(amount{"bought", e.Bought}, amount{"cost", e.Cost}, amount{"sold", e.Sold}, amount{"income", e.Income},
+				amount{"held", e.Held}, amount{"commission", e.Commission}))
+		if err != nil {
+			return fmt.Errorf("posting %d: %w", i, err)
+		}
+	}
+	d := &p.Disposed
+	err := validAmounts(amount{"disposed.bought", d.Bought}, amount{"disposed.cost", d.Cost}, amount{"disposed.sold", d.Sold}, amount{"sold", p.Sold})
+	if err == nil && !d.Sold.IsZero() && d.Sold.GreaterThan(p.Sold) {
+		return invalid("disposed.sold", d.Sold, "at most what the position has sold")
+	}
+	return err
+}
+
+func validFees(fees map[string]decimal.Decimal) error {
+	for _, asset := range slices.Sorted(maps.Keys(fees)) {
+		if err := cmp.Or(validText("asset", asset), validAmounts(amount{"fees", fees[asset]})); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // validOrderName checks the name of an entry or an exit, which may be empty.

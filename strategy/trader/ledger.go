@@ -182,7 +182,8 @@ func (l *ledger) openHeld(lot int) *position {
 // adopt opens a position for coins that the account has, and pays their cost.
 func (l *ledger) adopt(lot int, bought exchange.Micros, quantity, cost decimal.Decimal) *position {
 	p := l.openHeld(lot)
-	p.Start, p.lastFill, p.Bought, p.Held, p.Cost = bought, l.now, quantity, quantity, cost
+	p.Start, p.lastFill = bought, l.now
+	p.Post(&strategy.Posting{Time: l.now, Bought: quantity, Held: quantity, Cost: cost})
 	l.state.Totals.Cash = l.state.Totals.Cash.Sub(cost)
 	l.save(p)
 	return p
@@ -191,23 +192,17 @@ func (l *ledger) adopt(lot int, bought exchange.Micros, quantity, cost decimal.D
 // carryOver ends a position with its realized profit, and moves its coins to a new one. That keeps their average price, age,
 // high, stop and target.
 func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *position {
-	cost, bought, held, due := p.Cost, p.Bought, p.Held, p.DueSales
-	if p.Sold.Sign() > 0 { // with more places than Invested, to preserve the average price
-		all := held.Add(p.Sold)
-		cost, bought = cost.Mul(held).DivRound(all, 2*exchange.UnitPlaces), bought.Mul(held).DivRound(all, 2*exchange.UnitPlaces)
-	}
-	if p.Rebought() {
-		cost = bought.Mul(p.HeldPrice()).Round(2 * exchange.UnitPlaces)
-	}
-	p.Bought, p.Cost, p.Held = p.Bought.Sub(bought), p.Cost.Sub(cost), decimal.Zero
+	held, due := p.Held, p.DueSales
+	bought, cost := p.HeldShare()
+	p.Move(start, bought.Neg(), held.Neg(), cost.Neg())
 	l.end(p)
 	p.End = start
 
 	next := l.create(number, p.Lot, start)
-	next.Bought, next.Cost, next.Held, next.shortage = bought, cost, held, p.shortage
+	next.Move(start, bought, held, cost)
 	next.Since, next.High, next.storedHigh, next.Stop, next.Target = p.Since, p.High, p.High, p.Stop, p.Target
 	next.Renewed, next.FirstLeg, next.lastFill, next.maxSale = true, p.FirstLeg, p.lastFill, p.maxSale
-	next.RestoredStop = p.RestoredStop
+	next.RestoredStop, next.shortage = p.RestoredStop, p.shortage
 	next.TrailedSince, next.Trailing, next.DueSales = p.TrailedSince, p.Trailing, due
 	next.EntryDecision, next.EntryName, next.Extremes = p.EntryDecision, p.EntryName, p.Extremes
 	if !l.followTasks { // tasks never repeat a sale
@@ -256,16 +251,16 @@ func (l *ledger) applyFills(p *position, o *strategy.Order, fills []exchange.Fil
 	for i := range fills {
 		f := &fills[i]
 		if !slices.ContainsFunc(o.Fills, func(k exchange.Fill) bool { return k.TradeID == f.TradeID }) {
-			if len(o.Fills) == 0 {
-				o.Fills = fills[i : i+1 : i+1] // most orders have one fill, and updates are immutable
-			} else {
-				o.Fills = append(o.Fills, *f)
-			}
 			if o.Target.Sign() > 0 {
 				p.Target, o.Target = o.Target, decimal.Zero
 			}
 			p.takeName(o)
 			l.apply(p, f)
+			if len(o.Fills) == 0 {
+				o.Fills = fills[i : i+1 : i+1] // most orders have one fill, and updates are immutable
+			} else {
+				o.Fills = append(o.Fills, *f)
+			}
 		}
 	}
 }
@@ -367,7 +362,7 @@ func (l *ledger) updateTotals() {
 
 // usedBudget returns the part of the budget that the positions and the remainder use.
 func (l *ledger) usedBudget() decimal.Decimal {
-	return l.positions.usedBudget().Add(decimal.Max(decimal.Zero, l.state.RemainderCost))
+	return l.positions.usedBudget(l.settings.Reinvest).Add(decimal.Max(decimal.Zero, l.state.RemainderCost))
 }
 
 // usedInBasket is usedBudget as it counts against a basket's budget. A perpetual's entry is an order for a quantity, so slippage
@@ -395,17 +390,13 @@ func (l *ledger) addRemainder(p *position) {
 		return
 	}
 	cost := p.Invested()
-	if p.Rebought() && l.sellable(p.Held) { // a late purchase, whose stop must not depend on the coins that were sold
-		cost = p.Held.Mul(p.HeldPrice()).Round(exchange.UnitPlaces)
-	}
 	l.state.Remainder, l.state.RemainderCost = l.state.Remainder.Add(p.Held), l.state.RemainderCost.Add(cost)
-	p.Bought, p.Cost, p.Held = p.Bought.Sub(p.Held), p.Cost.Sub(cost), decimal.Zero
+	p.Move(l.now, p.Held.Neg(), p.Held.Neg(), cost.Neg())
 }
 
 // takeRemainder moves the remainder to the position.
 func (l *ledger) takeRemainder(p *position) {
-	quantity, cost := l.state.Remainder, l.state.RemainderCost
-	p.Bought, p.Cost, p.Held = p.Bought.Add(quantity), p.Cost.Add(cost), p.Held.Add(quantity)
+	p.Move(l.now, l.state.Remainder, l.state.Remainder, l.state.RemainderCost)
 	l.state.Remainder, l.state.RemainderCost, l.state.RemainderHigh = decimal.Zero, decimal.Zero, decimal.Zero
 	l.save(p)
 }

@@ -17,6 +17,8 @@ type positionSet struct {
 	used  decimal.Decimal      // the sum of position.used of the open ones
 	taken []*strategy.Position // what takeChanged has returned last
 	spare *position            // one that takeChanged has forgotten, for blank
+
+	reinvest bool // what used was computed with
 }
 
 // blank returns a position without fields and orders, which is not in the set.
@@ -25,9 +27,9 @@ func (s *positionSet) blank() *position {
 	if s.spare = nil; p == nil {
 		return &position{Position: strategy.Position{Orders: make([]strategy.Order, 0, 3)}} // a purchase, a stop and a sale
 	}
-	orders := p.Orders[:0]
+	orders, postings := p.Orders[:0], p.Postings[:0]
 	*p = position{}
-	p.Orders = orders
+	p.Orders, p.Postings = orders, postings
 	return p
 }
 
@@ -165,14 +167,15 @@ func (s *positionSet) stops() (n int) {
 }
 
 // usedBudget returns the part of the budget that the open positions use.
-func (s *positionSet) usedBudget() decimal.Decimal {
+func (s *positionSet) usedBudget(reinvest bool) decimal.Decimal {
 	for _, p := range s.open {
-		if p.changed || !p.counted {
+		if p.changed || !p.counted || reinvest != s.reinvest {
 			s.used = s.used.Sub(p.used)
-			p.used, p.counted = p.usedBudget(), true
+			p.used, p.counted = p.usedBudget(reinvest), true
 			s.used = s.used.Add(p.used)
 		}
 	}
+	s.reinvest = reinvest
 	return s.used
 }
 

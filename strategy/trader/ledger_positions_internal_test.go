@@ -9,26 +9,40 @@ import (
 )
 
 func TestOnlyOpenPositionsHaveALotAndUseTheBudget(t *testing.T) {
-	first := &position{Position: strategy.Position{Lot: 1, Number: 7, Cost: decimal.New(10, 0)}}
-	second := &position{Position: strategy.Position{Lot: 2, Number: 6, Cost: decimal.New(20, 0)}}
+	first := &position{Position: strategy.Position{Lot: 1, Number: 7, Held: decimal.New(1, 0), Cost: decimal.New(10, 0)}}
+	second := &position{Position: strategy.Position{Lot: 2, Number: 6, Held: decimal.New(1, 0), Cost: decimal.New(20, 0)}}
 	var s positionSet
 	s.insert(second)
 	s.insert(first)
 	wantBoth := func() {
 		t.Helper()
-		if len(s.views) != 2 || s.views[0] != &first.Position || s.ofLot(1) != first || len(s.ended) > 0 || s.usedBudget().IntPart() != 30 {
-			t.Errorf("positions %+v use %s, want both by lot, and 30", s.views, s.usedBudget())
+		if len(s.views) != 2 || s.views[0] != &first.Position || s.ofLot(1) != first || len(s.ended) > 0 || s.usedBudget(false).IntPart() != 30 {
+			t.Errorf("positions %+v use %s, want both by lot, and 30", s.views, s.usedBudget(false))
 		}
 	}
 	wantBoth()
 	first.End, first.changed = 1, true
 	s.move(first)
-	if len(s.views) != 1 || s.ofLot(1) != nil || s.withNumber(7) != first || s.usedBudget().IntPart() != 20 {
-		t.Errorf("positions %+v use %s, want the second, and 20", s.views, s.usedBudget())
+	if len(s.views) != 1 || s.ofLot(1) != nil || s.withNumber(7) != first || s.usedBudget(false).IntPart() != 20 {
+		t.Errorf("positions %+v use %s, want the second, and 20", s.views, s.usedBudget(false))
 	}
 	first.End = 0
 	s.move(first)
 	wantBoth()
+}
+
+func TestProfitOfAPartialSaleFreesBudgetOnlyIfItIsReinvested(t *testing.T) {
+	n := decimal.NewFromInt
+	for price, reinvested := range map[int64]int64{190: 50, 60: 700} {
+		p := new(position)
+		p.Apply(&exchange.Fill{Side: exchange.Buy, Quantity: n(10), Price: n(100)}, &exchange.Symbol{})
+		p.Apply(&exchange.Fill{Side: exchange.Sell, Quantity: n(5), Price: n(price)}, &exchange.Symbol{})
+		var s positionSet
+		s.insert(p)
+		if without, with := s.usedBudget(false), s.usedBudget(true); !without.Equal(n(500)) || !with.Equal(n(reinvested)) {
+			t.Errorf("sold at %d: %s in use, and %s with reinvestment; want 500 and %d", price, without, with, reinvested)
+		}
+	}
 }
 
 // A new owner finds such an order in the log.
@@ -36,7 +50,7 @@ func TestOrderOfUnknownOutcomeUsesTheBudget(t *testing.T) {
 	buy := exchange.Order{Side: exchange.Buy, Type: exchange.Limit, Price: decimal.New(3, 0), OriginalQuantity: decimal.New(200, 0)}
 	var s positionSet
 	s.insert(&position{Position: strategy.Position{Orders: []strategy.Order{{Order: buy, State: strategy.Unknown}}}})
-	if used := s.usedBudget(); used.IntPart() != 600 {
+	if used := s.usedBudget(false); used.IntPart() != 600 {
 		t.Errorf("%s is in use, want 600", used)
 	}
 }

@@ -63,6 +63,9 @@ func (r *storyRun) outcome() outcome {
 	if o.told == "" && r.lacksTarget() {
 		r.faults = append(r.faults, "a shown target does not rest")
 	}
+	if r.differsFromJournal() {
+		r.faults = append(r.faults, "the realized profit differs from the journal's")
+	}
 	o.faults, r.told, r.faults = r.faults, nil, nil
 	return o
 }
