@@ -23,8 +23,8 @@ type MarksChange struct {
 	Time exchange.Micros `json:"time"` // of the exchange's clock
 	// Prices has the latest price of each symbol. Those without positions are ignored.
 	Prices map[string]decimal.Decimal `json:"prices,omitempty"`
-	// Balances are what the account has of each asset, including what orders lock, but without what books
-	// hold of it as their base asset.
+	// Balances are what the account has of each asset, including what the books' buy orders lock, but without what other
+	// orders lock, and what books hold of it as their base asset.
 	Balances map[string]decimal.Decimal `json:"balances,omitempty"`
 	// Held is what books hold of the assets in Balances, if anything.
 	Held map[string]decimal.Decimal `json:"held,omitempty"`
