@@ -46,6 +46,7 @@ const otherClustersOrder = "k3f9a-1-x7b2qz-2s-0-b0-1"
 
 var (
 	userBuys      = userSends("POST /orders", `{"symbol":"XRPUSDT","side":"BUY","quantity":"101"}`)
+	userSellsAll  = userSends("POST /orders", `{"symbol":"XRPUSDT","side":"SELL"}`)
 	userHalts     = userSends("POST /halt", `{"level":"halt"}`)
 	userResumes   = userSends("POST /halt", `{"level":""}`)
 	withStopLoss  = steps{userBuys, userSets("manual", `"stop_loss":"0.05"`)}     // it rests at the exchange
@@ -56,6 +57,8 @@ var (
 var problemCases = map[string]problemCase{
 	"loss": {alerts: "CRITICAL: limit USDT", given: steps{userBuys, userSends("PUT /limits", `{"assets":{"USDT":{"daily_loss":"5"}}}`)},
 		cause: steps{priceMoves("0.4")}, fix: steps{userResumes}},
+	"round trips": {alerts: "CRITICAL: brake XRPUSDT", given: steps{userSends("PUT /limits", `{"brake":2}`), userBuys, userSellsAll},
+		cause: steps{userBuys, userSellsAll}, useless: steps{userSends("PUT /limits", `{"brake":9}`)}, fix: steps{userResumes}},
 	"gap against a short position": {alerts: "CRITICAL: liquidation XRP-USDT.P", within: 10 * time.Second, never: "CRITICAL: not sold", perpetuals: true,
 		given: steps{userOpens(true, `"stop_loss":"0.05"`)}, cause: steps{priceMoves("0.7")}, fix: steps{anHourPasses}},
 	"contracts added manually": {alerts: "CRITICAL: position differs XRPUSDT.P", never: "CRITICAL: unprotected", futures: true,

@@ -25,6 +25,7 @@ const (
 	RefusedSymbolBudget = "symbol budget"
 	RefusedDailyLoss    = "daily loss"
 	RefusedDrawdown     = "drawdown"
+	RefusedBrake        = "brake"
 	RefusedReserve      = "reserve"
 	RefusedBalance      = "balance"
 	RefusedHeldCoins    = "held coins"
@@ -125,6 +126,8 @@ func (r *Refusal) sentence(v ClusterVersion) string {
 			return fmt.Sprintf("the limit was reached earlier: nothing is bought with %s until %s", r.Asset, v.resumeAdvice())
 		}
 		return fmt.Sprintf("the profit is %s %s below its highest and the limit is %s: nothing is bought until %s", r.Used, r.Asset, r.Limit, v.drawdownEnd())
+	case RefusedBrake:
+		return "too many round trips have lost money within an hour: nothing is bought until " + Resume
 	case RefusedReserve:
 		if r.NoBalance {
 			return "the account's balance is not known yet"

@@ -25,6 +25,10 @@ type Limits struct {
 	// Maximum difference between the price of a buy order and the last price, as a fraction of the last price.
 	Distance decimal.Decimal `json:"distance" value:"fraction"`
 	PriceAge Duration        `json:"price_age" value:"duration"` // maximum age of the last price at a buy order, such as 5m
+	// Number of losing round trips within an hour at which a strategy stops buying, unless its other trades make up for them.
+	//
+	// A request without it leaves it as it is. Missing in answers until all nodes are upgraded to release 0.11.
+	Brake *int `json:"brake,omitempty" value:"count"`
 	// Number of the latest change. A request with an earlier one fails with status 409. Without a revision it
 	// replaces the limits whatever they are.
 	Revision int64 `json:"revision,omitempty"`
@@ -46,6 +50,32 @@ func DefaultLimits() Limits {
 	return Limits{Distance: decimal.New(5, -1), PriceAge: 5 * Minute}
 }
 
+// DefaultBrake is the value of Limits.Brake unless a user has set one.
+const DefaultBrake = 20
+
+// BrakeWindow is the time in which round trips count towards Limits.Brake.
+const BrakeWindow = exchange.Hour
+
+// BrakeAt returns Brake or its default.
+func (l *Limits) BrakeAt() int {
+	if l.Brake == nil {
+		return DefaultBrake
+	}
+	return *l.Brake
+}
+
+// RoundTrips are what the brake counts of a book's sales. Each sale is compared with the latest purchase of its position, since an
+// average price would hide a loop within a position that has gained.
+type RoundTrips struct {
+	// Lost is the number of sales with a loss. Those without a purchase between them count once.
+	Lost int `json:"lost,omitempty"`
+	// Profit is that of all sales, in the quote asset. Fees count at the symbol's rate, in whichever asset they are paid.
+	Profit decimal.Decimal `json:"profit"`
+}
+
+// IsZero reports whether there is nothing to count.
+func (t *RoundTrips) IsZero() bool { return t.Lost == 0 && t.Profit.IsZero() }
+
 // maxLimit is the maximum of the limits that count something.
 const maxLimit = 1_000_000
 
@@ -55,7 +85,7 @@ func (l Limits) Validate() error {
 	for _, n := range []struct {
 		name  string
 		value int
-	}{{"positions", l.Positions}, {"orders_per_minute", l.OrdersPerMinute}} {
+	}{{"positions", l.Positions}, {"orders_per_minute", l.OrdersPerMinute}, {"brake", l.BrakeAt()}} {
 		if n.value < 0 || n.value > maxLimit {
 			errs = append(errs, fmt.Errorf("%s %d: want 1 to %d, or 0 for no limit", n.name, n.value, maxLimit))
 		}

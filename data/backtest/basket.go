@@ -218,7 +218,7 @@ func (r *run) nextInBasket(ctx context.Context) (more bool, err error) {
 	}
 	if m.wake <= r.now {
 		m.wake = trader.Never
-		r.queue = append(r.queue, event{change: func() { r.book.SetConditions(r.now, strategy.Conditions{}) }})
+		r.queue = append(r.queue, event{change: func() { r.book.SetConditions(r.now, strategy.Conditions{Halt: r.halt}) }})
 	}
 	if err := r.deliver(ctx); err != nil {
 		return false, err

@@ -16,7 +16,7 @@ import (
 
 // Flaw is a reason why the figures of a backtest are meaningless.
 type Flaw struct {
-	Kind    FlawKind `json:"kind" enum:"long_candles,price_jump,strategy_error,refused_sale,instant_positions"`
+	Kind    FlawKind `json:"kind" enum:"long_candles,price_jump,strategy_error,refused_sale,instant_positions,brake"`
 	Message string   `json:"message"` // what has happened, and what to do about it
 }
 
@@ -30,6 +30,7 @@ const (
 	StrategyError    FlawKind = "strategy_error"    // decisions have failed
 	RefusedSale      FlawKind = "refused_sale"      // the symbol's rules have refused a sell order
 	InstantPositions FlawKind = "instant_positions" // the strategy sells as soon as it has bought
+	Brake            FlawKind = "brake"             // the brake has ended its purchases
 )
 
 // FlawKinds returns the kinds of the flaws, separated by spaces.
@@ -57,6 +58,7 @@ const (
 // incidents has what a run has seen that can be a flaw.
 type incidents struct {
 	jump, refusedSale string // messages about the first of each
+	brake             string // a message if it has engaged
 	failed            int    // number of decisions
 	firstFailure      string // its time and error
 	instant           int    // number of positions
@@ -163,6 +165,7 @@ func (r *run) flaws() (all []Flaw) {
 	if r.instantsAreAFlaw() {
 		add(InstantPositions, r.instants())
 	}
+	add(Brake, in.brake)
 	return all
 }
 

@@ -136,7 +136,9 @@ func TestPositionsThatLastNoTimeAreAFlaw(t *testing.T) {
 
 func TestSomePositionsThatLastNoTimeAreAWarning(t *testing.T) {
 	prices := slices.Concat(slices.Repeat([]string{"2"}, 3), slices.Repeat([]string{"1.99"}, 80))
-	got := mustRun(t, configOf(t, once, everyMinute), backtest.Memory(minuteTrades(t, prices...)))
+	c := configOf(t, once, everyMinute)
+	c.Commission = d("0") // with fees, so many round trips would engage the brake
+	got := mustRun(t, c, backtest.Memory(minuteTrades(t, prices...)))
 	if len(got.Flaws) > 0 || !strings.HasPrefix(got.Warning, "3 of 42 positions were sold as soon as") {
 		t.Errorf("flaws %q and the warning %q, want only the warning", got.Flaws, got.Warning)
 	}

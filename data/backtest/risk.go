@@ -97,7 +97,7 @@ func (r *run) commit() []*strategy.Position {
 	for _, reason := range refused {
 		if reason.Kind == risk.BasketFull && r.member != nil && l.rules.Basket.Full() { // otherwise it only needs its new share
 			r.member.wake = 0
-			r.book.SetConditions(r.now, strategy.Conditions{BasketFull: true})
+			r.book.SetConditions(r.now, strategy.Conditions{Halt: r.halt, BasketFull: true})
 		}
 	}
 	l.state = step.BookState

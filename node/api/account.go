@@ -92,6 +92,8 @@ type AssetOverview struct {
 	// The limit of losses that was reached and still forbids buying, even if the loss is below it now: "daily loss" or
 	// "drawdown". Missing if there is none.
 	LossLimit string `json:"loss_limit,omitempty"`
+	// The strategies whose entries the brake blocks, each with its symbol, such as XRPUSDT/grid.
+	Braked []string `json:"braked,omitempty"`
 }
 
 // ProfitToday returns Today, or Day if the node is of release 0.6 or earlier.
@@ -254,7 +256,7 @@ func (c *Client) Halt(ctx context.Context, h Halt) (Account, error) {
 	return post[Account](ctx, c, "/halt", h)
 }
 
-// SetLimits replaces the risk limits. It fails with status 409 if they have changed since l.Revision.
+// SetLimits replaces the risk limits; a nil Brake stays as it is. It fails with status 409 if they have changed since l.Revision.
 func (c *Client) SetLimits(ctx context.Context, l strategy.Limits) (Account, error) {
 	return fetch[Account](ctx, c, http.MethodPut, "/limits", nil, l)
 }

@@ -118,6 +118,9 @@ func assetOverview(name string, a *risk.Asset) api.AssetOverview {
 		Fees: a.Fees, Invested: a.Invested, Buying: a.Buying, Positions: a.Positions, Orders: a.Orders,
 		Drawdown: a.High.Sub(a.Profit()), LossLimit: a.Lost,
 	}
+	for _, b := range a.Braked {
+		o.Braked = append(o.Braked, b.Symbol+"/"+b.Book)
+	}
 	if free, known := a.Free(); known {
 		o.Free = &free
 	}

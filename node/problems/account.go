@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
 	"hedgehog/exchange/registry"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
@@ -24,7 +25,7 @@ func OfAccount(s replicated.RiskState) []api.Issue {
 		}
 		resume := "'hedgehog resume'"
 		for _, a := range s.Assets {
-			if a.Lost != "" {
+			if a.Lost != "" || len(a.Braked) > 0 {
 				resume = risk.Resume
 			}
 		}
@@ -38,6 +39,9 @@ func OfAccount(s replicated.RiskState) []api.Issue {
 		issues = append(issues, api.Issue{Severity: api.Notice, Kind: issueRealMoney, Text: text})
 	}
 	for name, a := range s.Assets {
+		for _, b := range a.Braked {
+			issues = append(issues, brakeIssue(name, b))
+		}
 		l := s.Limits.Assets[name]
 		if a.Lost != "" {
 			issues = append(issues, reachedIssue(name, a.Lost))
@@ -70,4 +74,11 @@ func reachedIssue(asset, limit string) api.Issue {
 	until := map[string]string{risk.DailyLoss: "midnight UTC, or until "}[limit]
 	return api.Issue{Severity: api.Critical, Kind: issueLimit, Symbol: asset, Subject: limit,
 		Text: fmt.Sprintf("The %s limit was reached: entries are blocked for %s until %s%s.", limit, asset, until, risk.Resume)}
+}
+
+func brakeIssue(asset string, b risk.BrakedBook) api.Issue {
+	return api.Issue{Severity: api.Critical, Kind: issueBrake, Symbol: b.Symbol, Subject: b.Book, Since: b.Time,
+		Text: fmt.Sprintf("The brake has blocked the entries of %s in %s, after %s within an hour had cost about %s %s. "+
+			"Exits and sales still work. Fix or stop the strategy or its signals, and then run %s.",
+			b.Book, b.Symbol, human.Count(b.Trips, "losing round trip"), human.Money(b.Loss), asset, risk.Resume)}
 }

@@ -32,6 +32,8 @@ func Blockers(symbol, quote string, book *strategy.Settings, issues []api.Issue)
 		case i.Kind == issueLimit && i.Severity == api.Critical && i.Symbol == quote:
 			add(strategy.BlockedLimit, i.Text)
 		case i.Symbol != symbol:
+		case i.Kind == issueBrake && i.Subject == book.Book:
+			add(strategy.BlockedLimit, i.Text)
 		case i.Kind == issueOrder && strings.HasPrefix(i.Subject, book.Book+" "):
 			add(strategy.BlockedOrder, i.Text)
 		case i.Kind == string(audit.Positions):

@@ -24,6 +24,7 @@ const (
 	issueHalted    = "halted"
 	issueRealMoney = "real money not allowed"
 	issueLimit     = "limit"
+	issueBrake     = "brake"
 
 	issueNoLeader = "no leader"
 	issueIsolated = "isolated"

@@ -86,6 +86,7 @@
 // means: usually a change of the book's intent (owner_intent_test.go). While a command is on its way or has no answer, several
 // intents may be in force. The judge builds its own positions from the journal (owner_lot_test.go), and applies the rules in
 // owner_rules_test.go. A new command should need no new rule. Beside these, no-busy-loop watches how fast a book writes to the log.
+// In all kinds of runs, it also fails if a book reaches the default brake.
 //
 // # Faults that last
 //

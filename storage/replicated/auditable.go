@@ -129,7 +129,7 @@ func (*limitsChange) action() (auditlog.Kind, string) { return auditlog.Safety, 
 
 func (*limitsChange) observe(ctx context.Context, tx sqlite.Tx) (auditlog.State, error) {
 	l, err := storedLimits(ctx, tx)
-	l.Revision = 0
+	l.Revision, l.Brake = 0, new(l.BrakeAt())
 	return auditlog.State{{}: l}, err
 }
 

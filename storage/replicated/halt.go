@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 	"hedgehog/strategy/follow"
+	"hedgehog/strategy/risk"
 )
 
 const haltDocument = "halt"
@@ -48,15 +47,8 @@ func (h *Halt) scope() Scope { return Scope{All: true} }
 
 func (h *Halt) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	if h.Level == strategy.NotHalted {
-		assets, err := assetRisks(ctx, tx)
-		if err != nil {
+		if err := changeAssets(ctx, tx, (*risk.Asset).ResetLosses); err != nil {
 			return Result{}, err
-		}
-		for _, asset := range slices.Sorted(maps.Keys(assets)) {
-			assets[asset].ResetLosses()
-			if err := PutRisk(ctx, tx, "asset", asset, assets[asset]); err != nil {
-				return Result{}, err
-			}
 		}
 	}
 	if h.Level == strategy.HaltSell {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
@@ -60,6 +62,21 @@ func assetRisks(ctx context.Context, q sqlite.Querier) (map[string]*risk.Asset, 
 	return assets, err
 }
 
+// changeAssets changes the sums of each quote asset.
+func changeAssets(ctx context.Context, tx sqlite.Tx, change func(*risk.Asset)) error {
+	assets, err := assetRisks(ctx, tx)
+	if err != nil {
+		return err
+	}
+	for _, asset := range slices.Sorted(maps.Keys(assets)) {
+		change(assets[asset])
+		if err := PutRisk(ctx, tx, "asset", asset, assets[asset]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // PutRisk stores the sums of a kind: symbol or asset.
 func PutRisk(ctx context.Context, tx sqlite.Tx, kind, name string, sums any) error {
 	text, err := json.Marshal(sums)
@@ -73,7 +90,7 @@ func PutRisk(ctx context.Context, tx sqlite.Tx, kind, name string, sums any) err
 // RiskState is the account, the risk limits, the emergency stop, and the money of all books.
 type RiskState struct {
 	Account Account
-	Limits  strategy.Limits
+	Limits  strategy.Limits // Brake is nil only while the cluster's version has no brake
 	Halt    Halt
 	Assets  map[string]*risk.Asset // by quote asset
 	// Reconciled is the latest comparison of the books with the account.
@@ -98,6 +115,13 @@ func (db *DB) riskState(ctx context.Context, also func(sqlite.Querier) error) (s
 	err = db.file.View(ctx, func(q sqlite.Querier) (err error) {
 		if s.Limits, err = storedLimits(ctx, q); err != nil {
 			return err
+		}
+		version, err := clusterVersion(ctx, q)
+		if err != nil {
+			return err
+		}
+		if !version.Before(strategy.V11) {
+			s.Limits.Brake = new(s.Limits.BrakeAt())
 		}
 		if s.Account, _, err = document[Account](ctx, q, accountDocument); err != nil {
 			return err

@@ -1,16 +1,18 @@
 package replicated
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
 )
 
 const limitsDocument = "limits"
 
-// limitsChange replaces the risk limits. It fails with ErrConflict if they have changed since the
+// limitsChange replaces the risk limits, except for a brake that it lacks. It fails with ErrConflict if they have changed since the
 // revision that it is based on; see strategy.Limits.Revision.
 type limitsChange strategy.Limits
 
@@ -28,7 +30,12 @@ func (l *limitsChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 	if next.Revision != 0 && next.Revision != stored.Revision {
 		return Result{}, fmt.Errorf("%w: the risk limits have changed meanwhile: look at them and try again", ErrConflict)
 	}
-	next.Revision = stored.Revision + 1
+	next.Revision, next.Brake = stored.Revision+1, cmp.Or(next.Brake, stored.Brake)
+	if next.BrakeAt() == 0 {
+		if err := changeAssets(ctx, tx, func(a *risk.Asset) { a.Braked = nil }); err != nil {
+			return Result{}, err
+		}
+	}
 	return Result{Applied: 1}, putDocument(ctx, tx, limitsDocument, next)
 }
 

@@ -91,3 +91,18 @@ func (db *DB) LostSymbols(ctx context.Context) (map[string]bool, error) {
 	}
 	return lost, nil
 }
+
+// BrakedBooks returns the books whose brake is engaged.
+func (db *DB) BrakedBooks(ctx context.Context) (map[risk.BookKey]bool, error) {
+	braked := make(map[risk.BookKey]bool)
+	err := db.file.Each(ctx, func(row sqlite.Scanner) error {
+		var key risk.BookKey
+		err := row.Scan(&key.Symbol, &key.Name)
+		braked[key] = true
+		return err
+	}, "SELECT value ->> 'symbol', value ->> 'book' FROM asset_risks, json_each(risk, '$.braked')")
+	if err != nil {
+		return nil, fmt.Errorf("read the brakes: %w", err)
+	}
+	return braked, nil
+}

@@ -75,7 +75,8 @@ func (c *StepChange) validate() error {
 		validNumber("last_funding", c.LastFunding, 0), validNumber("last_forced", c.LastForced, 0),
 		validAmounts(amount{"remainder", c.Remainder}, amount{"remainder_cost", c.RemainderCost}, amount{"remainder_high", c.RemainderHigh}))
 	if err == nil {
-		err = cmp.Or(validTotals(&c.Totals), validReceipts(c.Receipts))
+		err = cmp.Or(validTotals(&c.Totals), validReceipts(c.Receipts), validNumber("lost round trips", int64(c.RoundTrips.Lost), 0),
+			validAmounts(amount{"profit of round trips", c.RoundTrips.Profit}))
 	}
 	if err == nil {
 		err = cmp.Or(validNumber("time", int64(c.Time), int64(min(1, len(c.Orders)))), validNumber("price_time", int64(c.PriceTime), 0), validAmounts(amount{"price", c.Price}))
@@ -224,7 +225,7 @@ func (c *StepChange) tellBasket(ctx context.Context, tx sqlite.Tx) (_ *Basket, f
 // exceed a limit. It sets the reasons in r, and the scope if the book's basket has become full, has room again or has
 // smaller shares.
 func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, b *Basket, floor *decimal.Decimal, stored *strategy.BookState, totals *strategy.Totals, r *Result) error {
-	if len(c.Orders) == 0 && totals.Equal(&stored.Totals) {
+	if len(c.Orders) == 0 && c.RoundTrips.IsZero() && totals.Equal(&stored.Totals) {
 		return nil
 	}
 	s, err := symbolRisk(ctx, tx, c.Symbol)

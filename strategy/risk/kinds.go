@@ -14,6 +14,7 @@ const (
 	SymbolBudget = strategy.RefusedSymbolBudget
 	DailyLoss    = strategy.RefusedDailyLoss
 	Drawdown     = strategy.RefusedDrawdown
+	Brake        = strategy.RefusedBrake
 	Reserve      = strategy.RefusedReserve
 	Balance      = strategy.RefusedBalance
 	HeldCoins    = strategy.RefusedHeldCoins
@@ -27,7 +28,10 @@ const Resume = strategy.Resume
 
 // Kinds returns the kinds of refusals that are reported to users.
 func Kinds() []string {
-	return []string{RealMoney, Halted, PriceAge, Distance, Positions, OrderRate, Budget, SymbolBudget, DailyLoss, Drawdown, Reserve, Balance, HeldCoins, LateSale, BasketBudget}
+	return []string{
+		RealMoney, Halted, PriceAge, Distance, Positions, OrderRate, Budget, SymbolBudget, DailyLoss, Drawdown, Brake, Reserve, Balance,
+		HeldCoins, LateSale, BasketBudget,
+	}
 }
 
 // Kind returns the kind of a refusal, or "" for nil.

@@ -33,7 +33,7 @@ type Ledger struct {
 func (r *Rules) Restricts(assets map[string]*Asset) bool {
 	for name, a := range assets {
 		_, limited := r.Limits.Assets[name]
-		if a.Buying.Sign() > 0 && (limited || r.Limits.Positions > 0 || a.Held.Sign() > 0 || r.forbidsBuying() != nil) {
+		if a.Buying.Sign() > 0 && (limited || r.Limits.Positions > 0 || a.Held.Sign() > 0 || len(a.Braked) > 0 || r.forbidsBuying() != nil) {
 			return true
 		}
 	}
@@ -135,7 +135,7 @@ func (l *Ledger) add(key BookKey, value decimal.Decimal, positions int) {
 // input returns what the rules know about an order of a book.
 func (l *Ledger) input(key BookKey) *checkInput {
 	t := &l.Books[key].Totals
-	at := &checkInput{open: true, asset: l.Assets[t.Asset], symbol: l.Symbols[key.Symbol], book: t}
+	at := &checkInput{open: true, key: key, asset: l.Assets[t.Asset], symbol: l.Symbols[key.Symbol], book: t}
 	for _, a := range l.Assets {
 		at.positions += a.Positions
 	}

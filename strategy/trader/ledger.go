@@ -17,6 +17,7 @@ type ledger struct {
 	outflow   Coins // of the latest balance read
 	changed   bool  // a commit is needed
 	ends      int   // counts the positions that have ended
+	trips     roundTrips
 
 	lastSold exchange.Micros // see Config.LastSold
 }
@@ -274,6 +275,7 @@ func (l *ledger) apply(p *position, f *exchange.Fill) {
 		p.restartHigh(exits, f)
 	}
 	totals.Cash = totals.Cash.Add(p.Apply(f, symbol))
+	l.countRoundTrip(p, f)
 	p.changed, p.lastFill = true, l.now
 	p.Unbilled = p.End != 0 && p.Perpetual() && l.lateBills // a late order
 	if asset := f.CommissionAsset; p.PaidInOtherAsset(f, symbol) {

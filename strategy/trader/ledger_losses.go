@@ -38,3 +38,31 @@ func (l *ledger) forgetLosses() {
 		l.state.Losses, l.state.LossPauseUntil, l.changed = nil, 0, true
 	}
 }
+
+// roundTrips is what a book has counted for the brake.
+type roundTrips struct {
+	strategy.RoundTrips      // since TakeRoundTrips
+	bought              bool // since the latest losing sale
+}
+
+// countRoundTrip counts a fill for the brake. Old fills, which a recovery finds all at once, are left out.
+func (l *ledger) countRoundTrip(p *position, f *exchange.Fill) {
+	if p.Mirror(f.Side) == exchange.Buy {
+		p.lastEntry, l.trips.bought = f.Price, true
+		return
+	}
+	if p.lastEntry.IsZero() || f.Time < l.now-strategy.BrakeWindow {
+		return
+	}
+	profit := p.Signed(f.Price.Sub(p.lastEntry)).Sub(f.Price.Add(p.lastEntry).Mul(l.market.Fee)).Mul(f.Quantity)
+	l.trips.Profit = l.trips.Profit.Add(profit)
+	if l.trips.bought && profit.IsNegative() {
+		l.trips.Lost, l.trips.bought = l.trips.Lost+1, false
+	}
+}
+
+// TakeRoundTrips returns the round trips since the previous call. Step calls it.
+func (b *Book) TakeRoundTrips() (trips strategy.RoundTrips) {
+	trips, b.ledger.trips.RoundTrips = b.ledger.trips.RoundTrips, trips
+	return trips
+}

@@ -180,11 +180,12 @@ func TestEveryLimitHasAFlagAndARow(t *testing.T) {
 			if !isLimit {
 				continue
 			}
-			name := strings.ReplaceAll(f.Tag.Get("json"), "_", "-")
+			field, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+			name := strings.ReplaceAll(field, "_", "-")
 			value := map[string]string{"count": "7", "number": "7", "fraction": "0.07", "duration": "7m"}[unit]
 			programtest.MustRun(t, "limits", "set", "--asset", "USDT", "--"+name, value)
 			sent := strings.ReplaceAll(node.Changes[len(node.Changes)-1], `"`, "")
-			if want := f.Tag.Get("json") + ":" + value; !strings.Contains(sent, want) || !strings.Contains(rows, name+" ") {
+			if want := field + ":" + value; !strings.Contains(sent, want) || !strings.Contains(rows, name+" ") {
 				t.Errorf("--%s %s sends %s, and the rows are\n%s", name, value, sent, rows)
 			}
 		}

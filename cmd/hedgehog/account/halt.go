@@ -49,8 +49,8 @@ func ResumeCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "resume",
 		Usage: "allow trading again after hedgehog halt",
-		Description: "Symbols continue with their settings. It also resets the daily loss and drawdown limits, so they no longer\n" +
-			"block buying. Example:\n\n  hedgehog resume",
+		Description: "Symbols continue with their settings. It also resets the daily loss and drawdown limits and releases the\n" +
+			"brake, so they no longer block buying. Example:\n\n  hedgehog resume",
 		Flags:  command.ClientFlags(command.YesFlag()),
 		Action: func(c *cli.Context) error { return changeHalt(c, api.Halt{}) },
 	}

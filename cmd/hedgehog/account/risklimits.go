@@ -81,7 +81,8 @@ func setLimitsCommand() *cli.Command {
 		&cli.IntFlag{Name: "positions", Usage: "have at most `N` open positions", DefaultText: "unchanged"},
 		&cli.IntFlag{Name: "orders-per-minute", Usage: "place at most `N` orders in a minute", DefaultText: "unchanged"},
 		&cli.StringFlag{Name: "distance", Usage: "refuse buy orders whose price differs by more than `PERCENT` from the last price", DefaultText: "unchanged"},
-		&cli.StringFlag{Name: "price-age", Usage: "block entries if the last price is older than `TIME`", DefaultText: "unchanged"})
+		&cli.StringFlag{Name: "price-age", Usage: "block entries if the last price is older than `TIME`", DefaultText: "unchanged"},
+		&cli.IntFlag{Name: "brake", Usage: "block a strategy's entries after `N` losing round trips within an hour", DefaultText: "unchanged"})
 	return &cli.Command{
 		Name:  "set",
 		Usage: "change risk limits",
@@ -183,6 +184,10 @@ func changeLimits(c *cli.Context, limits *strategy.Limits) (err error) {
 		limits.OrdersPerMinute = c.Int("orders-per-minute")
 		given++
 	}
+	if c.IsSet("brake") {
+		limits.Brake = new(c.Int("brake"))
+		given++
+	}
 	if c.IsSet("distance") {
 		if limits.Distance, err = settings.ParsePercent(c.String("distance")); err != nil {
 			return command.UsageErrorf(c, "--distance %v", err)
@@ -230,8 +235,9 @@ func writeLimits(w io.Writer, limits strategy.Limits, used []api.AssetOverview, 
 	}
 	command.Row(w, "RISK LIMIT", "LIMIT", "USED")
 	positions, orders, byAsset := 0, 0, make(map[string]api.AssetOverview)
+	var braked []string
 	for _, o := range used {
-		positions, orders = positions+o.Positions, orders+o.Orders
+		positions, orders, braked = positions+o.Positions, orders+o.Orders, append(braked, o.Braked...)
 		byAsset[o.Asset] = o
 	}
 	for asset := range limits.Assets {
@@ -264,4 +270,9 @@ func writeLimits(w io.Writer, limits strategy.Limits, used []api.AssetOverview, 
 	row("orders-per-minute", limits.OrdersPerMinute, orders, limits.OrdersPerMinute == 0)
 	row("distance", human.Percent(limits.Distance), "-", limits.Distance.IsZero())
 	row("price-age", limits.PriceAge, "-", limits.PriceAge == 0)
+	engaged := "-"
+	if len(braked) > 0 {
+		engaged = strings.Join(braked, ", ") + ": entries are blocked until 'hedgehog resume'"
+	}
+	row("brake", limits.BrakeAt(), engaged, limits.Brake == nil || *limits.Brake == 0)
 }

@@ -26,3 +26,11 @@ func TestLimitsHidALossLimitAfterARecovery(t *testing.T) {
 		}
 	}
 }
+
+func TestLimitsNameTheBrakedStrategies(t *testing.T) {
+	var out strings.Builder
+	writeLimits(&out, strategy.Limits{Brake: new(20)}, []api.AssetOverview{{Asset: "USDT", Braked: []string{"XRPUSDT/loop"}}}, "")
+	if want := "brake\t20\tXRPUSDT/loop: entries are blocked until 'hedgehog resume'"; !strings.Contains(out.String(), want) {
+		t.Errorf("limits:\n%s\nwant the row %q", &out, want)
+	}
+}

@@ -92,7 +92,7 @@ export function world() {
     overview: {
       account: {
         exchange: "binance", id: "35356478", money: "paper", real_money_allowed: false, halt: { level: "" },
-        limits: { assets: { USDT: { budget: "5000", symbol_budget: "0", daily_loss: "100", drawdown: "0", reserve: "0" } }, positions: 50, orders_per_minute: 0, distance: "0.5", price_age: "5m" },
+        limits: { assets: { USDT: { budget: "5000", symbol_budget: "0", daily_loss: "100", drawdown: "0", reserve: "0" } }, brake: 20, positions: 50, orders_per_minute: 0, distance: "0.5", price_age: "5m" },
       },
       assets: [{ asset: "USDT", realized: "12345.7789", unrealized: "-50.07", day: "-1.2", fees: { BNB: "0.0123" }, invested: "1200.5", buying: "34.5", drawdown: "60", free: "812.25", positions: 7 }],
       protection: { none: 1, exchange: 5, node: 0, closing: 0, unprotected: 1 },

@@ -70,13 +70,14 @@ export const steps = [
           check(await dialog.getByRole("button", { name: "Save" }).isDisabled(), "a wrong limit can be sent");
           await dialog.getByLabel(/^Reserve/).fill("200");
           await sound(page, "limits");
-          const [method, path, { assets, positions, distance }] = await submit(page, w, "Save");
+          const [method, path, { assets, positions, distance, brake }] = await submit(page, w, "Save");
           check(
             method === "PUT" &&
               path === "/limits" &&
               assets.USDT.reserve === "200" &&
               assets.USDT.budget === "5000" &&
               positions === 50 &&
+              brake === 20 &&
               distance === "0.5",
             JSON.stringify(w.changed.at(-1)),
           );

@@ -59,6 +59,8 @@ type Texts = Record<string, string>;
 
 function LimitsForm({ limits, traded }: { limits: Limits; traded: string[] }) {
   const [names] = useState(() => [...new Set([mainAsset.value, ...traded, ...Object.keys(limits.assets ?? {})])]);
+  // A cluster with older nodes lacks the newest limits, and refuses them.
+  const known = limitFields.filter((f) => f.name in limits);
   const [common, setCommon] = useState(() => texts(limitFields, limits));
   const [amounts, setAmounts] = useState(() =>
     Object.fromEntries(names.map((a) => [a, texts(assetLimitFields, limits.assets?.[a])])),
@@ -67,7 +69,7 @@ function LimitsForm({ limits, traded }: { limits: Limits; traded: string[] }) {
   const save = async () => {
     await api.setLimits({
       ...limits,
-      ...valuesOf(limitFields, common),
+      ...valuesOf(known, common),
       assets: Object.fromEntries(names.map((a) => [a, valuesOf(assetLimitFields, amounts[a]!) as AssetLimits])),
     });
     void refresh();
@@ -77,7 +79,7 @@ function LimitsForm({ limits, traded }: { limits: Limits; traded: string[] }) {
     <DialogForm
       title="Risk limits"
       action="Save"
-      ready={valid(limitFields, common) && names.every((a) => valid(assetLimitFields, amounts[a]!))}
+      ready={valid(known, common) && names.every((a) => valid(assetLimitFields, amounts[a]!))}
       run={save}
     >
       <p class="soft">They apply to all strategies together, and only to entries. 0 disables a limit.</p>
@@ -90,7 +92,7 @@ function LimitsForm({ limits, traded }: { limits: Limits; traded: string[] }) {
           set={(typed) => setAmounts({ ...amounts, [a]: typed })}
         />
       ))}
-      <Group title="All assets" fields={limitFields} typed={common} set={setCommon} />
+      <Group title="All assets" fields={known} typed={common} set={setCommon} />
     </DialogForm>
   );
 }
