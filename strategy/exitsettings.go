@@ -50,17 +50,6 @@ func (e *Exits) StopLossPrice(average decimal.Decimal) decimal.Decimal {
 	return average.Sub(average.Mul(e.StopLoss))
 }
 
-// Warning describes an exit that has no effect, or returns "".
-func (e *Exits) Warning() string {
-	if e.TrailingFrom.Sign() > 0 && e.TrailingStop.IsZero() {
-		return "trailing_from has no effect without a trailing stop: set its distance, as in --trailing-stop 2%"
-	}
-	if e.MaxLosses.IsZero() && (e.LossWindow > 0 || e.LossPause > 0) {
-		return "loss_window and loss_pause have no effect without a number of losses: set it, as in --max-losses 3"
-	}
-	return ""
-}
-
 // HasStop reports whether a stop-loss or a trailing stop is set.
 func (e *Exits) HasStop() bool { return e.StopLoss.Sign() > 0 || e.TrailingStop.Sign() > 0 }
 

@@ -40,6 +40,12 @@ func SetsStops(s strategy.Script) (found bool) {
 	return found
 }
 
+// BuysAtMarket reports whether the text of a script rules out limit buy orders.
+func BuysAtMarket(s strategy.Script) bool {
+	tree, err := options.Parse(s.Name, s.Source, 0)
+	return err == nil && !hasDecide(tree) && !strings.Contains(s.Source, "entry_price")
+}
+
 func hasDecide(tree *syntax.File) bool {
 	return slices.ContainsFunc(tree.Stmts, func(s syntax.Stmt) bool { d, ok := s.(*syntax.DefStmt); return ok && d.Name.Name == "decide" })
 }

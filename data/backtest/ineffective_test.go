@@ -1,0 +1,79 @@
+package backtest_test
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/naive"
+	"hedgehog/strategy/trend"
+)
+
+// A setting must have a warning exactly if the trader places the same orders without it.
+func TestSettingsWithoutEffectWarn(t *testing.T) {
+	var prices []string
+	for _, price := range randomWalk(1, 1, 0.01, 600) {
+		prices = append(prices, strconv.FormatFloat(price, 'f', 4, 64))
+	}
+	trades := minuteTrades(t, prices...)
+	builtIn := func(definition *strategy.Definition, symbol string) backtest.Config {
+		c := backtest.DefaultConfig(mustSymbol(t, symbol), definition)
+		if definition == &trend.Definition {
+			c.Settings.Params = strategy.Params{"minutes": d("1"), "fast": d("5"), "slow": d("20")}
+		}
+		return c
+	}
+	manual := configOf(t, func(in *strategy.Input) (strategy.Plan, error) {
+		buy := strategy.TargetOrder{Side: exchange.Buy, Spend: d("100")}
+		return strategy.Plan{Orders: []strategy.TargetOrder{buy}, Wake: strategy.Wake{EveryTrade: true}}, nil
+	})
+	script := manual
+	script.Definition = new(*manual.Definition)
+	manual.Definition.Requests = true
+	spot, perpetual := builtIn(&trend.Definition, "XRPUSDT"), builtIn(&trend.Definition, "XRPUSDT.P")
+	const stop = `"stop_loss":"0.01"`
+	for _, tt := range []struct {
+		config         backtest.Config
+		given, setting string
+	}{
+		{script, stop, `"trailing_from":"0.01"`},
+		{script, `"trailing_stop":"0.01"`, `"trailing_from":"0.01"`},
+		{script, stop + `,"take_profit":"0.02"`, `"trailing_stop":"0.005","trailing_from":"0.03"`},
+		{script, stop + `,"take_profit":"0.04"`, `"trailing_stop":"0.005","trailing_from":"0.01"`},
+		{script, `"max_age":"20m","take_profit_table":"0s=0.05"`, `"take_profit_table":"0s=0.05,20m=0.001"`},
+		{script, `"max_age":"20m","take_profit_table":"0s=0.05"`, `"take_profit_table":"0s=0.05,5m=0.001"`},
+		{script, stop, `"loss_window":"1h","loss_pause":"1h"`},
+		{script, stop, `"max_losses":"1"`},
+		{manual, stop, `"max_losses":"1"`},
+		{script, stop, `"pause":"1h"`},
+		{manual, stop, `"pause":"1h"`},
+		{script, stop, `"budget":"50"`},
+		{manual, stop, `"budget":"50"`},
+		{manual, stop, `"max_age":"2m"`},
+		{builtIn(&naive.Definition, "XRPUSDT"), stop, `"buy_timeout":"1m"`},
+		{spot, stop, `"buy_timeout":"1m"`},
+		{perpetual, `"leverage":10`, `"buy_timeout":"1m"`},
+		{perpetual, `"leverage":10`, `"stop_loss":"0.05"`},
+		{perpetual, `"leverage":10`, stop},
+	} {
+		run := func(change string) outcome {
+			c := tt.config
+			c.LargeAccount, c.Limits = true, &strategy.Limits{Brake: new(0)}
+			var err error
+			if c.Settings, err = c.Settings.Merge([]byte("{" + change + "}")); err != nil {
+				t.Fatal(err)
+			}
+			return mustRun(t, c, backtest.Memory(trades))
+		}
+		without, with := run(tt.given), run(tt.given+","+tt.setting)
+		same, warns := slices.Equal(lines(without.orders), lines(with.orders)), strings.Contains(with.Warning, "no effect")
+		if len(without.fills) < 4 || strings.Contains(without.Warning, "no effect") || same != warns {
+			t.Errorf("%s with %s and %s: %d fills, same orders: %t, warning %q",
+				tt.config.Definition.Name, tt.given, tt.setting, len(without.fills), same, with.Warning)
+		}
+	}
+}

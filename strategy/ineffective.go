@@ -1,0 +1,45 @@
+package strategy
+
+import (
+	"fmt"
+
+	"hedgehog/exchange/decimal"
+)
+
+// Ineffective describes each setting that is accepted, but cannot take effect in a book of the strategy. Definition.CheckMarket
+// and Settings.Validate refuse the others.
+func (d *Definition) Ineffective(s *Settings, perpetual bool) (warnings []string) {
+	defaults, leverage := DefaultSettings(""), s.EntryLeverage()
+	lastStep := len(s.TakeProfitTable) - 1
+	for _, rule := range [...]struct {
+		applies bool
+		warning string
+	}{
+		{s.TrailingFrom.Sign() > 0 && s.TrailingStop.IsZero(),
+			"trailing_from has no effect without a trailing stop: set its distance, as in --trailing-stop 2%"},
+		{s.TrailingStop.Sign() > 0 && s.TakeProfit.Sign() > 0 && s.TrailingFrom.GreaterThan(s.TakeProfit),
+			"trailing_stop has no effect, since the take-profit sells before it starts: set --trailing-from below --take-profit"},
+		{s.MaxAge > 0 && lastStep >= 0 && s.TakeProfitTable[lastStep].Age >= s.MaxAge,
+			"the last step of the take-profit has no effect, since max_age sells before it begins: raise --max-age"},
+		{s.MaxLosses.IsZero() && (s.LossWindow > 0 || s.LossPause > 0),
+			"loss_window and loss_pause have no effect without a number of losses: set it, as in --max-losses 3"},
+
+		{d.Requests && s.MaxLosses.Sign() > 0,
+			"max_losses has no effect on manual orders: limit their losses with 'hedgehog limits set'"},
+		{d.Requests && s.Pause > 0 && s.Pause != defaults.Pause,
+			"pause has no effect on manual orders, which are placed at once"},
+		{d.Requests && !s.Budget.Equal(defaults.Budget),
+			"budget has no effect on manual orders: limit them with 'hedgehog limits set'"},
+		{d.Tasks && s.MaxLosses.Sign() > 0,
+			"max_losses has no effect on the sales of signals and rebalancing: it counts only positions that an exit such as the stop-loss has closed"},
+		{d.AtMarket && s.BuyTimeout > 0,
+			"buy_timeout has no effect, since the strategy buys at the market price"},
+		{perpetual && !s.StopLoss.Mul(decimal.NewFromInt(int64(2*leverage))).LessThan(whole),
+			fmt.Sprintf("stop_loss has no effect, since the margin stop closes a position first, at %.3g%%: lower --stop-loss or --leverage", 50/float64(leverage))},
+	} {
+		if rule.applies {
+			warnings = append(warnings, rule.warning)
+		}
+	}
+	return warnings
+}
