@@ -22,6 +22,9 @@ const (
 	noteEarlierAccount = "EARLIER ACCOUNT"
 )
 
+// noteOwnTrade marks a fill whose order Hedgehog has not placed. The user may import it from the exchange, too.
+const noteOwnTrade = "OWN TRADE"
+
 // TaxTable returns the selected fills in the format of a tax program, and warnings that the user must see.
 func TaxTable(ctx context.Context, db *storage.DB, s sqlite.Selection, format export.Format) (export.Table, []string, error) {
 	t, err := newTaxExport(ctx, db, s)
@@ -79,10 +82,13 @@ func newTaxExport(ctx context.Context, db *storage.DB, s sqlite.Selection) (*tax
 }
 
 func (t *taxExport) row(f *market.OrderFill) export.TaxFill {
-	rules := t.rules[f.Symbol]
+	rules, note := t.rules[f.Symbol], t.note(f)
+	if isOwnTrade(f) {
+		note = strings.TrimPrefix(note+": "+noteOwnTrade, ": ")
+	}
 	return export.TaxFill{
 		Fill: f.Fill, BaseAsset: rules.BaseAsset, QuoteAsset: rules.QuoteAsset, Exchange: t.account.Exchange,
-		Strategy: t.book(f), Note: t.note(f),
+		Strategy: t.book(f), Note: note,
 	}
 }
 
@@ -96,6 +102,12 @@ func (t *taxExport) book(f *market.OrderFill) string {
 		}
 	}
 	return ""
+}
+
+// isOwnTrade reports whether no cluster has placed a fill's order.
+func isOwnTrade(f *market.OrderFill) bool {
+	_, err := trader.ParseOrderID(f.ClientID)
+	return err != nil && trader.PositionB596399(f.ClientID) == 0
 }
 
 // clockTolerance allows for the error in a trader's estimate of the exchange's time.
@@ -125,9 +137,9 @@ func isPaper(f *market.OrderFill) bool {
 	return age > -24*exchange.Hour && age < 5*365*24*exchange.Hour
 }
 
-// checkAccounts returns warnings about fills that do not belong to the current, real account. It also reads the symbols' rules.
+// checkAccounts returns warnings about fills that are not Hedgehog's on the current, real account. It also reads the symbols' rules.
 func (t *taxExport) checkAccounts(ctx context.Context) (warnings []string, err error) {
-	leftOut, contracts, noted := 0, 0, make(map[string]int)
+	leftOut, contracts, own, noted := 0, 0, 0, make(map[string]int)
 	for f, err := range t.db.Market.SelectOrderFills(ctx, t.selection) {
 		switch {
 		case err != nil:
@@ -139,6 +151,9 @@ func (t *taxExport) checkAccounts(ctx context.Context) (warnings []string, err e
 		default:
 			noted[t.note(&f)]++
 			t.rules[f.Symbol] = nil
+			if isOwnTrade(&f) {
+				own++
+			}
 		}
 	}
 	for symbol := range t.rules {
@@ -161,6 +176,8 @@ func (t *taxExport) checkAccounts(ctx context.Context) (warnings []string, err e
 	warn(noted[notePlayMoney], "the file has %s with play money, marked "+notePlayMoney+": do not use it for a tax return")
 	warn(noted[noteEarlierAccount], "the file has %s from before the current account's first position, marked "+noteEarlierAccount+
 		": if that was a demo or test account, start the export later")
+	warn(own, "the file has %s from your own orders at the exchange, marked "+noteOwnTrade+
+		", but lacks those in symbols that Hedgehog does not use: delete these rows if you import your own trades separately")
 	if t.account.Money == strategy.NoMoney {
 		warn(noted[""], "the file has %s of an unknown account: check that it traded with real money")
 	}

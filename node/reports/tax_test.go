@@ -44,7 +44,7 @@ func TestTaxExportAddsUpToTheBalances(t *testing.T) {
 	must(t, err)
 	a.updates = append(a.updates, &foreign)
 	a.storeFills()
-	want, feeAssets := map[string]int{"": 1}, make(map[string]bool)
+	want, feeAssets := map[string]int{"OWN TRADE": 1}, make(map[string]bool)
 	for _, b := range a.books {
 		for _, f := range b.fills {
 			want[b.state.Book]++
@@ -62,7 +62,7 @@ func TestTaxExportAddsUpToTheBalances(t *testing.T) {
 		changes, strategies := make(map[string]decimal.Decimal), make(map[string]int)
 		for _, s := range []sqlite.Selection{{To: start + 20*step}, {From: start + 20*step}} {
 			rows, warnings := a.export(format, s)
-			if warnings != "" {
+			if hasOwn := s.From != 0; hasOwn != strings.HasPrefix(warnings, "the file has 1 fill from your own orders") || !hasOwn && warnings != "" {
 				t.Errorf("%s: warnings %q", format, warnings)
 			}
 			for i, row := range rows {
@@ -71,7 +71,8 @@ func TestTaxExportAddsUpToTheBalances(t *testing.T) {
 					changes[asset] = changes[asset].Add(d(cmp.Or(row[column+" Amount"], "0")).Mul(d(sign)))
 				}
 				if row["Type"] != "Other Fee" {
-					strategies[row["Description"]+row["Trade-Group"]]++
+					note, _, _ := strings.Cut(row["Comment"], "XRP")
+					strategies[row["Description"]+row["Trade-Group"]+strings.TrimSuffix(note, ": ")]++
 				}
 				if i > 0 && row["Date"] < rows[i-1]["Date"] {
 					t.Errorf("%s: row %d is older than the previous one", format, i)
