@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -73,12 +74,44 @@ func exitOf(p *strategy.Position) trade {
 	if p.Exit != "" && p.ExitDecision == nil {
 		t.reason = strings.ReplaceAll(string(p.Exit), "_", " ")
 	}
-	opened, closed := verbs(p)
-	entry, exit := p.FillPrices()
-	if t.what = fmt.Sprintf("%s %s at %s, %s at %s", closed, p.Sold, exit, opened, entry); exit.IsZero() {
-		t.what = fmt.Sprintf("closed without an order, %s at %s", opened, entry)
-	}
+	t.what = salesText(p, t.kind == kindStopLoss)
 	return t
+}
+
+// lateNews is how long before the end of its position a sale must be for the message to have its time. After a restore, the user may
+// already know it.
+const lateNews = exchange.Minute
+
+// salesText describes how a position was closed. With byStop, the sales before the stop are apart from it.
+func salesText(p *strategy.Position, byStop bool) string {
+	var closing, earlier struct{ quantity, value decimal.Decimal }
+	var last exchange.Micros
+	isStop := func(o strategy.Order) bool {
+		return o.Role() != strategy.RoleStrategy && o.Role() != strategy.RoleTakeProfit && o.ExecutedQuantity.IsPositive()
+	}
+	byStop = byStop && slices.ContainsFunc(p.Orders, isStop)
+	for _, o := range p.Orders {
+		sum := &closing
+		if byStop && !isStop(o) {
+			sum = &earlier
+		}
+		if quantity, value := o.Booked(); !o.Opens() && quantity.IsPositive() {
+			sum.quantity, sum.value, last = sum.quantity.Add(quantity), sum.value.Add(value), max(last, o.UpdateTime)
+		}
+	}
+	opened, closed := verbs(p)
+	text := "closed without an order"
+	if closing.quantity.IsPositive() {
+		text = fmt.Sprintf("%s %s at %s", closed, closing.quantity, exchange.AveragePrice(closing.value, closing.quantity))
+		if p.End-last > lateNews {
+			text += " on " + last.Time().UTC().Format(time.DateTime) + " UTC"
+		}
+	}
+	if earlier.quantity.IsPositive() {
+		text += fmt.Sprintf(" (earlier %s at %s)", earlier.quantity, exchange.AveragePrice(earlier.value, earlier.quantity))
+	}
+	entry, _ := p.FillPrices()
+	return fmt.Sprintf("%s, %s at %s", text, opened, entry)
 }
 
 // verbs returns the words for the entry and the exit of a position.

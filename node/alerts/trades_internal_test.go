@@ -114,6 +114,25 @@ func TestTradesHavePriceProfitAndReason(t *testing.T) {
 	})
 }
 
+func TestStopLossNamesOnlyWhatTheStopHasSold(t *testing.T) {
+	p := closed(3, "0.45", strategy.ExitStopLoss)
+	stop, partial := &p.Orders[1], filled("partial", exchange.Sell, "0.6")
+	stop.Leg, stop.ExecutedQuantity, stop.QuoteQuantity = strategy.StopLeg, decimal.New(28, 0), decimal.New(126, -1)
+	partial.ExecutedQuantity, partial.QuoteQuantity = decimal.New(10, 0), decimal.New(6, 0)
+	p.Orders, p.Withdrawn = append(p.Orders, partial), decimal.New(2, 0) // fees have used them
+	if got, want := exitOf(p).what, "sold 28 at 0.45 (earlier 10 at 0.6), bought at 0.5"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestStopLossThatARestoreFindsHasItsTime(t *testing.T) {
+	p := closed(3, "0.45", strategy.ExitStopLoss)
+	p.Orders[1].UpdateTime, p.End = exchange.Hour, 2*exchange.Hour
+	if got, want := exitOf(p).what, "sold 40 at 0.45 on 1970-01-01 01:00:00 UTC, bought at 0.5"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
 func TestTradesHaveTheirNamesAsText(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
