@@ -35,7 +35,7 @@ func (h bookHost) Coins(ctx context.Context, since exchange.Micros, released boo
 	if c.Missing.Sign() <= 0 && !released {
 		return c, nil
 	}
-	if c.Sales, err = h.outsideSales(ctx, since); err == nil {
+	if c.Sales, c.Others, err = h.outsideSales(ctx, since); err == nil {
 		c.Fees, err = n.DB.Replicated.FeesSince(ctx, asset, since)
 	}
 	if err != nil && !released {
@@ -72,27 +72,58 @@ func (h bookHost) alone(ctx context.Context) bool {
 	return true
 }
 
-// outsideSales returns the account's sales in the symbol since a time that this cluster has neither ordered nor booked.
-func (h bookHost) outsideSales(ctx context.Context, since exchange.Micros) ([]exchange.Fill, error) {
+// outsideSales returns the account's sales in the symbol since a time that this cluster has neither ordered nor booked, and
+// trader.Coins.Others.
+func (h bookHost) outsideSales(ctx context.Context, since exchange.Micros) (sales []exchange.Fill, others []*strategy.Position, _ error) {
 	client, symbol := h.books.node.Client, h.market.Symbol.Name
 	fills, err := client.RecentFills(ctx, symbol, recoverOrders)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	orders, err := client.AllOrders(ctx, symbol, 0, recoverOrders)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	outside := make(map[int64]bool)
 	for i := range orders {
 		outside[orders[i].ID] = h.isOutside(&orders[i])
 	}
-	booked, err := h.withdrawn(ctx, since)
+	if others, err = h.holdersInOtherSymbols(ctx); err != nil {
+		return nil, nil, err
+	}
+	positions, err := h.positions(ctx, since) // in one read, since another book may be booking its part
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, p := range positions {
+		if p.End == 0 && p.Book != h.book {
+			others = append(others, p)
+		}
+	}
+	fills = slices.DeleteFunc(fills, func(f exchange.Fill) bool { return f.Side != exchange.Sell || !outside[f.OrderID] || f.Time < since })
+	return unbooked(fills, positions, since), others, nil
+}
+
+// holdersInOtherSymbols returns the open positions of the other symbols with the same base asset.
+func (h bookHost) holdersInOtherSymbols(ctx context.Context) (holders []*strategy.Position, _ error) {
+	open, err := h.books.node.DB.Replicated.OpenPositions(ctx, "")
 	if err != nil {
 		return nil, err
 	}
-	fills = slices.DeleteFunc(fills, func(f exchange.Fill) bool { return f.Side != exchange.Sell || !outside[f.OrderID] || f.Time < since })
-	return withoutFirst(fills, booked), nil
+	for _, p := range open {
+		asset := h.market.Symbol.BaseAsset
+		if p.Symbol == h.market.Symbol.Name || p.Perpetual() || !strings.HasPrefix(p.Symbol, asset) {
+			continue
+		}
+		rules, err := h.books.node.Symbols.LastRules(ctx, p.Symbol)
+		if err != nil {
+			return nil, err
+		}
+		if rules.BaseAsset == asset {
+			holders = append(holders, p)
+		}
+	}
+	return holders, nil
 }
 
 // isOutside reports whether this cluster has not placed an order.
@@ -101,15 +132,54 @@ func (h bookHost) isOutside(o *exchange.Order) bool {
 	return !strings.HasPrefix(o.ClientID, trader.ClusterPrefix(cluster)) && trader.PositionB596399(o.ClientID) == 0
 }
 
-// withdrawn returns what the symbol's positions have written off, of those that were open after a time.
-func (h bookHost) withdrawn(ctx context.Context, since exchange.Micros) (quantity decimal.Decimal, _ error) {
+// positions returns the symbol's open positions, and those that have written off coins and were open after a time.
+func (h bookHost) positions(ctx context.Context, since exchange.Micros) (all []*strategy.Position, _ error) {
 	for p, err := range h.books.node.DB.Replicated.SelectPositions(ctx, h.market.Symbol.Name, "", since) {
 		if err != nil {
-			return quantity, err
+			return nil, err
 		}
-		quantity = quantity.Add(p.Withdrawn)
+		if p.End == 0 || p.Withdrawn.Sign() > 0 {
+			all = append(all, p)
+		}
 	}
-	return quantity, nil
+	return all, nil
+}
+
+// unbooked returns the sales, which are those since a time, without what the positions have written off. What has no posting with
+// an order is taken from the first ones.
+func unbooked(sales []exchange.Fill, positions []*strategy.Position, since exchange.Micros) []exchange.Fill {
+	var unassigned decimal.Decimal
+	booked := make(map[int64]decimal.Decimal) // by order
+	for _, p := range positions {
+		unassigned = unassigned.Add(p.Withdrawn)
+		for _, e := range p.Postings {
+			own := slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.ID == e.OrderID })
+			switch {
+			case e.OrderID != 0 && !own:
+				booked[e.OrderID], unassigned = booked[e.OrderID].Add(e.Sold), unassigned.Sub(e.Sold)
+			case e.OrderID == 0 && e.Time < since:
+				unassigned = unassigned.Sub(e.Sold)
+			}
+		}
+	}
+	for i := range slices.Backward(sales) { // books take the latest fills
+		booked[sales[i].OrderID] = deduct(&sales[i], booked[sales[i].OrderID])
+	}
+	for i := range sales {
+		unassigned = deduct(&sales[i], unassigned)
+	}
+	return slices.DeleteFunc(sales, func(f exchange.Fill) bool { return f.Quantity.IsZero() })
+}
+
+// deduct takes up to a quantity out of a fill, and returns the rest of that quantity.
+func deduct(f *exchange.Fill, quantity decimal.Decimal) decimal.Decimal {
+	part := decimal.Min(quantity, f.Quantity)
+	if part.Sign() <= 0 {
+		return quantity
+	}
+	rest := f.Quantity.Sub(part)
+	f.Quantity, f.Commission = rest, f.Commission.Mul(rest).DivRound(f.Quantity, exchange.UnitPlaces)
+	return quantity.Sub(part)
 }
 
 // storedOrders is how many of a symbol's latest orders UnbookedSale reads.
@@ -127,8 +197,12 @@ func (h bookHost) UnbookedSale(ctx context.Context, since exchange.Micros) (at e
 	if err != nil || at == 0 {
 		return 0, err
 	}
-	booked, err := h.withdrawn(ctx, since)
-	if err != nil || !h.market.Symbol.Sellable(sold.Sub(booked), exchange.AveragePrice(value, sold)) {
+	positions, err := h.positions(ctx, since)
+	price := exchange.AveragePrice(value, sold)
+	for _, p := range positions {
+		sold = sold.Sub(p.Withdrawn)
+	}
+	if err != nil || !h.market.Symbol.Sellable(sold, price) {
 		return 0, err
 	}
 	return at, nil
@@ -157,18 +231,6 @@ func (t *Trader) followSales() {
 			t.publishStatus()
 		}
 	})
-}
-
-// withoutFirst returns the fills without a quantity at their start.
-func withoutFirst(fills []exchange.Fill, quantity decimal.Decimal) []exchange.Fill {
-	for len(fills) > 0 && !quantity.LessThan(fills[0].Quantity) {
-		quantity, fills = quantity.Sub(fills[0].Quantity), fills[1:]
-	}
-	if len(fills) > 0 {
-		f, rest := &fills[0], fills[0].Quantity.Sub(quantity)
-		f.Quantity, f.Commission = rest, f.Commission.Mul(rest).DivRound(f.Quantity, exchange.UnitPlaces)
-	}
-	return fills
 }
 
 // An outside sale is reported once the book has had the time to write its coins off, and for an hour.

@@ -219,6 +219,8 @@ type Coins struct {
 	Missing decimal.Decimal // how much less the account has than all books hold
 	// Sales are the account's latest sales in the symbol that no book has ordered or booked, oldest first.
 	Sales []exchange.Fill
+	// Others are the open positions of the other books with that asset. They are known whenever Sales are.
+	Others []*strategy.Position
 	// Fees is what other books have paid in the asset since the book's oldest position was opened.
 	Fees decimal.Decimal
 	// Alone says that no other book holds the asset or can get some.
@@ -231,8 +233,15 @@ func (b *Book) Available(now exchange.Micros, coins Coins) {
 	b.executor.balanceRead(coins.Free, coins.Missing)
 	b.syncPrice()
 	b.executor.noteAlone(&coins)
-	for _, p := range slices.Clone(b.ledger.positions.open) { // one may end
-		switch {
+	holders, lacking := b.ledger.holders()
+	for _, h := range holders {
+		p, held := h.position, h.Held
+		switch part := decimal.Min(lacking, p.unlocked()); {
+		case h.foreign:
+			left := b.ledger.leaveSales(p, part)
+			lacking = lacking.Sub(left)
+			b.executor.balance.needed = b.executor.balance.needed || left.Sign() > 0 // it may sell free coins instead
+			continue
 		case b.tick == 0 && !p.shortage.refused:
 			b.executor.balance.needed = true // what is left may be dust, or not
 			continue
@@ -240,9 +249,10 @@ func (b *Book) Available(now exchange.Micros, coins Coins) {
 			b.ledger.writeOffAll(p)
 		case p.shortage.refused:
 			b.ledger.writeOff(p)
-		case !b.ledger.writeOffSold(p):
+		case !b.ledger.writeOffSold(p, part):
 			continue
 		}
+		lacking = lacking.Sub(held.Sub(p.Held))
 		b.planner.endIfDone(p)
 	}
 	b.replan()

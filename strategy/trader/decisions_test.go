@@ -151,7 +151,7 @@ func TestSaleElsewhereIsBookedAlthoughNoOrderNeedsTheCoins(t *testing.T) {
 		{"a part", "40", "60", "40", "60 44 true"},
 		{"a part, and the rest is withdrawn", "40", "0", "100", "60 44 true"},
 		{"other coins", "100", "100", "0", "100 0 false"},
-		{"the coins of this book or another", "100", "100", "100", "100 0 false"},
+		{"the coins of another book's remainder", "100", "100", "100", "100 0 false"},
 	} {
 		h := driveHolder(t, strategy.Exits{})
 		h.want("commit")
@@ -161,6 +161,30 @@ func TestSaleElsewhereIsBookedAlthoughNoOrderNeedsTheCoins(t *testing.T) {
 		h.drain()
 		if got := fmt.Sprint(p.Held, p.Income, h.Fault() != nil); got != tt.want {
 			t.Errorf("%s: held, income and whether it stops: %s, want %s", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestNewestPositionOfAllBooksTakesASaleElsewhereFirst(t *testing.T) {
+	for _, tt := range []struct {
+		name  string
+		other strategy.Position // with 100 coins, and Since relative to the own position
+		held  string
+	}{
+		{"an older one", strategy.Position{Symbol: "XRPUSDT", Since: -1}, "0"},
+		{"a newer one", strategy.Position{Symbol: "XRPUSDT", Since: 1}, "60"},
+		{"an older one that is released", strategy.Position{Symbol: "XRPUSDT", Since: -1, Released: true}, "60"},
+		{"one that was opened after the sale", strategy.Position{Symbol: "XRPUSDT", Since: exchange.Hour}, "0"},
+		{"a newer one in another symbol", strategy.Position{Symbol: "XRPETH", Since: 1}, "0"},
+	} {
+		h := driveHolder(t, strategy.Exits{})
+		h.want("commit")
+		h.now += second
+		p, sales := h.Positions()[0], h.outsideSale("140", "1.1")
+		tt.other.Held, tt.other.Since = d("100"), p.Since+tt.other.Since
+		h.Available(h.now, trader.Coins{Free: d("60"), Missing: d("140"), Sales: sales, Others: []*strategy.Position{&tt.other}})
+		if p.Held.String() != tt.held {
+			t.Errorf("beside %s, the position keeps %s, want %s", tt.name, p.Held, tt.held)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package trader
 
 import (
+	"cmp"
 	"slices"
 
 	"hedgehog/exchange"
@@ -59,14 +60,57 @@ func (l *ledger) writeOff(p *position) {
 	}
 }
 
-// writeOffSold takes the coins out of a position that the account lacks and has sold elsewhere. Unlike writeOff, it waits for no
+// holder is an open position of this book or of another one with the same base asset.
+type holder struct {
+	*position
+	foreign bool
+}
+
+// holders returns the positions in the order in which sales elsewhere take their coins: released ones, and then the newest. All books
+// come to the same order, so no sale is booked twice. lacking is how much of their coins is neither free nor in their orders.
+func (l *ledger) holders() (all []holder, lacking decimal.Decimal) {
+	for _, p := range l.positions.open {
+		all = append(all, holder{p, false})
+	}
+	for _, p := range l.outflow.Others {
+		all = append(all, holder{&position{Position: *p}, true})
+	}
+	slices.SortFunc(all, func(a, b holder) int {
+		return cmp.Or(cmp.Compare(b.rank(), a.rank()), cmp.Compare(a.Book, b.Book), cmp.Compare(b.Number, a.Number))
+	})
+	for _, h := range all {
+		lacking = lacking.Add(h.unlocked())
+	}
+	return all, decimal.Min(l.outflow.Missing, lacking.Sub(l.outflow.Free))
+}
+
+func (h holder) rank() exchange.Micros {
+	if h.Released {
+		return Never
+	}
+	return h.Since
+}
+
+// unlocked returns what the position holds outside of its sell orders.
+func (p *position) unlocked() decimal.Decimal {
+	return decimal.Max(decimal.Zero, p.Held.Sub(p.onOrder(nil)))
+}
+
+// leaveSales leaves another book's position its part of the account's sales, and returns their quantity.
+func (l *ledger) leaveSales(p *position, most decimal.Decimal) decimal.Decimal {
+	if p.Symbol != l.market.Symbol.Name {
+		return decimal.Zero
+	}
+	if p.Released {
+		most = p.Held
+	}
+	return l.takeSales(p, most, func(*position, *exchange.Fill) {})
+}
+
+// writeOffSold takes up to a quantity out of a position that the account has sold elsewhere. Unlike writeOff, it waits for no
 // order to be refused, since those sales are evidence. It reports whether there were any.
-func (l *ledger) writeOffSold(p *position) bool {
-	c, unlocked := &l.outflow, p.Held.Sub(p.onOrder(nil))
-	lacking := decimal.Min(c.Missing, unlocked.Sub(c.Free))
-	c.Free = decimal.Max(decimal.Zero, c.Free.Sub(unlocked))
-	sold := l.bookOutsideSales(p, lacking)
-	if c.Missing = c.Missing.Sub(sold); sold.IsZero() {
+func (l *ledger) writeOffSold(p *position, most decimal.Decimal) bool {
+	if l.takeSales(p, most, l.withdraw).IsZero() {
 		return false
 	}
 	l.noteLeft(p)
@@ -83,7 +127,7 @@ func (l *ledger) writeOffAll(p *position) {
 // takeOut takes a quantity out of a position. What the account has sold elsewhere counts at the prices of those sales. It
 // returns the rest, which counts at its cost.
 func (l *ledger) takeOut(p *position, quantity decimal.Decimal) (missing decimal.Decimal) {
-	if missing = quantity.Sub(l.bookOutsideSales(p, quantity)); missing.Sign() > 0 {
+	if missing = quantity.Sub(l.takeSales(p, quantity, l.withdraw)); missing.Sign() > 0 {
 		l.withdrawMissing(p, missing, p.Invested().DivRound(p.Held, 2*exchange.UnitPlaces))
 	}
 	return missing
@@ -98,9 +142,9 @@ func (l *ledger) noteLeft(p *position) {
 	}
 }
 
-// bookOutsideSales books up to a quantity from the account's latest sales since the position was opened, and returns how much
-// that was. No other position of the book gets the same sales.
-func (l *ledger) bookOutsideSales(p *position, most decimal.Decimal) (booked decimal.Decimal) {
+// takeSales passes up to a quantity from the account's latest sales since the position was opened to book, and returns how much
+// that was. No other position gets the same sales.
+func (l *ledger) takeSales(p *position, most decimal.Decimal, book func(*position, *exchange.Fill)) (booked decimal.Decimal) {
 	for i, sale := range slices.Backward(l.outflow.Sales) {
 		part := decimal.Min(sale.Quantity, most.Sub(booked))
 		if sale.Time < p.Since || part.Sign() <= 0 {
@@ -109,13 +153,12 @@ func (l *ledger) bookOutsideSales(p *position, most decimal.Decimal) (booked dec
 		f, rest := sale, &l.outflow.Sales[i]
 		f.Quantity, f.Commission = part, sale.Commission.Mul(part).DivRound(sale.Quantity, exchange.UnitPlaces)
 		rest.Quantity, rest.Commission = sale.Quantity.Sub(part), sale.Commission.Sub(f.Commission)
-		l.withdraw(p, &f)
+		book(p, &f)
 		booked = booked.Add(part)
 	}
 	return booked
 }
 
-// withdrawMissing books a quantity that has left the account without a known sale. The account has received nothing for it.
 // requestStop sets BookState.MustStop.
 func (l *ledger) requestStop() {
 	if l.settings.Reason == "" && l.exitsApply() { // a reason would turn the exits on
@@ -123,6 +166,7 @@ func (l *ledger) requestStop() {
 	}
 }
 
+// withdrawMissing books a quantity that has left the account without a known sale. The account has received nothing for it.
 func (l *ledger) withdrawMissing(p *position, quantity, price decimal.Decimal) {
 	t := &l.state.Totals
 	t.Missing, t.MissingValue = t.Missing.Add(quantity), t.MissingValue.Add(quantity.Mul(price))
