@@ -44,8 +44,8 @@ var matrixMutants = mutanttest.Mutants{
 	"matrix: short liquidation": never("node/trading/bills.go", `t.book.Bills.Needed()`),
 
 	"matrix: drawdown, buy orders stay open": {{"node/trading/conditions.go",
-		`if halt == strategy.NotHalted && c.lost[symbol] &&`,
-		`if halt == strategy.NotHalted && c.lost[symbol] && !MUTANT &&`}, {"node/trading/standing.go",
+		`if halt == strategy.NotHalted && limited &&`,
+		`if halt == strategy.NotHalted && limited && !MUTANT &&`}, {"node/trading/standing.go",
 		`if len(r.markets.Traded()) > 0 {`,
 		`if len(r.markets.Traded()) > 0 && !MUTANT {`}},
 }

@@ -54,6 +54,8 @@ func ordersEverywhere(t *testing.T, source string, trades []exchange.Trade) (ord
 			c.Symbol = perpetual(c.Symbol)
 		}
 		c.Settings.Params, c.Settings.Pause, c.LargeAccount, orders = nil, 0, true, nil
+		c.Limits = &strategy.Limits{Brake: new(0)} // many of these scripts trade every few minutes
+		c = c.WithoutLimits()
 		c.Order = func(o exchange.Order) error {
 			orders, got = append(orders, o), append(got, fmt.Sprint(o.Time, o.Side, o.Type, o.Status, o.Price, o.StopPrice, o.QuoteQuantity))
 			return nil
