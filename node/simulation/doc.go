@@ -80,13 +80,14 @@
 //
 // With -owner, a seed is a history of commands, price moves and faults ("owner:" in the timeline). A failure prints the actions that
 // it needs, and a command with -keep that repeats only these. Every fifth history has three nodes, faults and restores. After a
-// sale at the exchange, the rules about single positions end for that symbol.
+// sale at the exchange, the rules about single positions end for that symbol. Each history also has three ordinary events
+// (owner_events_test.go): a partial fill, a rate limit, new filters, a shutdown, or the owner's trade of other coins.
 //
 // To add a command, add an actionKind to owner_actions_test.go. Its function sends the command, and tells the judge what the owner
 // means: usually a change of the book's intent (owner_intent_test.go). While a command is on its way or has no answer, several
 // intents may be in force. The judge builds its own positions from the journal (owner_lot_test.go), and applies the rules in
-// owner_rules_test.go. A new command should need no new rule. Beside these, no-busy-loop watches how fast a book writes to the log.
-// In all kinds of runs, it also fails if a book reaches the default brake.
+// owner_rules_test.go and owner_orders_test.go. A new command should need no new rule. Beside these, no-busy-loop watches how fast a
+// book writes to the log. In all kinds of runs, it also fails if a book reaches the default brake.
 //
 // # Faults that last
 //

@@ -175,8 +175,10 @@ func (r *matrixRun) makeTrades(ctx context.Context) {
 	}
 }
 
-func (r *matrixRun) trade(symbol string, price float64) {
-	t := exchange.Trade{ID: 1, Time: exchange.MicrosOf(r.venue.now()), Price: exchange.MustParseUnits(fmt.Sprint(price)), Quantity: 1e12}
+func (r *matrixRun) trade(symbol string, price float64) { r.tradeQuantity(symbol, price, 1e12) }
+
+func (r *matrixRun) tradeQuantity(symbol string, price float64, quantity exchange.Units) {
+	t := exchange.Trade{ID: 1, Time: exchange.MicrosOf(r.venue.now()), Price: exchange.MustParseUnits(fmt.Sprint(price)), Quantity: quantity}
 	if last, _ := r.venue.engine.Trades(symbol, 0, 1); len(last) > 0 { // Trade has the same errors
 		t.ID += last[0].ID
 	}

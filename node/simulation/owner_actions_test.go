@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
@@ -32,23 +33,27 @@ func ofKinds(kinds ...strategyKind) func(*history, *ownStrategy) bool {
 	return func(_ *history, s *ownStrategy) bool { return slices.Contains(kinds, s.kind) }
 }
 
+func anyone(*history, *ownStrategy) bool          { return true }
+func withAccount(h *history, _ *ownStrategy) bool { return !h.perpetuals || *futures }
+
+var settingsRoutes = []string{
+	"PATCH /symbols/{symbol}", "POST /symbols/start", "PATCH /baskets/{name}", "POST /baskets/{name}/start", "POST /strategies",
+}
+
 func actionKinds() []actionKind {
-	anyone := func(*history, *ownStrategy) bool { return true }
-	withAccount := func(h *history, _ *ownStrategy) bool { return !h.perpetuals || *futures }
 	withFaults := func(h *history, _ *ownStrategy) bool { return h.faults }
 	withScript := func(_ *history, s *ownStrategy) bool { return s.hasScript() }
-	settings := []string{"PATCH /symbols/{symbol}", "POST /symbols/start", "PATCH /baskets/{name}", "POST /baskets/{name}/start", "POST /strategies"}
 	symbols := []string{"PATCH /symbols/{symbol}", "PATCH /symbols"}
 	usesCandles := func(_ *history, s *ownStrategy) bool {
 		return s.hasScript() || s.base == "trend" || s.base == "reversion"
 	}
 	configured := ofKinds(builtIn, scripted, portfolio, rotating)
 	return []actionKind{
-		{weight: 3, fits: configured, draw: drawStart, routes: settings, starts: true},
+		{weight: 3, fits: configured, draw: drawStart, routes: settingsRoutes, starts: true},
 		{weight: 8, fits: ofKinds(manualOrders), draw: drawPurchase, routes: []string{"POST /orders", "PATCH /symbols/{symbol}"}, starts: true},
-		{weight: 7, fits: anyone, draw: drawExits, routes: settings},
-		{weight: 2, fits: configured, draw: drawOtherSettings, routes: settings},
-		{weight: 7, fits: withScript, draw: drawVersion, routes: settings},
+		{weight: 7, fits: anyone, draw: drawExits, routes: settingsRoutes},
+		{weight: 2, fits: configured, draw: drawOtherSettings, routes: settingsRoutes},
+		{weight: 7, fits: withScript, draw: drawVersion, routes: settingsRoutes},
 		{weight: 3, fits: anyone, draw: drawStop, routes: append(symbols, "POST /baskets/{name}/stop", "POST /positions/close")},
 		{weight: 8, fits: ofKinds(manualOrders), draw: drawSale, routes: []string{"POST /orders"}},
 		{weight: 2, fits: anyone, draw: drawClose, routes: []string{"POST /positions/close", "POST /orders/cancel", "POST /reconcile"}},
@@ -93,6 +98,7 @@ func (d *dice) script() ownScript {
 	if d.oneIn(5) {
 		s.stop = 88
 	}
+	s.target, s.legs = d.events.IntN(4) == 0, s.decides && d.events.IntN(2) == 0
 	return s
 }
 
@@ -283,7 +289,7 @@ func drawStop(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		mean := func(i *intent) { i.status = stopped }
 		switch {
 		case how == "remove":
-			r.command(books, func(i *intent) { *i = intent{halt: i.halt, budgetLimit: i.budgetLimit} }, http.MethodPatch, path, fields{"book": s.name, "remove_book": true}, nil)
+			r.command(books, func(i *intent) { *i = intent{halt: i.halt, budgetLimit: i.budgetLimit, limited: i.limited} }, http.MethodPatch, path, fields{"book": s.name, "remove_book": true}, nil)
 			return
 		case how == "finish":
 			body["trading"], mean = fields{"status": "shutdown"}, func(i *intent) { i.status = finishing }
@@ -311,6 +317,7 @@ func (r *ownerRun) close(b *ownBook, p *api.Position) {
 		return number == p.Lot
 	})
 	r.judge.observe(func() { b.closed[p.Number] = false })
+	defer r.judge.withdraw(b)()
 	_, err := r.send(http.MethodPost, "/positions/close", api.PositionRequest{Symbol: p.Symbol, Book: p.Book, Number: p.Number}, nil)
 	r.judge.observe(func() { b.closed[p.Number] = err == nil })
 	confirm(err == nil)
@@ -328,6 +335,7 @@ func drawClose(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 			r.close(b, open[n%len(open)])
 		default:
 			if orders := slices.DeleteFunc(open[n%len(open)].Orders, func(o strategy.Order) bool { return !o.Live() }); len(orders) > 0 {
+				defer r.judge.withdraw(b)()
 				_, _ = r.send(http.MethodPost, "/orders/cancel", api.CancelRequest{Symbol: b.market.name, ClientID: orders[0].ClientID}, nil) // it means nothing for the rules
 			}
 		}
@@ -358,16 +366,8 @@ func drawPurchase(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		flags = d.exitFlags()
 	}
 	return fmt.Sprintf("buy in %v at %v times the price, and set the exits %v", s.symbols, factors, flags), func(r *ownerRun) {
-		books := r.judge.booksOf(s)
 		for _, factor := range factors {
-			order := fields{"symbol": books[0].market.name, "side": "BUY", "spend": "500", "request_id": r.requestID()}
-			if price, _ := r.judge.price(books[0].market.name); factor > 0 {
-				order["price"] = fmt.Sprintf("%.2f", factor*price)
-			}
-			r.judge.restart(books)
-			settle := r.judge.begin(books, func(i *intent) { i.status, i.budget = running, 1 })
-			_, err := r.send(http.MethodPost, "/orders", order, nil)
-			settle(err == nil, true) // a refused order can have started the book
+			r.buy(s, factor)
 		}
 		if flags != nil {
 			r.apply(s, change{flags: flags})
@@ -375,26 +375,45 @@ func drawPurchase(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	}
 }
 
+// buy places a manual order at a factor times the price, or else at the market.
+func (r *ownerRun) buy(s *ownStrategy, factor float64) {
+	books := r.judge.booksOf(s)
+	order := fields{"symbol": books[0].market.name, "side": "BUY", "spend": "500", "request_id": r.requestID()}
+	if price, _ := r.judge.price(books[0].market.name); factor > 0 {
+		order["price"] = fmt.Sprintf("%.2f", factor*price)
+	}
+	r.judge.restart(books)
+	settle := r.judge.begin(books, func(i *intent) { i.status, i.budget = running, 1 })
+	_, err := r.send(http.MethodPost, "/orders", order, nil)
+	settle(err == nil, true) // a refused order can have started the book
+}
+
 func drawSale(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	quantity, factor := pick(d, "", "2"), pick(d, 0, 1.07, 1.4)
 	if d.oneIn(3) {
 		quantity, factor = "", 0
 	}
-	return fmt.Sprintf("sell %q of the manual coins at %v times the price", quantity, factor), func(r *ownerRun) {
-		b := r.judge.booksOf(s)[0]
-		order := fields{"symbol": b.market.name, "side": "SELL", "request_id": r.requestID()}
-		if price, _ := r.judge.price(b.market.name); factor > 0 {
-			order["price"] = fmt.Sprintf("%.2f", factor*price)
-		}
-		if quantity != "" {
-			order["quantity"] = quantity
-		}
-		all := quantity == "" && factor == 0
-		confirm := r.judge.orderSale(b, func(_ int, l *lot) bool { l.mayPlan = true; return all })
-		var answer struct{ Warnings []string }
-		repeated, err := r.send(http.MethodPost, "/orders", order, &answer)
-		confirm(err == nil && !repeated && len(answer.Warnings) == 0)
+	return fmt.Sprintf("sell %q of the manual coins at %v times the price", quantity, factor), func(r *ownerRun) { r.sell(s, quantity, factor) }
+}
+
+// sell is like buy. Without a quantity, it sells all coins.
+func (r *ownerRun) sell(s *ownStrategy, quantity string, factor float64) {
+	b := r.judge.booksOf(s)[0]
+	order := fields{"symbol": b.market.name, "side": "SELL", "request_id": r.requestID()}
+	if price, _ := r.judge.price(b.market.name); factor > 0 {
+		order["price"] = fmt.Sprintf("%.2f", factor*price)
+		r.judge.observe(func() { b.prices = append(b.prices, factor*price) })
 	}
+	if quantity != "" {
+		order["quantity"] = quantity
+	}
+	all := quantity == "" && factor == 0
+	confirm := r.judge.orderSale(b, func(_ int, l *lot) bool { l.mayPlan = true; return all })
+	var answer struct{ Warnings []string }
+	replaced := r.judge.replaceSales(b)
+	repeated, err := r.send(http.MethodPost, "/orders", order, &answer)
+	replaced()
+	confirm(err == nil && !repeated && len(answer.Warnings) == 0)
 }
 
 func drawSignal(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
@@ -496,7 +515,7 @@ func drawLimits(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 func (r *ownerRun) setLimits(limits map[string]float64) {
 	r.judge.observe(func() { r.judge.limits.set(limits) })
 	body := fields{"assets": fields{"USDT": exitFlags(limits).fields()}}
-	if !r.command(r.judge.booksOf(nil), func(i *intent) { i.budgetLimit = limits["budget"] }, http.MethodPut, "/limits", body, nil) {
+	if !r.command(r.judge.booksOf(nil), func(i *intent) { i.budgetLimit, i.limited = limits["budget"], len(limits) > 0 }, http.MethodPut, "/limits", body, nil) {
 		r.judge.observe(func() { r.judge.limits.unobservable = true })
 	}
 }
@@ -514,8 +533,15 @@ func drawAtExchange(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	return fmt.Sprintf("cancel all orders in %v at the exchange, and %s", s.symbols[:1], then), func(r *ownerRun) {
 		m, engine, open := r.judge.markets[s.symbols[0]], r.venue.engine, r.positionsOf(r.judge.booksOf(s)[0])
 		symbol := m.name
-		_, _ = engine.CancelAll(sim.CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol}}) // there may be none
-		quantity := engine.Free(account, ownerCoins[s.symbols[0]]).RoundFloor(3)
+		withdrawn := r.judge.withdraw(r.judge.booksIn(m)...)
+		_, _ = engine.CancelAll(sim.CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol}, UserAgent: browser}) // there may be none
+		withdrawn()
+		rules, err := engine.Symbol(symbol)
+		r.must(err)
+		if other := r.judge.otherCoins(m); sells && other > 0 {
+			r.orderOwn(m, exchange.Sell, rules.FloorQuantity(decimal.New(int64(other*1e6), -6)), 0)
+		}
+		quantity := rules.FloorQuantity(engine.Free(account, ownerCoins[s.symbols[0]]))
 		if *futures {
 			quantity = engine.Position(account, symbol).Size
 		}
@@ -528,7 +554,7 @@ func drawAtExchange(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		if quantity.IsNegative() {
 			order.Side = exchange.Buy
 		}
-		_, err := engine.Place(sim.PlaceRequest{Account: account, Order: order})
+		_, err = engine.Place(sim.PlaceRequest{Account: account, Order: order})
 		r.must(err)
 		for _, p := range open {
 			if strings.Contains(then, "release") && p.Held.IsPositive() {

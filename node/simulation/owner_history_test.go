@@ -79,7 +79,9 @@ var (
 
 // dice draws the values of a history. They are few, so that they coincide.
 type dice struct {
-	money *rand.Rand // draws reinvesting and pauses after losses, so that the other actions of a seed do not depend on them
+	// The other actions of a seed do not depend on what these draw, so that the seeds of mutants last.
+	money  *rand.Rand // reinvesting, and pauses after losses
+	events *rand.Rand // events, and the legs and targets of scripts
 	*rand.Rand
 	history *history
 	flags   []exitFlags // that the owner has given so far
@@ -92,11 +94,12 @@ func (d *dice) oneIn(n int) bool         { return d.IntN(n) == 0 }
 func drawHistory(seed uint64) history {
 	h := history{faults: seed%5 == 0}
 	d := &dice{Rand: rand.New(rand.NewPCG(seed, 64)), history: &h, money: rand.New(rand.NewPCG(seed, 68))}
+	d.events = rand.New(rand.NewPCG(seed, 72))
 	h.perpetuals = d.oneIn(6) || *futures
 	h.okx = !*futures && (h.perpetuals || d.oneIn(2))
 	h.bnb = !h.okx && !*futures && d.oneIn(5)
 	kinds, add := actionKinds(), func(k *actionKind, s *ownStrategy) {
-		a := action{number: len(h.actions), routes: k.routes, wait: pick[time.Duration](d, 0, 1, 1, 4, 4, 4, 8, 20) * time.Second}
+		a := action{routes: k.routes, wait: pick[time.Duration](d, 0, 1, 1, 4, 4, 4, 8, 20) * time.Second}
 		a.meaning, a.do = k.draw(d, s)
 		h.actions = append(h.actions, a)
 	}
@@ -128,6 +131,22 @@ func drawHistory(seed uint64) history {
 		if len(k.routes) > 0 && d.oneIn(2) {
 			add(k, s)
 		}
+	}
+	d.Rand, kinds = d.events, eventKinds()
+	for range 3 {
+		s, at := pick(d, h.strategies...), len(h.strategies)+d.IntN(len(h.actions)-len(h.strategies))
+		later := slices.Clone(h.actions[at:])
+		if h.actions = h.actions[:at]; s.kind == manualOrders && d.oneIn(2) {
+			add(&limitOrders, s)
+		}
+		if d.oneIn(4) {
+			add(&targets, s)
+		}
+		add(draw(s, func(*actionKind) bool { return true }), s)
+		h.actions = append(h.actions, later...)
+	}
+	for n := range h.actions {
+		h.actions[n].number = n
 	}
 	return h
 }
@@ -247,6 +266,7 @@ func (r *ownerRun) openMarket() error {
 	}
 	r.addMachines(map[bool]int{false: 1, true: 3}[r.history.faults])
 	r.judge = newJudge(r.world, &r.history, rules, r.deliveredAlerts)
+	r.readWarnings()
 	r.market = &scriptedMarket{
 		journal: r.judge.record, step: r.recordStep, fees: &feeSource{bnb: r.bnb},
 		unanswered: func(sentOrder, bool) { r.judge.orderUnanswered() },
@@ -306,11 +326,16 @@ func (r *ownerRun) repeatPrices() {
 	}
 }
 
-// move makes a trade at a new price. It keeps away from the close of a candle, so that the trade's candle is certain.
-func (r *ownerRun) move(symbol string, price float64) {
+// avoidClose waits if a candle is closing, so that the candle of the next trade is certain.
+func (r *ownerRun) avoidClose() {
 	if second := (r.now() + time.Second) % time.Minute; second < 2*time.Second {
 		time.Sleep(2*time.Second - second)
 	}
+}
+
+// move makes a trade at a new price.
+func (r *ownerRun) move(symbol string, price float64) {
+	r.avoidClose()
 	r.judge.setPrice(symbol, price)
 	r.trade(symbol, price)
 }

@@ -27,6 +27,7 @@ type intent struct {
 	lossPauses bool // it buys nothing after a loss, for longer than any history
 	// budgetLimit is the risk limit for all books together, or 0.
 	budgetLimit float64
+	limited     bool // there is a risk limit, which can cancel buy orders
 }
 
 type bookStatus int
@@ -68,8 +69,17 @@ type ownScript struct {
 	decides bool      // it has a function decide instead of series
 	short   bool      // it sells short, with the rules mirrored at 100
 	stop    float64   // the price of its own stop, or 0
+	target  bool      // its first purchase has the target scriptTarget
+	legs    bool      // while it holds coins, it bids for more and offers a part; needs decides
 	exits   exitFlags // that it declares
 }
+
+// These are the terms of the orders of scripts. Both orders of ownScript.legs have leg 1.
+const (
+	scriptTarget              = 115
+	bidPrice, bidTarget       = 93, 112
+	offerPrice, offerQuantity = 107, 2
+)
 
 // scriptRules has the condition on which a script sells, as series and for decide.
 var scriptRules = map[string][2]string{
@@ -81,20 +91,31 @@ var scriptRules = map[string][2]string{
 }
 
 func (s ownScript) source() string {
-	text, stop := scriptHeader, ""
+	text, stop, target, legs := scriptHeader, "", "", "None"
 	if s.stop > 0 {
 		stop = fmt.Sprint(", stop = ", s.stop)
 	}
 	if s.stop > 0 && !s.decides {
 		stop += " + 0 * close" // it has to be a series
 	}
+	if s.target {
+		target = fmt.Sprint(", target = ", scriptTarget)
+	}
+	if s.target && !s.decides {
+		target += " + 0 * close"
+	}
+	if s.legs {
+		legs = fmt.Sprintf("[buy(spend = m.budget / 4, price = %d, target = %d, leg = 1), sell(quantity = %d, price = %d, leg = 1)]",
+			bidPrice, bidTarget, offerQuantity, offerPrice)
+	}
 	switch rule := scriptRules[s.sells]; {
 	case s.decides:
-		text += fmt.Sprintf("def decide(m):\n    if m.held:\n        return sell() if %s else None\n    return buy(spend = m.budget / 2%s) if m.close[-1] > 97 else None\n", rule[1], stop)
+		text += fmt.Sprintf("def decide(m):\n    if m.held:\n        return sell() if %s else %s\n    return buy(spend = m.budget / 2%s) if m.close[-1] > 97 else None\n",
+			rule[1], legs, stop+target)
 	case s.short:
 		text += fmt.Sprintf("sell_short(entry = close > 1, exit = %s)\n", strings.NewReplacer("< 97", "> 103", "below(close, 97", "above(close, 103").Replace(rule[0]))
 	default:
-		text += fmt.Sprintf("entry = close > 1\nexit = %s\n%s\n", rule[0], strings.TrimPrefix(stop, ", "))
+		text += fmt.Sprintf("entry = close > 1\nexit = %s%s\n", rule[0], strings.ReplaceAll(stop+target, ", ", "\n"))
 	}
 	var declared []string
 	for _, name := range slices.Sorted(maps.Keys(s.exits)) {

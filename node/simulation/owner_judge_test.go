@@ -37,6 +37,7 @@ type ownMarket struct {
 	moved, quietUntil time.Duration
 	closes            [3]float64 // of the latest candles, the last one first
 	held, cash        float64    // of the whole account; held is negative if short
+	other             float64    // the coins that the owner has bought at the exchange, which held leaves out
 	unwatchedUntil    time.Duration
 	// untracked ends the rules about single positions, because the owner or fees have taken coins that the books count on.
 	untracked bool
@@ -56,22 +57,25 @@ type ownBook struct {
 	reopens  bool // since then, its weight has had the same sign
 	cash     float64
 	// closed has the positions that the owner has closed, and whether that is certain. A buy order can still fill after that.
-	closed map[int64]bool
+	closed  map[int64]bool
+	soldOut []int64   // the positions that have sold all their coins, which ends their buy orders
+	prices  []float64 // of the owner's limit sales
 	// mayHaveEnded is set if an exit may have kept previous from reopening. A later command then opens a position with its own exits.
 	mayHaveEnded bool
 
-	ordered       time.Duration // when it last placed a buy order
-	weighted      time.Duration // when the owner's last command for its weight was known
-	rebalancing   time.Duration // until when a portfolio may sell for that command
-	pausedSince   time.Duration // 0: it is not paused
-	abandonedFrom time.Duration // when it must have noticed the owner's sale at the exchange; 0: there was none since its start
-	abandoned     []int         // the lots whose coins that sale took
+	ordered        time.Duration // when it last placed a buy order
+	weighted       time.Duration // when the owner's last command for its weight was known
+	rebalancing    time.Duration // until when a portfolio may sell for that command
+	withdrawnUntil time.Duration // until when its orders may end because the owner has cancelled one
+	pausedSince    time.Duration // 0: it is not paused
+	abandonedFrom  time.Duration // when it must have noticed the owner's sale at the exchange; 0: there was none since its start
+	abandoned      []int         // the lots whose coins that sale took
 }
 
-// ownOrder is an open order of a book.
+// ownOrder is an open order of a book. Its Quantity is what has not filled.
 type ownOrder struct {
 	book *ownBook
-	lot  int
+	id   trader.OrderID
 	sim.JournalEntry
 }
 
@@ -92,6 +96,8 @@ type judge struct {
 	markets   []*ownMarket
 	books     []*ownBook
 	orders    map[string]ownOrder
+	missing   []*missingOrder
+	warnings  []line // in the nodes' logs
 	expected  []expectation
 	realized  map[*ownStrategy][]realizedProfit // after each sale
 	limits    lossLimits
@@ -148,9 +154,12 @@ func (j *judge) look() {
 				if !b.market.untracked {
 					j.checkSale(b, n, all)
 					j.checkStopOrders(b, n, all)
+					j.checkTargetOrders(b, n, all)
+					j.checkPrices(b, n, all)
 				}
 			}
 		}
+		j.checkMissing()
 		j.checkAlerts()
 		j.limits.sample(j.now, j.profit(), j.now >= j.blindUntil)
 	})
@@ -280,6 +289,10 @@ func (j *judge) record(e sim.JournalEntry) {
 		}
 		j.active = j.now
 		m := j.marketOf(e.Symbol)
+		if strings.HasPrefix(e.ClientOrderID, ownPrefix) {
+			j.recordOwn(m, &e)
+			return
+		}
 		id, err := trader.ParseOrderID(e.ClientOrderID)
 		if *futures {
 			e.Leverage = ownerLeverage // as on paper, where exits have it too
@@ -308,8 +321,14 @@ func (j *judge) record(e sim.JournalEntry) {
 			j.sold(b, id, &e)
 			j.realize(b.strategy)
 		}
-		if e.Status.Done() {
+		o, open := j.orders[e.ClientOrderID]
+		if open && e.Event == sim.JournalFill {
+			o.Quantity = o.Quantity.Sub(e.Quantity)
+			j.orders[e.ClientOrderID] = o
+		}
+		if open && e.Status.Done() {
 			delete(j.orders, e.ClientOrderID)
+			j.ended(o)
 		}
 	})
 }
@@ -336,7 +355,8 @@ func (j *judge) book(m *ownMarket, e *sim.JournalEntry) (quantity, cash float64)
 }
 
 func (j *judge) ordered(b *ownBook, id trader.OrderID, e sim.JournalEntry) {
-	j.orders[e.ClientOrderID] = ownOrder{b, id.Lot, e}
+	j.orders[e.ClientOrderID] = ownOrder{b, id, e}
+	j.returned(j.orders[e.ClientOrderID])
 	if l := b.lots[id.Lot]; l != nil {
 		l.position = id.Number
 	}
@@ -357,7 +377,10 @@ func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quant
 			l.sign = -1
 		}
 	}
-	l.add(all, quantity, e.Price.InexactFloat64())
+	l.add(all, id.Leg, quantity, e.Price.InexactFloat64())
+	if b.strategy.hasScript() && id.Leg == 1 {
+		l.ownTarget, l.mayOwnTarget = bidTarget, bidTarget
+	}
 	if before := b.emptied; isNew && before != nil && before.position == id.Number {
 		l.best, l.mayTrail, l.mayExit, l.opened[0] = l.tighter(l.best, before.best), before.mayTrail, before.mayExit, before.opened[0]
 	}
@@ -385,6 +408,7 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 		l.position = -1 // the rest may go on as another one
 		return
 	}
+	b.soldOut = append(b.soldOut, id.Number)
 	delete(b.lots, id.Lot)
 	b.emptied, l.position = l, id.Number
 	switch all := b.inForce(j.now); {

@@ -14,13 +14,15 @@ const ownerLeverage = 5
 
 // lot is a position according to the journal. Where the judge cannot know a value, it has the range.
 type lot struct {
-	position      int64 // its number in the latest order, or -1
-	held, average float64
-	sign          float64 // -1 for a short position
-	perpetual     bool
-	gained        float64 // by its sales, before fees
-	ownStop       float64
-	mayOwnStop    float64
+	position                int64 // its number in the latest order, or -1
+	held, average           float64
+	sign                    float64 // -1 for a short position
+	perpetual               bool
+	gained                  float64 // by its sales, before fees
+	ownStop                 float64
+	mayOwnStop              float64
+	ownTarget, mayOwnTarget float64
+	offerSold               float64 // by its script's limit order
 
 	// bases are the average prices from which its exits may count now, and pastBases all that they have counted from.
 	bases, pastBases []float64
@@ -34,6 +36,8 @@ type lot struct {
 	closing              time.Duration // the close of a candle at which its script should sell, until that is certain
 	exit, flat           timer         // since when an exit has applied, and its weight has been 0
 	broken, uncovered    timer         // since when its script has failed, and the exchange has lacked its stop
+	unoffered            timer         // since when the exchange has lacked its take-profit
+	repriced             timer         // since when a limit sale has had another price than the owner's, without a take-profit there
 	due                  timer         // since when it has had to be sold
 	dueFor               string
 	excused, stopCounted bool
@@ -107,15 +111,43 @@ func (l *lot) requiredStops(all []intent, lag float64) (stopLoss, stop float64) 
 	return stopLoss, stop
 }
 
+// takeProfit returns the target for one meaning and one base, or 0. Only a long position has its own.
+func (l *lot) takeProfit(i *intent, base, own float64) float64 {
+	if profit := i.exit("take_profit"); profit > 0 && (own == 0 || l.worse(base, -profit) < own) {
+		return l.worse(base, -profit)
+	}
+	return own
+}
+
+// requiredTarget returns the highest target that the owner may mean for a long position, or 0 if that may be none.
+func (l *lot) requiredTarget(all []intent) (highest float64) {
+	for _, i := range all {
+		target := l.takeProfit(&i, l.average, l.ownTarget)
+		if target == 0 {
+			return 0
+		}
+		highest = max(highest, target)
+	}
+	return highest
+}
+
+// mayTakeProfit reports whether a long position may have a target at a price or below it.
+func (l *lot) mayTakeProfit(all []intent, price float64) bool {
+	return anyIntent(all, func(i *intent) bool {
+		target := l.takeProfit(i, l.average, l.mayOwnTarget)
+		return target > 0 && l.beyond(target, price, -slack)
+	})
+}
+
 // exitApplies reports whether an exit of one meaning sells at a price: certainly with a margin of slack, and possibly with -slack.
 func (l *lot) exitApplies(i *intent, now time.Duration, price, base, margin float64) bool {
-	own, best, started, opened := l.ownStop, l.trailed, l.mustTrail, l.opened[1]+2*time.Second
+	own, target, best, started, opened := l.ownStop, l.ownTarget, l.trailed, l.mustTrail, l.opened[1]+2*time.Second
 	if margin < 0 {
-		own, best, started, opened = l.mayOwnStop, l.best, l.mayTrail, l.opened[0]-2*time.Second
+		own, target, best, started, opened = l.mayOwnStop, l.mayOwnTarget, l.best, l.mayTrail, l.opened[0]-2*time.Second
 	}
-	profit, age := i.exit("take_profit"), time.Duration(i.exit("max_age"))*time.Second
+	target, age := l.takeProfit(i, base, target), time.Duration(i.exit("max_age"))*time.Second
 	return i.halt == "sell" || l.beyond(price, l.stopLoss(i, base, own), margin) || l.beyond(price, l.trailingStop(i, best, started), margin) ||
-		profit > 0 && l.beyond(l.worse(base, -profit), price, margin) || age > 0 && now >= opened+age
+		target > 0 && l.beyond(target, price, margin) || age > 0 && now >= opened+age
 }
 
 // follow takes the present price. watched reports whether a node has certainly seen it.
@@ -157,7 +189,7 @@ func (l *lot) mustExit(all []intent, now time.Duration, price float64) bool {
 }
 
 // add takes a purchase. Highs before it count for a trailing stop only if they have started it.
-func (l *lot) add(all []intent, quantity, price float64) {
+func (l *lot) add(all []intent, leg int, quantity, price float64) {
 	l.average = (l.held*l.average + quantity*price) / (l.held + quantity)
 	l.held += quantity
 	l.bases, l.pastBases = []float64{l.average}, append(l.pastBases, l.average)
@@ -167,6 +199,15 @@ func (l *lot) add(all []intent, quantity, price float64) {
 	}
 	if l.best = l.tighter(l.best, price); !l.mayTrail && everyIntent(all, waits) {
 		l.best = price
+	}
+	if leg > 0 {
+		return
+	}
+	if anyIntent(all, func(i *intent) bool { return i.script.target }) {
+		l.mayOwnTarget = cmp.Or(l.mayOwnTarget, scriptTarget)
+	}
+	if everyIntent(all, func(i *intent) bool { return i.script.target }) {
+		l.ownTarget = cmp.Or(l.ownTarget, scriptTarget)
 	}
 	if everyIntent(all, func(i *intent) bool { return i.script.stop > 0 }) {
 		l.ownStop = all[0].script.stop

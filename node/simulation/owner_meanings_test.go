@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 )
 
@@ -93,6 +94,69 @@ func (j *judge) orderSale(b *ownBook, allow func(number int, l *lot) bool) (conf
 			mark() // a purchase can have filled meanwhile
 		})
 	}
+}
+
+// withdraw is called before the owner ends an order of some books, and done after that.
+func (j *judge) withdraw(books ...*ownBook) (done func()) {
+	until := func(at func() time.Duration) {
+		j.observe(func() {
+			for _, b := range books {
+				b.withdrawnUntil = at()
+			}
+			j.missing = slices.DeleteFunc(j.missing, func(o *missingOrder) bool { return slices.Contains(books, o.book) })
+		})
+	}
+	until(func() time.Duration { return forever })
+	return func() { until(j.known) }
+}
+
+// replaceSales is called before a manual sale, and done after it. It takes the place of the limit sales that are missing by then.
+func (j *judge) replaceSales(b *ownBook) (done func()) {
+	var before []*missingOrder
+	j.observe(func() { before = slices.Clone(j.missing) })
+	return func() {
+		j.observe(func() {
+			j.missing = slices.DeleteFunc(j.missing, func(o *missingOrder) bool {
+				return o.book == b && o.Side == exchange.Sell && slices.Contains(before, o)
+			})
+		})
+	}
+}
+
+// touch is setPrice for a single small trade. Call returned once the price is back. A take-profit that rests at the exchange sells what
+// that trade takes, and is no reason to sell the rest for less.
+func (j *judge) touch(m *ownMarket, price float64) (returned func()) {
+	var resting []*lot
+	j.observe(func() {
+		for _, b := range j.booksIn(m) {
+			for number, l := range b.lots {
+				settled := j.now > max(b.changed, j.disturbedUntil, j.active+time.Second)
+				nearer := l.mayTakeProfit(b.inForce(j.now), price*(1-2*slack))
+				if settled && !l.mayExit && !nearer && (l.held-j.offered(b, number, price))*price < dustValue {
+					resting = append(resting, l)
+				}
+			}
+		}
+	})
+	j.setPrice(m.name, price)
+	return func() {
+		j.observe(func() {
+			for _, l := range resting {
+				l.mayExit = false
+			}
+		})
+	}
+}
+
+// tradeBeside is called before the owner buys other coins at the exchange. It reports false if they could hide that coins are missing.
+func (j *judge) tradeBeside(m *ownMarket) (ok bool) {
+	j.observe(func() { ok, j.transfers = !m.untracked, true })
+	return ok
+}
+
+func (j *judge) otherCoins(m *ownMarket) (quantity float64) {
+	j.observe(func() { quantity = m.other })
+	return quantity
 }
 
 // webhookAnswered takes the outcome of a webhook message. Nobody reads its answer, so a refusal needs an alert.
@@ -184,12 +248,12 @@ func (j *judge) restore(halted bool) {
 	})
 	j.blind(outcomeWait + restartBound)
 	j.observe(func() {
-		if j.transfers, j.limits.unobservable, j.expected = true, true, nil; calm {
+		if j.transfers, j.limits.unobservable, j.expected, j.missing = true, true, nil, nil; calm {
 			j.w.checks(figuresTrue)
 			j.calmFrom, j.calmUntil = j.now, j.blindUntil
 		}
 		for _, b := range j.books {
-			b.pausedSince, b.abandonedFrom = 0, 0
+			b.pausedSince, b.abandonedFrom, b.withdrawnUntil = 0, 0, j.known()
 			for number := range b.closed {
 				b.closed[number] = false
 			}

@@ -12,13 +12,19 @@ var ownerMutants = mutanttest.Mutants{
 		l.maxAge.reason, l.maxAge.deadline = strategy.ExitMaxAge, p.AgeFrom()+10*exchange.Second
 	}
 	if e.MaxAge > 0 {`}},
-	"owner: failed order is retried at once": {{"strategy/trader/failures.go", `if op.Purpose == Protecting {`, `if MUTANT {
+	"owner: failed order is retried at once": {{"strategy/trader/failures.go", `count, limit := s.failures[op].count`, `if MUTANT {
 		return
 	}
-	if op.Purpose == Protecting {`}},
+	count, limit := s.failures[op].count`}},
 
 	"owner: looser stop has no warning": never("node/app/stops.go", `how != ""`),
 	"owner: former stop order counts":   {{"strategy/protection.go", `!p.Better(stop, p.loosestStopOrder())`, `(MUTANT || !p.Better(stop, p.loosestStopOrder()))`}},
+
+	"owner: limit order does not return": never("strategy/trader/planner_owed.go", `o.Owed() && !p.awaitsAnswer()`),
+	"owner: watched target is shown as resting": {{"strategy/protection.go", `return "a perpetual has no take-profit order"`,
+		"if MUTANT {\n\t\t\treturn \"\"\n\t\t}\n\t\treturn \"a perpetual has no take-profit order\""}},
+	"owner: later take-profit does not rest": never("strategy/trader/planner_wanted.go", `if pl.exits().hasTakeProfit(p) && !pl.saleWaits(p)`),
+	"owner: shutdown is quiet about stops":   never("node/app/protection.go", `p.Protection.State != strategy.NoStopLoss`),
 
 	"owner: coins sold elsewhere are bought again": never("strategy/trader/ledger_shortage.go", `if l.settings.Reason == ""`),
 	"owner: restore does not halt":                 never("node/restore.go", `if err == nil && c.Halt`),

@@ -15,7 +15,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// The five rules. None of them names a command.
+// The seven rules. None of them names a command.
 const (
 	// stopsHold: a held position's stop is never looser than the owner asked for, unless a warning or an alert says so.
 	stopsHold checkertest.Rule = "stops-hold"
@@ -23,13 +23,18 @@ const (
 	dueIsSold checkertest.Rule = "due-is-sold"
 	// boughtAsAsked: nothing is bought after a stop, halt, loss limit, pause, sale at the exchange or portfolio's exit, or beyond a budget.
 	boughtAsAsked checkertest.Rule = "bought-as-asked"
-	// figuresTrue: holdings, profit, a portfolio's value, the state exchange and alerts match the journal.
+	// figuresTrue: holdings, profit, a portfolio's value and alerts match the journal.
 	figuresTrue checkertest.Rule = "figures-true"
 	// soldAsAsked: every sale has an exit, a command, a rebalancing or the strategy's plan as its reason.
 	soldAsAsked checkertest.Rule = "sold-as-asked"
+	// ordersStay: a limit order of the owner or of a stopped strategy that ends unasked returns, or an alert says that it has not.
+	ordersStay checkertest.Rule = "orders-stay"
+	// shownRests: a stop or target that is shown rests at the exchange, or the answer says that a node watches it. Nodes that shut down
+	// leave the stop orders there, or say which are missing.
+	shownRests checkertest.Rule = "shown-means-resting"
 )
 
-var ownerRules = []checkertest.Rule{stopsHold, dueIsSold, boughtAsAsked, figuresTrue, soldAsAsked}
+var ownerRules = []checkertest.Rule{stopsHold, dueIsSold, boughtAsAsked, figuresTrue, soldAsAsked, ordersStay, shownRests}
 
 // stopOrderBound is the time for a stop order to follow a change. It waits ten seconds for further fills.
 const stopOrderBound = 15 * time.Second
@@ -145,7 +150,7 @@ func (l *lot) becomeDue(at time.Duration, why string) {
 func (j *judge) covers(b *ownBook, number int, stop, margin float64) bool {
 	l, quantity := b.lots[number], 0.0
 	for _, o := range j.orders {
-		if o.book == b && o.lot == number && o.Type.HasStopPrice() && l.beyond(stop, o.StopPrice.InexactFloat64(), -margin) {
+		if o.book == b && o.id.Lot == number && o.Type.HasStopPrice() && l.beyond(stop, o.StopPrice.InexactFloat64(), -margin) {
 			quantity += o.Quantity.InexactFloat64()
 		}
 	}
@@ -280,6 +285,9 @@ func (j *judge) checkReason(b *ownBook, l *lot, leg int, e *sim.JournalEntry) {
 		justified = l.mayExit
 	case s.kind == portfolio:
 		justified = j.now < max(b.rebalancing, j.disturbedUntil+outcomeWait) || anyIntent(b.inForce(j.now), func(i *intent) bool { return i.drifts || i.weight == 0 })
+	case s.hasScript() && leg == 1:
+		l.offerSold += e.Quantity.InexactFloat64()
+		justified = (e.Price.InexactFloat64() >= offerPrice || l.mayExit) && l.offerSold < offerQuantity+0.01
 	case s.base != "": // the judge computes no indicators
 		justified = e.Type != exchange.Market || s.base == "trend" || s.base == "reversion"
 	}
@@ -356,23 +364,19 @@ func (j *judge) checkFigures(f *figures) {
 	})
 }
 
-// checkShownStops applies stopsHold and figuresTrue to what the positions of a symbol show.
+// checkShownStops applies stopsHold and shownRests to what the positions of a symbol show.
 func (j *judge) checkShownStops(m *ownMarket, positions []*api.Position) {
 	for _, b := range j.booksIn(m) {
 		for _, p := range positions {
 			l := b.lots[p.Lot]
-			if p.Symbol != m.name || p.Book != b.strategy.name || l == nil || l.mayExit || p.Protection == nil {
+			if p.Symbol != m.name || p.Book != b.strategy.name || l == nil || p.Protection == nil {
 				continue
 			}
+			j.checkShownOrders(b, p)
 			shown := p.StopPrice.InexactFloat64()
-			if _, stop := l.requiredStops(b.inForce(j.now), 0.11); stop > 0 {
+			if _, stop := l.requiredStops(b.inForce(j.now), 0.11); stop > 0 && !l.mayExit {
 				if j.w.checks(stopsHold); shown == 0 || l.beyond(shown, stop, slack) {
 					j.violate(stopsHold, "lot %d of %s shows a stop at %.2f, and the owner means %.2f", p.Lot, b, shown, stop)
-				}
-			}
-			if p.Protection.State == strategy.ProtectedByExchange {
-				if j.w.checks(figuresTrue); !j.covers(b, p.Lot, shown, 1e-6) {
-					j.violate(figuresTrue, "lot %d of %s is shown as protected by the exchange at %.2f, which has no such order", p.Lot, b, shown)
 				}
 			}
 		}

@@ -117,6 +117,24 @@ func TestRestartedBasketDoesNotBuyInTheCandleOfItsSale(t *testing.T) {
 	}
 }
 
+func TestClusterThatShutsDownNamesAMissingStopOrder(t *testing.T) {
+	defer func(o, p bool) { *okx, *perpetuals = o, p }(*okx, *perpetuals)
+	*okx, *perpetuals = false, false
+	s := &ownStrategy{kind: manualOrders, name: "manual", symbols: []int{0}}
+	routes := []string{"POST /orders", "PATCH /symbols/{symbol}"}
+	h := history{faults: true, strategies: []*ownStrategy{s}, actions: []action{{routes: routes, do: func(r *ownerRun) {
+		r.buy(s, 0)
+		r.insist(http.MethodPost, "/cluster/pin", fields{"symbols": r.symbols[:1], "node": "n3"}, nil) // it stops without a majority
+		r.pass(5 * time.Second)
+		r.limitRate(8 * time.Second)
+		r.apply(s, change{flags: exitFlags{"stop_loss": 0.1}})
+		r.shutDown(time.Second)
+	}}}}
+	if r := runWorld(t, 1, nil, h.run); r.failure() != "" || r.usage[shownRests].Exempt != 1 {
+		t.Errorf("%d stop orders are named as missing, want 1; %s", r.usage[shownRests].Exempt, r.failure())
+	}
+}
+
 // routesWithoutTrading are the routes other than GET that change neither orders nor what protects positions.
 var routesWithoutTrading = []string{
 	"POST /replay", "POST /scripts/check", "POST /previews", "POST /previews/weights", "POST /backtests", "DELETE /backtests/{id}", // research
