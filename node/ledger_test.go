@@ -20,16 +20,14 @@ import (
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
+	"hedgehog/strategy/script"
 	"hedgehog/strategy/trader"
 )
 
 var ledgerSeeds = flag.Uint64("ledger-seeds", 2, "number of histories of TestProfitAndExportsEqualTheJournal")
 
-// ledgerBooks are those of a ledgerRun. All but the first are portfolios, which buy again after partial sales.
-var ledgerBooks = []string{"manual", "one", "two"}
-
-// ownTrades stands for the user's orders at the exchange.
-const ownTrades = "OWN TRADE"
+// The books of a ledgerRun. ownTrades stands for the user's orders at the exchange.
+const manualBook, portfolioBook, scriptBook, ownTrades = "manual", "folio", "scale", "OWN TRADE"
 
 // ledgerRun is a node whose books share XRP. The market trades every second, and orders fill in parts of that size.
 type ledgerRun struct {
@@ -108,10 +106,10 @@ func (r *ledgerRun) buy(symbol string, quantity int64) {
 	r.must(r.node.PlaceOrder(r.Context(), api.ManualOrder{Symbol: symbol, Side: exchange.Buy, Quantity: decimal.New(quantity, 0)}))
 }
 
-func (r *ledgerRun) setWeight(portfolio string, percent int64) {
+func (r *ledgerRun) setWeight(percent int64) {
 	r.Helper()
 	change := api.BasketChange{Weights: map[string]decimal.Decimal{"XRP": decimal.New(percent, -2)}, Trading: []byte(`{"budget":"1000"}`)}
-	r.must(r.node.StartBasket(r.Context(), portfolio, change))
+	r.must(r.node.StartBasket(r.Context(), portfolioBook, change))
 }
 
 // atExchange places a market order of the user.
@@ -156,7 +154,7 @@ func TestSaleElsewhereIsBookedWhollyAmongSeveralBooks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				r := startLedgerRun(t)
-				r.setWeight("one", 50)
+				r.setWeight(50)
 				r.tradeAt(50, 9000, 8)
 				r.buy(c.manual, 1000)
 				r.tradeAt(60, 9000, 2)
@@ -177,7 +175,7 @@ func TestTwoSalesElsewhereAreEachBookedOnce(t *testing.T) {
 		t.Run(fmt.Sprint(pause, " seconds apart"), func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				r := startLedgerRun(t)
-				r.setWeight("one", 50)
+				r.setWeight(50)
 				r.tradeAt(50, 9000, 8)
 				r.buy("XRPUSDT", 1000)
 				r.tradeAt(52, 9000, 2)
@@ -197,6 +195,8 @@ func TestTwoSalesElsewhereAreEachBookedOnce(t *testing.T) {
 }
 
 func TestProfitAndExportsEqualTheJournal(t *testing.T) {
+	script.InProcess = true // a process would stop virtual time; parallel tests wait until this one has ended
+	t.Cleanup(func() { script.InProcess = false })
 	for seed := range *ledgerSeeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
@@ -220,7 +220,17 @@ func TestProfitAndExportsEqualTheJournal(t *testing.T) {
 // soon after their end.
 func (r *ledgerRun) playHistory(random *rand.Rand) map[exchange.Micros]figures {
 	const minutes = 6
-	r.tradeAt(50, 9000, 2)
+	r.tradeAt(50, 9000, 70) // for the first candle
+	source := fmt.Sprintf("timeframe, warmup = '1m', 1\ndef decide(m):\n    n = m.time // 60 - %d\n", int64(r.now()/exchange.Minute))
+	for n := range minutes { // one position sells a part, and buys again
+		call := fmt.Sprint("sell(quantity = ", 100+random.IntN(200))
+		if n%2 == 0 {
+			call = fmt.Sprint("buy(quantity = ", 400+random.IntN(400))
+		}
+		source += fmt.Sprintf("    if n == %d:\n        return %s, leg = %[1]d)\n", n, call)
+	}
+	r.must(r.node.AddScript(r.Context(), api.NewScript{Name: scriptBook, Source: source}))
+	r.node.mustChange(r.T, "XRPUSDT", api.Change{Book: scriptBook, Trading: []byte(`{"status":"on","budget":"2000"}`)})
 	r.buy("XRPUSDT", 4000)
 	r.atExchange(exchange.Buy, decimal.New(2000, 0))
 	r.tradeAt(50, 9000, 2)
@@ -230,7 +240,7 @@ func (r *ledgerRun) playHistory(random *rand.Rand) map[exchange.Micros]figures {
 		cents, quantity := 45+random.IntN(11), 100+random.Int64N(300)
 		r.tradeAt(cents, 30, 2)
 		order := api.ManualOrder{Symbol: "XRPUSDT", Side: exchange.Buy, Quantity: decimal.New(quantity, 0)}
-		switch n := random.IntN(10); {
+		switch n := random.IntN(8); {
 		case n < 4:
 			if n%2 == 1 && quantity < manual {
 				order.Side, manual = exchange.Sell, manual-quantity
@@ -239,9 +249,9 @@ func (r *ledgerRun) playHistory(random *rand.Rand) map[exchange.Micros]figures {
 				order.Price = decimal.New(int64(cents), -2).Add(decimal.New(int64(2*n-5), -3))
 			}
 			r.must(r.node.PlaceOrder(r.Context(), order))
-		case n < 8:
-			r.setWeight(ledgerBooks[1+random.IntN(2)], 10+random.Int64N(80))
-		case n == 8:
+		case n < 6:
+			r.setWeight(10 + random.Int64N(80))
+		case n == 6:
 			r.atExchange([]exchange.Side{exchange.Buy, exchange.Sell}[random.IntN(2)], decimal.New(quantity/2, 0))
 		default:
 			r.engine.PayCommissionsInBNB(random.IntN(3) > 0)
@@ -313,7 +323,7 @@ type holding struct{ quantity, cost float64 }
 func lotOf(clientID string) lotOfBook {
 	id, err := trader.ParseOrderID(clientID)
 	cluster, _, _ := strings.Cut(id.Prefix, "-")
-	for _, book := range ledgerBooks {
+	for _, book := range []string{manualBook, portfolioBook, scriptBook} {
 		if err == nil && trader.SameBook(id.Prefix, trader.Prefix(cluster, 0, "XRPUSDT", book)) {
 			return lotOfBook{book, id.Lot}
 		}

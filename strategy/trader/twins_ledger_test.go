@@ -5,11 +5,27 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"testing"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
+
+func TestPurchaseAfterAPartialSaleKeepsTheLedgerAndTheBudget(t *testing.T) {
+	for _, c := range []struct{ price, spend, coins float64 }{{80, 400, 7.488}, {130, 600, 2.493}} {
+		s := story{book: scriptBook, minutes: []minute{
+			startWith(settingValues{"budget": "800"}), returns(scriptCall{buy: true, amount: 500}), moveTo(c.price), returns(scriptCall{amount: 2.502}),
+			returns(scriptCall{buy: true, leg: 1, amount: c.spend}), {},
+		}}
+		for s.seed = range 4 {
+			got := tell(t, s, twin{}).outcomes[len(s.minutes)-1]
+			if len(got.faults) > 0 || math.Abs(got.held-c.coins) > smallQuantity {
+				t.Errorf("at %v, seed %d: %s %q, want %v coins", c.price, s.seed, got, got.faults, c.coins)
+			}
+		}
+	}
+}
 
 // journalLot is what a lot holds according to the exchange's journal.
 type journalLot struct{ held, cost float64 }
