@@ -147,8 +147,24 @@ func TestSignalIsExecutedOnceWhenTheLeaderIsKilled(t *testing.T) {
 	}
 }
 
+// removeBrake lets signals buy and sell in a loop. Releases up to 0.10 have no brake.
+func (c *cluster) removeBrake() {
+	client := c.any().client
+	account, err := client.Account(c.t.Context())
+	if err == nil && account.Limits.Brake != nil {
+		account.Limits.Brake = new(0)
+		_, err = client.SetLimits(c.t.Context(), account.Limits)
+	}
+	if err != nil {
+		c.t.Fatal(err)
+	}
+}
+
 // timeSignal sends the signal with index n, and returns the time until the exchange has its order.
 func (c *cluster) timeSignal(n int) time.Duration {
+	if n == 0 {
+		c.removeBrake()
+	}
 	s := api.Signal{RequestID: fmt.Sprint(n), Symbol: c.symbols[n/6%3], Position: []string{"long", "flat"}[n%2]}
 	sent := time.Now()
 	c.send(c.running()[n%3], s, n+1)
