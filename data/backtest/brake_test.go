@@ -2,12 +2,15 @@ package backtest_test
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 )
 
 // purchases counts the purchases among fills.
@@ -74,4 +77,28 @@ def decide(m):
 	if purchases(got.fills) != 4 || len(got.Open) > 0 || !strings.Contains(got.Flaws[len(got.Flaws)-1].Message, "3 losing round trips") {
 		t.Errorf("%d purchases, open positions %v, flaws %q; want 4, and lot 1 stopped out", purchases(got.fills), got.Open, got.Flaws)
 	}
+}
+
+func TestBrakeAppliesToBasketsAndPortfolios(t *testing.T) {
+	trades := minuteTrades(t, slices.Repeat([]string{"1"}, 90)...)
+	tasks := func(definition *strategy.Definition) []backtest.Task {
+		c := backtest.DefaultConfig(mustSymbol(t, "XRPUSDT"), definition)
+		c.Limits = &strategy.Limits{Brake: new(5)}
+		return []backtest.Task{{Config: c.WithoutLimits(), Trades: backtest.Memory(trades)}}
+	}
+	check := func(p backtest.Portfolio, err error) {
+		t.Helper()
+		if err != nil || p.Cycles != 5 || !brakes(p.Flaws) {
+			t.Errorf("%d round trips, flaws %q, error %v; want the brake after 5", p.Cycles, p.Flaws, err)
+		}
+	}
+	loop := localScript(t, "loop", "timeframe = \"1m\"\nwarmup = 1\ndef decide(m):\n    return sell() if m.held else buy(spend = 100)\n")
+	check(backtest.RunBasket(t.Context(), backtest.GivenBasket([]string{"XRPUSDT"}, "USDT", 1, d("1000")), d("0"), tasks(loop)))
+
+	flapping := backtest.Weights{Change: follow.Change{Symbols: []string{"XRPUSDT"}}}
+	for i := range 40 {
+		weights := map[string]decimal.Decimal{"XRPUSDT": decimal.NewFromInt(int64(1 - i%2))}
+		flapping.Signals = append(flapping.Signals, follow.Signal{ID: strconv.Itoa(i), Time: trades[2*i+1].Time, Weights: weights})
+	}
+	check(backtest.RunWeights(t.Context(), flapping, tasks(&follow.Definition)))
 }
