@@ -62,6 +62,7 @@ func TestStopAndTargetOfAPosition(t *testing.T) {
 		"none":          {strategy.Settings{}, nil, "0", "0"},
 		"exits":         {strategy.Settings{Exits: exits}, nil, "1.89", "2.2"},
 		"limit order":   {strategy.Settings{Exits: exits}, []strategy.Order{limit}, "1.89", "2.1"},
+		"unsent order":  {strategy.Settings{}, []strategy.Order{{State: strategy.Pending, Order: limit.Order}}, "0", "0"},
 		"trailing stop": {strategy.Settings{Exits: strategy.Exits{StopLoss: d("0.05"), TrailingStop: d("0.1")}}, nil, "2.7", "0"},
 		"exits off":     {strategy.Settings{Exits: exits, Status: strategy.Off, ExitsOff: true}, []strategy.Order{resting}, "1.5", "0"},
 	} {
