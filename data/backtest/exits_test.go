@@ -79,7 +79,7 @@ func TestNoBuyOrdersDuringPauseAfterExit(t *testing.T) {
 		t.Run(definition.Name, func(t *testing.T) {
 			c := backtest.DefaultConfig(mustSymbol(t, "XRPUSDT"), definition)
 			c.Settings.StopLoss, c.Settings.Pause = d("0.05"), 10*strategy.Minute
-			trades := minuteTrades(t, slices.Concat([]string{"0.5", "0.499", "0.49"}, slices.Repeat([]string{"0.43"}, 20))...)
+			trades := minuteTrades(t, slices.Concat([]string{"0.5", "0.499", "0.49"}, slices.Repeat([]string{"0.42"}, 20))...)
 			got := mustRun(t, c, backtest.Memory(trades))
 			var after []int64
 			for i, minute := range times(got.orders, trades[0].Time) {

@@ -141,6 +141,9 @@ func isRefusal(err error) bool {
 
 // update applies the exchange's state of an order that is not closed, and reports whether the order has ended.
 func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdate) (ended bool) {
+	if len(u.Fills) > 0 && o.Target.Sign() > 0 {
+		p.dropHigherTargets(o)
+	}
 	x.ledger.applyFills(p, o, u.Fills)
 	if u.Supersedes(&o.Order) {
 		o.Order = u.Order
@@ -166,12 +169,22 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 	return false
 }
 
-// sharesTarget reports whether o is a take-profit, and another limit sale of the position waits for the same price or a lower one.
+// dropHigherTargets is called before the first fill of a purchase with a target. Limit purchases at higher prices have filled before
+// it, so their late reports must not replace that target.
+func (p *position) dropHigherTargets(o *strategy.Order) {
+	for i := range p.Orders {
+		if k := &p.Orders[i]; isOpenLimit(k) && o.Type.HasPrice() && k.Price.GreaterThan(o.Price) {
+			k.Target = decimal.Zero
+		}
+	}
+}
+
+// sharesTarget reports whether o is a take-profit, and another order of that exit waits for the same price.
 // A small trade can fill one of them alone.
 func (p *position) sharesTarget(o *strategy.Order) bool {
 	return takesProfit(o) && p.has(func(k *strategy.Order) bool {
 		waits := isLimitSale(k) && k.Status != exchange.Filled || isOwedSale(k)
-		return k != o && waits && !k.Price.GreaterThan(o.Price)
+		return k != o && waits && takesProfit(k) && k.Price.Equal(o.Price)
 	})
 }
 
@@ -184,6 +197,7 @@ func (x *executor) accepted(p *position, o *strategy.Order) {
 	}
 	if op := ordering(p.Lot, o.Intent()); o.State != strategy.Open {
 		x.transition(o, strategy.Open)
+		otherFailed := o.Opens() && x.backoff.scheduled(op)        // a second purchase of the same plan
 		if !o.Type.HasStopPrice() || !x.backoff.waits(op, x.now) { // a stop that was put back rests until the sale's retry
 			x.backoff.delay(op, 0)
 		}
@@ -191,7 +205,7 @@ func (x *executor) accepted(p *position, o *strategy.Order) {
 			op.Purpose = Protecting
 			x.backoff.reset(op)
 		}
-		if !isMarketSale(o) { // which can still expire
+		if !isMarketSale(o) && !otherFailed { // a market sale can still expire
 			x.blockers.clear(op)
 		}
 	}

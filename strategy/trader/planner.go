@@ -48,14 +48,18 @@ func (pl *planner) apply(targets []strategy.TargetOrder, signalEnd exchange.Micr
 		if p := pl.ledger.positions.ofLot(targets[0].Lot); p == nil {
 			pl.open(targets[:n])
 		} else if p.round = pl.round; p.Exit == "" {
-			pl.adjust(p, pl.keepDue(p, targets[:n]))
+			pl.follow(p, targets[:n])
 		}
 		targets = targets[n:]
 	}
 	for _, p := range pl.ledger.positions.open {
 		if p.round != pl.round && p.Exit == "" {
 			pl.executor.cancelBuys(p)
-			pl.sellDue(p)
+			if len(p.waitingSales) > 0 {
+				pl.follow(p, nil)
+			} else {
+				pl.sellDue(p)
+			}
 		}
 	}
 	if len(pl.executor.blockers) > 0 && pl.now < signalEnd { // otherwise no purchase was retried
@@ -87,6 +91,25 @@ func (pl *planner) open(targets []strategy.TargetOrder) {
 	}
 	if len(p.Orders) == 0 {
 		pl.ledger.discard(p)
+	}
+}
+
+// follow applies the targets of an open position. A limit sale that waits for the answer to another request stays among them, since
+// the strategy need not repeat it.
+func (pl *planner) follow(p *position, targets []strategy.TargetOrder) {
+	isNewSale := func(t strategy.TargetOrder) bool { return !buys(t) && !t.Keep }
+	if len(p.waitingSales) > 0 && !slices.ContainsFunc(targets, isNewSale) {
+		purchases := slices.DeleteFunc(slices.Clone(targets), func(t strategy.TargetOrder) bool { return !buys(t) })
+		targets = append(purchases, p.waitingSales...)
+	}
+	pl.adjust(p, pl.keepDue(p, targets))
+	waits := func(t strategy.TargetOrder) bool {
+		last := p.Last(t.Side, t.Leg)
+		return isNewSale(t) && t.Price.Sign() > 0 && (!last.Live() || last.Canceling || !pl.matches(p, last, &t))
+	}
+	p.waitingSales = nil
+	if pl.waiting && pl.retryOrders && p.awaitsAnswer() && slices.ContainsFunc(targets, waits) {
+		p.waitingSales = slices.DeleteFunc(slices.Clone(targets), buys)
 	}
 }
 
@@ -360,13 +383,10 @@ func (pl *planner) endIfDone(p *position) {
 		pl.ledger.settleLate(p)
 		return
 	}
-	held, remainder, symbol := p.Held.Sub(p.shortage.confirmed), pl.ledger.state.Remainder, &pl.market.Symbol
-	if !held.LessThan(symbol.Filters.StepSize) {
-		canWait := p.Exit == "" || pl.price.IsZero() // for a better price, or for the first one
-		if pl.sellable(held) || canWait && symbol.Sellable(held, decimal.Min(p.AveragePrice(), p.BuyPrice())) {
-			return
-		}
+	if pl.hasCoinsToSell(p) {
+		return
 	}
+	held, remainder := p.Held.Sub(p.shortage.confirmed), pl.ledger.state.Remainder
 	justBought := p.Sold.IsZero() && p.Exit == "" && p.Last(exchange.Buy, 0).Done()
 	if justBought && pl.sellable(held.Add(remainder)) {
 		pl.ledger.takeRemainder(p) // if each small purchase ended its position, the strategy would never stop buying
@@ -388,6 +408,16 @@ func (pl *planner) endIfDone(p *position) {
 	if p.Exit != "" {
 		pl.ledger.pause()
 	}
+}
+
+// hasCoinsToSell reports whether a spot position holds enough for a sale, now or at its purchase price.
+func (pl *planner) hasCoinsToSell(p *position) bool {
+	held, symbol := p.Held.Sub(p.shortage.confirmed), &pl.market.Symbol
+	if held.LessThan(symbol.Filters.StepSize) {
+		return false
+	}
+	canWait := p.Exit == "" || pl.price.IsZero() // for a better price, or for the first one
+	return pl.sellable(held) || canWait && symbol.Sellable(held, decimal.Min(p.AveragePrice(), p.BuyPrice()))
 }
 
 // renew moves the coins of a long-lived position to a new one, so that no position has more than a few hundred orders. It

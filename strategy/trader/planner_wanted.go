@@ -101,7 +101,7 @@ func (pl *planner) reviseLimit(want *restingOrder, p *position) {
 	var price decimal.Decimal
 	switch {
 	case o.Role() == strategy.RoleStrategy:
-		price = rules.salePrice(p, o)
+		price, _ = rules.salePrice(p, o)
 	case rules.hasTakeProfit(p):
 		price = rules.targetPrice(p)
 	default:

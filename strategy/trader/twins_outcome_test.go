@@ -23,17 +23,26 @@ const (
 
 // outcome is the account at the end of a minute, according to the exchange.
 type outcome struct {
-	price, budget float64
-	held          float64
-	worth         float64 // the change of the money, plus the coins at the latest price
-	orders        []openOrder
-	fills         int
-	purchases     int  // the number of their fills
-	filling       bool // a buy order is partly filled
-	selling       bool // a limit sale is partly filled
+	held      float64
+	worth     float64 // the change of the money, plus the coins at the latest price
+	orders    []openOrder
+	fills     int
+	purchases int  // the number of their fills
+	stopped   int  // the number of the fills of stop orders
+	filling   bool // a buy order is partly filled
+	selling   bool // a limit sale is partly filled
+
+	atLimit bool // the price is that of a limit sale
+	beforeStep
 
 	told   string // the errors and problems that the user sees
 	faults []string
+}
+
+// beforeStep is the state between the script's decision and the step.
+type beforeStep struct {
+	overBudget  bool // the budget has refused a purchase
+	sharedPrice bool // see outcome.sharesPrice
 }
 
 // openOrder is an order without its id.
@@ -53,7 +62,8 @@ const (
 func (r *storyRun) outcome() outcome {
 	o := r.readExchange()
 	o.told = strings.Join(r.told, "; ") + r.owner.Blockers().String()
-	o.price, o.budget = r.level, r.settings.Budget.InexactFloat64()
+	o.beforeStep = r.beforeStep
+	o.atLimit = slices.ContainsFunc(o.orders, func(k openOrder) bool { return k.kind == limitSale && k.price == r.level })
 	if r.problem != nil {
 		r.faults = append(r.faults, r.problem.Error())
 	}
@@ -94,6 +104,8 @@ func (r *storyRun) readExchange() (o outcome) {
 	for _, e := range r.filled {
 		if e.Side == exchange.Buy {
 			o.purchases++
+		} else if e.Type.HasStopPrice() {
+			o.stopped++
 		}
 	}
 	return o
@@ -127,27 +139,11 @@ func (r *storyRun) lacksTarget() bool {
 	}
 	var coins float64
 	for _, target := range slices.Sorted(maps.Keys(wanted)) {
-		var resting float64
-		for _, k := range o.orders {
-			if k.kind == limitSale && k.price <= target*(1+priceTolerance) {
-				resting += k.quantity
-			}
-		}
-		if coins += wanted[target]; resting < coins {
+		if coins += wanted[target]; o.quantityUpTo(limitSale, target*(1+priceTolerance)) < coins {
 			return true
 		}
 	}
 	return false
-}
-
-// committed returns about what the coins and the buy orders are worth.
-func (o outcome) committed() (amount float64) {
-	for _, k := range o.orders {
-		if k.kind == limitPurchase {
-			amount += k.price * k.quantity
-		}
-	}
-	return amount + o.held*o.price
 }
 
 func (o outcome) stops() (count int) {
@@ -159,9 +155,9 @@ func (o outcome) stops() (count int) {
 	return count
 }
 
-// sharesPrice reports whether two limit sales have the same price. The exchange fills the older one first.
+// sharesPrice reports whether two limit orders have the same side and price. The exchange fills the older one first.
 func (o outcome) sharesPrice() bool {
-	return slices.ContainsFunc(o.orders, func(k openOrder) bool { return k.kind == limitSale && o.quantityAt(k.kind, k.price) > k.quantity })
+	return slices.ContainsFunc(o.orders, func(k openOrder) bool { return k.kind != stopOrder && o.quantityAt(k.kind, k.price) > k.quantity })
 }
 
 // quantityAt adds up the orders of a kind near a price, since it does not matter how they are divided.
@@ -174,14 +170,27 @@ func (o outcome) quantityAt(kind orderKind, price float64) (quantity float64) {
 	return quantity
 }
 
+// quantityUpTo adds up the orders of a kind at a price or below it.
+func (o outcome) quantityUpTo(kind orderKind, price float64) (quantity float64) {
+	for _, k := range o.orders {
+		if k.kind == kind && k.price <= price {
+			quantity += k.quantity
+		}
+	}
+	return quantity
+}
+
 // difference names the first thing in which two outcomes differ, or returns "".
 func (o outcome) difference(other outcome) string {
-	differ := func(a, b float64) bool { return math.Abs(a-b) > smallQuantity+priceTolerance*a }
-	if differ(o.held, other.held) {
+	exceeds := func(a, b float64) bool { return a-b > smallQuantity+priceTolerance*a }
+	if exceeds(o.held, other.held) || exceeds(other.held, o.held) {
 		return "coins"
 	}
 	for _, k := range slices.Concat(o.orders, other.orders) {
-		if differ(o.quantityAt(k.kind, k.price), other.quantityAt(k.kind, k.price)) {
+		lacks := func(a, b outcome) bool {
+			return exceeds(b.quantityUpTo(k.kind, k.price), a.quantityUpTo(k.kind, k.price*(1+priceTolerance)))
+		}
+		if lacks(o, other) || lacks(other, o) {
 			return string(k.kind)
 		}
 	}

@@ -60,7 +60,8 @@ type storyRun struct {
 	told    []string      // the errors that the user has got in this minute
 	faults  []string      // what is wrong in this minute, whatever a twin does
 
-	outcomes []outcome // of each minute
+	beforeStep beforeStep
+	outcomes   []outcome // of each minute
 }
 
 // tell runs a story.
@@ -327,12 +328,14 @@ func (r *storyRun) request(request strategy.Request) {
 	})
 }
 
-// lookBeforeStep notes a problem with the script's decision, which may be over by the end of the minute.
+// lookBeforeStep notes what may be over by the end of the minute.
 func (r *storyRun) lookBeforeStep() {
 	if r.owner == nil {
 		return
 	}
-	if warning := r.owner.Blockers().ByPurpose()[trader.Deciding]; warning != "" {
+	problems := r.owner.Blockers().ByPurpose()
+	r.beforeStep = beforeStep{strings.HasPrefix(problems[trader.Buying], "budget"), r.readExchange().sharesPrice()}
+	if warning := problems[trader.Deciding]; warning != "" {
 		r.told = append(r.told, warning)
 	}
 }

@@ -138,7 +138,7 @@ func drawExits(r *rand.Rand) settingValues {
 	values := map[strategy.Unit][]string{
 		strategy.Fraction:    {"0", "0.035", "0.055", "0.055", "0.15"},
 		strategy.Count:       {"0", "1", "2"},
-		strategy.Nanoseconds: {"0s", "135s", "1h"},
+		strategy.Nanoseconds: {"0s", "160s", "1h"}, // such times end away from steps and comparisons
 	}
 	drawn, all := settingValues{}, strategy.ExitSettings
 	for range oneOf(r, 1, 1, 2, 3) {

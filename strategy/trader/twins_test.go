@@ -100,11 +100,12 @@ func judge(original, other *storyRun) verdict {
 func exemption(original, other *storyRun, n int) string {
 	want, got, before := original.outcomes[n], other.outcomes[n], original.outcomes[max(n-1, 0)]
 	what, book, inParts := want.difference(got), other.story.book, other.detour.name == "fills in parts"
+	step := other.story.minutes[n].step.kind
 	onlyExits := what == string(stopOrder) || what == string(limitSale)
 	switch {
-	case want.told != "" || got.told != "":
+	case want.told != "" || got.told != "", before.told != "", other.detour.spelling == quantityForAll && other.warned(n):
 		return "the user sees an error or a problem"
-	case want.filling || got.filling || before.filling, inParts && want.purchases > before.purchases:
+	case want.filling || got.filling || before.filling, (inParts || step == touchStep) && want.purchases > before.purchases:
 		return "a purchase is partly filled"
 	case (book == "naive" || book == "dca") && !onlyExits && (other.detour.cancelsBuys || original.settings.BuyTimeout > 0):
 		return "a new entry starts from the present price"
@@ -112,20 +113,25 @@ func exemption(original, other *storyRun, n int) string {
 		return "dca cancels its purchases only at its next decision after a partial sale"
 	case max(want.stops(), got.stops(), before.stops()) >= other.symbol.Filters.MaxNumAlgoOrders:
 		return "all stop orders are in use"
-	case other.detour.spelling == saleSaidOnce && other.story.minutes[n].step.kind == cancelStep:
+	case other.detour.spelling == saleSaidOnce && step == cancelStep:
 		return "the user cancels a sale that the script no longer repeats"
-	case other.detour.spelling == reversedList && min(want.committed(), got.committed()) > want.budget-largePurchase:
+	case other.detour.spelling == reversedList && want.overBudget:
 		return "the budget has room for only the first of two purchases"
 	case other.detour.inSteps && original.filledIn(n, changesSeveral):
 		return "a setting sells before the next one is given"
-	case other.story.minutes[n].step.kind == touchStep && before.sharesPrice():
-		return "a small trade fills one of several sales at the same price"
+	case want.atLimit && what == string(stopOrder):
+		return "a limit sale at the present price cannot form an OCO"
+	case original.filledIn(n, touchesSharedPrice):
+		return "a small trade fills one of several orders at the same price"
+	case book == "naive" && what == string(limitPurchase) && want.stopped > 0:
+		return "naive adds a chunk only if it sees the trade that triggers its stop before the stop's fill"
 	default:
 		return ""
 	}
 }
 
-func changesSeveral(s step, _ outcome) bool { return len(s.settings) > 1 }
+func touchesSharedPrice(s step, o outcome) bool { return s.kind == touchStep && o.sharedPrice }
+func changesSeveral(s step, _ outcome) bool     { return len(s.settings) > 1 }
 
 // filledIn reports whether an order has filled in a minute of some kind, up to the last one.
 func (r *storyRun) filledIn(last int, kind func(step, outcome) bool) bool {
@@ -135,6 +141,11 @@ func (r *storyRun) filledIn(last int, kind func(step, outcome) bool) bool {
 		}
 	}
 	return false
+}
+
+// warned reports whether the user has seen a problem in a minute up to the last one.
+func (r *storyRun) warned(last int) bool {
+	return slices.ContainsFunc(r.outcomes[:last+1], func(o outcome) bool { return o.told != "" })
 }
 
 // shorten leaves out the parts of a story and the detours that a verdict does not need.

@@ -306,7 +306,7 @@ func FormatOrders(p *strategy.Position) string {
 		if o.Status == exchange.PartiallyFilled {
 			text += ", partially filled"
 		}
-		if o.OwnPrice.Sign() > 0 {
+		if o.OwnPrice.GreaterThan(o.Price) {
 			text += fmt.Sprintf(", lowered from %s to the take-profit", o.OwnPrice)
 		}
 		if o.Owed() {
