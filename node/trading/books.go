@@ -133,9 +133,8 @@ func (bs *Books) Reconcile(symbol string) {
 	}
 }
 
-// Leave makes all traders with a stop-loss stop buying. It waits until their buy orders have ended and their stop orders are in place, or
-// until ctx has ended.
-func (bs *Books) Leave(ctx context.Context) {
+// Leave calls Trader.Leave for all books, and waits until they are done or ctx has ended.
+func (bs *Books) Leave(ctx context.Context, last bool) {
 	var leaving sync.WaitGroup
 	bs.mu.Lock()
 	symbols := slices.Sorted(maps.Keys(bs.views)) // the simulation needs an order
@@ -143,7 +142,7 @@ func (bs *Books) Leave(ctx context.Context) {
 	for _, symbol := range symbols {
 		for _, t := range bs.view(symbol).running() {
 			leaving.Go(func() {
-				if err := t.Leave(ctx); err != nil {
+				if err := t.Leave(ctx, last); err != nil && last {
 					bs.node.Log.Warn("buy orders may stay open, or stop orders be missing, while no node trades",
 						"symbol", symbol, "book", t.Status().Book, "error", err)
 				}

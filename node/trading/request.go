@@ -132,13 +132,17 @@ func placed(p *strategy.Position, clientID string, refusal error) (bool, error) 
 	}
 }
 
-// Leave cancels the orders that could buy something that nobody protects, and waits until all orders are settled; see
-// trader.Book.Leave. It is safe for concurrent use.
-func (t *Trader) Leave(ctx context.Context) error {
+// Leave waits until the book owes no stop order. If the node is the last one that can trade, it also cancels the orders that could buy
+// something that nobody protects; see trader.Book.Leave. It is safe for concurrent use.
+func (t *Trader) Leave(ctx context.Context, last bool) error {
 	for {
 		done := false // may change after an error
 		err := t.Do(ctx, func(b *trader.Book, now exchange.Micros) error {
-			done = b.Leave(now)
+			if last {
+				done = b.Leave(now)
+			} else {
+				done = !b.OwesStop()
+			}
 			return nil
 		})
 		if err != nil || done {

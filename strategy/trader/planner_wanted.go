@@ -257,12 +257,18 @@ func (pl *planner) saleWaits(p *position) bool {
 // stopWaits reports whether that failure, such as a rate limit, would also hit a stop order.
 func (pl *planner) stopWaits(p *position) bool { return pl.saleWaits(p) && !p.saleRefused }
 
-// owesStop reports whether the position lacks a stop order for a reason that can pass within seconds: a sale that is not done, a
-// failure, or the end of an OCO's stop with a partial fill.
+// owesStop is Book.OwesStop for a position. The reasons are a missing price, a sale that is not done, a failure, or the end of an
+// OCO's stop with a partial fill.
 func (pl *planner) owesStop(p *position) bool {
+	if p.Held.Sign() <= 0 {
+		return false
+	}
+	moves := func(o *strategy.Order) bool {
+		return isActiveSale(o) && (o.State == strategy.Pending || o.Canceling || o.Returns)
+	}
 	partlySold := func(o *strategy.Order) bool { return isLimitSale(o) && o.ExecutedQuantity.Sign() > 0 }
-	passes := p.closing() || pl.stopWaits(p) || pl.now < p.pairsFrom || p.has(partlySold)
-	return passes && p.Held.Sign() > 0 && p.HasStopLoss(&pl.settings.Exits) && !p.Covered(&pl.market.Symbol, pl.price)
+	passes := pl.tick == 0 || p.closing() || pl.stopWaits(p) || pl.now < p.pairsFrom || p.has(partlySold)
+	return p.has(moves) || passes && p.HasStopLoss(&pl.settings.Exits) && !p.Covered(&pl.market.Symbol, pl.price)
 }
 
 // acceptsStop reports whether the exchange would accept a stop order of the position now, given a slot.

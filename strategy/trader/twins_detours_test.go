@@ -34,6 +34,7 @@ var detours = []detour{
 
 	{name: "restart", take: runMinute.restart, cancelsBuys: true},
 	{name: "restart during the step", take: runMinute.restartDuringStep, cancelsBuys: true},
+	{name: "handover during the step", setUp: func(r *storyRun) { r.handsOver = true }, take: runMinute.restartDuringStep},
 	{name: "kill", take: func(m runMinute) { m.at(22, m.kill) }},
 	{name: "kill at an order", take: func(m runMinute) { m.failOrder(errUnknown, true, m.kill) }},
 	{name: "kill at a cancellation", take: runMinute.killAtCancellation},

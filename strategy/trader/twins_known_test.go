@@ -72,6 +72,7 @@ func TestKnownStoriesEndAsTheUserMeans(t *testing.T) {
 		{name: "a limit sale outlasts slow order events", detour: "slow order events", minutes: movedSale, coins: all, orders: saleAndStop},
 		{name: "a limit sale outlasts a kill", detour: "kill at a cancellation", minutes: movedSale, coins: all, orders: saleAndStop},
 		{name: "a shutdown places the stop that it moves", detour: "restart during the step", minutes: movedSale, coins: all, orders: saleAndStop},
+		{name: "a handover waits for the stop that it moves", detour: "handover during the step", minutes: movedSale, coins: all, orders: saleAndStop},
 		{name: "a limit purchase outlasts a restart", detour: "restart",
 			minutes: []minute{startWith(stop), orderOf(strategy.Request{Side: exchange.Buy, Quantity: d("2"), Price: d("95")})},
 			coins:   all, orders: []openOrder{{limitPurchase, 95, 2}, {stopOrder, 90, all}}},

@@ -32,7 +32,9 @@ type outcome struct {
 	filling   bool // a buy order is partly filled
 	selling   bool // a limit sale is partly filled
 
-	atLimit bool // the price is that of a limit sale
+	priceRange  float64 // of the story so far
+	justChanged bool    // an order has changed within the longest delay of a detour
+	atLimit     bool    // the price is that of a limit sale
 	beforeStep
 
 	told   string // the errors and problems that the user sees
@@ -62,7 +64,7 @@ const (
 func (r *storyRun) outcome() outcome {
 	o := r.readExchange()
 	o.told = strings.Join(r.told, "; ") + r.owner.Blockers().String()
-	o.beforeStep = r.beforeStep
+	o.beforeStep, o.priceRange, o.justChanged = r.beforeStep, r.highest-r.lowest, r.now-r.changed < 12*second
 	o.atLimit = slices.ContainsFunc(o.orders, func(k openOrder) bool { return k.kind == limitSale && k.price == r.level })
 	if r.problem != nil {
 		r.faults = append(r.faults, r.problem.Error())
@@ -194,7 +196,7 @@ func (o outcome) difference(other outcome) string {
 			return string(k.kind)
 		}
 	}
-	if math.Abs(o.worth-other.worth) > worthTolerance {
+	if math.Abs(o.worth-other.worth) > worthTolerance+math.Abs(o.held-other.held)*o.priceRange { // dust gains and loses too
 		return "money"
 	}
 	return ""

@@ -49,16 +49,21 @@ type storyRun struct {
 	story story
 
 	tradeDelay        exchange.Micros // is added to the latency of trades
+	handsOver         bool            // a node that shuts down is not the last one
 	cancelsAtExchange bool            // the user does not cancel through Hedgehog
 
-	level   float64                     // the market's price
-	thin    bool                        // trades are too small to fill an order
-	closes  map[exchange.Micros]float64 // by the start of their minute
-	filled  []sim.JournalEntry
-	given   settingValues // what the user has set
-	awaited []string      // the orders of the user's latest request
-	told    []string      // the errors that the user has got in this minute
-	faults  []string      // what is wrong in this minute, whatever a twin does
+	level           float64                     // the market's price
+	thin            bool                        // trades are too small to fill an order
+	closes          map[exchange.Micros]float64 // by the start of their minute
+	prices          []trader.High               // each with the time of its latest trade
+	missedHighs     bool                        // the owner has yet to get the prices
+	lowest, highest float64
+	changed         exchange.Micros // when an order last changed
+	filled          []sim.JournalEntry
+	given           settingValues // what the user has set
+	awaited         []string      // the orders of the user's latest request
+	told            []string      // the errors that the user has got in this minute
+	faults          []string      // what is wrong in this minute, whatever a twin does
 
 	beforeStep beforeStep
 	outcomes   []outcome // of each minute
@@ -67,6 +72,7 @@ type storyRun struct {
 // tell runs a story.
 func tell(tb testing.TB, s story, t twin) *storyRun {
 	r := &storyRun{twin: t, tb: tb, story: s, level: startPrice, closes: make(map[exchange.Micros]float64), given: settingValues{}}
+	r.lowest = startPrice
 	r.openWorld()
 	if t.detour.name != "" {
 		r.random = rand.New(rand.NewPCG(s.seed, 1))
@@ -117,7 +123,7 @@ func (r *storyRun) openWorld() {
 	config.Now = func() time.Time { return r.now.Time() }
 	config.PartialFills, config.Balances = true, map[string]decimal.Decimal{"USDT": initial}
 	config.OnJournalEntry = func(e sim.JournalEntry) {
-		if e.Event == sim.JournalFill {
+		if r.changed = r.now; e.Event == sim.JournalFill {
 			r.filled = append(r.filled, e)
 		}
 	}
@@ -149,6 +155,9 @@ func (r *storyRun) schedule(n int) {
 		m.changeInSteps(m.step.settings)
 	default:
 		m.at(9, func() { r.change(m.step.settings) })
+	}
+	if n > 0 && !slices.Equal(r.story.minutes[n].calls, r.story.minutes[n-1].calls) {
+		m.at(-0.5, func() { r.reasons++ }) // the script's new orders can move a stop
 	}
 	m.at(8, r.lookBeforeStep)
 	m.at(10, func() { r.takeStep(m.step) })
@@ -204,6 +213,9 @@ func (r *storyRun) tick(n int) {
 		for _, series := range b.Candles().Missing() {
 			b.LoadCandles(r.now, series, r.latestCandles())
 		}
+		if r.missedHighs && !b.Undecided() {
+			r.missedHighs = !b.RaiseHighs(r.now, r.since, r.prices)
+		}
 		r.perform()
 		if r.finished && r.settings.Status == strategy.Stopping {
 			r.setStatus(strategy.Off)
@@ -236,6 +248,11 @@ func (r *storyRun) tradeAt(price, quantity float64) {
 	t.Price, t.Quantity = exchange.Units(math.Round(price*100)*1e6), exchange.Units(quantity*1e8)
 	if r.engine.Trade(t.Event(r.symbol.Name)) == nil { // a halted symbol has no trades
 		r.closes[exchange.CandleStart(r.now, 1)] = price
+		r.lowest, r.highest = min(r.lowest, price), max(r.highest, price)
+		if n := len(r.prices); n == 0 || !r.prices[n-1].Price.Equal(t.Price.Decimal()) {
+			r.prices = append(r.prices, trader.High{Price: t.Price.Decimal()})
+		}
+		r.prices[len(r.prices)-1].Time = r.now
 		r.toOwner(500+r.tradeDelay, func(b *trader.Book) { b.Trade(r.now, t) })
 	}
 }
@@ -246,7 +263,7 @@ func (r *storyRun) startOwner() {
 	clear(r.held)
 	r.number++
 	r.state.Epoch++
-	r.owner = r.newOwner()
+	r.owner, r.since, r.missedHighs = r.newOwner(), r.now, true
 	r.must(r.owner.Start(r.now))
 	r.perform()
 	r.reconcile()
@@ -263,12 +280,14 @@ func (r *storyRun) kill() {
 // leave ends the owner as a node does that shuts down, and checks that it leaves the stop orders in place.
 func (r *storyRun) leave() {
 	r.withOwner(func(b *trader.Book) {
-		if !b.Leave(r.now) {
+		if r.handsOver && b.OwesStop() || !r.handsOver && !b.Leave(r.now) {
 			r.after(second/100, r.leave)
 			return
 		}
 		r.after(0, func() {
-			if r.readExchange().held > smallQuantity && r.lacksStop() {
+			o := r.readExchange()
+			mayFill := r.handsOver && o.quantityUpTo(limitPurchase, r.level) > 0 // the next owner protects its latest fills
+			if o.held > smallQuantity && !mayFill && r.lacksStop() {
 				r.faults = append(r.faults, "a shutdown has left coins without their stop")
 			}
 			r.kill()

@@ -146,7 +146,7 @@ func drawExits(r *rand.Rand) settingValues {
 		delete(drawn, x.Name)
 		delete(drawn, x.TableName())
 		if x.TableName() != "" && r.IntN(4) == 0 {
-			drawn[x.TableName()] = "0s=0.15,135s=0.035"
+			drawn[x.TableName()] = "0s=0.15,160s=0.035"
 		} else {
 			drawn[x.Name] = oneOf(r, values[x.Unit]...)
 		}
@@ -265,6 +265,40 @@ func (s step) String() string {
 	default:
 		return string(s.kind)
 	}
+}
+
+// hasDeadline reports whether an exit setting has a time that ends within the story.
+func (s story) hasDeadline() bool {
+	isShortTime := func(value string) bool { return value != "0s" && strings.Contains(value, "s") }
+	return slices.ContainsFunc(s.minutes, func(m minute) bool {
+		return slices.ContainsFunc(slices.Collect(maps.Values(m.step.settings)), isShortTime)
+	})
+}
+
+// buysAndSellsAtOnce reports whether a decision up to a minute has both a market purchase and a market sale.
+func (s story) buysAndSellsAtOnce(last int) bool {
+	return slices.ContainsFunc(s.minutes[:last+1], func(m minute) bool {
+		return len(m.calls) == 2 && m.calls[0].buy != m.calls[1].buy && !slices.ContainsFunc(m.calls, func(c scriptCall) bool {
+			return c.price > 0 || !c.trades()
+		})
+	})
+}
+
+// changesOwnExits reports whether a decision up to a minute repeats a limit purchase with another stop or target.
+func (s story) changesOwnExits(last int) bool {
+	for n := 1; n <= last; n++ {
+		for _, c := range s.minutes[n].calls {
+			differs := func(k scriptCall) bool {
+				same := k
+				same.stop, same.target = c.stop, c.target
+				return c.buy && c.price > 0 && same == c && k != c
+			}
+			if slices.ContainsFunc(s.minutes[n-1].calls, differs) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // shorter returns the stories that have one thing less than s.

@@ -115,8 +115,14 @@ func exemption(original, other *storyRun, n int) string {
 		return "all stop orders are in use"
 	case other.detour.spelling == saleSaidOnce && step == cancelStep:
 		return "the user cancels a sale that the script no longer repeats"
-	case other.detour.spelling == reversedList && want.overBudget:
-		return "the budget has room for only the first of two purchases"
+	case want.overBudget:
+		return "a purchase waits for room in the budget"
+	case (want.justChanged || got.justChanged) && other.story.hasDeadline():
+		return "a deadline passes just before the comparison in one run"
+	case other.story.buysAndSellsAtOnce(n):
+		return "a script's market purchase depends on whether its market sale is faster"
+	case other.detour.cancelsBuys && other.story.changesOwnExits(n):
+		return "a new stop or target counts only when the buy order is placed again"
 	case other.detour.inSteps && original.filledIn(n, changesSeveral):
 		return "a setting sells before the next one is given"
 	case want.atLimit && what == string(stopOrder):
