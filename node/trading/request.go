@@ -143,6 +143,7 @@ func (t *Trader) Leave(ctx context.Context, last bool) error {
 			} else {
 				done = !b.OwesStop()
 			}
+			b.Flush(now) // so that the log shows which stop orders the exchange has accepted
 			return nil
 		})
 		if err != nil || done {
