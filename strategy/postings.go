@@ -105,7 +105,9 @@ func (p *Position) disposed() *Disposal {
 
 // Move adds coins that the book already has to the position, or takes them out if the amounts are negative.
 func (p *Position) Move(now exchange.Micros, bought, held, cost decimal.Decimal) {
-	p.Post(&Posting{Time: now, Moved: true, Bought: bought, Held: held, Cost: cost})
+	if !bought.IsZero() || !held.IsZero() || !cost.IsZero() {
+		p.Post(&Posting{Time: now, Moved: true, Bought: bought, Held: held, Cost: cost})
+	}
 }
 
 // Post books a change of a spot position. Fills count in the order of their times, whenever they become known.
