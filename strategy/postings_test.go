@@ -43,7 +43,8 @@ func TestExitsFollowThePriceOfWhatIsHeld(t *testing.T) {
 			}
 			p.Apply(&f, &exchange.Symbol{})
 			p.Orders = append(p.Orders, strategy.Order{State: strategy.Closed, Order: exchange.Order{
-				Side: f.Side, Status: o.status, ExecutedQuantity: f.Quantity, QuoteQuantity: f.Quantity.Mul(f.Price), Time: o.placed, UpdateTime: o.ended,
+				Side: f.Side, Status: o.status, ExecutedQuantity: f.Quantity, QuoteQuantity: f.Quantity.Mul(f.Price),
+				Time: o.placed, UpdateTime: o.ended,
 			}})
 		}
 		exits := &strategy.Exits{StopLoss: decimal.New(1, -1), TakeProfit: decimal.New(1, -1)}
@@ -72,7 +73,8 @@ func trade(p *strategy.Position, minute, quantity, price int64) {
 	}
 	p.Apply(&f, &xrpusdt)
 	p.Orders = append(p.Orders, strategy.Order{State: strategy.Closed, Order: exchange.Order{
-		ID: f.OrderID, Side: f.Side, Status: exchange.Filled, ExecutedQuantity: f.Quantity, QuoteQuantity: f.Quantity.Mul(f.Price), UpdateTime: f.Time,
+		ID: f.OrderID, Side: f.Side, Status: exchange.Filled, ExecutedQuantity: f.Quantity, QuoteQuantity: f.Quantity.Mul(f.Price),
+		UpdateTime: f.Time,
 	}})
 }
 
