@@ -276,6 +276,9 @@ func (l *ledger) apply(p *position, f *exchange.Fill) {
 	}
 	totals.Cash = totals.Cash.Add(p.Apply(f, symbol))
 	l.countRoundTrip(p, f)
+	if f.Side == exchange.Buy && f.Time <= p.Since && !p.Perpetual() && f.Price.GreaterThan(p.High) {
+		p.High = f.Price // the position's first fill was reported second
+	}
 	p.changed, p.lastFill = true, l.now
 	p.Unbilled = p.End != 0 && p.Perpetual() && l.lateBills // a late order
 	if asset := f.CommissionAsset; p.PaidInOtherAsset(f, symbol) {

@@ -260,15 +260,15 @@ func (pl *planner) stopWaits(p *position) bool { return pl.saleWaits(p) && !p.sa
 // owesStop is Book.OwesStop for a position. The reasons are a missing price, a sale that is not done, a failure, or the end of an
 // OCO's stop with a partial fill.
 func (pl *planner) owesStop(p *position) bool {
-	if p.Held.Sign() <= 0 {
-		return false
+	isUnderWay := func(o *strategy.Order) bool {
+		return isActive(o) && (o.State == strategy.Pending || o.Type == exchange.Market || o.Canceling || o.Returns)
 	}
-	moves := func(o *strategy.Order) bool {
-		return isActiveSale(o) && (o.State == strategy.Pending || o.Canceling || o.Returns)
+	if p.has(isUnderWay) {
+		return true
 	}
 	partlySold := func(o *strategy.Order) bool { return isLimitSale(o) && o.ExecutedQuantity.Sign() > 0 }
 	passes := pl.tick == 0 || p.closing() || pl.stopWaits(p) || pl.now < p.pairsFrom || p.has(partlySold)
-	return p.has(moves) || passes && p.HasStopLoss(&pl.settings.Exits) && !p.Covered(&pl.market.Symbol, pl.price)
+	return passes && p.Held.Sign() > 0 && p.HasStopLoss(&pl.settings.Exits) && !p.Covered(&pl.market.Symbol, pl.price)
 }
 
 // acceptsStop reports whether the exchange would accept a stop order of the position now, given a slot.

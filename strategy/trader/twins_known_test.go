@@ -113,6 +113,9 @@ func TestKnownStoriesEndAsTheUserMeans(t *testing.T) {
 		{name: "a second purchase beyond the budget stays a problem", book: scriptBook, told: "budget",
 			minutes: []minute{startWith(nil), returns(scriptCall{buy: true, amount: 900, price: 90}, scriptCall{buy: true, leg: 1, amount: 400, price: 80})},
 			orders:  []openOrder{{limitPurchase, 90, 10}}},
+		{name: "a trailing stop counts from the higher of two fills in one fall", book: scriptBook,
+			minutes: []minute{startWith(settingValues{"trailing_stop": "0.05"}), {step: moveTo(88).step, calls: []scriptCall{
+				{buy: true, amount: 180, price: 90}, {buy: true, leg: 1, amount: 190, price: 95}}}}},
 		{name: "a target counts from its order's fill", book: scriptBook,
 			minutes: []minute{startWith(nil), returns(purchase), returns(scriptCall{buy: true, leg: 1, amount: 170, price: 85, target: 97})},
 			coins:   all, orders: []openOrder{{limitPurchase, 85, 2}}},

@@ -43,8 +43,8 @@ type outcome struct {
 
 // beforeStep is the state between the script's decision and the step.
 type beforeStep struct {
-	overBudget  bool // the budget has refused a purchase
-	sharedPrice bool // see outcome.sharesPrice
+	refusedPurchase bool // a purchase is refused, such as by the budget
+	sharedPrice     bool // see outcome.sharesPrice
 }
 
 // openOrder is an order without its id.
@@ -69,10 +69,11 @@ func (r *storyRun) outcome() outcome {
 	if r.problem != nil {
 		r.faults = append(r.faults, r.problem.Error())
 	}
-	if o.told == "" && r.lacksStop() {
+	excused := o.told != "" || r.awaitsMoreFills()
+	if !excused && r.lacksStop() {
 		r.faults = append(r.faults, "a shown stop does not rest")
 	}
-	if o.told == "" && r.lacksTarget() {
+	if !excused && r.lacksTarget() {
 		r.faults = append(r.faults, "a shown target does not rest")
 	}
 	if r.differsFromJournal() {
@@ -118,6 +119,12 @@ func (r *storyRun) shownPositions() []*strategy.Position {
 	return slices.DeleteFunc(slices.Clone(r.owner.Positions()), func(p *strategy.Position) bool {
 		return p.Held.InexactFloat64() < smallQuantity
 	})
+}
+
+// awaitsMoreFills reports whether a purchase has just filled, and a buy order is open. The exits then wait for ten seconds and the
+// next tick, and a node watches them.
+func (r *storyRun) awaitsMoreFills() bool {
+	return r.now-r.bought <= 11*second && slices.ContainsFunc(r.openOrders(), func(o exchange.Order) bool { return o.Side == exchange.Buy })
 }
 
 // lacksStop reports whether the exchange lacks a stop that a position shows, without a reason that the user can see.

@@ -59,6 +59,7 @@ type storyRun struct {
 	missedHighs     bool                        // the owner has yet to get the prices
 	lowest, highest float64
 	changed         exchange.Micros // when an order last changed
+	bought          exchange.Micros // when a purchase last filled
 	filled          []sim.JournalEntry
 	given           settingValues // what the user has set
 	awaited         []string      // the orders of the user's latest request
@@ -123,8 +124,12 @@ func (r *storyRun) openWorld() {
 	config.Now = func() time.Time { return r.now.Time() }
 	config.PartialFills, config.Balances = true, map[string]decimal.Decimal{"USDT": initial}
 	config.OnJournalEntry = func(e sim.JournalEntry) {
-		if r.changed = r.now; e.Event == sim.JournalFill {
+		r.changed = r.now
+		if e.Event == sim.JournalFill {
 			r.filled = append(r.filled, e)
+			if e.Side == exchange.Buy {
+				r.bought = r.now
+			}
 		}
 	}
 	r.engine, err = sim.New(config)
@@ -285,9 +290,8 @@ func (r *storyRun) leave() {
 			return
 		}
 		r.after(0, func() {
-			o := r.readExchange()
-			mayFill := r.handsOver && o.quantityUpTo(limitPurchase, r.level) > 0 // the next owner protects its latest fills
-			if o.held > smallQuantity && !mayFill && r.lacksStop() {
+			nextOwnerProtects := r.handsOver && r.awaitsMoreFills()
+			if r.readExchange().held > smallQuantity && !nextOwnerProtects && r.lacksStop() {
 				r.faults = append(r.faults, "a shutdown has left coins without their stop")
 			}
 			r.kill()
@@ -353,7 +357,7 @@ func (r *storyRun) lookBeforeStep() {
 		return
 	}
 	problems := r.owner.Blockers().ByPurpose()
-	r.beforeStep = beforeStep{strings.HasPrefix(problems[trader.Buying], "budget"), r.readExchange().sharesPrice()}
+	r.beforeStep = beforeStep{problems[trader.Buying] != "", r.readExchange().sharesPrice()}
 	if warning := problems[trader.Deciding]; warning != "" {
 		r.told = append(r.told, warning)
 	}

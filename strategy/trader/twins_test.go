@@ -115,8 +115,8 @@ func exemption(original, other *storyRun, n int) string {
 		return "all stop orders are in use"
 	case other.detour.spelling == saleSaidOnce && step == cancelStep:
 		return "the user cancels a sale that the script no longer repeats"
-	case want.overBudget:
-		return "a purchase waits for room in the budget"
+	case slices.ContainsFunc(original.outcomes[:n+1], func(o outcome) bool { return o.refusedPurchase }):
+		return "the story itself has a refused purchase, which delays others and is retried"
 	case (want.justChanged || got.justChanged) && other.story.hasDeadline():
 		return "a deadline passes just before the comparison in one run"
 	case other.story.buysAndSellsAtOnce(n):
