@@ -16,9 +16,9 @@ const coldVersion = 4
 // release 520b5db, it then changes the markets of d so that new trials are computed as the stored ones were.
 func (d *Definition) Continues(old Definition, markets []Market) bool {
 	switch {
-	case old.outdated():
+	case old.outdated(), d.Exits:
 		return false
-	case old.Version >= v06Version && old.Version <= v09Version:
+	case old.Version >= v06Version && old.Version <= v010Version:
 		return d.sameAs(old)
 	case old.Version != coldVersion, len(old.Others) != len(d.Others):
 		return false

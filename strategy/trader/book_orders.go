@@ -233,10 +233,12 @@ func (b *Book) Available(now exchange.Micros, coins Coins) {
 	b.executor.balanceRead(coins.Free, coins.Missing)
 	b.syncPrice()
 	b.executor.noteAlone(&coins)
-	holders, lacking := b.ledger.holders()
+	holders, lacking, underStops := b.ledger.holders()
 	for _, h := range holders {
 		p, held := h.position, h.Held
-		switch part := decimal.Min(lacking, p.unlocked()); {
+		underStop := decimal.Min(underStops, p.underStops())
+		underStops = underStops.Sub(underStop)
+		switch part := decimal.Min(lacking, p.unlocked().Add(underStop)); {
 		case h.foreign:
 			left := b.ledger.leaveSales(p, part)
 			lacking = lacking.Sub(left)
@@ -253,6 +255,7 @@ func (b *Book) Available(now exchange.Micros, coins Coins) {
 			continue
 		}
 		lacking = lacking.Sub(held.Sub(p.Held))
+		b.planner.cancelOversold(p)
 		b.planner.endIfDone(p)
 	}
 	b.replan()
@@ -269,7 +272,7 @@ func (b *Book) BalanceFailed(now exchange.Micros) {
 // SetCoins takes a change of the check's findings about the book's coins. While the account lacks some, the book buys nothing, and
 // looks for their sale. Once they are back or free, a book that waits for them reads its balance at once.
 func (b *Book) SetCoins(now exchange.Micros, lacking bool) {
-	b.now, b.lacksCoins = now, lacking && !b.definition.Requests // a manual order is the user's own decision
+	b.now, b.coinsDiffer = now, lacking
 	if lacking {
 		b.executor.balance.request(now, true)
 	} else {

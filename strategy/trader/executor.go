@@ -97,7 +97,7 @@ func (x *executor) parseID(clientID string) (OrderID, error) {
 
 // mayBuy reports whether buy orders may be placed and stay open.
 func (x *executor) mayBuy() bool {
-	if x.leaving || x.lacksCoins || x.ledger.state.MustStop {
+	if x.leaving || x.lacksCoins() || x.ledger.state.MustStop {
 		return false
 	}
 	return x.settings.MayBuy(x.conditions) && x.now >= x.pausedUntil()
@@ -196,6 +196,14 @@ func (x *executor) force(p *position, f *exchange.Fill) *strategy.Order {
 	x.ledger.apply(p, f)
 	x.ledger.save(p)
 	return o
+}
+
+// ocoDelay returns how long a rate limit would delay an OCO now.
+func (x *executor) ocoDelay() exchange.Micros {
+	if x.orderDelay == nil {
+		return 0
+	}
+	return exchange.Micros(x.orderDelay().Microseconds())
 }
 
 // checkMarket returns an error if the exchange accepts no order of a side now.

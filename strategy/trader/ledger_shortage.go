@@ -67,8 +67,10 @@ type holder struct {
 }
 
 // holders returns the positions in the order in which sales elsewhere take their coins: released ones, and then the newest. All books
-// come to the same order, so no sale is booked twice. lacking is how much of their coins is neither free nor in their orders.
-func (l *ledger) holders() (all []holder, lacking decimal.Decimal) {
+// come to the same order, so no sale is booked twice. lacking is how much of their coins is gone, and underStops the part of that
+// which their stop orders would sell. Such orders lock no coins at some exchanges. But a stop that has just sold looks the same, so
+// they count only after the check has found coins lacking.
+func (l *ledger) holders() (all []holder, lacking, underStops decimal.Decimal) {
 	for _, p := range l.positions.open {
 		all = append(all, holder{p, false})
 	}
@@ -78,10 +80,14 @@ func (l *ledger) holders() (all []holder, lacking decimal.Decimal) {
 	slices.SortFunc(all, func(a, b holder) int {
 		return cmp.Or(cmp.Compare(b.rank(), a.rank()), cmp.Compare(a.Book, b.Book), cmp.Compare(b.Number, a.Number))
 	})
+	var unlocked decimal.Decimal
 	for _, h := range all {
-		lacking = lacking.Add(h.unlocked())
+		unlocked = unlocked.Add(h.unlocked())
 	}
-	return all, decimal.Min(l.outflow.Missing, lacking.Sub(l.outflow.Free))
+	if !l.coinsDiffer {
+		return all, decimal.Min(l.outflow.Missing, unlocked.Sub(l.outflow.Free)), decimal.Zero
+	}
+	return all, l.outflow.Missing, decimal.Max(decimal.Zero, l.outflow.Missing.Sub(unlocked))
 }
 
 func (h holder) rank() exchange.Micros {
@@ -94,6 +100,16 @@ func (h holder) rank() exchange.Micros {
 // unlocked returns what the position holds outside of its sell orders.
 func (p *position) unlocked() decimal.Decimal {
 	return decimal.Max(decimal.Zero, p.Held.Sub(p.onOrder(nil)))
+}
+
+// underStops returns what the position's open stop orders would sell.
+func (p *position) underStops() (quantity decimal.Decimal) {
+	for i := range p.Orders {
+		if o := &p.Orders[i]; isLiveStop(o) && o.State == strategy.Open {
+			quantity = quantity.Add(o.Unsold())
+		}
+	}
+	return decimal.Min(quantity, p.Held.Sub(p.unlocked()))
 }
 
 // leaveSales leaves another book's position its part of the account's sales, and returns their quantity.

@@ -351,14 +351,7 @@ func (pl *planner) orderEnded(p *position, ended *strategy.Order) (owed bool) {
 		pl.executor.backoff.delay(ordering(p.Lot, ended.Intent()), 0)
 	}
 	owed = ended.Returns && p.followsPlan()
-	if p.oversells() { // a late order has sold the same coins, or a commission was paid with them
-		for i := range p.Orders {
-			if o := &p.Orders[i]; isLiveSale(o) && !o.Canceling && !isStandby(o) {
-				o.Returns = isStrategyLimit(o)
-				pl.executor.requestCancel(o)
-			}
-		}
-	}
+	pl.cancelOversold(p)
 	if p.stopAside && !p.awaitsAnswer() {
 		p.stopAside = false
 		pl.executor.backoff.delay(Operation{p.Lot, Selling}, 0)
@@ -367,10 +360,23 @@ func (pl *planner) orderEnded(p *position, ended *strategy.Order) (owed bool) {
 	pl.endIfDone(p)
 	pl.dropDone(p)
 	pl.checkExits()
-	if !p.renewing {
+	if !p.renewing { // then they wait for the plan, which passes them on
 		pl.placeOwed(p) // before the strategy decides, which would otherwise price it anew
 	}
 	return owed
+}
+
+// cancelOversold cancels the sales of a position if they exceed its coins: a late order or the user has sold some, or a commission
+// was paid with them. They are placed again for what is left.
+func (pl *planner) cancelOversold(p *position) {
+	if p.oversells() {
+		for i := range p.Orders {
+			if o := &p.Orders[i]; isLiveSale(o) && !o.Canceling && !isStandby(o) {
+				o.Returns = isStrategyLimit(o)
+				pl.executor.requestCancel(o)
+			}
+		}
+	}
 }
 
 // endIfDone ends a position that has no live order and nothing to sell.

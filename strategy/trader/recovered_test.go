@@ -97,7 +97,8 @@ func TestTakeProfitThatIsAddedAfterARestoreRests(t *testing.T) {
 	d.set(func(s *strategy.Settings) { s.TakeProfit = amount("0.1") })
 	d.drain()
 	d.canceled(stopID, "0")
-	if d.wantSent("0-0-s2u-1 100"); !d.orders["0-0-s2u-1"].Price.Equal(amount("1.1")) {
+	d.wantSent("0-0-s2u-1 100")
+	if !d.orders["0-0-s2u-1"].Price.Equal(amount("1.1")) {
 		t.Errorf("the take-profit is at %s, want 1.1", d.orders["0-0-s2u-1"].Price)
 	}
 }

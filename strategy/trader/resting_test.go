@@ -202,13 +202,43 @@ func TestRateLimitKeepsAnOCOUnlessItWouldSellTooEarly(t *testing.T) {
 	}
 }
 
+func TestLimitSaleDuringARateLimitLeavesTheStop(t *testing.T) {
+	b := driveManual(t, func(c *trader.Config) { c.OrderDelay = func() time.Duration { return time.Minute } })
+	b.request(strategy.Request{Side: exchange.Sell, Price: d("1.2")})
+	b.wait(2 * exchange.Minute)
+	if actions := b.drain(); strings.Contains(actions, "cancel") || !errors.Is(b.Refusal(), exchange.ErrRateLimited) {
+		t.Errorf("actions %q, refusal %v", actions, b.Refusal())
+	}
+}
+
+// OKX's stop orders lock no coins, so the user can sell them without a cancellation.
+func TestSaleElsewhereOfCoinsUnderAStopIsBookedOnceTheCheckConfirmsIt(t *testing.T) {
+	b := driveManual(t, func(*trader.Config) {})
+	read := func() {
+		sale := exchange.Fill{OrderID: 9, Side: exchange.Sell, Price: d("1.1"), Quantity: d("40"), Time: b.now}
+		b.Available(b.now, trader.Coins{Free: d("60"), Missing: d("40"), Sales: []exchange.Fill{sale}})
+	}
+	read() // the stop may have sold them a moment ago
+	b.want()
+	b.SetCoins(b.now, true)
+	b.want("balance")
+	read()
+	b.want("commit", "cancel "+stopID)
+	b.canceled(stopID, "0")
+	b.wantSent("0-0-s2t-2 60")
+	if got := b.Positions()[0].Income; !got.Equal(d("44")) {
+		t.Errorf("income %s, want 44", got)
+	}
+}
+
 func TestFailedManualSaleIsNotReportedAsAStopOrder(t *testing.T) {
 	b := driveManual(t, func(c *trader.Config) { c.CancelReplace = true })
 	b.request(strategy.Request{Side: exchange.Sell})
 	b.wantSent("0-0-s0-1 100")
 	b.SendFailed(b.now, b.id("0-0-s0-1"), exchange.ErrOrderRejected)
 	b.canceled(stopID, "0")
-	if b.wantSent("0-0-s2t-2 100"); !errors.Is(b.Refusal(), exchange.ErrOrderRejected) {
+	b.wantSent("0-0-s2t-2 100")
+	if !errors.Is(b.Refusal(), exchange.ErrOrderRejected) {
 		t.Errorf("a refused sale: %v", b.Refusal())
 	}
 

@@ -111,8 +111,9 @@ func TestKnownStoriesEndAsTheUserMeans(t *testing.T) {
 			minutes: []minute{startWith(nil), moveTo(78)},
 			coins:   7.729, orders: []openOrder{{limitSale, 93.33, 4.161}, {limitSale, 106.66, 3.567}}},
 		{name: "a second purchase beyond the budget stays a problem", book: scriptBook, told: "budget",
-			minutes: []minute{startWith(nil), returns(scriptCall{buy: true, amount: 900, price: 90}, scriptCall{buy: true, leg: 1, amount: 400, price: 80})},
-			orders:  []openOrder{{limitPurchase, 90, 10}}},
+			minutes: []minute{startWith(nil), returns(scriptCall{buy: true, amount: 900, price: 90},
+				scriptCall{buy: true, leg: 1, amount: 400, price: 80})},
+			orders: []openOrder{{limitPurchase, 90, 10}}},
 		{name: "a trailing stop counts from the higher of two fills in one fall", book: scriptBook,
 			minutes: []minute{startWith(settingValues{"trailing_stop": "0.05"}), {step: moveTo(88).step, calls: []scriptCall{
 				{buy: true, amount: 180, price: 90}, {buy: true, leg: 1, amount: 190, price: 95}}}}},

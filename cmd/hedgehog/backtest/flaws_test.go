@@ -118,6 +118,23 @@ func TestSlippageOfBacktestsAndSearches(t *testing.T) {
 	}
 }
 
+func TestBrakeOfBacktestsAndSearches(t *testing.T) {
+	script := commandtest.WriteFile(t, "loop.star", "timeframe = '15m'\nwarmup = 1\ndef decide(m):\n    return sell() if m.held else buy(spend = 100)\n")
+	args, dir := []string{"ABCUSDT", "--file", quarterHours(t), "--strategy", script, "--json"}, t.TempDir()
+	for _, limit := range []string{"2", "0"} { // the second search must not reuse the trials of the first
+		var report optimize.Report
+		var r backtest.Result
+		search := []string{"optimize", "--data-dir", dir, "--brake", limit, "--param", "stop_loss=0.1,0.2"}
+		commandtest.MustDecode(t, programtest.Run(t.Context(), append(search, args...)...).Stdout, &report)
+		commandtest.MustDecode(t, programtest.Run(t.Context(), append([]string{"backtest", "--brake", limit}, args...)...).Stdout, &r)
+		for _, flaws := range [][]backtest.Flaw{r.Flaws, report.Windows[0].Base.In.Flaws} {
+			if braked := strings.Contains(backtest.FlawKinds(flaws), string(backtest.Brake)); braked != (limit != "0") {
+				t.Errorf("--brake %s: flaws %q", limit, flaws)
+			}
+		}
+	}
+}
+
 func TestWarningsOfAScriptAndItsChoicesAreShown(t *testing.T) {
 	path := commandtest.WriteFile(t, "mine.star", "timeframe, warmup = '15m', 5\nstoploss = -0.01\n"+
 		"entry, exit = param('kind', 'up', choices = ['down', 'up']) == 'up', False\nsell_short(close < open, False)\n")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
 	"hedgehog/storage"
+	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
 	"hedgehog/strategy/script/child"
 )
@@ -36,6 +38,8 @@ func setupFlags() []cli.Flag {
 		&cli.StringFlag{Name: "slippage", Usage: "fill market orders, triggered stops and marketable limit orders (up to their limit) worse by a `SHARE` of the price, such as 0.05%", DefaultText: "0"},
 		&cli.BoolFlag{Name: "partial-fills", Usage: "limit fills to the quantity of the trade that causes them, or to a quarter of the previous candle's volume", DisableDefaultText: true},
 		&cli.DurationFlag{Name: "latency", Usage: "delay orders by `TIME`, up to 1m"},
+		&cli.UintFlag{Name: "brake", Usage: "stop buying after `N` losing round trips within an hour; 0: never",
+			DefaultText: fmt.Sprint("the risk limit in the database, otherwise ", strategy.DefaultBrake)},
 		&cli.BoolFlag{Name: "allow-holes", Usage: "continue if trades are missing", DisableDefaultText: true},
 		&cli.StringFlag{Name: "exchange-info", Usage: "read tick, step and filters from `FILE`, an exchangeInfo response of the exchange",
 			DefaultText: "from the database, otherwise any price and quantity"})
@@ -76,6 +80,9 @@ func requestOf(c *cli.Context, symbols, strategies []string) (r load.Request, er
 	}
 	if r.Slippage, err = command.Slippage(c); err != nil {
 		return r, err
+	}
+	if c.IsSet("brake") {
+		r.Brake = new(int(min(c.Uint("brake"), math.MaxInt32)))
 	}
 	if c.IsSet("commission") {
 		commission, err := command.Share(c, "commission")
