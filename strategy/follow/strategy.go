@@ -18,6 +18,7 @@ var Definition = strategy.Definition{
 	New: func(m strategy.Market, _ strategy.Params) (strategy.Strategy, error) {
 		return &follower{m.Symbol, m.Fee, max(m.Leverage, 1)}, nil
 	},
+	AtMarket:   true,
 	Tasks:      true,
 	Renews:     true,
 	Perpetuals: true,

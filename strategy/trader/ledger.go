@@ -365,6 +365,16 @@ func (l *ledger) updateTotals() {
 	}
 }
 
+// correctInvested requests a commit if the stored total differs from the cost of the held coins. Release 0.10 computed that in another way
+// after a partial sale, and reports work back from the total.
+func (l *ledger) correctInvested() {
+	stored := l.state.Totals.Invested
+	if slices.ContainsFunc(l.positions.open, (*position).Rebought) {
+		l.updateTotals()
+		l.changed = l.changed || !stored.Equal(l.state.Totals.Invested)
+	}
+}
+
 // usedBudget returns the part of the budget that the positions and the remainder use.
 func (l *ledger) usedBudget() decimal.Decimal {
 	return l.positions.usedBudget(l.settings.Reinvest).Add(decimal.Max(decimal.Zero, l.state.RemainderCost))

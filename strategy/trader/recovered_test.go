@@ -103,6 +103,42 @@ func TestTakeProfitThatIsAddedAfterARestoreRests(t *testing.T) {
 	}
 }
 
+func TestRecoveredSaleKeepsTheOwnPriceOfItsPredecessor(t *testing.T) {
+	sale := func(attempt int, status exchange.Status) exchange.Order {
+		id := trader.OrderID{Prefix: trader.Prefix("abcde", 1, "XRPUSDT", "test"), Side: exchange.Sell, Attempt: attempt}
+		return exchange.Order{Symbol: "XRPUSDT", ClientID: id.String(), Side: exchange.Sell, Type: exchange.Limit, Status: status,
+			OriginalQuantity: amount("100"), Price: amount("1.1"), Time: exchange.Micros(attempt)}
+	}
+	d := driveSymbol(t, "XRPUSDT", &manual.Definition, strategy.BookState{NextNumber: 1, Generation: 1}, func(c *trader.Config) {
+		c.Positions = []*strategy.Position{{Symbol: "XRPUSDT", Book: "test", Bought: amount("100"), Held: amount("100"), Cost: amount("100"),
+			Orders: []strategy.Order{{Order: sale(1, exchange.New), Attempt: 1, State: strategy.Open, OwnPrice: amount("1.2")}}}}
+	})
+	d.Recover(d.now, []exchange.OrderUpdate{{Order: sale(1, exchange.Canceled)}, {Order: sale(2, exchange.New)}})
+	if o := d.Positions()[0].Last(exchange.Sell, 0); o.Attempt != 2 || !o.AskedPrice().Equal(amount("1.2")) {
+		t.Errorf("the latest sale is %+v, want the second with its own price of 1.2", o)
+	}
+}
+
+// The position has bought 10 at 100, sold 5 at 120, and bought 5 at 80. Release 0.10 averaged all three.
+func TestTotalOfRelease010IsCorrectedAtTheStart(t *testing.T) {
+	filled := func(at exchange.Micros, side exchange.Side, quantity, value string) strategy.Order {
+		return strategy.Order{Leg: int(at), State: strategy.Closed, Order: exchange.Order{Side: side, Status: exchange.Filled,
+			ExecutedQuantity: amount(quantity), QuoteQuantity: amount(value), Time: at, UpdateTime: at}}
+	}
+	state := strategy.BookState{NextNumber: 1, Totals: strategy.Totals{Invested: amount("933.33333333")}}
+	d := driveSymbol(t, "XRPUSDT", &manual.Definition, state, func(c *trader.Config) {
+		c.Positions = []*strategy.Position{{Symbol: "XRPUSDT", Book: "test", Since: 1, Bought: amount("15"), Cost: amount("1400"),
+			Sold: amount("5"), Income: amount("600"), Held: amount("10"), Orders: []strategy.Order{
+				filled(1, exchange.Buy, "10", "1000"), filled(2, exchange.Sell, "5", "600"), filled(3, exchange.Buy, "5", "400")}}}
+	})
+	if d.AllCommitted() {
+		t.Fatal("no commit follows")
+	}
+	if got := d.step().Totals.Invested; !got.Equal(amount("900")) {
+		t.Errorf("invested %s, want 900", got)
+	}
+}
+
 func TestRecoveredStopThatHasFilledStartsThePause(t *testing.T) {
 	d := driveDefinition(t, bracketed("1", "0.9", "0", "0"), strategy.BookState{})
 	settings := d.Settings()
