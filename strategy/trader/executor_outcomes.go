@@ -184,7 +184,7 @@ func (p *position) dropHigherTargets(o *strategy.Order) {
 func (p *position) sharesTarget(o *strategy.Order) bool {
 	return takesProfit(o) && p.has(func(k *strategy.Order) bool {
 		waits := isLimitSale(k) && k.Status != exchange.Filled || isOwedSale(k)
-		return k != o && waits && takesProfit(k) && k.Price.Equal(o.Price)
+		return k.Leg != o.Leg && waits && takesProfit(k) && k.Price.Equal(o.Price)
 	})
 }
 

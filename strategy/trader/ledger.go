@@ -279,7 +279,9 @@ func (l *ledger) apply(p *position, f *exchange.Fill) {
 	if f.Side == exchange.Buy && f.Time <= p.Since && !p.Perpetual() && f.Price.GreaterThan(p.High) {
 		p.High = f.Price // the position's first fill was reported second
 	}
-	p.changed, p.lastFill = true, l.now
+	if p.changed = true; f.Side == exchange.Buy || p.Perpetual() {
+		p.lastFill = l.now
+	}
 	p.Unbilled = p.End != 0 && p.Perpetual() && l.lateBills // a late order
 	if asset := f.CommissionAsset; p.PaidInOtherAsset(f, symbol) {
 		fees := make(map[string]decimal.Decimal) // earlier steps share the old map
