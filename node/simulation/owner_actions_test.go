@@ -289,7 +289,8 @@ func drawStop(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		mean := func(i *intent) { i.status = stopped }
 		switch {
 		case how == "remove":
-			r.command(books, func(i *intent) { *i = intent{halt: i.halt, budgetLimit: i.budgetLimit, limited: i.limited} }, http.MethodPatch, path, fields{"book": s.name, "remove_book": true}, nil)
+			mean = func(i *intent) { *i = intent{halt: i.halt, budgetLimit: i.budgetLimit, limited: i.limited} }
+			r.command(books, mean, http.MethodPatch, path, fields{"book": s.name, "remove_book": true}, nil)
 			return
 		case how == "finish":
 			body["trading"], mean = fields{"status": "shutdown"}, func(i *intent) { i.status = finishing }
@@ -515,7 +516,8 @@ func drawLimits(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 func (r *ownerRun) setLimits(limits map[string]float64) {
 	r.judge.observe(func() { r.judge.limits.set(limits) })
 	body := fields{"assets": fields{"USDT": exitFlags(limits).fields()}}
-	if !r.command(r.judge.booksOf(nil), func(i *intent) { i.budgetLimit, i.limited = limits["budget"], len(limits) > 0 }, http.MethodPut, "/limits", body, nil) {
+	mean := func(i *intent) { i.budgetLimit, i.limited = limits["budget"], len(limits) > 0 }
+	if !r.command(r.judge.booksOf(nil), mean, http.MethodPut, "/limits", body, nil) {
 		r.judge.observe(func() { r.judge.limits.unobservable = true })
 	}
 }
@@ -534,7 +536,8 @@ func drawAtExchange(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		m, engine, open := r.judge.markets[s.symbols[0]], r.venue.engine, r.positionsOf(r.judge.booksOf(s)[0])
 		symbol := m.name
 		withdrawn := r.judge.withdraw(r.judge.booksIn(m)...)
-		_, _ = engine.CancelAll(sim.CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol}, UserAgent: browser}) // there may be none
+		all := sim.CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol}, UserAgent: browser}
+		_, _ = engine.CancelAll(all) // there may be none
 		withdrawn()
 		rules, err := engine.Symbol(symbol)
 		r.must(err)

@@ -65,20 +65,24 @@ func (d *dice) movedExits(s *ownStrategy) (string, func(*ownerRun)) {
 func drawSmallTrade(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	n, side, share := d.IntN(len(s.symbols)), pick(d, exchange.Buy, exchange.Sell, exchange.Sell), pick(d, 0.05, 0.3, 0.7)
 	return fmt.Sprintf("one trade fills %v of the nearest limit order of %s, if possible a %s", share, s.name, side), func(r *ownerRun) {
-		r.avoidClose()
-		m := r.judge.markets[s.symbols[n]]
-		o, found := r.judge.nearestLimit(m, side)
-		if !found {
-			return
-		}
-		before, _ := r.judge.price(m.name)
-		beyond := map[exchange.Side]int64{exchange.Buy: -1, exchange.Sell: 1}[o.Side] // a trade at its price is not sure to fill it
-		price := o.Price.Add(decimal.New(beyond, -2)).InexactFloat64()
-		returned := r.judge.touch(m, price)
-		r.tradeQuantity(m.name, price, exchange.Units(share*o.Quantity.InexactFloat64()*1e8))
-		r.move(m.name, before)
-		returned()
+		r.fillPart(r.judge.markets[s.symbols[n]], side, share)
 	}
+}
+
+// fillPart makes one small trade that reaches a limit order, after which the price returns.
+func (r *ownerRun) fillPart(m *ownMarket, side exchange.Side, share float64) {
+	r.avoidClose()
+	o, found := r.judge.nearestLimit(m, side)
+	if !found {
+		return
+	}
+	before, _ := r.judge.price(m.name)
+	beyond := map[exchange.Side]int64{exchange.Buy: -1, exchange.Sell: 1}[o.Side] // a trade at its price is not sure to fill it
+	price := o.Price.Add(decimal.New(beyond, -2)).InexactFloat64()
+	returned := r.judge.touch(m, price)
+	r.tradeQuantity(m.name, price, exchange.Units(share*o.Quantity.InexactFloat64()*1e8))
+	r.move(m.name, before)
+	returned()
 }
 
 func drawRateLimit(d *dice, s *ownStrategy) (string, func(*ownerRun)) {

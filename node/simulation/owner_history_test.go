@@ -268,7 +268,7 @@ func (r *ownerRun) openMarket() error {
 	r.judge = newJudge(r.world, &r.history, rules, r.deliveredAlerts)
 	r.readWarnings()
 	r.market = &scriptedMarket{
-		journal: r.judge.record, step: r.recordStep, fees: &feeSource{bnb: r.bnb},
+		journal: r.judge.record, step: r.recordStep, fees: &feeSource{bnb: r.bnb}, partialFills: true,
 		unanswered: func(sentOrder, bool) { r.judge.orderUnanswered() },
 	}
 	if err := r.open(rules); err != nil {

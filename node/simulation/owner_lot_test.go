@@ -192,6 +192,7 @@ func (l *lot) mustExit(all []intent, now time.Duration, price float64) bool {
 func (l *lot) add(all []intent, leg int, quantity, price float64) {
 	l.average = (l.held*l.average + quantity*price) / (l.held + quantity)
 	l.held += quantity
+	l.uncovered, l.unoffered = 0, 0 // its exits wait for further fills
 	l.bases, l.pastBases = []float64{l.average}, append(l.pastBases, l.average)
 	waits := func(i *intent) bool { return i.exit("trailing_stop") > 0 && i.exit("trailing_from") > 0 }
 	if !l.mustTrail && anyIntent(all, waits) {

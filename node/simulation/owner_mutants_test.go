@@ -24,7 +24,7 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: watched target is shown as resting": {{"strategy/protection.go", `return "a perpetual has no take-profit order"`,
 		"if MUTANT {\n\t\t\treturn \"\"\n\t\t}\n\t\treturn \"a perpetual has no take-profit order\""}},
 	"owner: later take-profit does not rest": never("strategy/trader/planner_wanted.go", `if pl.exits().hasTakeProfit(p) && !pl.saleWaits(p)`),
-	"owner: shutdown is quiet about stops":   never("node/app/protection.go", `p.Protection.State != strategy.NoStopLoss`),
+	"owner: shutdown is quiet about stops":   {{"node/app/protection.go", `<-ctx.Done()`, "<-ctx.Done()\n\tif MUTANT {\n\t\treturn context.Cause(ctx)\n\t}"}},
 
 	"owner: coins sold elsewhere are bought again": never("strategy/trader/ledger_shortage.go", `if l.settings.Reason == ""`),
 	"owner: restore does not halt":                 never("node/restore.go", `if err == nil && c.Halt`),

@@ -14,7 +14,7 @@ import (
 
 // This file has the rules ordersStay and shownRests.
 
-// missingOrder is a limit order that has ended unfilled. Its Quantity is the rest.
+// missingOrder is a limit order that has ended unasked. Its Quantity is the rest.
 type missingOrder struct {
 	ownOrder
 	since time.Duration
@@ -33,7 +33,7 @@ func (j *judge) recordOwn(m *ownMarket, e *sim.JournalEntry) {
 	}
 }
 
-// ended takes an order that has ended.
+// ended takes an order that has ended. A filled one has no rest, and is forgotten at once.
 func (j *judge) ended(o ownOrder) {
 	if o.isLimit() && o.id.Leg <= strategy.MaxLeg && j.now > o.book.withdrawnUntil {
 		j.missing = append(j.missing, &missingOrder{ownOrder: o, since: j.now})

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"hedgehog/exchange"
 )
 
 var (
@@ -132,6 +134,50 @@ func TestClusterThatShutsDownNamesAMissingStopOrder(t *testing.T) {
 	}}}}
 	if r := runWorld(t, 1, nil, h.run); r.failure() != "" || r.usage[shownRests].Exempt != 1 {
 		t.Errorf("%d stop orders are named as missing, want 1; %s", r.usage[shownRests].Exempt, r.failure())
+	}
+}
+
+// TestKnownHistoriesBreakNoRule has histories that once did, in both protocols.
+func TestKnownHistoriesBreakNoRule(t *testing.T) {
+	defer func(o, p bool) { *okx, *perpetuals = o, p }(*okx, *perpetuals)
+	naive := &ownStrategy{kind: builtIn, name: "naive", base: "naive", symbols: []int{0}}
+	mine := &ownStrategy{kind: scripted, name: "mine", symbols: []int{0}}
+	start := func(r *ownerRun, script ownScript) {
+		script.sells, script.decides = "never", true
+		r.apply(mine, change{starts: true, budget: 1000, script: &script, flags: exitFlags{"stop_loss": 0.2},
+			trading: fields{"pause": "1h"}, mean: func(i *intent) { i.pauses = true }})
+		r.pass(20 * time.Second)
+	}
+	for name, do := range map[string]func(*ownerRun){
+		"a partly filled purchase gets its take-profit without a stop-loss": func(r *ownerRun) {
+			r.apply(naive, change{starts: true, budget: 1000, flags: exitFlags{"take_profit": 0.03},
+				trading: fields{"strategy": "naive", "params": builtInParams["naive"]}})
+			r.pass(5 * time.Second)
+			r.fillPart(r.judge.markets[0], exchange.Buy, 0.3)
+		},
+		"partial sales beside a buy order do not delay the stop order": func(r *ownerRun) {
+			start(r, ownScript{legs: true})
+			for range 3 {
+				r.fillPart(r.judge.markets[0], exchange.Sell, 0.1)
+				r.pass(8 * time.Second)
+			}
+		},
+		"a take-profit whose first attempt has no answer begins the pause": func(r *ownerRun) {
+			r.changeVenue(func(v *venue) { v.losesSale = map[string]bool{r.symbols[0]: true} })
+			start(r, ownScript{target: true})
+			r.pass(10 * time.Second)
+			r.move(r.symbols[0], scriptTarget+1)
+			r.move(r.symbols[0], 100)
+			r.pass(3 * time.Minute)
+		},
+	} {
+		h := history{strategies: []*ownStrategy{naive, mine}, actions: []action{{routes: settingsRoutes, do: do}}}
+		for _, h.okx = range []bool{false, true} {
+			*okx, *perpetuals = h.okx, false
+			if failure := runWorld(t, 1, nil, h.run).failure(); failure != "" {
+				t.Errorf("%s, okx %t: %s", name, h.okx, failure)
+			}
+		}
 	}
 }
 
