@@ -3,7 +3,7 @@
 .PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
   simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-futures simulate-owner matrix seeds seeds-binance \
   seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures seeds-faults mutants soak lasting lasting-faults faults failover bench bench-age bench-cost bench-peers \
-  nightly-parts shard-0 shard-1 shard-2 shard-3 FORCE
+  uncalled nightly-parts shard-0 shard-1 shard-2 shard-3 FORCE
 
 # The shard chooses the repetitions that make check runs: the quarter of make race, the protocol of simulate-lasting, and
 # IN_SHARD. It is committed and not derived from the commit, so CI runs the same tests as the author of a change.
@@ -132,7 +132,7 @@ matrix: ## test every protection under every fault, in both protocols
 
 # The parts of make nightly take at most 20 minutes each on two cores. The workflow runs each in a job of its own.
 SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures seeds-faults
-NIGHTLY    := shard-0 shard-1 shard-2 shard-3 fuzz mutants $(SEED_PARTS) lasting-faults old-releases
+NIGHTLY    := shard-0 shard-1 shard-2 shard-3 fuzz mutants uncalled $(SEED_PARTS) lasting-faults old-releases
 nightly-parts: ## list the parts of make nightly
 	@echo $(NIGHTLY)
 
@@ -170,6 +170,9 @@ seeds-faults: ## 150 seeds with the real Raft and gossip, under faults of ports,
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .
+
+uncalled: ## update .ci/uncalled.tsv, the trading functions that no random test calls; fails if it changes or lacks a reason
+	.ci/uncalled
 
 # A cluster in network namespaces while faults befall it; it skips without root. The
 # same SEED draws the same faults. The run of make check is short and its seed fixed.
