@@ -169,6 +169,24 @@ func TestSaleElsewhereIsBookedWhollyAmongSeveralBooks(t *testing.T) {
 	}
 }
 
+func TestWithdrawalWasBookedAsAnEarlierSaleOfTheUsersOwnCoins(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r, quantity := startLedgerRun(t), decimal.New(999, 0)
+		r.tradeAt(50, 9000, 2)
+		r.buy("XRPUSDT", 1000)
+		r.atExchange(exchange.Buy, decimal.New(1000, 0))
+		r.tradeAt(80, 9000, 2)
+		r.atExchange(exchange.Sell, quantity)
+		r.tradeAt(50, 9000, 20)
+		o := exchange.OrderRequest{Symbol: "XRPETH", ClientID: "away", Side: exchange.Sell, Type: exchange.Market, Quantity: quantity}
+		r.must(r.engine.Place(sim.PlaceRequest{Account: "hedgehog", Order: o}))
+		r.tradeAt(50, 9000, 40)
+		if _, realized := r.held(); math.Abs(realized) > 0.01 {
+			t.Errorf("the book has realized %v, want nothing", realized)
+		}
+	})
+}
+
 // The older manual position took the second sale, and the newer one took it again.
 func TestTwoSalesElsewhereAreEachBookedOnce(t *testing.T) {
 	for _, pause := range []int{3, 8, 12} {

@@ -119,7 +119,8 @@ func (j *judge) offered(b *ownBook, number int, price float64) (quantity float64
 func (j *judge) checkShownOrders(b *ownBook, p *api.Position) {
 	stop, target, state := p.StopPrice.InexactFloat64(), p.TargetPrice.InexactFloat64(), p.Protection.State
 	if state == strategy.ProtectedByExchange || state == strategy.NoStopLoss && stop > 0 && p.Protection.Reason == "" {
-		if j.w.checks(shownRests); !j.covers(b, p.Lot, stop, 1e-6) {
+		j.w.checks(shownRests)
+		if !j.covers(b, p.Lot, stop, 1e-6) {
 			j.violate(shownRests, "lot %d of %s shows a stop at %.2f with the protection %q, and the exchange has no such order", p.Lot, b, stop, state)
 		}
 	}

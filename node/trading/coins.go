@@ -28,7 +28,7 @@ func (h bookHost) Coins(ctx context.Context, since exchange.Micros, released boo
 	c.Missing = held[asset].Sub(exchange.InEarn(account.Balances, asset))
 	for _, b := range account.Balances {
 		if b.Asset == asset {
-			c.Free, c.Missing = b.Free, c.Missing.Sub(b.Free).Sub(b.Locked)
+			c.Free, c.Locked, c.Missing = b.Free, b.Locked, c.Missing.Sub(b.Free).Sub(b.Locked)
 		}
 	}
 	c.Alone = h.alone(ctx)

@@ -54,6 +54,12 @@ func (e Evidence) Prompt(report, before *audit.Report) {
 			if before.Has(audit.Coins, symbol, book) && !report.Has(audit.Coins, symbol, book) {
 				t.CoinsFreed()
 			}
+			isComplete := func(r *audit.Report) bool {
+				return !r.Has(audit.Coins, symbol, book) && !r.Has(audit.Orders, symbol, book)
+			}
+			if report.Time > before.Time && isComplete(before) && isComplete(report) {
+				t.complete.Store(int64(before.Time))
+			}
 			t.lacking.Store(report.LacksCoins(symbol, book))
 			t.Prompt(e.Markets.Quote(symbol))
 		}

@@ -216,6 +216,7 @@ func hasOutsideFills(u *exchange.OrderUpdate) bool {
 // Coins is what the account shows of a book's base asset.
 type Coins struct {
 	Free    decimal.Decimal
+	Locked  decimal.Decimal
 	Missing decimal.Decimal // how much less the account has than all books hold
 	// Sales are the account's latest sales in the symbol that no book has ordered or booked, oldest first.
 	Sales []exchange.Fill
@@ -233,33 +234,46 @@ func (b *Book) Available(now exchange.Micros, coins Coins) {
 	b.executor.balanceRead(coins.Free, coins.Missing)
 	b.syncPrice()
 	b.executor.noteAlone(&coins)
-	holders, lacking, underStops := b.ledger.holders()
+	holders := b.ledger.holders()
+	lacking, underStops := b.ledger.lacking(holders)
+	if b.ledger.movedSinceRead && lacking.Sign() > 0 && len(coins.Sales) > 0 { // the book's own orders may explain the difference
+		lacking, b.executor.balance.needed = decimal.Zero, true
+	}
 	for _, h := range holders {
-		p, held := h.position, h.Held
-		underStop := decimal.Min(underStops, p.underStops())
-		underStops = underStops.Sub(underStop)
-		switch part := decimal.Min(lacking, p.unlocked().Add(underStop)); {
-		case h.foreign:
-			left := b.ledger.leaveSales(p, part)
-			lacking = lacking.Sub(left)
-			b.executor.balance.needed = b.executor.balance.needed || left.Sign() > 0 // it may sell free coins instead
-			continue
-		case b.tick == 0 && !p.shortage.refused:
-			b.executor.balance.needed = true // what is left may be dust, or not
-			continue
-		case p.Released && !p.live():
-			b.ledger.writeOffAll(p)
-		case p.shortage.refused:
-			b.ledger.writeOff(p)
-		case !b.ledger.writeOffSold(p, part):
-			continue
+		lacking = lacking.Sub(b.writeOff(h, decimal.Min(lacking, h.unlocked())))
+	}
+	for _, h := range holders {
+		if part := decimal.Min(lacking, h.underStops()); underStops && part.Sign() > 0 && !h.shortage.refused {
+			lacking = lacking.Sub(b.writeOff(h, part))
 		}
-		lacking = lacking.Sub(held.Sub(p.Held))
-		b.planner.cancelOversold(p)
-		b.planner.endIfDone(p)
 	}
 	b.replan()
 	b.finish(now)
+}
+
+// writeOff takes the coins out of a position that have left the account, and returns their quantity. most limits what counts as sold
+// elsewhere, unless the position was released or a sale was refused.
+func (b *Book) writeOff(h holder, most decimal.Decimal) decimal.Decimal {
+	p, held := h.position, h.Held
+	switch {
+	case h.foreign:
+		left := b.ledger.leaveSales(p, most)
+		b.executor.balance.needed = b.executor.balance.needed || left.Sign() > 0 // it may sell free coins instead
+		return left
+	case b.tick == 0 && !p.shortage.refused:
+		b.executor.balance.needed = true // what is left may be dust, or not
+		return decimal.Zero
+	case p.Released && !p.live():
+		b.ledger.writeOffAll(p)
+	case p.shortage.refused:
+		b.ledger.writeOff(p)
+	case !b.ledger.writeOffSold(p, most):
+		return decimal.Zero
+	}
+	gone := held.Sub(p.Held)
+	b.planner.cancelOversold(p)
+	b.planner.endIfDone(p)
+	return gone
 }
 
 // BalanceFailed reports that the balance could not be read.

@@ -287,7 +287,10 @@ func (x *executor) dispatch(now exchange.Micros) exchange.Micros {
 			a.SendBy = o.SendBy
 		}
 	})
-	return min(nextCall, x.balance.start(now, func() { x.act(Balance) }))
+	return min(nextCall, x.balance.start(now, func() {
+		x.ledger.movedSinceRead = false
+		x.act(Balance)
+	}))
 }
 
 // beginCommit returns the positions to commit. They include orders that were added after the Commit action, which the log must check too.

@@ -289,6 +289,7 @@ func (x *executor) void(p *position, o *strategy.Order) {
 func (x *executor) end(p *position, o *strategy.Order, state strategy.OrderState) {
 	x.transition(o, state)
 	x.ledger.save(p)
+	x.ledger.movedSinceRead = x.ledger.movedSinceRead || !o.Opens()
 	if x.ledger.state.LateUntil != 0 {
 		x.markSole()
 	}

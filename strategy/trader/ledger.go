@@ -12,12 +12,13 @@ import (
 // ledger keeps the accounts of a book: its positions, cash and remainder. Other layers read them, but change no amount.
 type ledger struct {
 	*env
-	state     strategy.BookState
-	positions positionSet
-	outflow   Coins // of the latest balance read
-	changed   bool  // a commit is needed
-	ends      int   // counts the positions that have ended
-	trips     roundTrips
+	state          strategy.BookState
+	positions      positionSet
+	outflow        Coins // of the latest balance read
+	movedSinceRead bool  // a fill or the end of a sale has changed the free coins since that read was requested
+	changed        bool  // a commit is needed
+	ends           int   // counts the positions that have ended
+	trips          roundTrips
 
 	lastSold exchange.Micros // see Config.LastSold
 }
@@ -257,6 +258,7 @@ func (l *ledger) applyFills(p *position, o *strategy.Order, fills []exchange.Fil
 			}
 			p.takeName(o)
 			l.apply(p, f)
+			l.movedSinceRead = true
 			if len(o.Fills) == 0 {
 				o.Fills = fills[i : i+1 : i+1] // most orders have one fill, and updates are immutable
 			} else {
@@ -279,7 +281,8 @@ func (l *ledger) apply(p *position, f *exchange.Fill) {
 	if f.Side == exchange.Buy && f.Time <= p.Since && !p.Perpetual() && f.Price.GreaterThan(p.High) {
 		p.High = f.Price // the position's first fill was reported second
 	}
-	if p.changed = true; f.Side == exchange.Buy || p.Perpetual() {
+	p.changed = true
+	if f.Side == exchange.Buy || p.Perpetual() {
 		p.lastFill = l.now
 	}
 	p.Unbilled = p.End != 0 && p.Perpetual() && l.lateBills // a late order

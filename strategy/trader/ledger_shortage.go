@@ -67,10 +67,8 @@ type holder struct {
 }
 
 // holders returns the positions in the order in which sales elsewhere take their coins: released ones, and then the newest. All books
-// come to the same order, so no sale is booked twice. lacking is how much of their coins is gone, and underStops the part of that
-// which their stop orders would sell. Such orders lock no coins at some exchanges. But a stop that has just sold looks the same, so
-// they count only after the check has found coins lacking.
-func (l *ledger) holders() (all []holder, lacking, underStops decimal.Decimal) {
+// come to the same order, so no sale is booked twice.
+func (l *ledger) holders() (all []holder) {
 	for _, p := range l.positions.open {
 		all = append(all, holder{p, false})
 	}
@@ -80,14 +78,20 @@ func (l *ledger) holders() (all []holder, lacking, underStops decimal.Decimal) {
 	slices.SortFunc(all, func(a, b holder) int {
 		return cmp.Or(cmp.Compare(b.rank(), a.rank()), cmp.Compare(a.Book, b.Book), cmp.Compare(b.Number, a.Number))
 	})
-	var unlocked decimal.Decimal
-	for _, h := range all {
-		unlocked = unlocked.Add(h.unlocked())
+	return all
+}
+
+// lacking returns how much of the holders' coins is gone. underStops reports whether that can include those of stop orders, which lock
+// no coins at some exchanges. A stop that has just sold looks the same, so they count only after the check has found coins lacking.
+func (l *ledger) lacking(holders []holder) (quantity decimal.Decimal, underStops bool) {
+	var held, unlocked decimal.Decimal
+	for _, h := range holders {
+		held, unlocked = held.Add(h.Held), unlocked.Add(h.unlocked())
 	}
 	if !l.coinsDiffer {
-		return all, decimal.Min(l.outflow.Missing, unlocked.Sub(l.outflow.Free)), decimal.Zero
+		return decimal.Min(l.outflow.Missing, unlocked.Sub(l.outflow.Free)), false
 	}
-	return all, l.outflow.Missing, decimal.Max(decimal.Zero, l.outflow.Missing.Sub(unlocked))
+	return l.outflow.Missing, held.Sub(unlocked).GreaterThan(l.outflow.Locked)
 }
 
 func (h holder) rank() exchange.Micros {

@@ -216,7 +216,10 @@ func TestSaleElsewhereOfCoinsUnderAStopIsBookedOnceTheCheckConfirmsIt(t *testing
 	b := driveManual(t, func(*trader.Config) {})
 	read := func() {
 		sale := exchange.Fill{OrderID: 9, Side: exchange.Sell, Price: d("1.1"), Quantity: d("40"), Time: b.now}
-		b.Available(b.now, trader.Coins{Free: d("60"), Missing: d("40"), Sales: []exchange.Fill{sale}})
+		others := []*strategy.Position{ // neither can have lost these coins
+			{Symbol: "XRPETH", Held: d("50")}, {Symbol: "XRPUSDT", Book: "later", Held: d("50"), Since: b.now + 1},
+		}
+		b.Available(b.now, trader.Coins{Free: d("160"), Missing: d("40"), Sales: []exchange.Fill{sale}, Others: others})
 	}
 	read() // the stop may have sold them a moment ago
 	b.want()
@@ -228,6 +231,21 @@ func TestSaleElsewhereOfCoinsUnderAStopIsBookedOnceTheCheckConfirmsIt(t *testing
 	b.wantSent("0-0-s2t-2 60")
 	if got := b.Positions()[0].Income; !got.Equal(d("44")) {
 		t.Errorf("income %s, want 44", got)
+	}
+}
+
+// The balance is read while the stop still locks the coins, and arrives after its cancellation.
+func TestOutdatedBalanceBookedTheUsersSaleOfOtherCoins(t *testing.T) {
+	b := driveManual(t, func(*trader.Config) {})
+	b.SetCoins(b.now, true)
+	b.want("balance")
+	b.set(func(s *strategy.Settings) { s.StopLoss = d("0") })
+	b.canceled(stopID, "0")
+	sale := exchange.Fill{OrderID: 9, Side: exchange.Sell, Price: d("1.1"), Quantity: d("40"), Time: b.now}
+	b.Available(b.now, trader.Coins{Locked: d("100"), Missing: d("40"), Sales: []exchange.Fill{sale}})
+	b.wait(10 * second)
+	if actions, held := b.drain(), b.Positions()[0].Held; !strings.Contains(actions, "balance") || !held.Equal(d("100")) {
+		t.Errorf("the position holds %s, and the actions are %q; want 100 and another read", held, actions)
 	}
 }
 
