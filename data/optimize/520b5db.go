@@ -15,8 +15,9 @@ const coldVersion = 4
 // Continues reports whether a study with the definition d repeats one of an earlier release whose results still stand. For
 // release 520b5db, it then changes the markets of d so that new trials are computed as the stored ones were.
 func (d *Definition) Continues(old Definition, markets []Market) bool {
+	old.Exits = d.Exits
 	switch {
-	case old.outdated(), d.Exits:
+	case old.outdated():
 		return false
 	case old.Version >= v06Version && old.Version <= v010Version:
 		return d.sameAs(old)

@@ -20,7 +20,7 @@ func (d *Definition) outdated() bool {
 	switch {
 	case d.Version > v010Version:
 		return false
-	case d.Source != "", d.PartialFills, d.Strategy != "naive" && d.Strategy != "dca":
+	case d.Source != "", d.Exits, d.PartialFills, d.Strategy != "naive" && d.Strategy != "dca":
 		return true
 	case d.Version >= v07Version:
 		return d.Version == v07Version && d.Latency > 0

@@ -27,6 +27,7 @@ func TestAStudyOfAnEarlierReleaseContinuesOnlyIfItsResultsStand(t *testing.T) {
 		{9, optimize.Definition{Strategy: "dca"}, true},
 		{9, optimize.Definition{Strategy: "dca", PartialFills: true}, false},
 		{9, optimize.Definition{Strategy: "dca", Source: "digest"}, false},
+		{9, optimize.Definition{Strategy: "dca", Exits: true}, false},
 		{9, optimize.Definition{Strategy: "grid"}, false},
 		{9, optimize.Definition{Strategy: "trend"}, false},
 	} {

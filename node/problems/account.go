@@ -79,6 +79,6 @@ func reachedIssue(asset, limit string) api.Issue {
 func brakeIssue(asset string, b risk.BrakedBook) api.Issue {
 	return api.Issue{Severity: api.Critical, Kind: issueBrake, Symbol: b.Symbol, Subject: b.Book, Since: b.Time,
 		Text: fmt.Sprintf("The brake has blocked the entries of %s in %s, after %s within an hour had cost about %s %s. "+
-			"Exits and sales still work. Fix or stop the strategy or its signals, and then run %s.",
+			"Its buy orders are cancelled, and exits and sales still work. Fix or stop the strategy or its signals, and then run %s.",
 			b.Book, b.Symbol, human.Count(b.Trips, "losing round trip"), human.Money(b.Loss), asset, risk.Resume)}
 }

@@ -28,10 +28,10 @@ func (h bookHost) Coins(ctx context.Context, since exchange.Micros, released boo
 	c.Missing = held[asset].Sub(exchange.InEarn(account.Balances, asset))
 	for _, b := range account.Balances {
 		if b.Asset == asset {
-			c.Free, c.Locked, c.Missing = b.Free, b.Locked, c.Missing.Sub(b.Free).Sub(b.Locked)
+			c.Free, c.Missing = b.Free, c.Missing.Sub(b.Free).Sub(b.Locked)
 		}
 	}
-	c.Alone = h.alone(ctx)
+	c.Alone, c.UnlockedStops = h.alone(ctx), account.UnlockedStops
 	if c.Missing.Sign() <= 0 && !released {
 		return c, nil
 	}

@@ -216,7 +216,6 @@ func hasOutsideFills(u *exchange.OrderUpdate) bool {
 // Coins is what the account shows of a book's base asset.
 type Coins struct {
 	Free    decimal.Decimal
-	Locked  decimal.Decimal
 	Missing decimal.Decimal // how much less the account has than all books hold
 	// Sales are the account's latest sales in the symbol that no book has ordered or booked, oldest first.
 	Sales []exchange.Fill
@@ -224,6 +223,8 @@ type Coins struct {
 	Others []*strategy.Position
 	// Fees is what other books have paid in the asset since the book's oldest position was opened.
 	Fees decimal.Decimal
+	// UnlockedStops is that of exchange.Account.
+	UnlockedStops bool
 	// Alone says that no other book holds the asset or can get some.
 	Alone bool
 }

@@ -84,14 +84,13 @@ func (l *ledger) holders() (all []holder) {
 // lacking returns how much of the holders' coins is gone. underStops reports whether that can include those of stop orders, which lock
 // no coins at some exchanges. A stop that has just sold looks the same, so they count only after the check has found coins lacking.
 func (l *ledger) lacking(holders []holder) (quantity decimal.Decimal, underStops bool) {
-	var held, unlocked decimal.Decimal
+	if l.coinsDiffer {
+		return l.outflow.Missing, l.outflow.UnlockedStops
+	}
 	for _, h := range holders {
-		held, unlocked = held.Add(h.Held), unlocked.Add(h.unlocked())
+		quantity = quantity.Add(h.unlocked())
 	}
-	if !l.coinsDiffer {
-		return decimal.Min(l.outflow.Missing, unlocked.Sub(l.outflow.Free)), false
-	}
-	return l.outflow.Missing, held.Sub(unlocked).GreaterThan(l.outflow.Locked)
+	return decimal.Min(l.outflow.Missing, quantity.Sub(l.outflow.Free)), false
 }
 
 func (h holder) rank() exchange.Micros {

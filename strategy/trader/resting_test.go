@@ -219,7 +219,7 @@ func TestSaleElsewhereOfCoinsUnderAStopIsBookedOnceTheCheckConfirmsIt(t *testing
 		others := []*strategy.Position{ // neither can have lost these coins
 			{Symbol: "XRPETH", Held: d("50")}, {Symbol: "XRPUSDT", Book: "later", Held: d("50"), Since: b.now + 1},
 		}
-		b.Available(b.now, trader.Coins{Free: d("160"), Missing: d("40"), Sales: []exchange.Fill{sale}, Others: others})
+		b.Available(b.now, trader.Coins{Free: d("160"), Missing: d("40"), Sales: []exchange.Fill{sale}, Others: others, UnlockedStops: true})
 	}
 	read() // the stop may have sold them a moment ago
 	b.want()
@@ -242,7 +242,7 @@ func TestOutdatedBalanceBookedTheUsersSaleOfOtherCoins(t *testing.T) {
 	b.set(func(s *strategy.Settings) { s.StopLoss = d("0") })
 	b.canceled(stopID, "0")
 	sale := exchange.Fill{OrderID: 9, Side: exchange.Sell, Price: d("1.1"), Quantity: d("40"), Time: b.now}
-	b.Available(b.now, trader.Coins{Locked: d("100"), Missing: d("40"), Sales: []exchange.Fill{sale}})
+	b.Available(b.now, trader.Coins{Missing: d("40"), Sales: []exchange.Fill{sale}})
 	b.wait(10 * second)
 	if actions, held := b.drain(), b.Positions()[0].Held; !strings.Contains(actions, "balance") || !held.Equal(d("100")) {
 		t.Errorf("the position holds %s, and the actions are %q; want 100 and another read", held, actions)

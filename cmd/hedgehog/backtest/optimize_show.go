@@ -126,6 +126,7 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 	if err != nil {
 		return nil, err
 	}
+	definition.Exits = slices.ContainsFunc(trials, func(t optimize.Trial) bool { return new(strategy.Position).HasExits(&t.Settings.Exits) })
 	report := optimize.NewReport(objective, base, definition.Windows, trials, trials)
 	report.Warnings = slices.Insert(report.Warnings, 0, definition.Warnings()...)
 	return &outcome{

@@ -162,6 +162,24 @@ export const steps = [
       ),
   ],
   [
+    "an engaged brake is released from the banner",
+    () =>
+      within(
+        (w) => {
+          w.overview.issues.unshift({ severity: "critical", kind: "brake", symbol: "XRPUSDT", text: "The brake." });
+        },
+        async (page, w) => {
+          const banner = page.locator("[data-banner=brake]");
+          await banner.getByText("XRPUSDT").waitFor();
+          await sound(page, "the brake's banner");
+          await banner.getByRole("button", { name: "Resume" }).click();
+          await page.getByRole("dialog").getByRole("button", { name: "Resume" }).click();
+          await until("a request to resume", () => w.overview.account.halt.by === "anna");
+        },
+        { at: "#/cluster" },
+      ),
+  ],
+  [
     "the footer says that access is open, and how to require a login",
     () =>
       within(

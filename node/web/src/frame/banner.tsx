@@ -1,4 +1,4 @@
-// The one banner. It shows the first of: no connection, no quorum, a halt.
+// The one banner. It shows the first of: no connection, no quorum, a halt, an engaged brake.
 
 import type { ComponentChildren } from "preact";
 import type { Halt } from "../api.gen";
@@ -21,7 +21,23 @@ export function Banner() {
       </Alarm>
     );
   }
-  return halt && halt.level !== "" ? <Halted halt={halt} /> : null;
+  if (halt && halt.level !== "") return <Halted halt={halt} />;
+  const braked = overview.value?.issues.filter((issue) => issue.kind === "brake") ?? [];
+  if (braked.length === 0) return null;
+  return (
+    <Alarm id="brake" icon="halt" title="The brake has engaged." buttons={<Resume />}>
+      Buying has stopped for a strategy in {[...new Set(braked.map((issue) => issue.symbol))].join(", ")}, after too
+      many losing round trips. Fix or stop it before you resume.
+    </Alarm>
+  );
+}
+
+function Resume() {
+  return (
+    <Button need="admin" onClick={resume}>
+      Resume…
+    </Button>
+  );
 }
 
 function Alarm(p: {
@@ -53,9 +69,7 @@ function Halted({ halt: h }: { halt: Halt }) {
           Sell everything…
         </Button>
       )}
-      <Button need="admin" onClick={resume}>
-        Resume…
-      </Button>
+      <Resume />
     </>
   );
   return (

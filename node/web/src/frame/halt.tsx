@@ -43,7 +43,7 @@ export function sellEverything(): void {
 export function resume(): void {
   confirm({
     title: "Resume trading?",
-    text: "Strategies buy again. The loss limits are reset.",
+    text: "Strategies buy again. The loss limits are reset, and brakes are released.",
     note: <MoneyBadge />,
     action: "Resume",
     run: () => changeHalt(""),
