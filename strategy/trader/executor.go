@@ -59,7 +59,7 @@ func (x *executor) transition(o *strategy.Order, to strategy.OrderState) {
 		o.Returns = false
 	}
 	if o.State = to; !o.Live() {
-		o.Canceling = false
+		o.Canceling, x.mayOwe = false, x.mayOwe || o.Returns
 		x.calls.end(o.ClientID)
 	}
 	if x.ledger.state.LateUntil != 0 {

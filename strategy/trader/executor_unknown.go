@@ -218,7 +218,7 @@ func (p *position) isEnding(o *strategy.Order) bool {
 func (p *position) oversells() bool {
 	var selling decimal.Decimal
 	for i := range p.Orders {
-		if o := &p.Orders[i]; o.Live() && !p.isEnding(o) {
+		if o := &p.Orders[i]; isLiveSale(o) && !p.isEnding(o) {
 			selling = selling.Add(p.reserved(i))
 		}
 	}

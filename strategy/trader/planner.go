@@ -95,7 +95,7 @@ func (pl *planner) open(targets []strategy.TargetOrder) {
 }
 
 // follow applies the targets of an open position. A limit sale that waits for the answer to another request stays among them, since
-// the strategy need not repeat it.
+// a script need not repeat it.
 func (pl *planner) follow(p *position, targets []strategy.TargetOrder) {
 	isNewSale := func(t strategy.TargetOrder) bool { return !buys(t) && !t.Keep }
 	if len(p.waitingSales) > 0 && !slices.ContainsFunc(targets, isNewSale) {
@@ -108,7 +108,7 @@ func (pl *planner) follow(p *position, targets []strategy.TargetOrder) {
 		return isNewSale(t) && t.Price.Sign() > 0 && (!last.Live() || last.Canceling || !pl.matches(p, last, &t))
 	}
 	p.waitingSales = nil
-	if pl.waiting && pl.retryOrders && p.awaitsAnswer() && slices.ContainsFunc(targets, waits) {
+	if pl.waiting && pl.scripted && p.awaitsAnswer() && slices.ContainsFunc(targets, waits) {
 		p.waitingSales = slices.DeleteFunc(slices.Clone(targets), buys)
 	}
 }
@@ -351,6 +351,7 @@ func (pl *planner) orderEnded(p *position, ended *strategy.Order) (owed bool) {
 		pl.executor.backoff.delay(ordering(p.Lot, ended.Intent()), 0)
 	}
 	owed = ended.Returns && p.followsPlan()
+	pl.mayOwe = pl.mayOwe || owed
 	pl.cancelOversold(p)
 	if p.stopAside && !p.awaitsAnswer() {
 		p.stopAside = false

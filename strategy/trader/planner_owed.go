@@ -64,9 +64,13 @@ func (pl *planner) suspendBuys() {
 
 // placeAllOwed places the owed orders of all positions.
 func (pl *planner) placeAllOwed() {
+	if !pl.mayOwe {
+		return
+	}
 	for n := len(pl.ledger.positions.open) - 1; n >= 0; n-- { // backwards, since one may end
 		pl.placeOwed(pl.ledger.positions.open[n])
 	}
+	pl.mayOwe = slices.ContainsFunc(pl.ledger.positions.open, func(p *position) bool { return p.has((*strategy.Order).Owed) })
 }
 
 // placeOwed places the owed orders of a position.
@@ -122,7 +126,7 @@ func (pl *planner) passOwedSales(p, next *position) {
 				},
 				Leg: o.Leg, Attempt: id.Attempt, State: strategy.Void, SendBy: pl.now, Name: o.Name, Returns: true,
 			})
-			o.Returns = false
+			o.Returns, pl.mayOwe = false, true
 		}
 	}
 }
