@@ -83,7 +83,7 @@ func newTaxExport(ctx context.Context, db *storage.DB, s sqlite.Selection) (*tax
 
 func (t *taxExport) row(f *market.OrderFill) export.TaxFill {
 	rules, note := t.rules[f.Symbol], t.note(f)
-	if isOwnTrade(f) {
+	if trader.IsOutside(f.ClientID) {
 		note = strings.TrimPrefix(note+": "+noteOwnTrade, ": ")
 	}
 	return export.TaxFill{
@@ -102,12 +102,6 @@ func (t *taxExport) book(f *market.OrderFill) string {
 		}
 	}
 	return ""
-}
-
-// isOwnTrade reports whether no cluster has placed a fill's order.
-func isOwnTrade(f *market.OrderFill) bool {
-	_, err := trader.ParseOrderID(f.ClientID)
-	return err != nil && trader.PositionB596399(f.ClientID) == 0
 }
 
 // clockTolerance allows for the error in a trader's estimate of the exchange's time.
@@ -151,7 +145,7 @@ func (t *taxExport) checkAccounts(ctx context.Context) (warnings []string, err e
 		default:
 			noted[t.note(&f)]++
 			t.rules[f.Symbol] = nil
-			if isOwnTrade(&f) {
+			if trader.IsOutside(f.ClientID) {
 				own++
 			}
 		}

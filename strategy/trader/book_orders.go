@@ -200,13 +200,15 @@ func (b *Book) replan() {
 	b.decide(strategy.Timer)
 }
 
+// IsOutside reports whether no cluster has placed the order with a client order id.
+func IsOutside(clientID string) bool {
+	_, err := ParseOrderID(clientID)
+	return err != nil && PositionB596399(clientID) == 0
+}
+
 // IsOutsideSale reports whether o is a spot sell order that no cluster has placed.
 func IsOutsideSale(o *exchange.Order) bool {
-	if o.Side != exchange.Sell || exchange.IsPerpetual(o.Symbol) {
-		return false
-	}
-	_, err := ParseOrderID(o.ClientID)
-	return err != nil && PositionB596399(o.ClientID) == 0
+	return o.Side == exchange.Sell && !exchange.IsPerpetual(o.Symbol) && IsOutside(o.ClientID)
 }
 
 func hasOutsideFills(u *exchange.OrderUpdate) bool {

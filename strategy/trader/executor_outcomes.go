@@ -237,7 +237,7 @@ func (x *executor) close(p *position, o *strategy.Order) {
 		x.blockers.clear(op)
 	case o.Canceling, p.End != 0:
 	case o.Returns && o.Status == exchange.Canceled: // by the previous owner
-	case o.Status == exchange.Canceled && p.wasToReplace(o): // by a request whose new order has failed
+	case o.Status == exchange.Canceled && p.hadSuccessor(o): // by a request whose new order has failed
 	case other.Live() && isPairedStop(o) && other.ExecutedQuantity.IsZero():
 		p.pairsFrom = x.now + pairDelay
 	case other.Live(), other != nil && other.ExecutedQuantity.Sign() > 0: // the normal end of an OCO
@@ -257,13 +257,6 @@ func (x *executor) close(p *position, o *strategy.Order) {
 		}
 	}
 	x.end(p, o, strategy.Closed)
-}
-
-// wasToReplace reports whether the position has an order whose request was to cancel o or its OCO.
-func (p *position) wasToReplace(o *strategy.Order) bool {
-	return p.has(func(k *strategy.Order) bool {
-		return k.Cancels != "" && (k.Cancels == o.ClientID || k.Cancels == o.Pair)
-	})
 }
 
 // endedError returns the error for an order that has ended unasked. An OCO is named after the limit sale that was asked for, if it has one.
