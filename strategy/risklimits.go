@@ -69,7 +69,7 @@ func (l *Limits) BrakeAt() int {
 type RoundTrips struct {
 	// Lost is the number of sales with a loss. Those without a purchase between them count once.
 	Lost int `json:"lost,omitempty"`
-	// Profit is that of all sales, in the quote asset. Fees count at the symbol's rate, in whichever asset they are paid.
+	// Profit is the total of all sales, in the quote asset. Fees count at the symbol's rate, in whichever asset they are paid.
 	Profit decimal.Decimal `json:"profit"`
 }
 

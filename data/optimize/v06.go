@@ -13,8 +13,8 @@ const v07Version = 6
 // averaged costs in another way after a partial sale, and moved a grid after a jump.
 const v010Version = 9
 
-// outdated reports whether later corrections can change the results of a study. They spare naive and dca without exits, if orders fill
-// wholly. Before release 0.7, these must also have run on real trades, and without a marketable limit order.
+// outdated reports whether later corrections can change the results of a study. Studies of naive and dca are unaffected if they have
+// no exits and no partial fills. Before release 0.7, they also need real trades and no marketable limit orders.
 func (d *Definition) outdated() bool {
 	onCandles := func(m MarketDefinition) bool { return m.CandleMinutes > 0 }
 	switch {

@@ -14,7 +14,7 @@ type Window struct {
 	strategy.RoundTrips
 }
 
-// Count adds round trips, and reports whether the brake engages: limit of them have lost, and so have all together.
+// Count adds round trips, and reports whether the brake engages: at least limit have lost money, and their total is a loss.
 func (w *Window) Count(trips *strategy.RoundTrips, now exchange.Micros, limit int) bool {
 	if w.Lost == 0 || now >= w.Since+strategy.BrakeWindow {
 		*w = Window{Since: now}
@@ -37,7 +37,7 @@ func (a *Asset) Brakes(key BookKey) bool {
 	return slices.ContainsFunc(a.Braked, func(b BrakedBook) bool { return b.Symbol == key.Symbol && b.Book == key.Name })
 }
 
-// countRoundTrips adds those of a step to the window of its book, and engages the brake if they reach the limit.
+// countRoundTrips adds a step's round trips to its book's window, and engages the brake if they reach the limit.
 func (r *Rules) countRoundTrips(step *strategy.Step, s *Symbol, a *Asset) {
 	if step.RoundTrips.IsZero() || a.Brakes(BookKey{step.Symbol, step.Book}) {
 		return

@@ -361,7 +361,7 @@ func (pl *planner) orderEnded(p *position, ended *strategy.Order) (owed bool) {
 	pl.endIfDone(p)
 	pl.dropDone(p)
 	pl.checkExits()
-	if !p.renewing { // then they wait for the plan, which passes them on
+	if !p.renewing { // a renewal moves the owed sales to the next position
 		pl.placeOwed(p) // before the strategy decides, which would otherwise price it anew
 	}
 	return owed

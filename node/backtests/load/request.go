@@ -58,7 +58,7 @@ type Options struct {
 	Latency                  time.Duration
 	// Slippage is that of backtest.Config.
 	Slippage decimal.Decimal
-	// Brake is that of backtest.Config.
+	// Brake sets backtest.Config.Brake.
 	Brake *int
 	// CompareLive repeats the live trading of the books, from their first position in the period on. It needs stored trades.
 	CompareLive bool
