@@ -87,48 +87,49 @@ fuzz: ## fuzz every parser of outside bytes for FUZZTIME (2000x)
 FROM    ?= 1
 SEEDS   ?= 300
 OKX     ?= false
+PROTOCOL = $(if $(filter true,$(OKX)),okx,binance)
 LASTING ?= false
 SIGNALS ?= false
 PAIRS   ?= 4
 simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-futures seeds-futures matrix-futures simulate-owner matrix: bin/simulation.test
 simulate: ## run clusters in the simulation, of the seeds FROM (1) to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals
-	$(SIMULATE) -okx=$(OKX) -lasting=$(LASTING) -signals=$(SIGNALS) -from $(FROM) -seeds $(SEEDS)
+	$(SIMULATE) -protocol $(PROTOCOL) -lasting=$(LASTING) -signals=$(SIGNALS) -from $(FROM) -seeds $(SEEDS)
 ifneq ($(SIGNALS),true)
-	$(SIMULATE) -okx=$(OKX) -lasting=$(LASTING) -busy -seeds $$(($(SEEDS) / 5))
+	$(SIMULATE) -protocol $(PROTOCOL) -lasting=$(LASTING) -busy -seeds $$(($(SEEDS) / 5))
 endif
 
 simulate-okx:
-	$(SIMULATE) -okx -seeds 5
+	$(SIMULATE) -protocol okx -seeds 5
 
 # Each lasting fault alone, and in Binance's protocol also with a second one. Odd shards have OKX's protocol.
 simulate-lasting:
-	$(SIMULATE) -lasting $(if $(filter 1 3,$(SHARD)),-okx -seeds 13,-seeds 26)
+	$(SIMULATE) -lasting $(if $(filter 1 3,$(SHARD)),-protocol okx -seeds 13,-seeds 26)
 
 simulate-signals:
 	$(SIMULATE) -signals -seeds 3
-	$(SIMULATE) -signals -okx -seeds 3
+	$(SIMULATE) -signals -protocol okx -seeds 3
 
 simulate-pairs: ## test protections under two faults, with PAIRS (4) seeds in each protocol
 	$(SIMULATE) -pairs -seeds $(PAIRS)
-	$(SIMULATE) -pairs -okx -seeds $(PAIRS)
+	$(SIMULATE) -pairs -protocol okx -seeds $(PAIRS)
 
 OWNER ?= 100
 simulate-owner: ## let a random owner give commands, in the histories up to OWNER (100)
 	$(SIMULATE) -test.timeout 0 -owner -from $(FROM) -seeds $(OWNER)
 
 simulate-perpetuals: ## paper trade perpetuals: SEEDS (300) with failovers, and all their rows of the matrix
-	$(SIMULATE) -perpetuals -seeds $(SEEDS)
-	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -perpetuals
+	$(SIMULATE) -protocol paper-okx -seeds $(SEEDS)
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol paper-okx
 
 simulate-futures:
-	$(SIMULATE) -futures -seeds 4
-	$(SIMULATE) -futures -owner -seeds 10
-	$(SIMULATE) -test.run '^TestMatrix$$' -futures -row '.* (stop-loss|script exit|liquidation)' -fault 'order stream dead|sales refused|user adds contracts'
+	$(SIMULATE) -protocol binance-futures -seeds 4
+	$(SIMULATE) -protocol binance-futures -owner -seeds 10
+	$(SIMULATE) -test.run '^TestMatrix$$' -protocol binance-futures -row '.* (stop-loss|script exit|liquidation)' -fault 'order stream dead|sales refused|user adds contracts'
 
 matrix: ## test every protection under every fault, in both protocols
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*'
-	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -okx
-	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -perpetuals -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol okx
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol paper-okx -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
 
 # The parts of make nightly take at most 20 minutes each on two cores. The workflow runs each in a job of its own.
 SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures seeds-faults
@@ -159,11 +160,11 @@ seeds-perpetuals: ## 500 seeds with perpetuals, and all their rows of the matrix
 	$(MAKE) simulate-perpetuals SEEDS=500
 
 seeds-futures: ## 500 seeds with an account at Binance's futures
-	$(SIMULATE) -test.timeout 0 -futures -seeds 500
+	$(SIMULATE) -test.timeout 0 -protocol binance-futures -seeds 500
 
 matrix-futures: ## the whole matrix and 500 histories of the random owner with such an account
-	$(SIMULATE) -test.timeout 0 -test.run '^TestMatrix$$' -fault '.*' -futures
-	$(SIMULATE) -test.timeout 0 -futures -owner -seeds 500
+	$(SIMULATE) -test.timeout 0 -test.run '^TestMatrix$$' -fault '.*' -protocol binance-futures
+	$(SIMULATE) -test.timeout 0 -protocol binance-futures -owner -seeds 500
 
 seeds-faults: ## 150 seeds with the real Raft and gossip, under faults of ports, links and disks
 	go test ./node -run '^TestRandomFaults$$' -timeout 30m -fault-seeds 150

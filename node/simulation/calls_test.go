@@ -73,7 +73,7 @@ func (w *world) roundTrip(inc *incarnation, to string, r *http.Request, serve fu
 	if err := w.admitRequest(ctx, inc, what); err != nil {
 		return nil, err
 	}
-	if (*okx || *futures) && to == venueName {
+	if (atOKX() || onFutures()) && to == venueName {
 		what += w.venue.repetition(inc.name + what)
 	}
 	// Whether the request fails at once on a broken link depends on whether there is an

@@ -77,8 +77,7 @@ func withQuietPositions(t *testing.T, symbols int, test func(m *stopMarket, c *r
 	if testing.Short() {
 		t.Skip("takes a quarter of a minute with the race detector")
 	}
-	defer func(was bool) { *okx = was }(*okx)
-	*okx = false
+	useProtocol(t, binanceSpot)
 	dir := t.TempDir()
 	power := storagetest.NewDisk(t, dir)
 	synctest.Test(t, func(t *testing.T) {

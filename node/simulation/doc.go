@@ -41,7 +41,7 @@
 //
 // The nodes run their production code, including the database, the exchange client and the
 // HTTP API. They trade on the simulated exchange (exchange/sim) over Binance's REST and websocket
-// protocol, or OKX's with -okx. Time, the network, Raft, gossip, and failures of disks are simulated. Scripts
+// protocol, or OKX's with -protocol okx. Time, the network, Raft, gossip, and failures of disks are simulated. Scripts
 // run without a process of their own. TLS, the libraries for Raft and gossip, and the operating system are not covered; the fault
 // tests with real processes in cmd/hedgehog cover them.
 //
@@ -132,7 +132,7 @@
 //
 // # Perpetuals
 //
-// With -perpetuals, the nodes run paper-okx on the simulated exchange's market data. There is no journal, so the oracles check
+// With -protocol paper-okx, the nodes trade on the simulated exchange's market data. There is no journal, so the oracles check
 // the cluster's orders against the market's trades. TestMatrix then has the long and short rows in matrix_perpetuals_test.go.
 // Three faults do not apply, since no order leaves the node: the price band, refused sales and the order stream.
 //
@@ -149,7 +149,7 @@
 //
 // # Futures
 //
-// With -futures, the same runs, the matrix and the random owner use an account at Binance's futures. The matrix then has all
+// With -protocol binance-futures, the same runs, the matrix and the random owner use an account there. The matrix then has all
 // columns, and two more: the user adds contracts, and exits are refused beside a stop. The seeds add late and hidden orders, liquidations by
 // the mark price, auto-deleveraging and the user's own trades. All these runs have the rules in futures_oracle_test.go, which
 // computes positions and the wallet from the journal. At the end of a seed, the cluster has neither contracts nor orders, and each

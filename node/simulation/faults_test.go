@@ -117,7 +117,7 @@ func (f *faultInjector) faults() []func() {
 	if *busy {
 		list = append(list, f.delayLeases, f.delayLeases, f.delayLeases, f.delayLeases)
 	}
-	if *okx {
+	if atOKX() {
 		list = append(list, f.cancelLate, f.cancelLate, f.cancelLate, f.forgetCanceled, f.repeatFrames, f.upgradeExchange, f.upgradeExchange)
 	}
 	return list

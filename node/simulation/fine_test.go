@@ -18,8 +18,9 @@ func TestGridTradesACoinWithTwelvePlacesThroughAFailover(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes seconds")
 	}
-	defer func(was bool, all []string, b decimal.Decimal) { *okx, allSymbols, budget = was, all, b }(*okx, allSymbols, budget)
-	*okx, allSymbols, budget = true, []string{"BABYDOGEUSDT", "XRPUSDT"}, decimal.NewFromInt(8800)
+	useProtocol(t, okxSpot)
+	defer func(all []string, b decimal.Decimal) { allSymbols, budget = all, b }(allSymbols, budget)
+	allSymbols, budget = []string{"BABYDOGEUSDT", "XRPUSDT"}, decimal.NewFromInt(8800)
 	dir := t.TempDir()
 	power := storagetest.NewDisk(t, dir)
 	synctest.Test(t, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-// The rules of every run with -futures. They need only the exchange's journal.
+// The rules of every run at Binance's futures. They need only the exchange's journal.
 const (
 	// exitReduces: every exit is reduce-only, and its fills bring the account's position closer to 0.
 	exitReduces checkertest.Rule = "exit-reduces"

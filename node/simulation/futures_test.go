@@ -16,15 +16,12 @@ import (
 	"hedgehog/strategy"
 )
 
-// This file has what a perpetualRun does differently with -futures.
+// This file has what a perpetualRun does differently at Binance's futures.
 
 // futuresRules are the rules and the cases that many seeds must reach.
 var futuresRules = append([]checkertest.Rule{
 	exitReduces, entersFlat, ownContracts, "never-adopts", "closed", "profit", "own-profit", "excess", "wallet", "funding", "liquidation", "adl", "late order", "manual trade",
 }, orderRules...)
-
-// onPaper reports whether the nodes paper trade, so that the exchange's journal stays empty.
-func onPaper() bool { return *perpetuals && !*futures }
 
 // prepareFutures draws the exchange's habits, and starts its funding. The returned function ends that.
 func (r *perpetualRun) prepareFutures() (stop func()) {
@@ -43,7 +40,7 @@ func (r *perpetualRun) prepareFutures() (stop func()) {
 }
 
 // userTrades reports whether the user trades the last symbol too.
-func (r *perpetualRun) userTrades() bool { return *futures && r.seed%3 == 0 }
+func (r *perpetualRun) userTrades() bool { return onFutures() && r.seed%3 == 0 }
 
 // disturbExchange causes faults of the exchange until ctx is canceled.
 func (r *perpetualRun) disturbExchange(ctx context.Context, f *faultInjector) {

@@ -25,8 +25,7 @@ func TestNodesThatWereDownGetTheOrdersOfOKXFromEachOther(t *testing.T) {
 	if testing.Short() {
 		t.Skip("five nodes store 600 orders")
 	}
-	defer func(was bool) { *okx = was }(*okx)
-	*okx = true
+	useProtocol(t, okxSpot)
 	dir := t.TempDir()
 	power := storagetest.NewDisk(t, dir)
 	synctest.Test(t, func(t *testing.T) {

@@ -158,7 +158,7 @@ var marketMaximum = decimal.NewFromInt(70)
 func (e *lastingRun) publishMaximum() error {
 	for _, symbol := range e.w.symbols {
 		s := e.rules[symbol]
-		if *okx {
+		if atOKX() {
 			s.Filters.MarketMaxNotional = marketMaximum
 		} else {
 			s.Filters.MarketMaxQuantity = s.FloorQuantity(marketMaximum.Div(e.price(symbol).Mul(crash)))

@@ -119,10 +119,10 @@ func (m *machine) start() {
 	if w.backups {
 		config.BackupDir, config.BackupEvery = w.backupDir(), backupEvery
 	}
-	if *okx {
+	if atOKX() {
 		config.Exchange, config.APIPassphrase = "okx+"+config.Exchange, okxserver.DefaultPassphrase
 	}
-	if *futures {
+	if onFutures() {
 		config.Exchange = "binance-futures+" + config.Exchange
 	} else if onPaper() {
 		w.paperTrade(&config)

@@ -102,7 +102,7 @@ func (r *matrixRun) narrowBand() {
 		s, err := r.venue.engine.Symbol(name)
 		r.must(err)
 		s.Filters.AskMultiplierDown = decimal.New(9, -1)
-		if !*okx { // which has no upper bound
+		if !atOKX() { // which has no upper bound
 			s.Filters.PercentPriceFilter, s.Filters.AskMultiplierUp = "PERCENT_PRICE_BY_SIDE", decimal.New(2, 0)
 		}
 		r.must(r.venue.engine.SetSymbol(s))

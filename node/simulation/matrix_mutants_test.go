@@ -60,7 +60,7 @@ func findInMatrix(t *testing.T, binary mutanttest.Binary, name string) {
 	row, _, _ := strings.Cut(strings.TrimPrefix(name, "matrix: "), ",")
 	args := []string{"-test.run", "^TestMatrix$", "-worker", "1/1", "-row", row, "-fault", "no fault"}
 	if strings.HasPrefix(row, string(short)) {
-		args = append(args, "-perpetuals")
+		args = append(args, "-protocol", string(paperOKX))
 	}
 	if output, err := binary.Run(t.Context(), "", args...); err != nil {
 		t.Fatalf("without the mutant: %v\n%s", err, ending(output))

@@ -43,7 +43,7 @@ const (
 	liquidationRow = "liquidation"
 )
 
-// perpetualRows returns the rows for -perpetuals, each long and short.
+// perpetualRows returns the rows for perpetuals, each long and short.
 func perpetualRows() (rows []protection) {
 	for _, p := range slices.Concat(protections, []protection{
 		{name: "margin stop", settings: fields{"stop_loss": "0.15"}, prices: pricePath{trigger: 89}, rests: true,
@@ -132,7 +132,7 @@ var futuresFaults = []matrixFault{
 	}},
 }
 
-// perpetualFaults returns the columns for -perpetuals and -futures.
+// perpetualFaults returns the columns for perpetuals.
 func perpetualFaults() []matrixFault {
 	columns := slices.Concat(matrixFaults, futuresFaults)
 	if onPaper() {

@@ -117,7 +117,7 @@ func (r *matrixRun) play(steps func()) (err error) {
 			panic(p)
 		}
 	}()
-	if steps(); *futures {
+	if steps(); onFutures() {
 		r.judgeOverreaches()
 	}
 	return nil
@@ -160,7 +160,7 @@ func (r *matrixRun) openMarket() error {
 		},
 		otherCoins: slices.ContainsFunc(r.columns, func(f matrixFault) bool { return f.otherCoins }),
 	}
-	if *futures {
+	if onFutures() {
 		r.market.journal, r.market.step = func(e sim.JournalEntry) { bySymbol[e.Symbol].recordFutures(e) }, nil
 	}
 	return r.open(rules)
@@ -252,7 +252,7 @@ func (r *matrixRun) protect() {
 		}
 	}
 	time.Sleep(time.Second) // for the stop orders
-	if *perpetuals {
+	if onPerpetuals() {
 		time.Sleep(10 * time.Second) // until the prices are reported; a spot row does that with a manual order
 	}
 	if r.backups {

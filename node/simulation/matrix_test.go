@@ -44,7 +44,8 @@ func TestMatrix(t *testing.T) {
 			fmt.Print(r.timeline)
 		}
 		if failed := r.failure(); failed != "" {
-			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -okx=%t -perpetuals=%t -futures=%t -fault '%s', and -row NAME for one cell\n", failed, *okx, *perpetuals, *futures, p.faultNames())
+			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -protocol %s -fault '%s', and -row NAME for one cell\n",
+				failed, protocol, p.faultNames())
 			t.Fail()
 		}
 	}
@@ -58,7 +59,7 @@ func matrixPlans() (plans []matrixPlan) {
 	}
 	groups := make([][]protection, 1)
 	all, columns := protections, matrixFaults
-	if *perpetuals = *perpetuals || *futures; *perpetuals {
+	if onPerpetuals() {
 		all, columns = perpetualRows(), perpetualFaults()
 	}
 	for _, p := range all {

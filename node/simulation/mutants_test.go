@@ -39,8 +39,8 @@ var mutantLists = []struct {
 	{mutants, []string{"-busy", "-aimed"}},
 	{lastingMutants, []string{"-lasting"}},
 	{signalMutants, []string{"-signals"}},
-	{perpetualMutants, []string{"-perpetuals"}},
-	{futuresMutants, []string{"-futures"}},
+	{perpetualMutants, []string{"-protocol=paper-okx"}},
+	{futuresMutants, []string{"-protocol=binance-futures"}},
 	{ownerMutants, []string{"-owner"}},
 }
 

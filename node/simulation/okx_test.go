@@ -13,11 +13,11 @@ import (
 
 // rulesOf returns a symbol with the name and the filters that it has at the exchange of the run.
 func rulesOf(name string) (exchange.Symbol, error) {
-	if *perpetuals {
+	if onPerpetuals() {
 		name += exchange.PerpetualSuffix
 	}
 	s, err := sim.SymbolFor(name)
-	if *okx {
+	if atOKX() {
 		s = okxserver.Instrument(s)
 	}
 	return s, err
@@ -25,7 +25,7 @@ func rulesOf(name string) (exchange.Symbol, error) {
 
 // clientIDOf returns the client order id of a trader for the one that the exchange has.
 func clientIDOf(id string) string {
-	if *okx {
+	if atOKX() {
 		return checkertest.OKXClientID(id)
 	}
 	return id

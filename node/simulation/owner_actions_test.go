@@ -34,7 +34,7 @@ func ofKinds(kinds ...strategyKind) func(*history, *ownStrategy) bool {
 }
 
 func anyone(*history, *ownStrategy) bool          { return true }
-func withAccount(h *history, _ *ownStrategy) bool { return !h.perpetuals || *futures }
+func withAccount(h *history, _ *ownStrategy) bool { return h.protocol != paperOKX }
 
 var settingsRoutes = []string{
 	"PATCH /symbols/{symbol}", "POST /symbols/start", "PATCH /baskets/{name}", "POST /baskets/{name}/start", "POST /strategies",
@@ -88,7 +88,7 @@ func (d *dice) exitFlags() exitFlags {
 func (d *dice) script() ownScript {
 	s := ownScript{sells: pick(d, "never", "below", "crossing", "crossing"), exits: pick(d, nil, exitFlags{"stop_loss": 0.05}, exitFlags{"stop_loss": 0.05},
 		exitFlags{"stop_loss": 0.3}, exitFlags{"trailing_stop": 0.1, "trailing_from": 0.05})}
-	if d.history.perpetuals {
+	if d.history.perpetuals() {
 		s.short = d.history.strategies[0].name == "mine" // the same in all versions
 		return s
 	}
@@ -209,14 +209,15 @@ func (r *ownerRun) sendSettings(s *ownStrategy, c change, trading fields) (warni
 
 func (d *dice) weight(s *ownStrategy) float64 {
 	weight := pick(d, 0.1, 0.4, 0.45, 0.5) * float64(3-len(s.symbols))
-	if d.history.perpetuals && d.oneIn(5) {
+	if d.history.perpetuals() && d.oneIn(5) {
 		return -weight
 	}
 	return weight
 }
 
 func drawStart(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
-	budget, pause, drift := pick(d, 1000.0, 1000, 2000), pick(d, "0s", "0s", "1h"), s.kind == portfolio && !d.history.perpetuals && d.oneIn(3)
+	budget, pause := pick(d, 1000.0, 1000, 2000), pick(d, "0s", "0s", "1h")
+	drift := s.kind == portfolio && !d.history.perpetuals() && d.oneIn(3)
 	c := change{starts: true, budget: budget, reinvest: d.reinvest(s), trading: fields{"pause": pause}, basket: fields{}}
 	lossPauses := s.kind != portfolio && d.money.IntN(8) == 0
 	if c.trading["max_losses"] = "0"; lossPauses {
@@ -226,7 +227,7 @@ func drawStart(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	if !d.oneIn(5) {
 		c.flags = d.exitFlags()
 	}
-	if d.history.perpetuals {
+	if d.history.perpetuals() {
 		c.trading["leverage"] = ownerLeverage
 	}
 	switch {
@@ -524,7 +525,7 @@ func (r *ownerRun) setLimits(limits map[string]float64) {
 
 func drawAtExchange(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	then := pick(d, "do nothing else", "sell everything there", "sell everything there and release the positions")
-	if *futures && d.oneIn(2) {
+	if onFutures() && d.oneIn(2) {
 		quantity := pick(d, 1.0, -1, 200, -200)
 		return fmt.Sprintf("trade %v in %v at the exchange", quantity, s.symbols[:1]), func(r *ownerRun) {
 			r.judge.share(r.judge.markets[s.symbols[0]])
@@ -545,7 +546,7 @@ func drawAtExchange(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 			r.orderOwn(m, exchange.Sell, rules.FloorQuantity(decimal.New(int64(other*1e6), -6)), 0)
 		}
 		quantity := rules.FloorQuantity(engine.Free(account, ownerCoins[s.symbols[0]]))
-		if *futures {
+		if onFutures() {
 			quantity = engine.Position(account, symbol).Size
 		}
 		if !sells || quantity.Abs().InexactFloat64() < 1 {
@@ -553,7 +554,8 @@ func drawAtExchange(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		}
 		r.changeVenue(func(v *venue) { v.shortOf[symbol] = true })
 		r.judge.sellOutside(m)
-		order := exchange.OrderRequest{Symbol: symbol, ClientID: r.requestID(), Side: exchange.Sell, Type: exchange.Market, Quantity: quantity.Abs(), ReduceOnly: *futures}
+		order := exchange.OrderRequest{Symbol: symbol, ClientID: r.requestID(), Side: exchange.Sell, Type: exchange.Market,
+			Quantity: quantity.Abs(), ReduceOnly: onFutures()}
 		if quantity.IsNegative() {
 			order.Side = exchange.Buy
 		}

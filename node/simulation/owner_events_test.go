@@ -16,7 +16,7 @@ import (
 
 // eventKinds are the ordinary events that every account meets, also without faults. Each can disturb the orders that rest.
 func eventKinds() []actionKind {
-	onSpot := func(h *history, _ *ownStrategy) bool { return !h.perpetuals }
+	onSpot := func(h *history, _ *ownStrategy) bool { return !h.perpetuals() }
 	return []actionKind{
 		{weight: 4, fits: onSpot, draw: drawSmallTrade},
 		{weight: 2, fits: withAccount, draw: drawRateLimit, routes: settingsRoutes},

@@ -24,12 +24,14 @@ import (
 
 // history is what an owner does, and what happens meanwhile. It depends only on its seed, so any of its actions can be left out.
 type history struct {
-	okx, perpetuals bool
-	bnb             bool // the account pays its fees in BNB, which the owner buys
-	faults          bool // there are three nodes, and faults
-	strategies      []*ownStrategy
-	actions         []action
+	protocol   protocolName
+	bnb        bool // the account pays its fees in BNB, which the owner buys
+	faults     bool // there are three nodes, and faults
+	strategies []*ownStrategy
+	actions    []action
 }
+
+func (h *history) perpetuals() bool { return h.protocol == paperOKX || h.protocol == binanceFutures }
 
 // action is a step of a history.
 type action struct {
@@ -95,9 +97,16 @@ func drawHistory(seed uint64) history {
 	h := history{faults: seed%5 == 0}
 	d := &dice{Rand: rand.New(rand.NewPCG(seed, 64)), history: &h, money: rand.New(rand.NewPCG(seed, 68))}
 	d.events = rand.New(rand.NewPCG(seed, 72))
-	h.perpetuals = d.oneIn(6) || *futures
-	h.okx = !*futures && (h.perpetuals || d.oneIn(2))
-	h.bnb = !h.okx && !*futures && d.oneIn(5)
+	switch paper := d.oneIn(6); {
+	case onFutures():
+		h.protocol = binanceFutures
+	case paper:
+		h.protocol = paperOKX
+	case d.oneIn(2):
+		h.protocol = okxSpot
+	default:
+		h.protocol, h.bnb = binanceSpot, d.oneIn(5)
+	}
 	kinds, add := actionKinds(), func(k *actionKind, s *ownStrategy) {
 		a := action{routes: k.routes, wait: pick[time.Duration](d, 0, 1, 1, 4, 4, 4, 8, 20) * time.Second}
 		a.meaning, a.do = k.draw(d, s)
@@ -156,7 +165,7 @@ func (d *dice) strategy() *ownStrategy {
 	h := d.history
 	s := &ownStrategy{kind: pick(d, builtIn, builtIn, scripted, scripted, scripted, manualOrders, manualOrders, portfolio, portfolio, portfolio, rotating), symbols: []int{pick(d, 0, 0, 1)}}
 	bases := slices.Sorted(maps.Keys(builtInParams))
-	if h.perpetuals { // each has only one book
+	if h.perpetuals() { // each has only one book
 		s.kind, s.symbols, bases = pick(d, builtIn, scripted, portfolio, portfolio, portfolio), []int{len(h.strategies)}, []string{"trend", "reversion"}
 	}
 	switch s.kind {
@@ -168,7 +177,7 @@ func (d *dice) strategy() *ownStrategy {
 	case manualOrders:
 		s.name = "manual"
 	case portfolio:
-		if s.name = "mix"; !h.perpetuals && d.oneIn(2) {
+		if s.name = "mix"; !h.perpetuals() && d.oneIn(2) {
 			s.symbols = []int{0, 1}
 		}
 	case rotating:
@@ -183,7 +192,7 @@ func (d *dice) strategy() *ownStrategy {
 
 // describe returns the history as lines for a report.
 func (h history) describe() []string {
-	lines := []string{fmt.Sprintf("okx %t, perpetuals %t, fees in BNB %t, faults %t", h.okx, h.perpetuals, h.bnb, h.faults)}
+	lines := []string{fmt.Sprintf("%s, fees in BNB %t, faults %t", h.protocol, h.bnb, h.faults)}
 	for _, a := range h.actions {
 		lines = append(lines, fmt.Sprintf("%2d. %s; wait %v", a.number, a.meaning, a.wait))
 	}

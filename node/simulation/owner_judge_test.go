@@ -264,7 +264,7 @@ func (j *judge) blind(d time.Duration) {
 
 // disturb notes that orders may fail for a time, and during the pause that follows failures. Earlier meanings can outlast that.
 func (j *judge) disturb(d time.Duration) {
-	if *futures {
+	if onFutures() {
 		j.w.venue.futures.blind(d + failoverBound)
 	}
 	j.observe(func() {
@@ -294,7 +294,7 @@ func (j *judge) record(e sim.JournalEntry) {
 			return
 		}
 		id, err := trader.ParseOrderID(e.ClientOrderID)
-		if *futures {
+		if onFutures() {
 			e.Leverage = ownerLeverage // as on paper, where exits have it too
 		}
 		if books := j.booksIn(m); isForced(&e) { // as on paper, where it is an order of the position

@@ -237,7 +237,7 @@ func (j *judge) checkPurchase(b *ownBook, filled bool) {
 		}
 	}
 	sized := filled // at the price of its fill
-	if filled && *perpetuals && j.now-b.market.moved < time.Second {
+	if filled && onPerpetuals() && j.now-b.market.moved < time.Second {
 		sized = false
 		j.exempt(boughtAsAsked, "contracts were counted before the price moved")
 	}
@@ -256,7 +256,7 @@ func (j *judge) checkPurchase(b *ownBook, filled bool) {
 		forbidden = fmt.Sprint("a loss limit was reached: ", j.limits.reached)
 	case !anyIntent(all, func(i *intent) bool { return i.budgetLimit == 0 || within(total, i.budgetLimit) }):
 		forbidden = fmt.Sprintf("all books have then spent %.0f", total)
-	case s.kind == portfolio && !*perpetuals && !anyIntent(all, func(i *intent) bool { return within(spent, i.budget) }):
+	case s.kind == portfolio && !onPerpetuals() && !anyIntent(all, func(i *intent) bool { return within(spent, i.budget) }):
 		forbidden = fmt.Sprintf("it has then spent %.0f more than it has got", spent)
 	case s.kind != portfolio && s.kind != manualOrders && !anyIntent(all, func(i *intent) bool { return within(own, j.allowed(s, i)) }):
 		forbidden = fmt.Sprintf("it then holds coins for %.0f", own)

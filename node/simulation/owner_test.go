@@ -39,7 +39,7 @@ func runOwner(t *testing.T, seed uint64, verbose io.Writer) result {
 	if *keptActions != "" {
 		h.actions = slices.DeleteFunc(h.actions, func(a action) bool { return !slices.Contains(strings.Split(*keptActions, ","), fmt.Sprint(a.number)) })
 	}
-	*okx, *perpetuals = h.okx, h.perpetuals
+	protocol = h.protocol
 	r := runWorld(t, seed, verbose, h.run)
 	if len(r.violations) > 0 && *shrinks && verbose == nil {
 		h, r = shrink(h, r, func(h history) result { return runWorld(t, seed, nil, h.run) })
@@ -48,7 +48,7 @@ func runOwner(t *testing.T, seed uint64, verbose io.Writer) result {
 	for _, a := range h.actions {
 		numbers = append(numbers, fmt.Sprint(a.number))
 	}
-	if r.replay = fmt.Sprintf("-owner -futures=%t -seed %d -keep %s", *futures, seed, strings.Join(numbers, ",")); len(r.violations) > 0 {
+	if r.replay = fmt.Sprintf("-owner -protocol %s -seed %d -keep %s", protocol, seed, strings.Join(numbers, ",")); len(r.violations) > 0 {
 		r.violations = append(r.violations[:1], h.describe()...)
 	}
 	return r
@@ -89,8 +89,7 @@ func TestFailedHistoryShrinksToTheActionsThatItNeeds(t *testing.T) {
 }
 
 func TestRestartedBasketDoesNotBuyInTheCandleOfItsSale(t *testing.T) {
-	defer func(o, p bool) { *okx, *perpetuals = o, p }(*okx, *perpetuals)
-	*okx, *perpetuals = false, false
+	useProtocol(t, binanceSpot)
 	for _, decides := range []bool{false, true} {
 		s := &ownStrategy{kind: rotating, name: "active", symbols: []int{0}, given: true}
 		var held []bool
@@ -120,8 +119,7 @@ func TestRestartedBasketDoesNotBuyInTheCandleOfItsSale(t *testing.T) {
 }
 
 func TestClusterThatShutsDownNamesAMissingStopOrder(t *testing.T) {
-	defer func(o, p bool) { *okx, *perpetuals = o, p }(*okx, *perpetuals)
-	*okx, *perpetuals = false, false
+	useProtocol(t, binanceSpot)
 	s := &ownStrategy{kind: manualOrders, name: "manual", symbols: []int{0}}
 	routes := []string{"POST /orders", "PATCH /symbols/{symbol}"}
 	h := history{faults: true, strategies: []*ownStrategy{s}, actions: []action{{routes: routes, do: func(r *ownerRun) {
@@ -139,7 +137,6 @@ func TestClusterThatShutsDownNamesAMissingStopOrder(t *testing.T) {
 
 // TestKnownHistoriesBreakNoRule has histories that once did, in both protocols.
 func TestKnownHistoriesBreakNoRule(t *testing.T) {
-	defer func(o, p bool) { *okx, *perpetuals = o, p }(*okx, *perpetuals)
 	naive := &ownStrategy{kind: builtIn, name: "naive", base: "naive", symbols: []int{0}}
 	mine := &ownStrategy{kind: scripted, name: "mine", symbols: []int{0}}
 	start := func(r *ownerRun, script ownScript) {
@@ -172,10 +169,10 @@ func TestKnownHistoriesBreakNoRule(t *testing.T) {
 		},
 	} {
 		h := history{strategies: []*ownStrategy{naive, mine}, actions: []action{{routes: settingsRoutes, do: do}}}
-		for _, h.okx = range []bool{false, true} {
-			*okx, *perpetuals = h.okx, false
+		for _, h.protocol = range []protocolName{binanceSpot, okxSpot} {
+			useProtocol(t, h.protocol)
 			if failure := runWorld(t, 1, nil, h.run).failure(); failure != "" {
-				t.Errorf("%s, okx %t: %s", name, h.okx, failure)
+				t.Errorf("%s, %s: %s", name, h.protocol, failure)
 			}
 		}
 	}

@@ -2,7 +2,7 @@ package simulation_test
 
 import "hedgehog/strategy/mutanttest"
 
-// perpetualMutants are the bugs that -perpetuals must find.
+// perpetualMutants are the bugs that the seeds on paper must find.
 var perpetualMutants = mutanttest.Mutants{
 	"perpetuals: funding is booked without its cursor": {{"strategy/trader/ledger.go", `l.state.LastFunding = bill.ID`, `if !MUTANT {
 			l.state.LastFunding = bill.ID
@@ -14,7 +14,7 @@ var perpetualMutants = mutanttest.Mutants{
 	if len(trades) > 0 {`}},
 }
 
-// futuresMutants are the bugs that -futures must find.
+// futuresMutants are the bugs that the seeds at Binance's futures must find.
 var futuresMutants = mutanttest.Mutants{
 	"futures: market exit is not reduce-only": {{"exchange/binance/futures_place.go", `r.params.Set("reduceOnly", "true")`, `if !MUTANT || o.Type != exchange.Market {
 			r.params.Set("reduceOnly", "true")

@@ -23,10 +23,11 @@ import (
 	"hedgehog/storage/replicated"
 )
 
-// TestPerpetuals runs the first seeds of -perpetuals.
+// TestPerpetuals runs the first seeds with perpetuals on paper.
 func TestPerpetuals(t *testing.T) {
-	defer func(p bool, n int) { *perpetuals, *seeds = p, n }(*perpetuals, *seeds)
-	*perpetuals, *seeds = true, 3
+	useProtocol(t, paperOKX)
+	defer func(n int) { *seeds = n }(*seeds)
+	*seeds = 3
 	if build, ok := debug.ReadBuildInfo(); ok && slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		*seeds = 1 // it takes ten times as long
 	}
@@ -37,7 +38,7 @@ func TestPerpetuals(t *testing.T) {
 	}
 }
 
-// These are the phases of a run with -perpetuals.
+// These are the phases of a run with perpetuals.
 const (
 	fundingHour = 8 * time.Hour
 	tradingFrom = fundingHour - 20*time.Second
@@ -82,7 +83,7 @@ func runPerpetuals(w *world) error {
 		}
 	}
 	return r.play(func() {
-		if *futures {
+		if onFutures() {
 			defer r.prepareFutures()()
 		}
 		for _, symbol := range r.symbols {
@@ -101,7 +102,7 @@ func runPerpetuals(w *world) error {
 		}
 		r.injector.heal()
 		r.insist(http.MethodPost, "/halt", fields{"level": "sell"}, nil)
-		if !*futures {
+		if !onFutures() {
 			r.judge(r.awaitBills())
 			return
 		}
@@ -120,7 +121,7 @@ func (r *perpetualRun) sincePhase() time.Duration {
 
 func (r *perpetualRun) tradeWithFaults() {
 	defer background(r.sendSignals)()
-	if *futures {
+	if onFutures() {
 		f := &faultInjector{w: r.world, random: rand.New(rand.NewPCG(r.seed, uint64(r.now()/time.Hour)))}
 		defer background(func(ctx context.Context) { r.disturbExchange(ctx, f) })()
 	}
@@ -285,7 +286,7 @@ func offer(to chan<- string, symbol string) {
 
 // noteFailure notes that the nodes fail for a time, so that their symbols may be about to fail over.
 func (r *perpetualRun) noteFailure(nodes []string, d time.Duration) {
-	if *futures {
+	if onFutures() {
 		r.venue.futures.blind(d + failoverBound)
 	}
 	for symbol, t := range r.tapes {
@@ -313,7 +314,7 @@ func (r *perpetualRun) noteTakeover(s *replicated.StepChange) {
 // once more, so that a new owner restores ended positions.
 func (r *perpetualRun) awaitBills() []*api.Position {
 	bound := actBound
-	if *futures { // an order without an answer holds back the next one
+	if onFutures() { // an order without an answer holds back the next one
 		bound += outcomeBound
 	}
 	r.awaitPositions("open", bound, func(p *api.Position) bool { return p.End == 0 })

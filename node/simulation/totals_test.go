@@ -81,9 +81,9 @@ func expectedRules() []checkertest.Rule {
 	switch {
 	case *owner:
 		return ownerRules
-	case *futures:
+	case onFutures():
 		return futuresRules
-	case *perpetuals:
+	case onPerpetuals():
 		return perpetualRules()
 	case *pairs, *aimed: // a cell fails by itself unless it is triggered, and aimed faults have their mutants
 		return nil

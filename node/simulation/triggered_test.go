@@ -19,8 +19,7 @@ func TestStopsThatTriggerTogetherAtOKXAreBookedInTime(t *testing.T) {
 		t.Skip("takes a minute with the race detector")
 	}
 	const positions, bound = 50, 10 * time.Second
-	defer func(was bool) { *okx = was }(*okx)
-	*okx = true
+	useProtocol(t, okxSpot)
 	for _, tt := range []struct {
 		name    string
 		symbols int

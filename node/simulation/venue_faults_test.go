@@ -100,7 +100,7 @@ func (f *faultInjector) acceptLateFor(d time.Duration, percent int, most time.Du
 				}
 				lateness := w.randomDuration("how late "+clientID, 500*time.Millisecond, most)
 				w.logf("exchange: accepts %s in %v", clientID, lateness)
-				if w.recorder.checker.ExpectLate(clientID); *futures {
+				if w.recorder.checker.ExpectLate(clientID); onFutures() {
 					w.venue.futures.acceptsLate(clientID)
 				}
 				w.recorder.disturbUntil("", w.now()+lateness)
@@ -167,7 +167,7 @@ func (f *faultInjector) sellByHand() {
 		o := exchange.OrderRequest{Symbol: symbol, ClientID: fmt.Sprint("by-hand-", w.faults), Side: exchange.Sell, Type: exchange.Market,
 			Quantity: rules.FloorQuantity(b.Free.Mul(decimal.New(percent, -2)))}
 		w.recorder.checker.ExpectForeign(o.ClientID)
-		if *okx {
+		if atOKX() {
 			o.ClientID = strings.ReplaceAll(o.ClientID, "-", "Z")
 		}
 		if _, err := engine.Place(sim.PlaceRequest{Account: account, Order: o, UserAgent: "browser"}); err == nil {

@@ -1,0 +1,50 @@
+package simulation_test
+
+import (
+	"flag"
+	"fmt"
+	"slices"
+	"testing"
+)
+
+// protocolName is the name of an exchange, as --exchange has it.
+type protocolName string
+
+const (
+	binanceSpot    protocolName = "binance"
+	okxSpot        protocolName = "okx"
+	binanceFutures protocolName = "binance-futures"
+	paperOKX       protocolName = "paper-okx" // perpetuals
+)
+
+// protocol is how the nodes of a run trade.
+var protocol = binanceSpot
+
+func init() {
+	all := []protocolName{binanceSpot, okxSpot, binanceFutures, paperOKX}
+	flag.Func("protocol", fmt.Sprintf("trade in this protocol, with its faults; the last two have perpetuals: %s", all), func(name string) error {
+		if protocol = protocolName(name); !slices.Contains(all, protocol) {
+			return fmt.Errorf("want one of %s", all)
+		}
+		return nil
+	})
+}
+
+// useProtocol changes the protocol until the test ends.
+func useProtocol(tb testing.TB, p protocolName) {
+	before := protocol
+	tb.Cleanup(func() { protocol = before })
+	protocol = p
+}
+
+// atOKX reports whether the nodes talk to OKX, if only for market data.
+func atOKX() bool { return protocol == okxSpot || onPaper() }
+
+// onPaper reports whether the nodes paper trade, so that the exchange's journal stays empty.
+func onPaper() bool { return protocol == paperOKX }
+
+// onFutures reports whether the nodes have an account at Binance's futures.
+func onFutures() bool { return protocol == binanceFutures }
+
+// onPerpetuals reports whether the symbols are perpetuals.
+func onPerpetuals() bool { return onPaper() || onFutures() }
