@@ -8,15 +8,44 @@ import (
 )
 
 // Client is an Exchange that is reached over the network, and what a node needs to run it. It
-// connects when its methods are called.
+// connects when its methods are called. link.Defaults has the methods that only some exchanges need.
 type Client interface {
 	Exchange
 	BillSource
+	FundingSource
+	// Traits returns how the exchange differs from others. They never change.
+	Traits() Traits
+
+	// ReplaceOrder cancels an open order without fills, with the other order of its OCO, and places o only if that succeeds. So of
+	// several requests for the same order, at most one places its successor. Without the trait Replaces, it returns ErrNotSupported.
+	//
+	// Its errors mean the same for o as those of PlaceOrder. After ErrOrderRejected, the order may have been cancelled all the same.
+	ReplaceOrder(ctx context.Context, cancel OrderRef, o OrderRequest) (OrderUpdate, error)
+	// OpenStops is OpenOrders for the orders with a stop price only, and costs less of the rate limit. Without the trait StopsApart,
+	// it returns ErrNotSupported.
+	OpenStops(ctx context.Context, symbol string) ([]Order, error)
 	// KeyRights returns what the API key may do, or ErrNotSupported if the exchange does not report it.
 	KeyRights(ctx context.Context) (KeyRights, error)
 	// LowestSale returns the lowest price at which the exchange executes sell orders of the symbol at the
 	// moment, or 0 if there is none. A stop-loss that triggers below it expires without selling.
 	LowestSale(ctx context.Context, symbol string) (decimal.Decimal, error)
+
+	// OrderDelay returns how long the two sell orders of an OCO would have to wait for a rate limit now. It may return 0 if that never
+	// takes more than a few seconds. It does not block.
+	OrderDelay() time.Duration
+	// AdmitEntry reports whether the request limit has room for an entry now, and reserves it. It does not block.
+	AdmitEntry() bool
+	// AdmitPoll is AdmitEntry for a routine read of a symbol's open orders and bills.
+	AdmitPoll() bool
+
+	// Ping sends one cheap request that changes nothing. With an API key it is signed, and has the receive window of an
+	// order. If it arrives after that, it returns ErrTooSlow, and the client cancels no stop orders until the next Ping.
+	// While the exchange has asked for a pause, as with a ban, Ping and PingStreams send nothing and fail.
+	Ping(ctx context.Context) error
+	// PingStreams returns an error if a stream has lost its connection and has no new one yet. While no trades are
+	// streamed, it opens a test connection about once a minute.
+	PingStreams(ctx context.Context) error
+
 	// Run measures the exchange's clock at regular intervals until ctx ends, and returns the cause.
 	Run(ctx context.Context) error
 	// Close closes idle connections. It does not interrupt calls; cancel their contexts for that.
@@ -33,33 +62,7 @@ type Client interface {
 	ShareLimits(account, address int)
 }
 
-// Pinger tests the connections of a Client to its exchange. While the exchange has asked for a pause, as with a ban,
-// its methods send nothing and fail.
-type Pinger interface {
-	// Ping sends one cheap request that changes nothing. With an API key it is signed, and has the receive window of an
-	// order. If it arrives after that, it returns ErrTooSlow, and the client cancels no stop orders until the next Ping.
-	Ping(ctx context.Context) error
-	// PingStreams returns an error if a stream has lost its connection and has no new one yet. While no trades are
-	// streamed, it opens a test connection about once a minute.
-	PingStreams(ctx context.Context) error
-}
-
-// Replacer is an Exchange that can cancel an order and place its successor with one request.
-type Replacer interface {
-	// ReplaceOrder cancels an open order without fills, with the other order of its OCO, and places o only if that succeeds. So of
-	// several requests for the same order, at most one places its successor.
-	//
-	// Its errors mean the same for o as those of PlaceOrder. After ErrOrderRejected, the order may have been cancelled all the same.
-	ReplaceOrder(ctx context.Context, cancel OrderRef, o OrderRequest) (OrderUpdate, error)
-}
-
-// OrderLimiter is an Exchange whose rate limits can delay orders for more than a few seconds.
-type OrderLimiter interface {
-	// OrderDelay returns how long the two sell orders of an OCO would have to wait now, or 0. It does not block.
-	OrderDelay() time.Duration
-}
-
-// PingOrder is the client order id that Pinger.Ping queries. No order has it.
+// PingOrder is the client order id that Client.Ping queries. No order has it.
 const PingOrder = "ping"
 
 // ClientStats is the state of a Client, with counters since its creation.

@@ -9,8 +9,7 @@
 // # Interfaces
 //
 // Exchange has the market data and the orders of one account, and states what a cluster needs from an exchange. Client adds what
-// a node needs to run it, and is configured by a Config. Only some clients are also a Pinger, a Replacer, a StopLister or a
-// FundingSource. Callers find that out with a type assertion.
+// a node needs to run it, and is configured by a Config. Its Traits state how the exchange differs from others.
 //
 // # Implementations
 //

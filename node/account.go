@@ -8,7 +8,6 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
@@ -19,7 +18,7 @@ import (
 func (n *Node) account(prices sim.Prices) replicated.Account {
 	a := replicated.Account{Exchange: n.exchange.Name}
 	switch {
-	case n.exchange.Name == registry.Sim:
+	case n.exchange.Generated:
 		a.Money, a.Wallet, a.ID = strategy.Simulated, n.config.Wallet, prices.String()
 	case n.exchange.Paper:
 		a.Money, a.Wallet = strategy.Paper, n.config.Wallet

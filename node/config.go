@@ -305,7 +305,7 @@ func (c Config) exchange() (registry.Entry, error) {
 	}
 	x.Config.UserAgent = fmt.Sprintf("hedgehog/%s (%s)", c.Version, c.Name)
 	x.Config.RecvWindow, x.Config.IPv4 = c.recvWindow(), c.ExchangeIPv4
-	if err = c.replaceURLs(&x.Config); err == nil {
+	if err = c.replaceURLs(&x); err == nil {
 		err = x.CheckAddress()
 	}
 	if x.Paper {
@@ -326,8 +326,9 @@ func (c Config) exchange() (registry.Entry, error) {
 }
 
 // replaceURLs sets the URLs in x that c replaces.
-func (c Config) replaceURLs(x *exchange.Config) error {
-	if c.Exchange == registry.Sim && (c.RESTURL != "" || c.StreamURL != "" || c.APIURL != "") {
+func (c Config) replaceURLs(e *registry.Entry) error {
+	x := &e.Config
+	if e.Generated && (c.RESTURL != "" || c.StreamURL != "" || c.APIURL != "") {
 		return errors.New("exchange sim has no URLs to replace: leave out --rest-url, --stream-url and --ws-api-url and their environment variables, or choose another --exchange")
 	}
 	var errs []error

@@ -22,8 +22,7 @@ import (
 // connection is the client of the exchange.
 type connection struct {
 	client exchange.Client
-	pinger exchange.Pinger // nil with generated prices, which need no network
-	url    string          // of the REST API; empty without one
+	url    string // of the REST API; empty without one
 	// account returns the node's account there. The exchange sim has no prices until that has succeeded, which it may once.
 	account func(context.Context) (replicated.Account, error)
 }
@@ -55,7 +54,7 @@ func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err
 	config.Now = time.Now
 	n.env.Exchange(&config)
 	var market paper.Market
-	if n.exchange.Name == registry.Sim {
+	if n.exchange.Generated {
 		var generated *sim.GeneratedMarket
 		generated, err = sim.NewGeneratedMarket(withPerpetuals(n.config.SimSymbols), config.Now)
 		market = generated
@@ -63,11 +62,13 @@ func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err
 	} else {
 		c.client, err = n.exchange.NewClient(config, n.log)
 		market = c.client
-		c.pinger, _ = c.client.(exchange.Pinger)
 		c.account = func(context.Context) (replicated.Account, error) { return n.account(sim.Prices{}), nil }
 	}
 	if err == nil && n.exchange.Paper {
 		c.client, err = n.openPaper(market, config, db, m)
+	}
+	if err == nil {
+		err = c.client.Traits().Validate()
 	}
 	if err != nil {
 		return c, fmt.Errorf("exchange %s: %w", n.config.Exchange, err)
@@ -106,16 +107,11 @@ func (c connection) shareLimits(ctx context.Context, m *member.Member) error {
 	}
 }
 
-// importsConfig returns the sources of past trades and candles. An exchange at another URL has no archive.
-func (n *Node) importsConfig() imports.Config {
-	c := imports.Config{
-		DataDir: n.config.DataDir, UserAgent: n.exchange.Config.UserAgent, MaxFile: imports.MaxFile,
-		Unlimited: n.exchange.Name == registry.Sim, Futures: n.exchange.Futures, Now: n.env.Now,
+// importsConfig returns the sources of past trades and candles.
+func (n *Node) importsConfig(traits exchange.MarketTraits) imports.Config {
+	return imports.Config{
+		DataDir: n.config.DataDir, Traits: traits, ArchiveURL: history.ArchiveURL(traits.Archive), UserAgent: n.exchange.Config.UserAgent,
+		MaxFile: imports.MaxFile, Unlimited: n.exchange.Generated, Now: n.env.Now,
 		Room: func() int64 { return n.env.RoomForImports(n.config.DataDir) },
 	}
-	if n.config.RESTURL == "" {
-		c.Archive = map[string]string{"binance": history.Archive, "okx": history.ArchiveOfOKX}[n.exchange.Archive]
-		c.OKX = n.exchange.Archive == "okx"
-	}
-	return c
 }

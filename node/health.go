@@ -54,7 +54,7 @@ func (n *Node) newMonitor(p probed, m *member.Member) *health.Monitor {
 	if p.watcher != nil {
 		c.Conditions[cluster.FaultKey] = p.watcher.Problem
 	}
-	if p.exchange.pinger != nil {
+	if !n.exchange.Generated {
 		advice := n.config.slowExchangeAdvice()
 		c.Probes = append(c.Probes, health.Probe{
 			Kind: cluster.FaultExchange, Failure: "requests to the exchange fail", Every: probeExchangeEvery,
@@ -101,7 +101,7 @@ func (p probed) request(ctx context.Context) error {
 		}
 		return info.Err
 	}
-	err := p.exchange.pinger.Ping(ctx)
+	err := p.exchange.client.Ping(ctx)
 	rejected := errors.Is(err, exchange.ErrUnauthorized)
 	if p.watcher != nil && (err == nil || rejected) {
 		p.watcher.Observe(rejected)
@@ -116,7 +116,7 @@ func (p probed) stream(ctx context.Context) error {
 	if p.symbols.Status().Symbols == 0 {
 		return health.ErrNoResult
 	}
-	return p.unlessThrottled(p.exchange.pinger.PingStreams(ctx))
+	return p.unlessThrottled(p.exchange.client.PingStreams(ctx))
 }
 
 // unlessThrottled returns err, except if the node has only used up its share of a rate limit. That ends within a minute,

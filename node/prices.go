@@ -6,7 +6,6 @@ import (
 	"errors"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/member"
 	"hedgehog/storage"
@@ -56,7 +55,7 @@ func (n *Node) clusterAccount(ctx context.Context, db *storage.DB, m *member.Mem
 // pricesFor returns the prices of the cluster's account, unless it has none or the node is configured for others.
 func (n *Node) pricesFor(a replicated.Account) sim.Prices {
 	kept, err := sim.ParsePrices(a.ID)
-	if a.Exchange == registry.Sim && err == nil && cmp.Or(n.config.SimPrices, kept.Kind) == kept.Kind {
+	if a.Exchange == n.exchange.Name && err == nil && cmp.Or(n.config.SimPrices, kept.Kind) == kept.Kind {
 		kept.Seed = n.config.SimSeed
 		return kept
 	}

@@ -20,6 +20,11 @@ import (
 // Archive is the URL of the exchange's archive of public dumps.
 const Archive = "https://data.binance.vision"
 
+// ArchiveURL returns the URL of an archive, or "" if there is no such archive.
+func ArchiveURL(a exchange.Archive) string {
+	return map[exchange.Archive]string{exchange.BinanceArchive: Archive, exchange.OKXArchive: ArchiveOfOKX}[a]
+}
+
 // DownloadConfig configures a Downloader. Start from DefaultDownload.
 type DownloadConfig struct {
 	Symbol string
@@ -32,8 +37,8 @@ type DownloadConfig struct {
 	// by the current time.
 	From, To exchange.Micros
 
-	// OKX says that the archive is that of OKX, whose days are those of Hong Kong. Kind must be dump.Trades.
-	OKX bool
+	// Archive decides the names and days of the dumps. At OKX, days are those of Hong Kong, and Kind must be dump.Trades.
+	Archive exchange.Archive
 	// BaseURL is the URL to which the archive's paths (data/spot/…, data/futures/um/…) are appended.
 	BaseURL string
 	// UserAgent is sent with every request.
@@ -74,6 +79,7 @@ type DownloadConfig struct {
 // From, To and Dir must be set.
 func DefaultDownload() DownloadConfig {
 	return DownloadConfig{
+		Archive:        exchange.BinanceArchive,
 		BaseURL:        Archive,
 		UserAgent:      "hedgehog",
 		Connections:    2,
@@ -97,11 +103,13 @@ func (c DownloadConfig) Validate() error {
 	switch address, err := url.Parse(c.BaseURL); {
 	case err != nil || address.Host == "" || address.User != nil || address.RawQuery != "" || address.Scheme != "http" && address.Scheme != "https":
 		return fmt.Errorf("config field BaseURL %q: want an address like %s", exchange.RedactURL(c.BaseURL), Archive)
+	case ArchiveURL(c.Archive) == "":
+		return fmt.Errorf("config field Archive %q: want a known archive", c.Archive)
 	case c.From.Time().Before(ArchiveStart):
 		return fmt.Errorf("config field From %s: the exchange's history begins with %s", c.From.Time().Format(time.DateOnly), ArchiveStart.Format(time.DateOnly))
 	case c.To <= c.From:
 		return fmt.Errorf("config field To %s: want a time after From %s", c.To.Time().Format(time.RFC3339), c.From.Time().Format(time.RFC3339))
-	case c.OKX && exchange.IsPerpetual(c.Symbol):
+	case !c.Archive.HasPerpetuals() && exchange.IsPerpetual(c.Symbol):
 		return errors.New("OKX's perpetuals cannot be downloaded from its archive: use --node with a node on paper-okx")
 	case c.Dir == "":
 		return errors.New("config field Dir: want a directory")
@@ -204,7 +212,7 @@ func (d *Downloader) Run(ctx context.Context) error {
 		return fmt.Errorf("download: %w", err)
 	}
 	plan := d.cfg.series().plan(d.cfg.From.Time(), d.cfg.To.Time(), d.cfg.Now())
-	if d.cfg.OKX {
+	if d.cfg.Archive == exchange.OKXArchive {
 		plan = planOKX(d.cfg.Symbol, d.cfg.From.Time(), d.cfg.To.Time(), d.cfg.Now())
 	} else if exchange.IsPerpetual(d.cfg.Symbol) {
 		plan = append(planFunding(d.cfg.Symbol, d.cfg.From.Time(), d.cfg.To.Time()), plan...)
@@ -338,7 +346,7 @@ func (d *Downloader) fetchFile(ctx context.Context, f archiveFile) (got bool, er
 		onStart: func(at, total int64) { d.state.started(f, at, total) },
 		onData:  func(n int64) { d.state.received(f, n) },
 	}
-	if d.cfg.OKX {
+	if d.cfg.Archive == exchange.OKXArchive {
 		return d.fetchOKX(ctx, f, t)
 	}
 	sum, err := d.archive.checksum(ctx, f)
@@ -379,7 +387,7 @@ func (d *Downloader) finish(f archiveFile) error {
 	switch path := d.path(f); {
 	case d.cfg.Keep:
 		return nil
-	case d.cfg.OKX: // importedBefore needs the checksum
+	case d.cfg.Archive == exchange.OKXArchive: // importedBefore needs the checksum
 		return removeFiles(path)
 	default:
 		return removeFiles(path, path+".CHECKSUM")

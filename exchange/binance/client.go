@@ -28,6 +28,14 @@ func New(cfg exchange.Config, log *slog.Logger) (*Client, error) {
 	return &Client{c}, nil
 }
 
+// Traits implements exchange.Client.
+func (c *Client) Traits() exchange.Traits {
+	return exchange.Traits{
+		MarketTraits:  exchange.MarketTraits{TradeIDs: exchange.SingleTrades, Archive: c.archive()},
+		AccountTraits: exchange.AccountTraits{FillsHaveTradeIDs: true, Replaces: true},
+	}
+}
+
 // TradesFrom returns up to limit (1 to 1000) trades of symbol with ids from fromID; see
 // exchange.Exchange. Implausible trades are left out and logged.
 func (c *Client) TradesFrom(ctx context.Context, symbol string, fromID int64, limit int) ([]exchange.TradeEvent, error) {
@@ -61,9 +69,4 @@ func (c *Client) TradesFrom(ctx context.Context, symbol string, fromID int64, li
 		return nil, fmt.Errorf("trades %s from %d: %w", symbol, fromID, err)
 	}
 	return trades, nil
-}
-
-// Bills implements exchange.BillSource. The client trades only spot.
-func (c *Client) Bills(context.Context, string, exchange.BillCursor) ([]exchange.Bill, exchange.Micros, error) {
-	return nil, 0, exchange.ErrNotSupported
 }

@@ -25,6 +25,7 @@ const (
 
 // core is what Client and Futures share: requests, rate limits and market data.
 type core struct {
+	link.Defaults
 	market *market
 	cfg    exchange.Config
 	log    *slog.Logger
@@ -62,6 +63,14 @@ func newCore(cfg exchange.Config, m *market, log *slog.Logger) (*core, error) {
 	c.limits.setLimits(m.limits)
 	c.trades = link.NewTradeStreams(c.link, c.tradeProtocol())
 	return c, nil
+}
+
+// archive returns the archive if the client is at the real exchange.
+func (c *core) archive() exchange.Archive {
+	if slices.Contains([]string{Production().RESTURL, marketDataURL, FuturesProduction().RESTURL}, c.cfg.RESTURL) {
+		return exchange.BinanceArchive
+	}
+	return ""
 }
 
 // Close implements exchange.Client.

@@ -14,11 +14,7 @@ import (
 	"hedgehog/exchange"
 )
 
-var (
-	_ exchange.Client     = (*Futures)(nil)
-	_ exchange.Pinger     = (*Futures)(nil)
-	_ exchange.StopLister = (*Futures)(nil)
-)
+var _ exchange.Client = (*Futures)(nil)
 
 // Futures implements exchange.Client for USDⓈ-M perpetuals, in one-way mode and with isolated margin. It is created by
 // NewFutures and safe for concurrent use.
@@ -47,6 +43,17 @@ func NewFutures(cfg exchange.Config, log *slog.Logger) (*Futures, error) {
 		c.wallet, err = newCore(cfg, &spotMarket, log)
 	}
 	return c, err
+}
+
+// Traits implements exchange.Client.
+func (c *Futures) Traits() exchange.Traits {
+	return exchange.Traits{
+		MarketTraits: exchange.MarketTraits{TradeIDs: exchange.AggregateTrades, Archive: c.archive(), SlowHistory: true, CostlyHistory: true},
+		AccountTraits: exchange.AccountTraits{
+			StopsApart: true, SlowOrders: true, LowRequestLimit: true, LateChanges: LateChanges,
+			OnlyPerpetuals: true, SharedPosition: true, MarginInBalance: true,
+		},
+	}
 }
 
 // Close implements exchange.Client.

@@ -51,7 +51,7 @@ func decodeWallet(body []byte) (exchange.Account, error) {
 	if err != nil {
 		return exchange.Account{}, err
 	}
-	a := exchange.Account{Futures: true, MakerCommission: exchange.DefaultPerpetualFee, TakerCommission: exchange.DefaultPerpetualFee}
+	a := exchange.Account{MakerCommission: exchange.DefaultPerpetualFee, TakerCommission: exchange.DefaultPerpetualFee}
 	for _, b := range assets {
 		if b.Asset == "" {
 			return exchange.Account{}, errors.New("balance without an asset")

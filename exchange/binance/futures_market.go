@@ -25,8 +25,6 @@ const (
 	maxFundingRates = 10 * 365 * 24
 )
 
-var _ exchange.FundingSource = (*Futures)(nil)
-
 // TradesFrom implements exchange.Exchange with aggregate trades. The exchange keeps them for 48 hours.
 func (c *Futures) TradesFrom(ctx context.Context, symbol string, fromID int64, limit int) ([]exchange.TradeEvent, error) {
 	if err := link.CheckPage(symbol, limit); err != nil {

@@ -120,7 +120,7 @@ func (c *Futures) openStops(ctx context.Context, symbol string) ([]stop, error) 
 	return fetch(ctx, c.core, open("/fapi/v1/openAlgoOrders", symbol), each(c.decodeStop))
 }
 
-// OpenStops implements exchange.StopLister.
+// OpenStops implements exchange.Client.
 func (c *Futures) OpenStops(ctx context.Context, symbol string) ([]exchange.Order, error) {
 	stops, err := c.openStops(ctx, symbol)
 	if err != nil {

@@ -8,9 +8,7 @@ import (
 	"hedgehog/exchange/link"
 )
 
-var _ exchange.Pinger = (*Client)(nil)
-
-// Ping implements exchange.Pinger. It queries an order that does not exist, which is the cheapest signed read.
+// Ping implements exchange.Client. It queries an order that does not exist, which is the cheapest signed read.
 func (c *core) Ping(ctx context.Context) error {
 	r := c.market.time.get(nil)
 	if c.sign != nil {
@@ -23,5 +21,5 @@ func (c *core) Ping(ctx context.Context) error {
 	})
 }
 
-// PingStreams implements exchange.Pinger.
+// PingStreams implements exchange.Client.
 func (c *core) PingStreams(ctx context.Context) error { return c.trades.Ping(ctx) }

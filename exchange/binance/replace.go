@@ -13,7 +13,7 @@ import (
 	"hedgehog/exchange/link"
 )
 
-// ReplaceOrder implements exchange.Replacer. cancel must have the exchange's id.
+// ReplaceOrder implements exchange.Client. cancel must have the exchange's id.
 func (c *Client) ReplaceOrder(ctx context.Context, cancel exchange.OrderRef, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
 	if err := o.Validate(); err != nil {
 		return exchange.OrderUpdate{}, fmt.Errorf("replace %s: %w: %w", cancel, exchange.ErrOrderRejected, err)
@@ -30,7 +30,7 @@ func (c *Client) ReplaceOrder(ctx context.Context, cancel exchange.OrderRef, o e
 	return update, nil
 }
 
-// OrderDelay implements exchange.OrderLimiter.
+// OrderDelay implements exchange.Client.
 func (c *Client) OrderDelay() time.Duration {
 	return c.limits.delay(cost{weight: 1, orders: 2, highPriority: true})
 }

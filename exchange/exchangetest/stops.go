@@ -112,9 +112,6 @@ func limitsStops(ctx context.Context, t *testing.T, f Fixture) {
 	}
 	f.place(ctx, t, "limit", exchange.Sell, "0.6", "20")
 	f.wantBalance(ctx, t, "币安人生", free, locked)
-	if a, err := f.Exchange.Account(ctx); err != nil || a.UnlockedStops != (locked == "20") {
-		t.Errorf("with %s locked, the account has UnlockedStops %t, or %v", locked, a.UnlockedStops, err)
-	}
 	if _, err := f.Exchange.CancelOrder(ctx, exchange.OrderRef{Symbol: f.Symbol.Name, ClientID: "stop-0"}); err != nil {
 		t.Fatalf("cancel: %v", err)
 	}

@@ -72,6 +72,8 @@ type Report struct {
 	// Rights are nil if they are unknown.
 	Rights   *exchange.KeyRights
 	Findings []Finding
+
+	onlyPerpetuals bool // the trait
 }
 
 // MayTrade reports whether no finding is an Error.
@@ -93,6 +95,7 @@ type Client interface {
 	Account(ctx context.Context) (exchange.Account, error)
 	KeyRights(ctx context.Context) (exchange.KeyRights, error)
 	Clock() exchange.ClockEstimate
+	Traits() exchange.Traits
 }
 
 // Options are the options of Check. The zero value is ready for use.
@@ -123,7 +126,7 @@ func Check(ctx context.Context, client Client, o Options) (Report, error) {
 	if err != nil {
 		return Report{}, fmt.Errorf("check the API key: %w", err)
 	}
-	r := Report{Account: &account}
+	r := Report{Account: &account, onlyPerpetuals: client.Traits().OnlyPerpetuals}
 	rights, err := client.KeyRights(ctx)
 	switch {
 	case err == nil:
@@ -191,7 +194,7 @@ func (r *Report) checkRights(rights exchange.KeyRights, allowWithdrawals bool, n
 	case rights.Withdraw:
 		r.add(Error, Withdrawals, "The API key may withdraw, so anyone who steals it can empty the account: turn off withdrawals for it at the exchange, or accept the risk with --allow-withdrawals.")
 	}
-	if !rights.Trade && r.Account.Futures {
+	if !rights.Trade && r.onlyPerpetuals {
 		r.add(Error, NoTrading, "The API key may not trade futures: turn on Enable Futures for it at the exchange.")
 	} else if !rights.Trade {
 		r.add(Error, NoTrading, "The API key may not trade: turn on spot trading for it at the exchange.")
@@ -214,7 +217,7 @@ func (r *Report) checkAccount() {
 	}
 	if !slices.ContainsFunc(r.Account.Balances, func(b exchange.Balance) bool { return b.Free.Add(b.Locked).IsPositive() }) {
 		text := "The account is empty: deposit money before you start trading."
-		if r.Account.Futures {
+		if r.onlyPerpetuals {
 			text = "The futures wallet is empty: transfer money to it before you start trading."
 		}
 		r.add(Notice, AccountEmpty, "%s", text)

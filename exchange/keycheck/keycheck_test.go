@@ -18,6 +18,7 @@ var noon = time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 
 // fake is an exchange with one key.
 type fake struct {
+	traits                exchange.Traits
 	account               exchange.Account
 	rights                exchange.KeyRights
 	accountErr, rightsErr error
@@ -40,6 +41,7 @@ func (f *fake) Account(context.Context) (exchange.Account, error) {
 }
 
 func (f *fake) KeyRights(context.Context) (exchange.KeyRights, error) { return f.rights, f.rightsErr }
+func (f *fake) Traits() exchange.Traits                               { return f.traits }
 func (f *fake) Clock() exchange.ClockEstimate {
 	return exchange.EstimateClock(exchange.ClockSample{Sent: noon, Received: noon, Server: noon.Add(f.ahead)})
 }
@@ -62,7 +64,7 @@ func TestFindings(t *testing.T) {
 			f.account.Balances = []exchange.Balance{{Asset: "LDO", Free: one}, {Asset: "LDXRP", Free: one}, {Asset: "LDBTC"}, {Asset: "LDLDO", Free: one}}
 			o.WarnOfEarn = true
 		}, "warning coins-in-earn", "has XRP, LDO in Binance Earn", true},
-		{"no right to trade futures", func(f *fake, _ *keycheck.Options) { f.account.Futures, f.rights.Trade = true, false }, "error no-trading", "Enable Futures", false},
+		{"no right to trade futures", func(f *fake, _ *keycheck.Options) { f.traits.OnlyPerpetuals, f.rights.Trade = true, false }, "error no-trading", "Enable Futures", false},
 		{"no key", func(f *fake, _ *keycheck.Options) { f.accountErr = exchange.ErrUnauthorized }, "error key-missing", "set HEDGEHOG_API_KEY", false},
 		{"no valid key", func(f *fake, _ *keycheck.Options) { f.accountErr = rejected(wire.CodeKeyFormat) }, "error key-invalid", "copy the whole key", false},
 		{"a rejected key", func(f *fake, _ *keycheck.Options) { f.accountErr = rejected(wire.CodeKeyRejected) }, "error key-rejected", "IP address", false},

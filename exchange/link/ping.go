@@ -17,7 +17,7 @@ const (
 	dialFailureAge = 5 * time.Second
 )
 
-// Ping implements exchange.Pinger.Ping. attempt sends the request once, with the receive window of an order.
+// Ping implements exchange.Client.Ping. attempt sends the request once, with the receive window of an order.
 func (l *Link) Ping(ctx context.Context, attempt func() (Response, error)) error {
 	clock := l.Clock.Last()
 	err := l.pingError(attempt())
@@ -88,7 +88,7 @@ type testDial struct {
 	validUntil time.Time
 }
 
-// Ping implements exchange.Pinger.PingStreams.
+// Ping implements exchange.Client.PingStreams.
 func (s *TradeStreams) Ping(ctx context.Context) error {
 	s.groupsMu.Lock()
 	streaming := len(s.groups) > 0

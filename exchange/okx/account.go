@@ -22,7 +22,7 @@ func (c *Client) Account(ctx context.Context) (exchange.Account, error) {
 	if err != nil {
 		return exchange.Account{}, fmt.Errorf("account: %w", err)
 	}
-	a := exchange.Account{ID: config.UID, CanTrade: config.Level == "1" || config.Level == "2", UnlockedStops: true}
+	a := exchange.Account{ID: config.UID, CanTrade: config.Level == "1" || config.Level == "2"}
 	if !a.CanTrade { // spot orders would borrow
 		a.Obstacle = "The account is in a margin mode, in which Hedgehog does not trade: choose the account mode Spot in the trading settings at OKX."
 	} else if config.KYCLevel == "0" || config.KYCLevel == "1" { // only orders show whether the rule applies to this account

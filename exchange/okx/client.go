@@ -20,6 +20,7 @@ var _ exchange.Client = (*Client)(nil)
 
 // Client implements exchange.Client with the REST and websocket APIs of OKX. It is safe for concurrent use.
 type Client struct {
+	link.Defaults
 	cfg       exchange.Config
 	log       *slog.Logger
 	link      *link.Link
@@ -65,6 +66,20 @@ func New(cfg exchange.Config, log *slog.Logger) (*Client, error) {
 	return c, nil
 }
 
+// Traits implements exchange.Client.
+func (c *Client) Traits() exchange.Traits {
+	t := exchange.Traits{
+		MarketTraits: exchange.MarketTraits{TradeIDs: exchange.SingleTrades, SlowHistory: true},
+		AccountTraits: exchange.AccountTraits{
+			FillsHaveTradeIDs: true, UnlockedStops: true, PagedOrders: true, SlowOrders: true, LateChanges: LateChanges,
+		},
+	}
+	if isProduction(c.cfg) {
+		t.Archive = exchange.OKXArchive
+	}
+	return t
+}
+
 // Close implements exchange.Client.
 func (c *Client) Close() { c.link.Close() }
 
@@ -79,11 +94,6 @@ func (c *Client) Stats() exchange.ClientStats { return c.link.Stats(c.limits.usa
 
 // ShareLimits implements exchange.Client. The limits of a symbol are not divided, since one client trades it.
 func (c *Client) ShareLimits(account, address int) { c.limits.share(account, address) }
-
-// LowestSale implements exchange.Client. OKX has no such price for market orders.
-func (c *Client) LowestSale(context.Context, string) (decimal.Decimal, error) {
-	return decimal.Zero, nil
-}
 
 // ServerTime implements exchange.Exchange.
 func (c *Client) ServerTime(ctx context.Context) (time.Time, error) { return c.link.ServerTime(ctx) }
@@ -106,8 +116,3 @@ func (c *Client) sampleClock(ctx context.Context) (exchange.ClockSample, error) 
 
 // now returns the estimated time of the exchange's clock.
 func (c *Client) now() exchange.Micros { return exchange.MicrosOf(c.link.Clock.Now()) }
-
-// Bills implements exchange.BillSource. The client trades only spot.
-func (c *Client) Bills(context.Context, string, exchange.BillCursor) ([]exchange.Bill, exchange.Micros, error) {
-	return nil, 0, exchange.ErrNotSupported
-}

@@ -3,6 +3,7 @@ package okx
 import (
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -46,6 +47,12 @@ func (r Region) Demo() exchange.Config {
 func (r Region) config(socket string) exchange.Config {
 	socket = "wss://" + socket + ".okx.com"
 	return link.DefaultConfig("https://"+r.rest+".okx.com", socket, socket+privatePath)
+}
+
+// isProduction reports whether c leads to the real exchange, and not to its demo mode.
+func isProduction(c exchange.Config) bool {
+	isAt := func(r Region) bool { return r.Production().RESTURL == c.RESTURL }
+	return slices.ContainsFunc([]Region{Global, EEA, US, Turkey}, isAt) && c.Header.Get(wire.HeaderDemo) == ""
 }
 
 // At returns the configuration, without keys, for a simulated exchange at baseURL, such as http://host:port.

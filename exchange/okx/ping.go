@@ -10,9 +10,7 @@ import (
 	"hedgehog/exchange/okx/wire"
 )
 
-var _ exchange.Pinger = (*Client)(nil)
-
-// Ping implements exchange.Pinger. It queries an order that does not exist, which counts only for the limit of one symbol.
+// Ping implements exchange.Client. It queries an order that does not exist, which counts only for the limit of one symbol.
 func (c *Client) Ping(ctx context.Context) error {
 	r := request{endpoint: getTime}
 	if c.cfg.APIKey != "" {
@@ -27,5 +25,5 @@ func (c *Client) Ping(ctx context.Context) error {
 	})
 }
 
-// PingStreams implements exchange.Pinger.
+// PingStreams implements exchange.Client.
 func (c *Client) PingStreams(ctx context.Context) error { return c.trades.Ping(ctx) }

@@ -22,8 +22,6 @@ const swapsTimeout, swapPricesTimeout = 5 * time.Second, 2 * time.Second
 // maxFundingRates is a year of hourly rates.
 const maxFundingRates = 365 * 24
 
-var _ exchange.FundingSource = (*Client)(nil)
-
 // NewWithSwaps returns a market data client that also lists linear swaps, as perpetuals such as BTC-USDT.P. Their
 // quantities are in the base asset, not in contracts. It ignores the API key, so it cannot place orders.
 func NewWithSwaps(cfg exchange.Config, log *slog.Logger) (*Client, error) {

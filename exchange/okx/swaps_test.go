@@ -153,7 +153,7 @@ func TestFailingSwapsLeaveSpotAlone(t *testing.T) {
 
 func TestFundingRatesArePagedAndValidated(t *testing.T) {
 	withSwaps(t, func(t *testing.T, m *swapMarket) {
-		c, from := m.client("paper-okx").(exchange.FundingSource), exchange.MicrosOf(time.Now())-70*exchange.Day
+		c, from := m.client("paper-okx"), exchange.MicrosOf(time.Now())-70*exchange.Day
 		rates, err := c.FundingRates(t.Context(), swap, from)
 		want(t, len(rates), err, "211")
 		for i, r := range rates {

@@ -19,12 +19,16 @@ import (
 // Market has the prices to trade on. It is a part of exchange.Client, which describes the methods.
 type Market interface {
 	exchange.TradeHistory
+	exchange.FundingSource
+	Traits() exchange.Traits
 	ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error)
 	ServerTime(ctx context.Context) (time.Time, error)
 	Prices(ctx context.Context) (map[string]decimal.Decimal, error)
 	Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error)
 	CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error)
 	StreamTrades(ctx context.Context, symbol string, sink exchange.TradeSink) error
+	Ping(ctx context.Context) error
+	PingStreams(ctx context.Context) error
 	Run(ctx context.Context) error
 	Close()
 	Clock() exchange.ClockEstimate
@@ -40,6 +44,7 @@ const account = "paper"
 // Client is an exchange.Client for trading with play money.
 type Client struct {
 	Market
+	link.Defaults
 	config Config
 	log    *slog.Logger
 	engine *sim.Engine
@@ -84,6 +89,11 @@ func New(c Config, m Market, log *slog.Logger) (*Client, error) {
 	}
 	client.orders = sim.NewClient(client.engine, account, account)
 	return client, nil
+}
+
+// Traits implements exchange.Client. Only the market's traits are those of the real exchange.
+func (c *Client) Traits() exchange.Traits {
+	return exchange.Traits{MarketTraits: c.Market.Traits().MarketTraits, AccountTraits: exchange.AccountTraits{FillsHaveTradeIDs: true}}
 }
 
 // now returns the time of the market's clock, or the local time before that was measured.
@@ -234,14 +244,4 @@ func held[T any](ctx context.Context, c *Client, symbol string, f func() (T, err
 	}
 	defer release()
 	return f()
-}
-
-// LowestSale implements exchange.Client. Orders with play money are executed at any price.
-func (c *Client) LowestSale(context.Context, string) (decimal.Decimal, error) {
-	return decimal.Zero, nil
-}
-
-// KeyRights implements exchange.Client. There is no API key.
-func (c *Client) KeyRights(context.Context) (exchange.KeyRights, error) {
-	return exchange.KeyRights{}, exchange.ErrNotSupported
 }

@@ -36,13 +36,20 @@ func newMarket(tb testing.TB) *market {
 	return &market{Client: sim.NewClient(engine, "market", "test"), engine: engine}
 }
 
-func (m *market) Run(ctx context.Context) error { <-ctx.Done(); return context.Cause(ctx) }
-func (m *market) Close()                        {}
-func (m *market) Stats() exchange.ClientStats   { return exchange.ClientStats{} }
-func (m *market) ShareLimits(int, int)          {}
+func (m *market) Run(ctx context.Context) error     { <-ctx.Done(); return context.Cause(ctx) }
+func (m *market) Traits() (t exchange.Traits)       { return t }
+func (m *market) Ping(context.Context) error        { return nil }
+func (m *market) PingStreams(context.Context) error { return nil }
+func (m *market) Close()                            {}
+func (m *market) Stats() exchange.ClientStats       { return exchange.ClientStats{} }
+func (m *market) ShareLimits(int, int)              {}
 func (m *market) Clock() exchange.ClockEstimate {
 	now := time.Now()
 	return exchange.EstimateClock(exchange.ClockSample{Sent: now, Received: now, Server: now})
+}
+
+func (m *market) FundingRates(context.Context, string, exchange.Micros) ([]exchange.FundingRate, error) {
+	return nil, exchange.ErrNotSupported
 }
 
 func (m *market) TradesFrom(ctx context.Context, symbol string, fromID int64, limit int) ([]exchange.TradeEvent, error) {

@@ -19,12 +19,9 @@ const (
 	fundingTimeout = 5 * time.Second
 )
 
-// FundingRates implements exchange.FundingSource. It returns exchange.ErrNotSupported if the market publishes no rates.
+// FundingRates implements exchange.FundingSource with the rates of the market.
 func (c *Client) FundingRates(ctx context.Context, symbol string, from exchange.Micros) ([]exchange.FundingRate, error) {
-	if source, ok := c.Market.(exchange.FundingSource); ok {
-		return source.FundingRates(ctx, symbol, from)
-	}
-	return nil, exchange.ErrNotSupported
+	return c.Market.FundingRates(ctx, symbol, from)
 }
 
 // Bills implements exchange.BillSource. It first settles the funding that is due. While a rate is awaited or cannot be read,

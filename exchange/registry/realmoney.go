@@ -15,7 +15,7 @@ var ErrRealFutures = errors.New("orders with real money are not possible at bina
 	", and send us the report of 'hedgehog exchange verify --exchange " + futuresDemo + " --orders'")
 
 // RealFutures reports whether the exchange is a futures account with real money, which must get no orders.
-func (e Entry) RealFutures() bool { return e.Futures && !e.Paper && !e.TestMoney && !e.Simulated }
+func (e Entry) RealFutures() bool { return e.futures && !e.TestMoney && !e.Simulated }
 
 // RealFutures reports whether the exchange with the name is Entry.RealFutures.
 func RealFutures(name string) bool {
@@ -26,7 +26,7 @@ func RealFutures(name string) bool {
 // CheckAddress returns an error if Config.RESTURL can lead a futures account with play money to the real exchange. That has many
 // names and addresses, but needs TLS at all of them.
 func (e Entry) CheckAddress() error {
-	if named, _ := Find(e.Name); !e.Futures || e.Paper || e.RealFutures() || e.Config.RESTURL == named.Config.RESTURL {
+	if named, _ := Find(e.Name); !e.futures || e.RealFutures() || e.Config.RESTURL == named.Config.RESTURL {
 		return nil
 	}
 	u, err := url.Parse(e.Config.RESTURL)

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/url"
 	"strings"
-	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
@@ -31,10 +30,9 @@ type Entry struct {
 	// Paper says that nodes keep the orders themselves, with package paper. NewClient then returns a
 	// client for the market data only.
 	Paper     bool
+	Generated bool // nodes generate its prices, and need no network
 	Simulated bool // it has the default credentials of simulated exchanges
 	TestMoney bool // its accounts have play money
-	// Futures reports whether it lists only perpetuals, whose trades are Binance's aggregate trades.
-	Futures bool
 	// Unverified says that no user has sent a report of "hedgehog exchange verify" for its protocol yet. Orders with real
 	// money then need a permission of their own.
 	Unverified bool
@@ -43,15 +41,6 @@ type Entry struct {
 	// KeepsTradeIDs says that the exchange's trade ids never start again. Lower ids than the stored
 	// ones then mean that the stored trades are from another exchange, and they are kept.
 	KeepsTradeIDs bool
-	// LateChanges is for how long requests of a symbol's former owner could change orders, where the exchange does not promise
-	// that they expire earlier; 0: they do. The new owner lists the open orders again after that time.
-	LateChanges time.Duration
-	// SlowHistory reports whether the API returns only a few hundred past trades or orders a second.
-	SlowHistory bool
-	// PagedOrders says that a request for the open orders of all symbols costs no more than one for a single symbol.
-	PagedOrders bool
-	// Archive is the exchange whose public archive has these trades: binance or okx; empty: none.
-	Archive string
 	// Config is the default configuration of a client, without keys. It is empty for Sim.
 	Config exchange.Config
 	// ValidateSecret returns an error that says what is wrong with a value for Config.Secret. The
@@ -59,27 +48,42 @@ type Entry struct {
 	ValidateSecret func(exchange.Secret) error
 	// NewClient returns a client of the exchange. It is nil for Sim.
 	NewClient func(exchange.Config, *slog.Logger) (exchange.Client, error)
+
+	futures bool // its accounts are at Binance's futures; see RealFutures
+}
+
+// Traits returns the traits of the exchange's client. They are empty without a valid Config.
+func (e Entry) Traits() exchange.Traits {
+	if e.NewClient == nil {
+		return exchange.Traits{}
+	}
+	client, err := e.NewClient(e.Config, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return exchange.Traits{}
+	}
+	defer client.Close()
+	return client.Traits()
 }
 
 // exchanges returns the exchanges that are chosen by their names.
 func exchanges() []Entry {
 	return []Entry{
-		{Name: Sim, Description: "generated prices and play money", Paper: true, KeepsTradeIDs: true},
-		{Name: "paper", Archive: "binance", Description: "the real prices of Binance and play money", Paper: true, KeepsTradeIDs: true, Config: binance.MarketData(), NewClient: newBinance},
-		{Name: "binance", Archive: "binance", Description: "real prices and real money", KeepsTradeIDs: true, Config: binance.Production(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
+		{Name: Sim, Description: "generated prices and play money", Paper: true, Generated: true, KeepsTradeIDs: true},
+		{Name: "paper", Description: "the real prices of Binance and play money", Paper: true, KeepsTradeIDs: true, Config: binance.MarketData(), NewClient: newBinance},
+		{Name: "binance", Description: "real prices and real money", KeepsTradeIDs: true, Config: binance.Production(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		// It is not documented whether the trade ids of the demo mode can start again. If they do,
 		// the user decides about the stored trades.
 		{Name: "binance-demo", TestMoney: true, Description: "play money at Binance, with realistic prices", KeepsTradeIDs: true, Config: binance.Demo(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		{Name: "binance-testnet", TestMoney: true, Description: "play money at Binance, with prices of its own", Config: binance.Testnet(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
-		{Name: "paper-binance-futures", Archive: "binance", Description: "the real prices of Binance's perpetuals and play money", Paper: true, Futures: true, KeepsTradeIDs: true, SlowHistory: true, Config: binance.FuturesProduction(), NewClient: newFutures},
-		atFutures(Entry{Name: "binance-futures", Archive: "binance", Description: "perpetuals with real money at Binance; it gets no orders yet", Unverified: true, Config: binance.FuturesProduction()}),
+		{Name: "paper-binance-futures", Description: "the real prices of Binance's perpetuals and play money", Paper: true, KeepsTradeIDs: true, Config: binance.FuturesProduction(), NewClient: newFutures},
+		atFutures(Entry{Name: "binance-futures", Description: "perpetuals with real money at Binance; it gets no orders yet", Unverified: true, Config: binance.FuturesProduction()}),
 		atFutures(Entry{Name: "binance-futures-demo", Description: "perpetuals with play money at Binance", TestMoney: true, Config: binance.FuturesDemo()}),
-		{Name: "paper-okx", Archive: "okx", Description: "the real prices of OKX and play money", Paper: true, KeepsTradeIDs: true, SlowHistory: true, Config: okx.Global.Production(), NewClient: newOKXWithSwaps},
-		atOKX(Entry{Name: "okx", Archive: "okx", Description: "real prices and real money", Unverified: true, Config: okx.Global.Production()}),
-		atOKX(Entry{Name: "okx-eea", Archive: "okx", Description: "okx for accounts in the European Economic Area", Unverified: true, Config: okx.EEA.Production()}),
-		atOKX(Entry{Name: "okx-us", Archive: "okx", Description: "okx for accounts in the USA", Unverified: true, Config: okx.US.Production()}),
-		atOKX(Entry{Name: "okx-au", Archive: "okx", Description: "okx for accounts in Australia", Unverified: true, Config: okx.US.Production()}),
-		atOKX(Entry{Name: "okx-tr", Archive: "okx", Description: "okx for accounts in Turkey", Unverified: true, Config: okx.Turkey.Production()}),
+		{Name: "paper-okx", Description: "the real prices of OKX and play money", Paper: true, KeepsTradeIDs: true, Config: okx.Global.Production(), NewClient: newOKXWithSwaps},
+		atOKX(Entry{Name: "okx", Description: "real prices and real money", Unverified: true, Config: okx.Global.Production()}),
+		atOKX(Entry{Name: "okx-eea", Description: "okx for accounts in the European Economic Area", Unverified: true, Config: okx.EEA.Production()}),
+		atOKX(Entry{Name: "okx-us", Description: "okx for accounts in the USA", Unverified: true, Config: okx.US.Production()}),
+		atOKX(Entry{Name: "okx-au", Description: "okx for accounts in Australia", Unverified: true, Config: okx.US.Production()}),
+		atOKX(Entry{Name: "okx-tr", Description: "okx for accounts in Turkey", Unverified: true, Config: okx.Turkey.Production()}),
 		atOKX(Entry{Name: "okx-demo", Description: "play money at OKX, with realistic prices", TestMoney: true, Config: okx.Global.Demo()}),
 		atOKX(Entry{Name: "okx-eea-demo", Description: "okx-demo for accounts in the European Economic Area", TestMoney: true, Config: okx.EEA.Demo()}),
 		atOKX(Entry{Name: "okx-us-demo", Description: "okx-demo for accounts in the USA", TestMoney: true, Config: okx.US.Demo()}),
@@ -91,14 +95,12 @@ func exchanges() []Entry {
 // atOKX completes the entry of an exchange that has accounts and the API of OKX.
 func atOKX(e Entry) Entry {
 	e.NeedsPassphrase, e.KeepsTradeIDs, e.ValidateSecret, e.NewClient = true, !e.Simulated, okx.ValidateSecret, newOKX
-	e.LateChanges, e.SlowHistory, e.PagedOrders = okx.LateChanges, true, true
 	return e
 }
 
 // atFutures completes the entry of an exchange that has accounts and Binance's API for futures.
 func atFutures(e Entry) Entry {
-	e.Futures, e.KeepsTradeIDs, e.ValidateSecret, e.NewClient = true, !e.Simulated, binance.ValidateSecret, newFutures
-	e.LateChanges, e.SlowHistory = binance.LateChanges, true
+	e.futures, e.KeepsTradeIDs, e.ValidateSecret, e.NewClient = true, !e.Simulated, binance.ValidateSecret, newFutures
 	return e
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/registry"
 )
 
@@ -25,6 +26,9 @@ func TestExchangesAreFoundByNameAndURL(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", chosen, err)
 			continue
+		}
+		if err := client.Traits().Validate(); err != nil {
+			t.Errorf("%s: %v", chosen, err)
 		}
 		client.Close()
 	}
@@ -56,11 +60,23 @@ func TestRealMoneyAtOKXIsUnverified(t *testing.T) {
 
 func TestFuturesAccountsWaitForLateChanges(t *testing.T) {
 	for _, chosen := range []string{"binance-futures-demo", "binance-futures+http://127.0.0.1:9090"} {
-		if e, err := registry.Find(chosen); err != nil || !e.Futures || !e.SlowHistory || e.LateChanges == 0 || !e.TestMoney && !e.Simulated {
+		if e, err := registry.Find(chosen); err != nil || e.Traits().LateChanges == 0 || !e.TestMoney && !e.Simulated {
 			t.Errorf("%s: %+v, %v", chosen, e, err)
 		}
 	}
 	if _, err := registry.Find("binance-futures+https://exchange.example"); err == nil {
 		t.Error("a URL with TLS passes for a simulated exchange")
+	}
+}
+
+func TestOnlyRealPricesHaveAnArchive(t *testing.T) {
+	want := map[string]exchange.Archive{
+		"paper": "binance", "binance": "binance", "paper-binance-futures": "binance", "binance-futures": "binance",
+		"paper-okx": "okx", "okx": "okx", "okx-eea": "okx", "okx-us": "okx", "okx-au": "okx", "okx-tr": "okx",
+	}
+	for _, chosen := range append(registry.Names(), "http://sim", "okx+http://sim", "binance-futures+http://sim") {
+		if e, err := registry.Find(chosen); err != nil || e.Traits().Archive != want[chosen] {
+			t.Errorf("%s has the archive %q, %v, want %q", chosen, e.Traits().Archive, err, want[chosen])
+		}
 	}
 }

@@ -79,7 +79,7 @@ func (c *Client) PlaceOCO(ctx context.Context, o exchange.OCORequest) (above, be
 	return exchange.OrderUpdate{Order: orders[0].Order}, exchange.OrderUpdate{Order: orders[1].Order}, nil
 }
 
-// ReplaceOrder implements exchange.Replacer.
+// ReplaceOrder implements exchange.Client.
 func (c *Client) ReplaceOrder(ctx context.Context, cancel exchange.OrderRef, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
 	if ctx.Err() != nil {
 		return exchange.OrderUpdate{}, context.Cause(ctx)

@@ -35,10 +35,8 @@ func NewTarget(x registry.Entry, log *slog.Logger) (target Target, closeIdle fun
 	if err != nil {
 		return Target{}, nil, err
 	}
-	target = Target{Exchange: client, Late: late, Traffic: traffic, StreamURL: x.Config.StreamURL, LateChanges: x.LateChanges}
-	if x.Futures {
-		target.Futures, _ = client.(FuturesProbe)
-	}
+	target = Target{Exchange: client, Late: late, Traffic: traffic, StreamURL: x.Config.StreamURL, LateChanges: client.Traits().LateChanges}
+	target.Futures, _ = client.(FuturesProbe)
 	if c, ok := client.(*okx.Client); ok {
 		target.OKX = new(c.Probe())
 	}

@@ -34,7 +34,7 @@ type Target struct {
 	// Futures has the same account as Exchange if that is Binance's futures. Otherwise it is nil. Orders then opens and closes
 	// positions, so it needs play money, Rounds, and a Symbol without a position.
 	Futures FuturesProbe
-	// LateChanges is registry.Entry.LateChanges.
+	// LateChanges is the trait of Exchange.
 	LateChanges time.Duration
 	// Rounds is how often the questions repeat a request; 0: OKX is not asked. They need Orders, and play money.
 	Rounds int

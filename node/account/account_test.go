@@ -39,6 +39,8 @@ func (f *fake) Account(context.Context) (exchange.Account, error) {
 	return exchange.Account{ID: "7", CanTrade: true, Balances: []exchange.Balance{{Asset: "USDT", Free: decimal.New(5, 0)}}}, nil
 }
 
+func (f *fake) Traits() (t exchange.Traits) { return t }
+
 func (f *fake) KeyRights(context.Context) (exchange.KeyRights, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -62,8 +62,14 @@ type Copier struct {
 	wake    chan struct{}
 }
 
-// New returns a Copier. It records funding rates if client is an exchange.FundingSource.
-func New(config Config, db *storage.DB, members Cluster, client exchange.TradeHistory, log *slog.Logger) *Copier {
+// Exchange has the history that no node has.
+type Exchange interface {
+	exchange.TradeHistory
+	exchange.FundingSource
+}
+
+// New returns a Copier.
+func New(config Config, db *storage.DB, members Cluster, client Exchange, log *slog.Logger) *Copier {
 	c := &Copier{config: config, db: db, cluster: members, log: log, kinds: make(map[string]anyKind), wake: make(chan struct{}, 1)}
 	c.orders, c.candles = newOrders(c), newCandles(c)
 	register(c, Orders, c.orders)

@@ -31,7 +31,7 @@ const (
 // them. A stored rate is never replaced, since a user may have imported it. There are no gaps: a backtest counts the missing rates.
 type funding struct {
 	*comparer
-	source exchange.FundingSource // nil: the exchange has no rates
+	source exchange.FundingSource
 	// These are guarded by mu.
 	copied   map[source]market.Digest   // what a node had when its rates were last copied in the background
 	recorded map[string]exchange.Micros // when the exchange last answered, by symbol
@@ -39,10 +39,11 @@ type funding struct {
 	requests int
 }
 
-func newFunding(c *Copier, client exchange.TradeHistory) *funding {
-	k := &funding{comparer: newComparer(c, Funding, 0), copied: make(map[source]market.Digest), recorded: make(map[string]exchange.Micros)}
-	k.source, _ = client.(exchange.FundingSource)
-	return k
+func newFunding(c *Copier, client exchange.FundingSource) *funding {
+	return &funding{
+		comparer: newComparer(c, Funding, 0), source: client,
+		copied: make(map[source]market.Digest), recorded: make(map[string]exchange.Micros),
+	}
 }
 
 func (k *funding) holding(ctx context.Context, w Want) (market.Digest, error) {
@@ -117,7 +118,7 @@ func (k *funding) record(ctx context.Context, s *survey[market.Digest], pruned e
 	last := k.recorded[s.Symbol]
 	k.mu.Unlock()
 	due := now/exchange.Hour != last/exchange.Hour || (now-rateDelay)/exchange.Hour != (last-rateDelay)/exchange.Hour
-	if !due || k.source == nil || !assigned || s.Background && a.Node != k.c.cluster.Name() {
+	if !due || !assigned || s.Background && a.Node != k.c.cluster.Name() {
 		return nil
 	}
 	if set, err := k.c.db.Replicated.Settings(ctx, s.Symbol); errors.Is(err, replicated.ErrUnknownSymbol) || err == nil && !set.Streaming {

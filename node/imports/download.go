@@ -105,16 +105,16 @@ func (r *Runner) validate(request api.DownloadRequest) error {
 	case request.ToUS != 0 && request.ToUS <= request.FromUS:
 		return fmt.Errorf("%w: to_us %d: want a time after from_us %d", ErrInvalid, request.ToUS, request.FromUS)
 	}
-	if _, err := r.symbols.Rules(request.Symbol); err != nil && !r.inFuturesArchive(request.Symbol) {
+	if _, err := r.symbols.Rules(request.Symbol); err != nil && !r.isArchivedPerpetual(request.Symbol) {
 		return err
 	}
 	return r.checkDisk(0)
 }
 
-// inFuturesArchive reports whether a symbol's history comes from Binance's futures archive. A node on Binance's spot market lists no
-// perpetuals, but can backtest them.
-func (r *Runner) inFuturesArchive(symbol string) bool {
-	return exchange.IsPerpetual(symbol) && r.config.Archive != "" && !r.config.OKX
+// isArchivedPerpetual reports whether a symbol is a perpetual whose history comes from the archive. A node on a spot market lists
+// no perpetuals, but can backtest them.
+func (r *Runner) isArchivedPerpetual(symbol string) bool {
+	return exchange.IsPerpetual(symbol) && r.config.Traits.Archive.HasPerpetuals()
 }
 
 // Download returns the latest download of a symbol.
@@ -181,20 +181,19 @@ func (r *Runner) run(ctx context.Context, d *download) {
 func (r *Runner) fetch(ctx context.Context, d *download) (notes []string, err error) {
 	perpetual, trades := exchange.IsPerpetual(d.request.Symbol), d.request.Minutes == 0
 	switch {
-	case r.inFuturesArchive(d.request.Symbol), trades && !perpetual && r.config.Archive != "":
+	case r.isArchivedPerpetual(d.request.Symbol), trades && !perpetual && r.config.Traits.Archive != "":
 		return r.fetchArchive(ctx, d)
 	case trades:
 		notes, err = r.fetchTrades(ctx, d)
 	default:
 		notes, err = r.fetchCandles(ctx, d)
 	}
-	source, ok := r.exchange.(exchange.FundingSource)
-	if err != nil || !perpetual || !ok {
+	if err != nil || !perpetual {
 		return notes, err
 	}
 	// A backtest also needs the last rate before its period, to tell whether the first one in it is missing.
-	rates, err := source.FundingRates(ctx, d.request.Symbol, d.request.FromUS-exchange.Day)
-	if err != nil {
+	rates, err := r.exchange.FundingRates(ctx, d.request.Symbol, d.request.FromUS-exchange.Day)
+	if err != nil && !errors.Is(err, exchange.ErrNotSupported) {
 		return notes, err
 	}
 	if len(rates) == 0 || rates[0].Time > d.request.FromUS {
@@ -209,7 +208,7 @@ func (r *Runner) interval(usual time.Duration) time.Duration {
 	if r.config.Unlimited {
 		return 0
 	}
-	if r.config.Futures { // requests weigh more there, and the limit is lower
+	if r.config.Traits.CostlyHistory {
 		return 5 * usual
 	}
 	return usual
@@ -261,7 +260,7 @@ func (r *Runner) fetchTrades(ctx context.Context, d *download) (notes []string, 
 	config := history.DefaultFill(d.request.Symbol)
 	config.From, config.To, config.BeyondStored, config.Keep = d.request.FromUS, d.request.ToUS, true, true
 	config.RequestInterval = r.interval(tradeInterval)
-	d.store.Futures = false // the API has the same trades as the stream
+	d.store.AggregateTrades = false // the API has the same trades as the stream
 	filler, err := history.NewFiller(config, r.exchange, d.store)
 	if err != nil {
 		return nil, err
@@ -288,11 +287,11 @@ func filled(p history.FillProgress) float64 {
 func (r *Runner) fetchArchive(ctx context.Context, d *download) (notes []string, err error) {
 	config := history.DefaultDownload()
 	config.Symbol, config.From, config.To = d.request.Symbol, max(d.request.FromUS, exchange.MicrosOf(history.ArchiveStart)), d.request.ToUS
-	config.BaseURL, config.OKX, config.UserAgent, config.Now = r.config.Archive, r.config.OKX, r.config.UserAgent, r.config.Now
+	config.Archive, config.BaseURL, config.UserAgent, config.Now = r.config.Traits.Archive, r.config.ArchiveURL, r.config.UserAgent, r.config.Now
 	config.Dir = filepath.Join(r.config.DataDir, "downloads")
 	if config.Minutes = d.request.Minutes; config.Minutes > 0 {
 		config.Kind = dump.Klines
-	} else if r.config.Futures {
+	} else if r.config.Traits.TradeIDs == exchange.AggregateTrades {
 		config.Kind = dump.AggTrades
 	}
 	sink := &archiveSink{pacedStore: d.store}

@@ -102,7 +102,10 @@ func start(t *testing.T, archive string, changes ...func(*imports.Config)) *fixt
 	}
 	f.room.Store(1 << 40)
 	f.pool = worker.NewPool(filepath.Join(f.dir, "hedgehog.db"))
-	config := imports.Config{DataDir: f.dir, Archive: archive, Unlimited: true, MaxFile: 1 << 20, Room: f.room.Load, Now: clock}
+	config := imports.Config{DataDir: f.dir, ArchiveURL: archive, Unlimited: true, MaxFile: 1 << 20, Room: f.room.Load, Now: clock}
+	if archive != "" {
+		config.Traits.Archive = exchange.BinanceArchive
+	}
 	for _, change := range changes {
 		change(&config)
 	}

@@ -20,7 +20,7 @@ type pacedStore struct {
 }
 
 func (r *Runner) newStore() *pacedStore {
-	return &pacedStore{Store: Store{r.db, r.config.Room, r.config.Futures}, runner: r}
+	return &pacedStore{Store: Store{r.db, r.config.Room, r.config.Traits.TradeIDs == exchange.AggregateTrades}, runner: r}
 }
 
 func (s *pacedStore) PutTrades(ctx context.Context, symbol string, trades []exchange.Trade) (int64, error) {

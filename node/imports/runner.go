@@ -31,12 +31,11 @@ const diskInterval = 100 * time.Millisecond
 // Config configures a Runner.
 type Config struct {
 	DataDir string // of the node; files are kept below it until they are imported
-	// Archive is the URL of the archive of the exchange's trades, or empty if there is none.
-	Archive   string
-	OKX       bool   // Archive is OKX's archive
-	UserAgent string // for the archive
-	// Futures reports whether the exchange is Binance's futures, whose aggregate trades the node records as trades.
-	Futures bool
+	// Traits are those of the exchange.
+	Traits exchange.MarketTraits
+	// ArchiveURL is the URL of Traits.Archive.
+	ArchiveURL string
+	UserAgent  string // for the archive
 	// Unlimited reports whether the exchange has no request limits.
 	Unlimited bool
 	// MaxFile is the size of the largest file that Import takes, in bytes.
@@ -49,6 +48,7 @@ type Config struct {
 // Exchange has past trades and candles; see exchange.Exchange.
 type Exchange interface {
 	exchange.TradeHistory
+	exchange.FundingSource
 	CandlesBefore(ctx context.Context, symbol string, minutes int, before exchange.Micros) ([]exchange.Candle, error)
 }
 

@@ -16,8 +16,8 @@ type Store struct {
 	*market.DB
 	// Room is Config.Room. Without room, no rows are stored. Nil: there is always room.
 	Room func() int64
-	// Futures is Config.Futures. A perpetual's single trades are then refused.
-	Futures bool
+	// AggregateTrades reports whether the node records aggregate trades. A perpetual's single trades are then refused.
+	AggregateTrades bool
 }
 
 // checkRoom returns ErrBusy if the disk has only its reserve left.
@@ -33,8 +33,8 @@ func (s Store) PutTrades(ctx context.Context, symbol string, trades []exchange.T
 	if err := s.checkRoom(); err != nil {
 		return 0, err
 	}
-	if s.Futures && exchange.IsPerpetual(symbol) {
-		return 0, fmt.Errorf("%w: this data directory records the aggregate trades of Binance's futures, and single trades have other ids: use aggTrades files, or another --data-dir", ErrInvalid)
+	if s.AggregateTrades && exchange.IsPerpetual(symbol) {
+		return 0, fmt.Errorf("%w: this data directory records the aggregate trades of its exchange, and single trades have other ids: use aggTrades files, or another --data-dir", ErrInvalid)
 	}
 	n, err := s.DB.PutTrades(ctx, symbol, trades)
 	return n, contradiction(err)

@@ -66,7 +66,7 @@ func (r *Runner) ordersPart(symbol string, epoch uint64) *part {
 // catchUp completes the stored orders for the first or the second time. At a slow exchange the other nodes are asked before, and the
 // long list is read only the second time, back to where a node has read it before. newest is set the first time, for the second.
 func (r *Runner) catchUp(ctx context.Context, symbol string, second bool, newest *exchange.Micros) error {
-	if !r.config.SlowOrders {
+	if !r.config.Traits.SlowOrders {
 		return r.orders.CatchUp(ctx, symbol)
 	}
 	_, err := r.copies.Fetch(ctx, copies.Want{Kind: copies.Orders, Symbol: symbol, PeersOnly: true, Wait: copyWait})

@@ -48,7 +48,7 @@ func (r *Runner) streamPart(symbol string) *part {
 func (r *Runner) historyPart(symbol string) *part {
 	s := r.view(symbol).streamer.Load()
 	return &part{name: partHistory, release: func() {}, run: func(ctx context.Context) error {
-		if r.config.Futures { // a long backfill would use the whole request limit for minutes
+		if r.config.Traits.CostlyHistory { // a long backfill would use the whole request limit for minutes
 			ctx = exchange.WithHistory(ctx)
 		}
 		return s.RunHistory(ctx)
@@ -66,7 +66,7 @@ func (r *Runner) lastStored(ctx context.Context, symbol string) (int64, bool, er
 	if _, err := r.db.Collection(ctx, symbol); err != nil { // deletes trades with outdated ids
 		return 0, false, err
 	}
-	if r.config.Futures {
+	if r.config.Traits.TradeIDs == exchange.AggregateTrades {
 		if single, err := r.db.Market.HasImportedTrades(ctx, symbol); err != nil || single {
 			return 0, false, cmp.Or(err, fmt.Errorf("the data directory has imported single trades of %s, and the aggregate trades of %s have other ids: give the node another one with --data-dir", symbol, r.config.Exchange))
 		}
@@ -118,7 +118,7 @@ func (r *Runner) aggregatePart(symbol string) *part {
 	}
 	a := aggregator.New(symbol, stored, r.client, r.bus, sub, r.log)
 	a.Fetch = func(ctx context.Context) bool { return r.fetchOpenCandles(ctx, symbol) }
-	if r.config.SlowHistory {
+	if r.config.Traits.SlowHistory {
 		a.MaxGap = exchange.TradePageSize
 	}
 	return &part{name: partAggregate, run: a.Run, release: sub.Close}

@@ -72,7 +72,8 @@ func (t *Trader) followPosition() {
 			t.logger.Warn("position not read", "error", err)
 		}
 		return func() {
-			if r.readingPosition = false; account.Futures {
+			r.readingPosition = false
+			if err == nil && t.options.SharedPosition {
 				t.book.Bills.PositionRead(t.options.Now(), asked, exchange.PositionIn(account.Positions, symbol).Size)
 			}
 			r.wanted.Store(true)

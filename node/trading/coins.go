@@ -31,7 +31,7 @@ func (h bookHost) Coins(ctx context.Context, since exchange.Micros, released boo
 			c.Free, c.Missing = b.Free, c.Missing.Sub(b.Free).Sub(b.Locked)
 		}
 	}
-	c.Alone, c.UnlockedStops = h.alone(ctx), account.UnlockedStops
+	c.Alone, c.UnlockedStops = h.alone(ctx), n.Traits.UnlockedStops
 	if c.Missing.Sign() <= 0 && !released {
 		return c, nil
 	}

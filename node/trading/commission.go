@@ -135,13 +135,13 @@ func (f *Fees) storedFee(ctx context.Context, symbol string, other decimal.Decim
 
 // fee returns the fee with which strategies calculate in a symbol: the highest that a fill can cost. While the symbol's
 // rates are not known, it is that of the account, which lacks special rates and taxes. It does not wait long for the
-// exchange, because positions need a trader. A futures exchange has a lower request limit, so only Refresh asks it.
+// exchange, because positions need a trader. With a low request limit, only Refresh asks the exchange.
 func (f *Fees) fee(ctx context.Context, symbol string, account *exchange.Account) decimal.Decimal {
 	ctx, cancel := context.WithTimeout(ctx, marketTimeout)
 	defer cancel()
 	stored, _, err := f.stored.get(ctx, symbol)
 	rates, ok := stored[symbol]
-	if err == nil && !ok && !account.Futures { // Refresh stores them when the symbol is traded
+	if err == nil && !ok && !f.node.Traits.LowRequestLimit { // Refresh stores them when the symbol is traded
 		rates, err = f.readCommission(ctx, symbol)
 		ok = true
 	}

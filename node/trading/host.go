@@ -77,10 +77,10 @@ func (m meteredClient) PlaceOrder(ctx context.Context, o exchange.OrderRequest) 
 	return update, err
 }
 
-// ReplaceOrder is the same for a client that is an exchange.Replacer.
+// ReplaceOrder replaces an order and counts the outcome.
 func (m meteredClient) ReplaceOrder(ctx context.Context, cancel exchange.OrderRef, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
 	sent := m.node.Now()
-	update, err := m.Client.(exchange.Replacer).ReplaceOrder(ctx, cancel, o)
+	update, err := m.Client.ReplaceOrder(ctx, cancel, o)
 	m.observe(&o, sent, err)
 	return update, err
 }

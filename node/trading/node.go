@@ -24,8 +24,8 @@ type Node struct {
 	Announced <-chan struct{}
 	// RecvWindow is how long after its timestamp the exchange may accept an order.
 	RecvWindow time.Duration
-	// LateChanges is registry.Entry.LateChanges.
-	LateChanges time.Duration
+	// Traits are those of Client.
+	Traits exchange.AccountTraits
 	// SendTimeout is how long after the decision an order may be sent; 0: the traders' default.
 	SendTimeout time.Duration
 	// SlowStep is the time for a commit beyond which the node holds back purchases.

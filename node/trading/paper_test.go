@@ -67,9 +67,16 @@ func (m *replayedMarket) Clock() exchange.ClockEstimate {
 
 func (m *replayedMarket) ServerTime(context.Context) (time.Time, error) { return m.now(), nil }
 func (m *replayedMarket) Run(context.Context) error                     { return nil }
+func (m *replayedMarket) Traits() (t exchange.Traits)                   { return t }
+func (m *replayedMarket) Ping(context.Context) error                    { return nil }
+func (m *replayedMarket) PingStreams(context.Context) error             { return nil }
 func (m *replayedMarket) Close()                                        {}
 func (m *replayedMarket) Stats() exchange.ClientStats                   { return exchange.ClientStats{} }
 func (m *replayedMarket) ShareLimits(int, int)                          {}
+
+func (m *replayedMarket) FundingRates(context.Context, string, exchange.Micros) ([]exchange.FundingRate, error) {
+	return nil, exchange.ErrNotSupported
+}
 
 func (m *replayedMarket) TradesFrom(context.Context, string, int64, int) ([]exchange.TradeEvent, error) {
 	return nil, errors.New("no trade was missed")

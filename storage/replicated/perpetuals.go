@@ -119,14 +119,14 @@ func (db *DB) Margins(ctx context.Context) (map[string]Margin, error) {
 	return margins, nil
 }
 
-// WithoutMargins returns the totals of an account's balances by asset, less the books' initial margins if the account is at a
-// futures exchange. Other accounts' balances do not include them.
-func (db *DB) WithoutMargins(ctx context.Context, balances []exchange.Balance, futures bool) (map[string]decimal.Decimal, error) {
+// WithoutMargins returns the totals of an account's balances by asset, less the books' initial margins if the balances include
+// them; see exchange.AccountTraits.
+func (db *DB) WithoutMargins(ctx context.Context, balances []exchange.Balance, marginInBalance bool) (map[string]decimal.Decimal, error) {
 	totals := make(map[string]decimal.Decimal)
 	for _, b := range balances {
 		totals[b.Asset] = b.Free.Add(b.Locked)
 	}
-	if !futures {
+	if !marginInBalance {
 		return totals, nil
 	}
 	margins, err := db.Margins(ctx)

@@ -63,7 +63,7 @@ func TestPositionIsComparedWithTheExchanges(t *testing.T) {
 	} {
 		f := newFixture()
 		f.addPerpetual(true, "100")
-		if f.Account.Futures, tt.there.Symbol = true, "LTCUSDT.P"; !tt.there.Size.IsZero() {
+		if f.Account.Traits.SharedPosition, tt.there.Symbol = true, "LTCUSDT.P"; !tt.there.Size.IsZero() {
 			f.Account.Positions = []exchange.Position{tt.there}
 		}
 		delete(f.Markets, "LTCUSDT")

@@ -17,7 +17,7 @@ type Liquidation struct {
 
 // checkPositions finds the perpetuals in which the exchange has another position than their book, or liquidates it before its stop.
 func checkPositions(r *Reading) (found []Finding) {
-	if !r.Account.Futures {
+	if !r.Account.Traits.SharedPosition {
 		return nil
 	}
 	for symbol, m := range r.Markets {

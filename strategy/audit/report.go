@@ -14,8 +14,8 @@ const (
 	MaxEvery = exchange.Minute
 	// perOrder lengthens the time for accounts with many orders, whose list has many pages at some exchanges.
 	perOrder = 5 * exchange.Second / 1000
-	// futuresEvery is the time after a reading of all symbols at a futures exchange, whose request limit is lower.
-	futuresEvery = 10 * exchange.Second
+	// lowLimitEvery is the time after a reading of all symbols at an exchange with a low request limit.
+	lowLimitEvery = 10 * exchange.Second
 	// LastsFor is how long a finding must be in every reading before it counts: normally three.
 	LastsFor = 9 * exchange.Second
 	// overdueFor is how long a report is evidence after the next one was due. It leaves a second for the error of clocks, so
@@ -55,8 +55,8 @@ func (r *Report) Follow(in *Reading) *Report {
 	next := &Report{Time: in.Time, Next: in.Time + Every, Findings: Check(in), Prices: in.Prices, Unpriced: in.Unpriced, AllRead: r.AllRead}
 	if a := in.Account; a != nil {
 		next.Next = in.Time + min(max(Every, perOrder*exchange.Micros(len(a.Open))), MaxEvery)
-		if a.Futures && a.Symbols == nil {
-			next.Next = max(next.Next, in.Time+futuresEvery)
+		if a.Traits.LowRequestLimit && a.Symbols == nil {
+			next.Next = max(next.Next, in.Time+lowLimitEvery)
 		}
 		for i := range a.Open {
 			next.Symbols = append(next.Symbols, a.Open[i].Symbol)

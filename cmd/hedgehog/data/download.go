@@ -68,7 +68,7 @@ func downloadCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			if store.Futures && exchange.IsPerpetual(config.Symbol) && config.Kind == dump.Trades {
+			if store.AggregateTrades && exchange.IsPerpetual(config.Symbol) && config.Kind == dump.Trades {
 				config.Kind = dump.AggTrades
 			}
 			sink := &history.StoreSink{ImportStore: store, HoleFinder: store}
@@ -125,11 +125,14 @@ func downloadConfig(c *cli.Context) (history.DownloadConfig, error) {
 		return config, command.UsageErrorf(c, "--minutes %d: want 1, 5, 15, 60, 240 or 1440", config.Minutes)
 	}
 	config.BaseURL, config.UserAgent = c.String("base-url"), userAgent(c)
-	if config.OKX = c.String("exchange") == okx; config.OKX && config.Kind != dump.Trades && !exchange.IsPerpetual(config.Symbol) {
-		return config, command.UsageErrorf(c, "only trades can be downloaded from OKX: leave out --kind and --timeframe")
+	if c.String("exchange") == okx {
+		if config.Kind != dump.Trades && !exchange.IsPerpetual(config.Symbol) {
+			return config, command.UsageErrorf(c, "only trades can be downloaded from OKX: leave out --kind and --timeframe")
+		}
+		config.Archive = exchange.OKXArchive
 	}
-	if config.OKX && !c.IsSet("base-url") {
-		config.BaseURL = history.ArchiveOfOKX
+	if !c.IsSet("base-url") {
+		config.BaseURL = history.ArchiveURL(config.Archive)
 	}
 	config.Dir, config.Keep = c.String("keep-files"), c.IsSet("keep-files")
 	if !config.Keep {

@@ -17,6 +17,7 @@ import (
 	"hedgehog/data/dump"
 	"hedgehog/data/history"
 	"hedgehog/data/imported"
+	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/exchange/registry"
 	"hedgehog/node"
@@ -46,7 +47,8 @@ func storeWithReserve(c *cli.Context, db *storage.DB) (imports.Store, error) {
 	state, err := db.Replicated.RiskState(c.Context)
 	x, _ := registry.Find(state.Account.Exchange) // a directory that no node has used has none
 	machine := node.Environment{DiskSpace: node.DiskSpace}
-	return imports.Store{DB: db.Market, Room: func() int64 { return machine.RoomForImports(c.String("data-dir")) }, Futures: x.Futures}, err
+	room := func() int64 { return machine.RoomForImports(c.String("data-dir")) }
+	return imports.Store{DB: db.Market, Room: room, AggregateTrades: x.Traits().TradeIDs == exchange.AggregateTrades}, err
 }
 
 // downloadAtNode starts a download on the node and waits for it to finish. Ctrl-C cancels the download.

@@ -129,7 +129,7 @@ func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err e
 		}
 		symbol, target.Rounds = human.Hyphenate(symbol), questionRounds
 	}
-	if x.Futures {
+	if target.Futures != nil {
 		symbol, target.Rounds = strings.TrimSuffix(cmp.Or(symbol, defaultSymbol), exchange.PerpetualSuffix)+exchange.PerpetualSuffix, questionRounds
 	}
 	target.Symbol, target.Orders = cmp.Or(symbol, defaultSymbol), orders
