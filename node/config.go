@@ -20,8 +20,6 @@ import (
 	"hedgehog/exchange/paper"
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
-	"hedgehog/exchange/sim/binanceserver"
-	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node/alerts"
 	"hedgehog/node/copies"
 	"hedgehog/node/member"
@@ -315,7 +313,7 @@ func (c Config) exchange() (registry.Entry, error) {
 	x.Config.Passphrase = c.APIPassphrase
 	switch {
 	case x.Simulated && c.APIKey == "":
-		x.Config.APIKey, x.Config.Secret, x.Config.Passphrase = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret, okxserver.DefaultPassphrase
+		x.Protocol.Authorize(&x.Config)
 	case x.NeedsPassphrase && c.APIKey != "" && c.APIPassphrase == "":
 		err = errors.Join(err, errors.New("the API key needs the passphrase that you chose for it: set HEDGEHOG_API_PASSPHRASE or HEDGEHOG_API_PASSPHRASE_FILE"))
 	}

@@ -93,6 +93,47 @@ func TestClientLinksNoLargeLibrary(t *testing.T) {
 	}
 }
 
+// The differences between exchanges reach node and strategy as exchange.Traits. Messages may name an exchange.
+func TestNodeAndStrategyDoNotAskWhichExchangeTheyUse(t *testing.T) {
+	question := regexp.MustCompile(strings.Join([]string{
+		`\b\w*(?i:okx|binance)\w*\b`, // in a name, or as a whole string
+		`\.Futures\b`,
+		`[=!]= registry\.\w+|case registry\.\w+`,
+		`\.\((exchange\.\w*(er|Source)|\*?(paper|sim)\.\w+)\)|[cC]lient\.\(`,
+	}, "|"))
+	prose := regexp.MustCompile(`"(\\.|[^"\\\n])*"|//.*`)
+	files := 0
+	for _, part := range []string{"node", "strategy"} {
+		err := fs.WalkDir(repository, part, func(path string, entry fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+				return err
+			case path == "node/web" || path == "node/checkertest": // the latter reads the simulated exchange's journal
+				return fs.SkipDir
+			case !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go"):
+				return nil
+			}
+			files++
+			code := prose.ReplaceAllStringFunc(read(t, path), func(text string) string {
+				if strings.Contains(text, " ") {
+					return ""
+				}
+				return text
+			})
+			if found := question.FindString(code); found != "" {
+				t.Errorf("%s has %q: use a trait", path, found)
+			}
+			return nil
+		})
+		if err != nil {
+			t.Error(err)
+		}
+	}
+	if files < 200 {
+		t.Errorf("only %d files read", files)
+	}
+}
+
 // No node trades before its cluster has the version strategy.Oldest, so only the replay of old logs needs earlier ones.
 func TestOnlyTheReplayOfLogsNamesOldClusterVersions(t *testing.T) {
 	old := regexp.MustCompile(`\bstrategy\.V0\d\w*`)

@@ -11,17 +11,11 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/okx"
+	"hedgehog/exchange/sim/protocol"
 )
 
 // Sim is the name of the market with generated prices, which has no URLs.
 const Sim = "sim"
-
-// okxScheme starts the URL of a simulated exchange that is reached with OKX's protocol. There is none with TLS, which
-// would reach the real exchange as if it had play money.
-const okxScheme = "okx+http"
-
-// futuresScheme is okxScheme for Binance's protocol for futures.
-const futuresScheme = "binance-futures+http"
 
 // Entry is an exchange that users can choose.
 type Entry struct {
@@ -31,8 +25,10 @@ type Entry struct {
 	// client for the market data only.
 	Paper     bool
 	Generated bool // nodes generate its prices, and need no network
-	Simulated bool // it has the default credentials of simulated exchanges
+	Simulated bool // it is chosen by its URL
 	TestMoney bool // its accounts have play money
+	// Protocol is that of a simulated exchange, with its default credentials.
+	Protocol protocol.Protocol
 	// Unverified says that no user has sent a report of "hedgehog exchange verify" for its protocol yet. Orders with real
 	// money then need a permission of their own.
 	Unverified bool
@@ -138,18 +134,20 @@ func Find(nameOrURL string) (Entry, error) {
 	if err == nil && u.User != nil {
 		return Entry{}, fmt.Errorf("exchange %q: want a URL without user and password", exchange.RedactURL(nameOrURL))
 	}
-	if err == nil && u.Host != "" && u.Scheme == okxScheme {
-		u.Scheme = "http"
-		return atOKX(Entry{Name: "okx-url", Simulated: true, Config: okx.At(u.String())}), nil
+	if err == nil && u.Host != "" {
+		// Only Binance's spot protocol can have TLS. With it, the others would reach the real exchange as if it had play money.
+		if u.Scheme == "http" || u.Scheme == "https" {
+			return At(nameOrURL), nil
+		}
+		for _, p := range protocol.All() {
+			if u.Scheme == p.Scheme {
+				u.Scheme = "http"
+				return simulated(p.Name, u.String()), nil
+			}
+		}
 	}
-	if err == nil && u.Host != "" && u.Scheme == futuresScheme {
-		u.Scheme = "http"
-		return FuturesAt(u.String()), nil
-	}
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return Entry{}, fmt.Errorf("exchange %q: want %s or the URL of a simulated exchange such as http://127.0.0.1:9090", exchange.RedactURL(nameOrURL), strings.Join(Names(), ", "))
-	}
-	return At(nameOrURL), nil
+	return Entry{}, fmt.Errorf("exchange %q: want %s or the URL of a simulated exchange such as http://127.0.0.1:9090",
+		exchange.RedactURL(nameOrURL), strings.Join(Names(), ", "))
 }
 
 // Unverified reports whether the exchange with the name is Entry.Unverified.
@@ -159,11 +157,21 @@ func Unverified(name string) bool {
 }
 
 // At returns the exchange at a URL, which has the API of Binance, such as a simulated exchange.
-func At(url string) Entry {
-	return Entry{Name: "url", Simulated: true, Config: binance.At(url), ValidateSecret: binance.ValidateSecret, NewClient: newBinance}
-}
+func At(url string) Entry { return simulated(protocol.Binance, url) }
 
-// FuturesAt is At for Binance's API for futures.
-func FuturesAt(url string) Entry {
-	return atFutures(Entry{Name: "binance-futures-url", Simulated: true, Config: binance.FuturesAt(url)})
+// simulated returns the exchange at a URL that has the protocol with a name.
+func simulated(name, url string) Entry {
+	e := Entry{Name: name + "-url", Simulated: true}
+	e.Protocol, _ = protocol.Find(name)
+	switch name {
+	case protocol.Binance:
+		e.Name, e.Config, e.ValidateSecret, e.NewClient = "url", binance.At(url), binance.ValidateSecret, newBinance
+	case protocol.OKX:
+		e.Config = okx.At(url)
+		e = atOKX(e)
+	case protocol.BinanceFutures:
+		e.Config = binance.FuturesAt(url)
+		e = atFutures(e)
+	}
+	return e
 }
