@@ -22,7 +22,7 @@ run: build ## run one node that trades on a simulated exchange
 	@deploy/local/run.sh
 
 # In the foreground; the other targets of the cluster are for another terminal.
-cluster: build ## run three nodes that trade on a simulated exchange
+cluster: build ## run three nodes that trade on a simulated exchange; DISTANCE=250ms makes it a far one
 	@deploy/local/cluster.sh up
 
 cluster-kill: ## kill -9 node N of make cluster (N=2)

@@ -182,10 +182,10 @@ NODES   ?= 3
 SYMBOLS ?= 0
 SEED    ?= 1
 PROFILE ?= local
-FAULTS   = $(E2E) -test.v -test.run '^TestSoak$$' -okx=$(OKX) -profile $(PROFILE)
+FAULTS   = $(E2E) -test.v -test.run '^TestSoak$$' -okx=$(OKX) -profile $(PROFILE) $(DISTANCE:%=-distance %)
 LAST     = $(E2E) -test.v -test.run '^TestLastingFaults$$'
 soak lasting faults: bin/e2e.test
-soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYMBOLS (up to 20), drawn from SEED (1), with PROFILE (local or lan); OKX=true as above
+soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYMBOLS (up to 20), drawn from SEED (1), with PROFILE (local or lan) and DISTANCE to the exchange; OKX=true as above
 	$(FAULTS) -test.timeout $$(($(MINUTES) + 15))m -soak $(MINUTES)m -nodes $(NODES) -symbols $(SYMBOLS) -seed $(SEED)
 
 lasting: ## check progress and truth under faults that stay, for MINUTES with NODES and SEED as above; FAULT=regexp runs each matching fault once instead
@@ -200,7 +200,7 @@ faults: ## a short soak with the profile lan, and one fault that stays: about th
 	$(FAULTS) -soak 45s
 	$(LAST) -lasting 1m -fault 'leader: disk hung'
 
-failover: build $(BESIDE:%=bin/hedgehog-%) ## measure takeovers: KILLS (20) of followers and of leaders, DRAINS (20), with PROFILE as above; BESIDE=commit compares with a release
+failover: build $(BESIDE:%=bin/hedgehog-%) ## measure takeovers: KILLS (20) of followers and of leaders, DRAINS (20), with PROFILE and DISTANCE as above; BESIDE=commit compares with a release
 	@CLUSTER_PROFILE=$(PROFILE) RELEASE=$(BESIDE:%=bin/hedgehog-%) deploy/local/failover.sh
 
 BENCH ?= .

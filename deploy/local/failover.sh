@@ -15,7 +15,8 @@
 # orders and the stored trades for gaps.
 #
 # If RELEASE is the path of another hedgehog program, a second cluster runs that, on ports that are 10 higher. The two
-# take turns, so that the machine's load affects both alike, and their medians are compared.
+# take turns, so that the machine's load affects both alike, and their medians are compared. DISTANCE, such as 250ms,
+# is the round trip to both exchanges.
 set -euo pipefail
 [ -n "${EPOCHREALTIME:-}" ] || { echo "failover.sh: needs bash 5" >&2; exit 1; }
 
@@ -24,6 +25,7 @@ drains=${DRAINS:-20}
 programs=("${HEDGEHOG:-bin/hedgehog}" ${RELEASE:+"$RELEASE"})
 ports=("${EXCHANGE_PORT:-19090}" "${HTTP_PORT:-18080}" "${GOSSIP_PORT:-17939}")
 export HEDGEHOG_CONFIG= # without the configuration file of this machine
+export EXCHANGE_PROGRAM=${programs[0]} # older releases have no --distance
 export TZ=UTC # the times in the logs then end with Z, as events expects
 here=$(dirname "$0")
 root=$(mktemp -d)

@@ -195,7 +195,8 @@ func (s *soak) print() {
 	s.t.Helper()
 	var text strings.Builder
 	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "seed %d, profile %s, %d nodes, %d symbols, %.0f s\n\n", s.seed, s.c.profile, len(s.names), len(s.c.symbols), time.Since(s.began).Seconds())
+	fmt.Fprintf(w, "seed %d, profile %s, distance %s, %d nodes, %d symbols, %.0f s\n\n",
+		s.seed, s.c.profile, s.distance, len(s.names), len(s.c.symbols), time.Since(s.began).Seconds())
 	total := 0
 	for _, kind := range slices.SortedFunc(maps.Keys(s.faults), func(a, b faultKind) int { return cmp.Compare(a, b) }) {
 		fmt.Fprintf(w, "%s\t%d\n", kind, s.faults[kind])

@@ -20,12 +20,13 @@ import (
 )
 
 var (
-	soakTime    = flag.Duration("soak", 0, "how long TestSoak runs; 0: it is skipped")
-	soakNodes   = flag.Int("nodes", 3, "how many nodes TestSoak and TestLastingFaults have: 3 or 5")
-	soakCount   = flag.Int("symbols", 0, "how many symbols TestSoak trades, up to 20; 0: 5, or 10 with 5 nodes")
-	soakSeed    = flag.Uint64("seed", 1, "what the faults of TestSoak and TestLastingFaults are drawn from")
-	soakProfile = flag.String("profile", "local", "the profile of the nodes of TestSoak: local or lan")
-	soakOKX     = flag.Bool("okx", false, "TestSoak trades in OKX's protocol, with its faults")
+	soakTime     = flag.Duration("soak", 0, "how long TestSoak runs; 0: it is skipped")
+	soakNodes    = flag.Int("nodes", 3, "how many nodes TestSoak and TestLastingFaults have: 3 or 5")
+	soakCount    = flag.Int("symbols", 0, "how many symbols TestSoak trades, up to 20; 0: 5, or 10 with 5 nodes")
+	soakSeed     = flag.Uint64("seed", 1, "what the faults of TestSoak and TestLastingFaults are drawn from")
+	soakProfile  = flag.String("profile", "local", "the profile of the nodes of TestSoak: local or lan")
+	soakOKX      = flag.Bool("okx", false, "TestSoak trades in OKX's protocol, with its faults")
+	soakDistance = flag.Duration("distance", 0, "the round trip between the nodes of TestSoak and the exchange")
 )
 
 // TestSoak runs a cluster under random faults, which a seed determines. Each machine is a network namespace.
@@ -51,11 +52,12 @@ func TestSoak(t *testing.T) {
 	needNamespaces(t)
 	defer func() {
 		if t.Failed() {
-			t.Logf("the same faults again: make soak MINUTES=%d NODES=%d SYMBOLS=%d SEED=%d OKX=%t PROFILE=%s",
-				int((*soakTime+time.Minute-1)/time.Minute), *soakNodes, count, *soakSeed, *soakOKX, *soakProfile)
+			t.Logf("the same faults again: make soak MINUTES=%d NODES=%d SYMBOLS=%d SEED=%d OKX=%t PROFILE=%s DISTANCE=%s",
+				int((*soakTime+time.Minute-1)/time.Minute), *soakNodes, count, *soakSeed, *soakOKX, *soakProfile, *soakDistance)
 		}
 	}()
 	s := newSoak(t, *soakNodes, twentySymbols[:count], *soakSeed)
+	s.distance = *soakDistance
 	smallDisk(t, filepath.Join(s.c.dir, s.names[*soakNodes-1]), systemName("disk"), smallDiskBytes)
 	s.startAll()
 	s.setLimits()
@@ -94,9 +96,10 @@ type soak struct {
 	seed       uint64
 	planner    *planner
 	operator   *operator
-	market     environment // of the exchange
-	args       []string    // of the exchange
-	rate       float64     // trades a second, of all symbols together
+	market     environment   // of the exchange
+	args       []string      // of the exchange
+	rate       float64       // trades a second, of all symbols together
+	distance   time.Duration // the round trip to the exchange
 	began      time.Time
 	collecting time.Time // since when all symbols are collected
 	copy       dataCopy  // for the next rollback
@@ -185,7 +188,7 @@ func (s *soak) startAll() {
 	// Five strategies send far more orders than the exchange's usual limits for an account allow.
 	s.args = []string{"exchange", "--order-limit", "1000", "--weight-limit", "60000", "--listen", at + ":9090", "--journal", s.c.journal, "--data-dir", filepath.Join(s.c.dir, exchangeMachine),
 		"--seed", fmt.Sprint(s.seed), "--rate", fmt.Sprint(rate), "--commission", commission, "--symbols", strings.Join(s.c.symbols, ","),
-		"--balance", "BNB=1000000"}
+		"--balance", "BNB=1000000", "--distance", s.distance.String()}
 	faults := []string{"bnb-fees=20s"}
 	if s.c.okx {
 		faults = []string{"late-cancels=" + cancelDelay.String(), "repeated-frames=10s", "upgrades=20s"}

@@ -14,6 +14,7 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
+	"hedgehog/exchange/sim/line"
 	"hedgehog/exchange/sim/okxserver"
 )
 
@@ -31,6 +32,7 @@ type venue struct {
 	engine *sim.Engine
 	server *binanceserver.Server
 	okx    *okxserver.Server
+	line   *line.Line
 }
 
 // changeFaults changes the faults of both protocols.
@@ -98,6 +100,8 @@ var faults = []fault{
 			return v.server.Reset()
 		})
 	}},
+	{"stalls", "3s", "hold back all bytes for this long, each time after ten times as long", stalls},
+	{"slow-line", "30s", "delay all bytes by another second in each direction, on and off", slowLine},
 	{"late-cancels", "2s", "OKX: answer cancellations as received, and execute them this much later", func(ctx context.Context, v venue, late time.Duration) error {
 		v.changeFaults(func(f *binanceserver.Faults) { f.CancelLate = func(string) time.Duration { return late } })
 		return nil
@@ -171,6 +175,20 @@ func changeStatus(status string) func(context.Context, venue, time.Duration) err
 			})
 		})
 	}
+}
+
+func stalls(ctx context.Context, v venue, length time.Duration) error {
+	return onAndOff(ctx, 10*min(length, 24*time.Hour), func(bool) error { // the limit prevents an overflow
+		v.line.Stall(length, line.Up, line.Down)
+		return nil
+	})
+}
+
+func slowLine(ctx context.Context, v venue, period time.Duration) error {
+	return onAndOff(ctx, period, func(on bool) error {
+		v.line.Slow(map[bool]time.Duration{true: time.Second}[on], line.Up, line.Down)
+		return nil
+	})
 }
 
 func changeSymbols(engine *sim.Engine, change func(*exchange.Symbol)) error {

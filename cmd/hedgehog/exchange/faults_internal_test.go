@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/http/httptest"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ import (
 	"hedgehog/exchange/okx/wire"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
+	"hedgehog/exchange/sim/line"
 	"hedgehog/exchange/sim/okxserver"
 )
 
@@ -80,7 +82,8 @@ func openVenue(t *testing.T) venue {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := venue{engine: engine}
+	v := venue{engine: engine, line: line.New(line.Config{Handshakes: 1})}
+	t.Cleanup(v.line.Close)
 	t.Cleanup(func() { v.engine.Close() })
 	if v.server, err = binanceserver.New(binanceserver.DefaultConfig(), v.engine, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)
@@ -137,6 +140,26 @@ func TestFaultsInOKXProtocol(t *testing.T) {
 	}
 }
 
+func TestFaultsOfTheLine(t *testing.T) {
+	for name, want := range map[string]map[time.Duration]time.Duration{ // the round trip by its start, in seconds
+		"stalls":    {99: 0, 101: 9, 111: 0, 205: 5},
+		"slow-line": {9: 0, 11: 2, 21: 0, 31: 2},
+	} {
+		for at, roundTrip := range want {
+			synctest.Test(t, func(t *testing.T) {
+				v, f := openVenue(t), faults[slices.IndexFunc(faults, func(f fault) bool { return f.name == name })]
+				go func() { _ = f.run(t.Context(), v, 10*time.Second) }()
+				time.Sleep(at * time.Second)
+				start := time.Now()
+				_, _ = v.line.Dial(func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed })(t.Context(), "", "")
+				if got := time.Since(start); got != roundTrip*time.Second {
+					t.Errorf("%s: a round trip at second %d takes %s, want %d seconds", name, at, got, roundTrip)
+				}
+			})
+		}
+	}
+}
+
 func TestFaults(t *testing.T) {
 	wants := map[string][3]string{ // after half a duration, one and a half, and two and a half
 		"late-orders":     {"504 -1007 , 0 orders", "504 -1007 , 1 orders", "504 -1007 , 2 orders"},
@@ -155,7 +178,7 @@ func TestFaults(t *testing.T) {
 		"coarse-filters":  {"200 0 NEW, 1 orders", "400 -1013 , 1 orders", "200 0 NEW, 2 orders"},
 	}
 	for _, f := range faults {
-		if strings.HasPrefix(f.usage, "OKX: ") { // they leave Binance's protocol alone
+		if strings.HasPrefix(f.usage, "OKX: ") || strings.Contains(f.usage, "all bytes") { // they leave Binance's answers alone
 			wants[f.name] = [3]string{"200 0 NEW, 1 orders", "200 0 NEW, 2 orders", "200 0 NEW, 3 orders"}
 		}
 		t.Run(f.name, func(t *testing.T) {
