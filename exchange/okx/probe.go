@@ -126,12 +126,13 @@ func (p Probe) ReadNow(ctx context.Context) error {
 	return err
 }
 
-// prepare waits for the rate limits, and returns the exchange's time with its maximum error.
+// prepare waits for the rate limits, and returns the exchange's time with its maximum error. The request counts from the end of
+// that wait, so the clock is measured before.
 func (p Probe) prepare(ctx context.Context, r request) (time.Time, time.Duration, error) {
-	if err := p.c.reserve(ctx, r); err != nil {
-		return time.Time{}, 0, err
-	}
 	clock, err := p.c.link.Clock.Current(ctx)
+	if err == nil {
+		err = p.c.reserve(ctx, r)
+	}
 	now := p.c.cfg.Now()
 	return clock.Exchange(now), clock.MaxError(now), err
 }

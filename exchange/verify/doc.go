@@ -7,4 +7,7 @@
 // what was expected and what the exchange did. "hedgehog exchange verify" prints them. The test
 // suite in exchange/exchangetest runs the same checks against the simulated exchange, and tests
 // in addition what needs control over the trades.
+//
+// What a check finds after a limited, late or unanswered request is no difference, because that request may be
+// the cause. The check is repeated, and otherwise stays unanswered.
 package verify

@@ -51,7 +51,7 @@ func fromFlat(run func(context.Context, *session) error) func(context.Context, *
 	return func(ctx context.Context, s *session) error {
 		failed := run(ctx, s)
 		if _, skipped := errors.AsType[skipError](failed); failed != nil && !skipped && !errors.Is(ctx.Err(), context.Canceled) {
-			s.differ("no error", "%v", failed) // now, while the last request is the one that has failed
+			s.unexpected("no error", failed) // now, while the last request is the one that has failed
 			failed = nil
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), checkTimeout)
@@ -60,7 +60,7 @@ func fromFlat(run func(context.Context, *session) error) func(context.Context, *
 			return s.stop(err)
 		}
 		if s.unanswered {
-			return stopError{errors.New("the outcome of an order is unknown, so no further ones are placed")}
+			return stopError{errOutcome}
 		}
 		return failed
 	}

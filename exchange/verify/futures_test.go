@@ -19,6 +19,9 @@ import (
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
+	"hedgehog/exchange/sim/line"
+	"hedgehog/exchange/sim/okxserver"
+	"hedgehog/exchange/sim/socket"
 	"hedgehog/exchange/verify"
 )
 
@@ -27,45 +30,68 @@ const (
 	account   = "hedgehog"
 )
 
-// futures is a simulated futures exchange whose price swings by 0.4 %.
-type futures struct {
+// venue is a simulated exchange whose price swings by 0.4 %.
+type venue struct {
+	symbol string // as the engine calls it
+	line   *line.Line
 	engine *sim.Engine
 	server *binanceserver.Server
 	target verify.Target
+
+	mu     sync.Mutex
+	report string
 }
 
-func serveFutures(t *testing.T, faults binanceserver.Faults, idStep int64) *futures {
-	rules, err := sim.SymbolFor(perpetual)
+func serveFutures(t *testing.T, faults binanceserver.Faults, idStep int64) *venue {
+	return serve(t, "binance-futures", 0, faults, idStep)
+}
+
+func serve(t *testing.T, protocol string, roundTrip time.Duration, faults binanceserver.Faults, idStep int64) *venue {
+	f := &venue{symbol: "XRPUSDT", line: line.New(line.Config{RoundTrip: roundTrip, Handshakes: 2})}
+	t.Cleanup(f.line.Close)
+	if protocol == "binance-futures" {
+		f.symbol = perpetual
+	}
+	rules, err := sim.SymbolFor(f.symbol)
 	must(t, err)
-	config, log, f := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{rules})), slog.New(slog.DiscardHandler), new(futures)
+	config, log := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{rules})), slog.New(slog.DiscardHandler)
 	config.Netting = true
 	f.engine, err = sim.New(config)
 	must(t, err)
 	f.server, err = binanceserver.New(binanceserver.DefaultConfig(), f.engine, log)
 	must(t, err)
 	f.server.ChangeFaults(func(all *binanceserver.Faults) { *all = faults })
+	okx, err := okxserver.New(okxserver.DefaultConfig(), f.engine, log)
+	must(t, err)
+	t.Cleanup(okx.Close)
+	t.Cleanup(f.server.Close)
 	var network networktest.Network
 	listener, err := network.Listen(t.Context(), "127.0.0.1:0")
 	must(t, err)
 	var running sync.WaitGroup
 	t.Cleanup(running.Wait)
-	running.Go(func() { _ = f.server.Run(t.Context(), listener) })
+	running.Go(func() { _ = socket.Serve(t.Context(), listener, okx.Handler(f.server.Handler()), log) })
+	running.Go(func() { f.server.RunFunding(t.Context()) })
 	running.Go(func() {
 		for id := int64(1); exchange.Sleep(t.Context(), 310*time.Millisecond) == nil; id += idStep {
 			price := exchange.MustParseUnits(fmt.Sprintf("0.%d", 5020-id%5*5))
-			_ = f.engine.Trade(exchange.TradeEvent{Symbol: perpetual, ID: id, Price: price, Quantity: 1000e8, TradeTime: exchange.MicrosOf(time.Now())})
+			_ = f.engine.Trade(exchange.TradeEvent{Symbol: f.symbol, ID: id, Price: price, Quantity: 1000e8, TradeTime: exchange.MicrosOf(time.Now())})
 		}
 	})
 	time.Sleep(10 * time.Second)
 
-	x, err := registry.Find("binance-futures+http://" + listener.Addr().String())
+	x, err := registry.Find(strings.TrimPrefix(protocol+"+http://", "binance+") + listener.Addr().String())
 	must(t, err)
-	x.Config.APIKey, x.Config.Secret, x.Config.Dial = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret, network.Dial
+	x.Config.APIKey, x.Config.Secret, x.Config.Dial = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret, f.line.Dial(network.Dial)
+	x.Config.Passphrase = okxserver.DefaultPassphrase
 	var closeIdle func()
 	f.target, closeIdle, err = verify.NewTarget(x, log)
 	must(t, err)
 	t.Cleanup(closeIdle)
-	f.target.Symbol, f.target.Orders, f.target.Rounds = perpetual, true, 3
+	f.target.Symbol, f.target.Orders, f.target.Rounds = f.symbol, true, 3
+	if protocol == "okx" {
+		f.target.Symbol = "XRP-USDT"
+	}
 	return f
 }
 
@@ -77,20 +103,31 @@ func must(t *testing.T, err error) {
 }
 
 // run returns a line for each result.
-func (f *futures) run(ctx context.Context) (report string, err error) {
+func (f *venue) run(ctx context.Context) (report string, err error) {
 	err = verify.Run(ctx, f.target, func(r verify.Result) {
-		report += fmt.Sprintf("%s: %s%s\n", r.Check, r.Note, r.Skipped)
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		if r.Unanswered {
+			f.report += "UNANSWERED "
+		}
+		f.report += fmt.Sprintf("%s: %s%s\n", r.Check, r.Note, r.Skipped)
 		for _, d := range r.Differences {
-			report += fmt.Sprintf("DIFFERENT %s: want %s, got %s: %s\n", r.Check, d.Want, d.Got, d.Response)
+			f.report += fmt.Sprintf("DIFFERENT %s: want %s, got %s: %s\n", r.Check, d.Want, d.Got, d.Response)
 		}
 	})
-	return report, err
+	return f.soFar(), err
+}
+
+func (f *venue) soFar() string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.report
 }
 
 // wantPosition checks the engine's position, and that there is no open order.
-func (f *futures) wantPosition(t *testing.T, size string) {
+func (f *venue) wantPosition(t *testing.T, size string) {
 	t.Helper()
-	open, err := sim.NewClient(f.engine, account, "test").OpenOrders(t.Context(), perpetual)
+	open, err := sim.NewClient(f.engine, account, "test").OpenOrders(t.Context(), f.symbol)
 	if got := f.engine.Position(account, perpetual).Size; got.String() != size || len(open) > 0 || err != nil {
 		t.Errorf("the position is %s with the open orders %v (%v), want %s and none", got, open, err, size)
 	}
@@ -111,7 +148,7 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 	for name, c := range map[string]struct {
 		faults    binanceserver.Faults
 		idStep    int64
-		intercept func(*futures, url.Values, sender) ([]byte, error)
+		intercept func(*venue, url.Values, sender) ([]byte, error)
 		want      []string // in the report, with all of its differences
 	}{
 		"as documented": {want: []string{
@@ -127,17 +164,17 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 		"no stops": {faults: binanceserver.Faults{StopsRefused: true}, want: []string{
 			"DIFFERENT entry, stop and exit", "DIFFERENT question 2", "DIFFERENT question 3", "DIFFERENT question 7", "DIFFERENT question 8", "DIFFERENT question 9", "-4120",
 		}},
-		"no deadlines": {intercept: func(_ *futures, params url.Values, send sender) ([]byte, error) {
+		"no deadlines": {intercept: func(_ *venue, params url.Values, send sender) ([]byte, error) {
 			params.Del("timestamp")
 			return send()
 		}, want: []string{"DIFFERENT question 1", "DIFFERENT question 2"}},
-		"reduce-only is ignored": {intercept: func(_ *futures, params url.Values, send sender) ([]byte, error) {
+		"reduce-only is ignored": {intercept: func(_ *venue, params url.Values, send sender) ([]byte, error) {
 			if !params.Has("algoType") {
 				params.Del("reduceOnly")
 			}
 			return send()
 		}, want: []string{"DIFFERENT question 6", "opens no position, got the position is -17.2"}},
-		"a leftover stop sells": {intercept: func(f *futures, _ url.Values, send sender) ([]byte, error) {
+		"a leftover stop sells": {intercept: func(f *venue, _ url.Values, send sender) ([]byte, error) {
 			body, err := send()
 			if strings.Contains(string(body), "REJECTED") && f.engine.Position(account, perpetual).Size.IsZero() {
 				err = f.server.TradeByHand(account, perpetual, decimal.New(-172, -1))
@@ -145,7 +182,7 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 			return body, err
 		}, want: []string{"DIFFERENT question 9"}},
 		"gaps in the ids": {idStep: 2, want: []string{"DIFFERENT ids of aggregate trades", "DIFFERENT past trades", "DIFFERENT trade stream"}},
-		"a triggered stop names no order": {intercept: func(_ *futures, _ url.Values, send sender) ([]byte, error) {
+		"a triggered stop names no order": {intercept: func(_ *venue, _ url.Values, send sender) ([]byte, error) {
 			body, err := send()
 			return []byte(strings.ReplaceAll(string(body), "actualOrderId", "other")), err
 		}, want: []string{"DIFFERENT question 7"}},

@@ -54,7 +54,7 @@ func (s *session) deadlines(ctx context.Context, tolerated time.Duration, order 
 			s.result.Note = "a second after its deadline, one is " + text
 		}
 		if !o.accepted() {
-			if o.refusal != wire.CodeTimestamp && o.refusal != wire.CodeEngineTimestamp {
+			if !expired(o.refusal) {
 				return fmt.Errorf("it is %s: want a refusal only for its time", text)
 			}
 			continue
@@ -62,7 +62,7 @@ func (s *session) deadlines(ctx context.Context, tolerated time.Duration, order 
 		created := cmp.Or(o.CreateTime, o.UpdateTime)
 		late := time.UnixMilli(created).Sub(deadline)
 		if accepted, latest = accepted+min(i, 1), max(latest, late); i == 0 || late > tolerated || created == 0 {
-			s.differ(fmt.Sprintf("none is accepted after its deadline, or created more than %s later", tolerated), "one was created %s after it", late)
+			s.record(fmt.Sprintf("none is accepted after its deadline, or created more than %s later", tolerated), "one was created %s after it", late)
 		}
 		if _, _, err := s.query(ctx, o); err != nil {
 			return err
@@ -228,7 +228,7 @@ func (s *session) wantNoShort(ctx context.Context, what string) error {
 	_ = exchange.Sleep(context.WithoutCancel(ctx), settleTime) // flatten must see such a position too
 	size, err := s.size(ctx)
 	if size.Sign() < 0 {
-		s.differ(what+" opens no position", "the position is %s", size)
+		s.record(what+" opens no position", "the position is %s", size)
 	}
 	return err
 }

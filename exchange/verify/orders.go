@@ -303,6 +303,7 @@ func (s *session) checkUpdates(ctx context.Context, updates sink[exchange.OrderU
 				delete(missing, state{u.ID, u.Status})
 			}
 		case <-timeout:
+			_, _ = s.Exchange.ServerTime(ctx) // Traffic notices if the line stalls
 			s.differ(fmt.Sprintf("updates to %s and %s of %d orders within %s", exchange.New, exchange.Canceled, len(requests), lag), "missing: %v", missing)
 			return nil
 		case <-ctx.Done():

@@ -70,8 +70,12 @@ func (s *session) probe(ctx context.Context, method, path string, params url.Val
 		params.Set("symbol", strings.TrimSuffix(s.symbol.Name, exchange.PerpetualSuffix))
 	}
 	body, err := s.Futures.Probe(ctx, method, path, params)
-	if method == http.MethodPost && err != nil && !refused(err) {
+	if method == http.MethodPost && err != nil && !refused(err) && !errors.Is(err, exchange.ErrRateLimited) {
 		s.unanswered = true
+	}
+	// Unless the question has set the time, a late request has no answer. It must not pass for one that is refused.
+	if late, ok := errors.AsType[*wire.Error](err); ok && expired(late.Code) && !params.Has("timestamp") {
+		return fmt.Errorf("%s %s: %w", method, path, exchange.ErrStaleTimestamp)
 	}
 	if err != nil || answer == nil {
 		return err
@@ -84,6 +88,10 @@ func refused(err error) bool {
 	answer, ok := errors.AsType[*wire.Error](err)
 	return ok && answer.Status == http.StatusBadRequest && answer.Code != wire.CodeUnexpectedResponse &&
 		!errors.Is(err, exchange.ErrUnavailable) && !errors.Is(err, exchange.ErrRateLimited) && !errors.Is(err, exchange.ErrUnauthorized)
+}
+
+func expired(code wire.Code) bool {
+	return code == wire.CodeTimestamp || code == wire.CodeEngineTimestamp
 }
 
 // entry returns the parameters of a market order that opens the checks' long position.
@@ -191,9 +199,9 @@ func (s *session) size(ctx context.Context) (size decimal.Decimal, err error) {
 func (s *session) awaitSize(ctx context.Context, reached func(decimal.Decimal) bool) (size decimal.Decimal, err error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), checkTimeout)
 	defer cancel()
-	done, err := await(ctx, func() (_ bool, err error) {
+	done, _ := await(ctx, func() (bool, error) { // a failed read is repeated
 		size, err = s.size(ctx)
-		return err == nil && reached(size), err
+		return err == nil && reached(size), nil
 	})
 	if s.unanswered = s.unanswered || !done; err == nil && !done {
 		err = fmt.Errorf("the position is still %s after %s", size, lag)

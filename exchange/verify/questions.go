@@ -52,7 +52,7 @@ func oldestTimestamp(ctx context.Context, s *session) error {
 		case oldest == 0:
 			s.differ("a "+r.name+" with a timestamp that is 29s old is accepted", "none is, so Hedgehog could not trade from this network")
 		case oldest >= wire.TimestampLimit:
-			s.differ("no "+r.name+" with a timestamp that is 30s old is accepted", "one of %s was, so a node could change orders after its lease has ended", oldest)
+			s.record("no "+r.name+" with a timestamp that is 30s old is accepted", "one of %s was, so a node could change orders after its lease has ended", oldest)
 		}
 		notes = append(notes, fmt.Sprintf("%s for a %s", oldest, r.name))
 	}
@@ -77,7 +77,7 @@ func orderDeadline(ctx context.Context, s *session) error {
 		}
 		if o.Time > expires {
 			late++
-			s.differ("no order is created after its expTime", "one was, by %s", o.Time.Time().Sub(expires.Time()))
+			s.record("no order is created after its expTime", "one was, by %s", o.Time.Time().Sub(expires.Time()))
 		}
 	}
 	own, _, err := s.openOrders(ctx)
@@ -153,18 +153,19 @@ func exceededLimit(ctx context.Context, s *session) error {
 	case !ok || !errors.Is(err, exchange.ErrRateLimited):
 		return err
 	}
-	start := time.Now()
+	start, took := time.Now(), time.Duration(0) // until the last rejected request was sent, so that no delay counts
 	_, err = await(ctx, func() (bool, error) {
+		sent := time.Since(start)
 		if err := s.OKX.ReadNow(ctx); !errors.Is(err, exchange.ErrRateLimited) {
 			return true, err
 		}
+		took = sent.Round(100 * time.Millisecond)
 		return false, nil
 	})
-	took := time.Since(start).Round(100 * time.Millisecond)
 	if err == nil && took > expected {
-		s.differ("requests pass again after the 2 seconds for which Hedgehog pauses", "they were rejected for at least %s", took)
+		s.record("requests pass again after the 2 seconds for which Hedgehog pauses", "they were rejected for at least %s", took)
 	}
-	s.result.Note = fmt.Sprintf("code %s with HTTP status %d, for %s; Hedgehog pauses such requests for 2 seconds", rejected.Code, rejected.Status, took)
+	s.result.Note = fmt.Sprintf("code %s with HTTP status %d, for at least %s; Hedgehog pauses such requests for 2 seconds", rejected.Code, rejected.Status, took)
 	return err
 }
 

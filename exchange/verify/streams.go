@@ -1,10 +1,12 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -58,8 +60,7 @@ func start[E any](ctx context.Context, events sink[E], connections int, stream f
 			}
 		case err = <-done:
 			cancel()
-			//lint:ignore errorlint err may be nil
-			return nil, fmt.Errorf("the stream has ended: %v", err)
+			return nil, fmt.Errorf("the stream has ended: %w", cmp.Or(err, io.EOF))
 		}
 	}
 	return end, nil
@@ -133,8 +134,13 @@ func streamRequests(ctx context.Context, s *session) error {
 	if s.StreamURL == "" {
 		return skipError("the exchange is in the same process")
 	}
-	ws, _, err := websocket.DefaultDialer.DialContext(ctx, s.StreamURL+"/ws?timeUnit=MICROSECOND", nil)
+	dialer := *websocket.DefaultDialer
+	dialer.NetDialContext = s.Dial
+	ws, response, err := dialer.DialContext(ctx, s.StreamURL+"/ws?timeUnit=MICROSECOND", nil)
 	if err != nil {
+		if response == nil || busy(response.StatusCode) {
+			s.Traffic.disturb("a connection was limited or failed")
+		}
 		return fmt.Errorf("connect to the market streams: %w", err)
 	}
 	defer ws.Close()

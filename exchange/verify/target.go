@@ -36,6 +36,7 @@ func NewTarget(x registry.Entry, log *slog.Logger) (target Target, closeIdle fun
 		return Target{}, nil, err
 	}
 	target = Target{Exchange: client, Late: late, Traffic: traffic, StreamURL: x.Config.StreamURL, LateChanges: client.Traits().LateChanges}
+	target.Dial = transport.DialContext
 	target.Futures, _ = client.(FuturesProbe)
 	if c, ok := client.(*okx.Client); ok {
 		target.OKX = new(c.Probe())

@@ -1,9 +1,11 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"time"
 
@@ -29,6 +31,8 @@ type Target struct {
 	Traffic *Traffic
 	// StreamURL is the base URL of the market streams. Optional.
 	StreamURL string
+	// Dial connects to StreamURL. Optional.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// OKX has the same account as Exchange if that has the API of OKX. Otherwise it is nil.
 	OKX *okx.Probe
 	// Futures has the same account as Exchange if that is Binance's futures. Otherwise it is nil. Orders then opens and closes
@@ -46,7 +50,9 @@ type Result struct {
 	// Note is what the check has found, such as the number of symbols.
 	Note string `json:"note,omitempty"`
 	// Skipped is the reason why the check could not be run, or not to its end.
-	Skipped     string       `json:"skipped,omitempty"`
+	Skipped string `json:"skipped,omitempty"`
+	// Unanswered reports whether that reason is a limited, late or unanswered request, so that another run may have an answer.
+	Unanswered  bool         `json:"unanswered,omitempty"`
 	Differences []Difference `json:"differences,omitempty"`
 }
 
@@ -72,7 +78,7 @@ type check struct {
 	run  func(context.Context, *session) error
 }
 
-// Run runs the checks one after the other and passes each result to done. It returns an error if
+// Run runs the checks one after the other and passes each result to done. It repeats an unanswered check once. It returns an error if
 // the checks cannot be run, such as for a symbol that the exchange does not list, and the cause
 // when ctx ends. Before it returns, it cancels the orders that are still open, and closes its position. If that fails, the
 // error says what the user has to do.
@@ -111,38 +117,70 @@ type session struct {
 
 func (s *session) runAll(ctx context.Context, checks []check, done func(Result)) error {
 	for _, c := range checks {
-		s.result = Result{Check: c.name}
-		s.Traffic.reset()
-		err := s.run(ctx, c)
-		var skipped skipError
-		var stopped stopError
-		switch {
-		case ctx.Err() != nil:
+		err := s.runTwice(ctx, c)
+		if ctx.Err() != nil {
 			return context.Cause(ctx)
-		case errors.As(err, &stopped):
-			if len(s.result.Differences) > 0 {
-				done(s.result)
-			}
-			return stopped
-		case errors.As(err, &skipped):
-			s.result.Skipped = string(skipped)
-		case err != nil:
-			s.differ("no error", "%v", err)
 		}
-		done(s.result)
+		if err == nil || len(s.result.Differences) > 0 || s.result.Unanswered {
+			done(s.result)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
+// runTwice is run with a second attempt for an unanswered check.
+func (s *session) runTwice(ctx context.Context, c check) error {
+	for again := true; ; again = false {
+		err := s.run(ctx, c)
+		if !s.result.Unanswered {
+			return err
+		}
+		s.result.Note = ""
+		if s.unanswered {
+			return errOutcome
+		}
+		// What follows must meet neither the same rate limit nor the orders of this attempt.
+		if err := exchange.Sleep(ctx, limitPause); err != nil {
+			return err
+		}
+		if err := s.cancelOrders(ctx); err != nil {
+			return err
+		}
+		if !again || len(s.result.Differences) > 0 {
+			return err
+		}
+	}
+}
+
+// run runs a check once and sets its result. It returns an error if no further check can be run.
 func (s *session) run(ctx context.Context, c check) error {
+	s.result = Result{Check: c.name}
+	s.Traffic.reset()
 	timeout := checkTimeout
 	if s.Rounds > 0 {
 		timeout *= 3 // the questions wait for rate limits and for the market
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("the check took longer than %s", timeout))
+	limited, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("%w: the check took longer than %s", context.DeadlineExceeded, timeout))
 	defer cancel()
-	return c.run(ctx, s)
+	err := c.run(limited, s)
+	if _, stopped := errors.AsType[stopError](err); stopped || ctx.Err() != nil {
+		return cmp.Or(context.Cause(ctx), err)
+	}
+	if skipped, ok := errors.AsType[skipError](err); ok {
+		s.result.Skipped = cmp.Or(s.result.Skipped, string(skipped))
+	} else if err != nil {
+		s.unexpected("no error", err)
+	}
+	return nil
 }
+
+// limitPause is how long OKX's rate limits last, with a reserve. The client for Binance waits as long as the exchange demands.
+const limitPause = 3 * time.Second
+
+var errOutcome = errors.New("the outcome of an order is unknown, so no further ones are placed")
 
 // skipError is returned by checks that cannot be run. It is the reason.
 type skipError string
@@ -157,13 +195,33 @@ type stopError struct{ error }
 // key is wrong.
 func (s *session) stop(err error) error {
 	if !errors.Is(err, exchange.ErrUnauthorized) {
-		s.differ("no error", "%v", err)
+		s.unexpected("no error", err)
 	}
 	return stopError{err}
 }
 
-// differ records a difference.
+// unexpected is differ for an error, which may be nil.
+func (s *session) unexpected(want string, err error) {
+	for _, cause := range []error{exchange.ErrRateLimited, exchange.ErrStaleTimestamp, context.DeadlineExceeded} {
+		if errors.Is(err, cause) {
+			s.Traffic.disturb("%v", cause)
+		}
+	}
+	s.differ(want, "%s", result(err))
+}
+
+// differ records a difference. If a request of the check was limited, late or unanswered, that may be the cause, so it leaves
+// the check unanswered instead.
 func (s *session) differ(want, format string, args ...any) {
+	if cause := s.Traffic.disturbance(); cause == "" {
+		s.record(want, format, args...)
+	} else if !s.result.Unanswered {
+		s.result.Unanswered, s.result.Skipped = true, fmt.Sprintf("%s, and then: want %s, got %s", cause, want, fmt.Sprintf(format, args...))
+	}
+}
+
+// record records a difference that no limit or delay can explain.
+func (s *session) record(want, format string, args ...any) {
 	request, response := s.Traffic.last()
 	s.result.Differences = append(s.result.Differences, Difference{
 		Want: want, Got: fmt.Sprintf(format, args...), Request: request, Response: response,
@@ -174,7 +232,7 @@ func (s *session) differ(want, format string, args ...any) {
 func (s *session) wantError(what string, err error, targets ...error) {
 	for _, target := range targets {
 		if !errors.Is(err, target) {
-			s.differ(fmt.Sprintf("%s: the error %q", what, target), "%s", result(err))
+			s.unexpected(fmt.Sprintf("%s: the error %q", what, target), err)
 			return
 		}
 	}
@@ -184,7 +242,7 @@ func (s *session) wantError(what string, err error, targets ...error) {
 func (s *session) wantFilter(what string, err error, filter string) {
 	var broken *exchange.FilterError
 	if !errors.As(err, &broken) || broken.Filter != filter {
-		s.differ(fmt.Sprintf("%s: rejected by the filter %s", what, filter), "%s", result(err))
+		s.unexpected(fmt.Sprintf("%s: rejected by the filter %s", what, filter), err)
 	}
 }
 
@@ -198,12 +256,13 @@ func result(err error) string {
 // lag is how long the exchange's database may lag behind its matching engine.
 const lag = 10 * time.Second
 
-// await calls done until it returns true, an error, or lag has passed.
+// await calls done until it returns true or an error. The last call begins after lag has passed.
 func await(ctx context.Context, done func() (bool, error)) (bool, error) {
 	deadline := time.Now().Add(lag)
 	for {
+		last := time.Now().After(deadline)
 		ok, err := done()
-		if ok || err != nil || time.Now().After(deadline) {
+		if ok || err != nil || last {
 			return ok, err
 		}
 		select {

@@ -102,6 +102,9 @@ func runVerify(c *cli.Context) error {
 	if n := len(report.differences()); n > 0 {
 		err = errors.Join(err, fmt.Errorf("differences between %s and what Hedgehog expects: %d", report.Exchange, n))
 	}
+	if slices.ContainsFunc(report.Results, func(r verify.Result) bool { return r.Unanswered }) {
+		err = errors.Join(err, errors.New("some checks have no answer, because requests were limited, late or lost: try again later"))
+	}
 	return err
 }
 
@@ -167,6 +170,8 @@ func printResult(w io.Writer, r verify.Result) {
 	switch {
 	case len(r.Differences) > 0:
 		status, text = "DIFFERENT", "see below"
+	case r.Unanswered:
+		status, text = "unanswered", r.Skipped
 	case r.Skipped != "":
 		status, text = "skipped", r.Skipped
 	}
