@@ -271,14 +271,6 @@ func (c Config) recoverAfter() time.Duration {
 	return trader.RecoverAfter + c.sendTimeout() - trader.DefaultSendTimeout
 }
 
-// slowExchangeAdvice returns what users can do if orders reach the exchange too late.
-func (c Config) slowExchangeAdvice() string {
-	if c.Profile == "wan" {
-		return "run the nodes closer to it"
-	}
-	return "restart all nodes with the profile wan"
-}
-
 // peerAddress returns Peer or its default.
 func (c Config) peerAddress() string {
 	if c.Peer != "" {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -55,14 +56,14 @@ func (n *Node) newMonitor(p probed, m *member.Member) *health.Monitor {
 		c.Conditions[cluster.FaultKey] = p.watcher.Problem
 	}
 	if !n.exchange.Generated {
-		advice := n.config.slowExchangeAdvice()
+		slow := func() error { return n.config.CheckRoundTrip(p.exchange.client.Clock().RoundTrip()) }
 		c.Probes = append(c.Probes, health.Probe{
 			Kind: cluster.FaultExchange, Failure: "requests to the exchange fail", Every: probeExchangeEvery,
-			Timeout: link.ResponseTimeout(n.config.recvWindow()), TimeoutAdvice: "; if the exchange is only slow, " + advice,
+			Timeout: link.ResponseTimeout(n.config.recvWindow()), Slow: slow,
 			Try: func(ctx context.Context) error {
 				err := p.request(ctx)
-				if errors.Is(err, exchange.ErrTooSlow) {
-					return fmt.Errorf("%w; %s", err, advice)
+				if errors.Is(err, exchange.ErrTooSlow) { // the measured round trip can be from before a slow period
+					return cmp.Or(slow(), fmt.Errorf("%w; if that lasts, %s", err, n.config.slowExchangeAdvice(0)))
 				}
 				return err
 			},

@@ -264,6 +264,27 @@ func TestExchangeThatDoesNotAnswer(t *testing.T) {
 	check(t, findings, "exchange", "problem", "check this machine's connection")
 }
 
+func TestFarExchangeIsAProblemOnlyIfOrdersWouldBeLate(t *testing.T) {
+	for distance, slow := range map[string]bool{"350ms": false, "900ms": true} {
+		t.Run(distance, func(t *testing.T) {
+			t.Parallel()
+			x := programtest.Start(t, "exchange", "--listen", "127.0.0.1:0", "--distance", distance)
+			url := x.Await("simulated exchange listening")["url"].(string)
+			const advice = "need at most 800 ms; run all nodes with the profile wan"
+			findings, _ := examine(t, "--node", newNode(t, nil, nil).URL, "--data-dir", t.TempDir(), "--exchange", url)
+			if slow {
+				check(t, findings, "exchange", "problem", advice)
+			} else {
+				check(t, findings, "exchange", "ok", "answers in")
+			}
+			r := programtest.Run(t.Context(), "exchange", "check-key", "--exchange", url)
+			if r.Code != program.ExitOK || strings.Contains(r.Stdout, advice) != slow || strings.Contains(r.Stdout, "no problems found") == slow {
+				t.Errorf("check-key: exit code %d, output %q, errors %q", r.Code, r.Stdout, r.Stderr)
+			}
+		})
+	}
+}
+
 func TestDoctorChecksTheExchangeThatTheNodeWasGivenByFlag(t *testing.T) {
 	url := programtest.Start(t, "exchange", "--listen", "127.0.0.1:0").Await("simulated exchange listening")["url"].(string)
 	dir := t.TempDir()

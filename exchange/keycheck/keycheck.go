@@ -48,6 +48,7 @@ const (
 	KeyExpires         = "key-expires"
 	CoinsInEarn        = "coins-in-earn"
 	AccountLimited     = "account-limited"
+	SlowExchange       = "slow-exchange" // Check does not report it, because it depends on a node's profile
 )
 
 const (

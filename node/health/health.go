@@ -6,6 +6,7 @@
 package health
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,8 +32,8 @@ type Probe struct {
 	Failure string
 	// Every is the pause after a success, and Timeout how long Try may take.
 	Every, Timeout time.Duration
-	// TimeoutAdvice is appended to the text of a timeout. It can be empty.
-	TimeoutAdvice string
+	// Slow returns the known cause of a timeout, or nil. It is optional.
+	Slow func() error
 	// Try tries the operation once. Its calls do not overlap.
 	Try func(context.Context) error
 }
@@ -101,7 +102,10 @@ func (m *Monitor) repeat(ctx context.Context, p Probe) {
 // try runs a probe once and records the result. A probe that ignores its context, as a write to a hanging disk does,
 // fails again with each timeout until it returns.
 func (m *Monitor) try(ctx context.Context, p Probe) error {
-	began, late := m.config.Now(), fmt.Errorf("no answer within %s%s", p.Timeout, p.TimeoutAdvice)
+	began, late := m.config.Now(), fmt.Errorf("no answer within %s", p.Timeout)
+	if p.Slow != nil {
+		late = cmp.Or(p.Slow(), late)
+	}
 	limited, cancel := context.WithTimeout(ctx, p.Timeout)
 	defer cancel()
 	result := make(chan error, 1)

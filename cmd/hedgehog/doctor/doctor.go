@@ -50,9 +50,9 @@ func Command() *cli.Command {
 		Usage: "diagnose problems with this machine and its cluster",
 		Description: "Run it on the machine of a node, with the settings of the node: it reads the same configuration\n" +
 			"file, environment and flags. It checks the settings, the data directory, secret files, free disk\n" +
-			"space, the exchange, the clock and the API key. If the node runs, it also checks the ports between\n" +
-			"all nodes, whether the profile suits their round trips, their versions, and everything that the\n" +
-			"nodes themselves report.\n\n" +
+			"space, the exchange and the round trip to it, the clock and the API key. If the node runs, it also\n" +
+			"checks the ports between all nodes, whether the profile suits their round trips, their versions,\n" +
+			"and everything that the nodes themselves report.\n\n" +
 			"Each problem comes with a way to solve it. It changes nothing. The exit code is 1 if there is a\n" +
 			"problem. Examples:\n\n" +
 			"  hedgehog doctor\n" +

@@ -38,11 +38,7 @@ func (e *examination) checkExchange(ctx context.Context, running bool) {
 		return
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
-	defer cancel()
-	sent := time.Now()
-	there, err := client.ServerTime(ctx)
-	received := time.Now()
+	clock, err := measureClock(ctx, client)
 	switch {
 	case errors.Is(err, exchange.ErrRestrictedLocation):
 		e.problem("exchange", "%s", keycheck.LocationText(err))
@@ -51,15 +47,35 @@ func (e *examination) checkExchange(ctx context.Context, running bool) {
 		e.problem("exchange", "%s does not answer at %s: check this machine's connection and firewall (%v)", e.config.Exchange, x.Config.RESTURL, err)
 		return
 	}
-	took := received.Sub(sent)
-	e.ok("exchange", "%s answers", e.config.Exchange)
-	e.checkClock(sent.Add(took/2).Sub(there), took/2)
+	if err := e.config.CheckRoundTrip(clock.RoundTrip()); err != nil && !x.Paper {
+		e.problem("exchange", "%v", err)
+	} else {
+		e.ok("exchange", "%s answers in %d ms", e.config.Exchange, max(1, clock.RoundTrip().Milliseconds()))
+	}
+	now := time.Now()
+	e.checkClock(now.Sub(clock.Exchange(now)), clock.MaxError(now))
 	switch {
 	case x.Paper:
 		e.ok("api key", "play money needs none")
 	case !running:
 		e.checkKey(ctx, client)
 	}
+}
+
+// measureClock requests the exchange's time three times, because the first request also has to connect.
+func measureClock(ctx context.Context, client exchange.Client) (exchange.ClockEstimate, error) {
+	var samples []exchange.ClockSample
+	for range 3 {
+		limited, cancel := context.WithTimeout(ctx, exchangeTimeout)
+		sent := time.Now()
+		there, err := client.ServerTime(limited)
+		cancel()
+		if err != nil {
+			return exchange.ClockEstimate{}, err
+		}
+		samples = append(samples, exchange.ClockSample{Sent: sent, Received: time.Now(), Server: there})
+	}
+	return exchange.EstimateClock(samples...), nil
 }
 
 // checkClock checks how far this machine's clock is ahead of the exchange's, known with an uncertainty.
@@ -76,6 +92,8 @@ func (e *examination) checkClock(ahead, uncertainty time.Duration) {
 }
 
 func (e *examination) checkKey(ctx context.Context, client exchange.Client) {
+	ctx, cancel := context.WithTimeout(ctx, 3*exchangeTimeout) // it makes several requests
+	defer cancel()
 	report, err := keycheck.Check(ctx, client, keycheck.Options{AllowWithdrawals: e.config.AllowWithdrawals})
 	if err != nil {
 		e.problem("api key", "%v", err)

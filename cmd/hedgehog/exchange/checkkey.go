@@ -6,14 +6,13 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
-	"hedgehog/cluster/lease"
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
 	"hedgehog/exchange/keycheck"
+	"hedgehog/node"
 	"hedgehog/node/api"
 )
 
@@ -25,8 +24,9 @@ func checkKeyCommand() *cli.Command {
 		Description: "It checks what the API key may do, whether it is restricted to IP addresses, the account, and\n" +
 			"this machine's clock. It places no orders. Set the API key as for a node: HEDGEHOG_API_KEY and\n" +
 			"HEDGEHOG_API_SECRET, at OKX also HEDGEHOG_API_PASSPHRASE. A node makes the same check when it\n" +
-			"starts, and every hour. The command also shows the account's fees and the round-trip time, and\n" +
-			"warns about coins in Binance Earn. For futures, it also checks the account's position and margin modes.\n\n" +
+			"starts, and every hour. The command also shows the account's fees and the round-trip time. It\n" +
+			"warns if that is too long for the default profile, and about coins in Binance Earn. For futures,\n" +
+			"it also checks the account's position and margin modes.\n\n" +
 			"The exit code is 1 if the key must not or cannot trade. Binance's demo accounts and testnet do not\n" +
 			"report what a key may do. Examples:\n\n" +
 			"  hedgehog exchange check-key\n" +
@@ -76,6 +76,10 @@ func runCheckKey(c *cli.Context) error {
 		Exchange: c.String("exchange"), MayTrade: checked.MayTrade(), Rights: checked.Rights,
 		Findings: append([]keycheck.Finding{}, checked.Findings...), RoundTrip: exchange.Micros(client.Clock().RoundTrip().Microseconds()),
 	}
+	if err := node.DefaultConfig().CheckRoundTrip(client.Clock().RoundTrip()); err != nil {
+		text := fmt.Sprintf("With the default profile, %v.", err)
+		report.Findings = append(report.Findings, keycheck.Finding{Code: keycheck.SlowExchange, Severity: keycheck.Warning, Text: text})
+	}
 	if checked.Account != nil {
 		report.AccountID = checked.Account.ID
 		report.Fees = &api.Fees{Maker: checked.Account.MakerCommission, Taker: checked.Account.TakerCommission}
@@ -101,27 +105,13 @@ func (r keyReport) print(w io.Writer) {
 		command.Row(w, "fees", r.Fees.String())
 	}
 	if r.RoundTrip > 0 {
-		command.Row(w, "round trip", roundTripText(time.Duration(r.RoundTrip)*time.Microsecond))
+		command.Row(w, "round trip", fmt.Sprintf("%d ms", max(1, r.RoundTrip.Millis())))
 	}
 	for _, f := range r.Findings {
 		command.Row(w, f.Severity, f.Text)
 	}
 	if len(r.Findings) == 0 {
 		command.Row(w, "result", "no problems found")
-	}
-}
-
-// roundTripText returns a round trip with the profile that it needs. An order has the receive window for one way, so this
-// leaves half of the window for slower requests.
-func roundTripText(d time.Duration) string {
-	text := fmt.Sprintf("%d ms", max(1, d.Milliseconds()))
-	switch {
-	case d > lease.WAN().RecvWindow:
-		return text + "; orders may arrive too late with any profile: use a machine closer to the exchange"
-	case d > lease.LAN().RecvWindow:
-		return text + "; use the profile wan, or orders may arrive too late"
-	default:
-		return text
 	}
 }
 
