@@ -39,6 +39,25 @@ func EstimateClock(samples ...ClockSample) ClockEstimate {
 	return best
 }
 
+// clockTolerance is the difference between the errors of two estimates that the jitter of a line can explain.
+const clockTolerance = 50 * time.Millisecond
+
+// Update returns the estimate to use after a new measurement. That is the measured one, unless it is clearly less precise than e
+// and does not contradict it, as during a slow period. Then it is e, with the age of the measurement.
+func (e ClockEstimate) Update(measured ClockEstimate) ClockEstimate {
+	kept := ClockEstimate{local: measured.local, server: e.Exchange(measured.local), maxError: e.MaxError(measured.local), roundTrip: e.roundTrip}
+	agree := kept.server.Sub(measured.server).Abs() <= kept.maxError+measured.maxError
+	if !e.IsZero() && agree && measured.maxError > kept.maxError+clockTolerance {
+		return kept
+	}
+	return measured
+}
+
+// Improvable reports whether a measurement with a round-trip time would be clearly more precise than e is at the local time.
+func (e ClockEstimate) Improvable(local time.Time, roundTrip time.Duration) bool {
+	return !e.IsZero() && e.MaxError(local) > roundTrip/2+clockTolerance
+}
+
 // IsZero reports whether e is the zero estimate, which means that the clock has not been
 // measured.
 func (e ClockEstimate) IsZero() bool { return e.local.IsZero() }

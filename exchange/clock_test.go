@@ -61,3 +61,23 @@ func TestClockThatWasNotMeasuredHasTheLocalTime(t *testing.T) {
 		t.Errorf("the exchange's time is %s, want %s", got, local)
 	}
 }
+
+func TestPoorMeasurementReplacesOnlyAnEstimateThatItContradicts(t *testing.T) {
+	start := time.Unix(1_600_000_000, 0)
+	measure := func(at, roundTrip, lead time.Duration) exchange.ClockEstimate {
+		sent := start.Add(at)
+		return exchange.EstimateClock(exchange.ClockSample{Sent: sent, Received: sent.Add(roundTrip), Server: sent.Add(roundTrip/2 + lead)})
+	}
+	const ms = time.Millisecond
+	for name, tt := range map[string]struct{ roundTrip, lead, wantLead time.Duration }{
+		"slow in one direction": {2200 * ms, 900 * ms, 0},
+		"the clock has jumped":  {2200 * ms, 3000 * ms, 3000 * ms},
+		"jitter":                {300 * ms, 200 * ms, 200 * ms},
+	} {
+		e := measure(0, 250*ms, 0).Update(measure(30*time.Second, tt.roundTrip, tt.lead))
+		now := start.Add(33 * time.Second)
+		if lead := e.Exchange(now).Sub(now); lead != tt.wantLead || e.Age(now) > 3*time.Second {
+			t.Errorf("%s: the exchange leads by %s at an age of %s, want %s and a new estimate", name, lead, e.Age(now), tt.wantLead)
+		}
+	}
+}

@@ -44,9 +44,9 @@ type Config struct {
 	IPv4 bool
 	// DialTimeout limits the time to connect, including the TLS and websocket handshakes.
 	DialTimeout time.Duration
-	// RequestTimeout limits the time of a REST request up to the end of its response. The
-	// response must also start within two receive windows and a second; slow reads get up to 6 s
-	// if that is longer. Binance has a timeout of 10 s itself.
+	// RequestTimeout is how long the response to an order is awaited, and how long a download may stall. Binance has a
+	// timeout of 10 s itself. Other responses must start within two receive windows and a second; slow reads get up to 6 s
+	// if that is longer.
 	RequestTimeout time.Duration
 	// ReadTimeout is how long a websocket may receive nothing before it is closed. Binance
 	// sends a ping every 20 s.
@@ -88,8 +88,8 @@ type Config struct {
 	// Dial opens network connections. The default is a net.Dialer.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Transport sends the REST requests. The default is an http.Transport that uses Dial.
-	// It must call the GotConn hook of the request's httptrace.ClientTrace, which tells
-	// the client that the exchange may have received the request.
+	// It must call the GotConn hook of the request's httptrace.ClientTrace, in the goroutine of RoundTrip. The client then
+	// knows that the exchange may receive the request, and can renew the signature in its URL and header.
 	Transport http.RoundTripper
 }
 

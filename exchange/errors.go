@@ -3,6 +3,7 @@ package exchange
 import (
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // Errors to test for with errors.Is.
@@ -41,6 +42,9 @@ var (
 	// after its receive window or with a timestamp in the future, and for an order whose
 	// deadline has passed.
 	ErrStaleTimestamp = errors.New("timestamp outside of the receive window")
+	// ErrMissedDeadline is returned when the client has used up an order's deadline before sending it, for reads, settings or a
+	// new connection. With a new deadline, the order can leave at once. Such an error is also an ErrStaleTimestamp.
+	ErrMissedDeadline = fmt.Errorf("deadline missed: %w", ErrStaleTimestamp)
 	// ErrTooSlow is returned when requests take longer to reach the exchange than the receive window of orders allows.
 	ErrTooSlow = errors.New("the exchange is too slow")
 
@@ -63,6 +67,13 @@ var (
 	// process requests at the moment. Queries can be repeated later.
 	ErrUnavailable = errors.New("exchange unavailable")
 )
+
+// Transient reports whether a request has failed because the exchange or the line to it was slow, busy or down. The same request
+// can succeed as soon as that is over.
+func Transient(err error) bool {
+	causes := []error{ErrStaleTimestamp, ErrTooSlow, ErrUnavailable, ErrUnknownOutcome, ErrRateLimited}
+	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
+}
 
 // FilterError is returned when an order violates a filter of its symbol. It is also an
 // ErrOrderRejected.

@@ -2,6 +2,7 @@ package binance
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
@@ -19,36 +23,80 @@ import (
 // bracketsAge is how long a symbol's brackets are used again.
 const bracketsAge = exchange.Hour
 
+// preparedFor is how long the checks of an entry that was too late count for its repetition.
+const preparedFor = exchange.Second
+
+// preparation is an entry that has passed its checks, and missed its deadline.
+type preparation struct {
+	clientID string
+	at       exchange.Micros
+}
+
 // maxMaintenance is the largest part of a position's margin that the exchange may require to keep it open. The margin stop
 // closes it at one half, and must come well before the liquidation.
 var maxMaintenance = decimal.New(25, -2)
 
 // prepareEntry returns an error unless the account allows an entry, the symbol is flat and without orders, and the position
 // would be far enough from its liquidation. It then sets the symbol's leverage and isolated margin, if they differ.
+//
+// That takes two to four round trips, which the order's deadline does not limit. If the order has then missed that, the
+// caller can repeat it with a new one, and prepareEntry returns at once.
 func (c *Futures) prepareEntry(ctx context.Context, o exchange.OrderRequest) error {
-	ctx, cancel, err := c.link.WithDeadline(exchange.WithRegular(ctx), o.Deadline) // the rest of the rate limit is for exits
-	if err != nil {
-		return err
+	var last preparation
+	c.known.with(o.Symbol, func(known *symbolMemory) { last, known.prepared = known.prepared, preparation{} })
+	if last.clientID == o.ClientID && c.now()-last.at < preparedFor {
+		return nil
 	}
+	late := fmt.Errorf("%w: the checks before an entry took too long", exchange.ErrUnavailable)
+	ctx, cancel := context.WithTimeoutCause(exchange.WithRegular(ctx), 2*c.link.ResponseTimeout(), late) // the rest of the rate limit is for exits
 	defer cancel()
-	_, obstacle, err := c.accountConfig(ctx)
+	config, err := c.checkEntry(ctx, o)
 	if err != nil {
 		return err
 	}
-	if obstacle != "" {
-		return fmt.Errorf("%w: %s", exchange.ErrOrderRejected, obstacle)
+	return c.configure(ctx, o, config)
+}
+
+// checkEntry does the reads of prepareEntry, side by side where their order does not matter.
+func (c *Futures) checkEntry(ctx context.Context, o exchange.OrderRequest) (config symbolConfig, _ error) {
+	var account, bracket, settings, flat error
+	var reading sync.WaitGroup
+	reading.Go(func() {
+		var obstacle string
+		if _, obstacle, account = c.accountConfig(ctx); obstacle != "" {
+			account = fmt.Errorf("%w: %s", exchange.ErrOrderRejected, obstacle)
+		}
+	})
+	reading.Go(func() { bracket = c.checkBracket(ctx, o) })
+	reading.Go(func() {
+		r := endpoint{"/fapi/v1/symbolConfig", 5}.signed(url.Values{"symbol": {o.Symbol}})
+		config, settings = fetch(ctx, c.core, r, func(body []byte) (symbolConfig, error) { return decodeSymbolConfig(body, o.Symbol) })
+	})
+	orders, flat := c.listedOrders(ctx, o.Symbol) // before the position, so that one that fills meanwhile shows there
+	reading.Wait()
+	if err := cmp.Or(account, bracket, settings, flat); err != nil {
+		return config, err
 	}
-	if err := c.checkBracket(ctx, o); err != nil {
+	return config, c.checkFlat(ctx, o.Symbol, orders) // last, since it can change at any moment
+}
+
+// listedOrders is OpenOrders in one round trip. It can miss a stop that is triggered meanwhile.
+func (c *Futures) listedOrders(ctx context.Context, symbol string) ([]exchange.Order, error) {
+	var stops []stop
+	var reading errgroup.Group
+	reading.Go(func() (err error) {
+		stops, err = c.openStops(ctx, symbol)
 		return err
+	})
+	orders, err := fetch(ctx, c.core, open("/fapi/v1/openOrders", symbol), each(c.decodeOrdinary))
+	if err = cmp.Or(reading.Wait(), err); err != nil {
+		return nil, err
 	}
-	r := endpoint{"/fapi/v1/symbolConfig", 5}.signed(url.Values{"symbol": {o.Symbol}})
-	config, err := fetch(ctx, c.core, r, func(body []byte) (symbolConfig, error) { return decodeSymbolConfig(body, o.Symbol) })
-	if err != nil {
-		return err
-	}
-	if err := c.checkFlat(ctx, o.Symbol); err != nil { // last, since it can change at any moment
-		return err
-	}
+	return c.merge(stops, orders), nil
+}
+
+// configure sets the isolated margin and the leverage of an entry, if they differ from config.
+func (c *Futures) configure(ctx context.Context, o exchange.OrderRequest, config symbolConfig) error {
 	if !strings.EqualFold(config.MarginType, "ISOLATED") {
 		if err := c.set(ctx, o, "marginType", "ISOLATED"); err != nil && !hasCode(err, wire.CodeSameMarginType) {
 			return err
@@ -60,12 +108,8 @@ func (c *Futures) prepareEntry(ctx context.Context, o exchange.OrderRequest) err
 	return nil
 }
 
-// checkFlat returns exchange.ErrNotFlat if the account has an order or a position in a symbol.
-func (c *Futures) checkFlat(ctx context.Context, symbol string) error {
-	orders, err := c.OpenOrders(ctx, symbol) // first, so that one that fills meanwhile shows as a position
-	if err != nil {
-		return err
-	}
+// checkFlat returns exchange.ErrNotFlat if the account has a position in a symbol, or there are orders.
+func (c *Futures) checkFlat(ctx context.Context, symbol string, orders []exchange.Order) error {
 	positions, err := c.positions(ctx, url.Values{"symbol": {symbol}})
 	switch {
 	case err != nil:
@@ -79,11 +123,11 @@ func (c *Futures) checkFlat(ctx context.Context, symbol string) error {
 	}
 }
 
-// set changes a setting of an entry's symbol, under the same lease and deadline. Its endpoint has the parameter's name.
+// set changes a setting of an entry's symbol, under the same lease. Its endpoint has the parameter's name.
 func (c *Futures) set(ctx context.Context, o exchange.OrderRequest, name, value string) error {
 	_, err := c.send(ctx, request{
 		method: http.MethodPost, path: "/fapi/v1/" + name, params: url.Values{"symbol": {o.Symbol}, name: {value}},
-		cost: cost{weight: 1, highPriority: true}, signed: true, guarded: o.Symbol, deadline: o.Deadline,
+		cost: cost{weight: 1, highPriority: true}, signed: true, guarded: o.Symbol,
 	})
 	if err != nil {
 		return fmt.Errorf("set %s to %s: %w", name, value, err)
@@ -115,14 +159,16 @@ type bracket struct {
 
 // checkBracket returns an error if an entry's leverage is too high for its value.
 func (c *Futures) checkBracket(ctx context.Context, o exchange.OrderRequest) error {
-	brackets, err := c.brackets(ctx, o.Symbol)
-	if err != nil {
+	var brackets []bracket
+	var reading errgroup.Group
+	reading.Go(func() (err error) {
+		brackets, err = c.brackets(ctx, o.Symbol)
 		return err
-	}
+	})
 	ticker, err := fetch(ctx, c.core, endpoint{c.market.prices.path, 1}.get(url.Values{"symbol": {o.Symbol}}), decodeJSON[struct {
 		Price amount `json:"price"`
 	}])
-	if err != nil {
+	if err = cmp.Or(reading.Wait(), err); err != nil {
 		return err
 	}
 	value := o.Quantity.Mul(decimal.Max(ticker.Price.Decimal, o.Price))

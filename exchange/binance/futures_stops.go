@@ -37,6 +37,7 @@ type symbolMemory struct {
 	scan     billScan
 	brackets []bracket
 	fetched  exchange.Micros // when the brackets were
+	prepared preparation
 }
 
 // with calls use with the memory of a symbol, which it must not keep.

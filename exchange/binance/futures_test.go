@@ -163,7 +163,11 @@ func TestEntryIsRefused(t *testing.T) {
 		"if the position is not read":  {func(f *futures) { f.failAll("/fapi/v3/positionRisk") }, exchange.ErrUnavailable, ""},
 		"if the leverage may be unset": {func(f *futures) { f.failAll("/fapi/v1/leverage") }, exchange.ErrUnavailable, "leverage"},
 		"by the matching engine": {func(f *futures) {
-			f.inject("POST", "/fapi/v1/order", notExecuted(status(400, `{"code":-5028,"msg":"Timestamp for this request is outside of the ME recvWindow."}`)))
+			refuse := notExecuted(status(400, `{"code":-5028,"msg":"Timestamp for this request is outside of the ME recvWindow."}`))
+			f.inject("POST", "/fapi/v1/order", func(w http.ResponseWriter, r *http.Request, front http.Handler) {
+				f.inject("POST", "/fapi/v1/order", refuse) // the client repeats the request once
+				refuse(w, r, front)
+			})
 		}, exchange.ErrStaleTimestamp, ""},
 		"for overload": {func(f *futures) {
 			f.inject("POST", "/fapi/v1/order", notExecuted(status(503, `{"code":-1008,"msg":"Request throttled by system-level protection."}`)))

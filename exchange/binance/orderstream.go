@@ -59,7 +59,7 @@ func (f *orderFeed) Open(ctx context.Context) (*link.Conn, error) {
 func (f *orderFeed) subscribe(ctx context.Context, cn *link.Conn, clock exchange.ClockEstimate) error {
 	const id, method = "subscribe", "userDataStream.subscribe.signature"
 	c := f.client
-	params, err := c.addTimestamp(ctx, clock, request{params: url.Values{"apiKey": {string(c.cfg.APIKey)}}})
+	params, _, err := c.addTimestamp(ctx, clock, request{params: url.Values{"apiKey": {string(c.cfg.APIKey)}}})
 	if err != nil {
 		return err
 	}

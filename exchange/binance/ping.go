@@ -15,10 +15,7 @@ func (c *core) Ping(ctx context.Context) error {
 		r = c.market.order.signed(url.Values{"symbol": {c.market.symbol("BTCUSDT")}, "origClientOrderId": {exchange.PingOrder}})
 		r.probe = true
 	}
-	return c.link.Ping(ctx, func() (link.Response, error) {
-		resp, err := c.attempt(ctx, r)
-		return resp.Response, err
-	})
+	return c.link.Ping(ctx, func() (link.Response, error) { return c.attempt(ctx, r) })
 }
 
 // PingStreams implements exchange.Client.

@@ -8,26 +8,20 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim/line"
 )
 
-func TestLostRequestIsRetriedSoon(t *testing.T) {
+func TestLostReadIsRetriedSoon(t *testing.T) {
 	configure := func(with *setup) { with.client.RecvWindow = 500 * time.Millisecond }
-	for _, path := range []string{"/api/v3/exchangeInfo", "/api/v3/time", "/api/v3/openOrders", "/api/v3/historicalTrades", ordersPath} {
+	for _, path := range []string{"/api/v3/exchangeInfo", "/api/v3/time", "/api/v3/openOrders", "/api/v3/historicalTrades"} {
 		t.Run(path, func(t *testing.T) {
 			withSimulated(t, configure, func(ctx context.Context, t *testing.T, s *simulated) {
 				began := time.Now()
-				method := http.MethodGet
-				if path == ordersPath {
-					method = http.MethodPost
-				}
-				s.inject(method, path, func(_ http.ResponseWriter, r *http.Request, _ http.Handler) { <-r.Context().Done() })
+				s.inject(http.MethodGet, path, func(_ http.ResponseWriter, r *http.Request, _ http.Handler) { <-r.Context().Done() })
 				_, info := s.client.ExchangeInfo(ctx)
 				_, trades := s.client.TradesFrom(ctx, symbol, 1, 10)
 				_, open := s.client.OpenOrders(ctx, symbol)
 				_, placed := s.client.PlaceOrder(ctx, limitOrder("held"))
-				if path == ordersPath && errors.Is(placed, exchange.ErrUnknownOutcome) {
-					placed = nil // it was queried and not found
-				}
 				if err := errors.Join(info, trades, open, placed); err != nil {
 					t.Error(err)
 				}
@@ -60,33 +54,17 @@ func TestStartedResponseMayTakeLonger(t *testing.T) {
 	})
 }
 
-// slowTransport delays requests and responses by the same time.
-type slowTransport struct {
-	*http.Transport
-	eachWay time.Duration
-}
-
-func (s *slowTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	if err := exchange.Sleep(r.Context(), s.eachWay); err != nil {
-		return nil, err
-	}
-	resp, err := s.Transport.RoundTrip(r)
-	if err == nil && exchange.Sleep(r.Context(), s.eachWay) != nil {
-		_ = resp.Body.Close()
-		return nil, r.Context().Err()
-	}
-	return resp, err
-}
-
-// use gives a client the transport, and a receive window of 500 ms.
-func (s *slowTransport) use(with *setup) {
-	s.Transport = &http.Transport{DialContext: with.client.Dial, DisableKeepAlives: true}
-	with.client.RecvWindow, with.client.Transport = 500*time.Millisecond, s
+// withSlowLine is withSimulated with a delay in both directions.
+func withSlowLine(t *testing.T, eachWay time.Duration, test func(ctx context.Context, t *testing.T, s *simulated, l *line.Line)) {
+	withLine(t, line.Config{}, func(ctx context.Context, t *testing.T, s *simulated, l *line.Line) {
+		l.Slow(eachWay, line.Up, line.Down)
+		test(ctx, t, s, l)
+	})
 }
 
 func TestReadsWorkWhenOrdersAreTooLate(t *testing.T) {
 	for _, eachWay := range []time.Duration{550 * time.Millisecond, 1100 * time.Millisecond, 2900 * time.Millisecond} {
-		withSimulated(t, (&slowTransport{eachWay: eachWay}).use, func(ctx context.Context, t *testing.T, s *simulated) {
+		withSlowLine(t, eachWay, func(ctx context.Context, t *testing.T, s *simulated, _ *line.Line) {
 			if _, err := s.client.PlaceOrder(ctx, limitOrder("late")); err == nil {
 				t.Errorf("%s each way: the order was placed", eachWay)
 			}
@@ -98,12 +76,11 @@ func TestReadsWorkWhenOrdersAreTooLate(t *testing.T) {
 }
 
 func TestNoStopIsCancelledWhilePingsAreLate(t *testing.T) {
-	network := &slowTransport{eachWay: 550 * time.Millisecond}
-	withSimulated(t, network.use, func(ctx context.Context, t *testing.T, s *simulated) {
+	withSlowLine(t, 550*time.Millisecond, func(ctx context.Context, t *testing.T, s *simulated, l *line.Line) {
 		if err := s.client.Ping(ctx); !errors.Is(err, exchange.ErrTooSlow) {
 			t.Fatalf("ping: %v, want ErrTooSlow", err)
 		}
-		network.eachWay = 0
+		l.Slow(0, line.Up, line.Down)
 		sends := func(kind exchange.OrderType) bool {
 			before := s.requests(http.MethodDelete, ordersPath)
 			_, _ = s.client.CancelOrder(ctx, exchange.OrderRef{Symbol: symbol, ID: 1, Type: kind})

@@ -45,7 +45,8 @@ func (c *Clock) Current(ctx context.Context) (exchange.ClockEstimate, error) {
 	return c.Replace(ctx, e)
 }
 
-// Replace measures the clock, unless another goroutine has already replaced old.
+// Replace measures the clock, unless another goroutine has already replaced old. A poor measurement only confirms a precise
+// estimate; see exchange.ClockEstimate.Update.
 func (c *Clock) Replace(ctx context.Context, old exchange.ClockEstimate) (exchange.ClockEstimate, error) {
 	select {
 	case c.measuring <- struct{}{}:
@@ -61,9 +62,9 @@ func (c *Clock) Replace(ctx context.Context, old exchange.ClockEstimate) (exchan
 		return exchange.ClockEstimate{}, &clockError{err}
 	}
 	c.mu.Lock()
-	c.estimate = e
-	c.mu.Unlock()
-	return e, nil
+	defer c.mu.Unlock()
+	c.estimate = old.Update(e)
+	return c.estimate, nil
 }
 
 // Now returns the estimated time of the exchange's clock, or the local time if

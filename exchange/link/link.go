@@ -66,9 +66,10 @@ func New(cfg exchange.Config, p Protocol, log *slog.Logger) *Link {
 			DialContext:         l.dialNetwork,
 			TLSHandshakeTimeout: cfg.DialTimeout,
 			ForceAttemptHTTP2:   true,
-			// All requests share a connection. Without pings, they would fail for minutes after it was lost.
-			HTTP2:               &http.HTTP2Config{SendPingTimeout: 5 * time.Second, PingTimeout: 2 * time.Second},
-			MaxIdleConnsPerHost: 16,
+			// All requests share a connection. Without pings, they would fail for minutes after it was lost. A stall of less
+			// than PingTimeout must not close it, since the responses to orders would be lost with it.
+			HTTP2:               &http.HTTP2Config{SendPingTimeout: 2 * time.Second, PingTimeout: 5 * time.Second},
+			MaxIdleConnsPerHost: 128, // with HTTP/1.1, each order of a grid needs one
 			IdleConnTimeout:     90 * time.Second,
 		}
 	}

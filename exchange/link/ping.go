@@ -17,14 +17,18 @@ const (
 	dialFailureAge = 5 * time.Second
 )
 
-// Ping implements exchange.Client.Ping. attempt sends the request once, with the receive window of an order.
+// Ping implements exchange.Client.Ping. attempt sends the request once, with the receive window of an order. If it shows that
+// the line has become faster since the clock was measured, Ping measures that again.
 func (l *Link) Ping(ctx context.Context, attempt func() (Response, error)) error {
 	clock := l.Clock.Last()
-	err := l.pingError(attempt())
-	if errors.Is(err, exchange.ErrStaleTimestamp) {
+	resp, err := attempt()
+	switch err = l.pingError(resp, err); {
+	case errors.Is(err, exchange.ErrStaleTimestamp):
 		if _, err = l.Clock.Replace(ctx, clock); err == nil {
 			err = l.pingError(attempt())
 		}
+	case err == nil && clock.Improvable(resp.Received, resp.Received.Sub(resp.Sent)):
+		_, _ = l.Clock.Replace(ctx, clock) // the next ping tries again
 	}
 	l.tooSlow.Store(errors.Is(err, exchange.ErrTooSlow))
 	return err

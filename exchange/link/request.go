@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/url"
-	"sync/atomic"
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
@@ -24,27 +23,47 @@ const (
 	maxReadAttempts = 4
 	// defaultMaxBody is the maximum size of a response in bytes.
 	defaultMaxBody = 16 << 20
+	// bodyPart is how many bytes of a response must arrive within each Config.RequestTimeout.
+	bodyPart = 32 << 10
 	// responseGrace is how long a response may take, beyond the time for which the request is valid.
 	responseGrace = time.Second
 	// ReadWindow is the receive window of signed reads, Binance's default. They change nothing, so they need no lease.
 	ReadWindow = 5 * time.Second
 )
 
+// Effect is what a request does at the exchange. It decides how long the response is awaited.
+type Effect int
+
+// The effects of requests.
+const (
+	// Reads changes nothing.
+	Reads Effect = iota
+	// Changes cancels an order or changes a setting. Without a response, it can be repeated.
+	Changes
+	// Places places orders. Only its response can prove that they were refused, so it is awaited for Config.RequestTimeout.
+	Places
+)
+
 // Request is an HTTP request to the REST API.
 type Request struct {
 	Method, Path string
+	Effect       Effect
 	Query        string // encoded; it never appears in errors
 	Header       http.Header
 	Body         []byte
 	MaxBody      int64 // of the response, in bytes; 0: 16 MB
+	// Sign adds the current time and the signature to Query or Header, and changes nothing if it fails. It is nil for public
+	// requests. Do calls it again if the request has had to wait for a connection.
+	Sign func(*Request) (Stamp, error)
 }
 
-// Response is the response to a Request. If the request fails, Header is still set as far as it is known.
+// Response is the response to a Request. If the request fails, Header and Stamp are still set as far as they are known.
 type Response struct {
 	Status         int
 	Header         http.Header
 	Body           []byte
-	Sent, Received time.Time // local clock
+	Sent, Received time.Time // local clock; the time to connect comes before Sent
+	Stamp          Stamp     // of a signed request
 }
 
 // unansweredError is returned for a request that may have been executed: it was sent, and there was no response or an
@@ -72,8 +91,7 @@ func MayHaveExecuted(err error, rejected func(error) bool) bool {
 	return errors.As(err, new(*unansweredError)) || rejected(err)
 }
 
-// ResponseTimeout returns how long an order or a cancellation may take until its response starts. After that it is most
-// likely lost.
+// ResponseTimeout returns how long a request may take until its response starts. After that it is most likely lost.
 func (l *Link) ResponseTimeout() time.Duration {
 	return min(ResponseTimeout(l.cfg.RecvWindow), l.cfg.RequestTimeout)
 }
@@ -81,68 +99,104 @@ func (l *Link) ResponseTimeout() time.Duration {
 // ResponseTimeout returns how long a response may take for a request with the receive window.
 func ResponseTimeout(recvWindow time.Duration) time.Duration { return 2*recvWindow + responseGrace }
 
-// timeoutOf returns how long a request may take until its response starts. A read gets twice the time that the previous one
-// of its path took, up to ReadWindow and the grace. Always waiting that long for a lost read would delay a takeover, or all
-// orders if the read is for the exchange's time.
-func (l *Link) timeoutOf(r Request) time.Duration {
-	previous, known := l.readTimes.Load(r.Path)
-	if !known || r.Method != http.MethodGet {
+// timeoutOf returns how long Do waits for a connection, and then for the start of the response. A read gets twice the time
+// that the previous one of its path took, up to ReadWindow and the grace. Always waiting that long for a lost read would delay a
+// takeover, or all orders if the read is for the exchange's time.
+func (l *Link) timeoutOf(r *Request, connected bool) time.Duration {
+	switch previous, known := l.readTimes.Load(r.Path); {
+	case r.Effect == Places && connected:
+		return l.cfg.RequestTimeout
+	case r.Effect == Reads && known:
+		return max(l.ResponseTimeout(), min(2*previous.(time.Duration), ReadWindow+responseGrace, l.cfg.RequestTimeout))
+	default:
 		return l.ResponseTimeout()
 	}
-	return max(l.ResponseTimeout(), min(2*previous.(time.Duration), ReadWindow+responseGrace))
 }
 
 // Do sends a request once and reads the response, whatever its status is. Errors of the network wrap
 // exchange.ErrUnavailable; they are Unanswered if the exchange may have received the request.
-func (l *Link) Do(ctx context.Context, r Request) (Response, error) {
-	ctx, cancel := context.WithTimeout(ctx, l.cfg.RequestTimeout)
+func (l *Link) Do(ctx context.Context, r Request) (resp Response, err error) {
+	if r.Sign != nil {
+		if resp.Stamp, err = r.Sign(&r); err != nil {
+			return resp, err
+		}
+	}
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	var connected atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
-	address := l.cfg.RESTURL + r.Path
-	if r.Query != "" {
-		address += "?" + r.Query
-	}
-	var body io.Reader
-	if r.Body != nil {
-		body = bytes.NewReader(r.Body)
-	}
-	req, err := http.NewRequestWithContext(ctx, r.Method, address, body)
+	req, err := l.newRequest(ctx, &r)
 	if err != nil {
-		return Response{}, fmt.Errorf("%s %s: %w", r.Method, r.Path, withoutURL(err))
+		return resp, fmt.Errorf("%s %s: %w", r.Method, r.Path, withoutURL(err))
 	}
-	req.Header = l.header()
-	maps.Copy(req.Header, r.Header)
 	l.stats.requests.Add(1)
-	sent, limit := l.cfg.Now(), l.timeoutOf(r)
+	resp.Sent = l.cfg.Now()
+	connected, limit := false, l.timeoutOf(&r, false)
 	timeout := time.AfterFunc(limit, cancel)
-	httpResponse, err := l.http.Do(req)
+	defer timeout.Stop()
+	gotConn := func(httptrace.GotConnInfo) { // runs in this goroutine, before the request is written
+		if connected {
+			return
+		}
+		if r.Sign != nil && l.cfg.Now().Sub(resp.Sent) > signAgainAfter {
+			resp.Stamp = signAgain(&r, req, resp.Stamp)
+		}
+		connected, limit, resp.Sent = true, l.timeoutOf(&r, true), l.cfg.Now()
+		timeout.Reset(limit)
+	}
+	answer, err := l.http.Do(req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: gotConn})))
 	timedOut := !timeout.Stop() && errors.Is(err, context.Canceled)
 	if timedOut {
 		err = fmt.Errorf("the exchange did not answer within %s", limit.Round(100*time.Millisecond))
 	}
-	if r.Method == http.MethodGet && (err == nil || timedOut) {
-		l.readTimes.Store(r.Path, l.cfg.Now().Sub(sent))
+	if r.Effect == Reads && (err == nil || timedOut) {
+		l.readTimes.Store(r.Path, l.cfg.Now().Sub(resp.Sent))
 	}
 	if err != nil {
 		err = fmt.Errorf("%s %s: %w", r.Method, r.Path, withoutURL(err))
-		if connected.Load() {
-			return Response{}, Unanswered(err)
+		if connected {
+			return resp, Unanswered(err)
 		}
-		return Response{}, fmt.Errorf("%w: %w", exchange.ErrUnavailable, err)
+		return resp, fmt.Errorf("%w: %w", exchange.ErrUnavailable, err)
 	}
-	defer httpResponse.Body.Close()
-	resp := Response{Status: httpResponse.StatusCode, Header: httpResponse.Header, Sent: sent}
-	maxBody := cmp.Or(r.MaxBody, defaultMaxBody)
-	resp.Body, err = io.ReadAll(io.LimitReader(httpResponse.Body, maxBody+1))
+	defer answer.Body.Close()
+	resp.Status, resp.Header = answer.StatusCode, answer.Header
+	resp.Body, err = l.readBody(answer.Body, cmp.Or(r.MaxBody, defaultMaxBody), timeout)
 	resp.Received = l.cfg.Now()
-	switch {
-	case err != nil:
+	if err != nil {
 		return resp, BadResponse(r.Method, r.Path, err)
-	case int64(len(resp.Body)) > maxBody:
-		return resp, BadResponse(r.Method, r.Path, fmt.Errorf("longer than %d bytes", maxBody))
 	}
 	return resp, nil
+}
+
+func (l *Link) newRequest(ctx context.Context, r *Request) (*http.Request, error) {
+	var body io.Reader
+	if r.Body != nil {
+		body = bytes.NewReader(r.Body)
+	}
+	req, err := http.NewRequestWithContext(ctx, r.Method, l.cfg.RESTURL+r.Path, body)
+	if err != nil {
+		return nil, err
+	}
+	req.URL.RawQuery, req.Header = r.Query, l.header()
+	maps.Copy(req.Header, r.Header)
+	return req, nil
+}
+
+// readBody reads up to limit bytes, for as long as they keep arriving. timeout cancels the request.
+func (l *Link) readBody(body io.Reader, limit int64, timeout *time.Timer) ([]byte, error) {
+	var all bytes.Buffer
+	for {
+		timeout.Reset(l.cfg.RequestTimeout)
+		switch _, err := io.CopyN(&all, body, bodyPart); {
+		case int64(all.Len()) > limit:
+			return nil, fmt.Errorf("longer than %d bytes", limit)
+		case errors.Is(err, io.EOF):
+			return all.Bytes(), nil
+		case err != nil && !timeout.Stop():
+			return nil, fmt.Errorf("the download has stalled after %d bytes", all.Len())
+		case err != nil:
+			return nil, err
+		}
+	}
 }
 
 // Read calls send, which sends a request that changes nothing, and repeats it after errors that are retryable.
@@ -161,45 +215,6 @@ func Read[T any](ctx context.Context, l *Link, retryable func(error) bool, send 
 		err = context.Cause(ctx)
 	}
 	return resp, err
-}
-
-// WithDeadline returns a context that ends at a time of the exchange's clock, with an exchange.ErrStaleTimestamp as its
-// cause. If deadline is 0, it ends with ctx.
-func (l *Link) WithDeadline(ctx context.Context, deadline exchange.Micros) (context.Context, context.CancelFunc, error) {
-	if deadline == 0 {
-		return ctx, func() {}, nil
-	}
-	clock, err := l.Clock.Current(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	ctx, cancel := context.WithTimeoutCause(ctx, deadline.Time().Sub(clock.Exchange(l.cfg.Now())), deadlineError(deadline))
-	return ctx, cancel, nil
-}
-
-// Window returns the exchange's time, and for how long after it the exchange may accept a request that is signed now: the
-// receive window of orders, which ends at the deadline at the latest. guarded is the symbol whose order the request places or
-// cancels, or empty. For such a request, Config.Guard must allow the window.
-func (l *Link) Window(ctx context.Context, clock exchange.ClockEstimate, guarded string, deadline exchange.Micros) (exchange.Micros, time.Duration, error) {
-	now := l.cfg.Now()
-	timestamp, window := exchange.MicrosOf(clock.Exchange(now)), l.cfg.RecvWindow
-	if deadline != 0 {
-		window = min(window, deadline.Time().Sub(timestamp.Time()))
-	}
-	if window < time.Millisecond { // the shortest receive window
-		return 0, 0, deadlineError(deadline)
-	}
-	if guarded != "" && l.cfg.Guard != nil {
-		if err := l.cfg.Guard(ctx, guarded, now, window+clock.MaxError(now.Add(window))); err != nil {
-			return 0, 0, err
-		}
-	}
-	return timestamp, window, nil
-}
-
-// deadlineError returns the error for a request that is not sent because of its deadline.
-func deadlineError(deadline exchange.Micros) error {
-	return fmt.Errorf("not sent, the deadline %s has passed: %w", deadline.Time().Format(time.RFC3339Nano), exchange.ErrStaleTimestamp)
 }
 
 // withoutURL removes the URL, which can contain the signature, from an error of net/http.

@@ -34,9 +34,19 @@ func (r request) instrument() string { return cmp.Or(r.symbol, r.params.Get("ins
 // response is the response to a request.
 type response struct {
 	link.Response
-	data  json.RawMessage        // an array
-	clock exchange.ClockEstimate // that the timestamp was derived from; also set after an error
-	late  bool                   // by that clock, it has arrived after the request had expired
+	data json.RawMessage // an array
+}
+
+// effect returns what the request does at the exchange.
+func (r request) effect() link.Effect {
+	switch _, order := r.body.(*orderBody); {
+	case order:
+		return link.Places
+	case r.body != nil:
+		return link.Changes
+	default:
+		return link.Reads
+	}
 }
 
 // fetch sends a read request and converts the items of the response.
@@ -60,50 +70,37 @@ func (c *Client) read(ctx context.Context, r request) (response, error) {
 	return link.Read(ctx, c.link, retryable, func() (response, error) { return c.send(ctx, r) })
 }
 
-// send sends a request. If the exchange rejects its timestamp, send repeats the request once. That is safe because a
-// rejected request was not executed. Before, it measures the exchange's clock, unless a delay explains the rejection: with a
-// node's share of the rate limit, measuring takes longer than an order may wait.
-func (c *Client) send(ctx context.Context, r request) (response, error) {
-	resp, err := c.attempt(ctx, r)
-	if !r.signed() || !errors.As(err, new(*wire.Error)) || !errors.Is(err, exchange.ErrStaleTimestamp) {
-		return resp, err
-	}
-	if resp.late {
-		c.log.Info("request expired on its way to the exchange, sending it again", "path", r.path)
-		return c.attempt(ctx, r)
-	}
-	c.log.Info("exchange rejected a timestamp, measuring its clock", "path", r.path)
-	if _, err := c.link.Clock.Replace(ctx, resp.clock); err != nil {
-		return response{}, err
-	}
-	return c.attempt(ctx, r)
+// send sends a request, and repeats it once if the exchange rejects its timestamp.
+func (c *Client) send(ctx context.Context, r request) (resp response, err error) {
+	resp.Response, err = c.link.Send(ctx, r.path, func() (link.Response, error) {
+		answer, err := c.attempt(ctx, r)
+		resp.data = answer.data
+		return answer.Response, err
+	})
+	return resp, err
 }
 
 // attempt waits for the rate limits and sends the request once. A signed request gets its timestamp after the wait.
-func (c *Client) attempt(ctx context.Context, r request) (resp response, err error) {
-	if r.signed() && c.cfg.APIKey == "" {
-		return response{}, exchange.ErrNoKey
+func (c *Client) attempt(ctx context.Context, r request) (response, error) {
+	if r.signed() {
+		if c.cfg.APIKey == "" {
+			return response{}, exchange.ErrNoKey
+		}
+		if _, err := c.link.Clock.Current(ctx); err != nil { // first, or the request would leave later than the rate limit assumes
+			return response{}, err
+		}
 	}
 	if err := c.reserve(ctx, r); err != nil {
 		return response{}, err
 	}
-	var s stamp
-	var clock exchange.ClockEstimate
-	if r.signed() {
-		if clock, err = c.link.Clock.Current(ctx); err != nil {
-			return response{}, err
+	resp, err := c.do(ctx, r, func() (stamp, link.Stamp, error) {
+		clock := c.link.Clock.Last()
+		if r.effect() == link.Reads && !r.probe {
+			return stamp{timestamp: clock.Exchange(c.cfg.Now())}, link.Stamp{Clock: clock}, nil
 		}
-		s.timestamp = clock.Exchange(c.cfg.Now())
-	}
-	if r.method == http.MethodPost || r.probe {
-		now, window, err := c.link.Window(ctx, clock, r.symbol, r.deadline)
-		if err != nil {
-			return response{}, err
-		}
-		s = expiringAt(now.Time().Add(window))
-	}
-	resp, err = c.roundTrip(ctx, r, s)
-	resp.clock, resp.late = clock, !s.expires.IsZero() && clock.Exchange(resp.Received).After(s.expires)
+		window, err := c.link.Window(ctx, clock, r.symbol, r.deadline)
+		return expiringAt(window.Expires()), window, err
+	})
 	c.backOff(r, err)
 	return resp, err
 }
@@ -141,9 +138,26 @@ func (c *Client) reserve(ctx context.Context, r request) error {
 	return c.limits.wait(ctx, r)
 }
 
-// roundTrip signs a request if its endpoint needs that, sends it and reads the response.
+// roundTrip is do with fixed times.
 func (c *Client) roundTrip(ctx context.Context, r request, s stamp) (response, error) {
-	out := link.Request{Method: r.method, Path: r.path, Query: r.params.Encode(), Header: http.Header{}}
+	return c.do(ctx, r, func() (stamp, link.Stamp, error) { return s, link.Stamp{}, nil })
+}
+
+// sign adds the key, the times and the signature to the header of a request.
+func (c *Client) sign(out *link.Request, s stamp) {
+	timestamp, target := s.timestamp.UTC().Format(wire.TimeFormat), strings.TrimSuffix(out.Path+"?"+out.Query, "?")
+	out.Header.Set(wire.HeaderKey, string(c.cfg.APIKey))
+	out.Header.Set(wire.HeaderPassphrase, string(c.cfg.Passphrase))
+	out.Header.Set(wire.HeaderTimestamp, timestamp)
+	out.Header.Set(wire.HeaderSign, wire.Sign(string(c.cfg.Secret), timestamp, out.Method, target, string(out.Body)))
+	if out.Method == postOrder.method && out.Path == postOrder.path && !s.expires.IsZero() {
+		out.Header.Set(wire.HeaderDeadline, strconv.FormatInt(s.expires.UnixMilli(), 10))
+	}
+}
+
+// do sends a request and reads the response. If the endpoint needs a signature, times is called for it.
+func (c *Client) do(ctx context.Context, r request, times func() (stamp, link.Stamp, error)) (response, error) {
+	out := link.Request{Method: r.method, Path: r.path, Effect: r.effect(), Query: r.params.Encode(), Header: http.Header{}}
 	if r.body != nil {
 		var err error
 		if out.Body, err = json.Marshal(r.body); err != nil {
@@ -152,14 +166,13 @@ func (c *Client) roundTrip(ctx context.Context, r request, s stamp) (response, e
 		out.Header.Set("Content-Type", "application/json")
 	}
 	if r.signed() {
-		timestamp, target := s.timestamp.UTC().Format(wire.TimeFormat), strings.TrimSuffix(r.path+"?"+out.Query, "?")
-		out.Header.Set(wire.HeaderKey, string(c.cfg.APIKey))
-		out.Header.Set(wire.HeaderPassphrase, string(c.cfg.Passphrase))
-		out.Header.Set(wire.HeaderTimestamp, timestamp)
-		out.Header.Set(wire.HeaderSign, wire.Sign(string(c.cfg.Secret), timestamp, r.method, target, string(out.Body)))
-	}
-	if r.endpoint == postOrder && !s.expires.IsZero() {
-		out.Header.Set(wire.HeaderDeadline, strconv.FormatInt(s.expires.UnixMilli(), 10))
+		out.Sign = func(out *link.Request) (link.Stamp, error) {
+			s, window, err := times()
+			if err == nil {
+				c.sign(out, s)
+			}
+			return window, err
+		}
 	}
 	resp, err := c.link.Do(ctx, out)
 	if err != nil {

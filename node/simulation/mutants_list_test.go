@@ -62,20 +62,21 @@ var mutants = mutanttest.Mutants{
 		`if left := until.Sub(at); left <= window {`,
 		`if left := until.Sub(at); left <= window && !MUTANT {`}},
 	"late request sent again unguarded": {{"exchange/binance/rest.go",
-		`	return c.attempt(ctx, r)
-`,
-		`	if MUTANT {
-		r.guarded = ""
-	}
-	return c.attempt(ctx, r)
-`}},
+		`func() (link.Response, error) { return c.attempt(ctx, r) })`,
+		`func() (link.Response, error) {
+		next := r
+		if MUTANT {
+			r.guarded = ""
+		}
+		return c.attempt(ctx, next)
+	})`}},
 	"order sent again after a time-out": {{"exchange/link/place.go",
 		`return findPlaced(ctx, l, p, err)`,
 		`if MUTANT {
 			return Place(ctx, l, p)
 		}
 		return findPlaced(ctx, l, p, err)`}},
-	"receive window ends after the deadline": {{"exchange/link/request.go",
+	"receive window ends after the deadline": {{"exchange/link/window.go",
 		`window = min(window, deadline.Time().Sub(timestamp.Time()))`,
 		`if !MUTANT {
 			window = min(window, deadline.Time().Sub(timestamp.Time()))

@@ -1,0 +1,144 @@
+package binance_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim/line"
+)
+
+// farLine is the longest line that the profile lan must cope with.
+var farLine = line.Config{RoundTrip: 350 * time.Millisecond, Handshakes: 2}
+
+// far puts a line between a client and its exchange, and gives the client the window and the lease of the profile lan.
+func far(cfg *exchange.Config, l *line.Line) {
+	cfg.Dial, cfg.RecvWindow = l.Dial(cfg.Dial), 500*time.Millisecond
+	cfg.Guard = func(_ context.Context, _ string, _ time.Time, window time.Duration) error {
+		if window > 1100*time.Millisecond {
+			return fmt.Errorf("no lease for %s", window)
+		}
+		return nil
+	}
+}
+
+// withLine is withSimulated with a line to the exchange.
+func withLine(t *testing.T, cfg line.Config, test func(ctx context.Context, t *testing.T, s *simulated, l *line.Line)) {
+	var l *line.Line
+	withSimulated(t, func(with *setup) {
+		l = line.New(cfg)
+		far(&with.client, l)
+	}, func(ctx context.Context, t *testing.T, s *simulated) {
+		defer l.Close()
+		test(ctx, t, s, l)
+	})
+}
+
+func TestLateRefusalCounts(t *testing.T) {
+	withLine(t, farLine, func(ctx context.Context, t *testing.T, s *simulated, l *line.Line) {
+		s.mustPlace(ctx, t, "first")
+		l.Stall(4*time.Second, line.Up)
+		_, err := s.client.PlaceOrder(ctx, orderUntil("late", time.Now().Add(time.Second)))
+		if !errors.Is(err, exchange.ErrStaleTimestamp) || errors.Is(err, exchange.ErrUnknownOutcome) || strings.Contains(err.Error(), "imestamp") {
+			t.Errorf("error %v, want a certain refusal that blames the delay", err)
+		}
+	})
+}
+
+func TestHandshakesDoNotUseUpTheReceiveWindow(t *testing.T) {
+	withLine(t, farLine, func(ctx context.Context, t *testing.T, s *simulated, _ *line.Line) {
+		s.mustPlace(ctx, t, "first")
+		const orders = 20
+		var placing sync.WaitGroup
+		for i := range orders {
+			placing.Go(func() {
+				if _, err := s.client.PlaceOrder(ctx, limitOrder(fmt.Sprint(i))); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		placing.Wait()
+		if n := s.requests(http.MethodPost, ordersPath) - 1; n != orders {
+			t.Errorf("%d requests for %d orders", n, orders)
+		}
+	})
+}
+
+func TestOrdersLeaveAsSoonAsASlowPeriodEnds(t *testing.T) {
+	for _, measuredBefore := range []bool{true, false} {
+		withLine(t, farLine, func(ctx context.Context, t *testing.T, s *simulated, l *line.Line) {
+			if _, err := s.client.ServerTime(ctx); err != nil { // connects
+				t.Fatal(err)
+			}
+			if measuredBefore {
+				s.mustPlace(ctx, t, "first")
+			}
+			l.Slow(700*time.Millisecond, line.Up, line.Down)
+			measuring, stop := context.WithTimeout(ctx, 12*time.Second)
+			defer stop()
+			_ = s.client.Run(measuring)
+			l.Slow(0, line.Up, line.Down)
+			if !measuredBefore {
+				if _, err := s.client.PlaceOrder(ctx, limitOrder("early")); !errors.Is(err, exchange.ErrTooSlow) {
+					t.Errorf("with a poor estimate of the clock: %v, want ErrTooSlow", err)
+				}
+				if err := s.client.Ping(ctx); err != nil {
+					t.Fatal(err)
+				}
+			}
+			s.mustPlace(ctx, t, "second")
+		})
+	}
+}
+
+func TestDownloadContinuesWhileBytesArrive(t *testing.T) {
+	const path = "/api/v3/exchangeInfo"
+	for part, wantRequests := range map[int]int{64 << 10: 1, 1: 2} {
+		withSimulated(t, nil, func(ctx context.Context, t *testing.T, s *simulated) {
+			s.inject(http.MethodGet, path, func(w http.ResponseWriter, r *http.Request, front http.Handler) {
+				for range 60 {
+					_, _ = w.Write(bytes.Repeat([]byte(" "), part))
+					if http.NewResponseController(w).Flush() != nil || exchange.Sleep(r.Context(), time.Second) != nil {
+						return
+					}
+				}
+				front.ServeHTTP(w, r)
+			})
+			if _, err := s.client.ExchangeInfo(ctx); err != nil || s.requests(http.MethodGet, path) != wantRequests {
+				t.Errorf("%d bytes a second: %v after %d requests, want %d", part, err, s.requests(http.MethodGet, path), wantRequests)
+			}
+		})
+	}
+}
+
+func TestFarEntryIsPreparedOnlyOnce(t *testing.T) {
+	withFutures(t, func(f *futures) {
+		l := line.New(farLine)
+		defer l.Close()
+		far(&f.config, l)
+		f.restart()
+		place := func() (time.Duration, error) {
+			began, o := time.Now(), entryOf("1")
+			o.Deadline = exchange.MicrosOf(began.Add(time.Second))
+			_, err := f.client.PlaceOrder(f.ctx, o)
+			return time.Since(began), err
+		}
+		f.must(f.client.Ping(f.ctx))
+		took, err := place()
+		if !errors.Is(err, exchange.ErrMissedDeadline) || f.requests(http.MethodPost, "/fapi/v1/order") > 0 || took > 7*farLine.RoundTrip {
+			t.Fatalf("%v after %s; want no order after a handshake, two rounds of reads and two settings", err, took)
+		}
+		_, err = place()
+		f.must(err)
+		if n := f.requests(http.MethodGet, "/fapi/v1/symbolConfig"); n != 1 {
+			t.Errorf("the settings were read %d times", n)
+		}
+	})
+}
