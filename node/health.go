@@ -15,6 +15,7 @@ import (
 	"hedgehog/node/health"
 	"hedgehog/node/member"
 	"hedgehog/node/symbols"
+	"hedgehog/node/trading"
 	"hedgehog/storage"
 )
 
@@ -39,6 +40,7 @@ type probed struct {
 	db       *storage.DB
 	writes   *health.Writes
 	disk     *diskWatch
+	books    *trading.Books
 }
 
 // newMonitor returns the monitor of the node's health.
@@ -103,6 +105,9 @@ func (p probed) request(ctx context.Context) error {
 		return info.Err
 	}
 	err := p.exchange.client.Ping(ctx)
+	if err == nil {
+		p.books.Reachable()
+	}
 	rejected := errors.Is(err, exchange.ErrUnauthorized)
 	if p.watcher != nil && (err == nil || rejected) {
 		p.watcher.Observe(rejected)

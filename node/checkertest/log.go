@@ -1,6 +1,9 @@
 package checkertest
 
 import (
+	"cmp"
+	"slices"
+
 	"hedgehog/exchange"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
@@ -38,6 +41,9 @@ func (c *Checker) RecordStep(step *strategy.Step, refused map[string]*strategy.R
 			if o := p.Orders[i]; s.intents[o.ClientID] == nil {
 				o.Refused = refused[o.ClientID]
 				s.intents[o.ClientID] = &o
+			}
+			if o, intent := &p.Orders[i], s.intents[p.Orders[i].ClientID]; slices.Contains(step.Orders, o.ClientID) {
+				intent.SendBy, intent.Refused = o.SendBy, cmp.Or(intent.Refused, refused[o.ClientID]) // committed again with a new deadline
 			}
 			if o := &p.Orders[i]; o.Sole && !c.cfg.OtherCoins {
 				s.intents[o.ClientID].Sole = true

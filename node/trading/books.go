@@ -133,13 +133,26 @@ func (bs *Books) Reconcile(symbol string) {
 	}
 }
 
+// Reachable calls Trader.Reachable for all books. It does not block.
+func (bs *Books) Reachable() {
+	for _, symbol := range bs.symbols() {
+		for _, t := range bs.view(symbol).running() {
+			t.Reachable()
+		}
+	}
+}
+
+// symbols returns the symbols that have a view. They are sorted, because the simulation needs an order.
+func (bs *Books) symbols() []string {
+	bs.mu.Lock()
+	defer bs.mu.Unlock()
+	return slices.Sorted(maps.Keys(bs.views))
+}
+
 // Leave calls Trader.Leave for all books, and waits until they are done or ctx has ended.
 func (bs *Books) Leave(ctx context.Context, last bool) {
 	var leaving sync.WaitGroup
-	bs.mu.Lock()
-	symbols := slices.Sorted(maps.Keys(bs.views)) // the simulation needs an order
-	bs.mu.Unlock()
-	for _, symbol := range symbols {
+	for _, symbol := range bs.symbols() {
 		for _, t := range bs.view(symbol).running() {
 			leaving.Go(func() {
 				if err := t.Leave(ctx, last); err != nil && last {

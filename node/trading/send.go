@@ -28,25 +28,19 @@ func (t *Trader) send(a trader.Action) {
 	}
 	t.options.Unsent.remove(keys...)
 	join, done := t.sent.Next()
-	t.call(func(ctx context.Context) func() {
+	answered := t.awaitAnswer(&o)
+	t.call(func(context.Context) func() {
 		defer done()
-		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
+		ctx, cancel := withGracePeriod(t.sending, t.options.StopTimeout)
 		defer cancel()
 		updates, err := trader.Place(join(ctx), t.exchange, &a, nil)
 		if err != nil && !trader.LeavesOutcomeOpen(err) {
 			t.options.Unsent.add(t.options.Now(), keys...)
 		}
 		return func() {
+			answered()
 			if err != nil {
-				level := slog.LevelWarn
-				if errors.Is(err, exchange.ErrNotFlat) { // normal after an exit; the book reports it if it lasts
-					level = slog.LevelInfo
-				}
-				t.logger.Log(t.ctx, level, "order not placed", "client_order_id", o.ClientID, "side", o.Side, "price", o.Price, "quantity", o.Quantity, "error", err)
-				t.book.SendFailed(t.options.Now(), o.ClientID, err)
-				if o.ReduceOnly {
-					t.wantBills()
-				}
+				t.sendFailed(&o, err)
 				return
 			}
 			for i := range updates {
@@ -56,6 +50,37 @@ func (t *Trader) send(a trader.Action) {
 			}
 		}
 	})
+}
+
+// awaitAnswer makes an order unknown if its response is overdue, so that the book looks for it and continues with its other coins.
+// The request goes on: a late refusal ends the doubt, which otherwise lasts a minute. Run's goroutine must call answered.
+func (t *Trader) awaitAnswer(o *exchange.OrderRequest) (answered func()) {
+	waiting := true
+	timer := time.AfterFunc(o.Deadline.Time().Sub(t.options.Now().Time())+t.options.OverdueAfter, func() {
+		t.post(func() {
+			if waiting {
+				t.logger.Warn("no response to an order yet, querying it", "client_order_id", o.ClientID)
+				t.book.SendFailed(t.options.Now(), o.ClientID, exchange.ErrUnknownOutcome)
+			}
+		})
+	})
+	return func() {
+		waiting = false
+		timer.Stop()
+	}
+}
+
+// sendFailed passes the error of an order to the book.
+func (t *Trader) sendFailed(o *exchange.OrderRequest, err error) {
+	level := slog.LevelWarn
+	if errors.Is(err, exchange.ErrNotFlat) || errors.Is(err, exchange.ErrMissedDeadline) { // normal; the book reports it if it lasts
+		level = slog.LevelInfo
+	}
+	t.logger.Log(t.ctx, level, "order not placed", "client_order_id", o.ClientID, "side", o.Side, "price", o.Price, "quantity", o.Quantity, "error", err)
+	t.book.SendFailed(t.options.Now(), o.ClientID, err)
+	if o.ReduceOnly {
+		t.wantBills()
+	}
 }
 
 // cancel cancels an order. If Run ends meanwhile, it waits for the response, so that the exchange does

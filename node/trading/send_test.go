@@ -40,3 +40,30 @@ func TestNearestOrderTakesItsPlaceFirstAndNoneWaitsForAResponse(t *testing.T) {
 		}
 	})
 }
+
+func TestOrderWithoutAResponseBecomesUnknownUntilItsRefusalArrives(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := start(t, func(f *fixture) {
+			f.client.queued = func(context.Context, exchange.OrderRequest) { time.Sleep(8 * time.Second) } // then its deadline has passed
+		})
+		defer func() { _ = f.stop() }()
+		f.trade("0.5")
+		states := func() (states []strategy.OrderState) {
+			synctest.Wait()
+			for _, p := range f.trader.Status().Positions {
+				for _, o := range p.Orders {
+					states = append(states, o.State)
+				}
+			}
+			return states
+		}
+		time.Sleep(2500 * time.Millisecond)
+		if got := states(); !slices.Equal(got, []strategy.OrderState{strategy.Unknown}) {
+			t.Errorf("without a response the orders are %v, want one unknown", got)
+		}
+		time.Sleep(5500 * time.Millisecond)
+		if got := states(); slices.Contains(got, strategy.Unknown) {
+			t.Errorf("after the refusal the orders are %v", got)
+		}
+	})
+}

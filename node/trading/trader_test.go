@@ -208,6 +208,7 @@ func (f *fixture) run(settings strategy.Settings, state strategy.BookState, posi
 		ReconcileEvery: time.Minute,
 		ReconcileAfter: f.lateChanges,
 		Source:         exchange.Live,
+		OverdueAfter:   1500 * time.Millisecond,
 		StopTimeout:    time.Second,
 	}, host{f.client, b.Market(), now, f.fee}, f.client, f.log, sub, slog.New(slog.DiscardHandler))
 	ctx, cancel := context.WithCancelCause(t.Context())

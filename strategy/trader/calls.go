@@ -12,6 +12,16 @@ type schedule struct {
 	at              exchange.Micros // when the next attempt is due
 	delay, maxDelay exchange.Micros // after a failure; it doubles each time
 	busy            bool            // an action was requested and its outcome is not known
+	missed          bool            // the latest attempt has failed for a transient cause
+}
+
+// resume makes the request due if it waits after a transient failure, and reports whether it did.
+func (s *schedule) resume(now exchange.Micros) bool {
+	if !s.missed || s.busy || s.at <= now {
+		return false
+	}
+	s.at, s.missed = now, false
+	return true
 }
 
 // hasten makes the request due at a time, unless it is due earlier.
@@ -88,7 +98,7 @@ func (s *calls) start(now exchange.Micros, perform func(kind ActionKind, clientI
 		case c.at > now:
 			next = min(next, c.at)
 		default:
-			c.busy, c.asked = true, now
+			c.busy, c.missed, c.asked = true, false, now
 			perform(c.kind, c.clientID)
 		}
 	}
@@ -149,7 +159,7 @@ func (r *balanceReads) start(now exchange.Micros, read func()) exchange.Micros {
 	case now < r.at:
 		return r.at
 	}
-	r.busy = true
+	r.busy, r.missed = true, false
 	read()
 	return Never
 }

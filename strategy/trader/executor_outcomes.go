@@ -16,6 +16,8 @@ const (
 	halvingDelay = exchange.Second / 4
 	// quietFailures is how often a reduce-only order may find no position, or an entry may find one, before that is reported.
 	quietFailures = 2
+	// renewFor is for how many send timeouts after its creation an order can get a new deadline.
+	renewFor = 3
 )
 
 var (
@@ -29,13 +31,15 @@ func LeavesOutcomeOpen(err error) bool {
 	return errors.Is(err, exchange.ErrUnknownOutcome) || errors.Is(err, exchange.ErrDuplicateOrder)
 }
 
-// sendFailed handles the error of a pending order, and reports whether the order has ended.
+// sendFailed handles the error of a pending or unknown order, and reports whether the order has ended.
 func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended bool) {
 	if LeavesOutcomeOpen(err) {
 		x.unanswered(p, o)
 		return !o.Live()
 	}
 	switch {
+	case errors.Is(err, exchange.ErrMissedDeadline) && x.renew(p, o):
+		return false
 	case o.Cancels != "" && errors.Is(err, exchange.ErrOrderRejected): // two requests show which part fails
 		if !x.retryOrders && o.Role() == strategy.RoleStrategy {
 			x.refusal = err // a manual order is not repeated
@@ -52,6 +56,21 @@ func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended 
 		x.rejected(p, o, err)
 	}
 	x.void(p, o)
+	return true
+}
+
+// renew commits a pending order that has missed its deadline again with a new one, unless the decision is stale. It reports
+// whether it does.
+func (x *executor) renew(p *position, o *strategy.Order) bool {
+	if o.State != strategy.Pending || x.now >= o.Time+renewFor*x.sendTimeout {
+		return false
+	}
+	for _, k := range [...]*strategy.Order{o, p.order(o.Pair)} {
+		if k != nil {
+			k.SendBy, x.planned = x.now+x.sendTimeout, append(x.planned, k.ClientID)
+		}
+	}
+	x.ledger.save(p)
 	return true
 }
 
@@ -199,7 +218,7 @@ func (x *executor) accepted(p *position, o *strategy.Order) {
 		x.transition(o, strategy.Open)
 		otherFailed := o.Opens() && x.backoff.scheduled(op)        // a second purchase of the same plan
 		if !o.Type.HasStopPrice() || !x.backoff.waits(op, x.now) { // a stop that was put back rests until the sale's retry
-			x.backoff.delay(op, 0)
+			x.backoff.proceed(op)
 		}
 		if o.Type.HasStopPrice() {
 			op.Purpose = Protecting
@@ -286,7 +305,7 @@ func (x *executor) end(p *position, o *strategy.Order, state strategy.OrderState
 	if x.ledger.state.LateUntil != 0 {
 		x.markSole()
 	}
-	if x.retryOrders && isUnfilled(o) {
+	if x.retryOrders && isUnfilled(o) && (state != strategy.Void || !x.backoff.missed(ordering(p.Lot, o.Intent()))) {
 		x.backoff.countUnfilled(o.Intent(), x.now)
 	}
 }
@@ -298,12 +317,14 @@ func (x *executor) cancelFailed(c *call, err error) {
 	if p, o := x.ledger.positions.find(c.clientID); !gone && x.now-c.since >= maxCallDelay && carriesStop(o) {
 		x.block(Operation{p.Lot, Protecting}, fmt.Errorf("the previous one cannot be cancelled: %w", err))
 	}
+	c.missed = exchange.Transient(err)
 	c.cancelFailed(x.now, gone)
 }
 
 // queryFailed handles the error of the call c, and reports whether its order has ended.
 func (x *executor) queryFailed(p *position, o *strategy.Order, c *call, err error) (ended bool) {
 	notFound, delisted := errors.Is(err, exchange.ErrUnknownOrder), x.isDelisted(err)
+	c.missed = exchange.Transient(err)
 	switch {
 	case errors.Is(err, ErrNeverSent) && inFlight(o):
 		x.void(p, o)

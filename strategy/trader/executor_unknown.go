@@ -50,6 +50,7 @@ func (x *executor) unanswered(p *position, o *strategy.Order) {
 		if o.Type.HasStopPrice() {
 			op.Purpose = Protecting
 		}
+		x.backoff.miss(op, x.now)
 		x.backoff.delay(op, x.now+firstDelay<<min(earlier-1, delayDoublings))
 	}
 	if carriesStop(o) && (earlier >= quietAttempts || x.freeStops() <= 0) { // without a slot, no attempt follows for a minute

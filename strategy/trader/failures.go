@@ -91,8 +91,9 @@ type backoff struct {
 }
 
 type failure struct {
-	count int             // consecutive failures
-	until exchange.Micros // when the delay ends; 0: it has expired
+	count  int             // consecutive failures, other than misses
+	misses int             // consecutive transient failures
+	until  exchange.Micros // when the delay ends; 0: it has expired
 }
 
 // The delay doubles from one second to 32 seconds.
@@ -127,10 +128,37 @@ func (s *backoff) fail(op Operation, now exchange.Micros) {
 	s.failures[op] = failure{count: count + 1, until: now + firstDelay<<min(count, limit)}
 }
 
+// miss is fail for a transient cause; see exchange.Transient. resume ends its delay early.
+func (s *backoff) miss(op Operation, now exchange.Micros) {
+	f := s.failures[op]
+	s.failures[op] = failure{count: f.count, misses: f.misses + 1, until: now + firstDelay<<min(f.misses, delayDoublings)}
+}
+
+// missed reports whether the latest failure of an operation was transient.
+func (s *backoff) missed(op Operation) bool { return s.failures[op].misses > 0 }
+
+// resume ends the delays after transient failures, and reports whether there were any.
+func (s *backoff) resume(now exchange.Micros) (resumed bool) {
+	for op, f := range s.failures {
+		if f.misses > 0 && f.until > now {
+			s.delay(op, now)
+			resumed = true
+		}
+	}
+	return resumed
+}
+
+// proceed ends the delay of an operation whose order the exchange has accepted.
+func (s *backoff) proceed(op Operation) {
+	if f, ok := s.failures[op]; ok {
+		s.failures[op] = failure{count: f.count}
+	}
+}
+
 // delay sets the end of the delay without counting a failure. 0 ends it.
 func (s *backoff) delay(op Operation, until exchange.Micros) {
 	if f, ok := s.failures[op]; ok || until != 0 {
-		s.failures[op] = failure{count: f.count, until: until}
+		s.failures[op] = failure{count: f.count, misses: f.misses, until: until}
 	}
 }
 
