@@ -35,10 +35,10 @@ type futures struct {
 }
 
 // openFutures starts the exchange. It stops when the test ends.
-func openFutures(t *testing.T, rules exchange.Symbol, now func() time.Time) *futures {
+func openFutures(t *testing.T, rules exchange.Symbol) *futures {
 	f := &futures{simulated: &simulated{seen: map[string]int{}}, T: t, ctx: t.Context(), symbol: rules.Name}
 	back := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{rules}))
-	back.Netting, back.Commission, back.Balances, back.Now = true, exchangetest.Commission(), exchangetest.Balances(), now
+	back.Netting, back.Commission, back.Balances, back.Now = true, exchangetest.Commission(), exchangetest.Balances(), time.Now
 	var err error
 	f.engine, err = sim.New(back)
 	f.must(err)
@@ -66,7 +66,7 @@ func withFutures(t *testing.T, test func(f *futures)) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f := openFutures(t, rules, time.Now)
+		f := openFutures(t, rules)
 		time.Sleep(10 * time.Minute) // away from the funding at midnight
 		f.tradeAt("100", "1000")
 		test(f)

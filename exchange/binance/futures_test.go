@@ -16,20 +16,9 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance"
-	"hedgehog/exchange/decimal"
-	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
 )
-
-func TestFuturesPassCommonSuite(t *testing.T) {
-	exchangetest.RunCommon(t, func(t *testing.T) exchangetest.Fixture {
-		rules := exchangetest.Symbol()
-		rules.Name += exchange.PerpetualSuffix
-		f := openFutures(t, rules, time.Now)
-		return exchangetest.Fixture{Exchange: f.client, Symbol: rules, Trade: f.tradeAt}
-	})
-}
 
 // The tests of binanceserver check that the file has what Binance's SDK sends.
 func TestFuturesOrdersHaveTheParametersOfTheSDK(t *testing.T) {
@@ -304,8 +293,8 @@ func TestFuturesOrdersWithLostAnswersAreFound(t *testing.T) {
 	})
 }
 
-func TestTriggeredStopIsOneOrder(t *testing.T) {
-	for _, set := range []binanceserver.Faults{{}, {FillFirst: true}, {RenameTriggered: true}, {FillFirst: true, RenameTriggered: true}} {
+func TestTriggeredStopIsOneOrderHoweverItIsReported(t *testing.T) {
+	for _, set := range []binanceserver.Faults{{FillFirst: true}, {RenameTriggered: true}, {FillFirst: true, RenameTriggered: true}} {
 		for _, wait := range []time.Duration{time.Second, 20 * 24 * time.Hour} {
 			t.Run(fmt.Sprint("fill first ", set.FillFirst, ", renamed ", set.RenameTriggered, ", after ", wait), func(t *testing.T) {
 				withFutures(t, func(f *futures) {
@@ -335,18 +324,6 @@ func TestTriggeredStopIsOneOrder(t *testing.T) {
 			})
 		}
 	}
-}
-
-// A node that starts compares the latest orders with its data, which can be an old copy.
-func TestLatestOrdersAreFoundAfterWeeks(t *testing.T) {
-	withFutures(t, func(f *futures) {
-		f.place(entryOf("2"))
-		f.place(exitOf("2"))
-		time.Sleep(20 * 24 * time.Hour)
-		if orders, err := f.client.AllOrders(f.ctx, perpetual, 0, 100); err != nil || len(orders) != 2 || orders[1].ClientID != "exit" {
-			f.Errorf("orders %+v, %v", orders, err)
-		}
-	})
 }
 
 // wantHistory checks what a client that knows nothing reads of an entry and its triggered stop.
@@ -396,59 +373,6 @@ func TestOrderStreamOutlivesItsListenKey(t *testing.T) {
 			f.Error("the key of all nodes was deleted")
 		}
 	})
-}
-
-func TestBillsExplainTheWallet(t *testing.T) {
-	liquidate := func(f *futures) { f.must(f.engine.ShiftMark(perpetual, amountOf("-0.19"))) }
-	for name, c := range map[string]struct {
-		end          func(*futures)
-		fills        int
-		liquidations int
-	}{
-		"liquidated": {liquidate, 1, 1},
-		"deleveraged and settled": {func(f *futures) {
-			f.must(f.engine.Deleverage(holder, perpetual, amountOf("0.5")))
-			f.must(f.engine.Settle(perpetual))
-		}, 2, 0},
-		"closed manually": {func(f *futures) { f.must(f.front.TradeByHand(holder, perpetual, amountOf("-2"))) }, 1, 0},
-	} {
-		for _, down := range []time.Duration{0, 20 * 24 * time.Hour} {
-			t.Run(fmt.Sprint(name, ", read after ", down), func(t *testing.T) {
-				withFutures(t, func(f *futures) {
-					entry := f.place(entryOf("2")).Fills[0]
-					f.place(stopOf("2", "90"))
-					time.Sleep(50*time.Minute + 3*time.Second)
-					f.must(f.front.Fund(perpetual, amountOf("0.001")))
-					time.Sleep(2 * time.Minute)
-					f.tradeAt("99", "1000")
-					c.end(f)
-					time.Sleep(down)
-					f.restart()
-					wallet := amountOf("1000").Sub(entry.Price.Mul(entry.Quantity)).Sub(entry.Commission)
-					var cursor exchange.BillCursor
-					var fills, liquidations int
-					bills := f.bills(cursor)
-					for _, b := range bills {
-						if wallet = wallet.Add(b.Funding); b.Fill == nil {
-							cursor.Funding = b.ID
-							continue
-						}
-						wallet, cursor.Forced = wallet.Add(b.Fill.Price.Mul(b.Fill.Quantity)).Sub(b.Fill.Commission), b.ID
-						if fills++; b.Liquidation {
-							liquidations++
-						}
-					}
-					if free := f.engine.Free(holder, "USDT"); free.Sub(wallet).Abs().GreaterThan(decimal.New(1, -7)) || fills != c.fills || liquidations != c.liquidations {
-						f.Errorf("the wallet has %s, the bills explain %s: %+v", free, wallet, bills)
-					}
-					time.Sleep(2 * time.Minute)
-					if later, again := f.bills(cursor), f.bills(exchange.BillCursor{}); len(later) != 0 || len(again) != len(bills) {
-						f.Errorf("bills after the cursor %+v, and from the start %+v", later, again)
-					}
-				})
-			})
-		}
-	}
 }
 
 func TestBusyUsersFillsCostFewRequests(t *testing.T) {

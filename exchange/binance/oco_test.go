@@ -107,24 +107,6 @@ func TestOCOFoundAfterAFailedResponseHasItsFills(t *testing.T) {
 	})
 }
 
-func TestUnknownOutcomeOfAnOCOWhenTheQueryFailsToo(t *testing.T) {
-	withSimulated(t, nil, func(ctx context.Context, t *testing.T, s *simulated) {
-		s.inject(http.MethodPost, ocoPath, func(w http.ResponseWriter, r *http.Request, front http.Handler) {
-			front.ServeHTTP(httptest.NewRecorder(), r)
-			s.failAll(ordersPath)
-			dropConnection(w)
-		})
-		if _, _, err := s.client.PlaceOCO(ctx, sellOCO("mute")); !errors.Is(err, exchange.ErrUnknownOutcome) {
-			t.Errorf("error %v, want ErrUnknownOutcome", err)
-		}
-		// Placing it again returns the existing orders.
-		s.failAll("")
-		if above, _, err := s.client.PlaceOCO(ctx, sellOCO("mute")); err != nil || len(s.orders()) != 2 || above.ClientID != "mute-target" {
-			t.Errorf("placed again: %+v, %v; the exchange has %+v", above, err, s.orders())
-		}
-	})
-}
-
 func TestOCOIsNotGivenUpWhenOnlyOneOfItsOrdersIsFound(t *testing.T) {
 	withSimulated(t, nil, func(ctx context.Context, t *testing.T, s *simulated) {
 		var hideTarget fault

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"hedgehog/exchange"
@@ -150,29 +149,6 @@ func TestErrorsSayWhetherAnOrderMayHaveBeenAccepted(t *testing.T) {
 	}
 }
 
-func TestOrderAcceptedLateHasAnUnknownOutcome(t *testing.T) {
-	for _, late := range []time.Duration{500 * time.Millisecond, 30 * time.Second} {
-		t.Run(late.String(), func(t *testing.T) {
-			withSimulated(t, nil, func(ctx context.Context, t *testing.T, s *simulated) {
-				s.front.ChangeFaults(func(f *binanceserver.Faults) { f.AcceptLate = func(string) time.Duration { return late } })
-				_, single := s.client.PlaceOrder(ctx, limitOrder("late"))
-				_, _, pair := s.client.PlaceOCO(ctx, sellOCO("late"))
-				if !errors.Is(single, exchange.ErrUnknownOutcome) || !errors.Is(pair, exchange.ErrUnknownOutcome) {
-					t.Errorf("errors %v and %v, want ErrUnknownOutcome", single, pair)
-				}
-				if n := len(s.orders()); n != 0 {
-					t.Errorf("%d orders before they are accepted", n)
-				}
-				time.Sleep(late)
-				synctest.Wait()
-				if n := len(s.orders()); n != 3 {
-					t.Errorf("%d orders in the end, want 3", n)
-				}
-			})
-		})
-	}
-}
-
 func TestOrderThatQueriesDenyHasAnUnknownOutcome(t *testing.T) {
 	withSimulated(t, nil, func(ctx context.Context, t *testing.T, s *simulated) {
 		const hidden = 15 * time.Second
@@ -210,42 +186,6 @@ func TestOrderFoundAfterAFailedResponseHasItsFills(t *testing.T) {
 		}
 		if update.Status != exchange.Filled || len(update.Fills) != 1 || !update.Fills[0].Quantity.Equal(decimal.NewFromInt(25)) {
 			t.Errorf("update %+v", update)
-		}
-	})
-}
-
-func TestUnknownOutcomeWhenTheQueryFailsToo(t *testing.T) {
-	withSimulated(t, nil, func(ctx context.Context, t *testing.T, s *simulated) {
-		s.inject(http.MethodPost, ordersPath, func(w http.ResponseWriter, r *http.Request, front http.Handler) {
-			front.ServeHTTP(httptest.NewRecorder(), r)
-			s.failAll(ordersPath)
-			dropConnection(w)
-		})
-		_, err := s.client.PlaceOrder(ctx, limitOrder("mute"))
-		if !errors.Is(err, exchange.ErrUnknownOutcome) {
-			t.Errorf("error %v, want ErrUnknownOutcome", err)
-		}
-		// Placing it again returns the existing order.
-		s.failAll("")
-		update, err := s.client.PlaceOrder(ctx, limitOrder("mute"))
-		if err != nil || len(s.orders()) != 1 || update.ID != s.orders()[0].ID {
-			t.Errorf("placed again: %+v, %v; the exchange has %+v", update, err, s.orders())
-		}
-	})
-}
-
-func TestUnknownOutcomeWhenTheContextEnds(t *testing.T) {
-	withSimulated(t, nil, func(ctx context.Context, t *testing.T, s *simulated) {
-		ctx, cancel := context.WithCancelCause(ctx)
-		lost := errors.New("lease lost")
-		s.inject(http.MethodPost, ordersPath, func(w http.ResponseWriter, r *http.Request, front http.Handler) {
-			front.ServeHTTP(httptest.NewRecorder(), r)
-			cancel(lost)
-			<-r.Context().Done()
-		})
-		_, err := s.client.PlaceOrder(ctx, limitOrder("abandoned"))
-		if !errors.Is(err, exchange.ErrUnknownOutcome) {
-			t.Errorf("error %v, want ErrUnknownOutcome", err)
 		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"hedgehog/exchange"
@@ -12,26 +13,49 @@ import (
 	"hedgehog/exchange/verify"
 )
 
-// timeout limits the time of each test.
-const timeout = 20 * time.Second
+// timeout limits the virtual time of each test.
+const timeout = 10 * time.Minute
 
 // Fixture is an exchange for one test. It has an account with Balances, and no orders or
 // trades.
 type Fixture struct {
 	Exchange exchange.Exchange
+	// Client is Exchange if that is a client. Otherwise it is nil, and there are no traits.
+	Client exchange.Client
 	// Symbol is the traded symbol, equal to the result of the function Symbol but for its name.
 	Symbol exchange.Symbol
 	// Trade makes a trade between other users and returns its id, which is one more than
 	// the previous id. It fills the account's orders with a better price, and triggers those
 	// whose stop price it reaches. Its price is also that of the next market order.
 	Trade func(price, quantity string) (id int64)
-	// AnyBalance says that orders are accepted whatever the balances are.
-	AnyBalance bool
-	// OKX says that the exchange has OKX's rules instead of Binance's: orders have no minimum value, candles count no
-	// trades, orders with a stop price reserve nothing, and a limit maker that would take expires.
-	OKX bool
+	Quirks
 	// Verify has the optional fields of the target for package verify.
 	Verify verify.Target
+}
+
+// Quirks are the differences between exchanges that tests must know. Unlike traits, they have no consequence for a node.
+type Quirks struct {
+	// AnyBalance says that orders are accepted whatever the balances are.
+	AnyBalance bool
+	// OwnLimits says that the symbol's filters give only its tick size and its step size.
+	OwnLimits bool
+	// MaxStops is the number of stop orders that can be open with OwnLimits.
+	MaxStops int
+	// UncountedTrades says that candles only tell whether they have trades.
+	UncountedTrades bool
+	// MakersExpire says that a limit maker that would take expires, instead of being rejected.
+	MakersExpire bool
+	// StopsStreamApart says that the updates of stop orders have a connection of their own, so they can overtake others.
+	StopsStreamApart bool
+	// OCOIsOneOrder says that an OCO has only the id of its stop-loss, and places its target when a trade reaches that price.
+	OCOIsOneOrder bool
+}
+
+func (f Fixture) traits() exchange.Traits {
+	if f.Client == nil {
+		return exchange.Traits{}
+	}
+	return f.Client.Traits()
 }
 
 // Symbol returns the symbol that the exchange of a Fixture must list. Its name is not
@@ -64,15 +88,15 @@ func Balances() map[string]decimal.Decimal {
 }
 
 // suite is a list of tests.
-type suite []struct {
+type suite[F any] []struct {
 	name string
-	test func(ctx context.Context, t *testing.T, f Fixture)
+	test func(ctx context.Context, t *testing.T, f F)
 }
 
-// Run runs the test suite. It calls open for each test.
+// Run runs the tests for a spot account. It calls open for each test, in virtual time.
 func Run(t *testing.T, open func(t *testing.T) Fixture) {
-	RunCommon(t, open)
-	suite{
+	runCommon(t, open)
+	suite[Fixture]{
 		{"has no difference that package verify reports", hasNoDifference},
 		{"locks the balance of open orders", locksBalance},
 		{"rejects orders that exceed the balance", rejectsBeyondBalance},
@@ -97,12 +121,12 @@ func Run(t *testing.T, open func(t *testing.T) Fixture) {
 		{"is safe for concurrent use", isSafeForConcurrentUse},
 		{"streams the updates of a triggered stop order", streamsTriggeredStops},
 		{"streams the updates of both orders of an OCO", streamsOCO},
-	}.run(t, open)
+	}.run(t, timeout, open)
 }
 
-// RunCommon runs the part of the suite that also applies to perpetuals.
-func RunCommon(t *testing.T, open func(t *testing.T) Fixture) {
-	suite{
+// runCommon runs the part of the suite that also applies to perpetuals.
+func runCommon(t *testing.T, open func(t *testing.T) Fixture) {
+	suite[Fixture]{
 		{"returns the rules of its symbol and the commission rates", returnsRules},
 		{"returns the latest prices", returnsPrices},
 		{"returns candles of all trades", returnsCandles},
@@ -111,15 +135,18 @@ func RunCommon(t *testing.T, open func(t *testing.T) Fixture) {
 		{"streams the update of a filled order", streamsFill},
 		{"returns the error of an order sink", returnsOrderSinkError},
 		{"ends the order stream with the cause of its context", endsOrdersWithCause},
-	}.run(t, open)
+	}.run(t, timeout, open)
 }
 
-func (s suite) run(t *testing.T, open func(t *testing.T) Fixture) {
+func (s suite[F]) run(t *testing.T, limit time.Duration, open func(t *testing.T) F) {
 	for _, tt := range s {
 		t.Run(tt.name, func(t *testing.T) {
-			ctx, cancel := context.WithTimeoutCause(t.Context(), timeout, fmt.Errorf("the test takes longer than %s", timeout))
-			defer cancel()
-			tt.test(ctx, t, open(t))
+			synctest.Test(t, func(t *testing.T) {
+				f := open(t)
+				ctx, cancel := context.WithTimeoutCause(t.Context(), limit, fmt.Errorf("the test takes longer than %s", limit))
+				defer cancel()
+				tt.test(ctx, t, f)
+			})
 		})
 	}
 }

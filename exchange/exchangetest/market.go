@@ -22,7 +22,7 @@ func returnsRules(ctx context.Context, t *testing.T, f Fixture) {
 	}
 	wantAmount(t, "tick size", symbol.Filters.TickSize, "0.0001")
 	wantAmount(t, "step size", symbol.Filters.StepSize, "0.1")
-	if !f.OKX {
+	if !f.OwnLimits {
 		wantAmount(t, "minimum notional", symbol.Filters.MinNotional, "5")
 	}
 	if len(info.RateLimits) == 0 {
@@ -88,7 +88,7 @@ func returnsCandles(ctx context.Context, t *testing.T, f Fixture) {
 		wantAmount(t, "low", sum.Low, "0.4")
 		wantAmount(t, "close", sum.Close, "0.6")
 		wantAmount(t, "volume", sum.Volume, "100.5")
-		if sum.Trades != 4 && !f.OKX || sum.Trades == 0 {
+		if sum.Trades != 4 && !f.UncountedTrades || sum.Trades == 0 {
 			t.Errorf("%d trades, want 4", sum.Trades)
 		}
 		for before, want := range map[exchange.Micros]int{candles[0].StartTime: 0, candles[0].StartTime + 1: 1} {

@@ -45,7 +45,7 @@ func placesOCO(ctx context.Context, t *testing.T, f Fixture) {
 	f.Trade("0.5", "1000")
 	above, below := f.mustPlaceOCO(ctx, t, f.oco("first", exchange.Sell, "100"))
 	other, _ := f.mustPlaceOCO(ctx, t, f.oco("second", exchange.Buy, "100"))
-	if f.OKX {
+	if f.traits().UnlockedStops {
 		f.wantBalance(ctx, t, "币安人生", "1000", "0")
 		f.wantBalance(ctx, t, "USDT", "1000", "0")
 	} else {
@@ -81,7 +81,7 @@ func endsOCO(ctx context.Context, t *testing.T, f Fixture) {
 	} {
 		f.Trade("0.5", "1000")
 		above, below := f.mustPlaceOCO(ctx, t, f.oco("pair", c.side, "100")) // the ids can be used again
-		if f.OKX && c.target != "" {
+		if f.OCOIsOneOrder && c.target != "" {
 			f.Trade(c.target, "1000") // places the target, which then rests
 		}
 		f.Trade(c.trade, "1000")
@@ -114,7 +114,7 @@ func rejectsOCO(ctx context.Context, t *testing.T, f Fixture) {
 			o.Below.Type, o.Below.Price = exchange.StopLossLimit, dec("0.4") // without a maximum for market orders
 		}, exchange.ErrInsufficientBalance},
 	} {
-		if (f.AnyBalance || f.OKX) && c.err == exchange.ErrInsufficientBalance {
+		if (f.AnyBalance || f.traits().UnlockedStops) && c.err == exchange.ErrInsufficientBalance {
 			continue
 		}
 		o := f.oco("rejected", exchange.Sell, "100")
@@ -126,7 +126,7 @@ func rejectsOCO(ctx context.Context, t *testing.T, f Fixture) {
 		func(o *exchange.OCORequest) { o.ClientID = "open" },
 		func(o *exchange.OCORequest) { o.Below.ClientID = "open.below" },
 	}
-	if f.OKX { // it knows only the id of the stop-loss
+	if f.OCOIsOneOrder {
 		duplicates = []func(*exchange.OCORequest){func(o *exchange.OCORequest) { o.Above.ClientID, o.Below.ClientID = "open.other", "open.below" }}
 	}
 	for _, change := range duplicates {
@@ -153,8 +153,10 @@ func streamsOCO(ctx context.Context, t *testing.T, f Fixture) {
 	f.awaitConnected(ctx, t, sink)
 	above, below := f.mustPlaceOCO(ctx, t, f.oco("pair", exchange.Sell, "100"))
 	f.Trade("0.61", "1000")
-	if f.OKX {
+	if f.OCOIsOneOrder {
 		f.Trade("0.61", "1000")
+	}
+	if f.StopsStreamApart {
 		last, fills := awaitEnd(ctx, t, sink, above, below)
 		if last[above.ID].Status != exchange.Filled || last[below.ID].Status != exchange.Expired || len(fills) != 1 || fills[0].OrderID != above.ID {
 			t.Errorf("last states %+v with the fills %+v", last, fills)

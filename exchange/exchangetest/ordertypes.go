@@ -109,7 +109,7 @@ func rejectsMarketOrdersByFilter(ctx context.Context, t *testing.T, f Fixture) {
 		{"a quantity below the minimum notional at the average price", "9.9", "0", "NOTIONAL"},
 		{"a quote amount below the minimum notional", "0", "4.99", "NOTIONAL"},
 	} {
-		if f.OKX && c.filter != "LOT_SIZE" {
+		if f.OwnLimits && c.filter != "LOT_SIZE" {
 			continue
 		}
 		o := f.request("filtered", exchange.Buy, exchange.Market)
@@ -149,7 +149,7 @@ func rejectsTakingLimitMaker(ctx context.Context, t *testing.T, f Fixture) {
 	}{{exchange.Buy, "0.5001", "0.5"}, {exchange.Sell, "0.4999", "0.5"}} {
 		o := f.request("maker-"+string(c.side), c.side, exchange.LimitMaker)
 		o.Price, o.Quantity = dec(c.taking), dec("25")
-		if !f.OKX {
+		if !f.MakersExpire {
 			_, err := f.Exchange.PlaceOrder(ctx, o)
 			wantError(t, string(c.side), err, exchange.ErrOrderRejected)
 		} else if update := f.mustPlace(ctx, t, o); update.Status != exchange.Expired || !update.ExecutedQuantity.IsZero() {

@@ -95,8 +95,8 @@ func rejectsTriggeredStops(ctx context.Context, t *testing.T, f Fixture) {
 func limitsStops(ctx context.Context, t *testing.T, f Fixture) {
 	f.Trade("0.5", "1000")
 	most := f.Symbol.Filters.MaxNumAlgoOrders
-	if f.OKX {
-		most = 100 // for every symbol
+	if f.OwnLimits {
+		most = f.MaxStops
 	}
 	for i := range most {
 		f.mustPlace(ctx, t, f.stop(fmt.Sprint("stop-", i), exchange.Sell, exchange.StopLoss, "0.4", "", "20"))
@@ -104,8 +104,10 @@ func limitsStops(ctx context.Context, t *testing.T, f Fixture) {
 	one := f.stop("one-more", exchange.Sell, exchange.TakeProfit, "0.6", "", "20")
 	_, err := f.Exchange.PlaceOrder(ctx, one)
 	free, locked := "880", "120"
-	if f.OKX {
+	if f.traits().UnlockedStops {
 		free, locked = "980", "20"
+	}
+	if f.OwnLimits {
 		wantError(t, "one more stop order", err, exchange.ErrOrderRejected)
 	} else {
 		f.wantFilter(t, "one more stop order", err, "MAX_NUM_ALGO_ORDERS")
@@ -127,7 +129,7 @@ func streamsTriggeredStops(ctx context.Context, t *testing.T, f Fixture) {
 	f.awaitConnected(ctx, t, sink)
 	placed := f.mustPlace(ctx, t, f.stop("stop", exchange.Sell, exchange.StopLoss, "0.45", "", "20"))
 	f.Trade("0.44", "1000")
-	if f.OKX {
+	if f.StopsStreamApart {
 		last, fills := awaitEnd(ctx, t, sink, placed.Order)
 		if o := last[placed.ID]; o.Status != exchange.Filled || o.Type != exchange.StopLoss || o.ClientID != "stop" || len(fills) != 1 || fills[0].OrderID != placed.ID {
 			t.Errorf("last state %+v with the fills %+v", o, fills)

@@ -107,11 +107,11 @@ func endsTradesWithCause(ctx context.Context, t *testing.T, f Fixture) {
 	wantError(t, "stream", end(cause), cause)
 }
 
-// awaitConnected waits until all connections of an order stream are established. OKX has a second one for stop orders.
+// awaitConnected waits until all connections of an order stream are established.
 func (f Fixture) awaitConnected(ctx context.Context, tb testing.TB, sink *orderRecorder) {
 	tb.Helper()
 	connections := 1
-	if f.OKX {
+	if f.StopsStreamApart {
 		connections = 2
 	}
 	for range connections {

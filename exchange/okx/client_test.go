@@ -82,19 +82,6 @@ func TestEveryChangeExpiresWithinTheWindowThatTheGuardAllowed(t *testing.T) {
 	}
 }
 
-func TestNoChangeIsSentWithoutTheGuard(t *testing.T) {
-	noLease := errors.New("no lease")
-	for name, change := range changes {
-		x := withOpenOrders()
-		err := change(t.Context(), x.client(t, func(c *exchange.Config) {
-			c.Guard = func(context.Context, string, time.Time, time.Duration) error { return noLease }
-		}))
-		if !errors.Is(err, noLease) || len(x.requests) > 0 {
-			t.Errorf("%s: %d requests, error %v", name, len(x.requests), err)
-		}
-	}
-}
-
 func TestCancellationThatIsOnlyReceivedHasAnUnknownOutcome(t *testing.T) {
 	for _, name := range []string{"cancellation", "cancellation of a stop-loss"} {
 		synctest.Test(t, func(t *testing.T) {

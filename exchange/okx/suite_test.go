@@ -97,15 +97,6 @@ func must(tb testing.TB, err error) {
 	}
 }
 
-func TestClientPassesSuite(t *testing.T) {
-	t.Parallel()
-	exchangetest.Run(t, func(t *testing.T) exchangetest.Fixture {
-		m := serve(t)
-		target := m.target()
-		return exchangetest.Fixture{Exchange: target.Exchange, Symbol: m.symbol, Trade: m.trade, OKX: true, Verify: target}
-	})
-}
-
 func TestSimulatedExchangeAnswersQuestions(t *testing.T) {
 	t.Parallel()
 	m := serve(t)

@@ -37,12 +37,19 @@ func newMarket(tb testing.TB) *market {
 }
 
 func (m *market) Run(ctx context.Context) error     { <-ctx.Done(); return context.Cause(ctx) }
-func (m *market) Traits() (t exchange.Traits)       { return t }
 func (m *market) Ping(context.Context) error        { return nil }
 func (m *market) PingStreams(context.Context) error { return nil }
 func (m *market) Close()                            {}
 func (m *market) Stats() exchange.ClientStats       { return exchange.ClientStats{} }
 func (m *market) ShareLimits(int, int)              {}
+
+func (m *market) Traits() exchange.Traits {
+	return exchange.Traits{
+		MarketTraits:  exchange.MarketTraits{TradeIDs: exchange.SingleTrades},
+		AccountTraits: exchange.AccountTraits{Replaces: true, UnlockedStops: true}, // which paper trading must not adopt
+	}
+}
+
 func (m *market) Clock() exchange.ClockEstimate {
 	now := time.Now()
 	return exchange.EstimateClock(exchange.ClockSample{Sent: now, Received: now, Server: now})
@@ -142,7 +149,7 @@ func (s stream) trade(tb testing.TB, price, quantity string) (id int64) {
 }
 
 func TestClientPassesSuite(t *testing.T) {
-	exchangetest.Run(t, func(t *testing.T) exchangetest.Fixture {
+	open := func(t *testing.T) exchangetest.Fixture {
 		m, config := newMarket(t), paper.DefaultConfig()
 		var c *paper.Client
 		config.Balances = func(context.Context) ([]exchange.Balance, error) {
@@ -162,8 +169,10 @@ func TestClientPassesSuite(t *testing.T) {
 		}
 		stream := start(t, m, c)
 		trade := func(price, quantity string) int64 { return stream.trade(t, price, quantity) }
-		return exchangetest.Fixture{Exchange: c, Symbol: exchangetest.Symbol(), Trade: trade, AnyBalance: true}
-	})
+		return exchangetest.Fixture{Exchange: c, Client: c, Symbol: exchangetest.Symbol(), Trade: trade, Quirks: exchangetest.Quirks{AnyBalance: true}}
+	}
+	exchangetest.Run(t, open)
+	exchangetest.RunTraits(t, open)
 }
 
 func TestWalletIsTheAccount(t *testing.T) {

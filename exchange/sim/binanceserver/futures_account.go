@@ -39,6 +39,12 @@ func (f *futures) settingsOf(account, symbol string) settings {
 	return settings{leverage: 20}
 }
 
+// Settings returns an account's leverage in a perpetual, and whether its margin is isolated.
+func (s *Server) Settings(account, symbol string) (leverage int, isolated bool) {
+	current := s.futures.settingsOf(account, symbol)
+	return current.leverage, current.isolated
+}
+
 func (f *futures) keepSettings(account, symbol string, s settings) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
