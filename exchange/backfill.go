@@ -28,7 +28,11 @@ func TradeRange(ctx context.Context, h TradeHistory, symbol string, first, last 
 			if from == 0 {
 				from = -1 // TradesFrom returns the most recent trades for 0
 			}
-			page, err := h.TradesFrom(ctx, symbol, from, TradePageSize)
+			limit := int64(TradePageSize)
+			if last != 0 {
+				limit = min(last-next, limit-1) + 1
+			}
+			page, err := h.TradesFrom(ctx, symbol, from, int(limit))
 			if err != nil {
 				yield(nil, fmt.Errorf("trades of %s from id %d: %w", symbol, next, err))
 				return

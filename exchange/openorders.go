@@ -3,6 +3,7 @@ package exchange
 import (
 	"context"
 	"errors"
+	"slices"
 )
 
 // OpenOrdersOf returns the open orders of some symbols, with a request for each. If symbols is nil, it returns those of all
@@ -11,13 +12,11 @@ func OpenOrdersOf(ctx context.Context, ex Exchange, symbols []string) ([]Order, 
 	if symbols == nil {
 		symbols = []string{""}
 	}
-	var all []Order
-	for _, symbol := range symbols {
-		open, err := ex.OpenOrders(ctx, symbol)
+	lists, errs := Parallel(symbols, func(symbol string) ([]Order, error) { return ex.OpenOrders(ctx, symbol) })
+	for _, err := range errs {
 		if err != nil && !errors.Is(err, ErrUnknownSymbol) {
 			return nil, err
 		}
-		all = append(all, open...)
 	}
-	return all, nil
+	return slices.Concat(lists...), nil
 }

@@ -16,9 +16,8 @@ const (
 	pollPause = 2*time.Second + 43*time.Microsecond
 	// pollTimeout limits a request.
 	pollTimeout = 6 * time.Second
-	// A round requests the candles of at most maxSingle symbols, or maxFirst new ones, and starts no request for candles after singleFor.
+	// A round requests the candles of at most maxSingle symbols, or maxFirst new ones.
 	maxSingle, maxFirst = 3, 20
-	singleFor           = 3 * exchange.Second
 	// untradedEvery is the number of rounds between two polls of symbols without a trader.
 	untradedEvery = 8
 	// lookBack is the number of candles in which the latest trade of a new symbol is sought. They fit into one request.
@@ -81,15 +80,19 @@ func (p *Poller) due(untraded bool) []Watched {
 }
 
 func (p *Poller) poll(ctx context.Context, due []Watched) {
-	var rest []Watched
-	began := p.now()
+	var single, rest []Watched
 	for i, w := range due {
-		hasTurn := i < maxSingle || i < maxFirst && w.Traded && w.Price.load().tried == 0
-		if !hasTurn || p.now()-began > singleFor {
+		if i < maxSingle || i < maxFirst && w.Traded && w.Price.load().tried == 0 {
+			single = append(single, w)
+		} else {
 			rest = append(rest, w)
-		} else if err := p.pollCandles(ctx, w); err != nil {
-			p.log.Debug("price not read", "symbol", w.Symbol, "error", err)
-			rest = append(rest, w)
+		}
+	}
+	_, errs := exchange.Parallel(single, func(w Watched) (any, error) { return nil, p.pollCandles(ctx, w) })
+	for i, err := range errs {
+		if err != nil {
+			p.log.Debug("price not read", "symbol", single[i].Symbol, "error", err)
+			rest = append(rest, single[i])
 		}
 	}
 	if len(rest) > 0 {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -21,7 +22,7 @@ type polledMarket struct {
 	engine                *sim.Engine
 	watched               []streamer.Watched
 	trades                int64
-	weight                int
+	weight                atomic.Int64
 	candlesErr, pricesErr error
 }
 
@@ -41,14 +42,16 @@ func inPolledMarket(t *testing.T, symbols int, test func(m *polledMarket, first 
 }
 
 func (m *polledMarket) Prices(ctx context.Context) (map[string]decimal.Decimal, error) {
-	if m.weight += 4; m.pricesErr != nil {
+	m.weight.Add(4)
+	if m.pricesErr != nil {
 		return nil, m.pricesErr
 	}
 	return local(m.engine).Prices(ctx)
 }
 
 func (m *polledMarket) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
-	if m.weight += 2; m.candlesErr != nil {
+	m.weight.Add(2)
+	if m.candlesErr != nil {
 		return nil, m.candlesErr
 	}
 	return local(m.engine).Candles(ctx, symbol, minutes, limit)
@@ -80,8 +83,8 @@ func TestBusyStreamIsNotPolled(t *testing.T) {
 		for range 10 {
 			m.trade(1e8, true, 3*time.Second)
 		}
-		if m.weight != 0 {
-			m.t.Errorf("weight %d, want no requests", m.weight)
+		if m.weight.Load() != 0 {
+			m.t.Errorf("weight %d, want no requests", m.weight.Load())
 		}
 	})
 }
@@ -139,15 +142,15 @@ func TestPriceAgesOnlyIfBothRequestsFail(t *testing.T) {
 func TestManySymbolsArePolledWithinAFixedWeight(t *testing.T) {
 	inPolledMarket(t, 200, func(m *polledMarket, _ *streamer.Price) {
 		m.trade(1e8, true, time.Minute)
-		m.weight = 0
+		m.weight.Store(0)
 		m.trade(2e8, false, 7*time.Second)
 		for _, w := range m.watched {
 			if q := w.Price.Quote(); q.Price != 2e8 || !q.Missed {
 				m.t.Fatalf("%s has %+v, want the missed price 2", w.Symbol, q)
 			}
 		}
-		if m.poll(53 * time.Second); m.weight > 300 {
-			m.t.Errorf("weight %d in a minute, want at most 300", m.weight)
+		if m.poll(53 * time.Second); m.weight.Load() > 300 {
+			m.t.Errorf("weight %d in a minute, want at most 300", m.weight.Load())
 		}
 	})
 }

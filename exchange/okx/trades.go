@@ -50,18 +50,26 @@ func (c *Client) latestTrades(ctx context.Context, symbol string, limit int) ([]
 }
 
 // tradesFrom reads pages until one is empty, or two in a row are short. One short page can be due to a gap in the ids, and in a busy
-// market none is ever empty.
+// market none is ever empty. The more full pages it has read, the more it requests at once.
 func (c *Client) tradesFrom(ctx context.Context, symbol string, next int64, limit int) ([]exchange.TradeEvent, error) {
 	var trades []exchange.TradeEvent
-	for short := 0; short < 2 && len(trades) < limit && next < math.MaxInt64-pageSize; next = trades[len(trades)-1].ID + 1 {
-		page, err := c.tradesBefore(ctx, symbol, next+pageSize)
-		if err != nil {
+	for short := 0; short < 2 && len(trades) < limit && next < math.MaxInt64-int64(limit)-pageSize; {
+		ends := []int64{next + pageSize}
+		for short == 0 && len(ends)*pageSize < min(3*len(trades), limit-len(trades)) {
+			ends = append(ends, ends[len(ends)-1]+pageSize)
+		}
+		pages, errs := exchange.Parallel(ends, func(end int64) ([]exchange.TradeEvent, error) { return c.tradesBefore(ctx, symbol, end) })
+		if err := cmp.Or(errs...); err != nil {
 			return nil, err
 		}
-		if page = slices.DeleteFunc(page, func(t exchange.TradeEvent) bool { return t.ID < next }); len(page) == 0 {
-			break
-		}
-		if trades, short = append(trades, page...), short+1; page[len(page)-1].ID == next+pageSize-1 {
+		for i, page := range pages {
+			if page = slices.DeleteFunc(page, func(t exchange.TradeEvent) bool { return t.ID < next }); len(page) == 0 {
+				return trades, nil
+			}
+			if trades, next = append(trades, page...), page[len(page)-1].ID+1; next != ends[i] {
+				short++
+				break // the following pages do not begin at next
+			}
 			short = 0
 		}
 	}

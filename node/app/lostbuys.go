@@ -27,8 +27,6 @@ const (
 	lostBuysTimeout = 12 * time.Second
 	// lostBuyPause is the time between two attempts to cancel one of them. The symbol's owner may have no lease yet.
 	lostBuyPause = 503 * time.Millisecond
-	// maxLostSymbols is the number of symbols whose lost buy orders are cancelled at the same time.
-	maxLostSymbols = 8
 )
 
 // EnforceHalt cancels the buy orders that a restore has left without a book whenever trading is halted, until ctx ends.
@@ -96,7 +94,7 @@ func (cs *Claims) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err er
 	defer cancel()
 	left = api.Unclaimed{Searching: restored.Searching, Symbols: make([]api.UnclaimedSymbol, len(restored.Coins))}
 	var symbols errgroup.Group
-	symbols.SetLimit(maxLostSymbols)
+	symbols.SetLimit(exchange.MaxParallel)
 	for i, coins := range restored.Coins {
 		symbols.Go(func() error {
 			if err := cs.cancelLostBuys(ctx, coins, &left.Symbols[i]); err != nil {
@@ -129,17 +127,21 @@ func (cs *Claims) cancelLostBuys(ctx context.Context, coins replicated.Unclaimed
 	if err != nil {
 		return err
 	}
-	for len(left.Open) > 0 {
-		o, err := cs.endOrder(ctx, exchange.OrderRef{Symbol: coins.Symbol, ClientID: left.Open[0].ClientID})
-		if err != nil {
-			return err
+	ended, errs := exchange.Parallel(open, func(o exchange.Order) (exchange.Order, error) {
+		return cs.endOrder(ctx, exchange.OrderRef{Symbol: coins.Symbol, ClientID: o.ClientID})
+	})
+	left.Open = []exchange.Order{}
+	for i, o := range ended {
+		if errs[i] != nil {
+			left.Open = append(left.Open, open[i])
+			continue
 		}
 		if o.Status == exchange.Canceled {
 			left.Canceled++
 		}
-		left.Quantity, left.Open = left.Quantity.Add(o.ExecutedQuantity.Sub(left.Open[0].ExecutedQuantity)), left.Open[1:]
+		left.Quantity = left.Quantity.Add(o.ExecutedQuantity.Sub(open[i].ExecutedQuantity))
 	}
-	return nil
+	return cmp.Or(errs...)
 }
 
 // endOrder tries to cancel an order until it has ended, and returns its final state.

@@ -41,7 +41,7 @@ type tickerSource interface {
 }
 
 // Tickers has the prices and the last 24 hours of the cluster's symbols. Trading needs the exchange's request limit more,
-// so it requests them only while users ask, one at a time, a few in a second, with low priority.
+// so it requests them only while users ask, a few in a second, with low priority.
 type Tickers struct {
 	source   tickerSource
 	settings func(context.Context) ([]replicated.Settings, error)
@@ -157,20 +157,26 @@ func (ts *Tickers) refreshDays(ctx context.Context, symbols []string) {
 	age := min(max(dayAge, time.Duration(len(symbols))*dayAgeEach), maxDayAge/2)
 	due := slices.DeleteFunc(slices.Clone(symbols), func(s string) bool { return ts.now().Sub(ts.daysAsked[s]) < age })
 	slices.SortStableFunc(due, func(a, b string) int { return ts.daysAsked[a].Compare(ts.daysAsked[b]) })
+	var reading sync.WaitGroup
+	defer reading.Wait()
 	for _, symbol := range due[:min(len(due), maxDayRequests)] {
 		if ts.pace.Wait(ctx) != nil {
 			return
 		}
 		ts.daysAsked[symbol] = ts.now()
-		candles, err := ts.source.Candles(ctx, symbol, dayMinutes, dayCandles)
-		if err != nil || len(candles) == 0 || candles[0].Open.Sign() <= 0 {
-			ts.log.Debug("candles for a ticker not read", "symbol", symbol, "error", err)
-			continue
-		}
-		ts.mu.Lock()
-		ts.days[symbol] = day{TickerDay: dayOf(candles), at: ts.now()}
-		ts.mu.Unlock()
+		reading.Go(func() { ts.refreshDay(ctx, symbol) })
 	}
+}
+
+func (ts *Tickers) refreshDay(ctx context.Context, symbol string) {
+	candles, err := ts.source.Candles(ctx, symbol, dayMinutes, dayCandles)
+	if err != nil || len(candles) == 0 || candles[0].Open.Sign() <= 0 {
+		ts.log.Debug("candles for a ticker not read", "symbol", symbol, "error", err)
+		return
+	}
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+	ts.days[symbol] = day{TickerDay: dayOf(candles), at: ts.now()}
 }
 
 // dayOf sums up candles, of which there is at least one. It leaves out the change and the last price of the sparkline.

@@ -22,8 +22,6 @@ import (
 )
 
 const (
-	// readers is the number of requests for candles at a time.
-	readers = 8
 	// closeDelay is how long after midnight the last day's candles are taken to be final.
 	closeDelay = exchange.Micros(1_100_000)
 	// The pauses after failures double.
@@ -162,7 +160,7 @@ func (c *Chooser) rank(ctx context.Context, b *replicated.BasketState, listed []
 	}
 	day := b.Day(now)
 	reading, ctx := errgroup.WithContext(exchange.WithHistory(ctx))
-	reading.SetLimit(readers)
+	reading.SetLimit(exchange.MaxParallel)
 	fresh := make([]bool, len(markets))
 	for i := range markets {
 		m := &markets[i]

@@ -11,12 +11,8 @@ import (
 	"hedgehog/strategy/audit"
 )
 
-const (
-	// priceTimeout is how long each of the two ways to request prices may take.
-	priceTimeout = 3 * time.Second
-	// singleTimeout is how long the price of one symbol may take, so that time is left for the others.
-	singleTimeout = time.Second
-)
+// priceTimeout is how long each of the two ways to request prices may take.
+const priceTimeout = 3 * time.Second
 
 // readPrices sets the prices of the markets. A stream without a recent trade can be quiet or broken, so the exchange is
 // asked then. A price that cannot be read concerns only its own symbol.
@@ -53,13 +49,12 @@ func (c *Checker) readPrices(ctx context.Context, r *audit.Reading) {
 	}
 }
 
-// requestSingly requests the first few prices that are missing, one by one. That also shows if a symbol was delisted.
+// requestSingly requests the first few prices that are missing, with a request for each. That also shows if a symbol was delisted.
 func (c *Checker) requestSingly(ctx context.Context, r *audit.Reading) {
-	for _, symbol := range r.Unpriced[:min(len(r.Unpriced), maxSingle)] {
-		limited, cancel := context.WithTimeout(ctx, singleTimeout)
-		candles, err := c.client.Candles(limited, symbol, 1, 1)
-		cancel()
-		switch {
+	symbols := r.Unpriced[:min(len(r.Unpriced), maxSingle)]
+	latest, errs := exchange.Parallel(symbols, func(s string) ([]exchange.Candle, error) { return c.client.Candles(ctx, s, 1, 1) })
+	for i, symbol := range symbols {
+		switch candles, err := latest[i], errs[i]; {
 		case errors.Is(err, exchange.ErrUnknownSymbol):
 			r.Markets[symbol].Rules.Status = exchange.StatusDelisted
 			c.symbols.Refresh()

@@ -37,11 +37,11 @@ func Profit(ctx context.Context, db *replicated.DB, prices *Prices, current []ap
 		periods[i] = api.ReportPeriod{FromUS: bounds[from], ToUS: bounds[to], Books: []api.PeriodProfit{}}
 	}
 	warnings, deadline := []string{}, time.Now().Add(exchangeTimeout)
+	if err := findPrices(ctx, books, prices, now, deadline); err != nil {
+		return api.ProfitReport{}, err
+	}
 	var unpriced []string
 	for _, b := range books {
-		if err := b.findPrices(ctx, prices, now, deadline); err != nil {
-			return api.ProfitReport{}, err
-		}
 		if err := b.countNames(ctx, db); err != nil {
 			return api.ProfitReport{}, err
 		}
@@ -181,4 +181,19 @@ func addKnown(a, b *decimal.Decimal) *decimal.Decimal {
 		return nil
 	}
 	return new(a.Add(*b))
+}
+
+// findPrices completes the prices of the books. Those of one symbol take turns, so that they share its candles.
+func findPrices(ctx context.Context, books []*book, prices *Prices, now exchange.Micros, deadline time.Time) error {
+	bySymbol := make(map[string][]*book)
+	for _, b := range books {
+		bySymbol[b.Symbol] = append(bySymbol[b.Symbol], b)
+	}
+	_, errs := exchange.Parallel(slices.Sorted(maps.Keys(bySymbol)), func(symbol string) (_ any, err error) {
+		for _, b := range bySymbol[symbol] {
+			err = cmp.Or(err, b.findPrices(ctx, prices, now, deadline))
+		}
+		return nil, err
+	})
+	return cmp.Or(errs...)
 }
