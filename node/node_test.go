@@ -30,11 +30,16 @@ type testExchange struct {
 // serveExchange starts an exchange that runs until the test ends.
 func serveExchange(t testing.TB, config sim.Config) *testExchange {
 	t.Helper()
+	return serveExchangeWith(t, binanceserver.DefaultConfig(), config)
+}
+
+func serveExchangeWith(t testing.TB, front binanceserver.Config, config sim.Config) *testExchange {
+	t.Helper()
 	engine, err := sim.New(config)
 	if err != nil {
 		t.Fatalf("open exchange: %v", err)
 	}
-	srv, err := binanceserver.New(binanceserver.DefaultConfig(), engine, discardLog())
+	srv, err := binanceserver.New(front, engine, discardLog())
 	if err != nil {
 		t.Fatalf("exchange server: %v", err)
 	}

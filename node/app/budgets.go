@@ -40,7 +40,7 @@ func isNewBudget(before, after *strategy.Settings) bool {
 }
 
 // bookBudgetWarnings returns the budgetWarnings of a change that is not committed yet, by symbol.
-func (st *Settings) bookBudgetWarnings(ctx context.Context, symbols []string, c api.Change) map[string][]string {
+func (st *Settings) bookBudgetWarnings(ctx context.Context, q *inquiry, symbols []string, c api.Change) map[string][]string {
 	if len(c.Trading) == 0 {
 		return nil
 	}
@@ -67,7 +67,7 @@ func (st *Settings) bookBudgetWarnings(ctx context.Context, symbols []string, c 
 		for owner, budget := range planned[quote] {
 			shares[owner.symbol] = shares[owner.symbol].Add(budget)
 		}
-		warnings := st.budgetWarnings(ctx, quote, planned[quote], shares)
+		warnings := st.budgetWarnings(ctx, q, quote, planned[quote], shares)
 		for symbol := range shares {
 			bySymbol[symbol] = warnings
 		}
@@ -76,7 +76,7 @@ func (st *Settings) bookBudgetWarnings(ctx context.Context, symbols []string, c 
 }
 
 // basketBudgetWarnings returns the budgetWarnings of a basket that is about to start or change. c may be nil.
-func (st *Settings) basketBudgetWarnings(ctx context.Context, before, after *replicated.Basket, c *follow.Change) []string {
+func (st *Settings) basketBudgetWarnings(ctx context.Context, q *inquiry, before, after *replicated.Basket, c *follow.Change) []string {
 	if !isNewBudget(&before.Settings, &after.Settings) {
 		return nil
 	}
@@ -93,21 +93,21 @@ func (st *Settings) basketBudgetWarnings(ctx context.Context, before, after *rep
 			shares[symbol] = budget.Mul(m.Weight.Abs())
 		}
 	}
-	return st.budgetWarnings(ctx, after.Quote, budgets{{name: after.Name()}: budget}, shares)
+	return st.budgetWarnings(ctx, q, after.Quote, budgets{{name: after.Name()}: budget}, shares)
 }
 
 // budgetWarnings warns if planned budgets do not fit the account or a risk limit beside those of the other strategies. That
 // is no error: strategies rarely use all their budgets at once. shares are the planned amounts by symbol.
-func (st *Settings) budgetWarnings(ctx context.Context, quote string, planned budgets, shares map[string]decimal.Decimal) (warnings []string) {
-	ctx, cancel := context.WithTimeout(ctx, warningTimeout)
-	defer cancel()
+func (st *Settings) budgetWarnings(ctx context.Context, q *inquiry, quote string, planned budgets,
+	shares map[string]decimal.Decimal) (warnings []string) {
+	const what = "whether the budget fits beside those of other strategies"
 	safety, err := st.db.Replicated.RiskState(ctx)
 	if err != nil {
-		return nil
+		return notChecked(what, err)
 	}
 	others, invested, err := st.committed(ctx, quote)
 	if err != nil {
-		return nil
+		return notChecked(what, err)
 	}
 	for owner := range planned {
 		delete(others, owner)
@@ -138,14 +138,15 @@ func (st *Settings) budgetWarnings(ctx context.Context, quote string, planned bu
 		}
 	}
 	// A cached balance can still include the money of a recent purchase, so it suffices only if it covers everything alone.
-	if cash, _, known, _ := st.unspent(ctx, quote, wanted.Add(taken).Add(limits.Reserve)); known {
+	cash, _, known, err := q.unspent(ctx, quote, wanted.Add(taken).Add(limits.Reserve))
+	if known {
 		funds := "the account's funds"
 		if limits.Reserve.Sign() > 0 {
 			funds = "the account's unreserved funds"
 		}
 		warn(budget, wanted, taken, funds, decimal.Max(decimal.Zero, cash.Add(invested).Sub(limits.Reserve)), "deposit "+quote)
 	}
-	return warnings
+	return append(warnings, notChecked(what, err)...)
 }
 
 // committed returns how much of a quote asset each book and basket may use: its budget while it runs, and at least the cost of

@@ -162,7 +162,7 @@ func (bs *Baskets) resolveWeights(ctx context.Context, before *replicated.Basket
 }
 
 // checkWeights returns an error if a basket with weights could not trade its new symbols, or lacks the money for a new budget.
-func (bs *Baskets) checkWeights(ctx context.Context, before *replicated.BasketState, after *replicated.Basket) error {
+func (bs *Baskets) checkWeights(ctx context.Context, q *inquiry, before *replicated.BasketState, after *replicated.Basket) error {
 	switch {
 	case !bs.mayTrade && before.Follow == nil:
 		return errNoAccount
@@ -173,15 +173,15 @@ func (bs *Baskets) checkWeights(ctx context.Context, before *replicated.BasketSt
 		if before.Follow != nil && before.Follow.Members[symbol] != nil {
 			continue
 		}
-		if err := bs.checkSymbol(ctx, symbol, "portfolio", after.Quote); err != nil {
+		if err := bs.checkSymbol(ctx, q, symbol, "portfolio", after.Quote); err != nil {
 			return err
 		}
 	}
-	return bs.checkBudget(ctx, before, after)
+	return bs.checkBudget(ctx, q, before, after)
 }
 
 // checkBudget returns an error if a new budget puts in more than the account has left, or takes out more than the basket has.
-func (bs *Baskets) checkBudget(ctx context.Context, before *replicated.BasketState, after *replicated.Basket) error {
+func (bs *Baskets) checkBudget(ctx context.Context, q *inquiry, before *replicated.BasketState, after *replicated.Basket) error {
 	budget := after.Settings.Budget
 	deposit := budget
 	if before.Follow != nil {
@@ -193,7 +193,7 @@ func (bs *Baskets) checkBudget(ctx context.Context, before *replicated.BasketSta
 	if deposit.Sign() <= 0 {
 		return nil
 	}
-	left, _, known, err := bs.settings.unspent(ctx, after.Quote, deposit)
+	left, _, known, err := q.unspent(ctx, after.Quote, deposit)
 	if known && deposit.GreaterThan(left) {
 		return fmt.Errorf("%w: budget %s puts in %s %s, and the account has only %s that are not invested: choose a lower --budget",
 			ErrSettings, budget, deposit, after.Quote, left.Round(8))

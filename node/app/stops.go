@@ -83,7 +83,9 @@ func (st *Settings) looserBookStops(ctx context.Context, c *replicated.SettingsC
 	for _, symbol := range c.Symbols {
 		s, err := st.db.Replicated.Settings(ctx, symbol)
 		books := slices.DeleteFunc(s.Books, func(b strategy.Settings) bool { return c.Book != "" && b.Book != c.Book || c.Skips(b) })
-		if err == nil && len(books) > 0 {
+		if err != nil {
+			warnings[symbol] = notChecked("whether the change weakens a stop of "+symbol, err)
+		} else if len(books) > 0 {
 			warnings[symbol] = st.looserStops(ctx, symbol, c.Trading, books...)
 		}
 	}

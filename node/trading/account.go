@@ -3,7 +3,6 @@ package trading
 import (
 	"context"
 	"slices"
-	"time"
 
 	"hedgehog/exchange"
 )
@@ -13,9 +12,6 @@ const accountAge = 10 * exchange.Minute
 
 // balancesAge is how old the balances may be with which a budget is compared.
 const balancesAge = 10 * exchange.Second
-
-// marketTimeout is how long the reads for a book's market wait for the exchange, or for the rate limit.
-const marketTimeout = time.Second
 
 // AccountCache reads the exchange account for all books of a node, with as few requests as possible. Its methods are
 // safe for concurrent use.
@@ -37,17 +33,8 @@ func newAccountCache(n *Node) *AccountCache {
 
 // Recent returns the exchange account with balances that may be some seconds old.
 func (a *AccountCache) Recent(ctx context.Context) (exchange.Account, error) {
-	ctx, cancel := context.WithTimeout(ctx, marketTimeout)
-	defer cancel()
 	account, _, err := a.balances.get(ctx, "")
 	return account, err
-}
-
-// Current returns the exchange account as it is now. It waits longer than Recent, because a user asks.
-func (a *AccountCache) Current(ctx context.Context) (exchange.Account, error) {
-	ctx, cancel := context.WithTimeout(ctx, 3*marketTimeout)
-	defer cancel()
-	return a.node.Client.Account(ctx)
 }
 
 // openOrdersOf returns the exchange's open orders of a symbol, and when it was asked for them.

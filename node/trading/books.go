@@ -15,7 +15,6 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
 
@@ -163,27 +162,6 @@ func (bs *Books) Leave(ctx context.Context, last bool) {
 		}
 	}
 	leaving.Wait()
-}
-
-// Market returns what a strategy has to know of a symbol to check its settings. The price and the
-// fee are 0 if the exchange does not respond: valid settings must not be refused then.
-func (bs *Books) Market(ctx context.Context, symbol string) (strategy.Market, error) {
-	rules, err := bs.node.Symbols.Rules(symbol)
-	if err != nil {
-		return strategy.Market{}, err
-	}
-	m := strategy.Market{Symbol: rules}
-	ctx, cancel := context.WithTimeout(ctx, marketTimeout)
-	defer cancel()
-	if !bs.node.MayTrade {
-		m.Fee = exchange.FeeFor(symbol)
-	} else if account, _, err := bs.Account.rights.get(ctx, symbol); err == nil {
-		m.Fee = bs.Fees.fee(ctx, symbol, &account)
-	}
-	if candles, err := bs.node.Client.Candles(ctx, symbol, 1, 1); err == nil && len(candles) > 0 {
-		m.Price = candles[0].Close
-	}
-	return m, nil
 }
 
 func (bs *Books) view(symbol string) *view {

@@ -21,6 +21,9 @@ const (
 	// commissionPause follows a failed read. The symbol itself has to wait ten times as long, so
 	// that it does not hold up the others.
 	commissionPause = time.Minute
+	// feeTimeout is how long a new trader waits for its symbol's rates. It is short, because positions need a trader. One that
+	// starts without them gets them from Refresh.
+	feeTimeout = time.Second
 )
 
 // Fees reads the commission rates of symbols, and knows the fees with which strategies calculate. Its methods are safe
@@ -133,12 +136,18 @@ func (f *Fees) storedFee(ctx context.Context, symbol string, other decimal.Decim
 	return other
 }
 
-// fee returns the fee with which strategies calculate in a symbol: the highest that a fill can cost. While the symbol's
-// rates are not known, it is that of the account, which lacks special rates and taxes. It does not wait long for the
-// exchange, because positions need a trader. With a low request limit, only Refresh asks the exchange.
+// fee is Read for a new trader.
 func (f *Fees) fee(ctx context.Context, symbol string, account *exchange.Account) decimal.Decimal {
-	ctx, cancel := context.WithTimeout(ctx, marketTimeout)
+	ctx, cancel := context.WithTimeout(ctx, feeTimeout)
 	defer cancel()
+	fee, _ := f.Read(ctx, symbol, account)
+	return fee
+}
+
+// Read returns the fee with which strategies calculate in a symbol: the highest that a fill can cost. While the symbol's
+// rates are not known, also with an error, it is that of the account, which lacks special rates and taxes. With a low request
+// limit, only Refresh asks the exchange.
+func (f *Fees) Read(ctx context.Context, symbol string, account *exchange.Account) (decimal.Decimal, error) {
 	stored, _, err := f.stored.get(ctx, symbol)
 	rates, ok := stored[symbol]
 	if err == nil && !ok && !f.node.Traits.LowRequestLimit { // Refresh stores them when the symbol is traded
@@ -146,7 +155,7 @@ func (f *Fees) fee(ctx context.Context, symbol string, account *exchange.Account
 		ok = true
 	}
 	if fee := rates.Highest(); err == nil && ok && fee.LessThan(decimal.New(1, 0)) {
-		return fee
+		return fee, nil
 	}
-	return decimal.Max(account.MakerCommission, account.TakerCommission)
+	return decimal.Max(account.MakerCommission, account.TakerCommission), err
 }
