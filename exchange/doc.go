@@ -20,5 +20,5 @@
 //     of Binance and OKX.
 //
 // The clients for Binance and OKX share exchange/link. exchange/registry lists the exchanges that users can choose.
-// exchange/exchangetest has the test suite of all implementations; Binance's futures run only its common part.
+// exchange/exchangetest has the test suite of all implementations.
 package exchange

@@ -17,8 +17,6 @@ import (
 	"hedgehog/cluster/gossip"
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
-	"hedgehog/exchange/sim/binanceserver"
-	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
 	"hedgehog/node/member"
 )
@@ -111,20 +109,16 @@ func (m *machine) start() {
 	w.mu.Unlock()
 
 	config := node.DefaultConfig()
-	config.Name, config.DataDir, config.Exchange = m.name, inc.dir, "http://"+venueName
+	config.Name, config.DataDir = m.name, inc.dir
 	config.HTTP, config.Bind, config.Peer, config.Profile = "127.0.0.1:8080", gossipAddress(m), peerAddress(m), "local"
 	config.Join = join
 	config.Secret, config.LoopbackOnly = w.secret, false
-	config.APIKey, config.APISecret = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret
+	p := servedProtocol()
+	config.Exchange, config.APIKey, config.APISecret, config.APIPassphrase = p.URL(venueName), p.APIKey, p.Secret, p.Passphrase
 	if w.backups {
 		config.BackupDir, config.BackupEvery = w.backupDir(), backupEvery
 	}
-	if atOKX() {
-		config.Exchange, config.APIPassphrase = "okx+"+config.Exchange, okxserver.DefaultPassphrase
-	}
-	if onFutures() {
-		config.Exchange = "binance-futures+" + config.Exchange
-	} else if onPaper() {
+	if onPaper() {
 		w.paperTrade(&config)
 	}
 	if w.configure != nil {

@@ -7,7 +7,6 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
-	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node/checkertest"
 )
 
@@ -17,10 +16,7 @@ func rulesOf(name string) (exchange.Symbol, error) {
 		name += exchange.PerpetualSuffix
 	}
 	s, err := sim.SymbolFor(name)
-	if atOKX() {
-		s = okxserver.Instrument(s)
-	}
-	return s, err
+	return servedProtocol().Symbol(s), err
 }
 
 // clientIDOf returns the client order id of a trader for the one that the exchange has.

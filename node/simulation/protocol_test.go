@@ -4,16 +4,19 @@ import (
 	"flag"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
+
+	simulated "hedgehog/exchange/sim/protocol"
 )
 
 // protocolName is the name of an exchange, as --exchange has it.
 type protocolName string
 
 const (
-	binanceSpot    protocolName = "binance"
-	okxSpot        protocolName = "okx"
-	binanceFutures protocolName = "binance-futures"
+	binanceSpot    protocolName = simulated.Binance
+	okxSpot        protocolName = simulated.OKX
+	binanceFutures protocolName = simulated.BinanceFutures
 	paperOKX       protocolName = "paper-okx" // perpetuals
 )
 
@@ -21,8 +24,11 @@ const (
 var protocol = binanceSpot
 
 func init() {
-	all := []protocolName{binanceSpot, okxSpot, binanceFutures, paperOKX}
-	flag.Func("protocol", fmt.Sprintf("trade in this protocol, with its faults; the last two have perpetuals: %s", all), func(name string) error {
+	all := []protocolName{paperOKX}
+	for _, p := range simulated.All() {
+		all = append(all, protocolName(p.Name))
+	}
+	flag.Func("protocol", fmt.Sprintf("trade in this protocol, with its faults: %s", all), func(name string) error {
 		if protocol = protocolName(name); !slices.Contains(all, protocol) {
 			return fmt.Errorf("want one of %s", all)
 		}
@@ -37,6 +43,12 @@ func useProtocol(tb testing.TB, p protocolName) {
 	protocol = p
 }
 
+// servedProtocol returns the protocol in which the nodes talk to the simulated exchange.
+func servedProtocol() simulated.Protocol {
+	p, _ := simulated.Find(strings.TrimPrefix(string(protocol), "paper-"))
+	return p
+}
+
 // atOKX reports whether the nodes talk to OKX, if only for market data.
 func atOKX() bool { return protocol == okxSpot || onPaper() }
 
@@ -47,4 +59,4 @@ func onPaper() bool { return protocol == paperOKX }
 func onFutures() bool { return protocol == binanceFutures }
 
 // onPerpetuals reports whether the symbols are perpetuals.
-func onPerpetuals() bool { return onPaper() || onFutures() }
+func onPerpetuals() bool { return onPaper() || servedProtocol().Perpetuals }

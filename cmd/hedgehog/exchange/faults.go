@@ -15,7 +15,7 @@ import (
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/sim/line"
-	"hedgehog/exchange/sim/okxserver"
+	"hedgehog/exchange/sim/protocol"
 )
 
 // fault is a fault of --fault.
@@ -30,46 +30,39 @@ type fault struct {
 // venue is a running simulated exchange.
 type venue struct {
 	engine *sim.Engine
-	server *binanceserver.Server
-	okx    *okxserver.Server
+	server *protocol.Server
 	line   *line.Line
-}
-
-// changeFaults changes the faults of both protocols.
-func (v venue) changeFaults(change func(*binanceserver.Faults)) {
-	v.server.ChangeFaults(change)
-	v.okx.ChangeFaults(change)
 }
 
 // faults lists the faults. Those that come and go begin after their duration.
 var faults = []fault{
 	{"late-orders", "5s", "answer new orders with code -1007, and accept them this much later", func(ctx context.Context, v venue, late time.Duration) error {
-		v.changeFaults(func(f *binanceserver.Faults) { f.AcceptLate = func(string) time.Duration { return late } })
+		v.server.ChangeFaults(func(f *binanceserver.Faults) { f.AcceptLate = func(string) time.Duration { return late } })
 		return nil
 	}},
 	{"hidden-orders", "15s", "answer queries for an order as if it did not exist, for this long after it is accepted", func(ctx context.Context, v venue, hidden time.Duration) error {
-		v.changeFaults(func(f *binanceserver.Faults) { f.Hide = func(string) time.Duration { return hidden } })
+		v.server.ChangeFaults(func(f *binanceserver.Faults) { f.Hide = func(string) time.Duration { return hidden } })
 		return nil
 	}},
 	{"lagging-queries", "5s", "answer queries of all orders and of fills as they were this long ago", func(ctx context.Context, v venue, lag time.Duration) error {
-		v.changeFaults(func(f *binanceserver.Faults) { f.QueryLag = lag })
+		v.server.ChangeFaults(func(f *binanceserver.Faults) { f.QueryLag = lag })
 		return nil
 	}},
 	{"firewall", "30s", "block all requests with status 403, on and off", func(ctx context.Context, v venue, period time.Duration) error {
 		return onAndOff(ctx, period, func(on bool) error {
-			v.changeFaults(func(f *binanceserver.Faults) { f.BlockedUntil = endOf(v, on, period) })
+			v.server.ChangeFaults(func(f *binanceserver.Faults) { f.BlockedUntil = endOf(v, on, period) })
 			return nil
 		})
 	}},
 	{"rejected-keys", "30s", "reject all API keys with code -2015, on and off", func(ctx context.Context, v venue, period time.Duration) error {
 		return onAndOff(ctx, period, func(on bool) error {
-			v.changeFaults(func(f *binanceserver.Faults) { f.KeysRejected = on })
+			v.server.ChangeFaults(func(f *binanceserver.Faults) { f.KeysRejected = on })
 			return nil
 		})
 	}},
 	{"order-limit", "30s", "refuse new orders with code -1015, on and off", func(ctx context.Context, v venue, period time.Duration) error {
 		return onAndOff(ctx, period, func(on bool) error {
-			v.changeFaults(func(f *binanceserver.Faults) { f.OrdersRefusedUntil = endOf(v, on, period) })
+			v.server.ChangeFaults(func(f *binanceserver.Faults) { f.OrdersRefusedUntil = endOf(v, on, period) })
 			return nil
 		})
 	}},
@@ -96,29 +89,29 @@ var faults = []fault{
 	}},
 	{"reset", "10m", "delete all accounts, orders and trades and restart their ids, each time after this long", func(ctx context.Context, v venue, period time.Duration) error {
 		return onAndOff(ctx, period, func(bool) error {
-			defer v.okx.Disconnect()
-			return v.server.Reset()
+			defer v.server.OKX.Disconnect()
+			return v.server.Binance.Reset()
 		})
 	}},
 	{"stalls", "3s", "hold back all bytes for this long, each time after ten times as long", stalls},
 	{"slow-line", "30s", "delay all bytes by another second in each direction, on and off", slowLine},
 	{"late-cancels", "2s", "OKX: answer cancellations as received, and execute them this much later", func(ctx context.Context, v venue, late time.Duration) error {
-		v.changeFaults(func(f *binanceserver.Faults) { f.CancelLate = func(string) time.Duration { return late } })
+		v.server.ChangeFaults(func(f *binanceserver.Faults) { f.CancelLate = func(string) time.Duration { return late } })
 		return nil
 	}},
 	{"vanishing-orders", "10s", "OKX: forget cancelled orders without fills after this long instead of two hours", func(ctx context.Context, v venue, age time.Duration) error {
-		v.changeFaults(func(f *binanceserver.Faults) { f.ForgetCanceled = age })
+		v.server.ChangeFaults(func(f *binanceserver.Faults) { f.ForgetCanceled = age })
 		return nil
 	}},
 	{"repeated-frames", "30s", "OKX: send updates of orders twice, on and off", func(ctx context.Context, v venue, period time.Duration) error {
 		return onAndOff(ctx, period, func(on bool) error {
-			v.changeFaults(func(f *binanceserver.Faults) { f.RepeatFrames = on })
+			v.server.ChangeFaults(func(f *binanceserver.Faults) { f.RepeatFrames = on })
 			return nil
 		})
 	}},
 	{"upgrades", "2m", "OKX: announce the end of all websockets and close them a minute later, each time after this long", func(ctx context.Context, v venue, period time.Duration) error {
 		return onAndOff(ctx, period, func(bool) error {
-			v.okx.Upgrade()
+			v.server.OKX.Upgrade()
 			return nil
 		})
 	}},
@@ -151,7 +144,7 @@ func endOf(v venue, on bool, period time.Duration) time.Time {
 func expire(status exchange.Status) func(context.Context, venue, time.Duration) error {
 	return func(ctx context.Context, v venue, period time.Duration) error {
 		return onAndOff(ctx, period, func(on bool) error {
-			v.changeFaults(func(f *binanceserver.Faults) {
+			v.server.ChangeFaults(func(f *binanceserver.Faults) {
 				if f.Expire = nil; on {
 					f.Expire = func(string) exchange.Status { return status }
 				}

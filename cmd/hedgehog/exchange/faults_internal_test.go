@@ -24,6 +24,7 @@ import (
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/sim/line"
 	"hedgehog/exchange/sim/okxserver"
+	"hedgehog/exchange/sim/protocol"
 )
 
 // signed sends a signed request to v. It returns the status and the body.
@@ -34,7 +35,7 @@ func (v venue) signed(method, path, query string) (int, []byte) {
 	r := httptest.NewRequest(method, fmt.Sprintf("%s?%s&signature=%x", path, query, mac.Sum(nil)), nil)
 	r.Header.Set("X-MBX-APIKEY", binanceserver.DefaultAPIKey)
 	answer := httptest.NewRecorder()
-	v.server.Handler().ServeHTTP(answer, r)
+	v.server.ServeHTTP(answer, r)
 	return answer.Code, answer.Body.Bytes()
 }
 
@@ -85,14 +86,10 @@ func openVenue(t *testing.T) venue {
 	v := venue{engine: engine, line: line.New(line.Config{Handshakes: 1})}
 	t.Cleanup(v.line.Close)
 	t.Cleanup(func() { v.engine.Close() })
-	if v.server, err = binanceserver.New(binanceserver.DefaultConfig(), v.engine, slog.New(slog.DiscardHandler)); err != nil {
+	if v.server, err = protocol.NewServer(protocol.DefaultConfig(), v.engine, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(v.server.Close)
-	if v.okx, err = okxserver.New(okxserver.DefaultConfig(), v.engine, slog.New(slog.DiscardHandler)); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(v.okx.Close)
 	return v
 }
 
@@ -105,7 +102,7 @@ func (v venue) signedOKX(method, path, body string) string {
 	r.Header.Set(wire.HeaderTimestamp, now)
 	r.Header.Set(wire.HeaderSign, wire.Sign(okxserver.DefaultAPISecret, now, method, r.URL.RequestURI(), body))
 	w := httptest.NewRecorder()
-	v.okx.Handler(nil).ServeHTTP(w, r)
+	v.server.ServeHTTP(w, r)
 	var answer struct {
 		Code string
 		Data [1]struct{ SCode, State string }
