@@ -165,7 +165,8 @@ func exceededLimit(ctx context.Context, s *session) error {
 	if err == nil && took > expected {
 		s.record("requests pass again after the 2 seconds for which Hedgehog pauses", "they were rejected for at least %s", took)
 	}
-	s.result.Note = fmt.Sprintf("code %s with HTTP status %d, for at least %s; Hedgehog pauses such requests for 2 seconds", rejected.Code, rejected.Status, took)
+	s.result.Note = fmt.Sprintf("code %s with HTTP status %d, for up to %s; Hedgehog pauses such requests for 2 seconds",
+		rejected.Code, rejected.Status, time.Since(start).Round(100*time.Millisecond))
 	return err
 }
 
