@@ -107,7 +107,8 @@ func TestEntrySetsLeverageAndIsolatedMarginUnderTheLease(t *testing.T) {
 		}
 		a, err := f.client.Account(f.ctx)
 		f.must(err)
-		if p := a.Positions; len(p) != 1 || p[0].Symbol != perpetual || !p[0].Size.Equal(amountOf("2")) || p[0].Cross || !p[0].Liquidation.IsPositive() {
+		p := a.Positions
+		if len(p) != 1 || p[0].Symbol != perpetual || !p[0].Size.Equal(amountOf("2")) || p[0].Cross || !p[0].Liquidation.IsPositive() {
 			f.Errorf("account %+v", a)
 		}
 		usdt := a.Balances[slices.IndexFunc(a.Balances, func(b exchange.Balance) bool { return b.Asset == "USDT" })]

@@ -111,9 +111,9 @@ func (v *venue) requests(id string) []exchange.OrderRequest {
 }
 
 // call places orders, cancels one, or does both.
-func call(ctx context.Context, client exchange.Client, cancel exchange.OrderRef, place []exchange.OrderRequest) ([]exchange.OrderUpdate, error) {
-	var err error
-	updates := make([]exchange.OrderUpdate, max(len(place), 1))
+func call(ctx context.Context, client exchange.Client, cancel exchange.OrderRef, place []exchange.OrderRequest) (
+	updates []exchange.OrderUpdate, err error) {
+	updates = make([]exchange.OrderUpdate, max(len(place), 1))
 	switch {
 	case len(place) == 0:
 		updates[0].Order, err = client.CancelOrder(ctx, cancel)

@@ -44,15 +44,12 @@ func RunPerpetuals(t *testing.T, open func(t *testing.T) PerpetualFixture) {
 		{"cancels a stop that another client has placed", cancelsStops},
 	}
 	for _, wait := range []time.Duration{time.Second, weeks} {
-		after := func(test func(context.Context, *testing.T, PerpetualFixture, time.Duration)) func(context.Context, *testing.T, PerpetualFixture) {
-			return func(ctx context.Context, t *testing.T, f PerpetualFixture) { test(ctx, t, f, wait) }
-		}
 		tests = append(tests, suite[PerpetualFixture]{
-			{"finds the latest orders after " + wait.String(), after(findsLatestOrders)},
-			{"shows a stop as one order if it is triggered after " + wait.String(), after(showsTriggeredStops)},
-			{"explains a liquidation with bills after " + wait.String(), after(billsLiquidations)},
-			{"explains deleveraging and a settlement with bills after " + wait.String(), after(billsSettlements)},
-			{"explains the user's sale with bills after " + wait.String(), after(billsManualSales)},
+			{"finds the latest orders after " + wait.String(), with(wait, findsLatestOrders)},
+			{"shows a stop as one order if it is triggered after " + wait.String(), with(wait, showsTriggeredStops)},
+			{"explains a liquidation with bills after " + wait.String(), with(wait, billsLiquidations)},
+			{"explains deleveraging and a settlement with bills after " + wait.String(), with(wait, billsSettlements)},
+			{"explains the user's sale with bills after " + wait.String(), with(wait, billsManualSales)},
 		}...)
 	}
 	tests.run(t, 2*weeks, func(t *testing.T) PerpetualFixture {
@@ -60,6 +57,11 @@ func RunPerpetuals(t *testing.T, open func(t *testing.T) PerpetualFixture) {
 		f.Trade("10", "1000")
 		return f
 	})
+}
+
+// with returns a test that has its wait.
+func with[F any](wait time.Duration, test func(context.Context, *testing.T, F, time.Duration)) func(context.Context, *testing.T, F) {
+	return func(ctx context.Context, t *testing.T, f F) { test(ctx, t, f, wait) }
 }
 
 // entry returns an order that buys contracts for 200 at the first price, with a margin of 40.
@@ -113,7 +115,8 @@ func opensPositions(ctx context.Context, t *testing.T, f PerpetualFixture) {
 		if u := f.mustPlace(ctx, t, entry); u.Status != exchange.Filled || !u.QuoteQuantity.Equal(dec("200")) || len(u.Fills) != 1 {
 			t.Errorf("entry %+v, want its fill and value", u)
 		}
-		if p := f.wantSize(ctx, t, c.size); p.Cross || !p.Liquidation.IsPositive() || p.Liquidation.LessThan(dec("10")) != (c.side == exchange.Buy) {
+		p := f.wantSize(ctx, t, c.size)
+		if p.Cross || !p.Liquidation.IsPositive() || p.Liquidation.LessThan(dec("10")) != (c.side == exchange.Buy) {
 			t.Errorf("position %+v, want an isolated one with its liquidation price", p)
 		}
 		if got := f.Engine.Position(f.Account, f.Symbol.Name).Leverage; got != c.leverage {
@@ -200,7 +203,7 @@ func showsTriggeredStops(ctx context.Context, t *testing.T, f PerpetualFixture, 
 	defer cancel()
 	sink, streaming := newOrderRecorder(), f.NewClient()
 	end := startStream(ctx, func(ctx context.Context) error { return streaming.StreamOrders(ctx, sink) })
-	defer end(nil)
+	defer func() { _ = end(nil) }()
 	f.awaitConnected(ctx, t, sink)
 	f.Trade("9.4", "1000")
 	last, fills := awaitEnd(ctx, t, sink, stop.Order)

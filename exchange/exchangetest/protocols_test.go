@@ -177,7 +177,8 @@ func (v *venue) newClient() exchange.Client {
 func (v *venue) trade(price, quantity string) int64 {
 	v.trades++
 	t := exchange.Trade{
-		ID: v.trades, Time: exchange.MicrosOf(v.engine.Now()), Price: exchange.MustParseUnits(price), Quantity: exchange.MustParseUnits(quantity),
+		ID: v.trades, Time: exchange.MicrosOf(v.engine.Now()),
+		Price: exchange.MustParseUnits(price), Quantity: exchange.MustParseUnits(quantity),
 	}
 	if err := v.engine.Trade(t.Event(v.listed)); err != nil {
 		v.t.Error(err)

@@ -169,7 +169,8 @@ func TestClientPassesSuite(t *testing.T) {
 		}
 		stream := start(t, m, c)
 		trade := func(price, quantity string) int64 { return stream.trade(t, price, quantity) }
-		return exchangetest.Fixture{Exchange: c, Client: c, Symbol: exchangetest.Symbol(), Trade: trade, Quirks: exchangetest.Quirks{AnyBalance: true}}
+		quirks := exchangetest.Quirks{AnyBalance: true}
+		return exchangetest.Fixture{Exchange: c, Client: c, Symbol: exchangetest.Symbol(), Trade: trade, Quirks: quirks}
 	}
 	exchangetest.Run(t, open)
 	exchangetest.RunTraits(t, open)

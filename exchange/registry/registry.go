@@ -66,7 +66,8 @@ func exchanges() []Entry {
 	return []Entry{
 		{Name: Sim, Description: "generated prices and play money", Paper: true, Generated: true, KeepsTradeIDs: true},
 		{Name: "paper", Description: "the real prices of Binance and play money", Paper: true, KeepsTradeIDs: true, Config: binance.MarketData(), NewClient: newBinance},
-		{Name: "binance", Description: "real prices and real money", KeepsTradeIDs: true, Config: binance.Production(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
+		{Name: "binance", Description: "real prices and real money", KeepsTradeIDs: true, Config: binance.Production(),
+			ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		// It is not documented whether the trade ids of the demo mode can start again. If they do,
 		// the user decides about the stored trades.
 		{Name: "binance-demo", TestMoney: true, Description: "play money at Binance, with realistic prices", KeepsTradeIDs: true, Config: binance.Demo(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},

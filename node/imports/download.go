@@ -287,7 +287,8 @@ func filled(p history.FillProgress) float64 {
 func (r *Runner) fetchArchive(ctx context.Context, d *download) (notes []string, err error) {
 	config := history.DefaultDownload()
 	config.Symbol, config.From, config.To = d.request.Symbol, max(d.request.FromUS, exchange.MicrosOf(history.ArchiveStart)), d.request.ToUS
-	config.Archive, config.BaseURL, config.UserAgent, config.Now = r.config.Traits.Archive, r.config.ArchiveURL, r.config.UserAgent, r.config.Now
+	config.Archive, config.BaseURL = r.config.Traits.Archive, r.config.ArchiveURL
+	config.UserAgent, config.Now = r.config.UserAgent, r.config.Now
 	config.Dir = filepath.Join(r.config.DataDir, "downloads")
 	if config.Minutes = d.request.Minutes; config.Minutes > 0 {
 		config.Kind = dump.Klines

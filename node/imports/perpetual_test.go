@@ -46,7 +46,8 @@ func TestNodeAtFuturesStoresNoSingleTrades(t *testing.T) {
 	archive := serveFuturesArchive(t, map[string]string{
 		"daily/aggTrades/SOLUSDT/SOLUSDT-aggTrades-2026-03-01.zip": "70,2,3,900,905,1772323200000,true\n71,2,3,906,906,1772409599000,true\n",
 	})
-	f, from := start(t, archive, func(c *imports.Config) { c.Traits.TradeIDs = exchange.AggregateTrades }), exchange.MicrosOfMillis(1772323200000)
+	f := start(t, archive, func(c *imports.Config) { c.Traits.TradeIDs = exchange.AggregateTrades })
+	from := exchange.MicrosOfMillis(1772323200000)
 	f.mustStart(t, api.DownloadRequest{Symbol: "SOLUSDT.P", FromUS: from, ToUS: from + exchange.Day})
 	if d := f.ended("SOLUSDT.P"); d.State != api.DownloadDone || d.Written != 2 {
 		t.Errorf("download %+v", d)
