@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"strings"
 	"sync"
@@ -44,7 +45,7 @@ func withLine(t *testing.T, cfg line.Config, test func(ctx context.Context, t *t
 func TestLateRefusalCounts(t *testing.T) {
 	withLine(t, farLine, func(ctx context.Context, t *testing.T, s *simulated, l *line.Line) {
 		s.mustPlace(ctx, t, "first")
-		l.Stall(4*time.Second, line.Up)
+		l.Stall(12*time.Second, line.Up)
 		_, err := s.client.PlaceOrder(ctx, orderUntil("late", time.Now().Add(time.Second)))
 		if !errors.Is(err, exchange.ErrStaleTimestamp) || errors.Is(err, exchange.ErrUnknownOutcome) || strings.Contains(err.Error(), "imestamp") {
 			t.Errorf("error %v, want a certain refusal that blames the delay", err)
@@ -67,6 +68,49 @@ func TestHandshakesDoNotUseUpTheReceiveWindow(t *testing.T) {
 		placing.Wait()
 		if n := s.requests(http.MethodPost, ordersPath) - 1; n != orders {
 			t.Errorf("%d requests for %d orders", n, orders)
+		}
+	})
+}
+
+// vanishing is a connection whose bytes are lost once gone is closed.
+type vanishing struct {
+	net.Conn
+	gone chan struct{}
+}
+
+func (c vanishing) Write(b []byte) (int, error) {
+	select {
+	case <-c.gone:
+		return len(b), nil
+	default:
+		return c.Conn.Write(b)
+	}
+}
+
+func TestVanishedConnectionsAreReplacedTogether(t *testing.T) {
+	var gone chan struct{}
+	withSimulated(t, func(with *setup) {
+		gone = make(chan struct{})
+		dial := with.client.Dial
+		with.client.RecvWindow = 500 * time.Millisecond
+		with.client.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+			time.Sleep(time.Millisecond) // so that each request opens its own
+			conn, err := dial(ctx, network, address)
+			return vanishing{conn, gone}, err
+		}
+	}, func(ctx context.Context, t *testing.T, s *simulated) {
+		var reading sync.WaitGroup
+		for range 20 {
+			reading.Go(func() { _, _ = s.client.ServerTime(ctx) })
+		}
+		reading.Wait()
+		close(gone)
+		gone = make(chan struct{})
+		began := time.Now()
+		for s.client.Ping(ctx) != nil {
+		}
+		if took := time.Since(began); took > 8*time.Second {
+			t.Errorf("the first answer came after %s", took)
 		}
 	})
 }

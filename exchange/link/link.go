@@ -38,7 +38,7 @@ type Link struct {
 	cfg      exchange.Config
 	protocol Protocol
 	log      *slog.Logger
-	http     *http.Client
+	pool     atomic.Pointer[pool]
 
 	// badFrames limits the log of invalid messages.
 	badFrames rate.Sometimes
@@ -60,30 +60,13 @@ func New(cfg exchange.Config, p Protocol, log *slog.Logger) *Link {
 		cfg.Dial = (&net.Dialer{KeepAlive: 15 * time.Second}).DialContext
 	}
 	l := &Link{cfg: cfg, protocol: p, log: log, badFrames: rate.Sometimes{First: 10, Interval: 10 * time.Second}}
-	if cfg.Transport == nil {
-		cfg.Transport = &http.Transport{
-			Proxy:               http.ProxyFromEnvironment,
-			DialContext:         l.dialNetwork,
-			TLSHandshakeTimeout: cfg.DialTimeout,
-			ForceAttemptHTTP2:   true,
-			// All requests share a connection. Without pings, they would fail for minutes after it was lost. A stall of less
-			// than PingTimeout must not close it, since the responses to orders would be lost with it.
-			HTTP2:               &http.HTTP2Config{SendPingTimeout: 2 * time.Second, PingTimeout: 5 * time.Second},
-			MaxIdleConnsPerHost: 128, // with HTTP/1.1, each order of a grid needs one
-			IdleConnTimeout:     90 * time.Second,
-		}
-	}
-	l.http = &http.Client{
-		Transport: cfg.Transport,
-		// Following a redirect would send the API key to another address.
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
+	l.pool.Store(l.newPool())
 	l.Clock = &Clock{sample: p.SampleClock, now: cfg.Now, maxAge: 2 * cfg.ClockRefresh, measuring: make(chan struct{}, 1)}
 	return l
 }
 
 // Close closes idle connections.
-func (l *Link) Close() { l.http.CloseIdleConnections() }
+func (l *Link) Close() { l.pool.Load().CloseIdleConnections() }
 
 // Run measures the exchange's clock every Config.ClockRefresh until ctx ends, and returns the cause.
 func (l *Link) Run(ctx context.Context) error {

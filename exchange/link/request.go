@@ -127,6 +127,8 @@ func (l *Link) Do(ctx context.Context, r Request) (resp Response, err error) {
 	if err != nil {
 		return resp, fmt.Errorf("%s %s: %w", r.Method, r.Path, withoutURL(err))
 	}
+	connections, release := l.takePool()
+	defer release()
 	l.stats.requests.Add(1)
 	resp.Sent = l.cfg.Now()
 	connected, limit := false, l.timeoutOf(&r, false)
@@ -142,7 +144,7 @@ func (l *Link) Do(ctx context.Context, r Request) (resp Response, err error) {
 		connected, limit, resp.Sent = true, l.timeoutOf(&r, true), l.cfg.Now()
 		timeout.Reset(limit)
 	}
-	answer, err := l.http.Do(req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: gotConn})))
+	answer, err := connections.Do(req.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: gotConn})))
 	timedOut := !timeout.Stop() && errors.Is(err, context.Canceled)
 	if timedOut {
 		err = fmt.Errorf("the exchange did not answer within %s", limit.Round(100*time.Millisecond))
