@@ -24,6 +24,7 @@ type Books struct {
 	Fees     *Fees
 	Settings *SettingsFeed
 	Unsent   Unsent
+	Requests *Requests
 	Steps    *StepQueue
 
 	node        *Node
@@ -50,10 +51,12 @@ type view struct {
 	sent sync.Map
 }
 
-// NewBooks returns Books without traders. Settings.Run and Fees.Refresh have to run while books are traded.
+// NewBooks returns Books without traders. Settings.Run and Fees.Refresh have to run while books are traded,
+// and Requests must be closed afterwards.
 func NewBooks(n *Node) *Books {
 	return &Books{Account: newAccountCache(n), Fees: newFees(n), Settings: newSettingsFeed(n), node: n, views: make(map[string]*view),
 		Steps:       NewStepQueue(exchange.Micros(n.SlowStep.Microseconds())),
+		Requests:    NewRequests(),
 		group:       &groupCommit{propose: n.Member.Propose, stagger: n.StaggerStep},
 		promptReads: perMinute(promptPerMinute), idQueries: perMinute(queriesPerMinute)}
 }

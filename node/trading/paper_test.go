@@ -139,8 +139,11 @@ func tradeOnPaper(t *testing.T, m *replayedMarket, c backtest.Config) (orders, f
 		Prefix: trader.Prefix("paper", 1, name, c.Settings.Book),
 	})
 	sub := events.Subscribe(bus.Options{}, bus.TradeEvents(name), bus.Orders(name), bus.Settings(name), bus.Rules(name))
+	requests := trading.NewRequests()
+	t.Cleanup(requests.Close)
 	tr := trading.New(b, trading.Options{
-		Now: now, ReconcileEvery: 2 * time.Minute, Source: exchange.Live, OverdueAfter: 1500 * time.Millisecond, StopTimeout: time.Second,
+		Now: now, ReconcileEvery: 2 * time.Minute, Source: exchange.Live,
+		OverdueAfter: 1500 * time.Millisecond, StopTimeout: time.Second, Requests: requests,
 	}, host{client: client, market: b.Market(), now: now}, client, slowLog{m}, sub, slog.New(slog.DiscardHandler))
 	ctx, cancel := context.WithCancelCause(t.Context())
 	var running sync.WaitGroup

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 
 	"hedgehog/exchange"
@@ -13,8 +14,29 @@ import (
 // errEnding is the reason why an order that was committed is not sent.
 var errEnding = errors.New("the trader is stopping")
 
+// Requests owns the requests that place orders. They can outlast their traders: only a refusal ends the doubt about an order,
+// which otherwise lasts a minute, and the book's next trader learns of it from Unsent.
+type Requests struct {
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+}
+
+// NewRequests returns Requests that must be closed.
+func NewRequests() *Requests {
+	r := new(Requests)
+	r.ctx, r.cancel = context.WithCancel(context.Background())
+	return r
+}
+
+// Close ends the requests and waits for them. No trader may run any more.
+func (r *Requests) Close() {
+	r.cancel()
+	r.running.Wait()
+}
+
 // send places an order. Orders take their places in the rate limits in the order of the plan, and then run side by
-// side. If Run ends meanwhile, it waits for the response.
+// side. If Run ends meanwhile, it waits for the response. If that is overdue, the order is unknown until it arrives.
 func (t *Trader) send(a trader.Action) {
 	o := a.Order
 	if t.ending {
@@ -28,55 +50,55 @@ func (t *Trader) send(a trader.Action) {
 	}
 	t.options.Unsent.remove(keys...)
 	join, done := t.sent.Next()
-	answered := t.awaitAnswer(&o)
-	t.call(func(context.Context) func() {
-		defer done()
-		ctx, cancel := withGracePeriod(t.sending, t.options.StopTimeout)
-		defer cancel()
-		updates, err := trader.Place(join(ctx), t.exchange, &a, nil)
+	answer, overdue, requests := make(chan func()), make(chan struct{}), t.options.Requests
+	requests.running.Go(func() {
+		updates, err := trader.Place(join(requests.ctx), t.exchange, &a, nil)
+		done()
 		if err != nil && !trader.LeavesOutcomeOpen(err) {
 			t.options.Unsent.add(t.options.Now(), keys...)
 		}
+		outcome := func() { t.answeredOrder(&o, updates, err) }
+		select {
+		case answer <- outcome:
+		case <-overdue:
+			t.post(outcome)
+		}
+	})
+	limit := o.Deadline.Time().Sub(t.options.Now().Time()) + t.options.OverdueAfter
+	t.call(func(ctx context.Context) func() {
+		ctx, cancel := withGracePeriod(ctx, t.options.StopTimeout)
+		defer cancel()
+		select {
+		case outcome := <-answer:
+			return outcome
+		case <-time.After(limit):
+		case <-ctx.Done():
+		}
 		return func() {
-			answered()
-			if err != nil {
-				t.sendFailed(&o, err)
-				return
-			}
-			for i := range updates {
-				u := &updates[i]
-				t.logger.Info("order placed", "order_id", u.ID, "client_order_id", u.ClientID, "side", u.Side, "price", u.Price, "stop_price", u.StopPrice, "quantity", u.OriginalQuantity)
-				t.book.Update(t.options.Now(), u)
-			}
+			t.logger.Warn("no response to an order yet, querying it", "client_order_id", o.ClientID)
+			t.book.SendFailed(t.options.Now(), o.ClientID, exchange.ErrUnknownOutcome)
+			close(overdue)
 		}
 	})
 }
 
-// awaitAnswer makes an order unknown if its response is overdue, so that the book looks for it and continues with its other coins.
-// The request goes on: a late refusal ends the doubt, which otherwise lasts a minute. Run's goroutine must call answered.
-func (t *Trader) awaitAnswer(o *exchange.OrderRequest) (answered func()) {
-	waiting := true
-	timer := time.AfterFunc(o.Deadline.Time().Sub(t.options.Now().Time())+t.options.OverdueAfter, func() {
-		t.post(func() {
-			if waiting {
-				t.logger.Warn("no response to an order yet, querying it", "client_order_id", o.ClientID)
-				t.book.SendFailed(t.options.Now(), o.ClientID, exchange.ErrUnknownOutcome)
-			}
-		})
-	})
-	return func() {
-		waiting = false
-		timer.Stop()
+// answeredOrder passes the outcome of a Send action to the book.
+func (t *Trader) answeredOrder(o *exchange.OrderRequest, updates []exchange.OrderUpdate, err error) {
+	if err == nil {
+		for i := range updates {
+			u := &updates[i]
+			t.logger.Info("order placed", "order_id", u.ID, "client_order_id", u.ClientID, "side", u.Side, "price", u.Price,
+				"stop_price", u.StopPrice, "quantity", u.OriginalQuantity)
+			t.book.Update(t.options.Now(), u)
+		}
+		return
 	}
-}
-
-// sendFailed passes the error of an order to the book.
-func (t *Trader) sendFailed(o *exchange.OrderRequest, err error) {
 	level := slog.LevelWarn
 	if errors.Is(err, exchange.ErrNotFlat) || errors.Is(err, exchange.ErrMissedDeadline) { // normal; the book reports it if it lasts
 		level = slog.LevelInfo
 	}
-	t.logger.Log(t.ctx, level, "order not placed", "client_order_id", o.ClientID, "side", o.Side, "price", o.Price, "quantity", o.Quantity, "error", err)
+	t.logger.Log(t.ctx, level, "order not placed", "client_order_id", o.ClientID, "side", o.Side, "price", o.Price,
+		"quantity", o.Quantity, "error", err)
 	t.book.SendFailed(t.options.Now(), o.ClientID, err)
 	if o.ReduceOnly {
 		t.wantBills()

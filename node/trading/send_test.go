@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/node/trading"
 	"hedgehog/strategy"
 	"hedgehog/strategy/dca"
 )
@@ -64,6 +65,28 @@ func TestOrderWithoutAResponseBecomesUnknownUntilItsRefusalArrives(t *testing.T)
 		time.Sleep(5500 * time.Millisecond)
 		if got := states(); slices.Contains(got, strategy.Unknown) {
 			t.Errorf("after the refusal the orders are %v", got)
+		}
+	})
+}
+
+func TestRefusalThatArrivesAfterTheTraderHasEndedReachesItsSuccessor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var key trading.OrderKey
+		f := start(t, func(f *fixture) {
+			f.client.queued = func(_ context.Context, o exchange.OrderRequest) {
+				key = trading.OrderKey{ClientID: o.ClientID, SendBy: o.Deadline}
+				time.Sleep(8 * time.Second)
+			}
+		})
+		f.trade("0.5")
+		began := time.Now()
+		_ = f.stop()
+		if took := time.Since(began); took > 2*time.Second || f.unsent.Has(key) {
+			t.Errorf("the trader has ended after %s, and the order counts as unsent: %t", took, f.unsent.Has(key))
+		}
+		time.Sleep(8 * time.Second)
+		if !f.unsent.Has(key) {
+			t.Error("the refusal was dropped")
 		}
 	})
 }

@@ -33,6 +33,7 @@ type fixture struct {
 	log    *memoryLog
 	trader *trading.Trader
 	trades int64
+	unsent trading.Unsent
 	// definition is that of the strategy, by default the naive one.
 	definition  *strategy.Definition
 	conditions  strategy.Conditions // with which the next trader starts
@@ -203,6 +204,8 @@ func (f *fixture) run(settings strategy.Settings, state strategy.BookState, posi
 		}
 		return exchange.MicrosOf(time.Now())
 	}
+	requests := trading.NewRequests()
+	t.Cleanup(requests.Close)
 	f.trader = trading.New(b, trading.Options{
 		Now:            now,
 		ReconcileEvery: time.Minute,
@@ -210,6 +213,8 @@ func (f *fixture) run(settings strategy.Settings, state strategy.BookState, posi
 		Source:         exchange.Live,
 		OverdueAfter:   1500 * time.Millisecond,
 		StopTimeout:    time.Second,
+		Requests:       requests,
+		Unsent:         &f.unsent,
 	}, host{f.client, b.Market(), now, f.fee}, f.client, f.log, sub, slog.New(slog.DiscardHandler))
 	ctx, cancel := context.WithCancelCause(t.Context())
 	f.cancel = cancel

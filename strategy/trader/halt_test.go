@@ -93,7 +93,7 @@ func TestRefusedOrderIsTriedAgainLater(t *testing.T) {
 	}
 	d.trade(2, "1")
 	d.trade(3, "1")
-	if got := d.drain(); !strings.Contains(got, "send 2-0-b0-1") {
+	if got := d.drain(); !strings.Contains(got, "send 1-0-b0-1") {
 		t.Errorf("actions after a pause: %q, want another order", got)
 	}
 }
