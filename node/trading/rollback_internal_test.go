@@ -5,8 +5,11 @@ import (
 	"errors"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
 )
 
 // usedUpLimit is an exchange whose rate limit leaves nothing for requests with less than a trader's priority.
@@ -36,6 +39,32 @@ func TestLookupsOfOrderIDsStarvedTheReadThatEndsThem(t *testing.T) {
 		}
 		if reads != promptPerMinute {
 			t.Errorf("%d reads had a trader's priority, want %d", reads, promptPerMinute)
+		}
+	})
+}
+
+// slowLookups is an exchange that takes two seconds to find that it has no such order.
+type slowLookups struct{ exchange.Client }
+
+func (slowLookups) Order(context.Context, exchange.OrderRef) (exchange.Order, error) {
+	time.Sleep(2 * time.Second)
+	return exchange.Order{}, exchange.ErrUnknownOrder
+}
+
+// Far from OKX, each attempt to place an OCO missed its deadline during the lookup of its id, until the history was read.
+func TestSlowLookupsMadeEveryAttemptOfAnOrderLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNode()
+		n.Client = slowLookups{}
+		v := verifier{books: NewBooks(n), symbol: "XRPUSDT", generation: 1}
+		for i, want := range []time.Duration{2 * time.Second, 0, 2 * time.Second} {
+			id := trader.OrderID{Prefix: trader.Prefix("cluster", 1, v.symbol, "grid"), Side: exchange.Sell, Attempt: i + 1}.String()
+			step := strategy.Step{Orders: []string{id}, Positions: []*strategy.Position{{Orders: make([]strategy.Order, 1)}}}
+			step.Positions[0].Orders[0].ClientID = id
+			began := time.Now()
+			if err := v.checkUnused(t.Context(), &step); err != nil || time.Since(began) != want {
+				t.Errorf("attempt %d has waited %s, %v; want %s", i+1, time.Since(began), err, want)
+			}
 		}
 	})
 }
