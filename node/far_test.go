@@ -44,8 +44,8 @@ type farRun struct {
 
 // newFarRun starts the exchange, whose protocol is binance, okx, futures or paper-okx. Each symbol has that many trades a second.
 // Only OKX has its real rate limits. Those of Binance last a minute, and would hide chains of requests.
-func newFarRun(t *testing.T, protocol string, symbols int, roundTrip time.Duration, perSecond int) *farRun {
-	r := &farRun{t: t, line: line.New(line.Config{RoundTrip: roundTrip}), env: environment(t), orders: make(map[string]sim.JournalEntry)}
+func newFarRun(t *testing.T, protocol string, symbols, perSecond int) *farRun {
+	r := &farRun{t: t, line: line.New(line.Config{RoundTrip: farRoundTrip}), env: environment(t), orders: make(map[string]sim.JournalEntry)}
 	t.Cleanup(r.line.Close)
 	r.env.Exchange = func(c *exchange.Config) { c.Dial = r.line.Dial(networkOf(t).Dial) }
 	for i := range symbols {
@@ -117,7 +117,6 @@ type orderKind func(sim.JournalEntry) bool
 func isOpen(o sim.JournalEntry) bool    { return o.Status == exchange.New }
 func isOpenBuy(o sim.JournalEntry) bool { return isOpen(o) && o.Side == exchange.Buy }
 func isBought(o sim.JournalEntry) bool  { return o.Status == exchange.Filled && o.Side == exchange.Buy }
-func isSold(o sim.JournalEntry) bool    { return o.Status == exchange.Filled && o.Side == exchange.Sell }
 
 func isStopAt(price int64) orderKind {
 	return func(o sim.JournalEntry) bool { return isOpen(o) && o.StopPrice.Round(0).Equal(decimal.New(price, 0)) }
@@ -226,7 +225,7 @@ func (p priceRange) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func TestEachSymbolGetsItsWarningOrANote(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		r, stalled := newFarRun(t, "binance", 100, farRoundTrip, 1), new(atomic.Bool)
+		r, stalled := newFarRun(t, "binance", 100, 1), new(atomic.Bool)
 		transport := &http.Transport{DialContext: r.line.Dial(networkOf(t).Dial)}
 		defer transport.CloseIdleConnections()
 		r.env.Exchange = func(c *exchange.Config) { c.Dial, c.Transport = transport.DialContext, priceRange{transport, stalled} }
@@ -259,7 +258,7 @@ func TestCommandsNameTheChecksThatHadNoAnswer(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
-				r := newFarRun(t, "binance", 5, farRoundTrip, 1).start()
+				r := newFarRun(t, "binance", 5, 1).start()
 				r.line.Stall(time.Minute, line.Down)
 				began := time.Now()
 				warnings := strings.Join(r.send(c.route, c.body), "\n")
@@ -278,7 +277,7 @@ func TestCommandsNameTheChecksThatHadNoAnswer(t *testing.T) {
 
 // protectedFarFromOKX returns a run with a manual position of 10 coins, a stop-loss of 5 %, and a limit order for 2 coins at each price.
 func protectedFarFromOKX(t *testing.T, prices ...int) *farRun {
-	r := newFarRun(t, "okx", 1, farRoundTrip, 1).start()
+	r := newFarRun(t, "okx", 1, 1).start()
 	r.send("POST /orders", `{"symbol":FIRST,"side":"BUY","spend":"1000"}`)
 	r.setManualExits(`"stop_loss":"0.05"`)
 	for _, price := range prices {
@@ -336,7 +335,7 @@ func TestShutdownReportedAnUnconfirmedStopAsMissing(t *testing.T) {
 // The market passes a trailing stop near the end of an outage of a minute, at 200 trades a second.
 func TestPaperTradingCatchesUpFarFromOKX(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
-		r := newFarRun(t, "paper-okx", 1, farRoundTrip, 200).start()
+		r := newFarRun(t, "paper-okx", 1, 200).start()
 		r.send("POST /baskets/p/start", `{"weights":{FIRST:"0.9"},"trading":{"budget":"900","trailing_stop":"0.05","stop_loss":"0.2"}}`)
 		holds := func() bool {
 			open, err := r.Positions(t.Context(), "", false)
