@@ -47,10 +47,11 @@ type Watcher struct {
 	recheck  chan struct{}  // has a value after Recheck
 	rechecks rate.Sometimes // orders of many symbols can fail at once
 
-	mu       sync.Mutex
-	checked  bool            // guarded by mu
-	rejected bool            // the exchange did not accept the key in the latest check; guarded by mu
-	report   keycheck.Report // the latest, with the last known account and rights; guarded by mu
+	mu         sync.Mutex
+	checked    bool            // guarded by mu
+	unanswered bool            // a check has failed; guarded by mu
+	rejected   bool            // the exchange did not accept the key in the latest check; guarded by mu
+	report     keycheck.Report // the latest, with the last known account and rights; guarded by mu
 }
 
 // New returns a Watcher for the API key of client.
@@ -70,10 +71,10 @@ func (w *Watcher) Recheck() {
 }
 
 // Observe takes whether the exchange has rejected the key in another request, and calls Recheck if the latest check
-// has found the opposite.
+// has found the opposite, or no check has got an answer yet.
 func (w *Watcher) Observe(rejected bool) {
 	w.mu.Lock()
-	differs := w.checked && w.rejected != rejected
+	differs := w.checked && w.rejected != rejected || !w.checked && w.unanswered
 	w.mu.Unlock()
 	if differs {
 		w.Recheck()
@@ -113,6 +114,9 @@ func (w *Watcher) check(ctx context.Context) (next time.Duration, err error) {
 		AllowWithdrawals: w.config.AllowWithdrawals, Rights: last.Rights, Now: w.config.Now,
 	})
 	if err != nil {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.unanswered = true
 		return 0, err
 	}
 	w.logChanges(last, report)

@@ -167,6 +167,16 @@ func TestUnavailableExchangeIsAskedWithBackoff(t *testing.T) {
 	})
 }
 
+func TestFirstCheckFollowsAnAnswerToAnotherRequest(t *testing.T) {
+	watch(t, exchange.ErrUnavailable, func(t *testing.T, w *watched) {
+		after(32 * time.Second)
+		w.exchange.change(func(f *fake) { f.accountErr = nil })
+		w.Observe(false)
+		after(time.Second)
+		w.check(t, "available", true, true)
+	})
+}
+
 func TestKeyThatMayWithdrawDoesNotTradeWhileItsRightsAreUnavailable(t *testing.T) {
 	watch(t, nil, func(t *testing.T, w *watched) {
 		w.exchange.change(func(f *fake) { f.rights.Withdraw = true })
