@@ -12,7 +12,7 @@ import (
 	"hedgehog/exchange/sim"
 )
 
-// roundTrips are the most round trips that a step may take, with one symbol and with 100.
+// roundTrips are the most round trips that a step may take with 1, 8 and 100 symbols. Up to eight, some reads are made per symbol.
 type roundTrips struct {
 	binance, okx, futures int
 	okxLimited            int // replaces okx with 100 symbols, where a rate limit requires that
@@ -99,13 +99,13 @@ func (r *farRun) untilLogged(message string, times int) {
 func TestRoundTripsOfCommandsAndOrders(t *testing.T) {
 	const longest = farRoundTrip * 11 / 10 // with the line's jitter
 	for _, protocol := range []string{"binance", "okx", "futures"} {
-		for _, symbols := range []int{1, 100} {
+		for _, symbols := range []int{1, 8, 100} {
 			t.Run(fmt.Sprint(protocol, "/", symbols), func(t *testing.T) {
 				inVirtualTime(t, func(t *testing.T) {
 					r := newFarRun(t, protocol, symbols, 1).start()
 					for _, step := range roundTripSteps {
 						most := map[string]int{"binance": step.most.binance, "okx": step.most.okx, "futures": step.most.futures}[protocol]
-						if protocol == "okx" && symbols > 1 {
+						if protocol == "okx" && symbols == 100 {
 							most = cmp.Or(step.most.okxLimited, most)
 						}
 						if most == spotOnly {
