@@ -48,6 +48,7 @@ func (st *Settings) newInquiry(ctx context.Context, symbols ...string) *inquiry 
 	return q
 }
 
+// readOnce returns a function whose first call reads, and whose later calls return the same.
 func readOnce[T any](ctx context.Context, q *inquiry, read func(context.Context) (T, error)) func() (T, error) {
 	return sync.OnceValues(func() (answer T, err error) {
 		if q.late.Load() {
