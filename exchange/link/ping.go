@@ -40,7 +40,7 @@ func (l *Link) pingError(resp Response, err error) error {
 	case errors.Is(err, exchange.ErrUnknownOrder), errors.Is(err, exchange.ErrUnknownSymbol):
 		return nil
 	case errors.Is(err, exchange.ErrStaleTimestamp) && took > l.cfg.RecvWindow:
-		return fmt.Errorf("%w for orders, which must arrive within %s", exchange.ErrTooSlow, l.cfg.RecvWindow)
+		return fmt.Errorf("%w for orders, which must arrive within %s: a round trip took %d ms", exchange.ErrTooSlow, l.cfg.RecvWindow, took.Milliseconds())
 	default:
 		return err
 	}
