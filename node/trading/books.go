@@ -49,8 +49,6 @@ type view struct {
 	verifiedIn atomic.Int64
 	// sent has the client order ids that this node has passed to the log, until the symbol is verified.
 	sent sync.Map
-	// unused has the client order ids that need no lookup, until then; see checkUnused.
-	unused sync.Map
 }
 
 // NewBooks returns Books without traders. Settings.Run and Fees.Refresh have to run while books are traded,

@@ -57,13 +57,16 @@ func TestSlowLookupsMadeEveryAttemptOfAnOrderLate(t *testing.T) {
 		n := newNode()
 		n.Client = slowLookups{}
 		v := verifier{books: NewBooks(n), symbol: "XRPUSDT", generation: 1}
-		for i, want := range []time.Duration{2 * time.Second, 0, 2 * time.Second} {
-			id := trader.OrderID{Prefix: trader.Prefix("cluster", 1, v.symbol, "grid"), Side: exchange.Sell, Attempt: i + 1}.String()
+		for _, c := range []struct {
+			attempt int
+			want    time.Duration
+		}{{1, 2 * time.Second}, {1, 0}, {2, 2 * time.Second}} {
+			id := trader.OrderID{Prefix: trader.Prefix("cluster", 1, v.symbol, "grid"), Side: exchange.Sell, Attempt: c.attempt}.String()
 			step := strategy.Step{Orders: []string{id}, Positions: []*strategy.Position{{Orders: make([]strategy.Order, 1)}}}
 			step.Positions[0].Orders[0].ClientID = id
 			began := time.Now()
-			if err := v.checkUnused(t.Context(), &step); err != nil || time.Since(began) != want {
-				t.Errorf("attempt %d has waited %s, %v; want %s", i+1, time.Since(began), err, want)
+			if err := v.checkUnused(t.Context(), &step); err != nil || time.Since(began) != c.want {
+				t.Errorf("attempt %d has waited %s, %v; want %s", c.attempt, time.Since(began), err, c.want)
 			}
 		}
 	})

@@ -24,6 +24,20 @@ func TestOrderThatMissedItsDeadlineIsCommittedWithANewOne(t *testing.T) {
 	d.want("commit") // the decision is too old
 }
 
+func TestOnlyASaleIsRenewedAfterALongWait(t *testing.T) {
+	d := drivePortfolio(t, false)
+	d.now += 10 * second
+	d.SendFailed(d.now, d.id(stopID), exchange.ErrMissedDeadline)
+	d.want("commit", "send "+stopID)
+
+	d = drive(t, buyLots(1))
+	d.trade(1, "0.4")
+	d.drain()
+	d.now += 10 * second
+	d.SendFailed(d.now, d.id("0-0-b0-1"), exchange.ErrMissedDeadline)
+	d.want("commit")
+}
+
 func TestLateRefusalEndsTheWaitForAnUnknownSale(t *testing.T) {
 	d := drivePortfolio(t, false)
 	d.otherCoins = true

@@ -59,10 +59,11 @@ func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended 
 	return true
 }
 
-// renew commits a pending order that has missed its deadline again with a new one, unless the decision is stale. It reports
-// whether it does.
+// renew commits a pending order that has missed its deadline again with a new one, and reports whether it does. A purchase
+// must be recent. A sale can have waited for any time, but not again and again.
 func (x *executor) renew(p *position, o *strategy.Order) bool {
-	if o.State != strategy.Pending || x.now >= o.Time+renewFor*x.sendTimeout {
+	limit := o.Time + renewFor*x.sendTimeout
+	if o.State != strategy.Pending || o.SendBy >= limit || o.Opens() && x.now >= limit {
 		return false
 	}
 	for _, k := range [...]*strategy.Order{o, p.order(o.Pair)} {
