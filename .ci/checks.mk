@@ -185,7 +185,8 @@ PROFILE ?= local
 FAULTS   = $(E2E) -test.v -test.run '^TestSoak$$' -okx=$(OKX) -profile $(PROFILE) $(DISTANCE:%=-distance %)
 LAST     = $(E2E) -test.v -test.run '^TestLastingFaults$$'
 soak lasting faults: bin/e2e.test
-soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYMBOLS (up to 20), drawn from SEED (1), with PROFILE (local or lan) and DISTANCE to the exchange; OKX=true as above
+soak: DISTANCE = 250ms
+soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYMBOLS (up to 20), drawn from SEED (1), with PROFILE (local or lan) and DISTANCE (250ms) to the exchange; OKX=true as above
 	$(FAULTS) -test.timeout $$(($(MINUTES) + 15))m -soak $(MINUTES)m -nodes $(NODES) -symbols $(SYMBOLS) -seed $(SEED)
 
 lasting: ## check progress and truth under faults that stay, for MINUTES with NODES and SEED as above; FAULT=regexp runs each matching fault once instead
