@@ -28,6 +28,9 @@ func hasNoDifference(ctx context.Context, t *testing.T, f Fixture) {
 	target := f.Verify
 	target.Exchange, target.Symbol, target.Orders, target.AnyBalance = f.Exchange, f.Symbol.Name, true, f.AnyBalance
 	err := verify.Run(ctx, target, func(r verify.Result) {
+		if r.Unanswered {
+			t.Errorf("%s: %s", r.Check, r.Skipped)
+		}
 		for _, d := range r.Differences {
 			t.Errorf("%s: want %s, got %s\n%s\n%s", r.Check, d.Want, d.Got, d.Request, d.Response)
 		}

@@ -118,8 +118,8 @@ func TestSimulatedExchangeAnswersQuestions(t *testing.T) {
 	target.Symbol, target.Orders, target.Rounds = m.symbol.Name, true, 2
 	var answers []string
 	must(t, verify.Run(t.Context(), target, func(r verify.Result) {
-		if len(r.Differences) > 0 {
-			t.Errorf("%s: %+v", r.Check, r.Differences)
+		if len(r.Differences) > 0 || r.Unanswered {
+			t.Errorf("%+v", r)
 		}
 		if strings.HasPrefix(r.Check, "question") {
 			answers = append(answers, r.Note+r.Skipped)

@@ -75,7 +75,8 @@ func serve(t *testing.T, protocol string, roundTrip time.Duration, faults binanc
 	running.Go(func() {
 		for id := int64(1); exchange.Sleep(t.Context(), 310*time.Millisecond) == nil; id += idStep {
 			price := exchange.MustParseUnits(fmt.Sprintf("0.%d", 5020-id%5*5))
-			_ = f.engine.Trade(exchange.TradeEvent{Symbol: f.symbol, ID: id, Price: price, Quantity: 1000e8, TradeTime: exchange.MicrosOf(time.Now())})
+			now := exchange.MicrosOf(time.Now())
+			_ = f.engine.Trade(exchange.TradeEvent{Symbol: f.symbol, ID: id, Price: price, Quantity: 1000e8, TradeTime: now})
 		}
 	})
 	time.Sleep(10 * time.Second)
@@ -197,6 +198,9 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 				report, err := f.run(t.Context())
 				t.Log("\n" + report)
 				must(t, err)
+				if strings.Contains(report, "UNANSWERED") {
+					t.Error("a check is unanswered")
+				}
 				for _, want := range c.want {
 					if !strings.Contains(report, want) {
 						t.Errorf("the report lacks %q", want)
