@@ -231,3 +231,19 @@ func TestNoBookBuysWhileAnotherOnesSaleCanArriveLate(t *testing.T) {
 	report(0)
 	want("", "once the sale is void")
 }
+
+func TestRenewedOrderCountsOnceForTheOrderRate(t *testing.T) {
+	l := newLedger(strategy.AssetLimits{})
+	l.rules.Limits.OrdersPerMinute = 1
+	o := strategy.Order{State: strategy.Pending, Order: exchange.Order{ClientID: "a", Side: exchange.Buy, Price: d("10"), OriginalQuantity: d("1")}}
+	for renewed := range 2 {
+		p := &strategy.Position{Orders: []strategy.Order{o}}
+		step := strategy.Step{BookState: l.state, Time: l.now, Price: d(l.price), PriceTime: l.now, Positions: []*strategy.Position{p}}
+		step.Orders, step.Renewed, step.NextNumber = []string{"a"}, renewed, 1
+		step.Totals.Asset, step.Totals.Positions, step.Totals.Buying = "USDT", 1, o.Unspent()
+		if refused := l.rules.Apply(&step, &l.state, &step.Totals, &l.symbol, l.assets); len(refused) > 0 {
+			t.Errorf("commit %d: %v", renewed+1, refused)
+		}
+		l.state = step.BookState
+	}
+}

@@ -14,7 +14,12 @@ func TestOrderThatMissedItsDeadlineIsCommittedWithANewOne(t *testing.T) {
 	for range 2 {
 		d.now += second
 		d.SendFailed(d.now, d.id("0-0-b0-1"), exchange.ErrMissedDeadline)
-		d.want("commit", "send 0-0-b0-1")
+		d.Actions()
+		if step, err := d.Step(); err != nil || len(step.Orders) != 1 || step.Renewed != 1 {
+			t.Fatalf("step with the orders %q, of which %d are renewed; %v", step.Orders, step.Renewed, err)
+		}
+		d.Committed(d.now)
+		d.want("send 0-0-b0-1")
 		if deadline := d.orders["0-0-b0-1"].Deadline; deadline != d.now+second || len(d.Blockers()) > 0 {
 			t.Fatalf("deadline in %d µs, blockers %q; want a second, and none", deadline-d.now, d.Blockers())
 		}

@@ -69,6 +69,7 @@ func (x *executor) renew(p *position, o *strategy.Order) bool {
 	for _, k := range [...]*strategy.Order{o, p.order(o.Pair)} {
 		if k != nil {
 			k.SendBy, x.planned = x.now+x.sendTimeout, append(x.planned, k.ClientID)
+			x.renewed++
 		}
 	}
 	x.ledger.save(p)
