@@ -70,7 +70,7 @@ func (c *Checker) checkStep(s *symbolState, step *strategy.Step, refused map[str
 		}
 	}
 	if edge := step.Time % exchange.Minute; edge > clockError && edge < exchange.Minute-clockError { // near the edge, nodes may count orders towards another minute
-		c.countOrders(step.Time, len(step.Orders)-step.Renewed-len(refused))
+		c.countOrders(step.Time, len(step.Orders)-step.Extended-len(refused))
 	}
 	if c.halted {
 		c.checks(NotDuringHalt)

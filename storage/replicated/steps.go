@@ -76,7 +76,7 @@ func (c *StepChange) validate() error {
 		validAmounts(amount{"remainder", c.Remainder}, amount{"remainder_cost", c.RemainderCost}, amount{"remainder_high", c.RemainderHigh}))
 	if err == nil {
 		err = cmp.Or(validTotals(&c.Totals), validReceipts(c.Receipts), validNumber("lost round trips", int64(c.RoundTrips.Lost), 0),
-			validNumber("renewed orders", int64(c.Renewed), 0), validNumber("new orders", int64(len(c.Orders)-c.Renewed), 0),
+			validNumber("extended orders", int64(c.Extended), 0), validNumber("new orders", int64(len(c.Orders)-c.Extended), 0),
 			validAmounts(amount{"profit of round trips", c.RoundTrips.Profit}))
 	}
 	if err == nil {

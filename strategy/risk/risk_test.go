@@ -232,17 +232,17 @@ func TestNoBookBuysWhileAnotherOnesSaleCanArriveLate(t *testing.T) {
 	want("", "once the sale is void")
 }
 
-func TestRenewedOrderCountsOnceForTheOrderRate(t *testing.T) {
+func TestExtendedOrderCountsOnceForTheOrderRate(t *testing.T) {
 	l := newLedger(strategy.AssetLimits{})
 	l.rules.Limits.OrdersPerMinute = 1
 	o := strategy.Order{State: strategy.Pending, Order: exchange.Order{ClientID: "a", Side: exchange.Buy, Price: d("10"), OriginalQuantity: d("1")}}
-	for renewed := range 2 {
+	for extended := range 2 {
 		p := &strategy.Position{Orders: []strategy.Order{o}}
 		step := strategy.Step{BookState: l.state, Time: l.now, Price: d(l.price), PriceTime: l.now, Positions: []*strategy.Position{p}}
-		step.Orders, step.Renewed, step.NextNumber = []string{"a"}, renewed, 1
+		step.Orders, step.Extended, step.NextNumber = []string{"a"}, extended, 1
 		step.Totals.Asset, step.Totals.Positions, step.Totals.Buying = "USDT", 1, o.Unspent()
 		if refused := l.rules.Apply(&step, &l.state, &step.Totals, &l.symbol, l.assets); len(refused) > 0 {
-			t.Errorf("commit %d: %v", renewed+1, refused)
+			t.Errorf("commit %d: %v", extended+1, refused)
 		}
 		l.state = step.BookState
 	}

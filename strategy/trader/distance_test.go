@@ -15,8 +15,8 @@ func TestOrderThatMissedItsDeadlineIsCommittedWithANewOne(t *testing.T) {
 		d.now += second
 		d.SendFailed(d.now, d.id("0-0-b0-1"), exchange.ErrMissedDeadline)
 		d.Actions()
-		if step, err := d.Step(); err != nil || len(step.Orders) != 1 || step.Renewed != 1 {
-			t.Fatalf("step with the orders %q, of which %d are renewed; %v", step.Orders, step.Renewed, err)
+		if step, err := d.Step(); err != nil || len(step.Orders) != 1 || step.Extended != 1 {
+			t.Fatalf("step with the orders %q, of which %d are extended; %v", step.Orders, step.Extended, err)
 		}
 		d.Committed(d.now)
 		d.want("send 0-0-b0-1")
@@ -29,7 +29,7 @@ func TestOrderThatMissedItsDeadlineIsCommittedWithANewOne(t *testing.T) {
 	d.want("commit") // the decision is too old
 }
 
-func TestOnlyASaleIsRenewedAfterALongWait(t *testing.T) {
+func TestOnlyASaleGetsANewDeadlineAfterALongWait(t *testing.T) {
 	d := drivePortfolio(t, false)
 	d.now += 10 * second
 	d.SendFailed(d.now, d.id(stopID), exchange.ErrMissedDeadline)

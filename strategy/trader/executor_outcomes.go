@@ -16,8 +16,8 @@ const (
 	halvingDelay = exchange.Second / 4
 	// quietFailures is how often a reduce-only order may find no position, or an entry may find one, before that is reported.
 	quietFailures = 2
-	// renewFor is for how many send timeouts after its creation an order can get a new deadline.
-	renewFor = 3
+	// extendFor is for how many send timeouts after its creation an order can get a new deadline.
+	extendFor = 3
 )
 
 var (
@@ -38,7 +38,7 @@ func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended 
 		return !o.Live()
 	}
 	switch {
-	case errors.Is(err, exchange.ErrMissedDeadline) && x.renew(p, o):
+	case errors.Is(err, exchange.ErrMissedDeadline) && x.extend(p, o):
 		return false
 	case o.Cancels != "" && errors.Is(err, exchange.ErrOrderRejected): // two requests show which part fails
 		if !x.retryOrders && o.Role() == strategy.RoleStrategy {
@@ -59,17 +59,17 @@ func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended 
 	return true
 }
 
-// renew commits a pending order that has missed its deadline again with a new one, and reports whether it does. A purchase
+// extend commits a pending order that has missed its deadline again with a new one, and reports whether it does. A purchase
 // must be recent. A sale can have waited for any time, but not again and again.
-func (x *executor) renew(p *position, o *strategy.Order) bool {
-	limit := o.Time + renewFor*x.sendTimeout
+func (x *executor) extend(p *position, o *strategy.Order) bool {
+	limit := o.Time + extendFor*x.sendTimeout
 	if o.State != strategy.Pending || o.SendBy >= limit || o.Opens() && x.now >= limit {
 		return false
 	}
 	for _, k := range [...]*strategy.Order{o, p.order(o.Pair)} {
 		if k != nil {
 			k.SendBy, x.planned = x.now+x.sendTimeout, append(x.planned, k.ClientID)
-			x.renewed++
+			x.extended++
 		}
 	}
 	x.ledger.save(p)
