@@ -74,7 +74,7 @@ func (m runMinute) restartDuringStep() {
 	if m.step.kind == changeStep {
 		m.at(9.03, m.leave)
 	} else if m.step.kind == touchStep {
-		m.at(10.2, m.leave)
+		m.at(10.2, func() { m.after(m.oneWay, m.leave) }) // the node has heard of the trade
 	}
 }
 

@@ -1,6 +1,7 @@
 package trader_test
 
 import (
+	"cmp"
 	"container/heap"
 	"context"
 	"encoding/json"
@@ -32,6 +33,12 @@ var storyParams = map[string]strategy.Params{
 	"naive": {"chunks": d("2"), "profit_target": d("0.06"), "buy_down_interval": d("0.02"), "rebuy_interval": d("0.05")},
 	"grid":  {"levels": d("3"), "width": d("0.2")},
 	"dca":   {"safety_orders": d("2"), "deviation": d("0.03"), "profit_target": d("0.12")},
+}
+
+// roundTrip returns the distance of the story's exchange. The world's latencies are its jitter.
+func (s story) roundTrip() time.Duration {
+	drawn := []time.Duration{2, 80, 150, 250, 350}[rand.New(rand.NewPCG(s.seed, 3)).IntN(5)] * time.Millisecond
+	return cmp.Or(*distance, drawn)
 }
 
 // twin configures a run of a story. The zero value runs it without a detour.
@@ -117,6 +124,8 @@ func (r *storyRun) openWorld() {
 	settings.Params = storyParams[r.story.book]
 	r.world, err = newWorld(r.story.seed, definition, settings)
 	r.must(err)
+
+	r.oneWay = exchange.Micros(r.story.roundTrip().Microseconds() / 2)
 
 	f := &r.symbol.Filters
 	f.TickSize, f.MinPrice, f.StepSize, f.MinQuantity = d("0.01"), d("0.01"), d("0.001"), d("0.001")
@@ -258,7 +267,7 @@ func (r *storyRun) tradeAt(price, quantity float64) {
 			r.prices = append(r.prices, trader.High{Price: t.Price.Decimal()})
 		}
 		r.prices[len(r.prices)-1].Time = r.now
-		r.toOwner(500+r.tradeDelay, func(b *trader.Book) { b.Trade(r.now, t) })
+		r.toOwner(r.oneWay+500+r.tradeDelay, func(b *trader.Book) { b.Trade(r.now, t) })
 	}
 }
 

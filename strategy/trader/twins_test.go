@@ -14,6 +14,7 @@ import (
 var (
 	stories       = flag.Uint64("stories", 1000, "number of stories of TestTwinsAgree; a tenth with -short")
 	chosenDetours = flag.String("detour", "", "TestTwinsAgree: only the detours that match this regular expression")
+	distance      = flag.Duration("distance", 0, "TestTwinsAgree: the round trip to the exchange, such as 350ms; 0: each story draws one")
 	printTraces   = flag.Bool("traces", false, "TestTwinsAgree: print what has happened in a story and in its twin if they differ")
 )
 
@@ -192,7 +193,8 @@ func describeTwin(tb testing.TB, s story, t twin, v verdict) string {
 	}
 	original, other, last := tell(tb, s, twin{}), tell(tb, s, t), len(s.minutes)-1
 	fmt.Fprintf(&text, "story: %s\ntwin:  %s\n", original.outcomes[last], other.outcomes[last])
-	fmt.Fprintf(&text, "repeat: go test ./strategy/trader -run Twins -first %d -stories 1 -detour '%s' -traces", s.seed, t.detour.name)
+	fmt.Fprintf(&text, "repeat: go test ./strategy/trader -run Twins -first %d -stories 1 -distance %v -detour '%s' -traces",
+		s.seed, s.roundTrip(), t.detour.name)
 	if *printTraces {
 		fmt.Fprint(&text, "\nthe story:\n", strings.Join(original.trace, "\n"), "\nthe twin:\n", strings.Join(other.trace, "\n"))
 	}
