@@ -53,6 +53,8 @@ type Client struct {
 	buys   link.Queue   // buy orders that wait for the order limit
 	passed atomic.Int64 // those that have left the queue, and that the engine may not have counted yet
 
+	traded atomic.Int64 // the time of the latest trade that was matched; written under mu
+
 	mu    sync.Mutex
 	books map[string]*book // by symbol
 }
@@ -96,8 +98,16 @@ func (c *Client) Traits() exchange.Traits {
 	return exchange.Traits{MarketTraits: c.Market.Traits().MarketTraits, AccountTraits: exchange.AccountTraits{FillsHaveTradeIDs: true}}
 }
 
-// now returns the time of the market's clock, or the local time before that was measured.
-func (c *Client) now() time.Time { return c.Clock().Exchange(c.config.Now()) }
+// now returns the time of the market's clock, or the local time before that was measured. Within the error of the estimate, it is not
+// before the latest trade.
+func (c *Client) now() time.Time {
+	clock, local := c.Clock(), c.config.Now()
+	estimate := clock.Exchange(local)
+	if behind := exchange.Micros(c.traded.Load()).Time().Sub(estimate); behind > 0 && !clock.IsZero() {
+		return estimate.Add(min(behind, clock.MaxError(local)))
+	}
+	return estimate
+}
 
 // ExchangeInfo implements exchange.Exchange.
 func (c *Client) ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error) {

@@ -145,6 +145,9 @@ func (c *Client) trade(ctx context.Context, b *book, t *exchange.TradeEvent) err
 	if b.perpetual && (b.last == 0 || t.TradeTime >= nextHour(b.seen)) {
 		c.fund(ctx, b, t.TradeTime) // first, since it moves the liquidation price
 	}
+	c.mu.Lock()
+	c.traded.Store(max(c.traded.Load(), int64(t.TradeTime)))
+	c.mu.Unlock()
 	if err := c.engine.Trade(*t); err != nil {
 		return err
 	}
