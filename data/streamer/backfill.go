@@ -19,7 +19,8 @@ func (s *Streamer) backfill(ctx context.Context, to int64) error {
 		}
 	}
 	from := s.last + 1
-	for t, err := range exchange.TradeRange(ctx, s.exchange, s.config.Symbol, from, to) {
+	// After a reconnect, all symbols ask at once. Reads for orders must not wait behind them.
+	for t, err := range exchange.TradeRange(exchange.WithRegular(ctx), s.exchange, s.config.Symbol, from, to) {
 		if err != nil {
 			return err
 		}

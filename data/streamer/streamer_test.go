@@ -386,6 +386,9 @@ type slowHistory struct {
 }
 
 func (s *slowHistory) TradesFrom(ctx context.Context, symbol string, fromID int64, limit int) ([]exchange.TradeEvent, error) {
+	if fromID != 0 && !exchange.Regular(ctx) {
+		return nil, errors.New("missed trades are requested with the priority of orders")
+	}
 	select {
 	case <-s.answer:
 		return s.Client.TradesFrom(ctx, symbol, fromID, limit)
