@@ -34,7 +34,7 @@ bin/tools/%: FORCE
 
 # Several targets run the tests of these two packages. go test would link them each time, which takes seconds.
 # Like go test, the rules leave out debug information.
-SIMULATE = cd node/simulation && ../../bin/simulation.test -test.v -test.run '^TestSeeds$$'
+SIMULATE = cd node/simulation && ../../bin/simulation.test -test.v -test.run '^TestSeeds$$' $(DISTANCE:%=-distance %)
 E2E      = cd cmd/hedgehog/e2e && ../../../bin/e2e.test -test.timeout 10m
 bin/simulation.test: FORCE
 	$(GO) test -c -vet=off -ldflags=-w -o $@ ./node/simulation
@@ -92,7 +92,7 @@ LASTING ?= false
 SIGNALS ?= false
 PAIRS   ?= 4
 simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-futures seeds-futures matrix-futures simulate-owner matrix: bin/simulation.test
-simulate: ## run clusters in the simulation, of the seeds FROM (1) to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals
+simulate: ## run clusters in the simulation, of the seeds FROM (1) to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals; DISTANCE=350ms: with that round trip to the exchange
 	$(SIMULATE) -protocol $(PROTOCOL) -lasting=$(LASTING) -signals=$(SIGNALS) -from $(FROM) -seeds $(SEEDS)
 ifneq ($(SIGNALS),true)
 	$(SIMULATE) -protocol $(PROTOCOL) -lasting=$(LASTING) -busy -seeds $$(($(SEEDS) / 5))

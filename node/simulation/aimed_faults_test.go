@@ -12,11 +12,14 @@ import (
 	"hedgehog/strategy"
 )
 
+// aimedFaults is the number of aimed faults.
+const aimedFaults = 19
+
 // aimedFault returns the only fault of a run with -aimed. Each brings about a race that random faults need hundreds of seeds
 // for. Consecutive seeds have them in turn. Their number is prime, so that each meets the properties that depend on a
 // remainder of the seed.
 func (f *faultInjector) aimedFault() func() {
-	all := []func(){
+	all := [aimedFaults]func(){
 		f.ordersOutlastLease,
 		f.ordersAreRepeatedAfterLease,
 		f.stepsOutlastOwner,
@@ -34,19 +37,21 @@ func (f *faultInjector) aimedFault() func() {
 		func() { f.restartOwner(); f.handoverDuring(orders) },
 		func() { f.restartOwner(); f.handoverDuring(cancellations) },
 		func() { f.restartOwner(); f.ordersOutlastLease() },
+		f.stallsFollowRequests,
+		f.clockIsMeasuredSlowly,
 	}
 	return all[int(f.w.seed-1)%len(all)]
 }
 
-// timing is that of the nodes' leases.
-var timing = lease.Local()
+// timing returns that of the nodes' leases.
+func (f *faultInjector) timing() lease.Timing { return member.Profiles()[f.w.profile()].Lease }
 
 // ordersOutlastLease delays the answer to the last renewal of an owner. What it sends to the exchange at the end of its lease
 // arrives under the next owner, within the receive window.
 func (f *faultInjector) ordersOutlastLease() {
 	m := f.followingOwner()
-	defer f.loseRenewals(m, 2*timing.Renew-20*time.Millisecond)()
-	time.Sleep(timing.Lease + timing.Margin - timing.RecvWindow)
+	defer f.loseRenewals(m, 2*f.timing().Renew-20*time.Millisecond)()
+	time.Sleep(f.timing().Lease + f.timing().Margin - f.timing().RecvWindow)
 	f.holdUntilMoved(m, orders, cancellations)
 }
 
@@ -55,7 +60,7 @@ func (f *faultInjector) ordersOutlastLease() {
 func (f *faultInjector) ordersAreRepeatedAfterLease() {
 	m := f.followingOwner()
 	defer f.loseRenewals(m, 0)()
-	time.Sleep(timing.RecvWindow)
+	time.Sleep(f.timing().RecvWindow)
 	f.holdUntilMoved(m, orders, cancellations)
 }
 
@@ -70,9 +75,24 @@ func (f *faultInjector) ordersOutlastDeadline() {
 			serve()
 		}
 	}
-	defer f.intercept(m, proposals, delay(time.Second-timing.RecvWindow/2))()
-	defer f.intercept(m, orders, delay(timing.RecvWindow*3/4))()
+	defer f.intercept(m, proposals, delay(time.Second-f.timing().RecvWindow/2))()
+	defer f.intercept(m, orders, delay(f.timing().RecvWindow*3/4))()
 	time.Sleep(aimBound)
+}
+
+// stallsFollowRequests stalls the line as a request leaves, so that its answer comes after the response timeout.
+func (f *faultInjector) stallsFollowRequests() {
+	stall := f.drawStall()
+	f.disturbLine(stall, aimBound, nil)
+	time.Sleep(stall.lasts)
+}
+
+// clockIsMeasuredSlowly makes the line slow for one measurement of the clock.
+func (f *faultInjector) clockIsMeasuredSlowly() {
+	slow := f.drawSlowPeriod(12 * time.Second)
+	slow.at, slow.slow = clockReadings, slowLine
+	f.disturbLine(slow, aimBound, nil)
+	time.Sleep(faultTime)
 }
 
 // restartOwner kills an owner, and starts it again before its lease has ended. It does so at the start of a term, when the
@@ -83,7 +103,7 @@ func (f *faultInjector) restartOwner() {
 	symbol, log := f.aimedSymbol(), f.w.recorder
 	owned, epoch := log.ownerOf(symbol) == m.name, log.epochOf(symbol)
 	m.crash(killed)
-	time.Sleep(f.randomDuration(time.Millisecond, timing.Renew))
+	time.Sleep(f.randomDuration(time.Millisecond, f.timing().Renew))
 	m.start()
 	time.Sleep(aimBound)
 	if owned && log.epochOf(symbol) == epoch { // the log would still accept steps from before the crash
@@ -104,7 +124,7 @@ func (f *faultInjector) handoverAfterElection() {
 	defer f.loseRenewals(m, 0)()
 	next := f.other(m.name, f.w.raft.leaderName())
 	f.makeLeader(next)
-	f.w.after(timing.RecvWindow/2, func() { f.pinAimedSymbol(next) })
+	f.w.after(f.timing().RecvWindow/2, func() { f.pinAimedSymbol(next) })
 	f.holdUntilMoved(m, orders, cancellations)
 }
 
@@ -114,13 +134,13 @@ func (f *faultInjector) leaderMissesElection() {
 	w := f.w
 	m := w.machines[w.recorder.ownerOf(f.aimedSymbol())]
 	f.makeLeader(m.name)
-	time.Sleep(timing.Renew) // until it grants leases
+	time.Sleep(f.timing().Renew) // until it grants leases
 	defer w.raft.stall(m.name)()
-	away := 7 * timing.Renew // for three renewals to time out
+	away := 7 * f.timing().Renew // for three renewals to time out
 	f.cutLinks(away, "disconnected from the other nodes, and does not step down", m, 0, func(other string) bool { return other != venueName })
 	for _, name := range w.names { // so that the new leader's wait ends just after that
 		if name != m.name {
-			f.cutLinks(away-timing.Lease, "kept from an election", w.machines[name], 1, func(other string) bool { return other != venueName && other != m.name })
+			f.cutLinks(away-f.timing().Lease, "kept from an election", w.machines[name], 1, func(other string) bool { return other != venueName && other != m.name })
 		}
 	}
 	defer f.intercept(m, renewals, func(func()) {})()
@@ -136,11 +156,11 @@ func (f *faultInjector) stepsOutlastTrader() {
 	f.w.logf("the answers to the renewals of %s come too late", m.name)
 	end := f.intercept(m, renewals, func(serve func()) {
 		serve()
-		time.Sleep(timing.Lease)
+		time.Sleep(f.timing().Lease)
 	})
-	time.Sleep(timing.Lease)
+	time.Sleep(f.timing().Lease)
 	end()
-	time.Sleep(timing.Lease)
+	time.Sleep(f.timing().Lease)
 }
 
 // handoverDuring moves a symbol while requests of its owner are on their way, for most of their receive window.
@@ -154,7 +174,7 @@ func (f *faultInjector) handoverDuring(kind requestKind) {
 		case sent <- struct{}{}:
 		default:
 		}
-		time.Sleep(timing.RecvWindow - 20*time.Millisecond)
+		time.Sleep(f.timing().RecvWindow - 20*time.Millisecond)
 		serve()
 	}
 	defer f.intercept(m, kind, slow)()
@@ -162,7 +182,7 @@ func (f *faultInjector) handoverDuring(kind requestKind) {
 	select {
 	case <-sent:
 		f.pinAimedSymbol(next)
-		time.Sleep(timing.RecvWindow)
+		time.Sleep(f.timing().RecvWindow)
 	case <-time.After(aimBound):
 	}
 }
@@ -193,17 +213,17 @@ func (f *faultInjector) collectorsCrash() {
 	crashAfter := func(m *machine, d time.Duration, how string) {
 		time.Sleep(d)
 		m.crash(how)
-		time.Sleep(2 * timing.Lease)
+		time.Sleep(2 * f.timing().Lease)
 		m.start()
-		time.Sleep(timing.Lease)
+		time.Sleep(f.timing().Lease)
 	}
 	m := owner()
-	f.cutLinks(timing.Lease, "disconnected from the other nodes", m, 0, func(other string) bool { return other != venueName })
-	crashAfter(m, timing.Lease/2, killed)
+	f.cutLinks(f.timing().Lease, "disconnected from the other nodes", m, 0, func(other string) bool { return other != venueName })
+	crashAfter(m, f.timing().Lease/2, killed)
 	m = owner()
 	w.logf("the disk of %s is full", m.name)
-	f.diskFault(3*timing.Lease, m, func() { m.full = true }, func() { m.full = false })
-	crashAfter(m, 2*timing.Lease, killed)
+	f.diskFault(3*f.timing().Lease, m, func() { m.full = true }, func() { m.full = false })
+	crashAfter(m, 2*f.timing().Lease, killed)
 	time.Sleep(aimBound) // for the copies that follow a change of members
 	crashAfter(owner(), aimBound, powerCut)
 }
@@ -214,7 +234,7 @@ func (f *faultInjector) turnOnAsStopEnds() {
 	leader, a := f.w.machines[f.w.raft.leaderName()], administrator{&client{w: f.w, name: "administrator"}}
 	defer f.hold(m, settingsProposals)()
 	a.turnOff(leader, f.aimedSymbol(), strategy.Stopping)
-	time.Sleep(timing.Lease / 2)
+	time.Sleep(f.timing().Lease / 2)
 	a.turnOn(leader, f.aimedSymbol())
 }
 
@@ -306,6 +326,8 @@ const (
 	settingsProposals requestKind = "proposals of settings"
 	orders            requestKind = "orders"
 	cancellations     requestKind = "cancellations"
+	clockReadings     requestKind = "readings of the clock"
+	queries           requestKind = "queries" // about orders
 )
 
 // kindOf returns the kind of a request, or "" if it has none.
@@ -319,8 +341,12 @@ func kindOf(r *http.Request, body []byte) requestKind {
 		return proposals
 	case r.Method == http.MethodDelete, strings.Contains(path, "/cancel-"):
 		return cancellations
-	case r.Method == http.MethodPost && strings.Contains(path, "/order"):
+	case r.Method == http.MethodPost && strings.Contains(strings.ToLower(path), "order"):
 		return orders
+	case strings.HasSuffix(path, "/time"):
+		return clockReadings
+	case strings.Contains(strings.ToLower(path), "order"):
+		return queries
 	default:
 		return ""
 	}

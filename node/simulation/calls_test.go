@@ -61,29 +61,41 @@ func (c peerCalls) RoundTrip(r *http.Request) (*http.Response, error) {
 // roundTrip delivers a request to a participant, and its response back. serve handles
 // the request at its destination and returns nil if nobody responds.
 func (w *world) roundTrip(inc *incarnation, to string, r *http.Request, serve func(*http.Request) *http.Response) (*http.Response, error) {
-	var body []byte
-	if r.Body != nil {
-		var err error
-		if body, err = io.ReadAll(r.Body); err != nil {
-			return nil, err
-		}
-		r.Body.Close()
-	}
+	body := bodyOf(r)
 	ctx, what := r.Context(), fmt.Sprintf("%s %s %s", r.Method, r.URL, body)
 	if err := w.admitRequest(ctx, inc, what); err != nil {
 		return nil, err
-	}
-	if (atOKX() || onFutures()) && to == venueName {
-		what += w.venue.repetition(inc.name + what)
 	}
 	// Whether the request fails at once on a broken link depends on whether there is an
 	// open connection.
 	if !w.connected(inc.name, to) && w.randomInt(what+" connection", 2) == 0 {
 		return nil, w.unreachable(ctx, inc, to)
 	}
-	if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.GotConn != nil {
+	gotConn(r)
+	return w.send(inc, to, r, body, serve, func() {})
+}
+
+func bodyOf(r *http.Request) []byte {
+	if r.Body == nil {
+		return nil
+	}
+	defer r.Body.Close()
+	body, _ := io.ReadAll(r.Body) // it is in memory
+	return body
+}
+
+// gotConn tells the sender of a request that it has a connection.
+func gotConn(r *http.Request) {
+	if trace := httptrace.ContextClientTrace(r.Context()); trace != nil && trace.GotConn != nil {
 		trace.GotConn(httptrace.GotConnInfo{})
 	}
+}
+
+// send is roundTrip for a request that has a connection. It calls arrived when the response has reached the sender's process, also
+// if that has given up.
+func (w *world) send(inc *incarnation, to string, r *http.Request, body []byte, serve func(*http.Request) *http.Response,
+	arrived func()) (*http.Response, error) {
+	ctx, what := r.Context(), fmt.Sprintf("%s %s %s", r.Method, r.URL, body)
 	answers := make(chan *http.Response, 1)
 	w.deliver(inc.name, to, what, inc, func() {
 		serving, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -112,7 +124,12 @@ func (w *world) roundTrip(inc *incarnation, to string, r *http.Request, serve fu
 		if answer == nil && !w.runs(to) && w.randomInt(what+" silence", 2) == 0 {
 			return
 		}
-		w.deliver(to, inc.name, "answer to "+what, nil, func() { answers <- answer })
+		w.deliver(to, inc.name, "answer to "+what, nil, func() {
+			answers <- answer
+			if answer != nil && w.waitWhilePaused(context.Background(), inc) == nil {
+				arrived()
+			}
+		})
 	})
 	select {
 	case answer := <-answers:

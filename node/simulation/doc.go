@@ -26,8 +26,8 @@
 // To find them:
 //
 //  1. Look up the violated rule in package checkertest (node/checkertest/rule.go), or in
-//     protection_test.go, evidence_test.go and recorder_test.go. Here it is one-trader: only the
-//     owner of a symbol may send orders.
+//     protection_test.go, evidence_test.go, line_rules_test.go and recorder_test.go. Here it is one-trader:
+//     only the owner of a symbol may send orders.
 //  2. Go to the time of the first violation, and search backwards for the symbol and the
 //     client order id.
 //  3. Look for the faults before it, such as nodes that are killed, paused or disconnected.
@@ -56,6 +56,21 @@
 // With -aimed, a run has no users, and repeats one of the faults in aimed_faults_test.go. These hold back single kinds of
 // requests, such as renewals or orders, until the moment at which they do the most harm. The exchange accepts some orders late.
 //
+// # The line to the exchange
+//
+// Each seed draws a round trip of 2, 80, 150, 250 or 350 ms for requests and streams; -distance fixes it, also for the matrix. That is no
+// fault, so every rule applies. Beyond 2 ms, the nodes have the profile lan. A new connection takes two round trips. The seed also chooses
+// the bandwidth, and whether requests share one connection. The first line of the timeline has these values.
+//
+// The faults of the line are in line_test.go: stalls of 1 to 4 seconds after which everything arrives, slow periods, and connections that
+// vanish. Stalls and slow periods can begin with an order, a cancellation, a query or a reading of the clock. They have two rules:
+//
+//   - refusal-counts: an order whose refusal has reached its node is not unknown. It holds in all runs.
+//   - catches-up: five seconds after a stall or a slow period, the sales and stop orders that are due have been sent. The matrix and the
+//     random owner check it, unless there is another fault.
+//
+// A rule that counts from an event at the exchange may add the time that the news takes, exchangeLine.most, and nothing else.
+//
 // # The protection matrix
 //
 // TestMatrix tests each protection in matrix_rows_test.go under each fault in matrix_columns_test.go, and TestSeeds with -pairs
@@ -81,7 +96,8 @@
 // With -owner, a seed is a history of commands, price moves and faults ("owner:" in the timeline). A failure prints the actions that
 // it needs, and a command with -keep that repeats only these. Every fifth history has three nodes, faults and restores. After a
 // sale at the exchange, the rules about single positions end for that symbol. Each history also has three ordinary events
-// (owner_events_test.go): a partial fill, a rate limit, new filters, a shutdown, or the owner's trade of other coins.
+// (owner_events_test.go): a partial fill, a rate limit, new filters, a shutdown, or the owner's trade of other coins. Two of three
+// histories have a stall, or a slow period of up to five minutes.
 //
 // To add a command, add an actionKind to owner_actions_test.go. Its function sends the command, and tells the judge what the owner
 // means: usually a change of the book's intent (owner_intent_test.go). While a command is on its way or has no answer, several

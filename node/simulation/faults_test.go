@@ -109,7 +109,7 @@ func (f *faultInjector) faults() []func() {
 	list := []func(){
 		f.crash, f.crash, f.stopAtOrder, f.stopAtOrder, f.stopAtOrder, f.moveSymbol, f.isolateLeader, f.isolateLeader, f.slowTakeover, f.pause, f.pause, f.restart,
 		f.isolateNode, f.isolateNode, f.isolateNode, f.cutPair, f.cutFromExchange, f.cutFromExchange,
-		f.slowLinks, f.lossyLinks,
+		f.slowLinks, f.lossyLinks, f.stallLine, f.stallLine, f.slowLine, f.vanishConnections,
 		f.slowExchange, f.failingExchange, f.failingExchange, f.dropStreams, f.reorderUpdates,
 		f.refuseOrders, f.expireOrders, f.acceptLate, f.acceptLate, f.hideOrders, f.lagQueries, f.haltSymbol, f.coarsenFilters, f.sellByHand,
 		f.setClock, f.slowDisk, f.fullDisk, f.drain, f.transfer,

@@ -20,7 +20,7 @@ const ownContracts checkertest.Rule = "own-contracts"
 const (
 	// reactBound is the time from a fill until a node without faults sends no order that ignores it, and has cancelled its stop.
 	reactBound = 2 * time.Second
-	// slowRequest is the duration from which a request counts as failed.
+	// slowRequest is the duration from which a request counts as failed, beyond the line's round trip.
 	slowRequest = 300 * time.Millisecond
 	// rereadBound and recancelBound are the longest pauses after a failed read, and after a failed request about a stop.
 	rereadBound, recancelBound = 3 * time.Second, 10 * time.Second
@@ -63,7 +63,8 @@ func (a *futuresAccount) follow(r *http.Request, o sentOrder) (done func(*http.R
 		if o.InstID != exchange.PerpetualSuffix {
 			s.symbol = o.InstID
 		}
-		if failed := answer == nil || answer.StatusCode != http.StatusOK || a.w.now()-began > slowRequest; !failed && !lags {
+		took := a.w.now() - began - 2*a.w.line.most()
+		if failed := answer == nil || answer.StatusCode != http.StatusOK || took > slowRequest; !failed && !lags {
 			return
 		}
 		a.mu.Lock()

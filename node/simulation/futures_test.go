@@ -63,6 +63,23 @@ func (r *perpetualRun) disturbExchange(ctx context.Context, f *faultInjector) {
 	}
 }
 
+// tradeBeforeEntry has the user hold a position in the last symbol when its portfolio gets a signal to enter. The portfolio has had a
+// position before, since the exchange refuses the settings of a first entry beside the user's contracts.
+func (r *perpetualRun) tradeBeforeEntry() {
+	last := len(r.symbols) - 1
+	symbol := r.symbols[last]
+	signal := func(weight string) {
+		r.insist(http.MethodPost, fmt.Sprintf("/baskets/p%d/signals", last), fields{"request_id": weight, "weights": fields{symbol: weight}}, nil)
+	}
+	r.await("there is a position", func() bool { return r.venue.futures.of(symbol).cash != 0 })
+	signal("0")
+	r.await("it is closed", func() bool { return same(r.venue.futures.of(symbol).size, 0) })
+	r.tradeByHand(symbol, 2)
+	time.Sleep(raceBound)
+	signal("0.1")
+	r.after(raceBound, func() { r.tradeByHand(symbol, -2) })
+}
+
 // replaceByHand has the user close all or half of the last symbol's position, and open as much again.
 func (r *perpetualRun) replaceByHand() {
 	symbol := r.symbols[len(r.symbols)-1]

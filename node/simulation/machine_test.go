@@ -56,9 +56,10 @@ type incarnation struct {
 	signals *listener // nil without a port for signals
 
 	// Guarded by the world's mu.
-	calls    http.Handler // handles requests of other nodes, or nil
-	callsCtx context.Context
-	streams  []*stream // its ends of open connections
+	calls       http.Handler // handles requests of other nodes, or nil
+	callsCtx    context.Context
+	streams     []*stream     // its ends of open connections
+	connections []*connection // to the exchange's REST API, in the order of their last use
 }
 
 func (inc *incarnation) hasEnded() bool {
@@ -110,7 +111,7 @@ func (m *machine) start() {
 
 	config := node.DefaultConfig()
 	config.Name, config.DataDir = m.name, inc.dir
-	config.HTTP, config.Bind, config.Peer, config.Profile = "127.0.0.1:8080", gossipAddress(m), peerAddress(m), "local"
+	config.HTTP, config.Bind, config.Peer, config.Profile = "127.0.0.1:8080", gossipAddress(m), peerAddress(m), w.profile()
 	config.Join = join
 	config.Secret, config.LoopbackOnly = w.secret, false
 	p := servedProtocol()

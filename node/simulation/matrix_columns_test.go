@@ -16,6 +16,7 @@ type matrixFault struct {
 	name    string
 	setUp   func(*matrixRun) // before the nodes start
 	begin   func(*matrixRun) // when the positions are protected
+	trigger func(*matrixRun) // just before the trigger
 	quiet   bool             // no critical alert may name the symbol
 	excused *excuse
 
@@ -69,7 +70,11 @@ var matrixFaults = []matrixFault{
 	}, notOnPaper: "No order reaches the exchange."},
 	{name: "sale lost", begin: (*matrixRun).loseSales, quiet: true, exitsOnly: true, notOnPaper: "No order reaches the exchange."},
 	{name: "sale lost beside other coins", begin: (*matrixRun).loseSales, otherCoins: true, exitsOnly: true, notOnPaper: "No order reaches the exchange."},
-	{name: "slow exchange", setUp: func(r *matrixRun) { r.profile = "wan" }, begin: func(r *matrixRun) { r.delayRequests(1100 * time.Millisecond) }},
+	{name: "250 ms with lan", setUp: func(r *matrixRun) { r.line.roundTrip = max(r.line.roundTrip, 250*time.Millisecond) }, quiet: true},
+	{name: "stall", begin: (*matrixRun).stallAtOrders, otherCoins: true, quiet: true},
+	{name: "slow period", begin: func(r *matrixRun) { r.slowDown(slowLine) }, trigger: (*matrixRun).endSlowPeriod, otherCoins: true},
+	{name: "connections vanish", begin: func(r *matrixRun) { r.vanish(verdictBound, r.names...) }},
+	{name: "slow exchange", setUp: func(r *matrixRun) { r.profileName = "wan" }, begin: func(r *matrixRun) { r.delayRequests(1100 * time.Millisecond) }},
 	{name: "exchange too slow for the profile", begin: func(r *matrixRun) { r.delayRequests(550 * time.Millisecond) }, excused: &excuse{
 		reason: "An order could arrive after the node's lease has ended.", noOrders: true,
 		told: "a critical alert that recommends `wan`", alert: `^critical.*\bwan\b`, solved: "exchange",
@@ -144,6 +149,52 @@ func (r *matrixRun) loseSales() {
 		symbols[s] = true
 	}
 	r.changeVenue(func(v *venue) { v.losesSale = symbols })
+}
+
+// stallAtOrders stalls the line as the next order leaves, beyond that order's deadline. It does so again after the time to catch up.
+func (r *matrixRun) stallAtOrders() {
+	stall := lineFault{at: orders, lasts: 2500 * time.Millisecond, up: true, down: true}
+	r.after(0, func() {
+		(&faultInjector{w: r.world}).disturbLine(stall, verdictBound, func() { r.lineRecovers(stall.lasts) })
+		r.after(stall.lasts+catchUpBound+time.Second, r.stallAtOrders)
+	})
+}
+
+// slowDown sets the additional delay of the line.
+func (r *matrixRun) slowDown(delay time.Duration) {
+	r.setLinks(func(links map[link]linkConditions) {
+		for _, name := range r.names {
+			for _, l := range []link{{name, venueName}, {venueName, name}} {
+				c := links[l]
+				c.delay = delay
+				links[l] = c
+			}
+		}
+	})
+}
+
+// endSlowPeriod lets the line recover when sales have failed for a while, and the clock has been measured meanwhile.
+func (r *matrixRun) endSlowPeriod() {
+	const rest = 35 * time.Second
+	r.lineRecovers(rest)
+	r.after(rest, func() {
+		r.logf("the line is good again")
+		r.slowDown(0)
+	})
+}
+
+// lineRecovers tells the oracles that the line will be good after d.
+func (r *matrixRun) lineRecovers(d time.Duration) {
+	for _, c := range r.cells {
+		c.observe(func() {
+			if c.dueAt == 0 || c.lineGood < c.dueAt { // later stalls do not extend the time
+				c.lineGood = c.now + d
+			}
+			if len(r.columns) == 1 {
+				c.catchUp = catchUpBound + r.line.most()
+			}
+		})
+	}
 }
 
 func (r *matrixRun) delayRequests(eachWay time.Duration) {

@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"regexp"
@@ -107,6 +108,8 @@ type oracle struct {
 	armed          bool          // the faults have begun
 	hadExitOrders  bool          // at that time
 	dueAt, actedAt time.Duration // 0 until then
+	lineGood       time.Duration // the end of a stall or slow period; 0: none
+	catchUp        time.Duration // the time for sales after that; 0 beside another fault
 	lostAt         time.Duration // when a sale was lost that cannot be repeated; 0: none
 	waitShown      bool          // the user has seen its position as unprotected, with the end of the wait
 	onlyCritical   bool          // the leader has no internet, and the other nodes send no warnings
@@ -226,7 +229,7 @@ func (o *oracle) hidesWait(alerts []line) string {
 func (o *oracle) verdict(ready time.Duration, alerts []line) (violation string, final bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	from := max(o.dueAt, ready)
+	from := max(o.dueAt, ready, o.lineGood)
 	deadline := from + actBound
 	hidden := ""
 	if end := o.lostAt + outcomeWait; o.lostAt > 0 && end > from && o.forbids == nil && (o.actedAt == 0 || o.actedAt > deadline) {
@@ -239,6 +242,8 @@ func (o *oracle) verdict(ready time.Duration, alerts []line) (violation string, 
 		return o.wrong, true
 	case o.dueAt == 0:
 		return fmt.Sprintf("triggered: the protection never became due; %.4f coins are held", o.held), !o.holds()
+	case o.isBehind():
+		return fmt.Sprintf("%s: the line has been good since %.1f, and the sale due since %.1f", catchesUp, o.lineGood.Seconds(), o.dueAt.Seconds()), true
 	case o.quiet && alarm >= 0 && o.actedAt > 0:
 		return "no-false-alarm: " + alerts[alarm].text, true
 	case o.breachedAt > deadline, o.breachedAt > 0 && !o.lags:
@@ -266,6 +271,11 @@ func (o *oracle) verdict(ready time.Duration, alerts []line) (violation string, 
 		return "rests: the stop order is gone: " + state, final
 	}
 	return "", final
+}
+
+// isBehind reports whether a sale that was due when the line recovered has taken too long since.
+func (o *oracle) isBehind() bool {
+	return o.catchUp > 0 && o.forbids == nil && o.dueAt <= o.lineGood && cmp.Or(o.actedAt, o.now) > o.lineGood+o.catchUp
 }
 
 // wasTold reports whether the user got the excuse's message in time, and has not been told since that it is solved.

@@ -36,14 +36,14 @@ func (p matrixPlan) faultNames() string {
 type matrixRun struct {
 	*world
 	matrixPlan
-	cells   []*cell
-	profile string
-	owner   string        // of all symbols, until the faults
-	scripts []string      // sources, by version
-	backup  string        // the file for a restore
-	down    []*machine    // they come back
-	ready   time.Duration // the end of an outage, or of the wait after a restore
-	alerts  []line        // guarded by the world's mu
+	cells       []*cell
+	profileName string
+	owner       string        // of all symbols, until the faults
+	scripts     []string      // sources, by version
+	backup      string        // the file for a restore
+	down        []*machine    // they come back
+	ready       time.Duration // the end of an outage, or of the wait after a restore
+	alerts      []line        // guarded by the world's mu
 }
 
 const (
@@ -84,7 +84,7 @@ func (r *matrixRun) pause(d time.Duration) { time.Sleep(d - time.Duration(r.choo
 
 // run runs the plan in an empty world, and records a violation for each cell that fails.
 func (p matrixPlan) run(w *world) error {
-	r := &matrixRun{world: w, matrixPlan: p, profile: "lan"}
+	r := &matrixRun{world: w, matrixPlan: p, profileName: "lan"}
 	if err := r.openMarket(); err != nil {
 		return err
 	}
@@ -94,6 +94,11 @@ func (p matrixPlan) run(w *world) error {
 		r.protect()
 		r.beginFaults()
 		r.approachTrigger()
+		for _, f := range r.columns {
+			if f.trigger != nil {
+				f.trigger(r)
+			}
+		}
 		for _, c := range r.cells {
 			c.move(c.prices.trigger)
 			defer background(c.use)()
@@ -195,7 +200,7 @@ func (r *matrixRun) startNodes() {
 		}
 	}
 	r.configure = func(c *node.Config) {
-		c.Profile = r.profile
+		c.Profile = r.profileName
 		alertByTelegram(c)
 	}
 	time.Sleep(clusterStart)
@@ -233,7 +238,9 @@ func (r *matrixRun) pin() {
 func (r *matrixRun) protect() {
 	assets := fields{}
 	limits := fields{"assets": assets}
-	for _, c := range r.cells {
+	// A position with a maximum age is bought last, or it could reach that while a far exchange delays the other rows' commands.
+	ages := func(c *cell) int { return strings.Count(c.name, "max age") }
+	for _, c := range slices.SortedStableFunc(slices.Values(r.cells), func(a, b *cell) int { return ages(a) - ages(b) }) {
 		c.start()
 		if maps.Copy(limits, c.limits); c.assetLimits != nil {
 			assets[c.quote] = c.assetLimits

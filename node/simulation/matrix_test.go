@@ -38,14 +38,17 @@ func TestMatrix(t *testing.T) {
 	var cells, violations int
 	for number := range workerSeeds(t) {
 		p := plans[number-1]
-		r := runWorld(t, 2, nil, p.run)
+		r := runWorld(t, 2, nil, func(w *world) error {
+			w.setLine(nearby, p.faultNames())
+			return p.run(w)
+		})
 		cells, violations = cells+len(p.rows), violations+len(r.violations)
 		if *logged {
 			fmt.Print(r.timeline)
 		}
 		if failed := r.failure(); failed != "" {
-			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -protocol %s -fault '%s', and -row NAME for one cell\n",
-				failed, protocol, p.faultNames())
+			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -distance %v -protocol %s -fault '%s', and -row NAME for one cell\n",
+				failed, *distance, protocol, p.faultNames())
 			t.Fail()
 		}
 	}

@@ -61,6 +61,7 @@ var mutants = mutanttest.Mutants{
 	"receive window not checked": {{"cluster/lease/guard.go",
 		`if left := until.Sub(at); left <= window {`,
 		`if left := until.Sub(at); left <= window && !MUTANT {`}},
+	"late refusal is thrown away": never("exchange/link/request.go", `case r.Effect == Places && connected`),
 	"late request sent again unguarded": {{"exchange/binance/rest.go",
 		`func() (link.Response, error) { return c.attempt(ctx, r) })`,
 		`func() (link.Response, error) {

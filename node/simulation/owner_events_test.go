@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"math"
 	"slices"
+	"sync"
 	"time"
 
 	"hedgehog/exchange"
@@ -126,6 +127,33 @@ func drawFilters(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 			defer r.pass(lasts)
 		}
 		do(r)
+	}
+}
+
+// lineFaults stalls or slows the line to the exchange, while an exit or a stop order becomes due.
+var lineFaults = actionKind{draw: drawLineFault, routes: settingsRoutes}
+
+func drawLineFault(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	f := &faultInjector{random: d.Rand}
+	fault := f.drawStall()
+	if d.oneIn(2) {
+		fault = f.drawSlowPeriod(pick[time.Duration](d, 15, 15, 70, 300) * time.Second)
+	}
+	meanwhile, do := d.movedExits(s)
+	factor := pick(d, 1, 1, 0.9, 0.72)
+	return fmt.Sprintf("%v; meanwhile %s, and the price by the factor %v", fault, meanwhile, factor), func(r *ownerRun) {
+		var disturbing sync.WaitGroup
+		disturbing.Go(func() {
+			(&faultInjector{w: r.world}).disturbLine(fault, time.Minute, func() { r.judge.lineFails(fault.lasts) })
+		})
+		if fault.at == clockReadings {
+			disturbing.Wait()
+		}
+		time.Sleep(time.Millisecond)
+		do(r)
+		r.moveBy(r.symbols[s.symbols[0]], factor)
+		disturbing.Wait()
+		r.pass(fault.lasts + catchUpBound + 2*time.Second)
 	}
 }
 

@@ -154,6 +154,13 @@ func drawHistory(seed uint64) history {
 		add(draw(s, func(*actionKind) bool { return true }), s)
 		h.actions = append(h.actions, later...)
 	}
+	if d.Rand = rand.New(rand.NewPCG(seed, 76)); !d.oneIn(3) {
+		at := len(h.strategies) + d.IntN(len(h.actions)-len(h.strategies))
+		later := slices.Clone(h.actions[at:])
+		h.actions = h.actions[:at]
+		add(&lineFaults, pick(d, h.strategies...))
+		h.actions = append(h.actions, later...)
+	}
 	for n := range h.actions {
 		h.actions[n].number = n
 	}

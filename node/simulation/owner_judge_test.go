@@ -109,6 +109,8 @@ type judge struct {
 
 	// No node may be trading before blindUntil. Orders may fail before disturbedUntil, and wait for an answer before unansweredUntil.
 	blindUntil, disturbedUntil, unansweredUntil time.Duration
+	// lineUntil is the end of a stall or slow period, until catchesUp has been applied. faultUntil is disturbedUntil without those.
+	lineUntil, faultUntil time.Duration
 	// From calmFrom to calmUntil, a restored cluster has no cause for a critical alert about its books.
 	calmFrom, calmUntil time.Duration
 	transfers           bool // the owner has changed the account outside of the books
@@ -159,6 +161,7 @@ func (j *judge) look() {
 				}
 			}
 		}
+		j.checkCatchUp()
 		j.checkMissing()
 		j.checkAlerts()
 		j.limits.sample(j.now, j.profit(), j.now >= j.blindUntil)
@@ -269,6 +272,7 @@ func (j *judge) disturb(d time.Duration) {
 	}
 	j.observe(func() {
 		j.disturbedUntil, j.calmUntil = max(j.disturbedUntil, j.now+d+failoverBound), 0
+		j.faultUntil = max(j.faultUntil, j.now+d+failoverBound)
 		for _, b := range j.books {
 			for _, p := range b.passing {
 				p.until = max(p.until, j.known())
@@ -377,6 +381,7 @@ func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quant
 			l.sign = -1
 		}
 	}
+	l.filled = j.now
 	l.add(all, id.Leg, quantity, e.Price.InexactFloat64())
 	if b.strategy.hasScript() && id.Leg == 1 {
 		l.ownTarget, l.mayOwnTarget = bidTarget, bidTarget
@@ -401,6 +406,7 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 	if l == nil {
 		return // dust
 	}
+	l.filled = j.now
 	byExit := id.Leg > strategy.MaxLeg
 	j.checkReason(b, l, id.Leg, e)
 	l.gained += l.sign * (e.Price.InexactFloat64() - l.average) * e.Quantity.InexactFloat64()

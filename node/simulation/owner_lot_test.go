@@ -33,6 +33,7 @@ type lot struct {
 	mayExit, mayPlan     bool          // an exit, or else the strategy or a command, has had a reason to sell it
 	closed               bool          // the owner has closed it, which need not pause the book
 	mayExitAt            time.Duration // when mayExit became true
+	filled               time.Duration // when an order has last bought or sold for it
 	closing              time.Duration // the close of a candle at which its script should sell, until that is certain
 	exit, flat           timer         // since when an exit has applied, and its weight has been 0
 	broken, uncovered    timer         // since when its script has failed, and the exchange has lacked its stop

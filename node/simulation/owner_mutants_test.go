@@ -17,6 +17,8 @@ var ownerMutants = mutanttest.Mutants{
 	}
 	count, limit := s.failures[op].count`}},
 
+	"owner: pause outlasts a slow period": {{"node/health.go", `p.books.Reachable()`, "if !MUTANT {\n\t\t\tp.books.Reachable()\n\t\t}"}},
+
 	"owner: looser stop has no warning": never("node/app/stops.go", `how != ""`),
 	"owner: former stop order counts":   {{"strategy/protection.go", `!p.Better(stop, p.loosestStopOrder())`, `(MUTANT || !p.Better(stop, p.loosestStopOrder()))`}},
 

@@ -34,7 +34,7 @@ const (
 	shownRests checkertest.Rule = "shown-means-resting"
 )
 
-var ownerRules = []checkertest.Rule{stopsHold, dueIsSold, boughtAsAsked, figuresTrue, soldAsAsked, ordersStay, shownRests}
+var ownerRules = []checkertest.Rule{stopsHold, dueIsSold, boughtAsAsked, figuresTrue, soldAsAsked, ordersStay, shownRests, catchesUp}
 
 // stopOrderBound is the time for a stop order to follow a change. It waits ten seconds for further fills.
 const stopOrderBound = 15 * time.Second

@@ -40,9 +40,9 @@ func runOwner(t *testing.T, seed uint64, verbose io.Writer) result {
 		h.actions = slices.DeleteFunc(h.actions, func(a action) bool { return !slices.Contains(strings.Split(*keptActions, ","), fmt.Sprint(a.number)) })
 	}
 	protocol = h.protocol
-	r := runWorld(t, seed, verbose, h.run)
+	r := runWorld(t, seed, verbose, onDrawnLine(h.run))
 	if len(r.violations) > 0 && *shrinks && verbose == nil {
-		h, r = shrink(h, r, func(h history) result { return runWorld(t, seed, nil, h.run) })
+		h, r = shrink(h, r, func(h history) result { return runWorld(t, seed, nil, onDrawnLine(h.run)) })
 	}
 	var numbers []string
 	for _, a := range h.actions {

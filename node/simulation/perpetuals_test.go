@@ -42,6 +42,7 @@ func TestPerpetuals(t *testing.T) {
 const (
 	fundingHour = 8 * time.Hour
 	tradingFrom = fundingHour - 20*time.Second
+	quietStart  = 25 * time.Second // before tradingFrom, for the first entries
 	tradingTime = 35 * time.Second
 	// billsWait is how long an ended position expects bills, if no rate is awaited.
 	billsWait = 75 * time.Second
@@ -89,9 +90,13 @@ func runPerpetuals(w *world) error {
 		for _, symbol := range r.symbols {
 			defer background(func(ctx context.Context) { r.makeTrades(ctx, symbol) })()
 		}
-		time.Sleep(tradingFrom - r.now())
+		time.Sleep(tradingFrom - quietStart - r.now())
 		r.formCluster()
 		r.startBooks()
+		if r.userTrades() && r.seed%2 == 0 {
+			r.tradeBeforeEntry()
+		}
+		time.Sleep(tradingFrom - r.now())
 		if r.tradeWithFaults(); r.hours > 1 {
 			outage := tradingFrom + time.Duration(r.hours-1)*time.Hour - r.now()
 			r.noteFailure(r.names, outage)
@@ -121,9 +126,12 @@ func (r *perpetualRun) sincePhase() time.Duration {
 
 func (r *perpetualRun) tradeWithFaults() {
 	defer background(r.sendSignals)()
+	injector := func(stream uint64) *faultInjector {
+		return &faultInjector{w: r.world, random: rand.New(rand.NewPCG(r.seed, stream+uint64(r.now()/time.Hour)))}
+	}
+	defer background(func(ctx context.Context) { injector(100).keepDisturbingLine(ctx) })()
 	if onFutures() {
-		f := &faultInjector{w: r.world, random: rand.New(rand.NewPCG(r.seed, uint64(r.now()/time.Hour)))}
-		defer background(func(ctx context.Context) { r.disturbExchange(ctx, f) })()
+		defer background(func(ctx context.Context) { r.disturbExchange(ctx, injector(0)) })()
 	}
 	for r.sincePhase() < tradingTime {
 		r.failOwner()

@@ -39,6 +39,7 @@ type stream struct {
 	lastAt        time.Time // arrival time of the last chunk
 	sent          int       // number of chunks sent
 	closed        bool
+	vanished      bool // what it sends is lost
 
 	order   sync.Mutex // guards the following fields, which restore the order of arrival
 	next    int
@@ -153,6 +154,9 @@ func (s *stream) Write(p []byte) (int, error) {
 
 // sendLocked schedules do at the other end, after everything sent before.
 func (s *stream) sendLocked(what string, do func()) {
+	if s.vanished {
+		return
+	}
 	delay, lost := s.w.latency(s.from, s.to, what)
 	if lost {
 		delay += s.w.retransmitDelay(what)
@@ -229,6 +233,14 @@ func (s *stream) Close() error {
 		s.sendLocked("close", func() { s.other.fail(io.EOF) })
 	}
 	return nil
+}
+
+// vanish has this end lose what it sends, and resets it after d.
+func (s *stream) vanish(d time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.vanished = true
+	s.w.after(d+s.w.randomDuration("reset of "+s.name, 0, nearby), func() { s.fail(syscall.ECONNRESET) })
 }
 
 // abort closes this end because its process has ended.

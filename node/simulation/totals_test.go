@@ -92,7 +92,7 @@ func expectedRules() []checkertest.Rule {
 	case *withSignals:
 		return []checkertest.Rule{"executed-once", "signal-ends", "within-cash", "stays-out", "reaches-weights", "traded-adds-up"}
 	default:
-		return append(checkertest.Rules(), "protected", "no-buy-orders", "no-false-alarm", "one-writer", "sellable")
+		return append(checkertest.Rules(), "protected", "no-buy-orders", "no-false-alarm", "one-writer", "sellable", refusalCounts)
 	}
 }
 

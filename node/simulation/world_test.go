@@ -42,11 +42,13 @@ type world struct {
 	gossip   *gossipNet
 	recorder *recorder
 	history  checkertest.History
+	sending  map[requestKind]chan string // each is offered the name of a node that is about to send such a request to the exchange
 
 	// These are set before the nodes start.
 	backups   bool               // the nodes write backups
 	configure func(*node.Config) // may be nil
 	market    *scriptedMarket    // nil: prices are a random walk
+	line      exchangeLine
 
 	// These are set when the run has ended.
 	coverage     coverage
@@ -72,6 +74,7 @@ type link struct{ from, to string }
 // linkConditions are the faults of a link.
 type linkConditions struct {
 	cut         bool
+	stalled     bool          // like cut, but nothing has to be retransmitted
 	delay       time.Duration // additional latency
 	lossPercent int           // percentage of messages that must be retransmitted
 }
@@ -260,7 +263,7 @@ func (w *world) latency(from, to, what string) (delay time.Duration, lost bool) 
 	}
 	w.mu.Unlock()
 	what = from + ">" + to + " " + what
-	delay = w.randomDuration(what, 50*time.Microsecond, 2*time.Millisecond)
+	delay = w.randomDuration(what, 50*time.Microsecond, nearby) + w.lineDelay(from, to, what)
 	if conditions.delay > 0 {
 		delay += w.randomDuration(what+" extra", conditions.delay/2, 3*conditions.delay/2)
 	}
@@ -279,6 +282,7 @@ type message struct {
 	do     func()        // handles the message at its destination
 	sender *incarnation  // nil for the exchange and the operator
 	held   time.Duration // when it was held back by a broken link
+	lost   bool          // that link was cut
 }
 
 // deliver sends a message. do is called when it arrives.
@@ -294,8 +298,8 @@ func (w *world) deliver(from, to, what string, sender *incarnation, do func()) {
 // arrive handles the message, or holds it back while its link is broken.
 func (w *world) arrive(p *message) {
 	w.mu.Lock()
-	if w.links[p.link].cut {
-		p.held = w.now()
+	if c := w.links[p.link]; c.cut || c.stalled {
+		p.held, p.lost = w.now(), c.cut
 		w.heldMessages = append(w.heldMessages, p)
 		w.mu.Unlock()
 		return
@@ -314,7 +318,7 @@ func (w *world) networkChanged() {
 		if p.sender != nil && p.sender.hasEnded() {
 			return true // the sender's kernel no longer retransmits it
 		}
-		if w.links[p.link].cut {
+		if c := w.links[p.link]; c.cut || c.stalled {
 			return false
 		}
 		free = append(free, p)
@@ -323,7 +327,12 @@ func (w *world) networkChanged() {
 	w.mu.Unlock()
 	for _, p := range free {
 		// Include the time in the text, so that equal messages get different delays.
-		w.after(w.retransmitDelay(fmt.Sprintf("%s>%s %s, since %v", p.from, p.to, p.what, p.held)), func() { w.arrive(p) })
+		what := fmt.Sprintf("%s>%s %s, since %v", p.from, p.to, p.what, p.held)
+		delay := w.randomDuration(what, 1, nearby)
+		if p.lost {
+			delay = w.retransmitDelay(what)
+		}
+		w.after(delay, func() { w.arrive(p) })
 	}
 	w.raft.networkChanged()
 	w.gossip.networkChanged()
