@@ -41,6 +41,7 @@ type Client interface {
 	// Ping sends one cheap request that changes nothing. With an API key it is signed, and has the receive window of an
 	// order. If it arrives after that, it returns ErrTooSlow, and the client cancels no stop orders until the next Ping.
 	// While the exchange has asked for a pause, as with a ban, Ping and PingStreams send nothing and fail.
+	// After a Ping without an error, the clock has been measured.
 	Ping(ctx context.Context) error
 	// PingStreams returns an error if a stream has lost its connection and has no new one yet. While no trades are
 	// streamed, it opens a test connection about once a minute.

@@ -1,6 +1,8 @@
 package paper_test
 
 import (
+	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -32,4 +34,19 @@ func TestFillIsNotOlderThanTheTradeOfItsPrice(t *testing.T) {
 			t.Errorf("the sale has the time %v, and the trade before it %v", sale.UpdateTime.Time(), time.Now())
 		}
 	})
+}
+
+// unmeasuredMarket has not been able to measure its clock.
+type unmeasuredMarket struct{ *market }
+
+func (unmeasuredMarket) Clock() exchange.ClockEstimate { return exchange.ClockEstimate{} }
+func (unmeasuredMarket) Ping(context.Context) error    { return exchange.ErrUnavailable }
+
+func TestNoOrderIsPlacedByTheLocalClock(t *testing.T) {
+	m := newMarket(t)
+	m.trade(t, "0.5", "1")
+	c := mustOpen(t, paper.DefaultConfig(), unmeasuredMarket{m})
+	if _, err := c.PlaceOrder(t.Context(), marketSale()); !errors.Is(err, exchange.ErrUnavailable) {
+		t.Errorf("got %v, want the error of the market's clock", err)
+	}
 }
