@@ -45,7 +45,7 @@ func withLine(t *testing.T, cfg line.Config, test func(ctx context.Context, t *t
 func TestLateRefusalCounts(t *testing.T) {
 	withLine(t, farLine, func(ctx context.Context, t *testing.T, s *simulated, l *line.Line) {
 		s.mustPlace(ctx, t, "first")
-		l.Stall(12*time.Second, line.Up)
+		l.Stall(50*time.Second, line.Up)
 		_, err := s.client.PlaceOrder(ctx, orderUntil("late", time.Now().Add(time.Second)))
 		if !errors.Is(err, exchange.ErrStaleTimestamp) || errors.Is(err, exchange.ErrUnknownOutcome) || strings.Contains(err.Error(), "imestamp") {
 			t.Errorf("error %v, want a certain refusal that blames the delay", err)
@@ -176,13 +176,30 @@ func TestFarEntryIsPreparedOnlyOnce(t *testing.T) {
 		}
 		f.must(f.client.Ping(f.ctx))
 		took, err := place()
-		if !errors.Is(err, exchange.ErrMissedDeadline) || f.requests(http.MethodPost, "/fapi/v1/order") > 0 || took > 7*farLine.RoundTrip {
-			t.Fatalf("%v after %s; want no order after a handshake, two rounds of reads and two settings", err, took)
+		if !errors.Is(err, exchange.ErrMissedDeadline) || f.requests(http.MethodPost, "/fapi/v1/order") > 0 || took > 8*farLine.RoundTrip {
+			t.Fatalf("%v after %s; want no order after a handshake, three rounds of reads and two settings", err, took)
 		}
 		_, err = place()
 		f.must(err)
 		if n := f.requests(http.MethodGet, "/fapi/v1/symbolConfig"); n != 1 {
 			t.Errorf("the settings were read %d times", n)
 		}
+	})
+}
+
+func TestEntryTrustedAStalledReadOfThePosition(t *testing.T) {
+	withFutures(t, func(f *futures) {
+		f.config.RecvWindow = 500 * time.Millisecond
+		f.restart()
+		f.place(entryOf("2")) // so that no setting fails for the user's position
+		f.place(exitOf("2"))
+		f.inject(http.MethodGet, "/fapi/v3/positionRisk", func(w http.ResponseWriter, r *http.Request, front http.Handler) {
+			front.ServeHTTP(w, r) // it is sent when the handler returns
+			f.must(f.front.TradeByHand(holder, perpetual, amountOf("-1")))
+			time.Sleep(1700 * time.Millisecond)
+		})
+		second := entryOf("2")
+		second.ClientID = "entry2"
+		f.refused(second, exchange.ErrNotFlat, "position")
 	})
 }

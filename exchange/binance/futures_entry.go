@@ -23,8 +23,8 @@ import (
 // bracketsAge is how long a symbol's brackets are used again.
 const bracketsAge = exchange.Hour
 
-// preparedFor is how long the checks of an entry that was too late count for its repetition.
-const preparedFor = exchange.Second
+// preparedFor is how long the checks and settings of an entry that was too late count for its repetition.
+const preparedFor = 3 * exchange.Second
 
 // preparation is an entry that has passed its checks, and missed its deadline.
 type preparation struct {
@@ -40,21 +40,38 @@ var maxMaintenance = decimal.New(25, -2)
 // would be far enough from its liquidation. It then sets the symbol's leverage and isolated margin, if they differ.
 //
 // That takes two to four round trips, which the order's deadline does not limit. If the order has then missed that, the
-// caller can repeat it with a new one, and prepareEntry returns at once.
+// caller can repeat it with a new one, and prepareEntry only confirms that the symbol is flat.
 func (c *Futures) prepareEntry(ctx context.Context, o exchange.OrderRequest) error {
 	var last preparation
 	c.known.with(o.Symbol, func(known *symbolMemory) { last, known.prepared = known.prepared, preparation{} })
-	if last.clientID == o.ClientID && c.now()-last.at < preparedFor {
-		return nil
-	}
 	late := fmt.Errorf("%w: the checks before an entry took too long", exchange.ErrUnavailable)
 	ctx, cancel := context.WithTimeoutCause(exchange.WithRegular(ctx), 2*c.link.ResponseTimeout(), late) // the rest of the rate limit is for exits
 	defer cancel()
-	config, err := c.checkEntry(ctx, o)
-	if err != nil {
-		return err
+	if last.clientID != o.ClientID || c.now()-last.at >= preparedFor {
+		config, err := c.checkEntry(ctx, o)
+		if err == nil {
+			err = c.configure(ctx, o, config)
+		}
+		if err != nil {
+			return err
+		}
 	}
-	return c.configure(ctx, o, config)
+	return c.confirmFlat(ctx, o.Symbol)
+}
+
+// confirmFlat repeats checkFlat until its latest read is no older than two receive windows. An entry would close the contracts
+// that the user has opened since.
+func (c *Futures) confirmFlat(ctx context.Context, symbol string) error {
+	for {
+		var asked exchange.Micros
+		c.known.with(symbol, func(known *symbolMemory) { asked = known.flat })
+		if c.now().Time().Sub(asked.Time()) <= 2*c.cfg.RecvWindow {
+			return nil
+		}
+		if err := c.checkFlat(ctx, symbol, nil); err != nil {
+			return err
+		}
+	}
 }
 
 // checkEntry does the reads of prepareEntry, side by side where their order does not matter.
@@ -110,6 +127,7 @@ func (c *Futures) configure(ctx context.Context, o exchange.OrderRequest, config
 
 // checkFlat returns exchange.ErrNotFlat if the account has a position in a symbol, or there are orders.
 func (c *Futures) checkFlat(ctx context.Context, symbol string, orders []exchange.Order) error {
+	asked := c.now()
 	positions, err := c.positions(ctx, url.Values{"symbol": {symbol}})
 	switch {
 	case err != nil:
@@ -119,6 +137,7 @@ func (c *Futures) checkFlat(ctx context.Context, symbol string, orders []exchang
 	case len(orders) > 0:
 		return fmt.Errorf("%w: the account has the open order %.40q in it, which must be cancelled first", exchange.ErrNotFlat, orders[0].ClientID)
 	default:
+		c.known.with(symbol, func(known *symbolMemory) { known.flat = asked })
 		return nil
 	}
 }

@@ -38,6 +38,7 @@ type symbolMemory struct {
 	brackets []bracket
 	fetched  exchange.Micros // when the brackets were
 	prepared preparation
+	flat     exchange.Micros // when a read was sent that has found no position
 }
 
 // with calls use with the memory of a symbol, which it must not keep.
