@@ -44,10 +44,11 @@ type Config struct {
 	IPv4 bool
 	// DialTimeout limits the time to connect, including the TLS and websocket handshakes.
 	DialTimeout time.Duration
-	// RequestTimeout is how long the response to an order is awaited, and how long a download may stall. Binance has a
-	// timeout of 10 s itself. Other responses must start within two receive windows and a second; slow reads get up to 6 s
-	// if that is longer.
+	// RequestTimeout is how long a download may stall. A response must start within two receive windows and a second, and
+	// slow reads get up to 6 s, but no longer than this.
 	RequestTimeout time.Duration
+	// OrderTimeout is how long the response to a new order is awaited instead. Only that can prove that it was refused.
+	OrderTimeout time.Duration
 	// ReadTimeout is how long a websocket may receive nothing before it is closed. Binance
 	// sends a ping every 20 s.
 	ReadTimeout time.Duration

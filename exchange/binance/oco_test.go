@@ -68,7 +68,7 @@ func TestPlacingAnOCOWithAFailedResponse(t *testing.T) {
 		{"executed after the client's timeout", executedAfter(4 * time.Second), 2, exchange.ErrUnknownOutcome},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			configure := func(with *setup) { with.client.RequestTimeout = time.Second }
+			configure := func(with *setup) { with.client.RequestTimeout, with.client.OrderTimeout = time.Second, time.Second }
 			withSimulated(t, configure, func(ctx context.Context, t *testing.T, s *simulated) {
 				s.inject(http.MethodPost, ocoPath, c.fault)
 				above, below, err := s.client.PlaceOCO(ctx, sellOCO("once"))

@@ -76,7 +76,7 @@ func TestPlacingAnOrderWithAFailedResponse(t *testing.T) {
 		{"delayed beyond the receive window", executedAfter(6 * time.Second), 0, exchange.ErrUnknownOutcome},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			configure := func(with *setup) { with.client.RequestTimeout = time.Second }
+			configure := func(with *setup) { with.client.RequestTimeout, with.client.OrderTimeout = time.Second, time.Second }
 			withSimulated(t, configure, func(ctx context.Context, t *testing.T, s *simulated) {
 				s.inject(http.MethodPost, ordersPath, c.fault)
 				start := time.Now()
@@ -242,7 +242,7 @@ func TestCancellingAnOrderWithAFailedResponse(t *testing.T) {
 		}, exchange.ErrUnknownOrder},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			configure := func(with *setup) { with.client.RequestTimeout = time.Second }
+			configure := func(with *setup) { with.client.RequestTimeout, with.client.OrderTimeout = time.Second, time.Second }
 			withSimulated(t, configure, func(ctx context.Context, t *testing.T, s *simulated) {
 				placed, err := s.client.PlaceOrder(ctx, limitOrder("gone"))
 				if err != nil {

@@ -133,6 +133,7 @@ func DefaultConfig(rest, stream, api string) exchange.Config {
 		UserAgent:        "hedgehog",
 		DialTimeout:      10 * time.Second,
 		RequestTimeout:   15 * time.Second,
+		OrderTimeout:     time.Minute,
 		ReadTimeout:      time.Minute,
 		MaxConnectionAge: 23*time.Hour + 30*time.Minute,
 		Overlap:          5 * time.Second,

@@ -39,7 +39,7 @@ func (l *Link) newPool() *pool {
 		TLSHandshakeTimeout: l.cfg.DialTimeout,
 		ForceAttemptHTTP2:   true,
 		// Pings reveal a lost connection before an order is sent on it.
-		HTTP2:               &http.HTTP2Config{SendPingTimeout: 2 * time.Second, PingTimeout: l.cfg.RequestTimeout},
+		HTTP2:               &http.HTTP2Config{SendPingTimeout: 2 * time.Second, PingTimeout: l.cfg.OrderTimeout},
 		MaxIdleConnsPerHost: 128, // with HTTP/1.1, each order of a grid needs one
 		IdleConnTimeout:     90 * time.Second,
 	}

@@ -40,7 +40,7 @@ const (
 	Reads Effect = iota
 	// Changes cancels an order or changes a setting. Without a response, it can be repeated.
 	Changes
-	// Places places orders. Only its response can prove that they were refused, so it is awaited for Config.RequestTimeout.
+	// Places places orders. Its response is awaited for Config.OrderTimeout.
 	Places
 )
 
@@ -105,7 +105,7 @@ func ResponseTimeout(recvWindow time.Duration) time.Duration { return 2*recvWind
 func (l *Link) timeoutOf(r *Request, connected bool) time.Duration {
 	switch previous, known := l.readTimes.Load(r.Path); {
 	case r.Effect == Places && connected:
-		return l.cfg.RequestTimeout
+		return l.cfg.OrderTimeout
 	case r.Effect == Reads && known:
 		return max(l.ResponseTimeout(), min(2*previous.(time.Duration), ReadWindow+responseGrace, l.cfg.RequestTimeout))
 	default:

@@ -23,7 +23,7 @@ func NewTarget(x registry.Entry, log *slog.Logger) (target Target, closeIdle fun
 		}
 	}
 	traffic := &Traffic{Transport: transport}
-	x.Config.Transport, x.Config.OwnsOrder = traffic, ownsOrder
+	x.Config.Transport, x.Config.OwnsOrder, x.Config.OrderTimeout = traffic, ownsOrder, x.Config.RequestTimeout
 	x.Config.RecvWindow = 5 * time.Second // the exchange's default, long enough for slow networks
 	client, err := x.NewClient(x.Config, log)
 	if err != nil {

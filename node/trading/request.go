@@ -143,7 +143,8 @@ func (t *Trader) Leave(ctx context.Context, last bool) error {
 			} else {
 				done = !b.OwesStop()
 			}
-			b.Flush(now) // so that the log shows which stop orders the exchange has accepted
+			done = done && t.overdue == 0 // nobody else would get a late refusal
+			b.Flush(now)                  // so that the log shows which stop orders the exchange has accepted
 			return nil
 		})
 		if err != nil || done {

@@ -61,7 +61,10 @@ func (t *Trader) send(a trader.Action) {
 		select {
 		case answer <- outcome:
 		case <-overdue:
-			t.post(outcome)
+			t.post(func() {
+				t.overdue--
+				outcome()
+			})
 		}
 	})
 	limit := o.Deadline.Time().Sub(t.options.Now().Time()) + t.options.OverdueAfter
@@ -77,6 +80,7 @@ func (t *Trader) send(a trader.Action) {
 		return func() {
 			t.logger.Warn("no response to an order yet, querying it", "client_order_id", o.ClientID)
 			t.book.SendFailed(t.options.Now(), o.ClientID, exchange.ErrUnknownOutcome)
+			t.overdue++
 			close(overdue)
 		}
 	})

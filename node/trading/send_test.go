@@ -90,3 +90,17 @@ func TestRefusalThatArrivesAfterTheTraderHasEndedReachesItsSuccessor(t *testing.
 		}
 	})
 }
+
+func TestShutdownWaitsForAnOverdueResponse(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := start(t, func(f *fixture) {
+			f.client.queued = func(context.Context, exchange.OrderRequest) { time.Sleep(5 * time.Second) }
+		})
+		defer func() { _ = f.stop() }()
+		f.trade("0.5")
+		began := time.Now()
+		if err := f.trader.Leave(t.Context(), false); err != nil || time.Since(began) < 5*time.Second {
+			t.Errorf("the trader may leave after %s, before the refusal; %v", time.Since(began), err)
+		}
+	})
+}

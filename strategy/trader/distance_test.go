@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"hedgehog/exchange"
+	"hedgehog/strategy"
 )
 
 func TestOrderThatMissedItsDeadlineIsCommittedWithANewOne(t *testing.T) {
@@ -108,5 +109,18 @@ func TestLatePurchasesDoNotPauseTheStrategy(t *testing.T) {
 		d.drain()
 		d.now += second / 2
 		d.Reachable(d.now)
+	}
+}
+
+func TestShutdownLeftAPerpetualWhoseStopWasLate(t *testing.T) {
+	d := drivePerpetual(t, new(strategy.TargetOrder), strategy.Exits{})
+	d.trade(1, "1")
+	d.drain()
+	d.executes(entryID, "1")
+	d.want("commit", "send "+stopID)
+	d.SendFailed(d.now, d.id(stopID), exchange.ErrStaleTimestamp)
+	d.drain()
+	if d.Leave(d.now) {
+		t.Error("the node may leave although the stop is about to be sent again")
 	}
 }

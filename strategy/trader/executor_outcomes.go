@@ -40,6 +40,8 @@ func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended 
 	switch {
 	case errors.Is(err, exchange.ErrMissedDeadline) && x.extend(p, o):
 		return false
+	case errors.Is(err, exchange.ErrMissedDeadline) && o.Opens() && x.retryOrders && !x.backoff.missed(Operation{p.Lot, Buying}):
+		x.backoff.miss(Operation{p.Lot, Buying}, x.now) // the next attempt finds it prepared
 	case o.Cancels != "" && errors.Is(err, exchange.ErrOrderRejected): // two requests show which part fails
 		if !x.retryOrders && o.Role() == strategy.RoleStrategy {
 			x.refusal = err // a manual order is not repeated

@@ -267,7 +267,8 @@ func (pl *planner) owesStop(p *position) bool {
 		return true
 	}
 	partlySold := func(o *strategy.Order) bool { return isLimitSale(o) && o.ExecutedQuantity.Sign() > 0 }
-	passes := pl.tick == 0 || p.closing() || pl.stopWaits(p) || pl.now < p.pairsFrom || p.has(partlySold)
+	failed := pl.stopWaits(p) || pl.executor.backoff.missed(Operation{p.Lot, Protecting})
+	passes := pl.tick == 0 || p.closing() || failed || pl.now < p.pairsFrom || p.has(partlySold)
 	return passes && p.Held.Sign() > 0 && p.HasStopLoss(&pl.settings.Exits) && !p.Covered(&pl.market.Symbol, pl.price)
 }
 
