@@ -198,8 +198,9 @@ func TestEntryTrustedAStalledReadOfThePosition(t *testing.T) {
 			f.must(f.front.TradeByHand(holder, perpetual, amountOf("-1")))
 			time.Sleep(1700 * time.Millisecond)
 		})
-		second := entryOf("2")
-		second.ClientID = "entry2"
-		f.refused(second, exchange.ErrNotFlat, "position")
+		_, err := f.client.PlaceOrder(f.ctx, entryOf("2"))
+		if size := f.engine.Position(holder, perpetual).Size; !errors.Is(err, exchange.ErrNotFlat) || !size.Equal(amountOf("-1")) {
+			f.Errorf("error %v and a position of %s, want ErrNotFlat and the user's", err, size)
+		}
 	})
 }
