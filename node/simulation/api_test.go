@@ -99,6 +99,10 @@ func (w *world) retryAPI(m *machine, method, path string, body any) error {
 // running node, or "" if all are. seen holds the latest trade ids from the first call,
 // to check that new trades arrive.
 func (w *world) notTrading(seen map[string]int64) string {
+	if _, conditions, _ := w.recorder.book("", ""); conditions.Halt != strategy.NotHalted { // one without an answer has taken effect late
+		err := w.callAPI(context.Background(), w.machines[w.names[0]], http.MethodPost, "/halt", api.Halt{}, nil)
+		return "trading is being resumed: " + outcome(err)
+	}
 	missing := ""
 	for _, symbol := range w.symbols {
 		name := w.recorder.ownerOf(symbol)
