@@ -19,8 +19,11 @@ func (s *Streamer) backfill(ctx context.Context, to int64) error {
 		}
 	}
 	from := s.last + 1
-	// After a reconnect, all symbols ask at once. Reads for orders must not wait behind them.
-	for t, err := range exchange.TradeRange(exchange.WithRegular(ctx), s.exchange, s.config.Symbol, from, to) {
+	reading := ctx
+	if !exchange.LowPriority(ctx) { // after a reconnect, all symbols ask at once, and reads for orders must not wait behind them
+		reading = exchange.WithRegular(ctx)
+	}
+	for t, err := range exchange.TradeRange(reading, s.exchange, s.config.Symbol, from, to) {
 		if err != nil {
 			return err
 		}
