@@ -77,6 +77,19 @@ func TestReadsAfterRefusedOrdersAreLimited(t *testing.T) {
 	})
 }
 
+func TestMissingPerpetualsAreSoonReadAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := New(nil, nil, nil, nil, 0, slog.New(slog.DiscardHandler))
+		r.replace(byName(nil), 1, exchange.ErrUnavailable)
+		for _, want := range []time.Duration{3, 6, 12, 24, 30, 30} {
+			began := time.Now()
+			if err := r.pause(t.Context()); err != nil || time.Since(began) != want*time.Second {
+				t.Errorf("read after %s, want %d s; error %v", time.Since(began), want, err)
+			}
+		}
+	})
+}
+
 func TestSkippedSymbolIsHaltedAndNotDelisted(t *testing.T) {
 	r := New(nil, nil, nil, nil, 0, slog.New(slog.DiscardHandler))
 	r.replace(byName([]exchange.Symbol{{Name: "BROKEN", Status: "TRADING"}, {Name: "GONE", Status: "TRADING"}}), 1, nil)
