@@ -204,3 +204,25 @@ func TestEntryTrustedAStalledReadOfThePosition(t *testing.T) {
 		}
 	})
 }
+
+func TestBillsNameTheEntryThatTheUserHasOvertaken(t *testing.T) {
+	withFutures(t, func(f *futures) {
+		l := line.New(farLine)
+		defer l.Close()
+		far(&f.config, l)
+		f.restart()
+		f.must(f.client.Ping(f.ctx))
+		f.must(f.front.TradeByHand(holder, perpetual, amountOf("1")))
+		f.must(f.front.TradeByHand(holder, perpetual, amountOf("-1")))
+		f.inject(http.MethodPost, "/fapi/v1/order", func(w http.ResponseWriter, r *http.Request, front http.Handler) {
+			f.must(f.front.TradeByHand(holder, perpetual, amountOf("-0.5")))
+			front.ServeHTTP(w, r)
+		})
+		entry := entryOf("2")
+		f.place(entry)
+		bills, _, err := f.client.Bills(f.ctx, perpetual, exchange.BillCursor{})
+		if err != nil || len(bills) != 3 || bills[1].Unchecked != "" || bills[2].Unchecked != entry.ClientID {
+			f.Errorf("bills %+v, %v; want three, and only the last one after the check of the entry", bills, err)
+		}
+	})
+}

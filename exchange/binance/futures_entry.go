@@ -26,7 +26,7 @@ const bracketsAge = exchange.Hour
 // preparedFor is how long the checks and settings of an entry that was too late count for its repetition.
 const preparedFor = 3 * exchange.Second
 
-// preparation is an entry that has passed its checks, and missed its deadline.
+// preparation is an entry that has passed its checks.
 type preparation struct {
 	clientID string
 	at       exchange.Micros
@@ -56,19 +56,19 @@ func (c *Futures) prepareEntry(ctx context.Context, o exchange.OrderRequest) err
 			return err
 		}
 	}
-	return c.confirmFlat(ctx, o.Symbol)
+	return c.confirmFlat(ctx, o)
 }
 
 // confirmFlat repeats checkFlat until its latest read is no older than two receive windows. An entry would close the contracts
 // that the user has opened since.
-func (c *Futures) confirmFlat(ctx context.Context, symbol string) error {
+func (c *Futures) confirmFlat(ctx context.Context, o exchange.OrderRequest) error {
 	for {
 		var asked exchange.Micros
-		c.known.with(symbol, func(known *symbolMemory) { asked = known.flat })
+		c.known.with(o.Symbol, func(known *symbolMemory) { asked = known.flat })
 		if c.now().Time().Sub(asked.Time()) <= 2*c.cfg.RecvWindow {
 			return nil
 		}
-		if err := c.checkFlat(ctx, symbol, nil); err != nil {
+		if err := c.checkFlat(ctx, o, nil); err != nil {
 			return err
 		}
 	}
@@ -94,7 +94,7 @@ func (c *Futures) checkEntry(ctx context.Context, o exchange.OrderRequest) (conf
 	if err := cmp.Or(account, bracket, settings, flat); err != nil {
 		return config, err
 	}
-	return config, c.checkFlat(ctx, o.Symbol, orders) // last, since it can change at any moment
+	return config, c.checkFlat(ctx, o, orders) // last, since it can change at any moment
 }
 
 // listedOrders is OpenOrders in one round trip. It can miss a stop that is triggered meanwhile.
@@ -125,10 +125,10 @@ func (c *Futures) configure(ctx context.Context, o exchange.OrderRequest, config
 	return nil
 }
 
-// checkFlat returns exchange.ErrNotFlat if the account has a position in a symbol, or there are orders.
-func (c *Futures) checkFlat(ctx context.Context, symbol string, orders []exchange.Order) error {
+// checkFlat returns exchange.ErrNotFlat if the account has a position in an entry's symbol, or there are orders.
+func (c *Futures) checkFlat(ctx context.Context, o exchange.OrderRequest, orders []exchange.Order) error {
 	asked := c.now()
-	positions, err := c.positions(ctx, url.Values{"symbol": {symbol}})
+	positions, err := c.positions(ctx, url.Values{"symbol": {o.Symbol}})
 	switch {
 	case err != nil:
 		return err
@@ -137,7 +137,8 @@ func (c *Futures) checkFlat(ctx context.Context, symbol string, orders []exchang
 	case len(orders) > 0:
 		return fmt.Errorf("%w: the account has the open order %.40q in it, which must be cancelled first", exchange.ErrNotFlat, orders[0].ClientID)
 	default:
-		c.known.with(symbol, func(known *symbolMemory) { known.flat = asked })
+		answered := c.now() - exchange.Micros(c.link.Clock.Last().RoundTrip().Microseconds()/2)
+		c.known.with(o.Symbol, func(known *symbolMemory) { known.flat, known.checked = asked, preparation{o.ClientID, answered} })
 		return nil
 	}
 }

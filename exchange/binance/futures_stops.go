@@ -37,8 +37,9 @@ type symbolMemory struct {
 	scan     billScan
 	brackets []bracket
 	fetched  exchange.Micros // when the brackets were
-	prepared preparation
+	prepared preparation     // an entry that has missed its deadline
 	flat     exchange.Micros // when a read was sent that has found no position
+	checked  preparation     // the entry of that read, and the latest time at which the exchange can have answered it
 }
 
 // with calls use with the memory of a symbol, which it must not keep.

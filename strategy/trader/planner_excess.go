@@ -90,11 +90,12 @@ func (pl *planner) takeBackExcess(p *position) {
 }
 
 // noteOvertaking records a fill of the user that has come after an entry was sent into a flat symbol, and before its first fill. It
-// reports whether the bill is one. The entry was sent by its deadline, or by the time when it got no answer.
+// reports whether the bill is one. The client may know that. Otherwise the entry was sent by its deadline, or by the time when it got no
+// answer.
 func (s *positionSet) noteOvertaking(bill *exchange.Bill) bool {
 	for p := range s.all {
 		sent := func(o *strategy.Order) bool {
-			return o.Opens() && min(o.SendBy, cmp.Or(p.account.doubted, Never)) < bill.Time
+			return o.Opens() && (o.ClientID == bill.Unchecked || min(o.SendBy, cmp.Or(p.account.doubted, Never)) < bill.Time)
 		}
 		if bill.Time < p.Since && p.has(sent) {
 			_, p.account.overtaken = divide(p.Terms, bill, decimal.Zero, p.account.overtaken)

@@ -186,6 +186,17 @@ func TestLateEntryThatClosesTheUsersPositionHoldsOnlyTheRest(t *testing.T) {
 	d.wantResult("300", "-60", "200") // that is the margin of the rest
 }
 
+func TestEntryThatTheUserOvertakesOnItsWayHoldsOnlyTheRest(t *testing.T) {
+	d := drivePerpetual(t, &strategy.TargetOrder{Short: true}, strategy.Exits{}, sharing)
+	d.trade(1, "1")
+	d.want("commit", "send "+entryID)
+	long := d.userFill(2, "200", "0.9")
+	long.Unchecked = d.id(entryID)
+	d.executes(entryID, "1")
+	d.readsBills(long)
+	d.wantResult("300", "-60", "200")
+}
+
 func TestFundingIsSharedWithTheUsersContracts(t *testing.T) {
 	for quantity, want := range map[string]string{"-1500": "-1", "800": "0"} {
 		d := driveShared(t)
