@@ -18,7 +18,8 @@ import (
 var record = flag.String("record", "", "record the answers of this release in testdata/released/`NAME`.txt")
 
 // corrections are deliberate changes of answers, such as that of a wrong result. Each replaces a text in the
-// answers of one release, or of all if it is empty, to the calls that begin with call.
+// answers of one release, or of all if it is empty, to the calls that begin with call. Texts that are joined by |&| are
+// replaced only in an answer that has them all.
 var corrections = []struct{ release, call, was, is, reason string }{
 	{"8bdc121", "n2 POST /propose", "knows versions up to 1:", "knows versions up to 11:", "the command version is now 11"},
 	{"8bdc121", "trade PATCH /api/v1/symbols/BTCUSDT", `to open another position"`, `to open another position\n  min_distance: least distance between ` +
@@ -87,6 +88,25 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"", "", "2h, 4h, 6h,", "2h, 3h, 4h, 6h, 8h,", "the same"},
 	{"", "", "leg=0, stop=None, target=None)", "leg=0, stop=None, target=None, name=None)", "a new argument"},
 	{"", "", "leg=0, stop=None)", "leg=0, stop=None, name=None)", "a new argument"},
+	{"e8ec4f4", "read GET /api/v1/status", polledAt(52, 53), polledAt(53, 52), "prices are polled side by side, so the turns have shifted"},
+	{"", "read GET /api/v1/status", polledAt(51, 52), polledAt(52, 51), "the same"},
+}
+
+// polledAt returns the texts with the minutes in which the prices of BTCUSDT and XRPUSDT were last polled.
+func polledAt(btc, xrp int) string {
+	return fmt.Sprintf(`00:%d", "step_size": "0.00001"|&|00:%d", "step_size": "0.1"`, btc, xrp)
+}
+
+// corrected returns a text after a correction, and reports whether that applies.
+func corrected(text, was, is string) (string, bool) {
+	replacements := strings.Split(is, "|&|")
+	for i, old := range strings.Split(was, "|&|") {
+		if !strings.Contains(text, old) {
+			return "", false
+		}
+		text = strings.ReplaceAll(text, old, replacements[i])
+	}
+	return text, true
 }
 
 const timeframes = `\"1m\", \"3m\", \"5m\", \"15m\", \"30m\", \"1h\", \"2h\", \"4h\", \"6h\", \"12h\", \"1d\" or \"1w\"`
@@ -148,8 +168,8 @@ func TestReleasedAnswersStayTheSame(t *testing.T) {
 				continue
 			}
 			for j, r := range released {
-				if text := formatTranscript(released[j : j+1]); strings.HasPrefix(r.String(), c.call) && strings.Contains(text, c.was) {
-					released[j], used[i] = parseTranscript(t, strings.ReplaceAll(text, c.was, c.is))[0], true
+				if text, ok := corrected(formatTranscript(released[j:j+1]), c.was, c.is); ok && strings.HasPrefix(r.String(), c.call) {
+					released[j], used[i] = parseTranscript(t, text)[0], true
 				}
 			}
 		}
