@@ -39,11 +39,13 @@ func (c *Clock) Last() exchange.ClockEstimate {
 // necessary.
 func (c *Clock) Current(ctx context.Context) (exchange.ClockEstimate, error) {
 	e := c.Last()
-	if !e.IsZero() && e.Age(c.now()) <= c.maxAge {
+	if c.fresh(e) {
 		return e, nil
 	}
 	return c.Replace(ctx, e)
 }
+
+func (c *Clock) fresh(e exchange.ClockEstimate) bool { return !e.IsZero() && e.Age(c.now()) <= c.maxAge }
 
 // Replace measures the clock, unless another goroutine has already replaced old. A poor measurement only confirms a precise
 // estimate; see exchange.ClockEstimate.Update.

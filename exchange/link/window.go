@@ -71,6 +71,8 @@ func (l *Link) Send(ctx context.Context, path string, attempt func() (Response, 
 	switch {
 	case !l.isStale(resp, err):
 		return resp, err
+	case resp.late() && !l.Clock.fresh(l.Clock.Last()): // the refusal must not wait for a measurement
+		return resp, &lateError{resp.Received.Sub(resp.Sent), err}
 	case resp.late():
 		l.log.Info("request expired on its way to the exchange", "path", path)
 	default:
