@@ -45,7 +45,8 @@ const clockTolerance = 50 * time.Millisecond
 // Update returns the estimate to use after a new measurement. That is the measured one, unless it is clearly less precise than e
 // and does not contradict it, as during a slow period. Then it is e, with the age of the measurement.
 func (e ClockEstimate) Update(measured ClockEstimate) ClockEstimate {
-	kept := ClockEstimate{local: measured.local, server: e.Exchange(measured.local), maxError: e.MaxError(measured.local), roundTrip: e.roundTrip}
+	now := measured.local
+	kept := ClockEstimate{local: now, server: e.Exchange(now), maxError: e.MaxError(now), roundTrip: e.roundTrip}
 	agree := kept.server.Sub(measured.server).Abs() <= kept.maxError+measured.maxError
 	if !e.IsZero() && agree && measured.maxError > kept.maxError+clockTolerance {
 		return kept

@@ -149,7 +149,8 @@ func TestManySymbolsArePolledWithinAFixedWeight(t *testing.T) {
 				m.t.Fatalf("%s has %+v, want the missed price 2", w.Symbol, q)
 			}
 		}
-		if m.poll(53 * time.Second); m.weight.Load() > 300 {
+		m.poll(53 * time.Second)
+		if m.weight.Load() > 300 {
 			m.t.Errorf("weight %d in a minute, want at most 300", m.weight.Load())
 		}
 	})

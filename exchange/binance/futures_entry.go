@@ -45,7 +45,8 @@ func (c *Futures) prepareEntry(ctx context.Context, o exchange.OrderRequest) err
 	var last preparation
 	c.known.with(o.Symbol, func(known *symbolMemory) { last, known.prepared = known.prepared, preparation{} })
 	late := fmt.Errorf("%w: the checks before an entry took too long", exchange.ErrUnavailable)
-	ctx, cancel := context.WithTimeoutCause(exchange.WithRegular(ctx), 2*c.link.ResponseTimeout(), late) // the rest of the rate limit is for exits
+	ctx = exchange.WithRegular(ctx) // the rest of the rate limit is for exits
+	ctx, cancel := context.WithTimeoutCause(ctx, 2*c.link.ResponseTimeout(), late)
 	defer cancel()
 	if last.clientID != o.ClientID || c.now()-last.at >= preparedFor {
 		config, err := c.checkEntry(ctx, o)

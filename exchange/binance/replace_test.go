@@ -17,7 +17,8 @@ const replacePath = "/api/v3/order/cancelReplace"
 
 // withOCO runs a test with the limit order of an open OCO, and a function that returns a market sale of its coins.
 func withOCO(t *testing.T, test func(ctx context.Context, s *simulated, resting exchange.OrderRef, sale func(id string) exchange.OrderRequest)) {
-	withSimulated(t, func(with *setup) { with.client.RequestTimeout, with.client.OrderTimeout = time.Second, time.Second }, func(ctx context.Context, t *testing.T, s *simulated) {
+	configure := func(with *setup) { with.client.RequestTimeout, with.client.OrderTimeout = time.Second, time.Second }
+	withSimulated(t, configure, func(ctx context.Context, t *testing.T, s *simulated) {
 		s.trade(t, "0.5")
 		limit, _, err := s.client.PlaceOCO(ctx, sellOCO("old"))
 		if err != nil {

@@ -114,7 +114,7 @@ func rejectsOCO(ctx context.Context, t *testing.T, f Fixture) {
 			o.Below.Type, o.Below.Price = exchange.StopLossLimit, dec("0.4") // without a maximum for market orders
 		}, exchange.ErrInsufficientBalance},
 	} {
-		if (f.AnyBalance || f.traits().UnlockedStops) && c.err == exchange.ErrInsufficientBalance {
+		if (f.AnyBalance || f.traits().UnlockedStops) && errors.Is(c.err, exchange.ErrInsufficientBalance) {
 			continue
 		}
 		o := f.oco("rejected", exchange.Sell, "100")

@@ -86,7 +86,7 @@ func (b slowBody) Read(p []byte) (int, error) {
 const (
 	maxIdle     = 128
 	idleTimeout = 90 * time.Second
-	maxSilence = 7 * time.Second // after which a broken connection gets no further requests
+	maxSilence  = 7 * time.Second // after which a broken connection gets no further requests
 )
 
 // connection is a connection for REST requests. The world's mu guards it.
@@ -272,7 +272,8 @@ func (f *faultInjector) disturbLine(l lineFault, patience time.Duration, begin f
 		case <-time.After(patience):
 		}
 	}
-	if w.logf("%v; nodes: %v", l, nodes); begin != nil {
+	w.logf("%v; nodes: %v", l, nodes)
+	if begin != nil {
 		begin()
 	}
 	var links []link

@@ -122,7 +122,8 @@ func (r *matrixRun) play(steps func()) (err error) {
 			panic(p)
 		}
 	}()
-	if steps(); onFutures() {
+	steps()
+	if onFutures() {
 		r.judgeOverreaches()
 	}
 	return nil

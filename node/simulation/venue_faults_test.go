@@ -100,7 +100,8 @@ func (f *faultInjector) acceptLateFor(d time.Duration, percent int, most time.Du
 				}
 				lateness := w.randomDuration("how late "+clientID, 500*time.Millisecond, most)
 				w.logf("exchange: accepts %s in %v", clientID, lateness)
-				if w.recorder.checker.ExpectLate(clientID); onFutures() {
+				w.recorder.checker.ExpectLate(clientID)
+				if onFutures() {
 					w.venue.futures.acceptsLate(clientID)
 				}
 				w.recorder.disturbUntil("", w.now()+lateness)

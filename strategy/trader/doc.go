@@ -33,7 +33,8 @@
 // # Order states
 //
 // A client order id is used once. An order is committed to the replicated log as pending before it is sent, so the next
-// owner of the symbol knows every order that may exist. A later deadline is committed too (executor.extend). Only executor.transition changes the state.
+// owner of the symbol knows every order that may exist. A later deadline is committed too (executor.extend).
+// Only executor.transition changes the state.
 //
 //	         no answer, or not found       not found for a minute
 //	pending ─────────────────────> unknown ─────────────────────> missing
