@@ -107,13 +107,16 @@ func (c *Futures) positions(ctx context.Context, params url.Values) ([]exchange.
 	return slices.DeleteFunc(positions, func(p exchange.Position) bool { return p.Size.IsZero() }), err
 }
 
-// positionResponse is a position in a response. It has neither its leverage nor, usually, its margin mode.
+// positionResponse is a position in a response. It usually lacks its margin mode.
 type positionResponse struct {
 	Symbol      string  `json:"symbol"`
 	Size        *amount `json:"positionAmt"`
 	Liquidation amount  `json:"liquidationPrice"`
 	Isolated    amount  `json:"isolatedWallet"`
 	MarginType  string  `json:"marginType"`
+	Entry       amount  `json:"entryPrice"`
+	Mark        amount  `json:"markPrice"`
+	Initial     amount  `json:"positionInitialMargin"` // the value at the mark price, divided by the leverage
 }
 
 func (r positionResponse) position() (exchange.Position, error) {
@@ -121,10 +124,15 @@ func (r positionResponse) position() (exchange.Position, error) {
 	if r.Size == nil {
 		return exchange.Position{}, fmt.Errorf("position in %.50q: positionAmt is missing", r.Symbol)
 	}
-	return exchange.Position{
+	p := exchange.Position{
 		Symbol: symbol, Size: r.Size.Decimal, Liquidation: decimal.Max(r.Liquidation.Decimal, decimal.Zero),
-		Cross: r.Isolated.IsZero() && !strings.EqualFold(r.MarginType, "isolated"),
-	}, err
+		Cross: r.Isolated.IsZero() && !strings.EqualFold(r.MarginType, "isolated"), Margin: r.Isolated.Decimal,
+		Entry: decimal.Max(r.Entry.Decimal, decimal.Zero), Mark: decimal.Max(r.Mark.Decimal, decimal.Zero),
+	}
+	if r.Initial.IsPositive() {
+		p.Leverage = int(p.Size.Abs().Mul(p.Mark).DivRound(r.Initial.Decimal, 0).IntPart())
+	}
+	return p, err
 }
 
 // Commission implements exchange.Exchange. It does not report the discount for paying in BNB.

@@ -119,9 +119,12 @@ func opensPositions(ctx context.Context, t *testing.T, f PerpetualFixture) {
 		if p.Cross || !p.Liquidation.IsPositive() || p.Liquidation.LessThan(dec("10")) != (c.side == exchange.Buy) {
 			t.Errorf("position %+v, want an isolated one with its liquidation price", p)
 		}
-		if got := f.Engine.Position(f.Account, f.Symbol.Name).Leverage; got != c.leverage {
-			t.Errorf("leverage %d, want %d", got, c.leverage)
+		if got := f.Engine.Position(f.Account, f.Symbol.Name).Leverage; got != c.leverage || p.Leverage != c.leverage {
+			t.Errorf("leverage %d, reported as %d, want %d", got, p.Leverage, c.leverage)
 		}
+		wantAmount(t, "reported margin", p.Margin, c.margin)
+		wantAmount(t, "entry price", p.Entry, "10")
+		wantAmount(t, "mark price", p.Mark, "10")
 		if f.traits().MarginInBalance {
 			wantAmount(t, "margin", f.balance(ctx, t, "USDT").Locked, c.margin)
 		}

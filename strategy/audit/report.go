@@ -37,6 +37,8 @@ type Report struct {
 	Prices map[string]Price `json:"prices,omitempty"`
 	// Unpriced are the symbols for which that has failed, sorted.
 	Unpriced []string `json:"unpriced,omitempty"`
+	// Positions are the account's, with their mark prices. They were read at Time or later.
+	Positions []exchange.Position `json:"positions,omitempty"`
 	// Liquidations are those that the exchange has reported, by symbol.
 	Liquidations map[string]Liquidation `json:"liquidations,omitempty"`
 	// Symbols are those that have open orders, sorted. AllRead is the time of the latest reading that asked for all symbols.
@@ -63,7 +65,7 @@ func (r *Report) Follow(in *Reading) *Report {
 		}
 		slices.Sort(next.Symbols)
 		next.Symbols = slices.Compact(next.Symbols)
-		next.Liquidations = in.liquidations()
+		next.Positions, next.Liquidations = a.Positions, in.liquidations()
 		if a.Symbols == nil && !a.StopsOnly {
 			next.AllRead = in.Time
 		}

@@ -141,7 +141,7 @@ type position struct {
 	sim.Position
 	symbol              exchange.Symbol
 	mark, entry         decimal.Decimal
-	initial, wallet     decimal.Decimal // margin without and with funding
+	initial, wallet     decimal.Decimal // margin at the mark price; margin at the entry price, with funding
 	profit, maintenance decimal.Decimal
 }
 
@@ -154,8 +154,8 @@ func (f *futures) positionOf(account string, symbol exchange.Symbol, lagging boo
 		}
 	}
 	if !p.Size.IsZero() {
-		p.entry, p.initial = exchange.AveragePrice(p.Notional, p.Size.Abs()), exchange.Margin(p.Notional, p.Leverage)
-		p.wallet = p.initial.Add(p.Funding)
+		p.entry, p.initial = exchange.AveragePrice(p.Notional, p.Size.Abs()), exchange.Margin(p.Size.Abs().Mul(p.mark), p.Leverage)
+		p.wallet = exchange.Margin(p.Notional, p.Leverage).Add(p.Funding)
 		p.profit, p.maintenance = p.Equity(p.mark).Sub(p.wallet), p.Size.Abs().Mul(p.mark).Mul(exchange.MaintenanceRate)
 	}
 	return p
