@@ -89,6 +89,14 @@ func (e *Engine) ShiftMark(symbol string, fraction decimal.Decimal) error {
 	})
 }
 
+// HoldStops sets whether a perpetual's stops stay open although trades reach them. A restart loses the setting.
+func (e *Engine) HoldStops(symbol string, held bool) error {
+	return e.withNetted(symbol, func(m *market) error {
+		m.stopsHeld = held
+		return nil
+	})
+}
+
 // Deleverage closes up to a quantity of an account's position at the mark price, without a fee.
 func (e *Engine) Deleverage(account, symbol string, quantity decimal.Decimal) error {
 	return e.withNetted(symbol, func(m *market) error {

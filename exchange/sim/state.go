@@ -45,6 +45,7 @@ type market struct {
 	perpetual bool
 	holders   []*account      // that have had a position in the perpetual
 	markShift decimal.Decimal // see Engine.ShiftMark
+	stopsHeld bool            // see Engine.HoldStops
 
 	// With Config.ShareTrades, fills have taken this quantity of the trade takenFrom, or of that period of Config.Available.
 	taken     decimal.Decimal

@@ -38,7 +38,7 @@
 // # Faults
 //
 // ChangeFaults, Reset and sim.Engine.SetSymbol cause faults that the documentation of the real
-// exchange describes.
+// exchange describes. For perpetuals, the Engine also has ShiftMark, HoldStops, Deleverage and Settle.
 //
 // # Differences from the real exchange
 //

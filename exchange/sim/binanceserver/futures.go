@@ -8,6 +8,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/sim/socket"
 )
 
 // Error codes of the futures API that package wire does not need.
@@ -92,7 +93,15 @@ func (s *Server) FuturesWeight(address string) (used int) {
 func (f *futures) route(mux *http.ServeMux) {
 	for i := range futuresEndpoints {
 		e := &futuresEndpoints[i]
-		mux.HandleFunc(e.rest, func(w http.ResponseWriter, r *http.Request) { f.serveREST(w, r, e) })
+		mux.HandleFunc(e.rest, func(w http.ResponseWriter, r *http.Request) {
+			if until := f.faults.Current().ReadsBannedUntil; r.Method == http.MethodGet && f.now().Before(until) {
+				f.writeError(w, socket.ClientOf(r), &rateLimitError{until: until, cause: &wire.Error{
+					Status: http.StatusTeapot, Code: wire.CodeTooManyRequests, Message: "Way too many requests; IP banned.",
+				}})
+				return
+			}
+			f.serveREST(w, r, e)
+		})
 	}
 	for _, path := range []string{"GET /public", "GET /market", "GET /private"} {
 		mux.HandleFunc(path+"/ws", func(w http.ResponseWriter, r *http.Request) {

@@ -59,6 +59,8 @@ func (f *futures) setLeverage(r *request) (any, error) {
 	}
 	s := f.settingsOf(r.account, symbol)
 	switch {
+	case f.faults.Current().SettingsIgnored:
+		return plainText("ok"), nil
 	case leverage < 1 || leverage > maxLeverage:
 		return nil, refuse(codeInvalidLeverage, "Leverage %d is not valid", leverage)
 	case s.isolated && int(leverage) < s.leverage && !f.engine.Position(r.account, symbol).Size.IsZero():
@@ -76,6 +78,8 @@ func (f *futures) setMarginType(r *request) (any, error) {
 	}
 	s := f.settingsOf(r.account, symbol)
 	switch {
+	case f.faults.Current().SettingsIgnored:
+		return plainText("ok"), nil
 	case s.isolated == isolated:
 		return nil, refuse(wire.CodeSameMarginType, "No need to change margin type.")
 	case len(f.engine.OpenOrders(r.account, symbol)) > 0:
@@ -98,7 +102,10 @@ func (f *futures) symbolConfig(r *request) (any, error) {
 		if s.isolated {
 			marginType = "ISOLATED"
 		}
-		return object{"symbol": bare(symbol.Name), "marginType": marginType, "isAutoAddMargin": false, "leverage": s.leverage, "maxNotionalValue": fmt.Sprint(maxNotional)}
+		return object{
+			"symbol": bare(symbol.Name), "marginType": marginType, "isAutoAddMargin": f.faults.Current().AutoAddMargin,
+			"leverage": s.leverage, "maxNotionalValue": fmt.Sprint(maxNotional),
+		}
 	}), nil
 }
 
@@ -315,10 +322,13 @@ func (f *futures) income(r *request) (any, error) {
 		span = 200 * exchange.Day
 	}
 	p := f.page(r, "", span, r.limitUpTo(100, 1000))
+	faults := f.faults.Current()
+	if faults.IncomeRefused {
+		r.fail(invalid("incomeType"))
+	}
 	if r.err != nil {
 		return nil, r.err
 	}
-	p.end = min(p.end, f.ago(f.faults.Current().QueryLag)+1)
 	var all []income
 	for n, s := range f.listed() {
 		if !slices.ContainsFunc(symbols, func(wanted exchange.Symbol) bool { return wanted.Name == s.Name }) {
@@ -335,7 +345,18 @@ func (f *futures) income(r *request) (any, error) {
 			all = append(all, income{s.Name, "FUNDING_FEE", s.QuoteAsset, b.Funding, b.Time, b.ID + int64(n), ""})
 		}
 	}
-	all = slices.DeleteFunc(all, func(i income) bool { return i.amount.IsZero() || i.kind != cmp.Or(r.params["incomeType"], i.kind) })
+	listed := f.ago(max(faults.QueryLag, faults.IncomeLag))
+	all = slices.DeleteFunc(all, func(i income) bool {
+		return i.amount.IsZero() || i.time > listed || i.kind != cmp.Or(r.params["incomeType"], i.kind)
+	})
+	if faults.IncomeInSeconds {
+		for n, i := range all {
+			if i.kind == "FUNDING_FEE" {
+				i.time = f.dueTime(i.symbol, i.time)
+			}
+			all[n].time = i.time - i.time%exchange.Second
+		}
+	}
 	slices.SortStableFunc(all, func(a, b income) int { return cmp.Compare(a.time, b.time) })
 	return pageOf(p, all, func(i *income) (int64, exchange.Micros) { return 0, i.time }, func(i *income) object {
 		return object{

@@ -52,6 +52,9 @@ func contractAnswer(s *exchange.Symbol) object {
 			{"filterType": "PERCENT_PRICE", "multiplierUp": r.BidMultiplierUp.String(), "multiplierDown": r.AskMultiplierDown.String(), "multiplierDecimal": "4"},
 		},
 	}
+	if s.Delisting != 0 {
+		contract["deliveryDate"] = s.Delisting.Millis()
+	}
 	if s.Generated != "" {
 		contract["generatedPrices"] = s.Generated
 	}
@@ -202,6 +205,18 @@ func (s *Server) RunFunding(ctx context.Context) {
 			}
 		}
 	}
+}
+
+// dueTime returns the time at which a funding payment was due.
+func (f *futures) dueTime(symbol string, paid exchange.Micros) exchange.Micros {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, rate := range slices.Backward(f.rates[symbol]) {
+		if rate.Time <= paid {
+			return rate.Time
+		}
+	}
+	return paid
 }
 
 // waitUntil waits for a time of the exchange's clock, and reports whether it came before the end of ctx.

@@ -83,6 +83,9 @@ func (f *futures) newOrder(r *request) (any, error) {
 		slices.ContainsFunc(f.engine.OpenOrders(r.account, p.Order.Symbol), func(o sim.Order) bool { return o.ReduceOnly }) {
 		r.fail(refuse(wire.CodeReduceOnlyMargin, "ReduceOnly Order Failed. Please check your existing position and open orders."))
 	}
+	if p.Order.Type == exchange.Market && f.faults.Current().OutsidePriceBand {
+		r.fail(refuse(wire.CodeOutsidePriceBand, "The counterparty's best price does not meet the PERCENT_PRICE filter limit."))
+	}
 	o, err := f.submit(r, p)
 	if err != nil {
 		return nil, err
@@ -114,6 +117,11 @@ func (f *futures) newAlgo(r *request) (any, error) {
 	}
 	if f.faults.Current().StopsRefused {
 		r.fail(algoOnly())
+	}
+	if r.err == nil && f.faults.Current().StopsNeedPosition {
+		if size := f.engine.Position(r.account, symbol.Name).Size; size.IsZero() || size.IsNegative() != (p.Order.Side == exchange.Buy) {
+			r.fail(futuresError(exchange.ErrNoPosition))
+		}
 	}
 	o, err := f.submit(r, p)
 	if err != nil {
@@ -208,7 +216,7 @@ func (f *futures) found(account string, lagging bool, symbols ...exchange.Symbol
 			if f.faults.Hidden(o) || o.Status.Done() && o.ExecutedQuantity.IsZero() && f.micros()-o.UpdateTime > keepUnfilled {
 				continue
 			}
-			if o.Type.HasStopPrice() {
+			if o.Type.HasStopPrice() && !f.faults.Current().StopsForgotten {
 				if o.WorkingTime == 0 {
 					o.Origin = nil // a lagging state from before the trigger
 				}

@@ -82,6 +82,14 @@ func TestFuturesFaultsRefuseOrders(t *testing.T) {
 		request, query, want string
 	}{
 		{binanceserver.Faults{StopsRefused: true}, "POST v1/algoOrder", stopTwo + "2", "-4120"},
+		{binanceserver.Faults{StopsNeedPosition: true}, "POST v1/algoOrder", strings.Replace(stopTwo, "SELL", "BUY", 1), "-2022"},
+		{binanceserver.Faults{StopsForgotten: true}, "GET v1/algoOrder", "clientAlgoId=stop", "-2013"},
+		{binanceserver.Faults{OutsidePriceBand: true}, "POST v1/order", sellTwo, "-4131"},
+		{binanceserver.Faults{ReadsBannedUntil: noon.Add(time.Hour)}, "GET v1/openOrders", "", "banned"},
+		{binanceserver.Faults{SettingsIgnored: true}, "POST v1/leverage", "leverage=3", "ok"},
+		{binanceserver.Faults{AutoAddMargin: true}, "GET v1/symbolConfig", "", `"isAutoAddMargin":true,"leverage":20`},
+		{binanceserver.Faults{IncomeLag: time.Second}, "GET v1/income", "", "[]"},
+		{binanceserver.Faults{IncomeRefused: true}, "GET v1/income", "", "-1130"},
 		{binanceserver.Faults{ExitsBlocked: true}, "POST v1/order", sellTwo, "-4118"},
 		{binanceserver.Faults{HedgeMode: true}, "POST v1/order", buyTwo, "-4061"},
 		{binanceserver.Faults{Hide: hide}, "GET v1/algoOrder", "clientAlgoId=stop", "-2013"},
@@ -129,6 +137,24 @@ func TestFillOfAStopCanComeFirstUnderANewID(t *testing.T) {
 		t.Errorf("got %v, want %s", got, want)
 	}
 	f.expect(t, "POST v1/order", buyTwo, `"orderId":4`)
+}
+
+func TestHeldStopTriggersOnlyAfterItsRelease(t *testing.T) {
+	f := openFutures(t, nil)
+	f.expect(t, "POST v1/order", buyTwo)
+	f.expect(t, "POST v1/algoOrder", stopTwo)
+	for _, status := range []string{"NEW", "FINISHED"} {
+		must(t, f.engine.HoldStops(perpetual, status == "NEW"))
+		must(t, f.tradePerpetual("98"))
+		f.expect(t, "GET v1/algoOrder", "clientAlgoId=stop", `"algoStatus":"`+status)
+	}
+}
+
+func TestIncomeCanHaveWholeSeconds(t *testing.T) {
+	f := openFutures(t, func(c *sim.Config) { c.Now = func() time.Time { return noon.Add(700 * time.Millisecond) } })
+	f.server.ChangeFaults(func(faults *binanceserver.Faults) { faults.IncomeInSeconds = true })
+	f.expect(t, "POST v1/order", buyTwo)
+	f.expect(t, "GET v1/income", "", fmt.Sprintf(`"time":%d`, noon.UnixMilli()))
 }
 
 func TestSpotAndFuturesAreKeptApart(t *testing.T) {

@@ -14,6 +14,9 @@ import (
 	"hedgehog/exchange/sim/socket"
 )
 
+// plainText is an answer that is not JSON.
+type plainText string
+
 // serveREST handles a REST request to e.
 func (s *Server) serveREST(w http.ResponseWriter, hr *http.Request, e *endpoint) {
 	r := &request{apiKey: hr.Header.Get("X-MBX-APIKEY"), client: socket.ClientOf(hr), agent: hr.UserAgent(), gone: hr.Context().Done()}
@@ -37,7 +40,9 @@ func (s *Server) serveREST(w http.ResponseWriter, hr *http.Request, e *endpoint)
 			w.Header().Set("X-MBX-ORDER-COUNT-"+intervalName(c), strconv.Itoa(c.used))
 		}
 	}
-	if err == nil {
+	if text, plain := result.(plainText); plain {
+		_, _ = io.WriteString(w, string(text)) // an error means that the client is gone
+	} else if err == nil {
 		err = s.writeJSON(w, r.client, http.StatusOK, result)
 	}
 	if err != nil {

@@ -51,6 +51,25 @@ type Set struct {
 
 	// StopsRefused refuses all stops.
 	StopsRefused bool
+	// StopsNeedPosition refuses a stop that has no position to reduce.
+	StopsNeedPosition bool
+	// StopsForgotten has queries deny all stops, as after 90 days. They still find the order of a triggered one.
+	StopsForgotten bool
+	// OutsidePriceBand refuses market orders of any size, as when the book's best price is far from the mark price.
+	OutsidePriceBand bool
+	// ReadsBannedUntil is the time until which reads get status 418, as in the demo account. Other requests pass.
+	ReadsBannedUntil time.Time
+	// SettingsIgnored answers changes of the leverage and the margin type with status 200 and a text that is not JSON. They
+	// have no effect.
+	SettingsIgnored bool
+	// AutoAddMargin reports that isolated margin is topped up from the wallet. The Engine does not do that.
+	AutoAddMargin bool
+	// IncomeLag is how long the list of income lacks an entry, such as a funding payment or the fee of a liquidation.
+	IncomeLag time.Duration
+	// IncomeRefused refuses the list of income.
+	IncomeRefused bool
+	// IncomeInSeconds cuts the times in that list down to whole seconds, and gives funding the time at which it was due.
+	IncomeInSeconds bool
 	// ExitsBlocked refuses a reduce-only order while another one or a stop is open.
 	ExitsBlocked bool
 	// FillFirst reports the fill of a triggered stop before the trigger.
