@@ -13,7 +13,7 @@ type Strategy struct {
 }
 
 // words returns the arguments of /stop that select the strategy.
-func (s Strategy) words() []string { return strings.Fields(s.Symbol + " " + s.Name) }
+func (s Strategy) words() []string { return strings.Fields(linkSymbol(s.Symbol) + " " + s.Name) }
 
 // describe returns the name of the strategy, and a sentence on how stopping it affects its positions.
 func (s Strategy) describe() (name, positions string) {
@@ -34,12 +34,14 @@ func (r *remote) stop(ctx context.Context, c command) (string, error) {
 		return "", err
 	}
 	given := strings.Join(c.arguments, "_") // parseCommand splits /stop_XRPUSDT_my_grid
-	isNamed := func(s Strategy) bool { return strings.EqualFold(given, strings.Join(s.words(), "_")) }
+	isNamed := func(s Strategy) bool {
+		return strings.EqualFold(given, strings.Join(s.words(), "_")) || s.Symbol != "" && strings.EqualFold(given, s.Symbol+"_"+s.Name)
+	}
 	if i := slices.IndexFunc(selected, isNamed); i >= 0 {
 		selected = selected[i : i+1]
 	} else if given != "" {
 		selected = slices.DeleteFunc(selected, func(s Strategy) bool {
-			return !strings.EqualFold(given, s.Symbol) && !isAssetOf(given, s.Symbol) && !strings.EqualFold(given, s.Name)
+			return !namesSymbol(given, s.Symbol) && !strings.EqualFold(given, s.Name)
 		})
 	}
 	switch {

@@ -347,12 +347,12 @@ func TestStrategyIsStoppedAfterAConfirmation(t *testing.T) {
 		w.cluster.running = []Strategy{{Name: "grid", Portfolio: true}, {Symbol: "XRPUSDT", Name: "grid"}, {Symbol: "XRPUSDT", Name: "my_dca"}, {Symbol: "ETHUSDT.P", Name: "trend"}}
 		defer w.lead()()
 		commands := strings.Split(w.ask("/stop"), "\n")[2:]
-		if want := []string{"/stop_grid", "/stop_XRPUSDT_grid", "/stop XRPUSDT my_dca", "/stop ETHUSDT.P trend"}; !slices.Equal(commands, want) {
+		if want := []string{"/stop_grid", "/stop_XRPUSDT_grid", "/stop XRPUSDT my_dca", "/stop_ETHUSDTP_trend"}; !slices.Equal(commands, want) {
 			t.Fatalf("commands %q, want %q", commands, want)
 		}
 		for command, want := range map[string]string{
 			"/stop xrpusdt": "/stop XRPUSDT my_dca", "/stop trend": "/yes_", "/stop BTCUSDT": "No such strategy",
-			"/stop xrp": "/stop XRPUSDT my_dca", "/why xrp": "XRPUSDT is waiting",
+			"/stop xrp": "/stop XRPUSDT my_dca", "/why xrp": "XRPUSDT is waiting", "/stop ETHUSDT.P trend": "/yes_",
 		} {
 			if got := w.ask(command); !strings.Contains(got, want) || len(w.cluster.stopped) > 0 {
 				t.Errorf("%s: answer %q, stopped %v", command, got, w.cluster.stopped)
