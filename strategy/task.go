@@ -18,7 +18,7 @@ type Task struct {
 	Reopens bool `json:"reopens,omitempty"`
 	// A purchase spends until the book's cash has fallen to this amount. That cash is all its sales minus all its purchases.
 	Cash decimal.Decimal `json:"cash,omitzero" value:"number"`
-	// A sale goes on until the book holds this quantity of the base asset.
+	// A sale goes on until the book holds this quantity of the base asset. A perpetual's entry opens at most this quantity, if it is set.
 	Held decimal.Decimal `json:"held,omitzero" value:"number"`
 }
 

@@ -159,13 +159,13 @@ func (f *follower) run(ctx context.Context) error {
 func (f *follower) look(now exchange.Micros) {
 	s, added := f.state, f.state.Added
 	if f.next == 0 {
-		s.Start(f.weights, now, f.books)
+		s.Start(f.weights, now, f.books, 0)
 	}
 	for _, r := range f.runs {
 		s.Mark(r.config.Symbol.Name, r.curve.open.Close.Decimal(), now)
 	}
 	for ; len(f.signals) > 0 && f.signals[0].Time <= now; f.signals = f.signals[1:] {
-		s.Receive(f.signals[0], now, f.books)
+		s.Receive(f.signals[0], now, f.books, 0)
 	}
 	s.Tick(now, f.books)
 	f.advance(now)

@@ -235,7 +235,11 @@ func TestLongAndShortSignalsMatchAPlainComputation(t *testing.T) {
 		price, other := prices[k][i], 1-k
 		balance += size[k]*(price-entry[k]) - fee*math.Abs(size[k])*price
 		value := balance + size[other]*(prices[other][i-1]-entry[other])
-		size[k] = math.Trunc(next*value/(price*(1.0/leverage+fee))/step[k]) * step[k]
+		lots := next * value / (price * (1.0/leverage + fee)) / step[k]
+		if part := next / weight[k]; part > 0 && part < 1 { // a lower weight keeps at most its part of the contracts
+			lots = math.Copysign(min(math.Abs(lots), math.Round(math.Abs(size[k])/step[k])*part), next)
+		}
+		size[k] = math.Trunc(lots) * step[k]
 		balance -= fee * math.Abs(size[k]) * price
 		orders += int(math.Ceil(math.Abs(weight[k])) + math.Ceil(math.Abs(next)))
 		weight[k], entry[k] = next, price

@@ -44,22 +44,17 @@ type Signal struct {
 	// In place of a weight. long is the weight 1/hold, and flat is 0. short is -1/hold for a perpetual, and otherwise 0.
 	Position string `json:"position,omitempty"`
 
-	action action // if the message had one in place of a position
+	action  action
+	implied bool     // whether only the action has named the position
+	names   []string // all that the message has for the symbol
 }
 
 // Long and Short are the positions that ReadSignal returns. flat becomes the weight 0.
 const (
 	Long  = follow.Long
 	Short = follow.Short
+	flat  = "flat"
 )
-
-// action is the meaning of an alert's "action". An exit closes only its own direction, since the two alerts of a reversal can
-// arrive in any order.
-type action struct{ position, closes string }
-
-func (a action) isShort() bool { return a.position == Short || a.closes == Short }
-
-var actions = map[string]action{"enter_long": {Long, ""}, "exit_long": {"flat", Long}, "enter_short": {Short, ""}, "exit_short": {"flat", Short}}
 
 // message is a Signal with the other names that its fields have in the alerts of charting services. Their quantities
 // belong to a simulated account, and their "id" is the same in every alert, so neither is here.
@@ -115,9 +110,11 @@ func ReadSignalIn(body []byte, zone *time.Location) (Signal, error) {
 }
 
 func (m *message) signal(zone *time.Location) (s Signal, err error) {
-	s = Signal{RequestID: string(m.RequestID), Symbol: string(cmp.Or(m.Symbol, m.Ticker, m.Instrument, m.TVInstrument))}
-	// The portfolio decides between a perpetual and its spot market, whichever the chart shows.
-	s.Symbol = strings.TrimSuffix(strings.TrimSuffix(s.Symbol, ".P"), "-SWAP")
+	for _, name := range []scalar{m.Symbol, m.Ticker, m.Instrument, m.TVInstrument} {
+		// The portfolio decides between a perpetual and its spot market, whichever the chart shows.
+		s.names = append(s.names, strings.TrimSuffix(strings.TrimSuffix(string(name), ".P"), "-SWAP"))
+	}
+	s.RequestID, s.Symbol = string(m.RequestID), cmp.Or(s.names...)
 	if err := strategy.CheckRequestID(s.RequestID); err != nil && s.RequestID != "" {
 		return Signal{}, err
 	}
@@ -128,15 +125,18 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 	} else if s.RequestID == "" {
 		return Signal{}, errors.New(`a signal needs a "request_id" or a "time", so that duplicates are detected`)
 	}
-	position := cmp.Or(m.Position, m.MarketPosition, m.Sentiment, m.Strategy.Position)
-	if a := actions[strings.ToLower(string(m.Action))]; position == "" {
-		// Release 0.6 accepts weights beside a short action, which it ignores.
-		if weighted := m.Weight != "" || m.Weights != nil; !weighted || !a.isShort() {
-			s.action, position = a, scalar(a.position)
-		}
+	position, err := m.position()
+	if err != nil {
+		return Signal{}, err
+	}
+	if s.action, err = readAction(string(m.Action)); err != nil {
+		return Signal{}, err
+	}
+	if position == "" && m.Weight == "" && m.Weights == nil {
+		position, s.implied = s.action.position, true
 	}
 	switch {
-	case m.Weights != nil && s.Symbol+string(m.Weight+position) != "":
+	case m.Weights != nil && s.Symbol+string(m.Weight)+position != "":
 		err = errors.New(`want either "weights" or a "symbol", not both`)
 	case m.Weights != nil:
 		s.Weights, err = ReadWeights(m.Weights)
@@ -150,26 +150,40 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 		s.Weight = new(decimal.Decimal)
 		*s.Weight, err = readWeight(s.Symbol, string(m.Weight))
 	default:
-		err = s.setPosition(string(position))
+		err = s.setPosition(position)
 	}
-	if err != nil {
+	if err = cmp.Or(err, s.checkAction()); err != nil {
 		return Signal{}, err
 	}
 	return s, nil
 }
 
-func (s *Signal) setPosition(position string) error {
-	switch strings.ToLower(position) {
-	case Long, "bullish":
-		s.Position = Long
-	case Short, "bearish":
-		s.Position = Short
-	case "flat":
+// positions has the meanings of the words for a position.
+var positions = map[string]string{Long: Long, "bullish": Long, Short: Short, "bearish": Short, flat: flat}
+
+// position returns the text of the first field that has the position, or an error if another one contradicts it.
+func (m *message) position() (string, error) {
+	fields := []scalar{m.Position, m.MarketPosition, m.Sentiment, m.Strategy.Position}
+	first := string(cmp.Or(fields...))
+	for _, field := range fields {
+		a, b := positions[strings.ToLower(first)], positions[strings.ToLower(string(field))]
+		if a != "" && b != "" && a != b {
+			return "", fmt.Errorf("the position %s contradicts the position %s: send only one", first, field)
+		}
+	}
+	return first, nil
+}
+
+func (s *Signal) setPosition(text string) error {
+	switch position := positions[strings.ToLower(text)]; {
+	case position == flat:
 		s.Weight = new(decimal.Zero)
-	case "":
+	case position != "":
+		s.Position = position
+	case text == "":
 		return errors.New(`want a "weight", or the "position" long, flat or short: buy and sell do not say what to hold`)
 	default:
-		return fmt.Errorf("position %.40q: want long, flat or short", position)
+		return fmt.Errorf("position %.40q: want long, flat or short", text)
 	}
 	return nil
 }

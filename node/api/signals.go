@@ -56,15 +56,21 @@ func (c *Client) NewSecret(ctx context.Context, basket string) (SignalSecret, er
 
 // Resolve returns a result of ReadSignal with symbols and weights, and with an id. long is the weight for that position.
 func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err error) {
-	r = follow.Signal{ID: s.RequestID, Whole: s.Weights != nil}
+	r = follow.Signal{ID: s.RequestID, Whole: s.Weights != nil, Side: s.action.side}
 	if !s.Time.IsZero() {
 		r.Time = exchange.MicrosOf(s.Time)
 	}
 	short := decimal.Zero
 	if len(names.Perpetuals) > 0 {
 		short, r.Closes = long.Neg(), s.action.closes
-	} else if s.action.isShort() {
+	} else if s.action.closes == Short || s.action.position == Short && s.implied {
 		return r, errors.New(`enter_short and exit_short need a portfolio of perpetuals: send the "position" long or flat`)
+	}
+	if s.action.adds {
+		r.Side = exchange.Buy
+		if s.direction() == Short {
+			r.Side = exchange.Sell
+		}
 	}
 	switch {
 	case s.Weight != nil:
@@ -75,6 +81,9 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err
 		s.Weights = map[string]decimal.Decimal{s.Symbol: long}
 	}
 	names.all = true
+	if err := names.checkSame(s.names); err != nil {
+		return r, err
+	}
 	if r.Weights, err = names.BySymbol(s.Weights); r.ID == "" {
 		r.ID = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%d %t %v%s", int64(r.Time), r.Whole, r.Weights, r.Closes)))
 	}
@@ -118,6 +127,23 @@ func (n Names) Symbol(name string) (string, error) {
 		return plain + suffix, nil
 	}
 	return base + n.Quote + suffix, nil
+}
+
+// checkSame returns an error if the names include existing symbols of different base assets.
+func (n Names) checkSame(names []string) error {
+	var first, asset string
+	for _, name := range names {
+		symbol, err := n.Symbol(name)
+		if err != nil || !n.Exists(symbol) {
+			continue
+		}
+		if base, _, _ := exchange.SplitSymbol(symbol); first == "" {
+			first, asset = name, base
+		} else if base != asset {
+			return fmt.Errorf("the symbol %.40q contradicts the symbol %.40q: send only one", first, name)
+		}
+	}
+	return nil
 }
 
 // BySymbol returns weights by the symbols of their names, or nil for nil.

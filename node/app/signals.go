@@ -58,6 +58,9 @@ func (bs *Baskets) signal(ctx context.Context, name, source string, s api.Signal
 		return a, invalid("%v", err)
 	}
 	c.Source = source
+	if bs.member.Version().Before(strategy.V11) {
+		c.Side = "" // nodes of 0.10 would reject the signal
+	}
 	result, err := bs.commit(ctx, replicated.Command{Signal: &c})
 	if err != nil {
 		return a, err

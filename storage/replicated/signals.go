@@ -36,6 +36,9 @@ func (c *SignalChange) validate() error {
 	if c.Closes != "" && c.Closes != follow.Long && c.Closes != follow.Short {
 		return invalid("closes", c.Closes, "long or short")
 	}
+	if c.Side != "" && c.Side != exchange.Buy && c.Side != exchange.Sell {
+		return invalid("side", c.Side, "BUY or SELL")
+	}
 	return cmp.Or(validBook(c.Basket, strategy.Off), asInvalid(strategy.CheckRequestID(c.ID)), asInvalid(follow.CheckWeights(c.Weights)),
 		validText("source", c.Source), validText("refusal", c.Refusal), validNumber("received", int64(c.Received), 1), validNumber("time", int64(c.Time), 0))
 }
@@ -56,12 +59,16 @@ func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err e
 	case repeated:
 		return Result{Revision: first.Number}, nil
 	}
+	version, err := clusterVersion(ctx, tx)
+	if err != nil {
+		return Result{}, err
+	}
 	r.Applied = 1
 	r.Scope.Symbols, err = b.follow(ctx, tx, c.Received, func(books follow.Books) {
 		if c.Refusal != "" {
 			r.Revision = b.Follow.Refuse(c.Signal, c.Received, c.Refusal).Number
 		} else {
-			r.Revision = b.Follow.Receive(c.Signal, c.Received, books).Number
+			r.Revision = b.Follow.Receive(c.Signal, c.Received, books, version).Number
 		}
 	})
 	return r, err

@@ -51,8 +51,12 @@ func (b *Basket) startWeights(ctx context.Context, tx sqlite.Tx, c *BasketChange
 	if err := b.setMembers(ctx, tx, b.Members, c.Time); err != nil {
 		return err
 	}
-	_, err := b.follow(ctx, tx, c.Time, func(books follow.Books) {
-		b.Follow.Start(cmp.Or(c.Weights, new(follow.Change)).Weights, c.Time, books)
+	version, err := clusterVersion(ctx, tx)
+	if err != nil {
+		return err
+	}
+	_, err = b.follow(ctx, tx, c.Time, func(books follow.Books) {
+		b.Follow.Start(cmp.Or(c.Weights, new(follow.Change)).Weights, c.Time, books, version)
 	})
 	return err
 }

@@ -95,7 +95,7 @@ func (s *State) credit(symbol string, b strategy.BookState) {
 // rest ends a member's work for its signal.
 func (s *State) rest(symbol string, b strategy.BookState) {
 	m := s.Members[symbol]
-	m.Stage, m.Signal, m.Awaits, m.Reopens = idle, 0, 0, false
+	m.Stage, m.Signal, m.Awaits, m.Reopens, m.Basis = idle, 0, 0, false, nil
 	s.credit(symbol, b)
 }
 
@@ -192,6 +192,7 @@ func (s *State) plan(symbols []string, now exchange.Micros, books Books, version
 	for _, symbol := range symbols {
 		m, b := s.Members[symbol], books[symbol]
 		late := now-m.Since > patience
+		s.recheck(symbol, books)
 		if m.Stage == settling && m.sellsAnyway(symbol, value, b) && (m.Weight.IsZero() || priced) {
 			m.Stage = due
 			s.credit(symbol, b)
@@ -265,7 +266,7 @@ func (s *State) choose(symbol string, value decimal.Decimal, b strategy.BookStat
 func (s *State) grant(buyers []string, cash, value decimal.Decimal, overdue int, books Books) {
 	lacks := make(map[string]decimal.Decimal)
 	for _, symbol := range buyers {
-		lacks[symbol] = decimal.Max(decimal.Zero, s.Members[symbol].excess(books[symbol].Totals, value).Neg())
+		lacks[symbol] = s.lack(symbol, value, books[symbol].Totals)
 	}
 	total, cash := sum(lacks), decimal.Max(decimal.Zero, cash)
 	for _, symbol := range buyers {
@@ -285,11 +286,30 @@ func (s *State) grant(buyers []string, cash, value decimal.Decimal, overdue int,
 			s.note(m, "%s: there was cash for %s of %s", symbol, spend.Round(2), lacks[symbol].Round(2))
 		}
 		if spend.Sign() > 0 {
-			s.assign(m, buying, strategy.Task{Side: exchange.Buy, Short: m.Weight.IsNegative(), Reopens: m.Reopens, Cash: b.Totals.Cash.Sub(spend)}, b)
+			task := strategy.Task{Side: exchange.Buy, Short: m.Weight.IsNegative(), Reopens: m.Reopens, Cash: b.Totals.Cash.Sub(spend)}
+			if exchange.IsPerpetual(symbol) {
+				task.Held, _ = s.most(symbol)
+			}
+			s.assign(m, buying, task, b)
 		} else if m.Awaits == 0 {
 			s.rest(symbol, b)
 		}
 	}
+}
+
+// lack returns what a member may spend to reach its weight. A perpetual's quantity depends on the leverage, so its book applies that limit.
+func (s *State) lack(symbol string, value decimal.Decimal, t strategy.Totals) decimal.Decimal {
+	m := s.Members[symbol]
+	lack := decimal.Max(decimal.Zero, m.excess(t, value).Neg())
+	most, limited := s.most(symbol)
+	if !limited || exchange.IsPerpetual(symbol) && most.Sign() > 0 {
+		return lack
+	}
+	room := decimal.Max(decimal.Zero, most.Sub(t.Held.Abs()).Mul(m.Price))
+	if room.LessThan(lack) {
+		s.note(m, "%s stays below its weight, because a lower weight or budget never enlarges a position", symbol)
+	}
+	return decimal.Min(lack, room)
 }
 
 // conclude gives a signal its fate if no member works for it any more, and reports whether it has.

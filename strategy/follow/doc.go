@@ -28,6 +28,12 @@
 // one; see strategy.Origin. If a sale is overdue and cash is short, buyers keep waiting.
 // An entry is sized before its fill price is known, so slippage and funding can make cash negative.
 //
+// # Lower weights and budgets
+//
+// A member keeps a Basis while it works: what it held before, and for which weight and budget. If the product of these two has
+// fallen, State.most limits its purchase to that quantity, reduced in proportion to the weight. Signals are judged by
+// State.heldWeight, since the weight of a member that is behind says little about its position.
+//
 // # Invariants
 //
 // Task numbers only rise, and a task's progress is in the same step as its order. A book gets a task with an order only

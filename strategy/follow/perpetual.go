@@ -64,11 +64,14 @@ func (m *Member) reopens(symbol string) bool {
 	return m.Stage == selling && !m.Weight.IsZero() && exchange.IsPerpetual(symbol)
 }
 
-// noteSmallEntry adds a note if the lot size, the maximum order or a partial fill has left much of an entry's cash unused.
+// noteSmallEntry adds a note if a limit, the lot size or a partial fill has left much of an entry's cash unused.
 func (s *State) noteSmallEntry(symbol string, t strategy.Totals) {
 	m := s.Members[symbol]
 	if granted := t.Invested.Add(t.Cash).Sub(m.Task.Cash); t.Invested.LessThan(granted.Mul(mostly)) {
 		s.note(m, "%s: the entry used only %s of %s", symbol, t.Invested.Round(2), granted.Round(2))
+		if m.Task.Held.Sign() > 0 {
+			s.note(m, "%s: a lower weight or budget opens at most %s", symbol, m.Task.Held.RoundFloor(exchange.UnitPlaces))
+		}
 	}
 }
 
@@ -88,6 +91,10 @@ func (f *follower) perpetualOrders(p *strategy.Position, in *strategy.Input) (or
 		o.Spend = decimal.Min(o.Spend, exchange.Margin(most.Mul(in.Price).Mul(largestPart), f.leverage))
 	}
 	quantity := f.symbol.Leveraged(o.Spend, in.Price, f.fee, f.leverage)
+	if most := in.Task.Held; most.Sign() > 0 && quantity.GreaterThan(most) {
+		quantity = f.symbol.FloorQuantity(most)
+		o.Quantity = quantity
+	}
 	if !f.isEnough(quantity, in.Price) {
 		return nil, true
 	}

@@ -155,7 +155,7 @@ func TestAlertsOfAReversalWorkInAnyOrder(t *testing.T) {
 	for range 2 {
 		b := hedged(t)
 		for _, s := range alerts {
-			b.Receive(s, b.now, b.books)
+			b.Receive(s, b.now, b.books, b.version)
 			b.advance()
 		}
 		if w := b.Members["A.P"].Weight; !w.Equal(d("-0.5")) {

@@ -55,11 +55,18 @@ type Signal struct {
 	Whole bool `json:"whole,omitempty"`
 	// long or short, if the signal closes a perpetual's position only in that direction.
 	Closes string `json:"closes,omitempty"`
+	// BUY or SELL, if the message has named its order. The signal is refused if its weight needs the opposite order.
+	Side exchange.Side `json:"side,omitempty"`
 }
 
 // SameTarget reports whether two signals ask for the same weights.
 func (s *Signal) SameTarget(other *Signal) bool {
 	return s.Whole == other.Whole && s.Closes == other.Closes && maps.EqualFunc(s.Weights, other.Weights, decimal.Decimal.Equal)
+}
+
+// isLike reports whether the signal applies to the same positions as that of w, which may be nil.
+func (s *Signal) isLike(w *Work) bool {
+	return w != nil && s.Closes == w.Record.Closes && s.Side == w.Record.Side
 }
 
 // Record is a signal with its fate: GET /baskets/NAME/signals.
@@ -89,7 +96,7 @@ func (r *Record) note(format string, args ...any) {
 }
 
 // Receive takes a signal that is no duplicate. Its time is 0 if the sender has named none.
-func (s *State) Receive(signal Signal, now exchange.Micros, books Books) *Record {
+func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version strategy.ClusterVersion) *Record {
 	timed := signal.Time != 0
 	r := s.newRecord(signal, now)
 	weights := make(map[string]decimal.Decimal)
@@ -99,6 +106,7 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books) *Record
 		}
 	}
 	maps.Copy(weights, signal.Weights)
+	held := make(map[string]decimal.Decimal)
 	for _, symbol := range slices.Sorted(maps.Keys(weights)) {
 		switch m := s.Members[symbol]; {
 		case m == nil || m.Leaving():
@@ -107,16 +115,30 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books) *Record
 		case timed && r.Time < m.Time, !timed && now < min(m.Time, m.Received)-nodeClocks:
 			r.note("%s was set later, at %s", symbol, m.Time.Time().UTC().Format(time.RFC3339Nano))
 			delete(weights, symbol)
-		case signal.Closes == Long && m.Weight.IsNegative(), signal.Closes == Short && m.Weight.IsPositive():
-			r.Fate, r.Reason = Unchanged, fmt.Sprintf("%s is not %s", symbol, signal.Closes)
-			return r
+		case version.Before(strategy.V11):
+			held[symbol] = m.Weight
+		case !m.Recovering || !m.Behind: // otherwise recheck follows
+			held[symbol] = s.heldWeight(symbol, books)
+		}
+		if w, known := held[symbol]; known {
+			if fate, reason := signal.conflict(symbol, w); fate != "" {
+				r.Fate, r.Reason = fate, reason
+				return r
+			}
 		}
 	}
-	if fate, reason := s.judge(r, weights); fate == Refused {
+	if fate, reason := s.judge(r, weights, held, version); fate == Refused {
 		r.Fate, r.Reason = fate, reason
 	} else if r.Fate = fate; fate != Outdated {
+		rotates := s.raisesAny(weights)
 		for symbol, w := range weights {
-			s.Members[symbol].set(w, r.Time, now)
+			m := s.Members[symbol]
+			if fate == Accepted && !version.Before(strategy.V11) {
+				s.setBasis(symbol, held[symbol], rotates, books)
+			} else if m.Recovering && w.IsZero() && !signal.isLike(s.work(m.Signal)) {
+				m.Basis = nil // exits for both directions need no recheck
+			}
+			m.set(w, r.Time, now)
 		}
 	}
 	if r.Fate == Accepted {
@@ -138,8 +160,9 @@ func (s *State) Refuse(signal Signal, now exchange.Micros, reason string) *Recor
 	return r
 }
 
-// judge returns the first fate of a signal, given its weights that are not outdated, and the reason for a refusal.
-func (s *State) judge(r *Record, weights map[string]decimal.Decimal) (Fate, string) {
+// judge returns the first fate of a signal, and the reason for a refusal. weights are those that are not outdated, and held those
+// that they replace.
+func (s *State) judge(r *Record, weights, held map[string]decimal.Decimal, version strategy.ClusterVersion) (Fate, string) {
 	raises, changes, total := false, false, sum(weights)
 	for symbol, m := range s.Members {
 		w, named := weights[symbol]
@@ -147,9 +170,10 @@ func (s *State) judge(r *Record, weights map[string]decimal.Decimal) (Fate, stri
 			total = total.Add(m.Weight.Abs())
 			continue
 		}
-		reverses := w.Sign()*m.Weight.Sign() < 0
-		raises = raises || reverses || w.Abs().GreaterThan(m.Weight.Abs()) || m.Behind && !w.IsZero()
-		changes = changes || !w.Equal(m.Weight) || m.Behind
+		former := held[symbol]
+		reverses := w.Sign()*former.Sign() < 0
+		raises = raises || reverses || w.Abs().GreaterThan(former.Abs()) || m.Behind && !w.IsZero() && version.Before(strategy.V11)
+		changes = changes || !w.Equal(m.Weight) || m.Behind || w.IsZero() && !former.IsZero()
 	}
 	switch age := r.Received - r.Time; {
 	case len(weights) == 0:

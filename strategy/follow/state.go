@@ -52,6 +52,8 @@ type Member struct {
 	Opened decimal.Decimal `json:"opened,omitzero"`
 	// Reopens reports whether a perpetual's position was closed only to be opened again for the present signal.
 	Reopens bool `json:"reopens,omitempty"`
+	// Basis limits the purchase of its present work. Copies of the member share it, so it must not be modified.
+	Basis *Basis `json:"basis,omitempty"`
 	// Time and Received are those of the signal that has set the weight.
 	Time     exchange.Micros `json:"time"`
 	Received exchange.Micros `json:"received"`
@@ -161,14 +163,13 @@ func (s *State) TakeChanged() []*Record {
 
 // Start has the settings take effect, and ends a Stop. weights are those of the Change. With new weights or another
 // budget, all members are rebalanced; otherwise only those that were dropped, or that a stop has interrupted.
-func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, books Books) {
+func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, books Books, version strategy.ClusterVersion) {
 	first := s.Funded.IsZero()
 	if first {
 		s.Earlier, _ = s.Value(books)
 	}
 	resized := !first && !s.Funded.Equal(s.Budget)
-	all := weights != nil || resized
-	s.Funded, s.Due, s.Quiet, s.Stopped = s.Budget, cmp.Or(s.Due, s.next(now)), 0, false
+	all, rotates := weights != nil || resized, s.raisesAny(weights)
 	var symbols []string
 	for _, symbol := range s.all() {
 		m, b := s.Members[symbol], books[symbol]
@@ -179,16 +180,24 @@ func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, b
 			m.Opened = decimal.Zero
 		}
 		dropped := m.Leaving() && !m.Weight.IsZero()
+		if resumes := m.Behind && m.Status != strategy.On; all || dropped || resumes {
+			symbols = append(symbols, symbol)
+			former := m.Weight // a lower budget alone catches up on nothing
+			if weights != nil || resumes {
+				former = s.heldWeight(symbol, books)
+			}
+			if !version.Before(strategy.V11) {
+				s.setBasis(symbol, former, rotates, books)
+			}
+		}
 		if weights != nil || dropped {
 			m.set(weights[symbol], now, now)
-		}
-		if all || dropped || m.Behind && m.Status != strategy.On {
-			symbols = append(symbols, symbol)
 		}
 		if !m.Leaving() {
 			m.Status = strategy.On
 		}
 	}
+	s.Funded, s.Due, s.Quiet, s.Stopped = s.Budget, cmp.Or(s.Due, s.next(now)), 0, false
 	if len(symbols) > 0 {
 		s.own(FromStart, symbols, now, books)
 	}
@@ -267,7 +276,7 @@ func (s *State) endAll(reason string, books Books) {
 	s.Open = nil
 	for _, symbol := range s.all() {
 		m := s.Members[symbol]
-		m.Signal, m.For, m.Awaits, m.Opened = 0, 0, 0, decimal.Zero
+		m.Signal, m.For, m.Awaits, m.Opened, m.Basis = 0, 0, 0, decimal.Zero, nil
 		s.assign(m, ending, strategy.Task{}, books[symbol])
 	}
 }

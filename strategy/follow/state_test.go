@@ -63,7 +63,7 @@ func (b *basket) change(c follow.Change, budget string) {
 		b.t.Fatal(err)
 	}
 	b.State, next.Budget = next, d(budget)
-	b.Start(c.Weights, b.now, b.books)
+	b.Start(c.Weights, b.now, b.books, b.version)
 	b.advance()
 }
 
@@ -99,7 +99,7 @@ func (b *basket) wait(time exchange.Micros) {
 // send sends a signal that is of the given age. It is for one symbol if text has one.
 func (b *basket) send(age exchange.Micros, text string) {
 	w := weights(text)
-	b.Receive(follow.Signal{ID: fmt.Sprint("s", len(b.records)), Time: b.now - age, Weights: w, Whole: len(w) != 1}, b.now, b.books)
+	b.Receive(follow.Signal{ID: fmt.Sprint("s", len(b.records)), Time: b.now - age, Weights: w, Whole: len(w) != 1}, b.now, b.books, b.version)
 	b.advance()
 }
 
@@ -320,9 +320,9 @@ func TestSenderWhoseClockIsAheadDoesNotOutdateASignalWithoutATime(t *testing.T) 
 	b := start(t, listed())
 	b.send(-50*exchange.Second, "A=0.2")
 	b.work("A")
-	b.Receive(follow.Signal{ID: "late", Whole: true}, b.now-2*exchange.Second, b.books)
+	b.Receive(follow.Signal{ID: "late", Whole: true}, b.now-2*exchange.Second, b.books, b.version)
 	b.wantTasks("")
-	b.Receive(follow.Signal{ID: "flat", Whole: true}, b.now, b.books)
+	b.Receive(follow.Signal{ID: "flat", Whole: true}, b.now, b.books, b.version)
 	b.advance()
 	b.wantTasks("A sells to 0")
 }

@@ -1,0 +1,122 @@
+package follow
+
+import (
+	"fmt"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+)
+
+// Basis is what a member held when its present work began. Signals that supersede each other share it.
+type Basis struct {
+	// Weight and Budget are those for which it held the quantity Held. Weight and Held are negative for a short position.
+	Weight decimal.Decimal `json:"weight"`
+	Budget decimal.Decimal `json:"budget"`
+	Held   decimal.Decimal `json:"held"`
+	// Unknown reports whether its book was recovering. State.recheck completes the basis.
+	Unknown bool `json:"unknown,omitempty"`
+}
+
+// most returns the largest quantity that a member may hold after a purchase, if there is a limit. A weight is a share of the
+// basket's value, which moves with prices, so a lower weight or budget could otherwise enlarge a position.
+func (s *State) most(symbol string) (quantity decimal.Decimal, limited bool) {
+	m := s.Members[symbol]
+	if m.Basis == nil || m.Weight.Sign()*m.Basis.Weight.Sign() <= 0 {
+		return decimal.Zero, false
+	}
+	weight, former, held := m.Weight.Abs(), m.Basis.Weight.Abs(), m.Basis.Held
+	change := weight.Mul(s.Funded).Cmp(former.Mul(m.Basis.Budget))
+	if change > 0 || change == 0 && !exchange.IsPerpetual(symbol) { // only coins are rebalanced
+		return decimal.Zero, false
+	}
+	if m.Weight.IsNegative() {
+		held = held.Neg()
+	}
+	quantity, _ = decimal.Max(decimal.Zero, held).Mul(decimal.Min(weight, former)).QuoRem(former, exchange.MaxPlaces)
+	return quantity, true
+}
+
+// setBasis is called before a member gets a weight and begins to work. former is the weight that its position stands for.
+// rotates reports whether the same change raises any weight: a spot portfolio is then rebalanced without limits.
+func (s *State) setBasis(symbol string, former decimal.Decimal, rotates bool, books Books) {
+	m := s.Members[symbol]
+	basis := Basis{Weight: former, Budget: s.Funded, Held: books[symbol].Totals.Held, Unknown: m.Recovering}
+	if m.Basis != nil {
+		basis = *m.Basis
+	}
+	if rotates && !exchange.IsPerpetual(symbol) {
+		basis.Budget = decimal.Zero
+	}
+	m.Basis = &basis
+}
+
+// raisesAny reports whether one of the weights is above that of its member.
+func (s *State) raisesAny(weights map[string]decimal.Decimal) bool {
+	for symbol, w := range weights {
+		if w.GreaterThan(s.Members[symbol].Weight) {
+			return true
+		}
+	}
+	return false
+}
+
+// heldWeight returns the weight by which a member's signals are judged: its own if it has reached that or is on the way, and
+// otherwise the share that it holds. It returns 0 while that share is unknown.
+func (s *State) heldWeight(symbol string, books Books) decimal.Decimal {
+	m, t := s.Members[symbol], books[symbol].Totals
+	switch {
+	case !m.Behind && (m.Stage != idle || t.Held.Sign() == m.Weight.Sign()):
+		return m.Weight
+	case m.Recovering:
+		return decimal.Zero
+	default:
+		return s.share(symbol, books)
+	}
+}
+
+// share returns a member's share of the value, which is negative for a short position. It is 0 only without a position.
+func (s *State) share(symbol string, books Books) decimal.Decimal {
+	t, share := books[symbol].Totals, one
+	if _, value := s.Value(books); value.Sign() > 0 {
+		share = decimal.Min(one, s.Members[symbol].Worth(t).DivRound(value, exchange.UnitPlaces))
+	}
+	sign := decimal.NewFromInt(int64(min(t.Positions, 1) * t.Held.Sign()))
+	return decimal.Max(share, decimal.New(1, -exchange.UnitPlaces)).Mul(sign)
+}
+
+// conflict returns the fate of a signal that does not apply to a position of the weight held, and the reason. Otherwise it returns "".
+func (s *Signal) conflict(symbol string, held decimal.Decimal) (Fate, string) {
+	w := s.Weights[symbol]
+	switch {
+	case s.Closes == Long && held.IsNegative(), s.Closes == Short && held.IsPositive():
+		return Unchanged, fmt.Sprintf("%s is not %s", symbol, s.Closes)
+	case s.Side == exchange.Sell && w.GreaterThan(held):
+		return Refused, fmt.Sprintf("it is a sale, but %s would have to be bought to go from %s %% to %s %%", symbol, percent(held), percent(w))
+	case s.Side == exchange.Buy && w.LessThan(held):
+		return Refused, fmt.Sprintf("it is a purchase, but %s would have to be sold to go from %s %% to %s %%", symbol, percent(held), percent(w))
+	default:
+		return "", ""
+	}
+}
+
+func percent(weight decimal.Decimal) decimal.Decimal { return weight.Shift(2).Round(2) }
+
+// recheck judges a signal that was accepted during a recovery by the position that was found.
+func (s *State) recheck(symbol string, books Books) {
+	m := s.Members[symbol]
+	if m.Basis == nil || !m.Basis.Unknown {
+		return
+	}
+	share, basis := s.share(symbol, books), *m.Basis
+	if basis.Weight.IsZero() {
+		basis.Weight = share
+	}
+	basis.Held, basis.Unknown = books[symbol].Totals.Held, false
+	m.Basis = &basis
+	if w := s.work(m.Signal); w != nil {
+		if fate, reason := w.Record.conflict(symbol, share); fate != "" {
+			m.Weight = share
+			s.giveUp(symbol, fate, reason, books)
+		}
+	}
+}
