@@ -34,6 +34,9 @@ var (
 	// must wait for it, such as the upper order of an OCO. Such an error is also an ErrOrderRejected.
 	ErrPriceReached = errors.New("price already reached")
 
+	// ErrPriceMoved is returned when an entry is not sent because the price is above its Entry.MaxPrice.
+	ErrPriceMoved = errors.New("the price has moved since the entry was sized")
+
 	// ErrUnknownOutcome is returned when a request to place or cancel an order may have
 	// been executed, or may be executed later; see Exchange.PlaceOrder.
 	ErrUnknownOutcome = errors.New("outcome unknown")
@@ -71,7 +74,7 @@ var (
 // Transient reports whether a request has failed because the exchange or the line to it was slow, busy or down. The same request
 // can succeed as soon as that is over.
 func Transient(err error) bool {
-	causes := []error{ErrStaleTimestamp, ErrTooSlow, ErrUnavailable, ErrUnknownOutcome, ErrRateLimited}
+	causes := []error{ErrStaleTimestamp, ErrTooSlow, ErrUnavailable, ErrUnknownOutcome, ErrRateLimited, ErrPriceMoved}
 	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
 }
 

@@ -49,6 +49,8 @@ type AccountTraits struct {
 	// SharedPosition reports whether the account has one position in each perpetual, which the user can also trade.
 	// Account.Positions then lists all that are open.
 	SharedPosition bool
+	// EarlyStops reports whether a reduce-only stop is accepted without a position, and stays. Each entry then follows its stop.
+	EarlyStops bool
 	// MarginInBalance reports whether Balance.Locked includes the margin of positions.
 	MarginInBalance bool
 }

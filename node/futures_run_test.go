@@ -57,13 +57,19 @@ func (c *contracts) add(e sim.JournalEntry) {
 	case e.Event != sim.JournalOrder || foreign != nil:
 	case e.ReduceOnly != (id.Side == exchange.Sell):
 		c.t.Errorf("%s: reduce-only is %t", e.ClientOrderID, e.ReduceOnly)
-	case id.Side == exchange.Buy && (!size.IsZero() || len(stops) > 0):
-		c.t.Errorf("%s opens beside a position of %s and the stops %v", e.ClientOrderID, size, stops)
+	case id.Side == exchange.Buy && (!size.IsZero() || len(stops) != 1 || !samePosition(stops[0], id)):
+		c.t.Errorf("%s opens beside a position of %s and the stops %v, want none and its own stop", e.ClientOrderID, size, stops)
 	case e.Type.HasStopPrice():
 		if c.stops[e.Symbol] = append(stops, e.ClientOrderID); len(stops) >= 2 {
 			c.t.Errorf("%s is placed beside the stops %v", e.ClientOrderID, stops)
 		}
 	}
+}
+
+// samePosition reports whether a client order id belongs to the position of another.
+func samePosition(clientID string, other trader.OrderID) bool {
+	id, err := trader.ParseOrderID(clientID)
+	return err == nil && id.Prefix == other.Prefix && id.Number == other.Number
 }
 
 // state returns the exchange's position in a symbol, and its open stops.

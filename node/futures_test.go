@@ -113,7 +113,11 @@ var futuresScenarios = map[string]futuresScenario{
 		alertArrives(differs + ": Hedgehog has closed 400 of your own contracts"), positionEnds("exchange -24.0882"),
 	}},
 	"all orders are late": {steps: steps{
-		ordersAreLate(8 * time.Second), userStarts(false, stopAt046), timePasses(20 * time.Second), exchangeHas("1000", 1), priceMoves("0.501"), userCloses,
+		ordersAreLate(8 * time.Second), userStarts(false, stopAt046), alertArrives("WARNING: order refused XRPUSDT.P"),
+		whySays("not confirmed the stop order"), noFaults, exchangeHas("1000", 1),
+	}},
+	"orders are late after the entry": {steps: steps{
+		strategyGoesLong, ordersAreLate(8 * time.Second), userCloses,
 		exchangeHas("0", 0), timePasses(time.Minute), positionEnds("halt 0.4995"), profitIsTheWallets, rejectedAtMost(1),
 	}},
 	"denied stop": {critical: []string{"CRITICAL: orders differ"}, steps: steps{
@@ -125,9 +129,21 @@ var futuresScenarios = map[string]futuresScenario{
 	}},
 	"all stops are refused": {steps: steps{
 		exchangeFails(func(f *binanceserver.Faults) { f.StopsRefused = true }), userStarts(false, stopAt046),
-		func(r *problemRun) { r.awaitPerpetual("open", func(p *api.Position) bool { return p.Held.Sign() > 0 }) },
+		alertArrives("WARNING: order refused XRPUSDT.P"), whySays("no position is opened without its stop"), exchangeHas("0", 0),
+	}},
+	"a higher stop is refused": {steps: steps{
+		strategyGoesLong, exchangeFails(func(f *binanceserver.Faults) { f.StopsRefused = true }),
+		userSends("PATCH /symbols/"+future, `{"book":"own","trading":{"stop_loss":"0.04"}}`),
 		alertArrives("WARNING: order refused XRPUSDT.P"), whySays("only the node watches the stop"),
-		priceMoves("0.46"), exchangeHas("0", 0), positionEnds("stop_loss -40.48"), profitIsTheWallets,
+		priceMoves("0.48"), exchangeHas("0", 0), positionEnds("stop_loss -20.49"), profitIsTheWallets,
+	}},
+	"stop does not trigger": {steps: steps{
+		strategyGoesLong, func(r *problemRun) { r.must(r.exchange.engine.HoldStops(future, true)) },
+		priceMoves("0.45"), exchangeHas("0", 0), positionEnds("stop_loss -50.475"), profitIsTheWallets,
+	}},
+	"mark price passes the stop": {steps: steps{
+		strategyGoesLong, func(r *problemRun) { r.must(r.exchange.engine.ShiftMark(future, decimal.New(-1, -1))) },
+		exchangeHas("0", 0), positionEnds("stop_loss 0.4995"), profitIsTheWallets,
 	}},
 	"stop fills first under a new id": {steps: steps{
 		exchangeFails(func(f *binanceserver.Faults) { f.FillFirst, f.RenameTriggered = true, true }), strategyGoesLong,

@@ -48,7 +48,7 @@ var roundTripSteps = []struct {
 
 	{"portfolio start", roundTrips{1, 1, 2, 0}, (*farRun).startPortfolio},
 	{"signal", roundTrips{}, (*farRun).signalAll},
-	{"then the market orders", roundTrips{1, 2, 5, 0}, func(r *farRun) { r.untilAll(isBought) }},
+	{"then the market orders", roundTrips{1, 2, 7, 0}, func(r *farRun) { r.untilAll(isBought) }},
 	{"then the stop orders", roundTrips{1, 2, 1, 0}, func(r *farRun) { r.untilAll(isStopAt(95)) }},
 	{"basket settings --stop-loss", roundTrips{}, sends("PATCH /baskets/p", `{"trading":{"stop_loss":"0.04"}}`)},
 	{"then the moved stops", roundTrips{1, 3, 1, 0}, func(r *farRun) { r.untilAll(isStopAt(96)) }},

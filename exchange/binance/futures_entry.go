@@ -37,25 +37,29 @@ type preparation struct {
 var maxMaintenance = decimal.New(25, -2)
 
 // prepareEntry returns an error unless the account allows an entry, the symbol is flat and without orders, and the position
-// would be far enough from its liquidation. It then sets the symbol's leverage and isolated margin, if they differ.
+// would be far enough from its liquidation. It then sets the symbol's leverage and isolated margin, if they differ. o is the entry,
+// or the stop that precedes it: that could close the user's position, and would prevent a change of the margin type.
 //
 // That takes two to four round trips, which the order's deadline does not limit. If the order has then missed that, the
-// caller can repeat it with a new one, and prepareEntry only confirms that the symbol is flat.
-func (c *Futures) prepareEntry(ctx context.Context, o exchange.OrderRequest) error {
+// caller can repeat it with a new one. Then, and for a Prepared entry, prepareEntry only confirms that the symbol is flat.
+func (c *Futures) prepareEntry(ctx context.Context, o exchange.OrderRequest, entry *exchange.Entry) error {
 	var last preparation
 	c.known.with(o.Symbol, func(known *symbolMemory) { last, known.prepared = known.prepared, preparation{} })
 	late := fmt.Errorf("%w: the checks before an entry took too long", exchange.ErrUnavailable)
 	ctx = exchange.WithRegular(ctx) // the rest of the rate limit is for exits
 	ctx, cancel := context.WithTimeoutCause(ctx, 2*c.link.ResponseTimeout(), late)
 	defer cancel()
-	if last.clientID != o.ClientID || c.now()-last.at >= preparedFor {
-		config, err := c.checkEntry(ctx, o)
+	if !o.Prepared && (last.clientID != o.ClientID || c.now()-last.at >= preparedFor) {
+		config, err := c.checkEntry(ctx, o, entry)
 		if err == nil {
-			err = c.configure(ctx, o, config)
+			err = c.configure(ctx, o, entry.Leverage, config)
 		}
 		if err != nil {
 			return err
 		}
+	}
+	if o.ReduceOnly {
+		return nil
 	}
 	return c.confirmFlat(ctx, o)
 }
@@ -76,7 +80,7 @@ func (c *Futures) confirmFlat(ctx context.Context, o exchange.OrderRequest) erro
 }
 
 // checkEntry does the reads of prepareEntry, side by side where their order does not matter.
-func (c *Futures) checkEntry(ctx context.Context, o exchange.OrderRequest) (config symbolConfig, _ error) {
+func (c *Futures) checkEntry(ctx context.Context, o exchange.OrderRequest, entry *exchange.Entry) (config symbolConfig, _ error) {
 	var account, bracket, settings, flat error
 	var reading sync.WaitGroup
 	reading.Go(func() {
@@ -85,7 +89,7 @@ func (c *Futures) checkEntry(ctx context.Context, o exchange.OrderRequest) (conf
 			account = fmt.Errorf("%w: %s", exchange.ErrOrderRejected, obstacle)
 		}
 	})
-	reading.Go(func() { bracket = c.checkBracket(ctx, o) })
+	reading.Go(func() { bracket = c.checkBracket(ctx, o, entry) })
 	reading.Go(func() {
 		r := endpoint{"/fapi/v1/symbolConfig", 5}.signed(url.Values{"symbol": {o.Symbol}})
 		config, settings = fetch(ctx, c.core, r, func(body []byte) (symbolConfig, error) { return decodeSymbolConfig(body, o.Symbol) })
@@ -114,14 +118,14 @@ func (c *Futures) listedOrders(ctx context.Context, symbol string) ([]exchange.O
 }
 
 // configure sets the isolated margin and the leverage of an entry, if they differ from config.
-func (c *Futures) configure(ctx context.Context, o exchange.OrderRequest, config symbolConfig) error {
+func (c *Futures) configure(ctx context.Context, o exchange.OrderRequest, leverage int, config symbolConfig) error {
 	if !strings.EqualFold(config.MarginType, "ISOLATED") {
 		if err := c.set(ctx, o, "marginType", "ISOLATED"); err != nil && !hasCode(err, wire.CodeSameMarginType) {
 			return err
 		}
 	}
-	if config.Leverage != o.Leverage {
-		return c.set(ctx, o, "leverage", strconv.Itoa(o.Leverage))
+	if config.Leverage != leverage {
+		return c.set(ctx, o, "leverage", strconv.Itoa(leverage))
 	}
 	return nil
 }
@@ -178,8 +182,8 @@ type bracket struct {
 	Maintenance amount `json:"maintMarginRatio"`
 }
 
-// checkBracket returns an error if an entry's leverage is too high for its value.
-func (c *Futures) checkBracket(ctx context.Context, o exchange.OrderRequest) error {
+// checkBracket returns an error if the price is too high for an entry, or the leverage for its value.
+func (c *Futures) checkBracket(ctx context.Context, o exchange.OrderRequest, entry *exchange.Entry) error {
 	var brackets []bracket
 	var reading errgroup.Group
 	reading.Go(func() (err error) {
@@ -192,13 +196,16 @@ func (c *Futures) checkBracket(ctx context.Context, o exchange.OrderRequest) err
 	if err = cmp.Or(reading.Wait(), err); err != nil {
 		return err
 	}
-	value := o.Quantity.Mul(decimal.Max(ticker.Price.Decimal, o.Price))
+	if entry.MaxPrice.IsPositive() && ticker.Price.GreaterThan(entry.MaxPrice) {
+		return fmt.Errorf("%w: at %s, it would need more margin than its budget has", exchange.ErrPriceMoved, ticker.Price.Decimal)
+	}
+	value := entry.Quantity.Mul(decimal.Max(ticker.Price.Decimal, o.Price))
 	i := slices.IndexFunc(brackets, func(b bracket) bool { return !value.GreaterThan(b.Cap.Decimal) })
 	if i < 0 {
 		return fmt.Errorf("%w: the exchange allows no position of this size: lower the budget", exchange.ErrOrderRejected)
 	}
 	safe, _ := maxMaintenance.QuoRem(brackets[i].Maintenance.Decimal, 0)
-	if most := decimal.Min(safe, decimal.NewFromInt(int64(brackets[i].MaxLeverage))); most.LessThan(decimal.NewFromInt(int64(o.Leverage))) {
+	if most := decimal.Min(safe, decimal.NewFromInt(int64(brackets[i].MaxLeverage))); most.LessThan(decimal.NewFromInt(int64(entry.Leverage))) {
 		return fmt.Errorf("%w: at this size, the exchange's margin rules leave room for a stop only up to a leverage of %s: lower the leverage or the budget",
 			exchange.ErrOrderRejected, most)
 	}

@@ -40,6 +40,7 @@ func RunPerpetuals(t *testing.T, open func(t *testing.T) PerpetualFixture) {
 		{"opens a position with its leverage and isolated margin", opensPositions},
 		{"rejects an entry after its deadline or beyond the balance", rejectsEntries},
 		{"sends no entry beside the user's position or an open order", entersOnlyWhenFlat},
+		{"checks and prepares an entry before the stop that precedes it", preparesWithTheStop},
 		{"only reduces with reduce-only orders", onlyReduces},
 		{"cancels a stop that another client has placed", cancelsStops},
 	}
@@ -81,6 +82,25 @@ func (f PerpetualFixture) stopLoss(price string) exchange.OrderRequest {
 	o := f.stop("stop", exchange.Sell, exchange.StopLoss, price, "", "20")
 	o.ReduceOnly = true
 	return o
+}
+
+func preparesWithTheStop(ctx context.Context, t *testing.T, f PerpetualFixture) {
+	stop, entry := f.stopLoss("9"), f.entry()
+	stop.Precedes, entry.Prepared = &exchange.Entry{Quantity: entry.Quantity, Leverage: entry.Leverage, MaxPrice: dec("9.99")}, true
+	f.wantRefused(ctx, t, stop, exchange.ErrPriceMoved)
+	stop.Precedes.MaxPrice = dec("10")
+	must(t, f.TradeByHand(dec("1")))
+	f.wantRefused(ctx, t, stop, exchange.ErrNotFlat)
+	must(t, f.TradeByHand(dec("-1")))
+	for _, o := range []exchange.OrderRequest{stop, entry} {
+		_, err := f.Client.PlaceOrder(ctx, o)
+		must(t, err)
+	}
+	if p := f.wantSize(ctx, t, "20"); p.Cross || f.Engine.Position(f.Account, f.Symbol.Name).Leverage != entry.Leverage {
+		t.Errorf("position %+v, want an isolated one with the entry's leverage", p)
+	}
+	f.Trade("8.9", "1000")
+	f.wantSize(ctx, t, "0")
 }
 
 // wantRefused fails the test unless an order certainly fails with an error, and the exchange has accepted none.

@@ -29,6 +29,7 @@ var observations = map[string]func(context.Context, *testing.T, Fixture) any{
 	"LateChanges":       nil, // it is about what the real exchange does not promise, which package verify asks
 	"OnlyPerpetuals":    observeOnlyPerpetuals,
 	"SharedPosition":    observeSharedPosition,
+	"EarlyStops":        observeEarlyStops,
 	"MarginInBalance":   observeMarginInBalance,
 }
 
@@ -231,6 +232,18 @@ func observeSharedPosition(ctx context.Context, t *testing.T, f Fixture) any {
 	account, err := f.Client.Account(ctx)
 	must(t, err)
 	return exchange.PositionIn(account.Positions, f.Symbol.Name).Size.Equal(decimal.NewFromInt(100))
+}
+
+func observeEarlyStops(ctx context.Context, t *testing.T, f Fixture) any {
+	stop := f.stop("stop", exchange.Sell, exchange.StopLoss, "0.45", "", "100")
+	stop.ReduceOnly, stop.Leverage = true, 0
+	if _, err := f.Client.PlaceOrder(ctx, stop); err != nil {
+		return false
+	}
+	f.Trade("0.51", "1000")
+	open, err := f.Client.OpenOrders(ctx, f.Symbol.Name)
+	must(t, err)
+	return len(open) == 1
 }
 
 func observeMarginInBalance(ctx context.Context, t *testing.T, f Fixture) any {

@@ -32,6 +32,7 @@ var futuresChecks = []check{
 	{"question 7, triggered stop", fromFlat(triggeredStop)},
 	{"question 8, stop beside a take-profit", fromFlat(stopBesideTakeProfit)},
 	{"question 9, stop without a position", fromFlat(stopWithoutPosition)},
+	{"question 10, stop before its entry", fromFlat(stopBeforeEntry)},
 }
 
 const (

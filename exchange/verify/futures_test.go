@@ -163,8 +163,10 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 			want:   []string{"3 of 3 were unknown", "the exit is refused (-4118", "the take-profit is refused (-4118", "an exit beside a stop is refused"},
 		},
 		"no stops": {faults: binanceserver.Faults{StopsRefused: true}, want: []string{
-			"DIFFERENT entry, stop and exit", "DIFFERENT question 2", "DIFFERENT question 3", "DIFFERENT question 7", "DIFFERENT question 8", "DIFFERENT question 9", "-4120",
+			"DIFFERENT entry, stop and exit", "DIFFERENT question 2", "DIFFERENT question 3", "DIFFERENT question 7", "DIFFERENT question 8", "DIFFERENT question 9",
+			"DIFFERENT question 10", "-4120",
 		}},
+		"stops need a position": {faults: binanceserver.Faults{StopsNeedPosition: true}, want: []string{"DIFFERENT question 10", "-2022"}},
 		"no deadlines": {intercept: func(_ *venue, params url.Values, send sender) ([]byte, error) {
 			params.Del("timestamp")
 			return send()

@@ -298,6 +298,39 @@ func stopWithoutPosition(ctx context.Context, s *session) error {
 	return s.wantNoShort(ctx, "a stop that is triggered after its position has ended")
 }
 
+// stopBeforeEntry opens a position as a node does. If the exchange refused or removed the stop, no entry would ever be made.
+func stopBeforeEntry(ctx context.Context, s *session) error {
+	const want = "a reduce-only stop is accepted without a position, and stays open during its entry"
+	stop, entry := s.order(exchange.StopLoss), s.order(exchange.Market)
+	stop.Side, stop.StopPrice, stop.ReduceOnly = exchange.Sell, s.plan.low, true
+	stop.Precedes, entry.Leverage, entry.Prepared = &exchange.Entry{Quantity: entry.Quantity, Leverage: leverage}, leverage, true
+	placed, err := s.place(ctx, stop)
+	if errors.Is(err, exchange.ErrOrderRejected) {
+		s.differ(want, "%v", err)
+		return nil
+	}
+	if err == nil {
+		err = exchange.Sleep(ctx, settleTime)
+	}
+	if err == nil {
+		_, err = s.place(ctx, entry)
+	}
+	if err == nil {
+		_, err = s.awaitSize(ctx, s.plan.quantity.Equal)
+	}
+	if err != nil {
+		return err
+	}
+	stays, err := await(ctx, func() (bool, error) { // question 3 measures this delay
+		open, err := s.Exchange.OpenOrders(ctx, s.symbol.Name)
+		return slices.ContainsFunc(open, func(o exchange.Order) bool { return o.ID == placed.ID }), err
+	})
+	if err == nil && !stays {
+		s.differ(want, "it has ended")
+	}
+	return err
+}
+
 // errAgain makes triggerStop begin again.
 var errAgain = errors.New("the stop was triggered too early")
 

@@ -74,7 +74,9 @@ func (t *Trader) followPosition() {
 		return func() {
 			r.readingPosition = false
 			if err == nil && t.options.SharedPosition {
-				t.book.Bills.PositionRead(t.options.Now(), asked, exchange.PositionIn(account.Positions, symbol).Size)
+				p := exchange.PositionIn(account.Positions, symbol)
+				t.book.Bills.PositionRead(t.options.Now(), asked, p.Size)
+				t.book.Mark(t.options.Now(), asked, p.Mark)
 			}
 			r.wanted.Store(true)
 		}

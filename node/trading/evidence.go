@@ -60,6 +60,9 @@ func (e Evidence) Prompt(report, before *audit.Report) {
 			if report.Time > before.Time && isComplete(before) && isComplete(report) {
 				t.complete.Store(int64(before.Time))
 			}
+			if mark := exchange.PositionIn(report.Positions, symbol).Mark; report != before && mark.IsPositive() {
+				t.post(func() { t.book.Mark(t.options.Now(), report.Time, mark) })
+			}
 			t.lacking.Store(report.LacksCoins(symbol, book))
 			t.Prompt(e.Markets.Quote(symbol))
 		}

@@ -104,7 +104,7 @@ func (t *Trader) answeredOrder(o *exchange.OrderRequest, updates []exchange.Orde
 	t.logger.Log(t.ctx, level, "order not placed", "client_order_id", o.ClientID, "side", o.Side, "price", o.Price,
 		"quantity", o.Quantity, "error", err)
 	t.book.SendFailed(t.options.Now(), o.ClientID, err)
-	if o.ReduceOnly {
+	if o.ReduceOnly && o.Precedes == nil {
 		t.wantBills()
 	}
 }

@@ -95,7 +95,7 @@ func (b Bills) PositionRead(now, asked exchange.Micros, size decimal.Decimal) {
 	switch {
 	case p.Held.Sign() <= 0 || a.size.IsPositive():
 		p.goneAt = 0
-	case a.refused != 0 && p.goneAt <= p.lastFill:
+	case a.refused != 0 && p.goneAt <= p.lastFill && asked > p.Since: // an earlier read cannot show the entry
 		p.goneAt = now
 	}
 }

@@ -40,8 +40,11 @@ func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended 
 	switch {
 	case errors.Is(err, exchange.ErrMissedDeadline) && x.extend(p, o):
 		return false
-	case errors.Is(err, exchange.ErrMissedDeadline) && o.Opens() && x.retryOrders && !x.backoff.missed(Operation{p.Lot, Buying}):
-		x.backoff.miss(Operation{p.Lot, Buying}, x.now) // the next attempt finds it prepared
+	case p.heldEntry != "": // what has refused the stop refuses its entry
+		entry := p.order(p.heldEntry)
+		p.heldEntry = ""
+		x.entryFailed(p, entry, err)
+		x.void(p, entry)
 	case o.Cancels != "" && errors.Is(err, exchange.ErrOrderRejected): // two requests show which part fails
 		if !x.retryOrders && o.Role() == strategy.RoleStrategy {
 			x.refusal = err // a manual order is not repeated
@@ -52,13 +55,26 @@ func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended 
 	case errors.Is(err, exchange.ErrNoPosition), isStandby(o):
 		p.exitRefused = p.exitRefused || isMarketSale(o)
 		x.reduceFailed(p, o, err, errors.Is(err, exchange.ErrNoPosition))
-	case errors.Is(err, exchange.ErrNotFlat) && x.backoff.failures[Operation{p.Lot, Buying}].count < quietFailures:
-		x.backoff.fail(Operation{p.Lot, Buying}, x.now) // the exchange may still list the previous position
+	case o.Opens():
+		x.entryFailed(p, o, err)
 	case !x.halve(p, o, err):
 		x.rejected(p, o, err)
 	}
 	x.void(p, o)
 	return true
+}
+
+// entryFailed records why a purchase was certainly not accepted.
+func (x *executor) entryFailed(p *position, o *strategy.Order, err error) {
+	passes := errors.Is(err, exchange.ErrMissedDeadline) || errors.Is(err, exchange.ErrPriceMoved) || errors.Is(err, errNoFirstStop)
+	switch op := (Operation{p.Lot, Buying}); {
+	case passes && x.retryOrders && !x.backoff.missed(op): // the next attempt usually succeeds
+		x.backoff.miss(op, x.now)
+	case errors.Is(err, exchange.ErrNotFlat) && x.backoff.failures[op].count < quietFailures:
+		x.backoff.fail(op, x.now) // the exchange may still list the previous position
+	default:
+		x.rejected(p, o, err)
+	}
 }
 
 // extend commits a pending order that has missed its deadline again with a new one, and reports whether it does. A purchase
@@ -85,7 +101,7 @@ func (x *executor) reduceFailed(p *position, o *strategy.Order, err error, mayBe
 	if o.Type.HasStopPrice() {
 		op.Purpose = Protecting
 	}
-	if mayBeGone {
+	if mayBeGone && p.Since != 0 { // otherwise a stop has ended before its entry
 		p.account.refuse(x.now)
 	}
 	if mayBeGone && x.backoff.failures[op].count < quietFailures {
@@ -164,10 +180,14 @@ func isRefusal(err error) bool {
 
 // update applies the exchange's state of an order that is not closed, and reports whether the order has ended.
 func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdate) (ended bool) {
+	if x.stopFirst && x.awaitsEntry(p, o, u) {
+		return false
+	}
 	if len(u.Fills) > 0 && o.Target.Sign() > 0 {
 		p.dropHigherTargets(o)
 	}
 	x.ledger.applyFills(p, o, u.Fills)
+	p.exitRefused = p.exitRefused && len(u.Fills) == 0
 	if u.Supersedes(&o.Order) {
 		o.Order = u.Order
 		x.ledger.touch(p)

@@ -53,7 +53,10 @@ func (pl *planner) setStopAside() {
 	if pl.shared && pl.awaitsBills(p) {
 		return
 	}
-	if p.exitRefused = false; pl.leaving || !pl.canReplace() {
+	tooLarge := p.has(func(o *strategy.Order) bool { // a fill was not known yet
+		return isMarketSale(o) && o.State == strategy.Void && o.OriginalQuantity.GreaterThan(p.Held)
+	})
+	if p.exitRefused = false; tooLarge || pl.leaving || !pl.canReplace() {
 		return
 	}
 	for i := range p.Orders {
@@ -141,7 +144,7 @@ func (pl *planner) unwind(late, open *position) (changed bool) {
 			pl.ledger.save(p)
 		}
 	}
-	if open.Held.IsZero() && open.Since != 0 { // the late position cannot wait for its unknown orders, which only reduce
+	if open.Held.IsZero() && (open.Since != 0 || !open.buying()) { // the late position cannot wait for its unknown orders, which only reduce
 		for i := range open.Orders {
 			if o := &open.Orders[i]; isUnknown(o) && !o.Opens() {
 				pl.executor.end(open, o, strategy.Missing)

@@ -1,0 +1,186 @@
+package trader_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
+	"hedgehog/strategy/trader"
+)
+
+func stopFirst(c *trader.Config) { c.SharedPosition, c.StopFirst = true, true }
+
+// driveFirstStop returns a book that wants to be long 500 at 1 with leverage 5, and has sent the stop for that.
+func driveFirstStop(t *testing.T) *driver {
+	d := drivePerpetual(t, new(strategy.TargetOrder), strategy.Exits{}, stopFirst)
+	d.BillsRead(d.now, d.now-exchange.Minute)
+	d.trade(1, "1")
+	d.want("commit", "send "+stopID)
+	return d
+}
+
+// driveEntered continues driveFirstStop until the position is open.
+func driveEntered(t *testing.T) *driver {
+	d := driveFirstStop(t)
+	d.accepted(stopID)
+	d.want("send " + entryID)
+	d.executes(entryID, "1")
+	d.want("commit")
+	return d
+}
+
+func TestEntryFollowsItsStop(t *testing.T) {
+	d := driveFirstStop(t)
+	d.wantExit(stopID, exchange.Sell, "500", "0.9")
+	if e := d.orders[stopID].Precedes; e == nil || e.Leverage != 5 || !e.Quantity.Equal(amount("500")) || !e.MaxPrice.Equal(amount("1.01")) {
+		t.Errorf("the stop precedes %+v, want 500 at leverage 5 up to a price of 1.01", e)
+	}
+	d.now += 3 * second
+	d.accepted(stopID)
+	d.want("commit", "send "+entryID) // with a new deadline
+	if !d.orders[entryID].Prepared {
+		t.Error("the client would refuse the entry beside its own stop")
+	}
+	d.executes(entryID, "1.005")
+	d.want("commit", "send 0-0-s2t-2")
+	d.wantExit("0-0-s2t-2", exchange.Sell, "500", "0.9045")
+	d.accepted("0-0-s2t-2")
+	d.want("cancel " + stopID)
+}
+
+func TestNoEntryIsSentWithoutItsStopOrAboveItsBudget(t *testing.T) {
+	accepted := func(before func(*driver)) func(*driver) {
+		return func(d *driver) {
+			before(d)
+			d.accepted(stopID)
+		}
+	}
+	refusal := fmt.Errorf("%w: too many stop orders", exchange.ErrOrderRejected)
+	for name, c := range map[string]struct {
+		happens func(*driver)
+		cancels bool
+		problem string
+	}{
+		"refused":             {func(d *driver) { d.SendFailed(d.now, d.id(stopID), refusal) }, false, "too many stop orders"},
+		"needs a position":    {func(d *driver) { d.SendFailed(d.now, d.id(stopID), exchange.ErrNoPosition) }, false, exchange.ErrNoPosition.Error()},
+		"unanswered":          {func(d *driver) { d.unanswered(stopID) }, false, ""},
+		"halted":              {accepted(func(d *driver) { d.halt(strategy.HaltBuying) }), true, ""},
+		"the price has risen": {accepted(func(d *driver) { d.trade(2, "1.02") }), true, ""},
+		"the stop is passed":  {accepted(func(d *driver) { d.trade(2, "0.89") }), true, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := driveFirstStop(t)
+			c.happens(d)
+			got := d.drain()
+			if strings.Contains(got, "send") || strings.Contains(got, "cancel "+stopID) != c.cancels {
+				t.Errorf("actions %q; want no order, and the stop to be cancelled: %t", got, c.cancels)
+			}
+			if problem := d.Blockers().ByPurpose()[trader.Buying]; !strings.Contains(problem, c.problem) {
+				t.Errorf("problem %q, want %q", problem, c.problem)
+			}
+		})
+	}
+}
+
+func TestStopStaysWhileItsEntryIsUnknown(t *testing.T) {
+	d := driveFirstStop(t)
+	d.accepted(stopID)
+	d.drain()
+	d.halt(strategy.HaltBuying)
+	d.drain()
+	d.loses(entryID)
+	d.want("commit", "cancel "+stopID)
+}
+
+func TestSuccessorDoesNotWaitForTheStopOfARefusedEntry(t *testing.T) {
+	d := drivePerpetual(t, new(strategy.TargetOrder), strategy.Exits{}, stopFirst)
+	d.trade(1, "1")
+	step, err := d.Step()
+	if err != nil || len(step.Orders) != 2 {
+		t.Fatalf("step with the orders %q: %v", step.Orders, err)
+	}
+	entry := &step.Positions[0].Orders[0]
+	entry.State, entry.Refused = strategy.Void, &strategy.Refusal{Kind: risk.Budget}
+	d = drivePerpetual(t, new(strategy.TargetOrder), strategy.Exits{}, stopFirst, func(c *trader.Config) {
+		c.State, c.Positions = step.BookState, step.Positions
+	})
+	d.trade(2, "1")
+	if got := d.drain(); strings.Contains(got, "query") || !strings.Contains(got, "send 1-0-s2t-1") {
+		t.Errorf("actions %q, want the next position's stop", got)
+	}
+}
+
+func TestFillsOfAStopAreBookedAfterThoseOfItsEntry(t *testing.T) {
+	d := driveFirstStop(t)
+	d.accepted(stopID)
+	d.drain()
+	d.executes(stopID, "0.9")
+	d.executes(entryID, "1")
+	d.wait(second)
+	if got := d.drain(); !strings.Contains(got, "query "+stopID) {
+		t.Fatalf("actions %q, want the stop to be queried again", got)
+	}
+	d.executes(stopID, "0.9")
+	d.wantResult("0", "-50", "0")
+}
+
+func TestEntryWasWrittenOffAfterItsStopHadExpired(t *testing.T) {
+	d := driveFirstStop(t)
+	d.accepted(stopID)
+	d.drain()
+	r, asked := d.orders[stopID], d.now
+	d.Update(d.now, &exchange.OrderUpdate{Order: exchange.Order{
+		Symbol: r.Symbol, ID: 1, ClientID: r.ClientID, Side: r.Side, Type: r.Type, Status: exchange.Expired, OriginalQuantity: r.Quantity, UpdateTime: d.now + 1,
+	}})
+	d.now += second / 10
+	d.executes(entryID, "1")
+	d.now += second / 10
+	d.Bills.PositionRead(d.now, asked, amount("0"))
+	d.BillsRead(d.now, d.now)
+	d.wantResult("500", "-100", "0")
+}
+
+func TestBookExitsIfAPriceStaysBeyondTheStop(t *testing.T) {
+	mark := func(price string) func(*driver) { return func(d *driver) { d.Mark(d.now, d.now, amount(price)) } }
+	trade := func(price string) func(*driver) {
+		return func(d *driver) {
+			d.Trade(d.now, exchange.Trade{ID: int64(d.now), Time: d.now, Price: exchange.MustParseUnits(price), Quantity: 1e8})
+		}
+	}
+	for name, c := range map[string]struct {
+		first, later func(*driver)
+		why          string
+	}{
+		"last price":         {trade("0.89"), func(*driver) {}, "the price reached the margin stop"},
+		"last price returns": {trade("0.89"), trade("0.95"), ""},
+		"mark price":         {mark("0.89"), mark("0.88"), "the mark price stayed beyond the margin stop"},
+		"mark price returns": {mark("0.89"), mark("0.95"), ""},
+		"mark price is old":  {mark("0.89"), func(*driver) {}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := driveEntered(t)
+			d.now += second
+			c.first(d)
+			if _, _, until := d.SkipRange(); until != d.now+5*second || d.Position(0).Exit != "" {
+				t.Fatalf("exit %q, next timer in %d µs; want to wait for five seconds", d.Position(0).Exit, until-d.now)
+			}
+			d.now += 5 * second
+			c.later(d)
+			d.TimerFired(d.now)
+			switch p := d.Position(0); {
+			case c.why == "" && p.Exit != "", c.why != "" && (p.Exit != strategy.ExitStopLoss || p.ExitDecision.Action != c.why):
+				t.Errorf("exit %q because %+v, want %q", p.Exit, p.ExitDecision, c.why)
+			case name == "mark price is old" && !d.Bills.TakePositionRequest():
+				t.Error("the mark price is not read again")
+			case c.why != "":
+				d.drain()
+				d.accepted(stopID)
+				d.readsBills()
+				d.want("commit", "send "+exitID)
+			}
+		})
+	}
+}
