@@ -1,0 +1,203 @@
+package follow_test
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
+	"hedgehog/strategy/strategytest"
+)
+
+// account has the positions that the strategy of a basket opens for its tasks.
+type account struct {
+	*basket
+	leverage  int
+	positions map[string]*strategy.Position // the latest one of each perpetual
+}
+
+// work has a book carry out its task, if it has one.
+func (a *account) work(symbol string) {
+	task, state, price := a.Members[symbol].Task, a.books[symbol], a.prices[symbol]
+	if task.Number == state.Progress.Task {
+		return
+	}
+	if !exchange.IsPerpetual(symbol) || task.Side != exchange.Buy {
+		a.basket.work(symbol)
+		return
+	}
+	m := strategytest.Market(price.String())
+	m.Symbol.Name, m.Leverage, m.Fee = symbol, a.leverage, decimal.Zero
+	plan, _ := strategytest.New(a.t, &follow.Definition, m).Decide(&strategy.Input{Task: task, Price: price, Cash: state.Totals.Cash})
+	for _, o := range plan.Orders {
+		if o.Quantity.IsZero() {
+			o.Quantity = m.Symbol.Leveraged(o.Spend, price, m.Fee, m.Leverage)
+		}
+		p := &strategy.Position{Terms: strategy.Terms{Short: o.Short, Leverage: m.Leverage}}
+		if o.Reopens {
+			p.Origin = a.positions[symbol].PassOn()
+		}
+		p.Apply(&exchange.Fill{Side: p.Mirror(exchange.Buy), Price: price, Quantity: o.Quantity, Time: a.now}, &m.Symbol)
+		a.positions[symbol] = p
+		state.Totals = strategy.Totals{Cash: state.Totals.Cash.Sub(p.Cost), Invested: p.Cost, Held: p.Signed(p.Held), Offset: p.Offset()}
+	}
+	state.Progress = strategy.Progress{Task: task.Number, Done: true}
+	a.step(symbol, state)
+}
+
+func (a *account) finish() {
+	for len(a.Open) > 0 {
+		for _, symbol := range a.Symbols() {
+			a.work(symbol)
+		}
+		a.wait(exchange.Second)
+	}
+}
+
+// lowerAtRandom starts a portfolio and moves its prices. It then lowers weights, the budget and the leverage, also while the books
+// are working, and returns an error if a position that was only lowered has grown or has a looser stop.
+func lowerAtRandom(t *testing.T, seed uint64, version strategy.ClusterVersion) error {
+	r := rand.New(rand.NewPCG(seed, 0))
+	between := func(low, high int64) decimal.Decimal { return decimal.New(low+r.Int64N(high-low+1), -2) }
+	symbols, targets, budget := [][]string{{"A", "B"}, {"A.P", "B.P"}}[seed%2], make(map[string]decimal.Decimal), d("1000")
+	for _, symbol := range symbols {
+		if targets[symbol] = between(10, 50); exchange.IsPerpetual(symbol) && r.IntN(2) == 0 {
+			targets[symbol] = targets[symbol].Neg()
+		}
+	}
+	a := &account{start(t, follow.Change{Weights: maps.Clone(targets)}), 1 + r.IntN(10), make(map[string]*strategy.Position)}
+	a.version = version
+	for range 3 {
+		a.finish()
+		for _, symbol := range symbols {
+			move := between(30, 300)
+			if p := a.positions[symbol]; p != nil { // from just before the margin stop to a large gain
+				a.prices[symbol], move = p.MarginStop, d("1").Add(p.Signed(between(1, 60)))
+			}
+			a.prices[symbol] = a.prices[symbol].Mul(move).Round(4)
+		}
+		a.wait(exchange.Minute)
+		books, positions, lowered := maps.Clone(a.books), maps.Clone(a.positions), make(map[string]bool)
+		for range 1 + r.IntN(3) {
+			symbol, kind := symbols[r.IntN(2)], r.IntN(4)
+			a.leverage = max(1, a.leverage-r.IntN(2))
+			for _, s := range symbols {
+				if s == symbol || kind > 0 {
+					lowered[s] = true
+				}
+				if s == symbol && kind == 0 || kind > 1 {
+					targets[s] = targets[s].Mul(between(70, 99)).Round(8)
+				}
+			}
+			switch kind {
+			case 0:
+				a.send(0, symbol+"="+targets[symbol].String())
+			case 1:
+				budget = budget.Mul(between(90, 99))
+				a.change(follow.Change{}, budget.String())
+			case 2:
+				a.send(0, fmt.Sprint(symbols[0], "=", targets[symbols[0]], " ", symbols[1], "=", targets[symbols[1]]))
+			default:
+				a.change(follow.Change{Weights: maps.Clone(targets)}, budget.String())
+			}
+			for range r.IntN(3) {
+				a.work(symbols[r.IntN(2)])
+			}
+		}
+		a.finish()
+		for symbol := range lowered {
+			before, after := books[symbol].Totals.Held, a.books[symbol].Totals.Held
+			if after.Abs().GreaterThan(before.Abs()) || after.Sign()*before.Sign() < 0 {
+				return fmt.Errorf("%s has grown from %s to %s", symbol, before, after)
+			}
+			if p := positions[symbol]; p != nil && !after.IsZero() && p.Better(p.MarginStop, a.positions[symbol].MarginStop) {
+				return fmt.Errorf("the stop of %s has moved from %s to %s", symbol, p.MarginStop, a.positions[symbol].MarginStop)
+			}
+		}
+	}
+	return nil
+}
+
+func TestLessNeverAddsOrLoosensAStop(t *testing.T) {
+	var grownBeforeV11 [2]int // spot and perpetuals
+	for seed := range uint64(300) {
+		if err := lowerAtRandom(t, seed, strategy.V11); err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
+		if seed < 40 && lowerAtRandom(t, seed, strategy.V10) != nil {
+			grownBeforeV11[seed%2]++
+		}
+	}
+	if min(grownBeforeV11[0], grownBeforeV11[1]) == 0 {
+		t.Errorf("histories that enlarge a position before V11: %v, want some of each kind", grownBeforeV11)
+	}
+}
+
+// 1,000 at leverage 5 are 500 contracts at 10, and are worth 2,000 at 12.
+func TestResizeAfterAGain(t *testing.T) {
+	for want, change := range map[string]func(*account){
+		"500":  func(a *account) { a.change(follow.Change{}, "900") },
+		"400":  func(a *account) { a.send(0, "A.P=0.8") },
+		"450":  func(a *account) { a.send(0, "A.P=0.5"); a.work("A.P"); a.send(0, "A.P=0.9") },
+		"1000": func(a *account) { a.change(follow.Change{}, "1400") },
+	} {
+		a := &account{start(t, follow.Change{Weights: weights("A.P=1")}), 5, make(map[string]*strategy.Position)}
+		a.finish()
+		a.prices["A.P"] = d("12")
+		a.wait(exchange.Minute)
+		change(a)
+		a.finish()
+		if got := a.books["A.P"].Totals.Held; !got.Equal(d(want)) {
+			t.Errorf("%s contracts, want %s", got, want)
+		}
+	}
+}
+
+func TestLowerWeightBuysCoinsOnlyInARotation(t *testing.T) {
+	for signal, want := range map[string]string{"A=0.5": "", "A=0.5 B=0.4": "", "A=0.5 B=0.5": "A buys for 50"} {
+		b := holding(t, follow.Change{Drift: new(d("0.2"))})
+		b.prices["A"] = d("5") // 300 of 700
+		b.wait(exchange.Minute)
+		b.send(0, signal)
+		b.work("B")
+		b.wait(exchange.Minute)
+		b.wantTasks(want)
+	}
+}
+
+func TestStoppedPortfolioTakesALowerWeightAfterARestore(t *testing.T) {
+	for version, want := range map[strategy.ClusterVersion]string{strategy.V10: "", strategy.V11: "A sells to 30"} {
+		b := holding(t, follow.Change{})
+		b.version = version
+		b.Stop()
+		b.Recover(b.books)
+		b.finish()
+		b.send(0, "A=0.3")
+		b.wantTasks(want)
+	}
+}
+
+func TestLowerBudgetDoesNotReverseARestoredPosition(t *testing.T) {
+	b := situation{held: "-0.5", weight: "0.5"}.arrange(t, "A.P")
+	b.change(follow.Change{}, "900")
+	b.finish()
+	b.wantRecord(2, "A.P=100", "A.P stays below its weight, because a lower weight or budget never enlarges a position")
+}
+
+// Nodes of 0.10 must reach the same state.
+func TestStateHasNoBasisBeforeV11(t *testing.T) {
+	b := hedged(t)
+	b.version = strategy.V10
+	b.send(0, "A.P=0.4")
+	b.change(follow.Change{}, "900")
+	b.work("A.P", "B.P", "A.P")
+	for symbol, m := range b.Members {
+		if m.Basis != nil || m.Task.Side != exchange.Buy || !m.Task.Held.IsZero() {
+			t.Errorf("%s has the basis %+v and the task %+v", symbol, m.Basis, m.Task)
+		}
+	}
+}
