@@ -47,7 +47,7 @@ type Client interface {
 	// streamed, it opens a test connection about once a minute.
 	PingStreams(ctx context.Context) error
 
-	// Run measures the exchange's clock at regular intervals until ctx ends, and returns the cause.
+	// Run measures the exchange's clock and reads the margin tiers at regular intervals until ctx ends, and returns the cause.
 	Run(ctx context.Context) error
 	// Close closes idle connections. It does not interrupt calls; cancel their contexts for that.
 	Close()
@@ -73,7 +73,7 @@ type ClientStats struct {
 	BadFrames   int64 // invalid messages received on websockets
 
 	Limits []LimitUsage
-	// PausedFor is how long the client still pauses all requests because the exchange
+	// PausedFor is how long the client still pauses requests because the exchange
 	// asked for it; 0 if it does not.
 	PausedFor time.Duration
 }

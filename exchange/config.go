@@ -81,6 +81,12 @@ type Config struct {
 	// OwnsOrder reports whether the cluster has chosen a client order id. The fills of all other orders of a perpetual are
 	// bills. If it is nil, the cluster has no orders.
 	OwnsOrder func(clientID string) bool
+	// StoredOrder returns the order with a client order id as it was last seen, or ErrUnknownOrder. It stands in for stops that
+	// the exchange has forgotten. Optional.
+	StoredOrder func(ctx context.Context, symbol, clientID string) (Order, error)
+	// SharedBans reports whether other users can cause a ban, as in Binance's demo account for futures. Exits and stops are then
+	// tried during a ban. With real money that would prolong it.
+	SharedBans bool
 	// FormerOCOIDs makes OKX's client place OCOs as release 0.9 did. Tests set it, since such OCOs can still be open.
 	FormerOCOIDs bool
 	// Now returns the local time, with a monotonic reading. The default is time.Now.

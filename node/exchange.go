@@ -50,6 +50,7 @@ func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err
 		id, _ := m.Cluster()
 		return trader.HasPrefix(clientID, trader.ClusterPrefix(id))
 	}
+	config.StoredOrder = db.Market.OrderByClientID
 	config.Jitter = n.env.Jitter
 	config.Now = time.Now
 	n.env.Exchange(&config)

@@ -6,6 +6,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -336,5 +337,28 @@ func TestALongLatencyDoesNotRetryRefusedOrdersForever(t *testing.T) {
 	c.Fill = func(f exchange.Fill) error { last = f.Time; return nil }
 	if _, err := backtest.Run(t.Context(), c, backtest.Memory(trades)); err != nil || last < end-exchange.Hour {
 		t.Errorf("last fill at %s, error %v; want trading until %s", last.Time(), err, end.Time())
+	}
+}
+
+// The short has a margin of 1,000. At 140, 200 of it are left, which is 7.1 % of its value.
+func TestLiquidationFollowsTheMarginTierOfThePosition(t *testing.T) {
+	for name, tt := range map[string]struct {
+		tiers        []exchange.MarginTier
+		profit, note string
+	}{
+		"unknown":        {nil, "-800", "assumed to be 2 %"},
+		"small value":    {[]exchange.MarginTier{{MaxValue: d("2000"), Rate: d("0.07")}, {MaxValue: d("9000"), Rate: d("0.08")}}, "-800", "exchange's"},
+		"large value":    {[]exchange.MarginTier{{MaxValue: d("1999"), Rate: d("0.07")}, {MaxValue: d("9000"), Rate: d("0.08")}}, "-1000", "exchange's"},
+		"small quantity": {[]exchange.MarginTier{{MaxQuantity: d("20"), Rate: d("0.07")}, {MaxQuantity: d("90"), Rate: d("0.08")}}, "-800", "exchange's"},
+		"above all":      {[]exchange.MarginTier{{MaxQuantity: d("10"), Rate: d("0.07")}, {MaxQuantity: d("19"), Rate: d("0.08")}}, "-1000", "exchange's"},
+	} {
+		c, trades := shortOnTrades(t, [2]int{61, 140}, [2]int{62, 140})
+		c.Symbol.Tiers, c.Symbol.Delisting = tt.tiers, walkEpoch+exchange.Day
+		if got := mustRun(t, c, trades).Positions; len(got) != 1 || !got[0].Profit.Equal(d(tt.profit)) {
+			t.Errorf("%s: positions %+v, want a profit of %s", name, got, tt.profit)
+		}
+		if note := backtest.PerpetualNote(c.Symbol); !strings.Contains(note, tt.note) {
+			t.Errorf("%s: note %q, want %q in it", name, note, tt.note)
+		}
 	}
 }

@@ -53,8 +53,8 @@ func (d *Definition) Warnings() []string {
 	if d.outdated() {
 		return []string{"an earlier release computed this optimization, and backtests have been corrected since: run the optimization again, with a new --name or none"}
 	}
-	if d.hasPerpetual() {
-		return []string{backtest.PerpetualNote}
+	if perpetuals := d.perpetuals(); len(perpetuals) > 0 {
+		return []string{backtest.PerpetualNote(perpetuals...)}
 	}
 	if d.Version > coldVersion {
 		return nil

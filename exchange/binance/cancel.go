@@ -48,7 +48,7 @@ func (c *core) sendCancel(ctx context.Context, ref exchange.OrderRef, path strin
 		method:  http.MethodDelete,
 		path:    path,
 		params:  params,
-		cost:    cost{weight: 1, highPriority: true},
+		cost:    cost{weight: 1, highPriority: true, protects: true},
 		signed:  true,
 		guarded: ref.Symbol,
 	})

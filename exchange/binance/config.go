@@ -50,12 +50,16 @@ func FuturesProduction() exchange.Config {
 
 // FuturesDemo is Demo for futures.
 func FuturesDemo() exchange.Config {
-	return forFutures(link.DefaultConfig("https://demo-fapi.binance.com", "wss://demo-fstream.binance.com", "wss://demo-fstream.binance.com/private/ws"))
+	c := forFutures(link.DefaultConfig("https://demo-fapi.binance.com", "wss://demo-fstream.binance.com", "wss://demo-fstream.binance.com/private/ws"))
+	c.SharedBans = true
+	return c
 }
 
-// FuturesAt is At for futures.
+// FuturesAt is At for futures. It treats bans as FuturesDemo does.
 func FuturesAt(baseURL string) exchange.Config {
-	return forFutures(link.SimulatedConfig(baseURL, "/private/ws"))
+	c := forFutures(link.SimulatedConfig(baseURL, "/private/ws"))
+	c.SharedBans = true
+	return c
 }
 
 func forFutures(c exchange.Config) exchange.Config {

@@ -58,6 +58,7 @@ func newCore(cfg exchange.Config, m *market, log *slog.Logger) (*core, error) {
 		MayHaveExecuted: leavesOutcomeOpen,
 		Dials:           rate.NewLimiter(rate.Every(connectionEvery), connectionsAtOnce),
 		Restriction:     func() (time.Duration, error) { return c.limits.restriction() },
+		Banned:          func() bool { return c.limits.banned() },
 	}, log)
 	c.limits = newLimiter(c.link.Clock.Now, cfg.Now)
 	c.limits.setLimits(m.limits)
@@ -90,6 +91,7 @@ func (c *core) ServerTime(ctx context.Context) (time.Time, error) { return c.lin
 
 func (c *core) sampleClock(ctx context.Context) (exchange.ClockSample, error) {
 	r := c.market.time.get(nil)
+	r.cost.protects = true
 	resp, err := c.read(ctx, r)
 	if err != nil {
 		return exchange.ClockSample{}, err

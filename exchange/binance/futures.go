@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 )
 
 var _ exchange.Client = (*Futures)(nil)
@@ -26,6 +27,7 @@ type Futures struct {
 	wallet  *core // reports the rights of the key; nil: nothing does
 	known   memory
 	funding fundingLog
+	tiers   link.Tiers
 }
 
 // NewFutures returns a client. It connects when its methods are called.

@@ -20,6 +20,7 @@ const configAge = exchange.Minute
 const (
 	hedgeMode   = "The futures account is in hedge mode: change its position mode to one-way at Binance."
 	multiAssets = "The futures account is in multi-assets mode, which has no isolated margin: change its asset mode to single-asset at Binance."
+	notOpened   = "The futures account is not opened yet: open it at Binance, and then create a new API key."
 	creditsMode = "The futures account trades with BNFCR credits, which have no isolated margin: use an account without them."
 )
 
@@ -37,11 +38,22 @@ func (c *Futures) Account(ctx context.Context) (exchange.Account, error) {
 	if err != nil {
 		return exchange.Account{}, fmt.Errorf("account: %w", err)
 	}
-	a.CanTrade, a.Obstacle = canTrade, cmp.Or(a.Obstacle, obstacle)
+	a.CanTrade, a.Obstacle = canTrade && a.Obstacle != notOpened, cmp.Or(a.Obstacle, obstacle)
 	return a, nil
 }
 
+// isUnopened reports whether all balances are empty strings, as before the user has opened the futures account.
+func isUnopened(balances []byte) bool {
+	assets, err := decodeJSON[[]map[string]any](balances)
+	return err == nil && len(assets) > 0 && !slices.ContainsFunc(assets, func(a map[string]any) bool { return a["balance"] != "" })
+}
+
 func decodeWallet(body []byte) (exchange.Account, error) {
+	a := exchange.Account{MakerCommission: exchange.DefaultPerpetualFee, TakerCommission: exchange.DefaultPerpetualFee}
+	if isUnopened(body) {
+		a.Obstacle = notOpened
+		return a, nil
+	}
 	assets, err := decodeJSON[[]struct {
 		Alias  string `json:"accountAlias"`
 		Asset  string `json:"asset"`
@@ -51,7 +63,6 @@ func decodeWallet(body []byte) (exchange.Account, error) {
 	if err != nil {
 		return exchange.Account{}, err
 	}
-	a := exchange.Account{MakerCommission: exchange.DefaultPerpetualFee, TakerCommission: exchange.DefaultPerpetualFee}
 	for _, b := range assets {
 		if b.Asset == "" {
 			return exchange.Account{}, errors.New("balance without an asset")

@@ -119,6 +119,10 @@ func (c *Futures) listedOrders(ctx context.Context, symbol string) ([]exchange.O
 
 // configure sets the isolated margin and the leverage of an entry, if they differ from config.
 func (c *Futures) configure(ctx context.Context, o exchange.OrderRequest, leverage int, config symbolConfig) error {
+	if fmt.Sprint(config.AutoAdd) == "true" {
+		return fmt.Errorf("%w: Binance adds margin to this symbol automatically, so the budget would not limit the loss: turn off auto-add margin there",
+			exchange.ErrOrderRejected)
+	}
 	if !strings.EqualFold(config.MarginType, "ISOLATED") {
 		if err := c.set(ctx, o, "marginType", "ISOLATED"); err != nil && !hasCode(err, wire.CodeSameMarginType) {
 			return err
@@ -150,14 +154,27 @@ func (c *Futures) checkFlat(ctx context.Context, o exchange.OrderRequest, orders
 
 // set changes a setting of an entry's symbol, under the same lease. Its endpoint has the parameter's name.
 func (c *Futures) set(ctx context.Context, o exchange.OrderRequest, name, value string) error {
-	_, err := c.send(ctx, request{
+	r := request{
 		method: http.MethodPost, path: "/fapi/v1/" + name, params: url.Values{"symbol": {o.Symbol}, name: {value}},
 		cost: cost{weight: 1, highPriority: true}, signed: true, guarded: o.Symbol,
-	})
+	}
+	resp, err := c.send(ctx, r)
+	if err == nil && !confirms(resp.Body, name, value) {
+		err = fmt.Errorf("%w: the answer does not confirm it", exchange.ErrUnavailable)
+	}
 	if err != nil {
 		return fmt.Errorf("set %s to %s: %w", name, value, err)
 	}
 	return nil
+}
+
+// confirms reports whether the answer to a change of a setting has the new value, or else the code for success.
+func confirms(body []byte, name, value string) bool {
+	answer, _ := decodeJSON[map[string]any](body) // other text confirms nothing
+	if got, ok := answer[name]; ok {
+		return fmt.Sprint(got) == value
+	}
+	return fmt.Sprint(answer["code"]) == "200"
 }
 
 // symbolConfig is the account's settings for a symbol.
@@ -165,6 +182,7 @@ type symbolConfig struct {
 	Symbol     string `json:"symbol"`
 	MarginType string `json:"marginType"`
 	Leverage   int    `json:"leverage"`
+	AutoAdd    any    `json:"isAutoAddMargin"` // the documentation has both a boolean and a string
 }
 
 func decodeSymbolConfig(body []byte, symbol string) (symbolConfig, error) {
@@ -230,20 +248,13 @@ func decodeBrackets(body []byte, symbol string) ([]bracket, error) {
 	if bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) { // the documentation has both forms
 		body = slices.Concat([]byte("["), body, []byte("]"))
 	}
-	lists, err := decodeJSON[[]struct {
-		Symbol   string    `json:"symbol"`
-		Brackets []bracket `json:"brackets"`
-	}](body)
+	lists, err := decodeJSON[[]symbolBrackets](body)
 	if err != nil {
 		return nil, err
 	}
 	for _, list := range lists {
-		invalid := func(b bracket) bool {
-			return b.Maintenance.LessThan(decimal.New(1, -6)) || b.MaxLeverage < 1 || !b.Cap.IsPositive()
-		}
-		if futuresMarket.symbol(list.Symbol) == symbol && len(list.Brackets) > 0 && !slices.ContainsFunc(list.Brackets, invalid) {
-			slices.SortFunc(list.Brackets, func(a, b bracket) int { return a.Cap.Cmp(b.Cap.Decimal) })
-			return list.Brackets, nil
+		if brackets := list.sorted(); futuresMarket.symbol(list.Symbol) == symbol && len(brackets) > 0 {
+			return brackets, nil
 		}
 	}
 	return nil, errors.New("want the symbol's brackets, each with notionalCap, initialLeverage and maintMarginRatio above 0")

@@ -153,7 +153,35 @@ func (c *Futures) queryStop(ctx context.Context, ref exchange.OrderRef) (stop, e
 	if err == nil && !refersTo(ref, s.Order) { // the request has no symbol
 		return stop{}, exchange.ErrUnknownOrder
 	}
+	if errors.Is(err, exchange.ErrUnknownOrder) {
+		return c.forgottenStop(ctx, ref, err)
+	}
 	return s, err
+}
+
+// forgottenStop returns a triggered stop that the exchange has denied with an error, as it does 90 days after its creation. It
+// still has the child, under the same client order id.
+func (c *Futures) forgottenStop(ctx context.Context, ref exchange.OrderRef, denied error) (stop, error) {
+	if found := c.known.stops(ref.Symbol, func(s stop) bool { return refersTo(ref, s.Order) && s.child != 0 }); len(found) > 0 {
+		return found[len(found)-1], nil
+	}
+	if c.cfg.StoredOrder == nil || !c.owns(ref.ClientID) {
+		return stop{}, denied
+	}
+	stored, err := c.cfg.StoredOrder(ctx, ref.Symbol, ref.ClientID)
+	if err == nil && !isStopID(stored.ID) || errors.Is(err, exchange.ErrUnknownOrder) {
+		return stop{}, denied
+	}
+	if err != nil {
+		return stop{}, err
+	}
+	child, err := c.queryOrdinary(ctx, exchange.OrderRef{Symbol: ref.Symbol, ClientID: ref.ClientID})
+	if err != nil {
+		return stop{}, err
+	}
+	s := stop{Order: stored, state: stateTriggered, child: child.ID}
+	s.Order = s.with(child.Order)
+	return c.known.addStop(s), nil
 }
 
 // complete returns the order that callers see for a stop, and its child if it has one.

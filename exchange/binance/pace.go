@@ -52,9 +52,16 @@ func (l *limiter) admit(c cost) bool {
 
 // pacedDelay is delay for a paced request and a limit of the request weight. The count lacks what the other clients are sending, so
 // each is assumed to send as much as this one.
+//
+// What other programs use of the limit does not count for entries and polls, as long as there is room. Among several clients, that
+// shows only in a count above half of the limit.
 func (w *window) pacedDelay(c cost, now time.Time) time.Duration {
 	start, end := w.limit.Limit*c.pace.start/100, w.limit.Limit*c.pace.end/100
-	switch need := w.used + (w.pending+c.weight)*w.clients; {
+	used, coming := w.used, (w.pending+c.weight)*w.clients
+	if (w.clients == 1 || used > w.common()) && c.pace != historyPace && used+coming <= w.limit.Limit*regularPercent/100 {
+		used = min(used, w.own*w.clients)
+	}
+	switch need := used + coming; {
 	case need <= start, w.used+w.pending == 0:
 		return 0
 	case need > end:

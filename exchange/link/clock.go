@@ -12,6 +12,7 @@ import (
 // too old.
 type Clock struct {
 	sample func(context.Context) (exchange.ClockSample, error)
+	banned func() bool // can be nil
 	now    func() time.Time
 	maxAge time.Duration
 
@@ -36,10 +37,10 @@ func (c *Clock) Last() exchange.ClockEstimate {
 }
 
 // Current returns an estimate that is not older than two Config.ClockRefresh. It measures the clock if
-// necessary.
+// necessary. During a ban any estimate will do: an exit must not depend on a read, and the Guard counts the growing error.
 func (c *Clock) Current(ctx context.Context) (exchange.ClockEstimate, error) {
 	e := c.Last()
-	if c.fresh(e) {
+	if c.fresh(e) || !e.IsZero() && c.banned != nil && c.banned() {
 		return e, nil
 	}
 	return c.Replace(ctx, e)

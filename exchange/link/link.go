@@ -28,6 +28,8 @@ type Protocol struct {
 	Dials *rate.Limiter
 	// Restriction returns an error while the exchange must not be contacted, and for how long. It is optional.
 	Restriction func() (time.Duration, error)
+	// Banned reports whether only exits and stops are sent; see exchange.Config.SharedBans. It is optional.
+	Banned func() bool
 }
 
 // Link connects a client to its exchange. It is safe for concurrent use.
@@ -61,7 +63,7 @@ func New(cfg exchange.Config, p Protocol, log *slog.Logger) *Link {
 	}
 	l := &Link{cfg: cfg, protocol: p, log: log, badFrames: rate.Sometimes{First: 10, Interval: 10 * time.Second}}
 	l.pool.Store(l.newPool())
-	l.Clock = &Clock{sample: p.SampleClock, now: cfg.Now, maxAge: 2 * cfg.ClockRefresh, measuring: make(chan struct{}, 1)}
+	l.Clock = &Clock{sample: p.SampleClock, banned: p.Banned, now: cfg.Now, maxAge: 2 * cfg.ClockRefresh, measuring: make(chan struct{}, 1)}
 	return l
 }
 

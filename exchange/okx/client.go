@@ -31,6 +31,7 @@ type Client struct {
 	searched  memo[[]algo] // by state and symbol
 	triggered triggeredList
 	withSwaps bool
+	tiers     link.Tiers
 
 	mu          sync.Mutex
 	instruments map[string]instrument      // by name
@@ -84,7 +85,12 @@ func (c *Client) Traits() exchange.Traits {
 func (c *Client) Close() { c.link.Close() }
 
 // Run implements exchange.Client.
-func (c *Client) Run(ctx context.Context) error { return c.link.Run(ctx) }
+func (c *Client) Run(ctx context.Context) error {
+	if c.withSwaps {
+		return c.tiers.Run(ctx, c.link, c.readTiers)
+	}
+	return c.link.Run(ctx)
+}
 
 // Clock implements exchange.Client.
 func (c *Client) Clock() exchange.ClockEstimate { return c.link.Clock.Last() }

@@ -39,6 +39,7 @@ var (
 	getCandles     = get("market/candles", 40, perAddress)
 
 	getFundingRates = get("public/funding-rate-history", 10, perAddress)
+	getTiers        = get("public/position-tiers", 10, perAddress)
 
 	getOffered  = get("account/instruments", 20, perAccount)
 	getConfig   = get("account/config", 5, perAccount)

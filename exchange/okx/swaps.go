@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"hedgehog/exchange"
@@ -49,6 +50,52 @@ func (c *Client) addSwaps(ctx context.Context, info *exchange.ExchangeInfo) {
 	for _, name := range slices.Sorted(maps.Keys(swaps)) {
 		info.Symbols = append(info.Symbols, swaps[name].Symbol)
 	}
+	c.tiers.AddTo(info)
+}
+
+// familiesPerRequest is the most swaps whose tiers one request returns.
+const familiesPerRequest = 5
+
+// readTiers is a link.TierReader. It fails only if it has read no tiers, since one swap that is gone fails its request.
+func (c *Client) readTiers(ctx context.Context) (_ map[string][]exchange.MarginTier, failed error) {
+	if _, err := c.readSwaps(ctx); err != nil {
+		return nil, err
+	}
+	swaps, tiers := c.knownSwaps(), make(map[string][]exchange.MarginTier)
+	for names := range slices.Chunk(slices.Sorted(maps.Keys(swaps)), familiesPerRequest) {
+		families := strings.ReplaceAll(strings.Join(names, ",")+",", exchange.PerpetualSuffix+",", ",")
+		params := url.Values{"instType": {wire.Swap}, "tdMode": {"isolated"}, "instFamily": {strings.TrimSuffix(families, ",")}}
+		rows, err := fetch(ctx, c, getTiers, params, asIs[wire.Tier])
+		if exchange.Transient(err) || ctx.Err() != nil {
+			return nil, cmp.Or(err, ctx.Err())
+		}
+		failed = cmp.Or(err, failed)
+		for _, name := range names {
+			if parsed := parseTiers(rows, swaps[name]); len(parsed) > 0 {
+				tiers[name] = parsed
+			}
+		}
+	}
+	if len(tiers) == 0 {
+		return nil, failed
+	}
+	return tiers, nil
+}
+
+// parseTiers returns those of a swap, or nil if one is invalid.
+func parseTiers(rows []wire.Tier, in instrument) (tiers []exchange.MarginTier) {
+	var p parser
+	for _, w := range rows {
+		if w.Family+exchange.PerpetualSuffix == in.Name {
+			t := exchange.MarginTier{MaxQuantity: p.positive("maxSz", w.MaxSize).Mul(in.contract), Rate: p.positive("mmr", w.Rate)}
+			if p.err != nil || !t.Rate.LessThan(decimal.New(1, 0)) {
+				return nil
+			}
+			tiers = append(tiers, t)
+		}
+	}
+	slices.SortFunc(tiers, func(a, b exchange.MarginTier) int { return a.MaxQuantity.Cmp(b.MaxQuantity) })
+	return tiers
 }
 
 // readSwaps replaces c.swaps. It leaves out inverse swaps, and those like BTC-USD_UM-SWAP whose name is not their assets.
@@ -108,6 +155,10 @@ func parseSwap(name string, w wire.Instrument) (instrument, error) {
 		LotSize: inBase("lotSz", w.LotSize), MinSize: inBase("minSz", w.MinSize), MaxLimitSize: inBase("maxLmtSz", w.MaxLimitSize),
 	})
 	in.contract, in.Filters.MarketMaxQuantity = contract, least(w.MaxMarketSize, w.MaxStopSize).Mul(contract)
+	var optional parser // an invalid time must not keep positions from closing
+	if at := optional.time("expTime", w.Delisting); optional.err == nil {
+		in.Delisting = at
+	}
 	return in, cmp.Or(p.err, err)
 }
 

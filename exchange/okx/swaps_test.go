@@ -220,3 +220,26 @@ func TestPaperShortReceivesFundingAndIsStopped(t *testing.T) {
 		want(t, []any{orders[1].Status, orders[1].QuoteQuantity}, nil, "[FILLED 4210]")
 	})
 }
+
+func TestSwapsGetTheirMarginTiersAndDelisting(t *testing.T) {
+	for answer, wanted := range map[string]string{
+		`[{"instFamily":"BTC-USDT","maxSz":"5000","mmr":"0.05"},{"instFamily":"BTC-USDT","maxSz":"1000","mmr":"0.004"}]`: "[{0 10 0.004} {0 50 0.05}]",
+		`[{"instFamily":"BTC-USDT","maxSz":"1000","mmr":"1"}]`:                                                           "[]",
+		`[{"instFamily":"ETH-USDT","maxSz":"1000","mmr":"0.004"}]`:                                                       "[]",
+	} {
+		withSwaps(t, func(t *testing.T, m *swapMarket) {
+			m.answers.Store("public/position-tiers", answer)
+			m.answers.Store("public/instruments", `[{"instId":"BTC-USDT-SWAP","ctType":"linear","ctVal":"0.01","ctValCcy":"BTC","settleCcy":"USDT",
+				"state":"live","tickSz":"0.1","lotSz":"1","minSz":"1","maxLmtSz":"100000","expTime":"1800000000000"}]`)
+			c := m.client("paper-okx")
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			_ = c.Run(ctx)
+			info, err := c.ExchangeInfo(t.Context())
+			must(t, err)
+			s, err := info.Symbol(swap)
+			want(t, s.Tiers, err, wanted)
+			want(t, s.Delisting.Millis(), err, "1800000000000")
+		})
+	}
+}

@@ -70,7 +70,7 @@ func (e *Engine) liquidate(a *account, m *market, t exchange.Trade) (*exchange.B
 		return nil, e.liquidateAtMark(a, m, t.Price)
 	}
 	p := &a.ledger(m.rules.Name).position
-	if p.Size.IsZero() || e.cfg.LateTrades && t.Time < p.Since || p.maintainedAt(t.Price.Decimal()) {
+	if p.Size.IsZero() || e.cfg.LateTrades && t.Time < p.Since || p.maintainedAt(&m.rules, t.Price.Decimal()) {
 		return nil, nil
 	}
 	at := max(t.Time, p.Since)

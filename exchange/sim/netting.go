@@ -151,7 +151,7 @@ func (e *Engine) withNetted(symbol string, change func(*market) error) error {
 // liquidateAtMark closes a position whose equity at the mark price is too low. It never loses more than its margin.
 func (e *Engine) liquidateAtMark(a *account, m *market, last exchange.Units) error {
 	p, price := &a.ledger(m.rules.Name).position, m.mark(last)
-	if p.Size.IsZero() || p.maintainedAt(price) {
+	if p.Size.IsZero() || p.maintainedAt(&m.rules, price) {
 		return nil
 	}
 	if p.Equity(price).IsNegative() {

@@ -36,9 +36,9 @@ func (e *Engine) NoFillRange(symbol string) (low, high exchange.Units, err error
 	}
 	for _, a := range m.holders {
 		if p := &a.ledger(symbol).position; p.Size.IsPositive() {
-			from = max(from, s.Floor(p.priceAt(exchange.MaintenanceRate))+1)
+			from = max(from, s.Floor(p.priceAt(p.MaintenanceRate(&m.rules)))+1)
 		} else if p.Size.IsNegative() {
-			to = min(to, s.Ceil(p.priceAt(exchange.MaintenanceRate))-1)
+			to = min(to, s.Ceil(p.priceAt(p.MaintenanceRate(&m.rules)))-1)
 		}
 	}
 	return s.Units(from), s.Units(to), nil

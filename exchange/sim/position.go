@@ -74,18 +74,23 @@ func (p *Position) Equity(price decimal.Decimal) decimal.Decimal {
 	return p.offset().Add(p.Size.Mul(price))
 }
 
+// MaintenanceRate returns the rate that the symbol has for the position's size.
+func (p *Position) MaintenanceRate(rules *exchange.Symbol) decimal.Decimal {
+	return rules.MaintenanceRate(p.Size.Abs(), p.Notional)
+}
+
 // maintainedAt reports whether the equity at a price is above the maintenance margin.
-func (p *Position) maintainedAt(price decimal.Decimal) bool {
+func (p *Position) maintainedAt(rules *exchange.Symbol, price decimal.Decimal) bool {
 	value := p.Size.Mul(price)
-	return p.offset().Add(value).GreaterThan(value.Abs().Mul(exchange.MaintenanceRate))
+	return p.offset().Add(value).GreaterThan(value.Abs().Mul(p.MaintenanceRate(rules)))
 }
 
 // LiquidationPrice returns the price at which the position is liquidated, or 0 if there is none.
-func (p *Position) LiquidationPrice() decimal.Decimal {
+func (p *Position) LiquidationPrice(rules *exchange.Symbol) decimal.Decimal {
 	if p.Size.IsZero() {
 		return decimal.Zero
 	}
-	return decimal.Max(decimal.Zero, p.priceAt(exchange.MaintenanceRate))
+	return decimal.Max(decimal.Zero, p.priceAt(p.MaintenanceRate(rules)))
 }
 
 // Realized returns the profit that each fill realizes, without fees and funding. The fills must begin with a flat position.
@@ -164,8 +169,11 @@ func (e *Engine) acceptPerpetual(a *account, m *market, o *Order, r *exchange.Or
 		return e.acceptNetted(a, m, o)
 	case o.Type != exchange.Market && (o.Type != exchange.StopLoss || !o.ReduceOnly):
 		return errPerpetualType
-	case o.ReduceOnly && p.reducible(o.Side).LessThan(o.OriginalQuantity):
+	case o.ReduceOnly && m.rules.Closing(p.reducible(o.Side)).LessThan(o.OriginalQuantity):
 		return errReduceOnly
+	case o.ReduceOnly && o.Type == exchange.Market:
+		o.OriginalQuantity = decimal.Min(o.OriginalQuantity, p.reducible(o.Side))
+		return nil
 	case o.ReduceOnly:
 		return checkImmediate(o, last)
 	case !p.Size.IsZero() && (p.Leverage != r.Leverage || p.reducible(o.Side).IsPositive()):
@@ -177,10 +185,10 @@ func (e *Engine) acceptPerpetual(a *account, m *market, o *Order, r *exchange.Or
 // checkMargin returns the reason why an order cannot open a quantity.
 func (e *Engine) checkMargin(a *account, m *market, o *Order, quantity decimal.Decimal) *wire.Error {
 	leverage := int(o.Leverage)
-	if leverage < 1 || exchange.Margin(decimal.New(1, 0), leverage).LessThanOrEqual(exchange.MaintenanceRate) {
+	value := quantity.Mul(e.state.takerPrice(o, m.average.last.Price.Decimal()))
+	if leverage < 1 || exchange.Margin(decimal.New(1, 0), leverage).LessThanOrEqual(m.rules.MaintenanceRate(quantity, value)) {
 		return refusal(wire.CodeInvalidParameter, "Leverage is not valid.")
 	}
-	value := quantity.Mul(e.state.takerPrice(o, m.average.last.Price.Decimal()))
 	fee := value.Mul(e.cfg.PerpetualCommission).Truncate(exchange.UnitPlaces)
 	if !e.covers(a, m.rules.QuoteAsset, exchange.Margin(value, leverage).Add(fee)) {
 		return refusal(wire.CodeOrderRejected, wire.MessageInsufficientBalance)

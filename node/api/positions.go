@@ -35,6 +35,8 @@ type Position struct {
 	// The price at which the exchange liquidates the position. Missing like margin, and if no price does, as in a long
 	// position with leverage 1.
 	LiquidationPrice decimal.Decimal `json:"liquidation_price,omitzero"`
+	// The maintenance margin that liquidation_price assumes, as a fraction of the position's value. Missing if the exchange's is known.
+	AssumedMaintenance decimal.Decimal `json:"assumed_maintenance_rate,omitzero"`
 	// Who sells the position when the price falls to its stop-loss. Missing when it has ended, and in the answers to
 	// requests that change it.
 	Protection *strategy.Protection `json:"protection,omitempty"`

@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"hedgehog/data/backtest"
 	"hedgehog/data/optimize"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
@@ -75,7 +74,7 @@ func runSearch(ctx context.Context, env worker.Env[searchProgress], t SearchTask
 		result.Warnings = append(result.Warnings, warning)
 	}
 	if t.part().Symbol.Perpetual() {
-		result.Warnings = append(result.Warnings, backtest.PerpetualNote)
+		result.Warnings = append(result.Warnings, t.Setup.PerpetualNote())
 	}
 	result.Warnings, result.Gaps = t.Setup.WithOrigin(append(t.Setup.GapNotes(), result.Warnings...)), t.Setup.Gaps
 	return result, nil

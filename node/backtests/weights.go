@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"hedgehog/data/backtest"
 	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
 	"hedgehog/node/worker"
@@ -36,7 +35,7 @@ func runWeights(ctx context.Context, env worker.Env[struct{}], s load.Setup) (ou
 		out.Notes = append(out.Notes, "This result is invalid: "+f.Message+".")
 	}
 	if s.Parts[0].Symbol.Perpetual() {
-		out.Notes = append(out.Notes, backtest.PerpetualNote)
+		out.Notes = append(out.Notes, s.PerpetualNote())
 	}
 	out.Notes = s.WithOrigin(append(out.Notes, s.GapNotes()...))
 	for _, point := range p.Curve {

@@ -24,6 +24,7 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 	s.Takeover = r.takeovers.of(r.member.State().Assignments[stored.Symbol])
 	rules, _ := r.symbols.Rules(stored.Symbol) // zero if the exchange does not list the symbol
 	s.MarketStatus, s.TickSize, s.StepSize = rules.Status, rules.Filters.TickSize, rules.Filters.StepSize
+	s.DelistingUS = rules.Delisting
 	s.Halted, s.HaltedSinceUS = r.symbols.Halted(stored.Symbol)
 	r.mu.Lock()
 	g, v := r.groups[stored.Symbol], r.views[stored.Symbol]

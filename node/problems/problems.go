@@ -47,6 +47,7 @@ const (
 	issueSilent     = "silent symbol"
 	issueUnassigned = "symbol without node"
 	issueMarket     = "market halted"
+	issueDelisting  = "delisting"
 	issueCandles    = "waiting for candles"
 
 	issueExitsOff    = "exits off"

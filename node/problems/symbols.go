@@ -36,6 +36,10 @@ func symbolIssues(s *api.SymbolStatus, unassigned bool, now exchange.Micros) []a
 	} else {
 		issues = append(issues, failureIssues(s)...)
 	}
+	if s.DelistingUS != 0 && !s.Held.IsZero() {
+		add(api.Warning, issueDelisting, fmt.Sprintf("%s: %s. To choose the price yourself, use 'hedgehog position close' before then.",
+			s.Symbol, exchange.DelistingNotice(s.DelistingUS)), 0)
+	}
 	if len(s.Waiting) > 0 {
 		add(api.Notice, issueCandles, fmt.Sprintf("%s: %s.", s.Symbol, strings.Join(s.Waiting, "; ")), 0)
 	}

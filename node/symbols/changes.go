@@ -16,7 +16,7 @@ import (
 // change is a change of a symbol's rules.
 type change struct {
 	rules exchange.Symbol // the new ones
-	text  string          // what has changed, such as "tick size 0.01 → 0.001"
+	text  string          // what has changed, such as "tick size 0.01 → 0.001"; empty for margin tiers
 }
 
 func byName(symbols []exchange.Symbol) map[string]exchange.Symbol {
@@ -36,7 +36,7 @@ func changes(before, after map[string]exchange.Symbol) []change {
 		case !listed:
 			found = append(found, change{now, cmp.Or(now.Halted(), "listed by the exchange")})
 		case !reflect.DeepEqual(old, now): // much faster than describe
-			if text := describe(old, now); text != "" {
+			if text := describe(old, now); text != "" || !reflect.DeepEqual(old.Tiers, now.Tiers) {
 				found = append(found, change{now, text})
 			}
 		}
@@ -51,11 +51,14 @@ func changes(before, after map[string]exchange.Symbol) []change {
 	return found
 }
 
-// describe returns the differences of status and filters, or an empty string if there are none.
+// describe returns the differences of status, delisting and filters, or an empty string if there are none.
 func describe(before, after exchange.Symbol) string {
 	var texts []string
 	if before.Status != after.Status {
 		texts = append(texts, cmp.Or(after.Halted(), "trading resumed"))
+	}
+	if before.Delisting != after.Delisting {
+		texts = append(texts, cmp.Or(exchange.DelistingNotice(after.Delisting), "delisting withdrawn"))
 	}
 	old, now := reflect.ValueOf(before.Filters), reflect.ValueOf(after.Filters)
 	for i := range old.NumField() {
@@ -105,7 +108,7 @@ func (r *Registry) publish(ctx context.Context, changes []change) error {
 		return err
 	}
 	for _, c := range changes {
-		if slices.ContainsFunc(active, func(s replicated.Settings) bool { return s.Symbol == c.rules.Name }) {
+		if c.text != "" && slices.ContainsFunc(active, func(s replicated.Settings) bool { return s.Symbol == c.rules.Name }) {
 			r.log.Info("symbol changed at the exchange", "symbol", c.rules.Name, "change", c.text)
 			r.member.RulesChanged(c.rules.Name, c.text)
 		}

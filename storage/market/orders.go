@@ -163,6 +163,19 @@ func (db *DB) Order(ctx context.Context, symbol string, id int64) (o exchange.Or
 	return o, true, nil
 }
 
+// OrderByClientID returns the first order with a client order id, or exchange.ErrUnknownOrder if none is stored.
+func (db *DB) OrderByClientID(ctx context.Context, symbol, clientID string) (exchange.Order, error) {
+	const where = " INDEXED BY orders_by_client_id WHERE symbol = ? AND client_order_id = ? ORDER BY order_time LIMIT 1"
+	o, err := scanOrder(db.file.Row(ctx, selectOrders+where, symbol, clientID))
+	if sqlite.IsNoRows(err) {
+		err = exchange.ErrUnknownOrder
+	}
+	if err != nil {
+		return exchange.Order{}, fmt.Errorf("read %s order %q: %w", symbol, clientID, err)
+	}
+	return o, nil
+}
+
 // QueryOrders returns the orders that the clauses in where select.
 func QueryOrders(ctx context.Context, q sqlite.Querier, where string, args ...any) ([]exchange.Order, error) {
 	return sqlite.Collect(ctx, q, scanOrder, selectOrders+where, args...)

@@ -12,8 +12,9 @@ import (
 )
 
 // PutRules stores the trading rules of symbols (precision and order filters). It keeps the
-// rules of other symbols, since there may be trades of them.
+// rules of other symbols, since there may be trades of them, and the margin tiers of a symbol that comes without.
 func (db *DB) PutRules(ctx context.Context, symbols []exchange.Symbol) error {
+	const merged = `iif(rules -> 'margin_tiers' IS NULL, excluded.rules, json_insert(excluded.rules, '$.margin_tiers', rules -> 'margin_tiers'))`
 	err := db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
 		for _, s := range symbols {
 			if s.Status == exchange.StatusRestricted { // backtests need no account
@@ -24,7 +25,7 @@ func (db *DB) PutRules(ctx context.Context, symbols []exchange.Symbol) error {
 				return fmt.Errorf("%s: %w", s.Name, err)
 			}
 			_, err = tx.Exec(ctx, `INSERT INTO symbol_rules (symbol, rules) VALUES (?, ?)
-				ON CONFLICT DO UPDATE SET rules = excluded.rules WHERE rules <> excluded.rules`, s.Name, string(rules))
+				ON CONFLICT DO UPDATE SET rules = `+merged+` WHERE rules <> `+merged, s.Name, string(rules))
 			if err != nil {
 				return fmt.Errorf("%s: %w", s.Name, err)
 			}

@@ -41,3 +41,18 @@ func TestPutRulesReplacesRules(t *testing.T) {
 		t.Errorf("rules of an unknown symbol: %+v, %t, %v", got, ok, err)
 	}
 }
+
+func TestPutRulesKeepsMarginTiersUntilOthersAreKnown(t *testing.T) {
+	db := storagetest.Open(t, filepath.Join(t.TempDir(), "hedgehog.db"))
+	tiers := func(percent int64) []exchange.MarginTier {
+		return []exchange.MarginTier{{Rate: decimal.New(percent, -2)}}
+	}
+	for _, c := range []struct{ put, want []exchange.MarginTier }{{nil, nil}, {tiers(5), tiers(5)}, {nil, tiers(5)}, {tiers(1), tiers(1)}} {
+		if err := db.Market.PutRules(t.Context(), []exchange.Symbol{{Name: "XRPUSDT.P", Tiers: c.put}}); err != nil {
+			t.Fatal(err)
+		}
+		if got, _, err := db.Market.Rules(t.Context(), "XRPUSDT.P"); err != nil || fmt.Sprint(got.Tiers) != fmt.Sprint(c.want) {
+			t.Errorf("after %v: tiers %v, %v; want %v", c.put, got.Tiers, err, c.want)
+		}
+	}
+}

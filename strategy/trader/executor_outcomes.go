@@ -122,7 +122,7 @@ func (x *executor) halve(p *position, o *strategy.Order, err error) bool {
 	if _, filtered := errors.AsType[*exchange.FilterError](err); p.Perpetual() && !filtered {
 		return false
 	}
-	if p.maxSale = o.OriginalQuantity.Mul(half); !x.sellable(p.maxSale) {
+	if p.maxSale = o.OriginalQuantity.Mul(half); !x.sellable(x.market.Symbol.FloorQuantity(p.maxSale)) {
 		p.maxSale = decimal.Zero
 		return false
 	}

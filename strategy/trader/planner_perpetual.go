@@ -54,7 +54,7 @@ func (pl *planner) setStopAside() {
 		return
 	}
 	tooLarge := p.has(func(o *strategy.Order) bool { // a fill was not known yet
-		return isMarketSale(o) && o.State == strategy.Void && o.OriginalQuantity.GreaterThan(p.Held)
+		return isMarketSale(o) && o.State == strategy.Void && o.OriginalQuantity.GreaterThan(pl.market.Symbol.Closing(p.Held))
 	})
 	if p.exitRefused = false; tooLarge || pl.leaving || !pl.canReplace() {
 		return

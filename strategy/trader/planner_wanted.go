@@ -233,7 +233,7 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 	if closing || p.account.checkBy != 0 || held.IsZero() || p.filling(pl.now) {
 		return wanted
 	}
-	rules, quantity := pl.exits(), pl.market.Symbol.FloorQuantity(held)
+	rules, quantity := pl.exits(), pl.market.Symbol.Closing(held)
 	var current bool
 	if o := want.live; o != nil && want.quantity.Equal(quantity) {
 		current = want.stop.Equal(rules.stopPrice(p)) || rules.lags(p, o) && pl.now < o.SendBy+moveDelay

@@ -170,8 +170,8 @@ type incomplete struct {
 func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finished) error {
 	if c.Bool("json") || c.Bool("csv") {
 		writeFlaws(c.App.ErrWriter, result.Flaws)
-		if slices.Contains(result.notes, backtest.PerpetualNote) {
-			fmt.Fprintln(c.App.ErrWriter, "note:", backtest.PerpetualNote)
+		if note := backtest.FindPerpetualNote(result.notes); note != "" {
+			fmt.Fprintln(c.App.ErrWriter, "note:", note)
 		}
 	}
 	switch {

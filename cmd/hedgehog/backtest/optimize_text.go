@@ -44,9 +44,10 @@ func (o *outcome) print(c *cli.Context, top int) error {
 		if o.generated {
 			fmt.Fprintln(c.App.ErrWriter, load.GeneratedNote)
 		}
-		perpetuals := slices.Contains(o.Warnings, backtest.PerpetualNote)
+		note := backtest.FindPerpetualNote(o.Warnings)
+		perpetuals := note != ""
 		if perpetuals {
-			fmt.Fprintln(c.App.ErrWriter, "note:", backtest.PerpetualNote)
+			fmt.Fprintln(c.App.ErrWriter, "note:", note)
 		}
 		for i, window := range o.Windows { // the columns do not show this
 			if tight := window.TightExit(); tight != "" {

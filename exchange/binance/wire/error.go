@@ -93,8 +93,8 @@ func (e *Error) Error() string {
 // Filter returns the name of the filter that the order violates. ok is false for errors
 // of other kinds. Filters that depend on the account, such as MAX_NUM_ALGO_ORDERS, come with CodeOrderRejected.
 func (e *Error) Filter() (name string, ok bool) {
-	if name, ok = futuresFilters[e.Code]; ok {
-		return name, true
+	if e.Code == CodeQuantityTooLarge {
+		return "MARKET_LOT_SIZE", true
 	}
 	name, ok = strings.CutPrefix(e.Message, filterFailure)
 	if !ok || e.Code != CodeFilterFailure && e.Code != CodeOrderRejected {

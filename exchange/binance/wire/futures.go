@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"hedgehog/exchange"
@@ -25,9 +26,6 @@ const (
 	CodeTradesTooOld        Code = -4166
 	CodeEngineTimestamp     Code = -5028 // the receive window has ended before the matching engine
 )
-
-// futuresFilters are the filters that reject an order for its size, by their error codes.
-var futuresFilters = map[Code]string{CodeQuantityTooLarge: "MARKET_LOT_SIZE", -4131: "PERCENT_PRICE"}
 
 // futuresError is an Error of the futures API.
 type futuresError struct{ Code Code }
@@ -68,6 +66,9 @@ func ParseFuturesInfo(document []byte) (exchange.ExchangeInfo, error) {
 	return info, err
 }
 
+// year2100 is in milliseconds. A perpetual's delivery date is in that year until its delisting is announced.
+const year2100 = 4102444800000
+
 func parsePerpetual(s symbolJSON) (exchange.Symbol, error) {
 	switch {
 	case !strings.Contains(s.ContractType, "PERPETUAL") || s.Symbol == "":
@@ -82,5 +83,10 @@ func parsePerpetual(s symbolJSON) (exchange.Symbol, error) {
 		f := &s.Filters[i]
 		f.MinNotional, f.ApplyToMarket, f.MaxNumOrders, f.MaxNumAlgoOrders = f.Notional, rawFlag(true), f.Limit, f.Limit
 	}
-	return parseSymbol(s)
+	symbol, err := parseSymbol(s)
+	// An invalid date is ignored, since the symbol's positions could otherwise not be closed.
+	if date, _ := strconv.ParseInt(strings.Trim(string(s.DeliveryDate), `"`), 10, 64); date > 0 && date < year2100 {
+		symbol.Delisting = exchange.MicrosOfMillis(date)
+	}
+	return symbol, err
 }

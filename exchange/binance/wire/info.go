@@ -54,6 +54,7 @@ type symbolJSON struct {
 	SelfTradeDefault    any             `json:"defaultSelfTradePreventionMode"`
 	SelfTradeModes      any             `json:"allowedSelfTradePreventionModes"`
 	ContractType        string          `json:"contractType,omitempty"`    // only for futures
+	DeliveryDate        json.RawMessage `json:"deliveryDate,omitempty"`    // only for futures
 	Generated           string          `json:"generatedPrices,omitempty"` // only at the simulated exchange
 }
 

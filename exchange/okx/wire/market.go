@@ -59,6 +59,14 @@ type Instrument struct {
 	ContractFactor string `json:"ctMult,omitempty"`
 	ContractCcy    string `json:"ctValCcy,omitempty"`
 	SettleCcy      string `json:"settleCcy,omitempty"`
+	Delisting      string `json:"expTime,omitempty"` // empty unless announced
+}
+
+// Tier is the maintenance margin rate of a swap's positions up to a number of contracts.
+type Tier struct {
+	Family  string `json:"instFamily"` // such as BTC-USDT
+	MaxSize string `json:"maxSz"`
+	Rate    string `json:"mmr"`
 }
 
 // FundingRate is a past funding rate of a swap.

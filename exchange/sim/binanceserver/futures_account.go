@@ -111,11 +111,11 @@ func (f *futures) symbolConfig(r *request) (any, error) {
 
 func (f *futures) brackets(r *request) (any, error) {
 	symbols, _ := r.symbols(f.Server)
-	rate := f.faults.Current().MaintenanceRate
-	if rate.IsZero() {
-		rate = exchange.MaintenanceRate
-	}
 	return answers(symbols, func(s *exchange.Symbol) object {
+		rate := f.faults.Current().MaintenanceRate
+		if rate.IsZero() {
+			rate = s.MaintenanceRate(decimal.Zero, decimal.Zero)
+		}
 		return object{"symbol": bare(s.Name), "brackets": []object{{
 			"bracket": 1, "initialLeverage": maxLeverage, "notionalFloor": 0, "notionalCap": maxNotional, "maintMarginRatio": json.Number(rate.String()), "cum": 0,
 		}}}
@@ -163,7 +163,7 @@ func (f *futures) positionOf(account string, symbol exchange.Symbol, lagging boo
 	if !p.Size.IsZero() {
 		p.entry, p.initial = exchange.AveragePrice(p.Notional, p.Size.Abs()), exchange.Margin(p.Size.Abs().Mul(p.mark), p.Leverage)
 		p.wallet = exchange.Margin(p.Notional, p.Leverage).Add(p.Funding)
-		p.profit, p.maintenance = p.Equity(p.mark).Sub(p.wallet), p.Size.Abs().Mul(p.mark).Mul(exchange.MaintenanceRate)
+		p.profit, p.maintenance = p.Equity(p.mark).Sub(p.wallet), p.Size.Abs().Mul(p.mark).Mul(p.MaintenanceRate(&symbol))
 	}
 	return p
 }
@@ -185,7 +185,7 @@ func (f *futures) positions(account string, symbols []exchange.Symbol) []object 
 		}
 		all = append(all, object{
 			"symbol": bare(symbol.Name), "positionSide": "BOTH", "positionAmt": fixed{p.Size}, "entryPrice": fixed{p.entry}, "breakEvenPrice": fixed{p.entry},
-			"markPrice": fixed{p.mark}, "unRealizedProfit": rounded(p.profit), "liquidationPrice": rounded(p.LiquidationPrice()),
+			"markPrice": fixed{p.mark}, "unRealizedProfit": rounded(p.profit), "liquidationPrice": rounded(p.LiquidationPrice(&symbol)),
 			"isolatedMargin": isolated, "isolatedWallet": wallet, "notional": rounded(p.Size.Mul(p.mark)), "marginAsset": symbol.QuoteAsset,
 			"initialMargin": fixed{p.initial}, "positionInitialMargin": fixed{p.initial}, "maintMargin": rounded(p.maintenance),
 			"openOrderInitialMargin": "0", "adl": 0, "bidNotional": "0", "askNotional": "0", "updateTime": p.Since.Millis(),

@@ -80,7 +80,7 @@ type Set struct {
 	HedgeMode, MultiAssets bool
 	// PositionLag is the age of the sizes in answers about positions.
 	PositionLag time.Duration
-	// MaintenanceRate is the rate in the published brackets; 0 means exchange.MaintenanceRate, by which the Engine liquidates.
+	// MaintenanceRate is the rate in the published brackets; 0 means that of the symbol's smallest positions.
 	MaintenanceRate decimal.Decimal
 	// FundingInterval is the time between funding payments, in whole hours; 0 means sim.FundingInterval.
 	FundingInterval time.Duration

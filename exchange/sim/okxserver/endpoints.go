@@ -47,6 +47,7 @@ var endpoints = map[string]endpoint{
 	"GET /api/v5/market/history-candles": {limit: 20, query: (*Server).candles},
 
 	"GET /api/v5/public/funding-rate-history": {limit: 10, query: (*Server).fundingRates},
+	"GET /api/v5/public/position-tiers":       {limit: 10, query: (*Server).tiers},
 
 	"GET /api/v5/account/instruments": {signed: true, limit: 20, query: (*Server).instruments},
 	"GET /api/v5/account/config":      {signed: true, limit: 5, query: (*Server).accountConfig},

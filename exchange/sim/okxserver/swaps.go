@@ -1,6 +1,8 @@
 package okxserver
 
 import (
+	"strings"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/okx/wire"
@@ -34,6 +36,21 @@ func swapOf(s exchange.Symbol, state string) wire.Instrument {
 		ContractType: wire.Linear, ContractValue: decimal.New(1, contractPower).String(), ContractFactor: "1", ContractCcy: s.BaseAsset, SettleCcy: s.QuoteAsset,
 		TickSize: f.TickSize.String(), LotSize: sizeOf(id, f.StepSize), MinSize: sizeOf(id, f.MinQuantity), MaxLimitSize: sizeOf(id, f.MaxQuantity),
 	}
+}
+
+// tiers has one tier for each swap, with the rate of its smallest positions.
+func (s *Server) tiers(r *request) (any, error) {
+	var tiers []wire.Tier
+	for family := range strings.SplitSeq(r.params["instFamily"], ",") {
+		id := family + "-" + wire.Swap
+		symbol, err := s.symbol(id)
+		if err != nil {
+			return nil, err
+		}
+		rate := symbol.MaintenanceRate(decimal.Zero, decimal.Zero)
+		tiers = append(tiers, wire.Tier{Family: family, MaxSize: sizeOf(id, symbol.Filters.MaxQuantity), Rate: rate.String()})
+	}
+	return tiers, nil
 }
 
 // fundingRates has sim.DefaultFundingRate at each regular funding time.
