@@ -69,7 +69,9 @@ func (c *Futures) prepareEntry(ctx context.Context, o exchange.OrderRequest, ent
 func (c *Futures) confirmFlat(ctx context.Context, o exchange.OrderRequest) error {
 	for {
 		var asked exchange.Micros
-		c.known.with(o.Symbol, func(known *symbolMemory) { asked = known.flat })
+		c.known.with(o.Symbol, func(known *symbolMemory) {
+			asked, known.checked.clientID = known.flat, o.ClientID // the read may have been for its stop
+		})
 		if c.now().Time().Sub(asked.Time()) <= 2*c.cfg.RecvWindow {
 			return nil
 		}
