@@ -11,6 +11,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/checkertest"
+	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
 
@@ -18,7 +19,7 @@ import (
 const (
 	// exitReduces: every exit is reduce-only, and its fills bring the account's position closer to 0.
 	exitReduces checkertest.Rule = "exit-reduces"
-	// entersFlat: an entry finds neither a position nor an open order in its symbol.
+	// entersFlat: an entry finds no position in its symbol, and no open order but its own stop.
 	entersFlat checkertest.Rule = "enters-flat"
 )
 
@@ -35,6 +36,14 @@ type contracts struct {
 	changed   time.Duration       // time of the latest manual or forced fill
 	exits     map[string]exitFill // the latest of each of the cluster's orders, by client id
 	shared    bool                // the user has traded
+}
+
+// stopsOf returns the client ids of the open stops of an order's position.
+func (c *contracts) stopsOf(order trader.OrderID) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.open)), func(clientID string) bool {
+		id, err := trader.ParseOrderID(clientID)
+		return err != nil || id.Prefix != order.Prefix || id.Number != order.Number || id.Leg != strategy.StopLeg
+	})
 }
 
 type exitFill struct {
@@ -108,7 +117,7 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 	case e.Event == sim.JournalOrder && entry:
 		// The exchange has no way to make an entry depend on the position, so the user can be faster.
 		raced := c.changed != 0 && now < c.changed+raceBound || a.late[e.ClientOrderID]
-		a.expect(entersFlat, raced, same(c.size, 0) && len(c.open) == 0, &e)
+		a.expect(entersFlat, raced, same(c.size, 0) && len(c.open) == min(len(c.stopsOf(id)), 1), &e)
 	case e.Event == sim.JournalOrder && ours:
 		if a.expect(exitReduces, false, e.ReduceOnly, &e); e.Type.HasStopPrice() {
 			a.sent[e.ClientOrderID] = now
