@@ -24,6 +24,8 @@ type Client interface {
 	// OpenStops is OpenOrders for the orders with a stop price only, and costs less of the rate limit. Without the trait StopsApart,
 	// it returns ErrNotSupported.
 	OpenStops(ctx context.Context, symbol string) ([]Order, error)
+	// Incomes returns the changes of a futures wallet since a time. Without the trait SharedPosition, it returns ErrNotSupported.
+	Incomes(ctx context.Context, since Micros) ([]Income, error)
 	// KeyRights returns what the API key may do, or ErrNotSupported if the exchange does not report it.
 	KeyRights(ctx context.Context) (KeyRights, error)
 	// LowestSale returns the lowest price at which the exchange executes sell orders of the symbol at the

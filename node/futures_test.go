@@ -189,11 +189,13 @@ var futuresScenarios = map[string]futuresScenario{
 	}},
 }
 
-func TestFuturesScenario(t *testing.T) {
+func TestFuturesScenario(t *testing.T) { runFuturesScenarios(t, futuresScenarios) }
+
+func runFuturesScenarios(t *testing.T, scenarios map[string]futuresScenario) {
 	if testing.Short() {
 		t.Skip("starts a node for each scenario")
 	}
-	for name, s := range futuresScenarios {
+	for name, s := range scenarios {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				r := startProblemRun(t, problemCase{futures: true, others: s.others, history: 3 * time.Minute})
@@ -298,11 +300,6 @@ func marginIsCountedOnce(r *problemRun) {
 
 // fundingMeetsAReversal reverses a portfolio's position between a full hour and its payment, and closes it after the next one.
 func fundingMeetsAReversal(r *problemRun) {
-	signal := func(position string) step {
-		return func(r *problemRun) {
-			userSends("POST /baskets/core/signals", `{"symbol":"XRP","position":"`+position+`","time":"`+time.Now().Format(time.RFC3339)+`"}`)(r)
-		}
-	}
 	// The node is off for most of each hour, which saves simulating it.
 	untilHour := func(before time.Duration) step {
 		return func(r *problemRun) {
@@ -314,8 +311,8 @@ func fundingMeetsAReversal(r *problemRun) {
 	steps{
 		exchangeFails(func(f *binanceserver.Faults) { f.FundingInterval, f.FundingDelay = time.Hour, 4*time.Second }),
 		userSends("POST /baskets/core/start", `{"symbols":["XRPUSDT.P"],"trading":{"budget":"100.25","leverage":5}}`),
-		signal("long"), exchangeHas("1000", 1), untilHour(time.Second), signal("short"), timePasses(10 * time.Second),
-		untilHour(-3 * time.Second), signal("flat"), exchangeHas("0", 0), timePasses(3 * time.Minute),
+		portfolioSignal("long"), exchangeHas("1000", 1), untilHour(time.Second), portfolioSignal("short"), timePasses(10 * time.Second),
+		untilHour(-3 * time.Second), portfolioSignal("flat"), exchangeHas("0", 0), timePasses(3 * time.Minute),
 	}.run(r)
 	positions, err := r.nodes["n1"].Positions(r.t.Context(), future, true)
 	r.must(err)

@@ -63,6 +63,13 @@ var problemCases = map[string]problemCase{
 		given: steps{userOpens(true, `"stop_loss":"0.05"`)}, cause: steps{priceMoves("0.7")}, fix: steps{anHourPasses}},
 	"contracts added manually": {alerts: "CRITICAL: position differs XRPUSDT.P", never: "CRITICAL: unprotected", futures: true,
 		given: steps{strategyGoesLong}, cause: steps{userTrades("500")}, fix: steps{userTrades("-1500")}},
+	"late funding": {alerts: "WARNING: figures differ XRPUSDT.P", within: 4 * time.Minute, never: "CRITICAL", futures: true,
+		given: steps{strategyGoesLong, timePasses(12 * time.Minute)},
+		cause: steps{incomeLags(time.Hour), fundingIsPaid("0.02")}, fix: steps{noFaults}},
+	"refused list of income": {alerts: "WARNING: funding unknown n1", within: 3 * time.Minute, futures: true,
+		given: steps{incomeIsRefused}, cause: steps{strategyGoesLong}, fix: steps{noFaults}},
+	"delisted perpetual": {alerts: "WARNING: forced close XRPUSDT.P", futures: true, given: steps{strategyGoesLong},
+		cause: steps{func(r *problemRun) { r.must(r.exchange.engine.Settle(future)) }}, fix: steps{anHourPasses}},
 	"new account": {alerts: "NOTICE: real money not allowed", configure: asRealExchange, fix: steps{userSends("POST /allow-real-money", `{}`)}},
 
 	"stop sells without a quorum": {alerts: "CRITICAL: no leader, CRITICAL: orders differ XRPUSDT", never: "CRITICAL: not sold", nodes: 3,

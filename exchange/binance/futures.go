@@ -9,8 +9,6 @@ import (
 	"net/http"
 	"net/url"
 
-	"golang.org/x/sync/semaphore"
-
 	"hedgehog/exchange"
 	"hedgehog/exchange/link"
 )
@@ -24,10 +22,11 @@ var _ exchange.Client = (*Futures)(nil)
 // ordinary order, its child. Callers see both as one order.
 type Futures struct {
 	*core
-	wallet  *core // reports the rights of the key; nil: nothing does
-	known   memory
-	funding fundingLog
-	tiers   link.Tiers
+	wallet *core // reports the rights of the key; nil: nothing does
+	known  memory
+	tiers  link.Tiers
+
+	funding, clearance incomeLog
 }
 
 // NewFutures returns a client. It connects when its methods are called.
@@ -36,7 +35,7 @@ func NewFutures(cfg exchange.Config, log *slog.Logger) (*Futures, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Futures{core: shared, wallet: shared, funding: fundingLog{turn: semaphore.NewWeighted(1)}}
+	c := &Futures{core: shared, wallet: shared, funding: newIncomeLog(fundingFee), clearance: newIncomeLog(clearanceFee)}
 	switch cfg.RESTURL {
 	case FuturesDemo().RESTURL:
 		c.wallet = nil

@@ -8,19 +8,16 @@ import (
 	"math"
 	"net/url"
 	"slices"
-	"time"
-
-	"golang.org/x/sync/semaphore"
+	"strings"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/decimal"
 )
 
 const (
 	// billsLag is how long after its time a fill or a funding payment can be missing from the exchange's lists.
 	billsLag = exchange.Minute
-	// clearanceLag is how long after a liquidation its fee is awaited. There is none if the margin was used up.
-	clearanceLag = 10 * exchange.Second
+	// scanOverlap is how far a read of the fills reaches into the previous one, so that it has all fills of a liquidation.
+	scanOverlap = 10 * exchange.Second
 	// fewOrders is the number of orders whose single queries cost as much as a list.
 	fewOrders = 5
 )
@@ -35,7 +32,7 @@ type billScan struct {
 // Bills implements exchange.BillSource. A forced fill is one whose order is not the cluster's, and has its trade id as its id. A
 // funding payment has its time as its id. Bills from before the week of the cluster's latest entry can be left out.
 //
-// If nothing is new, it costs one request, and one for all symbols each hour.
+// If nothing is new, it costs one request, and one for all symbols each hour. With after.Again, that one comes more often.
 func (c *Futures) Bills(ctx context.Context, symbol string, after exchange.BillCursor) ([]exchange.Bill, exchange.Micros, error) {
 	now, err := c.measuredNow(ctx)
 	var scan billScan
@@ -43,19 +40,22 @@ func (c *Futures) Bills(ctx context.Context, symbol string, after exchange.BillC
 	if after.Forced < scan.forced { // the caller lacks some of those that were returned
 		scan = billScan{}
 	}
-	var forced, funding []exchange.Bill
+	if after.Again != 0 {
+		scan.until = min(scan.until, after.Again)
+	}
+	var forced []exchange.Bill
 	if err == nil {
 		forced, err = c.forcedFills(ctx, symbol, after, &scan, now)
-	}
-	if err == nil {
-		funding, err = c.fundingBills(ctx, symbol, max(scan.begin, exchange.Micros(after.Funding)+millisecond), now)
 	}
 	if err != nil {
 		return nil, 0, fmt.Errorf("bills of %s: %w", symbol, err)
 	}
+	funding, err := c.fundingBills(ctx, symbol, after, scan.begin, now)
+	err = cmp.Or(c.addClearance(ctx, symbol, forced, after, now), err)
+	forced = slices.DeleteFunc(forced, func(b exchange.Bill) bool { return !isWanted(&b, after) })
 	scan.until, scan.forced = now-billsLag, after.Forced
 	if len(forced) > 0 {
-		scan.forced = forced[len(forced)-1].ID
+		scan.forced = max(scan.forced, forced[len(forced)-1].ID)
 	}
 	c.known.with(symbol, func(known *symbolMemory) {
 		known.scan = scan
@@ -67,15 +67,23 @@ func (c *Futures) Bills(ctx context.Context, symbol string, after exchange.BillC
 	})
 	bills := append(funding, forced...)
 	slices.SortStableFunc(bills, func(a, b exchange.Bill) int { return cmp.Compare(a.Time, b.Time) })
+	if err != nil {
+		return bills, 0, fmt.Errorf("bills of %s: %w: %w", symbol, exchange.ErrIncomeUnread, err)
+	}
 	return bills, scan.until, nil
 }
 
-// forcedFills returns those after the cursor, sorted by id. It reads back to scan.until, or to the week of the cluster's latest
-// entry, and sets scan.begin the first time.
+// isWanted reports whether a forced fill is after the cursor, or is to be repeated.
+func isWanted(b *exchange.Bill, after exchange.BillCursor) bool {
+	return !after.Has(b) || b.Liquidation && after.Again != 0 && b.Time >= after.Again
+}
+
+// forcedFills returns those back to scan.until, or to the week of the cluster's latest entry, sorted by id. It sets scan.begin the
+// first time. Those up to the cursor can be fills of the cluster's stops.
 func (c *Futures) forcedFills(ctx context.Context, symbol string, after exchange.BillCursor, scan *billScan, now exchange.Micros) (bills []exchange.Bill, _ error) {
 	isOwnChild := c.ownChildren(symbol, now)
 	for s := range weeks(scan.until, now) {
-		if s.from = max(s.from, scan.until-clearanceLag); scan.until == 0 {
+		if s.from = max(s.from, scan.until-scanOverlap); scan.until == 0 {
 			scan.begin = s.from
 		}
 		fills, err := c.fillsDuring(ctx, symbol, 0, s)
@@ -97,17 +105,17 @@ func (c *Futures) forcedFills(ctx context.Context, symbol string, after exchange
 				}
 			}
 			if entered = entered || own && !o.reduces; !own {
-				found = append(found, exchange.Bill{ID: f.TradeID, Time: f.Time, Fill: &f, Liquidation: isLiquidation(o.ClientID), Manual: !byExchange(o.ClientID)})
+				found = append(found, exchange.Bill{
+					ID: f.TradeID, Time: f.Time, Fill: &f, Manual: !byExchange(o.ClientID),
+					Liquidation: isLiquidation(o.ClientID), Settlement: strings.HasPrefix(o.ClientID, "settlement_autoclose"),
+				})
 			}
 		}
 		if bills = append(found, bills...); entered {
 			break
 		}
 	}
-	if err := c.addClearance(ctx, symbol, bills, after); err != nil {
-		return nil, err
-	}
-	return slices.DeleteFunc(bills, func(b exchange.Bill) bool { return after.Has(&b) }), nil
+	return bills, nil
 }
 
 // ordersOf returns the terms of the orders that have fills within a span, by id.
@@ -187,98 +195,4 @@ func (c *Futures) ownChildren(symbol string, now exchange.Micros) func(context.C
 		s, ok, err := c.findParent(ctx, o)
 		return ok && c.owns(s.ClientID), err
 	}
-}
-
-// income is a change of the wallet.
-type income struct {
-	Symbol  string     `json:"symbol"`
-	Amount  amount     `json:"income"`
-	Asset   string     `json:"asset"`
-	Millis  int64      `json:"time"`
-	TradeID optionalID `json:"tradeId"`
-}
-
-func (in income) time() exchange.Micros { return exchange.MicrosOfMillis(in.Millis) }
-
-// incomes returns those of a type, oldest first. params can have a symbol.
-func (c *Futures) incomes(ctx context.Context, kind string, params url.Values, s span) ([]income, error) {
-	params.Set("incomeType", kind)
-	list, err := during(ctx, c, endpoint{"/fapi/v1/income", 30}, params, s, each(func(in income) (_ income, err error) {
-		if in.Millis < s.from.Millis() || in.Millis > s.to.Millis() {
-			return in, fmt.Errorf("income: time %d: want %d to %d", in.Millis, s.from.Millis(), s.to.Millis())
-		}
-		in.Symbol, err = perpetual(in.Symbol)
-		return in, err
-	}))
-	slices.SortStableFunc(list, func(a, b income) int { return cmp.Compare(a.Millis, b.Millis) })
-	return list, err
-}
-
-// addClearance adds the fees of liquidations to the commissions of their fills, if one of those is after the cursor.
-func (c *Futures) addClearance(ctx context.Context, symbol string, bills []exchange.Bill, after exchange.BillCursor) error {
-	liquidations := slices.DeleteFunc(slices.Clone(bills), func(b exchange.Bill) bool { return !b.Liquidation })
-	if len(liquidations) == 0 || after.Has(&liquidations[len(liquidations)-1]) {
-		return nil
-	}
-	last := liquidations[len(liquidations)-1].Time
-	read := func() ([]income, error) {
-		return c.incomes(ctx, "INSURANCE_CLEAR", url.Values{"symbol": {symbol}}, span{liquidations[0].Time - exchange.Second, last + billsLag})
-	}
-	fees, err := read()
-	if wait := last + clearanceLag - c.now(); err == nil && wait > 0 && (len(fees) == 0 || fees[len(fees)-1].time() < last) {
-		if err = exchange.Sleep(ctx, time.Duration(min(wait, clearanceLag))*time.Microsecond); err == nil {
-			fees, err = read()
-		}
-	}
-	for _, fee := range fees {
-		distance := func(b exchange.Bill) exchange.Micros {
-			if b.ID == int64(fee.TradeID) {
-				return -1
-			}
-			return max(b.Time-fee.time(), fee.time()-b.Time)
-		}
-		f := slices.MinFunc(liquidations, func(a, b exchange.Bill) int { return cmp.Compare(distance(a), distance(b)) }).Fill
-		if f.CommissionAsset != fee.Asset { // a fill has one commission, and this is the larger by far
-			f.Commission, f.CommissionAsset = decimal.Zero, fee.Asset
-		}
-		f.Commission = f.Commission.Sub(fee.Amount.Decimal)
-	}
-	return err
-}
-
-// fundingLog has the funding payments of all symbols. They are made at full hours.
-type fundingLog struct {
-	turn *semaphore.Weighted // guards the other fields, also while they are read from the exchange
-
-	payments []income        // oldest first
-	from     exchange.Micros // there are no others from this time on
-	hour     exchange.Micros // up to and including the payments of this hour; 0: nothing was read
-}
-
-// fundingBills returns the payments from a time on. They include those of each hour that was at least billsLag before now.
-func (c *Futures) fundingBills(ctx context.Context, symbol string, from, now exchange.Micros) (bills []exchange.Bill, _ error) {
-	l := &c.funding
-	if err := l.turn.Acquire(ctx, 1); err != nil {
-		return nil, context.Cause(ctx)
-	}
-	defer l.turn.Release(1)
-	oldest, hour := now-historyKept, exchange.CandleStart(now-billsLag, 60)
-	if from = max(from, oldest); l.hour < hour || from < l.from {
-		s := span{max(l.hour, oldest), now + exchange.Minute} // the previous hour again, in case it was incomplete
-		if l.hour == 0 || from < l.from {
-			s.from = max(min(from, now-week)-exchange.Day, oldest) // enough for most other symbols
-		}
-		read, err := c.incomes(ctx, "FUNDING_FEE", url.Values{}, s)
-		if err != nil {
-			return nil, err
-		}
-		l.payments = slices.DeleteFunc(l.payments, func(p income) bool { return p.Millis >= s.from.Millis() || p.time() < oldest })
-		l.payments, l.from, l.hour = append(l.payments, read...), min(s.from, cmp.Or(l.from, s.from)), hour
-	}
-	for _, p := range l.payments {
-		if p.Symbol == symbol && p.time() >= from {
-			bills = append(bills, exchange.Bill{ID: int64(p.time()), Time: p.time(), Funding: p.Amount.Decimal})
-		}
-	}
-	return bills, nil
 }

@@ -92,6 +92,8 @@ type PositionFill struct {
 	Profit *decimal.Decimal `json:"profit,omitempty"`
 	// What has sold. Missing for the orders of the strategy.
 	Exit strategy.ExitReason `json:"exit,omitempty"`
+	// Why the exchange has made the fill by itself. Missing for others.
+	Forced strategy.ForcedBy `json:"forced,omitempty"`
 }
 
 // ClosedPositions returns the positions of a symbol that have bought something and ended, newest first. If symbol is

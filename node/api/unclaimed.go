@@ -34,6 +34,14 @@ type Unclaimed struct {
 	// Whether the cluster has just been restored, and may not know all its orders yet.
 	Searching bool              `json:"searching,omitempty"`
 	Symbols   []UnclaimedSymbol `json:"symbols,omitempty"`
+	// The positions in perpetuals that have a stop order of the cluster, but no book. A halt does not close them.
+	Positions []UnclaimedPosition `json:"positions,omitempty"`
+}
+
+// UnclaimedPosition is a position in a perpetual that a restore has left without a book.
+type UnclaimedPosition struct {
+	Symbol string          `json:"symbol"`
+	Size   decimal.Decimal `json:"size"` // in the base asset; negative if it is short
 }
 
 // UnclaimedSymbol is what a restore has left without a book in one symbol.

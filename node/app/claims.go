@@ -7,6 +7,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/node/check"
 	"hedgehog/node/member"
 	"hedgehog/node/symbols"
 	"hedgehog/node/trading"
@@ -33,6 +34,7 @@ type Claims struct {
 	risk      *trading.Risk
 	client    exchange.Client
 	unclaimed *unclaimed.Search // nil: the node has no API key
+	check     *check.Checker
 	lost      *lostCoins
 	manual    *Manual
 	log       *slog.Logger

@@ -118,7 +118,7 @@ func fillsOf(p *strategy.Position, rules *exchange.Symbol) (fills []api.Position
 			f.Profit = new(p.Realized(o))
 		}
 		if o.Role() != strategy.RoleStrategy {
-			f.Exit = p.Exit
+			f.Exit, f.Forced = p.Exit, p.ForcedBy(o)
 		}
 		fills = append(fills, f)
 	}

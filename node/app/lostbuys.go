@@ -93,6 +93,15 @@ func (cs *Claims) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err er
 	ctx, cancel := context.WithTimeout(member.WithCaller(ctx, ""), lostBuysTimeout) // the owners are asked by this node
 	defer cancel()
 	left = api.Unclaimed{Searching: restored.Searching, Symbols: make([]api.UnclaimedSymbol, len(restored.Coins))}
+	if cs.client.Traits().SharedPosition {
+		reading, _, err := cs.check.ReadAll(ctx)
+		if err != nil {
+			return left, err
+		}
+		for _, p := range reading.LostPositions() {
+			left.Positions = append(left.Positions, api.UnclaimedPosition{Symbol: p.Symbol, Size: p.Size})
+		}
+	}
 	var symbols errgroup.Group
 	symbols.SetLimit(exchange.MaxParallel)
 	for i, coins := range restored.Coins {

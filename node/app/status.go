@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"path/filepath"
@@ -147,6 +148,9 @@ func (st *Status) issues(symbols []api.SymbolStatus) []api.Issue {
 			continue
 		}
 		for _, t := range st.books.Status(symbols[i].Symbol).Traders {
+			if t.UnreadBills != 0 {
+				n.UnreadBills = min(cmp.Or(n.UnreadBills, t.UnreadBills), t.UnreadBills)
+			}
 			b := t.BlockedSale
 			first := slices.IndexFunc(t.Positions, func(p *strategy.Position) bool {
 				return p.Held.Sign() > 0 && (b.Lot == p.Lot || b.Lot == trader.AllLots)

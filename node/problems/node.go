@@ -26,7 +26,11 @@ type Node struct {
 	BackupProblem     string
 	Sales             []BlockedSale
 	OverloadedSince   exchange.Micros // see trading.StepQueue
+	UnreadBills       exchange.Micros // the earliest of its traders; see trading.Status
 }
+
+// unreadAfter is how long bills may be unreadable before that is an issue. It covers a second attempt.
+const unreadAfter = 75 * exchange.Second
 
 // BlockedSale is why a book of the node would not sell as its strategy wants. The check cannot find most of these: only the trader
 // knows the strategy's plan.
@@ -60,6 +64,12 @@ func OfNode(n *Node) (issues []api.Issue) {
 		if i.Kind != issueExchange || !explained {
 			issues = append(issues, i)
 		}
+	}
+	unreachable := explained || n.Health.Has(cluster.FaultExchange)
+	if n.UnreadBills != 0 && n.Time-n.UnreadBills >= unreadAfter && !unreachable {
+		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueFunding, Node: n.Name, Since: n.UnreadBills,
+			Text: fmt.Sprintf("Node %s cannot read funding payments or liquidations, so profits, loss limits and margin stops may lack them. "+
+				"Its log has the exchange's answer. Check the margin of open positions at the exchange.", n.Name)})
 	}
 	if n.Discarded != "" {
 		add(api.Warning, issueRebuilt, fmt.Sprintf("Node %s has been rebuilt, because its state differed from the majority's. Its last orders and backups before that may be wrong: "+

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
@@ -22,15 +23,15 @@ type Position struct {
 	Explained bool
 }
 
-// Liquidation is a position that the exchange has liquidated.
-type Liquidation struct {
+// Forced is a position with forced fills.
+type Forced struct {
 	*strategy.Position
 	Asset string // the quote asset
 }
 
 const (
-	// LiquidatedFor is how long a liquidation is a problem.
-	LiquidatedFor = exchange.Hour
+	// ForcedFor is how long after the end of its position a forced fill is a problem.
+	ForcedFor = exchange.Hour
 	// unprotectedAfter is how long a position may be unprotected before that is an issue. A failover takes some seconds.
 	unprotectedAfter = exchange.Minute
 	// unansweredAfter is the same for a position that waits for a sell order. Most answers come earlier.
@@ -133,17 +134,54 @@ func cannotSell(symbol, book string, position int64, reason string, since exchan
 		Text: fmt.Sprintf("%s: strategy %s cannot sell: %s. Fix the cause, or sell at the exchange and then use 'hedgehog position release'.", symbol, book, strings.TrimSuffix(reason, "."))}
 }
 
-func liquidationIssues(all []Liquidation) (issues []api.Issue) {
+// forcedIssues returns a problem for each order with which the exchange has closed contracts.
+func forcedIssues(all []Forced) (issues []api.Issue) {
 	for _, p := range all {
-		price := ""
-		if o := p.Last(exchange.Sell, strategy.ForcedLeg); o != nil && o.ExecutedQuantity.IsPositive() {
-			price = " at " + exchange.AveragePrice(o.QuoteQuantity, o.ExecutedQuantity).String()
+		var reported []int64
+		for i := range p.Orders {
+			if o := &p.Orders[i]; p.ForcedBy(o) != "" && !slices.Contains(reported, o.ID) {
+				issue := p.issue(o)
+				if len(reported) > 0 {
+					issue.Subject += fmt.Sprint(" order ", o.ID)
+				}
+				issues, reported = append(issues, issue), append(reported, o.ID)
+			}
 		}
-		issues = append(issues, api.Issue{Severity: api.Critical, Kind: issueLiquidation, Symbol: p.Symbol, Subject: api.PositionSubject(p.Book, p.Number), Since: p.End,
-			Text: fmt.Sprintf("Position %s/%s/%d (%s) was liquidated%s and lost %s %s. Consider a lower --leverage, or stop the strategy.",
-				p.Symbol, p.Book, p.Number, p.Label(), price, human.Money(p.Profit().Neg()), p.Asset)})
 	}
 	return issues
+}
+
+// issue describes a forced order, given its first fill. The position has each of its fills as an order with the same id.
+func (p Forced) issue(first *strategy.Order) api.Issue {
+	var quantity, value, profit decimal.Decimal
+	for i := range p.Orders {
+		if o := &p.Orders[i]; o.ID == first.ID && p.ForcedBy(o) != "" {
+			quantity, value, profit = quantity.Add(o.ExecutedQuantity), value.Add(o.QuoteQuantity), profit.Add(p.Realized(o))
+		}
+	}
+	issue := api.Issue{Severity: api.Warning, Kind: issueForced, Symbol: p.Symbol, Since: first.Time,
+		Subject: api.PositionSubject(p.Book, p.Number)}
+	var what, advice string
+	switch p.ForcedBy(first) {
+	case strategy.ByLiquidation:
+		issue.Severity, issue.Kind = api.Critical, issueLiquidation
+		what, advice = "liquidated", "Consider a lower --leverage, or stop the strategy."
+	case strategy.ByDeleveraging:
+		what, advice = "deleveraged by the exchange", "The strategy can open a new one; stop it if the market is too unsteady."
+	case strategy.BySettlement:
+		what, advice = "settled by the exchange", "The symbol is delisted: stop its strategy."
+	}
+	if quantity.LessThan(p.Bought) {
+		what = fmt.Sprintf("partly %s (%s of %s, order %d)", what, quantity, p.Bought, first.ID)
+		advice = "Hedgehog closes any rest. " + advice
+	}
+	result := "lost"
+	if profit.IsPositive() {
+		result = "gained"
+	}
+	issue.Text = fmt.Sprintf("Position %s/%s/%d (%s) was %s at %s and %s %s %s. %s",
+		p.Symbol, p.Book, p.Number, p.Label(), what, exchange.AveragePrice(value, quantity), result, human.Money(profit.Abs()), p.Asset, advice)
+	return issue
 }
 
 func excessIssues(all []*strategy.Position) (issues []api.Issue) {

@@ -53,6 +53,8 @@ const (
 	issueExitsOff    = "exits off"
 	issueUnprotected = "unprotected"
 	issueLiquidation = "liquidation"
+	issueForced      = "forced close"
+	issueFunding     = "funding unknown"
 	issueElsewhere   = "sold elsewhere"
 
 	issueSearching  = "searching for coins"
@@ -78,8 +80,8 @@ type Snapshot struct {
 	Symbols    []api.SymbolStatus
 	Unassigned map[string]bool
 	Open       []Position
-	Liquidated []Liquidation        // within LiquidatedFor
-	Exceeded   []*strategy.Position // those with an Excess, within LiquidatedFor
+	Forced     []Forced             // those that are open, or have ended within ForcedFor
+	Exceeded   []*strategy.Position // those with an Excess, within ForcedFor
 	Baskets    []Basket
 	Report     audit.Report // the latest comparison with the exchange
 	Restore    Restore
@@ -91,7 +93,7 @@ func Derive(s *Snapshot) []api.Issue {
 	now := exchange.MicrosOf(s.Now)
 	issues := slices.Concat(OfAccount(s.Risk), s.Members.issues(s.Now), slices.Concat(s.Nodes...),
 		findingIssues(s.Restore.Explain(&s.Report), &s.Restore), protectionIssues(s.Open, &s.Restore, now), failedBookIssues(s.Open), lostStopIssues(s.Open),
-		liquidationIssues(s.Liquidated), excessIssues(s.Exceeded), s.Restore.Issues(), rollbackIssues(s.Rollback, now))
+		forcedIssues(s.Forced), excessIssues(s.Exceeded), s.Restore.Issues(), rollbackIssues(s.Rollback, now))
 	for i := range s.Symbols {
 		issues = append(issues, symbolIssues(&s.Symbols[i], s.Unassigned[s.Symbols[i].Symbol], now)...)
 	}

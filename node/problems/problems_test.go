@@ -24,6 +24,18 @@ func position(book string, number int64) *strategy.Position {
 	return &strategy.Position{Symbol: "XRPUSDT", Book: book, Number: number, Held: decimal.New(10, 0)}
 }
 
+// forced returns a liquidated position with an order for each cause. Each order has two fills.
+func forced(number int64, causes ...strategy.ForcedBy) problems.Forced {
+	p, one := position("a", number), decimal.New(1, 0)
+	p.Exit, p.Bought = strategy.ExitLiquidation, p.Held
+	for id, by := range causes {
+		fill := exchange.Order{ID: int64(id), Side: exchange.Sell, ExecutedQuantity: one, QuoteQuantity: one}
+		o := strategy.Order{Order: fill, Leg: strategy.ForcedLeg, Forced: by}
+		p.Orders = append(p.Orders, o, o)
+	}
+	return problems.Forced{Position: p}
+}
+
 func TestProblemsThatNeedDifferentActionsHaveDifferentSubjects(t *testing.T) {
 	finding := func(kind audit.Kind, book string, age exchange.Micros) audit.Finding {
 		return audit.Finding{Kind: kind, Symbol: "XRPUSDT", Book: book, Number: 1, Since: now - age}
@@ -43,8 +55,11 @@ func TestProblemsThatNeedDifferentActionsHaveDifferentSubjects(t *testing.T) {
 		{"nothing", problems.Snapshot{}, nil},
 		{"both loss limits", problems.Snapshot{Risk: replicated.RiskState{Assets: map[string]*risk.Asset{"USDT": {Lost: risk.Drawdown, AlsoLost: risk.DailyLoss}}}},
 			[]string{"critical limit USDT daily loss", "critical limit USDT drawdown"}},
-		{"two liquidations", problems.Snapshot{Liquidated: []problems.Liquidation{{Position: position("a", 1)}, {Position: position("a", 2)}}},
+		{"two liquidations", problems.Snapshot{Forced: []problems.Forced{forced(1, ""), forced(2, strategy.ByLiquidation)}},
 			[]string{"critical liquidation XRPUSDT a/1", "critical liquidation XRPUSDT a/2"}},
+		{"forced orders, and one of the user", problems.Snapshot{Forced: []problems.Forced{
+			forced(1, strategy.ByLiquidation, strategy.ByLiquidation, strategy.ByDeleveraging, "")}},
+			[]string{"critical liquidation XRPUSDT a/1", "critical liquidation XRPUSDT a/1 order 1", "warning forced close XRPUSDT a/1 order 2"}},
 		{"overdue sales of two books", problems.Snapshot{Report: audit.Report{Time: now, Findings: []audit.Finding{
 			finding(audit.Exits, "a", exchange.Minute), finding(audit.Exits, "b", exchange.Minute), finding(audit.Exits, "c", exchange.Second)}}},
 			[]string{"critical not sold XRPUSDT a/1", "critical not sold XRPUSDT b/1"}},

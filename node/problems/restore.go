@@ -32,7 +32,8 @@ type Restore struct {
 // read is the time of its report.
 func (r *Restore) expects(f *audit.Finding, read exchange.Micros) bool {
 	waiting := r.Searching || f.Since < r.Final
-	return waiting && !f.AtStop && (f.Kind == audit.Orders || f.Kind == audit.Coins || f.Kind == audit.Positions) && read-f.Since < restoreWait
+	mayRecover := !f.Lost && (f.Kind == audit.Orders || f.Kind == audit.Coins || f.Kind == audit.Positions)
+	return waiting && !f.AtStop && mayRecover && read-f.Since < restoreWait
 }
 
 // Covers reports whether the search has looked at an order of a symbol with unclaimed coins.

@@ -1,7 +1,9 @@
 package trading
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -16,8 +18,10 @@ const billsEvery = time.Minute + time.Second
 type billReader struct {
 	timer   *time.Timer // nil for a spot symbol
 	wanted  atomic.Bool
+	doubted atomic.Bool // the check finds a difference that a late bill can explain
 	reading bool
 
+	failingSince    exchange.Micros // see Status.UnreadBills
 	readingPosition bool
 }
 
@@ -33,29 +37,51 @@ func (t *Trader) followBills() {
 	if r.timer == nil || r.reading {
 		return
 	}
-	if requested := t.book.Bills.TakeRequest(); !r.wanted.Swap(false) && !requested {
+	requested := t.book.Bills.TakeRequest()
+	if !r.wanted.Swap(false) && !requested {
 		return
 	}
 	r.timer.Reset(billsEvery)
 	if r.reading = t.book.Bills.Needed(); !r.reading {
+		t.noteUnreadBills(0)
 		return
 	}
-	symbol, after := t.book.Market().Symbol.Name, t.book.Bills.Cursor()
+	symbol, after, now := t.book.Market().Symbol.Name, t.book.Bills.Cursor(), t.options.Now()
+	if !requested { // an exit must not wait for a further request
+		if after.Again = t.book.Bills.Awaited(now); r.doubted.Load() {
+			after.Again = cmp.Or(after.Again, now)
+		}
+	}
 	t.call(func(ctx context.Context) func() {
 		bills, until, err := t.exchange.Bills(ctx, symbol, after)
 		if err != nil && ctx.Err() == nil {
 			t.logger.Warn("funding and liquidations not read, trying again", "error", err)
 		}
 		return func() {
-			failed := err != nil || !t.bookBills(bills, until)
-			if r.reading = false; failed {
+			booked := t.bookBills(bills)
+			if r.reading = false; booked && err == nil {
+				t.book.BillsRead(t.options.Now(), until)
+			} else {
 				t.book.BillsFailed(t.options.Now())
 			}
-			if failed || t.book.Bills.Lacking() {
+			if err == nil {
+				t.noteUnreadBills(0)
+			} else {
+				t.noteUnreadBills(cmp.Or(r.failingSince, now))
+			}
+			lacksFills := !booked || err != nil && !errors.Is(err, exchange.ErrIncomeUnread)
+			if lacksFills || t.book.Bills.Lacking() {
 				r.timer.Reset(retryPause)
 			}
 		}
 	})
+}
+
+func (t *Trader) noteUnreadBills(since exchange.Micros) {
+	if since != t.bills.failingSince {
+		t.bills.failingSince = since
+		t.publishStatus()
+	}
 }
 
 // followPosition reads the account's position if the book asks for it and no read is running, and then the bills.
@@ -84,7 +110,7 @@ func (t *Trader) followPosition() {
 }
 
 // bookBills reports false if a bill has to wait for its position's fills.
-func (t *Trader) bookBills(bills []exchange.Bill, until exchange.Micros) bool {
+func (t *Trader) bookBills(bills []exchange.Bill) bool {
 	for i := range bills {
 		b := &bills[i]
 		if !t.book.AddBill(t.options.Now(), b) {
@@ -93,6 +119,5 @@ func (t *Trader) bookBills(bills []exchange.Bill, until exchange.Micros) bool {
 		t.logger.Info("bill read", "id", b.ID, "funding", b.Funding, "liquidation", b.Liquidation)
 		t.perform()
 	}
-	t.book.BillsRead(t.options.Now(), until)
 	return true
 }

@@ -63,6 +63,7 @@ func (e Evidence) Prompt(report, before *audit.Report) {
 			if mark := exchange.PositionIn(report.Positions, symbol).Mark; report != before && mark.IsPositive() {
 				t.post(func() { t.book.Mark(t.options.Now(), report.Time, mark) })
 			}
+			t.bills.doubted.Store(report.LacksBills(symbol))
 			t.lacking.Store(report.LacksCoins(symbol, book))
 			t.Prompt(e.Markets.Quote(symbol))
 		}

@@ -67,7 +67,14 @@ func (bs *Books) recoverBook(ctx context.Context, b *trader.Book, began exchange
 	if err != nil {
 		return err
 	}
-	b.Recover(bs.node.ExchangeTime(), slices.DeleteFunc(recent, func(u exchange.OrderUpdate) bool { return ended(u.ClientID) }))
+	var account exchange.Account
+	if bs.node.Traits.SharedPosition {
+		if account, err = bs.node.Client.Account(ctx); err != nil {
+			return err
+		}
+	}
+	recent = slices.DeleteFunc(recent, func(u exchange.OrderUpdate) bool { return ended(u.ClientID) })
+	b.Recover(bs.node.ExchangeTime(), recent, account.Positions...)
 	return nil
 }
 

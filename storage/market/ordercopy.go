@@ -98,8 +98,10 @@ func (db *DB) hashOrders(ctx context.Context, symbol string, from, to exchange.M
 func mergeFills(o exchange.Order, stored, given []exchange.Fill) []exchange.Fill {
 	all := slices.Clone(stored)
 	for _, f := range given {
-		if !hasTrade(all, f.TradeID) {
+		if i := slices.IndexFunc(all, func(k exchange.Fill) bool { return k.TradeID == f.TradeID }); i < 0 {
 			all = append(all, f)
+		} else if exchange.IsPerpetual(o.Symbol) && f.Commission.GreaterThan(all[i].Commission) { // see insertFill
+			all[i] = f
 		}
 	}
 	if o.ExecutedQuantity.IsZero() || !quantityOf(all).GreaterThan(o.ExecutedQuantity) {

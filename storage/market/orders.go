@@ -25,8 +25,11 @@ const (
 	// updateOrder leaves most indexes alone.
 	updateOrder = "UPDATE orders SET status = ?, executed_quantity = ?, quote_quantity = ?, update_time = ? WHERE symbol = ? AND order_id = ?"
 
+	// The commission of a perpetual's fill rises when the exchange lists the fee of its liquidation.
 	insertFill = `INSERT INTO fills (symbol, order_id, trade_id, side, price, quantity, commission,
-		commission_asset, maker, fill_time) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING`
+		commission_asset, maker, fill_time) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)
+		ON CONFLICT DO UPDATE SET commission = excluded.commission, commission_asset = excluded.commission_asset
+		WHERE symbol GLOB '*` + exchange.PerpetualSuffix + `' AND CAST(excluded.commission AS REAL) > CAST(commission AS REAL)`
 )
 
 // putOrders stores the updates in order and returns the numbers of orders and fills that it

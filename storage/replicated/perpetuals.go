@@ -59,7 +59,7 @@ func checkMarket(ctx context.Context, tx sqlite.Tx, symbol string, before, after
 	}
 	unbilled, err := sqlite.Collect(ctx, tx, scanPosition, selectUnsettled+" AND symbol = ? AND position ->> 'unbilled'", symbol)
 	if err == nil && len(unbilled) > 0 {
-		return fmt.Errorf("%w: the funding of the last %s position is not final yet: try again in 2 minutes, or in 12 if it was open at the full hour", ErrConflict, symbol)
+		return fmt.Errorf("%w: the funding of the last %s position is not final yet: try again in 2 minutes, or in 12 if it was open at the full hour or liquidated", ErrConflict, symbol)
 	}
 	return err
 }
@@ -80,6 +80,11 @@ func validPerpetual(p *strategy.Position) error {
 	for i := range p.Orders {
 		if err := validAmounts(amount{"excess", p.Orders[i].Excess}); err != nil {
 			return err
+		}
+		switch forced := p.Orders[i].Forced; forced {
+		case "", strategy.ByLiquidation, strategy.ByDeleveraging, strategy.BySettlement:
+		default:
+			return invalid("forced", fmt.Sprintf("%.40q", forced), "liquidation, deleveraging or settlement")
 		}
 	}
 	return cmp.Or(validOrigin(p.Origin), validAmounts(amount{"added", p.Added}),

@@ -217,6 +217,13 @@ func (c *StepChange) tellBasket(ctx context.Context, tx sqlite.Tx) (_ *Basket, f
 		if err != nil {
 			return nil, nil, err
 		}
+		version, err := clusterVersion(ctx, tx)
+		if err != nil {
+			return nil, nil, err
+		}
+		if !version.Before(strategy.V11) {
+			b.Follow.SkipOldExits(&c.Step)
+		}
 		floor = b.Follow.Step(&c.Step, books)
 	}
 	return b, floor, nil

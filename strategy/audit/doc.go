@@ -6,6 +6,9 @@
 //   - Positions: does the account have the books' position in each perpetual, and does its stop come before the liquidation?
 //   - Exits: is everything sold that should be?
 //
+// A Report also compares the figures of perpetuals: leverage, entry price, margin and wallet. Late bills explain most differences, so
+// these wait for minutes.
+//
 // Books and exchange are never read at the same moment, so a single Finding means nothing. A Report follows the findings
 // from one reading to the next, and only those that last count. Evidence decides with the latest report whether the
 // protection that the books claim for a position is confirmed.

@@ -20,6 +20,7 @@ func checkPositions(r *Reading) (found []Finding) {
 	if !r.Account.Traits.SharedPosition {
 		return nil
 	}
+	lost := r.LostPositions()
 	for symbol, m := range r.Markets {
 		there := exchange.PositionIn(r.Account.Positions, symbol)
 		book, p, size := m.contracts()
@@ -28,6 +29,9 @@ func checkPositions(r *Reading) (found []Finding) {
 			f.Book, f.Number = p.Book, AllPositions
 		}
 		switch {
+		case !m.inUse() && !exchange.PositionIn(lost, symbol).Size.IsZero():
+			f.Lost, f.Reason = true, "the position has a stop order of this cluster but no running strategy, as after a restore"
+			f.Advice = "Only that stop closes it. Close it at the exchange, and then cancel the stop"
 		case p == nil && (there.Size.IsZero() || !m.inUse()):
 			continue
 		case p == nil:
@@ -91,11 +95,32 @@ func (r *Reading) liquidations() map[string]Liquidation {
 	return all
 }
 
-// ForeignPositions returns the account's positions in the symbols in which no book runs, has stopped itself or holds anything.
+// LostPositions returns the account's positions that no book holds, although they have a stop of the cluster that no book has either.
+func (r *Reading) LostPositions() []exchange.Position {
+	open := r.Account.byID()
+	for _, o := range r.orders() {
+		delete(open, o.ClientID)
+	}
+	stopped := make(map[string]bool)
+	for id, o := range open {
+		stopped[o.Symbol] = stopped[o.Symbol] || r.placed(id) && o.Type.HasStopPrice()
+	}
+	return slices.DeleteFunc(slices.Clone(r.Account.Positions), func(there exchange.Position) bool {
+		if !stopped[there.Symbol] {
+			return true
+		}
+		_, p, _ := r.Markets[there.Symbol].contracts()
+		return p != nil
+	})
+}
+
+// ForeignPositions returns the account's positions in the symbols in which no book runs, has stopped itself or holds anything, except
+// for LostPositions.
 func (r *Reading) ForeignPositions() []exchange.Position {
+	lost := r.LostPositions()
 	return slices.DeleteFunc(slices.Clone(r.Account.Positions), func(there exchange.Position) bool {
 		m := r.Markets[there.Symbol]
 		_, p, _ := m.contracts()
-		return p != nil || m.inUse()
+		return p != nil || m.inUse() || !exchange.PositionIn(lost, there.Symbol).Size.IsZero()
 	})
 }

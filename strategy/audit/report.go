@@ -33,6 +33,10 @@ type Report struct {
 	Next  exchange.Micros `json:"next_us"` // when the next one is due
 	// Findings are sorted by key.
 	Findings []Finding `json:"findings,omitempty"`
+	// Doubts are the positions whose figures differ, sorted by key. Those that have lasted for minutes are also Findings.
+	Doubts []Finding `json:"doubts,omitempty"`
+	// Wallets are those of a futures account, by asset.
+	Wallets map[string]Wallet `json:"wallets,omitempty"`
 	// Prices are those that were requested, since no stream had a recent one.
 	Prices map[string]Price `json:"prices,omitempty"`
 	// Unpriced are the symbols for which that has failed, sorted.
@@ -55,7 +59,9 @@ type Price struct {
 // Follow returns the report of the reading after r, without Node and Index.
 func (r *Report) Follow(in *Reading) *Report {
 	next := &Report{Time: in.Time, Next: in.Time + Every, Findings: Check(in), Prices: in.Prices, Unpriced: in.Unpriced, AllRead: r.AllRead}
+	setSince(next.Findings, r.Findings, in.Time)
 	if a := in.Account; a != nil {
+		r.followFigures(in, next)
 		next.Next = in.Time + min(max(Every, perOrder*exchange.Micros(len(a.Open))), MaxEvery)
 		if a.Traits.LowRequestLimit && a.Symbols == nil {
 			next.Next = max(next.Next, in.Time+lowLimitEvery)
@@ -70,15 +76,18 @@ func (r *Report) Follow(in *Reading) *Report {
 			next.AllRead = in.Time
 		}
 	}
-	since := make(map[string]exchange.Micros, len(r.Findings))
-	for _, f := range r.Findings {
+	return next
+}
+
+// setSince sets the times of a reading's findings, given those of the reading before.
+func setSince(found, before []Finding, now exchange.Micros) {
+	since := make(map[string]exchange.Micros, len(before))
+	for _, f := range before {
 		since[f.Key] = f.Since
 	}
-	for i := range next.Findings {
-		f := &next.Findings[i]
-		f.Since = cmp.Or(since[f.Key], in.Time)
+	for i := range found {
+		found[i].Since = cmp.Or(since[found[i].Key], now)
 	}
-	return next
 }
 
 // Fresh reports whether the report is still evidence.

@@ -23,3 +23,32 @@ func TestBillWaitsForTheAnswerToAnEntry(t *testing.T) {
 		t.Errorf("booked: %t, with a funding of %s; want -1", booked, d.Positions()[0].Funding)
 	}
 }
+
+func TestFundingInTheSecondOfTheEntryIsBooked(t *testing.T) {
+	for before, want := range map[exchange.Micros]string{0: "-1", second: "0"} {
+		d := driveShared(t)
+		p := d.Positions()[0]
+		listed := p.Since - p.Since%second - before
+		d.readsBills(&exchange.Bill{ID: 1, Time: listed, Funding: amount("-1")})
+		if !p.Funding.Equal(amount(want)) {
+			t.Errorf("funding %s for a payment %d µs before the entry's second, want %s", p.Funding, before, want)
+		}
+	}
+}
+
+func TestPartialLiquidationStaysTheExitAndPaysItsLateFeeOnce(t *testing.T) {
+	d := driveShared(t)
+	liquidation := func(fee string) *exchange.Bill {
+		at := d.Position(0).Since + second
+		return &exchange.Bill{ID: 7, Time: at, Liquidation: true, Fill: &exchange.Fill{
+			TradeID: 7, Side: exchange.Buy, Price: amount("1.1"), Quantity: amount("400"), Commission: amount(fee), CommissionAsset: "USDT", Time: at,
+		}}
+	}
+	d.now += second
+	d.readsBills(liquidation("0"), d.userFill(8, "100", "1"))
+	d.readsBills(liquidation("5"), liquidation("0"), liquidation("5"))
+	d.wantResult("0", "-45", "0")
+	if p := d.Position(0); p.Exit != strategy.ExitLiquidation {
+		t.Errorf("exit %q, want the liquidation", p.Exit)
+	}
+}

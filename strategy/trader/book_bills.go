@@ -9,8 +9,12 @@ import (
 	"hedgehog/strategy"
 )
 
-// billDelay is how long after its end a position can get a bill. It covers the difference between clocks.
-const billDelay = exchange.Minute
+const (
+	// billDelay is how long after its end a position can get a bill. It covers the difference between clocks.
+	billDelay = exchange.Minute
+	// listingDelay is how long an exchange may take to list a funding payment or the fee of a liquidation.
+	listingDelay = 10 * exchange.Minute
+)
 
 // Bills tells the owner of a Book what to read about a perpetual's funding, liquidations, and the user's own trades. Pass the bills
 // to Book.AddBill.
@@ -22,6 +26,31 @@ type Bills struct {
 func (b Bills) Cursor() exchange.BillCursor {
 	state := &b.planner.ledger.state
 	return exchange.BillCursor{Funding: state.LastFunding, Forced: state.LastForced}
+}
+
+// Awaited returns the time from which the exchange may yet list funding or a fee, or 0; see exchange.BillCursor.
+func (b Bills) Awaited(now exchange.Micros) (from exchange.Micros) {
+	for p := range b.planner.ledger.positions.all {
+		for _, due := range p.charges(now) {
+			if b.planner.shared && (p.Unbilled || now < due+listingDelay) {
+				from = min(cmp.Or(from, due), due)
+			}
+		}
+	}
+	return from
+}
+
+// charges returns the times of the position's liquidations, and the last full hour at which it was open.
+func (p *position) charges(now exchange.Micros) (due []exchange.Micros) {
+	if hour := exchange.CandleStart(cmp.Or(p.End, now), 60); p.Since != 0 && p.Since < hour+exchange.Second {
+		due = append(due, hour)
+	}
+	for i := range p.Orders {
+		if o := &p.Orders[i]; p.ForcedBy(o) == strategy.ByLiquidation {
+			due = append(due, o.Time)
+		}
+	}
+	return due
 }
 
 // Placed reports whether a client order id is one of the book's. The fills of other orders can be bills.
@@ -104,6 +133,7 @@ func (b Bills) PositionRead(now, asked exchange.Micros, size decimal.Decimal) {
 // only moves the cursor. It reports false while an entry's fills are unknown: pass the bill again then, before any later one.
 func (b *Book) AddBill(now exchange.Micros, bill *exchange.Bill) bool {
 	if b.Bills.Cursor().Has(bill) {
+		b.addLateFee(now, bill)
 		return true
 	}
 	b.now = now
@@ -112,6 +142,9 @@ func (b *Book) AddBill(now exchange.Micros, bill *exchange.Bill) bool {
 		return false
 	}
 	b.ledger.passBill(bill)
+	if b.shared && bill.Fill == nil {
+		p = b.ledger.positions.funded(p, bill.Time)
+	}
 	if p == nil && bill.Manual && !b.ledger.positions.noteOvertaking(bill) {
 		p, _ = b.ledger.positions.billed(&exchange.Bill{Time: bill.Time}, now) // it may get the funding of these contracts
 	}
@@ -128,6 +161,33 @@ func (b *Book) AddBill(now exchange.Micros, bill *exchange.Bill) bool {
 	return true
 }
 
+// addLateFee books what the commission of a liquidation has risen by since its fill was booked.
+func (b *Book) addLateFee(now exchange.Micros, bill *exchange.Bill) {
+	if !bill.Liquidation || bill.Fill.CommissionAsset != b.market.Symbol.QuoteAsset {
+		return
+	}
+	for p := range b.ledger.positions.all {
+		for i := range p.Orders {
+			o := &p.Orders[i]
+			if o.Leg != strategy.ForcedLeg || len(o.Fills) != 1 || o.Fills[0].TradeID != bill.ID {
+				continue
+			}
+			f := upTo(bill.Fill, o.Fills[0].Quantity)
+			fee := f.Commission
+			if o.Fills[0].CommissionAsset == f.CommissionAsset {
+				fee = fee.Sub(o.Fills[0].Commission)
+			}
+			if fee.IsPositive() {
+				b.now, o.Fills = now, []exchange.Fill{*f}
+				b.ledger.payFee(p, fee)
+				b.executor.reportForced(o, f)
+				b.finish(now)
+			}
+			return
+		}
+	}
+}
+
 // bookFill books the part of a bill's fill that has closed the position's contracts.
 func (b *Book) bookFill(p *position, bill *exchange.Bill) {
 	closed, added := divide(p.Terms, bill, p.heldAt(bill.Time, bill.Fill.TradeID), p.Added)
@@ -135,14 +195,32 @@ func (b *Book) bookFill(p *position, bill *exchange.Bill) {
 	if closed.Sign() <= 0 {
 		return
 	}
-	if p.Exit = strategy.ExitExchange; bill.Liquidation {
+	if bill.Liquidation {
 		p.Exit = strategy.ExitLiquidation
+	} else if p.Exit != strategy.ExitLiquidation {
+		p.Exit = strategy.ExitExchange
 	}
 	if bill.Manual { // the strategy must not reopen what the user has closed
+		p.Mixed = true
 		b.ledger.requestStop()
 	}
 	b.explainExit(p)
-	b.orderEnded(p, b.executor.force(p, upTo(bill.Fill, closed)))
+	o := b.executor.force(p, upTo(bill.Fill, closed))
+	o.Forced = forcedBy(bill)
+	b.orderEnded(p, o)
+}
+
+func forcedBy(bill *exchange.Bill) strategy.ForcedBy {
+	switch {
+	case bill.Manual:
+		return ""
+	case bill.Liquidation:
+		return strategy.ByLiquidation
+	case bill.Settlement:
+		return strategy.BySettlement
+	default:
+		return strategy.ByDeleveraging
+	}
 }
 
 // upTo returns the part of a fill that is not above a quantity. The rest has closed or opened the user's own contracts.
@@ -155,7 +233,8 @@ func upTo(f *exchange.Fill, quantity decimal.Decimal) *exchange.Fill {
 	return &part
 }
 
-// BillsRead reports that AddBill has accepted all bills up to a time. That settles the positions that ended a minute before it.
+// BillsRead reports that AddBill has accepted all bills up to a time. That settles the positions that ended a minute before it,
+// unless the exchange may yet list a charge.
 func (b *Book) BillsRead(now, until exchange.Micros) {
 	b.now = now
 	b.planner.bills.ended(false)

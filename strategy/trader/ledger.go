@@ -308,13 +308,14 @@ func (l *ledger) passBill(bill *exchange.Bill) {
 
 func (l *ledger) setAdded(p *position, added decimal.Decimal) {
 	if !added.Equal(p.Added) {
-		p.Added = added
+		p.Added, p.Mixed = added, true
 		l.save(p)
 	}
 }
 
 // addExcess records that a quantity of an order was for the user's contracts.
 func (l *ledger) addExcess(p *position, o *strategy.Order, quantity decimal.Decimal) {
+	p.Mixed = true
 	if o.Excess = o.Excess.Add(quantity); p.End != 0 && o.Leg != strategy.ForcedLeg {
 		p.End = l.now // only recent positions are alerted
 	}
@@ -336,10 +337,17 @@ func (l *ledger) fund(p *position, bill *exchange.Bill) {
 	l.save(p)
 }
 
-// settleBilled clears Unbilled for the positions that have been flat since a time.
+// payFee books a fee in the quote asset for a fill that has reduced a position.
+func (l *ledger) payFee(p *position, fee decimal.Decimal) {
+	l.state.Totals.Cash, p.Income = l.state.Totals.Cash.Sub(fee), p.Income.Sub(fee)
+	l.save(p)
+}
+
+// settleBilled clears Unbilled for the positions that have been flat since a time, and whose charges must be listed by now.
 func (l *ledger) settleBilled(since exchange.Micros) {
 	for _, p := range l.positions.ended {
-		if p.Unbilled && max(p.End, p.lastFill) <= since && p.Held.IsZero() {
+		recent := func(due exchange.Micros) bool { return l.now < due+listingDelay+billDelay }
+		if p.Unbilled && max(p.End, p.lastFill) <= since && p.Held.IsZero() && !(l.shared && slices.ContainsFunc(p.charges(l.now), recent)) {
 			p.Unbilled = false
 			for i := range p.Orders {
 				if o := &p.Orders[i]; o.State == strategy.Closed {

@@ -101,6 +101,20 @@ func (s *positionSet) billed(bill *exchange.Bill, now exchange.Micros) (found *p
 	return found, known || found != nil
 }
 
+// funded returns the position that gets a funding payment, given the last one that opened before its time, which may be nil. An
+// exchange can cut that time down to the second. So an entry within that second counts, unless the earlier position was still open.
+func (s *positionSet) funded(earlier *position, at exchange.Micros) *position {
+	if earlier != nil && (earlier.heldAt(exchange.CandleStart(at, 60), 0).IsPositive() || !earlier.Added.IsZero()) {
+		return earlier
+	}
+	for p := range s.all {
+		if p.Since-p.Since%exchange.Second == at {
+			return p
+		}
+	}
+	return earlier
+}
+
 // insert adds a position.
 func (s *positionSet) insert(p *position) {
 	if p.End != 0 {

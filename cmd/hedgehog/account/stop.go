@@ -148,6 +148,12 @@ func (h *halted) addUnclaimed(u api.Unclaimed, level strategy.HaltLevel) error {
 	if u.Searching {
 		errs = append(errs, errors.New("the cluster has just been restored, and may not know all its orders yet: it cancels buy orders as it finds them; run this command again in a minute"))
 	}
+	for _, p := range u.Positions {
+		if level == strategy.HaltSell {
+			errs = append(errs, fmt.Errorf("%s: a position of %s is not closed: a restore has left it without a strategy; "+
+				"close it at the exchange, and then cancel its stop order", p.Symbol, p.Size))
+		}
+	}
 	for _, s := range u.Symbols {
 		h.Canceled += s.Canceled
 		for _, o := range s.Open {

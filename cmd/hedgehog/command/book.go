@@ -219,6 +219,9 @@ func FormatStage(p *strategy.Position) string {
 	if p.Exit == strategy.ExitManual {
 		exit = "hand"
 	}
+	if i := slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Forced != "" }); i >= 0 && p.Exit == strategy.ExitExchange {
+		exit += " (" + string(p.Orders[i].Forced) + ")"
+	}
 	switch held := p.Held.Sign() > 0; {
 	case p.End != 0 && p.Exit != "":
 		if p.Exit == strategy.ExitElsewhere {
