@@ -76,7 +76,12 @@ func TestSecretsDoNotAppearInAnyOutput(t *testing.T) {
 		t.Error("a wrong token is let in")
 	}
 	out = append(out, refused.stdout+refused.stderr...)
-	for _, command := range []string{"stream start " + symbol, "trade start " + symbol, "status", "status --json", "token list", "trade settings " + symbol, "cluster status", "cluster events"} {
+	started := run(t, "trade", "start", symbol, "--node", url, "--token-file", tokenFile)
+	if started.code != 0 || !strings.Contains(started.stderr, "Not checked") {
+		t.Errorf("trade start: exit code %d, errors %q; want a warning about the refused key", started.code, started.stderr)
+	}
+	out = append(out, started.stdout+started.stderr...)
+	for _, command := range []string{"stream start " + symbol, "status", "status --json", "token list", "trade settings " + symbol, "cluster status", "cluster events"} {
 		out = append(out, must(t, append(strings.Fields(command), "--node", url, "--token-file", tokenFile)...)...)
 	}
 	node.await("part started")
