@@ -24,8 +24,8 @@ func TestBillWaitsForTheAnswerToAnEntry(t *testing.T) {
 	}
 }
 
-func TestFundingInTheSecondOfTheEntryIsBooked(t *testing.T) {
-	for before, want := range map[exchange.Micros]string{0: "-1", second: "0"} {
+func TestFundingThatIsDatedJustBeforeTheEntryIsBooked(t *testing.T) {
+	for before, want := range map[exchange.Micros]string{0: "-1", 5 * second: "-1", 15 * second: "0"} {
 		d := driveShared(t)
 		p := d.Positions()[0]
 		listed := p.Since - p.Since%second - before

@@ -101,18 +101,22 @@ func (s *positionSet) billed(bill *exchange.Bill, now exchange.Micros) (found *p
 	return found, known || found != nil
 }
 
-// funded returns the position that gets a funding payment, given the last one that opened before its time, which may be nil. An
-// exchange can cut that time down to the second. So an entry within that second counts, unless the earlier position was still open.
+// fundingDelay is how long after the time in its bill an exchange may pay funding.
+const fundingDelay = 15 * exchange.Second
+
+// funded returns the position that gets a funding payment, given the last one that opened before its time, which may be nil.
+// Unless that was still open, the first entry within fundingDelay counts.
 func (s *positionSet) funded(earlier *position, at exchange.Micros) *position {
 	if earlier != nil && (earlier.heldAt(exchange.CandleStart(at, 60), 0).IsPositive() || !earlier.Added.IsZero()) {
 		return earlier
 	}
+	var first *position
 	for p := range s.all {
-		if p.Since-p.Since%exchange.Second == at {
-			return p
+		if at <= p.Since && p.Since < at+fundingDelay && (first == nil || p.Since < first.Since) {
+			first = p
 		}
 	}
-	return earlier
+	return cmp.Or(first, earlier)
 }
 
 // insert adds a position.
