@@ -23,6 +23,7 @@ type ClockEstimate struct {
 	server    time.Time // the exchange's clock at that time
 	maxError  time.Duration
 	roundTrip time.Duration
+	slowTrip  time.Duration // of a later measurement that was less precise; 0: none
 }
 
 // EstimateClock returns the estimate with the smallest error among the samples, or the
@@ -49,6 +50,7 @@ func (e ClockEstimate) Update(measured ClockEstimate) ClockEstimate {
 	kept := ClockEstimate{local: now, server: e.Exchange(now), maxError: e.MaxError(now), roundTrip: e.roundTrip}
 	agree := kept.server.Sub(measured.server).Abs() <= kept.maxError+measured.maxError
 	if !e.IsZero() && agree && measured.maxError > kept.maxError+clockTolerance {
+		kept.slowTrip = measured.roundTrip
 		return kept
 	}
 	return measured
@@ -79,6 +81,9 @@ func (e ClockEstimate) MaxError(local time.Time) time.Duration {
 
 // RoundTrip returns the round-trip time of the request that produced the estimate.
 func (e ClockEstimate) RoundTrip() time.Duration { return e.roundTrip }
+
+// LatestRoundTrip returns the round-trip time of the latest measurement, even if Update has kept an earlier estimate.
+func (e ClockEstimate) LatestRoundTrip() time.Duration { return max(e.roundTrip, e.slowTrip) }
 
 // Age returns the time between the measurement and the local time.
 func (e ClockEstimate) Age(local time.Time) time.Duration { return local.Sub(e.local) }

@@ -76,6 +76,9 @@ func TestPoorMeasurementReplacesOnlyAnEstimateThatItContradicts(t *testing.T) {
 	} {
 		e := measure(0, 250*ms, 0).Update(measure(30*time.Second, tt.roundTrip, tt.lead))
 		now := start.Add(33 * time.Second)
+		if got := e.LatestRoundTrip(); got != tt.roundTrip {
+			t.Errorf("%s: the latest round trip is %s, want %s", name, got, tt.roundTrip)
+		}
 		if lead := e.Exchange(now).Sub(now); lead != tt.wantLead || e.Age(now) > 3*time.Second {
 			t.Errorf("%s: the exchange leads by %s at an age of %s, want %s and a new estimate", name, lead, e.Age(now), tt.wantLead)
 		}

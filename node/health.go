@@ -58,7 +58,7 @@ func (n *Node) newMonitor(p probed, m *member.Member) *health.Monitor {
 		c.Conditions[cluster.FaultKey] = p.watcher.Problem
 	}
 	if !n.exchange.Generated {
-		slow := func() error { return n.config.CheckRoundTrip(p.exchange.client.Clock().RoundTrip()) }
+		slow := func() error { return n.config.CheckRoundTrip(p.exchange.client.Clock().LatestRoundTrip()) }
 		c.Probes = append(c.Probes, health.Probe{
 			Kind: cluster.FaultExchange, Failure: "requests to the exchange fail", Every: probeExchangeEvery,
 			Timeout: link.ResponseTimeout(n.config.recvWindow()), Slow: slow,
