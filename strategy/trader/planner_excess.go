@@ -90,12 +90,15 @@ func (pl *planner) takeBackExcess(p *position) {
 }
 
 // noteOvertaking records a fill of the user that has come after an entry was sent into a flat symbol, and before its first fill. It
-// reports whether the bill is one. The client may know that. Otherwise the entry was sent by its deadline, or by the time when it got no
-// answer.
+// reports whether the bill is one. The client may know that. Otherwise the symbol was flat when the exchange accepted the entry's
+// stop, and the entry was sent by its deadline, or by the time when it got no answer.
 func (s *positionSet) noteOvertaking(bill *exchange.Bill) bool {
 	for p := range s.all {
 		sent := func(o *strategy.Order) bool {
-			return o.Opens() && (o.ClientID == bill.Unchecked || min(o.SendBy, cmp.Or(p.account.doubted, Never)) < bill.Time)
+			if !o.Opens() {
+				return o.Type.HasStopPrice() && o.Status != "" && o.Time < bill.Time
+			}
+			return o.ClientID == bill.Unchecked || min(o.SendBy, cmp.Or(p.account.doubted, Never)) < bill.Time
 		}
 		if bill.Time < p.Since && p.has(sent) {
 			_, p.account.overtaken = divide(p.Terms, bill, decimal.Zero, p.account.overtaken)

@@ -184,3 +184,14 @@ func TestBookExitsIfAPriceStaysBeyondTheStop(t *testing.T) {
 		})
 	}
 }
+
+func TestUsersTradeBetweenAStopAndItsEntryIsBooked(t *testing.T) {
+	d := driveFirstStop(t)
+	d.accepted(stopID)
+	d.drain()
+	d.now += second / 10
+	short := d.userFill(2, "-200", "1")
+	d.executes(entryID, "1")
+	d.readsBills(short)
+	d.wantResult("300", "-60", "200")
+}
