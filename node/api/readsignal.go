@@ -47,6 +47,7 @@ type Signal struct {
 	action  action
 	implied bool     // whether only the action has named the position
 	names   []string // all that the message has for the symbol
+	sides   []scalar // the other fields that can say buy or sell
 }
 
 // Long and Short are the positions that ReadSignal returns. flat becomes the weight 0.
@@ -72,6 +73,8 @@ type message struct {
 	MarketPosition scalar            `json:"marketPosition"`
 	Sentiment      scalar            `json:"sentiment"`
 	Action         scalar            `json:"action"`
+	Side           scalar            `json:"side"`
+	OrderAction    scalar            `json:"order_action"`
 	Strategy       struct {
 		Position scalar `json:"market_position"`
 	} `json:"strategy_info"`
@@ -114,7 +117,7 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 		// The portfolio decides between a perpetual and its spot market, whichever the chart shows.
 		s.names = append(s.names, strings.TrimSuffix(strings.TrimSuffix(string(name), ".P"), "-SWAP"))
 	}
-	s.RequestID, s.Symbol = string(m.RequestID), cmp.Or(s.names...)
+	s.RequestID, s.Symbol, s.sides = string(m.RequestID), cmp.Or(s.names...), []scalar{m.Side, m.OrderAction}
 	if err := strategy.CheckRequestID(s.RequestID); err != nil && s.RequestID != "" {
 		return Signal{}, err
 	}

@@ -56,7 +56,7 @@ func (c *Client) NewSecret(ctx context.Context, basket string) (SignalSecret, er
 
 // Resolve returns a result of ReadSignal with symbols and weights, and with an id. long is the weight for that position.
 func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err error) {
-	r = follow.Signal{ID: s.RequestID, Whole: s.Weights != nil, Side: s.action.side}
+	r = follow.Signal{ID: s.RequestID, Whole: s.Weights != nil, Adds: s.action.adds}
 	if !s.Time.IsZero() {
 		r.Time = exchange.MicrosOf(s.Time)
 	}
@@ -66,12 +66,6 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err
 	} else if s.action.closes == Short || s.action.position == Short && s.implied {
 		return r, errors.New(`enter_short and exit_short need a portfolio of perpetuals: send the "position" long or flat`)
 	}
-	if s.action.adds {
-		r.Side = exchange.Buy
-		if s.direction() == Short {
-			r.Side = exchange.Sell
-		}
-	}
 	switch {
 	case s.Weight != nil:
 		s.Weights = map[string]decimal.Decimal{s.Symbol: *s.Weight}
@@ -80,12 +74,19 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err
 	case !r.Whole:
 		s.Weights = map[string]decimal.Decimal{s.Symbol: long}
 	}
+	if r.Side, err = s.side(s.Weights); err != nil {
+		return r, err
+	}
 	names.all = true
 	if err := names.checkSame(s.names); err != nil {
 		return r, err
 	}
 	if r.Weights, err = names.BySymbol(s.Weights); r.ID == "" {
-		r.ID = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%d %t %v%s", int64(r.Time), r.Whole, r.Weights, r.Closes)))
+		key := fmt.Appendf(nil, "%d %t %v%s%s", int64(r.Time), r.Whole, r.Weights, r.Closes, r.Side)
+		if r.Adds {
+			key = append(key, " adds"...)
+		}
+		r.ID = fmt.Sprintf("%.8x", sha256.Sum256(key))
 	}
 	return r, err
 }

@@ -59,7 +59,7 @@ func (bs *Baskets) signal(ctx context.Context, name, source string, s api.Signal
 	}
 	c.Source = source
 	if bs.member.Version().Before(strategy.V11) {
-		c.Side = "" // nodes of 0.10 would reject the signal
+		c.Side, c.Adds = "", false // nodes of 0.10 would reject the signal
 	}
 	result, err := bs.commit(ctx, replicated.Command{Signal: &c})
 	if err != nil {

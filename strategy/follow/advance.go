@@ -95,7 +95,8 @@ func (s *State) credit(symbol string, b strategy.BookState) {
 // rest ends a member's work for its signal.
 func (s *State) rest(symbol string, b strategy.BookState) {
 	m := s.Members[symbol]
-	m.Stage, m.Signal, m.Awaits, m.Reopens, m.Basis = idle, 0, 0, false, nil
+	m.Stage, m.Signal, m.Awaits, m.Basis = idle, 0, 0, s.remainingBasis(symbol, b.Totals)
+	m.Reopens = m.Reopens && m.Basis != nil
 	s.credit(symbol, b)
 }
 

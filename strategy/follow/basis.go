@@ -5,9 +5,11 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
 )
 
-// Basis is what a member held when its present work began. Signals that supersede each other share it.
+// Basis is what a member held when its present work began. Signals that supersede each other share it, and it outlasts an
+// interruption.
 type Basis struct {
 	// Weight and Budget are those for which it held the quantity Held. Weight and Held are negative for a short position.
 	Weight decimal.Decimal `json:"weight"`
@@ -36,6 +38,24 @@ func (s *State) most(symbol string) (quantity decimal.Decimal, limited bool) {
 	return quantity, true
 }
 
+// remainingBasis returns the basis that a member keeps when its work ends: that of a position that was closed but not reopened,
+// or of a reduction that was given up. Otherwise it returns nil.
+func (s *State) remainingBasis(symbol string, t strategy.Totals) *Basis {
+	m := s.Members[symbol]
+	switch most, _ := s.most(symbol); {
+	case m.Basis == nil || m.Weight.Sign()*m.Basis.Weight.Sign() < 0:
+		return nil
+	case m.Reopens && t.Positions == 0:
+		return m.Basis
+	case !m.Behind || most.IsZero() || m.Basis.Unknown || t.Held.Sign() != m.Weight.Sign():
+		return nil
+	case t.Held.Abs().LessThan(m.Basis.Held.Abs()):
+		return &Basis{Weight: m.Basis.Weight, Budget: m.Basis.Budget, Held: t.Held}
+	default:
+		return m.Basis
+	}
+}
+
 // setBasis is called before a member gets a weight and begins to work. former is the weight that its position stands for.
 // rotates reports whether the same change raises any weight: a spot portfolio is then rebalanced without limits.
 func (s *State) setBasis(symbol string, former decimal.Decimal, rotates bool, books Books) {
@@ -61,7 +81,7 @@ func (s *State) raisesAny(weights map[string]decimal.Decimal) bool {
 }
 
 // heldWeight returns the weight by which a member's signals are judged: its own if it has reached that or is on the way, and
-// otherwise the share that it holds. It returns 0 while that share is unknown.
+// otherwise that of its basis or the share that it holds. It returns 0 while that share is unknown.
 func (s *State) heldWeight(symbol string, books Books) decimal.Decimal {
 	m, t := s.Members[symbol], books[symbol].Totals
 	switch {
@@ -69,6 +89,8 @@ func (s *State) heldWeight(symbol string, books Books) decimal.Decimal {
 		return m.Weight
 	case m.Recovering:
 		return decimal.Zero
+	case m.Basis != nil && m.Stage == idle && t.Positions > 0:
+		return m.Basis.Weight
 	default:
 		return s.share(symbol, books)
 	}
@@ -90,6 +112,8 @@ func (s *Signal) conflict(symbol string, held decimal.Decimal) (Fate, string) {
 	switch {
 	case s.Closes == Long && held.IsNegative(), s.Closes == Short && held.IsPositive():
 		return Unchanged, fmt.Sprintf("%s is not %s", symbol, s.Closes)
+	case s.Adds && w.Sign()*held.Sign() < 0:
+		return Refused, fmt.Sprintf("it adds to a position, but %s would be reversed from %s %% to %s %%", symbol, percent(held), percent(w))
 	case s.Side == exchange.Sell && w.GreaterThan(held):
 		return Refused, fmt.Sprintf("it is a sale, but %s would have to be bought to go from %s %% to %s %%", symbol, percent(held), percent(w))
 	case s.Side == exchange.Buy && w.LessThan(held):
@@ -108,10 +132,13 @@ func (s *State) recheck(symbol string, books Books) {
 		return
 	}
 	share, basis := s.share(symbol, books), *m.Basis
-	if basis.Weight.IsZero() {
-		basis.Weight = share
+	if !m.Reopens || !share.IsZero() { // otherwise the position still waits to be reopened
+		basis.Held = books[symbol].Totals.Held
+		if basis.Weight.IsZero() || m.Reopens {
+			basis.Weight = share
+		}
 	}
-	basis.Held, basis.Unknown = books[symbol].Totals.Held, false
+	basis.Unknown = false
 	m.Basis = &basis
 	if w := s.work(m.Signal); w != nil {
 		if fate, reason := w.Record.conflict(symbol, share); fate != "" {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -58,8 +59,30 @@ func (a *account) finish() {
 	}
 }
 
+// stop shuts the books down, and lets them do what they still can.
+func (a *account) stop() {
+	a.Stop()
+	for _, symbol := range a.Symbols() {
+		a.SetStatus(symbol, strategy.Shutdown, a.books)
+	}
+	a.advance()
+	a.finish()
+}
+
+// block lets the books only sell, until the purchases have expired.
+func (a *account) block() {
+	for a.BuyTimeout = strategy.Duration(time.Minute); len(a.Open) > 0; a.wait(2 * exchange.Minute) {
+		for _, symbol := range a.Symbols() {
+			if a.Members[symbol].Task.Side != exchange.Buy {
+				a.work(symbol)
+			}
+		}
+	}
+	a.BuyTimeout = 0
+}
+
 // lowerAtRandom starts a portfolio and moves its prices. It then lowers weights, the budget and the leverage, also while the books
-// are working, and returns an error if a position that was only lowered has grown or has a looser stop.
+// are working or are interrupted. It returns an error if a position that was only lowered has grown or has a looser stop.
 func lowerAtRandom(t *testing.T, seed uint64, version strategy.ClusterVersion) error {
 	r := rand.New(rand.NewPCG(seed, 0))
 	between := func(low, high int64) decimal.Decimal { return decimal.New(low+r.Int64N(high-low+1), -2) }
@@ -107,6 +130,18 @@ func lowerAtRandom(t *testing.T, seed uint64, version strategy.ClusterVersion) e
 			for range r.IntN(3) {
 				a.work(symbols[r.IntN(2)])
 			}
+			switch r.IntN(5) {
+			case 0:
+				a.stop()
+				a.change(follow.Change{}, budget.String())
+			case 1:
+				a.block()
+			}
+		}
+		for _, symbol := range symbols {
+			if a.Members[symbol].Behind {
+				a.send(0, symbol+"="+targets[symbol].String())
+			}
 		}
 		a.finish()
 		for symbol := range lowered {
@@ -153,6 +188,37 @@ func TestResizeAfterAGain(t *testing.T) {
 		a.finish()
 		if got := a.books["A.P"].Totals.Held; !got.Equal(d(want)) {
 			t.Errorf("%s contracts, want %s", got, want)
+		}
+	}
+}
+
+// 500 at leverage 5 are 250 contracts at 10. At 14 the portfolio is worth 2,000, of which 42 % are 300 contracts.
+func TestInterruptedReopening(t *testing.T) {
+	expire := func(a *account, weight string) { a.send(0, "A.P="+weight); a.block() }
+	lower := func(a *account) { a.send(0, "A.P=0.42") }
+	for name, tt := range map[string]struct {
+		history  func(*account)
+		want     string
+		inherits bool
+	}{
+		"stop":            {func(a *account) { a.stop(); lower(a); a.finish(); a.change(follow.Change{}, "1000") }, "210", true},
+		"timeout":         {func(a *account) { expire(a, "0.45"); lower(a) }, "210", true},
+		"after a raise":   {func(a *account) { expire(a, "0.6"); lower(a) }, "210", true},
+		"lower budget":    {func(a *account) { expire(a, "0.6"); a.change(follow.Change{}, "900") }, "250", true},
+		"restore":         {func(a *account) { expire(a, "0.45"); a.Recover(a.books); a.work("A.P"); lower(a) }, "210", true},
+		"during recovery": {func(a *account) { expire(a, "0.45"); a.Recover(a.books); lower(a) }, "210", true},
+		"flat":            {func(a *account) { expire(a, "0.45"); a.send(0, "A.P=0"); lower(a) }, "300", false},
+		"reversal":        {func(a *account) { expire(a, "-0.45"); lower(a) }, "300", false},
+		"emergency sale":  {func(a *account) { expire(a, "0.45"); a.SellAll(a.now, a.books); a.finish(); a.wait(1); lower(a) }, "300", false},
+	} {
+		a := &account{start(t, follow.Change{Weights: weights("A.P=0.5")}), 5, make(map[string]*strategy.Position)}
+		a.finish()
+		a.prices["A.P"] = d("14")
+		a.wait(exchange.Minute)
+		tt.history(a)
+		a.finish()
+		if got, inherits := a.books["A.P"].Totals.Held, a.positions["A.P"].Origin != nil; !got.Equal(d(tt.want)) || inherits != tt.inherits {
+			t.Errorf("%s: %s contracts, inherited exits: %t; want %s, %t", name, got, inherits, tt.want, tt.inherits)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package follow_test
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,7 +22,8 @@ const (
 		rebalance   xxx  LLL  000  SSS   lll  000 sss   LLL  000
 		buy         xxx  LLL  0x0  xxS   lxl  0x0 xxs   xxx  xxx
 		sell        xxx  xLx  00x  SSS   xlx  00x ssx   xxx  00x
-		add         xxx  LLL  xxx  SSS   lxl  xxx ssx   xxx  xxx
+		add         xxx  LLx  xxx  SxS   lxx  xxx sxx   xxx  xxx
+		stop_loss   xxx  xLx  000  xxS   xlx  000 xxs   xxx  000
 		enter_long  LLL  LLL  xxx  xxx   lll  xxx xxx   xxx  xxx
 		enter_short SSS  xxx  xxx  SSS   xxx  xxx sss   xxx  xxx
 		exit        000  xxx  000  xxx   xxx  000 xxx   xxx  000
@@ -35,7 +37,8 @@ const (
 		rebalance   xx   LL   00   00    ll   00  xx    LL   00
 		buy         xx   LL   0x   0x    lx   0x  xx    xx   xx
 		sell        xx   xL   00   00    xl   00  xx    xx   00
-		add         xx   LL   xx   00    lx   xx  xx    xx   xx
+		add         xx   LL   xx   xx    lx   xx  xx    xx   xx
+		stop_loss   xx   xL   00   00    xl   00  xx    xx   00
 		enter_long  LL   LL   xx   xx    ll   xx  xx    xx   xx
 		enter_short xx   xx   xx   00    xx   xx  xx    xx   xx
 		exit        00   xx   00   xx    xx   00  xx    xx   00
@@ -198,6 +201,54 @@ func TestRefusalNamesTheContradiction(t *testing.T) {
 		if got := fmt.Sprint(err, b.records[len(b.records)-1].Reason); !strings.Contains(got, want) {
 			t.Errorf("%s: %s, want %q", fields, got, want)
 		}
+	}
+}
+
+func TestOtherWordsForAnOrder(t *testing.T) {
+	cases := map[string]string{ // from flat, long and short
+		`"position":"long","side":"sell"`:                      "xLx",
+		`"position":"long","order_action":"SELL"`:              "xLx",
+		`"position":"long","side":"buy","action":"buy"`:        "LLL",
+		`"position":"long","side":"long"`:                      "LLL",
+		`"position":"long","side":"sell","action":"buy"`:       "xxx",
+		`"position":"long","side":"sell","order_action":"buy"`: "xxx",
+		`"position":"long","side":"buy","action":"tp"`:         "xxx",
+		`"position":"flat","side":"buy"`:                       "000",
+		`"position":"long","action":"slow_trend"`:              "LLL",
+	}
+	for word := range strings.FieldsSeq("take_profit takeProfit stop tp TP1 partialTP sl SL-hit tsl liquidate trailing trim scale_out") {
+		cases[`"weight":0.25,"action":"`+word+`"`] = "xlx"
+	}
+	for fields, want := range cases {
+		got := ""
+		for _, held := range []string{"0", "0.5", "-0.5"} {
+			got += situation{held: held, weight: held}.outcome(t, "AUSDT.P", `"symbol":"A",`+fields)
+		}
+		if got != want {
+			t.Errorf("%s: %s, want %s", fields, got, want)
+		}
+	}
+}
+
+func TestSignalsWithOtherOrdersAreNoDuplicates(t *testing.T) {
+	byID := make(map[string]follow.Signal)
+	for _, action := range []string{"", "buy", "sell", "add"} {
+		s, err := api.ReadSignal(fmt.Appendf(nil, `{"time":1800000000,"symbol":"A","position":"long","action":%q}`, action))
+		if err != nil {
+			t.Fatal(err)
+		}
+		signal, err := s.Resolve(api.Names{Quote: "USDT", Exists: func(symbol string) bool { return symbol == "AUSDT" }}, d("1"))
+		if _, repeated := byID[signal.ID]; err != nil || repeated {
+			t.Errorf("action %q: %v, duplicate: %t", action, err, repeated)
+		}
+		byID[signal.ID] = signal
+	}
+	if id := fmt.Sprintf("%.8x", sha256.Sum256([]byte("1800000000000000 false map[AUSDT:1]"))); byID[id].ID == "" || byID[id].Side != "" {
+		t.Errorf("the signal without an action has lost its id %s: %v", id, byID)
+	}
+	buy, sell := &follow.Signal{Side: exchange.Buy}, &follow.Signal{Side: exchange.Sell}
+	if buy.SameTarget(sell) || !buy.SameTarget(new(follow.Signal)) {
+		t.Error("want only opposite sides to differ")
 	}
 }
 

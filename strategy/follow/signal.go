@@ -57,11 +57,15 @@ type Signal struct {
 	Closes string `json:"closes,omitempty"`
 	// BUY or SELL, if the message has named its order. The signal is refused if its weight needs the opposite order.
 	Side exchange.Side `json:"side,omitempty"`
+	// Whether the message adds to a position. The signal then has a side, and is refused if it would reverse one.
+	Adds bool `json:"adds,omitempty"`
 }
 
-// SameTarget reports whether two signals ask for the same weights.
+// SameTarget reports whether two signals ask for the same weights, and not by opposite orders. A signal that was stored before
+// strategy.V11 has no side.
 func (s *Signal) SameTarget(other *Signal) bool {
-	return s.Whole == other.Whole && s.Closes == other.Closes && maps.EqualFunc(s.Weights, other.Weights, decimal.Decimal.Equal)
+	return (s.Side == other.Side || s.Side == "" || other.Side == "") &&
+		s.Whole == other.Whole && s.Closes == other.Closes && maps.EqualFunc(s.Weights, other.Weights, decimal.Decimal.Equal)
 }
 
 // isLike reports whether the signal applies to the same positions as that of w, which may be nil.
@@ -268,10 +272,20 @@ func (s *State) Tick(now exchange.Micros, books Books) {
 		for ; now >= s.Due; s.Due = s.next(s.Due) { // also those that have passed while no node ran
 			s.Added = s.Added.Add(s.Add)
 		}
-		s.own(FromCalendar, s.all(), now, books)
+		s.rebalance(FromCalendar, now, books)
 	case s.Drift.Sign() > 0 && len(s.Open) == 0 && now >= s.Quiet && s.hasDrifted(now, books):
-		s.own(FromDrift, s.all(), now, books)
+		s.rebalance(FromDrift, now, books)
 	}
+}
+
+// rebalance brings all members to their weights. Reductions that were given up do not limit it.
+func (s *State) rebalance(source string, now exchange.Micros, books Books) {
+	for _, m := range s.Members {
+		if m.Stage == idle {
+			m.Basis = nil
+		}
+	}
+	s.own(source, s.all(), now, books)
 }
 
 // hasDrifted reports whether a share is known to be too far from its weight.

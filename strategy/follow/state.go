@@ -50,9 +50,9 @@ type Member struct {
 	Weight decimal.Decimal `json:"weight"`
 	// Opened is the weight for which a perpetual's position was opened, or 0 if that position must not be kept.
 	Opened decimal.Decimal `json:"opened,omitzero"`
-	// Reopens reports whether a perpetual's position was closed only to be opened again for the present signal.
+	// Reopens reports whether a perpetual's position was closed only to be opened again.
 	Reopens bool `json:"reopens,omitempty"`
-	// Basis limits the purchase of its present work. Copies of the member share it, so it must not be modified.
+	// Basis limits its next purchase. Copies of the member share it, so it must not be modified.
 	Basis *Basis `json:"basis,omitempty"`
 	// Time and Received are those of the signal that has set the weight.
 	Time     exchange.Micros `json:"time"`
@@ -185,6 +185,8 @@ func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, b
 			former := m.Weight // a lower budget alone catches up on nothing
 			if weights != nil || resumes {
 				former = s.heldWeight(symbol, books)
+			} else if _, limited := s.most(symbol); m.Stage == idle && m.Basis != nil && !limited { // a raise was given up
+				m.Basis = &Basis{Weight: former, Budget: s.Funded, Held: m.Basis.Held, Unknown: m.Basis.Unknown}
 			}
 			if !version.Before(strategy.V11) {
 				s.setBasis(symbol, former, rotates, books)
@@ -250,6 +252,11 @@ func (s *State) Recover(books Books) {
 	s.endAll("the cluster was restored", books)
 	for _, m := range s.Members {
 		m.Recovering, m.Behind = true, true // later signals are lost, so that the weight says little
+		if m.Reopens && m.Basis != nil {
+			m.Basis = &Basis{Weight: m.Basis.Weight, Budget: m.Basis.Budget, Held: m.Basis.Held, Unknown: true}
+		} else {
+			m.Basis = nil
+		}
 	}
 }
 
@@ -262,7 +269,7 @@ func (s *State) Reset(books Books) {
 		if !m.Weighted {
 			m.Weight = decimal.Zero
 		}
-		m.Behind = !m.Weight.IsZero()
+		m.Behind, m.Basis = !m.Weight.IsZero(), nil
 	}
 }
 
@@ -276,7 +283,7 @@ func (s *State) endAll(reason string, books Books) {
 	s.Open = nil
 	for _, symbol := range s.all() {
 		m := s.Members[symbol]
-		m.Signal, m.For, m.Awaits, m.Opened, m.Basis = 0, 0, 0, decimal.Zero, nil
+		m.Signal, m.For, m.Awaits, m.Opened = 0, 0, 0, decimal.Zero
 		s.assign(m, ending, strategy.Task{}, books[symbol])
 	}
 }
