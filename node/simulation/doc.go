@@ -166,10 +166,27 @@
 // # Futures
 //
 // With -protocol binance-futures, the same runs, the matrix and the random owner use an account there. The matrix then has all
-// columns, and two more: the user adds contracts, and exits are refused beside a stop. The seeds add late and hidden orders, liquidations by
-// the mark price, auto-deleveraging and the user's own trades. All these runs have the rules in futures_oracle_test.go, which
-// computes positions and the wallet from the journal. At the end of a seed, the cluster has neither contracts nor orders, and each
-// symbol that the user has not traded shows the profit that the wallet has gained.
+// columns, and two more: the user adds contracts, and exits are refused beside a stop. The seeds add late and hidden orders, and the
+// user's own trades. Seeds and histories also draw the faults in futures_faults_test.go: a mark price apart from the last price, stops
+// that do not trigger, late and unreadable bills, funding on the hour, forced closings, delistings, -4131 and ignored settings.
+//
+// The rules in futures_oracle_test.go and futures_stops_test.go compute positions and the wallet from the journal:
+//
+//   - stop-first: when an entry is accepted, its stop is open, unless the exchange has ended that before the node could know.
+//   - enters-flat, exit-reduces: an entry finds no position and no other order, and an exit only reduces.
+//   - enters-listed: a node that has read the announcement of a delisting sends no entry.
+//
+// Seeds and histories have further ones:
+//
+//   - stop-ends: a stop ends within 30 seconds of its position or its failed entry. An entry of which the exchange has no record ends
+//     70 seconds after its stop was accepted. Outages restart these times.
+//   - passed-exits: a last or mark price that stays beyond the stop for 15 seconds closes the position, unless an order has just failed.
+//   - asked-leverage: each entry has the leverage that the user has asked for.
+//   - profit: at the end, all positions are closed, and the profit is what the wallet has gained, unless the user has traded too.
+//
+// Each history has four more actions (owner_futures_test.go), such as a lower weight, budget or leverage after a large gain or loss.
+// By the rule less-is-less, the position then never grows, and its stop never loosens. An exit message with a further field means
+// the weight 0 unless it is refused, so bought-as-asked fails if it opens a position.
 //
 // # Mutants
 //

@@ -11,7 +11,6 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/checkertest"
-	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
 
@@ -21,6 +20,10 @@ const (
 	exitReduces checkertest.Rule = "exit-reduces"
 	// entersFlat: an entry finds no position in its symbol, and no open order but its own stop.
 	entersFlat checkertest.Rule = "enters-flat"
+	// entersListed: a node that has read the announcement of a delisting sends no entry.
+	entersListed checkertest.Rule = "enters-listed"
+	// askedLeverage: each entry has the leverage that the user has asked for. Seeds and the owner's judge know that.
+	askedLeverage checkertest.Rule = "asked-leverage"
 )
 
 // orderRules are the checker's rules that do not assume a spot market.
@@ -36,14 +39,12 @@ type contracts struct {
 	changed   time.Duration       // time of the latest manual or forced fill
 	exits     map[string]exitFill // the latest of each of the cluster's orders, by client id
 	shared    bool                // the user has traded
-}
 
-// stopsOf returns the client ids of the open stops of an order's position.
-func (c *contracts) stopsOf(order trader.OrderID) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.open)), func(clientID string) bool {
-		id, err := trader.ParseOrderID(clientID)
-		return err != nil || id.Prefix != order.Prefix || id.Number != order.Number || id.Leg != strategy.StopLeg
-	})
+	stops       []*stopOrder
+	entries     map[positionID]entryState
+	orderFailed time.Duration            // when an exit has last failed, or an entry has had no answer; the next exit can wait
+	announced   time.Duration            // when its delisting was; 0: it was not
+	informed    map[string]time.Duration // when nodes have read that, by name
 }
 
 type exitFill struct {
@@ -60,13 +61,15 @@ type futuresAccount struct {
 	late        map[string]bool          // client ids of orders that the exchange accepts late
 	sent        map[string]time.Duration // by client id; for a stop that is late, when the exchange has accepted it
 	blindSpans  []blindSpan
+	blindUntil  time.Duration // the end of the latest outage; single requests that fail do not count
 	overreaches []overreach
 }
 
 func newFuturesAccount(w *world) *futuresAccount {
 	a := &futuresAccount{w: w, symbols: make(map[string]*contracts), late: make(map[string]bool), sent: make(map[string]time.Duration)}
 	for _, symbol := range w.symbols {
-		a.symbols[symbol] = &contracts{open: make(map[string]bool), exits: make(map[string]exitFill)}
+		a.symbols[symbol] = &contracts{open: make(map[string]bool), exits: make(map[string]exitFill),
+			entries: make(map[positionID]entryState), informed: make(map[string]time.Duration)}
 	}
 	return a
 }
@@ -117,7 +120,9 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 	case e.Event == sim.JournalOrder && entry:
 		// The exchange has no way to make an entry depend on the position, so the user can be faster.
 		raced := c.changed != 0 && now < c.changed+raceBound || a.late[e.ClientOrderID]
-		a.expect(entersFlat, raced, same(c.size, 0) && len(c.open) == min(len(c.stopsOf(id)), 1), &e)
+		a.expect(entersFlat, raced, same(c.size, 0) && len(c.open) == min(len(c.stopsOf(positionOf(id))), 1), &e)
+		a.checkStopFirst(c, id, &e)
+		a.checkListed(c, &e)
 	case e.Event == sim.JournalOrder && ours:
 		if a.expect(exitReduces, false, e.ReduceOnly, &e); e.Type.HasStopPrice() {
 			a.sent[e.ClientOrderID] = now
@@ -150,6 +155,25 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 		c.open[e.ClientOrderID] = true
 	} else if e.Status.Done() {
 		delete(c.open, e.ClientOrderID)
+	}
+	a.followStops(c, &e)
+}
+
+// noteExchangeInfo takes a node's answer to a request for the exchange info that began at a time.
+func (a *futuresAccount) noteExchangeInfo(node string, began time.Duration) {
+	for _, c := range a.symbols {
+		if c.announced != 0 && began > c.announced && c.informed[node] == 0 {
+			c.informed[node] = a.w.now()
+			a.w.checks(entersListed)
+		}
+	}
+}
+
+// checkListed applies entersListed to an entry that is accepted.
+func (a *futuresAccount) checkListed(c *contracts, e *sim.JournalEntry) {
+	node, _ := checkertest.ParseUserAgent(e.UserAgent)
+	if read := c.informed[node]; read != 0 {
+		a.expect(entersListed, false, a.sent[e.ClientOrderID] < read+tradeLag, e)
 	}
 }
 

@@ -47,10 +47,11 @@ func (a *futuresAccount) blind(d time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.blindSpans = append(a.blindSpans, blindSpan{from: a.w.now(), to: a.w.now() + d})
+	a.blindUntil = max(a.blindUntil, a.w.now()+d)
 }
 
 // follow notes a node's request. Call the result with its outcome.
-func (a *futuresAccount) follow(r *http.Request, o sentOrder) (done func(*http.Response)) {
+func (a *futuresAccount) follow(node string, r *http.Request, o sentOrder) (done func(*http.Response)) {
 	began, lags := a.w.now(), false
 	a.w.venue.front.ChangeFaults(func(f *binanceserver.Faults) { lags = f.QueryLag > 0 && strings.HasSuffix(r.URL.Path, "/userTrades") })
 	a.mu.Lock()
@@ -64,11 +65,17 @@ func (a *futuresAccount) follow(r *http.Request, o sentOrder) (done func(*http.R
 			s.symbol = o.InstID
 		}
 		took := a.w.now() - began - 2*a.w.line.most()
-		if failed := answer == nil || answer.StatusCode != http.StatusOK || took > slowRequest; !failed && !lags {
-			return
-		}
+		failed := answer == nil || answer.StatusCode != http.StatusOK
 		a.mu.Lock()
 		defer a.mu.Unlock()
+		if failed && o.Side != "" {
+			a.orderFailed(o, r.URL.Path, answer != nil && answer.StatusCode == http.StatusBadRequest)
+		} else if !failed && strings.HasSuffix(r.URL.Path, "/exchangeInfo") {
+			a.noteExchangeInfo(node, began)
+		}
+		if !failed && took <= slowRequest && !lags {
+			return
+		}
 		if a.blindSpans = append(a.blindSpans, s); strings.HasSuffix(r.URL.Path, "/algoOrder") {
 			a.blindSpans = append(a.blindSpans, blindSpan{s.symbol, began, a.w.now() + recancelBound, false})
 		}

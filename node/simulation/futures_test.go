@@ -14,6 +14,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/checkertest"
 	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
 )
 
 // This file has what a perpetualRun does differently at Binance's futures.
@@ -21,6 +22,7 @@ import (
 // futuresRules are the rules and the cases that many seeds must reach.
 var futuresRules = append([]checkertest.Rule{
 	exitReduces, entersFlat, ownContracts, "never-adopts", "closed", "profit", "own-profit", "excess", "wallet", "funding", "liquidation", "adl", "late order", "manual trade",
+	stopFirst, stopEnds, entersListed, askedLeverage,
 }, orderRules...)
 
 // prepareFutures draws the exchange's habits, and starts its funding. The returned function ends that.
@@ -29,14 +31,28 @@ func (r *perpetualRun) prepareFutures() (stop func()) {
 		if isForced(&e) || e.Event == sim.JournalFunding {
 			r.checks(checkertest.Rule(e.Event))
 		}
+		if id, err := trader.ParseOrderID(e.ClientOrderID); err == nil && id.Side == exchange.Buy && e.Event == sim.JournalOrder {
+			want := r.tapes[e.Symbol].leverage
+			r.expect(askedLeverage, e.Leverage == want, "%s has the leverage %d, want %d", e.ClientOrderID, e.Leverage, want)
+		}
 	}, nil
-	habits := binanceserver.Faults{
-		FundingInterval: time.Hour, FundingDelay: r.randomDuration("funding delay", 0, 5*time.Second),
-		FundingRate: decimal.New(int64(2*r.randomInt("rate", 300)-299), -5),
-		FillFirst:   r.choose("fill first", 2) == 0, RenameTriggered: r.choose("renamed", 2) == 0, ExitsBlocked: r.choose("blocked", 4) == 0,
+	r.drawHabits()
+	r.venue.changeFaults(func(f *binanceserver.Faults) {
+		f.FillFirst, f.RenameTriggered, f.ExitsBlocked = r.choose("fill first", 2) == 0, r.choose("renamed", 2) == 0, r.choose("blocked", 4) == 0
+	})
+	if r.choose("unconfirmed", 4) == 0 { // the first entries meet it
+		ignoredSettings.lasts(r.world, tradingFrom-quietStart+10*time.Second-r.now())
 	}
-	r.venue.changeFaults(func(f *binanceserver.Faults) { *f = habits })
-	return background(r.venue.front.RunFunding)
+	return r.venue.futures.run()
+}
+
+// run pays funding and watches the stops, until the returned function is called.
+func (a *futuresAccount) run() (stop func()) {
+	funding, watching := background(a.w.venue.front.RunFunding), background(a.watchStops)
+	return func() {
+		funding()
+		watching()
+	}
 }
 
 // userTrades reports whether the user trades the last symbol too.
@@ -53,6 +69,11 @@ func (r *perpetualRun) disturbExchange(ctx context.Context, f *faultInjector) {
 	faults := []func(){
 		f.acceptLate, f.acceptLate, f.acceptLate, f.hideOrders, f.lagQueries, f.slowExchange, f.failingExchange, interrupting(f.dropStreams), f.reorderUpdates,
 		f.refuseOrders, f.expireOrders, f.refuseStops, f.lagPositions, f.shiftMark, f.deleverage, interrupting(r.venue.front.ExpireListenKeys),
+		f.breakServer, f.breakServer, f.driftMark, f.holdStops,
+	}
+	if symbol := r.symbols[r.choose("delisted", 3)]; r.seed%4 == 1 { // the user trades another one
+		r.announceDelisting(symbol)
+		faults = append(faults, func() { r.settleSymbol(symbol) })
 	}
 	if symbol := r.symbols[len(r.symbols)-1]; r.userTrades() {
 		byHand := func() { r.tradeByHand(symbol, float64(f.random.IntN(7))-3.5) }
@@ -103,19 +124,13 @@ func (f *faultInjector) lagPositions() {
 
 // shiftMark liquidates a symbol's position of one direction, although no trade reaches its stop.
 func (f *faultInjector) shiftMark() {
-	symbol, shift := f.randomSymbol(), decimal.New(int64(6*f.random.IntN(2)-3), -1)
-	f.w.logf("the mark price of %s jumps by %s", symbol, shift)
-	for _, shift := range []decimal.Decimal{shift, decimal.Zero} {
-		if err := f.w.venue.engine.ShiftMark(symbol, shift); err != nil {
-			f.w.recorder.addViolation("exchange", "%v", err)
-		}
-	}
+	symbol := f.randomSymbol()
+	f.w.setMark(symbol, []float64{-0.3, 0.3}[f.random.IntN(2)])
+	f.w.setMark(symbol, 0)
 }
 
 func (f *faultInjector) deleverage() {
-	if err := f.w.venue.engine.Deleverage(account, f.randomSymbol(), decimal.New(1+f.random.Int64N(6000), -3)); err != nil {
-		f.w.recorder.addViolation("exchange", "%v", err)
-	}
+	f.w.atExchange(f.w.venue.engine.Deleverage(account, f.randomSymbol(), decimal.New(1+f.random.Int64N(6000), -3)))
 }
 
 // tradeByHand has the user buy a quantity at the exchange, or sell a negative one.

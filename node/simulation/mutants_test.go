@@ -41,10 +41,11 @@ var mutantLists = []struct {
 	{signalMutants, []string{"-signals"}},
 	{perpetualMutants, []string{"-protocol=paper-okx"}},
 	{futuresMutants, []string{"-protocol=binance-futures"}},
+	{futuresOwnerMutants, []string{"-owner,-protocol=binance-futures"}},
 	{ownerMutants, []string{"-owner"}},
 }
 
-// seedRun is a run of the simulation: the flag that chooses its kind, and its seed.
+// seedRun is a run of the simulation: the flags that choose its kind, with commas between them, and its seed.
 type seedRun struct {
 	kind string
 	seed int
@@ -170,8 +171,8 @@ func brokenRules(t *testing.T, binary mutanttest.Binary, mutant string, run seed
 
 func runMutant(t *testing.T, binary mutanttest.Binary, mutant string, run seedRun) ([]byte, error) {
 	seed := strconv.Itoa(run.seed)
-	return binary.Run(t.Context(), mutant, "-test.run", "^TestSeeds$", "-test.timeout", "10m",
-		"-seeds", seed, "-worker", seed+"/1", "-shrink=false", run.kind, "-baskets="+strconv.FormatBool(*withBaskets))
+	return binary.Run(t.Context(), mutant, append(strings.Split(run.kind, ","), "-test.run", "^TestSeeds$", "-test.timeout", "10m",
+		"-seeds", seed, "-worker", seed+"/1", "-shrink=false", "-baskets="+strconv.FormatBool(*withBaskets))...)
 }
 
 func ending(output []byte) []byte { return output[max(0, len(output)-4000):] }

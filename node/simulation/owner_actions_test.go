@@ -223,7 +223,9 @@ func drawStart(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	if c.trading["max_losses"] = "0"; lossPauses {
 		c.trading["max_losses"] = "1"
 	}
-	c.mean = func(i *intent) { i.pauses, i.drifts, i.lossPauses = pause != "0s", drift, lossPauses }
+	c.mean = func(i *intent) {
+		i.pauses, i.drifts, i.lossPauses, i.leverage = pause != "0s", drift, lossPauses, ownerLeverage
+	}
 	if !d.oneIn(5) {
 		c.flags = d.exitFlags()
 	}

@@ -25,8 +25,9 @@ import (
 // history is what an owner does, and what happens meanwhile. It depends only on its seed, so any of its actions can be left out.
 type history struct {
 	protocol   protocolName
-	bnb        bool // the account pays its fees in BNB, which the owner buys
-	faults     bool // there are three nodes, and faults
+	bnb        bool          // the account pays its fees in BNB, which the owner buys
+	faults     bool          // there are three nodes, and faults
+	delay      time.Duration // of its start, so that funding is due during it
 	strategies []*ownStrategy
 	actions    []action
 }
@@ -161,6 +162,16 @@ func drawHistory(seed uint64) history {
 		add(&lineFaults, pick(d, h.strategies...))
 		h.actions = append(h.actions, later...)
 	}
+	if d.Rand, kinds = rand.New(rand.NewPCG(seed, 80)), futuresKinds(); onFutures() {
+		h.delay = pick[time.Duration](d, 26, 27) * time.Minute
+		for range 4 {
+			s, at := pick(d, h.strategies...), len(h.strategies)+d.IntN(1+d.IntN(len(h.actions)-len(h.strategies))) // more often early, beside a position
+			later := slices.Clone(h.actions[at:])
+			h.actions = h.actions[:at]
+			add(draw(s, func(*actionKind) bool { return true }), s)
+			h.actions = append(h.actions, later...)
+		}
+	}
 	for n := range h.actions {
 		h.actions[n].number = n
 	}
@@ -234,7 +245,8 @@ func (h history) run(w *world) error {
 		return err
 	}
 	return r.play(func() {
-		for r.now() < ownerStart-time.Minute {
+		time.Sleep(h.delay)
+		for r.now() < h.delay+ownerStart-time.Minute {
 			for _, symbol := range r.symbols[:len(ownerCoins)] { // a basket leaves out stablecoins
 				r.trade(symbol, 103)
 			}
@@ -242,7 +254,11 @@ func (h history) run(w *world) error {
 			time.Sleep(time.Minute)
 		}
 		defer background(r.runMarket)()
-		time.Sleep(ownerStart - r.now())
+		time.Sleep(h.delay + ownerStart - r.now())
+		if onFutures() {
+			r.drawHabits()
+			defer r.venue.futures.run()()
+		}
 		r.startNodes()
 		defer r.faulty.Wait()
 		defer r.judge.report()
@@ -258,6 +274,9 @@ func (h history) run(w *world) error {
 		r.pass(quietTime + time.Second)
 		for end := r.now() + endBound; r.judge.waits() && r.now() < end; {
 			r.pass(quietTime + time.Second)
+		}
+		if onFutures() {
+			r.closeAndCount()
 		}
 	})
 }

@@ -13,14 +13,15 @@ import (
 
 // intent is what the owner means for one book. It follows from the actions alone, never from a node's settings.
 type intent struct {
-	status bookStatus
-	flags  exitFlags // never changed in place
-	script ownScript
-	budget float64
-	pauses bool    // it buys nothing after an exit, for longer than any history
-	weight float64 // of a portfolio's symbol; negative for a short position
-	drifts bool    // the portfolio rebalances by itself
-	halt   string  // the level, as in the API
+	status   bookStatus
+	flags    exitFlags // never changed in place
+	script   ownScript
+	budget   float64
+	leverage int     // of a perpetual
+	pauses   bool    // it buys nothing after an exit, for longer than any history
+	weight   float64 // of a portfolio's symbol; negative for a short position
+	drifts   bool    // the portfolio rebalances by itself
+	halt     string  // the level, as in the API
 	// reinvests adds the strategy's realized profit beyond from to the budget.
 	reinvests  bool
 	from       float64

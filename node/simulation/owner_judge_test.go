@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -34,6 +35,7 @@ const (
 type ownMarket struct {
 	name              string
 	price, former     float64
+	markShift         float64 // the fraction by which the mark price differs
 	moved, quietUntil time.Duration
 	closes            [3]float64 // of the latest candles, the last one first
 	held, cash        float64    // of the whole account; held is negative if short
@@ -62,6 +64,9 @@ type ownBook struct {
 	prices  []float64 // of the owner's limit sales
 	// mayHaveEnded is set if an exit may have kept previous from reopening. A later command then opens a position with its own exits.
 	mayHaveEnded bool
+
+	ceiling *ceiling      // nil unless the owner has asked for less than its position has
+	raised  time.Duration // when the owner has last asked for more
 
 	ordered        time.Duration // when it last placed a buy order
 	weighted       time.Duration // when the owner's last command for its weight was known
@@ -102,6 +107,7 @@ type judge struct {
 	realized  map[*ownStrategy][]realizedProfit // after each sale
 	limits    lossLimits
 	volume    float64          // of all fills of perpetuals, whose fees the log does not show
+	funding   float64          // the sum of all payments, without their signs
 	active    time.Duration    // when something has last happened
 	broken    checkertest.Rule // the first one, or ""
 	violation string
@@ -188,6 +194,9 @@ func (j *judge) advance() {
 		unseen := now-m.moved < tradeLag || now < m.unwatchedUntil && now-m.moved < pollLag
 		for _, l := range b.lots {
 			l.follow(all, now, m.price, now-max(m.moved, j.blindUntil, m.unwatchedUntil, l.opened[1], b.changed) >= quietTime)
+			if l.sign*m.markShift < 0 {
+				l.allowExit(all, now, m.price*(1+m.markShift))
+			}
 			if b.changed == forever && unseen && l.opened[1] < m.moved { // the command can overtake the trade
 				l.allowExit(all, now, m.former)
 			}
@@ -232,7 +241,9 @@ func (j *judge) begin(books []*ownBook, mean func(*intent)) (settle func(accepte
 	var all []func(bool, bool, time.Duration)
 	j.observe(func() {
 		for _, b := range books {
-			all, b.reopens = append(all, b.begin(mean)), b.reopens && !b.mayHaveEnded
+			b.reopens = b.reopens && !b.mayHaveEnded
+			j.setCeiling(b, mean)
+			all = append(all, b.begin(mean))
 		}
 	})
 	return func(accepted, repeated bool) {
@@ -299,7 +310,11 @@ func (j *judge) record(e sim.JournalEntry) {
 		}
 		id, err := trader.ParseOrderID(e.ClientOrderID)
 		if onFutures() {
-			e.Leverage = ownerLeverage // as on paper, where exits have it too
+			e.Leverage = cmp.Or(e.Leverage, ownerLeverage) // as on paper, where exits have it too
+		}
+		if m.cash += e.Funding.InexactFloat64(); e.Event == sim.JournalFunding {
+			j.funded(m, e.Funding.InexactFloat64())
+			return
 		}
 		if books := j.booksIn(m); isForced(&e) { // as on paper, where it is an order of the position
 			j.unansweredUntil = max(j.unansweredUntil, j.now+actBound) // the time that nodes have to book it
@@ -337,6 +352,14 @@ func (j *judge) record(e sim.JournalEntry) {
 	})
 }
 
+// funded takes a payment of funding. Nodes may read it late.
+func (j *judge) funded(m *ownMarket, amount float64) {
+	for _, b := range j.booksIn(m) {
+		b.cash += amount
+	}
+	j.funding += math.Abs(amount)
+}
+
 // book adds a fill to the account, and returns the changes of the coins and the cash.
 func (j *judge) book(m *ownMarket, e *sim.JournalEntry) (quantity, cash float64) {
 	if e.Event != sim.JournalFill {
@@ -364,8 +387,14 @@ func (j *judge) ordered(b *ownBook, id trader.OrderID, e sim.JournalEntry) {
 	if l := b.lots[id.Lot]; l != nil {
 		l.position = id.Number
 	}
+	if e.Type.HasStopPrice() {
+		j.checkCeiling(b, &e)
+	}
 	if id.Side != exchange.Buy {
 		return
+	}
+	if onFutures() && j.w.applies(askedLeverage, false) && !anyIntent(b.inForce(j.now), func(i *intent) bool { return i.leverage == e.Leverage }) {
+		j.violate(askedLeverage, "%s enters with the leverage %d", b, e.Leverage)
 	}
 	if b.ordered = j.now; b.abandonedFrom != 0 && id.Leg == 0 && id.Attempt == 1 && slices.Contains(b.abandoned, id.Lot) {
 		b.abandonedFrom = j.now - 1 // it opens the lot again, so it has noticed
@@ -377,6 +406,7 @@ func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quant
 	l, isNew, all := b.lots[id.Lot], b.lots[id.Lot] == nil, b.inForce(j.now)
 	if isNew {
 		l = &lot{position: id.Number, sign: 1, perpetual: e.Leverage > 0, opened: [2]time.Duration{j.now, j.now}}
+		l.leverage, l.stopLeverage = float64(e.Leverage), float64(e.Leverage)
 		if b.lots[id.Lot] = l; e.Side == exchange.Sell {
 			l.sign = -1
 		}
@@ -399,6 +429,7 @@ func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quant
 	}
 	b.previous, b.reopens, b.market.soldFor = nil, false, false
 	j.checkPurchase(b, true)
+	j.checkCeiling(b, e)
 }
 
 func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
@@ -416,7 +447,9 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 	}
 	b.soldOut = append(b.soldOut, id.Number)
 	delete(b.lots, id.Lot)
-	b.emptied, l.position = l, id.Number
+	if b.emptied, l.position = l, id.Number; byExit || b.strategy.kind != portfolio {
+		b.ceiling = nil
+	}
 	switch all := b.inForce(j.now); {
 	case b.market.untracked:
 	case !byExit && l.perpetual && b.strategy.kind == portfolio:

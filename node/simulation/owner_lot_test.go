@@ -18,6 +18,7 @@ type lot struct {
 	held, average           float64
 	sign                    float64 // -1 for a short position
 	perpetual               bool
+	leverage, stopLeverage  float64 // its own, and the lowest that its margin stop may count with
 	gained                  float64 // by its sales, before fees
 	ownStop                 float64
 	mayOwnStop              float64
@@ -79,7 +80,7 @@ func (l *lot) stopLoss(i *intent, base, own float64) float64 {
 		own = l.tighter(own, l.worse(base, loss))
 	}
 	if l.perpetual {
-		return l.tighter(own, l.worse(base, 0.5/ownerLeverage))
+		return l.tighter(own, l.worse(base, 0.5/l.stopLeverage))
 	}
 	return own
 }
@@ -223,6 +224,10 @@ func (l *lot) add(all []intent, leg int, quantity, price float64) {
 // certain, it may also have its own.
 func (l *lot) reopen(previous *lot, certain bool) {
 	l.best, l.mayTrail, l.opened[0] = l.tighter(l.best, previous.best), previous.mayTrail, previous.opened[0]
+	if l.leverage != previous.leverage || previous.mayOwnStop != 0 { // it keeps the tighter margin stop
+		l.mayOwnStop = l.tighter(previous.mayOwnStop, l.tighter(l.worse(l.average, 0.5/l.leverage), l.worse(previous.average, 0.5/previous.leverage)))
+	}
+	l.stopLeverage = min(l.leverage, previous.stopLeverage)
 	l.pastBases, l.bases = append(l.pastBases, previous.pastBases...), append(l.bases, previous.bases...)
 	if certain {
 		l.bases, l.opened[1], l.trailed, l.mustTrail = previous.bases, previous.opened[1], previous.trailed, previous.mustTrail

@@ -253,7 +253,7 @@ func (j *judge) restore(halted bool) {
 			j.calmFrom, j.calmUntil = j.now, j.blindUntil
 		}
 		for _, b := range j.books {
-			b.pausedSince, b.abandonedFrom, b.withdrawnUntil = 0, 0, j.known()
+			b.pausedSince, b.abandonedFrom, b.withdrawnUntil, b.ceiling = 0, 0, j.known(), nil
 			for number := range b.closed {
 				b.closed[number] = false
 			}

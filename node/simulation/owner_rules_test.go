@@ -226,7 +226,7 @@ func (j *judge) checkPurchase(b *ownBook, filled bool) {
 		for _, l := range other.lots {
 			cost := l.held * l.average
 			if l.perpetual {
-				cost /= ownerLeverage
+				cost /= l.leverage
 			}
 			if total += cost; other.strategy == s {
 				own += cost
@@ -280,7 +280,11 @@ func (j *judge) checkReason(b *ownBook, l *lot, leg int, e *sim.JournalEntry) {
 	switch s := b.strategy; {
 	case leg == strategy.ForcedLeg:
 		justified = true
-		j.expect(soldAsAsked, "the exchange has liquidated "+b.String(), "CRITICAL: liquidation "+b.market.name)
+		alert := map[bool]string{true: "CRITICAL: liquidation ", false: "WARNING: forced close "}[onPaper() || strings.HasPrefix(e.ClientOrderID, "autoclose")]
+		j.expect(soldAsAsked, "the exchange has closed contracts of "+b.String(), alert+b.market.name)
+		if !l.mayExit { // the book closes the rest
+			l.mayExit, l.mayExitAt = true, j.now
+		}
 	case leg > strategy.MaxLeg:
 		justified = l.mayExit
 	case s.kind == portfolio:
@@ -386,7 +390,7 @@ func (j *judge) checkShownStops(m *ownMarket, positions []*api.Position) {
 // checkMoney applies figuresTrue to the profit and to the value of a portfolio.
 func (j *judge) checkMoney(f *figures) {
 	j.w.checks(figuresTrue)
-	shown, tolerance := 0.0, 2+0.001*j.volume
+	shown, tolerance := 0.0, 2+0.001*j.volume+j.funding
 	for _, a := range f.overview.Assets {
 		shown += a.Realized.Add(a.Unrealized).InexactFloat64()
 	}

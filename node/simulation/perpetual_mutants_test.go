@@ -20,8 +20,25 @@ var futuresMutants = mutanttest.Mutants{
 			r.params.Set("reduceOnly", "true")
 		}`}},
 	"futures: entry ignores the user's position": never("exchange/binance/futures_entry.go", `case len(positions) > 0`),
+	"futures: entry precedes its stop":           never("node/trading/trade.go", `c.StopFirst = bs.node.Traits.EarlyStops`),
+	"futures: delisting is ignored":              never("exchange/symbol.go", `side == Buy && s.Halted() == ""`),
+	"futures: leverage needs no confirmation":    never("exchange/binance/futures_entry.go", `!confirms(resp.Body, name, value)`),
 	"futures: fees are not booked": {{"strategy/trader/ledger.go", `totals.Cash = totals.Cash.Add(p.Apply(f, symbol))`, `if MUTANT {
 		f.Commission = decimal.Zero
 	}
 	totals.Cash = totals.Cash.Add(p.Apply(f, symbol))`}},
+}
+
+// futuresOwnerMutants are the bugs that the random owner must find there.
+var futuresOwnerMutants = mutanttest.Mutants{
+	"futures: stop stays after its position": {{"strategy/trader/planner_perpetual.go", `pl.executor.cancel(&p.Orders[i])`,
+		"if !MUTANT {\n\t\t\tpl.executor.cancel(&p.Orders[i])\n\t\t}"}},
+	"futures: passed stop is left to the exchange": never("strategy/trader/exitrules.go", `p.passed.overdue(e.now)`),
+	"futures: mark price is ignored":               never("strategy/trader/exitrules_passed.go", `return s.mark != 0`),
+	"futures: lower weight adds contracts":         never("strategy/follow/perpetual.go", `most.Sign() > 0 && quantity.GreaterThan(most)`),
+	"futures: lower leverage loosens the stop": {{"strategy/perpetual.go", `p.MarginStop = p.Tighter(p.MarginStop, o.MarginStop)`,
+		"if !MUTANT || o.Leverage == p.Leverage {\n\t\tp.MarginStop = p.Tighter(p.MarginStop, o.MarginStop)\n\t}"}},
+	"futures: exit with a weight opens a position": {{"node/api/signalaction.go", `if a.name == "" {`, `if a.name == "" || MUTANT {`}},
+	"futures: funding is not booked": {{"strategy/trader/book_bills.go", `b.ledger.fund(p, bill)`,
+		"if !MUTANT {\n\t\t\t\tb.ledger.fund(p, bill)\n\t\t\t}"}},
 }

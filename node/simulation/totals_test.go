@@ -79,6 +79,8 @@ func (s *totals) failures(rules []checkertest.Rule) (all []string) {
 // expectedRules returns the rules that the chosen kind of run is made for.
 func expectedRules() []checkertest.Rule {
 	switch {
+	case *owner && onFutures():
+		return append(slices.Clip(ownerRules), lessIsLess, stopFirst, stopEnds, passedExits, entersListed, askedLeverage, "profit")
 	case *owner:
 		return ownerRules
 	case onFutures():

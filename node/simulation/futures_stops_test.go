@@ -1,0 +1,161 @@
+package simulation_test
+
+import (
+	"context"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/node/checkertest"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
+)
+
+// The rules about the stops of an account at Binance's futures.
+const (
+	// stopFirst: when an entry is accepted, its stop is open, unless the exchange has ended that while the entry was on its way.
+	stopFirst checkertest.Rule = "stop-first"
+	// stopEnds: no stop outlives its position, or the end of its entry, by 30 seconds in which a node reaches the exchange.
+	stopEnds checkertest.Rule = "stop-ends"
+	// passedExits: a last or mark price that stays beyond the stop leads to an exit.
+	passedExits checkertest.Rule = "passed-exits"
+)
+
+// passedBound is the time until such an exit is sent: five seconds to learn the mark price, five of grace, and the requests.
+const passedBound = 15 * time.Second
+
+// positionID identifies a position in client order ids.
+type positionID struct {
+	prefix string
+	number int64
+}
+
+func positionOf(id trader.OrderID) positionID { return positionID{id.Prefix, id.Number} }
+
+// stopOrder is a stop of the cluster that the exchange has accepted.
+type stopOrder struct {
+	sim.JournalEntry
+	position         positionID
+	accepted         time.Duration
+	lost             time.Duration // when the exchange or the user has ended it; 0: they have not
+	orphaned, passed timer
+}
+
+// entryState is what has become of a position's entry. The zero value is an entry that may still arrive.
+type entryState int
+
+const (
+	entryAwaited entryState = iota
+	entryHeld
+	entryOver // it has ended without a fill, or its contracts are closed
+)
+
+// stopsOf returns the stops of a position that are open.
+func (c *contracts) stopsOf(p positionID) []*stopOrder {
+	return slices.DeleteFunc(slices.Clone(c.stops), func(s *stopOrder) bool { return s.position != p || !c.open[s.ClientOrderID] })
+}
+
+// followStops takes an entry of the journal, after the sizes have changed.
+func (a *futuresAccount) followStops(c *contracts, e *sim.JournalEntry) {
+	id, err := trader.ParseOrderID(e.ClientOrderID)
+	_, byNode := checkertest.ParseUserAgent(e.UserAgent)
+	at := slices.IndexFunc(c.stops, func(s *stopOrder) bool { return s.ClientOrderID == e.ClientOrderID })
+	switch {
+	case err != nil:
+	case id.Side == exchange.Buy:
+		c.entries[positionOf(id)] = entryHeld
+	case id.Leg == strategy.StopLeg && e.Event == sim.JournalOrder:
+		c.stops = append(c.stops, &stopOrder{JournalEntry: *e, position: positionOf(id), accepted: a.w.now()})
+	case at >= 0 && e.Status.Done() && (e.Event != sim.JournalCancel || !byNode):
+		c.stops[at].lost = a.w.now()
+	}
+	for p, state := range c.entries {
+		if state == entryHeld && same(c.own, 0) && e.Event != sim.JournalOrder {
+			c.entries[p] = entryOver
+		}
+	}
+}
+
+// checkStopFirst applies stopFirst to an entry that is accepted.
+func (a *futuresAccount) checkStopFirst(c *contracts, id trader.OrderID, e *sim.JournalEntry) {
+	covers := func(s *stopOrder) bool { return s.Side != e.Side && !s.Quantity.LessThan(e.Quantity) }
+	overtaken := slices.ContainsFunc(c.stops, func(s *stopOrder) bool { // the node could not know of its end
+		return s.position == positionOf(id) && s.lost != 0 && a.sighted(e.Symbol, s.lost, a.sent[e.ClientOrderID]) <= a.w.line.most()+tradeLag
+	})
+	a.expect(stopFirst, overtaken, slices.ContainsFunc(c.stopsOf(positionOf(id)), covers), e)
+}
+
+// sighted returns how much of a period was outside of all blind spans of a symbol.
+func (a *futuresAccount) sighted(symbol string, from, to time.Duration) (sum time.Duration) {
+	for _, s := range slices.SortedFunc(slices.Values(a.blindSpans), func(a, b blindSpan) int { return int(a.from - b.from) }) {
+		if s.symbol == "" || s.symbol == symbol {
+			sum, from = sum+max(0, min(s.from, to)-from), max(from, s.to)
+		}
+	}
+	return sum + max(0, to-from)
+}
+
+// watchStops applies stopEnds and passedExits each second, until ctx is canceled.
+func (a *futuresAccount) watchStops(ctx context.Context) {
+	for exchange.Sleep(ctx, time.Second+3) == nil {
+		for _, symbol := range a.w.symbols {
+			if last, _ := a.w.venue.engine.Trades(symbol, 0, 1); len(last) > 0 { // it has the symbol
+				a.lookAtStops(symbol, last[0].Price.Float(), a.w.venue.engine.MarkPrice(symbol).InexactFloat64())
+			}
+		}
+	}
+}
+
+func (a *futuresAccount) lookAtStops(symbol string, last, mark float64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	c, now := a.symbols[symbol], a.w.now()
+	for _, s := range c.stops {
+		state, watched := c.entries[s.position], c.open[s.ClientOrderID] && now >= a.blindUntil
+		givenUp := state == entryAwaited && now > max(s.accepted, a.blindUntil)+deadlineError+outcomeWait
+		a.limit(stopEnds, &s.orphaned, watched && (state == entryOver || givenUp), actBound, s, "has had no position")
+
+		worst := map[exchange.Side]float64{exchange.Sell: min(last, mark), exchange.Buy: max(last, mark)}[s.Side]
+		beyond := (&lot{sign: math.Copysign(1, c.own)}).beyond(worst, s.StopPrice.InexactFloat64(), slack)
+		mayWait := now < c.orderFailed+deadlineError+outcomeWait && c.orderFailed != 0
+		a.limit(passedExits, &s.passed, watched && state == entryHeld && beyond && !mayWait, passedBound, s, "has been passed without an exit")
+	}
+}
+
+// limit fails a rule if a condition of a stop lasts beyond a bound.
+func (a *futuresAccount) limit(rule checkertest.Rule, t *timer, holds bool, bound time.Duration, s *stopOrder, what string) {
+	if holds && *t == 0 {
+		a.w.checks(rule)
+	}
+	if lasted := t.track(a.w.now(), holds); lasted > bound && lasted <= bound+time.Second {
+		a.w.recorder.addViolation(string(rule), "at %.3f: the stop %s of %s at %s %s for %v",
+			a.w.now().Seconds(), s.ClientOrderID, s.Symbol, s.StopPrice, what, lasted.Round(time.Second))
+	}
+}
+
+// waits reports whether a rule about a stop has yet to be decided.
+func (a *futuresAccount) waits() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.ContainsFunc(slices.Collect(maps.Values(a.symbols)), func(c *contracts) bool {
+		return slices.ContainsFunc(c.stops, func(s *stopOrder) bool {
+			return c.open[s.ClientOrderID] && (c.entries[s.position] != entryHeld || s.passed != 0)
+		})
+	})
+}
+
+// orderFailed takes a node's order that was refused, or has no certain outcome.
+func (a *futuresAccount) orderFailed(o sentOrder, path string, refused bool) {
+	c := a.symbols[o.InstID]
+	switch id, err := trader.ParseOrderID(o.ClOrdID); {
+	case err != nil || strings.HasSuffix(path, "/algoOrder"):
+	case o.reduces || !refused:
+		c.orderFailed = a.w.now()
+	case c.entries[positionOf(id)] == entryAwaited:
+		c.entries[positionOf(id)] = entryOver
+	}
+}
