@@ -221,8 +221,11 @@ func (l *ledger) end(p *position) {
 		l.lastSold = l.now
 	}
 	l.save(p)
-	if p.Perpetual() && l.followTasks && p.Since != 0 {
-		l.state.LastOrigin = p.PassOn()
+	if p.Perpetual() && l.followTasks {
+		l.state.LastOrigin = p.Origin // without a fill, it has no exits of its own to pass on
+		if p.Since != 0 {
+			l.state.LastOrigin = p.PassOn()
+		}
 	}
 	if p.Perpetual() {
 		p.Unbilled = l.lateBills && p.Since != 0

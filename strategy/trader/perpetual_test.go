@@ -367,6 +367,22 @@ func TestEntryIntoASymbolInUseIsReportedOnlyIfThatLasts(t *testing.T) {
 	d.wantBlockers(exchange.ErrNotFlat)
 }
 
+// A portfolio also reopens after an entry that it has withdrawn. That must not bring back the exits of an earlier position.
+func TestUnfilledEntryPassesOnOnlyItsOwnOrigin(t *testing.T) {
+	for _, reopens := range []bool{false, true} {
+		d := drivePerpetual(t, &strategy.TargetOrder{Reopens: reopens}, strategy.Exits{}, func(c *trader.Config) {
+			c.Definition.Tasks, c.Settings.Task.Number = true, 1
+			c.State.LastOrigin = &strategy.Origin{Terms: strategy.Terms{Leverage: 5}, Price: amount("1"), MarginStop: amount("0.9")}
+		})
+		d.trade(1, "1")
+		d.want("commit", "send "+entryID)
+		d.SendFailed(d.now, d.id(entryID), exchange.ErrOrderRejected)
+		if origin := d.step().LastOrigin; (origin != nil) != reopens {
+			t.Errorf("reopens %t: the origin is %+v", reopens, origin)
+		}
+	}
+}
+
 // The position was opened at 1 an hour ago, reached 1.2, and was closed for a new weight.
 func TestPositionIsNotReopenedBeyondItsExits(t *testing.T) {
 	for _, tt := range []struct {
