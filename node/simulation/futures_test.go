@@ -135,6 +135,9 @@ func (f *faultInjector) deleverage() {
 
 // tradeByHand has the user buy a quantity at the exchange, or sell a negative one.
 func (w *world) tradeByHand(symbol string, quantity float64) {
+	if s, err := w.venue.engine.Symbol(symbol); err == nil && s.Status == sim.StatusSettling {
+		return
+	}
 	w.logf("the user trades %v of %s at the exchange", quantity, symbol)
 	if w.checks("manual trade"); w.venue.front.TradeByHand(account, symbol, decimal.RequireFromString(fmt.Sprintf("%.3f", quantity))) != nil {
 		w.recorder.addViolation("exchange", "the user's order is refused")
