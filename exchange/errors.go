@@ -34,7 +34,7 @@ var (
 	// must wait for it, such as the upper order of an OCO. Such an error is also an ErrOrderRejected.
 	ErrPriceReached = errors.New("price already reached")
 
-	// ErrPriceMoved is returned when an entry is not sent because the price is above its Entry.MaxPrice.
+	// ErrPriceMoved is returned when an entry is not sent because the price has left its limits; see Entry.
 	ErrPriceMoved = errors.New("the price has moved since the entry was sized")
 
 	// ErrUnknownOutcome is returned when a request to place or cancel an order may have

@@ -17,12 +17,13 @@ import (
 type routeMode string
 
 const (
-	routeOpen      routeMode = ""
-	routeRefused   routeMode = "refused"    // connections are closed and refused
-	routeSilent    routeMode = "silent"     // all data is lost
-	routeBanned    routeMode = "banned"     // requests get status 418, with a ban of banSeconds
-	routeRejected  routeMode = "rejected"   // signed requests get status 401
-	routeNoStreams routeMode = "no streams" // websockets are closed and refused
+	routeOpen        routeMode = ""
+	routeRefused     routeMode = "refused"           // connections are closed and refused
+	routeSilent      routeMode = "silent"            // all data is lost
+	routeBanned      routeMode = "banned"            // requests get status 418, with a ban of banSeconds
+	routeRejected    routeMode = "rejected"          // signed requests get status 401
+	routeNoStreams   routeMode = "no streams"        // websockets are closed and refused
+	routeNoStopLists routeMode = "no lists of stops" // requests for the open stops of futures get status 500
 )
 
 const banSeconds = "120"
@@ -95,6 +96,8 @@ func (r *exchangeRoute) RoundTrip(request *http.Request) (*http.Response, error)
 	case r.is(routeBanned):
 		r.banned.Add(1)
 		return refuse(http.StatusTeapot, `{"code":-1003,"msg":"IP banned"}`)
+	case r.is(routeNoStopLists) && strings.HasSuffix(request.URL.Path, "/openAlgoOrders"):
+		return refuse(http.StatusInternalServerError, `{"code":-1000,"msg":"An unknown error occurred."}`)
 	case r.is(routeRejected) && request.URL.Query().Has("signature"):
 		return refuse(http.StatusUnauthorized, `{"code":-2015,"msg":"Invalid API-key, IP, or permissions for action."}`)
 	}

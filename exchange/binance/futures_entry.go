@@ -202,7 +202,7 @@ type bracket struct {
 	Maintenance amount `json:"maintMarginRatio"`
 }
 
-// checkBracket returns an error if the price is too high for an entry, or the leverage for its value.
+// checkBracket returns an error if the price has left an entry's limits, or its leverage is too high for its value.
 func (c *Futures) checkBracket(ctx context.Context, o exchange.OrderRequest, entry *exchange.Entry) error {
 	var brackets []bracket
 	var reading errgroup.Group
@@ -216,8 +216,8 @@ func (c *Futures) checkBracket(ctx context.Context, o exchange.OrderRequest, ent
 	if err = cmp.Or(reading.Wait(), err); err != nil {
 		return err
 	}
-	if entry.MaxPrice.IsPositive() && ticker.Price.GreaterThan(entry.MaxPrice) {
-		return fmt.Errorf("%w: at %s, it would need more margin than its budget has", exchange.ErrPriceMoved, ticker.Price.Decimal)
+	if err := entry.CheckPrice(ticker.Price.Decimal); err != nil {
+		return err
 	}
 	value := entry.Quantity.Mul(decimal.Max(ticker.Price.Decimal, o.Price))
 	i := slices.IndexFunc(brackets, func(b bracket) bool { return !value.GreaterThan(b.Cap.Decimal) })

@@ -39,9 +39,21 @@ func (e Evidence) Observe(watches map[string]audit.Watch) {
 	}
 }
 
+// Mark implements check.Traders.
+func (e Evidence) Mark(asked exchange.Micros, positions []exchange.Position) {
+	for _, p := range positions {
+		for _, t := range e.Books.view(p.Symbol).running() {
+			t.post(func() { t.book.Mark(t.options.Now(), asked, p.Mark) })
+		}
+	}
+}
+
 // Prompt asks all traders to answer, and passes them their prices and what is new in a report since the one before. Those
 // whose orders differ compare them with the exchange, so nobody has to know that a stream is down.
 func (e Evidence) Prompt(report, before *audit.Report) {
+	if report != before {
+		e.Mark(report.Time, report.Positions)
+	}
 	for _, symbol := range e.Markets.Traded() {
 		for _, t := range e.Books.view(symbol).running() {
 			book := t.Status().Book
@@ -59,9 +71,6 @@ func (e Evidence) Prompt(report, before *audit.Report) {
 			}
 			if report.Time > before.Time && isComplete(before) && isComplete(report) {
 				t.complete.Store(int64(before.Time))
-			}
-			if mark := exchange.PositionIn(report.Positions, symbol).Mark; report != before && mark.IsPositive() {
-				t.post(func() { t.book.Mark(t.options.Now(), report.Time, mark) })
 			}
 			t.bills.doubted.Store(report.LacksBills(symbol))
 			t.lacking.Store(report.LacksCoins(symbol, book))

@@ -192,7 +192,8 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 		o.Order = u.Order
 		x.ledger.touch(p)
 	}
-	if p.Exit == "" && beginsExit(o, &x.market.Symbol) && !p.sharesTarget(o) {
+	neverOpened := x.stopFirst && p.Bought.IsZero() // its stop has closed the user's contracts
+	if p.Exit == "" && !neverOpened && beginsExit(o, &x.market.Symbol) && !p.sharesTarget(o) {
 		p.Exit = restingExit(o)
 		x.explainRestingExit(p, o)
 	}

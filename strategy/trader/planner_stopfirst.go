@@ -29,29 +29,32 @@ func (pl *planner) addFirstStop(p *position) {
 	}
 }
 
-// termsOf returns the terms of an entry, or nil if that is nil. The price may rise as far as the budget has slack.
+// termsOf returns the terms of an entry, or nil if that is nil. The price may move as far as the budget has slack.
 func termsOf(entry *strategy.Order) *exchange.Entry {
 	if entry == nil {
 		return nil
 	}
-	most := entry.Spend.Add(entry.Spend.Mul(strategy.BudgetSlack)).Mul(decimal.NewFromInt(int64(entry.Leverage)))
-	return &exchange.Entry{
-		Quantity: entry.OriginalQuantity, Leverage: entry.Leverage, MaxPrice: most.DivRound(entry.OriginalQuantity, 2*exchange.UnitPlaces),
+	price := entry.Spend.Mul(decimal.NewFromInt(int64(entry.Leverage))).DivRound(entry.OriginalQuantity, 2*exchange.UnitPlaces)
+	slack := price.Mul(strategy.BudgetSlack)
+	terms := &exchange.Entry{Quantity: entry.OriginalQuantity, Leverage: entry.Leverage, MaxPrice: price.Add(slack)}
+	if entry.Short {
+		terms.MinPrice = price.Sub(slack)
 	}
+	return terms
 }
 
 var errNoFirstStop = fmt.Errorf("%w: it has not confirmed the stop order, without which no position is opened", exchange.ErrUnavailable)
 
-// checkFirstStop returns an error unless an entry's stop is open, and the price has neither passed that nor risen too far.
+// checkFirstStop returns an error unless an entry's stop is open, and the price has neither passed that nor moved too far.
 func (x *executor) checkFirstStop(p *position, entry *strategy.Order) error {
 	stop := p.Last(exchange.Sell, strategy.StopLeg)
 	switch {
 	case stop == nil || stop.State != strategy.Open || stop.Status != exchange.New || stop.Canceling:
 		return errNoFirstStop
-	case !p.Better(x.price, stop.StopPrice), x.price.GreaterThan(termsOf(entry).MaxPrice):
+	case !p.Better(x.price, stop.StopPrice):
 		return exchange.ErrPriceMoved
 	default:
-		return nil
+		return termsOf(entry).CheckPrice(x.price)
 	}
 }
 
@@ -65,6 +68,18 @@ func (b *Book) releaseEntry() {
 	p.heldEntry, entry.Time = "", b.now // send checks the price, so the decision is not stale
 	if b.executor.send(p, entry) {
 		b.orderEnded(p, entry)
+	}
+}
+
+// yieldFirstStop cancels the stop of an entry that has got no answer once the user trades the symbol. It would close the user's contracts,
+// and the entry has most likely been lost. If that arrives after all, it gets a new stop.
+func (pl *planner) yieldFirstStop() {
+	p := pl.ledger.positions.ofLot(0)
+	if p == nil || p.Since != 0 || len(p.account.streamed) == 0 || !p.has(func(o *strategy.Order) bool { return o.Opens() && isUnknown(o) }) {
+		return
+	}
+	if stop := p.Last(exchange.Sell, strategy.StopLeg); stop != nil {
+		pl.executor.cancel(stop)
 	}
 }
 

@@ -195,3 +195,27 @@ func TestUsersTradeBetweenAStopAndItsEntryIsBooked(t *testing.T) {
 	d.readsBills(short)
 	d.wantResult("300", "-60", "200")
 }
+
+func TestStopOfALostEntryYieldsToTheUser(t *testing.T) {
+	d := driveFirstStop(t)
+	d.accepted(stopID)
+	d.drain()
+	d.unanswered(entryID)
+	d.want("query " + entryID)
+	d.streams(d.userFill(2, "50", "1"))
+	d.want("cancel " + stopID)
+}
+
+func TestShortIsSizedAgainAfterAFall(t *testing.T) {
+	d := drivePerpetual(t, &strategy.TargetOrder{Short: true}, strategy.Exits{}, stopFirst)
+	d.trade(1, "1")
+	d.want("commit", "send "+stopID)
+	if e := d.orders[stopID].Precedes; e.CheckPrice(amount("0.99")) != nil || e.CheckPrice(amount("0.989")) == nil {
+		t.Errorf("the stop precedes %+v, want a price of at least 0.99", e)
+	}
+	d.trade(2, "0.9")
+	d.accepted(stopID)
+	if got := d.drain(); strings.Contains(got, "send") {
+		t.Errorf("actions %q, although the stop would be beyond the liquidation price", got)
+	}
+}
