@@ -205,6 +205,24 @@ func TestEntryTrustedAStalledReadOfThePosition(t *testing.T) {
 	})
 }
 
+func TestEntryIsNotSentAfterItsStopHasEnded(t *testing.T) {
+	withFutures(t, func(f *futures) {
+		f.config.RecvWindow = 500 * time.Millisecond
+		f.restart()
+		f.stream()
+		stop, entry := stopOf("2", "95"), entryOf("2")
+		stop.Precedes, entry.Prepared = &exchange.Entry{Quantity: entry.Quantity, Leverage: entry.Leverage}, true
+		f.place(stop)
+		time.Sleep(2 * time.Second) // so that the position is read again
+		f.inject(http.MethodGet, "/fapi/v3/positionRisk", func(w http.ResponseWriter, r *http.Request, front http.Handler) {
+			f.tradeAt("90", "10")
+			time.Sleep(300 * time.Millisecond)
+			front.ServeHTTP(w, r)
+		})
+		f.refused(entry, exchange.ErrPriceMoved, "its stop order has ended")
+	})
+}
+
 func TestBillsNameTheEntryThatTheUserHasOvertaken(t *testing.T) {
 	withFutures(t, func(f *futures) {
 		l := line.New(farLine)

@@ -59,9 +59,24 @@ func (c *Futures) prepareEntry(ctx context.Context, o exchange.OrderRequest, ent
 		}
 	}
 	if o.ReduceOnly {
+		c.known.with(o.Symbol, func(known *symbolMemory) { known.first = o.ClientID })
 		return nil
 	}
-	return c.confirmFlat(ctx, o)
+	if err := c.confirmFlat(ctx, o); err != nil || !o.Prepared {
+		return err
+	}
+	return c.checkFirstStop(o.Symbol)
+}
+
+// checkFirstStop returns an error if the stop that precedes an entry is known to have ended, as it can during confirmFlat.
+func (c *Futures) checkFirstStop(symbol string) error {
+	var first string
+	c.known.with(symbol, func(known *symbolMemory) { first = known.first })
+	stops := c.known.stops(symbol, func(s stop) bool { return s.ClientID == first })
+	if len(stops) > 0 && stops[len(stops)-1].state != "NEW" {
+		return fmt.Errorf("%w: its stop order has ended", exchange.ErrPriceMoved)
+	}
+	return nil
 }
 
 // confirmFlat repeats checkFlat until its latest read is no older than two receive windows. An entry would close the contracts

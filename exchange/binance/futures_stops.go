@@ -38,6 +38,7 @@ type symbolMemory struct {
 	brackets []bracket
 	fetched  exchange.Micros // when the brackets were
 	prepared preparation     // an entry that has missed its deadline
+	first    string          // the client order id of the latest stop that precedes an entry
 	flat     exchange.Micros // when a read was sent that has found no position
 	checked  preparation     // the entry of that read, and the latest time at which the exchange can have answered it
 }
