@@ -36,6 +36,18 @@ func TestFundingThatIsDatedJustBeforeTheEntryIsBooked(t *testing.T) {
 	}
 }
 
+func TestPositionThatOpensJustAfterTheHourAwaitsFunding(t *testing.T) {
+	const hour = 1_600_002_000 * second
+	d := drivePerpetual(t, &strategy.TargetOrder{}, strategy.Exits{}, sharing)
+	d.now = hour + 2*second
+	d.trade(1, "1")
+	d.want("commit", "send "+entryID)
+	d.executes(entryID, "1")
+	if from := d.Bills.Awaited(d.now); from != hour {
+		t.Errorf("bills are awaited from %d, want the full hour", from)
+	}
+}
+
 func TestPartialLiquidationStaysTheExitAndPaysItsLateFeeOnce(t *testing.T) {
 	d := driveShared(t)
 	liquidation := func(fee string) *exchange.Bill {

@@ -42,7 +42,7 @@ func (b Bills) Awaited(now exchange.Micros) (from exchange.Micros) {
 
 // charges returns the times of the position's liquidations, and the last full hour at which it was open.
 func (p *position) charges(now exchange.Micros) (due []exchange.Micros) {
-	if hour := exchange.CandleStart(cmp.Or(p.End, now), 60); p.Since != 0 && p.Since < hour+exchange.Second {
+	if hour := exchange.CandleStart(cmp.Or(p.End, now), 60); p.Since != 0 && p.Since < hour+fundingDelay {
 		due = append(due, hour)
 	}
 	for i := range p.Orders {
