@@ -14,7 +14,7 @@ import (
 // futuresFault is a fault of the server that can be turned on and off.
 type futuresFault struct {
 	name   string
-	orders bool // it can make orders fail
+	orders bool // it can make orders fail; otherwise bills are late
 	set    func(f *binanceserver.Faults, on bool)
 }
 
@@ -33,13 +33,14 @@ func (f futuresFault) lasts(w *world, d time.Duration) {
 }
 
 // drawHabits lets the seed choose how the exchange behaves throughout a run. Funding is due each hour.
-func (r *matrixRun) drawHabits() {
+func (r *matrixRun) drawHabits() (incomeLag time.Duration) {
+	incomeLag = []time.Duration{0, 0, 20 * time.Second, 150 * time.Second}[r.choose("income lag", 4)]
 	r.venue.changeFaults(func(f *binanceserver.Faults) {
 		f.FundingInterval, f.FundingDelay = time.Hour, r.randomDuration("funding delay", 0, 5*time.Second)
 		f.FundingRate = decimal.New(int64(2*r.randomInt("rate", 300)-299), -5)
-		f.IncomeLag = []time.Duration{0, 0, 20 * time.Second, 150 * time.Second}[r.choose("income lag", 4)]
-		f.IncomeInSeconds = r.choose("income in seconds", 2) == 0
+		f.IncomeLag, f.IncomeInSeconds = incomeLag, r.choose("income in seconds", 2) == 0
 	})
+	return incomeLag
 }
 
 // atExchange takes the result of a change at the exchange.

@@ -146,6 +146,8 @@ func drawServerFault(d *dice, _ *ownStrategy) (string, func(*ownerRun)) {
 func (r *ownerRun) breakServer(f futuresFault, d time.Duration) {
 	if f.lasts(r.world, d); f.orders {
 		r.judge.disturb(d)
+	} else {
+		r.judge.observe(func() { r.judge.incomeFails = true })
 	}
 }
 

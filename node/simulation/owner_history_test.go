@@ -256,7 +256,8 @@ func (h history) run(w *world) error {
 		defer background(r.runMarket)()
 		time.Sleep(h.delay + ownerStart - r.now())
 		if onFutures() {
-			r.drawHabits()
+			lag := r.drawHabits()
+			r.judge.observe(func() { r.judge.incomeFails = lag > 0 })
 			defer r.venue.futures.run()()
 		}
 		r.startNodes()

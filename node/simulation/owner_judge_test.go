@@ -107,7 +107,7 @@ type judge struct {
 	realized  map[*ownStrategy][]realizedProfit // after each sale
 	limits    lossLimits
 	volume    float64          // of all fills of perpetuals, whose fees the log does not show
-	funding   float64          // the sum of all payments, without their signs
+	lateBills float64          // the sum of the bills that nodes may lack for a while, without their signs
 	active    time.Duration    // when something has last happened
 	broken    checkertest.Rule // the first one, or ""
 	violation string
@@ -119,6 +119,7 @@ type judge struct {
 	lineUntil, faultUntil time.Duration
 	// From calmFrom to calmUntil, a restored cluster has no cause for a critical alert about its books.
 	calmFrom, calmUntil time.Duration
+	incomeFails         bool // the list of income, which has the fees of liquidations, is late or has been refused
 	transfers           bool // the owner has changed the account outside of the books
 }
 
@@ -318,6 +319,9 @@ func (j *judge) record(e sim.JournalEntry) {
 		}
 		if books := j.booksIn(m); isForced(&e) { // as on paper, where it is an order of the position
 			j.unansweredUntil = max(j.unansweredUntil, j.now+actBound) // the time that nodes have to book it
+			if j.incomeFails && e.Event == sim.JournalLiquidation {
+				j.lateBills += e.Commission.InexactFloat64()
+			}
 			m.cash -= e.Commission.InexactFloat64()
 			if e.Event = sim.JournalFill; len(books) > 0 {
 				books[0].cash -= e.Commission.InexactFloat64()
@@ -357,7 +361,7 @@ func (j *judge) funded(m *ownMarket, amount float64) {
 	for _, b := range j.booksIn(m) {
 		b.cash += amount
 	}
-	j.funding += math.Abs(amount)
+	j.lateBills += math.Abs(amount)
 }
 
 // book adds a fill to the account, and returns the changes of the coins and the cash.

@@ -390,7 +390,7 @@ func (j *judge) checkShownStops(m *ownMarket, positions []*api.Position) {
 // checkMoney applies figuresTrue to the profit and to the value of a portfolio.
 func (j *judge) checkMoney(f *figures) {
 	j.w.checks(figuresTrue)
-	shown, tolerance := 0.0, 2+0.001*j.volume+j.funding
+	shown, tolerance := 0.0, 2+0.001*j.volume+j.lateBills
 	for _, a := range f.overview.Assets {
 		shown += a.Realized.Add(a.Unrealized).InexactFloat64()
 	}
