@@ -29,7 +29,8 @@ var (
 
 // lasts causes the fault for a time. It does not block.
 func (f futuresFault) lasts(w *world, d time.Duration) {
-	(&faultInjector{w: w}).serverFault(d, f.name, func(v *binanceserver.Faults) { f.set(v, true) }, func(v *binanceserver.Faults) { f.set(v, false) })
+	begin, end := func(v *binanceserver.Faults) { f.set(v, true) }, func(v *binanceserver.Faults) { f.set(v, false) }
+	(&faultInjector{w: w}).serverFault(d, f.name, begin, end)
 }
 
 // drawHabits lets the seed choose how the exchange behaves throughout a run. Funding is due each hour.

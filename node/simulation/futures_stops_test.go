@@ -83,8 +83,9 @@ func (a *futuresAccount) followStops(c *contracts, e *sim.JournalEntry) {
 // checkStopFirst applies stopFirst to an entry that is accepted.
 func (a *futuresAccount) checkStopFirst(c *contracts, id trader.OrderID, e *sim.JournalEntry) {
 	covers := func(s *stopOrder) bool { return s.Side != e.Side && !s.Quantity.LessThan(e.Quantity) }
+	sent := a.sent[e.ClientOrderID]
 	overtaken := slices.ContainsFunc(c.stops, func(s *stopOrder) bool { // the node could not know of its end
-		return s.position == positionOf(id) && s.lost != 0 && a.sighted(e.Symbol, s.lost, a.sent[e.ClientOrderID]) <= a.w.line.most()+tradeLag
+		return s.position == positionOf(id) && s.lost != 0 && a.sighted(e.Symbol, s.lost, sent) <= a.w.line.most()+tradeLag
 	})
 	a.expect(stopFirst, overtaken, slices.ContainsFunc(c.stopsOf(positionOf(id)), covers), e)
 }

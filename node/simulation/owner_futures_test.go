@@ -48,7 +48,8 @@ func drawLess(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		b := r.judge.booksOf(s)[0]
 		_, sign := r.judge.meant(b)
 		r.moveBy(b.market.name, 1+sign*gain)
-		if r.pass(12 * time.Second); unconfirmed { // a portfolio has the new price by then
+		r.pass(12 * time.Second) // until a portfolio has the new price
+		if unconfirmed {
 			r.breakServer(ignoredSettings, 10*time.Second)
 		}
 		for _, setting := range what {
@@ -132,7 +133,8 @@ func drawDelisting(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	settles := d.oneIn(3)
 	return fmt.Sprintf("the exchange announces the delisting for %s; %s; it is settled: %t", s.name, restarts, settles), func(r *ownerRun) {
 		r.announceDelisting(r.symbols[s.symbols[0]])
-		if restart(r); settles {
+		restart(r)
+		if settles {
 			r.settleSymbol(r.symbols[s.symbols[0]])
 		}
 	}
@@ -144,7 +146,8 @@ func drawServerFault(d *dice, _ *ownStrategy) (string, func(*ownerRun)) {
 }
 
 func (r *ownerRun) breakServer(f futuresFault, d time.Duration) {
-	if f.lasts(r.world, d); f.orders {
+	f.lasts(r.world, d)
+	if f.orders {
 		r.judge.disturb(d)
 	} else {
 		r.judge.observe(func() { r.judge.incomeFails = true })

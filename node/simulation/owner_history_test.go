@@ -164,8 +164,8 @@ func drawHistory(seed uint64) history {
 	}
 	if d.Rand, kinds = rand.New(rand.NewPCG(seed, 80)), futuresKinds(); onFutures() {
 		h.delay = pick[time.Duration](d, 26, 27) * time.Minute
-		for range 4 {
-			s, at := pick(d, h.strategies...), len(h.strategies)+d.IntN(1+d.IntN(len(h.actions)-len(h.strategies))) // more often early, beside a position
+		for range 4 { // more often early, beside a position
+			s, at := pick(d, h.strategies...), len(h.strategies)+d.IntN(1+d.IntN(len(h.actions)-len(h.strategies)))
 			later := slices.Clone(h.actions[at:])
 			h.actions = h.actions[:at]
 			add(draw(s, func(*actionKind) bool { return true }), s)

@@ -397,7 +397,8 @@ func (j *judge) ordered(b *ownBook, id trader.OrderID, e sim.JournalEntry) {
 	if id.Side != exchange.Buy {
 		return
 	}
-	if onFutures() && j.w.applies(askedLeverage, false) && !anyIntent(b.inForce(j.now), func(i *intent) bool { return i.leverage == e.Leverage }) {
+	asked := func(i *intent) bool { return i.leverage == e.Leverage }
+	if onFutures() && j.w.applies(askedLeverage, false) && !anyIntent(b.inForce(j.now), asked) {
 		j.violate(askedLeverage, "%s enters with the leverage %d", b, e.Leverage)
 	}
 	if b.ordered = j.now; b.abandonedFrom != 0 && id.Leg == 0 && id.Attempt == 1 && slices.Contains(b.abandoned, id.Lot) {

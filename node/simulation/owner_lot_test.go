@@ -225,7 +225,8 @@ func (l *lot) add(all []intent, leg int, quantity, price float64) {
 func (l *lot) reopen(previous *lot, certain bool) {
 	l.best, l.mayTrail, l.opened[0] = l.tighter(l.best, previous.best), previous.mayTrail, previous.opened[0]
 	if l.leverage != previous.leverage || previous.mayOwnStop != 0 { // it keeps the tighter margin stop
-		l.mayOwnStop = l.tighter(previous.mayOwnStop, l.tighter(l.worse(l.average, 0.5/l.leverage), l.worse(previous.average, 0.5/previous.leverage)))
+		own, inherited := l.worse(l.average, 0.5/l.leverage), l.worse(previous.average, 0.5/previous.leverage)
+		l.mayOwnStop = l.tighter(previous.mayOwnStop, l.tighter(own, inherited))
 	}
 	l.stopLeverage = min(l.leverage, previous.stopLeverage)
 	l.pastBases, l.bases = append(l.pastBases, previous.pastBases...), append(l.bases, previous.bases...)
