@@ -69,6 +69,13 @@ func (c *Copier) awaitRound(ctx context.Context, seen layout) error {
 		if err := exchange.Sleep(ctx, settleTime); err != nil || now.epochs != seen.epochs || !maps.Equal(now.members, seen.members) {
 			return err
 		}
+		select { // a change must not put off a round that is due
+		case <-c.wake:
+			return nil
+		case <-timer.C:
+			return nil
+		default:
+		}
 		select {
 		case <-changed:
 		case <-c.wake:
