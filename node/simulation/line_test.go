@@ -96,6 +96,34 @@ type connection struct {
 	reset chan struct{} // not nil if the connection has vanished; closed when the reset arrives
 }
 
+// connecting is a request that waits for a connection.
+type connecting struct {
+	done chan struct{}
+	conn *connection // nil if it has got none
+}
+
+// connect returns the connection for a request, and whether the caller must release it. Equal requests of one instant share
+// one, because chance would decide which of their callers has to open a new one.
+func (inc *incarnation) connect(ctx context.Context, what string) (_ *connection, owned bool, err error) {
+	w, own := inc.machine.w, &connecting{done: make(chan struct{})}
+	key := fmt.Sprint(w.now(), what)
+	if first, repeated := inc.connecting.LoadOrStore(key, own); repeated {
+		select {
+		case <-first.(*connecting).done:
+		case <-ctx.Done():
+			return nil, false, ctx.Err()
+		}
+		if conn := first.(*connecting).conn; conn != nil {
+			return conn, false, nil
+		}
+	}
+	defer close(own.done)
+	defer inc.connecting.Delete(key)
+	time.Sleep(w.randomDuration(what, 1, 50*time.Microsecond)) // so that chance does not decide which request gets a connection
+	own.conn, err = inc.takeConnection(ctx, what)
+	return own.conn, true, err
+}
+
 // takeConnection returns an open connection to the exchange, or opens one, which takes two round trips.
 func (inc *incarnation) takeConnection(ctx context.Context, what string) (*connection, error) {
 	if c := inc.reuseConnection(); c != nil {

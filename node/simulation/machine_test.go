@@ -60,6 +60,7 @@ type incarnation struct {
 	callsCtx    context.Context
 	streams     []*stream     // its ends of open connections
 	connections []*connection // to the exchange's REST API, in the order of their last use
+	connecting  sync.Map      // *connecting, by instant and request
 }
 
 func (inc *incarnation) hasEnded() bool {
