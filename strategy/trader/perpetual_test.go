@@ -342,6 +342,38 @@ func TestStopIsSetAsideForARefusedExitAndPutBack(t *testing.T) {
 	d.want("commit", "send 0-0-s2t-2")
 }
 
+func TestSaleBeforeADeleveragingDoesNotKeepTheStopThatBlocksTheExit(t *testing.T) {
+	const sale = "0-0-s0-1"
+	var plan strategy.TargetOrder
+	d := drivePerpetual(t, &plan, strategy.Exits{})
+	d.trade(1, "1")
+	d.want("commit", "send "+entryID)
+	d.executes(entryID, "1")
+	d.want("commit", "send "+stopID)
+	d.accepted(stopID)
+	plan = strategy.TargetOrder{Side: exchange.Sell}
+	d.set(func(s *strategy.Settings) { s.Leverage = 4 }) // so that it decides again
+	d.wantSent(sale + " 500")
+	d.SendFailed(d.now, d.id(sale), exchange.ErrNoPosition)
+	d.now += second
+	forced := d.userFill(7, "-100", "1")
+	forced.Manual = false
+	d.readsBills(forced)
+	var actions []string
+	for range 3 {
+		for _, action := range d.take() {
+			actions = append(actions, action)
+			if id, sent := strings.CutPrefix(action, "send "); sent && d.orders[id].Type == exchange.Market {
+				d.SendFailed(d.now, d.id(id), exchange.ErrNoPosition)
+			}
+		}
+		d.readsBills()
+	}
+	if !slices.Contains(actions, "cancel "+stopID) {
+		t.Errorf("actions %q, want the stop to be set aside", actions)
+	}
+}
+
 func TestOnlyAFilterHalvesAPerpetualsExit(t *testing.T) {
 	for want, refusal := range map[string]error{"500": exchange.ErrOrderRejected, "250": &exchange.FilterError{Filter: "MARKET_LOT_SIZE"}} {
 		d := driveShort(t, strategy.TargetOrder{}, strategy.Exits{})

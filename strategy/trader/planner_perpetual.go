@@ -53,9 +53,12 @@ func (pl *planner) setStopAside() {
 	if pl.shared && pl.awaitsBills(p) {
 		return
 	}
-	tooLarge := p.has(func(o *strategy.Order) bool { // a fill was not known yet
-		return isMarketSale(o) && o.State == strategy.Void && o.OriginalQuantity.GreaterThan(pl.market.Symbol.Closing(p.Held))
-	})
+	tooLarge := false // the latest exit was, since a fill was not known yet
+	for i := range p.Orders {
+		if o := &p.Orders[i]; isMarketSale(o) && o.State == strategy.Void {
+			tooLarge = o.OriginalQuantity.GreaterThan(pl.market.Symbol.Closing(p.Held))
+		}
+	}
 	if p.exitRefused = false; tooLarge || pl.leaving || !pl.canReplace() {
 		return
 	}
