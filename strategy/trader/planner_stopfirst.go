@@ -48,7 +48,9 @@ var errNoFirstStop = fmt.Errorf("%w: it has not confirmed the stop order, withou
 // checkFirstStop returns an error unless an entry's stop is open, and the price has neither passed that nor moved too far.
 func (x *executor) checkFirstStop(p *position, entry *strategy.Order) error {
 	stop := p.Last(exchange.Sell, strategy.StopLeg)
-	switch {
+	switch reason := x.market.Symbol.Refuses(exchange.Buy); {
+	case reason != "": // since the entry was planned
+		return fmt.Errorf("%w: %s", exchange.ErrOrderRejected, reason)
 	case stop == nil || stop.State != strategy.Open || stop.Status != exchange.New || stop.Canceling:
 		return errNoFirstStop
 	case !p.Better(x.price, stop.StopPrice):

@@ -69,6 +69,7 @@ func TestNoEntryIsSentWithoutItsStopOrAboveItsBudget(t *testing.T) {
 		"unanswered":          {func(d *driver) { d.unanswered(stopID) }, false, ""},
 		"halted":              {accepted(func(d *driver) { d.halt(strategy.HaltBuying) }), true, ""},
 		"the price has risen": {accepted(func(d *driver) { d.trade(2, "1.02") }), true, ""},
+		"delisted":            {accepted(func(d *driver) { d.setRules(func(s *exchange.Symbol) { s.Delisting = d.now + exchange.Day }) }), true, "delists"},
 		"the stop is passed":  {accepted(func(d *driver) { d.trade(2, "0.89") }), true, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
