@@ -43,6 +43,7 @@ type Account struct {
 	Fees   *Fees           `json:"fees,omitempty"`
 	Halt   Halt            `json:"halt"`
 	Limits strategy.Limits `json:"limits"`
+	Forecast
 }
 
 // Fees are the rates of an account as fractions: 0.001 is 0.1 %. Some symbols can have others.

@@ -167,6 +167,7 @@ type Settings struct {
 	Books []strategy.Settings `json:"books"`
 	// What may not work as expected. Only the answer to a change has it.
 	Warnings []string `json:"warnings,omitempty"`
+	Forecast
 }
 
 // CanStillChoose is part of the warning that a basket can buy a symbol whose strategies were all stopped.
@@ -215,6 +216,7 @@ type ChangedSymbols struct {
 	// The new settings of the changed symbols, in the order of the request.
 	Settings []Settings        `json:"settings"`
 	Failed   map[string]string `json:"failed"` // by symbol, why it was not changed
+	Forecast
 }
 
 // Strategy is a strategy and its parameters: GET /strategies and GET /strategies/NAME.

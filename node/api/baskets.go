@@ -80,6 +80,7 @@ type Basket struct {
 	MaxDelay *strategy.Duration `json:"max_delay,omitempty"`
 	// Whether a secret can send it signals.
 	HasSecret bool `json:"has_secret,omitempty"`
+	Forecast
 }
 
 // BasketCandidate is a symbol at the latest choice of a basket.

@@ -178,6 +178,7 @@ type NodeRequest struct {
 type Plan struct {
 	Symbols []string `json:"symbols,omitempty"` // the symbols that the request selected
 	Moves   []Move   `json:"moves"`             // the resulting changes of ownership
+	Forecast
 }
 
 // Move is a change of a symbol's owner. from is empty if it had none, to if it gets none.

@@ -21,6 +21,7 @@ import (
 type SignalAnswer struct {
 	follow.Record
 	Duplicate bool `json:"duplicate"` // whether it had been stored before
+	Forecast
 }
 
 // SignalsQuery selects signals: GET /baskets/NAME/signals.

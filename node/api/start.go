@@ -29,6 +29,7 @@ type StartedSymbols struct {
 	Books    map[string]string `json:"books"`   // by symbol, the name of the started book
 	Storing  []string          `json:"storing"` // the symbols for which storing was turned on
 	Failed   map[string]string `json:"failed"`  // by symbol, why it was not started
+	Forecast
 }
 
 // Start starts trading. Nodes of release 520b5db and earlier answer with status 404.

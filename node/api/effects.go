@@ -1,0 +1,128 @@
+package api
+
+import (
+	"slices"
+
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// DryRunPath precedes the path of a change to get only its DryRun. It is no parameter, because a node of an earlier release
+// would ignore that, and make the change.
+const DryRunPath = "/dry-run"
+
+// DryRun is what a change would do. Nothing was changed.
+type DryRun struct {
+	Effects Effects           `json:"effects"`
+	Failed  map[string]string `json:"failed,omitempty"` // by symbol, why it would not be changed
+}
+
+// Effects is what a change does to positions and orders at the present prices. It is a forecast, not a promise.
+type Effects struct {
+	// Whether a book has a concern.
+	Risky bool `json:"risky"`
+	// The books whose positions or orders change, first those with a concern.
+	Books []Effect `json:"books"`
+	// What the forecast could not find out, as sentences. Without these, nothing happens at once but what books lists.
+	Unknown []string `json:"unknown,omitempty"`
+}
+
+// Empty reports whether there is nothing to show.
+func (e *Effects) Empty() bool { return e == nil || len(e.Books)+len(e.Unknown) == 0 }
+
+// Effect is what a change does to one book. A stopped basket without books has one without a symbol when it starts again.
+type Effect struct {
+	Symbol string          `json:"symbol"`
+	Book   string          `json:"book"`
+	Price  decimal.Decimal `json:"price"` // that the forecast assumes
+	// What it closes at once, in the base asset. buys is what it opens. For a short position they are a purchase and a sale.
+	Sells decimal.Decimal `json:"sells,omitzero"`
+	Buys  decimal.Decimal `json:"buys,omitzero"`
+	// The exit that sells. Missing if the strategy does.
+	Exit   strategy.ExitReason `json:"exit,omitempty"`
+	Before Holding             `json:"before"`
+	After  Holding             `json:"after"`
+	// Why the effect is a warning.
+	Concerns []Concern `json:"concerns,omitempty"`
+	// The effect in one line, such as "LTCUSDT/mine: stop 95 → none; budget 200 → 1000".
+	Text string `json:"text"`
+}
+
+// Concern is why a user may not want an effect.
+type Concern string
+
+const (
+	Sells      Concern = "sells"       // it sells now, or moves a stop so near to the price that it may
+	LooserStop Concern = "looser_stop" // a held position's stop, trailing stop or maximum age is weaker, other than through buying more
+	Enlarges   Concern = "enlarges"    // a held perpetual grows or reverses
+	Restarts   Concern = "restarts"    // a stopped book starts that the request has not named
+	Unwatched  Concern = "unwatched"   // held coins lose their stream or their node
+	Missed     Concern = "missed"      // the change does not reach a held position: it is in another book, or keeps its leverage
+)
+
+// Holding is what a book holds, and what ends that.
+type Holding struct {
+	Status strategy.Status `json:"status,omitempty"` // missing if the book does not exist
+	Budget decimal.Decimal `json:"budget"`
+	// In the base asset; negative if short.
+	Held     decimal.Decimal `json:"held"`
+	Leverage int             `json:"leverage,omitempty"` // of a perpetual's position
+	// The loosest stop of its positions; missing if one of them has none. target is their nearest take-profit.
+	Stop   decimal.Decimal `json:"stop,omitzero"`
+	Target decimal.Decimal `json:"target,omitzero"`
+	// The number of open limit orders that enter a position. sell_orders counts those that leave one, without take-profits.
+	BuyOrders  int `json:"buy_orders,omitempty"`
+	SellOrders int `json:"sell_orders,omitempty"`
+	// Whether its symbol is assigned and streamed.
+	Watched bool `json:"watched"`
+}
+
+// Forecast is the part of the answer to a change that has its effects.
+type Forecast struct {
+	// What the change does to positions and orders. Only the answer to a change has it, and only if there is something to say.
+	Effects *Effects `json:"effects,omitempty"`
+}
+
+// AddEffects puts the effects into the answer.
+func (f *Forecast) AddEffects(e *Effects) { f.Effects = e }
+
+// AddEffects puts the effects into the answer, and their warnings into Warnings, which earlier clients show.
+func (s *Settings) AddEffects(e *Effects) {
+	s.Effects = e
+	s.addWarnings(e)
+}
+
+// AddEffects is Settings.AddEffects for several symbols.
+func (c *ChangedSymbols) AddEffects(e *Effects) {
+	c.Effects = e
+	for i := range c.Settings {
+		c.Settings[i].addWarnings(e)
+	}
+}
+
+// AddEffects is Settings.AddEffects for several symbols.
+func (s *StartedSymbols) AddEffects(e *Effects) {
+	s.Effects = e
+	for i := range s.Settings {
+		s.Settings[i].addWarnings(e)
+	}
+}
+
+// AddEffects is Settings.AddEffects for a basket.
+func (b *Basket) AddEffects(e *Effects) {
+	b.Effects, b.Warnings = e, slices.Concat(e.warnings(""), b.Warnings)
+}
+
+func (s *Settings) addWarnings(e *Effects) {
+	s.Warnings = slices.Concat(e.warnings(s.Symbol), s.Warnings)
+}
+
+// warnings returns the texts of a symbol's effects that have a concern, or those of all symbols.
+func (e *Effects) warnings(symbol string) (texts []string) {
+	for i := range e.Books {
+		if b := &e.Books[i]; len(b.Concerns) > 0 && (symbol == "" || b.Symbol == symbol) {
+			texts = append(texts, b.Text)
+		}
+	}
+	return texts
+}
