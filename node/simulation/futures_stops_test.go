@@ -28,13 +28,13 @@ const (
 // passedBound is the time until such an exit is sent: five seconds to learn the mark price, five of grace, and the requests.
 const passedBound = 15 * time.Second
 
-// positionID identifies a position in client order ids.
+// positionID identifies a position in client order ids. A restore changes their prefix, but not its tag.
 type positionID struct {
-	prefix string
+	tag    string
 	number int64
 }
 
-func positionOf(id trader.OrderID) positionID { return positionID{id.Prefix, id.Number} }
+func positionOf(id trader.OrderID) positionID { return positionID{orderTag(id.Prefix), id.Number} }
 
 // stopOrder is a stop of the cluster that the exchange has accepted.
 type stopOrder struct {
