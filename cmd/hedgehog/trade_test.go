@@ -264,49 +264,6 @@ func TestSettingsThatAddAStrategySaySo(t *testing.T) {
 	}
 }
 
-// The name of a strategy also selects a stopped book with that name, although another book trades with the strategy.
-func TestSettingsOfAnIdleStrategyNameThoseWithCoins(t *testing.T) {
-	const warning = "dca of XRPETH is stopped and holds no coins. This did not change second, which holds some: choose it with --book"
-	for _, test := range []struct {
-		name    string
-		status  strategy.Status // of dca
-		holders []string
-		want    string
-	}{
-		{"idle", strategy.Off, []string{"second", "second"}, warning},
-		{"running", strategy.On, []string{"second"}, ""},
-		{"with coins", strategy.Off, []string{"dca", "second"}, ""},
-		{"no coins at all", strategy.Off, nil, ""},
-	} {
-		t.Run(test.name, func(t *testing.T) {
-			node := commandtest.NewNode(t)
-			dca, second := strategy.DefaultSettings("dca"), strategy.DefaultSettings("dca")
-			dca.Status, second.Book, second.Status = test.status, "second", strategy.On
-			node.Settings["XRPETH"] = api.Settings{Symbol: "XRPETH", Books: []strategy.Settings{dca, second}}
-			giveCoins(node, test.holders...)
-			wantWarning(t, test.want, "trade", "settings", "XRPETH", "--strategy", "dca", "--stop-loss", "2%", "--node", node.URL)
-		})
-	}
-}
-
-func TestStreamStopWarnsAboutHeldCoins(t *testing.T) {
-	node := commandtest.NewNode(t)
-	giveCoins(node)
-	wantWarning(t, "", "stream", "stop", "XRPETH", "--node", node.URL)
-	giveCoins(node, "grid", "dca")
-	wantWarning(t, "XRPETH has coins in dca and grid.", "stream", "stop", "XRPETH", "--node", node.URL)
-	wantWarning(t, "", "stream", "start", "XRPETH", "--node", node.URL)
-}
-
-// giveCoins gives XRPETH a position with coins in each of the books, and one of the book "waiting" that has bought nothing yet.
-func giveCoins(node *commandtest.Node, books ...string) {
-	positions := []*api.Position{{Position: strategy.Position{Symbol: "XRPETH", Book: "waiting"}}}
-	for _, book := range books {
-		positions = append(positions, &api.Position{Position: strategy.Position{Symbol: "XRPETH", Book: book, Held: decimal.New(5, 0)}})
-	}
-	node.Answers["/api/v1/positions?all=false&symbol=XRPETH"] = positions
-}
-
 // wantWarning runs a command that must succeed with a warning that contains want, or without any if want is empty.
 func wantWarning(t *testing.T, want string, args ...string) {
 	t.Helper()

@@ -39,6 +39,7 @@ type Client struct {
 	agent     string
 	timeout   time.Duration // of requests whose response is not streamed
 	missing   func(nodes []string, gaps []Gap)
+	dryRun    *DryRun // if not nil, changes are dry runs, and this gets the answer
 }
 
 // NewClient returns a client for the node at the given URL. The scheme may be omitted.
@@ -339,6 +340,9 @@ func (c *Client) call(ctx context.Context, method, path string, query url.Values
 		return err
 	}
 	defer response.Body.Close()
+	if c.isDryRun(method) {
+		result = c.dryRun
+	}
 	gaps, err := headerList[Gap](response, GapsHeader)
 	nodes := strings.FieldsFunc(response.Header.Get(MissingHeader), func(r rune) bool { return r == ',' })
 	if len(nodes)+len(gaps) > 0 && c.missing != nil {
@@ -360,7 +364,11 @@ func (c *Client) call(ctx context.Context, method, path string, query url.Values
 // send sends a request and returns the response, whose body the caller must close. A body that is no io.Reader is
 // sent as JSON. An error response is returned as a *StatusError.
 func (c *Client) send(ctx context.Context, method, path string, query url.Values, body any) (*http.Response, error) {
-	address := c.base.JoinPath("/api/v1" + path)
+	root := "/api/v1"
+	if c.isDryRun(method) {
+		root += DryRunPath
+	}
+	address := c.base.JoinPath(root + path)
 	address.RawQuery = query.Encode()
 	content, raw := body.(io.Reader)
 	kind := "application/octet-stream"
@@ -410,11 +418,14 @@ func (c *Client) unreachable(err error) error {
 // timeoutError returns the error of a request that the node does not answer in time.
 func (c *Client) timeoutError(method string) error {
 	advice := "try another node with --node"
-	if method != http.MethodGet {
+	if method != http.MethodGet && c.dryRun == nil {
 		advice = "the change may still be carried out: look at another node with --node, and repeat the command there if nothing has changed"
 	}
 	return fmt.Errorf("%w at %s within %s: %s", ErrUnreachable, exchange.RedactURL(c.Address()), c.timeout, advice)
 }
+
+// noSuchAddress begins the error of a node that lacks a route.
+const noSuchAddress = "no such address"
 
 // statusError reads an error response.
 func statusError(response *http.Response) error {
@@ -431,7 +442,8 @@ func statusError(response *http.Response) error {
 	}
 	// The client uses only the fields and the addresses of its own release.
 	// An address that ends in a slash lacks a name, which is the caller's error.
-	unknownRoute := strings.HasPrefix(e.Message, "no such address: ") && strings.Contains(e.Message, " /api/v1/") && !strings.HasSuffix(e.Message, "/")
+	unknownRoute := strings.HasPrefix(e.Message, noSuchAddress+": ") && strings.Contains(e.Message, " /api/v1/") &&
+		!strings.HasSuffix(e.Message, "/")
 	if unknownRoute || strings.HasPrefix(e.Message, "body: json: unknown field") {
 		e.Message = "the node runs an earlier release, so upgrade it first: " + e.Message
 	}

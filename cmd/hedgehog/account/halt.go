@@ -30,6 +30,7 @@ func HaltCommand() *cli.Command {
 			&cli.BoolFlag{Name: "sell", Usage: "also sell all positions at the market price", DisableDefaultText: true},
 			&cli.StringFlag{Name: "reason", Usage: "show `TEXT` as the reason to everybody"},
 			command.YesFlag(),
+			command.DryRunFlag(),
 		),
 		Action: func(c *cli.Context) error {
 			halt := api.Halt{Level: strategy.HaltBuying, Reason: c.String("reason")}
@@ -51,7 +52,7 @@ func ResumeCommand() *cli.Command {
 		Usage: "allow trading again after hedgehog halt",
 		Description: "Symbols continue with their settings. It also resets the daily loss and drawdown limits and releases the\n" +
 			"brake, so they no longer block buying. Example:\n\n  hedgehog resume",
-		Flags:  command.ClientFlags(command.YesFlag()),
+		Flags:  command.ClientFlags(command.YesFlag(), command.DryRunFlag()),
 		Action: func(c *cli.Context) error { return changeHalt(c, api.Halt{}) },
 	}
 }
@@ -74,7 +75,7 @@ func changeHalt(c *cli.Context, halt api.Halt) error {
 		strategy.HaltSell:  "This sells all positions at the market price.",
 		strategy.NotHalted: "This allows trading again, and resets the loss limits.",
 	}[halt.Level]
-	if question != "" && !c.Bool("yes") {
+	if question != "" && !c.Bool("yes") && !c.Bool("dry-run") {
 		account, err := node.Account(c.Context)
 		if err != nil {
 			return err
@@ -83,8 +84,8 @@ func changeHalt(c *cli.Context, halt api.Halt) error {
 			return err
 		}
 	}
-	if halt.Level == strategy.NotHalted {
-		account, err := node.Halt(c.Context, halt)
+	if halt.Level == strategy.NotHalted || c.Bool("dry-run") {
+		account, err := command.Apply(c, node, func(node *api.Client) (api.Account, error) { return node.Halt(c.Context, halt) })
 		if err != nil {
 			return err
 		}

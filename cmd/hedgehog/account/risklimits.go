@@ -67,7 +67,7 @@ func LimitsCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			return printLimits(c, node, asset)
+			return printLimits(c, node, asset, api.Forecast{})
 		},
 	}
 }
@@ -89,7 +89,7 @@ func setLimitsCommand() *cli.Command {
 		Description: "Only the given limits change. 0 disables a limit. Examples:\n\n" +
 			"  hedgehog limits set --asset USDT --budget 5000 --symbol-budget 500 --daily-loss 100\n" +
 			"  hedgehog limits set --positions 50 --distance 10%",
-		Flags: command.ClientFlags(flags...),
+		Flags: command.ClientFlags(append(flags, command.DryRunFlag())...),
 		Action: func(c *cli.Context) error {
 			if err := command.NoArguments(c); err != nil {
 				return err
@@ -102,10 +102,11 @@ func setLimitsCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			if err := setLimits(c, node); err != nil {
+			account, err := command.Apply(c, node, func(node *api.Client) (api.Account, error) { return setLimits(c, node) })
+			if err != nil {
 				return err
 			}
-			return printLimits(c, node, "")
+			return printLimits(c, node, "", account.Forecast)
 		},
 	}
 }
@@ -114,21 +115,21 @@ func setLimitsCommand() *cli.Command {
 const setTries = 10
 
 // setLimits changes the cluster's limits as the flags say.
-func setLimits(c *cli.Context, node *api.Client) error {
+func setLimits(c *cli.Context, node *api.Client) (api.Account, error) {
 	for try := 1; ; try++ {
 		account, err := node.Account(c.Context)
 		if err != nil {
-			return err
+			return account, err
 		}
 		if err := checkAsset(c, node, account.Limits); err != nil {
-			return err
+			return account, err
 		}
 		if err := changeLimits(c, &account.Limits); err != nil {
-			return err
+			return account, err
 		}
-		_, err = node.SetLimits(c.Context, account.Limits)
+		account, err = node.SetLimits(c.Context, account.Limits)
 		if refused, ok := errors.AsType[*api.StatusError](err); !ok || refused.Status != http.StatusConflict || try == setTries {
-			return err
+			return account, err
 		}
 	}
 }
@@ -210,7 +211,7 @@ func changeLimits(c *cli.Context, limits *strategy.Limits) (err error) {
 }
 
 // printLimits prints the limits: those of amounts of the given asset, or of all assets without one.
-func printLimits(c *cli.Context, node *api.Client, asset string) error {
+func printLimits(c *cli.Context, node *api.Client, asset string, ofChange api.Forecast) error {
 	overview, err := node.Overview(c.Context)
 	if err != nil {
 		return err
@@ -219,7 +220,8 @@ func printLimits(c *cli.Context, node *api.Client, asset string) error {
 	document := struct {
 		Limits strategy.Limits     `json:"limits"`
 		Assets []api.AssetOverview `json:"assets"` // what is used
-	}{limits, overview.Assets}
+		api.Forecast
+	}{limits, overview.Assets, ofChange}
 	return command.Print(c, document, func(w io.Writer) { writeLimits(w, limits, overview.Assets, asset) })
 }
 

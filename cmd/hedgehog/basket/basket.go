@@ -98,7 +98,8 @@ func startCommand() *cli.Command {
 			"target weights set by --weights or 'hedgehog signal'. Its budget is the money put in: raise it to\n" +
 			"deposit, and lower it to withdraw. A symbol that is dropped from both lists is sold.\n\n" +
 			"An existing basket keeps any settings that you leave out. A stopped one starts again; hedgehog basket settings\n" +
-			"changes it without that. Examples:\n\n" +
+			"changes it without that.\n\n" +
+			command.ConfirmHelp + " Examples:\n\n" +
 			"  hedgehog basket start trend --budget 1000 --stop-loss 10%\n" +
 			"  hedgehog basket start pairs --strategy trend --budget 1000 --symbols BTC,ETH,SOL,XRP --hold 2\n" +
 			"  hedgehog basket start dips --strategy dca --budget 2000 --top 50 --hold 10 --without WBTC,PAXG\n" +
@@ -122,11 +123,11 @@ func startCommand() *cli.Command {
 					return err
 				}
 			}
-			b, err := node.StartBasket(c.Context, name, change)
+			b, err := command.Apply(c, node, func(node *api.Client) (api.Basket, error) { return node.StartBasket(c.Context, name, change) })
 			if err != nil {
 				return usageIfShort(c, err, change.Weights)
 			}
-			command.Warn(c, b.Warnings...)
+			command.Warn(c, b.OtherWarnings(b.Warnings)...)
 			if b.Cash == nil && command.LacksStop(c.Context, node, b.Book) {
 				command.Warn(c, command.NoStopWarning(b.Name, command.FormatBudget(b.Budget)+" "+b.Quote))
 			}
@@ -151,7 +152,8 @@ func settingsCommand() *cli.Command {
 		Usage:     "change the settings of a basket or portfolio, and start nothing",
 		ArgsUsage: "NAME",
 		Description: "A basket or a symbol that you have stopped stays stopped. Without flags it shows the basket. Symbols, --hold,\n" +
-			"weights and a portfolio's budget change only with hedgehog basket start. Examples:\n\n" +
+			"weights and a portfolio's budget change only with hedgehog basket start.\n\n" +
+			command.ConfirmHelp + " Examples:\n\n" +
 			"  hedgehog basket settings trend --stop-loss 10%\n" +
 			"  hedgehog portfolio settings core --stop-loss 5%",
 		Flags: command.ClientFlags(settingsFlags("")...),
@@ -171,11 +173,13 @@ func settingsCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			b, err := node.ConfigureBasket(c.Context, name, api.BasketSettings{Trading: trading})
+			b, err := command.Apply(c, node, func(node *api.Client) (api.Basket, error) {
+				return node.ConfigureBasket(c.Context, name, api.BasketSettings{Trading: trading})
+			})
 			if err != nil {
 				return err
 			}
-			command.Warn(c, b.Warnings...)
+			command.Warn(c, b.OtherWarnings(b.Warnings)...)
 			if c.IsSet("leverage") {
 				_, _ = fmt.Fprintln(c.App.ErrWriter, "note: the leverage applies to each symbol's next position")
 			}
@@ -195,7 +199,7 @@ func startFlags() []cli.Flag {
 	}, WeightFlags(), []cli.Flag{maxDelayFlag()}, settingsFlags("; a new basket needs it"))
 }
 
-// settingsFlags is settings.Flags for a basket. The help of --budget ends with the note.
+// settingsFlags returns the flags of all commands that change the settings of a basket. The help of --budget ends with the note.
 func settingsFlags(note string) []cli.Flag {
 	flags := settings.Flags()
 	for _, f := range flags {
@@ -203,7 +207,7 @@ func settingsFlags(note string) []cli.Flag {
 			f.Usage = "spend at most `AMOUNT` of the quote asset on all symbols together" + note
 		}
 	}
-	return flags
+	return append(flags, command.DryRunFlag(), command.ConfirmFlag())
 }
 
 // requestedStart returns the name of the basket and the settings that the command line gives.
@@ -301,6 +305,7 @@ func awaitChoice(c *cli.Context, node *api.Client, b *api.Basket) error {
 		all, err := node.Baskets(ctx)
 		for _, latest := range all {
 			if latest.Name == b.Name {
+				latest.Effects = b.Effects
 				*b = latest
 			}
 		}
@@ -324,7 +329,7 @@ func stopCommand() *cli.Command {
 			"last position has ended. To sell one at once: hedgehog position close.\n\n" +
 			"A portfolio keeps its coins, and takes only signals that lower a weight. Example:\n\n" +
 			"  hedgehog basket stop trend",
-		Flags: command.ClientFlags(),
+		Flags: command.ClientFlags(command.DryRunFlag()),
 		Action: func(c *cli.Context) error {
 			name, err := requireName(c)
 			if err != nil {
@@ -334,7 +339,7 @@ func stopCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			b, err := node.StopBasket(c.Context, name)
+			b, err := command.Apply(c, node, func(node *api.Client) (api.Basket, error) { return node.StopBasket(c.Context, name) })
 			if err != nil {
 				return err
 			}

@@ -43,6 +43,7 @@ func SignalCommand() *cli.Command {
 		Flags: command.ClientFlags(
 			&cli.StringFlag{Name: "request-id", Usage: "change nothing if a signal with `ID` was sent before, and show that", DefaultText: "a new one"},
 			&cli.IntFlag{Name: "limit", Usage: "list at most `N` signals", Value: 20},
+			command.DryRunFlag(),
 		),
 		Action: func(c *cli.Context) error {
 			if c.Args().First() == "" {
@@ -94,7 +95,7 @@ func sendSignal(c *cli.Context) error {
 	}
 	name := c.Args().First()
 	s.RequestID = cmp.Or(c.String("request-id"), rand.Text())
-	a, err := send(c.Context, node, name, s)
+	a, err := command.Apply(c, node, func(node *api.Client) (api.SignalAnswer, error) { return send(c.Context, node, name, s) })
 	if err != nil {
 		if s.Weight != nil {
 			s.Weights = map[string]decimal.Decimal{s.Symbol: *s.Weight}

@@ -57,7 +57,8 @@ func startSymbols(c *cli.Context, node *api.Client, plan api.Plan) (string, erro
 		return "", nil
 	}
 	on := true
-	changed, err := node.ChangeAll(c.Context, plan.Symbols, api.Change{Streaming: &on, Aggregating: &on, CollectTrades: &on, CollectOrders: &on, CollectOHLC: &on})
+	all := api.Change{Streaming: &on, Aggregating: &on, CollectTrades: &on, CollectOrders: &on, CollectOHLC: &on}
+	changed, err := command.ChangeSymbols(c, node, plan.Symbols, all)
 	if err != nil {
 		return "", fmt.Errorf("assigned, but only %d of %d started: %w", len(changed), len(plan.Symbols), err)
 	}

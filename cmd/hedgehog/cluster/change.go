@@ -71,6 +71,7 @@ func changeCommand(ch change) *cli.Command {
 			if err != nil {
 				return err
 			}
+			command.PrintEffects(c, plan.Effects)
 			last, failed := "", error(nil)
 			if request.then != nil && !c.Bool("dry-run") {
 				last, failed = request.then(c, node, plan)

@@ -13,6 +13,8 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
+var errNotConfirmed = errors.New("not confirmed: nothing was changed")
+
 // YesFlag returns the flag that makes Confirm ask nothing.
 func YesFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "yes", Usage: "do not ask for confirmation", DisableDefaultText: true}
@@ -33,7 +35,7 @@ func Confirm(c *cli.Context, action, word string) error {
 		return err
 	}
 	if !strings.EqualFold(answer, word) {
-		return errors.New("not confirmed: nothing was changed")
+		return errNotConfirmed
 	}
 	return nil
 }

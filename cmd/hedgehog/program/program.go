@@ -70,7 +70,7 @@ func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
 	if err == nil {
 		err = app.RunContext(ctx, append([]string{app.Name}, args...))
 	}
-	if err == nil {
+	if err == nil || errors.Is(err, command.ErrDryRun) {
 		return ExitOK
 	}
 	if errors.Is(err, context.Canceled) && ctx.Err() != nil {

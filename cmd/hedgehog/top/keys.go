@@ -221,11 +221,17 @@ func (m *model) askStop() {
 func changeSettings(symbol string, change api.Change, done string) action {
 	return func(ctx context.Context, node *api.Client) (string, error) {
 		changed, err := node.Change(ctx, symbol, change)
-		if len(changed.Warnings) > 0 {
-			return symbol + " " + done + ". " + strings.Join(changed.Warnings, " "), err
+		text := withEffects(symbol+" "+done, changed.Effects)
+		if others := changed.OtherWarnings(changed.Warnings); len(others) > 0 {
+			text += ". " + strings.Join(others, " ")
 		}
-		return symbol + " " + done, err
+		return text, err
 	}
+}
+
+// withEffects adds the effects of a change to the message about it.
+func withEffects(done string, e *api.Effects) string {
+	return strings.Join(append([]string{done}, e.Lines()...), "; ")
 }
 
 // askHalt asks whether to halt the cluster, or to resume if it is halted.
@@ -243,8 +249,8 @@ func (m *model) askHalt() {
 // changeHalt returns the action that sets the level of the emergency stop.
 func changeHalt(level strategy.HaltLevel, done string) action {
 	return func(ctx context.Context, node *api.Client) (string, error) {
-		_, err := node.Halt(ctx, api.Halt{Level: level})
-		return done, err
+		account, err := node.Halt(ctx, api.Halt{Level: level})
+		return withEffects(done, account.Effects), err
 	}
 }
 
@@ -305,6 +311,6 @@ func assignSymbols(r api.AssignRequest) action {
 		if len(symbols) > 3 {
 			symbols = append(symbols[:3], "…")
 		}
-		return fmt.Sprintf("%s %s; %s", strings.Join(symbols, ", "), done, command.FormatMoves(plan.Moves)), nil
+		return withEffects(fmt.Sprintf("%s %s; %s", strings.Join(symbols, ", "), done, command.FormatMoves(plan.Moves)), plan.Effects), nil
 	}
 }

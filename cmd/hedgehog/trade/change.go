@@ -1,11 +1,9 @@
 package trade
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -26,8 +24,6 @@ type change struct {
 	to func(c *cli.Context) (api.Change, error)
 	// done describes the new settings.
 	done func(api.Settings) string
-	// warn, if set, warns about the change of a symbol.
-	warn func(c *cli.Context, node *api.Client, symbol string)
 }
 
 // changeCommand returns the command. A symbol that cannot be changed does not stop the others.
@@ -52,14 +48,9 @@ func changeCommand(ch change) *cli.Command {
 			if err != nil {
 				return err
 			}
-			changed, err := node.ChangeAll(c.Context, symbols, what)
+			changed, err := command.ChangeSymbols(c, node, symbols, what)
 			if len(changed) == 0 {
 				return err
-			}
-			if ch.warn != nil {
-				for _, s := range changed {
-					ch.warn(c, node, s.Symbol)
-				}
 			}
 			return errors.Join(command.Print(c, changed, func(w io.Writer) {
 				for _, s := range changed {
@@ -72,19 +63,6 @@ func changeCommand(ch change) *cli.Command {
 			}), err)
 		},
 	}
-}
-
-// booksWithCoins returns the sorted names of a symbol's books that hold coins. It is for warnings about a change that has
-// succeeded, so it returns none if the positions cannot be read.
-func booksWithCoins(ctx context.Context, node *api.Client, symbol string) (books []string) {
-	open, _ := node.Positions(ctx, symbol, false)
-	for _, p := range open {
-		if p.Held.Sign() > 0 {
-			books = append(books, p.Book)
-		}
-	}
-	slices.Sort(books)
-	return slices.Compact(books)
 }
 
 // withSymbol adds the symbol to an error that does not contain it.

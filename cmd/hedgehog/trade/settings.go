@@ -26,10 +26,11 @@ func settingsCommand() *cli.Command {
 		Usage:     "show or change how a symbol is traded",
 		ArgsUsage: "SYMBOL",
 		Description: "Without flags it shows the settings. With flags it changes those, even while the symbol is traded.\n" +
-			"To see what the parameters of a strategy mean: hedgehog strategy show. Examples:\n\n" +
+			"It starts nothing. To see what the parameters of a strategy mean: hedgehog strategy show.\n\n" +
+			command.ConfirmHelp + " Examples:\n\n" +
 			"  hedgehog trade settings XRPUSDT\n" +
 			"  hedgehog trade settings XRPUSDT --budget 200 --set profit_target=0.003 --stop-loss 10%",
-		Flags: command.ClientFlags(append(bookFlags(),
+		Flags: command.ClientFlags(append(bookFlags(), command.DryRunFlag(), command.ConfirmFlag(),
 			&cli.StringFlag{Name: "exits", Usage: "turn the exits of a stopped strategy `on` or off", DefaultText: "unchanged"})...),
 		Action: func(c *cli.Context) error {
 			symbol, err := command.RequireSymbol(c)
@@ -91,26 +92,13 @@ func changeBook(c *cli.Context, node *api.Client, s api.Settings, trading json.R
 		books := slices.DeleteFunc(s.Books, func(b strategy.Settings) bool { return !slices.Contains(names, b.Book) })
 		return nil, fmt.Errorf("%s has several strategies: choose one with --book: %s", s.Symbol, command.FormatBooks(books, command.ParamsAt(c.Context, node)))
 	}
-	changed, err := node.ChangeAll(c.Context, []string{s.Symbol}, api.Change{Book: names[0], Trading: trading})
+	changed, err := command.ChangeSymbols(c, node, []string{s.Symbol}, api.Change{Book: names[0], Trading: trading})
 	printWarnings(c, changed)
-	if err == nil {
-		warnIfWrongBook(c, node, s, names[0])
+	if err == nil && len(s.Books) > 0 && len(selectBooks(s.Books, names[0])) == 0 { // the user has probably meant another book
+		command.Warn(c, fmt.Sprintf("%s had no strategy %s, so it was added, but not started. This did not change %s. To undo it: hedgehog trade remove %[1]s --book %[2]s",
+			s.Symbol, names[0], strings.Join(bookNames(s.Books), " or ")))
 	}
 	return changed, err
-}
-
-// warnIfWrongBook warns if the user has probably meant another book than the changed one. s is from before the change.
-func warnIfWrongBook(c *cli.Context, node *api.Client, s api.Settings, book string) {
-	switch books := selectBooks(s.Books, book); {
-	case len(books) == 0 && len(s.Books) > 0:
-		command.Warn(c, fmt.Sprintf("%s had no strategy %s, so it was added, but not started. This did not change %s. To undo it: hedgehog trade remove %[1]s --book %[2]s",
-			s.Symbol, book, strings.Join(bookNames(s.Books), " or ")))
-	case len(books) > 0 && books[0].Status == strategy.Off:
-		if holders := booksWithCoins(c.Context, node, s.Symbol); len(holders) > 0 && !slices.Contains(holders, book) {
-			command.Warn(c, fmt.Sprintf("%s of %s is stopped and holds no coins. This did not change %s, which holds some: choose it with --book",
-				book, s.Symbol, strings.Join(holders, " or ")))
-		}
-	}
 }
 
 func bookNames(books []strategy.Settings) (names []string) {

@@ -31,14 +31,15 @@ func startCommand() *cli.Command {
 			"With a symbol's first strategy, its trades, orders and candles are stored too, for charts and\n" +
 			"backtests. Later starts leave that as it is; hedgehog collect changes it.\n\n" +
 			"A pattern matches symbols of the exchange: * matches any characters, ? a single one. Each symbol gets\n" +
-			"the whole budget: 20 symbols with --budget 100 can spend 2000. Examples:\n\n" +
+			"the whole budget: 20 symbols with --budget 100 can spend 2000.\n\n" +
+			command.ConfirmHelp + " Examples:\n\n" +
 			"  hedgehog trade start XRPUSDT --budget 100 --stop-loss 5%\n" +
 			"  hedgehog trade start XRPUSDT BTCUSDT --strategy grid --set levels=20 --max-age 3d\n" +
 			"  hedgehog trade start '*USDT' --budget 100 --dry-run\n\n" +
 			settings.Strategies(),
-		Flags: command.ClientFlags(append(bookFlags(),
+		Flags: command.ClientFlags(append(bookFlags(), command.ConfirmFlag(),
 			&cli.BoolFlag{Name: "no-store", Usage: "do not begin to store trades, orders and candles", DisableDefaultText: true},
-			&cli.BoolFlag{Name: "dry-run", Usage: "check the settings and show what would be started, but change nothing", DisableDefaultText: true})...),
+			&cli.BoolFlag{Name: "dry-run", Usage: "check the settings and show what would be started with its effects, but change nothing", DisableDefaultText: true})...),
 		Action: func(c *cli.Context) error {
 			trading, err := settings.Change(c)
 			if err != nil {
@@ -60,13 +61,7 @@ func startCommand() *cli.Command {
 // startSymbols sends a request, and prints the books.
 func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) error {
 	before, _ := node.Symbols(c.Context, false) // without them, the output has all settings
-	started, err := node.Start(c.Context, request)
-	if refused, ok := errors.AsType[*api.StatusError](err); ok && refused.Status == http.StatusNotFound {
-		started, err = start.Symbols(c.Context, node, request) // the node is of release 520b5db or earlier
-		if request.DryRun {
-			fmt.Fprintln(c.App.ErrWriter, "note: the node runs an earlier release, so this dry run checks neither the parameters nor the account")
-		}
-	}
+	started, err := sendStart(c, node, request)
 	if err != nil {
 		return err
 	}
@@ -74,6 +69,7 @@ func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) er
 	if len(started.Settings) == 0 {
 		return failed
 	}
+	command.ShareEffects(started.Settings, started.Effects)
 	printWarnings(c, started.Settings)
 	warnOfNoStop(c, node, started)
 	err = command.Print(c, started.Settings, func(w io.Writer) {
@@ -88,6 +84,26 @@ func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) er
 		command.WarnIfNothingIsBought(c, node)
 	}
 	return errors.Join(err, failed)
+}
+
+// sendStart sends a request, and prints its effects. Its dry run is a field of the request, which earlier nodes know too.
+func sendStart(c *cli.Context, node *api.Client, request api.StartRequest) (api.StartedSymbols, error) {
+	send := func(node *api.Client) (api.StartedSymbols, error) {
+		started, err := node.Start(c.Context, request)
+		if refused, ok := errors.AsType[*api.StatusError](err); ok && refused.Status == http.StatusNotFound {
+			started, err = start.Symbols(c.Context, node, request) // the node is of release 520b5db or earlier
+			if request.DryRun {
+				_, _ = fmt.Fprintln(c.App.ErrWriter, "note: the node runs an earlier release, so this dry run checks neither the parameters nor the account")
+			}
+		}
+		return started, err
+	}
+	if !request.DryRun {
+		return command.Apply(c, node, send)
+	}
+	started, err := send(node)
+	command.PrintEffects(c, started.Effects)
+	return started, err
 }
 
 // warnOfNoStop warns of the started books that have no stop, once for all symbols with the same strategy and budget.
@@ -149,11 +165,11 @@ func writeStarted(w io.Writer, before []api.Settings, started api.StartedSymbols
 	}
 }
 
-// printWarnings prints what the node has said about a change of books, each thing once.
+// printWarnings prints what the node has said about a change of books, each thing once. The effects are printed already.
 func printWarnings(c *cli.Context, changed []api.Settings) {
 	printed := make(map[string]bool)
 	for _, s := range changed {
-		for _, warning := range s.Warnings {
+		for _, warning := range s.OtherWarnings(s.Warnings) {
 			if !printed[warning] {
 				printed[warning] = true
 				command.Warn(c, warning)

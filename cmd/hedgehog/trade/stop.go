@@ -35,7 +35,7 @@ func stopCommand() *cli.Command {
 			"  hedgehog trade stop XRPUSDT\n" +
 			"  hedgehog trade stop XRPUSDT --book dca --sell\n" +
 			"  hedgehog trade stop '*USDT' --book grid",
-		Flags: command.ClientFlags(bookFlag(allBooks),
+		Flags: command.ClientFlags(bookFlag(allBooks), command.DryRunFlag(),
 			&cli.BoolFlag{Name: "sell", Usage: "also sell the positions at the market price", DisableDefaultText: true}),
 		Action: func(c *cli.Context) error {
 			node, symbols, err := selectSymbols(c, withBook(c))
@@ -43,7 +43,11 @@ func stopCommand() *cli.Command {
 				return err
 			}
 			book := c.String("book")
-			changed, failed := node.ChangeAll(c.Context, symbols, command.StatusChange(book, strategy.Stopping))
+			var notes []string
+			if c.Bool("sell") {
+				notes = []string{"--sell also sells the positions at the market price, which this forecast leaves out; to see them: hedgehog positions"}
+			}
+			changed, failed := command.ChangeSymbols(c, node, symbols, command.StatusChange(book, strategy.Stopping), notes...)
 			if len(changed) == 0 {
 				return failed
 			}
@@ -141,7 +145,7 @@ func awaitOff(ctx context.Context, node *api.Client, list []api.Settings, book s
 			if err != nil {
 				return err
 			}
-			s.Warnings = list[off].Warnings
+			s.Warnings, s.Effects = list[off].Warnings, list[off].Effects
 			list[off] = s
 			if slices.ContainsFunc(selectBooks(s.Books, book), func(b strategy.Settings) bool { return b.Status != strategy.Off }) {
 				return fmt.Errorf("%s: buy orders may still be open after %s: see hedgehog orders %[1]s --open, and try again", s.Symbol, stopTimeout)
@@ -168,7 +172,7 @@ func finishCommand() *cli.Command {
 	return changeCommand(change{
 		name: "finish", aliases: []string{"shutdown"}, usage: "open nothing more, and stop when the last position is closed", needsBook: true,
 		example: "hedgehog trade finish XRPUSDT",
-		flags:   []cli.Flag{bookFlag(allBooks)},
+		flags:   []cli.Flag{bookFlag(allBooks), command.DryRunFlag()},
 		to: func(c *cli.Context) (api.Change, error) {
 			return command.StatusChange(c.String("book"), strategy.Shutdown), nil
 		},
@@ -188,7 +192,7 @@ func removeCommand() *cli.Command {
 	return changeCommand(change{
 		name: "remove", usage: "remove a stopped strategy; its profit stays in the history", needsBook: true,
 		example: "hedgehog trade remove XRPUSDT --book grid",
-		flags:   []cli.Flag{bookFlag("remove the strategy `NAME`")},
+		flags:   []cli.Flag{bookFlag("remove the strategy `NAME`"), command.DryRunFlag()},
 		to: func(c *cli.Context) (api.Change, error) {
 			if c.String("book") == "" {
 				return api.Change{}, command.UsageErrorf(c, "--book is missing")

@@ -31,6 +31,9 @@ type Node struct {
 	Failing  map[string]bool // symbols whose settings cannot be changed
 	Earlier  bool            // the node is of release 520b5db, without POST /symbols/start
 	Missing  string          // value of the header with missing nodes
+	Effects  *api.Effects    // of each change and start of symbols
+	DryRun   *api.DryRun     // the answer to each dry run; nil: the node is of release 0.10
+	DryRuns  []string        // method and path of the change of each dry run
 
 	mu sync.Mutex // held while a request reads or changes settings
 }
@@ -117,10 +120,22 @@ func NewNode(t testing.TB) *Node {
 		}
 		Answer(w, http.StatusBadRequest, api.Problem{Error: "unexpected request " + r.URL.String()})
 	})
+	for _, method := range []string{"PATCH", "POST", "PUT"} {
+		mux.HandleFunc(method+" /api/v1"+api.DryRunPath+"/{change...}", f.dryRun)
+	}
 	srv := httptest.NewServer(mux)
 	t.Cleanup(srv.Close)
 	f.URL = srv.URL
 	return f
+}
+
+func (f *Node) dryRun(w http.ResponseWriter, r *http.Request) {
+	if f.DryRun == nil {
+		Answer(w, http.StatusNotFound, api.Problem{Error: "no such address: " + r.Method + " " + r.URL.Path})
+		return
+	}
+	f.DryRuns = append(f.DryRuns, r.Method+" /"+r.PathValue("change"))
+	Answer(w, http.StatusOK, f.DryRun)
 }
 
 // stream sends Lines, for a watch or a replay.
@@ -182,6 +197,9 @@ func (f *Node) symbols(w http.ResponseWriter, r *http.Request) {
 	}
 	change, _ := json.Marshal(body.Change)
 	f.Changes = append(f.Changes, strings.Join(body.Symbols, " ")+" "+string(change))
+	if f.Effects != nil {
+		answer.AddEffects(f.Effects)
+	}
 	Answer(w, http.StatusOK, answer)
 }
 
@@ -204,6 +222,7 @@ func (f *Node) start(w http.ResponseWriter, r *http.Request) {
 		Answer(w, http.StatusBadRequest, api.Problem{Error: err.Error()})
 		return
 	}
+	started.Effects = f.Effects // the changes have added the warnings
 	Answer(w, http.StatusOK, started)
 }
 
