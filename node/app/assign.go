@@ -58,14 +58,13 @@ func (c *Cluster) Assign(ctx context.Context, request api.AssignRequest) (api.Pl
 		}
 		plan.Moves = movesTo(before, owners)
 	}
+	command := replicated.Command{Enabled: &replicated.EnabledChange{Symbols: names, Enabled: !request.Unassign, Weight: request.Weight}}
 	if request.DryRun {
-		return plan, nil
+		return plan, member.Observe(ctx, command)
 	}
 	ctx, cancel := c.member.Detach(ctx)
 	defer cancel()
-	result, err := c.member.Propose(ctx, replicated.Command{Enabled: &replicated.EnabledChange{
-		Symbols: names, Enabled: !request.Unassign, Weight: request.Weight,
-	}})
+	result, err := c.member.Propose(ctx, command)
 	if err != nil || !moves {
 		return plan, err
 	}

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"hedgehog/node/access"
 	"hedgehog/node/api"
 	"hedgehog/node/baskets"
+	"hedgehog/node/effects"
 	"hedgehog/node/member"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -47,7 +49,8 @@ func (bs *Baskets) signal(ctx context.Context, name, source string, s api.Signal
 	c := replicated.SignalChange{Basket: name, Received: bs.exchangeTime()}
 	b, err := bs.withWeights(ctx, name)
 	if err != nil { // this node may be behind, and senders do not repeat after a 404
-		if _, err := bs.commit(ctx, replicated.Command{Upgrade: &replicated.UpgradeChange{Version: strategy.Oldest}}); err != nil { // it changes nothing
+		_, err = bs.commit(ctx, replicated.Command{Upgrade: &replicated.UpgradeChange{Version: strategy.Oldest}}) // it changes nothing
+		if err != nil && !errors.Is(err, effects.ErrDryRun) {
 			return a, err
 		}
 		if b, err = bs.withWeights(ctx, name); err != nil {

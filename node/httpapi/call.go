@@ -23,6 +23,7 @@ type call struct {
 	errors              []int          // statuses of errors besides those that follow from the role, the query and the body
 	others              map[int]string // other statuses with the same body as success, and what they mean
 	path                string         // what the name in the path is
+	forecasts           bool           // it has a dry run; see answerChange
 	result, note        string         // what success means, and more about the endpoint; empty: nothing special
 }
 
@@ -71,11 +72,28 @@ func queryAll[Q, A any](do func(context.Context, Q) (A, []string, error)) call {
 
 // send passes the body of the request to do.
 func send[B, A any](do func(context.Context, B) (A, error)) call {
-	return sendNamed(func(ctx context.Context, _ string, body B) (A, error) { return do(ctx, body) })
+	return sendNamed(unnamed(do))
+}
+
+// unnamed adapts a method without a name to sendNamed and change, and byName one without a body.
+func unnamed[B, A any](do func(context.Context, B) (A, error)) func(context.Context, string, B) (A, error) {
+	return func(ctx context.Context, _ string, body B) (A, error) { return do(ctx, body) }
+}
+
+func byName[A any](do func(context.Context, string) (A, error)) func(context.Context, string, none) (A, error) {
+	return func(ctx context.Context, name string, _ none) (A, error) { return do(ctx, name) }
 }
 
 // sendNamed passes the name in the path and the body of the request to do.
 func sendNamed[B, A any](do func(context.Context, string, B) (A, error)) call {
+	return withBody[B, A](func(w http.ResponseWriter, r *http.Request, body B) error {
+		a, err := do(r.Context(), nameIn(r), body)
+		return answer(w, a, err)
+	})
+}
+
+// withBody makes a call from a handler that takes a B and answers with an A.
+func withBody[B, A any](handle func(http.ResponseWriter, *http.Request, B) error) call {
 	c := call{body: typeOf[B](), answer: typeOf[A](), status: http.StatusOK}
 	c.handle = func(w http.ResponseWriter, r *http.Request) error {
 		var body B
@@ -84,15 +102,14 @@ func sendNamed[B, A any](do func(context.Context, string, B) (A, error)) call {
 				return err
 			}
 		}
-		a, err := do(r.Context(), nameIn(r), body)
-		return answer(w, a, err)
+		return handle(w, r, body)
 	}
 	return c
 }
 
 // getNamed passes the name in the path to do.
 func getNamed[A any](do func(context.Context, string) (A, error)) call {
-	return sendNamed(func(ctx context.Context, name string, _ none) (A, error) { return do(ctx, name) })
+	return sendNamed(byName(do))
 }
 
 // remove passes the name in the path to do, and answers without a body.
@@ -118,6 +135,7 @@ func (c call) succeeds(status int) call   { c.status = status; return c }
 func (c call) fails(statuses ...int) call { c.errors = statuses; return c }
 func (c call) named(path string) call     { c.path = path; return c }
 func (c call) means(result string) call   { c.result = result; return c }
+func (c call) forecasting() call          { c.forecasts = true; return c }
 func (c call) noting(note string) call    { c.note = note; return c }
 
 // computing lifts the server's time limit for a call that waits for a worker, which has limits of its own.

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"io"
 	"net/http"
 
@@ -13,8 +14,7 @@ func (srv *Server) postSignal(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	a, err := srv.app.Baskets.Signal(r.Context(), nameIn(r), s)
-	return answer(w, a, err)
+	return answerChange(srv, w, r, func(ctx context.Context) (api.SignalAnswer, error) { return srv.app.Baskets.Signal(ctx, nameIn(r), s) })
 }
 
 // readSignal reads the signal in the body of a request, whatever its content type.

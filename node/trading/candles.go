@@ -16,7 +16,7 @@ import (
 // loadCandles gets the candles that the strategy needs.
 func (t *Trader) loadCandles() {
 	symbol := t.book.Market().Symbol.Name
-	if t.ending {
+	if t.ending || t.rehearsing {
 		return
 	}
 	for _, s := range t.book.Candles().Missing() {
@@ -24,12 +24,8 @@ func (t *Trader) loadCandles() {
 			continue
 		}
 		t.loading[s] = true
-		count := strategy.MaxCandles
-		if s.Symbol != "" {
-			count = s.Count
-		}
 		t.call(func(ctx context.Context) func() {
-			candles, err := exchange.LatestCandles(ctx, t.exchange, cmp.Or(s.Symbol, symbol), s.Minutes, count+1)
+			candles, err := readSeries(ctx, t.exchange, symbol, s)
 			if err != nil {
 				return t.retryLater(ctx, err, "candles not read, trying again", func() {
 					delete(t.loading, s)
@@ -46,6 +42,15 @@ func (t *Trader) loadCandles() {
 			}
 		})
 	}
+}
+
+// readSeries reads a series of candles for a book of a symbol.
+func readSeries(ctx context.Context, source exchange.CandleSource, symbol string, s strategy.Series) ([]exchange.Candle, error) {
+	count := strategy.MaxCandles
+	if s.Symbol != "" {
+		count = s.Count
+	}
+	return exchange.LatestCandles(ctx, source, cmp.Or(s.Symbol, symbol), s.Minutes, count+1)
 }
 
 // unreadAfter is how long reads of candles may fail before that counts as a blocked sale.

@@ -136,6 +136,12 @@ func (f *Fees) storedFee(ctx context.Context, symbol string, other decimal.Decim
 	return other
 }
 
+// Stored returns the fee with which strategies calculate in a symbol, or a usual one if its rates are not stored. It does not ask the
+// exchange.
+func (f *Fees) Stored(ctx context.Context, symbol string) decimal.Decimal {
+	return f.storedFee(ctx, symbol, exchange.FeeFor(symbol))
+}
+
 // fee is Read for a new trader.
 func (f *Fees) fee(ctx context.Context, symbol string, account *exchange.Account) decimal.Decimal {
 	ctx, cancel := context.WithTimeout(ctx, feeTimeout)

@@ -26,6 +26,9 @@ func newPool(path string, size int, pragmas ...string) (*pool, error) {
 		"_txlock": {"immediate"}, // for the migrations; other transactions name their mode in BEGIN
 	}
 	address := url.URL{Scheme: "file", Path: path, RawQuery: query.Encode()}
+	if path == inMemory {
+		address.Opaque = inMemory
+	}
 	db, err := sql.Open("sqlite", address.String())
 	if err != nil {
 		return nil, err

@@ -1,0 +1,204 @@
+package effects
+
+import (
+	"context"
+	"errors"
+	"reflect"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/node/api"
+	"hedgehog/node/trading"
+	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
+	"hedgehog/strategy/risk"
+	"hedgehog/strategy/trader"
+)
+
+// input is what the cluster's state means for a book. It is zero if the book does not exist.
+type input struct {
+	settings           strategy.Settings
+	conditions         strategy.Conditions
+	assigned, streamed bool
+}
+
+// decides reports whether the strategy decides about the book's positions.
+func (in *input) decides() bool {
+	return (in.settings.Status == strategy.On || in.settings.Status == strategy.Shutdown) && in.conditions.Halt != strategy.HaltSell
+}
+
+// changesOrders reports whether a trader can act otherwise than before. A basket that becomes full only prevents new orders.
+func (in *input) changesOrders(before input) bool {
+	before.streamed, before.conditions.BasketFull = in.streamed, before.conditions.BasketFull || in.conditions.BasketFull
+	return !reflect.DeepEqual(&before, in)
+}
+
+// changesDecisions is changesOrders without the exits, which need no candles.
+func (in *input) changesDecisions(before input) bool {
+	old, s := &before.settings, &in.settings
+	old.Exits, old.OwnExits, old.ScriptExits, old.ExitsOff = s.Exits, s.OwnExits, s.ScriptExits, s.ExitsOff
+	return in.changesOrders(before)
+}
+
+// book is a book that the commands concern.
+type book struct {
+	risk.BookKey
+	rules   exchange.Symbol
+	price   decimal.Decimal // 0 unless it was run
+	holders []string        // the symbol's other books that hold something
+
+	// Without the commands:
+	first   input
+	before  api.Holding
+	earlier []*strategy.Position // open ones
+	anyway  trading.Traded
+	blocked trader.Blockers
+
+	// In the present round:
+	known, next input
+	revoked     map[string]*strategy.Refusal
+	recalls     bool // the rehearsal begins with the known input
+
+	rehearsal *trading.Rehearsal // nil until it is run
+	running   input              // as the rehearsal knows it
+	now       exchange.Micros
+	positions []*strategy.Position // open ones
+	asks      bool                 // its strategy gets candles
+	err       error                // why it was not run to the end
+}
+
+var errTooMany = errors.New("the forecast asks only the first strategies")
+
+// prepare starts the book's rehearsal if the next input can make it act. It reports whether there is one.
+func (b *book) prepare(ctx context.Context, r *run) bool {
+	known, next, held := &b.known, &b.next, len(b.positions) > 0
+	limited := reflect.DeepEqual(known, next) // it is concerned because the risk limits have changed
+	b.asks = b.asks || (held && next.decides() || next.settings.MayBuy(next.conditions)) && (limited || next.changesDecisions(*known))
+	switch {
+	case b.err != nil, !next.assigned:
+		return false
+	case b.rehearsal != nil:
+		return true
+	case !held && !b.asks, !limited && !next.changesOrders(*known):
+		return false
+	case !held && !follow.Is(&next.settings):
+		if r.idle++; r.idle > maxIdle {
+			b.err = errTooMany
+			return false
+		}
+	}
+	b.running = *next
+	if b.recalls = !limited && known.assigned && (held || known.settings.Status == strategy.On); b.recalls {
+		b.running = *known
+	}
+	b.err = b.start(ctx, r)
+	return b.err == nil
+}
+
+// start starts a rehearsal with the running input.
+func (b *book) start(ctx context.Context, r *run) (err error) {
+	c := trading.RehearsalConfig{Fork: r.fork, Symbol: b.Symbol, Settings: b.running.settings, Conditions: b.running.conditions}
+	if b.price, err = r.price(ctx, b.Symbol); err != nil {
+		return err
+	}
+	if c.Definition, err = r.strategy(ctx, &c.Settings); err != nil {
+		return err
+	}
+	var valid bool
+	if c.Price, valid = exchange.UnitsOf(b.price); !valid {
+		return errNoPrice
+	}
+	c.Now = max(b.now, r.now)
+	rehearsal, err := r.node.Books.Rehearse(ctx, c)
+	if err != nil {
+		return err
+	}
+	b.rehearsal, r.closers = rehearsal, append(r.closers, rehearsal.Close)
+	return nil
+}
+
+// recall lets the book do what it would do without the commands.
+func (b *book) recall(r *run) {
+	if !b.recalls {
+		return
+	}
+	b.recalls = false
+	b.settle(r)
+	b.earlier, b.before = b.positions, b.holding(&b.known, b.now)
+	b.anyway, b.blocked = b.rehearsal.Traded(), b.rehearsal.Status().Blockers
+}
+
+// follow passes the book what has changed, as trading.SettingsFeed does.
+func (b *book) follow(ctx context.Context, r *run) {
+	was := b.running
+	b.running = b.next
+	b.err = b.rehearsal.Follow(changed(was.settings, b.next.settings), changed(was.conditions, b.next.conditions), b.revoked)
+	if errors.Is(b.err, trading.ErrStrategyChanged) {
+		b.anyway, b.err = trading.Traded{}, b.start(ctx, r)
+	}
+}
+
+// changed returns the new value, or nil if it is the old one.
+func changed[T any](old, next T) *T {
+	if reflect.DeepEqual(old, next) {
+		return nil
+	}
+	return &next
+}
+
+// settle lets the book act until it rests.
+func (b *book) settle(r *run) {
+	b.now, b.err = b.rehearsal.Settle(r.now)
+	b.positions = b.rehearsal.Status().Positions
+}
+
+// unknown returns why the book may do more than the forecast says, or nil.
+func (b *book) unknown() error {
+	if b.err == nil && b.asks && b.rehearsal != nil && len(b.rehearsal.MissingCandles()) > 0 {
+		return errNoCandles
+	}
+	return b.err
+}
+
+var errNoCandles = errors.New("the forecast has not read the candles")
+
+// traded returns what the book has traded because of the commands.
+func (b *book) traded() (t trading.Traded) {
+	if b.rehearsal != nil {
+		t = b.rehearsal.Traded()
+		t.Opened, t.Closed = t.Opened.Sub(b.anyway.Opened), t.Closed.Sub(b.anyway.Closed)
+	}
+	return t
+}
+
+// holding describes the book's positions under an input.
+func (b *book) holding(in *input, now exchange.Micros) api.Holding {
+	h := api.Holding{Status: in.settings.Status, Budget: in.settings.Budget, Watched: in.assigned && in.streamed}
+	stopless := false
+	for _, p := range b.positions {
+		for i := range p.Orders {
+			switch o := &p.Orders[i]; {
+			case !o.Live() || o.Role() != strategy.RoleStrategy || !o.Type.HasPrice() || o.Type.HasStopPrice():
+			case o.Opens():
+				h.BuyOrders++
+			default:
+				h.SellOrders++
+			}
+		}
+		if p.Held.Sign() <= 0 {
+			continue
+		}
+		stop, target := p.Bracket(&in.settings, &b.rules, now)
+		if stopless = stopless || stop.IsZero(); h.Stop.IsZero() || p.Better(h.Stop, stop) {
+			h.Stop = stop
+		}
+		if h.Target.IsZero() || target.Sign() > 0 && p.Better(h.Target, target) {
+			h.Target = target
+		}
+		h.Held, h.Leverage = h.Held.Add(p.Signed(p.Held)), p.Leverage
+	}
+	if stopless {
+		h.Stop = decimal.Zero
+	}
+	return h
+}

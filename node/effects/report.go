@@ -1,0 +1,246 @@
+package effects
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
+	"hedgehog/strategy/risk"
+	"hedgehog/strategy/trader"
+)
+
+// report compares each book with what it would be without the commands.
+func (r *run) report(commands []replicated.Command) api.Effects {
+	all, restarted := api.Effects{Books: []api.Effect{}}, make(map[string]bool)
+	for _, b := range r.baskets {
+		name := b.after.Name()
+		if restarted[name] = b.before != nil && !b.before.On() && b.after.On(); restarted[name] && !asksToStart(commands, risk.BookKey{Name: name}) {
+			all.Books = append(all.Books, api.Effect{Book: name, Concerns: []api.Concern{api.Restarts}, Text: name + ": " + restartText,
+				Before: api.Holding{Status: strategy.Off, Budget: b.before.Settings.Budget},
+				After:  api.Holding{Status: strategy.On, Budget: b.after.Settings.Budget}})
+		}
+		switch {
+		case b.after.Follow != nil && len(b.after.Follow.Open) > 0:
+			all.Unknown = append(all.Unknown, fmt.Sprintf("portfolio %s cannot finish at once, so more orders can follow", name))
+		case b.after.Ranks() && b.after.On() && b.after.Chosen == 0:
+			all.Unknown = append(all.Unknown, fmt.Sprintf("basket %s has yet to choose its symbols, and may trade them at once", name))
+		}
+	}
+	unknown := make(map[string][]string) // the books by reason
+	for _, key := range slices.SortedFunc(maps.Keys(r.books), compareKeys) {
+		b := r.books[key]
+		c := b.compare(r.inputs[key], restarted[key.Name] || asksToStart(commands, key), r.now)
+		if len(c.parts) > 0 {
+			c.Text = nameOf(key) + ": " + strings.Join(c.parts, "; ")
+			all.Books = append(all.Books, c.Effect)
+		}
+		if err := b.unknown(); err != nil {
+			unknown[err.Error()] = append(unknown[err.Error()], nameOf(key))
+		}
+	}
+	for _, reason := range slices.Sorted(maps.Keys(unknown)) {
+		names := unknown[reason]
+		if len(names) > 1 {
+			names[0] += " and " + human.Count(len(names)-1, "other")
+		}
+		all.Unknown = append(all.Unknown, fmt.Sprintf("%s may trade at once: %s", names[0], reason))
+	}
+	slices.SortStableFunc(all.Books, func(a, b api.Effect) int { return cmp.Compare(min(len(b.Concerns), 1), min(len(a.Concerns), 1)) })
+	all.Risky = len(all.Books) > 0 && len(all.Books[0].Concerns) > 0
+	return all
+}
+
+const restartText = "was stopped, and starts again"
+
+func nameOf(key risk.BookKey) string { return key.Symbol + "/" + key.Name }
+
+// asksToStart reports whether the user has named a book's symbol, or has asked for nothing but the start of its basket.
+func asksToStart(commands []replicated.Command, key risk.BookKey) bool {
+	return slices.ContainsFunc(commands, func(c replicated.Command) bool {
+		if b := c.Basket; b != nil {
+			start := replicated.BasketChange{Name: key.Name, Time: b.Time}
+			if b.Weights != nil {
+				start.Weights = new(follow.Change)
+			}
+			return reflect.DeepEqual(*b, start)
+		}
+		return c.Settings != nil && slices.Contains(c.Settings.Symbols, key.Symbol)
+	})
+}
+
+// comparison is the effect on a book, with the parts of its text.
+type comparison struct {
+	api.Effect
+	book  *book
+	next  *strategy.Settings
+	parts []string
+}
+
+// plain is the concern of a part that is no warning.
+const plain api.Concern = ""
+
+func (c *comparison) say(concern api.Concern, format string, args ...any) {
+	c.parts = append(c.parts, fmt.Sprintf(format, args...))
+	if concern != plain && !slices.Contains(c.Concerns, concern) {
+		c.Concerns = append(c.Concerns, concern)
+	}
+}
+
+// compare returns the effect of the last input. meant says that the user expects the book to start.
+func (b *book) compare(in input, meant bool, now exchange.Micros) *comparison {
+	traded, was, is := b.traded(), b.before, b.holding(&in, cmp.Or(b.now, now))
+	c := &comparison{book: b, next: &in.settings,
+		Effect: api.Effect{Symbol: b.Symbol, Book: b.Name, Price: b.price, Sells: traded.Closed, Buys: traded.Opened, Before: was, After: is}}
+	if traded.Closed.Sign() > 0 {
+		c.Exit = traded.Exit
+	}
+	if !meant && was.Status != "" && was.Status != strategy.On && is.Status == strategy.On {
+		c.say(api.Restarts, restartText)
+	}
+	keeps := was.Held.Sign()*is.Held.Sign() > 0
+	if keeps && !in.assigned {
+		c.After.Stop, c.After.Target = was.Stop, was.Target
+		if b.first.assigned || !reflect.DeepEqual(b.first.settings.Exits, in.settings.Exits) {
+			c.say(api.Unwatched, "no node trades the symbol, so only the orders at the exchange protect its %s", c.quantity(is.Held))
+		}
+		return c
+	}
+	c.sayTrades()
+	if keeps {
+		c.sayExits()
+		if was.Watched && !is.Watched {
+			c.say(api.Unwatched, "without the stream, the exits of its %s see a price only every few seconds", c.quantity(is.Held))
+		}
+	} else if !is.Held.IsZero() {
+		c.say(plain, "%s", when(is.Stop.IsZero(), "no stop", "stop "+level(is.Stop)))
+	}
+	c.sayOrders(keeps)
+	switch {
+	case len(c.parts) > 0 && keeps && !in.settings.Basket && !is.Budget.Equal(was.Budget):
+		c.say(plain, "budget %s → %s", was.Budget, is.Budget)
+	case len(c.parts) == 0 && is.Held.IsZero() && len(b.holders) > 0 && b.missesCoins(&in.settings):
+		c.say(api.Missed, "holds nothing, so this changes no position; the coins are in %s", strings.Join(b.holders, " and "))
+	}
+	return c
+}
+
+// missesCoins reports whether the exits of a symbol's own book have changed without its start.
+func (b *book) missesCoins(next *strategy.Settings) bool {
+	first := &b.first.settings
+	if first.Book == "" {
+		first = new(strategy.DefaultSettings(b.Name))
+	}
+	return !next.Basket && (next.Status != strategy.On || first.Status == strategy.On) && !reflect.DeepEqual(first.Exits, next.Exits)
+}
+
+func (c *comparison) sayTrades() {
+	was, is, perpetual := c.Before.Held, c.After.Held, c.book.rules.Perpetual()
+	var trades []string
+	concern := plain
+	if c.Sells.Sign() > 0 {
+		trades, concern = append(trades, when(perpetual, "closes ", "sells ")+c.amount(c.Sells, was)), api.Sells
+	}
+	if c.Buys.Sign() > 0 {
+		trades = append(trades, when(perpetual, "opens ", "buys ")+c.amount(c.Buys, is))
+	}
+	if perpetual && !was.IsZero() && (is.Abs().GreaterThan(was.Abs()) || is.Sign()*was.Sign() < 0) {
+		concern = api.Enlarges
+	}
+	if len(trades) > 0 {
+		c.say(concern, "%s now%s", strings.Join(trades, " and "), exitTexts[c.Exit])
+	}
+}
+
+// sayExits describes how the exits of a position change that the book keeps.
+func (c *comparison) sayExits() {
+	b, was, is := c.book, &c.Before, &c.After
+	tighter := !is.Stop.IsZero() && strategy.Terms{Short: was.Held.IsNegative()}.Tighter(was.Stop, is.Stop).Equal(is.Stop)
+	averages := c.Buys.Sign() > 0 && c.Sells.IsZero() && !is.Stop.IsZero()
+	moved := !is.Stop.Equal(was.Stop)
+	if moved {
+		c.say(when(tighter || averages, plain, api.LooserStop), "stop %s → %s", level(was.Stop), level(is.Stop))
+	}
+	if how := b.looser(c.next); how != "" && !slices.Contains(c.Concerns, api.LooserStop) {
+		c.say(api.LooserStop, "%s", how)
+	}
+	// The log has a position's high only to a tenth of its trailing distance.
+	doubt := decimal.Max(decimal.New(1, -2), b.first.settings.TrailingStop.Shift(-1))
+	if moved && tighter && is.Stop.Sub(b.price).Abs().LessThan(b.price.Mul(doubt)) {
+		c.say(api.Sells, "at a price of %s, the stop may sell at once", b.price)
+	}
+	if !is.Target.Equal(was.Target) {
+		c.say(plain, "target %s → %s", level(was.Target), level(is.Target))
+	}
+	if next := c.next.EntryLeverage(); is.Leverage > 0 && next != is.Leverage && next != b.first.settings.EntryLeverage() {
+		c.say(when(next < is.Leverage, api.Missed, plain), "stays at %d×, since leverage %d applies to the next position", is.Leverage, next)
+	}
+}
+
+// looser describes how new settings weaken an exit, also one that has no price yet, such as a maximum age.
+func (b *book) looser(next *strategy.Settings) (how string) {
+	applied := func(s *strategy.Settings) *strategy.Exits { return when(s.ExitsApply(), &s.Exits, new(strategy.Exits)) }
+	for _, p := range b.earlier {
+		how = cmp.Or(how, p.LooserStop(applied(&b.first.settings), applied(next), &b.rules))
+	}
+	return how
+}
+
+// sayOrders describes the changes of limit orders, and what keeps the book from trading.
+func (c *comparison) sayOrders(keeps bool) {
+	b, was, is := c.book, &c.Before, &c.After
+	if is.BuyOrders != was.BuyOrders {
+		c.say(plain, "%s orders %d → %d", when(b.rules.Perpetual(), "entry", "buy"), was.BuyOrders, is.BuyOrders)
+	}
+	if is.SellOrders != was.SellOrders && (keeps || is.SellOrders > 0) {
+		c.say(plain, "%s orders %d → %d", when(b.rules.Perpetual(), "exit", "sell"), was.SellOrders, is.SellOrders)
+	}
+	if b.rehearsal == nil {
+		return
+	}
+	blockers := slices.DeleteFunc(b.rehearsal.Status().Blockers, func(now trader.Blocker) bool {
+		refusal, refused := errors.AsType[*strategy.Refusal](now.Err)
+		return refused && refusal.Kind == risk.BasketFull ||
+			slices.ContainsFunc(b.blocked, func(old trader.Blocker) bool { return old.Purpose == now.Purpose })
+	})
+	if len(blockers) > 0 {
+		c.say(plain, "is blocked: %s", blockers)
+	}
+}
+
+// quantity returns a signed quantity with its unit.
+func (c *comparison) quantity(held decimal.Decimal) string {
+	return fmt.Sprintf("%s%s %s", when(held.IsNegative(), "short ", ""), held.Abs(), c.book.rules.BaseAsset)
+}
+
+// amount returns a traded quantity with its value. The position has the sign of held.
+func (c *comparison) amount(quantity, held decimal.Decimal) string {
+	return fmt.Sprintf("%s (%s %s)", c.quantity(when(held.IsNegative(), quantity.Neg(), quantity)), human.Money(quantity.Mul(c.Price)),
+		c.book.rules.QuoteAsset)
+}
+
+var exitTexts = map[strategy.ExitReason]string{
+	strategy.ExitStopLoss: ", by its stop-loss", strategy.ExitTrailingStop: ", by its trailing stop",
+	strategy.ExitTakeProfit: ", by its take-profit", strategy.ExitMaxAge: ", by its maximum age",
+}
+
+func level(price decimal.Decimal) string {
+	return when(price.IsZero(), "none", exchange.RoundPrice(price).String())
+}
+
+func when[T any](condition bool, yes, no T) T {
+	if condition {
+		return yes
+	}
+	return no
+}

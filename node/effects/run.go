@@ -1,0 +1,324 @@
+package effects
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/node/trading"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
+	"hedgehog/strategy/risk"
+)
+
+const (
+	// maxRounds limits the rounds in which books and portfolios react to each other. A portfolio of perpetuals needs six.
+	maxRounds = 20
+	// maxSeries limits the requests for candles, and maxIdle the books without a position that are run. Notes name the rest.
+	maxSeries = 20
+	maxIdle   = 20
+)
+
+// run is one forecast.
+type run struct {
+	node *Node
+	fork *replicated.Fork
+	now  exchange.Micros
+
+	inputs  map[risk.BookKey]input // as the books know them
+	books   map[risk.BookKey]*book // those that the commands concern
+	baskets []basket               // those that they change
+
+	prices       map[string]decimal.Decimal // nil until they are needed
+	unpriced     error
+	series, idle int // see maxSeries
+	strategies   map[string]*strategy.Definition
+	closers      []func()
+}
+
+// basket is a basket before and after the commands. before is nil for a new one.
+type basket struct{ before, after *replicated.Basket }
+
+func newRun(n *Node, fork *replicated.Fork) *run {
+	return &run{node: n, fork: fork, now: n.ExchangeTime(), books: make(map[risk.BookKey]*book),
+		strategies: make(map[string]*strategy.Definition)}
+}
+
+func (r *run) close() {
+	for _, end := range slices.Backward(r.closers) {
+		end()
+	}
+}
+
+// play applies the commands, and lets the books act until nothing changes any more.
+func (r *run) play(ctx context.Context, commands []replicated.Command) (err error) {
+	if r.inputs, err = r.readInputs(ctx, replicated.Scope{All: true}); err != nil {
+		return err
+	}
+	before, err := r.fork.Baskets(ctx)
+	if err != nil {
+		return err
+	}
+	limited, err := r.apply(ctx, commands)
+	if err != nil {
+		return err
+	}
+	if err := r.noteBaskets(ctx, before); err != nil {
+		return err
+	}
+	for round := range maxRounds {
+		acted, err := r.round(ctx, limited && round == 0)
+		if err != nil {
+			return err
+		}
+		if !acted && round > 0 {
+			return r.noteBaskets(ctx, before)
+		}
+	}
+	return fmt.Errorf("the strategies still trade after %d rounds", maxRounds)
+}
+
+// apply applies commands to the fork, and reports whether they have changed the risk limits.
+func (r *run) apply(ctx context.Context, commands []replicated.Command) (limited bool, _ error) {
+	for _, c := range commands {
+		result, err := r.fork.Apply(ctx, c)
+		if result.Err != nil {
+			return false, refusal{result.Err}
+		}
+		if s := c.Signal; err == nil && s != nil {
+			var record follow.Record
+			if record, _, err = r.fork.Signal(ctx, s.Basket, s.ID); record.Fate == follow.Refused {
+				return false, refusal{fmt.Errorf("%w: the signal would be refused: %s", replicated.ErrConflict, record.Reason)}
+			}
+		}
+		if err != nil {
+			return false, err
+		}
+		limited = limited || c.Limits != nil
+	}
+	return limited, nil
+}
+
+// noteBaskets finds the baskets that differ from before. Later calls only update them.
+func (r *run) noteBaskets(ctx context.Context, before []replicated.BasketState) error {
+	all, err := r.fork.Baskets(ctx)
+	first := r.baskets == nil
+	if first {
+		r.baskets = []basket{}
+	}
+	for i := range all {
+		b := basket{after: &all[i].Basket}
+		if at := slices.IndexFunc(before, func(old replicated.BasketState) bool { return old.Name() == b.after.Name() }); at >= 0 {
+			b.before = &before[at].Basket
+		}
+		if at := slices.IndexFunc(r.baskets, func(known basket) bool { return known.after.Name() == b.after.Name() }); at >= 0 {
+			r.baskets[at] = b
+		} else if first && !reflect.DeepEqual(b.before, b.after) {
+			r.baskets = append(r.baskets, b)
+		}
+	}
+	return err
+}
+
+// readInputs returns the inputs of the books in a scope.
+func (r *run) readInputs(ctx context.Context, scope replicated.Scope) (_ map[risk.BookKey]input, err error) {
+	inputs, symbols := make(map[risk.BookKey]input), scope.Symbols
+	if scope.All {
+		symbols, err = r.fork.BookSymbols(ctx)
+	}
+	if err != nil || len(symbols) == 0 {
+		return inputs, err
+	}
+	state, err := r.fork.ClusterState(ctx, symbols...)
+	if err != nil {
+		return nil, err
+	}
+	conditions, err := trading.ReadConditions(ctx, r.fork.DB, &state)
+	if err != nil {
+		return nil, err
+	}
+	assigned := make(map[string]bool)
+	for _, s := range state.Symbols {
+		assigned[s.Symbol] = s.Enabled
+	}
+	for _, s := range state.Settings {
+		for _, b := range s.Books {
+			inputs[risk.BookKey{Symbol: s.Symbol, Name: b.Book}] = input{b, conditions(s.Symbol, &b), assigned[s.Symbol], s.Streaming}
+		}
+	}
+	return inputs, nil
+}
+
+// round lets the books act whose inputs have changed, and reports prices as the nodes would. limited says that the risk limits have
+// changed. It reports whether any book was concerned.
+func (r *run) round(ctx context.Context, limited bool) (acted bool, _ error) {
+	concerned, err := r.concerned(ctx, limited)
+	if err != nil {
+		return false, err
+	}
+	running := slices.DeleteFunc(slices.Clone(concerned), func(b *book) bool { return !b.prepare(ctx, r) })
+	for _, phase := range []func(*book){func(b *book) { b.recall(r) }, func(b *book) { b.follow(ctx, r) }, func(b *book) { b.settle(r) }} {
+		r.loadCandles(ctx, running)
+		for _, b := range running {
+			if b.err == nil {
+				phase(b)
+			}
+		}
+	}
+	for _, b := range concerned {
+		r.inputs[b.BookKey], r.now = b.next, max(r.now, b.now)
+	}
+	if ctx.Err() != nil {
+		return false, context.Cause(ctx)
+	}
+	if len(running) == 0 && !slices.ContainsFunc(r.baskets, func(b basket) bool { return b.after.Follow != nil }) {
+		return len(concerned) > 0, nil
+	}
+	return len(concerned) > 0, r.reportPrices(ctx)
+}
+
+// concerned returns the books that have news, first those with positions.
+func (r *run) concerned(ctx context.Context, limited bool) (books []*book, _ error) {
+	scope := r.fork.TakeChanged()
+	scope.All = scope.All || limited
+	inputs, err := r.readInputs(ctx, scope)
+	if err != nil {
+		return nil, err
+	}
+	var revoked map[risk.BookKey]map[string]*strategy.Refusal
+	if scope.All {
+		if revoked, err = r.fork.RevokedOrders(ctx); err != nil {
+			return nil, err
+		}
+	}
+	for _, key := range slices.SortedFunc(maps.Keys(inputs), compareKeys) {
+		next := inputs[key]
+		retries := limited && next.settings.Status == strategy.On && r.wasRefused(ctx, key)
+		if !retries && revoked[key] == nil && reflect.DeepEqual(next, r.inputs[key]) {
+			continue
+		}
+		if r.books[key] == nil {
+			if r.books[key], err = r.load(ctx, key); err != nil {
+				return nil, err
+			}
+		}
+		b := r.books[key]
+		b.known, b.next, b.revoked = r.inputs[key], next, revoked[key]
+		books = append(books, b)
+	}
+	slices.SortStableFunc(books, func(a, b *book) int { return cmp.Compare(min(len(b.positions), 1), min(len(a.positions), 1)) })
+	return books, nil
+}
+
+func compareKeys(a, b risk.BookKey) int {
+	return cmp.Or(cmp.Compare(a.Symbol, b.Symbol), cmp.Compare(a.Name, b.Name))
+}
+
+// wasRefused reports whether the log has refused the latest order of one of a book's positions, which it then tries again. In
+// doubt, it has.
+func (r *run) wasRefused(ctx context.Context, key risk.BookKey) bool {
+	_, unsettled, err := r.fork.Book(ctx, key.Symbol, key.Name)
+	ended, unread := r.node.DB.EndedPositions(ctx, replicated.EndedFilter{Symbol: key.Symbol, Book: key.Name, Limit: 1})
+	return err != nil || unread != nil || slices.ContainsFunc(slices.Concat(unsettled, ended), func(p *strategy.Position) bool {
+		return len(p.Orders) > 0 && p.Orders[len(p.Orders)-1].Refused != nil
+	})
+}
+
+// price returns the price of a symbol. The first call asks the exchange.
+func (r *run) price(ctx context.Context, symbol string) (decimal.Decimal, error) {
+	if r.prices == nil && r.unpriced == nil {
+		ctx, cancel := context.WithTimeout(exchange.WithRegular(ctx), readTimeout)
+		defer cancel()
+		r.prices, r.unpriced = r.node.Prices(ctx)
+		r.now = max(r.now, r.node.ExchangeTime())
+	}
+	if price := r.prices[symbol]; price.Sign() > 0 {
+		return price, nil
+	}
+	return decimal.Zero, errNoPrice
+}
+
+var errNoPrice = errors.New("the exchange has sent no price")
+
+// reportPrices passes the fork the prices of the symbols that run. Portfolios wait for them.
+func (r *run) reportPrices(ctx context.Context) error {
+	marks := replicated.MarksChange{Node: replicated.ForkNode, Prices: make(map[string]decimal.Decimal)}
+	for key, in := range r.inputs {
+		if price, err := r.price(ctx, key.Symbol); err == nil && in.assigned {
+			marks.Prices[key.Symbol] = price
+		}
+	}
+	if marks.Time = r.now; len(marks.Prices) == 0 {
+		return nil
+	}
+	_, err := r.fork.Apply(ctx, replicated.Command{Marks: &marks})
+	return err
+}
+
+// loadCandles reads the candles that the strategies of books need, side by side.
+func (r *run) loadCandles(ctx context.Context, books []*book) {
+	type want struct {
+		book   *book
+		series strategy.Series
+	}
+	var wanted []want
+	for _, b := range books {
+		if !b.asks || b.err != nil {
+			continue
+		}
+		missing := b.rehearsal.MissingCandles()
+		if r.series += len(missing); r.series <= maxSeries {
+			for _, s := range missing {
+				wanted = append(wanted, want{b, s})
+			}
+		}
+	}
+	ctx, cancel := context.WithTimeout(exchange.WithLowPriority(ctx), readTimeout)
+	defer cancel()
+	loads, errs := exchange.Parallel(wanted, func(w want) (func(), error) { return w.book.rehearsal.ReadCandles(ctx, w.series) })
+	for i, load := range loads {
+		if errs[i] == nil {
+			load()
+		} else {
+			r.series = maxSeries // the exchange is slow, or short of requests
+		}
+	}
+}
+
+// strategy returns the strategy of a book. All books of a script share its process.
+func (r *run) strategy(ctx context.Context, s *strategy.Settings) (*strategy.Definition, error) {
+	if follow.Is(s) {
+		return &follow.Definition, nil
+	}
+	if r.strategies[s.Strategy] == nil {
+		d, end, err := r.node.Find(ctx, s.Strategy)
+		if err != nil {
+			return nil, err
+		}
+		r.strategies[s.Strategy], r.closers = d, append(r.closers, end)
+	}
+	return r.strategies[s.Strategy], nil
+}
+
+// load returns a book as the commands find it.
+func (r *run) load(ctx context.Context, key risk.BookKey) (_ *book, err error) {
+	b := &book{BookKey: key, first: r.inputs[key]}
+	b.rules, _ = r.node.Rules(ctx, key.Symbol) // without them, the book cannot be run, and prices are not rounded
+	open, err := r.fork.OpenPositions(ctx, key.Symbol)
+	for _, p := range open {
+		if p.Book == key.Name {
+			b.positions = append(b.positions, p)
+		} else if p.Held.Sign() > 0 && !slices.Contains(b.holders, p.Book) {
+			b.holders = append(b.holders, p.Book)
+		}
+	}
+	b.earlier, b.before = b.positions, b.holding(&b.first, r.now)
+	return b, err
+}

@@ -1,0 +1,71 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"hedgehog/node/api"
+)
+
+// forecasted is an answer that can have effects.
+type forecasted[A any] interface {
+	*A
+	AddEffects(*api.Effects)
+}
+
+// change is sendNamed for a change that can affect positions. Its answer has its effects, and it has a dry run.
+func change[B, A any, P forecasted[A]](srv *Server, do func(context.Context, string, B) (A, error)) call {
+	return withBody[B, A](func(w http.ResponseWriter, r *http.Request, body B) error {
+		return answerChange[A, P](srv, w, r, func(ctx context.Context) (A, error) { return do(ctx, nameIn(r), body) })
+	}).forecasting()
+}
+
+// answerChange makes a change, and answers with its result and its effects. For a dry run, it answers only with the effects.
+func answerChange[A any, P forecasted[A]](srv *Server, w http.ResponseWriter, r *http.Request, do func(context.Context) (A, error)) error {
+	var result A
+	effects, err := srv.app.Effects.Of(r.Context(), isDryRun(r), func(ctx context.Context) (err error) {
+		result, err = do(ctx)
+		return err
+	})
+	switch {
+	case err != nil:
+		return err
+	case isDryRun(r):
+		return writeJSON(w, api.DryRun{Effects: *effects, Failed: failedIn(result)})
+	case !effects.Empty():
+		P(&result).AddEffects(effects)
+	}
+	return writeJSON(w, result)
+}
+
+// failedIn returns the symbols that a change of several has left out, with the reasons.
+func failedIn(result any) map[string]string {
+	switch r := result.(type) {
+	case api.ChangedSymbols:
+		return r.Failed
+	case api.StartedSymbols:
+		return r.Failed
+	default:
+		return nil
+	}
+}
+
+const dryRunPrefix = "/api/v1" + api.DryRunPath
+
+func isDryRun(r *http.Request) bool { return strings.Contains(r.Pattern, dryRunPrefix+"/") }
+
+// dryRuns returns the section with the dry runs of the changes in other sections.
+func dryRuns(sections []section) section {
+	dry := section{tag: "dry-runs", summary: "What a change would do to positions and orders. Nothing is changed"}
+	for _, s := range sections {
+		for _, e := range s.endpoints {
+			if e.forecasts {
+				e.summary, e.pattern = "Forecast "+strings.Replace(e.pattern, "/api/v1", "", 1), strings.Replace(e.pattern, "/api/v1", dryRunPrefix, 1)
+				e.call = e.gives(api.DryRun{}).means("The forecast. Where the change would fail, the response is its error.")
+				dry.endpoints = append(dry.endpoints, e)
+			}
+		}
+	}
+	return dry
+}
