@@ -172,7 +172,8 @@
 //
 // The rules in futures_oracle_test.go and futures_stops_test.go compute positions and the wallet from the journal:
 //
-//   - stop-first: when an entry is accepted, its stop is open, unless the exchange has ended that before the node could know.
+//   - stop-first: when an entry is accepted, its stop is open, unless the exchange has ended that before the node could know,
+//     or accepts the entry over a minute late.
 //   - enters-flat, exit-reduces: an entry finds no position and no other order, and an exit only reduces.
 //   - enters-listed: a node that has read the announcement of a delisting sends no entry.
 //

@@ -87,7 +87,8 @@ func (a *futuresAccount) checkStopFirst(c *contracts, id trader.OrderID, e *sim.
 	overtaken := slices.ContainsFunc(c.stops, func(s *stopOrder) bool { // the node could not know of its end
 		return s.position == positionOf(id) && s.lost != 0 && a.sighted(e.Symbol, s.lost, sent) <= a.w.line.most()+tradeLag
 	})
-	a.expect(stopFirst, overtaken, slices.ContainsFunc(c.stopsOf(positionOf(id)), covers), e)
+	givenUp := sent != 0 && a.w.now() > sent+outcomeWait // as in checkertest; the rule protected still applies to its position
+	a.expect(stopFirst, overtaken || givenUp, slices.ContainsFunc(c.stopsOf(positionOf(id)), covers), e)
 }
 
 // sighted returns how much of a period was outside of all blind spans of a symbol.
