@@ -180,9 +180,6 @@ func settingsCommand() *cli.Command {
 				return err
 			}
 			command.Warn(c, b.OtherWarnings(b.Warnings)...)
-			if c.IsSet("leverage") {
-				_, _ = fmt.Fprintln(c.App.ErrWriter, "note: the leverage applies to each symbol's next position")
-			}
 			return command.Print(c, b, func(w io.Writer) { writeBasket(w, b, command.ParamsAt(c.Context, node), command.Zone(c)) })
 		},
 	}
