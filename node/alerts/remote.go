@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -20,6 +21,9 @@ const (
 	actTimeout = 30 * time.Second
 	// maxCommands is how many commands run at the same time, so that a slow one does not hold up /halt.
 	maxCommands = 16
+	// maxForecasts is how many of them may wait for their effects, and forecastTimeout for how long.
+	maxForecasts    = 4
+	forecastTimeout = 6 * time.Second
 	// maxRejections is how many answers to chats that are not allowed are sent at the same time.
 	maxRejections = 4
 	// unknownChatPause is the time between two answers to a chat that is not allowed, and maxUnknownChats
@@ -40,6 +44,9 @@ type remote struct {
 	unknownChats map[int64]time.Time
 	// rejections sends these answers. They must not delay commands.
 	rejections errgroup.Group
+
+	// forecasts counts the commands that wait for their effects.
+	forecasts atomic.Int32
 
 	mu      sync.Mutex
 	pending map[int64]confirmation // by chat

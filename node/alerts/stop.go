@@ -57,7 +57,11 @@ func (r *remote) stop(ctx context.Context, c command) (string, error) {
 		return strings.Join(lines, "\n"), nil
 	}
 	name, positions := selected[0].describe()
-	return r.ask(c, "This stops "+name+" and cancels its entry orders. "+positions, func(ctx context.Context) (string, error) {
+	question := r.withEffects(ctx, "This stops "+name+" and cancels its entry orders. "+positions, func(ctx context.Context) error {
+		_, err := r.cluster.Stop(ctx, selected[0])
+		return err
+	})
+	return r.ask(c, question, func(ctx context.Context) (string, error) {
 		warnings, err := r.cluster.Stop(ctx, selected[0])
 		return strings.Join(slices.Concat([]string{"Stopping " + name + ". /close lists the open positions"}, warnings), "\n"), err
 	}), nil
