@@ -66,7 +66,14 @@ func run(t testing.TB, args ...string) outcome {
 // must runs hedgehog and returns its output. It fails the test if the command fails or prints errors.
 func must(t testing.TB, args ...string) string {
 	t.Helper()
+	return mustWithNote(t, "", args...)
+}
+
+// mustWithNote is must for a command that may begin with the note, which is a line about its forecast.
+func mustWithNote(t testing.TB, note string, args ...string) string {
+	t.Helper()
 	o := run(t, args...)
+	o.stderr = strings.TrimPrefix(o.stderr, note)
 	// Most tests trade without a stop-loss.
 	if o.code != 0 || o.stderr != "" && (strings.Count(o.stderr, "\n") > 1 || !strings.Contains(o.stderr, " has no stop-loss, ")) {
 		t.Fatalf("hedgehog %s: exit code %d, errors %q", strings.Join(args, " "), o.code, o.stderr)

@@ -56,10 +56,11 @@ func record(t testing.TB, days []exchangetest.Day, speed string, more ...string)
 		{"status", "--wait", "20s"},
 		{"collect", "start", symbol},
 		{"aggregate", "start", symbol},
-		{"trade", "start", symbol, "--budget", "10", "--set", "profit_target=0.001", "--set", "buy_down_interval=0.0005"},
 	} {
 		must(t, append(command, "--node", r.node.url)...)
 	}
+	mustWithNote(t, "note: "+symbol+"/naive may trade at once: the exchange has sent no price\n", // the replay begins with the stream
+		"trade", "start", symbol, "--budget", "10", "--set", "profit_target=0.001", "--set", "buy_down_interval=0.0005", "--node", r.node.url)
 	if speed == "max" {
 		r.brake = newBrake(t, r.market)
 	}
