@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"reflect"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -27,9 +28,11 @@ func (in *input) decides() bool {
 	return (in.settings.Status == strategy.On || in.settings.Status == strategy.Shutdown) && in.conditions.Halt != strategy.HaltSell
 }
 
-// changesOrders reports whether a trader can act otherwise than before. A basket that becomes full only prevents new orders.
+// changesOrders reports whether a trader can act otherwise than before. A stream that stops, or a basket that becomes full, only
+// prevents new orders.
 func (in *input) changesOrders(before input) bool {
-	before.streamed, before.conditions.BasketFull = in.streamed, before.conditions.BasketFull || in.conditions.BasketFull
+	before.streamed = before.streamed && in.streamed
+	before.conditions.BasketFull = before.conditions.BasketFull || in.conditions.BasketFull
 	return !reflect.DeepEqual(&before, in)
 }
 
@@ -58,6 +61,7 @@ type book struct {
 	known, next input
 	revoked     map[string]*strategy.Refusal
 	recalls     bool // the rehearsal begins with the known input
+	freed       bool // it has sold, or cancelled a purchase
 
 	rehearsal *trading.Rehearsal // nil until it is run
 	running   input              // as the rehearsal knows it
@@ -72,7 +76,7 @@ var errTooMany = errors.New("the forecast asks only the first strategies")
 // prepare starts the book's rehearsal if the next input can make it act. It reports whether there is one.
 func (b *book) prepare(ctx context.Context, r *run) bool {
 	known, next, held := &b.known, &b.next, len(b.positions) > 0
-	limited := reflect.DeepEqual(known, next) // it is concerned because the risk limits have changed
+	limited := reflect.DeepEqual(known, next) // it is concerned because the risk limits may have room for it
 	b.asks = b.asks || (held && next.decides() || next.settings.MayBuy(next.conditions)) && (limited || next.changesDecisions(*known))
 	switch {
 	case b.err != nil, !next.assigned:
@@ -108,7 +112,9 @@ func (b *book) start(ctx context.Context, r *run) (err error) {
 	if c.Price, valid = exchange.UnitsOf(b.price); !valid {
 		return errNoPrice
 	}
-	c.Now = max(b.now, r.now)
+	if c.Now = max(b.now, r.now); b.rehearsal != nil && b.rehearsal.Traded().Closed.Sign() > 0 {
+		c.LastSold = b.now
+	}
 	rehearsal, err := r.node.Books.Rehearse(ctx, c)
 	if err != nil {
 		return err
@@ -149,18 +155,83 @@ func changed[T any](old, next T) *T {
 // settle lets the book act until it rests.
 func (b *book) settle(r *run) {
 	b.now, b.err = b.rehearsal.Settle(r.now)
+	before := committed(b.positions)
 	b.positions = b.rehearsal.Status().Positions
+	b.freed = b.freed || committed(b.positions).LessThan(before)
+}
+
+// committed returns the quantity that positions hold or bid for.
+func committed(positions []*strategy.Position) (quantity decimal.Decimal) {
+	for _, p := range positions {
+		quantity = quantity.Add(p.Held)
+	}
+	for _, o := range restingOrders(positions, entering) {
+		quantity = quantity.Add(o.OriginalQuantity).Sub(o.ExecutedQuantity)
+	}
+	return quantity
 }
 
 // unknown returns why the book may do more than the forecast says, or nil.
 func (b *book) unknown() error {
-	if b.err == nil && b.asks && b.rehearsal != nil && len(b.rehearsal.MissingCandles()) > 0 {
+	switch {
+	case b.err != nil, b.rehearsal == nil:
+		return b.err
+	case b.asks && len(b.rehearsal.MissingCandles()) > 0:
 		return errNoCandles
+	case !b.first.assigned && len(liveOrders(b.earlier...)) > 0:
+		return errUnbooked
+	default:
+		return nil
 	}
-	return b.err
 }
 
-var errNoCandles = errors.New("the forecast has not read the candles")
+var (
+	errNoCandles = errors.New("the forecast has not read the candles")
+	errUnbooked  = errors.New("its orders may have filled while no node traded the symbol")
+)
+
+// liveOrders returns the live orders of positions.
+func liveOrders(positions ...*strategy.Position) (live []*strategy.Order) {
+	for _, p := range positions {
+		for i := range p.Orders {
+			if o := &p.Orders[i]; o.Live() {
+				live = append(live, o)
+			}
+		}
+	}
+	return live
+}
+
+// purpose is what an order rests at the exchange for.
+type purpose int
+
+const (
+	entering  purpose = iota
+	leaving           // by the strategy's plan
+	profiting         // by the take-profit
+	stopping
+	atMarket // it does not rest
+)
+
+func purposeOf(o *strategy.Order) purpose {
+	switch {
+	case o.Type.HasStopPrice():
+		return stopping
+	case !o.Type.HasPrice():
+		return atMarket
+	case o.Opens():
+		return entering
+	case o.Role() == strategy.RoleStrategy:
+		return leaving
+	default:
+		return profiting
+	}
+}
+
+// restingOrders returns the live orders of positions that have a purpose.
+func restingOrders(positions []*strategy.Position, p purpose) []*strategy.Order {
+	return slices.DeleteFunc(liveOrders(positions...), func(o *strategy.Order) bool { return purposeOf(o) != p })
+}
 
 // traded returns what the book has traded because of the commands.
 func (b *book) traded() (t trading.Traded) {
@@ -174,21 +245,16 @@ func (b *book) traded() (t trading.Traded) {
 // holding describes the book's positions under an input.
 func (b *book) holding(in *input, now exchange.Micros) api.Holding {
 	h := api.Holding{Status: in.settings.Status, Budget: in.settings.Budget, Watched: in.assigned && in.streamed}
-	stopless := false
+	h.BuyOrders, h.SellOrders = len(restingOrders(b.positions, entering)), len(restingOrders(b.positions, leaving))
+	settings, stopless := &in.settings, false
+	if !in.assigned { // only its orders count
+		settings = &strategy.Settings{Status: strategy.Off, ExitsOff: true}
+	}
 	for _, p := range b.positions {
-		for i := range p.Orders {
-			switch o := &p.Orders[i]; {
-			case !o.Live() || o.Role() != strategy.RoleStrategy || !o.Type.HasPrice() || o.Type.HasStopPrice():
-			case o.Opens():
-				h.BuyOrders++
-			default:
-				h.SellOrders++
-			}
-		}
 		if p.Held.Sign() <= 0 {
 			continue
 		}
-		stop, target := p.Bracket(&in.settings, &b.rules, now)
+		stop, target := p.Bracket(settings, &b.rules, now)
 		if stopless = stopless || stop.IsZero(); h.Stop.IsZero() || p.Better(h.Stop, stop) {
 			h.Stop = stop
 		}

@@ -110,7 +110,6 @@ func (b *book) compare(in input, meant bool, now exchange.Micros) *comparison {
 	}
 	keeps := was.Held.Sign()*is.Held.Sign() > 0
 	if keeps && !in.assigned {
-		c.After.Stop, c.After.Target = was.Stop, was.Target
 		if b.first.assigned || !reflect.DeepEqual(b.first.settings.Exits, in.settings.Exits) {
 			c.say(api.Unwatched, "no node trades the symbol, so only the orders at the exchange protect its %s", c.quantity(is.Held))
 		}
@@ -208,6 +207,9 @@ func (c *comparison) sayOrders(keeps bool) {
 	if b.rehearsal == nil {
 		return
 	}
+	if len(c.parts) == 0 {
+		c.sayReplaced()
+	}
 	blockers := slices.DeleteFunc(b.rehearsal.Status().Blockers, func(now trader.Blocker) bool {
 		refusal, refused := errors.AsType[*strategy.Refusal](now.Err)
 		return refused && refusal.Kind == risk.BasketFull ||
@@ -216,6 +218,29 @@ func (c *comparison) sayOrders(keeps bool) {
 	if len(blockers) > 0 {
 		c.say(plain, "is blocked: %s", blockers)
 	}
+}
+
+// sayReplaced describes the orders that get other prices or quantities, which a Holding does not show.
+func (c *comparison) sayReplaced() {
+	for p, noun := range [...]string{entering: "buy order", leaving: "sell order", profiting: "take-profit order", stopping: "stop order"} {
+		was, is := restingOrders(c.book.earlier, purpose(p)), restingOrders(c.book.positions, purpose(p))
+		if from, to := describeOrders(was), describeOrders(is); from != to {
+			c.say(plain, "%ss: %s → %s", noun, from, to)
+		}
+	}
+}
+
+// describeOrders returns what orders have yet to trade, and their average price.
+func describeOrders(orders []*strategy.Order) string {
+	var quantity, value decimal.Decimal
+	for _, o := range orders {
+		rest := o.OriginalQuantity.Sub(o.ExecutedQuantity)
+		quantity, value = quantity.Add(rest), value.Add(rest.Mul(when(o.Type.HasStopPrice(), o.StopPrice, o.Price)))
+	}
+	if quantity.IsZero() {
+		return "none"
+	}
+	return fmt.Sprintf("%s at %s", quantity, level(value.Div(quantity)))
 }
 
 // quantity returns a signed quantity with its unit.

@@ -35,6 +35,8 @@ type run struct {
 	inputs  map[risk.BookKey]input // as the books know them
 	books   map[risk.BookKey]*book // those that the commands concern
 	baskets []basket               // those that they change
+	full    []string               // the baskets without a free slot
+	retries bool                   // the risk limits may allow purchases that they have refused
 
 	prices       map[string]decimal.Decimal // nil until they are needed
 	unpriced     error
@@ -66,15 +68,19 @@ func (r *run) play(ctx context.Context, commands []replicated.Command) (err erro
 	if err != nil {
 		return err
 	}
-	limited, err := r.apply(ctx, commands)
-	if err != nil {
+	if err := r.apply(ctx, commands); err != nil {
 		return err
 	}
 	if err := r.noteBaskets(ctx, before); err != nil {
 		return err
 	}
+	if r.retries { // the log judges losses when it gets prices
+		if err := r.reportPrices(ctx); err != nil {
+			return err
+		}
+	}
 	for round := range maxRounds {
-		acted, err := r.round(ctx, limited && round == 0)
+		acted, err := r.round(ctx)
 		if err != nil {
 			return err
 		}
@@ -85,25 +91,25 @@ func (r *run) play(ctx context.Context, commands []replicated.Command) (err erro
 	return fmt.Errorf("the strategies still trade after %d rounds", maxRounds)
 }
 
-// apply applies commands to the fork, and reports whether they have changed the risk limits.
-func (r *run) apply(ctx context.Context, commands []replicated.Command) (limited bool, _ error) {
+// apply applies commands to the fork.
+func (r *run) apply(ctx context.Context, commands []replicated.Command) error {
 	for _, c := range commands {
 		result, err := r.fork.Apply(ctx, c)
 		if result.Err != nil {
-			return false, refusal{result.Err}
+			return refusal{result.Err}
 		}
 		if s := c.Signal; err == nil && s != nil {
 			var record follow.Record
 			if record, _, err = r.fork.Signal(ctx, s.Basket, s.ID); record.Fate == follow.Refused {
-				return false, refusal{fmt.Errorf("%w: the signal would be refused: %s", replicated.ErrConflict, record.Reason)}
+				return refusal{fmt.Errorf("%w: the signal would be refused: %s", replicated.ErrConflict, record.Reason)}
 			}
 		}
 		if err != nil {
-			return false, err
+			return err
 		}
-		limited = limited || c.Limits != nil
+		r.retries = r.retries || c.Limits != nil
 	}
-	return limited, nil
+	return nil
 }
 
 // noteBaskets finds the baskets that differ from before. Later calls only update them.
@@ -140,6 +146,10 @@ func (r *run) readInputs(ctx context.Context, scope replicated.Scope) (_ map[ris
 	if err != nil {
 		return nil, err
 	}
+	if !scope.All && !slices.Equal(state.FullBaskets, r.full) { // the step of one symbol concerns the others
+		return r.readInputs(ctx, replicated.Scope{All: true})
+	}
+	r.full = state.FullBaskets
 	conditions, err := trading.ReadConditions(ctx, r.fork.DB, &state)
 	if err != nil {
 		return nil, err
@@ -156,10 +166,9 @@ func (r *run) readInputs(ctx context.Context, scope replicated.Scope) (_ map[ris
 	return inputs, nil
 }
 
-// round lets the books act whose inputs have changed, and reports prices as the nodes would. limited says that the risk limits have
-// changed. It reports whether any book was concerned.
-func (r *run) round(ctx context.Context, limited bool) (acted bool, _ error) {
-	concerned, err := r.concerned(ctx, limited)
+// round lets the books with news act, and reports prices as the nodes would. It reports whether any book was concerned.
+func (r *run) round(ctx context.Context) (acted bool, _ error) {
+	concerned, err := r.concerned(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -172,12 +181,19 @@ func (r *run) round(ctx context.Context, limited bool) (acted bool, _ error) {
 			}
 		}
 	}
+	freed := false
 	for _, b := range concerned {
 		r.inputs[b.BookKey], r.now = b.next, max(r.now, b.now)
+		freed, b.freed = freed || b.freed, false
 	}
 	if ctx.Err() != nil {
 		return false, context.Cause(ctx)
 	}
+	limits, err := r.fork.Limits(ctx)
+	if err != nil {
+		return false, err
+	}
+	r.retries = freed && len(limits.Assets) > 0
 	if len(running) == 0 && !slices.ContainsFunc(r.baskets, func(b basket) bool { return b.after.Follow != nil }) {
 		return len(concerned) > 0, nil
 	}
@@ -185,9 +201,9 @@ func (r *run) round(ctx context.Context, limited bool) (acted bool, _ error) {
 }
 
 // concerned returns the books that have news, first those with positions.
-func (r *run) concerned(ctx context.Context, limited bool) (books []*book, _ error) {
+func (r *run) concerned(ctx context.Context) (books []*book, _ error) {
 	scope := r.fork.TakeChanged()
-	scope.All = scope.All || limited
+	scope.All = scope.All || r.retries
 	inputs, err := r.readInputs(ctx, scope)
 	if err != nil {
 		return nil, err
@@ -200,7 +216,7 @@ func (r *run) concerned(ctx context.Context, limited bool) (books []*book, _ err
 	}
 	for _, key := range slices.SortedFunc(maps.Keys(inputs), compareKeys) {
 		next := inputs[key]
-		retries := limited && next.settings.Status == strategy.On && r.wasRefused(ctx, key)
+		retries := r.retries && next.settings.Status == strategy.On && r.wasRefused(ctx, key)
 		if !retries && revoked[key] == nil && reflect.DeepEqual(next, r.inputs[key]) {
 			continue
 		}
@@ -270,7 +286,7 @@ func (r *run) loadCandles(ctx context.Context, books []*book) {
 	}
 	var wanted []want
 	for _, b := range books {
-		if !b.asks || b.err != nil {
+		if !b.asks || b.err != nil || !b.running.streamed { // without its stream, a live book has old ones
 			continue
 		}
 		missing := b.rehearsal.MissingCandles()

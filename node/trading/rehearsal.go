@@ -19,6 +19,8 @@ const (
 	lookahead = 5 * exchange.Second
 	// maxTurns bounds the work of a book that never comes to rest.
 	maxTurns = 500
+	// idleTrades is the number of trades without an action after which a book rests. A strategy may let one pass after a sale.
+	idleTrades = 2
 )
 
 // Rehearsal is the Trader of a book on a fork of the replicated state. It commits its steps to the fork, and sends its orders to
@@ -37,6 +39,7 @@ type RehearsalConfig struct {
 	Definition *strategy.Definition
 	Price      exchange.Units // stays the same
 	Now        exchange.Micros
+	LastSold   exchange.Micros // when an earlier Rehearsal of the book has sold, or 0
 }
 
 // Rehearse starts a Rehearsal, which works until ctx ends. The caller must close it.
@@ -52,6 +55,7 @@ func (bs *Books) Rehearse(ctx context.Context, rc RehearsalConfig) (_ *Rehearsal
 	if err := bs.completeConfig(ctx, &c, generation); err != nil {
 		return nil, err
 	}
+	c.LastSold = max(c.LastSold, rc.LastSold)
 	c.Market.Fee = bs.Fees.Stored(ctx, rc.Symbol)
 	s := newStage(bs.node.Client, &rc, &c)
 	b := trader.New(c)
@@ -109,7 +113,7 @@ func (r *Rehearsal) ReadCandles(ctx context.Context, s strategy.Series) (load fu
 func (r *Rehearsal) Settle(now exchange.Micros) (exchange.Micros, error) {
 	t, s := r.trader, r.stage
 	s.now = max(s.now, now)
-	horizon, fired := s.now+lookahead, exchange.Micros(0)
+	horizon, fired, idle := s.now+lookahead, exchange.Micros(0), 0
 	for range maxTurns {
 		t.step()
 		if err := r.err(); err != nil {
@@ -121,7 +125,10 @@ func (r *Rehearsal) Settle(now exchange.Micros) (exchange.Micros, error) {
 			t.book.Flush(s.now)
 			t.perform()
 		}
-		if t.pending > 0 {
+		if idle++; t.pending > 0 {
+			idle = 0
+		}
+		if idle < idleTrades {
 			continue
 		}
 		_, _, until := t.book.SkipRange()
