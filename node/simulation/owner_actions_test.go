@@ -20,11 +20,13 @@ import (
 
 // actionKind is something that an owner does, or that happens to one.
 type actionKind struct {
-	weight int      // how often it is drawn
-	starts bool     // it can be a strategy's first action
-	market bool     // it moves a price
-	routes []string // all that it may call, apart from GET
-	fits   func(*history, *ownStrategy) bool
+	weight int  // how often it is drawn
+	starts bool // it can be a strategy's first action
+	market bool // it moves a price
+	// needsRest keeps it from interrupting orders in flight. A book that loses its node stops wherever it is.
+	needsRest bool
+	routes    []string // all that it may call, apart from GET
+	fits      func(*history, *ownStrategy) bool
 	// draw returns what the owner means, and the function that does it.
 	draw func(*dice, *ownStrategy) (string, func(*ownerRun))
 }
@@ -120,6 +122,7 @@ type change struct {
 
 // apply sends a change, and tells the judge what it means.
 func (r *ownerRun) apply(s *ownStrategy, c change) {
+	r.awaitRest()
 	books, trading := r.judge.booksOf(s), c.flags.fields()
 	if maps.Copy(trading, c.trading); !c.starts && !r.judge.exists(books[0]) {
 		return
@@ -153,33 +156,39 @@ func (r *ownerRun) apply(s *ownStrategy, c change) {
 	loosens, start := r.judge.loosens(books, asked, mean), func(i *intent) { i.status = running }
 	settles := []func(bool, bool){r.judge.begin(books, mean)}
 	mayStart := c.starts || s.isBasket() && c.viaStart
-	settleStart := func(bool, bool) {}
+	var settleStarts []func(bool, bool)
 	if mayStart {
-		settleStart = r.judge.begin(books, func(i *intent) { mean(i); start(i) })
+		for n := range books {
+			settleStarts = append(settleStarts, r.judge.begin(books[n:n+1], func(i *intent) { mean(i); start(i) }))
+		}
 		r.judge.restart(books)
 		r.judge.rebalance(books)
 	}
 	for n, weight := range c.weights {
 		settles = append(settles, r.judge.begin(books[n:n+1], func(i *intent) { mean(i); start(i); i.weight = weight }))
 	}
-	warnings, repeated, err := r.sendSettings(s, c, trading)
+	warnings, effects, repeated, err := r.sendSettings(s, c, trading)
 	if mayStart {
 		r.judge.rebalance(books)
 	}
-	warned := slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "started it again") })
 	for _, settle := range settles {
 		settle(err == nil, repeated)
 	}
-	if settleStart(err == nil && (c.starts || warned), repeated); err == nil && !repeated && loosens && r.judge.holds(books) {
+	noted := len(effects.Unknown) > 0
+	for n, settle := range settleStarts {
+		settle(err == nil && (c.starts || restarts(&effects, books[n])), repeated || noted)
+	}
+	if err == nil && !repeated && loosens && r.judge.holds(books) {
 		r.judge.checkWarned(warnings)
 	}
 }
 
-func (r *ownerRun) sendSettings(s *ownStrategy, c change, trading fields) (warnings []string, repeated bool, err error) {
+func (r *ownerRun) sendSettings(s *ownStrategy, c change, trading fields) (_ []string, _ api.Effects, repeated bool, err error) {
 	var answer struct {
 		Warnings []string
 		Settings []struct{ Warnings []string }
 		Failed   map[string]string
+		Effects  api.Effects
 	}
 	switch symbol, body := r.symbols[s.symbols[0]], (fields{"trading": trading}); {
 	case s.isBasket() && (c.starts || c.viaStart):
@@ -204,7 +213,7 @@ func (r *ownerRun) sendSettings(s *ownStrategy, c change, trading fields) (warni
 		body["book"] = s.name
 		repeated, err = r.send(http.MethodPatch, "/symbols/"+symbol, body, &answer)
 	}
-	return answer.Warnings, repeated, err
+	return answer.Warnings, answer.Effects, repeated, err
 }
 
 func (d *dice) weight(s *ownStrategy) float64 {
@@ -489,6 +498,7 @@ func drawHalt(d *dice, _ *ownStrategy) (string, func(*ownerRun)) {
 }
 
 func (r *ownerRun) halt(level string) bool {
+	r.awaitRest()
 	if level == "" {
 		r.judge.resume()
 		defer r.judge.resume()
@@ -517,6 +527,7 @@ func drawLimits(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 }
 
 func (r *ownerRun) setLimits(limits map[string]float64) {
+	r.awaitRest()
 	r.judge.observe(func() { r.judge.limits.set(limits) })
 	body := fields{"assets": fields{"USDT": exitFlags(limits).fields()}}
 	mean := func(i *intent) { i.budgetLimit, i.limited = limits["budget"], len(limits) > 0 }
@@ -581,23 +592,26 @@ func drawUnrelated(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		case "real money":
 			_, _ = r.send(http.MethodPost, "/allow-real-money", nil, nil) // there is none
 		case "streaming", "assigned":
-			const off = 40 * time.Second
-			r.judge.unwatch(m, off)
-			for _, on := range []bool{false, true} {
-				if what == "streaming" {
-					_, _ = r.send(http.MethodPatch, "/symbols/"+m.name, fields{what: on}, nil) // the rules hold anyway
-				} else {
-					_, _ = r.send(http.MethodPost, "/cluster/assign", fields{"symbols": []string{m.name}, "unassign": !on}, nil)
-				}
-				if !on {
-					r.move(m.name, 92)
-					r.pass(off)
-				}
-			}
+			r.switchMarket(m, what, false)
+			r.move(m.name, 92)
+			r.pass(40 * time.Second)
+			r.switchMarket(m, what, true)
 		default:
 			_, _ = r.send(http.MethodPatch, "/symbols", fields{"symbols": r.symbols, "change": fields{what: false}}, nil)
 		}
 	}
+}
+
+// switchMarket turns "streaming" or "assigned" off or on.
+func (r *ownerRun) switchMarket(m *ownMarket, what string, on bool) {
+	method, path, body := http.MethodPatch, "/symbols/"+m.name, fields{what: on}
+	if what == "assigned" {
+		method, path, body = http.MethodPost, "/cluster/assign", fields{"symbols": []string{m.name}, "unassign": !on}
+	}
+	r.awaitRest()
+	r.judge.unwatch(m, patience)
+	repeated, err := r.send(method, path, body, nil)
+	r.judge.observe(func() { m.switchedOff = !on && (err == nil || repeated) })
 }
 
 func drawMove(d *dice, s *ownStrategy) (string, func(*ownerRun)) {

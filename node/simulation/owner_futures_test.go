@@ -69,9 +69,10 @@ func drawLess(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 
 // signal sends a message about a portfolio's first symbol.
 func (r *ownerRun) signal(s *ownStrategy, path string, message fields, mean func(*intent)) {
+	r.awaitRest()
 	books := r.judge.booksOf(s)
 	message["request_id"], message["symbol"] = r.requestID(), books[0].market.name
-	settle := r.judge.begin(books, mean)
+	settle := r.judge.begin(books[:1], mean)
 	r.judge.rebalance(books)
 	var answer struct{ Fate string }
 	repeated, err := r.send(http.MethodPost, path, message, &answer)
@@ -101,7 +102,10 @@ func drawMark(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	return fmt.Sprintf("the mark price of %s is worse than the last price by %v, for %v", s.name, loss, lasts), func(r *ownerRun) {
 		b := r.judge.booksOf(s)[0]
 		_, sign := r.judge.meant(b)
-		r.judge.observe(func() { b.market.markShift = -sign * loss })
+		r.judge.observe(func() {
+			b.market.markShift = -sign * loss
+			r.judge.interrupt("the price moves", lasts+restPeriod)
+		})
 		r.setMark(b.market.name, -sign*loss)
 		r.pass(lasts)
 		r.setMark(b.market.name, 0)

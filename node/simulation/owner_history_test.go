@@ -68,6 +68,11 @@ func (s *ownStrategy) hasScript() bool {
 	return s.kind == scripted || s.kind == rotating && s.base == ""
 }
 
+// followsCandles reports whether it can trade when a candle closes. A rotating basket has days of one minute.
+func (s *ownStrategy) followsCandles() bool {
+	return s.kind == scripted || s.kind == rotating || s.base == "trend" || s.base == "reversion"
+}
+
 var (
 	ownerCoins = []string{"LTC", "SOL"}
 	// builtInParams make each built-in strategy trade within minutes.
@@ -119,18 +124,14 @@ func drawHistory(seed uint64) history {
 			add(&kinds[slices.IndexFunc(kinds, func(k actionKind) bool { return k.starts && k.fits(&h, s) })], s)
 		}
 	}
+	if *patient {
+		d.drawPatiently()
+		return h.numbered()
+	}
 	for i := range kinds { // each owner has habits
 		kinds[i].weight *= pick(d, 1, 1, 1, 4)
 	}
-	draw := func(s *ownStrategy, wanted func(*actionKind) bool) *actionKind {
-		var choices []*actionKind
-		for i := range kinds {
-			if k := &kinds[i]; k.fits(&h, s) && wanted(k) {
-				choices = append(choices, slices.Repeat([]*actionKind{k}, k.weight)...)
-			}
-		}
-		return pick(d, choices...)
-	}
+	draw := func(s *ownStrategy, wanted func(*actionKind) bool) *actionKind { return d.kind(kinds, s, wanted) }
 	// After an action the market often moves, and the owner often has second thoughts.
 	for count := 12 + d.IntN(6); len(h.actions) < count; {
 		s := pick(d, h.strategies...)
@@ -172,10 +173,25 @@ func drawHistory(seed uint64) history {
 			h.actions = append(h.actions, later...)
 		}
 	}
+	return h.numbered()
+}
+
+func (h history) numbered() history {
 	for n := range h.actions {
 		h.actions[n].number = n
 	}
 	return h
+}
+
+// kind draws one of the wanted kinds of action that fit a strategy.
+func (d *dice) kind(kinds []actionKind, s *ownStrategy, wanted func(*actionKind) bool) *actionKind {
+	var choices []*actionKind
+	for i := range kinds {
+		if k := &kinds[i]; k.fits(d.history, s) && wanted(k) {
+			choices = append(choices, slices.Repeat([]*actionKind{k}, k.weight)...)
+		}
+	}
+	return pick(d, choices...)
 }
 
 // strategy returns another strategy, or nil if it cannot trade beside the earlier one.
@@ -227,6 +243,7 @@ type ownerRun struct {
 	secret   string            // of the portfolio's webhook
 	logged   map[string]string // the last status of each paper order; guarded by the recorder's mu
 	restored bool
+	hurries  bool           // a patient owner's next command does not wait
 	faulty   sync.WaitGroup // faults that have yet to end
 }
 
@@ -264,6 +281,7 @@ func (h history) run(w *world) error {
 		defer r.faulty.Wait()
 		defer r.judge.report()
 		for _, a := range h.actions {
+			r.awaitComparison()
 			r.logf("owner: %d. %s", a.number, a.meaning)
 			r.routes = a.routes
 			a.do(r)
@@ -348,6 +366,7 @@ func (r *ownerRun) recordStep(s *replicated.StepChange) {
 // runMarket lets the judge look at each second, and repeats the prices every other second.
 func (r *ownerRun) runMarket(ctx context.Context) {
 	for n := 0; exchange.Sleep(ctx, time.Second+1) == nil; n++ {
+		r.judge.prolongUnwatched()
 		if r.judge.look(); n%2 == 0 {
 			r.repeatPrices()
 		}
@@ -371,6 +390,7 @@ func (r *ownerRun) avoidClose() {
 
 // move makes a trade at a new price.
 func (r *ownerRun) move(symbol string, price float64) {
+	r.awaitComparison()
 	r.avoidClose()
 	r.judge.setPrice(symbol, price)
 	r.trade(symbol, price)
@@ -388,6 +408,7 @@ func (r *ownerRun) startNodes() {
 		r.await("there is a leader", func() bool { return r.raft.leaderName() != "" })
 	}
 	time.Sleep(time.Second)
+	r.judge.observe(func() { r.judge.interrupt("the cluster starts", 8*time.Second) })
 	if r.bnb {
 		r.insist(http.MethodPost, "/orders", fields{"symbol": "BNBUSDT", "side": "BUY", "spend": "30", "request_id": "fees"}, nil)
 	}
@@ -421,6 +442,18 @@ func (r *ownerRun) send(method, path string, body, answer any) (repeated bool, e
 	if method != http.MethodGet && !strings.HasPrefix(path, signalsPath) && !slices.ContainsFunc(r.routes, matches) {
 		r.must(fmt.Errorf("%s %s is not among the routes of its action", method, path))
 	}
+	switch {
+	case method == http.MethodGet, slices.ContainsFunc(idleRoutes, matches):
+		return r.repeat(method, path, body, answer)
+	case slices.ContainsFunc(forecastRoutes, matches):
+		return r.sendCompared(method, path, body, answer)
+	default:
+		return r.sendUnforeseen(method, path, body, answer)
+	}
+}
+
+// repeat is send without the judge.
+func (r *ownerRun) repeat(method, path string, body, answer any) (repeated bool, err error) {
 	for began := r.now(); ; repeated = true {
 		err = r.call(method, path, body, answer)
 		if refused, ok := errors.AsType[*api.StatusError](err); err == nil || ok && refused.Status < http.StatusInternalServerError {
@@ -435,6 +468,7 @@ func (r *ownerRun) send(method, path string, body, answer any) (repeated bool, e
 
 // command sends a command that means a change for some books, and reports whether it was accepted.
 func (r *ownerRun) command(books []*ownBook, mean func(*intent), method, path string, body, answer any) bool {
+	r.awaitRest()
 	settle := r.judge.begin(books, mean)
 	repeated, err := r.send(method, path, body, answer)
 	settle(err == nil, repeated)

@@ -41,6 +41,7 @@ type ownMarket struct {
 	held, cash        float64    // of the whole account; held is negative if short
 	other             float64    // the coins that the owner has bought at the exchange, which held leaves out
 	unwatchedUntil    time.Duration
+	switchedOff       bool // the owner has stopped its stream, or unassigned it
 	// untracked ends the rules about single positions, because the owner or fees have taken coins that the books count on.
 	untracked bool
 	// soldFor is true while the owner's last sale at the exchange explains all that is missing.
@@ -113,6 +114,11 @@ type judge struct {
 	violation string
 	waiting   bool // the last look has found something that is not decided yet
 
+	comparison *comparison   // nil unless the effects of a command may be going on
+	restsFrom  time.Duration // when the books are at rest, unless something else happens
+	unrest     string        // the latest cause of trades, or "" for commands whose forecasts were compared
+	entries    int           // of the journal, without funding
+
 	// No node may be trading before blindUntil. Orders may fail before disturbedUntil, and wait for an answer before unansweredUntil.
 	blindUntil, disturbedUntil, unansweredUntil time.Duration
 	// lineUntil is the end of a stall or slow period, until catchesUp has been applied. faultUntil is disturbedUntil without those.
@@ -168,6 +174,7 @@ func (j *judge) look() {
 				}
 			}
 		}
+		j.checkForecasts()
 		j.checkCatchUp()
 		j.checkMissing()
 		j.checkAlerts()
@@ -180,6 +187,7 @@ func (j *judge) advance() {
 	now := j.w.now()
 	closed := now/time.Minute > j.now/time.Minute
 	j.now = now
+	j.noteTimers(closed)
 	for _, m := range j.markets {
 		if closed {
 			m.closes = [3]float64{m.price, m.closes[0], m.closes[1]}
@@ -268,6 +276,7 @@ func (j *judge) setPrice(symbol string, price float64) {
 	j.observe(func() {
 		m := j.marketOf(symbol)
 		m.former, m.price, m.moved, j.active = m.price, price, j.now, j.now
+		j.interrupt("the price moves", restPeriod)
 	})
 }
 
@@ -277,8 +286,14 @@ func (j *judge) blind(d time.Duration) {
 	j.disturb(d)
 }
 
-// disturb notes that orders may fail for a time, and during the pause that follows failures. Earlier meanings can outlast that.
+// disturb notes a fault that lasts for a time.
 func (j *judge) disturb(d time.Duration) {
+	j.delayOrders(d)
+	j.observe(func() { j.interrupt("a fault", d+failoverBound+restPeriod) })
+}
+
+// delayOrders notes that orders may fail for a time, and during the pause that follows failures. Earlier meanings can outlast that.
+func (j *judge) delayOrders(d time.Duration) {
 	if onFutures() {
 		j.w.venue.futures.blind(d + failoverBound)
 	}
@@ -294,12 +309,16 @@ func (j *judge) disturb(d time.Duration) {
 }
 
 func (j *judge) orderUnanswered() {
-	j.observe(func() { j.unansweredUntil = max(j.now, j.blindUntil) + outcomeWait + restartBound })
+	j.observe(func() {
+		j.unansweredUntil = max(j.now, j.blindUntil) + outcomeWait + restartBound
+		j.interrupt("a fault", j.unansweredUntil-j.now)
+	})
 }
 
 // record takes an entry of the exchange's journal.
 func (j *judge) record(e sim.JournalEntry) {
 	j.observe(func() {
+		j.noteEntry(&e)
 		if e.Event == sim.JournalReject {
 			return
 		}
@@ -335,6 +354,7 @@ func (j *judge) record(e sim.JournalEntry) {
 		}
 		b := j.books[at]
 		b.cash += cash
+		j.noteOrder(b, id, &e)
 		switch {
 		case e.Event == sim.JournalOrder:
 			j.ordered(b, id, e)

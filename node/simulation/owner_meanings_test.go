@@ -224,8 +224,19 @@ func (j *judge) share(m *ownMarket) {
 
 // unwatch notes that nodes may see no trades of a symbol for a time.
 func (j *judge) unwatch(m *ownMarket, d time.Duration) {
-	j.disturb(d)
+	j.delayOrders(d)
 	j.observe(func() { m.unwatchedUntil, j.limits.unobservable = max(m.unwatchedUntil, j.now+d+failoverBound), true })
+}
+
+// prolongUnwatched repeats unwatch for the symbols that the owner has switched off.
+func (j *judge) prolongUnwatched() {
+	for _, m := range j.markets {
+		var off bool
+		j.observe(func() { off = m.switchedOff })
+		if off {
+			j.unwatch(m, time.Second)
+		}
+	}
 }
 
 // loseMembers is untrack for the symbols that a basket may have chosen, and has bought, since a backup.

@@ -19,7 +19,7 @@ var ownerMutants = mutanttest.Mutants{
 
 	"owner: pause outlasts a slow period": {{"node/health.go", `p.books.Reachable()`, "if !MUTANT {\n\t\t\tp.books.Reachable()\n\t\t}"}},
 
-	"owner: looser stop has no warning": never("node/app/stops.go", `how != ""`),
+	"owner: looser stop has no warning": never("node/effects/report.go", `concern != plain && !slices.Contains(c.Concerns, concern)`),
 	"owner: former stop order counts":   {{"strategy/protection.go", `!p.Better(stop, p.loosestStopOrder())`, `(MUTANT || !p.Better(stop, p.loosestStopOrder()))`}},
 
 	"owner: limit order does not return": never("strategy/trader/planner_owed.go", `o.Owed() && !p.awaitsAnswer()`),

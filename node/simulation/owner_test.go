@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/node/api"
 )
 
 var (
@@ -23,9 +24,14 @@ var (
 )
 
 // TestOwner runs the first histories of -owner.
-func TestOwner(t *testing.T) {
-	defer func(o bool, n int) { *owner, *seeds = o, n }(*owner, *seeds)
-	*owner, *seeds = true, 6
+func TestOwner(t *testing.T) { runHistories(t, 6, false) }
+
+// TestPatientOwner runs the first histories of -owner -patient.
+func TestPatientOwner(t *testing.T) { runHistories(t, 4, true) }
+
+func runHistories(t *testing.T, count int, patiently bool) {
+	defer func(o, p bool, n int) { *owner, *patient, *seeds = o, p, n }(*owner, *patient, *seeds)
+	*owner, *patient, *seeds = true, patiently, count
 	if *worker == "" {
 		startWorkers(t)
 	} else {
@@ -48,7 +54,8 @@ func runOwner(t *testing.T, seed uint64, verbose io.Writer) result {
 	for _, a := range h.actions {
 		numbers = append(numbers, fmt.Sprint(a.number))
 	}
-	if r.replay = fmt.Sprintf("-owner -protocol %s -seed %d -keep %s", protocol, seed, strings.Join(numbers, ",")); len(r.violations) > 0 {
+	r.replay = fmt.Sprintf("-owner -patient=%t -protocol %s -seed %d -keep %s", *patient, protocol, seed, strings.Join(numbers, ","))
+	if len(r.violations) > 0 {
 		r.violations = append(r.violations[:1], h.describe()...)
 	}
 	return r
@@ -178,6 +185,24 @@ func TestKnownHistoriesBreakNoRule(t *testing.T) {
 	}
 }
 
+func TestForecastHasThePurchaseThatAnotherBooksSaleAllows(t *testing.T) {
+	useProtocol(t, binanceSpot)
+	defer func(before bool) { *patient = before }(*patient)
+	*patient = true
+	mix := &ownStrategy{kind: portfolio, name: "mix", symbols: []int{0}}
+	dca := &ownStrategy{kind: builtIn, name: "dca", base: "dca", symbols: []int{1}}
+	routes := slices.Concat(settingsRoutes, []string{"PUT /limits"})
+	h := history{strategies: []*ownStrategy{mix, dca}, actions: []action{{routes: routes, do: func(r *ownerRun) {
+		r.setLimits(map[string]float64{"budget": 1100})
+		r.apply(mix, change{starts: true, budget: 1000, weights: []float64{1}})
+		r.apply(dca, change{starts: true, budget: 1000, trading: fields{"strategy": "dca", "params": builtInParams["dca"]}})
+		r.apply(mix, change{viaStart: true, weights: []float64{0}})
+	}}}}
+	if r := runWorld(t, 1, nil, h.run); r.failure() != "" || r.usage[forecastHolds].Checked != 4 {
+		t.Errorf("%d forecasts were compared, want 4; %s", r.usage[forecastHolds].Checked, r.failure())
+	}
+}
+
 // routesWithoutTrading are the routes other than GET that change neither orders nor what protects positions.
 var routesWithoutTrading = []string{
 	"POST /replay", "POST /scripts/check", "POST /previews", "POST /previews/weights", "POST /backtests", "DELETE /backtests/{id}", // research
@@ -194,6 +219,9 @@ func TestEveryRouteThatChangesTradingIsAnActionOfTheOwner(t *testing.T) {
 	known := slices.Clone(routesWithoutTrading)
 	for _, k := range actionKinds() {
 		known = append(known, k.routes...)
+	}
+	for _, route := range forecastRoutes {
+		known = append(known, strings.Replace(route, " ", " "+api.DryRunPath, 1))
 	}
 	var path string
 	var routes []string

@@ -63,10 +63,19 @@ func (s *totals) usage() string {
 	return "checks/exemptions: " + strings.Join(rules, ", ")
 }
 
+// forecasts returns the number of accepted commands that have a forecast, and how many of these were compared with the journal.
+func (s *totals) forecasts() (compared, all int) {
+	u := s.Rules[forecastHolds]
+	return u.Checked, u.Checked + u.Exempt
+}
+
 // failures returns what the seeds have failed to show.
 func (s *totals) failures(rules []checkertest.Rule) (all []string) {
 	if !*lasting && s.Seeds >= coverageSeeds && s.Covered*100 < s.Possible*99 {
 		all = append(all, fmt.Sprintf("stop-losses were at the exchange in %d of %d looks, want 99 %%", s.Covered, s.Possible))
+	}
+	if compared, commands := s.forecasts(); *patient && s.Seeds >= usageSeeds && compared*100 < commands*80 {
+		all = append(all, fmt.Sprintf("the forecasts of %d of %d commands were compared, want 80 %%", compared, commands))
 	}
 	for _, rule := range rules {
 		if s.Seeds >= usageSeeds && s.Rules[rule].Checked == 0 {
@@ -79,6 +88,8 @@ func (s *totals) failures(rules []checkertest.Rule) (all []string) {
 // expectedRules returns the rules that the chosen kind of run is made for.
 func expectedRules() []checkertest.Rule {
 	switch {
+	case *owner && *patient:
+		return []checkertest.Rule{forecastHolds, forecastHolds + " (orders in flight)", concernsComplete, dryRunIsDry}
 	case *owner && onFutures():
 		return append(slices.Clip(ownerRules), lessIsLess, stopFirst, stopEnds, passedExits, entersListed, askedLeverage, "profit")
 	case *owner:
