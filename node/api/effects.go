@@ -14,7 +14,10 @@ const DryRunPath = "/dry-run"
 // DryRun is what a change would do. Nothing was changed.
 type DryRun struct {
 	Effects Effects           `json:"effects"`
-	Failed  map[string]string `json:"failed,omitempty"` // by symbol, why it would not be changed
+	// What may not work as expected later, such as a stop that is nearer than the fees. It does not repeat the effects.
+	Warnings []string `json:"warnings,omitempty"`
+	// By symbol, why it would not be changed.
+	Failed map[string]string `json:"failed,omitempty"`
 }
 
 // Effects is what a change does to positions and orders at the present prices. It is a forecast, not a promise.
@@ -34,7 +37,7 @@ func (e *Effects) Empty() bool { return e == nil || len(e.Books)+len(e.Unknown) 
 type Effect struct {
 	Symbol string          `json:"symbol"`
 	Book   string          `json:"book"`
-	Price  decimal.Decimal `json:"price"` // that the forecast assumes
+	Price  decimal.Decimal `json:"price,omitzero"` // that the forecast assumes; missing if it needs none
 	// What it closes at once, in the base asset. buys is what it opens. For a short position they are a purchase and a sale.
 	Sells decimal.Decimal `json:"sells,omitzero"`
 	Buys  decimal.Decimal `json:"buys,omitzero"`

@@ -44,7 +44,7 @@ type symbolFee struct {
 func (st *Settings) newInquiry(ctx context.Context, symbols ...string) *inquiry {
 	q := &inquiry{st: st, symbols: symbols}
 	q.recent, q.current = readOnce(ctx, q, st.books.Account.Recent), readOnce(ctx, q, st.client.Account)
-	q.prices, q.fees = readOnce(ctx, q, st.client.Prices), readOnce(ctx, q, q.readFees)
+	q.prices, q.fees = readOnce(ctx, q, st.prices.read), readOnce(ctx, q, q.readFees)
 	return q
 }
 
@@ -58,6 +58,7 @@ func readOnce[T any](ctx context.Context, q *inquiry, read func(context.Context)
 		defer cancel()
 		if answer, err = read(ctx); errors.Is(err, context.DeadlineExceeded) {
 			q.late.Store(true)
+			q.st.prices.set(nil, err)
 		}
 		return answer, err
 	})

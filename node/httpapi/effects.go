@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 
 	"hedgehog/node/api"
@@ -32,23 +33,35 @@ func answerChange[A any, P forecasted[A]](srv *Server, w http.ResponseWriter, r 
 	case err != nil:
 		return err
 	case isDryRun(r):
-		return writeJSON(w, api.DryRun{Effects: *effects, Failed: failedIn(result)})
+		return writeJSON(w, dryRunOf(result, effects))
 	case !effects.Empty():
 		P(&result).AddEffects(effects)
 	}
 	return writeJSON(w, result)
 }
 
-// failedIn returns the symbols that a change of several has left out, with the reasons.
-func failedIn(result any) map[string]string {
+// dryRunOf returns the answer to a dry run, with what its checks have put into the result of the change.
+func dryRunOf(result any, effects *api.Effects) api.DryRun {
+	dry := api.DryRun{Effects: *effects}
+	var symbols []api.Settings
 	switch r := result.(type) {
+	case api.Settings:
+		dry.Warnings = r.Warnings
+	case api.Basket:
+		dry.Warnings = r.Warnings
 	case api.ChangedSymbols:
-		return r.Failed
+		symbols, dry.Failed = r.Settings, r.Failed
 	case api.StartedSymbols:
-		return r.Failed
-	default:
-		return nil
+		symbols, dry.Failed = r.Settings, r.Failed
 	}
+	for i := range symbols {
+		for _, warning := range symbols[i].Warnings {
+			if !slices.Contains(dry.Warnings, warning) {
+				dry.Warnings = append(dry.Warnings, warning)
+			}
+		}
+	}
+	return dry
 }
 
 const dryRunPrefix = "/api/v1" + api.DryRunPath

@@ -32,7 +32,7 @@ type Node interface {
 // Checker is a Node that can check a change without making it. Only with such a node does a dry run find all that a start
 // would refuse. app.Settings implements it.
 type Checker interface {
-	// CheckSymbols returns the failures of ChangeSymbols. Its settings have only the symbol and the warnings.
+	// CheckSymbols returns the failures and the warnings of ChangeSymbols.
 	CheckSymbols(ctx context.Context, change api.SymbolsChange) (api.ChangedSymbols, error)
 	// ResolveChange returns a change of books with the numbers of choices in place of their names, and with the script's exits.
 	ResolveChange(ctx context.Context, change json.RawMessage, books ...strategy.Settings) (json.RawMessage, error)

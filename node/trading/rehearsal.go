@@ -103,10 +103,11 @@ func (r *Rehearsal) err() error {
 // MissingCandles returns the series that the strategy needs before it can decide.
 func (r *Rehearsal) MissingCandles() []strategy.Series { return r.trader.book.Candles().Missing() }
 
-// ReadCandles reads a series from the exchange, and returns the function that passes it to the book. It is safe for concurrent use.
-func (r *Rehearsal) ReadCandles(ctx context.Context, s strategy.Series) (load func(), err error) {
+// ReadCandles reads a series from the exchange, and returns the function that passes it to the book; see
+// trader.Book.LoadCandles. It is safe for concurrent use.
+func (r *Rehearsal) ReadCandles(ctx context.Context, s strategy.Series) (load func() bool, err error) {
 	candles, err := readSeries(ctx, r.stage, r.stage.market.Symbol.Name, s)
-	return func() { r.trader.book.LoadCandles(r.stage.now, s, candles) }, err
+	return func() bool { return r.trader.book.LoadCandles(r.stage.now, s, candles) }, err
 }
 
 // Settle lets the book act until it has nothing more to do within lookahead of now, and returns the time of its clock.

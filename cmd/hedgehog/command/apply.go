@@ -77,6 +77,7 @@ func printDryRun(c *cli.Context, dryRun func() (api.DryRun, error), notes []stri
 	}
 	result.Effects.Unknown = slices.Concat(notes, result.Effects.Unknown)
 	PrintEffects(c, &result.Effects)
+	Warn(c, result.Warnings...)
 	err = Print(c, result, func(w io.Writer) {
 		if result.Effects.Empty() && len(result.Failed) == 0 {
 			_, _ = fmt.Fprintln(w, "no position or order would change now")
@@ -104,6 +105,7 @@ func confirmEffects(c *cli.Context, dryRun func() (api.DryRun, error)) (*api.Eff
 		return nil, nil
 	}
 	PrintEffects(c, &result.Effects)
+	Warn(c, result.Warnings...)
 	if !IsTerminal(os.Stdin) || !IsTerminal(c.App.ErrWriter) {
 		return nil, errors.New("nothing was changed: --confirm needs a terminal to ask; to make the change anyway, leave it out")
 	}

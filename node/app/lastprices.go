@@ -1,0 +1,50 @@
+package app
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+)
+
+// pricesAge is how long forecasts use a reading of the prices.
+const pricesAge = 499 * time.Millisecond
+
+// lastPrices has the latest reading of all prices, or its failure. So the forecast of a change need not repeat the request of its
+// checks, and a burst of changes takes little of the exchange's request limit. Its methods are safe for concurrent use.
+type lastPrices struct {
+	client exchange.Client
+
+	mu     sync.Mutex // guards what follows
+	at     time.Time
+	prices map[string]decimal.Decimal // not to be changed
+	err    error
+}
+
+// read asks the exchange.
+func (l *lastPrices) read(ctx context.Context) (map[string]decimal.Decimal, error) {
+	prices, err := l.client.Prices(ctx)
+	if err == nil {
+		l.set(prices, nil)
+	}
+	return prices, err
+}
+
+func (l *lastPrices) set(prices map[string]decimal.Decimal, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.at, l.prices, l.err = time.Now(), prices, err
+}
+
+// recent asks the exchange unless the latest reading is younger than pricesAge.
+func (l *lastPrices) recent(ctx context.Context) (map[string]decimal.Decimal, error) {
+	l.mu.Lock()
+	at, prices, err := l.at, l.prices, l.err
+	l.mu.Unlock()
+	if time.Since(at) < pricesAge {
+		return prices, err
+	}
+	return l.read(ctx)
+}
