@@ -111,6 +111,7 @@ func TestAuditTestsCoverTheRouteTable(t *testing.T) {
 	for path, item := range document.Paths.Map() {
 		for method := range item.Operations() {
 			route := method + " " + strings.TrimPrefix(path, "/api/v1")
+			route = strings.Replace(route, api.DryRunPath, "", 1) // auditor.check sends it before the change
 			if method != http.MethodGet && !slices.Contains(nodeLocalRoutes, route) &&
 				!slices.ContainsFunc(tested, func(r auditedRequest) bool { return r.route == route && r.want != "" }) {
 				t.Errorf("%s has no auditedRequest", route)
@@ -178,7 +179,11 @@ func (a *auditor) check(requests []auditedRequest) {
 		if path == "/allow-real-money" {
 			path += "?unverified=true"
 		}
-		status, response := a.send(method, path, os.Expand(r.body, a.value))
+		body := os.Expand(r.body, a.value)
+		if status, _ := a.send(method, api.DryRunPath+path, body); status == http.StatusOK && len(a.log("")) > len(before) {
+			a.t.Errorf("the dry run of %s %s has left an entry", r.route, r.body)
+		}
+		status, response := a.send(method, path, body)
 		if a.previous = response; status >= 300 != strings.Contains(r.want, "refused") {
 			a.t.Fatalf("%s %s: status %d: %s", r.route, r.body, status, response)
 		}

@@ -77,7 +77,10 @@ func withAndWithoutPaper(t *testing.T, test func(*problemRun)) {
 	for name, c := range map[string]problemCase{"account": {}, "paper": {configure: atFutures("paper-binance-futures")}} {
 		t.Run(name, func(t *testing.T) {
 			c.futures, c.history = true, 3*time.Minute
-			inVirtualTime(t, func(t *testing.T) { test(startProblemRun(t, c)) })
+			inVirtualTime(t, func(t *testing.T) {
+				passFullHour()
+				test(startProblemRun(t, c))
+			})
 		})
 	}
 }

@@ -202,6 +202,7 @@ func runFuturesScenarios(t *testing.T, scenarios map[string]futuresScenario) {
 	for name, s := range scenarios {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
+				passFullHour()
 				r := startProblemRun(t, problemCase{futures: true, others: s.others, history: 3 * time.Minute})
 				defer r.received("") // logs the alerts
 				s.steps.run(r)
@@ -210,6 +211,9 @@ func runFuturesScenarios(t *testing.T, scenarios map[string]futuresScenario) {
 		})
 	}
 }
+
+// passFullHour leaves the start of virtual time. A position that is open at the full hour awaits its funding for twelve minutes.
+func passFullHour() { time.Sleep(time.Minute) }
 
 func (r *problemRun) wantCriticalOnly(allowed ...string) {
 	r.received("")

@@ -22,7 +22,8 @@ type roundTrips struct {
 const spotOnly = -1
 
 // roundTripSteps are a user's commands. A step whose name begins with "then" follows the one before at once, and ends when the
-// exchange has the orders. Its time includes the wait for the next trade, which can be three round trips.
+// exchange has the orders. Its time includes the wait for the next trade, which can be three round trips. After its commit, a command
+// that makes strategies act reads prices for its forecast unless its checks have, and then their candles.
 var roundTripSteps = []struct {
 	name string
 	most roundTrips

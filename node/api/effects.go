@@ -13,7 +13,7 @@ const DryRunPath = "/dry-run"
 
 // DryRun is what a change would do. Nothing was changed.
 type DryRun struct {
-	Effects Effects           `json:"effects"`
+	Effects Effects `json:"effects"`
 	// What may not work as expected later, such as a stop that is nearer than the fees. It does not repeat the effects.
 	Warnings []string `json:"warnings,omitempty"`
 	// By symbol, why it would not be changed.

@@ -9,8 +9,8 @@ import (
 	"hedgehog/exchange/decimal"
 )
 
-// pricesAge is how long forecasts use a reading of the prices.
-const pricesAge = 499 * time.Millisecond
+// readingAge is how long forecasts use a reading of the prices.
+const readingAge = 499 * time.Millisecond
 
 // lastPrices has the latest reading of all prices, or its failure. So the forecast of a change need not repeat the request of its
 // checks, and a burst of changes takes little of the exchange's request limit. Its methods are safe for concurrent use.
@@ -38,12 +38,12 @@ func (l *lastPrices) set(prices map[string]decimal.Decimal, err error) {
 	l.at, l.prices, l.err = time.Now(), prices, err
 }
 
-// recent asks the exchange unless the latest reading is younger than pricesAge.
+// recent asks the exchange unless the latest reading is younger than readingAge.
 func (l *lastPrices) recent(ctx context.Context) (map[string]decimal.Decimal, error) {
 	l.mu.Lock()
 	at, prices, err := l.at, l.prices, l.err
 	l.mu.Unlock()
-	if time.Since(at) < pricesAge {
+	if time.Since(at) < readingAge {
 		return prices, err
 	}
 	return l.read(ctx)

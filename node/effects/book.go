@@ -67,6 +67,7 @@ type book struct {
 	running   input              // as the rehearsal knows it
 	now       exchange.Micros
 	positions []*strategy.Position // open ones
+	loaded    []strategy.Series    // into the rehearsal
 	asks      bool                 // its strategy gets candles
 	err       error                // why it was not run to the end
 }
@@ -119,7 +120,7 @@ func (b *book) start(ctx context.Context, r *run) (err error) {
 	if err != nil {
 		return err
 	}
-	b.rehearsal, r.closers = rehearsal, append(r.closers, rehearsal.Close)
+	b.rehearsal, b.loaded, r.closers = rehearsal, nil, append(r.closers, rehearsal.Close)
 	return nil
 }
 
@@ -171,12 +172,17 @@ func committed(positions []*strategy.Position) (quantity decimal.Decimal) {
 	return quantity
 }
 
+// unreadCandles returns the series that the strategy lacks, without those of which the exchange has too few.
+func (b *book) unreadCandles() []strategy.Series {
+	return slices.DeleteFunc(b.rehearsal.MissingCandles(), func(s strategy.Series) bool { return slices.Contains(b.loaded, s) })
+}
+
 // unknown returns why the book may do more than the forecast says, or nil.
 func (b *book) unknown() error {
 	switch {
 	case b.err != nil, b.rehearsal == nil:
 		return b.err
-	case b.asks && len(b.rehearsal.MissingCandles()) > 0:
+	case b.asks && len(b.unreadCandles()) > 0:
 		return errNoCandles
 	case !b.first.assigned && len(liveOrders(b.earlier...)) > 0:
 		return errUnbooked

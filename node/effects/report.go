@@ -40,7 +40,7 @@ func (r *run) report(commands []replicated.Command) api.Effects {
 	unknown := make(map[string][]string) // the books by reason
 	for _, key := range slices.SortedFunc(maps.Keys(r.books), compareKeys) {
 		b := r.books[key]
-		c := b.compare(r.inputs[key], restarted[key.Name] || asksToStart(commands, key), r.now)
+		c := b.compare(r.inputs[key], r.wasStopped(b) && !restarted[key.Name] && !asksToStart(commands, key), r.now)
 		if len(c.parts) > 0 {
 			c.Text = nameOf(key) + ": " + strings.Join(c.parts, "; ")
 			all.Books = append(all.Books, c.Effect)
@@ -64,6 +64,17 @@ func (r *run) report(commands []replicated.Command) api.Effects {
 const restartText = "was stopped, and starts again"
 
 func nameOf(key risk.BookKey) string { return key.Symbol + "/" + key.Name }
+
+// wasStopped reports whether a book was stopped before the commands. A basket removes such a book if it holds nothing.
+func (r *run) wasStopped(b *book) bool {
+	if status := b.first.settings.Status; status != "" {
+		return status != strategy.On
+	}
+	return slices.ContainsFunc(r.baskets, func(of basket) bool {
+		return of.before != nil && of.before.Name() == b.Name &&
+			(slices.Contains(of.before.Symbols, b.Symbol) || of.before.Follow != nil && slices.Contains(of.before.Follow.Symbols(), b.Symbol))
+	})
+}
 
 // asksToStart reports whether the user has named a book's symbol, or has asked for nothing but the start of its basket.
 func asksToStart(commands []replicated.Command, key risk.BookKey) bool {
@@ -97,15 +108,15 @@ func (c *comparison) say(concern api.Concern, format string, args ...any) {
 	}
 }
 
-// compare returns the effect of the last input. meant says that the user expects the book to start.
-func (b *book) compare(in input, meant bool, now exchange.Micros) *comparison {
+// compare returns the effect of the last input. stopped says that the user expects the book to stay stopped.
+func (b *book) compare(in input, stopped bool, now exchange.Micros) *comparison {
 	traded, was, is := b.traded(), b.before, b.holding(&in, cmp.Or(b.now, now))
 	c := &comparison{book: b, next: &in.settings,
 		Effect: api.Effect{Symbol: b.Symbol, Book: b.Name, Price: b.price, Sells: traded.Closed, Buys: traded.Opened, Before: was, After: is}}
 	if traded.Closed.Sign() > 0 {
 		c.Exit = traded.Exit
 	}
-	if !meant && was.Status != "" && was.Status != strategy.On && is.Status == strategy.On {
+	if stopped && is.Status == strategy.On {
 		c.say(api.Restarts, restartText)
 	}
 	keeps := was.Held.Sign()*is.Held.Sign() > 0

@@ -289,7 +289,7 @@ func (r *run) loadCandles(ctx context.Context, books []*book) {
 		if !b.asks || b.err != nil || !b.running.streamed { // without its stream, a live book has old ones
 			continue
 		}
-		missing := b.rehearsal.MissingCandles()
+		missing := b.unreadCandles()
 		if r.series += len(missing); r.series <= maxSeries {
 			for _, s := range missing {
 				wanted = append(wanted, want{b, s})
@@ -298,12 +298,12 @@ func (r *run) loadCandles(ctx context.Context, books []*book) {
 	}
 	ctx, cancel := context.WithTimeout(exchange.WithLowPriority(ctx), readTimeout)
 	defer cancel()
-	loads, errs := exchange.Parallel(wanted, func(w want) (func(), error) { return w.book.rehearsal.ReadCandles(ctx, w.series) })
+	loads, errs := exchange.Parallel(wanted, func(w want) (func() bool, error) { return w.book.rehearsal.ReadCandles(ctx, w.series) })
 	for i, load := range loads {
-		if errs[i] == nil {
-			load()
-		} else {
+		if w := wanted[i]; errs[i] != nil {
 			r.series = maxSeries // the exchange is slow, or short of requests
+		} else if load() {
+			w.book.loaded = append(w.book.loaded, w.series)
 		}
 	}
 }

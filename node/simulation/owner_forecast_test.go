@@ -43,10 +43,10 @@ const (
 type comparison struct {
 	before       map[*ownBook]bookState
 	bought, sold map[*ownBook]float64
-	forecasts    []api.Effects              // of the accepted commands
-	sending      bool                       // a command is on its way
-	inFlight     int                        // the commands that were given while an order had no answer
-	exemption    string                     // the first reason why the forecasts need not hold, or ""
+	forecasts    []api.Effects // of the accepted commands
+	sending      bool          // a command is on its way
+	inFlight     int           // the commands that were given while an order had no answer
+	exemption    string        // the first reason why the forecasts need not hold, or ""
 }
 
 // bookState is a book according to the journal.
@@ -352,7 +352,9 @@ func (j *judge) stateDiffers(b *ownBook, was, is bookState, f bookForecast) stri
 		fits  func(float64) bool
 	}{
 		{"held", func(h *api.Holding) float64 { return h.Held.InexactFloat64() },
-			func(held float64) bool { return sameQuantity(is.held, held) || math.Abs(is.held-held)*b.market.price < dustValue }},
+			func(held float64) bool {
+				return sameQuantity(is.held, held) || math.Abs(is.held-held)*b.market.price < dustValue
+			}},
 		{"buy_orders", func(h *api.Holding) float64 { return float64(h.BuyOrders) }, func(n float64) bool { return int(n) == is.buyOrders }},
 		{"sell_orders", func(h *api.Holding) float64 { return float64(h.SellOrders) }, func(n float64) bool { return int(n) == is.sellOrders }},
 		{"stop", func(h *api.Holding) float64 { return h.Stop.InexactFloat64() },
