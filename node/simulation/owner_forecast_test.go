@@ -428,11 +428,10 @@ func (j *judge) checkConcerns(c *comparison, b *ownBook, is bookState, effects [
 	need(kept && was.watched && !is.watched, "has lost its stream or its node", api.Unwatched)
 }
 
-// restarts reports whether a forecast warns that a book starts again. A rotating basket chooses its symbols later.
+// restarts reports whether a forecast warns that a book starts again, or its whole basket.
 func restarts(f *api.Effects, b *ownBook) bool {
-	return f != nil && slices.ContainsFunc(f.Books, func(e api.Effect) bool {
-		meant := e.Symbol == b.market.name || b.strategy.kind == rotating
-		return meant && e.Book == b.strategy.name && slices.Contains(e.Concerns, api.Restarts)
+	return slices.ContainsFunc(f.Books, func(e api.Effect) bool {
+		return (e.Symbol == "" || e.Symbol == b.market.name) && e.Book == b.strategy.name && slices.Contains(e.Concerns, api.Restarts)
 	})
 }
 
