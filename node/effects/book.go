@@ -141,7 +141,7 @@ func (b *book) follow(ctx context.Context, r *run) {
 	b.running = b.next
 	b.err = b.rehearsal.Follow(changed(was.settings, b.next.settings), changed(was.conditions, b.next.conditions), b.revoked)
 	if errors.Is(b.err, trading.ErrStrategyChanged) {
-		b.anyway, b.err = trading.Traded{}, b.start(ctx, r)
+		b.anyway, b.err = trading.Traded{Decided: b.anyway.Decided}, b.start(ctx, r)
 	}
 }
 
@@ -186,6 +186,8 @@ func (b *book) unknown() error {
 		return errNoCandles
 	case !b.first.assigned && len(liveOrders(b.earlier...)) > 0:
 		return errUnbooked
+	case b.anyway.Decided:
+		return errOvertakes
 	default:
 		return nil
 	}
@@ -193,6 +195,7 @@ func (b *book) unknown() error {
 
 var (
 	errNoCandles = errors.New("the forecast has not read the candles")
+	errOvertakes = errors.New("it was about to trade anyway, and the change can come first")
 	errUnbooked  = errors.New("its orders may have filled while no node traded the symbol")
 )
 

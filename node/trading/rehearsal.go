@@ -152,6 +152,7 @@ func (r *Rehearsal) Status() Status {
 type Traded struct {
 	Opened, Closed decimal.Decimal
 	Exit           strategy.ExitReason // the latest that has closed a position
+	Decided        bool                // an order has filled that was not in the log at the start
 }
 
 // Traded returns what was filled so far.

@@ -97,7 +97,9 @@ func (s *stage) find(clientID string) (*staged, error) {
 }
 
 func (s *stage) PlaceOrder(_ context.Context, r exchange.OrderRequest) (exchange.OrderUpdate, error) {
-	return s.place(&r, ""), nil
+	u := s.place(&r, "")
+	s.traded.Decided = s.traded.Decided || len(u.Fills) > 0
+	return u, nil
 }
 
 func (s *stage) PlaceOCO(_ context.Context, r exchange.OCORequest) (above, below exchange.OrderUpdate, _ error) {
@@ -108,7 +110,7 @@ func (s *stage) ReplaceOrder(ctx context.Context, old exchange.OrderRef, r excha
 	if _, err := s.CancelOrder(ctx, old); err != nil {
 		return exchange.OrderUpdate{}, err
 	}
-	return s.place(&r, ""), nil
+	return s.PlaceOrder(ctx, r)
 }
 
 func (s *stage) CancelOrder(_ context.Context, ref exchange.OrderRef) (exchange.Order, error) {
