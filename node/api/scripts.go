@@ -10,6 +10,8 @@ import (
 // Draft is a script that is not stored: POST /scripts/check.
 type Draft struct {
 	Source string `json:"source"`
+	// The parameters for the exits of the answer. Those that are missing have their defaults. The rest of the check ignores them.
+	Params strategy.Params `json:"params,omitempty" value:"fraction"`
 }
 
 // ScriptCheck is what "hedgehog strategy check" finds in a script.
@@ -23,6 +25,8 @@ type ScriptCheck struct {
 	Minutes int        `json:"minutes,omitempty"`
 	Orders  int        `json:"orders"`  // that it has placed on 500 candles of made-up prices
 	Printed output.Log `json:"printed"` // what it has printed meanwhile, up to 20 lines
+	// The exits that it declares with the parameters of the request. Missing if it declares none, or has an error.
+	Exits *strategy.ScriptExits `json:"exits,omitempty"`
 }
 
 // Example is a script to begin with: GET /scripts/examples.
@@ -42,7 +46,7 @@ type Capacity struct {
 
 // CheckScript returns the findings and parameters of a script.
 func (c *Client) CheckScript(ctx context.Context, source string) (ScriptCheck, error) {
-	return post[ScriptCheck](ctx, c, "/scripts/check", Draft{source})
+	return post[ScriptCheck](ctx, c, "/scripts/check", Draft{Source: source})
 }
 
 // Capacity returns how much more each node can compute, the one that answers first.

@@ -24,7 +24,7 @@ func (rs *Research) CheckScript(ctx context.Context, draft api.Draft) (api.Scrip
 	if err := s.Validate(); err != nil {
 		return api.ScriptCheck{}, invalid("%v", err)
 	}
-	found, err := backtests.Check(ctx, rs.workers, s)
+	found, err := backtests.Check(ctx, rs.workers, s, draft.Params)
 	return found, rs.withOtherNode(ctx, err)
 }
 

@@ -36,27 +36,51 @@ var (
 // maxPrinted is the number of printed lines that a chart has.
 const maxPrinted = 200
 
-// Check returns the findings in a script. A limit that it exceeds is one of them.
-func Check(ctx context.Context, pool *worker.Pool, s strategy.Script) (api.ScriptCheck, error) {
-	found, err := checkJob.Run(ctx, pool, s.Name, s, nil)
+type checkTask struct {
+	Script strategy.Script
+	Params strategy.Params
+}
+
+// Check returns the findings in a script, and its exits with some parameters. A limit that it exceeds is a finding.
+func Check(ctx context.Context, pool *worker.Pool, s strategy.Script, params strategy.Params) (api.ScriptCheck, error) {
+	found, err := checkJob.Run(ctx, pool, s.Name, checkTask{s, params}, nil)
 	if failure, ok := errors.AsType[*worker.Failure](err); ok {
 		return api.ScriptCheck{Findings: script.Findings(failure), Params: []strategy.Param{}, Printed: *output.NewLog(0)}, nil
 	}
 	return found, err
 }
 
-func runCheck(ctx context.Context, _ worker.Env[struct{}], s strategy.Script) (api.ScriptCheck, error) {
-	r, err := check.Run(ctx, s, script.OpenLocal)
+func runCheck(ctx context.Context, _ worker.Env[struct{}], t checkTask) (api.ScriptCheck, error) {
+	r, err := check.Run(ctx, t.Script, script.OpenLocal)
 	found := api.ScriptCheck{
 		Findings: r.Findings(), Summary: r.Script.Summary, Params: append([]strategy.Param{}, r.Script.Params...), Orders: r.Result.Orders, Printed: *r.Log,
 	}
 	if len(r.Series) > 0 {
 		found.Minutes = r.Series[0].Minutes
 	}
+	found.Exits = r.Result.Settings.ScriptExits
+	if err == nil && len(t.Params) > 0 {
+		found.Exits, err = t.exits(ctx)
+	}
 	if err != nil {
-		found.Findings = script.Findings(err)
+		found.Findings, found.Exits = script.Findings(err), nil
 	}
 	return found, nil
+}
+
+// exits returns the exits that the script declares with the parameters.
+func (t checkTask) exits(ctx context.Context) (*strategy.ScriptExits, error) {
+	h, err := script.OpenLocal(ctx, t.Script, func(string) {})
+	if err != nil {
+		return nil, err
+	}
+	defer h.Close()
+	d := h.Definition()
+	params, err := d.Complete(t.Params)
+	if err != nil || d.Exits == nil {
+		return nil, err
+	}
+	return d.Exits(params)
 }
 
 // Preview runs a backtest and returns an api.BacktestChart as JSON, compressed with gzip.

@@ -150,7 +150,7 @@ func TestScriptsThatExceedALimitAreStopped(t *testing.T) {
 		if failure, ok := errors.AsType[*worker.Failure](err); !ok || !strings.Contains(failure.Text, want) {
 			t.Errorf("preview of %q: %v, want %q", body, err, want)
 		}
-		found, err := backtests.Check(t.Context(), s.pool, *request.Setup.Parts[0].Script)
+		found, err := backtests.Check(t.Context(), s.pool, *request.Setup.Parts[0].Script, nil)
 		if err != nil || len(found.Findings) != 1 || found.Findings[0].Severity != output.Error || !strings.Contains(found.Findings[0].Message, want) {
 			t.Errorf("check of %q: %+v, %v; want %q", body, found.Findings, err, want)
 		}
@@ -167,7 +167,7 @@ func TestCheckHasThePlacesOfFindings(t *testing.T) {
 		head + "return buy(spend = 10) if m.time < 1704080000 else sell()":       "4:0 warning it looks ahead",
 		head + "return buy(spend = 5000)":                                        "0:0 warning on made-up prices of BTCUSDT",
 	} {
-		found, err := backtests.Check(t.Context(), s.pool, strategy.Script{Name: "draft", Source: source})
+		found, err := backtests.Check(t.Context(), s.pool, strategy.Script{Name: "draft", Source: source}, nil)
 		var got []string
 		for _, f := range found.Findings {
 			got = append(got, fmt.Sprintf("%d:%d %s %s", f.Line, f.Column, f.Severity, f.Message))
@@ -189,5 +189,16 @@ func TestAPreviewBeginsWithTheCandlesBeforeIt(t *testing.T) {
 	c := mustUnpack(t)(backtests.Preview(t.Context(), s.pool, request))
 	if open := c.Result.Open; len(open) != 1 || open[0].Since != start || c.Candles.From != start {
 		t.Errorf("open positions %+v and candles from %d, want both from %d", open, c.Candles.From, start)
+	}
+}
+
+func TestCheckReturnsTheExitsForTheParameters(t *testing.T) {
+	s := newStore(t, 0)
+	source := "timeframe = \"1h\"\nloss = param(\"loss\", 0.02, low = 0.01, high = 0.1)\nexits(stop_loss = loss)\nentry = close > 0\nexit = False\n"
+	for want, params := range map[string]strategy.Params{"0.02": nil, "0.07": {"loss": decimal.RequireFromString("0.07")}} {
+		found, err := backtests.Check(t.Context(), s.pool, strategy.Script{Name: "draft", Source: source}, params)
+		if err != nil || found.Exits == nil || found.Exits.StopLoss.String() != want {
+			t.Errorf("with %v: got %+v, %v; want a stop-loss of %s", params, found, err, want)
+		}
 	}
 }
