@@ -181,3 +181,14 @@ func TestWorkbench(t *testing.T) {
 	c.startCluster("n1")
 	c.runScript("workbench.mjs", map[string]any{})
 }
+
+// TestDialogsShowEffects changes the settings of held positions in a browser.
+func TestDialogsShowEffects(t *testing.T) {
+	if testing.Short() {
+		t.Skip("lasts about twenty seconds")
+	}
+	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
+	c := openMarket(t, []string{"XRPUSDT", "SOLUSDT", "LTCUSDT"})
+	c.startCluster("n1")
+	c.runScript("effects.mjs", map[string]any{})
+}

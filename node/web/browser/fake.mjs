@@ -144,6 +144,9 @@ export function world() {
     /** Returns the response to a request that changes something: [status, body]. */
     changes: () => [200, {}],
     changed: [],
+    /** Returns the response to a dry run, or its promise. */
+    dryRun: () => [200, { effects: { risky: false, books: [] } }],
+    dryRuns: [],
     /** The paths of all GET requests. */
     asked: [],
     live: true,
@@ -208,7 +211,7 @@ export function enlarge(w, length = 400) {
 
 /** Answers a window's API requests with the data of a world. */
 export async function play(page, w) {
-  await page.route("**/api/v1/**", (route) => {
+  await page.route("**/api/v1/**", async (route) => {
     const request = route.request();
     const path = new URL(request.url()).pathname.replace("/api/v1", "");
     const answer = (json, status = 200, headers = {}) => route.fulfill({ status, json, headers });
@@ -220,6 +223,11 @@ export async function play(page, w) {
         w.session = { ...w.session, access: "session", ...found };
       }
       return answer(w.session);
+    }
+    if (path.startsWith("/dry-run/")) {
+      w.dryRuns.push(path);
+      const [status, body] = await w.dryRun();
+      return answer(body, status);
     }
     if (path === "/halt") {
       w.overview.account.halt = { ...request.postDataJSON(), by: "anna" };
@@ -254,7 +262,7 @@ export async function play(page, w) {
       ...Object.fromEntries(w.backtests.map((b) => [`/backtests/${b.id}`, b])), "/scripts/examples": [{ name: "cross", summary: "Follows two averages", source: "warmup = 9" }],
       "/history": { symbol, listed: true, stored: w.stored ?? [], download: w.download && { symbol, ...w.download } }, "/scripts/reference": [],
       "/trading/events": w.tradingEvents, "/overview": w.overview, "/balances": w.balances, "/baskets": w.baskets,
-      "/baskets/core/signals": w.signals, "/profit/report": w.profitReport,
+      "/baskets/core/signals": w.signals, "/profit/report": w.profitReport, "/account": { ...w.overview.account, fees: { maker: "0.001", taker: "0.001" } },
     };
     return path in answers ? answer(answers[path]) : answer({ error: "no such address" }, 404);
   });

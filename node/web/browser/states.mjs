@@ -4,6 +4,7 @@
 
 import { run, selected } from "./lib.mjs";
 import { steps as cluster } from "./states/cluster.mjs";
+import { steps as effects } from "./states/effects.mjs";
 import { steps as overview } from "./states/overview.mjs";
 import { steps as perpetuals } from "./states/perpetuals.mjs";
 import { steps as reports } from "./states/reports.mjs";
@@ -14,7 +15,7 @@ import { steps as why } from "./states/why.mjs";
 import { browser } from "./states/within.mjs";
 import { steps as workbench } from "./states/workbench.mjs";
 
-await run(selected({ shell, overview, symbol, why, start, workbench, cluster, reports, perpetuals }), {
+await run(selected({ shell, overview, symbol, why, start, effects, workbench, cluster, reports, perpetuals }), {
   independent: true,
 });
 await browser.close();

@@ -1,10 +1,11 @@
 // Requests to the node's API.
 
 import type {
-  Account, AssignRequest, AuditEntry, Balance, Basket, BasketChange, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, EquityPoint, Fill, Halt, History, HistoryGap, Limits, ManualOrder, Order, Overview, Plan,
+  Account, AssignRequest, AuditEntry, Balance, Basket, BasketChange, BasketSettings, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, Effects, EquityPoint, Fill, Halt, History, HistoryGap, Limits, ManualOrder, Order, Overview, Plan,
   Position, PositionFill, Profit, ProfitReport, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, Ticker, TradeEvent, TradingEvent,
   SignalRecord, SignalSecret, WeightsPreview, WeightsPreviewRequest, Why,
 } from "./api.gen";
+import { linesOf, type Remarks, report } from "./effects";
 import { parseJSON } from "./json";
 
 /** A failed request, with the error message of the node. The status is 0 if there was no response. */
@@ -74,6 +75,37 @@ export const query = (values: Record<string, string | number | boolean>) =>
 
 export const data = <T>(a: Answer<T>) => a.data;
 
+/** Makes a change, and shows the warnings and effects in its answer. Every change of trading goes through it. */
+async function post<T>(method: string, path: string, body?: unknown): Promise<T> {
+  const answer = data(await call<T & Remarks & { failed?: Record<string, string> }>(method, path, body));
+  report(linesOf(answer));
+  const [why] = Object.values(answer.failed ?? {});
+  if (why) throw new Error(why);
+  return answer;
+}
+
+/** A change whose effects the node can forecast. The form of a dialog sends it. */
+export interface Proposal<T> {
+  /** Never fails, and changes nothing. What it cannot find out is in unknown. */
+  forecast: () => Promise<Effects>;
+  commit: () => Promise<T>;
+}
+
+/** How long a change waits for its forecast, in milliseconds. The node itself gives up after five seconds. */
+const forecastTimeout = 8000;
+
+function proposal<T>(method: string, path: string, body?: unknown): Proposal<T> {
+  const unknown = (e: Error): Effects => {
+    const why = e.message.startsWith("no such address") ? "the node is of an earlier release" : e.message;
+    return { risky: false, books: [], unknown: [`The change was made without a forecast: ${why}`] };
+  };
+  return {
+    forecast: () =>
+      call<{ effects: Effects }>(method, `/dry-run${path}`, body, AbortSignal.timeout(forecastTimeout)).then((a) => a.data.effects, unknown),
+    commit: () => post<T>(method, path, body),
+  };
+}
+
 export const session = () => call<Session>("GET", "/session").then(data);
 /** The session cookie is only for the page's path, since other paths of the host can be other nodes. */
 const ownSession = () => "/session" + query({ path: new URL(".", location.href).pathname });
@@ -85,8 +117,11 @@ export const liveURL = () => new URL(base + "/live", location.href).href.replace
 export const overview = () => call<Overview>("GET", "/overview").then(data);
 export const equity = (since: number) => call<EquityPoint[]>("GET", `/equity${query({ since_us: since, sparse: true })}`).then(data);
 export const balances = () => call<Balance[]>("GET", "/balances").then(data);
-export const halt = (level: Halt["level"]) => call<Account>("POST", "/halt", { level }).then(data);
-export const setLimits = (l: Limits) => call<Account>("PUT", "/limits", l).then(data);
+export const account = () => call<Account>("GET", "/account").then(data);
+/** A halt waits for no forecast. */
+export const halt = (level: Exclude<Halt["level"], "">) => post<Account>("POST", "/halt", { level });
+export const resume = () => proposal<Account>("POST", "/halt", { level: "" });
+export const setLimits = (l: Limits) => proposal<Account>("PUT", "/limits", l);
 
 /** Returns a random id for a request. crypto.randomUUID would need HTTPS. */
 export const newRequestID = () => Array.from(crypto.getRandomValues(new Uint32Array(4)), (n) => n.toString(36)).join("-");
@@ -94,27 +129,21 @@ export const newRequestID = () => Array.from(crypto.getRandomValues(new Uint32Ar
 /** Places an order with an id; during an upgrade, when not all nodes know ids, without it. */
 export async function placeOrder(o: ManualOrder, id: string): Promise<Position> {
   try {
-    return data(await call<Position>("POST", "/orders", { ...o, request_id: id }));
+    return await post<Position>("POST", "/orders", { ...o, request_id: id });
   } catch (error) {
     if (!(error instanceof Refusal && error.message.includes("request_id works when"))) throw error;
-    return data(await call<Position>("POST", "/orders", o));
+    return post<Position>("POST", "/orders", o);
   }
 }
 
-export const cancelOrder = (symbol: string, id: string) => call<Order>("POST", "/orders/cancel", { symbol, client_order_id: id }).then(data);
-export const closePosition = ({ symbol, book, number }: Position) => call<Position>("POST", "/positions/close", { symbol, book, number }).then(data);
+export const cancelOrder = (symbol: string, id: string) => post<Order>("POST", "/orders/cancel", { symbol, client_order_id: id });
+export const closePosition = ({ symbol, book, number }: Position) => post<Position>("POST", "/positions/close", { symbol, book, number });
 
 export const settings = () => call<Settings[]>("GET", "/symbols").then(data);
 export const setting = (symbol: string) => call<Settings>("GET", `/symbols/${encodeURIComponent(symbol)}`).then(data);
-export const change = (symbol: string, what: Change) =>
-  call<Settings>("PATCH", `/symbols/${encodeURIComponent(symbol)}`, what).then(data);
-/** Starts a book of a symbol, and returns the warnings. */
-export async function start(symbol: string, what: Omit<StartRequest, "symbols">): Promise<string[] | undefined> {
-  const { failed, settings } = await call<StartedSymbols>("POST", "/symbols/start", { symbols: [symbol], ...what }).then(data);
-  const [why] = Object.values(failed);
-  if (why) throw new Error(why);
-  return settings?.[0]?.warnings;
-}
+export const change = (symbol: string, what: Change) => proposal<Settings>("PATCH", `/symbols/${encodeURIComponent(symbol)}`, what);
+export const start = (symbol: string, what: Omit<StartRequest, "symbols">) =>
+  proposal<StartedSymbols>("POST", "/symbols/start", { symbols: [symbol], ...what });
 export const strategies = () => call<Strategy[]>("GET", "/strategies").then(data);
 
 export const history = (symbol: string) => call<History>("GET", `/history${query({ symbol })}`).then(data);
@@ -122,8 +151,9 @@ export const download = (r: DownloadRequest) => call<Download>("POST", "/history
 
 export const why = (name: string) => call<Why>("GET", `/why${query({ name })}`).then(data);
 export const baskets = () => call<Basket[]>("GET", "/baskets").then(data);
-export const startBasket = (name: string, what: BasketChange) => call<Basket>("POST", `/baskets/${encodeURIComponent(name)}/start`, what).then(data);
-export const stopBasket = (name: string) => call<Basket>("POST", `/baskets/${encodeURIComponent(name)}/stop`).then(data);
+export const startBasket = (name: string, what: BasketChange) => proposal<Basket>("POST", `/baskets/${encodeURIComponent(name)}/start`, what);
+export const changeBasket = (name: string, what: BasketSettings) => proposal<Basket>("PATCH", `/baskets/${encodeURIComponent(name)}`, what);
+export const stopBasket = (name: string) => proposal<Basket>("POST", `/baskets/${encodeURIComponent(name)}/stop`);
 export const signals = (name: string) =>
   call<SignalRecord[]>("GET", `/baskets/${encodeURIComponent(name)}/signals`).then(data);
 export const newSecret = (name: string) =>
@@ -173,8 +203,8 @@ export async function exportFills(period: Period, format: string, signal: AbortS
   };
 }
 
-export const assign = (r: AssignRequest, dryRun: boolean) =>
-  call<Plan>("POST", "/cluster/assign", { ...r, dry_run: dryRun }).then(data);
+export const assign = (r: AssignRequest) => proposal<Plan>("POST", "/cluster/assign", r);
+export const planAssignment = (r: AssignRequest) => call<Plan>("POST", "/cluster/assign", { ...r, dry_run: true }).then(data);
 export const pin = (symbol: string, node: string, dryRun: boolean) =>
   call<Plan>("POST", "/cluster/pin", { symbols: [symbol], node, dry_run: dryRun }).then(data);
 export const changeNode = (what: "drain" | "undrain" | "remove" | "transfer-leader", node: string, dryRun: boolean) =>

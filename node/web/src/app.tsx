@@ -3,6 +3,7 @@
 import { useEffect, useRef } from "preact/hooks";
 import { ActivityView } from "./activity/view";
 import { ClusterView } from "./cluster/view";
+import { unread } from "./effects";
 import { Banner } from "./frame/banner";
 import { Footer } from "./frame/footer";
 import { Top } from "./frame/top";
@@ -14,7 +15,7 @@ import { type Route, titleOf } from "./route";
 import { connection, notice, role, route, session } from "./store";
 import { SymbolView } from "./symbol/view";
 import { SymbolsView } from "./symbols/view";
-import { DialogPlace, Empty, Notice } from "./ui";
+import { Button, DialogPlace, Empty, Lines, Notice } from "./ui";
 
 const Workbench = lazy(() => import("./workbench").then((m) => m.Workbench));
 
@@ -102,16 +103,23 @@ function Nowhere() {
   );
 }
 
-/** Shows the result of the last action, and tells screen readers when the connection is lost and restored. */
+/** Shows the results of actions, and tells screen readers when the connection is lost and restored. */
 function Messages() {
   const n = notice.value;
   return (
     <>
       <div class="toast" role="status">
-        {n && (
-          <Notice tone={n.bad ? "danger" : "plain"} icon={n.bad ? "warn" : "check"}>
-            {n.text}
-          </Notice>
+        {n && <Notice icon="check">{n.text}</Notice>}
+        {unread.value.length > 0 && (
+          <Lines label="Warnings and effects" lines={unread.value}>
+            <Button
+              small
+              kind="quiet"
+              icon="x"
+              label="Dismiss the warnings and effects"
+              onClick={() => (unread.value = [])}
+            />
+          </Lines>
         )}
       </div>
       <span class="unseen" role="status">

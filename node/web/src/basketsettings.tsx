@@ -2,16 +2,16 @@
 
 import { useState } from "preact/hooks";
 import * as api from "./api";
-import type { Basket, BasketChange, Strategy } from "./api.gen";
+import type { Basket, Strategy } from "./api.gen";
+import { BasketDialog } from "./basketdialog";
+import { countFault, namesOf, needsStart, type Rule, ruleChange, ruleOf } from "./basketdraft";
 import { changesOf, type Draft, draftOf, faultsOf, settingsOf } from "./draft";
 import { assetsOf, isPerpetual } from "./format";
-import { MoneyBadge } from "./frame/money";
 import { hasWeights, kindOf } from "./portfolio/draft";
 import { PortfolioForm } from "./portfolio/form";
+import { useScriptExits } from "./start/exits";
 import { BookFields, Loaded } from "./start/fields";
-import { withMoney } from "./start/plan";
-import { overview } from "./store";
-import { confirm, DialogForm, Input, Notice, openDialog } from "./ui";
+import { confirm, Input, Notice, openDialog } from "./ui";
 
 /** A basket that was tested in the workbench. */
 interface Tested {
@@ -19,20 +19,31 @@ interface Tested {
   draft: Draft;
   symbols: string[];
   hold: number;
-  /** Saves a draft of a script, and returns its version. */
-  save?: () => Promise<string>;
+  /** A draft of a script. save stores it and returns its version, and open shows that. */
+  unsaved?: { source: string; save: () => Promise<string>; open: (id: string) => Promise<void> };
 }
 
-/** Opens the form to change a basket and start it. Without a name, the form creates a new one. */
-export function changeBasket(name?: string, tested?: Tested): void {
+/** Opens the form that starts a basket or a portfolio again. Without a name, it creates a basket. */
+export const startBasket = (name?: string, tested?: Tested) => open(true, name, tested);
+
+/** Opens the form that changes the settings of a basket or a portfolio. */
+export const changeBasket = (name: string) => open(false, name);
+
+function open(start: boolean, name: string | undefined, tested?: Tested): void {
   openDialog(() => (
-    <Loaded title={name ? `Settings for ${name}` : "Start a basket"} load={api.baskets}>
+    <Loaded title={start ? `Start ${name ?? "a basket"}` : `Settings for ${name}`} load={api.baskets}>
       {(all, strategies) => {
         const basket = all.find((b) => b.name === name);
         return basket && hasWeights(basket) ? (
-          <PortfolioForm all={all} basket={basket} />
+          <PortfolioForm all={all} basket={basket} start={start} />
         ) : (
-          <BasketForm all={all} strategies={tested ? [tested.strategy] : strategies} basket={basket} tested={tested} />
+          <BasketForm
+            all={all}
+            strategies={tested ? [tested.strategy] : strategies}
+            basket={basket}
+            tested={tested}
+            start={start}
+          />
         );
       }}
     </Loaded>
@@ -48,8 +59,8 @@ export function stopBasket(b: Basket): void {
       ? "It stops buying and keeps its positions. Exits, and signals that lower a weight, still sell."
       : "It stops buying, and runs until its positions have closed as planned.",
     action: "Finish",
-    run: async () => {
-      await api.stopBasket(name);
+    run: async (send) => {
+      await send(api.stopBasket(name));
       return `The ${kindOf(b)} ${name} is finishing`;
     },
   });
@@ -61,57 +72,25 @@ export function leaveOut(symbol: string, name: string): void {
     title: `Exclude ${symbol} from basket ${name}?`,
     text: "The basket stops buying it and closes its positions as planned. To undo this, change the symbols in the basket's settings.",
     action: "Exclude",
-    run: async () => {
-      await api.change(symbol, { book: name, trading: { status: "shutdown" } });
+    run: async (send) => {
+      await send(api.change(symbol, { book: name, trading: { status: "shutdown" } }));
       return `${symbol} is excluded from basket ${name}`;
     },
   });
 }
-
-/** The text of the fields that only baskets have. */
-type Rule = Record<"symbols" | "top" | "hold" | "quote" | "without", string>;
-
-const ruleOf = (b?: Basket): Rule => ({
-  symbols: b?.symbols?.filter((s) => !b.without.includes(s)).join(", ") ?? "",
-  top: String(b?.top ?? 20),
-  hold: String(b?.hold ?? 5),
-  quote: b?.quote ?? "USDT",
-  without: b?.without.join(", ") ?? "",
-});
-
-/** Returns the assets or symbols in a list as people type it. */
-export const namesOf = (text: string) =>
-  text
-    .toUpperCase()
-    .split(/[\s,;]+/)
-    .filter(Boolean);
-
-/** Returns the fields that differ, so that the form does not undo what others have changed meanwhile. */
-function ruleChange(before: Rule, after: Rule): BasketChange {
-  const symbols = namesOf(after.symbols);
-  const all = {
-    ...(symbols.length > 0 ? { symbols } : { top: Number(after.top), without: namesOf(after.without) }),
-    hold: Number(after.hold),
-    quote: after.quote.trim().toUpperCase(),
-  };
-  return Object.fromEntries(
-    Object.entries(all).filter(([key]) => before[key as keyof Rule] !== after[key as keyof Rule]),
-  );
-}
-
-export const countFault = (text: string) =>
-  /^\s*[1-9]\d{0,5}\s*$/.test(text) ? "" : "Enter a whole number of 1 or more.";
 
 function BasketForm({
   all,
   strategies,
   basket,
   tested,
+  start,
 }: {
   all: Basket[];
   strategies: Strategy[];
   basket: Basket | undefined;
   tested: Tested | undefined;
+  start: boolean;
 }) {
   const book = basket && { ...basket.book, budget: basket.budget };
   const [draft, setDraft] = useState<Draft>(
@@ -139,11 +118,10 @@ function BasketForm({
         ? `A ${kindOf(taken)} named ${draft.book} already exists: choose another name.`
         : "";
   const change = {
-    // A new basket gets the quote asset and the slots that the form shows. The node's defaults depend on the account and the list.
-    ...ruleChange(basket ? ruleOf(basket) : { ...ruleOf(), quote: "", ...(given && { hold: "" }) }, rule),
+    ...ruleChange(rule, basket),
     trading: book ? changesOf(strategy, book, draft).trading : settingsOf(draft, first),
   };
-  const on = basket?.status === "on";
+  const declared = useScriptExits(strategy, draft, book?.script_exits, tested?.unsaved?.source);
   const field = (key: keyof Rule) => ({ value: rule[key], set: (text: string) => setRule({ ...rule, [key]: text }) });
   const members = (
     <>
@@ -180,26 +158,27 @@ function BasketForm({
       {!given && (
         <Input label="Exclude" help="Assets or symbols that it never buys, such as WBTC, PAXG." {...field("without")} />
       )}
-      {tested?.save && <Notice>Starting also saves the draft as a new version.</Notice>}
-      {on && !given && <Notice>Saving also selects the symbols again.</Notice>}
+      {tested?.unsaved && <Notice>Starting also saves the draft as a new version.</Notice>}
+      {basket && !start && !given && needsStart(basket, change) && (
+        <Notice>Saving also selects the symbols again.</Notice>
+      )}
     </>
   );
   return (
-    <DialogForm
-      title={on ? `Settings for basket ${basket.name}` : basket ? `Start basket ${basket.name}` : "Start a basket"}
-      action={on ? "Save" : withMoney("Start", overview.value?.account.money ?? "")}
-      ready={faultsOf(strategy, draft).length === 0 && !nameFault && !symbolsFault && !countFault(rule.hold)}
+    <BasketDialog
+      kind="basket"
+      name={draft.book}
+      basket={basket}
+      start={start}
+      change={change}
+      valid={faultsOf(strategy, draft).length === 0 && !nameFault && !symbolsFault && !countFault(rule.hold)}
+      unsaved={tested?.unsaved}
       outlook={members}
-      note={<MoneyBadge />}
-      run={async () => {
-        if (tested?.save) change.trading.strategy = await tested.save();
-        const { warnings } = await api.startBasket(draft.book, change);
-        return { text: `Basket ${draft.book} is ${given ? "trading" : "choosing its symbols"}`, warnings };
-      }}
     >
       <BookFields
         strategies={strategies}
         draft={draft}
+        declared={declared}
         set={setDraft}
         fixed={basket !== undefined}
         perpetual={isPerpetual(first)}
@@ -216,6 +195,6 @@ function BasketForm({
           )
         }
       />
-    </DialogForm>
+    </BasketDialog>
   );
 }

@@ -1,7 +1,7 @@
 // The settings of a book while the user edits them, and the resulting changes.
 
-import { type Book, exitFields, type Param, type Strategy } from "./api.gen";
-import { compare, group, isDecimal, multiply, trim } from "./decimal";
+import { type Book, exitFields, type Param, type ScriptExits, type Strategy } from "./api.gen";
+import { compare, group, isDecimal, multiply, sign, trim } from "./decimal";
 import { isPerpetual, lengthName, percent } from "./format";
 import { lengths } from "./series";
 
@@ -58,12 +58,26 @@ export const textFor = (f: Field, value: unknown) =>
 const texts = (fields: Field[], values?: Record<string, unknown>) =>
   Object.fromEntries(fields.map((f) => [f.name, textFor(f, values ? values[f.name] : f.initial)]));
 
+/** Returns the settings of a book without the exits that follow its script. */
+export function ownSettings(b: Book): Record<string, unknown> {
+  const declared: Record<string, string> = { ...b.script_exits };
+  const own = (name: string) => b.own_exits?.includes(name.replace(/_table$/, ""));
+  return Object.fromEntries(Object.entries(b).filter(([name, value]) => value !== declared[name] || own(name)));
+}
+
+/** Returns the script's value of an exit if that applies, because the field is empty. */
+export function inherited(f: Field, common: Draft["common"], declared: ScriptExits = {}): string | undefined {
+  const names = f.name.startsWith("take_profit") ? ["take_profit", "take_profit_table"] : [f.name];
+  const empty = names.every((name) => !/[1-9]/.test(common[name] ?? ""));
+  return empty ? declared[f.name as keyof ScriptExits] : undefined;
+}
+
 /** Returns the draft of a book, or of a new one with the default settings. */
 export function draftOf(s: Strategy, b?: Book): Draft {
   return {
     book: b?.book ?? s.name.replace(/@\d+$/, ""),
     strategy: s.name,
-    common: texts(common, b && { ...b }),
+    common: texts(common, b && ownSettings(b)),
     params: texts(s.params, b && { ...b.params }),
   };
 }
@@ -153,6 +167,26 @@ export function textOf(f: Field, input: string): string {
   return f.unit === "fraction" ? text.replace(/%?$/, "%") : text;
 }
 
+/** Returns a hint if a percentage is typed like a fraction, as flags and scripts take it: 0.05 for 5%. */
+export function percentHint(input: string, high = "1"): string {
+  const n = numberOf(input);
+  if (n === null || sign(n) <= 0 || compare(n, "1") >= 0 || compare(n, high) > 0) return "";
+  return `This is ${trim(n)}%. For ${percent(n)}, enter ${trim(multiply(n, "100"))}.`;
+}
+
+/** Returns percentHint for the input of a field, unless such small percentages are usual in it. */
+export function hintOf(f: Field, input: string): string {
+  if (f.unit === "table")
+    return (
+      input
+        .split(",")
+        .map((row) => percentHint(row.split("=")[1] ?? ""))
+        .find(Boolean) ?? ""
+    );
+  const usual = f.unit !== "fraction" || (sign(f.default) > 0 && compare(f.default, "0.01") < 0);
+  return usual ? "" : percentHint(input, f.high);
+}
+
 /** Returns the range of a field, such as "2 to 100". */
 export const rangeOf = (f: Field): string => `${shown(f, f.low ?? "")} to ${shown(f, f.high ?? "")}`;
 
@@ -196,22 +230,67 @@ export function faultsOf(s: Strategy, d: Draft): string[] {
   ].filter(Boolean);
 }
 
-/** Returns the differences between a book and its draft, for the API and as text. */
-export function changesOf(s: Strategy, b: Book, d: Draft): { trading: Partial<Book>; list: string[] } {
-  const before = draftOf(s, b);
-  const list: string[] = [];
-  const changed = (fields: Field[], old: Record<string, string>, now: Record<string, string>) =>
+/** Returns the fields of after that differ from those of before. */
+export function differing<T extends object>(after: T, before: T): Partial<T> {
+  const differs = (name: keyof T) => JSON.stringify(after[name]) !== JSON.stringify(before[name]);
+  return Object.fromEntries(Object.entries(after).filter(([name]) => differs(name as keyof T))) as Partial<T>;
+}
+
+/** Reports whether two texts of a field mean the same, such as 5% and 0.05. */
+function same(f: Field, a: string, b: string): boolean {
+  const [x, y] = [numberOf(a, true), numberOf(b, true)];
+  return x !== null && y !== null ? compare(x, y) === 0 : shown(f, a) === shown(f, b);
+}
+
+/** Returns the fields that differ between two drafts, as text. Empty exits have the script's values, before and after. */
+export function differences(s: Strategy, before: Draft, after: Draft, declared: (ScriptExits | undefined)[] = []) {
+  const lines = (fields: Field[], part: "common" | "params") =>
     fields.flatMap((f) => {
-      const [was, text] = [old[f.name]!, now[f.name]!];
-      const [a, b] = [numberOf(was), numberOf(text, f.unit === "fraction")];
-      if (text === was || (a !== null && b !== null && compare(a, b) === 0)) return [];
-      list.push(`${f.name} ${shown(f, was)} → ${shown(f, text)}`);
-      return [[f.name, text] as const];
+      const [was, is] = [before, after].map((d, i) => {
+        const script = part === "common" && inherited(f, d.common, declared[i]);
+        return script ? `the script's ${shown(f, script)}` : shown(f, d[part][f.name]!);
+      });
+      const kept = same(f, before[part][f.name]!, after[part][f.name]!);
+      return was === is || (kept && !`${was}${is}`.includes("script")) ? [] : [`${f.name} ${was} → ${is}`];
     });
-  const trading: Partial<Book> = Object.fromEntries(changed(common, before.common, d.common));
+  return [...lines(common, "common"), ...lines(s.params, "params")];
+}
+
+/** Returns the differences between a book and its draft, for the API and as text. declared are the script's exits after it. */
+export function changesOf(s: Strategy, b: Book, d: Draft, declared = b.script_exits) {
+  const before = draftOf(s, b);
+  const changed = (fields: Field[], part: "common" | "params") =>
+    fields.filter((f) => !same(f, before[part][f.name]!, d[part][f.name]!)).map((f) => [f.name, d[part][f.name]!]);
+  const trading: Record<string, unknown> = Object.fromEntries(changed(common, "common"));
   if (trading.leverage) trading.leverage = Number(trading.leverage);
   if ("reinvest" in trading) trading.reinvest = d.common.reinvest === "1";
-  const params = changed(s.params, before.params, d.params);
+  const list = differences(s, before, d, [b.script_exits, declared]);
+  let params: (string | null)[][] = changed(s.params, "params");
+  if (d.strategy !== b.strategy) {
+    trading.strategy = d.strategy;
+    list.unshift(`strategy ${b.strategy} → ${d.strategy}`);
+    // Another version keeps the parameters, but may lack some. Another strategy keeps none.
+    const dropped = Object.keys(b.params ?? {}).filter((name) => !(name in d.params));
+    params = [...(sameStrategy(b, d) ? params : Object.entries(d.params)), ...dropped.map((name) => [name, null])];
+  }
   if (params.length > 0) trading.params = Object.fromEntries(params);
   return { trading, list };
+}
+
+const sameStrategy = (b: Book, d: Draft) => b.strategy.split("@")[0] === d.strategy.split("@")[0];
+
+/**
+ * Returns the draft with which the workbench changes a book: the book's settings, and the parameters that the user has moved.
+ * Its other settings are shared by all backtests, so they say nothing about this book.
+ */
+export function draftOver(s: Strategy, b: Book, tested: Draft, moved: Draft["params"]): Draft {
+  const { common, params } = draftOf(s, b);
+  return { ...tested, common, params: sameStrategy(b, tested) ? { ...params, ...moved } : tested.params };
+}
+
+/** Returns a draft with the parameters of the workbench, and with those of its other settings that are not the defaults. */
+export function withTested(d: Draft, tested: Draft): Draft {
+  const set = common.filter((f) => !same(f, tested.common[f.name]!, f.default));
+  const all = set.reduce((all, f) => withCommon(all, f.name, tested.common[f.name]!), d.common);
+  return { ...d, common: all, params: tested.params };
 }

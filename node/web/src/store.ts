@@ -2,6 +2,7 @@
 
 import { computed, signal } from "@preact/signals";
 import * as api from "./api";
+import { unread, warn } from "./effects";
 import { moneyLabel } from "./format";
 import { Live, type Frame, type Socket, type State } from "./live";
 import { parseRoute } from "./route";
@@ -38,7 +39,7 @@ export const currency = computed(() => {
 });
 export const route = signal(parseRoute(location.hash));
 /** The result of the user's last action. */
-export const notice = signal<{ text: string; bad: boolean } | null>(null);
+export const notice = signal<{ text: string } | null>(null);
 
 export type Role = Session["role"];
 
@@ -115,13 +116,14 @@ export async function leave(): Promise<void> {
   try {
     await api.logout();
   } catch (e) {
-    say(`Not logged out: ${(e as Error).message}`, true);
+    warn(`Not logged out: ${(e as Error).message}`);
     return;
   }
   live.stop();
   for (const s of [cluster, symbols, status, overview]) s.value = null;
   events.value = [];
   missing.value = [];
+  unread.value = [];
   await meet();
 }
 
@@ -131,12 +133,12 @@ export function chooseCurrency(name: string): void {
 }
 
 /** Shows the result of an action for a few seconds. */
-export function say(text: string, bad = false): void {
-  const shown = { text, bad };
+export function say(text: string): void {
+  const shown = { text };
   notice.value = shown;
   setTimeout(() => {
     if (notice.value === shown) notice.value = null;
-  }, bad ? Math.max(12_000, 80 * text.length) : 5000);
+  }, 5000);
 }
 
 /** Starts the timers and listeners of the page. */

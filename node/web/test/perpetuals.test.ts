@@ -13,7 +13,7 @@ test.each(["BTCUSDT.P", "BTC-USDT.P"])("%s has the assets of its spot market", (
 });
 
 test("only a perpetual gets the leverage, which can return to 1", () => {
-  const [trend, book] = [{ name: "trend", summary: "", params: [] }, { leverage: 3 } as Book];
+  const [trend, book] = [{ name: "trend", summary: "", params: [] }, { strategy: "trend", leverage: 3 } as Book];
   const draft = draftOf(trend, book);
   expect(settingsOf(draft, "BTCUSDT.P").leverage).toBe(3);
   expect(settingsOf(draft, "BTCUSDT")).not.toHaveProperty("leverage");
@@ -48,7 +48,7 @@ test("a portfolio of perpetuals has negative weights and a leverage, but no reba
   expect(portfolio.faultsOf(draft)).toEqual({});
   expect(portfolio.changeOf(draft)).toEqual({
     quote: "USDT",
-    weights: { "BTCUSDT.P": "0.50", "ETHUSDT.P": "-0.30" },
+    weights: { "BTCUSDT.P": "0.5", "ETHUSDT.P": "-0.3" },
     trading: { budget: "1000", leverage: 2 },
   });
   expect(portfolio.faultsOf({ ...draft, weights: "BTCUSDT.P=80%, ETHUSDT.P=-30%" }).weights).toMatch("100%");

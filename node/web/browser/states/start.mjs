@@ -56,7 +56,7 @@ export const steps = [
           await field(page, "Budget").fill("7000");
           w.changes = () => [200, { warnings: ["The budget of <b>7000</b> USDT exceeds the budget limit."] }];
           await submit(page, w, "Save 1 change");
-          await page.getByText("Warning: The budget of <b>7000</b> USDT exceeds").waitFor();
+          await page.getByText("The budget of <b>7000</b> USDT exceeds").waitFor();
           await page.getByRole("tab", { name: /^Closed/ }).click();
           await page.getByRole("table", { name: "Closed positions" }).getByText("0.4319").waitFor();
           await page.getByRole("button", { name: "Sell XRPUSDT" }).click();

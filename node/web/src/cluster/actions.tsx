@@ -86,15 +86,16 @@ function MoveForm({ symbol: s }: { symbol: ClusterSymbol }) {
   const nodes = (cluster.value?.nodes ?? []).filter((n) => n.state === "alive" && n.role !== "none");
   const [node, setNode] = useState(s.pin ?? nodes.find((n) => n.name !== s.node && !n.draining)?.name ?? s.node);
   const [pinned, setPinned] = useState(s.pin !== undefined);
-  const plan = (dryRun: boolean) =>
-    node === "" || pinned ? api.pin(s.symbol, node, dryRun) : api.assign({ symbols: [s.symbol], node }, dryRun);
+  const pins = node === "" || pinned;
+  const assignment = { symbols: [s.symbol], node };
   return (
     <DialogForm
       title={`Move ${s.symbol}`}
       action={node === "" ? "Unpin" : "Move"}
-      run={async () => {
-        if (s.pin && !pinned && node !== "") await api.pin(s.symbol, "", false);
-        await plan(false);
+      values={[node, pinned]}
+      run={async (send) => {
+        if (s.pin && !pins) await api.pin(s.symbol, "", false);
+        await (pins ? api.pin(s.symbol, node, false) : send(api.assign(assignment)));
         return node === "" ? `${s.symbol} is no longer pinned` : `${s.symbol} moves to ${node}`;
       }}
     >
@@ -113,7 +114,10 @@ function MoveForm({ symbol: s }: { symbol: ClusterSymbol }) {
           Pin it there
         </Check>
       )}
-      <Preview plan={() => plan(true)} on={`${node} ${pinned}`} />
+      <Preview
+        plan={() => (pins ? api.pin(s.symbol, node, true) : api.planAssignment(assignment))}
+        on={`${node} ${pinned}`}
+      />
     </DialogForm>
   );
 }

@@ -1,13 +1,14 @@
 // The emergency stop.
 
 import * as api from "../api";
-import type { Halt } from "../api.gen";
+import type { Account } from "../api.gen";
+import { warn } from "../effects";
 import { may, overview, refresh, say } from "../store";
 import { Button, confirm } from "../ui";
 import { MoneyBadge } from "./money";
 
-async function changeHalt(level: Halt["level"]): Promise<string> {
-  const account = await api.halt(level);
+/** Shows the account after a halt or a resumption. */
+function changed(account: Account): string {
   if (overview.value) overview.value = { ...overview.value, account };
   void refresh();
   // The button that was pressed is gone, and the focus with it.
@@ -15,13 +16,17 @@ async function changeHalt(level: Halt["level"]): Promise<string> {
     if (document.activeElement === document.body)
       document.querySelector<HTMLElement>("[data-banner], .top .halt")?.focus();
   });
-  return level === "" ? "Trading has resumed" : "Trading is halted";
+  return account.halt.level === "" ? "Trading has resumed" : "Trading is halted";
 }
 
 /** Halts trading with one click. */
 export function HaltButton() {
   if (!may("trade") || overview.value?.account.halt.level !== "") return null;
-  const halt = () => changeHalt("halt").then(say, (e: Error) => say(`The halt may have failed: ${e.message}`, true));
+  const halt = () =>
+    api.halt("halt").then(
+      (a) => say(changed(a)),
+      (e: Error) => warn(`The halt may have failed: ${e.message}`),
+    );
   return (
     <Button kind="danger" class="halt" icon="halt" label="Halt trading" onClick={halt}>
       Halt
@@ -36,7 +41,7 @@ export function sellEverything(): void {
     note: <MoneyBadge />,
     action: "Sell everything",
     danger: true,
-    run: () => changeHalt("sell"),
+    run: () => api.halt("sell").then(changed),
   });
 }
 
@@ -46,6 +51,6 @@ export function resume(): void {
     text: "Strategies buy again. The loss limits are reset, and brakes are released.",
     note: <MoneyBadge />,
     action: "Resume",
-    run: () => changeHalt(""),
+    run: (send) => send(api.resume()).then(changed),
   });
 }

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import type { Basket, BasketCandidate, BasketMember } from "../api.gen";
-import { changeBasket, stopBasket } from "../basketsettings";
+import { changeBasket, startBasket, stopBasket } from "../basketsettings";
 import { compact, count, money, stamp } from "../format";
 import { hasWeights } from "../portfolio/draft";
 import { Portfolio } from "../portfolio/view";
@@ -46,7 +46,7 @@ function Buttons({ basket }: { basket: Basket }) {
   const { name, status } = basket;
   return (
     <>
-      <Button large need="trade" onClick={() => changeBasket(name)}>
+      <Button large need="trade" onClick={() => (status === "on" ? changeBasket : startBasket)(name)}>
         {status === "on" ? "Settings…" : "Start…"}
       </Button>
       <Button large onClick={() => showWhy(name)}>

@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { ActivityList, activity } from "../activity/list";
-import { changeBasket } from "../basketsettings";
+import { startBasket } from "../basketsettings";
 import { startPortfolio } from "../portfolio/form";
 import { Button, Choice, Section } from "../ui";
 import { showBalances } from "./balances";
@@ -30,7 +30,7 @@ export function OverviewView() {
         <Button kind="quiet" need="trade" onClick={startPortfolio}>
           Start a portfolio
         </Button>
-        <Button kind="quiet" need="trade" onClick={() => changeBasket()}>
+        <Button kind="quiet" need="trade" onClick={() => startBasket()}>
           Start a basket
         </Button>
         <Button kind="quiet" need="admin" onClick={changeLimits}>

@@ -10,7 +10,7 @@ import { rough } from "../format";
 import { mainAsset } from "../prices";
 import { FieldInput } from "../start/fields";
 import { currency, overview, refresh } from "../store";
-import { DialogForm, Meter, openDialog, refusal } from "../ui";
+import { DialogForm, Meter, openDialog, refusal, type Send } from "../ui";
 import { assets } from "./data";
 import { usesOf } from "./meters";
 
@@ -66,12 +66,14 @@ function LimitsForm({ limits, traded }: { limits: Limits; traded: string[] }) {
     Object.fromEntries(names.map((a) => [a, texts(assetLimitFields, limits.assets?.[a])])),
   );
   const valid = (fields: Field[], typed: Texts) => fields.every((f) => faultOf(f, typed[f.name]!) === "");
-  const save = async () => {
-    await api.setLimits({
-      ...limits,
-      ...valuesOf(known, common),
-      assets: Object.fromEntries(names.map((a) => [a, valuesOf(assetLimitFields, amounts[a]!) as AssetLimits])),
-    });
+  const save = async (send: Send) => {
+    await send(
+      api.setLimits({
+        ...limits,
+        ...valuesOf(known, common),
+        assets: Object.fromEntries(names.map((a) => [a, valuesOf(assetLimitFields, amounts[a]!) as AssetLimits])),
+      }),
+    );
     void refresh();
     return "The risk limits are saved";
   };
@@ -80,6 +82,7 @@ function LimitsForm({ limits, traded }: { limits: Limits; traded: string[] }) {
       title="Risk limits"
       action="Save"
       ready={valid(known, common) && names.every((a) => valid(assetLimitFields, amounts[a]!))}
+      values={[common, amounts]}
       run={save}
     >
       <p class="soft">They apply to all strategies together, and only to entries. 0 disables a limit.</p>

@@ -2,7 +2,8 @@
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { BasketMember } from "../api.gen";
-import { changeBasket, stopBasket } from "../basketsettings";
+import { stoppedIn } from "../basketdraft";
+import { changeBasket, startBasket, stopBasket } from "../basketsettings";
 import { add, multiply, sign } from "../decimal";
 import { price, rough, share } from "../format";
 import { hasWeights, kindOf } from "../portfolio/draft";
@@ -62,7 +63,7 @@ export function Strategies() {
       <Button kind="quiet" class="wide" need="trade" onClick={startPortfolio}>
         Start a portfolio
       </Button>
-      <Button kind="quiet" class="wide" need="trade" onClick={() => changeBasket()}>
+      <Button kind="quiet" class="wide" need="trade" onClick={() => startBasket()}>
         Start a basket
       </Button>
       {!none && start}
@@ -339,7 +340,12 @@ function Actions({ row: r }: { row: Row }) {
         hasWeights(r.basket)
           ? { name: "Weights", help: "Allocation, signals and webhook URL", run: () => showMembers(r.name) }
           : { name: "Symbols", help: "Included and excluded symbols", run: () => showMembers(r.name) },
-        { name: on ? "Settings…" : "Start…", need: "trade", run: () => changeBasket(r.name) },
+        stoppedIn(r.basket, status.value?.symbols).length > 0 && {
+          name: "Start…",
+          need: "trade",
+          run: () => startBasket(r.name),
+        },
+        { name: "Settings…", need: "trade", run: () => changeBasket(r.name) },
         on && {
           name: "Finish",
           help: hasWeights(r.basket) ? "Stop entering, keep positions" : "Stop buying, sell as planned",

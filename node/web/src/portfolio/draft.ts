@@ -2,7 +2,8 @@
 
 import type { Basket, BasketChange } from "../api.gen";
 import { compare, multiply, sign, sum, trim } from "../decimal";
-import { numberOf } from "../draft";
+import { differing, numberOf } from "../draft";
+import { percent } from "../format";
 
 /** The text of the fields. Drift and stop-loss are in percent. */
 export type Draft = Record<
@@ -65,13 +66,25 @@ function weightsOf(text: string): Record<string, string> | null {
     const [name, value = "", more] = item.split("=");
     const weight = numberOf(value, true);
     if (!name || name in weights || more !== undefined || weight === null) return null;
-    weights[name] = weight;
+    weights[name] = trim(weight);
   }
   return weights;
 }
 
+/** Says how weights without a percent sign are read, or returns "". */
+export function weightsHint(text: string): string {
+  const bare =
+    weightsOf(
+      listOf(text)
+        .filter((item) => /=.*[1-9][^%]*$/.test(item) && !item.endsWith("%"))
+        .join(),
+    ) ?? {};
+  const read = Object.entries(bare).map(([name, weight]) => `${name} gets ${percent(weight)}`);
+  return read.length > 0 ? `Without %, a weight is a fraction: ${read.join(", ")}.` : "";
+}
+
 /** Returns the fraction of a field in percent, which may be empty, or null. */
-function fractionOf(text: string): string | null {
+export function fractionOf(text: string): string | null {
   const fraction = numberOf(`${text.replace("%", "").trim() || "0"}%`, true);
   return fraction !== null && sign(fraction) >= 0 && compare(fraction, "1") < 0 ? fraction : null;
 }
@@ -95,24 +108,40 @@ export function faultsOf(d: Draft): Partial<Draft> {
   return faults;
 }
 
+/** Returns all settings of a draft in the form of the API. Equal values have the same text. */
+function valuesOf(d: Draft) {
+  const decimal = (n: string | null) => trim(n ?? "0");
+  const perpetual = hasPerpetuals(d);
+  return {
+    quote: d.quote.trim().toUpperCase(),
+    weights: weightsOf(d.weights) ?? {},
+    symbols: listOf(d.symbols),
+    ...(!perpetual && { drift: decimal(fractionOf(d.drift)), every: d.every, add: decimal(numberOf(d.add)) }),
+    trading: {
+      budget: decimal(numberOf(d.budget)),
+      ...(perpetual && { leverage: Number(d.leverage) }),
+      stop_loss: decimal(fractionOf(d.stop)),
+    },
+  };
+}
+
+const blank: Draft = {
+  budget: "",
+  weights: "",
+  symbols: "",
+  drift: "",
+  every: "",
+  add: "",
+  stop: "",
+  quote: "",
+  leverage: "",
+};
+
 /**
  * Returns the request for a valid draft. For a portfolio that exists it has only the fields that differ from before: weights
  * would undo the signals that have come meanwhile.
  */
-export function changeOf(d: Draft, before?: Draft): BasketChange {
-  const hidden = hasPerpetuals(d) ? ["drift", "every", "add"] : ["leverage"];
-  const differs = (key: keyof Draft) => !hidden.includes(key) && d[key] !== (before?.[key] ?? "");
-  return {
-    ...(differs("quote") && { quote: d.quote.trim().toUpperCase() }),
-    ...(differs("weights") && { weights: weightsOf(d.weights) ?? {} }),
-    ...(differs("symbols") && { symbols: listOf(d.symbols) }),
-    ...(differs("drift") && { drift: fractionOf(d.drift) ?? "0" }),
-    ...(differs("every") && { every: d.every }),
-    ...(differs("add") && { add: numberOf(d.add) ?? "0" }),
-    trading: {
-      ...(differs("budget") && { budget: numberOf(d.budget) ?? "0" }),
-      ...(differs("leverage") && { leverage: Number(d.leverage) }),
-      ...(differs("stop") && { stop_loss: fractionOf(d.stop) ?? "0" }),
-    },
-  };
+export function changeOf(d: Draft, before = blank): BasketChange {
+  const [is, was] = [valuesOf(d), valuesOf(before)];
+  return { ...differing(is, was), trading: differing(is.trading, was.trading) };
 }

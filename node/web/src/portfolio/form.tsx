@@ -4,18 +4,18 @@ import { CrosshairMode, LineSeries, type UTCTimestamp } from "lightweight-charts
 import { useState } from "preact/hooks";
 import * as api from "../api";
 import type { Basket, WeightsPreview } from "../api.gen";
+import { BasketDialog } from "../basketdialog";
 import { plain, token, useChart } from "../chart";
-import { leverage } from "../draft";
+import { leverage, percentHint } from "../draft";
 import { change, dayUS, fixed, rough, sentence } from "../format";
-import { MoneyBadge } from "../frame/money";
 import { freeToInvest } from "../profit";
+import { NearStop } from "../start/exits";
 import { availableText, FieldInput, Loaded } from "../start/fields";
 import { NoHistory, periodName, WhoseMoney } from "../start/outlook";
-import { withMoney } from "../start/plan";
 import { overview } from "../store";
-import { Change, DialogForm, Input, Loading, Notice, openDialog, Select, useAnswer } from "../ui";
+import { Change, Input, Loading, Notice, openDialog, Select, useAnswer } from "../ui";
 import { useLoaded } from "../workbench/load";
-import { changeOf, type Draft, draftOf, faultsOf, hasPerpetuals } from "./draft";
+import { changeOf, type Draft, draftOf, faultsOf, fractionOf, hasPerpetuals, weightsHint } from "./draft";
 
 const schedules = { never: "Never", day: "Daily", week: "Weekly", month: "Monthly", quarter: "Quarterly" };
 
@@ -23,12 +23,12 @@ const schedules = { never: "Never", day: "Daily", week: "Weekly", month: "Monthl
 export function startPortfolio(): void {
   openDialog(() => (
     <Loaded title="Portfolio" load={api.baskets}>
-      {(all) => <PortfolioForm all={all} basket={undefined} />}
+      {(all) => <PortfolioForm all={all} basket={undefined} start />}
     </Loaded>
   ));
 }
 
-export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket | undefined }) {
+export function PortfolioForm({ all, basket, start }: { all: Basket[]; basket: Basket | undefined; start: boolean }) {
   const [name, setName] = useState(basket?.name ?? "portfolio");
   const [draft, setDraft] = useState(draftOf(basket));
   const faults = faultsOf(draft);
@@ -40,20 +40,23 @@ export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket |
     error: faults[key],
     set: (text: string) => setDraft({ ...draft, [key]: text }),
   });
-  const on = basket?.status === "on";
+  const percentage = (key: "drift" | "stop") => ({
+    ...field(key),
+    unit: "%",
+    decimal: true,
+    hint: draft[key] === draftOf(basket)[key] ? "" : percentHint(draft[key]),
+  });
   const quote = draft.quote.trim().toUpperCase();
   const free = freeToInvest(quote, overview.value, useAnswer(api.balances));
   return (
-    <DialogForm
-      title={on ? `Settings for portfolio ${name}` : basket ? `Start portfolio ${name}` : "Start a portfolio"}
-      action={on ? "Save" : withMoney("Start", overview.value?.account.money ?? "")}
-      ready={valid && !nameFault}
+    <BasketDialog
+      kind="portfolio"
+      name={name}
+      basket={basket}
+      start={start}
+      change={changeOf(draft, basket && draftOf(basket))}
+      valid={valid && !nameFault}
       outlook={<Outlook draft={draft} valid={valid} quote={quote} />}
-      note={<MoneyBadge />}
-      run={async () => {
-        const { warnings } = await api.startBasket(name, changeOf(draft, basket && draftOf(basket)));
-        return { text: on ? `Portfolio ${name} is saved` : `Portfolio ${name} has started`, warnings };
-      }}
     >
       {!basket && (
         <div class="fields">
@@ -75,6 +78,7 @@ export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket |
             ? "A change rebalances at once."
             : "The target allocation. The rest is cash. Perpetuals can be short: ETHUSDT.P=-40%."
         }
+        hint={weightsHint(draft.weights)}
         {...field("weights")}
       />
       {hasPerpetuals(draft) ? (
@@ -83,7 +87,7 @@ export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket |
         <>
           <h3>Rebalancing</h3>
           <div class="fields">
-            <Input label="Drift" help="Allowed weight deviation." unit="%" decimal {...field("drift")} />
+            <Input label="Drift" help="Allowed weight deviation." {...percentage("drift")} />
             <Select label="Schedule" help="At midnight UTC." {...field("every")}>
               {Object.entries(schedules).map(([period, label]) => (
                 <option key={period} value={period}>
@@ -97,10 +101,11 @@ export function PortfolioForm({ all, basket }: { all: Basket[]; basket: Basket |
       )}
       <h3>Exits and signals</h3>
       <div class="fields">
-        <Input label="Stop-loss" help="Exits, and sets the weight to 0." unit="%" decimal {...field("stop")} />
+        <Input label="Stop-loss" help="Exits, and sets the weight to 0." {...percentage("stop")} />
         <Input label="Symbols" help="Others for signals, such as SOL, XRP." {...field("symbols")} />
       </div>
-    </DialogForm>
+      <NearStop stop={fractionOf(draft.stop)} />
+    </BasketDialog>
   );
 }
 

@@ -8,7 +8,7 @@ import { MoneyBadge } from "../frame/money";
 import { holds } from "../orders";
 import { strategyPath } from "../route";
 import { confirm, type MenuItem } from "../ui";
-import { commonOf, readDraft, readSetup, writeDraft, writeSetup } from "../workbench/saved";
+import { ownCommonOf, readDraft, readSetup, writeDraft, writeSetup } from "../workbench/saved";
 import { changeStrategy, startStrategy } from "./open";
 import { byHand, inPortfolio } from "./plan";
 
@@ -65,7 +65,7 @@ export function strategyItems(symbol: string, b: Book, holding: number): Items {
 
 /** Opens a strategy in the workbench, with the symbol and its settings there. */
 export function backtest(symbol: string, b: Book): void {
-  writeSetup({ ...readSetup(), symbol, symbols: [], common: commonOf(b) });
+  writeSetup({ ...readSetup(), symbol, symbols: [], common: ownCommonOf(b) });
   writeDraft(b.strategy, { ...readDraft(b.strategy), params: b.params ?? {} });
   location.hash = strategyPath(b.strategy);
 }
@@ -75,8 +75,8 @@ function finish(symbol: string, book: string): void {
     title: `Finish ${book} on ${symbol}?`,
     text: "It stops entering, and runs until its positions have closed as planned.",
     action: "Finish",
-    run: async () => {
-      await api.change(symbol, { book, trading: { status: "shutdown" } });
+    run: async (send) => {
+      await send(api.change(symbol, { book, trading: { status: "shutdown" } }));
       return `${book} on ${symbol} is finishing`;
     },
   });
@@ -88,8 +88,8 @@ function stop(symbol: string, book: string): void {
     text: "Its entry orders are cancelled. Its positions keep their exit orders, stop-loss and other exits. A script's exit and trail end, and signals no longer close them.",
     action: "Stop",
     danger: true,
-    run: async () => {
-      await api.change(symbol, { book, trading: { status: "stopping" } });
+    run: async (send) => {
+      await send(api.change(symbol, { book, trading: { status: "stopping" } }));
       return `${book} on ${symbol} is stopping`;
     },
   });
@@ -105,8 +105,8 @@ function stopAndSell(symbol: string, book: string, running: boolean): void {
     action: closing(symbol, running),
     danger: true,
     note: <MoneyBadge />,
-    run: async () => {
-      if (running) await api.change(symbol, { book, trading: { status: "stopping" } });
+    run: async (send) => {
+      if (running) await send(api.change(symbol, { book, trading: { status: "stopping" } }));
       return `${book} on ${symbol} ${verb.toLowerCase()}s ${await closeStopped(symbol, book)}`;
     },
   });
@@ -120,8 +120,8 @@ export function stopAllAndSell(symbol: string): void {
     action: "Stop and sell",
     danger: true,
     note: <MoneyBadge />,
-    run: async () => {
-      await api.change(symbol, { trading: { status: "stopping" } });
+    run: async (send) => {
+      await send(api.change(symbol, { trading: { status: "stopping" } }));
       return `${symbol} is stopped, and sells ${await closeStopped(symbol)}`;
     },
   });
@@ -155,8 +155,8 @@ function remove(symbol: string, book: string): void {
     text: "Its settings are deleted. Its orders and profits stay in the history.",
     action: "Remove",
     danger: true,
-    run: async () => {
-      await api.change(symbol, { book, remove_book: true });
+    run: async (send) => {
+      await send(api.change(symbol, { book, remove_book: true }));
       return `${book} is removed from ${symbol}`;
     },
   });

@@ -3,13 +3,15 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import * as api from "../api";
-import type { Strategy } from "../api.gen";
+import type { ScriptExits, Strategy } from "../api.gen";
 import {
   budget,
   type Draft,
   draftOf,
   exits,
   type Field,
+  hintOf,
+  inherited,
   inputOf,
   labelOf,
   leverage,
@@ -25,6 +27,8 @@ import {
 } from "../draft";
 import { rough, sentence } from "../format";
 import { DialogForm, Icon, Input, Loading, Menu, Notice, Select } from "../ui";
+import { NearStop } from "./exits";
+import { stopOf } from "./plan";
 import "./start.css";
 
 /** Loads what a dialog changes and the strategies, and renders children with them. */
@@ -65,16 +69,20 @@ interface FieldProps {
   unit?: string;
   /** Why the node has not accepted the text. */
   rejected?: string | undefined;
+  /** The script's value, if it applies in place of an empty text. */
+  script?: string | undefined;
+  /** Whether percentages below 1 are usual. */
+  small?: boolean;
 }
 
 /** The input for a field, with its help or its error. */
-export function FieldInput({ field: f, text, set, help, unit = "", rejected }: FieldProps) {
+export function FieldInput({ field: f, text, set, help, unit = "", rejected, script, small }: FieldProps) {
   // What is typed stays as it is, such as "0." on the way to 0.5.
   const [typed, setTyped] = useState<string | null>(null);
   const want = wantOf(f, text);
   const common = {
     label: labelOf(f),
-    help: help ?? sentence(f.help.replace("this fraction", "this percentage")),
+    help: script ? "Set by the script." : (help ?? sentence(f.help.replace("this fraction", "this percentage"))),
     error: want ? `Enter ${want}.` : rejected && sentence(rejected),
   };
   const options = optionsOf(f);
@@ -89,16 +97,18 @@ export function FieldInput({ field: f, text, set, help, unit = "", rejected }: F
       </Select>
     );
   }
+  const own = typed !== null && textOf(f, typed) === text;
   return (
     <Input
       {...common}
-      value={typed !== null && textOf(f, typed) === text ? typed : inputOf(f, text)}
+      value={own ? typed : inputOf(f, text)}
+      hint={own && !small ? hintOf(f, typed) : ""}
       set={(input) => {
         setTyped(input);
         set(textOf(f, input));
       }}
       unit={f.unit === "fraction" ? "%" : unit}
-      placeholder={optional(f) ? "Off" : ""}
+      placeholder={script ? inputOf(f, script) : optional(f) ? "Off" : ""}
       decimal={f.unit !== "duration" && f.unit !== "table"}
     />
   );
@@ -127,6 +137,8 @@ interface BookProps {
   strategies: Strategy[];
   draft: Draft;
   set: (d: Draft) => void;
+  /** The exits that the script declares. */
+  declared: ScriptExits;
   /** Whether the strategy cannot be changed. */
   fixed: boolean;
   /** Marks the strategy as a script that is not saved. */
@@ -167,6 +179,7 @@ export function BookFields(p: BookProps) {
         })
       }
       rejected={p.rejected?.name === f.name ? p.rejected.why : undefined}
+      script={part === "common" ? inherited(f, draft.common, p.declared) : undefined}
       {...more}
     />
   );
@@ -219,9 +232,10 @@ export function BookFields(p: BookProps) {
             </div>
           ))}
       </div>
+      <NearStop stop={stopOf(draft, p.declared)} />
       <details
         class="rare"
-        open={advancedOpen || advancedFaulty}
+        open={advancedOpen || advanced.some((f) => inherited(f, draft.common, p.declared)) || advancedFaulty}
         onToggle={(e) => setAdvancedOpen(e.currentTarget.open)}
       >
         <summary class="sign soft">

@@ -3,15 +3,27 @@
 import { useEffect, useState } from "preact/hooks";
 import * as api from "../api";
 import type { Book, Settings, Strategy } from "../api.gen";
-import { changesOf, type Draft, draftOf, faultsOf, type Rejection, rejectionOf, settingsOf } from "../draft";
-import { isPerpetual, price } from "../format";
+import {
+  changesOf,
+  type Draft,
+  differences,
+  draftOf,
+  draftOver,
+  faultsOf,
+  type Rejection,
+  rejectionOf,
+  settingsOf,
+  withTested,
+} from "../draft";
+import { count, isPerpetual, price } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { assets, decimalsOf } from "../prices";
 import { freeToInvest } from "../profit";
 import { overview, status } from "../store";
 import { useDay } from "../symbol/day";
 import { SymbolPicker } from "../symbol/picker";
-import { Change, Check, DialogForm, Input, Notice, openDialog, SymbolName, useAnswer } from "../ui";
+import { Change, Check, DialogForm, Input, Notice, openDialog, type Send, SymbolName, useAnswer } from "../ui";
+import { useScriptExits } from "./exits";
 import { BookFields, Loaded, Picked } from "./fields";
 import { Outlook, type Period } from "./outlook";
 import { freeName, proposed, strategyOf, withMoney } from "./plan";
@@ -20,8 +32,10 @@ import { freeName, proposed, strategyOf, withMoney } from "./plan";
 export interface Trial {
   strategy: Strategy;
   draft: Draft;
-  /** A script that save stores first. save returns the name of the version, and note announces it. */
-  unsaved?: { source: string; note: string; save: () => Promise<string> } | undefined;
+  /** The parameters that the user has changed. */
+  moved: Draft["params"];
+  /** A script that save stores first. save returns the name of the version, which will probably be id. */
+  unsaved?: { source: string; id: string; save: () => Promise<string> } | undefined;
   /** The period and the slippage of the backtest. */
   period?: Period | undefined;
   started: (strategy: string, placed: { symbol: string; book: string }) => void | Promise<void>;
@@ -75,12 +89,20 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
   const perpetual = isPerpetual(symbol);
   const fixed = Boolean(book || trial);
   const offered = strategies.filter((s) => fixed || !perpetual || s.perpetuals);
-  const [edited, setDraft] = useState(() => trial?.draft ?? draftOf(proposed(offered, books), book));
+  const [typedName, setName] = useState<string | null>(null);
+  // A script from the workbench takes the place of its earlier version.
+  const replaced = trial && books.find((b) => b.book === (typedName ?? trial.draft.book) && !b.basket);
+  const present = book ?? replaced;
+  // A book that exists has a draft of its own, which starts from its settings.
+  const target = replaced ? `${symbol} ${replaced.book}` : "";
+  const [drafts, setDrafts] = useState<Record<string, Draft>>(() => ({
+    "": trial?.draft ?? draftOf(proposed(offered, books), book),
+  }));
+  const edited = drafts[target] ?? draftOver(trial!.strategy, replaced!, trial!.draft, trial!.moved);
   // A newly chosen symbol can rule out the chosen strategy.
   const draft = offered.some((s) => s.name === edited.strategy)
     ? edited
     : { ...draftOf(proposed(offered, books)), common: edited.common };
-  const [typedName, setName] = useState<string | null>(null);
   const [keep, setKeep] = useState(true);
   const [rejected, setRejected] = useState<Rejection | null>(null);
   const balances = useAnswer(api.balances);
@@ -90,29 +112,31 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
 
   const strategy = strategies.find((s) => s.name === draft.strategy)!;
   const quote = assets(symbol)[1];
-  // A script from the workbench takes the place of its earlier version.
   const name = typedName ?? (book || trial ? draft.book : freeName(draft.book, books));
-  const taken = book ? undefined : books.find((b) => b.book === name);
-  const nameError =
-    name === "" ? "Enter a name." : taken && !trial ? `${symbol} already has ${name}: choose another name.` : "";
+  const taken = !present && books.some((b) => b.book === name);
+  const nameError = name === "" ? "Enter a name." : taken ? `${symbol} already has ${name}: choose another name.` : "";
   const rival = perpetual && books.find((b) => b.book !== name);
   const valid = faultsOf(strategy, draft).length === 0;
-  const { trading, list } = book ? changesOf(strategy, book, draft) : { trading: settingsOf(draft, symbol), list: [] };
+  const declared = useScriptExits(strategy, draft, present?.script_exits, trial?.unsaved?.source);
+  const { trading, list } = present
+    ? changesOf(strategy, present, { ...draft, strategy: trial?.unsaved?.id ?? draft.strategy }, declared)
+    : { trading: settingsOf(draft, symbol), list: [] };
+  const starts = start && replaced?.status !== "on";
+  const changes = Object.keys(trading).length > 0;
+  const setDraft = (d: Draft) => {
+    setDrafts({ ...drafts, [target]: d });
+    setRejected(null);
+  };
 
-  const send = async () => {
-    if (!start) {
-      const { warnings } = await api.change(symbol, { book: name, trading });
-      return { text: `${symbol}: ${list.join("; ")}`, warnings };
-    }
-    if (trial) {
-      const id = (await trial.unsaved?.save()) ?? strategy.name;
-      // The comparison with a backtest needs the stored trades.
-      const warnings = await api.start(symbol, { store: true, book: name, trading: { ...trading, strategy: id } });
-      await trial.started(id, { symbol, book: name });
-      return { text: `${id} trades ${symbol}`, warnings };
-    }
-    const warnings = await api.start(symbol, { book: name, trading, ...(!keep && { store: false }) });
-    return { text: `${name} trades ${symbol}`, warnings };
+  const save = async (send: Send) => {
+    const id = await trial?.unsaved?.save();
+    const change = { book: name, trading: { ...trading, ...(id && { strategy: id }) } };
+    // The comparison with a backtest needs the stored trades.
+    const storing = present ? {} : trial ? { store: true } : keep ? {} : { store: false };
+    if (starts) await send(api.start(symbol, { ...change, ...storing }));
+    else await send(api.change(symbol, change));
+    await trial?.started(id ?? strategy.name, { symbol, book: name });
+    return starts ? `${name} trades ${symbol}` : `The settings of ${name} on ${symbol} are saved`;
   };
   const reject = (e: Error): never => {
     const found = rejectionOf(draft, e.message);
@@ -130,11 +154,9 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
         error={nameError}
       />
       {trial ? (
-        <Notice>
-          {taken &&
-            `${symbol} has ${name} already, with ${taken.strategy}. It gets these settings and keeps its positions. ${perpetual ? "" : "Choose another name to trade beside it. "}`}
-          The trades of {symbol} are stored from the start, so that you can compare with a backtest.
-        </Notice>
+        !replaced && (
+          <Notice>The trades of {symbol} are stored from the start, so that you can compare with a backtest.</Notice>
+        )
       ) : (
         <Check checked={keep} set={setKeep}>
           Store trades and orders, and build candles, if this is the symbol's first strategy and it stores nothing yet
@@ -144,20 +166,21 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
   );
   return (
     <DialogForm
-      title={!start ? `Settings for ${name}` : book ? `Start ${name}` : "Start a strategy"}
+      title={!starts ? `Settings for ${name}` : present ? `Start ${name}` : "Start a strategy"}
       action={
-        start
+        starts
           ? withMoney("Start", overview.value?.account.money ?? "")
-          : list.length === 0
-            ? "Save"
-            : `Save ${list.length} change${list.length === 1 ? "" : "s"}`
+          : changes
+            ? `Save ${count(list.length, "change")}`
+            : "Save"
       }
-      ready={valid && !rival && nameError === "" && (start || list.length > 0)}
-      run={() => send().catch(reject)}
+      ready={valid && !rival && nameError === "" && (starts || changes)}
+      values={[symbol, name, draft, keep]}
+      run={(send) => save(send).catch(reject)}
       note={
         <>
           <MoneyBadge />
-          <span class="dim">{trial?.unsaved?.note}</span>
+          {trial?.unsaved && <span class="dim">Saves the draft as version {trial.unsaved.id.split("@")[1]}.</span>}
         </>
       }
       outlook={
@@ -165,6 +188,7 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
           symbol={symbol}
           draft={draft}
           valid={valid}
+          declared={declared}
           changes={list}
           source={trial?.unsaved?.source}
           period={trial?.period}
@@ -172,14 +196,13 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
       }
     >
       {rival && <Notice tone="warn">A perpetual has only one strategy: stop and remove {rival.book} first.</Notice>}
+      {replaced && <Replaced symbol={symbol} book={replaced} trial={trial} draft={draft} set={setDraft} />}
       <BookFields
         strategies={offered}
         perpetual={perpetual}
         draft={draft}
-        set={(d) => {
-          setDraft(d);
-          setRejected(null);
-        }}
+        declared={declared}
+        set={setDraft}
         fixed={fixed}
         unsaved={Boolean(trial?.unsaved)}
         beside={<SymbolField symbol={symbol} choose={book ? undefined : setSettings} />}
@@ -187,9 +210,32 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
         free={freeToInvest(quote, overview.value, balances)}
         rejected={rejected}
         name={naming}
-        nameMatters={Boolean(taken)}
+        nameMatters={taken || Boolean(replaced)}
       />
     </DialogForm>
+  );
+}
+
+/** Says that the workbench changes a book that exists, and offers the settings that it has tested. */
+function Replaced(p: { symbol: string; book: Book; trial: Trial; draft: Draft; set: (d: Draft) => void }) {
+  const tested = withTested(p.draft, p.trial.draft);
+  const others = differences(p.trial.strategy, p.draft, tested);
+  return (
+    <Notice
+      title={`${p.symbol} already has ${p.book.book}${p.book.status === "on" ? "" : ", which this starts again"}`}
+    >
+      The form starts from its settings, and it keeps its positions.
+      {!isPerpetual(p.symbol) && " Choose another name to trade beside it."}
+      {others.length > 0 && (
+        <>
+          {" "}
+          <button type="button" class="link" onClick={() => p.set(tested)}>
+            Use the backtest's settings
+          </button>
+          : {others.join("; ")}.
+        </>
+      )}
+    </Notice>
   );
 }
 

@@ -3,7 +3,7 @@
 import { CrosshairMode, LineSeries } from "lightweight-charts";
 import { useState } from "preact/hooks";
 import * as api from "../api";
-import type { BacktestChart, BacktestRequest, History } from "../api.gen";
+import type { BacktestChart, BacktestRequest, History, ScriptExits } from "../api.gen";
 import { plain, token, useChart } from "../chart";
 import { type Draft, numberOf, settingsOf } from "../draft";
 import { change, count, date, dayUS, fixed, isPerpetual, percent, rough, sentence } from "../format";
@@ -27,6 +27,8 @@ interface Props {
   draft: Draft;
   /** Whether the draft has no errors. */
   valid: boolean;
+  /** The exits that the script declares. */
+  declared: ScriptExits;
   /** What differs from the present settings. */
   changes: string[];
   /** The script, if it is not saved. */
@@ -34,7 +36,7 @@ interface Props {
   period: Period | undefined;
 }
 
-export function Outlook({ symbol, draft, valid, changes, source, period }: Props) {
+export function Outlook({ symbol, draft, valid, declared, changes, source, period }: Props) {
   const history = useLoaded(byHand(draft) ? null : symbol, () => api.history(symbol), {
     again: (h) => (h?.download?.state === "running" ? 500 : 0),
   });
@@ -83,7 +85,7 @@ export function Outlook({ symbol, draft, valid, changes, source, period }: Props
             ))}
           </ul>
         )}
-        <Loss draft={draft} symbol={symbol} chart={chart} />
+        <Loss draft={draft} declared={declared} symbol={symbol} chart={chart} />
         <WhoseMoney />
       </div>
     </>
@@ -198,8 +200,13 @@ function setsStops({ result: { settings }, trades }: BacktestChart): boolean {
 }
 
 /** Says what the stop-loss costs. The chart of the backtest, if there is one, tells the fee and a script's own stops. */
-function Loss({ draft, symbol, chart }: { draft: Draft; symbol: string; chart: BacktestChart | null }) {
-  const [stop, budget] = [stopOf(draft, chart?.result.settings.script_exits), numberOf(draft.common.budget ?? "")];
+function Loss({
+  draft,
+  declared,
+  symbol,
+  chart,
+}: Pick<Props, "draft" | "declared" | "symbol"> & { chart: BacktestChart | null }) {
+  const [stop, budget] = [stopOf(draft, declared), numberOf(draft.common.budget ?? "")];
   const quote = assets(symbol)[1];
   const costs = (fall: number, leverage = 1) => {
     const cost = Number(budget) * leverage * (fall + 2 * Number(chart?.result.commission ?? 0));

@@ -1,10 +1,19 @@
 // What the dialog that starts a strategy proposes and predicts.
 
 import type { UTCTimestamp } from "lightweight-charts";
-import type { Account, BacktestChart, BacktestRequest, Book, ScriptExits, StoredHistory, Strategy } from "../api.gen";
-import { compare, sign } from "../decimal";
+import type {
+  Account,
+  BacktestChart,
+  BacktestRequest,
+  Book,
+  Fees,
+  ScriptExits,
+  StoredHistory,
+  Strategy,
+} from "../api.gen";
+import { compare, multiply, sign } from "../decimal";
 import { type Draft, numberOf } from "../draft";
-import { dayUS } from "../format";
+import { dayUS, percent } from "../format";
 
 /** Reports whether settings are those of the orders by hand. */
 export const byHand = (b: Pick<Book, "strategy">): boolean => b.strategy === "manual";
@@ -50,6 +59,13 @@ export function stopOf(d: Draft, declared?: ScriptExits): string | null {
   };
   const stops = [value("stop_loss"), sign(value("trailing_from")) > 0 ? "0" : value("trailing_stop")];
   return stops.filter((s) => sign(s) > 0).sort(compare)[0] ?? null;
+}
+
+/** Returns a warning if a stop is nearer than the fees of buying and selling at the market price, or else "". */
+export function nearStop(stop: string | null, fees: Fees | undefined): string {
+  const both = multiply(fees?.taker ?? "0", "2");
+  if (stop === null || sign(stop) <= 0 || compare(stop, both) >= 0) return "";
+  return `A stop of ${percent(stop)} is nearer than the ${percent(both)} that buying and selling cost in fees. Almost any move of the price triggers it.`;
 }
 
 /** The number of days that the dialog's backtest covers at most. */

@@ -2,7 +2,8 @@
 
 import { useState } from "preact/hooks";
 import * as api from "../api";
-import type { Change, Settings } from "../api.gen";
+import type { Settings } from "../api.gen";
+import { differing } from "../draft";
 import { Loaded } from "../start/fields";
 import { Check, DialogForm, Icon, openDialog } from "../ui";
 
@@ -27,7 +28,7 @@ export const records = (on: ReturnType<typeof switchesOf>): boolean =>
   on.streaming && (on.collect_trade_events || on.collect_ohlc);
 
 /** Ending a recording leaves the live prices on, since stop-losses can depend on them. */
-const recording = (on: boolean): Change => ({
+const recording = (on: boolean) => ({
   ...(on && { streaming: true, aggregating: true }),
   collect_trade_events: on,
   collect_ohlc: on,
@@ -42,19 +43,20 @@ export function changeData(symbol: string): void {
 }
 
 function DataForm({ settings: s }: { settings: Settings }) {
-  const [change, setChange] = useState<Change>({});
-  const now = { ...switchesOf(s), ...change };
+  const [now, setNow] = useState(switchesOf(s));
+  const change = differing(now, switchesOf(s));
   return (
     <DialogForm
       title={`Recording of ${s.symbol}`}
       action="Save"
       ready={Object.keys(change).length > 0}
-      run={async () => {
-        await api.change(s.symbol, change);
+      values={change}
+      run={async (send) => {
+        await send(api.change(s.symbol, change));
         return `The recording settings of ${s.symbol} are saved`;
       }}
     >
-      <Check checked={records(now)} set={(on) => setChange({ ...change, ...recording(on) })}>
+      <Check checked={records(now)} set={(on) => setNow({ ...now, ...recording(on) })}>
         Record trades and candles
       </Check>
       <details class="rare">
@@ -64,7 +66,7 @@ function DataForm({ settings: s }: { settings: Settings }) {
         </summary>
         <div class="stack">
           {(Object.keys(switches) as (keyof typeof switches)[]).map((key) => (
-            <Check key={key} checked={now[key]} set={(on) => setChange({ ...change, [key]: on })}>
+            <Check key={key} checked={now[key]} set={(on) => setNow({ ...now, [key]: on })}>
               {switches[key]}
             </Check>
           ))}

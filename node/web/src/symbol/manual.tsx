@@ -59,7 +59,8 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
             setRequestID(api.newRequestID());
           throw error;
         });
-        return `Ordered: position ${p.book} #${p.number} of ${symbol}`;
+        const outcome = p.duplicate ? "Already ordered" : p.warnings ? "Only a part is sold" : "Ordered";
+        return `${outcome}: position ${p.book} #${p.number} of ${symbol}`;
       }}
     >
       {!buys && <Holders symbol={symbol} />}

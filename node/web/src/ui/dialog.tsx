@@ -3,10 +3,13 @@
 import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Plan } from "../api.gen";
+import type { Proposal } from "../api";
+import type { Effects, Plan } from "../api.gen";
+import { acceptance, linesOf, report, warnsAnew } from "../effects";
 import { role, route, say } from "../store";
 import { Button } from "./controls";
 import { Icon } from "./icon";
+import { Lines } from "./lines";
 import { Loading, Notice, Scroll } from "./panel";
 
 /** The content of the open dialog. Only one dialog can be open. */
@@ -44,6 +47,12 @@ function Modal({ content: Content }: { content: () => ComponentChildren }) {
   );
 }
 
+/** Makes a change after its dry run. If that warns, it ends the action, which the user can then repeat to accept the warning. */
+export type Send = <T>(change: Proposal<T>) => Promise<T>;
+
+/** How long the button stays disabled after a warning appears, in milliseconds, so that a double click does not accept it. */
+const warningPause = 600;
+
 interface FormProps {
   title: string;
   /** The text of the button that submits. Without it, the dialog only informs. */
@@ -51,7 +60,11 @@ interface FormProps {
   kind?: "primary" | "danger";
   ready?: boolean;
   /** Called on submit. The returned text is shown as a notice; the message of an error is shown in the dialog. */
-  run?: () => Promise<string | { text: string; warnings: string[] | undefined }>;
+  run?: (send: Send) => Promise<string>;
+  /** What the user has entered. A change of it discards the forecast. */
+  values?: unknown;
+  /** What stands directly above the buttons, unless a forecast does. */
+  warning?: ComponentChildren;
   /** The consequences, at the right of the form. */
   outlook?: ComponentChildren;
   /** What stands at the left of the buttons. */
@@ -60,20 +73,43 @@ interface FormProps {
 }
 
 /** The form of a dialog, with buttons to submit and to cancel it. */
-export function DialogForm({ title, action, kind = "primary", ready = true, run, outlook, note, children }: FormProps) {
+export function DialogForm(p: FormProps) {
+  const { title, action, kind = "primary", ready = true, run, outlook, note, children } = p;
   const [error, setError] = useState("");
   const [busy, setBusy] = useState(false);
+  const [forecast, setForecast] = useState<Effects | null>(null);
+  const [paused, setPaused] = useState(false);
+  // It counts when the values change and when the form closes. Both withdraw a change that waits for its forecast.
+  const edits = useRef(0);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the values are new in every render
+  useLayoutEffect(() => {
+    setForecast(null);
+    return () => void edits.current++;
+  }, [JSON.stringify(p.values)]);
   const submit = async (e: Event) => {
     e.preventDefault();
-    if (!run || busy || !ready) return;
+    if (!run || busy || paused || !ready) return;
     setBusy(true);
     setError("");
+    const submitted = edits.current;
+    const send: Send = async (change) => {
+      // An accepted forecast is made again, since the prices have moved.
+      const effects = await change.forecast();
+      if (edits.current !== submitted) throw new Error("Nothing was changed, since you have edited the form.");
+      if (warnsAnew(effects, forecast)) {
+        setForecast(effects);
+        setPaused(true);
+        setTimeout(() => setPaused(false), warningPause);
+        throw new Error(""); // the forecast says why
+      }
+      const answer = await change.commit();
+      report(linesOf({ effects: { ...effects, books: [] } })); // what the user could not be asked about
+      return answer;
+    };
     try {
-      const done = await run();
+      const done = await run(send);
       closeDialog();
-      if (typeof done === "string") say(done);
-      else if (done.warnings?.length) say(`${done.text}. Warning: ${done.warnings.join(" ")}`, true);
-      else say(done.text);
+      say(done);
     } catch (e) {
       setError((e as Error).message);
       setBusy(false);
@@ -94,14 +130,26 @@ export function DialogForm({ title, action, kind = "primary", ready = true, run,
           {error}
         </Notice>
       )}
+      {forecast ? (
+        <div role="alert">
+          <Lines label="What this would do" lines={linesOf({ effects: forecast })} />
+        </div>
+      ) : (
+        p.warning
+      )}
       <div class="strip">
         {note}
         <Button large class="end" onClick={closeDialog}>
           {action ? "Cancel" : "Done"}
         </Button>
         {action && (
-          <Button large submit kind={kind === "danger" ? "primary danger" : "primary"} disabled={busy || !ready}>
-            {busy ? "Working…" : action}
+          <Button
+            large
+            submit
+            kind={kind === "danger" || forecast ? "primary danger" : "primary"}
+            disabled={busy || paused || !ready}
+          >
+            {busy ? "Working…" : forecast ? acceptance(action, forecast) : action}
           </Button>
         )}
       </div>
@@ -149,7 +197,7 @@ export function confirm(p: {
   danger?: boolean;
   note?: ComponentChildren;
   plan?: () => Promise<Plan>;
-  run: () => Promise<string>;
+  run: (send: Send) => Promise<string>;
 }): void {
   openDialog(() => (
     <DialogForm title={p.title} action={p.action} kind={p.danger ? "danger" : "primary"} note={p.note} run={p.run}>

@@ -11,6 +11,8 @@ interface FieldProps {
   help?: ComponentChildren;
   /** Why the value is not valid. It replaces the help. */
   error?: string | null | undefined;
+  /** Why a valid value may be a mistake. It replaces the help. */
+  hint?: string;
   disabled?: boolean;
 }
 
@@ -19,10 +21,11 @@ function Labelled({
   label,
   help,
   error,
+  hint,
   control,
 }: FieldProps & { control: (attributes: object) => ComponentChildren }) {
   const id = useId();
-  const below = error || help;
+  const below = error || hint || help;
   return (
     // biome-ignore lint/a11y/noLabelWithoutControl: control returns it
     <label class="field">
@@ -34,7 +37,11 @@ function Labelled({
           "aria-invalid": Boolean(error),
         })}
       </span>
-      {below && <small id={`${id}-help`}>{below}</small>}
+      {below && (
+        <small id={`${id}-help`} class={hint && !error ? "warn" : undefined}>
+          {below}
+        </small>
+      )}
     </label>
   );
 }
@@ -58,6 +65,7 @@ export function Input(p: InputProps) {
         type={(p.type ?? "text") as "text"}
         value={p.value}
         placeholder={p.placeholder}
+        aria-description={p.unit === "%" ? "in percent" : undefined}
         disabled={p.disabled}
         list={p.list as undefined}
         inputMode={p.decimal ? "decimal" : undefined}
@@ -65,7 +73,7 @@ export function Input(p: InputProps) {
         spellcheck={false}
         onInput={(e) => p.set(e.currentTarget.value)}
       />
-      {p.unit && <span class="dim">{p.unit}</span>}
+      {p.unit && <span class={p.unit === "%" && p.value ? "percent" : "dim"}>{p.unit}</span>}
     </>
   );
   return <Labelled {...p} control={control} />;

@@ -6,6 +6,7 @@ export * from "./dialog";
 export * from "./fields";
 export * from "./gauge";
 export * from "./icon";
+export * from "./lines";
 export * from "./menu";
 export * from "./panel";
 export * from "./signs";

@@ -1,7 +1,7 @@
 // What the user can do with the strategy on the bench: keep its backtest, save it, and trade with it.
 
 import { useState } from "preact/hooks";
-import { changeBasket } from "../basketsettings";
+import { startBasket } from "../basketsettings";
 import { moment } from "../format";
 import { strategyPath } from "../route";
 import { startStrategy } from "../start/open";
@@ -54,16 +54,12 @@ function start(t: Trial, started: (id: string) => void): void {
   const { symbol, symbols, hold, from, to } = t.market.setup;
   const unsaved = {
     source: t.source ?? "",
-    note: `Saves the draft as version ${nextVersion(t.name)}.`,
+    id: `${t.name}@${nextVersion(t.name)}`,
     save: async () => (await requests.addStrategy(t.name, t.source!)).name,
+    open: (id: string) => openSaved(t, id),
   };
   if (symbols.length > 0) {
-    const save = async () => {
-      const id = await unsaved.save();
-      await openSaved(t, id);
-      return id;
-    };
-    changeBasket(undefined, { strategy: t.strategy, draft: t.draft, symbols, hold, ...(t.unsaved && { save }) });
+    startBasket(undefined, { strategy: t.strategy, draft: t.draft, symbols, hold, ...(t.unsaved && { unsaved }) });
     return;
   }
   startStrategy({
@@ -71,6 +67,7 @@ function start(t: Trial, started: (id: string) => void): void {
     trial: {
       strategy: t.strategy,
       draft: t.draft,
+      moved: t.moved,
       ...(t.unsaved && { unsaved }),
       period: { from_us: from, to_us: to, ...(t.request.slippage && { slippage: t.request.slippage }) },
       started: async (id, placed) => {

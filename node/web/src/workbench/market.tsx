@@ -1,7 +1,7 @@
 // The choice of what a strategy is tested on: the symbol, the period and the kind of history.
 
 import { useState } from "preact/hooks";
-import { countFault, namesOf } from "../basketsettings";
+import { countFault, namesOf } from "../basketdraft";
 import { day, dayUS } from "../format";
 import { status } from "../store";
 import { Button, Icon, Input, Menu, Popover, SymbolName } from "../ui";

@@ -24,8 +24,8 @@ export const removeStrategy = (id: string) => call<unknown>("DELETE", strategyAt
 
 export const examples = () => call<Example[]>("GET", "/scripts/examples").then(data);
 export const reference = () => call<ScriptHelp[]>("GET", "/scripts/reference").then(data);
-export const check = (source: string, signal: AbortSignal) =>
-  call<ScriptCheck>("POST", "/scripts/check", { source }, signal).then(data);
+export const check = (source: string, signal: AbortSignal, params?: Record<string, string>) =>
+  call<ScriptCheck>("POST", "/scripts/check", { source, params }, signal).then(data);
 export const preview = (r: BacktestRequest, signal: AbortSignal) =>
   call<BacktestChart>("POST", "/previews", r, signal).then(data);
 

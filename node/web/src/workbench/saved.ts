@@ -1,7 +1,7 @@
 // What the workbench keeps in the browser: drafts, and the market on which they are tested.
 
 import type { Book } from "../api.gen";
-import { budget, exits, type Field, leverage, reinvest, textFor } from "../draft";
+import { budget, exits, type Field, leverage, ownSettings, reinvest, textFor } from "../draft";
 import { store, stored } from "../stored";
 
 /** The changes of a strategy that are not saved in the cluster. */
@@ -118,7 +118,4 @@ export const commonOf = (b: Book) =>
   );
 
 /** Is commonOf without the exits that come from the script, which must not apply to other strategies. */
-export function ownCommonOf(b: Book): Record<string, string> {
-  const declared: Record<string, string> = { ...b.script_exits };
-  return Object.fromEntries(Object.entries(commonOf(b)).filter(([name, text]) => text !== declared[name]));
-}
+export const ownCommonOf = (b: Book) => commonOf(ownSettings(b) as Book);

@@ -3,7 +3,7 @@
 import { useId } from "preact/hooks";
 import type { Param } from "../api.gen";
 import { compare } from "../decimal";
-import { budget, exits, leverage, numberOf, optionsOf, reinvest, shown, withCommon } from "../draft";
+import { budget, exits, inherited, leverage, numberOf, optionsOf, reinvest, shown, withCommon } from "../draft";
 import { assetsOf, isPerpetual, rough } from "../format";
 import { FieldInput } from "../start/fields";
 import { may } from "../store";
@@ -17,6 +17,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
   const { common } = t.draft;
   const { params } = t.strategy;
   const active = exits.filter((f) => /[1-9]/.test(common[f.name]!) && f.name !== "pause");
+  const declared = t.preview.data ? t.preview.data.result.settings.script_exits : t.check.data?.exits;
   const amount = numberOf(common.budget!);
   const [, quote] = assetsOf(t.market.setup.symbol);
   const perpetual = isPerpetual(t.market.setup.symbol);
@@ -63,9 +64,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
           {active.length === 0 && (
             <span>
               {" "}
-              <span class="dim">
-                {/^\s*exits\(/m.test(t.source ?? "") ? "The script's exits" : perpetual ? "Margin stop" : "No exits"}
-              </span>
+              <span class="dim">{declared ? "The script's exits" : perpetual ? "Margin stop" : "No exits"}</span>
             </span>
           )}
           {t.request.slippage && (
@@ -85,11 +84,13 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
                     field={f}
                     text={common[f.name]!}
                     unit={f === budget ? quote : ""}
+                    script={inherited(f, common, declared)}
                     set={(text) => t.market.set({ common: withCommon(common, f.name, text) })}
                   />
                 ))}
                 <FieldInput
                   field={slippage}
+                  small
                   text={t.market.setup.slippage}
                   set={(text) => t.market.set({ slippage: text })}
                 />

@@ -3,7 +3,8 @@
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { BacktestRequest, Param, Strategy } from "../api.gen";
 import { type Draft, draftOf, faultOf, faultsOf, settingsOf } from "../draft";
-import { may, say, status } from "../store";
+import { warn } from "../effects";
+import { may, status } from "../store";
 import { nameOf } from "./catalog";
 import { available, useHistory } from "./history";
 import { useLoaded } from "./load";
@@ -133,7 +134,7 @@ function useChanges(id: string, original: string | undefined): [Changes, (how: (
     latest.current = tidy(how(latest.current));
     setChanges(latest.current);
     if (!writeDraft(id, latest.current))
-      say("This browser cannot store the draft: save the strategy before you leave", true);
+      warn("This browser cannot store the draft: save the strategy before you leave");
   };
   return [changes, change];
 }

@@ -1,0 +1,164 @@
+// Tests with a real node that dialogs say what a change does to positions, and change nothing else:
+//
+//   node browser/effects.mjs '{"nodes": {"n1": "http://…"}}'
+//
+// The node trades nothing yet, and its simulated exchange lists XRPUSDT, SOLUSDT and LTCUSDT.
+
+import { check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
+
+const url = `${JSON.parse(process.argv[2]).nodes.n1}/`;
+const browser = await launch();
+// On a busy machine the node can lack capacity for a moment.
+const { page, problems } = await open(browser, { url, expected: [/status of 503.*\/(previews|weights|check)$/] });
+
+const dialog = page.getByRole("dialog");
+const button = (name, within = dialog) => within.getByRole("button", { name, exact: true });
+const field = (name) => dialog.getByRole("textbox", { name, exact: true });
+const forecast = dialog.getByRole("group", { name: "What this would do" });
+const shown = page.getByRole("group", { name: "Warnings and effects" });
+const dismiss = () => page.getByRole("button", { name: "Dismiss the warnings" }).click();
+
+async function call(path, body, method = body ? "POST" : "GET") {
+  const headers = { "Content-Type": "application/json" };
+  const response = await fetch(`${url}api/v1${path}`, { method, headers, body: JSON.stringify(body) });
+  check(response.ok, `${path}: ${await response.clone().text()}`);
+  return response.json();
+}
+
+const bookOf = async (symbol, name) => (await call(`/symbols/${symbol}`)).books.find((b) => b.book === name);
+const holds = async (symbol, book) =>
+  (await call(`/positions?symbol=${symbol}`)).some((p) => p.book === book && Number(p.held) > 0);
+
+/** Clicks a button of the dialog, and returns the change that the page sends. */
+async function submit(name) {
+  const sent = page.waitForRequest((r) => r.method() !== "GET" && /v1\/(symbols|baskets|orders)/.test(r.url()));
+  await button(name).click();
+  const r = await sent;
+  await dialog.waitFor({ state: "detached" });
+  return `${r.method()} ${r.url().split("v1")[1]} ${r.postData()}`;
+}
+
+async function portfolioSettings() {
+  await button("Actions for portfolio model", page).click();
+  await page.getByRole("menuitem", { name: "Settings…" }).click();
+}
+
+const source = `timeframe = "1m"
+gain = param("gain", 0.5, low = 0.1, high = 0.9)
+exits(take_profit = gain)
+entry = close > 0
+exit = False
+`;
+
+await run([
+  [
+    "a script and a portfolio hold coins",
+    async () => {
+      await call("/strategies", { name: "mine", source });
+      const trading = { strategy: "mine", budget: "200", stop_loss: "20%", params: { gain: "0.6" } };
+      await call("/symbols/start", { symbols: ["XRPUSDT"], trading });
+      await call("/baskets/model/start", { weights: { SOL: "0.5", LTC: "0.5" }, trading: { budget: "400" } });
+      await until("the purchases", async () => (await holds("XRPUSDT", "mine")) && holds("LTCUSDT", "model"));
+    },
+  ],
+  [
+    "the workbench starts from the book's settings, shows the script's exit, and changes only the version",
+    async () => {
+      await page.goto(`${url}#/strategies/mine@1`);
+      await page.getByRole("textbox", { name: "Script" }).press("Control+End");
+      await page.keyboard.insertText("# a comment\n");
+      await button("Start…", page).click();
+      await dialog.getByRole("button", { name: /^Symbol: / }).click();
+      await dialog.locator(".picker button", { hasText: "XRPUSDT" }).click();
+      await dialog.getByText("XRPUSDT already has mine").waitFor();
+      const values = [await field("Budget").inputValue(), await field("Stop-loss").inputValue()];
+      check(values.join() === "200,20", `the form has ${values}`);
+      const declared = () => field("Take-profit").getAttribute("placeholder");
+      await until("the script's exit", async () => (await declared()) === "60");
+      await field("gain").fill("0.7");
+      await until("the script's exit for the parameter", async () => (await declared()) === "70");
+      await field("gain").fill("0.6");
+      await until("the script's exit as before", async () => (await declared()) === "60");
+      await sound(page, "a book that exists");
+      const sent = await submit("Save 1 change");
+      check(sent === 'PATCH /symbols/XRPUSDT {"book":"mine","trading":{"strategy":"mine@2"}}', sent);
+      const b = await bookOf("XRPUSDT", "mine");
+      const got = [b.strategy, b.budget, b.stop_loss, b.take_profit].join();
+      check(got === "mine@2,200,0.2,0.6", got);
+    },
+  ],
+  [
+    "removing a stop warns above the button, until a field changes",
+    async () => {
+      await page.goto(`${url}#/symbols/XRPUSDT`);
+      await button("Settings for mine", page).click();
+      await field("Stop-loss").fill("");
+      await button("Save 1 change").click();
+      await forecast.getByText(/XRPUSDT\/mine: stop .* → none/).waitFor();
+      for (const size of [phone, desktop]) {
+        await page.setViewportSize(size);
+        await until("the page to fit", () => sound(page, "a forecast").then(() => true));
+        const [lines, go] = [await forecast.boundingBox(), await button("Save anyway").boundingBox()];
+        const gap = go.y - lines.y - lines.height;
+        check(lines.y > 0 && gap > 0 && gap < 80 && go.y + go.height <= size.height, JSON.stringify([lines, go]));
+      }
+      check((await bookOf("XRPUSDT", "mine")).stop_loss === "0.2", "the dry run has removed the stop");
+      await field("Stop-loss").fill("0.05");
+      await forecast.waitFor({ state: "detached" });
+      await dialog.getByText("This is 0.05%. For 5%, enter 5.").waitFor();
+      await dialog.getByText("A stop of 0.05% is nearer than the").waitFor();
+    },
+  ],
+  [
+    "a change that sells says so on its button, and once afterwards",
+    async () => {
+      await field("Stop-loss").fill("20");
+      await field("Max age").fill("1s");
+      await button("Save 1 change").click();
+      await button("Save and sell").waitFor();
+      check(await holds("XRPUSDT", "mine"), "it has sold before the confirmation");
+      await submit("Save and sell");
+      check((await shown.getByText(/XRPUSDT\/mine: sells/).count()) === 1, await shown.textContent());
+      await until("the sale", async () => !(await holds("XRPUSDT", "mine")));
+      await dismiss();
+    },
+  ],
+  [
+    "a sale of everything says what it has left",
+    async () => {
+      const order = (more) => call("/orders", { symbol: "XRPUSDT", quantity: "0", spend: "0", price: "0", ...more });
+      // The first order is refused until the new strategy manual has seen a trade.
+      await until("the purchase", () => order({ side: "BUY", spend: "200" }));
+      await until("the coins", () => holds("XRPUSDT", "manual"));
+      const { held, bought_at } = (await call("/positions?symbol=XRPUSDT")).find((p) => p.book === "manual");
+      await order({ side: "SELL", quantity: (held * 0.8).toFixed(0), price: (bought_at * 1.3).toFixed(2) });
+      await button("Sell XRPUSDT", page).click();
+      await submit("Sell with play money");
+      await page.getByText("Only a part is sold").waitFor();
+      await shown.getByText("stay in limit orders").waitFor();
+      await dismiss();
+    },
+  ],
+  [
+    "a portfolio's stop-loss starts no stopped coin, and its drift says that it does",
+    async () => {
+      await call("/symbols/LTCUSDT", { book: "model", trading: { status: "stopping" } }, "PATCH");
+      await until("the stop", async () => (await bookOf("LTCUSDT", "model")).status === "off");
+      await page.goto(`${url}#/`);
+      await portfolioSettings();
+      await field("Stop-loss").fill("30");
+      const sent = await submit("Save");
+      check(sent === 'PATCH /baskets/model {"trading":{"stop_loss":"0.3"}}', sent);
+      await portfolioSettings();
+      await field("Drift").fill("3");
+      await dialog.getByText("saving starts LTCUSDT again").waitFor();
+      await button("Save and start").click();
+      await forecast.getByText("LTCUSDT/model").waitFor();
+      await button("Cancel").click();
+      const { status, stop_loss } = await bookOf("LTCUSDT", "model");
+      check(status === "off" && stop_loss === "0.3", `${status}, with a stop-loss of ${stop_loss}`);
+    },
+  ],
+  ["the browser reported no problems", async () => check(problems.length === 0, problems.join("\n"))],
+]);
+await browser.close();
