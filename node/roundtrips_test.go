@@ -3,6 +3,7 @@ package node_test
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,8 +23,7 @@ type roundTrips struct {
 const spotOnly = -1
 
 // roundTripSteps are a user's commands. A step whose name begins with "then" follows the one before at once, and ends when the
-// exchange has the orders. Its time includes the wait for the next trade, which can be three round trips. After its commit, a command
-// that makes strategies act reads prices for its forecast unless its checks have, and then their candles.
+// exchange has the orders. Its time includes the wait for the next trade, which can be three round trips.
 var roundTripSteps = []struct {
 	name string
 	most roundTrips
@@ -34,7 +34,8 @@ var roundTripSteps = []struct {
 	{"trade start", roundTrips{2, 1, 1, 0},
 		sends("POST /symbols/start", `{"symbols":ALL,"store":false,"trading":{"strategy":"trend","budget":"100","stop_loss":"0.05"}}`)},
 	{"then the traders", roundTrips{2, 7, 7, 0}, func(r *farRun) { r.untilLogged("trader started", len(r.symbols)) }},
-	{"trade settings --budget", roundTrips{2, 1, 2, 0}, sends("PATCH /symbols", `{"symbols":ALL,"change":{"trading":{"budget":"200"}}}`)},
+	{"trade settings --budget", roundTrips{2, 1, 2, 6}, // the traders use up the limit for candles
+		sends("PATCH /symbols", `{"symbols":ALL,"change":{"trading":{"budget":"200"}}}`)},
 	{"trade settings --stop-loss", roundTrips{1, 0, 1, 0}, sends("PATCH /symbols", `{"symbols":ALL,"change":{"trading":{"stop_loss":"0.1"}}}`)},
 	{"trade stop", roundTrips{}, sends("PATCH /symbols", `{"symbols":ALL,"change":{"trading":{"status":"stopping"}}}`)},
 	{"trade remove", roundTrips{}, sends("PATCH /symbols", `{"symbols":ALL,"change":{"book":"trend","remove_book":true}}`)},
@@ -82,6 +83,11 @@ var roundTripSteps = []struct {
 	}},
 }
 
+// forecastSteps take one more round trip after their commit, in which their forecast reads prices or candles. That delays no order,
+// so it counts for the step that follows.
+var forecastSteps = []string{"trade start --dry-run", "trade start", "trade settings --budget", "basket stop", "portfolio start", "signal",
+	"basket settings --stop-loss", "basket settings --take-profit"}
+
 // sends returns a step that sends a request, and fails if the node has left out a check.
 func sends(route, body string) func(*farRun) {
 	return func(r *farRun) {
@@ -104,6 +110,7 @@ func TestRoundTripsOfCommandsAndOrders(t *testing.T) {
 			t.Run(fmt.Sprint(protocol, "/", symbols), func(t *testing.T) {
 				inVirtualTime(t, func(t *testing.T) {
 					r := newFarRun(t, protocol, symbols, 1).start()
+					var forecast time.Duration // of the step before
 					for _, step := range roundTripSteps {
 						most := map[string]int{"binance": step.most.binance, "okx": step.most.okx, "futures": step.most.futures}[protocol]
 						if protocol == "okx" && symbols == 100 {
@@ -114,9 +121,13 @@ func TestRoundTripsOfCommandsAndOrders(t *testing.T) {
 						}
 						if !strings.HasPrefix(step.name, "then ") {
 							time.Sleep(3 * time.Second) // for OKX's rate limits
+							forecast = 0
 						}
-						began := time.Now()
+						began := time.Now().Add(-forecast)
 						step.do(r)
+						if forecast = 0; slices.Contains(forecastSteps, step.name) {
+							forecast, most = farRoundTrip, most+1
+						}
 						if took := time.Since(began); took > time.Duration(most)*longest+farRoundTrip/2 {
 							t.Errorf("%s: %.1f round trips, want at most %d", step.name, float64(took)/float64(farRoundTrip), most)
 						}
