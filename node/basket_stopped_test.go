@@ -33,7 +33,7 @@ func TestSettingsDoNotStartAStoppedBasket(t *testing.T) {
 func TestStartWithSettingsWarnsThatTheBasketWasStopped(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := stoppedBasket(t)
-		const warning = "top was stopped, and this has started it again. To change only the settings, use 'hedgehog basket settings top'."
+		const warning = "top: was stopped, and starts again"
 		for _, want := range []bool{true, false} { // the second start finds it running
 			b, err := n.StartBasket(t.Context(), "top", api.BasketChange{Trading: []byte(`{"stop_loss":"0.1"}`)})
 			if err != nil || b.Status != api.BasketOn || strings.Contains(strings.Join(b.Warnings, " "), warning) != want {

@@ -155,9 +155,8 @@ func (r *farRun) untilNone(kind orderKind) {
 	r.until(func() bool { return r.symbolsWith(kind) == 0 })
 }
 
-// send sends a request such as "POST /halt", and returns the warnings in the answer. In the body, ALL stands for the list of symbols,
-// and FIRST for the first one.
-func (r *farRun) send(route, body string) (warnings []string) {
+// call sends a request such as "POST /halt". In the body, ALL stands for the list of symbols, and FIRST for the first one.
+func (r *farRun) call(route, body string) (status int, answer []byte) {
 	r.t.Helper()
 	method, path, _ := strings.Cut(route, " ")
 	body = strings.NewReplacer("ALL", `["`+strings.Join(r.symbols, `","`)+`"]`, "FIRST", `"`+r.symbols[0]+`"`).Replace(body)
@@ -171,15 +170,22 @@ func (r *farRun) send(route, body string) (warnings []string) {
 		r.t.Fatal(err)
 	}
 	defer func() { _ = response.Body.Close() }()
-	text, _ := io.ReadAll(response.Body)
+	answer, _ = io.ReadAll(response.Body)
+	return response.StatusCode, answer
+}
+
+// send is call for a request that must succeed. It returns the warnings in the answer.
+func (r *farRun) send(route, body string) (warnings []string) {
+	r.t.Helper()
+	status, text := r.call(route, body)
 	var answer struct {
 		Warnings []string
 		Settings []api.Settings
 		Failed   map[string]string
 	}
 	_ = json.Unmarshal(text, &answer) // other answers have no warnings
-	if response.StatusCode != http.StatusOK || len(answer.Failed) > 0 {
-		r.t.Fatalf("%s: %s %.500s", route, response.Status, text)
+	if status != http.StatusOK || len(answer.Failed) > 0 {
+		r.t.Fatalf("%s: status %d: %.500s", route, status, text)
 	}
 	for _, s := range answer.Settings {
 		answer.Warnings = append(answer.Warnings, s.Warnings...)

@@ -165,8 +165,8 @@ func TestSymbolThatLeavesTheListKeepsItsStopAndItsSlot(t *testing.T) {
 		// With two slots, there is still no budget for another symbol.
 		for hold := 1; hold <= 2; hold++ {
 			b := start(api.BasketChange{Symbols: []string{"SOL", "ETH"}, Hold: &hold})
-			if warned := strings.Contains(fmt.Sprint(b.Warnings), "BTCUSDT buys nothing more"); warned != (hold == 1) {
-				t.Errorf("warnings %q", b.Warnings)
+			if warned := strings.Contains(fmt.Sprint(b.Effects.Lines()), "is no member any more, and keeps its exits"); warned != (hold == 1) {
+				t.Errorf("effects %q", b.Effects.Lines())
 			}
 			waitFor(t, "the explanation", func() (string, bool) {
 				w, _ := n.Why(t.Context(), "SOLUSDT")

@@ -43,6 +43,9 @@ func (r *run) report(commands []replicated.Command) api.Effects {
 	for _, key := range slices.SortedFunc(maps.Keys(r.books), compareKeys) {
 		b := r.books[key]
 		c := b.compare(r.inputs[key], r.wasStopped(b) && !restarted[key.Name] && !asksToStart(commands, key), r.now)
+		if !c.After.Held.IsZero() && r.hasLeft(key) {
+			c.say(plain, "is no member any more, and keeps its exits and its slot until it has sold")
+		}
 		if len(c.parts) > 0 {
 			c.Text = nameOf(key) + ": " + strings.Join(c.parts, "; ")
 			all.Books = append(all.Books, c.Effect)
@@ -75,6 +78,14 @@ func (r *run) wasStopped(b *book) bool {
 	return slices.ContainsFunc(r.baskets, func(of basket) bool {
 		return of.before != nil && of.before.Name() == b.Name &&
 			(slices.Contains(of.before.Symbols, b.Symbol) || of.before.Follow != nil && slices.Contains(of.before.Follow.Symbols(), b.Symbol))
+	})
+}
+
+// hasLeft reports whether the commands have dropped a book's symbol from a basket that goes on.
+func (r *run) hasLeft(key risk.BookKey) bool {
+	return slices.ContainsFunc(r.baskets, func(of basket) bool {
+		return of.before != nil && of.before.Name() == key.Name &&
+			slices.Contains(of.before.Symbols, key.Symbol) && !slices.Contains(of.after.Symbols, key.Symbol)
 	})
 }
 

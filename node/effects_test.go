@@ -1,0 +1,203 @@
+package node_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/line"
+	"hedgehog/node/api"
+)
+
+// apiCall is a route such as "POST /halt" with a body; see farRun.send.
+type apiCall struct{ route, body string }
+
+func setsBook(book, fields string) apiCall {
+	return apiCall{"PATCH /symbols", fmt.Sprintf(`{"symbols":[FIRST],"change":{"book":%q,"trading":{%s}}}`, book, fields)}
+}
+
+func startsPortfolio(fields string) apiCall {
+	return apiCall{"POST /baskets/p/start", "{" + fields + "}"}
+}
+
+var (
+	addsScript   = apiCall{"POST /strategies", `{"name":"mine","source":"timeframe, warmup = '1m', 1\nentry, exit = close > 99, False"}`}
+	startsScript = apiCall{"POST /symbols/start", `{"symbols":[FIRST],"trading":{"strategy":"mine","budget":"200","stop_loss":"0.05"}}`}
+	holdsHalf    = startsPortfolio(`"weights":{FIRST:"0.5"},"trading":{"budget":"2000","stop_loss":"0.1"}`)
+	holdsFuture  = startsPortfolio(`"weights":{FIRST:"1"},"trading":{"budget":"1000","leverage":10}`)
+	stopsFirst   = apiCall{"PATCH /symbols", `{"symbols":[FIRST],"change":{"trading":{"status":"stopping"}}}`}
+	halts        = apiCall{"POST /halt", `{"level":"halt"}`}
+)
+
+// effectCases have the price of 100. The symbol is CAAX.
+var effectCases = map[string]struct {
+	protocol string // binance by default
+	given    []apiCall
+	change   apiCall
+	want     string // the concerns and the text without its symbol; empty: no effect
+	orders   string // at the exchange afterwards
+}{
+	"start": {given: []apiCall{addsScript}, change: startsScript,
+		want: "[] mine: buys 2 CAAX (200.00 USDT) now; stop 95", orders: "bought 2, stop 95"},
+	"form without the stop": {given: []apiCall{addsScript, startsScript}, change: setsBook("mine", `"stop_loss":"0","budget":"1000"`),
+		want: "[looser_stop] mine: stop 95 → none; budget 200 → 1000", orders: "bought 2"},
+	"tighter stop": {given: []apiCall{holdsHalf}, change: apiCall{"PATCH /baskets/p", `{"trading":{"stop_loss":"0.05"}}`},
+		want: "[] p: stop 90 → 95", orders: "bought 10, stop 95"},
+	"stop near the price": {given: []apiCall{holdsHalf}, change: apiCall{"PATCH /baskets/p", `{"trading":{"stop_loss":"0.005"}}`},
+		want: "[sells] p: stop 90 → 99.5; at a price of 100, the stop may sell at once", orders: "bought 10, stop 99.5"},
+	"maximum age": {given: []apiCall{addsScript, startsScript}, change: setsBook("mine", `"max_age":"5s"`),
+		want: "[sells] mine: sells 1.9 CAAX (190.00 USDT) now, by its maximum age", orders: "bought 2, sold 1.9"},
+	"empty book": {given: []apiCall{holdsHalf}, change: setsBook("manual", `"strategy":"manual","stop_loss":"0.05"`),
+		want: "[missed] manual: holds nothing, so this changes no position; the coins are in p", orders: "bought 10, stop 90"},
+	"stopped coin": {given: []apiCall{holdsHalf, stopsFirst}, change: startsPortfolio(`"drift":"0.03"`),
+		want: "[restarts] p: was stopped, and starts again", orders: "bought 10, stop 90"},
+	"stopped coin without a position": {given: []apiCall{halts, holdsHalf, stopsFirst, {"POST /halt", `{"level":""}`}},
+		change: startsPortfolio(`"drift":"0.03"`),
+		want:   "[restarts] p: was stopped, and starts again; buys 10 CAAX (1000.00 USDT) now; stop 90", orders: "bought 10, stop 90"},
+	"start and nothing else": {given: []apiCall{holdsHalf, {"POST /baskets/p/stop", ""}}, change: startsPortfolio(""), orders: "bought 10, stop 90"},
+	"candles": {given: []apiCall{holdsHalf}, change: apiCall{"PATCH /symbols", `{"symbols":ALL,"change":{"aggregating":true}}`},
+		orders: "bought 10, stop 90"},
+	"stream": {given: []apiCall{holdsHalf}, change: apiCall{"PATCH /symbols", `{"symbols":ALL,"change":{"streaming":false}}`},
+		want: "[unwatched] p: without the stream, the exits of its 9.99 CAAX see a price only every few seconds", orders: "bought 10, stop 90"},
+	"unassign": {given: []apiCall{holdsHalf}, change: apiCall{"POST /cluster/assign", `{"symbols":ALL,"unassign":true}`},
+		want: "[unwatched] p: no node trades the symbol, so only the orders at the exchange protect its 9.99 CAAX", orders: "bought 10, stop 90"},
+	"resume": {given: []apiCall{addsScript, halts, startsScript}, change: apiCall{"POST /halt", `{"level":""}`},
+		want: "[] mine: buys 2 CAAX (200.00 USDT) now; stop 95", orders: "bought 2, stop 95"},
+	"higher limit": {given: []apiCall{addsScript, {"PUT /limits", `{"assets":{"USDT":{"budget":"50"}}}`}, startsScript}, change: apiCall{"PUT /limits", `{}`},
+		want: "[] mine: buys 2 CAAX (200.00 USDT) now; stop 95", orders: "bought 2, stop 95"},
+	"signal": {protocol: "okx", given: []apiCall{holdsHalf}, change: apiCall{"POST /baskets/p/signals", `{"request_id":"1","symbol":FIRST,"weight":"0"}`},
+		want: "[sells] p: sells 9.9 CAAX (990.00 USDT) now", orders: "bought 10, sold 9.9"},
+	"lower leverage": {protocol: "futures", given: []apiCall{holdsFuture}, change: startsPortfolio(`"trading":{"leverage":1}`),
+		want: "[missed] p: stays at 10×, since leverage 1 applies to the next position", orders: "bought 99.5, stop 95"},
+	"reversal": {protocol: "futures", given: []apiCall{holdsFuture},
+		change: apiCall{"POST /baskets/p/signals", `{"request_id":"1","symbol":FIRST,"weight":"-0.5"}`},
+		want:   "[enlarges] p: closes 99.5 CAAX (9950.00 USDT) and opens short 49.2 CAAX (4920.00 USDT) now; stop 105",
+		orders: "bought 99.5, sold 49.2, sold 99.5, stop 105"},
+}
+
+func TestChangesAndTheirDryRunsSayWhatHappensAtTheExchange(t *testing.T) {
+	for name, c := range effectCases {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				r := newFarRun(t, c.protocol, 1, 1)
+				time.Sleep(2*time.Minute + 5*time.Second) // for candles
+				r.start()
+				for _, given := range c.given {
+					r.send(given.route, given.body)
+					time.Sleep(8 * time.Second)
+				}
+				before := r.ordersText()
+				dry := r.effectsOf(strings.Replace(c.change.route, " ", " "+api.DryRunPath, 1), c.change.body)
+				if time.Sleep(3 * time.Second); r.ordersText() != before {
+					t.Errorf("the dry run has changed the orders from %q to %q", before, r.ordersText())
+				}
+				made := r.effectsOf(c.change.route, c.change.body)
+				for _, e := range []api.Effects{dry, made} {
+					var lines []string
+					for _, b := range e.Books {
+						lines = append(lines, fmt.Sprint(b.Concerns, " ", strings.TrimPrefix(b.Text, r.symbols[0]+"/")))
+					}
+					if got := strings.Join(slices.Concat(lines, e.Unknown), "\n"); got != c.want || e.Risky == strings.HasPrefix(c.want+"[]", "[]") {
+						t.Errorf("effects %q, risky %t; want %q", got, e.Risky, c.want)
+					}
+				}
+				if time.Sleep(40 * time.Second); r.ordersText() != c.orders { // a refused order is repeated after up to 32 seconds
+					t.Errorf("orders %q, want %q", r.ordersText(), c.orders)
+				}
+			})
+		})
+	}
+}
+
+// effectsOf sends a request, and returns the effects in its answer.
+func (r *farRun) effectsOf(route, body string) api.Effects {
+	r.t.Helper()
+	var answer api.DryRun
+	if status, text := r.call(route, body); status != http.StatusOK || json.Unmarshal(text, &answer) != nil {
+		r.t.Fatalf("%s: status %d: %s", route, status, text)
+	}
+	return answer.Effects
+}
+
+// ordersText describes the filled orders and the open stops in the exchange's journal.
+func (r *farRun) ordersText() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var texts []string
+	for o := range maps.Values(r.orders) {
+		if isOpen(o) {
+			texts = append(texts, "stop "+o.StopPrice.String())
+		} else if o.Status == exchange.Filled {
+			texts = append(texts, map[exchange.Side]string{exchange.Buy: "bought ", exchange.Sell: "sold "}[o.Side]+o.Quantity.String())
+		}
+	}
+	slices.Sort(texts)
+	return strings.Join(texts, ", ")
+}
+
+func TestChangeWithoutPricesIsMadeAndStillWarnsOfALooserStop(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newFarRun(t, "binance", 1, 1).start()
+		r.send(holdsHalf.route, holdsHalf.body)
+		r.untilAll(isStopAt(90))
+		time.Sleep(time.Second)
+		r.line.Stall(10*time.Second, line.Down)
+		began := time.Now()
+		if r.send(halts.route, halts.body); time.Since(began) > farRoundTrip/2 {
+			t.Errorf("the halt took %s", time.Since(began))
+		}
+		e := r.effectsOf("PATCH /baskets/p", `{"trading":{"stop_loss":"0.2"}}`)
+		want := []string{"warning: CAAXUSDT/p: has its stop at 80 instead of 90", "note: CAAXUSDT/p may trade at once: the exchange has sent no price"}
+		if !reflect.DeepEqual(e.Lines(), want) || time.Since(began) > 3*time.Second {
+			t.Errorf("%q after %s, want %q", e.Lines(), time.Since(began), want)
+		}
+		r.untilAll(isStopAt(80))
+	})
+}
+
+func TestDryRunFailsAndWarnsAsItsChangeWould(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newFarRun(t, "binance", 1, 1).start()
+		r.send(holdsHalf.route, holdsHalf.body)
+		r.send("POST /baskets/p/stop", "")
+		for _, c := range []struct {
+			apiCall
+			status int
+			want   string
+		}{
+			{apiCall{"POST /baskets/none/signals", `{"request_id":"1","symbol":FIRST,"weight":"1"}`}, http.StatusNotFound, "there is no portfolio"},
+			{apiCall{"POST /baskets/p/signals", `{"request_id":"1","symbol":FIRST,"weight":"1"}`}, http.StatusConflict, "refused"},
+			{apiCall{"PUT /limits", `{"revision":7}`}, http.StatusConflict, "limits"},
+			{apiCall{"POST /symbols/start", `{"symbols":["NONEUSDT"]}`}, http.StatusOK, `"failed":{"NONEUSDT":"unknown symbol`},
+			{setsBook("naive", `"stop_loss":"0.0005"`), http.StatusOK, "stop-loss of 0.05% is nearer than the fees of a round trip, 0.2%"},
+			{apiCall{"PATCH /baskets/p", `{"trading":{"trailing_stop":"0.001"}}`}, http.StatusOK, "trailing stop of 0.1% is nearer than the fees"},
+		} {
+			for _, route := range []string{strings.Replace(c.route, " ", " "+api.DryRunPath, 1), c.route} {
+				if status, text := r.call(route, c.body); status != c.status || !strings.Contains(string(text), c.want) {
+					t.Errorf("%s: status %d, %.300s; want %d and %q", route, status, text, c.status, c.want)
+				}
+			}
+		}
+	})
+}
+
+func TestForecastNamesTheBooksThatItHasNotRun(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newFarRun(t, "binance", 23, 1).start()
+		e := r.effectsOf("POST /dry-run/symbols/start", `{"symbols":ALL,"trading":{"strategy":"naive","budget":"500"}}`)
+		if want := "CAUXUSDT/naive and 2 others may trade at once"; len(e.Books) != 20 || len(e.Unknown) != 1 || !strings.HasPrefix(e.Unknown[0], want) {
+			t.Errorf("%d books and the notes %q; want 20, and %q", len(e.Books), e.Unknown, want)
+		}
+		if time.Sleep(10 * time.Second); r.symbolsWith(func(sim.JournalEntry) bool { return true }) > 0 {
+			t.Error("the dry run has placed orders")
+		}
+	})
+}
