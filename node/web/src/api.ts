@@ -1,7 +1,7 @@
 // Requests to the node's API.
 
 import type {
-  Account, AssignRequest, AuditEntry, Balance, Basket, BasketChange, BasketSettings, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, Effects, EquityPoint, Fill, Halt, History, HistoryGap, Limits, ManualOrder, Order, Overview, Plan,
+  Account, AssignRequest, AuditEntry, Balance, Basket, BasketChange, BasketSettings, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, DryRun, EquityPoint, Fill, Halt, History, HistoryGap, Limits, ManualOrder, Order, Overview, Plan,
   Position, PositionFill, Profit, ProfitReport, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, Ticker, TradeEvent, TradingEvent,
   SignalRecord, SignalSecret, WeightsPreview, WeightsPreviewRequest, Why,
 } from "./api.gen";
@@ -86,8 +86,8 @@ async function post<T>(method: string, path: string, body?: unknown): Promise<T>
 
 /** A change whose effects the node can forecast. The form of a dialog sends it. */
 export interface Proposal<T> {
-  /** Never fails, and changes nothing. What it cannot find out is in unknown. */
-  forecast: () => Promise<Effects>;
+  /** Never fails, and changes nothing. What it cannot find out is in effects.unknown. */
+  forecast: () => Promise<DryRun>;
   commit: () => Promise<T>;
 }
 
@@ -95,13 +95,12 @@ export interface Proposal<T> {
 const forecastTimeout = 8000;
 
 function proposal<T>(method: string, path: string, body?: unknown): Proposal<T> {
-  const unknown = (e: Error): Effects => {
+  const unknown = (e: Error): DryRun => {
     const why = e.message.startsWith("no such address") ? "the node is of an earlier release" : e.message;
-    return { risky: false, books: [], unknown: [`The change was made without a forecast: ${why}`] };
+    return { effects: { risky: false, books: [], unknown: [`The change was made without a forecast: ${why}`] } };
   };
   return {
-    forecast: () =>
-      call<{ effects: Effects }>(method, `/dry-run${path}`, body, AbortSignal.timeout(forecastTimeout)).then((a) => a.data.effects, unknown),
+    forecast: () => call<DryRun>(method, `/dry-run${path}`, body, AbortSignal.timeout(forecastTimeout)).then(data, unknown),
     commit: () => post<T>(method, path, body),
   };
 }

@@ -171,7 +171,7 @@ export function textOf(f: Field, input: string): string {
 export function percentHint(input: string, high = "1"): string {
   const n = numberOf(input);
   if (n === null || sign(n) <= 0 || compare(n, "1") >= 0 || compare(n, high) > 0) return "";
-  return `This is ${trim(n)}%. For ${percent(n)}, enter ${trim(multiply(n, "100"))}.`;
+  return `This is ${trim(n)}%.\nFor ${percent(n)}, enter ${trim(multiply(n, "100"))}.`;
 }
 
 /** Returns percentHint for the input of a field, unless such small percentages are usual in it. */
@@ -247,11 +247,11 @@ export function differences(s: Strategy, before: Draft, after: Draft, declared: 
   const lines = (fields: Field[], part: "common" | "params") =>
     fields.flatMap((f) => {
       const [was, is] = [before, after].map((d, i) => {
-        const script = part === "common" && inherited(f, d.common, declared[i]);
-        return script ? `the script's ${shown(f, script)}` : shown(f, d[part][f.name]!);
+        const script = part === "common" ? inherited(f, d.common, declared[i]) : undefined;
+        return { owner: script ? "the script's " : "", text: script ?? d[part][f.name]! };
       });
-      const kept = same(f, before[part][f.name]!, after[part][f.name]!);
-      return was === is || (kept && !`${was}${is}`.includes("script")) ? [] : [`${f.name} ${was} → ${is}`];
+      if (was!.owner === is!.owner && same(f, was!.text, is!.text)) return [];
+      return [`${f.name} ${[was!, is!].map((v) => v.owner + shown(f, v.text)).join(" → ")}`];
     });
   return [...lines(common, "common"), ...lines(s.params, "params")];
 }

@@ -1,7 +1,7 @@
 // The warnings and effects in the answers to changes, which the page shows in one place.
 
 import { signal } from "@preact/signals";
-import type { Effects } from "./api.gen";
+import type { DryRun, Effects } from "./api.gen";
 import { isPerpetual, sentence } from "./format";
 
 export interface Line {
@@ -52,19 +52,22 @@ export function report(lines: Line[]): void {
 /** Shows a warning of the page until the user dismisses it. */
 export const warn = (text: string) => report([{ kind: "warning", text }]);
 
-const concernsOf = (e: Effects | null) =>
-  e?.books.flatMap((b) => (b.concerns ?? []).map((c) => `${b.symbol}/${b.book} ${c} ${Boolean(b.sells)}`)) ?? [];
+/** Returns what a forecast warns of, without the amounts, which follow the price. */
+const concernsOf = ({ effects, warnings = [] }: DryRun) => [
+  ...effects.books.flatMap((b) => (b.concerns ?? []).map((c) => `${b.symbol}/${b.book} ${c} ${Boolean(b.sells)}`)),
+  ...warnings.map((text) => text.replace(/[\d.]+/g, "")),
+];
 
-/** Reports whether a forecast warns of something that the one which the user has seen did not. Amounts follow the price. */
-export function warnsAnew(forecast: Effects, seen: Effects | null): boolean {
-  const known = new Set(concernsOf(seen));
+/** Reports whether a forecast warns of something that the one which the user has seen did not. */
+export function warnsAnew(forecast: DryRun, seen: DryRun | null): boolean {
+  const known = new Set(seen && concernsOf(seen));
   return concernsOf(forecast).some((c) => !known.has(c));
 }
 
 /** Returns the text of the button that accepts a forecast: "Save and sell" or "Save anyway" for "Save 1 change". */
-export function acceptance(action: string, forecast: Effects): string {
+export function acceptance(action: string, { effects }: DryRun): string {
   const [verb] = action.split(" ");
-  const selling = forecast.books.filter((b) => b.sells);
+  const selling = effects.books.filter((b) => b.sells);
   if (selling.length === 0) return `${verb} anyway`;
   return `${verb} and ${selling.every((b) => isPerpetual(b.symbol)) ? "close" : "sell"}`;
 }

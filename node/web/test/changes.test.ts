@@ -124,9 +124,9 @@ describe("the change of a basket or a portfolio", () => {
 
 test("a percentage that looks like a fraction gets a hint", () => {
   const stop = field("stop_loss");
-  expect(hintOf(stop, "0.05")).toBe("This is 0.05%. For 5%, enter 5.");
+  expect(hintOf(stop, "0.05")).toBe("This is 0.05%.\nFor 5%, enter 5.");
   expect(["5", "1", "0.05%", "0", "", "x"].map((input) => hintOf(stop, input)).join("")).toBe("");
-  expect(hintOf(field("take_profit_table"), "0m=7, 90m=0.02")).toBe("This is 0.02%. For 2%, enter 2.");
+  expect(hintOf(field("take_profit_table"), "0m=7, 90m=0.02")).toBe("This is 0.02%.\nFor 2%, enter 2.");
   expect(hintOf({ ...stop, default: "0.002" }, "0.3")).toBe("");
   expect(portfolio.weightsHint("BTC=60%, ETH=0.4, SOL=0")).toBe("Without %, a weight is a fraction: ETH gets 40%.");
 });
@@ -141,12 +141,14 @@ test("a stop that is nearer than the fees of a round trip gets a warning", () =>
 
 describe("a forecast", () => {
   const of = (...books: Partial<Effect>[]) => ({
-    risky: true,
-    books: books.map((b) => ({ symbol: "A", book: "b", ...b }) as Effect),
+    effects: { risky: true, books: books.map((b) => ({ symbol: "A", book: "b", ...b }) as Effect) },
   });
 
   test("is shown once beside the warnings that repeat it", () => {
-    const effects = { ...of({ text: "A: buys" }, { text: "B: sells", concerns: ["sells"] }), unknown: ["No price."] };
+    const effects = {
+      ...of({ text: "A: buys" }, { text: "B: sells", concerns: ["sells"] }).effects,
+      unknown: ["No price."],
+    };
     const lines = linesOf({
       effects,
       settings: [{ warnings: ["B: sells", "Too much."] }, { warnings: ["Too much."] }],
@@ -165,6 +167,8 @@ describe("a forecast", () => {
     expect(warnsAnew(of({ buys: "1" }), null)).toBe(false);
     expect(warnsAnew(of({ concerns: ["sells"], text: "stop 99.1" }), near)).toBe(false);
     expect(warnsAnew(of({ concerns: ["sells"], sells: "3" }), near)).toBe(true);
+    const lacking = (amount: string) => ({ ...near, warnings: [`The account has only ${amount} USDT.`] });
+    expect([near, lacking("12.5")].map((seen) => warnsAnew(lacking("9"), seen))).toEqual([true, false]);
   });
 
   test("names a sale on the button", () => {

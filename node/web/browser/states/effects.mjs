@@ -9,7 +9,12 @@ const button = (page, name) => dialogOf(page).getByRole("button", { name, exact:
 const shown = (page) => page.getByRole("group", { name: "Warnings and effects" });
 const forecast = (...books) => [200, { effects: { risky: true, books } }];
 const looser = { symbol: "XRPUSDT", book: "naive", concerns: ["looser_stop"], text: "XRPUSDT/naive: stop 0.41 → none" };
-const sells = { ...looser, concerns: ["sells"], sells: "100", text: "XRPUSDT/naive: sells 100 XRP now" };
+const sells = {
+  ...looser,
+  concerns: ["sells"],
+  sells: "100",
+  text: "XRPUSDT/naive: sells 100 XRP (43.21 USDT) now, by its trailing stop",
+};
 
 async function changeBudget(page) {
   await page.getByRole("button", { name: "Settings for naive" }).click();
@@ -58,6 +63,27 @@ export const steps = [
           check(w.changed.length === 0, JSON.stringify(w.changed));
           await button(page, "Save and sell").click();
           await until("the change", () => w.changed.length === 1);
+        },
+        { at },
+      ),
+  ],
+  [
+    "a warning without an effect holds up a form, but no stop",
+    () =>
+      within(
+        (w) => {
+          w.dryRun = () => [200, { ...forecast()[1], warnings: ["Its script sells no more."] }];
+        },
+        async (page, w) => {
+          await changeBudget(page);
+          await button(page, "Save 1 change").click();
+          await dialogOf(page).getByText("Its script sells no more.").waitFor();
+          await button(page, "Cancel").click();
+          await page.getByRole("button", { name: "Stop naive" }).click();
+          await page.getByRole("menuitem", { name: "Stop now" }).click();
+          await button(page, "Stop").click();
+          await dialogOf(page).waitFor({ state: "detached" });
+          check(w.changed.map(([, , body]) => body.trading.status).join() === "stopping", JSON.stringify(w.changed));
         },
         { at },
       ),

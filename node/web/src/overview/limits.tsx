@@ -90,6 +90,7 @@ function LimitsForm({ limits, traded }: { limits: Limits; traded: string[] }) {
         <Group
           key={a}
           title={`In ${a}`}
+          unit={a}
           fields={assetLimitFields}
           typed={amounts[a]!}
           set={(typed) => setAmounts({ ...amounts, [a]: typed })}
@@ -102,11 +103,13 @@ function LimitsForm({ limits, traded }: { limits: Limits; traded: string[] }) {
 
 function Group({
   title,
+  unit = "",
   fields,
   typed,
   set,
 }: {
   title: string;
+  unit?: string;
   fields: Field[];
   typed: Texts;
   set: (typed: Texts) => void;
@@ -115,7 +118,13 @@ function Group({
     <fieldset class="two-columns">
       <legend>{title}</legend>
       {fields.map((f) => (
-        <FieldInput key={f.name} field={f} text={typed[f.name]!} set={(text) => set({ ...typed, [f.name]: text })} />
+        <FieldInput
+          key={f.name}
+          field={f}
+          unit={unit}
+          text={typed[f.name]!}
+          set={(text) => set({ ...typed, [f.name]: text })}
+        />
       ))}
     </fieldset>
   );

@@ -2,7 +2,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import * as api from "../api";
-import type { Book, Settings, Strategy } from "../api.gen";
+import type { Book, ScriptExits, Settings, Strategy } from "../api.gen";
 import {
   changesOf,
   type Draft,
@@ -196,7 +196,9 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
       }
     >
       {rival && <Notice tone="warn">A perpetual has only one strategy: stop and remove {rival.book} first.</Notice>}
-      {replaced && <Replaced symbol={symbol} book={replaced} trial={trial} draft={draft} set={setDraft} />}
+      {replaced && (
+        <Replaced symbol={symbol} book={replaced} trial={trial} draft={draft} declared={declared} set={setDraft} />
+      )}
       <BookFields
         strategies={offered}
         perpetual={perpetual}
@@ -210,16 +212,23 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
         free={freeToInvest(quote, overview.value, balances)}
         rejected={rejected}
         name={naming}
-        nameMatters={taken || Boolean(replaced)}
+        nameMatters={taken}
       />
     </DialogForm>
   );
 }
 
 /** Says that the workbench changes a book that exists, and offers the settings that it has tested. */
-function Replaced(p: { symbol: string; book: Book; trial: Trial; draft: Draft; set: (d: Draft) => void }) {
+function Replaced(p: {
+  symbol: string;
+  book: Book;
+  trial: Trial;
+  draft: Draft;
+  declared: ScriptExits;
+  set: (d: Draft) => void;
+}) {
   const tested = withTested(p.draft, p.trial.draft);
-  const others = differences(p.trial.strategy, p.draft, tested);
+  const others = differences(p.trial.strategy, p.draft, tested, [p.declared, p.declared]);
   return (
     <Notice
       title={`${p.symbol} already has ${p.book.book}${p.book.status === "on" ? "" : ", which this starts again"}`}

@@ -4,7 +4,7 @@ import { signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Proposal } from "../api";
-import type { Effects, Plan } from "../api.gen";
+import type { DryRun, Plan } from "../api.gen";
 import { acceptance, linesOf, report, warnsAnew } from "../effects";
 import { role, route, say } from "../store";
 import { Button } from "./controls";
@@ -77,7 +77,7 @@ export function DialogForm(p: FormProps) {
   const { title, action, kind = "primary", ready = true, run, outlook, note, children } = p;
   const [error, setError] = useState("");
   const [busy, setBusy] = useState(false);
-  const [forecast, setForecast] = useState<Effects | null>(null);
+  const [forecast, setForecast] = useState<DryRun | null>(null);
   const [paused, setPaused] = useState(false);
   // It counts when the values change and when the form closes. Both withdraw a change that waits for its forecast.
   const edits = useRef(0);
@@ -94,10 +94,12 @@ export function DialogForm(p: FormProps) {
     const submitted = edits.current;
     const send: Send = async (change) => {
       // An accepted forecast is made again, since the prices have moved.
-      const effects = await change.forecast();
+      const found = await change.forecast();
+      const { effects } = found;
       if (edits.current !== submitted) throw new Error("Nothing was changed, since you have edited the form.");
-      if (warnsAnew(effects, forecast)) {
-        setForecast(effects);
+      // A confirmation has no field to correct, so only its effects hold it up. Its other warnings come with the answer.
+      if (warnsAnew(p.values === undefined ? { effects } : found, forecast)) {
+        setForecast(found);
         setPaused(true);
         setTimeout(() => setPaused(false), warningPause);
         throw new Error(""); // the forecast says why
@@ -132,26 +134,28 @@ export function DialogForm(p: FormProps) {
       )}
       {forecast ? (
         <div role="alert">
-          <Lines label="What this would do" lines={linesOf({ effects: forecast })} />
+          <Lines label="What this would do" lines={linesOf(forecast)} />
         </div>
       ) : (
         p.warning
       )}
       <div class="strip">
         {note}
-        <Button large class="end" onClick={closeDialog}>
-          {action ? "Cancel" : "Done"}
-        </Button>
-        {action && (
-          <Button
-            large
-            submit
-            kind={kind === "danger" || forecast ? "primary danger" : "primary"}
-            disabled={busy || paused || !ready}
-          >
-            {busy ? "Working…" : forecast ? acceptance(action, forecast) : action}
+        <span class="row end fixed">
+          <Button large onClick={closeDialog}>
+            {action ? "Cancel" : "Done"}
           </Button>
-        )}
+          {action && (
+            <Button
+              large
+              submit
+              kind={kind === "danger" || forecast ? "primary danger" : "primary"}
+              disabled={busy || paused || !ready}
+            >
+              {busy ? "Working…" : forecast ? acceptance(action, forecast) : action}
+            </Button>
+          )}
+        </span>
       </div>
     </form>
   );
