@@ -61,6 +61,7 @@ type book struct {
 	known, next input
 	revoked     map[string]*strategy.Refusal
 	recalls     bool // the rehearsal begins with the known input
+	retries     bool // the log may allow a purchase that it has refused
 	freed       bool // it has sold, or cancelled a purchase
 
 	rehearsal *trading.Rehearsal // nil until it is run
@@ -139,7 +140,11 @@ func (b *book) recall(r *run) {
 func (b *book) follow(ctx context.Context, r *run) {
 	was := b.running
 	b.running = b.next
-	b.err = b.rehearsal.Follow(changed(was.settings, b.next.settings), changed(was.conditions, b.next.conditions), b.revoked)
+	settings := changed(was.settings, b.next.settings)
+	if b.retries {
+		settings = &b.next.settings // which ends the delays after refusals
+	}
+	b.err = b.rehearsal.Follow(settings, changed(was.conditions, b.next.conditions), b.revoked)
 	if errors.Is(b.err, trading.ErrStrategyChanged) {
 		b.anyway, b.err = trading.Traded{Decided: b.anyway.Decided}, b.start(ctx, r)
 	}

@@ -36,7 +36,7 @@ type run struct {
 	books   map[risk.BookKey]*book // those that the commands concern
 	baskets []basket               // those that they change
 	full    []string               // the baskets without a free slot
-	retries bool                   // the risk limits may allow purchases that they have refused
+	retries bool                   // the log may allow purchases that it has refused
 
 	prices       map[string]decimal.Decimal // nil until they are needed
 	unpriced     error
@@ -74,7 +74,11 @@ func (r *run) play(ctx context.Context, commands []replicated.Command) (err erro
 	if err := r.noteBaskets(ctx, before); err != nil {
 		return err
 	}
-	if r.retries { // the log judges losses when it gets prices
+	lost, err := r.fork.LostSymbols(ctx)
+	if err != nil {
+		return err
+	}
+	if r.retries = r.retries || len(lost) > 0; r.retries { // the log judges losses when it gets prices
 		if err := r.reportPrices(ctx); err != nil {
 			return err
 		}
@@ -172,6 +176,7 @@ func (r *run) round(ctx context.Context) (acted bool, _ error) {
 	if err != nil {
 		return false, err
 	}
+	r.retries = false
 	running := slices.DeleteFunc(slices.Clone(concerned), func(b *book) bool { return !b.prepare(ctx, r) })
 	for _, phase := range []func(*book){func(b *book) { b.recall(r) }, func(b *book) { b.follow(ctx, r) }, func(b *book) { b.settle(r) }} {
 		r.loadCandles(ctx, running)
@@ -181,11 +186,6 @@ func (r *run) round(ctx context.Context) (acted bool, _ error) {
 			}
 		}
 	}
-	freed := false
-	for _, b := range concerned {
-		r.inputs[b.BookKey], r.now = b.next, max(r.now, b.now)
-		freed, b.freed = freed || b.freed, false
-	}
 	if ctx.Err() != nil {
 		return false, context.Cause(ctx)
 	}
@@ -193,7 +193,11 @@ func (r *run) round(ctx context.Context) (acted bool, _ error) {
 	if err != nil {
 		return false, err
 	}
-	r.retries = freed && len(limits.Assets) > 0
+	for _, b := range concerned {
+		shares := len(limits.Assets) > 0 || b.next.settings.Basket && !follow.Is(&b.next.settings) // money with other books
+		r.retries, b.freed = r.retries || b.freed && shares, false
+		r.inputs[b.BookKey], r.now = b.next, max(r.now, b.now)
+	}
 	if len(running) == 0 && !slices.ContainsFunc(r.baskets, func(b basket) bool { return b.after.Follow != nil }) {
 		return len(concerned) > 0, nil
 	}
@@ -226,7 +230,7 @@ func (r *run) concerned(ctx context.Context) (books []*book, _ error) {
 			}
 		}
 		b := r.books[key]
-		b.known, b.next, b.revoked = r.inputs[key], next, revoked[key]
+		b.known, b.next, b.revoked, b.retries = r.inputs[key], next, revoked[key], retries
 		books = append(books, b)
 	}
 	slices.SortStableFunc(books, func(a, b *book) int { return cmp.Compare(min(len(b.positions), 1), min(len(a.positions), 1)) })
@@ -237,13 +241,18 @@ func compareKeys(a, b risk.BookKey) int {
 	return cmp.Or(cmp.Compare(a.Symbol, b.Symbol), cmp.Compare(a.Name, b.Name))
 }
 
-// wasRefused reports whether the log has refused the latest order of one of a book's positions, which it then tries again. In
+// wasRefused reports whether the log has refused the latest purchase of one of a book's positions, which it then tries again. In
 // doubt, it has.
 func (r *run) wasRefused(ctx context.Context, key risk.BookKey) bool {
 	_, unsettled, err := r.fork.Book(ctx, key.Symbol, key.Name)
 	ended, unread := r.node.DB.EndedPositions(ctx, replicated.EndedFilter{Symbol: key.Symbol, Book: key.Name, Limit: 1})
 	return err != nil || unread != nil || slices.ContainsFunc(slices.Concat(unsettled, ended), func(p *strategy.Position) bool {
-		return len(p.Orders) > 0 && p.Orders[len(p.Orders)-1].Refused != nil
+		for i := range slices.Backward(p.Orders) {
+			if o := &p.Orders[i]; o.Opens() {
+				return o.Refused != nil
+			}
+		}
+		return false
 	})
 }
 

@@ -83,6 +83,9 @@ func (r *Rehearsal) Follow(s *strategy.Settings, c *strategy.Conditions, revoked
 	if s != nil {
 		t.handle(s)
 	}
+	if t.err != nil {
+		return t.err
+	}
 	if c != nil {
 		t.handle(c)
 	}
