@@ -96,7 +96,8 @@ func TestChangesAndTheirDryRunsSayWhatHappensAtTheExchange(t *testing.T) {
 				}
 				before := r.ordersText()
 				dry := r.effectsOf(strings.Replace(c.change.route, " ", " "+api.DryRunPath, 1), c.change.body)
-				if time.Sleep(3 * time.Second); r.ordersText() != before {
+				time.Sleep(3 * time.Second)
+				if r.ordersText() != before {
 					t.Errorf("the dry run has changed the orders from %q to %q", before, r.ordersText())
 				}
 				made := r.effectsOf(c.change.route, c.change.body)
@@ -109,7 +110,8 @@ func TestChangesAndTheirDryRunsSayWhatHappensAtTheExchange(t *testing.T) {
 						t.Errorf("effects %q, risky %t; want %q", got, e.Risky, c.want)
 					}
 				}
-				if time.Sleep(40 * time.Second); r.ordersText() != c.orders { // a refused order is repeated after up to 32 seconds
+				time.Sleep(40 * time.Second)
+				if r.ordersText() != c.orders { // a refused order is repeated after up to 32 seconds
 					t.Errorf("orders %q, want %q", r.ordersText(), c.orders)
 				}
 			})
@@ -151,7 +153,8 @@ func TestChangeWithoutPricesIsMadeAndStillWarnsOfALooserStop(t *testing.T) {
 		time.Sleep(time.Second)
 		r.line.Stall(10*time.Second, line.Down)
 		began := time.Now()
-		if r.send(halts.route, halts.body); time.Since(began) > farRoundTrip/2 {
+		r.send(halts.route, halts.body)
+		if time.Since(began) > farRoundTrip/2 {
 			t.Errorf("the halt took %s", time.Since(began))
 		}
 		e := r.effectsOf("PATCH /baskets/p", `{"trading":{"stop_loss":"0.2"}}`)
@@ -196,7 +199,8 @@ func TestForecastNamesTheBooksThatItHasNotRun(t *testing.T) {
 		if want := "CAUXUSDT/naive and 2 others may trade at once"; len(e.Books) != 20 || len(e.Unknown) != 1 || !strings.HasPrefix(e.Unknown[0], want) {
 			t.Errorf("%d books and the notes %q; want 20, and %q", len(e.Books), e.Unknown, want)
 		}
-		if time.Sleep(10 * time.Second); r.symbolsWith(func(sim.JournalEntry) bool { return true }) > 0 {
+		time.Sleep(10 * time.Second)
+		if r.symbolsWith(func(sim.JournalEntry) bool { return true }) > 0 {
 			t.Error("the dry run has placed orders")
 		}
 	})

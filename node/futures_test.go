@@ -142,7 +142,8 @@ var futuresScenarios = map[string]futuresScenario{
 		priceMoves("0.45"), exchangeHas("0", 0), positionEnds("stop_loss -50.475"), profitIsTheWallets,
 	}},
 	"mark price passes the stop while orders cannot be listed": {steps: steps{
-		strategyGoesLong, routeBecomes(routeNoStopLists), func(r *problemRun) { r.must(r.exchange.engine.ShiftMark(future, decimal.New(-1, -1))) },
+		strategyGoesLong, routeBecomes(routeNoStopLists),
+		func(r *problemRun) { r.must(r.exchange.engine.ShiftMark(future, decimal.New(-1, -1))) },
 		exchangeHas("0", 0),
 	}},
 	"mark price passes the stop": {steps: steps{

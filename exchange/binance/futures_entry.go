@@ -240,7 +240,8 @@ func (c *Futures) checkBracket(ctx context.Context, o exchange.OrderRequest, ent
 		return fmt.Errorf("%w: the exchange allows no position of this size: lower the budget", exchange.ErrOrderRejected)
 	}
 	safe, _ := maxMaintenance.QuoRem(brackets[i].Maintenance.Decimal, 0)
-	if most := decimal.Min(safe, decimal.NewFromInt(int64(brackets[i].MaxLeverage))); most.LessThan(decimal.NewFromInt(int64(entry.Leverage))) {
+	most := decimal.Min(safe, decimal.NewFromInt(int64(brackets[i].MaxLeverage)))
+	if most.LessThan(decimal.NewFromInt(int64(entry.Leverage))) {
 		return fmt.Errorf("%w: at this size, the exchange's margin rules leave room for a stop only up to a leverage of %s: lower the leverage or the budget",
 			exchange.ErrOrderRejected, most)
 	}

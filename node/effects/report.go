@@ -25,7 +25,8 @@ func (r *run) report(commands []replicated.Command) api.Effects {
 	all, restarted := api.Effects{Books: []api.Effect{}}, make(map[string]bool)
 	for _, b := range r.baskets {
 		name := b.after.Name()
-		if restarted[name] = b.before != nil && !b.before.On() && b.after.On(); restarted[name] && !asksToStart(commands, risk.BookKey{Name: name}) {
+		restarted[name] = b.before != nil && !b.before.On() && b.after.On()
+		if restarted[name] && !asksToStart(commands, risk.BookKey{Name: name}) {
 			all.Books = append(all.Books, api.Effect{Book: name, Concerns: []api.Concern{api.Restarts}, Text: name + ": " + restartText,
 				Before: api.Holding{Status: strategy.Off, Budget: b.before.Settings.Budget},
 				After:  api.Holding{Status: strategy.On, Budget: b.after.Settings.Budget}})

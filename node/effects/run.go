@@ -71,9 +71,11 @@ func (r *run) play(ctx context.Context, commands []replicated.Command) (err erro
 	if err := r.apply(ctx, commands); err != nil {
 		return err
 	}
-	if err := r.noteBaskets(ctx, before); err != nil {
+	after, err := r.fork.Baskets(ctx)
+	if err != nil {
 		return err
 	}
+	r.baskets = changedBaskets(before, after)
 	lost, err := r.fork.LostSymbols(ctx)
 	if err != nil {
 		return err
@@ -89,7 +91,7 @@ func (r *run) play(ctx context.Context, commands []replicated.Command) (err erro
 			return err
 		}
 		if !acted && round > 0 {
-			return r.noteBaskets(ctx, before)
+			return r.rereadBaskets(ctx)
 		}
 	}
 	return fmt.Errorf("the strategies still trade after %d rounds", maxRounds)
@@ -116,22 +118,25 @@ func (r *run) apply(ctx context.Context, commands []replicated.Command) error {
 	return nil
 }
 
-// noteBaskets finds the baskets that differ from before. Later calls only update them.
-func (r *run) noteBaskets(ctx context.Context, before []replicated.BasketState) error {
-	all, err := r.fork.Baskets(ctx)
-	first := r.baskets == nil
-	if first {
-		r.baskets = []basket{}
-	}
-	for i := range all {
-		b := basket{after: &all[i].Basket}
+// changedBaskets returns the baskets that differ from before.
+func changedBaskets(before, after []replicated.BasketState) (changed []basket) {
+	for i := range after {
+		b := basket{after: &after[i].Basket}
 		if at := slices.IndexFunc(before, func(old replicated.BasketState) bool { return old.Name() == b.after.Name() }); at >= 0 {
 			b.before = &before[at].Basket
 		}
-		if at := slices.IndexFunc(r.baskets, func(known basket) bool { return known.after.Name() == b.after.Name() }); at >= 0 {
-			r.baskets[at] = b
-		} else if first && !reflect.DeepEqual(b.before, b.after) {
-			r.baskets = append(r.baskets, b)
+		if !reflect.DeepEqual(b.before, b.after) {
+			changed = append(changed, b)
+		}
+	}
+	return changed
+}
+
+// rereadBaskets updates the changed baskets with what their books have done.
+func (r *run) rereadBaskets(ctx context.Context) (err error) {
+	for _, b := range r.baskets {
+		if *b.after, _, err = r.fork.Basket(ctx, b.after.Name()); err != nil {
+			break
 		}
 	}
 	return err

@@ -134,7 +134,8 @@ func TestEntryWasWrittenOffAfterItsStopHadExpired(t *testing.T) {
 	d.drain()
 	r, asked := d.orders[stopID], d.now
 	d.Update(d.now, &exchange.OrderUpdate{Order: exchange.Order{
-		Symbol: r.Symbol, ID: 1, ClientID: r.ClientID, Side: r.Side, Type: r.Type, Status: exchange.Expired, OriginalQuantity: r.Quantity, UpdateTime: d.now + 1,
+		Symbol: r.Symbol, ID: 1, ClientID: r.ClientID, Side: r.Side, Type: r.Type, Status: exchange.Expired,
+		OriginalQuantity: r.Quantity, UpdateTime: d.now + 1,
 	}})
 	d.now += second / 10
 	d.executes(entryID, "1")
