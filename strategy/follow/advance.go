@@ -144,6 +144,7 @@ func (s *State) Advance(now exchange.Micros, books Books, version strategy.Clust
 func (s *State) collect(symbol string, books Books) {
 	m, b := s.Members[symbol], books[symbol]
 	if m.isFinished(b) {
+		s.matchEntry(m, b.Totals.Held)
 		m.Recovering = false
 		switch m.Stage {
 		case settling:
@@ -288,8 +289,9 @@ func (s *State) grant(buyers []string, cash, value decimal.Decimal, overdue int,
 		}
 		if spend.Sign() > 0 {
 			task := strategy.Task{Side: exchange.Buy, Short: m.Weight.IsNegative(), Reopens: m.Reopens, Cash: b.Totals.Cash.Sub(spend)}
-			if exchange.IsPerpetual(symbol) {
+			if exchange.IsPerpetual(symbol) && m.Basis != nil { // it has none before strategy.V11
 				task.Held, _ = s.most(symbol)
+				m.Entry = &Basis{Weight: m.Weight, Budget: s.Funded}
 			}
 			s.assign(m, buying, task, b)
 		} else if m.Awaits == 0 {
@@ -309,6 +311,7 @@ func (s *State) lack(symbol string, value decimal.Decimal, t strategy.Totals) de
 	room := decimal.Max(decimal.Zero, most.Sub(t.Held.Abs()).Mul(m.Price))
 	if room.LessThan(lack) {
 		s.note(m, "%s stays below its weight, because a lower weight or budget never enlarges a position", symbol)
+		m.Behind = m.Behind || most.IsZero() // the same weight opens the position when it is sent again
 	}
 	return decimal.Min(lack, room)
 }

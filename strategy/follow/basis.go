@@ -19,23 +19,39 @@ type Basis struct {
 	Unknown bool `json:"unknown,omitempty"`
 }
 
+// compare returns the sign of the change from the basis to a weight and a budget. A reversal is a raise.
+func (b *Basis) compare(weight, budget decimal.Decimal) int {
+	if weight.Sign()*b.Weight.Sign() <= 0 {
+		return 1
+	}
+	return weight.Abs().Mul(budget).Cmp(b.Weight.Abs().Mul(b.Budget))
+}
+
+// limits reports whether the basis limits the purchase for a weight and a budget. Only coins are rebalanced at the same ones.
+func (b *Basis) limits(symbol string, weight, budget decimal.Decimal) bool {
+	change := b.compare(weight, budget)
+	return change < 0 || change == 0 && exchange.IsPerpetual(symbol)
+}
+
 // most returns the largest quantity that a member may hold after a purchase, if there is a limit. A weight is a share of the
 // basket's value, which moves with prices, so a lower weight or budget could otherwise enlarge a position.
 func (s *State) most(symbol string) (quantity decimal.Decimal, limited bool) {
 	m := s.Members[symbol]
-	if m.Basis == nil || m.Weight.Sign()*m.Basis.Weight.Sign() <= 0 {
+	if m.Basis == nil || !m.Basis.limits(symbol, m.Weight, s.Funded) && !s.onlyReduces(m) {
 		return decimal.Zero, false
 	}
-	weight, former, held := m.Weight.Abs(), m.Basis.Weight.Abs(), m.Basis.Held
-	change := weight.Mul(s.Funded).Cmp(former.Mul(m.Basis.Budget))
-	if change > 0 || change == 0 && !exchange.IsPerpetual(symbol) { // only coins are rebalanced
-		return decimal.Zero, false
-	}
+	weight, held := m.Weight.Abs(), m.Basis.Held
 	if m.Weight.IsNegative() {
 		held = held.Neg()
 	}
-	quantity, _ = decimal.Max(decimal.Zero, held).Mul(decimal.Min(weight, former)).QuoRem(former, exchange.MaxPlaces)
+	quantity, _ = decimal.Max(decimal.Zero, held).Mul(weight).QuoRem(decimal.Max(weight, m.Basis.Weight.Abs()), exchange.MaxPlaces)
 	return quantity, true
+}
+
+// onlyReduces reports whether a member works for a signal whose order cannot open a position of its weight.
+func (s *State) onlyReduces(m *Member) bool {
+	w := s.work(m.Signal)
+	return w != nil && (w.Record.Side == exchange.Sell && m.Weight.IsPositive() || w.Record.Side == exchange.Buy && m.Weight.IsNegative())
 }
 
 // remainingBasis returns the basis that a member keeps when its work ends: that of a position that was closed but not reopened,
@@ -56,18 +72,52 @@ func (s *State) remainingBasis(symbol string, t strategy.Totals) *Basis {
 	}
 }
 
-// setBasis is called before a member gets a weight and begins to work. former is the weight that its position stands for.
-// rotates reports whether the same change raises any weight: a spot portfolio is then rebalanced without limits.
-func (s *State) setBasis(symbol string, former decimal.Decimal, rotates bool, books Books) {
+// setBasis is called before a member gets a weight and a budget, and begins to work. former is the weight that its position stands
+// for. rotates reports whether the same change raises any weight: a spot portfolio is then rebalanced without limits.
+func (s *State) setBasis(symbol string, former, weight, budget decimal.Decimal, rotates bool, books Books) {
 	m := s.Members[symbol]
 	basis := Basis{Weight: former, Budget: s.Funded, Held: books[symbol].Totals.Held, Unknown: m.Recovering}
 	if m.Basis != nil {
 		basis = *m.Basis
 	}
+	// Less than the user sees is no raise, however little is held. Only a purchase that is under way continues.
+	seen := Basis{Weight: m.Weight, Budget: s.Funded, Held: basis.Held, Unknown: basis.Unknown}
+	change := seen.compare(weight, budget)
+	if lowers := change < 0 || change == 0 && s.LessLeverage; lowers && (m.Behind || m.Stage == idle) && !basis.limits(symbol, weight, budget) {
+		basis = seen
+	}
 	if rotates && !exchange.IsPerpetual(symbol) {
 		basis.Budget = decimal.Zero
 	}
 	m.Basis = &basis
+}
+
+// matchEntry is called when a perpetual's book has done its task. If it holds the position of the latest entry, that position stands
+// for the entry's weight, even though a stop, another signal or a restore has come in between.
+func (s *State) matchEntry(m *Member, held decimal.Decimal) {
+	if m.Entry == nil {
+		return
+	}
+	entry := *m.Entry
+	filled := entry.Held.IsZero() && !m.Recovering
+	if filled {
+		entry.Held = held
+	}
+	if held.IsZero() || !held.Equal(entry.Held) {
+		m.Entry = nil
+		return
+	}
+	if !filled && !m.Recovering {
+		return
+	}
+	m.Entry = new(entry)
+	if entry.Budget.Equal(s.Funded) {
+		m.Opened, m.Behind = entry.Weight, m.Behind && !entry.Weight.Equal(m.Weight)
+	}
+	if m.Basis != nil {
+		entry.Unknown = m.Basis.Unknown
+		m.Basis = &entry
+	}
 }
 
 // raisesAny reports whether one of the weights is above that of its member.
@@ -94,6 +144,15 @@ func (s *State) heldWeight(symbol string, books Books) decimal.Decimal {
 	default:
 		return s.share(symbol, books)
 	}
+}
+
+// lowered returns the weight by which a signal for the weight w is judged. That is the one which the user has seen if w lowers it
+// for a position that is held, and otherwise held.
+func lowered(seen, held, w decimal.Decimal) decimal.Decimal {
+	if w.Sign() == seen.Sign() && w.Sign() == held.Sign() && w.Abs().LessThan(seen.Abs()) && held.Abs().LessThan(seen.Abs()) {
+		return seen
+	}
+	return held
 }
 
 // share returns a member's share of the value, which is negative for a short position. It is 0 only without a position.
@@ -134,14 +193,14 @@ func (s *State) recheck(symbol string, books Books) {
 	share, basis := s.share(symbol, books), *m.Basis
 	if !m.Reopens || !share.IsZero() { // otherwise the position still waits to be reopened
 		basis.Held = books[symbol].Totals.Held
-		if basis.Weight.IsZero() || m.Reopens {
+		if basis.Weight.IsZero() || m.Reopens && !basis.limits(symbol, m.Weight, s.Funded) {
 			basis.Weight = share
 		}
 	}
 	basis.Unknown = false
 	m.Basis = &basis
 	if w := s.work(m.Signal); w != nil {
-		if fate, reason := w.Record.conflict(symbol, share); fate != "" {
+		if fate, reason := w.Record.conflict(symbol, lowered(basis.Weight, share, m.Weight)); fate != "" {
 			m.Weight = share
 			s.giveUp(symbol, fate, reason, books)
 		}

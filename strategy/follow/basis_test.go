@@ -22,13 +22,15 @@ type account struct {
 }
 
 // work has a book carry out its task, if it has one.
-func (a *account) work(symbol string) {
-	task, state, price := a.Members[symbol].Task, a.books[symbol], a.prices[symbol]
+func (a *account) work(symbol string) { a.carryOut(symbol, a.Members[symbol].Task) }
+
+func (a *account) carryOut(symbol string, task strategy.Task) {
+	state, price := a.books[symbol], a.prices[symbol]
 	if task.Number == state.Progress.Task {
 		return
 	}
 	if !exchange.IsPerpetual(symbol) || task.Side != exchange.Buy {
-		a.basket.work(symbol)
+		a.step(symbol, a.done(symbol, task))
 		return
 	}
 	m := strategytest.Market(price.String())
@@ -81,8 +83,73 @@ func (a *account) block() {
 	a.BuyTimeout = 0
 }
 
-// lowerAtRandom starts a portfolio and moves its prices. It then lowers weights, the budget and the leverage, also while the books
-// are working or are interrupted. It returns an error if a position that was only lowered has grown or has a looser stop.
+// stopInFlight stops the portfolio while its orders are on their way. They fill all the same.
+func (a *account) stopInFlight() {
+	a.wait(exchange.Second)
+	sent := make(map[string]strategy.Task)
+	a.Stop()
+	for _, symbol := range a.Symbols() {
+		sent[symbol] = a.Members[symbol].Task
+		a.SetStatus(symbol, strategy.Shutdown, a.books)
+	}
+	a.advance()
+	for _, symbol := range a.Symbols() {
+		a.carryOut(symbol, sent[symbol])
+	}
+	a.finish()
+}
+
+// restore continues from a backup. If lost is not nil, it has happened since the backup.
+func (a *account) restore(lost func()) {
+	backup, err := a.With(follow.Change{})
+	if err != nil {
+		a.t.Fatal(err)
+	}
+	if lost != nil {
+		lost()
+		a.finish()
+	}
+	a.State = backup
+	a.Recover(a.books)
+}
+
+// interrupt ends a portfolio's first purchases in one of the ways that leave a member behind its weight, or seemingly so.
+func (a *account) interrupt(r *rand.Rand) {
+	symbol := a.Symbols()[r.IntN(2)]
+	switch r.IntN(8) {
+	case 0:
+		a.stopInFlight()
+		return
+	case 1:
+		a.work(symbol)
+		a.stop()
+		return
+	case 2:
+		a.work(symbol)
+		a.block()
+		return
+	case 3:
+		a.finish()
+		a.restore(nil)
+	case 4, 5:
+		a.finish()
+		weight := a.Members[symbol].Weight.Mul(decimal.New(r.Int64N(3), -1))
+		a.restore(func() { a.send(0, symbol+"="+weight.String()) })
+	default:
+		a.finish()
+		return
+	}
+	for _, symbol := range a.Symbols()[:r.IntN(3)] { // the others are still recovering
+		a.work(symbol)
+	}
+	if r.IntN(3) == 0 {
+		a.stop()
+	}
+}
+
+// lowerAtRandom starts a portfolio, may interrupt or restore it, and moves its prices. It then lowers weights, the budget and the
+// leverage, also while the books are working or are interrupted. It returns an error if a position that was only lowered has grown
+// or has a looser stop.
 func lowerAtRandom(t *testing.T, seed uint64, version strategy.ClusterVersion) error {
 	r := rand.New(rand.NewPCG(seed, 0))
 	between := func(low, high int64) decimal.Decimal { return decimal.New(low+r.Int64N(high-low+1), -2) }
@@ -92,10 +159,9 @@ func lowerAtRandom(t *testing.T, seed uint64, version strategy.ClusterVersion) e
 			targets[symbol] = targets[symbol].Neg()
 		}
 	}
-	a := &account{start(t, follow.Change{Weights: maps.Clone(targets)}), 1 + r.IntN(10), make(map[string]*strategy.Position)}
-	a.version = version
+	a := &account{startAt(t, follow.Change{Weights: maps.Clone(targets)}, version), 1 + r.IntN(10), make(map[string]*strategy.Position)}
+	a.interrupt(r)
 	for range 3 {
-		a.finish()
 		for _, symbol := range symbols {
 			move := between(30, 300)
 			if p := a.positions[symbol]; p != nil { // from just before the margin stop to a large gain
@@ -105,8 +171,13 @@ func lowerAtRandom(t *testing.T, seed uint64, version strategy.ClusterVersion) e
 		}
 		a.wait(exchange.Minute)
 		books, positions, lowered := maps.Clone(a.books), maps.Clone(a.positions), make(map[string]bool)
+		// A start or a repeated weight asks for the position that a member without one lacks.
+		resumes := !books[symbols[0]].Totals.Held.IsZero() && !books[symbols[1]].Totals.Held.IsZero()
 		for range 1 + r.IntN(3) {
 			symbol, kind := symbols[r.IntN(2)], r.IntN(4)
+			if a.Stopped && kind%2 == 0 { // it may refuse a signal
+				kind++
+			}
 			a.leverage = max(1, a.leverage-r.IntN(2))
 			for _, s := range symbols {
 				if s == symbol || kind > 0 {
@@ -130,16 +201,16 @@ func lowerAtRandom(t *testing.T, seed uint64, version strategy.ClusterVersion) e
 			for range r.IntN(3) {
 				a.work(symbols[r.IntN(2)])
 			}
-			switch r.IntN(5) {
-			case 0:
+			switch next := r.IntN(5); {
+			case next == 0 && resumes && len(lowered) == 2:
 				a.stop()
 				a.change(follow.Change{}, budget.String())
-			case 1:
+			case next == 1:
 				a.block()
 			}
 		}
 		for _, symbol := range symbols {
-			if a.Members[symbol].Behind {
+			if !books[symbol].Totals.Held.IsZero() && lowered[symbol] && a.Members[symbol].Behind {
 				a.send(0, symbol+"="+targets[symbol].String())
 			}
 		}
@@ -159,7 +230,7 @@ func lowerAtRandom(t *testing.T, seed uint64, version strategy.ClusterVersion) e
 
 func TestLessNeverAddsOrLoosensAStop(t *testing.T) {
 	var grownBeforeV11 [2]int // spot and perpetuals
-	for seed := range uint64(300) {
+	for seed := range uint64(600) {
 		if err := lowerAtRandom(t, seed, strategy.V11); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
@@ -223,6 +294,55 @@ func TestInterruptedReopening(t *testing.T) {
 	}
 }
 
+// 300 at leverage 10 are 30 contracts of B at 100. A's gain then doubles the portfolio's value, and halves B's share.
+func TestLessAfterAnInterruption(t *testing.T) {
+	recovering := func(a *account) { a.finish(); a.restore(nil) }
+	restored := func(a *account) { recovering(a); a.work("A.P"); a.work("B.P") }
+	lowerWeight := func(a *account) { a.send(0, "B.P=0.25") }
+	lowerBudget := func(a *account) { a.change(follow.Change{}, "900") }
+	lowerOther := func(a *account) { a.send(0, "A.P=0.2 B.P=0.3") }
+	expired := func(a *account) { a.work("A.P"); a.block() }
+	lost := func(a *account) { a.finish(); a.restore(func() { a.send(0, "B.P=0.18") }) }
+	sell := func(a *account) {
+		a.Receive(follow.Signal{ID: "a", Weights: weights("B.P=0.25"), Side: exchange.Sell}, a.now, a.books, a.version)
+		a.advance()
+	}
+	for name, tt := range map[string]struct {
+		history, change func(*account)
+		want            string
+	}{
+		"stop, budget":      {(*account).stopInFlight, lowerBudget, "30"},
+		"stop, weight":      {(*account).stopInFlight, func(a *account) { lowerWeight(a); a.finish(); a.change(follow.Change{}, "1000") }, "25"},
+		"restore, weight":   {restored, lowerWeight, "25"},
+		"restore, budget":   {restored, func(a *account) { a.change(follow.Change{Weights: weights("A.P=0.5 B.P=0.3")}, "900") }, "30"},
+		"restore, other":    {restored, lowerOther, "30"},
+		"recovery, weight":  {recovering, lowerWeight, "25"},
+		"recovery, other":   {recovering, lowerOther, "30"},
+		"expired, weight":   {expired, lowerWeight, "0"},
+		"expired, leverage": {func(a *account) { expired(a); a.stop() }, func(a *account) { a.LessLeverage = true; a.change(follow.Change{}, "1000") }, "0"},
+		"stopped, resumed":  {func(a *account) { expired(a); a.stop() }, func(a *account) { a.change(follow.Change{}, "1000") }, "50"},
+		"expired, repeated": {expired, func(a *account) { lowerWeight(a); a.finish(); lowerWeight(a) }, "50"},
+		"lost signal, sale": {func(a *account) { lost(a); a.work("A.P"); a.work("B.P") }, sell, "15"},
+		"recovery, sale":    {lost, sell, "15"},
+		"entry in flight": {func(a *account) { a.work("A.P") }, func(a *account) {
+			sent := a.Members["B.P"].Task
+			lowerWeight(a)
+			a.carryOut("B.P", sent)
+		}, "25"},
+		"unsent entry, sale": {func(a *account) { a.work("A.P") }, sell, "0"},
+	} {
+		a := &account{start(t, follow.Change{Weights: weights("A.P=0.5 B.P=0.3")}), 10, make(map[string]*strategy.Position)}
+		tt.history(a)
+		a.prices["A.P"] = d("12")
+		a.wait(exchange.Minute)
+		tt.change(a)
+		a.finish()
+		if got := a.books["B.P"].Totals.Held; !got.Equal(d(tt.want)) {
+			t.Errorf("%s: %s contracts, want %s", name, got, tt.want)
+		}
+	}
+}
+
 func TestLowerWeightBuysCoinsOnlyInARotation(t *testing.T) {
 	for signal, want := range map[string]string{"A=0.5": "", "A=0.5 B=0.4": "", "A=0.5 B=0.5": "A buys for 50"} {
 		b := holding(t, follow.Change{Drift: new(d("0.2"))})
@@ -256,13 +376,13 @@ func TestLowerBudgetDoesNotReverseARestoredPosition(t *testing.T) {
 
 // Nodes of 0.10 must reach the same state.
 func TestStateHasNoBasisBeforeV11(t *testing.T) {
-	b := hedged(t)
-	b.version = strategy.V10
+	b := startAt(t, follow.Change{Weights: weights("A.P=0.5 B.P=-0.3")}, strategy.V10)
+	b.work("A.P", "B.P")
 	b.send(0, "A.P=0.4")
 	b.change(follow.Change{}, "900")
 	b.work("A.P", "B.P", "A.P")
 	for symbol, m := range b.Members {
-		if m.Basis != nil || m.Task.Side != exchange.Buy || !m.Task.Held.IsZero() {
+		if m.Basis != nil || m.Entry != nil || m.Task.Side != exchange.Buy || !m.Task.Held.IsZero() {
 			t.Errorf("%s has the basis %+v and the task %+v", symbol, m.Basis, m.Task)
 		}
 	}

@@ -32,8 +32,9 @@
 //
 // A member keeps a Basis while it works: what it held before, and for which weight and budget. If the product of these two has
 // fallen, State.most limits its purchase to that quantity, reduced in proportion to the weight. Signals are judged by
-// State.heldWeight, since the weight of a member that is behind says little about its position. If a stop or a timeout
-// interrupts the work, the basis and Member.Reopens remain for the next signal. A weight of 0 ends both.
+// State.heldWeight, since the weight of a member that is behind says little about its position. But a change that lowers that
+// weight or the budget is always limited. If a stop or a timeout interrupts the work, the basis and Member.Reopens remain for the
+// next signal. A weight of 0 ends both. A perpetual that holds the position of Member.Entry for its present weight is not behind.
 //
 // # Invariants
 //

@@ -122,7 +122,7 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 		case version.Before(strategy.V11):
 			held[symbol] = m.Weight
 		case !m.Recovering || !m.Behind: // otherwise recheck follows
-			held[symbol] = s.heldWeight(symbol, books)
+			held[symbol] = lowered(m.Weight, s.heldWeight(symbol, books), weights[symbol])
 		}
 		if w, known := held[symbol]; known {
 			if fate, reason := signal.conflict(symbol, w); fate != "" {
@@ -138,7 +138,7 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 		for symbol, w := range weights {
 			m := s.Members[symbol]
 			if fate == Accepted && !version.Before(strategy.V11) {
-				s.setBasis(symbol, held[symbol], rotates, books)
+				s.setBasis(symbol, held[symbol], w, s.Funded, rotates, books)
 			} else if m.Recovering && w.IsZero() && !signal.isLike(s.work(m.Signal)) {
 				m.Basis = nil // exits for both directions need no recheck
 			}

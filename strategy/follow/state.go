@@ -28,6 +28,8 @@ type State struct {
 	Due     exchange.Micros `json:"due,omitempty"`   // next time of Rule.Every
 	Quiet   exchange.Micros `json:"quiet,omitempty"` // until then the drift is ignored
 	Stopped bool            `json:"stopped,omitempty"`
+	// LessLeverage tells the next Start that its change lowers the leverage.
+	LessLeverage bool `json:"-"`
 
 	changed []*Record
 }
@@ -54,6 +56,8 @@ type Member struct {
 	Reopens bool `json:"reopens,omitempty"`
 	// Basis limits its next purchase. Copies of the member share it, so it must not be modified.
 	Basis *Basis `json:"basis,omitempty"`
+	// Entry is the basis of a perpetual's latest entry, whose Held is 0 until it has filled. It must not be modified either.
+	Entry *Basis `json:"entry,omitempty"`
 	// Time and Received are those of the signal that has set the weight.
 	Time     exchange.Micros `json:"time"`
 	Received exchange.Micros `json:"received"`
@@ -182,14 +186,15 @@ func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, b
 		dropped := m.Leaving() && !m.Weight.IsZero()
 		if resumes := m.Behind && m.Status != strategy.On; all || dropped || resumes {
 			symbols = append(symbols, symbol)
-			former := m.Weight // a lower budget alone catches up on nothing
+			former, weight := m.Weight, m.Weight
+			if weights != nil || dropped {
+				weight = weights[symbol]
+			}
 			if weights != nil || resumes {
-				former = s.heldWeight(symbol, books)
-			} else if _, limited := s.most(symbol); m.Stage == idle && m.Basis != nil && !limited { // a raise was given up
-				m.Basis = &Basis{Weight: former, Budget: s.Funded, Held: m.Basis.Held, Unknown: m.Basis.Unknown}
+				former = lowered(m.Weight, s.heldWeight(symbol, books), weight)
 			}
 			if !version.Before(strategy.V11) {
-				s.setBasis(symbol, former, rotates, books)
+				s.setBasis(symbol, former, weight, s.Budget, rotates, books)
 			}
 		}
 		if weights != nil || dropped {
@@ -199,7 +204,7 @@ func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, b
 			m.Status = strategy.On
 		}
 	}
-	s.Funded, s.Due, s.Quiet, s.Stopped = s.Budget, cmp.Or(s.Due, s.next(now)), 0, false
+	s.Funded, s.Due, s.Quiet, s.Stopped, s.LessLeverage = s.Budget, cmp.Or(s.Due, s.next(now)), 0, false, false
 	if len(symbols) > 0 {
 		s.own(FromStart, symbols, now, books)
 	}
@@ -269,7 +274,7 @@ func (s *State) Reset(books Books) {
 		if !m.Weighted {
 			m.Weight = decimal.Zero
 		}
-		m.Behind, m.Basis = !m.Weight.IsZero(), nil
+		m.Behind, m.Basis, m.Entry = !m.Weight.IsZero(), nil, nil
 	}
 }
 

@@ -40,8 +40,11 @@ func weights(text string) map[string]decimal.Decimal {
 }
 
 // start starts a basket with a budget of 1000 on a Saturday at noon.
-func start(t *testing.T, c follow.Change) *basket {
+func start(t *testing.T, c follow.Change) *basket { return startAt(t, c, 0) }
+
+func startAt(t *testing.T, c follow.Change, version strategy.ClusterVersion) *basket {
 	b := &basket{t: t, now: exchange.MicrosOf(time.Date(2026, 2, 14, 12, 0, 0, 0, time.UTC)), books: make(follow.Books), prices: weights("A=10 B=100 A.P=10 B.P=100")}
+	b.version = version
 	b.change(c, "1000")
 	return b
 }
@@ -539,12 +542,12 @@ func TestNothingIsTradedUntilAllBooksHaveRecovered(t *testing.T) {
 	b.Recover(b.books)
 	b.work("B")
 	b.wait(exchange.Hour)
-	b.send(0, "B=0.3")
+	b.send(0, "B=0.4")
 	b.wait(exchange.Hour)
 	b.wantTasks("A ends")
 	lost.Number = b.Members["A"].Task.Number
 	b.step("A", b.done("A", lost)) // it has found the order
-	b.wantTasks("B buys for 300")
+	b.wantTasks("B buys for 400")
 	b.wantFates("start:expired accepted")
 }
 
