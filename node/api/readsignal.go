@@ -47,7 +47,7 @@ type Signal struct {
 	action  action
 	implied bool     // whether only the action has named the position
 	names   []string // all that the message has for the symbol
-	sides   []scalar // the other fields that can say buy or sell
+	hints   []action // what all fields say about the order
 }
 
 // Long and Short are the positions that ReadSignal returns. flat becomes the weight 0.
@@ -60,24 +60,37 @@ const (
 // message is a Signal with the other names that its fields have in the alerts of charting services. Their quantities
 // belong to a simulated account, and their "id" is the same in every alert, so neither is here.
 type message struct {
-	RequestID      scalar            `json:"request_id"`
-	Time           scalar            `json:"time"`
-	Timestamp      scalar            `json:"timestamp"`
-	Weights        map[string]scalar `json:"weights"`
-	Weight         scalar            `json:"weight"`
-	Symbol         scalar            `json:"symbol"`
-	Ticker         scalar            `json:"ticker"`
-	Instrument     scalar            `json:"instrument"`
-	TVInstrument   scalar            `json:"tv_instrument"`
-	Position       scalar            `json:"position"`
-	MarketPosition scalar            `json:"marketPosition"`
-	Sentiment      scalar            `json:"sentiment"`
-	Action         scalar            `json:"action"`
-	Side           scalar            `json:"side"`
-	OrderAction    scalar            `json:"order_action"`
-	Strategy       struct {
-		Position scalar `json:"market_position"`
+	RequestID       scalar            `json:"request_id"`
+	Time            scalar            `json:"time"`
+	Timestamp       scalar            `json:"timestamp"`
+	Weights         map[string]scalar `json:"weights"`
+	Weight          scalar            `json:"weight"`
+	Symbol          scalar            `json:"symbol"`
+	Ticker          scalar            `json:"ticker"`
+	Instrument      scalar            `json:"instrument"`
+	TVInstrument    scalar            `json:"tv_instrument"`
+	Position        scalar            `json:"position"`
+	MarketPosition  scalar            `json:"marketPosition"`
+	Sentiment       scalar            `json:"sentiment"`
+	Action          scalar            `json:"action"`
+	Side            scalar            `json:"side"`
+	OrderAction     scalar            `json:"order_action"`
+	ReduceOnly      scalar            `json:"reduce_only"`
+	ReduceOnlyCamel scalar            `json:"reduceOnly"`
+	Strategy        struct {
+		Position scalar      `json:"market_position"`
+		Order    orderAction `json:"order"`
 	} `json:"strategy_info"`
+}
+
+// orderAction is the "action" of an object. It is empty for other values.
+type orderAction scalar
+
+func (a *orderAction) UnmarshalJSON(data []byte) error {
+	var order struct{ Action scalar }
+	_ = json.Unmarshal(data, &order)
+	*a = orderAction(order.Action)
+	return nil
 }
 
 // scalar is the text of a JSON value without quotes: templates have numbers with and without them. null is empty.
@@ -117,7 +130,7 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 		// The portfolio decides between a perpetual and its spot market, whichever the chart shows.
 		s.names = append(s.names, strings.TrimSuffix(strings.TrimSuffix(string(name), ".P"), "-SWAP"))
 	}
-	s.RequestID, s.Symbol, s.sides = string(m.RequestID), cmp.Or(s.names...), []scalar{m.Side, m.OrderAction}
+	s.RequestID, s.Symbol, s.hints = string(m.RequestID), cmp.Or(s.names...), m.hints()
 	if err := strategy.CheckRequestID(s.RequestID); err != nil && s.RequestID != "" {
 		return Signal{}, err
 	}
@@ -164,9 +177,14 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 // positions has the meanings of the words for a position.
 var positions = map[string]string{Long: Long, "bullish": Long, Short: Short, "bearish": Short, flat: flat}
 
+// positionFields returns the fields that can have the position.
+func (m *message) positionFields() []scalar {
+	return []scalar{m.Position, m.MarketPosition, m.Sentiment, m.Strategy.Position}
+}
+
 // position returns the text of the first field that has the position, or an error if another one contradicts it.
 func (m *message) position() (string, error) {
-	fields := []scalar{m.Position, m.MarketPosition, m.Sentiment, m.Strategy.Position}
+	fields := m.positionFields()
 	first := string(cmp.Or(fields...))
 	for _, field := range fields {
 		a, b := positions[strings.ToLower(first)], positions[strings.ToLower(string(field))]

@@ -57,13 +57,16 @@ func (c *Client) NewSecret(ctx context.Context, basket string) (SignalSecret, er
 
 // Resolve returns a result of ReadSignal with symbols and weights, and with an id. long is the weight for that position.
 func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err error) {
-	r = follow.Signal{ID: s.RequestID, Whole: s.Weights != nil, Adds: s.action.adds}
+	r = follow.Signal{ID: s.RequestID, Whole: s.Weights != nil}
 	if !s.Time.IsZero() {
 		r.Time = exchange.MicrosOf(s.Time)
 	}
 	short := decimal.Zero
 	if len(names.Perpetuals) > 0 {
-		short, r.Closes = long.Neg(), s.action.closes
+		short = long.Neg()
+		if r.Closes, err = s.closes(); err != nil {
+			return r, err
+		}
 	} else if s.action.closes == Short || s.action.position == Short && s.implied {
 		return r, errors.New(`enter_short and exit_short need a portfolio of perpetuals: send the "position" long or flat`)
 	}
@@ -75,7 +78,7 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err
 	case !r.Whole:
 		s.Weights = map[string]decimal.Decimal{s.Symbol: long}
 	}
-	if r.Side, err = s.side(s.Weights); err != nil {
+	if r.Side, r.Adds, err = s.side(s.Weights); err != nil {
 		return r, err
 	}
 	names.all = true

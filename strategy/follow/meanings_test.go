@@ -46,9 +46,40 @@ const (
 		exit_short  xx   xx   xx   xx    xx   xx  xx    xx   xx
 		cancel      xx   xx   xx   xx    xx   xx  xx    xx   xx
 		close_long  xx   xx   xx   xx    xx   xx  xx    xx   xx`
+
+	// These have the words in sideFields, beside no action.
+	perpetualSides = `
+		            none long flat short 0.25 0   -0.25 half nothing
+		both        xxx  LLL  000  SSS   lll  000 sss   LLL  000
+		buy         xxx  LLL  000  xxS   lxl  000 xxs   LLL  000
+		sell        xxx  xLx  000  SSS   xlx  000 ssx   xLx  000
+		long        xxx  LLL  000  xxx   lll  000 xxx   LLL  000
+		short       xxx  xxx  000  SSS   xxx  000 sss   xxx  000
+		open_long   xxx  LLL  000  xxx   lll  000 xxx   LLL  000
+		sell_short  xxx  xxx  000  SSS   xxx  000 ssx   xxx  000
+		add         xxx  LLx  xxx  SxS   lxx  xxx sxx   LLx  xxx
+		enter_long  xxx  LLL  xxx  xxx   lll  xxx xxx   LLL  xxx
+		enter_short xxx  xxx  xxx  SSS   xxx  xxx sss   xxx  xxx
+		exit        xxx  xxx  000  xxx   xxx  000 xxx   xxx  000
+		exit_long   xxx  xxx  00S  xxx   xxx  00S xxx   xxx  000
+		flat        xxx  xxx  000  xxx   xxx  000 xxx   xxx  000
+		close       xxx  xLx  000  xxS   xlx  000 xxs   xLx  000
+		stop_loss   xxx  xLx  000  xxS   xlx  000 xxs   xLx  000
+		close_short xxx  xxx  000  xxS   xxx  000 xxs   xxx  000`
+	spotSides = `
+		            none long flat short 0.25 0   -0.25 half nothing
+		sell        xx   xL   00   00    xl   00  xx    xL   00
+		long        xx   LL   00   00    ll   00  xx    LL   00
+		short       xx   xx   00   00    xx   00  xx    xx   00
+		enter_long  xx   LL   xx   xx    ll   xx  xx    LL   xx
+		enter_short xx   xx   xx   00    xx   xx  xx    xx   xx
+		exit_short  xx   xx   00   00    xx   00  xx    xx   00
+		close       xx   xL   00   00    xl   00  xx    xL   00`
 )
 
 var positionFields = []string{`"position":%q`, `"marketPosition":%q`, `"sentiment":%q`, `"strategy_info":{"market_position":%q}`}
+
+var sideFields = []string{`"side":%q,`, `"order_action":%q,`, `"strategy_info":{"order":{"action":%q}},`}
 
 // spellings returns the ways to write a column's fields.
 func spellings(column string) (all []string) {
@@ -152,30 +183,42 @@ func (s situation) outcome(t *testing.T, symbol, fields string) string {
 }
 
 func TestSignalDoesWhatAllItsFieldsSay(t *testing.T) {
-	starts := []string{"0", "0.5", "-0.5"}
-	for symbol, table := range map[string]string{"AUSDT.P": perpetualMeanings, "AUSDT": spotMeanings} {
-		rows := strings.Split(table, "\n")[1:]
-		for _, row := range rows[1:] {
-			cells := strings.Fields(row)
-			action := fmt.Sprintf(`"action":%q,`, strings.ToUpper(cells[0]))
-			if cells[0] == "none" {
-				action = ""
-			}
-			for i, column := range strings.Fields(rows[0]) {
-				wants := strings.Split(cells[i+1], "")
-				for from, want := range wants {
-					check := func(s situation, fields string) {
-						if got := s.outcome(t, symbol, action+fields); got != want {
-							t.Errorf("%s%s for %s in %+v: %q, want %q", action, fields, symbol, s, got, want)
-						}
+	checkMeanings(t, "AUSDT.P", perpetualMeanings, `"action":%q,`)
+	checkMeanings(t, "AUSDT", spotMeanings, `"action":%q,`)
+	for _, field := range sideFields {
+		checkMeanings(t, "AUSDT.P", perpetualSides, field)
+		checkMeanings(t, "AUSDT", spotSides, field)
+	}
+}
+
+// checkMeanings sends the word of each row in a field.
+func checkMeanings(t *testing.T, symbol, table, field string) {
+	starts, rows := []string{"0", "0.5", "-0.5"}, strings.Split(table, "\n")[1:]
+	for _, row := range rows[1:] {
+		cells := strings.Fields(row)
+		action := fmt.Sprintf(field, strings.ToUpper(cells[0]))
+		if cells[0] == "none" {
+			action = ""
+		}
+		for i, column := range strings.Fields(rows[0]) {
+			wants := strings.Split(cells[i+1], "")
+			for from, want := range wants {
+				check := func(s situation, fields, want string) {
+					if got := s.outcome(t, symbol, action+fields); got != want {
+						t.Errorf("%s%s for %s in %+v: %q, want %q", action, fields, symbol, s, got, want)
 					}
-					for _, fields := range spellings(column) {
-						check(situation{held: starts[from], weight: starts[from]}, fields)
+				}
+				all := spellings(column)
+				for _, fields := range all {
+					check(situation{held: starts[from], weight: starts[from]}, fields, want)
+				}
+				for _, lost := range slices.Delete(slices.Clone(starts[:len(wants)]), from, from+1) {
+					want := want
+					if lost == "0.5" && want == "l" || lost == "-0.5" && want == "s" { // a lower weight opens nothing
+						want = "0"
 					}
-					for _, lost := range slices.Delete(slices.Clone(starts[:len(wants)]), from, from+1) {
-						check(situation{starts[from], lost, false}, spellings(column)[0])
-						check(situation{starts[from], lost, true}, spellings(column)[0])
-					}
+					check(situation{starts[from], lost, false}, all[0], want)
+					check(situation{starts[from], lost, true}, all[0], want)
 				}
 			}
 		}
@@ -215,8 +258,22 @@ func TestOtherWordsForAnOrder(t *testing.T) {
 		`"position":"long","side":"buy","action":"tp"`:         "xxx",
 		`"position":"flat","side":"buy"`:                       "000",
 		`"position":"long","action":"slow_trend"`:              "LLL",
+		`"weight":0.25,"action":"set_target"`:                  "lll",
+		`"weight":0.25,"action":"bearish"`:                     "xxx",
+		`"position":"long","sentiment":"sell"`:                 "xLx",
+		`"position":"long","sentiment":"exit"`:                 "xxx",
+		`"position":"long","sentiment":"neutral"`:              "LLL",
+		`"position":"long","strategy_info":{"order":"any"}`:    "LLL",
+		`"position":"long","reduce_only":false`:                "LLL",
+		`"action":"enter_long","reduce_only":true`:             "xLx",
+		`"action":"add","position":"long","reduce_only":true`:  "xxx",
+		`"weight":-0.25,"reduceOnly":"true"`:                   "xxs",
+		`"weight":0.25,"action":"bear_market"`:                 "lll",
+		`"position":"flat","reduce_only":true`:                 "000",
+		`"action":"exit_long","side":"exit_short"`:             "xxx",
 	}
-	for word := range strings.FieldsSeq("take_profit takeProfit stop tp TP1 partialTP sl SL-hit tsl liquidate trailing trim scale_out") {
+	for word := range strings.FieldsSeq("take_profit takeProfit stop tp TP1 partialTP sl SL-hit tsl liquidate trailing trim scale_out " +
+		"target_hit target2 S/L T/P margin_call breakeven square-off") {
 		cases[`"weight":0.25,"action":"`+word+`"`] = "xlx"
 	}
 	for fields, want := range cases {
@@ -249,6 +306,20 @@ func TestSignalsWithOtherOrdersAreNoDuplicates(t *testing.T) {
 	buy, sell := &follow.Signal{Side: exchange.Buy}, &follow.Signal{Side: exchange.Sell}
 	if buy.SameTarget(sell) || !buy.SameTarget(new(follow.Signal)) {
 		t.Error("want only opposite sides to differ")
+	}
+}
+
+func TestReduceOnlyWeightsOpenNothing(t *testing.T) {
+	b := situation{held: "0.5", weight: "0.5"}.arrange(t, "AUSDT")
+	b.prices["AUSDT"] = d("5")
+	b.wait(exchange.Minute)
+	if err := b.post(`"weights":{"A":0.5},"reduce_only":true`); err != nil {
+		t.Fatal(err)
+	}
+	b.wantTasks("")
+	b = start(t, follow.Change{Symbols: []string{"AUSDT.P", "BUSDT.P"}})
+	if err := b.post(`"weights":{"A":0.5,"B":-0.5},"reduce_only":true`); err == nil {
+		t.Error("a long and a short position are opened")
 	}
 }
 
