@@ -36,6 +36,7 @@ func (c *BasketChange) mergeWeights(b *Basket, before *Basket) (err error) {
 	}
 	put(&b.Follow.Hold, c.Hold)
 	b.Follow.Budget, b.Follow.BuyTimeout = b.Settings.Budget, b.Settings.BuyTimeout
+	b.Follow.LessLeverage = b.Settings.EntryLeverage() < before.Settings.EntryLeverage()
 	if b.Members = b.Follow.Symbols(); c.Hold == nil {
 		b.Hold = b.Follow.Places()
 	}

@@ -325,3 +325,21 @@ func TestOnlyPortfoliosOfPerpetualsNeedVersion9(t *testing.T) {
 		t.Errorf("a negative spot weight: %v", err)
 	}
 }
+
+func TestStartWithALowerLeverageOpensNothing(t *testing.T) {
+	for leverage, opens := range map[string]bool{"4": false, "5": true} {
+		l := &basketLog{DB: seeded(t, "A.P"), t: t, now: 20_000 * oneDay}
+		l.must(replicated.Command{Upgrade: &replicated.UpgradeChange{Version: strategy.V11}})
+		l.must(replicated.Command{Assign: []replicated.Assignment{{Symbol: "A.P", Node: "n1", Epoch: 1}}})
+		weights := &follow.Change{Weights: map[string]decimal.Decimal{"A.P": dec("1")}}
+		l.must(l.start(replicated.BasketChange{Weights: weights, Trading: []byte(`{"budget":"30","leverage":5}`)}))
+		l.must(l.start(replicated.BasketChange{Stop: true}))
+		l.must(l.start(replicated.BasketChange{Trading: []byte(`{"leverage":` + leverage + `}`)}))
+		l.step("A.P", func(s *strategy.Step, _ []*strategy.Position) {
+			s.Progress = strategy.Progress{Task: l.basket().Books["A.P"].Task.Number, Done: true}
+		})
+		if task := l.basket().Books["A.P"].Task; (task.Side != "") != opens {
+			t.Errorf("leverage %s: the task is %+v, want an entry: %t", leverage, task, opens)
+		}
+	}
+}
