@@ -19,8 +19,8 @@ const entryID, stopID, exitID = "0-0-b0-1", "0-0-s2t-1", "0-0-s2s-1"
 // entering requests no trades, so that only the exits keep the book from skipping them.
 type entering struct{ entry *strategy.TargetOrder }
 
-func (e entering) Decide(*strategy.Input) (strategy.Plan, error) {
-	return strategy.Plan{Orders: []strategy.TargetOrder{*e.entry}}, nil
+func (e entering) Decide(in *strategy.Input) (strategy.Plan, error) {
+	return strategy.Plan{Orders: []strategy.TargetOrder{*e.entry}, Progress: strategy.Progress{Task: in.Task.Number}}, nil
 }
 
 // drivePerpetual starts a book that always wants an entry, with a margin of 100 and leverage 5.
