@@ -38,7 +38,11 @@ var futuresOwnerMutants = mutanttest.Mutants{
 	"futures: lower weight adds contracts":         never("strategy/follow/perpetual.go", `most.Sign() > 0 && quantity.GreaterThan(most)`),
 	"futures: lower leverage loosens the stop": {{"strategy/perpetual.go", `p.MarginStop = p.Tighter(p.MarginStop, o.MarginStop)`,
 		"if !MUTANT || o.Leverage == p.Leverage {\n\t\tp.MarginStop = p.Tighter(p.MarginStop, o.MarginStop)\n\t}"}},
-	"futures: exit with a weight opens a position": {{"node/api/signalaction.go", `if a.name == "" {`, `if a.name == "" || MUTANT {`}},
+	"futures: exit with a weight opens a position": {
+		{"node/api/signalaction.go", `if a.name == "" {`, `if a.name == "" || MUTANT {`},
+		{"node/api/signalaction.go", `if a.position == flat || a.position == Long && short || a.position == Short && long ||`,
+			`if !MUTANT && (a.position == flat || a.position == Long && short || a.position == Short && long) ||`},
+	},
 	"futures: funding is not booked": {{"strategy/trader/book_bills.go", `b.ledger.fund(p, bill)`,
 		"if !MUTANT {\n\t\t\t\tb.ledger.fund(p, bill)\n\t\t\t}"}},
 }

@@ -83,7 +83,8 @@ func (s *State) setBasis(symbol string, former, weight, budget decimal.Decimal, 
 	// Less than the user sees is no raise, however little is held. Only a purchase that is under way continues.
 	seen := Basis{Weight: m.Weight, Budget: s.Funded, Held: basis.Held, Unknown: basis.Unknown}
 	change := seen.compare(weight, budget)
-	if lowers := change < 0 || change == 0 && s.LessLeverage; lowers && (m.Behind || m.Stage == idle) && !basis.limits(symbol, weight, budget) {
+	lowers := change < 0 || change == 0 && s.LessLeverage
+	if lowers && (m.Behind || m.Stage == idle) && !basis.limits(symbol, weight, budget) {
 		basis = seen
 	}
 	if rotates && !exchange.IsPerpetual(symbol) {

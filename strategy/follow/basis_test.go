@@ -302,6 +302,8 @@ func TestLessAfterAnInterruption(t *testing.T) {
 	lowerBudget := func(a *account) { a.change(follow.Change{}, "900") }
 	lowerOther := func(a *account) { a.send(0, "A.P=0.2 B.P=0.3") }
 	expired := func(a *account) { a.work("A.P"); a.block() }
+	stopped := func(a *account) { expired(a); a.stop() }
+	lowerLeverage := func(a *account) { a.LessLeverage = true; a.change(follow.Change{}, "1000") }
 	lost := func(a *account) { a.finish(); a.restore(func() { a.send(0, "B.P=0.18") }) }
 	sell := func(a *account) {
 		a.Receive(follow.Signal{ID: "a", Weights: weights("B.P=0.25"), Side: exchange.Sell}, a.now, a.books, a.version)
@@ -319,8 +321,8 @@ func TestLessAfterAnInterruption(t *testing.T) {
 		"recovery, weight":  {recovering, lowerWeight, "25"},
 		"recovery, other":   {recovering, lowerOther, "30"},
 		"expired, weight":   {expired, lowerWeight, "0"},
-		"expired, leverage": {func(a *account) { expired(a); a.stop() }, func(a *account) { a.LessLeverage = true; a.change(follow.Change{}, "1000") }, "0"},
-		"stopped, resumed":  {func(a *account) { expired(a); a.stop() }, func(a *account) { a.change(follow.Change{}, "1000") }, "50"},
+		"stopped, leverage": {stopped, lowerLeverage, "0"},
+		"stopped, resumed":  {stopped, func(a *account) { a.change(follow.Change{}, "1000") }, "50"},
 		"expired, repeated": {expired, func(a *account) { lowerWeight(a); a.finish(); lowerWeight(a) }, "50"},
 		"lost signal, sale": {func(a *account) { lost(a); a.work("A.P"); a.work("B.P") }, sell, "15"},
 		"recovery, sale":    {lost, sell, "15"},
