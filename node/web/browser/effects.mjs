@@ -2,7 +2,7 @@
 //
 //   node browser/effects.mjs '{"nodes": {"n1": "http://…"}}'
 //
-// The node trades nothing yet, and its simulated exchange lists XRPUSDT, SOLUSDT and LTCUSDT.
+// The node trades nothing yet, and its simulated exchange lists XRPUSDT, SOLUSDT and LTCUSDT, with a fee of 0.01%.
 
 import { check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
 
@@ -103,10 +103,10 @@ await run([
         check(lines.y > 0 && gap > 0 && gap < 80 && go.y + go.height <= size.height, JSON.stringify([lines, go]));
       }
       check((await bookOf("XRPUSDT", "mine")).stop_loss === "0.2", "the dry run has removed the stop");
-      await field("Stop-loss").fill("0.05");
+      await field("Stop-loss").fill("0.01");
       await forecast.waitFor({ state: "detached" });
-      await dialog.getByText("This is 0.05%. For 5%, enter 5.").waitFor();
-      await dialog.getByText("A stop of 0.05% is nearer than the").waitFor();
+      await dialog.getByText("This is 0.01%. For 1%, enter 1.").waitFor();
+      await dialog.getByText("A stop of 0.01% is nearer than the 0.02%").waitFor();
     },
   ],
   [
