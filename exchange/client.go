@@ -24,6 +24,8 @@ type Client interface {
 	// OpenStops is OpenOrders for the orders with a stop price only, and costs less of the rate limit. Without the trait StopsApart,
 	// it returns ErrNotSupported.
 	OpenStops(ctx context.Context, symbol string) ([]Order, error)
+	// Positions returns Account.Positions with one request. Without the trait SharedPosition, it returns ErrNotSupported.
+	Positions(ctx context.Context) ([]Position, error)
 	// Incomes returns the changes of a futures wallet since a time. Without the trait SharedPosition, it returns ErrNotSupported.
 	Incomes(ctx context.Context, since Micros) ([]Income, error)
 	// KeyRights returns what the API key may do, or ErrNotSupported if the exchange does not report it.

@@ -146,6 +146,24 @@ var futuresScenarios = map[string]futuresScenario{
 		func(r *problemRun) { r.must(r.exchange.engine.ShiftMark(future, decimal.New(-1, -1))) },
 		exchangeHas("0", 0),
 	}},
+	"mark price passes the stop while the balance cannot be read": {steps: steps{
+		strategyGoesLong, routeBecomes(routeNoBalance), func(r *problemRun) { r.must(r.exchange.engine.ShiftMark(future, decimal.New(-1, -1))) },
+		exchangeHas("0", 0),
+	}},
+	"user buys after a lost entry while no node runs": {critical: []string{differs}, steps: steps{
+		entryIsLost, nodeStops("n1"), userTrades("300"), nodeStarts("n1"), timePasses(5 * time.Second), priceMoves("0.45"), exchangeHas("300", 0),
+	}},
+	"user buys more than a lost entry unseen by the stream": {critical: []string{differs, "CRITICAL: silent symbol"}, steps: steps{
+		entryIsLost, streamFails, timePasses(5 * time.Second), userTrades("1500"), exchangeHas("1500", 0),
+	}},
+	"entry fills unseen, and is denied for minutes": {critical: []string{differs}, steps: steps{
+		entryFillsUnseen, userTrades("-700"), timePasses(2 * time.Minute), exchangeHas("300", 1), reconcileSays("A stop order of Hedgehog", true),
+		noAlert(differs + ": XRPUSDT.P: the exchange has a position that no strategy has opened"), priceMoves("0.45"), exchangeHas("0", 0),
+	}},
+	"stop of a lost entry closes the user's contracts while no node runs": {critical: []string{differs, "CRITICAL: orders differ"}, steps: steps{
+		entryIsLost, nodeStops("n1"), userTrades("300"), timePasses(20 * time.Second), priceMoves("0.45"), exchangeHas("0", 0), nodeStarts("n1"),
+		nothingIsBookedFor(70 * time.Second), alertArrives(differs + ": Hedgehog has closed 300 of your own contracts"),
+	}},
 	"mark price passes the stop": {steps: steps{
 		strategyGoesLong, func(r *problemRun) { r.must(r.exchange.engine.ShiftMark(future, decimal.New(-1, -1))) },
 		exchangeHas("0", 0), positionEnds("stop_loss 0.4995"), profitIsTheWallets,
@@ -236,6 +254,43 @@ var stopsAreDenied = exchangeFails(func(f *binanceserver.Faults) {
 
 func ordersAreLate(d time.Duration) step {
 	return exchangeFails(func(f *binanceserver.Faults) { f.AcceptLate = func(string) time.Duration { return d } })
+}
+
+func entryIsLost(r *problemRun) {
+	steps{routeBecomes(routeLosesOrders), userStarts(false, stopAt046), exchangeHas("0", 1), timePasses(3 * time.Second)}.run(r)
+}
+
+// entryFillsUnseen has the entry fill while the node restarts. Queries do not find it for ten minutes.
+func entryFillsUnseen(r *problemRun) {
+	forEntries := func(d time.Duration) func(string) time.Duration {
+		return func(clientID string) time.Duration {
+			if strings.Contains(clientID, "-b0-") {
+				return d
+			}
+			return 0
+		}
+	}
+	steps{
+		exchangeFails(func(f *binanceserver.Faults) {
+			f.AcceptLate, f.Hide = forEntries(25*time.Second), forEntries(10*time.Minute)
+		}),
+		userStarts(false, stopAt046), exchangeHas("0", 1), timePasses(3 * time.Second), nodeStops("n1"), exchangeHas("1000", 1), nodeStarts("n1"),
+	}.run(r)
+}
+
+// nothingIsBookedFor checks each second that no strategy holds or has earned anything.
+func nothingIsBookedFor(d time.Duration) step {
+	return func(r *problemRun) {
+		for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Second) {
+			books, err := r.nodes["n1"].Profit(r.t.Context(), "")
+			r.must(err)
+			for _, b := range books {
+				if !b.Held.IsZero() || !b.Invested.IsZero() || !b.Realized.IsZero() {
+					r.t.Fatalf("%s holds %s for %s, and has realized %s; want nothing", b.Symbol, b.Held, b.Invested, b.Realized)
+				}
+			}
+		}
+	}
 }
 
 func queriesLag(d time.Duration) step {

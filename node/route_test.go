@@ -24,6 +24,8 @@ const (
 	routeRejected    routeMode = "rejected"          // signed requests get status 401
 	routeNoStreams   routeMode = "no streams"        // websockets are closed and refused
 	routeNoStopLists routeMode = "no lists of stops" // requests for the open stops of futures get status 500
+	routeNoBalance   routeMode = "no balance"        // requests for the balance of futures get no answer
+	routeLosesOrders routeMode = "loses orders"      // market orders for futures get status 503, and never arrive
 )
 
 const banSeconds = "120"
@@ -98,6 +100,11 @@ func (r *exchangeRoute) RoundTrip(request *http.Request) (*http.Response, error)
 		return refuse(http.StatusTeapot, `{"code":-1003,"msg":"IP banned"}`)
 	case r.is(routeNoStopLists) && strings.HasSuffix(request.URL.Path, "/openAlgoOrders"):
 		return refuse(http.StatusInternalServerError, `{"code":-1000,"msg":"An unknown error occurred."}`)
+	case r.is(routeNoBalance) && strings.HasSuffix(request.URL.Path, "/balance"):
+		<-request.Context().Done()
+		return nil, request.Context().Err()
+	case r.is(routeLosesOrders) && request.Method == http.MethodPost && request.URL.Path == "/fapi/v1/order":
+		return refuse(http.StatusServiceUnavailable, `{"code":-1007,"msg":"Send status unknown; execution status unknown."}`)
 	case r.is(routeRejected) && request.URL.Query().Has("signature"):
 		return refuse(http.StatusUnauthorized, `{"code":-2015,"msg":"Invalid API-key, IP, or permissions for action."}`)
 	}

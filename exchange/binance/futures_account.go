@@ -42,6 +42,15 @@ func (c *Futures) Account(ctx context.Context) (exchange.Account, error) {
 	return a, nil
 }
 
+// Positions implements exchange.Client.
+func (c *Futures) Positions(ctx context.Context) ([]exchange.Position, error) {
+	positions, err := c.positions(ctx, url.Values{})
+	if err != nil {
+		return nil, fmt.Errorf("positions: %w", err)
+	}
+	return positions, nil
+}
+
 // isUnopened reports whether all balances are empty strings, as before the user has opened the futures account.
 func isUnopened(balances []byte) bool {
 	assets, err := decodeJSON[[]map[string]any](balances)

@@ -26,6 +26,11 @@ func (Defaults) Bills(context.Context, string, exchange.BillCursor) ([]exchange.
 	return nil, 0, exchange.ErrNotSupported
 }
 
+// Positions returns exchange.ErrNotSupported.
+func (Defaults) Positions(context.Context) ([]exchange.Position, error) {
+	return nil, exchange.ErrNotSupported
+}
+
 // Incomes returns exchange.ErrNotSupported.
 func (Defaults) Incomes(context.Context, exchange.Micros) ([]exchange.Income, error) {
 	return nil, exchange.ErrNotSupported

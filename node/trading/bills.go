@@ -93,16 +93,20 @@ func (t *Trader) followPosition() {
 	r.readingPosition = true
 	symbol, asked := t.book.Market().Symbol.Name, t.options.Now()
 	t.call(func(ctx context.Context) func() {
-		account, err := t.exchange.Account(ctx)
+		var positions []exchange.Position
+		var err error
+		if t.options.SharedPosition {
+			positions, err = t.exchange.Positions(ctx)
+		}
 		if err != nil && ctx.Err() == nil {
 			t.logger.Warn("position not read", "error", err)
 		}
 		return func() {
 			r.readingPosition = false
 			if err == nil && t.options.SharedPosition {
-				p := exchange.PositionIn(account.Positions, symbol)
+				p := exchange.PositionIn(positions, symbol)
 				t.book.Bills.PositionRead(t.options.Now(), asked, p.Size)
-				t.book.Mark(t.options.Now(), asked, p.Mark)
+				t.book.Mark(t.options.Now(), asked, p)
 			}
 			r.wanted.Store(true)
 		}
@@ -114,6 +118,7 @@ func (t *Trader) bookBills(bills []exchange.Bill) bool {
 	for i := range bills {
 		b := &bills[i]
 		if !t.book.AddBill(t.options.Now(), b) {
+			t.book.Bills.Postponed(bills[i:])
 			return false
 		}
 		t.logger.Info("bill read", "id", b.ID, "funding", b.Funding, "liquidation", b.Liquidation)

@@ -43,7 +43,7 @@ func (e Evidence) Observe(watches map[string]audit.Watch) {
 func (e Evidence) Mark(asked exchange.Micros, positions []exchange.Position) {
 	for _, p := range positions {
 		for _, t := range e.Books.view(p.Symbol).running() {
-			t.post(func() { t.book.Mark(t.options.Now(), asked, p.Mark) })
+			t.post(func() { t.book.Mark(t.options.Now(), asked, p) })
 		}
 	}
 }

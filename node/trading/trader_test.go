@@ -55,6 +55,10 @@ type slowClient struct {
 	noCandlesUntil time.Time
 }
 
+func (slowClient) Positions(context.Context) ([]exchange.Position, error) {
+	return nil, exchange.ErrNotSupported
+}
+
 func (c slowClient) Candles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
 	c.candles.Add(1)
 	if time.Now().Before(c.noCandlesUntil) {

@@ -1,6 +1,7 @@
 package audit_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -45,6 +46,18 @@ func TestContractsAreNotCoins(t *testing.T) {
 	f.has("9")
 	if found := audit.Check(f.Reading); len(found) != 1 || found[0].Symbol != "LTCUSDT" || !found[0].Amount.Equal(amount("-1")) {
 		t.Errorf("found %+v, want one coin missing in the spot book", found)
+	}
+}
+
+func TestFirstStopIsNamedAlsoIfTheExchangeDoesNotListIt(t *testing.T) {
+	f := newFixture()
+	f.addPerpetual(false, "100")
+	f.Markets["LTCUSDT.P"].Traded, f.Markets["LTCUSDT.P"].Books[0].Positions[0].Held = true, amount("0")
+	f.Account.Traits.SharedPosition, f.Account.Open = true, f.Account.Open[:1]
+	f.Account.Positions = []exchange.Position{{Symbol: "LTCUSDT.P", Size: amount("10")}}
+	found := audit.Check(f.Reading)
+	if !slices.ContainsFunc(found, func(f audit.Finding) bool { return strings.HasPrefix(f.Advice, "A stop order of Hedgehog") }) {
+		t.Errorf("found %+v, want a position with a stop", found)
 	}
 }
 

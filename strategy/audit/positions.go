@@ -34,6 +34,9 @@ func checkPositions(r *Reading) (found []Finding) {
 			f.Advice = "Only that stop closes it. Close it at the exchange, and then cancel the stop"
 		case p == nil && (there.Size.IsZero() || !m.inUse()):
 			continue
+		case p == nil && r.hasStopFor(there):
+			f.Reason = "the exchange has a position that no strategy has booked, which can be from an entry without an answer"
+			f.Advice = "A stop order of Hedgehog may rest on it, and would also close contracts of your own. Check the position at the exchange"
 		case p == nil:
 			f.Reason = "the exchange has a position that no strategy has opened"
 			f.Advice = "Hedgehog gives it no stop, and opens nothing in the symbol meanwhile. Close it at the exchange, or stop the strategy"
@@ -63,6 +66,19 @@ func checkPositions(r *Reading) (found []Finding) {
 		found = append(found, f)
 	}
 	return found
+}
+
+// hasStopFor reports whether a stop of the cluster would reduce a position of the account. The exchange's list can lack a new one.
+func (r *Reading) hasStopFor(there exchange.Position) bool {
+	reduces := func(o *exchange.Order) bool {
+		return o.Symbol == there.Symbol && o.Type.HasStopPrice() && (o.Side == exchange.Sell) == there.Size.IsPositive()
+	}
+	for _, o := range r.orders() {
+		if o.Live() && reduces(&o.Order) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(r.Account.Open, func(o exchange.Order) bool { return r.placed(o.ClientID) && reduces(&o) })
 }
 
 // inUse reports whether the user has started a book and not stopped it, and so may expect the symbol's position to be protected.

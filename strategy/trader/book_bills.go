@@ -77,7 +77,7 @@ func (b Bills) TakeRequest() (wanted bool) {
 	return wanted
 }
 
-// Lacking reports whether the order stream has shown a fill whose bill has not arrived.
+// Lacking reports whether a foreign fill is known whose bill is not booked yet.
 func (b Bills) Lacking() bool {
 	p := b.planner.ledger.positions.ofLot(0)
 	return p != nil && len(p.account.streamed) > 0
@@ -90,15 +90,32 @@ func (b Bills) noteStreamed(u *exchange.OrderUpdate) bool {
 		return false
 	}
 	for _, f := range u.Fills {
-		bill := exchange.Bill{ID: f.TradeID, Time: f.Time, Fill: &f, Manual: true}
-		at, known := slices.BinarySearchFunc(p.account.streamed, bill.ID, func(k exchange.Bill, id int64) int {
-			return cmp.Compare(k.ID, id)
-		})
-		if !known && !b.Cursor().Has(&bill) {
-			p.account.streamed = slices.Insert(p.account.streamed, at, bill)
-		}
+		b.noteFill(p, exchange.Bill{ID: f.TradeID, Time: f.Time, Fill: &f, Manual: true})
 	}
 	return true
+}
+
+// Postponed takes the bill that AddBill has not accepted, and those after it. Call Book.BillsFailed next.
+func (b Bills) Postponed(bills []exchange.Bill) {
+	p := b.planner.ledger.positions.ofLot(0)
+	for _, bill := range bills {
+		if entry, stop := p.doubtfulEntry(); entry != nil && bill.Fill != nil && bill.Time >= stop.Time {
+			b.noteFill(p, bill)
+		}
+	}
+}
+
+// noteFill stores a foreign fill until its bill is booked.
+func (b Bills) noteFill(p *position, bill exchange.Bill) {
+	a := &p.account
+	at, known := slices.BinarySearchFunc(a.streamed, bill.ID, func(k exchange.Bill, id int64) int { return cmp.Compare(k.ID, id) })
+	if known || b.Cursor().Has(&bill) {
+		return
+	}
+	a.streamed = slices.Insert(a.streamed, at, bill)
+	if entry, _ := p.doubtfulEntry(); entry != nil {
+		a.wanted = true // see planner.yieldFirstStop
+	}
 }
 
 // TakePositionRequest reports whether the book has asked for the account's position since the previous call. Call PositionRead
@@ -130,7 +147,8 @@ func (b Bills) PositionRead(now, asked exchange.Micros, size decimal.Decimal) {
 }
 
 // AddBill books a bill, in one step with its cursor. Pass bills in order; they may repeat. A bill for none of the book's positions
-// only moves the cursor. It reports false while an entry's fills are unknown: pass the bill again then, before any later one.
+// only moves the cursor. It reports false while the fills of an entry or its stop are missing: pass the bill again then, before any
+// later one.
 func (b *Book) AddBill(now exchange.Micros, bill *exchange.Bill) bool {
 	if b.Bills.Cursor().Has(bill) {
 		b.addLateFee(now, bill)
@@ -138,7 +156,7 @@ func (b *Book) AddBill(now exchange.Micros, bill *exchange.Bill) bool {
 	}
 	b.now = now
 	p, known := b.ledger.positions.billed(bill, now)
-	if !known {
+	if !known || p != nil && p.order(p.firedStop).Live() {
 		return false
 	}
 	b.ledger.passBill(bill)

@@ -300,6 +300,9 @@ func (x *executor) close(p *position, o *strategy.Order) {
 			x.backoff.delay(op, x.estimate.deadline(x.backoff.failures[op].until))
 		}
 	}
+	if o.Opens() && p.order(p.firedStop).Live() {
+		x.calls.request(Query, p.firedStop, x.now)
+	}
 	x.end(p, o, strategy.Closed)
 }
 
@@ -360,7 +363,11 @@ func (x *executor) queryFailed(p *position, o *strategy.Order, c *call, err erro
 		}
 		p.absent[o.ClientID] = c.asked
 		x.calls.end(o.ClientID) // until Reconcile asks again
-	case delisted || c.queryFailed(x.now, o, notFound):
+	case delisted || c.queryFailed(x.now, o, notFound && !p.mayProtect(o)):
+		if !delisted && x.mayHaveFilled(p, o) {
+			c.retry(x.now)
+			return false
+		}
 		x.end(p, o, strategy.Missing)
 		return true
 	case o.State == strategy.Pending:

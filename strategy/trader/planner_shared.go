@@ -42,7 +42,7 @@ type accountView struct {
 	refused     exchange.Micros // when an order last found no position; 0: the bills are complete up to then
 	lacked      exchange.Micros // when a read since has last shown less than the position holds
 
-	streamed  []exchange.Bill // fills of other orders whose bills have not arrived, sorted by id
+	streamed  []exchange.Bill // fills of other orders whose bills are not booked yet, sorted by id
 	overtaken decimal.Decimal // see positionSet.noteOvertaking; negative if it is on the other side
 	checkBy   exchange.Micros // the deadline of an exit's check; 0: none is running
 	checked   exchange.Micros // when the latest one ended

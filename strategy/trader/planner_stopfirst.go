@@ -2,6 +2,7 @@ package trader
 
 import (
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -9,8 +10,17 @@ import (
 )
 
 // With Config.StopFirst, a perpetual's entry and its stop are committed in one step. The stop is sent first, and the entry once the
-// stop is open. The stop stays while the entry's outcome is unknown. After the fill, protect moves it to its exact price and size.
-// If the entry ends without one, endIfFlat cancels it.
+// stop is open. After the fill, protect moves it to its exact price and size. If the entry ends without one, endIfFlat cancels it.
+//
+// While the entry's outcome is unknown, the account's position decides. The stop is cancelled if that is provably the user's. In doubt
+// the stop stays, and the entry is not given up: a liquidation is worse than closing the user's contracts at the stop.
+
+const (
+	// positionLag is how long after a fill a read of the account's position may lack it.
+	positionLag = exchange.Second
+	// giveUpReadAge is the maximum age of the read with which an entry is given up. It must last until the next query.
+	giveUpReadAge = 2 * maxCallDelay
+)
 
 func isPendingStop(o *strategy.Order) bool {
 	return o.State == strategy.Pending && o.Type.HasStopPrice()
@@ -73,24 +83,96 @@ func (b *Book) releaseEntry() {
 	}
 }
 
-// yieldFirstStop cancels the stop of an entry that has got no answer once the user trades the symbol. It would close the user's contracts,
-// and the entry has most likely been lost. If that arrives after all, it gets a new stop.
+// doubtfulEntry returns an entry whose outcome is unknown, and its stop. It returns nil unless that stop can still trigger.
+func (p *position) doubtfulEntry() (entry, stop *strategy.Order) {
+	if p == nil || p.Since != 0 || p.firedStop != "" {
+		return nil, nil
+	}
+	at := slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Opens() && isUnknown(&o) })
+	if stop = p.Last(exchange.Sell, strategy.StopLeg); at < 0 || !stop.Live() || stop.Canceling {
+		return nil, nil
+	}
+	return &p.Orders[at], stop
+}
+
+// isUsersOnly reports whether the account's position is exactly what the user has traded since the symbol was flat, which it was when the
+// exchange accepted the stop. The size alone proves nothing: the user may have closed a part of the entry.
+func (a *accountView) isUsersOnly(entry, stop *strategy.Order) bool {
+	var traded decimal.Decimal
+	var latest exchange.Micros
+	for _, bill := range a.streamed {
+		if bill.Time >= stop.Time {
+			_, traded = divide(entry.Terms, &exchange.Bill{Fill: bill.Fill, Manual: true}, decimal.Zero, traded)
+			latest = max(latest, bill.Time)
+		}
+	}
+	if !a.size.LessThan(entry.OriginalQuantity) { // a read that lags could show the entry in place of these fills
+		latest += positionLag
+	}
+	return stop.State == strategy.Open && a.asked > latest && a.size.Equal(traded)
+}
+
+// yieldFirstStop cancels the stop of an entry whose outcome is unknown if it could only close the user's contracts. If the entry arrives
+// after all, it gets a new stop.
 func (pl *planner) yieldFirstStop() {
 	p := pl.ledger.positions.ofLot(0)
-	if p == nil || p.Since != 0 || len(p.account.streamed) == 0 || !p.has(func(o *strategy.Order) bool { return o.Opens() && isUnknown(o) }) {
-		return
-	}
-	if stop := p.Last(exchange.Sell, strategy.StopLeg); stop != nil {
+	if entry, stop := p.doubtfulEntry(); entry != nil && p.account.size.IsPositive() && p.account.isUsersOnly(entry, stop) {
 		pl.executor.cancel(stop)
 	}
 }
 
-// awaitsEntry reports whether an update shows that a stop has closed contracts whose entry is not booked yet, as after a takeover.
-// The stop is then queried again. Its fills would otherwise count as those of the user's contracts.
-func (x *executor) awaitsEntry(p *position, o *strategy.Order, u *exchange.OrderUpdate) bool {
-	if o.Opens() || !p.buying() || !p.Bought.LessThan(u.ExecutedQuantity) {
+// watchFirstStop takes a read of the account's position while an entry is in doubt. It asks for the bills, since the stream can miss the
+// user's fills.
+func (b *Book) watchFirstStop(now, asked exchange.Micros, size decimal.Decimal) {
+	p := b.ledger.positions.ofLot(0)
+	if entry, _ := p.doubtfulEntry(); entry == nil || asked < p.account.asked {
+		return
+	}
+	b.planner.bills.wanted = b.planner.bills.wanted || asked > p.account.asked
+	b.now = now
+	b.Bills.PositionRead(now, asked, size)
+	b.finish(now)
+}
+
+// mayHaveFilled reports whether o is an entry that the account may hold although the exchange denies it. Giving it up would cancel its stop.
+func (x *executor) mayHaveFilled(p *position, o *strategy.Order) bool {
+	entry, stop := p.doubtfulEntry()
+	holds := func(earlier *position) bool { return !earlier.Held.IsZero() } // its exit waits for this entry; see planner.unwind
+	if !x.stopFirst || entry != o || slices.ContainsFunc(x.ledger.positions.ended, holds) {
 		return false
 	}
+	a := &p.account
+	if a.asked < max(o.GiveUpTime(), x.now-giveUpReadAge) {
+		a.wanted = true
+		return true
+	}
+	return a.size.IsPositive() && !a.isUsersOnly(entry, stop)
+}
+
+// mayProtect reports whether o is the open stop of an entry that the account may hold. It is not given up, which would cancel it.
+func (p *position) mayProtect(o *strategy.Order) bool {
+	_, stop := p.doubtfulEntry()
+	return o == stop && o.State == strategy.Open && p.account.size.IsPositive()
+}
+
+// awaitsEntry reports whether an update shows that a stop has closed contracts whose entry is not booked yet, as after a takeover, or may
+// still appear. The stop is then queried again, until its fills are known to be for the entry or for the user's contracts.
+func (x *executor) awaitsEntry(p *position, o *strategy.Order, u *exchange.OrderUpdate) bool {
+	if o.Opens() || !p.Bought.LessThan(u.ExecutedQuantity) {
+		return false
+	}
+	if !p.buying() {
+		_, known := x.ledger.positions.billed(&exchange.Bill{Time: u.UpdateTime, Fill: &exchange.Fill{Side: u.Side}}, x.now)
+		if known || p.Since != 0 {
+			return false
+		}
+	}
+	for i := range p.Orders {
+		if entry := &p.Orders[i]; entry.Opens() && canAppear(entry, x.now) {
+			x.calls.request(Query, entry.ClientID, max(x.now, u.UpdateTime+billDelay)) // see positionSet.billed
+		}
+	}
+	p.firedStop = o.ClientID
 	x.calls.request(Query, o.ClientID, x.now)
 	x.calls.of(o.ClientID).retry(x.now)
 	return true

@@ -93,6 +93,16 @@ func TestStopStaysWhileItsEntryIsUnknown(t *testing.T) {
 	d.halt(strategy.HaltBuying)
 	d.drain()
 	d.loses(entryID)
+	d.want()
+	if !d.Bills.TakePositionRequest() {
+		t.Fatal("the account's position is not read")
+	}
+	for _, size := range []string{"500", "300", "0"} { // the exchange denies an entry that has filled, until the user has closed it
+		d.readsPosition(size)
+		d.wait(10 * second)
+		d.want("query " + entryID)
+		d.QueryFailed(d.now, d.id(entryID), exchange.ErrUnknownOrder)
+	}
 	d.want("commit", "cancel "+stopID)
 }
 
@@ -128,6 +138,43 @@ func TestFillsOfAStopAreBookedAfterThoseOfItsEntry(t *testing.T) {
 	d.wantResult("0", "-50", "0")
 }
 
+func TestBillsWaitForTheFillsOfAStopThatHasAwaitedItsEntry(t *testing.T) {
+	d := driveFirstStop(t)
+	d.accepted(stopID)
+	d.drain()
+	entry := d.execution(d.orders[entryID], "1")
+	d.now += second
+	stop := d.execution(d.orders[stopID], "0.9")
+	d.Update(d.now, &stop)
+	d.Update(d.now, &entry)
+	if got := d.drain(); !strings.Contains(got, "query "+stopID) {
+		t.Errorf("actions %q, want the stop to be queried at once", got)
+	}
+	d.now += second
+	if d.AddBill(d.now, d.userFill(2, "-100", "0.8")) {
+		t.Error("a later sale of the user is booked for the strategy")
+	}
+}
+
+func TestDeniedStopIsNotCancelledWhileItsEntryMayHaveFilled(t *testing.T) {
+	d := driveFirstStop(t)
+	d.accepted(stopID)
+	d.drain()
+	d.unanswered(entryID)
+	d.now += second
+	if err := d.Reconcile(d.now, d.now, nil); err != nil {
+		t.Fatal(err)
+	}
+	for range 12 {
+		d.readsPosition("500")
+		if got := d.drain(); strings.Contains(got, "cancel "+stopID) {
+			t.Fatalf("actions %q, want the stop to stay", got)
+		}
+		d.QueryFailed(d.now, d.id(stopID), exchange.ErrUnknownOrder)
+		d.wait(10 * second)
+	}
+}
+
 func TestEntryWasWrittenOffAfterItsStopHadExpired(t *testing.T) {
 	d := driveFirstStop(t)
 	d.accepted(stopID)
@@ -146,7 +193,9 @@ func TestEntryWasWrittenOffAfterItsStopHadExpired(t *testing.T) {
 }
 
 func TestBookExitsIfAPriceStaysBeyondTheStop(t *testing.T) {
-	mark := func(price string) func(*driver) { return func(d *driver) { d.Mark(d.now, d.now, amount(price)) } }
+	mark := func(price string) func(*driver) {
+		return func(d *driver) { d.Mark(d.now, d.now, exchange.Position{Mark: amount(price)}) }
+	}
 	trade := func(price string) func(*driver) {
 		return func(d *driver) {
 			d.Trade(d.now, exchange.Trade{ID: int64(d.now), Time: d.now, Price: exchange.MustParseUnits(price), Quantity: 1e8})
@@ -198,14 +247,53 @@ func TestUsersTradeBetweenAStopAndItsEntryIsBooked(t *testing.T) {
 	d.wantResult("300", "-60", "200")
 }
 
-func TestStopOfALostEntryYieldsToTheUser(t *testing.T) {
-	d := driveFirstStop(t)
-	d.accepted(stopID)
-	d.drain()
-	d.unanswered(entryID)
-	d.want("query " + entryID)
-	d.streams(d.userFill(2, "50", "1"))
-	d.want("cancel " + stopID)
+func (d *driver) readsPosition(size string) {
+	d.Mark(d.now, d.now, exchange.Position{Size: amount(size)})
+}
+
+func TestStopOfAnUnknownEntryYieldsOnlyToAPositionThatIsTheUsers(t *testing.T) {
+	for name, c := range map[string]struct {
+		trades, size string
+		after        exchange.Micros // from the latest trade to the read
+		yields       bool
+	}{
+		"lost, and the user buys":              {"50", "50", 1, true},
+		"lost, and the user buys more":         {"700 -100", "600", 2 * second, true},
+		"lost, and the user buys as much":      {"500", "500", 2 * second, true},
+		"lost, and the user sells":             {"-50", "-50", 1, false},
+		"lost, and the user closes again":      {"50 -50", "0", 1, false},
+		"filled, and the user buys":            {"1", "501", 2 * second, false},
+		"filled, and the user sells":           {"-450", "50", 1, false},
+		"filled, and a sale is not known":      {"", "50", 1, false},
+		"filled, and the read lags":            {"500", "500", second / 10, false},
+		"filled, and the read is from earlier": {"-450 500", "50", -1, false},
+	} {
+		for _, streamed := range []bool{true, false} {
+			t.Run(fmt.Sprint(name, ", streamed ", streamed), func(t *testing.T) {
+				d := driveFirstStop(t)
+				d.accepted(stopID)
+				d.drain()
+				d.unanswered(entryID)
+				d.drain()
+				var bills []exchange.Bill
+				for i, quantity := range strings.Fields(c.trades) {
+					if bills = append(bills, *d.userFill(int64(2+i), quantity, "1")); streamed {
+						d.streams(&bills[i])
+					}
+				}
+				asked := d.now - second + c.after
+				d.now += second
+				d.Mark(d.now, asked, exchange.Position{Size: amount(c.size)})
+				if !streamed && d.Bills.TakeRequest() {
+					d.Bills.Postponed(bills)
+					d.BillsFailed(d.now)
+				}
+				if got := d.drain(); strings.Contains(got, "cancel "+stopID) != c.yields {
+					t.Errorf("actions %q; want the stop to be cancelled: %t", got, c.yields)
+				}
+			})
+		}
+	}
 }
 
 func TestShortIsSizedAgainAfterAFall(t *testing.T) {
