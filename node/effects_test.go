@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -37,10 +38,11 @@ var (
 	halts        = apiCall{"POST /halt", `{"level":"halt"}`}
 )
 
-// effectCases have the price of 100. The symbol is CAAX.
+// effectCases begin at the price of 100. The symbol is CAAX.
 var effectCases = map[string]struct {
 	protocol string // binance by default
 	given    []apiCall
+	prices   []int64 // that follow, each for a minute
 	change   apiCall
 	want     string // the concerns and the text without its symbol; empty: no effect
 	orders   string // at the exchange afterwards
@@ -55,6 +57,19 @@ var effectCases = map[string]struct {
 		want: "[sells] p: stop 90 → 99.5; at a price of 100, the stop may sell at once", orders: "bought 10, stop 99.5"},
 	"maximum age": {given: []apiCall{addsScript, startsScript}, change: setsBook("mine", `"max_age":"5s"`),
 		want: "[sells] mine: sells 1.9 CAAX (190.00 USDT) now, by its maximum age", orders: "bought 2, sold 1.9"},
+	"maximum age that ends soon": {given: []apiCall{addsScript, startsScript}, change: setsBook("mine", `"max_age":"2m"`),
+		want: "[sells] mine: its maximum age ends at 2000-01-01 00:04 UTC", orders: "bought 2, stop 95"},
+	"earlier trailing stop": {given: []apiCall{holdsHalf, {"PATCH /baskets/p", `{"trading":{"trailing_stop":"0.03","trailing_from":"0.1"}}`}},
+		prices: []int64{108, 103}, change: apiCall{"PATCH /baskets/p", `{"trading":{"trailing_from":"0.05"}}`},
+		want: "[sells] p: sells 9.9 CAAX (1019.70 USDT) now, by its trailing stop", orders: "bought 10, sold 9.9"},
+	"tighter trailing stop": {given: []apiCall{holdsHalf, {"PATCH /baskets/p", `{"trading":{"trailing_stop":"0.5"}}`}},
+		prices: []int64{104, 92}, change: apiCall{"PATCH /baskets/p", `{"trading":{"trailing_stop":"0.11"}}`},
+		want: "[sells] p: sells 9.9 CAAX (910.80 USDT) now, by its trailing stop", orders: "bought 10, sold 9.9"},
+	"exits off": {given: []apiCall{addsScript, startsScript, stopsFirst}, change: setsBook("mine", `"exits_off":true`),
+		want: "[looser_stop] mine: its exits are off, and only its orders at the exchange stay", orders: "bought 2, stop 95"},
+	"unassign with buy orders": {given: []apiCall{{"POST /symbols/start", `{"symbols":ALL,"trading":{"strategy":"grid","budget":"2000"}}`}},
+		change: apiCall{"POST /cluster/assign", `{"symbols":ALL,"unassign":true}`},
+		want:   "[unwatched] grid: no node trades the symbol, so its 5 open entry orders can fill without getting a stop", orders: "5 limit orders"},
 	"empty book": {given: []apiCall{holdsHalf}, change: setsBook("manual", `"strategy":"manual","stop_loss":"0.05"`),
 		want: "[missed] manual: holds nothing, so this changes no position; the coins are in p", orders: "bought 10, stop 90"},
 	"stopped coin": {given: []apiCall{holdsHalf, stopsFirst}, change: startsPortfolio(`"drift":"0.03"`),
@@ -94,6 +109,10 @@ func TestChangesAndTheirDryRunsSayWhatHappensAtTheExchange(t *testing.T) {
 					r.send(given.route, given.body)
 					time.Sleep(8 * time.Second)
 				}
+				for _, price := range c.prices {
+					r.price.Store(price)
+					time.Sleep(time.Minute)
+				}
 				before := r.ordersText()
 				dry := r.effectsOf(strings.Replace(c.change.route, " ", " "+api.DryRunPath, 1), c.change.body)
 				time.Sleep(3 * time.Second)
@@ -106,7 +125,8 @@ func TestChangesAndTheirDryRunsSayWhatHappensAtTheExchange(t *testing.T) {
 					for _, b := range e.Books {
 						lines = append(lines, fmt.Sprint(b.Concerns, " ", strings.TrimPrefix(b.Text, r.symbols[0]+"/")))
 					}
-					if got := strings.Join(slices.Concat(lines, e.Unknown), "\n"); got != c.want || e.Risky == strings.HasPrefix(c.want+"[]", "[]") {
+					got := regexp.MustCompile(`:\d\d UTC`).ReplaceAllString(strings.Join(slices.Concat(lines, e.Unknown), "\n"), " UTC")
+					if got != c.want || e.Risky == strings.HasPrefix(c.want+"[]", "[]") {
 						t.Errorf("effects %q, risky %t; want %q", got, e.Risky, c.want)
 					}
 				}
@@ -134,12 +154,18 @@ func (r *farRun) ordersText() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var texts []string
+	limits := 0
 	for o := range maps.Values(r.orders) {
-		if isOpen(o) {
+		if isOpen(o) && o.StopPrice.IsZero() {
+			limits++
+		} else if isOpen(o) {
 			texts = append(texts, "stop "+o.StopPrice.String())
 		} else if o.Status == exchange.Filled {
 			texts = append(texts, map[exchange.Side]string{exchange.Buy: "bought ", exchange.Sell: "sold "}[o.Side]+o.Quantity.String())
 		}
+	}
+	if limits > 0 {
+		texts = append(texts, fmt.Sprint(limits, " limit orders"))
 	}
 	slices.Sort(texts)
 	return strings.Join(texts, ", ")
@@ -154,8 +180,9 @@ func TestChangeWithoutPricesIsMadeAndStillWarnsOfALooserStop(t *testing.T) {
 		r.line.Stall(10*time.Second, line.Down)
 		began := time.Now()
 		r.send(halts.route, halts.body)
+		r.send(stopsFirst.route+"?no_effects=true", stopsFirst.body)
 		if time.Since(began) > farRoundTrip/2 {
-			t.Errorf("the halt took %s", time.Since(began))
+			t.Errorf("the halt and the stop before a sale took %s", time.Since(began))
 		}
 		e := r.effectsOf("PATCH /baskets/p", `{"trading":{"stop_loss":"0.2"}}`)
 		want := []string{"warning: CAAXUSDT/p: has its stop at 80 instead of 90", "note: CAAXUSDT/p may trade at once: the exchange has sent no price"}

@@ -40,6 +40,7 @@ type Client struct {
 	timeout   time.Duration // of requests whose response is not streamed
 	missing   func(nodes []string, gaps []Gap)
 	dryRun    *DryRun // if not nil, changes are dry runs, and this gets the answer
+	noEffects bool    // see WithoutEffects
 }
 
 // NewClient returns a client for the node at the given URL. The scheme may be omitted.
@@ -369,6 +370,9 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 		root += DryRunPath
 	}
 	address := c.base.JoinPath(root + path)
+	if c.noEffects && query == nil {
+		query = url.Values{"no_effects": {"true"}}
+	}
 	address.RawQuery = query.Encode()
 	content, raw := body.(io.Reader)
 	kind := "application/octet-stream"

@@ -21,5 +21,12 @@ func (c *Client) DryRun(send func(*Client) error) (DryRun, error) {
 	return *dry.dryRun, err
 }
 
+// WithoutEffects returns a client whose changes have no forecast. Use it for one that a sale must wait for.
+func (c *Client) WithoutEffects() *Client {
+	hurried := *c
+	hurried.noEffects = true
+	return &hurried
+}
+
 // isDryRun reports whether a request with the method is sent as a dry run.
 func (c *Client) isDryRun(method string) bool { return c.dryRun != nil && method != http.MethodGet }

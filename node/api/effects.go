@@ -11,6 +11,12 @@ import (
 // would ignore that, and make the change.
 const DryRunPath = "/dry-run"
 
+// ChangeQuery has the parameters of a change that can have effects.
+type ChangeQuery struct {
+	// Answer without a forecast, and so without waiting for the exchange's prices.
+	NoEffects bool `query:"no_effects"`
+}
+
 // DryRun is what a change would do. Nothing was changed.
 type DryRun struct {
 	Effects Effects `json:"effects"`

@@ -64,13 +64,14 @@ type book struct {
 	retries     bool // the log may allow a purchase that it has refused
 	freed       bool // it has sold, or cancelled a purchase
 
-	rehearsal *trading.Rehearsal // nil until it is run
-	running   input              // as the rehearsal knows it
-	now       exchange.Micros
-	positions []*strategy.Position // open ones
-	loaded    []strategy.Series    // into the rehearsal
-	asks      bool                 // its strategy gets candles
-	err       error                // why it was not run to the end
+	rehearsal  *trading.Rehearsal // nil until it is run
+	running    input              // as the rehearsal knows it
+	now        exchange.Micros
+	positions  []*strategy.Position // open ones
+	loaded     []strategy.Series    // into the rehearsal
+	lacksHighs bool
+	asks       bool  // its strategy gets candles
+	err        error // why it was not run to the end
 }
 
 var errTooMany = errors.New("the forecast asks only the first strategies")
@@ -130,7 +131,6 @@ func (b *book) recall(r *run) {
 	if !b.recalls {
 		return
 	}
-	b.recalls = false
 	b.settle(r)
 	b.earlier, b.before = b.positions, b.holding(&b.known, b.now)
 	b.anyway, b.blocked = b.rehearsal.Traded(), b.rehearsal.Status().Blockers
@@ -139,7 +139,7 @@ func (b *book) recall(r *run) {
 // follow passes the book what has changed, as trading.SettingsFeed does.
 func (b *book) follow(ctx context.Context, r *run) {
 	was := b.running
-	b.running = b.next
+	b.running, b.recalls = b.next, false
 	settings := changed(was.settings, b.next.settings)
 	if b.retries {
 		settings = &b.next.settings // which ends the delays after refusals
@@ -177,11 +177,6 @@ func committed(positions []*strategy.Position) (quantity decimal.Decimal) {
 	return quantity
 }
 
-// unreadCandles returns the series that the strategy lacks, without those of which the exchange has too few.
-func (b *book) unreadCandles() []strategy.Series {
-	return slices.DeleteFunc(b.rehearsal.MissingCandles(), func(s strategy.Series) bool { return slices.Contains(b.loaded, s) })
-}
-
 // unknown returns why the book may do more than the forecast says, or nil.
 func (b *book) unknown() error {
 	switch {
@@ -189,6 +184,8 @@ func (b *book) unknown() error {
 		return b.err
 	case b.asks && len(b.unreadCandles()) > 0:
 		return errNoCandles
+	case b.lacksHighs:
+		return errNoHighs
 	case !b.first.assigned && len(liveOrders(b.earlier...)) > 0:
 		return errUnbooked
 	case b.anyway.Decided:
@@ -199,7 +196,6 @@ func (b *book) unknown() error {
 }
 
 var (
-	errNoCandles = errors.New("the forecast has not read the candles")
 	errOvertakes = errors.New("it was about to trade anyway, and the change can come first")
 	errUnbooked  = errors.New("its orders may have filled while no node traded the symbol")
 )

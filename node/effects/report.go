@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -68,6 +69,11 @@ func (r *run) report(commands []replicated.Command) api.Effects {
 }
 
 const restartText = "was stopped, and starts again"
+
+// A stop within nearStop of the price, or a maximum age that ends within nearAge, is as much a concern as a sale.
+const nearAge = 5 * exchange.Minute
+
+var nearStop = decimal.New(1, -2)
 
 func nameOf(key risk.BookKey) string { return key.Symbol + "/" + key.Name }
 
@@ -134,9 +140,9 @@ func (b *book) compare(in input, stopped bool, now exchange.Micros) *comparison 
 		c.say(api.Restarts, restartText)
 	}
 	keeps := was.Held.Sign()*is.Held.Sign() > 0
-	if keeps && !in.assigned {
+	if !in.assigned && (keeps || is.BuyOrders > 0) {
 		if b.first.assigned || !reflect.DeepEqual(b.first.settings.Exits, in.settings.Exits) {
-			c.say(api.Unwatched, "no node trades the symbol, so only the orders at the exchange protect its %s", c.quantity(is.Held))
+			c.sayUnassigned()
 		}
 		return c
 	}
@@ -168,6 +174,17 @@ func (b *book) missesCoins(next *strategy.Settings) bool {
 	return !next.Basket && (next.Status != strategy.On || first.Status == strategy.On) && !reflect.DeepEqual(first.Exits, next.Exits)
 }
 
+func (c *comparison) sayUnassigned() {
+	var exposed []string
+	if held := c.After.Held; !held.IsZero() {
+		exposed = append(exposed, "only the orders at the exchange protect its "+c.quantity(held))
+	}
+	if orders := c.After.BuyOrders; orders > 0 {
+		exposed = append(exposed, fmt.Sprintf("its %s can fill without getting a stop", human.Count(orders, "open entry order")))
+	}
+	c.say(api.Unwatched, "no node trades the symbol, so %s", strings.Join(exposed, ", and "))
+}
+
 func (c *comparison) sayTrades() {
 	was, is, perpetual := c.Before.Held, c.After.Held, c.book.rules.Perpetual()
 	var trades []string
@@ -191,18 +208,17 @@ func (c *comparison) sayExits() {
 	b, was, is := c.book, &c.Before, &c.After
 	tighter := !is.Stop.IsZero() && strategy.Terms{Short: was.Held.IsNegative()}.Tighter(was.Stop, is.Stop).Equal(is.Stop)
 	averages := c.Buys.Sign() > 0 && c.Sells.IsZero() && !is.Stop.IsZero()
-	moved := !is.Stop.Equal(was.Stop)
+	moved := is.Stop.Sub(was.Stop).Abs().GreaterThan(when(c.Sells.IsZero(), decimal.Zero, b.rules.Filters.TickSize)) // a sale rounds the cost
 	if moved {
 		c.say(when(tighter || averages, plain, api.LooserStop), "stop %s → %s", level(was.Stop), level(is.Stop))
 	}
 	if how := b.looser(c.next); how != "" && !slices.Contains(c.Concerns, api.LooserStop) {
 		c.say(api.LooserStop, "%s", how)
 	}
-	// The log has a position's high only to a tenth of its trailing distance.
-	doubt := decimal.Max(decimal.New(1, -2), b.first.settings.TrailingStop.Shift(-1))
-	if moved && tighter && is.Stop.Sub(b.price).Abs().LessThan(b.price.Mul(doubt)) {
+	if moved && tighter && is.Stop.Sub(b.price).Abs().LessThan(b.price.Mul(nearStop)) {
 		c.say(api.Sells, "at a price of %s, the stop may sell at once", b.price)
 	}
+	c.sayMaxAge()
 	if !is.Target.Equal(was.Target) {
 		c.say(plain, "target %s → %s", level(was.Target), level(is.Target))
 	}
@@ -211,11 +227,32 @@ func (c *comparison) sayExits() {
 	}
 }
 
+// sayMaxAge says when a new or lower maximum age sells.
+func (c *comparison) sayMaxAge() {
+	first, age := &c.book.first.settings, c.next.MaxAge
+	if age == 0 || !c.next.ExitsApply() || first.ExitsApply() && first.MaxAge > 0 && first.MaxAge <= age {
+		return
+	}
+	at := trader.Never
+	for _, p := range c.book.positions {
+		if p.Held.Sign() > 0 {
+			at = min(at, p.AgeFrom()+age.Micros())
+		}
+	}
+	c.say(when(at < c.book.now+nearAge, api.Sells, plain), "its maximum age ends at %s UTC", at.Time().UTC().Format(time.DateTime))
+}
+
 // looser describes how new settings weaken an exit, also one that has no price yet, such as a maximum age.
 func (b *book) looser(next *strategy.Settings) (how string) {
-	applied := func(s *strategy.Settings) *strategy.Exits { return when(s.ExitsApply(), &s.Exits, new(strategy.Exits)) }
+	first := &b.first.settings
 	for _, p := range b.earlier {
-		how = cmp.Or(how, p.LooserStop(applied(&b.first.settings), applied(next), &b.rules))
+		switch {
+		case !first.ExitsApply():
+		case next.ExitsApply():
+			how = cmp.Or(how, p.LooserStop(&first.Exits, &next.Exits, &b.rules))
+		case p.LooserStop(&first.Exits, new(strategy.Exits), &b.rules) != "":
+			return "its exits are off, and only its orders at the exchange stay"
+		}
 	}
 	return how
 }

@@ -21,9 +21,8 @@ import (
 const (
 	// maxRounds limits the rounds in which books and portfolios react to each other. A portfolio of perpetuals needs six.
 	maxRounds = 20
-	// maxSeries limits the requests for candles, and maxIdle the books without a position that are run. Notes name the rest.
-	maxSeries = 20
-	maxIdle   = 20
+	// maxIdle limits the books without a position that are run. A note names the rest.
+	maxIdle = 20
 )
 
 // run is one forecast.
@@ -38,11 +37,11 @@ type run struct {
 	full    []string               // the baskets without a free slot
 	retries bool                   // the log may allow purchases that it has refused
 
-	prices       map[string]decimal.Decimal // nil until they are needed
-	unpriced     error
-	series, idle int // see maxSeries
-	strategies   map[string]*strategy.Definition
-	closers      []func()
+	prices      map[string]decimal.Decimal // nil until they are needed
+	unpriced    error
+	reads, idle int // see maxReads and maxIdle
+	strategies  map[string]*strategy.Definition
+	closers     []func()
 }
 
 // basket is a basket before and after the commands. before is nil for a new one.
@@ -183,14 +182,20 @@ func (r *run) round(ctx context.Context) (acted bool, _ error) {
 	}
 	r.retries = false
 	running := slices.DeleteFunc(slices.Clone(concerned), func(b *book) bool { return !b.prepare(ctx, r) })
-	for _, phase := range []func(*book){func(b *book) { b.recall(r) }, func(b *book) { b.follow(ctx, r) }, func(b *book) { b.settle(r) }} {
+	each := func(do func(*book)) {
 		r.loadCandles(ctx, running)
 		for _, b := range running {
 			if b.err == nil {
-				phase(b)
+				do(b)
 			}
 		}
 	}
+	each(func(b *book) { b.recall(r) })
+	if r.loadHighs(ctx, running) { // a script needs highs only once it has decided
+		each(func(b *book) { b.recall(r) })
+	}
+	each(func(b *book) { b.follow(ctx, r) })
+	each(func(b *book) { b.settle(r) })
 	if ctx.Err() != nil {
 		return false, context.Cause(ctx)
 	}
@@ -290,36 +295,6 @@ func (r *run) reportPrices(ctx context.Context) error {
 	}
 	_, err := r.fork.Apply(ctx, replicated.Command{Marks: &marks})
 	return err
-}
-
-// loadCandles reads the candles that the strategies of books need, side by side.
-func (r *run) loadCandles(ctx context.Context, books []*book) {
-	type want struct {
-		book   *book
-		series strategy.Series
-	}
-	var wanted []want
-	for _, b := range books {
-		if !b.asks || b.err != nil || !b.running.streamed { // without its stream, a live book has old ones
-			continue
-		}
-		missing := b.unreadCandles()
-		if r.series += len(missing); r.series <= maxSeries {
-			for _, s := range missing {
-				wanted = append(wanted, want{b, s})
-			}
-		}
-	}
-	ctx, cancel := context.WithTimeout(exchange.WithLowPriority(ctx), readTimeout)
-	defer cancel()
-	loads, errs := exchange.Parallel(wanted, func(w want) (func() bool, error) { return w.book.rehearsal.ReadCandles(ctx, w.series) })
-	for i, load := range loads {
-		if w := wanted[i]; errs[i] != nil {
-			r.series = maxSeries // the exchange is slow, or short of requests
-		} else if load() {
-			w.book.loaded = append(w.book.loaded, w.series)
-		}
-	}
 }
 
 // strategy returns the strategy of a book. All books of a script share its process.

@@ -135,7 +135,7 @@ func (c call) succeeds(status int) call   { c.status = status; return c }
 func (c call) fails(statuses ...int) call { c.errors = statuses; return c }
 func (c call) named(path string) call     { c.path = path; return c }
 func (c call) means(result string) call   { c.result = result; return c }
-func (c call) forecasting() call          { c.forecasts = true; return c }
+func (c call) forecasting() call          { c.forecasts = true; return c.asks(api.ChangeQuery{}) }
 func (c call) noting(note string) call    { c.note = note; return c }
 
 // computing lifts the server's time limit for a call that waits for a worker, which has limits of its own.

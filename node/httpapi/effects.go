@@ -24,6 +24,14 @@ func change[B, A any, P forecasted[A]](srv *Server, do func(context.Context, str
 
 // answerChange makes a change, and answers with its result and its effects. For a dry run, it answers only with the effects.
 func answerChange[A any, P forecasted[A]](srv *Server, w http.ResponseWriter, r *http.Request, do func(context.Context) (A, error)) error {
+	var q api.ChangeQuery
+	if err := api.ReadQuery(r.URL.Query(), &q); err != nil {
+		return badRequest("%v", err)
+	}
+	if q.NoEffects && !isDryRun(r) {
+		result, err := do(r.Context())
+		return answer(w, result, err)
+	}
 	var result A
 	effects, err := srv.app.Effects.Of(r.Context(), isDryRun(r), func(ctx context.Context) (err error) {
 		result, err = do(ctx)
@@ -75,7 +83,7 @@ func dryRuns(sections []section) section {
 		for _, e := range s.endpoints {
 			if e.forecasts {
 				e.summary, e.pattern = "Forecast "+strings.Replace(e.pattern, "/api/v1", "", 1), strings.Replace(e.pattern, "/api/v1", dryRunPrefix, 1)
-				e.call = e.gives(api.DryRun{}).means("The forecast. Where the change would fail, the response is its error.")
+				e.call = e.asks(nil).gives(api.DryRun{}).means("The forecast. Where the change would fail, the response is its error.")
 				dry.endpoints = append(dry.endpoints, e)
 			}
 		}

@@ -113,6 +113,16 @@ func (r *Rehearsal) ReadCandles(ctx context.Context, s strategy.Series) (load fu
 	return func() bool { return r.trader.book.LoadCandles(r.stage.now, s, candles) }, err
 }
 
+// Highs returns the highs that the book's exits use. The log lacks those that have not moved a stop by much.
+func (r *Rehearsal) Highs() []trader.High { return r.trader.book.Highs() }
+
+// ReadHighs is ReadCandles for the prices that have been reached since the known Highs.
+func (r *Rehearsal) ReadHighs(ctx context.Context, known []trader.High) (load func() bool, err error) {
+	s := r.stage
+	found, err := readHighs(ctx, s, s.market.Symbol.Name, known, s.now)
+	return func() bool { return r.trader.book.RaiseHighs(s.now, 0, found) }, err
+}
+
 // Settle lets the book act until it has nothing more to do within lookahead of now, and returns the time of its clock.
 func (r *Rehearsal) Settle(now exchange.Micros) (exchange.Micros, error) {
 	t, s := r.trader, r.stage

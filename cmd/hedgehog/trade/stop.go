@@ -44,10 +44,12 @@ func stopCommand() *cli.Command {
 			}
 			book := c.String("book")
 			var notes []string
+			stopper := node
 			if c.Bool("sell") {
+				stopper = node.WithoutEffects()
 				notes = []string{"--sell also sells the positions at the market price, which this forecast leaves out; to see them: hedgehog positions"}
 			}
-			changed, failed := command.ChangeSymbols(c, node, symbols, command.StatusChange(book, strategy.Stopping), notes...)
+			changed, failed := command.ChangeSymbols(c, stopper, symbols, command.StatusChange(book, strategy.Stopping), notes...)
 			if len(changed) == 0 {
 				return failed
 			}
