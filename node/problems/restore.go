@@ -124,7 +124,7 @@ func lostStopIssues(open []Position) (issues []api.Issue) {
 		case p.RestoredStop == strategy.StopKept && book.StopLoss.Sign() > 0 && settingCoversStop(&p.Position.Position, book.StopLoss):
 			continue
 		case p.RestoredStop == strategy.StopKept:
-			issue.Text = fmt.Sprintf("%s: the exchange has a higher stop for %s than the restored settings. It stays at %s, but new positions will not get it: set it again with %s.", p.Symbol, p.Book, p.Stop, command)
+			issue.Text = fmt.Sprintf("%s: the exchange has a tighter stop for %s than the restored settings. It stays at %s, but new positions will not get it: set it again with %s.", p.Symbol, p.Book, p.Stop, command)
 		case p.HasStop(&book.Exits):
 			issue.Text = fmt.Sprintf("%s: the restore has lost the script's stop for a position of %s, so only the stop in its settings applies: close the position, or change that with %s.", p.Symbol, p.Book, command)
 		default:

@@ -1,9 +1,48 @@
 // Requests to the node's API.
 
 import type {
-  Account, AssignRequest, AuditEntry, Balance, Basket, BasketChange, BasketSettings, BookIndicators, Change, Candle, Download, DownloadRequest, DrillRequest, DryRun, EquityPoint, Fill, Halt, History, HistoryGap, Limits, ManualOrder, Order, Overview, Plan,
-  Position, PositionFill, Profit, ProfitReport, Rates, Session, Settings, StartRequest, StartedSymbols, Strategy, Ticker, TradeEvent, TradingEvent,
-  SignalRecord, SignalSecret, WeightsPreview, WeightsPreviewRequest, Why,
+  Account,
+  AssignRequest,
+  AuditEntry,
+  Balance,
+  Basket,
+  BasketChange,
+  BasketSettings,
+  BookIndicators,
+  Change,
+  Candle,
+  Download,
+  DownloadRequest,
+  DrillRequest,
+  DryRun,
+  EquityPoint,
+  Fill,
+  Halt,
+  History,
+  HistoryGap,
+  Limits,
+  ManualOrder,
+  Order,
+  Overview,
+  Plan,
+  Position,
+  PositionFill,
+  Profit,
+  ProfitReport,
+  Rates,
+  Session,
+  Settings,
+  StartRequest,
+  StartedSymbols,
+  Strategy,
+  Ticker,
+  TradeEvent,
+  TradingEvent,
+  SignalRecord,
+  SignalSecret,
+  WeightsPreview,
+  WeightsPreviewRequest,
+  Why,
 } from "./api.gen";
 import { linesOf, type Remarks, report } from "./effects";
 import { parseJSON } from "./json";
@@ -48,7 +87,12 @@ async function send(method: string, path: string, body: unknown, signal: AbortSi
   return response;
 }
 
-export async function call<T>(method: string, path: string, body?: unknown, signal: AbortSignal | null = null): Promise<Answer<T>> {
+export async function call<T>(
+  method: string,
+  path: string,
+  body?: unknown,
+  signal: AbortSignal | null = null,
+): Promise<Answer<T>> {
   const response = await send(method, path, body, signal);
   const text = await response.text();
   const missing = response.headers.get("Hedgehog-Missing")?.split(",").filter(Boolean) ?? [];
@@ -100,7 +144,8 @@ function proposal<T>(method: string, path: string, body?: unknown): Proposal<T> 
     return { effects: { risky: false, books: [], unknown: [`The change was made without a forecast: ${why}`] } };
   };
   return {
-    forecast: () => call<DryRun>(method, `/dry-run${path}`, body, AbortSignal.timeout(forecastTimeout)).then(data, unknown),
+    forecast: () =>
+      call<DryRun>(method, `/dry-run${path}`, body, AbortSignal.timeout(forecastTimeout)).then(data, unknown),
     commit: () => post<T>(method, path, body),
   };
 }
@@ -114,7 +159,8 @@ export const logout = () => call<Session | undefined>("DELETE", ownSession()).th
 export const liveURL = () => new URL(base + "/live", location.href).href.replace(/^http/, "ws");
 
 export const overview = () => call<Overview>("GET", "/overview").then(data);
-export const equity = (since: number) => call<EquityPoint[]>("GET", `/equity${query({ since_us: since, sparse: true })}`).then(data);
+export const equity = (since: number) =>
+  call<EquityPoint[]>("GET", `/equity${query({ since_us: since, sparse: true })}`).then(data);
 export const balances = () => call<Balance[]>("GET", "/balances").then(data);
 export const account = () => call<Account>("GET", "/account").then(data);
 /** A halt waits for no forecast. */
@@ -123,7 +169,8 @@ export const resume = () => proposal<Account>("POST", "/halt", { level: "" });
 export const setLimits = (l: Limits) => proposal<Account>("PUT", "/limits", l);
 
 /** Returns a random id for a request. crypto.randomUUID would need HTTPS. */
-export const newRequestID = () => Array.from(crypto.getRandomValues(new Uint32Array(4)), (n) => n.toString(36)).join("-");
+export const newRequestID = () =>
+  Array.from(crypto.getRandomValues(new Uint32Array(4)), (n) => n.toString(36)).join("-");
 
 /** Places an order with an id; during an upgrade, when not all nodes know ids, without it. */
 export async function placeOrder(o: ManualOrder, id: string): Promise<Position> {
@@ -135,12 +182,21 @@ export async function placeOrder(o: ManualOrder, id: string): Promise<Position> 
   }
 }
 
-export const cancelOrder = (symbol: string, id: string) => post<Order>("POST", "/orders/cancel", { symbol, client_order_id: id });
-export const closePosition = ({ symbol, book, number }: Position) => post<Position>("POST", "/positions/close", { symbol, book, number });
+export const cancelOrder = (symbol: string, id: string) =>
+  post<Order>("POST", "/orders/cancel", { symbol, client_order_id: id });
+export const closePosition = ({ symbol, book, number }: Position) =>
+  post<Position>("POST", "/positions/close", { symbol, book, number });
 
 export const settings = () => call<Settings[]>("GET", "/symbols").then(data);
 export const setting = (symbol: string) => call<Settings>("GET", `/symbols/${encodeURIComponent(symbol)}`).then(data);
-export const change = (symbol: string, what: Change) => proposal<Settings>("PATCH", `/symbols/${encodeURIComponent(symbol)}`, what);
+export const change = (symbol: string, what: Change) =>
+  proposal<Settings>("PATCH", `/symbols/${encodeURIComponent(symbol)}`, what);
+/** Stops a strategy, or all of a symbol. A sale follows, so it waits for no forecast. */
+export const stopForSale = (symbol: string, book?: string) =>
+  post<Settings>("PATCH", `/symbols/${encodeURIComponent(symbol)}?no_effects=true`, {
+    book,
+    trading: { status: "stopping" },
+  });
 export const start = (symbol: string, what: Omit<StartRequest, "symbols">) =>
   proposal<StartedSymbols>("POST", "/symbols/start", { symbols: [symbol], ...what });
 export const strategies = () => call<Strategy[]>("GET", "/strategies").then(data);
@@ -150,8 +206,10 @@ export const download = (r: DownloadRequest) => call<Download>("POST", "/history
 
 export const why = (name: string) => call<Why>("GET", `/why${query({ name })}`).then(data);
 export const baskets = () => call<Basket[]>("GET", "/baskets").then(data);
-export const startBasket = (name: string, what: BasketChange) => proposal<Basket>("POST", `/baskets/${encodeURIComponent(name)}/start`, what);
-export const changeBasket = (name: string, what: BasketSettings) => proposal<Basket>("PATCH", `/baskets/${encodeURIComponent(name)}`, what);
+export const startBasket = (name: string, what: BasketChange) =>
+  proposal<Basket>("POST", `/baskets/${encodeURIComponent(name)}/start`, what);
+export const changeBasket = (name: string, what: BasketSettings) =>
+  proposal<Basket>("PATCH", `/baskets/${encodeURIComponent(name)}`, what);
 export const stopBasket = (name: string) => proposal<Basket>("POST", `/baskets/${encodeURIComponent(name)}/stop`);
 export const signals = (name: string) =>
   call<SignalRecord[]>("GET", `/baskets/${encodeURIComponent(name)}/signals`).then(data);
@@ -163,23 +221,28 @@ export const previewWeights = (r: WeightsPreviewRequest, signal: AbortSignal) =>
 export const orders = (symbol: string, limit: number) => call<Order[]>("GET", "/orders" + query({ symbol, limit }));
 export const fills = (symbol: string, limit: number) => call<Fill[]>("GET", "/fills" + query({ symbol, limit }));
 /** With all, it includes the 200 that have ended last. */
-export const positions = (symbol: string, all: boolean) => call<Position[]>("GET", `/positions${query({ symbol, all, limit: 200 })}`);
+export const positions = (symbol: string, all: boolean) =>
+  call<Position[]>("GET", `/positions${query({ symbol, all, limit: 200 })}`);
 export const openPositions = () => call<Position[]>("GET", "/positions").then(data);
 export const unansweredPositions = () => call<Position[]>("GET", "/positions?unanswered=true").then(data);
-export const closedPositions = (limit: number) => call<Position[]>("GET", `/positions${query({ closed: true, limit })}`).then(data);
+export const closedPositions = (limit: number) =>
+  call<Position[]>("GET", `/positions${query({ closed: true, limit })}`).then(data);
 export const lastClosedPosition = (symbol: string, book: string) =>
   call<Position[]>("GET", `/positions${query({ symbol, book, closed: true, limit: 1 })}`).then(data);
-export const tradingEvents = (limit: number) => call<TradingEvent[]>("GET", `/trading/events${query({ limit })}`).then(data);
+export const tradingEvents = (limit: number) =>
+  call<TradingEvent[]>("GET", `/trading/events${query({ limit })}`).then(data);
 export const positionFills = (limit: number, search = "", signal: AbortSignal | null = null) =>
   call<PositionFill[]>("GET", `/positions/fills${query({ limit, search })}`, undefined, signal).then(data);
 export const auditLog = (limit: number, search: string, kind: string, signal: AbortSignal | null = null) =>
   call<AuditEntry[]>("GET", `/audit${query({ limit, search, kind })}`, undefined, signal).then(data);
-export const trades = (symbol: string, limit: number) => call<TradeEvent[]>("GET", "/trades" + query({ symbol, limit }));
+export const trades = (symbol: string, limit: number) =>
+  call<TradeEvent[]>("GET", "/trades" + query({ symbol, limit }));
 export const candles = (symbol: string, minutes: number, limit: number) =>
   call<Candle[]>("GET", "/candles" + query({ symbol, minutes, limit }));
 export const exchangeCandles = (symbol: string, minutes: number, limit: number) =>
   call<Candle[]>("GET", "/exchange/candles" + query({ symbol, minutes, limit })).then(data);
-export const indicators = (symbol: string) => call<BookIndicators[]>("GET", "/indicators" + query({ symbol, limit: 500 })).then(data);
+export const indicators = (symbol: string) =>
+  call<BookIndicators[]>("GET", "/indicators" + query({ symbol, limit: 500 })).then(data);
 
 export const tickers = () => call<Ticker[]>("GET", "/exchange/tickers").then(data);
 export const rates = (currency: string) => call<Rates>("GET", "/exchange/rates" + query({ currency })).then(data);
@@ -193,7 +256,12 @@ export const profitReport = (q: Period & { by?: string; timezone: string }, sign
 
 /** Fetches a file with fills. Its warnings include the gaps. */
 export async function exportFills(period: Period, format: string, signal: AbortSignal) {
-  const response = await send("GET", `/export${query({ kind: "fills", ...period, format, allow_gaps: true })}`, undefined, signal);
+  const response = await send(
+    "GET",
+    `/export${query({ kind: "fills", ...period, format, allow_gaps: true })}`,
+    undefined,
+    signal,
+  );
   const list = <T>(header: string): T[] => JSON.parse(response.headers.get(header) ?? "[]");
   return {
     name: response.headers.get("Content-Disposition")?.match(/filename="?([^";]+)/)?.[1] ?? "fills.csv",
@@ -203,7 +271,8 @@ export async function exportFills(period: Period, format: string, signal: AbortS
 }
 
 export const assign = (r: AssignRequest) => proposal<Plan>("POST", "/cluster/assign", r);
-export const planAssignment = (r: AssignRequest) => call<Plan>("POST", "/cluster/assign", { ...r, dry_run: true }).then(data);
+export const planAssignment = (r: AssignRequest) =>
+  call<Plan>("POST", "/cluster/assign", { ...r, dry_run: true }).then(data);
 export const pin = (symbol: string, node: string, dryRun: boolean) =>
   call<Plan>("POST", "/cluster/pin", { symbols: [symbol], node, dry_run: dryRun }).then(data);
 export const changeNode = (what: "drain" | "undrain" | "remove" | "transfer-leader", node: string, dryRun: boolean) =>

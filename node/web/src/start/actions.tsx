@@ -105,8 +105,8 @@ function stopAndSell(symbol: string, book: string, running: boolean): void {
     action: closing(symbol, running),
     danger: true,
     note: <MoneyBadge />,
-    run: async (send) => {
-      if (running) await send(api.change(symbol, { book, trading: { status: "stopping" } }));
+    run: async () => {
+      if (running) await api.stopForSale(symbol, book);
       return `${book} on ${symbol} ${verb.toLowerCase()}s ${await closeStopped(symbol, book)}`;
     },
   });
@@ -120,8 +120,8 @@ export function stopAllAndSell(symbol: string): void {
     action: "Stop and sell",
     danger: true,
     note: <MoneyBadge />,
-    run: async (send) => {
-      await send(api.change(symbol, { trading: { status: "stopping" } }));
+    run: async () => {
+      await api.stopForSale(symbol);
       return `${symbol} is stopped, and sells ${await closeStopped(symbol)}`;
     },
   });
