@@ -134,7 +134,7 @@ func (b *Book) watchFirstStop(now, asked exchange.Micros, size decimal.Decimal) 
 	b.finish(now)
 }
 
-// mayHaveFilled reports whether o is an entry that the account may hold although the exchange denies it. Giving it up would cancel its stop.
+// mayHaveFilled reports whether o is an entry that the account may hold although the exchange denies it. Its stop must then stay.
 func (x *executor) mayHaveFilled(p *position, o *strategy.Order) bool {
 	entry, stop := p.doubtfulEntry()
 	holds := func(earlier *position) bool { return !earlier.Held.IsZero() } // its exit waits for this entry; see planner.unwind
