@@ -80,7 +80,9 @@ var errTooMany = errors.New("the forecast asks only the first strategies")
 func (b *book) prepare(ctx context.Context, r *run) bool {
 	known, next, held := &b.known, &b.next, len(b.positions) > 0
 	limited := reflect.DeepEqual(known, next) // it is concerned because the risk limits may have room for it
-	b.asks = b.asks || (held && next.decides() || next.settings.MayBuy(next.conditions)) && (limited || next.changesDecisions(*known))
+	inFlight := slices.ContainsFunc(liveOrders(b.positions...), func(o *strategy.Order) bool { return o.State != strategy.Open })
+	decides := limited || inFlight || next.changesDecisions(*known)
+	b.asks = b.asks || decides && (held && next.decides() || next.settings.MayBuy(next.conditions))
 	switch {
 	case b.err != nil, !next.assigned:
 		return false
@@ -95,7 +97,8 @@ func (b *book) prepare(ctx context.Context, r *run) bool {
 		}
 	}
 	b.running = *next
-	if b.recalls = !limited && known.assigned && (held || known.settings.Status == strategy.On); b.recalls {
+	// The fork has the new limits, so a purchase that they allow would seem to happen anyway.
+	if b.recalls = (inFlight || !limited || !b.retries) && known.assigned && (held || known.settings.Status == strategy.On); b.recalls {
 		b.running = *known
 	}
 	b.err = b.start(ctx, r)
