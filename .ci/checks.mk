@@ -114,8 +114,10 @@ simulate-pairs: ## test protections under two faults, with PAIRS (4) seeds in ea
 	$(SIMULATE) -pairs -protocol okx -seeds $(PAIRS)
 
 OWNER ?= 100
-simulate-owner: ## let a random owner give commands, in the histories up to OWNER (100)
+PATIENT ?= 40
+simulate-owner: ## let a random owner give commands, in the histories up to OWNER (100), and a patient one up to PATIENT (40)
 	$(SIMULATE) -test.timeout 0 -owner -from $(FROM) -seeds $(OWNER)
+	$(SIMULATE) -test.timeout 0 -owner -patient -seeds $(PATIENT)
 
 simulate-perpetuals: ## paper trade perpetuals: SEEDS (300) with failovers, and all their rows of the matrix
 	$(SIMULATE) -protocol paper-okx -seeds $(SEEDS)
@@ -124,6 +126,7 @@ simulate-perpetuals: ## paper trade perpetuals: SEEDS (300) with failovers, and 
 simulate-futures:
 	$(SIMULATE) -protocol binance-futures -seeds 4
 	$(SIMULATE) -protocol binance-futures -owner -seeds 10
+	$(SIMULATE) -protocol binance-futures -owner -patient -seeds 4
 	$(SIMULATE) -test.run '^TestMatrix$$' -protocol binance-futures -row '.* (stop-loss|script exit|liquidation)' -fault 'order stream dead|sales refused|user adds contracts'
 
 matrix: ## test every protection under every fault, in both protocols
@@ -150,8 +153,8 @@ seeds-binance seeds-okx:
 	$(MAKE) simulate OKX=$(OKX) SEEDS=52 LASTING=true
 	$(MAKE) simulate OKX=$(OKX) SEEDS=100 SIGNALS=true
 
-seeds-owner: ## 4,000 histories of the random owner
-	$(MAKE) simulate-owner OWNER=4000
+seeds-owner: ## 4,000 histories of the random owner, and 300 of the patient one
+	$(MAKE) simulate-owner OWNER=4000 PATIENT=300
 
 seeds-pairs: ## 500 seeds in each protocol, with protections under two faults
 	$(MAKE) simulate-pairs PAIRS=500

@@ -105,6 +105,27 @@
 // owner_rules_test.go and owner_orders_test.go. A new command should need no new rule. Beside these, no-busy-loop watches how fast a
 // book writes to the log. In all kinds of runs, it also fails if a book reaches the default brake.
 //
+// # Forecasts
+//
+// The judge compares the effects in the owner's answers with the journal. A comparison begins with a command while the books are at
+// rest, and ends when nothing has happened for 15 seconds. Under a budget limit it also awaits the retry of a refused purchase. The rules
+// are in owner_forecast_test.go and owner_patient_test.go:
+//
+//   - forecast-holds: each listed book has traded its quantities within 1 %, and has its coins, stop, target and numbers of limit
+//     orders. Any other book has the same orders as before. Afterwards, nothing happens without a new cause.
+//   - concerns-complete: a sale, a looser stop order, a larger perpetual and coins that lose their stream or node have their concern.
+//     A book that starts again without its concern breaks bought-as-asked.
+//   - dry-run-is-dry: a dry run adds nothing to the journal, and only routine entries to the log. Its answer is that of the change.
+//
+// A command that follows at once joins the comparison. What it changes must happen; what it leaves alone may be as before or as
+// after the earlier command. A note, a price move, a candle, a maximum age, a fault, a refused order, or a further command that has no
+// forecast or precedes the first one's orders exempts the whole comparison. A run counts each kind, and prints the share of the commands
+// that were compared.
+//
+// The usual owner seldom waits that long. With -patient, a history has no faults but restarts, and the owner waits for rest before
+// a command, and for its comparison after it. Half of the commands follow their dry run. A third are followed by another while their
+// orders are in flight. From 40 seeds on, 80 % of the commands must have been compared. Add a new command to patientKinds too.
+//
 // # Faults that last
 //
 // The faults of a usual run end within seconds, so no rule about time can fail because of them.

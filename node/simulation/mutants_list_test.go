@@ -243,7 +243,7 @@ var mutants = mutanttest.Mutants{
 
 	// What users are told.
 	"change acknowledged before it is committed": {{"node/app/settings.go",
-		`result, err := st.member.Change(ctx, replicated.Command{Settings:`,
+		`result, err = st.member.Change(ctx, replicated.Command{Settings:`,
 		`commit := st.member.Change
 	if MUTANT {
 		commit = func(ctx context.Context, c replicated.Command) (replicated.Result, error) {
@@ -256,7 +256,7 @@ var mutants = mutanttest.Mutants{
 			return replicated.Result{Settings: []replicated.Settings{stored}}, err
 		}
 	}
-	result, err := commit(ctx, replicated.Command{Settings:`}},
+	result, err = commit(ctx, replicated.Command{Settings:`}},
 	"unknown outcome acknowledged": {
 		{"node/member/propose.go",
 			`if err == nil || !Retryable(err) {`,

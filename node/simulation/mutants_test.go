@@ -43,6 +43,7 @@ var mutantLists = []struct {
 	{futuresMutants, []string{"-protocol=binance-futures"}},
 	{futuresOwnerMutants, []string{"-owner,-protocol=binance-futures"}},
 	{ownerMutants, []string{"-owner"}},
+	{forecastMutants, []string{"-owner,-patient"}},
 }
 
 // seedRun is a run of the simulation: the flags that choose its kind, with commas between them, and its seed.

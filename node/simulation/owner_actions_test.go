@@ -174,9 +174,9 @@ func (r *ownerRun) apply(s *ownStrategy, c change) {
 	for _, settle := range settles {
 		settle(err == nil, repeated)
 	}
-	noted := len(effects.Unknown) > 0
+	unknown := len(effects.Books) == 0 && len(effects.Unknown) > 0 // the forecast may have failed
 	for n, settle := range settleStarts {
-		settle(err == nil && (c.starts || restarts(&effects, books[n])), repeated || noted)
+		settle(err == nil && (c.starts || restarts(&effects, books[n])), repeated || unknown)
 	}
 	if err == nil && !repeated && loosens && r.judge.holds(books) {
 		r.judge.checkWarned(warnings)

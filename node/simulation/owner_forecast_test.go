@@ -203,7 +203,10 @@ func (j *judge) beginForecast(inFlight bool) (answered func(forecast *api.Effect
 				c.exemption = j.unrest
 			}
 		}
-		j.comparison.sending = true
+		c := j.comparison
+		if c.sending = true; !inFlight && slices.ContainsFunc(j.books, c.awaitsPurchase) {
+			j.exemptForecasts("a further command precedes the orders")
+		}
 	})
 	return func(forecast *api.Effects, repeated bool) {
 		j.observe(func() {
@@ -223,6 +226,11 @@ func (j *judge) beginForecast(inFlight bool) (answered func(forecast *api.Effect
 			}
 		})
 	}
+}
+
+// awaitsPurchase reports whether a book has yet to make a purchase that was forecast.
+func (c *comparison) awaitsPurchase(b *ownBook) bool {
+	return c.bought[b] == 0 && slices.ContainsFunc(forecastOf(b, c.forecasts).effects, func(e api.Effect) bool { return e.Buys.IsPositive() })
 }
 
 // checkForecasts ends the comparison once the books are at rest.
@@ -274,7 +282,7 @@ func (j *judge) swappedSlot(c *comparison) *ownStrategy {
 			continue
 		}
 		if slices.ContainsFunc(forecastOf(b, c.forecasts).effects, func(e api.Effect) bool {
-			return opens(e.After.Held.InexactFloat64(), e.After.BuyOrders)
+			return !opens(e.Before.Held.InexactFloat64(), e.Before.BuyOrders) && opens(e.After.Held.InexactFloat64(), e.After.BuyOrders)
 		}) {
 			forecast = append(forecast, b)
 		}
@@ -323,13 +331,13 @@ func (f bookForecast) allows(value func(*api.Holding) float64, fits func(float64
 // sameQuantity allows 1 %, and one step of the exchange's filter.
 func sameQuantity(a, b float64) bool { return math.Abs(a-b) <= 0.01*math.Abs(b)+0.01 }
 
-// tradesDiffer compares a book's fills with its effects. Those of an earlier command than the last are only an upper bound.
+// tradesDiffer compares a book's fills with its effects. A last command that is silent about it may have prevented some.
 func (f bookForecast) tradesDiffer(bought, sold float64) string {
 	var buys, sells float64
 	for _, e := range f.effects {
 		buys, sells = buys+e.Buys.InexactFloat64(), sells+e.Sells.InexactFloat64()
 	}
-	if len(f.effects) > 1 || !f.current {
+	if !f.current {
 		buys, sells = min(buys, bought), min(sells, sold)
 	}
 	if !sameQuantity(bought, buys) || !sameQuantity(sold, sells) {
@@ -411,18 +419,26 @@ func (j *judge) mayHaveTarget(b *ownBook, is bookState, price float64) bool {
 
 // checkConcerns applies concernsComplete to a book. boughtAsAsked finds one that starts again without its concern.
 func (j *judge) checkConcerns(c *comparison, b *ownBook, is bookState, effects []api.Effect) {
-	need := func(happened bool, what string, concern api.Concern) {
+	var given []api.Concern
+	for _, e := range effects {
+		given = append(given, e.Concerns...)
+	}
+	need := func(happened bool, what string, oneOf ...api.Concern) {
 		if happened && j.w.applies(concernsComplete, false) &&
-			!slices.ContainsFunc(effects, func(e api.Effect) bool { return slices.Contains(e.Concerns, concern) }) {
-			j.violate(concernsComplete, "%s %s without the concern %q; the forecast is %s", b, what, concern, describeForecasts(c.forecasts...))
+			!slices.ContainsFunc(oneOf, func(c api.Concern) bool { return slices.Contains(given, c) }) {
+			j.violate(concernsComplete, "%s %s without the concern %q; the forecast is %s", b, what, oneOf, describeForecasts(c.forecasts...))
 		}
+	}
+	if onPerpetuals() && len(effects) > 1 && c.sold[b] > 0 { // each command may have found another position
+		need(true, "has closed its position", api.Sells, api.Enlarges)
+		return
 	}
 	was := c.before[b]
 	l, kept := &lot{sign: math.Copysign(1, was.held)}, was.held*is.held > 0
 	grown := onPerpetuals() && (was.held*is.held < 0 || kept && is.held/was.held > 1 && !sameQuantity(is.held, was.held))
 	averaged := c.bought[b] > 0 && c.sold[b] == 0
 	need(grown, fmt.Sprintf("has grown from %.3f to %.3f", was.held, is.held), api.Enlarges)
-	need(c.sold[b] > 0 && !grown && len(effects) == 1 || c.sold[b] > 0 && !onPerpetuals(), "has sold", api.Sells)
+	need(c.sold[b] > 0 && !grown, "has sold", api.Sells)
 	need(kept && was.stop > 0 && (is.stop == 0 || !averaged && l.beyond(is.stop, was.stop, slack)),
 		fmt.Sprintf("has moved its stop order from %.2f to %.2f", was.stop, is.stop), api.LooserStop)
 	need(kept && was.watched && !is.watched, "has lost its stream or its node", api.Unwatched)

@@ -1,6 +1,10 @@
 package simulation_test
 
-import "hedgehog/strategy/mutanttest"
+import (
+	"slices"
+
+	"hedgehog/strategy/mutanttest"
+)
 
 // ownerMutants are the bugs that -owner must find.
 var ownerMutants = mutanttest.Mutants{
@@ -19,7 +23,7 @@ var ownerMutants = mutanttest.Mutants{
 
 	"owner: pause outlasts a slow period": {{"node/health.go", `p.books.Reachable()`, "if !MUTANT {\n\t\t\tp.books.Reachable()\n\t\t}"}},
 
-	"owner: looser stop has no warning": never("node/effects/report.go", `concern != plain && !slices.Contains(c.Concerns, concern)`),
+	"owner: looser stop has no warning": never("node/effects/report.go", `!slices.Contains(c.Concerns, concern)`),
 	"owner: former stop order counts":   {{"strategy/protection.go", `!p.Better(stop, p.loosestStopOrder())`, `(MUTANT || !p.Better(stop, p.loosestStopOrder()))`}},
 
 	"owner: limit order does not return": never("strategy/trader/planner_owed.go", `o.Owed() && !p.awaitsAnswer()`),
@@ -41,4 +45,23 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: switched-off script only warns":   never("node/problems/positions.go", `p.Held.Sign() > 0 && reason != ""`),
 	"owner: unreadable signal has no alert":   {{"node/app/secrets.go", `reason error) {`, "reason error) {\n\tif MUTANT {\n\t\treturn\n\t}"}},
 	"owner: sale of all is quiet about coins": never("node/app/manual.go", `quantity.Sign() > 0 && p.Exit == ""`),
+}
+
+// forecastMutants are the bugs that -owner -patient must find.
+var forecastMutants = mutanttest.Mutants{
+	"forecast: replaced orders are not named": never("node/effects/report.go", `from != to`),
+	"forecast: raised limit allows nothing":   never("node/effects/run.go", `c.Limits != nil`),
+	"forecast: orders in flight are effects":  {{"node/effects/book.go", `t = b.rehearsal.Traded()`, "if t = b.rehearsal.Traded(); MUTANT {\n\treturn t\n}"}},
+	"forecast: purchases count twice": {{"node/effects/report.go", `	if traded.Closed.Sign() > 0 {`, `	if MUTANT {
+		c.Buys = c.Buys.Add(c.Buys)
+	}
+	if traded.Closed.Sign() > 0 {`}},
+
+	"forecast: sale is no warning":         {{"node/effects/report.go", `if concern != plain &&`, `if !(MUTANT && concern == api.Sells) && concern != plain &&`}},
+	"forecast: larger perpetual is a sale": never("node/effects/report.go", `perpetual && !was.IsZero()`),
+	"forecast: restart is no warning": slices.Concat(never("node/effects/report.go", `stopped && is.Status == strategy.On`),
+		never("node/effects/report.go", `!b.before.On()`)),
+
+	"forecast: dry run commits":        never("node/effects/forecaster.go", `if r.dryRun`),
+	"forecast: dry run has no effects": {{"node/effects/forecaster.go", `failure == nil && fork != nil`, `failure == nil && fork != nil && !(MUTANT && dryRun)`}},
 }

@@ -56,6 +56,7 @@ func patientKinds() []actionKind {
 		{weight: 4, fits: perpetual, draw: drawLeverage, routes: settingsRoutes},
 		{weight: 6, fits: ofKinds(portfolio), draw: drawOneSignal, routes: signals},
 		{weight: 3, fits: anyone, draw: drawStop, routes: stops},
+		{weight: 3, fits: ofKinds(portfolio, rotating), draw: drawChangeAfterStop, routes: slices.Concat(stops, settingsRoutes)},
 		{weight: 3, fits: anyone, draw: drawBudgetLimits, routes: []string{"PUT /limits"}},
 		{weight: 1, fits: anyone, draw: drawLimits, routes: []string{"PUT /limits"}},
 		{weight: 2, fits: anyone, draw: drawPause, routes: append([]string{"POST /halt"}, settingsRoutes...)},
@@ -71,22 +72,31 @@ func patientKinds() []actionKind {
 // drawPatiently adds the actions of a patient owner. Every third command has a second one, which does not wait.
 func (d *dice) drawPatiently() {
 	h, kinds := d.history, patientKinds()
+	for n, s := range h.strategies {
+		if !d.oneIn(3) { // a start often buys
+			d.follow(&h.actions[n], &actionKind{draw: drawLevel, routes: settingsRoutes}, s)
+		}
+	}
 	for len(h.actions) < 14 {
 		s := pick(d, h.strategies...)
 		k := d.kind(kinds, s, func(*actionKind) bool { return true })
 		a := action{routes: k.routes}
 		if a.meaning, a.do = k.draw(d, s); !k.market && d.oneIn(3) {
-			next := d.kind(kinds, s, func(k *actionKind) bool { return !k.market && !k.needsRest })
-			meaning, second := next.draw(d, s)
-			first := a.do
-			a.meaning, a.routes = a.meaning+"; while its orders are in flight, "+meaning, slices.Concat(k.routes, next.routes)
-			a.do = func(r *ownerRun) { r.hurry(first, second) }
+			d.follow(&a, d.kind(kinds, s, func(k *actionKind) bool { return !k.market && !k.needsRest }), s)
 		}
 		h.actions = append(h.actions, a)
 	}
 }
 
-// hurry lets the first command of an action follow another action at once, while orders are slow.
+// follow adds a second action to a, which comes while the orders of the first are in flight.
+func (d *dice) follow(a *action, k *actionKind, s *ownStrategy) {
+	meaning, second := k.draw(d, s)
+	first := a.do
+	a.meaning, a.routes = a.meaning+"; while its orders are in flight, "+meaning, slices.Concat(a.routes, k.routes)
+	a.do = func(r *ownerRun) { r.hurry(first, second) }
+}
+
+// hurry slows orders down, and begins the second action as soon as the first has one in flight.
 func (r *ownerRun) hurry(first, second func(*ownerRun)) {
 	for _, m := range r.machines {
 		defer (&faultInjector{w: r.world}).intercept(m, orders, func(serve func()) {
@@ -95,7 +105,7 @@ func (r *ownerRun) hurry(first, second func(*ownerRun)) {
 		})()
 	}
 	first(r)
-	for end := r.now() + time.Second; !r.recorder.undecided() && r.now() < end; {
+	for end := r.now() + commandLag; !r.recorder.undecided() && r.now() < end; {
 		time.Sleep(50 * time.Millisecond)
 	}
 	r.hurries = true
@@ -134,6 +144,16 @@ func drawOneSignal(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	weight := pick(d, 0, d.weight(s), d.weight(s), d.weight(s))
 	return fmt.Sprintf("signal the weight %v", weight), func(r *ownerRun) {
 		r.signal(s, "/baskets/"+s.name+"/signals", fields{"weight": weight}, func(i *intent) { i.weight = weight })
+	}
+}
+
+// drawChangeAfterStop draws a stop, and then a change that uses the basket's start.
+func drawChangeAfterStop(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	stops, stop := drawStop(d, s)
+	c := change{budget: 3000, viaStart: true}
+	return stops + "; raise the budget with its start", func(r *ownerRun) {
+		stop(r)
+		r.apply(s, c)
 	}
 }
 
