@@ -39,6 +39,9 @@ const (
 	ageMargin = 10 * time.Second
 )
 
+// noted begins the exemptions for notes.
+const noted = "a note: … "
+
 // comparison lasts from a command until the books are at rest. Commands that are given meanwhile join it.
 type comparison struct {
 	before       map[*ownBook]bookState
@@ -222,7 +225,8 @@ func (j *judge) beginForecast(inFlight bool) (answered func(forecast *api.Effect
 				c.inFlight++
 			}
 			if len(forecast.Unknown) > 0 {
-				j.exemptForecasts("a note")
+				words := strings.Fields(forecast.Unknown[0]) // its end tells its kind
+				j.exemptForecasts(noted + strings.Join(words[max(0, len(words)-5):], " "))
 			}
 		})
 	}

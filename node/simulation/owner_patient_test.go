@@ -317,8 +317,8 @@ func (r *ownerRun) dryRun(method, path string, body any) outcomeOfChange {
 // checkSameOutcome applies dryRunIsDry to the answers of a dry run and its change.
 func (j *judge) checkSameOutcome(dry, real outcomeOfChange) {
 	j.observe(func() {
-		why := strings.TrimPrefix(j.comparison.exemption, "a note")
-		if j.w.applies(dryRunIsDry+" (same forecast)", why != "") && dry.String() != real.String() {
+		why := j.comparison.exemption
+		if j.w.applies(dryRunIsDry+" (same forecast)", why != "" && !strings.HasPrefix(why, noted)) && dry.String() != real.String() {
 			j.violate(dryRunIsDry, "the dry run has answered with %v, and the change with %v", dry, real)
 		}
 	})
