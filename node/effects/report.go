@@ -33,9 +33,9 @@ func (r *run) report(commands []replicated.Command) api.Effects {
 				After:  api.Holding{Status: strategy.On, Budget: b.after.Settings.Budget}})
 		}
 		switch {
-		case b.after.Follow != nil && len(b.after.Follow.Open) > 0:
+		case atWork(b.after):
 			all.Unknown = append(all.Unknown, fmt.Sprintf("portfolio %s cannot finish at once, so more orders can follow", name))
-		case b.before != nil && b.before.Follow != nil && len(b.before.Follow.Open) > 0:
+		case atWork(b.before):
 			all.Unknown = append(all.Unknown, fmt.Sprintf("portfolio %s has not finished an earlier change, and this one can interrupt it", name))
 		case b.after.Ranks() && b.after.On() && b.after.Chosen == 0:
 			all.Unknown = append(all.Unknown, fmt.Sprintf("basket %s has yet to choose its symbols, and may trade them at once", name))

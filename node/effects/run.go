@@ -44,7 +44,7 @@ type run struct {
 	closers     []func()
 }
 
-// basket is a basket before and after the commands. before is nil for a new one.
+// basket is a basket before and after the commands. before is nil for a new one, and if only its limits change.
 type basket struct{ before, after *replicated.Basket }
 
 func newRun(n *Node, fork *replicated.Fork) *run {
@@ -74,7 +74,7 @@ func (r *run) play(ctx context.Context, commands []replicated.Command) (err erro
 	if err != nil {
 		return err
 	}
-	r.baskets = changedBaskets(before, after)
+	r.baskets = changedBaskets(before, after, r.retries)
 	lost, err := r.fork.LostSymbols(ctx)
 	if err != nil {
 		return err
@@ -117,8 +117,8 @@ func (r *run) apply(ctx context.Context, commands []replicated.Command) error {
 	return nil
 }
 
-// changedBaskets returns the baskets that differ from before.
-func changedBaskets(before, after []replicated.BasketState) (changed []basket) {
+// changedBaskets returns the baskets that differ from before. New limits also concern the portfolios that are at work.
+func changedBaskets(before, after []replicated.BasketState, limited bool) (changed []basket) {
 	for i := range after {
 		b := basket{after: &after[i].Basket}
 		if at := slices.IndexFunc(before, func(old replicated.BasketState) bool { return old.Name() == b.after.Name() }); at >= 0 {
@@ -126,10 +126,15 @@ func changedBaskets(before, after []replicated.BasketState) (changed []basket) {
 		}
 		if !reflect.DeepEqual(b.before, b.after) {
 			changed = append(changed, b)
+		} else if limited && atWork(b.after) {
+			changed = append(changed, basket{after: b.after})
 		}
 	}
 	return changed
 }
+
+// atWork reports whether a basket is a portfolio that has yet to finish a signal. b may be nil.
+func atWork(b *replicated.Basket) bool { return b != nil && b.Follow != nil && len(b.Follow.Open) > 0 }
 
 // rereadBaskets updates the changed baskets with what their books have done.
 func (r *run) rereadBaskets(ctx context.Context) (err error) {
