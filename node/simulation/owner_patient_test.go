@@ -33,7 +33,7 @@ var (
 	}
 	// idleRoutes change nothing that a book acts on.
 	idleRoutes = []string{
-		"POST /strategies", "DELETE /strategies/{name}", "POST /baskets/{name}/secret", "POST /allow-real-money", "POST /halt/unclaimed",
+		"POST /strategies", "DELETE /strategies/{name}", "POST /baskets/{name}/secret", "POST /allow-made-money", "POST /halt/unclaimed",
 	}
 )
 
@@ -73,7 +73,7 @@ func patientKinds() []actionKind {
 func (d *dice) drawPatiently() {
 	h, kinds := d.history, patientKinds()
 	for n, s := range h.strategies {
-		if !d.oneIn(3) { // a start often buys
+		if !s.isBasket() && !d.oneIn(3) { // a start often buys; a basket that is at work would only get a note
 			d.follow(&h.actions[n], &actionKind{draw: drawLevel, routes: settingsRoutes}, s)
 		}
 	}
@@ -219,7 +219,8 @@ func (r *ownerRun) awaitComparison() {
 func (r *ownerRun) awaitJudge(done func() bool) {
 	for end := r.now() + restBound; *patient && r.now() < end; time.Sleep(time.Second) {
 		var is bool
-		if r.judge.observe(func() { is = done() || r.judge.broken != "" }); is {
+		r.judge.observe(func() { is = done() || r.judge.broken != "" })
+		if is {
 			return
 		}
 	}
@@ -236,26 +237,26 @@ func (r *ownerRun) sendCompared(method, path string, body, answer any) (repeated
 		return r.sendUnforeseen(method, path, body, answer)
 	}
 	answered := r.judge.beginForecast(r.recorder.undecided())
-	var dry, real outcomeOfChange
+	var dry, made outcomeOfChange
 	if tries {
 		dry = r.dryRun(method, path, body)
 	}
 	var content json.RawMessage
 	repeated, err = r.repeat(method, path, body, &content)
-	if real = readChange(content, err); err == nil && answer != nil {
+	if made = readChange(content, err); err == nil && answer != nil {
 		err = json.Unmarshal(content, answer)
 	}
-	if halts && real.accepted() {
-		real = dry
+	if halts && made.accepted() {
+		made = dry
 	}
-	if !real.accepted() {
+	if !made.accepted() {
 		answered(nil, repeated)
 	} else {
-		answered(&real.Effects, repeated)
-		r.logf("forecast: %s", describeForecasts(real.Effects))
+		answered(&made.Effects, repeated)
+		r.logf("forecast: %s", describeForecasts(made.Effects))
 	}
 	if tries && !halts {
-		r.judge.checkSameOutcome(dry, real)
+		r.judge.checkSameOutcome(dry, made)
 	}
 	return repeated, err
 }
@@ -315,11 +316,11 @@ func (r *ownerRun) dryRun(method, path string, body any) outcomeOfChange {
 }
 
 // checkSameOutcome applies dryRunIsDry to the answers of a dry run and its change.
-func (j *judge) checkSameOutcome(dry, real outcomeOfChange) {
+func (j *judge) checkSameOutcome(dry, made outcomeOfChange) {
 	j.observe(func() {
 		why := j.comparison.exemption
-		if j.w.applies(dryRunIsDry+" (same forecast)", why != "" && !strings.HasPrefix(why, noted)) && dry.String() != real.String() {
-			j.violate(dryRunIsDry, "the dry run has answered with %v, and the change with %v", dry, real)
+		if j.w.applies(dryRunIsDry+" (same forecast)", why != "" && !strings.HasPrefix(why, noted)) && dry.String() != made.String() {
+			j.violate(dryRunIsDry, "the dry run has answered with %v, and the change with %v", dry, made)
 		}
 	})
 }
