@@ -80,7 +80,7 @@ var errTooMany = errors.New("the forecast asks only the first strategies")
 func (b *book) prepare(ctx context.Context, r *run) bool {
 	known, next, held := &b.known, &b.next, len(b.positions) > 0
 	limited := reflect.DeepEqual(known, next) // it is concerned because the risk limits may have room for it
-	inFlight := slices.ContainsFunc(liveOrders(b.positions...), func(o *strategy.Order) bool { return o.State != strategy.Open })
+	inFlight := hasOrdersInFlight(b.positions)
 	decides := limited || inFlight || next.changesDecisions(*known)
 	b.asks = b.asks || decides && (held && next.decides() || next.settings.MayBuy(next.conditions))
 	switch {
@@ -134,9 +134,13 @@ func (b *book) recall(r *run) {
 	if !b.recalls {
 		return
 	}
+	stored, rested := b.before, !hasOrdersInFlight(b.positions)
 	b.settle(r)
 	b.earlier, b.before = b.positions, b.holding(&b.known, b.now)
 	b.anyway, b.blocked = b.rehearsal.Traded(), b.rehearsal.Status().Blockers
+	if rested && !b.anyway.Decided { // a rehearsal decides at its start, and a live book only because of the commands
+		b.before.BuyOrders, b.before.SellOrders = stored.BuyOrders, stored.SellOrders
+	}
 }
 
 // follow passes the book what has changed, as trading.SettingsFeed does.
@@ -213,6 +217,10 @@ func liveOrders(positions ...*strategy.Position) (live []*strategy.Order) {
 		}
 	}
 	return live
+}
+
+func hasOrdersInFlight(positions []*strategy.Position) bool {
+	return slices.ContainsFunc(liveOrders(positions...), func(o *strategy.Order) bool { return o.State != strategy.Open })
 }
 
 // purpose is what an order rests at the exchange for.
