@@ -15,6 +15,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/line"
+	"hedgehog/node"
 	"hedgehog/node/api"
 )
 
@@ -42,7 +43,7 @@ var (
 var effectCases = map[string]struct {
 	protocol string // binance by default
 	given    []apiCall
-	prices   []int64 // that follow, each for a minute
+	prices   []int64 // that follow, each for ten seconds
 	change   apiCall
 	want     string // the concerns and the text without its symbol; empty: no effect
 	orders   string // at the exchange afterwards
@@ -111,7 +112,7 @@ func TestChangesAndTheirDryRunsSayWhatHappensAtTheExchange(t *testing.T) {
 				}
 				for _, price := range c.prices {
 					r.price.Store(price)
-					time.Sleep(time.Minute)
+					time.Sleep(10 * time.Second)
 				}
 				before := r.ordersText()
 				dry := r.effectsOf(strings.Replace(c.change.route, " ", " "+api.DryRunPath, 1), c.change.body)
@@ -231,4 +232,31 @@ func TestForecastNamesTheBooksThatItHasNotRun(t *testing.T) {
 			t.Error("the dry run has placed orders")
 		}
 	})
+}
+
+// The script runs in a process, and therefore in real time. Its next candle is a day away.
+func TestForecastHasWhatAScriptDecidesWhenItsExitsChange(t *testing.T) {
+	t.Parallel()
+	m := newExchange(t)
+	err := m.engine.Trade(exchange.TradeEvent{Symbol: "XRPUSDT", ID: 1, Price: exchange.MustParseUnits("0.5"), Quantity: 1000e8,
+		TradeTime: exchange.MicrosOf(m.engine.Now().Add(-25 * time.Hour))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := startNode(t, func(c *node.Config) { c.Exchange = m.url })
+	n.mustAddScript(t, api.NewScript{Name: "mine", Source: "timeframe, warmup = '1d', 1\ndef decide(m):\n" +
+		"    if m.price > 0.55: return sell() if m.held else None\n    return None if m.held else buy(spend = 50)"})
+	change := allPartsWith(`"strategy":"mine","stop_loss":"0.1"`)
+	change.Book = "mine"
+	n.mustChange(t, "XRPUSDT", change)
+	waitForStream(t, n)
+	stops := func() int { return len(m.engine.OpenOrders("hedgehog", "XRPUSDT")) }
+	m.tradeUntil(t, n, "0.5", "the stop", func(api.SymbolStatus) bool { return stops() == 1 })
+	began := time.Now()
+	m.tradeUntil(t, n, "0.6", "a new reading of the prices", func(api.SymbolStatus) bool { return time.Since(began) > time.Second })
+	e := n.mustChange(t, "XRPUSDT", api.Change{Book: "mine", Trading: []byte(`{"stop_loss":"0.09"}`)}).Effects
+	if want := []string{"warning: XRPUSDT/mine: sells 99.9 XRP (59.94 USDT) now"}; !slices.Equal(e.Lines(), want) {
+		t.Errorf("effects %q, want %q", e.Lines(), want)
+	}
+	m.tradeUntil(t, n, "0.6", "the sale", func(s api.SymbolStatus) bool { return stops() == 0 && s.OpenPositions == 0 })
 }

@@ -36,10 +36,13 @@ func (in *input) changesOrders(before input) bool {
 	return !reflect.DeepEqual(&before, in)
 }
 
-// changesDecisions is changesOrders without the exits, which need no candles.
-func (in *input) changesDecisions(before input) bool {
+// changesEntries is changesOrders for a book without a position. New exits only make its strategy decide again, and only a script
+// can then decide otherwise.
+func (in *input) changesEntries(before input) bool {
 	old, s := &before.settings, &in.settings
-	old.Exits, old.OwnExits, old.ScriptExits, old.ExitsOff = s.Exits, s.OwnExits, s.ScriptExits, s.ExitsOff
+	if _, version := strategy.SplitID(s.Strategy); version == 0 {
+		old.Exits, old.OwnExits, old.ExitsOff = s.Exits, s.OwnExits, s.ExitsOff
+	}
 	return in.changesOrders(before)
 }
 
@@ -64,14 +67,14 @@ type book struct {
 	retries     bool // the log may allow a purchase that it has refused
 	freed       bool // it has sold, or cancelled a purchase
 
-	rehearsal  *trading.Rehearsal // nil until it is run
-	running    input              // as the rehearsal knows it
-	now        exchange.Micros
-	positions  []*strategy.Position // open ones
-	loaded     []strategy.Series    // into the rehearsal
-	lacksHighs bool
-	asks       bool  // its strategy gets candles
-	err        error // why it was not run to the end
+	rehearsal            *trading.Rehearsal // nil until it is run
+	running              input              // as the rehearsal knows it
+	now                  exchange.Micros
+	positions            []*strategy.Position // open ones
+	loaded               []strategy.Series    // into the rehearsal
+	hasHighs, lacksHighs bool                 // see run.loadHighs
+	asks                 bool                 // its strategy gets candles
+	err                  error                // why it was not run to the end
 }
 
 var errTooMany = errors.New("the forecast asks only the first strategies")
@@ -81,14 +84,14 @@ func (b *book) prepare(ctx context.Context, r *run) bool {
 	known, next, held := &b.known, &b.next, len(b.positions) > 0
 	limited := reflect.DeepEqual(known, next) // it is concerned because the risk limits may have room for it
 	inFlight := hasOrdersInFlight(b.positions)
-	decides := limited || inFlight || next.changesDecisions(*known)
-	b.asks = b.asks || decides && (held && next.decides() || next.settings.MayBuy(next.conditions))
+	acts := limited || held && next.changesOrders(*known) || next.changesEntries(*known)
+	b.asks = b.asks || acts && (held && next.decides() || next.settings.MayBuy(next.conditions))
 	switch {
 	case b.err != nil, !next.assigned:
 		return false
 	case b.rehearsal != nil:
 		return true
-	case !held && !b.asks, !limited && !next.changesOrders(*known):
+	case !acts, !held && !b.asks:
 		return false
 	case !held && !follow.Is(&next.settings):
 		if r.idle++; r.idle > maxIdle {
@@ -129,7 +132,8 @@ func (b *book) start(ctx context.Context, r *run) (err error) {
 	return nil
 }
 
-// recall lets the book do what it would do without the commands.
+// recall lets the book do what it would do without the commands. Its strategy has no candles yet: a live one that needs them would
+// not decide again before the next.
 func (b *book) recall(r *run) {
 	if !b.recalls {
 		return

@@ -65,13 +65,13 @@ func (b *book) unreadCandles() []strategy.Series {
 }
 
 // loadHighs gives books the highs of their positions if the next input can trail them otherwise. Their owners know those, but the log
-// may not. It reports whether any book has needed them.
-func (r *run) loadHighs(ctx context.Context, books []*book) bool {
+// may not.
+func (r *run) loadHighs(ctx context.Context, books []*book) {
 	var reads []read
 	var readers []*book
 	for _, b := range books {
 		was, is := &b.known.settings, &b.next.settings
-		if b.err != nil || b.known.assigned && was.TrailingStop.Equal(is.TrailingStop) && was.TrailingFrom.Equal(is.TrailingFrom) &&
+		if b.err != nil || b.hasHighs || b.known.assigned && was.TrailingStop.Equal(is.TrailingStop) && was.TrailingFrom.Equal(is.TrailingFrom) &&
 			was.ExitsApply() == is.ExitsApply() && was.Strategy == is.Strategy && reflect.DeepEqual(was.Params, is.Params) {
 			continue
 		}
@@ -81,7 +81,6 @@ func (r *run) loadHighs(ctx context.Context, books []*book) bool {
 		}
 	}
 	for i, loaded := range r.loadAll(ctx, reads) {
-		readers[i].lacksHighs = !loaded
+		readers[i].hasHighs, readers[i].lacksHighs = loaded, !loaded
 	}
-	return len(reads) > 0
 }

@@ -188,18 +188,17 @@ func (r *run) round(ctx context.Context) (acted bool, _ error) {
 	r.retries = false
 	running := slices.DeleteFunc(slices.Clone(concerned), func(b *book) bool { return !b.prepare(ctx, r) })
 	each := func(do func(*book)) {
-		r.loadCandles(ctx, running)
 		for _, b := range running {
 			if b.err == nil {
 				do(b)
 			}
 		}
 	}
+	r.loadHighs(ctx, running)
 	each(func(b *book) { b.recall(r) })
-	if r.loadHighs(ctx, running) { // a script needs highs only once it has decided
-		each(func(b *book) { b.recall(r) })
-	}
 	each(func(b *book) { b.follow(ctx, r) })
+	r.loadCandles(ctx, running)
+	r.loadHighs(ctx, running) // a script needs them only once it has decided
 	each(func(b *book) { b.settle(r) })
 	if ctx.Err() != nil {
 		return false, context.Cause(ctx)

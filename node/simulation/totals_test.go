@@ -91,7 +91,8 @@ func expectedRules() []checkertest.Rule {
 	case *owner && *patient:
 		return []checkertest.Rule{forecastHolds, forecastHolds + " (orders in flight)", concernsComplete, dryRunIsDry}
 	case *owner && onFutures():
-		return append(slices.Clip(ownerRules), lessIsLess, stopFirst, stopEnds, passedExits, entersListed, askedLeverage, "profit")
+		withoutLimitOrders := slices.DeleteFunc(slices.Clone(ownerRules), func(r checkertest.Rule) bool { return r == ordersStay })
+		return append(withoutLimitOrders, lessIsLess, stopFirst, stopEnds, passedExits, entersListed, askedLeverage, "profit")
 	case *owner:
 		return ownerRules
 	case onFutures():

@@ -191,12 +191,12 @@ export const settings = () => call<Settings[]>("GET", "/symbols").then(data);
 export const setting = (symbol: string) => call<Settings>("GET", `/symbols/${encodeURIComponent(symbol)}`).then(data);
 export const change = (symbol: string, what: Change) =>
   proposal<Settings>("PATCH", `/symbols/${encodeURIComponent(symbol)}`, what);
-/** Stops a strategy, or all of a symbol. A sale follows, so it waits for no forecast. */
-export const stopForSale = (symbol: string, book?: string) =>
-  post<Settings>("PATCH", `/symbols/${encodeURIComponent(symbol)}?no_effects=true`, {
-    book,
-    trading: { status: "stopping" },
-  });
+/** Stops a strategy, or all of a symbol. A sale follows, so it waits for no forecast, and warnings about held coins do not apply. */
+export async function stopForSale(symbol: string, book?: string): Promise<void> {
+  const path = `/symbols/${encodeURIComponent(symbol)}?no_effects=true`;
+  const { warnings = [] } = data(await call<Settings>("PATCH", path, { book, trading: { status: "stopping" } }));
+  report(linesOf({ warnings: warnings.filter((text) => text.includes("can still choose")) }));
+}
 export const start = (symbol: string, what: Omit<StartRequest, "symbols">) =>
   proposal<StartedSymbols>("POST", "/symbols/start", { symbols: [symbol], ...what });
 export const strategies = () => call<Strategy[]>("GET", "/strategies").then(data);

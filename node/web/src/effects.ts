@@ -52,10 +52,13 @@ export function report(lines: Line[]): void {
 /** Shows a warning of the page until the user dismisses it. */
 export const warn = (text: string) => report([{ kind: "warning", text }]);
 
+/** Reports whether a note is about a strategy that the node could not ask. */
+const namesBook = (note: string) => note.includes("may trade at once");
+
 /** Returns what a forecast warns of, without the amounts, which follow the price. */
 const concernsOf = ({ effects, warnings = [] }: DryRun) => [
   ...effects.books.flatMap((b) => (b.concerns ?? []).map((c) => `${b.symbol}/${b.book} ${c} ${Boolean(b.sells)}`)),
-  ...warnings.map((text) => text.replace(/[\d.]+/g, "")),
+  ...[...warnings, ...(effects.unknown ?? []).filter(namesBook)].map((text) => text.replace(/[\d.]+/g, "")),
 ];
 
 /** Reports whether a forecast warns of something that the one which the user has seen did not. */

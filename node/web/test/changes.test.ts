@@ -167,6 +167,8 @@ describe("a forecast", () => {
     expect(warnsAnew(of({ buys: "1" }), null)).toBe(false);
     expect(warnsAnew(of({ concerns: ["sells"], text: "stop 99.1" }), near)).toBe(false);
     expect(warnsAnew(of({ concerns: ["sells"], sells: "3" }), near)).toBe(true);
+    const noted = (note: string) => warnsAnew({ effects: { ...of().effects, unknown: [note] } }, null);
+    expect(["A/b may trade at once: no price", "the effects are unknown"].map(noted)).toEqual([true, false]);
     const lacking = (amount: string) => ({ ...near, warnings: [`The account has only ${amount} USDT.`] });
     expect([near, lacking("12.5")].map((seen) => warnsAnew(lacking("9"), seen))).toEqual([true, false]);
   });
