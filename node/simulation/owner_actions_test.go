@@ -332,7 +332,11 @@ func (r *ownerRun) close(b *ownBook, p *api.Position) {
 	r.judge.observe(func() { b.closed[p.Number] = false })
 	defer r.judge.withdraw(b)()
 	_, err := r.send(http.MethodPost, "/positions/close", api.PositionRequest{Symbol: p.Symbol, Book: p.Book, Number: p.Number}, nil)
-	r.judge.observe(func() { b.closed[p.Number] = err == nil })
+	r.judge.observe(func() {
+		if b.closed[p.Number] = err == nil; err == nil {
+			b.ceiling = nil // also between the closing and the reopening of a resize
+		}
+	})
 	confirm(err == nil)
 }
 

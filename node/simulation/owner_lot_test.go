@@ -226,6 +226,9 @@ func (l *lot) reopen(previous *lot, certain bool) {
 	l.best, l.mayTrail, l.opened[0] = l.tighter(l.best, previous.best), previous.mayTrail, previous.opened[0]
 	if l.leverage != previous.leverage || previous.mayOwnStop != 0 { // it keeps the tighter margin stop
 		own, inherited := l.worse(l.average, 0.5/l.leverage), l.worse(previous.average, 0.5/previous.leverage)
+		for _, base := range previous.bases { // of the positions that the previous one has replaced
+			inherited = l.tighter(inherited, l.worse(base, 0.5/previous.leverage))
+		}
 		l.mayOwnStop = l.tighter(previous.mayOwnStop, l.tighter(own, inherited))
 	}
 	l.stopLeverage = min(l.leverage, previous.stopLeverage)
