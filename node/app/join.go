@@ -16,7 +16,7 @@ func (c *Cluster) Invite(ctx context.Context, request api.InviteRequest) (api.In
 	if request.Uses < 1 || request.Uses > api.MaxInviteUses {
 		return api.Invitation{}, invalid("a join token for %d machines: want 1 to %d", request.Uses, api.MaxInviteUses)
 	}
-	token, err := c.member.Invite(request.Uses, expires)
+	token, err := c.member.Secrets().Invite(request.Uses, expires)
 	if err != nil {
 		return api.Invitation{}, err
 	}
@@ -28,5 +28,5 @@ const maxInviteTime = 24 * time.Hour
 
 // RotateSecret replaces the cluster's secret on all nodes.
 func (c *Cluster) RotateSecret(ctx context.Context) (api.Rotation, error) {
-	return c.member.RotateSecret(ctx)
+	return c.member.Secrets().Rotate(ctx)
 }

@@ -140,7 +140,7 @@ func (st *Status) issues(symbols []api.SymbolStatus) []api.Issue {
 	if st.account != nil {
 		n.Key = st.account.Findings()
 	}
-	if dir, count := st.member.Discarded(); count > 0 {
+	if dir, count := st.member.Replicas().Discarded(); count > 0 {
 		n.Discarded = dir
 	}
 	for i := range symbols {

@@ -8,12 +8,13 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"time"
 
 	"hedgehog/cluster"
 	"hedgehog/node/api"
 )
 
-// Paths of the calls between members. The method of Member that answers one stands beside the caller.
+// Paths of the calls between members. The method that answers one stands beside the caller.
 const (
 	RenewPath    = "/renew"
 	ProposePath  = "/propose"
@@ -56,23 +57,32 @@ func (e *CallError) Is(target error) bool {
 // Bytes is an answer that is sent as it is, not as JSON.
 type Bytes []byte
 
+// rpc calls other nodes, and refuses their calls that arrive too late. It is safe for concurrent use.
+type rpc struct {
+	client  *http.Client
+	started time.Time // when this run of the node began
+	now     func() time.Time
+	uptimes uptimes
+}
+
 // Post sends body to a path of the named node and decodes the answer, both as JSON, unless answer is a *Bytes.
 // The node does not begin to act on it after the deadline of ctx.
-func (m *Member) Post(ctx context.Context, node, path string, body, answer any) error {
-	return m.call(ctx, m.doExpiring, http.MethodPost, node, path, body, answer)
+func (c *rpc) Post(ctx context.Context, node, path string, body, answer any) error {
+	return c.call(ctx, c.doExpiring, http.MethodPost, node, path, body, answer)
 }
 
 // Query is Post for a call that does no harm if it arrives late.
-func (m *Member) Query(ctx context.Context, node, path string, body, answer any) error {
-	return m.call(ctx, m.client.Do, http.MethodPost, node, path, body, answer)
+func (c *rpc) Query(ctx context.Context, node, path string, body, answer any) error {
+	return c.call(ctx, c.client.Do, http.MethodPost, node, path, body, answer)
 }
 
 // Get decodes the answer of the named node to a query.
-func (m *Member) Get(ctx context.Context, node, path string, answer any) error {
-	return m.call(ctx, m.client.Do, http.MethodGet, node, path, nil, answer)
+func (c *rpc) Get(ctx context.Context, node, path string, answer any) error {
+	return c.call(ctx, c.client.Do, http.MethodGet, node, path, nil, answer)
 }
 
-func (m *Member) call(ctx context.Context, do func(*http.Request) (*http.Response, error), method, node, path string, request, answer any) (err error) {
+func (c *rpc) call(ctx context.Context, do func(*http.Request) (*http.Response, error), method, node, path string,
+	request, answer any) (err error) {
 	var content []byte
 	if request != nil {
 		if content, err = json.Marshal(request); err != nil {

@@ -7,9 +7,11 @@
 //
 // A node's identity is its cluster, the generation of its state, and its data directory. bootstrap.go
 // settles it for a new node, admission.go checks that of the others, and view.go derives the list of
-// members and voters. replicas.go and startcheck.go compare the nodes' states.
+// members and voters.
+//
+// Four subjects have types of their own. Contacts knows which nodes can work together, Replicas compares the nodes' states,
+// Halts keeps a halt from being lost, and Secrets admits machines and replaces the cluster's secret.
 //
 // The node makes a Member with New, connects it to its other parts with Open and runs it
-// with Run. It also lets machines join with a token (Invite) and replaces the cluster's secret
-// (RotateSecret). Every change of the replicated state goes through Propose, on any node.
+// with Run. Every change of the replicated state goes through Propose, on any node.
 package member

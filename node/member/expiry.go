@@ -79,7 +79,7 @@ func (us *uptimes) of(node string) uptimeReading {
 
 // doExpiring sends a request that expires with its context, or after changeTimeout. A receiver refuses it if this node's estimate
 // of its uptime is missing or too low, so the request is repeated once with the uptime from that answer.
-func (m *Member) doExpiring(r *http.Request) (*http.Response, error) {
+func (c *rpc) doExpiring(r *http.Request) (*http.Response, error) {
 	ctx, node := r.Context(), r.URL.Host
 	for range 2 {
 		body, err := r.GetBody()
@@ -92,12 +92,12 @@ func (m *Member) doExpiring(r *http.Request) (*http.Response, error) {
 		if deadline, ok := ctx.Deadline(); ok {
 			left = min(left, time.Until(deadline))
 		}
-		r.Header.Set(expiresHeader, m.uptimes.of(node).at(m.env.Now().Add(left)).String())
-		response, err := m.client.Do(r)
+		r.Header.Set(expiresHeader, c.uptimes.of(node).at(c.now().Add(left)).String())
+		response, err := c.client.Do(r)
 		if err != nil {
 			return nil, err
 		}
-		m.uptimes.record(node, parseUptime(response.Header.Get(uptimeHeader)), m.env.Now())
+		c.uptimes.record(node, parseUptime(response.Header.Get(uptimeHeader)), c.now())
 		if response.StatusCode != http.StatusPreconditionFailed {
 			return response, nil
 		}
@@ -107,7 +107,7 @@ func (m *Member) doExpiring(r *http.Request) (*http.Response, error) {
 }
 
 // refuseExpired returns a handler that passes on only the calls that have not expired.
-func (m *Member) refuseExpired(next http.Handler) http.Handler {
+func (c *rpc) refuseExpired(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		text := r.Header.Get(expiresHeader)
 		if text == "" {
@@ -119,7 +119,7 @@ func (m *Member) refuseExpired(next http.Handler) http.Handler {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		expires, now := parseUptime(text), uptime{m.incarnation, m.env.Now().Sub(m.started)}
+		expires, now := parseUptime(text), uptime{c.started.UnixMicro(), c.now().Sub(c.started)}
 		w.Header().Set(uptimeHeader, now.String())
 		if expires.incarnation != now.incarnation || expires.elapsed < now.elapsed {
 			w.WriteHeader(http.StatusPreconditionFailed)

@@ -3,13 +3,33 @@ package member
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"time"
 
+	"hedgehog/cluster"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
+
+// Halts remembers the latest halt or resume outside the replicated state, and commits a halt again if a replica has lost it.
+// Its exported methods are safe for concurrent use.
+type Halts struct {
+	self, dataDir string
+	lease         time.Duration
+	db            *replicated.DB
+	calls         *rpc
+	cluster       func() (id string)
+	peers         func() []cluster.Peer
+	propose       proposer
+	awaitApplied  func(ctx context.Context, index uint64) error
+	log           *slog.Logger
+
+	known atomic.Pointer[knownHalt]
+}
 
 // HaltRequest asks a node for its HaltReport.
 type HaltRequest struct {
@@ -19,41 +39,41 @@ type HaltRequest struct {
 
 // HaltReport is what a node knows of halts.
 type HaltReport struct {
-	Latest  replicated.Halt `json:"latest"`  // see Member.LatestHalt
+	Latest  replicated.Halt `json:"latest"`  // see Halts.Latest
 	Replica replicated.Halt `json:"replica"` // the one in its replicated state
 	Index   uint64          `json:"index"`   // of the last command that it has applied
 }
 
 // AnswerHalt blocks until this node has applied the log up to the index, and returns its report.
-func (m *Member) AnswerHalt(ctx context.Context, r HaltRequest) (HaltReport, error) {
-	if err := m.AwaitApplied(ctx, r.Index); err != nil {
+func (hs *Halts) AnswerHalt(ctx context.Context, r HaltRequest) (HaltReport, error) {
+	if err := hs.awaitApplied(ctx, r.Index); err != nil {
 		return HaltReport{}, err
 	}
-	halt, index, err := m.db.Halt(ctx)
-	return HaltReport{Latest: m.LatestHalt(), Replica: halt, Index: index}, err
+	halt, index, err := hs.db.Halt(ctx)
+	return HaltReport{Latest: hs.Latest(), Replica: halt, Index: index}, err
 }
 
-// haltReports returns the reports of the nodes that answer within a lease, by name.
-func (m *Member) haltReports(ctx context.Context, index uint64) map[string]HaltReport {
-	ctx, cancel := context.WithTimeout(ctx, m.config.Timings.Lease.Lease)
+// reports returns the reports of the nodes that answer within a lease, by name.
+func (hs *Halts) reports(ctx context.Context, index uint64) map[string]HaltReport {
+	ctx, cancel := context.WithTimeout(ctx, hs.lease)
 	defer cancel()
-	nodes, request := []string{m.config.Name}, HaltRequest{Index: index}
-	for _, p := range m.Peers() {
-		if p.Name != m.config.Name {
+	nodes, request := []string{hs.self}, HaltRequest{Index: index}
+	for _, p := range hs.peers() {
+		if p.Name != hs.self {
 			nodes = append(nodes, p.Name)
 		}
 	}
 	answers, errs := AskAll(nodes, func(node string) (report HaltReport, err error) {
-		if node == m.config.Name {
-			return m.AnswerHalt(ctx, request)
+		if node == hs.self {
+			return hs.AnswerHalt(ctx, request)
 		}
-		err = m.Query(ctx, node, HaltPath, request, &report)
+		err = hs.calls.Query(ctx, node, HaltPath, request, &report)
 		return report, err
 	})
 	reports := make(map[string]HaltReport)
 	for i, node := range nodes {
 		if errs[i] != nil {
-			m.log.Debug("node does not report its halt", "peer", node, "error", errs[i])
+			hs.log.Debug("node does not report its halt", "peer", node, "error", errs[i])
 			continue
 		}
 		reports[node] = answers[i]
@@ -61,8 +81,8 @@ func (m *Member) haltReports(ctx context.Context, index uint64) map[string]HaltR
 	return reports
 }
 
-// restoreHalt commits a halt again if it is the latest halt or resume in the reports, and a replica lacks it.
-func (m *Member) restoreHalt(ctx context.Context, reports map[string]HaltReport) error {
+// restore commits a halt again if it is the latest halt or resume in the reports, and a replica lacks it.
+func (hs *Halts) restore(ctx context.Context, reports map[string]HaltReport) error {
 	suspected, lost := lostHalt(reports)
 	if !lost {
 		return nil
@@ -70,18 +90,18 @@ func (m *Member) restoreHalt(ctx context.Context, reports map[string]HaltReport)
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	// A replica may merely be behind. After a new entry, it has all that was committed before the reports.
-	barrier, err := m.Propose(ctx, replicated.Command{Checkpoint: new(replicated.Checkpoint)})
+	barrier, err := hs.propose(ctx, replicated.Command{Checkpoint: new(replicated.Checkpoint)})
 	if err != nil {
 		return fmt.Errorf("restore a halt: %w", err)
 	}
-	halt, lost := lostHalt(m.haltReports(ctx, barrier.Index))
+	halt, lost := lostHalt(hs.reports(ctx, barrier.Index))
 	if !lost || halt.Time != suspected.Time {
 		return nil
 	}
-	if _, err := m.Propose(ctx, replicated.Command{Halt: &halt}); err != nil {
+	if _, err := hs.propose(ctx, replicated.Command{Halt: &halt}); err != nil {
 		return fmt.Errorf("restore a halt: %w", err)
 	}
-	m.log.Warn("trading halted", "halt", halt.Level, "by", halt.By, "reason", halt.Reason)
+	hs.log.Warn("trading halted", "halt", halt.Level, "by", halt.By, "reason", halt.Reason)
 	return nil
 }
 

@@ -90,16 +90,23 @@ func RememberHalt(dataDir string, h replicated.Halt) error {
 	return err
 }
 
-// rememberHalt is RememberHalt for a running node. Only loadState calls it.
-func (m *Member) rememberHalt(h replicated.Halt) {
-	before := *m.halt.Load()
-	if after := before.with(m.identity.Load().cluster, h); after != before {
-		m.halt.Store(&after)
-		if err := after.write(m.config.DataDir); err != nil { // the next start tries again
-			m.log.Error("latest halt not stored outside the database", "error", err)
+// open reads the halt that the node has stored.
+func (hs *Halts) open() error {
+	known, err := readKnownHalt(hs.dataDir)
+	hs.known.Store(&known)
+	return err
+}
+
+// remember is RememberHalt for a running node. Only loadState calls it.
+func (hs *Halts) remember(h replicated.Halt) {
+	before := *hs.known.Load()
+	if after := before.with(hs.cluster(), h); after != before {
+		hs.known.Store(&after)
+		if err := after.write(hs.dataDir); err != nil { // the next start tries again
+			hs.log.Error("latest halt not stored outside the database", "error", err)
 		}
 	}
 }
 
-// LatestHalt returns the latest halt or resume that this node has seen. Its replica can have an earlier one.
-func (m *Member) LatestHalt() replicated.Halt { return m.halt.Load().in(m.identity.Load().cluster) }
+// Latest returns the latest halt or resume that this node has seen. Its replica can have an earlier one.
+func (hs *Halts) Latest() replicated.Halt { return hs.known.Load().in(hs.cluster()) }

@@ -20,75 +20,75 @@ const (
 )
 
 // Invite creates a join token for uses machines, valid until expires.
-func (m *Member) Invite(uses int, expires time.Time) (invite.Token, error) {
-	m.secretsMu.Lock()
-	defer m.secretsMu.Unlock()
-	if m.config.LoopbackOnly {
+func (ss *Secrets) Invite(uses int, expires time.Time) (invite.Token, error) {
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	if ss.loopbackOnly {
 		return invite.Token{}, fmt.Errorf("%w: this node only accepts nodes on its own machine: run 'hedgehog cluster init' there, then restart it", replicated.ErrConflict)
 	}
-	changed := m.saved
-	changed.Invitations = m.openInvitations()
+	changed := ss.saved
+	changed.Invitations = ss.openInvitations()
 	if len(changed.Invitations) >= maxInvitations {
 		return invite.Token{}, fmt.Errorf("%w: %d join tokens are open already: wait until one expires", replicated.ErrConflict, maxInvitations)
 	}
-	invitation, token := invite.New(m.PeerAddress(), uses, expires)
+	invitation, token := invite.New(ss.address, uses, expires)
 	changed.Invitations = append(changed.Invitations, invitation)
-	if err := m.updateSaved(changed); err != nil {
+	if err := ss.updateSaved(changed); err != nil {
 		return invite.Token{}, err
 	}
-	m.log.Info("join token created", "uses", uses, "expires", expires)
+	ss.log.Info("join token created", "uses", uses, "expires", expires)
 	return token, nil
 }
 
 // openInvitations returns a new list of the invitations that can still be used.
-func (m *Member) openInvitations() []invite.Invitation {
-	now := m.env.Now()
-	return slices.DeleteFunc(slices.Clone(m.saved.Invitations), func(i invite.Invitation) bool { return !i.IsOpen(now) })
+func (ss *Secrets) openInvitations() []invite.Invitation {
+	now := ss.now()
+	return slices.DeleteFunc(slices.Clone(ss.saved.Invitations), func(i invite.Invitation) bool { return !i.IsOpen(now) })
 }
 
 // admit answers a machine that wants to join. Only an answer with the secret uses up the
 // invitation.
-func (m *Member) admit(ctx context.Context, g invite.Guest) invite.Answer {
-	if reason := m.refusal(g); reason != "" {
+func (ss *Secrets) admit(ctx context.Context, g invite.Guest) invite.Answer {
+	if reason := ss.refusal(g); reason != "" {
 		return invite.Answer{Refusal: reason}
 	}
-	if m.State().Removed[g.Node] {
-		if _, err := m.Change(ctx, replicated.Command{Member: &replicated.MemberChange{Name: g.Node, Readmit: true}}); err != nil {
+	if ss.state().Removed[g.Node] {
+		if _, err := ss.change(ctx, replicated.Command{Member: &replicated.MemberChange{Name: g.Node, Readmit: true}}); err != nil {
 			return invite.Answer{Refusal: fmt.Sprintf("node %s was removed from the cluster and cannot be allowed again now: %v", g.Node, err)}
 		}
 	}
 	unreachable := invite.Unreachable(ctx, g.Request)
-	m.secretsMu.Lock()
-	defer m.secretsMu.Unlock()
-	changed := m.saved
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	changed := ss.saved
 	var reason string
-	if changed.Invitations, reason = m.useInvitation(g.Invitation); reason != "" { // since the first check
+	if changed.Invitations, reason = ss.useInvitation(g.Invitation); reason != "" { // since the first check
 		return invite.Answer{Refusal: reason}
 	}
-	if err := m.updateSaved(changed); err != nil {
-		m.log.Error("machine not admitted", "peer", g.Node, "error", err)
+	if err := ss.updateSaved(changed); err != nil {
+		ss.log.Error("machine not admitted", "peer", g.Node, "error", err)
 		return invite.Answer{Refusal: "the node cannot store that the token was used; its log has the reason"}
 	}
-	m.log.Info("machine joins with a token", "peer", g.Node, "host", g.Host, "version", g.Version, "unreachable", unreachable)
-	members := map[string]string{m.config.Name: m.gossip.Address()}
-	for _, other := range m.gossip.Members() {
+	ss.log.Info("machine joins with a token", "peer", g.Node, "host", g.Host, "version", g.Version, "unreachable", unreachable)
+	members := map[string]string{ss.self: ss.gossip.Address()}
+	for _, other := range ss.gossip.Members() {
 		if other.State == gossip.Alive && other.Name != g.Node && len(members) < invite.MaxMembers {
 			members[other.Name] = other.Address
 		}
 	}
 	return invite.Answer{
-		Secret: m.secrets[0].Text(), Node: m.config.Name, Host: g.Host, Members: members,
-		Settings: m.config.Settings, Unreachable: unreachable,
+		Secret: ss.secrets[0].Text(), Node: ss.self, Host: g.Host, Members: members,
+		Settings: ss.settings, Unreachable: unreachable,
 	}
 }
 
 // useInvitation returns the open invitations with one use less of that with the id, or why no machine can
-// join with it. m.secretsMu must be locked.
-func (m *Member) useInvitation(id string) (left []invite.Invitation, refusal string) {
-	if len(m.secrets) > 1 {
+// join with it. ss.mu must be locked.
+func (ss *Secrets) useInvitation(id string) (left []invite.Invitation, refusal string) {
+	if len(ss.secrets) > 1 {
 		return nil, "the cluster's secret is being replaced: try again when 'hedgehog cluster rotate-secret' has ended"
 	}
-	left = m.openInvitations()
+	left = ss.openInvitations()
 	used := slices.IndexFunc(left, func(i invite.Invitation) bool { return i.ID() == id })
 	if used < 0 {
 		return nil, "the token has expired or was used: create another with 'hedgehog cluster invite'"
@@ -98,13 +98,13 @@ func (m *Member) useInvitation(id string) (left []invite.Invitation, refusal str
 }
 
 // refusal returns why a machine cannot join, and what to do about it; "" if it can.
-func (m *Member) refusal(g invite.Guest) string {
-	m.secretsMu.Lock()
-	_, closed := m.useInvitation(g.Invitation)
-	m.secretsMu.Unlock()
+func (ss *Secrets) refusal(g invite.Guest) string {
+	ss.mu.Lock()
+	_, closed := ss.useInvitation(g.Invitation)
+	ss.mu.Unlock()
 	r := g.Request
-	difference := r.Time.Sub(m.env.Now()).Round(time.Second)
-	id, _ := m.Cluster()
+	difference := r.Time.Sub(ss.now()).Round(time.Second)
+	id := ss.claims().Cluster
 	switch {
 	case closed != "":
 		return closed
@@ -119,7 +119,7 @@ func (m *Member) refusal(g invite.Guest) string {
 	case r.Cluster != "" && r.Cluster != id:
 		return "your data directory belongs to another cluster: stop its node, move the directory away and join again, or choose another one with --data-dir"
 	}
-	for _, other := range m.gossip.Members() {
+	for _, other := range ss.gossip.Members() {
 		if other.Name == r.Node && other.State == gossip.Alive {
 			return fmt.Sprintf("a node with the name %s runs at %s: choose another name with --name", r.Node, other.Address)
 		}

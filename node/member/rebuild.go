@@ -48,61 +48,61 @@ func rebuildable(nodes []Node, own replicated.Checksum, sums []replicated.Checks
 }
 
 // requestRebuild asks a node to rebuild its replica. It cannot be left to the log, which a wrong replica may not apply.
-func (m *Member) requestRebuild(ctx context.Context, n Node) {
-	ctx, cancel := context.WithTimeout(ctx, m.config.Timings.Lease.Lease)
+func (rs *Replicas) requestRebuild(ctx context.Context, n Node) {
+	ctx, cancel := context.WithTimeout(ctx, rs.timing.Lease)
 	defer cancel()
-	if err := m.Post(ctx, n.Name, RebuildPath, RebuildRequest{Directory: n.Meta.Directory}, new(struct{})); err != nil {
-		m.log.Debug("node could not be asked to rebuild its replica", "peer", n.Name, "error", err) // the next comparison asks again
+	if err := rs.calls.Post(ctx, n.Name, RebuildPath, RebuildRequest{Directory: n.Meta.Directory}, new(struct{})); err != nil {
+		rs.log.Debug("node could not be asked to rebuild its replica", "peer", n.Name, "error", err) // the next comparison asks again
 	}
 }
 
 // AnswerRebuild makes SetAside go on, if the caller leads and means this data directory.
-func (m *Member) AnswerRebuild(ctx context.Context, r RebuildRequest) (struct{}, error) {
-	if leader, _ := m.consensus.Leader(); leader.Name != Caller(ctx) || r.Directory != m.identity.Load().directory {
+func (rs *Replicas) AnswerRebuild(ctx context.Context, r RebuildRequest) (struct{}, error) {
+	if rs.leader() != Caller(ctx) || r.Directory != rs.identity().directory {
 		return struct{}{}, forbidden("node %q does not lead, or means another data directory", Caller(ctx))
 	}
-	m.rebuild.Notify()
+	rs.rebuild.Notify()
 	return struct{}{}, nil
 }
 
-// SetAside blocks until the leader requests a rebuild. It then writes a backup of the replica, and makes Run return
+// SetAside blocks until the leader requests a rebuild. It then writes a backup of the replica, and makes Member.Run return
 // ErrRebuild. If it cannot, it waits for the next request.
-func (m *Member) SetAside(ctx context.Context) error {
+func (rs *Replicas) SetAside(ctx context.Context) error {
 	for logged := false; ; logged = true {
 		select {
-		case <-m.rebuild.Wait():
+		case <-rs.rebuild.Wait():
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		err := m.backUpDiffering(ctx)
+		err := rs.backUpDiffering(ctx)
 		if err == nil {
-			m.StopWith(ErrRebuild)
+			rs.stop(ErrRebuild)
 			return nil
 		}
 		if !logged {
-			m.log.Error("replica not rebuilt", "error", err)
+			rs.log.Error("replica not rebuilt", "error", err)
 		}
 	}
 }
 
-func (m *Member) backUpDiffering(ctx context.Context) error {
-	dir, kept := m.Discarded()
+func (rs *Replicas) backUpDiffering(ctx context.Context) error {
+	dir, kept := rs.Discarded()
 	if kept >= maxRebuilds {
 		return fmt.Errorf("it has been rebuilt %d times: check the machine's disk and memory, and delete %s to allow it again", kept, dir)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	header := backup.Header{Time: m.env.Now(), Cluster: m.identity.Load().cluster, Node: m.config.Name, Release: m.config.Version}
-	if err := backup.Write(ctx, dir, header, m.db); err != nil {
+	header := backup.Header{Time: rs.now(), Cluster: rs.identity().cluster, Node: rs.self, Release: rs.release}
+	if err := backup.Write(ctx, dir, header, rs.db); err != nil {
 		return fmt.Errorf("keep its state in %s: %w", dir, err)
 	}
 	return nil
 }
 
 // Discarded returns the directory with the backups of the replicas that rebuilds have discarded, and their number.
-func (m *Member) Discarded() (dir string, count int) {
-	dir = filepath.Join(m.config.DataDir, differedDir)
+func (rs *Replicas) Discarded() (dir string, count int) {
+	dir = filepath.Join(rs.dataDir, differedDir)
 	files, _ := os.ReadDir(dir) // usually it does not exist
 	return dir, len(files)
 }

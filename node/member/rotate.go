@@ -46,27 +46,27 @@ type SecretChange struct {
 }
 
 // AnswerSecretChange does a step of a rotation that the leader has asked for.
-func (m *Member) AnswerSecretChange(ctx context.Context, c SecretChange) (struct{}, error) {
-	if leader, caller := m.Raft().Leader, Caller(ctx); caller != leader {
-		return struct{}{}, forbidden("node %q changes the secret, but %q leads", caller, leader)
+func (ss *Secrets) AnswerSecretChange(ctx context.Context, c SecretChange) (struct{}, error) {
+	if leader, _ := ss.raft.Leader(); Caller(ctx) != leader.Name {
+		return struct{}{}, forbidden("node %q changes the secret, but %q leads", Caller(ctx), leader.Name)
 	}
-	return struct{}{}, m.changeSecret(c)
+	return struct{}{}, ss.changeSecret(c)
 }
 
 // changeSecret does a step of a rotation on this node. It can be repeated.
-func (m *Member) changeSecret(c SecretChange) error {
+func (ss *Secrets) changeSecret(c SecretChange) error {
 	secret, err := peer.ParseSecret(c.Secret)
 	if err != nil {
 		return fmt.Errorf("%w: %w", replicated.ErrInvalid, err)
 	}
-	if term := m.consensus.Term(); term != c.Term {
+	if term := ss.raft.Term(); term != c.Term {
 		return fmt.Errorf("%w in term %d: this node is in term %d", cluster.ErrNotLeader, c.Term, term)
 	}
-	m.secretsMu.Lock()
-	defer m.secretsMu.Unlock()
-	changed := m.saved
-	known := slices.Contains(m.secrets, secret)
-	others := slices.DeleteFunc(slices.Clone(m.secrets), func(s peer.Secret) bool { return s == secret })
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	changed := ss.saved
+	known := slices.Contains(ss.secrets, secret)
+	others := slices.DeleteFunc(slices.Clone(ss.secrets), func(s peer.Secret) bool { return s == secret })
 	switch {
 	case c.Step == secretAccept && !known && len(others) < maxSecrets:
 		changed.Secrets = append(others, secret)
@@ -77,54 +77,54 @@ func (m *Member) changeSecret(c SecretChange) error {
 	case c.Step == secretOnly && known:
 		changed.Secrets, changed.Invitations = []peer.Secret{secret}, nil
 	default:
-		return fmt.Errorf("%w: step %q of a change of the secret does not fit: %d secrets, known %t", replicated.ErrConflict, c.Step, len(m.secrets), known)
+		return fmt.Errorf("%w: step %q of a change of the secret does not fit: %d secrets, known %t", replicated.ErrConflict, c.Step, len(ss.secrets), known)
 	}
-	if err := m.updateSaved(changed); err != nil {
+	if err := ss.updateSaved(changed); err != nil {
 		return err
 	}
-	m.log.Info("cluster secret changes", "step", c.Step, "file", SavedPath(m.config.DataDir))
+	ss.log.Info("cluster secret changes", "step", c.Step, "file", SavedPath(ss.dataDir))
 	return nil
 }
 
-// RotateSecret replaces the cluster's secret on all living nodes, through the leader. If it fails,
+// Rotate replaces the cluster's secret on all living nodes, through the leader. If it fails,
 // the cluster continues and the operator has to repeat it.
-func (m *Member) RotateSecret(ctx context.Context) (api.Rotation, error) {
-	leader, ok := m.consensus.Leader()
+func (ss *Secrets) Rotate(ctx context.Context) (api.Rotation, error) {
+	leader, ok := ss.raft.Leader()
 	if !ok {
 		return api.Rotation{}, fmt.Errorf("%w: %w", ErrNotReady, ErrNoLeader)
 	}
-	if leader.Name != m.config.Name {
+	if leader.Name != ss.self {
 		var done api.Rotation
-		return done, m.Post(ctx, leader.Name, "/api/v1/cluster/rotate-secret", struct{}{}, &done)
+		return done, ss.calls.Post(ctx, leader.Name, "/api/v1/cluster/rotate-secret", struct{}{}, &done)
 	}
-	if !m.rotating.TryLock() {
+	if !ss.rotating.TryLock() {
 		return api.Rotation{}, fmt.Errorf("%w: the secret is being replaced already", replicated.ErrConflict)
 	}
-	defer m.rotating.Unlock()
+	defer ss.rotating.Unlock()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rotationTimeout)
 	defer cancel()
-	defer context.AfterFunc(m.committing, cancel)()
+	defer context.AfterFunc(ss.committing, cancel)()
 	secret, err := peer.NewSecret()
 	if err != nil {
 		return api.Rotation{}, err
 	}
-	r := rotation{Member: m, term: m.consensus.Term(), secret: secret, members: make(map[string]bool)}
+	r := rotation{Secrets: ss, term: ss.raft.Term(), secret: secret, members: make(map[string]bool)}
 	if err := r.run(ctx); err != nil {
 		return api.Rotation{}, fmt.Errorf("%w: the old secret is still valid on some nodes: run the command again: %w", replicated.ErrConflict, err)
 	}
 	done := api.Rotation{Nodes: slices.Sorted(maps.Keys(r.members)), Missing: []string{}}
-	for _, name := range slices.Sorted(maps.Keys(m.State().Members)) {
+	for _, name := range slices.Sorted(maps.Keys(ss.state().Members)) {
 		if !r.members[name] {
 			done.Missing = append(done.Missing, name)
 		}
 	}
-	m.log.Info("cluster secret replaced", "nodes", done.Nodes, "missing", done.Missing)
+	ss.log.Info("cluster secret replaced", "nodes", done.Nodes, "missing", done.Missing)
 	return done, nil
 }
 
 // rotation is a rotation that this node leads.
 type rotation struct {
-	*Member
+	*Secrets
 	term   uint64
 	secret peer.Secret
 	// members have accepted the secret.
@@ -132,12 +132,12 @@ type rotation struct {
 }
 
 func (r *rotation) run(ctx context.Context) error {
-	if err := r.consensus.VerifyLeader(ctx); err != nil {
+	if err := r.raft.VerifyLeader(ctx); err != nil {
 		return err
 	}
 	// All members are asked first, since a node that has just started can appear to be gone for a
 	// moment. Nodes that start meanwhile get the secret as well.
-	for next := slices.Collect(maps.Keys(r.State().Members)); len(next) > 0; next = r.livingWithout() {
+	for next := slices.Collect(maps.Keys(r.state().Members)); len(next) > 0; next = r.livingWithout() {
 		reached, err := r.each(ctx, next, secretAccept)
 		if err != nil {
 			return err
@@ -159,7 +159,7 @@ func (r *rotation) run(ctx context.Context) error {
 // livingWithout returns the living nodes that have not accepted the secret.
 func (r *rotation) livingWithout() []string {
 	var names []string
-	for _, p := range r.Peers() {
+	for _, p := range r.peers() {
 		if !r.members[p.Name] {
 			names = append(names, p.Name)
 		}
@@ -191,28 +191,28 @@ func (r *rotation) each(ctx context.Context, nodes []string, step string) (reach
 var errGone = errors.New("the node is gone")
 
 func (r *rotation) ask(ctx context.Context, name string, change SecretChange) error {
-	seen := r.env.Now()
+	seen := r.now()
 	for {
 		var err error
-		if name == r.config.Name {
+		if name == r.self {
 			err = r.changeSecret(change)
 		} else {
 			attempt, cancel := context.WithTimeout(ctx, stepTimeout)
-			err = r.Post(attempt, name, SecretPath, change, new(struct{}))
+			err = r.calls.Post(attempt, name, SecretPath, change, new(struct{}))
 			cancel()
 		}
 		if err == nil {
 			return nil
 		}
-		if r.consensus.Term() != r.term {
+		if r.raft.Term() != r.term {
 			return fmt.Errorf("%w any more: %w", consensus.ErrNotLeader, err)
 		}
 		if exchange.Sleep(ctx, rotationRetry) != nil {
 			return err
 		}
-		if slices.ContainsFunc(r.Peers(), func(p cluster.Peer) bool { return p.Name == name }) {
-			seen = r.env.Now()
-		} else if r.env.Now().Sub(seen) > rotationPatience {
+		if slices.ContainsFunc(r.peers(), func(p cluster.Peer) bool { return p.Name == name }) {
+			seen = r.now()
+		} else if r.now().Sub(seen) > rotationPatience {
 			return errGone
 		}
 	}

@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"hedgehog/cluster/invite"
@@ -122,89 +120,5 @@ func (s Saved) Write(dataDir string) error {
 	if err != nil {
 		return fmt.Errorf("settings of the cluster not stored: %w", err)
 	}
-	return nil
-}
-
-// openSaved reads what the node has stored. A stored secret replaces the configured one.
-func (m *Member) openSaved() error {
-	var err error
-	if m.saved, err = ReadSaved(m.config.DataDir); err != nil {
-		return err
-	}
-	m.secrets = m.saved.Secrets
-	if len(m.secrets) == 0 {
-		m.secrets = []peer.Secret{m.config.Secret}
-	} else if !slices.Contains(m.secrets, m.config.Secret) {
-		m.log.Info("the configured cluster secret is not used: the data directory has a newer one", "file", SavedPath(m.config.DataDir))
-	}
-	m.config.Secret = m.secrets[0]
-	return nil
-}
-
-// updateSaved stores the changed copy of what the node has stored, and then uses it. m.secretsMu
-// must be locked.
-func (m *Member) updateSaved(changed Saved) error {
-	if err := changed.Write(m.config.DataDir); err != nil {
-		return err
-	}
-	m.saved = changed
-	if len(changed.Secrets) > 0 {
-		m.secrets = changed.Secrets
-	}
-	return m.useSecrets()
-}
-
-// useSecrets makes the ports use the secrets and the open invitations. m.secretsMu must be
-// locked, except in Open.
-func (m *Member) useSecrets() error {
-	now := m.env.Now()
-	var members, guests []peer.Identity
-	var keys [][]byte
-	for _, secret := range m.secrets {
-		id, err := peer.NewMemberIdentity(secret, m.config.Name, now, m.claims(), m.meet)
-		if err != nil {
-			return err
-		}
-		members, keys = append(members, id.WithClock(m.env.Now)), append(keys, secret.GossipKey())
-	}
-	for _, i := range m.saved.Invitations {
-		if !i.IsOpen(now) {
-			continue
-		}
-		id, err := i.Identity(m.config.Name)
-		if err != nil {
-			return err
-		}
-		guests = append(guests, id)
-	}
-	m.port.SetIdentities(members, guests)
-	return m.gossip.SetKeys(keys)
-}
-
-// saveMembers stores the addresses of the other nodes, so that this one finds them after a restart.
-func (m *Member) saveMembers() error {
-	m.secretsMu.Lock()
-	defer m.secretsMu.Unlock()
-	removed := m.State().Removed
-	members := make(map[string]string)
-	for name, address := range m.saved.Members {
-		if !removed[name] {
-			members[name] = address
-		}
-	}
-	for _, other := range m.gossip.Members() {
-		if other.Name != m.config.Name && !removed[other.Name] {
-			members[other.Name] = other.Address
-		}
-	}
-	if maps.Equal(members, m.saved.Members) {
-		return nil
-	}
-	changed := m.saved
-	changed.Members = members
-	if err := changed.Write(m.config.DataDir); err != nil {
-		return err
-	}
-	m.saved = changed
 	return nil
 }

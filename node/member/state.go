@@ -81,7 +81,7 @@ func (r replica) ApplyBatch(commands []consensus.Command) []any {
 		if err, failed := answers[i].(error); failed {
 			return slices.Repeat([]any{err}, len(commands))
 		}
-		r.member.checkpoint()
+		r.member.replicas.checkpoint()
 		if rest := commands[i+1:]; len(rest) > 0 {
 			answers = append(answers, r.applyAndLoad(rest)...)
 		}
@@ -161,8 +161,8 @@ func (m *Member) loadState(ctx context.Context, before *cluster.State, symbols .
 		after.Symbols = merged(before.Symbols, changed.Symbols)
 		after.Assignments = merged(before.Assignments, changed.Assignments)
 	}
-	m.setReplicas(stored.Replicas)
-	m.rememberHalt(stored.Halt)
+	m.replicas.setVerdict(stored.Replicas)
+	m.halts.remember(stored.Halt)
 	m.generation.Store(stored.Generation)
 	// The origin comes before the state: with the index of a snapshot and the origin of an empty database, the node would
 	// take itself for superseded.

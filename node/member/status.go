@@ -53,6 +53,18 @@ func (m *Member) Guard() *lease.Guard { return m.guard }
 // Contacts returns what the node knows about the links and disks of all nodes.
 func (m *Member) Contacts() *Contacts { return m.contacts }
 
+// Replicas returns the comparison of the nodes' states.
+func (m *Member) Replicas() *Replicas { return m.replicas }
+
+// Differs returns the parts of the state in which this node has differed from a majority of the voters, nil if none.
+func (m *Member) Differs() []string { return m.replicas.Differs() }
+
+// Halts returns what the node knows of halts.
+func (m *Member) Halts() *Halts { return m.halts }
+
+// Secrets returns the cluster's secrets and the node's invitations.
+func (m *Member) Secrets() *Secrets { return m.secrets }
+
 // Forwarder returns the forwarder of events between nodes.
 func (m *Member) Forwarder() *forward.Forwarder { return m.forwarder }
 

@@ -34,9 +34,7 @@ func (n Node) Replaced() bool {
 func (m *Member) Members() []Node {
 	state := m.State()
 	nodes := make(map[string]Node)
-	m.secretsMu.Lock()
-	addresses := m.saved.Members
-	m.secretsMu.Unlock()
+	addresses := m.secrets.stored().Members
 	unseen := func(name string, s consensus.Server) Node {
 		meta := gossip.Meta{Peer: s.Address, Directory: s.Directory, Zone: state.Members[name].Zone}
 		return Node{Member: gossip.Member{Name: name, Address: addresses[name], State: gossip.Failed, Since: m.started, Meta: meta}, Server: s}
@@ -61,7 +59,7 @@ func (m *Member) Members() []Node {
 	var list []Node
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
 		if n := nodes[name]; !state.Removed[name] || n.Server.Name != "" { // its vote counts until Raft has removed it too
-			n.Differs = m.differences(name, n.Meta.Directory)
+			n.Differs = m.replicas.differences(name, n.Meta.Directory)
 			n.Heard = m.contacts.isHeard(n.Member, m.contacts.of(name))
 			list = append(list, n)
 		}
@@ -102,7 +100,7 @@ func (m *Member) Peers() []cluster.Peer { return peersOf(m.workingNodes()) }
 // gossip does not keep losing.
 func (m *Member) trustedPeers() []cluster.Peer {
 	return peersOf(slices.DeleteFunc(m.workingNodes(), func(n gossip.Member) bool {
-		return len(m.differences(n.Name, n.Meta.Directory)) > 0 || m.contacts.flaps(n)
+		return len(m.replicas.differences(n.Name, n.Meta.Directory)) > 0 || m.contacts.flaps(n)
 	}))
 }
 
@@ -121,7 +119,7 @@ func (m *Member) chooseServers() []consensus.Server {
 		if n.Meta.ClusterID != "" { // otherwise it has not chosen its directory id yet
 			online = append(online, consensus.Node{
 				Name: n.Name, Directory: n.Meta.Directory, Address: n.Meta.Peer, Zone: n.Meta.Zone,
-				Draining: state.Members[n.Name].Draining, Ineligible: len(m.differences(n.Name, n.Meta.Directory)) > 0,
+				Draining: state.Members[n.Name].Draining, Ineligible: len(m.replicas.differences(n.Name, n.Meta.Directory)) > 0,
 			})
 		}
 	}

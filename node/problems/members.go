@@ -27,7 +27,7 @@ type Members struct {
 	// Missing are the names of the nodes that have not answered, and Broken those with which each has no working connection.
 	Missing []string
 	Broken  map[string][]string
-	// These are the results of the methods of member.Member and member.Contacts with the same names.
+	// These are the results of the methods in package member with the same names.
 	Disputed, OlderMajority []string
 	UnreachableLeader       string
 	Isolation               member.Isolation

@@ -1,0 +1,163 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"net"
+
+	"hedgehog/data/bus"
+	"hedgehog/data/collector"
+	"hedgehog/exchange"
+	"hedgehog/node/access"
+	"hedgehog/node/account"
+	"hedgehog/node/app"
+	"hedgehog/node/backup"
+	"hedgehog/node/check"
+	"hedgehog/node/copies"
+	"hedgehog/node/health"
+	"hedgehog/node/httpapi"
+	"hedgehog/node/imports"
+	"hedgehog/node/member"
+	"hedgehog/node/metrics"
+	"hedgehog/node/parts"
+	"hedgehog/node/symbols"
+	"hedgehog/node/trading"
+	"hedgehog/node/unclaimed"
+	"hedgehog/node/worker"
+)
+
+// components are what one start of a node consists of.
+type components struct {
+	resources
+	events       *bus.Bus
+	member       *member.Member
+	metrics      *metrics.Metrics
+	exchange     connection
+	exchangeTime func() exchange.Micros
+
+	// Set by buildTrading.
+	watcher  *account.Watcher // nil: the node has no API key
+	claim    *account.Claim
+	symbols  *symbols.Registry
+	books    *trading.Books
+	workers  *worker.Pool
+	importer *imports.Runner
+	copier   *copies.Copier
+	writes   health.Writes
+	runner   *parts.Runner
+	risk     *trading.Risk
+	search   *unclaimed.Search // nil without an account at the exchange
+	checker  *check.Checker
+
+	backups       *backup.Writer
+	disk          *diskWatch
+	monitor       *health.Monitor
+	clusterEvents *app.Events
+	bot           app.App
+	server        *httpapi.Server
+}
+
+// build creates the components. Nothing runs yet.
+func (n *Node) build(r resources) (p *components, err error) {
+	c, db, log := n.config, r.db, n.log
+	memberConfig := c.member(r.api.Addr())
+	memberConfig.Timings.Lease = cmp.Or(n.env.Lease, memberConfig.Timings.Lease)
+	p = &components{resources: r, events: bus.New(), member: member.New(memberConfig, n.env.Environment, db.Replicated, log)}
+	p.metrics = metrics.New(n.env.Now, func(ctx context.Context) (metrics.Snapshot, error) { return p.bot.Metrics.Snapshot(ctx) }, log)
+	db.File.OnWrite(p.metrics.ObserveWrite)
+	p.backups = backup.New(backup.Config{
+		Dir: c.BackupDir, Node: c.Name, Release: c.Version, Every: c.BackupEvery, Now: n.env.Now,
+		Paused: func() bool { return len(p.member.Differs()) > 0 },
+	}, db.Replicated, p.member.Cluster, log)
+	if p.exchange, err = n.openExchange(db, p.member); err != nil {
+		return nil, err
+	}
+	p.exchangeTime = p.exchange.clock(n.env.Now)
+	n.buildTrading(p)
+	old := retention{c.KeepTrades, db, p.importer, n.env.Now, log}
+	p.disk = &diskWatch{dir: c.DataDir, space: n.env.DiskSpace, every: n.env.DiskCheckEvery, db: db, runner: p.runner, retention: old, log: log}
+	p.monitor = n.newMonitor(probed{p.exchange, p.symbols, p.watcher, p.claim, db, &p.writes, p.disk, p.books}, p.member)
+	p.clusterEvents = app.NewEvents(p.events, p.member, p.symbols)
+	tokens := access.New(httpapi.CookieName(c.Name, r.api.Addr()), n.env.Now)
+	p.bot = app.New(n.appConfig(p.exchange.url, p.exchangeTime), app.Node{
+		DB: db, Member: p.member, Symbols: p.symbols, Parts: p.runner, Books: p.books, Risk: p.risk, Check: p.checker, Client: p.exchange.client,
+		Bus: p.events, Events: p.clusterEvents, Access: tokens, Account: p.watcher, Unclaimed: p.search, Backups: p.backups,
+		Workers: p.workers, Imports: p.importer, Copies: p.copier,
+	}, log)
+	serverConfig := httpapi.Config{Node: c.Name, Version: c.Version, TLS: c.HTTPCert != "", Joining: len(c.Join) > 0}
+	if r.signals != nil {
+		serverConfig.SignalPort = r.signals.Addr().(*net.TCPAddr).Port
+	}
+	p.server = httpapi.New(serverConfig, p.bot, p.member, tokens, p.metrics, log)
+	return p, nil
+}
+
+// buildTrading creates the components that use the exchange.
+func (n *Node) buildTrading(p *components) {
+	c, db, client, log := n.config, p.db, p.exchange.client, n.log
+	traits := client.Traits()
+	if n.exchange.Config.APIKey != "" {
+		p.watcher = account.New(client, account.Config{AllowWithdrawals: c.AllowWithdrawals, Now: n.env.Now, Jitter: n.env.Jitter}, log)
+	}
+	p.claim = account.NewClaim(p.exchange.account, c.NewAccount, p.watcher, p.member, log)
+	p.symbols = symbols.New(client, db, p.member, p.events, n.env.Jitter, log)
+	config := &trading.Node{
+		MayTrade: n.mayTrade(), Paper: n.exchange.Paper, Traits: traits.AccountTraits,
+		RecvWindow: c.recvWindow(), SendTimeout: cmp.Or(n.env.SendTimeout, c.sendTimeout()),
+		SlowStep: c.slowStep(), RecoverAfter: cmp.Or(n.env.RecoverAfter, c.recoverAfter()), Announced: p.claim.Announced(), Now: n.env.Now,
+		DB: db, Client: client, Member: p.member, Symbols: p.symbols, Bus: p.events, Metrics: p.metrics, Log: log,
+		ExchangeTime: p.exchangeTime, StaggerStep: n.env.StaggerStep,
+	}
+	if p.watcher != nil {
+		config.KeyRejected = p.watcher.Recheck
+	}
+	p.books = trading.NewBooks(config)
+	p.workers = worker.NewPool(c.databasePath())
+	p.workers.BeforeStart = func(ctx context.Context) { _ = db.Market.Flush(ctx, "") } // collectors report the error
+	p.importer = imports.New(n.importsConfig(traits.MarketTraits), db.Market, p.workers, client, p.symbols, log)
+	p.copier = copies.New(n.copiesConfig(p.importer, client), db, p.member, client, log)
+	partsConfig := n.partsConfig(traits, &p.writes, p.exchangeTime)
+	p.runner = parts.New(partsConfig, db, client, p.member, p.symbols, p.books, p.copier, p.events, p.metrics, log)
+	p.risk = trading.NewRisk(p.books, p.runner)
+	if p.watcher != nil && !n.exchange.Paper { // with play money, the books are the account
+		p.search = unclaimed.New(unclaimed.Config{
+			Symbols: p.symbols.All, Reads: func() bool { return p.risk.AccountReader() == c.Name }, RecoverAfter: config.RecoverAfter,
+			Now: n.env.Now, ExchangeTime: p.exchangeTime,
+		}, db, client, p.member, log)
+	}
+	evidence := trading.Evidence{Books: p.books, Markets: p.runner}
+	p.checker = check.New(n.checkConfig(p.exchangeTime), db, client, p.member, p.symbols, evidence, log)
+}
+
+func (n *Node) partsConfig(traits exchange.Traits, writes *health.Writes, exchangeTime func() exchange.Micros) parts.Config {
+	return parts.Config{
+		Exchange: n.config.Exchange, KeepsIDs: n.exchange.KeepsTradeIDs, Traits: traits, MayTrade: n.mayTrade(),
+		MaxBackfill: n.config.MaxBackfill, WatermarkAge: n.env.WatermarkAge, Jitter: n.env.Jitter, Now: n.env.Now,
+		ExchangeTime: exchangeTime,
+		Store:        func(s collector.Store) collector.Store { return writes.Watch(n.env.Store(s)) },
+	}
+}
+
+func (n *Node) copiesConfig(importer *imports.Runner, client exchange.Client) copies.Config {
+	return copies.Config{
+		Copies: n.config.HistoryCopies, KeepTrades: n.config.KeepTrades, Importing: importer.Importing, Fills: client.Fills, Now: n.env.Now,
+		Room: func() int64 { return n.env.RoomForImports(n.config.DataDir) },
+	}
+}
+
+func (n *Node) checkConfig(exchangeTime func() exchange.Micros) check.Config {
+	return check.Config{MayTrade: n.mayTrade(), Paper: n.exchange.Paper, ExchangeTime: exchangeTime}
+}
+
+func (n *Node) appConfig(exchangeURL string, exchangeTime func() exchange.Micros) app.Config {
+	c := n.config
+	config := app.Config{
+		Version: c.Version, Zone: c.Zone, Profile: c.Profile, DataDir: c.DataDir,
+		Exchange: c.Exchange, Venue: n.exchange.Name, ExchangeURL: exchangeURL, MayTrade: n.mayTrade(),
+		Started: n.env.Now(), Now: n.env.Now, ExchangeTime: exchangeTime, SignalTimeout: n.env.SignalTimeout,
+	}
+	if n.exchange.Paper {
+		config.Slippage = c.Slippage
+	}
+	return config
+}
