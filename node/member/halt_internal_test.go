@@ -50,3 +50,19 @@ func FuzzHaltFileIsRefusedOrCanBeCommitted(f *testing.F) {
 		}
 	})
 }
+
+func TestHaltOutlastsARestartAndAnOlderReplica(t *testing.T) {
+	dir, halt := t.TempDir(), replicated.Halt{Level: strategy.HaltBuying, Time: 2}
+	start := func(cluster string) *Halts {
+		hs := &Halts{dataDir: dir, cluster: func() string { return cluster }}
+		if err := hs.open(); err != nil {
+			t.Fatal(err)
+		}
+		return hs
+	}
+	start("ours").remember(halt)
+	start("ours").remember(replicated.Halt{Time: 1})
+	if ours, other := start("ours").Latest(), start("other").Latest(); ours != halt || other != (replicated.Halt{}) {
+		t.Errorf("the cluster has %+v and another one %+v, want %+v and none", ours, other, halt)
+	}
+}
