@@ -12,19 +12,25 @@ type FaultKind string
 
 // The kinds of faults.
 const (
-	FaultAccount  FaultKind = "account"  // the node has no API key, or is still starting
-	FaultKey      FaultKind = "key"      // the API key is rejected, or must not trade
-	FaultExchange FaultKind = "exchange" // the exchange does not answer requests in time
-	FaultStalled  FaultKind = "stalled"  // the disk does not keep up with the replicated log
-	FaultStream   FaultKind = "stream"   // a stream of the exchange is not connected
-	FaultDatabase FaultKind = "database" // writes to the database fail
-	FaultDisk     FaultKind = "disk"     // the disk is too full to store trades
-	FaultUnstable FaultKind = "unstable" // the leader holds the node back after repeated failures
+	FaultAccount   FaultKind = "account"   // the node has no API key, or is still starting
+	FaultKey       FaultKind = "key"       // the API key is rejected, or must not trade
+	FaultExchange  FaultKind = "exchange"  // the exchange does not answer requests in time
+	FaultStalled   FaultKind = "stalled"   // the disk does not keep up with the replicated log
+	FaultDirectory FaultKind = "directory" // the data directory has been deleted or replaced
+	FaultStuck     FaultKind = "stuck"     // a trader or Raft's main loop makes no progress
+	FaultBehind    FaultKind = "behind"    // the node has not applied what the leader had seconds ago
+	FaultStream    FaultKind = "stream"    // a stream of the exchange is not connected
+	FaultDatabase  FaultKind = "database"  // writes to the database fail
+	FaultDisk      FaultKind = "disk"      // the disk is too full to store trades
+	FaultUnstable  FaultKind = "unstable"  // the leader holds the node back after repeated failures
 )
 
 // FaultKinds returns all kinds of faults, the most severe first.
 func FaultKinds() []FaultKind {
-	return []FaultKind{FaultAccount, FaultKey, FaultExchange, FaultStalled, FaultStream, FaultDatabase, FaultDisk, FaultUnstable}
+	return []FaultKind{
+		FaultAccount, FaultKey, FaultExchange, FaultStalled, FaultDirectory, FaultStuck, FaultBehind,
+		FaultStream, FaultDatabase, FaultDisk, FaultUnstable,
+	}
 }
 
 // Rank orders nodes by their worst fault. Symbols go to the nodes with the lowest rank.
@@ -48,7 +54,7 @@ func (k FaultKind) Rank() Rank {
 		return NoHistory
 	case FaultStream:
 		return NoStream
-	case FaultAccount, FaultKey, FaultExchange, FaultStalled:
+	case FaultAccount, FaultKey, FaultExchange, FaultStalled, FaultDirectory, FaultStuck, FaultBehind:
 	}
 	return NoOrders
 }

@@ -5,25 +5,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"hedgehog/cluster"
 	"hedgehog/exchange"
 	"hedgehog/exchange/link"
-	"hedgehog/node/account"
 	"hedgehog/node/health"
 	"hedgehog/node/member"
-	"hedgehog/node/symbols"
-	"hedgehog/node/trading"
-	"hedgehog/storage"
 )
 
 // The pauses between successful probes. A request has a weight of 4 at Binance, which makes 80 of the 6,000 in a minute.
 const (
-	probeExchangeEvery = 3*time.Second + 31*time.Microsecond
-	probeStreamsEvery  = time.Second + 37*time.Microsecond
-	probeDatabaseEvery = 4*time.Second + 41*time.Microsecond
+	probeExchangeEvery  = 3*time.Second + 31*time.Microsecond
+	probeStreamsEvery   = time.Second + 37*time.Microsecond
+	probeDatabaseEvery  = 4*time.Second + 41*time.Microsecond
+	probeDirectoryEvery = 2*time.Second + 53*time.Microsecond
+	probeProgressEvery  = time.Second + 59*time.Microsecond
 )
 
 const (
@@ -31,26 +30,28 @@ const (
 	probeDatabaseTimeout = 3 * time.Second
 )
 
-// probed are the parts of a node that its health depends on.
-type probed struct {
-	exchange connection
-	symbols  *symbols.Registry
-	watcher  *account.Watcher // nil: the node has no API key
-	claim    *account.Claim
-	db       *storage.DB
-	writes   *health.Writes
-	disk     *diskWatch
-	books    *trading.Books
-}
-
 // newMonitor returns the monitor of the node's health.
-func (n *Node) newMonitor(p probed, m *member.Member) *health.Monitor {
+func (n *Node) newMonitor(p *components) *health.Monitor {
+	m, raft := p.member, filepath.Join(n.config.DataDir, "raft")
+	lease := member.Profiles()[n.config.Profile].Lease.Lease
 	c := health.Config{
 		Probes: []health.Probe{{
-			Kind: cluster.FaultDatabase, Failure: "the database is not writable", Every: probeDatabaseEvery, Timeout: probeDatabaseTimeout, Try: p.write,
+			Kind: cluster.FaultDatabase, Failure: "the database is not writable", Every: probeDatabaseEvery,
+			Timeout: probeDatabaseTimeout, Try: p.probeWrite,
+		}, {
+			Kind: cluster.FaultDirectory, Failure: "its data directory is gone", Every: probeDirectoryEvery, Timeout: probeDatabaseTimeout,
+			Try: health.SameFiles(n.config.databasePath(), filepath.Join(raft, "log"), filepath.Join(raft, "directory-id")),
+		}, {
+			Kind: cluster.FaultStuck, Failure: "it is stuck", Every: probeProgressEvery, Timeout: 2 * lease,
+			Try: func(ctx context.Context) error {
+				ctx, cancel := context.WithTimeout(ctx, lease) // before the probe's own timeout, which would hide the reason
+				defer cancel()
+				return cmp.Or(p.books.CheckProgress(), m.PingRaft(ctx))
+			},
 		}},
 		Conditions: map[cluster.FaultKind]func() string{
 			cluster.FaultAccount: p.claim.Problem, cluster.FaultDisk: p.disk.Problem, cluster.FaultStalled: m.DiskProblem,
+			cluster.FaultBehind: func() string { return m.Contacts().Behind() },
 		},
 		Changed: m.Wake, Now: n.env.Now,
 	}
@@ -63,7 +64,7 @@ func (n *Node) newMonitor(p probed, m *member.Member) *health.Monitor {
 			Kind: cluster.FaultExchange, Failure: "requests to the exchange fail", Every: probeExchangeEvery,
 			Timeout: link.ResponseTimeout(n.config.recvWindow()), Slow: slow,
 			Try: func(ctx context.Context) error {
-				err := p.request(ctx)
+				err := p.probeRequest(ctx)
 				if errors.Is(err, exchange.ErrTooSlow) { // the measured round trip can be from before a slow period
 					return cmp.Or(slow(), fmt.Errorf("%w; if that lasts, %s", err, n.config.slowExchangeAdvice(0)))
 				}
@@ -71,7 +72,7 @@ func (n *Node) newMonitor(p probed, m *member.Member) *health.Monitor {
 			},
 		}, health.Probe{
 			Kind: cluster.FaultStream, Failure: "a stream of the exchange is not connected", Every: probeStreamsEvery,
-			Timeout: probeStreamsTimeout, Try: p.stream,
+			Timeout: probeStreamsTimeout, Try: p.probeStream,
 		})
 	}
 	return health.New(c, n.log)
@@ -87,7 +88,7 @@ func awaitsSuccessor(m *member.Member) bool {
 		slices.ContainsFunc(m.RankedPeers(), func(p cluster.Peer) bool { return p.Rank < cluster.NoOrders })
 }
 
-func (p probed) write(ctx context.Context) error {
+func (p *components) probeWrite(ctx context.Context) error {
 	if err := p.writes.Retry(ctx); err != nil {
 		return err
 	}
@@ -97,7 +98,7 @@ func (p probed) write(ctx context.Context) error {
 	return p.db.File.CheckWritable(ctx)
 }
 
-func (p probed) request(ctx context.Context) error {
+func (p *components) probeRequest(ctx context.Context) error {
 	if info := p.symbols.Status(); info.Symbols == 0 { // nothing can run without the exchange info
 		if info.Err == nil {
 			return health.ErrNoResult
@@ -118,7 +119,7 @@ func (p probed) request(ctx context.Context) error {
 	return p.unlessThrottled(err)
 }
 
-func (p probed) stream(ctx context.Context) error {
+func (p *components) probeStream(ctx context.Context) error {
 	if p.symbols.Status().Symbols == 0 {
 		return health.ErrNoResult
 	}
@@ -127,7 +128,7 @@ func (p probed) stream(ctx context.Context) error {
 
 // unlessThrottled returns err, except if the node has only used up its share of a rate limit. That ends within a minute,
 // and another node would use up its own by taking the symbols over.
-func (p probed) unlessThrottled(err error) error {
+func (p *components) unlessThrottled(err error) error {
 	switch {
 	case !errors.Is(err, exchange.ErrRateLimited):
 		return err
@@ -136,4 +137,12 @@ func (p probed) unlessThrottled(err error) error {
 	default:
 		return fmt.Errorf("the node is banned or must pause: %w", err)
 	}
+}
+
+// checkAlive returns an error if a restart may help the node. systemd's watchdog restarts it if that lasts.
+func (p *components) checkAlive(ctx context.Context) error {
+	if p.monitor.Health().Has(cluster.FaultStuck) {
+		return errors.New("the node is stuck")
+	}
+	return p.db.File.CheckWritable(ctx)
 }

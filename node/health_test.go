@@ -46,6 +46,10 @@ type nodeFaults struct {
 	callsFail   atomic.Bool // all of its calls to other nodes, but not Raft
 	diskIsShort atomic.Bool
 	commitTime  atomic.Int64 // the time that the node needs for each command while it leads
+	tradersHang atomic.Bool
+	raftHangs   atomic.Bool             // as far as its probe can tell
+	entriesLost atomic.Bool             // those with commands; heartbeats arrive
+	crash       context.CancelCauseFunc // ends its Raft with an error
 }
 
 // startFaultyCluster returns a cluster that has streamed and stored the symbols for a while. n1 leads.
@@ -84,10 +88,13 @@ func (c *faultyCluster) start(name string) {
 	env.OpenCalls = func(p member.Port, address func(string) (string, error)) member.Calls {
 		return faultyCalls{open(p, address), f}
 	}
+	env.Now = f.now
+	var crashed context.Context
+	crashed, f.crash = context.WithCancelCause(context.Background())
 	openConsensus := env.OpenConsensus
 	env.OpenConsensus = func(c consensus.Config, m consensus.StateMachine, l net.Listener, d consensus.Dial, log *slog.Logger) (member.Consensus, error) {
-		raft, err := openConsensus(c, m, l, d, log)
-		return limitedLog{raft, &f.commitTime, make(chan struct{}, 1)}, err
+		raft, err := openConsensus(c, m, entryLoser{l, &f.entriesLost}, d, log)
+		return limitedLog{faultyRaft{raft, f, crashed}, &f.commitTime, make(chan struct{}, 1)}, err
 	}
 	c.env = env
 	c.testCluster.start(name)

@@ -39,6 +39,7 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 		symbols = append(symbols, "XRPUSDT.P")
 	}
 	config := sim.DefaultConfig(simulatedInfo(t, symbols...))
+	config.Journal = filepath.Join(t.TempDir(), "journal")
 	if p.futures {
 		r.contracts = followContracts(t, &config)
 	}

@@ -80,7 +80,7 @@ var problemCases = map[string]problemCase{
 		cause: steps{nodeStops("n3"), nodeStops("n2"), priceMoves("0.45")}, fix: steps{nodeStarts("n2")}},
 	"node stays down after an outage": {alerts: "WARNING: node down n3", nodes: 3, cause: steps{restartWithoutN3}, fix: steps{nodeStarts("n3")}},
 	"follower that cannot call": {alerts: "CRITICAL: isolated n2, WARNING: network n2", never: "CRITICAL: no leader", nodes: 3,
-		configure: func(_ *problemRun, c *node.Config) { c.Profile = "lan" },
+		configure: onLAN,
 		cause:     steps{func(r *problemRun) { r.faults["n2"].callsFail.Store(true) }},
 		fix:       steps{func(r *problemRun) { r.faults["n2"].callsFail.Store(false) }}},
 	"downgraded node": {alerts: "WARNING: node refused n3", nodes: 3, cause: steps{n3IsDowngraded}, fix: steps{nodeStops("n3"), nodeStarts("n3")}},
@@ -90,8 +90,15 @@ var problemCases = map[string]problemCase{
 	"rebuilt database": {alerts: "WARNING: rebuilt n3", nodes: 3, given: steps{userBuys},
 		cause: steps{func(r *problemRun) { r.tamper("n3", otherBudget("777")) }},
 		fix:   steps{func(r *problemRun) { r.must(os.RemoveAll(filepath.Join(r.dirs["n3"], "differed"))) }}},
-	"stalling node": {alerts: "WARNING: unstable node n2", nodes: 2, configure: func(_ *problemRun, c *node.Config) { c.Profile = "lan" },
+	"stalling node": {alerts: "WARNING: unstable node n2", nodes: 2, configure: onLAN,
 		cause: steps{n2Stalls, n2Stalls, n2Stalls, n2Stalls}, fix: steps{nodeStops("n2"), nodeStarts("n2")}},
+	"hanging trader": {alerts: "CRITICAL: stuck n1", within: 20 * time.Second, given: withTrailing,
+		cause: steps{tradersHang(true)}, fix: steps{tradersHang(false)}},
+	"moved data directory": {alerts: "CRITICAL: data directory n1", within: 15 * time.Second,
+		cause: steps{directoryMoves("", ".moved")}, fix: steps{directoryMoves(".moved", "")}},
+	"lost entries": {alerts: "WARNING: behind n3", nodes: 3, cause: steps{entriesAreLost(true)}, fix: steps{entriesAreLost(false)}},
+	"restart loop": {alerts: "WARNING: restarts n3", nodes: 3, given: slices.Repeat(steps{nodeStops("n3"), nodeStarts("n3")}, 5),
+		cause: steps{nodeStops("n3"), nodeStarts("n3")}, fix: steps{timePasses(8 * time.Minute)}},
 	"unassigned symbol": {alerts: "CRITICAL: symbol without node XRPUSDT, CRITICAL: unprotected XRPUSDT", within: 2 * time.Minute, given: withTrailing,
 		cause:   steps{userSends("POST /cluster/assign", `{"symbols":["XRPUSDT"],"unassign":true}`)},
 		useless: steps{nodeStops("n1"), nodeStarts("n1")},
@@ -105,7 +112,7 @@ var problemCases = map[string]problemCase{
 	"full disk": {alerts: "WARNING: disk n1",
 		cause: steps{func(r *problemRun) { r.faults["n1"].diskIsShort.Store(true) }},
 		fix:   steps{func(r *problemRun) { r.faults["n1"].diskIsShort.Store(false) }}},
-	"slow commits": {alerts: "WARNING: overload n1", configure: func(_ *problemRun, c *node.Config) { c.Profile = "lan" },
+	"slow commits": {alerts: "WARNING: overload n1", configure: onLAN,
 		cause: steps{commitsTake(600 * time.Millisecond), userSets("naive", `"status":"on","budget":"100","buy_timeout":"1s"`)}, fix: steps{commitsTake(0)}},
 	"failing disk": {alerts: "CRITICAL: database n1", given: steps{func(r *problemRun) { r.collect("XRPUSDT") }},
 		cause: steps{func(r *problemRun) { r.faults["n1"].writesFail.Store(true) }},
@@ -163,6 +170,8 @@ func asRealExchange(_ *problemRun, c *node.Config) {
 	c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "binance", at.RESTURL, at.StreamURL, at.APIURL
 	c.APIKey, c.APISecret = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret
 }
+
+func onLAN(_ *problemRun, c *node.Config) { c.Profile = "lan" }
 
 func restartWithoutN3(r *problemRun) {
 	r.stopAll()

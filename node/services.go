@@ -66,7 +66,7 @@ func (n *Node) tasks(p *components) []func(context.Context) error {
 // the symbols over to other nodes. Then the parts of the symbols stop, then the exchange, and last the database's commits.
 func (p *components) run(ctx context.Context, log *slog.Logger) error {
 	stopping := ctx // the services get contexts of their own
-	return runStack(ctx,
+	return runStack(ctx, p.member.NoteFailure,
 		p.db.File.RunCommits,
 		p.exchange.Run,
 		p.runner.Run,
@@ -84,7 +84,7 @@ func (p *components) run(ctx context.Context, log *slog.Logger) error {
 			restarts := func() bool {
 				return errors.Is(context.Cause(stopping), ErrRestart) || errors.Is(context.Cause(ctx), member.ErrRebuild)
 			}
-			running.Go(func() error { systemd.Run(ctx, p.db.File.CheckWritable, restarts, log); return nil })
+			running.Go(func() error { systemd.Run(ctx, p.checkAlive, restarts, log); return nil })
 			return running.Wait()
 		},
 		p.bot.Positions.ProtectAtEnd,
@@ -92,8 +92,8 @@ func (p *components) run(ctx context.Context, log *slog.Logger) error {
 }
 
 // runStack runs services until ctx ends or one of them returns. Then it stops them from the
-// last to the first, and waits for each before it stops the next.
-func runStack(ctx context.Context, services ...func(context.Context) error) error {
+// last to the first, and waits for each before it stops the next. ended gets the result of each service at once.
+func runStack(ctx context.Context, ended func(error), services ...func(context.Context) error) error {
 	ctx, stopAll := context.WithCancel(ctx)
 	defer stopAll()
 	type service struct {
@@ -107,7 +107,9 @@ func runStack(ctx context.Context, services ...func(context.Context) error) erro
 		s := service{stop, make(chan error, 1)}
 		running = append(running, s)
 		go func() {
-			s.ended <- run(own)
+			err := run(own)
+			ended(err)
+			s.ended <- err
 			stopAll()
 		}()
 	}

@@ -77,3 +77,22 @@ func TestVoterWithAHungDiskIsSilentAlthoughItAnswersHeartbeats(t *testing.T) {
 		eventually(t, "n2 to answer", func() bool { return len(nodes[0].SilentVoters()) == 0 })
 	})
 }
+
+func TestPingFailsWhileTheMainLoopHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		nodes, thaw := hangDisk(t, "n2")
+		if _, err := nodes[0].Propose(timeout(t), []byte("blocks n2")); err != nil {
+			t.Fatal(err)
+		}
+		synctest.Wait()
+		for _, n := range nodes {
+			if err := n.Ping(timeout(t)); (err != nil) != (n.name == "n2") {
+				t.Errorf("ping of %s: %v", n.name, err)
+			}
+		}
+		thaw()
+		if err := nodes[1].Ping(timeout(t)); err != nil {
+			t.Errorf("ping after the thaw: %v", err)
+		}
+	})
+}

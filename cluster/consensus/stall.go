@@ -1,6 +1,8 @@
 package consensus
 
 import (
+	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -10,6 +12,27 @@ import (
 // Stalled reports whether this node's disk hangs, or keeps being too slow for commands and elections. It judges by the
 // writes that Raft makes anyway, and does not use the disk itself.
 func (c *Consensus) Stalled() bool { return c.logWrites.isStalled() || c.stateWrites.isStalled() }
+
+// Ping returns an error if the library's main loop takes no request before ctx ends. Heartbeats bypass that loop, so other nodes
+// do not notice if it is stuck.
+func (c *Consensus) Ping(ctx context.Context) error {
+	c.mu.Lock()
+	t := c.transport
+	c.mu.Unlock()
+	if t == nil {
+		return nil
+	}
+	select {
+	case t.rpcs <- raft.RPC{RespChan: make(chan raft.RPCResponse, 1)}: // the library refuses it, with no other effect
+		t.installing.Store(false)
+	case <-t.ended:
+	case <-ctx.Done():
+		if !t.installing.Load() {
+			return errors.New("the main loop of Raft does not respond")
+		}
+	}
+	return nil
+}
 
 // writeTimer measures writes that follow each other. It is stalled once slow writes, including the one in progress, add up to
 // the limit, and until writes have been fast for a while.

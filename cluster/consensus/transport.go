@@ -31,6 +31,8 @@ type transport struct {
 	// heartbeats holds one heartbeat that has been answered, until the library has time for it.
 	heartbeats chan raft.RPC
 	raft       atomic.Pointer[raft.Raft] // nil until attach
+	// installing is set if the last request that the main loop has taken has a snapshot, which it may take long to receive.
+	installing atomic.Bool
 
 	ended    chan struct{} // closed by Close
 	close    sync.Once
@@ -118,6 +120,7 @@ func (t *transport) checkInbound() {
 func (t *transport) deliver(rpc raft.RPC) {
 	select {
 	case t.rpcs <- rpc:
+		t.installing.Store(rpc.Reader != nil)
 	case <-t.ended:
 	}
 }

@@ -205,6 +205,9 @@ func TestARestartedNodeReplacesItselfAtOnce(t *testing.T) {
 		}
 		return members[1].Meta.Started == 2
 	})
+	if got, want := n1.Members()[1].Restarts, (gossip.Restarts{Count: 1, Unplanned: 1}); got != want {
+		t.Errorf("restarts %+v, want %+v", got, want)
+	}
 }
 
 func TestARestartedNodeMayChangeItsAddress(t *testing.T) {

@@ -17,7 +17,7 @@ type State string
 const (
 	// Alive includes members that are suspected to have failed.
 	Alive State = "alive"
-	// Failed means that the member stopped answering.
+	// Failed means that the member stopped answering, or ended with Meta.Failure.
 	Failed State = "failed"
 	// Left means that the member shut down in order.
 	Left State = "left"
@@ -32,6 +32,28 @@ type Member struct {
 	State   State
 	// Since is when this node first saw the member in this state.
 	Since time.Time
+	// Restarts are those that this node has seen within RestartWindow.
+	Restarts Restarts
+}
+
+// RestartWindow is how long a restart is remembered.
+const RestartWindow = 10 * time.Minute
+
+// maxRestarts limits the restarts that are remembered of a member.
+const maxRestarts = 1000
+
+// Restarts sums up a member's recent restarts.
+type Restarts struct {
+	// Count is their number, and Unplanned the number of those that have not followed an orderly shutdown.
+	Count, Unplanned int
+	// Failure is the Meta.Failure before the latest one.
+	Failure string
+}
+
+type restart struct {
+	at      time.Time
+	planned bool
+	failure string
 }
 
 // members is the list of members. It implements memberlist.EventDelegate. Unlike
@@ -48,7 +70,20 @@ type members struct {
 
 type entry struct {
 	Member
-	leaving bool // the member has announced that it will leave
+	leaving  bool      // the member has announced that it will leave
+	restarts []restart // oldest first
+}
+
+// recentRestarts forgets the restarts before RestartWindow, and sums up the others.
+func (e *entry) recentRestarts() (sum Restarts) {
+	e.restarts = slices.DeleteFunc(e.restarts, func(r restart) bool { return time.Since(r.at) > RestartWindow })
+	for _, r := range e.restarts {
+		sum.Count, sum.Failure = sum.Count+1, r.failure
+		if !r.planned {
+			sum.Unplanned++
+		}
+	}
+	return sum
 }
 
 var _ memberlist.EventDelegate = (*members)(nil)
@@ -75,9 +110,14 @@ func (m *members) update(n *memberlist.Node, message string) {
 		return
 	}
 	e := m.byName[n.Name]
-	if e == nil || e.State != Alive {
-		e = &entry{Member: Member{Name: n.Name, State: Alive, Since: time.Now()}}
+	if e == nil {
+		e = new(entry)
 		m.byName[n.Name] = e
+	} else if meta.Started != e.Meta.Started && len(e.restarts) < maxRestarts {
+		e.restarts = append(e.restarts, restart{time.Now(), e.leaving, e.Meta.Failure})
+	}
+	if e.State != Alive {
+		e.Member = Member{Name: n.Name, State: Alive, Since: time.Now()}
 	}
 	e.Address, e.Meta, e.leaving = n.Address(), meta, leaving
 	m.log.Info(message, "peer", n.Name, "address", n.Address(), "leaving", leaving)
@@ -125,6 +165,7 @@ func (m *members) list() []Member {
 	})
 	list := make([]Member, 0, len(m.byName))
 	for _, e := range m.byName {
+		e.Restarts = e.recentRestarts()
 		list = append(list, e.Member)
 	}
 	slices.SortFunc(list, func(a, b Member) int { return strings.Compare(a.Name, b.Name) })

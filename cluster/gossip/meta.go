@@ -8,6 +8,9 @@ import (
 	"math"
 	"net"
 	"strconv"
+	"strings"
+
+	"github.com/hashicorp/memberlist"
 )
 
 // ErrMeta is returned if the metadata of this or another node is not valid.
@@ -19,6 +22,8 @@ const (
 	metaVersion = 1
 	// leavingFlag is set if the node is about to leave.
 	leavingFlag = 1
+	// failureFlag is set if the node is ending with an error.
+	failureFlag = 2
 
 	// With these limits, in bytes, the encoding is shorter than the 512 bytes that
 	// memberlist allows.
@@ -26,6 +31,7 @@ const (
 	maxTextLength    = 64
 	maxProfileLength = 16
 	maxIDLength      = 16
+	maxFailureLength = 255 // if there is room
 
 	// maxCommands is the largest value of Meta.Commands, Meta.ClusterVersion and Meta.Expect.
 	maxCommands = 1<<14 - 1
@@ -63,6 +69,10 @@ type Meta struct {
 	ClusterVersion int
 	// Expect is the number of new nodes with which the node would found a cluster; 0 if it would not.
 	Expect int
+
+	// Failure is the error with which the node is ending. It is empty for a planned stop, and for release 0.10 and earlier.
+	// Other nodes get as much of it as fits, in printable ASCII.
+	Failure string
 }
 
 // Validate returns an error that names the invalid field.
@@ -127,11 +137,14 @@ func checkText(name, text string, limit int) error {
 }
 
 // appendMeta appends the encoding of m to dst: version, flags, Started, and each text
-// with its length before it, Commands, Profile and Directory like the other texts, and the remaining numbers.
+// with its length before it, Commands, Profile and Directory like the other texts, the remaining numbers, and Failure if there is one.
 func appendMeta(dst []byte, m Meta, leaving bool) []byte {
 	flags := byte(0)
 	if leaving {
 		flags |= leavingFlag
+	}
+	if m.Failure != "" {
+		flags |= failureFlag
 	}
 	dst = append(dst, metaVersion, flags)
 	dst = binary.AppendUvarint(dst, uint64(m.Started))
@@ -143,7 +156,21 @@ func appendMeta(dst []byte, m Meta, leaving bool) []byte {
 	for _, n := range []int64{m.Generation, int64(m.ClusterVersion), int64(m.Expect)} {
 		dst = binary.AppendUvarint(dst, uint64(n))
 	}
+	if room := min(maxFailureLength, memberlist.MetaMaxSize-len(dst)-1); m.Failure != "" && room > 0 {
+		dst = appendText(dst, excerpt(m.Failure, room))
+	}
 	return dst
+}
+
+// excerpt returns up to limit bytes of printable ASCII from the end of an error's text, which has the cause.
+func excerpt(text string, limit int) string {
+	text = strings.Map(func(r rune) rune {
+		if r < ' ' || r > '~' {
+			return ' '
+		}
+		return r
+	}, text)
+	return text[max(0, len(text)-limit):]
 }
 
 func appendText(dst []byte, text string) []byte {
@@ -170,6 +197,9 @@ func parseMeta(data []byte) (m Meta, leaving bool, err error) {
 	}
 	if len(r.rest) > 0 {
 		m.Directory, m.Generation, m.ClusterVersion, m.Expect = r.text(), r.number(), int(r.number()), int(r.number())
+	}
+	if len(r.rest) > 0 && data[1]&failureFlag != 0 {
+		m.Failure = excerpt(r.text(), maxFailureLength)
 	}
 	if r.err != nil {
 		return Meta{}, false, r.err

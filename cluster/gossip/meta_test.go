@@ -54,12 +54,20 @@ func TestTheLongestMetadataIsWithinTheLimit(t *testing.T) {
 	w := strings.Repeat("w", 64)
 	m := gossip.Meta{Peer: strings.Repeat("p", 114) + ":65535", HTTP: strings.Repeat("h", 114) + ":65535",
 		Version: w, Zone: w, ClusterID: w, Profile: w[:16], Started: 1<<63 - 1, Commands: 1<<14 - 1,
-		Directory: w[:16], Generation: 1<<63 - 1, ClusterVersion: 1<<14 - 1, Expect: 1<<14 - 1}
+		Directory: w[:16], Generation: 1<<63 - 1, ClusterVersion: 1<<14 - 1, Expect: 1<<14 - 1, Failure: w}
 	if err := m.Validate(); err != nil {
 		t.Fatal(err)
 	}
 	if n := len(gossip.AppendMeta(nil, m, true)); n > memberlistLimit {
 		t.Errorf("%d bytes", n)
+	}
+}
+
+func TestFailureKeepsItsCause(t *testing.T) {
+	m := gossip.Meta{Peer: "host:1", Failure: strings.Repeat("context: ", 100) + "sync\n\x1bé: input/output error"}
+	got, _, err := gossip.ParseMeta(gossip.AppendMeta(nil, m, false))
+	if err != nil || !strings.HasSuffix(got.Failure, "context: sync   : input/output error") {
+		t.Errorf("failure %q, %v", got.Failure, err)
 	}
 }
 

@@ -14,18 +14,20 @@ import (
 	"slices"
 )
 
-// Report is what a node tells all others regularly. It lists only faults, so the zero value describes a healthy node.
+// Report is what a node tells all others regularly. The zero value describes a healthy node.
 type Report struct {
 	// Leader is the leader that the node is in contact with; empty for none.
 	Leader string `json:"leader,omitempty"`
 	// Unreachable has the nodes that it cannot call, that cannot call it, or that have failed according to its gossip.
 	Unreachable []string `json:"unreachable,omitempty"`
-	// Stalled has the nodes whose disks do not keep up with the log: itself, and those that have told it so.
+	// Stalled has the nodes that are stuck, or whose disks do not keep the log: itself, and those that have told it so.
 	Stalled []string `json:"stalled,omitempty"`
 	// Silent has the voters that do not answer its Raft requests. Only a leader knows any.
 	Silent []string `json:"silent,omitempty"`
 	// NoOrders is set if the node cannot send orders.
 	NoOrders bool `json:"no_orders,omitempty"`
+	// Applied is the index of the last command that the leader has applied. Other nodes, and leaders up to release 0.10, send 0.
+	Applied uint64 `json:"applied,omitempty"`
 }
 
 // maxNames limits each list of a Report.
@@ -60,7 +62,7 @@ func (v View) Linked(a, b string) bool {
 	return !slices.Contains(v.Reports[a].Unreachable, b) && !slices.Contains(v.Reports[b].Unreachable, a)
 }
 
-// Stalled reports whether a node's disk does not keep up with the log.
+// Stalled reports whether a node is stuck, or its disk does not keep the log.
 func (v View) Stalled(node string) bool {
 	if own, ok := v.Reports[node]; ok {
 		return slices.Contains(own.Stalled, node)

@@ -126,8 +126,8 @@ type ClusterNode struct {
 
 // NodeFault is a reason why a node cannot do all of its work.
 type NodeFault struct {
-	// account, key, exchange, stalled, stream, database, disk or unstable for the node's health; network for a broken connection
-	// with another node; refused, rejoining, replica or silent for an excluded node.
+	// account, key, exchange, stalled, directory, stuck, behind, stream, database, disk or unstable for the node's health;
+	// network for a broken connection with another node; refused, rejoining, replica or silent for an excluded node.
 	Kind string `json:"kind"`
 	Text string `json:"text"`
 }

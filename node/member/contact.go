@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"hedgehog/cluster"
@@ -36,7 +37,10 @@ type Contacts struct {
 	peers   func() []cluster.Peer
 	query   func(ctx context.Context, node, path string, body, answer any) error
 	health  func() cluster.Health // of this node; may be nil
+	applied func() uint64         // the index of the last command that this node has applied
 	log     *slog.Logger
+
+	due atomic.Uint64 // the index that the leader reported lostAfter rounds ago
 
 	mu    sync.Mutex
 	nodes map[string]*contact
@@ -65,13 +69,17 @@ func (cs *Contacts) rounds(n int) time.Duration {
 // run exchanges reports with all other nodes until ctx ends, and resigns if this node leads outside of every team (see
 // package quorum). It logs only after it has acted, since the log may be on a disk that hangs.
 func (cs *Contacts) run(ctx context.Context) error {
-	var outside int // rounds in a row
-	for {
+	var outside int                // rounds in a row
+	var reported [lostAfter]uint64 // by the leader, in the latest rounds
+	for round := 0; ; round++ {
 		next := cs.now().Add(cs.rounds(1))
 		cs.exchangeReports(ctx)
 		var successors []string
 		view := cs.View()
-		if leader, _ := cs.raft.Leader(); leader.Name == cs.self {
+		leader, _ := cs.raft.Leader()
+		cs.due.Store(reported[round%lostAfter])
+		reported[round%lostAfter] = cs.of(leader.Name).report.Applied
+		if leader.Name == cs.self {
 			successors = view.Successors(cs.self)
 		}
 		cs.countBrokenLinks(view)
@@ -88,6 +96,14 @@ func (cs *Contacts) run(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// Behind returns the text of the fault cluster.FaultBehind, or "" if the node does not have it.
+func (cs *Contacts) Behind() string {
+	if cs.applied() >= cs.due.Load() {
+		return ""
+	}
+	return "it has not caught up with the leader, so what it shows is outdated"
 }
 
 // exchangeReports calls all other nodes, and waits for one round at most.

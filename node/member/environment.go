@@ -75,6 +75,7 @@ type Consensus interface {
 	HasQuorum() bool
 	SilentVoters() []string
 	Stalled() bool
+	Ping(ctx context.Context) error
 	Resign(successors []string) error
 }
 

@@ -89,6 +89,8 @@ func (h *history) members(members []gossip.Member, now exchange.Micros) {
 			text := "has " + string(m.State)
 			if m.State == gossip.Alive {
 				text = "is alive"
+			} else if m.Meta.Failure != "" {
+				text += ": " + m.Meta.Failure
 			}
 			h.add(api.ClusterEvent{TimeUS: now, Kind: "member", Node: m.Name, Text: text})
 		}

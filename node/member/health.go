@@ -1,6 +1,7 @@
 package member
 
 import (
+	"context"
 	"slices"
 
 	"hedgehog/cluster"
@@ -26,6 +27,9 @@ func (m *Member) DiskProblem() string {
 	}
 	return ""
 }
+
+// PingRaft returns an error if Raft's main loop does not respond before ctx ends.
+func (m *Member) PingRaft(ctx context.Context) error { return m.consensus.Ping(ctx) }
 
 // HasSuccessor reports whether a healthier node can take over this node's symbols.
 func (m *Member) HasSuccessor() bool {

@@ -28,9 +28,17 @@ func (cs *Contacts) report() (r quorum.Report) {
 		r.Leader = leader.Name
 	}
 	r.Silent = cs.raft.SilentVoters()
+	if r.Leader == cs.self {
+		r.Applied = cs.applied()
+	}
+	var health cluster.Health
+	if cs.health != nil {
+		health = cs.health()
+	}
 	// A node that is starting does not know its account yet.
-	r.NoOrders = !cs.isRecent(cs.started) && cs.health != nil && cs.health().Rank() == cluster.NoOrders
-	if cs.raft.Stalled() {
+	r.NoOrders = !cs.isRecent(cs.started) && health.Rank() == cluster.NoOrders
+	// Being behind does not count. The leader may be its cause, and would stay if all others were stalled.
+	if cs.raft.Stalled() || health.Has(cluster.FaultStuck) || health.Has(cluster.FaultDirectory) {
 		r.Stalled = append(r.Stalled, cs.self)
 	}
 	for _, s := range cs.raft.Servers() {

@@ -93,6 +93,9 @@ func (r replica) ApplyBatch(commands []consensus.Command) []any {
 // applyAndLoad applies committed commands in one transaction and updates the node's state.
 func (r replica) applyAndLoad(commands []consensus.Command) []any {
 	answers, err := r.apply(commands)
+	if err == nil {
+		r.member.lastApplied.Store(commands[len(commands)-1].Index)
+	}
 	var changed replicated.Scope
 	for i, a := range answers {
 		if result, ok := a.(replicated.Result); ok {
@@ -163,6 +166,7 @@ func (m *Member) loadState(ctx context.Context, before *cluster.State, symbols .
 	}
 	m.replicas.setVerdict(stored.Replicas)
 	m.halts.remember(stored.Halt)
+	m.lastApplied.Store(stored.Index)
 	m.generation.Store(stored.Generation)
 	// The origin comes before the state: with the index of a snapshot and the origin of an empty database, the node would
 	// take itself for superseded.

@@ -44,6 +44,8 @@ func (m *Members) issues(now time.Time) (issues []api.Issue) {
 	started := m.Uptime > startupTime
 	for _, n := range m.Nodes {
 		switch state := api.NodeState(n.State); {
+		case n.Meta.Failure != "":
+			add(api.Warning, issueNode, n.Name, "Node %s has ended with an error: %s. Remove the cause, and restart it.", n.Name, n.Meta.Failure)
 		case n.State == gossip.Alive && slices.Contains(m.Missing, n.Name):
 			add(api.Warning, issueNode, n.Name, "Node %s does not answer: run 'hedgehog doctor' there.", n.Name)
 		case len(m.Broken[n.Name]) > 0:
@@ -58,6 +60,9 @@ func (m *Members) issues(now time.Time) (issues []api.Issue) {
 		case n.Replaced() && !m.Quorum && started:
 			add(api.Warning, issueRefused, n.Name, "Node %s %s.", n.Name, ReplacedText)
 		}
+		if text := restartsText(n.Restarts); text != "" {
+			add(api.Warning, issueRestarts, n.Name, "Node %s %s. Check its log, disk and memory.", n.Name, text)
+		}
 		if len(n.Differs) > 0 {
 			add(api.Critical, issueReplica, n.Name, "Node %s %s.", n.Name, member.DiffersText(n.Differs))
 		}
@@ -68,6 +73,28 @@ func (m *Members) issues(now time.Time) (issues []api.Issue) {
 			"and rebuild the wrong nodes with 'hedgehog cluster reset'.", strings.Join(m.Disputed, ", "))
 	}
 	return issues
+}
+
+// The numbers of restarts within gossip.RestartWindow that are a problem.
+const (
+	manyCrashes  = 3
+	manyRestarts = 6 // planned ones too: a failing liveness probe ends a node with SIGTERM
+)
+
+// restartsText describes a node's restarts if they are a problem, and otherwise returns "". A single one after an error is,
+// because a supervisor can restart the node before anyone has seen that it was down.
+func restartsText(r gossip.Restarts) (text string) {
+	if r.Unplanned < manyCrashes && r.Count < manyRestarts && r.Failure == "" {
+		return ""
+	}
+	text = "has restarted"
+	if r.Count > 1 {
+		text = fmt.Sprintf("has restarted %d times within %.0f minutes", r.Count, gossip.RestartWindow.Minutes())
+	}
+	if r.Failure != "" {
+		text += ". It had ended with this error: " + r.Failure
+	}
+	return text
 }
 
 // BrokenText says that a node cannot reach others. Like ReplacedText, it continues a sentence about the node.

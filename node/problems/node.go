@@ -122,12 +122,23 @@ func (n *Node) healthIssues() (issues []api.Issue) {
 			}
 		case cluster.FaultStalled:
 			add(api.Critical, issueDatabase, "Node %s cannot trade reliably: %s."+n.takeover()+" Check its disk and its load.")
+		case cluster.FaultDirectory:
+			add(api.Critical, issueDirectory, "Node %s will lose its data when it stops: %s."+n.takeover()+
+				" If the directory was moved, move it back. Otherwise let the node join again, or restore a backup if it is the only one.")
+		case cluster.FaultStuck:
+			if !h.Has(cluster.FaultStalled) { // otherwise the cause is the same
+				add(api.Critical, issueStuck, "Node %s cannot trade: %s."+n.takeover()+" Restart it.")
+			}
+		case cluster.FaultBehind:
+			if !h.Has(cluster.FaultStalled) && !h.Has(cluster.FaultStuck) {
+				add(api.Warning, issueBehind, "Node %s is behind: %s. If that lasts, check its load and its link to the leader.")
+			}
 		case cluster.FaultDatabase:
 			if !h.Has(cluster.FaultStalled) { // otherwise the cause is the same
 				add(api.Critical, issueDatabase, "Node %s cannot store market data: %s."+n.takeover()+" Check its disk.")
 			}
 		case cluster.FaultDisk:
-			add(api.Warning, issueDisk, "Node %s is running out of disk space: %s. Trading continues. Free up disk space.")
+			add(api.Warning, issueDisk, "Node %s is running out of disk space: %s. The node stops if its disk fills up, so free up disk space.")
 		case cluster.FaultUnstable:
 			add(api.Warning, issueUnstable, "Node %s is unstable: %s. Check its load, memory and network. A restart ends the wait.")
 		case cluster.FaultAccount, cluster.FaultKey:

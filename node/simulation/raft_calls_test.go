@@ -287,6 +287,9 @@ func (n *raftNode) SilentVoters() (names []string) {
 	return names
 }
 
+// Ping implements member.Consensus. The model has no main loop.
+func (n *raftNode) Ping(context.Context) error { return nil }
+
 // Stalled implements member.Consensus. The model's log has no disk; the tests of package node cover stalled ones.
 func (n *raftNode) Stalled() bool { return false }
 

@@ -39,6 +39,7 @@ type Host struct {
 	rules   bool          // see HasRules
 	shorts  bool          // see HasShortRules
 	graphs  *graphs
+	observe func(waiting bool) // see WithWaitObserver; may be nil
 
 	mu      sync.Mutex
 	child   runner // nil: not running
@@ -55,7 +56,8 @@ func NewHost(ctx context.Context, s strategy.Script, print func(text string)) *H
 	if print == nil {
 		print = func(string) {}
 	}
-	return &Host{ctx: ctx, script: s, print: print, limit: maxTime, local: InProcess, graphs: new(graphs)}
+	observe, _ := ctx.Value(waitObserverKey{}).(func(bool))
+	return &Host{ctx: ctx, script: s, print: print, limit: maxTime, local: InProcess, graphs: new(graphs), observe: observe}
 }
 
 // Open returns a Host for a script without Summary and Params. It runs the top level of the script with
@@ -216,8 +218,19 @@ func (h *Host) failure(text string, fault bool) error {
 	}
 }
 
+type waitObserverKey struct{}
+
+// WithWaitObserver returns a context whose Host calls observe when it begins and ends waiting for its script.
+func WithWaitObserver(ctx context.Context, observe func(waiting bool)) context.Context {
+	return context.WithValue(ctx, waitObserverKey{}, observe)
+}
+
 // call sends a request to the child, which it starts if necessary, and waits for the response.
 func (h *Host) call(r *request) (*response, error) {
+	if h.observe != nil {
+		h.observe(true)
+		defer h.observe(false)
+	}
 	switch {
 	case h.ctx.Err() != nil:
 		return nil, context.Cause(h.ctx)
