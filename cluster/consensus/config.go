@@ -28,7 +28,7 @@ type Timing struct {
 	// knows the index.
 	Commit time.Duration
 	// RPC is the timeout for dialing a peer and for one request with its response.
-	// Snapshots get this much time for each 256 KiB.
+	// A large request gets this much time again for each 16 KiB that it has sent.
 	RPC time.Duration
 }
 

@@ -72,8 +72,8 @@ func New(config Config, fsm StateMachine, listener net.Listener, dial Dial, log 
 // Run takes part in the group until ctx is canceled, and then returns nil. A leader
 // first transfers its leadership to another voter, which takes at most a few election
 // timeouts. Run returns ErrCorrupt or ErrInUse if the Raft directory cannot be opened,
-// ErrApply if the state machine fails, and another error if the log cannot grow. It can be
-// called only once.
+// ErrApply if the state machine fails, ErrCorrupt for damage beyond repair, and another error
+// if the log cannot grow. It can be called only once.
 func (c *Consensus) Run(ctx context.Context, start Start) error {
 	c.mu.Lock()
 	again := c.started
@@ -103,7 +103,9 @@ func (c *Consensus) Run(ctx context.Context, start Start) error {
 	case <-instance.fsm.failed:
 	case <-instance.stores.log.stuck.Done():
 		err = context.Cause(instance.stores.log.stuck)
-		c.log.Error("raft log not writable", "error", err)
+		if errors.Is(err, errStuck) {
+			c.log.Error("raft log not writable", "error", err)
+		}
 	}
 	c.prepareShutdown(work, instance.raft)
 	err = errors.Join(err, instance.fsm.err(), instance.close())
@@ -124,6 +126,8 @@ type raftInstance struct {
 	transport     *transport
 	stores        *stores
 	fsm           *applier
+	guard         *guard
+	guarding      sync.WaitGroup
 	leaderNotices chan bool // must be read, or the library blocks
 	logger        *hclogAdapter
 }
@@ -140,12 +144,17 @@ func (c *Consensus) open(start Start) (*raftInstance, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := stores.repair(fsm, nil); err != nil {
+		return nil, errors.Join(err, stores.close())
+	}
 	restore, err := stores.needsRestore(fsm.applied)
 	if err != nil {
 		return nil, errors.Join(err, stores.close())
 	}
 	i := &raftInstance{stores: stores, fsm: fsm, logger: logger, leaderNotices: make(chan bool)}
 	i.transport = newTransport(c.config.Address, c.listener, c.dial, c.config.Timing, c.acks, c.resignation, logger)
+	i.guard = newGuard(stores)
+	i.transport.damaged = i.guard.stop
 	conf := c.config.raftConfig(start, logger)
 	conf.NoSnapshotRestoreOnStart = !restore
 	conf.NotifyCh = i.leaderNotices
@@ -153,12 +162,13 @@ func (c *Consensus) open(start Start) (*raftInstance, error) {
 		err = stores.bootstrap(conf, Server{Name: c.config.Name, Directory: start.Directory, Address: c.config.Address, Voter: true}, i.transport)
 	}
 	if err == nil {
-		i.raft, err = stores.start(conf, fsm, i.transport, c.logWrites)
+		i.raft, err = stores.start(conf, fsm, i.transport, c.logWrites, i.guard)
 	}
 	if err != nil {
 		return nil, errors.Join(err, i.transport.Close(), stores.close())
 	}
 	i.transport.attach(i.raft)
+	i.guarding.Go(func() { i.guard.run(i.raft, i.transport.ended) })
 	if group := c.servers(i.raft); isOnlyVoter(group, conf.LocalID) {
 		i.transport.startElection() // the only voter has no leader to wait for
 	}
@@ -170,7 +180,9 @@ func (c *Consensus) open(start Start) (*raftInstance, error) {
 func (i *raftInstance) close() error {
 	i.logger.mute()
 	ended := i.raft.Shutdown()
-	return errors.Join(i.transport.Close(), ended.Error(), i.stores.close())
+	err := errors.Join(i.transport.Close(), ended.Error())
+	i.guarding.Wait()
+	return errors.Join(err, i.stores.close())
 }
 
 // prepareShutdown rejects new calls, transfers leadership if there is another voter,

@@ -37,13 +37,19 @@ func (s *stores) create(fsm StateMachine, term uint64, self Server) error {
 	if err := s.log.SetUint64([]byte("CurrentTerm"), term); err != nil { // the library's key
 		return err
 	}
+	group := configuration([]Server{self})
+	return s.storeSnapshot(fsm, raft.SnapshotMeta{Index: index, Term: term, Configuration: group, ConfigurationIndex: 1})
+}
+
+// storeSnapshot stores a snapshot of the present state, which meta describes.
+func (s *stores) storeSnapshot(fsm StateMachine, meta raft.SnapshotMeta) error {
 	write, release, err := fsm.Snapshot()
 	if err != nil {
 		return err
 	}
 	defer release()
 	_, trans := raft.NewInmemTransport("") // only used to encode addresses
-	sink, err := s.snapshots.Create(raft.SnapshotVersionMax, index, term, configuration([]Server{self}), 1, trans)
+	sink, err := s.snapshots.Create(raft.SnapshotVersionMax, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, trans)
 	if err != nil {
 		return err
 	}

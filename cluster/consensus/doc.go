@@ -20,6 +20,8 @@
 //     to messages that were sent after the call began. The leases depend on this. The
 //     library's own check is weaker: it also counts responses of non-voters, and responses
 //     to earlier messages, which may still be in the socket buffers of a paused node.
+//   - An entry or a snapshot that does not match its checksum is neither sent nor applied.
+//     A snapshot of the state machine replaces it. If that lacks it, Run returns ErrCorrupt.
 //   - Resign ends a leadership even while the disk hangs. Stalled tells when it does.
 //   - A node that has lost its Raft directory must start with another Start.Directory. It
 //     then counts toward no election or commit until SetServers has made it a voter again.

@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// validateRPC rejects requests that would make the library panic. The library trusts
-// the entries and configurations that it receives from peers.
+// validateRPC rejects damaged entries, and requests that would make the library panic. The library
+// trusts the entries and configurations that it receives from peers.
 func validateRPC(command any) error {
 	switch req := command.(type) {
 	case *raft.AppendEntriesRequest:
@@ -16,6 +16,7 @@ func validateRPC(command any) error {
 				return err
 			}
 		}
+		return verifyEntries(req.Entries...)
 	case *raft.InstallSnapshotRequest:
 		if req.SnapshotVersion != 1 {
 			return fmt.Errorf("snapshot has version %d, this node knows 1", req.SnapshotVersion)

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/networktest"
@@ -18,6 +19,7 @@ import (
 type network struct {
 	networktest.Network
 	requests atomic.Int64 // number of writes by the dialing ends
+	perByte  atomic.Int64 // nanoseconds that these writes take for each byte
 
 	mu     sync.Mutex
 	cut    map[[2]string]bool
@@ -99,6 +101,7 @@ func (l *link) Read(p []byte) (int, error) {
 func (l *link) Write(p []byte) (int, error) {
 	l.network.wait(l.network.writes, l.from)
 	l.network.requests.Add(1)
+	time.Sleep(time.Duration(l.network.perByte.Load() * int64(len(p))))
 	return l.Conn.Write(p)
 }
 

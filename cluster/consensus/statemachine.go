@@ -72,6 +72,10 @@ func newApplier(fsm StateMachine) (*applier, error) {
 func (a *applier) ApplyBatch(logs []*raft.Log) []any {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if err := verifyEntries(logs...); err != nil && a.failure == nil {
+		a.failure = fmt.Errorf("%w: %w", ErrCorrupt, err)
+		close(a.failed)
+	}
 	results := make([]any, len(logs))
 	commands := make([]Command, 0, len(logs))
 	places := make([]int, 0, len(logs))

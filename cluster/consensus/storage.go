@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"syscall"
 	"time"
 
@@ -27,6 +28,7 @@ type stores struct {
 	dir       string
 	log       *entryLog
 	snapshots raft.SnapshotStore
+	logger    hclog.Logger
 }
 
 // openStores opens Dir/raft. It creates the directory if necessary.
@@ -49,7 +51,7 @@ func openStores(dir string, logger hclog.Logger) (_ *stores, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return &stores{dir: dir, log: log, snapshots: snapshots}, nil
+	return &stores{dir: dir, log: log, snapshots: snapshots, logger: logger}, nil
 }
 
 func (s *stores) close() error { return s.log.Close() }
@@ -113,15 +115,15 @@ func (s *stores) bootstrap(conf *raft.Config, self Server, trans raft.Transport)
 }
 
 // start starts the library.
-func (s *stores) start(conf *raft.Config, fsm *applier, trans raft.Transport, writes *writeTimer) (_ *raft.Raft, err error) {
+func (s *stores) start(conf *raft.Config, fsm *applier, trans raft.Transport, writes *writeTimer, g *guard) (_ *raft.Raft, err error) {
 	defer func() { err = wrapCorrupt(s.dir, fsm.withStateMachineErrors(err)) }()
 	defer recoverPanic(&err)()
 	log := timedLog{s.log, writes}
-	cached, err := raft.NewLogCache(cachedEntries, log)
+	cached, err := raft.NewLogCache(cachedEntries, guardedLog{log, g})
 	if err != nil {
 		return nil, err
 	}
-	return raft.NewRaft(conf, fsm, cached, log, s.snapshots, trans)
+	return raft.NewRaft(conf, fsm, cached, log, guardedSnapshots{s.snapshots, g}, trans)
 }
 
 // recoverPanic returns a function to be deferred, which converts a panic to an error.
@@ -143,13 +145,17 @@ func wrapCorrupt(dir string, err error) error {
 	if err == nil {
 		return nil
 	}
-	for _, other := range []error{ErrInUse, ErrCorrupt, ErrApply, os.ErrPermission, syscall.ENOSPC, syscall.EROFS, syscall.EMFILE} {
-		if errors.Is(err, other) {
-			return fmt.Errorf("open %s: %w", dir, err)
-		}
+	if hasOtherCause(err) {
+		return fmt.Errorf("open %s: %w", dir, err)
 	}
 	return fmt.Errorf("%w: %s: %w; move the whole data directory away and join the cluster again, "+
 		"or restore a backup with 'hedgehog restore' if no other node has the state", ErrCorrupt, dir, err)
+}
+
+// hasOtherCause reports whether an error has been explained already, or is no sign of damage.
+func hasOtherCause(err error) bool {
+	causes := []error{ErrInUse, ErrCorrupt, ErrApply, os.ErrPermission, syscall.ENOSPC, syscall.EROFS, syscall.EMFILE}
+	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
 }
 
 // Recover rebuilds a group that has lost its quorum permanently. The new group consists
@@ -182,6 +188,9 @@ func Recover(dir string, fsm StateMachine, servers []Server) error {
 }
 
 func (s *stores) recover(conf *raft.Config, fsm *applier, servers []Server) (err error) {
+	if err := s.repair(fsm, servers); err != nil { // the library would find the damage only after it has replaced the state
+		return err
+	}
 	if _, err := s.needsRestore(fsm.applied); err != nil {
 		return err
 	}

@@ -4,10 +4,19 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
+)
+
+const (
+	// progressBytes is how much a connection must send in each Timing.RPC: 64 kbit/s with LANTiming.
+	progressBytes = 16 << 10
+	// maxCredit is the most time that a request gets after its latest progress, in units of Timing.RPC. The socket's buffer
+	// may still have to drain then, but the link may also be dead.
+	maxCredit = 16
 )
 
 // streamLayer implements raft.StreamLayer with a listener and a Dial function. It
@@ -16,6 +25,7 @@ type streamLayer struct {
 	net.Listener
 	address  string
 	dial     Dial
+	timeout  time.Duration   // Timing.RPC
 	ctx      context.Context // canceled by Close: the library's Dial takes no context
 	cancel   context.CancelFunc
 	accepted sync.WaitGroup // accepted connections that the library still uses
@@ -25,9 +35,12 @@ type streamLayer struct {
 	open   map[*trackedConn]struct{}
 }
 
-func newStreamLayer(address string, listener net.Listener, dial Dial) *streamLayer {
+func newStreamLayer(address string, listener net.Listener, dial Dial, timeout time.Duration) *streamLayer {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &streamLayer{Listener: listener, address: address, dial: dial, ctx: ctx, cancel: cancel, open: make(map[*trackedConn]struct{})}
+	return &streamLayer{
+		Listener: listener, address: address, dial: dial, timeout: timeout,
+		ctx: ctx, cancel: cancel, open: make(map[*trackedConn]struct{}),
+	}
 }
 
 // Addr returns the address that this node advertises to its peers.
@@ -51,7 +64,7 @@ func (s *streamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Co
 	if err != nil {
 		return nil, fmt.Errorf("dial %s at %s: %w", server.Name, server.Address, err)
 	}
-	return s.track(conn, nil)
+	return s.track(&progressConn{Conn: conn, timeout: s.timeout}, nil)
 }
 
 // Close implements net.Listener.
@@ -103,6 +116,33 @@ func (c *trackedConn) Close() error {
 		}
 	})
 	return err
+}
+
+// progressConn extends the deadline of a request while it is being sent. The library repeats a request that has timed out
+// unchanged, so a large one would never pass a slow link. It uses a connection for one request at a time.
+type progressConn struct {
+	net.Conn
+	timeout  time.Duration
+	deadline time.Time
+}
+
+func (c *progressConn) SetDeadline(t time.Time) error {
+	c.deadline = t
+	return c.Conn.SetDeadline(t)
+}
+
+func (c *progressConn) Write(p []byte) (written int, err error) {
+	for chunk := range slices.Chunk(p, progressBytes) {
+		n, err := c.Conn.Write(chunk)
+		written += n
+		if err == nil && n == progressBytes && !c.deadline.IsZero() && time.Until(c.deadline) < (maxCredit-1)*c.timeout {
+			err = c.SetDeadline(c.deadline.Add(c.timeout))
+		}
+		if err != nil {
+			return written, err
+		}
+	}
+	return written, nil
 }
 
 // advertisedAddr is a host:port that implements net.Addr.

@@ -27,6 +27,7 @@ type transport struct {
 	acks     *acks
 	resigned *resignation
 	timing   Timing
+	damaged  func(error) // ends Run
 	rpcs     chan raft.RPC
 	// heartbeats holds one heartbeat that has been answered, until the library has time for it.
 	heartbeats chan raft.RPC
@@ -40,7 +41,7 @@ type transport struct {
 }
 
 func newTransport(address string, listener net.Listener, dial Dial, timing Timing, acks *acks, resigned *resignation, logger hclog.Logger) *transport {
-	stream := newStreamLayer(address, listener, dial)
+	stream := newStreamLayer(address, listener, dial, timing.RPC)
 	t := &transport{
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream:  stream,
@@ -151,6 +152,10 @@ func (t *transport) Close() error {
 func (t *transport) AppendEntries(id raft.ServerID, address raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if t.resigned.ends(req.Term) {
 		return errResigned
+	}
+	if err := verifyEntries(req.Entries...); err != nil {
+		t.damaged(err)
+		return err
 	}
 	peer := serverOf(id, address, false)
 	before, position := t.acks.of(peer.Name), logPosition{req.Term, req.PrevLogEntry, req.LeaderCommitIndex}
