@@ -2,12 +2,12 @@ package replicated
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"hash"
 	"maps"
 	"slices"
 
@@ -28,39 +28,53 @@ var encodedCheckpoint = fmt.Appendf(nil, `{"v":%d,"checkpoint":{}}`, strategy.V0
 // IsCheckpoint reports whether an encoded command is a Checkpoint without a ProposalID or Term.
 func IsCheckpoint(command []byte) bool { return bytes.HasPrefix(command, encodedCheckpoint) }
 
-// Checksum has hashes of the replicated state that matters for money. They depend on the values alone, and not on which
-// release has encoded them.
+// Checksum has hashes of the replicated state that decides orders or access. They depend on the values alone, and not on
+// which release has encoded them.
 type Checksum struct {
 	Index uint64 `json:"index"` // of the last applied command
 	// Version is the CommandVersion of the release that has computed the hashes. Those of different versions are not
 	// comparable.
 	Version strategy.ClusterVersion `json:"version"`
-	// Parts has the hashes by the names "halt", "limits", "settings" and "open positions".
+	// Parts has the hashes by names that users read, such as "settings". A part without rows is missing.
 	Parts map[string]string `json:"parts"`
 }
 
 // Differences returns the names of the parts in which two checksums differ, sorted.
 func (c Checksum) Differences(other Checksum) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.Parts)), func(part string) bool { return c.Parts[part] == other.Parts[part] })
+	parts := slices.AppendSeq(slices.Collect(maps.Keys(c.Parts)), maps.Keys(other.Parts))
+	slices.Sort(parts)
+	return slices.DeleteFunc(slices.Compact(parts), func(part string) bool { return c.Parts[part] == other.Parts[part] })
 }
 
 // Checksum returns the checksum of the snapshot.
 func (s *Snapshot) Checksum(ctx context.Context) (Checksum, error) {
-	halt, _, haltErr := document[Halt](ctx, s.tx, haltDocument)
-	limits, limitsErr := storedLimits(ctx, s.tx)
-	settings, settingsErr := sqlite.Collect(ctx, s.tx, scanSettings, selectSettings+" ORDER BY symbol")
-	positions, positionsErr := sqlite.Collect(ctx, s.tx, scanPosition, selectUnsettled+" AND end_time = 0 ORDER BY symbol, book, number")
-	if err := cmp.Or(haltErr, limitsErr, settingsErr, positionsErr); err != nil {
-		return Checksum{}, fmt.Errorf("checksum: %w", sqlite.Classify(err))
+	parts := make(map[string]hash.Hash)
+	for _, t := range comparedTables {
+		err := s.tx.Each(ctx, func(row sqlite.Scanner) error {
+			var key, text string
+			if err := row.Scan(&key, &text); err != nil {
+				return err
+			}
+			how := t.comparison
+			if t.name == "documents" {
+				how = documentComparison(key)
+			}
+			if how.part == "" {
+				return nil
+			}
+			if parts[how.part] == nil {
+				parts[how.part] = sha256.New()
+			}
+			_, err := fmt.Fprintf(parts[how.part], "%s %q %s\n", t.name, key, how.canonical([]byte(text)))
+			return err
+		}, "SELECT "+t.columns+" FROM "+t.name+" "+t.rows+" ORDER BY 1")
+		if err != nil {
+			return Checksum{}, fmt.Errorf("checksum of %s: %w", t.name, sqlite.Classify(err))
+		}
 	}
 	c := Checksum{Index: s.head.Index, Version: CommandVersion, Parts: make(map[string]string)}
-	for part, value := range map[string]any{"halt": halt.Level, "limits": limits, "settings": settings, "open positions": storedForms(positions)} {
-		text, err := canonicalJSON(value)
-		if err != nil {
-			return Checksum{}, fmt.Errorf("checksum of %s: %w", part, err)
-		}
-		sum := sha256.Sum256(text)
-		c.Parts[part] = hex.EncodeToString(sum[:])
+	for part, sum := range parts {
+		c.Parts[part] = hex.EncodeToString(sum.Sum(nil))
 	}
 	return c, nil
 }

@@ -9,7 +9,7 @@ import (
 	"hedgehog/storage/storagetest"
 )
 
-// moneyState has a halt, limits, a book, an open position and an ended one, as one release may have encoded them.
+// moneyState has rows of most parts of a checksum, as one release may have encoded them.
 const moneyState = `
 INSERT INTO documents VALUES ('halt', '{"level":"halt","by":"admin","time":1}'),
 	('limits', '{"revision":2,"assets":{"USDT":{"daily_loss":"100"}}}');
@@ -21,6 +21,12 @@ INSERT INTO books (symbol, book, settings) VALUES
 INSERT INTO positions (symbol, book, number, start_time, end_time, finished, settled, profit, position) VALUES
 	('A', 'grid', 1, 1, 2, 1, 1, '1', '{"symbol":"A","book":"grid","number":1,"held":"0"}'),
 	('A', 'grid', 2, 3, 0, 0, 0, '0', '{"symbol":"A","book":"grid","number":2,"held":"1.5"}');
+INSERT INTO scripts VALUES ('keep', 1, '{"name":"keep","source":"stop = close * 0.97"}');
+INSERT INTO tokens VALUES ('phone', 'read', hex(zeroblob(32)), 1, 0);
+INSERT INTO asset_risks VALUES ('USDT', '{"midnight":"12"}');
+INSERT INTO book_states (symbol, book, state) VALUES ('A', 'grid', '{"paused_until":5}');
+INSERT INTO documents VALUES ('basket:b', '{"secret_hash":"abc","follow":{"open":[{"record":{"reason":"is late"}}]}}'),
+	('signal:b:1', '{"reason":"is late"}');
 `
 
 func checksumAfter(t *testing.T, change string) replicated.Checksum {
@@ -33,7 +39,12 @@ func checksumAfter(t *testing.T, change string) replicated.Checksum {
 	if err != nil {
 		t.Fatal(err)
 	}
-	snapshot, err := db.Replicated.Snapshot(t.Context())
+	return checksumOf(t, db.Replicated)
+}
+
+func checksumOf(t *testing.T, db *replicated.DB) replicated.Checksum {
+	t.Helper()
+	snapshot, err := db.Snapshot(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,6 +71,20 @@ func TestChecksumDependsOnValuesAndNotOnTheirEncoding(t *testing.T) {
 		`UPDATE documents SET document = replace(document, '"100"', '"100.00","drawdown":"0"')`:                      nil,
 		`UPDATE books SET settings = replace(settings, '"levels":"5","step":"0.01"', '"step":"0.01", "levels":"5"')`: nil,
 		`UPDATE positions SET position = replace(position, '"held"', '"orders":[],"held"')`:                          nil,
+
+		`UPDATE scripts SET script = replace(script, '0.97', '0.17')`:      {"scripts"},
+		`UPDATE scripts SET script = '{"source":1}'`:                       {"scripts"},
+		`UPDATE tokens SET role = 'admin'`:                                 {"tokens"},
+		`UPDATE asset_risks SET risk = '{"midnight":"13"}'`:                {"loss counters"},
+		`UPDATE asset_risks SET risk = '{"midnight":"12.0","held":"0"}'`:   nil,
+		`UPDATE book_states SET state = '{}'`:                              {"books"},
+		`UPDATE positions SET settled = 0`:                                 {"open positions"},
+		`UPDATE documents SET document = replace(document, 'abc', 'abd')`:  {"baskets"},
+		`UPDATE documents SET document = replace(document, 'late', 'old')`: nil,
+		`DELETE FROM documents WHERE name = 'signal:b:1'`:                  {"baskets"},
+		`INSERT INTO documents VALUES ('account', '{"money":"real"}')`:     {"account"},
+		`INSERT INTO documents VALUES ('of a new kind', '1')`:              {"records"},
+		`UPDATE replicated SET generation = 2`:                             {"assignments"},
 	} {
 		if got := before.Differences(checksumAfter(t, change)); !slices.Equal(got, want) {
 			t.Errorf("%s: %v differ, want %v", change, got, want)

@@ -15,8 +15,10 @@ import (
 // KeepSignals is the number of latest signals that are kept of a basket, at least.
 const KeepSignals = 1000
 
+const signalDocument = "signal:"
+
 // signalDocuments returns the prefix that the documents of a basket's signals have before their ids.
-func signalDocuments(basket string) string { return "signal:" + basket + ":" }
+func signalDocuments(basket string) string { return signalDocument + basket + ":" }
 
 // SignalChange sends a basket a signal. Result.Revision is the signal's number, and Result.Applied is 0 if the basket has had
 // one with that id. The change fails with ErrConflict if that had other weights, or if there is no such basket with weights.
