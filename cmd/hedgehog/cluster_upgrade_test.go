@@ -3,9 +3,11 @@ package main_test
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
@@ -210,5 +212,48 @@ func TestUpgradeRefusesWhatIsNoVersion(t *testing.T) {
 			node.Status.Nodes[i].Version = to
 		}
 		programtest.MustRun(t, "cluster", "upgrade", "--to", to, "--node", node.URL)
+	}
+}
+
+// The node predicts that BNBBTC moves to n2. The leader leaves it where it is, and moves only XRPETH.
+func TestUpgradeFinishesWithALeaderThatBalancesDifferently(t *testing.T) {
+	node := commandtest.NewCluster(t)
+	node.Status.Nodes[0].Version, node.Status.Nodes[2].Version = "2.0", "2.0"
+	node.Own("XRPETH", "n3")
+	node.Later = slices.Repeat([]func(*commandtest.Cluster){install("2.0")}, 100)
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	if r := programtest.Run(ctx, "cluster", "upgrade", "--to", "2.0", "--yes", "--node", node.URL); r.Code != program.ExitOK {
+		t.Errorf("exit code %d, errors %s", r.Code, r.Stderr)
+	}
+}
+
+func TestUndrainWaitsForWhatHappens(t *testing.T) {
+	for name, test := range map[string]struct {
+		second  api.ClusterSymbol
+		lacking string
+	}{
+		"the node gets another symbol": {api.ClusterSymbol{Node: "n2"}, ""},
+		"a handover is under way":      {api.ClusterSymbol{Node: "n3", Next: "n2"}, "still moving: XRPETH"},
+		"the node is not ready":        {api.ClusterSymbol{Node: "n1"}, "n2 has no symbols yet"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			node := commandtest.NewCluster(t)
+			node.Plan.Moves = node.Plan.Moves[:1] // BNBBTC from n1 to n2, which never happens
+			test.second.Symbol, test.second.Active = "XRPETH", true
+			node.Symbols[1] = test.second
+			ctx, interrupt := context.WithCancel(t.Context())
+			defer interrupt()
+			stderr := writer(func(text []byte) {
+				if test.lacking != "" && strings.Contains(string(text), test.lacking) {
+					interrupt()
+				}
+			})
+			code := program.Run(ctx, io.Discard, stderr, []string{"cluster", "undrain", "n2", "--wait", "--timeout", "20s", "--node", node.URL})
+			if test.lacking == "" && code != program.ExitOK || test.lacking != "" && ctx.Err() == nil {
+				t.Errorf("exit code %d, want it to wait only for %q", code, test.lacking)
+			}
+		})
 	}
 }

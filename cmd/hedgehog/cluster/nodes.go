@@ -46,7 +46,7 @@ func undrainCommand() *cli.Command {
 		name: "undrain", usage: "allow a drained node to own symbols again",
 		description: "Example:\n\n  hedgehog cluster undrain n2",
 		done:        "can own symbols again",
-		inForce:     func(_ string, plan api.Plan) condition { return moved(plan.Moves) },
+		inForce:     func(name string, plan api.Plan) condition { return undrained(name, plan.Moves) },
 	})
 }
 

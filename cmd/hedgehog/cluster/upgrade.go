@@ -228,7 +228,7 @@ func (u *upgrade) upgrade(n api.ClusterNode) error {
 	if err != nil {
 		return err
 	}
-	if err := u.await(moveTimeout, moved(plan.Moves)); err != nil {
+	if err := u.await(moveTimeout, undrained(n.Name, plan.Moves)); err != nil {
 		return err
 	}
 	if err := u.awaitSymbols(); err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -16,6 +17,9 @@ import (
 
 // maxNamed is the number of symbols that a message lists by name.
 const maxNamed = 5
+
+// settleTime is how long symbols must stay where they are to show that the leader plans no move. It begins each move at once.
+const settleTime = 2 * time.Second
 
 // condition returns what a change still lacks until it is in force, and "" if it is.
 type condition func(snapshot) (lacking string)
@@ -75,17 +79,58 @@ func ownedByNobody(symbols []string) condition {
 	}
 }
 
-// moved is met when every symbol has reached the node that it moves to.
+// moved is met when the symbols have stopped moving. The moves are only one node's prediction: the leader may have another
+// balancer, or newer reports of health. So any other placement counts too, once it has lasted for settleTime.
 func moved(moves []api.Move) condition {
+	var placement []api.ClusterSymbol
+	var since time.Time
 	return func(now snapshot) string {
+		if !now.Status.Quorum {
+			since = time.Time{}
+			return "no leader"
+		}
+		if since.IsZero() || !slices.Equal(now.Symbols, placement) {
+			placement, since = now.Symbols, time.Now()
+		}
 		at := byName(now)
-		var left []string
+		var expected, moving []string
 		for _, m := range moves {
 			if at[m.Symbol].Node != m.To {
-				left = append(left, m.Symbol)
+				expected = append(expected, m.Symbol)
 			}
 		}
-		return remaining(left, len(moves), "still moving")
+		if len(expected) > 0 && time.Since(since) < settleTime {
+			return remaining(expected, len(moves), "still moving")
+		}
+		for _, s := range now.Symbols {
+			if s.Next != "" || s.Active && s.Node == "" {
+				moving = append(moving, s.Symbol)
+			}
+		}
+		return remaining(moving, len(now.Symbols), "still moving")
+	}
+}
+
+// undrained is moved after an undrain. A node that has just started gets no symbols until it is ready, however long nothing
+// moves. So if it is expected to get some, the condition also waits for its first one, as long as another node has two to share.
+func undrained(name string, moves []api.Move) condition {
+	settled, expected := moved(moves), slices.ContainsFunc(moves, func(m api.Move) bool { return m.To == name })
+	return func(now snapshot) string {
+		lacking := settled(now)
+		if lacking != "" || !expected || ownsNothing(name)(now) != "" {
+			return lacking
+		}
+		owners := make(map[string]bool)
+		for _, s := range now.Symbols {
+			if !s.Active || s.Pin != "" {
+				continue
+			}
+			if owners[s.Node] {
+				return name + " has no symbols yet"
+			}
+			owners[s.Node] = true
+		}
+		return ""
 	}
 }
 

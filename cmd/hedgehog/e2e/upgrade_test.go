@@ -41,14 +41,21 @@ func TestClusterIsUpgradedWhileItTrades(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds the program twice")
 	}
-	tradeWith(t, build(t, "1.0.0")).upgrade(runs(build(t, "1.1.0")), "1.1.0")
+	upgradeFromEachNode(t, build(t, "1.0.0"), runs(build(t, "1.1.0")), "1.1.0")
 }
 
 func TestReleasedClusterIsUpgradedWhileItTrades(t *testing.T) {
 	if *releasedProgram == "" {
 		t.Skip("make upgrade-check runs it, with the program of a release")
 	}
-	tradeWith(t, *releasedProgram).upgrade(environment{}, ownVersion)
+	upgradeFromEachNode(t, *releasedProgram, environment{}, ownVersion)
+}
+
+// upgradeFromEachNode upgrades three clusters of the program at the path: through the leader, and through each follower.
+func upgradeFromEachNode(t *testing.T, path string, after environment, version string) {
+	for _, through := range []string{"n1", "n2", "n3"} {
+		t.Run(through, func(t *testing.T) { tradeWith(t, path).upgrade(through, after, version) })
+	}
 }
 
 // ownVersion is the version of the test binary, which does not know its commit.
@@ -66,8 +73,8 @@ func tradeWith(t *testing.T, path string) *cluster {
 	return c
 }
 
-// upgrade follows the instructions of "hedgehog cluster upgrade", and checks the result.
-func (c *cluster) upgrade(after environment, version string) {
+// upgrade follows the instructions of "hedgehog cluster upgrade" on the named node, and checks the result.
+func (c *cluster) upgrade(through string, after environment, version string) {
 	t := c.t
 	leader := c.leader()
 	var processes []*daemon
@@ -75,7 +82,7 @@ func (c *cluster) upgrade(after environment, version string) {
 		processes = append(processes, m.daemon)
 	}
 
-	upgrade := program(t.Context(), t, "cluster", "upgrade", "--to", version, "--yes", "--json", "--node", c.members["n1"].url)
+	upgrade := program(t.Context(), t, "cluster", "upgrade", "--to", version, "--yes", "--json", "--node", c.members[through].url)
 	var stderr bytes.Buffer
 	upgrade.Stderr = &stderr
 	output, err := upgrade.StdoutPipe()
@@ -109,6 +116,15 @@ func (c *cluster) upgrade(after environment, version string) {
 	for _, n := range clusterStatus(t, c.any()).Nodes {
 		if n.Version != version || n.Draining || n.State != "alive" {
 			t.Errorf("%+v after the upgrade", n)
+		}
+	}
+	for _, action := range []string{"drain", "undrain"} {
+		url := c.members[through].url
+		if out, err := program(t.Context(), t, "cluster", action, "n2", "--wait", "--node", url).CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v: %s", action, err, out)
+		}
+		if n2 := clusterStatus(t, c.members[through]).Nodes[1]; (n2.ActiveSymbols == 0) != (action == "drain") {
+			t.Errorf("%+v after %s --wait", n2, action)
 		}
 	}
 	c.awaitTrading(c.symbols...)

@@ -97,11 +97,11 @@ func TwoSymbols() []api.ClusterSymbol {
 	}
 }
 
-// Own makes the node the owner of the symbol.
+// Own makes the node the owner of the symbol, which ends a handover.
 func (f *Cluster) Own(symbol, node string) {
 	i := slices.IndexFunc(f.Symbols, func(s api.ClusterSymbol) bool { return s.Symbol == symbol })
 	f.Symbols = slices.Clone(f.Symbols)
-	f.Symbols[i].Node = node
+	f.Symbols[i].Node, f.Symbols[i].Next = node, ""
 }
 
 // Sent returns the path and body of the changes.
