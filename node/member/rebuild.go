@@ -9,7 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/gossip"
+	"hedgehog/exchange"
 	"hedgehog/node/backup"
 	"hedgehog/storage/replicated"
 )
@@ -19,11 +21,13 @@ const (
 	differedDir = "differed"
 	// maxRebuilds is the number of these backups at which the node is not rebuilt any more: the cause would be lasting.
 	maxRebuilds = 3
+	// quorumLeases is how long a node with a damaged Raft directory looks for a leader, in leases.
+	quorumLeases = 6
 )
 
 // ErrRebuild is returned by Run if the node's replica has been set aside. The caller must discard it together with the Raft
 // directory, and start the node again.
-var ErrRebuild = errors.New("the node's state differs from the majority's, and has been set aside")
+var ErrRebuild = errors.New("the node's state is damaged or differs from the majority's, and has been set aside")
 
 // RebuildRequest asks a node to replace its replica by the majority's.
 type RebuildRequest struct {
@@ -85,6 +89,41 @@ func (rs *Replicas) SetAside(ctx context.Context) error {
 	}
 }
 
+// setAsideCorrupt takes the error with which Raft has ended. If the Raft directory is beyond repair and the other nodes have
+// a quorum, it writes a backup of the replica and returns ErrRebuild. Otherwise it returns the error.
+func (rs *Replicas) setAsideCorrupt(ctx context.Context, ended error) error {
+	if !errors.Is(ended, consensus.ErrCorrupt) || len(rs.Disputed()) > 0 || !rs.othersCommit(ctx) {
+		return ended
+	}
+	if err := rs.backUpDiffering(ctx); err != nil {
+		return fmt.Errorf("%w; the node is not rebuilt: %w", ended, err)
+	}
+	rs.log.Error("raft directory is damaged, and will be rebuilt: check the disk", "error", ended)
+	return ErrRebuild
+}
+
+// othersCommit reports whether another member commits a command in time. While this node's Raft is down, that proves that the
+// others have every committed entry, and need no vote of this node.
+func (rs *Replicas) othersCommit(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, quorumLeases*rs.timing.Lease)
+	defer cancel()
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(rs.state().Members)), func(name string) bool { return name == rs.self })
+	checkpoint, err := replicated.Command{Checkpoint: new(replicated.Checkpoint)}.Encode()
+	commits := func(node string) bool {
+		ctx, cancel := context.WithTimeout(ctx, rs.timing.Lease)
+		defer cancel()
+		var o Outcome
+		return rs.calls.Post(ctx, node, ProposePath, Proposal{Command: checkpoint}, &o) == nil && o.Refusal == ""
+	}
+	for err == nil && len(others) > 0 {
+		if slices.ContainsFunc(others, commits) {
+			return true
+		}
+		err = exchange.Sleep(ctx, rs.timing.Renew)
+	}
+	return false
+}
+
 func (rs *Replicas) backUpDiffering(ctx context.Context) error {
 	dir, kept := rs.Discarded()
 	if kept >= maxRebuilds {
@@ -105,4 +144,13 @@ func (rs *Replicas) Discarded() (dir string, count int) {
 	dir = filepath.Join(rs.dataDir, differedDir)
 	files, _ := os.ReadDir(dir) // usually it does not exist
 	return dir, len(files)
+}
+
+// DamageNote returns the path of the file that describes repaired damage of the Raft directory, or "" if there is none.
+func (rs *Replicas) DamageNote() string {
+	path := filepath.Join(rs.dataDir, consensus.DamageFile)
+	if _, err := os.Stat(path); err != nil {
+		return ""
+	}
+	return path
 }

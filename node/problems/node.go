@@ -23,6 +23,7 @@ type Node struct {
 	Key               []keycheck.Finding
 	SymbolsErr        error  // why the exchange's symbols cannot be read
 	Discarded         string // the directory with a state that a rebuild has discarded
+	DamageNote        string // the file that describes repaired damage of its Raft directory
 	BackupProblem     string
 	Sales             []BlockedSale
 	OverloadedSince   exchange.Micros // see trading.StepQueue
@@ -72,8 +73,11 @@ func OfNode(n *Node) (issues []api.Issue) {
 				"Its log has the exchange's answer. Check the margin of open positions at the exchange.", n.Name)})
 	}
 	if n.Discarded != "" {
-		add(api.Warning, issueRebuilt, fmt.Sprintf("Node %s has been rebuilt, because its state differed from the majority's. Its last orders and backups before that may be wrong: "+
+		add(api.Warning, issueRebuilt, fmt.Sprintf("Node %s has been rebuilt, because its state was damaged or differed from the majority's. Its last orders and backups before that may be wrong: "+
 			"run 'hedgehog reconcile'. Its old state is in %s: delete that directory to end this warning.", n.Name, n.Discarded))
+	} else if n.DamageNote != "" {
+		add(api.Warning, issueRebuilt, fmt.Sprintf("Node %s had a damaged Raft log, and has rebuilt it from its database. "+
+			"Check its disk, and delete %s to end this warning.", n.Name, n.DamageNote))
 	}
 	if n.BackupProblem != "" {
 		add(api.Warning, issueBackup, n.BackupProblem)
