@@ -223,6 +223,41 @@ func TestEntryIsNotSentAfterItsStopHasEnded(t *testing.T) {
 	})
 }
 
+// No stream runs, so only reads can show what has happened during the stall.
+func TestEntryTrustedThePriceAndTheStopFromBeforeAStall(t *testing.T) {
+	for name, c := range map[string]struct{ method, path, prices, refusal string }{
+		"rise after the price":    {http.MethodGet, "/fapi/v2/ticker/price", "120", "it is now 120"},
+		"rise after the leverage": {http.MethodPost, "/fapi/v1/leverage", "120", "it is now 120"},
+		"rise after the stop":     {http.MethodPost, "/fapi/v1/algoOrder", "120", "it is now 120"},
+		"fall after the stop":     {http.MethodPost, "/fapi/v1/algoOrder", "90", "its stop order has ended"},
+		"spike after the stop":    {http.MethodPost, "/fapi/v1/algoOrder", "90 100", "its stop order has ended"},
+		"small move":              {http.MethodPost, "/fapi/v1/algoOrder", "100.5", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withFutures(t, func(f *futures) {
+				f.config.RecvWindow = 500 * time.Millisecond
+				f.restart()
+				stop, entry := stopOf("2", "95"), entryOf("2")
+				stop.Precedes = &exchange.Entry{Quantity: entry.Quantity, Leverage: entry.Leverage, MaxPrice: amountOf("101")}
+				entry.Prepared = true
+				f.inject(c.method, c.path, func(w http.ResponseWriter, r *http.Request, front http.Handler) {
+					front.ServeHTTP(w, r) // it is sent when the handler returns
+					for price := range strings.FieldsSeq(c.prices) {
+						f.tradeAt(price, "10")
+					}
+					time.Sleep(1700 * time.Millisecond)
+				})
+				f.place(stop)
+				if c.refusal == "" {
+					f.place(entry)
+				} else {
+					f.refused(entry, exchange.ErrPriceMoved, c.refusal)
+				}
+			})
+		})
+	}
+}
+
 func TestBillsNameTheEntryThatTheUserHasOvertaken(t *testing.T) {
 	withFutures(t, func(f *futures) {
 		l := line.New(farLine)

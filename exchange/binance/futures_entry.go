@@ -32,6 +32,13 @@ type preparation struct {
 	at       exchange.Micros
 }
 
+// firstStop is a stop that precedes an entry.
+type firstStop struct {
+	clientID string
+	entry    *exchange.Entry
+	ended    bool // it stays set, since answers and events arrive in any order
+}
+
 // maxMaintenance is the largest part of a position's margin that the exchange may require to keep it open. The margin stop
 // closes it at one half, and must come well before the liquidation.
 var maxMaintenance = decimal.New(25, -2)
@@ -41,7 +48,7 @@ var maxMaintenance = decimal.New(25, -2)
 // or the stop that precedes it: that could close the user's position, and would prevent a change of the margin type.
 //
 // That takes two to four round trips, which the order's deadline does not limit. If the order has then missed that, the
-// caller can repeat it with a new one. Then, and for a Prepared entry, prepareEntry only confirms that the symbol is flat.
+// caller can repeat it with a new one. Then, and for a Prepared entry, prepareEntry only calls confirmEntry.
 func (c *Futures) prepareEntry(ctx context.Context, o exchange.OrderRequest, entry *exchange.Entry) error {
 	var last preparation
 	c.known.with(o.Symbol, func(known *symbolMemory) { last, known.prepared = known.prepared, preparation{} })
@@ -59,41 +66,48 @@ func (c *Futures) prepareEntry(ctx context.Context, o exchange.OrderRequest, ent
 		}
 	}
 	if o.ReduceOnly {
-		c.known.with(o.Symbol, func(known *symbolMemory) { known.first = o.ClientID })
+		c.known.with(o.Symbol, func(known *symbolMemory) { known.first = firstStop{clientID: o.ClientID, entry: entry} })
 		return nil
 	}
-	if err := c.confirmFlat(ctx, o); err != nil || !o.Prepared {
-		return err
-	}
-	return c.checkFirstStop(o.Symbol)
+	return c.confirmEntry(ctx, o, entry)
 }
 
-// checkFirstStop returns an error if the stop that precedes an entry is known to have ended, as it can during confirmFlat.
-func (c *Futures) checkFirstStop(symbol string) error {
-	var first string
-	c.known.with(symbol, func(known *symbolMemory) { first = known.first })
-	stops := c.known.stops(symbol, func(s stop) bool { return s.ClientID == first })
-	if len(stops) > 0 && stops[len(stops)-1].state != "NEW" {
-		return fmt.Errorf("%w: its stop order has ended", exchange.ErrPriceMoved)
-	}
-	return nil
-}
-
-// confirmFlat repeats checkFlat until its latest read is no older than two receive windows. An entry would close the contracts
-// that the user has opened since.
-func (c *Futures) confirmFlat(ctx context.Context, o exchange.OrderRequest) error {
+// confirmEntry repeats checkMarket until its latest reads are no older than two receive windows, and queries the entry's stop with
+// it. What has delayed the entry may also hold back the streams, so their silence proves nothing.
+func (c *Futures) confirmEntry(ctx context.Context, o exchange.OrderRequest, entry *exchange.Entry) error {
 	for {
 		var asked exchange.Micros
+		var first firstStop
 		c.known.with(o.Symbol, func(known *symbolMemory) {
 			asked, known.checked.clientID = known.flat, o.ClientID // the read may have been for its stop
+			if o.Prepared {
+				first = known.first
+			}
 		})
+		if first.ended {
+			return fmt.Errorf("%w: its stop order has ended", exchange.ErrPriceMoved)
+		}
 		if c.now().Time().Sub(asked.Time()) <= 2*c.cfg.RecvWindow {
 			return nil
 		}
-		if err := c.checkFlat(ctx, o, nil); err != nil {
+		var reading errgroup.Group
+		reading.Go(func() error { return c.checkMarket(ctx, o, cmp.Or(first.entry, entry), nil) })
+		_, err := c.queryStop(ctx, exchange.OrderRef{Symbol: o.Symbol, ClientID: first.clientID})
+		if errors.Is(err, exchange.ErrUnknownOrder) { // the entry has no stop, or queries lag
+			err = nil
+		}
+		if err = cmp.Or(reading.Wait(), err); err != nil {
 			return err
 		}
 	}
+}
+
+// checkMarket checks what can change at any moment: the price and the account's position.
+func (c *Futures) checkMarket(ctx context.Context, o exchange.OrderRequest, entry *exchange.Entry, orders []exchange.Order) error {
+	var reading errgroup.Group
+	reading.Go(func() error { return c.checkBracket(ctx, o, entry) })
+	flat := c.checkFlat(ctx, o, orders)
+	return cmp.Or(reading.Wait(), flat)
 }
 
 // checkEntry does the reads of prepareEntry, side by side where their order does not matter.
@@ -106,7 +120,7 @@ func (c *Futures) checkEntry(ctx context.Context, o exchange.OrderRequest, entry
 			account = fmt.Errorf("%w: %s", exchange.ErrOrderRejected, obstacle)
 		}
 	})
-	reading.Go(func() { bracket = c.checkBracket(ctx, o, entry) })
+	reading.Go(func() { _, bracket = c.brackets(ctx, o.Symbol) }) // so that checkMarket takes one round trip
 	reading.Go(func() {
 		r := endpoint{"/fapi/v1/symbolConfig", 5}.signed(url.Values{"symbol": {o.Symbol}})
 		config, settings = fetch(ctx, c.core, r, func(body []byte) (symbolConfig, error) { return decodeSymbolConfig(body, o.Symbol) })
@@ -116,7 +130,7 @@ func (c *Futures) checkEntry(ctx context.Context, o exchange.OrderRequest, entry
 	if err := cmp.Or(account, bracket, settings, flat); err != nil {
 		return config, err
 	}
-	return config, c.checkFlat(ctx, o, orders) // last, since it can change at any moment
+	return config, c.checkMarket(ctx, o, entry, orders)
 }
 
 // listedOrders is OpenOrders in one round trip. It can miss a stop that is triggered meanwhile.
@@ -219,16 +233,14 @@ type bracket struct {
 
 // checkBracket returns an error if the price has left an entry's limits, or its leverage is too high for its value.
 func (c *Futures) checkBracket(ctx context.Context, o exchange.OrderRequest, entry *exchange.Entry) error {
-	var brackets []bracket
-	var reading errgroup.Group
-	reading.Go(func() (err error) {
-		brackets, err = c.brackets(ctx, o.Symbol)
+	brackets, err := c.brackets(ctx, o.Symbol)
+	if err != nil {
 		return err
-	})
+	}
 	ticker, err := fetch(ctx, c.core, endpoint{c.market.prices.path, 1}.get(url.Values{"symbol": {o.Symbol}}), decodeJSON[struct {
 		Price amount `json:"price"`
 	}])
-	if err = cmp.Or(reading.Wait(), err); err != nil {
+	if err != nil {
 		return err
 	}
 	if err := entry.CheckPrice(ticker.Price.Decimal); err != nil {

@@ -38,7 +38,7 @@ type symbolMemory struct {
 	brackets []bracket
 	fetched  exchange.Micros // when the brackets were
 	prepared preparation     // an entry that has missed its deadline
-	first    string          // the client order id of the latest stop that precedes an entry
+	first    firstStop       // the latest one
 	flat     exchange.Micros // when a read was sent that has found no position
 	checked  preparation     // the entry of that read, and the latest time at which the exchange can have answered it
 }
@@ -73,6 +73,9 @@ func (m *memory) addStop(s stop) stop {
 			s.Time, s.child = min(s.Time, old.Time), cmp.Or(s.child, old.child)
 		}
 		known.stops[s.ID] = s
+		if s.ClientID == known.first.clientID && s.state != "NEW" {
+			known.first.ended = true
+		}
 	})
 	return s
 }
