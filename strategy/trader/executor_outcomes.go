@@ -97,11 +97,14 @@ func (x *executor) extend(p *position, o *strategy.Order) bool {
 // reduceFailed delays the retry of a reduce-only order; a stop never delays an exit. If the position may be gone, the first failures
 // are not reported, since a bill or another order's fill usually explains them.
 func (x *executor) reduceFailed(p *position, o *strategy.Order, err error, mayBeGone bool) {
+	if p.Since == 0 { // a stop has ended before its entry, which needs the next one as soon as it fills
+		return
+	}
 	op := Operation{p.Lot, Selling}
 	if o.Type.HasStopPrice() {
 		op.Purpose = Protecting
 	}
-	if mayBeGone && p.Since != 0 { // otherwise a stop has ended before its entry
+	if mayBeGone {
 		p.account.refuse(x.now)
 	}
 	if mayBeGone && x.backoff.failures[op].count < quietFailures {

@@ -51,6 +51,26 @@ func TestEntryFollowsItsStop(t *testing.T) {
 	d.want("cancel " + stopID)
 }
 
+func TestStopMovesAgainAsSoonAsItsPredecessorIsCancelled(t *testing.T) {
+	d := driveFirstStop(t)
+	d.accepted(stopID)
+	d.drain()
+	d.executes(entryID, "1.005")
+	d.drain()
+	d.accepted("0-0-s2t-2")
+	d.want("cancel " + stopID)
+	settings := d.Settings()
+	settings.StopLoss = amount("0.02")
+	d.Configure(d.now, settings, d.Market())
+	d.drain()
+	if problem := d.Blockers().String(); problem != "" {
+		t.Errorf("problem %q, although the cancellation is only on its way", problem)
+	}
+	d.canceled(stopID, "0")
+	d.want("commit", "send 0-0-s2t-3")
+	d.wantExit("0-0-s2t-3", exchange.Sell, "500", "0.9849")
+}
+
 func TestNoEntryIsSentWithoutItsStopOrAboveItsBudget(t *testing.T) {
 	accepted := func(before func(*driver)) func(*driver) {
 		return func(d *driver) {
@@ -190,6 +210,20 @@ func TestEntryWasWrittenOffAfterItsStopHadExpired(t *testing.T) {
 	d.Bills.PositionRead(d.now, asked, amount("0"))
 	d.BillsRead(d.now, d.now)
 	d.wantResult("500", "-100", "0")
+}
+
+func TestEntryWhoseStopHasExpiredGetsAnotherAtOnce(t *testing.T) {
+	d := driveFirstStop(t)
+	d.accepted(stopID)
+	d.drain()
+	r := d.orders[stopID]
+	d.Update(d.now, &exchange.OrderUpdate{Order: exchange.Order{
+		Symbol: r.Symbol, ID: 1, ClientID: r.ClientID, Side: r.Side, Type: r.Type, Status: exchange.Expired,
+		OriginalQuantity: r.Quantity, UpdateTime: d.now + 1,
+	}})
+	d.drain()
+	d.executes(entryID, "1")
+	d.want("commit", "send 0-0-s2t-2")
 }
 
 func TestBookExitsIfAPriceStaysBeyondTheStop(t *testing.T) {
