@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -60,23 +61,27 @@ const (
 // message is a Signal with the other names that its fields have in the alerts of charting services. Their quantities
 // belong to a simulated account, and their "id" is the same in every alert, so neither is here.
 type message struct {
-	RequestID       scalar            `json:"request_id"`
-	Time            scalar            `json:"time"`
-	Timestamp       scalar            `json:"timestamp"`
-	Weights         map[string]scalar `json:"weights"`
-	Weight          scalar            `json:"weight"`
-	Symbol          scalar            `json:"symbol"`
-	Ticker          scalar            `json:"ticker"`
-	Instrument      scalar            `json:"instrument"`
-	TVInstrument    scalar            `json:"tv_instrument"`
-	Position        scalar            `json:"position"`
-	MarketPosition  scalar            `json:"marketPosition"`
-	Sentiment       scalar            `json:"sentiment"`
-	Action          scalar            `json:"action"`
-	Side            scalar            `json:"side"`
-	OrderAction     scalar            `json:"order_action"`
-	ReduceOnly      scalar            `json:"reduce_only"`
-	ReduceOnlyCamel scalar            `json:"reduceOnly"`
+	RequestID       scalar  `json:"request_id"`
+	Time            scalar  `json:"time"`
+	Timestamp       scalar  `json:"timestamp"`
+	Weights         scalars `json:"weights"`
+	Weight          scalar  `json:"weight"`
+	Symbol          scalar  `json:"symbol"`
+	Ticker          scalar  `json:"ticker"`
+	Instrument      scalar  `json:"instrument"`
+	TVInstrument    scalar  `json:"tv_instrument"`
+	Position        scalar  `json:"position"`
+	MarketPosition  scalar  `json:"marketPosition"`
+	Sentiment       scalar  `json:"sentiment"`
+	Action          scalar  `json:"action"`
+	Side            scalar  `json:"side"`
+	Direction       scalar  `json:"direction"`
+	PositionSide    scalar  `json:"position_side"`
+	BinanceSide     scalar  `json:"positionSide"`
+	OKXSide         scalar  `json:"posSide"`
+	OrderAction     scalar  `json:"order_action"`
+	ReduceOnly      scalar  `json:"reduce_only"`
+	ReduceOnlyCamel scalar  `json:"reduceOnly"`
 	Strategy        struct {
 		Position scalar      `json:"market_position"`
 		Order    orderAction `json:"order"`
@@ -101,7 +106,34 @@ func (s *scalar) UnmarshalJSON(data []byte) error {
 	if json.Unmarshal(data, &text) != nil {
 		text = string(data)
 	}
-	*s = scalar(strings.TrimSpace(text))
+	next := scalar(strings.TrimSpace(text))
+	if *s != "" && next != "" && !strings.EqualFold(string(*s), string(next)) {
+		return fmt.Errorf("a field appears twice, with %.40q and %.40q", *s, next)
+	}
+	*s = cmp.Or(next, *s)
+	return nil
+}
+
+// scalars is a JSON object. Unlike a plain map, it refuses a name that is repeated with another value.
+type scalars map[string]scalar
+
+func (s *scalars) UnmarshalJSON(data []byte) error {
+	d := json.NewDecoder(bytes.NewReader(data))
+	if start, _ := d.Token(); start != json.Delim('{') {
+		return json.Unmarshal(data, new(map[string]scalar)) // only null is no error
+	}
+	if *s == nil {
+		*s = scalars{}
+	}
+	for d.More() {
+		token, _ := d.Token() // the caller has checked the syntax
+		name, _ := token.(string)
+		value := (*s)[name]
+		if err := d.Decode(&value); err != nil {
+			return err
+		}
+		(*s)[name] = value
+	}
 	return nil
 }
 

@@ -84,7 +84,8 @@ func readHint(field string, text scalar) action {
 // hints reads all fields that can name a direction or an order.
 func (m *message) hints() []action {
 	hints := []action{readHint("action", m.Action), readHint("side", m.Side), readHint("order_action", m.OrderAction),
-		readHint("order's action", scalar(m.Strategy.Order))}
+		readHint("order's action", scalar(m.Strategy.Order)), readHint("direction", m.Direction),
+		readHint("position_side", m.PositionSide), readHint("positionSide", m.BinanceSide), readHint("posSide", m.OKXSide)}
 	for _, text := range m.positionFields() {
 		hints = append(hints, readHint("position", text))
 	}

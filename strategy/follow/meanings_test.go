@@ -270,6 +270,16 @@ func TestOtherWordsForAnOrder(t *testing.T) {
 		`"weight":-0.25,"reduceOnly":"true"`:                   "xxs",
 		`"weight":0.25,"action":"bear_market"`:                 "lll",
 		`"position":"flat","reduce_only":true`:                 "000",
+		`"action":"exit","action":"enter_long"`:                "xxx",
+		`"position":"flat","Position":"long"`:                  "xxx",
+		`"position":"long","Position":"LONG"`:                  "LLL",
+		`"position":"long","side":"sell","side":null`:          "xLx",
+		`"weight":0.25,"positionSide":"SHORT"`:                 "xxx",
+		`"weight":0.25,"position_side":"short"`:                "xxx",
+		`"weight":-0.25,"posSide":"long"`:                      "xxx",
+		`"weight":0.25,"direction":"short"`:                    "xxx",
+		`"weight":0.25,"positionSide":"BOTH"`:                  "lll",
+		`"position":"flat","positionSide":"LONG"`:              "000",
 		`"action":"exit_long","side":"exit_short"`:             "xxx",
 	}
 	for word := range strings.FieldsSeq("take_profit takeProfit stop tp TP1 partialTP sl SL-hit tsl liquidate trailing trim scale_out " +
@@ -283,6 +293,14 @@ func TestOtherWordsForAnOrder(t *testing.T) {
 		}
 		if got != want {
 			t.Errorf("%s: %s, want %s", fields, got, want)
+		}
+	}
+}
+
+func TestRepeatedNameWithAnotherWeightIsRefused(t *testing.T) {
+	for weights, refused := range map[string]bool{`{"A":0,"B":0,"A":0.5}`: true, `{"A":0},"weights":{"A":1}`: true, `{"A":1,"A":1}`: false} {
+		if _, err := api.ReadSignal([]byte(`{"request_id":"1","weights":` + weights + `}`)); (err != nil) != refused {
+			t.Errorf("%s: error %v, want a refusal: %t", weights, err, refused)
 		}
 	}
 }
