@@ -1,6 +1,8 @@
 package verify_test
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"flag"
 	"io"
@@ -11,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/exchange/sim/line"
 )
@@ -50,6 +53,37 @@ func TestFarExchangeHasNoDifference(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Far from the exchange, the price can pass a near stop while that is on its way.
+func TestFastMarketIsNoDifference(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, refused := serve(t, "okx", 250*time.Millisecond, binanceserver.Faults{}, 1), 0
+		rules, err := f.engine.Symbol(f.symbol)
+		must(t, err)
+		rules.Filters.TickSize = decimal.New(1, -7) // as small a share of the price as Bitcoin's
+		must(t, f.engine.SetSymbol(rules))
+		f.disturb(func(r *http.Request, send sendFunc) (*http.Response, error) {
+			if r.Method != http.MethodPost {
+				return send(r)
+			}
+			body, _ := io.ReadAll(r.Body)
+			r.Body = io.NopCloser(bytes.NewReader(body))
+			var oco struct {
+				Target float64 `json:"tpTriggerPx,string"`
+				Stop   float64 `json:"slTriggerPx,string"`
+			}
+			if json.Unmarshal(body, &oco) != nil || oco.Target <= oco.Stop || oco.Target > oco.Stop*1.01 {
+				return send(r)
+			}
+			refused++
+			const answer = `{"code":"1","data":[{"sCode":"51280","sMsg":"SL trigger price cannot be higher than the last price"}]}`
+			return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(answer))}, nil
+		})
+		if report, err := f.wantNoDifference(t); err != nil || refused == 0 {
+			t.Errorf("error %v and %d refusals after\n%s", err, refused, report)
+		}
+	})
 }
 
 type sendFunc func(*http.Request) (*http.Response, error)

@@ -152,9 +152,10 @@ func (s *session) trigger(ctx context.Context, quantity decimal.Decimal) (a wire
 	return a, orders, err
 }
 
-// placeNear returns the id of the OCO's stop-loss. The price can move before it arrives, so each attempt is further from it.
+// placeNear returns the id of the OCO's stop-loss. The price can move before it arrives, so each attempt is further from it,
+// until the distance exceeds 2 %.
 func (s *session) placeNear(ctx context.Context, quantity decimal.Decimal) (id int64, err error) {
-	for ticks := int64(2); ticks < 10_000; ticks *= 4 {
+	for ticks := int64(2); ; ticks *= 4 {
 		var last []exchange.TradeEvent
 		if last, err = s.Exchange.TradesFrom(ctx, s.symbol.Name, 0, 1); err != nil || len(last) == 0 {
 			return 0, cmp.Or[error](err, skipError("there are no trades"))
@@ -168,9 +169,9 @@ func (s *session) placeNear(ctx context.Context, quantity decimal.Decimal) (id i
 			ClientID: s.newID(), Above: leg(exchange.TakeProfit, price.Add(distance)), Below: leg(exchange.StopLoss, price.Sub(distance)),
 		})
 		s.noteOutcome(err)
-		if !errors.Is(err, exchange.ErrOrderRejected) || errors.Is(err, exchange.ErrInsufficientBalance) {
+		near := distance.IsPositive() && distance.Mul(decimal.NewFromInt(50)).LessThan(price)
+		if !near || !errors.Is(err, exchange.ErrOrderRejected) || errors.Is(err, exchange.ErrInsufficientBalance) {
 			return stop.ID, err
 		}
 	}
-	return 0, err
 }
