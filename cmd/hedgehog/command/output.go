@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"io"
 	"unicode"
+
+	"hedgehog/node/logqueue"
 )
 
 // Output is where commands write. Names, notes, log lines of scripts and errors can come from others, so control
@@ -11,10 +13,16 @@ import (
 type Output struct {
 	// Raw is the terminal or file, for the control characters of the program itself.
 	Raw io.Writer
+
+	queue *logqueue.Queue // on the way to Raw, or nil; see QueueOutput
 }
 
 func (o Output) Write(p []byte) (int, error) {
-	if _, err := o.Raw.Write(bytes.Map(visible, p)); err != nil {
+	to := o.Raw
+	if o.queue != nil {
+		to = o.queue
+	}
+	if _, err := to.Write(bytes.Map(visible, p)); err != nil {
 		return 0, err
 	}
 	return len(p), nil

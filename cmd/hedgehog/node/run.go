@@ -72,6 +72,8 @@ func runOnce(c *cli.Context, addresses *detector) error {
 	if err != nil {
 		return err
 	}
+	queue := command.QueueOf(c.App.ErrWriter)
+	queue.OnLoss(func(lost int) { log.Error("lines of the log were lost", "lines", lost) })
 	command.LogConfigFile(c, log)
 	env, err := environment()
 	if err != nil {

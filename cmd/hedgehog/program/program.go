@@ -66,6 +66,7 @@ func Main() {
 func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
 	stdout, stderr = command.Output{Raw: stdout}, command.Output{Raw: stderr}
 	app, given := NewApp(stdout, stderr), append(os.Environ(), args...)
+	defer command.FlushOutput(app)
 	args, err := plainValues(app, arrange(app, translateB596399(args, stderr)))
 	if err == nil {
 		err = app.RunContext(ctx, append([]string{app.Name}, args...))
@@ -83,7 +84,7 @@ func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
 		given = append(given, s.Value)
 	}
 	for line := range strings.Lines(domain.RedactPasswords(err.Error(), given...)) {
-		fmt.Fprintf(stderr, "hedgehog: %s\n", strings.TrimSuffix(line, "\n"))
+		_, _ = fmt.Fprintf(app.ErrWriter, "hedgehog: %s\n", strings.TrimSuffix(line, "\n"))
 	}
 	var usage *command.UsageError
 	switch {
