@@ -144,18 +144,25 @@ func list(dir string, original func(name string) string) (files, partial []File,
 
 // Write writes a backup of the database into a directory.
 func Write(ctx context.Context, dir string, h Header, db *replicated.DB) error {
+	return atomicfile.WriteDurably(h.path(dir), func(w io.Writer) error { return encode(ctx, w, h, db) })
+}
+
+// path returns the path of the backup in a directory.
+func (h Header) path(dir string) string {
+	return filepath.Join(dir, h.Node+"-"+h.Time.UTC().Format(timeLayout)+suffix)
+}
+
+// encode writes the content of a backup.
+func encode(ctx context.Context, w io.Writer, h Header, db *replicated.DB) error {
 	h.Format, h.Version, h.Time = format, version, h.Time.UTC().Truncate(time.Second)
-	path := filepath.Join(dir, h.Node+"-"+h.Time.Format(timeLayout)+suffix)
-	return atomicfile.WriteDurably(path, func(w io.Writer) error {
-		compressed := gzip.NewWriter(w)
-		if err := json.NewEncoder(compressed).Encode(h); err != nil {
-			return err
-		}
-		if err := db.SnapshotState(ctx, compressed); err != nil {
-			return err
-		}
-		return compressed.Close()
-	})
+	compressed := gzip.NewWriter(w)
+	if err := json.NewEncoder(compressed).Encode(h); err != nil {
+		return err
+	}
+	if err := db.SnapshotState(ctx, compressed); err != nil {
+		return err
+	}
+	return compressed.Close()
 }
 
 // Read reads a backup into a database, whose replicated state it replaces. If it returns an error, the

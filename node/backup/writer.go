@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/storage/atomicfile"
 	"hedgehog/storage/replicated"
 )
 
@@ -32,6 +34,8 @@ type Config struct {
 	Now   func() time.Time
 	// Paused, if not nil, reports whether the node's state is known to be wrong, so that it must not be backed up.
 	Paused func() bool
+	// WriteFile writes a backup's file; nil: atomicfile.WriteDurably.
+	WriteFile func(path string, write func(io.Writer) error) error
 }
 
 // Writer writes backups of a node's copy of the replicated state.
@@ -42,11 +46,15 @@ type Writer struct {
 	log     *slog.Logger
 
 	last    uint64 // index of the latest change in the last backup
+	stalled bool   // the present backup has stalled
 	problem atomic.Pointer[string]
 }
 
 // New returns a Writer. cluster returns the id of the cluster, "" before the node has joined one.
 func New(c Config, db *replicated.DB, cluster func() (id string, generation int64), log *slog.Logger) *Writer {
+	if c.WriteFile == nil {
+		c.WriteFile = atomicfile.WriteDurably
+	}
 	return &Writer{config: c, db: db, cluster: cluster, log: log}
 }
 
@@ -58,8 +66,12 @@ func (w *Writer) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
+		pause := max(w.config.Every, writeDivisor*time.Since(began))
+		if w.stalled { // the time was spent waiting, perhaps for hours
+			pause, w.stalled = w.config.Every, false
+		}
 		w.report(err)
-		if err := exchange.Sleep(ctx, max(w.config.Every, writeDivisor*time.Since(began))); err != nil {
+		if err := exchange.Sleep(ctx, pause); err != nil {
 			return err
 		}
 	}
@@ -98,14 +110,11 @@ func (w *Writer) backUp(ctx context.Context) error {
 	if index == w.last || cluster == "" || w.config.Paused != nil && w.config.Paused() {
 		return nil
 	}
-	if err := os.MkdirAll(w.config.Dir, 0o700); err != nil {
-		return err
-	}
-	if err := Write(ctx, w.config.Dir, Header{Time: w.config.Now(), Cluster: cluster, Node: w.config.Node, Release: w.config.Release}, w.db); err != nil {
+	if err := w.store(ctx, Header{Time: w.config.Now(), Cluster: cluster, Node: w.config.Node, Release: w.config.Release}); err != nil {
 		return err
 	}
 	w.last = index
-	return w.deleteOld()
+	return nil
 }
 
 // deleteOld deletes this node's backups that are not kept, and what a write has left that was interrupted.

@@ -5,6 +5,8 @@ package systemd
 import (
 	"context"
 	"log/slog"
+	"net"
+	"os"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
@@ -15,7 +17,7 @@ import (
 // when check returns nil. If systemd has not started the process, Run only waits for ctx.
 func Run(ctx context.Context, check func(context.Context) error, restarts func() bool, log *slog.Logger) {
 	notify := func(state string) {
-		if _, err := daemon.SdNotify(false, state); err != nil {
+		if err := send(state); err != nil {
 			log.Warn("systemd not notified", "state", state, "error", err)
 		}
 	}
@@ -52,4 +54,25 @@ func Run(ctx context.Context, check func(context.Context) error, restarts func()
 			log.Warn("check failed: systemd restarts the node if this continues", "watchdog", interval, "error", err)
 		}
 	}
+}
+
+// sendTimeout is how long a notification waits for room in systemd's socket.
+const sendTimeout = time.Second
+
+// send is daemon.SdNotify with a timeout.
+func send(state string) error {
+	path := os.Getenv("NOTIFY_SOCKET")
+	if path == "" {
+		return nil
+	}
+	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: path, Net: "unixgram"})
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }()
+	if err := conn.SetWriteDeadline(time.Now().Add(sendTimeout)); err != nil {
+		return err
+	}
+	_, err = conn.Write([]byte(state))
+	return err
 }
