@@ -15,6 +15,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
 )
 
@@ -23,6 +24,8 @@ import (
 type Config struct {
 	// Node is the name of this node, which its messages contain.
 	Node string
+	// Money is the kind of this node's account. Messages name it while the node lacks the cluster's state.
+	Money strategy.Money
 	// TelegramToken is the token of a Telegram bot. Empty: no Telegram.
 	TelegramToken exchange.Secret
 	// TelegramChats are the ids of the chats that get messages and may send commands.

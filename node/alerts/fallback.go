@@ -66,7 +66,7 @@ func (f *fallback) check(ctx context.Context, now time.Time) error {
 	next.observe(now, overdue)
 	next.confirmSales(ctx, f.cluster)
 	if lines := next.take(now, f.config, linesByIssue(overdue)); len(lines) > 0 {
-		if err := f.send(ctx, header(o.Account.Money, f.config.Node)+fit(lines)); err != nil {
+		if err := f.send(ctx, f.header(o.Account.Money)+fit(lines)); err != nil {
 			return err
 		}
 	}

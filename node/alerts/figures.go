@@ -107,7 +107,7 @@ func (r *remote) daily(ctx context.Context, c command) (string, error) {
 	if len(c.arguments) > 0 {
 		var err error
 		if days, err = strconv.Atoi(c.arguments[0]); err != nil || days < 1 || days > maxDays {
-			return fmt.Sprintf("Name 1 to %d days, as in /daily 14", maxDays), nil
+			return active(fmt.Sprintf("Name 1 to %d days, as in /daily 14", maxDays)), nil
 		}
 	}
 	year, month, day := time.Now().In(zone).Date()

@@ -79,7 +79,7 @@ func (r *remote) poll(ctx context.Context, acting *errgroup.Group) error {
 	waiting, cancel := context.WithTimeout(ctx, pollTime+sendTimeout)
 	defer cancel()
 	updates, err := r.telegram.updates(waiting, r.offset, pollTime)
-	if err != nil {
+	if r.outages.record("Telegram commands", err) != nil {
 		return err
 	}
 	before := r.offset
@@ -140,7 +140,7 @@ func (r *remote) receive(ctx context.Context, u update, acting *errgroup.Group) 
 		author := auditlog.Author{Channel: auditlog.Telegram, User: strings.TrimPrefix(c.by, "Telegram user ")}
 		text, err := r.act(auditlog.WithAuthor(limited, author), c)
 		if err != nil {
-			text = "/" + c.name + " failed: " + err.Error()
+			text = active("/"+c.name) + " failed: " + err.Error()
 		}
 		r.reply(ctx, chat, r.headed(ctx, fit(strings.Split(text, "\n"))))
 		return nil

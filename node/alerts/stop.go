@@ -48,9 +48,9 @@ func (r *remote) stop(ctx context.Context, c command) (string, error) {
 	case len(selected) == 0 && given == "":
 		return "No strategy is running", nil
 	case len(selected) == 0:
-		return "No such strategy is running. /stop lists all", nil
+		return active("No such strategy is running. /stop lists all"), nil
 	case len(selected) > 1 || given == "":
-		lines := []string{"Nothing is stopped yet. To stop all buying, send /halt. To stop one strategy, send its command:"}
+		lines := []string{active("Nothing is stopped yet. To stop all buying, send /halt. To stop one strategy, send its command:")}
 		for _, s := range selected {
 			lines = append(lines, commandText("stop", s.words()...))
 		}
@@ -63,6 +63,6 @@ func (r *remote) stop(ctx context.Context, c command) (string, error) {
 	})
 	return r.ask(c, question, func(ctx context.Context) (string, error) {
 		warnings, err := r.cluster.Stop(ctx, selected[0])
-		return strings.Join(slices.Concat([]string{"Stopping " + name + ". /close lists the open positions"}, warnings), "\n"), err
+		return strings.Join(slices.Concat([]string{"Stopping " + name + active(". /close lists the open positions")}, warnings), "\n"), err
 	}), nil
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -126,7 +125,7 @@ func verbs(p *strategy.Position) (opened, closed string) {
 func reasonOf(p *strategy.Position, d *strategy.Decision, name string) string {
 	switch {
 	case name != "":
-		return inert(name)
+		return name
 	case p.Book == manual.Name && (d == nil || p.Exit == ""):
 		return "a manual order"
 	case d == nil:
@@ -145,21 +144,7 @@ func reasonOf(p *strategy.Position, d *strategy.Decision, name string) string {
 			conditions = append(conditions, t.Text+" ("+t.Detail+")")
 		}
 	}
-	return inert(cmp.Or(strings.Join(conditions, "; "), d.Action))
-}
-
-// active matches the start of what chats turn into a command, a link or a mention even in plain text: /halt, https://host,
-// @everyone and Slack's <!channel>.
-var active = regexp.MustCompile(`(?:^|[^\w<>])/\b|@\b|<[!#]`)
-
-// inert adds spaces to a script's text so that it stays text in a chat.
-func inert(text string) string {
-	return active.ReplaceAllStringFunc(text, func(match string) string {
-		if match[0] == '<' {
-			return "< " + match[1:]
-		}
-		return match + " "
-	})
+	return cmp.Or(strings.Join(conditions, "; "), d.Action)
 }
 
 // selectsTrade reports whether the configuration selects a trade. A liquidation is left to its critical alert, if that is sent.

@@ -5,12 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
-	"unicode/utf8"
 
 	"hedgehog/exchange/decimal"
-	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 )
 
@@ -94,7 +91,7 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 	w.left = min(w.left, left)
 	lines = append(lines, w.takeSummary(now, o)...)
 	if len(lines) > 0 {
-		w.queue(header(o.Account.Money, w.config.Node)+fit(lines), now)
+		w.queue(w.header(o.Account.Money)+fit(lines), now)
 	}
 	return err
 }
@@ -182,36 +179,4 @@ func signed(d decimal.Decimal) string {
 		return "+" + amount(d)
 	}
 	return amount(d)
-}
-
-// Sizes of messages in characters, which all services accept.
-const (
-	maxLine = 600
-	maxText = 1800
-)
-
-// fitting returns the number of lines that fit in a message.
-func fitting(lines []string) int {
-	size := 0
-	for i, line := range lines {
-		if size += min(utf8.RuneCountInString(line), maxLine) + 1; size > maxText {
-			return i
-		}
-	}
-	return len(lines)
-}
-
-// fit joins lines to a text of limited size, which says how many lines it lacks. It makes each line printable.
-func fit(lines []string) string {
-	kept := slices.Clone(lines[:fitting(lines)])
-	for i, line := range kept {
-		if runes := []rune(line); len(runes) > maxLine {
-			line = string(runes[:maxLine-1]) + "…"
-		}
-		kept[i] = human.Printable(line)
-	}
-	if left := len(lines) - len(kept); left > 0 {
-		kept = append(kept, fmt.Sprintf("and %d more", left))
-	}
-	return strings.Join(kept, "\n")
 }
