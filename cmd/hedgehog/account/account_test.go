@@ -65,6 +65,7 @@ func TestHaltAndResume(t *testing.T) {
 	} {
 		t.Run(test.args, func(t *testing.T) {
 			node.Answers["POST /api/v1/halt"] = api.Account{Money: strategy.RealMoney, Halt: test.halt}
+			node.Answers["/api/v1/account"] = node.Answers["POST /api/v1/halt"]
 			if says := programtest.MustRun(t, strings.Fields(test.args)...); says != test.says {
 				t.Errorf("says %q, want %q", says, test.says)
 			}
@@ -77,8 +78,22 @@ func TestHaltThroughAnIsolatedNodeDoesNotTrustItsPositions(t *testing.T) {
 	node := newNode(t)
 	node.Answers["/api/v1/cluster"] = api.ClusterStatus{Node: "n3", Isolated: true}
 	node.Answers["POST /api/v1/halt"] = api.Account{Halt: api.Halt{Level: strategy.HaltBuying}}
-	if says := programtest.MustRun(t, "halt"); !strings.Contains(says, "entries are blocked") || !strings.Contains(says, "node n3 is isolated") {
-		t.Errorf("says %q, want the halt and that n3 is isolated", says)
+	r := programtest.Run(t.Context(), "halt")
+	if r.Code != program.ExitFailure || !strings.Contains(r.Stdout, "entries are blocked") || !strings.Contains(r.Stderr, "node n3 is isolated") {
+		t.Errorf("%+v, want the halt, and a failure because n3 is isolated", r)
+	}
+}
+
+func TestHaltFailsOnANodeThatHasNotAppliedIt(t *testing.T) {
+	if testing.Short() {
+		t.Skip("waits five seconds for the node")
+	}
+	node := newNode(t)
+	node.Answers["/api/v1/positions?all=false&symbol="] = []api.Position{}
+	node.Answers["POST /api/v1/halt"] = api.Account{Halt: api.Halt{Level: strategy.HaltSell, TimeUS: commandtest.Noon}}
+	r := programtest.Run(t.Context(), "halt", "--sell", "--yes", "--json")
+	if r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "is behind") {
+		t.Errorf("%+v, want a failure because the node is behind", r)
 	}
 }
 

@@ -22,7 +22,8 @@ func HaltCommand() *cli.Command {
 			"command waits for that. Positions keep their stop-losses and other exits. It lasts until\n" +
 			"hedgehog resume, even across restarts. With --sell it says what was sold, missing and left, and the exit\n" +
 			"code is 1 if more than dust is left, such as coins that a restore has left\n" +
-			"without a strategy. It is always 1 while a buy order may still be open. Examples:\n\n" +
+			"without a strategy. It is always 1 while a buy order may still be open, or if the node cannot see\n" +
+			"the result because it is isolated or behind. Examples:\n\n" +
 			"  hedgehog halt --reason 'news about the exchange'\n" +
 			"  hedgehog halt --sell",
 		Flags: command.ClientFlags(

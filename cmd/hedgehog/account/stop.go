@@ -27,6 +27,8 @@ const (
 	// outcomeTimeout is how long it waits for orders whose outcome is unknown.
 	// That can take a minute to find out.
 	outcomeTimeout = 10 * time.Second
+	// applyTimeout is how long it waits until the node's own state has the halt.
+	applyTimeout = 5 * time.Second
 )
 
 // halted is what "hedgehog halt" prints as JSON.
@@ -75,11 +77,13 @@ func stop(c *cli.Context, node *api.Client, halt api.Halt) error {
 	if err != nil {
 		return err
 	}
-	if status, err := node.Cluster(c.Context); err == nil && status.Isolated { // another node has relayed the halt
-		return command.Print(c, halted{Account: account, Open: []strategy.Order{}}, func(w io.Writer) {
-			writeHalt(w, account, command.Zone(c))
-			_, _ = fmt.Fprintf(w, "node %s is isolated and cannot follow the orders; check on another node with: hedgehog trade positions\n", status.Node)
-		})
+	result := halted{Account: account, Open: []strategy.Order{}}
+	if err := awaitHalt(c.Context, node, account.Halt); err != nil {
+		for _, f := range buying { // the node's last news
+			result.addOrders(f)
+		}
+		return errors.Join(command.Print(c, result, func(w io.Writer) { writeHalt(w, account, command.Zone(c)) }),
+			fmt.Errorf("the halt is accepted, but buy orders and positions may still be open: %w; run this command again on another node", err))
 	}
 	var unclaimed api.Unclaimed
 	var errUnclaimed error
@@ -92,7 +96,6 @@ func stop(c *cli.Context, node *api.Client, halt api.Halt) error {
 			})
 		})
 	}
-	result := halted{Account: account, Open: []strategy.Order{}}
 	if err == nil {
 		reading.Wait()
 	}
@@ -109,6 +112,27 @@ func stop(c *cli.Context, node *api.Client, halt api.Halt) error {
 	errOpen := errStillOpen(result.Open) // addUnclaimed reports its own
 	errUnclaimed = errors.Join(errUnclaimed, result.addUnclaimed(unclaimed, halt.Level))
 	return errors.Join(command.Print(c, result, func(w io.Writer) { result.write(w, command.Zone(c)) }), errOpen, errLeft(result.Sales), errUnclaimed)
+}
+
+// awaitHalt waits until the node's own state has a halt that the cluster has accepted, or a later one that does as much. A node that
+// is isolated or behind can pass a halt on, but does not know which orders and positions there are.
+func awaitHalt(ctx context.Context, node *api.Client, accepted api.Halt) error {
+	if status, err := node.Cluster(ctx); err == nil && status.Isolated {
+		return fmt.Errorf("node %s is isolated, and cannot follow them", status.Node)
+	}
+	return command.Poll(ctx, applyTimeout, func(ctx context.Context) error {
+		account, err := node.Account(ctx)
+		switch h := account.Halt; {
+		case err != nil, h.TimeUS == accepted.TimeUS:
+			return err
+		case h.TimeUS < accepted.TimeUS:
+			return errors.New("the node is behind the cluster, and cannot follow them")
+		case h.Level == strategy.NotHalted, accepted.Level == strategy.HaltSell && h.Level != strategy.HaltSell:
+			return errors.New("the node shows a later change of the halt")
+		default:
+			return nil
+		}
+	})
 }
 
 // errStillOpen returns an error that names the buy orders that may still be filled and says why, or nil if there are none.
