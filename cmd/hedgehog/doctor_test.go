@@ -140,6 +140,17 @@ func TestServersThatReceiveUDPAreNotBlamedForOneThatDoesNot(t *testing.T) {
 	}
 }
 
+func TestSilentNodeWithOpenPortsPointsToTheMTU(t *testing.T) {
+	node := newNode(t, []api.PortCheck{
+		port("n2", "n1", "TCP 7947", true), port("n2", "n1", "UDP 7946", true),
+		port("n2", "n3", "TCP 7947", true), port("n2", "n3", "UDP 7946", false), // the kernel accepts connections for a paused process
+	}, nil)
+	node.Missing = "n1,n3"
+	findings, _ := examine(t, "--node", node.URL, "--data-dir", t.TempDir())
+	check(t, findings, "ports", "problem", "n1 is running", "MTU")
+	check(t, findings, "ports", "problem", "n3 did not answer")
+}
+
 func TestDoctorRecommendsTheProfileForTheRoundTrip(t *testing.T) {
 	for _, test := range []struct {
 		profile       string

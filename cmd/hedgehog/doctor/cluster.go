@@ -115,6 +115,12 @@ func (e *examination) checkPorts(ctx context.Context, status api.ClusterStatus) 
 		e.problem("ports", "%s cannot reach %s of %s at %s: %sallow it in the firewall there for connections from all nodes", d.from, strings.Join(closed[d], ", "), d.to, host[d.to], start)
 	}
 	for _, name := range silent {
+		// The checks of ports send only small packets, and only a running node answers over UDP.
+		if d := (direction{status.Node, name}); all[d] > 0 && len(closed[d]) == 0 && reached[name] {
+			e.problem("ports", "%s is running and its ports are open, but it answers no calls: unless it is overloaded, large packets are lost; "+
+				"try 'ping -s 9000' with its address, and if there is no reply, lower the MTU of the network or VPN on all servers", name)
+			continue
+		}
 		e.problem("ports", "%s did not answer, so its connections to the other nodes are unknown: run 'hedgehog doctor' there", name)
 	}
 	switch {
