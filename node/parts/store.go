@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"slices"
 
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
@@ -31,6 +32,7 @@ func (s store) Write(ctx context.Context, b collector.Batch) error {
 type bufferedStore struct {
 	store
 	symbol string
+	paper  bool
 }
 
 // Write implements collector.Store.
@@ -38,7 +40,11 @@ func (s bufferedStore) Write(ctx context.Context, b collector.Batch) error {
 	if len(b.Others) > 0 {
 		return s.store.Write(ctx, b)
 	}
-	return s.db.Market.WriteBuffered(ctx, s.symbol, market.Batch{Trades: b.Trades, Orders: b.Orders, Candles: b.Candles})
+	err := s.db.Market.WriteBuffered(ctx, s.symbol, market.Batch{Trades: b.Trades, Orders: b.Orders, Candles: b.Candles})
+	if err == nil && s.paper && slices.ContainsFunc(b.Orders, func(u *exchange.OrderUpdate) bool { return len(u.Fills) > 0 }) {
+		return s.db.File.Commit(ctx) // after a crash, there is no exchange to ask for the fills
+	}
+	return err
 }
 
 // LastCandle implements aggregator.Store.

@@ -92,7 +92,7 @@ func (r *Runner) collectPart(symbol string, topics []bus.Topic) *part {
 	sub := r.bus.Subscribe(bus.Options{Name: partCollect + " " + symbol}, topics...)
 	config := r.collectorConfig()
 	config.BeforeFirstTrade = func(ctx context.Context, first int64) error { return r.beginCollecting(ctx, symbol, first) }
-	c := collector.New(config, sub, r.config.Store(bufferedStore{store{r.db}, symbol}), r.log)
+	c := collector.New(config, sub, r.config.Store(bufferedStore{store{r.db}, symbol, r.config.Paper}), r.log)
 	r.view(symbol).collector.Store(c)
 	return &part{name: partCollect, run: c.Run, release: func() {
 		sub.Close()
