@@ -8,8 +8,10 @@ import (
 	"hedgehog/data/bus"
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
 	"hedgehog/node/access"
 	"hedgehog/node/account"
+	"hedgehog/node/alerts"
 	"hedgehog/node/app"
 	"hedgehog/node/backup"
 	"hedgehog/node/check"
@@ -20,6 +22,7 @@ import (
 	"hedgehog/node/member"
 	"hedgehog/node/metrics"
 	"hedgehog/node/parts"
+	"hedgehog/node/problems"
 	"hedgehog/node/symbols"
 	"hedgehog/node/trading"
 	"hedgehog/node/unclaimed"
@@ -50,6 +53,7 @@ type components struct {
 	checker  *check.Checker
 
 	backups       *backup.Writer
+	alerts        *alerts.Alerts
 	disk          *diskWatch
 	monitor       *health.Monitor
 	clusterEvents *app.Events
@@ -66,7 +70,7 @@ func (n *Node) build(r resources) (p *components, err error) {
 	p.metrics = metrics.New(n.env.Now, func(ctx context.Context) (metrics.Snapshot, error) { return p.bot.Metrics.Snapshot(ctx) }, log)
 	db.File.OnWrite(p.metrics.ObserveWrite)
 	p.backups = backup.New(backup.Config{
-		Dir: c.BackupDir, Node: c.Name, Release: c.Version, Every: c.BackupEvery, Now: n.env.Now,
+		Dir: c.BackupDir, Node: c.Name, Release: c.Version, Every: c.BackupEvery, Now: n.env.Now, WriteFile: n.env.WriteBackup,
 		Paused: func() bool { return len(p.member.Differs()) > 0 },
 	}, db.Replicated, p.member.Cluster, log)
 	if p.exchange, err = n.openExchange(db, p.member); err != nil {
@@ -81,15 +85,28 @@ func (n *Node) build(r resources) (p *components, err error) {
 	tokens := access.New(httpapi.CookieName(c.Name, r.api.Addr()), n.env.Now)
 	p.bot = app.New(n.appConfig(p.exchange.url, p.exchangeTime), app.Node{
 		DB: db, Member: p.member, Symbols: p.symbols, Parts: p.runner, Books: p.books, Risk: p.risk, Check: p.checker, Client: p.exchange.client,
-		Bus: p.events, Events: p.clusterEvents, Access: tokens, Account: p.watcher, Unclaimed: p.search, Backups: p.backups,
-		Workers: p.workers, Imports: p.importer, Copies: p.copier,
+		Bus: p.events, Events: p.clusterEvents, Access: tokens, Account: p.watcher, Unclaimed: p.search,
+		Workers: p.workers, Imports: p.importer, Copies: p.copier, Outputs: func() problems.Outputs { return n.outputs(p) },
 	}, log)
-	serverConfig := httpapi.Config{Node: c.Name, Version: c.Version, TLS: c.HTTPCert != "", Joining: len(c.Join) > 0}
+	if n.mayTrade() {
+		c.Alerts.Money = n.account(sim.Prices{}).Money
+	}
+	p.alerts = alerts.New(c.Alerts, p.bot.Alerts, log)
+	serverConfig := httpapi.Config{Node: c.Name, Version: c.Version, TLS: c.HTTPCert != "", Joining: len(c.Join) > 0, DataDir: c.DataDir}
 	if r.signals != nil {
 		serverConfig.SignalPort = r.signals.Addr().(*net.TCPAddr).Port
 	}
 	p.server = httpapi.New(serverConfig, p.bot, p.member, tokens, p.metrics, log)
 	return p, nil
+}
+
+// outputs returns what is wrong with the node's optional outputs.
+func (n *Node) outputs(p *components) problems.Outputs {
+	o := problems.Outputs{Backup: p.backups.Problem(), FailingAlerts: p.alerts.Failing()}
+	if n.env.Log != nil {
+		o.LogErr = n.env.Log.Err()
+	}
+	return o
 }
 
 // buildTrading creates the components that use the exchange.
@@ -131,7 +148,7 @@ func (n *Node) buildTrading(p *components) {
 
 func (n *Node) partsConfig(traits exchange.Traits, writes *health.Writes, exchangeTime func() exchange.Micros) parts.Config {
 	return parts.Config{
-		Exchange: n.config.Exchange, KeepsIDs: n.exchange.KeepsTradeIDs, Traits: traits, MayTrade: n.mayTrade(),
+		Exchange: n.config.Exchange, KeepsIDs: n.exchange.KeepsTradeIDs, Traits: traits, MayTrade: n.mayTrade(), Paper: n.exchange.Paper,
 		MaxBackfill: n.config.MaxBackfill, WatermarkAge: n.env.WatermarkAge, Jitter: n.env.Jitter, Now: n.env.Now,
 		ExchangeTime: exchangeTime,
 		Store:        func(s collector.Store) collector.Store { return writes.Watch(n.env.Store(s)) },

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -15,6 +16,7 @@ import (
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
 	"hedgehog/node/httpapi"
+	"hedgehog/node/logqueue"
 	"hedgehog/node/member"
 )
 
@@ -28,6 +30,10 @@ type Environment struct {
 	Exchange func(*exchange.Config)
 	// Store may wrap the store of collectors.
 	Store func(collector.Store) collector.Store
+	// Log is the queue that the node's logger writes to, whose problem the node reports. Nil: there is none.
+	Log *logqueue.Queue
+	// WriteBackup is backup.Config.WriteFile.
+	WriteBackup func(path string, write func(io.Writer) error) error
 	// DiskSpace returns the free bytes and the size of the file system with a directory. Nil: the node does not
 	// watch the disk.
 	DiskSpace func(dir string) (free, total int64, err error)

@@ -45,6 +45,7 @@ type nodeFaults struct {
 	stalled     atomic.Bool // its renewals are lost
 	callsFail   atomic.Bool // all of its calls to other nodes, but not Raft
 	diskIsShort atomic.Bool
+	outputs     outputFaults
 	commitTime  atomic.Int64 // the time that the node needs for each command while it leads
 	tradersHang atomic.Bool
 	raftHangs   atomic.Bool             // as far as its probe can tell
@@ -77,6 +78,7 @@ func (c *faultyCluster) collect(symbols ...string) {
 func (c *faultyCluster) start(name string) {
 	f, env := c.faults[name], environment(c.t)
 	env.Exchange = f.route.use(name)
+	f.outputs.install(c.t, &env)
 	env.Store = func(s collector.Store) collector.Store { return failingStore{s, &f.writesFail} }
 	env.DiskSpace = func(string) (free, total int64, err error) {
 		if f.diskIsShort.Load() {

@@ -123,6 +123,9 @@ func openNode(t testing.TB, token access.Secret, env node.Environment, change fu
 	if testing.Verbose() {
 		lines = io.MultiWriter(log, t.Output())
 	}
+	if env.Log != nil {
+		lines = io.MultiWriter(lines, env.Log)
+	}
 	n, err := node.New(env, config, slog.New(checkedHandler{Handler: slog.NewTextHandler(lines, nil), t: t}))
 	if err != nil {
 		t.Fatalf("node: %v", err)

@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -8,10 +9,12 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/api"
+	"hedgehog/storage"
 )
 
 func TestPaperOrdersFillAfterARestart(t *testing.T) {
@@ -146,5 +149,28 @@ func TestAccountHasTheFeesOfTheExchange(t *testing.T) {
 	m.tradeUntil(t, n, "0.5", "the account's fees", func(api.SymbolStatus) bool {
 		a, _ := n.Account(t.Context())
 		return a.Fees != nil && a.Fees.String() == "0.1 % for makers, 0.1 % for takers"
+	})
+}
+
+// Another process sees only what would survive kill -9.
+func TestPaperFillsAreCommittedAtOnce(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{configure: func(_ *problemRun, c *node.Config) {
+			at := binance.At(c.Exchange)
+			c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "paper", at.RESTURL, at.StreamURL, at.APIURL
+		}})
+		db, err := storage.OpenReadOnly(t.Context(), filepath.Join(r.dirs["n1"], "hedgehog.db"))
+		r.must(err)
+		defer func() { _ = db.Close() }()
+		for want := 1; want <= 3; want++ {
+			steps{userSends("POST /orders", `{"symbol":"XRPUSDT","side":"BUY","quantity":"101","price":"0.49"}`)}.run(r)
+			time.Sleep(130 * time.Millisecond)
+			r.exchange.trade(t, nextTradeID(r.exchange), "0.48")
+			time.Sleep(10 * time.Millisecond)
+			if fills, err := db.Market.LatestFills(t.Context(), "XRPUSDT", 0, 10); err != nil || len(fills) != want {
+				t.Fatalf("%d fills in the file, %v; want %d", len(fills), err, want)
+			}
+			time.Sleep(2 * time.Second)
+		}
 	})
 }

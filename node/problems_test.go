@@ -121,6 +121,11 @@ var problemCases = map[string]problemCase{
 		configure: func(r *problemRun, c *node.Config) { c.BackupDir, c.BackupEvery = r.backups, 20*time.Second },
 		cause:     steps{func(r *problemRun) { r.must(os.RemoveAll(r.backups)); writeFile(r.t, r.backups, "") }, userBuys},
 		fix:       steps{func(r *problemRun) { r.must(os.Remove(r.backups)) }}},
+	"hung backup directory": {alerts: "WARNING: backup n1", configure: withOutputs,
+		cause: steps{outputHangs("backups"), userBuys}, fix: steps{outputHangs("")}},
+	"unread log": {alerts: "WARNING: log n1", cause: steps{outputHangs("log"), userBuys}, fix: steps{outputHangs("")}},
+	"silent heartbeat service": {alerts: "WARNING: alerts n1", within: 3 * time.Minute, configure: withOutputs,
+		cause: steps{outputHangs("heartbeat.invalid")}, fix: steps{outputHangs("")}},
 
 	"rejected key": {alerts: "CRITICAL: api key n1", cause: steps{routeBecomes(routeRejected)}, fix: steps{routeBecomes(routeOpen)}},
 	"blocked websockets": {alerts: "WARNING: stream n1, CRITICAL: silent symbol XRPUSDT", given: withTrailing,

@@ -9,7 +9,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"hedgehog/cluster"
-	"hedgehog/node/alerts"
 	"hedgehog/node/member"
 	"hedgehog/node/systemd"
 	"hedgehog/storage/replicated"
@@ -17,12 +16,11 @@ import (
 
 // services returns the components that the membership calls and runs.
 func (n *Node) services(p *components) member.Services {
-	alerter := alerts.New(n.config.Alerts, p.bot.Alerts, n.log)
 	return member.Services{
-		Parts: p.runner, Events: p.clusterEvents, Codec: p.clusterEvents, Tasks: append(n.tasks(p), alerter.RunFallback),
+		Parts: p.runner, Events: p.clusterEvents, Codec: p.clusterEvents, Tasks: append(n.tasks(p), p.alerts.RunFallback),
 		Health: p.monitor.Health,
 		Leader: []func(context.Context) error{
-			p.bot.Reconciler.ReconcileDaily, p.bot.Claims.EnforceHalt, p.bot.Baskets.ChooseMembers, alerter.Run,
+			p.bot.Reconciler.ReconcileDaily, p.bot.Claims.EnforceHalt, p.bot.Baskets.ChooseMembers, p.alerts.Run,
 		},
 		StateChanged: func(stored replicated.ClusterState, before, changed *cluster.State) error {
 			n.keepName(before, changed)
@@ -36,7 +34,7 @@ func (n *Node) services(p *components) member.Services {
 // tasks returns what runs while the node can commit changes to the cluster's state.
 func (n *Node) tasks(p *components) []func(context.Context) error {
 	tasks := []func(context.Context) error{
-		p.books.Settings.Run, p.runner.ReportWatermarks,
+		p.books.Settings.Run, p.runner.ReportWatermarks, p.server.CatchUp,
 		func(ctx context.Context) error { return p.books.Fees.Refresh(ctx, p.runner) },
 		p.risk.ReportMarks, p.risk.ApplyStandingRules, p.claim.Run, p.monitor.Run, p.copier.Run, p.member.Replicas().SetAside,
 		func(ctx context.Context) error { return p.exchange.shareLimits(ctx, p.member) },

@@ -41,8 +41,8 @@ type Status struct {
 	replays     *Replays
 	log         *slog.Logger
 
-	exchangeTime  func() exchange.Micros
-	backupProblem func() string // empty: there is none
+	exchangeTime func() exchange.Micros
+	outputs      func() problems.Outputs
 }
 
 // Get returns the status of this node, with that of all active symbols in the cluster.
@@ -134,7 +134,7 @@ func (st *Status) exchangeStatus() api.ExchangeStatus {
 func (st *Status) issues(symbols []api.SymbolStatus) []api.Issue {
 	n := problems.Node{
 		Name: st.member.Name(), Time: st.exchangeTime(), Health: st.health(), Quorum: st.member.Raft().Quorum,
-		SymbolsErr: st.symbols.Status().Err, BackupProblem: st.backupProblem(), OverloadedSince: st.books.Steps.OverloadedSince(st.exchangeTime()),
+		SymbolsErr: st.symbols.Status().Err, Outputs: st.outputs(), OverloadedSince: st.books.Steps.OverloadedSince(st.exchangeTime()),
 	}
 	n.Successor = len(n.Health.Faults) > 0 && st.member.HasSuccessor()
 	if st.account != nil {

@@ -72,6 +72,9 @@ func (p *signalPort) post(w http.ResponseWriter, r *http.Request, path string) e
 	if !ok || r.Method != http.MethodPost {
 		return errNoSignalPath
 	}
+	if err := p.srv.catchUp.await(r.Context(), briefWait); err != nil { // the secret may have been replaced
+		return err
+	}
 	name, inPath, _ := strings.Cut(rest, "/")
 	secret := access.Secret(inPath)
 	if bearer, ok := access.BearerToken(r); ok && secret == "" {

@@ -158,6 +158,9 @@ func (m *Member) Waiting() string {
 	}
 }
 
+// Founding reports whether this node is the first of a cluster that has had no leader yet.
+func (m *Member) Founding() bool { return m.identity.Load().founding }
+
 // finishBootstrap removes the mark from the stored id. It is called when this node leads.
 func (m *Member) finishBootstrap() {
 	id := *m.identity.Load()

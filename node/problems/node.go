@@ -24,10 +24,17 @@ type Node struct {
 	SymbolsErr        error  // why the exchange's symbols cannot be read
 	Discarded         string // the directory with a state that a rebuild has discarded
 	DamageNote        string // the file that describes repaired damage of its Raft directory
-	BackupProblem     string
+	Outputs           Outputs
 	Sales             []BlockedSale
 	OverloadedSince   exchange.Micros // see trading.StepQueue
 	UnreadBills       exchange.Micros // the earliest of its traders; see trading.Status
+}
+
+// Outputs is what is wrong with the outputs that a node can trade without.
+type Outputs struct {
+	LogErr        error
+	Backup        string   // the text of the problem
+	FailingAlerts []string // names of services
 }
 
 // unreadAfter is how long bills may be unreadable before that is an issue. It covers a second attempt.
@@ -79,8 +86,16 @@ func OfNode(n *Node) (issues []api.Issue) {
 		add(api.Warning, issueRebuilt, fmt.Sprintf("Node %s had a damaged Raft log, and has rebuilt it from its database. "+
 			"Check its disk, and delete %s to end this warning.", n.Name, n.DamageNote))
 	}
-	if n.BackupProblem != "" {
-		add(api.Warning, issueBackup, n.BackupProblem)
+	if n.Outputs.Backup != "" {
+		add(api.Warning, issueBackup, n.Outputs.Backup)
+	}
+	if err := n.Outputs.LogErr; err != nil {
+		add(api.Warning, issueLog, fmt.Sprintf("Node %s cannot write its log: %v. This does not affect trading. "+
+			"Check the journal, container runtime or file that gets the log, or press Ctrl-Q in the node's terminal.", n.Name, err))
+	}
+	if failing := n.Outputs.FailingAlerts; len(failing) > 0 {
+		add(api.Warning, issueAlerts, fmt.Sprintf("The latest requests of node %s have failed for %s, so messages may be late or lost. "+
+			"Read its log, and run 'hedgehog alerts test' there.", n.Name, strings.Join(failing, ", ")))
 	}
 	if n.OverloadedSince != 0 && !n.Health.Has(cluster.FaultStalled) { // otherwise the cause is the same
 		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueOverload, Node: n.Name, Since: n.OverloadedSince,

@@ -45,6 +45,8 @@ const (
 	issueBehind    = "behind"
 	issueUnstable  = "unstable node"
 	issueBackup    = "backup"
+	issueLog       = "log"
+	issueAlerts    = "alerts"
 	issueOverload  = "overload"
 
 	issueOrder      = "order refused"

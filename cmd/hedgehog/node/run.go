@@ -79,6 +79,7 @@ func runOnce(c *cli.Context, addresses *detector) error {
 	if err != nil {
 		return err
 	}
+	env.Log = queue
 	if err := reserved.choosePorts(c, &config, early); err != nil {
 		return err
 	}
