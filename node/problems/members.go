@@ -49,7 +49,7 @@ func (m *Members) issues(now time.Time) (issues []api.Issue) {
 		case n.State == gossip.Alive && slices.Contains(m.Missing, n.Name):
 			add(api.Warning, issueNode, n.Name, "Node %s does not answer: run 'hedgehog doctor' there.", n.Name)
 		case len(m.Broken[n.Name]) > 0:
-			add(api.Warning, issueNetwork, n.Name, "Node %s %s: run 'hedgehog doctor' to find the closed port.", n.Name, BrokenText(m.Broken[n.Name]))
+			add(api.Warning, issueNetwork, n.Name, "Node %s %s: run 'hedgehog doctor' to check the ports and the network.", n.Name, BrokenText(m.Broken[n.Name]))
 		case n.Heard: // its broken link is reported once it has lasted
 		case state == api.StateFailed && (n.Meta.Started != 0 || started):
 			add(api.Warning, issueNode, n.Name, "Node %s has failed: restart it, or remove it with 'hedgehog cluster remove %[1]s'.", n.Name)
@@ -118,7 +118,7 @@ func (m *Members) withoutLeader(issues, own []api.Issue) []api.Issue {
 			"without this node, so what it shows is outdated. Stop all nodes, install this release on each, and start them again.", strings.Join(older, ", "))}
 	case unreachable != "":
 		return append(issues, critical(issueIsolated, self, "Node %s cannot reach the leader %s, which is alive. It owns no symbols and accepts no changes, "+
-			"but other nodes can continue. Run 'hedgehog doctor' to find the closed port.", self, unreachable))
+			"but other nodes can continue. Run 'hedgehog doctor' to check the ports and the network.", self, unreachable))
 	case m.Quorum:
 		return issues
 	case m.Uptime <= startupTime:
