@@ -12,6 +12,7 @@ import (
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
@@ -213,6 +214,7 @@ func TestConfirmWithoutATerminalRefusesOnlyWhatItWouldAsk(t *testing.T) {
 			node := nodeWithEffects(t, riskyEffects())
 			for lines, dryRun := range map[string]*api.DryRun{
 				riskyWarning:           node.DryRun,
+				"warning: too near\n":  {Warnings: []string{"too near"}},
 				"note: it timed out\n": {Effects: api.Effects{Unknown: []string{"it timed out"}}},
 				"note: the node runs an earlier release, which cannot forecast a change\n": nil,
 			} {
@@ -274,6 +276,17 @@ func TestConfirmedEffectsArePrintedAgainOnlyWithOtherConcerns(t *testing.T) {
 		if code != program.ExitOK || strings.Contains(said, "at a later price") != want {
 			t.Errorf("%s after the commit: exit code %d, output\n%s", concern, code, said)
 		}
+	}
+}
+
+func TestSaleIsPrintedIfOnlyANearStopWasConfirmed(t *testing.T) {
+	near := api.Effect{Symbol: "XRPETH", Book: "grid", Concerns: []api.Concern{api.Sells}, Text: "the stop may sell at once"}
+	node, sale := nodeWithEffects(t, &api.Effects{Books: []api.Effect{near}}), near
+	sale.Sells, sale.Text = decimal.New(5, 0), "sells 5 XRP now"
+	node.Effects = &api.Effects{Books: []api.Effect{sale}}
+	said, code := programtest.RunOnTerminal(t, "y\n", "trade", "settings", "XRPETH", "--stop-loss", "1%", "--confirm")
+	if code != program.ExitOK || !strings.Contains(said, sale.Text) {
+		t.Errorf("exit code %d, output\n%s", code, said)
 	}
 }
 

@@ -101,7 +101,7 @@ func confirmEffects(c *cli.Context, dryRun func() (api.DryRun, error)) (*api.Eff
 		result.Effects.Unknown = []string{err.Error()}
 	case err != nil:
 		return nil, err
-	case len(risks(&result.Effects)) == 0:
+	case len(risks(&result.Effects))+len(result.Warnings) == 0:
 		return nil, nil
 	}
 	PrintEffects(c, &result.Effects)
@@ -139,7 +139,7 @@ func risks(e *api.Effects) []string {
 	all := slices.Clone(e.Unknown)
 	for i := range e.Books {
 		if b := &e.Books[i]; len(b.Concerns) > 0 {
-			all = append(all, fmt.Sprint(b.Symbol, "/", b.Book, b.Concerns))
+			all = append(all, fmt.Sprint(b.Symbol, "/", b.Book, b.Concerns, b.Sells.IsZero()))
 		}
 	}
 	return all
