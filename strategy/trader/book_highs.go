@@ -23,6 +23,9 @@ func (b *Book) Highs() (highs []High) {
 	return highs
 }
 
+// TracksHigh reports whether the strategy's latest decision has used the Highs.
+func (b *Book) TracksHigh() bool { return b.tracksHigh }
+
 // RaiseHighs raises the highs of positions to prices that the book may have missed. It does nothing and reports false while the
 // book's own price is from before asOf.
 func (b *Book) RaiseHighs(now, asOf exchange.Micros, reached []High) bool {
