@@ -3,20 +3,26 @@ package node_test
 import (
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"maps"
+	"net"
 	"net/http"
 	"reflect"
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"hedgehog/cluster/consensus"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/line"
 	"hedgehog/node"
 	"hedgehog/node/api"
+	"hedgehog/node/member"
+	"hedgehog/storage/storagetest"
 )
 
 // apiCall is a route such as "POST /halt" with a body; see farRun.send.
@@ -36,6 +42,7 @@ var (
 	holdsHalf    = startsPortfolio(`"weights":{FIRST:"0.5"},"trading":{"budget":"2000","stop_loss":"0.1"}`)
 	holdsFuture  = startsPortfolio(`"weights":{FIRST:"1"},"trading":{"budget":"1000","leverage":10}`)
 	stopsFirst   = apiCall{"PATCH /symbols", `{"symbols":[FIRST],"change":{"trading":{"status":"stopping"}}}`}
+	startsGrid   = apiCall{"POST /symbols/start", `{"symbols":ALL,"trading":{"strategy":"grid","budget":"2000","stop_loss":"0.3","params":{"width":"0.2"}}}`}
 	halts        = apiCall{"POST /halt", `{"level":"halt"}`}
 )
 
@@ -66,6 +73,17 @@ var effectCases = map[string]struct {
 	"tighter trailing stop": {given: []apiCall{holdsHalf, {"PATCH /baskets/p", `{"trading":{"trailing_stop":"0.5"}}`}},
 		prices: []int64{104, 92}, change: apiCall{"PATCH /baskets/p", `{"trading":{"trailing_stop":"0.11"}}`},
 		want: "[sells] p: sells 9.9 CAAX (910.80 USDT) now, by its trailing stop", orders: "bought 10, sold 9.9"},
+	"nearest of several stops": {given: []apiCall{startsGrid}, prices: []int64{91}, change: setsBook("grid", `"stop_loss":"0.055"`),
+		want:   "[sells] grid: stop 64.4 → 86.94; at a price of 91, the stop at 90.72 may sell at once",
+		orders: "5 limit orders, bought 2, bought 2.1, stop 86.94, stop 90.72"},
+	"buy orders without their stop": {given: []apiCall{startsGrid}, change: setsBook("grid", `"stop_loss":"0"`),
+		want: "[looser_stop] grid: its 5 open entry orders can fill without getting a stop", orders: "5 limit orders"},
+	"take-profit that is reached soon": {given: []apiCall{addsScript, startsScript, setsBook("mine", `"take_profit":"0.2"`)},
+		prices: []int64{104}, change: setsBook("mine", `"take_profit":"0","take_profit_table":"0m=20%,1m=1%"`),
+		want: "[sells] mine: at a price of 104, its take-profit sells at 2000-01-01 00:03 UTC", orders: "bought 2, sold 1.9"},
+	"lower drift": {given: []apiCall{startsPortfolio(`"weights":{FIRST:"0.5"},"trading":{"budget":"2000"}`)},
+		prices: []int64{150}, change: startsPortfolio(`"drift":"0.03"`),
+		want: "[sells] p: sells 1.6 CAAX (240.00 USDT) now", orders: "bought 10, sold 1.6"},
 	"exits off": {given: []apiCall{addsScript, startsScript, stopsFirst}, change: setsBook("mine", `"exits_off":true`),
 		want: "[looser_stop] mine: its exits are off, and only its orders at the exchange stay", orders: "bought 2, stop 95"},
 	"unassign with buy orders": {given: []apiCall{{"POST /symbols/start", `{"symbols":ALL,"trading":{"strategy":"grid","budget":"2000"}}`}},
@@ -194,6 +212,94 @@ func TestChangeWithoutPricesIsMadeAndStillWarnsOfALooserStop(t *testing.T) {
 	})
 }
 
+func TestDriftWithoutPricesHasANote(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newFarRun(t, "binance", 1, 1).start()
+		r.send(holdsHalf.route, holdsHalf.body)
+		r.untilAll(isStopAt(90))
+		time.Sleep(5 * time.Second)
+		r.line.Stall(10*time.Second, line.Down)
+		e := r.effectsOf("POST /dry-run/baskets/p/start", `{"drift":"0.01"}`)
+		if want := []string{"note: portfolio p may trade at once: the exchange has sent no price"}; !slices.Equal(e.Lines(), want) {
+			t.Errorf("%q, want %q", e.Lines(), want)
+		}
+	})
+}
+
+func TestDriftOfAnotherPortfolioIsNoEffect(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newFarRun(t, "binance", 1, 1).start()
+		r.send("POST /baskets/p/start", `{"weights":{FIRST:"0.5"},"drift":"0.03","trading":{"budget":"2000"}}`)
+		time.Sleep(12 * time.Second)
+		r.price.Store(150)
+		for range 12 { // until the node has reported the price
+			time.Sleep(time.Second)
+			e := r.effectsOf("POST /dry-run/baskets/other/start", `{"weights":{FIRST:"1"},"trading":{"budget":"300"}}`)
+			if len(e.Lines()) != 1 || e.Risky {
+				t.Fatalf("%q, want only the new portfolio's purchase", e.Lines())
+			}
+		}
+		if !strings.Contains(r.ordersText(), "sold") {
+			t.Errorf("orders %q, want a sale because of the drift", r.ordersText())
+		}
+	})
+}
+
+// heldListener accepts connections that deliver nothing before a time, in nanoseconds since 1970.
+type heldListener struct {
+	net.Listener
+	until *atomic.Int64
+}
+
+type heldConn struct {
+	net.Conn
+	until *atomic.Int64
+}
+
+func (l heldListener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	return heldConn{c, l.until}, err
+}
+
+func (c heldConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	time.Sleep(time.Until(time.Unix(0, c.until.Load())))
+	return n, err
+}
+
+func TestFollowerThatLagsRemovesNoStopSilently(t *testing.T) {
+	const warning, note = "warning: CAAXUSDT/p: stop 95 → none", "note: this node may be behind the cluster"
+	inVirtualTime(t, func(t *testing.T) {
+		leader := newFarRun(t, "binance", 1, 1)
+		c := startClusterWith(t, leader.exchange, func(c *node.Config) { c.LoopbackOnly, c.Profile = false, "wan" }, "n1")
+		leader.testNode = c.nodes["n1"]
+		leader.send("POST /baskets/p/start", `{"weights":{FIRST:"0.5"},"trading":{"budget":"2000"}}`)
+		leader.send("POST /cluster/pin", `{"symbols":ALL,"node":"n1"}`)
+		leader.untilAll(isBought)
+		deadline, open := new(atomic.Int64), c.env.OpenConsensus
+		c.env.OpenConsensus = func(c consensus.Config, m consensus.StateMachine, l net.Listener, d consensus.Dial,
+			log *slog.Logger) (member.Consensus, error) {
+			return open(c, m, heldListener{l, deadline}, d, log)
+		}
+		c.dirs["n2"] = storagetest.Dir(t)
+		c.start("n2")
+		follower := &farRun{t: t, testNode: c.nodes["n2"], symbols: leader.symbols}
+		for _, route := range []string{"PATCH /dry-run/baskets/p", "PATCH /baskets/p"} {
+			for lag, want := range map[time.Duration]string{time.Second: warning, 4 * time.Second: note} {
+				leader.send("PATCH /baskets/p", `{"trading":{"stop_loss":"0"}}`)
+				time.Sleep(20 * time.Second)
+				deadline.Store(time.Now().Add(lag).UnixNano())
+				leader.send("PATCH /baskets/p", `{"trading":{"stop_loss":"0.05"}}`)
+				leader.untilAll(isStopAt(95))
+				e := follower.effectsOf(route, `{"trading":{"stop_loss":"0"}}`)
+				if lines := e.Lines(); len(lines) != 1 || !strings.HasPrefix(lines[0], want) {
+					t.Errorf("%s with a lag of %s: %q, want %q", route, lag, lines, want)
+				}
+			}
+		}
+	})
+}
+
 func TestDryRunFailsAndWarnsAsItsChangeWould(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		r := newFarRun(t, "binance", 1, 1).start()
@@ -234,9 +340,16 @@ func TestForecastNamesTheBooksThatItHasNotRun(t *testing.T) {
 	})
 }
 
-// The script runs in a process, and therefore in real time. Its next candle is a day away.
-func TestForecastHasWhatAScriptDecidesWhenItsExitsChange(t *testing.T) {
-	t.Parallel()
+// scriptRun is a node whose script has bought at 0.5. The script runs in a process, and therefore in real time. Its next candle is a
+// day away.
+type scriptRun struct {
+	t *testing.T
+	m *testExchange
+	n *testNode
+}
+
+// newScriptRun takes the lines with which the script decides about its position.
+func newScriptRun(t *testing.T, lines ...string) scriptRun {
 	m := newExchange(t)
 	err := m.engine.Trade(exchange.TradeEvent{Symbol: "XRPUSDT", ID: 1, Price: exchange.MustParseUnits("0.5"), Quantity: 1000e8,
 		TradeTime: exchange.MicrosOf(m.engine.Now().Add(-25 * time.Hour))})
@@ -245,18 +358,55 @@ func TestForecastHasWhatAScriptDecidesWhenItsExitsChange(t *testing.T) {
 	}
 	n := startNode(t, func(c *node.Config) { c.Exchange = m.url })
 	n.mustAddScript(t, api.NewScript{Name: "mine", Source: "timeframe, warmup = '1d', 1\ndef decide(m):\n" +
-		"    if m.price > 0.55: return sell() if m.held else None\n    return None if m.held else buy(spend = 50)"})
+		"    if not m.held: return None if m.price > 0.55 else buy(spend = 50)\n    " + strings.Join(lines, "\n    ")})
 	change := allPartsWith(`"strategy":"mine","stop_loss":"0.1"`)
 	change.Book = "mine"
 	n.mustChange(t, "XRPUSDT", change)
 	waitForStream(t, n)
-	stops := func() int { return len(m.engine.OpenOrders("hedgehog", "XRPUSDT")) }
-	m.tradeUntil(t, n, "0.5", "the stop", func(api.SymbolStatus) bool { return stops() == 1 })
+	m.tradeUntil(t, n, "0.5", "the stop", func(api.SymbolStatus) bool { return len(m.openOrders(t)) == 1 })
+	return scriptRun{t, m, n}
+}
+
+func (r scriptRun) moveTo(price string) {
 	began := time.Now()
-	m.tradeUntil(t, n, "0.6", "a new reading of the prices", func(api.SymbolStatus) bool { return time.Since(began) > time.Second })
-	e := n.mustChange(t, "XRPUSDT", api.Change{Book: "mine", Trading: []byte(`{"stop_loss":"0.09"}`)}).Effects
+	r.m.tradeUntil(r.t, r.n, price, "a new reading of the prices", func(api.SymbolStatus) bool { return time.Since(began) > time.Second })
+}
+
+func (r scriptRun) change(trading string) *api.Effects {
+	return r.n.mustChange(r.t, "XRPUSDT", api.Change{Book: "mine", Trading: []byte(trading)}).Effects
+}
+
+// checkSale checks that a change of the stop-loss at a price of 0.6 makes the script sell, and says so.
+func (r scriptRun) checkSale() {
+	r.t.Helper()
+	r.moveTo("0.6")
+	e := r.change(`{"stop_loss":"0.09"}`)
 	if want := []string{"warning: XRPUSDT/mine: sells 99.9 XRP (59.94 USDT) now"}; !slices.Equal(e.Lines(), want) {
-		t.Errorf("effects %q, want %q", e.Lines(), want)
+		r.t.Errorf("effects %q, want %q", e.Lines(), want)
 	}
-	m.tradeUntil(t, n, "0.6", "the sale", func(s api.SymbolStatus) bool { return stops() == 0 && s.OpenPositions == 0 })
+	r.m.tradeUntil(r.t, r.n, "0.6", "the sale", func(s api.SymbolStatus) bool { return len(r.m.openOrders(r.t)) == 0 && s.OpenPositions == 0 })
+}
+
+func TestForecastHasWhatAScriptDecidesWhenItsExitsChange(t *testing.T) {
+	t.Parallel()
+	newScriptRun(t, "return sell() if m.price > 0.55 else None").checkSale()
+}
+
+func TestForecastHasThePeakThatAScriptSees(t *testing.T) {
+	t.Parallel()
+	r := newScriptRun(t, "return sell() if m.price < m.peak * 0.9 else None")
+	r.moveTo("0.5") // until the log has all about the purchase
+	r.moveTo("0.5")
+	r.moveTo("0.7")
+	r.checkSale()
+}
+
+func TestForecastHasWhatAScriptRemembers(t *testing.T) {
+	t.Parallel()
+	r := newScriptRun(t, "m.memory['top'] = max(m.memory.get('top', 0), m.price)", "return sell() if m.price < m.memory['top'] * 0.9 else None")
+	r.moveTo("0.5") // until the log has all about the purchase
+	r.moveTo("0.7")
+	r.change(`{"pause":"1m"}`) // it decides, and places no order
+	r.moveTo("0.7")
+	r.checkSale()
 }

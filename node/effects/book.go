@@ -28,6 +28,14 @@ func (in *input) decides() bool {
 	return (in.settings.Status == strategy.On || in.settings.Status == strategy.Shutdown) && in.conditions.Halt != strategy.HaltSell
 }
 
+// inForce returns the settings whose exits apply. Without a node, only the orders at the exchange count.
+func (in *input) inForce() *strategy.Settings {
+	if !in.assigned {
+		return &strategy.Settings{Status: strategy.Off, ExitsOff: true}
+	}
+	return &in.settings
+}
+
 // changesOrders reports whether a trader can act otherwise than before. A stream that stops, or a basket that becomes full, only
 // prevents new orders.
 func (in *input) changesOrders(before input) bool {
@@ -271,10 +279,7 @@ func (b *book) traded() (t trading.Traded) {
 func (b *book) holding(in *input, now exchange.Micros) api.Holding {
 	h := api.Holding{Status: in.settings.Status, Budget: in.settings.Budget, Watched: in.assigned && in.streamed}
 	h.BuyOrders, h.SellOrders = len(restingOrders(b.positions, entering)), len(restingOrders(b.positions, leaving))
-	settings, stopless := &in.settings, false
-	if !in.assigned { // only its orders count
-		settings = &strategy.Settings{Status: strategy.Off, ExitsOff: true}
-	}
+	settings, stopless := in.inForce(), false
 	for _, p := range b.positions {
 		if p.Held.Sign() <= 0 {
 			continue

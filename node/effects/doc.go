@@ -6,8 +6,8 @@
 // The books commit their steps to the fork, where risk limits and portfolios act as they do in the log. The price stands still, and
 // every order is accepted. At the end, each book's holdings are compared with those from before.
 //
-// Any node can forecast, without asking another. It reads prices and candles from the exchange, and sends nothing else. A forecast
-// that fails or takes too long fails no change: what it has not found out is in api.Effects.Unknown.
+// Any node can forecast, once it has caught up with the leader. It reads prices and candles from the exchange, and sends it nothing else.
+// A forecast that fails or takes too long fails no change: what it has not found out is in api.Effects.Unknown.
 //
 // A new setting or command needs no code here.
 package effects

@@ -20,8 +20,9 @@ import (
 )
 
 const (
-	// forkTimeout is the longest time for which the copy of the state delays a change.
-	forkTimeout = 503 * time.Millisecond
+	// A change waits at most catchUpTimeout for the entries that this node lacks, and then forkTimeout for the copy of the state.
+	catchUpTimeout = 1499 * time.Millisecond
+	forkTimeout    = 503 * time.Millisecond
 	// forecastTimeout is how long the answer waits for the forecast, and readTimeout how long that waits for prices or candles.
 	forecastTimeout = 5003 * time.Millisecond
 	readTimeout     = 2003 * time.Millisecond
@@ -60,7 +61,7 @@ func New(n Node) *Forecaster { return &Forecaster{n, semaphore.NewWeighted(maxRu
 // Of calls change, and returns the effects of the commands that it proposes with its context. In a dry run, none is proposed. The
 // error is that of change, or the one with which the log would refuse the commands of a dry run.
 func (f *Forecaster) Of(ctx context.Context, dryRun bool, change func(context.Context) error) (*api.Effects, error) {
-	r := &recorder{db: f.node.DB, dryRun: dryRun}
+	r := &recorder{node: &f.node, dryRun: dryRun}
 	err := change(member.WithObserver(ctx, r.observe))
 	fork, commands, failure := r.end()
 	if fork != nil {
@@ -79,10 +80,16 @@ func (f *Forecaster) Of(ctx context.Context, dryRun bool, change func(context.Co
 	case failure != nil:
 		f.node.Log.Warn("effects not forecast", "error", failure)
 		effects.Unknown = append(effects.Unknown, fmt.Sprintf("the effects on positions are unknown (%v): check 'hedgehog positions'", failure))
-	case dryRun && f.node.Member.Raft().Leader == "":
-		effects.Unknown = append(effects.Unknown, "this node knows no leader, so its positions may be out of date")
+	case r.behind && hasBooks(ctx, fork):
+		effects.Unknown = append(effects.Unknown, "this node may be behind the cluster, so effects can be missing: check 'hedgehog positions'")
 	}
 	return effects, nil
+}
+
+// hasBooks reports whether the cluster trades at all. In doubt, it does.
+func hasBooks(ctx context.Context, fork *replicated.Fork) bool {
+	symbols, err := fork.BookSymbols(ctx)
+	return err != nil || len(symbols) > 0
 }
 
 // refusal is the error of a command that the log would not accept.
@@ -112,11 +119,12 @@ func (f *Forecaster) forecast(ctx context.Context, fork *replicated.Fork, comman
 
 // recorder collects the commands of one request, and the state from before them.
 type recorder struct {
-	db     *replicated.DB
+	node   *Node
 	dryRun bool
 
 	mu       sync.Mutex // guards what follows
 	ended    bool
+	behind   bool // the fork may lack entries of the log
 	fork     *replicated.Fork
 	err      error // why there is no fork
 	commands []replicated.Command
@@ -128,9 +136,14 @@ func (r *recorder) observe(ctx context.Context, c replicated.Command) error {
 	defer r.mu.Unlock()
 	if !r.ended && c.Auditable() && len(c.Assign) == 0 { // which node trades makes no difference
 		if len(r.commands) == 0 {
+			if c.Signal == nil || r.dryRun { // the orders of a signal must not wait for that
+				ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
+				defer cancel()
+				r.behind = r.node.Member.CatchUp(ctx) != nil
+			}
 			ctx, cancel := context.WithTimeoutCause(ctx, forkTimeout, errSlow)
 			defer cancel()
-			r.fork, r.err = r.db.Fork(ctx)
+			r.fork, r.err = r.node.DB.Fork(ctx)
 		}
 		r.commands = append(r.commands, c)
 	}

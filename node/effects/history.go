@@ -64,15 +64,16 @@ func (b *book) unreadCandles() []strategy.Series {
 	return slices.DeleteFunc(b.rehearsal.MissingCandles(), func(s strategy.Series) bool { return slices.Contains(b.loaded, s) })
 }
 
-// loadHighs gives books the highs of their positions if the next input can trail them otherwise. Their owners know those, but the log
-// may not.
+// loadHighs gives books the highs of their positions if the next input can trail them otherwise, or their scripts read them. Their
+// owners know those, but the log may not.
 func (r *run) loadHighs(ctx context.Context, books []*book) {
 	var reads []read
 	var readers []*book
 	for _, b := range books {
 		was, is := &b.known.settings, &b.next.settings
-		if b.err != nil || b.hasHighs || b.known.assigned && was.TrailingStop.Equal(is.TrailingStop) && was.TrailingFrom.Equal(is.TrailingFrom) &&
-			was.ExitsApply() == is.ExitsApply() && was.Strategy == is.Strategy && reflect.DeepEqual(was.Params, is.Params) {
+		same := b.known.assigned && was.TrailingStop.Equal(is.TrailingStop) && was.TrailingFrom.Equal(is.TrailingFrom) &&
+			was.ExitsApply() == is.ExitsApply() && was.Strategy == is.Strategy && reflect.DeepEqual(was.Params, is.Params)
+		if b.err != nil || b.hasHighs || same && !b.rehearsal.TracksHigh() {
 			continue
 		}
 		if known := b.rehearsal.Highs(); len(known) > 0 {

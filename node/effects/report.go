@@ -37,6 +37,8 @@ func (r *run) report(commands []replicated.Command) api.Effects {
 			all.Unknown = append(all.Unknown, fmt.Sprintf("portfolio %s cannot finish at once, so more orders can follow", name))
 		case atWork(b.before):
 			all.Unknown = append(all.Unknown, fmt.Sprintf("portfolio %s has not finished an earlier change, and this one can interrupt it", name))
+		case b.after.Follow != nil && b.after.Follow.Drift.Sign() > 0 && b.after.On() && r.unpriced != nil:
+			all.Unknown = append(all.Unknown, fmt.Sprintf("portfolio %s may trade at once: %v", name, errNoPrice))
 		case b.after.Ranks() && b.after.On() && b.after.Chosen == 0:
 			all.Unknown = append(all.Unknown, fmt.Sprintf("basket %s has yet to choose its symbols, and may trade them at once", name))
 		}
@@ -70,7 +72,7 @@ func (r *run) report(commands []replicated.Command) api.Effects {
 
 const restartText = "was stopped, and starts again"
 
-// A stop within nearStop of the price, or a maximum age that ends within nearAge, is as much a concern as a sale.
+// A stop within nearStop of the price, or an exit that sells by age within nearAge, is as much a concern as a sale.
 const nearAge = 5 * exchange.Minute
 
 var nearStop = decimal.New(1, -2)
@@ -154,6 +156,8 @@ func (b *book) compare(in input, stopped bool, now exchange.Micros) *comparison 
 		}
 	} else if !is.Held.IsZero() {
 		c.say(plain, "%s", when(is.Stop.IsZero(), "no stop", "stop "+level(is.Stop)))
+	} else if was.BuyOrders > 0 && is.BuyOrders > 0 && slices.ContainsFunc(b.positions, c.losesStop) {
+		c.say(api.LooserStop, "%s", stoplessEntries(is.BuyOrders))
 	}
 	c.sayOrders(keeps)
 	switch {
@@ -174,13 +178,21 @@ func (b *book) missesCoins(next *strategy.Settings) bool {
 	return !next.Basket && (next.Status != strategy.On || first.Status == strategy.On) && !reflect.DeepEqual(first.Exits, next.Exits)
 }
 
+func (c *comparison) losesStop(p *strategy.Position) bool {
+	return p.HasStop(&c.book.first.settings.Exits) && !p.HasStop(&c.next.Exits)
+}
+
+func stoplessEntries(orders int) string {
+	return fmt.Sprintf("its %s can fill without getting a stop", human.Count(orders, "open entry order"))
+}
+
 func (c *comparison) sayUnassigned() {
 	var exposed []string
 	if held := c.After.Held; !held.IsZero() {
 		exposed = append(exposed, "only the orders at the exchange protect its "+c.quantity(held))
 	}
 	if orders := c.After.BuyOrders; orders > 0 {
-		exposed = append(exposed, fmt.Sprintf("its %s can fill without getting a stop", human.Count(orders, "open entry order")))
+		exposed = append(exposed, stoplessEntries(orders))
 	}
 	c.say(api.Unwatched, "no node trades the symbol, so %s", strings.Join(exposed, ", and "))
 }
@@ -208,22 +220,58 @@ func (c *comparison) sayExits() {
 	b, was, is := c.book, &c.Before, &c.After
 	tighter := !is.Stop.IsZero() && strategy.Terms{Short: was.Held.IsNegative()}.Tighter(was.Stop, is.Stop).Equal(is.Stop)
 	averages := c.Buys.Sign() > 0 && c.Sells.IsZero() && !is.Stop.IsZero()
-	moved := is.Stop.Sub(was.Stop).Abs().GreaterThan(when(c.Sells.IsZero(), decimal.Zero, b.rules.Filters.TickSize)) // a sale rounds the cost
-	if moved {
+	rounding := when(c.Sells.IsZero(), decimal.Zero, b.rules.Filters.TickSize) // a sale rounds the cost
+	if is.Stop.Sub(was.Stop).Abs().GreaterThan(rounding) {
 		c.say(when(tighter || averages, plain, api.LooserStop), "stop %s → %s", level(was.Stop), level(is.Stop))
 	}
 	if how := b.looser(c.next); how != "" && !slices.Contains(c.Concerns, api.LooserStop) {
 		c.say(api.LooserStop, "%s", how)
 	}
-	if moved && tighter && is.Stop.Sub(b.price).Abs().LessThan(b.price.Mul(nearStop)) {
-		c.say(api.Sells, "at a price of %s, the stop may sell at once", b.price)
+	if near := c.nearestNewStop(rounding); near.Sign() > 0 && near.Sub(b.price).Abs().LessThan(b.price.Mul(nearStop)) {
+		c.say(api.Sells, "at a price of %s, the stop%s may sell at once", b.price, when(near.Equal(is.Stop), "", " at "+level(near)))
 	}
 	c.sayMaxAge()
+	c.sayDueTarget()
 	if !is.Target.Equal(was.Target) {
 		c.say(plain, "target %s → %s", level(was.Target), level(is.Target))
 	}
 	if next := c.next.EntryLeverage(); is.Leverage > 0 && next != is.Leverage && next != b.first.settings.EntryLeverage() {
 		c.say(when(next < is.Leverage, api.Missed, plain), "stays at %d×, since leverage %d applies to the next position", is.Leverage, next)
+	}
+}
+
+// nearestNewStop returns the tightest of the stops that have become tighter by more than rounding, or 0. A Holding has only the loosest.
+func (c *comparison) nearestNewStop(rounding decimal.Decimal) (nearest decimal.Decimal) {
+	b := c.book
+	for _, p := range b.positions {
+		var was decimal.Decimal
+		if at := slices.IndexFunc(b.earlier, func(old *strategy.Position) bool { return old.Lot == p.Lot }); at >= 0 {
+			was, _ = b.earlier[at].Bracket(b.first.inForce(), &b.rules, b.now)
+		}
+		is, _ := p.Bracket(c.next, &b.rules, b.now)
+		if p.Tighter(was, is).Sub(was).Abs().GreaterThan(rounding) {
+			nearest = p.Tighter(nearest, is)
+		}
+	}
+	return nearest
+}
+
+// sayDueTarget warns if a take-profit table soon lowers a target to the present price, and the former settings would not.
+func (c *comparison) sayDueTarget() {
+	b, due := c.book, trader.Never
+	for _, p := range b.positions {
+		for _, step := range c.next.TakeProfitTable {
+			at := p.AgeFrom() + step.Age.Micros()
+			sells := func(s *strategy.Settings) bool {
+				return s.ExitsApply() && p.HasTakeProfit(&s.Exits, at) && !p.Better(p.TakeProfit(&s.Exits, at), b.price)
+			}
+			if p.Held.Sign() > 0 && at > b.now && sells(c.next) && !sells(b.first.inForce()) {
+				due = min(due, at)
+			}
+		}
+	}
+	if due < b.now+nearAge {
+		c.say(api.Sells, "at a price of %s, its take-profit sells at %s UTC", b.price, due.Time().UTC().Format(time.DateTime))
 	}
 }
 

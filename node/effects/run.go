@@ -36,6 +36,9 @@ type run struct {
 	baskets []basket               // those that they change
 	full    []string               // the baskets without a free slot
 	retries bool                   // the log may allow purchases that it has refused
+	// reached has the names of the baskets and books that the commands affect. The forecast's prices can make other portfolios
+	// rebalance, but so would the next ones in the log.
+	reached map[string]bool
 
 	prices      map[string]decimal.Decimal // nil until they are needed
 	unpriced    error
@@ -49,7 +52,7 @@ type basket struct{ before, after *replicated.Basket }
 
 func newRun(n *Node, fork *replicated.Fork) *run {
 	return &run{node: n, fork: fork, now: n.ExchangeTime(), books: make(map[risk.BookKey]*book),
-		strategies: make(map[string]*strategy.Definition)}
+		reached: make(map[string]bool), strategies: make(map[string]*strategy.Definition)}
 }
 
 func (r *run) close() {
@@ -75,21 +78,24 @@ func (r *run) play(ctx context.Context, commands []replicated.Command) (err erro
 		return err
 	}
 	r.baskets = changedBaskets(before, after, r.retries)
+	for _, b := range r.baskets {
+		r.reached[b.after.Name()] = true
+	}
 	lost, err := r.fork.LostSymbols(ctx)
 	if err != nil {
 		return err
 	}
 	if r.retries = r.retries || len(lost) > 0; r.retries { // the log judges losses when it gets prices
-		if err := r.reportPrices(ctx); err != nil {
+		if _, err := r.reportPrices(ctx); err != nil {
 			return err
 		}
 	}
-	for round := range maxRounds {
+	for range maxRounds {
 		acted, err := r.round(ctx)
 		if err != nil {
 			return err
 		}
-		if !acted && round > 0 {
+		if !acted {
 			return r.rereadBaskets(ctx)
 		}
 	}
@@ -179,7 +185,7 @@ func (r *run) readInputs(ctx context.Context, scope replicated.Scope) (_ map[ris
 	return inputs, nil
 }
 
-// round lets the books with news act, and reports prices as the nodes would. It reports whether any book was concerned.
+// round lets the books with news act, and reports prices as the nodes would. It reports whether a book or a portfolio has acted.
 func (r *run) round(ctx context.Context) (acted bool, _ error) {
 	concerned, err := r.concerned(ctx)
 	if err != nil {
@@ -215,7 +221,8 @@ func (r *run) round(ctx context.Context) (acted bool, _ error) {
 	if len(running) == 0 && !slices.ContainsFunc(r.baskets, func(b basket) bool { return b.after.Follow != nil }) {
 		return len(concerned) > 0, nil
 	}
-	return len(concerned) > 0, r.reportPrices(ctx)
+	tasked, err := r.reportPrices(ctx)
+	return len(concerned) > 0 || tasked, err
 }
 
 // concerned returns the books that have news, first those with positions.
@@ -232,10 +239,19 @@ func (r *run) concerned(ctx context.Context) (books []*book, _ error) {
 			return nil, err
 		}
 	}
-	for _, key := range slices.SortedFunc(maps.Keys(inputs), compareKeys) {
+	keys, retries := slices.SortedFunc(maps.Keys(inputs), compareKeys), make(map[risk.BookKey]bool)
+	hasNews := func(key risk.BookKey, next input) bool {
+		return retries[key] || revoked[key] != nil || !reflect.DeepEqual(next, r.inputs[key])
+	}
+	for _, key := range keys {
 		next := inputs[key]
-		retries := r.retries && next.settings.Status == strategy.On && r.wasRefused(ctx, key)
-		if !retries && revoked[key] == nil && reflect.DeepEqual(next, r.inputs[key]) {
+		retries[key] = r.retries && next.settings.Status == strategy.On && r.wasRefused(ctx, key)
+		next.settings.Task = r.inputs[key].settings.Task
+		r.reached[key.Name] = r.reached[key.Name] || hasNews(key, next)
+	}
+	for _, key := range keys {
+		next := inputs[key]
+		if !r.reached[key.Name] || !hasNews(key, next) {
 			continue
 		}
 		if r.books[key] == nil {
@@ -244,7 +260,7 @@ func (r *run) concerned(ctx context.Context) (books []*book, _ error) {
 			}
 		}
 		b := r.books[key]
-		b.known, b.next, b.revoked, b.retries = r.inputs[key], next, revoked[key], retries
+		b.known, b.next, b.revoked, b.retries = r.inputs[key], next, revoked[key], retries[key]
 		books = append(books, b)
 	}
 	slices.SortStableFunc(books, func(a, b *book) int { return cmp.Compare(min(len(b.positions), 1), min(len(a.positions), 1)) })
@@ -286,8 +302,9 @@ func (r *run) price(ctx context.Context, symbol string) (decimal.Decimal, error)
 
 var errNoPrice = errors.New("the exchange has sent no price")
 
-// reportPrices passes the fork the prices of the symbols that run. Portfolios wait for them.
-func (r *run) reportPrices(ctx context.Context) error {
+// reportPrices passes the fork the prices of the symbols that run. It reports whether a portfolio has reacted, with tasks
+// for its books or by asking for newer prices.
+func (r *run) reportPrices(ctx context.Context) (tasked bool, _ error) {
 	marks := replicated.MarksChange{Node: replicated.ForkNode, Prices: make(map[string]decimal.Decimal)}
 	for key, in := range r.inputs {
 		if price, err := r.price(ctx, key.Symbol); err == nil && in.assigned {
@@ -295,10 +312,10 @@ func (r *run) reportPrices(ctx context.Context) error {
 		}
 	}
 	if marks.Time = r.now; len(marks.Prices) == 0 {
-		return nil
+		return false, nil
 	}
-	_, err := r.fork.Apply(ctx, replicated.Command{Marks: &marks})
-	return err
+	result, err := r.fork.Apply(ctx, replicated.Command{Marks: &marks})
+	return len(result.Scope.Symbols) > 0, err
 }
 
 // strategy returns the strategy of a book. All books of a script share its process.

@@ -116,6 +116,9 @@ func (r *Rehearsal) ReadCandles(ctx context.Context, s strategy.Series) (load fu
 // Highs returns the highs that the book's exits use. The log lacks those that have not moved a stop by much.
 func (r *Rehearsal) Highs() []trader.High { return r.trader.book.Highs() }
 
+// TracksHigh reports whether the strategy's latest decision has used the Highs.
+func (r *Rehearsal) TracksHigh() bool { return r.trader.book.TracksHigh() }
+
 // ReadHighs is ReadCandles for the prices that have been reached since the known Highs.
 func (r *Rehearsal) ReadHighs(ctx context.Context, known []trader.High) (load func() bool, err error) {
 	s := r.stage
