@@ -86,6 +86,8 @@ type daemon struct {
 	t       testing.TB
 	command *exec.Cmd
 	ended   chan struct{} // closed when the process has ended and its log was read
+	pipe    *os.File      // from which the log is read
+	reading sync.Mutex    // locking it keeps the log from being read
 
 	mu    sync.Mutex
 	log   []string      // lines of its standard error stream; guarded by mu
@@ -119,6 +121,7 @@ func launchCommand(t testing.TB, at environment, command *exec.Cmd) *daemon {
 	if err != nil {
 		t.Fatal(err)
 	}
+	d.pipe = stderr.(*os.File)
 	start := at.start
 	if start == nil {
 		start = (*exec.Cmd).Start
@@ -135,11 +138,13 @@ func launchCommand(t testing.TB, at environment, command *exec.Cmd) *daemon {
 		lines := bufio.NewScanner(source)
 		lines.Buffer(nil, 1<<20)
 		for lines.Scan() {
+			d.reading.Lock()
 			d.mu.Lock()
 			d.log = append(d.log, lines.Text())
 			close(d.grown)
 			d.grown = make(chan struct{})
 			d.mu.Unlock()
+			d.reading.Unlock()
 		}
 		_ = d.command.Wait() // exit returns the exit code
 	}()

@@ -21,10 +21,14 @@ const (
 	peerOut      faultKind = "peer port closed outbound"
 	requestsLost faultKind = "packets to the exchange lost"
 	answersLost  faultKind = "packets from the exchange lost"
+	logBlocked   faultKind = "log not read"
+	logDamaged   faultKind = "raft log damaged"
+	writesFail   faultKind = "writes fail"
 )
 
 var lastingKinds = []faultKind{
 	diskHung, diskSlow, diskFull, gossipIn, gossipOut, peerIn, peerOut, requestsLost, answersLost, bridged, isolated, deaf, mute, killed, paused,
+	logBlocked, logDamaged, writesFail,
 }
 
 // lastingFault is a fault that stays until the rules have been checked.
@@ -88,7 +92,8 @@ type damage struct {
 // works reports whether a node runs, has a working disk and reaches the exchange.
 func (d damage) works(name string) bool {
 	return !slices.ContainsFunc(d.faults, func(f lastingFault) bool {
-		return f.victim == name && slices.Contains([]faultKind{killed, paused, diskHung, diskSlow, diskFull, requestsLost, answersLost}, f.kind)
+		return f.victim == name &&
+			slices.Contains([]faultKind{killed, paused, writesFail, diskHung, diskSlow, diskFull, requestsLost, answersLost}, f.kind)
 	})
 }
 

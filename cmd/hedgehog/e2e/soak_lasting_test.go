@@ -128,6 +128,7 @@ func (l *lasting) run(plan *rand.Rand, faults ...lastingFault) {
 	defer l.inbox.watchIssues(l.t.Context(), l.clients)()
 	ended := l.underFaults(r)
 	l.awaitHealth()
+	l.checkReported()
 	l.checkMessages(ended)
 	l.c.checkJournal()
 	l.t.Logf("    %s", strings.Join(l.results, "; "))
@@ -165,6 +166,12 @@ func (l *lasting) inject(f lastingFault) (undo func()) {
 		return stalled(l.disks[f.victim].slowDown(f.stall))
 	case diskFull:
 		return l.fillDisk(m)
+	case logBlocked:
+		return l.blockLog(m)
+	case logDamaged:
+		return l.damageLog(m)
+	case writesFail:
+		return l.failWrites(m)
 	case gossipIn:
 		return l.lan.closePort(gossipPort, l.routes(l.names, self)...)
 	case gossipOut:
