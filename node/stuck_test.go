@@ -146,3 +146,15 @@ func TestFailureIsReportedWithItsReason(t *testing.T) {
 		})
 	}
 }
+
+func TestRestartedNodeIsReadyOnlyWhenItHasCaughtUp(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{nodes: 3})
+		steps{nodeStops("n3"), entriesAreLost(true), userBuys, nodeStarts("n3"), timePasses(5 * time.Second)}.run(r)
+		if _, body := r.nodes["n3"].fetch(t, "/readyz", ""); !strings.Contains(body, "has not caught up") {
+			t.Errorf("readiness %q", body)
+		}
+		steps{entriesAreLost(false), timePasses(recoveryTime)}.run(r)
+		r.wantHealthy("n3")
+	})
+}
