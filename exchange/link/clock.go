@@ -46,7 +46,9 @@ func (c *Clock) Current(ctx context.Context) (exchange.ClockEstimate, error) {
 	return c.Replace(ctx, e)
 }
 
-func (c *Clock) fresh(e exchange.ClockEstimate) bool { return !e.IsZero() && e.Age(c.now()) <= c.maxAge }
+func (c *Clock) fresh(e exchange.ClockEstimate) bool {
+	return !e.IsZero() && e.Age(c.now()) <= c.maxAge
+}
 
 // Replace measures the clock, unless another goroutine has already replaced old. A poor measurement only confirms a precise
 // estimate; see exchange.ClockEstimate.Update.

@@ -239,7 +239,9 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 		current = want.stop.Equal(rules.stopPrice(p)) || rules.lags(p, o) && pl.now < o.SendBy+moveDelay
 	}
 	// Beside two stops, a third one would only fail and back off. executor.cancelFailed reports a cancellation that lasts.
-	isPredecessor := func(o *strategy.Order) bool { return want.live != nil && o != want.live && isStandby(o) && o.State == strategy.Open }
+	isPredecessor := func(o *strategy.Order) bool {
+		return want.live != nil && o != want.live && isStandby(o) && o.State == strategy.Open
+	}
 	if !current && !p.has(isPredecessor) {
 		if price, ok := pl.newStop(p, quantity); ok {
 			want.hasStop, want.stop, want.quantity = true, price, quantity
