@@ -79,7 +79,9 @@ func (n *Node) build(r resources) (p *components, err error) {
 	p.exchangeTime = p.exchange.clock(n.env.Now)
 	n.buildTrading(p)
 	old := retention{c.KeepTrades, db, p.importer, n.env.Now, log}
-	p.disk = &diskWatch{dir: c.DataDir, space: n.env.DiskSpace, every: n.env.DiskCheckEvery, db: db, runner: p.runner, retention: old, log: log}
+	p.disk = &diskWatch{
+		dir: c.DataDir, space: n.env.DiskSpace, every: n.env.DiskCheckEvery, db: db, runner: p.runner, retention: old, log: log,
+	}
 	p.monitor = n.newMonitor(p)
 	p.clusterEvents = app.NewEvents(p.events, p.member, p.symbols)
 	tokens := access.New(httpapi.CookieName(c.Name, r.api.Addr()), n.env.Now)

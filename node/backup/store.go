@@ -58,10 +58,11 @@ func (w *Writer) store(ctx context.Context, h Header) error {
 	case <-ctx.Done():
 	}
 	select {
-	case <-saved:
+	case err := <-saved:
+		return err
 	case <-time.After(stopGrace):
+		return context.Cause(ctx)
 	}
-	return context.Cause(ctx)
 }
 
 // save makes all calls to the directory.

@@ -236,13 +236,13 @@ export const positionFills = (limit: number, search = "", signal: AbortSignal | 
 export const auditLog = (limit: number, search: string, kind: string, signal: AbortSignal | null = null) =>
   call<AuditEntry[]>("GET", `/audit${query({ limit, search, kind })}`, undefined, signal).then(data);
 export const trades = (symbol: string, limit: number) =>
-  call<TradeEvent[]>("GET", "/trades" + query({ symbol, limit }));
+  call<TradeEvent[]>("GET", `/trades${query({ symbol, limit })}`);
 export const candles = (symbol: string, minutes: number, limit: number) =>
   call<Candle[]>("GET", "/candles" + query({ symbol, minutes, limit }));
 export const exchangeCandles = (symbol: string, minutes: number, limit: number) =>
   call<Candle[]>("GET", "/exchange/candles" + query({ symbol, minutes, limit })).then(data);
 export const indicators = (symbol: string) =>
-  call<BookIndicators[]>("GET", "/indicators" + query({ symbol, limit: 500 })).then(data);
+  call<BookIndicators[]>("GET", `/indicators${query({ symbol, limit: 500 })}`).then(data);
 
 export const tickers = () => call<Ticker[]>("GET", "/exchange/tickers").then(data);
 export const rates = (currency: string) => call<Rates>("GET", "/exchange/rates" + query({ currency })).then(data);
