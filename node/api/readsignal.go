@@ -61,27 +61,27 @@ const (
 // message is a Signal with the other names that its fields have in the alerts of charting services. Their quantities
 // belong to a simulated account, and their "id" is the same in every alert, so neither is here.
 type message struct {
-	RequestID       scalar  `json:"request_id"`
-	Time            scalar  `json:"time"`
-	Timestamp       scalar  `json:"timestamp"`
-	Weights         scalars `json:"weights"`
-	Weight          scalar  `json:"weight"`
-	Symbol          scalar  `json:"symbol"`
-	Ticker          scalar  `json:"ticker"`
-	Instrument      scalar  `json:"instrument"`
-	TVInstrument    scalar  `json:"tv_instrument"`
-	Position        scalar  `json:"position"`
-	MarketPosition  scalar  `json:"marketPosition"`
-	Sentiment       scalar  `json:"sentiment"`
-	Action          scalar  `json:"action"`
-	Side            scalar  `json:"side"`
-	Direction       scalar  `json:"direction"`
-	PositionSide    scalar  `json:"position_side"`
-	BinanceSide     scalar  `json:"positionSide"`
-	OKXSide         scalar  `json:"posSide"`
-	OrderAction     scalar  `json:"order_action"`
-	ReduceOnly      scalar  `json:"reduce_only"`
-	ReduceOnlyCamel scalar  `json:"reduceOnly"`
+	RequestID       scalar   `json:"request_id"`
+	Time            scalar   `json:"time"`
+	Timestamp       scalar   `json:"timestamp"`
+	Weights         scalars  `json:"weights"`
+	Weight          optional `json:"weight"`
+	Symbol          scalar   `json:"symbol"`
+	Ticker          scalar   `json:"ticker"`
+	Instrument      scalar   `json:"instrument"`
+	TVInstrument    scalar   `json:"tv_instrument"`
+	Position        scalar   `json:"position"`
+	MarketPosition  scalar   `json:"marketPosition"`
+	Sentiment       scalar   `json:"sentiment"`
+	Action          scalar   `json:"action"`
+	Side            scalar   `json:"side"`
+	Direction       scalar   `json:"direction"`
+	PositionSide    scalar   `json:"position_side"`
+	BinanceSide     scalar   `json:"positionSide"`
+	OKXSide         scalar   `json:"posSide"`
+	OrderAction     scalar   `json:"order_action"`
+	ReduceOnly      scalar   `json:"reduce_only"`
+	ReduceOnlyCamel scalar   `json:"reduceOnly"`
 	Strategy        struct {
 		Position scalar      `json:"market_position"`
 		Order    orderAction `json:"order"`
@@ -112,6 +112,17 @@ func (s *scalar) UnmarshalJSON(data []byte) error {
 	}
 	*s = cmp.Or(next, *s)
 	return nil
+}
+
+// optional is a scalar that tells a missing field from an empty one.
+type optional struct {
+	text    scalar
+	present bool
+}
+
+func (o *optional) UnmarshalJSON(data []byte) error {
+	o.present = true
+	return o.text.UnmarshalJSON(data)
 }
 
 // scalars is a JSON object. Unlike a plain map, it refuses a name that is repeated with another value.
@@ -180,11 +191,12 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 	if s.action, err = readAction(string(m.Action)); err != nil {
 		return Signal{}, err
 	}
-	if position == "" && m.Weight == "" && m.Weights == nil {
+	weight := string(m.Weight.text)
+	if position == "" && weight == "" && m.Weights == nil {
 		position, s.implied = s.action.position, true
 	}
 	switch {
-	case m.Weights != nil && s.Symbol+string(m.Weight)+position != "":
+	case m.Weights != nil && s.Symbol+weight+position != "":
 		err = errors.New(`want either "weights" or a "symbol", not both`)
 	case m.Weights != nil:
 		s.Weights, err = ReadWeights(m.Weights)
@@ -192,11 +204,13 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 		err = errors.New(`want "weights", or a "symbol" with a "weight" or a "position"`)
 	case len(s.Symbol) > maxSignalName:
 		err = fmt.Errorf("symbol %.40q: want the name of an asset or a symbol", s.Symbol)
-	case m.Weight != "" && position != "":
+	case weight != "" && position != "":
 		err = errors.New(`want either a "weight" or a "position", not both`)
-	case m.Weight != "":
+	case weight != "":
 		s.Weight = new(decimal.Decimal)
-		*s.Weight, err = readWeight(s.Symbol, string(m.Weight))
+		*s.Weight, err = readWeight(s.Symbol, weight)
+	case m.Weight.present && s.implied && s.action.enters: // the sender has failed to fill in a size
+		err = fmt.Errorf(`the "weight" is empty: give the size for %s, or leave out the field for a full position`, s.action.name)
 	default:
 		err = s.setPosition(position)
 	}

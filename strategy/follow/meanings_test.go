@@ -280,6 +280,11 @@ func TestOtherWordsForAnOrder(t *testing.T) {
 		`"weight":0.25,"direction":"short"`:                    "xxx",
 		`"weight":0.25,"positionSide":"BOTH"`:                  "lll",
 		`"position":"flat","positionSide":"LONG"`:              "000",
+		`"action":"enter_long","weight":""`:                    "xxx",
+		`"action":"enter_long","weight":null`:                  "xxx",
+		`"action":"enter_short","Weight":" "`:                  "xxx",
+		`"action":"exit","weight":""`:                          "000",
+		`"position":"long","weight":null`:                      "LLL",
 		`"action":"exit_long","side":"exit_short"`:             "xxx",
 	}
 	for word := range strings.FieldsSeq("take_profit takeProfit stop tp TP1 partialTP sl SL-hit tsl liquidate trailing trim scale_out " +
