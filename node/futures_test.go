@@ -134,7 +134,7 @@ var futuresScenarios = map[string]futuresScenario{
 	"a higher stop is refused": {steps: steps{
 		strategyGoesLong, exchangeFails(func(f *binanceserver.Faults) { f.StopsRefused = true }),
 		userSends("PATCH /symbols/"+future, `{"book":"own","trading":{"stop_loss":"0.04"}}`),
-		alertArrives("WARNING: order refused XRPUSDT.P"), whySays("only the node watches the stop"),
+		alertArrives("WARNING: order refused XRPUSDT.P"), whySays("the former one stays at the exchange"), exchangeHas("1000", 1),
 		priceMoves("0.48"), exchangeHas("0", 0), positionEnds("stop_loss -20.49"), profitIsTheWallets,
 	}},
 	"stop does not trigger": {steps: steps{

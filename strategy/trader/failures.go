@@ -55,6 +55,8 @@ type Blocker struct {
 	Err    error           // for example a *strategy.Refusal or an *exchange.FilterError
 	Serial int             // numbers the failures of a book from 1; 0 for throttling
 	Since  exchange.Micros // time of the first of the consecutive failures
+
+	stopRests bool // for Protecting: earlier stop orders still cover the position
 }
 
 // Blockers has at most one Blocker for each operation, the latest one last.
@@ -68,11 +70,15 @@ func (s Blockers) String() string {
 
 // ByPurpose returns the latest error of each purpose, or "".
 func (s Blockers) ByPurpose() (latest [Protecting + 1]string) {
+	consequence := "the new stop order was not placed, so the former one stays at the exchange: "
 	for _, b := range s {
 		latest[b.Purpose] = b.Err.Error()
+		if b.Purpose == Protecting && !b.stopRests {
+			consequence = "the stop order was not placed, so only the node watches the stop: "
+		}
 	}
 	if latest[Protecting] != "" {
-		latest[Protecting] = "the stop order was not placed, so only the node watches the stop: " + latest[Protecting]
+		latest[Protecting] = consequence + latest[Protecting]
 	}
 	return latest
 }

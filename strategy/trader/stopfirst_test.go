@@ -71,6 +71,23 @@ func TestStopMovesAgainAsSoonAsItsPredecessorIsCancelled(t *testing.T) {
 	d.wantExit("0-0-s2t-3", exchange.Sell, "500", "0.9849")
 }
 
+func TestFailedMoveSaysWhetherTheFormerStopRests(t *testing.T) {
+	d := driveFirstStop(t)
+	d.accepted(stopID)
+	d.drain()
+	d.executes(entryID, "1.005")
+	d.drain()
+	d.SendFailed(d.now, d.id("0-0-s2t-2"), exchange.ErrOrderRejected)
+	d.drain()
+	if got := d.Blockers().String(); !strings.Contains(got, "the former one stays at the exchange") {
+		t.Errorf("problem %q, although the stop at 0.9 rests", got)
+	}
+	d.canceled(stopID, "0")
+	if got := d.Blockers().String(); !strings.Contains(got, "only the node watches the stop") {
+		t.Errorf("problem %q, although no stop rests", got)
+	}
+}
+
 func TestNoEntryIsSentWithoutItsStopOrAboveItsBudget(t *testing.T) {
 	accepted := func(before func(*driver)) func(*driver) {
 		return func(d *driver) {
