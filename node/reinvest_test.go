@@ -3,6 +3,8 @@ package node_test
 import (
 	"encoding/json"
 	"math"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -55,6 +57,31 @@ func TestReinvestedBudgetFollowsTheOwnersChanges(t *testing.T) {
 		round(`{"budget":"1000"}`, "80", 828) // the position has cost 861
 		round(`{"reinvest":false}`, "121", 828)
 	})
+}
+
+func TestLowerBudgetWarnsIfItReplacesLosses(t *testing.T) {
+	for name, c := range map[string]struct{ request, fields, start string }{
+		"book":   {"PATCH /symbols/" + future, `"book":"own","streaming":true`, `"status":"on",`},
+		"basket": {"POST /baskets/own/start", `"symbols":["` + future + `"]`, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				r := startProblemRun(t, problemCase{futures: true, history: 3 * time.Minute})
+				set := func(trading string, warns bool) {
+					t.Helper()
+					answer := string(r.request(c.request, `{`+c.fields+`,"trading":{`+trading+`}}`, http.StatusOK))
+					if strings.Contains(answer, "losses had reduced the budget to 59.") != warns {
+						t.Errorf("%s answers %s, want a warning: %t", trading, answer, warns)
+					}
+				}
+				userSends("POST /strategies", `{"name":"own","source":"timeframe = '1m'\nwarmup = 1\nentry = close > 0\nexit = False"}`)(r)
+				set(c.start+`"strategy":"own","budget":"100.25","leverage":5,"stop_loss":"0.08","reinvest":true`, false)
+				steps{exchangeHas("1000", 1), priceMoves("0.46"), positionEnds("stop_loss -40.48")}.run(r)
+				set(`"strategy":"own","leverage":4`, false)
+				set(`"strategy":"own","budget":"90"`, true)
+			})
+		})
+	}
 }
 
 func TestLossesCountThroughAFailover(t *testing.T) {

@@ -39,12 +39,23 @@ func isNewBudget(before, after *strategy.Settings) bool {
 	return spends(after) && (!spends(before) || after.Budget.GreaterThan(before.Budget))
 }
 
-// bookBudgetWarnings returns the budgetWarnings of a change that is not committed yet, by symbol.
+// refillWarnings warns if a budget that is no higher than the former setting replaces one that reinvested losses have reduced. from
+// and to are the present budgets before and after the change.
+func refillWarnings(subject string, setting, from, to decimal.Decimal) []string {
+	if !to.GreaterThan(from) || to.GreaterThan(setting) {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s: losses had reduced the budget to %s, so %s raises it, and new positions can be larger. To keep it, give --budget %[2]s.",
+		subject, human.RoundMoney(from), to)}
+}
+
+// bookBudgetWarnings returns the refillWarnings and budgetWarnings of a change that is not committed yet, by symbol.
 func (st *Settings) bookBudgetWarnings(ctx context.Context, q *inquiry, symbols []string, c api.Change) map[string][]string {
 	if len(c.Trading) == 0 {
 		return nil
 	}
 	planned := make(map[string]budgets) // by quote asset
+	bySymbol := make(map[string][]string)
 	for _, symbol := range symbols {
 		stored, _ := st.db.Replicated.Settings(ctx, symbol) // the change reports errors
 		books, quote := stored.Books, st.quoteOf(symbol)
@@ -53,7 +64,16 @@ func (st *Settings) bookBudgetWarnings(ctx context.Context, q *inquiry, symbols 
 			books = []strategy.Settings{book}
 		}
 		for _, before := range books {
-			if after, err := before.Merge(c.Trading); err == nil && !before.Basket && isNewBudget(&before, &after) {
+			after, err := before.Merge(c.Trading)
+			if err != nil || before.Basket {
+				continue
+			}
+			if before.ReinvestFrom != nil && after.ReinvestFrom == nil { // the change has a budget
+				if from, err := st.db.Replicated.PresentBudget(ctx, symbol, before); err == nil {
+					bySymbol[symbol] = append(bySymbol[symbol], refillWarnings(symbol+", "+before.Book, before.Budget, from, after.Budget)...)
+				}
+			}
+			if isNewBudget(&before, &after) {
 				if planned[quote] == nil {
 					planned[quote] = make(budgets)
 				}
@@ -61,7 +81,6 @@ func (st *Settings) bookBudgetWarnings(ctx context.Context, q *inquiry, symbols 
 			}
 		}
 	}
-	bySymbol := make(map[string][]string)
 	for _, quote := range slices.Sorted(maps.Keys(planned)) {
 		shares := make(map[string]decimal.Decimal)
 		for owner, budget := range planned[quote] {
@@ -69,7 +88,7 @@ func (st *Settings) bookBudgetWarnings(ctx context.Context, q *inquiry, symbols 
 		}
 		warnings := st.budgetWarnings(ctx, q, quote, planned[quote], shares)
 		for symbol := range shares {
-			bySymbol[symbol] = warnings
+			bySymbol[symbol] = append(bySymbol[symbol], warnings...)
 		}
 	}
 	return bySymbol
