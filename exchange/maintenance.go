@@ -5,6 +5,16 @@ import "hedgehog/exchange/decimal"
 // AssumedMaintenanceRate is the maintenance rate of a perpetual without known tiers.
 var AssumedMaintenanceRate = decimal.New(2, -2)
 
+// maxMaintenance is the largest part of a position's margin that the exchange may require to keep it open. The margin stop
+// closes it at one half, and must come well before the liquidation.
+var maxMaintenance = decimal.New(25, -2)
+
+// SafeLeverage returns the highest whole leverage that leaves room for the margin stop at a maintenance rate above 0. It can be 0.
+func SafeLeverage(rate decimal.Decimal) decimal.Decimal {
+	safe, _ := maxMaintenance.QuoRem(rate, 0)
+	return safe
+}
+
 // MarginTier is the maintenance rate of a perpetual's positions up to a size. Exchanges limit either the value or the quantity.
 type MarginTier struct {
 	MaxValue    decimal.Decimal `json:"max_value,omitzero"`    // in the quote asset

@@ -39,10 +39,6 @@ type firstStop struct {
 	ended    bool // it stays set, since answers and events arrive in any order
 }
 
-// maxMaintenance is the largest part of a position's margin that the exchange may require to keep it open. The margin stop
-// closes it at one half, and must come well before the liquidation.
-var maxMaintenance = decimal.New(25, -2)
-
 // prepareEntry returns an error unless the account allows an entry, the symbol is flat and without orders, and the position
 // would be far enough from its liquidation. It then sets the symbol's leverage and isolated margin, if they differ. o is the entry,
 // or the stop that precedes it: that could close the user's position, and would prevent a change of the margin type.
@@ -251,7 +247,7 @@ func (c *Futures) checkBracket(ctx context.Context, o exchange.OrderRequest, ent
 	if i < 0 {
 		return fmt.Errorf("%w: the exchange allows no position of this size: lower the budget", exchange.ErrOrderRejected)
 	}
-	safe, _ := maxMaintenance.QuoRem(brackets[i].Maintenance.Decimal, 0)
+	safe := exchange.SafeLeverage(brackets[i].Maintenance.Decimal)
 	most := decimal.Min(safe, decimal.NewFromInt(int64(brackets[i].MaxLeverage)))
 	if most.LessThan(decimal.NewFromInt(int64(entry.Leverage))) {
 		return fmt.Errorf("%w: at this size, the exchange's margin rules leave room for a stop only up to a leverage of %s: lower the leverage or the budget",
