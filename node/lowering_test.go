@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 	"time"
@@ -42,6 +43,41 @@ func TestLessNeverEnlargesAPerpetualOrLoosensItsStop(t *testing.T) {
 						t.Errorf("the stop has moved to %s", o.StopPrice)
 					}
 				}
+			})
+		})
+	}
+}
+
+// The price peaks at 0.6 while no node runs, which puts the trailing stop at 0.54.
+func TestResizeKeepsAHighThatIsNotReadYet(t *testing.T) {
+	signal := func(weight string) step {
+		body := `{"request_id":"` + weight + `","symbol":"XRP","weight":` + weight + `}`
+		return steps{userSends("POST /baskets/model/signals", body), timePasses(20 * time.Second)}.run
+	}
+	for name, tt := range map[string]struct {
+		change steps
+		size   string
+		stops  int
+	}{
+		"once":          {steps{signal("0.5")}, "0", 0},
+		"twice":         {steps{signal("0.8"), signal("0.5")}, "0", 0},
+		"reopened late": {steps{userHalts, signal("0.5"), routeBecomes(routeOpen), timePasses(time.Minute), userResumes}, "0", 0},
+		"afresh":        {steps{signal("0"), signal("0.5")}, "", 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				r := startProblemRun(t, problemCase{futures: true})
+				steps{
+					userSends("POST /baskets/model/start", `{"weights":{"`+future+`":1},"trading":{"budget":"100.25","leverage":5,"trailing_stop":"0.1"}}`),
+					exchangeHas("1000", 1), timePasses(time.Minute), nodeStops("n1"), priceMoves("0.6"), timePasses(time.Minute),
+					priceMoves("0.56"), timePasses(time.Minute), routeBecomes(routeNoCandles), nodeStarts("n1"), tt.change.run,
+					routeBecomes(routeOpen), timePasses(3 * time.Minute),
+				}.run(r)
+				held, _ := r.contracts.state(future)
+				if held == "0" || held == "1000" {
+					t.Fatalf("%s contracts, want a smaller position", held)
+				}
+				steps{priceMoves("0.53"), timePasses(10 * time.Second), exchangeHas(cmp.Or(tt.size, held), tt.stops)}.run(r)
 			})
 		})
 	}

@@ -24,6 +24,7 @@ const (
 	routeRejected    routeMode = "rejected"          // signed requests get status 401
 	routeNoStreams   routeMode = "no streams"        // websockets are closed and refused
 	routeNoStopLists routeMode = "no lists of stops" // requests for the open stops of futures get status 500
+	routeNoCandles   routeMode = "no candles"        // requests for candles get status 500
 	routeNoBalance   routeMode = "no balance"        // requests for the balance of futures get no answer
 	routeLosesOrders routeMode = "loses orders"      // market orders for futures get status 503, and never arrive
 )
@@ -98,7 +99,8 @@ func (r *exchangeRoute) RoundTrip(request *http.Request) (*http.Response, error)
 	case r.is(routeBanned):
 		r.banned.Add(1)
 		return refuse(http.StatusTeapot, `{"code":-1003,"msg":"IP banned"}`)
-	case r.is(routeNoStopLists) && strings.HasSuffix(request.URL.Path, "/openAlgoOrders"):
+	case r.is(routeNoStopLists) && strings.HasSuffix(request.URL.Path, "/openAlgoOrders"),
+		r.is(routeNoCandles) && strings.HasSuffix(request.URL.Path, "/klines"):
 		return refuse(http.StatusInternalServerError, `{"code":-1000,"msg":"An unknown error occurred."}`)
 	case r.is(routeNoBalance) && strings.HasSuffix(request.URL.Path, "/balance"):
 		<-request.Context().Done()

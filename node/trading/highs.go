@@ -28,6 +28,10 @@ type missedHighs struct {
 // followHighs passes missed highs to the book, and reads them when that is due.
 func (t *Trader) followHighs() {
 	h := &t.highs
+	t.book.AwaitHighs(h.wanted || h.reading || len(h.found) > 0)
+	if len(h.found) > 0 && t.book.NeedsHighsLater() {
+		h.found, h.wanted, h.covered = nil, true, 0
+	}
 	if len(h.found) > 0 && t.book.RaiseHighs(t.options.Now(), h.foundAt, h.found) {
 		h.found = nil
 		t.perform()
@@ -38,7 +42,7 @@ func (t *Trader) followHighs() {
 	h.wanted = false
 	known := t.book.Highs()
 	if len(known) == 0 {
-		h.wanted = t.book.Undecided()
+		h.wanted = t.book.Undecided() || t.book.NeedsHighsLater()
 		t.noteRead(&h.unread, nil)
 		return
 	}

@@ -17,7 +17,7 @@ type High struct {
 func (b *Book) Highs() (highs []High) {
 	for _, p := range b.ledger.positions.open {
 		if b.exits().needsHigh(p) {
-			highs = append(highs, High{max(p.Since, p.TrailedSince), p.High, p.Short})
+			highs = append(highs, High{b.highsFrom(p), p.High, p.Short})
 		}
 	}
 	return highs
@@ -39,7 +39,7 @@ func (b *Book) RaiseHighs(now, asOf exchange.Micros, reached []High) bool {
 			continue
 		}
 		for _, h := range reached {
-			if h.Time >= max(p.Since, p.TrailedSince) && p.Better(h.Price, p.High) {
+			if h.Time >= b.highsFrom(p) && p.Better(h.Price, p.High) {
 				p.High, raised = h.Price, true
 				b.ledger.save(p)
 			}
@@ -56,4 +56,31 @@ func (b *Book) RaiseHighs(now, asOf exchange.Micros, reached []High) bool {
 // Undecided reports whether the strategy has yet to decide about its positions. Until then, Highs may lack some.
 func (b *Book) Undecided() bool {
 	return b.strategy != nil && b.planner.round == 0 && len(b.ledger.positions.open) > 0
+}
+
+// unreadHighs identifies a portfolio's perpetual position whose highs the book may have missed.
+type unreadHighs struct {
+	entered exchange.Micros // its AgeFrom, which a resize keeps; 0: there is none
+	from    exchange.Micros // when its highs begin to count
+}
+
+// AwaitHighs records whether a call of RaiseHighs is outstanding. If a portfolio resizes a perpetual meanwhile, the highs of the closed
+// position count for the reopened one.
+func (b *Book) AwaitHighs(outstanding bool) {
+	if !outstanding || !b.perpetual || !b.followTasks {
+		b.unread = unreadHighs{}
+	} else if p := b.ledger.positions.ofLot(0); p != nil && b.exits().needsHigh(p) {
+		b.unread = unreadHighs{p.AgeFrom(), b.highsFrom(p)}
+	}
+}
+
+// NeedsHighsLater reports whether outstanding highs belong to a position that is closed, and may be reopened.
+func (b *Book) NeedsHighsLater() bool { return b.unread.entered != 0 && len(b.Highs()) == 0 }
+
+// highsFrom returns the time from which prices count for a position's high.
+func (b *Book) highsFrom(p *position) exchange.Micros {
+	if p.Origin != nil && b.unread.entered != 0 && p.Origin.Since == b.unread.entered && p.TrailedSince <= p.Since {
+		return b.unread.from
+	}
+	return max(p.Since, p.TrailedSince)
 }
