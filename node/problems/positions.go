@@ -96,8 +96,10 @@ func protectionIssues(open []Position, restore *Restore, now exchange.Micros) []
 			}
 		case p.Protection.Until != 0 && age >= unansweredAfter && age < unansweredAfter+strategy.GiveUpAfter: // the usual wait
 			issue.Severity = api.Warning
+			name := fmt.Sprintf("%s/%s/%d", p.Symbol, p.Book, p.Number)
 			issue.Text = fmt.Sprintf("Position %s is unprotected until %s: %s. With a second order, both could be executed. "+
-				"If you cannot wait, sell at the exchange and use 'hedgehog position release %[1]s'.", fmt.Sprintf("%s/%s/%d", p.Symbol, p.Book, p.Number), trader.Clock(p.Protection.Until), p.Protection.Reason)
+				"If you cannot wait, %s.", name, trader.Clock(p.Protection.Until), p.Protection.Reason,
+				byHand(p.Symbol, "use 'hedgehog position release "+name+"'"))
 		case !late, p.Explained:
 			continue
 		}
@@ -131,7 +133,16 @@ func failedBookIssues(open []Position) (issues []api.Issue) {
 
 func cannotSell(symbol, book string, position int64, reason string, since exchange.Micros) api.Issue {
 	return api.Issue{Severity: api.Critical, Kind: string(audit.Exits), Symbol: symbol, Subject: api.PositionSubject(book, position), Since: since,
-		Text: fmt.Sprintf("%s: strategy %s cannot sell: %s. Fix the cause, or sell at the exchange and then use 'hedgehog position release'.", symbol, book, strings.TrimSuffix(reason, "."))}
+		Text: fmt.Sprintf("%s: strategy %s cannot sell: %s. Fix the cause, or %s.", symbol, book, strings.TrimSuffix(reason, "."),
+			byHand(symbol, "then use 'hedgehog position release'"))}
+}
+
+// byHand says how users end a position themselves. Only coins need the release: a perpetual's book records the user's fills.
+func byHand(symbol, release string) string {
+	if exchange.IsPerpetual(symbol) {
+		return "close the position at the exchange"
+	}
+	return "sell at the exchange and " + release
 }
 
 // forcedIssues returns a problem for each order with which the exchange has closed contracts.
