@@ -3,6 +3,7 @@ package consensus
 import (
 	"context"
 	"fmt"
+	"io"
 	"net"
 	"slices"
 	"sync"
@@ -17,6 +18,8 @@ const (
 	// maxCredit is the most time that a request gets after its latest progress, in units of Timing.RPC. The socket's buffer
 	// may still have to drain then, but the link may also be dead.
 	maxCredit = 16
+	// maxSilence is how long a node waits for more of a snapshot, in units of Timing.RPC.
+	maxSilence = 4
 )
 
 // streamLayer implements raft.StreamLayer with a listener and a Dial function. It
@@ -72,12 +75,19 @@ func (s *streamLayer) Close() error {
 	s.cancel()
 	err := s.Listener.Close()
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.closed = true
+	s.mu.Unlock()
+	s.disconnect()
+	return err
+}
+
+// disconnect breaks all open connections.
+func (s *streamLayer) disconnect() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for conn := range s.open {
 		_ = conn.Conn.Close() // the user of conn gets an error and closes it
 	}
-	return err
 }
 
 // track adds conn to the open connections. onClose is not nil for accepted connections.
@@ -143,6 +153,19 @@ func (c *progressConn) Write(p []byte) (written int, err error) {
 		}
 	}
 	return written, nil
+}
+
+// inboundSnapshot gives up a snapshot whose sender has gone silent. The library's main loop reads it without a deadline, and cannot
+// vote meanwhile. It does not tell which connection has the snapshot, so all are broken, and the peers dial again.
+type inboundSnapshot struct {
+	io.Reader
+	stream *streamLayer
+}
+
+func (s inboundSnapshot) Read(p []byte) (int, error) {
+	silence := time.AfterFunc(maxSilence*s.stream.timeout, s.stream.disconnect)
+	defer silence.Stop()
+	return s.Reader.Read(p)
 }
 
 // advertisedAddr is a host:port that implements net.Addr.

@@ -2,6 +2,7 @@ package consensus_test
 
 import (
 	"context"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -32,4 +33,27 @@ func TestANodeCatchesUpOverASlowLink(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestLeaderThatVanishesDuringASnapshotIsReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network, nodes := newCluster(t, 3, frequentSnapshots)
+		network.split([]string{"n3"}, names(nodes[:2]))
+		want := []string{strings.Repeat("x", consensus.MaxCommandSize)}
+		nodes[0].propose(t, want[0])
+		want = append(want, proposeUntilTwoSnapshots(t, nodes[0])...)
+		time.Sleep(time.Second) // n3 writes no snapshot of its own after this
+		network.perByte.Store(int64(10 * time.Microsecond))
+		network.heal()
+		eventually(t, "a partial snapshot", func() bool {
+			partial, _ := filepath.Glob(filepath.Join(nodes[2].dir, "raft", "snapshots", "*.tmp"))
+			return len(partial) > 0
+		})
+		network.freezeWrites(t, "n1") // its connections stay open
+		network.freezeReads(t, "n1")
+		network.perByte.Store(0)
+		time.Sleep(10 * time.Second)
+		leader(t, nodes[1:]...).propose(t, "last")
+		nodes[2].fsm.waitFor(t, append(want, "last"))
+	})
 }

@@ -108,6 +108,9 @@ func (t *transport) checkInbound() {
 				rpc.Respond(nil, err)
 				continue
 			}
+			if rpc.Reader != nil {
+				rpc.Reader = inboundSnapshot{rpc.Reader, t.stream}
+			}
 			t.deliver(rpc)
 		case rpc := <-t.heartbeats:
 			t.deliver(rpc)
