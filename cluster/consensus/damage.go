@@ -30,7 +30,7 @@ func (s *stores) openSnapshot(id string) (*raft.SnapshotMeta, io.ReadCloser, err
 		return nil, nil, fmt.Errorf("snapshot %s: %w", id, err)
 	}
 	file, err := os.Stat(filepath.Join(s.dir, "snapshots", id, "state.bin"))
-	if err != nil || file.Size() != meta.Size || !matchesID(meta) {
+	if err != nil || file.Size() != meta.Size || !matchesID(meta) || s.snapshots.membersDamaged(meta) {
 		return nil, nil, errors.Join(fmt.Errorf("snapshot %s does not match its metadata", id), err, content.Close())
 	}
 	return meta, content, nil
@@ -93,6 +93,9 @@ func (s *stores) inspect(applied uint64) (inspection, error) {
 		case index < applied && index > in.state.ConfigurationIndex && entry.Type == raft.LogConfiguration:
 			in.state.Configuration, in.state.ConfigurationIndex = raft.DecodeConfiguration(entry.Data), index
 		}
+	}
+	if s.snapshots.membersDamaged(&in.snapshot) {
+		in.state.ConfigurationIndex = 0
 	}
 	return in, nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -133,5 +134,33 @@ func TestOnlyRecoverReplacesADamagedConfiguration(t *testing.T) {
 		}
 		leader(t, n.start(t)).propose(t, "last")
 		n.fsm.waitFor(t, append(want, "last"))
+	})
+}
+
+func TestDamagedMembersOfASnapshotAreNeitherSentNorUsed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network, nodes := newCluster(t, 3, frequentSnapshots)
+		n1, n3 := nodes[0], nodes[2]
+		network.split([]string{"n3"}, names(nodes[:2]))
+		want := proposeUntilTwoSnapshots(t, n1)
+		time.Sleep(time.Second) // for the last snapshot
+		n1.damage(t, "snapshots/*/meta.json", "n2/d2", "n7")
+		network.heal()
+		n3.fsm.waitFor(t, want)
+		time.Sleep(time.Second)
+		if got := n3.Servers(); !slices.Equal(got, n1.Servers()) {
+			t.Fatalf("n3 has the members %v", got)
+		}
+
+		n3.kill(t, nodes[:2]...)
+		n3.damage(t, "snapshots/*/meta.json", "n2/d2", "n7")
+		if err := n3.start(t).wait(t); !errors.Is(err, consensus.ErrCorrupt) {
+			t.Fatalf("got %v", err)
+		}
+		if err := consensus.Recover(n3.dir, n3.fsm, []consensus.Server{n3.server(true)}); err != nil {
+			t.Fatal(err)
+		}
+		leader(t, n3.start(t)).propose(t, "last")
+		n3.fsm.waitFor(t, append(want, "last"))
 	})
 }

@@ -27,7 +27,7 @@ const (
 type stores struct {
 	dir       string
 	log       *entryLog
-	snapshots raft.SnapshotStore
+	snapshots snapshotStore
 	logger    hclog.Logger
 }
 
@@ -51,7 +51,7 @@ func openStores(dir string, logger hclog.Logger) (_ *stores, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return &stores{dir: dir, log: log, snapshots: snapshots, logger: logger}, nil
+	return &stores{dir: dir, log: log, snapshots: snapshotStore{snapshots, filepath.Join(dir, "snapshots")}, logger: logger}, nil
 }
 
 func (s *stores) close() error { return s.log.Close() }
