@@ -16,7 +16,7 @@ const (
 	FaultKey       FaultKind = "key"       // the API key is rejected, or must not trade
 	FaultExchange  FaultKind = "exchange"  // the exchange does not answer requests in time
 	FaultStalled   FaultKind = "stalled"   // the disk does not keep up with the replicated log
-	FaultDirectory FaultKind = "directory" // the data directory has been deleted or replaced
+	FaultDirectory FaultKind = "directory" // the data directory has been deleted, replaced or damaged
 	FaultStuck     FaultKind = "stuck"     // a trader or Raft's main loop makes no progress
 	FaultBehind    FaultKind = "behind"    // the node has not applied what the leader had seconds ago
 	FaultStream    FaultKind = "stream"    // a stream of the exchange is not connected

@@ -32,15 +32,17 @@ const (
 
 // newMonitor returns the monitor of the node's health.
 func (n *Node) newMonitor(p *components) *health.Monitor {
-	m, raft := p.member, filepath.Join(n.config.DataDir, "raft")
+	m, database := p.member, filepath.Base(n.config.databasePath())
+	checkFiles := health.SameFiles(n.config.DataDir, database, "*.db-wal",
+		"raft/directory-id", "raft/log/wal-meta.db", "raft/log/*.wal", "raft/snapshots/*[0-9]/state.bin")
 	lease := member.Profiles()[n.config.Profile].Lease.Lease
 	c := health.Config{
 		Probes: []health.Probe{{
 			Kind: cluster.FaultDatabase, Failure: "the database is not writable", Every: probeDatabaseEvery,
 			Timeout: probeDatabaseTimeout, Try: p.probeWrite,
 		}, {
-			Kind: cluster.FaultDirectory, Failure: "its data directory is gone", Every: probeDirectoryEvery, Timeout: probeDatabaseTimeout,
-			Try: health.SameFiles(n.config.databasePath(), filepath.Join(raft, "log"), filepath.Join(raft, "directory-id")),
+			Kind: cluster.FaultDirectory, Failure: "its data directory is damaged or gone", Every: probeDirectoryEvery,
+			Timeout: probeDatabaseTimeout, Try: func(context.Context) error { return cmp.Or(m.Replicas().CheckReadable(), checkFiles()) },
 		}, {
 			Kind: cluster.FaultStuck, Failure: "it is stuck", Every: probeProgressEvery, Timeout: 2 * lease,
 			Try: func(ctx context.Context) error {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"path/filepath"
 	"runtime/debug"
 	"strings"
 	"sync/atomic"
@@ -89,6 +90,23 @@ func directoryMoves(from, to string) step {
 	return func(r *problemRun) { r.must(os.Rename(r.dirs["n1"]+from, r.dirs["n1"]+to)) }
 }
 
+// fileIsDeleted deletes the file in n1's data directory that matches a pattern.
+func fileIsDeleted(pattern string) step {
+	return func(r *problemRun) {
+		time.Sleep(3 * time.Second) // the node has seen its files
+		paths, err := filepath.Glob(filepath.Join(r.dirs["n1"], pattern))
+		r.must(err)
+		r.must(os.Remove(paths[0]))
+	}
+}
+
+// pageIsDamaged overwrites the table of scripts in n1's database, which no command of the log reads.
+func pageIsDamaged(r *problemRun) {
+	r.editDatabase("n1", `UPDATE sqlite_dbpage SET data = zeroblob(length(data))
+		WHERE pgno IN (SELECT rootpage FROM sqlite_schema WHERE tbl_name = 'scripts')`)
+	time.Sleep(10 * time.Second) // until the next comparison
+}
+
 // diskErrorEnds lets a node end with an error of its disk.
 func diskErrorEnds(name string) step {
 	return func(r *problemRun) {
@@ -110,6 +128,9 @@ func TestNodeWithoutProgressLosesItsSymbolsAndItsLeadership(t *testing.T) {
 		"trader":    {tradersHang(true), "n1", "stuck", "stuck"},
 		"raft":      {func(r *problemRun) { r.faults["n1"].raftHangs.Store(true) }, "n1", "stuck", "stuck"},
 		"directory": {directoryMoves("", ".moved"), "n1", "directory", "data directory"},
+		"log file":  {fileIsDeleted("raft/log/*.wal"), "n1", "directory", "data directory"},
+		"log index": {fileIsDeleted("raft/log/*.db"), "n1", "directory", "data directory"},
+		"page":      {pageIsDamaged, "n1", "directory", "data directory"},
 		"entries":   {entriesAreLost(true), "n3", "behind", "behind"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -1,29 +1,43 @@
 package health
 
 import (
-	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
 )
 
-// SameFiles returns a Probe's Try that fails if one of the files has been deleted or replaced since it was first seen.
-// Writes do not show that: they go on into a deleted file while it is open.
-func SameFiles(paths ...string) func(context.Context) error {
-	first := make([]fs.FileInfo, len(paths))
-	try := func(context.Context) error {
-		for i, path := range paths {
-			switch info, err := os.Stat(path); {
+// SameFiles returns a function that fails if one of the files in dir has been deleted or replaced since it was first seen.
+// Writes do not show that: they go on into a deleted file while it is open. A name with * stands for files that replace each
+// other, of which one must remain.
+func SameFiles(dir string, names ...string) func() error {
+	first := make([]fs.FileInfo, len(names))
+	check := func() error {
+		for i, name := range names {
+			switch info, err := statFirst(dir, name); {
 			case first[i] == nil:
 				first[i] = info
 			case err != nil:
 				return err
-			case !os.SameFile(info, first[i]):
-				return fmt.Errorf("%s has been replaced", path)
+			case !strings.Contains(name, "*") && !os.SameFile(info, first[i]):
+				return fmt.Errorf("%s has been replaced", filepath.Join(dir, name))
 			}
 		}
 		return nil
 	}
-	_ = try(context.Background()) // the first call cannot fail
-	return try
+	_ = check() // the first call cannot fail
+	return check
+}
+
+// statFirst describes the first file in dir that matches a pattern.
+func statFirst(dir, pattern string) (fs.FileInfo, error) {
+	if matches, _ := fs.Glob(os.DirFS(dir), pattern); len(matches) > 0 {
+		pattern = matches[0]
+	} else if _, err := os.ReadDir(dir); errors.Is(err, syscall.EMFILE) { // Glob hides such errors
+		return nil, ErrNoResult
+	}
+	return os.Stat(filepath.Join(dir, pattern))
 }

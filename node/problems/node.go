@@ -142,8 +142,8 @@ func (n *Node) healthIssues() (issues []api.Issue) {
 		case cluster.FaultStalled:
 			add(api.Critical, issueDatabase, "Node %s cannot trade reliably: %s."+n.takeover()+" Check its disk and its load.")
 		case cluster.FaultDirectory:
-			add(api.Critical, issueDirectory, "Node %s will lose its data when it stops: %s."+n.takeover()+
-				" If the directory was moved, move it back. Otherwise let the node join again, or restore a backup if it is the only one.")
+			add(api.Critical, issueDirectory, "Node %s cannot rely on its data: %s."+n.takeover()+
+				" If the directory was moved, move it back. Otherwise let the node join again with an empty one, or restore a backup if it is the only one.")
 		case cluster.FaultStuck:
 			if !h.Has(cluster.FaultStalled) { // otherwise the cause is the same
 				add(api.Critical, issueStuck, "Node %s cannot trade: %s."+n.takeover()+" Restart it.")
