@@ -164,3 +164,23 @@ func TestDamagedMembersOfASnapshotAreNeitherSentNorUsed(t *testing.T) {
 		n3.fsm.waitFor(t, append(want, "last"))
 	})
 }
+
+func TestLeaderReplacesASnapshotThatItCannotList(t *testing.T) {
+	for text, with := range map[string]string{`"Term":`: "\x00", `"Term":2`: `"Term":7`} {
+		t.Run(text, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n1 := leader(t, newNode(t, newNetwork(), "n1", frequentSnapshots).founding().start(t))
+				want := proposeUntilTwoSnapshots(t, n1)
+				n1.config.SnapshotInterval = time.Hour // no regular snapshot may replace the damaged one
+				n1.restart(t)
+				n1.damage(t, "snapshots/*/meta.json", text, with)
+				n2 := newNode(t, n1.net, "n2").start(t)
+				if err := n1.SetServers(timeout(t), []consensus.Server{n1.server(true), n2.server(false)}); err != nil {
+					t.Fatal(err)
+				}
+				n2.fsm.waitFor(t, want)
+				n1.restart(t)
+			})
+		})
+	}
+}

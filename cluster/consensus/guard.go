@@ -2,8 +2,10 @@ package consensus
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
@@ -54,6 +56,9 @@ func (g *guard) stop(err error) { g.stores.log.stick(wrapCorrupt(g.stores.dir, e
 
 // repair takes a snapshot that replaces what is damaged, unless there is one, and deletes the log up to a damaged entry.
 func (g *guard) repair(r *raft.Raft, f finding) error {
+	if err := g.removeMisnumbered(); err != nil {
+		return err
+	}
 	_, covered, err := g.stores.lastIndexes()
 	if err == nil && (f.index == 0 || covered < f.index) {
 		if err = r.Snapshot().Error(); err == nil {
@@ -67,6 +72,18 @@ func (g *guard) repair(r *raft.Raft, f finding) error {
 		err = g.stores.log.DeleteRange(1, f.index)
 	}
 	return errors.Join(err, g.stores.noteDamage(f.err))
+}
+
+// removeMisnumbered deletes snapshots with a damaged term or index. The library could take them for later than their replacement.
+func (g *guard) removeMisnumbered() error {
+	list, err := g.stores.snapshots.List()
+	for _, meta := range list {
+		dir := filepath.Join(g.stores.snapshots.dir, meta.ID)
+		if !matchesID(meta) && filepath.Dir(dir) == g.stores.snapshots.dir {
+			err = errors.Join(err, os.RemoveAll(dir))
+		}
+	}
+	return err
 }
 
 // guardedLog is the log of the running library.
@@ -95,6 +112,16 @@ func (l guardedLog) GetLog(index uint64, entry *raft.Log) error {
 type guardedSnapshots struct {
 	raft.SnapshotStore
 	guard *guard
+}
+
+// List implements raft.SnapshotStore. The library skips a snapshot whose metadata it cannot read, which leaves a gap before the log.
+func (s guardedSnapshots) List() ([]*raft.SnapshotMeta, error) {
+	first, _ := s.guard.stores.log.FirstIndex() // 0 after an error
+	list, err := s.SnapshotStore.List()
+	if err == nil && first > 1 && (len(list) == 0 || first > list[0].Index+1) {
+		s.guard.report(finding{err: fmt.Errorf("the snapshot before entry %d is missing", first)})
+	}
+	return list, err
 }
 
 // Open implements raft.SnapshotStore.
