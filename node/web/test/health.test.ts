@@ -121,6 +121,14 @@ test("a takeover shows its longest pause once that is measured", () => {
   expect(of({ all: nodes("alive", "failed", "alive", "alive", "alive") })).toMatch(/\| Restart n2\.$/);
 });
 
+test("a node that has ended with an error shows it", () => {
+  const cause = "Node n2 has ended with an error: sync 1.wal: input/output error.";
+  const issues = [{ kind: "node down", node: "n2", text: `${cause} Remove the cause, and restart it.` }];
+  expect(problemsOf(known({ all: nodes("alive", "failed", "alive"), issues })).map((p) => p.text)).toEqual([
+    `${cause} Restart n2: another failure would stop trading.`,
+  ]);
+});
+
 test("without a quorum, Health says how many nodes to restart", () => {
   const k = known({ quorum: false, all: nodes("alive", "failed", "alive"), missing: ["n3"] });
   expect(problemsOf(k).map(told)).toEqual([

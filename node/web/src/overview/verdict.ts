@@ -61,11 +61,13 @@ function nodeDown(n: ClusterNode, k: Known): Verdict {
       : moves.length > 0
         ? takeoverText(moves, "its")
         : "";
+  const reported = k.overview.issues.find((i) => i.kind === "node down" && i.node === n.name);
+  const cause = reported?.text.match(/^Node \S+ has ended with an error: .*\.(?= )/)?.[0];
   const remedy = `Restart ${n.name}${spareVoters(k.cluster, k.missing) > 0 ? "." : ": another failure would stop trading."}`;
   return {
     tone: "warn",
     title: `${n.name} ${what}.${waiting > 0 ? "" : " Trading continues."}`,
-    text: `${story} ${remedy}`.trim(),
+    text: [cause, story, remedy].filter(Boolean).join(" "),
   };
 }
 
