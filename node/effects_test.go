@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"hedgehog/cluster/consensus"
+	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/line"
@@ -23,6 +24,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/storage/storagetest"
+	"hedgehog/strategy"
 )
 
 // apiCall is a route such as "POST /halt" with a body; see farRun.send.
@@ -44,6 +46,8 @@ var (
 	stopsFirst   = apiCall{"PATCH /symbols", `{"symbols":[FIRST],"change":{"trading":{"status":"stopping"}}}`}
 	startsGrid   = apiCall{"POST /symbols/start", `{"symbols":ALL,"trading":{"strategy":"grid","budget":"2000","stop_loss":"0.3","params":{"width":"0.2"}}}`}
 	halts        = apiCall{"POST /halt", `{"level":"halt"}`}
+	startsDCA    = apiCall{"POST /symbols/start", `{"symbols":ALL,"trading":{"strategy":"dca","stop_loss":"0.05","pause":"0s","max_losses":"1",
+		"params":{"safety_orders":"1","deviation":"0.2"}}}`}
 )
 
 // effectCases begin at the price of 100. The symbol is CAAX.
@@ -78,6 +82,19 @@ var effectCases = map[string]struct {
 		orders: "5 limit orders, bought 2, bought 2.1, stop 86.94, stop 90.72"},
 	"buy orders without their stop": {given: []apiCall{startsGrid}, change: setsBook("grid", `"stop_loss":"0"`),
 		want: "[looser_stop] grid: its 5 open entry orders can fill without getting a stop", orders: "5 limit orders"},
+	"buy orders with a wider stop": {given: []apiCall{startsGrid}, change: setsBook("grid", `"stop_loss":"0.6"`),
+		want: "[looser_stop] grid: its 5 open entry orders can fill with a wider stop", orders: "5 limit orders"},
+	"buy orders with a nearer stop": {given: []apiCall{startsGrid}, change: setsBook("grid", `"stop_loss":"0.2"`), orders: "5 limit orders"},
+	"larger buy orders beside a new stop": {given: []apiCall{startsDCA}, change: setsBook("dca", `"stop_loss":"0.02","budget":"2000"`),
+		want:   "[] dca: stop 95 → 98; buy orders: 6.2 at 80 → 12.5 at 80; budget 1000 → 2000",
+		orders: "2 limit orders, bought 5, stop 98"},
+	"end of a pause after losses": {given: []apiCall{startsDCA}, prices: []int64{90, 100}, change: setsBook("dca", `"max_losses":"3"`),
+		want:   "[] dca: buys 5 CAAX (500.00 USDT) now; stop 95.0017; buy orders 0 → 1; sell orders 0 → 1",
+		orders: "2 limit orders, bought 5, bought 5, sold 4.9, stop 95.0017"},
+	"sale that makes room for a position": {given: []apiCall{addsScript, holdsHalf, {"PUT /limits", `{"positions":1}`}, startsScript},
+		change: apiCall{"POST /baskets/p/signals", `{"request_id":"1","symbol":FIRST,"weight":"0"}`},
+		want:   "[sells] p: sells 9.9 CAAX (990.00 USDT) now\n[] mine: buys 2 CAAX (200.00 USDT) now; stop 95",
+		orders: "bought 10, bought 2, sold 9.9, stop 95"},
 	"take-profit that is reached soon": {given: []apiCall{addsScript, startsScript, setsBook("mine", `"take_profit":"0.2"`)},
 		prices: []int64{104}, change: setsBook("mine", `"take_profit":"0","take_profit_table":"0m=20%,1m=1%"`),
 		want: "[sells] mine: at a price of 104, its take-profit sells at 2000-01-01 00:03 UTC", orders: "bought 2, sold 1.9"},
@@ -209,6 +226,79 @@ func TestChangeWithoutPricesIsMadeAndStillWarnsOfALooserStop(t *testing.T) {
 			t.Errorf("%q after %s, want %q", e.Lines(), time.Since(began), want)
 		}
 		r.untilAll(isStopAt(80))
+	})
+}
+
+func TestPassedMaximumAgeWarnsWithoutPrices(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newFarRun(t, "binance", 1, 1).start()
+		r.send(holdsHalf.route, holdsHalf.body)
+		r.untilAll(isStopAt(90))
+		time.Sleep(10 * time.Second)
+		r.line.Stall(10*time.Second, line.Down)
+		if e := r.effectsOf("PATCH /dry-run/baskets/p", `{"trading":{"max_age":"5s"}}`); !e.Risky {
+			t.Errorf("%q, want a warning", e.Lines())
+		}
+	})
+}
+
+func TestManualPurchaseSaysWhatItSetsOff(t *testing.T) {
+	const sale, trails = "sells 9.9 CAAX (930.60 USDT) now, by its trailing stop", `"trailing_stop":"0.05"`
+	unassigns := []apiCall{holdsHalf, {"PATCH /baskets/p", `{"trading":{` + trails + `}}`},
+		{"POST /cluster/assign", `{"symbols":ALL,"unassign":true}`}}
+	for name, calls := range map[string][]apiCall{
+		"unassigned symbol": unassigns,
+		"refused purchase":  append(unassigns, halts),
+		"exits off": {{"POST /orders", `{"symbol":FIRST,"side":"BUY","spend":"1000"}`}, setsBook("manual", trails), stopsFirst,
+			setsBook("manual", `"exits_off":true`)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				r := newFarRun(t, "binance", 1, 1).start()
+				for _, given := range calls {
+					r.send(given.route, given.body)
+					time.Sleep(8 * time.Second)
+				}
+				r.price.Store(94)
+				time.Sleep(10 * time.Second)
+				before := r.ordersText()
+				_, answer := r.call("POST /orders", `{"symbol":FIRST,"side":"BUY","spend":"50"}`)
+				time.Sleep(20 * time.Second)
+				if strings.Contains(before, "sold") || !strings.Contains(r.ordersText(), "sold") || !strings.Contains(string(answer), sale) {
+					t.Errorf("orders %q, then %q, and the answer %s; want %q", before, r.ordersText(), answer, sale)
+				}
+			})
+		})
+	}
+}
+
+// olderGossip sees every node as one of release 0.10.
+type olderGossip struct{ member.Gossip }
+
+func (g olderGossip) Members() []gossip.Member {
+	members := slices.Clone(g.Gossip.Members())
+	for i := range members {
+		members[i].Meta.Commands = int(strategy.V10)
+	}
+	return members
+}
+
+func TestChangeOfARunningScriptHasANoteDuringAnUpgrade(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newFarRun(t, "binance", 1, 1)
+		open := r.env.OpenGossip
+		r.env.OpenGossip = func(c gossip.Config, log *slog.Logger) (member.Gossip, error) {
+			g, err := open(c, log)
+			return olderGossip{g}, err
+		}
+		time.Sleep(2*time.Minute + 5*time.Second) // for candles
+		r.start().send(addsScript.route, addsScript.body)
+		for notes, c := range []apiCall{startsScript, setsBook("mine", `"budget":"300"`)} {
+			if e := r.effectsOf(c.route, c.body); len(e.Unknown) != notes || strings.Count(fmt.Sprint(e.Unknown), "release 0.10") != notes {
+				t.Errorf("%s: %q, want %d notes about the earlier release", c.route, e.Lines(), notes)
+			}
+			time.Sleep(8 * time.Second)
+		}
 	})
 }
 

@@ -319,3 +319,10 @@ func TestCtrlCEndsTheQuestionAndTheDryRun(t *testing.T) {
 		}
 	}
 }
+
+func TestManualPurchasePrintsItsEffects(t *testing.T) {
+	nodeWithEffects(t, riskyEffects()).Answers["POST /api/v1/orders"] = api.Position{Forecast: api.Forecast{Effects: riskyEffects()}}
+	if r := programtest.Run(t.Context(), "buy", "XRPETH", "--spend", "1", "--price", "1"); !strings.Contains(r.Stderr, riskyWarning) {
+		t.Errorf("result %+v, want the warning", r)
+	}
+}

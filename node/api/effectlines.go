@@ -39,12 +39,15 @@ func (e *Effects) Lines() (lines []string) {
 	return lines
 }
 
-// summarize counts books and their concerns, so that a long list hides no kind: "and 95 more, 93 × looser stop, 2 × sells".
+// summarize counts books, concerns and purchases, so that a long list hides no kind: "and 95 more, 93 × looser stop, 2 × sells".
 func summarize(books []Effect) string {
 	counts := make(map[Concern]int)
 	for i := range books {
 		for _, concern := range books[i].Concerns {
 			counts[concern]++
+		}
+		if books[i].Buys.Sign() > 0 {
+			counts["buys"]++
 		}
 	}
 	texts := []string{fmt.Sprintf("and %d more", len(books))}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 )
 
@@ -22,6 +23,8 @@ func TestLinesAreLimitedAndHideNoConcern(t *testing.T) {
 		{&api.Effects{Books: slices.Concat(books(5, api.Sells), books(1))}, strings.Repeat("warning: a|", 5) + "effect: and 1 more"},
 		{&api.Effects{Books: slices.Concat(books(97, api.LooserStop), books(1, api.Sells, api.LooserStop), books(1, api.Sells), books(1))},
 			strings.Repeat("warning: a|", 5) + "warning: and 95 more, 93 × looser stop, 2 × sells"},
+		{&api.Effects{Books: append(books(6), api.Effect{Buys: decimal.New(1, 0)})},
+			strings.Repeat("effect: a|", 5) + "effect: and 2 more, 1 × buys"},
 		{&api.Effects{Unknown: slices.Repeat([]string{"b"}, 8)}, strings.Repeat("note: b|", 5) + "note: and 3 more"},
 	} {
 		if got := strings.Join(test.effects.Lines(), "|"); got != test.want {

@@ -56,6 +56,7 @@ type Position struct {
 	Duplicate bool `json:"duplicate,omitempty"`
 	// In the answer to a market sale of everything: what it has left in limit orders.
 	Warnings []string `json:"warnings,omitempty"`
+	Forecast
 }
 
 // AtRisk returns a text such as "value 5000.00, margin 1000.00, liquidation at 117.55". It is empty unless the position

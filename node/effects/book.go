@@ -45,10 +45,10 @@ func (in *input) changesOrders(before input) bool {
 }
 
 // changesEntries is changesOrders for a book without a position. New exits only make its strategy decide again, and only a script
-// can then decide otherwise.
+// can then decide otherwise. Another number of losses can also end a pause.
 func (in *input) changesEntries(before input) bool {
 	old, s := &before.settings, &in.settings
-	if _, version := strategy.SplitID(s.Strategy); version == 0 {
+	if _, version := strategy.SplitID(s.Strategy); version == 0 && (old.MaxLosses.IsZero() || old.MaxLosses.Equal(s.MaxLosses)) {
 		old.Exits, old.OwnExits, old.ExitsOff = s.Exits, s.OwnExits, s.ExitsOff
 	}
 	return in.changesOrders(before)
@@ -197,7 +197,8 @@ func committed(positions []*strategy.Position) (quantity decimal.Decimal) {
 }
 
 // unknown returns why the book may do more than the forecast says, or nil.
-func (b *book) unknown() error {
+func (b *book) unknown(cluster strategy.ClusterVersion) error {
+	_, scriptVersion := strategy.SplitID(b.first.settings.Strategy)
 	switch {
 	case b.err != nil, b.rehearsal == nil:
 		return b.err
@@ -209,6 +210,8 @@ func (b *book) unknown() error {
 		return errUnbooked
 	case b.anyway.Decided:
 		return errOvertakes
+	case b.asks && scriptVersion > 0 && b.first.decides() && cluster.Before(strategy.V11):
+		return errNoMemory
 	default:
 		return nil
 	}
@@ -216,6 +219,7 @@ func (b *book) unknown() error {
 
 var (
 	errOvertakes = errors.New("it was about to trade anyway, and the change can come first")
+	errNoMemory  = errors.New("a node of release 0.10 does not share all that a script remembers")
 	errUnbooked  = errors.New("its orders may have filled while no node traded the symbol")
 )
 

@@ -54,7 +54,7 @@ func (r *run) report(commands []replicated.Command) api.Effects {
 			c.Text = nameOf(key) + ": " + strings.Join(c.parts, "; ")
 			all.Books = append(all.Books, c.Effect)
 		}
-		if err := b.unknown(); err != nil {
+		if err := b.unknown(r.node.Member.Version()); err != nil {
 			unknown[err.Error()] = append(unknown[err.Error()], nameOf(key))
 		}
 	}
@@ -132,7 +132,8 @@ func (c *comparison) say(concern api.Concern, format string, args ...any) {
 
 // compare returns the effect of the last input. stopped says that the user expects the book to stay stopped.
 func (b *book) compare(in input, stopped bool, now exchange.Micros) *comparison {
-	traded, was, is := b.traded(), b.before, b.holding(&in, cmp.Or(b.now, now))
+	b.now = cmp.Or(b.now, now) // it has no time unless it was run
+	traded, was, is := b.traded(), b.before, b.holding(&in, b.now)
 	c := &comparison{book: b, next: &in.settings,
 		Effect: api.Effect{Symbol: b.Symbol, Book: b.Name, Price: b.price, Sells: traded.Closed, Buys: traded.Opened, Before: was, After: is}}
 	if traded.Closed.Sign() > 0 {
@@ -156,8 +157,8 @@ func (b *book) compare(in input, stopped bool, now exchange.Micros) *comparison 
 		}
 	} else if !is.Held.IsZero() {
 		c.say(plain, "%s", when(is.Stop.IsZero(), "no stop", "stop "+level(is.Stop)))
-	} else if was.BuyOrders > 0 && is.BuyOrders > 0 && slices.ContainsFunc(b.positions, c.losesStop) {
-		c.say(api.LooserStop, "%s", stoplessEntries(is.BuyOrders))
+	} else if was.BuyOrders > 0 && is.BuyOrders > 0 {
+		c.sayEntryStops()
 	}
 	c.sayOrders(keeps)
 	switch {
@@ -178,8 +179,33 @@ func (b *book) missesCoins(next *strategy.Settings) bool {
 	return !next.Basket && (next.Status != strategy.On || first.Status == strategy.On) && !reflect.DeepEqual(first.Exits, next.Exits)
 }
 
-func (c *comparison) losesStop(p *strategy.Position) bool {
-	return p.HasStop(&c.book.first.settings.Exits) && !p.HasStop(&c.next.Exits)
+// sayEntryStops warns if the fills of the entry orders would get a weaker stop than before.
+func (c *comparison) sayEntryStops() {
+	b, was, is := c.book, &c.book.first.settings.Exits, &c.next.Exits
+	switch {
+	case haveStops(b.earlier, was) && !haveStops(b.positions, is):
+		c.say(api.LooserStop, "%s", stoplessEntries(c.After.BuyOrders))
+	case widestEntryStop(b.positions, is).GreaterThan(widestEntryStop(b.earlier, was)):
+		c.say(api.LooserStop, "its %s can fill with a wider stop", human.Count(c.After.BuyOrders, "open entry order"))
+	}
+}
+
+func haveStops(positions []*strategy.Position, e *strategy.Exits) bool {
+	return !slices.ContainsFunc(positions, func(p *strategy.Position) bool { return !p.HasStop(e) })
+}
+
+// widestEntryStop returns the largest distance between an entry order and its first stop, as a rounded fraction of the order's price.
+func widestEntryStop(positions []*strategy.Position, e *strategy.Exits) (widest decimal.Decimal) {
+	for i, p := range positions {
+		for _, o := range restingOrders(positions[i:i+1], entering) {
+			distance := o.Price.Sub(p.StopLossFrom(e, o.Price)).Abs().Div(o.Price)
+			if e.TrailingStop.Sign() > 0 && e.TrailingFrom.IsZero() {
+				distance = decimal.Min(distance, e.TrailingStop)
+			}
+			widest = decimal.Max(widest, distance)
+		}
+	}
+	return widest.Round(3)
 }
 
 func stoplessEntries(orders int) string {
@@ -318,7 +344,9 @@ func (c *comparison) sayOrders(keeps bool) {
 		return
 	}
 	if len(c.parts) == 0 {
-		c.sayReplaced()
+		c.sayReplaced(entering, leaving, profiting, stopping)
+	} else if is.BuyOrders == was.BuyOrders {
+		c.sayReplaced(entering) // the others follow from what is said
 	}
 	blockers := slices.DeleteFunc(b.rehearsal.Status().Blockers, func(now trader.Blocker) bool {
 		refusal, refused := errors.AsType[*strategy.Refusal](now.Err)
@@ -331,11 +359,12 @@ func (c *comparison) sayOrders(keeps bool) {
 }
 
 // sayReplaced describes the orders that get other prices or quantities, which a Holding does not show.
-func (c *comparison) sayReplaced() {
-	for p, noun := range [...]string{entering: "buy order", leaving: "sell order", profiting: "take-profit order", stopping: "stop order"} {
-		was, is := restingOrders(c.book.earlier, purpose(p)), restingOrders(c.book.positions, purpose(p))
+func (c *comparison) sayReplaced(purposes ...purpose) {
+	nouns := [...]string{entering: "buy order", leaving: "sell order", profiting: "take-profit order", stopping: "stop order"}
+	for _, p := range purposes {
+		was, is := restingOrders(c.book.earlier, p), restingOrders(c.book.positions, p)
 		if from, to := describeOrders(was), describeOrders(is); from != to {
-			c.say(plain, "%ss: %s → %s", noun, from, to)
+			c.say(plain, "%ss: %s → %s", nouns[p], from, to)
 		}
 	}
 }

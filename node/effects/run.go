@@ -214,7 +214,7 @@ func (r *run) round(ctx context.Context) (acted bool, _ error) {
 		return false, err
 	}
 	for _, b := range concerned {
-		shares := len(limits.Assets) > 0 || b.next.settings.Basket && !follow.Is(&b.next.settings) // money with other books
+		shares := len(limits.Assets) > 0 || limits.Positions > 0 || b.next.settings.Basket && !follow.Is(&b.next.settings) // a limit
 		r.retries, b.freed = r.retries || b.freed && shares, false
 		r.inputs[b.BookKey], r.now = b.next, max(r.now, b.now)
 	}

@@ -80,6 +80,7 @@ func orderCommand(side exchange.Side, usage, description string, flags ...cli.Fl
 			if err != nil {
 				return err
 			}
+			command.PrintEffects(c, position.Effects)
 			return printPosition(c, &position)
 		},
 	}
