@@ -138,3 +138,34 @@ func TestInterruptedRebuildContinuesAtTheNextStart(t *testing.T) {
 		c.waitForVoters("n1", "n2", "n3")
 	})
 }
+
+func TestJoiningNodeDoesNotCopyADisputedState(t *testing.T) {
+	for name, nodes := range map[string][]string{"one voter": {"n1", "n2"}, "a voter is down": {"n1", "n2", "n3"}} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				c := startCluster(t, newExchange(t))
+				copyOften(new(node.Config), &c.env)
+				c.startAll(nodes...)
+				c.tradeOneChunk()
+				time.Sleep(5 * time.Second)
+				if len(nodes) == 3 {
+					c.stop("n3")
+				}
+				c.editDatabase("n1", otherBudget("777"))
+				time.Sleep(2 * time.Minute) // a snapshot is due
+				if leader := c.nodes["n2"].clusterStatus(t).Leader; leader != "n1" {
+					t.Fatalf("%s leads", leader)
+				}
+				c.dirs["n3"] = t.TempDir()
+				c.start("n3")
+				time.Sleep(40 * time.Second)
+				if kept := c.discarded("n2"); len(kept) > 0 {
+					t.Errorf("the healthy node has discarded %v", kept)
+				}
+				if len(nodes) == 3 {
+					wantTexts(t, c.nodes["n2"].problems(t, "rebuilt"), "Node n1 has been rebuilt")
+				}
+			})
+		})
+	}
+}

@@ -2,6 +2,7 @@ package member
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -133,6 +134,15 @@ func (m *Member) logTokens(command []byte, changed []replicated.Token) {
 	for _, t := range changed {
 		m.log.Info(what, "token", t.Name, "role", t.Role, "by", c.Token.By)
 	}
+}
+
+// Snapshot fails while it is open whose state is right. A node that copied this one's would decide for it, whereas the log gives
+// that node a state of its own. The repair before Raft starts is exempt, since the node could not run without it.
+func (r replica) Snapshot() (write func(io.Writer) error, release func(), err error) {
+	if r.member.replicas.undecided() && r.member.consensus.Term() > 0 {
+		return nil, nil, errors.New("the log is kept while the nodes disagree about the state: see 'hedgehog status'")
+	}
+	return r.StateMachine.Snapshot()
 }
 
 // Restore replaces the state by a snapshot and updates the node's state.
