@@ -34,7 +34,7 @@ const (
 func (n *Node) newMonitor(p *components) *health.Monitor {
 	m, database := p.member, filepath.Base(n.config.databasePath())
 	checkFiles := health.SameFiles(n.config.DataDir, database, "*.db-wal",
-		"raft/directory-id", "raft/log/wal-meta.db", "raft/log/*.wal", "raft/snapshots/*[0-9]/state.bin")
+		"raft/directory-id", "raft/log/wal-meta.db", "raft/snapshots/*[0-9]/state.bin")
 	lease := member.Profiles()[n.config.Profile].Lease.Lease
 	c := health.Config{
 		Probes: []health.Probe{{
@@ -42,7 +42,7 @@ func (n *Node) newMonitor(p *components) *health.Monitor {
 			Timeout: probeDatabaseTimeout, Try: p.probeWrite,
 		}, {
 			Kind: cluster.FaultDirectory, Failure: "its data directory is damaged or gone", Every: probeDirectoryEvery,
-			Timeout: probeDatabaseTimeout, Try: func(context.Context) error { return cmp.Or(m.Replicas().CheckReadable(), checkFiles()) },
+			Timeout: probeDatabaseTimeout, Try: func(context.Context) error { return cmp.Or(m.CheckData(), checkFiles()) },
 		}, {
 			Kind: cluster.FaultStuck, Failure: "it is stuck", Every: probeProgressEvery, Timeout: 2 * lease,
 			Try: func(ctx context.Context) error {

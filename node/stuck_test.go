@@ -100,6 +100,12 @@ func fileIsDeleted(pattern string) step {
 	}
 }
 
+// otherLogFileRemains deletes a file of n1's Raft log, but not the only one in its directory.
+func otherLogFileRemains(r *problemRun) {
+	writeFile(r.t, filepath.Join(r.dirs["n1"], "raft", "log", "00000000000000099999-00000000000000ff.wal"), "")
+	fileIsDeleted("raft/log/*.wal")(r)
+}
+
 // pageIsDamaged overwrites the table of scripts in n1's database, which no command of the log reads.
 func pageIsDamaged(r *problemRun) {
 	r.editDatabase("n1", `UPDATE sqlite_dbpage SET data = zeroblob(length(data))
@@ -129,6 +135,7 @@ func TestNodeWithoutProgressLosesItsSymbolsAndItsLeadership(t *testing.T) {
 		"raft":      {func(r *problemRun) { r.faults["n1"].raftHangs.Store(true) }, "n1", "stuck", "stuck"},
 		"directory": {directoryMoves("", ".moved"), "n1", "directory", "data directory"},
 		"log file":  {fileIsDeleted("raft/log/*.wal"), "n1", "directory", "data directory"},
+		"log part":  {otherLogFileRemains, "n1", "directory", "data directory"},
 		"log index": {fileIsDeleted("raft/log/*.db"), "n1", "directory", "data directory"},
 		"page":      {pageIsDamaged, "n1", "directory", "data directory"},
 		"entries":   {entriesAreLost(true), "n3", "behind", "behind"},
@@ -176,6 +183,18 @@ func TestRestartedNodeIsReadyOnlyWhenItHasCaughtUp(t *testing.T) {
 			t.Errorf("readiness %q", body)
 		}
 		steps{entriesAreLost(false), timePasses(recoveryTime)}.run(r)
+		r.wantHealthy("n3")
+	})
+}
+
+func TestNodeStaysBehindWithoutALeader(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{nodes: 3, configure: onLAN})
+		steps{entriesAreLost(true), timePasses(30 * time.Second), nodeStops("n2"), nodeStops("n1"), timePasses(recoveryTime)}.run(r)
+		if _, body := r.nodes["n3"].fetch(t, "/metrics", ""); !strings.Contains(body, `hedgehog_fault{kind="behind"} 1`) {
+			t.Error("the fault has ended, although the node has not caught up")
+		}
+		steps{entriesAreLost(false), nodeStarts("n1"), nodeStarts("n2"), timePasses(time.Minute)}.run(r)
 		r.wantHealthy("n3")
 	})
 }

@@ -22,7 +22,7 @@ var errStuck = errors.New("the log could not be written: make room on the disk, 
 // stores or returns has a checksum.
 type entryLog struct {
 	*wal.WAL
-	index    types.MetaStore      // the log's metadata, which raft-wal does not close
+	index    *segmentIndex        // the log's metadata, which raft-wal does not close
 	legacy   map[legacyEntry]bool // see intactLegacyEntries
 	changing sync.Mutex
 	stuck    context.Context // canceled after such a failure, or damage; the cause wraps errStuck or ErrCorrupt
@@ -40,11 +40,12 @@ func openEntryLog(dir string, size int, index types.MetaStore, files types.Segme
 	if err != nil {
 		return nil, err
 	}
-	w, err := wal.Open(dir, wal.WithLogger(logger), wal.WithSegmentSize(size), wal.WithMetaStore(index), wal.WithSegmentFiler(files))
+	segments := &segmentIndex{MetaStore: index, dir: dir}
+	w, err := wal.Open(dir, wal.WithLogger(logger), wal.WithSegmentSize(size), wal.WithMetaStore(segments), wal.WithSegmentFiler(files))
 	if err != nil {
 		return nil, err
 	}
-	l = &entryLog{WAL: w, index: index, legacy: legacy}
+	l = &entryLog{WAL: w, index: segments, legacy: legacy}
 	l.stuck, l.stick = context.WithCancelCause(context.Background())
 	return l, nil
 }

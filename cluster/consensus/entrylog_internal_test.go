@@ -82,6 +82,8 @@ func TestTheLogKeepsItsEntriesThroughTruncationsAndRestarts(t *testing.T) {
 				must(r, err)
 			}
 			checkEntries(r, log, want)
+			log.awaitNextFile()
+			must(r, log.index.checkFiles())
 		}
 	})
 }

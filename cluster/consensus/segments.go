@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft-wal/fs"
 	"github.com/hashicorp/raft-wal/segment"
@@ -100,4 +101,42 @@ func (f segmentFiler) unseal(info types.SegmentInfo) error {
 		return err
 	}
 	return errors.Join(dir.Sync(), dir.Close())
+}
+
+// segmentIndex is the metadata of a log in dir. It remembers which files the log needs.
+type segmentIndex struct {
+	types.MetaStore
+	dir    string
+	stored atomic.Pointer[types.PersistentState]
+}
+
+// Load implements types.MetaStore.
+func (i *segmentIndex) Load(dir string) (types.PersistentState, error) {
+	state, err := i.MetaStore.Load(dir)
+	i.stored.Store(&state)
+	return state, err
+}
+
+// CommitState implements types.MetaStore.
+func (i *segmentIndex) CommitState(state types.PersistentState) error {
+	defer i.stored.Store(&state) // raft-wal creates and deletes files only afterwards
+	return i.MetaStore.CommitState(state)
+}
+
+func (i *segmentIndex) checkFiles() error {
+	for _, info := range i.stored.Load().Segments {
+		if _, err := os.Stat(filepath.Join(i.dir, segment.FileName(info))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CheckFiles returns an error if a file of the log is missing. Raft keeps them open, and would notice only at its next start.
+// The check can also fail for a moment while the log changes its files.
+func (c *Consensus) CheckFiles() error {
+	if index := c.segments.Load(); index != nil {
+		return index.checkFiles()
+	}
+	return nil
 }

@@ -40,7 +40,7 @@ type Contacts struct {
 	applied func() uint64         // the index of the last command that this node has applied
 	log     *slog.Logger
 
-	due atomic.Uint64 // the index that the leader reported lostAfter rounds ago
+	due atomic.Uint64 // the latest index that a leader reported at least lostAfter rounds ago
 
 	mu    sync.Mutex
 	nodes map[string]*contact
@@ -77,7 +77,9 @@ func (cs *Contacts) run(ctx context.Context) error {
 		var successors []string
 		view := cs.View()
 		leader, _ := cs.raft.Leader()
-		cs.due.Store(reported[round%lostAfter])
+		if due := reported[round%lostAfter]; due > 0 || leader.Name == cs.self { // losing the leader is not catching up
+			cs.due.Store(due)
+		}
 		reported[round%lostAfter] = cs.of(leader.Name).report.Applied
 		if leader.Name == cs.self {
 			successors = view.Successors(cs.self)

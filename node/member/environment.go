@@ -75,6 +75,7 @@ type Consensus interface {
 	HasQuorum() bool
 	SilentVoters() []string
 	Stalled() bool
+	CheckFiles() error
 	Ping(ctx context.Context) error
 	Resign(successors []string) error
 }

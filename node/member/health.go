@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -30,6 +31,11 @@ func (m *Member) DiskProblem() string {
 
 // PingRaft returns an error if Raft's main loop does not respond before ctx ends.
 func (m *Member) PingRaft(ctx context.Context) error { return m.consensus.Ping(ctx) }
+
+// CheckData returns an error if the replica is unreadable, or a file of the Raft log is missing.
+func (m *Member) CheckData() error {
+	return cmp.Or(m.replicas.CheckReadable(), m.consensus.CheckFiles())
+}
 
 // HasSuccessor reports whether a healthier node can take over this node's symbols.
 func (m *Member) HasSuccessor() bool {

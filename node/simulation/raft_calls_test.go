@@ -290,6 +290,9 @@ func (n *raftNode) SilentVoters() (names []string) {
 // Ping implements member.Consensus. The model has no main loop.
 func (n *raftNode) Ping(context.Context) error { return nil }
 
+// CheckFiles implements member.Consensus. The model has no files.
+func (n *raftNode) CheckFiles() error { return nil }
+
 // Stalled implements member.Consensus. The model's log has no disk; the tests of package node cover stalled ones.
 func (n *raftNode) Stalled() bool { return false }
 
