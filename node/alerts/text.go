@@ -48,8 +48,8 @@ var activeMark = rand.Text()
 func active(text string) string { return activeMark + text + activeMark }
 
 var (
-	// linkOrMention matches the start of https://host, @everyone and Slack's <!channel>.
-	linkOrMention = regexp.MustCompile(`://|@\b|<[!#]`)
+	// linkOrMention matches the start of https://host, @everyone, Discord's <@&role> and Slack's <!channel>.
+	linkOrMention = regexp.MustCompile(`://|@\b|@[&!]|<[!#]`)
 	// commandOrPath matches /halt with the character before it, and the start of /var/lib.
 	commandOrPath = regexp.MustCompile(`(?:^|[^\pL\pN_<>])/\w+/?`)
 	// cutPath matches the rest of a shortened path, which could be a command.

@@ -50,3 +50,9 @@ func TestNodeWithoutTheClustersStateNamesItsOwnKindOfMoney(t *testing.T) {
 		w.check("REAL MONEY, node n1\nCRITICAL: no leader: None.")
 	})
 }
+
+func TestDiscordRolesAndNicknamesAreNotMentioned(t *testing.T) {
+	if got, want := fit([]string{"<@&1> <@!2> <@3>"}), "<@& 1> <@! 2> <@ 3>"; got != want {
+		t.Errorf("message %q, want %q", got, want)
+	}
+}
