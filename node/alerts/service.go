@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"regexp"
 	"time"
 
@@ -95,6 +96,10 @@ func (s *service) sendOnce(ctx context.Context, text string) error {
 	defer cancel()
 	return s.send(ctx, text)
 }
+
+// LimitDefaultClient gives http.DefaultClient a timeout, and must be called before that is used. Many services of shoutrrr use it,
+// and one request without an answer would hold up all later messages to its URL.
+func LimitDefaultClient() { http.DefaultClient.Timeout = sendTimeout }
 
 // shoutrrrSender sends to a URL of shoutrrr. Its functions take no context, and some never return if a
 // server accepts a connection but does not answer. So they run in a goroutine that send does not wait

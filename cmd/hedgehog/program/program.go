@@ -36,6 +36,7 @@ import (
 	"hedgehog/cmd/hedgehog/top"
 	"hedgehog/cmd/hedgehog/trade"
 	domain "hedgehog/exchange"
+	nodealerts "hedgehog/node/alerts"
 	"hedgehog/node/api"
 	"hedgehog/node/worker"
 	"hedgehog/strategy/script"
@@ -56,6 +57,7 @@ func Main() {
 	script.Main()
 	worker.Main(worker.Lowest)
 	unsetMissingCredentials()
+	nodealerts.LimitDefaultClient()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // restores the default action of signals
 	os.Exit(Run(ctx, os.Stdout, child.Stderr(), os.Args[1:]))
