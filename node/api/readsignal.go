@@ -77,8 +77,8 @@ type message struct {
 	Side            scalar   `json:"side"`
 	Direction       scalar   `json:"direction"`
 	PositionSide    scalar   `json:"position_side"`
-	BinanceSide     scalar   `json:"positionSide"`
-	OKXSide         scalar   `json:"posSide"`
+	CamelSide       scalar   `json:"positionSide"`
+	PosSide         scalar   `json:"posSide"`
 	OrderAction     scalar   `json:"order_action"`
 	ReduceOnly      scalar   `json:"reduce_only"`
 	ReduceOnlyCamel scalar   `json:"reduceOnly"`

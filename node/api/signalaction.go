@@ -85,7 +85,7 @@ func readHint(field string, text scalar) action {
 func (m *message) hints() []action {
 	hints := []action{readHint("action", m.Action), readHint("side", m.Side), readHint("order_action", m.OrderAction),
 		readHint("order's action", scalar(m.Strategy.Order)), readHint("direction", m.Direction),
-		readHint("position_side", m.PositionSide), readHint("positionSide", m.BinanceSide), readHint("posSide", m.OKXSide)}
+		readHint("position_side", m.PositionSide), readHint("positionSide", m.CamelSide), readHint("posSide", m.PosSide)}
 	for _, text := range m.positionFields() {
 		hints = append(hints, readHint("position", text))
 	}

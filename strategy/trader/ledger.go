@@ -35,6 +35,9 @@ func newLedger(e *env, state strategy.BookState, positions []*strategy.Position)
 // touch adds a position to the next commit, without requesting one.
 func (l *ledger) touch(p *position) { p.changed = true }
 
+// saveState requests a commit of the book's state.
+func (l *ledger) saveState() { l.changed = true }
+
 // save requests a commit with the position.
 func (l *ledger) save(p *position) { p.changed, l.changed = true, true }
 
