@@ -43,6 +43,11 @@ func WithRegular(ctx context.Context) context.Context {
 // Regular reports whether the priority of ctx is that of WithRegular.
 func Regular(ctx context.Context) bool { return ctx.Value(priorityKey{}) == regular }
 
+// WithFullPriority returns a context whose requests may use all of the request limits, whatever the priority of ctx is.
+func WithFullPriority(ctx context.Context) context.Context {
+	return context.WithValue(ctx, priorityKey{}, nil)
+}
+
 // Sequence has concurrent calls that place orders take their places in the rate limits in a fixed order. A call waits until
 // the previous one has its place, which can be in a queue; it does not wait for a response. The zero value is ready for use
 // by one goroutine.

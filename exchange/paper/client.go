@@ -159,7 +159,8 @@ func (c *Client) hold(ctx context.Context, symbol string) (b *book, release func
 	case c.config.Now().Before(b.retry):
 		err = errPaused
 	case epoch != b.epoch:
-		if err = c.load(ctx, b); err == nil {
+		// The symbol's exits wait for the load, even if a read in the background has begun it.
+		if err = c.load(exchange.WithFullPriority(ctx), b); err == nil {
 			b.epoch = epoch
 		} else {
 			c.pause(ctx, b)
