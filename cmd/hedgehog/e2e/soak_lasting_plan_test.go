@@ -57,10 +57,9 @@ func (f lastingFault) String() string {
 // has every kind.
 func drawLasting(r *rand.Rand) (faults []lastingFault) {
 	order := r.Perm(len(lastingKinds))
-	for half := range 2 {
-		for i, k := range order {
-			faults = append(faults, newLastingFault(r, lastingKinds[k], (half+i)%2 == 0))
-		}
+	shift := 1 - len(order)%2 // so that each kind has one even and one odd place
+	for i, k := range slices.Concat(order, order[shift:], order[:shift]) {
+		faults = append(faults, newLastingFault(r, lastingKinds[k], i%2 == 0))
 	}
 	return faults
 }
