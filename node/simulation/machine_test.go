@@ -292,12 +292,12 @@ func (w *world) copyDisk(from, to, how string) {
 	if err := os.MkdirAll(filepath.Join(to, "raft"), 0o700); err != nil {
 		w.tb.Fatal(err)
 	}
-	names := []string{"hedgehog.db", "hedgehog.db-wal", "cluster-id", "halt.json", "raft/directory-id"}
+	copyDatabase := w.power.CopyWritten
 	if how == powerCut {
-		names = names[2:]
-		w.power.CopyFlushed(w.tb, filepath.Join(from, "hedgehog.db"), filepath.Join(to, "hedgehog.db"))
+		copyDatabase = w.power.CopyFlushed
 	}
-	for _, name := range names {
+	copyDatabase(w.tb, filepath.Join(from, "hedgehog.db"), filepath.Join(to, "hedgehog.db"))
+	for _, name := range []string{"cluster-id", "halt.json", "raft/directory-id"} {
 		content, err := os.ReadFile(filepath.Join(from, name))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue

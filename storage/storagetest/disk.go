@@ -14,6 +14,8 @@ import (
 type Disk struct {
 	dir string
 
+	changing sync.RWMutex // read-locked while SQLite changes a file
+
 	mu    sync.Mutex
 	files map[string]*file     // by path
 	open  map[uintptr]openFile // by SQLite's file handle
@@ -59,6 +61,26 @@ func (d *Disk) CopyFlushed(tb testing.TB, path, to string) {
 			continue
 		}
 		if err := os.WriteFile(to+suffix, f.flushed, 0o600); err != nil {
+			tb.Fatal(err)
+		}
+	}
+}
+
+// CopyWritten copies the database at path to the path to, as it would be if the process were killed now. Writers wait meanwhile: a
+// checkpoint between the reads of the two files would make the copy corrupt.
+func (d *Disk) CopyWritten(tb testing.TB, path, to string) {
+	tb.Helper()
+	d.changing.Lock()
+	defer d.changing.Unlock()
+	for _, suffix := range []string{"", "-wal"} {
+		content, err := os.ReadFile(path + suffix)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err == nil {
+			err = os.WriteFile(to+suffix, content, 0o600)
+		}
+		if err != nil {
 			tb.Fatal(err)
 		}
 	}

@@ -2,11 +2,15 @@ package storagetest_test
 
 import (
 	"bytes"
+	"context"
+	"database/sql"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"hedgehog/exchange"
@@ -66,5 +70,47 @@ func TestFlushedFilesAreCopiedCompletely(t *testing.T) {
 			t.Fatal(err)
 		}
 		same("closed after", id)
+	}
+}
+
+func TestCopyDuringCheckpointsHasAllCommittedRows(t *testing.T) {
+	dir := t.TempDir()
+	disk, path := storagetest.NewDisk(t, dir), filepath.Join(dir, "busy.db")
+	open := func(path string) *sql.DB {
+		db, err := sql.Open("sqlite", path+"?_pragma=synchronous(off)&_pragma=journal_mode(wal)")
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = db.Close() })
+		return db
+	}
+	db := open(path)
+	_, err := db.Exec("CREATE TABLE counter AS SELECT 0 AS n; CREATE TABLE padding AS SELECT zeroblob(500000)")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var committed atomic.Int64
+	var writer sync.WaitGroup
+	ctx, stop := context.WithCancel(t.Context())
+	defer writer.Wait()
+	defer stop()
+	writer.Go(func() {
+		for ctx.Err() == nil {
+			_, err := db.Exec("PRAGMA wal_checkpoint(truncate); UPDATE counter SET n = n + 1")
+			if err != nil {
+				t.Error(err)
+				return
+			}
+			committed.Add(1)
+		}
+	})
+	for range 50 {
+		want, left := committed.Load(), filepath.Join(t.TempDir(), "left.db")
+		disk.CopyWritten(t, path, left)
+		var got int64
+		err := open(left).QueryRow("SELECT n FROM counter").Scan(&got)
+		if err != nil || got < want {
+			t.Fatalf("the copy has %d of %d committed updates: %v", got, want, err)
+		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package storagetest opens and fills databases for tests, and simulates a loss of power.
+// Package storagetest opens and fills databases for tests, and simulates a loss of power or a killed process.
 //
 // A Disk records which parts of SQLite's files have been flushed. CopyFlushed writes a copy
 // of a database with only those parts, which is what remains after the power fails. The

@@ -107,6 +107,8 @@ func (d *Disk) onOpen(open openFunc, hooks sqlite3.Tsqlite3_io_methods) openFunc
 
 func (d *Disk) onDelete(remove deleteFunc) deleteFunc {
 	return func(tls *libc.TLS, vfs, name uintptr, syncDir int32) int32 {
+		d.changing.RLock()
+		defer d.changing.RUnlock()
 		code := remove(tls, vfs, name, syncDir)
 		if code == ok {
 			d.recordRemoval(libc.GoString(name))
@@ -119,6 +121,8 @@ func (d *Disk) onDelete(remove deleteFunc) deleteFunc {
 // change, as it may in a real kernel; the next flush includes it.
 func (d *Disk) onWrite() writeFunc {
 	return func(tls *libc.TLS, file, from uintptr, size int32, offset int64) int32 {
+		d.changing.RLock()
+		defer d.changing.RUnlock()
 		code := funcAt[writeFunc](d.methods(file).FxWrite)(tls, file, from, size, offset)
 		d.recordWrite(file, byteRange{offset, offset + int64(size)}) // after an error, a part may have been written
 		return code
@@ -127,6 +131,8 @@ func (d *Disk) onWrite() writeFunc {
 
 func (d *Disk) onTruncate() truncateFunc {
 	return func(tls *libc.TLS, file uintptr, size int64) int32 {
+		d.changing.RLock()
+		defer d.changing.RUnlock()
 		code := funcAt[truncateFunc](d.methods(file).FxTruncate)(tls, file, size)
 		d.recordWrite(file, byteRange{size, endOfFile})
 		return code
