@@ -587,7 +587,7 @@ func drawAtExchange(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 }
 
 func drawUnrelated(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
-	what := pick(d, "collect_trades", "aggregating", "streaming", "assigned", "script", "real money")
+	what := pick(d, "collect_trade_events", "aggregating", "streaming", "assigned", "script", "real money")
 	return "turn off or remove what does not concern trading: " + what, func(r *ownerRun) {
 		m := r.judge.markets[s.symbols[0]]
 		switch what {
