@@ -13,10 +13,12 @@ type schedule struct {
 	delay, maxDelay exchange.Micros // after a failure; it doubles each time
 	busy            bool            // an action was requested and its outcome is not known
 	missed          bool            // the latest attempt has failed for a transient cause
+	reached         bool            // the exchange was reachable during the latest attempt
 }
 
 // resume makes the request due if it waits after a transient failure, and reports whether it did.
 func (s *schedule) resume(now exchange.Micros) bool {
+	s.reached = s.busy
 	if !s.missed || s.busy || s.at <= now {
 		return false
 	}
@@ -27,8 +29,12 @@ func (s *schedule) resume(now exchange.Micros) bool {
 // hasten makes the request due at a time, unless it is due earlier.
 func (s *schedule) hasten(at exchange.Micros) { s.at = min(s.at, at) }
 
+// retry schedules the next attempt. If the line has recovered while the failed one was in flight, it is due at once.
 func (s *schedule) retry(now exchange.Micros) {
 	s.busy, s.at, s.delay = false, now+s.delay, min(2*s.delay, s.maxDelay)
+	if s.reached {
+		s.resume(now)
+	}
 }
 
 // calls has the requests with which a book cancels orders and finds out their outcome, at most one for each order. The
@@ -98,7 +104,7 @@ func (s *calls) start(now exchange.Micros, perform func(kind ActionKind, clientI
 		case c.at > now:
 			next = min(next, c.at)
 		default:
-			c.busy, c.missed, c.asked = true, false, now
+			c.busy, c.missed, c.reached, c.asked = true, false, false, now
 			perform(c.kind, c.clientID)
 		}
 	}

@@ -92,6 +92,12 @@ func TestCancellationIsRepeatedWhenTheExchangeIsReachable(t *testing.T) {
 	d.want()
 	d.Reachable(d.now)
 	d.want("cancel 0-0-b0-1")
+
+	d.Reachable(d.now) // while the request is in flight
+	d.CancelFailed(d.now, d.id("0-0-b0-1"), exchange.ErrUnknownOutcome)
+	d.want("cancel 0-0-b0-1")
+	d.CancelFailed(d.now, d.id("0-0-b0-1"), exchange.ErrUnknownOutcome)
+	d.want()
 }
 
 func TestLatePurchasesDoNotPauseTheStrategy(t *testing.T) {
