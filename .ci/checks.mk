@@ -132,6 +132,8 @@ simulate-futures:
 matrix: ## test every protection under every fault, in both protocols
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*'
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol okx
+	$(SIMULATE) -test.run '^TestMatrix$$' -distance 350ms -fault 'all nodes down and back'
+	$(SIMULATE) -test.run '^TestMatrix$$' -distance 350ms -fault 'slow period' -protocol okx
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol paper-okx -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
 
 # The parts of make nightly take at most 20 minutes each on two cores. The workflow runs each in a job of its own.

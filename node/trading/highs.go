@@ -52,7 +52,8 @@ func (t *Trader) followHighs() {
 	}
 	h.reading, h.asked = true, now
 	t.call(func(ctx context.Context) func() {
-		found, err := readHighs(exchange.WithLowPriority(ctx), t.exchange, symbol, known, now)
+		// A sale can depend on this read, so it must not wait behind the history that a node fetches at its start.
+		found, err := readHighs(exchange.WithRegular(ctx), t.exchange, symbol, known, now)
 		return func() {
 			h.reading, h.found, h.foundAt = false, found, t.options.Now()
 			t.noteRead(&h.unread, err)
