@@ -62,7 +62,10 @@ func TestResizeKeepsAHighThatIsNotReadYet(t *testing.T) {
 		"once":          {steps{signal("0.5")}, "0", 0},
 		"twice":         {steps{signal("0.8"), signal("0.5")}, "0", 0},
 		"reopened late": {steps{userHalts, signal("0.5"), routeBecomes(routeOpen), timePasses(time.Minute), userResumes}, "0", 0},
-		"afresh":        {steps{signal("0"), signal("0.5")}, "", 1},
+		"taken over":    {steps{signal("0.5"), nodeStops("n1"), nodeStarts("n1")}, "0", 0},
+		"taken over while closed": {steps{userHalts, signal("0.5"), nodeStops("n1"), routeBecomes(routeOpen), nodeStarts("n1"),
+			timePasses(time.Minute), userResumes}, "0", 0},
+		"afresh": {steps{signal("0"), signal("0.5")}, "", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {

@@ -58,29 +58,26 @@ func (b *Book) Undecided() bool {
 	return b.strategy != nil && b.planner.round == 0 && len(b.ledger.positions.open) > 0
 }
 
-// unreadHighs identifies a portfolio's perpetual position whose highs the book may have missed.
-type unreadHighs struct {
-	entered exchange.Micros // its AgeFrom, which a resize keeps; 0: there is none
-	from    exchange.Micros // when its highs begin to count
-}
-
 // AwaitHighs records whether a call of RaiseHighs is outstanding. If a portfolio resizes a perpetual meanwhile, the highs of the closed
 // position count for the reopened one.
 func (b *Book) AwaitHighs(outstanding bool) {
 	if !outstanding || !b.perpetual || !b.followTasks {
-		b.unread = unreadHighs{}
+		b.ledger.setUnread(strategy.UnreadHighs{})
 	} else if p := b.ledger.positions.ofLot(0); p != nil && b.exits().needsHigh(p) {
-		b.unread = unreadHighs{p.AgeFrom(), b.highsFrom(p)}
+		b.ledger.setUnread(strategy.UnreadHighs{Entered: p.AgeFrom(), From: b.highsFrom(p)})
 	}
 }
 
 // NeedsHighsLater reports whether outstanding highs belong to a position that is closed, and may be reopened.
-func (b *Book) NeedsHighsLater() bool { return b.unread.entered != 0 && len(b.Highs()) == 0 }
+func (b *Book) NeedsHighsLater() bool {
+	return b.ledger.state.Unread.Entered != 0 && len(b.Highs()) == 0
+}
 
 // highsFrom returns the time from which prices count for a position's high.
 func (b *Book) highsFrom(p *position) exchange.Micros {
-	if p.Origin != nil && b.unread.entered != 0 && p.Origin.Since == b.unread.entered && p.TrailedSince <= p.Since {
-		return b.unread.from
+	unread := b.ledger.state.Unread
+	if p.Origin != nil && unread.Entered != 0 && p.Origin.Since == unread.Entered && p.TrailedSince <= p.Since {
+		return unread.From
 	}
 	return max(p.Since, p.TrailedSince)
 }

@@ -91,6 +91,9 @@ func (l *ledger) trailFrom(p *position, since exchange.Micros) bool {
 	return changed
 }
 
+// setUnread records whose highs are unread. That needs no step of its own, since it matters only after the steps of a resize.
+func (l *ledger) setUnread(u strategy.UnreadHighs) { l.state.Unread = u }
+
 // trailFromNow keeps earlier highs from counting for a trailing stop that is new, or whose start a release before 0.6 has not stored.
 func (l *ledger) trailFromNow() {
 	for _, p := range l.positions.open {
