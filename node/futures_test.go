@@ -260,16 +260,26 @@ func entryIsLost(r *problemRun) {
 	steps{routeBecomes(routeLosesOrders), userStarts(false, stopAt046), exchangeHas("0", 1), timePasses(3 * time.Second)}.run(r)
 }
 
+// forEntries returns a delay that applies only to entries.
+func forEntries(d time.Duration) func(string) time.Duration {
+	return func(clientID string) time.Duration {
+		if strings.Contains(clientID, "-b0-") {
+			return d
+		}
+		return 0
+	}
+}
+
+// entryFillsAt moves the price while an entry that was sized at 0.5 is on its way.
+func entryFillsAt(price string) step {
+	return steps{
+		exchangeFails(func(f *binanceserver.Faults) { f.AcceptLate = forEntries(10 * time.Second) }),
+		userStarts(false, stopAt046), exchangeHas("0", 1), priceMoves(price), exchangeHas("1000", 1),
+	}.run
+}
+
 // entryFillsUnseen has the entry fill while the node restarts. Queries do not find it for ten minutes.
 func entryFillsUnseen(r *problemRun) {
-	forEntries := func(d time.Duration) func(string) time.Duration {
-		return func(clientID string) time.Duration {
-			if strings.Contains(clientID, "-b0-") {
-				return d
-			}
-			return 0
-		}
-	}
 	steps{
 		exchangeFails(func(f *binanceserver.Faults) {
 			f.AcceptLate, f.Hide = forEntries(25*time.Second), forEntries(10*time.Minute)

@@ -73,6 +73,8 @@ var problemCases = map[string]problemCase{
 		fix:   steps{priceMoves("0.46")}},
 	"delisted perpetual": {alerts: "WARNING: forced close XRPUSDT.P", futures: true, given: steps{strategyGoesLong},
 		cause: steps{func(r *problemRun) { r.must(r.exchange.engine.Settle(future)) }}, fix: steps{anHourPasses}},
+	"price jumps during an entry": {alerts: "WARNING: large entry XRPUSDT.P", futures: true, given: steps{timePasses(time.Minute)},
+		cause: steps{entryFillsAt("0.52")}, fix: steps{priceMoves("0.46")}},
 	"new account": {alerts: "NOTICE: real money not allowed", configure: asRealExchange, fix: steps{userSends("POST /allow-real-money", `{}`)}},
 
 	"stop sells without a quorum": {alerts: "CRITICAL: no leader, CRITICAL: orders differ XRPUSDT", never: "CRITICAL: not sold", nodes: 3,

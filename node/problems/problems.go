@@ -60,6 +60,7 @@ const (
 	issueUnprotected = "unprotected"
 	issueLiquidation = "liquidation"
 	issueForced      = "forced close"
+	issueLargeEntry  = "large entry"
 	issueFunding     = "funding unknown"
 	issueElsewhere   = "sold elsewhere"
 
@@ -99,7 +100,7 @@ func Derive(s *Snapshot) []api.Issue {
 	now := exchange.MicrosOf(s.Now)
 	issues := slices.Concat(OfAccount(s.Risk), s.Members.issues(s.Now), slices.Concat(s.Nodes...),
 		findingIssues(s.Restore.Explain(&s.Report), &s.Restore), protectionIssues(s.Open, &s.Restore, now), failedBookIssues(s.Open), lostStopIssues(s.Open),
-		forcedIssues(s.Forced), excessIssues(s.Exceeded), s.Restore.Issues(), rollbackIssues(s.Rollback, now))
+		largeEntryIssues(s.Open), forcedIssues(s.Forced), excessIssues(s.Exceeded), s.Restore.Issues(), rollbackIssues(s.Rollback, now))
 	for i := range s.Symbols {
 		issues = append(issues, symbolIssues(&s.Symbols[i], s.Unassigned[s.Symbols[i].Symbol], now)...)
 	}
