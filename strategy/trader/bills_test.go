@@ -64,3 +64,28 @@ func TestPartialLiquidationStaysTheExitAndPaysItsLateFeeOnce(t *testing.T) {
 		t.Errorf("exit %q, want the liquidation", p.Exit)
 	}
 }
+
+// An entry that was given up fills beside the next one. The exchange merges them, and liquidates all 700 contracts.
+func TestLiquidationOfTwoMergedPositionsIsBookedForBoth(t *testing.T) {
+	entry := new(strategy.TargetOrder)
+	d := drivePerpetual(t, entry, strategy.Exits{}, sharing)
+	d.trade(1, "1")
+	d.drain()
+	entry.Spend = amount("40")
+	d.loses(entryID)
+	d.drain()
+	d.executes("1-0-b0-1", "1")
+	d.drain()
+	d.executes(entryID, "1")
+	d.drain()
+	d.now += second
+	for _, fee := range []string{"3.5", "7"} { // half of the fee is listed late
+		d.readsBills(&exchange.Bill{ID: 70, Time: d.now, Liquidation: true, Fill: &exchange.Fill{
+			TradeID: 70, Side: exchange.Sell, Price: amount("0.82"), Quantity: amount("700"), Time: d.now,
+			Commission: amount(fee), CommissionAsset: "USDT",
+		}})
+	}
+	if totals := d.step().Totals; !totals.Cash.Equal(amount("-133")) || !totals.Held.IsZero() {
+		t.Errorf("totals %+v, want a loss of 700 × 0.18 + 7, and no contracts", totals)
+	}
+}

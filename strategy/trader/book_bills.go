@@ -184,6 +184,7 @@ func (b *Book) addLateFee(now exchange.Micros, bill *exchange.Bill) {
 	if !bill.Liquidation || bill.Fill.CommissionAsset != b.market.Symbol.QuoteAsset {
 		return
 	}
+	paid := false
 	for p := range b.ledger.positions.all {
 		for i := range p.Orders {
 			o := &p.Orders[i]
@@ -199,10 +200,12 @@ func (b *Book) addLateFee(now exchange.Micros, bill *exchange.Bill) {
 				b.now, o.Fills = now, []exchange.Fill{*f}
 				b.ledger.payFee(p, fee)
 				b.executor.reportForced(o, f)
-				b.finish(now)
+				paid = true
 			}
-			return
 		}
+	}
+	if paid {
+		b.finish(now)
 	}
 }
 
@@ -226,6 +229,13 @@ func (b *Book) bookFill(p *position, bill *exchange.Bill) {
 	o := b.executor.force(p, upTo(bill.Fill, closed))
 	o.Forced = forcedBy(bill)
 	b.orderEnded(p, o)
+	if left := bill.Fill.Quantity.Sub(closed); left.IsPositive() && !bill.Manual { // the exchange merges a late entry with the next position
+		rest := *bill
+		rest.Fill = upTo(bill.Fill, left)
+		if merged, _ := b.ledger.positions.billed(&rest, b.now); merged != nil && merged != p {
+			b.bookFill(merged, &rest)
+		}
+	}
 }
 
 func forcedBy(bill *exchange.Bill) strategy.ForcedBy {
