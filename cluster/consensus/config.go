@@ -83,7 +83,7 @@ type Config struct {
 	// taken and the log is truncated.
 	SnapshotThreshold uint64
 	// SnapshotInterval is how often the threshold is checked. The library waits between
-	// one and two intervals.
+	// one and two intervals, so a node that restarts more often never truncates its log.
 	SnapshotInterval time.Duration
 	// TrailingLogs is the number of log entries to keep before a snapshot, so that a
 	// follower that was briefly offline can catch up without the whole snapshot.
@@ -109,7 +109,7 @@ func DefaultConfig(name, dir string) Config {
 		Dir:               dir,
 		Timing:            LANTiming(),
 		SnapshotThreshold: 8192,
-		SnapshotInterval:  time.Minute,
+		SnapshotInterval:  10 * time.Second,
 		TrailingLogs:      8192,
 	}
 }

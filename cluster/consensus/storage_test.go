@@ -149,6 +149,20 @@ func TestANewNodeReceivesASnapshotAndTheLogAfterIt(t *testing.T) {
 	})
 }
 
+// Without a snapshot, a new member would have to apply the whole log before it answers.
+func TestANodeThatRunsForHalfAMinuteTakesTheSnapshotThatIsDue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := leader(t, newNode(t, newNetwork(), "n1", func(c *consensus.Config) { c.SnapshotThreshold = 2 }).founding().start(t))
+		n.propose(t, "one")
+		n.propose(t, "two")
+		time.Sleep(30 * time.Second)
+		taken, err := filepath.Glob(filepath.Join(n.dir, "raft", "snapshots", "*[0-9]", "state.bin"))
+		if len(taken) != 1 {
+			t.Errorf("snapshots %q, want one: %v", taken, err)
+		}
+	})
+}
+
 func TestOnlyAStateOlderThanTheSnapshotIsRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := leader(t, newNode(t, newNetwork(), "n1", frequentSnapshots).founding().start(t))
