@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 )
@@ -126,11 +128,16 @@ func (r *matrixRun) restore() {
 }
 
 func (r *matrixRun) replaceScripts(source func(*cell) string) {
+	// With a far exchange, one command after the other would take so long that positions reach their maximum age.
+	var changes errgroup.Group
 	for _, c := range r.cells {
 		if !c.portfolio {
-			c.change(fields{"strategy": r.addScript(source(c) + c.exits)})
+			body := fields{"book": c.book, "trading": fields{"strategy": r.addScript(source(c) + c.exits)}}
+			changes.Go(func() error { return r.repeat(http.MethodPatch, "/symbols/"+c.symbol, body, nil) })
+			time.Sleep(r.line.roundTrip)
 		}
 	}
+	r.must(changes.Wait())
 }
 
 func (r *matrixRun) stopTrading() {

@@ -185,11 +185,16 @@ func (r *matrixRun) call(method, path string, body, answer any) error {
 
 // insist repeats a command until it succeeds.
 func (r *matrixRun) insist(method, path string, body, answer any) {
+	r.must(r.repeat(method, path, body, answer))
+}
+
+// repeat is insist for other goroutines than that of the run.
+func (r *matrixRun) repeat(method, path string, body, answer any) error {
 	for began := r.now(); ; time.Sleep(500 * time.Millisecond) {
 		if err := r.call(method, path, body, answer); err == nil {
-			return
+			return nil
 		} else if r.now()-began > startBound {
-			r.must(fmt.Errorf("%s %s: %w", method, path, err))
+			return fmt.Errorf("%s %s: %w", method, path, err)
 		}
 	}
 }
