@@ -51,7 +51,12 @@ func RunBasket(ctx context.Context, b Basket, amount decimal.Decimal, tasks []Ta
 		w.amount, w.reduces = b.Budget, true
 	}
 	all.runs, all.budget = w.runs, b.Budget
+	w.joint = newJointEquity(w.amount, w.runs)
+	reinvests := tasks[0].Config.Settings.Reinvest
 	for _, r := range w.runs {
+		if reinvests {
+			r.track.part = new(partDrawdown)
+		}
 		name := r.config.Symbol.Name
 		r.wallet, r.member = w, &member{places: all, changes: b.Changes(name), in: b.Given(), rank: slices.Index(b.Symbols, name), wake: trader.Never}
 	}
@@ -60,18 +65,16 @@ func RunBasket(ctx context.Context, b Basket, amount decimal.Decimal, tasks []Ta
 	}
 	p := w.result()
 	p.Basket = &b
-	if tasks[0].Config.Settings.Reinvest {
-		p.measureByWallet()
+	if reinvests {
+		p.measureByWallet(w.runs)
 	}
-	var shares []decimal.Decimal
-	for i := range p.Results {
-		if r := &p.Results[i]; b.Given() || slices.Contains(b.Days[0].Members, r.Symbol) {
-			shares = append(shares, r.BuyAndHoldShare)
-		}
+	if b.Given() {
+		w.coverWhole(p.Results)
+		return p, nil
 	}
-	if len(shares) > 0 { // those that joined later were chosen because of what happened in the period
-		p.BuyAndHoldShare = decimal.Avg(shares[0], shares[1:]...).Round(sharePlaces)
-		p.BuyAndHold = p.BuyAndHoldShare.Mul(p.Wallet)
+	first := slices.DeleteFunc(slices.Clone(p.Results), func(r Result) bool { return !slices.Contains(b.Days[0].Members, r.Symbol) })
+	if len(first) > 0 { // those that joined later were chosen because of what happened in the period
+		p.holdByBudgets(first)
 	}
 	return p, nil
 }
@@ -96,6 +99,9 @@ type member struct {
 	delisted exchange.Micros
 	gone     bool
 	deducted bool // its book does not have the latest share
+	// kept is what it has used of the basket during the candle that ends at keptUntil; see keepSlot.
+	kept      strategy.Totals
+	keptUntil exchange.Micros
 }
 
 // run is wallet.run for a basket. A run that waits for a place stands still, because it would skip past the time at
@@ -120,7 +126,9 @@ func (p *places) run(ctx context.Context) error {
 	}
 	for now := exchange.Micros(0); len(active) > 0; {
 		r := slices.MinFunc(active, compareTurns)
-		if now = max(now, r.nextEvent()); r.member.delisted != 0 {
+		now = max(now, r.nextEvent())
+		r.joint.advance(now)
+		if r.member.delisted != 0 {
 			r.member.gone, active = true, without(active, r)
 		} else if more, err := r.nextInBasket(ctx); err != nil {
 			return r.wrap(err)
@@ -152,11 +160,27 @@ func (p *places) used(except *run) *risk.Basket {
 		case r == except:
 		case r.member.gone:
 			used.AddDelisted(&r.limits.state.Totals)
+		case except != nil && r.keepsSlotFrom(except):
+			used.Add(&r.member.kept)
 		default:
 			used.Add(&r.limits.state.Totals)
 		}
 	}
 	return &used
+}
+
+// keepSlot notes a fill. Within a candle its time is invented, and a symbol with shorter candles or real trades could earn the same
+// move of the market again. So if the fill frees a slot, such symbols get it only when the candle has closed.
+func (r *run) keepSlot() {
+	if minutes := r.config.CandleMinutes; minutes > 0 {
+		r.member.kept, r.member.keptUntil = r.limits.state.Totals, exchange.CandleStart(r.now-1, minutes)+exchange.Minutes(minutes)
+	}
+}
+
+// keepsSlotFrom reports whether r has freed a slot that another run cannot have yet.
+func (r *run) keepsSlotFrom(other *run) bool {
+	return other.config.CandleMinutes < r.config.CandleMinutes && other.now < r.member.keptUntil &&
+		r.limits.state.Totals.Positions == 0 && other.limits.state.Totals.Positions == 0
 }
 
 // deduct makes the shares smaller if remainders need it. Each run takes its share before its next trade.

@@ -1,6 +1,9 @@
 package backtest
 
 import (
+	"fmt"
+	"strings"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 )
@@ -71,19 +74,50 @@ func (c *Config) watchCandles(trades Trades) Trades {
 // trades are missing or there were none.
 const maxQuiet = exchange.Hour
 
-// coverage returns the coverage after the last trade.
-func (r *run) coverage() Coverage {
-	gaps, first, last, quiet := r.feed.gaps, r.first.Time, r.feed.last.Time, maxQuiet
+// covered returns when the run's data begin and end, and the longest time before or after them that is not a gap.
+func (r *run) covered() (first, last, quiet exchange.Micros) {
+	minutes := r.config.CandleMinutes
+	if minutes == 0 {
+		return r.first.Time, r.feed.last.Time, maxQuiet
+	}
+	length := exchange.Minutes(minutes)
+	return exchange.CandleStart(r.first.Time, minutes), exchange.CandleStart(r.feed.last.Time, minutes) + length, length - 1
+}
+
+// coverWhole makes the coverage of each result refer to the period of all runs, and warns of those that begin late or end early.
+// They share their money, so this changes what the others can buy.
+func (w *wallet) coverWhole(results []Result) {
+	from, to, tolerance := w.runs[0].covered()
+	for _, r := range w.runs {
+		first, last, quiet := r.covered()
+		from, to, tolerance = min(from, first), max(to, last), max(tolerance, quiet)
+	}
+	for i, r := range w.runs {
+		first, last, _ := r.covered()
+		if max(first-from, to-last) <= tolerance {
+			continue
+		}
+		out := &results[i]
+		warning := fmt.Sprintf("it has prices only from %s to %s, but the backtest runs from %s to %s",
+			minute(first), minute(last), minute(from), minute(to))
+		if to-last > tolerance && len(out.Open) > 0 {
+			warning += ", so its last position keeps its money from the other symbols"
+		}
+		out.Warning = strings.Trim(warning+": download the rest, or choose another period; "+out.Warning, "; ")
+		out.Coverage = r.coverage(min(from, out.Coverage.From), max(to, out.Coverage.To))
+	}
+}
+
+// coverage returns the coverage of a period after the last trade. 0 stands for the beginning or the end of the data.
+func (r *run) coverage(from, to exchange.Micros) Coverage {
+	gaps := r.feed.gaps
 	if r.config.candleGaps != nil {
 		gaps = *r.config.candleGaps
 	}
-	if minutes := r.config.CandleMinutes; minutes > 0 {
-		length := exchange.Minutes(minutes)
-		first, last, quiet = exchange.CandleStart(first, minutes), exchange.CandleStart(last, minutes)+length, length-1
-	}
-	c := Coverage{From: first, To: max(last, r.config.To), Share: decimal.New(1, 0)}
-	if r.config.From > 0 {
-		c.From = min(first, r.config.From)
+	first, last, quiet := r.covered()
+	c := Coverage{From: first, To: max(last, to), Share: decimal.New(1, 0)}
+	if from > 0 {
+		c.From = min(first, from)
 	}
 	if first-c.From > quiet {
 		gaps.add(c.From, first)

@@ -1,6 +1,7 @@
 package backtest
 
 import (
+	"hedgehog/data/performance"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 )
@@ -31,36 +32,30 @@ func (g *growth) until(end exchange.Micros, equity float64) {
 }
 
 // addDeposits corrects a result that was computed without deposits. Profits become fractions of all the money that was put
-// in. The drawdown and the annual figures are weighted by time. days is that of wallet.days.
-func (p *Portfolio) addDeposits(deposits []deposit, days []float64) {
+// in. The curve's drawdown and the annual figures are weighted by time. days is that of wallet.days.
+func (p *Portfolio) addDeposits(deposits []deposit, days performance.Periods) {
 	initial := p.Wallet
 	g := growth{deposits: deposits, equity: initial.RoughFloat64(), factor: 1}
-	peak, peakEquity := 1.0, initial // the latter without deposits
-	p.MaxDrawdown, p.MaxDrawdownShare = decimal.Zero, decimal.Zero
+	peak := 1.0
 	for i := range p.Curve {
 		point, end := &p.Curve[i], p.To+1
 		if i+1 < len(p.Curve) {
 			end = p.Curve[i+1].Time
 		}
-		if g.until(end, point.Equity.RoughFloat64()); g.factor >= peak {
-			peak, peakEquity = g.factor, point.Equity
-		}
+		g.until(end, point.Equity.RoughFloat64())
+		peak = max(peak, g.factor)
 		point.Drawdown = decimal.NewFromFloat(1 - g.factor/peak).Round(sharePlaces)
-		if point.Drawdown.GreaterThan(p.MaxDrawdownShare) {
-			p.MaxDrawdown, p.MaxDrawdownShare = decimal.Max(decimal.Zero, peakEquity.Sub(point.Equity)), point.Drawdown
-		}
 		point.Equity = point.Equity.Add(g.added)
 	}
 	p.Wallet = initial.Add(g.added)
 	p.ProfitShare = p.Profit.DivRound(p.Wallet, sharePlaces)
 
 	g = growth{deposits: deposits, equity: initial.RoughFloat64(), factor: 1}
-	factors, first := []float64{1}, p.From-p.From%exchange.Day
-	for i, equity := range days[1:] {
-		g.until(first+exchange.Micros(i+1)*exchange.Day, equity)
-		factors = append(factors, g.factor)
-	}
-	p.Annual = annual(p.To-p.From, g.factor, p.MaxDrawdownShare.RoughFloat64(), factors)
+	days.Adjust(func(at exchange.Micros, equity float64) float64 {
+		g.until(at, equity)
+		return g.factor
+	})
+	p.Annual = days.Annual(p.To-p.From, g.factor, p.MaxDrawdownShare.RoughFloat64())
 
 	for i := range p.Results {
 		p.Results[i].rebase(initial, p.Wallet)
@@ -69,9 +64,10 @@ func (p *Portfolio) addDeposits(deposits []deposit, days []float64) {
 
 // rebase makes a result that was computed for one budget refer to another. It drops the annual figures.
 func (r *Result) rebase(from, to decimal.Decimal) {
-	r.Settings.Budget, r.Annual = to, Annual{}
+	r.Settings.Budget, r.Annual = to, performance.Annual{}
 	r.ProfitShare, r.MaxDrawdownShare = r.Profit.DivRound(to, sharePlaces), r.MaxDrawdown.DivRound(to, sharePlaces)
-	r.BuyAndHold, r.Exposure = r.BuyAndHoldShare.Mul(to), r.Exposure.Mul(from).DivRound(to, sharePlaces)
+	r.BuyAndHold, _ = performance.BuyAndHold(to, to, r.held(to))
+	r.Exposure = r.Exposure.Mul(from).DivRound(to, sharePlaces)
 	for n := range r.Curve {
 		r.Curve[n].Equity = r.Curve[n].Equity.Add(to.Sub(from))
 	}

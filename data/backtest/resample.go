@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"hedgehog/data/performance"
 	"hedgehog/exchange/decimal"
 )
 
@@ -30,12 +31,12 @@ const (
 )
 
 // resample sets Resampled if there are enough cycles, by a circular block bootstrap of the changes of the equity. initial
-// is the equity at the start. missed is added to each drawdown.
-func (p *Performance) resample(curve []Point, initial decimal.Decimal, missed float64) {
+// is the equity at the start.
+func (p *Performance) resample(curve []Point, initial decimal.Decimal) {
 	if p.Cycles < minResampled || len(curve) == 0 {
 		return
 	}
-	n, start := len(curve), initial.RoughFloat64()
+	n, start, missed := len(curve), initial.RoughFloat64(), p.missedDrawdown(curve)
 	changes, before := make([]float64, n), start
 	for i := range curve {
 		equity := curve[i].Equity.RoughFloat64()
@@ -63,18 +64,18 @@ func (p *Performance) resample(curve []Point, initial decimal.Decimal, missed fl
 }
 
 // missedDrawdown returns by how much MaxDrawdownShare is larger than the points of the curve show.
-func (r *Result) missedDrawdown() float64 {
+func (p *Performance) missedDrawdown(curve []Point) float64 {
 	seen := 0.0
-	for i := range r.Curve {
-		seen = max(seen, r.Curve[i].Drawdown.RoughFloat64())
+	for i := range curve {
+		seen = max(seen, curve[i].Drawdown.RoughFloat64())
 	}
-	return max(r.MaxDrawdownShare.RoughFloat64()-seen, 0)
+	return max(p.MaxDrawdownShare.RoughFloat64()-seen, 0)
 }
 
 // rangeOf returns the range of the values, which it sorts.
 func rangeOf(values []float64) Range {
 	slices.Sort(values)
 	outside := len(values) / 20
-	at := func(i int) decimal.Decimal { return decimal.NewFromFloat(values[i]).Round(ratioPlaces) }
+	at := func(i int) decimal.Decimal { return decimal.NewFromFloat(values[i]).Round(performance.RatioPlaces) }
 	return Range{Low: at(outside), High: at(len(values) - 1 - outside)}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"hedgehog/data/performance"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
@@ -58,6 +59,8 @@ func RunWeights(ctx context.Context, b Weights, tasks []Task) (Portfolio, error)
 	if err != nil {
 		return Portfolio{}, err
 	}
+	w.amount = f.state.Budget
+	w.joint = newJointEquity(w.amount, w.runs)
 	if err := f.run(ctx); err != nil {
 		return Portfolio{}, err
 	}
@@ -127,6 +130,7 @@ func (f *follower) run(ctx context.Context) error {
 	for len(active) > 0 {
 		r := slices.MinFunc(active, func(a, b *run) int { return cmp.Compare(a.feed.rest()[0].Time, b.feed.rest()[0].Time) })
 		now := r.feed.rest()[0].Time
+		r.joint.advance(now)
 		if now >= f.next {
 			f.look(now)
 		}
@@ -171,6 +175,7 @@ func (f *follower) look(now exchange.Micros) {
 	f.advance(now)
 	if !s.Added.Equal(added) {
 		f.deposits = append(f.deposits, deposit{now, s.Added.Sub(added)})
+		f.runs[0].joint.deposit(s.Added.Sub(added))
 	}
 
 	f.latest, f.next = now, cmp.Or(s.Due, trader.Never)
@@ -229,18 +234,19 @@ func (f *follower) due() exchange.Micros {
 // result returns the result after the last trade.
 func (f *follower) result(w *wallet) Portfolio {
 	s := f.state
-	w.amount = s.Budget
 	p := w.result()
+	w.coverWhole(p.Results)
 	p.Followed = &Followed{Rule: s.Rule, Weights: f.weights, Added: s.Added, Signals: append([]*follow.Record{}, f.records...), Late: len(f.signals)}
 	if len(f.deposits) > 0 {
 		p.addDeposits(f.deposits, w.days(s.Budget))
+		p.holdByBudgets(p.Results)
 	}
 	if len(f.weights) > 0 {
-		p.BuyAndHoldShare = decimal.Zero
+		holdings := make([]performance.Holding, len(p.Results))
 		for i := range p.Results {
-			p.BuyAndHoldShare = p.BuyAndHoldShare.Add(p.Results[i].BuyAndHoldShare.Mul(f.weights[p.Results[i].Symbol].Abs())).Round(sharePlaces)
+			holdings[i] = p.Results[i].held(f.weights[p.Results[i].Symbol])
 		}
+		p.BuyAndHold, p.BuyAndHoldShare = performance.BuyAndHold(p.Wallet, decimal.New(1, 0), holdings...)
 	}
-	p.BuyAndHold = p.BuyAndHoldShare.Mul(p.Wallet)
 	return p
 }

@@ -1,8 +1,6 @@
 package optimize
 
 import (
-	"slices"
-
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -13,7 +11,7 @@ import (
 const coldVersion = 4
 
 // Continues reports whether a study with the definition d repeats one of an earlier release whose results still stand. For
-// release 520b5db, it then changes the markets of d so that new trials are computed as the stored ones were.
+// release 520b5db, it then changes the market of d so that new trials are computed as the stored ones were.
 func (d *Definition) Continues(old Definition, markets []Market) bool {
 	old.Exits = d.Exits
 	switch {
@@ -21,25 +19,18 @@ func (d *Definition) Continues(old Definition, markets []Market) bool {
 		return false
 	case old.Version >= v06Version && old.Version <= v010Version:
 		return d.sameAs(old)
-	case old.Version != coldVersion, len(old.Others) != len(d.Others):
+	case old.Version != coldVersion:
 		return false
 	}
-	then := append([]MarketDefinition{old.MarketDefinition}, old.Others...)
-	now := append([]MarketDefinition{d.MarketDefinition}, d.Others...)
-	for i := range now {
-		if markets[i].Guessed && then[i].Rules.Name == now[i].Rules.Name && wasGuessed(&then[i].Rules.Filters) {
-			now[i].Rules = then[i].Rules
-		}
-		now[i].History = ""
-	}
 	same := *d
-	same.MarketDefinition, same.Others = now[0], slices.Clip(now[1:])
+	same.History = ""
+	if markets[0].Guessed && old.Rules.Name == d.Rules.Name && wasGuessed(&old.Rules.Filters) {
+		same.Rules = old.Rules
+	}
 	if !same.sameAs(old) {
 		return false
 	}
-	for i := range markets {
-		markets[i].Symbol, markets[i].Candles, markets[i].Guessed = then[i].Rules, nil, false
-	}
+	markets[0].Symbol, markets[0].Candles, markets[0].Guessed = old.Rules, nil, false
 	return true
 }
 

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"hedgehog/data/backtest"
 	"hedgehog/data/optimize"
+	"hedgehog/data/performance"
 )
 
 var example = optimize.Figures{
-	Profit: d("12"), ProfitShare: d("0.012"), Realized: d("15"), MaxDrawdownShare: d("0.004"), Cycles: 20, Annual: backtest.Annual{Sharpe: new(d("1.5"))},
+	Profit: d("12"), ProfitShare: d("0.012"), Realized: d("15"), MaxDrawdownShare: d("0.004"), Cycles: 20, Annual: performance.Annual{Sharpe: new(d("1.5"))},
 }
 
 func TestObjectiveScore(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"hedgehog/data/backtest"
+	"hedgehog/data/performance"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
@@ -42,7 +43,7 @@ type Figures struct {
 	WinRate           *decimal.Decimal `json:"win_rate"`
 	ProfitFactor      *decimal.Decimal `json:"profit_factor"`
 	BreakEvenSlippage *decimal.Decimal `json:"break_even_slippage,omitempty"`
-	backtest.Annual
+	performance.Annual
 
 	// Only perpetuals have these. See backtest.Performance.
 	Funding         decimal.Decimal `json:"funding,omitzero"`

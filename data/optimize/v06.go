@@ -1,6 +1,6 @@
 package optimize
 
-import "slices"
+import "hedgehog/exchange"
 
 // v06Version is the definition's version in releases 0.5 and 0.6. They had other rules for prices inside a candle, for
 // marketable limit orders, and for a strategy's candles.
@@ -10,21 +10,24 @@ const v06Version = 5
 const v07Version = 6
 
 // v010Version is the definition's version in release 0.10. It had no brake, sold at the market price at a take-profit below a limit sell,
-// averaged costs in another way after a partial sale, and moved a grid after a jump.
+// averaged costs in another way after a partial sale, and moved a grid after a jump. It sampled the drawdown of several symbols, and took
+// daily returns from weekly candles.
 const v010Version = 9
 
 // outdated reports whether later corrections can change the results of a study. Studies of naive and dca are unaffected if they have
-// no exits and no partial fills. Before release 0.7, they also need real trades and no marketable limit orders.
+// one symbol, no slots, no weekly candles, no exits and no partial fills. Before release 0.7, they also need real trades and no
+// marketable limit orders.
 func (d *Definition) outdated() bool {
-	onCandles := func(m MarketDefinition) bool { return m.CandleMinutes > 0 }
 	switch {
 	case d.Version > v010Version:
 		return false
 	case d.Source != "", d.Exits, d.PartialFills, d.Strategy != "naive" && d.Strategy != "dca":
 		return true
+	case len(d.Others) > 0, d.Hold > 0, d.CandleMinutes == exchange.WeekMinutes:
+		return true
 	case d.Version >= v07Version:
 		return d.Version == v07Version && d.Latency > 0
-	case d.Latency > 0, onCandles(d.MarketDefinition), slices.ContainsFunc(d.Others, onCandles):
+	case d.Latency > 0, d.CandleMinutes > 0:
 		return true
 	default:
 		return d.Strategy == "dca" && !d.Slippage.IsZero() // its limit prices count from a market order's fill

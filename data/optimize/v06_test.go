@@ -28,6 +28,9 @@ func TestAStudyOfAnEarlierReleaseContinuesOnlyIfItsResultsStand(t *testing.T) {
 		{9, optimize.Definition{Strategy: "dca", PartialFills: true}, false},
 		{9, optimize.Definition{Strategy: "dca", Source: "digest"}, false},
 		{9, optimize.Definition{Strategy: "dca", Exits: true}, false},
+		{9, optimize.Definition{Strategy: "dca", Others: []optimize.MarketDefinition{{}}}, false},
+		{9, optimize.Definition{Strategy: "dca", Hold: 1}, false},
+		{9, optimize.Definition{Strategy: "dca", MarketDefinition: optimize.MarketDefinition{CandleMinutes: 7 * 1440}}, false},
 		{9, optimize.Definition{Strategy: "grid"}, false},
 		{9, optimize.Definition{Strategy: "trend"}, false},
 	} {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"hedgehog/data/backtest"
+	"hedgehog/data/performance"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
@@ -217,7 +218,7 @@ func profitFactor(p *backtest.Performance) Figure {
 }
 
 // annual returns the annual figures that are not null, or a figure that explains why there are none.
-func annual(a backtest.Annual) []Figure {
+func annual(a performance.Annual) []Figure {
 	var figures []Figure
 	if a.CAGR != nil {
 		figures = append(figures, Figure{"CAGR", "", percent(*a.CAGR), "compound annual growth rate"})

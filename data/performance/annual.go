@@ -1,4 +1,4 @@
-package backtest
+package performance
 
 import (
 	"math"
@@ -11,9 +11,9 @@ const (
 	year = 365 * exchange.Day
 	// minAnnual is the minimum time from the first to the last trade of a run with annual figures. The trades of 30 days
 	// begin and end a little within them.
-	minAnnual = 30*exchange.Day - 2*maxQuiet
-	// ratioPlaces is the number of decimal places of figures that are computed with floats.
-	ratioPlaces = 4
+	minAnnual = 30*exchange.Day - 2*exchange.Hour
+	// RatioPlaces is the number of decimal places of figures that are computed with floats.
+	RatioPlaces = 4
 )
 
 // Annual has the figures that refer to a year. They are statistics, computed with floats and rounded to four decimal
@@ -24,7 +24,7 @@ type Annual struct {
 	CAGR *decimal.Decimal `json:"cagr"`
 	// Average daily return divided by the standard deviation of the daily returns, times √365.
 	//
-	// Days are in UTC, and the risk-free rate is 0.
+	// Days are in UTC, and the risk-free rate is 0. A backtest on weekly candles uses weekly returns.
 	Sharpe *decimal.Decimal `json:"sharpe"`
 	// Like sharpe, but only days with a loss count for the deviation.
 	Sortino *decimal.Decimal `json:"sortino"`
@@ -32,20 +32,19 @@ type Annual struct {
 	Calmar *decimal.Decimal `json:"calmar"`
 }
 
-// annual returns the annual figures of a run. growth is the final equity divided by the initial equity, and
-// drawdown is the maximum drawdown as a fraction. days has the initial equity, and then the equity at the end
-// of each day.
-func annual(span exchange.Micros, growth, drawdown float64, days []float64) Annual {
+// Annual returns the annual figures of the periods that have ended. span is the time from the first trade to the last, growth is
+// the final equity divided by the initial equity, and drawdown is the maximum drawdown as a fraction.
+func (p *Periods) Annual(span exchange.Micros, growth, drawdown float64) Annual {
 	if span < minAnnual {
 		return Annual{}
 	}
 	cagr := math.Pow(max(growth, 0), float64(year)/float64(span)) - 1
-	returns := make([]float64, 0, len(days))
+	returns := make([]float64, 0, len(p.equity))
 	sum := 0.0
-	for i, equity := range days[1:] {
+	for i, equity := range p.equity[1:] {
 		change := 0.0
-		if days[i] > 0 {
-			change = equity/days[i] - 1
+		if p.equity[i] > 0 {
+			change = equity/p.equity[i] - 1
 		}
 		returns = append(returns, change)
 		sum += change
@@ -56,7 +55,7 @@ func annual(span exchange.Micros, growth, drawdown float64, days []float64) Annu
 		deviation += (change - mean) * (change - mean)
 		loss += min(change, 0) * min(change, 0)
 	}
-	scale := mean * math.Sqrt(float64(year/exchange.Day))
+	scale := mean * math.Sqrt(float64(year)/float64(p.length))
 	return Annual{
 		CAGR:    ratio(cagr, 1),
 		Sharpe:  ratio(scale, math.Sqrt(deviation/float64(len(returns)-1))),
@@ -68,27 +67,8 @@ func annual(span exchange.Micros, growth, drawdown float64, days []float64) Annu
 // ratio returns a / b, or nil if the quotient is not a finite number.
 func ratio(a, b float64) *decimal.Decimal {
 	if quotient := a / b; !math.IsInf(quotient, 0) && !math.IsNaN(quotient) {
-		d := decimal.NewFromFloat(quotient).Round(ratioPlaces)
+		d := decimal.NewFromFloat(quotient).Round(RatioPlaces)
 		return &d
 	}
 	return nil
-}
-
-// days has the equity at the end of each day of a run, in UTC.
-type days struct {
-	first  exchange.Micros // start of the first day
-	end    exchange.Micros // of the current day
-	equity []float64       // the first element is the budget
-}
-
-func newDays(start exchange.Micros, budget decimal.Decimal) days {
-	first := start - start%exchange.Day
-	return days{first: first, end: first + exchange.Day, equity: []float64{budget.InexactFloat64()}}
-}
-
-// advance ends all days that are over at the time now, with the given equity.
-func (d *days) advance(now exchange.Micros, equity float64) {
-	for ; d.end <= now; d.end += exchange.Day {
-		d.equity = append(d.equity, equity)
-	}
 }

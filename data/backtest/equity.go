@@ -1,0 +1,227 @@
+package backtest
+
+import (
+	"sort"
+
+	"hedgehog/data/performance"
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy/trader"
+)
+
+// jointEquity finds the maximum drawdown of several runs together, from every price. Each run skips ahead on its own, so its
+// prices wait in a track until all runs have reached their time. Floats only decide when to compute the exact equity.
+type jointEquity struct {
+	paidIn   decimal.Decimal
+	drawdown performance.Drawdown
+	tracks   []*track
+	now      exchange.Micros // all earlier prices have been taken
+	low      float64         // a total profit from low to high leaves the drawdown as it is
+	high     float64
+}
+
+// track has the profit of one run.
+type track struct {
+	queue  []stretch
+	buffer []exchange.Trade // for copies of the queue's trades
+	queued valuation        // at the end of the queue
+	time   exchange.Micros  // likewise
+	taken  valuation        // before the queue
+	profit float64          // of taken
+	part   *partDrawdown    // nil unless it is needed
+}
+
+// valuation is a holding with a price. Its cash excludes the budget, so its value is the profit.
+type valuation struct {
+	holding
+	price exchange.Units
+}
+
+// stretch has successive trades during which a run's holding stays the same.
+type stretch struct {
+	holding               holding
+	trades                []exchange.Trade
+	roughCash, roughUnits float64
+	low, high             float64 // bounds of the profit
+}
+
+// maxAhead is the number of skipped trades after which a run lets the others catch up. It limits the memory of its track.
+const maxAhead = 1 << 14
+
+// newJointEquity gives each run a track.
+func newJointEquity(initial decimal.Decimal, runs []*run) *jointEquity {
+	e := &jointEquity{paidIn: initial, drawdown: performance.NewDrawdown(initial)}
+	for _, r := range runs {
+		r.joint, r.track = e, new(track)
+		e.tracks = append(e.tracks, r.track)
+	}
+	return e
+}
+
+// recordPrice records the equity at the present price.
+func (r *run) recordPrice(price exchange.Units) {
+	r.ledger.record(price)
+	if t := r.track; t != nil {
+		if h, ok := r.changesProfit(price, price); ok {
+			at := max(r.now, t.time, r.joint.now) // funding leaves the run's clock behind
+			t.add(h, t.copy([]exchange.Trade{{Time: at, Price: price}}), price, price)
+		}
+	}
+}
+
+// recordSkipped records the equity at the prices of skipped trades, none of which is a new peak of the run.
+func (r *run) recordSkipped(trades []exchange.Trade) {
+	r.ledger.record(r.lowest)
+	if r.track == nil {
+		return
+	}
+	if h, ok := r.changesProfit(r.lowest, r.highest); ok {
+		if r.config.period == nil { // the next batch can overwrite them
+			trades = r.track.copy(trades)
+		}
+		r.track.add(h, trades, r.lowest, r.highest)
+	}
+}
+
+// changesProfit returns the holding without the budget, and reports whether the track needs prices from low to high. A member that
+// catches up after waiting for a slot is behind the others. It holds at most a remainder, which keeps its value meanwhile.
+func (r *run) changesProfit(low, high exchange.Units) (holding, bool) {
+	h, last := holding{r.ledger.cash.Sub(r.ledger.budget), r.ledger.units}, &r.track.queued
+	if !h.cash.Equal(last.cash) || !h.units.Equal(last.units) {
+		return h, true
+	}
+	behind := r.member != nil && r.member.wake != trader.Never && r.now < r.member.wake
+	return h, !behind && !h.units.IsZero() && (low != last.price || high != last.price)
+}
+
+func (t *track) copy(trades []exchange.Trade) []exchange.Trade {
+	if len(t.buffer)+len(trades) > cap(t.buffer) {
+		t.buffer = make([]exchange.Trade, 0, max(len(trades), 256))
+	}
+	t.buffer = append(t.buffer, trades...)
+	return t.buffer[len(t.buffer)-len(trades):]
+}
+
+// add queues trades with prices from low to high.
+func (t *track) add(h holding, trades []exchange.Trade, low, high exchange.Units) {
+	s := stretch{holding: h, trades: trades, roughCash: h.cash.RoughFloat64(), roughUnits: h.units.RoughFloat64()}
+	a, b, last := s.profitAt(low), s.profitAt(high), &trades[len(trades)-1]
+	s.low, s.high = min(a, b), max(a, b)
+	t.queue, t.queued, t.time = append(t.queue, s), valuation{h, last.Price}, last.Time
+}
+
+func (s *stretch) profitAt(price exchange.Units) float64 {
+	return s.roughCash + s.roughUnits*price.Float()
+}
+
+// next returns the time of the first queued trade, or trader.Never.
+func (t *track) next() exchange.Micros {
+	if len(t.queue) == 0 {
+		return trader.Never
+	}
+	return t.queue[0].trades[0].Time
+}
+
+// take removes n trades from the first stretch.
+func (t *track) take(n int) {
+	s := &t.queue[0]
+	t.taken = valuation{s.holding, s.trades[n-1].Price}
+	t.profit, s.trades = s.profitAt(t.taken.price), s.trades[n:]
+	if len(s.trades) == 0 {
+		t.queue = t.queue[1:]
+	}
+}
+
+// advance takes the prices before a time that all runs have reached.
+func (e *jointEquity) advance(now exchange.Micros) {
+	const stepsPerLeap = 16 // a leap that has failed would fail at the next price too
+	if now <= e.now {
+		return
+	}
+	e.now = now
+	for n := 0; e.step(); n++ {
+		if n%stepsPerLeap == 0 {
+			e.leap()
+		}
+	}
+}
+
+// step takes the next change of each track that has one at the earliest time, and reports whether there was such a time.
+func (e *jointEquity) step() bool {
+	at, total, notable := e.now, 0.0, false
+	for _, t := range e.tracks {
+		at = min(at, t.next())
+	}
+	if at == e.now {
+		return false
+	}
+	for _, t := range e.tracks {
+		for before := t.profit; t.profit == before && t.next() == at; {
+			t.take(1)
+		}
+		total, notable = total+t.profit, notable || t.part.changesAt(t.profit, t.profit)
+	}
+	if notable || total < e.low || total > e.high {
+		e.record()
+	}
+	return true
+}
+
+// leap takes all prices before the end of the next stretch, unless their bounds allow for a new peak or a deeper drawdown.
+func (e *jointEquity) leap() {
+	until, low, high := e.now, 0.0, 0.0
+	for _, t := range e.tracks {
+		least, most := t.profit, t.profit
+		if t.next() < until {
+			s := &t.queue[0]
+			until, least, most = min(until, s.trades[len(s.trades)-1].Time), min(least, s.low), max(most, s.high)
+		}
+		if t.part.changesAt(least, most) {
+			return
+		}
+		low, high = low+least, high+most
+	}
+	if low < e.low || high > e.high {
+		return
+	}
+	for _, t := range e.tracks {
+		if t.next() < until {
+			trades := t.queue[0].trades
+			t.take(sort.Search(len(trades), func(i int) bool { return trades[i].Time >= until }))
+		}
+	}
+}
+
+// equity returns the exact equity at the prices that have been taken.
+func (e *jointEquity) equity() decimal.Decimal {
+	equity := e.paidIn
+	for _, t := range e.tracks {
+		equity = equity.Add(t.taken.valueAt(t.taken.price))
+	}
+	return equity
+}
+
+func (e *jointEquity) record() {
+	e.drawdown.Record(e.equity())
+	bottom, peak := e.drawdown.Range()
+	e.low, e.high = bottom.Sub(e.paidIn).RoughFloat64(), peak.Sub(e.paidIn).RoughFloat64()
+	for _, t := range e.tracks {
+		if t.part != nil {
+			t.part.record(t.taken.valueAt(t.taken.price), t.profit, peak)
+		}
+	}
+}
+
+// deposit adds money at the time of the latest advance.
+func (e *jointEquity) deposit(amount decimal.Decimal) {
+	e.drawdown.Deposit(e.equity(), amount)
+	e.paidIn = e.paidIn.Add(amount)
+	e.record()
+}
+
+// finish takes the remaining prices and the final profit, and returns the maximum drawdown.
+func (e *jointEquity) finish(profit decimal.Decimal) (amount, share decimal.Decimal) {
+	e.advance(trader.Never)
+	e.drawdown.Record(e.paidIn.Add(profit))
+	return e.drawdown.Max()
+}
