@@ -66,8 +66,8 @@ type PeriodProfit struct {
 	// Relative change of the price, from the start of the period or the book's first purchase, whichever is later. Null in
 	// a total, and if a price is not known.
 	PriceChange *decimal.Decimal `json:"price_change"`
-	// The book's current budget times price_change. Without a budget of its own, the profit of keeping the coins that it held
-	// at the start, or first bought. Null if a price is not known.
+	// The book's current budget times price_change. The books of a basket divide its budget equally, or by a portfolio's fixed
+	// weights. Without a budget, the profit of keeping the coins that it held at the start, or first bought. Null if a price is not known.
 	BuyAndHold *decimal.Decimal `json:"buy_and_hold"`
 	strategy.ProfitByName
 }

@@ -67,11 +67,12 @@ func (b *testBook) Decide(*strategy.Input) (plan strategy.Plan, err error) {
 // initial is the first balance of each asset.
 var initial = d("1000000")
 
-// newAccount trades on symbols with two quote assets. With an odd seed, the fees of the second half are paid in BNB.
-func newAccount(t *testing.T, seed uint64, money strategy.Money) *account {
+// newAccount trades on symbols with two quote assets. With an odd seed, the fees of the second half are paid in BNB. The exchange
+// also lists the unused symbols.
+func newAccount(t *testing.T, seed uint64, money strategy.Money, unused ...string) *account {
 	a := &account{T: t, db: storagetest.New(t), now: start, budget: d("1000"), trades: make(map[string][]exchange.Trade)}
 	var symbols []exchange.Symbol
-	for _, name := range []string{"XRPUSDT", "XRPETH", "BNBUSDT", "BNBETH"} {
+	for _, name := range append([]string{"XRPUSDT", "XRPETH", "BNBUSDT", "BNBETH"}, unused...) {
 		s, err := sim.SymbolFor(name)
 		must(t, err)
 		symbols = append(symbols, s)

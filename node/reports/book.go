@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"hedgehog/data/performance"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
@@ -32,6 +33,7 @@ type span struct {
 	period   int
 	from, to mark
 	names    strategy.ProfitByName
+	stake
 }
 
 // mark is the state of a book just before a time.
@@ -64,7 +66,7 @@ func newBook(current api.Profit, settings *strategy.Settings, first *strategy.Po
 			b.startPrice, b.startCoins = exchange.AveragePrice(value, e.Bought), e.Bought
 		}
 	}
-	if settings.Basket { // its members take turns with one budget
+	if settings.Basket { // see divideBudget
 		b.Budget = decimal.Zero
 	}
 	return b
@@ -95,7 +97,7 @@ func (b *book) split(s *replicated.Statement, bookings []strategy.Booking, bound
 		started := b.start < bounds[to] || bounds[to] == now
 		tradesLater := b.start >= bounds[from] || len(bookings) > 0 && bookings[len(bookings)-1].Time >= bounds[from]
 		if started && (b.running || tradesLater || !marks[from].Held.IsZero()) {
-			b.spans = append(b.spans, &span{period: period, from: marks[from], to: marks[to]})
+			b.spans = append(b.spans, &span{period: period, from: marks[from], to: marks[to], stake: stake{b.Budget, b.Budget, b.Budget}})
 		}
 	}
 }
@@ -148,8 +150,9 @@ func (b *book) row(s *span) api.PeriodProfit {
 		rise := to.price.Sub(from.price)
 		row.PriceChange = new(rise.DivRound(from.price, fractionPlaces))
 		switch {
-		case b.Budget.Sign() > 0:
-			row.BuyAndHold = new(b.Budget.Mul(rise).DivRound(from.price, exchange.UnitPlaces))
+		case s.budget.Sign() > 0:
+			profit, _ := performance.BuyAndHold(s.budget, s.whole, performance.Holding{Weight: s.weight, First: from.price, Last: to.price})
+			row.BuyAndHold = &profit
 		case from.time <= b.start:
 			row.BuyAndHold = new(b.startCoins.Mul(rise))
 		default:

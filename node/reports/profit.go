@@ -89,13 +89,21 @@ func ends(period, boundaries int) (from, to int) {
 
 // readBooks returns the books that have bought something, and the boundaries of the periods.
 func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q api.ReportQuery, now exchange.Micros) ([]*book, []exchange.Micros, error) {
+	baskets, err := db.Baskets(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	symbol := q.Symbol // whose books are read
+	if others := fellowMembers(baskets, symbol); len(others) > 0 {
+		current, symbol = slices.Concat(current, others), ""
+	}
+	hidden := func(b *book) bool { return symbol != q.Symbol && b.Symbol != q.Symbol }
 	var books []*book
 	byName, first := make(map[[2]string]*book), now
 	var settings replicated.Settings
 	var purchases map[string]*strategy.Position
 	for _, p := range current {
 		if settings.Symbol != p.Symbol { // both include all books of the symbol
-			var err error
 			if settings, err = db.Settings(ctx, p.Symbol); err != nil {
 				return nil, nil, err
 			}
@@ -106,7 +114,10 @@ func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q a
 		if position := purchases[p.Book]; position != nil {
 			own, _ := settings.Book(p.Book)
 			b := newBook(p, &own, position)
-			books, byName[[2]string{p.Symbol, p.Book}], first = append(books, b), b, min(first, b.start)
+			books, byName[[2]string{p.Symbol, p.Book}] = append(books, b), b
+			if !hidden(b) {
+				first = min(first, b.start)
+			}
 		}
 	}
 	bounds, err := boundaries(q, first, now)
@@ -114,24 +125,33 @@ func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q a
 		return nil, nil, err
 	}
 	since := func(s replicated.Statement) exchange.Micros {
-		if b := byName[[2]string{s.Symbol, s.Book}]; b != nil && bounds[0] <= b.start && startsFromZero(&s, q) {
+		switch b := byName[[2]string{s.Symbol, s.Book}]; {
+		case b == nil:
+			return now
+		case bounds[0] <= b.start && startsFromZero(&s, q):
 			return bounds[1] - strategy.LateBookings // the first period needs no positions
+		default:
+			return bounds[0] - strategy.LateBookings
 		}
-		return bounds[0] - strategy.LateBookings
 	}
 	rows := 0
-	err = db.EachStatement(ctx, q.Symbol, since, func(s replicated.Statement, positions []*strategy.Position) error {
+	err = db.EachStatement(ctx, symbol, since, func(s replicated.Statement, positions []*strategy.Position) error {
 		if b := byName[[2]string{s.Symbol, s.Book}]; b != nil {
 			b.QuoteAsset, b.deleted = cmp.Or(s.Totals.Asset, b.QuoteAsset), s.Deleted
 			b.split(&s, strategy.Bookings(positions), bounds, now, startsFromZero(&s, q))
-			rows += len(b.spans)
+			if !hidden(b) {
+				rows += len(b.spans)
+			}
 		}
 		if rows > api.MaxRows {
 			return fmt.Errorf("%w: more than %d rows: choose a shorter period, weeks or months, or one symbol", ErrInvalid, api.MaxRows)
 		}
 		return nil
 	})
-	return books, bounds, err
+	for i := range baskets {
+		divideBudget(&baskets[i].Basket, books)
+	}
+	return slices.DeleteFunc(books, hidden), bounds, err
 }
 
 func isWholeHistory(q api.ReportQuery) bool { return q.FromUS == 0 && q.ToUS == 0 && q.By == "" }
