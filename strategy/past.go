@@ -32,12 +32,17 @@ func (p *Past) Series(minutes int) *PastSeries {
 	defer p.mu.Unlock()
 	s := p.series[minutes]
 	if s == nil {
-		s = &PastSeries{past: p, all: p.load(minutes), minutes: minutes, length: exchange.Minutes(minutes), columns: make(map[any]*PastColumn),
-			requests: make(map[any]int), signals: make(map[any]PastSignals)}
-		s.first = int(s.all.Time/s.length) - len(s.all.Close)
+		s = p.NewSeries(p.load(minutes), minutes)
 		p.series[minutes] = s
 	}
 	return s
+}
+
+// NewSeries returns a series for other candles than those of Series. Its indicators use the same memory.
+func (p *Past) NewSeries(all Candles, minutes int) *PastSeries {
+	length := exchange.Minutes(minutes)
+	return &PastSeries{past: p, all: all, minutes: minutes, length: length, first: int(all.Time/length) - len(all.Close),
+		columns: make(map[any]*PastColumn), requests: make(map[any]int), signals: make(map[any]PastSignals)}
 }
 
 // PastSeries has the candles of one length.
@@ -69,7 +74,7 @@ func (s *PastSeries) Until(closed exchange.Micros, wanted Series) (c Candles) {
 	to := s.Closed(closed)
 	c.setSlice(&s.all, max(to-wanted.Window(closed), 0), to)
 	c.Time = closed
-	if wanted.Count <= FullWindow {
+	if wanted.Count <= FullWindow && !wanted.Limited {
 		c.past = s
 	}
 	return c

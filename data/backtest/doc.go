@@ -7,7 +7,7 @@
 // node/trading compares the orders and fills of both. The result depends only on the config and the trades.
 //
 // A backtest begins as a node that starts at its first trade: the strategy gets the candles that it asks for from
-// Config.History.
+// Config.History. Those of other symbols are read from Config.Candles in pages, and close together with its own.
 //
 // RunPortfolio runs several backtests with one wallet. A basket takes two passes: Select chooses the members of each
 // day from daily candles, and RunBasket trades all that were ever members.

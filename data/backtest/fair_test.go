@@ -403,7 +403,7 @@ func (w *fairWalk) otherSymbols(n int) func(context.Context, strategy.Series, ex
 			}
 		}
 		end := strategy.MaxCandles + int((before-walkEpoch)/exchange.Minutes(s.Minutes))
-		return all[end-s.Count : end], nil
+		return all[min(max(end-s.Count, 0), len(all)):min(end, len(all))], nil
 	}
 }
 

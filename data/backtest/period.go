@@ -15,6 +15,7 @@ type Period struct {
 	ranges  ranges   // if the trades are made from candles
 	candles *Candles
 	past    *strategy.Past
+	others  sharedPages
 }
 
 // span summarizes spanLength trades, or the last ones of a batch.
@@ -38,6 +39,7 @@ func NewPeriod(batches [][]exchange.Trade, candles *Candles, memory int64) *Peri
 		return all.Between(batches[0][0].Time, last[len(last)-1].Time, minutes)
 	}
 	p := &Period{batches: batches, spans: make([][]span, len(batches)), candles: candles, past: strategy.NewPast(load, memory)}
+	p.others.parts = make(map[page][]*strategy.PastSeries)
 	var before exchange.Trade
 	for i, batch := range batches {
 		p.ranges.add(batch)

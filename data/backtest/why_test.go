@@ -105,7 +105,8 @@ func explainLive(t *testing.T, c backtest.Config, trades []exchange.Trade) (all 
 		b.Trade(trade.Time, trade)
 		for _, s := range b.Candles().Missing() {
 			if s.Symbol != "" {
-				candles, _ := c.Candles(t.Context(), s, trade.Time) // a walk cannot fail
+				whole := strategy.Series{Symbol: s.Symbol, Minutes: s.Minutes, Count: strategy.MaxCandles}
+				candles, _ := c.Candles(t.Context(), whole, trade.Time) // a walk cannot fail
 				b.LoadCandles(trade.Time, s, candles)
 			}
 		}

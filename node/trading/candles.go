@@ -24,8 +24,10 @@ func (t *Trader) loadCandles() {
 			continue
 		}
 		t.loading[s] = true
+		other := strategy.Series{Symbol: s.Symbol, Minutes: s.Minutes}
+		known := t.otherCandles[other]
 		t.call(func(ctx context.Context) func() {
-			candles, err := readSeries(ctx, t.exchange, symbol, s)
+			candles, err := readSeries(ctx, t.exchange, symbol, s, known)
 			if err != nil {
 				return t.retryLater(ctx, err, "candles not read, trying again", func() {
 					delete(t.loading, s)
@@ -36,6 +38,9 @@ func (t *Trader) loadCandles() {
 			}
 			return func() {
 				delete(t.loading, s)
+				if s.Symbol != "" {
+					t.otherCandles[other] = candles
+				}
 				if !t.book.LoadCandles(t.options.Now(), s, candles) {
 					t.loadCandles()
 				}
@@ -44,13 +49,26 @@ func (t *Trader) loadCandles() {
 	}
 }
 
-// readSeries reads a series of candles for a book of a symbol.
-func readSeries(ctx context.Context, source exchange.CandleSource, symbol string, s strategy.Series) ([]exchange.Candle, error) {
-	count := strategy.MaxCandles
-	if s.Symbol != "" {
-		count = s.Count
+// recentCandles is the number of another symbol's candles that are read again when one has closed.
+const recentCandles = 10
+
+// readSeries reads a series of candles for a book of a symbol. known is an earlier result, or nil. If the recent candles continue
+// it, the older ones are not read again.
+func readSeries(
+	ctx context.Context, source exchange.CandleSource, symbol string, s strategy.Series, known []exchange.Candle,
+) ([]exchange.Candle, error) {
+	const count = strategy.MaxCandles + 1
+	if symbol = cmp.Or(s.Symbol, symbol); len(known) > recentCandles {
+		recent, err := exchange.LatestCandles(ctx, source, symbol, s.Minutes, recentCandles)
+		if err != nil || len(recent) == 0 {
+			return nil, err
+		}
+		i := slices.IndexFunc(known, func(c exchange.Candle) bool { return c.StartTime == recent[0].StartTime })
+		if i >= 0 && known[i].Close.Equal(recent[0].Close) {
+			return slices.Concat(known[max(i+len(recent)-count, 0):i], recent), nil
+		}
 	}
-	return exchange.LatestCandles(ctx, source, cmp.Or(s.Symbol, symbol), s.Minutes, count+1)
+	return exchange.LatestCandles(ctx, source, symbol, s.Minutes, count)
 }
 
 // unreadAfter is how long reads of candles may fail before that counts as a blocked sale.

@@ -6,11 +6,9 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
-	"hedgehog/strategy"
 )
 
 // LastCandle returns the latest stored candle of symbol with the given length; ok is false
@@ -116,55 +114,4 @@ func (db *DB) eachCandleBlock(ctx context.Context, s series, from, end int64, vi
 		from, buffer = min(b.last, end-1)+1, b.data
 	}
 	return nil
-}
-
-const (
-	// maxHole is the maximum time without stored candles that ClosedCandles fills. It is longer than the
-	// exchange's outages.
-	maxHole = 2 * exchange.Day
-	// maxDelay is the same after the last stored candle. The next one is stored after the next trade.
-	maxDelay = 10 * exchange.Minute
-)
-
-// ClosedCandles returns the latest candles of another symbol that a strategy needs and that have closed
-// before a time: s.Count, or fewer if there are no more. A missing candle has the previous close as its prices
-// and no volume. If too many are missing, it returns an error.
-func (db *DB) ClosedCandles(ctx context.Context, s strategy.Series, before exchange.Micros) ([]exchange.Candle, error) {
-	length := exchange.Minutes(s.Minutes)
-	end := exchange.CandleStart(before, s.Minutes)
-	stored, err := db.Candles(ctx, s.Symbol, s.Minutes, CandleRange{To: end, Limit: s.Count})
-	if err != nil {
-		return nil, err
-	}
-	if len(stored) == 0 {
-		return nil, fmt.Errorf("the strategy needs candles of %s, and no %d-minute candles are stored of the time before %s: get them with hedgehog data download %[1]s --kind klines --minutes %[2]d --from %[4]s",
-			s.Symbol, s.Minutes, before.Time().UTC().Format(time.DateTime), (end - exchange.Micros(s.Count)*length).Time().UTC().Format(time.DateOnly))
-	}
-	limit := exchange.Micros(maxHole)
-	if closed := stored[len(stored)-1].StartTime + length; end > closed+maxDelay {
-		later, err := db.Candles(ctx, s.Symbol, s.Minutes, CandleRange{From: end, To: closed + maxHole + 1, Limit: 1})
-		if err != nil {
-			return nil, err
-		}
-		if len(later) == 0 {
-			limit = 0
-		}
-	}
-	var candles []exchange.Candle // latest first
-	for _, c := range slices.Backward(stored) {
-		closed := c.StartTime + length
-		if end-closed > limit {
-			return nil, fmt.Errorf("the strategy needs candles of %s, and the %d-minute candles that are stored stop at %s, at their end or at a gap: get the next ones with hedgehog data download %[1]s --kind klines --minutes %[2]d --from %[4]s",
-				s.Symbol, s.Minutes, closed.Time().UTC().Format(time.DateTime), closed.Time().UTC().Format(time.DateOnly))
-		}
-		for end -= length; end > c.StartTime && len(candles) < s.Count; end -= length {
-			candles = append(candles, exchange.Candle{Symbol: c.Symbol, Minutes: c.Minutes, StartTime: end, Open: c.Close, High: c.Close, Low: c.Close, Close: c.Close})
-		}
-		if len(candles) == s.Count {
-			break
-		}
-		candles = append(candles, c)
-	}
-	slices.Reverse(candles)
-	return candles, nil
 }

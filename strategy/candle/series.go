@@ -12,7 +12,7 @@ import (
 
 // series builds the candles of a strategy.Series from the trades that the book sees, so that
 // candles and trades never overtake each other. load gives it the candles before the first trade.
-// Those of another symbol are all from loadClosed, which is needed whenever one has closed.
+// On a node, those of another symbol are all from loadClosed, which is needed whenever one has closed.
 type series struct {
 	strategy.Series
 	length exchange.Micros // of a candle
@@ -22,6 +22,8 @@ type series struct {
 	open, high, low, close, volume []float64
 	// past has all candles in place of the columns, if they are known. Trades then only tell the time.
 	past *strategy.PastSeries
+	// others replaces past when that has ended. Only another symbol's series in a backtest has it.
+	others Others
 	// ahead is a copy that already has the candles of upcoming trades, or nil.
 	ahead *series
 	// earlier is the view from before the series became missing, until it is loaded again.
@@ -50,6 +52,9 @@ func (s *series) end() exchange.Micros {
 
 // add adds a trade and reports whether a candle has closed before it.
 func (s *series) add(t *exchange.Trade) (closed bool) {
+	if s.others != nil {
+		return s.moveTo(t.Time)
+	}
 	if s.Symbol != "" {
 		if closed = s.start != 0 && t.Time >= s.end(); closed {
 			s.outdate()
@@ -74,6 +79,18 @@ func (s *series) add(t *exchange.Trade) (closed bool) {
 	}
 	s.highest, s.lowest, s.at = s.highest.Max(t.Price), s.lowest.Min(t.Price), t.Price
 	s.traded.Add(t.Quantity)
+	return closed
+}
+
+// moveTo is add for a series with others.
+func (s *series) moveTo(now exchange.Micros) (closed bool) {
+	if now < s.end() {
+		return false
+	}
+	closed, s.start = s.start != 0, exchange.CandleStart(now, s.Minutes)
+	if s.past == nil || s.start > s.past.End() {
+		s.past = s.others(s.Series, s.start)
+	}
 	return closed
 }
 

@@ -18,6 +18,7 @@ type Set struct {
 	series   []*series
 	past     *strategy.Past          // see NewSet
 	upcoming func() []exchange.Trade // see NewSet
+	others   Others                  // see SetOthers
 	changes  int                     // see Changes
 
 	// upcomingInputs and lastUpcoming reuse these buffers.
@@ -30,6 +31,12 @@ type Set struct {
 func NewSet(past *strategy.Past, upcoming func() []exchange.Trade) Set {
 	return Set{past: past, upcoming: upcoming}
 }
+
+// Others returns candles of another symbol's series that reach at least to a time at which one closes. They can begin later.
+type Others func(s strategy.Series, closed exchange.Micros) *strategy.PastSeries
+
+// SetOthers takes the place of Load for other symbols in a backtest. It is called before the series are set.
+func (c *Set) SetOthers(others Others) { c.others = others }
 
 // Preview gives a strategy.Skipper or strategy.Batcher access to the upcoming candles, if they are known. latest points to
 // the price of the latest trade.
@@ -95,7 +102,9 @@ func (c *Set) Reset(wanted []strategy.Series) {
 	c.series = nil
 	for _, w := range wanted {
 		s := newSeries(w)
-		if c.past != nil && w.Symbol == "" {
+		if w.Symbol != "" {
+			s.others = c.others
+		} else if c.past != nil {
 			s.past = c.past.Series(w.Minutes)
 		}
 		for _, old := range before {
@@ -134,7 +143,7 @@ func (c *Set) Close(at exchange.Micros) (closed bool) {
 // AddAll adds one or more trades.
 func (c *Set) AddAll(trades []exchange.Trade) {
 	for _, s := range c.series {
-		if s.past != nil {
+		if s.past != nil || s.others != nil {
 			s.add(&trades[len(trades)-1])
 			continue
 		}
@@ -240,8 +249,11 @@ func (c *Set) upcomingInputs(n int, price exchange.Units) []strategy.Input {
 	trades = trades[:min(len(trades), maxUpcoming)]
 	ahead := Set{series: make([]*series, len(c.series))}
 	for i, s := range c.series {
+		if s.Limited {
+			return nil // its indicators begin anew with each candle
+		}
 		if s.Symbol != "" {
-			return nil // nobody knows the other symbol's
+			trades = trades[:sort.Search(len(trades), func(i int) bool { return trades[i].Time >= s.past.End()+s.length })]
 		}
 		ahead.series[i] = s.copy()
 	}
@@ -263,15 +275,16 @@ func (c *Set) upcomingInputs(n int, price exchange.Units) []strategy.Input {
 // first series later, or with its block or the known trades.
 func (c *Set) lastUpcoming(n int) []strategy.Input {
 	trades := c.upcoming()
-	if len(c.series) == 0 || len(trades) == 0 {
+	if len(c.series) == 0 || len(trades) == 0 || slices.ContainsFunc(c.series, func(s *series) bool { return s.Limited }) {
 		return nil
 	}
 	trades = trades[:min(len(trades), maxUpcoming)]
 	last := min(c.series[0].start+exchange.Micros(n)*c.series[0].length, trades[len(trades)-1].Time)
 	c.views = c.views[:0]
 	for _, s := range c.series {
-		if s.Symbol != "" {
-			return nil // its next candles are unknown
+		if s.Symbol != "" { // the view leads to its block
+			c.views = append(c.views, s.view())
+			continue
 		}
 		ahead, end := s.copy(), min(last, s.BlockEnd(s.start))
 		ahead.addAll(trades[:sort.Search(len(trades), func(i int) bool { return trades[i].Time >= end })])

@@ -243,7 +243,7 @@ func (i *instance) evaluator() *series.Evaluator {
 		length, now := exchange.Minutes(s.Minutes), len(s.window(closing))
 		var all [columns][]float64
 		for index := range all {
-			if all[index] = s.window(index); s.Symbol == "" {
+			if all[index] = s.window(index); !s.Limited {
 				all[index] = i.withLater(all[index], origin{series: s, index: index})
 				all[index] = all[index][:min(len(all[index]), now+int((s.BlockEnd(s.time)-s.time)/length))]
 			}

@@ -190,8 +190,9 @@ func (i *instance) finish(globals starlark.StringDict) (err error) {
 	}
 	for at, s := range i.series {
 		switch {
-		case !s.automatic:
-		case given && i.decide == nil && (s.Symbol == "" || !i.graph.Remembers(at, needed[at])): // another symbol's count is its window
+		case !s.automatic: // another symbol's count is its window, but a full one is faster if the results are the same
+			s.Limited = s.Symbol != "" && (i.decide != nil || s.Count > most || i.graph.Remembers(at, s.Count))
+		case given && i.decide == nil:
 			s.Count = max(s.Count, needed[at], 1)
 		default:
 			s.Count = max(s.Count, needed[at], defaultWarmup)
@@ -199,7 +200,7 @@ func (i *instance) finish(globals starlark.StringDict) (err error) {
 		if s.Count < needed[at] {
 			return fmt.Errorf("%s: count %d, but its series need %d: raise it, or leave it out", s, s.Count, needed[at])
 		}
-		if s.Symbol == "" {
+		if !s.Limited {
 			s.Count = min(s.Count, most)
 		}
 	}

@@ -243,10 +243,13 @@ func TestWarmupIsWhatSeriesNeed(t *testing.T) {
 		"entry = ta.sma(candles(1, symbol = 'BTCUSDT').low / candles(1, symbol = 'ETHUSDT').low, 300) > 1": "[{ 1 300} {BTCUSDT 1 300} {ETHUSDT 1 300}]",
 
 		"warmup = 2\nentry = ta.sma(candles(5, symbol = 'BTCUSDT').low, 9) > 1": "[{ 1 2} {BTCUSDT 5 9}]",
-		"warmup = 2\nentry = ta.ema(candles(5, symbol = 'BTCUSDT').low, 9) > 1": "[{ 1 2} {BTCUSDT 5 200}]",
+		"warmup = 2\nentry = ta.ema(candles(5, symbol = 'BTCUSDT').low, 9) > 1": "[{ 1 2} {BTCUSDT 5 9}]",
+		"entry = ta.sma(candles(5, 20, 'BTCUSDT').low, 9) > 1":                  "[{ 1 200} {BTCUSDT 5 20}]",
+		"entry = ta.ema(candles(5, 20, 'BTCUSDT').low, 9) > 1":                  "[{ 1 200} {BTCUSDT 5 20 limited}]",
 		"warmup = 2\na = candles(5).low - candles(5).high\ndef decide(m): pass": "[{ 1 2} { 5 200}]",
 	} {
-		if r := loadSource(t, source+"\nexit = False"); fmt.Sprint(r.Series) != want {
+		r := loadSource(t, source+"\nexit = False")
+		if strings.NewReplacer(" false", "", "true", "limited").Replace(fmt.Sprint(r.Series)) != want {
 			t.Errorf("%s:\n%v %s, want %s", source, r.Series, r.Error, want)
 		}
 	}

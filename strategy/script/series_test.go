@@ -215,12 +215,13 @@ own, other = candles("1w", 2), candles("1w", 2, symbol = "BTCUSDT")
 entry = own.high > 0.001195 and own.low.shift() < 0.001075 and other.volume == 7 and other.open.shift() == 7
 exit = weekday == 3`))
 	c.Settings.Params = nil
-	c.Candles = func(_ context.Context, s strategy.Series, before exchange.Micros) (days []exchange.Candle, _ error) {
+	c.Candles = func(_ context.Context, s strategy.Series, before exchange.Micros) (weeks []exchange.Candle, _ error) {
 		for at := before - exchange.Minutes(s.Count*s.Minutes); at < before; at += exchange.Minutes(s.Minutes) {
 			price := decimal.New(int64((at-monday)/exchange.Minutes(1440)), 0)
-			days = append(days, exchange.Candle{Minutes: s.Minutes, StartTime: at, Open: price, High: price, Low: price, Close: price, Volume: decimal.New(1, 0)})
+			weeks = append(weeks, exchange.Candle{Minutes: s.Minutes, StartTime: at,
+				Open: price, High: price, Low: price, Close: price, Volume: decimal.New(7, 0)})
 		}
-		return days, nil
+		return weeks, nil
 	}
 	var days []exchange.Micros
 	c.Order = func(o exchange.Order) error {

@@ -145,7 +145,7 @@ func (w *windowCheck) call(e *syntax.CallExpr) traits {
 		return args[1]
 	case isName(e.Fn, "candles") && (hasArgument(e, "symbol") || len(e.Args) == 3):
 		if lacksCount(e) {
-			return traits{count: defaultWarmup}
+			return traits{}
 		}
 		return traits{count: max(args[1].number, args[len(args)-1].number)}
 	case isName(e.Fn, "crossed_above") || isName(e.Fn, "crossed_below"):

@@ -1,14 +1,12 @@
 package script_test
 
 import (
-	"context"
 	"fmt"
 	"math"
 	"strconv"
 	"strings"
 	"testing"
 
-	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script"
@@ -62,21 +60,6 @@ func TestPartialFirstCandleDoesNotCount(t *testing.T) {
 	}
 }
 
-func TestPartialFirstWeekOfAnotherSymbolDoesNotCount(t *testing.T) {
-	for firstDay, want := range map[int]int{0: 2, 3: 1} {
-		c := backtest.Config{Candles: func(context.Context, strategy.Series, exchange.Micros) (days []exchange.Candle, _ error) {
-			for day := firstDay; day < 14; day++ {
-				days = append(days, exchange.Candle{Minutes: 1440, StartTime: newYear + exchange.Minutes(1440*day)})
-			}
-			return days, nil
-		}}
-		weeks, err := c.OtherCandles(t.Context(), strategy.Series{Symbol: "BTCUSDT", Minutes: 7 * 1440, Count: 2}, newYear+14*exchange.Day)
-		if err != nil || len(weeks) != want {
-			t.Errorf("from day %d: %d weeks, %v; want %d", firstDay, len(weeks), err, want)
-		}
-	}
-}
-
 func TestRoundingNoiseIsNoSignal(t *testing.T) {
 	for _, flat := range []int{110_000, 110_000_000, 654_321_000} {
 		trades := hourly(0, 100, func(hour int) int {
@@ -110,7 +93,8 @@ func TestValuesThatDependOnTheWindowGetAWarning(t *testing.T) {
 		"entry = o > ta.ema(o, 20) and ta.rsi(o) > 50":   "",
 		"entry = o - o.shift(5) > 100":                   "",
 
-		"entry = ta.ema(c.close, 200) > 195":                           "a count of 999",
+		"entry = ta.ema(c.close, 200) > 195":                           "",
+		"entry = ta.ema(candles(60, 200, 'BTCUSDT').close, 200) > 195": "a count of 999",
 		"entry = ta.rsi(candles(60, 20, 'BTCUSDT').close, 14) > 5":     "a count of 70",
 		"entry = ta.ema(c.close, 50) > ta.sma(c.close, 200)":           "",
 		"entry = ta.ema(candles(60, 800, 'BTCUSDT').close, 200) > 195": "",

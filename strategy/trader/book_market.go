@@ -217,8 +217,8 @@ func (b *Book) Silence(now, missed exchange.Micros) (expired bool) {
 // Candles returns the candles of the book's strategy.
 func (b *Book) Candles() *candle.Set { return &b.candles }
 
-// LoadCandles takes the exchange's latest candles for a missing series: MaxCandles, or its Count for another symbol, and the
-// current one. It reports false if they are out of date.
+// LoadCandles takes the exchange's latest candles for a missing series: MaxCandles and the current one.
+// It reports false if they are out of date.
 func (b *Book) LoadCandles(now exchange.Micros, of strategy.Series, candles []exchange.Candle) bool {
 	b.now = now
 	if !b.candles.Load(max(now, b.feed.latest.Time), of, candles) {

@@ -32,8 +32,8 @@ type Backtest struct {
 	// Live has the positions that each part has traded live, with Options.CompareLive.
 	Live [][]*strategy.Position
 
-	// stored reads the candles of other symbols, and ahead does that for the tasks, which run in turns. Nil without a database.
-	stored, ahead func(context.Context, strategy.Series, exchange.Micros) ([]exchange.Candle, error)
+	// others reads the candles of other symbols. It is nil without a database.
+	others func(context.Context, strategy.Series, exchange.Micros) ([]exchange.Candle, error)
 }
 
 // Validate returns an *InvalidError if a script or settings are invalid. Each script runs in a process of its own.
@@ -65,7 +65,7 @@ func (s *Setup) validate(ctx context.Context, p *Part) error {
 func (s *Setup) Start(ctx context.Context, db *storage.DB, hooks Hooks) (*Backtest, error) {
 	b := &Backtest{Setup: *s}
 	if db != nil {
-		b.stored, b.ahead = db.Market.ClosedCandles, OtherCandles(db)
+		b.others = OtherCandles(db)
 	}
 	all := &progress{parts: make([]float64, len(s.Parts)), report: hooks.Progress}
 	for i := range s.Parts {
@@ -108,7 +108,7 @@ func (b *Backtest) add(ctx context.Context, db *storage.DB, config backtest.Conf
 			return err
 		}
 	}
-	config.Limits, config.History, config.Candles = &limits, source.history(ctx, db), b.ahead
+	config.Limits, config.History, config.Candles = &limits, source.history(ctx, db), b.others
 	if config.Funding, err = source.funding(ctx, db); err != nil {
 		return err
 	}

@@ -188,23 +188,28 @@ func TestTradesStoredDuringABacktestAreNotUsed(t *testing.T) {
 	}
 }
 
-func TestOtherCandlesAreThoseOfTheDatabase(t *testing.T) {
-	const minute, start = 60_000_000, 1_700_000_040_000_000
-	db := mustOpen(t)
+func TestOtherCandlesAreBuiltFromShorterOnes(t *testing.T) {
+	const monday = exchange.Micros(1_704_067_200_000_000)
+	db, one := mustOpen(t), decimal.New(1, 0)
 	var candles []exchange.Candle
-	for i := range int64(2200) {
-		if price := decimal.New(i+1, 0); i%50 != 49 { // with holes
-			candles = append(candles, exchange.Candle{Symbol: "BTCUSDT", Minutes: 1, StartTime: exchange.Micros(start + i*minute), Open: price, High: price, Low: price, Close: price, Volume: price, Trades: 1})
+	for minutes, days := range map[int][2]int{1440: {3, 17}, 60: {5, 25}} { // the first and the last week are partial
+		for at := days[0] * 1440; at < days[1]*1440; at += minutes {
+			day := decimal.NewFromInt(int64(at / 1440))
+			candles = append(candles, exchange.Candle{Symbol: "BTCUSDT", Minutes: minutes, StartTime: monday + exchange.Minutes(at),
+				Open: day, High: day, Low: day, Close: day, Volume: one, Trades: 1})
 		}
 	}
 	if _, err := db.Market.PutCandles(t.Context(), candles); err != nil {
 		t.Fatal(err)
 	}
-	other, s := load.OtherCandles(db), strategy.Series{Symbol: "BTCUSDT", Minutes: 1, Count: 20}
-	for at := exchange.Micros(start); at < start+2300*minute; at += 13*minute + 1 { // from before the first to after the last
-		if got, want := fmt.Sprint(other(t.Context(), s, at)), fmt.Sprint(db.Market.ClosedCandles(t.Context(), s, at)); got != want {
-			t.Fatalf("before %d:\n got %s\nwant %s", at, got, want)
-		}
+	series := strategy.Series{Symbol: "BTCUSDT", Minutes: exchange.WeekMinutes, Count: 9}
+	weeks, err := load.OtherCandles(db)(t.Context(), series, monday+40*exchange.Day)
+	got := ""
+	for _, c := range weeks {
+		got += fmt.Sprintf("%s to %s from %s; ", c.Open, c.Close, c.Volume)
+	}
+	if want := "7 to 13 from 7; 14 to 20 from 168; "; got != want || err != nil {
+		t.Errorf("weeks %q, %v; want %q", got, err, want)
 	}
 }
 

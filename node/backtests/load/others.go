@@ -4,39 +4,105 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync"
 
 	"hedgehog/exchange"
 	"hedgehog/storage"
-	"hedgehog/storage/market"
 	"hedgehog/strategy"
 )
 
-// candlesAhead is the number of candles of another symbol that are read before they are needed.
-const candlesAhead = 2000
+// maxKeptCandles limits the candles of other symbols that are kept for the next task that asks for them.
+const maxKeptCandles = 100_000
 
-// OtherCandles returns a function for backtest.Config.Candles. It has the results of market.DB.ClosedCandles, but reads
-// ahead, since a backtest asks again after each candle. It is for one backtest.
+// OtherCandles returns a function for backtest.Config.Candles, which is safe for concurrent use. It builds the candles that are
+// not stored from shorter ones.
 func OtherCandles(db *storage.DB) func(context.Context, strategy.Series, exchange.Micros) ([]exchange.Candle, error) {
-	type window struct {
-		market.CandleRange
-		candles []exchange.Candle
-	}
-	windows := make(map[strategy.Series]window)
-	return func(ctx context.Context, s strategy.Series, before exchange.Micros) (_ []exchange.Candle, err error) {
+	var mu sync.Mutex
+	kept, count := make(map[candleRange][]exchange.Candle), 0
+	return func(ctx context.Context, s strategy.Series, before exchange.Micros) ([]exchange.Candle, error) {
 		to := exchange.CandleStart(before, s.Minutes)
-		from := to - exchange.Minutes(s.Count*s.Minutes)
-		w := windows[s]
-		if from < w.From || to > w.To {
-			w.From, w.To = from, to+exchange.Minutes(candlesAhead*s.Minutes)
-			if w.candles, err = db.Market.Candles(ctx, s.Symbol, s.Minutes, w.CandleRange); err != nil {
+		wanted := candleRange{s.Symbol, s.Minutes, to - exchange.Minutes(s.Count*s.Minutes), to}
+		mu.Lock()
+		defer mu.Unlock()
+		if candles, ok := kept[wanted]; ok {
+			return candles, nil
+		}
+		candles, err := wanted.read(ctx, db)
+		if err != nil {
+			return nil, err
+		}
+		if count += len(candles); count > maxKeptCandles {
+			clear(kept)
+			count = len(candles)
+		}
+		kept[wanted] = candles
+		return candles, nil
+	}
+}
+
+// candleRange selects the candles of a symbol and a length that start in [from, to).
+type candleRange struct {
+	symbol   string
+	minutes  int
+	from, to exchange.Micros
+}
+
+// read builds the candles from the longest stored ones that divide them. Shorter ones fill in what these lack.
+func (r candleRange) read(ctx context.Context, db *storage.DB) (all []exchange.Candle, _ error) {
+	length := exchange.Minutes(r.minutes)
+	for _, minutes := range slices.Backward(exchange.CandleMinutes[:]) {
+		first, last, ok, err := db.Market.CandlePeriod(ctx, r.symbol, minutes)
+		if err != nil {
+			return nil, err
+		}
+		if !ok || r.minutes%minutes != 0 {
+			continue
+		}
+		stored := r // without the candles in which the stored ones begin or end
+		stored.from = max(r.from, exchange.CandleStart(first+length-1, r.minutes))
+		stored.to = min(r.to, exchange.CandleStart(last+exchange.Minutes(minutes), r.minutes))
+		for _, hole := range stored.without(all) {
+			if all, err = hole.appendMerged(ctx, db, all, minutes); err != nil {
 				return nil, err
 			}
-			windows[s] = w
 		}
-		i, _ := slices.BinarySearchFunc(w.candles, from, func(c exchange.Candle, t exchange.Micros) int { return cmp.Compare(c.StartTime, t) })
-		if end := i + s.Count; end <= len(w.candles) && w.candles[end-1].StartTime < to {
-			return w.candles[i:end], nil
-		}
-		return db.Market.ClosedCandles(ctx, s, before) // some are missing
+		slices.SortFunc(all, func(a, b exchange.Candle) int { return cmp.Compare(a.StartTime, b.StartTime) })
 	}
+	return all, nil
+}
+
+// without returns the parts of the range that sorted candles do not cover.
+func (r candleRange) without(candles []exchange.Candle) (holes []candleRange) {
+	for i := range candles {
+		if to := min(candles[i].StartTime, r.to); r.from < to {
+			holes = append(holes, candleRange{r.symbol, r.minutes, r.from, to})
+		}
+		r.from = max(r.from, candles[i].StartTime+exchange.Minutes(r.minutes))
+	}
+	if r.from < r.to {
+		holes = append(holes, r)
+	}
+	return holes
+}
+
+// appendMerged appends the candles that can be built from the stored ones of a length.
+func (r candleRange) appendMerged(ctx context.Context, db *storage.DB, all []exchange.Candle, minutes int) ([]exchange.Candle, error) {
+	var parts []exchange.Candle // of one candle
+	err := db.Market.CandleBatches(ctx, r.symbol, minutes, r.from, r.to, func(batch []exchange.UnitCandle) error {
+		all = slices.Grow(all, len(batch)*minutes/r.minutes)
+		for i := range batch {
+			c := batch[i].Candle(r.symbol, minutes)
+			switch {
+			case minutes == r.minutes:
+				all = append(all, c)
+			case len(parts) > 0 && parts[0].StartTime < exchange.CandleStart(c.StartTime, r.minutes):
+				all = append(all, exchange.MergeCandles(parts, r.minutes, 1)...)
+				parts = append(parts[:0], c)
+			default:
+				parts = append(parts, c)
+			}
+		}
+		return nil
+	})
+	return append(all, exchange.MergeCandles(parts, r.minutes, 1)...), err
 }

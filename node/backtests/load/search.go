@@ -11,7 +11,6 @@ import (
 // texts are those of optimize.ParseParameter. All symbols get the settings of the first. The error is an *InvalidError.
 func (b *Backtest) Vary(texts []string) (base backtest.Config, varied []optimize.Parameter, err error) {
 	base = b.Tasks[0].Config.WithoutLimits() // they would hide how good the settings are
-	base.Candles = b.stored                  // trials run at the same time
 	if err := b.checkQuotes(); err != nil {
 		return base, nil, &InvalidError{err}
 	}
