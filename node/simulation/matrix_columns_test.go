@@ -130,11 +130,11 @@ func (r *matrixRun) restore() {
 func (r *matrixRun) replaceScripts(source func(*cell) string) {
 	// With a far exchange, one command after the other would take so long that positions reach their maximum age.
 	var changes errgroup.Group
+	changes.SetLimit(2) // more would wait for their forecasts
 	for _, c := range r.cells {
 		if !c.portfolio {
 			body := fields{"book": c.book, "trading": fields{"strategy": r.addScript(source(c) + c.exits)}}
 			changes.Go(func() error { return r.repeat(http.MethodPatch, "/symbols/"+c.symbol, body, nil) })
-			time.Sleep(r.line.roundTrip)
 		}
 	}
 	r.must(changes.Wait())
