@@ -104,7 +104,7 @@ func rejectsOCO(ctx context.Context, t *testing.T, f Fixture) {
 		change func(*exchange.OCORequest)
 		err    error
 	}{
-		{"a target below the market", func(o *exchange.OCORequest) { o.Above.Price = dec("0.45") }, exchange.ErrOrderRejected},
+		{"a target below the market", func(o *exchange.OCORequest) { o.Above.Price = dec("0.45") }, exchange.ErrPriceReached},
 		{"a stop above the market", func(o *exchange.OCORequest) { o.Below.StopPrice = dec("0.55") }, exchange.ErrOrderRejected},
 		{"swapped orders", func(o *exchange.OCORequest) { o.Above, o.Below = o.Below, o.Above }, exchange.ErrOrderRejected},
 		{"different quantities", func(o *exchange.OCORequest) { o.Above.Quantity = dec("99") }, exchange.ErrOrderRejected},

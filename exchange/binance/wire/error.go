@@ -134,6 +134,8 @@ func (e *Error) Is(target error) bool {
 		return e.Code == CodeOrderRejected && e.Message == MessageDuplicate
 	case exchange.ErrInsufficientBalance:
 		return e.Code == CodeOrderRejected && e.Message == MessageInsufficientBalance
+	case exchange.ErrPriceReached:
+		return e.Code == CodeOrderRejected && (e.Message == MessageListPrices || e.Message == MessageWouldTake)
 	case exchange.ErrOrderRejected:
 		switch e.Code {
 		case CodeFilterFailure, CodeOrderRejected, CodePrecision, CodeInvalidSide, CodeInvalidSymbol,
