@@ -126,6 +126,8 @@ func usageOf(rules exchange.Symbol, p *position) usage {
 		switch {
 		case o.Side == exchange.Sell && !o.givenUp:
 			income, sold, sells = income.Add(o.quote), sold.Add(o.executed), append(sells, o)
+		case o.Side == exchange.Sell: // it may sell more than the position has, but its income is real
+			income, received = income.Add(o.quote), received.Sub(o.executed)
 		case o.Side == exchange.Buy:
 			u.held = u.held.Add(o.received(rules))
 			if !o.givenUp {
