@@ -220,15 +220,24 @@ func (s *soak) awaitRecovery() time.Duration {
 	s.t.Helper()
 	since := time.Now()
 	s.c.awaitMembers(len(s.names))
+	joined, hindrance := time.Since(since), "none"
 	s.operator.undo()
 	s.c.awaitTrading(s.c.symbols...)
 	eventuallyEvery(s.t, 50*time.Millisecond, "traders that are not hindered", func() bool {
 		status, err := s.c.any().client.Status(s.t.Context())
-		return err == nil && !slices.ContainsFunc(status.Symbols, func(s api.SymbolStatus) bool { return s.TradingError != "" && !limited(s) })
+		if err != nil {
+			return false
+		}
+		i := slices.IndexFunc(status.Symbols, func(s api.SymbolStatus) bool { return s.TradingError != "" && !limited(s) })
+		if i >= 0 {
+			hindrance = status.Symbols[i].TradingError
+		}
+		return i < 0
 	})
 	took := time.Since(since)
 	if took > calmWithin {
-		s.t.Errorf("it took %s until all symbols were traded after the faults, want at most %s", took, calmWithin)
+		s.t.Errorf("it took %s until all symbols were traded after the faults, want at most %s; all nodes answered after %s; last hindrance: %s",
+			took, calmWithin, joined, hindrance)
 	}
 	for _, symbol := range s.c.symbols {
 		s.c.awaitAdoption(symbol)
