@@ -223,6 +223,22 @@ func TestEntryIsNotSentAfterItsStopHasEnded(t *testing.T) {
 	})
 }
 
+func TestEntryIsNotSentAfterTheStreamHasShownATradeOfTheUser(t *testing.T) {
+	withFutures(t, func(f *futures) {
+		f.stream()
+		stop, entry := stopOf("2", "95"), entryOf("2")
+		stop.Precedes, entry.Prepared = &exchange.Entry{Quantity: entry.Quantity, Leverage: entry.Leverage}, true
+		f.inject(http.MethodPost, "/fapi/v1/algoOrder", func(w http.ResponseWriter, r *http.Request, front http.Handler) {
+			time.Sleep(100 * time.Millisecond)
+			f.must(f.front.TradeByHand(holder, perpetual, amountOf("1")))
+			time.Sleep(100 * time.Millisecond)
+			front.ServeHTTP(w, r)
+		})
+		f.place(stop)
+		f.refused(entry, exchange.ErrNotFlat, "the account has a position")
+	})
+}
+
 // No stream runs, so only reads can show what has happened during the stall.
 func TestEntryTrustedThePriceAndTheStopFromBeforeAStall(t *testing.T) {
 	for name, c := range map[string]struct{ method, path, prices, refusal string }{

@@ -76,6 +76,9 @@ func (c *Futures) confirmEntry(ctx context.Context, o exchange.OrderRequest, ent
 		var first firstStop
 		c.known.with(o.Symbol, func(known *symbolMemory) {
 			asked, known.checked.clientID = known.flat, o.ClientID // the read may have been for its stop
+			if known.opened > asked { // the user has traded since that read
+				asked, known.opened = 0, 0
+			}
 			if o.Prepared {
 				first = known.first
 			}

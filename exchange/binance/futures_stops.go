@@ -40,6 +40,7 @@ type symbolMemory struct {
 	prepared preparation     // an entry that has missed its deadline
 	first    firstStop       // the latest one
 	flat     exchange.Micros // when a read was sent that has found no position
+	opened   exchange.Micros // the time of the latest streamed fill that may have opened a position
 	checked  preparation     // the entry of that read, and the latest time at which the exchange can have answered it
 }
 

@@ -126,6 +126,9 @@ func (c *Futures) updateOf(ctx context.Context, e accountEvent) (*exchange.Order
 	switch {
 	case e.order.ID != 0:
 		u := &exchange.OrderUpdate{Order: e.order.Order, Fills: e.fills}
+		if len(e.fills) > 0 && !e.order.reduces {
+			c.known.with(u.Symbol, func(known *symbolMemory) { known.opened = max(known.opened, e.fills[0].Time) })
+		}
 		s, ok, err := c.findParent(ctx, e.order)
 		if err != nil {
 			return nil, err
