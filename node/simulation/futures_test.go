@@ -92,7 +92,8 @@ func (r *perpetualRun) tradeBeforeEntry() {
 	signal := func(weight string) {
 		r.insist(http.MethodPost, fmt.Sprintf("/baskets/p%d/signals", last), fields{"request_id": weight, "weights": fields{symbol: weight}}, nil)
 	}
-	r.await("there is a position", func() bool { return r.venue.futures.of(symbol).cash != 0 })
+	// An entry can wait for the next minute of the request limit.
+	r.awaitWithin(time.Minute+startBound, "there is a position", func() bool { return r.venue.futures.of(symbol).cash != 0 })
 	signal("0")
 	r.await("it is closed", func() bool { return same(r.venue.futures.of(symbol).size, 0) })
 	r.tradeByHand(symbol, 2)

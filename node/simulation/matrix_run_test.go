@@ -63,10 +63,12 @@ func (r *matrixRun) must(err error) {
 	}
 }
 
-func (r *matrixRun) await(what string, done func() bool) {
+func (r *matrixRun) await(what string, done func() bool) { r.awaitWithin(startBound, what, done) }
+
+func (r *matrixRun) awaitWithin(bound time.Duration, what string, done func() bool) {
 	for began := r.now(); !done(); time.Sleep(100 * time.Millisecond) {
-		if r.now()-began > startBound {
-			r.must(fmt.Errorf("waited %v until %s", startBound, what))
+		if r.now()-began > bound {
+			r.must(fmt.Errorf("waited %v until %s", bound, what))
 		}
 	}
 }
