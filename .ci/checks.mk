@@ -136,7 +136,7 @@ matrix: ## test every protection under every fault, in both protocols
 	$(SIMULATE) -test.run '^TestMatrix$$' -distance 350ms -fault 'slow period' -protocol okx
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol paper-okx -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
 
-# The parts of make nightly take at most 20 minutes each on two cores. The workflow runs each in a job of its own.
+# The parts of make nightly can take an hour each on two cores. The workflow runs each in a job of its own.
 SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures seeds-faults
 NIGHTLY    := shard-0 shard-1 shard-2 shard-3 fuzz mutants uncalled $(SEED_PARTS) lasting-faults old-releases
 nightly-parts: ## list the parts of make nightly

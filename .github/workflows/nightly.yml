@@ -29,7 +29,7 @@ jobs:
     container:
       image: node:22-bookworm
       options: --privileged --init
-    timeout-minutes: 45
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
         with:
