@@ -76,8 +76,8 @@ func (c *Futures) confirmEntry(ctx context.Context, o exchange.OrderRequest, ent
 		var first firstStop
 		c.known.with(o.Symbol, func(known *symbolMemory) {
 			asked, known.checked.clientID = known.flat, o.ClientID // the read may have been for its stop
-			if known.opened > asked { // the user has traded since that read
-				asked, known.opened = 0, 0
+			if known.opened > asked {
+				asked, known.opened = 0, 0 // the user has traded since that read
 			}
 			if o.Prepared {
 				first = known.first
