@@ -193,7 +193,12 @@ await run([
       await dialog.getByLabel(/^Budget/).fill("100");
       await dialog.getByLabel(/^Stop-loss/).fill("20");
       await button("Start with play money", dialog).click();
-      await page.getByRole("table", { name: "Live positions" }).getByRole("row").nth(1).waitFor();
+      // If the averages have just crossed, the script sells right after its purchase, and the dialog asks first.
+      const accept = button("Start and sell", dialog);
+      const position = page.getByRole("table", { name: "Live positions" }).getByRole("row").nth(1);
+      await accept.or(position).waitFor();
+      if (await accept.isVisible()) await accept.click();
+      await position.waitFor();
       await page.getByRole("tab", { name: "In the backtest" }).waitFor();
       for (const name of ["Live profit", "Backtest profit"]) await page.getByText(name, { exact: true }).waitFor();
       await page.getByText("Orders are compared by time, side, price and quantity").waitFor();
