@@ -51,8 +51,13 @@ func TestFuturesMarketData(t *testing.T) {
 		sink := &tradeLines{}
 		ctx, cancel := context.WithTimeout(f.ctx, 10*time.Minute) // longer than two pings
 		defer cancel()
-		time.AfterFunc(9*time.Minute, func() { f.tradeAt("101", "2") })
+		traded := make(chan struct{})
+		time.AfterFunc(9*time.Minute, func() {
+			defer close(traded)
+			f.tradeAt("101", "2")
+		})
 		_ = f.client.StreamTrades(ctx, perpetual, sink)
+		<-traded
 		if want := "[connected LTCUSDT.P 2 101]"; fmt.Sprint(*sink) != want {
 			f.Errorf("streamed %v, want %s", *sink, want)
 		}
