@@ -48,7 +48,7 @@ func (t *Trader) send(a trader.Action) {
 	if a.Stop.Symbol == "" {
 		keys = keys[:1]
 	}
-	t.options.Unsent.remove(keys...)
+	end := t.options.Unsent.send(keys...)
 	join, done := t.sent.Next()
 	answer, overdue, requests := make(chan func()), make(chan struct{}), t.options.Requests
 	requests.running.Go(func() {
@@ -57,6 +57,7 @@ func (t *Trader) send(a trader.Action) {
 		if err != nil && !trader.LeavesOutcomeOpen(err) {
 			t.options.Unsent.add(t.options.Now(), keys...)
 		}
+		end()
 		outcome := func() { t.answeredOrder(&o, updates, err) }
 		select {
 		case answer <- outcome:

@@ -72,9 +72,10 @@ func TestOrderWithoutAResponseBecomesUnknownUntilItsRefusalArrives(t *testing.T)
 func TestRefusalThatArrivesAfterTheTraderHasEndedReachesItsSuccessor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var key trading.OrderKey
+		var refused time.Time
 		f := start(t, func(f *fixture) {
 			f.client.queued = func(_ context.Context, o exchange.OrderRequest) {
-				key = trading.OrderKey{ClientID: o.ClientID, SendBy: o.Deadline}
+				key, refused = trading.OrderKey{ClientID: o.ClientID, SendBy: o.Deadline}, time.Now().Add(8*time.Second)
 				time.Sleep(8 * time.Second)
 			}
 		})
@@ -83,6 +84,13 @@ func TestRefusalThatArrivesAfterTheTraderHasEndedReachesItsSuccessor(t *testing.
 		_ = f.stop()
 		if took := time.Since(began); took > 2*time.Second || f.unsent.Has(key) {
 			t.Errorf("the trader has ended after %s, and the order counts as unsent: %t", took, f.unsent.Has(key))
+		}
+		if asked := time.Now(); f.unsent.Await(t.Context(), key) || time.Since(asked) > time.Second/2 {
+			t.Errorf("long before the refusal, the order counts as unsent, or the answer takes too long: %s", time.Since(asked))
+		}
+		time.Sleep(time.Until(refused) - 100*time.Millisecond)
+		if !f.unsent.Await(t.Context(), key) || time.Since(refused) > 10*time.Millisecond {
+			t.Error("a question just before the refusal is not answered with it")
 		}
 		time.Sleep(8 * time.Second)
 		if !f.unsent.Has(key) {

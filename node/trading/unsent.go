@@ -31,6 +31,7 @@ type OrderKey struct {
 type Unsent struct {
 	mu     sync.Mutex
 	orders map[OrderKey]bool
+	flying map[OrderKey]chan struct{} // orders whose requests are in flight; closed at the request's end
 }
 
 // Has reports whether the order is unsent. That is final once another trader has the book.
@@ -38,6 +39,22 @@ func (u *Unsent) Has(o OrderKey) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.orders[o]
+}
+
+// Await is like Has, but first waits briefly for a request that is in flight. When a stall ends, the order's refusal and the
+// response to the next trader's query arrive together, and that trader's next query can be seconds away.
+func (u *Unsent) Await(ctx context.Context, o OrderKey) bool {
+	u.mu.Lock()
+	ended, flying := u.flying[o]
+	u.mu.Unlock()
+	if flying {
+		select {
+		case <-ended:
+		case <-time.After(unsentTimeout / 2):
+		case <-ctx.Done():
+		}
+	}
+	return u.Has(o)
 }
 
 // add adds orders, and forgets those for which nobody waits any more.
@@ -56,14 +73,28 @@ func (u *Unsent) add(now exchange.Micros, orders ...OrderKey) {
 	}
 }
 
-func (u *Unsent) remove(orders ...OrderKey) {
+// send removes the orders of a request that begins. The request must call end, after it has added them again if they were refused.
+func (u *Unsent) send(orders ...OrderKey) (end func()) {
 	if u == nil {
-		return
+		return func() {}
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
+	if u.flying == nil {
+		u.flying = make(map[OrderKey]chan struct{})
+	}
+	ended := make(chan struct{})
 	for _, o := range orders {
 		delete(u.orders, o)
+		u.flying[o] = ended
+	}
+	return func() {
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		for _, o := range orders {
+			delete(u.flying, o)
+		}
+		close(ended)
 	}
 }
 
