@@ -134,6 +134,19 @@ func TestStopThatGetsNoAnswerIsReported(t *testing.T) {
 	}
 }
 
+// The node cannot sell while the order may still arrive, so nothing may claim that it watches the stop.
+func TestFirstStopWithoutAnAnswerIsUnprotectedAlsoInTheLastSlot(t *testing.T) {
+	d := drivePortfolio(t, true)
+	d.setRules(func(s *exchange.Symbol) { s.Filters.MaxNumAlgoOrders = 1 })
+	d.unanswered(stopID)
+	d.wantBlockers()
+	p, settings, market := d.Positions()[0], d.Settings(), d.Market()
+	got := p.Protection(&settings, &market.Symbol, p.Held, amount("1"), 1, "")
+	if got.State != strategy.Unprotected || got.Until != d.orders[stopID].Deadline+exchange.Minute {
+		t.Errorf("protection %+v, want none until a minute after the deadline", got)
+	}
+}
+
 func TestStopThatWasCancelledByHandIsNamed(t *testing.T) {
 	d := drivePortfolio(t, true)
 	d.accepted(stopID)
