@@ -20,11 +20,16 @@ type Requests struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	running sync.WaitGroup
+	lost    chan struct{} // holds one element for each running query of a lost order
 }
+
+// maxLostQueries is how many lost orders a node queries at a time. It looks for each for an hour. After outages, all of them at once
+// would take a connection each, and get ahead of the stops in the rate limit.
+const maxLostQueries = 4
 
 // NewRequests returns Requests that must be closed.
 func NewRequests() *Requests {
-	r := new(Requests)
+	r := &Requests{lost: make(chan struct{}, maxLostQueries)}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	return r
 }
@@ -108,6 +113,24 @@ func (t *Trader) answeredOrder(o *exchange.OrderRequest, updates []exchange.Orde
 	if o.ReduceOnly && o.Precedes == nil {
 		t.wantBills()
 	}
+}
+
+// query reads an order from the exchange.
+func (t *Trader) query(a trader.Action) {
+	t.call(func(ctx context.Context) func() {
+		if turns := t.options.Requests.lost; a.Lost {
+			select {
+			case turns <- struct{}{}:
+				defer func() { <-turns }()
+			case <-ctx.Done(): // the request fails at once
+			}
+		}
+		o, err := t.exchange.Order(ctx, a.Ref)
+		if err != nil && a.SendBy != 0 && t.host.NeverSent(ctx, OrderKey{a.Ref.ClientID, a.SendBy}) {
+			err = trader.ErrNeverSent
+		}
+		return t.orderOutcome(o, err, t.book.QueryFailed, a.Ref.ClientID)
+	})
 }
 
 // cancel cancels an order. If Run ends meanwhile, it waits for the response, so that the exchange does

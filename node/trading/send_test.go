@@ -2,7 +2,9 @@ package trading_test
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,6 +14,7 @@ import (
 	"hedgehog/node/trading"
 	"hedgehog/strategy"
 	"hedgehog/strategy/dca"
+	"hedgehog/strategy/trader"
 )
 
 func TestNearestOrderTakesItsPlaceFirstAndNoneWaitsForAResponse(t *testing.T) {
@@ -95,6 +98,34 @@ func TestRefusalThatArrivesAfterTheTraderHasEndedReachesItsSuccessor(t *testing.
 		time.Sleep(8 * time.Second)
 		if !f.unsent.Has(key) {
 			t.Error("the refusal was dropped")
+		}
+	})
+}
+
+func TestLostOrdersAreQueriedAFewAtATime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var queries atomic.Int64
+		f := start(t, func(f *fixture) {
+			f.client.queried = func() {
+				queries.Add(1)
+				time.Sleep(250 * time.Millisecond)
+			}
+		})
+		_ = f.stop()
+		now, lost := exchange.MicrosOf(time.Now()), make([]*strategy.Position, 10)
+		for i := range lost {
+			o := strategy.Order{State: strategy.Missing, Attempt: 1, SendBy: now - 2*exchange.Minute}
+			o.Symbol, o.Side = "XRPUSDT", exchange.Buy
+			o.ClientID = fmt.Sprintf("%s-%d-0-b0-1", trader.Prefix("abcde", 1, o.Symbol, "naive"), i)
+			lost[i] = &strategy.Position{Symbol: o.Symbol, Book: "naive", Number: int64(i), End: now, Orders: []strategy.Order{o}}
+		}
+		settings := strategy.DefaultSettings("naive")
+		settings.Status = strategy.On
+		f.run(settings, strategy.BookState{}, lost...)
+		defer func() { _ = f.stop() }()
+		first := queries.Load()
+		if time.Sleep(time.Second); first != 4 || queries.Load() != 10 {
+			t.Errorf("%d queries at once and %d after a second, want 4 and 10", first, queries.Load())
 		}
 	})
 }

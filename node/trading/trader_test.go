@@ -51,8 +51,16 @@ type slowClient struct {
 	err     error                                        // of the next orders, after they were placed
 	queued  func(context.Context, exchange.OrderRequest) // stands for the rate limiter; may be nil
 	candles *atomic.Int64                                // number of requests for candles
+	queried func()                                       // called before each query of an order; may be nil
 
 	noCandlesUntil time.Time
+}
+
+func (c slowClient) Order(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error) {
+	if c.queried != nil {
+		c.queried()
+	}
+	return c.Client.Order(ctx, ref)
 }
 
 func (slowClient) Positions(context.Context) ([]exchange.Position, error) {
