@@ -17,11 +17,11 @@ func NoArguments(c *cli.Context) error {
 	if !c.Args().Present() {
 		return nil
 	}
-	suggestion := synonym(c)
+	hint := argumentHint(c)
 	if _, _, isSymbol := exchange.SplitSymbol(strings.ToUpper(c.Args().First())); isSymbol {
-		suggestion = forSymbols(c.Command.HelpName)
+		hint = forSymbols(c.Command.HelpName)
 	}
-	return UsageErrorf(c, "unexpected argument %q%s", c.Args().First(), DidYouMean(suggestion))
+	return UsageErrorf(c, "unexpected argument %q%s", c.Args().First(), hint)
 }
 
 // Symbols returns the arguments, all of which must be symbols; see Symbol.

@@ -7,93 +7,18 @@ import (
 
 	"github.com/urfave/cli/v2"
 	"github.com/xrash/smetrics"
-)
 
-// Synonyms are commands of freqtrade, and other words that users try, with the command that does the same here.
-var Synonyms = map[string]string{
-	"backtesting":          "backtest",
-	"backtesting-analysis": "backtest",
-	"backtesting-show":     "backtest",
-	"convert-data":         "data import",
-	"convert-trade-data":   "data import",
-	"create-userdir":       "config new",
-	"download-data":        "data download",
-	"hyperopt":             "optimize",
-	"hyperopt-list":        "optimize list",
-	"hyperopt-show":        "optimize show",
-	"install-ui":           "node",
-	"list-data":            "data list",
-	"list-strategies":      "strategy list",
-	"lookahead-analysis":   "strategy check",
-	"new-config":           "config new",
-	"new-strategy":         "strategy new",
-	"plot-dataframe":       "backtest --html FILE",
-	"plot-profit":          "backtest --html FILE",
-	"recursive-analysis":   "strategy check",
-	"show-config":          "config show",
-	"show-trades":          "trade positions",
-	"test-pairlist":        "basket",
-	"webserver":            "node",
-
-	"audit":         "log",
-	"cluster list":  "cluster nodes",
-	"explain":       "why",
-	"history":       "log",
-	"node list":     "cluster nodes",
-	"node status":   "status",
-	"pause":         "halt",
-	"pnl":           "profit",
-	"position sell": "position close",
-	"position show": "trade positions",
-	"price":         "trades",
-	"prices":        "trades",
-	"run":           "node",
-	"serve":         "node",
-	"start":         "trade start",
-	"stop":          "trade stop",
-	"trade buy":     "buy",
-	"trade close":   "position close",
-	"trade halt":    "trade stop",
-	"trade pause":   "trade stop",
-	"trade resume":  "trade start",
-	"trade sell":    "sell",
-	"trade unpause": "trade start",
-	"unhalt":        "resume",
-	"unpause":       "resume",
-}
-
-// advice answers the words that users try, and for which there is no command.
-var advice = map[string]string{
-	"ui": webUI, "web": webUI, "gui": webUI, "dashboard": webUI,
-	"login": "commands need no login; if the node asks for a token, put it in HEDGEHOG_TOKEN or use --token-file",
-}
-
-// flagAdvice is advice for flags, in the commands that have the flag beside.
-var flagAdvice = map[string]struct{ beside, text string }{
-	"days":   {"from", "use --from with an age, as in --from 30d"},
-	"f":      {"since", following},
-	"follow": {"since", following},
-}
-
-const (
-	webUI     = "every node serves the web UI: open its address in a browser, by default http://127.0.0.1:8080"
-	following = "to follow what happens, use hedgehog top; for a node's own messages with systemd, journalctl -fu hedgehog"
+	"hedgehog/node/hints"
 )
 
 // riskySwitches are the flags that make a command do more than it does without them.
 var riskySwitches = []string{"sell", "yes", "force", "all", "unverified"}
 
-// flagSynonyms are flags that users try, with the flag that does the same here.
-var flagSynonyms = map[string]string{"fee": "commission", "since": "from", "max-positions": "hold"}
-
 // UnknownCommand returns the usage error for a first argument that is none of the commands. It suggests what was
 // probably meant, and nothing if no command is close.
 func UnknownCommand(c *cli.Context, commands []*cli.Command) error {
-	if text := advice[guess(c)]; text != "" {
-		return UsageErrorf(c, "unknown command %q: %s", c.Args().First(), text)
-	}
-	suggestion := cmp.Or(synonym(c), suggest(c, commands))
-	return UsageErrorf(c, "unknown command %q%s", c.Args().First(), DidYouMean(suggestion))
+	hint := cmp.Or(argumentHint(c), DidYouMean(suggest(c, commands)))
+	return UsageErrorf(c, "unknown command %q%s", c.Args().First(), hint)
 }
 
 // guess returns the first argument as a command name.
@@ -104,23 +29,33 @@ func guess(c *cli.Context) string {
 	return "list"
 }
 
-// synonym looks up the current command and its first argument in Synonyms. It returns a command line, or "".
-func synonym(c *cli.Context) string {
-	if line := forSymbols(c.Command.HelpName + " " + guess(c)); line != "" && c.NArg() > 1 {
-		return line
+// argumentHint returns the commandHint for the current command with its first argument.
+func argumentHint(c *cli.Context) string {
+	line := c.Command.HelpName + " " + guess(c)
+	if hint := forSymbols(line); hint != "" && c.NArg() > 1 {
+		return hint
 	}
-	if line := Synonyms[strings.TrimPrefix(c.Command.HelpName+" "+guess(c), "hedgehog ")]; line != "" {
-		return "hedgehog " + line
+	return commandHint(line)
+}
+
+// forSymbols returns the hint to the command that does for some symbols what a command line does for the whole cluster, or "".
+func forSymbols(line string) string {
+	return commandHint("trade " + strings.TrimPrefix(line, "hedgehog "))
+}
+
+// commandHint returns the end of the error for a command line that the table of hints has, or "".
+func commandHint(line string) string {
+	if found := hints.Find(strings.TrimPrefix(line, "hedgehog ")); len(found) > 0 && found[0].Text != "" {
+		return formatHint(found[0])
 	}
 	return ""
 }
 
-// forSymbols returns the command that does for some symbols what a command line does for the whole cluster, or "".
-func forSymbols(line string) string {
-	if other := Synonyms["trade "+strings.TrimPrefix(line, "hedgehog ")]; other != "" {
-		return "hedgehog " + other
+func formatHint(h hints.Hint) string {
+	if h.IsAdvice() {
+		return ": " + h.Text
 	}
-	return ""
+	return DidYouMean(h.Text)
 }
 
 // suggest returns the command that the first argument stands for: one of commands by its name, or any other by its whole
@@ -146,20 +81,31 @@ func suggest(c *cli.Context, commands []*cli.Command) string {
 }
 
 // FlagHint returns the end of the error for an unknown flag, with what was probably meant, or "".
-func FlagHint(flags []cli.Flag, name string) string {
-	if a, ok := flagAdvice[name]; ok && slices.ContainsFunc(flags, func(f cli.Flag) bool { return f.Names()[0] == a.beside }) {
-		return ": " + a.text
+func FlagHint(c *cli.Command, name string) string {
+	for _, h := range hints.Find("--" + name) {
+		if h.AppliesTo(strings.TrimPrefix(c.HelpName, "hedgehog "), flagNames(c.VisibleFlags())) {
+			return formatHint(h)
+		}
 	}
-	return DidYouMean(SuggestFlag(flags, name))
+	return DidYouMean(SuggestFlag(c.VisibleFlags(), name))
+}
+
+func flagNames(flags []cli.Flag) (names []string) {
+	for _, f := range flags {
+		names = append(names, f.Names()[0])
+	}
+	return names
 }
 
 // SuggestFlag returns the flag, with dashes, that the unknown name probably stands for, or "".
 func SuggestFlag(flags []cli.Flag, name string) string {
-	var names []string
-	for _, f := range flags {
-		names = append(names, f.Names()[0])
+	names := flagNames(flags)
+	for _, h := range hints.Find("--" + name) {
+		if !h.IsAdvice() && h.AppliesTo("", names) {
+			return h.Text
+		}
 	}
-	word := cmp.Or(flagSynonyms[name], strings.ReplaceAll(strings.ToLower(name), "_", "-"))
+	word := strings.ReplaceAll(strings.ToLower(name), "_", "-")
 	if found := closest(word, names, func(name string) bool { return slices.Contains(riskySwitches, name) }); found != "" {
 		return "--" + found
 	}

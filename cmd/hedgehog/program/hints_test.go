@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/node/hints"
 )
 
 // The verb of one group, typed in another, must not lead to a command that trades, deletes or affects the whole cluster.
@@ -40,21 +41,100 @@ func TestNoHintLeadsToAMoreDangerousCommand(t *testing.T) {
 
 func TestGuessesGetSafeHints(t *testing.T) {
 	for line, want := range map[string]string{
-		"resume XRPUSDT":         "did you mean hedgehog trade start?",
-		"unpause XRPUSDT":        "did you mean hedgehog trade start?",
-		"halt XRPUSDT":           "did you mean hedgehog trade stop?",
-		"pause XRPUSDT":          "did you mean hedgehog trade stop?",
-		"shell":                  `unknown command "shell"; see`,
-		"sel":                    "did you mean sell?",
-		"cluster preset":         `unknown command "preset"; see`,
-		"halt --self":            "unknown flag --self; see",
-		"logs -f":                "use hedgehog top",
-		"price XRPUSDT":          "did you mean hedgehog trades?",
-		"backtest --days 30":     "as in --from 30d",
-		"ui":                     "open its address in a browser",
-		"login":                  "HEDGEHOG_TOKEN",
-		"profit --from lastweek": "an age such as 7d",
+		"resume XRPUSDT":          "did you mean hedgehog trade start?",
+		"unpause XRPUSDT":         "did you mean hedgehog trade start?",
+		"halt XRPUSDT":            "did you mean hedgehog trade stop?",
+		"pause XRPUSDT":           "did you mean hedgehog trade stop?",
+		"shell":                   `unknown command "shell"; see`,
+		"sel":                     "did you mean sell?",
+		"cluster preset":          `unknown command "preset"; see`,
+		"halt --self":             "unknown flag --self; see",
+		"logs -f":                 "use hedgehog top",
+		"price XRPUSDT":           "did you mean hedgehog trades?",
+		"backtest --days 30":      "as in --from 30d",
+		"init":                    "hedgehog config new",
+		"stats":                   "did you mean hedgehog profit?",
+		"trades":                  "hedgehog positions --all",
+		"force_exit 3":            "did you mean hedgehog position close?",
+		"strategies":              "did you mean hedgehog strategy list?",
+		"backtest --timerange=1-": "use --from and --to",
+		"orders --timerange=1-":   "unknown flag --timerange; see",
+		"node --dry-run":          "--exchange paper",
+		"trade -c config.json":    "unknown flag -c: flags go after the subcommand; run the bot with hedgehog node",
+		"list-pairs":              "hedgehog trade list",
+		"telegram test":           "did you mean hedgehog alerts test?",
+		"strategy import a.py":    "hedgehog strategy check",
+		"wallet":                  "did you mean hedgehog balance?",
+		"ui":                      "open its address in a browser",
+		"login":                   "HEDGEHOG_TOKEN",
+		"profit --from lastweek":  "an age such as 7d",
 	} {
 		programtest.CheckFailureContains(t, programtest.Run(t.Context(), strings.Fields(line)...), program.ExitUsage, want)
+	}
+}
+
+// flagsByCommand returns the names of each command's flags. Groups have none.
+func flagsByCommand() map[string][]string {
+	app, flags := program.NewApp(io.Discard, io.Discard), make(map[string][]string)
+	for _, c := range app.Commands {
+		flags[c.Name] = nil
+	}
+	programtest.EachCommand(app.Commands, "", func(name string, c *cli.Command) {
+		names := []string{"help"}
+		for _, f := range c.VisibleFlags() {
+			names = append(names, f.Names()...)
+		}
+		flags[strings.TrimSpace(name)] = names
+	})
+	return flags
+}
+
+func TestHintsNameCommandsAndFlagsThatExist(t *testing.T) {
+	flags, named := flagsByCommand(), regexp.MustCompile(`hedgehog((?: [a-z][a-z-]*)+)|--([a-z-]+)`)
+	for _, h := range hints.All {
+		// A flag belongs to the command before it, or else to those in which the hint is shown.
+		var commands []string
+		for name := range flags {
+			if h.AppliesTo(name, flags[name]) {
+				commands = append(commands, name)
+			}
+		}
+		if len(commands) < len(strings.Split(h.In, ", ")) {
+			t.Errorf("%+v applies only to %q", h, commands)
+		}
+		for _, m := range named.FindAllStringSubmatch(h.Text, -1) {
+			if m[1] != "" {
+				commands, m[2] = []string{m[1][1:]}, "help"
+			}
+			for _, name := range commands {
+				if !slices.Contains(flags[name], m[2]) {
+					t.Errorf("%s: there is no hedgehog %s --%s", h.Typed, name, m[2])
+				}
+			}
+		}
+	}
+}
+
+func TestEveryGuessIsRefusedWithItsHint(t *testing.T) {
+	flags := flagsByCommand()
+	for _, h := range hints.All {
+		shows := func(line string) bool {
+			r := programtest.Run(t.Context(), strings.Fields(line)...)
+			return r.Code == program.ExitUsage && strings.Contains(r.Stderr, h.Text)
+		}
+		for typed := range strings.SplitSeq(h.Typed, ", ") {
+			lines := []string{typed}
+			if flag := strings.TrimLeft(typed, "-"); flag != typed {
+				lines = nil
+				for name := range flags {
+					if h.AppliesTo(name, flags[name]) && !slices.Contains(flags[name], flag) {
+						lines = append(lines, name+" "+typed)
+					}
+				}
+			}
+			if h.Text != "" && !slices.ContainsFunc(lines, shows) {
+				t.Errorf("%s: none of %q gets the hint %q", typed, lines, h.Text)
+			}
+		}
 	}
 }

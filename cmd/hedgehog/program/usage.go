@@ -13,7 +13,10 @@ func flagError(c *cli.Context, err error, _ bool) error {
 	text := err.Error()
 	if name, unknown := strings.CutPrefix(text, "flag provided but not defined: -"); unknown {
 		text = "unknown flag --" + strings.TrimPrefix(name, "-")
-		if hint := command.FlagHint(c.Command.VisibleFlags(), name); hint != "" {
+		if len(name) == 1 {
+			text = "unknown flag -" + name
+		}
+		if hint := command.FlagHint(c.Command, name); hint != "" {
 			text += hint
 		} else if len(c.Command.Subcommands) > 0 {
 			text += ": flags go after the command that they belong to"

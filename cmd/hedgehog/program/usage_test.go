@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 )
@@ -104,15 +103,6 @@ func TestUsageErrors(t *testing.T) {
 		t.Run(test.args, func(t *testing.T) {
 			programtest.CheckFailure(t, programtest.Run(t.Context(), strings.Fields(test.args)...), program.ExitUsage, test.want)
 		})
-	}
-}
-
-func TestSynonymsSuggestCommandsThatExist(t *testing.T) {
-	for synonym, line := range command.Synonyms {
-		name, _, _ := strings.Cut(line, " --")
-		if help := programtest.MustRun(t, strings.Fields(line+" --help")...); !strings.Contains(help, "hedgehog "+name+" - ") {
-			t.Errorf("%s suggests %s, whose help is\n%s", synonym, line, help)
-		}
 	}
 }
 

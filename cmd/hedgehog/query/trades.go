@@ -22,8 +22,13 @@ func TradesCommand() *cli.Command {
 			"or hedgehog fills. Example:\n\n  hedgehog trades XRPUSDT --limit 5",
 		Flags: command.ClientFlags(command.PageFlags(20)...),
 		Action: rows[exchange.TradeEvent]{
-			symbol: command.RequireSymbol,
-			time:   func(t exchange.TradeEvent) exchange.Micros { return t.TradeTime },
+			symbol: func(c *cli.Context) (string, error) {
+				if !c.Args().Present() {
+					return "", command.UsageErrorf(c, "no symbol given: this shows a market's trades; for your own, use hedgehog positions --all")
+				}
+				return command.RequireSymbol(c)
+			},
+			time: func(t exchange.TradeEvent) exchange.Micros { return t.TradeTime },
 			read: func(c *cli.Context, node *api.Client, symbol string, limit int, page api.Page) ([]exchange.TradeEvent, error) {
 				return node.TradesPage(c.Context, symbol, limit, page)
 			},
