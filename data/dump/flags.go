@@ -19,7 +19,7 @@ func (f Flags) Options(zone *time.Location) (opts Options, err error) {
 		}
 	}
 	if text := f.Interval; text != "" {
-		if opts.Minutes, err = parseTimeframe(text); err != nil {
+		if opts.Minutes, err = ParseTimeframe(text); err != nil {
 			return opts, fmt.Errorf("--interval %.50q: %w", text, err)
 		}
 	}

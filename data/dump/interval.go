@@ -52,8 +52,8 @@ func ParseInterval(text string) (minutes int, err error) {
 	return parseMinutes(text, exchange.CandleMinutes[:])
 }
 
-// parseTimeframe is ParseInterval for the candles of a file, which can have any of strategy.Timeframes.
-func parseTimeframe(text string) (minutes int, err error) {
+// ParseTimeframe is ParseInterval for the candles of a file or a script, which can have any of strategy.Timeframes.
+func ParseTimeframe(text string) (minutes int, err error) {
 	return parseMinutes(text, strategy.Timeframes)
 }
 
@@ -94,7 +94,7 @@ func isCommon(length exchange.Micros) bool {
 func (s *survey) findInterval() (err error) {
 	if s.has(colInterval) {
 		text := s.cell(s.sample[0], colInterval)
-		if s.name.Minutes, err = parseTimeframe(text); err != nil {
+		if s.name.Minutes, err = ParseTimeframe(text); err != nil {
 			return fmt.Errorf("line %d: interval %.60q: %w", s.firstLine, text, err)
 		}
 		s.name.Minutes = cmp.Or(s.opts.Minutes, s.name.Minutes)
@@ -106,7 +106,7 @@ func (s *survey) findInterval() (err error) {
 		return err
 	}
 	length := s.measure(claimed, starts, lengths)
-	switch minutes, unsupported := parseTimeframe(formatLength(length)); {
+	switch minutes, unsupported := ParseTimeframe(formatLength(length)); {
 	case length == 0:
 		return errors.New("the timeframe is unknown: give it with --interval, such as --interval 1h")
 	case unsupported != nil:

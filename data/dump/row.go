@@ -170,7 +170,7 @@ func (w *row) begin(cells int) {
 	}
 	if w.has(colInterval) {
 		var err error
-		if name.Minutes, err = parseTimeframe(w.text(colInterval)); err != nil {
+		if name.Minutes, err = ParseTimeframe(w.text(colInterval)); err != nil {
 			w.fail(colInterval, "%v", err)
 		}
 	}

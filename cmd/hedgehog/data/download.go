@@ -17,6 +17,7 @@ import (
 	"hedgehog/data/history"
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
+	"hedgehog/strategy"
 )
 
 func downloadCommand() *cli.Command {
@@ -28,6 +29,8 @@ func downloadCommand() *cli.Command {
 			"trades that are not in the archive yet come from the exchange's API. No API key is needed.\n" +
 			"A perpetual such as BTCUSDT.P comes from Binance's futures archive, with its funding rates.\n" +
 			"The data directory of a node at Binance's futures gets aggregate trades instead of single ones.\n\n" +
+			"Candles are stored as 1m, 5m, 15m, 1h, 4h or 1d. For 3m, 30m, 2h, 3h, 6h, 8h, 12h and 1w, it\n" +
+			"downloads the shorter candles from which they are built.\n\n" +
 			"If the command is interrupted, run it again to continue. If the archive lacks dumps, they are\n" +
 			"listed at the end and the exit code is 1.\n\n" +
 			"With --node or HEDGEHOG_NODE, a running node downloads from its own exchange, also from a simulated one.\n\n" +
@@ -39,7 +42,7 @@ func downloadCommand() *cli.Command {
 			"  hedgehog data download XRP-USDT --exchange okx --from 2026-01-01",
 		Flags: append(command.PeriodFlags(),
 			&cli.StringFlag{Name: "kind", Usage: "download `KIND` trades, aggTrades or klines", Value: dump.Trades.String()},
-			command.TimeframeFlag("download"),
+			&cli.StringFlag{Name: "timeframe", Usage: "download the candles for the `TIMEFRAME`, such as 15m or 1h"},
 			&cli.IntFlag{Name: "minutes", Usage: "the timeframe in `MINUTES`: 1, 5, 15, 60, 240 or 1440", Value: 1},
 			&cli.StringFlag{Name: "quote", Usage: "instead of one symbol, download the klines of all with the quote `ASSET`"},
 			&cli.StringFlag{Name: "base-url", Usage: "download from the archive or mirror at `URL`, which has data/spot/…", Value: history.Archive, EnvVars: []string{"HEDGEHOG_BASE_URL"}},
@@ -118,7 +121,7 @@ func downloadConfig(c *cli.Context) (history.DownloadConfig, error) {
 	if c.IsSet("timeframe") && config.Kind != dump.Klines {
 		return config, command.UsageErrorf(c, "--timeframe downloads candles: leave out --kind %s", config.Kind)
 	}
-	if config.Minutes, err = command.Minutes(c); err != nil {
+	if config.Minutes, err = downloadMinutes(c); err != nil {
 		return config, err
 	}
 	if config.Kind == dump.Klines && !slices.Contains(exchange.CandleMinutes[:], config.Minutes) {
@@ -142,6 +145,23 @@ func downloadConfig(c *cli.Context) (history.DownloadConfig, error) {
 		return config, command.UsageErrorf(c, "%v", err)
 	}
 	return config, nil
+}
+
+// downloadMinutes is command.Minutes, but also accepts the timeframes that are built from shorter candles, and returns those.
+func downloadMinutes(c *cli.Context) (int, error) {
+	if !c.IsSet("timeframe") || c.IsSet("minutes") {
+		return command.Minutes(c)
+	}
+	minutes, err := dump.ParseTimeframe(c.String("timeframe"))
+	if err != nil {
+		return 0, command.UsageErrorf(c, "--timeframe %.50q: %v", c.String("timeframe"), err)
+	}
+	base := exchange.BaseMinutes(minutes)
+	if base != minutes {
+		_, _ = fmt.Fprintf(c.App.ErrWriter, "note: downloading %s candles, from which %s candles are built\n",
+			strategy.TimeframeName(base), strategy.TimeframeName(minutes))
+	}
+	return base, nil
 }
 
 // downloadKind returns the value of --kind, whose default is klines with --timeframe.

@@ -77,3 +77,18 @@ func TestDownloadOfAllSymbolsOfAQuoteAsset(t *testing.T) {
 	programtest.CheckFailureContains(t, download(dir, listed, "--kind", "trades"), program.ExitUsage, "use --timeframe 1d")
 	programtest.CheckFailureContains(t, download(dir, listed, "XRPUSDT"), program.ExitUsage, "not both")
 }
+
+func TestDownloadTakesTheCandlesFromWhichATimeframeIsBuilt(t *testing.T) {
+	x, s := newVenue(t, 1, 1, time.Minute), newShelves(t)
+	start := time.Date(2025, time.February, 1, 0, 0, 0, 0, time.UTC)
+	var rows []byte
+	for at := start; at.Month() == start.Month(); at = at.Add(15 * time.Minute) {
+		rows = fmt.Appendf(rows, "%d,2,3,1,2,10,%d,20,5,5,10,0\n", at.UnixMicro(), at.Add(15*time.Minute).UnixMicro()-1)
+	}
+	s.add(t, "/data/spot/monthly/klines/XRPUSDT/15m/", "XRPUSDT-15m-2025-02", rows)
+	r := programtest.Run(t.Context(), "data", "download", "XRPUSDT", "--timeframe", "30m", "--from", "2025-02-01", "--to", "2025-03-01",
+		"--data-dir", t.TempDir(), "--base-url", s.url, "--rest-url", x.url)
+	if r.Code != program.ExitOK || !strings.Contains(r.Stdout, "1 dump of candles") || !strings.Contains(r.Stderr, "downloading 15m candles") {
+		t.Errorf("%+v", r)
+	}
+}
