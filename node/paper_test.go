@@ -174,3 +174,28 @@ func TestPaperFillsAreCommittedAtOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestPaperCoinsInSellOrdersAreNotFree(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := startNodeIn(t, environment(t), func(c *node.Config) {
+			c.Exchange, c.SimSymbols, c.SimPrices, c.SimSeed = "sim", []string{"XRPUSDT"}, exchange.Realistic, 7
+			c.Wallet = map[string]decimal.Decimal{"USDT": decimal.New(1000, 0), "XRP": decimal.New(5000, 0)}
+		})
+		trading := []byte(`{"strategy":"dca","budget":"500","stop_loss":"0.3","params":{"profit_target":"0.3","safety_orders":"1","deviation":"0.15"}}`)
+		if _, err := n.Start(t.Context(), api.StartRequest{Symbols: []string{"XRPUSDT"}, Trading: trading}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * time.Minute)
+		orders, err := n.Orders(t.Context(), "XRPUSDT", true, 10)
+		orders = slices.DeleteFunc(orders, func(o exchange.Order) bool { return o.Side == exchange.Buy })
+		if err != nil || len(orders) != 2 {
+			t.Fatalf("orders %+v, %v; want a target and a stop for the same coins", orders, err)
+		}
+		balances, err := n.Balances(t.Context())
+		if !slices.ContainsFunc(balances, func(b api.Balance) bool {
+			return b.Asset == "XRP" && b.Locked.Equal(orders[0].OriginalQuantity) && b.Free.Add(b.Locked).Sub(b.Books).String() == "5000"
+		}) {
+			t.Errorf("balances %+v, %v; want %s XRP in orders", balances, err, orders[0].OriginalQuantity)
+		}
+	})
+}

@@ -15,6 +15,7 @@ import (
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/sqlite"
 	"hedgehog/storage/studies"
+	"hedgehog/strategy"
 )
 
 // DB is an open database. Code that needs only one of its parts takes that part.
@@ -76,6 +77,29 @@ func (db *DB) Holdings(ctx context.Context) (map[string]decimal.Decimal, error) 
 		}
 	}
 	return held, nil
+}
+
+// Selling returns the coins that the sell orders of all books can lock, by base asset. unlockedStops is the exchange's trait.
+func (db *DB) Selling(ctx context.Context, unlockedStops bool) (map[string]decimal.Decimal, error) {
+	open, err := db.Replicated.OpenPositions(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	selling := make(map[string]decimal.Decimal)
+	for _, p := range open {
+		rules, known, err := db.Market.Rules(ctx, p.Symbol)
+		if err != nil {
+			return nil, err
+		}
+		for i := range p.Orders {
+			o := &p.Orders[i]
+			unlocked := unlockedStops && (o.Type.HasStopPrice() || o.Pair != "")
+			if known && !p.Perpetual() && !unlocked && o.Role() != strategy.RolePairedStop {
+				selling[rules.BaseAsset] = selling[rules.BaseAsset].Add(o.Unsold())
+			}
+		}
+	}
+	return selling, nil
 }
 
 // Collection returns the cluster's record of a symbol's collected trades. If the exchange has restarted its ids since this
