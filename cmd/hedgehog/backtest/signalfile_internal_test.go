@@ -35,7 +35,12 @@ var signalFiles = []struct {
 	{"array", `[{"time":"2026-03-01 12:00","symbol":"BTC","weight":1}, {"time":"2026-03-02","weights":{"ETH":1}}]`, newYork, "03-01 17:00 map[]BTC 1; 03-02 00:00 map[ETH:1]; "},
 	{"array of rows", `[{"time":"2026-03-01","BTC":1}]`, dump.Options{}, "03-01 00:00 map[BTC:1]; "},
 	{"remarks", "time,BTC,Why?\n2026-02-28,,wait\n2026-03-01,1,\"up, at last\"\n2026-03-02,0,\n", dump.Options{}, "03-01 00:00 map[BTC:1]; 03-02 00:00 map[BTC:0]; "},
+	{"title and total", "My signals\nExported,2026-04-01\n\ntime,BTC\n2026-03-01,1\nTotal,1\n", dump.Options{}, "03-01 00:00 map[BTC:1]; "},
+	{"title with a comma", "Signals, March\ntime;BTC\n2026-03-01;0,5\n", dump.Options{}, "03-01 00:00 map[BTC:0.5]; "},
+	{"comment and second header", "time,BTC\n# March\ntime,BTC\n2026-03-01,1\n", dump.Options{}, "03-01 00:00 map[BTC:1]; "},
+	{"remark like a total", "why,time,BTC\naverage,2026-03-01,1\nTotal,,1\n", dump.Options{}, "03-01 00:00 map[BTC:1]; "},
 
+	{"signal above the header", "2026-03-01,1\ntime,BTC\n2026-03-02,0\n", dump.Options{}, "line 1: want a header"},
 	{"NaN beside a weight", "time,BTC,ETH\n2026-03-01,0.5,0.5\n2026-03-02,NaN,0.5\n", dump.Options{}, `line 3: weight "NaN" of "BTC"`},
 	{"only NaN for a symbol", "time,BTC,ETH\n2026-03-01,nan,0.5\n", dump.Options{}, `line 2: weight "nan" of "BTC"`},
 	{"null in an array of rows", `[{"time":"2026-03-01","BTC":null,"ETH":1}]`, dump.Options{}, `weight "null" of "BTC"`},
