@@ -5,7 +5,9 @@ import (
 	"io"
 	"os"
 	"strings"
+	"unicode/utf8"
 
+	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 	"golang.org/x/text/width"
@@ -55,6 +57,20 @@ func DecodeText(content []byte) []byte {
 		return content
 	}
 	return text
+}
+
+// ToUTF8 reads the bytes of a text that are not valid UTF-8 as Windows-1252. It keeps all others, since a file can mix the two.
+func ToUTF8(text []byte) string {
+	var decoded strings.Builder
+	for len(text) > 0 {
+		r, size := utf8.DecodeRune(text)
+		if r == utf8.RuneError && size == 1 {
+			r = charmap.Windows1252.DecodeByte(text[0])
+		}
+		decoded.WriteRune(r)
+		text = text[size:]
+	}
+	return decoded.String()
 }
 
 // ReadText returns the text of a file, see DecodeText. The path can begin with ~. A file of more than limit

@@ -3,7 +3,9 @@ package script
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 
 	"go.starlark.net/resolve"
@@ -68,6 +70,9 @@ func (p *program) explain(err error) error {
 		}
 		return errors.Join(all...)
 	case errors.As(err, &syntactic):
+		if err := p.explainTypography(syntactic); err != nil {
+			return err
+		}
 		pos := syntactic.Pos
 		if strings.HasPrefix(syntactic.Msg, "got newline") && pos.Line > 1 && pos.Col == 1 { // the line before ends too early
 			pos.Line--
@@ -89,6 +94,21 @@ func (p *program) explain(err error) error {
 	default:
 		return advise(err)
 	}
+}
+
+// explainTypography returns an error for each line with typographic characters, or nil unless the syntax error is in such a line.
+func (p *program) explainTypography(e syntax.Error) error {
+	byLine, first := habit.Typography(p.source), int(e.Pos.Line)
+	if byLine[first] == "" {
+		return nil
+	}
+	all := []error{fmt.Errorf("%s: %.*s; %s", e.Pos, maxLine, e.Msg, byLine[first])}
+	for _, line := range slices.Sorted(maps.Keys(byLine)) {
+		if line > first && len(all) < maxErrors {
+			all = append(all, fmt.Errorf("%s:%d:1: %s", p.file, line, byLine[line]))
+		}
+	}
+	return errors.Join(all...)
 }
 
 // teach returns the error at a position, with the line as it has to be written if a habit has caused it.

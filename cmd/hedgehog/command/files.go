@@ -78,7 +78,7 @@ func ReadScript(path string) (strategy.Script, error) {
 	if err := s.Validate(); err != nil {
 		return s, fmt.Errorf("%s: %w: rename the file", path, err)
 	}
-	s.Source = strings.TrimLeft(string(text), " \t") // empty lines stay, since errors have numbers of lines
+	s.Source = strings.TrimLeft(human.ToUTF8(text), " \t") // empty lines stay, since errors have numbers of lines
 	if err := s.Validate(); err != nil {
 		return s, fmt.Errorf("%s: %w", path, err)
 	}

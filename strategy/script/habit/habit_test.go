@@ -72,3 +72,34 @@ func TestUnusedNamesOfOtherPrograms(t *testing.T) {
 		}
 	}
 }
+
+var typesetLines = map[string]string{
+	`x = f(“a – b”, ‘it’s’) – 1 # “c”`: `x = f("a – b", 'it’s') - 1 # “c”`,
+	`x = "1h”`: `x = "1h"`,
+	`“””Buys “dips” early.”””`:     `"""Buys “dips” early."""`,
+	"\u00a0 x\u200b =\u00a0a ≥ −1": `x = a >= -1`,
+	`größe = "“a” \" –" # –`:       "",
+	"\"\"\"a –\n“b”\"\"\"":         "",
+}
+
+func TestTypographyIsCorrectedOnlyInCode(t *testing.T) {
+	for source, want := range typesetLines {
+		advice := habit.Typography(source)
+		if _, got, _ := strings.Cut(advice[1], "; write: "); got != want || want == "" && len(advice) > 0 {
+			t.Errorf("%s: advice %v, want the line %q", source, advice, want)
+		}
+	}
+}
+
+func FuzzTypography(f *testing.F) {
+	for source := range typesetLines {
+		f.Add(source)
+	}
+	f.Fuzz(func(t *testing.T, source string) {
+		for n := range habit.Typography(source) {
+			if line := strings.Split(source, "\n")[n-1]; !strings.ContainsFunc(line, func(r rune) bool { return r > 127 }) {
+				t.Errorf("advice for the plain line %q", line)
+			}
+		}
+	})
+}
