@@ -116,6 +116,9 @@ func TestSellAndStartAgain(t *testing.T) {
 		if !strings.Contains(log, term) {
 			t.Errorf("the log lacks %q:\n%s", term, log)
 		}
+		if found := programtest.MustRun(t, "log", term, "--json"); !strings.Contains(found, term) {
+			t.Errorf("the node's search for %q finds %s", term, found)
+		}
 	}
 	header, _, _ := strings.Cut(log, "CHANGES")
 	if slices.ContainsFunc(strings.Split(log, "\n"), func(line string) bool { return len([]rune(line)) > len(header)+54 }) || strings.Contains(log, "params.") {

@@ -21,6 +21,8 @@ type AuditEntry struct {
 	auditlog.Entry
 	By    string   `json:"by"`    // the user and channel as text
 	Lines []string `json:"lines"` // the changes as text
+	// The same lines in the terms of the web UI and the commands, such as "storing candles on". The wording can change.
+	Description []string `json:"description,omitempty"`
 }
 
 // AuditQuery selects entries of the audit log: GET /audit.

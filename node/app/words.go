@@ -35,7 +35,7 @@ func (w words) finds(texts ...string) bool {
 }
 
 func (w words) findsEntry(e *api.AuditEntry) bool {
-	texts := append([]string{e.By, e.Action}, e.Lines...)
+	texts := slices.Concat([]string{e.By, e.Action}, e.Lines, e.Description)
 	for _, c := range e.Changes {
 		texts = append(texts, c.Symbols...)
 	}

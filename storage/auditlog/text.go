@@ -27,9 +27,13 @@ func (e *Entry) By() string {
 
 // Lines describes each change in a line: "LTCUSDT grid: stop_loss 5% → 0%".
 func (e *Entry) Lines() []string {
+	return e.lines(func(_ Change, f Field) string { return strings.TrimSuffix(f.Name, "_us") + " " + f.values(f.format) })
+}
+
+func (e *Entry) lines(describe func(Change, Field) string) []string {
 	lines := []string{}
 	for _, c := range e.Changes {
-		lines = append(lines, c.line())
+		lines = append(lines, c.line(describe))
 	}
 	if e.Omitted > 0 {
 		lines = append(lines, "and "+human.Count(e.Omitted, "more change"))
@@ -43,7 +47,7 @@ func (e *Entry) Lines() []string {
 // shownSymbols is the maximum number of symbols in a line.
 const shownSymbols = 5
 
-func (c Change) line() string {
+func (c Change) line(describe func(Change, Field) string) string {
 	subject := strings.Join(c.Symbols[:min(len(c.Symbols), shownSymbols)], ", ")
 	if more := len(c.Symbols) - shownSymbols; more > 0 {
 		subject += fmt.Sprintf(" (+%d more)", more)
@@ -51,11 +55,7 @@ func (c Change) line() string {
 	subject = strings.TrimSpace(subject + " " + quoted(c.Name))
 	fields := make([]string, len(c.Fields))
 	for i, f := range c.Fields {
-		fields[i] = strings.TrimSuffix(f.Name, "_us") + " "
-		if f.Old != "" {
-			fields[i] += f.format(f.Old) + " → "
-		}
-		fields[i] += f.format(f.New)
+		fields[i] = describe(c, f)
 	}
 	if subject != "" && len(fields) > 0 {
 		subject += ": "
@@ -74,6 +74,14 @@ var fractions = func() map[string]bool {
 	}
 	return names
 }()
+
+// values returns the field's new value, after the old one if it had any.
+func (f Field) values(format func(string) string) string {
+	if f.Old == "" {
+		return format(f.New)
+	}
+	return format(f.Old) + " → " + format(f.New)
+}
 
 // format formats the field's old or new value.
 func (f Field) format(value string) string {

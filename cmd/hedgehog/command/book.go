@@ -67,14 +67,20 @@ func ParamsAt(ctx context.Context, node *api.Client) Params {
 	}
 }
 
+// Of returns the parameters of a built-in strategy or a script.
+func (of Params) Of(id string) []strategy.Param {
+	if d, err := builtin.Find(id); err == nil {
+		return d.Params
+	}
+	if of == nil {
+		return nil
+	}
+	return of(id)
+}
+
 // format formats the value of a parameter of a book.
 func (of Params) format(b *strategy.Settings, name string) string {
-	var params []strategy.Param
-	if d, err := builtin.Find(b.Strategy); err == nil {
-		params = d.Params
-	} else if of != nil {
-		params = of(b.Strategy)
-	}
+	params := of.Of(b.Strategy)
 	if at := slices.IndexFunc(params, func(p strategy.Param) bool { return p.Name == name }); at >= 0 {
 		return params[at].Format(b.Params[name])
 	}

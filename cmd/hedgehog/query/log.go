@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"errors"
 	"net/http"
 	"slices"
@@ -53,7 +52,7 @@ func printLog(c *cli.Context) error {
 		header: []any{"TIME", "BY", "ACTION", "CHANGES"},
 		cells: func(e api.AuditEntry, zone *time.Location) []any {
 			action := e.Action
-			if slices.ContainsFunc(e.Changes, func(c auditlog.Change) bool { return strategyOf(c) == follow.Name }) {
+			if slices.ContainsFunc(e.Changes, func(c auditlog.Change) bool { return c.Strategy() == follow.Name }) {
 				action = strings.Replace(action, "basket", "portfolio", 1)
 			}
 			return []any{e.Time.Time().In(zone).Format("2006-01-02 15:04:05 MST"), e.By, action, changeLines(e.Entry, params)}
@@ -72,7 +71,7 @@ func changeLines(e auditlog.Entry, params command.Params) (lines continued) {
 			line += ":"
 		}
 		for i, f := range c.Fields {
-			text := command.FormatField(f, strategyOf(c), params)
+			text := f.Describe(c.Strategy(), params.Of)
 			if i < len(c.Fields)-1 {
 				text += ","
 			}
@@ -89,14 +88,6 @@ func changeLines(e auditlog.Entry, params command.Params) (lines continued) {
 	}
 	e.Changes = nil
 	return strings.Split(ansi.Wrap(strings.Join(append(lines, e.Lines()...), "\n"), changesWidth, ""), "\n")
-}
-
-// strategyOf returns the strategy of a changed book. If the change has none, it is probably the one with the book's name.
-func strategyOf(c auditlog.Change) string {
-	if i := slices.IndexFunc(c.Fields, func(f auditlog.Field) bool { return f.Name == "strategy" }); i >= 0 {
-		return cmp.Or(c.Fields[i].New, c.Fields[i].Old)
-	}
-	return c.Name
 }
 
 func readLog(c *cli.Context, node *api.Client, search string, limit int, page api.Page) (entries []api.AuditEntry, err error) {

@@ -110,7 +110,7 @@ export function world() {
     ],
     audit: [
       { number: 2, time_us: us() - 300e6, action: "halt", by: "@bob (Telegram)", lines: ['level halt, reason "<img src=x onerror=alert(1)>"'] },
-      { number: 1, time_us: us() - 900e6, action: "trade settings", by: "alice (CLI)", lines: ["LTCUSDT grid: stop_loss 5% → 0%"] },
+      { number: 1, time_us: us() - 900e6, action: "trade settings", by: "alice (CLI)", lines: ["LTCUSDT grid: stop_loss 5% → 0%"], description: ["LTCUSDT grid: stop-loss 5% → 0%"] },
     ],
     tradingEvents: [{ time_us: us() - 600e6, kind: "finishing", symbol: "ETHUSDT", book: "naive" }],
     profits: [

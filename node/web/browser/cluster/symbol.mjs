@@ -81,7 +81,7 @@ export const steps = [
       await page.getByRole("button", { name: "Start naive" }).waitFor();
       await go("#/activity");
       await page.getByRole("searchbox").fill(off);
-      for (const text of ["status on(,|$)", "status on → (shutdown|finishing)"])
+      for (const text of ["status trading(,|$)", "status trading → finishing"])
         await page.getByText(new RegExp(`${off} naive: .*${text}`)).waitFor();
     },
   ],

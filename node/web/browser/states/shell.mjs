@@ -263,7 +263,7 @@ export const steps = [
         },
         async (page) => {
           await page.getByRole("button", { name: "Changes" }).click();
-          await page.getByText(/by alice \(CLI\).*stop_loss 5% → 0%/).waitFor();
+          await page.getByText(/by alice \(CLI\).*stop-loss 5% → 0%/).waitFor();
           await page.getByText("<img src=x onerror=alert(1)>").waitFor();
           await page.getByRole("button", { name: "All" }).click();
           await page.getByRole("searchbox").fill("dip");

@@ -56,13 +56,13 @@ export function ActivityList({ entries, label, empty, detailed = false }: ListPr
   );
 }
 
-function Changed({ action, by, lines }: AuditEntry) {
+function Changed({ action, by, lines, description = lines }: AuditEntry) {
   return (
     <>
       <Icon name={action === "halt" ? "halt" : "list"} class={action === "halt" ? "danger" : "accent"} />
       <p>
         <b>{action.charAt(0).toUpperCase() + action.slice(1)}</b> by {by}
-        {lines.map((line) => (
+        {description.map((line) => (
           <span key={line} class="changed">
             {line}
           </span>
