@@ -34,16 +34,30 @@ func (r *remote) status(ctx context.Context) (string, error) {
 	for _, i := range o.Issues {
 		lines = append(lines, issueLine(i))
 	}
-	open, err := r.cluster.Positions(ctx, api.PositionsQuery{})
+	open, err := r.holdings(ctx)
 	if err != nil {
 		lines = append(lines, "The positions cannot be read: "+err.Error())
 	}
 	for _, p := range open {
-		if p.Held.IsPositive() {
-			lines = append(lines, fmt.Sprintf("%s: %s", requestFor(p), r.holding(ctx, p)))
-		}
+		lines = append(lines, fmt.Sprintf("%s: %s", requestFor(p), r.holding(ctx, p)))
 	}
-	return strings.Join(lines, "\n"), nil
+	return shorten(lines, morePositions), nil
+}
+
+const morePositions = "/close SYMBOL lists the positions of one symbol"
+
+// holdings returns the positions that hold something, by quote asset and with the largest investment first.
+func (a *Alerts) holdings(ctx context.Context) ([]*api.Position, error) {
+	open, err := a.cluster.Positions(ctx, api.PositionsQuery{})
+	open = slices.DeleteFunc(open, func(p *api.Position) bool { return !p.Held.IsPositive() })
+	quotes := make(map[string]string)
+	for _, p := range open {
+		quotes[p.Symbol] = a.cluster.QuoteAsset(ctx, p.Symbol)
+	}
+	slices.SortStableFunc(open, func(p, q *api.Position) int {
+		return cmp.Or(cmp.Compare(quotes[p.Symbol], quotes[q.Symbol]), q.Invested().Cmp(p.Invested()))
+	})
+	return open, err
 }
 
 func requestFor(p *api.Position) api.PositionRequest {
@@ -129,11 +143,15 @@ func (r *remote) daily(ctx context.Context, c command) (string, error) {
 // periodLines returns a line for each quote asset.
 func periodLines(name string, period api.ReportPeriod) (lines []string) {
 	for _, total := range period.Totals {
-		profit := money(total.Realized) + " " + total.QuoteAsset + " realized"
-		if total.Profit != nil {
-			profit = money(*total.Profit) + " " + total.QuoteAsset
-		}
-		lines = append(lines, fmt.Sprintf("%s: %s%s, %d closed", name, profit, api.LessFees(total.Fees), total.Closed))
+		lines = append(lines, periodLine(name, total))
 	}
 	return lines
+}
+
+func periodLine(name string, p api.PeriodProfit) string {
+	profit := money(p.Realized) + " " + p.QuoteAsset + " realized"
+	if p.Profit != nil {
+		profit = money(*p.Profit) + " " + p.QuoteAsset
+	}
+	return fmt.Sprintf("%s: %s%s, %d closed", name, profit, api.LessFees(p.Fees), p.Closed)
 }

@@ -7,10 +7,11 @@ import (
 	"fmt"
 	"time"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 )
 
-// State is what the next leader has to know. As JSON it has at most 16 KB, and Trades another 24 KB.
+// State is what the next leader has to know. As JSON it has at most 16 KB, Problems another 6 KB, and Trades 24 KB.
 type State struct {
 	// Revision is 1 in the first committed state, and one more in each further one.
 	Revision int64 `json:"revision"`
@@ -24,6 +25,8 @@ type State struct {
 	Reports Reports `json:"reports"`
 	// Summary describes the last daily summary.
 	Summary Summary `json:"summary"`
+	// Problems are those for the next daily summary.
+	Problems Problems `json:"problems,omitempty"`
 	// Trades has the cursor of each service, by its name.
 	Trades map[string]Cursor `json:"trades,omitempty"`
 }
@@ -33,6 +36,8 @@ type Summary struct {
 	Date    string                     `json:"date,omitempty"`    // such as 2026-12-31
 	Account string                     `json:"account,omitempty"` // exchange and id of the account
 	Profit  map[string]decimal.Decimal `json:"profit,omitempty"`  // the total by quote asset
+	// Time is when it was written. Releases up to 0.10 do not store it.
+	Time exchange.Micros `json:"time,omitempty"`
 	// Fees has the commissions in other assets, which Profit does not include, by quote asset. It has every quote asset
 	// of Profit, unless release 520b5db or an earlier one has sent the summary.
 	Fees map[string]map[string]decimal.Decimal `json:"fees,omitempty"`

@@ -29,6 +29,16 @@ func fit(lines []string) string {
 	return strings.Join(kept, "\n")
 }
 
+// shorten joins the lines of an answer. If a message has no room for all, it ends with advice on how to get the others.
+func shorten(lines []string, advice string) string {
+	if fitting(lines) == len(lines) {
+		return strings.Join(lines, "\n")
+	}
+	last := func(left int) string { return active(fmt.Sprintf("and %d more: %s", left, advice)) }
+	n := fitting(append([]string{last(len(lines))}, lines...)) - 1
+	return strings.Join(lines[:n], "\n") + "\n" + last(len(lines)-n)
+}
+
 // fitting returns the number of lines that fit in a message.
 func fitting(lines []string) int {
 	size := 0

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 )
@@ -25,6 +26,8 @@ type watcher struct {
 	reports Reports
 	summary Summary
 	loaded  bool
+	// problems are committed as soon as they change, whether or not messages arrive.
+	problems Problems
 	// left is the number of issues above maxIssues that was last reported, and leftTold the time of that report.
 	left     int
 	leftTold time.Time
@@ -67,6 +70,9 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 			return err
 		}
 		w.reports, w.summary, w.loaded = state.Reports.clone(), state.Summary, true
+		if w.problems == nil {
+			w.problems = state.Problems
+		}
 		w.reports.awaitDetection(w.started)
 		w.telegram.chats.restore(state.Chats)
 	}
@@ -77,19 +83,28 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 	w.watched.Store(&o)
 	issues := slices.DeleteFunc(slices.Clone(o.Issues), func(i api.Issue) bool { return !w.config.selects(i) })
 	left := w.reports.observe(now, issues)
+	if w.sent == nil {
+		w.problems = w.problems.after(w.summary.Time)
+	}
+	if w.config.Summary != nil {
+		w.problems = w.problems.with(o.Issues, exchange.MicrosOf(now), w.summary.Time)
+	}
 	if w.sent != nil {
-		return nil
+		_, err = w.state.change(ctx, func(s *State) { s.Problems = w.problems })
+		return err
 	}
 	w.reports.confirmSales(ctx, w.cluster)
 	_, err = w.state.change(ctx, func(s *State) {
-		s.Reports, s.Summary, s.Chats = w.reports.clone(), w.summary, w.telegram.chats.all()
+		s.Reports, s.Summary, s.Problems, s.Chats = w.reports.clone(), w.summary, w.problems, w.telegram.chats.all()
 	})
 	lines := w.reports.take(now, w.config, linesByIssue(issues)) // also if the commit failed: the news may be why
 	if left > 0 && (len(lines) > 0 || left > w.left && now.Sub(w.leftTold) >= w.config.Interval) {
 		lines, w.left, w.leftTold = append(lines, fmt.Sprintf("%d more problems: see hedgehog status", left)), left, now
 	}
 	w.left = min(w.left, left)
-	lines = append(lines, w.takeSummary(now, o)...)
+	if len(lines) == 0 { // the summary needs a whole message
+		lines = w.takeSummary(ctx, now, o)
+	}
 	if len(lines) > 0 {
 		w.queue(w.header(o.Account.Money)+fit(lines), now)
 	}
@@ -114,46 +129,6 @@ func (w *watcher) queue(text string, now time.Time) {
 			w.log.Error("alert lost: too many wait for the service", "service", w.services[i].name)
 		}
 	}
-}
-
-// takeSummary returns the lines of the daily summary in the hour in which it is due.
-func (w *watcher) takeSummary(now time.Time, o api.Overview) []string {
-	local := now.In(w.config.Location)
-	if w.config.Summary == nil || local.Format(time.DateOnly) == w.summary.Date {
-		return nil
-	}
-	if late := clockOf(local) - *w.config.Summary; late < 0 || late >= 60 {
-		return nil
-	}
-	last := w.summary
-	w.summary = Summary{Date: local.Format(time.DateOnly), Account: o.Account.Exchange + " " + o.Account.ID, Profit: make(map[string]decimal.Decimal)}
-	w.summary.Fees = make(map[string]map[string]decimal.Decimal)
-	lines := []string{"Daily summary"}
-	for _, a := range o.Assets {
-		total := a.Realized.Add(a.Unrealized)
-		w.summary.Profit[a.Asset], w.summary.Fees[a.Asset] = total, a.Fees
-		if before, ok := last.Profit[a.Asset]; ok && last.Account == w.summary.Account {
-			lines = append(lines, fmt.Sprintf("%s: %s%s since the last summary", a.Asset, signed(total.Sub(before)), last.feesSince(a)))
-		}
-		lines = append(lines, profitLine(a))
-	}
-	if len(o.Assets) == 0 {
-		lines = append(lines, "Nothing traded yet")
-	}
-	return lines
-}
-
-// feesSince names the commissions in other assets that were paid since the summary.
-func (s Summary) feesSince(a api.AssetOverview) string {
-	before, known := s.Fees[a.Asset]
-	if !known && len(a.Fees) > 0 {
-		return " before fees"
-	}
-	since := make(map[string]decimal.Decimal)
-	for asset, paid := range a.Fees {
-		since[asset] = paid.Sub(before[asset])
-	}
-	return api.LessFees(since)
 }
 
 // profitLine describes the profit of an asset.
