@@ -47,6 +47,46 @@ const previewUntil = (to) => ({
 
 export const steps = [
   [
+    "the form of a grid shows its prices, its levels and what each earns",
+    () =>
+      within(
+        (w) => {
+          const prices = ["lower", "upper"].map((name) => ({
+            name,
+            help: "",
+            unit: "price",
+            default: "0",
+            low: "0",
+            high: "1000",
+          }));
+          w.strategies = w.strategies.map((s) => (s.name === "grid" ? { ...s, params: [...prices, ...s.params] } : s));
+        },
+        async (page, w) => {
+          const grid = page.getByRole("region", { name: "The grid" });
+          await page.getByRole("button", { name: "Settings for grid" }).click();
+          await grid.getByText("0.3888 to 0.4748").waitFor();
+          check((await field(page, "lower").inputValue()) === "", "a price that the grid chooses is shown as 0");
+          await field(page, "lower").fill("0.4");
+          await page.getByText("or leave both empty").waitFor();
+          await field(page, "upper").fill("0.5");
+          await field(page, "levels").fill("10");
+          // 0.5 / 0.49 and 0.41 / 0.4, less 0.1% twice
+          await grid.getByText("+1.84% to +2.30%").waitFor();
+          const lines = [await grid.locator("line").count(), await grid.locator("line.buys").count()].join();
+          check(lines === "11,4", `lines and buy orders: ${lines}`);
+          await field(page, "upper").fill("0.405");
+          for (const text of ["The fees take the whole profit", "The price is above"])
+            await grid.getByText(text).waitFor();
+          await sound(page, "the form");
+          for (const name of ["lower", "upper"]) await field(page, name).fill("");
+          w.changes = () => [200, {}];
+          const sent = await submit(page, w, "Save 1 change");
+          check(sent.includes('"levels":"10"') && !sent.includes('""'), sent);
+        },
+        { at },
+      ),
+  ],
+  [
     "budget warnings, the holders of coins and the fill price of a sale are shown",
     () =>
       within(

@@ -97,18 +97,21 @@ export function FieldInput({ field: f, text, set, help, unit = "", rejected, scr
       </Select>
     );
   }
-  const own = typed !== null && textOf(f, typed) === text;
+  // A strategy chooses a price itself if it is 0.
+  const automatic = f.unit === "price" && f.default === "0";
+  const read = (input: string) => textOf(f, input) || (automatic ? "0" : "");
+  const own = typed !== null && read(typed) === text;
   return (
     <Input
       {...common}
-      value={own ? typed : inputOf(f, text)}
+      value={own ? typed : automatic && text === "0" ? "" : inputOf(f, text)}
       hint={own && !small ? hintOf(f, typed) : ""}
       set={(input) => {
         setTyped(input);
-        set(textOf(f, input));
+        set(read(input));
       }}
       unit={f.unit === "fraction" ? "%" : unit}
-      placeholder={script ? inputOf(f, script) : optional(f) ? "Off" : ""}
+      placeholder={script ? inputOf(f, script) : optional(f) ? "Off" : automatic ? "Auto" : ""}
       decimal={f.unit !== "duration" && f.unit !== "table"}
     />
   );
@@ -145,6 +148,8 @@ interface BookProps {
   unsaved?: boolean;
   /** The field beside the strategy. */
   beside?: ComponentChildren;
+  /** What the parameters amount to, shown below them. */
+  preview?: ComponentChildren;
   /** Whether the symbol is a perpetual, which has a leverage. */
   perpetual?: boolean;
   /** The quote asset, and how much of it is free. */
@@ -213,6 +218,7 @@ export function BookFields(p: BookProps) {
               </div>
             ))}
           </div>
+          {p.preview}
           {explained && (
             <small class="explained dim" aria-live="polite">
               {explained.help && `${labelOf(explained)}: ${sentence(explained.help)}`}

@@ -25,6 +25,7 @@ import { SymbolPicker } from "../symbol/picker";
 import { Change, Check, DialogForm, Input, Notice, openDialog, type Send, SymbolName, useAnswer } from "../ui";
 import { useScriptExits } from "./exits";
 import { BookFields, Loaded, Picked } from "./fields";
+import { GridLevels } from "./grid";
 import { Outlook, type Period } from "./outlook";
 import { freeName, proposed, strategyOf, withMoney } from "./plan";
 
@@ -208,6 +209,11 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
         fixed={fixed}
         unsaved={Boolean(trial?.unsaved)}
         beside={<SymbolField symbol={symbol} choose={book ? undefined : setSettings} />}
+        preview={
+          draft.strategy === "grid" && (
+            <GridLevels key={symbol} symbol={symbol} draft={draft} exists={Boolean(present)} />
+          )
+        }
         quote={quote}
         free={freeToInvest(quote, overview.value, balances)}
         rejected={rejected}

@@ -1,0 +1,81 @@
+// The levels of a grid while its settings are typed: where they lie, and what each earns.
+
+import * as api from "../api";
+import { type Draft, numberOf } from "../draft";
+import { change, fixed, percent, rough } from "../format";
+import { assets, decimalsOf, priceOf, statuses } from "../prices";
+import { useAnswer } from "../ui";
+import { gridOf } from "./plan";
+
+/** The fee of a fill if the node reports none. */
+const usualFee = "0.001";
+
+/** exists is set for a grid that was started earlier, and may have chosen its range at another price. */
+export function GridLevels({ symbol, draft, exists }: { symbol: string; draft: Draft; exists: boolean }) {
+  const closes = useAnswer(() => api.exchangeCandles(symbol, 60, 7 * 24), symbol)?.map((c) => c.close) ?? [];
+  const fee = useAnswer(api.account)?.fees?.maker ?? usualFee;
+  const last = priceOf(symbol) ?? closes.at(-1);
+  const decimals = decimalsOf(symbol, last ?? draft.params.lower);
+  const tick = Number(statuses.value.get(symbol)?.tick_size ?? 10 ** -decimals);
+  const grid = gridOf(draft.params, Number(last), tick, Number(fee));
+  if (!grid) {
+    return <small class="levels dim">To see the levels, enter a lower and an upper price, or leave both empty.</small>;
+  }
+  const { prices, least, most } = grid;
+  const quote = assets(symbol)[1];
+  const spend = Number(numberOf(draft.common.budget ?? "")) / (prices.length - 1);
+  const amount = (part: number) => rough((spend * part).toFixed(8), quote);
+  const outside = Number(last) <= prices[0]! ? "below" : Number(last) > prices.at(-1)! && "above";
+  return (
+    <section class="levels" aria-label="The grid">
+      <Ladder prices={prices} history={(last ? [...closes, last] : []).map(Number)} />
+      <dl class="pairs small">
+        <dt>Range</dt>
+        <dd>
+          {fixed(prices[0]!, decimals)} to {fixed(prices.at(-1)!, decimals)}
+        </dd>
+        <dt>Distance</dt>
+        <dd>{fixed(grid.step, decimals)}</dd>
+        <dt>Each level buys</dt>
+        <dd>
+          for {amount(1)} {quote}
+        </dd>
+        <dt>
+          Profit per level
+          <br />
+          after {percent(fee)} fees
+        </dt>
+        <dd>
+          {change(least)} to {change(most)}
+          <br />
+          {amount(least)} to {amount(most)} {quote}
+        </dd>
+      </dl>
+      {least <= 0 && <small class="warn">The fees take the whole profit: use fewer levels or a wider range.</small>}
+      {outside && <small class="warn">The price is {outside} the grid, which buys nothing until it returns.</small>}
+      {grid.follows && exists && (
+        <small class="dim">
+          This range is around the current price. A running grid keeps its middle until it moves.
+        </small>
+      )}
+    </section>
+  );
+}
+
+/** Draws the levels over the past prices. Those below the latest price get buy orders at once. */
+function Ladder({ prices, history }: { prices: number[]; history: number[] }) {
+  const [low, high] = [Math.min(...prices, ...history), Math.max(...prices, ...history)];
+  const y = (price: number) => 2 + (96 * (high - price)) / (high - low);
+  const buys = (price: number) => price < (history.at(-1) ?? 0) && price !== prices.at(-1);
+  return (
+    <figure>
+      <svg viewBox="0 0 100 100" preserveAspectRatio="none" role="img" aria-label="The grid over the past prices">
+        {prices.map((price) => (
+          <line key={price} class={buys(price) ? "buys" : ""} x2="100" y1={y(price)} y2={y(price)} />
+        ))}
+        <polyline points={history.map((price, i) => `${(100 * (i + 1)) / history.length},${y(price)}`).join(" ")} />
+      </svg>
+      <figcaption class="dim">Last 7 days. Solid lines are buy orders.</figcaption>
+    </figure>
+  );
+}
