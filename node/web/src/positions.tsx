@@ -41,14 +41,20 @@ export function nameColumns<T>(of: (row: T) => Position, detail: (row: T) => str
       #{of(row).number}
     </button>
   );
-  const terms = (row: T) => of(row).leverage && <span class="terms soft"> {termsOf(of(row))}</span>;
+  const terms = (row: T) =>
+    of(row).leverage && (
+      <>
+        {" "}
+        <b class={of(row).short ? "direction falls" : "direction"}>{termsOf(of(row))}</b>
+      </>
+    );
   const entryName = (row: T) => of(row).entry_name && <span class="dim"> {of(row).entry_name}</span>;
   if (ofSymbol) {
     const cell = (row: T) => (
       <>
         <b>{of(row).book}</b> {number(row)}
-        {terms(row)}
         {entryName(row)}
+        {terms(row)}
         <small class="narrow dim">{detail(row)}</small>
       </>
     );
@@ -66,8 +72,8 @@ export function nameColumns<T>(of: (row: T) => Position, detail: (row: T) => str
   const strategy = (row: T) => (
     <>
       <span class="soft">{of(row).book}</span> {number(row)}
-      {terms(row)}
       {entryName(row)}
+      {terms(row)}
     </>
   );
   return [
@@ -155,16 +161,6 @@ export function OpenPositions({ positions, ofSymbol = false }: Props) {
       )}
     </>
   );
-  const bounds = (p: Position) => (
-    <>
-      <Bounds of={p} />
-      {hasMargin(p) && (
-        <small class="at-risk dim">
-          value {positionValue(p)} · margin {marginOf(p)}
-        </small>
-      )}
-    </>
-  );
   const leveraged = positions.some(hasMargin);
   const result = (p: Position) => {
     const profit = unrealized(p);
@@ -192,9 +188,17 @@ export function OpenPositions({ positions, ofSymbol = false }: Props) {
     },
     ofSymbol
       ? { head: "Quantity", end: true, wide: true, class: "roomy", cell: (p) => quantity(p.held) }
-      : { head: "Cost", end: true, wide: true, cell: (p) => <Cost of={p} amount={investedIn(p).toFixed(8)} /> },
+      : {
+          head: "Cost",
+          end: true,
+          wide: true,
+          class: leveraged ? "roomy" : "",
+          cell: (p) => <Cost of={p} amount={investedIn(p).toFixed(8)} />,
+        },
+    leveraged && { head: "Value", end: true, wide: true, cell: positionValue },
+    leveraged && { head: "Margin", end: true, wide: true, cell: marginOf },
     { head: "Entry", end: true, cell: entry },
-    { head: "Stop-loss and target", title: boundsTitle, wide: true, class: "apart", cell: bounds },
+    { head: "Stop-loss and target", title: boundsTitle, wide: true, class: "apart", cell: (p) => <Bounds of={p} /> },
     ofSymbol && { head: "Protection", wide: true, cell: (p) => <Protected protection={p.protection} /> },
     {
       head: "Unrealized",

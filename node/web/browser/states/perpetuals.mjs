@@ -51,8 +51,12 @@ export const steps = [
     () =>
       within(addShorts, async (page, w) => {
         const figures = /Value\s*43\.21\s*Margin\s*14\.63\s*Liquidation price\s*0\.5847/;
-        const row = page.getByRole("row", { name: /short 3×.*liq\. 0\.5847.*value 43\.21 · margin 14\.63/ });
+        const row = page.getByRole("row", { name: /short 3×.*liq\. 0\.5847/ });
         await row.waitFor();
+        const heads = await page.getByRole("table", { name: "Open positions" }).locator("thead tr > *").allInnerTexts();
+        const cells = await row.locator("> *").allInnerTexts();
+        const own = ["Value", "Margin"].map((head) => cells[heads.indexOf(head)]).join();
+        check(own === "43.21,14.63", `the columns ${heads} have ${cells}`);
         const hidden = await row.evaluate((r) => r.closest(".scroll").scrollWidth - r.closest(".scroll").clientWidth);
         check(hidden === 0, `${hidden} pixels of the table are hidden`);
         await page.setViewportSize(phone);

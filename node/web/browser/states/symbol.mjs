@@ -8,6 +8,24 @@ const at = "#/symbols/XRPUSDT";
 const tab = (page, name) => page.getByRole("tab", { name }).click();
 
 export const steps = [
+  [
+    "a paused basket shows its whole name",
+    () =>
+      within(
+        (w) => {
+          for (const s of [...w.status.symbols, ...w.settings]) for (const b of s.books) b.basket = true;
+          w.status.symbols[3].paused_until_us = { naive: (Date.now() + 600_000) * 1000 };
+          w.positions = [];
+        },
+        async (page) => {
+          const card = page.getByRole("article", { name: "naive" });
+          for (const text of [/^Paused until/, /^Basket$/, /^Won$/]) await card.getByText(text).waitFor();
+          const hidden = await card.getByRole("heading").evaluate((h) => h.scrollWidth - h.clientWidth);
+          check(hidden === 0, `${hidden} pixels of the name are hidden`);
+        },
+        { at: "#/symbols/XRPUSDT" },
+      ),
+  ],
   fits("symbol", at, "Entry", { chart: true }),
   [
     "a strategy says until when it pauses after an exit",

@@ -86,12 +86,10 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
         </small>
         {b.basket && <Badge>{inPortfolio(b) ? "Portfolio" : "Basket"}</Badge>}
         {total && (
-          <>
-            <span class="end">
-              <Gain amount={total.profit} asset={quote} />
-            </span>
+          <span class="row end">
+            <Gain amount={total.profit} asset={quote} />
             {sign(total.budget) > 0 && <small class="num dim">{share(total.profit, total.budget, 1)}</small>}
-          </>
+          </span>
         )}
       </div>
       {b.reason && <small class="warn">{sentence(b.reason)}</small>}
