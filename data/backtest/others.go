@@ -125,8 +125,8 @@ func (r *run) otherCandles(ctx context.Context, s strategy.Series, closed exchan
 
 // advice says how to get the candles from a time on.
 func (o *otherSeries) advice(from exchange.Micros) string {
-	return fmt.Sprintf("get them with hedgehog data download %s --kind klines --minutes %d --from %s",
-		o.Symbol, exchange.BaseMinutes(o.Minutes), from.Time().UTC().Format(time.DateOnly))
+	return fmt.Sprintf("get them with hedgehog data download %s --timeframe %s --from %s",
+		o.Symbol, strategy.TimeframeName(exchange.BaseMinutes(o.Minutes)), from.Time().UTC().Format(time.DateOnly))
 }
 
 // checkOthers returns an error if another symbol has had no candles until the last trade, and notes if they have begun late.

@@ -42,7 +42,7 @@ download_past() {
     local symbol from
     from=$(date -u -d '90 days ago' +%F 2>/dev/null || date -u -v-90d +%F) # GNU or BSD
     for symbol in "$@"; do
-        "$hedgehog" data download "$symbol" --kind klines --minutes 15 --from "$from" --node "$HEDGEHOG_NODE" >/dev/null 2>&1 ||
+        "$hedgehog" data download "$symbol" --timeframe 15m --from "$from" --node "$HEDGEHOG_NODE" >/dev/null 2>&1 ||
             echo "The past candles of $symbol were not downloaded; the workbench offers to do that." >&2
     done
 }

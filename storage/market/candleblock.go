@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
+	"hedgehog/strategy"
 )
 
 // MaxCandleBlock is the maximum number of candles in a block.
@@ -140,8 +141,9 @@ func (b candleBlock) readExact(r *columnReader, c *exchange.UnitCandle) bool {
 
 func (b candleBlock) damaged() error {
 	first, last := exchange.Micros(b.first).Time().UTC(), exchange.Micros(b.last).Time().UTC()
-	return fmt.Errorf("%w: the %d-minute candles of %s from %s to %s UTC are damaged: import them again, or run hedgehog data download %[3]s --kind klines --minutes %[2]d --from %[6]s --to %[7]s",
-		sqlite.ErrCorrupt, b.minutes, b.symbol, first.Format(time.DateTime), last.Format(time.DateTime), first.Format(time.DateOnly), last.AddDate(0, 0, 1).Format(time.DateOnly))
+	return fmt.Errorf("%w: the %d-minute candles of %s from %s to %s UTC are damaged: import them again, or run hedgehog data download %[3]s --timeframe %[8]s --from %[6]s --to %[7]s",
+		sqlite.ErrCorrupt, b.minutes, b.symbol, first.Format(time.DateTime), last.Format(time.DateTime),
+		first.Format(time.DateOnly), last.AddDate(0, 0, 1).Format(time.DateOnly), strategy.TimeframeName(b.minutes))
 }
 
 // candleBlock returns the block that meets a condition with the time ?3, or one with row 0. Its data reuses buffer, which may be nil.

@@ -119,7 +119,7 @@ func TestDamagedCandlesAreImportedAgain(t *testing.T) {
 	}
 
 	_, err := db.Market.Candles(t.Context(), "A", 1, market.CandleRange{})
-	if !errors.Is(err, sqlite.ErrCorrupt) || !strings.Contains(err.Error(), "download A --kind klines --minutes 1 --from 1970-01-01 --to 1970-01-02") {
+	if !errors.Is(err, sqlite.ErrCorrupt) || !strings.Contains(err.Error(), "download A --timeframe 1m --from 1970-01-01 --to 1970-01-02") {
 		t.Errorf("error %v, want %v with the command that repairs it", err, sqlite.ErrCorrupt)
 	}
 	if before, err := db.Market.Candles(t.Context(), "A", 1, market.CandleRange{To: startOf(200)}); err != nil || len(before) != 200 {

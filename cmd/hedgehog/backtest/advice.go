@@ -14,6 +14,7 @@ import (
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
 	"hedgehog/node/backtests/load"
+	"hedgehog/strategy"
 )
 
 // withAdvice adds to an error what the user can do about it. parts are those of the request, if they are known yet.
@@ -82,7 +83,7 @@ func noTradesAdvice(c *cli.Context, r *load.Request, e *load.NoTradesError) erro
 	}
 	switch {
 	case e.Candles:
-		return fmt.Errorf("%w: fetch them with hedgehog data download %s --kind klines --from DATE --to DATE", e, e.Symbol)
+		return fmt.Errorf("%w: fetch them with hedgehog data download %s --timeframe 1m --from DATE --to DATE", e, e.Symbol)
 	case e.First == 0:
 		return fmt.Errorf("%w of %s %s: %s", backtest.ErrNoTrades, e.Symbol, where, fetch)
 	default:
@@ -92,7 +93,7 @@ func noTradesAdvice(c *cli.Context, r *load.Request, e *load.NoTradesError) erro
 
 // downloadAdvice returns the command that fetches the candles of all symbols for the request of a basket.
 func downloadAdvice(r *load.Request, minutes int) string {
-	advice := fmt.Sprintf("hedgehog data download --quote %s --kind klines --minutes %d --from %s", r.Basket.Quote, minutes, r.From.Time().Format(time.DateOnly))
+	advice := fmt.Sprintf("hedgehog data download --quote %s --timeframe %s --from %s", r.Basket.Quote, strategy.TimeframeName(minutes), r.From.Time().Format(time.DateOnly))
 	if r.To > 0 {
 		advice += " --to " + (exchange.CandleStart(r.To-1, 24*60)).Time().AddDate(0, 0, 1).Format(time.DateOnly)
 	}

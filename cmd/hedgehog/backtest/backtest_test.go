@@ -175,7 +175,7 @@ func TestBacktestWithCandles(t *testing.T) {
 	if err := json.Unmarshal([]byte(r.Stdout), &result); err != nil || result.Trades != 4*61*24 || result.CAGR == nil || len(result.Months) != 2 {
 		t.Errorf("two months give %s, %v", r.Stdout, err)
 	}
-	if r = run("--from", "2025-01-01"); r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "there are no candles of XRPETH in this period: fetch them with hedgehog data download XRPETH --kind klines") {
+	if r = run("--from", "2025-01-01"); r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "there are no candles of XRPETH in this period: fetch them with hedgehog data download XRPETH --timeframe 1m") {
 		t.Errorf("exit code %d, errors %s", r.Code, r.Stderr)
 	}
 }

@@ -61,7 +61,7 @@ func TestBacktestOfABasket(t *testing.T) {
 	text := programtest.MustRun(t, append(args, "--to", "2025-02-10", "--html", page, "--strategy", "trend")...)
 	for _, want := range []string{
 		"Top 3 in USDT", "share a budget of 1000 USDT", "No symbol with candles was delisted", "the strategy has decided nothing",
-		"hedgehog data download --quote USDT --kind klines --minutes 240 --from 2025-02-01 --to 2025-02-10",
+		"hedgehog data download --quote USDT --timeframe 4h --from 2025-02-01 --to 2025-02-10",
 	} {
 		if !strings.Contains(text, want) || !strings.Contains(mustRead(t, page), want) {
 			t.Errorf("the text or the report lacks %q:\n%s", want, text)
@@ -71,7 +71,7 @@ func TestBacktestOfABasket(t *testing.T) {
 
 func TestBasketSaysWhatIsMissing(t *testing.T) {
 	dir := storeDays(t, "AUSDT")
-	const fetch = "hedgehog data download --quote USDT --kind klines --minutes 1440 --from 2025-0"
+	const fetch = "hedgehog data download --quote USDT --timeframe 1d --from 2025-0"
 	for _, tt := range []struct {
 		args string
 		code int
@@ -80,7 +80,7 @@ func TestBasketSaysWhatIsMissing(t *testing.T) {
 		{"--top 2 --from 2025-01-20", program.ExitFailure, "the 30 days before 2025-01-20: choose another period, or fetch them with " + fetch + "1-20"},
 		{"--top 2 --from 2025-02-01 --to 2025-04-01", program.ExitFailure, "before 2025-03-02"},
 		{"--without A --from 2025-02-01", program.ExitFailure, "of 1 symbol in USDT with daily candles, none"},
-		{"--quote EUR --from 2025-02-01", program.ExitFailure, "--quote EUR --kind klines"},
+		{"--quote EUR --from 2025-02-01", program.ExitFailure, "--quote EUR --timeframe"},
 		{"--top 2 --from 2025-02-01 --data-dir " + t.TempDir(), program.ExitFailure, fetch + "2-01"},
 		{"--top 2", program.ExitUsage, "no start given"},
 		{"--top 0", program.ExitUsage, "--top 0: want 1 to 100"},

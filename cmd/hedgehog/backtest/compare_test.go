@@ -119,5 +119,5 @@ func TestCompareLive(t *testing.T) {
 	r := programtest.Run(t.Context(), append(args, "--from", "2024-01-01")...)
 	programtest.CheckFailure(t, r, program.ExitFailure, "there is nothing to compare: no position of the strategy trend of XRPETH has started in this period while no other was open")
 	r = programtest.Run(t.Context(), "backtest", "XRPETH", "--data-dir", traded(t, false), "--compare-live")
-	programtest.CheckFailureContains(t, r, program.ExitFailure, "which are not stored: get them with hedgehog data download XRPETH --kind klines --minutes 1 --from 2019-10-1")
+	programtest.CheckFailureContains(t, r, program.ExitFailure, "which are not stored: get them with hedgehog data download XRPETH --timeframe 1m --from 2019-10-1")
 }

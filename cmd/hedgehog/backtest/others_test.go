@@ -88,7 +88,7 @@ func TestMissingCandlesOfAnotherSymbolAreNamed(t *testing.T) {
 			w.store("BBBUSDT", 60, hours[0], hours[1], wavy)
 		}
 		r := programtest.Run(t.Context(), w.arguments("backtest AAAUSDT --candles", script)...)
-		if want := "download BBBUSDT --kind klines --minutes 60 --from " + tt.from; r.Code != tt.code || !strings.Contains(r.Stdout+r.Stderr, want) {
+		if want := "download BBBUSDT --timeframe 1h --from " + tt.from; r.Code != tt.code || !strings.Contains(r.Stdout+r.Stderr, want) {
 			t.Errorf("%s: exit code %d, errors %q; want %d and %q", name, r.Code, r.Stderr, tt.code, want)
 		}
 	}

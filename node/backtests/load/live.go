@@ -78,8 +78,8 @@ func (s Source) tradesSince(ctx context.Context, db *storage.DB, config backtest
 		return nil, err
 	}
 	if from := s.From.Time().UTC(); len(candles) == 0 || candles[0].StartTime > s.From {
-		return nil, fmt.Errorf("the strategy needs %d-minute candles from %s on, which are not stored: get them with hedgehog data download %s --kind klines --minutes %[1]d --from %[4]s, with the same --data-dir, or with --node if the node is running",
-			shortest, from.Format(time.RFC3339), s.Symbol, window.Time().UTC().Format(time.DateOnly))
+		return nil, fmt.Errorf("the strategy needs %d-minute candles from %s on, which are not stored: get them with hedgehog data download %s --timeframe %s --from %s, with the same --data-dir, or with --node if the node is running",
+			shortest, from.Format(time.RFC3339), s.Symbol, strategy.TimeframeName(shortest), window.Time().UTC().Format(time.DateOnly))
 	}
 	return afterCandles(candles, first, s.storedTrades(ctx, db, progress)), nil
 }

@@ -42,7 +42,7 @@ test("the caveats of a result are short, and name generated prices", () => {
 });
 
 test("the candles that a comparison lacks are read from the node's error, or from its chart", () => {
-  const error = "not stored: get them with hedgehog data download ETHUSDT --kind klines --minutes 15 --from 2026-12-20";
+  const error = "needs 15-minute candles: hedgehog data download ETHUSDT --timeframe 15m --from 2026-12-20";
   expect(warmupOf(error, null)).toEqual({ minutes: 15, from_us: Date.UTC(2026, 11, 20) * 1000 });
   expect(warmupOf("there is nothing to compare", null)).toBeNull();
   const chart = { candles: { minutes: 5, from_us: 7 }, indicators: [{ name: "ema 5" }] } as BacktestChart;

@@ -14,7 +14,7 @@ export interface Warmup {
  * the backtest has begun with stored ones, which can end too early.
  */
 export function warmupOf(error: string, chart: BacktestChart | null): Warmup | null {
-  const [, minutes, day] = /--minutes (\d+).* --from (\d{4}-\d\d-\d\d)/.exec(error) ?? [];
+  const [, minutes, day] = /(\d+)-minute candles.* --from (\d{4}-\d\d-\d\d)/.exec(error) ?? [];
   if (day) return { minutes: Number(minutes), from_us: Date.parse(day) * 1000 };
   return chart?.indicators.length ? { minutes: chart.candles.minutes, from_us: chart.candles.from_us } : null;
 }
