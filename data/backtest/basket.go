@@ -99,9 +99,7 @@ type member struct {
 	delisted exchange.Micros
 	gone     bool
 	deducted bool // its book does not have the latest share
-	// kept is what it has used of the basket during the candle that ends at keptUntil; see keepSlot.
-	kept      strategy.Totals
-	keptUntil exchange.Micros
+	earned   bool // likewise, because of the step that is being committed
 }
 
 // run is wallet.run for a basket. A run that waits for a place stands still, because it would skip past the time at
@@ -161,7 +159,7 @@ func (p *places) used(except *run) *risk.Basket {
 		case r.member.gone:
 			used.AddDelisted(&r.limits.state.Totals)
 		case except != nil && r.keepsSlotFrom(except):
-			used.Add(&r.member.kept)
+			used.Add(&r.kept.totals)
 		default:
 			used.Add(&r.limits.state.Totals)
 		}
@@ -169,18 +167,9 @@ func (p *places) used(except *run) *risk.Basket {
 	return &used
 }
 
-// keepSlot notes a fill. Within a candle its time is invented, and a symbol with shorter candles or real trades could earn the same
-// move of the market again. So if the fill frees a slot, such symbols get it only when the candle has closed.
-func (r *run) keepSlot() {
-	if minutes := r.config.CandleMinutes; minutes > 0 {
-		r.member.kept, r.member.keptUntil = r.limits.state.Totals, exchange.CandleStart(r.now-1, minutes)+exchange.Minutes(minutes)
-	}
-}
-
 // keepsSlotFrom reports whether r has freed a slot that another run cannot have yet.
 func (r *run) keepsSlotFrom(other *run) bool {
-	return other.config.CandleMinutes < r.config.CandleMinutes && other.now < r.member.keptUntil &&
-		r.limits.state.Totals.Positions == 0 && other.limits.state.Totals.Positions == 0
+	return r.keepsFrom(other) && r.limits.state.Totals.Positions == 0 && other.limits.state.Totals.Positions == 0
 }
 
 // deduct makes the shares smaller if remainders need it. Each run takes its share before its next trade.

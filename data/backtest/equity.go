@@ -18,6 +18,7 @@ type jointEquity struct {
 	now      exchange.Micros // all earlier prices have been taken
 	low      float64         // a total profit from low to high leaves the drawdown as it is
 	high     float64
+	reach    exchange.Micros // the time that the next leap tries to cover
 }
 
 // track has the profit of one run.
@@ -43,6 +44,8 @@ type stretch struct {
 	trades                []exchange.Trade
 	roughCash, roughUnits float64
 	low, high             float64 // bounds of the profit
+	spans                 []span  // of the trades' batch, or nil
+	at                    int     // index of the first trade in that batch
 }
 
 // maxAhead is the number of skipped trades after which a run lets the others catch up. It limits the memory of its track.
@@ -80,6 +83,8 @@ func (r *run) recordSkipped(trades []exchange.Trade) {
 			trades = r.track.copy(trades)
 		}
 		r.track.add(h, trades, r.lowest, r.highest)
+		s := &r.track.queue[len(r.track.queue)-1]
+		s.spans, s.at = r.feed.spans, r.feed.at-len(trades)
 	}
 }
 
@@ -114,6 +119,19 @@ func (s *stretch) profitAt(price exchange.Units) float64 {
 	return s.roughCash + s.roughUnits*price.Float()
 }
 
+// bounds returns bounds of the profit before a time, which is after the first trade.
+func (s *stretch) bounds(until exchange.Micros) (least, most float64) {
+	if s.spans == nil || s.trades[len(s.trades)-1].Time < until {
+		return s.low, s.high
+	}
+	low, high := s.trades[0].Price, s.trades[0].Price
+	for i := s.at / spanLength; i < len(s.spans) && s.spans[i].start < until; i++ {
+		low, high = low.Min(s.spans[i].low), high.Max(s.spans[i].high)
+	}
+	a, b := s.profitAt(low), s.profitAt(high)
+	return max(s.low, min(a, b)), min(s.high, max(a, b))
+}
+
 // next returns the time of the first queued trade, or trader.Never.
 func (t *track) next() exchange.Micros {
 	if len(t.queue) == 0 {
@@ -126,7 +144,7 @@ func (t *track) next() exchange.Micros {
 func (t *track) take(n int) {
 	s := &t.queue[0]
 	t.taken = valuation{s.holding, s.trades[n-1].Price}
-	t.profit, s.trades = s.profitAt(t.taken.price), s.trades[n:]
+	t.profit, s.trades, s.at = s.profitAt(t.taken.price), s.trades[n:], s.at+n
 	if len(s.trades) == 0 {
 		t.queue = t.queue[1:]
 	}
@@ -139,19 +157,30 @@ func (e *jointEquity) advance(now exchange.Micros) {
 		return
 	}
 	e.now = now
-	for n := 0; e.step(); n++ {
-		if n%stepsPerLeap == 0 {
-			e.leap()
+	for from := e.next(); from < now; from = e.next() {
+		reach := min(max(e.reach, 1), now-from)
+		if e.leap(from + reach) {
+			e.reach = max(e.reach, 2*min(reach, exchange.Day))
+			continue
 		}
+		for n := 0; n < stepsPerLeap && e.step(); n++ {
+		}
+		e.reach = max(reach/2, e.next()-from)
 	}
+}
+
+// next returns the time of the first queued trade, or now if that is earlier.
+func (e *jointEquity) next() exchange.Micros {
+	at := e.now
+	for _, t := range e.tracks {
+		at = min(at, t.next())
+	}
+	return at
 }
 
 // step takes the next change of each track that has one at the earliest time, and reports whether there was such a time.
 func (e *jointEquity) step() bool {
-	at, total, notable := e.now, 0.0, false
-	for _, t := range e.tracks {
-		at = min(at, t.next())
-	}
+	at, total, notable := e.next(), 0.0, false
 	if at == e.now {
 		return false
 	}
@@ -167,29 +196,34 @@ func (e *jointEquity) step() bool {
 	return true
 }
 
-// leap takes all prices before the end of the next stretch, unless their bounds allow for a new peak or a deeper drawdown.
-func (e *jointEquity) leap() {
-	until, low, high := e.now, 0.0, 0.0
+// leap takes all prices before a time, unless their bounds allow for a new peak or a deeper drawdown. It reports whether it has.
+func (e *jointEquity) leap(until exchange.Micros) bool {
+	var low, high float64
 	for _, t := range e.tracks {
 		least, most := t.profit, t.profit
-		if t.next() < until {
-			s := &t.queue[0]
-			until, least, most = min(until, s.trades[len(s.trades)-1].Time), min(least, s.low), max(most, s.high)
+		for i := 0; i < len(t.queue) && t.queue[i].trades[0].Time < until; i++ {
+			a, b := t.queue[i].bounds(until)
+			least, most = min(least, a), max(most, b)
 		}
 		if t.part.changesAt(least, most) {
-			return
+			return false
 		}
 		low, high = low+least, high+most
 	}
 	if low < e.low || high > e.high {
-		return
+		return false
 	}
 	for _, t := range e.tracks {
-		if t.next() < until {
+		for t.next() < until {
 			trades := t.queue[0].trades
-			t.take(sort.Search(len(trades), func(i int) bool { return trades[i].Time >= until }))
+			n := len(trades)
+			if trades[n-1].Time >= until {
+				n = sort.Search(n, func(i int) bool { return trades[i].Time >= until })
+			}
+			t.take(n)
 		}
 	}
+	return true
 }
 
 // equity returns the exact equity at the prices that have been taken.

@@ -30,14 +30,11 @@ func TestABasketOfOneSymbolHasItsFigures(t *testing.T) {
 	for seed := range uint64(24) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		minutes := []int{60, 1440, exchange.WeekMinutes}[seed%3]
-		period, reinvest, short := 3+random.IntN(20), random.IntN(3) == 0, "entry = exit, exit = entry"
-		if reinvest { // a basket sizes a reversal before it has reinvested, so the trades would differ
-			short = "entry = close < 0, exit = entry"
-		}
+		period, reinvest := 3+random.IntN(20), random.IntN(3) == 0
 		c := newFairCase(t, localScript(t, "swing", fmt.Sprintf(`timeframe, warmup = %d, 30
 entry = close > ta.sma(close, %d)
 exit = not entry
-sell_short(%s)`, minutes, period, short))).Config
+sell_short(entry = exit, exit = entry)`, minutes, period))).Config
 		c.LargeAccount, c.NoCurve, c.Resample, c.Settings.Reinvest = false, false, true, reinvest
 		c.Commission, c.Settings.StopLoss = decimal.New(random.Int64N(2), -4), decimal.New(2*random.Int64N(3), -3)
 		c.Symbol.Filters.StepSize = d("0.00000001")

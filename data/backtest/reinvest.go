@@ -22,7 +22,7 @@ func (r *run) reinvest(others *risk.Basket, step *strategy.Step, before *strateg
 	for _, other := range p.runs {
 		other.member.deducted = other != r
 	}
-	r.queue = append(r.queue, event{change: r.takeShare})
+	r.member.earned = true
 }
 
 // measureByWallet makes the figures of each result refer to the whole basket. A symbol of a basket that reinvests also trades

@@ -112,6 +112,11 @@ func TestCandlesOfDifferentLengthsEarnAMoveOnce(t *testing.T) {
 		if p.Profit.Round(2).String() != want || p.Results[1].Refused > 0 {
 			t.Errorf("rise in candle %d: profit %s with %d refused orders, want %s", second, p.Profit, p.Results[1].Refused, want)
 		}
+		p = resultOf[backtest.Portfolio](w, "backtest AAAUSDT BBBUSDT --candles --wallet 1000 --take-profit 5%",
+			"timeframe, warmup = '1h', 2\nentry = close < 105\nexit = False")
+		if p.Profit.Round(2).String() != want {
+			t.Errorf("rise in candle %d: profit %s with one wallet, want %s", second, p.Profit, want)
+		}
 	}
 }
 
