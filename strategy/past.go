@@ -74,7 +74,9 @@ func (s *PastSeries) Until(closed exchange.Micros, wanted Series) (c Candles) {
 	to := s.Closed(closed)
 	c.setSlice(&s.all, max(to-wanted.Window(closed), 0), to)
 	c.Time = closed
-	if wanted.Count <= FullWindow && !wanted.Limited {
+	if wanted.Limited {
+		c.limited = s
+	} else if wanted.Count <= FullWindow {
 		c.past = s
 	}
 	return c
@@ -114,6 +116,9 @@ func (c *Candles) setSlice(all *Candles, from, to int) {
 
 // Past returns the candles of the search that c is from, or nil.
 func (c *Candles) Past() *PastSeries { return c.past }
+
+// LimitedPast is Past for a Limited series. Indicators over its blocks would differ from those over c.
+func (c *Candles) LimitedPast() *PastSeries { return c.limited }
 
 // End returns when the last candle closes.
 func (s *PastSeries) End() exchange.Micros { return s.all.Time }

@@ -21,6 +21,8 @@ type Evaluator struct {
 
 	held      holding
 	dependent []Ref // the nodes that depend on it
+
+	window *Evaluator // computes the values of sliding sources
 }
 
 // source has the candles of a Series. They can go beyond the present, to the end of its block.
@@ -30,6 +32,9 @@ type source struct {
 	past   *strategy.PastSeries // that they are a block of, or nil
 	space  [5][]float64
 	used   [5]bool // by Columns
+	// sliding is the count of a limited Series that is loaded in blocks, and otherwise 0; see loadSliding.
+	sliding int
+	mixed   bool // a node needs earlier values of what is computed from this Series together with another or with the position
 }
 
 type state struct {
@@ -91,6 +96,7 @@ func NewEvaluator(g *Graph) *Evaluator {
 			for _, arg := range n.args() {
 				e.nodes[at].sources |= e.nodes[arg].sources
 			}
+			e.noteMixed(Ref(at))
 		}
 	}
 	return e
@@ -143,6 +149,7 @@ func (e *Evaluator) share(series int, past *strategy.PastSeries) {
 	for at := range e.nodes {
 		n, s := &e.graph.Nodes[at], &e.nodes[at]
 		text = append(append(text[:0], n.Op...), n.Function...)
+		text = binary.LittleEndian.AppendUint64(text, uint64(e.sources[series].sliding))
 		for _, number := range n.Numbers {
 			text = binary.LittleEndian.AppendUint64(text, math.Float64bits(number))
 		}
@@ -152,7 +159,7 @@ func (e *Evaluator) share(series int, past *strategy.PastSeries) {
 		if sums[at] = sha256.Sum256(text); n.Scan == 0 && !n.Position && s.sources == 1<<series {
 			size := s.results * min(strategy.BlockLength+s.earlier, strategy.MaxCandles)
 			column := past.PopularColumn
-			if n.Op == call || n.Op == scan {
+			if n.Op == call || n.Op == scan || s.source.sliding > 0 && n.looksBack() {
 				column = past.Column
 			}
 			s.shared = sync.OnceValue(func() *strategy.PastColumn { return column(key{sums[at], s.earlier}, size) }) // none if it is only plotted
@@ -233,9 +240,9 @@ func (e *Evaluator) compute(node Ref) {
 		s.values = e.nodes[n.Args[0]].values[int(n.Numbers[0])*each:][:each]
 	default:
 		if all := length * s.results; c.past != nil && s.shared != nil && s.shared() != nil {
-			s.values = c.past.Shared(s.shared(), c.Time, all, func(to []float64) { e.fill(to, n, c) })
+			s.values = c.past.Shared(s.shared(), c.Time, all, func(to []float64) { e.fill(to, node, c) })
 		} else {
-			e.fill(s.own(all), n, c)
+			e.fill(s.own(all), node, c)
 		}
 	}
 }
@@ -248,7 +255,12 @@ func (s *state) own(n int) []float64 {
 }
 
 // fill computes the latest values of a node for the candles c.
-func (e *Evaluator) fill(to []float64, n *Node, c *source) {
+func (e *Evaluator) fill(to []float64, node Ref, c *source) {
+	n := &e.graph.Nodes[node]
+	if c.sliding > 0 && n.looksBack() {
+		e.slide(to, node, c)
+		return
+	}
 	first := c.Time - exchange.Micros(len(to)-1)*c.length // when the candle of to[0] closed
 	switch n.Op {
 	case call:

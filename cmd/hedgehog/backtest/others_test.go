@@ -69,6 +69,30 @@ func TestACountLimitsAnotherSymbolsWindow(t *testing.T) {
 	}
 }
 
+// Trials share the indicators of a limited window, unless the script looks back on both symbols together. Such a condition that
+// always holds must change nothing.
+func TestTrialsShareALimitedWindowWithTheSameResults(t *testing.T) {
+	w := newWorkspace(t)
+	w.store("AAAUSDT", 60, 0, 3200, wavy)
+	w.store("BBBUSDT", 60, 100, 3200, func(i int) float64 { return wavy(i + 7) })
+	for _, tt := range [][2]string{
+		{"'1h', 12", "b.close > ta.ema(b.close, n)"},
+		{"'1h', n + 3", "close > ta.ema(b.close, 9)"},
+		{"'4h', 30", "ta.rsi(b.close, n) > ta.rsi(b.close, n).shift(2)"},
+		{"'2h', 40", "ta.macd(b.close, 5, n, 4)[2] > 0"},
+		{"'1h', 150", "bars_since(b.close > ta.ema(ta.ema(b.close, 5 * n), 3)) < 3"},
+	} {
+		var trials []string
+		for _, more := range []string{"", " and (close + b.close).shift(1) > 0"} {
+			_, script := twins(tt[0], "warmup = 5\nentry = "+tt[1]+more+"\nexit = not entry")
+			trials = append(trials, trialsOf(t, resultOf[cmd.Outcome](w, "optimize AAAUSDT --candles --param n=9,10 --stop-loss 1%", script)))
+		}
+		if trials[0] != trials[1] {
+			t.Errorf("%s: trials\n%s\nwant\n%s", tt, trials[0], trials[1])
+		}
+	}
+}
+
 func TestMissingCandlesOfAnotherSymbolAreNamed(t *testing.T) {
 	_, script := twins("'1h'", "warmup = 10\n"+aboveAverage)
 	for name, tt := range map[string]struct {
