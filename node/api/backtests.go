@@ -81,6 +81,8 @@ type Backtest struct {
 	Progress    float64           `json:"progress"`          // fraction of the trades that has been processed, 0 to 1
 	Error       string            `json:"error,omitempty"`   // why the backtest failed
 	Summary     *BacktestSummary  `json:"summary,omitempty"` // missing until the backtest is done
+	// The key figures of all symbols together; summary has those of symbol. Missing without symbols, and in backtests of release 0.10.
+	BasketSummary *BacktestSummary `json:"basket_summary,omitempty"`
 	// History of the cluster that the node lacks and could not fetch.
 	Gaps []Gap `json:"gaps,omitempty"`
 }
@@ -146,12 +148,12 @@ type BacktestChart struct {
 // BasketResult has the figures of all symbols that share a budget in a backtest.
 type BasketResult struct {
 	// What makes the figures meaningless.
-	Flaws       []backtest.Flaw `json:"flaws,omitempty"`
-	Profit      decimal.Decimal `json:"profit"`       // in the quote asset, with open positions at their last prices
-	ProfitShare decimal.Decimal `json:"profit_share"` // of the budget
-	// The largest fall from a peak, as a fraction of it.
-	MaxDrawdownShare decimal.Decimal `json:"max_drawdown_share"`
-	Cycles           int             `json:"cycles"` // number of closed positions
+	Flaws []backtest.Flaw `json:"flaws,omitempty"`
+	backtest.Performance
+	Budget decimal.Decimal `json:"budget"`
+	// The value of the whole basket. Charts that release 0.10 has saved lack it, and have only the figures profit, profit_share,
+	// max_drawdown_share and cycles.
+	Equity *chart.Equity `json:"equity,omitempty"`
 	// The profit of each symbol.
 	Profits map[string]decimal.Decimal `json:"profits"`
 }

@@ -99,7 +99,8 @@ func runPreview(ctx context.Context, env worker.Env[float64], t Task) ([]byte, e
 // outcome is the result of a backtest that is kept.
 type outcome struct {
 	Result        backtest.Result
-	Report, Chart []byte // the contents of their files
+	Basket        *api.BacktestSummary // nil for one symbol
+	Report, Chart []byte               // the contents of their files
 }
 
 func runBacktest(ctx context.Context, env worker.Env[float64], t Task) (outcome, error) {
@@ -121,7 +122,12 @@ func runBacktest(ctx context.Context, env worker.Env[float64], t Task) (outcome,
 	}
 	c.Result.Positions = nil // already in the chart
 	packed, err := compress(c)
-	return outcome{page.Result, html.Bytes(), packed}, err
+	out := outcome{Result: page.Result, Report: html.Bytes(), Chart: packed}
+	if b := c.Basket; b != nil {
+		c.Result.Performance, c.Result.Flaws = b.Performance, b.Flaws
+		out.Basket = summary(c.Result)
+	}
+	return out, err
 }
 
 // record runs the backtest of a task and returns its chart. adjust can add hooks.
@@ -186,7 +192,7 @@ func basketResult(p *backtest.Portfolio) *api.BasketResult {
 		return nil
 	}
 	r := &api.BasketResult{
-		Flaws: p.Flaws, Profit: p.Profit, ProfitShare: p.ProfitShare, MaxDrawdownShare: p.MaxDrawdownShare, Cycles: p.Cycles,
+		Flaws: p.Flaws, Performance: p.Performance, Budget: p.Wallet, Equity: chart.BasketEquity(p),
 		Profits: make(map[string]decimal.Decimal),
 	}
 	for i := range p.Results {

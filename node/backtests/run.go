@@ -31,20 +31,20 @@ func (r *Runner) run(ctx context.Context, j *job) {
 }
 
 // execute runs the backtest in a worker, and stores its report and its chart.
-func (r *Runner) execute(ctx context.Context, id string, j *job) (backtest.Result, error) {
+func (r *Runner) execute(ctx context.Context, id string, j *job) (outcome, error) {
 	out, err := backtestJob.Run(ctx, r.pool, j.task.part().Settings.Strategy, j.task, func(done float64) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		j.state.Progress = done
 	})
 	if err != nil {
-		return out.Result, err
+		return out, err
 	}
-	return out.Result, errors.Join(r.write(r.reportPath(id), out.Report), r.write(r.chartPath(id), out.Chart))
+	return out, errors.Join(r.write(r.reportPath(id), out.Report), r.write(r.chartPath(id), out.Chart))
 }
 
 // finish stores the result of a job, or why it failed.
-func (r *Runner) finish(j *job, result backtest.Result, failure error) {
+func (r *Runner) finish(j *job, out outcome, failure error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if j.deleted {
@@ -54,11 +54,12 @@ func (r *Runner) finish(j *job, result backtest.Result, failure error) {
 	done := j.state
 	done.EndedUS = r.config.Now()
 	if failure == nil {
-		done.State, done.Progress, done.Summary, done.Result = api.BacktestDone, 1, summary(result), &result
+		done.State, done.Progress, done.Summary, done.Result = api.BacktestDone, 1, summary(out.Result), new(out.Result)
+		done.BasketSummary = out.Basket
 		failure = r.save(done)
 	}
 	if failure != nil {
-		done.State, done.Error, done.Summary, done.Result = api.BacktestFailed, failure.Error(), nil, nil
+		done.State, done.Error, done.Summary, done.BasketSummary, done.Result = api.BacktestFailed, failure.Error(), nil, nil, nil
 		if err := r.save(done); err != nil {
 			r.log.Error("cannot store a backtest", "backtest", done.ID, "symbol", done.Symbol, "error", err)
 		}

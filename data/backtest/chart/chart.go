@@ -60,7 +60,8 @@ type Equity struct {
 	Time     []exchange.Micros `json:"time_us"`  // start of the interval at whose end the account had the value
 	Value    []float64         `json:"value"`    // in the quote asset
 	Drawdown []float64         `json:"drawdown"` // decline from the highest value so far, as a fraction of it
-	// The value of the budget if it had been invested at the first live order. Only comparisons with live trading have it.
+	// The value of the budget if it had been invested at the first live order, or in all of a basket's symbols. Only comparisons
+	// with live trading and baskets have it.
 	BuyAndHold []float64 `json:"buy_and_hold,omitempty"`
 }
 
