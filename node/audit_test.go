@@ -55,6 +55,7 @@ var (
 		{"POST /baskets/{name}/signals", "core", auditedSignal, ""},
 		{"POST /baskets/{name}/stop", "core", "", "^basket stop: core: status on → off"},
 		{"PATCH /baskets/{name}", "core", `{"trading":{"stop_loss":"0.05"}}`, "^basket settings: core: stop_loss [^,]*5%$"},
+		{"POST /baskets/{name}/stop-now", "core", `{"sell":true}`, "^basket stop: core: selling .*stopped_now"},
 		{"POST /halt", "", `{"level":"halt","reason":"a\nb\u001b[2J"}`, regexp.QuoteMeta(`halt: level halt, reason "a\nb\x1b[2J"`)},
 		{"POST /halt/unclaimed", "", "", ""},
 		{"POST /halt", "", `{"level":""}`, "^resume: level halt → none"},
@@ -90,6 +91,7 @@ var (
 	auditedWithProcesses = []auditedRequest{
 		{"POST /allow-real-money", "", "", "^trade allow-real-money: real_money_allowed false → true$"},
 		{"POST /strategies", "", `{"name":"idle","source":"timeframe = \"1m\"\ndef decide(m): pass"}`, "^strategy add: idle: versions 1$"},
+		{"DELETE /baskets/{name}", "core", "", "^basket remove: core: "},
 		{"DELETE /strategies/{name}", "idle", "", "^strategy remove: idle: versions 1 → none$"},
 	}
 )

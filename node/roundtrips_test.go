@@ -45,6 +45,7 @@ var roundTripSteps = []struct {
 	{"then the limit orders", roundTrips{4, 4, spotOnly, 10}, func(r *farRun) { r.untilAll(isOpenBuy) }},
 	{"basket stop", roundTrips{0, 0, spotOnly, 0}, sends("POST /baskets/b/stop", `{}`)},
 	{"then the cancellations", roundTrips{1, 1, spotOnly, 0}, func(r *farRun) { r.untilNone(isOpen) }},
+	{"basket stop --sell", roundTrips{0, 0, spotOnly, 0}, sends("POST /baskets/b/stop-now", `{"sell":true}`)},
 	{"basket start", roundTrips{2, 2, spotOnly, 0}, sends("POST /baskets/top/start", `{"trading":{"strategy":"trend","budget":"1000"}}`)},
 	{"then its members", roundTrips{2, 2, spotOnly, 21}, func(r *farRun) { r.untilLogged("members of a basket chosen", 1) }},
 

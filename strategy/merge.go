@@ -38,6 +38,7 @@ func (s Settings) MergeIn(version ClusterVersion, change json.RawMessage) (Setti
 		Params map[string]*decimal.Decimal `json:"params"` // takes precedence over Settings.Params
 		Basket json.RawMessage             `json:"basket"` // and this over Settings.Basket
 		Task   json.RawMessage             `json:"task"`
+		Sale   json.RawMessage             `json:"selling"`
 		Fixed  *decimal.Decimal            `json:"take_profit"`
 		Table  *ProfitTable                `json:"take_profit_table"`
 		Script json.RawMessage             `json:"script_exits"`
@@ -61,6 +62,9 @@ func (s Settings) MergeIn(version ClusterVersion, change json.RawMessage) (Setti
 	}
 	if merged.Task != nil {
 		return Settings{}, errors.New("task: only a basket sets it")
+	}
+	if merged.Sale != nil {
+		return Settings{}, errors.New("selling: only a basket sets it")
 	}
 	if merged.Own != nil {
 		return Settings{}, errors.New("own_exits: only nodes set it")

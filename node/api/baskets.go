@@ -29,6 +29,8 @@ type Basket struct {
 	Status BasketStatus `json:"status"`
 	Quote  string       `json:"quote"`
 	Top    int          `json:"top"` // number of members
+	// Whether it was stopped without letting its strategy finish. book.selling says whether its positions are sold.
+	StoppedNow bool `json:"stopped_now,omitempty"`
 	// The symbols that its strategy was given, in their order. Missing if it trades the most active ones, or has weights.
 	Symbols []string `json:"symbols,omitempty"`
 	// Base assets and symbols that are never members.
@@ -182,6 +184,22 @@ func (c *Client) StartBasket(ctx context.Context, name string, change BasketChan
 // StopBasket stops a basket's purchases.
 func (c *Client) StopBasket(ctx context.Context, name string) (Basket, error) {
 	return post[Basket](ctx, c, "/baskets/"+url.PathEscape(name)+"/stop", nil)
+}
+
+// BasketStop stops a basket without letting its strategy finish: POST /baskets/NAME/stop-now.
+type BasketStop struct {
+	// Close all its positions at the market price. Otherwise they keep their orders and exits. A portfolio's weights become 0.
+	Sell bool `json:"sell,omitempty"`
+}
+
+// StopBasketNow stops a basket's strategy. It does not wait for the sales.
+func (c *Client) StopBasketNow(ctx context.Context, name string, s BasketStop) (Basket, error) {
+	return post[Basket](ctx, c, "/baskets/"+url.PathEscape(name)+"/stop-now", s)
+}
+
+// RemoveBasket removes a basket that is off.
+func (c *Client) RemoveBasket(ctx context.Context, name string) error {
+	return c.call(ctx, http.MethodDelete, "/baskets/"+url.PathEscape(name), nil, nil, nil)
 }
 
 // Spendable returns the present budget of a basket that reinvests, and the budget of any other.

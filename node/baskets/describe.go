@@ -20,7 +20,7 @@ func Describe(b *replicated.BasketState, ranking []basket.Choice, prices map[str
 	d := api.Basket{
 		Name: b.Name(), Status: api.BasketOff, Quote: b.Quote, Top: b.Top, Without: append([]string{}, b.Without...),
 		Hold: b.Hold, Open: b.Usage.Open, Budget: b.Settings.Budget, Used: b.Usage.Used, Full: b.Usage.Full(), Book: b.Book(),
-		Members: []api.BasketMember{}, Others: []api.BasketCandidate{},
+		Members: []api.BasketMember{}, Others: []api.BasketCandidate{}, StoppedNow: b.StoppedNow,
 	}
 	if b.Given() {
 		d.Symbols, d.Top, ranking = b.Symbols, len(b.Symbols), nil

@@ -25,7 +25,7 @@ type input struct {
 
 // decides reports whether the strategy decides about the book's positions.
 func (in *input) decides() bool {
-	return (in.settings.Status == strategy.On || in.settings.Status == strategy.Shutdown) && in.conditions.Halt != strategy.HaltSell
+	return (in.settings.Status == strategy.On || in.settings.Status == strategy.Shutdown) && in.settings.OrderedExit(in.conditions) == ""
 }
 
 // inForce returns the settings whose exits apply. Without a node, only the orders at the exchange count.

@@ -89,7 +89,7 @@ func ends(period, boundaries int) (from, to int) {
 
 // readBooks returns the books that have bought something, and the boundaries of the periods.
 func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q api.ReportQuery, now exchange.Micros) ([]*book, []exchange.Micros, error) {
-	baskets, err := db.Baskets(ctx)
+	baskets, err := db.BasketsWithRemoved(ctx)
 	if err != nil {
 		return nil, nil, err
 	}

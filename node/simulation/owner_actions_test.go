@@ -56,7 +56,7 @@ func actionKinds() []actionKind {
 		{weight: 7, fits: anyone, draw: drawExits, routes: settingsRoutes},
 		{weight: 2, fits: configured, draw: drawOtherSettings, routes: settingsRoutes},
 		{weight: 7, fits: withScript, draw: drawVersion, routes: settingsRoutes},
-		{weight: 3, fits: anyone, draw: drawStop, routes: append(symbols, "POST /baskets/{name}/stop", "POST /positions/close")},
+		{weight: 3, fits: anyone, draw: drawStop, routes: slices.Concat(symbols, stopRoutes)},
 		{weight: 8, fits: ofKinds(manualOrders), draw: drawSale, routes: []string{"POST /orders"}},
 		{weight: 2, fits: anyone, draw: drawClose, routes: []string{"POST /positions/close", "POST /orders/cancel", "POST /reconcile"}},
 		{weight: 14, fits: ofKinds(portfolio), draw: drawSignal, routes: []string{"POST /baskets/{name}/signals", "POST /baskets/{name}/secret"}},
@@ -153,7 +153,7 @@ func (r *ownerRun) apply(s *ownStrategy, c change) {
 			c.mean(i)
 		}
 	}
-	loosens, start := r.judge.loosens(books, asked, mean), func(i *intent) { i.status = running }
+	loosens, start := r.judge.loosens(books, asked, mean), func(i *intent) { i.status, i.selling = running, false }
 	settles := []func(bool, bool){r.judge.begin(books, mean)}
 	mayStart := c.starts || s.isBasket() && c.viaStart
 	var settleStarts []func(bool, bool)
@@ -288,12 +288,12 @@ func drawVersion(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	return fmt.Sprintf("give %s the script %+v, with %v", s.name, *c.script, c.flags), func(r *ownerRun) { r.apply(s, c) }
 }
 
+var stopRoutes = []string{"POST /baskets/{name}/stop", "POST /baskets/{name}/stop-now", "DELETE /baskets/{name}", "POST /positions/close"}
+
 func drawStop(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	how, all := pick(d, "stop", "stop", "finish", "stop and sell", "remove"), d.oneIn(3)
 	if s.isBasket() && d.oneIn(2) {
-		return "stop the basket " + s.name, func(r *ownerRun) {
-			r.command(r.judge.booksOf(s), func(i *intent) { i.status = min(i.status, finishing) }, http.MethodPost, "/baskets/"+s.name+"/stop", nil, nil)
-		}
+		return how + " the basket " + s.name, func(r *ownerRun) { r.stopBasket(s, how) }
 	}
 	return fmt.Sprintf("%s %s in its first symbol; all books there: %t", how, s.name, all), func(r *ownerRun) {
 		b := r.judge.booksOf(s)[0]
@@ -301,8 +301,7 @@ func drawStop(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		mean := func(i *intent) { i.status = stopped }
 		switch {
 		case how == "remove":
-			mean = func(i *intent) { *i = intent{halt: i.halt, budgetLimit: i.budgetLimit, limited: i.limited} }
-			r.command(books, mean, http.MethodPatch, path, fields{"book": s.name, "remove_book": true}, nil)
+			r.command(books, (*intent).remove, http.MethodPatch, path, fields{"book": s.name, "remove_book": true}, nil)
 			return
 		case how == "finish":
 			body["trading"], mean = fields{"status": "shutdown"}, func(i *intent) { i.status = finishing }
@@ -317,6 +316,26 @@ func drawStop(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 				r.close(b, p)
 			}
 		}
+	}
+}
+
+// remove leaves only what concerns the whole cluster.
+func (i *intent) remove() { *i = intent{halt: i.halt, budgetLimit: i.budgetLimit, limited: i.limited} }
+
+// stopBasket is drawStop's action for a whole basket.
+func (r *ownerRun) stopBasket(s *ownStrategy, how string) {
+	books, path := r.judge.booksOf(s), "/baskets/"+s.name
+	switch how {
+	case "stop":
+		r.command(books, func(i *intent) { i.status = stopped }, http.MethodPost, path+"/stop-now", fields{}, nil)
+	case "stop and sell":
+		mean := func(i *intent) { i.status, i.selling, i.weight = min(i.status, finishing), true, 0 }
+		r.command(books, mean, http.MethodPost, path+"/stop-now", fields{"sell": true}, nil)
+	default:
+		r.command(books, func(i *intent) { i.status = min(i.status, finishing) }, http.MethodPost, path+"/stop", nil, nil)
+	}
+	if how == "remove" {
+		r.command(books, (*intent).remove, http.MethodDelete, path, nil, nil)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 // intent is what the owner means for one book. It follows from the actions alone, never from a node's settings.
 type intent struct {
 	status   bookStatus
+	selling  bool      // its basket was stopped and sold
 	flags    exitFlags // never changed in place
 	script   ownScript
 	budget   float64
@@ -209,3 +210,5 @@ func anyIntent(all []intent, is func(*intent) bool) bool {
 func everyIntent(all []intent, is func(*intent) bool) bool {
 	return !anyIntent(all, func(i *intent) bool { return !is(i) })
 }
+
+func (i *intent) sellsAll() bool { return i.halt == "sell" || i.selling }

@@ -481,9 +481,10 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 		b.previous, b.reopens = l, true
 	case byExit && b.strategy.kind == portfolio: // a signal that has come after the exit began counts
 		b.change(func(i *intent) { i.weight = 0 }, l.mayExit && b.weighted < l.mayExitAt && b.changed != forever, j.known())
-	case byExit && !l.closed && b.strategy.kind != manualOrders && everyIntent(all, func(i *intent) bool { return i.pauses && i.halt != "sell" }):
+	case byExit && !l.closed && b.strategy.kind != manualOrders &&
+		everyIntent(all, func(i *intent) bool { return i.pauses && !i.sellsAll() }):
 		b.pausedSince = j.known()
-	case l.gained < -1 && !l.closed && everyIntent(all, func(i *intent) bool { return i.lossPauses && i.halt != "sell" }):
+	case l.gained < -1 && !l.closed && everyIntent(all, func(i *intent) bool { return i.lossPauses && !i.sellsAll() }):
 		b.pausedSince = j.known()
 	}
 }

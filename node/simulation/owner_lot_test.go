@@ -148,7 +148,8 @@ func (l *lot) exitApplies(i *intent, now time.Duration, price, base, margin floa
 		own, target, best, started, opened = l.mayOwnStop, l.mayOwnTarget, l.best, l.mayTrail, l.opened[0]-2*time.Second
 	}
 	target, age := l.takeProfit(i, base, target), time.Duration(i.exit("max_age"))*time.Second
-	return i.halt == "sell" || l.beyond(price, l.stopLoss(i, base, own), margin) || l.beyond(price, l.trailingStop(i, best, started), margin) ||
+	return i.sellsAll() || l.beyond(price, l.stopLoss(i, base, own), margin) ||
+		l.beyond(price, l.trailingStop(i, best, started), margin) ||
 		target > 0 && l.beyond(target, price, margin) || age > 0 && now >= opened+age
 }
 
@@ -241,6 +242,6 @@ func (l *lot) reopen(previous *lot, certain bool) {
 // mayEndUnopened reports whether an exit may end a position that is about to be reopened.
 func (l *lot) mayEndUnopened(all []intent, now time.Duration, price float64) bool {
 	return slices.ContainsFunc(l.bases, func(base float64) bool {
-		return anyIntent(all, func(i *intent) bool { return i.halt == "" && l.exitApplies(i, now, price, base, -slack) })
+		return anyIntent(all, func(i *intent) bool { return i.halt == "" && !i.selling && l.exitApplies(i, now, price, base, -slack) })
 	})
 }

@@ -29,11 +29,11 @@ var (
 	// forecastRoutes answer with their effects. A halt has them only in a dry run.
 	forecastRoutes = []string{
 		"PATCH /symbols", "PATCH /symbols/{symbol}", "POST /symbols/start", "POST /baskets/{name}/start", "PATCH /baskets/{name}",
-		"POST /baskets/{name}/stop", "POST /baskets/{name}/signals", "PUT /limits", "POST /cluster/assign", "POST /halt",
+		"POST /baskets/{name}/stop", "POST /baskets/{name}/stop-now", "POST /baskets/{name}/signals", "PUT /limits", "POST /cluster/assign", "POST /halt",
 	}
 	// idleRoutes change nothing that a book acts on.
 	idleRoutes = []string{
-		"POST /strategies", "DELETE /strategies/{name}", "POST /baskets/{name}/secret", "POST /allow-made-money", "POST /halt/unclaimed",
+		"POST /strategies", "DELETE /strategies/{name}", "DELETE /baskets/{name}", "POST /baskets/{name}/secret", "POST /allow-made-money", "POST /halt/unclaimed",
 	}
 )
 
@@ -44,7 +44,7 @@ func patientKinds() []actionKind {
 	onSpot := func(h *history, _ *ownStrategy) bool { return !h.perpetuals() }
 	perpetual := func(h *history, _ *ownStrategy) bool { return h.perpetuals() }
 	spotPortfolio := func(h *history, s *ownStrategy) bool { return s.kind == portfolio && !h.perpetuals() }
-	stops := []string{"PATCH /symbols/{symbol}", "POST /baskets/{name}/stop", "POST /positions/close"}
+	stops := append([]string{"PATCH /symbols/{symbol}"}, stopRoutes...)
 	return []actionKind{
 		{weight: 5, fits: configured, draw: drawStart, routes: settingsRoutes},
 		{weight: 5, fits: anyone, draw: drawExits, routes: settingsRoutes},

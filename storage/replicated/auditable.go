@@ -49,6 +49,9 @@ func userSettings(s strategy.Settings) strategy.Settings {
 }
 
 func (c *BasketChange) action() (auditlog.Kind, string) {
+	if c.Remove {
+		return auditlog.Settings, "basket remove"
+	}
 	if c.Stop {
 		return auditlog.Settings, "basket stop"
 	}
@@ -67,6 +70,9 @@ func (c *BasketChange) observe(ctx context.Context, tx sqlite.Tx) (auditlog.Stat
 	if f := b.Follow; f != nil {
 		chosen := slices.DeleteFunc(slices.Sorted(maps.Keys(f.Members)), func(s string) bool { return !f.Members[s].Listed && !f.Members[s].Weighted })
 		parts = []any{f.Rule, map[string]any{"quote": b.Quote, "symbols": chosen, "weights": weightsOf(f)}}
+	}
+	if b.StoppedNow {
+		parts = append(parts, map[string]bool{"stopped_now": true})
 	}
 	all := make(map[string]string)
 	for _, part := range append(parts, userSettings(b.Settings)) {

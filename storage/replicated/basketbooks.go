@@ -191,6 +191,10 @@ func takeName(ctx context.Context, tx sqlite.Tx, name string) error {
 	if b.On() || len(books) > 0 {
 		return belongsToBasket(name)
 	}
+	return deleteBasket(ctx, tx, name)
+}
+
+func deleteBasket(ctx context.Context, tx sqlite.Tx, name string) error {
 	if _, err := deleteDocument(ctx, tx, basketDocument+name); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -25,8 +26,13 @@ const maxBaskets = 100
 type BasketChange struct {
 	Name string          `json:"name"`
 	Time exchange.Micros `json:"time"` // of the exchange's clock
-	// Stop shuts the basket's books down instead. The following fields are ignored.
+	// Stop shuts the basket's books down instead. The fields from KeepStatus on are ignored.
 	Stop bool `json:"stop,omitempty"`
+	// Now, with Stop, does not let the strategy finish. The positions keep their exits, or with Sell are closed at the market price.
+	Now  bool `json:"now,omitempty"`
+	Sell bool `json:"sell,omitempty"`
+	// Remove removes the basket instead. It fails with ErrConflict unless the basket is off and all its books have ended.
+	Remove bool `json:"remove,omitempty"`
 	// KeepStatus applies only Trading to an existing basket, and starts neither it nor any of its books.
 	KeepStatus bool `json:"keep_status,omitempty"`
 
@@ -75,6 +81,7 @@ func (c *BasketChange) mergeIn(version strategy.ClusterVersion, b Basket) (_ Bas
 	switch {
 	case !c.KeepStatus:
 		b.Started, b.Chosen, b.Deducted = c.Time, 0, decimal.Zero
+		b.StoppedNow, b.Settings.Selling = false, false
 	case b.Follow != nil && !b.Settings.Budget.Equal(before.Settings.Budget):
 		return Basket{}, fmt.Errorf("another budget makes a portfolio trade: change it with 'hedgehog basket start %s'", b.Name())
 	default:
@@ -87,6 +94,9 @@ func (c *BasketChange) mergeIn(version strategy.ClusterVersion, b Basket) (_ Bas
 }
 
 func (c *BasketChange) validate() error {
+	if c.Sell && !c.Now || c.Now && !c.Stop || c.Remove && c.Stop {
+		return invalid("stop", c.Stop, "sell only with now, now only with stop, and remove alone")
+	}
 	others := *c
 	others.Weights = nil
 	_, err := others.Merge(NewBasket(c.Name)) // unchanged settings are valid already, so the defaults can stand for them
@@ -103,13 +113,20 @@ func (c *BasketChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 	switch {
 	case err != nil:
 		return Result{}, err
-	case (c.Stop || c.KeepStatus) && !exists:
+	case (c.Stop || c.Remove || c.KeepStatus) && !exists:
 		return Result{}, fmt.Errorf("%w: there is no basket %s", ErrConflict, c.Name)
+	case c.Remove:
+		return Result{Applied: 1}, b.remove(ctx, tx, c.Time)
+	case c.Now:
+		return Result{Applied: 1}, b.stopNow(ctx, tx, c.Time, c.Sell)
 	case c.Stop:
 		return Result{Applied: 1}, b.stop(ctx, tx, c.Time)
 	case !exists:
 		b = NewBasket(c.Name)
 		if err := admitBasket(ctx, tx); err != nil {
+			return Result{}, err
+		}
+		if _, err := deleteDocument(ctx, tx, removedDocument+c.Name); err != nil {
 			return Result{}, err
 		}
 	}
@@ -175,7 +192,7 @@ func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket, versio
 		return err
 	}
 	for _, symbol := range slices.Sorted(maps.Keys(books)) {
-		failed := books[symbol].Reason != "" && !slices.Contains(b.Without, symbol)
+		resumes := (books[symbol].Reason != "" || before.StoppedNow) && !slices.Contains(b.Without, symbol)
 		switch {
 		case !books[symbol].Basket:
 			return fmt.Errorf("%w: %s has a book %s already: remove it, or give the basket another name and --strategy %s", ErrConflict, symbol, b.Name(), b.Settings.Strategy)
@@ -183,7 +200,7 @@ func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket, versio
 			return fmt.Errorf("%w: basket %s trades in %s: stop it and wait until it is off, or start one with another name", ErrConflict, b.Name(), before.Quote)
 		case slices.Contains(b.Members, symbol):
 			err = b.join(ctx, tx, symbol)
-		case failed && states[symbol].Totals.Positions > 0 && !version.Before(strategy.V10):
+		case resumes && states[symbol].Totals.Positions > 0 && !version.Before(strategy.V10):
 			err = b.putBook(ctx, tx, symbol, strategy.Shutdown, "") // otherwise its strategy would never sell them, and no alert say so
 		default:
 			err = b.putBook(ctx, tx, symbol, books[symbol].Status, "")
@@ -250,6 +267,58 @@ func (b *Basket) stop(ctx context.Context, tx sqlite.Tx, now exchange.Micros) er
 		_, err = b.follow(ctx, tx, now, nil)
 	}
 	return err
+}
+
+// stopNow stops all books. With sell, those that run are shut down instead, so that each is removed after its sale.
+func (b *Basket) stopNow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, sell bool) error {
+	// All members know the command, but the leader may not have raised the cluster's version yet.
+	if _, err := (&UpgradeChange{Version: strategy.V11}).apply(ctx, tx); err != nil {
+		return err
+	}
+	b.StoppedNow, b.Settings.Selling = true, b.Settings.Selling || sell
+	books, err := b.books(ctx, tx)
+	if err != nil {
+		return err
+	}
+	for _, symbol := range slices.Sorted(maps.Keys(books)) {
+		status := books[symbol].Status
+		if status != strategy.Off && !b.Settings.Selling {
+			status = strategy.Stopping
+		}
+		if err := b.putBook(ctx, tx, symbol, status, books[symbol].Reason); err != nil {
+			return err
+		}
+	}
+	if err = b.stop(ctx, tx, now); err == nil && sell && b.Follow != nil {
+		_, err = b.follow(ctx, tx, now, func(books follow.Books) { b.Follow.SellAll(strategy.ExitManual, now, books) })
+	}
+	return err
+}
+
+// remove removes a basket that has ended. The positions and totals of its books stay.
+func (b *Basket) remove(ctx context.Context, tx sqlite.Tx, now exchange.Micros) error {
+	if b.On() {
+		return fmt.Errorf("%w: it is running: stop it first", ErrConflict)
+	}
+	if err := b.removeEnded(ctx, tx, now); err != nil {
+		return err
+	}
+	books, err := b.books(ctx, tx)
+	if err != nil {
+		return err
+	}
+	if len(books) > 0 {
+		return fmt.Errorf("%w: it has not finished in %s: wait for its positions and orders to end, or use 'hedgehog basket stop %s --sell'",
+			ErrConflict, strings.Join(slices.Sorted(maps.Keys(books)), ", "), b.Name())
+	}
+	if _, err := (&UpgradeChange{Version: strategy.V11}).apply(ctx, tx); err != nil { // as in stopNow
+		return err
+	}
+	b.SecretHash = ""
+	if err := putDocument(ctx, tx, removedDocument+b.Name(), b); err != nil {
+		return err
+	}
+	return deleteBasket(ctx, tx, b.Name())
 }
 
 // stopBaskets stops all baskets for another account, in which they have earned nothing.

@@ -19,6 +19,7 @@ import (
 const (
 	basketDocument  = "basket:"
 	rankingDocument = "ranking:"
+	removedDocument = "removed basket:" // only for reports, until another basket gets the name
 )
 
 // Basket is a strategy that trades given symbols or the most active ones with one budget, or holds weights of named ones. Each
@@ -32,6 +33,8 @@ type Basket struct {
 	// Revision rises with each change by a user.
 	Revision int64           `json:"revision"`
 	Started  exchange.Micros `json:"started"`
+	// StoppedNow is set from a stop with BasketChange.Now until the next start.
+	StoppedNow bool `json:"stopped_now,omitempty"`
 	// Chosen is the start of the day of the latest choice; 0: there was none since Started.
 	Chosen  exchange.Micros `json:"chosen"`
 	Members []string        `json:"members,omitempty"` // sorted
@@ -193,13 +196,18 @@ func bySymbol[T any](ctx context.Context, q sqlite.Querier, query string, args .
 
 // storedBaskets returns all baskets, sorted by name.
 func storedBaskets(ctx context.Context, q sqlite.Querier) ([]Basket, error) {
+	return basketsIn(ctx, q, basketDocument)
+}
+
+// basketsIn returns the baskets in the documents with a prefix, sorted by name.
+func basketsIn(ctx context.Context, q sqlite.Querier, prefix string) ([]Basket, error) {
 	return sqlite.Collect(ctx, q, func(row sqlite.Scanner) (b Basket, err error) {
 		var text []byte
 		if err = row.Scan(&text); err == nil {
 			err = decode(text, &b)
 		}
 		return b, err
-	}, "SELECT document FROM documents WHERE name GLOB '"+basketDocument+"*' ORDER BY name")
+	}, "SELECT document FROM documents WHERE name GLOB '"+prefix+"*' ORDER BY name")
 }
 
 // fullBaskets returns the names of the baskets that may open no other symbol, sorted.
@@ -234,11 +242,24 @@ type BasketState struct {
 }
 
 // Baskets returns all baskets, sorted by name.
-func (db *DB) Baskets(ctx context.Context) (all []BasketState, err error) {
-	err = db.file.View(ctx, func(q sqlite.Querier) error {
-		baskets, err := storedBaskets(ctx, q)
-		if err != nil {
-			return err
+func (db *DB) Baskets(ctx context.Context) ([]BasketState, error) {
+	return db.basketStates(ctx, basketDocument)
+}
+
+// BasketsWithRemoved returns all baskets, followed by those that were removed. No name occurs twice.
+func (db *DB) BasketsWithRemoved(ctx context.Context) ([]BasketState, error) {
+	return db.basketStates(ctx, basketDocument, removedDocument)
+}
+
+func (db *DB) basketStates(ctx context.Context, prefixes ...string) (all []BasketState, err error) {
+	err = db.file.View(ctx, func(q sqlite.Querier) (err error) {
+		var baskets []Basket
+		for _, prefix := range prefixes {
+			more, err := basketsIn(ctx, q, prefix)
+			if err != nil {
+				return err
+			}
+			baskets = append(baskets, more...)
 		}
 		for _, b := range baskets {
 			s := BasketState{Basket: b}

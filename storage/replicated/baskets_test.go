@@ -410,3 +410,33 @@ func TestCommandsOfBaskets(t *testing.T) {
 		}
 	}
 }
+
+// A trader can propose an order before it has learned of the sale.
+func TestSoldBasketGetsNoPurchaseUntilItsStart(t *testing.T) {
+	l := newBasketLog(t, "A", "B")
+	sale := l.start(replicated.BasketChange{Stop: true, Now: true, Sell: true})
+	if sale.Version() != strategy.V11 || l.start(replicated.BasketChange{Remove: true}).Version() != strategy.V11 {
+		t.Error("nodes of release 0.10 would get the commands")
+	}
+	l.must(sale)
+	l.must(l.start(replicated.BasketChange{KeepStatus: true, Trading: []byte(`{"stop_loss":"0.1"}`)}))
+	l.must(l.start(replicated.BasketChange{Stop: true, Now: true}))
+	if !l.basket().Books["A"].Selling {
+		t.Error("a later change has ended the sale")
+	}
+	l.wantBuy("A", risk.Halted)
+	l.must(l.start(replicated.BasketChange{}))
+	l.must(l.choice("B"))
+	l.wantBuy("B", "")
+}
+
+func TestRestartedBasketFinishesPositionsThatItDoesNotChooseAgain(t *testing.T) {
+	l := newBasketLog(t, "A")
+	l.wantBuy("A", "")
+	l.must(l.start(replicated.BasketChange{Stop: true, Now: true}))
+	l.finish("A")
+	l.refuses(l.start(replicated.BasketChange{Remove: true}), "has not finished in A")
+	l.must(l.start(replicated.BasketChange{}))
+	l.must(l.choice("B"))
+	l.wantBooks("A shutdown, B on")
+}

@@ -50,6 +50,7 @@ var comparedDocuments = []struct {
 }{
 	{signalDocument, comparison{"baskets", func([]byte) (any, error) { return nil, nil }}}, // the id alone makes a signal a duplicate
 	{basketDocument, comparison{"baskets", comparedBasket}},
+	{removedDocument, comparison{"baskets", comparedBasket}},
 	{rankingDocument, comparison{"baskets", decoded[[]basket.Choice]}},
 	{haltDocument, comparison{"halt", comparedHalt}},
 	{limitsDocument, comparison{"limits", decoded[strategy.Limits]}},

@@ -52,7 +52,8 @@ func (h *Halt) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 		}
 	}
 	if h.Level == strategy.HaltSell {
-		if _, err := followAll(ctx, tx, h.Time, func(s *follow.State, books follow.Books) { s.SellAll(h.Time, books) }); err != nil {
+		sell := func(s *follow.State, books follow.Books) { s.SellAll(strategy.ExitHalt, h.Time, books) }
+		if _, err := followAll(ctx, tx, h.Time, sell); err != nil {
 			return Result{}, err
 		}
 	}

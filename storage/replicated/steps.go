@@ -249,6 +249,9 @@ func (c *StepChange) applyLimits(ctx context.Context, tx sqlite.Tx, b *Basket, f
 		return err
 	}
 	rules.Tasks, rules.Floor = b != nil && b.Follow != nil, floor
+	if b != nil && b.StoppedNow { // the trader may not know yet
+		rules.Halt = strategy.HaltBuying
+	}
 	hasPlaces := b != nil && b.Follow == nil
 	if hasPlaces {
 		rules.Basket = new(risk.Basket)

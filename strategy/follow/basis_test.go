@@ -280,7 +280,7 @@ func TestInterruptedReopening(t *testing.T) {
 		"during recovery": {func(a *account) { expire(a, "0.45"); a.Recover(a.books); lower(a) }, "210", true},
 		"flat":            {func(a *account) { expire(a, "0.45"); a.send(0, "A.P=0"); lower(a) }, "300", false},
 		"reversal":        {func(a *account) { expire(a, "-0.45"); lower(a) }, "300", false},
-		"emergency sale":  {func(a *account) { expire(a, "0.45"); a.SellAll(a.now, a.books); a.wait(1); lower(a) }, "300", false},
+		"emergency sale":  {func(a *account) { expire(a, "0.45"); a.SellAll(strategy.ExitHalt, a.now, a.books); a.wait(1); lower(a) }, "300", false},
 	} {
 		a := &account{start(t, follow.Change{Weights: weights("A.P=0.5")}), 5, make(map[string]*strategy.Position)}
 		a.finish()

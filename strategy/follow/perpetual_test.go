@@ -124,7 +124,7 @@ func TestPartialEntryIsNoted(t *testing.T) {
 func TestShortPositionIsClosed(t *testing.T) {
 	for name, cause := range map[string]func(*basket){
 		"dropped symbol": func(b *basket) { b.change(follow.Change{Symbols: []string{"B.P"}}, "1000") },
-		"halt":           func(b *basket) { b.SellAll(b.now, b.books); b.advance() },
+		"halt":           func(b *basket) { b.SellAll(strategy.ExitHalt, b.now, b.books); b.advance() },
 		"flat":           func(b *basket) { b.send(0, "") },
 	} {
 		t.Run(name, func(t *testing.T) {

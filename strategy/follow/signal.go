@@ -246,8 +246,8 @@ func (s *State) Step(step *strategy.Step, books Books) (floor *decimal.Decimal) 
 	return new(m.Task.Cash)
 }
 
-// SellAll takes the emergency sale. It is an exit of all members, also of those that only wait to be bought.
-func (s *State) SellAll(now exchange.Micros, books Books) {
+// SellAll takes the order to sell everything. It is an exit of all members, also of those that only wait to be bought.
+func (s *State) SellAll(reason strategy.ExitReason, now exchange.Micros, books Books) {
 	var symbols []string
 	for _, symbol := range s.all() {
 		m := s.Members[symbol]
@@ -257,7 +257,7 @@ func (s *State) SellAll(now exchange.Micros, books Books) {
 		m.set(decimal.Zero, max(now, m.Time+1), now)
 	}
 	if len(symbols) > 0 {
-		s.own(string(strategy.ExitHalt), symbols, now, books)
+		s.own(string(reason), symbols, now, books)
 	}
 }
 

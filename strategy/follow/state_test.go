@@ -401,7 +401,7 @@ func TestEmergencySaleEndsWaitingPurchases(t *testing.T) {
 	b.work("A")
 	b.send(0, "B=0.5")
 	b.wait(exchange.Minute)
-	b.SellAll(b.now, b.books)
+	b.SellAll(strategy.ExitHalt, b.now, b.books)
 	b.advance()
 	b.wantTasks("A sells to 0, B ends")
 	b.work("A", "B")

@@ -318,3 +318,44 @@ func SellPositions(c *cli.Context, node *api.Client, positions []*api.Position) 
 	explain(c.Context, node, all)
 	return all, orInterrupted(c, errors.Join(failed, errLeft(all)), look)
 }
+
+// AwaitBasketSale is SellPositions for a basket whose sale has been ordered. before are the open positions from before that.
+func AwaitBasketSale(c *cli.Context, node *api.Client, name string, before []*api.Position) ([]Sale, error) {
+	look := "hedgehog basket " + name
+	var closing []*followed
+	// note returns the basket's positions, and follows those that hold something. A buy order can still fill before it is cancelled.
+	note := func(all []*api.Position) []*api.Position {
+		own := slices.DeleteFunc(slices.Clone(all), func(p *api.Position) bool { return p.Book != name })
+		for _, p := range own {
+			if p.Held.Sign() > 0 && !slices.ContainsFunc(closing, func(f *followed) bool { return requestOf(f.before) == requestOf(p) }) {
+				closing = append(closing, &followed{p, p})
+			}
+		}
+		return own
+	}
+	note(before)
+	read, began := sync.OnceValue(func() markets { return readMarkets(c.Context, node) }), time.Now()
+	mayEnd := func(p *api.Position) bool { return time.Since(began) <= usualSale || !read().isHalted(p.Symbol) }
+	errWaiting := errors.New("waiting")
+	stop := command.ShowProgress(c, func() string { return "waiting for the positions of " + name + " to be sold" })
+	err := command.Poll(c.Context, saleTimeout, func(ctx context.Context) error {
+		open, err := node.Positions(ctx, "", false)
+		if slices.ContainsFunc(note(open), mayEnd) {
+			return errWaiting
+		}
+		return err
+	})
+	stop()
+	if errors.Is(err, errWaiting) {
+		err = nil
+	}
+	for i := 0; err == nil && i < len(closing); i++ {
+		err = closing[i].read(c.Context, node)
+	}
+	if err != nil {
+		return nil, orInterrupted(c, fmt.Errorf("the sale was ordered, but its result is unknown: %w; check with: %s", err, look), look)
+	}
+	all := append([]Sale{}, sales(closing, (*followed).held)...)
+	explain(c.Context, node, all)
+	return all, orInterrupted(c, errLeft(all), look)
+}

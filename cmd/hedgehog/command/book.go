@@ -115,6 +115,9 @@ func FormatBook(b strategy.Settings, params Params) string {
 // profit 2.10".
 func FormatBasket(b api.Basket) string {
 	state := map[api.BasketStatus]strategy.Status{api.BasketOn: strategy.On, api.BasketStopping: strategy.Shutdown, api.BasketOff: strategy.Off}[b.Status]
+	if b.StoppedNow && !b.Book.Selling {
+		state = strategy.Off
+	}
 	if b.Cash != nil && b.Value != nil {
 		if state == strategy.Shutdown { // it keeps its coins, so it never finishes
 			state = strategy.Off

@@ -1,0 +1,131 @@
+package basket
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"hedgehog/cmd/hedgehog/account"
+	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/node/api"
+)
+
+// offTimeout is how long the stop command waits for the last orders of a basket that holds nothing.
+const offTimeout = 2 * time.Minute
+
+func stopCommand() *cli.Command {
+	return &cli.Command{
+		Name:      "stop",
+		Usage:     "open nothing more; also sell or remove a basket or portfolio",
+		ArgsUsage: "NAME",
+		Description: "Open buy orders are cancelled. The strategy and the exits keep selling, and the basket is off when its\n" +
+			"last position has ended. A portfolio keeps its coins, and takes only signals that lower a weight.\n\n" +
+			"With --now, positions keep their sell orders and exits, but the strategy and signals no longer sell them.\n\n" +
+			"--sell sells them at the market price and waits. The sale continues if a node fails or you interrupt the command.\n" +
+			"A portfolio's weights become 0. The exit code is 1 if more than dust is left. Examples:\n\n" +
+			"  hedgehog basket stop trend\n" +
+			"  hedgehog basket stop trend --sell --remove",
+		Flags: command.ClientFlags(command.DryRunFlag(),
+			&cli.BoolFlag{Name: "now", Usage: "do not let the strategy finish its positions", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "sell", Usage: "also sell the positions at the market price", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "remove", Usage: "then remove it, unless it holds a position; its profit stays in the history", DisableDefaultText: true}),
+		Action: stop,
+	}
+}
+
+// stopped is the result of the stop command.
+type stopped struct {
+	api.Basket
+	Sales   []account.Sale `json:"sales,omitzero"`
+	Removed bool           `json:"removed,omitempty"`
+}
+
+func stop(c *cli.Context) error {
+	name, err := requireName(c)
+	if err != nil {
+		return err
+	}
+	node, err := command.Client(c)
+	if err != nil {
+		return err
+	}
+	sell, remove := c.Bool("sell"), c.Bool("remove")
+	var before []*api.Position
+	if sell {
+		if before, err = node.Positions(c.Context, "", false); err != nil {
+			return err
+		}
+	}
+	var notes []string
+	if remove {
+		notes = []string{"--remove then removes " + name + ", unless it holds a position"}
+	}
+	var s stopped
+	s.Basket, err = command.Apply(c, node, func(node *api.Client) (api.Basket, error) {
+		if sell || c.Bool("now") {
+			return node.StopBasketNow(c.Context, name, api.BasketStop{Sell: sell})
+		}
+		return node.StopBasket(c.Context, name)
+	}, notes...)
+	if err != nil {
+		return err
+	}
+	if sell {
+		s.Sales, err = account.AwaitBasketSale(c, node, name, before)
+	}
+	if err == nil && (sell || remove) {
+		err = awaitOff(c, node, &s.Basket)
+	}
+	if err == nil && remove {
+		err = node.RemoveBasket(c.Context, name)
+		s.Removed = err == nil
+	}
+	return errors.Join(command.Print(c, s, s.write), err)
+}
+
+// awaitOff waits until a stopped basket is off, and updates it. It does not wait while the basket holds a position.
+func awaitOff(c *cli.Context, node *api.Client, b *api.Basket) error {
+	defer command.ShowProgress(c, func() string { return "waiting until its orders have ended" })()
+	return command.Poll(c.Context, offTimeout, func(ctx context.Context) error {
+		all, err := node.Baskets(ctx)
+		at := slices.IndexFunc(all, func(other api.Basket) bool { return other.Name == b.Name })
+		if at < 0 {
+			return err
+		}
+		all[at].Effects = b.Effects
+		*b = all[at]
+		if b.Status != api.BasketStopping {
+			return nil
+		}
+		open, err := node.Positions(ctx, "", false)
+		if err != nil || slices.ContainsFunc(open, func(p *api.Position) bool { return p.Book == b.Name && p.Held.Sign() > 0 }) {
+			return err
+		}
+		return fmt.Errorf("orders of %s may still be open after %s: see hedgehog basket %[1]s, and try again", b.Name, offTimeout)
+	})
+}
+
+func (s *stopped) write(w io.Writer) {
+	for _, sale := range s.Sales {
+		_, _ = fmt.Fprintf(w, "%s: %s\n", sale.Symbol, sale)
+	}
+	state := "buys nothing more, and is off when its last position has ended; to follow it: hedgehog basket"
+	switch {
+	case s.Removed:
+		state = "is removed; its profit stays in the history"
+	case s.Status == api.BasketOff:
+		state = "is off"
+	case s.Book.Selling:
+		state = "buys nothing more, and keeps trying to sell; to follow it: hedgehog basket"
+	case s.StoppedNow:
+		state = "is stopped, and its positions keep their orders and exits; to see them: hedgehog positions"
+	case s.Cash != nil:
+		state = "opens nothing more and keeps its positions; to close them: hedgehog signal " + s.Name + " flat"
+	}
+	_, _ = fmt.Fprintln(w, s.Name, state)
+}
