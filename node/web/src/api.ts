@@ -211,6 +211,9 @@ export const startBasket = (name: string, what: BasketChange) =>
 export const changeBasket = (name: string, what: BasketSettings) =>
   proposal<Basket>("PATCH", `/baskets/${encodeURIComponent(name)}`, what);
 export const stopBasket = (name: string) => proposal<Basket>("POST", `/baskets/${encodeURIComponent(name)}/stop`);
+export const stopBasketNow = (name: string, sell: boolean) =>
+  proposal<Basket>("POST", `/baskets/${encodeURIComponent(name)}/stop-now`, { sell });
+export const removeBasket = (name: string) => call<unknown>("DELETE", `/baskets/${encodeURIComponent(name)}`);
 export const signals = (name: string) =>
   call<SignalRecord[]>("GET", `/baskets/${encodeURIComponent(name)}/signals`).then(data);
 export const newSecret = (name: string) =>

@@ -2,6 +2,7 @@
 
 import type { Basket, BasketChange, Book, Settings } from "./api.gen";
 import { differing } from "./draft";
+import { assetsOf, isPerpetual } from "./format";
 import { hasWeights } from "./portfolio/draft";
 
 /** The text of the fields that only baskets have. */
@@ -21,6 +22,18 @@ export const namesOf = (text: string) =>
     .toUpperCase()
     .split(/[\s,;]+/)
     .filter(Boolean);
+
+/** Returns the symbols in a list of assets or symbols. Assets get the quote asset of the list's symbols, or else the usual one. */
+export function symbolsOf(text: string, usual: string): string[] {
+  const names = namesOf(text.replace(/[/_]/g, ""));
+  const quotes = names.map((name) => assetsOf(name, usual)[1]);
+  // WBTC looks like a symbol in BTC, which it is only if that is the list's quote asset.
+  const isQuote = (q: string) =>
+    q !== "" && (q === usual || !/^(BTC|ETH|BNB)$/.test(q) || quotes.every((other) => other === q));
+  const quote = quotes.find(isQuote) ?? usual;
+  const complete = (name: string) => (isPerpetual(name) ? `${name.slice(0, -2)}${quote}.P` : name + quote);
+  return [...new Set(names.map((name, i) => (isQuote(quotes[i]!) ? name : complete(name))))];
+}
 
 export const countFault = (text: string) =>
   /^\s*[1-9]\d{0,5}\s*$/.test(text) ? "" : "Enter a whole number of 1 or more.";

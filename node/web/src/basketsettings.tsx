@@ -1,16 +1,17 @@
-// The dialogs to start, change and stop a basket.
+// The dialogs to start and change a basket.
 
 import { useState } from "preact/hooks";
 import * as api from "./api";
 import type { Basket, Strategy } from "./api.gen";
 import { BasketDialog } from "./basketdialog";
-import { countFault, namesOf, needsStart, type Rule, ruleChange, ruleOf } from "./basketdraft";
+import { countFault, namesOf, needsStart, type Rule, ruleChange, ruleOf, symbolsOf } from "./basketdraft";
 import { changesOf, type Draft, draftOf, faultsOf, settingsOf } from "./draft";
 import { assetsOf, isPerpetual } from "./format";
 import { hasWeights, kindOf } from "./portfolio/draft";
 import { PortfolioForm } from "./portfolio/form";
 import { useScriptExits } from "./start/exits";
 import { BookFields, Loaded } from "./start/fields";
+import { BasketOutlook, type Period } from "./start/outlook";
 import { confirm, Input, Notice, openDialog } from "./ui";
 
 /** A basket that was tested in the workbench. */
@@ -19,6 +20,7 @@ interface Tested {
   draft: Draft;
   symbols: string[];
   hold: number;
+  period: Period;
   /** A draft of a script. save stores it and returns its version, and open shows that. */
   unsaved?: { source: string; save: () => Promise<string>; open: (id: string) => Promise<void> };
 }
@@ -48,22 +50,6 @@ function open(start: boolean, name: string | undefined, tested?: Tested): void {
       }}
     </Loaded>
   ));
-}
-
-/** Asks for confirmation, and then lets a basket finish. */
-export function stopBasket(b: Basket): void {
-  const { name } = b;
-  confirm({
-    title: `Finish ${kindOf(b)} ${name}?`,
-    text: hasWeights(b)
-      ? "It stops buying and keeps its positions. Exits, and signals that lower a weight, still sell."
-      : "It stops buying, and runs until its positions have closed as planned.",
-    action: "Finish",
-    run: async (send) => {
-      await send(api.stopBasket(name));
-      return `The ${kindOf(b)} ${name} is finishing`;
-    },
-  });
 }
 
 /** Asks for confirmation, and then shuts down the book of a basket in a symbol, which is no member from then on. */
@@ -123,41 +109,49 @@ function BasketForm({
   };
   const declared = useScriptExits(strategy, draft, book?.script_exits, tested?.unsaved?.source);
   const field = (key: keyof Rule) => ({ value: rule[key], set: (text: string) => setRule({ ...rule, [key]: text }) });
+  const valid = faultsOf(strategy, draft).length === 0 && !symbolsFault && !countFault(rule.hold);
+  const quote = rule.quote.trim().toUpperCase();
   const members = (
     <>
       <h3>Which symbols</h3>
-      {(given || !basket) && (
+      <div class="fields">
+        {(given || !basket) && (
+          <Input
+            label="Symbol list"
+            help={
+              basket
+                ? "A symbol that you remove keeps its position and its exits."
+                : "Such as BTC, ETH, SOL. Leave it empty for the most active ones."
+            }
+            error={given ? symbolsFault : ""}
+            {...field("symbols")}
+          />
+        )}
+        {!given && (
+          <Input
+            label="Symbols"
+            help="How many of the most active symbols."
+            decimal
+            error={symbolsFault}
+            {...field("top")}
+          />
+        )}
         <Input
-          label="Symbol list"
-          help={
-            basket
-              ? "A symbol that you remove keeps its position and its exits."
-              : "Such as BTC, ETH, SOL. Leave it empty for the most active ones."
-          }
-          error={given ? symbolsFault : ""}
-          {...field("symbols")}
-        />
-      )}
-      {!given && (
-        <Input
-          label="Symbols"
-          help="How many of the most active symbols."
+          label="Max positions"
+          help="How many symbols can be held at once. Each gets an equal share of the budget."
           decimal
-          error={symbolsFault}
-          {...field("top")}
+          error={countFault(rule.hold)}
+          {...field("hold")}
         />
-      )}
-      <Input
-        label="Max positions"
-        help="How many symbols can be held at once. Each gets an equal share of the budget."
-        decimal
-        error={countFault(rule.hold)}
-        {...field("hold")}
-      />
-      <Input label="Quote asset" help="The currency of the symbols and the budget." {...field("quote")} />
-      {!given && (
-        <Input label="Exclude" help="Assets or symbols that it never buys, such as WBTC, PAXG." {...field("without")} />
-      )}
+        <Input label="Quote asset" help="The currency of the symbols and the budget." {...field("quote")} />
+        {!given && (
+          <Input
+            label="Exclude"
+            help="Assets or symbols that it never buys, such as WBTC, PAXG."
+            {...field("without")}
+          />
+        )}
+      </div>
       {tested?.unsaved && <Notice>Starting also saves the draft as a new version.</Notice>}
       {basket && !start && !given && needsStart(basket, change) && (
         <Notice>Saving also selects the symbols again.</Notice>
@@ -171,9 +165,21 @@ function BasketForm({
       basket={basket}
       start={start}
       change={change}
-      valid={faultsOf(strategy, draft).length === 0 && !nameFault && !symbolsFault && !countFault(rule.hold)}
+      valid={valid && !nameFault}
       unsaved={tested?.unsaved}
-      outlook={members}
+      outlook={
+        <BasketOutlook
+          symbols={symbolsOf(rule.symbols, quote)}
+          quote={quote}
+          slots={Number(rule.hold) || 1}
+          draft={draft}
+          valid={valid}
+          declared={declared}
+          changes={book ? changesOf(strategy, book, draft).list : []}
+          source={tested?.unsaved?.source}
+          period={tested?.period}
+        />
+      }
     >
       <BookFields
         strategies={strategies}
@@ -182,7 +188,8 @@ function BasketForm({
         set={setDraft}
         fixed={basket !== undefined}
         perpetual={isPerpetual(first)}
-        quote={rule.quote.trim().toUpperCase()}
+        quote={quote}
+        below={members}
         beside={
           !basket && (
             <Input

@@ -72,5 +72,6 @@ export function acceptance(action: string, { effects }: DryRun): string {
   const [verb] = action.split(" ");
   const selling = effects.books.filter((b) => b.sells);
   if (selling.length === 0) return `${verb} anyway`;
+  if (/\b(sell|close)$/i.test(action)) return `${action} now`;
   return `${verb} and ${selling.every((b) => isPerpetual(b.symbol)) ? "close" : "sell"}`;
 }

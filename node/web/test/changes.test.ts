@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { Basket, Book, Effect, Param, Strategy } from "../src/api.gen";
-import { isEmpty, needsStart, ruleChange, ruleOf, stoppedIn } from "../src/basketdraft";
+import { isEmpty, needsStart, ruleChange, ruleOf, stoppedIn, symbolsOf } from "../src/basketdraft";
 import { changesOf, draftOf, draftOver, exits, hintOf, inherited, withCommon, withTested } from "../src/draft";
 import { acceptance, linesOf, warnsAnew } from "../src/effects";
 import * as portfolio from "../src/portfolio/draft";
@@ -179,3 +179,10 @@ describe("a forecast", () => {
     expect(acceptance("Start with play money", of({ concerns: ["looser_stop"] }))).toBe("Start anyway");
   });
 });
+
+test.each([
+  ["btc, ETH;wbtc btc/usdt", "BTCUSDT ETHUSDT WBTCUSDT"],
+  ["SOL, BTC/EUR", "SOLEUR BTCEUR"],
+  ["ETHBTC, SOLBTC", "ETHBTC SOLBTC"],
+  ["btc.p, ETHUSDT.P", "BTCUSDT.P ETHUSDT.P"],
+])("the list %s has the symbols %s", (text, want) => expect(symbolsOf(text, "USDT").join(" ")).toBe(want));

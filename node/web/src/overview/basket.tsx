@@ -2,14 +2,16 @@
 
 import { useState } from "preact/hooks";
 import type { Basket, BasketCandidate, BasketMember } from "../api.gen";
-import { changeBasket, startBasket, stopBasket } from "../basketsettings";
+import { basketItems } from "../basketactions";
+import { changeBasket, startBasket } from "../basketsettings";
 import { compact, count, money, stamp } from "../format";
+import { holds } from "../orders";
 import { hasWeights } from "../portfolio/draft";
 import { Portfolio } from "../portfolio/view";
 import { now } from "../store";
-import { Button, type Column, DialogForm, Nothing, openDialog, Search, SymbolName, Table } from "../ui";
+import { Button, type Column, DialogForm, Menu, Nothing, openDialog, Search, SymbolName, Table } from "../ui";
 import { showWhy } from "../why";
-import { baskets } from "./data";
+import { baskets, positions } from "./data";
 
 export const memberStates: Record<BasketMember["state"], string> = {
   open: "Has a position",
@@ -44,6 +46,7 @@ export function showMembers(name: string): void {
 
 function Buttons({ basket }: { basket: Basket }) {
   const { name, status } = basket;
+  const holding = positions.value?.filter((p) => p.book === name && holds(p)).length ?? 0;
   return (
     <>
       <Button large need="trade" onClick={() => (status === "on" ? changeBasket : startBasket)(name)}>
@@ -52,11 +55,7 @@ function Buttons({ basket }: { basket: Basket }) {
       <Button large onClick={() => showWhy(name)}>
         Why?
       </Button>
-      {status === "on" && (
-        <Button large need="trade" onClick={() => stopBasket(basket)}>
-          Finish…
-        </Button>
-      )}
+      <Menu label={`More for ${name}`} class="button large" button="More" items={basketItems(basket, holding)} />
     </>
   );
 }

@@ -25,6 +25,8 @@ export interface StrategyRow extends Common {
 export interface BasketRow extends Common {
   basket: Basket;
   members: StrategyRow[];
+  /** Whether only its profit is left. The basket then has no settings. */
+  removed: boolean;
 }
 
 export type Row = StrategyRow | BasketRow;
@@ -59,8 +61,8 @@ export function rowsOf(active: SymbolStatus[], profits: Profit[], baskets: Baske
     if (!rows.has(keyOf(p)) && (p.cycles > 0 || p.open_positions > 0)) addRow(p.symbol, p.book);
   }
 
-  const basketRows = baskets.map((basket): BasketRow => {
-    const own = profits.filter((p) => belongsTo(basket, p));
+  const fold = (basket: Basket, among: Profit[], removed: boolean): BasketRow => {
+    const own = among.filter((p) => belongsTo(basket, p));
     // The present members by rank, and then the former ones.
     const keys = new Set([...basket.members, ...own].map(({ symbol }) => keyOf({ symbol, book: basket.name })));
     for (const { symbol } of basket.members)
@@ -69,15 +71,32 @@ export function rowsOf(active: SymbolStatus[], profits: Profit[], baskets: Baske
     for (const key of keys) rows.delete(key);
     const sum = { ...sumOf(own), budget: basket.budget, holding: members.reduce((n, m) => n + m.sum.holding, 0) };
     const protection = worst(members.map((m) => m.protection));
-    return { key: basket.name, name: basket.name, quote: basket.quote, basket, members, sum, protection };
-  });
+    const key = removed ? `${basket.name} in ${basket.quote}` : basket.name;
+    return { key, name: basket.name, quote: basket.quote, basket, members, sum, protection, removed };
+  };
+  const basketRows = baskets.map((basket) => fold(basket, profits, false));
+  const bookless = (p: Profit) => rows.has(keyOf(p)) && !rows.get(keyOf(p))?.book;
+  const left = profits.filter(
+    (p) => bookless(p) && sign(p.budget) === 0 && p.open_positions === 0 && p.book !== "manual",
+  );
+  const removedRows = removedIn(left).map((basket) => fold(basket, left, true));
 
   const stopped = (r: StrategyRow) => Number((r.book?.status ?? "off") === "off");
   const budget = (r: StrategyRow) => Number(r.book?.budget ?? 0);
   const others = [...rows.values()].sort(
     (a, b) => stopped(a) - stopped(b) || budget(b) - budget(a) || (a.key < b.key ? -1 : 1),
   );
-  return [...basketRows, ...others];
+  return [...basketRows, ...others, ...removedRows];
+}
+
+/** Returns a basket for each name that has left profits in several symbols. Otherwise a removal would turn one row into many. */
+function removedIn(left: Profit[]): Basket[] {
+  const all = new Map<string, Basket>();
+  for (const { book: name, quote_asset: quote } of left) {
+    const known: Partial<Basket> = { name, quote, status: "off", budget: "0", members: [] };
+    all.set(`${name} ${quote}`, known as Basket);
+  }
+  return [...all.values()].filter((b) => left.filter((p) => belongsTo(b, p)).length > 1);
 }
 
 /** Returns the strategies whose symbol or name has a text, also those in baskets. BTC/USDT finds BTCUSDT. */

@@ -2,8 +2,8 @@
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { BasketMember } from "../api.gen";
-import { stoppedIn } from "../basketdraft";
-import { changeBasket, startBasket, stopBasket } from "../basketsettings";
+import { basketItems } from "../basketactions";
+import { startBasket } from "../basketsettings";
 import { add, multiply, sign } from "../decimal";
 import { price, rough, share } from "../format";
 import { hasWeights, kindOf } from "../portfolio/draft";
@@ -118,8 +118,9 @@ function changeOf(r: Row): number | undefined {
 const budgetOf = (r: Row) =>
   "basket" in r ? add(r.basket.budget, r.basket.added ?? "0") : (r.book?.budget ?? r.sum.budget);
 
-/** Returns the status of a row as that of a book. A basket that is stopping sells as planned. */
+/** Returns the status of a row as that of a book. A basket that is stopping sells as planned, unless it was stopped at once. */
 function statusOf(r: Row) {
+  if ("basket" in r && r.basket.stopped_now) return r.basket.book.selling && r.sum.holding > 0 ? "stopping" : "off";
   return "basket" in r
     ? ({ on: "on", stopping: "shutdown", off: "off" } as const)[r.basket.status]
     : (r.book?.status ?? "off");
@@ -213,7 +214,15 @@ function Name({ row: r, open, toggle }: { row: Row; open: boolean; toggle: (key:
       {"basket" in r ? (
         <button type="button" class="sign fold" aria-expanded={open} onClick={() => toggle(r.key)}>
           <Icon name={open ? "down" : "right"} class="dim" />
-          <b>{hasWeights(r.basket) ? "Portfolio" : r.basket.symbols ? "Basket" : `Top ${r.basket.top}`}</b>{" "}
+          <b>
+            {r.removed
+              ? "Removed"
+              : hasWeights(r.basket)
+                ? "Portfolio"
+                : r.basket.symbols
+                  ? "Basket"
+                  : `Top ${r.basket.top}`}
+          </b>{" "}
           <span class="unseen">{hasWeights(r.basket) ? r.name : `basket ${r.name}`}</span>
         </button>
       ) : (
@@ -242,6 +251,7 @@ function Price({ row: r }: { row: Row }) {
 
 function Day({ row: r }: { row: Row }) {
   if ("basket" in r) {
+    if (r.removed) return <Nothing />;
     return (
       <button type="button" class="link" onClick={() => showMembers(r.name)}>
         {hasWeights(r.basket) ? "Weights" : `${r.basket.open} of ${r.basket.hold}`}
@@ -331,7 +341,7 @@ function Owner({ symbol }: { symbol: string }) {
 function Actions({ row: r }: { row: Row }) {
   const small = "button quiet square small";
   if (!("basket" in r)) return <StrategyMenu row={r} class={small} />;
-  const on = r.basket.status === "on";
+  if (r.removed) return null;
   return (
     <Menu
       label={`Actions for ${kindOf(r.basket)} ${r.name}`}
@@ -340,18 +350,7 @@ function Actions({ row: r }: { row: Row }) {
         hasWeights(r.basket)
           ? { name: "Weights", help: "Allocation, signals and webhook URL", run: () => showMembers(r.name) }
           : { name: "Symbols", help: "Included and excluded symbols", run: () => showMembers(r.name) },
-        stoppedIn(r.basket, status.value?.symbols).length > 0 && {
-          name: "Start…",
-          need: "trade",
-          run: () => startBasket(r.name),
-        },
-        { name: "Settings…", need: "trade", run: () => changeBasket(r.name) },
-        on && {
-          name: "Finish",
-          help: hasWeights(r.basket) ? "Stop entering, keep positions" : "Stop buying, sell as planned",
-          need: "trade",
-          run: () => stopBasket(r.basket),
-        },
+        ...basketItems(r.basket, r.sum.holding),
       ]}
     />
   );

@@ -15,7 +15,7 @@ import { byHand, inPortfolio } from "./plan";
 type Items = (MenuItem | false)[];
 
 /** Returns the name of the action that closes a strategy's positions. */
-function closing(symbol: string, running: boolean): string {
+export function closing(symbol: string, running: boolean): string {
   const verb = isPerpetual(symbol) ? "Close" : "Sell";
   return running ? `Stop and ${verb.toLowerCase()}` : verb;
 }
@@ -63,9 +63,9 @@ export function strategyItems(symbol: string, b: Book, holding: number): Items {
   ];
 }
 
-/** Opens a strategy in the workbench, with the symbol and its settings there. */
-export function backtest(symbol: string, b: Book): void {
-  writeSetup({ ...readSetup(), symbol, symbols: [], common: ownCommonOf(b) });
+/** Opens a strategy in the workbench, with the symbol and its settings there, alone or in a basket. */
+export function backtest(symbol: string, b: Book, basket?: { symbols: string[]; hold: number }): void {
+  writeSetup({ ...readSetup(), symbol, symbols: [], ...basket, common: ownCommonOf(b) });
   writeDraft(b.strategy, { ...readDraft(b.strategy), params: b.params ?? {} });
   location.hash = strategyPath(b.strategy);
 }

@@ -150,6 +150,8 @@ interface BookProps {
   beside?: ComponentChildren;
   /** What the parameters amount to, shown below them. */
   preview?: ComponentChildren;
+  /** The fields below the budget. */
+  below?: ComponentChildren;
   /** Whether the symbol is a perpetual, which has a leverage. */
   perpetual?: boolean;
   /** The quote asset, and how much of it is free. */
@@ -208,6 +210,7 @@ export function BookFields(p: BookProps) {
         {input("common", reinvest)}
         {p.perpetual && input("common", leverage)}
       </div>
+      {p.below}
       {strategy.params.length > 0 && (
         <>
           <h3>Settings</h3>

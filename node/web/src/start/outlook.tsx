@@ -1,7 +1,8 @@
 // The consequences of a strategy's settings: how they did in the past, and what a loss costs.
 
 import { CrosshairMode, LineSeries } from "lightweight-charts";
-import { useState } from "preact/hooks";
+import type { ComponentChildren } from "preact";
+import { useMemo, useState } from "preact/hooks";
 import * as api from "../api";
 import type { BacktestChart, BacktestRequest, History, ScriptExits } from "../api.gen";
 import { plain, token, useChart } from "../chart";
@@ -12,11 +13,13 @@ import { addProfit } from "../profitchart";
 import { overview } from "../store";
 import { Button, Change, Empty, Loading, Meter, Notice } from "../ui";
 import { certaintyOf, isAssumption } from "../workbench/caveats";
+import { DownloadButton, DownloadState } from "../workbench/data";
 import { Assumptions, Flaws } from "../workbench/figures";
 import { Gaps } from "../workbench/gaps";
-import { available } from "../workbench/history";
+import { available, symbolsIn, useHistory } from "../workbench/history";
 import { useLoaded } from "../workbench/load";
 import { preview } from "../workbench/requests";
+import { wholeOf } from "../workbench/whole";
 import { part } from "../workbench/words";
 import { byHand, curvesOf, stopOf, testDays, testedOn } from "./plan";
 
@@ -36,12 +39,68 @@ interface Props {
   period: Period | undefined;
 }
 
-export function Outlook({ symbol, draft, valid, declared, changes, source, period }: Props) {
+export function Outlook(p: Props) {
+  const { symbol, draft } = p;
   const history = useLoaded(byHand(draft) ? null : symbol, () => api.history(symbol), {
     again: (h) => (h?.download?.state === "running" ? 500 : 0),
   });
   const known = history.data?.symbol === symbol ? history.data : null;
   const on = known && known.download?.state !== "running" ? testedOn(available(known)) : null;
+  const absent =
+    known && !on ? (
+      <NoHistory history={known} minutes={minutesOf(draft)} changed={history.reload} />
+    ) : (
+      !byHand(draft) && <Loading />
+    );
+  return <Consequences {...p} quote={assets(symbol)[1]} slots={1} on={on} failure={history.error} absent={absent} />;
+}
+
+const minutesOf = (draft: Draft) => Math.min(15, Number(draft.params.minutes ?? 15));
+
+/** Outlook for a basket. It has no symbols if it trades the most active ones. */
+export function BasketOutlook({ symbols, ...p }: Omit<Props, "symbol"> & Shares & { symbols: string[] }) {
+  const history = useHistory(symbols[0] ?? "", symbols);
+  const symbol = history.known?.symbol ?? symbols[0] ?? "";
+  const each = history.all.map((h) => testedOn(available(h)));
+  const lacking = history.all.filter((_, i) => !each[i] || (!each[i].candles && each.some((on) => on?.candles)));
+  const ready = each[0] && lacking.length === 0 && history.download?.state !== "running";
+  const on = ready ? { ...each[0], symbols: history.all.map((h) => h.symbol), hold: p.slots } : null;
+  const request = { symbol, minutes: minutesOf(p.draft), from_us: Date.now() * 1000 - testDays * dayUS };
+  const absent =
+    symbols.length === 0 ? (
+      <Notice title="No backtest">
+        Enter a symbol list to see one here. For the most active symbols, use <code>hedgehog backtest --top</code>.
+      </Notice>
+    ) : lacking.length > 0 ? (
+      <Empty title={`No history for ${symbolsIn(lacking)} yet`}>
+        <DownloadButton history={history} request={request} only={lacking}>
+          Download {testDays} days
+        </DownloadButton>
+        {history.download?.state !== "done" && <DownloadState history={history} />}
+      </Empty>
+    ) : (
+      <Loading />
+    );
+  return <Consequences {...p} symbol={symbol} on={on} failure={history.error} absent={absent} />;
+}
+
+interface Shares {
+  quote: string;
+  /** The number of equal parts of the budget. */
+  slots: number;
+}
+
+interface Basis {
+  /** What the backtest runs on, or null if there is none. */
+  on: Partial<BacktestRequest> | null;
+  /** Why the history is not known, or "". */
+  failure: string;
+  /** What stands in the place of a missing backtest. */
+  absent: ComponentChildren;
+}
+
+function Consequences(p: Props & Shares & Basis) {
+  const { symbol, draft, valid, changes, source, period, on } = p;
   const request: BacktestRequest = {
     symbol,
     ...on,
@@ -54,8 +113,9 @@ export function Outlook({ symbol, draft, valid, declared, changes, source, perio
   const test = useLoaded(on && valid ? JSON.stringify(request) : null, (signal) => preview(request, signal), {
     pause: 300,
   });
-  const error = history.error || test.error || test.data?.findings.find((f) => f.severity === "error")?.message;
-  const chart = on && !error && test.data?.result.symbol === symbol ? test.data : null;
+  const error = p.failure || test.error || test.data?.findings.find((f) => f.severity === "error")?.message;
+  const whole = useMemo(() => test.data && wholeOf(test.data), [test.data]);
+  const chart = on && !error && whole?.result.symbol === symbol ? whole : null;
   return (
     <>
       <h3>
@@ -68,14 +128,8 @@ export function Outlook({ symbol, draft, valid, declared, changes, source, perio
         <Backtest chart={chart} old={test.busy || !valid} />
       ) : error ? (
         <Notice title="No backtest">{sentence(error)}</Notice>
-      ) : known && !on ? (
-        <NoHistory
-          history={known}
-          minutes={Math.min(15, Number(draft.params.minutes ?? 15))}
-          changed={history.reload}
-        />
       ) : (
-        !byHand(draft) && <Loading />
+        p.absent
       )}
       <div class="risk">
         {changes.length > 0 && (
@@ -85,7 +139,7 @@ export function Outlook({ symbol, draft, valid, declared, changes, source, perio
             ))}
           </ul>
         )}
-        <Loss draft={draft} declared={declared} symbol={symbol} chart={chart} />
+        <Loss {...p} chart={chart} />
         <WhoseMoney />
       </div>
     </>
@@ -200,16 +254,10 @@ function setsStops({ result: { settings }, trades }: BacktestChart): boolean {
 }
 
 /** Says what the stop-loss costs. The chart of the backtest, if there is one, tells the fee and a script's own stops. */
-function Loss({
-  draft,
-  declared,
-  symbol,
-  chart,
-}: Pick<Props, "draft" | "declared" | "symbol"> & { chart: BacktestChart | null }) {
+function Loss({ draft, declared, symbol, quote, slots, chart }: Props & Shares & { chart: BacktestChart | null }) {
   const [stop, budget] = [stopOf(draft, declared), numberOf(draft.common.budget ?? "")];
-  const quote = assets(symbol)[1];
   const costs = (fall: number, leverage = 1) => {
-    const cost = Number(budget) * leverage * (fall + 2 * Number(chart?.result.commission ?? 0));
+    const cost = (Number(budget) / slots) * leverage * (fall + 2 * Number(chart?.result.commission ?? 0));
     return `costs about ${rough(cost.toFixed(cost >= 10 ? 0 : 8), quote)} ${quote}`;
   };
   if (isPerpetual(symbol)) {
@@ -244,7 +292,8 @@ function Loss({
   if (budget === null) return null;
   return (
     <Notice icon="shield" title={`One stop-loss ${costs(Number(stop))}`}>
-      {percent(stop)} of the budget if all is invested, plus fees. A sudden fall can cost more.
+      {percent(stop)} of {slots > 1 ? "one symbol's share" : "the budget"} if all is invested, plus fees. A sudden fall
+      can cost more.
     </Notice>
   );
 }

@@ -58,8 +58,16 @@ function start(t: Trial, started: (id: string) => void): void {
     save: async () => (await requests.addStrategy(t.name, t.source!)).name,
     open: (id: string) => openSaved(t, id),
   };
+  const period = { from_us: from, to_us: to, ...(t.request.slippage && { slippage: t.request.slippage }) };
   if (symbols.length > 0) {
-    startBasket(undefined, { strategy: t.strategy, draft: t.draft, symbols, hold, ...(t.unsaved && { unsaved }) });
+    startBasket(undefined, {
+      strategy: t.strategy,
+      draft: t.draft,
+      symbols,
+      hold,
+      period,
+      ...(t.unsaved && { unsaved }),
+    });
     return;
   }
   startStrategy({
@@ -69,7 +77,7 @@ function start(t: Trial, started: (id: string) => void): void {
       draft: t.draft,
       moved: t.moved,
       ...(t.unsaved && { unsaved }),
-      period: { from_us: from, to_us: to, ...(t.request.slippage && { slippage: t.request.slippage }) },
+      period,
       started: async (id, placed) => {
         await (t.unsaved ? openSaved(t, id) : loadCatalog());
         liveChoice.value = placed;

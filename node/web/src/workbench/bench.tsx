@@ -9,7 +9,7 @@ import { Chooser } from "./chooser";
 import { Comparison } from "./comparison";
 import { Data, DownloadButton, DownloadState } from "./data";
 import { Fetching } from "./gaps";
-import { missingHistory, requestFor } from "./history";
+import { available, missingHistory, requestFor, symbolsIn } from "./history";
 import { KeptList, useKeptList } from "./kept";
 import { LiveTrading } from "./live";
 import { MarketChoice } from "./market";
@@ -19,6 +19,7 @@ import { Search } from "./search";
 import { Settings } from "./settings";
 import { type Tab, tab, tabs } from "./tab";
 import { type Subject, type Trial, useTrial } from "./trial";
+import { wholeOf } from "./whole";
 import { kindName, periodText } from "./words";
 
 /** kept is set if the address is that of kept backtests. It has the ids of those to compare. */
@@ -62,7 +63,7 @@ export function Bench({ kept, ...subject }: Subject & { kept: string[] | undefin
             <Button
               kind="quiet"
               need="trade"
-              disabled={!t.valid || t.market.rows.length === 0}
+              disabled={!t.valid || t.market.rows.length === 0 || t.market.lacking.length > 0}
               onClick={() => keep(t, () => show("Saved"))}
             >
               Save result
@@ -92,7 +93,7 @@ export function Bench({ kept, ...subject }: Subject & { kept: string[] | undefin
 /** The latest backtest, and why there is none or no newer one. */
 function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void }) {
   const { preview, market } = t;
-  const { history, setup } = market;
+  const { history, setup, lacking } = market;
   const state = history.download?.state;
   const download = (state === "running" || state === "failed") && <DownloadState history={history} />;
   const reason = !t.runs
@@ -117,7 +118,7 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
       );
     if (history.error)
       return (
-        <Empty title={`No history for ${setup.symbol}`}>
+        <Empty title={`No history for ${setup.symbols.join(", ") || setup.symbol}`}>
           <p class="soft" role="alert">
             {history.error}
           </p>
@@ -125,19 +126,21 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
       );
     if (!history.known) return <Loading />;
     // A download stays in view until it ends, even if its first rows are stored.
-    if (state === "running") return <Empty title={`Downloading history for ${setup.symbol}`}>{download}</Empty>;
-    if (!market.rows.some((r) => r.to_us >= setup.from && r.from_us < (setup.to || Infinity))) {
-      const when = market.rows.length > 0 ? "in this period" : "yet";
+    if (state === "running")
+      return <Empty title={`Downloading history for ${history.download?.symbol}`}>{download}</Empty>;
+    if (lacking.length > 0) {
+      const unlisted = symbolsIn(lacking.filter((h) => !h.listed));
+      const when = lacking.flatMap(available).some(market.ofKind) ? "in this period" : "yet";
       return (
-        <Empty title={`This node has no ${market.data} of ${setup.symbol} ${when}`}>
+        <Empty title={`This node has no ${market.data} of ${symbolsIn(lacking)} ${when}`}>
           <p class="soft">
-            {history.known.listed
+            {unlisted === ""
               ? "Download them, or drop files onto the page."
-              : "Its exchange does not list the symbol. Drop files onto the page."}
+              : `Its exchange does not list ${setup.symbols.length > 0 ? unlisted : "the symbol"}. Drop files onto the page.`}
           </p>
           {download}
           <div class="row">
-            <DownloadButton history={history} request={requestFor(setup, t.minutes)}>
+            <DownloadButton history={history} request={requestFor(setup, t.minutes)} only={lacking}>
               Download {kindName(t.minutes)}
             </DownloadButton>
             <Button kind="quiet" onClick={showData}>
@@ -162,7 +165,8 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
   const content = instead();
   if (content || !preview.data) return <section class="panel grow">{content}</section>;
   const { result } = preview.data;
-  const missing = history.known && !preview.busy && missingHistory(setup, t.minutes, history.known, result);
+  const whole = wholeOf(preview.data).result;
+  const missing = history.known && !preview.busy && missingHistory(setup, t.minutes, history.known, whole);
   const problem = (reason || error) && (
     <p class="strip problem" role={error ? "alert" : "status"}>
       <span>
@@ -176,6 +180,7 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
       result={result}
       chart={preview.data}
       busy={preview.busy}
+      show={(symbol) => market.set({ symbol })}
       stale={Boolean(problem)}
       above={
         <>
@@ -184,7 +189,7 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
           {missing && !problem && (
             <div class="strip problem">
               <span>
-                {result.flaws?.some((f) => f.kind === "long_candles")
+                {whole.flaws?.some((f) => f.kind === "long_candles")
                   ? "This strategy needs a shorter timeframe than is stored."
                   : `Too little history: this backtest covers only ${periodText(result.from, result.to)}.`}
               </span>

@@ -17,7 +17,10 @@ export function Comparison({ ids }: { ids: string[] }) {
     (await Promise.all([...new Set(ids)].map(loadRun))).filter(figuresOf),
   );
   const curves = useMemo(
-    () => (runs ?? []).map((b) => b.chart && { equity: b.chart.equity, budget: Number(b.settings.budget) }),
+    () =>
+      (runs ?? []).map(
+        (b) => b.chart && { equity: b.chart.basket?.equity ?? b.chart.equity, budget: Number(b.settings.budget) },
+      ),
     [runs],
   );
   const back = (

@@ -52,7 +52,11 @@ export function ProfitPanel({ chart: data, pick }: { chart: BacktestChart; pick:
     data,
     drawdown,
   );
-  const note = data.live ? "of the backtest" : drawdown ? "in percent" : assetsOf(result.symbol)[1];
+  const note = data.live
+    ? "of the backtest"
+    : drawdown
+      ? "in percent"
+      : assetsOf(result.symbol)[1] + (data.basket?.equity ? ", all symbols" : "");
   const name = drawdown ? "Drawdown" : "Profit";
   return (
     <section class="panel">

@@ -2,12 +2,12 @@
 
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import type { DownloadRequest, StoredHistory } from "../api.gen";
+import type { DownloadRequest, History as Known } from "../api.gen";
 import { moment, sentence } from "../format";
 import { lengths } from "../series";
 import { Button, Loading, Notice, Scroll, Section, Select, Table } from "../ui";
 import { Files } from "./files";
-import { type History, requestFor } from "./history";
+import { type History, requestFor, symbolsIn } from "./history";
 import type { Market } from "./trial";
 import { kindName, periodText, whole } from "./words";
 
@@ -24,7 +24,7 @@ export function Data({ market: { setup, history }, minutes }: { market: Market; 
             {history.error}
           </Notice>
         ) : known ? (
-          <Stored symbol={known.symbol} rows={known.stored} />
+          <Stored all={history.all} />
         ) : (
           <Loading />
         )}
@@ -37,8 +37,10 @@ export function Data({ market: { setup, history }, minutes }: { market: Market; 
       </section>
       <Section title="Download" count="from the exchange" class="fixed">
         <div class="padded">
-          {known?.listed === false ? (
-            <Notice>This node's exchange does not list {setup.symbol}, so its history can only come from files.</Notice>
+          {known && !history.all.some((h) => h.listed) ? (
+            <Notice>
+              This node's exchange does not list {symbolsIn(history.all)}, so its history can only come from files.
+            </Notice>
           ) : (
             <div class="line">
               <Select label="What to download" value={String(request.minutes)} set={(text) => choose(Number(text))}>
@@ -65,18 +67,20 @@ export function Data({ market: { setup, history }, minutes }: { market: Market; 
   );
 }
 
-function Stored({ symbol, rows }: { symbol: string; rows: StoredHistory[] }) {
+function Stored({ all }: { all: Known[] }) {
+  const symbol = symbolsIn(all);
+  const rows = all.flatMap((h) => h.stored.map((r) => ({ ...r, prefix: all.length > 1 ? `${h.symbol} ` : "" })));
   return (
     <Table
       caption={`The history of ${symbol} on this node`}
       rows={rows}
-      id={(r) => `${r.kind} ${r.minutes}`}
+      id={(r) => `${r.prefix}${r.kind} ${r.minutes}`}
       empty={`This node has no history for ${symbol} yet.`}
       columns={[
         {
           head: "On this node",
           main: true,
-          cell: (r) => (r.kind === "aggTrades" ? "aggregate trades" : kindName(r.minutes)),
+          cell: (r) => r.prefix + (r.kind === "aggTrades" ? "aggregate trades" : kindName(r.minutes)),
         },
         { head: "Period", class: "narrow", cell: (r) => periodText(r.from_us, r.to_us) },
         { head: "From", wide: true, cell: (r) => moment(r.from_us) },
@@ -92,17 +96,19 @@ function Stored({ symbol, rows }: { symbol: string; rows: StoredHistory[] }) {
 export function DownloadButton(p: {
   history: History;
   request: DownloadRequest;
+  /** The symbols to download; by default all. */
+  only?: Known[];
   large?: boolean;
   children: ComponentChildren;
 }) {
-  const { known, download, start, refusal } = p.history;
+  const { all, download, start, refusal } = p.history;
   return (
     <>
       <Button
         need="trade"
         large={p.large === true}
-        disabled={!known?.listed || download?.state === "running"}
-        onClick={() => start(p.request)}
+        disabled={!(p.only ?? all).some((h) => h.listed) || download?.state === "running"}
+        onClick={() => start(p.request, p.only)}
       >
         {p.children}
       </Button>

@@ -1,8 +1,8 @@
 // The history that the node has of a symbol, and its download.
 
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import * as api from "../api";
-import type { DownloadRequest, Result, History as Stored } from "../api.gen";
+import type { Download, DownloadRequest, Result, History as Stored } from "../api.gen";
 import { dayUS } from "../format";
 import { lengths } from "../series";
 import { useLoaded } from "./load";
@@ -14,39 +14,85 @@ export type History = ReturnType<typeof useHistory>;
 /** Returns the history available to a backtest: stored on this node or on other nodes. */
 export const available = (h: Stored | null) => [...(h?.stored ?? []), ...(h?.elsewhere ?? [])];
 
-/** Returns what the node has of a symbol, and follows its latest download. */
-export function useHistory(symbol: string) {
-  const history = useLoaded(symbol, () => api.history(symbol), {
-    again: (h) => (available(h).length > 0 && h?.download?.state !== "running" ? 0 : 5000),
+/** Returns what the node has of a symbol, and of the basket that it is in. It follows their latest download. */
+export function useHistory(symbol: string, basket: string[] = []) {
+  const symbols = basket.length > 0 ? basket : [symbol];
+  const key = symbols.join();
+  const load = async (signal: AbortSignal) => {
+    const all: Stored[] = [];
+    for (const s of symbols) if (!signal.aborted) all.push(await api.history(s));
+    return all;
+  };
+  const history = useLoaded(key || null, load, {
+    again: (all) => (all?.every((h) => available(h).length > 0 && h.download?.state !== "running") ? 0 : 5000),
+    pause: basket.length > 0 ? 300 : 0,
   });
-  const known = history.busy || history.error ? null : history.data;
-  const latest = known?.download;
+  const all = history.busy || history.error || !key ? [] : (history.data ?? []);
+  const known = all[symbols.indexOf(symbol)] ?? null;
+  const inState = (state: Download["state"]) => all.find((h) => h.download?.state === state)?.download;
+  const latest = inState("running") ?? inState("failed") ?? known?.download;
   const running = latest?.state === "running";
   // Counting the stored rows is slow, so only the download is asked for often.
   const follow = async () => {
-    const now = await requests.downloadState(symbol);
+    const now = await requests.downloadState(latest!.symbol);
     if (now.state !== "running") history.reload();
     return now;
   };
-  const progress = useLoaded(running ? JSON.stringify([symbol, latest.from_us, latest.to_us]) : null, follow, {
+  const progress = useLoaded(running ? JSON.stringify([latest.symbol, latest.from_us, latest.to_us]) : null, follow, {
     again: (d) => (d?.state === "running" ? 400 : 3000),
   });
-  const [refused, setRefused] = useState({ symbol, error: "" });
+  const [refused, setRefused] = useState({ key, error: "" });
   const send = (request: Promise<unknown>) => {
-    setRefused({ symbol, error: "" });
-    request.then(history.reload, (e: Error) => setRefused({ symbol, error: e.message }));
+    setRefused({ key, error: "" });
+    request.catch((e: Error) => setRefused({ key, error: e.message })).then(history.reload);
   };
+  const queue = useQueue();
+  const download =
+    queue.current ?? (running && !progress.busy && progress.data?.state === "running" ? progress.data : latest);
   return {
     known,
+    /** What is known of each symbol, in their order. It is empty until then. */
+    all,
     error: history.error,
     reload: history.reload,
-    download: running && !progress.busy && progress.data?.state === "running" ? progress.data : latest,
+    download,
     /** Why the node has not started or canceled a download, or "". */
-    refusal: refused.symbol === symbol ? refused.error : "",
-    start: (r: DownloadRequest) => send(api.download(r)),
-    cancel: () => send(requests.cancelDownload(symbol)),
+    refusal: refused.key === key ? refused.error : "",
+    /** In a basket, it downloads the same for all listed symbols, or for some. */
+    start: (r: DownloadRequest, some = all) =>
+      send(
+        basket.length > 0
+          ? queue.run(some.filter((h) => h.listed).map((h) => ({ ...r, symbol: h.symbol })))
+          : api.download(r),
+      ),
+    cancel: () => {
+      queue.clear();
+      send(requests.cancelDownload(download?.symbol ?? symbol));
+    },
   };
 }
+
+/** Runs downloads one after the other, since a node takes only a few at once. */
+function useQueue() {
+  const [current, setCurrent] = useState<Download | null>(null);
+  const waiting = useRef<DownloadRequest[]>([]);
+  const run = async (all: DownloadRequest[]) => {
+    waiting.current = all;
+    try {
+      for (let r = all.shift(); r; r = all.shift()) {
+        for (let d = await api.download(r); d.state === "running"; d = await requests.downloadState(r.symbol)) {
+          setCurrent(d);
+          await new Promise((resolve) => setTimeout(resolve, 400));
+        }
+      }
+    } finally {
+      setCurrent(null);
+    }
+  };
+  return { current, run, clear: () => waiting.current.splice(0) };
+}
+
+export const symbolsIn = (some: Stored[]) => some.map((h) => h.symbol).join(", ");
 
 /** Returns the request for candles of a length, or for trades with 0. Without a start it is for a year of candles, or a week of trades. */
 export function requestFor({ symbol, from, to }: Setup, minutes: number): DownloadRequest & { to_us: number } {

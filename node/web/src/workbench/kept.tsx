@@ -18,7 +18,9 @@ export const ended = (b: Backtest) => b.state === "done" || b.state === "failed"
 export const figuresOf = (b: Backtest) => (b.summary?.flaws ? undefined : b.summary);
 
 export const subjectOf = (b: Backtest) =>
-  `${b.settings.strategy} on ${b.symbol}${b.symbols ? ` in a basket of ${b.symbols.length}` : ""}`;
+  b.basket_summary
+    ? `${b.settings.strategy} on a basket of ${b.symbols?.length}`
+    : `${b.settings.strategy} on ${b.symbol}${b.symbols ? ` in a basket of ${b.symbols.length}` : ""}`;
 
 export const labelOf = (b: Backtest) => b.name || subjectOf(b);
 

@@ -1,8 +1,8 @@
 // The choice of what a strategy is tested on: the symbol, the period and the kind of history.
 
 import { useState } from "preact/hooks";
-import { countFault, namesOf } from "../basketdraft";
-import { day, dayUS } from "../format";
+import { countFault, symbolsOf } from "../basketdraft";
+import { assetsOf, day, dayUS } from "../format";
 import { status } from "../store";
 import { Button, Icon, Input, Menu, Popover, SymbolName } from "../ui";
 import { parseWallTime } from "../zone";
@@ -130,7 +130,7 @@ function Symbols({ choose }: { choose: (symbol: string) => void }) {
 function Basket({ setup, choose }: { setup: Setup; choose: (part: Partial<Setup>) => void }) {
   const [text, setText] = useState(setup.symbols.join(", ") || setup.symbol);
   const [hold, setHold] = useState(String(setup.hold || 1));
-  const names = namesOf(text.replace(/[/_]/g, ""));
+  const names = symbolsOf(text, assetsOf(setup.symbol)[1] || "USDT");
   const symbols = names.length > 1 ? names : [];
   const submit = (e: Event) => {
     e.preventDefault();
@@ -144,7 +144,7 @@ function Basket({ setup, choose }: { setup: Setup; choose: (part: Partial<Setup>
     <form class="form" onSubmit={submit}>
       <Input
         label="Symbol list"
-        help="Symbols that share the budget, such as BTCUSDT, ETHUSDT."
+        help="Assets or symbols that share the budget, such as BTC, ETH, SOL."
         value={text}
         set={setText}
       />

@@ -12,6 +12,7 @@ import type {
   ScriptHelp,
   Strategy,
 } from "../api.gen";
+import { withWholeSummary } from "./whole";
 
 const strategyAt = (id: string) => `/strategies/${encodeURIComponent(id)}`;
 const backtestAt = (id: string) => `/backtests/${encodeURIComponent(id)}`;
@@ -32,8 +33,9 @@ export const preview = (r: BacktestRequest, signal: AbortSignal) =>
 export const downloadState = (symbol: string) => call<Download>("GET", downloadAt(symbol)).then(data);
 export const cancelDownload = (symbol: string) => call<unknown>("DELETE", downloadAt(symbol));
 
-export const backtests = () => call<Backtest[]>("GET", "/backtests").then(data);
-export const backtest = (id: string) => call<BacktestResult>("GET", backtestAt(id)).then(data);
+export const backtests = () =>
+  call<Backtest[]>("GET", "/backtests").then((answer) => data(answer).map(withWholeSummary));
+export const backtest = (id: string) => call<BacktestResult>("GET", backtestAt(id)).then(data).then(withWholeSummary);
 export const startBacktest = (r: BacktestRequest) => call<Backtest>("POST", "/backtests", r).then(data);
 export const removeBacktest = (id: string) => call<unknown>("DELETE", backtestAt(id));
 export const backtestChart = (id: string) => call<BacktestChart>("GET", `${backtestAt(id)}/chart`).then(data);

@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { BacktestChart, BasketResult, ChartTrade, Result } from "../api.gen";
-import { assetsOf, change, count, gain, percent } from "../format";
+import { assetsOf, change, count } from "../format";
 import { Gain } from "../ui";
 import { Compared } from "./compared";
 import { ProfitPanel } from "./curves";
@@ -12,7 +12,9 @@ import { Gaps } from "./gaps";
 import { Lists, numberOf } from "./positions";
 import { type Focus, PriceChart } from "./pricechart";
 import { decimalsOf } from "./series";
+import { wholeOf } from "./whole";
 import { Why } from "./why";
+import { part } from "./words";
 
 interface Props {
   result: Result;
@@ -23,9 +25,13 @@ interface Props {
   stale?: boolean;
   /** What stands above the figures. */
   above?: ComponentChildren;
+  /** Shows another symbol of the basket. */
+  show?: (symbol: string) => void;
 }
 
-export function ResultView({ result: r, chart, busy = false, stale = false, above }: Props) {
+export function ResultView({ result: r, chart, busy = false, stale = false, above, show }: Props) {
+  const whole = useMemo(() => wholeOf({ ...chart, result: r }), [chart, r]);
+  const { flaws } = whole.result;
   const [picked, setPicked] = useState<ChartTrade | null>(null);
   const [focus, setFocus] = useState<Focus | null>(null);
   const plot = useRef<HTMLDivElement>(null);
@@ -45,20 +51,20 @@ export function ResultView({ result: r, chart, busy = false, stale = false, abov
     <>
       <section class="panel grow market">
         {above}
-        {chart.basket && <Together basket={chart.basket} shown={r.symbol} />}
         <Gaps gaps={chart.gaps} />
         <div class={`outcome${dimmed}`} aria-busy={busy}>
-          {r.flaws ? (
-            <Flaws flaws={r.flaws} />
+          {flaws ? (
+            <Flaws flaws={flaws} />
           ) : chart.live ? (
             <Compared result={r} live={chart.live} />
           ) : (
             <>
-              <Figures result={r} />
-              <CertaintyLine result={r} />
-              <Assumptions result={r} notes={chart.notes} />
+              <Figures result={whole.result} />
+              <CertaintyLine result={whole.result} />
+              <Assumptions result={whole.result} notes={chart.notes} />
             </>
           )}
+          {chart.basket && <Members basket={chart.basket} shown={r.symbol} show={show} />}
           <div ref={plot} class="plot">
             <PriceChart
               result={r}
@@ -82,31 +88,43 @@ export function ResultView({ result: r, chart, busy = false, stale = false, abov
           <CaveatLine result={r} notes={chart.notes} />
         </div>
       </section>
-      <div class={`below${r.flaws ? " single" : ""}${dimmed}`}>
+      <div class={`below${flaws ? " single" : ""}${dimmed}`}>
         <Lists result={r} chart={chart} decimals={decimals} selected={selected} pick={pick} />
-        {!r.flaws && <ProfitPanel chart={chart} pick={(us) => setFocus({ from: us, to: us })} />}
+        {!flaws && <ProfitPanel chart={whole} pick={(us) => setFocus({ from: us, to: us })} />}
       </div>
     </>
   );
 }
 
-/** The figures of all symbols that share the budget. */
-function Together({ basket: b, shown }: { basket: BasketResult; shown: string }) {
+/** The profit of each symbol that shares the budget, and which of them the candles and the lists show. */
+function Members({ basket: b, shown, show }: { basket: BasketResult; shown: string; show: Props["show"] }) {
   const quote = assetsOf(shown)[1];
-  const each = Object.entries(b.profits).map(([symbol, profit]) => `${symbol} ${gain(profit, quote)}`);
   return (
-    <p class="strip traded">
-      {b.flaws ? (
-        <b class="warn">The basket's result is invalid: {b.flaws[0]?.message}.</b>
-      ) : (
+    <p class="strip traded members">
+      {!b.equity && (
         <span>
-          <b>Whole basket:</b> <Gain amount={b.profit} asset={quote} /> ({change(Number(b.profit_share))}),{" "}
-          {count(b.cycles, "closed position")}, max drawdown {percent(b.max_drawdown_share)}
+          The figures above are those of {shown}. <b>Whole basket:</b>{" "}
+          {b.flaws
+            ? "invalid"
+            : `${change(Number(b.profit_share))}, ${count(b.cycles, "closed position")}, max drawdown ${part(Number(b.max_drawdown_share))}`}
+          .
         </span>
       )}
-      <span class="dim">
-        {each.join(", ")}. Below: only {shown}.
-      </span>
+      {Object.entries(b.profits).map(([symbol, profit]) => (
+        <span key={symbol}>
+          {symbol === shown ? (
+            <b>{symbol}</b>
+          ) : show ? (
+            <button type="button" class="link" aria-label={`Show ${symbol}`} onClick={() => show(symbol)}>
+              {symbol}
+            </button>
+          ) : (
+            symbol
+          )}{" "}
+          {!b.flaws && <Gain amount={profit} asset={quote} />}
+        </span>
+      ))}
+      <span class="dim">Candles and positions: {shown}</span>
     </p>
   );
 }

@@ -1,7 +1,7 @@
 // The state of a strategy on the bench: its draft, its check, and the backtest that follows both.
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { BacktestRequest, Param, Strategy } from "../api.gen";
+import type { BacktestRequest, Param, StoredHistory, Strategy } from "../api.gen";
 import { type Draft, draftOf, faultOf, faultsOf, settingsOf } from "../draft";
 import { warn } from "../effects";
 import { may, status } from "../store";
@@ -48,6 +48,7 @@ export function useTrial({ id, stored, original }: Subject) {
     name: unsaved ? name : stored.name,
     summary: check.data?.summary || stored?.summary || "",
     params,
+    ...(!unsaved && stored.added_us && { added_us: stored.added_us }), // by which forms know a script
   };
   const defaults = draftOf(strategy);
   const moved = pick(changes.params, (p, text) => Object.hasOwn(defaults.params, p) && text !== defaults.params[p]);
@@ -73,9 +74,10 @@ export function useTrial({ id, stored, original }: Subject) {
     ...(unsaved && { source: source! }),
   };
   const downloading = market.history.download?.state === "running";
-  const ready = runs && !(broken && !check.busy) && market.rows.length > 0 && !downloading && faults.length === 0;
+  const hasHistory = market.rows.length > 0 && market.lacking.length === 0;
+  const ready = runs && !(broken && !check.busy) && hasHistory && !downloading && faults.length === 0;
   const preview = useLoaded(
-    ready ? JSON.stringify([request, market.rows]) : null,
+    ready ? JSON.stringify([request, market.history.all.map(available)]) : null,
     (signal) => requests.preview(request, signal),
     { pause: pauses.preview },
   );
@@ -161,19 +163,22 @@ function useMarket() {
   const symbol = chosen.symbol || first;
   // A symbol outside of the basket is tested alone.
   const setup = { ...chosen, symbol, symbols: chosen.symbols.includes(symbol) ? chosen.symbols : [] };
-  const history = useHistory(setup.symbol);
+  const history = useHistory(setup.symbol, setup.symbols);
   const stored = available(history.known);
   const data = setup.data || (stored.length > 0 && !stored.some((s) => s.kind === "candles") ? "trades" : "candles");
   const set = (part: Partial<Setup>) => {
     setChosen({ ...setup, ...part });
     writeSetup({ ...setup, ...part });
   };
-  // Replace the typed symbol with the exchange's spelling, which the node returns.
-  const spelled = history.known?.symbol;
+  // Replace the typed symbols with the exchange's spelling, which the node returns.
+  const spelled = history.all.map((h) => h.symbol);
   // biome-ignore lint/correctness/useExhaustiveDependencies: only a new answer counts
   useLayoutEffect(() => {
-    if (spelled && spelled !== setup.symbol)
-      set({ symbol: spelled, symbols: setup.symbols.map((s) => (s === symbol ? spelled : s)) });
-  }, [spelled]);
-  return { setup, set, data, history, rows: stored.filter((s) => (s.kind === "candles") === (data === "candles")) };
+    if (history.known && spelled.join() !== (setup.symbols.join() || symbol))
+      set({ symbol: history.known.symbol, symbols: setup.symbols.length > 0 ? spelled : [] });
+  }, [spelled.join()]);
+  const ofKind = (s: StoredHistory) => (s.kind === "candles") === (data === "candles");
+  const usable = (s: StoredHistory) => ofKind(s) && s.to_us >= setup.from && s.from_us < (setup.to || Infinity);
+  const lacking = history.all.filter((h) => !available(h).some(usable));
+  return { setup, set, data, history, rows: stored.filter(ofKind), lacking, ofKind };
 }

@@ -1,0 +1,102 @@
+// What the user can do with a basket or a portfolio, as items of menus, and their confirmations.
+
+import * as api from "./api";
+import type { Basket } from "./api.gen";
+import { stoppedIn } from "./basketdraft";
+import { changeBasket, startBasket } from "./basketsettings";
+import { count, isPerpetual } from "./format";
+import { MoneyBadge } from "./frame/money";
+import { hasWeights, kindOf } from "./portfolio/draft";
+import { backtest, closing } from "./start/actions";
+import { status } from "./store";
+import { confirm, type MenuItem } from "./ui";
+
+/** Returns all that can be done with a basket that holds a number of positions, as strategyItems does for one strategy. */
+export function basketItems(b: Basket, holding: number): (MenuItem | false)[] {
+  const running = b.status !== "off" && !b.stopped_now;
+  const symbols = b.symbols?.filter((s) => !b.without.includes(s)) ?? [];
+  const symbol = b.members.find((m) => isPerpetual(m.symbol))?.symbol ?? "";
+  return [
+    stoppedIn(b, status.value?.symbols).length > 0 && { name: "Start…", need: "trade", run: () => startBasket(b.name) },
+    { name: "Settings…", need: "trade", run: () => changeBasket(b.name) },
+    symbols.length > 0 && {
+      name: "Backtest",
+      run: () => backtest(symbols[0]!, { ...b.book, budget: b.budget }, { symbols, hold: b.hold }),
+    },
+    b.status === "on" && {
+      name: "Finish",
+      help: hasWeights(b) ? "Stop entering, keep positions" : "Stop entering, exit as planned",
+      need: "trade",
+      run: () => finish(b),
+    },
+    running && {
+      name: "Stop now",
+      help: hasWeights(b) ? "Also ignore signals that sell" : "Cancel entries, keep positions",
+      need: "trade",
+      run: () => stop(b),
+    },
+    holding > 0 && {
+      name: `${closing(symbol, running)}…`,
+      help: `${closing(symbol, false)} ${count(holding, "position")} at the market price`,
+      danger: true,
+      need: "trade",
+      run: () => sell(b, closing(symbol, running)),
+    },
+    b.status === "off" && { name: "Remove…", danger: true, need: "trade", run: () => remove(b) },
+  ];
+}
+
+function finish(b: Basket): void {
+  const { name } = b;
+  confirm({
+    title: `Finish ${kindOf(b)} ${name}?`,
+    text: hasWeights(b)
+      ? "It stops buying and keeps its positions. Exits, and signals that lower a weight, still sell."
+      : "It stops buying, and runs until its positions have closed as planned.",
+    action: "Finish",
+    run: async (send) => {
+      await send(api.stopBasket(name));
+      return `The ${kindOf(b)} ${name} is finishing`;
+    },
+  });
+}
+
+function stop(b: Basket): void {
+  confirm({
+    title: `Stop ${kindOf(b)} ${b.name}?`,
+    text: "Its entry orders are cancelled. Its positions keep their exit orders, stop-loss and other exits. A script's exit and trail end, and signals no longer close them.",
+    action: "Stop",
+    danger: true,
+    run: async (send) => {
+      await send(api.stopBasketNow(b.name, false));
+      return `The ${kindOf(b)} ${b.name} is stopping`;
+    },
+  });
+}
+
+function sell(b: Basket, action: string): void {
+  confirm({
+    title: `${action} ${kindOf(b)} ${b.name}?`,
+    text: `Its orders are cancelled, and all its positions are closed at the market price.${hasWeights(b) ? " Its weights become 0." : ""}`,
+    action,
+    danger: true,
+    note: <MoneyBadge />,
+    run: async (send) => {
+      await send(api.stopBasketNow(b.name, true));
+      return `The ${kindOf(b)} ${b.name} is stopped, and closes its positions`;
+    },
+  });
+}
+
+function remove(b: Basket): void {
+  confirm({
+    title: `Remove ${kindOf(b)} ${b.name}?`,
+    text: `Its settings${hasWeights(b) ? ", webhook URL and list of signals" : ""} are deleted. Its orders and profits stay in the history.`,
+    action: "Remove",
+    danger: true,
+    run: async () => {
+      await api.removeBasket(b.name);
+      return `The ${kindOf(b)} ${b.name} is removed`;
+    },
+  });
+}
