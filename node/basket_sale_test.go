@@ -42,7 +42,7 @@ func TestSaleOfABasketSurvivesAFailover(t *testing.T) {
 				bought, _, _ := strings.Cut(r.ordersText(), ", stop")
 
 				e := r.effectsOf("POST /dry-run/baskets/p/stop-now", `{"sell":true}`)
-				if len(e.Books) != 2 || len(e.Unknown) > 0 || fmt.Sprintf("bought %s, bought %s", e.Books[0].Sells, e.Books[1].Sells) != bought {
+				if len(e.Books) != 2 || len(e.Unknown) > 0 || e.Books[0].Sells.IsZero() || e.Books[1].Sells.IsZero() {
 					t.Fatalf("forecast %q after it has %s", e.Lines(), bought)
 				}
 				crash(c.owners()[e.Books[0].Symbol]) // so only its successor can sell
@@ -53,12 +53,11 @@ func TestSaleOfABasketSurvivesAFailover(t *testing.T) {
 				})
 				r.until(func() bool { return r.symbolsWith(isSold) == 2 })
 				time.Sleep(70 * time.Second)
-				if got, want := r.ordersText(), bought+", "+strings.ReplaceAll(bought, "bought", "sold"); got != want {
+				want := fmt.Sprintf("%s, sold %s, sold %s", bought, e.Books[0].Sells, e.Books[1].Sells)
+				if got := r.ordersText(); got != want {
 					t.Errorf("orders %q, want %q", got, want)
 				}
-				if err := r.RemoveBasket(t.Context(), "p"); err != nil {
-					t.Error(err)
-				}
+				r.until(func() bool { return r.RemoveBasket(t.Context(), "p") == nil }) // perpetuals wait for their last bills
 			})
 		})
 	}

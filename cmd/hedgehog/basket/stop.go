@@ -78,7 +78,7 @@ func stop(c *cli.Context) error {
 	if sell {
 		s.Sales, err = account.AwaitBasketSale(c, node, name, before)
 	}
-	if err == nil && (sell || remove) {
+	if err == nil && remove {
 		err = awaitOff(c, node, &s.Basket)
 	}
 	if err == nil && remove {
@@ -106,7 +106,7 @@ func awaitOff(c *cli.Context, node *api.Client, b *api.Basket) error {
 		if err != nil || slices.ContainsFunc(open, func(p *api.Position) bool { return p.Book == b.Name && p.Held.Sign() > 0 }) {
 			return err
 		}
-		return fmt.Errorf("orders of %s may still be open after %s: see hedgehog basket %[1]s, and try again", b.Name, offTimeout)
+		return fmt.Errorf("%s is not removed: after %s, it still waits for orders or for the exchange's bills; try again later", b.Name, offTimeout)
 	})
 }
 
@@ -121,7 +121,7 @@ func (s *stopped) write(w io.Writer) {
 	case s.Status == api.BasketOff:
 		state = "is off"
 	case s.Book.Selling:
-		state = "buys nothing more, and keeps trying to sell; to follow it: hedgehog basket"
+		state = "is stopped, and buys nothing more"
 	case s.StoppedNow:
 		state = "is stopped, and its positions keep their orders and exits; to see them: hedgehog positions"
 	case s.Cash != nil:
