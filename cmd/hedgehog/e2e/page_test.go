@@ -11,11 +11,13 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/node/web/browsertest"
 )
 
@@ -191,4 +193,26 @@ func TestDialogsShowEffects(t *testing.T) {
 	c := openMarket(t, []string{"XRPUSDT", "SOLUSDT", "LTCUSDT"})
 	c.startCluster("n1")
 	c.runScript("effects.mjs", map[string]any{})
+}
+
+// TestBasketsCanDoWhatStrategiesCan takes both through the same views and actions in a browser. It then stops, sells and removes
+// a portfolio on the command line.
+func TestBasketsCanDoWhatStrategiesCan(t *testing.T) {
+	if testing.Short() {
+		t.Skip("lasts about a minute")
+	}
+	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
+	c := openMarket(t, []string{"XRPUSDT", "SOLUSDT", "LTCUSDT", "ETHUSDT"})
+	c.startCluster("n1")
+	c.runScript("parity.mjs", map[string]any{})
+	for _, tt := range []struct{ flags, want string }{
+		{"--sell --remove --dry-run", "dry run, nothing changed"},
+		{"--now", "core is stopped, and its positions keep"},
+		{"--sell --remove", `(?s)LTCUSDT: sold \d.*SOLUSDT: sold \d.*core is removed`},
+	} {
+		r := programtest.Run(t.Context(), strings.Fields("basket stop core "+tt.flags+" --node "+c.members["n1"].url)...)
+		if r.Code != 0 || !regexp.MustCompile(tt.want).MatchString(r.Stdout) {
+			t.Errorf("basket stop %s: exit code %d, output %q, errors %q; want %q", tt.flags, r.Code, r.Stdout, r.Stderr, tt.want)
+		}
+	}
 }

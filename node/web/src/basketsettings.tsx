@@ -114,19 +114,19 @@ function BasketForm({
   const members = (
     <>
       <h3>Which symbols</h3>
+      {(given || !basket) && (
+        <Input
+          label="Symbol list"
+          help={
+            basket
+              ? "A symbol that you remove keeps its position and its exits."
+              : "Such as BTC, ETH, SOL. Leave it empty for the most active ones."
+          }
+          error={given ? symbolsFault : ""}
+          {...field("symbols")}
+        />
+      )}
       <div class="fields">
-        {(given || !basket) && (
-          <Input
-            label="Symbol list"
-            help={
-              basket
-                ? "A symbol that you remove keeps its position and its exits."
-                : "Such as BTC, ETH, SOL. Leave it empty for the most active ones."
-            }
-            error={given ? symbolsFault : ""}
-            {...field("symbols")}
-          />
-        )}
         {!given && (
           <Input
             label="Symbols"
@@ -144,14 +144,10 @@ function BasketForm({
           {...field("hold")}
         />
         <Input label="Quote asset" help="The currency of the symbols and the budget." {...field("quote")} />
-        {!given && (
-          <Input
-            label="Exclude"
-            help="Assets or symbols that it never buys, such as WBTC, PAXG."
-            {...field("without")}
-          />
-        )}
       </div>
+      {!given && (
+        <Input label="Exclude" help="Assets or symbols that it never buys, such as WBTC, PAXG." {...field("without")} />
+      )}
       {tested?.unsaved && <Notice>Starting also saves the draft as a new version.</Notice>}
       {basket && !start && !given && needsStart(basket, change) && (
         <Notice>Saving also selects the symbols again.</Notice>
@@ -175,7 +171,7 @@ function BasketForm({
           draft={draft}
           valid={valid}
           declared={declared}
-          changes={book ? changesOf(strategy, book, draft).list : []}
+          changes={book ? changesOf(strategy, book, draft, declared).list : []}
           source={tested?.unsaved?.source}
           period={tested?.period}
         />
@@ -186,7 +182,8 @@ function BasketForm({
         draft={draft}
         declared={declared}
         set={setDraft}
-        fixed={basket !== undefined}
+        fixed={Boolean(basket || tested)}
+        unsaved={Boolean(tested?.unsaved)}
         perpetual={isPerpetual(first)}
         quote={quote}
         below={members}

@@ -24,7 +24,7 @@ export const belongsTo = (b: Basket, p: Profit): boolean => b.name === p.book &&
 
 /**
  * Adds up books with the same quote asset. The members of the baskets count with their basket's budget, once. A book
- * without a budget counts with what it has invested.
+ * without a budget counts with what it has invested, unless that is only dust.
  */
 export function sumOf(books: Profit[], baskets: Basket[] = []): Sum {
   const own = books.filter((p) => !baskets.some((b) => belongsTo(b, p)));
@@ -42,7 +42,10 @@ export function sumOf(books: Profit[], baskets: Basket[] = []): Sum {
     feesValue,
     profit: add(realized, unrealized),
     unpricedFees: [...unpricedFees].map(([asset, paid]) => `${paid} ${asset}`),
-    budget: sum([...own.map((p) => (sign(p.budget) > 0 ? p.budget : p.invested)), ...shared.map((b) => b.budget)]),
+    budget: sum([
+      ...own.map((p) => (sign(p.budget) > 0 ? p.budget : p.holding > 0 ? p.invested : "0")),
+      ...shared.map((b) => b.budget),
+    ]),
     reinvested: sum([...own, ...shared].map((b) => subtract(b.present_budget ?? b.budget, b.budget))),
     invested: sum(books.map((p) => p.invested)),
     buying: sum(books.map((p) => p.buying)),

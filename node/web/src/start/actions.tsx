@@ -9,6 +9,7 @@ import { holds } from "../orders";
 import { strategyPath } from "../route";
 import { confirm, type MenuItem } from "../ui";
 import { ownCommonOf, readDraft, readSetup, writeDraft, writeSetup } from "../workbench/saved";
+import { tab } from "../workbench/tab";
 import { changeStrategy, startStrategy } from "./open";
 import { byHand, inPortfolio } from "./plan";
 
@@ -67,6 +68,7 @@ export function strategyItems(symbol: string, b: Book, holding: number): Items {
 export function backtest(symbol: string, b: Book, basket?: { symbols: string[]; hold: number }): void {
   writeSetup({ ...readSetup(), symbol, symbols: [], ...basket, common: ownCommonOf(b) });
   writeDraft(b.strategy, { ...readDraft(b.strategy), params: b.params ?? {} });
+  tab.value = null;
   location.hash = strategyPath(b.strategy);
 }
 

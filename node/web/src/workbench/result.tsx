@@ -100,7 +100,7 @@ export function ResultView({ result: r, chart, busy = false, stale = false, abov
 function Members({ basket: b, shown, show }: { basket: BasketResult; shown: string; show: Props["show"] }) {
   const quote = assetsOf(shown)[1];
   return (
-    <p class="strip traded members">
+    <p class="strip traded">
       {!b.equity && (
         <span>
           The figures above are those of {shown}. <b>Whole basket:</b>{" "}
