@@ -231,6 +231,8 @@ func TestWarnings(t *testing.T) {
 		"stoploss = -0.01" + decide: "1: stoploss has no effect: put all exits into one call; write: exits(stop_loss = 0.01)",
 		`minimal_roi = {"90": 0.02, "0": 0.07}` + series: "1: minimal_roi has no effect: put all exits into one call; a take-profit is before fees, so add them to match freqtrade; " +
 			`write: exits(take_profit = {"90m": 0.02, "0m": 0.07})`,
+		series + "\n\x00exits(stop_loss = 0.02)":            "4: the script ends at a NUL character in this line, so the rest has no effect: remove the character",
+		series + "\n\x00\x00\n":                             "",
 		"startup_candle_count = 30" + series:                "1: startup_candle_count has no effect; write: warmup = 30",
 		"exit_prize = high" + series:                        "1: exit_prize has no effect: nothing reads it, so use it or remove it",
 		"entry = close > open" + decide:                     "1: entry has no effect: in a script with decide, only the orders that it returns count",

@@ -136,6 +136,10 @@ func bothBands(_ *Error, g []string) string {
 
 // Doubts returns warnings about lines that work, but hardly as they are meant.
 func Doubts(source string) (warnings []output.Finding) {
+	if before, rest, _ := strings.Cut(source, "\x00"); strings.Trim(rest, "\x00 \t\r\n") != "" {
+		warnings = append(warnings, output.Finding{Line: strings.Count(before, "\n") + 1, Severity: output.Warning,
+			Message: "the script ends at a NUL character in this line, so the rest has no effect: remove the character"})
+	}
 	for _, h := range doubts() {
 		if h.messages.MatchString(source) {
 			warnings = append(warnings, corrected(source, h.why, func(line string) (string, bool) { return h.apply(&Error{Line: line}, line) })...)
