@@ -98,7 +98,7 @@ var (
 
 // nodeLocalRoutes compute something, or change only one node's market data, research results or sessions.
 var nodeLocalRoutes = []string{
-	"POST /replay", "POST /scripts/check", "POST /previews", "POST /previews/weights", "POST /backtests", "DELETE /backtests/{id}",
+	"POST /replay", "POST /scripts/check", "POST /previews", "POST /previews/weights", "POST /previews/live", "POST /backtests", "DELETE /backtests/{id}",
 	"POST /searches", "DELETE /searches/{id}", "POST /history/fetch", "POST /history/downloads", "DELETE /history/downloads/{symbol}",
 	"POST /history/files", "POST /session", "DELETE /session",
 }

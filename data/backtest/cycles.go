@@ -27,6 +27,13 @@ type cycles struct {
 	latest []ClosedPosition // up to twice as many
 }
 
+// CountCycles returns the figures that follow from closed positions alone, as a backtest computes them.
+func CountCycles(closed []*strategy.Position) Performance {
+	var c cycles
+	c.count(closed)
+	return c.performance()
+}
+
 // count adds the positions that have ended and sold something.
 func (c *cycles) count(changed []*strategy.Position) {
 	for _, p := range changed {

@@ -20,6 +20,8 @@ type (
 		Minutes int `query:"minutes" default:"1" minimum:"1" maximum:"1440" enum:"1,5,15,60,240,1440"`
 		// Maximum number of candles.
 		Limit int `query:"limit" default:"100" minimum:"1" maximum:"2000"`
+		// Only candles that start before this time, and no more than the exchange sends at once.
+		BeforeUS exchange.Micros `query:"before_us" default:"0" minimum:"0" maximum:"4611686018427387904"`
 	}
 	// RatesQuery is that of GET /exchange/rates.
 	RatesQuery struct {

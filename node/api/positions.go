@@ -22,6 +22,8 @@ type Position struct {
 	// Average fill price of the sales, before fees. Missing like bought_at. For a short position, bought_at is the entry
 	// price and sold_at the exit price.
 	SoldAt decimal.Decimal `json:"sold_at,omitzero"`
+	// Value of the commissions in the base and the quote asset, which the profit includes. Missing like bought_at, and if it is 0.
+	FeesPaid decimal.Decimal `json:"fees_paid,omitzero"`
 	// Value of held minus its cost, at the last_price of GET /profit. With id or buying, or if the symbol's node is slow, the
 	// price can be some seconds older. Missing if it holds nothing, or no price is known.
 	Unrealized *decimal.Decimal `json:"unrealized,omitempty"`

@@ -37,13 +37,16 @@ type ReportPeriod struct {
 	ToUS   exchange.Micros `json:"to_us"`
 	Books  []PeriodProfit  `json:"books"`  // sorted by symbol and book
 	Totals []PeriodProfit  `json:"totals"` // one for each quote asset
+	// The total of each basket and portfolio, sorted by its name, which is in book. Missing in the report of one symbol.
+	Baskets []PeriodProfit `json:"baskets,omitempty"`
 }
 
 // PeriodProfit is the result of a book in a period, or the total of a quote asset. Amounts are in the quote asset.
 type PeriodProfit struct {
 	Symbol     string `json:"symbol,omitempty"` // missing in a total
-	Book       string `json:"book,omitempty"`   // missing in a total
+	Book       string `json:"book,omitempty"`   // missing in the total of a quote asset
 	QuoteAsset string `json:"quote_asset"`
+	Basket     bool   `json:"basket,omitempty"` // whether the book belongs to the basket or portfolio with its name
 	// realized plus unrealized; null if a price is not known.
 	Profit *decimal.Decimal `json:"profit"`
 	// Profit of the sales in the period, including partial ones.
@@ -63,8 +66,8 @@ type PeriodProfit struct {
 	Won    int `json:"won"`
 	// won as a fraction of closed; null if that is 0.
 	WinRate *decimal.Decimal `json:"win_rate"`
-	// Relative change of the price, from the start of the period or the book's first purchase, whichever is later. Null in
-	// a total, and if a price is not known.
+	// Relative change of the price, from the start of the period or the book's first purchase, whichever is later. For the given
+	// symbols of a basket, its first purchase of any of them counts. Null in a total, and if a price is not known.
 	PriceChange *decimal.Decimal `json:"price_change"`
 	// The book's current budget times price_change. The books of a basket divide its budget equally, or by a portfolio's fixed
 	// weights. Without a budget, the profit of keeping the coins that it held at the start, or first bought. Null if a price is not known.

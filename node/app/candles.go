@@ -78,7 +78,7 @@ func (c *candleCache) get(caller context.Context, q api.ExchangeCandlesQuery) ([
 	maps.DeleteFunc(c.answers, func(_ api.ExchangeCandlesQuery, a candleAnswer) bool { return c.now().Sub(a.at) >= candlesAge })
 	a, known := c.answers[q]
 	if !known {
-		if a.candles, a.err = exchange.LatestCandles(ctx, pacedSource{c.source, c.pace}, q.Symbol, q.Minutes, q.Limit); a.err != nil {
+		if a.candles, a.err = c.request(ctx, q); a.err != nil {
 			a.err = failed(a.err)
 		}
 		if a.at = c.now(); caller.Err() == nil && len(c.answers) < maxCandleAnswers {
@@ -86,6 +86,15 @@ func (c *candleCache) get(caller context.Context, q api.ExchangeCandlesQuery) ([
 		}
 	}
 	return a.candles, a.err
+}
+
+func (c *candleCache) request(ctx context.Context, q api.ExchangeCandlesQuery) ([]exchange.Candle, error) {
+	source := pacedSource{c.source, c.pace}
+	if q.BeforeUS == 0 {
+		return exchange.LatestCandles(ctx, source, q.Symbol, q.Minutes, q.Limit)
+	}
+	page, err := source.CandlesBefore(ctx, q.Symbol, q.Minutes, q.BeforeUS)
+	return append([]exchange.Candle{}, exchange.MergeCandles(page, q.Minutes, q.Limit)...), err
 }
 
 // pacedSource waits for a limiter before each request.

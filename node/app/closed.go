@@ -8,6 +8,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
+	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 )
 
@@ -33,8 +34,12 @@ func (ps *Positions) withEnded(ctx context.Context, q api.PositionsQuery, open [
 
 // closedPositions returns the latest positions that have bought something and ended.
 func (ps *Positions) closedPositions(ctx context.Context, q api.PositionsQuery) ([]*api.Position, error) {
+	if q.Exit != "" { // no index has it
+		ctx = sqlite.InLane(ctx, sqlite.Searches)
+	}
 	stored, err := ps.db.EndedPositions(ctx, replicated.EndedFilter{
 		Symbol: q.Symbol, Book: q.Book, FinishedOnly: true, Until: q.UntilUS, Skip: q.Skip, Limit: cmp.Or(q.Limit, closedRows),
+		Since: q.SinceUS, Exit: q.Exit,
 	})
 	if err != nil {
 		return nil, err
@@ -52,7 +57,7 @@ func (ps *Positions) closedPositions(ctx context.Context, q api.PositionsQuery) 
 
 // describePosition returns a position with the figures that need no current price.
 func describePosition(p *strategy.Position, rules *exchange.Symbol) *api.Position {
-	described := &api.Position{Position: *p, BaseAsset: rules.BaseAsset}
+	described := &api.Position{Position: *p, BaseAsset: rules.BaseAsset, FeesPaid: p.Commission()}
 	described.BoughtAt, described.SoldAt = p.FillPrices()
 	return described
 }

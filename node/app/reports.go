@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/reports"
 	"hedgehog/storage/replicated"
@@ -19,6 +20,8 @@ type Reports struct {
 	db        *replicated.DB
 	positions *Positions
 	prices    *reports.Prices
+	workers   *reports.Workers
+	slippage  decimal.Decimal     // see Config.Slippage
 	computing *semaphore.Weighted // a long report holds a database connection for seconds, and traders need the others
 }
 
@@ -41,4 +44,32 @@ func (r *Reports) Profit(ctx context.Context, q api.ReportQuery) (api.ProfitRepo
 		missing = nil
 	}
 	return report, missing, err
+}
+
+// Results returns the live figures of a strategy, a basket or a portfolio.
+func (r *Reports) Results(ctx context.Context, q api.ResultsQuery) (api.Results, error) {
+	return r.results(ctx, q, false)
+}
+
+// Compare is Results with a backtest of the same settings and period.
+func (r *Reports) Compare(ctx context.Context, q api.ResultsQuery) (api.Results, error) {
+	return r.results(ctx, q, true)
+}
+
+func (r *Reports) results(ctx context.Context, q api.ResultsQuery, compare bool) (api.Results, error) {
+	current, _, err := r.positions.Profit(ctx, api.SymbolQuery{}) // the replicated prices stand in for those of a silent node
+	if err != nil {
+		return api.Results{}, err
+	}
+	task, err := reports.NewTask(ctx, r.db, current, q, exchange.MicrosOf(r.now())+1)
+	switch {
+	case errors.Is(err, reports.ErrInvalid):
+		return api.Results{}, invalid("%v", err)
+	case errors.Is(err, reports.ErrUnknown):
+		return api.Results{}, &requestError{ErrNotFound, err.Error()}
+	case err != nil:
+		return api.Results{}, err
+	}
+	task.Compare, task.Slippage = compare, r.slippage
+	return r.workers.Run(ctx, task)
 }

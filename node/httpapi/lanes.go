@@ -17,6 +17,8 @@ var lanes = map[string]sqlite.Lane{
 	"POST /api/v1/halt":  sqlite.Own,
 	"GET /api/v1/export": sqlite.Downloads,
 
+	"POST /api/v1/previews/live": sqlite.Searches,
+
 	"GET /api/v1/status": sqlite.Lookups, "GET /api/v1/overview": sqlite.Lookups, "GET /api/v1/account": sqlite.Lookups,
 	"GET /api/v1/balances": sqlite.Lookups, "GET /api/v1/positions": sqlite.Lookups, "GET /api/v1/profit": sqlite.Lookups,
 	"GET /api/v1/symbols": sqlite.Lookups, "GET /api/v1/symbols/{symbol}": sqlite.Lookups, "GET /api/v1/baskets": sqlite.Lookups,

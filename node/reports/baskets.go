@@ -1,8 +1,10 @@
 package reports
 
 import (
+	"cmp"
 	"slices"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
@@ -14,7 +16,7 @@ type stake struct{ budget, weight, whole decimal.Decimal }
 // fellowMembers returns the books of other symbols that share a basket's budget with a book of this symbol.
 func fellowMembers(baskets []replicated.BasketState, symbol string) (others []api.Profit) {
 	for i := range baskets {
-		if _, traded := baskets[i].Totals[symbol]; !traded {
+		if _, traded := baskets[i].Totals[symbol]; !traded && !slices.Contains(membersOf(&baskets[i].Basket), symbol) {
 			continue
 		}
 		for other := range baskets[i].Totals {
@@ -26,12 +28,53 @@ func fellowMembers(baskets []replicated.BasketState, symbol string) (others []ap
 	return others
 }
 
+// membersOf returns the symbols that a basket's present settings trade.
+func membersOf(basket *replicated.Basket) []string {
+	switch {
+	case basket.Follow != nil:
+		return basket.Follow.Symbols()
+	case basket.Given():
+		return basket.Wanted()
+	default:
+		return basket.Members
+	}
+}
+
+// addMembers marks the books of a basket, and appends one for each member that has bought nothing. As in a backtest, buy and hold
+// buys all members at the basket's first purchase. The most active symbols were chosen because of what happened later, so each counts
+// only from its own first purchase, or from the latest choice.
+func addMembers(basket *replicated.BasketState, books []*book) []*book {
+	var start exchange.Micros
+	own := make(map[string]*book)
+	for _, b := range books {
+		if b.Book == basket.Name() && basket.Totals[b.Symbol].Asset == basket.Quote && b.Budget.Sign() <= 0 {
+			b.member, own[b.Symbol], start = true, b, min(cmp.Or(start, b.start), b.start)
+		}
+	}
+	if len(own) == 0 {
+		return books
+	}
+	if basket.Ranks() {
+		start = max(start, basket.Chosen)
+	}
+	for _, symbol := range membersOf(&basket.Basket) {
+		switch b := own[symbol]; {
+		case b == nil:
+			idle := api.Profit{Symbol: symbol, Book: basket.Name(), QuoteAsset: basket.Quote}
+			books = append(books, &book{Profit: idle, member: true, listed: true, running: basket.On(), builtIn: true, start: start})
+		case !basket.Ranks() && b.start-start > exchange.Minute: // otherwise its own price is as near as that of a candle
+			b.listed, b.start, b.startPrice = true, start, decimal.Zero
+		default:
+			b.listed = true
+		}
+	}
+	return books
+}
+
 // divideBudget sets the stakes of a basket's books. In each period, its budget is divided equally among those with a span. A portfolio
-// with fixed weights divides it by these.
+// with fixed weights divides it by these. Idle members keep their spans only while another book is active.
 func divideBudget(basket *replicated.Basket, books []*book) {
-	books = slices.DeleteFunc(slices.Clone(books), func(b *book) bool {
-		return b.Book != basket.Name() || b.QuoteAsset != basket.Quote || b.Budget.Sign() > 0
-	})
+	books = slices.DeleteFunc(slices.Clone(books), func(b *book) bool { return !b.member || b.Book != basket.Name() })
 	budget, weights := basket.Settings.Budget, make(map[string]decimal.Decimal)
 	if f := basket.Follow; f != nil {
 		budget = budget.Add(f.Added)
@@ -41,13 +84,15 @@ func divideBudget(basket *replicated.Basket, books []*book) {
 			}
 		}
 	}
-	one, members := decimal.New(1, 0), make(map[int]int64) // by period
+	one, members, active := decimal.New(1, 0), make(map[int]int64), make(map[int]bool) // by period
 	for _, b := range books {
 		for _, s := range b.spans {
 			members[s.period]++
+			active[s.period] = active[s.period] || !s.idle
 		}
 	}
 	for _, b := range books {
+		b.spans = slices.DeleteFunc(b.spans, func(s *span) bool { return !active[s.period] })
 		for _, s := range b.spans {
 			if len(weights) > 0 {
 				s.stake = stake{budget, weights[b.Symbol], one}

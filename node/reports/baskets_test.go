@@ -49,3 +49,41 @@ func TestBuyAndHoldOfABasketInvestsOneBudget(t *testing.T) {
 		}
 	}
 }
+
+// BTC is bought at the start, ETH after it has risen, and SOL never. From the start, they rise by 10, 20 and 60 %.
+func TestBuyAndHoldOfABasketHasAllItsSymbolsFromItsStart(t *testing.T) {
+	symbols := []string{"BTCUSDT", "ETHUSDT", "SOLUSDT"}
+	a := newAccount(t, 0, strategy.RealMoney, symbols...)
+	a.books = nil
+	storagetest.Apply(t, a.db, replicated.Command{Seed: symbols})
+	storagetest.Apply(t, a.db, replicated.Command{Basket: &replicated.BasketChange{
+		Name: "pairs", Time: a.now, Symbols: symbols, Hold: new(2), Trading: []byte(`{"strategy":"naive","budget":"300"}`),
+	}})
+	for round, prices := range [][]exchange.Units{{100, 100, 100}, {100, 100, 100}, {110, 120, 160}} {
+		for i, name := range symbols {
+			a.trade(name, prices[i]*1e8)
+		}
+		if i := round - 1; i >= 0 {
+			symbol, err := sim.SymbolFor(symbols[i])
+			must(t, err)
+			a.addBook(symbol, "pairs")
+			a.books[i].plan.Orders = []strategy.TargetOrder{{Side: exchange.Buy, Quantity: d("1")}}
+			a.books[i].Trade(a.now, a.trades[symbol.Name][round])
+			a.perform(a.books[i])
+		}
+		a.now += step
+	}
+	a.storeBooks()
+	whole := a.report(api.ReportQuery{}).Whole
+	if total := whole.Totals[0]; !total.BuyAndHold.Equal(d("90")) || len(whole.Baskets) != 1 || !whole.Baskets[0].Profit.Equal(*total.Profit) {
+		t.Errorf("total %+v and baskets %+v, want the same, with buy and hold of 90", total, whole.Baskets)
+	}
+	storagetest.Apply(t, a.db, replicated.Command{Basket: &replicated.BasketChange{Name: "pairs", Time: a.now, Stop: true}})
+	if got := a.report(api.ReportQuery{FromUS: a.now - step}).Whole.Totals[0].BuyAndHold; !got.Equal(d("90")) {
+		t.Errorf("buy and hold after a stop %s, want 90", got)
+	}
+	a.books = nil
+	if got := a.report(api.ReportQuery{Symbol: "SOLUSDT"}).Whole.Totals[0].BuyAndHold; !got.Equal(d("60")) {
+		t.Errorf("buy and hold of the symbol that was never bought %s, want 60", got)
+	}
+}

@@ -3,6 +3,7 @@ package reports
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"hedgehog/data/performance"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -21,11 +23,17 @@ type book struct {
 	api.Profit // as of now
 	running    bool
 	builtIn    bool            // its strategy gives no names
-	start      exchange.Micros // of the first purchase
-	startPrice decimal.Decimal
+	start      exchange.Micros // of the first purchase; see addMembers for a basket
+	startPrice decimal.Decimal // 0: the market's price then
 	startCoins decimal.Decimal
 	deleted    int // number of closed positions that are no longer stored
 	spans      []*span
+	member     bool // of a basket
+	listed     bool // the basket's present settings trade its symbol
+
+	// Only for Results.
+	positions []*strategy.Position
+	bookings  []strategy.Booking
 }
 
 // span is a book's part of a period.
@@ -33,6 +41,7 @@ type span struct {
 	period   int
 	from, to mark
 	names    strategy.ProfitByName
+	idle     bool // the book is stopped and holds nothing; see divideBudget
 	stake
 }
 
@@ -96,10 +105,30 @@ func (b *book) split(s *replicated.Statement, bookings []strategy.Booking, bound
 		from, to := ends(period, len(bounds))
 		started := b.start < bounds[to] || bounds[to] == now
 		tradesLater := b.start >= bounds[from] || len(bookings) > 0 && bookings[len(bookings)-1].Time >= bounds[from]
-		if started && (b.running || tradesLater || !marks[from].Held.IsZero()) {
-			b.spans = append(b.spans, &span{period: period, from: marks[from], to: marks[to], stake: stake{b.Budget, b.Budget, b.Budget}})
+		if idle := !b.running && !tradesLater && marks[from].Held.IsZero(); started && (!idle || b.listed) {
+			whole := stake{b.Budget, b.Budget, b.Budget}
+			b.spans = append(b.spans, &span{period: period, from: marks[from], to: marks[to], idle: idle, stake: whole})
 		}
 	}
+}
+
+// activeSpans returns the number of spans that are not idle.
+func (b *book) activeSpans() (n int) {
+	for _, s := range b.spans {
+		if !s.idle {
+			n++
+		}
+	}
+	return n
+}
+
+// whole returns the span of the whole report. The book must have a span.
+func (b *book) whole() *span { return b.spans[len(b.spans)-1] }
+
+// deletedWarning says what a subject, such as "the report leaves", lacks. All positions that were opened since a time are stored.
+func (b *book) deletedWarning(subject string, since exchange.Micros) string {
+	return fmt.Sprintf("%s %s: %s out %s opened before %s UTC, because only the latest %d are kept",
+		b.Symbol, b.Book, subject, human.Count(b.deleted, "closed position"), since.Time().Format(time.DateTime), replicated.KeepPositions)
 }
 
 // countNames adds the closed positions with names to the spans. Only the books of scripts are searched, since that reads
@@ -108,7 +137,7 @@ func (b *book) countNames(ctx context.Context, db *replicated.DB) error {
 	if b.builtIn || len(b.spans) == 0 {
 		return nil
 	}
-	whole := b.spans[len(b.spans)-1]
+	whole := b.whole()
 	return db.EachNamed(ctx, b.Symbol, b.Book, whole.from.time, whole.to.time, func(end exchange.Micros, entry, exit string, profit decimal.Decimal) {
 		for _, s := range b.spans {
 			if s.from.time <= end && end < s.to.time {
@@ -125,13 +154,13 @@ func (b *book) findPrices(ctx context.Context, prices *Prices, now exchange.Micr
 	for _, s := range b.spans {
 		for _, m := range []*mark{&s.from, &s.to} {
 			if m.price.IsZero() {
-				marks, times = append(marks, m), append(times, m.time)
+				marks, times = append(marks, m), append(times, max(m.time, b.start))
 			}
 		}
 	}
 	found, err := prices.at(ctx, b.Symbol, times, now, deadline)
 	for _, m := range marks {
-		m.price = found[m.time]
+		m.price = found[max(m.time, b.start)]
 	}
 	return err
 }
@@ -139,7 +168,7 @@ func (b *book) findPrices(ctx context.Context, prices *Prices, now exchange.Micr
 func (b *book) row(s *span) api.PeriodProfit {
 	from, to, change := s.from, s.to, s.to.Sub(s.from.Amounts)
 	row := api.PeriodProfit{
-		Symbol: b.Symbol, Book: b.Book, QuoteAsset: b.QuoteAsset,
+		Symbol: b.Symbol, Book: b.Book, QuoteAsset: b.QuoteAsset, Basket: b.member,
 		Realized: change.Realized, FeesPaid: change.Commission, Fees: change.Fees, Funding: change.Funding, Closed: change.Closed, Won: change.Won,
 		ProfitByName: s.names,
 	}

@@ -23,7 +23,7 @@ const (
 // Prices finds past prices. The price at a time is the last one before its minute began. It comes from the exchange's
 // candles, which are the same for all nodes, or else from stored ones. Prices is safe for concurrent use.
 type Prices struct {
-	source exchange.CandleSource
+	source PastCandles
 	stored *market.DB
 
 	mu    sync.Mutex
@@ -36,7 +36,7 @@ type priceKey struct {
 }
 
 // NewPrices returns Prices with an empty cache.
-func NewPrices(source exchange.CandleSource, stored *market.DB) *Prices {
+func NewPrices(source PastCandles, stored *market.DB) *Prices {
 	return &Prices{source: source, stored: stored, cache: make(map[priceKey]decimal.Decimal)}
 }
 
@@ -118,7 +118,7 @@ func (p *Prices) valueFees(ctx context.Context, periods []api.ReportPeriod, now 
 		if period.ToUS == now {
 			continue
 		}
-		for _, rows := range [][]api.PeriodProfit{period.Books, period.Totals} {
+		for _, rows := range [][]api.PeriodProfit{period.Books, period.Baskets, period.Totals} {
 			for i, row := range rows {
 				then := risk.Asset{FeePrices: make(map[string]decimal.Decimal)}
 				for asset := range row.Fees {

@@ -10,7 +10,6 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -27,7 +26,7 @@ func Profit(ctx context.Context, db *replicated.DB, prices *Prices, current []ap
 	if err != nil {
 		return api.ProfitReport{}, err
 	}
-	books, bounds, err := readBooks(ctx, db, current, q, now)
+	books, bounds, err := readBooks(ctx, db, current, q, now, false)
 	if err != nil {
 		return api.ProfitReport{}, err
 	}
@@ -61,8 +60,7 @@ func Profit(ctx context.Context, db *replicated.DB, prices *Prices, current []ap
 			if isWholeHistory(q) {
 				subject = "closed, win rate, fees and buy-and-hold leave"
 			}
-			warnings = append(warnings, fmt.Sprintf("%s %s: %s out %s opened before %s UTC, because only the latest %d are kept",
-				b.Symbol, b.Book, subject, human.Count(b.deleted, "closed position"), since.Time().Format(time.DateTime), replicated.KeepPositions))
+			warnings = append(warnings, b.deletedWarning(subject, since))
 		}
 	}
 	if len(unpriced) > 0 {
@@ -70,7 +68,7 @@ func Profit(ctx context.Context, db *replicated.DB, prices *Prices, current []ap
 			abridge(slices.Compact(unpriced))+": try again")
 	}
 	for i := range periods {
-		summarize(&periods[i], state.Assets)
+		summarize(&periods[i], state.Assets, q.Symbol == "")
 	}
 	report := api.ProfitReport{Money: state.Account.Money, Whole: periods[len(periods)-1], Periods: []api.ReportPeriod{}, Warnings: warnings}
 	if q.By != "" {
@@ -87,17 +85,20 @@ func ends(period, boundaries int) (from, to int) {
 	return period, period + 1
 }
 
-// readBooks returns the books that have bought something, and the boundaries of the periods.
-func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q api.ReportQuery, now exchange.Micros) ([]*book, []exchange.Micros, error) {
+// readBooks returns the books that have bought something, their fellow members, and the boundaries of the periods. If detailed is set,
+// the books keep their positions, and current must have all books of a basket or none.
+func readBooks(
+	ctx context.Context, db *replicated.DB, current []api.Profit, q api.ReportQuery, now exchange.Micros, detailed bool,
+) ([]*book, []exchange.Micros, error) {
 	baskets, err := db.BasketsWithRemoved(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	symbol := q.Symbol // whose books are read
-	if others := fellowMembers(baskets, symbol); len(others) > 0 {
+	if others := fellowMembers(baskets, symbol); len(others) > 0 && !detailed {
 		current, symbol = slices.Concat(current, others), ""
 	}
-	hidden := func(b *book) bool { return symbol != q.Symbol && b.Symbol != q.Symbol }
+	hidden := func(b *book) bool { return q.Symbol != "" && b.Symbol != q.Symbol }
 	var books []*book
 	byName, first := make(map[[2]string]*book), now
 	var settings replicated.Settings
@@ -115,9 +116,15 @@ func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q a
 			own, _ := settings.Book(p.Book)
 			b := newBook(p, &own, position)
 			books, byName[[2]string{p.Symbol, p.Book}] = append(books, b), b
-			if !hidden(b) {
-				first = min(first, b.start)
-			}
+		}
+	}
+	bought := len(books)
+	for i := range baskets {
+		books = addMembers(&baskets[i], books)
+	}
+	for _, b := range books {
+		if !hidden(b) {
+			first = min(first, b.start)
 		}
 	}
 	bounds, err := boundaries(q, first, now)
@@ -128,19 +135,29 @@ func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q a
 		switch b := byName[[2]string{s.Symbol, s.Book}]; {
 		case b == nil:
 			return now
-		case bounds[0] <= b.start && startsFromZero(&s, q):
+		case bounds[0] <= b.start && startsFromZero(&s, q) && !detailed:
 			return bounds[1] - strategy.LateBookings // the first period needs no positions
 		default:
 			return bounds[0] - strategy.LateBookings
 		}
 	}
 	rows := 0
+	for _, b := range books[bought:] {
+		b.split(new(replicated.Statement), nil, bounds, now, true)
+		if !hidden(b) {
+			rows += b.activeSpans()
+		}
+	}
 	err = db.EachStatement(ctx, symbol, since, func(s replicated.Statement, positions []*strategy.Position) error {
 		if b := byName[[2]string{s.Symbol, s.Book}]; b != nil {
 			b.QuoteAsset, b.deleted = cmp.Or(s.Totals.Asset, b.QuoteAsset), s.Deleted
-			b.split(&s, strategy.Bookings(positions), bounds, now, startsFromZero(&s, q))
+			bookings := strategy.Bookings(positions)
+			b.split(&s, bookings, bounds, now, startsFromZero(&s, q))
+			if detailed {
+				b.positions, b.bookings = positions, bookings
+			}
 			if !hidden(b) {
-				rows += len(b.spans)
+				rows += b.activeSpans()
 			}
 		}
 		if rows > api.MaxRows {
@@ -151,6 +168,7 @@ func readBooks(ctx context.Context, db *replicated.DB, current []api.Profit, q a
 	for i := range baskets {
 		divideBudget(&baskets[i].Basket, books)
 	}
+	slices.SortFunc(books, func(a, b *book) int { return cmp.Or(cmp.Compare(a.Symbol, b.Symbol), cmp.Compare(a.Book, b.Book)) })
 	return slices.DeleteFunc(books, hidden), bounds, err
 }
 
@@ -162,26 +180,42 @@ func startsFromZero(s *replicated.Statement, q api.ReportQuery) bool {
 	return s.Deleted == 0 || isWholeHistory(q)
 }
 
+// totals are sums of rows, by quote asset or by basket.
+type totals map[string]api.PeriodProfit
+
+func (all totals) add(key, book string, row api.PeriodProfit) {
+	t, exists := all[key]
+	if !exists {
+		row.Symbol, row.Book, row.Basket, row.PriceChange = "", book, false, nil
+		all[key] = row
+		return
+	}
+	t.Profit, t.BuyAndHold = addKnown(t.Profit, row.Profit), addKnown(t.BuyAndHold, row.BuyAndHold)
+	t.Realized, t.FeesPaid, t.Fees = t.Realized.Add(row.Realized), t.FeesPaid.Add(row.FeesPaid), api.AddFees(t.Fees, row.Fees)
+	t.Closed, t.Won, t.Funding = t.Closed+row.Closed, t.Won+row.Won, t.Funding.Add(row.Funding)
+	t.ProfitByName = t.Plus(row.ProfitByName)
+	all[key] = t
+}
+
+func (all totals) sorted() []api.PeriodProfit {
+	rows := []api.PeriodProfit{}
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		rows = append(rows, all[key])
+	}
+	return rows
+}
+
 // summarize adds the totals to a period, and to all its rows the figures that follow from the others.
-func summarize(p *api.ReportPeriod, assets map[string]*risk.Asset) {
-	totals := make(map[string]*api.PeriodProfit)
+func summarize(p *api.ReportPeriod, assets map[string]*risk.Asset, allSymbols bool) {
+	byAsset, byBasket := make(totals), make(totals)
 	for _, row := range p.Books {
-		t := totals[row.QuoteAsset]
-		if t == nil {
-			row.Symbol, row.Book, row.PriceChange = "", "", nil
-			totals[row.QuoteAsset] = &row
-			continue
+		byAsset.add(row.QuoteAsset, "", row)
+		if row.Basket && allSymbols {
+			byBasket.add(row.Book, row.Book, row)
 		}
-		t.Profit, t.BuyAndHold = addKnown(t.Profit, row.Profit), addKnown(t.BuyAndHold, row.BuyAndHold)
-		t.Realized, t.FeesPaid, t.Fees = t.Realized.Add(row.Realized), t.FeesPaid.Add(row.FeesPaid), api.AddFees(t.Fees, row.Fees)
-		t.Closed, t.Won, t.Funding = t.Closed+row.Closed, t.Won+row.Won, t.Funding.Add(row.Funding)
-		t.ProfitByName = t.Plus(row.ProfitByName)
 	}
-	p.Totals = []api.PeriodProfit{}
-	for _, asset := range slices.Sorted(maps.Keys(totals)) {
-		p.Totals = append(p.Totals, *totals[asset])
-	}
-	for _, rows := range [][]api.PeriodProfit{p.Books, p.Totals} {
+	p.Totals, p.Baskets = byAsset.sorted(), byBasket.sorted()
+	for _, rows := range [][]api.PeriodProfit{p.Books, p.Baskets, p.Totals} {
 		for i := range rows {
 			row := &rows[i]
 			row.Unrealized = addKnown(row.Profit, new(row.Realized.Neg()))

@@ -94,7 +94,8 @@ func (db *DB) UnsettledPositions(ctx context.Context) ([]*strategy.Position, err
 type EndedFilter struct {
 	Symbol, Book string
 	FinishedOnly bool            // only those that had bought something
-	Until        exchange.Micros // maximum end time
+	Exit         string          // "strategy" selects those without one
+	Since, Until exchange.Micros // minimum and maximum end time
 	Skip         int             // number of the first positions to leave out
 	Limit        int
 }
@@ -109,12 +110,16 @@ type PositionWord struct {
 // A position must have all the words.
 func (db *DB) EndedPositions(ctx context.Context, f EndedFilter, words ...PositionWord) ([]*strategy.Position, error) {
 	from, args := fromEnded(f.Symbol), []any{f.Symbol, f.Book, f.FinishedOnly, cmp.Or(int64(f.Until), math.MaxInt64), f.Limit, f.Skip}
+	args = append(args, int64(max(f.Since, 1)))
+	if f.Exit != "" {
+		from, args = from+" AND ifnull(position ->> 'exit', 'strategy') = ?8", append(args, f.Exit)
+	}
 	for _, w := range words {
 		args = append(args, w.InExit, w.Text)
 		from += fmt.Sprintf(" AND instr(replace(replace(lower(concat_ws(' ', symbol, book, iif(?%d, position ->> 'exit', ''))), '-', ''), '_', ''), ?%d)", len(args)-1, len(args))
 	}
 	positions, err := sqlite.Collect(ctx, db.file, scanPosition, "SELECT position"+from+`
-		AND ?2 IN ('', book) AND finished >= ?3 AND end_time BETWEEN 1 AND ?4 ORDER BY end_time DESC, symbol, book, number DESC LIMIT ?5 OFFSET ?6`, args...)
+		AND ?2 IN ('', book) AND finished >= ?3 AND end_time BETWEEN ?7 AND ?4 ORDER BY end_time DESC, symbol, book, number DESC LIMIT ?5 OFFSET ?6`, args...)
 	if err != nil {
 		return nil, fmt.Errorf("read the latest positions of %s: %w", f.Symbol, err)
 	}

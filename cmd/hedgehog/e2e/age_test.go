@@ -254,7 +254,7 @@ func (n *agedNode) getAll() (largest []string) {
 	check(n.t, err)
 	values := map[string]string{
 		"symbol": agedSymbols[0], "name": "grid", "id": backtests[0].ID, "currency": "USDT", "topic": "ORDERS:" + agedSymbols[0], "seconds": "1",
-		"kind": "trades",
+		"kind": "trades", "book": "manual",
 	}
 	for _, path := range slices.Sorted(maps.Keys(description.Paths)) {
 		r := description.Paths[path].Get

@@ -74,7 +74,7 @@ func Run(ctx context.Context, config backtest.Config, positions []*strategy.Posi
 	if len(first) == 0 {
 		return Result{}, errors.New("the positions have no orders")
 	}
-	config.Definition = delay(config.Definition, config.Symbol, positions[0].Start, first[0].Price)
+	config.Definition = Delay(config.Definition, config.Symbol, positions[0].Start, first[0].Price)
 	config.LargeAccount = true
 	repeated := make(decisions)
 	config.Order = func(o exchange.Order) error {
@@ -255,10 +255,10 @@ func (d *Decision) averagePrice() decimal.Decimal {
 	return exchange.AveragePrice(d.Value, d.Filled)
 }
 
-// delay returns a strategy that does nothing before the trade that caused the first live order. That is the
+// Delay returns a strategy that does nothing before the trade that caused the first live order. That is the
 // first trade, from startWindow before start on, at which the strategy decides on a buy order at the same
 // price, or else the first trade after start.
-func delay(d *strategy.Definition, symbol exchange.Symbol, start exchange.Micros, price decimal.Decimal) *strategy.Definition {
+func Delay(d *strategy.Definition, symbol exchange.Symbol, start exchange.Micros, price decimal.Decimal) *strategy.Definition {
 	later := *d
 	later.New = func(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
 		s, err := d.New(m, p)

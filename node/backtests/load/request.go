@@ -8,6 +8,7 @@ import (
 	"hedgehog/data/dump"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
 )
 
@@ -26,6 +27,8 @@ type Request struct {
 
 	// Book names the book whose settings all strategies start with. If there is a database, each symbol must have it.
 	Book string
+	// Settings, unless nil, take the place of the book and the defaults.
+	Settings *strategy.Settings
 	// Commission is the fee of each fill. If it is nil, it is the symbol's in the database, or else exchange.FeeFor.
 	Commission *decimal.Decimal
 	// Rules take the place of those in the database, and must have all Symbols. They may be nil.

@@ -18,6 +18,7 @@ func (r *Request) part(ctx context.Context, db *storage.DB, m Market, chosen Str
 	if r.Weights != nil {
 		p.Settings = strategy.DefaultSettings(follow.Name)
 		p.Settings.Pause = 0 // as in a new basket
+		p.Settings = *cmp.Or(r.Settings, &p.Settings)
 		if p.Settings, err = p.Settings.Merge(chosen.Change); err != nil {
 			return p, &InvalidError{err}
 		}
@@ -36,8 +37,11 @@ func (r *Request) part(ctx context.Context, db *storage.DB, m Market, chosen Str
 }
 
 // settings returns the settings that a strategy starts with: those of a book of the symbol, or the defaults. The members of
-// a basket always have the defaults.
+// a basket have no book.
 func (r *Request) settings(ctx context.Context, db *storage.DB, symbol, name string) (s strategy.Settings, fromBook bool, err error) {
+	if r.Settings != nil {
+		return *r.Settings, true, nil
+	}
 	defaults := strategy.DefaultSettings(cmp.Or(name, builtin.Default))
 	if db == nil || r.Basket != nil || r.Hold != 0 {
 		return defaults, false, nil

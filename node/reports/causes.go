@@ -1,0 +1,174 @@
+package reports
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sort"
+	"strings"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/storage/auditlog"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+)
+
+// events has what users have done to live trading.
+type events struct {
+	halts   []replicated.Halt // and resumptions, newest first
+	changes []settingChange   // oldest first
+}
+
+type settingChange struct {
+	time    exchange.Micros
+	symbols []string // empty for a whole basket
+	auditlog.Field
+}
+
+// readEvents returns the halts that matter from a time on, and the changes of a book's settings since then.
+func readEvents(ctx context.Context, db *replicated.DB, book string, since exchange.Micros) (*events, error) {
+	present, _, err := db.Halt(ctx) // the audit log lacks a halt that no user has asked for
+	if err != nil {
+		return nil, err
+	}
+	e := new(events)
+	if present.Level != strategy.NotHalted {
+		e.halts = append(e.halts, present)
+	}
+	for row, err := range db.AuditLog(ctx, []auditlog.Kind{auditlog.Safety}, 0, 0) {
+		switch {
+		case err != nil:
+			return nil, err
+		case row.Action == "halt":
+			e.halts = append(e.halts, replicated.Halt{Level: strategy.HaltBuying, Time: row.Time})
+		case row.Action == "resume":
+			e.halts = append(e.halts, replicated.Halt{Level: strategy.NotHalted, Time: row.Time})
+		}
+	}
+	for row, err := range db.AuditLog(ctx, []auditlog.Kind{auditlog.Settings}, since+1, 0) {
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range row.Changes {
+			if c.Name != book || strings.HasPrefix(row.Action, "strategy ") { // a new version of a script changes no book
+				continue
+			}
+			for _, f := range c.Fields {
+				e.changes = append(e.changes, settingChange{row.Time, c.Symbols, f})
+			}
+		}
+	}
+	slices.Reverse(e.changes)
+	return e, nil
+}
+
+func (e *events) halted(at exchange.Micros) bool {
+	i := slices.IndexFunc(e.halts, func(h replicated.Halt) bool { return h.Time <= at })
+	return i >= 0 && e.halts[i].Level != strategy.NotHalted
+}
+
+// next returns the first change for a symbol after a time, either of the status or of another setting, or nil.
+func (e *events) next(symbol string, at exchange.Micros, ofStatus bool) *settingChange {
+	for i := range e.changes {
+		c := &e.changes[i]
+		if c.time > at && (c.Name == "status") == ofStatus && (len(c.symbols) == 0 || slices.Contains(c.symbols, symbol)) {
+			return c
+		}
+	}
+	return nil
+}
+
+// explain returns why the other side lacks an entry: the cause of an api.UnmatchedPosition, and its reason.
+func (r *repetition) explain(e *entry, live []ledger, events *events) (cause, reason string) {
+	other, side, at := live, "live trading", max(e.Since, r.from)
+	if e.live {
+		other, side = r.ledgers, "the backtest"
+	}
+	i := slices.IndexFunc(r.result.Results, func(one backtest.Result) bool { return one.Symbol == e.Symbol })
+	switch {
+	case e.live && !r.isMember(e.Symbol, at):
+		return "member", "the present settings do not choose " + e.Symbol
+	case e.live && (i < 0 || r.result.Results[i].To < at):
+		return "data", "the prices of the backtest end before it"
+	case !e.live && events.halted(at):
+		return "halt", "trading was halted"
+	case !e.live && r.wasStopped(e.Symbol, at, events):
+		return "stopped", "the " + r.out.Kind + " was not running"
+	}
+	if cause, reason = r.obstacle(e, at, other, side); cause != "" {
+		return cause, reason
+	}
+	if c := events.next(e.Symbol, at, false); c != nil {
+		return "settings", fmt.Sprintf("the setting %s was changed later, at %s", strings.TrimPrefix(c.Name, "params."), r.formatTime(c.time))
+	}
+	return "unknown", "no reason is known"
+}
+
+// isMember reports whether the backtest may trade a symbol at a time.
+func (r *repetition) isMember(symbol string, at exchange.Micros) bool {
+	if !r.run.Ranks() {
+		return slices.Contains(r.symbols(), symbol)
+	}
+	changes := r.run.Basket.Changes(symbol)
+	return sort.Search(len(changes), func(i int) bool { return changes[i] > at })%2 == 1
+}
+
+func (r *repetition) wasStopped(symbol string, at exchange.Micros, events *events) bool {
+	if c := events.next(symbol, at, true); c != nil {
+		return c.Old != string(strategy.On)
+	}
+	if r.Basket != nil {
+		return !r.Basket.On()
+	}
+	return slices.ContainsFunc(r.books, func(b *book) bool { return b.Symbol == symbol && !b.running })
+}
+
+// obstacle looks for the cause in the positions of the other side. It returns empty strings if they show none.
+func (r *repetition) obstacle(e *entry, at exchange.Micros, other []ledger, side string) (cause, reason string) {
+	var taken []string // symbols with a slot
+	tolerance, decided := maxDelay, at
+	if minutes := r.candleMinutes(e.Symbol); minutes > 0 {
+		tolerance, decided = tolerance+exchange.Minutes(minutes), exchange.CandleStart(at, minutes)
+	}
+	for _, l := range other {
+		for _, p := range l.positions {
+			if p.Start > at+tolerance || p.End != 0 && p.End < at-tolerance {
+				continue
+			}
+			open, refusal := p.End == 0 || p.End > at, refusalOf(p)
+			switch {
+			case l.symbol != e.Symbol:
+				// When symbols compete at the same close, the winner's order can be a moment later.
+				if open && refusal == nil && p.Start <= at+maxDelay {
+					taken = append(taken, l.symbol)
+				}
+			case refusal != nil && refusal.Kind == strategy.RefusedHalted:
+				return "halt", "trading was halted"
+			case refusal != nil && refusal.Kind != strategy.RefusedBasketFull:
+				return "limit", "a limit refused the order in " + side + ": " + refusal.Error()
+			case refusal != nil, p.Lot != e.Lot, p.Start > at+maxDelay:
+			case p.Since != 0 && p.Since <= at && (open || p.End >= decided):
+				cause, reason = "holding", side+" still held an earlier position"
+			case open && (p.Since == 0 || p.Since > at+tolerance):
+				cause, reason = "unfilled", "the order in "+side+" was not filled then"
+			}
+		}
+	}
+	if taken = slices.Compact(taken); cause == "" && r.run.Basket != nil && len(taken) >= r.run.Basket.Hold {
+		return "slot", "in " + side + ", all slots were taken by " + abridge(taken)
+	}
+	return cause, reason
+}
+
+// refusalOf returns why a position has bought nothing, or nil if no order of it was refused.
+func refusalOf(p *strategy.Position) *strategy.Refusal {
+	if i := slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Refused != nil }); i >= 0 && p.Since == 0 {
+		return p.Orders[i].Refused
+	}
+	return nil
+}
+
+func (p *period) formatTime(t exchange.Micros) string {
+	return t.Time().In(p.zone).Format("2006-01-02 15:04")
+}
