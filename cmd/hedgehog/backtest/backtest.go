@@ -41,6 +41,7 @@ func Command() *cli.Command {
 			"  hedgehog backtest --budget 5000 --weights BTC=60%,ETH=40% --drift 5% --candles\n" +
 			"  hedgehog backtest --budget 3000 --symbols BTC,ETH,SOL --signals past.csv --candles\n" +
 			"  hedgehog backtest XRPETH --compare-live\n" +
+			"  hedgehog backtest pairs --compare-live --from 30d\n" +
 			"  hedgehog backtest XRPETH --file XRPETH-trades-2019-10-11.zip --budget 10 --orders orders.csv\n\n" +
 			"With several symbols, or several strategies separated by commas, each symbol is traded with each\n" +
 			"strategy at the same time. Each has its own --budget, and all spend the same --wallet.\n\n" +
@@ -51,6 +52,9 @@ func Command() *cli.Command {
 			"--quote USDT). Its symbols are traded on their stored trades, or else on their shortest candles.\n\n" +
 			"With --weights or --signals, it tests a portfolio, as hedgehog portfolio start runs it.\n" +
 			"With candles, it decides at a close and trades at the next open.\n\n" +
+			"With --compare-live and the name of a basket, portfolio or strategy instead of a symbol, the running\n" +
+			"node tests its settings on the same period, and splits the difference from the live profit into prices,\n" +
+			"fees and positions that only one side has. It does the same for a symbol without recorded trades.\n\n" +
 			"A strategy can spend its budget minus its losses. With a larger --wallet it spends\n" +
 			"the whole budget again, as in live trading on a larger account.\n\n" +
 			"An invalid result is preceded by the reasons: candles that are too long for the strategy,\n" +
@@ -81,6 +85,9 @@ func Command() *cli.Command {
 func runBacktest(c *cli.Context) (err error) {
 	out, err := outputsOf(c)
 	if err != nil {
+		return err
+	}
+	if done, err := compareAtNode(c); done {
 		return err
 	}
 	r, err := backtestRequestOf(c)

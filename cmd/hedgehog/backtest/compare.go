@@ -1,19 +1,25 @@
 package backtest
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/backtest/compare"
+	"hedgehog/node/api"
 	"hedgehog/node/backtests/load"
+	"hedgehog/storage"
+	"hedgehog/strategy/follow"
 )
 
 func compareFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "compare-live", Usage: "replay each strategy's live trading, and show the first decision that differs", DisableDefaultText: true}
+	return &cli.BoolFlag{Name: "compare-live", Usage: "replay live trading, and show a symbol's first decision that differs, or how the results of a basket, portfolio or strategy differ", DisableDefaultText: true}
 }
 
 // comparison is the result for one book. It names the book only if there are several.
@@ -22,6 +28,86 @@ type comparison struct {
 	Book   string `json:"book,omitempty"`
 	compare.Result
 	incomplete
+}
+
+// comparisonTimeout is how long the node may take to get the candles and run the backtest.
+const comparisonTimeout = 15 * time.Minute
+
+// compareAtNode prints the node's comparison if --compare-live is for something that compareLive cannot repeat. Otherwise done is false,
+// and the ordinary backtest reports what is wrong with the arguments or the database.
+func compareAtNode(c *cli.Context) (done bool, _ error) {
+	if !c.Bool("compare-live") || c.NArg() != 1 || c.IsSet("file") {
+		return false, nil
+	}
+	db, err := local.OpenDatabaseToRead(c)
+	if err != nil {
+		return false, nil
+	}
+	defer func() { _ = db.Close() }() // it was only read
+	cluster, err := local.OpenCluster(c, db)
+	if err != nil {
+		return true, err
+	}
+	q, err := comparedAtNode(c, db, cluster)
+	if err != nil || q.Book == "" {
+		return err != nil, err
+	}
+	if cluster.Node == nil {
+		return true, fmt.Errorf("comparing %s needs its node, which gets candles from the exchange: %w", q.Book, cluster.Offline)
+	}
+	applies := []string{"compare-live", "book", "from", "to", "data-dir", "node", "token", "timezone", "json"}
+	for _, flag := range c.Command.Flags {
+		if name := flag.Names()[0]; c.IsSet(name) && !slices.Contains(applies, name) {
+			command.Warn(c, fmt.Sprintf("--%s has no effect, since the node compares %s with its present settings", name, q.Book))
+		}
+	}
+	cluster.Node.SetTimeout(comparisonTimeout)
+	results, err := cluster.Node.CompareResults(c.Context, q)
+	if err != nil {
+		return true, err
+	}
+	return true, command.PrintResults(c, results)
+}
+
+// comparedAtNode returns the query for the argument if that is the name of a book, or a symbol whose book belongs to a portfolio or has
+// no recorded trades. Otherwise the query has no book.
+func comparedAtNode(c *cli.Context, db *storage.DB, cluster *local.Cluster) (api.ResultsQuery, error) {
+	name := c.Args().First()
+	q, err := command.ResultsQuery(c, "", "")
+	if err != nil {
+		return q, err
+	}
+	if symbol, err := command.RequireSymbol(c); err == nil {
+		if settings, err := db.Replicated.Settings(c.Context, symbol); err == nil {
+			book, exists := settings.Book(cmp.Or(c.String("book"), c.String("strategy")))
+			if !c.IsSet("book") && !c.IsSet("strategy") && len(settings.Books) == 1 {
+				book, exists = settings.Books[0], true
+			}
+			if !exists || cluster.Node == nil {
+				return q, nil
+			}
+			setup, err := load.Open(c.Context, db, load.Request{
+				Options: load.Options{From: q.FromUS, To: q.ToUS}, Symbols: []string{symbol}, Strategies: []load.Strategy{{}},
+				Book: book.Book, GuessRules: true, Fetch: cluster.Fetch,
+			})
+			if follow.Is(&book) || err == nil && setup.Parts[0].Source.Missing != nil {
+				q.Book, q.Symbol = book.Book, symbol
+			}
+			return q, nil
+		}
+	}
+	_, known, err := db.Replicated.Basket(c.Context, name)
+	if err != nil {
+		return q, err
+	}
+	bySymbol, err := db.Replicated.BookNames(c.Context)
+	for _, books := range bySymbol {
+		known = known || slices.Contains(books, name)
+	}
+	if known {
+		q.Book = name
+	}
+	return q, err
 }
 
 // compareLive repeats the live trading of each book as a backtest, and prints the first decision that differs.

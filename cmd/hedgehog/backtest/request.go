@@ -185,7 +185,7 @@ func symbolsOf(c *cli.Context) (symbols []string, hold int, err error) {
 	case strings.Contains(c.String("strategy"), ","):
 		return nil, 0, errSeveralStrategies(c)
 	case c.IsSet("book"), c.Bool("compare-live"):
-		return nil, 0, command.UsageErrorf(c, "--book and --compare-live are for symbols with their own budgets: leave them out, or --hold and --symbols")
+		return nil, 0, command.UsageErrorf(c, "--book and --compare-live are for symbols with their own budgets: leave them out, or --hold and --symbols; to compare a running basket, give only its name")
 	}
 	return symbols, hold, nil
 }
@@ -234,7 +234,7 @@ func basketOf(c *cli.Context) (_ *load.Basket, err error) {
 	case c.IsSet("file"):
 		return nil, command.UsageErrorf(c, "--file is for given symbols: a basket chooses from all symbols in the database, so store the files with hedgehog data import")
 	case c.Bool("compare-live"):
-		return nil, command.UsageErrorf(c, "--compare-live is for given symbols: it repeats their strategies, not the choice of a basket's symbols")
+		return nil, command.UsageErrorf(c, "--compare-live is for given symbols: it repeats their strategies, not the choice of a basket's symbols; for a running basket, give only its name")
 	}
 	return b, nil
 }

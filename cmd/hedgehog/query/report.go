@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -30,7 +29,7 @@ func printReport(c *cli.Context, symbol string) error {
 		if !slices.Contains([]string{"day", "week", "month"}, q.By) {
 			return command.UsageErrorf(c, "--by %.50q: want day, week or month", c.String("by"))
 		}
-		if q.Timezone = zoneName(zone); q.Timezone == "" {
+		if q.Timezone = command.ZoneName(zone); q.Timezone == "" {
 			return command.UsageErrorf(c, "--by needs the name of this machine's time zone: give it as in --timezone Europe/Berlin")
 		}
 	}
@@ -44,18 +43,6 @@ func printReport(c *cli.Context, symbol string) error {
 	}
 	command.Warn(c, report.Warnings...)
 	return command.Print(c, report, func(w io.Writer) { writeReport(w, &report, zone) })
-}
-
-// zoneName returns a name that means the same zone on the node's machine, or "".
-func zoneName(zone *time.Location) string {
-	name := zone.String()
-	if name == "Local" {
-		name, _ = os.Readlink("/etc/localtime")
-	}
-	if _, after, ok := strings.Cut(name, "zoneinfo/"); ok {
-		return after
-	}
-	return name
 }
 
 func writeReport(w io.Writer, r *api.ProfitReport, zone *time.Location) {
@@ -75,7 +62,7 @@ func writeReport(w io.Writer, r *api.ProfitReport, zone *time.Location) {
 		if len(p.Books) == len(p.Totals) {
 			p.Totals = nil
 		}
-		for _, b := range slices.Concat(p.Books, p.Totals) {
+		for _, b := range slices.Concat(p.Books, p.Baskets, p.Totals) {
 			fees := human.Money(b.FeesPaid)
 			if other := api.FormatFees(b.Fees); other != "" {
 				fees += " + " + other
