@@ -51,7 +51,7 @@ func TestScreenshots(t *testing.T) {
 	if err := os.MkdirAll(*pictures, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"overview.png", "symbol.png", "workbench.png"} {
+	for _, name := range []string{"overview.png", "results.png", "symbol.png", "workbench.png"} {
 		if err := shrink(filepath.Join(taken, name), filepath.Join(*pictures, name)); err != nil {
 			t.Error(err)
 		}

@@ -9,6 +9,8 @@ const views = [
   "symbols",
   `symbols/${symbol}`,
   "activity",
+  `reports/manual/${symbol}`,
+  `reports/naive1/${symbol}`,
   "cluster",
   "strategies",
   "strategies/grid",
@@ -30,8 +32,8 @@ async function load(browser, url, view) {
   const began = performance.now();
   let ended = began;
   page.on("request", (r) => {
-    const address = r.url().replace(/since_us=\d+/, "");
-    if (!seen.has(address) && !address.endsWith("/previews")) pending.add(r);
+    const address = r.url().replace(/(since|until)_us=\d+/g, "");
+    if (!seen.has(address) && !address.includes("/previews")) pending.add(r);
     seen.add(address);
   });
   for (const event of ["requestfinished", "requestfailed"])

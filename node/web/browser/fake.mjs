@@ -244,6 +244,7 @@ export async function play(page, w) {
     if (path.startsWith("/symbols/")) return answer(w.settings.find((s) => path.endsWith(s.symbol)) ?? { error: "unknown" });
     const { symbol, currency, minutes, limit, all, closed, since_us, search } = Object.fromEntries(new URL(request.url()).searchParams);
     if (search) return answer(w.found?.[`${path} ${search}`] ?? []);
+    if (path === "/profit/results") return answer(w.results ?? { kind: "strategy", notes: [], warnings: [] });
     if (path === "/audit") return answer(w.audit);
     if (path === "/exchange/rates") return answer({ currency, prices: w.rates[currency], currencies: Object.keys(w.rates) });
     if (path === "/exchange/candles") {

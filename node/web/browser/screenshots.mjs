@@ -26,6 +26,11 @@ await page.goto(`${url}#/strategies/cross.star`);
 await page.getByText("Profit after fees").waitFor();
 await picture("workbench");
 
+await page.goto(`${url}#/reports`);
+await page.getByRole("row", { name: /ETH/ }).locator(".report-book").first().click();
+await page.getByText("Positions only live").waitFor();
+await picture("results");
+
 await page.goto(`${url}#/`);
 await page.locator(".nodes .chip").first().waitFor();
 execFileSync("../../deploy/local/cluster.sh", ["kill", "2"]);

@@ -8,6 +8,7 @@ import { steps as effects } from "./states/effects.mjs";
 import { steps as overview } from "./states/overview.mjs";
 import { steps as perpetuals } from "./states/perpetuals.mjs";
 import { steps as reports } from "./states/reports.mjs";
+import { steps as results } from "./states/results.mjs";
 import { steps as shell } from "./states/shell.mjs";
 import { steps as start } from "./states/start.mjs";
 import { steps as symbol } from "./states/symbol.mjs";
@@ -15,7 +16,10 @@ import { steps as why } from "./states/why.mjs";
 import { browser } from "./states/within.mjs";
 import { steps as workbench } from "./states/workbench.mjs";
 
-await run(selected({ shell, overview, symbol, why, start, effects, workbench, cluster, reports, perpetuals }), {
-  independent: true,
-});
+await run(
+  selected({ shell, overview, symbol, why, start, effects, workbench, cluster, reports, results, perpetuals }),
+  {
+    independent: true,
+  },
+);
 await browser.close();

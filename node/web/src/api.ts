@@ -30,6 +30,8 @@ import type {
   Profit,
   ProfitReport,
   Rates,
+  Results,
+  ResultsQuery,
   Session,
   Settings,
   StartRequest,
@@ -228,8 +230,8 @@ export const positions = (symbol: string, all: boolean) =>
   call<Position[]>("GET", `/positions${query({ symbol, all, limit: 200 })}`);
 export const openPositions = () => call<Position[]>("GET", "/positions").then(data);
 export const unansweredPositions = () => call<Position[]>("GET", "/positions?unanswered=true").then(data);
-export const closedPositions = (limit: number) =>
-  call<Position[]>("GET", `/positions${query({ closed: true, limit })}`).then(data);
+export const closedPositions = (filter: Record<string, string | number>, signal: AbortSignal) =>
+  call<Position[]>("GET", `/positions${query({ closed: true, ...filter })}`, undefined, signal).then(data);
 export const lastClosedPosition = (symbol: string, book: string) =>
   call<Position[]>("GET", `/positions${query({ symbol, book, closed: true, limit: 1 })}`).then(data);
 export const tradingEvents = (limit: number) =>
@@ -242,8 +244,8 @@ export const trades = (symbol: string, limit: number) =>
   call<TradeEvent[]>("GET", `/trades${query({ symbol, limit })}`);
 export const candles = (symbol: string, minutes: number, limit: number) =>
   call<Candle[]>("GET", "/candles" + query({ symbol, minutes, limit }));
-export const exchangeCandles = (symbol: string, minutes: number, limit: number) =>
-  call<Candle[]>("GET", "/exchange/candles" + query({ symbol, minutes, limit })).then(data);
+export const exchangeCandles = (symbol: string, minutes: number, limit: number, before_us = 0) =>
+  call<Candle[]>("GET", `/exchange/candles${query({ symbol, minutes, limit, ...(before_us && { before_us }) })}`).then(data);
 export const indicators = (symbol: string) =>
   call<BookIndicators[]>("GET", `/indicators${query({ symbol, limit: 500 })}`).then(data);
 
@@ -256,6 +258,10 @@ export const profitsOf = (symbol: string) => call<Profit[]>("GET", "/profit" + q
 export type Period = { from_us: number; to_us: number };
 export const profitReport = (q: Period & { by?: string; timezone: string }, signal: AbortSignal) =>
   call<ProfitReport>("GET", `/profit/report${query(q)}`, undefined, signal).then(data);
+export const results = (q: ResultsQuery, signal: AbortSignal) =>
+  call<Results>("GET", `/profit/results${query({ ...q })}`, undefined, signal).then(data);
+export const compareResults = (q: ResultsQuery, signal: AbortSignal) =>
+  call<Results>("POST", "/previews/live", q, signal).then(data);
 
 /** Fetches a file with fills. Its warnings include the gaps. */
 export async function exportFills(period: Period, format: string, signal: AbortSignal) {

@@ -11,6 +11,7 @@ import { lazy } from "./lazy";
 import { Login } from "./login";
 import { OverviewView } from "./overview";
 import { ReportsView } from "./reports/view";
+import { ResultsView } from "./results/view";
 import { type Route, titleOf } from "./route";
 import { connection, notice, role, route, session } from "./store";
 import { SymbolView } from "./symbol/view";
@@ -45,6 +46,9 @@ function viewOf(r: Route) {
 
     case "reports":
       return { layout: "reports", content: <ReportsView /> };
+
+    case "results":
+      return { layout: "strategy-results", content: <ResultsView book={r.book} symbol={r.symbol} /> };
 
     case "nowhere":
       return { layout: "", content: <Nowhere /> };

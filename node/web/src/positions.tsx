@@ -239,7 +239,7 @@ export function ClosedPositions({ positions, ofSymbol = false }: Props) {
       rows={positions}
       id={id}
       {...explained}
-      empty="No closed positions yet"
+      empty="No closed positions"
       columns={[
         ...nameColumns((p: Position) => p, ended, ofSymbol),
         { head: "Closed", end: true, wide: true, cell: (p) => soft(ended(p)) },

@@ -7,6 +7,7 @@ export type Route =
   | { view: "symbols" }
   | { view: "activity" }
   | { view: "reports" }
+  | { view: "results"; book: string; symbol: string | undefined }
   | { view: "strategies" }
   | { view: "strategy"; id: string }
   | { view: "backtests" }
@@ -14,7 +15,12 @@ export type Route =
   | { view: "nowhere"; hash: string };
 
 export function parseRoute(hash: string): Route {
-  const [first = "", second, ...more] = hash.replace(/^#?\/?/, "").split("/").map(decode);
+  const [first = "", second, ...more] = hash
+    .replace(/^#?\/?/, "")
+    .split("/")
+    .map(decode);
+  if (first === "reports" && second && more.length < 2)
+    return { view: "results", book: second, symbol: more[0] || undefined };
   if (more.length > 0) return { view: "nowhere", hash };
   if (second) {
     if (first === "symbols") return { view: "symbol", symbol: second };
@@ -57,6 +63,11 @@ export function strategyPath(id: string): string {
   return `#/strategies/${encodeURIComponent(id).replace("%40", "@")}`;
 }
 
+/** Returns the address of a strategy's results. A basket or a portfolio needs no symbol. */
+export function resultsPath(book: string, symbol?: string): string {
+  return `#/reports/${encodeURIComponent(book)}${symbol ? `/${encodeURIComponent(symbol)}` : ""}`;
+}
+
 /** Returns the address of a backtest, or of the comparison of several. */
 export function backtestPath(...ids: string[]): string {
   return `#/backtests/${ids.map(encodeURIComponent).join(",")}`;
@@ -67,6 +78,8 @@ export function titleOf(r: Route): string {
   switch (r.view) {
     case "symbol":
       return r.symbol;
+    case "results":
+      return `Results of ${r.book}`;
     case "strategy":
       return r.id;
     case "strategies":

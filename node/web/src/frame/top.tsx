@@ -15,7 +15,7 @@ const tabs: { name: string; href: string; icon: IconName; views: Route["view"][]
   { name: "Workbench", href: "#/strategies", icon: "code", views: ["strategies", "strategy", "backtests", "backtest"] },
   { name: "Cluster", href: "#/cluster", icon: "nodes", views: ["cluster"] },
   { name: "Activity", href: "#/activity", icon: "list", views: ["activity"] },
-  { name: "Reports", href: "#/reports", icon: "bars", views: ["reports"] },
+  { name: "Reports", href: "#/reports", icon: "bars", views: ["reports", "results"] },
 ];
 
 export function Top({ loggedOut }: { loggedOut: boolean }) {

@@ -7,8 +7,9 @@ import { multiply, sign, subtract } from "../decimal";
 import { age, change, price, quantity } from "../format";
 import { holds, investedIn } from "../orders";
 import { polled } from "../polled";
-import { ClosedPositions, Cost, nameColumns, OpenPositions, quoteOf } from "../positions";
+import { Cost, nameColumns, OpenPositions, quoteOf } from "../positions";
 import { decimalsOf, priceOf, profits } from "../prices";
+import { FilteredClosed } from "../results/closed";
 import { now } from "../store";
 import { cancelOrder } from "../symbol/manual";
 import { Button, Loading, Nothing, Table, Tabs } from "../ui";
@@ -22,9 +23,6 @@ export function showWithoutStop(): void {
   document.querySelector<HTMLElement>("#positions [role=tab]")?.focus();
 }
 
-const shownClosed = 200;
-
-const closed = polled(() => api.closedPositions(shownClosed));
 const unanswered = polled(() => api.unansweredPositions());
 
 /** The orders that the exchange does not have but may still accept, in the words of the commands. */
@@ -72,7 +70,6 @@ export function Positions() {
             { id: "buying", name: "Buy orders", count: buys?.length },
           ]}
         />
-        {tab === "closed" && (ended ?? 0) > shownClosed && <span class="count end wide">the latest {shownClosed}</span>}
       </div>
       <Unanswered />
       {shown.value === "exposed" && (
@@ -95,10 +92,8 @@ export function Positions() {
         <OpenPositions positions={shown.value === "exposed" ? open.filter(exposed) : open} />
       ) : tab === "buying" ? (
         <BuyOrders buys={buys} />
-      ) : closed.value ? (
-        <ClosedPositions positions={closed.value} />
       ) : (
-        <Loading />
+        <FilteredClosed books={profits.value ?? []} />
       )}
     </section>
   );

@@ -3,7 +3,18 @@
 import type { PeriodProfit, ReportPeriod } from "../api.gen";
 import { add, multiply, sign, sum } from "../decimal";
 
-export const presets = ["This week", "Last week", "This month", "Last month", "This year", "Last year", "All time"];
+export const presets = [
+  "Today",
+  "Yesterday",
+  "Last 30 days",
+  "This week",
+  "Last week",
+  "This month",
+  "Last month",
+  "This year",
+  "Last year",
+  "All time",
+];
 
 /** Adds days to a date such as 2026-06-15. */
 export function addDays(date: string, days: number): string {
@@ -17,6 +28,9 @@ export function daysOf(preset: string, today: string): [string, string] {
     if (unit === "week") return addDays(date, -((new Date(date).getUTCDay() + 6) % 7));
     return unit === "month" ? `${date.slice(0, 7)}-01` : `${date.slice(0, 4)}-01-01`;
   };
+  if (which === "Today") return [today, ""];
+  if (which === "Yesterday") return [addDays(today, -1), addDays(today, -1)];
+  if (Number(unit)) return [addDays(today, 1 - Number(unit)), ""];
   if (which === "All") return ["", ""];
   const before = addDays(startOf(today), -1);
   return which === "This" ? [startOf(today), ""] : [startOf(before), before];
@@ -26,6 +40,15 @@ export type Row = PeriodProfit & Pick<ReportPeriod, "from_us" | "to_us">;
 
 export function rowsOf(periods: ReportPeriod[]): Row[] {
   return periods.flatMap(({ from_us, to_us, books }) => books.map((b) => ({ ...b, from_us, to_us })));
+}
+
+/** Returns a period in which the books of each basket follow its total. */
+export function withBaskets(p: ReportPeriod): ReportPeriod {
+  const grouped = (p.baskets ?? []).flatMap((total) => [
+    total,
+    ...p.books.filter((b) => b.basket && b.book === total.book),
+  ]);
+  return { ...p, books: [...grouped, ...p.books.filter((b) => !b.basket)] };
 }
 
 /**
@@ -62,7 +85,7 @@ export function totalOf(totals: PeriodProfit[], rates: Record<string, string>, c
 }
 
 /** Formats the fees in other assets: 0.05 BNB. */
-export function otherFees(p: PeriodProfit): string {
+export function otherFees(p: Pick<PeriodProfit, "fees">): string {
   return Object.entries(p.fees ?? {})
     .map(([asset, paid]) => `${paid} ${asset}`)
     .join(" + ");

@@ -8,6 +8,7 @@ import { date, day, fixed, gain, money, namesOf, sentence } from "../format";
 import { periodCurveOf } from "../overview/curve";
 import { equity, rates } from "../overview/data";
 import { Curve } from "../overview/profit";
+import { resultsPath } from "../route";
 import { currency } from "../store";
 import {
   Button,
@@ -15,7 +16,6 @@ import {
   type Column,
   Figure,
   Gain,
-  Input,
   Loading,
   Money,
   Nothing,
@@ -25,29 +25,24 @@ import {
   SymbolName,
   Table,
 } from "../ui";
-import { parseWallTime, zone } from "../zone";
+import { zone } from "../zone";
 import { FillsDialog, save } from "./download";
 import { useOutcome } from "./outcome";
-import { addDays, csvOf, daysOf, otherFees, presets, type Row, rowsOf, totalOf } from "./rows";
+import { chosenPeriod, PeriodFields, periodOr } from "./period";
+import { csvOf, otherFees, type Row, rowsOf, totalOf, withBaskets } from "./rows";
 
-const midnight = (date: string) => (date ? Math.max(1, parseWallTime(`${date}T00:00`) * 1000) : 0);
+const preset = "This month";
 
 export function ReportsView() {
   const today = day(Date.now() * 1000);
-  const [preset, setPreset] = useState("This month");
-  const [custom, setCustom] = useState<[string, string]>(["", ""]);
   const [by, setBy] = useState("");
-  const [first, last] = preset ? daysOf(preset, today) : custom;
-  const setDays = (...days: [string, string]) => {
-    setPreset("");
-    setCustom(days);
-  };
-  const period = { from_us: midnight(first), to_us: midnight(addDays(last, 1)) };
+  const { first, last, period } = periodOr(preset);
   const { answer: report, error } = useOutcome(
     (signal) => api.profitReport({ ...period, timezone: zone, ...(by && { by }) }, signal),
     `${first} ${last} ${by}`,
   );
-  const rows = report ? rowsOf(by ? report.periods : [report.whole]) : [];
+  const periods = !report ? [] : by ? report.periods : [report.whole];
+  const rows = rowsOf(periods);
   const saveReport = () =>
     save(
       `profit-${day(rows[0]!.from_us)}-${last || today}.csv`,
@@ -65,24 +60,14 @@ export function ReportsView() {
           Fills for tax…
         </Button>
       </div>
-      <div class="report-period">
-        <Select label="Period" value={preset} set={setPreset}>
-          {presets.map((p) => (
-            <option key={p}>{p}</option>
-          ))}
-          <option value="" disabled>
-            Custom
-          </option>
-        </Select>
+      <PeriodFields preset={preset}>
         <Select label="Split by" value={by} set={setBy}>
           <option value="">Nothing</option>
           <option value="day">Day</option>
           <option value="week">Week</option>
           <option value="month">Month</option>
         </Select>
-        <Input label="First day" type="date" value={first} set={(d) => setDays(d, last)} />
-        <Input label="Last day" type="date" value={last} set={(d) => setDays(first, d)} />
-      </div>
+      </PeriodFields>
       {(error ? [error] : report?.warnings)?.map((text) => (
         <Notice key={text} tone={error ? "danger" : "warn"} alert>
           {sentence(text)}
@@ -94,7 +79,8 @@ export function ReportsView() {
         <Table
           caption="Profit by strategy"
           columns={columns.slice(by ? 0 : 1).filter((c) => c.head !== "Funding" || rows.some((r) => r.funding))}
-          rows={rows}
+          rows={rowsOf(periods.map(withBaskets))}
+          mark={(r) => (r.basket ? "report-member" : "")}
           id={(r) => `${r.from_us} ${r.symbol} ${r.book}`}
           empty="Nothing was traded or held in this period."
         />
@@ -102,7 +88,8 @@ export function ReportsView() {
       {report && <Names totals={report.whole.totals} />}
       <p class="strip">
         Profit is the realized profit plus the change of the unrealized profit, after fees. Fees in other assets, such
-        as BNB, are not deducted. Buy and hold invests the whole budget.
+        as BNB, are not deducted. Buy and hold invests the whole budget. A strategy's name opens its drawdown, its
+        profit by exit and its backtest.
       </p>
     </section>
   );
@@ -204,7 +191,14 @@ const columns: Column<Row>[] = [
     sort: (r) => `${r.symbol} ${r.book}`,
     cell: (r) => (
       <>
-        <SymbolName symbol={r.symbol!} quote={r.quote_asset} link /> <span class="report-book">{r.book}</span>
+        {r.symbol ? <SymbolName symbol={r.symbol} quote={r.quote_asset} link /> : <b>All symbols</b>}{" "}
+        <a
+          class="link report-book"
+          href={resultsPath(r.book!, r.basket ? undefined : r.symbol)}
+          onClick={() => (chosenPeriod.value ??= preset)}
+        >
+          {r.book}
+        </a>
       </>
     ),
   },

@@ -27,6 +27,7 @@ function withExits(p: Position, from: Position | undefined): Position {
   const priced = {
     ...p,
     bought_at: from.bought_at,
+    fees_paid: from.fees_paid,
     sold_at: from.sold === p.sold ? from.sold_at : undefined,
   } as Position;
   if (!open(p)) return priced;

@@ -7,6 +7,8 @@ import { hasMargin, liquidationOf, marginOf, positionValue } from "../atrisk";
 import { clock, day, moment, price, sentence } from "../format";
 import { polled } from "../polled";
 import { decimalsOf } from "../prices";
+import { PositionOutcome } from "../results/position";
+import { resultsPath } from "../route";
 import { now } from "../store";
 import { DialogForm, Loading, Notice, openDialog } from "../ui";
 import "./why.css";
@@ -19,7 +21,7 @@ export function useWhy(name: string | undefined): Why | string | null {
 
 const time = (us: number) => (day(us) === day(now.value * 1000) ? clock(us) : moment(us));
 
-/** One line with a strategy's first blocker or next event, and a button for the details. */
+/** One line with a strategy's first blocker or next event, a button for the details, and a link to its results. */
 export function WhyLine({ why, symbol, book }: { why: Why | string | null; symbol: string; book: string }) {
   const b = typeof why === "string" ? undefined : why?.books.find((one) => one.book === book);
   const text = b?.blockers?.[0]?.text ?? (b?.waiting && `waits for ${b.waiting[0]}`);
@@ -31,6 +33,9 @@ export function WhyLine({ why, symbol, book }: { why: Why | string | null; symbo
       <button type="button" class="link end" aria-label={`Why? Explain ${book}`} onClick={() => showWhy(symbol, book)}>
         Why?
       </button>
+      <a class="link" aria-label={`Results of ${book}`} href={resultsPath(book, symbol)}>
+        Results
+      </a>
     </div>
   );
 }
@@ -112,7 +117,7 @@ export function AtRisk({ of: p }: { of: Position }) {
   );
 }
 
-/** Opens the stored decisions of a position. */
+/** Opens the outcome and the stored decisions of a position. */
 export function showPosition(p: Position): void {
   const part = (title: string, d: Decision | undefined, missing: string) => (
     <section class="why">
@@ -121,6 +126,7 @@ export function showPosition(p: Position): void {
   );
   openDialog(() => (
     <DialogForm title={`${p.book} #${p.number} on ${p.symbol}`}>
+      {p.held_since > 0 && <PositionOutcome of={p} />}
       {hasMargin(p) && (
         <dl class="pairs">
           <AtRisk of={p} />

@@ -1,28 +1,14 @@
 // The charts of profit: that of one backtest beside buying and holding, and those of several together.
 
-import { type IChartApi, LineSeries, LineStyle, type UTCTimestamp } from "lightweight-charts";
+import { LineSeries, LineStyle, type UTCTimestamp } from "lightweight-charts";
 import { useState } from "preact/hooks";
 import type { BacktestChart } from "../api.gen";
-import { axisFormat, plain, token, useChart } from "../chart";
-import { assetsOf, signed } from "../format";
-import { addProfit, profitFormat } from "../profitchart";
+import { plain, token, useChart } from "../chart";
+import { assetsOf } from "../format";
+import { addProfit, inPercent, profitFormat, showAll } from "../profitchart";
 import { curvesOf } from "../start/plan";
 import { Icon, Menu } from "../ui";
 import { aligned, type Curve } from "./series";
-
-/** Makes a chart always show all of its data. */
-function showAll(chart: IChartApi): void {
-  chart.applyOptions({
-    handleScroll: false,
-    handleScale: false,
-    rightPriceScale: { tickMarkDensity: 3 },
-    timeScale: { fixLeftEdge: true, fixRightEdge: true },
-  });
-  chart.timeScale().fitContent();
-}
-
-/** The format of an axis in percent. Its labels have only the decimal places that they need. */
-const inPercent = { ...axisFormat(3), formatter: (v: number) => `${signed(v, 3).replace(/\.?0+$/, "")}%` };
 
 /** The profit of a backtest or its drawdown. pick gets the time of a click. */
 export function ProfitPanel({ chart: data, pick }: { chart: BacktestChart; pick: (us: number) => void }) {

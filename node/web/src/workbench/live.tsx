@@ -4,16 +4,18 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import * as api from "../api";
 import { sentence } from "../format";
+import { baskets } from "../overview/data";
 import { pauseOf } from "../prices";
-import { symbolPath } from "../route";
+import { ResultsView } from "../results/view";
+import { resultsPath, symbolPath } from "../route";
 import { may } from "../store";
-import { Empty, Gain, Icon, Menu, Notice, Scroll, State, SymbolName } from "../ui";
+import { Empty, Gain, Icon, Loading, Menu, Notice, Scroll, State, SymbolName } from "../ui";
 import { Explanation } from "../why";
 import { booksOf, type PlacedBook } from "./catalog";
 import { DownloadState } from "./data";
 import { Fetching } from "./gaps";
 import { useHistory } from "./history";
-import { hasNoOrders, warmupOf } from "./liveplan";
+import { hasNoOrders, hasNoTrades, warmupOf } from "./liveplan";
 import { useLoaded } from "./load";
 import * as requests from "./requests";
 import { ResultView } from "./result";
@@ -56,17 +58,29 @@ export function LiveTrading({ name, id }: { name: string; id: string }) {
       )}
       <span>{book.strategy.name}</span>
       <SoFar key={keyOf(book)} book={book} />
-      <a class="link end" href={symbolPath(book.symbol)}>
+      <a class="link end" href={resultsPath(book.book, book.symbol)}>
+        Results
+      </a>
+      <a class="link" href={symbolPath(book.symbol)}>
         Open {book.symbol}
       </a>
     </div>
   );
-  if (may("trade")) return <Repeated key={`${keyOf(book)} ${book.strategy.name}`} book={book} head={head} />;
+  if (!baskets.value) return <Loading />;
+  // A member's orders depend on the other members, so only the whole basket can be compared.
+  if (baskets.value.some((b) => b.name === book.book) || !may("trade")) return <Results book={book} head={head} />;
+  return <Repeated key={`${keyOf(book)} ${book.strategy.name}`} book={book} head={head} />;
+}
+
+/** The results in place of the comparison of orders, which needs the recorded trades of a single symbol. */
+function Results({ book, head }: { book: { symbol: string; book: string }; head: ComponentChildren }) {
   return (
-    <section class="panel grow">
-      {head}
-      <Empty title="The comparison runs a backtest, which needs the trade role" />
-    </section>
+    <>
+      <section class="panel fixed">{head}</section>
+      <Scroll label="Results">
+        <ResultsView book={book.book} symbol={book.symbol} />
+      </Scroll>
+    </>
   );
 }
 
@@ -158,6 +172,7 @@ function Repeated({ book: { symbol, book, strategy }, head }: { book: PlacedBook
         </Scroll>
       </section>
     );
+  if (hasNoTrades(error)) return <Results book={{ symbol, book }} head={head} />;
   const lacking =
     history.refusal ||
     (state === "done"

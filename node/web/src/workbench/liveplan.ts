@@ -22,6 +22,9 @@ export function warmupOf(error: string, chart: BacktestChart | null): Warmup | n
 /** Reports whether the node's error says that the strategy has not opened a position yet. */
 export const hasNoOrders = (error: string) => error.includes("nothing to compare");
 
+/** Reports whether the node's error says that the symbol's trades were not recorded. */
+export const hasNoTrades = (error: string) => error.includes("has no trades");
+
 /** Returns in words which orders were compared, and how they differ. */
 export function verdictOf({ comparison: c, other_fills: fills, later_orders: later }: LiveTrading): {
   title: string;

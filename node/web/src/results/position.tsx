@@ -1,0 +1,120 @@
+// What a position has made: its profit and fees, and its fills in a table and on the candles of its time.
+
+import { CandlestickSeries, type UTCTimestamp } from "lightweight-charts";
+import * as api from "../api";
+import type { Candle, Position, PositionOrder } from "../api.gen";
+import { axisFormat, overlay, plain, token, useChart } from "../chart";
+import { sign } from "../decimal";
+import { fixed, moment, money, quantity, sentence } from "../format";
+import { profitOf } from "../orders";
+import { assets, decimalsOf, priceOf } from "../prices";
+import { unrealizedAt } from "../profit";
+import { showAll } from "../profitchart";
+import { useOutcome } from "../reports/outcome";
+import { otherFees } from "../reports/rows";
+import { resultsPath } from "../route";
+import { Figure, Gain, Loading, Nothing, Side, Table } from "../ui";
+
+const fillPrice = (o: PositionOrder) => Number(o.quote_quantity) / Number(o.executed_quantity);
+
+export function PositionOutcome({ of: p }: { of: Position }) {
+  const [, asset] = assets(p.symbol);
+  const fills = p.orders.filter((o) => sign(o.executed_quantity) > 0).sort((a, b) => a.update_time - b.update_time);
+  const decimals = decimalsOf(p.symbol, priceOf(p.symbol) ?? p.high);
+  const profit = p.end_time ? profitOf(p) : unrealizedAt(p, priceOf(p.symbol));
+  const { answer: candles, error } = useOutcome(() => candlesAround(p), `${p.symbol} ${p.book} ${p.number}`);
+  return (
+    <div class="position-outcome">
+      <dl class="figures small">
+        <Figure name={p.end_time ? "Profit after fees" : "Unrealized"}>
+          {profit === null ? <Nothing /> : <Gain amount={String(profit)} asset={asset} unit />}
+        </Figure>
+        <Figure name="Fees">
+          {p.fees_paid ? money(p.fees_paid, asset) : <Nothing />}
+          {p.fees && ` + ${otherFees(p)}`}
+        </Figure>
+        {p.funding && (
+          <Figure name="Funding">
+            <Gain amount={p.funding} asset={asset} />
+          </Figure>
+        )}
+      </dl>
+      {error ? (
+        <p class="dim">{sentence(error)}</p>
+      ) : (
+        <div class="chart">
+          {candles ? <FillChart candles={candles} fills={fills} decimals={decimals} /> : <Loading />}
+        </div>
+      )}
+      <Table<PositionOrder>
+        dense
+        caption="Fills of the position"
+        rows={fills}
+        id={(o) => o.client_order_id}
+        empty="No order of this position was filled."
+        columns={[
+          { head: "Time", main: true, cell: (o) => moment(o.update_time) },
+          { head: "Side", cell: (o) => <Side side={o.side} /> },
+          { head: "Quantity", end: true, cell: (o) => quantity(o.executed_quantity) },
+          { head: "Price", end: true, cell: (o) => fixed(fillPrice(o), decimals) },
+        ]}
+      />
+      <a class="link" href={resultsPath(p.book, p.symbol)}>
+        Results of {p.book}
+      </a>
+    </div>
+  );
+}
+
+/** Loads the candles from a little before a position until a little after it. */
+function candlesAround(p: Position): Promise<Candle[]> {
+  const [minute, margin, end] = [60_000_000, 15, p.end_time ?? Date.now() * 1000];
+  const held = Math.max(0, end - p.held_since) / minute;
+  const minutes = [1, 5, 15, 60, 240].find((m) => held <= 60 * m) ?? 1440;
+  return api.exchangeCandles(
+    p.symbol,
+    minutes,
+    Math.min(1000, Math.ceil(held / minutes) + 2 * margin),
+    end + margin * minutes * minute,
+  );
+}
+
+function FillChart({ candles, fills, decimals }: { candles: Candle[]; fills: PositionOrder[]; decimals: number }) {
+  const place = useChart((chart) => {
+    const time = (c: Candle) => (c.start_time / 1e6) as UTCTimestamp;
+    const [up, down, buy, sell, edge] = [
+      token("candle-up", 0.5),
+      token("candle-down", 0.5),
+      token("accent"),
+      token("text"),
+      token("panel"),
+    ];
+    const series = chart.addSeries(CandlestickSeries, {
+      ...plain,
+      upColor: up,
+      downColor: down,
+      wickUpColor: up,
+      wickDownColor: down,
+      borderVisible: false,
+      priceFormat: axisFormat(decimals),
+    });
+    series.setData(candles.map((c) => ({ time: time(c), open: +c.open, high: +c.high, low: +c.low, close: +c.close })));
+    overlay(series, "top", (pen) => {
+      for (const o of fills) {
+        const candle = candles.findLast((c) => c.start_time <= o.update_time);
+        const [x, y] = [
+          candle && chart.timeScale().timeToCoordinate(time(candle)),
+          series.priceToCoordinate(fillPrice(o)),
+        ];
+        if (!x || !y) continue;
+        const arrow = new Path2D(`M${x} ${y}l5 ${o.side === "BUY" ? 9 : -9}h-10z`);
+        pen.fillStyle = o.side === "BUY" ? buy : sell;
+        pen.strokeStyle = edge;
+        pen.fill(arrow);
+        pen.stroke(arrow);
+      }
+    });
+    showAll(chart);
+  }, candles);
+  return <div data-chart ref={place} role="img" aria-label="Candles with the fills of the position" />;
+}
