@@ -9,6 +9,7 @@ import { price, rough, share } from "../format";
 import { hasWeights, kindOf } from "../portfolio/draft";
 import { startPortfolio } from "../portfolio/form";
 import { decimalsOf, pauseOf, priceOf, profits, statuses, tickers } from "../prices";
+import { resultsPath } from "../route";
 import { strategyItems } from "../start/actions";
 import { startStrategy } from "../start/open";
 import { currency, moves, status } from "../store";
@@ -347,6 +348,7 @@ function Actions({ row: r }: { row: Row }) {
       label={`Actions for ${kindOf(r.basket)} ${r.name}`}
       class={small}
       items={[
+        resultsItem(r.name),
         hasWeights(r.basket)
           ? { name: "Weights", help: "Allocation, signals and webhook URL", run: () => showMembers(r.name) }
           : { name: "Symbols", help: "Included and excluded symbols", run: () => showMembers(r.name) },
@@ -360,5 +362,16 @@ function StrategyMenu({ row: r, class: classes }: { row: StrategyRow; class: str
   const items = r.book
     ? strategyItems(r.symbol, r.book, r.sum.holding)
     : [{ name: "Start…", need: "trade" as const, run: () => startStrategy({ symbol: r.symbol, book: r.name }) }];
-  return <Menu label={`Actions for ${r.name} on ${r.symbol}`} class={classes} items={items} />;
+  return (
+    <Menu
+      label={`Actions for ${r.name} on ${r.symbol}`}
+      class={classes}
+      items={[resultsItem(r.name, r.symbol), ...items]}
+    />
+  );
 }
+
+const resultsItem = (book: string, symbol?: string) => ({
+  name: "Results",
+  run: () => location.assign(resultsPath(book, symbol)),
+});
