@@ -5,6 +5,9 @@ import { daysOf, presets, totalOf } from "../src/reports/rows";
 
 test("presets follow the calendar, also on a Sunday after New Year", () => {
   expect(Object.fromEntries(presets.map((p) => [p, daysOf(p, "2027-01-03")]))).toEqual({
+    Today: ["2027-01-03", ""],
+    Yesterday: ["2027-01-02", "2027-01-02"],
+    "Last 30 days": ["2026-12-05", ""],
     "This week": ["2026-12-28", ""],
     "Last week": ["2026-12-21", "2026-12-27"],
     "This month": ["2027-01-01", ""],
