@@ -356,6 +356,7 @@ func AwaitBasketSale(c *cli.Context, node *api.Client, name string, before []*ap
 		return nil, orInterrupted(c, fmt.Errorf("the sale was ordered, but its result is unknown: %w; check with: %s", err, look), look)
 	}
 	all := append([]Sale{}, sales(closing, (*followed).held)...)
+	slices.SortFunc(all, func(a, b Sale) int { return strings.Compare(a.Symbol, b.Symbol) })
 	explain(c.Context, node, all)
 	return all, orInterrupted(c, errLeft(all), look)
 }
