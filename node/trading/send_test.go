@@ -124,7 +124,8 @@ func TestLostOrdersAreQueriedAFewAtATime(t *testing.T) {
 		f.run(settings, strategy.BookState{}, lost...)
 		defer func() { _ = f.stop() }()
 		first := queries.Load()
-		if time.Sleep(time.Second); first != 4 || queries.Load() != 10 {
+		time.Sleep(time.Second)
+		if first != 4 || queries.Load() != 10 {
 			t.Errorf("%d queries at once and %d after a second, want 4 and 10", first, queries.Load())
 		}
 	})

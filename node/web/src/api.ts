@@ -245,7 +245,9 @@ export const trades = (symbol: string, limit: number) =>
 export const candles = (symbol: string, minutes: number, limit: number) =>
   call<Candle[]>("GET", "/candles" + query({ symbol, minutes, limit }));
 export const exchangeCandles = (symbol: string, minutes: number, limit: number, before_us = 0) =>
-  call<Candle[]>("GET", `/exchange/candles${query({ symbol, minutes, limit, ...(before_us && { before_us }) })}`).then(data);
+  call<Candle[]>("GET", `/exchange/candles${query({ symbol, minutes, limit, ...(before_us && { before_us }) })}`).then(
+    data,
+  );
 export const indicators = (symbol: string) =>
   call<BookIndicators[]>("GET", `/indicators${query({ symbol, limit: 500 })}`).then(data);
 
