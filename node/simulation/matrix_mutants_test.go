@@ -27,7 +27,7 @@ var matrixMutants = mutanttest.Mutants{
 	}`}},
 	"matrix: trailing stop": never("strategy/trader/exitrules.go", `p.Stopped(e.price, l.trailingStop.price)`),
 	"matrix: max age":       never("strategy/trader/exitrules.go", `e.now >= l.maxAge.deadline`),
-	"matrix: halt --sell":   never("strategy/trader/exitrules.go", `case e.conditions.Halt == strategy.HaltSell`),
+	"matrix: halt --sell":   never("strategy/trader/exitrules.go", `case e.orderedExit() != ""`),
 	"matrix: script trail":  never("strategy/series/rules.go", `r.signed(r.value(r.Trail, now)) > r.trailed`),
 	"matrix: script exit":   never("strategy/series/rules.go", `r.values.holds(r.Exit, now)`),
 	"matrix: flat signal":   never("strategy/follow/strategy.go", `f.symbol.Sellable(p.Held.Add(in.Remainder), in.Price)`),
