@@ -49,3 +49,16 @@ func TestEntryForManySymbolsIsBounded(t *testing.T) {
 		t.Errorf("%d bytes with %d changes and %d omitted, %v", len(text), len(e.Changes), e.Omitted, err)
 	}
 }
+
+func TestBasketIsDescribedWithTheSettingsThatApply(t *testing.T) {
+	for want, fields := range map[string]map[string]any{
+		"b: symbols BTCUSDT":   {"top": 20, "minutes": 1440, "symbols": []string{"BTCUSDT"}},
+		"b: top 20":            {"top": 20, "minutes": 1440},
+		"b: minutes 5, top 20": {"top": 20, "minutes": 5},
+	} {
+		e := entryOf(t, nil, auditlog.State{{Name: "b"}: fields})
+		if got := strings.Join(e.Describe(nil), "; "); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}

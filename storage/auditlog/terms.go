@@ -26,7 +26,20 @@ type Params func(strategyID string) []strategy.Param
 
 // Describe is Lines in the user's terms: "LTCUSDT grid: stop-loss 5% → 0%, levels 10 → 20".
 func (e *Entry) Describe(params Params) []string {
-	return e.lines(func(c Change, f Field) string { return f.Describe(c.Strategy(), params) })
+	shown := *e
+	shown.Changes = slices.Clone(e.Changes)
+	for i, c := range e.Changes {
+		shown.Changes[i].Fields = c.Relevant()
+	}
+	return shown.lines(func(c Change, f Field) string { return f.Describe(c.Strategy(), params) })
+}
+
+// Relevant returns the fields without two defaults of a new or removed basket: the daily choice, and top if it has a list of symbols.
+func (c Change) Relevant() []Field {
+	listed := slices.ContainsFunc(c.Fields, func(f Field) bool { return f.Name == "symbols" })
+	return slices.DeleteFunc(slices.Clone(c.Fields), func(f Field) bool {
+		return f.Name == "top" && listed || f.Name == "minutes" && (f.Old == "" || f.New == "") && cmp.Or(f.Old, f.New) == "1440"
+	})
 }
 
 // Strategy returns the strategy of a changed book. If the change has none, it is probably the one with the book's name.

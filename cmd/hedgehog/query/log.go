@@ -66,6 +66,7 @@ const changesWidth = 54
 // changeLines describes the changes of an entry in the user's terms, in lines of at most changesWidth.
 func changeLines(e auditlog.Entry, params command.Params) (lines continued) {
 	for _, c := range e.Changes {
+		c.Fields = c.Relevant()
 		line := (&auditlog.Entry{Changes: []auditlog.Change{{Symbols: c.Symbols, Name: c.Name}}}).Lines()[0]
 		if line != "" && len(c.Fields) > 0 {
 			line += ":"
