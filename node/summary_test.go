@@ -33,11 +33,14 @@ func TestDailySummaryAfterTheLeaderHasFailed(t *testing.T) {
 		n, trading := s.nodes[leader], []byte(`{"strategy":"dca","budget":"1000","params":{"profit_target":"0.2","safety_orders":"1","deviation":"0.15"}}`)
 		must(n.Start(ctx, api.StartRequest{Symbols: threeSymbols[:1], Trading: trading}))
 		must(n.StartBasket(ctx, "pairs", api.BasketChange{Symbols: threeSymbols[1:], Trading: trading}))
+		must(n.StartBasket(ctx, "gone", api.BasketChange{Symbols: threeSymbols[1:], Trading: trading}))
 		for _, level := range []strategy.HaltLevel{strategy.HaltBuying, strategy.NotHalted} {
 			time.Sleep(25 * time.Second)
 			must(n.Halt(ctx, api.Halt{Level: level}))
 		}
+		must(n.StopBasketNow(ctx, "gone", api.BasketStop{Sell: true}))
 		time.Sleep(10 * time.Second)
+		must(nil, n.RemoveBasket(ctx, "gone"))
 		s.inject(fault{kind: powerLost, node: leader})
 		defer s.heal()
 		time.Sleep(time.Until(due) + 20*time.Second)
@@ -47,7 +50,7 @@ func TestDailySummaryAfterTheLeaderHasFailed(t *testing.T) {
 		text := (<-telegram.Sent).Text
 		t.Log(text)
 		for _, want := range []string{`Problem: halted \(from`, "Problem: node down .*" + leader, "Best position: ", "Worst position: ",
-			"basket pairs: .* USDT", threeSymbols[0] + "/dca: .* USDT"} {
+			"basket pairs: .* USDT", "basket gone: .* USDT, 2 closed", threeSymbols[0] + "/dca: .* USDT"} {
 			if found := regexp.MustCompile("\n"+want).FindAllString(text, -1); len(found) != 1 {
 				t.Errorf("%d lines match %s, want one", len(found), want)
 			}
