@@ -113,3 +113,19 @@ func TestBasketIsRemovedOnlyWithoutPositionsAndKeepsItsHistory(t *testing.T) {
 		})
 	}
 }
+
+func TestStartOfASoldPortfolioWarnsThatItBuysNothing(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newFarRun(t, "binance", 2, 1)
+		r.start()
+		for _, body := range []string{twoWeights, `{}`, twoWeights} {
+			warnings := strings.Join(r.send("POST /baskets/p/start", body), " ")
+			time.Sleep(20 * time.Second)
+			if idle := r.symbolsWith(isOpen) == 0; idle != strings.Contains(warnings, "give --weights again") {
+				t.Errorf("start with %s: warnings %q, orders %s", body, warnings, r.ordersText())
+			}
+			r.send("POST /baskets/p/stop-now", `{"sell":true}`)
+			time.Sleep(20 * time.Second)
+		}
+	})
+}
