@@ -89,7 +89,7 @@ func Preview(ctx context.Context, pool *worker.Pool, t Task) ([]byte, error) {
 }
 
 func runPreview(ctx context.Context, env worker.Env[float64], t Task) ([]byte, error) {
-	c, err := record(ctx, env, t, func(*backtest.Config) {})
+	c, _, err := record(ctx, env, t, func([]backtest.Task) {})
 	if err != nil {
 		return nil, err
 	}
@@ -105,8 +105,12 @@ type outcome struct {
 
 func runBacktest(ctx context.Context, env worker.Env[float64], t Task) (outcome, error) {
 	page := report.Page{Symbol: t.part().Symbol}
-	c, err := record(ctx, env, t, func(c *backtest.Config) {
-		c.KeepPositions, c.Indicators = report.MaxPositions, page.Indicators.Add
+	c, all, err := record(ctx, env, t, func(tasks []backtest.Task) {
+		for i := range tasks {
+			tasks[i].Config.KeepPositions = report.MaxPositions
+		}
+		c := &tasks[t.Shown].Config
+		c.Indicators = page.Indicators.Add
 		c.Fill = func(f exchange.Fill) error {
 			page.Marks.Add(f)
 			return nil
@@ -117,7 +121,12 @@ func runBacktest(ctx context.Context, env worker.Env[float64], t Task) (outcome,
 	}
 	page.Result, page.Notes = c.Result, c.Notes
 	var html bytes.Buffer
-	if err := report.HTML(ctx, &html, page); err != nil {
+	if c.Basket != nil {
+		err = report.PortfolioHTML(ctx, &html, all, c.Notes)
+	} else {
+		err = report.HTML(ctx, &html, page)
+	}
+	if err != nil {
 		return outcome{}, err
 	}
 	c.Result.Positions = nil // already in the chart
@@ -130,9 +139,10 @@ func runBacktest(ctx context.Context, env worker.Env[float64], t Task) (outcome,
 	return out, err
 }
 
-// record runs the backtest of a task and returns its chart. adjust can add hooks.
-func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*backtest.Config)) (api.BacktestChart, error) {
-	out := api.BacktestChart{Findings: []output.Finding{}, Printed: *output.NewLog(maxPrinted), Gaps: t.Setup.Gaps}
+// record runs the backtest of a task and returns its chart and, unless it compares, the results of all symbols. adjust can add hooks.
+func record(ctx context.Context, env worker.Env[float64], t Task,
+	adjust func([]backtest.Task)) (out api.BacktestChart, all backtest.Portfolio, _ error) {
+	out = api.BacktestChart{Findings: []output.Finding{}, Printed: *output.NewLog(maxPrinted), Gaps: t.Setup.Gaps}
 	var recorder chart.Recorder
 	reports := rate.Sometimes{Interval: 200 * time.Millisecond}
 	b, err := t.Setup.Start(ctx, env.DB, load.Hooks{
@@ -146,7 +156,7 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 		Progress: func(done float64) { reports.Do(func() { env.Report(done) }) },
 	})
 	if err != nil {
-		return out, err
+		return out, all, err
 	}
 	shown := &b.Tasks[t.Shown]
 	config := &shown.Config
@@ -156,13 +166,13 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 			out.Findings = script.Findings(err)
 		}
 	}
-	adjust(config)
+	adjust(b.Tasks)
 	shown.Trades = recorder.Watch(*config, shown.Trades)
 	if b.CompareLive {
 		recorder.LiveStart = b.Live[0][0].Start
 		compared, err := b.Compare(ctx)
 		if err != nil {
-			return out, t.addAdvice(err)
+			return out, all, t.addAdvice(err)
 		}
 		c := &compared[0]
 		out.Result = c.Repeated
@@ -171,9 +181,9 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 			Profit: &c.LiveProfit, LaterOrders: &c.Later, OtherFills: &c.OtherFills,
 		}
 	} else {
-		all, err := b.Run(ctx)
+		all, err = b.Run(ctx)
 		if err != nil {
-			return out, t.addAdvice(err)
+			return out, all, t.addAdvice(err)
 		}
 		out.Result, out.Basket = all.Results[t.Shown], basketResult(&all)
 	}
@@ -183,7 +193,7 @@ func record(ctx context.Context, env worker.Env[float64], t Task, adjust func(*b
 			out.Findings = append(out.Findings, output.Finding{Severity: output.Warning, Message: f.Message})
 		}
 	}
-	return out, nil
+	return out, all, nil
 }
 
 // basketResult returns the figures of a basket as a whole, or nil if p is none.

@@ -347,3 +347,31 @@ func TestInvalidFilesAreSkipped(t *testing.T) {
 		t.Errorf("loaded %s, want f", fmt.Sprint(all))
 	}
 }
+
+func TestReportOfABasketHasAllItsSymbols(t *testing.T) {
+	s := newStore(t, 200, 1, 2, 3) // from the price 0.5, at which naive keeps trading
+	var trades []exchange.Trade
+	err := s.Market.TradeBatches(t.Context(), "XRPUSDT", market.TradeRange{}, func(page []exchange.Trade) error {
+		trades = append(trades, page...)
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.Market.PutTrades(t.Context(), "ADAUSDT", trades); err != nil {
+		t.Fatal(err)
+	}
+	r, _, _ := start(t, s)
+	b := await(t, r, mustAdd(t, r, s.task(t, func(r *load.Request) { r.Symbols, r.Hold = []string{"XRPUSDT", "ADAUSDT"}, 2 })).ID)
+	file, err := r.Report(b.ID)
+	if err != nil {
+		t.Fatal(err)
+	}
+	html, err := io.ReadAll(file)
+	if err := errors.Join(err, file.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if n := strings.Count(string(html), "ADAUSDT"); b.Summary.Cycles < 10 || n <= b.Summary.Cycles {
+		t.Errorf("the report names ADAUSDT %d times, want a row for each of its %d positions", n, b.Summary.Cycles)
+	}
+}

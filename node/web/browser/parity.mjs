@@ -47,7 +47,7 @@ const shows = (element, value) =>
   });
 
 const source = `timeframe, warmup = "1h", 1
-exits(stop_loss = 0.4)
+exits(stop_loss = 0.4, max_age = "3d")
 entry = close > 0
 exit = False
 `;
@@ -99,6 +99,13 @@ function stepsOf({ name, typed, symbols, slots, menu }) {
       for (const other of symbols.slice(1, 2)) {
         await button(`Show ${other}`).click();
         await page.getByText(`Candles and positions: ${other}`).waitFor();
+      }
+      for (const list of ["Months", "Exits"]) {
+        await page.getByRole("tab", { name: list }).click();
+        await until(`${list} to count all positions`, async () => {
+          const counts = page.getByRole("table", { name: /^Closed positions/ }).locator("tbody tr > :nth-child(2)");
+          return (await counts.allTextContents()).reduce((sum, n) => sum + Number(n), 0) === figures.cycles;
+        });
       }
       await button("Save result").click();
       await accept("Save result");

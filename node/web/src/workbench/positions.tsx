@@ -16,6 +16,8 @@ export const numberOf = (list: Listed[], closed: number, index: number) => omitt
 
 interface Props {
   result: Result;
+  /** The source of the sums, which in a basket are those of all symbols. */
+  total?: Result;
   /** Missing for the backtests of earlier releases. */
   chart?: BacktestChart;
   decimals?: number;
@@ -23,14 +25,14 @@ interface Props {
   pick?: (t: ChartTrade) => void;
 }
 
-export function Lists({ result: r, chart, decimals, selected, pick }: Props) {
+export function Lists({ result: r, total = r, chart, decimals, selected, pick }: Props) {
   const live = chart?.live?.trades;
   const [chosen, setOpen] = useState(live ? "live" : "positions");
   const [, quote] = assetsOf(r.symbol);
   const leverage = isPerpetual(r.symbol) ? (r.settings.leverage ?? 1) : 0;
   const own: Listed[] = chart?.trades ?? r.positions ?? [];
   const omitted = omittedOf(own, r.cycles);
-  const names = namesOf(r).map((n) => ({ ...n, cycles: n.closed }));
+  const names = namesOf(total).map((n) => ({ ...n, cycles: n.closed }));
   const tabs = [
     ...(live ? [{ id: "live", name: "Live positions", count: live.length }] : []),
     { id: "positions", name: live ? "In the backtest" : "Positions", count: omitted + own.length },
@@ -73,12 +75,16 @@ export function Lists({ result: r, chart, decimals, selected, pick }: Props) {
         />
       )}
       {open === "months" && (
-        <Sums head="Month" rows={(r.months ?? []).map((m) => ({ ...m, name: m.month })).reverse()} result={r} />
+        <Sums head="Month" rows={(total.months ?? []).map((m) => ({ ...m, name: m.month })).reverse()} result={total} />
       )}
       {open === "exits" && (
-        <Sums head="Closed by" rows={(r.exits ?? []).map((e) => ({ ...e, name: reasons[e.reason] }))} result={r} />
+        <Sums
+          head="Closed by"
+          rows={(total.exits ?? []).map((e) => ({ ...e, name: reasons[e.reason] }))}
+          result={total}
+        />
       )}
-      {open === "names" && <Sums head="Name" rows={names} result={r} />}
+      {open === "names" && <Sums head="Name" rows={names} result={total} />}
       {open === "output" && <Output log={chart?.printed} />}
     </section>
   );

@@ -89,7 +89,7 @@ export function ResultView({ result: r, chart, busy = false, stale = false, abov
         </div>
       </section>
       <div class={`below${flaws ? " single" : ""}${dimmed}`}>
-        <Lists result={r} chart={chart} decimals={decimals} selected={selected} pick={pick} />
+        <Lists result={r} total={whole.result} chart={chart} decimals={decimals} selected={selected} pick={pick} />
         {!flaws && <ProfitPanel chart={whole} pick={(us) => setFocus({ from: us, to: us })} />}
       </div>
     </>
