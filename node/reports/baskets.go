@@ -79,7 +79,9 @@ func divideBudget(basket *replicated.Basket, books []*book) {
 	if f := basket.Follow; f != nil {
 		budget = budget.Add(f.Added)
 		for symbol, m := range f.Members {
-			if m.Weighted && !m.Weight.IsZero() {
+			if !m.Given.IsZero() {
+				weights[symbol] = m.Given
+			} else if m.Weighted && !m.Weight.IsZero() {
 				weights[symbol] = m.Weight
 			}
 		}

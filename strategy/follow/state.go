@@ -50,6 +50,8 @@ type Member struct {
 	Status strategy.Status `json:"status"`
 
 	Weight decimal.Decimal `json:"weight"`
+	// Given is its weight in Change.Weights, which exits and signals leave unchanged. It is 0 if that was before strategy.V11.
+	Given decimal.Decimal `json:"given,omitzero"`
 	// Opened is the weight for which a perpetual's position was opened, or 0 if that position must not be kept.
 	Opened decimal.Decimal `json:"opened,omitzero"`
 	// Reopens reports whether a perpetual's position was closed only to be opened again.
@@ -199,6 +201,9 @@ func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, b
 		}
 		if weights != nil || dropped {
 			m.set(weights[symbol], now, now)
+		}
+		if weights != nil && !version.Before(strategy.V11) {
+			m.Given = weights[symbol]
 		}
 		if !m.Leaving() {
 			m.Status = strategy.On
