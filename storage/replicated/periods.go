@@ -95,7 +95,7 @@ func (db *DB) EachNamed(ctx context.Context, symbol, book string, from, to excha
 
 // FirstPurchases returns the stored position that was filled first, for each book of a symbol that has one.
 func (db *DB) FirstPurchases(ctx context.Context, symbol string) (map[string]*strategy.Position, error) {
-	// Positions can fill in any order, but one that started after a fill cannot precede it. CROSS JOIN makes SQLite read the index once.
+	// Positions can fill in any order, but one that started after a fill cannot precede it. Nor can those with higher numbers.
 	const filled = " AND position ->> 'held_since' > 0"
 	first := make(map[string]*strategy.Position)
 	err := db.file.Each(ctx, func(row sqlite.Scanner) error {
@@ -104,11 +104,13 @@ func (db *DB) FirstPurchases(ctx context.Context, symbol string) (map[string]*st
 			first[p.Book] = p
 		}
 		return err
-	}, `WITH oldest AS MATERIALIZED (SELECT book, (SELECT max(start_time, position ->> 'held_since') FROM positions
-			WHERE symbol = ?1 AND book = b.book`+filled+` ORDER BY number LIMIT 1) AS time FROM book_states b WHERE symbol = ?1)
-		SELECT position FROM (SELECT position, row_number() OVER (PARTITION BY book ORDER BY position ->> 'held_since', number) AS place
-			FROM positions WHERE rowid IN (SELECT p.rowid FROM positions p INDEXED BY positions_by_symbol CROSS JOIN oldest USING (book)
-				WHERE symbol = ?1 AND start_time <= time)`+filled+`) WHERE place = 1`, symbol)
+	}, `WITH oldest AS MATERIALIZED (SELECT book, number AS low, max(start_time, position ->> 'held_since') AS time FROM positions
+			WHERE rowid IN (SELECT (SELECT rowid FROM positions WHERE symbol = ?1 AND book = b.book`+filled+` ORDER BY number LIMIT 1)
+				FROM book_states b WHERE symbol = ?1)),
+		bounds AS MATERIALIZED (SELECT book, low, ifnull((SELECT number FROM positions
+			WHERE symbol = ?1 AND book = oldest.book AND number > low AND start_time > time ORDER BY number LIMIT 1), ?2) AS high FROM oldest)
+		SELECT (SELECT position FROM positions WHERE symbol = ?1 AND book = bounds.book AND number >= low AND number < high`+filled+`
+			ORDER BY position ->> 'held_since', number LIMIT 1) FROM bounds`, symbol, int64(math.MaxInt64))
 	if err != nil {
 		return nil, fmt.Errorf("read the first positions of %s: %w", symbol, err)
 	}
