@@ -43,7 +43,7 @@ type Results struct {
 	// A backtest of the present settings in the same period. Only POST /previews/live has this field and the next.
 	Backtest   *TradingFigures   `json:"backtest,omitempty"`
 	Difference *ProfitDifference `json:"difference,omitempty"`
-	Notes      []string          `json:"notes"`    // what the backtest assumes
+	Notes      []string          `json:"notes"`    // what the figures and the backtest assume
 	Warnings   []string          `json:"warnings"` // why figures are incomplete or inexact
 }
 

@@ -26,13 +26,28 @@ type settingChange struct {
 	auditlog.Field
 }
 
-// readEvents returns the halts that matter from a time on, and the changes of a book's settings since then.
-func readEvents(ctx context.Context, db *replicated.DB, book string, since exchange.Micros) (*events, error) {
+func (c *settingChange) affects(symbol string) bool {
+	return len(c.symbols) == 0 || slices.Contains(c.symbols, symbol)
+}
+
+func (c *settingChange) setting() string { return strings.TrimPrefix(c.Name, "params.") }
+
+// altersBacktest reports whether the backtest has the new value from its start. It ignores stops, and replays a portfolio's weights.
+func (c *settingChange) altersBacktest() bool {
+	return c.Name != "status" && c.Name != "stopped_now" && !strings.HasPrefix(c.Name, "weights.")
+}
+
+func named(name string) func(*settingChange) bool {
+	return func(c *settingChange) bool { return c.Name == name }
+}
+
+// readEvents returns the halts, together with the given changes.
+func readEvents(ctx context.Context, db *replicated.DB, changes []settingChange) (*events, error) {
 	present, _, err := db.Halt(ctx) // the audit log lacks a halt that no user has asked for
 	if err != nil {
 		return nil, err
 	}
-	e := new(events)
+	e := &events{changes: changes}
 	if present.Level != strategy.NotHalted {
 		e.halts = append(e.halts, present)
 	}
@@ -46,6 +61,11 @@ func readEvents(ctx context.Context, db *replicated.DB, book string, since excha
 			e.halts = append(e.halts, replicated.Halt{Level: strategy.NotHalted, Time: row.Time})
 		}
 	}
+	return e, nil
+}
+
+// readChanges returns the changes of a book's settings after a time, oldest first.
+func readChanges(ctx context.Context, db *replicated.DB, book string, since exchange.Micros) (changes []settingChange, _ error) {
 	for row, err := range db.AuditLog(ctx, []auditlog.Kind{auditlog.Settings}, since+1, 0) {
 		if err != nil {
 			return nil, err
@@ -55,12 +75,12 @@ func readEvents(ctx context.Context, db *replicated.DB, book string, since excha
 				continue
 			}
 			for _, f := range c.Fields {
-				e.changes = append(e.changes, settingChange{row.Time, c.Symbols, f})
+				changes = append(changes, settingChange{row.Time, c.Symbols, f})
 			}
 		}
 	}
-	slices.Reverse(e.changes)
-	return e, nil
+	slices.Reverse(changes)
+	return changes, nil
 }
 
 func (e *events) halted(at exchange.Micros) bool {
@@ -68,15 +88,25 @@ func (e *events) halted(at exchange.Micros) bool {
 	return i >= 0 && e.halts[i].Level != strategy.NotHalted
 }
 
-// next returns the first change for a symbol after a time, either of the status or of another setting, or nil.
-func (e *events) next(symbol string, at exchange.Micros, ofStatus bool) *settingChange {
+// next returns the first matching change for a symbol after a time, or nil.
+func (e *events) next(symbol string, at exchange.Micros, matches func(*settingChange) bool) *settingChange {
 	for i := range e.changes {
 		c := &e.changes[i]
-		if c.time > at && (c.Name == "status") == ofStatus && (len(c.symbols) == 0 || slices.Contains(c.symbols, symbol)) {
+		if c.time > at && matches(c) && c.affects(symbol) {
 			return c
 		}
 	}
 	return nil
+}
+
+// joinedLater reports whether a basket's lists kept a symbol out at a time, and were changed afterwards.
+func (e *events) joinedLater(symbol string, at exchange.Micros) bool {
+	if c := e.next(symbol, at, named("without")); c != nil && slices.Contains(strings.Fields(c.Old), symbol) {
+		return true
+	}
+	c := e.next(symbol, at, named("symbols"))
+	complete := c != nil && c.Old != "" && !strings.HasSuffix(c.Old, "…") // the audit log shortens a long list
+	return complete && !slices.Contains(strings.Fields(c.Old), symbol)
 }
 
 // explain returns why the other side lacks an entry: the cause of an api.UnmatchedPosition, and its reason.
@@ -91,6 +121,8 @@ func (r *repetition) explain(e *entry, live []ledger, events *events) (cause, re
 		return "member", "the present settings do not choose " + e.Symbol
 	case e.live && (i < 0 || r.result.Results[i].To < at):
 		return "data", "the prices of the backtest end before it"
+	case !e.live && !r.isPortfolio() && events.joinedLater(e.Symbol, at):
+		return "member", e.Symbol + " was added to the basket later"
 	case !e.live && events.halted(at):
 		return "halt", "trading was halted"
 	case !e.live && r.wasStopped(e.Symbol, at, events):
@@ -99,8 +131,8 @@ func (r *repetition) explain(e *entry, live []ledger, events *events) (cause, re
 	if cause, reason = r.obstacle(e, at, other, side); cause != "" {
 		return cause, reason
 	}
-	if c := events.next(e.Symbol, at, false); c != nil {
-		return "settings", fmt.Sprintf("the setting %s was changed later, at %s", strings.TrimPrefix(c.Name, "params."), r.formatTime(c.time))
+	if c := events.next(e.Symbol, at, (*settingChange).altersBacktest); c != nil {
+		return "settings", fmt.Sprintf("the setting %s was changed later, at %s", c.setting(), r.formatTime(c.time))
 	}
 	return "unknown", "no reason is known"
 }
@@ -115,7 +147,7 @@ func (r *repetition) isMember(symbol string, at exchange.Micros) bool {
 }
 
 func (r *repetition) wasStopped(symbol string, at exchange.Micros, events *events) bool {
-	if c := events.next(symbol, at, true); c != nil {
+	if c := events.next(symbol, at, named("status")); c != nil {
 		return c.Old != string(strategy.On)
 	}
 	if r.Basket != nil {

@@ -137,10 +137,18 @@ func (p *period) addDays(f *api.TradingFigures, ledgers []ledger) {
 	var before decimal.Decimal
 	for at, cursors := p.from, p.cursors(ledgers); at < p.to; {
 		end := min(exchange.MicrosOf(nextPeriod(at.Time().In(p.zone), "day")), p.to)
-		profit := p.advance(cursors, end)[atClose]
+		profit := p.advance(cursors, p.nearestClose(end))[atClose]
 		f.Days = append(f.Days, api.ValuePoint{TimeUS: at, Value: profit.Sub(before).InexactFloat64()})
 		at, before = end, profit
 	}
+}
+
+// nearestClose returns the time nearest to t at which prices are known. In most time zones, a long candle does not close at midnight.
+func (p *period) nearestClose(t exchange.Micros) exchange.Micros {
+	if t == p.to {
+		return t
+	}
+	return min(exchange.CandleStart(t+exchange.Minutes(p.minutes)/2, p.minutes), p.to)
 }
 
 // cursor is a ledger at a time, with the bookings and candles that are still to come.

@@ -32,7 +32,7 @@ type repetition struct {
 }
 
 // compare adds a backtest of the present settings to the results, and its difference from live trading.
-func (s *study) compare(ctx context.Context, fetch load.Fetch, live []ledger) error {
+func (s *study) compare(ctx context.Context, fetch load.Fetch, live []ledger, changes []settingChange) error {
 	r := &repetition{study: s, start: s.from, others: make(map[strategy.Series][]exchange.Candle)}
 	for _, l := range live {
 		for _, p := range l.positions {
@@ -53,7 +53,7 @@ func (s *study) compare(ctx context.Context, fetch load.Fetch, live []ledger) er
 	if err := s.addPrices(ctx, r.ledgers); err != nil {
 		return err
 	}
-	events, err := readEvents(ctx, s.db.Replicated, s.Query.Book, r.start)
+	events, err := readEvents(ctx, s.db.Replicated, changes)
 	if err != nil {
 		return err
 	}
@@ -132,7 +132,10 @@ func (r *repetition) selection(ctx context.Context, parts []load.Part) (backtest
 		}
 		candidates = append(candidates, backtest.Candidate{Symbol: parts[i].Symbol, Days: days})
 	}
-	r.out.Notes = append(r.out.Notes, "The backtest chooses only among the present members and the symbols that were traded in the period.")
+	if rule.Day(r.start) < rule.Day(r.Now) {
+		r.warn("the backtest chooses only among the present members and the symbols that were traded in the period, so it can buy " +
+			"a symbol before the basket chose it, and can look too good: to rank all symbols, run 'hedgehog backtest --top'")
+	}
 	return backtest.Select(ctx, rule, candidates, r.start, r.to)
 }
 

@@ -14,6 +14,7 @@ import (
 	"hedgehog/node/backtests/load"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 	"hedgehog/strategy/follow"
 )
 
@@ -115,11 +116,47 @@ func Results(ctx context.Context, db *storage.DB, source PastCandles, fetch load
 		return s.out, err
 	}
 	s.out.Live = s.measure(live)
-	if !t.Compare {
-		return s.out, nil
+	s.noteCandles()
+	changes, err := readChanges(ctx, db.Replicated, t.Query.Book, s.from)
+	if err != nil {
+		return s.out, err
 	}
-	err := s.compare(ctx, fetch, live)
+	s.noteChanges(changes)
+	if t.Compare {
+		err = s.compare(ctx, fetch, live, changes)
+	}
 	return s.out, err
+}
+
+// noteCandles says how exact the figures are that come from candles.
+func (s *study) noteCandles() {
+	note := "The curve and the drawdown come from " + strategy.TimeframeName(s.minutes) +
+		" candles. They miss a dip within a candle that has a fill."
+	if slices.ContainsFunc(s.out.Live.Days[1:], func(day api.ValuePoint) bool { return s.nearestClose(day.TimeUS) != day.TimeUS }) {
+		note += " Each day ends with the candle that closes nearest to midnight."
+	}
+	s.out.Notes = append(s.out.Notes, note)
+}
+
+// noteChanges says where the present settings stand in for those with which the period was traded.
+func (s *study) noteChanges(changes []settingChange) {
+	var names []string
+	var latest exchange.Micros
+	for _, c := range slices.Backward(changes) {
+		applies := slices.ContainsFunc(s.books, func(b *book) bool { return c.affects(b.Symbol) })
+		if !applies || !c.altersBacktest() || slices.Contains(names, c.setting()) {
+			continue
+		}
+		names, latest = append(names, c.setting()), max(latest, c.time)
+		if c.Name == "budget" && c.Old != "" && c.New != "" {
+			s.warn(fmt.Sprintf("the budget was changed from %s to %s at %s, but percentages, buy and hold and the backtest assume "+
+				"the present one throughout: choose a period that starts later", c.Old, c.New, s.formatTime(c.time)))
+		}
+	}
+	if s.Compare && len(names) > 0 {
+		s.out.Notes = append(s.out.Notes, fmt.Sprintf("The backtest has the present settings. Until %s, live trading differed in %s.",
+			s.formatTime(latest), abridge(names)))
+	}
 }
 
 // readBooks reads what Profit reads, so that both agree, and keeps the positions.
@@ -146,7 +183,7 @@ func (s *study) readBooks(ctx context.Context) (err error) {
 	for _, b := range s.books {
 		s.out.BuyAndHold = addKnown(s.out.BuyAndHold, b.row(b.whole()).BuyAndHold)
 		s.prices[b.Symbol] = &priceHistory{first: b.whole().from.price, last: b.whole().to.price}
-		if b.deleted == 0 {
+		if b.deleted == 0 || b.start <= q.FromUS && len(b.positions) < replicated.KeepPositions/2 { // far more are kept
 			continue
 		}
 		since, err := s.db.Replicated.KeptSince(ctx, b.Symbol, b.Book)
@@ -237,6 +274,9 @@ func (s *study) addPrices(ctx context.Context, ledgers []ledger) error {
 		h.candles, err = s.candles.read(ctx, l.symbol, s.minutes, exchange.CandleStart(s.from, s.minutes), s.to)
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
+		}
+		if err == nil && len(h.candles) == 0 {
+			err = errors.New("the exchange has no candles of " + l.symbol + " in the period")
 		}
 		if err != nil {
 			s.warn("the curve, the days and the drawdown are inexact, because " + err.Error())

@@ -21,6 +21,7 @@ import (
 func (a *account) results(b *testBook, source reports.PastCandles, from, to exchange.Micros, compare bool) api.Results {
 	a.Helper()
 	current := []api.Profit{{Symbol: b.symbol.Name, Book: b.state.Book, Budget: a.budget, LastPrice: new(a.priceBefore(b.symbol.Name, a.now))}}
+	current[0].QuoteAsset = b.symbol.QuoteAsset
 	q := api.ResultsQuery{Book: b.state.Book, Symbol: b.symbol.Name, FromUS: from, ToUS: to, Timezone: "Europe/Berlin"}
 	task, err := reports.NewTask(a.Context(), a.db.Replicated, current, q, a.now)
 	must(a.T, err)

@@ -53,8 +53,8 @@ func PrintResults(c *cli.Context, r api.Results) error {
 		writeFigures(w, &r)
 		if r.Difference != nil {
 			writeDifference(w, r.Difference, zone)
-			fmt.Fprintf(w, "\n%s\n", strings.Join(r.Notes, "\n"))
 		}
+		fmt.Fprintf(w, "\n%s\n", strings.Join(r.Notes, "\n"))
 	})
 }
 

@@ -34,7 +34,7 @@ func TestCommandsShowTheResultsOfABasket(t *testing.T) {
 	for line, want := range map[string]string{
 		"backtest ETHUSDT --compare-live --book pairs": comparison,
 		"backtest pairs --compare-live":                comparison,
-		"profit pairs":                                 `(?s)max drawdown.*0 closed, 0 won, 2 open\n.*ETHUSDT.*SOLUSDT`,
+		"profit pairs":                                 `(?s)max drawdown.*0 closed, 0 won, 2 open\n.*ETHUSDT.*SOLUSDT.*drawdown come from 1m candles`,
 		"profit --from 1d":                             `\nall +pairs `,
 	} {
 		if got := at(line); !regexp.MustCompile(want).MatchString(got) {

@@ -54,6 +54,7 @@ export function ResultsView({ book, symbol }: { book: string; symbol?: string | 
         <>
           <Section title="Figures" count={`${moment(r.from_us)} – ${moment(r.to_us)}`}>
             <FigureTable results={r} />
+            {!r.difference && r.notes[0] && <p class="strip">{r.notes.join(" ")}</p>}
           </Section>
           <ResultsChart results={r} />
           <Section title="Difference" count="live minus backtest">
