@@ -11,6 +11,7 @@ const views = [
   "activity",
   `reports/manual/${symbol}`,
   `reports/naive1/${symbol}`,
+  "reports/naive1", // five symbols, like a basket
   "cluster",
   "strategies",
   "strategies/grid",
