@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"net/http"
 	"slices"
@@ -105,6 +106,11 @@ func TestResultsOfABasketEqualTheJournalThroughAFailover(t *testing.T) {
 			for _, from := range []exchange.Micros{1, second} {
 				r, causes := compared(t, n, api.ResultsQuery{Book: "pairs", FromUS: from, ToUS: end})
 				got, want := shownFigures(r.Live), journalFigures(t, m, journal, from, end)
+				time.Sleep(5 * time.Second) // see compared
+				if alone, err := n.Results(t.Context(), api.ResultsQuery{Book: "pairs", FromUS: from, ToUS: end}); err != nil ||
+					!maps.Equal(shownFigures(alone.Live), got) {
+					t.Errorf("%s, from %d: %+v and %v without the backtest, want %v", name, from, alone.Live, err, got)
+				}
 				for figure := range want {
 					if math.Abs(got[figure]-want[figure]) > 1e-6 {
 						t.Errorf("%s, from %d: %s is %v, but %v by the journal", name, from, figure, got[figure], want[figure])
@@ -229,7 +235,7 @@ func TestEachKindOfTradingIsComparedWithItsBacktest(t *testing.T) {
 		report, err := n.ProfitReport(t.Context(), api.ReportQuery{ToUS: end})
 		must(nil, err)
 		rows := slices.Concat(report.Whole.Baskets, report.Whole.Books)
-		for book, want := range map[string]string{"pairs": "basket 0 [slot slot]", "top": "basket 1 []", "alone": "strategy 1 []", "hedge": "portfolio 2 []"} {
+		for book, want := range map[string]string{"pairs": "basket 0 [slot member]", "top": "basket 1 []", "alone": "strategy 1 []", "hedge": "portfolio 2 []"} {
 			r, causes := compared(t, n, api.ResultsQuery{Book: book, ToUS: end})
 			if got := fmt.Sprint(r.Kind, " ", r.Difference.Matched, causes); got != want {
 				t.Errorf("%s: kind, shared positions and causes are %q, want %q", book, got, want)

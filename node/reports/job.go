@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -75,6 +76,10 @@ func (w *Workers) Run(ctx context.Context, t Task) (api.Results, error) {
 			_, err = w.fetch(ctx, *q.Fetch) // candles stand in for trades with gaps
 		} else {
 			a.Candles, err = w.page(ctx, q.Page, t.Now)
+		}
+		if !t.Compare { // without a warm-up, only the last price before the period is needed
+			first, _ := slices.BinarySearchFunc(a.Candles, exchange.CandleStart(t.Query.FromUS, q.Page.Minutes), startsAt)
+			a.Candles = a.Candles[max(first-1, 0):]
 		}
 		if err != nil {
 			a.Error = err.Error()
