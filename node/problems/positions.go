@@ -77,12 +77,12 @@ func findingIssues(report *audit.Report, restore *Restore) (issues []api.Issue) 
 // one for each stopped book whose exits are off, and one for each book and reason.
 func protectionIssues(open []Position, restore *Restore, now exchange.Micros) []api.Issue {
 	type group struct{ symbol, book, reason string }
-	groups, after := make(map[group]*api.Issue), unprotectedAfter
-	if restore.Searching {
-		after = restoreWait
-	}
+	groups := make(map[group]*api.Issue)
 	for _, p := range open {
-		age := now - p.Protection.Since
+		age, after := now-p.Protection.Since, unprotectedAfter
+		if restore.waitedAt(p.Protection.Since) {
+			after = restoreWait
+		}
 		late := p.Protection.State == strategy.Unprotected && age >= after
 		of := group{p.Symbol, p.Book, p.Protection.Reason}
 		issue := api.Issue{Severity: api.Critical, Kind: issueUnprotected, Symbol: p.Symbol, Subject: p.Book, Since: p.Protection.Since,

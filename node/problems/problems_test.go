@@ -112,3 +112,19 @@ func TestOnlyItsOwnProblemsBlockABook(t *testing.T) {
 		t.Errorf("blockers %+v, want %+v", got, want)
 	}
 }
+
+// The search can end a moment before the traders report that they have started.
+func TestRestoredPositionsGetTheirWaitAlsoAfterTheSearch(t *testing.T) {
+	for _, tt := range []struct {
+		unprotected, searched exchange.Micros // seconds ago
+		want                  bool
+	}{{65, 2, false}, {95, 32, true}, {65, 70, true}} {
+		p := problems.Position{Position: &api.Position{}}
+		p.Protection = &strategy.Protection{State: strategy.Unprotected, Since: now - tt.unprotected*exchange.Second}
+		s := problems.Snapshot{Now: now.Time(), Time: now, Open: []problems.Position{p}}
+		s.Members.Quorum, s.Members.Uptime, s.Restore.Final = true, time.Hour, now-tt.searched*exchange.Second
+		if got := slices.ContainsFunc(problems.Derive(&s), func(i api.Issue) bool { return i.Kind == "unprotected" }); got != tt.want {
+			t.Errorf("%+v: the alarm is raised: %t", tt, got)
+		}
+	}
+}

@@ -28,12 +28,14 @@ type Restore struct {
 	Rules     map[string]exchange.Symbol // of the symbols with unclaimed coins
 }
 
+// waitedAt reports whether the restored cluster was still waiting for the former one at a time.
+func (r *Restore) waitedAt(t exchange.Micros) bool { return r.Searching || t < r.Final }
+
 // expects reports whether a finding only shows that the books are still as old as the backup, and no stop is at stake.
 // read is the time of its report.
 func (r *Restore) expects(f *audit.Finding, read exchange.Micros) bool {
-	waiting := r.Searching || f.Since < r.Final
 	mayRecover := !f.Lost && (f.Kind == audit.Orders || f.Kind == audit.Coins || f.Kind == audit.Positions)
-	return waiting && !f.AtStop && mayRecover && read-f.Since < restoreWait
+	return r.waitedAt(f.Since) && !f.AtStop && mayRecover && read-f.Since < restoreWait
 }
 
 // Covers reports whether the search has looked at an order of a symbol with unclaimed coins.
