@@ -353,7 +353,7 @@ func (r *ownerRun) close(b *ownBook, p *api.Position) {
 	_, err := r.send(http.MethodPost, "/positions/close", api.PositionRequest{Symbol: p.Symbol, Book: p.Book, Number: p.Number}, nil)
 	r.judge.observe(func() {
 		if b.closed[p.Number] = err == nil; err == nil {
-			b.ceiling = nil // also between the closing and the reopening of a resize
+			b.ceiling, b.previous, b.reopens = nil, nil, false // also between the closing and the reopening of a resize
 		}
 	})
 	confirm(err == nil)
