@@ -34,7 +34,8 @@ func (c *settingChange) setting() string { return strings.TrimPrefix(c.Name, "pa
 
 // altersBacktest reports whether the backtest has the new value from its start. It ignores stops, and replays a portfolio's weights.
 func (c *settingChange) altersBacktest() bool {
-	return c.Name != "status" && c.Name != "stopped_now" && !strings.HasPrefix(c.Name, "weights.")
+	return !slices.Contains([]string{"status", "reason", "stopped_now", "selling", "exits_off"}, c.Name) &&
+		!strings.HasPrefix(c.Name, "weights.")
 }
 
 func named(name string) func(*settingChange) bool {

@@ -36,6 +36,8 @@ func TestCauseOfAPositionThatOnlyTheBacktestHas(t *testing.T) {
 		{events: changed(later, "symbols", "A B"), want: "settings"},
 		{events: changed(later, "without", "A"), want: "member"},
 		{events: changed(later, "stopped_now", ""), want: "unknown"},
+		{events: changed(later, "selling", ""), want: "unknown"},
+		{events: changed(later, "reason", ""), want: "unknown"},
 		{events: changed(later, "weights.B", "0.5"), want: "unknown"},
 		{live: strategy.Position{Symbol: "A", Start: at, End: at, Orders: refused}, want: "limit"},
 		{live: strategy.Position{Symbol: "A", Start: earlier, End: earlier, Orders: refused}, want: "unknown"},
