@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/node/reports"
 	"hedgehog/storage/auditlog"
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/storagetest"
@@ -77,5 +79,35 @@ func TestComparisonOfTheMostActiveSymbolsWarnsOfHindsight(t *testing.T) {
 	}
 	if r := a.results(a.books[2], a.client, a.now-12*step, 0, true); !strings.Contains(fmt.Sprint(r.Warnings), "can look too good") {
 		t.Errorf("warnings %q", r.Warnings)
+	}
+}
+
+// countingExchange counts the requests for 1-minute candles.
+type countingExchange struct {
+	reports.PastCandles
+	requests int
+}
+
+func (e *countingExchange) CandlesBefore(ctx context.Context, symbol string, minutes int, to exchange.Micros) ([]exchange.Candle, error) {
+	if minutes == 1 {
+		e.requests++
+	}
+	return e.PastCandles.CandlesBefore(ctx, symbol, minutes, to)
+}
+
+func TestComparisonThatLacksTooManyCandlesIsRefusedAtOnce(t *testing.T) {
+	a := newAccount(t, 0, strategy.RealMoney)
+	a.now += 420 * exchange.Day
+	storagetest.Apply(t, a.db, replicated.Command{Settings: &replicated.SettingsChange{
+		Symbols: []string{"XRPUSDT"}, Book: "one", Trading: []byte(`{"strategy":"trend","budget":"1000","params":{"minutes":"1"}}`),
+	}})
+	current := []api.Profit{{Symbol: "XRPUSDT", Book: "one", QuoteAsset: "USDT", Budget: a.budget}}
+	task, err := reports.NewTask(t.Context(), a.db.Replicated, current, api.ResultsQuery{Book: "one", FromUS: 1}, a.now)
+	must(t, err)
+	source := &countingExchange{PastCandles: a.client}
+	task.Compare = true
+	_, err = reports.Results(t.Context(), a.db, source, nil, task)
+	if !strings.Contains(fmt.Sprint(err), "too many candles") || source.requests > 1 { // for the last price
+		t.Errorf("error %v after %d requests", err, source.requests)
 	}
 }

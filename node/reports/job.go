@@ -125,6 +125,8 @@ func runTask(ctx context.Context, env worker.Env[struct{}], t Task) (api.Results
 // maxRequests is the number of pages of candles that one worker may ask for.
 const maxRequests = 600
 
+var errTooManyCandles = errors.New("too many candles are not stored: " + shorterPeriod + ", or get them with 'hedgehog data download'")
+
 // parent is the node as its worker sees it.
 type parent struct {
 	ask func(question, answer any) error
@@ -153,7 +155,7 @@ func (p *parent) CandlesBefore(_ context.Context, symbol string, minutes int, be
 	defer p.mu.Unlock()
 	p.requests++
 	if p.failed == nil && p.requests > maxRequests {
-		p.failed = errors.New("too many candles are not stored: " + shorterPeriod + ", or get them with 'hedgehog data download'")
+		p.failed = errTooManyCandles
 	}
 	if p.failed != nil {
 		return nil, p.failed

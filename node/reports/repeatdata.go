@@ -26,15 +26,15 @@ const (
 
 // chooseData gives each task the recorded trades if they cover the period, and otherwise candles.
 func (r *repetition) chooseData(ctx context.Context) error {
+	firstTrades, err := r.surveyData(ctx)
+	if err != nil {
+		return err
+	}
 	var tasks []backtest.Task
 	symbols := make(map[int][]string) // by the length of their candles
 	for i, task := range r.run.Tasks {
 		source := r.run.Parts[i].Source
-		first, err := r.firstTrade(ctx, source)
-		if err != nil {
-			return err
-		}
-		if first != 0 {
+		if first := firstTrades[i]; first != 0 {
 			source.From = first
 			r.useTrades(ctx, &task, source)
 		} else if err := r.useCandles(ctx, &task); errors.Is(err, backtest.ErrNoTrades) && !r.isPortfolio() {
@@ -59,6 +59,32 @@ func (r *repetition) chooseData(ctx context.Context) error {
 		r.out.Notes = append(r.out.Notes, note)
 	}
 	return nil
+}
+
+// surveyData returns the firstTrade of each task. It fails if the tasks without one lack more candles than a worker may ask for.
+func (r *repetition) surveyData(ctx context.Context) ([]exchange.Micros, error) {
+	firstTrades, requests := make([]exchange.Micros, len(r.run.Tasks)), 0
+	for i := range r.run.Tasks {
+		source := r.run.Parts[i].Source
+		first, err := r.firstTrade(ctx, source)
+		if err == nil && first == 0 {
+			minutes := r.timeframeFor(&r.run.Tasks[i])
+			missing := int((r.to - r.start) / exchange.Minutes(minutes))
+			err = r.db.Market.CandleBatches(ctx, source.Symbol, minutes, r.start, r.to, func(batch []exchange.UnitCandle) error {
+				missing -= len(batch)
+				return nil
+			})
+			requests += (missing + exchange.CandlePageSize - 1) / exchange.CandlePageSize
+		}
+		if err != nil {
+			return nil, err
+		}
+		if requests > maxRequests {
+			return nil, errTooManyCandles
+		}
+		firstTrades[i] = first
+	}
+	return firstTrades, nil
 }
 
 // firstTrade returns the time of the trade at which live trading began, or 0 unless all trades of the period are recorded.
@@ -95,12 +121,17 @@ func (r *repetition) useTrades(ctx context.Context, task *backtest.Task, source 
 	task.Trades = source.Trades(ctx, r.db, func(float64) {})
 }
 
-func (r *repetition) useCandles(ctx context.Context, task *backtest.Task) error {
-	symbol, minutes := task.Config.Symbol.Name, shortestCandle(r.to-r.start, maxCandles)
+// timeframeFor returns the length of the candles that stand in for a task's trades.
+func (r *repetition) timeframeFor(task *backtest.Task) int {
+	minutes := shortestCandle(r.to-r.start, maxCandles)
 	for _, series := range task.Config.Series() {
 		minutes = min(minutes, exchange.BaseMinutes(series.Minutes))
 	}
-	to := r.to
+	return minutes
+}
+
+func (r *repetition) useCandles(ctx context.Context, task *backtest.Task) error {
+	symbol, minutes, to := task.Config.Symbol.Name, r.timeframeFor(task), r.to
 	if !r.ongoing { // a candle that closes later would tell the future
 		to = exchange.CandleStart(to, minutes)
 	}
