@@ -28,7 +28,7 @@ const (
 	Accepted   Fate = "accepted"   // its orders are being placed
 	Done       Fate = "done"       // it was carried out; the reason names what was left out
 	Superseded Fate = "superseded" // a later signal, an exit or a stop came before it was done
-	Expired    Fate = "expired"    // its purchases have waited for buy_timeout, or the cluster was restored
+	Expired    Fate = "expired"    // its purchases have waited for buy_timeout, a stopped symbol was not sold, or the cluster was restored
 	Unchanged  Fate = "unchanged"  // the symbol had that weight
 	Outdated   Fate = "outdated"   // a signal with a later time, or an exit, had come before
 	Refused    Fate = "refused"    // see the reason
@@ -153,8 +153,28 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 			}
 		}
 		s.begin(r, symbols, books)
+		if !version.Before(strategy.V11) {
+			s.expireStoppedExits(r, symbols, held, books)
+		}
 	}
 	return r
+}
+
+// expireStoppedExits keeps a signal from ending as Done if it reduces a position whose book is stopped. held has the former weights.
+func (s *State) expireStoppedExits(r *Record, symbols []string, held map[string]decimal.Decimal, books Books) {
+	var kept []string
+	for _, symbol := range symbols {
+		m, former := s.Members[symbol], held[symbol]
+		reduces := m.Weight.IsZero() || m.Weight.Abs().LessThan(former.Abs()) || m.Weight.Sign()*former.Sign() < 0
+		if reduces && m.isOff() && books[symbol].Totals.Positions > 0 {
+			kept = append(kept, symbol)
+		}
+	}
+	if len(kept) > 0 {
+		s.work(r.Number).Outcome = Expired
+		r.note("the position in %s was not reduced: use 'hedgehog position close', or continue with 'hedgehog basket start'",
+			strings.Join(kept, ", "))
+	}
 }
 
 // Refuse records a request that is no valid signal.
