@@ -129,3 +129,46 @@ func TestStartOfASoldPortfolioWarnsThatItBuysNothing(t *testing.T) {
 		}
 	})
 }
+
+func TestExitOfAStoppedSymbolIsNotReportedAsDone(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newFarRun(t, "binance", 2, 1)
+		r.start().send("POST /baskets/p/start", twoWeights)
+		r.until(func() bool { return r.symbolsWith(isStopAt(90)) == 2 })
+		r.send("POST /baskets/p/stop-now", `{}`)
+		for i, weight := range []string{"0.1", "0", "0"} {
+			_, body := r.call("POST /baskets/p/signals", fmt.Sprintf(`{"request_id":"%d","symbol":"CAAX","weight":%s}`, i, weight))
+			time.Sleep(10 * time.Second)
+			answer := string(body)
+			if r.symbolsWith(isSold) > 0 || !strings.Contains(answer, `"expired"`) || !strings.Contains(answer, "was not reduced") {
+				t.Errorf("weight %s: answer %s, orders %s", weight, answer, r.ordersText())
+			}
+		}
+		r.send("POST /baskets/p/start", `{}`)
+		r.until(func() bool { return r.symbolsWith(isSold) > 0 })
+	})
+}
+
+func TestReportsSayThatAStrategyHasARemovedBasketsHistory(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newFarRun(t, "binance", 2, 1)
+		r.start().send("POST /baskets/p/start", twoWeights)
+		r.until(func() bool { return r.symbolsWith(isStopAt(90)) == 2 })
+		r.send("POST /baskets/p/stop-now", `{"sell":true}`)
+		r.until(func() bool { return r.RemoveBasket(t.Context(), "p") == nil })
+		time.Sleep(time.Minute)
+		check := func(q api.ReportQuery, want bool) {
+			t.Helper()
+			report, err := r.ProfitReport(t.Context(), q)
+			if err != nil || strings.Contains(fmt.Sprint(report.Warnings), "removed basket") != want {
+				t.Errorf("%+v: warnings %q, error %v", q, report.Warnings, err)
+			}
+		}
+		check(api.ReportQuery{}, false)
+		later := exchange.MicrosOf(time.Now())
+		r.send("POST /symbols/start", `{"symbols":[FIRST],"book":"p","trading":{"strategy":"naive","budget":"2000"}}`)
+		time.Sleep(time.Minute)
+		check(api.ReportQuery{}, true)
+		check(api.ReportQuery{FromUS: later}, false)
+	})
+}

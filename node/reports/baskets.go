@@ -2,6 +2,9 @@ package reports
 
 import (
 	"cmp"
+	"context"
+	"fmt"
+	"maps"
 	"slices"
 
 	"hedgehog/exchange"
@@ -47,7 +50,8 @@ func addMembers(basket *replicated.BasketState, books []*book) []*book {
 	var start exchange.Micros
 	own := make(map[string]*book)
 	for _, b := range books {
-		if b.Book == basket.Name() && basket.Totals[b.Symbol].Asset == basket.Quote && b.Budget.Sign() <= 0 {
+		later := basket.Removed != 0 && b.start > basket.Removed
+		if b.Book == basket.Name() && basket.Totals[b.Symbol].Asset == basket.Quote && b.Budget.Sign() <= 0 && !later {
 			b.member, own[b.Symbol], start = true, b, min(cmp.Or(start, b.start), b.start)
 		}
 	}
@@ -103,4 +107,38 @@ func divideBudget(basket *replicated.Basket, books []*book) {
 			}
 		}
 	}
+}
+
+// successorWarnings names the strategies that continue the books of baskets which were removed after a time. An empty name or symbol
+// stands for all.
+func successorWarnings(ctx context.Context, db *replicated.DB, name, symbol string, from exchange.Micros) ([]string, error) {
+	baskets, err := db.BasketsWithRemoved(ctx)
+	if err != nil {
+		return nil, err
+	}
+	warnings := []string{}
+	for i := range baskets {
+		b := &baskets[i]
+		if b.Removed <= from || name != "" && name != b.Name() {
+			continue
+		}
+		for _, traded := range slices.Sorted(maps.Keys(b.Totals)) {
+			settings, err := db.Settings(ctx, traded)
+			if err != nil {
+				return nil, err
+			}
+			if _, exists := settings.Book(b.Name()); !exists || symbol != "" && symbol != traded {
+				continue
+			}
+			purchases, err := db.FirstPurchases(ctx, traded)
+			if err != nil {
+				return nil, err
+			}
+			if first := purchases[b.Name()]; first != nil && first.Since <= b.Removed {
+				warnings = append(warnings, fmt.Sprintf("%s %s has the name of a removed basket, so the basket's positions in this symbol "+
+					"count for the strategy, and buy and hold includes both budgets: choose a period after the removal", traded, b.Name()))
+			}
+		}
+	}
+	return warnings, nil
 }

@@ -35,7 +35,11 @@ func Profit(ctx context.Context, db *replicated.DB, prices *Prices, current []ap
 		from, to := ends(i, len(bounds))
 		periods[i] = api.ReportPeriod{FromUS: bounds[from], ToUS: bounds[to], Books: []api.PeriodProfit{}}
 	}
-	warnings, deadline := []string{}, time.Now().Add(exchangeTimeout)
+	warnings, err := successorWarnings(ctx, db, "", q.Symbol, q.FromUS)
+	if err != nil {
+		return api.ProfitReport{}, err
+	}
+	deadline := time.Now().Add(exchangeTimeout)
 	if err := findPrices(ctx, books, prices, now, deadline); err != nil {
 		return api.ProfitReport{}, err
 	}

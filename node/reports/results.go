@@ -165,6 +165,9 @@ func (s *study) readBooks(ctx context.Context) (err error) {
 	if s.zone, err = checkPeriod(q, s.Now); err != nil {
 		return err
 	}
+	if s.out.Warnings, err = successorWarnings(ctx, s.db.Replicated, s.Query.Book, q.Symbol, q.FromUS); err != nil {
+		return err
+	}
 	books, bounds, err := readBooks(ctx, s.db.Replicated, s.Current, q, s.Now, true)
 	if err != nil {
 		return err

@@ -314,7 +314,7 @@ func (b *Basket) remove(ctx context.Context, tx sqlite.Tx, now exchange.Micros) 
 	if _, err := (&UpgradeChange{Version: strategy.V11}).apply(ctx, tx); err != nil { // as in stopNow
 		return err
 	}
-	b.SecretHash = ""
+	b.SecretHash, b.Removed = "", now
 	if err := putDocument(ctx, tx, removedDocument+b.Name(), b); err != nil {
 		return err
 	}

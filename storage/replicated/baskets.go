@@ -35,6 +35,8 @@ type Basket struct {
 	Started  exchange.Micros `json:"started"`
 	// StoppedNow is set from a stop with BasketChange.Now until the next start.
 	StoppedNow bool `json:"stopped_now,omitempty"`
+	// Removed is the time of its removal, or 0.
+	Removed exchange.Micros `json:"removed,omitempty"`
 	// Chosen is the start of the day of the latest choice; 0: there was none since Started.
 	Chosen  exchange.Micros `json:"chosen"`
 	Members []string        `json:"members,omitempty"` // sorted
