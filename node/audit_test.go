@@ -60,6 +60,7 @@ var (
 		{"POST /halt/unclaimed", "", "", ""},
 		{"POST /halt", "", `{"level":""}`, "^resume: level halt → none"},
 		{"POST /reconcile", "", "", "^reconcile: $"},
+		{"DELETE /baskets/{name}", "core", "", "^basket remove: core: "},
 		{"POST /tokens", "", `{"name":"bob","role":"trade"}`, "^token create: bob: role trade$"},
 		{"DELETE /tokens/{name}", "bob", "", "^token revoke: bob: role trade → none$"},
 		{"POST /cluster/pin", "", `{"symbols":["*"],"node":"n1"}`, "^cluster pin: BTCUSDT, LTCUSDT, XRPUSDT: pin n1$"},
@@ -91,7 +92,6 @@ var (
 	auditedWithProcesses = []auditedRequest{
 		{"POST /allow-real-money", "", "", "^trade allow-real-money: real_money_allowed false → true$"},
 		{"POST /strategies", "", `{"name":"idle","source":"timeframe = \"1m\"\ndef decide(m): pass"}`, "^strategy add: idle: versions 1$"},
-		{"DELETE /baskets/{name}", "core", "", "^basket remove: core: "},
 		{"DELETE /strategies/{name}", "idle", "", "^strategy remove: idle: versions 1 → none$"},
 	}
 )
