@@ -1,6 +1,8 @@
 // Tests the page with a fake node, in states that are rare on a real one:
 //
-//   [VIEWS=overview,symbol] [STEPS=pattern] node browser/states.mjs URL-of-the-page
+//   [VIEWS=overview,symbol] [STEPS=pattern] node browser/states.mjs URL-of-the-page [0|1]
+//
+// With a number, it runs every second step, starting with that one.
 
 import { run, selected } from "./lib.mjs";
 import { steps as cluster } from "./states/cluster.mjs";
@@ -16,10 +18,8 @@ import { steps as why } from "./states/why.mjs";
 import { browser } from "./states/within.mjs";
 import { steps as workbench } from "./states/workbench.mjs";
 
-await run(
-  selected({ shell, overview, symbol, why, start, effects, workbench, cluster, reports, results, perpetuals }),
-  {
-    independent: true,
-  },
-);
+const views = { shell, overview, symbol, why, start, effects, workbench, cluster, reports, results, perpetuals };
+const half = process.argv[3];
+const steps = selected(views).filter((_, i) => half === undefined || i % 2 === Number(half));
+await run(steps, { independent: true });
 await browser.close();
