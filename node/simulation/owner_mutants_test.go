@@ -34,7 +34,7 @@ var ownerMutants = mutanttest.Mutants{
 
 	"owner: coins sold elsewhere are bought again": never("strategy/trader/ledger_shortage.go", `if l.settings.Reason == ""`),
 	"owner: restore does not halt":                 never("node/restore.go", `if err == nil && c.Halt`),
-	"owner: restore raises an alarm":               never("node/problems/restore.go", `return waiting`),
+	"owner: restore raises an alarm":               never("node/problems/restore.go", `return r.waitedAt(f.Since)`),
 
 	"owner: alerts have no subject": {{"node/problems/problems.go", `func sortIssues(issues []api.Issue) []api.Issue {`, `func sortIssues(issues []api.Issue) []api.Issue {
 	for i := range issues {
