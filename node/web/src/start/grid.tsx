@@ -41,7 +41,7 @@ export function GridLevels({ symbol, draft, exists }: { symbol: string; draft: D
           for {amount(1)} {quote}
         </dd>
         <dt>
-          Profit per level
+          Gain per level
           <br />
           after {percent(fee)} fees
         </dt>
