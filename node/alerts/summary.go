@@ -157,10 +157,6 @@ func addProfits(a, b api.PeriodProfit) api.PeriodProfit {
 	if a.Profit != nil && b.Profit != nil {
 		sum.Profit = new(a.Profit.Add(*b.Profit))
 	}
-	sum.Fees = make(map[string]decimal.Decimal)
-	maps.Copy(sum.Fees, a.Fees)
-	for asset, fee := range b.Fees {
-		sum.Fees[asset] = sum.Fees[asset].Add(fee)
-	}
+	sum.Fees = api.AddFees(a.Fees, b.Fees)
 	return sum
 }
