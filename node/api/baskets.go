@@ -29,7 +29,7 @@ type Basket struct {
 	Status BasketStatus `json:"status"`
 	Quote  string       `json:"quote"`
 	Top    int          `json:"top"` // number of members
-	// Whether it was stopped without letting its strategy finish. book.selling says whether its positions are sold.
+	// Whether the basket was stopped immediately. If book.selling is set, its positions are also sold.
 	StoppedNow bool `json:"stopped_now,omitempty"`
 	// The symbols that its strategy was given, in their order. Missing if it trades the most active ones, or has weights.
 	Symbols []string `json:"symbols,omitempty"`

@@ -24,7 +24,7 @@ type ResultsQuery struct {
 	Timezone string `query:"timezone" json:"timezone,omitempty"`
 }
 
-// Results says how a strategy, a basket or a portfolio has done in a period. Amounts are in the quote asset.
+// Results describes the performance of a strategy, a basket or a portfolio in a period. Amounts are in the quote asset.
 type Results struct {
 	Book       string          `json:"book"`
 	Kind       string          `json:"kind" enum:"strategy,basket,portfolio"`
@@ -93,7 +93,7 @@ type ProfitDifference struct {
 	Total decimal.Decimal `json:"total"` // the sum of prices, fees, funding, only_live, only_backtest and earlier
 	// Number of positions that both sides have: in the same symbol and direction, and opened at about the same time.
 	Matched int `json:"matched"`
-	// What other prices and quantities have made in these positions, also through an earlier or later exit.
+	// The part caused by different prices and quantities in these positions, including earlier or later exits.
 	Prices  decimal.Decimal `json:"prices"`
 	Fees    decimal.Decimal `json:"fees"`    // of these positions
 	Funding decimal.Decimal `json:"funding"` // of these positions

@@ -2,15 +2,15 @@
 
 import type { Backtest, BacktestChart } from "../api.gen";
 
-/** Returns a chart with the figures and the curve of its whole basket, if it has them. Candles and trades stay those of its symbol. */
+/** Returns the chart with the basket's figures and equity curve, if present. Its candles and trades are unchanged. */
 export function wholeOf(chart: BacktestChart): BacktestChart {
   if (!chart.basket?.equity) return chart;
   const { equity, budget, profits, ...figures } = chart.basket;
-  // Where the basket lacks one of these figures, the symbol's must not take its place.
+  // Drop the symbol's optional figures, so that they are not shown as the basket's.
   const { funding, resampled, break_even_slippage, ...rest } = chart.result;
   return { ...chart, equity, result: { ...rest, ...figures, settings: { ...rest.settings, budget } } };
 }
 
-/** Returns a kept backtest with the summary of its whole basket, if it has one. */
+/** Returns a saved backtest with the basket's summary, if present. */
 export const withWholeSummary = <B extends Backtest>(b: B): B =>
   b.basket_summary ? { ...b, summary: b.basket_summary } : b;
