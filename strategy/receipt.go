@@ -29,7 +29,11 @@ func CheckRequestID(id string) error {
 
 // Terms returns a text that is the same for requests that ask for the same.
 func (r *Request) Terms() string {
-	return fmt.Sprint(r.Side, " ", r.Price, " ", r.Quantity, " ", r.Spend)
+	terms := fmt.Sprint(r.Side, " ", r.Price, " ", r.Quantity, " ", r.Spend)
+	if r.Stop.IsZero() && r.Target.IsZero() {
+		return terms // as in the receipts of earlier releases
+	}
+	return fmt.Sprint(terms, " ", r.Stop, " ", r.Target)
 }
 
 // Receipt returns the receipt of an earlier request with the id of r, or nil. It returns an error if that has asked for

@@ -11,6 +11,7 @@ const (
 	RoleTakeProfit             // a resting take-profit
 	RolePairedStop             // the stop-loss in the OCO of a limit order
 	RoleForced                 // see ForcedLeg
+	RolePart                   // the market order for a part that a user sells
 )
 
 // Role returns the purpose of the order.
@@ -31,6 +32,8 @@ func roleOf(leg int) Role {
 		return RoleTakeProfit
 	case leg == ForcedLeg:
 		return RoleForced
+	case leg == PartLeg:
+		return RolePart
 	default:
 		return RolePairedStop
 	}

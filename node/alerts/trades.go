@@ -86,7 +86,8 @@ func salesText(p *strategy.Position, byStop bool) string {
 	var closing, earlier struct{ quantity, value decimal.Decimal }
 	var last exchange.Micros
 	isStop := func(o strategy.Order) bool {
-		return o.Role() != strategy.RoleStrategy && o.Role() != strategy.RoleTakeProfit && o.ExecutedQuantity.IsPositive()
+		role := o.Role()
+		return role != strategy.RoleStrategy && role != strategy.RoleTakeProfit && role != strategy.RolePart && o.ExecutedQuantity.IsPositive()
 	}
 	byStop = byStop && slices.ContainsFunc(p.Orders, isStop)
 	for _, o := range p.Orders {

@@ -204,7 +204,9 @@ type ManualOrder struct {
 	Price    decimal.Decimal `json:"price" value:"number"` // limit price; 0 for a market order
 	// Makes it safe to send the order again, to any node: a repetition places nothing and gets the outcome of the first
 	// request. 1 to 64 letters, digits or ._:/+-. The latest 50 of a symbol are remembered.
-	RequestID string `json:"request_id,omitempty"`
+	RequestID string          `json:"request_id,omitempty"`
+	Stop      decimal.Decimal `json:"own_stop,omitzero" value:"number"`   // price of a stop-loss for the position of a buy order
+	Target    decimal.Decimal `json:"own_target,omitzero" value:"number"` // price of a take-profit for that position
 }
 
 // NoRequestIDs is how releases 0.5 to 0.9 refuse an order with a request_id while their cluster has an older node.
@@ -217,6 +219,8 @@ type PositionRequest struct {
 	Number int64  `json:"number"`
 	// Ends the position without a sale, and leaves its coins to you. Its strategy then buys nothing until you start it again.
 	Release bool `json:"release,omitempty"`
+	// The quantity of the base asset that stays, so that a repeated request sells nothing more. Missing or 0: everything is sold.
+	Keep decimal.Decimal `json:"keep,omitzero" value:"number"`
 }
 
 // String returns the position's id, such as XRPUSDT/grid/3.

@@ -56,7 +56,8 @@ type Position struct {
 	Unanswered []string `json:"unanswered,omitempty"`
 	// Whether this answers the repetition of an order by hand that has ended or is open. Nothing was placed.
 	Duplicate bool `json:"duplicate,omitempty"`
-	// In the answer to a market sale of everything: what it has left in limit orders.
+	// In the answer to a market sale of everything: what it has left in limit orders. After a part or new prices: what follows
+	// from them, and what would act first.
 	Warnings []string `json:"warnings,omitempty"`
 	Forecast
 }

@@ -122,7 +122,9 @@ func fillsOf(p *strategy.Position, rules *exchange.Symbol) (fills []api.Position
 		if !o.Opens() {
 			f.Profit = new(p.Realized(o))
 		}
-		if o.Role() != strategy.RoleStrategy {
+		if o.Role() == strategy.RolePart {
+			f.Exit = strategy.ExitManual
+		} else if o.Role() != strategy.RoleStrategy {
 			f.Exit, f.Forced = p.Exit, p.ForcedBy(o)
 		}
 		fills = append(fills, f)

@@ -18,6 +18,7 @@ const (
 	ordersPath = "/api/v1/orders"
 	cancelPath = "/api/v1/orders/cancel"
 	closePath  = "/api/v1/positions/close"
+	exitsPath  = "/api/v1/positions/exits"
 )
 
 // errNoOwner is followed by the symbol.

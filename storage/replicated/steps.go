@@ -390,6 +390,12 @@ func validPosition(p *strategy.Position) error {
 			return err
 		}
 	}
+	if err := validAmounts(amount{"keep", p.Part.Keep}, amount{"due", p.Part.Due}); err != nil {
+		return err
+	}
+	if p.Part.Keep.IsNegative() || p.Part.Due.IsNegative() {
+		return invalid("part", decimal.Min(p.Part.Keep, p.Part.Due), "a quantity")
+	}
 	for i, s := range p.DueSales {
 		if s.Leg < 0 || s.Leg > strategy.MaxLeg || i > strategy.MaxLeg {
 			return invalid("leg of a due sale", s.Leg, fmt.Sprint("0 to ", strategy.MaxLeg, ", each once"))

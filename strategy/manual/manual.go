@@ -64,6 +64,10 @@ func (m manual) Decide(in *strategy.Input) (strategy.Plan, error) {
 			Lot: o.Lot, Leg: o.Leg, Side: o.Side, Price: o.Price, Quantity: o.Quantity, Spend: o.Spend, Keep: last.Live() || last.Owed(),
 		})
 	}
+	if r := in.Event.Request; r != nil && r.Side == exchange.Buy { // the position stores the prices from then on
+		bought := &plan.Orders[len(plan.Orders)-1]
+		bought.Stop, bought.Target = r.Stop, r.Target
+	}
 	return plan, nil
 }
 

@@ -53,8 +53,15 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 		return nil, fmt.Errorf("strategy %s is being stopped: try again in a moment", b.settings.Book)
 	case r.Side == exchange.Sell && b.planner.replacesSale():
 		return nil, errors.New("a limit sell is being placed again: try again in a moment")
+	case r.Side == exchange.Sell && slices.ContainsFunc(b.Positions(), (*strategy.Position).SellsPart):
+		return nil, errors.New("a part of a position is still being sold: try again in a moment, or use 'hedgehog position close'")
 	case b.strategy == nil:
 		return nil, fmt.Errorf("strategy %s is not traded: %s", b.settings.Book, b.Blockers())
+	}
+	b.syncPrice()
+	purchase := strategy.TargetOrder{Price: r.Price, Quantity: r.Quantity, Spend: r.Spend, Stop: r.Stop, Target: r.Target}
+	if err := b.planner.checkUserExits(&purchase); err != nil {
+		return nil, err
 	}
 	b.executor.refusal = nil
 	b.executor.backoff.resetAll()

@@ -24,7 +24,7 @@
 // # Due sales
 //
 // A plan describes the present, but a market sale is a decision. planner.keepDue stores it in the position, and it is repeated until
-// it is done, whatever the strategy plans later.
+// it is done, whatever the strategy plans later. A user's part is stored and repeated in the same way; see planner.sellPart.
 //
 // # Owed orders
 //

@@ -27,6 +27,10 @@ const (
 	base         = 36
 )
 
+// firstUserAttempt is the lowest attempt in a position with strategy.Position.UserExits. A recovery has only the exchange's orders, and
+// can tell by this that their prices belong to the position, and not to a newer setting.
+const firstUserAttempt = 10_000
+
 // Prefix returns the OrderID.Prefix of a book. Clusters that share an account have different
 // prefixes, and so has a cluster that was recovered from an old state, which could otherwise use
 // ids again. The exchange requires that ids are unique among the open orders of the account, so

@@ -210,7 +210,7 @@ func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *po
 	next.Move(start, bought, held, cost)
 	next.Since, next.High, next.storedHigh, next.Stop, next.Target = p.Since, p.High, p.High, p.Stop, p.Target
 	next.Renewed, next.FirstLeg, next.lastFill, next.maxSale = true, p.FirstLeg, p.lastFill, p.maxSale
-	next.RestoredStop, next.shortage = p.RestoredStop, p.shortage
+	next.RestoredStop, next.UserExits, next.shortage = p.RestoredStop, p.UserExits, p.shortage
 	next.TrailedSince, next.Trailing, next.DueSales = p.TrailedSince, p.Trailing, due
 	next.EntryDecision, next.EntryName, next.Extremes = p.EntryDecision, p.EntryName, p.Extremes
 	if !l.followTasks { // tasks never repeat a sale
@@ -222,7 +222,7 @@ func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *po
 
 // end ends a position without live orders. Its coins go to the remainder.
 func (l *ledger) end(p *position) {
-	p.End, p.DueSales = l.now, nil
+	p.End, p.DueSales, p.Part.Due = l.now, nil, decimal.Zero
 	if l.ends++; p.Sold.Sign() > 0 {
 		l.lastSold = l.now
 	}

@@ -41,6 +41,8 @@ func isLiveMarketSale(o *strategy.Order) bool { return isMarketSale(o) && o.Live
 func isActive(o *strategy.Order) bool     { return o.Live() && !isUnknown(o) }
 func isActiveSale(o *strategy.Order) bool { return isActive(o) && !o.Opens() }
 
+func isActiveMarketSale(o *strategy.Order) bool { return isMarketSale(o) && isActive(o) }
+
 // mayHaveFoundNothing reports whether a reduce-only order has ended as it does without a position, or after a liquidation.
 func mayHaveFoundNothing(o *strategy.Order) bool {
 	return o.State == strategy.Void && isMarketSale(o) || o.Status == exchange.Expired

@@ -87,6 +87,9 @@ func (pl *planner) placeRest(p *position, o *strategy.Order) {
 	symbol, side := &pl.market.Symbol, o.Intent()
 	t := strategy.TargetOrder{Lot: p.Lot, Leg: o.Leg, Side: side, Price: o.AskedPrice()}
 	rest := o.OriginalQuantity.Sub(o.ExecutedQuantity)
+	if side == exchange.Sell {
+		rest = p.besidePart(rest, symbol)
+	}
 	var locking *strategy.Order
 	if side == exchange.Sell && p.unsold(nil).LessThan(rest) {
 		locking = p.lockingExit(&t)
@@ -96,7 +99,7 @@ func (pl *planner) placeRest(p *position, o *strategy.Order) {
 		Symbol: p.Symbol, Side: side, Type: exchange.Limit, Price: symbol.LimitPrice(side, t.Price), Quantity: symbol.FloorQuantity(rest),
 	}
 	switch {
-	case side == exchange.Buy && (pl.buyTimedOut(p) || !pl.executor.mayBuy() && !pl.suspendsBuys()):
+	case side == exchange.Buy && (pl.buyTimedOut(p) || p.Reduced() || !pl.executor.mayBuy() && !pl.suspendsBuys()):
 		pl.giveUp(p, o)
 	case p.has(isUnknown) && (side == exchange.Buy || !symbol.Sellable(r.Quantity, r.Price)):
 	case !symbol.Sellable(r.Quantity, r.Price):

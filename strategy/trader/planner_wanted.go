@@ -48,6 +48,9 @@ func same(a, b *decimal.Decimal) bool { return *a == *b || a.Equal(*b) }
 // coins without an order. A live order that is not listed stays, as all do while the position waits for fills or answers.
 // An unknown order stays too, and keeps only its own coins.
 func (pl *planner) wantedOrders(wanted []restingOrder, p *position) []restingOrder {
+	if p.changeWaits {
+		return wanted
+	}
 	if p.Perpetual() {
 		return pl.wantedReduceOnly(wanted, p)
 	}
@@ -157,7 +160,7 @@ func (pl *planner) reviseStop(want *restingOrder, p *position) {
 	stop, rules := want.liveStop, pl.exits()
 	switch {
 	case rules.lags(p, stop):
-		delayed := pl.now < stop.SendBy+moveDelay || pl.stopWaits(p)
+		delayed := pl.now < p.movesFrom(stop) || pl.stopWaits(p)
 		if !delayed && pl.canFollow(p, stop) {
 			want.stop = rules.stopPrice(p)
 		}
@@ -229,14 +232,14 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 			want.keep(p, o)
 		}
 	}
-	closing := p.has(func(o *strategy.Order) bool { return isMarketSale(o) && isActive(o) })
+	closing := p.has(isActiveMarketSale)
 	if closing || p.account.checkBy != 0 || held.IsZero() || p.filling(pl.now) {
 		return wanted
 	}
 	rules, quantity := pl.exits(), pl.market.Symbol.Closing(held)
 	var current bool
 	if o := want.live; o != nil && want.quantity.Equal(quantity) {
-		current = want.stop.Equal(rules.stopPrice(p)) || rules.lags(p, o) && pl.now < o.SendBy+moveDelay
+		current = want.stop.Equal(rules.stopPrice(p)) || rules.lags(p, o) && pl.now < p.movesFrom(o)
 	}
 	// Beside two stops, a third one would only fail and back off. executor.cancelFailed reports a cancellation that lasts.
 	isPredecessor := func(o *strategy.Order) bool {

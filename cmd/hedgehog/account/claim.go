@@ -46,7 +46,7 @@ func releaseCommand() *cli.Command {
 
 func releasePosition(c *cli.Context, request api.PositionRequest) error {
 	request.Release = true
-	node, positions, look, err := endPosition(c, request)
+	node, positions, look, err := endPosition(c, &request)
 	if err != nil {
 		return err
 	}

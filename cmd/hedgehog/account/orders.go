@@ -25,9 +25,10 @@ func BuyCommand() *cli.Command {
 		"It buys at the market price, or at a limit price with --price. The position belongs to the symbol's\n"+
 			"strategy \"manual\", which never buys by itself. The risk limits apply. Examples:\n\n"+
 			"  hedgehog buy XRPUSDT --spend 100\n"+
+			"  hedgehog buy XRPUSDT --spend 100 --stop 0.45 --target 0.6\n"+
 			"  hedgehog buy XRPUSDT --quantity 50 --price 0.48",
 		&cli.StringFlag{Name: "spend", Usage: "buy for `AMOUNT` of the quote asset"},
-		&cli.StringFlag{Name: "quantity", Usage: "buy `AMOUNT` of the base asset"})
+		&cli.StringFlag{Name: "quantity", Usage: "buy `AMOUNT` of the base asset"}, stopFlag(), targetFlag())
 }
 
 // SellCommand returns "hedgehog sell".
@@ -69,6 +70,13 @@ func orderCommand(side exchange.Side, usage, description string, flags ...cli.Fl
 					return command.UsageErrorf(c, "--%s %s: want more than 0", flag, field)
 				}
 			}
+			for flag, field := range map[string]*decimal.Decimal{"stop": &order.Stop, "target": &order.Target} {
+				price, err := ownPrice(c, flag)
+				if err != nil {
+					return err
+				}
+				*field = *cmp.Or(price, field)
+			}
 			node, err := command.Client(c)
 			if err != nil {
 				return err
@@ -81,6 +89,7 @@ func orderCommand(side exchange.Side, usage, description string, flags ...cli.Fl
 				return err
 			}
 			command.PrintEffects(c, position.Effects)
+			command.Warn(c, position.Warnings...)
 			return printPosition(c, &position)
 		},
 	}
@@ -142,61 +151,14 @@ func printPosition(c *cli.Context, answer *api.Position) error {
 			fmt.Fprint(w, "duplicate request, no new order: ")
 		}
 		fmt.Fprintf(w, "%s: %s, holds %s", command.PositionID(p), command.FormatStage(p), p.Held)
+		if answer.StopPrice.Sign() > 0 || answer.TargetPrice.Sign() > 0 {
+			fmt.Fprint(w, ", ", formatExits(answer))
+		}
 		if orders := command.FormatOrders(p); orders != "-" {
 			fmt.Fprintf(w, ", open orders: %s", orders)
 		}
 		fmt.Fprintln(w)
 	})
-}
-
-// PositionCommand returns "hedgehog position".
-func PositionCommand() *cli.Command {
-	return &cli.Command{
-		Name:        "position",
-		Usage:       "list, close and release positions, or claim coins after a restore",
-		Description: "A position lasts from its first buy order to its last sell order. Other bots call it a trade.",
-		Subcommands: []*cli.Command{{
-			Name:      "close",
-			Usage:     "sell a position at the market price",
-			ArgsUsage: "POSITION",
-			Description: "POSITION is as hedgehog trade positions shows it. Its strategy continues and can open a new one; to\n" +
-				"prevent that, first use hedgehog trade finish. The command waits, and says what was sold, missing and left.\n" +
-				"The exit code is 1 if more than dust is left. Example:\n\n" +
-				"  hedgehog position close XRPUSDT/grid/3",
-			Flags: command.ClientFlags(),
-			Action: func(c *cli.Context) error {
-				request, err := api.ParsePosition(c.Args().First())
-				if err != nil || c.NArg() != 1 {
-					return command.UsageErrorf(c, "want one position, such as XRPUSDT/grid/3: hedgehog trade positions lists them")
-				}
-				node, positions, look, err := endPosition(c, request)
-				if err != nil {
-					return err
-				}
-				if err := awaitSold(c, node, positions); err != nil {
-					return orInterrupted(c, fmt.Errorf("the order was placed, but its result is unknown: %w; check with: %s", err, look), look)
-				}
-				return printSale(c, node, request.String(), positions, (*followed).held)
-			},
-		}, adoptCommand(), releaseCommand()},
-	}
-}
-
-// endPosition sends a request to close or release a position, and follows that position. look is the command that shows the result.
-func endPosition(c *cli.Context, request api.PositionRequest) (node *api.Client, positions []*followed, look string, err error) {
-	if node, err = command.Client(c); err != nil {
-		return nil, nil, "", err
-	}
-	before, err := node.Position(c.Context, request)
-	if err != nil {
-		return nil, nil, "", err
-	}
-	look = "hedgehog trade positions " + request.Symbol + " --all"
-	ending, err := node.ClosePosition(c.Context, request)
-	if err != nil {
-		return nil, nil, "", orInterrupted(c, err, look)
-	}
-	return node, follow([]*api.Position{before}, &ending), look, nil
 }
 
 // OrderCommand returns "hedgehog order".

@@ -243,10 +243,15 @@ func (f *followed) unsold() decimal.Decimal {
 
 // awaitSold waits until the positions hold nothing, but for those of symbols that the exchange has halted.
 func awaitSold(c *cli.Context, node *api.Client, positions []*followed) error {
+	return awaitLeft(c, node, positions, (*followed).held)
+}
+
+// awaitLeft is awaitSold for sales of which left returns the rest.
+func awaitLeft(c *cli.Context, node *api.Client, positions []*followed, left func(*followed) decimal.Decimal) error {
 	read := sync.OnceValue(func() markets { return readMarkets(c.Context, node) })
 	began := time.Now()
 	return await(c, node, positions, saleTimeout, "to be sold", func(f *followed) bool {
-		return f.held().IsZero() || time.Since(began) > usualSale && read().isHalted(f.before.Symbol)
+		return left(f).IsZero() || time.Since(began) > usualSale && read().isHalted(f.before.Symbol)
 	})
 }
 

@@ -247,6 +247,10 @@ func FormatStage(p *strategy.Position) string {
 		return "closing by " + exit
 	case unknown:
 		return "checking an order"
+	case p.SellsPart():
+		return "selling a part"
+	case p.Reduced():
+		return "reduced, buys no more"
 	case p.Perpetual() && buys:
 		return "opening"
 	case p.Perpetual() && fills(exchange.Sell):

@@ -1,0 +1,115 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/node/member"
+	"hedgehog/node/trading"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/manual"
+	"hedgehog/strategy/trader"
+)
+
+// ClosePosition sells a position, or a part of it, at the market price.
+func (m *Manual) ClosePosition(ctx context.Context, p api.PositionRequest) (api.Position, error) {
+	if !p.Keep.IsZero() {
+		return m.reducePosition(ctx, p)
+	}
+	end := (*trader.Book).ClosePosition
+	if p.Release {
+		end = (*trader.Book).ReleasePosition
+	}
+	return forwardToOwner(ctx, m.member, p.Symbol, closePath, p, func(ctx context.Context) (api.Position, error) {
+		return m.changeHere(ctx, p, "close", func(b *trader.Book, now exchange.Micros) error { return end(b, now, p.Number) })
+	})
+}
+
+func (m *Manual) reducePosition(ctx context.Context, p api.PositionRequest) (api.Position, error) {
+	if p.Release {
+		return api.Position{}, invalid("keep: only a whole position can be released")
+	}
+	if err := cmp.Or(checkAmount("keep", &p.Keep), m.checkUpgraded("sell a part")); err != nil {
+		return api.Position{}, err
+	}
+	return forwardToOwner(ctx, m.member, p.Symbol, closePath, p, func(ctx context.Context) (api.Position, error) {
+		answer, err := m.changeHere(ctx, p, "reduce", func(b *trader.Book, now exchange.Micros) error {
+			return b.ReducePosition(now, p.Number, p.Keep)
+		})
+		if answer.Reduced() && p.Book != manual.Name {
+			answer.Warnings = []string{"The position buys nothing more until it ends. New positions are not affected."}
+		}
+		return answer, err
+	})
+}
+
+// SetOwnExits sets the own stop and target of a position.
+func (m *Manual) SetOwnExits(ctx context.Context, r api.OwnExitsRequest) (api.Position, error) {
+	if r.Stop == nil && r.Target == nil {
+		return api.Position{}, invalid("want own_stop, own_target or both")
+	}
+	err := cmp.Or(checkAmount("own_stop", r.Stop), checkAmount("own_target", r.Target), m.checkUpgraded("set a stop or target"))
+	if err != nil {
+		return api.Position{}, err
+	}
+	return forwardToOwner(ctx, m.member, r.Symbol, exitsPath, r, func(ctx context.Context) (api.Position, error) {
+		p := api.PositionRequest{Symbol: r.Symbol, Book: r.Book, Number: r.Number}
+		answer, err := m.changeHere(ctx, p, "change", func(b *trader.Book, now exchange.Micros) error {
+			return b.SetOwnExits(now, r.Number, r.Stop, r.Target)
+		})
+		if t, gone := m.books.Trader(r.Symbol, r.Book); err == nil && gone == nil {
+			describeOwnExits(ctx, t, &answer)
+		}
+		return answer, err
+	})
+}
+
+// checkUpgraded returns an error while the cluster has a node that knows neither parts nor a user's prices.
+func (m *Manual) checkUpgraded(action string) error {
+	if m.member.Version().Before(strategy.V11) {
+		return fmt.Errorf("%s: %w: upgrade the older nodes, which 'hedgehog cluster status' shows", action, replicated.ErrOlderPeer)
+	}
+	return nil
+}
+
+// changeHere passes a change of a position to its trader on this node, and returns the position once the change is committed.
+func (m *Manual) changeHere(
+	ctx context.Context, p api.PositionRequest, verb string, change func(*trader.Book, exchange.Micros) error,
+) (api.Position, error) {
+	stored, ok, err := m.db.Position(ctx, p.Symbol, p.Book, p.Number)
+	if err != nil {
+		return api.Position{}, err
+	}
+	t, err := m.books.Trader(p.Symbol, p.Book)
+	if err != nil && ok && stored.End == 0 { // its trader is starting
+		t, err = m.books.AwaitTrader(ctx, p.Symbol, p.Book)
+	}
+	if err != nil {
+		return api.Position{}, err
+	}
+	if err := doWithPrice(ctx, t, change); err != nil {
+		return api.Position{}, fmt.Errorf("%s position %d: %w: %w", verb, p.Number, replicated.ErrConflict, err)
+	}
+	changed, ok, err := m.db.Position(ctx, p.Symbol, p.Book, p.Number)
+	if err != nil || !ok {
+		return api.Position{}, errors.Join(err, member.ErrNotReady)
+	}
+	return api.Position{Position: *changed}, nil
+}
+
+// describeOwnExits adds the prices in force and the warnings about them to an answer. The change stands even if that fails.
+func describeOwnExits(ctx context.Context, t *trading.Trader, answer *api.Position) {
+	p := *answer // Do does not wait once ctx has ended
+	err := t.Do(ctx, func(b *trader.Book, now exchange.Micros) error {
+		p.StopPrice, p.TargetPrice, p.Warnings = b.DescribeOwnExits(now, &p.Position)
+		return nil
+	})
+	if err == nil {
+		*answer = p
+	}
+}

@@ -1,0 +1,123 @@
+package trader
+
+import (
+	"errors"
+	"fmt"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// controlled returns a position that a user may change.
+func (b *Book) controlled(now exchange.Micros, number int64) (*position, error) {
+	b.now = now
+	b.syncPrice()
+	switch p := b.ledger.positions.withNumber(number); {
+	case p == nil || p.End != 0:
+		return nil, errNoPosition
+	case b.tick == 0:
+		return nil, ErrNoPrice
+	case p.Exit != "":
+		return nil, errors.New("the position is being closed")
+	case !b.exitsApply():
+		return nil, errors.New("the exits of its stopped strategy are off, so no stop or target would be placed: start the strategy first")
+	default:
+		return p, nil
+	}
+}
+
+// ReducePosition sells at the market price what a position holds beyond keep. A repetition sells nothing more.
+func (b *Book) ReducePosition(now exchange.Micros, number int64, keep decimal.Decimal) error {
+	p, err := b.controlled(now, number)
+	switch {
+	case err != nil:
+		return err
+	case b.followTasks:
+		return errors.New("a portfolio sells a part by a signal")
+	case keep.Equal(p.Part.Keep), !keep.LessThan(p.Held):
+		return nil
+	case p.SellsPart() && keep.GreaterThan(p.Part.Keep):
+		return fmt.Errorf("a larger part is still being sold, which leaves %s %s", p.Part.Keep, b.market.Symbol.BaseAsset)
+	}
+	if err := p.CheckPart(keep, &b.settings.Exits, &b.market.Symbol, b.price); err != nil {
+		return err
+	}
+	p.Part = strategy.Part{Keep: keep, Due: p.SoldInParts().Add(b.market.Symbol.FloorQuantity(p.Held.Sub(keep)))}
+	p.changeWaits = true
+	b.executor.backoff.reset(Operation{p.Lot, Selling})
+	b.ledger.save(p)
+	b.finish(now)
+	return nil
+}
+
+// SetOwnExits replaces the own stop and target of a position. nil keeps one, and 0 removes it.
+func (b *Book) SetOwnExits(now exchange.Micros, number int64, stop, target *decimal.Decimal) error {
+	p, err := b.controlled(now, number)
+	if err != nil {
+		return err
+	}
+	t := strategy.TargetOrder{Short: p.Short, Quantity: p.Held.Sub(p.DuePart())}
+	for i := 0; i < len(p.Orders) && p.Held.IsZero(); i++ { // the prices count from its first purchase
+		if o := &p.Orders[i]; o.Opens() && (o.Live() || o.Owed()) && !o.Price.LessThan(t.Price) {
+			t.Price, t.Quantity, t.Spend = o.Price, o.OriginalQuantity, o.Spend
+		}
+	}
+	if stop != nil {
+		t.Stop = *stop
+	}
+	if target != nil {
+		t.Target = *target
+	}
+	if err := b.planner.checkUserExits(&t); err != nil {
+		return err
+	}
+	b.planner.setUserExits(p, stop, target)
+	b.decide(strategy.Timer) // a script can raise the stop again before any order moves
+	b.finish(now)
+	return nil
+}
+
+// DescribeOwnExits returns the stop and target that apply to a position, or 0. The warnings name what acts before its own prices or
+// can change them.
+func (b *Book) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (stop, target decimal.Decimal, warnings []string) {
+	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
+	exits, symbol := &b.settings.Exits, &b.market.Symbol
+	stop, target = p.Stop, p.Target
+	if p.Held.Sign() > 0 {
+		stop, target = p.RoundStop(symbol, p.HighestStop(exits)), p.RoundTarget(symbol, p.TakeProfit(exits, now))
+	}
+	switch {
+	case !p.HasStop(exits):
+		warn("The position has no stop.")
+	case !p.HasStopLoss(exits) && stop.IsZero():
+		warn("The position has no stop until its trailing stop starts.")
+	case p.Stop.IsZero() || !p.Better(stop, p.Stop):
+	case p.Stopped(stop, p.MarginStop):
+		warn("The margin stop at %s is nearer than the own stop, so it applies.", stop)
+	default:
+		warn("The stop of the settings at %s is nearer than the own stop, so it applies.", stop)
+	}
+	if b.runs() && b.definition.OwnStops != nil && b.definition.OwnStops() {
+		warn("The script %s sets stops too, and can tighten this one.", b.definition.Name)
+	}
+	if p.Target.Sign() > 0 && p.Better(p.Target, target) {
+		warn("The take-profit of the settings at %s is nearer than the own target, so it applies.", target)
+	}
+	for i := range p.Orders {
+		o := &p.Orders[i]
+		if !isStrategyLimit(o) || !isLiveSale(o) && !isOwedSale(o) {
+			continue
+		}
+		if rest := o.OriginalQuantity.Sub(o.ExecutedQuantity); o.AskedPrice().LessThan(p.Target) {
+			warn("A limit order sells %s %s at %s, before the own target.", rest, symbol.BaseAsset, o.AskedPrice())
+		}
+		if target.IsZero() || o.AskedPrice().LessThan(target) {
+			target = o.AskedPrice()
+		}
+	}
+	if p.Target.Sign() > 0 && b.scripted && b.runs() {
+		warn("The script %s can sell earlier, or replace the target with a further purchase.", b.definition.Name)
+	}
+	return stop, target, warnings
+}
