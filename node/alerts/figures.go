@@ -73,6 +73,11 @@ func (r *remote) holding(ctx context.Context, p *api.Position) string {
 	if p.LastPrice != nil && p.Unrealized != nil {
 		text += fmt.Sprintf(", now %s, %s", p.LastPrice, profitText(*p.Unrealized, p.Invested(), r.cluster.QuoteAsset(ctx, p.Symbol)))
 	}
+	if p.DuePart().IsPositive() {
+		text += ", being reduced to " + p.Part.Keep.String()
+	} else if p.Reduced() {
+		text += ", reduced"
+	}
 	if risk := p.AtRisk(); risk != "" {
 		text += ", " + risk
 	}
