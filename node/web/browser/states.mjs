@@ -9,6 +9,7 @@ import { steps as cluster } from "./states/cluster.mjs";
 import { steps as effects } from "./states/effects.mjs";
 import { steps as overview } from "./states/overview.mjs";
 import { steps as perpetuals } from "./states/perpetuals.mjs";
+import { steps as position } from "./states/position.mjs";
 import { steps as reports } from "./states/reports.mjs";
 import { steps as results } from "./states/results.mjs";
 import { steps as shell } from "./states/shell.mjs";
@@ -18,7 +19,20 @@ import { steps as why } from "./states/why.mjs";
 import { browser } from "./states/within.mjs";
 import { steps as workbench } from "./states/workbench.mjs";
 
-const views = { shell, overview, symbol, why, start, effects, workbench, cluster, reports, results, perpetuals };
+const views = {
+  shell,
+  overview,
+  symbol,
+  why,
+  start,
+  effects,
+  workbench,
+  cluster,
+  reports,
+  results,
+  perpetuals,
+  position,
+};
 const half = process.argv[3];
 const steps = selected(views).filter((_, i) => half === undefined || i % 2 === Number(half));
 await run(steps, { independent: true });

@@ -186,8 +186,10 @@ export async function placeOrder(o: ManualOrder, id: string): Promise<Position> 
 
 export const cancelOrder = (symbol: string, id: string) =>
   post<Order>("POST", "/orders/cancel", { symbol, client_order_id: id });
-export const closePosition = ({ symbol, book, number }: Position) =>
-  post<Position>("POST", "/positions/close", { symbol, book, number });
+export const closePosition = ({ symbol, book, number }: Position, keep?: string) =>
+  post<Position>("POST", "/positions/close", { symbol, book, number, keep });
+export const setOwnExits = ({ symbol, book, number }: Position, prices: Pick<Position, "own_stop" | "own_target">) =>
+  post<Position>("POST", "/positions/exits", { symbol, book, number, ...prices });
 
 export const settings = () => call<Settings[]>("GET", "/symbols").then(data);
 export const setting = (symbol: string) => call<Settings>("GET", `/symbols/${encodeURIComponent(symbol)}`).then(data);

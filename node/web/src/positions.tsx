@@ -5,6 +5,7 @@ import { hasMargin, liquidationOf, marginOf, positionValue } from "./atrisk";
 import { sign } from "./decimal";
 import { age, assetsOf, change, fixed, quantity, stamp, termsOf } from "./format";
 import { exitNames, investedIn, profitOf, protectionOf } from "./orders";
+import { partState } from "./part";
 import { decimalsOf, priceOf } from "./prices";
 import { unrealizedAt } from "./profit";
 import { currency, now } from "./store";
@@ -37,7 +38,7 @@ const explained = {
 /** Returns the columns that name a position. On a phone, detail is in their second line. */
 export function nameColumns<T>(of: (row: T) => Position, detail: (row: T) => string, ofSymbol = false): Column<T>[] {
   const number = (row: T) => (
-    <button type="button" class="dim" title="Why it bought and sold" onClick={() => showPosition(of(row))}>
+    <button type="button" class="dim" title="Details, and why it bought and sold" onClick={() => showPosition(of(row))}>
       #{of(row).number}
     </button>
   );
@@ -154,6 +155,7 @@ export function OpenPositions({ positions, ofSymbol = false }: Props) {
       {ofSymbol && (
         <small class="narrow dim">{p.stop_price ? `stop ${priceText(p, p.stop_price)}` : "no stop-loss"}</small>
       )}
+      {p.part && <small class="at-risk dim">{partState(p)}</small>}
       {p.liquidation_price && (
         <small class="at-risk dim" title="Liquidation price">
           liq. {liquidationOf(p)}
@@ -216,7 +218,7 @@ export function OpenPositions({ positions, ofSymbol = false }: Props) {
       rows={positions}
       id={id}
       {...explained}
-      mark={() => (leveraged ? "explained tall" : "explained")}
+      mark={(p) => (leveraged || p.part ? "explained tall" : "explained")}
       empty="No open positions"
       columns={columns.filter((c) => c !== false)}
     />

@@ -3,7 +3,7 @@
 import { CandlestickSeries, type UTCTimestamp } from "lightweight-charts";
 import * as api from "../api";
 import type { Candle, Position, PositionOrder } from "../api.gen";
-import { axisFormat, overlay, plain, token, useChart } from "../chart";
+import { axisFormat, plain, token, useChart } from "../chart";
 import { sign } from "../decimal";
 import { fixed, moment, money, quantity, sentence } from "../format";
 import { profitOf } from "../orders";
@@ -13,6 +13,8 @@ import { showAll } from "../profitchart";
 import { useOutcome } from "../reports/outcome";
 import { otherFees } from "../reports/rows";
 import { resultsPath } from "../route";
+import { levels, marks } from "../symbol/marks";
+import { addOverlay, labelRoom } from "../symbol/overlay";
 import { Figure, Gain, Loading, Nothing, Side, Table } from "../ui";
 
 const fillPrice = (o: PositionOrder) => Number(o.quote_quantity) / Number(o.executed_quantity);
@@ -42,9 +44,7 @@ export function PositionOutcome({ of: p }: { of: Position }) {
       {error ? (
         <p class="dim">{sentence(error)}</p>
       ) : (
-        <div class="chart">
-          {candles ? <FillChart candles={candles} fills={fills} decimals={decimals} /> : <Loading />}
-        </div>
+        <div class="chart">{candles ? <FillChart candles={candles} of={p} decimals={decimals} /> : <Loading />}</div>
       )}
       <Table<PositionOrder>
         dense
@@ -79,16 +79,11 @@ function candlesAround(p: Position): Promise<Candle[]> {
   );
 }
 
-function FillChart({ candles, fills, decimals }: { candles: Candle[]; fills: PositionOrder[]; decimals: number }) {
+function FillChart({ candles, of: p, decimals }: { candles: Candle[]; of: Position; decimals: number }) {
+  const exits = levels([], [p]);
   const place = useChart((chart) => {
     const time = (c: Candle) => (c.start_time / 1e6) as UTCTimestamp;
-    const [up, down, buy, sell, edge] = [
-      token("candle-up", 0.5),
-      token("candle-down", 0.5),
-      token("accent"),
-      token("text"),
-      token("panel"),
-    ];
+    const [up, down] = [token("candle-up", 0.5), token("candle-down", 0.5)];
     const series = chart.addSeries(CandlestickSeries, {
       ...plain,
       upColor: up,
@@ -99,22 +94,15 @@ function FillChart({ candles, fills, decimals }: { candles: Candle[]; fills: Pos
       priceFormat: axisFormat(decimals),
     });
     series.setData(candles.map((c) => ({ time: time(c), open: +c.open, high: +c.high, low: +c.low, close: +c.close })));
-    overlay(series, "top", (pen) => {
-      for (const o of fills) {
-        const candle = candles.findLast((c) => c.start_time <= o.update_time);
-        const [x, y] = [
-          candle && chart.timeScale().timeToCoordinate(time(candle)),
-          series.priceToCoordinate(fillPrice(o)),
-        ];
-        if (!x || !y) continue;
-        const arrow = new Path2D(`M${x} ${y}l5 ${o.side === "BUY" ? 9 : -9}h-10z`);
-        pen.fillStyle = o.side === "BUY" ? buy : sell;
-        pen.strokeStyle = edge;
-        pen.fill(arrow);
-        pen.stroke(arrow);
-      }
-    });
+    const minutes = candles[0]?.minutes ?? 1;
+    const last = (candles.at(-1)?.start_time ?? 0) / 1e6; // the candle of a recent fill can be missing
+    const fills = marks(p.orders, minutes).map((m) => ({ ...m, time: Math.min(m.time, last) }));
+    addOverlay(chart, series)({ marks: fills, levels: exits, minutes });
     showAll(chart);
+    if (exits.length === 0) return;
+    chart.timeScale().applyOptions({ fixRightEdge: false, rightOffsetPixels: labelRoom() });
+    chart.timeScale().fitContent();
   }, candles);
-  return <div data-chart ref={place} role="img" aria-label="Candles with the fills of the position" />;
+  const prices = exits.map((l) => `, ${l.kind} at ${fixed(l.price, decimals)}`).join("");
+  return <div data-chart ref={place} role="img" aria-label={`Candles with the fills of the position${prices}`} />;
 }

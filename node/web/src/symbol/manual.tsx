@@ -3,15 +3,18 @@
 import { useState } from "preact/hooks";
 import * as api from "../api";
 import type { Order, Position, Profit } from "../api.gen";
-import { sign } from "../decimal";
+import { compare, sign, subtract } from "../decimal";
 import { numberOf } from "../draft";
 import { quantity } from "../format";
 import { MoneyBadge } from "../frame/money";
+import { positionKey } from "../orders";
+import { useOwnExits } from "../ownexits";
+import { keepAfter } from "../part";
 import { assets, profits, statuses } from "../prices";
 import { stopAllAndSell } from "../start/actions";
 import { withMoney } from "../start/plan";
 import { moneyName, overview } from "../store";
-import { Button, confirm, DialogForm, Input, Notice, openDialog } from "../ui";
+import { Button, Choice, confirm, DialogForm, Input, Notice, openDialog } from "../ui";
 
 /** Opens the form for an order by hand. */
 export function trade(symbol: string, side: Order["side"]): void {
@@ -24,11 +27,12 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
   const [amount, setAmount] = useState("");
   const [price, setPrice] = useState("");
   const [requestID, setRequestID] = useState(api.newRequestID);
+  const exits = useOwnExits(symbol);
   const [base, quote] = assets(symbol);
   const { tick_size: tick, step_size: step } = statuses.value.get(symbol) ?? {};
   const buys = side === "BUY";
   const verb = buys ? "Buy" : "Sell";
-  const ready = (amount !== "" || !buys) && faultOf(amount) === "" && faultOf(price) === "";
+  const ready = (amount !== "" || !buys) && faultOf(amount) === "" && faultOf(price) === "" && exits.valid;
   const what = buys
     ? `buy ${symbol} for ${amount} ${quote}`
     : `sell ${amount === "" ? "all manual holdings" : `${amount} ${base}`} on ${symbol}`;
@@ -52,6 +56,7 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
           quantity: buys ? "0" : amount || "0",
           spend: buys ? amount : "0",
           price: price || "0",
+          ...exits.changes,
         };
         const p = await api.placeOrder(order, requestID).catch((error: unknown) => {
           // While the outcome is unknown the id stays, so that another click does not order twice.
@@ -59,7 +64,7 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
             setRequestID(api.newRequestID());
           throw error;
         });
-        const outcome = p.duplicate ? "Already ordered" : p.warnings ? "Only a part is sold" : "Ordered";
+        const outcome = p.duplicate ? "Already ordered" : p.warnings && !buys ? "Only a part is sold" : "Ordered";
         return `${outcome}: position ${p.book} #${p.number} of ${symbol}`;
       }}
     >
@@ -84,6 +89,7 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
         set={(text) => setPrice(text.trim())}
         error={faultOf(price)}
       />
+      {buys && exits.fields}
       {ready && (
         <Notice>
           {moneyName}: {what} at {price === "" ? "the market price" : `a price of ${price} ${quote}`}.
@@ -125,19 +131,67 @@ function Holders({ symbol }: { symbol: string }) {
   );
 }
 
-/** Asks for confirmation, and then sells what a position holds. */
+/** Opens the form that sells a position or a part of it. */
 export function closePosition(p: Position): void {
-  confirm({
-    title: `Close position ${p.book} #${p.number} of ${p.symbol}?`,
-    text: `This ${p.short ? "buys back" : "sells"} ${quantity(p.held)} ${assets(p.symbol)[0]} at the market price and cancels the position's other orders.${p.book === "manual" ? "" : " The strategy then pauses, as after any exit, before its next entry."}`,
-    action: "Close position",
-    danger: true,
-    note: <MoneyBadge />,
-    run: async () => {
-      await api.closePosition(p);
-      return `Position ${p.book} #${p.number} is being closed`;
-    },
-  });
+  openDialog(() => <CloseForm of={p} />);
+}
+
+/** The position is not updated while the form is open, so a retry asks to keep the same quantity, and sells nothing more. */
+function CloseForm({ of: p }: { of: Position }) {
+  const [amount, setAmount] = useState("100%");
+  const keep = keepAfter(p.held, amount);
+  const all = keep === "0";
+  const name = `${p.book} #${p.number}`;
+  const coins = (n: string) => `${quantity(n)} ${assets(p.symbol)[0]}`;
+  const pause = p.book === "manual" ? "" : " The strategy then pauses, as after any exit, before its next entry.";
+  const sell = async (keep: string) => {
+    if (amount !== "100%") {
+      const { data } = await api.positions(p.symbol, false);
+      if (data.some((now) => positionKey(now) === positionKey(p) && compare(now.held, p.held) > 0))
+        throw new Error("The position has grown meanwhile, so this would close more than shown. Open this form again.");
+    }
+    await api.closePosition(p, all ? undefined : keep);
+    return `Position ${name} is being ${all ? "closed" : `reduced to ${coins(keep)}`}`;
+  };
+  return (
+    <DialogForm
+      title={`Close position ${name} of ${p.symbol}?`}
+      action={all ? "Close position" : "Close a part"}
+      kind="danger"
+      note={<MoneyBadge />}
+      {...(keep === null ? { ready: false } : { run: () => sell(keep) })}
+    >
+      {/* With the focus in the field, the Enter key that has opened the form could also submit it. */}
+      <p class="opening" tabIndex={-1} autofocus>
+        The position {p.short ? "is short" : "holds"} {coins(p.held)}.
+      </p>
+      <Input
+        label="Quantity"
+        unit={amount.includes("%") ? "" : assets(p.symbol)[0]}
+        help="A share such as 50%, or a number of coins."
+        value={amount}
+        set={(text) => setAmount(text.trim())}
+        error={keep === null ? `Enter more than 0, and at most 100% or ${coins(p.held)}.` : ""}
+      />
+      <div class="row">
+        <Choice
+          legend="Share"
+          options={["25%", "50%", "75%", "100%"]}
+          name={String}
+          chosen={amount}
+          choose={setAmount}
+        />
+      </div>
+      {keep !== null && (
+        <Notice>
+          This {p.short ? "buys back" : "sells"} {coins(subtract(p.held, keep))} at the market price
+          {all
+            ? ` and cancels the position's other orders.${pause}`
+            : `. The position keeps ${coins(keep)}, and no strategy adds to that.`}
+        </Notice>
+      )}
+    </DialogForm>
+  );
 }
 
 /** Asks for confirmation, and then cancels an order. */

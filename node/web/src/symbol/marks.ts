@@ -36,7 +36,10 @@ export interface Level {
   since: number;
 }
 
-/** Returns the levels of open orders and of the exits of positions, highest first. Of the stops, it has only the nearest. */
+/**
+ * Returns the levels of open orders and of the exits of positions, highest first. Of the stops, it has only the nearest, and
+ * those of positions to which the user has given prices.
+ */
 export function levels(orders: Order[], positions: Position[]): Level[] {
   const found = new Map<string, Level>();
   const note = (kind: Level["kind"], price: number, since: number) => {
@@ -60,7 +63,8 @@ export function levels(orders: Order[], positions: Position[]): Level[] {
   }
   const all = [...found.values()].sort((a, b) => b.price - a.price);
   const nearest = all.filter((l) => l.kind === "stop").at(positions.some((p) => holds(p) && p.short) ? -1 : 0);
-  return all.filter((l) => l.kind !== "stop" || l === nearest);
+  const chosen = positions.filter((p) => holds(p) && p.user_exits).map((p) => Number(p.stop_price));
+  return all.filter((l) => l.kind !== "stop" || l === nearest || chosen.includes(l.price));
 }
 
 /** Widens a range of prices to the levels that are at most half of it away. Farther ones would flatten the candles. */

@@ -37,9 +37,12 @@ function Modal({ content: Content }: { content: () => ComponentChildren }) {
   useLayoutEffect(() => {
     const [element, opener] = [dialog.current!, document.activeElement as HTMLElement | null];
     element.showModal();
-    element.querySelector<HTMLElement>("[autofocus], .form :is(input, select):enabled")?.focus();
     return () => queueMicrotask(() => opener?.focus());
   }, []);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: one dialog can lead to another
+  useLayoutEffect(() => {
+    dialog.current!.querySelector<HTMLElement>("[autofocus], .form :is(input, select):enabled")?.focus();
+  }, [Content]);
   return (
     <dialog ref={dialog} aria-labelledby="dialog-title" onClose={closeDialog}>
       <Content />

@@ -4,13 +4,18 @@ import { useMemo } from "preact/hooks";
 import * as api from "../api";
 import type { BookWhy, Decision, Position, Term, Why } from "../api.gen";
 import { hasMargin, liquidationOf, marginOf, positionValue } from "../atrisk";
-import { clock, day, moment, price, sentence } from "../format";
+import { clock, day, moment, price, quantity, sentence } from "../format";
+import { MoneyBadge } from "../frame/money";
+import { holds } from "../orders";
+import { useOwnExits } from "../ownexits";
+import { partState } from "../part";
 import { polled } from "../polled";
-import { decimalsOf } from "../prices";
+import { assets, decimalsOf } from "../prices";
 import { PositionOutcome } from "../results/position";
 import { resultsPath } from "../route";
-import { now } from "../store";
-import { DialogForm, Loading, Notice, openDialog } from "../ui";
+import { may, now } from "../store";
+import { closePosition } from "../symbol/manual";
+import { Button, DialogForm, Loading, Notice, openDialog } from "../ui";
 import "./why.css";
 
 /** Returns the current explanation for a symbol or a basket, an error message, or null while it loads. */
@@ -117,15 +122,45 @@ export function AtRisk({ of: p }: { of: Position }) {
   );
 }
 
-/** Opens the outcome and the stored decisions of a position. */
+/** Opens the outcome, the controls and the stored decisions of a position. */
 export function showPosition(p: Position): void {
+  openDialog(() => <PositionDialog of={p} />);
+}
+
+function PositionDialog({ of: p }: { of: Position }) {
+  const exits = useOwnExits(p.symbol, p);
+  const controlled = holds(p) && may("trade");
+  const save = async () => {
+    await api.setOwnExits(p, exits.changes);
+    return `The prices of position ${p.book} #${p.number} are saved`;
+  };
   const part = (title: string, d: Decision | undefined, missing: string) => (
     <section class="why">
       {d ? <Decided title={title} symbol={p.symbol} decision={d} /> : <p class="dim">{missing}</p>}
     </section>
   );
-  openDialog(() => (
-    <DialogForm title={`${p.book} #${p.number} on ${p.symbol}`}>
+  return (
+    <DialogForm
+      title={`${p.book} #${p.number} on ${p.symbol}`}
+      {...(exits.edited && { action: "Save prices", ready: exits.valid, run: save, note: <MoneyBadge /> })}
+    >
+      {holds(p) && (
+        <div class="row">
+          {/* With the focus in a field, a phone's keyboard would cover the dialog. */}
+          <p class="opening" tabIndex={-1} autofocus>
+            <b>
+              {quantity(p.held)} {assets(p.symbol)[0]}
+            </b>{" "}
+            {p.part && <span class="soft">· {partState(p)}</span>}
+          </p>
+          {controlled && (
+            <Button class="end" onClick={() => closePosition(p)}>
+              Close all or a part…
+            </Button>
+          )}
+        </div>
+      )}
+      {controlled && exits.fields}
       {p.held_since > 0 && <PositionOutcome of={p} />}
       {hasMargin(p) && (
         <dl class="pairs">
@@ -137,7 +172,7 @@ export function showPosition(p: Position): void {
         ? part(p.short ? "Why it covered" : "Why it sold", p.exit_decision, "No exit decision was recorded.")
         : part(p.short ? "Latest buy order" : "Latest sell order", p.exit_decision, "The position is still open.")}
     </DialogForm>
-  ));
+  );
 }
 
 function Decided({ title, symbol, decision: d }: { title: string; symbol: string; decision: Decision }) {
