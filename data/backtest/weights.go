@@ -207,7 +207,7 @@ func (f *follower) handOut(ctx context.Context, now exchange.Micros, runs []*run
 	for i := 0; i < len(runs); i++ {
 		r := runs[i]
 		settings, task := r.book.Settings(), f.state.Members[r.config.Symbol.Name].Task
-		if settings.Task.Number == task.Number || r.feed.current.Time < f.latest {
+		if settings.Task.Same(&task) || r.feed.current.Time < f.latest {
 			continue
 		}
 		if minutes := r.config.CandleMinutes; minutes > 0 && task.Side == exchange.Buy && exchange.CandleStart(r.feed.current.Time, minutes) < now {

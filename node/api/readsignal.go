@@ -27,8 +27,8 @@ const (
 	maxSignalName = 64
 )
 
-// Signal says what a basket is to hold: POST /baskets/NAME/signals. It has either weights, or a symbol with a weight
-// or a position. It needs a request_id or a time. Unknown fields are ignored.
+// Signal says what a basket is to hold: POST /baskets/NAME/signals. It has either weights, or a symbol with a weight,
+// a position, a part or prices. It needs a request_id or a time. Unknown fields are ignored.
 type Signal struct {
 	// Chosen by the sender: 1 to 64 letters, digits or ._:/+-. A signal with a known id changes nothing. By default it follows
 	// from the time and the weights.
@@ -44,7 +44,14 @@ type Signal struct {
 	Weight *decimal.Decimal `json:"weight,omitempty" value:"fraction"`
 	// In place of a weight. long is the weight 1/hold, and flat is 0. short is -1/hold for a perpetual, and otherwise 0.
 	Position string `json:"position,omitempty"`
+	// The share of the symbol's position to sell, above 0 and below 1. It overrides weight and position, and never buys.
+	Part decimal.Decimal `json:"close_part,omitzero" value:"fraction"`
+	// Price of a stop-loss for the symbol's position. If it is reached already, the position is closed, or not opened.
+	Stop decimal.Decimal `json:"own_stop,omitzero" value:"number"`
+	// Price of a take-profit for the symbol's position, with the same rule.
+	Target decimal.Decimal `json:"own_target,omitzero" value:"number"`
 
+	ignored []string // see follow.Signal
 	action  action
 	implied bool     // whether only the action has named the position
 	names   []string // all that the message has for the symbol
@@ -82,6 +89,9 @@ type message struct {
 	OrderAction     scalar   `json:"order_action"`
 	ReduceOnly      scalar   `json:"reduce_only"`
 	ReduceOnlyCamel scalar   `json:"reduceOnly"`
+	Part            scalar   `json:"close_part"`
+	Stop            scalar   `json:"own_stop"`
+	Target          scalar   `json:"own_target"`
 	Strategy        struct {
 		Position scalar      `json:"market_position"`
 		Order    orderAction `json:"order"`
@@ -165,7 +175,11 @@ func ReadSignalIn(body []byte, zone *time.Location) (Signal, error) {
 		}
 		return Signal{}, fmt.Errorf("%w: %s", err, example)
 	}
-	return m.signal(zone)
+	s, err := m.signal(zone)
+	if err == nil {
+		s.ignored = ignoredFields(body)
+	}
+	return s, err
 }
 
 func (m *message) signal(zone *time.Location) (s Signal, err error) {
@@ -198,12 +212,17 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 	switch {
 	case m.Weights != nil && s.Symbol+weight+position != "":
 		err = errors.New(`want either "weights" or a "symbol", not both`)
+	case m.Weights != nil && m.Part+m.Stop+m.Target != "":
+		err = errors.New(`"close_part", "own_stop" and "own_target" are for one position: send a "symbol" in place of "weights"`)
 	case m.Weights != nil:
 		s.Weights, err = ReadWeights(m.Weights)
 	case s.Symbol == "":
 		err = errors.New(`want "weights", or a "symbol" with a "weight" or a "position"`)
 	case len(s.Symbol) > maxSignalName:
 		err = fmt.Errorf("symbol %.40q: want the name of an asset or a symbol", s.Symbol)
+	case m.Part != "":
+		s.Part, err = readPart(string(m.Part))
+	case m.hasOnlyPrices():
 	case weight != "" && position != "":
 		err = errors.New(`want either a "weight" or a "position", not both`)
 	case weight != "":
@@ -214,7 +233,7 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 	default:
 		err = s.setPosition(position)
 	}
-	if err = cmp.Or(err, s.checkAction()); err != nil {
+	if err = cmp.Or(err, s.checkAction(), s.readPrices(m)); err != nil {
 		return Signal{}, err
 	}
 	return s, nil

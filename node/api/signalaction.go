@@ -159,7 +159,7 @@ func (s *Signal) side(weights map[string]decimal.Decimal) (side exchange.Side, a
 // checkAction returns an error if the action contradicts the weights or the position.
 func (s *Signal) checkAction() error {
 	a := &s.action
-	if a.name == "" {
+	if a.name == "" || s.keepsWeight() {
 		return nil
 	}
 	if s.Weights != nil {

@@ -57,7 +57,7 @@ func (c *Client) NewSecret(ctx context.Context, basket string) (SignalSecret, er
 
 // Resolve returns a result of ReadSignal with symbols and weights, and with an id. long is the weight for that position.
 func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err error) {
-	r = follow.Signal{ID: s.RequestID, Whole: s.Weights != nil}
+	r = follow.Signal{ID: s.RequestID, Whole: s.Weights != nil, Part: s.Part, Stop: s.Stop, Target: s.Target, Ignored: s.ignored}
 	if !s.Time.IsZero() {
 		r.Time = exchange.MicrosOf(s.Time)
 	}
@@ -70,7 +70,13 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err
 	} else if s.action.closes == Short || s.action.position == Short && s.implied {
 		return r, errors.New(`enter_short and exit_short need a portfolio of perpetuals: send the "position" long or flat`)
 	}
+	names.all = true
 	switch {
+	case s.keepsWeight():
+		if r.Symbol, err = names.Symbol(s.Symbol); err != nil {
+			return r, err
+		}
+		s.action, s.hints = action{}, nil // they are checked against a weight
 	case s.Weight != nil:
 		s.Weights = map[string]decimal.Decimal{s.Symbol: *s.Weight}
 	case s.Position == Short:
@@ -81,7 +87,9 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err
 	if r.Side, r.Adds, err = s.side(s.Weights); err != nil {
 		return r, err
 	}
-	names.all = true
+	if r.Symbol == "" && s.Weights[s.Symbol].IsZero() { // short is flat in a spot portfolio
+		r.Stop, r.Target = decimal.Zero, decimal.Zero
+	}
 	if err := names.checkSame(s.names); err != nil {
 		return r, err
 	}
@@ -89,6 +97,9 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err
 		key := fmt.Appendf(nil, "%d %t %v%s%s", int64(r.Time), r.Whole, r.Weights, r.Closes, r.Side)
 		if r.Adds {
 			key = append(key, " adds"...)
+		}
+		if r.Controls() {
+			key = fmt.Appendf(key, " %s %s %s %s", r.Symbol, r.Part, r.Stop, r.Target)
 		}
 		r.ID = fmt.Sprintf("%.8x", sha256.Sum256(key))
 	}

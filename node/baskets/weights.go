@@ -58,6 +58,6 @@ func describeWeights(d *api.Basket, b *replicated.BasketState) {
 		if held.IsNegative() && exchange.IsPerpetual(m.Symbol) {
 			share = share.Neg()
 		}
-		m.Weight, m.Share, m.Held = &own.Weight, &share, &held
+		m.Weight, m.Share, m.Held, m.Sold = &own.Weight, &share, &held, own.Sold.Round(sharePlaces)
 	}
 }

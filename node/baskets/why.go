@@ -49,7 +49,7 @@ func MemberWaiting(b *replicated.BasketState) map[string]string {
 		if own := b.Follow.Members[m.Symbol]; own != nil && own.Waiting(m.Symbol) != "" {
 			text = own.Waiting(m.Symbol)
 		}
-		waiting[m.Symbol] = fmt.Sprintf("%s; share %s, target weight %s", text, human.Percent(*m.Share), human.Percent(*m.Weight))
+		waiting[m.Symbol] = fmt.Sprintf("%s; share %s, target weight %s", text, human.Percent(*m.Share), m.FormatWeight())
 	}
 	return waiting
 }

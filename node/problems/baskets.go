@@ -125,9 +125,14 @@ func signalIssues(name string, s *follow.State, latest []follow.Record, totals m
 			what := fmt.Sprintf("has closed %s (%s)", symbols, strings.ReplaceAll(r.Source, "_", " "))
 			if exit == strategy.ExitExchange {
 				what = "no longer holds " + symbols + ", which was closed at the exchange"
+			} else if r.Reason == follow.NotOpened {
+				what = fmt.Sprintf("has given %s the weight 0 (%s before the entry)", symbols, strings.ReplaceAll(r.Source, "_", " "))
 			}
 			add(api.Notice, issueBasketExit, r, r.Received, "Portfolio %s %s. It reopens it only after a new signal or new weights.", name, what)
 		}
+	}
+	if a := s.Advice; a.Signal != 0 && now-a.Since < reportFor {
+		add(api.Warning, issueSignalFields, &follow.Record{Number: a.Signal}, a.Since, "Portfolio %s has ignored fields of signal %d: %s.", name, a.Signal, a.Text)
 	}
 	for _, w := range s.Open {
 		if now-w.Record.Received < lateSignal {
@@ -136,7 +141,7 @@ func signalIssues(name string, s *follow.State, latest []follow.Record, totals m
 		var symbols []string
 		problem := ""
 		for _, symbol := range slices.Sorted(maps.Keys(s.Members)) {
-			if m := s.Members[symbol]; m.Signal == w.Record.Number || m.For == w.Record.Number {
+			if m := s.Members[symbol]; m.WorksFor(w.Record.Number) || symbol == w.Record.Symbol {
 				if symbols = append(symbols, symbol); problem == "" {
 					problem = why(symbol)
 				}

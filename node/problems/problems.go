@@ -72,6 +72,7 @@ const (
 	issueBasketExit    = "basket exit"
 	issueSignalRefused = "signal refused"
 	issueSignalExpired = "signal expired"
+	issueSignalFields  = "signal fields"
 	issueSignalWaits   = "signal waits"
 )
 

@@ -161,7 +161,7 @@ func (c Command) Version() strategy.ClusterVersion {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
 	case slices.ContainsFunc(c.AllSteps(), func(s *StepChange) bool { return s != nil && s.NeedsV11() }),
-		c.Limits != nil && c.Limits.Brake != nil, c.Signal != nil && c.Signal.Side != "",
+		c.Limits != nil && c.Limits.Brake != nil, c.Signal != nil && c.Signal.needsV11(),
 		c.Basket != nil && (c.Basket.Now || c.Basket.Sell || c.Basket.Remove):
 		return strategy.V11
 	case len(c.Steps) > 0, c.Step != nil && (c.Step.NeedsV10() || len(c.Step.Audits) > 0), c.Audit != nil && c.Audit.Settles,

@@ -96,7 +96,7 @@ func validOrigin(o *strategy.Origin) error {
 	if o == nil {
 		return nil
 	}
-	return cmp.Or(validNumber("held_since of the origin", int64(o.Since), 0),
+	return cmp.Or(validNumber("held_since of the origin", int64(o.Since), 0), validOwnPrices(o.Stop, o.Target),
 		validAmounts(amount{"price of the origin", o.Price}, amount{"high of the origin", o.High}, amount{"margin_stop of the origin", o.MarginStop}))
 }
 

@@ -5,8 +5,10 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 	"hedgehog/strategy/follow"
@@ -32,7 +34,7 @@ type SignalChange struct {
 }
 
 func (c *SignalChange) validate() error {
-	if len(c.Weights) == 0 && !c.Whole && c.Refusal == "" {
+	if len(c.Weights) == 0 && !c.Whole && c.Refusal == "" && c.Symbol == "" {
 		return invalid("weights", c.Weights, "that of a symbol")
 	}
 	if c.Closes != "" && c.Closes != follow.Long && c.Closes != follow.Short {
@@ -41,9 +43,45 @@ func (c *SignalChange) validate() error {
 	if c.Side != "" && c.Side != exchange.Buy && c.Side != exchange.Sell {
 		return invalid("side", c.Side, "BUY or SELL")
 	}
+	if err := c.validateControls(); err != nil {
+		return err
+	}
 	return cmp.Or(validBook(c.Basket, strategy.Off), asInvalid(strategy.CheckRequestID(c.ID)), asInvalid(follow.CheckWeights(c.Weights)),
 		validText("source", c.Source), validText("refusal", c.Refusal), validNumber("received", int64(c.Received), 1), validNumber("time", int64(c.Time), 0))
 }
+
+// validateControls checks the part, the prices and the ignored fields.
+func (c *SignalChange) validateControls() error {
+	if err := cmp.Or(validAmounts(amount{"close_part", c.Part}, amount{"keep", c.Keep}), validOwnPrices(c.Stop, c.Target)); err != nil {
+		return err
+	}
+	switch {
+	case len(c.Ignored) > follow.MaxIgnored, slices.ContainsFunc(c.Ignored, func(f string) bool { return follow.Replacement(f) == "" }):
+		return invalid("ignored", fmt.Sprintf("%.100q", fmt.Sprint(c.Ignored)), "a few fields such as stop_loss")
+	case c.Part.IsNegative(), !c.Part.LessThan(decimal.New(1, 0)), c.Part.Sign() > 0 && c.Symbol == "":
+		return invalid("close_part", c.Part, "a share above 0 and below 1, and a symbol")
+	case c.Keep.IsNegative(), c.Keep.Sign() > 0 && c.Part.IsZero():
+		return invalid("keep", c.Keep, "a quantity, and close_part")
+	case c.Symbol != "" && (c.Whole || len(c.Weights) > 0 || c.Part.IsZero() && !c.HasPrices()):
+		return invalid("symbol", fmt.Sprintf("%.40q", c.Symbol), "a part or prices, and no weights")
+	case c.Symbol != "":
+		return validSymbol(c.Symbol)
+	case c.HasPrices() && (c.Whole || len(c.Weights) != 1 || c.Weights[c.Symbols()[0]].IsZero()):
+		return invalid("own_stop or own_target", decimal.Max(c.Stop, c.Target), "a position in one symbol")
+	default:
+		return nil
+	}
+}
+
+func validOwnPrices(stop, target decimal.Decimal) error {
+	err := validAmounts(amount{"own_stop", stop}, amount{"own_target", target})
+	if err == nil && (stop.IsNegative() || target.IsNegative()) {
+		return invalid("own_stop or own_target", decimal.Min(stop, target), "a price")
+	}
+	return err
+}
+
+func (c *SignalChange) needsV11() bool { return c.Side != "" || c.Controls() || len(c.Ignored) > 0 }
 
 func (c *SignalChange) scope() Scope { return Scope{} }
 

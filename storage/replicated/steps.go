@@ -72,7 +72,7 @@ func (c *StepChange) validate() error {
 	err = cmp.Or(validNumber("revision", c.Revision, 1), validNumber("next_number", c.NextNumber, 0), validNumber("paused_until", int64(c.PausedUntil), 0),
 		validNumber("late_until", int64(c.LateUntil), 0), validNumber("generation", c.Generation, 0), validNumber("task", c.Progress.Task, 0),
 		validNumber("loss_pause_until", int64(c.LossPauseUntil), 0), validNumber("unread_highs", int64(min(c.Unread.Entered, c.Unread.From)), 0),
-		validNumber("last_funding", c.LastFunding, 0), validNumber("last_forced", c.LastForced, 0),
+		validNumber("last_funding", c.LastFunding, 0), validNumber("last_forced", c.LastForced, 0), validNumber("prices", c.Progress.Prices, 0),
 		validAmounts(amount{"remainder", c.Remainder}, amount{"remainder_cost", c.RemainderCost}, amount{"remainder_high", c.RemainderHigh}))
 	if err == nil {
 		err = cmp.Or(validTotals(&c.Totals), validReceipts(c.Receipts), validNumber("lost round trips", int64(c.RoundTrips.Lost), 0),

@@ -101,7 +101,7 @@ func (b *Basket) follow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, 
 	}
 	s.Advance(now, states, version)
 	for _, symbol := range symbols {
-		if book, exists := books[symbol]; exists && book.Task.Number != members[symbol].Task.Number {
+		if book, exists := books[symbol]; exists && !book.Task.Same(&members[symbol].Task) {
 			if version.Before(strategy.V10) {
 				book.Reason = ""
 			}

@@ -30,7 +30,8 @@ const (
 	selling  stage = "selling"
 	wanting  stage = "wanting"
 	buying   stage = "buying"
-	ending   stage = "ending" // its book ends a task that was given up
+	reducing stage = "reducing" // its book sells a part
+	ending   stage = "ending"   // its book ends a task that was given up
 )
 
 // begin sets members on their way to their weights, for a signal.
@@ -38,17 +39,24 @@ func (s *State) begin(r *Record, symbols []string, books Books) {
 	s.Open = append(s.Open, Work{Record: r})
 	for _, symbol := range symbols {
 		m, b := s.Members[symbol], books[symbol]
-		if w := s.work(m.Signal); w != nil && m.Stage != ending {
-			w.Outcome = cmp.Or(w.Outcome, Superseded)
-			w.Record.note("by signal %d", r.Number)
-		}
+		s.supersede(m, r)
 		m.Signal, m.Since, m.Behind, m.Awaits = r.Number, r.Received, false, 0
 		if m.isFinished(b) {
 			m.Stage = due
 			s.credit(symbol, b)
+		} else if m.Task.Part && !m.Overtaken { // the part is sold first
+			m.Stage = settling
 		} else { // an order may be on its way
 			s.assign(m, settling, strategy.Task{}, b)
 		}
+	}
+}
+
+// supersede records that r takes the place of the signal that a member works for.
+func (s *State) supersede(m *Member, r *Record) {
+	if w := s.work(m.Signal); w != nil && m.Stage != ending && m.Stage != reducing {
+		w.Outcome = cmp.Or(w.Outcome, Superseded)
+		w.Record.note("by signal %d", r.Number)
 	}
 }
 
@@ -75,7 +83,7 @@ func (m *Member) isFinished(b strategy.BookState) bool {
 // assign gives a member a task, and the stage in which it waits for that.
 func (s *State) assign(m *Member, next stage, t strategy.Task, b strategy.BookState) {
 	s.Tasks = max(s.Tasks, b.Progress.Task) + 1
-	t.Number = s.Tasks
+	t.Number, t.Prices = s.Tasks, m.Task.Prices
 	m.Stage, m.Task = next, t
 }
 
@@ -133,7 +141,12 @@ func (s *State) Advance(now exchange.Micros, books Books, version strategy.Clust
 		s.plan(symbols, now, books, version)
 	}
 	for _, symbol := range symbols {
-		if m := s.Members[symbol]; m.Leaving() && m.Stage == idle && books[symbol].Totals.Positions == 0 {
+		m, b := s.Members[symbol], books[symbol]
+		m.collectPrices(b)
+		if m.Weight.IsZero() && b.Totals.Positions == 0 {
+			m.Sold = decimal.Zero
+		}
+		if m.Leaving() && m.Stage == idle && b.Totals.Positions == 0 {
 			delete(s.Members, symbol)
 		}
 	}
@@ -145,7 +158,7 @@ func (s *State) collect(symbol string, books Books) {
 	m, b := s.Members[symbol], books[symbol]
 	if m.isFinished(b) {
 		s.matchEntry(m, b.Totals.Held)
-		m.Recovering = false
+		m.Recovering, m.Overtaken = false, false
 		switch m.Stage {
 		case settling:
 			m.Stage = due
@@ -166,7 +179,7 @@ func (s *State) collect(symbol string, books Books) {
 				s.noteSmallEntry(symbol, b.Totals)
 			}
 			s.rest(symbol, b)
-		case ending:
+		case ending, reducing:
 			s.rest(symbol, b)
 		case idle, due, wanting:
 		}
@@ -175,7 +188,8 @@ func (s *State) collect(symbol string, books Books) {
 	if m.Stage == idle || !m.isOff() && (m.Status == strategy.On || b.Totals.Positions > 0) {
 		return
 	}
-	if m.Stage != ending && (!m.Weight.IsZero() || b.Totals.Positions > 0) {
+	s.dropParts(symbol, Expired, symbol+" is stopped")
+	if m.Stage != ending && m.Stage != reducing && (!m.Weight.IsZero() || b.Totals.Positions > 0) {
 		s.note(m, "%s is stopped", symbol)
 		m.Behind = true
 	}
@@ -204,13 +218,14 @@ func (s *State) plan(symbols []string, now exchange.Micros, books Books, version
 			m.Reopens = m.Reopens || m.reopens(symbol) && !version.Before(strategy.V10)
 		}
 		s.expire(symbol, now, books)
+		s.startPart(symbol, b)
 		promised := b.Totals.Buying
 		switch m.Stage {
 		case wanting:
 			buyers = append(buyers, symbol)
 		case buying:
 			promised = decimal.Max(promised, b.Totals.Cash.Sub(m.Task.Cash))
-		case settling, due, selling:
+		case settling, due, selling, reducing:
 			waits, sales = waits || !late, sales+1
 		case idle, ending:
 		}
@@ -251,7 +266,8 @@ func (s *State) choose(symbol string, value decimal.Decimal, b strategy.BookStat
 	case b.Totals.Positions > 0 && exchange.IsPerpetual(symbol):
 		s.rest(symbol, b)
 	case b.Totals.Positions > 0 && excess.Sign() > 0:
-		s.assign(m, selling, strategy.Task{Side: exchange.Sell, Held: m.Weight.Mul(value).DivRound(m.Price, exchange.MaxPlaces)}, b)
+		held := m.unsold(m.Weight).Mul(value).DivRound(m.Price, exchange.MaxPlaces)
+		s.assign(m, selling, strategy.Task{Side: exchange.Sell, Held: held}, b)
 	case m.Weight.IsZero() || excess.Sign() >= 0:
 		s.rest(symbol, b)
 	case m.Status != strategy.On:
@@ -316,15 +332,27 @@ func (s *State) lack(symbol string, value decimal.Decimal, t strategy.Totals) de
 	return decimal.Min(lack, room)
 }
 
+// WorksFor reports whether the signal with a number waits for the member.
+func (m *Member) WorksFor(signal int64) bool {
+	return m.Signal == signal || m.For == signal || m.Pricing == signal
+}
+
 // conclude gives a signal its fate if no member works for it any more, and reports whether it has.
 func (s *State) conclude(w Work, now exchange.Micros) bool {
 	r := w.Record
 	for _, m := range s.Members {
-		if m.Signal == r.Number || m.For == r.Number {
+		if w.Queued || m.WorksFor(r.Number) {
 			return false
 		}
 	}
 	r.Fate = cmp.Or(w.Outcome, Done)
+	if r.Fate == Done && r.Part.Sign() > 0 && len(r.Traded) == 0 {
+		r.Fate = Refused
+		r.note("the part, or the rest at its stop, would be below the minimum order of %s", r.Symbol)
+		if r.HasPrices() {
+			r.note("only the signal's prices were applied")
+		}
+	}
 	if r.Own() && r.Source == FromDrift && len(r.Traded) == 0 {
 		s.Quiet = now + idlePause
 	}

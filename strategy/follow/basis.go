@@ -147,6 +147,19 @@ func (s *State) heldWeight(symbol string, books Books) decimal.Decimal {
 	}
 }
 
+// replacedWeight returns the weight that a signal for the weight w replaces.
+func (s *State) replacedWeight(symbol string, w decimal.Decimal, books Books) decimal.Decimal {
+	m := s.Members[symbol]
+	seen, held := m.Weight, s.heldWeight(symbol, books)
+	if !m.keepsParts(w, books[symbol].Totals) {
+		seen = m.unsold(seen)
+	}
+	if held.Equal(m.Weight) && m.Sold.Sign() > 0 {
+		return seen
+	}
+	return lowered(seen, held, w)
+}
+
 // lowered returns the weight by which a signal for the weight w is judged. That is the one which the user has seen if w lowers it
 // for a position that is held, and otherwise held.
 func lowered(seen, held, w decimal.Decimal) decimal.Decimal {
@@ -202,8 +215,9 @@ func (s *State) recheck(symbol string, books Books) {
 	m.Basis = &basis
 	if w := s.work(m.Signal); w != nil {
 		if fate, reason := w.Record.conflict(symbol, lowered(basis.Weight, share, m.Weight)); fate != "" {
-			m.Weight = share
+			m.Weight, m.Sold = share, decimal.Zero
 			s.giveUp(symbol, fate, reason, books)
+			s.dropPrices(m)
 		}
 	}
 }

@@ -36,6 +36,14 @@
 // weight or the budget is always limited. If a stop or a timeout interrupts the work, the basis and Member.Reopens remain for the
 // next signal. A weight of 0 ends both. A perpetual that holds the position of Member.Entry for its present weight is not behind.
 //
+// # Parts and own prices
+//
+// A part is queued until its member is idle, and then sold in the stage reducing. Only an exit, another weight or a stop interrupts that.
+// Member.Sold is computed from the fills in PartLeg, so it is also right after a refusal or a restore.
+//
+// A signal's stop and target travel with all tasks of their member, but have their own numbers. So the book takes them once, whether
+// it is trading, halted or stopped.
+//
 // # Invariants
 //
 // Task numbers only rise, and a task's progress is in the same step as its order. A book gets a task with an order only

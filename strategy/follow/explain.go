@@ -13,6 +13,8 @@ func (f *follower) Explain(in *strategy.Input, plan strategy.Plan) (e strategy.E
 	case len(plan.Orders) == 0 || plan.Orders[0].Keep:
 	case in.Task.Side == exchange.Buy:
 		e.Entry = []strategy.Term{strategy.AmountTerm(f.symbol.QuoteAsset+" to spend for the target weight", in.Cash.Sub(in.Task.Cash))}
+	case in.Task.Part:
+		e.Exit = []strategy.Term{strategy.AmountTerm(f.symbol.BaseAsset+" to keep after selling a part", in.Task.Held)}
 	default:
 		e.Exit = []strategy.Term{strategy.AmountTerm(f.symbol.BaseAsset+" to keep for the target weight", in.Task.Held)}
 	}
@@ -32,7 +34,7 @@ func (m *Member) Waiting(symbol string) string {
 		step = "the outcome of its previous order"
 	case due:
 		step = "current prices of all symbols in the portfolio"
-	case selling:
+	case selling, reducing:
 		step = "its " + sale
 	case wanting:
 		step = "cash from the portfolio's " + sale + "s"

@@ -41,7 +41,7 @@ const (
 	FromCalendar = "calendar"
 )
 
-// Signal sets weights.
+// Signal sets weights, sells a part of a position, or gives a position its own prices.
 type Signal struct {
 	// Chosen by the sender, or else computed from time and weights. Those of the basket's own signals begin with #.
 	ID string `json:"request_id"`
@@ -59,12 +59,38 @@ type Signal struct {
 	Side exchange.Side `json:"side,omitempty"`
 	// Whether the message adds to a position. The signal then has a side, and is refused if it would reverse one.
 	Adds bool `json:"adds,omitempty"`
+	// The symbol of a signal that has a part or prices, but no weights.
+	Symbol string `json:"symbol,omitempty"`
+	// The share of that symbol's position to sell.
+	Part decimal.Decimal `json:"close_part,omitzero"`
+	// The quantity that this part leaves, if it is from POST /positions/close.
+	Keep decimal.Decimal `json:"keep,omitzero"`
+	// Price of a stop-loss for the position in the signal's only symbol.
+	Stop decimal.Decimal `json:"own_stop,omitzero"`
+	// Price of a take-profit for that position.
+	Target decimal.Decimal `json:"own_target,omitzero"`
+	// The message's fields for stops, targets and sizes that had no effect. The reason names their replacements.
+	Ignored []string `json:"ignored,omitempty"`
 }
 
-// SameTarget reports whether two signals ask for the same weights, and not by opposite orders. A signal that was stored before
-// strategy.V11 has no side.
+// Controls reports whether the signal has a field for a part or for prices. These need strategy.V11.
+func (s *Signal) Controls() bool {
+	return s.Symbol != "" || !s.Part.IsZero() || !s.Keep.IsZero() || s.HasPrices()
+}
+
+// Symbols returns the symbols that the signal names, sorted.
+func (s *Signal) Symbols() []string {
+	if s.Symbol != "" {
+		return []string{s.Symbol}
+	}
+	return slices.Sorted(maps.Keys(s.Weights))
+}
+
+// SameTarget reports whether two signals ask for the same weights, part and prices, and not by opposite orders. A signal that was
+// stored before strategy.V11 has no side.
 func (s *Signal) SameTarget(other *Signal) bool {
 	return (s.Side == other.Side || s.Side == "" || other.Side == "") &&
+		s.Symbol == other.Symbol && s.Part.Equal(other.Part) && s.Stop.Equal(other.Stop) && s.Target.Equal(other.Target) &&
 		s.Whole == other.Whole && s.Closes == other.Closes && maps.EqualFunc(s.Weights, other.Weights, decimal.Decimal.Equal)
 }
 
@@ -103,6 +129,11 @@ func (r *Record) note(format string, args ...any) {
 func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version strategy.ClusterVersion) *Record {
 	timed := signal.Time != 0
 	r := s.newRecord(signal, now)
+	defer s.noteIgnored(r)
+	if signal.Symbol != "" {
+		r.Fate, r.Reason = s.amend(r, timed, books)
+		return r
+	}
 	weights := make(map[string]decimal.Decimal)
 	if signal.Whole {
 		for _, symbol := range s.Symbols() {
@@ -114,15 +145,15 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 	for _, symbol := range slices.Sorted(maps.Keys(weights)) {
 		switch m := s.Members[symbol]; {
 		case m == nil || m.Leaving():
-			r.Fate, r.Reason = Refused, fmt.Sprintf("%s is not among the basket's symbols: correct the name, or add it with --symbols", symbol)
+			r.Fate, r.Reason = Refused, notAMember(symbol)
 			return r
-		case timed && r.Time < m.Time, !timed && now < min(m.Time, m.Received)-nodeClocks:
-			r.note("%s was set later, at %s", symbol, m.Time.Time().UTC().Format(time.RFC3339Nano))
+		case m.outdates(r, timed, weights[symbol]):
+			r.note("%s", m.setLater(symbol))
 			delete(weights, symbol)
 		case version.Before(strategy.V11):
 			held[symbol] = m.Weight
 		case !m.Recovering || !m.Behind: // otherwise recheck follows
-			held[symbol] = lowered(m.Weight, s.heldWeight(symbol, books), weights[symbol])
+			held[symbol] = s.replacedWeight(symbol, weights[symbol], books)
 		}
 		if w, known := held[symbol]; known {
 			if fate, reason := signal.conflict(symbol, w); fate != "" {
@@ -136,7 +167,14 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 	} else if r.Fate = fate; fate != Outdated {
 		rotates := s.raisesAny(weights)
 		for symbol, w := range weights {
-			m := s.Members[symbol]
+			m, b := s.Members[symbol], books[symbol]
+			if fate == Accepted {
+				if !m.keepsParts(w, b.Totals) {
+					s.resetParts(symbol, b)
+				}
+				s.dropStalePrices(m, w, b.Totals)
+			}
+			s.givePrices(m, r, w.IsNegative(), b)
 			if fate == Accepted && !version.Before(strategy.V11) {
 				s.setBasis(symbol, held[symbol], w, s.Funded, rotates, books)
 			} else if m.Recovering && w.IsZero() && !signal.isLike(s.work(m.Signal)) {
@@ -156,8 +194,28 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 		if !version.Before(strategy.V11) {
 			s.expireStoppedExits(r, symbols, held, books)
 		}
+	} else if r.Fate == Unchanged && r.HasPrices() {
+		s.Open, r.Fate = append(s.Open, Work{Record: r}), Accepted
 	}
 	return r
+}
+
+const aheadReason = "its time is more than a minute ahead: set the sender's clock, and name the time zone"
+
+func notAMember(symbol string) string {
+	return symbol + " is not among the basket's symbols: correct the name, or add it with --symbols"
+}
+
+// outdates reports whether the member has had a later signal than r, which is for a weight. Parts and prices outdate no exit or reversal.
+func (m *Member) outdates(r *Record, timed bool, weight decimal.Decimal) bool {
+	if !timed {
+		return r.Received < min(m.Time, m.Received)-nodeClocks
+	}
+	return r.Time < m.Time || r.Time < m.Amended && (r.Symbol != "" || weight.Sign()*m.Weight.Sign() > 0)
+}
+
+func (m *Member) setLater(symbol string) string {
+	return fmt.Sprintf("%s was set later, at %s", symbol, max(m.Time, m.Amended).Time().UTC().Format(time.RFC3339Nano))
 }
 
 // expireStoppedExits keeps a signal from ending as Done if it reduces a position whose book is stopped. held has the former weights.
@@ -203,7 +261,7 @@ func (s *State) judge(r *Record, weights, held map[string]decimal.Decimal, versi
 	case len(weights) == 0:
 		return Outdated, ""
 	case -age > maxAhead:
-		return Refused, "its time is more than a minute ahead: set the sender's clock, and name the time zone"
+		return Refused, aheadReason
 	case total.GreaterThan(one) && len(s.Perpetuals()) > 0:
 		return Refused, fmt.Sprintf("the portfolio's absolute weights would add up to %s %%: reduce longs and shorts to 100 %% in total", total.Shift(2))
 	case total.GreaterThan(one):
@@ -250,11 +308,20 @@ func (s *State) Step(step *strategy.Step, books Books) (floor *decimal.Decimal) 
 		return nil
 	}
 	s.Mark(step.Symbol, step.Price, step.PriceTime)
+	m.countParts(step, books[step.Symbol])
+	m.collectPrices(step.BookState) // an exit at these prices does not supersede their signal
 	for _, p := range step.Positions {
 		if p.Exit != "" && p.Number >= m.Exited {
 			m.Exited = p.Number + 1
-			m.set(decimal.Zero, max(step.Time, m.Time+1), step.Time)
+			notOpened := p.UserExits && p.Origin == nil && p.Since == 0 && len(p.Orders) == 0
+			if notOpened {
+				s.giveUp(step.Symbol, Expired, NotOpened, books)
+			}
+			s.exit(step.Symbol, step.Time, books)
 			s.own(string(p.Exit), []string{step.Symbol}, step.Time, books)
+			if notOpened {
+				s.note(m, NotOpened)
+			}
 		}
 	}
 	if !step.Progress.Done {
@@ -266,15 +333,23 @@ func (s *State) Step(step *strategy.Step, books Books) (floor *decimal.Decimal) 
 	return new(m.Task.Cash)
 }
 
+// exit gives a member the weight 0, and outdates all signals so far.
+func (s *State) exit(symbol string, now exchange.Micros, books Books) {
+	m := s.Members[symbol]
+	s.resetParts(symbol, books[symbol])
+	s.dropPrices(m)
+	m.set(decimal.Zero, max(now, m.Time+1), now)
+}
+
 // SellAll takes the order to sell everything. It is an exit of all members, also of those that only wait to be bought.
 func (s *State) SellAll(reason strategy.ExitReason, now exchange.Micros, books Books) {
 	var symbols []string
 	for _, symbol := range s.all() {
 		m := s.Members[symbol]
-		if !m.Weight.IsZero() {
+		if !m.Weight.IsZero() || m.Stage == reducing {
 			symbols = append(symbols, symbol)
 		}
-		m.set(decimal.Zero, max(now, m.Time+1), now)
+		s.exit(symbol, now, books)
 	}
 	if len(symbols) > 0 {
 		s.own(string(reason), symbols, now, books)

@@ -28,6 +28,8 @@ type State struct {
 	Due     exchange.Micros `json:"due,omitempty"`   // next time of Rule.Every
 	Quiet   exchange.Micros `json:"quiet,omitempty"` // until then the drift is ignored
 	Stopped bool            `json:"stopped,omitempty"`
+	// Advice is that of the first signal in 24 hours with ignored fields.
+	Advice Advice `json:"advice,omitzero"`
 	// LessLeverage tells the next Start that its change lowers the leverage.
 	LessLeverage bool `json:"-"`
 
@@ -39,6 +41,8 @@ type Work struct {
 	Record *Record `json:"record"`
 	// Outcome is the fate that it gets when no member works for it any more. Empty: Done.
 	Outcome Fate `json:"outcome,omitempty"`
+	// Queued reports whether it is a part that waits for its member.
+	Queued bool `json:"queued,omitempty"`
 }
 
 // Member is a symbol of the basket.
@@ -67,6 +71,16 @@ type Member struct {
 	Behind bool `json:"behind,omitempty"`
 	// Exited is the number of the latest position that an exit has closed, plus one.
 	Exited int64 `json:"exited,omitempty"`
+
+	// Sold is the share of its weight that parts have sold. Rebalancing aims at the rest.
+	Sold    decimal.Decimal `json:"sold,omitzero"`
+	Counted Counted         `json:"counted,omitzero"`
+	// Overtaken reports whether a part of its former weight can still fill, which does not count for Sold.
+	Overtaken bool `json:"overtaken,omitempty"`
+	// Amended is the time of the latest signal that had a part or prices in place of a weight.
+	Amended exchange.Micros `json:"amended,omitempty"`
+	// Pricing is the number of the signal that waits until the book has taken the prices of Task.
+	Pricing int64 `json:"pricing,omitempty"`
 
 	Price  decimal.Decimal `json:"price"`
 	Priced exchange.Micros `json:"priced"`
@@ -111,7 +125,7 @@ func (m *Member) Worth(t strategy.Totals) decimal.Decimal {
 
 // excess returns how much more the member is worth than its weight of a value.
 func (m *Member) excess(t strategy.Totals, value decimal.Decimal) decimal.Decimal {
-	return m.Worth(t).Sub(m.Weight.Abs().Mul(decimal.Max(decimal.Zero, value)))
+	return m.Worth(t).Sub(m.unsold(m.Weight).Abs().Mul(decimal.Max(decimal.Zero, value)))
 }
 
 // clone returns a copy that shares nothing that changes, or a new state if s is nil.
@@ -186,6 +200,10 @@ func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, b
 			m.Opened = decimal.Zero
 		}
 		dropped := m.Leaving() && !m.Weight.IsZero()
+		if weights != nil || dropped {
+			s.resetParts(symbol, b)
+			s.dropStalePrices(m, weights[symbol], b.Totals)
+		}
 		if resumes := m.Behind && m.Status != strategy.On; all || dropped || resumes {
 			symbols = append(symbols, symbol)
 			former, weight := m.Weight, m.Weight
@@ -280,6 +298,7 @@ func (s *State) Reset(books Books) {
 			m.Weight = decimal.Zero
 		}
 		m.Behind, m.Basis, m.Entry = !m.Weight.IsZero(), nil, nil
+		m.Sold, m.Counted = decimal.Zero, Counted{}
 	}
 }
 
@@ -294,6 +313,7 @@ func (s *State) endAll(reason string, books Books) {
 	for _, symbol := range s.all() {
 		m := s.Members[symbol]
 		m.Signal, m.For, m.Awaits, m.Opened = 0, 0, 0, decimal.Zero
+		s.dropPrices(m)
 		s.assign(m, ending, strategy.Task{}, books[symbol])
 	}
 }

@@ -56,7 +56,7 @@ func (f *follower) Decide(in *strategy.Input) (strategy.Plan, error) {
 		return plan, nil
 	}
 	if plan.Progress.Waits, plan.Progress.Selling = false, decimal.Zero; in.Task.Number > in.Progress.Task {
-		plan.Progress = strategy.Progress{Task: in.Task.Number}
+		plan.Progress = strategy.Progress{Task: in.Task.Number, Prices: in.Progress.Prices}
 	}
 	ofTask, selling, unknown := unknownOrders(p)
 	if plan.Renew = !f.symbol.Perpetual() && !unknown && f.isWorn(p, in); plan.Renew || plan.Progress.Done || in.Task.Number == 0 {
@@ -65,9 +65,13 @@ func (f *follower) Decide(in *strategy.Input) (strategy.Plan, error) {
 	if ofTask { // the task ends with their outcome, and only sales need not wait for it
 		if in.Task.Side == "" {
 			plan.Progress.Waits, plan.Progress.Selling = true, selling
-		} else if o, ok := f.order(p, in); ok && o.Side == exchange.Sell {
+		} else if o, ok := f.order(p, in); ok && o.Side == exchange.Sell && !in.Task.Part {
 			plan.Orders = []strategy.TargetOrder{o}
 		}
+		return plan, nil
+	}
+	if in.Task.Part {
+		plan.Orders, plan.Progress.Done = f.partOrders(p, in)
 		return plan, nil
 	}
 	if f.symbol.Perpetual() {
@@ -110,10 +114,14 @@ func (f *follower) isEnough(quantity, price decimal.Decimal) bool {
 	return f.symbol.MeetsMinimums(quantity, price.Div(margin))
 }
 
-// isWorn reports whether the position is to be renewed: it has sold a part, has many orders, or a late order has left
-// coins outside of it.
+// isWorn reports whether the position is to be renewed: it has sold something, has many orders, or a late order has left
+// coins outside of it. After a part, it keeps its number until it trades again, so that the user can repeat the request.
 func (f *follower) isWorn(p *strategy.Position, in *strategy.Input) bool {
-	return f.isEnough(in.Remainder, in.Price) || p != nil && p.Held.Sign() > 0 && (p.Sold.Sign() > 0 || freeLeg(p, exchange.Buy) >= renewAfter)
+	if outside := f.isEnough(in.Remainder, in.Price); outside || p == nil || p.Held.Sign() <= 0 {
+		return outside
+	}
+	stays := in.Task.Side != exchange.Buy && len(p.Orders) < 2*renewAfter && p.Sold.Equal(soldInParts(p))
+	return p.Sold.Sign() > 0 && !stays || freeLeg(p, exchange.Buy) >= renewAfter
 }
 
 // unknownOrders reports whether the outcome of a task's order is unknown, how much such orders may sell, and whether that of any order is.
@@ -140,7 +148,7 @@ func liveOrder(p *strategy.Position) *strategy.Order {
 // freeLeg returns the leg after those that have executed something.
 func freeLeg(p *strategy.Position, side exchange.Side) (leg int) {
 	for i := 0; p != nil && i < len(p.Orders); i++ {
-		if o := &p.Orders[i]; o.Intent() == side && o.Role() == strategy.RoleStrategy && o.ExecutedQuantity.Sign() > 0 {
+		if o := &p.Orders[i]; o.Intent() == side && o.Role() == strategy.RoleStrategy && o.Leg != PartLeg && o.ExecutedQuantity.Sign() > 0 {
 			leg = max(leg, o.Leg+1)
 		}
 	}

@@ -36,7 +36,7 @@ func readSignals(ctx context.Context, path string, opts dump.Options, quote stri
 	all, long := make([]follow.Signal, len(sent)), state.Long()
 	for i, s := range sent {
 		all[i], err = s.Resolve(names, long)
-		for symbol := range all[i].Weights {
+		for _, symbol := range all[i].Symbols() {
 			if !names.Exists(symbol) {
 				err = cmp.Or(err, fmt.Errorf("%s is not among the basket's symbols: add it with --symbols", symbol))
 			}

@@ -159,11 +159,22 @@ func parseSignal(args []string) (s api.Signal, err error) {
 	return s, err
 }
 
-// formatWeights formats the weights of a signal: "BTCUSDT 50 %, SOLUSDT 30 %".
+// formatWeights formats the weights, part and prices of a signal: "BTCUSDT 50 %, SOLUSDT 30 %".
 func formatWeights(r follow.Record) string {
 	var texts []string
 	for _, symbol := range slices.Sorted(maps.Keys(r.Weights)) {
 		texts = append(texts, symbol+" "+human.Percent(r.Weights[symbol]))
+	}
+	if r.Part.Sign() > 0 {
+		texts = append(texts, r.Symbol+" close "+human.Percent(r.Part))
+	} else if r.Symbol != "" {
+		texts = append(texts, r.Symbol)
+	}
+	if r.Stop.Sign() > 0 {
+		texts = append(texts, "stop "+r.Stop.String())
+	}
+	if r.Target.Sign() > 0 {
+		texts = append(texts, "target "+r.Target.String())
 	}
 	if !r.Whole && len(texts) == 0 { // the signal could not be read
 		return "-"

@@ -32,7 +32,7 @@ func WeightFlags() []cli.Flag {
 }
 
 func maxDelayFlag() cli.Flag {
-	return &cli.StringFlag{Name: "max-delay", Usage: "refuse a signal that raises a weight and is older than `TIME`; 0 for no limit", DefaultText: follow.DefaultMaxDelay.String()}
+	return &cli.StringFlag{Name: "max-delay", Usage: "refuse a signal that raises a weight or sells a part, and is older than `TIME`; 0 for no limit", DefaultText: follow.DefaultMaxDelay.String()}
 }
 
 // RequestedWeights adds what the flags of a basket with weights say to a change.
@@ -132,7 +132,8 @@ func writeWeights(w io.Writer, b api.Basket, zone *time.Location) {
 	command.Row(w, "SYMBOL", "WEIGHT", "SHARE", "HELD", "PROFIT", "STATE")
 	for _, m := range b.Members {
 		if m.Weight != nil && m.Share != nil {
-			command.Row(w, m.Symbol, human.Percent(*m.Weight), human.Percent(*m.Share), m.Held, human.Money(m.Profit), strings.TrimSuffix(string(m.State)+": "+m.Reason, ": "))
+			state := strings.TrimSuffix(string(m.State)+": "+m.Reason, ": ")
+			command.Row(w, m.Symbol, m.FormatWeight(), human.Percent(*m.Share), m.Held, human.Money(m.Profit), state)
 		}
 	}
 }

@@ -1,0 +1,67 @@
+package api
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/strategy/follow"
+)
+
+// keepsWeight reports whether the signal has a part or prices in place of a weight.
+func (s *Signal) keepsWeight() bool {
+	return !s.Part.IsZero() || s.Weights == nil && s.Weight == nil && s.Position == ""
+}
+
+// hasOnlyPrices reports whether the message has a stop or a target, and asks for no position or order.
+func (m *message) hasOnlyPrices() bool {
+	trades := func(a action) bool { return a.position != "" || a.side != "" || a.adds }
+	return m.Stop+m.Target != "" && !m.Weight.present && cmp.Or(m.positionFields()...) == "" && !slices.ContainsFunc(m.hints(), trades)
+}
+
+func readPart(text string) (decimal.Decimal, error) {
+	part, err := readWeight("", text)
+	if err != nil || part.Sign() <= 0 || !part.LessThan(decimal.New(1, 0)) {
+		return part, fmt.Errorf(`close_part %.40q: want a share above 0 and below 1, such as 0.5 or "50%%"; the "position" flat sells all`, text)
+	}
+	return part, nil
+}
+
+// readPrices reads the stop and the target. An exit ignores them, since its template may have no numbers to fill in.
+func (s *Signal) readPrices(m *message) (err error) {
+	if s.direction() == flat {
+		return nil
+	}
+	if s.Stop, err = readOwnPrice("own_stop", m.Stop); err == nil {
+		s.Target, err = readOwnPrice("own_target", m.Target)
+	}
+	return err
+}
+
+func readOwnPrice(field string, text scalar) (decimal.Decimal, error) {
+	if text == "" {
+		return decimal.Zero, nil
+	}
+	price, err := human.ParseNumber(string(text))
+	if f, notNumber := strconv.ParseFloat(string(text), 64); err != nil && notNumber == nil && f > 0 && f < 1 { // such as 1.2345678901234567e-05
+		price, err = decimal.NewFromFloat(f).Truncate(exchange.MaxPlaces), nil
+	}
+	if err != nil || price.Sign() <= 0 {
+		return price, fmt.Errorf("%s %.40q: want a price above 0 such as 95000, not a percentage", field, text)
+	}
+	return price, exchange.CheckAmount(field, price)
+}
+
+// ignoredFields returns the fields of a message that have a value and a follow.Replacement, sorted.
+func ignoredFields(body []byte) []string {
+	var fields map[string]scalar
+	_ = json.Unmarshal(human.DecodeText(body), &fields) // the caller has read it as an object
+	maps.DeleteFunc(fields, func(name string, value scalar) bool { return value == "" || follow.Replacement(name) == "" })
+	return slices.Sorted(maps.Keys(fields))[:min(len(fields), follow.MaxIgnored)]
+}
