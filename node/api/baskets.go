@@ -8,6 +8,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 )
 
@@ -124,6 +125,16 @@ type BasketMember struct {
 	Share *decimal.Decimal `json:"share,omitempty"`
 	// Quantity of the base asset.
 	Held *decimal.Decimal `json:"held,omitempty"`
+	// The fraction of its weight that was sold in parts. Rebalancing aims at the rest until the weight changes. Missing if there is none.
+	Sold decimal.Decimal `json:"sold,omitzero"`
+}
+
+// FormatWeight returns the weight of a portfolio's member, such as "60 %" or "60 % (50 % of it sold)".
+func (m *BasketMember) FormatWeight() string {
+	if m.Sold.IsZero() {
+		return human.Percent(*m.Weight)
+	}
+	return human.Percent(*m.Weight) + " (" + human.Percent(m.Sold) + " of it sold)"
 }
 
 // BasketChange starts a basket, or changes one: POST /baskets/NAME/start. Omitted fields stay unchanged, or have their

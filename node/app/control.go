@@ -12,6 +12,7 @@ import (
 	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 	"hedgehog/strategy/manual"
 	"hedgehog/strategy/trader"
 )
@@ -38,9 +39,18 @@ func (m *Manual) reducePosition(ctx context.Context, p api.PositionRequest) (api
 		return api.Position{}, err
 	}
 	return forwardToOwner(ctx, m.member, p.Symbol, closePath, p, func(ctx context.Context) (api.Position, error) {
-		answer, err := m.changeHere(ctx, p, "reduce", func(b *trader.Book, now exchange.Micros) error {
-			return b.ReducePosition(now, p.Number, p.Keep)
+		var bySignal bool
+		answer, err := m.changeHere(ctx, p, "reduce", func(b *trader.Book, now exchange.Micros) (err error) {
+			if !follow.Is(new(b.Settings())) {
+				return b.ReducePosition(now, p.Number, p.Keep)
+			}
+			bySignal, err = b.CheckPart(now, p.Number, p.Keep)
+			return err
 		})
+		if err == nil && bySignal && answer.Held.GreaterThan(p.Keep) {
+			answer.Warnings = []string{"The portfolio does not buy this part back until the symbol gets another weight."}
+			return answer, m.baskets.sellPart(ctx, &answer.Position, p.Keep)
+		}
 		if answer.Reduced() && p.Book != manual.Name {
 			answer.Warnings = []string{"The position buys nothing more until it ends. New positions are not affected."}
 		}

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/access"
 	"hedgehog/node/api"
 	"hedgehog/node/baskets"
@@ -62,23 +64,43 @@ func (bs *Baskets) signal(ctx context.Context, name, source string, s api.Signal
 	}
 	c.Source = source
 	if bs.member.Version().Before(strategy.V11) {
-		c.Side, c.Adds = "", false // nodes of 0.10 would reject the signal
+		c.Side, c.Adds, c.Ignored = "", false, nil // nodes of 0.10 would reject the signal
+		if c.Controls() {                          // senders do not show answers, so the refusal is stored and raises an alert
+			c.Signal = follow.Signal{ID: rand.Text(), Source: source}
+			c.Refusal = "close_part, own_stop and own_target need release 0.11 on all nodes: upgrade the older ones, which 'hedgehog cluster status' shows"
+		}
 	}
-	result, err := bs.commit(ctx, replicated.Command{Signal: &c})
+	return bs.store(ctx, &c)
+}
+
+// store commits a signal, and returns its record.
+func (bs *Baskets) store(ctx context.Context, c *replicated.SignalChange) (a api.SignalAnswer, err error) {
+	result, err := bs.commit(ctx, replicated.Command{Signal: c})
 	if err != nil {
 		return a, err
 	}
 	a.Duplicate = result.Applied == 0
-	if a.Record, _, err = bs.db.Signal(ctx, name, c.ID); err != nil {
+	if a.Record, _, err = bs.db.Signal(ctx, c.Basket, c.ID); err != nil {
 		return a, err
 	}
 	if !a.Duplicate {
-		bs.log.Info("signal received", "basket", name, "number", a.Number, "request_id", c.ID, "fate", a.Fate, "by", source)
+		bs.log.Info("signal received", "basket", c.Basket, "number", a.Number, "request_id", c.ID, "fate", a.Fate, "by", c.Source)
 	}
 	if a.Fate == follow.Refused {
 		return a, &requestError{replicated.ErrConflict, fmt.Sprintf("signal %d is refused: %s", a.Number, a.Reason)}
 	}
 	return a, nil
+}
+
+// sellPart sends a portfolio the signal that sells what one of its positions holds beyond keep.
+func (bs *Baskets) sellPart(ctx context.Context, p *strategy.Position, keep decimal.Decimal) error {
+	part, _ := p.Held.Sub(keep).QuoRem(p.Held, exchange.MaxPlaces)
+	s := follow.Signal{ID: rand.Text(), Source: "position close", Symbol: p.Symbol, Part: part, Keep: keep}
+	a, err := bs.store(ctx, &replicated.SignalChange{Basket: p.Book, Received: bs.exchangeTime(), Signal: s})
+	if err == nil && a.Fate == follow.Outdated {
+		return &requestError{replicated.ErrConflict, fmt.Sprintf("signal %d is outdated: %s", a.Number, a.Reason)}
+	}
+	return err
 }
 
 // commit returns when a command is committed and this node has applied it.

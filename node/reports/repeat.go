@@ -148,6 +148,7 @@ func (r *repetition) weights() *backtest.Weights {
 	for _, record := range r.signals {
 		signal := record.Signal
 		signal.Time, signal.Weights = record.Received, maps.Clone(signal.Weights)
+		signal.Keep = decimal.Zero // the backtest holds another quantity, of which it sells the same share
 		maps.DeleteFunc(signal.Weights, func(symbol string, _ decimal.Decimal) bool { return !slices.Contains(w.Symbols, symbol) })
 		switch {
 		case record.Fate == follow.Refused, record.Fate == follow.Outdated, record.Fate == follow.Unchanged:

@@ -32,7 +32,7 @@ type Rule struct {
 	Every string `json:"every,omitempty"`
 	// Add is put in at these times.
 	Add decimal.Decimal `json:"add,omitzero"`
-	// MaxDelay is the age above which a signal that raises a weight is refused. 0: none.
+	// MaxDelay is the age above which a signal that raises a weight or sells a part is refused. 0: none.
 	MaxDelay strategy.Duration `json:"max_delay"`
 	// BuyTimeout is how long the purchases of an accepted signal may wait. 0: until it is superseded.
 	BuyTimeout strategy.Duration `json:"buy_timeout,omitzero"`

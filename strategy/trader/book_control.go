@@ -51,6 +51,18 @@ func (b *Book) ReducePosition(now exchange.Micros, number int64, keep decimal.De
 	return nil
 }
 
+// CheckPart reports whether a portfolio's position holds more than keep, and returns an error if that part cannot be sold.
+func (b *Book) CheckPart(now exchange.Micros, number int64, keep decimal.Decimal) (due bool, _ error) {
+	p, err := b.controlled(now, number)
+	if err != nil || !keep.LessThan(p.Held) {
+		return false, err
+	}
+	if p.Sold.Sign() > 0 && b.market.Symbol.FloorQuantity(p.Held.Sub(keep)).IsZero() { // the request is a repetition
+		return false, nil
+	}
+	return true, p.CheckPart(keep, &b.settings.Exits, &b.market.Symbol, b.price)
+}
+
 // SetOwnExits replaces the own stop and target of a position. nil keeps one, and 0 removes it.
 func (b *Book) SetOwnExits(now exchange.Micros, number int64, stop, target *decimal.Decimal) error {
 	p, err := b.controlled(now, number)

@@ -18,26 +18,6 @@ func (pl *planner) mayEnter(p *position) bool {
 		!slices.ContainsFunc(pl.ledger.positions.ended, func(earlier *position) bool { return earlier.live() || !earlier.Held.IsZero() })
 }
 
-// exitsBeforeEntry ends a new position without an order if an exit of its Origin applies already, and reports whether it has. Its
-// portfolio then withdraws the task, as after any exit. Until that news arrives, the task opens nothing.
-func (pl *planner) exitsBeforeEntry(p *position) bool {
-	if pl.exitedTask == pl.settings.Task.Number {
-		pl.ledger.discard(p)
-		return true
-	}
-	entered := position{Position: p.Position}
-	entered.Inherit(p.Origin)
-	if p.Exit = pl.exits().due(&entered); p.Exit == "" {
-		return false
-	}
-	pl.exitedTask = pl.settings.Task.Number
-	p.Inherit(p.Origin)
-	pl.explainExit(p)
-	pl.ledger.end(p)
-	pl.ledger.pause()
-	return true
-}
-
 // superseded reports whether a recovery has found a later position, which any order of p would reduce. p waits for its fills and bills.
 func (pl *planner) superseded(p *position) bool {
 	return p.Perpetual() && pl.ledger.positions.ofLot(p.Lot) != p
