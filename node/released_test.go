@@ -82,6 +82,7 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"", "", "length of a candle", "timeframe in minutes", "wording"},
 	{"", "", "another length or symbol", "another timeframe or symbol", "wording"},
 	{"", "", "max_age=None)", "max_age=None, max_losses=None, loss_window=None, loss_pause=None)", "new arguments"},
+	{"", "", "loss_pause=None)", "loss_pause=None, take_profit_unless=None)", "a new argument"},
 	{"", "", "is there again at the next call", "persists between calls", "wording"},
 	{"", "", "which is start at first.", "which is start at first; a tuple as start gives it several values.", "scan can have several values"},
 	{"", "", `\"2h\", \"4h\", \"6h\",`, `\"2h\", \"3h\", \"4h\", \"6h\", \"8h\",`, "there are more timeframes"},

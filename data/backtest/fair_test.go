@@ -43,6 +43,7 @@ func TestNothingEarnsOnARandomWalk(t *testing.T) {
 	cases = append(cases, perpetualCases(t, cases)...)
 	cases = slices.DeleteFunc(cases, func(c fairCase) bool { return c.Definition.Name == "fade" && !c.short }) // it has no long rules
 	cases = append(cases, thinCases(t)...)
+	cases = append(cases, movingExitCases(t)...)
 	critical := criticalValue(len(cases))
 	own, others := newWalk(1), newWalk(2)
 	for _, c := range cases {
@@ -179,6 +180,29 @@ func thinCases(t *testing.T) (all []fairCase) {
 		c.length, c.start, c.volume, c.PartialFills, c.Settings.Budget = 50, walkStart/4, 80e8, true, d("4000")
 		c.Settings.Exits = strategy.Exits{TrailingStop: d("0.0015"), BuyTimeout: strategy.Duration(10 * time.Minute)}
 		all = append(all, c)
+	}
+	return all
+}
+
+// movingExitCases returns scripts whose stop follows the price, or whose take-profit waits, on spot and in both directions.
+func movingExitCases(t *testing.T) (all []fairCase) {
+	for _, s := range [][3]string{
+		{"tight-price-trail", "position.price * (1 - sign * 0.0003)", ""},
+		{"price-ladder", "where(sign * (position.price / position.entry - 1) > 0.0007, position.price * (1 - sign * 0.0005), 0)", ""},
+		{"waiting-take-profit", "None", "exits(take_profit = 0.0005, take_profit_unless = sign * (close - open) > 0)"},
+	} {
+		for _, market := range []string{"spot", "long", "short"} {
+			rules := "sign = 1\nentry, exit, trail = True, position.age >= 3, %s\n%s"
+			if market == "short" {
+				rules = "sign = -1\nsell_short(True, position.age >= 3, trail = %s)\n%s"
+			}
+			c := newFairCase(t, localScript(t, s[0]+"-"+market, "timeframe, warmup = 15, 2\n"+fmt.Sprintf(rules, s[1], s[2])))
+			c.length, c.short, c.Settings.Exits = 50, market == "short", strategy.Exits{}
+			if market != "spot" {
+				c.Symbol = mustSymbol(t, "LTCUSDT.P")
+			}
+			all = append(all, c)
+		}
 	}
 	return all
 }

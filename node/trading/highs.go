@@ -87,7 +87,7 @@ func readHighs(ctx context.Context, ex Exchange, symbol string, known []trader.H
 				best = c.Low
 			}
 			if c.Volume.Sign() > 0 {
-				found = append(found, trader.High{Time: c.StartTime, Price: best, Short: short})
+				found = append(found, trader.High{Time: c.StartTime, Price: best, Short: short, Minutes: minutes})
 			}
 			// Only trades tell whether the high of a position's first candle came after the purchase.
 			needsTrades = needsTrades || minutes == 1 && beginsBelow(known, c.StartTime, best)

@@ -160,6 +160,8 @@ func (c Command) Version() strategy.ClusterVersion {
 	switch {
 	case c.Upgrade != nil:
 		return c.Upgrade.Version
+	case c.Script != nil && c.Script.Needs != 0:
+		return c.Script.Needs
 	case slices.ContainsFunc(c.AllSteps(), func(s *StepChange) bool { return s != nil && s.NeedsV11() }),
 		c.Limits != nil && c.Limits.Brake != nil, c.Signal != nil && c.Signal.needsV11(),
 		c.Basket != nil && (c.Basket.Now || c.Basket.Sell || c.Basket.Remove):

@@ -20,11 +20,16 @@ type ScriptChange struct {
 	strategy.Script
 	// Remove removes Version, or all versions if that is 0.
 	Remove bool `json:"remove,omitempty"`
+	// Needs is the cluster version from which all nodes can load the script; 0: any.
+	Needs strategy.ClusterVersion `json:"needs,omitempty"`
 }
 
 func (c *ScriptChange) validate() error {
 	if !c.Remove && (c.Version != 0 || c.Source == "") {
 		return invalid("version", c.Version, "none for a new version, and a source")
+	}
+	if c.Needs != 0 && c.Needs != strategy.V11 {
+		return invalid("needs", c.Needs, fmt.Sprint("none or ", strategy.V11))
 	}
 	return asInvalid(c.Script.Validate())
 }
@@ -35,6 +40,11 @@ func (c *ScriptChange) scope() Scope { return Scope{All: true} }
 func (c *ScriptChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	if c.Remove {
 		return Result{Applied: 1}, removeScript(ctx, tx, c.Name, c.Version)
+	}
+	if c.Needs != 0 { // all members know it, and no older node may join from now on
+		if _, err := (&UpgradeChange{Version: c.Needs}).apply(ctx, tx); err != nil {
+			return Result{}, err
+		}
 	}
 	stored, err := sqlite.Collect(ctx, tx, scanScript, selectScripts+" WHERE name = ? ORDER BY version", c.Name)
 	if err != nil {

@@ -414,6 +414,7 @@ func validPosition(p *strategy.Position) error {
 		return invalid("own_stop or own_target", decimal.Min(p.Stop, p.Target), "a price")
 	}
 	return cmp.Or(validText("exit", string(p.Exit)), validNumber("start_time", int64(p.Start), 0), validNumber("held_since", int64(p.Since), 0),
+		validNumber("trail_start", int64(p.TrailStart.Time), 0),
 		validNumber("trailed_since", int64(p.TrailedSince), 0),
 		validNumber("end_time", int64(p.End), 0), validAmounts(amount{"bought", p.Bought}, amount{"cost", p.Cost}, amount{"sold", p.Sold},
 			amount{"income", p.Income}, amount{"held", p.Held}, amount{"withdrawn", p.Withdrawn}, amount{"high", p.High}))

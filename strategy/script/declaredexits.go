@@ -15,6 +15,9 @@ import (
 
 const exitsExample = `exits(take_profit = {"0m": 0.07, "90m": 0.02}, stop_loss = 0.1, trailing_stop = 0.02, trailing_from = 0.06, max_age = "3d")`
 
+// takeProfitUnless is the only argument of exits(…) that is a series, and no setting.
+const takeProfitUnless = "take_profit_unless"
+
 // declaredExits returns strategy.Definition.Exits. It is nil for most scripts, which saves running them.
 func (h *Host) declaredExits() func(strategy.Params) (*strategy.ScriptExits, error) {
 	if !strings.Contains(h.script.Source, "exits") {
@@ -44,14 +47,45 @@ func (i *instance) declareExits(_ *starlark.Thread, b *starlark.Builtin, args st
 	for _, x := range exitArguments() {
 		pairs = append(pairs, x.Name+"??", exitArg{x, e})
 	}
+	var unless starlark.Value
+	pairs = append(pairs, takeProfitUnless+"??", &unless)
 	if err := starlark.UnpackArgs(b.Name(), nil, kwargs, pairs...); err != nil {
 		return nil, err
 	}
 	if err := strategy.DefaultSettings("any").WithScriptExits(e).Validate(); err != nil {
 		return nil, fmt.Errorf("exits: %w", err)
 	}
+	if unless != nil {
+		if i.program.decides {
+			return nil, errors.New("exits: take_profit_unless is for scripts with entry and exit: in decide, take the profit with sell(price = …)")
+		}
+		i.builder.unless = unless
+	}
 	i.exits = e
 	return starlark.None, nil
+}
+
+// readUnless gives take_profit_unless to each direction that has rules. Like an entry, it can be a dictionary of conditions.
+func (b *builder) readUnless() (err error) {
+	var node series.Ref
+	switch v := b.unless.(type) {
+	case nil:
+		return nil
+	case *starlark.Dict:
+		node, _, err = b.named(v)
+	default:
+		node, err = b.operand(v, true)
+	}
+	if err != nil {
+		return fmt.Errorf("exits: %s: %w", takeProfitUnless, err)
+	}
+	for _, short := range []bool{false, true} {
+		if r := b.Direction(short); r.Exit != 0 {
+			r.TakeProfitUnless = node
+			b.label(takeProfitUnless, node, b.unless, true, short)
+		}
+	}
+	return nil
 }
 
 // exitArguments returns the settings that exits(…) takes, with the take-profit first.
@@ -71,7 +105,7 @@ func exitsSignature() string {
 	for _, x := range exitArguments() {
 		arguments = append(arguments, x.Name+"=None")
 	}
-	return "exits(" + strings.Join(arguments, ", ") + ")"
+	return "exits(" + strings.Join(arguments, ", ") + ", " + takeProfitUnless + "=None)"
 }
 
 // exitArg unpacks an argument of exits(…).

@@ -20,7 +20,7 @@ var errPositionInDecide = errors.New("position is for scripts with entry and exi
 func (openPosition) String() string { return "position" }
 func (openPosition) Type() string   { return "position" }
 func (openPosition) AttrNames() []string {
-	return []string{"age", "entered", "entry", "high", "low", "profit"}
+	return []string{"age", "entered", "entry", "high", "low", "price", "profit"}
 }
 
 // Truth implements starlark.Value. It cannot return an error, so the script fails later.
@@ -35,7 +35,7 @@ func (p openPosition) Attr(name string) (starlark.Value, error) {
 	case p.builder.owner.program.decides:
 		return nil, errPositionInDecide
 	case !slices.Contains(p.AttrNames(), name):
-		return nil, starlark.NoSuchAttrError("position has no ." + name + ": want position.entry, position.profit, position.age, position.high, position.low or position.entered(name)")
+		return nil, starlark.NoSuchAttrError("position has no ." + name + ": want position.entry, position.profit, position.age, position.high, position.low, position.price or position.entered(name)")
 	case name == "entered":
 		return starlark.NewBuiltin("position.entered", p.builder.entered), nil
 	}

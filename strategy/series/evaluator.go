@@ -279,7 +279,7 @@ func (e *Evaluator) fill(to []float64, node Ref, c *source) {
 		for i := range to {
 			to[i] = float64(BarIndexAt(first, c.length) + i)
 		}
-	case PositionEntry, PositionProfit, PositionAge, PositionHigh, PositionLow, positionEntered:
+	case PositionEntry, PositionProfit, PositionAge, PositionHigh, PositionLow, PositionPrice, positionEntered:
 		e.held.fill(to, n, c)
 	case previous: // outside of its scan
 		rightAlign(to, nil)

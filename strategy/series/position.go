@@ -13,14 +13,15 @@ const (
 	PositionAge    Op = "position.age"    // the number of candles that have closed since the first fill
 	PositionHigh   Op = "position.high"   // the highest price since the first fill
 	PositionLow    Op = "position.low"    // the lowest
+	PositionPrice  Op = "position.price"  // the latest price; see priceTrail
 
 	positionEntered Op = "position.entered" // see Builder.Entered
 )
 
 // Position returns one of the position's series.
 func (b *Builder) Position(op Op) Ref {
-	n := Node{Op: op, Position: true}
-	if op == PositionEntry {
+	n := Node{Op: op, Position: true, Intrabar: op == PositionPrice}
+	if op == PositionEntry || op == PositionPrice {
 		n.Level = 1
 	}
 	if op == PositionHigh || op == PositionLow { // they are stored together, so each needs both columns
@@ -103,6 +104,11 @@ func (h *holding) fill(to []float64, n *Node, c *source) {
 	case PositionEntry:
 		for i := range to {
 			to[i] = h.entry
+		}
+	case PositionPrice:
+		copy(to, c.Close[len(c.Close)-count:])
+		if count > age { // that close was before the purchase
+			to[0] = h.entry
 		}
 	case PositionAge:
 		for i := range to {

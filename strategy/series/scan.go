@@ -56,7 +56,9 @@ func (b *Builder) inherit(n *Node) {
 		}
 		n.Scan, n.Position = max(n.Scan, of.Scan), n.Position || of.Position
 		n.Numbered = n.Numbered || of.Numbered && !of.Condition
+		n.Intrabar = n.Intrabar || of.Intrabar
 	}
+	b.checkIntrabar(n)
 	switch {
 	case n.Scan == 0:
 	case n.Op == scan:

@@ -85,6 +85,9 @@ func (b *Book) SetOwnExits(now exchange.Micros, number int64, stop, target *deci
 		return err
 	}
 	b.planner.setUserExits(p, stop, target)
+	if stop != nil && p.followsPrice() { // or the next owner would raise it again for earlier highs
+		p.TrailStart.Time, p.trailed = now, trailed{}
+	}
 	b.decide(strategy.Timer) // a script can raise the stop again before any order moves
 	b.finish(now)
 	return nil

@@ -8,23 +8,30 @@ import (
 
 // High is a price that was reached at Time or later.
 type High struct {
-	Time  exchange.Micros
-	Price decimal.Decimal
-	Short bool // it is a low, for a short position
+	Time    exchange.Micros
+	Price   decimal.Decimal
+	Short   bool // it is a low, for a short position
+	Minutes int  // the length of the candle whose high it is; 0 for a trade
 }
+
+// latest returns the latest time at which the price can have been reached.
+func (h High) latest() exchange.Micros { return max(h.Time, h.Time+exchange.Minutes(h.Minutes)-1) }
 
 // Highs returns the high of each position with a trailing stop or a strategy that reads it, and the time from which prices count for it.
 func (b *Book) Highs() (highs []High) {
 	for _, p := range b.ledger.positions.open {
 		if b.exits().needsHigh(p) {
-			highs = append(highs, High{b.highsFrom(p), p.High, p.Short})
+			highs = append(highs, High{Time: b.highsFrom(p), Price: p.High, Short: p.Short})
+		}
+		if p.followsPrice() { // any price beyond the stop may raise it
+			highs = append(highs, High{Time: p.trailStart(), Price: b.exits().stopPrice(p), Short: p.Short})
 		}
 	}
 	return highs
 }
 
 // TracksHigh reports whether the strategy's latest decision has used the Highs.
-func (b *Book) TracksHigh() bool { return b.tracksHigh }
+func (b *Book) TracksHigh() bool { return b.tracksHigh || b.plan.trail != nil }
 
 // RaiseHighs raises the highs of positions to prices that the book may have missed. It does nothing and reports false while the
 // book's own price is from before asOf.
@@ -35,6 +42,7 @@ func (b *Book) RaiseHighs(now, asOf exchange.Micros, reached []High) bool {
 	b.now = now
 	raised := false
 	for _, p := range b.ledger.positions.open {
+		b.followHighs(p, reached)
 		if !b.exits().needsHigh(p) {
 			continue
 		}

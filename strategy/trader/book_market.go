@@ -105,7 +105,8 @@ func (b *Book) handleTrade(now exchange.Micros, t exchange.Trade) bool {
 		return true
 	}
 	b.feed.traded = t.Time
-	if low, high, until := b.SkipRange(); t.Price.Within(low, high) && now < until {
+	isBest := b.followPrice(t.Time, t.Price)
+	if low, high, until := b.SkipRange(); t.Price.Within(low, high) && now < until && !isBest {
 		return false
 	}
 	b.now = now
@@ -179,6 +180,7 @@ func (b *Book) setQuote(now, at exchange.Micros, price exchange.Units) {
 		return
 	}
 	b.now, b.tick, b.feed.quoted = now, price, at
+	b.followPrice(at, price)
 	b.planner.checkExits()
 	b.finish(now)
 }
@@ -204,6 +206,8 @@ func (b *Book) Silence(now, missed exchange.Micros) (expired bool) {
 	}
 	if now-f.expired >= expireEvery && b.candles.Expire(now-quoteLag) {
 		f.expired, f.reloaded, expired = now, unseen, true
+		b.now = now
+		b.awaitDecision()
 	}
 	if missed > f.missed && f.confirmed > f.streamed() {
 		b.now, f.missed = now, missed
@@ -284,6 +288,9 @@ func (b *Book) nextSkipRange() *skipRange {
 		q.candlesFrom = 0
 	}
 	b.planner.narrow(q)
+	if b.plan.trail != nil {
+		b.narrowToTrail(q)
+	}
 	q.until = min(q.until, b.nextTimer(), b.candles.NextClose(q.candlesFrom))
 	if wake.EveryTrade || b.tick == 0 {
 		q.low, q.high = 1, 0

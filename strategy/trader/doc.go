@@ -21,6 +21,9 @@
 // explains them. planner.wantedOrders returns the orders that should rest at the exchange for them, and planner.converge
 // places and cancels the difference. In a backtest on candles, an estimate defers what the invented prices must not cause.
 //
+// A script can change two exits: its trail follows the price between decisions (book_trail.go), and it can withdraw the
+// take-profit (book_takeprofit.go).
+//
 // # Due sales
 //
 // A plan describes the present, but a market sale is a decision. planner.keepDue stores it in the position, and it is repeated until

@@ -22,7 +22,7 @@ type estimate struct {
 type deferred struct {
 	openHigh decimal.Decimal // High before the candle that has raised it
 	highFrom exchange.Micros // the end of that candle
-	stop     decimal.Decimal // see estimate.deferStop
+	stop     decimal.Decimal // see estimate.deferStop and estimate.deferTrail
 	stopFrom exchange.Micros // when it applies; 0: there is none
 }
 
@@ -78,9 +78,12 @@ func (p *position) restartDeferredHigh(exits *strategy.Exits, price decimal.Deci
 	}
 }
 
-// stoppedAtClose reports whether the candle that ended at closed has raised the trailing stop of a position above its last price.
+// stoppedAtClose reports whether the candle that ended at closed has raised a position's trailing stop or trail above its last price.
 func stoppedAtClose(positions []*position, exits *strategy.Exits, closed exchange.Micros, last exchange.Units) bool {
 	return slices.ContainsFunc(positions, func(p *position) bool {
+		if p.deferred.stopFrom == closed && p.followsPrice() && p.Stopped(last.Decimal(), p.deferred.stop) {
+			return true
+		}
 		return p.deferred.highFrom == closed && p.Stopped(last.Decimal(), p.TrailingStop(exits, p.High))
 	})
 }
@@ -95,6 +98,14 @@ func (e *estimate) deferStop(p *position, price decimal.Decimal) bool {
 	}
 	d.stop, d.stopFrom = decimal.Max(d.stop, price), e.nextOpen
 	return true
+}
+
+// deferTrail keeps the stop for an invented price until the next open, and reports whether it has done so.
+func (e *estimate) deferTrail(p *position, stop decimal.Decimal) bool {
+	if e.nextOpen != 0 {
+		p.deferred.stop, p.deferred.stopFrom = p.Tighter(p.deferred.stop, stop), e.nextOpen
+	}
+	return e.nextOpen != 0
 }
 
 // stopDue returns when the deferred stop applies, or Never.

@@ -212,6 +212,7 @@ func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *po
 	next.Renewed, next.FirstLeg, next.lastFill, next.maxSale = true, p.FirstLeg, p.lastFill, p.maxSale
 	next.RestoredStop, next.UserExits, next.shortage = p.RestoredStop, p.UserExits, p.shortage
 	next.TrailedSince, next.Trailing, next.DueSales = p.TrailedSince, p.Trailing, due
+	next.TrailStart, next.TakeProfitWaits = p.TrailStart, p.TakeProfitWaits
 	next.EntryDecision, next.EntryName, next.Extremes = p.EntryDecision, p.EntryName, p.Extremes
 	if !l.followTasks { // tasks never repeat a sale
 		next.SoldLegs = p.soldLegs()

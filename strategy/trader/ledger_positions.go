@@ -155,6 +155,7 @@ func (s *positionSet) takeChanged() []*strategy.Position {
 	for p := range s.all {
 		if p.changed {
 			p.changed, p.counted, p.storedHigh = false, false, p.High
+			p.trailed.storedStop = p.Stop
 			s.taken = append(s.taken, &p.Position)
 		}
 	}

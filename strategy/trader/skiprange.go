@@ -37,6 +37,15 @@ func (q *skipRange) above(p decimal.Decimal) {
 	}
 }
 
+// beyond excludes trades at a better price than a position's high, which can have more places if it is that of a fill.
+func (q *skipRange) beyond(high decimal.Decimal, short bool) {
+	if short {
+		q.lowest = q.lowest.Max(q.scale.Units(q.scale.Ceil(high)))
+	} else {
+		q.highest = q.highest.Min(q.scale.Units(q.scale.Floor(high)))
+	}
+}
+
 // reach excludes trades at p, and above or below it. 0: none.
 func (q *skipRange) reach(p decimal.Decimal, above bool) {
 	if !above {

@@ -112,6 +112,9 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 		if p.TargetWatched != "" && !p.Perpetual() { // a perpetual's is always watched
 			fmt.Fprintf(w, "%s: only a node watches the take-profit: %s\n", command.PositionID(&p.Position), p.TargetWatched)
 		}
+		if p.TakeProfitWaits && p.End == 0 {
+			fmt.Fprintf(w, "%s: the take-profit is withdrawn while the script's take_profit_unless is true\n", command.PositionID(&p.Position))
+		}
 		if rate := p.AssumedMaintenance; !rate.IsZero() {
 			fmt.Fprintf(w, "%s: the liquidation price assumes a maintenance margin of %s %%\n", command.PositionID(&p.Position), rate.Shift(2))
 		}
