@@ -55,6 +55,30 @@ async function choose(page, menu, item) {
 }
 
 export const steps = [
+  [
+    "a portfolio's signals show their parts, prices and ignored fields",
+    () =>
+      within(
+        (w) => {
+          addPortfolio(w);
+          w.baskets[1].members[0].sold = "0.5";
+          const done = w.signals[1];
+          const part = { ...done, weights: {}, symbol: "SOLUSDT", close_part: "0.5", traded: { SOLUSDT: "-2" } };
+          w.signals = [
+            { ...part, number: 3, keep: "2.25" },
+            { ...part, number: 2 },
+            { ...done, own_stop: "95", own_target: "110", ignored: ["stop_loss"] },
+          ];
+        },
+        async (page) => {
+          await page.getByRole("button", { name: "Weights and signals" }).click();
+          const prices = "SOL 60.0%, stop 95, target 110 (ignored: stop_loss)";
+          for (const text of ["SOL, keep 2.25", "SOL, close 50.0%", prices, "50.0% sold of 60.0%"])
+            await page.getByRole("dialog").getByText(text).waitFor();
+          await sound(page, "signals");
+        },
+      ),
+  ],
   fits("overview", "#/", "Bought XRP", { chart: true }),
   [
     "risk limits are changed in a form",

@@ -27,6 +27,26 @@ export function Portfolio({ basket: b, states }: { basket: Basket; states: Recor
     Object.entries(amounts)
       .map(([symbol, amount]) => `${assetsOf(symbol, b.quote)[0]}\u00a0${format(amount)}`)
       .join(", ");
+  const request = (r: SignalRecord) => {
+    const details = [
+      r.keep ? `keep ${quantity(r.keep)}` : r.close_part && `close ${inPercent(r.close_part)}`,
+      r.own_stop && `stop ${quantity(r.own_stop)}`,
+      r.own_target && `target ${quantity(r.own_target)}`,
+    ];
+    const subject = r.symbol ? assetsOf(r.symbol, b.quote)[0] : list(r.weights, inPercent) || "flat";
+    return (
+      <>
+        {[subject, ...details].filter(Boolean).join(", ")}{" "}
+        {r.ignored && <span class="warn">(ignored: {r.ignored.join(", ")})</span>}
+      </>
+    );
+  };
+  const weight = (m: BasketMember) => (
+    <>
+      {m.sold && <span class="dim">{inPercent(m.sold)} sold of </span>}
+      {inPercent(m.weight)}
+    </>
+  );
   const fate = (r: SignalRecord) => (
     <>
       <b class={tones[r.fate]}>{r.fate}</b> {list(r.traded ?? {}, (q) => (sign(q) > 0 ? "+" : "") + quantity(q))}{" "}
@@ -49,7 +69,7 @@ export function Portfolio({ basket: b, states }: { basket: Basket; states: Recor
           empty="No symbols"
           columns={[
             { head: "Symbol", main: true, cell: (m) => <SymbolName symbol={m.symbol} quote={b.quote} link /> },
-            { head: "Weight", end: true, cell: (m) => inPercent(m.weight) },
+            { head: "Weight", end: true, cell: weight },
             { head: "Share", end: true, class: "edge", cell: (m) => inPercent(m.share) },
             { head: "Held", end: true, wide: true, cell: (m) => quantity(m.held ?? "0") },
             { head: "State", wide: true, cell: (m) => (m.state === "open" ? "Held" : states[m.state]) },
@@ -71,7 +91,7 @@ export function Portfolio({ basket: b, states }: { basket: Basket; states: Recor
             columns={[
               { head: "Received", main: true, cell: (r) => stamp(r.received_us, now.value) },
               { head: "From", wide: true, cell: (r) => r.source.replace("_", " ") },
-              { head: "Weights", class: "prose", cell: (r) => list(r.weights, inPercent) || "flat" },
+              { head: "Signal", class: "prose", cell: request },
               { head: "Status", class: "prose", cell: fate },
             ]}
           />
