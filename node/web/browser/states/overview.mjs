@@ -73,7 +73,7 @@ export const steps = [
         async (page) => {
           await page.getByRole("button", { name: "Weights and signals" }).click();
           const prices = "SOL 60.0%, stop 95, target 110 (ignored: stop_loss)";
-          for (const text of ["SOL, keep 2.25", "SOL, close 50.0%", prices, "50.0% sold of 60.0%"])
+          for (const text of ["SOL, keep 2.25", "SOL, close 50.0%", prices, "60.0% (50.0% of it sold)"])
             await page.getByRole("dialog").getByText(text).waitFor();
           await sound(page, "signals");
         },

@@ -43,8 +43,8 @@ export function Portfolio({ basket: b, states }: { basket: Basket; states: Recor
   };
   const weight = (m: BasketMember) => (
     <>
-      {m.sold && <span class="dim">{inPercent(m.sold)} sold of </span>}
       {inPercent(m.weight)}
+      {m.sold && <small class="dim"> ({inPercent(m.sold)} of it sold)</small>}
     </>
   );
   const fate = (r: SignalRecord) => (

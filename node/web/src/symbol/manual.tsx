@@ -168,7 +168,7 @@ function CloseForm({ of: p }: { of: Position }) {
       <Input
         label="Quantity"
         unit={amount.includes("%") ? "" : assets(p.symbol)[0]}
-        help="A share such as 50%, or a number of coins."
+        help="A share such as 50%, or a number of coins. The order is rounded down to the exchange's step."
         value={amount}
         set={(text) => setAmount(text.trim())}
         error={keep === null ? `Enter more than 0, and at most 100% or ${coins(p.held)}.` : ""}

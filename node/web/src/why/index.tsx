@@ -154,7 +154,7 @@ function PositionDialog({ of: p }: { of: Position }) {
             {p.part && <span class="soft">· {partState(p)}</span>}
           </p>
           {controlled && (
-            <Button class="end" onClick={() => closePosition(p)}>
+            <Button class="end fixed" onClick={() => closePosition(p)}>
               Close all or a part…
             </Button>
           )}
