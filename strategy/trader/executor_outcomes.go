@@ -18,6 +18,8 @@ const (
 	quietFailures = 2
 	// extendFor is for how many send timeouts after its creation an order can get a new deadline.
 	extendFor = 3
+	// wholePartAttempts is the number of rejections after which a user's part is halved.
+	wholePartAttempts = 6
 )
 
 var (
@@ -123,6 +125,12 @@ func (x *executor) halve(p *position, o *strategy.Order, err error) bool {
 		return false
 	}
 	if _, filtered := errors.AsType[*exchange.FilterError](err); p.Perpetual() && !filtered {
+		return false
+	}
+	if o.Role() == strategy.RolePart { // it is not urgent, so the stop order returns between its attempts
+		if x.backoff.failures[Operation{p.Lot, Selling}].count >= wholePartAttempts {
+			p.maxSale = o.OriginalQuantity.Mul(half)
+		}
 		return false
 	}
 	if p.maxSale = o.OriginalQuantity.Mul(half); !x.sellable(x.market.Symbol.FloorQuantity(p.maxSale)) {

@@ -30,7 +30,7 @@ func (pl *planner) sellPart(p *position) {
 	due := pl.market.Symbol.FloorQuantity(p.DuePart())
 	switch highest := p.highestLimitSale(); {
 	case !pl.sellable(due):
-		p.Part.Due = decimal.Zero
+		p.Part.Due, p.maxSale = decimal.Zero, decimal.Zero // a manual sale is not repeated, so it must not be split
 		pl.ledger.save(p)
 	case highest != nil && p.Held.Sub(p.InLimitSales()).LessThan(due):
 		pl.shrinkSale(p, highest)

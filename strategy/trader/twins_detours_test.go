@@ -50,6 +50,7 @@ var detours = []detour{
 	{name: "settings one by one", inSteps: true},
 	{name: "exit off and on", take: runMinute.toggleExit},
 	{name: "same settings again", take: func(m runMinute) { m.at(22, func() { m.change(nil) }) }},
+	{name: "same request again", fits: hasControl, take: runMinute.repeatRequest},
 	{name: "stop and start", fits: isStrategy, take: runMinute.stopAndStart, cancelsBuys: true},
 	{name: "halt and resume", fits: isStrategy, take: runMinute.haltAndResume, cancelsBuys: true},
 	{name: "cancelled at the exchange", fits: isManual, setUp: func(r *storyRun) { r.cancelsAtExchange = true }},
@@ -71,7 +72,7 @@ func respelled(how spelling) detour {
 func (m runMinute) restart() { m.at(22, m.leave) }
 
 func (m runMinute) restartDuringStep() {
-	if m.step.kind == changeStep {
+	if m.step.changesOrders() {
 		m.at(9.03, m.leave)
 	} else if m.step.kind == touchStep {
 		m.at(10.2, func() { m.after(m.oneWay, m.leave) }) // the node has heard of the trade
@@ -79,7 +80,7 @@ func (m runMinute) restartDuringStep() {
 }
 
 func (m runMinute) killAtCancellation() {
-	if m.step.kind != changeStep {
+	if !m.step.changesOrders() {
 		return
 	}
 	m.at(9, func() {
@@ -127,7 +128,7 @@ func (m runMinute) changeRules(change func(*exchange.Symbol)) {
 		m.toOwner(exchange.Micros(m.variant%3)*2*second, func(b *trader.Book) { b.SetRules(m.now, m.symbol) })
 	}
 	begin, before, changed := 14.0, m.symbol, m.symbol
-	if m.step.kind == changeStep {
+	if m.step.changesOrders() {
 		begin = 8
 	}
 	change(&changed)

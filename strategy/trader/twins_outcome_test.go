@@ -73,10 +73,13 @@ func (r *storyRun) outcome() outcome {
 	if !excused && r.lacksStop() {
 		r.faults = append(r.faults, "a shown stop does not rest")
 	}
-	if !excused && r.lacksTarget() {
+	if !excused && !r.story.isPerpetual() && r.lacksTarget() { // a perpetual has no take-profit order
 		r.faults = append(r.faults, "a shown target does not rest")
 	}
-	if r.differsFromJournal() {
+	if fault := r.unmetRequest(excused); fault != "" {
+		r.faults = append(r.faults, fault)
+	}
+	if !r.story.isPerpetual() && r.differsFromJournal() {
 		r.faults = append(r.faults, "the realized profit differs from the journal's")
 	}
 	o.faults, r.told, r.faults = r.faults, nil, nil
@@ -104,6 +107,9 @@ func (r *storyRun) readExchange() (o outcome) {
 		}
 	}
 	o.worth, o.fills = o.worth+o.held*r.level, len(r.filled)
+	if r.contracts != nil { // their margin is part of the money
+		o.held = r.contracts.size.Abs().InexactFloat64()
+	}
 	for _, e := range r.filled {
 		if e.Side == exchange.Buy {
 			o.purchases++

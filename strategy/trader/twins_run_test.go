@@ -73,6 +73,9 @@ type storyRun struct {
 	told            []string      // the errors that the user has got in this minute
 	faults          []string      // what is wrong in this minute, whatever a twin does
 
+	asked         map[int64]asked // by the number of the position
+	repeatControl func()
+
 	beforeStep beforeStep
 	outcomes   []outcome // of each minute
 }
@@ -80,7 +83,7 @@ type storyRun struct {
 // tell runs a story.
 func tell(tb testing.TB, s story, t twin) *storyRun {
 	r := &storyRun{twin: t, tb: tb, story: s, level: startPrice, closes: make(map[exchange.Micros]float64), given: settingValues{}}
-	r.lowest = startPrice
+	r.lowest, r.asked = startPrice, make(map[int64]asked)
 	r.openWorld()
 	if t.detour.name != "" {
 		r.random = rand.New(rand.NewPCG(s.seed, 1))
@@ -119,6 +122,9 @@ func (r *storyRun) openWorld() {
 		source := strategy.Script{Name: scriptBook, Version: 1, Source: r.story.source(r.detour.spelling)}
 		definition, err = scripts.Local(context.Background(), source, nil)
 	}
+	if r.story.isPerpetual() {
+		definition, err = entersOnce(r.story.book), nil
+	}
 	r.must(err)
 	settings := strategy.DefaultSettings(r.story.book)
 	settings.Params = storyParams[r.story.book]
@@ -132,8 +138,12 @@ func (r *storyRun) openWorld() {
 	config := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{r.symbol}))
 	config.Now = func() time.Time { return r.now.Time() }
 	config.PartialFills, config.Balances = true, map[string]decimal.Decimal{"USDT": initial}
+	config.Netting = r.netting
 	config.OnJournalEntry = func(e sim.JournalEntry) {
 		r.changed = r.now
+		if r.contracts != nil && e.Event == sim.JournalFill {
+			r.judgeContracts(e)
+		}
 		if e.Event == sim.JournalFill {
 			r.filled = append(r.filled, e)
 			if e.Side == exchange.Buy {
@@ -164,6 +174,8 @@ func (r *storyRun) schedule(n int) {
 	m := runMinute{storyRun: r, step: r.story.minutes[n].step, offset: exchange.Micros(n) * exchange.Minute}
 	takesDetour := r.minutes&(1<<n) != 0
 	switch {
+	case m.step.kind == controlStep:
+		m.at(9, func() { r.takeControl(m.step.control) })
 	case m.step.settings == nil:
 	case takesDetour && r.detour.inSteps:
 		m.changeInSteps(m.step.settings)
@@ -208,7 +220,7 @@ func (r *storyRun) takeStep(s step) {
 		r.setStatus(strategy.Stopping)
 	case haltStep:
 		r.halt(strategy.HaltBuying)
-	case changeStep:
+	case changeStep, controlStep:
 	}
 }
 
@@ -348,6 +360,9 @@ func (r *storyRun) request(request strategy.Request) {
 		r.awaited = nil
 		for _, o := range orders {
 			r.awaited = append(r.awaited, o.ClientID)
+			if request.Side == exchange.Buy {
+				r.noteAsked(o.Position, control{stop: &request.Stop, target: &request.Target}, 0)
+			}
 		}
 		r.after(2*second, func() {
 			if err == nil && r.owner == b {

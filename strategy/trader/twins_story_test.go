@@ -38,25 +38,30 @@ type step struct {
 	kind     stepKind
 	settings settingValues    // of start and change
 	request  strategy.Request // of order
-	price    float64          // of move and touch
-	lasts    exchange.Micros  // of touch: the time until the next trade
+	control  control
+	price    float64         // of move and touch
+	lasts    exchange.Micros // of touch: the time until the next trade
 }
 
 type stepKind string
 
 const (
-	startStep  stepKind = "start"  // sets the exits, and starts the book
-	changeStep stepKind = "change" // changes settings
-	moveStep   stepKind = "move"   // the price jumps
-	touchStep  stepKind = "touch"  // one small trade is far from the price
-	orderStep  stepKind = "order"  // a manual order
-	cancelStep stepKind = "cancel" // the user cancels the limit sales
-	closeStep  stepKind = "close"  // the user closes the first position
-	stopStep   stepKind = "stop"
-	haltStep   stepKind = "halt"
+	startStep   stepKind = "start"   // sets the exits, and starts the book
+	changeStep  stepKind = "change"  // changes settings
+	moveStep    stepKind = "move"    // the price jumps
+	touchStep   stepKind = "touch"   // one small trade is far from the price
+	orderStep   stepKind = "order"   // a manual order
+	cancelStep  stepKind = "cancel"  // the user cancels the limit sales
+	closeStep   stepKind = "close"   // the user closes the first position
+	controlStep stepKind = "control" // the user sells a part, or sets own prices
+	stopStep    stepKind = "stop"
+	haltStep    stepKind = "halt"
 )
 
 func (s step) movesPrice() bool { return s.kind == moveStep || s.kind == touchStep }
+
+// changesOrders reports whether the step is taken in the ninth second, and can replace resting orders.
+func (s step) changesOrders() bool { return s.kind == changeStep || s.kind == controlStep }
 
 // settingValues are settings by their names in JSON.
 type settingValues map[string]string
@@ -99,7 +104,7 @@ func drawStory(seed uint64) story {
 		}
 		s.minutes = append(s.minutes, m)
 	}
-	return s
+	return s.withControls()
 }
 
 func drawStart(r *rand.Rand) step {
@@ -259,7 +264,9 @@ func (s step) String() string {
 	case s.movesPrice():
 		return fmt.Sprint(s.kind, " ", s.price)
 	case s.kind == orderStep:
-		return fmt.Sprintf("%s quantity %s, spend %s, price %s", r.Side, r.Quantity, r.Spend, r.Price)
+		return fmt.Sprintf("%s quantity %s, spend %s, price %s, stop %s, target %s", r.Side, r.Quantity, r.Spend, r.Price, r.Stop, r.Target)
+	case s.kind == controlStep:
+		return s.control.String()
 	case len(s.settings) > 0:
 		return fmt.Sprint(s.kind, " ", strings.TrimPrefix(fmt.Sprint(map[string]string(s.settings)), "map"))
 	default:

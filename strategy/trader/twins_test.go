@@ -124,6 +124,8 @@ func exemption(original, other *storyRun, n int) string {
 		return "a script's market purchase depends on whether its market sale is faster"
 	case other.detour.cancelsBuys && other.story.changesOwnExits(n):
 		return "a new stop or target counts only when the buy order is placed again"
+	case what == string(stopOrder) && other.story.overridesPurchaseStop(n):
+		return "a script's buy order raises the user's stop if it is placed again"
 	case other.detour.inSteps && original.filledIn(n, changesSeveral):
 		return "a setting sells before the next one is given"
 	case want.atLimit && what == string(stopOrder):
