@@ -127,6 +127,12 @@ func lostStopIssues(open []Position) (issues []api.Issue) {
 			continue
 		case p.RestoredStop == strategy.StopKept:
 			issue.Text = fmt.Sprintf("%s: the exchange has a tighter stop for %s than the restored settings. It stays at %s, but new positions will not get it: set it again with %s.", p.Symbol, p.Book, p.Stop, command)
+		case p.UserExits:
+			if !p.HasStop(&book.Exits) {
+				issue.Severity = api.Critical
+			}
+			issue.Text = fmt.Sprintf("%s: the restore has lost the own stop or target of a position of %s: set them again with 'hedgehog position set %[1]s/%s/%d --stop PRICE'.",
+				p.Symbol, p.Book, p.Number)
 		case p.HasStop(&book.Exits):
 			issue.Text = fmt.Sprintf("%s: the restore has lost the script's stop for a position of %s, so only the stop in its settings applies: close the position, or change that with %s.", p.Symbol, p.Book, command)
 		default:

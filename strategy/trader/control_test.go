@@ -76,6 +76,8 @@ func TestPartsAndOwnPricesEndAsTheUserMeans(t *testing.T) {
 			coins: 2.8, orders: append(oco(90, 103, 1.6), oco(90, 108, 1.2)...)},
 		{name: "a large part takes from both limit sales", minutes: []minute{stopped, sale("1.6", "103"), sale("1.6", "108"), sellShare(0.75)},
 			coins: 1, orders: oco(90, 103, 1)},
+		{name: "a shutdown finishes a part", minutes: []minute{stopped, sale("0", "103"), sellShare(0.5)},
+			detour: runMinute.restartDuringStep, coins: half, orders: oco(90, 103, half)},
 		{name: "dca cancels its safety orders", book: "dca", minutes: []minute{stopped, sellShare(0.5)},
 			coins: 1.43, orders: oco(90, 112.22, 1.43)},
 		{name: "a script buys nothing back after a restart", book: scriptBook, minutes: refill, detour: runMinute.restart,

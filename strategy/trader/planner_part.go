@@ -41,7 +41,7 @@ func (pl *planner) sellPart(p *position) {
 
 // shrinkSale suspends a limit sale, which returns with what fits beside the part. It stays while it could not return at once.
 func (pl *planner) shrinkSale(p *position, o *strategy.Order) {
-	if pl.saleWaits(p) || pl.leaving || pl.rulesStale {
+	if pl.saleWaits(p) || pl.rulesStale {
 		return
 	}
 	err := pl.executor.checkMarket(exchange.Sell)

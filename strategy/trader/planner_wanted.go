@@ -188,10 +188,10 @@ func (pl *planner) replaceStop(want *restingOrder, p *position, quantity decimal
 }
 
 // setTarget makes want a take-profit for a quantity, with a stop-loss if possible. It reports false if the position has no
-// take-profit, or the exchange's rules exclude it: then the node watches it, and the stop-loss rests alone.
+// take-profit, or a due part or the exchange's rules exclude it: then the node watches it, and the stop-loss rests alone.
 func (pl *planner) setTarget(want *restingOrder, p *position, quantity decimal.Decimal) bool {
 	rules := pl.exits()
-	if !rules.hasTakeProfit(p) {
+	if !rules.hasTakeProfit(p) || p.SellsPart() {
 		return false
 	}
 	price := rules.targetPrice(p)
@@ -270,7 +270,7 @@ func (pl *planner) owesStop(p *position) bool {
 	isUnderWay := func(o *strategy.Order) bool {
 		return isActive(o) && (o.State == strategy.Pending || o.Type == exchange.Market || o.Canceling || o.Returns)
 	}
-	if p.has(isUnderWay) {
+	if p.has(isUnderWay) || p.account.checkBy != 0 { // the sale follows its check at once
 		return true
 	}
 	partlySold := func(o *strategy.Order) bool { return isLimitSale(o) && o.ExecutedQuantity.Sign() > 0 }

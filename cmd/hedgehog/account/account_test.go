@@ -337,6 +337,10 @@ func TestUsageErrors(t *testing.T) {
 		{"buy XRPETH --spend -1", "--spend -1: want more than 0"},
 		{"sell", "no symbol given"},
 		{"position close XRPETH/3", "want one position, such as XRPUSDT/grid/3"},
+		{"position set XRPETH/manual/3", "want --stop, --target or both"},
+		{"position set XRPETH/manual/3 --stop 3%", "want a price"},
+		{"position set XRPETH/manual/3 --target -1", "want a price"},
+		{"buy XRPETH --spend 1 --stop 3%", "want a price"},
 		{"position close", "want one position"},
 		{"order cancel", "want one order"},
 	} {

@@ -41,6 +41,8 @@ func TestSalesAreReported(t *testing.T) {
 	closing.Exit = strategy.ExitManual
 	earlier := state("1000", "0")
 	earlier.Number, earlier.Duplicate = 2, true
+	reducing, reduced := state("0", "0"), state("400", "0")
+	reducing.Part, reduced.Part = strategy.Part{Keep: number("600"), Due: number("400")}, strategy.Part{Keep: number("600")}
 	const position = "/api/v1/positions?id=XRPETH%2Fmanual%2F3"
 	for _, tt := range []struct {
 		name, args string
@@ -54,6 +56,8 @@ func TestSalesAreReported(t *testing.T) {
 			"XRPETH/manual/3: sold 980 XRP; 20 XRP were missing from the account\n"},
 		{"after an earlier sale", "position close XRPETH/manual/3", closing, []api.Position{state("300", "0"), state("1000", "20")},
 			"XRPETH/manual/3: sold 680 XRP; 20 XRP were missing from the account\n"},
+		{"a part, seen from a node that lags", "position close XRPETH/manual/3 --quantity 40%", reducing,
+			[]api.Position{state("0", "0"), state("0", "0"), reducing, reduced}, "XRPETH/manual/3: sold 400 XRP\n"},
 		{"by hand", "sell XRPETH", state("0", "0", sell), []api.Position{state("0", "0"), state("0", "0", sell), state("1000", "0")},
 			"XRPETH: sold 1000 XRP\n"},
 		{"repeated after a purchase", "sell XRPETH --request-id s0", earlier, nil, "duplicate request, no new order: XRPETH/manual/2: closed, holds 0\n"},

@@ -233,6 +233,9 @@ func states(s *api.SymbolStatus, open []*api.Position, quorum bool, zone *time.L
 			state = "without quorum"
 		case b.Status == strategy.On:
 			state = command.FormatHolding(holding(open, s.Symbol, b.Book), s.PausedUntilUS[b.Book], zone)
+			if slices.ContainsFunc(open, func(p *api.Position) bool { return p.Symbol == s.Symbol && p.Book == b.Book && p.Reduced() }) {
+				state += " (a reduced position buys no more)"
+			}
 		}
 		texts = append(texts, b.Book+" "+state)
 	}
