@@ -156,6 +156,8 @@ var problemCases = map[string]problemCase{
 		cause: steps{userSends("POST /baskets/naive/start", `{"top":1,"hold":1,"trading":{"budget":"100"}}`)}, fix: steps{userSends("POST /baskets/naive/stop", `{}`)}},
 	"wrong signal and stop-loss": {alerts: "WARNING: signal refused, NOTICE: basket exit", given: withPortfolio,
 		cause: steps{userSignalsAnotherSymbol, userGoesLong, priceMoves("0.45")}, fix: steps{anHourPasses}},
+	"signal for another bot": {alerts: "WARNING: signal fields", given: withPortfolio,
+		cause: steps{coreGets(`"position":"long","stop_loss":2`)}, fix: steps{anHourPasses}},
 	"signal during a halt": {alerts: "WARNING: signal waits", within: 3 * time.Minute, given: withPortfolio,
 		cause: steps{userHalts, userGoesLong}, fix: steps{userResumes}},
 	"halt beyond the buy timeout": {alerts: "CRITICAL: halted, WARNING: signal expired", given: withPortfolio,

@@ -125,7 +125,7 @@ func TestBacktestOfWeightsSaysWhatIsWrong(t *testing.T) {
 }
 
 func TestMessagesOfTheManualAreSignals(t *testing.T) {
-	filled := strings.NewReplacer("{{timenow}}", "2026-03-01T12:00:00Z", "{{ticker}}", "BTCUSDT", "{{strategy.market_position}}", "flat")
+	filled := strings.NewReplacer("{{timenow}}", "2026-03-01T12:00:00Z", "{{ticker}}", "BTCUSDT", "{{strategy.market_position}}", "flat", `{{plot("Stop")}}`, "95000.5")
 	messages := messageLine.FindAllStringSubmatch(read(t, "docs/trading/webhooks.md")+read(t, "docs/reference/signals.md"), -1)
 	for _, m := range messages {
 		if _, err := api.ReadSignal([]byte(filled.Replace(m[1]))); err != nil {

@@ -269,3 +269,22 @@ func TestAPortfolioSkipsAnEntryBelowThePerpetualsMinimum(t *testing.T) {
 		t.Errorf("outcomes %q with %d fills, want a finished signal without fills", outcomes, len(w.fills))
 	}
 }
+
+func TestSignalsSellAPartAndMoveAStop(t *testing.T) {
+	for _, symbol := range []string{"BTCUSDT", "BTCUSDT.P"} {
+		w := weighted{budget: "10000"}
+		w.add(t, symbol, exchange.Hour, 100, 100, 104, 104, 104, 104, 101, 101, 110, 110, 120, 120)
+		w.signal(0, symbol, "1")
+		w.signal(8*exchange.Hour, symbol, "1")
+		w.Signals[0].Stop, w.Signals[1].Stop = d("96"), d("111")
+		w.Signals = append(w.Signals, follow.Signal{ID: "half", Time: firstDay + 2*exchange.Hour, Symbol: symbol, Part: d("0.5")},
+			follow.Signal{ID: "stop", Time: firstDay + 4*exchange.Hour, Symbol: symbol, Stop: d("102")})
+		_, got := w.run(t)
+		for _, f := range w.fills {
+			got += fmt.Sprint(", ", f.Side, " ", f.Quantity.Round(0), " at ", f.Price.Round(0))
+		}
+		if want := "file:done :done :done stop_loss:done file:expired stop_loss:done, BUY 100 at 100, SELL 50 at 104, SELL 50 at 101"; got != want {
+			t.Errorf("%s: %s, want %s", symbol, got, want)
+		}
+	}
+}

@@ -89,7 +89,7 @@ type message struct {
 	OrderAction     scalar   `json:"order_action"`
 	ReduceOnly      scalar   `json:"reduce_only"`
 	ReduceOnlyCamel scalar   `json:"reduceOnly"`
-	Part            scalar   `json:"close_part"`
+	Part            optional `json:"close_part"`
 	Stop            scalar   `json:"own_stop"`
 	Target          scalar   `json:"own_target"`
 	Strategy        struct {
@@ -212,7 +212,7 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 	switch {
 	case m.Weights != nil && s.Symbol+weight+position != "":
 		err = errors.New(`want either "weights" or a "symbol", not both`)
-	case m.Weights != nil && m.Part+m.Stop+m.Target != "":
+	case m.Weights != nil && m.Part.text+m.Stop+m.Target != "":
 		err = errors.New(`"close_part", "own_stop" and "own_target" are for one position: send a "symbol" in place of "weights"`)
 	case m.Weights != nil:
 		s.Weights, err = ReadWeights(m.Weights)
@@ -220,8 +220,8 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 		err = errors.New(`want "weights", or a "symbol" with a "weight" or a "position"`)
 	case len(s.Symbol) > maxSignalName:
 		err = fmt.Errorf("symbol %.40q: want the name of an asset or a symbol", s.Symbol)
-	case m.Part != "":
-		s.Part, err = readPart(string(m.Part))
+	case m.Part.text != "", m.Part.present && positions[strings.ToLower(position)] != flat: // a missing share must not turn into an entry
+		s.Part, err = readPart(string(m.Part.text))
 	case m.hasOnlyPrices():
 	case weight != "" && position != "":
 		err = errors.New(`want either a "weight" or a "position", not both`)

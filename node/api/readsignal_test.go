@@ -26,6 +26,16 @@ var signalMessages = []struct{ name, message, want string }{
 		"strategy_info":{"market_position":"long","market_position_size":"2"},"order":{"amount":"2"}}`, `{` + noon + `,"symbol":"BTCUSDT","position":"long"}`},
 	{"id and amount are ignored", `{"id":"Long","action":"sell","instrument":"BTCUSDT","marketPosition":"flat","amount":"1","timestamp":"2026-03-01T12:00:00Z"}`,
 		`{` + noon + `,"symbol":"BTCUSDT","weight":"0"}`},
+	{"part", `{` + noon + `,"symbol":"BTC","position":"long","action":"sell","close_part":"50%"}`, `{` + noon + `,"symbol":"BTC","close_part":"0.5"}`},
+	{"prices", `{` + noon + `,"symbol":"BTC","position":"long","own_stop":95000.5,"own_target":"110000"}`, `{` + noon + `,"symbol":"BTC","position":"long","own_stop":"95000.5","own_target":"110000"}`},
+	{"only a stop", `{` + noon + `,"symbol":"BTC","own_stop":1.5e-05,"own_target":null}`, `{` + noon + `,"symbol":"BTC","own_stop":"0.000015"}`},
+	{"exit without a price", `{` + noon + `,"symbol":"BTC","position":"flat","own_stop":"NaN"}`, `{` + noon + `,"symbol":"BTC","weight":"0"}`},
+	{"whole part", `{` + noon + `,"symbol":"BTC","close_part":1}`, "above 0 and below 1"},
+	{"empty part", `{` + noon + `,"symbol":"BTC","position":"long","close_part":""}`, "above 0 and below 1"},
+	{"stop in percent", `{` + noon + `,"symbol":"BTC","position":"long","own_stop":"2%"}`, "not a percentage"},
+	{"target of 0", `{` + noon + `,"symbol":"BTC","position":"long","own_target":0}`, "a price above 0"},
+	{"bare buy with a stop", `{` + noon + `,"symbol":"BTC","action":"buy","own_stop":9}`, "do not say what to hold"},
+	{"weights with a stop", `{` + noon + `,"weights":{"BTC":1},"own_stop":9}`, "for one position"},
 	{"microseconds", `{"time":1772366400000000,"weights":{}}`, `{` + noon + `,"weights":{}}`},
 	{"enter_long", `{"action":"ENTER_LONG","instrument":"BTC-USDT",` + noon + `}`, `{` + noon + `,"symbol":"BTC-USDT","position":"long"}`},
 	{"exit_long", `{"action":"exit_long","instrument":"BTC-USDT",` + noon + `}`, `{` + noon + `,"symbol":"BTC-USDT","weight":"0"}`},
@@ -144,12 +154,13 @@ func FuzzReadSignal(f *testing.F) {
 			return
 		}
 		forms := 0
-		for _, is := range []bool{s.Weights != nil, s.Weight != nil, s.Position == api.Long, s.Position == api.Short} {
+		for _, is := range []bool{s.Weights != nil, s.Weight != nil, s.Position == api.Long, s.Position == api.Short, s.Part.Sign() > 0} {
 			if is {
 				forms++
 			}
 		}
-		if forms != 1 || (s.Symbol == "") != (s.Weights != nil) || s.RequestID == "" && s.Time.IsZero() {
+		onlyPrices := forms == 0 && s.Stop.Add(s.Target).Sign() > 0
+		if forms != 1 && !onlyPrices || (s.Symbol == "") != (s.Weights != nil) || s.RequestID == "" && s.Time.IsZero() {
 			t.Fatalf("incomplete signal %+v", s)
 		}
 		for _, w := range s.Weights {

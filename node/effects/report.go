@@ -23,7 +23,7 @@ import (
 
 // report compares each book with what it would be without the commands.
 func (r *run) report(commands []replicated.Command) api.Effects {
-	all, restarted := api.Effects{Books: []api.Effect{}}, make(map[string]bool)
+	all, restarted := api.Effects{Books: append([]api.Effect{}, r.failed...)}, make(map[string]bool)
 	for _, b := range r.baskets {
 		name := b.after.Name()
 		restarted[name] = b.before != nil && !b.before.On() && b.after.On()

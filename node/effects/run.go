@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/node/api"
 	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -34,6 +35,7 @@ type run struct {
 	inputs  map[risk.BookKey]input // as the books know them
 	books   map[risk.BookKey]*book // those that the commands concern
 	baskets []basket               // those that they change
+	failed  []api.Effect           // see noteFailedSignals
 	full    []string               // the baskets without a free slot
 	retries bool                   // the log may allow purchases that it has refused
 	// reached has the names of the baskets and books that the commands affect. The forecast's prices can make other portfolios
@@ -96,7 +98,7 @@ func (r *run) play(ctx context.Context, commands []replicated.Command) (err erro
 			return err
 		}
 		if !acted {
-			return r.rereadBaskets(ctx)
+			return cmp.Or(r.rereadBaskets(ctx), r.noteFailedSignals(ctx, commands))
 		}
 	}
 	return fmt.Errorf("the strategies still trade after %d rounds", maxRounds)
@@ -150,6 +152,24 @@ func (r *run) rereadBaskets(ctx context.Context) (err error) {
 		}
 	}
 	return err
+}
+
+// noteFailedSignals records the signals that are accepted, but whose part or prices their book then finds impossible.
+func (r *run) noteFailedSignals(ctx context.Context, commands []replicated.Command) error {
+	for _, c := range commands {
+		if c.Signal == nil || !c.Signal.Controls() {
+			continue
+		}
+		name := c.Signal.Basket
+		record, _, err := r.fork.Signal(ctx, name, c.Signal.ID)
+		if err != nil {
+			return err
+		}
+		if r.reached[name] && (record.Fate == follow.Refused || record.Fate == follow.Expired) {
+			r.failed = append(r.failed, api.Effect{Book: name, Text: fmt.Sprintf("%s: the signal ends as %s: %s", name, record.Fate, record.Reason)})
+		}
+	}
+	return nil
 }
 
 // readInputs returns the inputs of the books in a scope.

@@ -2,6 +2,7 @@ package replicated_test
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -340,6 +341,34 @@ func TestStartWithALowerLeverageOpensNothing(t *testing.T) {
 		})
 		if task := l.basket().Books["A.P"].Task; (task.Side != "") != opens {
 			t.Errorf("leverage %s: the task is %+v, want an entry: %t", leverage, task, opens)
+		}
+	}
+}
+
+func TestPartsAndPricesAreCheckedAndNeedVersion11(t *testing.T) {
+	l := newWeightsLog(t)
+	for fields, valid := range map[string]bool{
+		`"symbol":"A","close_part":"0.5","keep":"2"`: true,
+		`"symbol":"A","own_target":"2"`:              true,
+		`"weights":{"A":"1"},"own_stop":"2"`:         true,
+		`"weights":{"A":"1"},"ignored":["stopLoss"]`: true,
+		`"weights":{"A":"1"},"ignored":["other"]`:    false,
+		`"weights":{"A":"1"},"close_part":"0.5"`:     false,
+		`"weights":{"A":"0"},"own_stop":"2"`:         false,
+		`"whole":true,"own_stop":"2"`:                false,
+		`"symbol":"A"`:                               false,
+		`"symbol":"a b","own_stop":"2"`:              false,
+		`"symbol":"A","own_stop":"-2"`:               false,
+		`"symbol":"A","own_stop":"2","keep":"2"`:     false,
+		`"symbol":"A","close_part":"1"`:              false,
+	} {
+		c := l.signal("a", "A", "1")
+		c.Signal.Weights = nil
+		if err := json.Unmarshal([]byte("{"+fields+"}"), c.Signal); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.Encode(); (err == nil) != valid || c.Version() != strategy.V11 {
+			t.Errorf("%s: %v and version %d, want valid: %t, and 11", fields, err, c.Version(), valid)
 		}
 	}
 }
