@@ -151,7 +151,7 @@ var signalControlCases = map[string]struct {
 	}},
 	"a stopped portfolio": {steps: steps{
 		coreGets(longWithStop), userSends("POST /baskets/core/stop", `{}`), coreGets(closesHalf), halfIsHeld,
-		userSends("POST /baskets/core/stop", `{"now":true}`), coreGets(`"own_stop":0.49`), coreHasTraded("1000 -500", "500 at 0.49"),
+		userSends("POST /baskets/core/stop-now", `{}`), coreGets(`"own_stop":0.49`), coreHasTraded("1000 -500", "500 at 0.49"),
 		corePosition("close", 0, `"keep":"250"`, http.StatusConflict),
 		userSends("POST /baskets/core/start", `{}`), timePasses(30 * time.Second), coreHasTraded("1000 -500", "500 at 0.49"),
 	}},
@@ -195,8 +195,9 @@ var signalControlCases = map[string]struct {
 
 func dryAlertSays(fields, pattern string) step {
 	return func(r *problemRun) {
-		var e api.Effects
-		r.must(json.Unmarshal(r.request("POST /dry-run/baskets/core/signals", alertOf(time.Now(), fields), http.StatusOK), &e))
+		var answer api.DryRun
+		r.must(json.Unmarshal(r.request("POST /dry-run/baskets/core/signals", alertOf(time.Now(), fields), http.StatusOK), &answer))
+		e := answer.Effects
 		r.t.Logf("dry run of %s: %q", fields, e.Lines())
 		if !regexp.MustCompile(pattern).MatchString(fmt.Sprint(e.Lines())) {
 			r.t.Errorf("want %s in the dry run of %s", pattern, fields)
@@ -229,7 +230,8 @@ func TestSignalsControlNothingDuringAnUpgrade(t *testing.T) {
 			return olderGossip{g}, err
 		}
 		r.dirs["n1"] = t.TempDir()
-		steps{nodeStarts("n1"), coreStarts}.run(r)
+		r.testCluster.start("n1") // with that environment
+		coreStarts(r)
 		for _, fields := range []string{longWithStop, closesHalf} {
 			if answer := r.request(coreSignals, alertOf(time.Now(), fields), http.StatusConflict); !strings.Contains(string(answer), "upgrade") {
 				t.Errorf("%s: %s, want advice to upgrade", fields, answer)

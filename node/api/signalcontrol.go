@@ -49,7 +49,7 @@ func readOwnPrice(field string, text scalar) (decimal.Decimal, error) {
 		return decimal.Zero, nil
 	}
 	price, err := human.ParseNumber(string(text))
-	if f, notNumber := strconv.ParseFloat(string(text), 64); err != nil && notNumber == nil && f > 0 && f < 1 { // such as 1.2345678901234567e-05
+	if f, notNumber := strconv.ParseFloat(string(text), 64); err != nil && notNumber == nil && f > 0 && f < 1 { // too many places
 		price, err = decimal.NewFromFloat(f).Truncate(exchange.MaxPlaces), nil
 	}
 	if err != nil || price.Sign() <= 0 {

@@ -94,7 +94,7 @@ func (bs *Baskets) store(ctx context.Context, c *replicated.SignalChange) (a api
 
 // sellPart sends a portfolio the signal that sells what one of its positions holds beyond keep.
 func (bs *Baskets) sellPart(ctx context.Context, p *strategy.Position, keep decimal.Decimal) error {
-	part, _ := p.Held.Sub(keep).QuoRem(p.Held, exchange.MaxPlaces)
+	part, _ := p.Held.Sub(keep).QuoRem(p.Held, exchange.UnitPlaces)
 	s := follow.Signal{ID: rand.Text(), Source: "position close", Symbol: p.Symbol, Part: part, Keep: keep}
 	a, err := bs.store(ctx, &replicated.SignalChange{Basket: p.Book, Received: bs.exchangeTime(), Signal: s})
 	if err == nil && a.Fate == follow.Outdated {

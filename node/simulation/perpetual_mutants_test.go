@@ -39,7 +39,7 @@ var futuresOwnerMutants = mutanttest.Mutants{
 	"futures: lower leverage loosens the stop": {{"strategy/perpetual.go", `p.MarginStop = p.Tighter(p.MarginStop, o.MarginStop)`,
 		"if !MUTANT || o.Leverage == p.Leverage {\n\t\tp.MarginStop = p.Tighter(p.MarginStop, o.MarginStop)\n\t}"}},
 	"futures: exit with a weight opens a position": {
-		{"node/api/signalaction.go", `if a.name == "" {`, `if a.name == "" || MUTANT {`},
+		{"node/api/signalaction.go", `if a.name == "" || s.keepsWeight() {`, `if a.name == "" || s.keepsWeight() || MUTANT {`},
 		{"node/api/signalaction.go", `if a.position == flat || a.position == Long && short || a.position == Short && long ||`,
 			`if !MUTANT && (a.position == flat || a.position == Long && short || a.position == Short && long) ||`},
 	},

@@ -166,7 +166,7 @@ func formatWeights(r follow.Record) string {
 		texts = append(texts, symbol+" "+human.Percent(r.Weights[symbol]))
 	}
 	if r.Part.Sign() > 0 {
-		texts = append(texts, r.Symbol+" close "+human.Percent(r.Part))
+		texts = append(texts, r.Symbol+" close "+human.Percent(r.Part.Round(4)))
 	} else if r.Symbol != "" {
 		texts = append(texts, r.Symbol)
 	}
