@@ -203,3 +203,18 @@ func TestIgnoredFieldsAreNamedAlwaysAndAdvisedDaily(t *testing.T) {
 		s.wait(12 * exchange.Hour)
 	}
 }
+
+func TestStopReachesTheNextPositionIfOneThatIsBeingSoldHasTakenIt(t *testing.T) {
+	s := startSingle(t, "AUSDT")
+	s.alert(`"position":"long"`)
+	s.settle()
+	s.alert(`"position":"flat"`)
+	sale := s.Members[s.symbol].Task
+	s.alert(`"position":"long","own_stop":9`)
+	s.carryOut(strategy.Task{Prices: s.Members[s.symbol].Task.Prices})
+	s.carryOut(sale)
+	s.wantShare("1")
+	if p := s.position; p.Number != 1 || !p.Stop.Equal(d("9")) {
+		t.Errorf("position %d has the stop %s, want position 1 with 9", p.Number, p.Stop)
+	}
+}
