@@ -1,0 +1,307 @@
+package formula
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Statement is a rule at the end of a script. Without a name, it is a call such as exits(…).
+type Statement struct {
+	Name  string
+	Value *Expr
+}
+
+// Fee is the commission of an order that translations assume.
+const Fee = 0.001
+
+// helpers are the definitions that a script gets if it uses their names.
+var helpers = []struct{ name, source string }{
+	{"fee", fmt.Sprint("fee = ", Fee, "  # of each order; freqtrade counts profits after fees")},
+	{"undefined", "undefined = close / 0"},
+	{"with_fees", "def with_fees(profit):\n    \"The price change that leaves a profit after fees.\"\n    return (1 + profit) * (1 + fee) / (1 - fee) - 1"},
+	{"per_candle", "def per_candle(x):\n    \"Repeats x for each of the script's own candles, as in a merged dataframe.\"\n    return x + 0 * close"},
+	{"ewm", "def ewm(x, alpha):\n    \"An exponential average in which the latest value has the weight alpha.\"\n" +
+		"    return scan(lambda previous, value: previous + alpha * (value - previous), x, start = x)"},
+}
+
+// reserved are the names that have a meaning in scripts.
+const reserved = `and as assert async await break class continue def del elif else except finally for from global if import in is lambda load
+	nonlocal not or pass raise return try while with yield True False None abs min max int fail round sum ta math param candles buy sell exits
+	where bars_since value_when crossed_above crossed_below hour weekday bar_index open high low close volume defined fill scan position plot
+	sell_short entry exit entry_price exit_price stop target trail size timeframe warmup decide fee undefined with_fees per_candle ewm`
+
+const (
+	width      = 110  // columns
+	repeatable = 30   // bytes of an expression that is repeated rather than named
+	longest    = 1500 // bytes of an expression without a name
+	maxParams  = 100  // of a script
+	maxKey     = 32   // bytes in the name of a parameter
+)
+
+type printer struct {
+	uses    map[*Expr]int
+	results map[*Expr][]*Expr // of calls that have several
+	names   map[*Expr]string
+	flat    map[*Expr]string // each expression on one line
+	taken   map[string]int   // how often each name was wanted
+	keys    map[string]int   // the same for the names of parameters
+}
+
+// Print returns the statements, after the parameters and variables that they need. It fixes parameters beyond a script's limit.
+func Print(statements []Statement) string {
+	p := &printer{map[*Expr]int{}, map[*Expr][]*Expr{}, map[*Expr]string{}, map[*Expr]string{}, map[string]int{}, map[string]int{}}
+	for name := range strings.FieldsSeq(reserved) {
+		p.taken[name] = 1
+	}
+	all := p.collect(statements)
+	var params, variables, rules strings.Builder
+	for _, e := range all {
+		if e.Kind == Parameter {
+			params.WriteString(p.parameter(e))
+		} else {
+			variables.WriteString(p.define(e))
+		}
+	}
+	for _, s := range statements {
+		rules.WriteString(p.assignment(s.Name, s.Value))
+	}
+	sections := slices.Concat([]string{params.String()}, helpersOf(all), []string{variables.String(), rules.String()})
+	return strings.TrimSpace(blankLines.ReplaceAllString(strings.Join(sections, "\n\n"), "\n\n")) + "\n"
+}
+
+var (
+	blankLines = regexp.MustCompile(`\n{3,}`)
+	separators = regexp.MustCompile(`[^A-Za-z0-9]+`)
+)
+
+// collect returns the needed expressions in the original's order, and counts their uses.
+func (p *printer) collect(statements []Statement) (all []*Expr) {
+	var roots []*Expr
+	for _, s := range statements {
+		roots = append(roots, s.Value)
+		p.uses[s.Value]++
+	}
+	Walk(func(e *Expr) {
+		all = append(all, e)
+		for _, arg := range e.Args {
+			p.uses[arg]++
+		}
+		if e.Kind == Result {
+			p.results[e.Args[0]] = append(p.results[e.Args[0]], e)
+		}
+	}, roots...)
+	slices.SortFunc(all, func(a, b *Expr) int { return a.id - b.id })
+	count := 0
+	for _, optimized := range []bool{true, false} {
+		for _, e := range all {
+			if e.Param != nil && !e.Param.Fixed && e.Param.Optimize == optimized {
+				count++
+				e.Param.Fixed = count > maxParams
+			}
+		}
+	}
+	return all
+}
+
+func helpersOf(all []*Expr) (sources []string) {
+	for _, h := range helpers {
+		if slices.ContainsFunc(all, func(e *Expr) bool {
+			return e.Text == h.name || h.name == "fee" && e.Text == "with_fees" || h.name == "undefined" && e.Kind == Missing
+		}) {
+			sources = append(sources, h.source)
+		}
+	}
+	return sources
+}
+
+// unique returns an identifier like a text that is not taken yet.
+func unique(text string, size int, taken map[string]int) string {
+	base := strings.Trim(separators.ReplaceAllString(text, "_"), "_")
+	if base == "" || base[0] <= '9' {
+		base = "x" + base
+	}
+	name := base[:min(len(base), size)]
+	for first := name; taken[name] > 0; {
+		taken[first]++
+		name = fmt.Sprintf("%.*s_%d", size-4, base, taken[first])
+	}
+	taken[name] = 1
+	return name
+}
+
+func (p *printer) name(e *Expr, otherwise string) string {
+	p.names[e] = unique(cmp.Or(e.name, otherwise), width/2, p.taken)
+	return p.names[e]
+}
+
+func (p *printer) parameter(e *Expr) string {
+	show := func(v float64) string {
+		switch text := numeral(v); {
+		case e.Condition:
+			return map[bool]string{true: "True", false: "False"}[v != 0]
+		case e.Whole || strings.ContainsAny(text, ".e"):
+			return text
+		default:
+			return text + ".0"
+		}
+	}
+	name, value := p.name(e, e.Param.Name), show(e.Value)
+	if e.Param.Fixed {
+		return fmt.Sprintf("%s = %s  # to change it, convert the strategy again\n", name, value)
+	}
+	if low, high := e.Param.Low, e.Param.High; !e.Condition { // freqtrade accepts a value outside the range
+		value += fmt.Sprintf(", low = %s, high = %s", show(min(low, high, e.Value)), show(max(low, high, e.Value)))
+	}
+	return fmt.Sprintf("%s = param(%q, %s)\n", name, unique(strings.ToLower(name), maxKey, p.keys), value)
+}
+
+// define returns the assignment of e, or "" if e is written where it is used.
+func (p *printer) define(e *Expr) string {
+	p.flat[e] = p.compose(e, p.inline)
+	size := len(p.flat[e])
+	var targets []string
+	switch {
+	case e.Kind == Missing:
+		return fmt.Sprintf("%s = undefined > 0  # TODO: translate this condition\n", p.name(e, fmt.Sprint("missing_line_", e.Value)))
+	case e.Results > 1:
+		targets = slices.Repeat([]string{"_"}, e.Results)
+		for _, r := range p.results[e] {
+			targets[int(r.Value)] = p.name(r, r.Text)
+		}
+		return p.assignment(strings.Join(targets, ", "), e)
+	case len(e.Args) == 0, e.Kind == Result, e.Kind == Item, e.Kind == Table, e.Text == "exits", e.Text == "sell_short":
+		return ""
+	case e.rank >= Strong, size > longest, p.uses[e] > 1 && (size > repeatable || e.rank > 0 && e.Kind != Member), e.rank > 0 && size > width/2:
+		name := unique(cmp.Or(e.name, genericName(e)), width/2, p.taken)
+		text := p.assignment(name, e)
+		p.names[e] = name
+		return text
+	}
+	return ""
+}
+
+func genericName(e *Expr) string {
+	if name, ok := strings.CutPrefix(e.Text, "ta."); ok {
+		return name
+	}
+	if e.Condition {
+		return "condition"
+	}
+	return "value"
+}
+
+func (p *printer) assignment(target string, e *Expr) string {
+	if target != "" {
+		target += " = "
+	}
+	text := target + p.wrapped(e, 0, "", len(target))
+	if strings.Contains(text, "\n") {
+		return "\n" + text + "\n\n"
+	}
+	return text + "\n"
+}
+
+// The precedences that the printer refers to.
+const (
+	precAnd     = 2
+	precNot     = 3
+	precSign    = 7
+	precPrimary = 8
+)
+
+var precedences = map[string]int{"or": 1, "and": precAnd, "not": precNot, "+": 5, "-": 5, "*": 6, "/": 6, "%": 6}
+
+func precedence(e *Expr) int {
+	const comparison = 4
+	switch {
+	case e.Kind != Operator:
+		return precPrimary
+	case e.Text == "-" && len(e.Args) == 1:
+		return precSign
+	}
+	return cmp.Or(precedences[e.Text], comparison)
+}
+
+// inline returns e on one line, for a place that needs at least a precedence.
+func (p *printer) inline(e *Expr, least int) string {
+	if p.names[e] == "" && precedence(e) < least {
+		return "(" + p.flat[e] + ")"
+	}
+	return cmp.Or(p.names[e], p.flat[e])
+}
+
+// compose returns e with the texts that show gives for its arguments.
+func (p *printer) compose(e *Expr, show func(e *Expr, least int) string) string {
+	join := func(args []*Expr, separator string, least int) string {
+		texts := make([]string, len(args))
+		for i, arg := range args {
+			texts[i] = show(arg, least)
+		}
+		return strings.Join(texts, separator)
+	}
+	switch level := precedence(e); {
+	case e.Kind == Call:
+		return e.Text + "(" + join(e.Args, ", ", 0) + ")"
+	case e.Kind == Table:
+		return "{" + join(e.Args, ", ", 0) + "}"
+	case e.Kind == Item:
+		return e.Text + show(e.Args[0], 0)
+	case e.Kind == Member && len(e.Args) == 1:
+		return show(e.Args[0], precPrimary) + "." + e.Text
+	case e.Kind == Member:
+		return show(e.Args[0], precPrimary) + "." + e.Text + "(" + join(e.Args[1:], ", ", 0) + ")"
+	case e.Kind != Operator:
+		return e.Text
+	case level <= precAnd:
+		return join(p.terms(e), " "+e.Text+" ", precNot)
+	case level == precNot:
+		return "not " + show(e.Args[0], precPrimary)
+	case level == precSign:
+		return "-" + show(e.Args[0], precPrimary)
+	default:
+		return show(e.Args[0], level) + " " + e.Text + " " + show(e.Args[1], level+1)
+	}
+}
+
+// terms returns the operands of a chain of "and" or of "or".
+func (p *printer) terms(e *Expr) (all []*Expr) {
+	for _, arg := range e.Args {
+		if arg.Text == e.Text && p.names[arg] == "" {
+			all = append(all, p.terms(arg)...)
+		} else {
+			all = append(all, arg)
+		}
+	}
+	return all
+}
+
+// wrapped is like inline, but uses several lines if e does not fit after a margin and some used columns.
+func (p *printer) wrapped(e *Expr, least int, margin string, used int) string {
+	if text := p.inline(e, least); len(margin)+used+len(text) <= width || p.names[e] != "" || len(margin) > width/2 {
+		return text
+	}
+	inner := margin + "    "
+	lines := func(args []*Expr, separator string, least int) string {
+		texts := make([]string, len(args))
+		for i, arg := range args {
+			texts[i] = inner + p.wrapped(arg, least, inner, len(separator))
+		}
+		return "\n" + strings.Join(texts, separator+"\n")
+	}
+	switch {
+	case precedence(e) <= precAnd:
+		return "(" + lines(p.terms(e), " "+e.Text, precNot) + "\n" + margin + ")"
+	case e.Kind == Call:
+		return e.Text + "(" + lines(e.Args, ",", 0) + ",\n" + margin + ")"
+	case e.Kind == Table:
+		return "{" + lines(e.Args, ",", 0) + ",\n" + margin + "}"
+	}
+	text := p.compose(e, func(arg *Expr, least int) string { return p.wrapped(arg, least, margin, used+len(e.Text)) })
+	if precedence(e) < least {
+		return "(" + text + ")"
+	}
+	return text
+}

@@ -1,0 +1,269 @@
+// Package symbolic finds the formulas that a freqtrade strategy computes. It evaluates the syntax tree with formulas in place of
+// prices. It has no access to files, the network or Python's modules, and its steps are bounded.
+//
+// Three rules keep it from guessing:
+//
+//   - What it does not understand becomes an Unknown, and so does everything that is computed from it or may be changed by it.
+//     That matters only if it reaches an order: most strategies compute indicators that they never use.
+//   - If a condition is not constant, both branches are evaluated. Variables and results then choose by that condition, and objects
+//     that a branch changes become unknown.
+//   - What one call from freqtrade stores is unknown to all others; see Machine.Run.
+package symbolic
+
+import (
+	"fmt"
+	"slices"
+
+	"hedgehog/strategy/freqtrade/formula"
+	"hedgehog/strategy/freqtrade/python"
+)
+
+// Limits of an evaluation.
+const (
+	maxSteps    = 3_000_000
+	maxFormulas = 200_000
+	maxDepth    = 3000 // nested expressions and blocks, through all calls
+	maxCalls    = 40   // nested calls
+	maxItems    = 5000 // of a list, and bytes of a computed string
+)
+
+// Finding is a part of a strategy that is not translated, or that behaves differently.
+type Finding struct {
+	Line   int    // in the original; 0 if it has none
+	Text   string // what it is, as a sentence
+	Advice string // what to do, as a sentence; may be empty
+	Blocks bool   // it affects orders, so the script is only a draft
+}
+
+// Machine evaluates one file.
+type Machine struct {
+	*formula.Builder
+	Findings []Finding // those that apply whether or not a value is used
+	Classes  []*Class  // of the file, in their order
+
+	library  *scope
+	current  *activation
+	provider *provider
+
+	steps, depth int
+	refusals     int // number of unknowns so far
+	trying       int // number of open try blocks
+	clock        int // counts the mutable objects; each has the time of its birth
+	doubt        doubt
+
+	runStart int      // the clock when Run began; 0 outside of it
+	forget   []func() // make what this run has stored unknown
+	stored   map[place]bool
+	callback bool // the dataframe ends with the present candle
+}
+
+// doubt describes code that may or may not run. It makes the objects unknown that it changes, unless it has created them.
+type doubt struct {
+	since int // the clock when it began
+	why   *Unknown
+}
+
+// place is an element of a container, or all of it.
+type place struct{ container, key Value }
+
+// Evaluate evaluates the top level of a file and calls use. It returns a *python.Error if they exceed a limit.
+func Evaluate(file []*python.Node, use func(*Machine) error) (err error) {
+	m := &Machine{stored: make(map[place]bool)}
+	m.Builder = formula.NewBuilder(func() { m.spend(1) })
+	defer func() {
+		switch reason := recover().(type) {
+		case nil:
+		case *python.Error:
+			err = reason
+		default:
+			panic(reason)
+		}
+	}()
+	m.library = m.module(libraryTree(), true)
+	m.Classes = nil
+	m.module(file, false)
+	return use(m)
+}
+
+func (m *Machine) module(body []*python.Node, library bool) *scope {
+	s := &scope{vars: map[string]Value{"__name__": "strategy"}, library: library}
+	m.current = &activation{scope: s, guard: m.Bool(true)}
+	m.block(body)
+	return s
+}
+
+func (m *Machine) spend(steps int) {
+	if m.steps += steps; m.steps > maxSteps || m.Builder != nil && m.Size() > maxFormulas || m.depth > maxDepth {
+		panic(&python.Error{Line: m.Line, Text: "the strategy is too complex to convert: remove the parts that you do not use"})
+	}
+}
+
+func (m *Machine) birth() int {
+	m.clock++
+	return m.clock
+}
+
+// Run evaluates one call from freqtrade. Afterwards, whatever it has stored in older objects is unknown, since a script has no such
+// state. Earlier runs may have read the former values, so callers repeat all runs until Stored no longer grows.
+func (m *Machine) Run(call func()) {
+	m.runStart = m.birth()
+	call()
+	for _, forget := range m.forget {
+		forget()
+	}
+	m.runStart, m.forget = 0, nil
+}
+
+// Stored returns the number of places in which the strategy keeps state.
+func (m *Machine) Stored() int { return len(m.stored) }
+
+// changed must follow each change of a mutable object. lose makes the changed place unknown.
+func (m *Machine) changed(p place, born int, lose func(*Unknown)) {
+	if born < m.doubt.since {
+		lose(m.doubt.why)
+	}
+	if born < m.runStart {
+		why := m.state()
+		m.stored[p], m.forget = true, append(m.forget, func() { lose(why) })
+	}
+}
+
+func (m *Machine) state() *Unknown {
+	return m.unknown("Compute it from the candles with scan, or keep it in m.memory of a function decide.", "This keeps a value from one call to the next.")
+}
+
+// Unknown is a value that could not be translated.
+type Unknown struct {
+	Reasons []Finding
+
+	views   []Value // the objects that a change of this value may change
+	spoiled int     // the clock when that last happened
+	foreign bool    // calling it may act on the bot or the outside world
+}
+
+// Common advice.
+const (
+	byHand    = "Write this part by hand."
+	useScan   = "Rewrite it with scan, which gives each candle the previous result."
+	lookAhead = "It looks ahead, so its backtests cannot be repeated live. Use only the present and earlier candles."
+	noAccess  = "A script sees only candles and its own position. Remove this part, or replace it with a constant."
+)
+
+func (m *Machine) unknown(advice, format string, args ...any) *Unknown {
+	m.refusals++
+	return &Unknown{Reasons: []Finding{{Line: m.Line, Text: fmt.Sprintf(format, args...), Advice: advice, Blocks: true}}}
+}
+
+func (m *Machine) unsupported(format string, args ...any) *Unknown {
+	return m.unknown(byHand, "The converter cannot translate %.120s.", fmt.Sprintf(format, args...))
+}
+
+// broken is the value of an expression that raises an exception in Python. That ends a callback even if the value is not used.
+func (m *Machine) broken(format string, args ...any) *Unknown {
+	u := m.unknown("This fails in freqtrade too. Correct the original.", format, args...)
+	if m.callback && m.trying == 0 && m.current.guard.Cause == nil {
+		m.Report(u)
+	}
+	return u
+}
+
+// Report adds the reasons of an unknown to the findings.
+func (m *Machine) Report(u *Unknown) { m.Findings = append(m.Findings, u.Reasons...) }
+
+func (m *Machine) note(text, advice string) {
+	m.Findings = append(m.Findings, Finding{Line: m.Line, Text: text, Advice: advice})
+}
+
+// attempt returns the result of f. Like Python's own operations, those of the machine fail deep within their arguments: they panic
+// with an *Unknown, which becomes the result.
+func attempt(f func() Value) (v Value) {
+	defer func() {
+		switch reason := recover().(type) {
+		case nil:
+		case *Unknown:
+			v = reason
+		default:
+			panic(reason)
+		}
+	}()
+	return f()
+}
+
+// unknownAmong returns an unknown with the reasons of all values, or nil if they are known.
+func unknownAmong(values ...Value) (all *Unknown) {
+	const mostReasons = 30
+	for _, v := range values {
+		u, ok := resolved(v).(*Unknown)
+		if !ok {
+			continue
+		}
+		if all == nil {
+			all = &Unknown{Reasons: slices.Clip(u.Reasons)}
+			continue
+		}
+		for _, reason := range u.Reasons {
+			if len(all.Reasons) < mostReasons && !slices.Contains(all.Reasons, reason) {
+				all.Reasons = append(all.Reasons, reason)
+			}
+		}
+	}
+	return all
+}
+
+// need ends the attempt unless all values are known.
+func need(values ...Value) {
+	if u := unknownAmong(values...); u != nil {
+		panic(u)
+	}
+}
+
+// viewOf returns u as a value that may share its contents with others.
+func (u *Unknown) viewOf(values ...Value) *Unknown {
+	return &Unknown{Reasons: u.Reasons, foreign: u.foreign, views: slices.DeleteFunc(values, func(v Value) bool {
+		other, ok := v.(*Unknown)
+		return ok && len(other.views) == 0 || isPlain(v) || is[*formula.Expr](v)
+	})}
+}
+
+// spoil makes the contents of an object unknown.
+func (m *Machine) spoil(v Value, why *Unknown) {
+	m.birth()
+	m.spoilParts(v, why)
+}
+
+func (m *Machine) spoilParts(v Value, why *Unknown) {
+	m.spend(1)
+	var parts []Value
+	switch v := v.(type) {
+	case *Unknown:
+		if v.spoiled != m.clock { // views can share their parts
+			parts, v.spoiled = v.views, m.clock
+		}
+	case *choice:
+		for _, c := range v.cases {
+			parts = append(parts, c.Value)
+		}
+	case *locator:
+		parts = []Value{v.of}
+	case *Frame:
+		parts = []Value{v.columns}
+	case *Object:
+		parts = []Value{v.attrs}
+	case *column:
+		m.update(v, why.viewOf())
+	case *list:
+		v.lost = why.viewOf()
+		m.changedList(v)
+	case *Dict:
+		for _, key := range v.keys {
+			if !is[*Unknown](v.values[key]) {
+				m.put(v, key, why.viewOf())
+			}
+		}
+		v.rest = why.viewOf()
+		m.changed(place{container: v}, v.born, func(*Unknown) {})
+	}
+	for _, part := range parts {
+		m.spoilParts(part, why)
+	}
+}
