@@ -182,7 +182,7 @@ func (t *translation) customStoploss(s *side, price, profit *formula.Expr) *form
 		}
 	}
 	t.note(method, method+" is evaluated at each close and at each new high within a candle (each new low for a short position).", "")
-	return loss.Suggest(method, formula.Final)
+	return loss.Suggest(strings.TrimPrefix(s.name+"_"+method, "long_"), formula.Final)
 }
 
 // checkProtections reports the protections. Hedgehog has similar ones, but none that count in the same way.

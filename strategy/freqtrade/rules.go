@@ -42,10 +42,8 @@ func (t *translation) rules() (statements []formula.Statement) {
 		t.note("can_short", "Without can_short and futures, short signals only prevent long entries, as in freqtrade.", "")
 	}
 	t.readLeverage(sides)
-	sides = slices.DeleteFunc(sides, func(s *side) bool { return s == short && (s.enters.Is(false) || s.enters == long.enters) })
-	if t.result.Short = len(sides) > 1; !t.result.Short && long.enters.Is(false) && t.result.Signals {
-		t.block(t.strategy.Method("populate_entry_trend", "populate_buy_trend"), "The strategy never enters.", "Check its conditions and parameters.")
-	}
+	sides = slices.DeleteFunc(sides, func(s *side) bool { return s == short && s.enters.Is(false) })
+	t.result.Short = len(sides) > 1
 	roi := t.readROI()
 	for i, s := range sides {
 		opposite := []*side{short, long}[i]
@@ -53,6 +51,9 @@ func (t *translation) rules() (statements []formula.Statement) {
 		t.findEntries(s, opposite, frame)
 		t.findExits(s, frame)
 		t.checkCallbacks(s)
+	}
+	if !slices.ContainsFunc(slices.Concat(long.entries, short.entries), func(r rule) bool { return !r.when.Is(false) }) {
+		t.block(t.strategy.Method("populate_entry_trend", "populate_buy_trend"), "The strategy never enters.", "Check its conditions, and that it sets the column enter_long.")
 	}
 	settings := slices.Concat(t.stops(), t.takeProfit(roi, sides))
 	statements = t.statements(long)

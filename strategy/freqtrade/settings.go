@@ -135,7 +135,7 @@ func (t *translation) checkMethods() {
 			t.block(name, name+" is not translated.", "Write a function decide, in which buy(…, leg = 1) adds to a position.")
 		case name == "custom_roi" && t.enabled("use_custom_roi"):
 			t.block(name, name+" is not translated.", "Set target, or add a condition to exit.")
-		case name == "adjust_trade_position", name == "custom_roi", name == "custom_stoploss" && !t.enabled("use_custom_stoploss"):
+		case name == "adjust_trade_position", name == "custom_roi", name == "custom_stoploss" && t.has(name) && !t.enabled("use_custom_stoploss"):
 			t.note(name, name+" is left out, since the strategy does not switch it on.", "")
 		case name == "ignore_buying_expired_candle_after" && t.enabled(name):
 			t.note(name, name+" is left out: an entry is valid until the next candle closes.", "")

@@ -178,7 +178,7 @@ func (b *Builder) Arithmetic(op string, x, y *Expr) *Expr {
 		e.Text, e.Args = "-", e.Args[1:]
 	case op == "min" || op == "max":
 		e.Kind = Call
-	case (op == "/" || op == "%") && !y.Positive && (y.Series || y.Value == 0):
+	case (op == "/" || op == "%") && !y.Positive && !y.Position && (y.Series || y.Value == 0): // in a callback, Python would fail
 		e.Gaps = Rarely
 		e.Caveat = "A division by zero is undefined in a script, where pandas can yield infinity, and indicators skip such a value."
 	}

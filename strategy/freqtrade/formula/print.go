@@ -174,7 +174,7 @@ func (p *printer) define(e *Expr) string {
 		return p.assignment(strings.Join(targets, ", "), e)
 	case len(e.Args) == 0, e.Kind == Result, e.Kind == Item, e.Kind == Table, e.Text == "exits", e.Text == "sell_short":
 		return ""
-	case e.rank >= Strong, size > longest, p.uses[e] > 1 && (size > repeatable || e.rank > 0 && e.Kind != Member), e.rank > 0 && size > width/2:
+	case e.rank >= Strong, size > longest, p.uses[e] > 1 && (size > repeatable && e.Series || size > width || e.rank > 0 && e.Kind != Member), e.rank > 0 && size > width/2:
 		name := unique(cmp.Or(e.name, genericName(e)), width/2, p.taken)
 		text := p.assignment(name, e)
 		p.names[e] = name
@@ -186,6 +186,9 @@ func (p *printer) define(e *Expr) string {
 func genericName(e *Expr) string {
 	if name, ok := strings.CutPrefix(e.Text, "ta."); ok {
 		return name
+	}
+	if e.Text == "shift" || e.Text == "per_candle" {
+		return cmp.Or(e.Args[0].name, genericName(e.Args[0])) + "_" + e.Text
 	}
 	if e.Condition {
 		return "condition"

@@ -14,7 +14,9 @@ func (m *Machine) bind(name string, v Value) {
 	if m.current.calls == 1 && len(name) > 1 {
 		rank = formula.Strong
 	}
-	m.suggest(v, name, rank)
+	if !m.callback || m.current.guard.Is(true) { // otherwise the name is for the value after the branches
+		m.suggest(v, name, rank)
+	}
 }
 
 func (m *Machine) suggest(v Value, name string, rank formula.Rank) {

@@ -54,9 +54,8 @@ func (m *Machine) choose(condition *formula.Expr, x, y Value) Value {
 	for n := len(cases); n > 2 && cases[n-2].Value == cases[n-1].Value; n-- {
 		cases = slices.Delete(cases, n-2, n-1)
 	}
-	const mostCases = 300
-	if len(cases) > mostCases {
-		return m.unsupported("a value with more than %d cases", mostCases).viewOf(x, y)
+	if len(cases) > maxCases {
+		return m.unsupported("a value with more than %d cases", maxCases).viewOf(x, y)
 	}
 	return &choice{cases}
 }
@@ -95,9 +94,8 @@ func (m *Machine) Truth(v Value) *formula.Expr {
 		return m.Bool(len(v.keys) > 0)
 	case *Object, *provider, *function, *label, sketch, marker:
 		return m.Bool(true)
-	case *Unknown:
-		m.spend(len(v.Reasons))
-		return m.Make(formula.Expr{Kind: formula.Missing, Text: fmt.Sprint(v.Reasons), Value: float64(v.Reasons[0].Line),
+	case *Unknown: // each is a formula of its own: two conditions that are unknown for the same reason need not be equal
+		return m.Make(formula.Expr{Kind: formula.Missing, Text: fmt.Sprint("missing ", m.birth()), Value: float64(v.Reasons[0].Line),
 			Cause: v.viewOf(), Condition: true, Series: true})
 	default:
 		return m.Truth(m.mismatch(v, "a condition"))

@@ -381,7 +381,8 @@ class freqtrade:
     def timeframe_to_seconds(timeframe): return _minutes(timeframe) * 60
 
     def stoploss_from_open(open_relative_stop, current_profit, is_short=False, leverage=1):
-        return max((current_profit - open_relative_stop) / (1 + (-current_profit if is_short else current_profit) / leverage), 0)
+        change = current_profit / leverage
+        return max((current_profit - open_relative_stop) / (1 - change if is_short else 1 + change), 0)
 
     def stoploss_from_absolute(stop_rate, current_rate, is_short=False, leverage=1):
         return numpy.clip(stop_rate / current_rate - 1 if is_short else 1 - stop_rate / current_rate, 0, 1) * leverage

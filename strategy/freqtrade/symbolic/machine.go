@@ -20,10 +20,11 @@ import (
 
 // Limits of an evaluation.
 const (
-	maxSteps    = 3_000_000
+	maxSteps    = 8_000_000
 	maxFormulas = 200_000
 	maxDepth    = 3000 // nested expressions and blocks, through all calls
 	maxCalls    = 40   // nested calls
+	maxCases    = 300  // of a choice
 	maxItems    = 5000 // of a list, and bytes of a computed string
 )
 
@@ -137,7 +138,6 @@ type Unknown struct {
 	Reasons []Finding
 
 	views   []Value // the objects that a change of this value may change
-	spoiled int     // the clock when that last happened
 	foreign bool    // calling it may act on the bot or the outside world
 }
 
@@ -227,43 +227,55 @@ func (u *Unknown) viewOf(values ...Value) *Unknown {
 
 // spoil makes the contents of an object unknown.
 func (m *Machine) spoil(v Value, why *Unknown) {
-	m.birth()
-	m.spoilParts(v, why)
+	why = why.viewOf()
+	for _, container := range m.containers(v) {
+		switch c := container.(type) {
+		case *column:
+			m.update(c, why)
+		case *list:
+			c.lost = why
+			m.changedList(c)
+		case *Dict:
+			m.spend(len(c.keys) / 8)
+			for _, key := range c.keys {
+				if !is[*Unknown](c.values[key]) {
+					m.put(c, key, why)
+				}
+			}
+			c.rest = why
+			m.changed(place{container: c}, c.born, func(*Unknown) {})
+		}
+	}
 }
 
-func (m *Machine) spoilParts(v Value, why *Unknown) {
-	m.spend(1)
-	var parts []Value
-	switch v := v.(type) {
-	case *Unknown:
-		if v.spoiled != m.clock { // views can share their parts
-			parts, v.spoiled = v.views, m.clock
+// containers returns the columns, lists and dictionaries that a change of v may change, unless they are unknown already.
+func (m *Machine) containers(v Value) (all []Value) {
+	seen := make(map[Value]bool)
+	for queue := []Value{v}; len(queue) > 0; queue = queue[1:] {
+		m.spend(1)
+		if seen[queue[0]] {
+			continue
 		}
-	case *choice:
-		for _, c := range v.cases {
-			parts = append(parts, c.Value)
-		}
-	case *locator:
-		parts = []Value{v.of}
-	case *Frame:
-		parts = []Value{v.columns}
-	case *Object:
-		parts = []Value{v.attrs}
-	case *column:
-		m.update(v, why.viewOf())
-	case *list:
-		v.lost = why.viewOf()
-		m.changedList(v)
-	case *Dict:
-		for _, key := range v.keys {
-			if !is[*Unknown](v.values[key]) {
-				m.put(v, key, why.viewOf())
+		seen[queue[0]] = true
+		switch next := resolved(queue[0]).(type) {
+		case *Unknown:
+			queue = append(queue, next.views...)
+		case *choice:
+			for _, c := range next.cases {
+				queue = append(queue, c.Value)
 			}
+		case *locator:
+			queue = append(queue, next.of)
+		case *Frame:
+			queue = append(queue, next.columns)
+		case *Object:
+			queue = append(queue, next.attrs)
+		case *column, *list, *Dict:
+			all = append(all, next)
 		}
-		v.rest = why.viewOf()
-		m.changed(place{container: v}, v.born, func(*Unknown) {})
 	}
-	for _, part := range parts {
-		m.spoilParts(part, why)
+	if u, ok := v.(*Unknown); ok { // loops make long chains of views
+		u.views = all
 	}
+	return all
 }

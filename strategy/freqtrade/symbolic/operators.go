@@ -47,6 +47,8 @@ func (m *Machine) binary(op string, x, y Value) Value {
 	need(x, y)
 	_, compares := formula.Holds(op, 0, 0)
 	switch {
+	case len(m.Cases(x))*len(m.Cases(y)) > maxCases:
+		return m.unsupported("a value with more than %d cases", maxCases)
 	case is[*choice](x):
 		return m.Map(x, func(x Value) Value { return m.binary(op, x, y) })
 	case is[*choice](y):
