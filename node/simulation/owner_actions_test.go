@@ -165,7 +165,7 @@ func (r *ownerRun) apply(s *ownStrategy, c change) {
 		r.judge.rebalance(books)
 	}
 	for n, weight := range c.weights {
-		settles = append(settles, r.judge.begin(books[n:n+1], func(i *intent) { mean(i); start(i); i.weight = weight }))
+		settles = append(settles, r.judge.begin(books[n:n+1], func(i *intent) { mean(i); start(i); i.weight, i.sold = weight, 0 }))
 	}
 	warnings, effects, repeated, err := r.sendSettings(s, c, trading)
 	if mayStart {
@@ -413,15 +413,22 @@ func drawPurchase(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 
 // buy places a manual order at a factor times the price, or else at the market.
 func (r *ownerRun) buy(s *ownStrategy, factor float64) {
+	_, _ = r.buyWith(s, factor, nil, nil) // the judge has the outcome
+}
+
+// buyWith is buy with further fields.
+func (r *ownerRun) buyWith(s *ownStrategy, factor float64, more fields, answer any) (repeated bool, err error) {
 	books := r.judge.booksOf(s)
 	order := fields{"symbol": books[0].market.name, "side": "BUY", "spend": "500", "request_id": r.requestID()}
+	maps.Copy(order, more)
 	if price, _ := r.judge.price(books[0].market.name); factor > 0 {
 		order["price"] = fmt.Sprintf("%.2f", factor*price)
 	}
 	r.judge.restart(books)
 	settle := r.judge.begin(books, func(i *intent) { i.status, i.budget = running, 1 })
-	_, err := r.send(http.MethodPost, "/orders", order, nil)
+	repeated, err = r.send(http.MethodPost, "/orders", order, answer)
 	settle(err == nil, true) // a refused order can have started the book
+	return repeated, err
 }
 
 func drawSale(d *dice, s *ownStrategy) (string, func(*ownerRun)) {

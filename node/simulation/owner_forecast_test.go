@@ -417,7 +417,9 @@ func (j *judge) mayHaveTarget(b *ownBook, is bookState, price float64) bool {
 		return near(price, is.target)
 	}
 	return price == 0 && b.market.switchedOff || anyIntent(b.inForce(j.now), func(i *intent) bool {
-		return slices.ContainsFunc(l.bases, func(base float64) bool { return near(price, l.takeProfit(i, base, 0)) })
+		return slices.ContainsFunc(l.given.values(targetField, 0), func(own float64) bool {
+			return slices.ContainsFunc(l.bases, func(base float64) bool { return near(price, l.takeProfit(i, base, own)) })
+		})
 	})
 }
 

@@ -106,6 +106,8 @@ func drawHistory(seed uint64) history {
 	switch paper := d.oneIn(6); {
 	case onFutures():
 		h.protocol = binanceFutures
+	case *control:
+		h.protocol, h.bnb = protocol, protocol == binanceSpot && d.oneIn(5)
 	case paper:
 		h.protocol = paperOKX
 	case d.oneIn(2):
@@ -126,7 +128,7 @@ func drawHistory(seed uint64) history {
 	}
 	if *patient {
 		d.drawPatiently()
-		return h.numbered()
+		return d.finish(seed)
 	}
 	for i := range kinds { // each owner has habits
 		kinds[i].weight *= pick(d, 1, 1, 1, 4)
@@ -173,10 +175,15 @@ func drawHistory(seed uint64) history {
 			h.actions = append(h.actions, later...)
 		}
 	}
-	return h.numbered()
+	return d.finish(seed)
 }
 
-func (h history) numbered() history {
+// finish adds the actions of -control, and numbers all.
+func (d *dice) finish(seed uint64) history {
+	if *control {
+		d.drawControl(seed)
+	}
+	h := *d.history
 	for n := range h.actions {
 		h.actions[n].number = n
 	}

@@ -21,6 +21,7 @@ type intent struct {
 	leverage int     // of a perpetual
 	pauses   bool    // it buys nothing after an exit, for longer than any history
 	weight   float64 // of a portfolio's symbol; negative for a short position
+	sold     float64 // the share of that weight that was sold as parts
 	drifts   bool    // the portfolio rebalances by itself
 	halt     string  // the level, as in the API
 	// reinvests adds the strategy's realized profit beyond from to the budget.
@@ -30,6 +31,15 @@ type intent struct {
 	// budgetLimit is the risk limit for all books together, or 0.
 	budgetLimit float64
 	limited     bool // there is a risk limit, which can cancel buy orders
+}
+
+// take applies a change. Another weight ends the effect of parts.
+func (i *intent) take(mean func(*intent)) {
+	before := i.weight
+	mean(i)
+	if i.weight != before {
+		i.sold = 0
+	}
 }
 
 type bookStatus int
@@ -169,7 +179,7 @@ func (s *intents) inForce(now time.Duration) []intent {
 func (s *intents) begin(mean func(*intent)) (settle func(accepted, repeated bool, known time.Duration)) {
 	var sent []*passingIntent
 	for _, i := range s.settled {
-		mean(&i)
+		i.take(mean)
 		sent = append(sent, &passingIntent{i, forever})
 	}
 	s.passing, s.changed = append(s.passing, sent...), forever
@@ -198,7 +208,7 @@ func (s *intents) change(mean func(*intent), certain bool, known time.Duration) 
 		} else {
 			add(i)
 		}
-		mean(&i)
+		i.take(mean)
 		add(i)
 	}
 }

@@ -66,6 +66,8 @@ type ownBook struct {
 	// mayHaveEnded is set if an exit may have kept previous from reopening. A later command then opens a position with its own exits.
 	mayHaveEnded bool
 
+	requests []*priceRequest
+
 	ceiling *ceiling      // nil unless the owner has asked for less than its position has
 	raised  time.Duration // when the owner has last asked for more
 
@@ -112,7 +114,8 @@ type judge struct {
 	active    time.Duration    // when something has last happened
 	broken    checkertest.Rule // the first one, or ""
 	violation string
-	waiting   bool // the last look has found something that is not decided yet
+	counted   []checkertest.Rule // see count
+	waiting   bool               // the last look has found something that is not decided yet
 
 	comparison *comparison   // nil unless the effects of a command may be going on
 	restsFrom  time.Duration // when the books are at rest, unless something else happens
@@ -171,6 +174,7 @@ func (j *judge) look() {
 					j.checkStopOrders(b, n, all)
 					j.checkTargetOrders(b, n, all)
 					j.checkPrices(b, n, all)
+					j.checkFormerOrders(b, n, all)
 				}
 			}
 		}
@@ -206,7 +210,8 @@ func (j *judge) advance() {
 			if l.sign*m.markShift < 0 {
 				l.allowExit(all, now, m.price*(1+m.markShift))
 			}
-			if b.changed == forever && unseen && l.opened[1] < m.moved { // the command can overtake the trade
+			sending := b.changed == forever || len(b.requests) > 0 && b.requests[len(b.requests)-1].until == forever
+			if sending && unseen && l.opened[1] < m.moved { // the command can overtake the trade
 				l.allowExit(all, now, m.former)
 			}
 			// A node can take some seconds to close a candle.
@@ -301,6 +306,9 @@ func (j *judge) delayOrders(d time.Duration) {
 		j.disturbedUntil, j.calmUntil = max(j.disturbedUntil, j.now+d+failoverBound), 0
 		j.faultUntil = max(j.faultUntil, j.now+d+failoverBound)
 		for _, b := range j.books {
+			for _, l := range b.lots {
+				l.given.prolong(j.known())
+			}
 			for _, p := range b.passing {
 				p.until = max(p.until, j.known())
 			}
@@ -424,25 +432,27 @@ func (j *judge) ordered(b *ownBook, id trader.OrderID, e sim.JournalEntry) {
 	if b.ordered = j.now; b.abandonedFrom != 0 && id.Leg == 0 && id.Attempt == 1 && slices.Contains(b.abandoned, id.Lot) {
 		b.abandonedFrom = j.now - 1 // it opens the lot again, so it has noticed
 	}
-	j.checkPurchase(b, false)
+	j.checkPurchase(b, b.lots[id.Lot], false)
 }
 
 func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quantity float64) {
 	l, isNew, all := b.lots[id.Lot], b.lots[id.Lot] == nil, b.inForce(j.now)
 	if isNew {
-		l = &lot{position: id.Number, sign: 1, perpetual: e.Leverage > 0, opened: [2]time.Duration{j.now, j.now}}
+		l = &lot{position: id.Number, sign: 1, perpetual: e.Leverage > 0, opened: [2]time.Duration{j.now, j.now}, given: ownPrices{}}
 		l.leverage, l.stopLeverage = float64(e.Leverage), float64(e.Leverage)
 		if b.lots[id.Lot] = l; e.Side == exchange.Sell {
 			l.sign = -1
 		}
 	}
 	l.filled = j.now
+	l.parts.add(j.now, quantity)
 	l.add(all, id.Leg, quantity, e.Price.InexactFloat64())
 	if b.strategy.hasScript() && id.Leg == 1 {
 		l.ownTarget, l.mayOwnTarget = bidTarget, bidTarget
 	}
 	if before := b.emptied; isNew && before != nil && before.position == id.Number {
 		l.best, l.mayTrail, l.mayExit, l.opened[0] = l.tighter(l.best, before.best), before.mayTrail, before.mayExit, before.opened[0]
+		l.given.inherit(before.given, false)
 	}
 	if certain, closed := b.closed[id.Number]; isNew && closed {
 		if l.closed, l.mayExit, l.mayExitAt = true, true, j.now; certain {
@@ -453,7 +463,8 @@ func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quant
 		l.reopen(b.previous, b.reopens)
 	}
 	b.previous, b.reopens, b.market.soldFor = nil, false, false
-	j.checkPurchase(b, true)
+	j.carryPrices(b, id, isNew)
+	j.checkPurchase(b, l, true)
 	j.checkCeiling(b, e)
 }
 
@@ -463,7 +474,7 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 		return // dust
 	}
 	l.filled = j.now
-	byExit := id.Leg > strategy.MaxLeg
+	byExit := id.Leg > strategy.MaxLeg && id.Leg != strategy.PartLeg
 	j.checkReason(b, l, id.Leg, e)
 	l.gained += l.sign * (e.Price.InexactFloat64() - l.average) * e.Quantity.InexactFloat64()
 	if l.held -= e.Quantity.InexactFloat64(); l.held*b.market.price >= dustValue {

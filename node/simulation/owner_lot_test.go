@@ -23,7 +23,10 @@ type lot struct {
 	ownStop                 float64
 	mayOwnStop              float64
 	ownTarget, mayOwnTarget float64
-	offerSold               float64 // by its script's limit order
+	offerSold               float64   // by its script's limit order
+	bought                  float64   // by all its purchases
+	given                   ownPrices // by the owner; they replace the four prices above
+	parts                   parts
 
 	// bases are the average prices from which its exits may count now, and pastBases all that they have counted from.
 	bases, pastBases []float64
@@ -40,6 +43,7 @@ type lot struct {
 	broken, uncovered    timer         // since when its script has failed, and the exchange has lacked its stop
 	unoffered            timer         // since when the exchange has lacked its take-profit
 	repriced             timer         // since when a limit sale has had another price than the owner's, without a take-profit there
+	outdated             timer         // since when it has had an order that the owner has taken back
 	due                  timer         // since when it has had to be sold
 	dueFor               string
 	excused, stopCounted bool
@@ -97,6 +101,7 @@ func (l *lot) trailingStop(i *intent, best float64, started bool) float64 {
 // distance by which the trailing stop may be behind.
 func (l *lot) requiredStops(all []intent, lag float64) (stopLoss, stop float64) {
 	first := true
+	own, _ := l.ownStops()
 	looser := func(a, b float64) float64 {
 		if first || b == 0 || a != 0 && l.sign*b < l.sign*a {
 			return b
@@ -106,16 +111,16 @@ func (l *lot) requiredStops(all []intent, lag float64) (stopLoss, stop float64) 
 	for _, i := range all {
 		trailing := l.worse(l.trailingStop(&i, l.trailed, l.mustTrail), lag*i.exit("trailing_stop"))
 		for _, base := range l.bases {
-			loss := l.stopLoss(&i, base, l.ownStop)
+			loss := l.stopLoss(&i, base, own)
 			stopLoss, stop, first = looser(stopLoss, loss), looser(stop, l.tighter(loss, trailing)), false
 		}
 	}
 	return stopLoss, stop
 }
 
-// takeProfit returns the target for one meaning and one base, or 0. Only a long position has its own.
+// takeProfit returns the target for one meaning and one base, or 0.
 func (l *lot) takeProfit(i *intent, base, own float64) float64 {
-	if profit := i.exit("take_profit"); profit > 0 && (own == 0 || l.worse(base, -profit) < own) {
+	if profit := i.exit("take_profit"); profit > 0 && (own == 0 || l.sign*l.worse(base, -profit) < l.sign*own) {
 		return l.worse(base, -profit)
 	}
 	return own
@@ -123,8 +128,9 @@ func (l *lot) takeProfit(i *intent, base, own float64) float64 {
 
 // requiredTarget returns the highest target that the owner may mean for a long position, or 0 if that may be none.
 func (l *lot) requiredTarget(all []intent) (highest float64) {
+	own, _ := l.ownTargets()
 	for _, i := range all {
-		target := l.takeProfit(&i, l.average, l.ownTarget)
+		target := l.takeProfit(&i, l.average, own)
 		if target == 0 {
 			return 0
 		}
@@ -135,17 +141,20 @@ func (l *lot) requiredTarget(all []intent) (highest float64) {
 
 // mayTakeProfit reports whether a long position may have a target at a price or below it.
 func (l *lot) mayTakeProfit(all []intent, price float64) bool {
+	_, own := l.ownTargets()
 	return anyIntent(all, func(i *intent) bool {
-		target := l.takeProfit(i, l.average, l.mayOwnTarget)
+		target := l.takeProfit(i, l.average, own)
 		return target > 0 && l.beyond(target, price, -slack)
 	})
 }
 
 // exitApplies reports whether an exit of one meaning sells at a price: certainly with a margin of slack, and possibly with -slack.
 func (l *lot) exitApplies(i *intent, now time.Duration, price, base, margin float64) bool {
-	own, target, best, started, opened := l.ownStop, l.ownTarget, l.trailed, l.mustTrail, l.opened[1]+2*time.Second
+	own, mayStop := l.ownStops()
+	target, mayTarget := l.ownTargets()
+	best, started, opened := l.trailed, l.mustTrail, l.opened[1]+2*time.Second
 	if margin < 0 {
-		own, target, best, started, opened = l.mayOwnStop, l.mayOwnTarget, l.best, l.mayTrail, l.opened[0]-2*time.Second
+		own, target, best, started, opened = mayStop, mayTarget, l.best, l.mayTrail, l.opened[0]-2*time.Second
 	}
 	target, age := l.takeProfit(i, base, target), time.Duration(i.exit("max_age"))*time.Second
 	return i.sellsAll() || l.beyond(price, l.stopLoss(i, base, own), margin) ||
@@ -155,6 +164,7 @@ func (l *lot) exitApplies(i *intent, now time.Duration, price, base, margin floa
 
 // follow takes the present price. watched reports whether a node has certainly seen it.
 func (l *lot) follow(all []intent, now time.Duration, price float64, watched bool) {
+	l.given.remove(func(p ownPrice) bool { return p.until <= now })
 	l.best = l.tighter(l.best, price)
 	reached := func(i *intent, best, base, margin float64) bool {
 		from := i.exit("trailing_from")
@@ -194,7 +204,7 @@ func (l *lot) mustExit(all []intent, now time.Duration, price float64) bool {
 // add takes a purchase. Highs before it count for a trailing stop only if they have started it.
 func (l *lot) add(all []intent, leg int, quantity, price float64) {
 	l.average = (l.held*l.average + quantity*price) / (l.held + quantity)
-	l.held += quantity
+	l.held, l.bought = l.held+quantity, l.bought+quantity
 	l.uncovered, l.unoffered = 0, 0 // its exits wait for further fills
 	l.bases, l.pastBases = []float64{l.average}, append(l.pastBases, l.average)
 	waits := func(i *intent) bool { return i.exit("trailing_stop") > 0 && i.exit("trailing_from") > 0 }
@@ -232,6 +242,7 @@ func (l *lot) reopen(previous *lot, certain bool) {
 		}
 		l.mayOwnStop = l.tighter(previous.mayOwnStop, l.tighter(own, inherited))
 	}
+	l.given.inherit(previous.given, certain)
 	l.stopLeverage = min(l.leverage, previous.stopLeverage)
 	l.pastBases, l.bases = append(l.pastBases, previous.pastBases...), append(l.bases, previous.bases...)
 	if certain {

@@ -68,6 +68,9 @@ func (j *judge) rebalance(books []*ownBook) {
 	j.observe(func() {
 		for _, b := range books {
 			b.weighted, b.rebalancing = j.known(), j.known()+actBound
+			if l := b.lots[0]; l != nil && b.strategy.kind == portfolio {
+				l.parts.keep = 0 // the new target replaces a part that is still due
+			}
 		}
 	})
 }

@@ -64,7 +64,9 @@ func (j *judge) forgetAsked() {
 		case o.Quantity.Mul(o.Price).InexactFloat64() < dustValue:
 			return true
 		case o.Side == exchange.Sell:
-			return l == nil || !manual && anyIntent(all, func(i *intent) bool { return i.status != stopped })
+			return l == nil || j.yieldsToPart(o, l) || !manual && anyIntent(all, func(i *intent) bool { return i.status != stopped })
+		case l != nil && l.parts.asked != 0 && o.since <= l.parts.known:
+			return true
 		default:
 			return !manual || anyIntent(all, func(i *intent) bool { return i.status != running || i.halt != "" || i.limited })
 		}
@@ -77,7 +79,7 @@ func (j *judge) checkMissing() {
 	for _, o := range j.missing {
 		b := o.book
 		switch {
-		case j.now <= max(o.since, j.disturbedUntil, j.unansweredUntil)+actBound:
+		case j.now <= max(o.since, j.disturbedUntil, j.unansweredUntil)+b.lots[o.id.Lot].returnBound():
 			j.waiting = true
 		case j.stands(0, "order refused", b.market.name), j.stands(0, "CRITICAL", b.market.name):
 			j.exempt(ordersStay, "alert")
@@ -138,7 +140,7 @@ func (j *judge) checkTargetOrders(b *ownBook, number int, all []intent) {
 	lacking := l.unoffered.track(j.now, target > 0 && !l.perpetual && !l.mayExit && j.now >= j.disturbedUntil && !rests)
 	switch {
 	case l.unoffered == 0:
-	case lacking <= actBound:
+	case lacking <= l.returnBound():
 		j.waiting = true
 	case j.stands(0, "order refused", m.name), j.stands(0, "CRITICAL", m.name):
 		j.exempt(shownRests, "alert")

@@ -111,7 +111,7 @@ func (j *judge) checkSale(b *ownBook, number int, all []intent) {
 		l.becomeDue(decided-20*time.Second, "its script sells")
 		l.closing = 0
 	}
-	if j.hasAlert(fmt.Sprintf("Solved: not sold %s, %s/%d ", m.name, b.strategy.name, l.position)) {
+	if j.solvedUnsold(l, fmt.Sprintf("Solved: not sold %s, %s/%d ", m.name, b.strategy.name, l.position)) {
 		j.violate(figuresTrue, "the sale of lot %d of %s is reported as solved, and it holds %.3f", number, b, l.held)
 	}
 	since, why := time.Duration(l.due), l.dueFor
@@ -120,6 +120,9 @@ func (j *judge) checkSale(b *ownBook, number int, all []intent) {
 	}
 	if l.broken.track(j.now, everyIntent(all, func(i *intent) bool { return i.script.isBroken() && i.status != stopped })); since == 0 {
 		since, why = time.Duration(l.broken), "its script cannot decide"
+	}
+	if since == 0 && l.owesPart(m.price) {
+		since, why = l.parts.due, "a part has been due"
 	}
 	j.waiting = j.waiting || l.exit != 0 && l.due == 0 || l.closing != 0
 	switch {
@@ -196,7 +199,8 @@ func (j *judge) loosens(books []*ownBook, asked, change func(*intent)) (loosens 
 			for _, l := range b.lots {
 				from, _ := l.requiredStops([]intent{wanted}, 0)
 				to, _ := l.requiredStops([]intent{after}, 0)
-				loosens = loosens || from > 0 && !l.mayExit && !l.mayPlan && l.mayOwnStop == l.ownStop && (to == 0 || l.beyond(to, from, slack))
+				must, may := l.ownStops()
+				loosens = loosens || from > 0 && !l.mayExit && !l.mayPlan && must == may && (to == 0 || l.beyond(to, from, slack))
 			}
 		}
 	})
@@ -213,8 +217,8 @@ func (j *judge) checkWarned(warnings []string) {
 	})
 }
 
-// checkPurchase applies boughtAsAsked to a buy order or its fill.
-func (j *judge) checkPurchase(b *ownBook, filled bool) {
+// checkPurchase applies boughtAsAsked to a buy order or its fill. position is nil if it holds nothing yet.
+func (j *judge) checkPurchase(b *ownBook, position *lot, filled bool) {
 	if filled && j.now < j.disturbedUntil+commandLag {
 		j.exempt(boughtAsAsked, "a fault may have kept the order from being cancelled")
 		return
@@ -248,6 +252,10 @@ func (j *judge) checkPurchase(b *ownBook, filled bool) {
 		forbidden = "it is stopped or halted"
 	case s.kind == portfolio && !anyIntent(all, func(i *intent) bool { return i.weight != 0 }):
 		forbidden = "its weight is 0"
+	case position != nil && !b.market.untracked && position.parts.forbidPurchase(j.now):
+		forbidden = "the owner has sold a part of that position"
+	case sized && everyIntent(all, func(i *intent) bool { return j.buysPartBack(b, i) }):
+		forbidden = "the owner has sold that share of its weight"
 	case b.pausedSince != 0 && j.now > b.pausedSince:
 		forbidden = "it pauses after an exit or a loss"
 	case b.abandonedFrom != 0 && j.now > max(b.abandonedFrom, j.disturbedUntil+actBound):
@@ -285,8 +293,13 @@ func (j *judge) checkReason(b *ownBook, l *lot, leg int, e *sim.JournalEntry) {
 		if !l.mayExit { // the book closes the rest
 			l.mayExit, l.mayExitAt = true, j.now
 		}
-	case leg > strategy.MaxLeg:
+	case leg == strategy.PartLeg && s.kind != portfolio:
+		justified = j.sellPart(b, l, e.Quantity.InexactFloat64())
+	case leg > strategy.MaxLeg && leg != strategy.PartLeg:
 		justified = l.mayExit
+		j.countOwnExit(l, e.Price.InexactFloat64())
+	case s.kind == portfolio && j.sellPart(b, l, e.Quantity.InexactFloat64()):
+		justified = true
 	case s.kind == portfolio:
 		justified = j.now < max(b.rebalancing, j.disturbedUntil+outcomeWait) || anyIntent(b.inForce(j.now), func(i *intent) bool { return i.drifts || i.weight == 0 })
 	case s.hasScript() && leg == 1:

@@ -54,7 +54,7 @@ func runOwner(t *testing.T, seed uint64, verbose io.Writer) result {
 	for _, a := range h.actions {
 		numbers = append(numbers, fmt.Sprint(a.number))
 	}
-	r.replay = fmt.Sprintf("-owner -patient=%t -protocol %s -seed %d -keep %s", *patient, protocol, seed, strings.Join(numbers, ","))
+	r.replay = fmt.Sprintf("-owner -patient=%t -control=%t -protocol %s -seed %d -keep %s", *patient, *control, protocol, seed, strings.Join(numbers, ","))
 	if len(r.violations) > 0 {
 		r.violations = append(r.violations[:1], h.describe()...)
 	}
@@ -217,7 +217,7 @@ func TestEveryRouteThatChangesTradingIsAnActionOfTheOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	known := slices.Clone(routesWithoutTrading)
-	for _, k := range actionKinds() {
+	for _, k := range slices.Concat(actionKinds(), controlKinds()) {
 		known = append(known, k.routes...)
 	}
 	for _, route := range forecastRoutes {

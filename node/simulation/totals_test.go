@@ -90,6 +90,8 @@ func expectedRules() []checkertest.Rule {
 	switch {
 	case *owner && *patient:
 		return []checkertest.Rule{forecastHolds, forecastHolds + " (orders in flight)", concernsComplete, dryRunIsDry}
+	case *owner && *control:
+		return controlCounts
 	case *owner && onFutures():
 		withoutLimitOrders := slices.DeleteFunc(slices.Clone(ownerRules), func(r checkertest.Rule) bool { return r == ordersStay })
 		return append(withoutLimitOrders, lessIsLess, stopFirst, stopEnds, passedExits, entersListed, askedLeverage, "profit")
