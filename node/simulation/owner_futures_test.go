@@ -193,7 +193,7 @@ type ceiling struct {
 // stake returns the margin that a book is meant to use. It is negative for a portfolio's short position.
 func (b *ownBook) stake(i *intent) float64 {
 	if b.strategy.kind == portfolio {
-		return i.weight * i.budget
+		return i.weight * (1 - i.sold) * i.budget
 	}
 	return i.budget
 }
@@ -203,7 +203,7 @@ func (j *judge) setCeiling(b *ownBook, mean func(*intent)) {
 	var less, more, exits bool
 	for _, before := range b.settled {
 		after := before
-		mean(&after)
+		after.take(mean)
 		from, to := b.stake(&before), b.stake(&after)
 		less = less || math.Abs(to) < math.Abs(from) || after.leverage < before.leverage
 		more = more || math.Abs(to) > math.Abs(from) || after.leverage > before.leverage || from*to <= 0

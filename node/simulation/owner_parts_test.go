@@ -70,9 +70,6 @@ func (j *judge) checkRefused(b *ownBook, err error, what string) {
 func (j *judge) askPart(b *ownBook, number int, seen, share float64) (answered func(accepted, repeated bool)) {
 	// A portfolio that is still trading takes the share of another quantity than the owner sees.
 	exact := b.strategy.kind != portfolio || j.isCalm(b)
-	if !exact {
-		j.rebalance([]*ownBook{b})
-	}
 	j.observe(func() {
 		l := b.lots[number]
 		if l == nil {
@@ -99,6 +96,10 @@ func (j *judge) askPart(b *ownBook, number int, seen, share float64) (answered f
 			})
 		}
 	})
+	if answered != nil && !exact {
+		j.rebalance([]*ownBook{b})
+		j.observe(func() { b.change(soldShare(share), false, 0) })
+	}
 	return answered
 }
 
@@ -109,7 +110,11 @@ func (j *judge) forbidPurchases(b *ownBook, l *lot, share float64) {
 		return
 	}
 	b.rebalancing = 0
-	b.change(func(i *intent) { i.sold = 1 - (1-i.sold)*(1-share) }, true, j.known())
+	b.change(soldShare(share), true, j.known())
+}
+
+func soldShare(share float64) func(*intent) {
+	return func(i *intent) { i.sold = 1 - (1-i.sold)*(1-share) }
 }
 
 // add takes a purchase. One that overtakes a request may be sold with its part, and need not be.
