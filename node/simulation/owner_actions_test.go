@@ -334,8 +334,12 @@ func (r *ownerRun) stopBasket(s *ownStrategy, how string) {
 	default:
 		r.command(books, func(i *intent) { i.status = min(i.status, finishing) }, http.MethodPost, path+"/stop", nil, nil)
 	}
-	if how == "remove" {
-		r.command(books, (*intent).remove, http.MethodDelete, path, nil, nil)
+	if how == "remove" && r.command(books, (*intent).remove, http.MethodDelete, path, nil, nil) && s.kind == portfolio {
+		r.judge.observe(func() {
+			for _, b := range books {
+				b.cash = 0 // a new portfolio of that name begins with its budget
+			}
+		})
 	}
 }
 

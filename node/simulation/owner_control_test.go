@@ -148,6 +148,9 @@ func drawPartBesideOffers(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 
 func drawTinyPart(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	n, what := d.IntN(100), pick(d, "sell", "keep")
+	if d.history.perpetuals() { // the exchange closes any rest
+		what = "sell"
+	}
 	return fmt.Sprintf("%s less than the minimum order of a position of %s", what, s.name), func(r *ownerRun) {
 		r.pass(quietTime + time.Second)
 		b, p := r.heldPosition(s, n)
@@ -156,7 +159,9 @@ func drawTinyPart(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		}
 		keep := map[string]float64{"sell": p.Held.InexactFloat64() - belowMinimum, "keep": belowMinimum}[what]
 		_, err := r.send(http.MethodPost, "/positions/close", requestFor(p, fields{"keep": fmt.Sprintf("%.8f", keep)}), nil)
-		r.judge.checkRefused(b, err, "a part or a rest below the minimum order")
+		if what == "keep" || p.Sold.IsZero() { // otherwise it can count as a repetition, which sells nothing either
+			r.judge.checkRefused(b, err, "a part or a rest below the minimum order")
+		}
 	}
 }
 

@@ -67,6 +67,7 @@ type ownBook struct {
 	mayHaveEnded bool
 
 	requests []*priceRequest
+	shares   []float64 // of the parts that a portfolio has got while it may have been trading
 
 	ceiling *ceiling      // nil unless the owner has asked for less than its position has
 	raised  time.Duration // when the owner has last asked for more

@@ -98,7 +98,10 @@ func (j *judge) askPart(b *ownBook, number int, seen, share float64) (answered f
 	})
 	if answered != nil && !exact {
 		j.rebalance([]*ownBook{b})
-		j.observe(func() { b.change(soldShare(share), false, 0) })
+		j.observe(func() {
+			b.change(soldShare(share), false, 0)
+			b.shares = append(b.shares, share)
+		})
 	}
 	return answered
 }
@@ -134,12 +137,20 @@ func (l *lot) owesPart(price float64) bool {
 	return l.parts.keep > 0 && (l.held-l.parts.keep)*price >= dustValue
 }
 
-// sellPart takes a sale, and reports whether the owner has asked for it as a part.
+// sellPart takes the fill of a part, and reports whether the owner has asked for it.
 func (j *judge) sellPart(b *ownBook, l *lot, quantity float64) bool {
-	if l.parts.asked == 0 || (quantity-l.parts.maySell)*b.market.price >= dustValue {
-		return false
+	j.countPart(b)
+	within := func(asked float64) bool { return (quantity-asked)*b.market.price < dustValue }
+	asked := l.parts.asked != 0 && within(l.parts.maySell)
+	l.parts.maySell = max(0, l.parts.maySell-quantity)
+	slices.Sort(b.shares)
+	if at := slices.IndexFunc(b.shares, func(share float64) bool { return within(share * l.held) }); at >= 0 && !asked {
+		b.shares, asked = slices.Delete(b.shares, at, at+1), true
 	}
-	l.parts.maySell -= quantity
+	return asked
+}
+
+func (j *judge) countPart(b *ownBook) {
 	j.count(soldPart)
 	if b.strategy.kind == portfolio {
 		j.count(portfolioPart)
@@ -147,7 +158,6 @@ func (j *judge) sellPart(b *ownBook, l *lot, quantity float64) bool {
 	if everyIntent(b.settled, func(i *intent) bool { return i.status == stopped }) {
 		j.count(stoppedPart)
 	}
-	return true
 }
 
 // solvedUnsold reports whether an alert that starts with text calls a position's sale solved, and cannot mean a part that was sold.

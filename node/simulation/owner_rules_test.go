@@ -13,6 +13,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/checkertest"
 	"hedgehog/strategy"
+	"hedgehog/strategy/follow"
 )
 
 // The seven rules. None of them names a command.
@@ -293,13 +294,11 @@ func (j *judge) checkReason(b *ownBook, l *lot, leg int, e *sim.JournalEntry) {
 		if !l.mayExit { // the book closes the rest
 			l.mayExit, l.mayExitAt = true, j.now
 		}
-	case leg == strategy.PartLeg && s.kind != portfolio:
+	case leg == strategy.PartLeg, leg == follow.PartLeg && s.kind == portfolio:
 		justified = j.sellPart(b, l, e.Quantity.InexactFloat64())
-	case leg > strategy.MaxLeg && leg != strategy.PartLeg:
+	case leg > strategy.MaxLeg:
 		justified = l.mayExit
 		j.countOwnExit(l, e.Price.InexactFloat64())
-	case s.kind == portfolio && j.sellPart(b, l, e.Quantity.InexactFloat64()):
-		justified = true
 	case s.kind == portfolio:
 		justified = j.now < max(b.rebalancing, j.disturbedUntil+outcomeWait) || anyIntent(b.inForce(j.now), func(i *intent) bool { return i.drifts || i.weight == 0 })
 	case s.hasScript() && leg == 1:

@@ -142,6 +142,27 @@ func TestClusterThatShutsDownNamesAMissingStopOrder(t *testing.T) {
 	}
 }
 
+func TestFollowerAnswersWithThePositionThatItHasChanged(t *testing.T) {
+	useProtocol(t, binanceSpot)
+	s := &ownStrategy{kind: manualOrders, name: "manual", symbols: []int{0}}
+	h := history{faults: true, strategies: []*ownStrategy{s}, actions: []action{{routes: []string{"POST /orders"}, do: func(r *ownerRun) {
+		r.buy(s, 0)
+		r.insist(http.MethodPost, "/cluster/pin", fields{"symbols": r.symbols[:1], "node": "n3"}, nil)
+		r.pass(5 * time.Second)
+		_, p := r.heldPosition(s, 0)
+		for stop := 80; stop < 100; stop++ {
+			var answer api.Position
+			r.insist(http.MethodPost, "/positions/exits", requestFor(p, fields{stopField: fmt.Sprint(stop)}), &answer)
+			if answer.StopPrice.InexactFloat64() != float64(stop) {
+				t.Errorf("the answer has the stop %s, want %d", answer.StopPrice, stop)
+			}
+		}
+	}}}}
+	if failure := runWorld(t, 1, nil, h.run).failure(); failure != "" {
+		t.Error(failure)
+	}
+}
+
 // TestKnownHistoriesBreakNoRule has histories that once did, in both protocols.
 func TestKnownHistoriesBreakNoRule(t *testing.T) {
 	naive := &ownStrategy{kind: builtIn, name: "naive", base: "naive", symbols: []int{0}}
