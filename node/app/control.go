@@ -3,7 +3,6 @@ package app
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 
 	"hedgehog/exchange"
@@ -102,12 +101,19 @@ func (m *Manual) changeHere(
 	if err != nil {
 		return api.Position{}, err
 	}
-	if err := doWithPrice(ctx, t, change); err != nil {
+	var changed *strategy.Position // taken from the book, since a follower stores a step only some time after its commit
+	err = doWithPrice(ctx, t, func(b *trader.Book, now exchange.Micros) error {
+		err := change(b, now)
+		if present := t.Position(p.Number); present != nil {
+			changed = present.Clone()
+		}
+		return err
+	})
+	if err != nil {
 		return api.Position{}, fmt.Errorf("%s position %d: %w: %w", verb, p.Number, replicated.ErrConflict, err)
 	}
-	changed, ok, err := m.db.Position(ctx, p.Symbol, p.Book, p.Number)
-	if err != nil || !ok {
-		return api.Position{}, errors.Join(err, member.ErrNotReady)
+	if changed == nil {
+		return api.Position{}, member.ErrNotReady
 	}
 	return api.Position{Position: *changed}, nil
 }

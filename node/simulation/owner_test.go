@@ -147,7 +147,8 @@ func TestFollowerAnswersWithThePositionThatItHasChanged(t *testing.T) {
 	s := &ownStrategy{kind: manualOrders, name: "manual", symbols: []int{0}}
 	h := history{faults: true, strategies: []*ownStrategy{s}, actions: []action{{routes: []string{"POST /orders"}, do: func(r *ownerRun) {
 		r.buy(s, 0)
-		r.insist(http.MethodPost, "/cluster/pin", fields{"symbols": r.symbols[:1], "node": "n3"}, nil)
+		r.insist(http.MethodPost, "/cluster/pin", fields{"symbols": r.symbols[:1], "node": "n1"}, nil)
+		r.insist(http.MethodPost, "/cluster/transfer-leader", fields{"node": "n2"}, nil)
 		r.pass(5 * time.Second)
 		_, p := r.heldPosition(s, 0)
 		for stop := 80; stop < 100; stop++ {
