@@ -1,0 +1,88 @@
+package config
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+)
+
+// parse decodes an object in freqtrade's JSON, which allows comments and trailing commas. Errors never quote the text.
+func parse(text []byte) (map[string]any, error) {
+	var object map[string]any
+	err := json.Unmarshal(standardize(text), &object)
+	if e, ok := errors.AsType[*json.SyntaxError](err); ok {
+		return nil, fmt.Errorf("line %d is not valid JSON", 1+bytes.Count(text[:max(e.Offset-1, 0)], []byte("\n")))
+	}
+	if err != nil || object == nil {
+		return nil, errors.New("want a JSON object, such as freqtrade's config.json")
+	}
+	return object, nil
+}
+
+// standardize returns a copy of text with spaces in place of comments and trailing commas.
+func standardize(text []byte) []byte {
+	text = bytes.Clone(text)
+	last := 0 // the latest byte that is neither space nor comment
+	for at := 0; at < len(text); at++ {
+		n := commentLength(text[at:])
+		copy(text[at:], bytes.Repeat([]byte(" "), n))
+		switch text[at] {
+		case ' ', '\t', '\r', '\n':
+			continue
+		case '/': // neither JSON nor a comment
+			return text
+		case '"':
+			for at++; at < len(text) && text[at] != '"'; at++ {
+				if text[at] == '\\' {
+					at++
+				}
+			}
+		case '}', ']':
+			if text[last] == ',' {
+				text[last] = ' '
+			}
+		}
+		last = at
+	}
+	return text
+}
+
+// commentLength returns the length of the complete comment with which text begins, or 0.
+func commentLength(text []byte) int {
+	if bytes.HasPrefix(text, []byte("//")) {
+		line, _, _ := bytes.Cut(text, []byte("\n"))
+		return len(line)
+	}
+	if rest, ok := bytes.CutPrefix(text, []byte("/*")); ok {
+		if end := bytes.Index(rest, []byte("*/")); end >= 0 {
+			return end + len("/**/")
+		}
+	}
+	return 0
+}
+
+// merge copies the values of from into an object. It merges objects key by key, and replaces all other values.
+func merge(into, from map[string]any) {
+	for key, value := range from {
+		old, wasObject := into[key].(map[string]any)
+		if object, ok := value.(map[string]any); ok && wasObject {
+			merge(old, object)
+		} else {
+			into[key] = value
+		}
+	}
+}
+
+// decode fills a struct from an object. An error names the field, but not its value.
+func decode(object map[string]any, into any) error {
+	text, err := json.Marshal(object)
+	if err != nil {
+		return err
+	}
+	err = json.Unmarshal(text, into)
+	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		return fmt.Errorf("%s has a value of the wrong type", e.Field)
+	}
+	return err
+}
