@@ -27,6 +27,9 @@ type ScriptCheck struct {
 	Printed output.Log `json:"printed"` // what it has printed meanwhile, up to 20 lines
 	// The exits that it declares with the parameters of the request. Missing if it declares none, or has an error.
 	Exits *strategy.ScriptExits `json:"exits,omitempty"`
+	// If the source is a freqtrade strategy, the script that "hedgehog strategy convert" makes of it. The findings then say what
+	// it lacks, and how it differs.
+	Converted string `json:"converted,omitempty"`
 }
 
 // Example is a script to begin with: GET /scripts/examples.

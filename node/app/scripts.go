@@ -11,6 +11,7 @@ import (
 	"hedgehog/node/backtests"
 	"hedgehog/node/worker"
 	"hedgehog/strategy"
+	"hedgehog/strategy/freqtrade"
 	"hedgehog/strategy/script"
 	"hedgehog/strategy/script/examples"
 )
@@ -22,6 +23,9 @@ const draftName = "draft"
 func (rs *Research) CheckScript(ctx context.Context, draft api.Draft) (api.ScriptCheck, error) {
 	s := strategy.Script{Name: draftName, Source: draft.Source}
 	if err := s.Validate(); err != nil {
+		if freqtrade.Recognize([]byte(s.Source)) {
+			err = fmt.Errorf("%w; convert a larger freqtrade strategy with hedgehog strategy convert FILE", err)
+		}
 		return api.ScriptCheck{}, invalid("%v", err)
 	}
 	found, err := backtests.Check(ctx, rs.workers, s, draft.Params)

@@ -22,6 +22,7 @@ import (
 	"hedgehog/node/worker"
 	"hedgehog/strategy"
 	"hedgehog/strategy/script"
+	"hedgehog/strategy/script/foreign"
 	"hedgehog/strategy/script/output"
 )
 
@@ -51,6 +52,9 @@ func Check(ctx context.Context, pool *worker.Pool, s strategy.Script, params str
 }
 
 func runCheck(ctx context.Context, _ worker.Env[struct{}], t checkTask) (api.ScriptCheck, error) {
+	if findings, converted := foreign.Review(t.Script.Source); findings != nil {
+		return api.ScriptCheck{Findings: findings, Converted: converted, Params: []strategy.Param{}, Printed: *output.NewLog(0)}, nil
+	}
 	r, err := check.Run(ctx, t.Script, script.OpenLocal)
 	found := api.ScriptCheck{
 		Findings: r.Findings(), Summary: r.Script.Summary, Params: append([]strategy.Param{}, r.Script.Params...), Orders: r.Result.Orders, Printed: *r.Log,

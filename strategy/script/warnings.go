@@ -40,6 +40,12 @@ func SetsStops(s strategy.Script) (found bool) {
 	return found
 }
 
+// Parses reports whether source has the syntax of a script.
+func Parses(source string) bool {
+	_, err := options.Parse("", source, 0)
+	return err == nil
+}
+
 // BuysAtMarket reports whether the text of a script rules out limit buy orders.
 func BuysAtMarket(s strategy.Script) bool {
 	tree, err := options.Parse(s.Name, s.Source, 0)

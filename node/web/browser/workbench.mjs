@@ -82,6 +82,30 @@ await run([
     },
   ],
   [
+    "a pasted freqtrade strategy is converted with one click",
+    async () => {
+      await editor.click();
+      await page.keyboard.insertText(`from freqtrade.strategy import IStrategy
+class Dip(IStrategy):
+    timeframe = "1m"
+    stoploss = -0.07
+    def populate_indicators(self, dataframe, metadata):
+        return dataframe
+    def populate_entry_trend(self, dataframe, metadata):
+        dataframe.loc[dataframe["close"] < dataframe["open"], "enter_long"] = 1
+        return dataframe
+    def populate_exit_trend(self, dataframe, metadata):
+        return dataframe
+`);
+      await button("Convert from freqtrade").click();
+      await editor.getByText("close < open").waitFor();
+      await page.getByText("No errors").waitFor();
+      await editor.click();
+      await page.keyboard.press("Control+a");
+      await page.keyboard.press("Delete");
+    },
+  ],
+  [
     "an error is shown at its line, and completion corrects it",
     async () => {
       await editor.click();

@@ -57,6 +57,13 @@ function Verdict({ trial: t }: { trial: Trial }) {
     );
   }
   if (t.check.busy) return <span class="dim">Checking…</span>;
+  const converted = t.check.data?.converted;
+  if (converted)
+    return (
+      <button type="button" class="link fixed" onClick={() => t.setSource(converted)}>
+        Convert from freqtrade
+      </button>
+    );
   const errors = t.findings.filter((f) => f.severity === "error").length;
   if (errors > 0)
     return (
