@@ -46,11 +46,36 @@ func featherCandles(t *testing.T) []byte {
 	return file.Bytes()
 }
 
+const crossStrategy = `from freqtrade.strategy import IStrategy
+import talib.abstract as ta
+
+class Cross(IStrategy):
+    timeframe = "15m"
+    minimal_roi = {"0": 0.05, "60": 0.02}
+    stoploss = -0.03
+
+    def populate_indicators(self, dataframe, metadata):
+        dataframe["fast"] = ta.EMA(dataframe, timeperiod=9)
+        dataframe["slow"] = ta.EMA(dataframe, timeperiod=21)
+        return dataframe
+
+    def populate_entry_trend(self, dataframe, metadata):
+        dataframe.loc[dataframe["fast"] > dataframe["slow"], "enter_long"] = 1
+        return dataframe
+
+    def populate_exit_trend(self, dataframe, metadata):
+        dataframe.loc[dataframe["fast"] < dataframe["slow"], "exit_long"] = 1
+        return dataframe
+`
+
 func TestManualsExampleForUsersOfFreqtrade(t *testing.T) {
 	page := read(t, "docs/start/from-freqtrade.md")
 	t.Chdir(t.TempDir())
 	const candles = "user_data/data/binance/"
-	files := map[string][]byte{"cross.star": []byte(pythonBlock.FindStringSubmatch(page)[1])}
+	files := map[string][]byte{
+		"user_data/strategies/Cross.py": []byte(crossStrategy),
+		"user_data/config.json":         []byte(regexp.MustCompile("(?s)```json\n(.*?)```").FindStringSubmatch(page)[1]),
+	}
 	var symbols []string
 	for _, pair := range regexp.MustCompile(`"(\w+)/USDT"`).FindAllStringSubmatch(page, -1) {
 		files[candles+pair[1]+"_USDT-15m.feather"] = featherCandles(t)
@@ -80,6 +105,12 @@ func TestManualsExampleForUsersOfFreqtrade(t *testing.T) {
 		r := programtest.Run(t.Context(), args...)
 		if output = r.Stdout; r.Code != program.ExitOK || strings.Contains(r.Stderr, "warning") {
 			t.Fatalf("hedgehog %s: %+v", strings.Join(args, " "), r)
+		}
+		if args[1] == "convert" {
+			printed := regexp.MustCompile(`  hedgehog (backtest|strategy add|basket) .*`).FindAllString(output, -1)
+			if len(printed) != 3 || slices.ContainsFunc(printed, func(line string) bool { return !strings.Contains(page, line) }) {
+				t.Errorf("the manual's commands are not those that the converter prints:\n%s", output)
+			}
 		}
 		if args[0] == "backtest" {
 			checkThreeOfFourReinvest(t, args)

@@ -20,6 +20,7 @@ import (
 	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
 	"hedgehog/strategy/script/child"
+	"hedgehog/strategy/script/foreign"
 )
 
 // tradeFlags returns the flags that select the trades.
@@ -115,8 +116,8 @@ func errSymbolOfSeveral(c *cli.Context) error {
 // strategyOf returns the strategy with a name or in a file, with the settings in the flags.
 func strategyOf(c *cli.Context, name string) (chosen load.Strategy, err error) {
 	chosen.Name = name
-	if _, isFile := command.ScriptName(name); isFile {
-		s, err := command.ReadScript(name)
+	if _, isFile := command.ScriptName(name); isFile || strings.HasSuffix(name, ".py") {
+		s, err := command.ReadScript(name, foreign.Check)
 		if err != nil {
 			return chosen, command.UsageErrorf(c, "%v", err)
 		}

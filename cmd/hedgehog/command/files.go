@@ -67,10 +67,15 @@ func ScriptName(path string) (name string, isScript bool) {
 	return strings.Join(strings.Fields(m[1]), "-"), m[2] != ""
 }
 
-// ReadScript returns the script in a file, with the name that ScriptName returns.
-func ReadScript(path string) (strategy.Script, error) {
+// ReadScript returns the script in a file, with the name that ScriptName returns. It first passes the text to
+// checkLanguage, since advice on the file's name or size is useless for a strategy in another language.
+func ReadScript(path string, checkLanguage func(path, source string) error) (strategy.Script, error) {
 	text, err := human.ReadText(path, maxTextFile)
 	if err != nil {
+		return strategy.Script{}, err
+	}
+	source := strings.TrimLeft(human.ToUTF8(text), " \t") // empty lines stay, since errors have numbers of lines
+	if err := checkLanguage(path, source); err != nil {
 		return strategy.Script{}, err
 	}
 	var s strategy.Script
@@ -78,7 +83,7 @@ func ReadScript(path string) (strategy.Script, error) {
 	if err := s.Validate(); err != nil {
 		return s, fmt.Errorf("%s: %w: rename the file", path, err)
 	}
-	s.Source = strings.TrimLeft(human.ToUTF8(text), " \t") // empty lines stay, since errors have numbers of lines
+	s.Source = source
 	if err := s.Validate(); err != nil {
 		return s, fmt.Errorf("%s: %w", path, err)
 	}

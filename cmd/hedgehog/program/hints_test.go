@@ -63,7 +63,7 @@ func TestGuessesGetSafeHints(t *testing.T) {
 		"trade -c config.json":    "unknown flag -c: flags go after the subcommand; run the bot with hedgehog node",
 		"list-pairs":              "hedgehog trade list",
 		"telegram test":           "did you mean hedgehog alerts test?",
-		"strategy import a.py":    "hedgehog strategy check",
+		"strategy import a.py":    "hedgehog strategy convert",
 		"wallet":                  "did you mean hedgehog balance?",
 		"ui":                      "open its address in a browser",
 		"login":                   "HEDGEHOG_TOKEN",

@@ -1,3 +1,3 @@
-// Package strategy has the commands of "hedgehog strategy", which list the strategies, and check and
+// Package strategy has the commands of "hedgehog strategy", which list the strategies, and convert, check and
 // store those that users write.
 package strategy
