@@ -26,13 +26,13 @@ var signalMutants = mutanttest.Mutants{
 		`		if total.GreaterThan(cash) {`,
 		`		if total.GreaterThan(cash) && !MUTANT {`}},
 	"signals: exit leaves the weight": {{"strategy/follow/signal.go",
-		`			m.set(decimal.Zero, max(step.Time, m.Time+1), step.Time)
+		`			s.exit(step.Symbol, step.Time, books)
 `,
 		`			if !MUTANT {
-				m.set(decimal.Zero, max(step.Time, m.Time+1), step.Time)
+				s.exit(step.Symbol, step.Time, books)
 			}
 `}},
 	"signals: earlier signal undoes an exit": {{"strategy/follow/signal.go",
-		`		case timed && r.Time < m.Time,`,
-		`		case timed && r.Time < m.Time && !MUTANT,`}},
+		`return r.Time < m.Time ||`,
+		`return r.Time < m.Time && !MUTANT ||`}},
 }
