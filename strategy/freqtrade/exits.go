@@ -64,6 +64,7 @@ func (t *translation) takeProfit(steps []roiStep, sides []*side) (args []*formul
 	if len(sides) > 1 {
 		unless = t.Where(t.entered(sides[1].entries...), t.waits(sides[1]), unless)
 	}
+	unless.Suggest("roi_waits", formula.Weak)
 	table := formula.Expr{Kind: formula.Table}
 	for i, step := range steps {
 		if step.profit.Value >= 0 {
@@ -79,6 +80,7 @@ func (t *translation) takeProfit(steps []roiStep, sides []*side) (args []*formul
 		if i+1 < len(steps) {
 			due = t.And(due, t.Compare("<", t.MinutesHeld(), t.Number(float64(steps[i+1].minutes))))
 		}
+		due.Suggest("roi_due", formula.Weak)
 		for _, s := range sides {
 			s.exits = append(s.exits, rule{name: "roi", when: t.And(due, t.Compare(">", t.Profit(s.trade, t.Close()), step.profit))})
 		}
@@ -139,6 +141,7 @@ func (t *translation) trail(s *side) *formula.Expr {
 	profit, custom, trailing := t.Profit(s.trade, price), t.enabled("use_custom_stoploss"), t.enabled("trailing_stop")
 	allowed := t.confirmExit(s, "stop_loss", price)
 	if custom || trailing {
+		t.note("stoploss", "freqtrade's backtest raises a stop with a candle's high before it tests the low. Hedgehog's does not, so results differ.", "")
 		allowed = t.And(allowed, t.confirmExit(s, "trailing_stop_loss", price))
 	}
 	if u, ok := allowed.Cause.(*symbolic.Unknown); ok {

@@ -152,6 +152,8 @@ func (t *translation) alternatives(e *formula.Expr) (all []*formula.Expr) {
 	seen := map[*formula.Expr]bool{t.Bool(false): true}
 	for queue := []*formula.Expr{e}; len(queue) > 0; queue = queue[1:] {
 		switch next := queue[0]; {
+		case len(seen) > 2*strategy.MaxNames:
+			return []*formula.Expr{e}
 		case seen[next]:
 		case next.Text == "or":
 			queue = append(queue, next.Args...)

@@ -19,6 +19,9 @@ const draftLine = `fail("this draft lacks parts of the strategy: resolve each TO
 func (t *translation) write(statements []formula.Statement) {
 	t.inspect(statements)
 	body := fmt.Sprintf("timeframe = %q\n\n%s", t.result.Timeframe, formula.Print(statements))
+	if fixed := t.strategy.Fixed(); len(fixed) > 0 {
+		t.note(fixed[0], "These parameters keep their present values: "+strings.Join(fixed, ", ")+".", "To change one, convert the strategy again.")
+	}
 	if size := len(t.heading()) + len(body); size > strategy.MaxSource {
 		t.block("", fmt.Sprintf("The script has %d bytes, and may have %d.", size, strategy.MaxSource), "Remove some of its rules.")
 	}
@@ -85,6 +88,7 @@ func tidy(all []Finding) []Finding {
 	}
 	for _, f := range order {
 		at := slices.Compact(lines[f])
+		blocksToo := lines[Finding{Text: f.Text, Advice: f.Advice, Blocks: true}] != nil
 		f.Line, f.Text = at[0], strings.Join(strings.FieldsFunc(f.Text, func(r rune) bool { return !unicode.IsPrint(r) }), " ")
 		if others := strings.ReplaceAll(strings.Trim(fmt.Sprint(at[1:]), "[]"), " ", ", "); len(at) == 2 {
 			f.Text += " See also line " + others + "."
@@ -93,7 +97,7 @@ func tidy(all []Finding) []Finding {
 		}
 		if f.Blocks {
 			blocking = append(blocking, f)
-		} else {
+		} else if !blocksToo {
 			notes = append(notes, f)
 		}
 	}

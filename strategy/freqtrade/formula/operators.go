@@ -48,7 +48,7 @@ func (b *Builder) Fill(x, y *Expr) *Expr {
 
 // Defined returns the condition that x has a value.
 func (b *Builder) Defined(x *Expr) *Expr {
-	if !x.Series || x.Condition {
+	if !x.Series || x.Condition || x.Gaps == Never && !x.Position {
 		return b.Bool(!math.IsNaN(x.Value))
 	}
 	e := b.Call("defined", x)

@@ -165,7 +165,7 @@ func (p *printer) define(e *Expr) string {
 	var targets []string
 	switch {
 	case e.Kind == Missing:
-		return fmt.Sprintf("%s = undefined > 0  # TODO: translate this condition\n", p.name(e, fmt.Sprint("missing_line_", e.Value)))
+		return fmt.Sprintf("%s = undefined > 0  # TODO: replace it; until then, no rule that depends on it holds\n", p.name(e, fmt.Sprint("missing_line_", e.Value)))
 	case e.Results > 1:
 		targets = slices.Repeat([]string{"_"}, e.Results)
 		for _, r := range p.results[e] {

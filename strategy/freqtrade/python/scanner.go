@@ -128,14 +128,15 @@ func (s *scanner) indent(width int) {
 
 func (s *scanner) token() {
 	if digits := strings.TrimPrefix(s.rest, "."); digits[0] >= '0' && digits[0] <= '9' {
-		const longest = 400
-		s.emit(number, s.take(len(numeral.FindString(s.rest[:min(len(s.rest), longest)]))))
+		s.emit(number, s.take(len(numeral.FindString(s.rest[:min(len(s.rest), maxWord)]))))
 		return
 	}
 	word := s.take(strings.IndexFunc(s.rest, func(r rune) bool { return r != '_' && !unicode.In(r, unicode.L, unicode.Nd, unicode.M) }))
 	switch {
 	case (s.rest[0] == '"' || s.rest[0] == '\'') && (word == "" || prefixes[strings.ToLower(word)]):
 		s.string(strings.ToLower(word))
+	case len(word) > maxWord:
+		fail(s.line, "a name has more than %d bytes", maxWord)
 	case keywords[word]:
 		s.emit(word, "")
 	case word != "":

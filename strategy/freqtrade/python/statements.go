@@ -308,8 +308,7 @@ func (p *parser) imports() *Node {
 }
 
 func (p *parser) path() (path string) {
-	const longest = 500
-	for p.at(identifier, ".", "...", "*") && len(path)+len(p.tokens[0].text) < longest {
+	for p.at(identifier, ".", "...", "*") && len(path)+len(p.tokens[0].text) < maxWord {
 		t := p.next()
 		path += cmp.Or(t.text, t.kind)
 	}

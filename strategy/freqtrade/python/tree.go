@@ -8,6 +8,7 @@ import "fmt"
 const (
 	MaxSource = 4 << 20 // bytes
 	maxTokens = 1 << 20
+	maxWord   = 400 // bytes of a name, a path or a number
 	maxDepth  = 1000
 )
 

@@ -111,6 +111,11 @@ func (m *Machine) setItem(object, key, v Value) {
 
 // augment evaluates an operator such as +=, which changes lists and columns in place.
 func (m *Machine) augment(n *python.Node) {
+	if parts := perColumn(n); parts != nil {
+		m.bind(selectedRows, m.eval(n.X.Y.List[0]))
+		m.block(parts)
+		return
+	}
 	old, operand := m.eval(n.X), m.eval(n.Y)
 	if m.appendTag(old, operand) {
 		return
@@ -130,4 +135,23 @@ func (m *Machine) augment(n *python.Node) {
 		m.spoil(o, cmp.Or(unknownAmong(v), m.unsupported("%s= on %s", n.Text, describe(o))))
 	}
 	m.assign(n.X, v)
+}
+
+// selectedRows is a variable that no file can have.
+const selectedRows = "selected rows"
+
+// perColumn splits frame.loc[rows, [a, b]] += (x, y) into a statement for each column. It returns nil for other statements.
+func perColumn(n *python.Node) (parts []*python.Node) {
+	key := n.X.Y
+	if n.X.Kind != python.Index || key.Kind != python.Tuple || len(key.List) != 2 || key.List[1].Kind != python.List ||
+		n.Y.Kind != python.Tuple || len(n.Y.List) != len(key.List[1].List) {
+		return nil
+	}
+	for i, name := range key.List[1].List {
+		part, target, pair := *n, *n.X, *key
+		pair.List = []*python.Node{{Kind: python.Name, Line: n.Line, Text: selectedRows}, name}
+		part.X, part.Y, target.Y = &target, n.Y.List[i], &pair
+		parts = append(parts, &part)
+	}
+	return parts
 }

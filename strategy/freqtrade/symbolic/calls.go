@@ -33,6 +33,14 @@ func (a arguments) after(first ...Value) arguments {
 	return arguments{slices.Concat(first, a.list), a.named}
 }
 
+// at returns a positional argument, or None.
+func (a arguments) at(i int) Value {
+	if i < len(a.list) {
+		return a.list[i]
+	}
+	return nil
+}
+
 func (a arguments) all() []Value {
 	all := slices.Clone(a.list)
 	for _, key := range a.named.keys {

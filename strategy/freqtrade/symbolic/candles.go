@@ -15,9 +15,9 @@ type provider struct {
 }
 
 func (m *Machine) provided(name string) Value {
-	candles := func(a arguments) Value { return m.candles(a.list[0], m.minutesOf(a.list[1])) }
+	candles := func(a arguments) Value { return m.candles(a.at(0), m.minutesOf(a.at(1))) }
 	analyzed := func(a arguments) Value {
-		if !m.callback || a.list[0] != ownPair || m.minutesOf(a.list[1]) != m.Minutes {
+		if !m.callback || a.at(0) != ownPair || m.minutesOf(a.at(1)) != m.Minutes {
 			return m.unknown(noAccess, "This reads the analysis of another pair, another timeframe or an earlier call.")
 		}
 		f := as[*Frame](m, m.provider.analyzed)

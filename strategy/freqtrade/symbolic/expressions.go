@@ -17,6 +17,9 @@ func (m *Machine) eval(n *python.Node) Value {
 	m.depth++
 	m.visit(n)
 	v := attempt(func() Value { return m.expression(n) })
+	if u, ok := v.(*Unknown); ok && u.Reasons[0].Line == 0 { // it belongs to the line that reads it
+		v = m.unknown(u.Reasons[0].Advice, "%s", u.Reasons[0].Text)
+	}
 	m.Line, m.depth = line, m.depth-1
 	if e, ok := v.(*formula.Expr); ok && e.Kind == formula.Literal {
 		return present(e)
@@ -27,6 +30,7 @@ func (m *Machine) eval(n *python.Node) Value {
 func (m *Machine) expression(n *python.Node) Value {
 	switch n.Kind {
 	case python.Constant:
+		m.limit(len(Text(n.Value)))
 		return n.Value
 	case python.Name:
 		return m.lookup(n.Text)

@@ -129,8 +129,11 @@ func (m *Machine) setNames(f *Frame, names []Value) {
 	m.replace(f, m.copyColumns(m.emptyLike(f), f, func(name Value) Value { return names[m.position(slices.Index(old, name), len(names))] }))
 }
 
-// columnName returns a key as a label. If the column exists under another label, the parameters of both are fixed.
-func (m *Machine) columnName(f *Frame, key Value) *label {
+// columnName returns a column's name and label. If the column exists under another label, the parameters of both are fixed.
+func (m *Machine) columnName(f *Frame, key Value) (Value, *label) {
+	if m.Formula(key) != nil {
+		return as[int](m, key), new(label)
+	}
 	l, ok := key.(*label)
 	if !ok {
 		l = &label{text: as[string](m, key), stem: Text(key)}
@@ -138,32 +141,37 @@ func (m *Machine) columnName(f *Frame, key Value) *label {
 	if c, ok := f.columns.values[l.text].(*column); ok && !slices.Equal(c.params, l.params) {
 		m.fixAll(slices.Concat(c.params, l.params))
 	}
-	return l
+	return l.text, l
 }
 
 func (m *Machine) getColumn(f *Frame, key Value) Value {
-	if v, ok := f.columns.find(m.columnName(f, key).text); ok {
+	name, _ := m.columnName(f, key)
+	if v, ok := f.columns.find(name); ok {
 		if c, ok := v.(*column); ok {
 			c.name = Text(key)
 		}
 		return v
 	}
-	return m.broken("The dataframe has no column %.50q.", Text(key))
+	return m.broken("The dataframe has no column %.50q.", str(name))
 }
 
 func (m *Machine) setColumn(f *Frame, key, v Value) {
-	name := m.columnName(f, key)
+	key, name := m.columnName(f, key)
 	if c, ok := v.(*column); ok && f.minutes == 0 {
 		f.minutes = c.minutes
 	}
 	c := &column{minutes: f.minutes, params: name.params, born: m.birth()}
 	c.value = attempt(func() Value { return m.assigned(v, f.minutes, nil) })
-	m.put(f.columns, name.text, c)
+	m.put(f.columns, key, c)
 	m.nameColumn(f, name, c)
 }
 
-// nameColumn prefers the names in the strategy's own methods to those in the functions that they call.
+// nameColumn prefers the names in the strategy's own methods to those in the functions that they call. Signals are named later,
+// when they are complete.
 func (m *Machine) nameColumn(f *Frame, name *label, c *column) {
+	if name.text == "" || among(name.text, "buy sell enter_long exit_long enter_short exit_short") {
+		return
+	}
 	m.suggest(c, name.stem+f.suffix, formula.Strong+formula.Rank(maxCalls-m.current.calls))
 }
 
@@ -254,11 +262,11 @@ func (m *Machine) setLocated(l *locator, key, v Value) {
 		panic(m.unsupported("this assignment to rows"))
 	}
 	m.eachColumn(m.index(key, 1), v, func(name, v Value) {
-		l := m.columnName(f, name)
-		if !is[*column](f.columns.values[l.text]) {
-			m.setColumn(f, name, f.columns.values[l.text])
+		at, l := m.columnName(f, name)
+		if !is[*column](f.columns.values[at]) {
+			m.setColumn(f, name, f.columns.values[at])
 		}
-		if c, ok := f.columns.values[l.text].(*column); ok {
+		if c, ok := f.columns.values[at].(*column); ok {
 			m.mutate(c, func() { m.setRows(c, m.index(key, 0), v) })
 			m.nameColumn(f, l, c)
 		}
@@ -288,7 +296,7 @@ func (m *Machine) appendTag(target, tag Value) bool {
 
 // selection returns v[key] for a frame, a column or a locator.
 func (m *Machine) selection(v, key Value) Value {
-	if f, ok := v.(*Frame); ok && isText(key) {
+	if f, ok := v.(*Frame); ok && (isText(key) || m.Formula(key) != nil) {
 		return m.getColumn(f, key)
 	}
 	l, ok := v.(*locator)

@@ -126,21 +126,27 @@ func (m *Machine) indicator(name string, args []Value, sample bool) Value {
 		if numbers[i], e.Args = n.Value, append(e.Args, n); n.Value > series.MaxPeriod {
 			return m.tooLong(n.Value)
 		}
-		if f.Check(f.Columns+i, n.Value) != nil {
+		if f.Check(f.Columns+i, n.Value) != nil || n.Value == 1 && among(name, "macd macdfix") { // TA-Lib then shifts its results
 			return m.unsupported("%s with a %s of %v", name, f.Params[f.Columns+i], n.Value)
 		}
 	}
-	if numbers[0] == 1 && f.Params[f.Columns] == "timeperiod" && !among(name, "atr natr mom roc rocp rocr rocr100") {
+	if numbers[0] == 1 && f.Params[f.Columns] == "timeperiod" && !among(name, "atr mom roc rocp rocr rocr100") {
 		if !among(name, "max min sum sma ema") {
 			return m.unsupported("%s with a period of 1", name)
 		}
 		m.Fix(e.Args[1])
 		return m.like(args[0], e.Args[0])
 	}
+	if name == "macdext" && numbers[0] > numbers[2] { // TA-Lib swaps them
+		return m.unsupported("MACDEXT whose fast period is the longer one")
+	}
 	if sample {
 		e.Args = append(e.Args, m.Keyword("sample", m.Bool(true)))
 	}
 	e.Lookback, e.Caveat = f.Variant(numbers).Fails, caveat(name, slices.Max(numbers[:]))
+	if x := e.Args[0]; among(name, "sma sum wma") && x.Text == "where" && !x.Whole && !x.Positive {
+		e.Caveat = "While this average's input is 0, rounding errors can give freqtrade signals that the script does not have."
+	}
 	e.Positive = e.Args[0].Positive && (f.Price || name == "sum")
 	size := m.Size()
 	call := m.Make(e)
@@ -213,8 +219,8 @@ func (m *Machine) talib(name string, a arguments) Value {
 	return m.helper("frame_of", m.texts(strings.Fields(outputs[f.Name])), v)
 }
 
-// exponential returns the average of pandas' ewm.
-func (m *Machine) exponential(v, span Value) Value {
+// exponential returns the average of pandas' ewm. The weight of the latest value follows from the span, and may be nil.
+func (m *Machine) exponential(v, span, weight Value) Value {
 	x, n := m.Numeric(m.history(v)), m.setting(span)
 	switch {
 	case n.Whole || n.Value < 1:
@@ -223,6 +229,9 @@ func (m *Machine) exponential(v, span Value) Value {
 		return m.gaps(x)
 	}
 	alpha := m.Arithmetic("/", m.Number(2), m.Arithmetic("+", n, m.Number(1)))
+	if weight != nil {
+		alpha = m.setting(weight)
+	}
 	return m.like(v, m.Make(formula.Expr{Kind: formula.Call, Text: "ewm", Args: []*formula.Expr{x, alpha},
 		Positive: x.Positive, Caveat: caveat("ema", n.Value)}))
 }

@@ -199,7 +199,7 @@ func (m *Machine) primitive(name string) Value {
 		case "_shift":
 			return m.shift(v[0], v[1])
 		case "_ewm":
-			return m.exponential(v[0], v[1])
+			return m.exponential(v[0], v[1], a.named.Get("alpha"))
 		case "_crossed":
 			return m.crossed(Text(v[0]), v[1], v[2])
 		case "_ffill":

@@ -20,7 +20,7 @@ def same(x): return x
 def extreme(name, f, args):
     if _kind(args[0]) == "a column":
         return _ahead(name)
-    return fold(f, args[0] if len(args) == 1 else args)
+    return fold(lambda a, b: f(a, _fill(b, a)), args[0] if len(args) == 1 else args)
 
 def across(name, frame, axis, f):
     return fold(f, [frame[column] for column in frame]) if axis in (1, "columns") else _ahead(name)
@@ -103,6 +103,7 @@ class datetime:
 
 
 class Time:
+    tzinfo = None  # all times are in UTC
     def total_seconds(self): return _length(self) * 60
     def timestamp(self): return _stamp(self)
     def weekday(self): return _calendar(self, "weekday")
@@ -138,6 +139,7 @@ class numpy:  # and math
     def isclose(x, y, rtol=1e-5, atol=1e-8): return abs(x - y) <= atol + rtol * abs(y)
     def nan_to_num(x, *, nan=0): return _fill(x, nan)
     def array(x): return _shift(x, 0)
+    def invert(x): return ~x
     def logical_not(x): return truth(x) == False
     def logical_and(x, y): return truth(x) & truth(y)
     def logical_or(x, y): return truth(x) | truth(y)
@@ -202,7 +204,7 @@ class Series(Rows, operator):
     def rolling(self, window, min_periods=None, center=False): return _ahead("A centred window") if center else Rolling(self, window)
 
     def ewm(self, com=None, span=None, *, alpha=None, min_periods=0, adjust=True, ignore_na=False):
-        return Exponential(self, span if span is not None else 2 / alpha - 1 if com is None else 2 * com + 1)
+        return Exponential(self, span if span is not None else 2 / alpha - 1 if com is None else 2 * com + 1, alpha)
 
     def fillna(self, value=None, method=None):
         return _fill(self, value) if method is None else _ffill(self) if method in ("ffill", "pad") else _ahead(method)
@@ -230,8 +232,8 @@ class Rolling:
 
 
 class Exponential:
-    def __init__(self, x, span): self.x, self.span = x, span
-    def mean(self): return _ewm(self.x, self.span)
+    def __init__(self, x, span, alpha): self.x, self.span, self.alpha = x, span, alpha
+    def mean(self): return _ewm(self.x, self.span, alpha=self.alpha)
 
 
 class DataFrame(Rows):
@@ -338,6 +340,8 @@ class technical:
     def chaikin_money_flow(dataframe, period=21):
         return by_volume((2 * dataframe.close - dataframe.low - dataframe.high) / (dataframe.high - dataframe.low), dataframe.volume, period)
 
+    cmf = chaikin_money_flow
+
     def RMI(dataframe, *, length=20, mom=5):
         change = dataframe.close.diff(mom)
         gains, losses = _ta("ema", _max(change, 0), length), _ta("ema", _max(-change, 0), length)
@@ -400,6 +404,7 @@ class freqtrade:
             self.timeframe, self.asset, self.fmt, self.ffill = timeframe, asset, fmt, ffill
 
     class IStrategy:
+        can_short = trailing_stop = use_custom_stoploss = position_adjustment_enable = False
         def __init__(self, config): pass
         def bot_start(self, **named): pass
         def bot_loop_start(self, *args, **named): pass

@@ -11,6 +11,7 @@
 package symbolic
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -20,7 +21,7 @@ import (
 
 // Limits of an evaluation.
 const (
-	maxSteps    = 8_000_000
+	maxSteps    = 5_000_000
 	maxFormulas = 200_000
 	maxDepth    = 3000 // nested expressions and blocks, through all calls
 	maxCalls    = 40   // nested calls
@@ -52,6 +53,7 @@ type Machine struct {
 	clock        int // counts the mutable objects; each has the time of its birth
 	doubt        doubt
 
+	firstRun int      // the clock when Run first began; younger objects are unknown after their run anyway
 	runStart int      // the clock when Run began; 0 outside of it
 	forget   []func() // make what this run has stored unknown
 	stored   map[place]bool
@@ -76,6 +78,8 @@ func Evaluate(file []*python.Node, use func(*Machine) error) (err error) {
 		case nil:
 		case *python.Error:
 			err = reason
+		case *Unknown:
+			err = &python.Error{Line: m.Line, Text: reason.Reasons[0].Text}
 		default:
 			panic(reason)
 		}
@@ -108,6 +112,7 @@ func (m *Machine) birth() int {
 // state. Earlier runs may have read the former values, so callers repeat all runs until Stored no longer grows.
 func (m *Machine) Run(call func()) {
 	m.runStart = m.birth()
+	m.firstRun = cmp.Or(m.firstRun, m.runStart)
 	call()
 	for _, forget := range m.forget {
 		forget()
@@ -123,7 +128,7 @@ func (m *Machine) changed(p place, born int, lose func(*Unknown)) {
 	if born < m.doubt.since {
 		lose(m.doubt.why)
 	}
-	if born < m.runStart {
+	if born < min(m.runStart, m.firstRun) {
 		why := m.state()
 		m.stored[p], m.forget = true, append(m.forget, func() { lose(why) })
 	}
@@ -161,8 +166,12 @@ func (m *Machine) unsupported(format string, args ...any) *Unknown {
 // broken is the value of an expression that raises an exception in Python. That ends a callback even if the value is not used.
 func (m *Machine) broken(format string, args ...any) *Unknown {
 	u := m.unknown("This fails in freqtrade too. Correct the original.", format, args...)
-	if m.callback && m.trying == 0 && m.current.guard.Cause == nil {
+	switch {
+	case m.trying > 0 || m.current.guard.Cause != nil:
+	case m.callback:
 		m.Report(u)
+	default:
+		m.note(u.Reasons[0].Text, u.Reasons[0].Advice)
 	}
 	return u
 }

@@ -14,7 +14,9 @@ func (m *Machine) unary(op string, v Value) Value {
 	case "not":
 		return m.Not(m.Truth(v))
 	case "-":
-		return m.binary("*", -1, v)
+		if c, ok := v.(*column); !ok || !isCondition(c.value) { // for conditions, it is the same as ~
+			return m.binary("*", -1, v)
+		}
 	case "+":
 		return v
 	}
@@ -72,7 +74,10 @@ func (m *Machine) cellOperator(op string, x, y Value) Value {
 	switch {
 	case op == "&" || op == "|":
 		return m.logical(op, x, y)
-	case (op == "+" || op == "*") && isCondition(x) && isCondition(y): // as in numpy
+	case !isCondition(x) || !isCondition(y):
+	case op == "-", op == "+" && (m.expr(x).Text == "shift" || m.expr(y).Text == "shift"):
+		return m.unknown("Convert them with astype(int) first.", "The result of %s on these conditions depends on their type in pandas.", op)
+	case op == "+" || op == "*": // as in numpy
 		return m.logical(map[string]string{"+": "|", "*": "&"}[op], x, y)
 	}
 	return m.binary(op, x, y)
@@ -191,6 +196,9 @@ func (m *Machine) contains(container, v Value) Value {
 	}
 	found := m.Bool(false)
 	for _, item := range m.items(container) {
+		if item != v && (is[string](v) && isPlain(item) || is[int](v) && is[int](item)) { // saves steps in long lists
+			continue
+		}
 		found = m.Or(found, m.Truth(m.binary("==", v, item)))
 	}
 	return found

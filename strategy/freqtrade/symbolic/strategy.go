@@ -16,14 +16,15 @@ type Strategy struct {
 	m      *Machine
 	self   *Object
 	config *Dict
+	params []*formula.Param
 }
 
 // NewStrategy instantiates a class. The settings override its attributes, and are the known part of self.config.
 func (m *Machine) NewStrategy(c *Class, settings map[string]any) *Strategy {
 	s := &Strategy{m: m, self: &Object{class: c, attrs: m.newDict()}, config: as[*Dict](m, m.FromJSON(settings))}
-	m.Line, m.provider = c.Line, new(provider)
+	m.Line, m.provider = 0, new(provider)
 	m.put(s.config, "runmode", m.helper("RunMode"))
-	s.config.rest = m.unknown("Replace it with its value.", "The strategy reads a part of self.config that the converter does not have.")
+	s.config.rest = m.unknown("Replace it with its value.", "This reads a part of self.config that the converter does not have.")
 	s.Set("config", s.config)
 	s.Set("dp", m.provider)
 	s.call("__init__", positional(s.config))
@@ -103,22 +104,33 @@ func (s *Strategy) Start(given map[string]any) {
 			m.note("The parameter "+name+" keeps its default, since freqtrade 2024 loads only the spaces buy, sell and protection.", "")
 			v = p.Get("value")
 		}
-		m.put(p, "value", m.parameter(name, p, m.choose(m.Truth(p.Get("load")), v, p.Get("value"))))
+		m.put(p, "value", s.parameter(name, p, m.choose(m.Truth(p.Get("load")), v, p.Get("value"))))
 	}
 }
 
 // parameter returns a value as a parameter of the script. A category is fixed unless it is True or False.
-func (m *Machine) parameter(name string, p *Dict, v Value) Value {
+func (s *Strategy) parameter(name string, p *Dict, v Value) Value {
+	low, hasLow := number(p.Get("low"))
+	high, hasHigh := number(p.Get("high"))
+	param := &formula.Param{Name: name, Low: low, High: high, Optimize: p.Get("optimize") == true,
+		Fixed: !is[bool](v) && (!hasLow || !hasHigh || !(math.Abs(low)+math.Abs(high) < 1e9))}
+	s.params = append(s.params, param)
 	value, ok := number(v)
 	if !ok || !(math.Abs(value) <= maxNumber) {
 		return v
 	}
-	low, hasLow := number(p.Get("low"))
-	high, hasHigh := number(p.Get("high"))
-	return m.Make(formula.Expr{Kind: formula.Parameter, Text: "param " + name, Value: value, Condition: is[bool](v),
-		Whole: is[int](v) && p.Get("whole") == true,
-		Param: &formula.Param{Name: name, Low: low, High: high, Optimize: p.Get("optimize") == true,
-			Fixed: !is[bool](v) && (!hasLow || !hasHigh || !(math.Abs(low)+math.Abs(high) < 1e9))}})
+	return s.m.Make(formula.Expr{Kind: formula.Parameter, Text: "param " + name, Value: value, Condition: is[bool](v),
+		Whole: is[int](v) && p.Get("whole") == true, Param: param})
+}
+
+// Fixed returns the names of the parameters whose values are built into the formulas.
+func (s *Strategy) Fixed() (names []string) {
+	for _, p := range s.params {
+		if p.Fixed {
+			names = append(names, p.Name)
+		}
+	}
+	return names
 }
 
 func (s *Strategy) call(method string, a arguments) Value {
@@ -239,7 +251,7 @@ func (s *Strategy) Callback(method string, named map[string]Value) (result Value
 		for _, name := range slices.Sorted(maps.Keys(named)) {
 			v := named[name]
 			if t, ok := v.(Trade); ok {
-				profit := &native{func(a arguments) Value { return m.Profit(t, m.expr(a.list[0])) }}
+				profit := &native{func(a arguments) Value { return m.Profit(t, m.expr(a.at(0))) }}
 				v = m.helper("Trade", ownPair, t.Short, t.Leverage, t.Tag, moment{nows: 1, ages: -1, offset: 0}, m.fee(), profit,
 					m.Position("entry"), m.Position("high"), m.Position("low"))
 			}

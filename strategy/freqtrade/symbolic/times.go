@@ -23,9 +23,9 @@ func (m *Machine) timeOperator(op string, x, y Value) Value {
 		}
 		return difference
 	case compares && a.nows == b.nows && a.ages >= b.ages:
-		return m.binary(op, m.binary("*", a.ages-b.ages, m.MinutesHeld()), m.binary("-", b.offset, a.offset))
+		return m.binary(op, m.duration(moment{ages: a.ages - b.ages, offset: 0}), m.binary("-", b.offset, a.offset))
 	case compares && a.nows == b.nows:
-		return m.binary(op, m.binary("-", a.offset, b.offset), m.binary("*", b.ages-a.ages, m.MinutesHeld()))
+		return m.binary(op, m.binary("-", a.offset, b.offset), m.duration(moment{ages: b.ages - a.ages, offset: 0}))
 	}
 	return m.binary(op, m.duration(a), m.duration(b))
 }

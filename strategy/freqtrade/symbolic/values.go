@@ -49,7 +49,7 @@ func (m *Machine) limit(items int) {
 	if items > maxItems {
 		panic(m.unsupported("a list or a text with more than %d elements", maxItems))
 	}
-	m.spend(items / 4)
+	m.spend(items / 8)
 }
 
 func (m *Machine) changedList(l *list) {
@@ -281,7 +281,7 @@ func (m *Machine) items(v Value) (items []Value) {
 	default:
 		panic(m.mismatch(v, "a list"))
 	}
-	m.spend(len(items))
+	m.spend(len(items) / 4)
 	return slices.Clone(items)
 }
 

@@ -1,0 +1,21 @@
+"Draft, converted from freqtrade."
+
+# TODO (line 8): The protection CooldownPeriod is not translated. Use --pause, which follows stops and
+#   take-profits, but not the script's exit.
+# TODO (line 11): The converter cannot translate TA-Lib's CDLHAMMER. Write this part by hand.
+# TODO (line 15): A shift by -1 reads later candles. It looks ahead, so its backtests cannot be repeated live.
+#   Use only the present and earlier candles. If a second shift undoes it, shift the other operands instead.
+# Note: The strategy sets no minimal_roi, so the script has no take-profit.
+fail("this draft lacks parts of the strategy: resolve each TODO, and then remove this line")  # REMOVE THIS LINE
+
+timeframe = "5m"
+
+undefined = close / 0
+
+missing_line_11 = undefined > 0  # TODO: replace it; until then, no rule that depends on it holds
+enter_long = ta.rsi(close, 14) < 30 and missing_line_11
+missing_line_15 = undefined > 0  # TODO: replace it; until then, no rule that depends on it holds
+
+entry = enter_long and not missing_line_15
+exit = missing_line_15 and not enter_long
+exits(stop_loss = 0.05)
