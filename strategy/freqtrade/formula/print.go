@@ -174,7 +174,8 @@ func (p *printer) define(e *Expr) string {
 		return p.assignment(strings.Join(targets, ", "), e)
 	case len(e.Args) == 0, e.Kind == Result, e.Kind == Item, e.Kind == Table, e.Text == "exits", e.Text == "sell_short":
 		return ""
-	case e.rank >= Strong, size > longest, p.uses[e] > 1 && (size > repeatable && e.Series || size > width || e.rank > 0 && e.Kind != Member), e.rank > 0 && size > width/2:
+	case e.rank >= Strong, size > longest, e.rank > 0 && size > width/2,
+		p.uses[e] > 1 && (size > repeatable && e.Series || size > width || e.rank > 0 && e.Kind != Member):
 		name := unique(cmp.Or(e.name, genericName(e)), width/2, p.taken)
 		text := p.assignment(name, e)
 		p.names[e] = name

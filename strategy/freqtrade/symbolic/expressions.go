@@ -199,7 +199,8 @@ func (m *Machine) generate(element *python.Node, clauses []*python.Node) (items 
 // subscript is index for the file's code, which may go on to change an element that the machine could not identify.
 func (m *Machine) subscript(container, key Value) Value {
 	v := attempt(func() Value { return m.index(container, key) })
-	if u, ok := v.(*Unknown); ok && !isPlain(key) && !is[*label](key) && key != ownPair && !is[*locator](container) && !is[*column](container) {
+	identified := isPlain(key) || is[*label](key) || key == ownPair
+	if u, ok := v.(*Unknown); ok && !identified && !is[*locator](container) && !is[*column](container) {
 		return u.viewOf(u, container)
 	}
 	return v

@@ -105,7 +105,7 @@ func (m *Machine) inherited(self Value, classes []*Class, name string) (Value, b
 func (m *Machine) attribute(v Value, name string) Value {
 	var found Value
 	var ok bool
-	owner := describe(v)
+	var owner string
 	switch v := resolved(v).(type) {
 	case *Unknown:
 		if mutates(name) {

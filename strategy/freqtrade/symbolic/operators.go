@@ -174,7 +174,8 @@ func (m *Machine) compare(op string, x, y Value) Value {
 	s, sketched := x.(sketch)
 	switch text, isText := y.(string); {
 	case op != "==" && op != "!=":
-	case known(x) && known(y), x == ownPair && y == ownPair, y == nil && !is[imported](x), sketched && isText && !strings.HasPrefix(text, s.prefix):
+	case known(x) && known(y), x == ownPair && y == ownPair, y == nil && !is[imported](x),
+		sketched && isText && !strings.HasPrefix(text, s.prefix):
 		return (x == y) == (op == "==")
 	}
 	return m.unsupported("the comparison of %s with %s", describe(x), describe(y))
