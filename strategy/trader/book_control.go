@@ -119,6 +119,9 @@ func (b *Book) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (stop
 	if p.Target.Sign() > 0 && p.Better(p.Target, target) {
 		warn("The take-profit of the settings at %s is nearer than the own target, so it applies.", target)
 	}
+	if withdrawn := p.WithdrawnTakeProfit(exits, now); p.Target.Sign() > 0 && withdrawn.Sign() > 0 && p.Better(p.Target, withdrawn) {
+		warn("The take-profit at %s is nearer than the own target, so it applies once take_profit_unless is false.", p.RoundTarget(symbol, withdrawn))
+	}
 	for i := range p.Orders {
 		o := &p.Orders[i]
 		if !isStrategyLimit(o) || !isLiveSale(o) && !isOwedSale(o) {

@@ -159,6 +159,7 @@ func (pl *planner) revisePlainStop(want *restingOrder, p *position) {
 func (pl *planner) reviseStop(want *restingOrder, p *position) {
 	stop, rules := want.liveStop, pl.exits()
 	switch {
+	case p.followsPrice() && want.hasLimit && pl.price.GreaterThan(want.limit): // the trade that has raised the stop fills its OCO
 	case rules.lags(p, stop):
 		delayed := pl.now < p.movesFrom(stop) || pl.stopWaits(p)
 		if !delayed && pl.canFollow(p, stop) {
