@@ -91,8 +91,8 @@ func (d *dice) script() ownScript {
 	s := ownScript{sells: pick(d, "never", "below", "crossing", "crossing"), exits: pick(d, nil, exitFlags{"stop_loss": 0.05}, exitFlags{"stop_loss": 0.05},
 		exitFlags{"stop_loss": 0.3}, exitFlags{"trailing_stop": 0.1, "trailing_from": 0.05})}
 	if d.history.perpetuals() {
-		s.short = d.history.strategies[0].name == "mine" // the same in all versions
-		return s
+		s.short = d.history.sellsShort()
+		return d.movingScript(s)
 	}
 	if s.decides = d.oneIn(2); s.decides && d.oneIn(6) {
 		s.sells = pick(d, "fails", "loops")
@@ -101,7 +101,7 @@ func (d *dice) script() ownScript {
 		s.stop = 88
 	}
 	s.target, s.legs = d.events.IntN(4) == 0, s.decides && d.events.IntN(2) == 0
-	return s
+	return d.movingScript(s)
 }
 
 // change is a change of a strategy's settings.

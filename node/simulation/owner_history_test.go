@@ -27,6 +27,7 @@ type history struct {
 	protocol   protocolName
 	bnb        bool          // the account pays its fees in BNB, which the owner buys
 	faults     bool          // there are three nodes, and faults
+	long       bool          // its script opens long positions in a perpetual
 	delay      time.Duration // of its start, so that funding is due during it
 	strategies []*ownStrategy
 	actions    []action
@@ -100,7 +101,7 @@ func (d *dice) oneIn(n int) bool         { return d.IntN(n) == 0 }
 
 // drawHistory returns the history of a seed. Every fifth has faults.
 func drawHistory(seed uint64) history {
-	h := history{faults: seed%5 == 0}
+	h := history{faults: seed%5 == 0, long: *moving && seed%2 == 0}
 	d := &dice{Rand: rand.New(rand.NewPCG(seed, 64)), history: &h, money: rand.New(rand.NewPCG(seed, 68))}
 	d.events = rand.New(rand.NewPCG(seed, 72))
 	switch paper := d.oneIn(6); {
@@ -178,8 +179,11 @@ func drawHistory(seed uint64) history {
 	return d.finish(seed)
 }
 
-// finish adds the actions of -control, and numbers all.
+// finish adds the actions of -moving and -control, and numbers all.
 func (d *dice) finish(seed uint64) history {
+	if *moving {
+		d.drawSwings(seed)
+	}
 	if *control {
 		d.drawControl(seed)
 	}
@@ -208,6 +212,9 @@ func (d *dice) strategy() *ownStrategy {
 	bases := slices.Sorted(maps.Keys(builtInParams))
 	if h.perpetuals() { // each has only one book
 		s.kind, s.symbols, bases = pick(d, builtIn, scripted, portfolio, portfolio, portfolio), []int{len(h.strategies)}, []string{"trend", "reversion"}
+	}
+	if *moving && len(h.strategies) == 0 {
+		s.kind = scripted
 	}
 	switch s.kind {
 	case builtIn:

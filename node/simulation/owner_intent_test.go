@@ -83,6 +83,8 @@ type ownScript struct {
 	stop    float64   // the price of its own stop, or 0
 	target  bool      // its first purchase has the target scriptTarget
 	legs    bool      // while it holds coins, it bids for more and offers a part; needs decides
+	trail   float64   // the distance at which its stop follows position.price, or 0
+	waits   bool      // it has take_profit_unless
 	exits   exitFlags // that it declares
 }
 
@@ -125,13 +127,17 @@ func (s ownScript) source() string {
 		text += fmt.Sprintf("def decide(m):\n    if m.held:\n        return sell() if %s else %s\n    return buy(spend = m.budget / 2%s) if m.close[-1] > 97 else None\n",
 			rule[1], legs, stop+target)
 	case s.short:
-		text += fmt.Sprintf("sell_short(entry = close > 1, exit = %s)\n", strings.NewReplacer("< 97", "> 103", "below(close, 97", "above(close, 103").Replace(rule[0]))
+		text += fmt.Sprintf("sell_short(entry = close > 1, exit = %s%s)\n",
+			strings.NewReplacer("< 97", "> 103", "below(close, 97", "above(close, 103").Replace(rule[0]), s.trailSource(", "))
 	default:
-		text += fmt.Sprintf("entry = close > 1\nexit = %s%s\n", rule[0], strings.ReplaceAll(stop+target, ", ", "\n"))
+		text += fmt.Sprintf("entry = close > 1\nexit = %s%s\n", rule[0], strings.ReplaceAll(stop+target, ", ", "\n")+s.trailSource("\n"))
 	}
 	var declared []string
 	for _, name := range slices.Sorted(maps.Keys(s.exits)) {
 		declared = append(declared, fmt.Sprint(name, " = ", s.exits[name]))
+	}
+	if s.waits {
+		declared = append(declared, s.unlessSource())
 	}
 	if len(declared) > 0 {
 		text += "exits(" + strings.Join(declared, ", ") + ")\n"

@@ -69,6 +69,8 @@ type ownBook struct {
 	requests []*priceRequest
 	shares   []float64 // of the parts that a portfolio has got while it may have been trading
 
+	withdrawal withdrawal
+
 	ceiling *ceiling      // nil unless the owner has asked for less than its position has
 	raised  time.Duration // when the owner has last asked for more
 
@@ -206,7 +208,9 @@ func (j *judge) advance() {
 			j.forgetSale(b)
 		}
 		unseen := now-m.moved < tradeLag || now < m.unwatchedUntil && now-m.moved < pollLag
+		j.followWithdrawal(b, all)
 		for _, l := range b.lots {
+			j.followScript(b, l, all, closed)
 			l.follow(all, now, m.price, now-max(m.moved, j.blindUntil, m.unwatchedUntil, l.opened[1], b.changed) >= quietTime)
 			if l.sign*m.markShift < 0 {
 				l.allowExit(all, now, m.price*(1+m.markShift))

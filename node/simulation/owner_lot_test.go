@@ -26,6 +26,7 @@ type lot struct {
 	offerSold               float64   // by its script's limit order
 	bought                  float64   // by all its purchases
 	given                   ownPrices // by the owner; they replace the four prices above
+	moving                  movingLot
 	parts                   parts
 
 	// bases are the average prices from which its exits may count now, and pastBases all that they have counted from.
@@ -110,6 +111,7 @@ func (l *lot) requiredStops(all []intent, lag float64) (stopLoss, stop float64) 
 	}
 	for _, i := range all {
 		trailing := l.worse(l.trailingStop(&i, l.trailed, l.mustTrail), lag*i.exit("trailing_stop"))
+		trailing = l.tighter(trailing, l.worse(l.watchedTrail(), lag*i.script.trail))
 		for _, base := range l.bases {
 			loss := l.stopLoss(&i, base, own)
 			stopLoss, stop, first = looser(stopLoss, loss), looser(stop, l.tighter(loss, trailing)), false
@@ -130,7 +132,7 @@ func (l *lot) takeProfit(i *intent, base, own float64) float64 {
 func (l *lot) requiredTarget(all []intent) (highest float64) {
 	own, _ := l.ownTargets()
 	for _, i := range all {
-		target := l.takeProfit(&i, l.average, own)
+		target := l.targetUnless(l.moving.mayWait, &i, l.average, own)
 		if target == 0 {
 			return 0
 		}
@@ -143,7 +145,7 @@ func (l *lot) requiredTarget(all []intent) (highest float64) {
 func (l *lot) mayTakeProfit(all []intent, price float64) bool {
 	_, own := l.ownTargets()
 	return anyIntent(all, func(i *intent) bool {
-		target := l.takeProfit(i, l.average, own)
+		target := l.targetUnless(l.moving.mustWait, i, l.average, own)
 		return target > 0 && l.beyond(target, price, -slack)
 	})
 }
@@ -153,10 +155,12 @@ func (l *lot) exitApplies(i *intent, now time.Duration, price, base, margin floa
 	own, mayStop := l.ownStops()
 	target, mayTarget := l.ownTargets()
 	best, started, opened := l.trailed, l.mustTrail, l.opened[1]+2*time.Second
+	own, withdrawn := l.tighter(own, l.watchedTrail()), l.moving.mayWait
 	if margin < 0 {
+		withdrawn = l.moving.mustWait
 		own, target, best, started, opened = mayStop, mayTarget, l.best, l.mayTrail, l.opened[0]-2*time.Second
 	}
-	target, age := l.takeProfit(i, base, target), time.Duration(i.exit("max_age"))*time.Second
+	target, age := l.targetUnless(withdrawn, i, base, target), time.Duration(i.exit("max_age"))*time.Second
 	return i.sellsAll() || l.beyond(price, l.stopLoss(i, base, own), margin) ||
 		l.beyond(price, l.trailingStop(i, best, started), margin) ||
 		target > 0 && l.beyond(target, price, margin) || age > 0 && now >= opened+age

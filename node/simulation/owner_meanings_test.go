@@ -278,7 +278,7 @@ func (j *judge) restore(halted bool) {
 				b.change(func(i *intent) { i.halt = "halt" }, true, j.now)
 			}
 			for _, l := range b.lots {
-				l.trailed, l.mustTrail, l.due, l.closing = 0, false, 0, 0
+				l.trailed, l.mustTrail, l.due, l.closing, l.moving.raised = 0, false, 0, 0, nil
 			}
 		}
 	})

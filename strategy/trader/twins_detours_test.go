@@ -36,6 +36,7 @@ var detours = []detour{
 	{name: "restart during the step", take: runMinute.restartDuringStep, cancelsBuys: true},
 	{name: "handover during the step", setUp: func(r *storyRun) { r.handsOver = true }, take: runMinute.restartDuringStep},
 	{name: "kill", take: func(m runMinute) { m.at(22, m.kill) }},
+	{name: "kill before a high", fits: hasMovingExits, take: runMinute.missHigh},
 	{name: "kill at an order", take: func(m runMinute) { m.failOrder(errUnknown, true, m.kill) }},
 	{name: "kill at a cancellation", take: runMinute.killAtCancellation},
 	{name: "rate limit", take: func(m runMinute) { m.failOrder(exchange.ErrRateLimited, false, nil) }},
@@ -178,6 +179,9 @@ func (m runMinute) toggleExit() {
 }
 
 func (m runMinute) stopAndStart() {
+	if m.withdraws() { // the take-profit would return meanwhile
+		return
+	}
 	m.at(22, func() {
 		if m.settings.Status == strategy.On {
 			m.setStatus(strategy.Stopping)

@@ -82,6 +82,9 @@ func (r *storyRun) outcome() outcome {
 	if !r.story.isPerpetual() && r.differsFromJournal() {
 		r.faults = append(r.faults, "the realized profit differs from the journal's")
 	}
+	if fault := r.differsFromModel(o); fault != "" {
+		r.faults = append(r.faults, fault)
+	}
 	o.faults, r.told, r.faults = r.faults, nil, nil
 	return o
 }

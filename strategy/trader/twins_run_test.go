@@ -125,6 +125,9 @@ func (r *storyRun) openWorld() {
 	if r.story.isPerpetual() {
 		definition, err = entersOnce(r.story.book), nil
 	}
+	if m := r.story.moving; m != nil {
+		definition, err = scripts.Local(context.Background(), strategy.Script{Name: r.story.book, Source: m.source()}, nil)
+	}
 	r.must(err)
 	settings := strategy.DefaultSettings(r.story.book)
 	settings.Params = storyParams[r.story.book]
@@ -182,7 +185,7 @@ func (r *storyRun) schedule(n int) {
 	default:
 		m.at(9, func() { r.change(m.step.settings) })
 	}
-	if n > 0 && !slices.Equal(r.story.minutes[n].calls, r.story.minutes[n-1].calls) {
+	if n > 0 && (r.story.moving != nil || !slices.Equal(r.story.minutes[n].calls, r.story.minutes[n-1].calls)) {
 		m.at(-0.5, func() { r.reasons++ }) // the script's new orders can move a stop
 	}
 	m.at(8, r.lookBeforeStep)

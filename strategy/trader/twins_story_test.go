@@ -18,6 +18,7 @@ type story struct {
 	seed    uint64
 	book    string // the name of a built-in strategy, or scriptBook
 	minutes []minute
+	moving  *movingExits // takes the place of the book's strategy; may be nil
 }
 
 const (

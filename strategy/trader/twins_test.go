@@ -23,14 +23,16 @@ const maxExempt = 0.03
 
 // TestTwinsAgree runs each story without a detour, and then with each detour that fits. After each minute, the exchange must have the
 // same orders and money for both. So it needs no rule for each feature. A failure prints the story without what it does not need.
-func TestTwinsAgree(t *testing.T) {
-	count, chosen := *stories, regexp.MustCompile(*chosenDetours)
+func TestTwinsAgree(t *testing.T) { compareTwins(t, *stories, drawStory) }
+
+func compareTwins(t *testing.T, count uint64, draw func(seed uint64) story) {
+	chosen := regexp.MustCompile(*chosenDetours)
 	if testing.Short() {
 		count /= 10
 	}
 	twins, exempt, found := 0, make(map[string]int), make(map[string]int)
 	for seed := *first; seed < *first+count; seed++ {
-		s := drawStory(seed)
+		s := draw(seed)
 		original := tell(t, s, twin{})
 		for _, tw := range twinsOf(s) {
 			if !chosen.MatchString(tw.detour.name) {
@@ -181,6 +183,9 @@ func shorten(tb testing.TB, s story, t twin, v verdict) (story, twin) {
 func describeTwin(tb testing.TB, s story, t twin, v verdict) string {
 	s, t = shorten(tb, s, t, v)
 	var text strings.Builder
+	if s.moving != nil {
+		text.WriteString(s.moving.source())
+	}
 	for n, m := range s.minutes {
 		parts := []string{m.step.String()}
 		if len(m.calls) > 0 {
