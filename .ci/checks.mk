@@ -118,6 +118,7 @@ PATIENT ?= 40
 simulate-owner: ## let a random owner give commands, in the histories up to OWNER (100), and a patient one up to PATIENT (40)
 	$(SIMULATE) -test.timeout 0 -owner -from $(FROM) -seeds $(OWNER)
 	$(SIMULATE) -test.timeout 0 -owner -patient -seeds $(PATIENT)
+	$(SIMULATE) -test.timeout 0 -owner -moving -seeds $$(($(OWNER) / 10))
 
 simulate-perpetuals: ## paper trade perpetuals: SEEDS (300) with failovers, and all their rows of the matrix
 	$(SIMULATE) -protocol paper-okx -seeds $(SEEDS)

@@ -1,0 +1,106 @@
+package trader_test
+
+import (
+	"slices"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	scripts "hedgehog/strategy/script"
+	"hedgehog/strategy/trader"
+)
+
+// movingStart is a whole minute just before a driver's start.
+const movingStart = 1_599_999_960 * second
+
+// takeOver starts an owner without candles for a position. Its script withdraws the take-profit of 5 %, and trails by 10 % of the
+// last close.
+func takeOver(t *testing.T, version string, p *strategy.Position) *driver {
+	t.Helper()
+	definition, err := scripts.Local(t.Context(), strategy.Script{Name: "test", Source: "timeframe, warmup, entry, exit = 1, 9, False, False\n" +
+		"trail = position.price - close / 10\nexits(take_profit_unless = True)"}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return driveSymbol(t, "XRPUSDT", definition, strategy.BookState{Generation: 2, NextNumber: 1}, func(c *trader.Config) {
+		c.Positions, c.Settings.Strategy, c.Settings.TakeProfit = []*strategy.Position{p.Clone()}, version, d("0.05")
+	})
+}
+
+// loadCloses loads candles that close at 1, except for the latest closed ones.
+func (d *driver) loadCloses(latest ...string) {
+	closes := slices.Concat(slices.Repeat([]string{"1"}, 10), latest, []string{"1"})
+	var candles []exchange.Candle
+	for i, text := range closes {
+		p, start := amount(text), exchange.CandleStart(d.now, 1)-exchange.Minutes(len(closes)-1-i)
+		candles = append(candles, exchange.Candle{Minutes: 1, StartTime: start, Open: p, High: p, Low: p, Close: p, Volume: p, Trades: 1})
+	}
+	d.LoadCandles(d.now, d.Candles().Missing()[0], candles)
+}
+
+// trailedPosition returns a position from a price of 1 without orders, on which the script of takeOver has decided.
+func trailedPosition(t *testing.T) *strategy.Position {
+	first := takeOver(t, "test@1", &strategy.Position{Symbol: "XRPUSDT", Bought: d("100"), Cost: d("100"), Held: d("100"), Since: movingStart})
+	first.loadCloses()
+	first.trade(1, "1")
+	p := first.Positions()[0]
+	p.Orders = nil
+	return p
+}
+
+func TestMissedHighsCountWithTheCandleOfTheirTime(t *testing.T) {
+	for name, tt := range map[string]struct {
+		version         string
+		minute, minutes int // of the high
+		want            string
+	}{
+		"after a close of 1":     {"test@1", 2, 1, "1.2"},
+		"after a close of 1.1":   {"test@1", 3, 1, "1.19"},
+		"before the trail began": {"test@1", 0, 1, "1.15"},
+		"at an uncertain time":   {"test@1", 2, 15, "1.15"},
+		"under a former version": {"test@2", 2, 1, "1.15"},
+	} {
+		for _, candlesFirst := range []bool{true, false} {
+			next := takeOver(t, tt.version, trailedPosition(t))
+			next.now = movingStart + 4*exchange.Minute
+			next.trade(1, "1.25")
+			if candlesFirst {
+				next.loadCloses("1.1", "1")
+			}
+			high := trader.High{Time: movingStart + exchange.Minutes(tt.minute), Price: d("1.3"), Minutes: tt.minutes}
+			next.RaiseHighs(next.now, 0, []trader.High{high})
+			if !candlesFirst {
+				next.loadCloses("1.1", "1")
+			}
+			next.trade(2, "1.25")
+			if p := next.Positions()[0]; p.Stop.String() != tt.want || p.Exit != "" {
+				t.Errorf("a high %s, candles first: %t: stop %s and exit %q, want %s and none", name, candlesFirst, p.Stop, p.Exit, tt.want)
+			}
+		}
+	}
+}
+
+func TestTrailIsCommittedAfterATenthOfItsDistance(t *testing.T) {
+	next := takeOver(t, "test@1", trailedPosition(t))
+	next.loadCloses()
+	next.trade(1, "1")
+	next.want("commit", "send 0-0-s2t-1")
+	next.trade(2, "1.009")
+	next.want()
+	next.trade(3, "1.011")
+	next.want("commit")
+	next.trade(4, "1.02")
+	next.want()
+}
+
+func TestTakeProfitReturnsAfterFiveMinutesWithoutCandles(t *testing.T) {
+	next := takeOver(t, "test@1", trailedPosition(t))
+	began, p := next.now, next.Positions()[0]
+	next.trade(1, "1.1")
+	for id := int64(2); p.Exit == "" && id < 400; id++ {
+		next.trade(id, "1.1")
+	}
+	if waited := next.now - began; p.Exit != strategy.ExitTakeProfit || waited != 5*exchange.Minute {
+		t.Errorf("exit %q after %d s, want the take-profit after 300", p.Exit, waited/second)
+	}
+}
