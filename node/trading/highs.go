@@ -40,7 +40,7 @@ func (t *Trader) followHighs() {
 		return
 	}
 	h.wanted = false
-	known := t.book.Highs()
+	known := append(t.book.Highs(), t.book.TrailHighs()...)
 	if len(known) == 0 {
 		h.wanted = t.book.Undecided() || t.book.NeedsHighsLater()
 		t.noteRead(&h.unread, nil)

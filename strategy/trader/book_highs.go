@@ -23,15 +23,12 @@ func (b *Book) Highs() (highs []High) {
 		if b.exits().needsHigh(p) {
 			highs = append(highs, High{Time: b.highsFrom(p), Price: p.High, Short: p.Short})
 		}
-		if p.followsPrice() { // any price beyond the stop may raise it
-			highs = append(highs, High{Time: p.trailStart(), Price: b.exits().stopPrice(p), Short: p.Short})
-		}
 	}
 	return highs
 }
 
 // TracksHigh reports whether the strategy's latest decision has used the Highs.
-func (b *Book) TracksHigh() bool { return b.tracksHigh || b.plan.trail != nil }
+func (b *Book) TracksHigh() bool { return b.tracksHigh }
 
 // RaiseHighs raises the highs of positions to prices that the book may have missed. It does nothing and reports false while the
 // book's own price is from before asOf.
