@@ -220,10 +220,11 @@ func (l *lot) returnBound() time.Duration {
 	return actBound
 }
 
-// checkFormerOrders finds the orders that would trade unasked: exits at prices that the owner has taken back, and bids after a part.
+// checkFormerOrders finds the orders that would trade unasked: exits at prices that the owner or a script has taken back, and bids after
+// a part.
 func (j *judge) checkFormerOrders(b *ownBook, number int, all []intent) {
 	l, former, rule := b.lots[number], "", soldAsAsked
-	if !l.isControlled() {
+	if !l.isControlled() && !l.moving.mustWait {
 		return
 	}
 	_, stop := l.ownStops()
