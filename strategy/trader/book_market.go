@@ -105,7 +105,7 @@ func (b *Book) handleTrade(now exchange.Micros, t exchange.Trade) bool {
 		return true
 	}
 	b.feed.traded = t.Time
-	isBest := b.followPrice(t.Time, t.Price)
+	isBest := !b.plan.noTrail && b.followPrice(t.Time, t.Price)
 	if low, high, until := b.SkipRange(); t.Price.Within(low, high) && now < until && !isBest {
 		return false
 	}

@@ -47,7 +47,7 @@ func (b *Book) setTrail(trail strategy.PriceTrail) (followed bool) {
 	if trail != nil && b.plan.trail == nil {
 		b.plan.settings = int64(crc32.ChecksumIEEE(fmt.Append(nil, b.settings.Strategy, b.settings.Params)))
 	}
-	b.plan.trail = trail
+	b.plan.trail, b.plan.noTrail = trail, trail == nil
 	for _, p := range b.ledger.positions.open {
 		switch {
 		case trail == nil && p.TrailStart.Time != 0:
