@@ -17,7 +17,7 @@ import (
 // movingExit is a script of three-minute candles that opens a position at 0.51, and the prices after that.
 type movingExit struct {
 	symbol, rules string
-	// prices begin at the seconds 20, 41, 43, 150, 170 and 200 after the entry. A failover begins at second 40, so no node sees the second one.
+	// prices begin at the seconds 20, 41, 43, 150, 170 and 200 after the entry. A failover begins at second 40, and hides the second price.
 	prices   [6]string
 	why      string // at second 140
 	resting  string // the prices of the orders at the exchange then
