@@ -20,7 +20,7 @@ var matrixMutants = mutanttest.Mutants{
 	"matrix: price age":         never("strategy/risk/rules.go", `l.PriceAge > 0`),
 
 	"matrix: stop-loss":   never("strategy/exits.go", `return e.StopLoss.Sign() > 0`),
-	"matrix: take-profit": never("strategy/exits.go", `return e.TakeProfit.Sign() > 0`),
+	"matrix: take-profit": {{"strategy/exits.go", `(e.TakeProfit.Sign() > 0 ||`, `(!MUTANT && e.TakeProfit.Sign() > 0 ||`}},
 	"matrix: script stop": {{"strategy/series/rules.go", `Target: r.amount(r.Target, now)}`, `Target: r.amount(r.Target, now)}
 	if MUTANT {
 		t.Stop = decimal.Zero
