@@ -91,6 +91,10 @@ func TestTakeProfitWaitsWhileItsConditionHolds(t *testing.T) {
 
 func TestExitsOnCandles(t *testing.T) {
 	const trail, profit = "trail = where(position.price > 1.03 * position.entry, position.price * 0.99, 0)", "exits(take_profit = 0.02, "
+	const breakEven = `def decide(m):
+    if not m.held:
+        return buy(spend = 1, stop = 0.00097) if entry[-1] else None
+    return sell(stop = 0.001) if m.peak >= 0.00103 else sell(quantity = 500, price = 0.00103)`
 	rising := [][4]exchange.Units{{1000, 1030, 1000, 1030}, {1030, 1060, 1030, 1060}, {1060, 1060, 900, 900}}
 	for name, tt := range map[string]struct {
 		rules   string
@@ -102,6 +106,7 @@ func TestExitsOnCandles(t *testing.T) {
 		"a close below the new stop sells at the open":     {trail, [][4]exchange.Units{{1000, 1100, 1000, 1050}, {1099, 1200, 1099, 1200}}, 1099},
 		"the take-profit sells when it returns":            {profit + "take_profit_unless = position.age < 2)", rising, 1060},
 		"an undefined condition withdraws nothing":         {profit + "take_profit_unless = close / 0 > 0)", rising, 1020},
+		"a stop after the sale of an OCO waits too":        {breakEven, [][4]exchange.Units{{1020, 1040, 980, 1010}, {990, 990, 990, 990}}, 990},
 		"the stop stays":                  {profit + "take_profit_unless = True, stop_loss = 0.05)", rising, 950},
 		"the position's own target stays": {profit + "take_profit_unless = True)\ntarget = position.entry * 1.05", rising, 1050},
 	} {

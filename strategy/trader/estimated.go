@@ -88,16 +88,14 @@ func stoppedAtClose(positions []*position, exits *strategy.Exits, closed exchang
 	})
 }
 
-// deferStop keeps a stop that follows a sale inside a candle for the next open, and reports whether it has done so. The
-// invented path would rise on to the high without ever turning back to that stop.
+// deferStop keeps a stop that is raised inside a candle for the next open, and reports whether it has done so. The
+// invented path would rise on to the high without ever turning back to that stop. Only the stop for a purchase applies at once.
 func (e *estimate) deferStop(p *position, price decimal.Decimal) bool {
-	d := &p.deferred
-	afterSale := e.sold || d.stopFrom == e.nextOpen
-	if e.nextOpen == 0 || !afterSale || !price.GreaterThan(p.Stop) {
+	afterPurchase := e.filled && !e.sold && p.deferred.stopFrom != e.nextOpen
+	if e.nextOpen == 0 || afterPurchase || p.Tighter(p.Stop, price).Equal(p.Stop) {
 		return false
 	}
-	d.stop, d.stopFrom = decimal.Max(d.stop, price), e.nextOpen
-	return true
+	return e.deferTrail(p, price)
 }
 
 // deferTrail keeps the stop for an invented price until the next open, and reports whether it has done so.
