@@ -99,6 +99,7 @@ func (t *translation) translate(m *symbolic.Machine) error {
 		statements = t.rules()
 	}
 	t.checkMethods()
+	t.checkFutures()
 	t.checkProtections()
 	t.write(statements)
 	return nil

@@ -132,6 +132,7 @@ var translations = []struct{ code, members, want string }{
 	{rises, "minimal_roi = {0: 0.1}\ndef confirm_trade_exit(self, trade, exit_reason, **k): return exit_reason != 'roi' or trade.min_rate < 5",
 		"take_profit_unless = not (position.low < 5)"},
 	{rises, "order_types = {'entry': 'limit'}", "Note (line 9): order_types"},
+	{rises + "\nd['enter_short'] = d.low > 9", "can_short, stoploss = True, -0.6", "the margin stop"},
 	{"x = ta.EMA(d, 400) > 1", "", "Note (line 6): This average"},
 }
 

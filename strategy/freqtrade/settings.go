@@ -93,6 +93,18 @@ func (t *translation) readLeverage(sides []*side) {
 	}
 }
 
+// checkFutures reports how perpetuals trade differently.
+func (t *translation) checkFutures() {
+	const marginStop = 0.5
+	if (t.result.Short || t.opts.Settings["trading_mode"] == "futures") && math.Abs(t.number("stoploss").Value) >= marginStop {
+		t.note("stoploss", "By default, the margin stop closes a position that has lost half of its margin, which can be before this stoploss.", "")
+	}
+	if t.result.Short {
+		t.note("can_short", "The script can reverse a position within one candle, as freqtrade does live, but not in its backtest.", "")
+		t.note("can_short", "with_fees is exact for long positions. For short ones, its distances are about 1.004 times freqtrade's.", "")
+	}
+}
+
 // checkCallbacks evaluates the callbacks that have no translation. They pass if they leave orders as they are.
 func (t *translation) checkCallbacks(s *side) {
 	for _, c := range []struct{ method, proposal, advice string }{
