@@ -97,7 +97,7 @@ func (t *translation) readLeverage(sides []*side) {
 func (t *translation) checkFutures() {
 	const marginStop = 0.5
 	if (t.result.Short || t.opts.Settings["trading_mode"] == "futures") && math.Abs(t.number("stoploss").Value) >= marginStop {
-		t.note("stoploss", "By default, the margin stop closes a position that has lost half of its margin, which can be before this stoploss.", "")
+		t.note("stoploss", "On a perpetual, the margin stop closes a position that has lost half of its margin, which can be before this stoploss.", "")
 	}
 	if t.result.Short {
 		t.note("can_short", "The script can reverse a position within one candle, as freqtrade does live, but not in its backtest.", "")
