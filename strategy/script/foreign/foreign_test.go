@@ -64,6 +64,8 @@ func TestAllLinesOfPineAreReported(t *testing.T) {
 		{`[m, u, l] = ta.bb(close, 20, 2)`, "write: u, m, l = ta.bbands(close, 20, 2, 2)"},
 		{`k = ta.stoch(close, high, low, n)`, "write: k = ta.stochf(high, low, close, n)[0]"},
 		{`level = up ? u : l`, "write: level = where(up, u, l)"},
+		{`down = crossunder(sma(close, n), lowest(low, 5))`, "write: down = crossed_below(ta.sma(close, n), ta.min(low, 5))"},
+		{`stop = 2`, "rename it"},
 		{`var float top = na`, "there is no var"},
 		{`tick = syminfo.mintick`, "scripts have no syminfo.mintick"},
 		{`twice(x) => 2 * x`, "def"},

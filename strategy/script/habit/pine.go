@@ -20,6 +20,7 @@ var (
 	pineDeclared = lazily(`(?m)^\s*(?:\w+ +)*(?:(\w+) *:?=|\[([\w, ]+)\] *=|(\w+\(.*\)) *=>)`)
 	pineHistory  = lazily(`TEXT|[\w)]\[[^\[\]]+\]`)
 	pineName     = lazily(`TEXT|\.?\w[\w.]*`)
+	pineFour     = lazily(`^(?:cross(?:over|under)?|highest|lowest|barssince|valuewhen|stdev|change|rising|falling|linreg|rma|vwma|atr|stoch)$`)
 	word         = lazily(`\w+`)
 )
 
@@ -29,6 +30,7 @@ var pineStatements = []struct {
 	why     string
 }{
 	{lazily(`^(?:if|else|switch)\b|= *(?:if|switch)\b`), "a block cannot depend on a series: use the condition in entry, exit or where(condition, a, b)"},
+	{lazily(`^(?:(?:entry|exit)(?:_price)?|stop|target|trail|size) *=[^=]`), "a variable with this name affects orders here: rename it"},
 	{lazily(`^(?:for|while)\b`), "use ta.sum, ta.max or ta.min for a window of candles, or loop in decide"},
 	{lazily(`^\w+\(.*\) *=>`), "a function begins with def name(arguments): and ends with return"},
 	{lazily(`^(?:plot\w+|hline|fill|bgcolor|barcolor|alert\w*|(?:label|line|box|table)\.\w+)\(`), "this only draws or alerts: remove it"},
@@ -89,6 +91,13 @@ func pineAdvice(code, source string, known map[string]bool) string {
 		}
 		why = "a series stands for the latest candle, and shift goes back"
 		return strings.TrimSuffix(match[:1]+".shift("+match[2:len(match)-1]+")", ".shift(0)")
+	})
+	code = pineName().ReplaceAllStringFunc(code, func(name string) string {
+		if known[name] || !pineFour().MatchString(name) {
+			return name
+		}
+		why = "the indicators are in ta" // as in Pine since version 5
+		return "ta." + name
 	})
 	messages := []string{"", "plot: ", "ta.x: high: is a int"}
 	for _, name := range unknownNames(code, known) {
