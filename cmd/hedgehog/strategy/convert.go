@@ -97,7 +97,7 @@ func convert(c *cli.Context) error {
 			r.Findings = append(r.Findings, freqtrade.Finding{Text: "The script does not load: " + err.Error(), Blocks: true})
 		}
 	}
-	b := bot.Basket(r, !script.BuysAtMarket(s))
+	b := bot.Basket(r.MaxOpenTrades)
 	findings := slices.Concat(r.Findings, b.Findings)
 	out := conversion{
 		Class: r.Class, Read: append([]string{path}, bot.Files...), File: file, Whole: r.Whole(),

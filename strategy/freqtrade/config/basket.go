@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -26,21 +25,14 @@ type Basket struct {
 // maxPatterns is the number of entries that are read from each list of pairs.
 const maxPatterns = 2000
 
-// Basket returns the basket for a converted strategy. limitOrders says whether its script can buy with limit orders.
-func (c *Config) Basket(r *freqtrade.Result, limitOrders bool) Basket {
+// Basket returns the basket for a strategy with some slots: its max_open_trades after the overrides.
+func (c *Config) Basket(slots int) Basket {
 	var b Basket
 	if !c.configured {
 		return b
 	}
-	if pairs := b.addPairs(&c.bot); pairs == 0 || !b.addBudget(&c.bot, pairs, r.MaxOpenTrades) {
+	if pairs := b.addPairs(&c.bot); pairs == 0 || !b.addBudget(&c.bot, pairs, slots) {
 		return Basket{Findings: b.Findings}
-	}
-	if t := c.bot.Timeout; limitOrders && cmp.Or(t.Entry, t.Buy) > 0 {
-		unit := "m"
-		if t.Unit == "seconds" {
-			unit = "s"
-		}
-		b.Flags = append(b.Flags, "--buy-timeout", amount(cmp.Or(t.Entry, t.Buy)).String()+unit)
 	}
 	if c.bot.Fee != nil {
 		b.Backtest = append(b.Backtest, "--commission", amount(*c.bot.Fee).String())
@@ -49,8 +41,10 @@ func (c *Config) Basket(r *freqtrade.Result, limitOrders bool) Basket {
 		applies      bool
 		text, advice string
 	}{
-		{c.bot.DryRun, "dry_run is a setting of the node here.", "For play money, start the basket on hedgehog node --exchange paper."},
-		{c.bot.Pricing != nil, "entry_pricing and exit_pricing are not carried over.", "Signals trade at the market price, unless the script sets entry_price or exit_price."},
+		{c.bot.DryRun || c.bot.Exchange.Name != "", "The exchange and dry_run are settings of the node here.",
+			"For play money, start the basket on hedgehog node --exchange paper."},
+		{c.bot.Pricing != nil || c.bot.Timeout != nil, "entry_pricing, exit_pricing and unfilledtimeout are not carried over.",
+			"The script trades its signals at the market price."},
 		{c.bot.AmendLast, "amend_last_stake_amount is not carried over.", "Each position gets an equal part of the budget."},
 		{c.bot.Margin == "cross", "margin_mode cross is not carried over.", "Each position has its own margin."},
 	} {

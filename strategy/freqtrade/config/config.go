@@ -45,6 +45,7 @@ type bot struct {
 	Mode      string   `json:"trading_mode"`
 	Margin    string   `json:"margin_mode"`
 	Exchange  struct {
+		Name      string   `json:"name"`
 		Whitelist []string `json:"pair_whitelist"`
 		Blacklist []string `json:"pair_blacklist"`
 	} `json:"exchange"`
@@ -52,11 +53,7 @@ type bot struct {
 		Method string `json:"method"`
 		Assets int    `json:"number_assets"`
 	} `json:"pairlists"`
-	Timeout struct {
-		Entry float64 `json:"entry"`
-		Buy   float64 `json:"buy"` // the former name
-		Unit  string  `json:"unit"`
-	} `json:"unfilledtimeout"`
+	Timeout *struct{} `json:"unfilledtimeout"`
 	Pricing *struct {
 		Depth feature `json:"check_depth_of_market"`
 	} `json:"entry_pricing"`

@@ -64,7 +64,7 @@ func TestBasketTradesLikeTheBot(t *testing.T) {
 		{`"available_capital": 250, "fee": 0.00075`, 3, three + "--budget 200 --hold 2 --wallet 250 --commission 0.00075", ""},
 		{`"stake_amount": "unlimited", "available_capital": 1000`, 5, three + "--reinvest --budget 600 --hold 3", ""},
 		{`"stake_amount": "unlimited", "dry_run_wallet": {"USDT": 500}`, 2, three + "--reinvest --budget 495 --hold 2", "unlimited"},
-		{`"unfilledtimeout": {"entry": 90, "unit": "seconds"}`, 1, three + "--budget 100 --hold 1 --buy-timeout 90s", ""},
+		{`"unfilledtimeout": {"entry": 90, "unit": "seconds"}`, 1, three + "--budget 100 --hold 1", "unfilledtimeout"},
 		{`"exchange": {"pair_blacklist": ["(btc|SOL)/.*", "ETH"]}`, 2, "--symbols ETHUSDT --budget 100 --hold 1", ""},
 		{`"exchange": {"pair_whitelist": [".*/USDT", "ETH/BTC", "A;B/USDT", "XRP/USDT"]}`, 1, "--symbols XRPUSDT --budget 100 --hold 1", ".*/USDT ETH/BTC A;B"},
 		{`"trading_mode": "futures", "margin_mode": "cross", "exchange": {"pair_whitelist": ["BTC/USDT:USDT"]}`, 1, "--symbols BTCUSDT.P --budget 100 --hold 1", "cross"},
@@ -73,6 +73,7 @@ func TestBasketTradesLikeTheBot(t *testing.T) {
 		{`"dry_run": true, "edge": {"enabled": true}, "bid_strategy": {"check_depth_of_market": {"enabled": true}}`,
 			1, three + "--budget 100 --hold 1", "edge check_depth_of_market dry_run entry_pricing"},
 		{`"pairlists": [{"method": "RemotePairList", "bearer_token": "SECRET"}]`, 1, "", "RemotePairList"},
+		{`"exchange": {"name": "kraken"}`, 1, three + "--budget 100 --hold 1", "exchange"},
 		{`"max_open_trades": 0`, 0, "", "max_open_trades"},
 		{`"stake_amount": {}`, 1, "", "stake_amount"},
 		{`"stake_amount": 1e300`, 1, "", "stake_amount"},
@@ -82,7 +83,7 @@ func TestBasketTradesLikeTheBot(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", tt.change, err)
 		}
-		b := c.Basket(&freqtrade.Result{MaxOpenTrades: tt.slots}, true)
+		b := c.Basket(tt.slots)
 		if got := strings.Join(append(b.Flags, b.Backtest...), " "); got != tt.flags {
 			t.Errorf("%s:\n got %s\nwant %s", tt.change, got, tt.flags)
 		}
@@ -125,7 +126,7 @@ func FuzzLoad(f *testing.F) {
 		if err != nil {
 			return
 		}
-		b := c.Basket(&freqtrade.Result{MaxOpenTrades: slots}, true)
+		b := c.Basket(slots)
 		for _, flag := range append(b.Flags, b.Backtest...) {
 			if flag == "" || strings.ContainsAny(flag, " \n\"'`$&|;<>()*?\\") {
 				t.Errorf("the flag %q needs quotes", flag)
