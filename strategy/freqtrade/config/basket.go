@@ -125,8 +125,10 @@ func (b *Basket) addWhitelist(c *bot) int {
 func (b *Basket) addTop(c *bot) int {
 	top := min(c.Pairlists[0].Assets, basket.MaxTop)
 	b.Flags = append(b.Flags, "--top", strconv.Itoa(top), "--quote", c.Currency)
+	b.Backtest = append(b.Backtest, "--from", "90d") // such a backtest needs a start
 	b.note(fmt.Sprintf("VolumePairList becomes --top %d.", top),
-		"It ranks by a week's volume once a day, and leaves out stablecoins, leveraged tokens and new listings.")
+		"It ranks by a week's volume once a day, and leaves out stablecoins, leveraged tokens and new listings. "+
+			"Its backtest needs the daily candles of all symbols: see --quote in hedgehog data download.")
 	var without []string
 	for _, pattern := range c.Exchange.Blacklist {
 		bases, quote, _ := strings.Cut(strings.ToUpper(pattern), "/")

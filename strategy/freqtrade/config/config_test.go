@@ -69,7 +69,7 @@ func TestBasketTradesLikeTheBot(t *testing.T) {
 		{`"exchange": {"pair_whitelist": [".*/USDT", "ETH/BTC", "A;B/USDT", "XRP/USDT"]}`, 1, "--symbols XRPUSDT --budget 100 --hold 1", ".*/USDT ETH/BTC A;B"},
 		{`"trading_mode": "futures", "margin_mode": "cross", "exchange": {"pair_whitelist": ["BTC/USDT:USDT"]}`, 1, "--symbols BTCUSDT.P --budget 100 --hold 1", "cross"},
 		{`"pairlists": [{"method": "VolumePairList", "number_assets": 30}, {"method": "SpreadFilter"}], "exchange": {"pair_blacklist": ["(BNB|PAXG)/.*", "ETH/BTC", ".*UP/USDT"]}`,
-			4, "--top 30 --quote USDT --without BNB,PAXG --budget 400 --hold 4", "SpreadFilter VolumePairList .*UP"},
+			4, "--top 30 --quote USDT --without BNB,PAXG --budget 400 --hold 4 --from 90d", "SpreadFilter VolumePairList .*UP"},
 		{`"dry_run": true, "edge": {"enabled": true}, "bid_strategy": {"check_depth_of_market": {"enabled": true}}`,
 			1, three + "--budget 100 --hold 1", "edge check_depth_of_market dry_run entry_pricing"},
 		{`"pairlists": [{"method": "RemotePairList", "bearer_token": "SECRET"}]`, 1, "", "RemotePairList"},

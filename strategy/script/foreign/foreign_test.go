@@ -72,6 +72,7 @@ func TestAllLinesOfPineAreReported(t *testing.T) {
 		{`if up`, "use the condition in entry"},
 		{`    strategy.entry("L", strategy.long)`, "set entry and exit once"},
 		{`plot(fast, color = color.red)`, `write: plot(fast, "fast")`},
+		{`plot(k, color = #ff0000)`, `write: plot(k, "k")`},
 		{`plotshape(up)`, "remove it"},
 	}
 	source := ""

@@ -21,6 +21,7 @@ var (
 	pineHistory  = lazily(`TEXT|[\w)]\[[^\[\]]+\]`)
 	pineName     = lazily(`TEXT|\.?\w[\w.]*`)
 	pineFour     = lazily(`^(?:cross(?:over|under)?|highest|lowest|barssince|valuewhen|stdev|change|rising|falling|linreg|rma|vwma|atr|stoch)$`)
+	pineColor    = lazily(`(color *= *)#\w+`)
 	word         = lazily(`\w+`)
 )
 
@@ -85,6 +86,7 @@ func pineAdvice(code, source string, known map[string]bool) string {
 		return "this statement is too long for advice: split it"
 	}
 	why := ""
+	code = pineColor().ReplaceAllString(code, "${1}color.rgb") // Advice would take # for a comment
 	code = pineHistory().ReplaceAllStringFunc(code, func(match string) string {
 		if !strings.HasSuffix(match, "]") {
 			return match
