@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -20,12 +21,16 @@ var replacements = map[string]string{
 	"quantity": forSize, "qty": forSize, "qtypercent": forSize, "size": forSize, "amount": forSize, "contracts": forSize,
 }
 
+// misspellings has the signals' own fields without their underscore.
+var misspellings = map[string]string{"ownstop": forStop, "owntarget": forTarget, "closepart": "close_part"}
+
 // MaxIgnored is the maximum length of Signal.Ignored.
 const MaxIgnored = 10
 
 // Replacement returns what to send in place of a field such as stop_loss or stopLoss, or "" if there is no advice.
 func Replacement(field string) string {
-	return replacements[strings.ToLower(strings.Replace(field, "_", "", 1))]
+	field = strings.ToLower(field)
+	return cmp.Or(misspellings[field], replacements[strings.Replace(field, "_", "", 1)])
 }
 
 // Advice says which fields of a signal were ignored.

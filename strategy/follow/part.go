@@ -49,6 +49,10 @@ func (s *State) amend(r *Record, timed bool, books Books) (Fate, string) {
 	case m.Recovering:
 		return Refused, fmt.Sprintf("the position in %s is not known yet after the restore: send a new signal in two minutes", r.Symbol)
 	case held.IsZero(), sells && b.Totals.Positions == 0 && !m.Reopens:
+		if !sells {
+			m.SentStop.keep(r.Stop, r.Time)
+			m.SentTarget.keep(r.Target, r.Time)
+		}
 		return Unchanged, "there is no position in " + r.Symbol
 	case sells && s.MaxDelay > 0 && age > s.MaxDelay.Micros():
 		return Refused, fmt.Sprintf("it sells a part and is older than --max-delay %s", s.MaxDelay)
@@ -60,9 +64,14 @@ func (s *State) amend(r *Record, timed bool, books Books) (Fate, string) {
 	if fate != "" {
 		return fate, reason
 	}
-	s.Open, m.Amended = append(s.Open, Work{Record: r, Queued: sells}), max(m.Amended, r.Time)
-	s.givePrices(m, r, held.IsNegative(), b)
-	return Accepted, ""
+	if !s.givePrices(m, r, timed, held, b) && !sells {
+		return Outdated, r.Reason
+	}
+	if sells {
+		m.Amended = max(m.Amended, r.Time)
+	}
+	s.Open = append(s.Open, Work{Record: r, Queued: sells})
+	return Accepted, r.Reason
 }
 
 // partConflict returns the fate of a part that its member cannot take, and the reason. Otherwise it returns "".

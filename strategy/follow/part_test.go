@@ -1,6 +1,7 @@
 package follow_test
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"testing"
@@ -56,8 +57,8 @@ func (s *single) carryOut(task strategy.Task) {
 			state.NextNumber++
 		}
 	}
-	if stop := task.Prices.Stop.After(taken); stop != nil && !t.Held.IsZero() && p.Short == task.Prices.Short {
-		p.Stop, taken = *stop, task.Prices.Number()
+	if task.Prices.Number() > taken && !t.Held.IsZero() && p.Short == task.Prices.Short {
+		p.Stop, taken = *cmp.Or(task.Prices.Stop.After(taken), &p.Stop), task.Prices.Number()
 	}
 	state.Progress.Prices = taken
 	s.step(s.symbol, state, p)
@@ -217,4 +218,61 @@ func TestStopReachesTheNextPositionIfOneThatIsBeingSoldHasTakenIt(t *testing.T) 
 	if p := s.position; p.Number != 1 || !p.Stop.Equal(d("9")) {
 		t.Errorf("position %d has the stop %s, want position 1 with 9", p.Number, p.Stop)
 	}
+}
+
+// The alerts of one candle are separate requests, which can overtake each other.
+func TestAlertsWithPricesEndTheSameInEitherOrder(t *testing.T) {
+	for _, test := range []struct {
+		held, first, second string
+		apart               exchange.Micros
+		share, stop         string
+	}{
+		{"0.8", `"close_part":0.5`, `"own_stop":9`, exchange.Second, "0.4", "9"},
+		{"0.8", `"own_stop":9`, `"close_part":0.5`, exchange.Second, "0.4", "9"},
+		{"0.8", `"weight":0.8,"own_stop":9`, `"close_part":0.5`, exchange.Second, "0.4", "9"},
+		{"0.8", `"close_part":0.5,"own_stop":8`, `"own_stop":9`, exchange.Second, "0.4", "9"},
+		{"0.8", `"weight":0.3,"own_stop":8`, `"own_stop":9`, exchange.Second, "0.3", "9"},
+		{"0.8", `"own_stop":9`, `"own_target":12`, exchange.Second, "0.8", "9"},
+		{"0.8", `"own_stop":8`, `"own_stop":9`, exchange.Second, "0.8", "9"},
+		{"0", `"weight":0.8`, `"own_stop":9`, 0, "0.8", "9"},
+		{"0", `"weight":0.8,"own_stop":8`, `"own_stop":9`, exchange.Second, "0.8", "9"},
+		{"0", `"own_stop":9`, `"weight":0.8`, exchange.Second, "0.8", "0"},
+	} {
+		for _, symbol := range []string{"AUSDT", "AUSDT.P"} {
+			for _, order := range [][]int{{0, 1}, {1, 0}} {
+				s := startSingle(t, symbol)
+				s.alert(`"weight":%s`, test.held)
+				s.settle()
+				s.wait(exchange.Minute)
+				fields, times := []string{test.first, test.second}, []exchange.Micros{s.now - test.apart, s.now}
+				for _, i := range order {
+					s.alert(`%s,"time":%d`, fields[i], int64(times[i]))
+					s.settle()
+				}
+				if share, stop := s.settle(), s.position.Stop; !share.Equal(d(test.share)) || !stop.Equal(d(test.stop)) {
+					t.Errorf("%s %s in the order %d: share %s and stop %s, want %s and %s", symbol, fields, order, share, stop, test.share, test.stop)
+				}
+			}
+		}
+	}
+}
+
+func TestLateReversalKeepsItsOwnStop(t *testing.T) {
+	s := startSingle(t, "AUSDT.P")
+	s.alert(`"weight":0.8`)
+	s.settle()
+	s.wait(exchange.Minute)
+	earlier := int64(s.now)
+	s.alert(`"own_stop":9`)
+	s.alert(`"weight":-0.5,"own_stop":11,"time":%d`, earlier)
+	s.wantShare("-0.5")
+	if got := s.position.Stop; !got.Equal(d("11")) {
+		t.Errorf("the stop is %s, want 11", got)
+	}
+}
+
+func TestOtherSpellingsOfOwnFieldsAreNamed(t *testing.T) {
+	s := startSingle(t, "AUSDT")
+	s.alert(`"position":"long","ownStop":9,"closePart":0.5,"Own_Target":12`)
+	s.wantRecord(1, "", "ignored closePart (use close_part), ownStop (use own_stop with a price)")
 }

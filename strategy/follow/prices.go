@@ -3,6 +3,7 @@ package follow
 import (
 	"cmp"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
@@ -13,23 +14,60 @@ const NotOpened = "the price had already reached own_stop or own_target, so no p
 // HasPrices reports whether the signal has a stop or a target.
 func (s *Signal) HasPrices() bool { return !s.Stop.IsZero() || !s.Target.IsZero() }
 
-// givePrices adds a signal's stop and target to a member's task. The task keeps its number, so its orders are not interrupted.
-func (s *State) givePrices(m *Member, r *Record, short bool, b strategy.BookState) {
-	if !r.HasPrices() {
-		return
+// SentPrice is the latest stop or target that signals have sent for a member. Alerts can overtake each other, so each of the two
+// prices has its own time.
+type SentPrice struct {
+	Time exchange.Micros `json:"time"`
+	// Early is the price if it has found no position. An entry that it has overtaken gets it.
+	Early decimal.Decimal `json:"early,omitzero"`
+}
+
+// keep takes a price, or 0, for which there is no position.
+func (p *SentPrice) keep(price decimal.Decimal, sent exchange.Micros) {
+	if !price.IsZero() && sent >= p.Time {
+		*p = SentPrice{sent, price}
 	}
-	prices := &m.Task.Prices
+}
+
+// take returns the price that a position gets from a signal, or 0. price is the signal's, and yields to a later one if ordered is set.
+func (p *SentPrice) take(price decimal.Decimal, sent exchange.Micros, ordered bool) decimal.Decimal {
+	early := p.Early
+	p.Early = decimal.Zero
+	switch {
+	case sent < p.Time && (ordered || !early.IsZero()), sent == p.Time && price.IsZero():
+		return early
+	case !price.IsZero():
+		p.Time = sent
+	}
+	return price
+}
+
+// givePrices adds a signal's stop and target to the task of a member with a weight, and reports whether any of them applies. The task
+// keeps its number, so its orders are not interrupted.
+func (s *State) givePrices(m *Member, r *Record, ordered bool, weight decimal.Decimal, b strategy.BookState) bool {
+	if weight.IsZero() {
+		return false
+	}
+	stop, target := m.SentStop.take(r.Stop, r.Time, ordered), m.SentTarget.take(r.Target, r.Time, ordered)
+	if !stop.Equal(r.Stop) || !target.Equal(r.Target) {
+		r.note("the stop or target of a later signal applies")
+	}
+	if stop.IsZero() && target.IsZero() {
+		return false
+	}
+	prices, short := &m.Task.Prices, weight.IsNegative()
 	if prices.Short != short {
 		s.dropPrices(m)
 	}
 	s.Tasks = max(s.Tasks, b.Progress.Prices) + 1
 	m.Pricing, prices.Short = r.Number, short
-	if r.Stop.Sign() > 0 {
-		prices.Stop = strategy.TaskPrice{Number: s.Tasks, Price: r.Stop}
+	if stop.Sign() > 0 {
+		prices.Stop = strategy.TaskPrice{Number: s.Tasks, Price: stop}
 	}
-	if r.Target.Sign() > 0 {
-		prices.Target = strategy.TaskPrice{Number: s.Tasks, Price: r.Target}
+	if target.Sign() > 0 {
+		prices.Target = strategy.TaskPrice{Number: s.Tasks, Price: target}
 	}
+	return true
 }
 
 // collectPrices ends a signal's wait for its prices. They stay in the task until the member rests with a position that has them,

@@ -174,7 +174,7 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 				}
 				s.dropStalePrices(m, w, b.Totals)
 			}
-			s.givePrices(m, r, w.IsNegative(), b)
+			s.givePrices(m, r, timed && w.Sign() == m.Weight.Sign(), w, b) // the prices of another direction do not count
 			if fate == Accepted && !version.Before(strategy.V11) {
 				s.setBasis(symbol, held[symbol], w, s.Funded, rotates, books)
 			} else if m.Recovering && w.IsZero() && !signal.isLike(s.work(m.Signal)) {
@@ -206,12 +206,14 @@ func notAMember(symbol string) string {
 	return symbol + " is not among the basket's symbols: correct the name, or add it with --symbols"
 }
 
-// outdates reports whether the member has had a later signal than r, which is for a weight. Parts and prices outdate no exit or reversal.
+// outdates reports whether the member has had a later signal than r, which is for a weight. A part outdates only other parts and
+// resizes, and prices outdate nothing but prices; see SentPrice.
 func (m *Member) outdates(r *Record, timed bool, weight decimal.Decimal) bool {
 	if !timed {
 		return r.Received < min(m.Time, m.Received)-nodeClocks
 	}
-	return r.Time < m.Time || r.Time < m.Amended && (r.Symbol != "" || weight.Sign()*m.Weight.Sign() > 0)
+	resizes := weight.Sign()*m.Weight.Sign() > 0 && !weight.Equal(m.Weight)
+	return r.Time < m.Time || r.Time < m.Amended && (r.Part.Sign() > 0 || resizes)
 }
 
 func (m *Member) setLater(symbol string) string {

@@ -77,8 +77,10 @@ type Member struct {
 	Counted Counted         `json:"counted,omitzero"`
 	// Overtaken reports whether a part of its former weight can still fill, which does not count for Sold.
 	Overtaken bool `json:"overtaken,omitempty"`
-	// Amended is the time of the latest signal that had a part or prices in place of a weight.
-	Amended exchange.Micros `json:"amended,omitempty"`
+	// Amended is the time of the latest signal that had a part.
+	Amended    exchange.Micros `json:"amended,omitempty"`
+	SentStop   SentPrice       `json:"sent_stop,omitzero"`
+	SentTarget SentPrice       `json:"sent_target,omitzero"`
 	// Pricing is the number of the signal that waits until the book has taken the prices of Task.
 	Pricing int64 `json:"pricing,omitempty"`
 
