@@ -44,7 +44,7 @@ func (b *Book) ReducePosition(now exchange.Micros, number int64, keep decimal.De
 		return err
 	}
 	p.Part = strategy.Part{Keep: keep, Due: p.SoldInParts().Add(b.market.Symbol.FloorQuantity(p.Held.Sub(keep)))}
-	p.changeWaits = true
+	p.beginChange()
 	b.executor.backoff.reset(Operation{p.Lot, Selling})
 	b.ledger.save(p)
 	b.finish(now)
@@ -113,6 +113,9 @@ func (b *Book) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (stop
 	default:
 		warn("The stop of the settings at %s is nearer than the own stop, so it applies.", stop)
 	}
+	if reason := b.whyStopCannotRest(p.Number); reason != "" {
+		warn("The stop works only while a node runs, because %s.", reason)
+	}
 	if b.runs() && b.definition.OwnStops != nil && b.definition.OwnStops() {
 		warn("The script %s sets stops too, and can tighten this one.", b.definition.Name)
 	}
@@ -138,4 +141,22 @@ func (b *Book) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (stop
 		warn("The script %s can sell earlier, or replace the target with a further purchase.", b.definition.Name)
 	}
 	return stop, target, warnings
+}
+
+// whyStopCannotRest returns why the exchange takes no order for the stop-loss of a position, or "".
+func (b *Book) whyStopCannotRest(number int64) string {
+	p := b.ledger.positions.withNumber(number)
+	if p == nil || !p.holding() || !p.HasStopLoss(&b.settings.Exits) {
+		return ""
+	}
+	switch stop := b.exits().stopPrice(p); {
+	case b.exits().belowBand(stop):
+		return "it is below the exchange's price band"
+	case strategy.AboveMarketLimit(&b.market.Symbol, p.Held, stop):
+		return "the position is too large for one stop order"
+	case p.stops() == 0 && b.executor.freeStops(p) <= 0:
+		return fmt.Sprintf("all %d stop orders of the symbol are in use", b.market.Symbol.Filters.MaxNumAlgoOrders)
+	default:
+		return ""
+	}
 }

@@ -186,3 +186,42 @@ func TestStopStaysUntilTheLogHasTakenAUsersChange(t *testing.T) {
 		h.want("cancel 0-0-s2t-1")
 	}
 }
+
+// Without a reservation, a position that waits for a slot would take it between the cancellation and the next stop order.
+func TestChangedPositionKeepsItsStopSlot(t *testing.T) {
+	purchase := orderOf(strategy.Request{Side: exchange.Buy, Quantity: d("0.5"), Stop: d("80")})
+	sale := orderOf(strategy.Request{Side: exchange.Sell, Price: d("120")})
+	for _, test := range []struct {
+		change      minute
+		stop, coins float64
+	}{{sellShare(0.5), 95, 1.998}, {setOwn("97", ""), 97, 3.996}, {setOwn("70", "115"), 70, 3.996}} {
+		for _, before := range []minute{{}, setOwn("", "110"), sale} {
+			s := story{book: "manual", minutes: slices.Concat([]minute{startWith(nil), setOwn("95", ""), before},
+				slices.Repeat([]minute{purchase}, 6), []minute{test.change, setOwn("0", "")})}
+			for s.seed = range 8 {
+				outcomes := tell(t, s, twin{}).outcomes
+				if got := outcomes[9]; got.quantityAt(stopOrder, test.stop) < test.coins-smallQuantity || len(got.faults) > 0 {
+					t.Errorf("seed %d, %s: %s %q", s.seed, test.change.step.control, got, got.faults)
+				}
+				if got := outcomes[10]; got.stops() < 5 {
+					t.Errorf("seed %d: a slot stays unused after the stop's removal: %s", s.seed, got)
+				}
+			}
+		}
+	}
+}
+
+func TestAnswerWarnsOfAStopThatCannotRest(t *testing.T) {
+	purchase := orderOf(strategy.Request{Side: exchange.Buy, Quantity: d("0.5"), Stop: d("80")})
+	for _, test := range []struct {
+		others     int
+		stop, want string
+	}{{4, "95", ""}, {5, "95", "all 5 stop orders"}, {0, "9.5", "price band"}} {
+		minutes := slices.Concat([]minute{startWith(nil)}, slices.Repeat([]minute{purchase}, test.others), []minute{setOwn(test.stop, "")})
+		r := tell(t, story{book: "manual", minutes: minutes}, twin{})
+		_, _, warnings := r.owner.DescribeOwnExits(r.now, r.owner.Position(0))
+		if got := strings.Join(warnings, " "); !strings.Contains(got, test.want) || test.want == "" && got != "" {
+			t.Errorf("a stop at %s beside %d others: warnings %q, want %q", test.stop, test.others, got, test.want)
+		}
+	}
+}

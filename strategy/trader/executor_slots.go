@@ -76,10 +76,10 @@ func (x *executor) countOthers(asOf exchange.Micros, open []exchange.Order) {
 	}
 }
 
-// freeStops returns how many more stop orders the exchange accepts for the symbol.
-func (x *executor) freeStops() int {
+// freeStops returns how many more stop orders a position can place in the symbol. With nil, it counts the slots that any can take.
+func (x *executor) freeStops(p *position) int {
 	if limit := x.market.Symbol.Filters.MaxNumAlgoOrders; limit > 0 {
-		return limit - x.ledger.positions.stops() - x.others.open
+		return limit - x.ledger.positions.stops() - x.others.open - x.ledger.positions.keptSlots(p)
 	}
 	return math.MaxInt
 }

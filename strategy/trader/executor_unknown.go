@@ -54,7 +54,7 @@ func (x *executor) unanswered(p *position, o *strategy.Order) {
 		x.backoff.delay(op, x.now+firstDelay<<min(earlier-1, delayDoublings))
 	}
 	// Without a slot, a former stop stays for a minute. A position that has none is reported as unprotected instead.
-	stuck := x.freeStops() <= 0 && p.has(func(k *strategy.Order) bool { return k.State == strategy.Open && k.Type.HasStopPrice() })
+	stuck := x.freeStops(p) <= 0 && p.has(func(k *strategy.Order) bool { return k.State == strategy.Open && k.Type.HasStopPrice() })
 	if carriesStop(o) && (earlier >= quietAttempts || stuck) {
 		x.block(Operation{p.Lot, Protecting}, fmt.Errorf("the exchange answers no request for it: %w", exchange.ErrUnknownOutcome))
 	}

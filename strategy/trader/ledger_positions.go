@@ -176,10 +176,16 @@ func (s *positionSet) needTrader(now exchange.Micros) bool {
 // stops returns the number of live orders with a stop price.
 func (s *positionSet) stops() (n int) {
 	for _, p := range s.open {
-		for i := range p.Orders {
-			if isLiveStop(&p.Orders[i]) {
-				n++
-			}
+		n += p.stops()
+	}
+	return n
+}
+
+// keptSlots returns the number of unused stop slots that positions other than except keep for themselves.
+func (s *positionSet) keptSlots(except *position) (n int) {
+	for _, p := range s.open {
+		if p.keptSlots > 0 && p != except {
+			n += max(0, p.keptSlots-p.stops())
 		}
 	}
 	return n

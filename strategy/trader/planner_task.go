@@ -29,7 +29,7 @@ func (pl *planner) giveEntryPrices(p *position) {
 		taken = pl.ledger.state.Progress.Prices
 	}
 	if stop := prices.Stop.After(taken); stop != nil {
-		p.Stop, p.UserExits = p.RoundStop(&pl.market.Symbol, *stop), true
+		p.Stop, p.UserExits = pl.roundUserStop(p, *stop), true
 	}
 	if target := prices.Target.After(taken); target != nil {
 		p.Target, p.UserExits = p.RoundTarget(&pl.market.Symbol, *target), true

@@ -290,7 +290,7 @@ func (pl *planner) acceptsStop(p *position, price, quantity decimal.Decimal) boo
 
 // newStop returns the price of a further stop order. ok reports whether the position has a stop-loss, and the exchange would accept it.
 func (pl *planner) newStop(p *position, quantity decimal.Decimal) (price decimal.Decimal, ok bool) {
-	if !p.HasStopLoss(&pl.settings.Exits) || pl.executor.freeStops() <= 0 {
+	if !p.HasStopLoss(&pl.settings.Exits) || pl.executor.freeStops(p) <= 0 {
 		return decimal.Zero, false
 	}
 	price = pl.exits().stopPrice(p)
