@@ -102,6 +102,12 @@ func coreHasTraded(wantFills, wantOpen string) step {
 	}
 }
 
+func coreWarnsOfItsStop(r *problemRun) {
+	if answer := r.request("GET /overview", "", http.StatusOK); !strings.Contains(string(answer), "too low to protect") {
+		r.t.Fatalf("%s, want a warning about the stop", answer)
+	}
+}
+
 var halfIsHeld = coreHasTraded("1000 -500", "500 at 0.48")
 
 // signalControlCases run with coins and with a perpetual, unless only names one.
@@ -115,6 +121,11 @@ var signalControlCases = map[string]struct {
 		coreShows("", `"sold":"0\.(5|499)`), coreGets(closesHalf), coreHasTraded("1000 -500 -250", "250 at 0.48"),
 		coreGets(`"position":"flat"`), coreHasTraded("1000 -500 -250 -250", ""),
 	}},
+	"a stop below the tick": {steps: steps{
+		coreGets(`"position":"long","own_stop":0.00002`), coreWarnsOfItsStop, coreGets(`"own_stop":0.48`), coreHasTraded("1000", "1000 at 0.48"),
+		coreGets(`"own_stop":0.00002`), coreWarnsOfItsStop,
+	}},
+	"a stop overtakes its entry": {steps: steps{coreGets(`"own_stop":0.48`, `"position":"long"`), coreHasTraded("1000", "1000 at 0.48")}},
 	"a part after the stop": {steps: steps{
 		coreGets(longWithStop), priceMoves("0.47"), timePasses(10 * time.Second), coreGets(closesHalf + `,"position":"long"`),
 		latestFateIs("unchanged"), coreHasTraded("1000 -1000", ""),

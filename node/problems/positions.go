@@ -100,6 +100,10 @@ func protectionIssues(open []Position, restore *Restore, now exchange.Micros) []
 			issue.Text = fmt.Sprintf("Position %s is unprotected until %s: %s. With a second order, both could be executed. "+
 				"If you cannot wait, %s.", name, trader.Clock(p.Protection.Until), p.Protection.Reason,
 				byHand(p.Symbol, "use 'hedgehog position release "+name+"'"))
+		case !late && hasUselessStop(p.Position):
+			of.reason, issue.Severity = "own stop", api.Warning
+			issue.Text = fmt.Sprintf("The own stop of %s/%s/%d at %s is too low to protect it: a stop is a price, not a percentage. "+
+				"Change or remove it with 'hedgehog position set %[1]s/%s/%d --stop PRICE'.", p.Symbol, p.Book, p.Number, p.Stop)
 		case !late, p.Explained:
 			continue
 		}
@@ -117,6 +121,15 @@ func protectionIssues(open []Position, restore *Restore, now exchange.Micros) []
 		issues = append(issues, *i)
 	}
 	return issues
+}
+
+// hasUselessStop reports whether a user or a signal has set a stop at which the position would be below the minimum order, or have
+// lost nine tenths of its value.
+func hasUselessStop(p *api.Position) bool {
+	if !p.UserExits || p.Stop.IsZero() || p.Held.Sign() <= 0 || p.Exit != "" || p.Short {
+		return false
+	}
+	return p.Protection.State == strategy.NoStopLoss || p.Stop.LessThan(p.HeldPrice().Shift(-1))
 }
 
 // failedBookIssues returns a problem for each book that holds coins although its strategy was switched off, and can never sell them.

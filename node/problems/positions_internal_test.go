@@ -100,3 +100,18 @@ func TestLostStopIsCriticalWithoutAnother(t *testing.T) {
 		}
 	}
 }
+
+func TestOwnStopThatCannotProtectIsAProblem(t *testing.T) {
+	for _, test := range []struct {
+		stop  int64
+		state strategy.ProtectionState
+		want  int
+	}{{95, strategy.ProtectedByNode, 0}, {0, strategy.NoStopLoss, 0}, {2, strategy.ProtectedByNode, 1}, {40, strategy.NoStopLoss, 1}} {
+		open := positionsOf(test.state, "", 1)
+		p := open[0]
+		p.Bought, p.Cost, p.Stop, p.UserExits = p.Held, decimal.New(1000, 0), decimal.New(test.stop, 0), true
+		if issues := protectionIssues(open, new(Restore), 0); len(issues) != test.want {
+			t.Errorf("bought at 100 with a stop at %d: issues %+v, want %d", test.stop, issues, test.want)
+		}
+	}
+}
