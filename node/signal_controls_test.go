@@ -197,6 +197,10 @@ var signalControlCases = map[string]struct {
 		userSends("POST /baskets/core/start", `{"drift":"0"}`), restoreLoses(coreGets(longWithStop), coreGets(closesHalf)),
 		timePasses(2 * time.Minute), coreGets(`"position":"long"`), halfIsHeld,
 	}},
+	"a restore keeps the stop of a waiting entry": {only: "spot", steps: steps{
+		userHalts, coreGets(longWithStop), restoreLoses(), timePasses(2 * time.Minute), userResumes, timePasses(time.Minute),
+		coreHasTraded("1000", "1000 at 0.48"),
+	}},
 	"dry runs": {steps: steps{
 		dryAlertSays(`"position":"long","own_stop":0.51`, "already reached"), dryAlertSays(longWithStop, `0\.48`), coreGets(longWithStop),
 		dryAlertSays(closesHalf, `499`), dryAlertSays(`"own_stop":0.47`, `0\.47`), dryAlertSays(`"own_stop":0.51`, `99[89]`),

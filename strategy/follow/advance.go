@@ -159,6 +159,7 @@ func (s *State) collect(symbol string, books Books) {
 	if m.isFinished(b) {
 		s.matchEntry(m, b.Totals.Held)
 		m.Recovering, m.Overtaken = false, false
+		m.resumePrices(b.Totals)
 		switch m.Stage {
 		case settling:
 			m.Stage = due

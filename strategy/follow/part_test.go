@@ -276,3 +276,28 @@ func TestOtherSpellingsOfOwnFieldsAreNamed(t *testing.T) {
 	s.alert(`"position":"long","ownStop":9,"closePart":0.5,"Own_Target":12`)
 	s.wantRecord(1, "", "ignored closePart (use close_part), ownStop (use own_stop with a price)")
 }
+
+func TestRestoreKeepsTheStopOfAnEntryThatStillWaits(t *testing.T) {
+	for want, entered := range map[string]bool{"9": false, "9.5": true} {
+		s := startSingle(t, "AUSDT")
+		s.Drift = d("0.1")
+		s.alert(`"position":"long","own_stop":9`)
+		entry := s.Members[s.symbol].Task
+		s.Recover(s.books)
+		if entered { // after the backup, and the stop was raised since
+			s.carryOut(entry)
+			s.position.Stop = d("9.5")
+			state := s.books[s.symbol]
+			state.Progress = strategy.Progress{}
+			s.books[s.symbol] = state
+		}
+		for range 3 {
+			s.carryOut(s.Members[s.symbol].Task)
+			s.wait(exchange.Minute)
+		}
+		s.wantShare("1")
+		if got := s.position.Stop; !got.Equal(d(want)) {
+			t.Errorf("the stop is %s, want %s", got, want)
+		}
+	}
+}

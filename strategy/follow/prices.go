@@ -95,5 +95,13 @@ func (s *State) dropPrices(m *Member) {
 	if w := s.work(m.Pricing); w != nil {
 		w.Outcome = cmp.Or(w.Outcome, Superseded)
 	}
-	m.Task.Prices, m.Pricing = strategy.TaskPrices{}, 0
+	m.Task.Prices, m.Withheld, m.Pricing = strategy.TaskPrices{}, strategy.TaskPrices{}, 0
+}
+
+// resumePrices is called once a member's book has recovered. Without a position, the restored prices wait for the entry again.
+func (m *Member) resumePrices(t strategy.Totals) {
+	if t.Positions == 0 && m.Task.Prices.Number() == 0 {
+		m.Task.Prices = m.Withheld
+	}
+	m.Withheld = strategy.TaskPrices{}
 }

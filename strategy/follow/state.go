@@ -83,6 +83,8 @@ type Member struct {
 	SentTarget SentPrice       `json:"sent_target,omitzero"`
 	// Pricing is the number of the signal that waits until the book has taken the prices of Task.
 	Pricing int64 `json:"pricing,omitempty"`
+	// Withheld has the prices of Task while it is Recovering. A position that its book finds can have newer ones.
+	Withheld strategy.TaskPrices `json:"withheld,omitzero"`
 
 	Price  decimal.Decimal `json:"price"`
 	Priced exchange.Micros `json:"priced"`
@@ -281,6 +283,9 @@ func (s *State) ExpirePrices(books Books) (symbols []string) {
 func (s *State) Recover(books Books) {
 	s.endAll("the cluster was restored", books)
 	for _, m := range s.Members {
+		if m.Task.Prices.Number() != 0 {
+			m.Withheld, m.Task.Prices = m.Task.Prices, strategy.TaskPrices{}
+		}
 		m.Recovering, m.Behind = true, true // later signals are lost, so that the weight says little
 		if m.Reopens && m.Basis != nil {
 			m.Basis = &Basis{Weight: m.Basis.Weight, Budget: m.Basis.Budget, Held: m.Basis.Held, Unknown: true}
@@ -301,6 +306,7 @@ func (s *State) Reset(books Books) {
 		}
 		m.Behind, m.Basis, m.Entry = !m.Weight.IsZero(), nil, nil
 		m.Sold, m.Counted = decimal.Zero, Counted{}
+		s.dropPrices(m)
 	}
 }
 
@@ -314,8 +320,7 @@ func (s *State) endAll(reason string, books Books) {
 	s.Open = nil
 	for _, symbol := range s.all() {
 		m := s.Members[symbol]
-		m.Signal, m.For, m.Awaits, m.Opened = 0, 0, 0, decimal.Zero
-		s.dropPrices(m)
+		m.Signal, m.For, m.Awaits, m.Pricing, m.Opened = 0, 0, 0, 0, decimal.Zero
 		s.assign(m, ending, strategy.Task{}, books[symbol])
 	}
 }
