@@ -10,8 +10,10 @@ import (
 	"hedgehog/strategy/script/output"
 )
 
-// maxPineLines is the number of lines that Pine reports.
-const maxPineLines = 500
+const (
+	maxPineLines = 500 // that are reported
+	maxPineNames = 5   // unknown ones in a statement; advice on each takes a millisecond
+)
 
 var (
 	docstring    = lazily(`(?s)""".*?"""|'{3}.*?'{3}`)
@@ -130,7 +132,7 @@ func pineAdvice(code, source string, known map[string]bool) string {
 func unknownNames(code string, known map[string]bool) (unknown []string) {
 	for _, name := range pineName().FindAllString(keyword().ReplaceAllString(code, "$1$2"), -1) {
 		name = strings.TrimSuffix(name, ".shift")
-		if unicode.IsLetter(rune(name[0])) && !known[name] && !slices.Contains(unknown, name) {
+		if unicode.IsLetter(rune(name[0])) && !known[name] && !slices.Contains(unknown, name) && len(unknown) < maxPineNames {
 			unknown = append(unknown, name)
 		}
 	}
