@@ -271,7 +271,7 @@ func (pl *planner) owesStop(p *position) bool {
 	isUnderWay := func(o *strategy.Order) bool {
 		return isActive(o) && (o.State == strategy.Pending || o.Type == exchange.Market || o.Canceling || o.Returns)
 	}
-	if p.has(isUnderWay) || p.account.checkBy != 0 { // the sale follows its check at once
+	if p.has(isUnderWay) || p.Perpetual() && p.closing() && p.Held.Sign() > 0 { // a perpetual's resting stop can be far from its exit
 		return true
 	}
 	partlySold := func(o *strategy.Order) bool { return isLimitSale(o) && o.ExecutedQuantity.Sign() > 0 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
@@ -201,10 +202,14 @@ func (m runMinute) haltAndResume() {
 
 // orderAndCancel places a manual limit order far from the price, if that is possible, and cancels it.
 func (m runMinute) orderAndCancel(r strategy.Request) {
+	var placed []trader.Requested // a sale can be divided among positions
 	m.at(22, func() {
-		m.withOwner(func(b *trader.Book) { _, _ = b.Request(m.now, r) }) // the book may hold nothing, or be halted
+		m.withOwner(func(b *trader.Book) { placed, _ = b.Request(m.now, r) }) // the book may hold nothing, or be halted
 	})
-	m.at(26, func() { // a take-profit can lower the price of a sale
-		m.cancelLimits(func(o exchange.Order) bool { return o.Price.Equal(r.Price) || o.OriginalQuantity.Equal(r.Quantity) })
+	leg := func(clientID string) string { return clientID[:strings.LastIndex(clientID, "-")] }
+	m.at(26, func() {
+		m.cancelLimits(func(o exchange.Order) bool {
+			return slices.ContainsFunc(placed, func(k trader.Requested) bool { return leg(k.ClientID) == leg(o.ClientID) })
+		})
 	})
 }

@@ -134,6 +134,10 @@ func exemption(original, other *storyRun, n int) string {
 		return "a limit sale at the present price cannot form an OCO"
 	case original.filledIn(n, touchesSharedPrice):
 		return "a small trade fills one of several orders at the same price"
+	case book == "grid" && what == string(limitPurchase) && step == touchStep && want.held < smallQuantity && want.fills > before.fills:
+		return "a grid follows the small trade that has sold its last coins only if it hears of the fill before the next trade"
+	case want.selling && want.held < smallQuantity/2 || got.selling && got.held < smallQuantity/2:
+		return "the rest of a limit sale is below the minimum order, so it cannot be placed again"
 	case book == "naive" && what == string(limitPurchase) && want.stopped > 0:
 		return "naive adds a chunk only if it sees the trade that triggers its stop before the stop's fill"
 	default:
