@@ -92,6 +92,9 @@ func (t *translation) translate(m *symbolic.Machine) error {
 	}
 	t.readSettings()
 	t.strategy.Start(t.opts.Params)
+	if t.strategy.Get("timeframe") != t.result.Timeframe {
+		t.block("bot_start", "bot_start can change the timeframe.", "Set it in the class.")
+	}
 
 	var statements []formula.Statement
 	for stored, found := -1, len(m.Findings); stored < m.Stored(); {

@@ -36,6 +36,10 @@ func (t *translation) readROI() (steps []roiStep) {
 			t.block(name, fmt.Sprintf("minimal_roi has the age %.30q.", fmt.Sprint(key)), "Write a whole number of minutes.")
 			continue
 		}
+		if table.Get(key) == nil {
+			t.block(name, "minimal_roi has a row with None.", "Write a profit that is never reached.")
+			continue
+		}
 		steps = slices.DeleteFunc(steps, func(s roiStep) bool { return s.minutes == minutes })
 		steps = append(steps, roiStep{minutes, t.constant(name, table.Get(key))})
 	}

@@ -106,6 +106,11 @@ func (t *translation) findEntries(s, opposite *side, frame *symbolic.Frame) {
 		if slices.ContainsFunc(opposite.entries, func(other rule) bool { return other.name == r.name }) {
 			s.entries[i].name = ruleName("short " + r.name)
 		}
+		if slices.ContainsFunc(slices.Concat(opposite.entries, s.entries[:i]), func(other rule) bool { // callbacks must tell them apart
+			return other.name == s.entries[i].name && symbolic.Text(other.tag) != symbolic.Text(r.tag)
+		}) {
+			s.entries[i].name = fmt.Sprint(ruleName(r.name[:min(len(r.name), strategy.MaxName-4)]), " ", len(opposite.entries)+i+1)
+		}
 		tags = append(tags, symbolic.Case{When: t.entered(s.entries[i]), Value: r.tag})
 	}
 	s.trade = symbolic.Trade{Short: s.name == "short", Leverage: t.leverage}
@@ -174,7 +179,7 @@ func ruleName(tag string) string {
 // findExits follows freqtrade, which ignores an exit signal beside an entry signal, and asks custom_exit only without a signal.
 func (t *translation) findExits(s *side, frame *symbolic.Frame) {
 	method := t.strategy.Method("custom_exit", "custom_sell")
-	if t.strategy.Get("use_exit_signal") != nil && !t.enabled("use_exit_signal") {
+	if !t.enabled("use_exit_signal") {
 		if t.has(method) || !s.leaves.Is(false) {
 			t.note("use_exit_signal", "Exit signals and custom_exit sell nothing, since use_exit_signal is off.", "")
 		}
@@ -205,15 +210,22 @@ func (t *translation) findExits(s *side, frame *symbolic.Frame) {
 		add(r, profitable)
 	}
 	signals := len(s.exits)
+	if signals > 0 && profitable.Series {
+		t.noteAtClose("exit_profit_only")
+	}
 	for _, c := range t.Cases(t.strategy.Callback(method, arguments{"trade": s.trade, "current_rate": t.Close(), "current_profit": profit})) {
 		add(rule{cmp.Or(ruleName(symbolic.Text(c.Value)), "custom_exit"), c.When, c.Value}, t.Truth(c.Value))
 	}
 	if len(s.exits) > signals {
-		t.note(method, method+" is evaluated when a candle closes, as in freqtrade's backtest. Live, freqtrade calls it every few seconds.", "")
+		t.noteAtClose(method)
 	}
 	if slices.ContainsFunc(s.exits[signals:], func(r rule) bool { return !r.when.Position }) {
 		t.note(method, "The script does not enter while "+method+" would sell at once.", "")
 	}
+}
+
+func (t *translation) noteAtClose(name string) {
+	t.note(name, name+" is evaluated when a candle closes, as in freqtrade's backtest. Live, freqtrade calls it every few seconds.", "")
 }
 
 // whileHeld keeps an exit from preventing entries: without a position, fill could turn its undefined parts into true ones.
@@ -234,9 +246,13 @@ func (t *translation) confirmExit(s *side, reason symbolic.Value, rate *formula.
 		t.note(method, `Today's freqtrade has no exit reason "sell_signal", so a test for it never holds, there or in the script.`,
 			`If it should hold, write "exit_signal", and convert the strategy again.`)
 	}
-	return t.Truth(t.strategy.Callback(method, arguments{"trade": s.trade, "rate": rate, "exit_reason": reason, "sell_reason": reason,
+	confirmed := t.Truth(t.strategy.Callback(method, arguments{"trade": s.trade, "rate": rate, "exit_reason": reason, "sell_reason": reason,
 		"amount": t.strategy.Opaque(method, "the amount"), "order_type": t.strategy.Opaque(method, "the order type"), "time_in_force": "GTC",
-	})).Suggest("exit_confirmed", formula.Weak)
+	}))
+	if confirmed.Series && confirmed.Cause == nil {
+		t.noteAtClose(method)
+	}
+	return confirmed.Suggest("exit_confirmed", formula.Weak)
 }
 
 // table returns rules as the value of entry or exit. Rules with the same name are joined, and keep their precedence.

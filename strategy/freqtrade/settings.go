@@ -96,7 +96,11 @@ func (t *translation) readLeverage(sides []*side) {
 // checkFutures reports how perpetuals trade differently.
 func (t *translation) checkFutures() {
 	const marginStop = 0.5
-	if (t.result.Short || t.opts.Settings["trading_mode"] == "futures") && math.Abs(t.number("stoploss").Value) >= marginStop {
+	if !t.result.Short && t.opts.Settings["trading_mode"] != "futures" {
+		return
+	}
+	t.note("can_short", "Unlike freqtrade's, the script's profits and take-profits leave out funding.", "")
+	if math.Abs(t.number("stoploss").Value) >= marginStop {
 		t.note("stoploss", "On a perpetual, the margin stop closes a position that has lost half of its margin, which can be before this stoploss.", "")
 	}
 	if t.result.Short {

@@ -56,6 +56,20 @@ func (m *Machine) assign(target *python.Node, v Value) {
 	}
 }
 
+// delete evaluates del, which also changes the length of a list or a dictionary.
+func (m *Machine) delete(target *python.Node) {
+	switch gone := m.unsupported("a deleted value"); {
+	case target.Kind == python.Tuple, target.Kind == python.List:
+		for _, part := range target.List {
+			m.delete(part)
+		}
+	case target.Kind == python.Index && !hasRows(m.eval(target.X)):
+		m.spoil(m.eval(target.X), gone)
+	default:
+		m.assign(target, gone)
+	}
+}
+
 // mutate changes an object, or makes it unknown if the change is not understood.
 func (m *Machine) mutate(object Value, change func()) {
 	if why, ok := attempt(func() Value { change(); return nil }).(*Unknown); ok {
@@ -84,6 +98,9 @@ func (m *Machine) setAttribute(object Value, name string, v Value) {
 			m.Report(m.unsupported("the change of %s.%s", o, name))
 		}
 	default:
+		if is[*Unknown](o) && m.callback { // it may be a trade
+			m.Report(m.unsupported("the change of the attribute %s", name))
+		}
 		if name != "name" {
 			panic(m.mismatch(o, "an object with attributes"))
 		}
@@ -131,7 +148,7 @@ func (m *Machine) augment(n *python.Node) {
 	case *column:
 		m.mutate(o, func() { m.update(o, as[*column](m, v).value) })
 		v = o
-	case *Frame, *Dict, *choice:
+	case *Frame, *Dict, *choice, *Unknown:
 		m.spoil(o, cmp.Or(unknownAmong(v), m.unsupported("%s= on %s", n.Text, describe(o))))
 	}
 	m.assign(n.X, v)

@@ -96,10 +96,56 @@ func (m *Machine) define(n *python.Node) Value {
 		case isInstance(d, "informative"):
 			f.informative = append(f.informative, d)
 		default:
-			return m.unsupported("the decorator of %s", n.Text)
+			return &Unknown{Reasons: m.unsupported("the decorator of %s", n.Text).Reasons, foreign: true}
 		}
 	}
 	return f
+}
+
+// evalCall evaluates a call. If that is not understood, it may have written to its arguments, or returned a view of them.
+func (m *Machine) evalCall(n *python.Node) Value {
+	discarded := n == m.discarded
+	var receiver, callee Value
+	if n.X.Kind == python.Attribute {
+		receiver = m.eval(n.X.X)
+		callee = m.evalWith(n.X, func(*python.Node) Value { return m.attribute(receiver, n.X.Text) })
+	} else {
+		callee = m.eval(n.X)
+	}
+	a := m.arguments(n.List)
+	v := attempt(func() Value { return m.call(callee, a) })
+	u, ok := v.(*Unknown)
+	if !ok {
+		return v
+	}
+	m.spoil(a.named.Get("out"), u)
+	if is[imported](callee) && (discarded || a.named.Get("copy") == false) {
+		for _, arg := range a.all() {
+			m.spoil(arg, u)
+		}
+	}
+	if among(n.X.Text, "asarray asanyarray ascontiguousarray to_numpy ravel reshape view head tail") || a.named.Get("deep") == false {
+		return u.viewOf(u, receiver, a.at(0))
+	}
+	return u
+}
+
+// withElements returns values together with all that their lists and dictionaries hold.
+func (m *Machine) withElements(values []Value) []Value {
+	seen := make(map[Value]bool)
+	for i := 0; i < len(values); i++ {
+		if m.spend(1); seen[values[i]] {
+			continue
+		}
+		seen[values[i]] = true
+		switch v := values[i].(type) {
+		case *list:
+			values = append(values, v.items...)
+		case *Dict:
+			values = append(values, arguments{named: v}.all()...)
+		}
+	}
+	return values
 }
 
 func (m *Machine) call(callee Value, a arguments) Value {
@@ -122,7 +168,7 @@ func (m *Machine) call(callee Value, a arguments) Value {
 	case imported:
 		return m.callImported(f, a)
 	case *Unknown:
-		for _, arg := range a.all() {
+		for _, arg := range m.withElements(a.all()) {
 			if f.foreign || is[*Frame](arg) {
 				m.spoil(arg, f)
 			}

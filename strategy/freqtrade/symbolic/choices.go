@@ -92,7 +92,13 @@ func (m *Machine) Truth(v Value) *formula.Expr {
 			return m.Truth(v.Get(v.keys[0]))
 		}
 		return m.Bool(len(v.keys) > 0)
-	case *Object, *provider, *function, *label, sketch, marker:
+	case *Object:
+		_, hasBool := m.find(v, "__bool__")
+		if _, hasLen := m.find(v, "__len__"); hasBool || hasLen || v.class.Foreign != nil {
+			return m.Truth(m.mismatch(v, "a condition"))
+		}
+		return m.Bool(true)
+	case *provider, *function, *label, sketch, marker:
 		return m.Bool(true)
 	case *Unknown: // each is a formula of its own: two conditions that are unknown for the same reason need not be equal
 		return m.Make(formula.Expr{Kind: formula.Missing, Text: fmt.Sprint("missing ", m.birth()), Value: float64(v.Reasons[0].Line),

@@ -13,10 +13,14 @@ func (m *Machine) eval(n *python.Node) Value {
 	if n == nil || n.Kind == python.Pass {
 		return nil
 	}
+	return m.evalWith(n, m.expression)
+}
+
+func (m *Machine) evalWith(n *python.Node, evaluate func(*python.Node) Value) Value {
 	line := m.Line
 	m.depth++
 	m.visit(n)
-	v := attempt(func() Value { return m.expression(n) })
+	v := attempt(func() Value { return evaluate(n) })
 	if u, ok := v.(*Unknown); ok && u.Reasons[0].Line == 0 { // it belongs to the line that reads it
 		v = m.unknown(u.Reasons[0].Advice, "%s", u.Reasons[0].Text)
 	}
@@ -24,7 +28,10 @@ func (m *Machine) eval(n *python.Node) Value {
 	if e, ok := v.(*formula.Expr); ok && e.Kind == formula.Literal {
 		return present(e)
 	}
-	return resolved(v)
+	if v = resolved(v); is[*Unknown](v) {
+		m.refusals++
+	}
+	return v
 }
 
 func (m *Machine) expression(n *python.Node) Value {
@@ -70,7 +77,7 @@ func (m *Machine) expression(n *python.Node) Value {
 	case python.Slice:
 		return slice{m.eval(n.X), m.eval(n.Y), m.eval(n.Z)}
 	case python.Call:
-		return m.call(m.eval(n.X), m.arguments(n.List))
+		return m.evalCall(n)
 	case python.Walrus:
 		v := m.eval(n.Y)
 		m.assign(n.X, v)
@@ -166,7 +173,14 @@ func (m *Machine) chain(x Value, comparisons []*python.Node) Value {
 func (m *Machine) comprehension(n *python.Node) Value {
 	a, outer := m.current, m.current.scope
 	a.scope = &scope{vars: make(map[string]Value), outer: outer, library: outer.library}
-	defer func() { a.scope = outer }()
+	defer func() {
+		a.scope = outer
+		n.Walk(func(part *python.Node) {
+			if m.spend(1); part.Kind == python.Walrus {
+				m.loseVariables(m.unsupported("a variable that a comprehension sets"), part.X)
+			}
+		})
+	}()
 	result := attempt(func() Value { return m.generate(n.X, n.List) })
 	items, ok := result.([]Value)
 	switch {
@@ -214,9 +228,13 @@ func (m *Machine) index(v, key Value) Value {
 	case *choice:
 		return m.Map(v, func(v Value) Value { return m.index(v, key) })
 	case *Dict:
+		certain := !is[*choice](key)
 		return m.Map(key, func(key Value) Value {
 			if found, ok := v.find(m.key(v, key)); ok {
 				return found
+			}
+			if certain && m.callback {
+				return m.broken("The dictionary has no key for %.50s.", str(m.key(v, key)))
 			}
 			return m.unsupported("the missing key %v", m.key(v, key))
 		})

@@ -53,13 +53,19 @@ func (f *Frame) Has(name string) bool { return f.columns.values[name] != nil }
 
 // elementwise applies f to the values of one row. The result is a column if an argument is.
 func (m *Machine) elementwise(f func(...Value) Value, args ...Value) Value {
-	result, cells := &column{born: m.birth()}, slices.Clone(args)
-	for i, arg := range args {
+	result, cells, rows := &column{born: m.birth()}, slices.Clone(args), m.Bool(false)
+	for _, arg := range args {
 		if c, ok := arg.(*column); ok {
-			cells[i], result.minutes = c.value, m.aligned(result.minutes, c.minutes)
-			if c.mask != nil {
-				result.mask = m.And(cmp.Or(result.mask, c.mask), c.mask)
-			}
+			result.minutes = m.aligned(result.minutes, c.minutes)
+			rows = m.Or(rows, cmp.Or(c.mask, m.Bool(true)))
+		}
+	}
+	if !rows.Is(true) {
+		result.mask = rows
+	}
+	for i, arg := range args { // as in pandas, the result has the rows of all columns
+		if c, ok := arg.(*column); ok {
+			cells[i] = m.assigned(c, c.minutes, result.mask)
 		}
 	}
 	if result.value = f(cells...); !slices.ContainsFunc(args, is[*column]) {
@@ -106,6 +112,7 @@ func (m *Machine) emptyLike(f *Frame) *Frame {
 // copyColumns copies the columns of a frame into another, for that one's candles. A column whose new name is None is left out.
 func (m *Machine) copyColumns(to, from *Frame, rename func(Value) Value) *Frame {
 	to.columns.rest = cmp.Or(to.columns.rest, from.columns.rest)
+	to.columns.unsure = cmp.Or(to.columns.unsure, from.columns.unsure)
 	for _, name := range from.columns.keys {
 		v := from.columns.values[name]
 		if c, ok := v.(*column); ok {
@@ -161,7 +168,9 @@ func (m *Machine) setColumn(f *Frame, key, v Value) {
 		f.minutes = c.minutes
 	}
 	c := &column{minutes: f.minutes, params: name.params, born: m.birth()}
-	c.value = attempt(func() Value { return m.assigned(v, f.minutes, nil) })
+	if v != nil { // a whole column of None does not become NaN
+		c.value = attempt(func() Value { return m.assigned(v, f.minutes, nil) })
+	}
 	m.put(f.columns, key, c)
 	m.nameColumn(f, name, c)
 }
@@ -258,13 +267,13 @@ func (m *Machine) setLocated(l *locator, key, v Value) {
 		m.setItem(l.of, key, v)
 		return
 	}
-	if pair := as[*list](m, key); len(pair.items) != 2 || is[*Frame](v) {
+	if pair := as[*list](m, key); len(pair.items) != 2 || is[*Frame](v) || l.positional {
 		panic(m.unsupported("this assignment to rows"))
 	}
 	m.eachColumn(m.index(key, 1), v, func(name, v Value) {
 		at, l := m.columnName(f, name)
 		if !is[*column](f.columns.values[at]) {
-			m.setColumn(f, name, f.columns.values[at])
+			m.setColumn(f, name, cmp.Or[Value](f.columns.values[at], math.NaN()))
 		}
 		if c, ok := f.columns.values[at].(*column); ok {
 			m.mutate(c, func() { m.setRows(c, m.index(key, 0), v) })

@@ -96,6 +96,7 @@ func (m *Machine) function(name string, v Value) Value {
 		return m.unsupported("%s of the latest price or of a column with gaps", name)
 	case among(name, "sqrt ln log10") && !x.Positive:
 		e.Gaps = formula.Rarely
+		e.Caveat = "A root or a logarithm that has no finite result is undefined in a script, and indicators skip such a value."
 	}
 	return m.Make(e)
 }
@@ -242,7 +243,9 @@ func (m *Machine) crossed(name string, x, y Value) Value {
 	args := []*formula.Expr{m.Numeric(m.history(x)), nil}
 	if c, ok := y.(*column); ok {
 		m.aligned(as[*column](m, x).minutes, c.minutes)
-		args[1] = m.Numeric(m.expr(m.cell(c, 0)))
+		if args[1] = m.Numeric(m.expr(m.cell(c, 0))); args[1].Series && c.minutes != m.Minutes {
+			args[1] = m.Numeric(m.history(c))
+		}
 	} else {
 		args[1] = m.setting(y)
 	}

@@ -41,7 +41,7 @@ func (path imported) split() (library, name string) {
 
 // harmless reports whether a library's functions only compute, without effects on orders or on the columns that they get.
 func harmless(library string) bool {
-	return among(library, `numpy pandas talib qtpylib technical pandas_ta ta finta scipy statistics functools itertools operator collections
+	return among(library, `numpy pandas talib qtpylib technical pandas_ta ta finta scipy statistics itertools operator collections
 		datetime time arrow typing skopt sys pathlib copy re logging warnings`)
 }
 
@@ -76,14 +76,14 @@ func (m *Machine) helper(name string, args ...Value) Value {
 }
 
 func (m *Machine) callImported(path imported, a arguments) Value {
-	if f := m.libraryFunction(path); f != nil {
+	if f := m.libraryFunction(path); f != nil && path != "math.isclose" { // its tolerance is not numpy's
 		return m.call(f, a)
 	}
 	library, name := path.split()
 	switch {
 	case library == "logging", library == "warnings", path == "print":
 		return imported("logging.Logger")
-	case library == "talib":
+	case library == "talib" && !strings.Contains(string(path), "stream"):
 		return m.talib(name, a)
 	case library == "numpy" && mathFunctions[name] != nil && a.signature("") == "/1":
 		return m.call(m.primitive("_math"), a.after(name))
@@ -107,17 +107,23 @@ func (m *Machine) callImported(path imported, a arguments) Value {
 // foreign returns a part of the bot or of a module of which nothing is known.
 func (m *Machine) foreign(path string) *Unknown {
 	advice := noAccess
-	switch library, name := imported(path).split(); {
+	library, name := imported(path).split()
+	switch {
 	case name == "freqai", among(library, "sklearn tensorflow keras torch xgboost lightgbm catboost darts stable_baselines3 joblib"):
 		advice = "Scripts have no machine learning. Run the model elsewhere, and send its signals to Hedgehog."
 	case library != "freqtrade" && library != "self" && library == strings.ToLower(library):
 		advice = "If it is your own code, copy it into this file. Otherwise write this part by hand."
 	}
 	u := m.unknown(advice, "The converter does not know %.100s.", path)
-	if u.foreign = true; strings.HasSuffix(path, "lock_pair") {
+	if u.foreign = true; actsOnOrders(name) {
 		m.Report(u)
 	}
 	return u
+}
+
+// actsOnOrders reports whether a method of freqtrade changes orders, whatever becomes of its result.
+func actsOnOrders(method string) bool {
+	return among(method, "lock_pair unlock_pair unlock_reason adjust_stop_loss")
 }
 
 // builtin calls those of Python's built-in functions that library.py cannot express.
@@ -127,6 +133,8 @@ func (m *Machine) builtin(name string, a arguments) Value {
 		return m.current.super
 	case "super/2":
 		return parent{a.list[1], as[*Class](m, a.list[0])}
+	case "type/1":
+		return as[*Object](m, a.list[0]).class
 	case "len/1":
 		if c, ok := a.list[0].(*column); ok && c.mask == nil || is[*Frame](a.list[0]) {
 			return rowCount

@@ -156,7 +156,7 @@ class pandas:
     isna = isnull = numpy.isnan
     def notna(x): return _defined(x)
     notnull = notna
-    def Series(data, index=None, *, name=None): return of_all_rows(index, _shift(data, 0))
+    def Series(data, index=None, *, name=None): return of_all_rows(index, data if _kind(data) == "a column" else _shift(data, 0))
 
     def DataFrame(data={}, index=None):
         if _kind(data) == "a column":
@@ -405,6 +405,7 @@ class freqtrade:
 
     class IStrategy:
         can_short = trailing_stop = use_custom_stoploss = position_adjustment_enable = False
+        use_exit_signal = True
         def __init__(self, config): pass
         def bot_start(self, **named): pass
         def bot_loop_start(self, *args, **named): pass

@@ -27,6 +27,8 @@ const (
 	maxCalls    = 40   // nested calls
 	maxCases    = 300  // of a choice
 	maxItems    = 5000 // of a list, and bytes of a computed string
+
+	findingSteps = 20 // what a finding counts for, since it stays in memory
 )
 
 // Finding is a part of a strategy that is not translated, or that behaves differently.
@@ -47,8 +49,10 @@ type Machine struct {
 	current  *activation
 	provider *provider
 
+	discarded *python.Node // the latest expression that is a statement, and so is there for its effects
+
 	steps, depth int
-	refusals     int // number of unknowns so far
+	refusals     int // how often an unknown was made or read
 	trying       int // number of open try blocks
 	clock        int // counts the mutable objects; each has the time of its birth
 	doubt        doubt
@@ -177,10 +181,13 @@ func (m *Machine) broken(format string, args ...any) *Unknown {
 }
 
 // Report adds the reasons of an unknown to the findings.
-func (m *Machine) Report(u *Unknown) { m.Findings = append(m.Findings, u.Reasons...) }
+func (m *Machine) Report(u *Unknown) {
+	m.spend(findingSteps * len(u.Reasons))
+	m.Findings = append(m.Findings, u.Reasons...)
+}
 
 func (m *Machine) note(text, advice string) {
-	m.Findings = append(m.Findings, Finding{Line: m.Line, Text: text, Advice: advice})
+	m.Report(&Unknown{Reasons: []Finding{{Line: m.Line, Text: text, Advice: advice}}})
 }
 
 // attempt returns the result of f. Like Python's own operations, those of the machine fail deep within their arguments: they panic
@@ -273,6 +280,8 @@ func (m *Machine) containers(v Value) (all []Value) {
 			for _, c := range next.cases {
 				queue = append(queue, c.Value)
 			}
+		case row:
+			queue = append(queue, next.frame)
 		case *locator:
 			queue = append(queue, next.of)
 		case *Frame:

@@ -77,6 +77,12 @@ func (m *Machine) inherit(c *Class, base Value) {
 
 // find returns an attribute of an object.
 func (m *Machine) find(o *Object, name string) (Value, bool) {
+	switch name {
+	case "__class__":
+		return o.class, true
+	case "__dict__":
+		return o.attrs, true
+	}
 	if v, ok := o.attrs.find(name); ok {
 		return v, true
 	}
@@ -95,6 +101,9 @@ func (m *Machine) inherited(self Value, classes []*Class, name string) (Value, b
 		case f.binding == "property":
 			return attempt(func() Value { return m.invoke(f, positional(self)) }), true
 		default:
+			if o, isObject := self.(*Object); isObject && f.binding == "classmethod" {
+				self = o.class
+			}
 			return &native{func(a arguments) Value { return m.invoke(f, a.after(self)) }}, true
 		}
 	}
@@ -110,6 +119,9 @@ func (m *Machine) attribute(v Value, name string) Value {
 	case *Unknown:
 		if mutates(name) {
 			m.spoil(v, v)
+		}
+		if actsOnOrders(name) {
+			return m.foreign(name)
 		}
 		return v
 	case imported:

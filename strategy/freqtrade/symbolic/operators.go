@@ -88,8 +88,16 @@ func isCondition(v Value) bool {
 	return ok && e.Condition || is[bool](v)
 }
 
+func (m *Machine) isInteger(v Value) bool {
+	e := m.Formula(v)
+	return e != nil && e.Whole && !e.Condition
+}
+
 func (m *Machine) logical(op string, x, y Value) Value {
 	a, b := m.flag(x), m.flag(y)
+	if m.isInteger(x) && m.isInteger(y) {
+		return m.Numeric(m.expr(m.logical(op, a, b)))
+	}
 	if op == "|" {
 		return m.Or(a, b)
 	}
@@ -123,6 +131,10 @@ func (m *Machine) numeric(op string, x, y Value) Value {
 		return holds
 	case compares:
 		return m.Compare(op, m.expr(x), m.expr(y))
+	case plain && b == 0 && among(op, "/ // %"):
+		return m.unsupported("a division by zero")
+	case op == "//" && plain: // the quotient may have been rounded up to a whole number
+		return m.function("floor", math.Round((a-formula.Compute("%", a, b))/b))
 	case op == "//":
 		return m.function("floor", m.numeric("/", x, y))
 	case op == "**":

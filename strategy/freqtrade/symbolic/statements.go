@@ -101,10 +101,11 @@ func (m *Machine) statement(n *python.Node) flow {
 	case python.Import:
 		m.importNames(n.List)
 	case python.Delete:
-		m.assign(n.X, m.unsupported("a deleted value"))
+		m.delete(n.X)
 	case python.Global, python.Nonlocal:
 		n.X.Walk(m.share)
 	default:
+		m.discarded = n
 		if u, ok := m.eval(n).(*Unknown); ok && u.foreign && n.Kind == python.Call { // it is called only for its effects
 			m.Report(u)
 		}
@@ -133,6 +134,9 @@ func (m *Machine) assert(test *python.Node) flow {
 func (m *Machine) importNames(names []*python.Node) {
 	for _, name := range names {
 		path := as[string](m, name.Value)
+		if library, _, _ := strings.Cut(path, "."); !harmless(library) && !among(library, "freqtrade math functools") {
+			m.refusals++ // it may not be installed
+		}
 		if prefix, all := strings.CutSuffix(path, "*"); all {
 			m.current.scope.stars = append(m.current.scope.stars, prefix)
 		} else {
@@ -223,8 +227,9 @@ func (m *Machine) loop(n *python.Node) flow {
 // unroll evaluates each round of a loop. It ends the attempt if their number is not known.
 func (m *Machine) unroll(n *python.Node) flow {
 	var items []Value
+	source := m.eval(n.Y)
 	if n.Kind == python.For {
-		items = m.items(m.eval(n.Y))
+		items = m.items(source)
 	}
 	for round := 0; n.Kind == python.While || round < len(items); round++ {
 		if round > maxItems {
@@ -241,6 +246,9 @@ func (m *Machine) unroll(n *python.Node) flow {
 		}
 		if end == returns || end == breaks {
 			return end
+		}
+		if l, ok := source.(*list); ok && (l.lost != nil || len(l.items) != len(items)) {
+			panic(m.unsupported("a loop that changes its own list"))
 		}
 	}
 	return proceeds

@@ -29,9 +29,38 @@ func (m *Machine) NewStrategy(c *Class, settings map[string]any) *Strategy {
 	s.Set("dp", m.provider)
 	s.call("__init__", positional(s.config))
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
-		s.Set(name, m.FromJSON(settings[name]))
+		if !among(name, configurable) {
+			s.Set(name, m.FromJSON(settings[name]))
+		}
+	}
+	all := s.attributes()
+	for name := range strings.FieldsSeq(configurable) {
+		if v, ok := s.config.values[name]; ok && !is[*function](all[name]) {
+			s.Set(name, v)
+		}
+	}
+	if loss, ok := number(s.attributes()["stoploss"]); ok { // from now on, a change of the class does not reach it
+		s.Set("stoploss", loss)
+	}
+	if table, ok := attempt(func() Value { return m.byAge(s.attributes()["minimal_roi"]) }).(*Dict); ok {
+		m.put(s.self.attrs, "minimal_roi", table)
 	}
 	return s
+}
+
+// configurable are the attributes that freqtrade takes from the configuration as __init__ has left it, unless they are properties.
+const configurable = `timeframe minimal_roi stoploss use_custom_stoploss trailing_stop trailing_stop_positive trailing_stop_positive_offset
+	trailing_only_offset_is_reached use_exit_signal exit_profit_only exit_profit_offset ignore_roi_if_entry_signal order_types
+	position_adjustment_enable max_open_trades`
+
+// byAge returns minimal_roi as a strategy's methods see it: its keys are numbers in ascending order.
+func (m *Machine) byAge(table Value) *Dict {
+	d := m.newDict()
+	for _, age := range m.items(as[*Dict](m, table)) {
+		m.put(d, as[int](m, m.toNumber(age, true)), m.index(table, age))
+	}
+	slices.SortFunc(d.keys, func(a, b Value) int { return as[int](m, a) - as[int](m, b) })
+	return d
 }
 
 // Set sets an attribute, and the setting of that name.
@@ -53,7 +82,7 @@ func (s *Strategy) Line(name string) int {
 			return cmp.Or(c.lines[name], c.Line)
 		}
 	}
-	if v := s.self.attrs.Get(name); is[*function](v) || is[*native](v) {
+	if v := s.self.attrs.values[name]; is[*function](v) || is[*native](v) || is[imported](v) || is[*Unknown](v) {
 		return s.self.class.Line
 	}
 	return 0
@@ -83,9 +112,8 @@ func (s *Strategy) Names() []string { return slices.Sorted(maps.Keys(s.attribute
 
 // Start calls bot_start, and gives each parameter its value: the given one, that in buy_params and the like, or its default.
 func (s *Strategy) Start(given map[string]any) {
-	m, names := s.m, s.Names()
 	s.call("bot_start", positional())
-	all := s.attributes()
+	m, names, all := s.m, s.Names(), s.attributes()
 	slices.SortStableFunc(names, func(a, b string) int { return s.Line(a) - s.Line(b) })
 	for _, name := range names {
 		if !isInstance(all[name], "Parameter") {
@@ -136,7 +164,11 @@ func (s *Strategy) Fixed() (names []string) {
 func (s *Strategy) call(method string, a arguments) Value {
 	s.m.Line = cmp.Or(s.Line(method), s.self.class.Line)
 	if f := s.Get(method); f != nil {
-		return attempt(func() Value { return s.m.call(f, a) })
+		v := attempt(func() Value { return s.m.call(f, a) })
+		if u := unknownAmong(v); u != nil && !is[*native](f) && !is[*function](f) { // its effects are unknown too
+			s.m.Report(u)
+		}
+		return v
 	}
 	return nil
 }

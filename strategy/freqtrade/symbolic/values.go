@@ -1,6 +1,7 @@
 package symbolic
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -26,6 +27,7 @@ type Dict struct {
 	values map[Value]Value
 	born   int
 	rest   *Unknown // why it may have other keys
+	unsure *Unknown // why it may lack some of its keys
 }
 
 type (
@@ -82,7 +84,11 @@ func (m *Machine) put(d *Dict, key, v Value) {
 		d.keys = append(d.keys, key)
 	}
 	d.values[key] = v
-	m.changed(place{d, key}, d.born, func(why *Unknown) { d.values[key] = why.viewOf(old, v) })
+	m.changed(place{d, key}, d.born, func(why *Unknown) {
+		if d.values[key] = why.viewOf(old, v); !ok {
+			d.unsure = why
+		}
+	})
 }
 
 func (m *Machine) remove(d *Dict, key Value) {
@@ -269,9 +275,10 @@ func (m *Machine) items(v Value) (items []Value) {
 	case *Frame:
 		return m.items(v.columns)
 	case *Dict:
-		if items = v.keys; v.rest != nil {
-			panic(v.rest)
+		if why := cmp.Or(v.rest, v.unsure); why != nil {
+			panic(why)
 		}
+		items = v.keys
 	case string:
 		for _, r := range v {
 			items = append(items, string(r))

@@ -1,10 +1,13 @@
 "BothWays, converted from freqtrade."
 
+# Note (line 6): Unlike freqtrade's, the script's profits and take-profits leave out funding.
 # Note (line 6): The script can reverse a position within one candle, as freqtrade does live, but not in its
 #   backtest.
 # Note (line 6): with_fees is exact for long positions. For short ones, its distances are about 1.004 times
 #   freqtrade's.
 # Note (line 7): A negative step of minimal_roi sells only when a candle closes.
+# Note (line 9): exit_profit_only is evaluated when a candle closes, as in freqtrade's backtest. Live,
+#   freqtrade calls it every few seconds.
 # Note (line 10): freqtrade's backtest raises a stop with a candle's high before it tests the low. Hedgehog's
 #   does not, so results differ.
 # Note (line 15): The distances of exits are divided by the leverage. Trade a perpetual with --leverage 2.
