@@ -46,6 +46,11 @@ func TestUncertainValuesAreRefused(t *testing.T) {
 		"try:\n 1 / 0\n n = 1\nexcept ZeroDivisionError: n = 2",
 		"if private.on: d['a'] = 1\nn = 1 if 'a' in d.copy().columns else 2",
 		"class Empty:\n def __len__(self): return 0\nn = 1 if Empty() else 2",
+		"g = (k for k in (1, 2))\nn = sum(g) + sum(g)",
+		"g = map(abs, (1, 2))\nn = sum(g) + sum(g)",
+		"n = np.where(d.low > 1, 1, 0)\nn[d.low > 2] = 0.5",
+		"n = (d.low[d.low > 1] > 2) | (d.high > 3)",
+		"global n\ndef f():\n global n\n n = 2\nn = 1\nf()",
 		"n = math.isclose(1, 1.000001)",
 		"n = talib.stream.SMA(d.close, 5)",
 		"h = self.dp.get_pair_dataframe(metadata['pair'], '1h')\nh['a'] = q.crossed_above(h.close, h.open.where(h.low > 1))\n" +
@@ -77,6 +82,7 @@ func TestMeaningsOfPythonAndFreqtrade(t *testing.T) {
 	const leaves = rises + "\nd['exit_long'] = d.low > 9"
 	long := strings.Repeat("a", 60)
 	for _, c := range []struct{ code, members, want string }{
+		{"for n in {2, 1}: x = d.low > n", "", "Note (line 6): A set"},
 		{"x = d.low > 1 // 0.1", "", "low > 9"},
 		{"pd.Series(d.close)[d.low > 1] = 0\n" + rises, "", "where(low > 1, 0, close)"},
 		{"x = (d.close[d.low > 1] + d.open).fillna(7) > 2", "", "fill(where(low > 1, close, undefined) + open, 7)"},

@@ -9,6 +9,9 @@ import (
 
 // bind sets a variable, and offers its name to the script.
 func (m *Machine) bind(name string, v Value) {
+	if m.current.scope.shared[name] { // any call can change it
+		v = m.state().viewOf(v)
+	}
 	m.current.scope.vars[name] = v
 	rank := formula.Weak
 	if m.current.calls == 1 && len(name) > 1 {
@@ -118,7 +121,10 @@ func (m *Machine) setItem(object, key, v Value) {
 	case *Frame:
 		m.eachColumn(key, v, func(name, v Value) { m.setColumn(o, name, v) })
 	case *column:
-		m.setRows(o, key, v)
+		whole := m.isInteger(o.value)
+		if m.setRows(o, key, v); whole && o.name == "" && !m.isInteger(o.value) { // numpy would truncate them, but pandas not
+			panic(m.unsupported("fractions in an array of whole numbers"))
+		}
 	case *locator:
 		m.setLocated(o, key, v)
 	default:

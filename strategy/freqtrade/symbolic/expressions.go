@@ -95,6 +95,12 @@ func (m *Machine) lookup(name string) Value {
 	var stars []string
 	for s := m.current.scope; s != nil; s = s.outer {
 		if v, ok := s.vars[name]; ok {
+			if l, ok := v.(*list); ok && l.iterator && !s.library {
+				if l.used {
+					return m.unsupported("the second use of an iterator")
+				}
+				l.used = true
+			}
 			return v
 		}
 		stars = s.stars
@@ -192,7 +198,9 @@ func (m *Machine) comprehension(n *python.Node) Value {
 	case n.Text == "}":
 		return m.newSet(items)
 	}
-	return m.newList(items...)
+	l := m.newList(items...)
+	l.iterator = n.Text == ")"
+	return l
 }
 
 func (m *Machine) generate(element *python.Node, clauses []*python.Node) (items []Value) {

@@ -65,6 +65,9 @@ func (m *Machine) elementwise(f func(...Value) Value, args ...Value) Value {
 	}
 	for i, arg := range args { // as in pandas, the result has the rows of all columns
 		if c, ok := arg.(*column); ok {
+			if c.mask != nil && c.mask != rows && isCondition(c.value) {
+				return m.unsupported("a condition that lacks some of the other operand's rows")
+			}
 			cells[i] = m.assigned(c, c.minutes, result.mask)
 		}
 	}

@@ -44,13 +44,13 @@ class builtins:
     def sum(items, start=0): return fold(operator.add, [start, *items])
     def all(items): return fold(operator.and_, [True] + [bool(x) for x in items])
     def any(items): return fold(operator.or_, [False] + [bool(x) for x in items])
-    def map(f, items): return [f(x) for x in items]
+    def map(f, items): return (f(x) for x in items)
     def reversed(items): return [*items][::-1]
     def enumerate(items, start=0): return zip(range(start, start + len([*items])), items)
 
     def zip(*lists):
         lists = [[*items] for items in lists]
-        return [tuple(items[i] for items in lists) for i in range(min([len(items) for items in lists]))]
+        return (tuple(items[i] for items in lists) for i in range(min([len(items) for items in lists])))
 
 
 class List:

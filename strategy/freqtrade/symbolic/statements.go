@@ -13,6 +13,7 @@ import (
 // scope has the variables of a module, a class or a call.
 type scope struct {
 	vars    map[string]Value
+	shared  map[string]bool // those that are global or nonlocal
 	outer   *scope
 	class   *Class   // whose body it is
 	stars   []string // the prefixes of "from … import *"
@@ -147,6 +148,10 @@ func (m *Machine) importNames(names []*python.Node) {
 
 // share makes a variable unknown that a function declares as global or nonlocal.
 func (m *Machine) share(name *python.Node) {
+	if m.current.scope.shared == nil {
+		m.current.scope.shared = make(map[string]bool)
+	}
+	m.current.scope.shared[name.Text] = true
 	for s := m.current.scope.outer; s != nil && name.Kind == python.Name; s = s.outer {
 		s.vars[name.Text], m.stored[place{container: name}] = m.state(), true
 	}
@@ -230,6 +235,9 @@ func (m *Machine) unroll(n *python.Node) flow {
 	source := m.eval(n.Y)
 	if n.Kind == python.For {
 		items = m.items(source)
+	}
+	if l, ok := source.(*list); ok && l.set {
+		m.note("A set has no fixed order. The script follows the one in the file.", "")
 	}
 	for round := 0; n.Kind == python.While || round < len(items); round++ {
 		if round > maxItems {

@@ -15,10 +15,11 @@ type Value = any
 
 // list is a list, a tuple, a set or an iterator.
 type list struct {
-	items      []Value
-	tuple, set bool
-	born       int
-	lost       *Unknown // why its items are no longer known
+	items          []Value
+	tuple, set     bool
+	iterator, used bool // an iterator is empty after its first use
+	born           int
+	lost           *Unknown // why its items are no longer known
 }
 
 // Dict is a dictionary.
