@@ -122,7 +122,8 @@ func (m *Machine) setItem(object, key, v Value) {
 		m.eachColumn(key, v, func(name, v Value) { m.setColumn(o, name, v) })
 	case *column:
 		whole := m.isInteger(o.value)
-		if m.setRows(o, key, v); whole && o.name == "" && !m.isInteger(o.value) { // numpy would truncate them, but pandas not
+		m.setRows(o, key, v)
+		if whole && o.name == "" && !m.isInteger(o.value) { // numpy would truncate them, but pandas not
 			panic(m.unsupported("fractions in an array of whole numbers"))
 		}
 	case *locator:

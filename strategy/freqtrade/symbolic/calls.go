@@ -134,7 +134,8 @@ func (m *Machine) evalCall(n *python.Node) Value {
 func (m *Machine) withElements(values []Value) []Value {
 	seen := make(map[Value]bool)
 	for i := 0; i < len(values); i++ {
-		if m.spend(1); seen[values[i]] {
+		m.spend(1)
+		if seen[values[i]] {
 			continue
 		}
 		seen[values[i]] = true

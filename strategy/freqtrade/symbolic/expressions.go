@@ -182,7 +182,8 @@ func (m *Machine) comprehension(n *python.Node) Value {
 	defer func() {
 		a.scope = outer
 		n.Walk(func(part *python.Node) {
-			if m.spend(1); part.Kind == python.Walrus {
+			m.spend(1)
+			if part.Kind == python.Walrus {
 				m.loseVariables(m.unsupported("a variable that a comprehension sets"), part.X)
 			}
 		})
