@@ -11,7 +11,8 @@ import (
 // A plan can withdraw the book's take-profit. Positions store that, so that a new owner does not sell them while it loads its candles.
 // Only a strategy that works may keep a take-profit away.
 
-// undecidedGrace is how long a take-profit stays withdrawn while the strategy lacks its candles or a price.
+// undecidedGrace is how long a take-profit stays withdrawn while the strategy lacks its candles or a price, or cannot be created.
+// The latter happens to a sound script whose owner is handing the symbol over.
 const undecidedGrace = 5 * exchange.Minute
 
 // withdrawTakeProfit withdraws the take-profit of all positions, or lets it return. It reports whether one with coins has changed.
@@ -40,7 +41,7 @@ func (b *Book) awaitDecision() {
 		return
 	}
 	b.plan.graceEnd = cmp.Or(b.plan.graceEnd, b.now+undecidedGrace)
-	if b.strategy == nil || b.fault != nil || b.now >= b.plan.graceEnd {
+	if !b.runs() || b.fault != nil || b.now >= b.plan.graceEnd {
 		b.restoreTakeProfit()
 	}
 	b.plan.wake.At, b.skip.known = b.plan.graceEnd, false

@@ -1,6 +1,7 @@
 package trader_test
 
 import (
+	"context"
 	"slices"
 	"testing"
 
@@ -17,7 +18,13 @@ const movingStart = 1_599_999_960 * second
 // last close.
 func takeOver(t *testing.T, version string, p *strategy.Position) *driver {
 	t.Helper()
-	definition, err := scripts.Local(t.Context(), strategy.Script{Name: "test", Source: "timeframe, warmup, entry, exit = 1, 9, False, False\n" +
+	return takeOverUntil(t.Context(), t, version, p)
+}
+
+// takeOverUntil is takeOver with a script that ends with ctx.
+func takeOverUntil(ctx context.Context, t *testing.T, version string, p *strategy.Position) *driver {
+	t.Helper()
+	definition, err := scripts.Local(ctx, strategy.Script{Name: "test", Source: "timeframe, warmup, entry, exit = 1, 9, False, False\n" +
 		"trail = position.price - close / 10\nexits(take_profit_unless = True)"}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -91,6 +98,24 @@ func TestTrailIsCommittedAfterATenthOfItsDistance(t *testing.T) {
 	next.want("commit")
 	next.trade(4, "1.02")
 	next.want()
+}
+
+// An owner still commits steps while it hands a symbol over, but its script has ended with the lease.
+func TestLeavingOwnerDoesNotRestoreTheTakeProfit(t *testing.T) {
+	lease, end := context.WithCancel(t.Context())
+	stored := trailedPosition(t)
+	next := takeOverUntil(lease, t, "test@1", stored)
+	next.trade(1, "1.1")
+	end()
+	next.Configure(next.now, next.Settings(), next.Market())
+	p := next.Positions()[0]
+	if p.Exit != "" || !p.TakeProfitWaits || p.TrailStart != stored.TrailStart {
+		t.Fatalf("exit %q, take-profit waits: %t, trail from %v; want no change", p.Exit, p.TakeProfitWaits, p.TrailStart)
+	}
+	next.TimerFired(next.now + 5*exchange.Minute)
+	if p.Exit != strategy.ExitTakeProfit {
+		t.Errorf("exit %q after five minutes without a script, want the take-profit", p.Exit)
+	}
 }
 
 func TestTakeProfitReturnsAfterFiveMinutesWithoutCandles(t *testing.T) {
