@@ -66,6 +66,7 @@ func (t *Trader) send(a trader.Action) {
 		outcome := func() { t.answeredOrder(&o, updates, err) }
 		select {
 		case answer <- outcome:
+		case <-requests.ctx.Done(): // a cancelled Rehearsal does not run its outcomes, so it never closes overdue
 		case <-overdue:
 			t.post(func() {
 				t.overdue--
