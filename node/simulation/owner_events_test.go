@@ -104,17 +104,10 @@ func drawFilters(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	what := pick(d, "a larger tick", "a larger step", "only cancellations for a while")
 	meanwhile, do := d.movedExits(s)
 	return fmt.Sprintf("%s gets %s, and %s", ownerCoins[s.symbols[0]], what, meanwhile), func(r *ownerRun) {
-		set := func(change func(*exchange.Symbol)) {
-			symbol, err := r.venue.engine.Symbol(r.symbols[s.symbols[0]])
-			r.must(err)
-			change(&symbol)
-			r.must(r.venue.engine.SetSymbol(symbol))
-		}
+		set := func(change func(*exchange.Symbol)) { r.changeSymbol(r.symbols[s.symbols[0]], change) }
 		switch what {
 		case "a larger tick":
-			set(func(s *exchange.Symbol) {
-				s.Filters.TickSize, s.Filters.MinPrice = decimal.New(1, -1), decimal.New(1, -1)
-			})
+			set(enlargeTick)
 		case "a larger step":
 			set(func(s *exchange.Symbol) {
 				s.Filters.StepSize, s.Filters.MinQuantity = decimal.New(1, -2), decimal.New(1, -2)
@@ -128,6 +121,17 @@ func drawFilters(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		}
 		do(r)
 	}
+}
+
+func (r *ownerRun) changeSymbol(name string, change func(*exchange.Symbol)) {
+	symbol, err := r.venue.engine.Symbol(name)
+	r.must(err)
+	change(&symbol)
+	r.must(r.venue.engine.SetSymbol(symbol))
+}
+
+func enlargeTick(s *exchange.Symbol) {
+	s.Filters.TickSize, s.Filters.MinPrice = decimal.New(1, -1), decimal.New(1, -1)
 }
 
 // lineFaults stalls or slows the line to the exchange, while an exit or a stop order becomes due.

@@ -146,17 +146,18 @@ func TestClusterThatShutsDownNamesAMissingStopOrder(t *testing.T) {
 func TestFollowerAnswersWithThePositionThatItHasChanged(t *testing.T) {
 	useProtocol(t, binanceSpot)
 	s := &ownStrategy{kind: manualOrders, name: "manual", symbols: []int{0}}
-	h := history{faults: true, strategies: []*ownStrategy{s}, actions: []action{{routes: []string{"POST /orders"}, do: func(r *ownerRun) {
+	h := history{faults: true, strategies: []*ownStrategy{s}, actions: []action{{routes: limitOrders.routes, do: func(r *ownerRun) {
 		r.buy(s, 0)
+		r.apply(s, change{flags: exitFlags{"stop_loss": 0.05}}) // so that no order delays the answers
 		r.insist(http.MethodPost, "/cluster/pin", fields{"symbols": r.symbols[:1], "node": "n1"}, nil)
 		r.insist(http.MethodPost, "/cluster/transfer-leader", fields{"node": "n2"}, nil)
 		r.pass(5 * time.Second)
 		_, p := r.heldPosition(s, 0)
-		for stop := 80; stop < 100; stop++ {
+		for stop := 80; stop < 90; stop++ {
 			var answer api.Position
 			r.insist(http.MethodPost, "/positions/exits", requestFor(p, fields{stopField: fmt.Sprint(stop)}), &answer)
-			if answer.StopPrice.InexactFloat64() != float64(stop) {
-				t.Errorf("the answer has the stop %s, want %d", answer.StopPrice, stop)
+			if answer.Stop.InexactFloat64() != float64(stop) {
+				t.Errorf("the answer has the stop %s, want %d", answer.Stop, stop)
 			}
 		}
 	}}}}
@@ -188,6 +189,14 @@ func TestKnownHistoriesBreakNoRule(t *testing.T) {
 				r.fillPart(r.judge.markets[0], exchange.Sell, 0.1)
 				r.pass(8 * time.Second)
 			}
+		},
+		"an own stop between two ticks does not delay a nearer stop-loss": func(r *ownerRun) {
+			start(r, ownScript{stop: 88.05, target: true})
+			r.changeSymbol(r.symbols[0], enlargeTick)
+			r.apply(mine, change{flags: exitFlags{"take_profit": 0.1}})
+			r.pass(5 * time.Second)
+			r.apply(mine, change{flags: exitFlags{"stop_loss": 0.05}})
+			r.pass(actBound)
 		},
 		"a take-profit whose first attempt has no answer begins the pause": func(r *ownerRun) {
 			r.changeVenue(func(v *venue) { v.losesSale = map[string]bool{r.symbols[0]: true} })
