@@ -119,6 +119,10 @@ simulate-owner: ## let a random owner give commands, in the histories up to OWNE
 	$(SIMULATE) -test.timeout 0 -owner -from $(FROM) -seeds $(OWNER)
 	$(SIMULATE) -test.timeout 0 -owner -patient -seeds $(PATIENT)
 	$(SIMULATE) -test.timeout 0 -owner -moving -seeds $$(($(OWNER) / 10))
+	$(SIMULATE) -test.timeout 0 -owner -control -seeds $$(($(OWNER) / 10))
+	$(SIMULATE) -test.timeout 0 -owner -control -protocol okx -seeds $$(($(OWNER) / 20))
+	$(SIMULATE) -test.timeout 0 -owner -control -protocol binance-futures -seeds $$(($(OWNER) / 20))
+	$(SIMULATE) -test.timeout 0 -owner -control -patient -seeds $$(($(PATIENT) / 10))
 
 simulate-perpetuals: ## paper trade perpetuals: SEEDS (300) with failovers, and all their rows of the matrix
 	$(SIMULATE) -protocol paper-okx -seeds $(SEEDS)

@@ -105,6 +105,10 @@
 // owner_rules_test.go and owner_orders_test.go. A new command should need no new rule. Beside these, no-busy-loop watches how fast a
 // book writes to the log. In all kinds of runs, it also fails if a book reaches the default brake.
 //
+// With -control, a history has the protocol of -protocol, and five more actions from owner_control_test.go: parts and their repetitions,
+// own prices, and signals with either. It combines with -patient and -moving. The same rules apply, with what each position may and must
+// sell (owner_parts_test.go) and the prices that it may have (owner_prices_test.go). A run counts the histories that have carried them out.
+//
 // # Forecasts
 //
 // The judge compares the effects in the owner's answers with the journal. A comparison begins with a command while the books are at

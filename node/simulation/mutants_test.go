@@ -43,6 +43,7 @@ var mutantLists = []struct {
 	{futuresMutants, []string{"-protocol=binance-futures"}},
 	{futuresOwnerMutants, []string{"-owner,-protocol=binance-futures"}},
 	{ownerMutants, []string{"-owner"}},
+	{controlMutants, []string{"-owner,-control"}},
 	{forecastMutants, []string{"-owner,-patient"}},
 }
 

@@ -421,6 +421,9 @@ func (j *judge) book(m *ownMarket, e *sim.JournalEntry) (quantity, cash float64)
 func (j *judge) ordered(b *ownBook, id trader.OrderID, e sim.JournalEntry) {
 	j.orders[e.ClientOrderID] = ownOrder{b, id, e}
 	j.returned(j.orders[e.ClientOrderID])
+	if b.lots[id.Lot].isControlled() {
+		j.forgetAsked() // a limit sale that has shrunk can fill at once
+	}
 	if l := b.lots[id.Lot]; l != nil {
 		l.position = id.Number
 	}

@@ -140,6 +140,8 @@ func (j *judge) checkTargetOrders(b *ownBook, number int, all []intent) {
 	lacking := l.unoffered.track(j.now, target > 0 && !l.perpetual && !l.mayExit && j.now >= j.disturbedUntil && !rests)
 	switch {
 	case l.unoffered == 0:
+	case len(l.given[targetField]) > 0 && j.now < j.unansweredUntil: // its order may be the one that can still arrive
+		j.waiting = true
 	case lacking <= l.returnBound():
 		j.waiting = true
 	case j.stands(0, "order refused", m.name), j.stands(0, "CRITICAL", m.name):

@@ -199,6 +199,8 @@ func (j *judge) loosens(books []*ownBook, asked, change func(*intent)) (loosens 
 			change(&after)
 			for _, l := range b.lots {
 				from, _ := l.requiredStops([]intent{wanted}, 0)
+				present, _ := l.requiredStops(before, 0)
+				from, _ = l.extremes([]float64{from, present}) // a stop that stays where it is has not been loosened
 				to, _ := l.requiredStops([]intent{after}, 0)
 				must, may := l.ownStops()
 				loosens = loosens || from > 0 && !l.mayExit && !l.mayPlan && must == may && (to == 0 || l.beyond(to, from, slack))
