@@ -56,7 +56,8 @@ func TestPartsAndOwnPricesEndAsTheUserMeans(t *testing.T) {
 		return orderOf(strategy.Request{Side: exchange.Buy, Quantity: d("2"), Price: d(price), Stop: d("80"), Target: d("104")})
 	}
 	stops := []minute{plain, setOwn("91", ""), changeTo(settingValues{"stop_loss": "0.05"}), setOwn("97", ""), setOwn("0", "")}
-	refill := []minute{stopped, returns(scriptCall{buy: true, amount: 400}), sellShare(0.5), returns(scriptCall{buy: true, leg: 1, amount: 200})}
+	refill := []minute{stopped, returns(scriptCall{buy: true, amount: 400}), sellShare(0.5),
+		returns(scriptCall{buy: true, leg: 1, amount: 200})}
 	wider := changeTo(settingValues{"stop_loss": "0.2"})
 	stopAt := func(price, coins float64) []openOrder { return []openOrder{{stopOrder, price, coins}} }
 	oco := func(stop, limit, coins float64) []openOrder {
