@@ -192,8 +192,9 @@ func TestKnownHistoriesBreakNoRule(t *testing.T) {
 		},
 		"an own stop between two ticks does not delay a nearer stop-loss": func(r *ownerRun) {
 			start(r, ownScript{stop: 88.05, target: true})
-			r.pass(time.Minute) // until the node may read the filters again
 			r.changeSymbol(r.symbols[0], enlargeTick)
+			r.shutDown(time.Second) // a node reads the filters at its start
+			r.pass(time.Minute)
 			r.apply(mine, change{flags: exitFlags{"take_profit": 0.1}})
 			r.pass(5 * time.Second)
 			r.apply(mine, change{flags: exitFlags{"stop_loss": 0.05}})
