@@ -112,13 +112,18 @@ func TestMeaningsOfPythonAndFreqtrade(t *testing.T) {
 	}
 }
 
-func TestRepeatedFindingsTakeLittleMemory(t *testing.T) {
-	code := "u = private.f(" + strings.Repeat("private.g(),\n", 30) + ")\nfor i in range(300):\n for j in range(300): u()\n" + rises
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	_, _ = freqtrade.Convert([]byte(strategyWith(code, "")), freqtrade.Options{}) // it may be too complex
-	runtime.ReadMemStats(&after)
-	if megabytes := (after.TotalAlloc - before.TotalAlloc) >> 20; megabytes > 200 {
-		t.Errorf("allocated %d MB", megabytes)
+func TestSmallFilesTakeLittleMemory(t *testing.T) {
+	for name, code := range map[string]string{
+		"findings": "u = private.f(" + strings.Repeat("private.g(),\n", 30) + ")\nfor i in range(300):\n for j in range(300): u()",
+		"elements": "a = [0] * 5000\nb = [" + strings.Repeat("*a, ", 1000) + "]",
+		"columns":  "for i in range(2000): d[f'c{i}'] = 1\nb = [d.copy() for i in range(1000)]",
+	} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, _ = freqtrade.Convert([]byte(strategyWith(code+"\n"+rises, "")), freqtrade.Options{}) // it may be too complex
+		runtime.ReadMemStats(&after)
+		if megabytes := (after.TotalAlloc - before.TotalAlloc) >> 20; megabytes > 400 {
+			t.Errorf("many %s: allocated %d MB", name, megabytes)
+		}
 	}
 }

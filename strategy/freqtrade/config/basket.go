@@ -12,6 +12,7 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/strategy/basket"
 	"hedgehog/strategy/freqtrade"
+	"hedgehog/strategy/freqtrade/formula"
 )
 
 // Basket has the flags that make a basket trade like the bot. None needs quotes in a shell.
@@ -36,6 +37,9 @@ func (c *Config) Basket(slots int) Basket {
 	}
 	if c.bot.Fee != nil {
 		b.Backtest = append(b.Backtest, "--commission", amount(*c.bot.Fee).String())
+		if *c.bot.Fee != formula.Fee {
+			b.note("fee is not carried into the profits that the script computes.", "If it has the variable fee, set that.")
+		}
 	}
 	for _, d := range []struct {
 		applies      bool

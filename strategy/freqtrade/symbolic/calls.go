@@ -70,6 +70,7 @@ func (m *Machine) arguments(nodes []*python.Node) arguments {
 				}
 			default:
 				a.list = append(a.list, m.evalAll(nodes[i:i+1])...)
+				m.limit(len(a.list))
 			}
 		})
 	}

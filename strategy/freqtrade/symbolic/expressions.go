@@ -128,6 +128,9 @@ func (m *Machine) evalAll(nodes []*python.Node) (values []Value) {
 		default:
 			values = append(values, m.items(m.call(m.attribute(m.eval(n.X), "items"), positional()))...)
 		}
+		if n.Kind == python.Star {
+			m.limit(len(values))
+		}
 	}
 	return values
 }

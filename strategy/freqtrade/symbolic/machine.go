@@ -28,7 +28,9 @@ const (
 	maxCases    = 300  // of a choice
 	maxItems    = 5000 // of a list, and bytes of a computed string
 
-	findingSteps = 20 // what a finding counts for, since it stays in memory
+	// What stays in memory counts for several steps.
+	findingSteps = 20
+	keySteps     = 6
 )
 
 // Finding is a part of a strategy that is not translated, or that behaves differently.

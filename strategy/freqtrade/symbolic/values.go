@@ -82,6 +82,7 @@ func (m *Machine) put(d *Dict, key, v Value) {
 	m.spend(1)
 	old, ok := d.values[key]
 	if !ok {
+		m.spend(keySteps)
 		d.keys = append(d.keys, key)
 	}
 	d.values[key] = v
