@@ -10,12 +10,16 @@ import (
 	"hedgehog/exchange"
 )
 
+// slotDelay is how long a book leaves the slot of a cancelled stop to the book that had it. That may be moving the stop, or selling a part.
+const slotDelay = 5 * exchange.Second
+
 // otherStops are the symbol's orders with a stop price that other books and the user have placed. They take the same
 // few slots at the exchange as those of the book.
 type otherStops struct {
 	// orders also has those that have ended since the latest Reconcile, because updates can arrive out of order.
 	orders map[int64]otherStop // by the exchange's id
 	open   int
+	kept   []exchange.Micros // until when free slots are left to other books, earliest first
 }
 
 type otherStop struct {
@@ -60,26 +64,52 @@ func (x *executor) noteOther(o *exchange.Order) (freed bool) {
 	if id, err := ParseOrderID(o.ClientID); err == nil && SameBook(id.Prefix, x.prefix) {
 		return false // a repeated update of an order that the book has replaced
 	}
-	if freed = x.others.note(x.now, o); freed {
-		x.backoff.spreadStops(x.now, crc32.ChecksumIEEE(fmt.Append(nil, x.prefix, o.ID)))
+	s, before := &x.others, x.others.open
+	freed = s.note(x.now, o)
+	switch {
+	case s.open > before && len(s.kept) > 0:
+		s.kept = s.kept[:len(s.kept)-1]
+	case freed && o.Status == exchange.Canceled && !IsOutside(o.ClientID) && x.freeStops(nil) > 0: // its successor can be reported first
+		s.kept = append(s.kept, x.now+slotDelay)
+	case freed:
+		x.spreadStops(o.ID)
 	}
 	return freed
 }
 
+// spreadStops is called when a slot has become free. event varies the order in which books try for it.
+func (x *executor) spreadStops(event int64) {
+	x.backoff.spreadStops(x.now, crc32.ChecksumIEEE(fmt.Append(nil, x.prefix, event)))
+}
+
+// expireSlots ends the waits for the slots that other books have not used again. It returns when the next wait ends, or Never.
+func (x *executor) expireSlots() exchange.Micros {
+	for s := &x.others; len(s.kept) > 0; s.kept = s.kept[1:] {
+		if x.now < s.kept[0] {
+			return s.kept[0]
+		}
+		x.spreadStops(int64(s.kept[0]))
+	}
+	return Never
+}
+
 // countOthers replaces what was known about other stops before asOf with the orders that were open then.
 func (x *executor) countOthers(asOf exchange.Micros, open []exchange.Order) {
+	kept := x.others.kept // the orders that are counted again take none of them
+	x.others.kept = nil
 	x.others.forget(asOf)
 	for i := range open {
 		if _, o := x.ledger.positions.find(open[i].ClientID); o == nil {
 			x.noteOther(&open[i])
 		}
 	}
+	x.others.kept = kept[:min(len(kept), max(0, x.freeStops(nil)))]
 }
 
 // freeStops returns how many more stop orders a position can place in the symbol. With nil, it counts the slots that any can take.
 func (x *executor) freeStops(p *position) int {
 	if limit := x.market.Symbol.Filters.MaxNumAlgoOrders; limit > 0 {
-		return limit - x.ledger.positions.stops() - x.others.open - x.ledger.positions.keptSlots(p)
+		return limit - x.ledger.positions.stops() - x.others.open - len(x.others.kept) - x.ledger.positions.keptSlots(p)
 	}
 	return math.MaxInt
 }

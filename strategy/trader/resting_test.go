@@ -285,3 +285,43 @@ func TestUnansweredTakeProfitWaitsOnlyBesideOtherCoins(t *testing.T) {
 		b.wantSent(want...)
 	}
 }
+
+// Another book cancels its stop to move it or to sell a part, while this one waits for a slot.
+func TestSlotOfACancelledStopIsLeftToItsBook(t *testing.T) {
+	for _, replaced := range []bool{true, false} {
+		b := driveSymbol(t, "XRPUSDT", bracketed("1", "0.9", "0", "0"), strategy.BookState{}, func(c *trader.Config) {
+			c.Market.Symbol.Filters.MaxNumAlgoOrders = 2
+		})
+		announce := func(n int, status exchange.Status) exchange.Order {
+			id := trader.OrderID{Prefix: trader.Prefix("abcde", 2, "XRPUSDT", "other"), Side: exchange.Sell, Attempt: n}
+			o := exchange.Order{ID: int64(100 + n), ClientID: id.String(), Side: exchange.Sell, Type: exchange.StopLoss, Status: status}
+			b.Update(b.now, &exchange.OrderUpdate{Order: o})
+			return o
+		}
+		b.trade(1, "1")
+		b.drain()
+		stays := announce(1, exchange.New)
+		announce(2, exchange.New)
+		b.filled(entryID)
+		announce(2, exchange.Canceled)
+		b.wait(2 * second)
+		if err := b.Reconcile(b.now, b.now, []exchange.Order{stays}); err != nil {
+			t.Fatal(err)
+		}
+		b.wantSent()
+		if replaced {
+			announce(3, exchange.New)
+			b.wantSent()
+			announce(3, exchange.Filled)
+		} else {
+			_, _, until := b.SkipRange()
+			if until > b.now+3*second {
+				t.Fatal("the book sets no timer for the slot")
+			}
+			b.wait(until - b.now)
+		}
+		if got := b.drain(); !strings.Contains(got, "send 0-0-s2t-1") {
+			t.Errorf("replaced %t: %q, want the stop order", replaced, got)
+		}
+	}
+}
