@@ -56,6 +56,8 @@ type Signal struct {
 	implied bool     // whether only the action has named the position
 	names   []string // all that the message has for the symbol
 	hints   []action // what all fields say about the order
+
+	shortErr error // of the part or the prices beside the position short, which is an exit in a spot portfolio
 }
 
 // Long and Short are the positions that ReadSignal returns. flat becomes the weight 0.
@@ -177,7 +179,7 @@ func ReadSignalIn(body []byte, zone *time.Location) (Signal, error) {
 	}
 	s, err := m.signal(zone)
 	if err == nil {
-		s.ignored = ignoredFields(body)
+		s.ignored = s.ignoredFields(body)
 	}
 	return s, err
 }
@@ -209,20 +211,20 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 	if position == "" && weight == "" && m.Weights == nil {
 		position, s.implied = s.action.position, true
 	}
+	var partErr error
+	if m.Part.text != "" || m.Part.present && m.Weights == nil { // a missing share must not turn into an entry
+		s.Part, partErr = readPart(string(m.Part.text))
+	}
 	switch {
 	case m.Weights != nil && s.Symbol+weight+position != "":
 		err = errors.New(`want either "weights" or a "symbol", not both`)
-	case m.Weights != nil && m.Part.text+m.Stop+m.Target != "":
-		err = errors.New(`"close_part", "own_stop" and "own_target" are for one position: send a "symbol" in place of "weights"`)
 	case m.Weights != nil:
 		s.Weights, err = ReadWeights(m.Weights)
 	case s.Symbol == "":
 		err = errors.New(`want "weights", or a "symbol" with a "weight" or a "position"`)
 	case len(s.Symbol) > maxSignalName:
 		err = fmt.Errorf("symbol %.40q: want the name of an asset or a symbol", s.Symbol)
-	case m.Part.text != "", m.Part.present && positions[strings.ToLower(position)] != flat: // a missing share must not turn into an entry
-		s.Part, err = readPart(string(m.Part.text))
-	case m.hasOnlyPrices():
+	case !s.Part.IsZero(), partErr != nil && weight+position == "", m.hasOnlyPrices():
 	case weight != "" && position != "":
 		err = errors.New(`want either a "weight" or a "position", not both`)
 	case weight != "":
@@ -233,7 +235,7 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 	default:
 		err = s.setPosition(position)
 	}
-	if err = cmp.Or(err, s.checkAction(), s.readPrices(m)); err != nil {
+	if err = cmp.Or(err, s.checkAction(), s.readPrices(m, partErr)); err != nil {
 		return Signal{}, err
 	}
 	return s, nil

@@ -3,6 +3,7 @@ package api
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -28,20 +29,41 @@ func (m *message) hasOnlyPrices() bool {
 func readPart(text string) (decimal.Decimal, error) {
 	part, err := readWeight("", text)
 	if err != nil || part.Sign() <= 0 || !part.LessThan(decimal.New(1, 0)) {
-		return part, fmt.Errorf(`close_part %.40q: want a share above 0 and below 1, such as 0.5 or "50%%"; the "position" flat sells all`, text)
+		return decimal.Zero, fmt.Errorf(`close_part %.40q: want a share above 0 and below 1, such as 0.5 or "50%%"; the "position" flat sells all`, text)
 	}
 	return part, nil
 }
 
-// readPrices reads the stop and the target. An exit ignores them, since its template may have no numbers to fill in.
-func (s *Signal) readPrices(m *message) (err error) {
-	if s.direction() == flat {
+// isExit reports whether the signal closes every position that it concerns, in any portfolio.
+func (s *Signal) isExit() bool {
+	for _, w := range s.Weights {
+		if !w.IsZero() {
+			return false
+		}
+	}
+	return s.Part.IsZero() && (s.Weights != nil || s.direction() == flat)
+}
+
+// readPrices reads the stop and the target, and returns their error or partErr. An exit ignores all three, since its template may have
+// no numbers to fill in.
+func (s *Signal) readPrices(m *message, partErr error) error {
+	if s.isExit() {
 		return nil
 	}
-	if s.Stop, err = readOwnPrice("own_stop", m.Stop); err == nil {
-		s.Target, err = readOwnPrice("own_target", m.Target)
+	if s.Weights != nil && m.Part.text+m.Stop+m.Target != "" {
+		return errors.New(`"close_part", "own_stop" and "own_target" are for one position: send a "symbol" in place of "weights"`)
 	}
-	return err
+	stop, stopErr := readOwnPrice("own_stop", m.Stop)
+	target, targetErr := readOwnPrice("own_target", m.Target)
+	switch err := cmp.Or(partErr, stopErr, targetErr); {
+	case err == nil:
+		s.Stop, s.Target = stop, target
+	case s.Position == Short:
+		s.shortErr = err
+	default:
+		return err
+	}
+	return nil
 }
 
 func readOwnPrice(field string, text scalar) (decimal.Decimal, error) {
@@ -59,9 +81,12 @@ func readOwnPrice(field string, text scalar) (decimal.Decimal, error) {
 }
 
 // ignoredFields returns the fields of a message that have a value and a follow.Replacement, sorted.
-func ignoredFields(body []byte) []string {
+func (s *Signal) ignoredFields(body []byte) []string {
 	var fields map[string]scalar
 	_ = json.Unmarshal(human.DecodeText(body), &fields) // the caller has read it as an object
+	if !s.Part.IsZero() {
+		delete(fields, follow.PartField)
+	}
 	maps.DeleteFunc(fields, func(name string, value scalar) bool { return value == "" || follow.Replacement(name) == "" })
 	return slices.Sorted(maps.Keys(fields))[:min(len(fields), follow.MaxIgnored)]
 }

@@ -63,6 +63,9 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err
 	}
 	short := decimal.Zero
 	if len(names.Perpetuals) > 0 {
+		if s.shortErr != nil {
+			return r, s.shortErr
+		}
 		short = long.Neg()
 		if r.Closes, err = s.closes(); err != nil {
 			return r, err

@@ -117,6 +117,9 @@ func signalIssues(name string, s *follow.State, latest []follow.Record, totals m
 		switch exit := strategy.ExitReason(r.Source); {
 		case r.Fate == follow.Refused && now-r.Received < reportFor:
 			add(api.Warning, issueSignalRefused, r, r.Received, "Portfolio %s has refused signal %d: %s.", name, r.Number, r.Reason)
+		case r.Missed() && now-r.Received < reportFor:
+			add(api.Warning, issueSignalExpired, r, r.Received,
+				"Signal %d for portfolio %s came too late: %s. Check the position before you send a new one.", r.Number, name, r.Reason)
 		// A restore ends signals of any age. The basket lacks their weights until the next one.
 		case r.Fate == follow.Expired && (now-r.Received < reportFor+s.BuyTimeout.Micros() || i == 0 && !s.Stopped):
 			add(api.Warning, issueSignalExpired, r, 0, "Signal %d for portfolio %s has expired: %s. Send a new one if you still want it.", r.Number, name, r.Reason)

@@ -30,6 +30,7 @@ func TestSignalIssues(t *testing.T) {
 		{"expired after a long wait", []follow.Record{done, record("c", "secret", follow.Expired, 150*exchange.Minute)}, "signal expired: Signal 7 for portfolio model has expired: a reason. Send a new one if you still want it."},
 		{"expired by a restore", []follow.Record{record("c", "secret", follow.Expired, exchange.Day)}, "signal expired: Signal 7 for portfolio model has expired: a reason. Send a new one if you still want it."},
 		{"expired long before another", []follow.Record{done, record("c", "secret", follow.Expired, exchange.Day)}, ""},
+		{"late part", []follow.Record{{Number: 7, Fate: follow.Outdated, Received: now, Reason: follow.NotApplied}}, "signal expired: Signal 7 for portfolio model came too late: its part, stop or target was not applied. Check the position before you send a new one."},
 		{"stop-loss", []follow.Record{record("#7", "stop_loss", follow.Done, 0)}, "basket exit: Portfolio model has closed BTCUSDT (stop loss). It reopens it only after a new signal or new weights."},
 		{"closed at the exchange", []follow.Record{record("#7", "exchange", follow.Done, 0)}, "basket exit: Portfolio model no longer holds BTCUSDT, which was closed at the exchange. It reopens it only after a new signal or new weights."},
 		{"stop-loss that has not sold yet", []follow.Record{record("#7", "stop_loss", follow.Accepted, 0)}, ""},

@@ -24,11 +24,17 @@ var replacements = map[string]string{
 // misspellings has the signals' own fields without their underscore.
 var misspellings = map[string]string{"ownstop": forStop, "owntarget": forTarget, "closepart": "close_part"}
 
+// PartField is in Signal.Ignored if an exit has an unusable value for it.
+const PartField = "close_part"
+
 // MaxIgnored is the maximum length of Signal.Ignored.
 const MaxIgnored = 10
 
 // Replacement returns what to send in place of a field such as stop_loss or stopLoss, or "" if there is no advice.
 func Replacement(field string) string {
+	if field == PartField {
+		return "a share above 0 and below 1"
+	}
 	field = strings.ToLower(field)
 	return cmp.Or(misspellings[field], replacements[strings.Replace(field, "_", "", 1)])
 }

@@ -43,7 +43,8 @@ func (s *State) amend(r *Record, timed bool, books Books) (Fate, string) {
 	}
 	switch age := r.Received - r.Time; {
 	case m.outdates(r, timed, m.Weight):
-		return Outdated, m.setLater(r.Symbol)
+		m.noteOutdated(r, r.Symbol, m.Weight)
+		return Outdated, r.Reason
 	case -age > maxAhead:
 		return Refused, aheadReason
 	case m.Recovering:

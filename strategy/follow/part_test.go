@@ -301,3 +301,72 @@ func TestRestoreKeepsTheStopOfAnEntryThatStillWaits(t *testing.T) {
 		}
 	}
 }
+
+// All nodes apply a signal, and must end with the same state.
+func TestEarlyStopsOfSeveralSymbolsAreNumberedInOrder(t *testing.T) {
+	for range 200 { // the order of a map is random
+		b := start(t, listed())
+		for _, symbol := range []string{"A", "B"} {
+			b.Receive(follow.Signal{Symbol: symbol, Stop: d("9"), Time: b.now}, b.now, b.books, b.version)
+		}
+		b.Receive(follow.Signal{Weights: weights("A=0.5 B=0.5"), Whole: true, Time: b.now}, b.now, b.books, b.version)
+		if first, second := b.Members["A"].Task.Prices.Number(), b.Members["B"].Task.Prices.Number(); first == 0 || first >= second {
+			t.Fatalf("the stops have the numbers %d and %d", first, second)
+		}
+	}
+}
+
+func TestUnusablePartOrPriceRefusesAnythingButAnExit(t *testing.T) {
+	for _, field := range []string{`"own_stop":"NaN"`, `"own_target":0`, `"close_part":"NaN"`, `"close_part":0`, `"close_part":1`, `"close_part":""`} {
+		for _, symbol := range []string{"AUSDT", "AUSDT.P"} {
+			for message, exits := range map[string]bool{
+				`"symbol":"A","position":"flat"`: true, `"symbol":"A","weight":0`: true, `"symbol":"A","action":"exit_long"`: true, `"weights":{"A":0}`: true,
+				`"symbol":"A","position":"short"`: symbol == "AUSDT",
+				`"symbol":"A","position":"long"`:  false, `"symbol":"A","weight":0.3`: false, `"symbol":"A"`: false,
+			} {
+				s := startSingle(t, symbol)
+				s.alert(`"weight":0.8`)
+				s.settle()
+				err := s.post(message + "," + field)
+				if got := s.settle(); got.IsZero() != exits || (err == nil) != exits {
+					t.Errorf("%s {%s,%s}: it holds %s, error %v", symbol, message, field, got, err)
+				}
+			}
+		}
+	}
+}
+
+func TestExitNamesThePartThatItIgnores(t *testing.T) {
+	s := startSingle(t, "AUSDT")
+	s.alert(`"action":"exit","close_part":50`)
+	s.wantRecord(1, "", "ignored close_part (use a share above 0 and below 1)")
+}
+
+func TestOutdatedSignalSaysIfThePositionMissesItsPartOrPrices(t *testing.T) {
+	for _, test := range []struct {
+		late, newer string
+		missed      bool
+	}{
+		{`"close_part":0.5`, `"close_part":0.25`, true},
+		{`"close_part":0.5`, `"weight":0.8`, true},
+		{`"own_stop":9`, `"weight":0.8`, true},
+		{`"weight":0.8,"own_stop":9`, `"weight":0.9`, true},
+		{`"own_target":12`, `"weight":0.9,"own_stop":8`, true},
+		{`"own_stop":9`, `"weight":0.9,"own_stop":8`, false},
+		{`"own_stop":9`, `"own_stop":8`, false},
+		{`"weight":0.8,"own_stop":9`, `"weight":-0.5`, false},
+		{`"close_part":0.5,"own_stop":9`, `"weight":0`, false},
+		{`"weight":0.5`, `"weight":0.9`, false},
+	} {
+		s := startSingle(t, "AUSDT.P")
+		s.alert(`"weight":0.8`)
+		s.settle()
+		s.wait(exchange.Minute)
+		earlier := int64(s.now)
+		s.alert("%s", test.newer)
+		at := s.alert(`%s,"time":%d`, test.late, earlier)
+		if r := s.records[at]; r.Fate != follow.Outdated || r.Missed() != test.missed {
+			t.Errorf("{%s} after {%s} is %s: %s", test.late, test.newer, r.Fate, r.Reason)
+		}
+	}
+}

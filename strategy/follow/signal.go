@@ -115,6 +115,12 @@ type Record struct {
 // Own reports whether the basket has sent the signal itself.
 func (r *Record) Own() bool { return strings.HasPrefix(r.ID, "#") }
 
+// NotApplied is in the reason of an outdated signal if the signals that have overtaken it do not replace its part or prices.
+const NotApplied = "its part, stop or target was not applied"
+
+// Missed reports whether the signal has come too late to change a position that stays.
+func (r *Record) Missed() bool { return r.Fate == Outdated && strings.Contains(r.Reason, NotApplied) }
+
 // note adds to the reason, unless it has that already.
 func (r *Record) note(format string, args ...any) {
 	switch text := fmt.Sprintf(format, args...); {
@@ -148,7 +154,7 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 			r.Fate, r.Reason = Refused, notAMember(symbol)
 			return r
 		case m.outdates(r, timed, weights[symbol]):
-			r.note("%s", m.setLater(symbol))
+			m.noteOutdated(r, symbol, weights[symbol])
 			delete(weights, symbol)
 		case version.Before(strategy.V11):
 			held[symbol] = m.Weight
@@ -166,8 +172,8 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 		r.Fate, r.Reason = fate, reason
 	} else if r.Fate = fate; fate != Outdated {
 		rotates := s.raisesAny(weights)
-		for symbol, w := range weights {
-			m, b := s.Members[symbol], books[symbol]
+		for _, symbol := range slices.Sorted(maps.Keys(weights)) { // prices get numbers, which must be the same on all nodes
+			m, b, w := s.Members[symbol], books[symbol], weights[symbol]
 			if fate == Accepted {
 				if !m.keepsParts(w, b.Totals) {
 					s.resetParts(symbol, b)
@@ -216,8 +222,13 @@ func (m *Member) outdates(r *Record, timed bool, weight decimal.Decimal) bool {
 	return r.Time < m.Time || r.Time < m.Amended && (r.Part.Sign() > 0 || resizes)
 }
 
-func (m *Member) setLater(symbol string) string {
-	return fmt.Sprintf("%s was set later, at %s", symbol, max(m.Time, m.Amended).Time().UTC().Format(time.RFC3339Nano))
+// noteOutdated gives the reason to a signal that the member outdates.
+func (m *Member) noteOutdated(r *Record, symbol string, weight decimal.Decimal) {
+	r.note("%s was set later, at %s", symbol, max(m.Time, m.Amended).Time().UTC().Format(time.RFC3339Nano))
+	latestPrice := r.Stop.Sign() > 0 && r.Time >= m.SentStop.Time || r.Target.Sign() > 0 && r.Time >= m.SentTarget.Time
+	if weight.Sign()*m.Weight.Sign() > 0 && (r.Part.Sign() > 0 || latestPrice) {
+		r.note(NotApplied)
+	}
 }
 
 // expireStoppedExits keeps a signal from ending as Done if it reduces a position whose book is stopped. held has the former weights.
