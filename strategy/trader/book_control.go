@@ -3,6 +3,7 @@ package trader
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -115,6 +116,12 @@ func (b *Book) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (stop
 	}
 	if reason := b.whyStopCannotRest(p.Number); reason != "" {
 		warn("The stop works only while a node runs, because %s.", reason)
+	}
+	buysBelow := func(o strategy.Order) bool {
+		return o.Opens() && (o.Live() || o.Owed()) && o.Price.Sign() > 0 && p.Stopped(o.Price, p.Stop)
+	}
+	if slices.ContainsFunc(p.Orders, buysBelow) {
+		warn("Buy orders stay open at or below the stop. They can fill in a fast fall, or while no node runs, and add to the loss.")
 	}
 	if b.runs() && b.definition.OwnStops != nil && b.definition.OwnStops() {
 		warn("The script %s sets stops too, and can tighten this one.", b.definition.Name)

@@ -226,3 +226,13 @@ func TestAnswerWarnsOfAStopThatCannotRest(t *testing.T) {
 		}
 	}
 }
+
+func TestAnswerWarnsOfBuyOrdersBelowTheOwnStop(t *testing.T) {
+	for stop, want := range map[string]bool{"99.5": true, "50": false} {
+		r := tell(t, story{book: "dca", minutes: []minute{startWith(nil), setOwn(stop, "")}}, twin{})
+		_, _, warnings := r.owner.DescribeOwnExits(r.now, r.owner.Position(0))
+		if got := strings.Join(warnings, " "); strings.Contains(got, "Buy orders") != want {
+			t.Errorf("a stop at %s: warnings %q", stop, got)
+		}
+	}
+}
