@@ -54,6 +54,9 @@ func closeCommand() *cli.Command {
 			if err := awaitLeft(c, node, positions, left); err != nil {
 				return orInterrupted(c, fmt.Errorf("the order was placed, but its result is unknown: %w; check with: %s", err, look), look)
 			}
+			if exit := string(positions[0].latest.Exit); exit != "" && request.Keep.Sign() > 0 {
+				command.Warn(c, fmt.Sprintf("An exit (%s) has overtaken the part, and closes the whole position.", strings.ReplaceAll(exit, "_", " ")))
+			}
 			err = printSale(c, node, request.String(), positions, left)
 			if f := positions[0]; err == nil && request.Keep.Sign() > 0 && f.latest.Sold.Equal(f.before.Sold) {
 				return errors.New("the part was not sold: it may have fallen below the minimum order, so sell more")

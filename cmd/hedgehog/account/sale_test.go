@@ -158,3 +158,15 @@ func TestHaltReportsOrdersAndSales(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestPartNamesTheExitThatOvertakesIt(t *testing.T) {
+	node, reducing, stopped := newNode(t), state("0", "0"), state("1000", "0")
+	reducing.Part = strategy.Part{Keep: number("600"), Due: number("400")}
+	stopped.Part.Keep, stopped.Exit = number("600"), strategy.ExitStopLoss
+	node.Answers["POST /api/v1/positions/close"] = reducing
+	node.Answers["/api/v1/positions?id=XRPETH%2Fmanual%2F3"] = commandtest.InTurn([]api.Position{state("0", "0")}, []api.Position{stopped})
+	r := programtest.Run(t.Context(), "position", "close", "XRPETH/manual/3", "--quantity", "40%")
+	if r.Code != 0 || !strings.Contains(r.Stdout, "sold 1000 XRP") || !strings.Contains(r.Stderr, "An exit (stop loss)") {
+		t.Errorf("it ends with %+v, want a warning that names the stop-loss", r)
+	}
+}
