@@ -51,8 +51,8 @@ func (s *State) amend(r *Record, timed bool, books Books) (Fate, string) {
 		return Refused, fmt.Sprintf("the position in %s is not known yet after the restore: send a new signal in two minutes", r.Symbol)
 	case held.IsZero(), sells && b.Totals.Positions == 0 && !m.Reopens:
 		if !sells {
-			m.SentStop.keep(r.Stop, r.Time)
-			m.SentTarget.keep(r.Target, r.Time)
+			m.SentStop.keep(r.Stop, held, r.Time)
+			m.SentTarget.keep(r.Target, held, r.Time)
 		}
 		return Unchanged, "there is no position in " + r.Symbol
 	case sells && s.MaxDelay > 0 && age > s.MaxDelay.Micros():
@@ -70,6 +70,9 @@ func (s *State) amend(r *Record, timed bool, books Books) (Fate, string) {
 	}
 	if sells {
 		m.Amended = max(m.Amended, r.Time)
+	} else {
+		m.SentStop.keep(r.Stop, held, r.Time)
+		m.SentTarget.keep(r.Target, held, r.Time)
 	}
 	s.Open = append(s.Open, Work{Record: r, Queued: sells})
 	return Accepted, r.Reason

@@ -370,3 +370,17 @@ func TestOutdatedSignalSaysIfThePositionMissesItsPartOrPrices(t *testing.T) {
 		}
 	}
 }
+
+func TestReversalGetsTheStopThatHasOvertakenIt(t *testing.T) {
+	for age, want := range map[exchange.Micros]string{exchange.Second: "110", 0: "110", -exchange.Second: "0"} { // of the reversal
+		s := startSingle(t, "AUSDT.P")
+		s.alert(`"weight":0.8`)
+		s.settle()
+		s.wait(exchange.Minute)
+		s.Receive(follow.Signal{Symbol: "AUSDT.P", Stop: d("110"), Time: s.now}, s.now, s.books, s.version)
+		s.Receive(follow.Signal{Weights: weights("AUSDT.P=-0.8"), Time: s.now - age}, s.now, s.books, s.version)
+		if got := s.Members["AUSDT.P"].Task.Prices; !got.Stop.Price.Equal(d(want)) || got.Short != (want != "0") {
+			t.Errorf("a reversal that is %d µs older: prices %+v, want a stop at %s", age, got, want)
+		}
+	}
+}

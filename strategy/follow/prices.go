@@ -18,26 +18,31 @@ func (s *Signal) HasPrices() bool { return !s.Stop.IsZero() || !s.Target.IsZero(
 // prices has its own time.
 type SentPrice struct {
 	Time exchange.Micros `json:"time"`
-	// Early is the price if it has found no position. An entry that it has overtaken gets it.
+	// Early is the price if it has come without a weight. An entry that it has overtaken gets it, and so does
+	// such a reversal unless that has its own.
 	Early decimal.Decimal `json:"early,omitzero"`
+	// Sign is that of the position that has got Early, or 0 if there was none.
+	Sign int `json:"sign,omitempty"`
 }
 
-// keep takes a price, or 0, for which there is no position.
-func (p *SentPrice) keep(price decimal.Decimal, sent exchange.Micros) {
+// keep takes a price, or 0, that has come without a weight. held is the weight of the position that it has found.
+func (p *SentPrice) keep(price, held decimal.Decimal, sent exchange.Micros) {
 	if !price.IsZero() && sent >= p.Time {
-		*p = SentPrice{sent, price}
+		*p = SentPrice{sent, price, held.Sign()}
 	}
 }
 
 // take returns the price that a position gets from a signal, or 0. price is the signal's, and yields to a later one if ordered is set.
-func (p *SentPrice) take(price decimal.Decimal, sent exchange.Micros, ordered bool) decimal.Decimal {
-	early := p.Early
-	p.Early = decimal.Zero
+func (p *SentPrice) take(price, weight decimal.Decimal, sent exchange.Micros, ordered bool) decimal.Decimal {
+	var early decimal.Decimal
+	if reverses := weight.Sign() != p.Sign; p.Sign == 0 || reverses && price.IsZero() {
+		early, p.Early = p.Early, decimal.Zero
+	}
 	switch {
 	case sent < p.Time && (ordered || !early.IsZero()), sent == p.Time && price.IsZero():
 		return early
 	case !price.IsZero():
-		p.Time = sent
+		*p = SentPrice{Time: sent}
 	}
 	return price
 }
@@ -48,7 +53,7 @@ func (s *State) givePrices(m *Member, r *Record, ordered bool, weight decimal.De
 	if weight.IsZero() {
 		return false
 	}
-	stop, target := m.SentStop.take(r.Stop, r.Time, ordered), m.SentTarget.take(r.Target, r.Time, ordered)
+	stop, target := m.SentStop.take(r.Stop, weight, r.Time, ordered), m.SentTarget.take(r.Target, weight, r.Time, ordered)
 	if !stop.Equal(r.Stop) || !target.Equal(r.Target) {
 		r.note("the stop or target of a later signal applies")
 	}
