@@ -196,6 +196,32 @@ func watchCloses(t *testing.T) (*fixture, *[]float64) {
 	}), &closes
 }
 
+func TestInterruptedStrategyIsCreatedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, closes := watchCloses(t)
+		f.trade("0.4")
+		_ = f.stop()
+		time.Sleep(time.Minute)
+		create, until := f.definition.New, time.Now().Add(5*time.Second)
+		f.definition.New = func(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
+			if time.Now().Before(until) {
+				return nil, strategy.ErrInterrupted
+			}
+			return create(m, p)
+		}
+		settings := strategy.DefaultSettings("naive")
+		settings.Status = strategy.On
+		f.run(settings, strategy.BookState{})
+		for range 10 {
+			f.trade("0.5")
+			time.Sleep(time.Second)
+		}
+		if err := f.stop(); !errors.Is(err, errStop) || !slices.Equal(*closes, []float64{0.4}) {
+			t.Errorf("decided on the closes %v, want 0.4; run: %v", *closes, err)
+		}
+	})
+}
+
 type closeWatcher struct {
 	closes *[]float64
 	latest exchange.Micros
