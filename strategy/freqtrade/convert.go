@@ -25,11 +25,12 @@ type Finding = symbolic.Finding
 
 // Options are what freqtrade knows besides the strategy's file. Values have the types that encoding/json decodes.
 type Options struct {
-	Class    string         // needed only if the file has several strategies, and none is named like File
-	File     string         // the base name of the file; may be empty
-	Settings map[string]any // override the class's attributes, and can appear in the script, so they must have no secrets
-	Params   map[string]any // override the values of parameters
-	Findings []Finding      // of the caller, to be listed with the others
+	Class    string                    // needed only if the file has several strategies, and none is named like File
+	BotClass string                    // the strategy that the configuration names; it counts after Class
+	File     string                    // the base name of the file; may be empty
+	Settings map[string]any            // override the class's attributes, and can appear in the script, so they must have no secrets
+	Params   map[string]map[string]any // override the values of parameters, by space and name
+	Findings []Finding                 // of the caller, to be listed with the others
 }
 
 // Result is a translation.
@@ -90,6 +91,9 @@ func (t *translation) translate(m *symbolic.Machine) error {
 	if class.Foreign != nil {
 		m.Report(class.Foreign)
 	}
+	if t.opts.BotClass != "" && t.opts.BotClass != class.Name {
+		t.note("", "The configuration is for another strategy, but its settings override this one's.", "Check that it is the right file.")
+	}
 	t.readSettings()
 	t.strategy.Start(t.opts.Params)
 	if t.strategy.Get("timeframe") != t.result.Timeframe {
@@ -111,7 +115,7 @@ func (t *translation) translate(m *symbolic.Machine) error {
 func chooseClass(classes []*symbolic.Class, opts Options) (*symbolic.Class, error) {
 	strategies := make(map[string]*symbolic.Class)
 	for _, c := range classes {
-		if c.Strategy || c.Name == opts.Class {
+		if c.Strategy || c.Name == opts.Class || c.Name == opts.BotClass {
 			strategies[c.Name] = c
 		}
 	}
@@ -123,6 +127,8 @@ func chooseClass(classes []*symbolic.Class, opts Options) (*symbolic.Class, erro
 		return strategies[opts.Class], nil
 	case opts.Class != "":
 		return nil, fmt.Errorf("class %.50q: want one of %.500s", opts.Class, strings.Join(names, ", "))
+	case strategies[opts.BotClass] != nil:
+		return strategies[opts.BotClass], nil
 	case likeFile != nil:
 		return likeFile, nil
 	case len(names) > 1:

@@ -191,7 +191,7 @@ func TestOptionsOverrideTheClass(t *testing.T) {
 	if _, err := freqtrade.Convert([]byte(source), freqtrade.Options{}); !errors.Is(err, freqtrade.ErrSeveralClasses) {
 		t.Errorf("without a class: got %v", err)
 	}
-	r := convert(t, source, freqtrade.Options{File: "Wider.py", Params: map[string]any{"buy_rsi": 22.0},
+	r := convert(t, source, freqtrade.Options{File: "Wider.py", Params: map[string]map[string]any{"buy": {"buy_rsi": 22.0}},
 		Settings: map[string]any{"timeframe": "1h", "stake_currency": "EUR", "minimal_roi": map[string]any{"0": 0.5}}})
 	for _, want := range []string{`timeframe = "1h"`, `"buy_rsi", 22,`, `"BTCEUR"`, "stop_loss = 0.2", `{"0m": with_fees(0.5)}`} {
 		if !strings.Contains(r.Script, want) {

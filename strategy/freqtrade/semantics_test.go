@@ -10,7 +10,7 @@ import (
 
 func wantDraft(t *testing.T, code, members string) {
 	t.Helper()
-	if r := convert(t, "import functools, math, operator, talib\n"+strategyWith(code, members), freqtrade.Options{}); r.Whole() {
+	if r := convert(t, "import functools, math, operator, talib, technical\n"+strategyWith(code, members), freqtrade.Options{}); r.Whole() {
 		t.Errorf("%q %q: want a draft, got\n%s", code, members, r.Script)
 	}
 }
@@ -27,6 +27,16 @@ func TestHiddenChangesOfAColumnAreRefused(t *testing.T) {
 		"d.copy(deep=False).loc[d.low > 1, 'close'] = 0",
 		"v = d.close.values[5:]\nv *= 2",
 		"d.iloc[:, 4] = d.high",
+		"pd.DataFrame(d).loc[d.low > 1, 'close'] = 0",
+		"pd.DataFrame(data=d.close).loc[d.low > 1, 'close'] = 0",
+		"pd.options.mode.copy_on_write = True\nd['close'][d.low > 1] = 0",
+		"pd.set_option('display.width', 80, 'mode.copy_on_write', True)\nd['close'][d.low > 1] = 0",
+		"d['top'] = np.maximum(d.low, d.high, d.close)",
+		"_ = np.sqrt(d.low, d.close)",
+		"_ = operator.setitem(d, 'close', 1)",
+		"_ = pd.Series.clip(d.close, lower=1, inplace=True)",
+		"d['signal'] = d.low\n_ = technical.indicators.vwmacd(d)\nd['close'] = d.signal",
+		"d['SMA_10'] = d.low\n_ = d.ta.sma(append=True)\nd['close'] = d.SMA_10",
 		"_ = private.adjust({'frames': [d]})",
 		"def f(e): e['close'] = e.low\nfunctools.partial(f, d)()",
 		"@functools.cache\ndef f(): d['close'] = d.low\nf()",
@@ -125,5 +135,21 @@ func TestSmallFilesTakeLittleMemory(t *testing.T) {
 		if megabytes := (after.TotalAlloc - before.TotalAlloc) >> 20; megabytes > 400 {
 			t.Errorf("many %s: allocated %d MB", name, megabytes)
 		}
+	}
+}
+
+func TestCallbacksShareTheAnalyzedDataframe(t *testing.T) {
+	const begin = "(self, pair, **k):\n d, _ = self.dp.get_analyzed_dataframe(pair, '5m')\n "
+	for write, read := range map[string]string{
+		"d['low'] = d.high":            "d.low.iloc[-1] > 1",
+		"d.loc[d.high > 2, 'low'] = 0": "d.low.iloc[-1] > 1",
+		"d['seen'] = 1":                "d.iloc[-1].get('seen', 0) == 0",
+		"d['enter_long'] = 0":          "True",
+	} {
+		wantDraft(t, rises, "def custom_exit"+begin+write+"\ndef confirm_trade_entry"+begin+"return "+read)
+	}
+	own := "def custom_exit" + begin + "d['a'] = d.low * 2\n return d.a.iloc[-1] > 1"
+	if r := convert(t, strategyWith("pd.options.mode.chained_assignment = None\n"+rises, own), freqtrade.Options{}); !r.Whole() {
+		t.Errorf("a callback cannot read its own column:\n%s", r.Script)
 	}
 }

@@ -35,8 +35,16 @@ func (t *translation) readSettings() {
 	}
 	s.Set("timeframe", timeframe)
 	t.result.Timeframe, t.Minutes = timeframe, symbolic.Minutes(timeframe)
-	if n, ok := s.Get("max_open_trades").(int); ok {
+	switch n := s.Get("max_open_trades").(type) {
+	case nil:
+	case int:
 		t.result.MaxOpenTrades = max(n, 0)
+	case float64:
+		if n > 0 && n < math.MaxInt32 { // infinity is no limit
+			t.result.MaxOpenTrades = int(n)
+		}
+	default:
+		t.note("max_open_trades", "max_open_trades is not a fixed number, so it is left out.", "Choose --hold and --budget yourself.")
 	}
 }
 

@@ -133,6 +133,9 @@ func (b *Basket) addTop(c *bot) int {
 	b.note(fmt.Sprintf("VolumePairList becomes --top %d.", top),
 		"It ranks by a week's volume once a day, and leaves out stablecoins, leveraged tokens and new listings. "+
 			"Its backtest needs the daily candles of all symbols: see --quote in hedgehog data download.")
+	if c.Pairlists[0].Min > 0 || c.Pairlists[0].Max > 0 {
+		b.note("min_value and max_value are not carried over.", "The basket can trade pairs that they would remove.")
+	}
 	var without []string
 	for _, pattern := range c.Exchange.Blacklist {
 		bases, quote, _ := strings.Cut(strings.ToUpper(pattern), "/")
@@ -196,6 +199,13 @@ func (b *Basket) addBudget(c *bot, pairs, slots int) bool {
 	if !budget.IsPositive() || exchange.CheckAmount("budget", budget) != nil {
 		b.note("stake_amount is missing or invalid, or exceeds the capital.", "Choose --budget yourself.")
 		return false
+	}
+	if capital.IsPositive() && budget.GreaterThan(capital) {
+		b.note(fmt.Sprintf("The stakes add up to %s, but with its dry_run_wallet, the bot has only %s.", budget, capital),
+			"Unless you have that much, lower --budget and --hold in proportion.")
+	}
+	if c.Stake != "unlimited" && c.Capital == nil && c.Tradable < defaultTradable {
+		b.note("tradable_balance_ratio is not carried over.", "The basket can spend its whole budget, whatever that leaves in the account.")
 	}
 	b.Flags = append(b.Flags, "--budget", budget.String(), "--hold", hold.String())
 	return true

@@ -17,6 +17,8 @@ import (
 const (
 	maxFile  = 1 << 20 // in bytes
 	maxFiles = 50      // with those of add_config_files
+
+	defaultTradable = 0.99 // tradable_balance_ratio
 )
 
 // Config is the merged content of some files.
@@ -28,11 +30,12 @@ type Config struct {
 	configured bool // there is a file besides the parameter file
 	bot        bot
 	settings   map[string]any
-	params     map[string]any
+	params     map[string]map[string]any
 }
 
 // bot has the settings that are not attributes of a strategy.
 type bot struct {
+	Strategy  string   `json:"strategy"`
 	Currency  string   `json:"stake_currency"`
 	Stake     any      `json:"stake_amount"` // a number, or "unlimited"
 	Slots     *int     `json:"max_open_trades"`
@@ -50,8 +53,10 @@ type bot struct {
 		Blacklist []string `json:"pair_blacklist"`
 	} `json:"exchange"`
 	Pairlists []struct {
-		Method string `json:"method"`
-		Assets int    `json:"number_assets"`
+		Method string  `json:"method"`
+		Assets int     `json:"number_assets"`
+		Min    float64 `json:"min_value"`
+		Max    float64 `json:"max_value"`
 	} `json:"pairlists"`
 	Timeout *struct{} `json:"unfilledtimeout"`
 	Pricing *struct {
@@ -83,7 +88,7 @@ var formerNames = map[string]string{
 // Load reads configurations and at most one parameter file, which it recognizes by its content. As in freqtrade, a
 // configuration overrides the parameter file, earlier configurations, and those that it includes.
 func Load(paths ...string) (*Config, error) {
-	c := &Config{bot: bot{Wallet: 1000.0, Tradable: 0.99}, settings: map[string]any{}, params: map[string]any{}}
+	c := &Config{bot: bot{Wallet: 1000.0, Tradable: defaultTradable}, settings: map[string]any{}, params: map[string]map[string]any{}}
 	merged := map[string]any{}
 	for _, path := range paths {
 		if err := c.read(path, merged); err != nil {
@@ -175,7 +180,7 @@ func (c *Config) addParameters(path string, object map[string]any) error {
 		case "stoploss", "trailing", "max_open_trades":
 			maps.Copy(c.settings, values)
 		default:
-			maps.Copy(c.params, values)
+			c.params[space] = values
 		}
 	}
 	return nil
@@ -183,7 +188,7 @@ func (c *Config) addParameters(path string, object map[string]any) error {
 
 // Options returns the overrides for the converter, with a blocking finding for each trading rule that only the bot has.
 func (c *Config) Options() freqtrade.Options {
-	options := freqtrade.Options{Settings: c.settings, Params: c.params}
+	options := freqtrade.Options{BotClass: c.bot.Strategy, Settings: c.settings, Params: c.params}
 	for _, rule := range []struct {
 		enabled      bool
 		name, advice string

@@ -45,7 +45,7 @@ func TestOverridesHaveFreqtradesPrecedence(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = "map[max_open_trades:4 minimal_roi:map[0:0.1 60:0.2] stake_amount:2 stoploss:-0.3 timeframe:5m trailing_stop:false use_exit_signal:false] map[fast:5 on:true]"
+	const want = "map[max_open_trades:4 minimal_roi:map[0:0.1 60:0.2] stake_amount:2 stoploss:-0.3 timeframe:5m trailing_stop:false use_exit_signal:false] map[buy:map[fast:5] sell:map[on:true]]"
 	if got := fmt.Sprint(c.Options().Settings, c.Options().Params); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -74,6 +74,10 @@ func TestBasketTradesLikeTheBot(t *testing.T) {
 			1, three + "--budget 100 --hold 1", "edge check_depth_of_market dry_run entry_pricing"},
 		{`"pairlists": [{"method": "RemotePairList", "bearer_token": "SECRET"}]`, 1, "", "RemotePairList"},
 		{`"exchange": {"name": "kraken"}`, 1, three + "--budget 100 --hold 1", "exchange"},
+		{`"dry_run_wallet": 250`, -1, three + "--budget 300 --hold 3", "dry_run_wallet"},
+		{`"tradable_balance_ratio": 0.5`, 3, three + "--budget 300 --hold 3", "tradable_balance_ratio"},
+		{`"pairlists": [{"method": "VolumePairList", "number_assets": 9, "max_value": 1e6}]`,
+			1, "--top 9 --quote USDT --budget 100 --hold 1 --from 90d", "VolumePairList max_value"},
 		{`"max_open_trades": 0`, 0, "", "max_open_trades"},
 		{`"stake_amount": {}`, 1, "", "stake_amount"},
 		{`"stake_amount": 1e300`, 1, "", "stake_amount"},
@@ -94,6 +98,39 @@ func TestBasketTradesLikeTheBot(t *testing.T) {
 		}
 		if kept := fmt.Sprint(*c, b); strings.Contains(kept, "SECRET") {
 			t.Errorf("%s: a secret is kept in %s", tt.change, kept)
+		}
+	}
+}
+
+func TestFilesReachTheStrategyAsInFreqtrade(t *testing.T) {
+	const source = `from freqtrade.strategy import *
+class Dip(IStrategy):
+ timeframe, stoploss, level = "5m", -0.1, IntParameter(1, 9, default=2, space="buy")
+ def populate_entry_trend(self, d, metadata): return d.assign(enter_long=d.low > self.level.value)
+`
+	for _, tt := range []struct{ file, more, want string }{
+		{`{"strategy": "Tight"}`, "class Tight(Dip): stoploss = -0.02", "stop_loss = 0.02"},
+		{`{"strategy": "Other"}`, "", "is for another strategy"},
+		{`{"protections": []}`, " @property\n def protections(self): return [{'method': 'MaxDrawdown'}]", "MaxDrawdown"},
+		{`{"protections": [{"method": "MaxDrawdown"}]}`, "", "MaxDrawdown"},
+		{`{}`, " max_open_trades = 3.0", "3 slots"},
+		{`{}`, " import os\n max_open_trades = int(os.getenv('SLOTS'))", "max_open_trades is not"},
+		{`{"strategy_name": "Dip", "params": {"max_open_trades": {"max_open_trades": Infinity}}}`, " max_open_trades = 3", "\n0 slots"},
+		{`{"strategy_name": "Dip", "params": {"buy": {"level": 5}, "sell": {"level": 7}}}`, "", `"level", 5,`},
+	} {
+		c, err := load(t, 1, tt.file)
+		if err != nil {
+			t.Errorf("%s: %v", tt.file, err)
+			continue
+		}
+		options := c.Options()
+		options.File = "Dip.py"
+		r, err := freqtrade.Convert([]byte(source+tt.more), options)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(r.Script, r.MaxOpenTrades, " slots"); !strings.Contains(got, tt.want) {
+			t.Errorf("%s %q: want %q in\n%s", tt.file, tt.more, tt.want, got)
 		}
 	}
 }

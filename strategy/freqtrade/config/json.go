@@ -20,7 +20,7 @@ func parse(text []byte) (map[string]any, error) {
 	return object, nil
 }
 
-// standardize returns a copy of text with spaces in place of comments and trailing commas.
+// standardize returns a copy of text with spaces in place of comments and trailing commas, and a huge number for Infinity.
 func standardize(text []byte) []byte {
 	text = bytes.Clone(text)
 	last := 0 // the latest byte that is neither space nor comment
@@ -37,6 +37,10 @@ func standardize(text []byte) []byte {
 				if text[at] == '\\' {
 					at++
 				}
+			}
+		case 'I': // hyperopt writes it for a max_open_trades without a limit
+			if bytes.HasPrefix(text[at:], []byte("Infinity")) {
+				copy(text[at:], "1.00e308")
 			}
 		case '}', ']':
 			if text[last] == ',' {

@@ -2,6 +2,7 @@ package symbolic
 
 import (
 	"cmp"
+	"strings"
 
 	"hedgehog/strategy/freqtrade/formula"
 	"hedgehog/strategy/freqtrade/python"
@@ -97,6 +98,9 @@ func (m *Machine) setAttribute(object Value, name string, v Value) {
 			m.setColumn(o, name, v)
 		}
 	case imported:
+		if section, ok := strings.CutPrefix(string(o), "pandas.options."); ok {
+			m.setOption(section + "." + name)
+		}
 		if library, _ := o.split(); !harmless(library) {
 			m.Report(m.unsupported("the change of %s.%s", o, name))
 		}

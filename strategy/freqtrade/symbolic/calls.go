@@ -120,12 +120,19 @@ func (m *Machine) evalCall(n *python.Node) Value {
 		return v
 	}
 	m.spoil(a.named.Get("out"), u)
-	if is[imported](callee) && (discarded || a.named.Get("copy") == false) {
+	if path, ok := callee.(imported); ok {
+		m.spoil(path.output(a), u)
+	}
+	if is[*Unknown](callee) && a.named.Get("append") == true { // pandas_ta
+		m.addUnknownColumns(callee, u)
+	}
+	if is[imported](callee) && (discarded || a.named.Get("copy") == false || a.named.Get("inplace") == true) {
 		for _, arg := range a.all() {
 			m.spoil(arg, u)
 		}
 	}
-	if among(n.X.Text, "asarray asanyarray ascontiguousarray to_numpy ravel reshape view head tail") || a.named.Get("deep") == false {
+	const views = "asarray asanyarray ascontiguousarray to_numpy ravel reshape view head tail DataFrame"
+	if among(n.X.Text, views) || a.named.Get("deep") == false {
 		return u.viewOf(u, receiver, a.at(0))
 	}
 	return u

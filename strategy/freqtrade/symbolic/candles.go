@@ -1,6 +1,8 @@
 package symbolic
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"hedgehog/exchange"
@@ -12,6 +14,9 @@ import (
 // provider is self.dp, freqtrade's DataProvider.
 type provider struct {
 	analyzed Value // the dataframe with the signals
+
+	lent    [][2]*Frame // the present callback's copies of it: as they were at first, and as they are now
+	written []Value     // the names of the columns that callbacks change
 }
 
 func (m *Machine) provided(name string) Value {
@@ -20,10 +25,43 @@ func (m *Machine) provided(name string) Value {
 		if !m.callback || a.at(0) != ownPair || m.minutesOf(a.at(1)) != m.Minutes {
 			return m.unknown(noAccess, "This reads the analysis of another pair, another timeframe or an earlier call.")
 		}
-		f := as[*Frame](m, m.provider.analyzed)
-		return m.copyColumns(m.emptyLike(f), f, nil)
+		return m.lendAnalysis()
 	}
 	return m.attribute(m.helper("DataProvider", &native{candles}, &native{analyzed}, m.Minutes), name)
+}
+
+// lendAnalysis returns the analyzed dataframe for a callback. Live, all calls share it, so what any of them writes is unknown.
+func (m *Machine) lendAnalysis() *Frame {
+	p := m.provider
+	f := as[*Frame](m, p.analyzed)
+	before := m.copyColumns(m.emptyLike(f), f, nil)
+	for _, name := range p.written {
+		why := m.state()
+		if f.columns.values[name] == nil {
+			before.columns.unsure = why
+		}
+		m.put(before.columns, name, why)
+	}
+	lent := m.copyColumns(m.emptyLike(f), before, nil)
+	p.lent = append(p.lent, [2]*Frame{before, lent})
+	return lent
+}
+
+// reclaimAnalysis notes which columns a callback has changed.
+func (m *Machine) reclaimAnalysis(before, lent *Frame) {
+	p := m.provider
+	for _, name := range slices.Concat(before.columns.keys, lent.columns.keys) {
+		was, _ := before.Cell(Text(name))
+		now, _ := lent.Cell(Text(name))
+		if now == was || is[*Unknown](was) || m.Formula(now) != nil && m.Formula(now) == m.Formula(was) { // NaN differs from itself
+			continue
+		}
+		if among(Text(name), "enter_long exit_long enter_short exit_short enter_tag exit_tag") {
+			m.Report(cmp.Or(unknownAmong(now), m.unsupported("a callback's change of the signals")))
+		} else if at := (place{p, name}); !m.stored[at] {
+			m.stored[at], p.written = true, append(p.written, name)
+		}
+	}
 }
 
 // Minutes returns the length of a timeframe such as "4h", or 0 if scripts do not have it.

@@ -15,6 +15,7 @@ type column struct {
 	born    int
 	name    string          // under which it was last read
 	params  []*formula.Expr // in its name; see label
+	shared  bool            // it is in several frames
 
 	mask  *formula.Expr // the rows that were selected; nil: all
 	whole *column       // from which they were selected
@@ -90,6 +91,9 @@ func (m *Machine) aligned(a, b int) int {
 }
 
 func (m *Machine) update(c *column, v Value) {
+	if c.shared && !is[*Unknown](v) { // whether the other frames see the change depends on the types
+		v = m.unsupported("the change of a column that two dataframes share")
+	}
 	c.value = v
 	m.changed(place{container: c}, c.born, func(why *Unknown) { c.value = why })
 }
@@ -132,6 +136,38 @@ func (m *Machine) copyColumns(to, from *Frame, rename func(Value) Value) *Frame 
 		}
 	}
 	return to
+}
+
+// sharing returns a frame with the columns of a frame or a dictionary, without copying them.
+func (m *Machine) sharing(from Value) *Frame {
+	f := m.emptyLike(&Frame{})
+	for _, name := range m.items(from) {
+		v := m.index(from, name)
+		if c, ok := v.(*column); ok {
+			if c.mask != nil {
+				panic(m.unsupported("a dataframe of selected rows"))
+			}
+			c.shared, f.minutes = true, c.minutes
+		}
+		m.put(f.columns, name, v)
+	}
+	return f
+}
+
+// addUnknownColumns stands for a library that adds its results to a frame. They can replace any columns but those of the candles.
+func (m *Machine) addUnknownColumns(frame Value, why *Unknown) {
+	for _, container := range m.containers(frame) {
+		columns, ok := container.(*Dict)
+		if !ok {
+			continue
+		}
+		columns.rest = why
+		for _, name := range columns.keys {
+			if !among(Text(name), "date open high low close volume") && !is[*Unknown](columns.Get(name)) {
+				m.put(columns, name, why)
+			}
+		}
+	}
 }
 
 func (m *Machine) setNames(f *Frame, names []Value) {

@@ -92,16 +92,44 @@ func (m *Machine) callImported(path imported, a arguments) Value {
 	case among(name, "argrelextrema argrelmax argrelmin find_peaks savgol_filter filtfilt"),
 		library == "numpy" && among(name, "max min mean std percentile gradient") && slices.ContainsFunc(a.list, hasRows):
 		return m.wholeColumn(name)
-	case !harmless(library), library == "numpy" && among(name, "put place putmask copyto"):
+	case !harmless(library), library == "numpy" && among(name, "put place putmask copyto"),
+		library == "operator" && among(name, "setitem delitem iadd isub imul itruediv iand ior"):
 		return m.call(m.foreign(string(path)), a)
 	}
 	u := m.unsupported("%s", path)
 	for _, arg := range a.all() {
-		if f, ok := arg.(*Frame); ok && among(library, "technical ta") { // they can add columns
-			f.columns.rest = u
+		if is[*Frame](arg) && among(library, "technical ta") {
+			m.addUnknownColumns(arg, u)
+		}
+	}
+	if name == "set_option" {
+		for pair := range slices.Chunk(a.list, 2) {
+			m.setOption(Text(pair[0]))
 		}
 	}
 	return unknownAmong(append(a.all(), u)...)
+}
+
+// setOption refuses an option of pandas unless it only concerns output and warnings.
+func (m *Machine) setOption(name string) {
+	last := name[strings.LastIndex(name, ".")+1:]
+	if !strings.HasPrefix(name, "display.") && !among(last, "chained_assignment no_silent_downcasting max_rows max_columns") {
+		m.Report(m.unsupported("pandas' option %q", name))
+	}
+}
+
+// output returns the argument to which a function of numpy writes its result, or nil.
+func (path imported) output(a arguments) Value {
+	switch library, name := path.split(); {
+	case library != "numpy":
+	case mathFunctions[name] != nil, among(name, "abs absolute fabs negative log log2 log1p square sign invert logical_not"):
+		return a.at(1)
+	case among(name, "add subtract multiply divide power minimum maximum fmin fmax logical_and logical_or logical_xor round"):
+		return a.at(2)
+	case name == "clip":
+		return a.at(3)
+	}
+	return nil
 }
 
 // foreign returns a part of the bot or of a module of which nothing is known.
@@ -222,6 +250,8 @@ func (m *Machine) primitive(name string) Value {
 			return marker("the time of the analysis")
 		case "_frame":
 			return m.emptyLike(&Frame{})
+		case "_sharing":
+			return m.sharing(v[0])
 		case "_renamed":
 			f := as[*Frame](m, v[0])
 			return m.copyColumns(m.emptyLike(f), f, m.renamer(v[1]))

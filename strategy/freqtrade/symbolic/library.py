@@ -160,8 +160,8 @@ class pandas:
 
     def DataFrame(data={}, index=None):
         if _kind(data) == "a column":
-            data = {data.name: data}
-        return of_all_rows(index, data.copy() if _kind(data) == "a dataframe" else frame_of(data.keys(), data.values()))
+            return of_all_rows(index, _sharing({data.name: data}))
+        return of_all_rows(index, _sharing(data) if _kind(data) == "a dataframe" else frame_of(data.keys(), data.values()))
 
     def concat(objs, *, axis):
         if axis != 1:

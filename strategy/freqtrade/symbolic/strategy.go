@@ -51,7 +51,7 @@ func (m *Machine) NewStrategy(c *Class, settings map[string]any) *Strategy {
 // configurable are the attributes that freqtrade takes from the configuration as __init__ has left it, unless they are properties.
 const configurable = `timeframe minimal_roi stoploss use_custom_stoploss trailing_stop trailing_stop_positive trailing_stop_positive_offset
 	trailing_only_offset_is_reached use_exit_signal exit_profit_only exit_profit_offset ignore_roi_if_entry_signal order_types
-	position_adjustment_enable max_open_trades`
+	position_adjustment_enable max_open_trades protections`
 
 // byAge returns minimal_roi as a strategy's methods see it: its keys are numbers in ascending order.
 func (m *Machine) byAge(table Value) *Dict {
@@ -111,7 +111,7 @@ func (s *Strategy) attributes() map[string]Value {
 func (s *Strategy) Names() []string { return slices.Sorted(maps.Keys(s.attributes())) }
 
 // Start calls bot_start, and gives each parameter its value: the given one, that in buy_params and the like, or its default.
-func (s *Strategy) Start(given map[string]any) {
+func (s *Strategy) Start(given map[string]map[string]any) {
 	s.call("bot_start", positional())
 	m, names, all := s.m, s.Names(), s.attributes()
 	slices.SortStableFunc(names, func(a, b string) int { return s.Line(a) - s.Line(b) })
@@ -123,7 +123,7 @@ func (s *Strategy) Start(given map[string]any) {
 		p := as[*Object](m, all[name]).attrs
 		prefix, _, _ := strings.Cut(name, "_")
 		space, v := cmp.Or(Text(p.Get("space")), prefix), p.Get("value")
-		if override, ok := given[name]; ok {
+		if override, ok := given[space][name]; ok {
 			v = m.FromJSON(override)
 		} else if table := s.Get(space + "_params"); table != nil {
 			v = m.helper("lookup", table, name, v)
@@ -291,7 +291,10 @@ func (s *Strategy) Callback(method string, named map[string]Value) (result Value
 		}
 		m.callback = true
 		result = s.call(method, a)
-		m.callback = false
+		for _, frames := range m.provider.lent {
+			m.reclaimAnalysis(frames[0], frames[1])
+		}
+		m.callback, m.provider.lent = false, nil
 	})
 	return result
 }
