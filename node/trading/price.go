@@ -63,6 +63,9 @@ func (t *Trader) takeQuote(now exchange.Micros, q *streamer.Quote) {
 	var unstreamed error
 	if q.StreamOff && t.book.Candles().Shortest() > 0 {
 		unstreamed = errStreamOff
+	} else if t.unstreamed.Since != 0 { // the candles lack the trades since then, so Silence must not close them
+		t.book.Candles().Drop()
+		t.loadCandles()
 	}
 	t.noteRead(&t.unstreamed, unstreamed)
 	if q.Polled && !q.StreamOff && t.book.Silence(now, missed) {

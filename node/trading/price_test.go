@@ -290,3 +290,21 @@ func TestSalesCountAsBlockedWhileTheExchangeHasTooFewCandles(t *testing.T) {
 		})
 	}
 }
+
+func TestCandlesAreReadAgainWhenStreamingResumes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, closes := watchCloses(t)
+		f.trade("0.4")
+		time.Sleep(time.Minute)
+		f.trade("0.4")
+		f.miss("0.5")
+		time.Sleep(time.Minute)
+		f.miss("0.4") // so no poll shows that the price has moved
+		f.trader.Prompt(streamer.Quote{Price: exchange.MustParseUnits("0.4"), Time: exchange.MicrosOf(time.Now()), Polled: true, StreamOff: true})
+		time.Sleep(10 * time.Second)
+		f.poll("0.4", false)
+		if err := f.stop(); !errors.Is(err, errStop) || !slices.Equal(*closes, []float64{0.4, 0.5}) {
+			t.Errorf("candles closed at %v, want 0.4 and 0.5; run: %v", *closes, err)
+		}
+	})
+}
