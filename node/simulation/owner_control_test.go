@@ -321,6 +321,11 @@ func (r *ownerRun) signalPrices(s *ownStrategy, path string, weight float64, wan
 		_, err = r.repeat(http.MethodPost, path, body, &answer) // a repetition answers with the present fate
 	}
 	l, pending := j.lotOf(b, 0), err != nil || answer.Fate == "accepted"
+	if l == nil || l.sign != sign { // the prices wait for the entry of a stopped book
+		j.observe(func() {
+			pending = pending || anyIntent(b.inForce(j.now), func(i *intent) bool { return i.status != running })
+		})
+	}
 	certain := err == nil && l != nil && l.sign == sign && (answer.Fate == "done" || answer.Fate == "unchanged")
 	answered(certain, possible, pending || answer.Fate == "expired")
 	j.observe(func() {
