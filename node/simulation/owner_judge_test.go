@@ -59,6 +59,7 @@ type ownBook struct {
 	previous *lot // of a perpetual: the position that a rebalancing has closed
 	reopens  bool // since then, its weight has had the same sign
 	cash     float64
+	held     float64 // by its own fills; negative if short
 	// closed has the positions that the owner has closed, and whether that is certain. A buy order can still fill after that.
 	closed  map[int64]bool
 	soldOut []int64   // the positions that have sold all their coins, which ends their buy orders
@@ -366,7 +367,11 @@ func (j *judge) record(e sim.JournalEntry) {
 			return
 		}
 		b := j.books[at]
-		b.cash += cash
+		if id.Leg == strategy.ForcedLeg && m.untracked && quantity != 0 { // it can include contracts that the owner has opened
+			own := reduced(b.held, quantity) - b.held
+			quantity, cash = own, cash*own/quantity
+		}
+		b.held, b.cash = b.held+quantity, b.cash+cash
 		j.noteOrder(b, id, &e)
 		switch {
 		case e.Event == sim.JournalOrder:
