@@ -174,7 +174,7 @@ func caveat(name string, period float64) string {
 		return fmt.Sprintf("The level of ta.%s depends on the first candle, so only its changes equal those in freqtrade.", name)
 	case among(name, "ema macd ma apo ppo adosc") && period > 130, name == "kama",
 		among(name, "dema tema t3 trix rsi cmo atr natr adx adxr dx plus_di minus_di plus_dm minus_dm stochrsi") && period > 60:
-		return "This average remembers more than the 900 candles that a script has, so signals near a threshold can differ from freqtrade's."
+		return "This average remembers more than the 900 candles that a script has, so signals can differ from freqtrade's: a few with an ema up to about 300, and all with a much longer one."
 	}
 	return ""
 }
