@@ -18,13 +18,17 @@ import (
 	"hedgehog/strategy"
 )
 
-// earnRoute shows all XRP in Simple Earn while subscribed is set.
+// earnRoute shows all XRP in Simple Earn while subscribed is set. While losing is set, orders get no answer and never arrive.
 type earnRoute struct {
 	http.RoundTripper
-	subscribed atomic.Bool
+	subscribed, losing atomic.Bool
 }
 
 func (e *earnRoute) RoundTrip(r *http.Request) (*http.Response, error) {
+	if e.losing.Load() && r.Method == http.MethodPost {
+		const timeout = `{"code":-1007,"msg":"Timeout waiting for response from backend server."}`
+		return &http.Response{StatusCode: http.StatusGatewayTimeout, Body: io.NopCloser(strings.NewReader(timeout))}, nil
+	}
 	if e.subscribed.Load() && r.Method == http.MethodPost {
 		const refusal = `{"code":-2010,"msg":"Account has insufficient balance for requested action."}`
 		return &http.Response{StatusCode: http.StatusBadRequest, Body: io.NopCloser(strings.NewReader(refusal))}, nil
@@ -172,6 +176,29 @@ func TestSaleElsewhereIsBookedOnlyOnce(t *testing.T) {
 		o, err := c.node.Overview(t.Context())
 		if err != nil || len(o.Assets) != 1 || o.Assets[0].Realized.Round(0).String() != "99" || !o.Assets[0].Invested.IsZero() {
 			t.Errorf("assets %+v, error %v; want nothing held, and 1000 × 0.1 less 1.10 of fees as the profit", o.Assets, err)
+		}
+	})
+}
+
+func TestSaleElsewhereBesideAnUnansweredOrderCountsAtItsPrice(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c := startCoinsTest(t)
+		c.order(exchange.Buy, "XRPUSDT", 1000)
+		c.route.losing.Store(true)
+		if _, err := c.node.ClosePosition(t.Context(), api.PositionRequest{Symbol: "XRPUSDT", Book: "manual"}); err != nil {
+			t.Fatal(err)
+		}
+		c.trade(15, 0.6e8)
+		c.route.losing.Store(false)
+		sale := exchange.OrderRequest{Symbol: "XRPUSDT", ClientID: "user", Side: exchange.Sell, Type: exchange.Market, Quantity: c.free("XRP")}
+		if _, err := c.engine.Place(sim.PlaceRequest{Account: "hedgehog", Order: sale}); err != nil {
+			t.Fatal(err)
+		}
+		c.trade(240, 0.6e8)
+		o, err := c.node.Overview(t.Context())
+		want := c.free("USDT").Sub(decimal.New(100_000, 0)).Round(0)
+		if err != nil || len(o.Assets) != 1 || !o.Assets[0].Realized.Round(0).Equal(want) {
+			t.Errorf("assets %+v, error %v; want a profit of %s", o.Assets, err, want)
 		}
 	})
 }

@@ -1,7 +1,10 @@
 package trading
 
 import (
+	"slices"
+
 	"hedgehog/exchange"
+	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
 )
 
@@ -69,7 +72,9 @@ func (e Evidence) Prompt(report, before *audit.Report) {
 			isComplete := func(r *audit.Report) bool {
 				return !r.Has(audit.Coins, symbol, book) && !r.Has(audit.Orders, symbol, book)
 			}
-			if report.Time > before.Time && isComplete(before) && isComplete(report) {
+			// A report allows for an unanswered sale, so it then misses coins that the user has sold.
+			unsure := slices.ContainsFunc(t.Status().Positions, func(p *strategy.Position) bool { return p.UnknownUntil() != 0 })
+			if report.Time > before.Time && !unsure && isComplete(before) && isComplete(report) {
 				t.complete.Store(int64(before.Time))
 			}
 			t.bills.doubted.Store(report.LacksBills(symbol))
