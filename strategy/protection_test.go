@@ -49,6 +49,10 @@ func TestOwnStopCountsAsProtection(t *testing.T) {
 	}
 	p.Orders = []strategy.Order{{State: strategy.Open, Order: exchange.Order{Side: exchange.Sell, Type: exchange.StopLoss, OriginalQuantity: p.Held, StopPrice: p.Stop}}}
 	want("no node", strategy.ProtectedByExchange)
+	p.Stop, p.Orders[0].State = decimal.Zero, strategy.Unknown
+	if got := p.Protection(&s, &rules, p.Held, decimal.Zero, 0, ""); got.State != strategy.NoStopLoss || got.Reason == "" {
+		t.Errorf("a removed stop with an unanswered order: %+v, want no stop and a reason", got)
+	}
 }
 
 func TestProtectionNamesThePriceBand(t *testing.T) {

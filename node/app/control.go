@@ -68,13 +68,19 @@ func (m *Manual) SetOwnExits(ctx context.Context, r api.OwnExitsRequest) (api.Po
 	}
 	return forwardToOwner(ctx, m.member, r.Symbol, exitsPath, r, func(ctx context.Context) (api.Position, error) {
 		p := api.PositionRequest{Symbol: r.Symbol, Book: r.Book, Number: r.Number}
-		answer, err := m.changeHere(ctx, p, "change", func(b *trader.Book, now exchange.Micros) error {
-			return b.SetOwnExits(now, r.Number, r.Stop, r.Target)
+		var described api.Position // with the change, since the trader can end right after it
+		changed, err := m.changeHere(ctx, p, "change", func(b *trader.Book, now exchange.Micros) error {
+			err := b.SetOwnExits(now, r.Number, r.Stop, r.Target)
+			if position := b.Position(r.Number); err == nil && position != nil {
+				described.StopPrice, described.TargetPrice, described.Warnings = b.DescribeOwnExits(now, position)
+			}
+			return err
 		})
-		if t, gone := m.books.Trader(r.Symbol, r.Book); err == nil && gone == nil {
-			describeOwnExits(ctx, t, &answer)
+		if err != nil {
+			return api.Position{}, err
 		}
-		return answer, err
+		described.Position = changed.Position
+		return described, nil
 	})
 }
 
@@ -118,7 +124,7 @@ func (m *Manual) changeHere(
 	return api.Position{Position: *changed}, nil
 }
 
-// describeOwnExits adds the prices in force and the warnings about them to an answer. The change stands even if that fails.
+// describeOwnExits adds the prices in force and the warnings about them to the answer to a purchase. It stands even if that fails.
 func describeOwnExits(ctx context.Context, t *trading.Trader, answer *api.Position) {
 	p := *answer // Do does not wait once ctx has ended
 	err := t.Do(ctx, func(b *trader.Book, now exchange.Micros) error {
