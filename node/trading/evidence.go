@@ -72,9 +72,12 @@ func (e Evidence) Prompt(report, before *audit.Report) {
 			isComplete := func(r *audit.Report) bool {
 				return !r.Has(audit.Coins, symbol, book) && !r.Has(audit.Orders, symbol, book)
 			}
-			// A report allows for an unanswered sale, so it then misses coins that the user has sold.
-			unsure := slices.ContainsFunc(t.Status().Positions, func(p *strategy.Position) bool { return p.UnknownUntil() != 0 })
-			if report.Time > before.Time && !unsure && isComplete(before) && isComplete(report) {
+			// A report allows for sales whose outcome the book does not know, so it then misses coins that the user has sold.
+			unanswered := slices.ContainsFunc(t.Status().Positions, func(p *strategy.Position) bool { return p.UnknownUntil() != 0 })
+			if unanswered || t.unsure.Load() == 0 {
+				t.unsure.Store(int64(report.Time))
+			}
+			if report.Time > before.Time && int64(before.Time) > t.unsure.Load() && isComplete(before) && isComplete(report) {
 				t.complete.Store(int64(before.Time))
 			}
 			t.bills.doubted.Store(report.LacksBills(symbol))
