@@ -39,10 +39,21 @@ func TestNodeTradesOnTheBuiltInExchange(t *testing.T) {
 	}
 }
 
+// awaitPrice waits for the simulated exchange's first trade of XRPUSDT. Before that, a start has a note about the missing price.
+func awaitPrice(t *testing.T, flags ...string) {
+	t.Helper()
+	for _, line := range []string{"stream start XRPUSDT", "watch TRADE_EVENTS:XRPUSDT --count 1", "stream stop XRPUSDT"} {
+		if r := programtest.Run(t.Context(), append(strings.Fields(line), flags...)...); r.Code != program.ExitOK {
+			t.Fatalf("hedgehog %s: %+v", line, r)
+		}
+	}
+}
+
 // checkFirstEvents starts to trade XRPUSDT, and checks that hedgehog watch shows a trade and an order. It watches from before
 // the start, because only the first order comes at any price.
 func checkFirstEvents(t *testing.T) {
 	t.Helper()
+	awaitPrice(t)
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -80,6 +91,7 @@ func TestNodeKeepsItsNameAfterItsHostWasRenamed(t *testing.T) {
 	if status.Node != "former" {
 		t.Errorf("the node's name is %q, want the one that it had before", status.Node)
 	}
+	awaitPrice(t, "--node", url)
 	mustStart(t, "trade", "start", "XRPUSDT", "--node", url)
 	if shown := programtest.MustRun(t, "config", "show", "--data-dir", dir); !strings.Contains(shown, "former") {
 		t.Errorf("config show does not have the node's name:\n%s", shown)

@@ -32,6 +32,7 @@ func stop(t *testing.T, n *programtest.Process) {
 func TestRestoreANodeFromItsBackups(t *testing.T) {
 	old, backups := t.TempDir(), t.TempDir()
 	n, url := start(t, "--name", "n1", "--data-dir", old, "--backup-dir", "off")
+	awaitPrice(t, "--node", url)
 	mustStart(t, "trade", "start", "XRPUSDT", "--budget", "123", "--node", url)
 	stop(t, n)
 	n, _ = start(t, "--name", "n1", "--data-dir", old, "--backup-dir", backups)
