@@ -93,11 +93,22 @@ async function meet(): Promise<void> {
   }
 }
 
+let accountChanges = 0;
+
+/** Shows the account from the answer to a change. Reads that began before it would undo that, so they are dropped. */
+export function showAccount(account: Overview["account"]): void {
+  accountChanges++;
+  if (overview.value) overview.value = { ...overview.value, account };
+  void refresh();
+}
+
 /** Reads the overview again. */
 export async function refresh(): Promise<void> {
   if (!may("read")) return;
   try {
-    overview.value = await api.overview();
+    const before = accountChanges;
+    const read = await api.overview();
+    if (before === accountChanges) overview.value = read;
     outdated.value = false;
   } catch {
     outdated.value = true;

@@ -3,14 +3,13 @@
 import * as api from "../api";
 import type { Account } from "../api.gen";
 import { warn } from "../effects";
-import { may, overview, refresh, say } from "../store";
+import { may, overview, say, showAccount } from "../store";
 import { Button, confirm } from "../ui";
 import { MoneyBadge } from "./money";
 
 /** Shows the account after a halt or a resumption. */
 function changed(account: Account): string {
-  if (overview.value) overview.value = { ...overview.value, account };
-  void refresh();
+  showAccount(account);
   // The button that was pressed is gone, and the focus with it.
   requestAnimationFrame(() => {
     if (document.activeElement === document.body)
