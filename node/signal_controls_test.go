@@ -72,7 +72,9 @@ func coreShows(path, pattern string) step {
 	}
 }
 
-func latestFateIs(fate string) step { return coreShows("/core/signals?limit=1", `"fate":"`+fate+`"`) }
+func latestStatusIs(status string) step {
+	return coreShows("/core/signals?limit=1", `"fate":"`+status+`"`)
+}
 
 // coreHasTraded compares the journal's fills and open orders with texts such as "1000 -500" and "500 at 0.48". It rounds to ten coins.
 func coreHasTraded(wantFills, wantOpen string) step {
@@ -128,7 +130,7 @@ var signalControlCases = map[string]struct {
 	"a stop overtakes its entry": {steps: steps{coreGets(`"own_stop":0.48`, `"position":"long"`), coreHasTraded("1000", "1000 at 0.48")}},
 	"a part after the stop": {steps: steps{
 		coreGets(longWithStop), priceMoves("0.47"), timePasses(10 * time.Second), coreGets(closesHalf + `,"position":"long"`),
-		latestFateIs("unchanged"), coreHasTraded("1000 -1000", ""),
+		latestStatusIs("unchanged"), coreHasTraded("1000 -1000", ""),
 	}},
 	"an entry beyond its stop": {steps: steps{
 		coreGets(`"position":"long","own_stop":0.5025`), alertArrives("WARNING: signal expired"), priceMoves("0.52"),
@@ -158,7 +160,7 @@ var signalControlCases = map[string]struct {
 	}},
 	"prices and a part during a halt": {steps: steps{
 		userHalts, coreGets(`"position":"long"`), coreGets(`"own_stop":0.47`), userResumes, timePasses(15 * time.Second),
-		coreHasTraded("1000", "1000 at 0.47"), userHalts, coreGets(closesHalf, longWithStop), halfIsHeld, latestFateIs("done"),
+		coreHasTraded("1000", "1000 at 0.47"), userHalts, coreGets(closesHalf, longWithStop), halfIsHeld, latestStatusIs("done"),
 	}},
 	"a stopped portfolio": {steps: steps{
 		coreGets(longWithStop), userSends("POST /baskets/core/stop", `{}`), coreGets(closesHalf), halfIsHeld,
@@ -173,8 +175,8 @@ var signalControlCases = map[string]struct {
 		}, timePasses(time.Minute), halfIsHeld,
 	}},
 	"too small a part or rest": {only: "spot", steps: steps{
-		coreGets(longWithStop), coreGets(`"close_part":0.00001`), latestFateIs("refused"), coreGets(`"close_part":0.99999`),
-		corePosition("close", 0, `"keep":"0.00001"`, http.StatusConflict), latestFateIs("refused"), coreHasTraded("1000", "1000 at 0.48"),
+		coreGets(longWithStop), coreGets(`"close_part":0.00001`), latestStatusIs("refused"), coreGets(`"close_part":0.99999`),
+		corePosition("close", 0, `"keep":"0.00001"`, http.StatusConflict), latestStatusIs("refused"), coreHasTraded("1000", "1000 at 0.48"),
 	}},
 	"position close is repeated": {steps: steps{
 		coreGets(longWithStop), func(r *problemRun) {
@@ -191,7 +193,7 @@ var signalControlCases = map[string]struct {
 				userSends(coreSignals, lost)(r)
 			}, timePasses(15*time.Second))(r)
 			steps{timePasses(2 * time.Minute), userSends(coreSignals, lost)}.run(r)
-		}, latestFateIs("outdated"), coreGets(`"position":"long"`), timePasses(time.Minute), halfIsHeld,
+		}, latestStatusIs("outdated"), coreGets(`"position":"long"`), timePasses(time.Minute), halfIsHeld,
 	}},
 	"a restore loses the entry and the part": {only: "spot", steps: steps{
 		userSends("POST /baskets/core/start", `{"drift":"0"}`), restoreLoses(coreGets(longWithStop), coreGets(closesHalf)),

@@ -297,7 +297,7 @@ func drawPricedSignal(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	}
 }
 
-// signalPrices sends a weight with own prices, and waits for the signal's fate. A price that has been passed makes it an exit.
+// signalPrices sends a weight with own prices, and awaits the signal's status. A price that has been passed makes it an exit.
 func (r *ownerRun) signalPrices(s *ownStrategy, path string, weight float64, wanted offsets) {
 	j, books := r.judge, r.judge.booksOf(s)
 	b, sign := books[0], math.Copysign(1, weight)
@@ -318,7 +318,7 @@ func (r *ownerRun) signalPrices(s *ownStrategy, path string, weight float64, wan
 	possible := err == nil || repeated
 	for end := r.now() + restPeriod; err == nil && answer.Fate == "accepted" && r.now() < end; {
 		time.Sleep(time.Second)
-		_, err = r.repeat(http.MethodPost, path, body, &answer) // a repetition answers with the present fate
+		_, err = r.repeat(http.MethodPost, path, body, &answer) // a repetition returns the current status
 	}
 	l, pending := j.lotOf(b, 0), err != nil || answer.Fate == "accepted"
 	if l == nil || l.sign != sign { // the prices wait for the entry of a stopped book

@@ -121,7 +121,7 @@ func (l *lot) ownTargets() (must, may float64) {
 	return must, may
 }
 
-// givePrices is called before a request with own prices. answered takes whether the present position certainly has them, whether the
+// givePrices is called before a request with own prices. The arguments of answered report whether they certainly apply, whether the
 // request may have been accepted, and whether its purchase may still come.
 func (j *judge) givePrices(b *ownBook, number int, prices exitFlags) (answered func(certain, possible, pending bool)) {
 	r := &priceRequest{lot: number, prices: prices, until: forever}

@@ -31,7 +31,7 @@ func (m *Member) unsold(weight decimal.Decimal) decimal.Decimal {
 	return weight.Mul(one.Sub(m.Sold)).Truncate(exchange.MaxPlaces)
 }
 
-// amend takes a signal that leaves the weight of its symbol as it is, and returns its first fate with the reason.
+// amend takes a signal that leaves the weight of its symbol as it is, and returns its first status with the reason.
 func (s *State) amend(r *Record, timed bool, books Books) (Fate, string) {
 	m, b := s.Members[r.Symbol], books[r.Symbol]
 	if m == nil || m.Leaving() {
@@ -58,12 +58,12 @@ func (s *State) amend(r *Record, timed bool, books Books) (Fate, string) {
 	case sells && s.MaxDelay > 0 && age > s.MaxDelay.Micros():
 		return Refused, fmt.Sprintf("it sells a part and is older than --max-delay %s", s.MaxDelay)
 	}
-	fate, reason := r.conflict(r.Symbol, held)
-	if fate == "" && sells {
-		fate, reason = s.partConflict(r)
+	status, reason := r.conflict(r.Symbol, held)
+	if status == "" && sells {
+		status, reason = s.partConflict(r)
 	}
-	if fate != "" {
-		return fate, reason
+	if status != "" {
+		return status, reason
 	}
 	if !s.givePrices(m, r, timed, held, b) && !sells {
 		return Outdated, r.Reason
@@ -78,7 +78,7 @@ func (s *State) amend(r *Record, timed bool, books Books) (Fate, string) {
 	return Accepted, r.Reason
 }
 
-// partConflict returns the fate of a part that its member cannot take, and the reason. Otherwise it returns "".
+// partConflict returns the status of a part that its member cannot take, and the reason. Otherwise it returns "".
 func (s *State) partConflict(r *Record) (Fate, string) {
 	open := 0
 	for _, w := range s.Open {

@@ -75,7 +75,7 @@ func (s *State) givePrices(m *Member, r *Record, ordered bool, weight decimal.De
 	return true
 }
 
-// collectPrices ends a signal's wait for its prices. They stay in the task until the member rests with a position that has them,
+// collectPrices ends a signal's wait for its prices. They stay in the task until the member is idle and its position stores them,
 // since the position that has taken them may have been about to end.
 func (m *Member) collectPrices(b strategy.BookState) {
 	taken := b.Progress.Prices >= m.Task.Prices.Number()

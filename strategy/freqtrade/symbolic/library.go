@@ -140,7 +140,7 @@ func (m *Machine) foreign(path string) *Unknown {
 	case name == "freqai", among(library, "sklearn tensorflow keras torch xgboost lightgbm catboost darts stable_baselines3 joblib"):
 		advice = "Scripts have no machine learning. Run the model elsewhere, and send its signals to Hedgehog."
 	case library != "freqtrade" && library != "self" && library == strings.ToLower(library):
-		advice = "If it is your own code, copy it into this file. Otherwise write this part by hand."
+		advice = "If it is your own code, copy it into this file. Otherwise write this part manually."
 	}
 	u := m.unknown(advice, "The converter does not know %.100s.", path)
 	if u.foreign = true; actsOnOrders(name) {

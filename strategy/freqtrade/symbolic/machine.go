@@ -154,7 +154,7 @@ type Unknown struct {
 
 // Common advice.
 const (
-	byHand    = "Write this part by hand."
+	rewrite   = "Write this part manually."
 	useScan   = "Rewrite it with scan, which gives each candle the previous result."
 	lookAhead = "It looks ahead, so its backtests cannot be repeated live. Use only the present and earlier candles."
 	noAccess  = "A script sees only candles and its own position. Remove this part, or replace it with a constant."
@@ -166,7 +166,7 @@ func (m *Machine) unknown(advice, format string, args ...any) *Unknown {
 }
 
 func (m *Machine) unsupported(format string, args ...any) *Unknown {
-	return m.unknown(byHand, "The converter cannot translate %.120s.", fmt.Sprintf(format, args...))
+	return m.unknown(rewrite, "The converter cannot translate %.120s.", fmt.Sprintf(format, args...))
 }
 
 // broken is the value of an expression that raises an exception in Python. That ends a callback even if the value is not used.

@@ -167,7 +167,7 @@ func (m *Machine) branch(condition *formula.Expr, then, otherwise func() flow) f
 	}
 	a, s := m.current, m.current.scope
 	guard, before, doubtBefore, returned := a.guard, s.vars, m.doubt, len(a.returns)
-	why := cmp.Or(unknownAmong(condition.Cause), &Unknown{Reasons: []Finding{{m.Line, "This condition decides whether an object is changed.", byHand, true}}})
+	why := cmp.Or(unknownAmong(condition.Cause), &Unknown{Reasons: []Finding{{m.Line, "This condition decides whether an object is changed.", rewrite, true}}})
 	run := func(f func() flow, when *formula.Expr) (map[string]Value, bool) {
 		m.spend(len(before) / 4)
 		s.vars, a.guard, m.doubt = maps.Clone(before), m.And(guard, when), doubt{m.birth(), why}

@@ -268,7 +268,7 @@ func (m *Machine) fee() *formula.Expr {
 
 // Opaque returns an argument for a callback whose value a script does not have.
 func (s *Strategy) Opaque(method, name string) *Unknown {
-	return &Unknown{Reasons: []Finding{{Line: s.Line(method), Text: method + " depends on " + name + ".", Advice: byHand, Blocks: true}}}
+	return &Unknown{Reasons: []Finding{{Line: s.Line(method), Text: method + " depends on " + name + ".", Advice: rewrite, Blocks: true}}}
 }
 
 // Callback calls a method with the pair, the time and more named arguments. A Trade among them becomes freqtrade's object.

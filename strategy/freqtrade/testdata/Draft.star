@@ -2,7 +2,7 @@
 
 # TODO (line 8): The protection CooldownPeriod is not translated. Use --pause, which follows stops and
 #   take-profits, but not the script's exit.
-# TODO (line 11): The converter cannot translate TA-Lib's CDLHAMMER. Write this part by hand.
+# TODO (line 11): The converter cannot translate TA-Lib's CDLHAMMER. Write this part manually.
 # TODO (line 15): A shift by -1 reads later candles. It looks ahead, so its backtests cannot be repeated live.
 #   Use only the present and earlier candles. If a second shift undoes it, shift the other operands instead.
 # Note: The strategy sets no minimal_roi, so the script has no take-profit.
