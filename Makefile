@@ -38,7 +38,7 @@ cluster-stop: ## stop all that make cluster has started
 # stall for seconds. The slowest packages start first. make lint runs vet.
 GOTESTSUM  = bin/tools/gotestsum --format pkgname --format-hide-empty-pkg
 TEST_FLAGS = -vet=off -timeout 20m -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -parallel 4 -run '$(TESTS)'
-SLOWEST    = ./node ./cmd/hedgehog/e2e ./node/web
+SLOWEST    = ./node/integration ./cmd/hedgehog/e2e ./node/web
 PACKAGES  ?= $(SLOWEST) ./...
 TESTS     ?=
 # Compilers, linters and tests are faster if they collect garbage less often.
@@ -46,11 +46,11 @@ build test test-all race lint lint-new check-computed check-system: export GOGC 
 # Property tests draw the same values each time. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
-# Without TESTS, -short runs only the tests of ./node that node/main_test.go lists.
+# Without TESTS, -short runs only the tests of ./node/integration that node/integration/main_test.go lists.
 test: bin/tools/gotestsum ## test every package, without the slowest tests
 	$(GOTESTSUM) --hide-summary skipped -- -short $(TEST_FLAGS) $(PACKAGES)
 
-test-slow: ## run the tests that make test skips or shortens, and all of ./node
+test-slow: ## run the tests that make test skips or shortens, and all of ./node/integration
 	@slow=$$(.ci/slow-tests) && $(MAKE) --silent test-all PACKAGES="$(SLOWEST) $$(echo "$$slow" | cut -d' ' -f1 | uniq | xargs)" \
 	  TESTS="^($$(echo "$$slow" | cut -d' ' -f2 | paste -sd'|' -))\$$\$$"
 

@@ -75,7 +75,7 @@ node/web/node_modules/.package-lock.json: node/web/package.json node/web/package
 page-check: ## test the page's sources, and check that the built page is current, if npm is installed
 	@.ci/page-check
 
-race: bin/tools/gotestsum ## run the short tests of concurrent code with the race detector; of ./node and the simulation, the quarter of SHARD
+race: bin/tools/gotestsum ## run the short tests of concurrent code with the race detector; of ./node/integration and the simulation, the quarter of SHARD
 	.ci/race $(GOTESTSUM) --
 
 FUZZTIME     ?= 2000x
@@ -177,7 +177,7 @@ matrix-futures: ## the whole matrix and 500 histories of the random owner with s
 	$(SIMULATE) -test.timeout 0 -protocol binance-futures -owner -seeds 500
 
 seeds-faults: ## 150 seeds with the real Raft and gossip, under faults of ports, links and disks
-	go test ./node -run '^TestRandomFaults$$' -timeout 30m -fault-seeds 150
+	go test ./node/integration -run '^TestRandomFaults$$' -timeout 30m -fault-seeds 150
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .

@@ -2,7 +2,7 @@
 //
 // A trade event passes through them in this order:
 //
-//	exchange ──> streamer ──┬─> bus ──> trader (strategy/naive)
+//	exchange ──> streamer ──┬─> bus ──> trader (strategy/builtin/naive)
 //	                        └─> history ──> bus ──┬─> aggregator ──> bus ──> collector
 //	                                              └─> collector ──> storage
 //

@@ -21,7 +21,7 @@ import (
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/alerts"
-	"hedgehog/node/copies"
+	"hedgehog/node/history/copies"
 	"hedgehog/node/member"
 	"hedgehog/strategy/trader"
 )

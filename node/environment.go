@@ -16,8 +16,8 @@ import (
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
 	"hedgehog/node/httpapi"
-	"hedgehog/node/logqueue"
 	"hedgehog/node/member"
+	"hedgehog/node/process/logqueue"
 )
 
 // Environment is a node's access to the clock, the network and the disk. DefaultEnvironment returns the usual

@@ -12,7 +12,7 @@ import (
 	"hedgehog/exchange/paper"
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
-	"hedgehog/node/imports"
+	"hedgehog/node/history/imports"
 	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"

@@ -12,8 +12,8 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/exchange"
 	"hedgehog/exchange/link"
-	"hedgehog/node/health"
 	"hedgehog/node/member"
+	"hedgehog/node/process/health"
 )
 
 // The pauses between successful probes. A request has a weight of 4 at Binance, which makes 80 of the 6,000 in a minute.

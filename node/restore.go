@@ -13,8 +13,8 @@ import (
 
 	"hedgehog/cluster/consensus"
 	"hedgehog/exchange"
-	"hedgehog/node/backup"
 	"hedgehog/node/member"
+	"hedgehog/node/member/backup"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/node/imports"
+	"hedgehog/node/history/imports"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
 )

@@ -10,7 +10,7 @@ import (
 
 	"hedgehog/cluster"
 	"hedgehog/node/member"
-	"hedgehog/node/systemd"
+	"hedgehog/node/process/systemd"
 	"hedgehog/storage/replicated"
 )
 

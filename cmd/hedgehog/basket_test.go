@@ -13,7 +13,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 func trendBasket() api.Basket {
@@ -157,7 +157,7 @@ func TestSignalSendsWeights(t *testing.T) {
 		",":               "",
 	} {
 		node := commandtest.NewNode(t)
-		node.Answers["POST /api/v1/baskets/{name}/signals"] = api.SignalAnswer{Record: follow.Record{Number: 3, Signal: follow.Signal{Whole: true}, Fate: follow.Accepted}}
+		node.Answers["POST /api/v1/baskets/{name}/signals"] = api.SignalAnswer{Record: portfolio.Record{Number: 3, Signal: portfolio.Signal{Whole: true}, Fate: portfolio.Accepted}}
 		r := programtest.Run(t.Context(), append([]string{"signal", "model", "--node", node.URL, "--request-id", "a"}, strings.Fields(args)...)...)
 		if want == "" && (r.Code != program.ExitUsage || len(node.Changes) > 0) || want != "" && (!strings.HasPrefix(r.Stdout, "signal 3 (flat) is accepted") ||
 			!slices.Equal(node.Changes, []string{`POST /api/v1/baskets/model/signals {"request_id":"a",` + want + "}"})) {
@@ -204,10 +204,10 @@ func TestSignalListsFates(t *testing.T) {
 	}
 	const at = 1_767_225_600_000_000
 	node := commandtest.NewNode(t)
-	node.Answers["/api/v1/baskets/model/signals?limit=20"] = []follow.Record{
-		{Number: 3, Received: at, Fate: follow.Outdated, Reason: "BTCUSDT was set later", Signal: follow.Signal{Source: "token bot", Weights: of("BTCUSDT", "0.5")}},
-		{Number: 2, Received: at, Fate: follow.Done, Traded: of("BTCUSDT", "-0.01"), Signal: follow.Signal{Source: "stop_loss", Weights: of("BTCUSDT", "0")}},
-		{Number: 1, Received: at, Fate: follow.Done, Traded: of("BTCUSDT", "0.01"), Signal: follow.Signal{Source: "start", Weights: of("BTCUSDT", "0.5"), Whole: true}},
+	node.Answers["/api/v1/baskets/model/signals?limit=20"] = []portfolio.Record{
+		{Number: 3, Received: at, Fate: portfolio.Outdated, Reason: "BTCUSDT was set later", Signal: portfolio.Signal{Source: "token bot", Weights: of("BTCUSDT", "0.5")}},
+		{Number: 2, Received: at, Fate: portfolio.Done, Traded: of("BTCUSDT", "-0.01"), Signal: portfolio.Signal{Source: "stop_loss", Weights: of("BTCUSDT", "0")}},
+		{Number: 1, Received: at, Fate: portfolio.Done, Traded: of("BTCUSDT", "0.01"), Signal: portfolio.Signal{Source: "start", Weights: of("BTCUSDT", "0.5"), Whole: true}},
 	}
 	commandtest.CheckGolden(t, "basket/signals", programtest.MustRun(t, "signal", "model", "--node", node.URL))
 }

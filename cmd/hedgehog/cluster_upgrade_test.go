@@ -13,7 +13,7 @@ import (
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/node/api"
-	"hedgehog/node/release"
+	"hedgehog/node/process/release"
 )
 
 // install installs a version on each node of the fake cluster that is drained.

@@ -10,7 +10,7 @@ import (
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
-	"hedgehog/node/backup"
+	"hedgehog/node/member/backup"
 )
 
 // start starts a node and returns its URL.

@@ -11,8 +11,8 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/trend"
 	"hedgehog/strategy/script/examples"
-	"hedgehog/strategy/trend"
 )
 
 func TestNewStrategyHasNoErrorsAndTrades(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/node/api"
-	"hedgehog/node/backup"
+	"hedgehog/node/member/backup"
 )
 
 // serviceUser is the user and the group of a node that does not run as root.

@@ -15,8 +15,8 @@ import (
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/exchange"
-	"hedgehog/node/access"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 )
 
 // tokenNode is a fake node that answers requests about tokens and records them.

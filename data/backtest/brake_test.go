@@ -10,7 +10,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // purchases counts the purchases among fills.
@@ -95,10 +95,10 @@ func TestBrakeAppliesToBasketsAndPortfolios(t *testing.T) {
 	loop := localScript(t, "loop", "timeframe = \"1m\"\nwarmup = 1\ndef decide(m):\n    return sell() if m.held else buy(spend = 100)\n")
 	check(backtest.RunBasket(t.Context(), backtest.GivenBasket([]string{"XRPUSDT"}, "USDT", 1, d("1000")), d("0"), tasks(loop)))
 
-	flapping := backtest.Weights{Change: follow.Change{Symbols: []string{"XRPUSDT"}}}
+	flapping := backtest.Weights{Change: portfolio.Change{Symbols: []string{"XRPUSDT"}}}
 	for i := range 40 {
 		weights := map[string]decimal.Decimal{"XRPUSDT": decimal.NewFromInt(int64(1 - i%2))}
-		flapping.Signals = append(flapping.Signals, follow.Signal{ID: strconv.Itoa(i), Time: trades[2*i+1].Time, Weights: weights})
+		flapping.Signals = append(flapping.Signals, portfolio.Signal{ID: strconv.Itoa(i), Time: trades[2*i+1].Time, Weights: weights})
 	}
-	check(backtest.RunWeights(t.Context(), flapping, tasks(&follow.Definition)))
+	check(backtest.RunWeights(t.Context(), flapping, tasks(&portfolio.Definition)))
 }

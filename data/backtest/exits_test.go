@@ -7,9 +7,9 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/dca"
-	"hedgehog/strategy/grid"
-	"hedgehog/strategy/naive"
+	"hedgehog/strategy/builtin/dca"
+	"hedgehog/strategy/builtin/grid"
+	"hedgehog/strategy/builtin/naive"
 )
 
 // minuteTrades returns trades at the prices, a minute apart.

@@ -10,7 +10,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // TestNothingEarnsOnARandomWalk for a portfolio that rotates between two symbols, on signals that arrive inside candles.
@@ -58,7 +58,7 @@ func (r *rotation) run(t *testing.T, walks [2]*fairWalk, from int, sum *earnings
 	}
 	random := rand.New(rand.NewPCG(*walkSeed, uint64(from)))
 	for i := range rotationLength / 2 {
-		w.Signals = append(w.Signals, follow.Signal{ID: fmt.Sprint(i), Source: "file", Time: walkEpoch + exchange.Minutes(30*i+random.IntN(30)),
+		w.Signals = append(w.Signals, portfolio.Signal{ID: fmt.Sprint(i), Source: "file", Time: walkEpoch + exchange.Minutes(30*i+random.IntN(30)),
 			Weights: map[string]decimal.Decimal{w.Symbols[i%2]: d("1"), w.Symbols[1-i%2]: d("0")}})
 	}
 	if w.run(t); len(w.fills) == 0 {

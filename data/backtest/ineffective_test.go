@@ -9,8 +9,8 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/naive"
-	"hedgehog/strategy/trend"
+	"hedgehog/strategy/builtin/naive"
+	"hedgehog/strategy/builtin/trend"
 )
 
 // A setting must have a warning exactly if the trader places the same orders without it.

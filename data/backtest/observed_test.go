@@ -6,7 +6,7 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/trend"
+	"hedgehog/strategy/builtin/trend"
 )
 
 func TestIndicatorsAreReported(t *testing.T) {

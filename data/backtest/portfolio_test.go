@@ -8,7 +8,7 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/exchangetest"
-	"hedgehog/strategy/grid"
+	"hedgehog/strategy/builtin/grid"
 )
 
 func mustRunPortfolio(t *testing.T, wallet string, tasks ...backtest.Task) backtest.Portfolio {

@@ -9,7 +9,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
-	"hedgehog/strategy/grid"
+	"hedgehog/strategy/builtin/grid"
 )
 
 func TestEveryBuiltInStrategyFollowsItsBudget(t *testing.T) {

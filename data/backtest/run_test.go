@@ -18,7 +18,7 @@ import (
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
-	"hedgehog/strategy/naive"
+	"hedgehog/strategy/builtin/naive"
 )
 
 func d(s string) decimal.Decimal { return decimal.RequireFromString(s) }

@@ -15,8 +15,8 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
-	"hedgehog/strategy/reversion"
-	"hedgehog/strategy/trend"
+	"hedgehog/strategy/builtin/reversion"
+	"hedgehog/strategy/builtin/trend"
 )
 
 // signalTrades returns the trades of n minutes at random prices. Some minutes have none.

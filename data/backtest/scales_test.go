@@ -9,7 +9,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/script"
 )
 
@@ -107,7 +107,7 @@ func TestNaiveBuysWithinACandleAtTheFinestTick(t *testing.T) {
 // weightsAtScale runs a basket with weights and stops, of whose two symbols one has another scale.
 func weightsAtScale(t *testing.T, places int32) []string {
 	w := weighted{budget: "100000"}
-	w.Change = follow.Change{Weights: map[string]decimal.Decimal{"XRPUSDT": d("0.6"), "ETHUSDT": d("0.4")}, Drift: new(d("0.003"))}
+	w.Change = portfolio.Change{Weights: map[string]decimal.Decimal{"XRPUSDT": d("0.6"), "ETHUSDT": d("0.4")}, Drift: new(d("0.003"))}
 	w.add(t, "ETHUSDT", exchange.Hour, randomWalk(1, 2000, 0.01, 150)...).Config.Commission = decimal.Zero
 	w.signal(50*exchange.Hour, "XRPUSDT", "0")
 	w.signal(60*exchange.Hour, "XRPUSDT", "0.5")

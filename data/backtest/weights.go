@@ -10,33 +10,33 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/trader"
 )
 
 // Weights is a basket with weights.
 type Weights struct {
 	// Change has its settings, as for a new basket. MaxDelay has no effect.
-	follow.Change
-	Hold int // see follow.Rule
+	portfolio.Change
+	Hold int // see portfolio.Rule
 	// Signals arrive at their times. They need ids, and can be in any order.
-	Signals []follow.Signal
+	Signals []portfolio.Signal
 }
 
 // Followed is what has become of a basket with weights.
 type Followed struct {
-	follow.Rule
+	portfolio.Rule
 	// Weights are those of the start, by symbol.
 	Weights map[string]decimal.Decimal `json:"weights,omitempty"`
 	// Added is the sum of Rule.Add. Portfolio.Wallet includes it.
 	Added decimal.Decimal `json:"added"`
 	// Signals are those that have arrived, with the basket's own, oldest first.
-	Signals []*follow.Record `json:"signals"`
+	Signals []*portfolio.Record `json:"signals"`
 	// Late is the number of signals after the last trade.
 	Late int `json:"late_signals"`
 }
 
-// RunWeights is RunPortfolio for a basket with weights. It has a task for each symbol, all with follow.Definition and the
+// RunWeights is RunPortfolio for a basket with weights. It has a task for each symbol, all with portfolio.Definition and the
 // basket's budget. So the percentages of a symbol's result are its part of the basket's. BuyAndHold spends all the money
 // at the start, by the weights or else in equal parts.
 //
@@ -69,26 +69,26 @@ func RunWeights(ctx context.Context, b Weights, tasks []Task) (Portfolio, error)
 
 // follower does for the runs of a basket with weights what the replicated log does in live trading.
 type follower struct {
-	state    *follow.State
-	books    follow.Books
+	state    *portfolio.State
+	books    portfolio.Books
 	weights  map[string]decimal.Decimal // of the start
 	runs     []*run
-	minutes  int             // length of the longest candles; 0: there are none
-	signals  []follow.Signal // that are still to come
-	records  []*follow.Record
+	minutes  int                // length of the longest candles; 0: there are none
+	signals  []portfolio.Signal // that are still to come
+	records  []*portfolio.Record
 	deposits []deposit
 	// latest is when it has last looked at signals and prices, and next when it does so again.
 	latest, next exchange.Micros
 }
 
 func newFollower(b Weights, runs []*run) (*follower, error) {
-	state, err := (*follow.State)(nil).With(b.Change)
+	state, err := (*portfolio.State)(nil).With(b.Change)
 	if err != nil {
 		return nil, err
 	}
 	settings := &runs[0].config.Settings
 	state.Budget, state.BuyTimeout, state.Hold, state.MaxDelay = settings.Budget, settings.BuyTimeout, b.Hold, 0
-	f := &follower{state: state, books: make(follow.Books), weights: b.Weights, runs: runs}
+	f := &follower{state: state, books: make(portfolio.Books), weights: b.Weights, runs: runs}
 	var symbols []string
 	for _, r := range runs {
 		r.follower, f.minutes, symbols = f, max(f.minutes, r.config.CandleMinutes), append(symbols, r.config.Symbol.Name)
@@ -101,8 +101,8 @@ func newFollower(b Weights, runs []*run) (*follower, error) {
 }
 
 // distinct returns signals sorted by time, without repetitions.
-func distinct(signals []follow.Signal) (all []follow.Signal, err error) {
-	seen := make(map[string]follow.Signal)
+func distinct(signals []portfolio.Signal) (all []portfolio.Signal, err error) {
+	seen := make(map[string]portfolio.Signal)
 	for _, s := range signals {
 		switch first, repeated := seen[s.ID]; {
 		case !repeated:
@@ -111,7 +111,7 @@ func distinct(signals []follow.Signal) (all []follow.Signal, err error) {
 			return nil, fmt.Errorf("two signals with different weights have the request_id %s: give each its own", s.ID)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b follow.Signal) int { return cmp.Compare(a.Time, b.Time) })
+	slices.SortStableFunc(all, func(a, b portfolio.Signal) int { return cmp.Compare(a.Time, b.Time) })
 	return all, nil
 }
 
@@ -236,7 +236,7 @@ func (f *follower) result(w *wallet) Portfolio {
 	s := f.state
 	p := w.result()
 	w.coverWhole(p.Results)
-	p.Followed = &Followed{Rule: s.Rule, Weights: f.weights, Added: s.Added, Signals: append([]*follow.Record{}, f.records...), Late: len(f.signals)}
+	p.Followed = &Followed{Rule: s.Rule, Weights: f.weights, Added: s.Added, Signals: append([]*portfolio.Record{}, f.records...), Late: len(f.signals)}
 	if len(f.deposits) > 0 {
 		p.addDeposits(f.deposits, w.days(s.Budget))
 		p.holdByBudgets(p.Results)

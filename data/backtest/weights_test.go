@@ -11,7 +11,7 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // weighted is a basket with weights, and the fills of its backtest.
@@ -24,7 +24,7 @@ type weighted struct {
 
 // add adds a symbol with a trade at each price, from firstDay on.
 func (w *weighted) add(t *testing.T, symbol string, every exchange.Micros, prices ...float64) *backtest.Task {
-	c := backtest.DefaultConfig(mustSymbol(t, symbol), &follow.Definition)
+	c := backtest.DefaultConfig(mustSymbol(t, symbol), &portfolio.Definition)
 	c.Settings.Budget, c.Settings.Pause = d(w.budget), 0
 	c.Fill = func(f exchange.Fill) error {
 		w.fills = append(w.fills, f)
@@ -39,7 +39,7 @@ func (w *weighted) add(t *testing.T, symbol string, every exchange.Micros, price
 }
 
 func (w *weighted) signal(at exchange.Micros, symbol, weight string) {
-	w.Signals = append(w.Signals, follow.Signal{ID: fmt.Sprint(at, symbol), Source: "file", Time: firstDay + at, Weights: map[string]decimal.Decimal{symbol: d(weight)}})
+	w.Signals = append(w.Signals, portfolio.Signal{ID: fmt.Sprint(at, symbol), Source: "file", Time: firstDay + at, Weights: map[string]decimal.Decimal{symbol: d(weight)}})
 }
 
 func (w *weighted) run(t *testing.T) (p backtest.Portfolio, fates string) {
@@ -68,7 +68,7 @@ func TestFiveYearsOfWeightsMatchAPlainComputation(t *testing.T) {
 	const every, afterFee = 6 * exchange.Hour, 0.999
 	prices := [2][]float64{randomWalk(1, 30000, 0.015, 5*365*4), randomWalk(2, 2000, 0.015, 5*365*4)}
 	w := weighted{budget: "100000"}
-	w.Change = follow.Change{Weights: map[string]decimal.Decimal{"BTCUSDT": d("0.6"), "ETHUSDT": d("0.4")}, Drift: new(d("0.05")), Every: new("month")}
+	w.Change = portfolio.Change{Weights: map[string]decimal.Decimal{"BTCUSDT": d("0.6"), "ETHUSDT": d("0.4")}, Drift: new(d("0.05")), Every: new("month")}
 	w.add(t, "BTCUSDT", every, prices[0]...)
 	w.add(t, "ETHUSDT", every, prices[1]...)
 	p, _ := w.run(t)
@@ -117,7 +117,7 @@ func TestFiveYearsOfWeightsMatchAPlainComputation(t *testing.T) {
 
 func TestDepositsAreNeitherAGainNorHideALoss(t *testing.T) {
 	w := weighted{budget: "1000"}
-	w.Change = follow.Change{Weights: map[string]decimal.Decimal{"BTCUSDT": d("1")}, Every: new("day"), Add: new(d("1000"))}
+	w.Change = portfolio.Change{Weights: map[string]decimal.Decimal{"BTCUSDT": d("1")}, Every: new("day"), Add: new(d("1000"))}
 	var prices []float64
 	for hour := range 120 * 4 { // it halves at noon of a day
 		prices = append(prices, map[bool]float64{true: 200, false: 100}[hour < 109*4+2])
@@ -173,7 +173,7 @@ func TestSignalWithinACandleTradesAtTheNextOpen(t *testing.T) {
 
 func TestSymbolWhoseTradesEndHoldsUpNoOther(t *testing.T) {
 	w := weighted{budget: "1000"}
-	w.Change = follow.Change{Weights: map[string]decimal.Decimal{"BTCUSDT": d("0.3"), "ETHUSDT": d("0.3")}, Every: new("day")}
+	w.Change = portfolio.Change{Weights: map[string]decimal.Decimal{"BTCUSDT": d("0.3"), "ETHUSDT": d("0.3")}, Every: new("day")}
 	w.add(t, "BTCUSDT", exchange.Day, 100, 100, 200, 100)
 	w.add(t, "ETHUSDT", exchange.Day, 100)
 	if _, fates := w.run(t); fates != "start:done calendar:done calendar:done calendar:done" || len(w.fills) != 3 {
@@ -277,8 +277,8 @@ func TestSignalsSellAPartAndMoveAStop(t *testing.T) {
 		w.signal(0, symbol, "1")
 		w.signal(8*exchange.Hour, symbol, "1")
 		w.Signals[0].Stop, w.Signals[1].Stop = d("96"), d("111")
-		w.Signals = append(w.Signals, follow.Signal{ID: "half", Time: firstDay + 2*exchange.Hour, Symbol: symbol, Part: d("0.5")},
-			follow.Signal{ID: "stop", Time: firstDay + 4*exchange.Hour, Symbol: symbol, Stop: d("102")})
+		w.Signals = append(w.Signals, portfolio.Signal{ID: "half", Time: firstDay + 2*exchange.Hour, Symbol: symbol, Part: d("0.5")},
+			portfolio.Signal{ID: "stop", Time: firstDay + 4*exchange.Hour, Symbol: symbol, Stop: d("102")})
 		_, got := w.run(t)
 		for _, f := range w.fills {
 			got += fmt.Sprint(", ", f.Side, " ", f.Quantity.Round(0), " at ", f.Price.Round(0))

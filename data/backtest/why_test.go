@@ -12,11 +12,11 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/reversion"
+	"hedgehog/strategy/builtin/reversion"
+	"hedgehog/strategy/builtin/trend"
 	"hedgehog/strategy/script"
 	"hedgehog/strategy/script/examples"
 	"hedgehog/strategy/trader"
-	"hedgehog/strategy/trend"
 )
 
 // Each text of an explanation is plotted in a backtest, so the test also proves that the value belongs to that text.

@@ -13,7 +13,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
-	"hedgehog/strategy/trend"
+	"hedgehog/strategy/builtin/trend"
 )
 
 // randomWalk returns n trades, most of which have the same price as the one before, like real trades.

@@ -8,7 +8,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
-	"hedgehog/strategy/naive"
+	"hedgehog/strategy/builtin/naive"
 )
 
 func TestDefinitionMissedCandlesOfOtherSymbols(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"hedgehog/exchange/decimal"
-	"hedgehog/strategy/naive"
+	"hedgehog/strategy/builtin/naive"
 )
 
 // runSearch runs a search until it is complete and returns the proposed combinations with their scores.

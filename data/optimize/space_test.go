@@ -9,8 +9,8 @@ import (
 	"hedgehog/data/optimize"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
-	"hedgehog/strategy/naive"
-	"hedgehog/strategy/trend"
+	"hedgehog/strategy/builtin/naive"
+	"hedgehog/strategy/builtin/trend"
 )
 
 func TestParseParameter(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
-	"hedgehog/strategy/naive"
+	"hedgehog/strategy/builtin/naive"
 )
 
 func d(s string) decimal.Decimal { return decimal.RequireFromString(s) }

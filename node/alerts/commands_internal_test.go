@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"hedgehog/exchange/decimal"
-	"hedgehog/node/hints"
+	"hedgehog/node/api/hints"
 )
 
 func TestOtherBotsCommandsGetHintsAndDoNothing(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
-	"hedgehog/strategy/manual"
+	"hedgehog/strategy/builtin/manual"
 )
 
 // The kinds of messages about trades. They have no severity, so Config.Kinds must name them.

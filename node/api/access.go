@@ -6,7 +6,7 @@ import (
 	"net/url"
 
 	"hedgehog/exchange"
-	"hedgehog/node/access"
+	"hedgehog/node/api/access"
 )
 
 // Session is the access of the caller: GET /session, and the response to a Login.

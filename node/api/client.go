@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/node/access"
+	"hedgehog/node/api/access"
 )
 
 // DefaultNode is the URL at which a node listens by default.

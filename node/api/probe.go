@@ -11,7 +11,7 @@ import (
 	"net"
 	"net/http"
 
-	"hedgehog/node/access"
+	"hedgehog/node/api/access"
 )
 
 // ErrUnproven is returned by the function of SetTokenDial when a node may have the request, but not the token.

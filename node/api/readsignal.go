@@ -17,7 +17,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 const (
@@ -51,7 +51,7 @@ type Signal struct {
 	// Price of a take-profit for the symbol's position, with the same rule.
 	Target decimal.Decimal `json:"own_target,omitzero" value:"number"`
 
-	ignored []string // see follow.Signal
+	ignored []string // see portfolio.Signal
 	action  action
 	implied bool     // whether only the action has named the position
 	names   []string // all that the message has for the symbol
@@ -62,8 +62,8 @@ type Signal struct {
 
 // Long and Short are the positions that ReadSignal returns. flat becomes the weight 0.
 const (
-	Long  = follow.Long
-	Short = follow.Short
+	Long  = portfolio.Long
+	Short = portfolio.Short
 	flat  = "flat"
 )
 

@@ -12,7 +12,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // keepsWeight reports whether the signal has a part or prices in place of a weight.
@@ -80,13 +80,13 @@ func readOwnPrice(field string, text scalar) (decimal.Decimal, error) {
 	return price, exchange.CheckAmount(field, price)
 }
 
-// ignoredFields returns the fields of a message that have a value and a follow.Replacement, sorted.
+// ignoredFields returns the fields of a message that have a value and a portfolio.Replacement, sorted.
 func (s *Signal) ignoredFields(body []byte) []string {
 	var fields map[string]scalar
 	_ = json.Unmarshal(human.DecodeText(body), &fields) // the caller has read it as an object
 	if !s.Part.IsZero() {
-		delete(fields, follow.PartField)
+		delete(fields, portfolio.PartField)
 	}
-	maps.DeleteFunc(fields, func(name string, value scalar) bool { return value == "" || follow.Replacement(name) == "" })
-	return slices.Sorted(maps.Keys(fields))[:min(len(fields), follow.MaxIgnored)]
+	maps.DeleteFunc(fields, func(name string, value scalar) bool { return value == "" || portfolio.Replacement(name) == "" })
+	return slices.Sorted(maps.Keys(fields))[:min(len(fields), portfolio.MaxIgnored)]
 }

@@ -14,12 +14,12 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // SignalAnswer is a signal that the cluster has stored.
 type SignalAnswer struct {
-	follow.Record
+	portfolio.Record
 	Duplicate bool `json:"duplicate"` // whether it had been stored before
 	Forecast
 }
@@ -46,8 +46,8 @@ func (c *Client) Signal(ctx context.Context, basket string, s Signal) (SignalAns
 }
 
 // Signals returns at most limit of the latest signals of a basket, newest first.
-func (c *Client) Signals(ctx context.Context, basket string, limit int) ([]follow.Record, error) {
-	return get[[]follow.Record](ctx, c, "/baskets/"+url.PathEscape(basket)+"/signals", url.Values{"limit": {strconv.Itoa(limit)}})
+func (c *Client) Signals(ctx context.Context, basket string, limit int) ([]portfolio.Record, error) {
+	return get[[]portfolio.Record](ctx, c, "/baskets/"+url.PathEscape(basket)+"/signals", url.Values{"limit": {strconv.Itoa(limit)}})
 }
 
 // NewSecret replaces the secret of a basket.
@@ -56,8 +56,8 @@ func (c *Client) NewSecret(ctx context.Context, basket string) (SignalSecret, er
 }
 
 // Resolve returns a result of ReadSignal with symbols and weights, and with an id. long is the weight for that position.
-func (s Signal) Resolve(names Names, long decimal.Decimal) (r follow.Signal, err error) {
-	r = follow.Signal{ID: s.RequestID, Whole: s.Weights != nil, Part: s.Part, Stop: s.Stop, Target: s.Target, Ignored: s.ignored}
+func (s Signal) Resolve(names Names, long decimal.Decimal) (r portfolio.Signal, err error) {
+	r = portfolio.Signal{ID: s.RequestID, Whole: s.Weights != nil, Part: s.Part, Stop: s.Stop, Target: s.Target, Ignored: s.ignored}
 	if !s.Time.IsZero() {
 		r.Time = exchange.MicrosOf(s.Time)
 	}
@@ -170,8 +170,8 @@ func (n Names) BySymbol(weights map[string]decimal.Decimal) (map[string]decimal.
 	if weights == nil {
 		return nil, nil
 	}
-	if len(weights) > follow.MaxSymbols {
-		return nil, fmt.Errorf("%d weights: want at most %d", len(weights), follow.MaxSymbols)
+	if len(weights) > portfolio.MaxSymbols {
+		return nil, fmt.Errorf("%d weights: want at most %d", len(weights), portfolio.MaxSymbols)
 	}
 	all := make(map[string]decimal.Decimal)
 	for _, name := range slices.Sorted(maps.Keys(weights)) {
@@ -190,7 +190,7 @@ func (n Names) BySymbol(weights map[string]decimal.Decimal) (map[string]decimal.
 		}
 		all[symbol] = weights[name]
 	}
-	return all, follow.CheckWeights(all)
+	return all, portfolio.CheckWeights(all)
 }
 
 // HasWeights reports whether the change has a field that only a basket with weights has.
@@ -199,10 +199,10 @@ func (c *BasketChange) HasWeights() bool {
 }
 
 // Resolve returns these fields, with symbols in place of names.
-func (c *BasketChange) Resolve(names Names) (r follow.Change, err error) {
-	r = follow.Change{Symbols: slices.Clone(c.Symbols), Drift: c.Drift, Every: c.Every, Add: c.Add, MaxDelay: c.MaxDelay}
-	if len(c.Symbols) > follow.MaxSymbols {
-		return r, fmt.Errorf("%d symbols: want at most %d", len(c.Symbols), follow.MaxSymbols)
+func (c *BasketChange) Resolve(names Names) (r portfolio.Change, err error) {
+	r = portfolio.Change{Symbols: slices.Clone(c.Symbols), Drift: c.Drift, Every: c.Every, Add: c.Add, MaxDelay: c.MaxDelay}
+	if len(c.Symbols) > portfolio.MaxSymbols {
+		return r, fmt.Errorf("%d symbols: want at most %d", len(c.Symbols), portfolio.MaxSymbols)
 	}
 	for i, name := range c.Symbols {
 		if r.Symbols[i], err = names.Symbol(name); err != nil {

@@ -11,8 +11,8 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
-	"hedgehog/strategy/manual"
+	"hedgehog/strategy/builtin/manual"
+	"hedgehog/strategy/portfolio"
 )
 
 // budgetOwner is a book of a symbol, or a basket if symbol is empty.
@@ -95,7 +95,7 @@ func (st *Settings) bookBudgetWarnings(ctx context.Context, q *inquiry, symbols 
 }
 
 // basketBudgetWarnings returns the budgetWarnings of a basket that is about to start or change. c may be nil.
-func (st *Settings) basketBudgetWarnings(ctx context.Context, q *inquiry, before, after *replicated.Basket, c *follow.Change) []string {
+func (st *Settings) basketBudgetWarnings(ctx context.Context, q *inquiry, before, after *replicated.Basket, c *portfolio.Change) []string {
 	if !isNewBudget(&before.Settings, &after.Settings) {
 		return nil
 	}

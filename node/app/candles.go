@@ -12,7 +12,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/node/symbols"
+	"hedgehog/node/trading/symbols"
 )
 
 const (

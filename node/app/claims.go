@@ -7,14 +7,14 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/node/check"
+	"hedgehog/node/app/unclaimed"
 	"hedgehog/node/member"
-	"hedgehog/node/symbols"
 	"hedgehog/node/trading"
-	"hedgehog/node/unclaimed"
+	"hedgehog/node/trading/check"
+	"hedgehog/node/trading/symbols"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/manual"
+	"hedgehog/strategy/builtin/manual"
 	"hedgehog/strategy/trader"
 )
 

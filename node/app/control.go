@@ -11,8 +11,8 @@ import (
 	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
-	"hedgehog/strategy/manual"
+	"hedgehog/strategy/builtin/manual"
+	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/trader"
 )
 
@@ -40,7 +40,7 @@ func (m *Manual) reducePosition(ctx context.Context, p api.PositionRequest) (api
 	return forwardToOwner(ctx, m.member, p.Symbol, closePath, p, func(ctx context.Context) (api.Position, error) {
 		var bySignal bool
 		answer, err := m.changeHere(ctx, p, "reduce", func(b *trader.Book, now exchange.Micros) (err error) {
-			if !follow.Is(new(b.Settings())) {
+			if !portfolio.Is(new(b.Settings())) {
 				return b.ReducePosition(now, p.Number, p.Keep)
 			}
 			bySignal, err = b.CheckPart(now, p.Number, p.Keep)

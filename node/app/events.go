@@ -10,7 +10,7 @@ import (
 	"hedgehog/data/bus"
 	"hedgehog/exchange"
 	"hedgehog/node/member"
-	"hedgehog/node/symbols"
+	"hedgehog/node/trading/symbols"
 	"hedgehog/strategy"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"hedgehog/data/export"
 	"hedgehog/node/api"
-	"hedgehog/node/exports"
+	"hedgehog/node/app/exports"
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/sqlite"
 )

@@ -4,8 +4,8 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/cluster/gossip"
 	"hedgehog/node/api"
+	"hedgehog/node/app/problems"
 	"hedgehog/node/member"
-	"hedgehog/node/problems"
 )
 
 // faultsOf returns why a node cannot do all of its work, and whether it is excluded from the quorum. broken are the nodes with

@@ -6,8 +6,8 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/node/copies"
-	"hedgehog/node/imports"
+	"hedgehog/node/history/copies"
+	"hedgehog/node/history/imports"
 	"hedgehog/storage/market"
 )
 

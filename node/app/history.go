@@ -8,7 +8,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/node/copies"
+	"hedgehog/node/history/copies"
 )
 
 // History returns the periods for which this node has trades and candles of a symbol. The exchange need not list it.

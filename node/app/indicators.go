@@ -11,8 +11,8 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
-	"hedgehog/strategy/manual"
+	"hedgehog/strategy/builtin/manual"
+	"hedgehog/strategy/portfolio"
 )
 
 // indicatorsTimeout is the time for the indicators of all books of a symbol.
@@ -36,7 +36,7 @@ func (mk *Market) Indicators(ctx context.Context, q api.IndicatorsQuery) ([]api.
 	defer cancel()
 	all := []api.BookIndicators{}
 	for _, book := range settings.Books {
-		if book.Strategy == manual.Name || follow.Is(&book) {
+		if book.Strategy == manual.Name || portfolio.Is(&book) {
 			continue
 		}
 		found, err := mk.indicatorsOf(ctx, q, book)

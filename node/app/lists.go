@@ -9,7 +9,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/node/copies"
+	"hedgehog/node/history/copies"
 )
 
 // List is a page of the cluster's history. Unlike exports, lists merge the answers of all nodes, so they also show what

@@ -11,10 +11,10 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
-	"hedgehog/node/check"
+	"hedgehog/node/app/problems"
 	"hedgehog/node/member"
-	"hedgehog/node/problems"
-	"hedgehog/node/symbols"
+	"hedgehog/node/trading/check"
+	"hedgehog/node/trading/symbols"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy/risk"
 )

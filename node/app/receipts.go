@@ -11,7 +11,7 @@ import (
 	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/manual"
+	"hedgehog/strategy/builtin/manual"
 )
 
 // storedReceipt returns the receipt of an earlier order by hand with the id of r, or nil if this node has none.

@@ -10,7 +10,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
-	"hedgehog/node/reports"
+	"hedgehog/node/app/reports"
 	"hedgehog/storage/replicated"
 )
 

@@ -7,11 +7,11 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"hedgehog/exchange/decimal"
-	"hedgehog/node/backtests"
-	"hedgehog/node/imports"
+	"hedgehog/node/history/backtests"
+	"hedgehog/node/history/imports"
 	"hedgehog/node/member"
-	"hedgehog/node/symbols"
-	"hedgehog/node/worker"
+	"hedgehog/node/process/worker"
+	"hedgehog/node/trading/symbols"
 	"hedgehog/storage"
 )
 

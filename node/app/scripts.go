@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"hedgehog/node/api"
-	"hedgehog/node/backtests"
-	"hedgehog/node/worker"
+	"hedgehog/node/history/backtests"
+	"hedgehog/node/process/worker"
 	"hedgehog/strategy"
 	"hedgehog/strategy/freqtrade"
 	"hedgehog/strategy/script"

@@ -7,7 +7,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
-	"hedgehog/node/backtests"
+	"hedgehog/node/history/backtests"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"crypto/subtle"
 	"errors"
 
-	"hedgehog/node/access"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 	"hedgehog/node/member"
 	"hedgehog/storage/auditlog"
 	"hedgehog/storage/replicated"

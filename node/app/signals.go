@@ -12,15 +12,15 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/node/access"
 	"hedgehog/node/api"
-	"hedgehog/node/baskets"
-	"hedgehog/node/effects"
+	"hedgehog/node/api/access"
+	"hedgehog/node/app/baskets"
+	"hedgehog/node/app/effects"
 	"hedgehog/node/member"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
-	"hedgehog/strategy/manual"
+	"hedgehog/strategy/builtin/manual"
+	"hedgehog/strategy/portfolio"
 )
 
 const (
@@ -66,7 +66,7 @@ func (bs *Baskets) signal(ctx context.Context, name, source string, s api.Signal
 	if bs.member.Version().Before(strategy.V11) {
 		c.Side, c.Adds, c.Ignored = "", false, nil // nodes of 0.10 would reject the signal
 		if c.Controls() {                          // senders do not show answers, so the refusal is stored and raises an alert
-			c.Signal = follow.Signal{ID: rand.Text(), Source: source}
+			c.Signal = portfolio.Signal{ID: rand.Text(), Source: source}
 			c.Refusal = "close_part, own_stop and own_target need release 0.11 on all nodes: upgrade the older ones, which 'hedgehog cluster status' shows"
 		}
 	}
@@ -86,7 +86,7 @@ func (bs *Baskets) store(ctx context.Context, c *replicated.SignalChange) (a api
 	if !a.Duplicate {
 		bs.log.Info("signal received", "basket", c.Basket, "number", a.Number, "request_id", c.ID, "fate", a.Fate, "by", c.Source)
 	}
-	if a.Fate == follow.Refused {
+	if a.Fate == portfolio.Refused {
 		return a, &requestError{replicated.ErrConflict, fmt.Sprintf("signal %d is refused: %s", a.Number, a.Reason)}
 	}
 	return a, nil
@@ -95,9 +95,9 @@ func (bs *Baskets) store(ctx context.Context, c *replicated.SignalChange) (a api
 // sellPart sends a portfolio the signal that sells what one of its positions holds beyond keep.
 func (bs *Baskets) sellPart(ctx context.Context, p *strategy.Position, keep decimal.Decimal) error {
 	part, _ := p.Held.Sub(keep).QuoRem(p.Held, exchange.UnitPlaces)
-	s := follow.Signal{ID: rand.Text(), Source: "position close", Symbol: p.Symbol, Part: part, Keep: keep}
+	s := portfolio.Signal{ID: rand.Text(), Source: "position close", Symbol: p.Symbol, Part: part, Keep: keep}
 	a, err := bs.store(ctx, &replicated.SignalChange{Basket: p.Book, Received: bs.exchangeTime(), Signal: s})
-	if err == nil && a.Fate == follow.Outdated {
+	if err == nil && a.Fate == portfolio.Outdated {
 		return &requestError{replicated.ErrConflict, fmt.Sprintf("signal %d is outdated: %s", a.Number, a.Reason)}
 	}
 	return err
@@ -142,7 +142,7 @@ func (bs *Baskets) names(ctx context.Context, b *replicated.Basket, quote string
 }
 
 // Signals returns the latest signals of a basket, newest first. The reason of an open one names its blockers.
-func (bs *Baskets) Signals(ctx context.Context, name string, q api.SignalsQuery) ([]follow.Record, error) {
+func (bs *Baskets) Signals(ctx context.Context, name string, q api.SignalsQuery) ([]portfolio.Record, error) {
 	b, err := bs.withWeights(ctx, name)
 	if err != nil {
 		return nil, err
@@ -151,12 +151,12 @@ func (bs *Baskets) Signals(ctx context.Context, name string, q api.SignalsQuery)
 	blocked := bs.why.blockedMembers(ctx, &b)
 	for _, symbol := range slices.Sorted(maps.Keys(blocked)) {
 		for i := range all {
-			if r := &all[i]; r.Number == b.Follow.Members[symbol].Signal && r.Fate == follow.Accepted {
+			if r := &all[i]; r.Number == b.Follow.Members[symbol].Signal && r.Fate == portfolio.Accepted {
 				r.Reason = strings.TrimPrefix(fmt.Sprintf("%s; %s is blocked: %s", r.Reason, symbol, blocked[symbol]), "; ")
 			}
 		}
 	}
-	return append([]follow.Record{}, all...), err
+	return append([]portfolio.Record{}, all...), err
 }
 
 // NewSecret replaces the secret that can send signals to a basket.
@@ -173,7 +173,7 @@ func (bs *Baskets) NewSecret(ctx context.Context, name string) (api.SignalSecret
 }
 
 // resolveWeights returns the fields of a change that only a basket with weights has, with symbols in place of names.
-func (bs *Baskets) resolveWeights(ctx context.Context, before *replicated.Basket, c *api.BasketChange) (*follow.Change, error) {
+func (bs *Baskets) resolveWeights(ctx context.Context, before *replicated.Basket, c *api.BasketChange) (*portfolio.Change, error) {
 	// After that, all symbols have settings.
 	if err := bs.symbols.Await(ctx, func() error { _, err := bs.symbols.All(); return err }); err != nil && before.Follow == nil {
 		return nil, err

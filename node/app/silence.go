@@ -8,8 +8,8 @@ import (
 
 	"hedgehog/cluster/gossip"
 	"hedgehog/node/api"
+	"hedgehog/node/app/problems"
 	"hedgehog/node/member"
-	"hedgehog/node/problems"
 )
 
 // briefSilence is how long a living node can fail to answer before that is worth an alert. A node that stops or starts does so

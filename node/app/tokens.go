@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/node/access"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 	"hedgehog/node/member"
 	"hedgehog/storage/auditlog"
 	"hedgehog/storage/replicated"

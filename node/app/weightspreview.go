@@ -9,10 +9,10 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/node/backtests"
-	"hedgehog/node/backtests/load"
+	"hedgehog/node/history/backtests"
+	"hedgehog/node/history/backtests/load"
 	"hedgehog/strategy/basket"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // PreviewWeights runs the backtest of a new basket with weights on stored candles, without keeping it.
@@ -61,7 +61,7 @@ func (rs *Research) weightsRequest(ctx context.Context, request *api.WeightsPrev
 	}
 	request.Symbols = nil // without signals, they are never bought
 	b := new(backtest.Weights)
-	var state *follow.State
+	var state *portfolio.State
 	if b.Change, err = request.Resolve(names); err == nil {
 		state, err = state.With(b.Change)
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"hedgehog/node/api"
-	"hedgehog/node/problems"
+	"hedgehog/node/app/problems"
 	"hedgehog/strategy"
 )
 

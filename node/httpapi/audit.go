@@ -4,8 +4,8 @@ import (
 	"context"
 	"net/http"
 
-	"hedgehog/node/access"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 	"hedgehog/node/app"
 	"hedgehog/storage/auditlog"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"hedgehog/node/access"
+	"hedgehog/node/api/access"
 	"hedgehog/node/member"
 )
 

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/node/access"
+	"hedgehog/node/api/access"
 	"hedgehog/node/member"
 	"hedgehog/storage/atomicfile"
 	"hedgehog/storage/replicated"

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"sync"
 
-	"hedgehog/node/access"
+	"hedgehog/node/api/access"
 )
 
 const (

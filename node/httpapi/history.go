@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
-	"hedgehog/node/access"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 )
 
 // historyEndpoints returns the addresses for the history of this node.

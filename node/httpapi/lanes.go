@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"hedgehog/node/access"
+	"hedgehog/node/api/access"
 	"hedgehog/storage/sqlite"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"hedgehog/node/access"
+	"hedgehog/node/api/access"
 	"hedgehog/storage/sqlite"
 )
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"net/http"
 
-	"hedgehog/node/access"
-	"hedgehog/node/live"
+	"hedgehog/node/api/access"
+	"hedgehog/node/app/live"
 )
 
 // getLive sends what happens in the cluster over a websocket until the client leaves.

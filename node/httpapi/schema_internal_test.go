@@ -14,7 +14,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/storage/auditlog"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/script"
 	"hedgehog/strategy/script/output"
 )
@@ -59,7 +59,7 @@ var names = map[reflect.Type]string{
 	reflect.TypeFor[exchange.Source]():   "Source",
 	reflect.TypeFor[strategy.Settings](): "Book",
 	reflect.TypeFor[strategy.Order]():    "PositionOrder",
-	reflect.TypeFor[follow.Record]():     "SignalRecord",
+	reflect.TypeFor[portfolio.Record]():  "SignalRecord",
 
 	reflect.TypeFor[auditlog.Change](): "AuditChange",
 	reflect.TypeFor[auditlog.Field]():  "AuditField",

@@ -1,6 +1,6 @@
 package httpapi
 
-import "hedgehog/node/access"
+import "hedgehog/node/api/access"
 
 // searchEndpoints returns the addresses for searches on this node.
 func (srv *Server) searchEndpoints() []endpoint {

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/time/rate"
 
 	"hedgehog/cluster/connlimit"
-	"hedgehog/node/access"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 )
 
 const (

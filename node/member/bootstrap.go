@@ -9,7 +9,7 @@ import (
 
 	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/gossip"
-	"hedgehog/node/release"
+	"hedgehog/node/process/release"
 	"hedgehog/strategy"
 )
 

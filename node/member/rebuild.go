@@ -12,7 +12,7 @@ import (
 	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
-	"hedgehog/node/backup"
+	"hedgehog/node/member/backup"
 	"hedgehog/storage/replicated"
 )
 

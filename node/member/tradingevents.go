@@ -8,7 +8,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/manual"
+	"hedgehog/strategy/builtin/manual"
 )
 
 // tradingHistory keeps the latest halts, and changes of the books' status. Its zero value is empty.

@@ -10,7 +10,7 @@ import (
 	"hedgehog/data/bus"
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
-	"hedgehog/node/copies"
+	"hedgehog/node/history/copies"
 	"hedgehog/storage/replicated"
 )
 

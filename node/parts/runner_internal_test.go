@@ -6,7 +6,7 @@ import (
 
 	"hedgehog/data/bus"
 	"hedgehog/node/member"
-	"hedgehog/node/symbols"
+	"hedgehog/node/trading/symbols"
 )
 
 // newRunner returns a Runner with only a member and a bus.

@@ -3,7 +3,7 @@ package parts
 import (
 	"hedgehog/cluster"
 	"hedgehog/node/api"
-	"hedgehog/node/metrics"
+	"hedgehog/node/process/metrics"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )

@@ -7,7 +7,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/node/metrics"
+	"hedgehog/node/process/metrics"
 	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"hedgehog/cluster"
-	"hedgehog/node/metrics"
+	"hedgehog/node/process/metrics"
 )
 
 func TestTakeoverBy(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"hedgehog/data/collector"
 	"hedgehog/data/streamer"
 	"hedgehog/exchange"
-	"hedgehog/node/copies"
+	"hedgehog/node/history/copies"
 )
 
 // aggregatorQueue is the number of trades that may wait for an aggregator. It is small to save

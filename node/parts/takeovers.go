@@ -7,7 +7,7 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/node/metrics"
+	"hedgehog/node/process/metrics"
 )
 
 // takeovers knows how symbols came to this node from others. Its zero value is empty.

@@ -6,7 +6,7 @@ import (
 
 	"hedgehog/cluster"
 	"hedgehog/node/api"
-	"hedgehog/node/metrics"
+	"hedgehog/node/process/metrics"
 )
 
 func TestPauseLastsUntilTheLeaseAndTheStreamAreThere(t *testing.T) {

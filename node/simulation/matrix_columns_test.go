@@ -132,7 +132,7 @@ func (r *matrixRun) replaceScripts(source func(*cell) string) {
 	var changes errgroup.Group
 	changes.SetLimit(2) // more would wait for their forecasts
 	for _, c := range r.cells {
-		if !c.portfolio {
+		if !c.weighted {
 			body := fields{"book": c.book, "trading": fields{"strategy": r.addScript(source(c) + c.exits)}}
 			changes.Go(func() error { return r.repeat(http.MethodPatch, "/symbols/"+c.symbol, body, nil) })
 		}

@@ -30,7 +30,7 @@ var matrixMutants = mutanttest.Mutants{
 	"matrix: halt --sell":   never("strategy/trader/exitrules.go", `case e.orderedExit() != ""`),
 	"matrix: script trail":  never("strategy/series/rules.go", `r.signed(r.value(r.Trail, now)) > r.trailed`),
 	"matrix: script exit":   never("strategy/series/rules.go", `r.values.holds(r.Exit, now)`),
-	"matrix: flat signal":   never("strategy/follow/strategy.go", `f.symbol.Sellable(p.Held.Add(in.Remainder), in.Price)`),
+	"matrix: flat signal":   never("strategy/portfolio/strategy.go", `f.symbol.Sellable(p.Held.Add(in.Remainder), in.Price)`),
 	"matrix: halt": {{"storage/replicated/halt.go", `if h.Level == strategy.NotHalted {`, `if MUTANT {
 		return Result{}, nil
 	}

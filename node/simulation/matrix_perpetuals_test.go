@@ -78,7 +78,7 @@ func liquidated(f *facts) bool { return f.price <= 81 }
 // asPerpetual adapts a spot row.
 func (p protection) asPerpetual(d direction) protection {
 	settings := fields{"leverage": leverage, "budget": "200.5"}
-	if maps.Copy(settings, p.settings); p.portfolio {
+	if maps.Copy(settings, p.settings); p.weighted {
 		settings["budget"] = "100.25"
 	}
 	p.direction, p.settings = d, settings

@@ -14,7 +14,7 @@ type protection struct {
 	script      string // buys the coins; holdScript by default
 	replacement string // the script's next version; the same rules by default
 	exits       string // the last line of all its versions
-	portfolio   bool   // a portfolio buys the coins instead
+	weighted    bool   // a portfolio buys the coins instead
 	settings    fields // of the book
 	limits      fields // of the cluster
 	assetLimits fields // of the quote asset
@@ -109,8 +109,8 @@ var protections = []protection{
 	{name: "script exit of several lots", script: lotsScript, replacement: exitScript, settings: wideStop, prices: pricePath{atClose: 97}, due: closedBelow},
 	{name: "partial sale and purchase", script: swingScript, settings: fields{"stop_loss": "0.05"}, prices: pricePath{trigger: 101}, due: belowStop, rests: true,
 		later: func(c *cell) { c.move(110); c.awaitHolding(3.5) }},
-	{name: "portfolio stop", portfolio: true, later: tightenStop, prices: drop, due: belowStop, rests: true},
-	{name: "flat signal", portfolio: true, settings: wideStop, command: (*cell).signalFlat, due: commanded},
+	{name: "portfolio stop", weighted: true, later: tightenStop, prices: drop, due: belowStop, rests: true},
+	{name: "flat signal", weighted: true, settings: wideStop, command: (*cell).signalFlat, due: commanded},
 
 	{name: "budget", quote: "USDC", assetLimits: fields{"budget": "510"}, elsewhere: true, refusal: "budget: ",
 		forbids: func(f *facts, o buyOrder) bool { return f.committed()+o.value > 510 }},

@@ -38,7 +38,7 @@ const probeEvery = 3 * time.Second
 // start starts the book that buys the coins.
 func (c *cell) start() {
 	settings := fields{"budget": "500"}
-	if !c.portfolio {
+	if !c.weighted {
 		settings["budget"] = "1000"
 	}
 	maps.Copy(settings, c.settings)
@@ -46,7 +46,7 @@ func (c *cell) start() {
 		c.run.insist(http.MethodPost, c.probePath()+"/start", fields{"weights": fields{c.buys: "0"}, "quote": cmp.Or(c.quote, "USDT"),
 			"trading": fields{"budget": fmt.Sprint(probe.value), "leverage": leverage}}, nil)
 	}
-	if c.portfolio {
+	if c.weighted {
 		c.run.insist(http.MethodPost, "/baskets/"+c.book+"/start", fields{"weights": fields{c.symbol: fmt.Sprint(c.direction.sign())}, "trading": settings}, nil)
 		return
 	}
@@ -56,7 +56,7 @@ func (c *cell) start() {
 
 // change changes the book's settings.
 func (c *cell) change(settings fields) {
-	if c.portfolio {
+	if c.weighted {
 		c.run.insist(http.MethodPost, "/baskets/"+c.book+"/start", fields{"trading": settings}, nil)
 	} else {
 		c.run.insist(http.MethodPatch, "/symbols/"+c.symbol, fields{"book": c.book, "trading": settings}, nil)

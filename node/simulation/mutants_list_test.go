@@ -177,7 +177,7 @@ var mutants = mutanttest.Mutants{
 	// Stored orders.
 	"orders of the former owner not stored": {{"node/parts/orders.go",
 		`if v.completeIn.Load() != epoch {`,
-		`if v.completeIn.Load() != epoch && !MUTANT {`}, {"node/copies/compare.go", // or the other nodes supply them
+		`if v.completeIn.Load() != epoch && !MUTANT {`}, {"node/history/copies/compare.go", // or the other nodes supply them
 		`if mine.Hash == theirs.Hash || harmless {`,
 		`if mine.Hash == theirs.Hash || harmless || MUTANT {`}},
 	"first answer about past orders believed": {{"node/parts/orders.go",
@@ -228,7 +228,7 @@ var mutants = mutanttest.Mutants{
 		sync = func(context.Context) error { return nil }
 	}
 	if err := sync(ctx); err != nil {`},
-		{"node/copies/refetch.go", // which would repair the loss
+		{"node/history/copies/refetch.go", // which would repair the loss
 			`retry := readerRetry`,
 			`if MUTANT {
 		return nil

@@ -49,7 +49,7 @@ func actionKinds() []actionKind {
 	usesCandles := func(_ *history, s *ownStrategy) bool {
 		return s.hasScript() || s.base == "trend" || s.base == "reversion"
 	}
-	configured := ofKinds(builtIn, scripted, portfolio, rotating)
+	configured := ofKinds(builtIn, scripted, weighted, rotating)
 	return []actionKind{
 		{weight: 3, fits: configured, draw: drawStart, routes: settingsRoutes, starts: true},
 		{weight: 8, fits: ofKinds(manualOrders), draw: drawPurchase, routes: []string{"POST /orders", "PATCH /symbols/{symbol}"}, starts: true},
@@ -59,7 +59,7 @@ func actionKinds() []actionKind {
 		{weight: 3, fits: anyone, draw: drawStop, routes: slices.Concat(symbols, stopRoutes)},
 		{weight: 8, fits: ofKinds(manualOrders), draw: drawSale, routes: []string{"POST /orders"}},
 		{weight: 2, fits: anyone, draw: drawClose, routes: []string{"POST /positions/close", "POST /orders/cancel", "POST /reconcile"}},
-		{weight: 14, fits: ofKinds(portfolio), draw: drawSignal, routes: []string{"POST /baskets/{name}/signals", "POST /baskets/{name}/secret"}},
+		{weight: 14, fits: ofKinds(weighted), draw: drawSignal, routes: []string{"POST /baskets/{name}/signals", "POST /baskets/{name}/secret"}},
 		{weight: 2, fits: anyone, draw: drawHalt, routes: []string{"POST /halt", "POST /halt/unclaimed"}},
 		{weight: 4, fits: anyone, draw: drawLimits, routes: []string{"PUT /limits"}},
 		{weight: 2, fits: withAccount, draw: drawAtExchange, routes: []string{"POST /positions/close"}},
@@ -226,9 +226,9 @@ func (d *dice) weight(s *ownStrategy) float64 {
 
 func drawStart(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	budget, pause := pick(d, 1000.0, 1000, 2000), pick(d, "0s", "0s", "1h")
-	drift := s.kind == portfolio && !d.history.perpetuals() && d.oneIn(3)
+	drift := s.kind == weighted && !d.history.perpetuals() && d.oneIn(3)
 	c := change{starts: true, budget: budget, reinvest: d.reinvest(s), trading: fields{"pause": pause}, basket: fields{}}
-	lossPauses := s.kind != portfolio && d.money.IntN(8) == 0
+	lossPauses := s.kind != weighted && d.money.IntN(8) == 0
 	if c.trading["max_losses"] = "0"; lossPauses {
 		c.trading["max_losses"] = "1"
 	}
@@ -244,7 +244,7 @@ func drawStart(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	switch {
 	case s.hasScript():
 		c.script = new(d.script())
-	case s.kind == portfolio:
+	case s.kind == weighted:
 		c.basket["drift"] = map[bool]string{false: "0", true: "0.05"}[drift]
 		for range s.symbols {
 			c.weights = append(c.weights, d.weight(s))
@@ -270,7 +270,7 @@ func drawExits(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 
 func drawOtherSettings(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	budget := pick(d, 500.0, 1000, 2000)
-	c := change{budget: budget, reinvest: d.reinvest(s), trading: fields{}, viaStart: s.kind == portfolio}
+	c := change{budget: budget, reinvest: d.reinvest(s), trading: fields{}, viaStart: s.kind == weighted}
 	if c.reinvest != nil && d.money.IntN(3) > 0 {
 		c.budget = 0
 	}
@@ -334,7 +334,7 @@ func (r *ownerRun) stopBasket(s *ownStrategy, how string) {
 	default:
 		r.command(books, func(i *intent) { i.status = min(i.status, finishing) }, http.MethodPost, path+"/stop", nil, nil)
 	}
-	if how == "remove" && r.command(books, (*intent).remove, http.MethodDelete, path, nil, nil) && s.kind == portfolio {
+	if how == "remove" && r.command(books, (*intent).remove, http.MethodDelete, path, nil, nil) && s.kind == weighted {
 		r.judge.observe(func() {
 			for _, b := range books {
 				b.cash = 0 // a new portfolio of that name begins with its budget

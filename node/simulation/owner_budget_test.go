@@ -16,7 +16,7 @@ type realizedProfit struct {
 
 // reinvest draws whether a command turns reinvesting on or off. Portfolios have no such setting.
 func (d *dice) reinvest(s *ownStrategy) *bool {
-	if s.kind == portfolio {
+	if s.kind == weighted {
 		return nil
 	}
 	return []*bool{nil, nil, new(true), new(true), new(false)}[d.money.IntN(5)]

@@ -34,8 +34,8 @@ func controlKinds() []actionKind {
 		{weight: 6, fits: anyone, draw: drawOwnPrices, routes: []string{"POST /positions/exits"}},
 		{weight: 4, fits: ofKinds(manualOrders), draw: drawPricedPurchase, routes: []string{"POST /orders"}},
 		{weight: 3, fits: ofKinds(manualOrders), draw: drawPartBesideOffers, routes: []string{"POST /orders", "POST /positions/close"}},
-		{weight: 6, fits: ofKinds(portfolio), draw: drawPartSignal, routes: signals},
-		{weight: 8, fits: ofKinds(portfolio), draw: drawPricedSignal, routes: signals},
+		{weight: 6, fits: ofKinds(weighted), draw: drawPartSignal, routes: signals},
+		{weight: 8, fits: ofKinds(weighted), draw: drawPricedSignal, routes: signals},
 	}
 }
 

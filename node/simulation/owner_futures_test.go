@@ -23,9 +23,9 @@ const lessIsLess checkertest.Rule = "less-is-less"
 func futuresKinds() []actionKind {
 	signals := []string{"POST /baskets/{name}/signals", "POST /baskets/{name}/secret"}
 	return []actionKind{
-		{weight: 6, fits: ofKinds(portfolio), draw: drawLess, routes: slices.Concat(settingsRoutes, signals)},
+		{weight: 6, fits: ofKinds(weighted), draw: drawLess, routes: slices.Concat(settingsRoutes, signals)},
 		{weight: 2, fits: anyone, draw: drawLess, routes: slices.Concat(settingsRoutes, signals)},
-		{weight: 3, fits: ofKinds(portfolio), draw: drawExitMessage, routes: signals},
+		{weight: 3, fits: ofKinds(weighted), draw: drawExitMessage, routes: signals},
 		{weight: 3, fits: anyone, draw: drawMark},
 		{weight: 2, fits: anyone, draw: drawHeldStops},
 		{weight: 2, fits: anyone, draw: drawDeleveraging},
@@ -57,11 +57,11 @@ func drawLess(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 			case setting == "leverage":
 				lower := max(1, int(float64(i.leverage)*part))
 				r.apply(s, change{trading: fields{"leverage": lower}, mean: func(i *intent) { i.leverage = lower }})
-			case setting == "weight" && s.kind == portfolio:
+			case setting == "weight" && s.kind == weighted:
 				weight := math.Round(i.weight*part*1000) / 1000
 				r.signal(s, "/baskets/"+s.name+"/signals", fields{"weight": weight}, func(i *intent) { i.weight = weight })
 			default:
-				r.apply(s, change{budget: math.Round(i.budget * part), viaStart: s.kind == portfolio})
+				r.apply(s, change{budget: math.Round(i.budget * part), viaStart: s.kind == weighted})
 			}
 		}
 	}
@@ -192,7 +192,7 @@ type ceiling struct {
 
 // stake returns the margin that a book is meant to use. It is negative for a portfolio's short position.
 func (b *ownBook) stake(i *intent) float64 {
-	if b.strategy.kind == portfolio {
+	if b.strategy.kind == weighted {
 		return i.weight * (1 - i.sold) * i.budget
 	}
 	return i.budget

@@ -51,7 +51,7 @@ const (
 	builtIn strategyKind = iota
 	scripted
 	manualOrders
-	portfolio
+	weighted
 	rotating // a basket that trades the most active symbols
 )
 
@@ -64,7 +64,7 @@ type ownStrategy struct {
 	given   bool   // a rotating basket is given its symbols
 }
 
-func (s *ownStrategy) isBasket() bool { return s.kind == portfolio || s.kind == rotating }
+func (s *ownStrategy) isBasket() bool { return s.kind == weighted || s.kind == rotating }
 func (s *ownStrategy) hasScript() bool {
 	return s.kind == scripted || s.kind == rotating && s.base == ""
 }
@@ -208,10 +208,10 @@ func (d *dice) kind(kinds []actionKind, s *ownStrategy, wanted func(*actionKind)
 // strategy returns another strategy, or nil if it cannot trade beside the earlier one.
 func (d *dice) strategy() *ownStrategy {
 	h := d.history
-	s := &ownStrategy{kind: pick(d, builtIn, builtIn, scripted, scripted, scripted, manualOrders, manualOrders, portfolio, portfolio, portfolio, rotating), symbols: []int{pick(d, 0, 0, 1)}}
+	s := &ownStrategy{kind: pick(d, builtIn, builtIn, scripted, scripted, scripted, manualOrders, manualOrders, weighted, weighted, weighted, rotating), symbols: []int{pick(d, 0, 0, 1)}}
 	bases := slices.Sorted(maps.Keys(builtInParams))
 	if h.perpetuals() { // each has only one book
-		s.kind, s.symbols, bases = pick(d, builtIn, scripted, portfolio, portfolio, portfolio), []int{len(h.strategies)}, []string{"trend", "reversion"}
+		s.kind, s.symbols, bases = pick(d, builtIn, scripted, weighted, weighted, weighted), []int{len(h.strategies)}, []string{"trend", "reversion"}
 	}
 	if *moving && len(h.strategies) == 0 {
 		s.kind = scripted
@@ -224,7 +224,7 @@ func (d *dice) strategy() *ownStrategy {
 		s.name = "mine"
 	case manualOrders:
 		s.name = "manual"
-	case portfolio:
+	case weighted:
 		if s.name = "mix"; !h.perpetuals() && d.oneIn(2) {
 			s.symbols = []int{0, 1}
 		}

@@ -496,14 +496,14 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 	}
 	b.soldOut = append(b.soldOut, id.Number)
 	delete(b.lots, id.Lot)
-	if b.emptied, l.position = l, id.Number; byExit || b.strategy.kind != portfolio {
+	if b.emptied, l.position = l, id.Number; byExit || b.strategy.kind != weighted {
 		b.ceiling = nil
 	}
 	switch all := b.inForce(j.now); {
 	case b.market.untracked:
-	case !byExit && l.perpetual && b.strategy.kind == portfolio:
+	case !byExit && l.perpetual && b.strategy.kind == weighted:
 		b.previous, b.reopens = l, true
-	case byExit && b.strategy.kind == portfolio: // a signal that has come after the exit began counts
+	case byExit && b.strategy.kind == weighted: // a signal that has come after the exit began counts
 		b.change(func(i *intent) { i.weight = 0 }, l.mayExit && b.weighted < l.mayExitAt && b.changed != forever, j.known())
 	case byExit && !l.closed && b.strategy.kind != manualOrders &&
 		everyIntent(all, func(i *intent) bool { return i.pauses && !i.sellsAll() }):

@@ -68,7 +68,7 @@ func (j *judge) rebalance(books []*ownBook) {
 	j.observe(func() {
 		for _, b := range books {
 			b.weighted, b.rebalancing = j.known(), j.known()+actBound
-			if l := b.lots[0]; l != nil && b.strategy.kind == portfolio {
+			if l := b.lots[0]; l != nil && b.strategy.kind == weighted {
 				l.parts.keep = 0 // the new target replaces a part that is still due
 			}
 		}
@@ -271,7 +271,7 @@ func (j *judge) restore(halted bool) {
 			for number := range b.closed {
 				b.closed[number] = false
 			}
-			if b.strategy.kind == portfolio { // its latest exits and signals are lost
+			if b.strategy.kind == weighted { // its latest exits and signals are lost
 				b.change(func(i *intent) { i.weight = 0.5 }, false, 0)
 			}
 			if halted {

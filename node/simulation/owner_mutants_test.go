@@ -23,7 +23,7 @@ var ownerMutants = mutanttest.Mutants{
 
 	"owner: pause outlasts a slow period": {{"node/health.go", `p.books.Reachable()`, "if !MUTANT {\n\t\t\tp.books.Reachable()\n\t\t}"}},
 
-	"owner: looser stop has no warning": never("node/effects/report.go", `!slices.Contains(c.Concerns, concern)`),
+	"owner: looser stop has no warning": never("node/app/effects/report.go", `!slices.Contains(c.Concerns, concern)`),
 	"owner: former stop order counts":   {{"strategy/protection.go", `!p.Better(stop, p.loosestStopOrder())`, `(MUTANT || !p.Better(stop, p.loosestStopOrder()))`}},
 
 	"owner: limit order does not return": never("strategy/trader/planner_owed.go", `o.Owed() && !p.awaitsAnswer()`),
@@ -34,15 +34,15 @@ var ownerMutants = mutanttest.Mutants{
 
 	"owner: coins sold elsewhere are bought again": never("strategy/trader/ledger_shortage.go", `if l.settings.Reason == ""`),
 	"owner: restore does not halt":                 never("node/restore.go", `if err == nil && c.Halt`),
-	"owner: restore raises an alarm":               never("node/problems/restore.go", `return r.waitedAt(f.Since)`),
+	"owner: restore raises an alarm":               never("node/app/problems/restore.go", `return r.waitedAt(f.Since)`),
 
-	"owner: alerts have no subject": {{"node/problems/problems.go", `func sortIssues(issues []api.Issue) []api.Issue {`, `func sortIssues(issues []api.Issue) []api.Issue {
+	"owner: alerts have no subject": {{"node/app/problems/problems.go", `func sortIssues(issues []api.Issue) []api.Issue {`, `func sortIssues(issues []api.Issue) []api.Issue {
 	for i := range issues {
 		if MUTANT {
 			issues[i].Subject = ""
 		}
 	}`}},
-	"owner: switched-off script only warns":   never("node/problems/positions.go", `p.Held.Sign() > 0 && reason != ""`),
+	"owner: switched-off script only warns":   never("node/app/problems/positions.go", `p.Held.Sign() > 0 && reason != ""`),
 	"owner: unreadable signal has no alert":   {{"node/app/secrets.go", `reason error) {`, "reason error) {\n\tif MUTANT {\n\t\treturn\n\t}"}},
 	"owner: sale of all is quiet about coins": never("node/app/manual.go", `quantity.Sign() > 0 && p.Exit == ""`),
 }
@@ -53,25 +53,25 @@ var controlMutants = mutanttest.Mutants{
 		"case MUTANT && p.Reduced():\n\t\tkeep = keep.Mul(decimal.New(5, -1))\n\tcase keep.Equal(p.Part.Keep), !keep.LessThan(p.Held):"}},
 	"control: part is not sold":             {{"strategy/trader/planner_part.go", `case !pl.sellable(due):`, `case MUTANT || !pl.sellable(due):`}},
 	"control: reduced position buys":        {{"strategy/trader/planner.go", `return !p.Reduced() &&`, `return (MUTANT || !p.Reduced()) &&`}},
-	"control: portfolio buys its part back": {{"strategy/follow/part.go", `if m.Sold.IsZero() {`, `if MUTANT || m.Sold.IsZero() {`}},
+	"control: portfolio buys its part back": {{"strategy/portfolio/part.go", `if m.Sold.IsZero() {`, `if MUTANT || m.Sold.IsZero() {`}},
 	"control: own stop is not lowered":      {{"strategy/trader/planner_exits.go", `if stop != nil {`, `if stop != nil && !(MUTANT && p.Better(p.Stop, *stop)) {`}},
 }
 
 // forecastMutants are the bugs that -owner -patient must find.
 var forecastMutants = mutanttest.Mutants{
-	"forecast: replaced orders are not named": never("node/effects/report.go", `from != to`),
-	"forecast: raised limit allows nothing":   never("node/effects/run.go", `c.Limits != nil`),
-	"forecast: orders in flight are effects":  {{"node/effects/book.go", `t = b.rehearsal.Traded()`, "if t = b.rehearsal.Traded(); MUTANT {\n\treturn t\n}"}},
-	"forecast: purchases count twice": {{"node/effects/report.go", `	if traded.Closed.Sign() > 0 {`, `	if MUTANT {
+	"forecast: replaced orders are not named": never("node/app/effects/report.go", `from != to`),
+	"forecast: raised limit allows nothing":   never("node/app/effects/run.go", `c.Limits != nil`),
+	"forecast: orders in flight are effects":  {{"node/app/effects/book.go", `t = b.rehearsal.Traded()`, "if t = b.rehearsal.Traded(); MUTANT {\n\treturn t\n}"}},
+	"forecast: purchases count twice": {{"node/app/effects/report.go", `	if traded.Closed.Sign() > 0 {`, `	if MUTANT {
 		c.Buys = c.Buys.Add(c.Buys)
 	}
 	if traded.Closed.Sign() > 0 {`}},
 
-	"forecast: sale is no warning":         {{"node/effects/report.go", `if concern != plain &&`, `if !(MUTANT && concern == api.Sells) && concern != plain &&`}},
-	"forecast: larger perpetual is a sale": never("node/effects/report.go", `perpetual && !was.IsZero()`),
-	"forecast: restart is no warning": slices.Concat(never("node/effects/report.go", `stopped && is.Status == strategy.On`),
-		never("node/effects/report.go", `!b.before.On()`)),
+	"forecast: sale is no warning":         {{"node/app/effects/report.go", `if concern != plain &&`, `if !(MUTANT && concern == api.Sells) && concern != plain &&`}},
+	"forecast: larger perpetual is a sale": never("node/app/effects/report.go", `perpetual && !was.IsZero()`),
+	"forecast: restart is no warning": slices.Concat(never("node/app/effects/report.go", `stopped && is.Status == strategy.On`),
+		never("node/app/effects/report.go", `!b.before.On()`)),
 
-	"forecast: dry run commits":        never("node/effects/forecaster.go", `if r.dryRun`),
-	"forecast: dry run has no effects": {{"node/effects/forecaster.go", `failure == nil && fork != nil`, `failure == nil && fork != nil && !(MUTANT && dryRun)`}},
+	"forecast: dry run commits":        never("node/app/effects/forecaster.go", `if r.dryRun`),
+	"forecast: dry run has no effects": {{"node/app/effects/forecaster.go", `failure == nil && fork != nil`, `failure == nil && fork != nil && !(MUTANT && dryRun)`}},
 }

@@ -69,7 +69,7 @@ func (j *judge) checkRefused(b *ownBook, err error, what string) {
 // if the part or the rest would be too small to judge.
 func (j *judge) askPart(b *ownBook, number int, seen, share float64) (answered func(accepted, repeated bool)) {
 	// A portfolio that is still trading takes the share of another quantity than the owner sees.
-	exact := b.strategy.kind != portfolio || j.isCalm(b)
+	exact := b.strategy.kind != weighted || j.isCalm(b)
 	j.observe(func() {
 		l := b.lots[number]
 		if l == nil {
@@ -108,7 +108,7 @@ func (j *judge) askPart(b *ownBook, number int, seen, share float64) (answered f
 
 // forbidPurchases takes an accepted part. It ends a position's purchases, or lowers a portfolio's target.
 func (j *judge) forbidPurchases(b *ownBook, l *lot, share float64) {
-	if b.strategy.kind != portfolio {
+	if b.strategy.kind != weighted {
 		l.parts.final = cmp.Or(l.parts.final, j.known())
 		return
 	}
@@ -152,7 +152,7 @@ func (j *judge) sellPart(b *ownBook, l *lot, quantity float64) bool {
 
 func (j *judge) countPart(b *ownBook) {
 	j.count(soldPart)
-	if b.strategy.kind == portfolio {
+	if b.strategy.kind == weighted {
 		j.count(portfolioPart)
 	}
 	if everyIntent(b.settled, func(i *intent) bool { return i.status == stopped }) {

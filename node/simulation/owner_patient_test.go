@@ -39,11 +39,11 @@ var (
 
 // patientKinds are the actions of a patient owner. Those with routes are commands that have a forecast.
 func patientKinds() []actionKind {
-	configured, signals := ofKinds(builtIn, scripted, portfolio, rotating), []string{"POST /baskets/{name}/signals"}
+	configured, signals := ofKinds(builtIn, scripted, weighted, rotating), []string{"POST /baskets/{name}/signals"}
 	withScript := func(_ *history, s *ownStrategy) bool { return s.hasScript() }
 	onSpot := func(h *history, _ *ownStrategy) bool { return !h.perpetuals() }
 	perpetual := func(h *history, _ *ownStrategy) bool { return h.perpetuals() }
-	spotPortfolio := func(h *history, s *ownStrategy) bool { return s.kind == portfolio && !h.perpetuals() }
+	spotPortfolio := func(h *history, s *ownStrategy) bool { return s.kind == weighted && !h.perpetuals() }
 	stops := append([]string{"PATCH /symbols/{symbol}"}, stopRoutes...)
 	return []actionKind{
 		{weight: 5, fits: configured, draw: drawStart, routes: settingsRoutes},
@@ -51,12 +51,12 @@ func patientKinds() []actionKind {
 		{weight: 4, fits: anyone, draw: drawLevel, routes: settingsRoutes},
 		{weight: 4, fits: configured, draw: drawOtherSettings, routes: settingsRoutes},
 		{weight: 7, fits: withScript, draw: drawVersion, routes: settingsRoutes},
-		{weight: 4, fits: ofKinds(portfolio), draw: drawWeights, routes: settingsRoutes},
+		{weight: 4, fits: ofKinds(weighted), draw: drawWeights, routes: settingsRoutes},
 		{weight: 3, fits: spotPortfolio, draw: drawDrift, routes: settingsRoutes},
 		{weight: 4, fits: perpetual, draw: drawLeverage, routes: settingsRoutes},
-		{weight: 6, fits: ofKinds(portfolio), draw: drawOneSignal, routes: signals},
+		{weight: 6, fits: ofKinds(weighted), draw: drawOneSignal, routes: signals},
 		{weight: 3, fits: anyone, draw: drawStop, routes: stops},
-		{weight: 3, fits: ofKinds(portfolio, rotating), draw: drawChangeAfterStop, routes: slices.Concat(stops, settingsRoutes)},
+		{weight: 3, fits: ofKinds(weighted, rotating), draw: drawChangeAfterStop, routes: slices.Concat(stops, settingsRoutes)},
 		{weight: 3, fits: anyone, draw: drawBudgetLimits, routes: []string{"PUT /limits"}},
 		{weight: 1, fits: anyone, draw: drawLimits, routes: []string{"PUT /limits"}},
 		{weight: 2, fits: anyone, draw: drawPause, routes: append([]string{"POST /halt"}, settingsRoutes...)},

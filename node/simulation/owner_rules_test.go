@@ -13,7 +13,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/checkertest"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // The seven rules. None of them names a command.
@@ -116,7 +116,7 @@ func (j *judge) checkSale(b *ownBook, number int, all []intent) {
 		j.violate(figuresTrue, "the sale of lot %d of %s is reported as solved, and it holds %.3f", number, b, l.held)
 	}
 	since, why := time.Duration(l.due), l.dueFor
-	if l.flat.track(j.now, b.strategy.kind == portfolio && everyIntent(all, func(i *intent) bool { return i.weight == 0 && i.status != stopped })); since == 0 {
+	if l.flat.track(j.now, b.strategy.kind == weighted && everyIntent(all, func(i *intent) bool { return i.weight == 0 && i.status != stopped })); since == 0 {
 		since, why = time.Duration(l.flat), "its weight is 0"
 	}
 	if l.broken.track(j.now, everyIntent(all, func(i *intent) bool { return i.script.isBroken() && i.status != stopped })); since == 0 {
@@ -253,7 +253,7 @@ func (j *judge) checkPurchase(b *ownBook, position *lot, filled bool) {
 	switch {
 	case !anyIntent(all, func(i *intent) bool { return i.status == running && i.halt == "" }):
 		forbidden = "it is stopped or halted"
-	case s.kind == portfolio && !anyIntent(all, func(i *intent) bool { return i.weight != 0 }):
+	case s.kind == weighted && !anyIntent(all, func(i *intent) bool { return i.weight != 0 }):
 		forbidden = "its weight is 0"
 	case position != nil && !b.market.untracked && position.parts.forbidPurchase(j.now):
 		forbidden = "the owner has sold a part of that position"
@@ -267,9 +267,9 @@ func (j *judge) checkPurchase(b *ownBook, position *lot, filled bool) {
 		forbidden = fmt.Sprint("a loss limit was reached: ", j.limits.reached)
 	case !anyIntent(all, func(i *intent) bool { return i.budgetLimit == 0 || within(total, i.budgetLimit) }):
 		forbidden = fmt.Sprintf("all books have then spent %.0f", total)
-	case s.kind == portfolio && !onPerpetuals() && !anyIntent(all, func(i *intent) bool { return within(spent, i.budget) }):
+	case s.kind == weighted && !onPerpetuals() && !anyIntent(all, func(i *intent) bool { return within(spent, i.budget) }):
 		forbidden = fmt.Sprintf("it has then spent %.0f more than it has got", spent)
-	case s.kind != portfolio && s.kind != manualOrders && !anyIntent(all, func(i *intent) bool { return within(own, j.allowed(s, i)) }):
+	case s.kind != weighted && s.kind != manualOrders && !anyIntent(all, func(i *intent) bool { return within(own, j.allowed(s, i)) }):
 		forbidden = fmt.Sprintf("it then holds coins for %.0f", own)
 	}
 	if forbidden != "" {
@@ -296,12 +296,12 @@ func (j *judge) checkReason(b *ownBook, l *lot, leg int, e *sim.JournalEntry) {
 		if !l.mayExit { // the book closes the rest
 			l.mayExit, l.mayExitAt = true, j.now
 		}
-	case leg == strategy.PartLeg, leg == follow.PartLeg && s.kind == portfolio:
+	case leg == strategy.PartLeg, leg == portfolio.PartLeg && s.kind == weighted:
 		justified = j.sellPart(b, l, e.Quantity.InexactFloat64())
 	case leg > strategy.MaxLeg:
 		justified = l.mayExit
 		j.countOwnExit(l, e.Price.InexactFloat64())
-	case s.kind == portfolio:
+	case s.kind == weighted:
 		justified = j.now < max(b.rebalancing, j.disturbedUntil+outcomeWait) || anyIntent(b.inForce(j.now), func(i *intent) bool { return i.drifts || i.weight == 0 })
 	case s.hasScript() && leg == 1:
 		l.offerSold += e.Quantity.InexactFloat64()

@@ -223,7 +223,7 @@ func TestForecastHasThePurchaseThatAnotherBooksSaleAllows(t *testing.T) {
 	useProtocol(t, binanceSpot)
 	defer func(before bool) { *patient = before }(*patient)
 	*patient = true
-	mix := &ownStrategy{kind: portfolio, name: "mix", symbols: []int{0}}
+	mix := &ownStrategy{kind: weighted, name: "mix", symbols: []int{0}}
 	dca := &ownStrategy{kind: builtIn, name: "dca", base: "dca", symbols: []int{1}}
 	routes := slices.Concat(settingsRoutes, []string{"PUT /limits"})
 	h := history{strategies: []*ownStrategy{mix, dca}, actions: []action{{routes: routes, do: func(r *ownerRun) {

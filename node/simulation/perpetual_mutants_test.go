@@ -35,7 +35,7 @@ var futuresOwnerMutants = mutanttest.Mutants{
 		"if !MUTANT {\n\t\t\tpl.executor.cancel(&p.Orders[i])\n\t\t}"}},
 	"futures: passed stop is left to the exchange": never("strategy/trader/exitrules.go", `p.passed.overdue(e.now)`),
 	"futures: mark price is ignored":               never("strategy/trader/exitrules_passed.go", `return s.mark != 0`),
-	"futures: lower weight adds contracts":         never("strategy/follow/perpetual.go", `most.Sign() > 0 && quantity.GreaterThan(most)`),
+	"futures: lower weight adds contracts":         never("strategy/portfolio/perpetual.go", `most.Sign() > 0 && quantity.GreaterThan(most)`),
 	"futures: lower leverage loosens the stop": {{"strategy/perpetual.go", `p.MarginStop = p.Tighter(p.MarginStop, o.MarginStop)`,
 		"if !MUTANT || o.Leverage == p.Leverage {\n\t\tp.MarginStop = p.Tighter(p.MarginStop, o.MarginStop)\n\t}"}},
 	"futures: exit with a weight opens a position": {

@@ -9,7 +9,7 @@ var signalMutants = mutanttest.Mutants{
 `,
 		`	case repeated && !MUTANT:
 `}},
-	"signals: task is an amount, not a target": {{"strategy/follow/strategy.go",
+	"signals: task is an amount, not a target": {{"strategy/portfolio/strategy.go",
 		`		o.Spend = in.Cash.Sub(task.Cash)
 `,
 		`		o.Spend = in.Cash.Sub(task.Cash)
@@ -22,17 +22,17 @@ var signalMutants = mutanttest.Mutants{
 	"signals: progress without an order is not committed": {{"strategy/trader/ledger.go",
 		`l.state.Progress, l.changed = progress, true`,
 		`l.state.Progress, l.changed = progress, l.changed || !MUTANT`}},
-	"signals: purchases count on sales": {{"strategy/follow/advance.go",
+	"signals: purchases count on sales": {{"strategy/portfolio/advance.go",
 		`		if total.GreaterThan(cash) {`,
 		`		if total.GreaterThan(cash) && !MUTANT {`}},
-	"signals: exit leaves the weight": {{"strategy/follow/signal.go",
+	"signals: exit leaves the weight": {{"strategy/portfolio/signal.go",
 		`			s.exit(step.Symbol, step.Time, books)
 `,
 		`			if !MUTANT {
 				s.exit(step.Symbol, step.Time, books)
 			}
 `}},
-	"signals: earlier signal undoes an exit": {{"strategy/follow/signal.go",
+	"signals: earlier signal undoes an exit": {{"strategy/portfolio/signal.go",
 		`return r.Time < m.Time ||`,
 		`return r.Time < m.Time && !MUTANT ||`}},
 }

@@ -13,7 +13,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/trader"
 )
 
@@ -21,7 +21,7 @@ import (
 // a second, and nodes estimate the clock.
 const clockSlack = 2 * exchange.Second
 
-// signalLog is what the rules about signals need besides the exchange's journal. It takes nothing from follow.State.
+// signalLog is what the rules about signals need besides the exchange's journal. It takes nothing from portfolio.State.
 type signalLog struct {
 	answers []answeredSignal
 	// causes are the commands that may lead to one trade in each of their symbols, in the order of the log.
@@ -193,15 +193,15 @@ func amountsOf(fill *sim.JournalEntry) (quantity, cash decimal.Decimal) {
 }
 
 // checkFates checks that each signal that a node has answered is stored once, with a number and a final fate that stay.
-func (l *signalLog) checkFates(w *world, stored []follow.Record) {
+func (l *signalLog) checkFates(w *world, stored []portfolio.Record) {
 	w.checks("signal-ends")
 	for _, a := range l.answers {
-		switch i := slices.IndexFunc(stored, func(r follow.Record) bool { return r.ID == a.ID }); {
+		switch i := slices.IndexFunc(stored, func(r portfolio.Record) bool { return r.ID == a.ID }); {
 		case i < 0:
 			w.recorder.addViolation("signal-ends", "signal %d was answered, and is not stored", a.Number)
 		case stored[i].Number != a.Number:
 			w.recorder.addViolation("executed-once", "signal %s was number %d, and is now %d", a.ID, a.Number, stored[i].Number)
-		case a.Fate != follow.Accepted && a.Fate != stored[i].Fate || stored[i].Fate == follow.Accepted:
+		case a.Fate != portfolio.Accepted && a.Fate != stored[i].Fate || stored[i].Fate == portfolio.Accepted:
 			w.recorder.addViolation("signal-ends", "signal %d was %s, and is now %s", a.Number, a.Fate, stored[i].Fate)
 		}
 	}
@@ -292,8 +292,8 @@ func (l *signalLog) checkExits(w *world, orders []*modelOrder) {
 }
 
 // checkTraded checks that what the signals say they have traded adds up to the fills.
-func (l *signalLog) checkTraded(w *world, orders []*modelOrder, stored []follow.Record) {
-	if slices.ContainsFunc(stored, func(r follow.Record) bool { return r.Fate == follow.Accepted }) {
+func (l *signalLog) checkTraded(w *world, orders []*modelOrder, stored []portfolio.Record) {
+	if slices.ContainsFunc(stored, func(r portfolio.Record) bool { return r.Fate == portfolio.Accepted }) {
 		return
 	}
 	for _, symbol := range w.symbols {
@@ -342,7 +342,7 @@ func (w *world) checkShares(weights map[string]decimal.Decimal, sent time.Durati
 }
 
 // count returns how often the events have happened that the rules are about.
-func (l *signalLog) count(orders []*modelOrder, stored []follow.Record) map[string]int {
+func (l *signalLog) count(orders []*modelOrder, stored []portfolio.Record) map[string]int {
 	counts := make(map[string]int)
 	add := func(what string, happened bool) {
 		if happened {

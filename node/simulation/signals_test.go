@@ -10,7 +10,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // modelName is the name of the basket with weights that a run with -signals has.
@@ -29,7 +29,7 @@ func (w *world) hasDrift() bool { return w.seed%3 == 0 }
 // modelSettings returns the settings of its books. Their stop-losses are reached within seconds.
 func (w *world) modelSettings() strategy.Settings {
 	s := strategy.DefaultSettings(modelName)
-	s.Strategy, s.Status, s.Budget, s.Pause, s.StopLoss = follow.Name, strategy.On, modelBudget, 0, decimal.New(2, -3)
+	s.Strategy, s.Status, s.Budget, s.Pause, s.StopLoss = portfolio.Name, strategy.On, modelBudget, 0, decimal.New(2, -3)
 	if w.seed%5 == 0 {
 		s.TakeProfit, s.BuyTimeout = decimal.New(3, -3), strategy.Duration(3*time.Second)
 	}
@@ -119,17 +119,17 @@ func (w *world) sendSignal(by string, m *machine, s api.Signal) (a api.SignalAns
 }
 
 // storedSignals returns all signals of the basket, newest first.
-func (w *world) storedSignals() (all []follow.Record, err error) {
+func (w *world) storedSignals() (all []portfolio.Record, err error) {
 	return all, w.callAPI(context.Background(), w.machines[w.names[0]], http.MethodGet, "/baskets/"+modelName+"/signals?limit=1000", nil, &all)
 }
 
 // awaitFates waits until no signal is accepted any more, and reports whether that has happened in time.
 func (w *world) awaitFates() bool {
-	var open []follow.Record
+	var open []portfolio.Record
 	undone := false
 	for began := w.now(); w.now()-began < fateBound; time.Sleep(w.randomDuration("operator looks at the signals", 400*time.Millisecond, 600*time.Millisecond)) {
 		all, err := w.storedSignals()
-		if open = slices.DeleteFunc(all, func(r follow.Record) bool { return r.Fate != follow.Accepted }); err == nil && len(open) == 0 {
+		if open = slices.DeleteFunc(all, func(r portfolio.Record) bool { return r.Fate != portfolio.Accepted }); err == nil && len(open) == 0 {
 			return true
 		}
 		if w.now()-began > fillBound/3 && !undone { // a halt or a limit whose request timed out can take effect late
@@ -163,7 +163,7 @@ func (w *world) finishSignals() error {
 	if err != nil {
 		return err
 	}
-	if r := all[0]; r.Number == last.Number && r.Fate == follow.Done && r.Reason == "" {
+	if r := all[0]; r.Number == last.Number && r.Fate == portfolio.Done && r.Reason == "" {
 		w.checkShares(weights, sent)
 	}
 	late := api.Signal{Time: w.venue.now().UTC(), Weights: weights}

@@ -9,7 +9,7 @@ import (
 	"hedgehog/data/bus"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/node/metrics"
+	"hedgehog/node/process/metrics"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )

@@ -7,7 +7,7 @@ import (
 
 	"hedgehog/cluster/lease"
 	"hedgehog/exchange"
-	"hedgehog/node/metrics"
+	"hedgehog/node/process/metrics"
 )
 
 func TestOutcomeOf(t *testing.T) {

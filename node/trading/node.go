@@ -8,8 +8,8 @@ import (
 	"hedgehog/data/streamer"
 	"hedgehog/exchange"
 	"hedgehog/node/member"
-	"hedgehog/node/metrics"
-	"hedgehog/node/symbols"
+	"hedgehog/node/process/metrics"
+	"hedgehog/node/trading/symbols"
 	"hedgehog/storage"
 )
 

@@ -11,7 +11,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
-	"hedgehog/strategy/manual"
+	"hedgehog/strategy/builtin/manual"
 	"hedgehog/strategy/trader"
 )
 

@@ -13,7 +13,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/trading"
 	"hedgehog/strategy"
-	"hedgehog/strategy/dca"
+	"hedgehog/strategy/builtin/dca"
 	"hedgehog/strategy/trader"
 )
 

@@ -20,7 +20,7 @@ import (
 	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/naive"
+	"hedgehog/strategy/builtin/naive"
 	"hedgehog/strategy/trader"
 )
 

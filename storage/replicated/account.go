@@ -9,7 +9,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 const accountDocument = "account"
@@ -147,7 +147,7 @@ func resetTrading(ctx context.Context, tx sqlite.Tx) error {
 			return err
 		}
 	}
-	if _, err := followAll(ctx, tx, 0, (*follow.State).Reset); err != nil {
+	if _, err := followAll(ctx, tx, 0, (*portfolio.State).Reset); err != nil {
 		return err
 	}
 	return stopBaskets(ctx, tx)

@@ -11,7 +11,7 @@ import (
 	"hedgehog/storage/auditlog"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // This file has everything that the audit log reads of the state. It must read no secret, hash or script source.
@@ -85,7 +85,7 @@ func (c *BasketChange) observe(ctx context.Context, tx sqlite.Tx) (auditlog.Stat
 	return auditlog.State{{Name: c.Name}: all}, nil
 }
 
-func weightsOf(s *follow.State) map[string]decimal.Decimal {
+func weightsOf(s *portfolio.State) map[string]decimal.Decimal {
 	weights := make(map[string]decimal.Decimal)
 	for symbol, m := range s.Members {
 		weights[symbol] = m.Weight
@@ -100,7 +100,7 @@ func (c *SignalChange) observe(ctx context.Context, tx sqlite.Tx) (auditlog.Stat
 	if err != nil {
 		return nil, err
 	}
-	r, _, err := document[follow.Record](ctx, tx, signalDocuments(c.Basket)+c.ID)
+	r, _, err := document[portfolio.Record](ctx, tx, signalDocuments(c.Basket)+c.ID)
 	return auditlog.State{{Name: c.Basket}: map[string]any{"request_id": r.ID, "status": r.Fate, "weights": weightsOf(b.Follow)}}, err
 }
 

@@ -15,7 +15,7 @@ import (
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // maxBaskets is the maximum number of baskets.
@@ -46,7 +46,7 @@ type BasketChange struct {
 	// Trading changes Basket.Settings as described at strategy.Settings.Merge.
 	Trading json.RawMessage `json:"trading,omitempty"`
 	// Weights makes a new basket one with weights, or changes one that has them.
-	Weights *follow.Change `json:"weights,omitempty"`
+	Weights *portfolio.Change `json:"weights,omitempty"`
 }
 
 // Merge returns a basket as it is after the start, or an error that names the invalid values.
@@ -55,7 +55,7 @@ func (c *BasketChange) Merge(b Basket) (Basket, error) { return c.mergeIn(Comman
 func (c *BasketChange) mergeIn(version strategy.ClusterVersion, b Basket) (_ Basket, err error) {
 	before := b
 	if c.Weights != nil && b.Follow == nil {
-		b.Settings.Strategy, b.Settings.Pause = follow.Name, 0
+		b.Settings.Strategy, b.Settings.Pause = portfolio.Name, 0
 	}
 	put(&b.Quote, c.Quote)
 	put(&b.Top, c.Top)
@@ -290,7 +290,7 @@ func (b *Basket) stopNow(ctx context.Context, tx sqlite.Tx, now exchange.Micros,
 		}
 	}
 	if err = b.stop(ctx, tx, now); err == nil && sell && b.Follow != nil {
-		_, err = b.follow(ctx, tx, now, func(books follow.Books) { b.Follow.SellAll(strategy.ExitManual, now, books) })
+		_, err = b.follow(ctx, tx, now, func(books portfolio.Books) { b.Follow.SellAll(strategy.ExitManual, now, books) })
 	}
 	return err
 }

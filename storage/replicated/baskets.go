@@ -11,7 +11,7 @@ import (
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/risk"
 )
 
@@ -50,7 +50,7 @@ type Basket struct {
 	Earned   decimal.Decimal `json:"earned,omitzero"`
 	MaxShare decimal.Decimal `json:"max_share,omitzero"`
 	// Follow is set if the basket has weights. It then has no places.
-	Follow *follow.State `json:"follow,omitempty"`
+	Follow *portfolio.State `json:"follow,omitempty"`
 	// SecretHash is the SHA-256 of the secret that may send it signals, in hexadecimal. Empty: there is none.
 	SecretHash string `json:"secret_hash,omitempty"`
 }

@@ -8,7 +8,7 @@ import (
 
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
-	"hedgehog/strategy/manual"
+	"hedgehog/strategy/builtin/manual"
 )
 
 // Book returns what the trader of a book continues with: the state of the book, its open

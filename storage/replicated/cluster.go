@@ -7,7 +7,7 @@ import (
 
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // ClusterState is the replicated state after the command at Index, without positions.
@@ -144,7 +144,7 @@ func startGeneration(ctx context.Context, tx sqlite.Tx, least int64, version str
 	}
 	_, err := tx.Exec(ctx, "UPDATE replicated SET generation = max(generation + 1, ?)", least)
 	if err == nil {
-		_, err = followAll(ctx, tx, 0, (*follow.State).Recover)
+		_, err = followAll(ctx, tx, 0, (*portfolio.State).Recover)
 	}
 	return err
 }

@@ -8,7 +8,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/risk"
 )
 
@@ -52,7 +52,7 @@ func (h *Halt) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 		}
 	}
 	if h.Level == strategy.HaltSell {
-		sell := func(s *follow.State, books follow.Books) { s.SellAll(strategy.ExitHalt, h.Time, books) }
+		sell := func(s *portfolio.State, books portfolio.Books) { s.SellAll(strategy.ExitHalt, h.Time, books) }
 		if _, err := followAll(ctx, tx, h.Time, sell); err != nil {
 			return Result{}, err
 		}

@@ -12,7 +12,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/risk"
 )
 
@@ -132,7 +132,7 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	tasked, err := followAll(ctx, tx, m.Time, func(s *follow.State, books follow.Books) {
+	tasked, err := followAll(ctx, tx, m.Time, func(s *portfolio.State, books portfolio.Books) {
 		for symbol, price := range m.Prices {
 			s.Mark(symbol, price, m.Time)
 		}

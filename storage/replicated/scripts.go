@@ -7,7 +7,7 @@ import (
 
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // maxVersions is the maximum number of versions of a script.
@@ -111,7 +111,7 @@ func unknownScript(name string, version int) error {
 // returns ErrConflict if a book has a version that does not exist.
 func chooseVersions(ctx context.Context, tx sqlite.Tx, books []strategy.Settings) error {
 	for i := range books {
-		if follow.Is(&books[i]) {
+		if portfolio.Is(&books[i]) {
 			continue
 		}
 		name, version := strategy.SplitID(books[i].Strategy)

@@ -11,7 +11,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // KeepSignals is the number of latest signals that are kept of a basket, at least.
@@ -30,14 +30,14 @@ type SignalChange struct {
 	// Refusal is why a request with the portfolio's secret is no valid signal. It is recorded as a refused one without weights.
 	Refusal string `json:"refusal,omitempty"`
 	// Signal has the time 0 if its sender has named none.
-	follow.Signal
+	portfolio.Signal
 }
 
 func (c *SignalChange) validate() error {
 	if len(c.Weights) == 0 && !c.Whole && c.Refusal == "" && c.Symbol == "" {
 		return invalid("weights", c.Weights, "that of a symbol")
 	}
-	if c.Closes != "" && c.Closes != follow.Long && c.Closes != follow.Short {
+	if c.Closes != "" && c.Closes != portfolio.Long && c.Closes != portfolio.Short {
 		return invalid("closes", c.Closes, "long or short")
 	}
 	if c.Side != "" && c.Side != exchange.Buy && c.Side != exchange.Sell {
@@ -46,7 +46,7 @@ func (c *SignalChange) validate() error {
 	if err := c.validateControls(); err != nil {
 		return err
 	}
-	return cmp.Or(validBook(c.Basket, strategy.Off), asInvalid(strategy.CheckRequestID(c.ID)), asInvalid(follow.CheckWeights(c.Weights)),
+	return cmp.Or(validBook(c.Basket, strategy.Off), asInvalid(strategy.CheckRequestID(c.ID)), asInvalid(portfolio.CheckWeights(c.Weights)),
 		validText("source", c.Source), validText("refusal", c.Refusal), validNumber("received", int64(c.Received), 1), validNumber("time", int64(c.Time), 0))
 }
 
@@ -56,7 +56,7 @@ func (c *SignalChange) validateControls() error {
 		return err
 	}
 	switch {
-	case len(c.Ignored) > follow.MaxIgnored, slices.ContainsFunc(c.Ignored, func(f string) bool { return follow.Replacement(f) == "" }):
+	case len(c.Ignored) > portfolio.MaxIgnored, slices.ContainsFunc(c.Ignored, func(f string) bool { return portfolio.Replacement(f) == "" }):
 		return invalid("ignored", fmt.Sprintf("%.100q", fmt.Sprint(c.Ignored)), "a few fields such as stop_loss")
 	case c.Part.IsNegative(), !c.Part.LessThan(decimal.New(1, 0)), c.Part.Sign() > 0 && c.Symbol == "":
 		return invalid("close_part", c.Part, "a share above 0 and below 1, and a symbol")
@@ -90,7 +90,7 @@ func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err e
 	if err != nil {
 		return Result{}, err
 	}
-	first, repeated, err := document[follow.Record](ctx, tx, signalDocuments(c.Basket)+c.ID)
+	first, repeated, err := document[portfolio.Record](ctx, tx, signalDocuments(c.Basket)+c.ID)
 	switch {
 	case err != nil:
 		return Result{}, err
@@ -104,7 +104,7 @@ func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err e
 		return Result{}, err
 	}
 	r.Applied = 1
-	r.Scope.Symbols, err = b.follow(ctx, tx, c.Received, func(books follow.Books) {
+	r.Scope.Symbols, err = b.follow(ctx, tx, c.Received, func(books portfolio.Books) {
 		if c.Refusal != "" {
 			r.Revision = b.Follow.Refuse(c.Signal, c.Received, c.Refusal).Number
 		} else {
@@ -124,12 +124,12 @@ func basketWithWeights(ctx context.Context, q sqlite.Querier, name string) (Bask
 }
 
 // putSignals stores signals of a basket, and deletes old ones now and then.
-func putSignals(ctx context.Context, tx sqlite.Tx, basket string, records []*follow.Record) error {
+func putSignals(ctx context.Context, tx sqlite.Tx, basket string, records []*portfolio.Record) error {
 	for _, r := range records {
 		err := putDocument(ctx, tx, signalDocuments(basket)+r.ID, r)
 		if err == nil && r.Number%deleteEvery == 0 {
 			_, err = tx.Exec(ctx, "DELETE FROM documents WHERE name GLOB ? AND document ->> 'number' <= ? AND document ->> 'fate' <> ?",
-				signalDocuments(basket)+"*", r.Number-KeepSignals, string(follow.Accepted))
+				signalDocuments(basket)+"*", r.Number-KeepSignals, string(portfolio.Accepted))
 		}
 		if err != nil {
 			return fmt.Errorf("signal %d: %w", r.Number, err)
@@ -145,15 +145,15 @@ func deleteSignals(ctx context.Context, tx sqlite.Tx, basket string) error {
 }
 
 // Signal returns the signal of a basket with an id; ok is false if it is not stored.
-func (db *DB) Signal(ctx context.Context, basket, id string) (r follow.Record, ok bool, err error) {
-	r, ok, err = document[follow.Record](ctx, db.file, signalDocuments(basket)+id)
+func (db *DB) Signal(ctx context.Context, basket, id string) (r portfolio.Record, ok bool, err error) {
+	r, ok, err = document[portfolio.Record](ctx, db.file, signalDocuments(basket)+id)
 	return r, ok, sqlite.Classify(err)
 }
 
 // Signals returns at most limit of the latest signals of a basket, newest first.
-func (db *DB) Signals(ctx context.Context, basket string, limit int) ([]follow.Record, error) {
+func (db *DB) Signals(ctx context.Context, basket string, limit int) ([]portfolio.Record, error) {
 	prefix := signalDocuments(basket)
-	all, err := sqlite.Collect(ctx, db.file, func(row sqlite.Scanner) (r follow.Record, err error) {
+	all, err := sqlite.Collect(ctx, db.file, func(row sqlite.Scanner) (r portfolio.Record, err error) {
 		var text []byte
 		if err = row.Scan(&text); err == nil {
 			err = decode(text, &r)

@@ -203,7 +203,7 @@ func (c *StepChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 }
 
 // tellBasket returns the basket of the step's book, or nil. One with weights learns of the step's exits, and says what it may
-// spend; see follow.State.Step.
+// spend; see portfolio.State.Step.
 func (c *StepChange) tellBasket(ctx context.Context, tx sqlite.Tx) (_ *Basket, floor *decimal.Decimal, err error) {
 	b, err := sqlite.Memo(tx, stepInput{"basket", c.Book}, func() (*Basket, error) {
 		b, _, err := document[*Basket](ctx, tx, basketDocument+c.Book)

@@ -11,10 +11,10 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
-// A basket with weights has a follow.State, which the log runs for signals, steps and prices. Its books get their tasks
+// A basket with weights has a portfolio.State, which the log runs for signals, steps and prices. Its books get their tasks
 // with their settings.
 
 // mergeWeights is the part of Merge for a basket that has weights or gets them. b has the other new settings.
@@ -24,14 +24,14 @@ func (c *BasketChange) mergeWeights(b *Basket, before *Basket) (err error) {
 		return fmt.Errorf("basket %s trades the most active symbols: give the portfolio another name", b.Name())
 	case c.Top != nil || c.Without != nil || c.Minutes != nil:
 		return errors.New("a portfolio has the symbols of --weights and --symbols: leave out --top and --without")
-	case b.Settings.Strategy != follow.Name || len(b.Settings.Params) > 0:
+	case b.Settings.Strategy != portfolio.Name || len(b.Settings.Params) > 0:
 		return errors.New("a portfolio has no strategy and no parameters: leave them out")
 	case b.Settings.Reinvest:
 		return strategy.ErrPortfolioReinvests
 	case before.Follow != nil && b.Quote != before.Quote:
 		return fmt.Errorf("basket %s trades in %s: start one with another name", b.Name(), before.Quote)
 	}
-	if b.Follow, err = before.Follow.With(*cmp.Or(c.Weights, new(follow.Change))); err != nil {
+	if b.Follow, err = before.Follow.With(*cmp.Or(c.Weights, new(portfolio.Change))); err != nil {
 		return err
 	}
 	put(&b.Follow.Hold, c.Hold)
@@ -56,20 +56,20 @@ func (b *Basket) startWeights(ctx context.Context, tx sqlite.Tx, c *BasketChange
 	if err != nil {
 		return err
 	}
-	_, err = b.follow(ctx, tx, c.Time, func(books follow.Books) {
-		b.Follow.Start(cmp.Or(c.Weights, new(follow.Change)).Weights, c.Time, books, version)
+	_, err = b.follow(ctx, tx, c.Time, func(books portfolio.Books) {
+		b.Follow.Start(cmp.Or(c.Weights, new(portfolio.Change)).Weights, c.Time, books, version)
 	})
 	return err
 }
 
 // states returns the states of all books that have had the basket's name, by symbol.
-func (b *Basket) states(ctx context.Context, q sqlite.Querier) (follow.Books, error) {
+func (b *Basket) states(ctx context.Context, q sqlite.Querier) (portfolio.Books, error) {
 	return bySymbol[strategy.BookState](ctx, q, "SELECT symbol, state FROM book_states WHERE book = ?", b.Name())
 }
 
 // follow lets change, which may be nil, act on the state of a basket with weights, and advances that. It stores the basket,
 // its signals and new tasks, and returns the symbols with new tasks or expired prices. now is 0 if it is not known.
-func (b *Basket) follow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, change func(follow.Books)) (tasked []string, err error) {
+func (b *Basket) follow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, change func(portfolio.Books)) (tasked []string, err error) {
 	states, err := b.states(ctx, tx)
 	if err != nil {
 		return nil, err
@@ -118,7 +118,7 @@ func (b *Basket) follow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, 
 }
 
 // followAll calls follow for all baskets with weights.
-func followAll(ctx context.Context, tx sqlite.Tx, now exchange.Micros, change func(*follow.State, follow.Books)) (tasked []string, err error) {
+func followAll(ctx context.Context, tx sqlite.Tx, now exchange.Micros, change func(*portfolio.State, portfolio.Books)) (tasked []string, err error) {
 	all, err := storedBaskets(ctx, tx)
 	if err != nil {
 		return nil, err
@@ -127,7 +127,7 @@ func followAll(ctx context.Context, tx sqlite.Tx, now exchange.Micros, change fu
 		if b.Follow == nil {
 			continue
 		}
-		symbols, err := b.follow(ctx, tx, now, func(books follow.Books) { change(b.Follow, books) })
+		symbols, err := b.follow(ctx, tx, now, func(books portfolio.Books) { change(b.Follow, books) })
 		if err != nil {
 			return nil, fmt.Errorf("basket %s: %w", b.Name(), err)
 		}

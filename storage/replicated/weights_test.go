@@ -13,7 +13,7 @@ import (
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/storagetest"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/risk"
 )
 
@@ -23,14 +23,14 @@ func newWeightsLog(t *testing.T) *basketLog {
 	for _, symbol := range []string{"A", "B", "C"} {
 		l.must(replicated.Command{Assign: []replicated.Assignment{{Symbol: symbol, Node: "n1", Epoch: 1}}})
 	}
-	l.must(l.start(replicated.BasketChange{Weights: &follow.Change{Symbols: []string{"A", "B"}}, Trading: []byte(`{"budget":"30"}`)}))
+	l.must(l.start(replicated.BasketChange{Weights: &portfolio.Change{Symbols: []string{"A", "B"}}, Trading: []byte(`{"budget":"30"}`)}))
 	return l
 }
 
 func (l *basketLog) signal(id, symbol, weight string) replicated.Command {
 	l.now += second
 	return replicated.Command{Signal: &replicated.SignalChange{Basket: "grid", Received: l.now,
-		Signal: follow.Signal{ID: id, Source: "test", Weights: map[string]decimal.Decimal{symbol: dec(weight)}}}}
+		Signal: portfolio.Signal{ID: id, Source: "test", Weights: map[string]decimal.Decimal{symbol: dec(weight)}}}}
 }
 
 // wantTaskBuy has a book place an order for 15 for its task, and compares the kind of the refusal.
@@ -72,7 +72,7 @@ func TestSignalBecomesATaskOnce(t *testing.T) {
 		t.Errorf("result %+v, want signal 1 with the scope A", r)
 	}
 	book := l.basket().Books["A"]
-	if !follow.Is(&book) || book.Pause != 0 || book.Task.Side != "BUY" || !book.Task.Cash.Equal(dec("-15")) {
+	if !portfolio.Is(&book) || book.Pause != 0 || book.Task.Side != "BUY" || !book.Task.Cash.Equal(dec("-15")) {
 		t.Errorf("book %+v, want a task to buy for 15", book)
 	}
 	l.wantTaskBuy("A", "")
@@ -112,7 +112,7 @@ func TestOnlyAHaltThatSellsEndsSignals(t *testing.T) {
 
 func TestMarksBeginTheCalendar(t *testing.T) {
 	l := newWeightsLog(t)
-	l.must(l.start(replicated.BasketChange{Weights: &follow.Change{Weights: map[string]decimal.Decimal{"A": dec("0.5")}, Every: new("day"), Add: new(dec("10"))}}))
+	l.must(l.start(replicated.BasketChange{Weights: &portfolio.Change{Weights: map[string]decimal.Decimal{"A": dec("0.5")}, Every: new("day"), Add: new(dec("10"))}}))
 	l.wantTaskBuy("A", "")
 	l.fill("A")
 	r := l.must(replicated.Command{Marks: &replicated.MarksChange{Node: "n1", Time: l.now + oneDay, Prices: map[string]decimal.Decimal{"A": dec("1")}}})
@@ -149,7 +149,7 @@ func TestDroppedSymbolGetsATaskToSell(t *testing.T) {
 	l.must(l.signal("a", "A", "0.5"))
 	l.wantTaskBuy("A", "")
 	l.fill("A")
-	l.must(l.start(replicated.BasketChange{Weights: &follow.Change{Symbols: []string{"B", "C"}}}))
+	l.must(l.start(replicated.BasketChange{Weights: &portfolio.Change{Symbols: []string{"B", "C"}}}))
 	l.wantBooks("A shutdown, B on, C on")
 	if task := l.basket().Books["A"].Task; task.Side != "SELL" || !task.Held.IsZero() {
 		t.Errorf("task %+v, want to sell all", task)
@@ -194,7 +194,7 @@ func TestPortfolioDoesNotRebalanceDuringTheHaltOfARestore(t *testing.T) {
 	}{{false, true, "done"}, {true, true, "done"}, {true, false, "done accepted"}} {
 		l := newWeightsLog(t)
 		l.must(replicated.Command{Upgrade: &replicated.UpgradeChange{Version: strategy.V10}})
-		l.must(l.start(replicated.BasketChange{Weights: &follow.Change{Drift: new(dec("0.05"))}}))
+		l.must(l.start(replicated.BasketChange{Weights: &portfolio.Change{Drift: new(dec("0.05"))}}))
 		l.must(l.signal("a", "A", "0.5"))
 		l.wantTaskBuy("A", "")
 		l.fill("A")
@@ -240,7 +240,7 @@ func TestKindOfABasketCannotChange(t *testing.T) {
 		*basketLog
 		replicated.BasketChange
 	}{
-		"most active symbols": {top, replicated.BasketChange{Weights: &follow.Change{Symbols: []string{"A"}}}},
+		"most active symbols": {top, replicated.BasketChange{Weights: &portfolio.Change{Symbols: []string{"A"}}}},
 		"leave out --top":     {weights, replicated.BasketChange{Top: new(3)}},
 		"has no strategy":     {weights, replicated.BasketChange{Trading: []byte(`{"strategy":"dca"}`)}},
 		"trades in USDT":      {weights, replicated.BasketChange{Quote: new("BTC")}},
@@ -254,10 +254,10 @@ func TestKindOfABasketCannotChange(t *testing.T) {
 
 func TestScriptDoesNotHideTheStrategyOfWeights(t *testing.T) {
 	l := newWeightsLog(t)
-	l.must(replicated.Command{Script: &replicated.ScriptChange{Script: strategy.Script{Name: follow.Name, Source: "def decide(m): pass", Added: l.now}}})
+	l.must(replicated.Command{Script: &replicated.ScriptChange{Script: strategy.Script{Name: portfolio.Name, Source: "def decide(m): pass", Added: l.now}}})
 	l.must(l.start(replicated.BasketChange{Hold: new(1)}))
 	l.must(trading("A", `{"status":"shutdown"}`))
-	if book := l.basket().Books["A"]; !follow.Is(&book) {
+	if book := l.basket().Books["A"]; !portfolio.Is(&book) {
 		t.Errorf("book %+v", book)
 	}
 }
@@ -290,7 +290,7 @@ func TestOnlyWeightsAndRenewalsNeedVersion7(t *testing.T) {
 		t.Errorf("the snapshot of a basket without weights has new fields: %s", s)
 	}
 	for _, c := range []replicated.Command{
-		{Step: &progress}, {Step: &renewed}, l.signal("a", "A", "1"), {Secret: new(replicated.SecretChange)}, l.start(replicated.BasketChange{Weights: new(follow.Change)}),
+		{Step: &progress}, {Step: &renewed}, l.signal("a", "A", "1"), {Secret: new(replicated.SecretChange)}, l.start(replicated.BasketChange{Weights: new(portfolio.Change)}),
 	} {
 		if c.Version() != strategy.V05 {
 			t.Errorf("%+v has version %d, want 7", c, c.Version())
@@ -304,11 +304,11 @@ func TestOnlyWeightsAndRenewalsNeedVersion7(t *testing.T) {
 func TestOnlyPortfoliosOfPerpetualsNeedVersion9(t *testing.T) {
 	l := newWeightsLog(t)
 	exit := l.signal("a", "A.P", "0")
-	exit.Signal.Closes = follow.Long
+	exit.Signal.Closes = portfolio.Long
 	for i, c := range []replicated.Command{
 		exit, l.signal("a", "A.P", "-0.5"),
-		l.start(replicated.BasketChange{Weights: &follow.Change{Symbols: []string{"A.P"}}}),
-		l.start(replicated.BasketChange{Weights: &follow.Change{Weights: map[string]decimal.Decimal{"A.P": dec("1")}}}),
+		l.start(replicated.BasketChange{Weights: &portfolio.Change{Symbols: []string{"A.P"}}}),
+		l.start(replicated.BasketChange{Weights: &portfolio.Change{Weights: map[string]decimal.Decimal{"A.P": dec("1")}}}),
 		l.start(replicated.BasketChange{Trading: []byte(`{"leverage":2}`)}),
 	} {
 		if _, err := c.Encode(); err != nil || c.Version() != strategy.V07 {
@@ -332,7 +332,7 @@ func TestStartWithALowerLeverageOpensNothing(t *testing.T) {
 		l := &basketLog{DB: seeded(t, "A.P"), t: t, now: 20_000 * oneDay}
 		l.must(replicated.Command{Upgrade: &replicated.UpgradeChange{Version: strategy.V11}})
 		l.must(replicated.Command{Assign: []replicated.Assignment{{Symbol: "A.P", Node: "n1", Epoch: 1}}})
-		weights := &follow.Change{Weights: map[string]decimal.Decimal{"A.P": dec("1")}}
+		weights := &portfolio.Change{Weights: map[string]decimal.Decimal{"A.P": dec("1")}}
 		l.must(l.start(replicated.BasketChange{Weights: weights, Trading: []byte(`{"budget":"30","leverage":5}`)}))
 		l.must(l.start(replicated.BasketChange{Stop: true}))
 		l.must(l.start(replicated.BasketChange{Trading: []byte(`{"leverage":` + leverage + `}`)}))

@@ -13,5 +13,5 @@
 // from one reading to the next, and only those that last count. Evidence decides with the latest report whether the
 // protection that the books claim for a position is confirmed.
 //
-// Package node/check makes the readings.
+// Package node/trading/check makes the readings.
 package audit

@@ -6,12 +6,12 @@ import (
 	"strings"
 
 	"hedgehog/strategy"
-	"hedgehog/strategy/dca"
-	"hedgehog/strategy/grid"
-	"hedgehog/strategy/manual"
-	"hedgehog/strategy/naive"
-	"hedgehog/strategy/reversion"
-	"hedgehog/strategy/trend"
+	"hedgehog/strategy/builtin/dca"
+	"hedgehog/strategy/builtin/grid"
+	"hedgehog/strategy/builtin/manual"
+	"hedgehog/strategy/builtin/naive"
+	"hedgehog/strategy/builtin/reversion"
+	"hedgehog/strategy/builtin/trend"
 )
 
 // Default is the strategy that trades a symbol if the user has chosen none.

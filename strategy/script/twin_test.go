@@ -10,9 +10,9 @@ import (
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/trend"
 	"hedgehog/strategy/script"
 	"hedgehog/strategy/strategytest"
-	"hedgehog/strategy/trend"
 )
 
 // host returns a Host for a script that the test ends.

@@ -8,7 +8,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
-	"hedgehog/strategy/naive"
+	"hedgehog/strategy/builtin/naive"
 	"hedgehog/strategy/trader"
 )
 

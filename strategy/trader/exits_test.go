@@ -10,7 +10,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
-	"hedgehog/strategy/naive"
+	"hedgehog/strategy/builtin/naive"
 )
 
 // once buys for 100 at the first trade and never sells.

@@ -8,7 +8,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/manual"
+	"hedgehog/strategy/builtin/manual"
 	"hedgehog/strategy/risk"
 	"hedgehog/strategy/trader"
 )

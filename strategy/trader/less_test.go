@@ -6,13 +6,13 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/trader"
 )
 
 // driveMember returns a portfolio's book with leverage 5, whose task is to open 500 at 1.
 func driveMember(t *testing.T, options ...func(*trader.Config)) *driver {
-	d := driveSymbol(t, "XRPUSDT.P", &follow.Definition, strategy.BookState{}, options...)
+	d := driveSymbol(t, "XRPUSDT.P", &portfolio.Definition, strategy.BookState{}, options...)
 	d.set(func(s *strategy.Settings) { s.Leverage = 5 })
 	d.BillsRead(d.now, d.now-exchange.Minute)
 	d.trade(1, "1")
@@ -53,7 +53,7 @@ func TestWithdrawnEntryIsMadeAnewWithTheLowerLeverage(t *testing.T) {
 
 // The backup lacks the position. Its stop at 0.95 is inherited from one that was opened at a higher price.
 func TestResizeKeepsTheStopThatARecoveryHasFound(t *testing.T) {
-	d := driveSymbol(t, "XRPUSDT.P", &follow.Definition, strategy.BookState{})
+	d := driveSymbol(t, "XRPUSDT.P", &portfolio.Definition, strategy.BookState{})
 	d.set(func(s *strategy.Settings) { s.Leverage = 5 })
 	d.trade(1, "1")
 	d.drain()

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"hedgehog/strategy"
-	"hedgehog/strategy/grid"
+	"hedgehog/strategy/builtin/grid"
 )
 
 // A grid buys at seven levels, of which five get a stop-loss at the exchange. Then five positions end, and the price

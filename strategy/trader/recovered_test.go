@@ -6,7 +6,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
-	"hedgehog/strategy/manual"
+	"hedgehog/strategy/builtin/manual"
 	"hedgehog/strategy/trader"
 )
 

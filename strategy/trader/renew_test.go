@@ -7,7 +7,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // execution returns the update of a market order that has executed at a price.
@@ -42,7 +42,7 @@ func (d *driver) step() strategy.Step {
 }
 
 func driveFollower(t *testing.T, stopLoss string) *driver {
-	d := driveDefinition(t, &follow.Definition, strategy.BookState{})
+	d := driveDefinition(t, &portfolio.Definition, strategy.BookState{})
 	s := d.Settings()
 	s.StopLoss, s.Pause = amount(stopLoss), 0
 	d.Configure(d.now, s, d.Market())
@@ -123,7 +123,7 @@ func TestNoPurchaseWhileTheStopLossIsReached(t *testing.T) {
 }
 
 func TestLateOrderBecomesAPosition(t *testing.T) {
-	d := driveDefinition(t, &follow.Definition, strategy.BookState{Remainder: amount("100"), RemainderCost: amount("90")})
+	d := driveDefinition(t, &portfolio.Definition, strategy.BookState{Remainder: amount("100"), RemainderCost: amount("90")})
 	d.trade(1, "1")
 	if all := d.Positions(); len(all) != 1 || !all[0].AveragePrice().Equal(amount("0.9")) || !d.Remainder().IsZero() {
 		t.Errorf("positions %+v and remainder %s", all, d.Remainder())

@@ -13,7 +13,7 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
-	"hedgehog/node/backtests/load"
+	"hedgehog/node/history/backtests/load"
 	"hedgehog/strategy"
 )
 

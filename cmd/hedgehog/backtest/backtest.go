@@ -17,7 +17,7 @@ import (
 	"hedgehog/data/backtest/report"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/node/backtests/load"
+	"hedgehog/node/history/backtests/load"
 	"hedgehog/strategy/script"
 )
 

@@ -26,7 +26,7 @@ import (
 	"hedgehog/exchange/sim"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/naive"
+	"hedgehog/strategy/builtin/naive"
 )
 
 const assumedNote = "note: the rules of XRPETH are assumed; XRP for ETH, at any price and quantity with up to 8 decimal places; --exchange-info FILE gives the exchange's own\n"

@@ -19,11 +19,11 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
-	"hedgehog/node/backtests/load"
+	"hedgehog/node/history/backtests/load"
 	"hedgehog/storage"
 	"hedgehog/strategy"
-	"hedgehog/strategy/naive"
-	"hedgehog/strategy/trend"
+	"hedgehog/strategy/builtin/naive"
+	"hedgehog/strategy/builtin/trend"
 )
 
 // benchTrades is the number of trades in the benchmarks.

@@ -13,9 +13,9 @@ import (
 	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/backtest/compare"
 	"hedgehog/node/api"
-	"hedgehog/node/backtests/load"
+	"hedgehog/node/history/backtests/load"
 	"hedgehog/storage"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 func compareFlag() cli.Flag {
@@ -90,7 +90,7 @@ func comparedAtNode(c *cli.Context, db *storage.DB, cluster *local.Cluster) (api
 				Options: load.Options{From: q.FromUS, To: q.ToUS}, Symbols: []string{symbol}, Strategies: []load.Strategy{{}},
 				Book: book.Book, GuessRules: true, Fetch: cluster.Fetch,
 			})
-			if follow.Is(&book) || err == nil && setup.Parts[0].Source.Missing != nil {
+			if portfolio.Is(&book) || err == nil && setup.Parts[0].Source.Missing != nil {
 				q.Book, q.Symbol = book.Book, symbol
 			}
 			return q, nil

@@ -16,7 +16,7 @@ import (
 	"hedgehog/exchange/sim"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/trend"
+	"hedgehog/strategy/builtin/trend"
 )
 
 // traded returns the data directory of a node that has traded with the strategy trend. It contains the trades

@@ -8,7 +8,7 @@ import (
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
-	"hedgehog/node/backtests/load"
+	"hedgehog/node/history/backtests/load"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )

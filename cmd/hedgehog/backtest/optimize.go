@@ -19,7 +19,7 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
-	"hedgehog/node/backtests/load"
+	"hedgehog/node/history/backtests/load"
 	"hedgehog/storage"
 )
 

@@ -14,7 +14,7 @@ import (
 	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
-	"hedgehog/node/backtests/load"
+	"hedgehog/node/history/backtests/load"
 	"hedgehog/storage"
 	"hedgehog/storage/studies"
 	"hedgehog/strategy"

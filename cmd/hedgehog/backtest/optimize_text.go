@@ -16,7 +16,7 @@ import (
 	"hedgehog/data/optimize"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
-	"hedgehog/node/backtests/load"
+	"hedgehog/node/history/backtests/load"
 	"hedgehog/strategy"
 )
 

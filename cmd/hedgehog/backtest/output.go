@@ -13,7 +13,7 @@ import (
 	"hedgehog/data/backtest/report"
 	"hedgehog/data/export"
 	"hedgehog/exchange"
-	"hedgehog/node/backtests/load"
+	"hedgehog/node/history/backtests/load"
 )
 
 // outputs are the paths of the files that a backtest writes, "" for none.

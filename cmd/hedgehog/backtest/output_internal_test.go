@@ -11,8 +11,8 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
-	"hedgehog/node/backtests/load"
-	"hedgehog/strategy/naive"
+	"hedgehog/node/history/backtests/load"
+	"hedgehog/strategy/builtin/naive"
 )
 
 func TestInterruptedReportCreatesNoFile(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/cmd/hedgehog/settings"
 	"hedgehog/node/api"
-	"hedgehog/node/backtests/load"
+	"hedgehog/node/history/backtests/load"
 	"hedgehog/storage"
 	"hedgehog/strategy"
 	"hedgehog/strategy/basket"

@@ -15,7 +15,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // maxSignalFile is the maximum size of a file of past signals in bytes.
@@ -23,7 +23,7 @@ const maxSignalFile = 32 << 20
 
 // readSignals reads a file of past signals for a basket. A symbol that the basket lacks is an error: live trading would
 // refuse every signal that names it.
-func readSignals(ctx context.Context, path string, opts dump.Options, quote string, state *follow.State) ([]follow.Signal, error) {
+func readSignals(ctx context.Context, path string, opts dump.Options, quote string, state *portfolio.State) ([]portfolio.Signal, error) {
 	text, err := human.ReadText(path, maxSignalFile)
 	if err != nil {
 		return nil, err
@@ -33,7 +33,7 @@ func readSignals(ctx context.Context, path string, opts dump.Options, quote stri
 	if err != nil {
 		return nil, err
 	}
-	all, long := make([]follow.Signal, len(sent)), state.Long()
+	all, long := make([]portfolio.Signal, len(sent)), state.Long()
 	for i, s := range sent {
 		all[i], err = s.Resolve(names, long)
 		for _, symbol := range all[i].Symbols() {

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
-	"hedgehog/node/backtests/load"
+	"hedgehog/node/history/backtests/load"
 )
 
 func TestTradeSourceProgress(t *testing.T) {

@@ -14,10 +14,10 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/node/backtests/load"
+	"hedgehog/node/history/backtests/load"
 	"hedgehog/storage"
 	places "hedgehog/strategy/basket"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // weightFlags returns the flags of which any makes the backtest that of a basket with weights.
@@ -77,7 +77,7 @@ func addWeights(c *cli.Context, db *storage.DB, r *load.Request) error {
 	if b.Change, err = change.Resolve(names); err != nil {
 		return command.UsageErrorf(c, "%v", err)
 	}
-	state, err := (*follow.State)(nil).With(b.Change)
+	state, err := (*portfolio.State)(nil).With(b.Change)
 	if err != nil {
 		return command.UsageErrorf(c, "%v", err)
 	}

@@ -19,7 +19,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // SignalCommand returns "hedgehog signal".
@@ -69,7 +69,7 @@ func listSignals(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(all, func(r follow.Record) bool { return r.Fate == follow.Accepted }) {
+	if slices.ContainsFunc(all, func(r portfolio.Record) bool { return r.Fate == portfolio.Accepted }) {
 		defer command.WarnIfNothingIsBought(c, node)
 	}
 	return command.Print(c, all, func(w io.Writer) {
@@ -103,7 +103,7 @@ func sendSignal(c *cli.Context) error {
 		return usageIfShort(c, err, s.Weights)
 	}
 	a.Duplicate = a.Duplicate && c.String("request-id") != "" // otherwise it is that of an attempt of this command
-	if a.Fate == follow.Accepted && slices.ContainsFunc(slices.Collect(maps.Values(a.Weights)), func(w decimal.Decimal) bool { return !w.IsZero() }) {
+	if a.Fate == portfolio.Accepted && slices.ContainsFunc(slices.Collect(maps.Values(a.Weights)), func(w decimal.Decimal) bool { return !w.IsZero() }) {
 		defer command.WarnIfNothingIsBought(c, node)
 	}
 	return command.Print(c, a, func(w io.Writer) {
@@ -111,7 +111,7 @@ func sendSignal(c *cli.Context) error {
 		if a.Duplicate {
 			text = "sent before: " + text
 		}
-		if a.Fate == follow.Accepted {
+		if a.Fate == portfolio.Accepted {
 			text += "; to follow it: hedgehog signal " + name
 		}
 		fmt.Fprintln(w, text)
@@ -160,7 +160,7 @@ func parseSignal(args []string) (s api.Signal, err error) {
 }
 
 // formatWeights formats the weights, part and prices of a signal: "BTCUSDT 50 %, SOLUSDT 30 %".
-func formatWeights(r follow.Record) string {
+func formatWeights(r portfolio.Record) string {
 	var texts []string
 	for _, symbol := range slices.Sorted(maps.Keys(r.Weights)) {
 		texts = append(texts, symbol+" "+human.Percent(r.Weights[symbol]))
@@ -186,7 +186,7 @@ func formatWeights(r follow.Record) string {
 }
 
 // formatTraded formats what was traded for a signal: "BTCUSDT +0.01, SOLUSDT -3".
-func formatTraded(r follow.Record) string {
+func formatTraded(r portfolio.Record) string {
 	var texts []string
 	for _, symbol := range slices.Sorted(maps.Keys(r.Traded)) {
 		sign := ""
@@ -198,7 +198,7 @@ func formatTraded(r follow.Record) string {
 	return strings.Join(texts, ", ")
 }
 
-func formatFate(r follow.Record) string {
+func formatFate(r portfolio.Record) string {
 	if r.Reason == "" {
 		return string(r.Fate)
 	}

@@ -17,7 +17,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // WeightFlags returns the flags that RequestedWeights reads, other than --max-delay.
@@ -32,7 +32,7 @@ func WeightFlags() []cli.Flag {
 }
 
 func maxDelayFlag() cli.Flag {
-	return &cli.StringFlag{Name: "max-delay", Usage: "refuse a signal that raises a weight or sells a part, and is older than `TIME`; 0 for no limit", DefaultText: follow.DefaultMaxDelay.String()}
+	return &cli.StringFlag{Name: "max-delay", Usage: "refuse a signal that raises a weight or sells a part, and is older than `TIME`; 0 for no limit", DefaultText: portfolio.DefaultMaxDelay.String()}
 }
 
 // RequestedWeights adds what the flags of a basket with weights say to a change.

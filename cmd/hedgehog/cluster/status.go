@@ -13,7 +13,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
-	"hedgehog/node/release"
+	"hedgehog/node/process/release"
 )
 
 // watchEvents is the number of events in the output of watch.

@@ -16,7 +16,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node/api"
-	"hedgehog/node/release"
+	"hedgehog/node/process/release"
 )
 
 const (

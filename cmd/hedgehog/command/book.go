@@ -17,7 +17,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/trader"
 )
 
@@ -102,7 +102,7 @@ func FormatBooks(books []strategy.Settings, params Params) string {
 // FormatBook formats the status and settings of a book, without those that have their defaults:
 // "grid trading, budget 500, levels 20, stop_loss 5 %".
 func FormatBook(b strategy.Settings, params Params) string {
-	if follow.Is(&b) {
+	if portfolio.Is(&b) {
 		return strings.Join(append([]string{b.Book + " " + FormatState(b.Status), "in a portfolio"}, FormatExits(b)...), ", ")
 	}
 	if b.Basket {

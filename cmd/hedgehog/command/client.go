@@ -10,8 +10,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/exchange"
-	"hedgehog/node/access"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 )
 
 // NodeVariable is the environment variable with the address of the node.

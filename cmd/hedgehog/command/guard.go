@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"hedgehog/node/access"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 )
 
 // answerTimeout is how long a node has to identify itself if no other node can be used.

@@ -8,8 +8,8 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
-	"hedgehog/strategy/follow"
-	"hedgehog/strategy/manual"
+	"hedgehog/strategy/builtin/manual"
+	"hedgehog/strategy/portfolio"
 )
 
 // setsStop matches a script's line that gives stop or trail a value.
@@ -23,7 +23,7 @@ func StopsFromTheStart(b strategy.Settings) bool {
 // LacksStop reports whether a strategy has no such stop in its settings, and sets none in its script. Portfolios and manual
 // orders are no strategies here. It does not consider the margin stop of a perpetual.
 func LacksStop(ctx context.Context, node *api.Client, b strategy.Settings) bool {
-	if StopsFromTheStart(b) || b.Strategy == manual.Name || follow.Is(&b) {
+	if StopsFromTheStart(b) || b.Strategy == manual.Name || portfolio.Is(&b) {
 		return false
 	}
 	if _, err := builtin.Find(b.Strategy); err == nil {

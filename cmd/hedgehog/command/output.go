@@ -5,7 +5,7 @@ import (
 	"io"
 	"unicode"
 
-	"hedgehog/node/logqueue"
+	"hedgehog/node/process/logqueue"
 )
 
 // Output is where commands write. Names, notes, log lines of scripts and errors can come from others, so control

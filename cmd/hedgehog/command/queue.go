@@ -11,7 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"hedgehog/node/logqueue"
+	"hedgehog/node/process/logqueue"
 )
 
 // flushTimeout is how long the end of the program waits for the reader of its queued output.

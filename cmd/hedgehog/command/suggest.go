@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"github.com/xrash/smetrics"
 
-	"hedgehog/node/hints"
+	"hedgehog/node/api/hints"
 )
 
 // riskySwitches are the flags that make a command do more than it does without them.

@@ -17,7 +17,7 @@ import (
 	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/export"
 	"hedgehog/node/api"
-	"hedgehog/node/exports"
+	"hedgehog/node/app/exports"
 )
 
 func exportCommand() *cli.Command {

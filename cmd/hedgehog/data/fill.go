@@ -16,7 +16,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/exchange/registry"
-	"hedgehog/node/imports"
+	"hedgehog/node/history/imports"
 	"hedgehog/storage/market"
 )
 

@@ -19,7 +19,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
-	"hedgehog/node/imports"
+	"hedgehog/node/history/imports"
 	"hedgehog/storage/market"
 )
 

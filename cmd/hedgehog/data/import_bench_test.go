@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"hedgehog/data/history"
-	"hedgehog/node/imports"
+	"hedgehog/node/history/imports"
 	"hedgehog/storage"
 )
 

@@ -15,7 +15,7 @@ import (
 	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/node/imports"
+	"hedgehog/node/history/imports"
 	"hedgehog/storage"
 )
 

@@ -22,7 +22,7 @@ import (
 	"hedgehog/exchange/registry"
 	"hedgehog/node"
 	"hedgehog/node/api"
-	"hedgehog/node/imports"
+	"hedgehog/node/history/imports"
 	"hedgehog/storage"
 	"hedgehog/storage/sqlite"
 )

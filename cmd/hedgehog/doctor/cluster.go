@@ -17,7 +17,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
-	"hedgehog/node/release"
+	"hedgehog/node/process/release"
 )
 
 // portTimeout is how long another node has to accept a connection.

@@ -15,8 +15,8 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node"
 	"hedgehog/node/api"
-	"hedgehog/node/backup"
 	nodemember "hedgehog/node/member"
+	"hedgehog/node/member/backup"
 	"hedgehog/storage"
 	"hedgehog/storage/storagetest"
 )

@@ -9,7 +9,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/node/api"
-	"hedgehog/node/release"
+	"hedgehog/node/process/release"
 	"hedgehog/strategy"
 )
 

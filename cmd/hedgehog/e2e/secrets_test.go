@@ -16,8 +16,8 @@ import (
 	"github.com/getkin/kin-openapi/openapi3"
 
 	secret "hedgehog/cluster/peer"
-	"hedgehog/node/access"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 	stored "hedgehog/node/member"
 )
 

@@ -15,7 +15,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // signalWithin is the longest time that a test waits for a signal. An order that a dead node may have sent is asked for
@@ -55,15 +55,15 @@ func (c *cluster) send(m *member, s api.Signal, number int) {
 }
 
 // awaitFate waits until the latest signal has the number and is done.
-func (c *cluster) awaitFate(number int) (r follow.Record) {
+func (c *cluster) awaitFate(number int) (r portfolio.Record) {
 	c.t.Helper()
 	eventuallyWithin(c.t, signalWithin, 20*time.Millisecond, fmt.Sprint("the fate of signal ", number), func() bool {
 		if all, _ := c.any().client.Signals(c.t.Context(), "model", 1); len(all) > 0 {
 			r = all[0]
 		}
-		return r.Number == int64(number) && r.Fate != follow.Accepted
+		return r.Number == int64(number) && r.Fate != portfolio.Accepted
 	})
-	if r.Fate != follow.Done {
+	if r.Fate != portfolio.Done {
 		c.t.Fatalf("signal %+v, want it done", r)
 	}
 	return r

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
-	"hedgehog/node/release"
+	"hedgehog/node/process/release"
 )
 
 // build builds the program with the given version and returns its path.

@@ -11,7 +11,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
-	"hedgehog/node/hints"
+	"hedgehog/node/api/hints"
 )
 
 // The verb of one group, typed in another, must not lead to a command that trades, deletes or affects the whole cluster.

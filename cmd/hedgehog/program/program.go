@@ -38,7 +38,7 @@ import (
 	domain "hedgehog/exchange"
 	nodealerts "hedgehog/node/alerts"
 	"hedgehog/node/api"
-	"hedgehog/node/worker"
+	"hedgehog/node/process/worker"
 	"hedgehog/strategy/script"
 	"hedgehog/strategy/script/child"
 )

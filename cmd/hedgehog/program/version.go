@@ -8,7 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
-	releases "hedgehog/node/release"
+	releases "hedgehog/node/process/release"
 )
 
 func versionCommand() *cli.Command {

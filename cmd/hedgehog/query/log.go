@@ -15,7 +15,7 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/storage/auditlog"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // LogCommand returns "hedgehog log".
@@ -52,7 +52,7 @@ func printLog(c *cli.Context) error {
 		header: []any{"TIME", "BY", "ACTION", "CHANGES"},
 		cells: func(e api.AuditEntry, zone *time.Location) []any {
 			action := e.Action
-			if slices.ContainsFunc(e.Changes, func(c auditlog.Change) bool { return c.Strategy() == follow.Name }) {
+			if slices.ContainsFunc(e.Changes, func(c auditlog.Change) bool { return c.Strategy() == portfolio.Name }) {
 				action = strings.Replace(action, "basket", "portfolio", 1)
 			}
 			return []any{e.Time.Time().In(zone).Format("2006-01-02 15:04:05 MST"), e.By, action, changeLines(e.Entry, params)}

@@ -14,7 +14,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
-	"hedgehog/node/release"
+	"hedgehog/node/process/release"
 	"hedgehog/strategy"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
-	"hedgehog/node/access"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 )
 
 // Command returns "hedgehog token".

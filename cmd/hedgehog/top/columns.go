@@ -10,7 +10,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
-	"hedgehog/node/release"
+	"hedgehog/node/process/release"
 	"hedgehog/strategy"
 )
 

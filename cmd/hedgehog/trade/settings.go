@@ -15,9 +15,9 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
-	"hedgehog/node/start"
+	"hedgehog/node/app/start"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 func settingsCommand() *cli.Command {
@@ -121,7 +121,7 @@ func writeSettings(w io.Writer, s api.Settings, book string, strategies []api.St
 		fmt.Fprintf(w, "%s %s: %s\n", s.Symbol, b.Book, command.FormatState(b.Status))
 		if b.Basket {
 			kind := "basket"
-			if follow.Is(&b) {
+			if portfolio.Is(&b) {
 				kind = "portfolio"
 			}
 			command.Row(w, kind, b.Book, "to change these settings: hedgehog "+kind+" settings "+b.Book)

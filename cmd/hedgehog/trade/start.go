@@ -15,7 +15,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
-	"hedgehog/node/start"
+	"hedgehog/node/app/start"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 )

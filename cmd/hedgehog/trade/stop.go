@@ -15,7 +15,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // stopTimeout is how long the stop command waits for the cancellation of buy orders. It covers the time
@@ -122,7 +122,7 @@ func sellStopped(c *cli.Context, node *api.Client, stopped []api.Settings, posit
 func writeZeroWeights(w io.Writer, stopped []api.Settings, sold []*api.Position) {
 	for _, s := range stopped {
 		for _, b := range s.Books {
-			if follow.Is(&b) && slices.ContainsFunc(sold, func(p *api.Position) bool { return p.Symbol == s.Symbol && p.Book == b.Book }) {
+			if portfolio.Is(&b) && slices.ContainsFunc(sold, func(p *api.Position) bool { return p.Symbol == s.Symbol && p.Book == b.Book }) {
 				_, _ = fmt.Fprintf(w, "%s: this sets its weight in portfolio %s to 0; to trade it again: hedgehog portfolio start %[2]s, then send a signal\n", s.Symbol, b.Book)
 			}
 		}

@@ -14,9 +14,9 @@ import (
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
-	"hedgehog/strategy/naive"
+	"hedgehog/strategy/builtin/naive"
+	"hedgehog/strategy/builtin/trend"
 	"hedgehog/strategy/script"
-	"hedgehog/strategy/trend"
 )
 
 func d(s string) decimal.Decimal { return decimal.RequireFromString(s) }

@@ -23,7 +23,7 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
-	"hedgehog/strategy/naive"
+	"hedgehog/strategy/builtin/naive"
 )
 
 func d(s string) decimal.Decimal { return decimal.RequireFromString(s) }

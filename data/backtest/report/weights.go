@@ -8,7 +8,7 @@ import (
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
-	"hedgehog/strategy/follow"
+	"hedgehog/strategy/portfolio"
 )
 
 // weightsTable is PortfolioTable for a basket with weights. The profits and percentages of its symbols add up.
@@ -45,7 +45,7 @@ func followed(p backtest.Portfolio) (figures []Figure, held string) {
 			own.add(reason(r.Source))
 			continue
 		}
-		if fates.add(string(r.Fate)); r.Fate == follow.Refused && refusal == "" {
+		if fates.add(string(r.Fate)); r.Fate == portfolio.Refused && refusal == "" {
 			refusal = fmt.Sprintf("the first, of %s: %s", clock(r.Time), r.Reason)
 		}
 	}
@@ -59,7 +59,7 @@ func followed(p backtest.Portfolio) (figures []Figure, held string) {
 		figures = append(figures, Figure{"signals", strconv.Itoa(fates.all), "", fates.String()})
 	}
 	if refusal != "" {
-		figures = append(figures, Figure{"refused signals", strconv.Itoa(fates.counts[string(follow.Refused)]), "", refusal})
+		figures = append(figures, Figure{"refused signals", strconv.Itoa(fates.counts[string(portfolio.Refused)]), "", refusal})
 	}
 	if len(f.Weights) == 0 {
 		return figures, "all of it spent at the first prices, in equal parts"

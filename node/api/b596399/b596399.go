@@ -14,7 +14,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
-	"hedgehog/strategy/naive"
+	"hedgehog/strategy/builtin/naive"
 )
 
 // book is the name of the only strategy, and of its book.

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"hedgehog/node/api"
-	"hedgehog/node/start"
+	"hedgehog/node/app/start"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 )

@@ -18,7 +18,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
-	"hedgehog/node/worker"
+	"hedgehog/node/process/worker"
 	"hedgehog/strategy/script"
 )
 

@@ -109,7 +109,7 @@ export function curvesOf({ result, equity, candles }: BacktestChart) {
 
 /**
  * Returns the prices of a grid, from its lowest purchase to its highest sale, and the least and the most that a level
- * earns after fees, as fractions. It returns null if the parameters give no grid. It rounds as strategy/grid does.
+ * earns after fees, as fractions. It returns null if the parameters give no grid. It rounds as strategy/builtin/grid does.
  */
 export function gridOf(params: Draft["params"], price: number, tick: number, fee: number) {
   const value = (name: string) => Number(numberOf(params[name] ?? "0", true) ?? Number.NaN);

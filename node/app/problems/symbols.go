@@ -1,0 +1,87 @@
+package problems
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+	"hedgehog/strategy/portfolio"
+)
+
+// silentAfter is how long a symbol may be without a connected stream before that is an issue.
+const silentAfter = 30 * exchange.Second
+
+// symbolIssues returns the problems of an active symbol.
+func symbolIssues(s *api.SymbolStatus, unassigned bool, now exchange.Micros) []api.Issue {
+	var issues []api.Issue
+	add := func(severity api.Severity, kind, text string, since exchange.Micros) {
+		issues = append(issues, api.Issue{Severity: severity, Kind: kind, Symbol: s.Symbol, Text: text, Since: since})
+	}
+	if s.MarketStatus == exchange.StatusRestricted {
+		if s.Held.Sign() > 0 {
+			add(api.Warning, issueMarket, fmt.Sprintf("%s: %s, but its positions hold %s. Sell them with 'hedgehog position close'. "+
+				"If the exchange refuses that too, sell or convert the coins there.", s.Symbol, s.Halted, s.Held), s.HaltedSinceUS)
+		} else if slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status != strategy.Off }) {
+			add(api.Warning, issueMarket, fmt.Sprintf("%s: %s. Stop its strategies, and choose another symbol.", s.Symbol, s.Halted), s.HaltedSinceUS)
+		}
+	} else if s.Halted != "" {
+		text := fmt.Sprintf("%s: %s. Trading resumes when the exchange reopens the market.", s.Symbol, s.Halted)
+		if !s.Held.IsZero() {
+			text += " Until then, the profit and the loss limits use the last price."
+		}
+		add(api.Notice, issueMarket, text, s.HaltedSinceUS)
+	} else {
+		issues = append(issues, failureIssues(s)...)
+	}
+	if s.DelistingUS != 0 && !s.Held.IsZero() {
+		add(api.Warning, issueDelisting, fmt.Sprintf("%s: %s. To choose the price yourself, use 'hedgehog position close' before then.",
+			s.Symbol, exchange.DelistingNotice(s.DelistingUS)), 0)
+	}
+	if len(s.Waiting) > 0 {
+		add(api.Notice, issueCandles, fmt.Sprintf("%s: %s.", s.Symbol, strings.Join(s.Waiting, "; ")), 0)
+	}
+	silent := fmt.Sprintf("Node %s is not receiving trades for %s: check its connection to the exchange.", s.Node, s.Symbol)
+	stream := slices.IndexFunc(s.Parts, func(p api.PartStatus) bool { return p.Name == "stream" })
+	switch {
+	case unassigned:
+		add(api.Critical, issueUnassigned, fmt.Sprintf("No node runs %s: check 'hedgehog cluster status'.", s.Symbol), 0)
+	case s.SilentSinceUS != 0 && s.Halted == "":
+		add(api.Critical, issueSilent, silent, s.SilentSinceUS)
+	case s.Node != "" && s.Streaming && !s.StreamConnected && stream >= 0 && now-s.Parts[stream].SinceUS > silentAfter:
+		add(api.Critical, issueSilent, silent, s.Parts[stream].SinceUS)
+	}
+	return issues
+}
+
+// failureIssues returns a problem for each purpose for which a book of the symbol fails.
+func failureIssues(s *api.SymbolStatus) (issues []api.Issue) {
+	add := func(subject string, severity api.Severity, text string) {
+		issues = append(issues, api.Issue{Severity: severity, Kind: issueOrder, Symbol: s.Symbol, Subject: subject,
+			Text: fmt.Sprintf("%s is not traded as planned: %s.", s.Symbol, strings.TrimSuffix(text, "."))})
+	}
+	if len(s.Failures) == 0 && s.TradingError != "" { // from a node of release 0.9
+		add("", api.Warning, s.TradingError)
+	}
+	for _, f := range s.Failures {
+		switch {
+		case f.Book == "":
+			add(f.Purpose, api.Notice, f.Text)
+		case f.Purpose == api.OutsideSale, strategy.LeftElsewhere(f.Text):
+			if f.Text == strategy.SoldElsewhere && s.Held.Sign() > 0 {
+				f.Text += ". Positions that are left can still sell: to give one up, use 'hedgehog position release'"
+			}
+			isPortfolio := func(b strategy.Settings) bool { return b.Book == f.Book && portfolio.Is(&b) }
+			if strings.HasPrefix(f.Text, strategy.SoldElsewhere) && slices.ContainsFunc(s.Books, isPortfolio) {
+				f.Text += ". With --drift or --every, the portfolio rebalances what is left, which can sell its other coins"
+			}
+			issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueElsewhere, Symbol: s.Symbol, Subject: f.Book + " " + f.Purpose,
+				Text: fmt.Sprintf("%s, strategy %s: %s.", s.Symbol, f.Book, f.Text)})
+		default:
+			add(f.Book+" "+f.Purpose, api.Warning, f.Book+": "+f.Text)
+		}
+	}
+	return issues
+}

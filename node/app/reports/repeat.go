@@ -1,0 +1,202 @@
+package reports
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/node/history/backtests/load"
+	"hedgehog/strategy"
+	"hedgehog/strategy/basket"
+	"hedgehog/strategy/builtin/manual"
+	"hedgehog/strategy/portfolio"
+)
+
+// repetition is the backtest of a study.
+type repetition struct {
+	*study
+	start   exchange.Micros    // of the period, or when the first position was decided on
+	first   *strategy.Position // that position; nil if the period starts later
+	run     *load.Backtest
+	result  backtest.Portfolio
+	ledgers []ledger
+	others  map[strategy.Series][]exchange.Candle // see otherCandles
+}
+
+// compare adds a backtest of the present settings to the results, and its difference from live trading.
+func (s *study) compare(ctx context.Context, fetch load.Fetch, live []ledger, changes []settingChange) error {
+	r := &repetition{study: s, start: s.from, others: make(map[strategy.Series][]exchange.Candle)}
+	for _, l := range live {
+		for _, p := range l.positions {
+			if p.Since != 0 && s.Query.FromUS <= p.Start && s.Query.FromUS < s.from && p.Start <= r.start {
+				r.start, r.first = p.Start, p
+			}
+		}
+	}
+	if err := r.open(ctx, fetch); err != nil {
+		return err
+	}
+	if err := r.chooseData(ctx); err != nil {
+		return err
+	}
+	if err := r.repeat(ctx); err != nil {
+		return err
+	}
+	if err := s.addPrices(ctx, r.ledgers); err != nil {
+		return err
+	}
+	events, err := readEvents(ctx, s.db.Replicated, changes)
+	if err != nil {
+		return err
+	}
+	s.out.Backtest = s.measure(r.ledgers)
+	s.out.Difference = r.split(live, events)
+	return nil
+}
+
+// symbols returns those that the present settings trade.
+func (r *repetition) symbols() (all []string) {
+	switch b := r.Basket; {
+	case r.isPortfolio():
+		return b.Follow.Symbols()
+	case b != nil && b.Given(): // their order decides who gets a slot
+		return slices.DeleteFunc(slices.Clone(b.Symbols), func(symbol string) bool { return slices.Contains(b.Without, symbol) })
+	}
+	for _, b := range r.books {
+		all = append(all, b.Symbol)
+	}
+	return all
+}
+
+// open loads the rules, the fees and the strategies. Like live trading on a larger account, they spend the budget again after losses.
+func (r *repetition) open(ctx context.Context, fetch load.Fetch) error {
+	request := load.Request{
+		Options: load.Options{From: r.start - tradeGap, To: r.to, Slippage: r.Slippage},
+		Symbols: r.symbols(), Strategies: []load.Strategy{{}}, GuessRules: true, Fetch: fetch,
+	}
+	switch {
+	case r.Query.Book == manual.Name:
+		return errors.New("manual orders have no backtest")
+	case len(request.Symbols) == 0:
+		return errors.New("the basket has no symbol left to test")
+	case r.Basket == nil:
+		request.Book = r.Query.Book
+	default:
+		settings := r.Basket.Settings
+		settings.Budget, request.Settings = r.capital, &settings
+		if r.isPortfolio() {
+			request.Weights = r.weights()
+		}
+	}
+	setup, err := load.Open(ctx, r.db, request)
+	if missing, ok := errors.AsType[*load.BookError](err); ok {
+		return fmt.Errorf("%s was removed from %s, so there are no settings to test", r.Query.Book, missing.Symbol)
+	} else if err != nil {
+		return err
+	}
+	for i := range setup.Parts {
+		p := &setup.Parts[i]
+		p.Source.Missing = nil // see chooseData
+		if r.Basket == nil {
+			p.Settings.Budget = decimal.Max(r.books[i].budgetAtStart(), strategy.LeastBudget)
+		}
+	}
+	if b := r.Basket; b != nil && b.Follow == nil {
+		setup.Basket, setup.Wallet = new(backtest.GivenBasket(request.Symbols, b.Quote, b.Hold, r.capital)), r.capital.Shift(6)
+		if b.Ranks() {
+			if setup.Basket.Selection, err = r.selection(ctx, setup.Parts); err != nil {
+				return err
+			}
+		}
+	}
+	r.run, err = setup.Start(ctx, r.db, load.Hooks{})
+	return err
+}
+
+// selection repeats a basket's daily choices. Ranking all symbols of the exchange would take a request for each.
+func (r *repetition) selection(ctx context.Context, parts []load.Part) (backtest.Selection, error) {
+	rule := r.Basket.Rule
+	var candidates []backtest.Candidate
+	for i := range parts {
+		days, err := r.candles.read(ctx, parts[i].Symbol.Name, rule.Minutes, rule.Day(r.start)-2*basket.Candles*rule.Length(), rule.Day(r.to))
+		if err != nil {
+			return backtest.Selection{}, err
+		}
+		candidates = append(candidates, backtest.Candidate{Symbol: parts[i].Symbol, Days: days})
+	}
+	if rule.Day(r.start) < rule.Day(r.Now) {
+		r.warn("the backtest chooses only among the present members and the symbols that were traded in the period, so it can buy " +
+			"a symbol before the basket chose it, and can look too good: to rank all symbols, run 'hedgehog backtest --top'")
+	}
+	return backtest.Select(ctx, rule, candidates, r.start, r.to)
+}
+
+// weights returns the portfolio with its weights at the start, and the signals that it has accepted since. The backtest makes its own
+// signals for drift, the calendar and exits.
+func (r *repetition) weights() *backtest.Weights {
+	f := r.Basket.Follow
+	w := &backtest.Weights{Change: portfolio.Change{Symbols: f.Symbols(), Drift: &f.Drift, Every: &f.Every, Add: &f.Add}, Hold: f.Hold}
+	initial := make(map[string]decimal.Decimal)
+	for _, record := range r.signals {
+		signal := record.Signal
+		signal.Time, signal.Weights = record.Received, maps.Clone(signal.Weights)
+		signal.Keep = decimal.Zero // the backtest holds another quantity, of which it sells the same share
+		maps.DeleteFunc(signal.Weights, func(symbol string, _ decimal.Decimal) bool { return !slices.Contains(w.Symbols, symbol) })
+		switch {
+		case record.Fate == portfolio.Refused, record.Fate == portfolio.Outdated, record.Fate == portfolio.Unchanged:
+		case signal.Time <= r.from:
+			if signal.Whole {
+				clear(initial)
+			}
+			maps.Copy(initial, signal.Weights)
+		case signal.Source == portfolio.FromStart || !strings.HasPrefix(signal.ID, "#"):
+			w.Signals = append(w.Signals, signal)
+		}
+	}
+	if len(r.signals) > 0 && r.signals[0].Number > 1 && r.signals[0].Received > r.from {
+		r.warn(fmt.Sprintf("the backtest lacks the signals before %s, which are no longer stored", r.formatTime(r.signals[0].Received)))
+	}
+	maps.DeleteFunc(initial, func(_ string, weight decimal.Decimal) bool { return weight.IsZero() })
+	if len(initial) > 0 {
+		w.Weights = initial
+	}
+	return w
+}
+
+// repeat runs the backtest, and sets its result and its ledgers.
+func (r *repetition) repeat(ctx context.Context) (err error) {
+	positions := make([]map[int64]*strategy.Position, len(r.run.Tasks))
+	for i := range r.run.Tasks {
+		c := &r.run.Tasks[i].Config
+		positions[i], c.NoCurve, c.Resample, c.LargeAccount = make(map[int64]*strategy.Position), true, false, true
+		c.Position = func(_ exchange.Micros, p *strategy.Position) { positions[i][p.Number] = p.Clone() }
+	}
+	if r.result, err = r.run.Run(ctx); err != nil {
+		return err
+	}
+	for i, byNumber := range positions {
+		all := slices.SortedFunc(maps.Values(byNumber), func(a, b *strategy.Position) int { return cmp.Compare(a.Number, b.Number) })
+		r.ledgers = append(r.ledgers, ledger{symbol: r.result.Results[i].Symbol, positions: all, bookings: strategy.Bookings(all)})
+	}
+	for _, flaw := range r.result.Flaws {
+		r.warn("the backtest is invalid: " + flaw.Message)
+	}
+	if i := slices.IndexFunc(r.result.Results, func(one backtest.Result) bool { return one.Warning != "" }); i >= 0 {
+		r.out.Notes = append(r.out.Notes, fmt.Sprintf("In %s, %s.", r.result.Results[i].Symbol, r.result.Results[i].Warning))
+	}
+	if n := r.result.AssumedFundings; n > 0 {
+		r.out.Notes = append(r.out.Notes, "The backtest assumes a rate of 0.01 % for "+human.Count(n, "funding payment")+".")
+	}
+	if len(r.out.Live.Fees) > 0 {
+		r.out.Notes = append(r.out.Notes, "The backtest deducts all fees, but the live profit leaves out those in other assets, such as BNB.")
+	}
+	return nil
+}

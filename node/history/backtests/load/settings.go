@@ -1,0 +1,97 @@
+package load
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"hedgehog/storage"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/portfolio"
+)
+
+// part returns the part in which a strategy trades a market.
+func (r *Request) part(ctx context.Context, db *storage.DB, m Market, chosen Strategy) (p Part, err error) {
+	p = Part{Market: m, Changed: len(chosen.Change) > 0}
+	if r.Weights != nil {
+		p.Settings = strategy.DefaultSettings(portfolio.Name)
+		p.Settings.Pause = 0 // as in a new basket
+		p.Settings = *cmp.Or(r.Settings, &p.Settings)
+		if p.Settings, err = p.Settings.Merge(chosen.Change); err != nil {
+			return p, &InvalidError{err}
+		}
+		return p, nil
+	}
+	if p.Settings, p.FromBook, err = r.settings(ctx, db, m.Source.Symbol, chosen.Name); err != nil {
+		return p, err
+	}
+	if _, err := builtin.Find(p.Settings.Strategy); err != nil || chosen.Source != nil { // only scripts have choices
+		chosen.Change, p.Chosen = strategy.CutChosen(chosen.Change)
+	}
+	if p.Settings, err = p.Settings.Merge(chosen.Change); err != nil {
+		return p, &InvalidError{err}
+	}
+	return p, p.findStrategy(ctx, db, chosen.Source)
+}
+
+// settings returns the settings that a strategy starts with: those of a book of the symbol, or the defaults. The members of
+// a basket have no book.
+func (r *Request) settings(ctx context.Context, db *storage.DB, symbol, name string) (s strategy.Settings, fromBook bool, err error) {
+	if r.Settings != nil {
+		return *r.Settings, true, nil
+	}
+	defaults := strategy.DefaultSettings(cmp.Or(name, builtin.Default))
+	if db == nil || r.Basket != nil || r.Hold != 0 {
+		return defaults, false, nil
+	}
+	stored, err := db.Replicated.Settings(ctx, symbol)
+	if err != nil && !errors.Is(err, replicated.ErrUnknownSymbol) {
+		return s, false, err
+	}
+	if name = cmp.Or(r.Book, name); name == "" && len(stored.Books) == 1 {
+		name = stored.Books[0].Book
+	}
+	if book, exists := stored.Book(name); exists {
+		return book, true, nil
+	}
+	if r.Book != "" || name == "" && len(stored.Books) > 1 {
+		return s, false, &BookError{Symbol: symbol, Book: r.Book, Books: stored.Books}
+	}
+	return defaults, false, nil
+}
+
+// findStrategy completes the part for the strategy that its settings name: the script in source, a stored script, or a
+// built-in strategy.
+func (p *Part) findStrategy(ctx context.Context, db *storage.DB, source *string) error {
+	if source != nil {
+		p.Settings.Strategy, _ = strategy.SplitID(p.Settings.Strategy)
+		p.Script = &strategy.Script{Name: p.Settings.Strategy, Source: *source}
+		if err := p.Script.Validate(); err != nil {
+			return &InvalidError{err}
+		}
+		return nil
+	}
+	if db != nil {
+		s, isScript, err := db.Replicated.Script(ctx, p.Settings.Strategy)
+		if err != nil {
+			return err
+		}
+		if isScript {
+			p.Script, p.Settings.Strategy = &s, s.ID() // with the version that it has now
+			return nil
+		}
+	}
+	if p.Settings.Strategy == portfolio.Name {
+		return &InvalidError{errors.New("a portfolio member cannot be backtested or compared alone: test the portfolio with --weights, or choose a --strategy")}
+	}
+	d, err := builtin.Find(p.Settings.Strategy)
+	if err != nil {
+		return &InvalidError{err}
+	}
+	if !p.FromBook {
+		p.Settings.Params = d.Initial(p.Settings.Params) // as a new book
+	}
+	return nil
+}

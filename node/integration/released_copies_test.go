@@ -1,0 +1,124 @@
+package integration_test
+
+import (
+	"encoding/json"
+	"errors"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"hedgehog/cluster/consensus"
+	"hedgehog/node"
+	"hedgehog/node/member"
+	"hedgehog/node/member/backup"
+	"hedgehog/storage"
+	"hedgehog/storage/releasedtest"
+	"hedgehog/storage/storagetest"
+)
+
+// withoutCopies are the releases that were recorded without a backup and a snapshot of their last state.
+var withoutCopies = []string{"b596399", "8bdc121", "95bd857"}
+
+// TestReleasedCopiesGoOn starts a node without its database, from the backup and from the Raft snapshot of each
+// release. It must have the replicated state that the database had, and trade on with it.
+func TestReleasedCopiesGoOn(t *testing.T) {
+	if testing.Short() {
+		t.Skip("trades on with the copies of each release")
+	}
+	for _, name := range releasedtest.Names(t) {
+		if slices.Contains(withoutCopies, name) {
+			continue
+		}
+		for source, loseDatabase := range map[string]func(*testing.T, string){"backup": restoreBackup, "snapshot": leaveSnapshot} {
+			t.Run(name+"/"+source, func(t *testing.T) {
+				dir := releasedtest.Unpack(t, name)
+				_, last := readStored(t, dir)
+				want := describeReplicated(t, dir)
+				if source == "backup" { // a restore ends the signals that wait
+					want = strings.ReplaceAll(want, ", accepted, ", ", expired, ")
+				}
+				synctest.Test(t, func(t *testing.T) {
+					time.Sleep(time.Until(last.Time().Add(time.Hour)))
+					loseDatabase(t, dir)
+					if got := describeReplicated(t, dir); got != want {
+						t.Fatalf("the state is\n%s\nwant\n%s", got, want)
+					}
+					goOn(t, dir, source == "backup")
+				})
+			})
+		}
+	}
+}
+
+// restoreBackup replaces the data directory below dir by one that is restored from its backup.
+func restoreBackup(t *testing.T, dir string) {
+	data, lost := filepath.Join(dir, "data"), filepath.Join(dir, "lost")
+	// A backup has no backtests.
+	if err := errors.Join(os.Rename(data, lost), os.Remove(filepath.Join(dir, answersFile))); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := node.Restore(t.Context(), node.RestoreConfig{Source: filepath.Join(lost, node.BackupDir), DataDir: data, Name: "n1"}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// leaveSnapshot deletes the database below dir, and has a node build it again. The log alone is not enough for that.
+func leaveSnapshot(t *testing.T, dir string) {
+	if found, err := filepath.Glob(filepath.Join(dir, "data", "raft", "snapshots", "*", "state.bin")); len(found) == 0 {
+		t.Fatalf("no snapshot: %v", err)
+	}
+	files, _ := filepath.Glob(filepath.Join(dir, "data", "hedgehog.db*")) // the pattern is valid
+	for _, path := range files {
+		if err := os.Remove(path); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, stop := startSolitaryNode(t, dir, releasedSymbols...)
+	stop()
+}
+
+// describeReplicated describes the replicated state of the node in dir, with all fields of its positions.
+func describeReplicated(t *testing.T, dir string) string {
+	t.Helper()
+	db, err := storage.OpenReadOnly(t.Context(), filepath.Join(dir, "data", "hedgehog.db"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	replicated, _, _ := strings.Cut(describeStored(t, db), "\norders: ")
+	text, err := json.Marshal(storagetest.Positions(t, db, ""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return replicated + "\n" + string(text)
+}
+
+// copyOften makes a node write a backup and a snapshot within two minutes of each change, and drop the log before it.
+func copyOften(c *node.Config, env *node.Environment) {
+	c.BackupDir, c.BackupEvery = filepath.Join(c.DataDir, node.BackupDir), time.Minute
+	open := env.OpenConsensus
+	env.OpenConsensus = func(c consensus.Config, m consensus.StateMachine, l net.Listener, d consensus.Dial, log *slog.Logger) (member.Consensus, error) {
+		c.SnapshotThreshold, c.TrailingLogs = 1, 1
+		return open(c, m, l, d, log)
+	}
+}
+
+// keepLatestBackup deletes the other backups of the node in dir.
+func keepLatestBackup(t *testing.T, dir string) {
+	t.Helper()
+	files, err := backup.List(filepath.Join(dir, "data", node.BackupDir))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("backups %v, %v", files, err)
+	}
+	for _, f := range files[1:] {
+		if err := os.Remove(f.Path); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -1,0 +1,143 @@
+package integration_test
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"net"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"hedgehog/cluster/gossip"
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/binanceserver"
+	"hedgehog/node"
+	"hedgehog/node/member"
+)
+
+// solitaryNode is a node in virtual time, in a bubble of synctest. Its exchange and its clients reach it
+// through pipes in this process. Another node of its cluster, n2, can join it, but answers nothing.
+type solitaryNode struct {
+	engine *sim.Engine
+	market *pipeListener
+	api    *pipeListener
+	gossip *fixedGossip
+	calls  *peerCalls
+	behind time.Duration // how far its clock is behind the exchange's
+
+	ctx     context.Context // ends with the node
+	running sync.WaitGroup
+}
+
+// startSolitaryNode starts a node with its exchange, and waits until it is ready. stop stops both. What they store is in the
+// directories data and exchange below dir.
+func startSolitaryNode(t *testing.T, dir string, symbols ...string) (s *solitaryNode, stop func()) {
+	t.Helper()
+	return startSolitaryNodeWith(t, dir, func(*node.Config, *node.Environment) {}, symbols...)
+}
+
+// startSolitaryNodeWith is startSolitaryNode with a change of the node's configuration.
+func startSolitaryNodeWith(t *testing.T, dir string, change func(*node.Config, *node.Environment), symbols ...string) (s *solitaryNode, stop func()) {
+	t.Helper()
+	return startSolitaryNodeBehind(t, dir, 0, change, symbols...)
+}
+
+// startSolitaryNodeBehind is startSolitaryNodeWith for a node whose clock is behind the exchange's.
+func startSolitaryNodeBehind(t *testing.T, dir string, behind time.Duration, change func(*node.Config, *node.Environment), symbols ...string) (s *solitaryNode, stop func()) {
+	t.Helper()
+	s = &solitaryNode{
+		behind: behind,
+		market: newPipeListener(9090), api: newPipeListener(8080),
+		gossip: &fixedGossip{changed: make(chan struct{}, 1)}, calls: &peerCalls{ready: make(chan struct{})},
+	}
+	stopMarket := s.startMarket(t, filepath.Join(dir, "exchange"), symbols)
+	c := node.DefaultConfig()
+	c.Name, c.DataDir, c.Exchange, c.LoopbackOnly = "n1", filepath.Join(dir, "data"), "http://127.0.0.1:9090", false
+	env := s.environment()
+	change(&c, &env)
+	n, err := node.New(env, c, discardLog())
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	s.ctx = ctx
+	s.running.Go(func() {
+		defer cancel()
+		if err := n.Run(ctx); err != nil && !strings.Contains(err.Error(), "removed from the cluster") { // as POST /dismiss says
+			t.Errorf("node ended with: %v", err)
+		}
+	})
+	<-s.calls.ready
+	time.Sleep(10 * time.Second) // it elects itself and reads the exchange info
+	return s, func() {
+		cancel()
+		s.running.Wait()
+		stopMarket()
+	}
+}
+
+// startMarket starts the exchange, whose only trades are those of the test.
+func (s *solitaryNode) startMarket(t *testing.T, dir string, symbols []string) (stop func()) {
+	t.Helper()
+	var listed []exchange.Symbol
+	for _, name := range symbols {
+		rules, err := sim.SymbolFor(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		listed = append(listed, rules)
+	}
+	config := sim.DefaultConfig(sim.InfoFor(listed))
+	config.DataDir, config.Now = dir, func() time.Time { return time.Now().Add(s.behind) }
+	var err error
+	if s.engine, err = sim.New(config); err != nil {
+		t.Fatal(err)
+	}
+	market, err := binanceserver.New(binanceserver.DefaultConfig(), s.engine, discardLog())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.market.latency = marketLatency
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
+	go func() { ended <- market.Run(ctx, s.market) }()
+	return func() {
+		cancel()
+		if err := errors.Join(<-ended, s.engine.Close()); err != nil {
+			t.Errorf("exchange ended with: %v", err)
+		}
+	}
+}
+
+// environment connects the node to what the test controls.
+func (s *solitaryNode) environment() node.Environment {
+	env := node.DefaultEnvironment()
+	env.Jitter, env.DiskSpace = 0, nil
+	env.ListenAPI = func(context.Context, string) (net.Listener, error) { return s.api, nil }
+	env.Exchange = func(c *exchange.Config) { c.Dial = s.market.dial }
+	env.OpenPort = func(context.Context, member.Config, time.Time, *slog.Logger) (member.Port, error) {
+		return closedPort{}, nil
+	}
+	env.OpenCalls = func(member.Port, func(string) (string, error)) member.Calls { return s.calls }
+	env.OpenGossip = func(c gossip.Config, _ *slog.Logger) (member.Gossip, error) {
+		s.gossip.add(c.Name, s.gossip.Address(), c.Meta)
+		return s.gossip, nil
+	}
+	return env
+}
+
+// trade makes the next trade at the exchange.
+func (s *solitaryNode) trade(t *testing.T, e exchange.TradeEvent) {
+	t.Helper()
+	e.ID, e.TradeTime = 1, exchange.MicrosOf(time.Now())
+	if last, err := s.engine.Trades(e.Symbol, 0, 1); err == nil && len(last) > 0 {
+		e.ID = last[0].ID + 1
+	}
+	if err := s.engine.Trade(e); err != nil {
+		t.Fatalf("trade of %s: %v", e.Symbol, err)
+	}
+}

@@ -1,0 +1,412 @@
+package portfolio
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+const (
+	// maxAhead is how far a sender's clock may be ahead.
+	maxAhead = exchange.Minute
+	// nodeClocks is how far the times at which nodes receive signals can be off.
+	nodeClocks = exchange.Second
+)
+
+// Fate is what has become of a signal.
+type Fate string
+
+// The fates. All but Accepted are final.
+const (
+	Accepted   Fate = "accepted"   // its orders are being placed
+	Done       Fate = "done"       // it was carried out; the reason names what was left out
+	Superseded Fate = "superseded" // a later signal, an exit or a stop came before it was done
+	Expired    Fate = "expired"    // its purchases have waited for buy_timeout, a stopped symbol was not sold, or the cluster was restored
+	Unchanged  Fate = "unchanged"  // the symbol had that weight
+	Outdated   Fate = "outdated"   // a signal with a later time, or an exit, had come before
+	Refused    Fate = "refused"    // see the reason
+)
+
+// The sources of the signals that a basket sends itself. That of an exit is its strategy.ExitReason.
+const (
+	FromStart    = "start"
+	FromDrift    = "drift"
+	FromCalendar = "calendar"
+)
+
+// Signal sets weights, sells a part of a position, or gives a position its own prices.
+type Signal struct {
+	// Chosen by the sender, or else computed from time and weights. Those of the basket's own signals begin with #.
+	ID string `json:"request_id"`
+	// Who has sent it; or start, drift, calendar or the name of an exit, if it is the basket's own.
+	Source string `json:"source"`
+	// When the sender decided, or else when it was received.
+	Time exchange.Micros `json:"time_us"`
+	// Fractions of the basket's value, by symbol. A negative one is a short position.
+	Weights map[string]decimal.Decimal `json:"weights"`
+	// Whether the other symbols get 0, and all are traded. Otherwise the others are left alone.
+	Whole bool `json:"whole,omitempty"`
+	// long or short, if the signal closes a perpetual's position only in that direction.
+	Closes string `json:"closes,omitempty"`
+	// BUY or SELL, if the message has named its order. The signal is refused if its weight needs the opposite order.
+	Side exchange.Side `json:"side,omitempty"`
+	// Whether the message adds to a position. The signal then has a side, and is refused if it would reverse one.
+	Adds bool `json:"adds,omitempty"`
+	// The symbol of a signal that has a part or prices, but no weights.
+	Symbol string `json:"symbol,omitempty"`
+	// The share of that symbol's position to sell.
+	Part decimal.Decimal `json:"close_part,omitzero"`
+	// The quantity that this part leaves, if it is from POST /positions/close.
+	Keep decimal.Decimal `json:"keep,omitzero"`
+	// Price of a stop-loss for the position in the signal's only symbol.
+	Stop decimal.Decimal `json:"own_stop,omitzero"`
+	// Price of a take-profit for that position.
+	Target decimal.Decimal `json:"own_target,omitzero"`
+	// The message's fields for stops, targets and sizes that had no effect. The reason names their replacements.
+	Ignored []string `json:"ignored,omitempty"`
+}
+
+// Controls reports whether the signal has a field for a part or for prices. These need strategy.V11.
+func (s *Signal) Controls() bool {
+	return s.Symbol != "" || !s.Part.IsZero() || !s.Keep.IsZero() || s.HasPrices()
+}
+
+// Symbols returns the symbols that the signal names, sorted.
+func (s *Signal) Symbols() []string {
+	if s.Symbol != "" {
+		return []string{s.Symbol}
+	}
+	return slices.Sorted(maps.Keys(s.Weights))
+}
+
+// SameTarget reports whether two signals ask for the same weights, part and prices, and not by opposite orders. A signal that was
+// stored before strategy.V11 has no side.
+func (s *Signal) SameTarget(other *Signal) bool {
+	return (s.Side == other.Side || s.Side == "" || other.Side == "") &&
+		s.Symbol == other.Symbol && s.Part.Equal(other.Part) && s.Stop.Equal(other.Stop) && s.Target.Equal(other.Target) &&
+		s.Whole == other.Whole && s.Closes == other.Closes && maps.EqualFunc(s.Weights, other.Weights, decimal.Decimal.Equal)
+}
+
+// isLike reports whether the signal applies to the same positions as that of w, which may be nil.
+func (s *Signal) isLike(w *Work) bool {
+	return w != nil && s.Closes == w.Record.Closes && s.Side == w.Record.Side
+}
+
+// Record is a signal with its fate: GET /baskets/NAME/signals.
+type Record struct {
+	// It rises by one with each signal of the basket.
+	Number int64 `json:"number"`
+	Signal
+	Received exchange.Micros `json:"received_us"`
+	Fate     Fate            `json:"fate"`
+	// Why it has that fate, or what was left out.
+	Reason string `json:"reason,omitempty"`
+	// What was bought (above 0) and sold for it, in the base asset and after commissions, by symbol.
+	Traded map[string]decimal.Decimal `json:"traded,omitempty"`
+}
+
+// Own reports whether the basket has sent the signal itself.
+func (r *Record) Own() bool { return strings.HasPrefix(r.ID, "#") }
+
+// NotApplied is in the reason of an outdated signal if the signals that have overtaken it do not replace its part or prices.
+const NotApplied = "its part, stop or target was not applied"
+
+// Missed reports whether the signal has come too late to change a position that stays.
+func (r *Record) Missed() bool { return r.Fate == Outdated && strings.Contains(r.Reason, NotApplied) }
+
+// note adds to the reason, unless it has that already.
+func (r *Record) note(format string, args ...any) {
+	switch text := fmt.Sprintf(format, args...); {
+	case r.Reason == "":
+		r.Reason = text
+	case !slices.Contains(strings.Split(r.Reason, "; "), text):
+		r.Reason += "; " + text
+	}
+}
+
+// Receive takes a signal that is no duplicate. Its time is 0 if the sender has named none.
+func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version strategy.ClusterVersion) *Record {
+	timed := signal.Time != 0
+	r := s.newRecord(signal, now)
+	defer s.noteIgnored(r)
+	if signal.Symbol != "" {
+		r.Fate, r.Reason = s.amend(r, timed, books)
+		return r
+	}
+	weights := make(map[string]decimal.Decimal)
+	if signal.Whole {
+		for _, symbol := range s.Symbols() {
+			weights[symbol] = decimal.Zero
+		}
+	}
+	maps.Copy(weights, signal.Weights)
+	held := make(map[string]decimal.Decimal)
+	for _, symbol := range slices.Sorted(maps.Keys(weights)) {
+		switch m := s.Members[symbol]; {
+		case m == nil || m.Leaving():
+			r.Fate, r.Reason = Refused, notAMember(symbol)
+			return r
+		case m.outdates(r, timed, weights[symbol]):
+			m.noteOutdated(r, symbol, weights[symbol])
+			delete(weights, symbol)
+		case version.Before(strategy.V11):
+			held[symbol] = m.Weight
+		case !m.Recovering || !m.Behind: // otherwise recheck follows
+			held[symbol] = s.replacedWeight(symbol, weights[symbol], books)
+		}
+		if w, known := held[symbol]; known {
+			if fate, reason := signal.conflict(symbol, w); fate != "" {
+				r.Fate, r.Reason = fate, reason
+				return r
+			}
+		}
+	}
+	if fate, reason := s.judge(r, weights, held, version); fate == Refused {
+		r.Fate, r.Reason = fate, reason
+	} else if r.Fate = fate; fate != Outdated {
+		rotates := s.raisesAny(weights)
+		for _, symbol := range slices.Sorted(maps.Keys(weights)) { // prices get numbers, which must be the same on all nodes
+			m, b, w := s.Members[symbol], books[symbol], weights[symbol]
+			if fate == Accepted {
+				if !m.keepsParts(w, b.Totals) {
+					s.resetParts(symbol, b)
+				}
+				s.dropStalePrices(m, w, b.Totals)
+			}
+			s.givePrices(m, r, timed && w.Sign() == m.Weight.Sign(), w, b) // the prices of another direction do not count
+			if fate == Accepted && !version.Before(strategy.V11) {
+				s.setBasis(symbol, held[symbol], w, s.Funded, rotates, books)
+			} else if m.Recovering && w.IsZero() && !signal.isLike(s.work(m.Signal)) {
+				m.Basis = nil // exits for both directions need no recheck
+			}
+			m.set(w, r.Time, now)
+		}
+	}
+	if r.Fate == Accepted {
+		symbols := slices.Sorted(maps.Keys(weights))
+		for _, symbol := range symbols {
+			if m := s.Members[symbol]; m.Status == strategy.Shutdown && !m.Weight.IsZero() && m.mustClose(symbol, books[symbol]) {
+				r.note("%s closes entirely, and reopens only after 'hedgehog basket start'", symbol)
+			}
+		}
+		s.begin(r, symbols, books)
+		if !version.Before(strategy.V11) {
+			s.expireStoppedExits(r, symbols, held, books)
+		}
+	} else if r.Fate == Unchanged && r.HasPrices() {
+		s.Open, r.Fate = append(s.Open, Work{Record: r}), Accepted
+	}
+	return r
+}
+
+const aheadReason = "its time is more than a minute ahead: set the sender's clock, and name the time zone"
+
+func notAMember(symbol string) string {
+	return symbol + " is not among the basket's symbols: correct the name, or add it with --symbols"
+}
+
+// outdates reports whether the member has had a later signal than r, which is for a weight. A part outdates only other parts and
+// resizes, and prices outdate nothing but prices; see SentPrice.
+func (m *Member) outdates(r *Record, timed bool, weight decimal.Decimal) bool {
+	if !timed {
+		return r.Received < min(m.Time, m.Received)-nodeClocks
+	}
+	resizes := weight.Sign()*m.Weight.Sign() > 0 && !weight.Equal(m.Weight)
+	return r.Time < m.Time || r.Time < m.Amended && (r.Part.Sign() > 0 || resizes)
+}
+
+// noteOutdated gives the reason to a signal that the member outdates.
+func (m *Member) noteOutdated(r *Record, symbol string, weight decimal.Decimal) {
+	r.note("%s was set later, at %s", symbol, max(m.Time, m.Amended).Time().UTC().Format(time.RFC3339Nano))
+	latestPrice := r.Stop.Sign() > 0 && r.Time >= m.SentStop.Time || r.Target.Sign() > 0 && r.Time >= m.SentTarget.Time
+	if weight.Sign()*m.Weight.Sign() > 0 && (r.Part.Sign() > 0 || latestPrice) {
+		r.note(NotApplied)
+	}
+}
+
+// expireStoppedExits keeps a signal from ending as Done if it reduces a position whose book is stopped. held has the former weights.
+func (s *State) expireStoppedExits(r *Record, symbols []string, held map[string]decimal.Decimal, books Books) {
+	var kept []string
+	for _, symbol := range symbols {
+		m, former := s.Members[symbol], held[symbol]
+		reduces := m.Weight.IsZero() || m.Weight.Abs().LessThan(former.Abs()) || m.Weight.Sign()*former.Sign() < 0
+		if reduces && m.isOff() && books[symbol].Totals.Positions > 0 {
+			kept = append(kept, symbol)
+		}
+	}
+	if len(kept) > 0 {
+		s.work(r.Number).Outcome = Expired
+		r.note("the position in %s was not reduced: use 'hedgehog position close', or continue with 'hedgehog basket start'",
+			strings.Join(kept, ", "))
+	}
+}
+
+// Refuse records a request that is no valid signal.
+func (s *State) Refuse(signal Signal, now exchange.Micros, reason string) *Record {
+	r := s.newRecord(signal, now)
+	r.Fate, r.Reason = Refused, reason
+	return r
+}
+
+// judge returns the first fate of a signal, and the reason for a refusal. weights are those that are not outdated, and held those
+// that they replace.
+func (s *State) judge(r *Record, weights, held map[string]decimal.Decimal, version strategy.ClusterVersion) (Fate, string) {
+	raises, changes, total := false, false, sum(weights)
+	for symbol, m := range s.Members {
+		w, named := weights[symbol]
+		if !named {
+			total = total.Add(m.Weight.Abs())
+			continue
+		}
+		former := held[symbol]
+		reverses := w.Sign()*former.Sign() < 0
+		raises = raises || reverses || w.Abs().GreaterThan(former.Abs()) || m.Behind && !w.IsZero() && version.Before(strategy.V11)
+		changes = changes || !w.Equal(m.Weight) || m.Behind || w.IsZero() && !former.IsZero()
+	}
+	switch age := r.Received - r.Time; {
+	case len(weights) == 0:
+		return Outdated, ""
+	case -age > maxAhead:
+		return Refused, aheadReason
+	case total.GreaterThan(one) && len(s.Perpetuals()) > 0:
+		return Refused, fmt.Sprintf("the portfolio's absolute weights would add up to %s %%: reduce longs and shorts to 100 %% in total", total.Shift(2))
+	case total.GreaterThan(one):
+		return Refused, fmt.Sprintf("the weights would add up to %s %%: lower another one first, or send all in one signal", total.Shift(2))
+	case raises && s.Stopped:
+		return Refused, "the basket is stopped and buys nothing: start it with 'hedgehog basket start'"
+	case raises && s.MaxDelay > 0 && age > s.MaxDelay.Micros():
+		return Refused, fmt.Sprintf("it raises a weight and is older than --max-delay %s", s.MaxDelay)
+	case !changes && !r.Whole:
+		return Unchanged, ""
+	default:
+		return Accepted, ""
+	}
+}
+
+// newRecord gives a signal its number.
+func (s *State) newRecord(signal Signal, now exchange.Micros) *Record {
+	s.Signals++
+	r := &Record{Signal: signal, Number: s.Signals, Received: now, Fate: Accepted}
+	r.ID, r.Time = cmp.Or(r.ID, fmt.Sprint("#", r.Number)), cmp.Or(r.Time, now)
+	if r.Weights == nil {
+		r.Weights = make(map[string]decimal.Decimal)
+	}
+	s.changed = append(s.changed, r)
+	return r
+}
+
+// own sends the basket a signal that brings members to the weights that they have. It leaves the times of these as they
+// are, so it outdates no sender's signal.
+func (s *State) own(source string, symbols []string, now exchange.Micros, books Books) {
+	r := s.newRecord(Signal{Source: source, Whole: len(symbols) == len(s.Members)}, now)
+	for _, symbol := range symbols {
+		r.Weights[symbol] = s.Members[symbol].Weight
+	}
+	s.begin(r, symbols, books)
+}
+
+// Step takes a step of a member's book before the limits do, with the books as they were before it. An exit becomes a
+// signal with the weight 0. Step returns the lowest cash to which the step's orders may bring the book, or nil if it
+// may not buy.
+func (s *State) Step(step *strategy.Step, books Books) (floor *decimal.Decimal) {
+	m := s.Members[step.Symbol]
+	if m == nil {
+		return nil
+	}
+	s.Mark(step.Symbol, step.Price, step.PriceTime)
+	m.countParts(step, books[step.Symbol])
+	m.collectPrices(step.BookState) // an exit at these prices does not supersede their signal
+	for _, p := range step.Positions {
+		if p.Exit != "" && p.Number >= m.Exited {
+			m.Exited = p.Number + 1
+			notOpened := p.UserExits && p.Origin == nil && p.Since == 0 && len(p.Orders) == 0
+			if notOpened {
+				s.giveUp(step.Symbol, Expired, NotOpened, books)
+			}
+			s.exit(step.Symbol, step.Time, books)
+			s.own(string(p.Exit), []string{step.Symbol}, step.Time, books)
+			if notOpened {
+				s.note(m, NotOpened)
+			}
+		}
+	}
+	if !step.Progress.Done {
+		s.expire(step.Symbol, step.Time, books)
+	}
+	if m.Stage != buying || step.Progress.Task != m.Task.Number {
+		return nil
+	}
+	return new(m.Task.Cash)
+}
+
+// exit gives a member the weight 0, and outdates all signals so far.
+func (s *State) exit(symbol string, now exchange.Micros, books Books) {
+	m := s.Members[symbol]
+	s.resetParts(symbol, books[symbol])
+	s.dropPrices(m)
+	m.set(decimal.Zero, max(now, m.Time+1), now)
+}
+
+// SellAll takes the order to sell everything. It is an exit of all members, also of those that only wait to be bought.
+func (s *State) SellAll(reason strategy.ExitReason, now exchange.Micros, books Books) {
+	var symbols []string
+	for _, symbol := range s.all() {
+		m := s.Members[symbol]
+		if !m.Weight.IsZero() || m.Stage == reducing {
+			symbols = append(symbols, symbol)
+		}
+		s.exit(symbol, now, books)
+	}
+	if len(symbols) > 0 {
+		s.own(string(reason), symbols, now, books)
+	}
+}
+
+// idlePause is how long the drift is ignored after it has led to no order.
+const idlePause = exchange.Hour
+
+// Tick begins what the calendar or the drift asks for. Call it after new prices.
+func (s *State) Tick(now exchange.Micros, books Books) {
+	switch {
+	case s.Stopped:
+	case s.Due != 0 && now >= s.Due:
+		for ; now >= s.Due; s.Due = s.next(s.Due) { // also those that have passed while no node ran
+			s.Added = s.Added.Add(s.Add)
+		}
+		s.rebalance(FromCalendar, now, books)
+	case s.Drift.Sign() > 0 && len(s.Open) == 0 && now >= s.Quiet && s.hasDrifted(now, books):
+		s.rebalance(FromDrift, now, books)
+	}
+}
+
+// rebalance brings all members to their weights. Reductions that were given up do not limit it.
+func (s *State) rebalance(source string, now exchange.Micros, books Books) {
+	for _, m := range s.Members {
+		if m.Stage == idle {
+			m.Basis = nil
+		}
+	}
+	s.own(source, s.all(), now, books)
+}
+
+// hasDrifted reports whether a share is known to be too far from its weight.
+func (s *State) hasDrifted(now exchange.Micros, books Books) bool {
+	if s.isRecovering() || !s.isPriced(now, books) {
+		return false
+	}
+	_, value := s.Value(books)
+	most := s.Drift.Mul(value).Abs()
+	for symbol, m := range s.Members {
+		if !m.isOff() && m.excess(books[symbol].Totals, value).Abs().GreaterThan(most) {
+			return true
+		}
+	}
+	return false
+}

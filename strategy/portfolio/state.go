@@ -1,0 +1,326 @@
+package portfolio
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// State is a basket with weights. With makes one. It is stored as JSON.
+type State struct {
+	Rule
+	// Funded is the Budget of the latest Start, Added the sum of Rule.Add so far, and Earlier the cash that books with
+	// the basket's name had before its first start.
+	Funded  decimal.Decimal `json:"funded"`
+	Added   decimal.Decimal `json:"added"`
+	Earlier decimal.Decimal `json:"earlier"`
+	// Members has the basket's symbols, and those that are leaving.
+	Members map[string]*Member `json:"members"`
+	// Signals and Tasks are the numbers of the latest ones.
+	Signals int64 `json:"signals"`
+	Tasks   int64 `json:"tasks"`
+	// Open has the accepted signals, oldest first.
+	Open    []Work          `json:"open,omitempty"`
+	Due     exchange.Micros `json:"due,omitempty"`   // next time of Rule.Every
+	Quiet   exchange.Micros `json:"quiet,omitempty"` // until then the drift is ignored
+	Stopped bool            `json:"stopped,omitempty"`
+	// Advice is that of the first signal in 24 hours with ignored fields.
+	Advice Advice `json:"advice,omitzero"`
+	// LessLeverage tells the next Start that its change lowers the leverage.
+	LessLeverage bool `json:"-"`
+
+	changed []*Record
+}
+
+// Work is an accepted signal.
+type Work struct {
+	Record *Record `json:"record"`
+	// Outcome is the fate that it gets when no member works for it any more. Empty: Done.
+	Outcome Fate `json:"outcome,omitempty"`
+	// Queued reports whether it is a part that waits for its member.
+	Queued bool `json:"queued,omitempty"`
+}
+
+// Member is a symbol of the basket.
+type Member struct {
+	// Listed and Weighted report whether Change.Symbols and Change.Weights name it.
+	Listed   bool `json:"listed,omitempty"`
+	Weighted bool `json:"weighted,omitempty"`
+	// Status is that of its book.
+	Status strategy.Status `json:"status"`
+
+	Weight decimal.Decimal `json:"weight"`
+	// Given is its weight in Change.Weights, which exits and signals leave unchanged. It is 0 if that was before strategy.V11.
+	Given decimal.Decimal `json:"given,omitzero"`
+	// Opened is the weight for which a perpetual's position was opened, or 0 if that position must not be kept.
+	Opened decimal.Decimal `json:"opened,omitzero"`
+	// Reopens reports whether a perpetual's position was closed only to be opened again.
+	Reopens bool `json:"reopens,omitempty"`
+	// Basis limits its next purchase. Copies of the member share it, so it must not be modified.
+	Basis *Basis `json:"basis,omitempty"`
+	// Entry is the basis of a perpetual's latest entry, whose Held is 0 until it has filled. It must not be modified either.
+	Entry *Basis `json:"entry,omitempty"`
+	// Time and Received are those of the signal that has set the weight.
+	Time     exchange.Micros `json:"time"`
+	Received exchange.Micros `json:"received"`
+	// Behind reports whether it was kept from reaching its weight. A signal with the same weight is then carried out.
+	Behind bool `json:"behind,omitempty"`
+	// Exited is the number of the latest position that an exit has closed, plus one.
+	Exited int64 `json:"exited,omitempty"`
+
+	// Sold is the share of its weight that parts have sold. Rebalancing aims at the rest.
+	Sold    decimal.Decimal `json:"sold,omitzero"`
+	Counted Counted         `json:"counted,omitzero"`
+	// Overtaken reports whether a part of its former weight can still fill, which does not count for Sold.
+	Overtaken bool `json:"overtaken,omitempty"`
+	// Amended is the time of the latest signal that had a part.
+	Amended    exchange.Micros `json:"amended,omitempty"`
+	SentStop   SentPrice       `json:"sent_stop,omitzero"`
+	SentTarget SentPrice       `json:"sent_target,omitzero"`
+	// Pricing is the number of the signal that waits until the book has taken the prices of Task.
+	Pricing int64 `json:"pricing,omitempty"`
+	// Withheld has the prices of Task while it is Recovering. A position that its book finds can have newer ones.
+	Withheld strategy.TaskPrices `json:"withheld,omitzero"`
+
+	Price  decimal.Decimal `json:"price"`
+	Priced exchange.Micros `json:"priced"`
+
+	// Signal is the number of the signal that it works for, and Since when that came.
+	Signal int64           `json:"signal,omitempty"`
+	Since  exchange.Micros `json:"since,omitempty"`
+	Stage  stage           `json:"stage,omitempty"`
+	Task   strategy.Task   `json:"task"`
+	// Awaits is the number of overdue sales when it was granted less cash than it needs. It buys again once there are fewer.
+	Awaits int `json:"awaits,omitempty"`
+	// For is the number of the signal for which its book has traded since it held Held. While it is settling, that is an
+	// earlier one than Signal.
+	For  int64           `json:"for,omitempty"`
+	Held decimal.Decimal `json:"held"`
+	// Recovering reports whether its book may lack orders, because the cluster was restored.
+	Recovering bool `json:"recovering,omitempty"`
+}
+
+// Books has the states of the basket's books by symbol, with those of former members. Only their totals, their progress
+// and NextNumber are read.
+type Books map[string]strategy.BookState
+
+// Leaving reports whether the symbol was dropped from the basket. It is a member until it is sold.
+func (m *Member) Leaving() bool { return !m.Listed && !m.Weighted }
+
+// isOff reports whether its book carries out no tasks.
+func (m *Member) isOff() bool { return m.Status == strategy.Off || m.Status == strategy.Stopping }
+
+func (m *Member) set(weight decimal.Decimal, at, received exchange.Micros) {
+	m.Weight, m.Time, m.Received = weight, max(m.Time, at), max(m.Received, received)
+	m.Reopens = m.Reopens && !weight.IsZero()
+}
+
+// Worth returns the value of the member's coins, or a perpetual's margin plus unrealized profit.
+func (m *Member) Worth(t strategy.Totals) decimal.Decimal {
+	if m.Price.IsZero() && !t.Offset.IsZero() {
+		return t.Invested
+	}
+	return t.Value(m.Price)
+}
+
+// excess returns how much more the member is worth than its weight of a value.
+func (m *Member) excess(t strategy.Totals, value decimal.Decimal) decimal.Decimal {
+	return m.Worth(t).Sub(m.unsold(m.Weight).Abs().Mul(decimal.Max(decimal.Zero, value)))
+}
+
+// clone returns a copy that shares nothing that changes, or a new state if s is nil.
+func (s *State) clone() *State {
+	if s == nil {
+		return &State{Rule: Rule{MaxDelay: DefaultMaxDelay}, Members: make(map[string]*Member)}
+	}
+	c := *s
+	c.Members, c.Open, c.changed = maps.Clone(s.Members), slices.Clone(s.Open), nil
+	for symbol, m := range c.Members {
+		c.Members[symbol] = new(*m)
+	}
+	for i, w := range c.Open {
+		c.Open[i].Record = new(*w.Record)
+		c.Open[i].Record.Traded = maps.Clone(w.Record.Traded)
+	}
+	return &c
+}
+
+// Symbols returns the symbols that signals may name, sorted.
+func (s *State) Symbols() []string {
+	return slices.DeleteFunc(s.all(), func(symbol string) bool { return s.Members[symbol].Leaving() })
+}
+
+// all returns the members, sorted.
+func (s *State) all() []string { return slices.Sorted(maps.Keys(s.Members)) }
+
+// Places returns the number of symbols that can be long at once.
+func (s *State) Places() int { return cmp.Or(s.Hold, len(s.Symbols())) }
+
+// Long returns the weight that "long" stands for.
+func (s *State) Long() decimal.Decimal {
+	weight, _ := one.QuoRem(decimal.NewFromInt(int64(s.Places())), exchange.UnitPlaces)
+	return weight
+}
+
+// Value returns the basket's cash, and its sum with what the members hold.
+func (s *State) Value(books Books) (cash, value decimal.Decimal) {
+	cash = s.Funded.Add(s.Added).Sub(s.Earlier)
+	for symbol, b := range books {
+		cash = cash.Add(b.Totals.Cash).Sub(b.Totals.MissingValue)
+		if m := s.Members[symbol]; m != nil {
+			value = value.Add(m.Worth(b.Totals))
+		}
+	}
+	return cash, cash.Add(value)
+}
+
+// TakeChanged returns the records that are new, have traded or have their fate since the previous call. One can be there twice.
+func (s *State) TakeChanged() []*Record {
+	changed := s.changed
+	s.changed = nil
+	return changed
+}
+
+// Start has the settings take effect, and ends a Stop. weights are those of the Change. With new weights or another
+// budget, all members are rebalanced; otherwise only those that were dropped, or that a stop has interrupted.
+func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, books Books, version strategy.ClusterVersion) {
+	first := s.Funded.IsZero()
+	if first {
+		s.Earlier, _ = s.Value(books)
+	}
+	resized := !first && !s.Funded.Equal(s.Budget)
+	all, rotates := weights != nil || resized, s.raisesAny(weights)
+	var symbols []string
+	for _, symbol := range s.all() {
+		m, b := s.Members[symbol], books[symbol]
+		if b.Totals.Positions == 0 {
+			m.Exited = b.NextNumber
+		}
+		if resized {
+			m.Opened = decimal.Zero
+		}
+		dropped := m.Leaving() && !m.Weight.IsZero()
+		if weights != nil || dropped {
+			s.resetParts(symbol, b)
+			s.dropStalePrices(m, weights[symbol], b.Totals)
+		}
+		if resumes := m.Behind && m.Status != strategy.On; all || dropped || resumes {
+			symbols = append(symbols, symbol)
+			former, weight := m.Weight, m.Weight
+			if weights != nil || dropped {
+				weight = weights[symbol]
+			}
+			if weights != nil || resumes {
+				former = lowered(m.Weight, s.heldWeight(symbol, books), weight)
+			}
+			if !version.Before(strategy.V11) {
+				s.setBasis(symbol, former, weight, s.Budget, rotates, books)
+			}
+		}
+		if weights != nil || dropped {
+			m.set(weights[symbol], now, now)
+		}
+		if weights != nil && !version.Before(strategy.V11) {
+			m.Given = weights[symbol]
+		}
+		if !m.Leaving() {
+			m.Status = strategy.On
+		}
+	}
+	s.Funded, s.Due, s.Quiet, s.Stopped, s.LessLeverage = s.Budget, cmp.Or(s.Due, s.next(now)), 0, false, false
+	if len(symbols) > 0 {
+		s.own(FromStart, symbols, now, books)
+	}
+}
+
+// Stop ends the calendar and the drift, and has signals refused that raise a weight. The caller shuts the books down; see
+// SetStatus.
+func (s *State) Stop() { s.Stopped, s.Due = true, 0 }
+
+// SetStatus takes the status of a member's book. One that is shut down only sells, and one that is off or stopping does
+// nothing. What a signal has still wanted of it is given up.
+func (s *State) SetStatus(symbol string, status strategy.Status, books Books) {
+	m := s.Members[symbol]
+	m.Status = status
+	if status != strategy.On && (m.Stage == wanting || m.Stage == buying && !m.isFinished(books[symbol])) {
+		s.giveUp(symbol, Superseded, symbol+" was stopped", books)
+	}
+}
+
+// Mark takes a price.
+func (s *State) Mark(symbol string, price decimal.Decimal, at exchange.Micros) {
+	if m := s.Members[symbol]; m != nil && price.Sign() > 0 && at >= m.Priced {
+		m.Price, m.Priced = price, at
+	}
+}
+
+// NeedsPrices reports whether a member has yet to compute its order from the basket's value.
+func (s *State) NeedsPrices() bool {
+	for symbol, m := range s.Members {
+		if (m.Stage == settling || m.Stage == due) && !m.Weight.IsZero() || m.reopens(symbol) {
+			return true
+		}
+	}
+	return false
+}
+
+// ExpirePrices makes orders wait for the next Mark of each symbol with positions, and returns these symbols.
+func (s *State) ExpirePrices(books Books) (symbols []string) {
+	for _, symbol := range s.all() {
+		if books[symbol].Totals.Positions > 0 {
+			s.Members[symbol].Priced, symbols = 0, append(symbols, symbol)
+		}
+	}
+	return symbols
+}
+
+// Recover is called when the cluster continues from old state. The open signals may have been carried out or superseded
+// since, so they end. Nothing is traded until all books have found the orders that the state lacks.
+func (s *State) Recover(books Books) {
+	s.endAll("the cluster was restored", books)
+	for _, m := range s.Members {
+		if m.Task.Prices.Number() != 0 {
+			m.Withheld, m.Task.Prices = m.Task.Prices, strategy.TaskPrices{}
+		}
+		m.Recovering, m.Behind = true, true // later signals are lost, so that the weight says little
+		if m.Reopens && m.Basis != nil {
+			m.Basis = &Basis{Weight: m.Basis.Weight, Budget: m.Basis.Budget, Held: m.Basis.Held, Unknown: true}
+		} else {
+			m.Basis = nil
+		}
+	}
+}
+
+// Reset is called when the cluster has moved to another account, with the books that it has there. The basket has only its
+// budget again, and forgets the weights that signals have given to the symbols of Change.Symbols.
+func (s *State) Reset(books Books) {
+	s.endAll("the cluster has moved to another account", books)
+	s.Added, s.Earlier = decimal.Zero, decimal.Zero
+	for _, m := range s.Members {
+		if !m.Weighted {
+			m.Weight = decimal.Zero
+		}
+		m.Behind, m.Basis, m.Entry = !m.Weight.IsZero(), nil, nil
+		m.Sold, m.Counted = decimal.Zero, Counted{}
+		s.dropPrices(m)
+	}
+}
+
+// endAll lets the open signals expire, and ends all tasks.
+func (s *State) endAll(reason string, books Books) {
+	for _, w := range s.Open {
+		w.Record.Fate = Expired
+		w.Record.note("%s", reason)
+		s.changed = append(s.changed, w.Record)
+	}
+	s.Open = nil
+	for _, symbol := range s.all() {
+		m := s.Members[symbol]
+		m.Signal, m.For, m.Awaits, m.Pricing, m.Opened = 0, 0, 0, 0, decimal.Zero
+		s.assign(m, ending, strategy.Task{}, books[symbol])
+	}
+}
