@@ -95,6 +95,8 @@ func TestPartsAndOwnPricesEndAsTheUserMeans(t *testing.T) {
 		{name: "a target joins a resting stop", minutes: []minute{stopped, setOwn("", "110")}, coins: all, orders: oco(90, 110, all)},
 		{name: "a stop above the price is refused", minutes: []minute{stopped, setOwn("100.5", "110")},
 			coins: all, orders: stopAt(90, all), told: "at once"},
+		{name: "a target below the price is refused", minutes: []minute{stopped, setOwn("95", "99.5")},
+			coins: all, orders: stopAt(90, all), told: "at once"},
 		{name: "a fraction is no stop", minutes: []minute{stopped, setOwn("0.05", "")}, coins: all, orders: stopAt(90, all), told: "minimum order"},
 		{name: "a limit purchase keeps its prices through a restart", minutes: []minute{plain, {}, purchase("95"), moveTo(94)},
 			detour: runMinute.restart, coins: all + half, orders: oco(80, 104, half)},
@@ -115,7 +117,7 @@ func TestPartsAndOwnPricesEndAsTheUserMeans(t *testing.T) {
 			for s.seed = range 8 { // other latencies, in both protocols
 				got := tell(t, s, twin{minutes: 1 << 2, detour: detour{take: test.detour}}).outcomes[len(s.minutes)-1]
 				want := outcome{held: test.coins, orders: test.orders, worth: got.worth}
-				if want.difference(got) != "" || len(got.faults) > 0 || !strings.Contains(got.told, test.told) || test.told == "" && got.told != "" {
+				if want.difference(got) != 0 || len(got.faults) > 0 || !strings.Contains(got.told, test.told) || test.told == "" && got.told != "" {
 					t.Fatalf("seed %d: %s %q\nwant %s%s", s.seed, got, got.faults, want, test.told)
 				}
 			}
@@ -157,7 +159,7 @@ func TestRefusedPartGetsItsStopBackAndIsSoldLater(t *testing.T) {
 		}
 		got := tell(t, s, twin{minutes: 1 << 1, detour: detour{take: refuse}}).outcomes[1]
 		want := outcome{held: 1.998, orders: []openOrder{{stopOrder, 90, 1.998}}, worth: got.worth}
-		if protected < 7 || !blocked || want.difference(got) != "" || len(got.faults) > 0 || got.told != "" {
+		if protected < 7 || !blocked || want.difference(got) != 0 || len(got.faults) > 0 || got.told != "" {
 			t.Errorf("seed %d: a stop in %d of 10 seconds, reported: %t; then %s %q", s.seed, protected, blocked, got, got.faults)
 		}
 		if sales := got.fills - got.purchases; sales != 1 {

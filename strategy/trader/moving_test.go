@@ -2,6 +2,7 @@ package trader_test
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 
@@ -127,5 +128,43 @@ func TestTakeProfitReturnsAfterFiveMinutesWithoutCandles(t *testing.T) {
 	}
 	if waited := next.now - began; p.Exit != strategy.ExitTakeProfit || waited != 5*exchange.Minute {
 		t.Errorf("exit %q after %d s, want the take-profit after 300", p.Exit, waited/second)
+	}
+}
+
+// driveWithdrawn starts a book that has bought 100 at 1, and whose take-profit of 5 % is withdrawn.
+func driveWithdrawn(t *testing.T, s planner) *driver {
+	t.Helper()
+	definition := &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return s, nil }}
+	p := &strategy.Position{Symbol: "XRPUSDT", Bought: d("100"), Cost: d("100"), Held: d("100"), Since: movingStart, TakeProfitWaits: true}
+	return driveSymbol(t, "XRPUSDT", definition, strategy.BookState{Generation: 2, NextNumber: 1}, func(c *trader.Config) {
+		c.Positions, c.Settings.TakeProfit = []*strategy.Position{p}, d("0.05")
+	})
+}
+
+func TestTakeProfitReturnsAfterAFailedDecision(t *testing.T) {
+	var failure error
+	book := driveWithdrawn(t, func(*strategy.Input) (strategy.Plan, error) {
+		return strategy.Plan{TakeProfitWaits: true, Wake: strategy.Wake{EveryTrade: true}}, failure
+	})
+	book.trade(1, "1")
+	book.wantSent()
+	failure = errors.New("division by zero")
+	book.trade(2, "1")
+	book.wantSent("0-0-s2u-1 100")
+	if got := book.orders["0-0-s2u-1"].Price.String(); got != "1.05" {
+		t.Errorf("the sale is at %s, want the take-profit at 1.05", got)
+	}
+}
+
+func TestTakeProfitStaysWithdrawnInARenewedPosition(t *testing.T) {
+	book := driveWithdrawn(t, func(*strategy.Input) (strategy.Plan, error) {
+		return strategy.Plan{TakeProfitWaits: true, Orders: []strategy.TargetOrder{
+			{Side: exchange.Buy, FirstLeg: 100, Price: d("0.9"), Quantity: d("50")}, {Side: exchange.Sell, Price: d("1.5")},
+		}}, nil
+	})
+	book.trade(1, "1.1")
+	book.drain()
+	if got := book.orders["1-0-s0-1"].Price.String(); got != "1.5" {
+		t.Errorf("the new position sells at %s, want the strategy's price of 1.5; orders: %v", got, book.orders)
 	}
 }

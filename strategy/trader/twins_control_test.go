@@ -104,7 +104,7 @@ func (r *storyRun) takeControl(c control) {
 		}
 		r.reasons++
 		if err := send(b); err != nil {
-			r.told = append(r.told, err.Error())
+			r.show(err.Error(), 0) // both runs must refuse the request
 			return
 		}
 		r.noteAsked(number, c, held.InexactFloat64())
@@ -141,20 +141,13 @@ func (m runMinute) repeatRequest() {
 	m.at([]float64{9.01, 9.3, 22}[m.variant%3], func() { m.repeatControl() })
 }
 
-// overridesPurchaseStop reports whether the user has set a stop, up to a minute, while a script's limit purchase with a stop was open.
-func (s story) overridesPurchaseStop(last int) bool {
-	return slices.ContainsFunc(s.minutes[:last+1], func(m minute) bool {
-		return m.step.control.stop != nil && slices.ContainsFunc(m.calls, func(c scriptCall) bool { return c.buy && c.price > 0 && c.stop > 0 })
-	})
-}
-
 func hasControl(s story) bool {
 	return slices.ContainsFunc(s.minutes, func(m minute) bool { return m.step.kind == controlStep })
 }
 
 // unmetRequest compares the user's requests with the exchange's journal and orders. It returns the first fault, or "". A request may wait
 // while the user sees an excuse.
-func (r *storyRun) unmetRequest(excused bool) string {
+func (r *storyRun) unmetRequest(excused difference) string {
 	for number, w := range r.asked {
 		var held, parts, stopped, offered float64
 		for _, e := range r.filled {
@@ -183,15 +176,19 @@ func (r *storyRun) unmetRequest(excused bool) string {
 			}
 		}
 		account := r.readExchange()
-		switch least := held - smallQuantity; {
+		least := held - smallQuantity
+		stopCanRest := account.stops() < r.symbol.Filters.MaxNumAlgoOrders && account.quantityAt(limitSale, r.level) == 0
+		targetCanRest := r.story.book != scriptBook && !r.story.isPerpetual() // a script can replace the target
+		lacksStop, lacksTarget := w.stop > 0 && stopped < least, w.target > 0 && offered < least
+		switch {
 		case parts > w.parts+1e-9:
 			return "parts exceed the requests"
-		case excused || least <= 0:
-		case parts < w.parts-smallQuantity:
+		case least <= 0:
+		case parts < w.parts-smallQuantity && !excused.has(otherSales):
 			return "a part is not sold"
-		case w.stop > 0 && stopped < least && account.stops() < r.symbol.Filters.MaxNumAlgoOrders && account.quantityAt(limitSale, r.level) == 0:
+		case lacksStop && stopCanRest && !excused.has(missingStop):
 			return "the user's stop does not rest"
-		case w.target > 0 && offered < least && r.story.book != scriptBook && !r.story.isPerpetual(): // a script can replace it
+		case lacksTarget && targetCanRest && !excused.has(otherSellOrders):
 			return "the user's target does not rest"
 		}
 	}

@@ -37,6 +37,7 @@ var detours = []detour{
 	{name: "restart during the step", take: runMinute.restartDuringStep, cancelsBuys: true},
 	{name: "handover during the step", setUp: func(r *storyRun) { r.handsOver = true }, take: runMinute.restartDuringStep},
 	{name: "kill", take: func(m runMinute) { m.at(22, m.kill) }},
+	{name: "kill before new settings", take: runMinute.missChange},
 	{name: "kill before a high", fits: hasMovingExits, take: runMinute.missHigh},
 	{name: "kill at an order", take: func(m runMinute) { m.failOrder(errUnknown, true, m.kill) }},
 	{name: "kill at a cancellation", take: runMinute.killAtCancellation},
@@ -78,6 +79,13 @@ func (m runMinute) restartDuringStep() {
 		m.at(9.03, m.leave)
 	} else if m.step.kind == touchStep {
 		m.at(10.2, func() { m.after(m.oneWay, m.leave) }) // the node has heard of the trade
+	}
+}
+
+// missChange has the settings change while the book has no owner, so the next owner starts with them.
+func (m runMinute) missChange() {
+	if m.step.kind == changeStep {
+		m.at(8.5, m.kill)
 	}
 }
 

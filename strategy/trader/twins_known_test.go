@@ -140,7 +140,7 @@ func TestKnownStoriesEndAsTheUserMeans(t *testing.T) {
 				r := tell(t, s, how)
 				got := r.outcomes[len(s.minutes)-1]
 				want := outcome{held: test.coins, orders: test.orders, worth: got.worth}
-				if want.difference(got) != "" || len(got.faults) > 0 || !strings.Contains(got.told, test.told) || test.told == "" && got.told != "" {
+				if want.difference(got) != 0 || len(got.faults) > 0 || !strings.Contains(got.told, test.told) || test.told == "" && got.told != "" {
 					t.Fatalf("seed %d: %s %q\nwant %s%s", s.seed, got, got.faults, want, test.told)
 				}
 			}

@@ -25,6 +25,8 @@ const (
 type outcome struct {
 	held      float64
 	worth     float64 // the change of the money, plus the coins at the latest price
+	bought    float64 // the quantity of all purchases, or of the entries of a short book
+	spent     float64 // their cost
 	orders    []openOrder
 	fills     int
 	purchases int  // the number of their fills
@@ -37,8 +39,9 @@ type outcome struct {
 	atLimit     bool    // the price is that of a limit sale
 	beforeStep
 
-	told   string // the errors and problems that the user sees
-	faults []string
+	told      string     // the errors and problems that the user sees
+	explained difference // what those messages account for
+	faults    []string
 }
 
 // beforeStep is the state between the script's decision and the step.
@@ -69,11 +72,15 @@ func (r *storyRun) outcome() outcome {
 	if r.problem != nil {
 		r.faults = append(r.faults, r.problem.Error())
 	}
-	excused := o.told != "" || r.awaitsMoreFills()
-	if !excused && r.lacksStop() {
+	excused := explainedBy(r.owner.Blockers())
+	o.explained = excused | r.explained
+	if r.awaitsMoreFills() {
+		excused |= otherSellOrders | otherProtection
+	}
+	if !excused.has(missingStop) && r.lacksStop() {
 		r.faults = append(r.faults, "a shown stop does not rest")
 	}
-	if !excused && !r.story.isPerpetual() && r.lacksTarget() { // a perpetual has no take-profit order
+	if !excused.has(otherSellOrders) && !r.story.isPerpetual() && r.lacksTarget() { // a perpetual has no take-profit order
 		r.faults = append(r.faults, "a shown target does not rest")
 	}
 	if fault := r.unmetRequest(excused); fault != "" {
@@ -85,7 +92,8 @@ func (r *storyRun) outcome() outcome {
 	if fault := r.differsFromModel(o); fault != "" {
 		r.faults = append(r.faults, fault)
 	}
-	o.faults, r.told, r.faults = r.faults, nil, nil
+	o.faults, r.faults = r.faults, nil
+	r.told, r.explained = nil, 0
 	return o
 }
 
@@ -114,6 +122,10 @@ func (r *storyRun) readExchange() (o outcome) {
 		o.held = r.contracts.size.Abs().InexactFloat64()
 	}
 	for _, e := range r.filled {
+		if (e.Side == exchange.Sell) == (r.story.book == shortBook) {
+			o.bought += e.Quantity.InexactFloat64()
+			o.spent += e.Quantity.Mul(e.Price).InexactFloat64()
+		}
 		if e.Side == exchange.Buy {
 			o.purchases++
 		} else if e.Type.HasStopPrice() {
@@ -196,26 +208,6 @@ func (o outcome) quantityUpTo(kind orderKind, price float64) (quantity float64) 
 		}
 	}
 	return quantity
-}
-
-// difference names the first thing in which two outcomes differ, or returns "".
-func (o outcome) difference(other outcome) string {
-	exceeds := func(a, b float64) bool { return a-b > smallQuantity+priceTolerance*a }
-	if exceeds(o.held, other.held) || exceeds(other.held, o.held) {
-		return "coins"
-	}
-	for _, k := range slices.Concat(o.orders, other.orders) {
-		lacks := func(a, b outcome) bool {
-			return exceeds(b.quantityUpTo(k.kind, k.price), a.quantityUpTo(k.kind, k.price*(1+priceTolerance)))
-		}
-		if lacks(o, other) || lacks(other, o) {
-			return string(k.kind)
-		}
-	}
-	if math.Abs(o.worth-other.worth) > worthTolerance+math.Abs(o.held-other.held)*o.priceRange { // dust gains and loses too
-		return "money"
-	}
-	return ""
 }
 
 func (o outcome) String() string {

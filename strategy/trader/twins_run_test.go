@@ -27,6 +27,7 @@ const (
 	// maxStoryFills is the number of fills beyond which a book trades in a loop.
 	maxStoryFills = 150
 	largeTrade    = 10_000.0
+	touchQuantity = 0.3
 )
 
 var storyParams = map[string]strategy.Params{
@@ -71,6 +72,7 @@ type storyRun struct {
 	given           settingValues // what the user has set
 	awaited         []string      // the orders of the user's latest request
 	told            []string      // the errors that the user has got in this minute
+	explained       difference    // what those errors account for
 	faults          []string      // what is wrong in this minute, whatever a twin does
 
 	asked         map[int64]asked // by the number of the position
@@ -207,7 +209,7 @@ func (r *storyRun) takeStep(s step) {
 		r.level = s.price
 		r.tradeAt(s.price, largeTrade)
 	case touchStep:
-		r.tradeAt(s.price, 0.3)
+		r.tradeAt(s.price, touchQuantity)
 		r.after(s.lasts, func() { r.tradeAt(r.level, largeTrade) })
 	case orderStep:
 		r.request(s.request)
@@ -371,11 +373,19 @@ func (r *storyRun) request(request strategy.Request) {
 			if err == nil && r.owner == b {
 				err = b.Refusal()
 			}
-			if err != nil {
-				r.told = append(r.told, err.Error())
+			if err != nil && request.Side == exchange.Buy {
+				r.show(err.Error(), otherBuying)
+			} else if err != nil {
+				r.show(err.Error(), otherSelling)
 			}
 		})
 	})
+}
+
+// show notes a message to the user, and the differences that the message accounts for.
+func (r *storyRun) show(message string, explains difference) {
+	r.told = append(r.told, message)
+	r.explained |= explains
 }
 
 // lookBeforeStep notes what may be over by the end of the minute.
@@ -383,10 +393,10 @@ func (r *storyRun) lookBeforeStep() {
 	if r.owner == nil {
 		return
 	}
-	problems := r.owner.Blockers().ByPurpose()
-	r.beforeStep = beforeStep{problems[trader.Buying] != "", r.readExchange().sharesPrice()}
-	if warning := problems[trader.Deciding]; warning != "" {
-		r.told = append(r.told, warning)
+	problems := r.owner.Blockers()
+	r.beforeStep = beforeStep{explainedBy(problems).has(otherPurchases), r.readExchange().sharesPrice()}
+	if warning := problems.ByPurpose()[trader.Deciding]; warning != "" {
+		r.show(warning, problemExplains[trader.Deciding])
 	}
 }
 

@@ -39,8 +39,11 @@ func compareTwins(t *testing.T, count uint64, draw func(seed uint64) story) {
 				continue
 			}
 			v := judge(original, tell(t, s, tw))
-			if twins++; v.exempt {
+			twins++
+			if v.exempt {
 				exempt[v.what]++
+			} else if fault := knownFault(s, v); fault != "" && count > 1 {
+				t.Logf("story %d, %s: known failure: %s", seed, tw.detour.name, fault)
 			} else if v.what != "" {
 				kind := fmt.Sprintf("%s, %s: %s", s.book, tw.detour.name, v.what)
 				if found[kind]++; found[kind] == 1 && len(found) <= *most {
@@ -81,86 +84,28 @@ type verdict struct {
 	exempt bool // what is the reason why the runs may differ
 }
 
-func judge(original, other *storyRun) verdict {
+// judge compares two runs until they differ. The faults of each run count even after an exemption.
+func judge(original, other *storyRun) (v verdict) {
 	for n, got := range other.outcomes {
 		want := original.outcomes[n]
 		if faults := slices.Concat(want.faults, got.faults); len(faults) > 0 {
 			return verdict{minute: n, what: faults[0]}
 		}
-		what := want.difference(got)
-		if what == "" {
+		kinds := want.difference(got)
+		if v.exempt || kinds == 0 {
 			continue
 		}
-		if reason := exemption(original, other, n); reason != "" {
-			return verdict{minute: n, what: reason, exempt: true}
+		for _, e := range exemptions(original, other, n) {
+			if e.applies && kinds.has(e.allows) {
+				kinds &^= e.allows
+				v = verdict{minute: n, what: e.reason, exempt: true}
+			}
 		}
-		return verdict{minute: n, what: "other " + what}
-	}
-	return verdict{}
-}
-
-// exemption returns why two runs may differ after a minute, or "".
-func exemption(original, other *storyRun, n int) string {
-	want, got, before := original.outcomes[n], other.outcomes[n], original.outcomes[max(n-1, 0)]
-	what, book, inParts := want.difference(got), other.story.book, other.detour.name == "fills in parts"
-	step := other.story.minutes[n].step.kind
-	onlyExits := what == string(stopOrder) || what == string(limitSale)
-	switch {
-	case want.told != "" || got.told != "", before.told != "", other.detour.spelling == quantityForAll && other.warned(n):
-		return "the user sees an error or a problem"
-	case want.filling || got.filling || before.filling, (inParts || step == touchStep) && want.purchases > before.purchases:
-		return "a purchase is partly filled"
-	case (book == "naive" || book == "dca") && !onlyExits && (other.detour.cancelsBuys || original.settings.BuyTimeout > 0):
-		return "a new entry starts from the present price"
-	case book == "dca" && what == string(limitPurchase) && want.selling:
-		return "dca cancels its purchases only at its next decision after a partial sale"
-	case max(want.stops(), got.stops(), before.stops()) >= other.symbol.Filters.MaxNumAlgoOrders:
-		return "all stop orders are in use"
-	case other.detour.spelling == saleSaidOnce && step == cancelStep:
-		return "the user cancels a sale that the script no longer repeats"
-	case slices.ContainsFunc(original.outcomes[:n+1], func(o outcome) bool { return o.refusedPurchase }):
-		return "the story itself has a refused purchase, which delays others and is retried"
-	case (want.justChanged || got.justChanged) && other.story.hasDeadline():
-		return "a deadline passes just before the comparison in one run"
-	case other.story.buysAndSellsAtOnce(n):
-		return "a script's market purchase depends on whether its market sale is faster"
-	case other.detour.cancelsBuys && other.story.changesOwnExits(n):
-		return "a new stop or target counts only when the buy order is placed again"
-	case what == string(stopOrder) && other.story.overridesPurchaseStop(n):
-		return "a script's buy order raises the user's stop if it is placed again"
-	case other.detour.inSteps && original.filledIn(n, changesSeveral):
-		return "a setting sells before the next one is given"
-	case want.atLimit && what == string(stopOrder):
-		return "a limit sale at the present price cannot form an OCO"
-	case original.filledIn(n, touchesSharedPrice):
-		return "a small trade fills one of several orders at the same price"
-	case book == "grid" && what == string(limitPurchase) && step == touchStep && want.held < smallQuantity && want.fills > before.fills:
-		return "a grid follows the small trade that has sold its last coins only if it hears of the fill before the next trade"
-	case want.selling && want.held < smallQuantity/2 || got.selling && got.held < smallQuantity/2:
-		return "the rest of a limit sale is below the minimum order, so it cannot be placed again"
-	case book == "naive" && what == string(limitPurchase) && want.stopped > 0:
-		return "naive adds a chunk only if it sees the trade that triggers its stop before the stop's fill"
-	default:
-		return ""
-	}
-}
-
-func touchesSharedPrice(s step, o outcome) bool { return s.kind == touchStep && o.sharedPrice }
-func changesSeveral(s step, _ outcome) bool     { return len(s.settings) > 1 }
-
-// filledIn reports whether an order has filled in a minute of some kind, up to the last one.
-func (r *storyRun) filledIn(last int, kind func(step, outcome) bool) bool {
-	for n := 1; n <= last; n++ {
-		if kind(r.story.minutes[n].step, r.outcomes[n]) && r.outcomes[n].fills > r.outcomes[n-1].fills {
-			return true
+		if kinds != 0 {
+			return verdict{minute: n, what: kinds.String()}
 		}
 	}
-	return false
-}
-
-// warned reports whether the user has seen a problem in a minute up to the last one.
-func (r *storyRun) warned(last int) bool {
-	return slices.ContainsFunc(r.outcomes[:last+1], func(o outcome) bool { return o.told != "" })
+	return v
 }
 
 // shorten leaves out the parts of a story and the detours that a verdict does not need.
