@@ -460,7 +460,7 @@ func (r *ownerRun) sell(s *ownStrategy, quantity string, factor float64) {
 	replaced := r.judge.replaceSales(b)
 	repeated, err := r.send(http.MethodPost, "/orders", order, &answer)
 	replaced()
-	confirm(err == nil && !repeated && len(answer.Warnings) == 0)
+	confirm(err == nil && !repeated && !slices.ContainsFunc(answer.Warnings, warnsOfKeptCoins.MatchString))
 }
 
 func drawSignal(d *dice, s *ownStrategy) (string, func(*ownerRun)) {

@@ -50,6 +50,8 @@ type comparison struct {
 	sending      bool          // a command is on its way
 	inFlight     int           // the commands that were given while an order had no answer
 	exemption    string        // the first reason why the forecasts need not hold, or ""
+
+	exempted map[*ownStrategy]bool // by any such reason
 }
 
 // bookState is a book according to the journal.
@@ -124,9 +126,31 @@ func (j *judge) interrupt(why string, d time.Duration) {
 }
 
 func (j *judge) exemptForecasts(why string) {
-	if c := j.comparison; c != nil {
-		c.exemption = cmp.Or(c.exemption, why)
+	j.exemptStrategies(why, func(*ownBook) bool { return true })
+}
+
+// exemptStrategies exempts the forecasts of each strategy with a book that a reason concerns. A risk limit connects all strategies.
+func (j *judge) exemptStrategies(why string, concerns func(*ownBook) bool) {
+	c := j.comparison
+	if c == nil || why == "" {
+		return
 	}
+	c.exemption = cmp.Or(c.exemption, why)
+	for _, b := range j.books {
+		if concerns(b) || anyIntent(b.inForce(j.now), func(i *intent) bool { return i.limited }) {
+			c.exempted[b.strategy] = true
+		}
+	}
+}
+
+// exemptForNote exempts the strategy that a forecast's note names, or all if the note names none, or only the first of several.
+func (j *judge) exemptForNote(note string) {
+	words := strings.Fields(note) // its end tells its kind
+	named := func(b *ownBook) bool {
+		return words[0] == b.market.name+"/"+b.strategy.name || words[1] == b.strategy.name
+	}
+	all := words[1] == "and" || !slices.ContainsFunc(j.books, named)
+	j.exemptStrategies(noted+strings.Join(words[max(0, len(words)-5):], " "), func(b *ownBook) bool { return all || named(b) })
 }
 
 // noteTimers interrupts for the close of a candle, and for a position that reaches its maximum age.
@@ -199,11 +223,12 @@ func (j *judge) beginForecast(inFlight bool) (answered func(forecast *api.Effect
 	j.observe(func() {
 		if j.comparison == nil {
 			c := &comparison{before: make(map[*ownBook]bookState), bought: make(map[*ownBook]float64), sold: make(map[*ownBook]float64)}
+			c.exempted = make(map[*ownStrategy]bool)
 			for _, b := range j.books {
 				c.before[b] = j.stateOf(b)
 			}
 			if j.comparison = c; j.now < j.restsFrom {
-				c.exemption = j.unrest
+				j.exemptForecasts(j.unrest)
 			}
 		}
 		c := j.comparison
@@ -224,9 +249,8 @@ func (j *judge) beginForecast(inFlight bool) (answered func(forecast *api.Effect
 			if c.forecasts = append(c.forecasts, *forecast); inFlight {
 				c.inFlight++
 			}
-			if len(forecast.Unknown) > 0 {
-				words := strings.Fields(forecast.Unknown[0]) // its end tells its kind
-				j.exemptForecasts(noted + strings.Join(words[max(0, len(words)-5):], " "))
+			for _, note := range forecast.Unknown {
+				j.exemptForNote(note)
 			}
 		})
 	}
@@ -247,8 +271,8 @@ func (j *judge) checkForecasts() {
 		j.waiting = j.waiting || c.exemption == ""
 		return
 	}
-	if slices.ContainsFunc(j.books, func(b *ownBook) bool { return b.market.untracked }) {
-		j.exemptForecasts("coins have left the account")
+	if untracked := func(b *ownBook) bool { return b.market.untracked }; slices.ContainsFunc(j.books, untracked) {
+		j.exemptStrategies("coins have left the account", untracked)
 	}
 	j.comparison, j.unrest = nil, c.exemption
 	for _, f := range c.forecasts {
@@ -258,15 +282,12 @@ func (j *judge) checkForecasts() {
 			j.w.checks(forecastHolds + " (with effects)")
 		}
 	}
-	if c.exemption != "" {
-		return
-	}
 	for range c.inFlight {
-		j.w.checks(forecastHolds + " (orders in flight)")
+		j.w.applies(forecastHolds+" (orders in flight)", c.exemption != "")
 	}
 	swapped := j.swappedSlot(c)
 	for _, b := range j.books {
-		if b.strategy == swapped {
+		if b.strategy == swapped || c.exempted[b.strategy] {
 			continue
 		}
 		is, f := j.stateOf(b), forecastOf(b, c.forecasts)
@@ -282,7 +303,7 @@ func (j *judge) swappedSlot(c *comparison) *ownStrategy {
 	opens := func(held float64, buyOrders int) bool { return held != 0 || buyOrders > 0 }
 	var forecast, opened []*ownBook
 	for _, b := range j.books {
-		if b.strategy.kind != rotating || opens(c.before[b].held, c.before[b].buyOrders) {
+		if b.strategy.kind != rotating || c.exempted[b.strategy] || opens(c.before[b].held, c.before[b].buyOrders) {
 			continue
 		}
 		if slices.ContainsFunc(forecastOf(b, c.forecasts).effects, func(e api.Effect) bool {

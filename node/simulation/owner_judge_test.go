@@ -445,7 +445,7 @@ func (j *judge) ordered(b *ownBook, id trader.OrderID, e sim.JournalEntry) {
 	if b.ordered = j.now; b.abandonedFrom != 0 && id.Leg == 0 && id.Attempt == 1 && slices.Contains(b.abandoned, id.Lot) {
 		b.abandonedFrom = j.now - 1 // it opens the lot again, so it has noticed
 	}
-	j.checkPurchase(b, b.lots[id.Lot], false)
+	j.checkPurchase(b, b.lots[id.Lot], &e)
 }
 
 func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quantity float64) {
@@ -477,7 +477,7 @@ func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quant
 	}
 	b.previous, b.reopens, b.market.soldFor = nil, false, false
 	j.carryPrices(b, id, isNew)
-	j.checkPurchase(b, l, true)
+	j.checkPurchase(b, l, e)
 	j.checkCeiling(b, e)
 }
 

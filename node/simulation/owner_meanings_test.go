@@ -184,9 +184,10 @@ func (j *judge) sellOutside(m *ownMarket) {
 			if len(b.lots) > 0 && !m.untracked {
 				b.abandonedFrom, b.abandoned = max(j.now, m.unwatchedUntil)+actBound, slices.Collect(maps.Keys(b.lots))
 				selling := slices.ContainsFunc(slices.Collect(maps.Values(b.lots)), func(l *lot) bool { return l.mayExit || l.mayPlan })
-				told := j.stands(0, m.name, "outside of Hedgehog") || j.stands(0, m.name, b.strategy.name, "switched off") // a new script starts nothing
+				alert := m.name + ", strategy " + b.strategy.name + ":"
+				told := j.stands(0, "sold elsewhere", alert) || j.stands(0, m.name, b.strategy.name, "switched off") // a new script starts nothing
 				if !selling && !told && everyIntent(b.settled, func(i *intent) bool { return i.status == running && !i.script.isBroken() }) {
-					j.expect(boughtAsAsked, soldOutside(b), m.name)
+					j.expect(boughtAsAsked, soldOutside(b), "sold elsewhere", alert)
 				}
 			}
 			for _, l := range b.lots { // the proceeds belong to the book

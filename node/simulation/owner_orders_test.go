@@ -81,7 +81,7 @@ func (j *judge) checkMissing() {
 		switch {
 		case j.now <= max(o.since, j.disturbedUntil, j.unansweredUntil)+b.lots[o.id.Lot].returnBound():
 			j.waiting = true
-		case j.stands(0, "order refused", b.market.name), j.stands(0, "CRITICAL", b.market.name):
+		case j.excuses(b, forMissingLimit[o.id.Side]):
 			j.exempt(ordersStay, "alert")
 			o.since = j.now
 		default:
@@ -144,7 +144,7 @@ func (j *judge) checkTargetOrders(b *ownBook, number int, all []intent) {
 		j.waiting = true
 	case lacking <= l.returnBound():
 		j.waiting = true
-	case j.stands(0, "order refused", m.name), j.stands(0, "CRITICAL", m.name):
+	case j.excuses(b, forMissingLimit[exchange.Sell]):
 		j.exempt(shownRests, "alert")
 		l.unoffered = 0
 	default:
@@ -158,7 +158,7 @@ func (j *judge) checkShutdown(began time.Duration) {
 	j.observe(func() {
 		for _, b := range j.books {
 			m := b.market
-			said := j.stands(0, "CRITICAL", m.name) || j.stands(0, m.name, "stop order") || slices.ContainsFunc(j.warnings, func(w line) bool {
+			said := j.excuses(b, forStopAtShutdown) || slices.ContainsFunc(j.warnings, func(w line) bool {
 				return w.at >= began && strings.Contains(w.text, "stop order") && strings.Contains(w.text, m.name+" book="+b.strategy.name)
 			})
 			for number, l := range b.lots {

@@ -2,6 +2,7 @@ package simulation_test
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"time"
 
@@ -198,14 +199,20 @@ func (j *judge) pricePurchase(b *ownBook, prices exitFlags) (answered func(opene
 func (j *judge) checkPriceWarnings(b *ownBook, l *lot, prices exitFlags, warnings []string) {
 	j.observe(func() {
 		stop, named := prices[stopField]
-		needed := len(l.pastBases) == 1 && !l.mayExit && everyIntent(b.inForce(j.now), func(i *intent) bool {
-			loss, profit := l.stopLoss(i, l.average, 0), l.takeProfit(i, l.average, 0)
-			return named && stop == 0 && loss == 0 && i.exit("trailing_stop") == 0 ||
-				stop > 0 && l.beyond(stop, loss, slack) || profit > 0 && l.beyond(profit, prices[targetField], slack)
-		})
-		if needed && j.w.applies(stopsHold+" (warnings)", false) && len(warnings) == 0 {
-			j.violate(stopsHold, "%s has got the prices %v without a warning, although a setting acts first or no stop is left", b, prices)
+		need := func(warning *regexp.Regexp, applies func(*intent) bool) {
+			needed := len(l.pastBases) == 1 && !l.mayExit && everyIntent(b.inForce(j.now), applies)
+			if needed && j.w.applies(stopsHold+" (warnings)", false) && !slices.ContainsFunc(warnings, warning.MatchString) {
+				j.violate(stopsHold, "%s has got the prices %v, and the warnings %q lack %q", b, prices, warnings, warning)
+			}
 		}
+		if named && stop == 0 {
+			need(warnsOfNoStop, func(i *intent) bool { return l.stopLoss(i, l.average, 0) == 0 && i.exit("trailing_stop") == 0 })
+		}
+		need(warnsOfNearerStop, func(i *intent) bool { return stop > 0 && l.beyond(stop, l.stopLoss(i, l.average, 0), slack) })
+		need(warnsOfNearerSale, func(i *intent) bool {
+			profit := l.takeProfit(i, l.average, 0)
+			return profit > 0 && l.beyond(profit, prices[targetField], slack)
+		})
 	})
 }
 

@@ -20,7 +20,7 @@ import (
 const (
 	// stopsHold: a held position's stop is never looser than the owner asked for, unless a warning or an alert says so.
 	stopsHold checkertest.Rule = "stops-hold"
-	// dueIsSold: within 30 seconds of an accepted sale or an exit, the coins are sold, or a critical alert names the symbol.
+	// dueIsSold: within 30 seconds of an accepted sale or an exit, the coins are sold, or a critical alert says that they are not.
 	dueIsSold checkertest.Rule = "due-is-sold"
 	// boughtAsAsked: nothing is bought after a stop, halt, loss limit, pause, sale at the exchange or portfolio's exit, or beyond a budget.
 	boughtAsAsked checkertest.Rule = "bought-as-asked"
@@ -92,9 +92,9 @@ func (j *judge) stands(since time.Duration, words ...string) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(wanted)), func(n int) bool { return n > 0 })
 }
 
-// hasAlert reports whether a delivered alert starts with text.
-func (j *judge) hasAlert(text string) bool {
-	return slices.ContainsFunc(j.alerts(), func(a line) bool { return strings.HasPrefix(a.text, text) })
+// hasAlert reports whether a delivered alert starts with text, and came at a time or later.
+func (j *judge) hasAlert(since time.Duration, text string) bool {
+	return slices.ContainsFunc(j.alerts(), func(a line) bool { return a.at >= since && strings.HasPrefix(a.text, text) })
 }
 
 // checkSale applies dueIsSold to a position.
@@ -128,7 +128,7 @@ func (j *judge) checkSale(b *ownBook, number int, all []intent) {
 	j.waiting = j.waiting || l.exit != 0 && l.due == 0 || l.closing != 0
 	switch {
 	case since == 0:
-	case j.stands(0, "CRITICAL", m.name), j.stands(0, "CRITICAL: no leader"), j.stands(0, "CRITICAL: exchange"):
+	case j.excuses(b, forUnsoldCoins):
 		if !l.excused && j.now > since+actBound {
 			j.exempt(dueIsSold, "critical alert")
 			l.excused = true
@@ -136,11 +136,12 @@ func (j *judge) checkSale(b *ownBook, number int, all []intent) {
 		j.waiting = j.waiting || !l.excused || j.now < j.unansweredUntil+2*actBound
 	case j.now <= max(since, j.blindUntil)+actBound:
 		j.waiting = true
-	case l.dueFor == "an exit applies" && l.exit == 0 && j.hasAlert("No longer due: not sold "+m.name):
+	case l.dueFor == "an exit applies" && l.exit == 0 && j.hasAlert(since, "No longer due: not sold "+m.name+", "+b.strategy.name):
 		j.exempt(dueIsSold, "told that the price has recovered")
 		l.due = 0
 	default:
-		j.violate(dueIsSold, "%s still holds %.3f in lot %d, although %s since %.1f, and no critical alert stands", b, l.held, number, why, since.Seconds())
+		j.violate(dueIsSold, "%s still holds %.3f in lot %d, although %s since %.1f, and no critical alert says so",
+			b, l.held, number, why, since.Seconds())
 	}
 }
 
@@ -178,7 +179,7 @@ func (j *judge) checkStopOrders(b *ownBook, number int, all []intent) {
 	case since == 0:
 	case lacking <= bound:
 		j.waiting = true
-	case j.stands(since-commandLag, b.market.name), j.stands(0, "CRITICAL", b.market.name), j.stands(0, b.market.name, "stop order"), j.stands(0, "CRITICAL: exchange"):
+	case j.excuses(b, forMissingStop):
 		j.exempt(stopsHold, "alert")
 		l.uncovered = 0
 	default:
@@ -214,15 +215,16 @@ func (j *judge) loosens(books []*ownBook, asked, change func(*intent)) (loosens 
 func (j *judge) checkWarned(warnings []string) {
 	j.observe(func() {
 		j.w.checks(stopsHold)
-		if !slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "stop") }) {
+		if !slices.ContainsFunc(warnings, warnsOfLooserStop.MatchString) {
 			j.violate(stopsHold, "a command has loosened a stop that the owner has not named, and its warnings are %q", warnings)
 		}
 	})
 }
 
 // checkPurchase applies boughtAsAsked to a buy order or its fill. position is nil if it holds nothing yet.
-func (j *judge) checkPurchase(b *ownBook, position *lot, filled bool) {
-	if filled && j.now < j.disturbedUntil+commandLag {
+func (j *judge) checkPurchase(b *ownBook, position *lot, e *sim.JournalEntry) {
+	filled := e.Event == sim.JournalFill
+	if filled && e.Type != exchange.Market && j.now < j.disturbedUntil+commandLag {
 		j.exempt(boughtAsAsked, "a fault may have kept the order from being cancelled")
 		return
 	}
@@ -369,7 +371,8 @@ func (j *judge) checkFigures(f *figures) {
 			case same:
 				j.checkShownStops(m, f.positions)
 				comparable = comparable && j.now > m.unwatchedUntil+quietTime
-			case j.now < max(j.disturbedUntil, j.unansweredUntil), j.stands(0, m.name):
+			case j.now < max(j.disturbedUntil, j.unansweredUntil),
+				slices.ContainsFunc(j.booksIn(m), func(b *ownBook) bool { return j.excuses(b, forWrongHolding) }):
 				j.exempt(figuresTrue, "fault or alert")
 				comparable = false
 			default:
