@@ -125,7 +125,7 @@ func (n *Node) buildTrading(p *components) {
 		RecvWindow: c.recvWindow(), SendTimeout: cmp.Or(n.env.SendTimeout, c.sendTimeout()),
 		SlowStep: c.slowStep(), RecoverAfter: cmp.Or(n.env.RecoverAfter, c.recoverAfter()), Announced: p.claim.Announced(), Now: n.env.Now,
 		DB: db, Client: client, Member: p.member, Symbols: p.symbols, Bus: p.events, Metrics: p.metrics, Log: log,
-		ExchangeTime: p.exchangeTime, StaggerStep: n.env.StaggerStep,
+		ExchangeTime: p.exchangeTime, StaggerStep: n.env.StaggerStep, AwaitTurn: n.env.AwaitTurn,
 	}
 	if p.watcher != nil {
 		config.KeyRejected = p.watcher.Recheck

@@ -54,6 +54,9 @@ type Environment struct {
 	// StaggerStep, unless it is nil, is called with a step's place in its group before its book continues. The books of a group
 	// then compete for rate limits, so the simulation delays them to get a repeatable order.
 	StaggerStep func(place int)
+	// AwaitTurn, unless it is nil, is called before a book gets the outcome of its call with that number. Calls can end at the
+	// same instant, such as orders that a rate limit refuses, so the simulation blocks them to get a repeatable order.
+	AwaitTurn func(book string, call int)
 }
 
 // DefaultEnvironment returns the environment with the system's clock, network and disk.

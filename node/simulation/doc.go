@@ -105,6 +105,8 @@
 // owner_rules_test.go and owner_orders_test.go. A new command should need no new rule. Beside these, no-busy-loop watches how fast a
 // book writes to the log. In all kinds of runs, it also fails if a book reaches the default brake.
 //
+// An alert excuses only the kind of difference that it reports, in the book that it names; owner_excuses_test.go lists these alerts.
+//
 // With -control, a history has the protocol of -protocol, and five more actions from owner_control_test.go: parts and their repetitions,
 // own prices, and signals with either. It combines with -patient and -moving. The same rules apply, with what each position may and must
 // sell (owner_parts_test.go) and the prices that it may have (owner_prices_test.go). A run counts the histories that have carried them out.
@@ -122,9 +124,9 @@
 //   - dry-run-is-dry: a dry run adds nothing to the journal, and only routine entries to the log. Its answer is that of the change.
 //
 // A command that follows at once joins the comparison. What it changes must happen; what it leaves alone may be as before or as
-// after the earlier command. A note, a price move, a candle, a maximum age, a fault, a refused order, or a further command that has no
+// after the earlier command. A price move, a candle, a maximum age, a fault, a refused order, or a further command that has no
 // forecast or precedes the first one's orders exempts the whole comparison. A run counts each kind, and prints the share of the commands
-// that were compared.
+// that were compared. A note exempts only the strategy that it names, unless there is a risk limit.
 //
 // The usual owner seldom waits that long. With -patient, a history has no faults but restarts, and the owner waits for rest before
 // a command, and for its comparison after it. Half of the commands follow their dry run. A third are followed by another while their
@@ -234,7 +236,8 @@
 // are ready at the same instant run in any order, which must not change the result. So take
 // random numbers from world.randomInt and world.randomDuration: they depend only on the
 // seed, the virtual time, and a text that says what the number is for. To change such a text
-// changes the runs of all seeds.
+// changes the runs of all seeds. Where the order does matter, as with the outcomes of a trader's
+// calls, world.turns fixes it. While nodes run, call its awaitIdle instead of synctest.Wait.
 //
 // The main types are world (the whole run), machine and incarnation (a computer, and each
 // run of the node on it), faultInjector, recorder (passes events to the checker), inspector

@@ -93,7 +93,7 @@ func TestGridTradesACoinWithTwelvePlacesThroughAFailover(t *testing.T) {
 		w.rest()
 		for _, name := range w.names {
 			w.machines[name].crash(killed)
-			synctest.Wait()
+			w.turns.awaitIdle()
 		}
 		m.must(w.recorder.checkFinalState(map[string]int64{symbol: lastID}))
 		if violations := w.recorder.violations(); len(violations) > 0 {

@@ -163,7 +163,7 @@ func (m *orderMarket) withoutStreams(do func()) {
 func (m *orderMarket) awaitOrders(node string, bound time.Duration) {
 	m.tb.Helper()
 	for began := m.now(); ; time.Sleep(2 * time.Second) {
-		synctest.Wait()
+		m.turns.awaitIdle()
 		db, err := checkertest.ReadDatabase(context.Background(), node, filepath.Join(m.machines[node].disk, "hedgehog.db"))
 		m.must(err)
 		status, filled := map[int64]exchange.Status{}, map[int64]bool{}

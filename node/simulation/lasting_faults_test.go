@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"testing/synctest"
 	"time"
 
 	"hedgehog/cluster/consensus"
@@ -315,7 +314,7 @@ func (e *lastingRun) restoreBackup() error {
 	time.Sleep(w.randomDuration("before the machines are lost", time.Millisecond, 2*time.Second))
 	for _, name := range w.names {
 		w.machines[name].crash(powerCut)
-		synctest.Wait() // until everything that depended on the node has noticed
+		w.turns.awaitIdle() // until everything that depended on the node has noticed
 	}
 	if err := w.startRestored(kept, false, w.names[0]); err != nil {
 		return err

@@ -153,6 +153,7 @@ func (inc *incarnation) environment() node.Environment {
 	return node.Environment{
 		WatermarkAge: watermarkAge,
 		StaggerStep:  func(place int) { time.Sleep(time.Duration(place)) },
+		AwaitTurn:    func(book string, call int) { w.turns.await(m.name+" "+book, call) },
 		Environment: member.Environment{
 			Now: m.now,
 			OpenPort: func(context.Context, member.Config, time.Time, *slog.Logger) (member.Port, error) {

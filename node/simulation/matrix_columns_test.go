@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
-	"testing/synctest"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -224,7 +223,7 @@ func (r *matrixRun) disconnect(node string) {
 
 func (r *matrixRun) kill(node string) {
 	r.machines[node].crash([]string{killed, powerCut}[r.choose("end of "+node, 2)])
-	synctest.Wait() // until everything that depended on the node has noticed
+	r.turns.awaitIdle() // until everything that depended on the node has noticed
 }
 
 // loseQuorum leaves one node, which can reach the alert receiver.

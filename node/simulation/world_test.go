@@ -12,7 +12,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"hedgehog/cluster/peer"
@@ -41,6 +40,7 @@ type world struct {
 	raft     *raftGroup
 	gossip   *gossipNet
 	recorder *recorder
+	turns    turns
 	history  checkertest.History
 	sending  map[requestKind]chan string // each is offered the name of a node that is about to send such a request to the exchange
 
@@ -368,7 +368,7 @@ func (w *world) end() {
 	for _, name := range slices.Sorted(maps.Keys(w.machines)) {
 		w.machines[name].resume()
 		w.machines[name].crash(killed)
-		synctest.Wait() // until everything that depended on the node has noticed
+		w.turns.awaitIdle() // until everything that depended on the node has noticed
 	}
 	w.mu.Lock()
 	w.over = true

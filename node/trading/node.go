@@ -39,6 +39,8 @@ type Node struct {
 	KeyRejected func()
 	// StaggerStep is node.Environment.StaggerStep.
 	StaggerStep func(place int)
+	// AwaitTurn is node.Environment.AwaitTurn.
+	AwaitTurn func(book string, call int)
 
 	DB      *storage.DB
 	Client  exchange.Client
