@@ -36,7 +36,7 @@ func main() {
 		adapt(errcheck.Analyzer),
 		adapt(enable(errorlint.NewAnalyzer(), "errorf")),
 		adapt(enable(exhaustive.Analyzer, "d"))) // a default case covers the missing ones
-	cmd.AddAnalyzers(adapt(ifCall), adapt(lineWidth))
+	cmd.AddAnalyzers(adapt(ifCall), adapt(oneFact), adapt(lineWidth))
 
 	cmd.ParseFlags(os.Args[1:])
 	cmd.Run()

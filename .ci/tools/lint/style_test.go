@@ -10,6 +10,10 @@ func TestIfCall(t *testing.T) {
 	analysistest.Run(t, analysistest.TestData(), ifCall, "ifcall")
 }
 
+func TestOneFact(t *testing.T) {
+	analysistest.Run(t, analysistest.TestData(), oneFact, "onefact")
+}
+
 func TestLineWidth(t *testing.T) {
 	analysistest.Run(t, analysistest.TestData(), lineWidth, "linewidth")
 }
