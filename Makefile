@@ -64,9 +64,8 @@ lint: lint-new ## run all linters
 
 check: check-computed check-timed ## check everything that must hold before a commit
 
-nightly: ## run all shards, the fuzzers, the mutants, hundreds of seeds, lasting faults, and upgrades from old releases
-	@failed=; for part in $(NIGHTLY); do $(MAKE) $$part || failed="$$failed $$part"; done; \
-	  if [ "$$failed" ]; then echo "these parts failed:$$failed" >&2; exit 1; fi
+nightly: ## run the long checks, or continue them; BATCH (1) chooses the seeds, and PARTS the parts
+	@.ci/nightly $(BATCH) $(PARTS)
 
 # The built page is committed, so only those who change its sources need npm.
 page: page-modules ## rebuild the page after a change of its sources (needs npm)

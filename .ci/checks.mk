@@ -52,7 +52,7 @@ format: ## list the Go files that need gofmt -w, and fail if there are any
 	@! gofmt -l $$(git ls-files '*.go') | sed 's/$$/: not formatted: run gofmt -w on it/' | grep .
 
 # The analyzers in .ci/tools/lint that apply to new code only.
-NEW_CHECKS := errcheck,errorlint,exhaustive,scannererr,ifcall,linewidth
+NEW_CHECKS := errcheck,errorlint,exhaustive,scannererr,ifcall,linewidth,onefact
 lint-new: bin/tools/lint lint-modules ## run the linters that apply to new Go, TypeScript and shell code
 	.ci/lint-new $(NEW_CHECKS) $(MODULES)
 
@@ -91,7 +91,7 @@ PROTOCOL = $(if $(filter true,$(OKX)),okx,binance)
 LASTING ?= false
 SIGNALS ?= false
 PAIRS   ?= 4
-simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-futures seeds-futures matrix-futures simulate-owner matrix: bin/simulation.test
+simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-futures simulate-owner matrix: bin/simulation.test
 simulate: ## run clusters in the simulation, of the seeds FROM (1) to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals; DISTANCE=350ms: with that round trip to the exchange
 	$(SIMULATE) -protocol $(PROTOCOL) -lasting=$(LASTING) -signals=$(SIGNALS) -from $(FROM) -seeds $(SEEDS)
 ifneq ($(SIGNALS),true)
@@ -141,43 +141,62 @@ matrix: ## test every protection under every fault, in both protocols
 	$(SIMULATE) -test.run '^TestMatrix$$' -distance 350ms -fault 'slow period' -protocol okx
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol paper-okx -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
 
-# The parts of make nightly can take an hour each on two cores. The workflow runs each in a job of its own.
+# The parts of make nightly. The workflow runs each in a job of its own.
 SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures seeds-faults
-NIGHTLY    := shard-0 shard-1 shard-2 shard-3 fuzz mutants uncalled $(SEED_PARTS) lasting-faults old-releases
+PARTS      := shard-0 shard-1 shard-2 shard-3 fuzz mutants uncalled $(SEED_PARTS) lasting-faults old-releases
 nightly-parts: ## list the parts of make nightly
-	@echo $(NIGHTLY)
+	@echo $(PARTS)
 
 shard-0 shard-1 shard-2 shard-3: shard-%:
 	$(MAKE) --keep-going SHARD=$* race simulate-lasting $(IN_SHARD_$*)
 
 seeds: $(SEED_PARTS) ## run the seeds of make nightly: the next eight targets
 
-seeds-binance: ## 100 seeds in Binance's protocol, 52 with lasting faults, and 100 with signals
+# Each batch has other seeds: $(call batch,40) runs 1 to 40 in the first, and 41 to 80 in the second. The simulation judges the use of
+# its rules only from 40 seeds, and the coverage of stop-losses from 100.
+BATCH ?= 1
+ifeq ($(shell echo '$(BATCH)' | grep -xE '[1-9][0-9]{0,5}'),)
+$(error BATCH is "$(BATCH)": want a number from 1 to 999999)
+endif
+first = $$((($(BATCH) - 1) * $(1) + 1))
+batch = $(SIMULATE) -from $(call first,$(1)) -seeds $$(($(BATCH) * $(1)))
+$(filter-out seeds-faults,$(SEED_PARTS)): bin/simulation.test
+
+seeds-binance: ## seeds in Binance's protocol: ordinary ones, busy ones, with lasting faults, and with signals
 seeds-okx: ## the same in OKX's protocol
-seeds-okx: OKX = true
-seeds-binance seeds-okx:
-	$(MAKE) simulate OKX=$(OKX) SEEDS=100
-	$(MAKE) simulate OKX=$(OKX) SEEDS=52 LASTING=true
-	$(MAKE) simulate OKX=$(OKX) SEEDS=100 SIGNALS=true
+seeds-binance seeds-okx: seeds-%:
+	$(call batch,100) -protocol $*
+	$(call batch,5) -protocol $* -busy
+	$(call batch,40) -protocol $* -lasting
+	$(call batch,5) -protocol $* -lasting -busy
+	$(call batch,40) -protocol $* -signals
 
-seeds-owner: ## 4,000 histories of the random owner, and 300 of the patient one
-	$(MAKE) simulate-owner OWNER=4000 PATIENT=300
+seeds-owner: ## histories of the random owner, and of the patient one
+	$(call batch,200) -owner
+	$(call batch,40) -owner -patient
+	$(call batch,40) -owner -moving
+	$(call batch,40) -owner -control
+	$(call batch,40) -owner -control -protocol okx
+	$(call batch,40) -owner -control -protocol binance-futures
+	$(call batch,10) -owner -control -patient
 
-seeds-pairs: ## 500 seeds in each protocol, with protections under two faults
-	$(MAKE) simulate-pairs PAIRS=500
+seeds-pairs: ## seeds in each protocol, with protections under two faults
+	$(call batch,100) -pairs
+	$(call batch,100) -pairs -protocol okx
 
-seeds-perpetuals: ## 500 seeds with perpetuals, and all their rows of the matrix
-	$(MAKE) simulate-perpetuals SEEDS=500
+seeds-perpetuals: ## seeds with perpetuals, and all their rows of the matrix
+	$(call batch,40) -protocol paper-okx
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol paper-okx
 
-seeds-futures: ## 500 seeds with an account at Binance's futures
-	$(SIMULATE) -test.timeout 0 -protocol binance-futures -seeds 500
+seeds-futures: ## seeds with an account at Binance's futures
+	$(call batch,40) -protocol binance-futures
 
-matrix-futures: ## the whole matrix and 500 histories of the random owner with such an account
-	$(SIMULATE) -test.timeout 0 -test.run '^TestMatrix$$' -fault '.*' -protocol binance-futures
-	$(SIMULATE) -test.timeout 0 -protocol binance-futures -owner -seeds 500
+matrix-futures: ## the whole matrix, and histories of the random owner with such an account
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol binance-futures
+	$(call batch,40) -protocol binance-futures -owner
 
-seeds-faults: ## 150 seeds with the real Raft and gossip, under faults of ports, links and disks
-	go test ./node/integration -run '^TestRandomFaults$$' -timeout 30m -fault-seeds 150
+seeds-faults: ## seeds with the real Raft and gossip, under faults of ports, links and disks
+	$(GO) test -vet=off ./node/integration -run '^TestRandomFaults$$' -timeout 30m -first-fault-seed $(call first,20) -fault-seeds 20
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .
@@ -202,9 +221,9 @@ soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYM
 lasting: ## check progress and truth under faults that stay, for MINUTES with NODES and SEED as above; FAULT=regexp runs each matching fault once instead
 	$(LAST) -test.timeout $$(($(MINUTES) + 15))m -lasting $(MINUTES)m -nodes $(NODES) -seed $(SEED) -fault '$(FAULT)'
 
-lasting-faults: ## the part of make nightly with these: ten minutes with three nodes, and six with five
-	$(MAKE) lasting MINUTES=10 NODES=3
-	$(MAKE) lasting MINUTES=6 NODES=5 SEED=$$(($(SEED) + 1))
+lasting-faults: ## the part of make nightly with these: four minutes with three nodes, and three with five
+	$(MAKE) lasting MINUTES=4 NODES=3 SEED=$$((2 * $(BATCH) - 1))
+	$(MAKE) lasting MINUTES=3 NODES=5 SEED=$$((2 * $(BATCH)))
 
 faults: PROFILE = lan
 faults: ## a short soak with the profile lan, and one fault that stays: about three minutes
