@@ -1,7 +1,15 @@
 // Package node runs one peer of a cluster: it builds the parts of a node, starts them in
 // order and stops them in reverse.
 //
-// Run is the place to see what a node consists of. The packages below it have the parts:
-// member takes part in the cluster, symbols knows the exchange's rules, parts streams and stores,
-// trading runs the books, and httpapi serves the API and the page.
+// Run is the place to see what a node consists of. The folders below it have the parts. Each row imports only rows below it:
+//
+//	integration, simulation, checkertest   tests of whole nodes and clusters
+//	httpapi                                serves the API and the web UI
+//	app                                    carries out requests, and reports results and problems
+//	parts                                  starts and stops what runs for a symbol
+//	trading                                runs the books, and compares them with the exchange
+//	history                                imports and copies market data, and runs backtests
+//	member, alerts                         take part in the cluster, write backups, and send alerts
+//	api, web                               the API's types and client, and the web UI
+//	process                                health, logs, metrics, workers and the release number
 package node

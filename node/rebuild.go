@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,23 +9,6 @@ import (
 	"hedgehog/node/member"
 	"hedgehog/storage"
 )
-
-// Run runs the node until ctx ends. It returns nil after a clean stop. Run fails immediately if an
-// address, the data directory or the database is unavailable. If the exchange is unavailable, the
-// node waits for it. A node whose state differs from the majority's starts again without it.
-func (n *Node) Run(ctx context.Context) error {
-	for rebuild := false; ; rebuild = true {
-		if err := n.run(ctx, rebuild); !errors.Is(err, member.ErrRebuild) {
-			return err
-		}
-		if ctx.Err() != nil {
-			return nil // the leader asks again after the next start
-		}
-		n.log.Warn("rebuilding the node's state from the majority's", "data_dir", n.config.DataDir)
-		n.config.HTTP = n.Address().String()
-		n.config.RevokeTokens, n.config.NewAccount = false, false // they were meant for the first start
-	}
-}
 
 // prepareRebuild discards the replicated state if rebuild is set, or if that was interrupted. The node stays in its cluster,
 // and joins the members that it knows.

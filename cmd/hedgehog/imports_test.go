@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -30,6 +31,32 @@ var mayImport = map[string][]string{
 var fromExchange = []string{
 	"exchange/registry", "exchange/keycheck", "exchange/verify", "exchange/sim", "exchange/paper", "exchange/binance/wire", "exchange/human",
 	"exchange/decimal", "exchange/link", "exchange/exchangetest",
+}
+
+// nodeLayers has the folders of node, as in node/doc.go. Each row imports only rows below it. "" is the package node itself.
+var nodeLayers = [][]string{
+	{"integration", "simulation", "checkertest"},
+	{""},
+	{"httpapi"},
+	{"app"},
+	{"parts"},
+	{"trading"},
+	{"history"},
+	{"member", "alerts"},
+	{"api", "web"},
+	{"process"},
+}
+
+// breaksNodeLayers reports whether both packages are in node, and the first may not import the second.
+func breaksNodeLayers(path, target string) bool {
+	from, to := strings.Split(path+"/", "/"), strings.Split(target+"/", "/")
+	if from[0] != "node" || to[0] != "node" || from[1] == to[1] {
+		return false
+	}
+	row := func(folder string) int {
+		return slices.IndexFunc(nodeLayers, func(folders []string) bool { return slices.Contains(folders, folder) })
+	}
+	return row(from[1]) < 0 || row(to[1]) <= row(from[1])
 }
 
 func TestPackagesImportInOneDirectionOnly(t *testing.T) {
@@ -63,6 +90,9 @@ func TestPackagesImportInOneDirectionOnly(t *testing.T) {
 			library := i == "github.com/shopspring/decimal" && path != "exchange/decimal" // which has the project's type
 			if library || own && (client || !allows(allowed, target)) {
 				t.Errorf("%s imports %s", p.ImportPath, i)
+			}
+			if own && breaksNodeLayers(path, target) {
+				t.Errorf("%s imports %s, which is not below it in node/doc.go", p.ImportPath, i)
 			}
 		}
 	}
@@ -136,7 +166,7 @@ func TestNodeAndStrategyDoNotAskWhichExchangeTheyUse(t *testing.T) {
 
 // No node trades before its cluster has the version strategy.Oldest, so only the replay of old logs needs earlier ones.
 func TestOnlyTheReplayOfLogsNamesOldClusterVersions(t *testing.T) {
-	old := regexp.MustCompile(`\bstrategy\.V0\d\w*`)
+	old := regexp.MustCompile(`\bstrategy\.V(0\d|10)\w*`)
 	allowed := []string{"storage", "strategy/risk", "strategy/portfolio", "node/member/admission.go"} // the last knows which releases have claims
 	files := 0
 	err := fs.WalkDir(repository, ".", func(path string, entry fs.DirEntry, err error) error {
