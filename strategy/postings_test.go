@@ -59,7 +59,9 @@ func TestExitsFollowThePriceOfWhatIsHeld(t *testing.T) {
 
 // storedBy010 returns the position as a cluster with a node of release 0.10 stores it.
 func storedBy010(p *strategy.Position) *strategy.Position {
-	return strategy.Step{Positions: []*strategy.Position{p}}.For(strategy.V10).Positions[0]
+	p = p.Clone()
+	p.Postings, p.Disposed = nil, strategy.Disposal{}
+	return p
 }
 
 // trade books an order without fees that fills in a minute. A sale has a negative quantity.

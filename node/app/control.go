@@ -34,7 +34,7 @@ func (m *Manual) reducePosition(ctx context.Context, p api.PositionRequest) (api
 	if p.Release {
 		return api.Position{}, invalid("keep: only a whole position can be released")
 	}
-	if err := cmp.Or(checkAmount("keep", &p.Keep), m.checkUpgraded("sell a part")); err != nil {
+	if err := checkAmount("keep", &p.Keep); err != nil {
 		return api.Position{}, err
 	}
 	return forwardToOwner(ctx, m.member, p.Symbol, closePath, p, func(ctx context.Context) (api.Position, error) {
@@ -62,7 +62,7 @@ func (m *Manual) SetOwnExits(ctx context.Context, r api.OwnExitsRequest) (api.Po
 	if r.Stop == nil && r.Target == nil {
 		return api.Position{}, invalid("want own_stop, own_target or both")
 	}
-	err := cmp.Or(checkAmount("own_stop", r.Stop), checkAmount("own_target", r.Target), m.checkUpgraded("set a stop or target"))
+	err := cmp.Or(checkAmount("own_stop", r.Stop), checkAmount("own_target", r.Target))
 	if err != nil {
 		return api.Position{}, err
 	}
@@ -82,14 +82,6 @@ func (m *Manual) SetOwnExits(ctx context.Context, r api.OwnExitsRequest) (api.Po
 		described.Position = changed.Position
 		return described, nil
 	})
-}
-
-// checkUpgraded returns an error while the cluster has a node that knows neither parts nor a user's prices.
-func (m *Manual) checkUpgraded(action string) error {
-	if m.member.Version().Before(strategy.V11) {
-		return fmt.Errorf("%s: %w: upgrade the older nodes, which 'hedgehog cluster status' shows", action, replicated.ErrOlderPeer)
-	}
-	return nil
 }
 
 // changeHere passes a change of a position to its trader on this node, and returns the position once the change is committed.

@@ -63,13 +63,6 @@ func (bs *Baskets) signal(ctx context.Context, name, source string, s api.Signal
 		return a, invalid("%v", err)
 	}
 	c.Source = source
-	if bs.member.Version().Before(strategy.V11) {
-		c.Side, c.Adds, c.Ignored = "", false, nil // nodes of 0.10 would reject the signal
-		if c.Controls() {                          // senders do not show answers, so the refusal is stored and raises an alert
-			c.Signal = portfolio.Signal{ID: rand.Text(), Source: source}
-			c.Refusal = "close_part, own_stop and own_target need release 0.11 on all nodes: upgrade the older ones, which 'hedgehog cluster status' shows"
-		}
-	}
 	return bs.store(ctx, &c)
 }
 

@@ -1,14 +1,9 @@
 package integration_test
 
 import (
-	"log/slog"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
-
-	"hedgehog/cluster/gossip"
-	"hedgehog/node/member"
 )
 
 func changesManual(route, fields string) apiCall {
@@ -56,26 +51,4 @@ func TestUserSellsAPartAndMovesTheStop(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestPartsAndOwnPricesAreRefusedDuringAnUpgrade(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		r := newFarRun(t, "binance", 1, 1)
-		open := r.env.OpenGossip
-		r.env.OpenGossip = func(c gossip.Config, log *slog.Logger) (member.Gossip, error) {
-			g, err := open(c, log)
-			return olderGossip{g}, err
-		}
-		r.start().send("POST /orders", `{"symbol":FIRST,"side":"BUY","quantity":"10"}`)
-		for _, c := range []apiCall{
-			changesManual("close", `"keep":"6"`), changesManual("exits", `"own_stop":"94"`),
-			{"POST /orders", `{"symbol":FIRST,"side":"BUY","quantity":"10","own_target":"110"}`},
-		} {
-			status, answer := r.call(c.route, c.body)
-			time.Sleep(5 * time.Second)
-			if status != http.StatusConflict || !strings.Contains(string(answer), "upgrade") || r.ordersText() != "bought 10" {
-				t.Errorf("%s: status %d, %s; orders %q", c.route, status, answer, r.ordersText())
-			}
-		}
-	})
 }

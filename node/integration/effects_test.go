@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"hedgehog/cluster/consensus"
-	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/line"
@@ -24,7 +23,6 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/storage/storagetest"
-	"hedgehog/strategy"
 )
 
 // apiCall is a route such as "POST /halt" with a body; see farRun.send.
@@ -273,36 +271,6 @@ func TestManualPurchaseSaysWhatItSetsOff(t *testing.T) {
 			})
 		})
 	}
-}
-
-// olderGossip sees every node as one of release 0.10.
-type olderGossip struct{ member.Gossip }
-
-func (g olderGossip) Members() []gossip.Member {
-	members := slices.Clone(g.Gossip.Members())
-	for i := range members {
-		members[i].Meta.Commands = int(strategy.V10)
-	}
-	return members
-}
-
-func TestChangeOfARunningScriptHasANoteDuringAnUpgrade(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		r := newFarRun(t, "binance", 1, 1)
-		open := r.env.OpenGossip
-		r.env.OpenGossip = func(c gossip.Config, log *slog.Logger) (member.Gossip, error) {
-			g, err := open(c, log)
-			return olderGossip{g}, err
-		}
-		time.Sleep(2*time.Minute + 5*time.Second) // for candles
-		r.start().send(addsScript.route, addsScript.body)
-		for notes, c := range []apiCall{startsScript, setsBook("mine", `"budget":"300"`)} {
-			if e := r.effectsOf(c.route, c.body); len(e.Unknown) != notes || strings.Count(fmt.Sprint(e.Unknown), "release 0.10") != notes {
-				t.Errorf("%s: %q, want %d notes about the earlier release", c.route, e.Lines(), notes)
-			}
-			time.Sleep(8 * time.Second)
-		}
-	})
 }
 
 func TestDriftWithoutPricesHasANote(t *testing.T) {

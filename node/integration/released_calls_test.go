@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -202,6 +203,8 @@ func (s *callers) remember(c *call, body []byte) {
 			for _, name := range slices.Sorted(maps.Keys(v)) {
 				if text, ok := v[name].(string); ok {
 					s.latest[name] = text
+				} else if name == "number" { // of a position
+					s.latest[name] = fmt.Sprint(v[name])
 				}
 				keep(v[name])
 			}

@@ -70,6 +70,8 @@ warmup = 3
 entry = close >= ta.sma(close, param("period", 3, low = 2, high = 3))
 exit = False
 target = close * 1.01
+trail = position.price * 0.8
+exits(take_profit = 0.05, take_profit_unless = close > 0)
 `
 
 // recordData stores the data directory of this release, after some trading.
@@ -86,7 +88,7 @@ func recordData(t *testing.T, name string) {
 		writeFile(t, filepath.Join(dir, "token"), token+"\n")
 		n.change(t, token, http.MethodPost, "/api/v1/strategies", `{"name":"idle","source":"timeframe = \"1m\"\ndef decide(m): pass"}`)
 		n.change(t, token, http.MethodPost, "/api/v1/strategies", `{"name":"average","source":`+strconv.Quote(seriesScript)+`}`)
-		n.change(t, token, http.MethodPut, "/api/v1/limits", `{"assets":{"USDT":{"budget":"5000","daily_loss":"300"}},"distance":"0.5"}`)
+		n.change(t, token, http.MethodPut, "/api/v1/limits", `{"assets":{"USDT":{"budget":"5000","daily_loss":"300"}},"distance":"0.5","brake":30}`)
 		for _, change := range []string{
 			`BTCUSDT {"collect_trade_events":true,"collect_orders":true,"collect_ohlc":true,"aggregating":true}`,
 			`BTCUSDT {"streaming":true,"book":"naive","trading":{"status":"on","params":{"profit_target":"0.003"}}}`,
@@ -109,6 +111,7 @@ func recordData(t *testing.T, name string) {
 		n.change(t, token, http.MethodPost, "/api/v1/baskets/core/secret", "")
 		n.signal(t, token, doneSignal)
 		n.checkHeldXRP(t, 300)
+		n.recordOwnExits(t, token)
 		n.recordBacktest(t, token, dir)
 		n.change(t, token, http.MethodPost, "/api/v1/halt", `{"level":"halt"}`)
 		n.signal(t, token, waitingSignal)
@@ -119,6 +122,21 @@ func recordData(t *testing.T, name string) {
 	stored, _ := readStored(t, dir)
 	writeFile(t, filepath.Join(dir, "stored.txt"), stored)
 	releasedtest.Pack(t, dir, filepath.Join("..", "..", "storage", "releasedtest"), name)
+}
+
+// recordOwnExits gives two positions their own stop and target, and sells a part of each: by requests, and by signals.
+func (s *solitaryNode) recordOwnExits(t *testing.T, token string) {
+	t.Helper()
+	for _, request := range []string{
+		`positions/exits {"symbol":"SOLUSDT","book":"average","number":0,"own_stop":"85","own_target":"102"}`,
+		`positions/close {"symbol":"SOLUSDT","book":"average","number":0,"keep":"0.5"}`,
+		`baskets/core/signals {"request_id":"prices","symbol":"SOL","own_stop":85,"own_target":120,"stop_loss":80}`,
+		`baskets/core/signals {"request_id":"part","symbol":"SOL","close_part":0.75}`,
+	} {
+		path, body, _ := strings.Cut(request, " ")
+		s.change(t, token, http.MethodPost, "/api/v1/"+path, body)
+		s.tradeAt(t, portfolioPrices)
+	}
 }
 
 // answersFile has the node's answers about stored files, as a JSON object by path. Early releases have none.

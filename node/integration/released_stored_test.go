@@ -82,6 +82,10 @@ func describeStored(t *testing.T, db *storage.DB) string {
 	check(err)
 	var ids []string
 	for _, p := range open {
+		if p.UserExits { // since release 0.11
+			fmt.Fprintf(&text, "own exits %s %s: %s to %s, keeps %s, trailed from %d, take-profit waits: %t, %d postings\n",
+				p.Symbol, p.Book, p.Stop, p.Target, p.Part.Keep, p.TrailStart.Time, p.TakeProfitWaits, len(p.Postings))
+		}
 		for _, o := range p.Orders {
 			ids = append(ids, o.ClientID)
 		}

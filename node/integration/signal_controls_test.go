@@ -3,7 +3,6 @@ package integration_test
 import (
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"maps"
 	"net/http"
 	"regexp"
@@ -12,11 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
-	"hedgehog/node/member"
 )
 
 const (
@@ -235,25 +232,4 @@ func TestSignalsControlAPosition(t *testing.T) {
 			})
 		}
 	}
-}
-
-func TestSignalsControlNothingDuringAnUpgrade(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		r := startProblemRun(t, problemCase{})
-		r.stop("n1")
-		open := r.env.OpenGossip
-		r.env.OpenGossip = func(c gossip.Config, log *slog.Logger) (member.Gossip, error) {
-			g, err := open(c, log)
-			return olderGossip{g}, err
-		}
-		r.dirs["n1"] = t.TempDir()
-		r.testCluster.start("n1") // with that environment
-		coreStarts(r)
-		for _, fields := range []string{longWithStop, closesHalf} {
-			if answer := r.request(coreSignals, alertOf(time.Now(), fields), http.StatusConflict); !strings.Contains(string(answer), "upgrade") {
-				t.Errorf("%s: %s, want advice to upgrade", fields, answer)
-			}
-		}
-		steps{alertArrives("WARNING: signal refused"), coreGets(`"position":"long","stop_loss":2`), coreHasTraded("1000", "")}.run(r)
-	})
 }

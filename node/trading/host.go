@@ -50,7 +50,7 @@ type stepLog struct {
 // Commit commits a step, and then publishes the positions that it has changed.
 func (l stepLog) Commit(ctx context.Context, s strategy.Step, audits []*replicated.Audit) (refused map[string]*strategy.Refusal, err error) {
 	s.Epoch = int64(l.epoch)
-	change := &replicated.StepChange{Node: l.node.Member.Name(), Step: s.For(l.node.Member.Version()), Audits: audits}
+	change := &replicated.StepChange{Node: l.node.Member.Name(), Step: s, Audits: audits}
 	result, err := l.group.commit(ctx, change)
 	if err != nil {
 		return nil, err

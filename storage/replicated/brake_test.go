@@ -16,7 +16,7 @@ func TestNodesOfRelease010GetNothingOfTheBrake(t *testing.T) {
 			t.Errorf("version %d of %+v, want 11", c.Version(), c)
 		}
 	}
-	s.Step = s.For(strategy.V10)
+	s.RoundTrips = strategy.RoundTrips{}
 	limits := mustSafety(t, auditedDB(t, strategy.V10)).Limits // a client sends them back
 	for _, c := range []replicated.Command{{Step: &s}, {Limits: &limits}} {
 		if c.Version() > strategy.V10 {

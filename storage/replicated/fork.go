@@ -58,19 +58,16 @@ const ForkNode = "fork"
 
 // Step applies the step of a book in place of the symbol's owner.
 func (f *Fork) Step(ctx context.Context, s strategy.Step) (Result, error) {
-	var version strategy.ClusterVersion
-	err := f.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) (err error) {
-		if version, err = clusterVersion(ctx, tx); err == nil {
-			_, err = tx.Exec(ctx, "INSERT OR REPLACE INTO assignments (symbol, node, run, epoch, since_time, next) VALUES (?, ?, 1, 1, 1, '')",
-				s.Symbol, ForkNode)
-		}
+	err := f.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
+		_, err := tx.Exec(ctx, "INSERT OR REPLACE INTO assignments (symbol, node, run, epoch, since_time, next) VALUES (?, ?, 1, 1, 1, '')",
+			s.Symbol, ForkNode)
 		return err
 	})
 	if err != nil {
 		return Result{}, fmt.Errorf("take over %s: %w", s.Symbol, err)
 	}
 	s.Epoch = 1
-	return f.Apply(ctx, Command{Step: &StepChange{Node: ForkNode, Step: s.For(version)}})
+	return f.Apply(ctx, Command{Step: &StepChange{Node: ForkNode, Step: s}})
 }
 
 // TakeChanged returns what the commands since the last call can have affected.

@@ -29,8 +29,9 @@ func TestPostingsNeedV11AndValidAmounts(t *testing.T) {
 		if _, err := command.Encode(); !errors.Is(err, c.want) || command.Version() != strategy.V11 {
 			t.Errorf("%s: version %d and error %v, want 11 and %v", name, command.Version(), err, c.want)
 		}
-		if s.Step = s.For(strategy.V10); command.Version() > strategy.V10 {
-			t.Errorf("%s: version %d beside nodes of 0.10", name, command.Version())
+		p.Postings, p.Disposed = nil, strategy.Disposal{}
+		if command.Version() > strategy.V10 {
+			t.Errorf("%s: version %d without postings", name, command.Version())
 		}
 	}
 }

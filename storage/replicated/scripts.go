@@ -20,7 +20,7 @@ type ScriptChange struct {
 	strategy.Script
 	// Remove removes Version, or all versions if that is 0.
 	Remove bool `json:"remove,omitempty"`
-	// Needs is the cluster version from which all nodes can load the script; 0: any.
+	// Needs is the cluster version from which all nodes can load the script; 0: any. Only release 0.11 sets it.
 	Needs strategy.ClusterVersion `json:"needs,omitempty"`
 }
 

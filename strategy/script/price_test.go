@@ -151,20 +151,3 @@ func TestMisusedPriceAndConditionAreRefused(t *testing.T) {
 		}
 	}
 }
-
-func TestOnlyScriptsWithTheAdditionsNeedV11(t *testing.T) {
-	for source, want := range map[string]strategy.ClusterVersion{
-		"trail = position.price if param('fast', False) else close":    strategy.V11,
-		"p = position\ntrail = p.price":                                strategy.V11,
-		"trail = getattr(position, 'price')":                           strategy.V11,
-		"exits(take_profit_unless = None)":                             strategy.V11,
-		"exits(**{'take_profit_unless': True})":                        strategy.V11,
-		"price = position.high # position.price\nplot(price, 'price')": 0,
-		"take_profit_unless = True\nexits(take_profit = 0.1)":          0,
-		"def decide(position):\n    print(position.price)":             0,
-	} {
-		if got := script.NeededVersion(source); got != want {
-			t.Errorf("%s: version %d, want %d", source, got, want)
-		}
-	}
-}

@@ -34,8 +34,11 @@ func TestOldClusterIsUpgradedWithAllNodesStopped(t *testing.T) {
 		}
 	}
 	through := "--to 0.9"
-	if slices.Contains([]string{"0.7", "0.8", "0.9"}, release.Name(clusterStatus(t, c.any()).Nodes[0].Version)) {
+	switch release.Name(clusterStatus(t, c.any()).Nodes[0].Version) {
+	case "0.7", "0.8", "0.9":
 		through = "--to 0.10"
+	case "0.10":
+		through = "--to 0.11"
 	}
 	wantFailure(run(t, "cluster", "upgrade", "--yes", "--node", c.any().url), "cannot share a cluster", through, "stop all nodes")
 	wantFailure(run(t, "node", "--name", "n4", "--data-dir", t.TempDir(), "--exchange", c.exchange, "--http", "127.0.0.1:0",

@@ -197,8 +197,7 @@ func committed(positions []*strategy.Position) (quantity decimal.Decimal) {
 }
 
 // unknown returns why the book may do more than the forecast says, or nil.
-func (b *book) unknown(cluster strategy.ClusterVersion) error {
-	_, scriptVersion := strategy.SplitID(b.first.settings.Strategy)
+func (b *book) unknown() error {
 	switch {
 	case b.err != nil, b.rehearsal == nil:
 		return b.err
@@ -210,8 +209,6 @@ func (b *book) unknown(cluster strategy.ClusterVersion) error {
 		return errUnbooked
 	case b.anyway.Decided:
 		return errOvertakes
-	case b.asks && scriptVersion > 0 && b.first.decides() && cluster.Before(strategy.V11):
-		return errNoMemory
 	default:
 		return nil
 	}
@@ -219,7 +216,6 @@ func (b *book) unknown(cluster strategy.ClusterVersion) error {
 
 var (
 	errOvertakes = errors.New("it was about to trade anyway, and the change can come first")
-	errNoMemory  = errors.New("a node of release 0.10 does not share all that a script remembers")
 	errUnbooked  = errors.New("its orders may have filled while no node traded the symbol")
 )
 

@@ -54,7 +54,7 @@ func (r *run) report(commands []replicated.Command) api.Effects {
 			c.Text = nameOf(key) + ": " + strings.Join(c.parts, "; ")
 			all.Books = append(all.Books, c.Effect)
 		}
-		if err := b.unknown(r.node.Member.Version()); err != nil {
+		if err := b.unknown(); err != nil {
 			unknown[err.Error()] = append(unknown[err.Error()], nameOf(key))
 		}
 	}

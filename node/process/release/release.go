@@ -9,7 +9,7 @@ import (
 )
 
 // next is the version that the next release will have.
-const next = "0.11.0"
+const next = "0.12.0"
 
 // cutoff records that the nodes of releases after last refuse those of releases before oldest.
 type cutoff struct{ last, oldest string }
@@ -18,6 +18,7 @@ type cutoff struct{ last, oldest string }
 var cutoffs = []cutoff{
 	{last: "0.9", oldest: "0.7"},
 	{last: "0.10", oldest: "0.10"},
+	{last: "0.11", oldest: "0.11"},
 }
 
 // numbers has the number of each release by the first seven digits of its commit.
@@ -32,6 +33,7 @@ var numbers = map[string]string{
 	"19ef931": "0.8",
 	"29fa757": "0.9",
 	"e8ec4f4": "0.10",
+	"ef3dd6c": "0.11",
 }
 
 // Version returns the version of a build, given the one that Go has recorded for its module. A tag such as v0.5.0
