@@ -39,23 +39,29 @@ cluster-stop: ## stop all that make cluster has started
 GOTESTSUM  = bin/tools/gotestsum --format pkgname --format-hide-empty-pkg
 TEST_FLAGS = -vet=off -timeout 20m -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -parallel 4 -run '$(TESTS)'
 SLOWEST    = ./node/integration ./cmd/hedgehog/e2e ./node/web
-PACKAGES  ?= $(SLOWEST) ./...
+PACKAGES  ?=
 TESTS     ?=
 # Compilers, linters and tests are faster if they collect garbage less often.
 build test test-all race lint lint-new check-computed check-system: export GOGC ?= 400
 # Property tests draw the same values each time. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
-# Without TESTS, -short runs only the tests of ./node/integration that node/integration/main_test.go lists.
-test: bin/tools/gotestsum ## test every package, without the slowest tests
-	$(GOTESTSUM) --hide-summary skipped -- -short $(TEST_FLAGS) $(PACKAGES)
+# With an empty build cache, go test would be silent for minutes. It reports any error of the compiler.
+PROGRESS = { n=0; while read -r _; do n=$$((n + 1)); [ $$((n % 25)) != 0 ] || echo "  $$n packages"; done; }
+test: ## run the quick tests, including a cluster of real processes
+	@echo "Compiling the program"
+	@$(GO) build -v ./cmd/hedgehog/program 2>&1 | $(PROGRESS)
+	@echo "Compiling the test runner"
+	@$(MAKE) --silent bin/tools/gotestsum
+	@echo "Running the quick tests; make test-slow has the others"
+	@packages=$(if $(PACKAGES)$(TESTS),'$(or $(PACKAGES),./...)',$$(.ci/tier quick)) && \
+	  $(GOTESTSUM) --hide-summary skipped -- -short $(TEST_FLAGS) $$packages
 
-test-slow: ## run the tests that make test skips or shortens, and all of ./node/integration
-	@slow=$$(.ci/slow-tests) && $(MAKE) --silent test-all PACKAGES="$(SLOWEST) $$(echo "$$slow" | cut -d' ' -f1 | uniq | xargs)" \
-	  TESTS="^($$(echo "$$slow" | cut -d' ' -f2 | paste -sd'|' -))\$$\$$"
+test-slow: ## test in full the packages that make test leaves out or shortens
+	@slow=$$(.ci/tier slow) && $(MAKE) --silent test-all PACKAGES="$(SLOWEST) $$(echo $$slow)"
 
 test-all: bin/tools/gotestsum ## run all tests, or those in PACKAGES that match TESTS
-	$(GOTESTSUM) -- $(TEST_FLAGS) $(PACKAGES)
+	$(GOTESTSUM) -- $(TEST_FLAGS) $(or $(PACKAGES),$(SLOWEST) ./...)
 	$(GO) -C $(GOBINANCE) test -mod=mod -vet=off ./...
 
 lint: lint-new ## run all linters

@@ -18,7 +18,7 @@ IN_SHARD   = $(IN_SHARD_$(SHARD))
 
 # check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
 check-computed: SEEDS = 10
-check-computed: FROM = 4 # make test runs the first three
+check-computed: FROM = 4 # make test-slow runs the first three
 check-computed: format lint vulnerabilities page-check matrix simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-futures simulate-owner
 check-timed: build test test-slow race check-system
 # The fault runner has time limits, so it shares the machine with no other cluster.

@@ -15,6 +15,25 @@ import (
 	"hedgehog/node/api"
 )
 
+func TestHaltEndsThePurchasesOfThreeNodes(t *testing.T) {
+	c := openMarket(t, simulatedSymbols)
+	c.startCluster("n1", "n2", "n3")
+	c.trade()
+	halt := run(t, "halt", "--node", c.any().url)
+	if halt.code != 0 {
+		t.Fatalf("hedgehog halt: exit code %d, %s", halt.code, halt.stderr)
+	}
+	halted := time.Now()
+	c.awaitNewTrades(halted)
+	resumed := time.Now()
+	if late := append(c.buys(sim.JournalOrder, halted, resumed), c.buys(sim.JournalFill, halted, resumed)...); len(late) > 0 {
+		t.Errorf("purchases during the halt: %+v", late)
+	}
+	c.command("resume", "--yes")
+	eventually(t, "a buy order after the halt", func() bool { return len(c.buys(sim.JournalOrder, resumed, time.Now())) > 0 })
+	c.finish()
+}
+
 // TestHaltHoldsEverywhereUntilResume halts trading while one node is paused and another is cut off from the
 // cluster but can still reach the exchange.
 func TestHaltHoldsEverywhereUntilResume(t *testing.T) {
