@@ -35,7 +35,10 @@ func TestOwnStopCountsAsProtection(t *testing.T) {
 	number := decimal.RequireFromString
 	s := strategy.Settings{Status: strategy.On}
 	rules := exchange.Symbol{Filters: exchange.Filters{TickSize: number("0.01"), StepSize: number("0.001"), MinNotional: number("5")}}
-	p := strategy.Position{Bought: number("1"), Held: number("1"), Cost: number("100"), Stop: number("90"), Target: number("120")}
+	p := strategy.Position{
+		Bought: number("1"), Held: number("1"), Cost: number("100"),
+		ExitState: strategy.ExitState{Stop: number("90"), Target: number("120")},
+	}
 	want := func(unwatched string, state strategy.ProtectionState) {
 		t.Helper()
 		if got := p.Protection(&s, &rules, p.Held, decimal.Zero, 0, unwatched); got.State != state {
@@ -71,7 +74,10 @@ func TestProtectionNamesThePriceBand(t *testing.T) {
 func TestExchangeProtectsOnlyAtThePriceThatIsShown(t *testing.T) {
 	number := decimal.RequireFromString
 	rules := exchange.Symbol{Filters: exchange.Filters{TickSize: number("0.01"), StepSize: number("0.001")}}
-	p := strategy.Position{Bought: number("1"), Held: number("1"), Cost: number("100"), High: number("100")}
+	p := strategy.Position{
+		Bought: number("1"), Held: number("1"), Cost: number("100"),
+		ExitState: strategy.ExitState{High: number("100")},
+	}
 	p.Orders = []strategy.Order{{State: strategy.Open, Order: exchange.Order{Side: exchange.Sell, Type: exchange.StopLoss, OriginalQuantity: p.Held, StopPrice: number("90")}}}
 	for reason, exits := range map[string]strategy.Exits{
 		"":                              {StopLoss: number("0.1"), TrailingStop: number("0.2")},
@@ -90,7 +96,10 @@ func TestLooserStopsAreDescribed(t *testing.T) {
 	exits := func(loss, trailing, from string) *strategy.Exits {
 		return &strategy.Exits{StopLoss: number(loss), TrailingStop: number(trailing), TrailingFrom: number(from)}
 	}
-	p := strategy.Position{Bought: number("1"), Held: number("1"), Cost: number("100"), High: number("100")}
+	p := strategy.Position{
+		Bought: number("1"), Held: number("1"), Cost: number("100"),
+		ExitState: strategy.ExitState{High: number("100")},
+	}
 	for _, tt := range []struct {
 		before, after *strategy.Exits
 		want          string

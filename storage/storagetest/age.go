@@ -70,8 +70,9 @@ func (a ager) positions(ctx context.Context, tx sqlite.Tx, b strategy.BookState,
 	// SQLite replaces these numbers. No time or number of a position contains them.
 	const number, start, end = 9111111111111111111, 9111111111111111112, 9111111111111111113
 	p := strategy.Position{
-		Symbol: b.Symbol, Book: b.Book, Number: number, Start: start, Since: start, End: end, High: dec("101.5"),
+		Symbol: b.Symbol, Book: b.Book, Number: number, Start: start, Since: start, End: end,
 		Bought: dec("0.2"), Sold: dec("0.2"), Cost: dec("20.02"), Income: dec("20.17980"),
+		ExitState: strategy.ExitState{High: dec("101.5")},
 	}
 	order := func(side exchange.Side, price string, at exchange.Micros) strategy.Order {
 		return strategy.Order{Attempt: 1, State: strategy.Closed, SendBy: at, Order: exchange.Order{

@@ -59,7 +59,10 @@ func (m *Market) passedStopOfAPurchase(b *Book) bool {
 	for _, p := range b.Positions {
 		for i := range p.Orders {
 			if o := &p.Orders[i]; o.Opens() && o.Live() && o.Price.Sign() > 0 {
-				bought := strategy.Position{Bought: one, Held: one, Cost: o.Price, High: o.Price, Stop: p.Stop}
+				bought := strategy.Position{
+					Bought: one, Held: one, Cost: o.Price,
+					ExitState: strategy.ExitState{High: o.Price, Stop: p.Stop},
+				}
 				if m.mustSell(b, bought.Terms, bought.HighestStop(&b.Settings.Exits)) {
 					return true
 				}

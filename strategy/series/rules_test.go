@@ -76,7 +76,10 @@ func trade(tb testing.TB, r *series.Rules, input func(minute int) strategy.Input
 				break
 			}
 			if o := plan.Orders[0]; o.Side == exchange.Buy {
-				positions, actions = []*strategy.Position{{Held: decimal.New(1, 0), Stop: o.Stop}}, append(actions, fmt.Sprint(minute, " buy ", o.Stop))
+				positions, actions = []*strategy.Position{{
+					Held:      decimal.New(1, 0),
+					ExitState: strategy.ExitState{Stop: o.Stop},
+				}}, append(actions, fmt.Sprint(minute, " buy ", o.Stop))
 			} else {
 				positions, actions = nil, append(actions, fmt.Sprint(minute, " sell"))
 			}

@@ -216,16 +216,15 @@ func (b *Book) bookFill(p *position, bill *exchange.Bill) {
 	if closed.Sign() <= 0 {
 		return
 	}
-	if bill.Liquidation {
-		p.Exit = strategy.ExitLiquidation
-	} else if p.Exit != strategy.ExitLiquidation {
-		p.Exit = strategy.ExitExchange
+	exit := strategy.ExitExchange
+	if bill.Liquidation || p.Exit == strategy.ExitLiquidation {
+		exit = strategy.ExitLiquidation
 	}
 	if bill.Manual { // the strategy must not reopen what the user has closed
 		p.Mixed = true
 		b.ledger.requestStop()
 	}
-	b.explainExit(p)
+	b.ledger.setExit(p, exit, nil)
 	o := b.executor.force(p, upTo(bill.Fill, closed))
 	o.Forced = forcedBy(bill)
 	b.orderEnded(p, o)
@@ -324,7 +323,7 @@ func (b *Book) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.
 	entry := &p.Orders[slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Opens() && o.ExecutedQuantity.IsPositive() })]
 	price := entry.QuoteQuantity.DivRound(entry.ExecutedQuantity, 2*exchange.UnitPlaces)
 	b.ledger.addExcess(p, entry, quantity)
-	p.Exit, p.goneAt = strategy.ExitExchange, 0
-	b.explainExit(p)
+	p.goneAt = 0
+	b.ledger.setExit(p, strategy.ExitExchange, nil)
 	b.orderEnded(p, b.executor.force(p, &exchange.Fill{Side: p.Mirror(exchange.Sell), Quantity: quantity, Price: price, Time: at}))
 }

@@ -136,10 +136,7 @@ func (b *Book) ClosePosition(now exchange.Micros, number int64) error {
 		return ErrNoPrice
 	default:
 		if p.Exit == "" {
-			p.Exit = strategy.ExitManual
-			b.explainExit(p)
-			b.executor.backoff.reset(Operation{p.Lot, Selling})
-			b.ledger.save(p)
+			b.planner.beginExit(p, strategy.ExitManual)
 		}
 		b.syncPrice()
 		b.planner.exit(p)
@@ -160,9 +157,8 @@ func (b *Book) ReleasePosition(now exchange.Micros, number int64) error {
 	case b.tick == 0:
 		return ErrNoPrice
 	}
-	p.Released, p.Exit, p.exitWaits = true, strategy.ExitElsewhere, false
-	b.explainExit(p)
-	b.ledger.save(p)
+	p.Released = true
+	b.planner.beginExit(p, strategy.ExitElsewhere)
 	b.syncPrice()
 	b.planner.exit(p)
 	b.finish(now)

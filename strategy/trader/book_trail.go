@@ -140,10 +140,8 @@ func (pl *planner) trailStop(p *position, stop, price decimal.Decimal) {
 	if p.Tighter(p.Stop, stop).Equal(p.Stop) || pl.estimate.deferTrail(p, stop) {
 		return
 	}
-	p.Stop, p.RestoredStop = stop, ""
+	pl.ledger.setStop(p, stop)
 	if rise := stop.Sub(p.trailed.storedStop).Abs(); rise.GreaterThan(price.Sub(stop).Abs().Shift(-1)) {
 		pl.ledger.save(p)
-	} else {
-		pl.ledger.touch(p)
 	}
 }

@@ -242,7 +242,10 @@ func TestAnswerWarnsOfBuyOrdersBelowTheOwnStop(t *testing.T) {
 func TestOwnTargetWarnsOfANearerTakeProfitThatIsWithdrawn(t *testing.T) {
 	h := driveHolder(t, strategy.Exits{StopLoss: d("0.1"), TakeProfit: d("0.06")})
 	for target, want := range map[string]int{"1.4": 1, "1.03": 0} {
-		p := strategy.Position{Bought: d("100"), Held: d("100"), Cost: d("100"), Target: d(target), TakeProfitWaits: true}
+		p := strategy.Position{
+			Bought: d("100"), Held: d("100"), Cost: d("100"),
+			ExitState: strategy.ExitState{Target: d(target), TakeProfitWaits: true},
+		}
 		if _, _, warnings := h.DescribeOwnExits(h.now, &p); strings.Count(strings.Join(warnings, " "), "take-profit at 1.06") != want {
 			t.Errorf("target %s: warnings %q, want %d about the take-profit", target, warnings, want)
 		}

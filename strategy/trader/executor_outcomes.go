@@ -43,8 +43,7 @@ func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended 
 	case errors.Is(err, exchange.ErrMissedDeadline) && x.extend(p, o):
 		return false
 	case p.heldEntry != "": // what has refused the stop refuses its entry
-		entry := p.order(p.heldEntry)
-		p.heldEntry = ""
+		entry := p.order(p.takeHeldEntry())
 		x.entryFailed(p, entry, err)
 		x.void(p, entry)
 	case o.Cancels != "" && errors.Is(err, exchange.ErrOrderRejected): // two requests show which part fails
@@ -203,10 +202,8 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 		o.Order = u.Order
 		x.ledger.touch(p)
 	}
-	neverOpened := x.stopFirst && p.Bought.IsZero() // its stop has closed the user's contracts
-	if p.Exit == "" && !neverOpened && beginsExit(o, &x.market.Symbol) && !p.sharesTarget(o) {
-		p.Exit = restingExit(o)
-		x.explainRestingExit(p, o)
+	if x.endsPosition(p, o) {
+		x.ledger.setExit(p, restingExit(o), o)
 	}
 	if x.cancelReplace {
 		x.noteReplacement(p, o)
@@ -222,6 +219,15 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 		return true
 	}
 	return false
+}
+
+// endsPosition reports whether o is a resting exit whose fills begin the exit of the whole position.
+func (x *executor) endsPosition(p *position, o *strategy.Order) bool {
+	neverOpened := x.stopFirst && p.Bought.IsZero() // its stop has closed the user's contracts
+	if p.Exit != "" || neverOpened || restingExit(o) == "" {
+		return false
+	}
+	return beginsExit(o, &x.market.Symbol) && !p.sharesTarget(o)
 }
 
 // dropHigherTargets is called before the first fill of a purchase with a target. Limit purchases at higher prices have filled before
@@ -265,7 +271,7 @@ func (x *executor) accepted(p *position, o *strategy.Order) {
 		}
 	}
 	if o.Returns && !o.Canceling && !x.suspending { // the previous owner stopped before it canceled the order
-		o.Returns = false
+		x.ledger.setReturns(o, false)
 		x.ledger.save(p)
 	}
 	x.calls.end(o.ClientID, Query, Fills)

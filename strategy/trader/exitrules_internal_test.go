@@ -19,7 +19,10 @@ var (
 // heldAt100 returns a position that was bought at 100, and whose highest price was 110.
 func heldAt100() *position {
 	high := parseDecimal("110")
-	return &position{storedHigh: high, Position: strategy.Position{Bought: one, Held: one, Cost: parseDecimal("100"), High: high}}
+	return &position{storedHigh: high, Position: strategy.Position{
+		Bought: one, Held: one, Cost: parseDecimal("100"),
+		ExitState: strategy.ExitState{High: high},
+	}}
 }
 
 func rulesAt(price string, exits strategy.Exits) exitRules {

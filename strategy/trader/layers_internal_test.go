@@ -15,9 +15,15 @@ import (
 func TestEachFieldHasOneWriter(t *testing.T) {
 	writers := map[*regexp.Regexp]string{
 		regexp.MustCompile(`\.(Bought|Cost|Sold|Income|Held|Withdrawn|Fees|Cash|End|changed|shortage|state)\b`): "ledger",
-		regexp.MustCompile(`\.State$`): "executor.go transition",
+		regexp.MustCompile(`\.State$`):     "executor.go transition",
+		regexp.MustCompile(`\.Exit$`):      "ledger_exits.go setExit",
+		regexp.MustCompile(`\.Stop$`):      "ledger_exits.go setStop",
+		regexp.MustCompile(`\.Target$`):    "ledger_exits.go setTarget",
+		regexp.MustCompile(`\.Returns$`):   "ledger_exits.go setReturns",
+		regexp.MustCompile(`\.ExitState$`): "ledger.go carryOver",
 	}
-	copies := map[string]bool{"book.go ask in.Cash": true} // not the ledger's value
+	copies := map[string]bool{"book.go ask in.Cash": true}                     // not the ledger's value
+	ofOrders := regexp.MustCompile(`^([okt]|p\.Orders\[.*\])\.(Stop|Target)$`) // orders have fields with the same names
 	files, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +50,7 @@ func TestEachFieldHasOneWriter(t *testing.T) {
 			}
 			for _, target := range targets {
 				for fields, writer := range writers {
-					if text := types.ExprString(target); fields.MatchString(text) && !copies[place+" "+text] {
+					if text := types.ExprString(target); fields.MatchString(text) && !ofOrders.MatchString(text) && !copies[place+" "+text] {
 						if seen[writer] = true; !strings.HasPrefix(place, writer) {
 							t.Errorf("%s assigns %s, which only %s may", place, text, writer)
 						}

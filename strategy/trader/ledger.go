@@ -52,15 +52,6 @@ func (l *ledger) flush() bool {
 	return false
 }
 
-// saveHighs requests a commit of new highs, for the next owner.
-func (l *ledger) saveHighs() {
-	for _, p := range l.positions.open {
-		if p.Better(p.High, p.storedHigh) {
-			l.save(p)
-		}
-	}
-}
-
 // saveExtremes carries out strategy.Plan.Extremes.
 func (l *ledger) saveExtremes(x *strategy.Extremes) {
 	var oldest *position
@@ -72,54 +63,6 @@ func (l *ledger) saveExtremes(x *strategy.Extremes) {
 	if oldest != nil {
 		oldest.Extremes = x
 		l.save(oldest)
-	}
-}
-
-// trailFrom records from when highs count for a position's trailing stop, unless that is known, and forgets it without such a stop.
-// It reports whether the position has changed.
-func (l *ledger) trailFrom(p *position, since exchange.Micros) bool {
-	trails := l.exits().trails(p)
-	if !trails {
-		since = 0
-	} else if p.TrailedSince != 0 {
-		since = p.TrailedSince
-	}
-	startsAtOnce := trails && l.settings.TrailingFrom.IsZero()
-	started := l.settings.TrailingStop.Sign() > 0 && (p.Trailing || startsAtOnce)
-	changed := p.TrailedSince != since || p.Trailing != started
-	p.TrailedSince, p.Trailing = since, started
-	return changed
-}
-
-// setUnread records whose highs are unread. That needs no step of its own, since it matters only after the steps of a resize.
-func (l *ledger) setUnread(u strategy.UnreadHighs) { l.state.Unread = u }
-
-// trailFromNow keeps earlier highs from counting for a trailing stop that is new, or whose start a release before 0.6 has not stored.
-func (l *ledger) trailFromNow() {
-	for _, p := range l.positions.open {
-		if l.trailFrom(p, l.now) {
-			l.save(p)
-		}
-	}
-}
-
-// restartHighs resets the highs of open positions, so that a new trailing stop starts from the current price.
-func (l *ledger) restartHighs() {
-	for _, p := range l.positions.open {
-		if p.holding() && (l.tick != 0 || !p.Short) { // without a price, the next one is the high
-			p.High = l.tick.Decimal()
-			l.touch(p)
-		}
-	}
-}
-
-// dropRestoredStops lets a new stop-loss setting replace the stops that a recovery has kept or lost.
-func (l *ledger) dropRestoredStops() {
-	for _, p := range l.positions.open {
-		if p.RestoredStop != "" {
-			p.RestoredStop, p.Stop = "", decimal.Zero
-			l.save(p)
-		}
 	}
 }
 
@@ -208,17 +151,25 @@ func (l *ledger) carryOver(p *position, number int64, start exchange.Micros) *po
 
 	next := l.create(number, p.Lot, start)
 	next.Move(start, bought, held, cost)
-	next.Since, next.High, next.storedHigh, next.Stop, next.Target = p.Since, p.High, p.High, p.Stop, p.Target
+	next.ExitState, next.storedHigh = p.ExitState, p.High
+	next.Since, next.DueSales = p.Since, due
 	next.Renewed, next.FirstLeg, next.lastFill, next.maxSale = true, p.FirstLeg, p.lastFill, p.maxSale
-	next.RestoredStop, next.UserExits, next.shortage = p.RestoredStop, p.UserExits, p.shortage
-	next.TrailedSince, next.Trailing, next.DueSales = p.TrailedSince, p.Trailing, due
-	next.TrailStart, next.TakeProfitWaits = p.TrailStart, p.TakeProfitWaits
+	next.shortage = p.shortage
 	next.EntryDecision, next.EntryName, next.Extremes = p.EntryDecision, p.EntryName, p.Extremes
 	if !l.followTasks { // tasks never repeat a sale
 		next.SoldLegs = p.soldLegs()
 	}
 	l.save(next)
 	return next
+}
+
+// close ends a position that has sold what it can, and starts the pauses that follow.
+func (l *ledger) close(p *position) {
+	l.end(p)
+	l.countLoss(p)
+	if p.Exit != "" {
+		l.pause()
+	}
 }
 
 // end ends a position without live orders. Its coins go to the remainder.
@@ -264,7 +215,8 @@ func (l *ledger) applyFills(p *position, o *strategy.Order, fills []exchange.Fil
 		f := &fills[i]
 		if !slices.ContainsFunc(o.Fills, func(k exchange.Fill) bool { return k.TradeID == f.TradeID }) {
 			if o.Target.Sign() > 0 {
-				p.Target, o.Target = o.Target, decimal.Zero
+				l.setTarget(p, o.Target)
+				o.Target = decimal.Zero
 			}
 			p.takeName(o)
 			l.apply(p, f)

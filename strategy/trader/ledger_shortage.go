@@ -156,8 +156,7 @@ func (l *ledger) takeOut(p *position, quantity decimal.Decimal) (missing decimal
 func (l *ledger) noteLeft(p *position) {
 	l.requestStop()
 	if ordered := p.Exit == strategy.ExitManual || p.Exit == strategy.ExitHalt; !ordered && !l.sellable(p.Held) {
-		p.Exit = strategy.ExitElsewhere
-		l.explainExit(p)
+		l.setExit(p, strategy.ExitElsewhere, nil)
 	}
 }
 

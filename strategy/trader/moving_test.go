@@ -135,7 +135,10 @@ func TestTakeProfitReturnsAfterFiveMinutesWithoutCandles(t *testing.T) {
 func driveWithdrawn(t *testing.T, s planner) *driver {
 	t.Helper()
 	definition := &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return s, nil }}
-	p := &strategy.Position{Symbol: "XRPUSDT", Bought: d("100"), Cost: d("100"), Held: d("100"), Since: movingStart, TakeProfitWaits: true}
+	p := &strategy.Position{
+		Symbol: "XRPUSDT", Bought: d("100"), Cost: d("100"), Held: d("100"), Since: movingStart,
+		ExitState: strategy.ExitState{TakeProfitWaits: true},
+	}
 	return driveSymbol(t, "XRPUSDT", definition, strategy.BookState{Generation: 2, NextNumber: 1}, func(c *trader.Config) {
 		c.Positions, c.Settings.TakeProfit = []*strategy.Position{p}, d("0.05")
 	})

@@ -22,6 +22,9 @@ func compareFills(a, b exchange.Fill) int {
 	return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.TradeID, b.TradeID))
 }
 
+// keepsFills reports whether an order needs its fills after it is closed, for position.closings.
+func (e *env) keepsFills(o *strategy.Order) bool { return e.shared && !o.Opens() }
+
 // closings returns those that the position still has, oldest first. They are valid until it gets another order.
 func (p *position) closings() (all []closing) {
 	for i := range p.Orders {

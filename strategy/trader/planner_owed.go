@@ -18,7 +18,8 @@ func (pl *planner) suspend(p *position, o *strategy.Order) {
 	switch {
 	case o.Canceling, o.Status.Done(), p.hasSuccessor(o): // it cannot be cancelled now
 	case !o.Returns:
-		o.Returns, pl.suspending = true, true
+		pl.suspending = true
+		pl.ledger.setReturns(o, true)
 		pl.ledger.save(p)
 	case pl.executor.allCommitted():
 		pl.executor.requestCancel(o)
@@ -35,7 +36,7 @@ func (pl *planner) endSuspending() {
 	for _, p := range pl.ledger.positions.open {
 		for i := range p.Orders {
 			if o := &p.Orders[i]; o.Returns && o.State == strategy.Open && !o.Canceling {
-				o.Returns = false
+				pl.ledger.setReturns(o, false)
 				pl.ledger.save(p)
 			}
 		}
@@ -129,14 +130,15 @@ func (pl *planner) passOwedSales(p, next *position) {
 				},
 				Leg: o.Leg, Attempt: id.Attempt, State: strategy.Void, SendBy: pl.now, Name: o.Name, Returns: true,
 			})
-			o.Returns, pl.mayOwe = false, true
+			pl.ledger.setReturns(o, false)
+			pl.mayOwe = true
 		}
 	}
 }
 
 // giveUp forgets an owed order.
 func (pl *planner) giveUp(p *position, o *strategy.Order) {
-	o.Returns = false
+	pl.ledger.setReturns(o, false)
 	pl.ledger.save(p)
 	pl.endIfDone(p)
 }

@@ -10,10 +10,15 @@ import (
 
 // A user's part is sold beside the strategy's plan, and without the strategy. Limit sales give up only the coins that it needs.
 
-// sellParts continues with the changes of users that the log has taken.
-func (pl *planner) sellParts() {
+// continueSales carries out the decisions that the log has taken. Before that, nothing could replace a cancelled order.
+func (pl *planner) continueSales() {
 	for _, p := range pl.ledger.positions.open {
-		p.changeWaits = p.changeWaits && !pl.executor.allCommitted()
+		if p.changeWaits && pl.executor.allCommitted() {
+			p.changeWaits = false
+			if p.Exit != "" && p.has(isLiveStop) {
+				pl.exit(p)
+			}
+		}
 		pl.sellPart(p)
 	}
 }

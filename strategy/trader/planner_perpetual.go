@@ -10,7 +10,37 @@ import (
 	"hedgehog/strategy"
 )
 
+// perpetualState is what only a perpetual's position remembers. It is not stored.
+type perpetualState struct {
+	account     accountView
+	passed      passedStop
+	exitRefused bool            // an exit has found nothing to reduce, and the bills have not been read since
+	goneAt      exchange.Micros // since when the account has had no contracts on its side, after such an exit; 0: it may have some
+	stopAside   bool            // see planner.setStopAside
+	heldEntry   string          // the client order id of the committed entry that waits for its stop; see Config.StopFirst
+	firedStop   string          // the client order id of a stop that has had to wait with its fills; see executor.awaitsEntry
+}
+
+// holdsEntry reports whether o is the entry that waits for its stop.
+func (s *perpetualState) holdsEntry(o *strategy.Order) bool { return s.heldEntry == o.ClientID }
+
+// takeHeldEntry returns the id of the entry that waits for its stop, and ends the wait.
+func (s *perpetualState) takeHeldEntry() (clientID string) {
+	clientID, s.heldEntry = s.heldEntry, ""
+	return clientID
+}
+
 var errPerpetualPlan = errors.New("a perpetual has one position and only market orders: use lot 0 and no price")
+
+// mayPlaceContracts reports whether a perpetual's target may become an order now. A sale waits while it could close the user's contracts.
+func (pl *planner) mayPlaceContracts(p *position, t *strategy.TargetOrder) bool {
+	if t.Lot != 0 || !t.Price.IsZero() {
+		pl.executor.fail(ordering(p.Lot, t.Side), errPerpetualPlan)
+		return false
+	}
+	atRisk := pl.shared && t.Side == exchange.Sell && p.unsold(nil).IsPositive()
+	return !atRisk || !pl.holdsBack(p, Selling) && !pl.checksFirst(p)
+}
 
 // mayEnter reports whether a perpetual's position may get an entry order. It has only one, and none while an earlier position can trade.
 func (pl *planner) mayEnter(p *position) bool {
@@ -82,11 +112,7 @@ func (pl *planner) endIfFlat(p *position) {
 	if p.live() {
 		return
 	}
-	pl.ledger.end(p)
-	pl.ledger.countLoss(p)
-	if p.Exit != "" {
-		pl.ledger.pause()
-	}
+	pl.ledger.close(p)
 	pl.executor.backoff.reset(Operation{p.Lot, Selling}) // the next position must not wait for its exits
 	pl.executor.backoff.resetStops()
 }
@@ -122,8 +148,8 @@ func (pl *planner) settleLateContracts() (fault error) {
 func (pl *planner) unwind(late, open *position) (changed bool) {
 	for _, p := range [...]*position{late, open} {
 		if p.Exit == "" {
-			p.Exit, changed = strategy.ExitExchange, true
-			pl.explainExit(p)
+			changed = true
+			pl.ledger.setExit(p, strategy.ExitExchange, nil)
 			pl.ledger.save(p)
 		}
 	}
@@ -147,4 +173,36 @@ func (pl *planner) unwind(late, open *position) (changed bool) {
 	pl.executor.force(late, &f)
 	pl.endIfFlat(open)
 	return true
+}
+
+// maySendContracts reports whether a committed order of a perpetual may be sent now. It holds back an entry whose stop is pending.
+func (x *executor) maySendContracts(p *position, o *strategy.Order) bool {
+	switch {
+	case !o.Opens(): // the user may have closed contracts while the order was being committed
+		return !x.shared || p.heldEntry != "" || !x.market.Symbol.Closing(p.ownHeld()).LessThan(o.OriginalQuantity)
+	case !x.stopFirst:
+		return true
+	case p.has(isPendingStop):
+		p.heldEntry = o.ClientID
+		return false
+	}
+	err := x.checkFirstStop(p, o)
+	if err != nil {
+		x.entryFailed(p, o, err)
+	}
+	return err == nil
+}
+
+// finishContracts is the part of Book.finish for a perpetual.
+func (b *Book) finishContracts() {
+	if b.stopFirst {
+		b.releaseEntry()
+		b.planner.yieldFirstStop()
+	}
+	if p := b.ledger.positions.ofLot(0); p != nil && b.planner.endCheck(p) { // see planner.checksFirst
+		b.replan()
+	}
+	if err := b.planner.settleLateContracts(); b.strategy != nil { // a stopped book must keep running to close them
+		b.noteFault(err)
+	}
 }

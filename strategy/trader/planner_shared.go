@@ -133,11 +133,6 @@ func (a *accountView) isFresh(now exchange.Micros) bool {
 	return a.read != 0 && a.asked >= a.doubted && now <= a.read+positionFreshFor
 }
 
-// delaysSale reports whether the strategy's next sale has to wait, because it could close the user's contracts.
-func (pl *planner) delaysSale(p *position) bool {
-	return p.unsold(nil).IsPositive() && (pl.holdsBack(p, Selling) || pl.checksFirst(p))
-}
-
 // holdsBack delays a position's next exit or stop if it could close the user's contracts, and reports whether it does.
 func (pl *planner) holdsBack(p *position, purpose Purpose) bool {
 	copies := 0

@@ -76,8 +76,8 @@ func (b *Book) releaseEntry() {
 	if p == nil || p.heldEntry == "" || p.has(isPendingStop) {
 		return
 	}
-	entry := p.order(p.heldEntry)
-	p.heldEntry, entry.Time = "", b.now // send checks the price, so the decision is not stale
+	entry := p.order(p.takeHeldEntry())
+	entry.Time = b.now // send checks the price, so the decision is not stale
 	if b.executor.send(p, entry) {
 		b.orderEnded(p, entry)
 	}

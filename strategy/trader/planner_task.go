@@ -29,10 +29,12 @@ func (pl *planner) giveEntryPrices(p *position) {
 		taken = pl.ledger.state.Progress.Prices
 	}
 	if stop := prices.Stop.After(taken); stop != nil {
-		p.Stop, p.UserExits = pl.roundUserStop(p, *stop), true
+		p.UserExits = true
+		pl.ledger.setStop(p, pl.roundUserStop(p, *stop))
 	}
 	if target := prices.Target.After(taken); target != nil {
-		p.Target, p.UserExits = p.RoundTarget(&pl.market.Symbol, *target), true
+		p.UserExits = true
+		pl.ledger.setTarget(p, p.RoundTarget(&pl.market.Symbol, *target))
 	}
 	p.entryPrices = prices.Number()
 }
@@ -40,6 +42,7 @@ func (pl *planner) giveEntryPrices(p *position) {
 // exitsBeforeEntry ends a new position without an order if one of its own prices or an exit of its Origin applies already, and reports
 // whether it has. Its portfolio then withdraws the task, as after any exit. Until that news arrives, the task opens nothing.
 func (pl *planner) exitsBeforeEntry(p *position) bool {
+	var reason strategy.ExitReason
 	switch {
 	case pl.exitedTask == pl.settings.Task.Number:
 		pl.ledger.discard(p)
@@ -47,19 +50,19 @@ func (pl *planner) exitsBeforeEntry(p *position) bool {
 	case p.Origin != nil:
 		entered := position{Position: p.Position}
 		entered.Inherit(p.Origin)
-		if p.Exit = pl.exits().due(&entered); p.Exit != "" {
+		if reason = pl.exits().due(&entered); reason != "" {
 			p.Inherit(p.Origin)
 		}
 	case p.Stopped(pl.price, p.Stop):
-		p.Exit = strategy.ExitStopLoss
+		reason = strategy.ExitStopLoss
 	case p.Target.Sign() > 0 && !p.Better(p.Target, pl.price):
-		p.Exit = strategy.ExitTakeProfit
+		reason = strategy.ExitTakeProfit
 	}
-	if p.Exit == "" {
+	if reason == "" {
 		return false
 	}
 	pl.exitedTask = pl.settings.Task.Number
-	pl.explainExit(p)
+	pl.ledger.setExit(p, reason, nil)
 	pl.ledger.end(p)
 	pl.ledger.pause()
 	return true

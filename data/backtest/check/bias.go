@@ -194,7 +194,10 @@ func filled(positions []*strategy.Position, orders []strategy.TargetOrder, now e
 			delete(held, o.Lot)
 		} else if held[o.Lot] == nil {
 			cost := decimal.NewFromFloat(price)
-			held[o.Lot] = &strategy.Position{Lot: o.Lot, Held: decimal.New(1, 0), Bought: decimal.New(1, 0), Cost: cost, Since: now, High: cost}
+			held[o.Lot] = &strategy.Position{
+				Lot: o.Lot, Held: decimal.New(1, 0), Bought: decimal.New(1, 0), Cost: cost, Since: now,
+				ExitState: strategy.ExitState{High: cost},
+			}
 			held[o.Lot].Short = o.Short
 		}
 	}

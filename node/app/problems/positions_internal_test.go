@@ -92,7 +92,10 @@ func TestMissingCoinsAreOneIssueForEachSymbol(t *testing.T) {
 }
 
 func TestLostStopIsCriticalWithoutAnother(t *testing.T) {
-	lost := &api.Position{Position: strategy.Position{Symbol: "LTCUSDT", Book: "dip", Held: decimal.New(5, 0), RestoredStop: strategy.StopLost}}
+	lost := &api.Position{Position: strategy.Position{
+		Symbol: "LTCUSDT", Book: "dip", Held: decimal.New(5, 0),
+		ExitState: strategy.ExitState{RestoredStop: strategy.StopLost},
+	}}
 	for percent, want := range map[int64]api.Severity{0: api.Critical, 30: api.Warning} {
 		book := strategy.Settings{Book: "dip", Exits: strategy.Exits{StopLoss: decimal.New(percent, -2)}}
 		if issues := lostStopIssues([]Position{{Position: lost, Settings: book}, {Position: lost, Settings: book}}); len(issues) != 1 || issues[0].Severity != want {

@@ -1,0 +1,93 @@
+package trader
+
+import (
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// setExit records why a position is being closed, with an explanation. filled is the order that has begun the exit, or nil.
+func (l *ledger) setExit(p *position, reason strategy.ExitReason, filled *strategy.Order) {
+	p.Exit = reason
+	if filled == nil {
+		l.explainExit(p)
+	} else {
+		l.explainRestingExit(p, filled)
+	}
+	l.touch(p)
+}
+
+// setStop replaces a position's own stop, including one that a restore has kept or lost. 0 removes it.
+func (l *ledger) setStop(p *position, price decimal.Decimal) {
+	p.Stop, p.RestoredStop = price, ""
+	l.touch(p)
+}
+
+// setTarget replaces a position's own target. 0 removes it.
+func (l *ledger) setTarget(p *position, price decimal.Decimal) {
+	p.Target = price
+	l.touch(p)
+}
+
+// setReturns records whether the rest of a limit order is placed again once the order has ended.
+func (l *ledger) setReturns(o *strategy.Order, returns bool) {
+	o.Returns = returns
+	l.mayOwe = l.mayOwe || o.Owed()
+}
+
+// saveHighs requests a commit of new highs, for the next owner.
+func (l *ledger) saveHighs() {
+	for _, p := range l.positions.open {
+		if p.Better(p.High, p.storedHigh) {
+			l.save(p)
+		}
+	}
+}
+
+// trailFrom records from when highs count for a position's trailing stop, unless that is known, and forgets it without such a stop.
+// It reports whether the position has changed.
+func (l *ledger) trailFrom(p *position, since exchange.Micros) bool {
+	trails := l.exits().trails(p)
+	if !trails {
+		since = 0
+	} else if p.TrailedSince != 0 {
+		since = p.TrailedSince
+	}
+	startsAtOnce := trails && l.settings.TrailingFrom.IsZero()
+	started := l.settings.TrailingStop.Sign() > 0 && (p.Trailing || startsAtOnce)
+	changed := p.TrailedSince != since || p.Trailing != started
+	p.TrailedSince, p.Trailing = since, started
+	return changed
+}
+
+// setUnread records whose highs are unread. That needs no step of its own, since it matters only after the steps of a resize.
+func (l *ledger) setUnread(u strategy.UnreadHighs) { l.state.Unread = u }
+
+// trailFromNow keeps earlier highs from counting for a trailing stop that is new, or whose start a release before 0.6 has not stored.
+func (l *ledger) trailFromNow() {
+	for _, p := range l.positions.open {
+		if l.trailFrom(p, l.now) {
+			l.save(p)
+		}
+	}
+}
+
+// restartHighs resets the highs of open positions, so that a new trailing stop starts from the current price.
+func (l *ledger) restartHighs() {
+	for _, p := range l.positions.open {
+		if p.holding() && (l.tick != 0 || !p.Short) { // without a price, the next one is the high
+			p.High = l.tick.Decimal()
+			l.touch(p)
+		}
+	}
+}
+
+// dropRestoredStops lets a new stop-loss setting replace the stops that a recovery has kept or lost.
+func (l *ledger) dropRestoredStops() {
+	for _, p := range l.positions.open {
+		if p.RestoredStop != "" {
+			l.setStop(p, decimal.Zero)
+			l.save(p)
+		}
+	}
+}
