@@ -21,7 +21,7 @@ var record = flag.String("record", "", "record the answers of this release in te
 // answers of one release, or of all if it is empty, to the calls that begin with call. Texts that are joined by |&| are
 // replaced only in an answer that has them all.
 var corrections = []struct{ release, call, was, is, reason string }{
-	{"8bdc121", "n2 POST /propose", "knows versions up to 1:", "knows versions up to 11:", "the command version is now 11"},
+	{"8bdc121", "n2 POST /propose", "knows versions up to 1:", "knows versions up to 12:", "the command version is now 12"},
 	{"8bdc121", "trade PATCH /api/v1/symbols/BTCUSDT", `to open another position"`, `to open another position\n  min_distance: least distance between ` +
 		`the buy prices of open positions, in multiples of rebuy_interval"`, "naive has a new parameter"},
 	{"8bdc121", "", "request body too large", "request body too large: want at most 65536 bytes", "the error includes the size limit"},
@@ -29,7 +29,7 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"8bdc121", "trade POST /api/v1/backtests", "http: request body too large: want at most 65536 bytes", `json: unknown field \"unknown\"`, "the limit is higher because the request can contain a script"},
 	{"8bdc121", "admin POST /api/v1/halt", `"halt": {"by":"me"`, `"halt": {"by":"admin"`, "an authenticated caller could impersonate another user"},
 	{"af35d8b", "read GET /api/v1/export", "candles, equity", "candles, equity, funding", "funding rates can be exported"},
-	{"95bd857", "n2 POST /propose", "knows versions up to 4:", "knows versions up to 11:", "the command version is now 11"},
+	{"95bd857", "n2 POST /propose", "knows versions up to 4:", "knows versions up to 12:", "the command version is now 12"},
 	{"95bd857", "", "decide: add def decide(m):", "decide and no entry: add a line such as entry = close > ta.sma(close, 50), or def decide(m):", "scripts can have series"},
 	{"95bd857", "", "candles(timeframe, count, ", "candles(timeframe, count=200, ", "the count has a default"},
 	{"520b5db", "", "decide: add def decide(m):", "decide and no entry: add a line such as entry = close > ta.sma(close, 50), or def decide(m):", "scripts can have series"},
@@ -58,11 +58,12 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"520b5db", "", "; 1 in new books", "", "a parameter's help has only its meaning"},
 	{"95bd857", "", "candles of 1 minutes", "candles of 1 minute", "grammar"},
 	{"520b5db", "", "candles of 1 minutes", "candles of 1 minute", "grammar"},
-	{"520b5db", "n2 POST /propose", "knows versions up to 4:", "knows versions up to 11:", "the command version is now 11"},
-	{"ba533b9", "n2 POST /propose", "knows versions up to 7:", "knows versions up to 11:", "the command version is now 11"},
-	{"", "n2 POST /propose", "knows versions up to 9:", "knows versions up to 11:", "the command version is now 11"},
-	{"e8ec4f4", "n2 POST /propose", "knows versions up to 10:", "knows versions up to 11:", "the command version is now 11"},
-	{"af35d8b", "n2 POST /propose", "knows versions up to 8:", "knows versions up to 11:", "the command version is now 11"},
+	{"520b5db", "n2 POST /propose", "knows versions up to 4:", "knows versions up to 12:", "the command version is now 12"},
+	{"ba533b9", "n2 POST /propose", "knows versions up to 7:", "knows versions up to 12:", "the command version is now 12"},
+	{"", "n2 POST /propose", "knows versions up to 9:", "knows versions up to 12:", "the command version is now 12"},
+	{"e8ec4f4", "n2 POST /propose", "knows versions up to 10:", "knows versions up to 12:", "the command version is now 12"},
+	{"ef3dd6c", "n2 POST /propose", "knows versions up to 11:", "knows versions up to 12:", "the command version is now 12"},
+	{"af35d8b", "n2 POST /propose", "knows versions up to 8:", "knows versions up to 12:", "the command version is now 12"},
 	{"95bd857", "", "a quantity or everything", "a quantity or all of one lot", "sell has always applied to one lot"},
 	{"520b5db", "", "a quantity or everything", "a quantity or all of one lot", "sell has always applied to one lot"},
 	{"ba533b9", "", "a quantity or everything", "a quantity or all of one lot", "sell has always applied to one lot"},
