@@ -9,7 +9,7 @@ import (
 )
 
 // A spot position is a ledger of average cost. A purchase adds to the cost of the held coins, and a sale takes out its share.
-// Neither changes what earlier sales have realized. Budgets, exits and reports all use that cost.
+// Neither changes what earlier sales have realized. Budgets and reports use that cost. Exits leave out the cost of dust.
 
 // Posting is a change of a spot position's amounts. Its fields mean the same as those of the position.
 type Posting struct {
@@ -58,9 +58,36 @@ func (p *Position) Invested() decimal.Decimal {
 	}
 }
 
-// HeldPrice returns the average price of the coins that the position holds. A sale leaves it unchanged, and a purchase is
-// averaged with the coins that were left. It differs from AveragePrice only if the position has Rebought, or has an Origin.
+// HeldPrice returns the price from which exits are measured: the average price of the coins that the position holds, without dust
+// of earlier positions. A sale leaves it unchanged, and a purchase is averaged with the coins that were left.
 func (p *Position) HeldPrice() decimal.Decimal {
+	if p.TakenDust().IsZero() {
+		return p.costPrice()
+	}
+	own := Position{Postings: p.Postings}
+	for i := range p.Postings {
+		if !p.movesDust(i) {
+			own.add(&p.Postings[i])
+		}
+	}
+	return own.costPrice()
+}
+
+// TakenDust returns the quantity that the position has taken over from the book's remainder, less what it has left there.
+func (p *Position) TakenDust() (quantity decimal.Decimal) {
+	for i := range p.Postings {
+		if p.movesDust(i) {
+			quantity = quantity.Add(p.Postings[i].Held)
+		}
+	}
+	return quantity
+}
+
+// movesDust reports whether the posting at an index is a move. One that begins the position counts as its purchase.
+func (p *Position) movesDust(at int) bool { return at > 0 && p.Postings[at].Moved }
+
+// costPrice is HeldPrice with the dust. It differs from AveragePrice only if the position has Rebought, or has an Origin.
+func (p *Position) costPrice() decimal.Decimal {
 	if p.Origin != nil {
 		return p.Origin.Price
 	}
@@ -111,14 +138,21 @@ func (p *Position) Move(now exchange.Micros, bought, held, cost decimal.Decimal)
 }
 
 // Post books a change of a spot position. Fills count in the order of their times, whenever they become known.
-func (p *Position) Post(e *Posting) {
+func (p *Position) Post(e *Posting) { p.post(e, false) }
+
+// post is Post. A resting purchase counts before the sales of the same moment, since a falling price reaches it before a stop.
+func (p *Position) post(e *Posting, restingPurchase bool) {
 	if len(p.Postings) == 0 && !(p.Bought.IsZero() && p.Sold.IsZero()) {
 		p.Postings = p.reconstruct()
 		p.Disposed = replay(p.Postings)
 	}
 	p.add(e)
 	at := len(p.Postings)
-	for at > 0 && !e.Moved && !p.Postings[at-1].Moved && e.Time < p.Postings[at-1].Time { // a move has the node's time
+	precedes := func(k *Posting) bool {
+		winsTie := restingPurchase && e.Time == k.Time && k.Sold.Sign() > 0
+		return !k.Moved && (e.Time < k.Time || winsTie) // a move has the node's time
+	}
+	for at > 0 && !e.Moved && precedes(&p.Postings[at-1]) {
 		at--
 	}
 	switch {
@@ -165,7 +199,7 @@ func (p *Position) dispose() {
 		return
 	}
 	bought, cost := p.Held, p.Invested()
-	if price := p.HeldPrice(); price.Sign() > 0 {
+	if price := p.costPrice(); price.Sign() > 0 {
 		bought = cost.DivRound(price, pricePlaces)
 	}
 	p.Disposed = Disposal{p.Bought.Sub(bought), p.Cost.Sub(cost), p.Sold}

@@ -117,6 +117,9 @@ func (b *Book) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (stop
 	if reason := b.whyStopCannotRest(p.Number); reason != "" {
 		warn("The stop works only while a node runs, because %s.", reason)
 	}
+	if b.retryOrders && p.Held.IsZero() && p.HasOwnExits() {
+		warn("The position has bought nothing yet. If its buy order moves, times out or is halted, the next position lacks these prices.")
+	}
 	buysBelow := func(o strategy.Order) bool {
 		return o.Opens() && (o.Live() || o.Owed()) && o.Price.Sign() > 0 && p.Stopped(o.Price, p.Stop)
 	}

@@ -61,7 +61,7 @@
 // # Remainders
 //
 // A position ends when it has no live order and holds less than the exchange would sell. The rest becomes the book's
-// remainder, which the next sell order includes, so the books agree with the account exactly. The remainder counts towards the
+// remainder, which the next sell order includes, so the books agree with the account exactly. It moves no exit, but counts towards the
 // budget and has a stop of its own. It is negative if a late order has sold more than its position held.
 //
 // # Perpetuals

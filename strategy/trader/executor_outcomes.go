@@ -227,7 +227,7 @@ func (x *executor) endsPosition(p *position, o *strategy.Order) bool {
 	if p.Exit != "" || neverOpened || restingExit(o) == "" {
 		return false
 	}
-	return beginsExit(o, &x.market.Symbol) && !p.sharesTarget(o)
+	return beginsExit(o, &x.market.Symbol) && !p.sharesTarget(o) && !x.exits().survives(p, stopReached(o), p.Held.Sub(o.Unsold()))
 }
 
 // dropHigherTargets is called before the first fill of a purchase with a target. Limit purchases at higher prices have filled before

@@ -239,6 +239,9 @@ func (l *ledger) apply(p *position, f *exchange.Fill) {
 		p.restartHigh(exits, f)
 	}
 	totals.Cash = totals.Cash.Add(p.Apply(f, symbol))
+	if p.holding() {
+		l.trailFrom(p, p.Since)
+	}
 	l.countRoundTrip(p, f)
 	if f.Side == exchange.Buy && f.Time <= p.Since && !p.Perpetual() && f.Price.GreaterThan(p.High) {
 		p.High = f.Price // the position's first fill was reported second
@@ -387,6 +390,7 @@ func (l *ledger) addRemainder(p *position) {
 // takeRemainder moves the remainder to the position.
 func (l *ledger) takeRemainder(p *position) {
 	p.Move(l.now, l.state.Remainder, l.state.Remainder, l.state.RemainderCost)
+	p.dustChecked = false
 	l.state.Remainder, l.state.RemainderCost, l.state.RemainderHigh = decimal.Zero, decimal.Zero, decimal.Zero
 	l.save(p)
 }

@@ -8,11 +8,13 @@ import (
 
 // setExit records why a position is being closed, with an explanation. filled is the order that has begun the exit, or nil.
 func (l *ledger) setExit(p *position, reason strategy.ExitReason, filled *strategy.Order) {
-	p.Exit = reason
-	if filled == nil {
-		l.explainExit(p)
-	} else {
+	p.Exit, p.ExitDecision = reason, nil
+	p.stoppedAt = decimal.Zero
+	if filled != nil {
+		p.stoppedAt = stopReached(filled)
 		l.explainRestingExit(p, filled)
+	} else if reason != "" {
+		l.explainExit(p)
 	}
 	l.touch(p)
 }
@@ -63,21 +65,16 @@ func (l *ledger) trailFrom(p *position, since exchange.Micros) bool {
 // setUnread records whose highs are unread. That needs no step of its own, since it matters only after the steps of a resize.
 func (l *ledger) setUnread(u strategy.UnreadHighs) { l.state.Unread = u }
 
-// trailFromNow keeps earlier highs from counting for a trailing stop that is new, or whose start a release before 0.6 has not stored.
-func (l *ledger) trailFromNow() {
+// trailFromNow compares the trailing stop of the settings with the positions. A new one starts from the current price, or from the next
+// one, unless the strategy needs the earlier highs.
+func (l *ledger) trailFromNow(readsHigh func() bool) {
 	for _, p := range l.positions.open {
+		isNew := l.exits().trails(p) && !mayHaveTrailed(p)
+		if isNew && !readsHigh() {
+			p.High = l.tick.Decimal()
+		}
 		if l.trailFrom(p, l.now) {
 			l.save(p)
-		}
-	}
-}
-
-// restartHighs resets the highs of open positions, so that a new trailing stop starts from the current price.
-func (l *ledger) restartHighs() {
-	for _, p := range l.positions.open {
-		if p.holding() && (l.tick != 0 || !p.Short) { // without a price, the next one is the high
-			p.High = l.tick.Decimal()
-			l.touch(p)
 		}
 	}
 }

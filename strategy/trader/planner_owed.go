@@ -43,22 +43,25 @@ func (pl *planner) endSuspending() {
 	}
 }
 
-// suspendsBuys reports whether manual buy orders must be cancelled only for a while. Strategies ask for theirs again.
-func (pl *planner) suspendsBuys() bool {
-	return !pl.retryOrders && !pl.executor.mayBuy() && pl.settings.MayBuy(pl.conditions) && !pl.ledger.state.MustStop
+// suspendsBuys reports whether the buy orders of a position must be cancelled only for a while. A strategy asks for its own again,
+// but in a new position, which would lack the user's stop and target.
+func (pl *planner) suspendsBuys(p *position) bool {
+	if pl.executor.mayBuy() || !pl.settings.MayBuy(pl.conditions) || pl.ledger.state.MustStop {
+		return false
+	}
+	hasOnlyPrices := p.UserExits && p.Held.IsZero()
+	return !pl.retryOrders || pl.leaving && hasOnlyPrices
 }
 
-// suspendBuys suspends all buy orders that the exchange has accepted, and cancels the others.
-func (pl *planner) suspendBuys() {
-	for _, p := range pl.ledger.positions.open {
-		for i := range p.Orders {
-			switch o := &p.Orders[i]; {
-			case !o.Opens() || !o.Live():
-			case isOpenLimit(o) || o.Returns:
-				pl.suspend(p, o)
-			default:
-				pl.executor.cancel(o)
-			}
+// stopBuying suspends or cancels the buy orders of a position. Only those that the exchange has accepted can be suspended.
+func (pl *planner) stopBuying(p *position) {
+	for i := range p.Orders {
+		switch o := &p.Orders[i]; {
+		case !o.Opens() || !o.Live():
+		case (isOpenLimit(o) || o.Returns) && pl.suspendsBuys(p):
+			pl.suspend(p, o)
+		default:
+			pl.executor.cancel(o)
 		}
 	}
 }
@@ -97,15 +100,15 @@ func (pl *planner) placeRest(p *position, o *strategy.Order) {
 		rest = decimal.Min(rest, p.unsold(locking))
 	}
 	r := exchange.OrderRequest{
-		Symbol: p.Symbol, Side: side, Type: exchange.Limit, Price: symbol.LimitPrice(side, t.Price), Quantity: symbol.FloorQuantity(rest),
+		Symbol: p.Symbol, Side: side, Type: exchange.Limit, Price: pl.limitPrice(&t), Quantity: symbol.FloorQuantity(rest),
 	}
 	switch {
-	case side == exchange.Buy && (pl.buyTimedOut(p) || p.Reduced() || !pl.executor.mayBuy() && !pl.suspendsBuys()):
+	case side == exchange.Buy && (pl.buyTimedOut(p) || p.Reduced() || !pl.executor.mayBuy() && !pl.suspendsBuys(p)):
 		pl.giveUp(p, o)
 	case p.has(isUnknown) && (side == exchange.Buy || !symbol.Sellable(r.Quantity, r.Price)):
 	case !symbol.Sellable(r.Quantity, r.Price):
 		pl.giveUp(p, o)
-	case pl.executor.backoff.targetWaits(&t, pl.now), side == exchange.Buy && pl.suspendsBuys():
+	case pl.executor.backoff.targetWaits(&t, pl.now), side == exchange.Buy && pl.suspendsBuys(p):
 	case locking != nil && !pl.exitsApply(): // nothing would put the stop back after a refusal
 	case locking != nil:
 		pl.unlock(p, &t, &r)

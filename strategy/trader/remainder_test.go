@@ -9,7 +9,6 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-// The remainder changes the average price of the position that takes it over, and so the price of its take-profit.
 func TestTakeProfitWithARemainderIsPlacedOnce(t *testing.T) {
 	d := driveState(t, buyLots(1), strategy.BookState{Remainder: amount("1"), RemainderCost: amount("0.1")})
 	settings := d.Settings()

@@ -42,8 +42,6 @@ func compareTwins(t *testing.T, count uint64, draw func(seed uint64) story) {
 			twins++
 			if v.exempt {
 				exempt[v.what]++
-			} else if fault := knownFault(s, v); fault != "" && count > 1 {
-				t.Logf("story %d, %s: known failure: %s", seed, tw.detour.name, fault)
 			} else if v.what != "" {
 				kind := fmt.Sprintf("%s, %s: %s", s.book, tw.detour.name, v.what)
 				if found[kind]++; found[kind] == 1 && len(found) <= *most {
