@@ -299,8 +299,8 @@ var lastingMutants = mutanttest.Mutants{
 	}`}},
 	"lasting: small positions are not sold together": {
 		{"strategy/trader/planner.go",
-			`if p.Exit != "" && p.Held.Sign() > 0 && p.shortage.quantity.IsZero() &&`,
-			`if !MUTANT && p.Exit != "" && p.Held.Sign() > 0 && p.shortage.quantity.IsZero() &&`},
+			`if p.Exit != "" && hasFreeCoins &&`,
+			`if !MUTANT && p.Exit != "" && hasFreeCoins &&`},
 		{"strategy/trader/planner_exits.go",
 			`pl.sellRemainder()`,
 			`if !MUTANT {

@@ -52,7 +52,7 @@ var controlMutants = mutanttest.Mutants{
 	"control: repeated part is sold again": {{"strategy/trader/book_control.go", `case keep.Equal(p.Part.Keep), !keep.LessThan(p.Held):`,
 		"case MUTANT && p.Reduced():\n\t\tkeep = keep.Mul(decimal.New(5, -1))\n\tcase keep.Equal(p.Part.Keep), !keep.LessThan(p.Held):"}},
 	"control: part is not sold":             {{"strategy/trader/planner_part.go", `case !pl.sellable(due):`, `case MUTANT || !pl.sellable(due):`}},
-	"control: reduced position buys":        {{"strategy/trader/planner.go", `return !p.Reduced() &&`, `return (MUTANT || !p.Reduced()) &&`}},
+	"control: reduced position buys":        {{"strategy/trader/planner.go", `&& !p.Reduced() &&`, `&& (MUTANT || !p.Reduced()) &&`}},
 	"control: portfolio buys its part back": {{"strategy/portfolio/part.go", `if m.Sold.IsZero() {`, `if MUTANT || m.Sold.IsZero() {`}},
 	"control: own stop is not lowered":      {{"strategy/trader/planner_exits.go", `if stop != nil {`, `if stop != nil && !(MUTANT && p.Better(p.Stop, *stop)) {`}},
 }

@@ -72,7 +72,7 @@ func (b *Book) SetOwnExits(now exchange.Micros, number int64, stop, target *deci
 	}
 	t := strategy.TargetOrder{Short: p.Short, Quantity: p.Held.Sub(p.DuePart())}
 	for i := 0; i < len(p.Orders) && p.Held.IsZero(); i++ { // the prices count from its first purchase
-		if o := &p.Orders[i]; o.Opens() && (o.Live() || o.Owed()) && !o.Price.LessThan(t.Price) {
+		if o := &p.Orders[i]; isOutstandingBuy(o) && !o.Price.LessThan(t.Price) {
 			t.Price, t.Quantity, t.Spend = o.Price, o.OriginalQuantity, o.Spend
 		}
 	}
@@ -121,12 +121,12 @@ func (b *Book) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (stop
 		warn("The position has bought nothing yet. If its buy order moves, times out or is halted, the next position lacks these prices.")
 	}
 	buysBelow := func(o strategy.Order) bool {
-		return o.Opens() && (o.Live() || o.Owed()) && o.Price.Sign() > 0 && p.Stopped(o.Price, p.Stop)
+		return isOutstandingBuy(&o) && o.Price.Sign() > 0 && p.Stopped(o.Price, p.Stop)
 	}
 	if slices.ContainsFunc(p.Orders, buysBelow) {
 		warn("Buy orders stay open at or below the stop. They can fill in a fast fall, or while no node runs, and add to the loss.")
 	}
-	if b.runs() && b.definition.OwnStops != nil && b.definition.OwnStops() {
+	if b.runs() && setsStops(b.definition) {
 		warn("The script %s sets stops too, and can tighten this one.", b.definition.Name)
 	}
 	if p.Target.Sign() > 0 && p.Better(p.Target, target) {

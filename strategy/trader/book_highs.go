@@ -81,7 +81,8 @@ func (b *Book) NeedsHighsLater() bool {
 // highsFrom returns the time from which prices count for a position's high.
 func (b *Book) highsFrom(p *position) exchange.Micros {
 	unread := b.ledger.state.Unread
-	if p.Origin != nil && unread.Entered != 0 && p.Origin.Since == unread.Entered && p.TrailedSince <= p.Since {
+	continuesUnread := p.Origin != nil && unread.Entered != 0 && p.Origin.Since == unread.Entered
+	if continuesUnread && p.TrailedSince <= p.Since {
 		return unread.From
 	}
 	return max(p.Since, p.TrailedSince)

@@ -82,7 +82,8 @@ func (x *executor) entryFailed(p *position, o *strategy.Order, err error) {
 // must be recent. A sale can have waited for any time, but not again and again.
 func (x *executor) extend(p *position, o *strategy.Order) bool {
 	limit := o.Time + extendFor*x.sendTimeout
-	if o.State != strategy.Pending || o.SendBy >= limit || o.Opens() && x.now >= limit {
+	tooOld := o.SendBy >= limit || o.Opens() && x.now >= limit
+	if o.State != strategy.Pending || tooOld {
 		return false
 	}
 	for _, k := range [...]*strategy.Order{o, p.order(o.Pair)} {
@@ -350,7 +351,8 @@ func (x *executor) end(p *position, o *strategy.Order, state strategy.OrderState
 	if x.ledger.state.LateUntil != 0 {
 		x.markSole()
 	}
-	if x.retryOrders && isUnfilled(o) && (state != strategy.Void || !x.backoff.missed(ordering(p.Lot, o.Intent()))) {
+	neverArrived := state == strategy.Void && x.backoff.missed(ordering(p.Lot, o.Intent()))
+	if x.retryOrders && isUnfilled(o) && !neverArrived {
 		x.backoff.countUnfilled(o.Intent(), x.now)
 	}
 }

@@ -243,7 +243,8 @@ func (l *ledger) apply(p *position, f *exchange.Fill) {
 		l.trailFrom(p, p.Since)
 	}
 	l.countRoundTrip(p, f)
-	if f.Side == exchange.Buy && f.Time <= p.Since && !p.Perpetual() && f.Price.GreaterThan(p.High) {
+	isFirstPurchase := f.Side == exchange.Buy && f.Time <= p.Since
+	if isFirstPurchase && !p.Perpetual() && f.Price.GreaterThan(p.High) {
 		p.High = f.Price // the position's first fill was reported second
 	}
 	p.changed = true
@@ -312,7 +313,8 @@ func (l *ledger) payFee(p *position, fee decimal.Decimal) {
 func (l *ledger) settleBilled(since exchange.Micros) {
 	for _, p := range l.positions.ended {
 		recent := func(due exchange.Micros) bool { return l.now < due+listingDelay+billDelay }
-		if p.Unbilled && max(p.End, p.lastFill) <= since && p.Held.IsZero() && !(l.shared && slices.ContainsFunc(p.charges(l.now), recent)) {
+		wasFlat := max(p.End, p.lastFill) <= since && p.Held.IsZero()
+		if p.Unbilled && wasFlat && !(l.shared && slices.ContainsFunc(p.charges(l.now), recent)) {
 			p.Unbilled = false
 			for i := range p.Orders {
 				if o := &p.Orders[i]; o.State == strategy.Closed {

@@ -112,7 +112,8 @@ func (s *positionSet) funded(earlier *position, at exchange.Micros) *position {
 	}
 	var first *position
 	for p := range s.all {
-		if at <= p.Since && p.Since < at+fundingDelay && (first == nil || p.Since < first.Since) {
+		enteredInTime := at <= p.Since && p.Since < at+fundingDelay
+		if enteredInTime && (first == nil || p.Since < first.Since) {
 			first = p
 		}
 	}

@@ -48,6 +48,14 @@ func mayHaveFoundNothing(o *strategy.Order) bool {
 	return o.State == strategy.Void && isMarketSale(o) || o.Status == exchange.Expired
 }
 
+// isOutstandingBuy reports whether o is a buy order that is live, or is to be placed again.
+func isOutstandingBuy(o *strategy.Order) bool { return o.Opens() && (o.Live() || o.Owed()) }
+
+// isUntouched reports whether o rests at the exchange without a fill, and is to stay there. o may be nil.
+func isUntouched(o *strategy.Order) bool {
+	return o != nil && o.State == strategy.Open && o.Status == exchange.New && !o.Canceling
+}
+
 // isOpenLimit reports whether o is an accepted order with a limit price.
 func isOpenLimit(o *strategy.Order) bool { return o.State == strategy.Open && o.Price.Sign() > 0 }
 

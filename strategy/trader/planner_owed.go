@@ -102,8 +102,10 @@ func (pl *planner) placeRest(p *position, o *strategy.Order) {
 	r := exchange.OrderRequest{
 		Symbol: p.Symbol, Side: side, Type: exchange.Limit, Price: pl.limitPrice(&t), Quantity: symbol.FloorQuantity(rest),
 	}
+	forbidden := !pl.executor.mayBuy() && !pl.suspendsBuys(p)
+	unwanted := pl.buyTimedOut(p) || p.Reduced()
 	switch {
-	case side == exchange.Buy && (pl.buyTimedOut(p) || p.Reduced() || !pl.executor.mayBuy() && !pl.suspendsBuys(p)):
+	case side == exchange.Buy && (forbidden || unwanted):
 		pl.giveUp(p, o)
 	case p.has(isUnknown) && (side == exchange.Buy || !symbol.Sellable(r.Quantity, r.Price)):
 	case !symbol.Sellable(r.Quantity, r.Price):

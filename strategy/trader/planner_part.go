@@ -63,7 +63,9 @@ func (pl *planner) shrinkSale(p *position, o *strategy.Order) {
 // highestLimitSale returns the open limit sale for which the strategy has asked the highest price, or nil.
 func (p *position) highestLimitSale() (highest *strategy.Order) {
 	for i := range p.Orders {
-		if o := &p.Orders[i]; isActiveSale(o) && isStrategyLimit(o) && (highest == nil || o.AskedPrice().GreaterThan(highest.AskedPrice())) {
+		o := &p.Orders[i]
+		isHigher := highest == nil || o.AskedPrice().GreaterThan(highest.AskedPrice())
+		if isActiveSale(o) && isStrategyLimit(o) && isHigher {
 			highest = o
 		}
 	}

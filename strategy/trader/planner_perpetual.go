@@ -95,7 +95,8 @@ func (x *executor) checkStopsLeft(r *exchange.OrderRequest) error {
 			}
 		}
 	}
-	if !r.ReduceOnly && left > 0 || r.Type.HasStopPrice() && left >= maxStops {
+	endangersEntry := !r.ReduceOnly && left > 0
+	if endangersEntry || r.Type.HasStopPrice() && left >= maxStops {
 		return errStopsLeft
 	}
 	return nil

@@ -1,7 +1,6 @@
 package trader
 
 import (
-	"hedgehog/exchange"
 	"hedgehog/strategy"
 )
 
@@ -17,7 +16,7 @@ func (pl *planner) replaceable(p *position) (found *strategy.Order) {
 	for i := range p.Orders {
 		switch o := &p.Orders[i]; {
 		case !isLiveSale(o), isUnknown(o) && o.Pair == "":
-		case o.State != strategy.Open, o.Canceling, o.Status != exchange.New, !carriesStop(o), o.ClientID == p.irreplaceable:
+		case !isUntouched(o), !carriesStop(o), o.ClientID == p.irreplaceable:
 			return nil
 		case isPairedStop(o):
 		case found != nil:
@@ -31,7 +30,8 @@ func (pl *planner) replaceable(p *position) (found *strategy.Order) {
 
 // movesInPlace reports whether a wanted stop order replaces the live one. An OCO cannot be placed that way.
 func (pl *planner) movesInPlace(p *position, want *restingOrder) bool {
-	if want.live == nil || want.live != pl.replaceable(p) || !isPlainStop(want.live) || want.hasLimit || !want.hasStop {
+	staysPlain := isPlainStop(want.live) && want.hasStop && !want.hasLimit
+	if !staysPlain || want.live != pl.replaceable(p) {
 		return false
 	}
 	if p.awaitsAnswer() || pl.setTarget(new(restingOrder), p, want.quantity) {

@@ -61,7 +61,7 @@ func (x *executor) checkFirstStop(p *position, entry *strategy.Order) error {
 	switch reason := x.market.Symbol.Refuses(exchange.Buy); {
 	case reason != "": // since the entry was planned
 		return fmt.Errorf("%w: %s", exchange.ErrOrderRejected, reason)
-	case stop == nil || stop.State != strategy.Open || stop.Status != exchange.New || stop.Canceling:
+	case !isUntouched(stop):
 		return errNoFirstStop
 	case !p.Better(x.price, stop.StopPrice):
 		return exchange.ErrPriceMoved

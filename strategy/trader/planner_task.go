@@ -7,7 +7,8 @@ import "hedgehog/strategy"
 func (pl *planner) takeTaskPrices() {
 	prices, progress := &pl.settings.Task.Prices, pl.ledger.state.Progress
 	p := pl.ledger.positions.ofLot(0)
-	if prices.Number() <= progress.Prices || p == nil || !p.holding() || p.Short != prices.Short {
+	holdsSide := p != nil && p.holding() && p.Short == prices.Short
+	if prices.Number() <= progress.Prices || !holdsSide {
 		return
 	}
 	if p.entryPrices < prices.Number() {

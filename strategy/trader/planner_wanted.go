@@ -149,7 +149,8 @@ func (pl *planner) revisePlainStop(want *restingOrder, p *position) {
 		}
 		return
 	}
-	if pl.exits().hasTakeProfit(p) && !pl.saleWaits(p) && pl.canFollow(p, o) && pl.setTarget(want, p, o.Unsold()) {
+	canBecomeOCO := pl.exits().hasTakeProfit(p) && !pl.saleWaits(p) && pl.canFollow(p, o)
+	if canBecomeOCO && pl.setTarget(want, p, o.Unsold()) {
 		return
 	}
 	pl.reviseStop(want, p)
@@ -233,8 +234,8 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 			want.keep(p, o)
 		}
 	}
-	closing := p.has(isActiveMarketSale)
-	if closing || p.account.checkBy != 0 || held.IsZero() || p.filling(pl.now) {
+	closing := p.has(isActiveMarketSale) || p.account.checkBy != 0
+	if closing || held.IsZero() || p.filling(pl.now) {
 		return wanted
 	}
 	rules, quantity := pl.exits(), pl.market.Symbol.Closing(held)
@@ -271,13 +272,15 @@ func (pl *planner) owesStop(p *position) bool {
 	isUnderWay := func(o *strategy.Order) bool {
 		return isActive(o) && (o.State == strategy.Pending || o.Type == exchange.Market || o.Canceling || o.Returns)
 	}
-	if p.has(isUnderWay) || p.Perpetual() && p.closing() && p.Held.Sign() > 0 { // a perpetual's resting stop can be far from its exit
+	closesContracts := p.Perpetual() && p.closing() && p.Held.Sign() > 0
+	if p.has(isUnderWay) || closesContracts { // a perpetual's resting stop can be far from its exit
 		return true
 	}
 	partlySold := func(o *strategy.Order) bool { return isLimitSale(o) && o.ExecutedQuantity.Sign() > 0 }
 	failed := pl.stopWaits(p) || pl.executor.backoff.missed(Operation{p.Lot, Protecting})
 	passes := pl.tick == 0 || p.closing() || failed || pl.now < p.pairsFrom || p.has(partlySold)
-	return passes && p.Held.Sign() > 0 && p.HasStopLoss(&pl.settings.Exits) && !p.Covered(&pl.market.Symbol, pl.price)
+	needsStop := p.Held.Sign() > 0 && p.HasStopLoss(&pl.settings.Exits)
+	return passes && needsStop && !p.Covered(&pl.market.Symbol, pl.price)
 }
 
 // acceptsStop reports whether the exchange would accept a stop order of the position now, given a slot.
