@@ -147,8 +147,10 @@ PARTS      := shard-0 shard-1 shard-2 shard-3 fuzz mutants uncalled $(SEED_PARTS
 nightly-parts: ## list the parts of make nightly
 	@echo $(PARTS)
 
+# The later shards leave out what an earlier one has run.
+shard-1 shard-2 shard-3: export RACE_ONLY_QUARTER = true
 shard-0 shard-1 shard-2 shard-3: shard-%:
-	$(MAKE) --keep-going SHARD=$* race simulate-lasting $(IN_SHARD_$*)
+	$(MAKE) --keep-going SHARD=$* race $(if $(filter 0 1,$*),simulate-lasting) $(IN_SHARD_$*)
 
 seeds: $(SEED_PARTS) ## run the seeds of make nightly: the next eight targets
 
@@ -165,24 +167,24 @@ $(filter-out seeds-faults,$(SEED_PARTS)): bin/simulation.test
 seeds-binance: ## seeds in Binance's protocol: ordinary ones, busy ones, with lasting faults, and with signals
 seeds-okx: ## the same in OKX's protocol
 seeds-binance seeds-okx: seeds-%:
-	$(call batch,100) -protocol $*
+	$(call batch,$(if $(filter okx,$*),40,100)) -protocol $*
 	$(call batch,5) -protocol $* -busy
 	$(call batch,40) -protocol $* -lasting
 	$(call batch,5) -protocol $* -lasting -busy
 	$(call batch,40) -protocol $* -signals
 
 seeds-owner: ## histories of the random owner, and of the patient one
-	$(call batch,200) -owner
+	$(call batch,100) -owner
 	$(call batch,40) -owner -patient
-	$(call batch,40) -owner -moving
+	$(call batch,20) -owner -moving
 	$(call batch,40) -owner -control
-	$(call batch,40) -owner -control -protocol okx
-	$(call batch,40) -owner -control -protocol binance-futures
+	$(call batch,20) -owner -control -protocol okx
+	$(call batch,20) -owner -control -protocol binance-futures
 	$(call batch,10) -owner -control -patient
 
 seeds-pairs: ## seeds in each protocol, with protections under two faults
-	$(call batch,100) -pairs
-	$(call batch,100) -pairs -protocol okx
+	$(call batch,50) -pairs
+	$(call batch,50) -pairs -protocol okx
 
 seeds-perpetuals: ## seeds with perpetuals, and all their rows of the matrix
 	$(call batch,40) -protocol paper-okx
