@@ -167,7 +167,7 @@ $(filter-out seeds-faults,$(SEED_PARTS)): bin/simulation.test
 seeds-binance: ## seeds in Binance's protocol: ordinary ones, busy ones, with lasting faults, and with signals
 seeds-okx: ## the same in OKX's protocol
 seeds-binance seeds-okx: seeds-%:
-	$(call batch,$(if $(filter okx,$*),40,100)) -protocol $*
+	$(call batch,100) -protocol $*
 	$(call batch,5) -protocol $* -busy
 	$(call batch,40) -protocol $* -lasting
 	$(call batch,5) -protocol $* -lasting -busy
@@ -176,10 +176,10 @@ seeds-binance seeds-okx: seeds-%:
 seeds-owner: ## histories of the random owner, and of the patient one
 	$(call batch,100) -owner
 	$(call batch,40) -owner -patient
-	$(call batch,20) -owner -moving
+	$(call batch,40) -owner -moving
 	$(call batch,40) -owner -control
-	$(call batch,20) -owner -control -protocol okx
-	$(call batch,20) -owner -control -protocol binance-futures
+	$(call batch,40) -owner -control -protocol okx
+	$(call batch,40) -owner -control -protocol binance-futures
 	$(call batch,10) -owner -control -patient
 
 seeds-pairs: ## seeds in each protocol, with protections under two faults
