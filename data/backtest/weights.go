@@ -171,7 +171,7 @@ func (f *follower) look(now exchange.Micros) {
 	for ; len(f.signals) > 0 && f.signals[0].Time <= now; f.signals = f.signals[1:] {
 		s.Receive(f.signals[0], now, f.books, 0)
 	}
-	s.Tick(now, f.books)
+	s.Tick(now, f.books, 0)
 	f.advance(now)
 	if !s.Added.Equal(added) {
 		f.deposits = append(f.deposits, deposit{now, s.Added.Sub(added)})

@@ -62,6 +62,7 @@ func (j *judge) fund(s *ownStrategy, budget float64, reinvest *bool) func(*inten
 		low, high := j.realizedSince(s, sent)
 		switch {
 		case budget > 0:
+			j.diluteParts(s, i, budget-i.budget)
 			i.budget, i.from = budget, low
 		case reinvest == nil || *reinvest == i.reinvests:
 		case *reinvest:

@@ -120,6 +120,22 @@ func soldShare(share float64) func(*intent) {
 	return func(i *intent) { i.sold = 1 - (1-i.sold)*(1-share) }
 }
 
+// diluteParts takes a portfolio's new money, of which no part was sold.
+func (j *judge) diluteParts(s *ownStrategy, i *intent, deposit float64) {
+	if i.sold == 0 || deposit <= 0 {
+		return
+	}
+	value := i.budget
+	for _, b := range j.booksOf(s) {
+		value += b.cash
+		for _, l := range b.lots {
+			value += l.sign * l.held * b.market.price
+		}
+	}
+	value = max(0, value)
+	i.sold *= value / (value + deposit)
+}
+
 // add takes a purchase. One that overtakes a request may be sold with its part, and need not be.
 func (p *parts) add(now time.Duration, quantity float64) {
 	if now < p.known {

@@ -137,7 +137,7 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 			s.Mark(symbol, price, m.Time)
 		}
 		if !waits {
-			s.Tick(m.Time, books)
+			s.Tick(m.Time, books, rules.Version)
 		}
 	})
 	return Result{Applied: len(changed), Scope: Scope{Symbols: tasked}}, err

@@ -39,7 +39,7 @@
 // # Parts and own prices
 //
 // A part is queued until its member is idle, and then sold in the stage reducing. Only an exit, another weight or a stop interrupts that.
-// Member.Sold is computed from the fills in PartLeg, so it is also right after a refusal or a restore.
+// Member.Sold is computed from the fills in PartLeg, so it is also right after a refusal or a restore. New money lowers that share.
 //
 // A signal's stop and target travel with all tasks of their member, but have their own numbers. So the book takes them once, whether
 // it is trading, halted or stopped.

@@ -31,6 +31,21 @@ func (m *Member) unsold(weight decimal.Decimal) decimal.Decimal {
 	return weight.Mul(one.Sub(m.Sold)).Truncate(exchange.MaxPlaces)
 }
 
+// diluteParts is called before the portfolio gets new money. It lowers the sold shares so that they stand for the same amounts
+// afterwards. The deposit is thus invested at the full weights.
+func (s *State) diluteParts(deposit decimal.Decimal, books Books, version strategy.ClusterVersion) {
+	if deposit.Sign() <= 0 || version.Before(strategy.V12) {
+		return
+	}
+	_, value := s.Value(books)
+	value = decimal.Max(decimal.Zero, value)
+	for _, m := range s.Members {
+		if m.Sold.Sign() > 0 {
+			m.Sold = m.Sold.Mul(value).DivRound(value.Add(deposit), exchange.UnitPlaces)
+		}
+	}
+}
+
 // amend takes a signal that leaves the weight of its symbol as it is, and returns its first status with the reason.
 func (s *State) amend(r *Record, timed bool, books Books) (Fate, string) {
 	m, b := s.Members[r.Symbol], books[r.Symbol]

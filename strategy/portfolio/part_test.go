@@ -384,3 +384,49 @@ func TestReversalGetsTheStopThatHasOvertakenIt(t *testing.T) {
 		}
 	}
 }
+
+// A weight of 80 % holds 600 of 1000 after a part. It gets 80 % of each deposit, but got only 60 % before V12.
+func TestPartDoesNotShrinkLaterDeposits(t *testing.T) {
+	raise := func(s *single) { s.change(portfolio.Change{}, s.Budget.Add(d("250")).String()) }
+	for _, test := range []struct {
+		name, symbol string
+		rule         portfolio.Change
+		deposit      func(*single)
+	}{
+		{"budget", "AUSDT", portfolio.Change{}, raise},
+		{"perpetual", "AUSDT.P", portfolio.Change{}, raise},
+		{"calendar", "AUSDT", portfolio.Change{Every: new("day"), Add: new(d("250"))}, func(s *single) { s.wait(24 * exchange.Hour) }},
+	} {
+		for version, shares := range map[strategy.ClusterVersion][]string{
+			strategy.V11: {"0.75", "0.9", "1.05"},
+			strategy.V12: {"0.8", "1", "1.2"},
+		} {
+			s := startSingle(t, test.symbol)
+			s.version = version
+			s.change(test.rule, "1000")
+			s.alert(`"weight":0.8`)
+			s.settle()
+			s.alert(`"close_part":0.25`)
+			s.wantShare("0.6")
+			for i, want := range shares {
+				test.deposit(s)
+				if got := s.settle().Round(6); !got.Equal(d(want)) {
+					t.Errorf("%s in version %d: it holds %s of the first budget after deposit %d, want %s", test.name, version, got, i+1, want)
+				}
+			}
+		}
+	}
+}
+
+// After a rise, the portfolio is worth more than its budget.
+func TestDepositDoesNotBuyAPartBack(t *testing.T) {
+	s := startSingle(t, "AUSDT")
+	s.alert(`"weight":1`)
+	s.settle()
+	s.alert(`"close_part":0.4`)
+	s.settle()
+	s.prices[s.symbol] = d("20")
+	s.wait(exchange.Second)
+	s.change(portfolio.Change{}, "1400")
+	s.wantShare("0.68") // 60 % of 1600 and the new 400 are 68 coins
+}

@@ -373,11 +373,12 @@ func (s *State) SellAll(reason strategy.ExitReason, now exchange.Micros, books B
 const idlePause = exchange.Hour
 
 // Tick begins what the calendar or the drift asks for. Call it after new prices.
-func (s *State) Tick(now exchange.Micros, books Books) {
+func (s *State) Tick(now exchange.Micros, books Books, version strategy.ClusterVersion) {
 	switch {
 	case s.Stopped:
 	case s.Due != 0 && now >= s.Due:
 		for ; now >= s.Due; s.Due = s.next(s.Due) { // also those that have passed while no node ran
+			s.diluteParts(s.Add, books, version)
 			s.Added = s.Added.Add(s.Add)
 		}
 		s.rebalance(FromCalendar, now, books)

@@ -231,6 +231,7 @@ func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, b
 			m.Status = strategy.On
 		}
 	}
+	s.diluteParts(s.Budget.Sub(s.Funded), books, version)
 	s.Funded, s.Due, s.Quiet, s.Stopped, s.LessLeverage = s.Budget, cmp.Or(s.Due, s.next(now)), 0, false, false
 	if len(symbols) > 0 {
 		s.own(FromStart, symbols, now, books)

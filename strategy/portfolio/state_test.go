@@ -95,7 +95,7 @@ func (b *basket) wait(time exchange.Micros) {
 	for symbol, price := range b.prices {
 		b.Mark(symbol, price, b.now)
 	}
-	b.Tick(b.now, b.books)
+	b.Tick(b.now, b.books, b.version)
 	b.advance()
 }
 
