@@ -45,7 +45,7 @@ type Work struct {
 	Queued bool `json:"queued,omitempty"`
 }
 
-// Member is a symbol of the basket.
+// Member is a symbol of the basket. Nodes compare members as JSON, so the order of the fields must stay, also in the embedded types.
 type Member struct {
 	// Listed and Weighted report whether Change.Symbols and Change.Weights name it.
 	Listed   bool `json:"listed,omitempty"`
@@ -53,6 +53,19 @@ type Member struct {
 	// Status is that of its book.
 	Status strategy.Status `json:"status"`
 
+	Allocation
+	Parts
+	OwnPrices
+
+	// Price is the latest price of the symbol, and Priced its time.
+	Price  decimal.Decimal `json:"price"`
+	Priced exchange.Micros `json:"priced"`
+
+	Assignment
+}
+
+// Allocation is a member's weight, where the weight came from, and how far the position stands for it.
+type Allocation struct {
 	Weight decimal.Decimal `json:"weight"`
 	// Given is its weight in Change.Weights, which exits and signals leave unchanged. It is 0 if that was before strategy.V11.
 	Given decimal.Decimal `json:"given,omitzero"`
@@ -71,24 +84,31 @@ type Member struct {
 	Behind bool `json:"behind,omitempty"`
 	// Exited is the number of the latest position that an exit has closed, plus one.
 	Exited int64 `json:"exited,omitempty"`
+}
 
+// Parts is what a member remembers of the parts that were sold.
+type Parts struct {
 	// Sold is the share of its weight that parts have sold. Rebalancing aims at the rest.
 	Sold    decimal.Decimal `json:"sold,omitzero"`
 	Counted Counted         `json:"counted,omitzero"`
 	// Overtaken reports whether a part of its former weight can still fill, which does not count for Sold.
 	Overtaken bool `json:"overtaken,omitempty"`
 	// Amended is the time of the latest signal that had a part.
-	Amended    exchange.Micros `json:"amended,omitempty"`
-	SentStop   SentPrice       `json:"sent_stop,omitzero"`
-	SentTarget SentPrice       `json:"sent_target,omitzero"`
+	Amended exchange.Micros `json:"amended,omitempty"`
+}
+
+// OwnPrices is what a member remembers of the stops and targets in signals.
+type OwnPrices struct {
+	SentStop   SentPrice `json:"sent_stop,omitzero"`
+	SentTarget SentPrice `json:"sent_target,omitzero"`
 	// Pricing is the number of the signal that waits until the book has taken the prices of Task.
 	Pricing int64 `json:"pricing,omitempty"`
-	// Withheld has the prices of Task while it is Recovering. A position that its book finds can have newer ones.
+	// Withheld has the prices of Task while the member is Recovering. A position that its book finds can have newer ones.
 	Withheld strategy.TaskPrices `json:"withheld,omitzero"`
+}
 
-	Price  decimal.Decimal `json:"price"`
-	Priced exchange.Micros `json:"priced"`
-
+// Assignment is what a member is doing for a signal.
+type Assignment struct {
 	// Signal is the number of the signal that it works for, and Since when that came.
 	Signal int64           `json:"signal,omitempty"`
 	Since  exchange.Micros `json:"since,omitempty"`

@@ -568,3 +568,20 @@ func TestInvalidSettings(t *testing.T) {
 		}
 	}
 }
+
+// Nodes compare checksums of their stored states, so even the order of the fields must stay.
+func TestStoredMemberKeepsTheOrderOfItsFields(t *testing.T) {
+	const stored = `{"listed":true,"weighted":true,"status":"on","weight":"0.5","given":"0.6","opened":"0.4","reopens":true,` +
+		`"basis":{"weight":"1","budget":"2","held":"3"},"entry":{"weight":"1","budget":"4","held":"5"},` +
+		`"time":1,"received":2,"behind":true,"exited":3,` +
+		`"sold":"0.1","counted":{"position":4,"quantity":"6"},"overtaken":true,"amended":5,` +
+		`"sent_stop":{"time":6},"sent_target":{"time":7},"pricing":8,"withheld":{"short":true},"price":"7","priced":9,` +
+		`"signal":10,"since":11,"stage":"due","task":{"number":12},"awaits":13,"for":14,"held":"8","recovering":true}`
+	var m portfolio.Member
+	if err := json.Unmarshal([]byte(stored), &m); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := json.Marshal(m); err != nil || string(got) != stored {
+		t.Errorf("got  %s, %v\nwant %s", got, err, stored)
+	}
+}

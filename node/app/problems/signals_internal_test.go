@@ -38,7 +38,9 @@ func TestSignalIssues(t *testing.T) {
 		{"just accepted", []portfolio.Record{record("d", "secret", portfolio.Accepted, exchange.Minute)}, ""},
 		{"waiting", []portfolio.Record{record("d", "secret", portfolio.Accepted, 2*exchange.Minute)}, "signal waits: Signal 7 for portfolio model still waits for BTCUSDT. No money for BTCUSDT."},
 	} {
-		s := &portfolio.State{Rule: portfolio.Rule{BuyTimeout: 120 * strategy.Minute}, Members: map[string]*portfolio.Member{"BTCUSDT": {Signal: 7}, "ETHUSDT": {}}}
+		s := &portfolio.State{Rule: portfolio.Rule{BuyTimeout: 120 * strategy.Minute}, Members: map[string]*portfolio.Member{
+			"BTCUSDT": {Assignment: portfolio.Assignment{Signal: 7}}, "ETHUSDT": {},
+		}}
 		totals := make(map[string]strategy.Totals)
 		if r := &tt.latest[0]; r.Fate == portfolio.Accepted {
 			totals["BTCUSDT"] = strategy.Totals{Positions: 1}
