@@ -1,7 +1,9 @@
 package script_test
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"hedgehog/exchange"
@@ -65,5 +67,39 @@ def decide(m):
 `, "1 1 1  1 1 1  2 2 1.99  1.99 1.99 1.99  1.99 1.99")
 	if want := []string{"0.0 None", "50.0 1.0", "10.0 1.0", "20.0 1.5", "40.0 1.7449999999999999"}; !slices.Equal(got, want) {
 		t.Errorf("printed %q, want %q", got, want)
+	}
+}
+
+// Leg 1 has sold 30 of 60 coins.
+func TestSaleInAFinishedLegWarnsUnlessItIsARepetition(t *testing.T) {
+	const market = "0"
+	for _, test := range []struct{ soldAt, orders, want string }{
+		{"0.6", "sell(30, 0.6, leg = 1)", ""},
+		{"0.6", "sell(30.04, 0.59996, leg = 1)", ""},
+		{"0.6", "sell(45, 0.7, leg = 1)", ""},
+		{"0.6", "sell(30, 0.7, leg = 2)", ""},
+		{"0.6", "sell(price = 0.7, leg = 1)", ""},
+		{"0.6", "sell(m.held / 2, 0.6, leg = 1)", ""},
+		{"0.6", "sell(30.04, 0.7, leg = 1)", "has no effect"},
+		{"0.6", "sell(20, 0.55, leg = 1)", "has no effect"},
+		{"0.6", "sell(20, leg = 1)", "has no effect"},
+		{"0.6", "sell(m.held, 0.7, leg = 1)", "leaves coins"},
+		{market, "sell(20, 0.7, leg = 1)", "has no effect"},
+		{market, "sell(m.held / 2, leg = 1)", ""},
+		{market, "sell(m.held, leg = 1)", "leaves coins"},
+		{market, "sell(30, leg = 1), sell(price = 0.7, leg = 2)", ""},
+	} {
+		in := input(40, 1000*minute)
+		in.Positions = []*strategy.Position{strategytest.Position(0,
+			strategytest.Order(exchange.Buy, 0, strategy.Closed, "0.5", "60", "60"),
+			strategytest.Order(exchange.Sell, 1, strategy.Closed, test.soldAt, "30", "30"))}
+		definition := local(t, "timeframe = \"1m\"\nwarmup = 40\ndef decide(m):\n    return ["+test.orders+"]")
+		plan, err := strategytest.New(t, definition, strategytest.Market("0.52")).Decide(&in)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := plan.Warning; (got == nil) != (test.want == "") || !strings.Contains(fmt.Sprint(got), test.want) {
+			t.Errorf("%s after a sale at %s: warning %v, want %q", test.orders, test.soldAt, got, test.want)
+		}
 	}
 }
