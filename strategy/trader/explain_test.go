@@ -9,6 +9,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/naive"
 )
 
 // The tests of package node cause the other blockers.
@@ -131,5 +132,65 @@ func TestShortPositionsStoreTheirDecisions(t *testing.T) {
 	p := d.Positions()[0]
 	if got, want := p.EntryDecision.Action+", "+p.ExitDecision.Action, "sell short at the market price, buy to cover at the market price"; got != want {
 		t.Errorf("actions %q, want %q", got, want)
+	}
+}
+
+func TestWhyOmitsOrdersThatAreNotSent(t *testing.T) {
+	entry := strategy.TargetOrder{Side: exchange.Buy, Price: d("1"), Quantity: d("100")}
+	bid := strategy.TargetOrder{Side: exchange.Buy, Leg: 1, Price: d("0.8"), Quantity: d("20")}
+	offer := strategy.TargetOrder{Side: exchange.Sell, Leg: 1, Price: d("1.2"), Quantity: d("30")}
+	const both, onlySale = "buy at a limit of 0.8, sell at a limit of 1.2", "sell at a limit of 1.2"
+	for name, test := range map[string]struct {
+		want  string
+		cause func(*driver)
+	}{
+		"finished sale":     {"buy at a limit of 0.8", func(d *driver) { d.filled("0-0-s1-1") }},
+		"finished purchase": {onlySale, func(d *driver) { d.filled("0-0-b1-1") }},
+		"halt":              {onlySale, func(d *driver) { d.halt(strategy.HaltCancel) }},
+		"finishing":         {onlySale, func(d *driver) { d.set(func(s *strategy.Settings) { s.Status = strategy.Shutdown }) }},
+		"budget":            {onlySale, func(d *driver) { d.set(func(s *strategy.Settings) { s.Budget = amount("100") }) }},
+		"part":              {onlySale, func(d *driver) { _ = d.ReducePosition(d.now, 0, amount("70")) }},
+		"exit":              {"no new order", func(d *driver) { _ = d.ClosePosition(d.now, 0) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := planner(func(in *strategy.Input) (strategy.Plan, error) {
+				if p := in.Position(0); p == nil || p.Held.IsZero() {
+					return strategy.Plan{Orders: []strategy.TargetOrder{entry}}, nil
+				}
+				return strategy.Plan{Orders: []strategy.TargetOrder{bid, offer}}, nil
+			})
+			own := &strategy.Definition{Name: "own", New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return s, nil }}
+			d := driveDefinition(t, own, strategy.BookState{})
+			d.trade(1, "1")
+			d.drain()
+			d.filled("0-0-b0-1")
+			d.drain()
+			d.accepted("0-0-b1-1")
+			d.accepted("0-0-s1-1")
+			before := d.Why(d.now).Decision.Action
+			test.cause(d)
+			d.drain()
+			if after := d.Why(d.now).Decision.Action; before != both || after != test.want {
+				t.Errorf("%q and then %q, want %q and then %q", before, after, both, test.want)
+			}
+		})
+	}
+}
+
+func TestWhyAwaitsNoPurchaseWhileABookWithCoinsCannotBuy(t *testing.T) {
+	for name, block := range map[string]func(*driver){
+		"halt":      func(d *driver) { d.halt(strategy.HaltBuying) },
+		"finishing": func(d *driver) { d.set(func(s *strategy.Settings) { s.Status = strategy.Shutdown }) },
+	} {
+		d := driveDefinition(t, &naive.Definition, strategy.BookState{})
+		d.trade(1, "1")
+		d.drain()
+		d.filled("0-0-b0-1")
+		d.drain()
+		before := fmt.Sprint(d.Why(d.now).Waiting)
+		block(d)
+		if after := fmt.Sprint(d.Why(d.now).Waiting); !strings.Contains(before, "buy") || strings.Contains(after, "buy") {
+			t.Errorf("%s: it waits for %s and then for %s", name, before, after)
+		}
 	}
 }
