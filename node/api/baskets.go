@@ -105,7 +105,7 @@ const (
 	MemberOpen     MemberState = "open"     // it has a position or a buy order, and takes a place
 	MemberReady    MemberState = "ready"    // it buys when the strategy wants to
 	MemberWaiting  MemberState = "waiting"  // it waits for a place
-	MemberBlocked  MemberState = "blocked"  // it is paused, or a portfolio cannot carry out a signal for it; see reason
+	MemberBlocked  MemberState = "blocked"  // it is paused or braked, or a portfolio cannot carry out a signal for it; see reason
 	MemberLeaving  MemberState = "leaving"  // it is no member any more, and keeps its place until its positions have ended
 	MemberStopped  MemberState = "stopped"  // a basket with weights does not buy it until it is started again
 	MemberFailed   MemberState = "failed"   // its strategy has failed, and it is off until the basket is started again

@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
+	"hedgehog/node/api"
 )
 
 // signalsFlap sends n pairs of signals that open and close the position of the portfolio core.
@@ -71,6 +72,18 @@ func TestBrakeStopsAFlappingPerpetual(t *testing.T) {
 		steps{userSends("PUT /limits", `{"brake":3}`), userSends("POST /baskets/core/start", `{"symbols":["XRPUSDT.P"],"trading":{"budget":"100"}}`),
 			signalsFlap("XRPUSDT.P", "short", 6)}.run(r)
 		r.awaitWhy("XRPUSDT.P", `\[limit].*after 3 losing round trips`)
+	})
+}
+
+func TestBrakedSymbolIsNotReady(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{})
+		steps{userSends("PUT /limits", `{"brake":4}`), withPortfolio.run, signalsFlap("XRPUSDT", "long", 4)}.run(r)
+		if m := r.nodes["n1"].waitForBasket(t, api.MemberBlocked).Members[0]; !strings.Contains(m.Reason, "brake") {
+			t.Errorf("member %+v, want its reason to name the brake", m)
+		}
+		userResumes(r)
+		r.nodes["n1"].waitForBasket(t, api.MemberReady)
 	})
 }
 
