@@ -124,6 +124,6 @@ func (r *Runner) ordersConnected() {
 	defer r.mu.Unlock()
 	for _, symbol := range slices.Sorted(maps.Keys(r.views)) { // the simulation needs an order
 		signal(r.views[symbol].missedOrders)
-		r.books.Reconcile(symbol)
+		r.books.Reconnected(symbol)
 	}
 }

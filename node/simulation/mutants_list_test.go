@@ -118,6 +118,9 @@ var mutants = mutanttest.Mutants{
 	t.loadCandles()`,
 			`	t.reconcile.Store(!MUTANT)
 	t.loadCandles()`},
+		{"node/trading/catchup.go",
+			`if !slices.ContainsFunc(t.book.Positions(), hasLiveOrder) {`,
+			`if !slices.ContainsFunc(t.book.Positions(), hasLiveOrder) || MUTANT {`},
 		{"node/trading/evidence.go", `				t.Reconcile()`, `				if !MUTANT {
 					t.Reconcile()
 				}`},

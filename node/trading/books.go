@@ -128,10 +128,10 @@ func (bs *Books) TraderOf(symbol, clientID string) (*Trader, error) {
 	return nil, ErrNoTrader
 }
 
-// Reconcile calls Trader.Reconcile for all books of a symbol. It does not block.
-func (bs *Books) Reconcile(symbol string) {
+// Reconnected calls Trader.Reconnected for all books of a symbol. It does not block.
+func (bs *Books) Reconnected(symbol string) {
 	for _, t := range bs.view(symbol).running() {
-		t.Reconcile()
+		t.Reconnected()
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy/risk"
 )
 
@@ -15,6 +16,10 @@ const commitTimeout = 250 * time.Millisecond
 
 // queueStep commits the next step when it is its turn. Until then, the book can add to it.
 func (t *Trader) queueStep() {
+	if t.holdBack() {
+		t.catchUp.step = true
+		return
+	}
 	turn, begun := t.options.Steps.join(t.options.Now())
 	if begun {
 		t.commit(turn)
@@ -38,6 +43,9 @@ func (t *Trader) commit(turn *turn) {
 		t.options.Steps.leave(turn, t.options.Now())
 		t.err = err
 		return
+	}
+	if t.lacksFills() && !buys(&step) {
+		step.Price, step.PriceTime = decimal.Zero, 0
 	}
 	t.keepEnded(&step)
 	t.options.Unsent.add(t.options.Now(), newOrders(&step)...)

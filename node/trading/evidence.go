@@ -46,7 +46,11 @@ func (e Evidence) Observe(watches map[string]audit.Watch) {
 func (e Evidence) Mark(asked exchange.Micros, positions []exchange.Position) {
 	for _, p := range positions {
 		for _, t := range e.Books.view(p.Symbol).running() {
-			t.post(func() { t.book.Mark(t.options.Now(), asked, p) })
+			t.post(func() {
+				if !t.holdBack() {
+					t.book.Mark(t.options.Now(), asked, p)
+				}
+			})
 		}
 	}
 }

@@ -37,12 +37,37 @@ func (t *Trader) answer() {
 	}
 	now := t.options.Now()
 	if q.Current(now) {
+		t.notePrice(q.Time, q.Missed)
+		if t.holdBack() {
+			t.prompt.CompareAndSwap(nil, q)
+			t.answered.Store(int64(now)) // the exits get the price within maxHold
+			return
+		}
 		t.takeQuote(now, q)
 	}
 	t.perform()
 	if t.book.HasPrice() {
 		t.answered.Store(int64(now))
 	}
+}
+
+// followsGap reports whether the stream was interrupted before a trade.
+func (t *Trader) followsGap(e *exchange.TradeEvent) bool {
+	if t.tradeID == 0 {
+		return t.missed != 0
+	}
+	return e.ID > t.tradeID+1
+}
+
+// takeTrade passes the book a trade from the stream.
+func (t *Trader) takeTrade(now exchange.Micros, e *exchange.TradeEvent) {
+	if t.followsGap(e) {
+		t.highs.wanted = true
+		t.book.Candles().Drop()
+		t.loadCandles()
+	}
+	t.tradeID = e.ID
+	t.book.Trade(now, e.Trade())
 }
 
 // takeQuote passes the book a price that it has not received from the stream.

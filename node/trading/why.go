@@ -22,6 +22,10 @@ func (t *Trader) Why(ctx context.Context) trader.Why {
 		} else if err := t.highs.unread.Err; err != nil {
 			w.Blockers = append(w.Blockers, strategy.Blocker{Kind: strategy.BlockedCandles, Text: err.Error()})
 		}
+		if t.lacksFills() {
+			w.Blockers = append(w.Blockers, strategy.Blocker{Kind: strategy.BlockedNode,
+				Text: "purchases wait until the exchange has reported what became of the symbol's orders"})
+		}
 		return errOnlyRead
 	})
 	if !errors.Is(err, errOnlyRead) {

@@ -85,6 +85,11 @@ func (s *calls) of(clientID string) *call {
 	return nil
 }
 
+func (s *calls) asksFills(clientID string) bool {
+	c := s.of(clientID)
+	return c != nil && c.kind == Fills
+}
+
 // end ends the call about an order, if it has one of the kinds; without kinds: any.
 func (s *calls) end(clientID string, kinds ...ActionKind) {
 	if len(s.list) == 0 {
