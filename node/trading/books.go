@@ -182,11 +182,11 @@ func (bs *Books) view(symbol string) *view {
 // as any answer, since a new trader needs seconds for its first.
 func (v *view) add(book string, t *Trader) (remove func()) {
 	if at, ok := v.answered.Load(book); ok {
-		t.answered.Store(at.(int64))
+		t.prices.answered.Store(at.(int64))
 	}
 	v.traders.Store(book, t)
 	return func() {
-		v.answered.Store(book, t.answered.Load())
+		v.answered.Store(book, t.prices.answered.Load())
 		v.traders.Delete(book)
 	}
 }

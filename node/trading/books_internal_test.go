@@ -7,7 +7,7 @@ func TestAnswerOutlastsItsTrader(t *testing.T) {
 	var v view
 	var former, next, other Trader
 	remove := v.add("grid", &former)
-	former.answered.Store(7)
+	former.prices.answered.Store(7)
 	remove()
 	v.add("grid", &next)
 	v.add("dca", &other)

@@ -13,6 +13,15 @@ import (
 	"hedgehog/strategy/trader"
 )
 
+// candleReads tracks the candles that a Trader reads from the exchange.
+type candleReads struct {
+	loading    map[strategy.Series]bool              // series that are being read
+	others     map[strategy.Series][]exchange.Candle // the latest candles of other symbols, by symbol and length
+	wait       string                                // Status.Waiting
+	unread     trader.Blocker                        // see noteRead
+	unstreamed trader.Blocker                        // the same while streaming is off
+}
+
 // loadCandles gets the candles that the strategy needs.
 func (t *Trader) loadCandles() {
 	symbol := t.book.Market().Symbol.Name
@@ -20,26 +29,26 @@ func (t *Trader) loadCandles() {
 		return
 	}
 	for _, s := range t.book.Candles().Missing() {
-		if t.loading[s] {
+		if t.candles.loading[s] {
 			continue
 		}
-		t.loading[s] = true
+		t.candles.loading[s] = true
 		other := strategy.Series{Symbol: s.Symbol, Minutes: s.Minutes}
-		known := t.otherCandles[other]
+		known := t.candles.others[other]
 		t.call(func(ctx context.Context) func() {
 			candles, err := readSeries(ctx, t.exchange, symbol, s, known)
 			if err != nil {
 				return t.retryLater(ctx, err, "candles not read, trying again", func() {
-					delete(t.loading, s)
+					delete(t.candles.loading, s)
 					t.loadCandles()
-					t.noteRead(&t.unreadCandles, err)
+					t.noteRead(&t.candles.unread, err)
 					t.setWaiting(fmt.Sprintf("waits for candles of %s, which cannot be read: %v", cmp.Or(s.Symbol, symbol), err))
 				})
 			}
 			return func() {
-				delete(t.loading, s)
+				delete(t.candles.loading, s)
 				if s.Symbol != "" {
-					t.otherCandles[other] = candles
+					t.candles.others[other] = candles
 				}
 				if !t.book.LoadCandles(t.options.Now(), s, candles) {
 					t.loadCandles()
@@ -90,7 +99,7 @@ func (t *Trader) noteRead(b *trader.Blocker, err error) {
 // blockedSale returns why the book's coins would not be sold as planned. Its Err is nil if they would.
 func (t *Trader) blockedSale() trader.Blocker {
 	if slices.ContainsFunc(t.book.Positions(), func(p *strategy.Position) bool { return p.Held.Sign() > 0 }) {
-		for _, b := range [...]trader.Blocker{t.book.BlockedSale(), t.unreadCandles, t.unstreamed, t.highs.unread} {
+		for _, b := range [...]trader.Blocker{t.book.BlockedSale(), t.candles.unread, t.candles.unstreamed, t.highs.unread} {
 			if b.Err == nil {
 				continue
 			}
@@ -107,15 +116,16 @@ func (t *Trader) blockedSale() trader.Blocker {
 // more candles than the exchange has. While some are being read, that is not known.
 func (t *Trader) followCandles() {
 	switch {
-	case len(t.loading) > 0:
+	case len(t.candles.loading) > 0:
 	case t.book.Candles().Outdated():
 		t.loadCandles()
 	default:
 		var tooFew error
-		if t.setWaiting(describeWait(t.book.CandleWait())); t.candleWait != "" {
-			tooFew = errors.New("it " + t.candleWait)
+		t.setWaiting(describeWait(t.book.CandleWait()))
+		if t.candles.wait != "" {
+			tooFew = errors.New("it " + t.candles.wait)
 		}
-		t.noteRead(&t.unreadCandles, tooFew)
+		t.noteRead(&t.candles.unread, tooFew)
 	}
 }
 
@@ -133,10 +143,10 @@ func describeWait(w candle.Wait) string {
 
 // setWaiting publishes Status.Waiting.
 func (t *Trader) setWaiting(text string) {
-	if text == t.candleWait {
+	if text == t.candles.wait {
 		return
 	}
-	t.candleWait = text
+	t.candles.wait = text
 	t.publishStatus()
 	if text != "" {
 		t.logger.Info("strategy waits for candles", "reason", text)

@@ -103,7 +103,7 @@ func (t *Trader) receiveTrade(now exchange.Micros, e *exchange.TradeEvent) {
 	c := &t.catchUp
 	if len(c.trades) == 0 && t.followsGap(e) {
 		t.fallBehind()
-	} else if e.ID == t.tradeID+1 && now-e.TradeTime < outageAfter { // the market was only quiet
+	} else if e.ID == t.prices.tradeID+1 && now-e.TradeTime < outageAfter { // the market was only quiet
 		c.priced.Store(int64(now))
 	}
 	t.notePrice(now, false)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"hedgehog/exchange"
@@ -208,15 +209,28 @@ func (h bookHost) UnbookedSale(ctx context.Context, since exchange.Micros) (at e
 	return at, nil
 }
 
+// coinFindings is what a Trader has learned about its book's coins in the account.
+type coinFindings struct {
+	freed    atomic.Bool  // see Trader.CoinsFreed
+	lacking  atomic.Bool  // the check finds that the account lacks the book's coins
+	lacked   bool         // lacking as the book knows it
+	complete atomic.Int64 // when the account last had all the book's coins, according to two checks in a row
+	unsure   atomic.Int64 // time of the latest report from before the trader's start, or while an order had no answer
+
+	soldOutside  exchange.Micros // see Status
+	salesDue     atomic.Bool     // see followSales
+	salesAwaited bool            // salesDue will be set
+}
+
 // ordersStoredAfter is how long the node takes to store the orders that it has missed; see package parts.
 const ordersStoredAfter = 23 * time.Second
 
 // followSales looks among the stored orders for an outside sale that the stream has not delivered to this trader.
 func (t *Trader) followSales() {
-	if !t.salesDue.Swap(false) {
+	if !t.coins.salesDue.Swap(false) {
 		return
 	}
-	t.salesAwaited = false
+	t.coins.salesAwaited = false
 	since := heldSince(t.book.Positions(), trader.Never)
 	if since == trader.Never || exchange.IsPerpetual(t.book.Market().Symbol.Name) {
 		return
@@ -227,7 +241,7 @@ func (t *Trader) followSales() {
 			return t.retryLater(ctx, err, "stored orders not read, trying again", t.Reconcile)
 		}
 		return func() {
-			t.soldOutside = max(t.soldOutside, at)
+			t.coins.soldOutside = max(t.coins.soldOutside, at)
 			t.publishStatus()
 		}
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"hedgehog/exchange/decimal"
@@ -13,6 +14,13 @@ import (
 // commitTimeout is how long Run tries to commit what has happened after ctx has ended. The symbol's
 // next owner waits for it.
 const commitTimeout = 250 * time.Millisecond
+
+// nextStep says when a Trader commits.
+type nextStep struct {
+	turn     *turn       // of a step that waits in the queue
+	flush    atomic.Bool // what no step has yet is to be committed
+	flushing bool        // flush will be set
+}
 
 // queueStep commits the next step when it is its turn. Until then, the book can add to it.
 func (t *Trader) queueStep() {
@@ -25,11 +33,11 @@ func (t *Trader) queueStep() {
 		t.commit(turn)
 		return
 	}
-	t.turn = turn
+	t.steps.turn = turn
 	t.call(func(ctx context.Context) func() {
 		turn.await(ctx)
 		return func() {
-			t.turn = nil
+			t.steps.turn = nil
 			t.book.Waited(t.options.Now())
 			t.commit(turn)
 		}
@@ -49,8 +57,8 @@ func (t *Trader) commit(turn *turn) {
 	}
 	t.keepEnded(&step)
 	t.options.Unsent.add(t.options.Now(), newOrders(&step)...)
-	audits := t.audits
-	t.audits = nil
+	audits := t.accepted.audits
+	t.accepted.audits = nil
 	t.call(func(ctx context.Context) func() {
 		ctx, cancel := withGracePeriod(ctx, commitTimeout)
 		defer cancel()
@@ -68,7 +76,7 @@ func (t *Trader) commit(turn *turn) {
 				t.logger.Warn("order refused by a limit", "client_order_id", id, "reason", reason)
 				t.host.Refused(reason.Kind)
 			}
-			t.flushing = false
+			t.steps.flushing = false
 			t.book.Refused(refused)
 			t.book.Committed(t.options.Now())
 		}

@@ -78,14 +78,15 @@ func (e Evidence) Prompt(report, before *audit.Report) {
 			}
 			// A report allows for sales whose outcome the book does not know, so it then misses coins that the user has sold.
 			unanswered := slices.ContainsFunc(t.Status().Positions, func(p *strategy.Position) bool { return p.UnknownUntil() != 0 })
-			if unanswered || t.unsure.Load() == 0 {
-				t.unsure.Store(int64(report.Time))
+			if unanswered || t.coins.unsure.Load() == 0 {
+				t.coins.unsure.Store(int64(report.Time))
 			}
-			if report.Time > before.Time && int64(before.Time) > t.unsure.Load() && isComplete(before) && isComplete(report) {
-				t.complete.Store(int64(before.Time))
+			sure := report.Time > before.Time && int64(before.Time) > t.coins.unsure.Load()
+			if sure && isComplete(before) && isComplete(report) {
+				t.coins.complete.Store(int64(before.Time))
 			}
 			t.bills.doubted.Store(report.LacksBills(symbol))
-			t.lacking.Store(report.LacksCoins(symbol, book))
+			t.coins.lacking.Store(report.LacksCoins(symbol, book))
 			t.Prompt(e.Markets.Quote(symbol))
 		}
 	}

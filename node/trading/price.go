@@ -3,35 +3,44 @@ package trading
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 
 	"hedgehog/data/streamer"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
 )
 
+// priceFeed tracks the trades and quotes that a Trader receives.
+type priceFeed struct {
+	tradeID  int64                          // of the latest trade
+	missed   exchange.Micros                // time of the latest trade that the stream has missed; 0: none
+	prompt   atomic.Pointer[streamer.Quote] // not answered yet
+	answered atomic.Int64                   // see Trader.Answered
+}
+
 // Prompt asks the Trader to answer, and passes it the symbol's latest price. It is safe for concurrent use and does not block.
 func (t *Trader) Prompt(q streamer.Quote) {
-	t.prompt.Store(&q)
+	t.prices.prompt.Store(&q)
 	t.signal()
 }
 
 // CoinsFreed reports that the account covers the book again. It is safe for concurrent use and does not block.
 func (t *Trader) CoinsFreed() {
-	t.freed.Store(true)
+	t.coins.freed.Store(true)
 	t.signal()
 }
 
 // Answered returns when the Trader has last answered Prompt while it had a price, or 0. It is safe for concurrent use.
-func (t *Trader) Answered() exchange.Micros { return exchange.Micros(t.answered.Load()) }
+func (t *Trader) Answered() exchange.Micros { return exchange.Micros(t.prices.answered.Load()) }
 
 // answer passes on what the check has found, and answers the latest Prompt.
 func (t *Trader) answer() {
-	if lacking := t.lacking.Load(); t.freed.Swap(false) || lacking != t.lacked {
-		t.lacked = lacking
+	if lacking := t.coins.lacking.Load(); t.coins.freed.Swap(false) || lacking != t.coins.lacked {
+		t.coins.lacked = lacking
 		t.book.SetCoins(t.options.Now(), lacking)
 		t.perform()
 	}
-	q := t.prompt.Swap(nil)
+	q := t.prices.prompt.Swap(nil)
 	if q == nil {
 		return
 	}
@@ -39,24 +48,24 @@ func (t *Trader) answer() {
 	if q.Current(now) {
 		t.notePrice(q.Time, q.Missed)
 		if t.holdBack() {
-			t.prompt.CompareAndSwap(nil, q)
-			t.answered.Store(int64(now)) // the exits get the price within maxHold
+			t.prices.prompt.CompareAndSwap(nil, q)
+			t.prices.answered.Store(int64(now)) // the exits get the price within maxHold
 			return
 		}
 		t.takeQuote(now, q)
 	}
 	t.perform()
 	if t.book.HasPrice() {
-		t.answered.Store(int64(now))
+		t.prices.answered.Store(int64(now))
 	}
 }
 
 // followsGap reports whether the stream was interrupted before a trade.
 func (t *Trader) followsGap(e *exchange.TradeEvent) bool {
-	if t.tradeID == 0 {
-		return t.missed != 0
+	if t.prices.tradeID == 0 {
+		return t.prices.missed != 0
 	}
-	return e.ID > t.tradeID+1
+	return e.ID > t.prices.tradeID+1
 }
 
 // takeTrade passes the book a trade from the stream.
@@ -66,7 +75,7 @@ func (t *Trader) takeTrade(now exchange.Micros, e *exchange.TradeEvent) {
 		t.book.Candles().Drop()
 		t.loadCandles()
 	}
-	t.tradeID = e.ID
+	t.prices.tradeID = e.ID
 	t.book.Trade(now, e.Trade())
 }
 
@@ -81,18 +90,18 @@ func (t *Trader) takeQuote(now exchange.Micros, q *streamer.Quote) {
 	}
 	var missed exchange.Micros
 	if q.Missed {
-		if missed = q.Traded; missed != t.missed {
-			t.missed, t.highs.wanted = missed, true
+		if missed = q.Traded; missed != t.prices.missed {
+			t.prices.missed, t.highs.wanted = missed, true
 		}
 	}
 	var unstreamed error
 	if q.StreamOff && t.book.Candles().Shortest() > 0 {
 		unstreamed = errStreamOff
-	} else if t.unstreamed.Since != 0 { // the candles lack the trades since then, so Silence must not close them
+	} else if t.candles.unstreamed.Since != 0 { // the candles lack the trades since then, so Silence must not close them
 		t.book.Candles().Drop()
 		t.loadCandles()
 	}
-	t.noteRead(&t.unstreamed, unstreamed)
+	t.noteRead(&t.candles.unstreamed, unstreamed)
 	if q.Polled && !q.StreamOff && t.book.Silence(now, missed) {
 		t.loadCandles()
 	}

@@ -136,13 +136,14 @@ func (r *Rehearsal) Settle(now exchange.Micros) (exchange.Micros, error) {
 		if err := r.err(); err != nil {
 			return s.now, err
 		}
-		if t.pending == 0 {
+		if t.calls.pending == 0 {
 			t.book.Trade(s.now, exchange.Trade{ID: s.nextID(), Time: s.now, Price: s.price})
 			t.perform()
 			t.book.Flush(s.now)
 			t.perform()
 		}
-		if idle++; t.pending > 0 {
+		idle++
+		if t.calls.pending > 0 {
 			idle = 0
 		}
 		if idle < idleTrades {

@@ -26,6 +26,13 @@ type request struct {
 	done  chan error        // has capacity for the result
 }
 
+// acceptedRequests has what a Trader needs to answer the requests that its book has accepted.
+type acceptedRequests struct {
+	waiting []*request                   // not yet committed
+	audits  []*replicated.Audit          // for the next step
+	recent  map[int64]*strategy.Position // ended positions by number; see Trader.Position
+}
+
 // Do has do called with the Book by the goroutine of Run. It returns when everything that follows is in
 // the log, or with the first error. It is safe for concurrent use.
 func (t *Trader) Do(ctx context.Context, do func(b *trader.Book, now exchange.Micros) error) error {
@@ -35,13 +42,13 @@ func (t *Trader) Do(ctx context.Context, do func(b *trader.Book, now exchange.Mi
 // DoAudited is Do for a request of a user. If the book accepts it, its entry is committed with the step that follows. entry may be nil.
 func (t *Trader) DoAudited(ctx context.Context, entry *replicated.Audit, do func(b *trader.Book, now exchange.Micros) error) error {
 	r := &request{do: do, audit: entry, done: make(chan error, 1)}
-	t.mu.Lock()
-	if t.ended {
-		t.mu.Unlock()
+	t.inbox.mu.Lock()
+	if t.inbox.ended {
+		t.inbox.mu.Unlock()
 		return ErrStopped
 	}
-	t.requests = append(t.requests, r)
-	t.mu.Unlock()
+	t.inbox.requests = append(t.inbox.requests, r)
+	t.inbox.mu.Unlock()
 	t.signal()
 	select {
 	case err := <-r.done:
@@ -100,15 +107,15 @@ const keepEndedFor = 2 * exchange.Minute
 
 // Position returns an open or recently ended position, or nil. Call it only within Do.
 func (t *Trader) Position(number int64) *strategy.Position {
-	return cmp.Or(t.book.Position(number), t.recent[number])
+	return cmp.Or(t.book.Position(number), t.accepted.recent[number])
 }
 
 // keepEnded keeps the ended positions of a step, which the book forgets.
 func (t *Trader) keepEnded(step *strategy.Step) {
-	maps.DeleteFunc(t.recent, func(_ int64, p *strategy.Position) bool { return p.End+keepEndedFor < step.Time })
+	maps.DeleteFunc(t.accepted.recent, func(_ int64, p *strategy.Position) bool { return p.End+keepEndedFor < step.Time })
 	for _, p := range step.Positions {
 		if p.End != 0 {
-			t.recent[p.Number] = p.Clone()
+			t.accepted.recent[p.Number] = p.Clone()
 		}
 	}
 }
@@ -143,8 +150,8 @@ func (t *Trader) Leave(ctx context.Context, last bool) error {
 			} else {
 				done = !b.OwesStop()
 			}
-			done = done && t.overdue == 0 // nobody else would get a late refusal
-			b.Flush(now)                  // so that the log shows which stop orders the exchange has accepted
+			done = done && t.calls.overdue == 0 // nobody else would get a late refusal
+			b.Flush(now)                        // so that the log shows which stop orders the exchange has accepted
 			return nil
 		})
 		if err != nil || done {
@@ -160,17 +167,17 @@ func (t *Trader) Leave(ctx context.Context, last bool) error {
 
 // takeRequests passes new requests to the book, and ends those whose results are in the log.
 func (t *Trader) takeRequests() {
-	t.mu.Lock()
-	requests := t.requests
-	t.requests = nil
-	t.mu.Unlock()
+	t.inbox.mu.Lock()
+	requests := t.inbox.requests
+	t.inbox.requests = nil
+	t.inbox.mu.Unlock()
 	for _, r := range requests {
 		if err := r.do(t.book, t.options.Now()); err != nil {
 			r.done <- err
 		} else {
-			t.waiting = append(t.waiting, r)
+			t.accepted.waiting = append(t.accepted.waiting, r)
 			if r.audit != nil {
-				t.audits = append(t.audits, r.audit)
+				t.accepted.audits = append(t.accepted.audits, r.audit)
 			}
 		}
 		t.perform()
@@ -180,22 +187,22 @@ func (t *Trader) takeRequests() {
 
 // answerCommitted ends the requests whose results are in the log.
 func (t *Trader) answerCommitted() {
-	if len(t.waiting) > 0 && t.book.AllCommitted() {
-		for _, r := range t.waiting {
+	if len(t.accepted.waiting) > 0 && t.book.AllCommitted() {
+		for _, r := range t.accepted.waiting {
 			r.done <- nil
 		}
-		t.waiting = nil
+		t.accepted.waiting = nil
 	}
 }
 
 // refuseRequests ends the requests that are left when Run ends.
 func (t *Trader) refuseRequests() {
 	t.answerCommitted() // such as the one that has ended a book's last position
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.ended = true
-	for _, r := range append(t.waiting, t.requests...) {
+	t.inbox.mu.Lock()
+	defer t.inbox.mu.Unlock()
+	t.inbox.ended = true
+	for _, r := range append(t.accepted.waiting, t.inbox.requests...) {
 		r.done <- ErrStopped
 	}
-	t.waiting, t.requests = nil, nil
+	t.accepted.waiting, t.inbox.requests = nil, nil
 }

@@ -48,13 +48,13 @@ func (t *Trader) send(a trader.Action) {
 		t.book.SendFailed(t.options.Now(), o.ClientID, errEnding)
 		return
 	}
-	t.host.Decided(t.tradeID)
+	t.host.Decided(t.prices.tradeID)
 	keys := []OrderKey{{o.ClientID, o.Deadline}, {a.Stop.ClientID, o.Deadline}}
 	if a.Stop.Symbol == "" {
 		keys = keys[:1]
 	}
 	end := t.options.Unsent.send(keys...)
-	join, done := t.sent.Next()
+	join, done := t.calls.sent.Next()
 	answer, overdue, requests := make(chan func()), make(chan struct{}), t.options.Requests
 	requests.running.Go(func() {
 		updates, err := trader.Place(join(requests.ctx), t.exchange, &a, nil)
@@ -69,7 +69,7 @@ func (t *Trader) send(a trader.Action) {
 		case <-requests.ctx.Done(): // a cancelled Rehearsal does not run its outcomes, so it never closes overdue
 		case <-overdue:
 			t.post(func() {
-				t.overdue--
+				t.calls.overdue--
 				outcome()
 			})
 		}
@@ -87,7 +87,7 @@ func (t *Trader) send(a trader.Action) {
 		return func() {
 			t.logger.Warn("no response to an order yet, querying it", "client_order_id", o.ClientID)
 			t.book.SendFailed(t.options.Now(), o.ClientID, exchange.ErrUnknownOutcome)
-			t.overdue++
+			t.calls.overdue++
 			close(overdue)
 		}
 	})

@@ -18,7 +18,8 @@ func (t *Trader) Why(ctx context.Context) trader.Why {
 	var w trader.Why // may change after another error
 	err := t.Do(ctx, func(b *trader.Book, now exchange.Micros) error {
 		if w = b.Why(now); len(b.Candles().Missing()) > 0 {
-			w.Blockers = append(w.Blockers, strategy.Blocker{Kind: strategy.BlockedCandles, Text: "the strategy " + cmp.Or(t.candleWait, "is loading its candles")})
+			w.Blockers = append(w.Blockers, strategy.Blocker{Kind: strategy.BlockedCandles,
+				Text: "the strategy " + cmp.Or(t.candles.wait, "is loading its candles")})
 		} else if err := t.highs.unread.Err; err != nil {
 			w.Blockers = append(w.Blockers, strategy.Blocker{Kind: strategy.BlockedCandles, Text: err.Error()})
 		}

@@ -18,7 +18,7 @@ func TestWhyNamesTheReasonForAMissingTrader(t *testing.T) {
 		"was recovered":    recovering.whyNoTrader("grid", true, true, ""),
 		"error: disk full": plain.whyNoTrader("grid", true, true, "disk full"),
 		"is starting":      plain.whyNoTrader("grid", true, true, ""),
-		"restarting":       (&Trader{ended: true}).Why(t.Context()).Blockers[0].Text,
+		"restarting":       (&Trader{inbox: inbox{ended: true}}).Why(t.Context()).Blockers[0].Text,
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q, want %q", got, want)
