@@ -5,8 +5,9 @@ import (
 )
 
 // Quote returns the latest price of a symbol that this node streams or trades.
-func (r *Runner) Quote(symbol string) streamer.Quote {
-	v := r.view(symbol)
+func (r *Runner) Quote(symbol string) streamer.Quote { return r.view(symbol).quote() }
+
+func (v *view) quote() streamer.Quote {
 	q := v.price.Quote()
 	q.StreamOff = v.streamer.Load() == nil
 	q.Missed = q.Missed && !q.StreamOff // a stream that is switched off misses nothing

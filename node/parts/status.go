@@ -62,7 +62,7 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 		s.TradesBackfilled, s.TradesMissing = stats.Backfilled, stats.Missing
 		s.SilentSinceUS = v.price.SilentSince(r.config.ExchangeTime())
 	}
-	if q := v.price.Quote(); q.Price > 0 && len(s.Parts) > 0 {
+	if q := v.quote(); q.Price > 0 && len(s.Parts) > 0 && !r.books.HoldsBack(stored.Symbol, q) {
 		s.LastPrice, s.PriceTimeUS = new(q.Price.Decimal()), q.Time
 	}
 	if books.Recovering {

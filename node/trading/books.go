@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"hedgehog/data/streamer"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/strategy/trader"
@@ -43,6 +44,7 @@ type view struct {
 	answered sync.Map // Answered of the latest trader that has ended, by book
 	refused  sync.Map // Status by book; see Books.refuse
 	log      scriptLog
+	starting sync.Map // its keys are the books with orders whose traders are being created
 	// recovering is the number of books that wait because the cluster was recovered.
 	recovering atomic.Int32
 	// verifiedIn is the latest generation in which the log was known to have the symbol's latest orders; see verifier.
@@ -85,6 +87,20 @@ func (bs *Books) Status(symbol string) SymbolStatus {
 	}
 	slices.SortFunc(s.Traders, func(a, b Status) int { return strings.Compare(a.Book, b.Book) })
 	return s
+}
+
+// HoldsBack reports whether a quote of a symbol waits until a book knows its orders. It would value coins that may be sold.
+func (bs *Books) HoldsBack(symbol string, q streamer.Quote) bool {
+	v := bs.view(symbol)
+	for range v.starting.Range {
+		return v.recovering.Load() == 0
+	}
+	return slices.ContainsFunc(v.running(), func(t *Trader) bool {
+		if t.catchUp.unlogged.Load() {
+			return !t.catchUp.waited.Load()
+		}
+		return !t.canBeValued(q) && slices.ContainsFunc(t.Status().Positions, hasLiveOrder)
+	})
 }
 
 // ErrNoTrader is returned if no trader of a book runs on this node.
@@ -185,6 +201,7 @@ func (v *view) add(book string, t *Trader) (remove func()) {
 		t.prices.answered.Store(at.(int64))
 	}
 	v.traders.Store(book, t)
+	v.starting.Delete(book)
 	return func() {
 		v.answered.Store(book, t.prices.answered.Load())
 		v.traders.Delete(book)

@@ -25,7 +25,7 @@ type catchUp struct {
 	listed        bool // the open orders were compared after the latest interruption
 
 	hold   *time.Timer            // started when the first price or step was held back; nil: none was
-	waited bool                   // hold has fired
+	waited atomic.Bool            // hold has fired
 	trades []*exchange.TradeEvent // held back
 	step   bool                   // a Commit action is held back
 
@@ -85,13 +85,13 @@ func (t *Trader) notePrice(at exchange.Micros, missed bool) {
 // holdBack reports whether a price or a step must wait for the orders. maxHold counts from the first that does.
 func (t *Trader) holdBack() bool {
 	c := &t.catchUp
-	if !c.behind || c.waited || t.ending {
+	if !c.behind || c.waited.Load() || t.ending {
 		return false
 	}
 	if c.hold == nil {
 		var timer *time.Timer
 		timer = time.AfterFunc(maxHold+stagger(t.name), func() {
-			t.post(func() { c.waited = c.waited || c.hold == timer })
+			t.post(func() { c.waited.CompareAndSwap(false, c.hold == timer) })
 		})
 		c.hold = timer
 	}
@@ -128,7 +128,7 @@ func (t *Trader) followOrders() {
 		c.endHold()
 		t.book.Flush(t.options.Now())
 	}
-	if c.behind && !c.waited {
+	if c.behind && !c.waited.Load() {
 		return
 	}
 	for _, e := range c.trades {
@@ -145,7 +145,8 @@ func (c *catchUp) endHold() {
 	if c.hold != nil {
 		c.hold.Stop()
 	}
-	c.hold, c.waited = nil, false
+	c.hold = nil
+	c.waited.Store(false)
 }
 
 // releaseStep queues the step that was held back, if there is one.
