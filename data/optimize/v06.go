@@ -14,23 +14,31 @@ const v07Version = 6
 // daily returns from weekly candles.
 const v010Version = 9
 
-// outdated reports whether later corrections can change the results of a study. Studies of naive and dca are unaffected if they have
-// one symbol, no slots, no weekly candles, no exits and no partial fills. Before release 0.7, they also need real trades and no
-// marketable limit orders.
+// v011Version is the definition's version in release 0.11. Dust moved exits and the sale of dca, an outdated stop sold everything, and
+// built-in strategies mishandled partial fills.
+const v011Version = 10
+
+// outdated reports whether later corrections can change the results of a study. Only built-in strategies other than dca can be
+// unaffected, without exits and partial fills. Before release 0.11, that is only naive, with one symbol, no slots and no weekly candles.
+// Before release 0.7, it also needs real trades and no marketable limit orders.
 func (d *Definition) outdated() bool {
 	switch {
+	case d.Version > v011Version:
+		return false
+	case d.Source != "", d.Strategy == "dca":
+		return true
+	case d.Exits, d.PartialFills:
+		return true
 	case d.Version > v010Version:
 		return false
-	case d.Source != "", d.Exits, d.PartialFills, d.Strategy != "naive" && d.Strategy != "dca":
+	case d.Strategy != "naive":
 		return true
 	case len(d.Others) > 0, d.Hold > 0, d.CandleMinutes == exchange.WeekMinutes:
 		return true
 	case d.Version >= v07Version:
 		return d.Version == v07Version && d.Latency > 0
-	case d.Latency > 0, d.CandleMinutes > 0:
-		return true
 	default:
-		return d.Strategy == "dca" && !d.Slippage.IsZero() // its limit prices count from a market order's fill
+		return d.Latency > 0 || d.CandleMinutes > 0
 	}
 }
 

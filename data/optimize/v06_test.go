@@ -15,27 +15,33 @@ func TestAStudyOfAnEarlierReleaseContinuesOnlyIfItsResultsStand(t *testing.T) {
 		want    bool
 	}{
 		{5, optimize.Definition{Strategy: "naive"}, true},
-		{5, optimize.Definition{Strategy: "dca"}, true},
-		{5, optimize.Definition{Strategy: "dca", Slippage: d("0.02")}, false},
+		{5, optimize.Definition{Strategy: "dca"}, false},
 		{5, optimize.Definition{Strategy: "naive", Latency: 1}, false},
 		{5, optimize.Definition{Strategy: "naive", MarketDefinition: candles}, false},
 		{5, optimize.Definition{Strategy: "naive", Others: []optimize.MarketDefinition{candles}}, false},
 		{6, optimize.Definition{Strategy: "naive", MarketDefinition: candles}, true},
 		{6, optimize.Definition{Strategy: "naive", Latency: 1}, false},
-		{7, optimize.Definition{Strategy: "dca", Latency: 1, MarketDefinition: candles}, true},
-		{8, optimize.Definition{Strategy: "dca", Slippage: d("0.02")}, true},
-		{9, optimize.Definition{Strategy: "dca"}, true},
-		{9, optimize.Definition{Strategy: "dca", PartialFills: true}, false},
-		{9, optimize.Definition{Strategy: "dca", Source: "digest"}, false},
-		{9, optimize.Definition{Strategy: "dca", Exits: true}, false},
-		{9, optimize.Definition{Strategy: "dca", Others: []optimize.MarketDefinition{{}}}, false},
-		{9, optimize.Definition{Strategy: "dca", Hold: 1}, false},
-		{9, optimize.Definition{Strategy: "dca", MarketDefinition: optimize.MarketDefinition{CandleMinutes: 7 * 1440}}, false},
+		{7, optimize.Definition{Strategy: "naive", Latency: 1, MarketDefinition: candles}, true},
+		{8, optimize.Definition{Strategy: "naive", Slippage: d("0.02")}, true},
+		{9, optimize.Definition{Strategy: "naive"}, true},
+		{9, optimize.Definition{Strategy: "naive", PartialFills: true}, false},
+		{9, optimize.Definition{Strategy: "naive", Source: "digest"}, false},
+		{9, optimize.Definition{Strategy: "naive", Exits: true}, false},
+		{9, optimize.Definition{Strategy: "naive", Others: []optimize.MarketDefinition{{}}}, false},
+		{9, optimize.Definition{Strategy: "naive", Hold: 1}, false},
+		{9, optimize.Definition{Strategy: "naive", MarketDefinition: optimize.MarketDefinition{CandleMinutes: 7 * 1440}}, false},
 		{9, optimize.Definition{Strategy: "grid"}, false},
 		{9, optimize.Definition{Strategy: "trend"}, false},
+		{10, optimize.Definition{Strategy: "naive", Hold: 1}, true},
+		{10, optimize.Definition{Strategy: "grid"}, true},
+		{10, optimize.Definition{Strategy: "trend"}, true},
+		{10, optimize.Definition{Strategy: "dca"}, false},
+		{10, optimize.Definition{Strategy: "grid", PartialFills: true}, false},
+		{10, optimize.Definition{Strategy: "trend", Exits: true}, false},
+		{10, optimize.Definition{Strategy: "script", Source: "digest"}, false},
 	} {
 		old := tt.now
-		old.Version, tt.now.Version = tt.version, 10
+		old.Version, tt.now.Version = tt.version, 11
 		warns := strings.Contains(strings.Join(old.Warnings(), ""), "corrected")
 		if got := tt.now.Continues(old, nil); got != tt.want || warns == tt.want || tt.now.Warnings() != nil {
 			t.Errorf("%+v: continues is %t, warnings %q", old, got, old.Warnings())

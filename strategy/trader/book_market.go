@@ -17,6 +17,7 @@ type feed struct {
 	arrived exchange.Micros // when the latest trade arrived; replayed trades have other times
 	traded  exchange.Micros // the time of the latest trade that was not late
 	quoted  exchange.Micros // the time of the latest quote with a new price
+	woken   exchange.Micros // when a trade or the timer last asked for a decision
 
 	inherited bool            // no trade has arrived since SetPrice, whose price can be seconds old
 	confirmed exchange.Micros // the time of the latest quote
@@ -121,13 +122,25 @@ func (b *Book) wakeStrategy() {
 	b.syncPrice()
 	switch w := &b.plan.wake; {
 	case w.EveryTrade, b.now >= b.nextTimer(), w.Below.Sign() > 0 && b.price.LessThan(w.Below), w.Above.Sign() > 0 && b.price.GreaterThan(w.Above):
+		b.feed.woken = b.now
 		b.decide(strategy.Trade)
 	}
 }
 
-// nextTimer returns when the strategy decides without an event, or Never.
+// nextTimer returns when the strategy decides without an event, or Never. A built-in strategy also decides when a partly filled
+// purchase has settled, so that the coins get their sale.
 func (b *Book) nextTimer() exchange.Micros {
-	return min(b.executor.backoff.nextEnd(), cmp.Or(b.plan.wake.At, Never))
+	next := min(b.executor.backoff.nextEnd(), cmp.Or(b.plan.wake.At, Never))
+	for _, p := range b.ledger.positions.open {
+		if at := p.lastFill + settleDelay; at > b.feed.woken && !b.scripted && p.has(isPartialPurchase) {
+			next = min(next, at)
+		}
+	}
+	return next
+}
+
+func isPartialPurchase(o *strategy.Order) bool {
+	return isOpenLimit(o) && o.Opens() && o.ExecutedQuantity.Sign() > 0
 }
 
 // TimerFired is called when the time of SkipRange has come without a trade.
@@ -135,6 +148,7 @@ func (b *Book) TimerFired(now exchange.Micros) {
 	b.now = now
 	b.planner.checkExits()
 	if now >= b.nextTimer() {
+		b.feed.woken = now
 		b.decide(strategy.Timer)
 	}
 	b.executor.backoff.expire(now)

@@ -44,8 +44,6 @@ func exemptions(original, other *storyRun, n int) []exemption {
 	step := s.minutes[n].step.kind
 	smallTrades := how.name == "fills in parts" || step == touchStep
 	entersAtPrice := s.book == "naive" || s.book == "dca"
-	sellsEachPurchase := s.book == "naive" || s.book == "grid"
-	replacesBuys := how.cancelsBuys || how.name == "new tick"
 	filling, hasBought := want.filling || got.filling || before.filling, want.purchases > before.purchases
 	differsByTouch := !exceeds(math.Abs(want.held-got.held), touchQuantity)
 	soldOut := want.held < smallQuantity && want.fills > before.fills
@@ -55,14 +53,10 @@ func exemptions(original, other *storyRun, n int) []exemption {
 			how.spelling == quantityForAll && other.had(n, saleProblem)},
 		{"a purchase is partly filled", otherBuying,
 			filling || smallTrades && hasBought},
-		{"naive and grid sell the coins of a partly filled purchase once its rest is cancelled", otherSelling,
-			sellsEachPurchase && filling && replacesBuys},
 		{"a small trade that fills a purchase triggers its stop only if the book hears of the fill first", otherSales,
 			step == touchStep && hasBought && differsByTouch},
 		{"a new entry starts from the present price", otherBuying,
 			entersAtPrice && (how.cancelsBuys || original.settings.BuyTimeout > 0)},
-		{"dca cancels its purchases only at its next decision after a partial sale", otherBuyOrders,
-			s.book == "dca" && want.selling},
 		{"all stop orders are in use", otherProtection,
 			max(want.stops(), got.stops(), before.stops()) >= other.symbol.Filters.MaxNumAlgoOrders},
 		{"the user cancels a sale that the script no longer repeats", otherSellOrders,

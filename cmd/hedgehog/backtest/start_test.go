@@ -77,6 +77,7 @@ func TestASearchHadNoOrdersOutOfSample(t *testing.T) {
 var releasedBinary = flag.String("released-binary", "", "take the orders of TestOrdersAreThoseOfTheRelease from the program at `PATH`; use it with -update")
 
 // The rules are given, and there is no history. The golden file has the orders of release 520b5db.
+// Those of dca are corrected: in that release, the dust of earlier positions moved its sales.
 func TestOrdersAreThoseOfTheRelease(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, content string) string {

@@ -86,12 +86,16 @@ func (s *dca) Decide(in *strategy.Input) (strategy.Plan, error) {
 	if p == nil || p.Bought.IsZero() || first.Live() {
 		return strategy.Plan{Orders: []strategy.TargetOrder{{Side: exchange.Buy, Spend: s.first}}}, nil
 	}
-	orders := make([]strategy.TargetOrder, 0, 1+len(s.safetyOrders))
-	orders = append(orders, strategy.TargetOrder{Side: exchange.Sell, Price: s.market.MinSellPrice(p.AveragePrice().Mul(s.target))})
-	if p.Sold.Sign() > 0 {
-		return strategy.Plan{Orders: orders}, nil // nothing more is bought once it sells
+	if p.Sold.Sign() > 0 && !s.market.Symbol.Sellable(p.Held, decimal.Max(in.Price, p.AveragePrice())) {
+		// Only dust is left. This plan cancels all orders, so that the next position can start. An empty plan would keep the sale.
+		return strategy.Plan{Orders: []strategy.TargetOrder{{Side: exchange.Buy, Keep: true}}}, nil
 	}
-	start := p.AveragePrice()
+	orders := make([]strategy.TargetOrder, 0, 1+len(s.safetyOrders))
+	orders = append(orders, strategy.TargetOrder{Side: exchange.Sell, Price: s.market.MinSellPrice(p.HeldPrice().Mul(s.target))})
+	if p.Reduced() {
+		return strategy.Plan{Orders: orders}, nil // a position of which the user has sold a part buys nothing more
+	}
+	start := p.HeldPrice()
 	if first != nil && first.ExecutedQuantity.Sign() > 0 {
 		start = first.QuoteQuantity.DivRound(first.ExecutedQuantity, places)
 	}
@@ -109,9 +113,9 @@ func (s *dca) Explain(in *strategy.Input, _ strategy.Plan) strategy.Explanation 
 		first.Detail = "a position starts whenever nothing is held"
 		return strategy.Explanation{Entry: []strategy.Term{first}}
 	}
-	target := p.AveragePrice().Mul(s.target)
+	target := p.HeldPrice().Mul(s.target)
 	return strategy.Explanation{Exit: []strategy.Term{
-		strategy.AmountTerm("average price", p.AveragePrice()), strategy.AmountTerm("with profit_target", target),
+		strategy.AmountTerm("average price", p.HeldPrice()), strategy.AmountTerm("with profit_target", target),
 		strategy.AmountTerm("with fees", s.market.MinSellPrice(target)),
 	}}
 }

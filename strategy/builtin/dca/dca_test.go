@@ -26,8 +26,10 @@ func TestDecide(t *testing.T) {
 			"0.0 sell 0.5061, 0.1 buy 0.495 for 100, 0.2 buy 0.485 for 200, 0.3 buy 0.465 for 400"},
 		{"sells above the new average price after a safety order", strategytest.Position(0, first, order(exchange.Buy, 1, strategy.Closed, "0.495", "202.02", "202.02")),
 			"0.0 sell 0.5035, 0.1 buy 0.495 for 100, 0.2 buy 0.485 for 200, 0.3 buy 0.465 for 400"},
-		{"buys nothing more once it sells", strategytest.Position(0, first, order(exchange.Sell, 0, strategy.Open, "0.5061", "200", "10")),
-			"0.0 sell 0.5061"},
+		{"keeps its safety orders after a small sale", strategytest.Position(0, first, order(exchange.Sell, 0, strategy.Open, "0.5061", "200", "10")),
+			"0.0 sell 0.5061, 0.1 buy 0.495 for 100, 0.2 buy 0.485 for 200, 0.3 buy 0.465 for 400"},
+		{"cancels all orders when only dust is left", strategytest.Position(0, first, order(exchange.Sell, 0, strategy.Open, "0.5061", "200", "199")),
+			"0.0 buy keep"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			m := strategytest.Market("0.5")

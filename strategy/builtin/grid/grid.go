@@ -117,8 +117,8 @@ func (g *grid) Decide(in *strategy.Input) (strategy.Plan, error) {
 		plan.Wake = strategy.Wake{Below: lower, Above: upper}
 	}
 	for _, p := range in.Positions {
-		if sells(p) {
-			price := decimal.Max(p.BuyPrice().Add(step), g.market.MinSellPrice(p.BuyPrice()))
+		if g.sells(p) {
+			price := g.sellPrice(p, step, in.Remainder)
 			plan.Orders = append(plan.Orders, strategy.TargetOrder{Lot: p.Lot, Side: exchange.Sell, Price: price})
 		}
 	}
@@ -132,7 +132,7 @@ func (g *grid) Decide(in *strategy.Input) (strategy.Plan, error) {
 		p, price := in.Position(lot), lower.Add(step.Mul(decimal.NewFromInt(int64(lot))))
 		buy := p.Last(exchange.Buy, 0)
 		switch {
-		case sells(p):
+		case hasBought(p):
 		case price.LessThan(in.Price) || buy.Live() && buy.Price.Equal(price):
 			plan.Orders = append(plan.Orders, strategy.TargetOrder{Lot: lot, Side: exchange.Buy, Price: price, Spend: g.spend})
 		default:
@@ -142,8 +142,26 @@ func (g *grid) Decide(in *strategy.Input) (strategy.Plan, error) {
 	return plan, nil
 }
 
-// sells reports whether a position has bought all that it will. p may be nil.
-func sells(p *strategy.Position) bool {
+// sells reports whether a position should have a sell order. A partly filled purchase gets one as soon as it is large enough.
+func (g *grid) sells(p *strategy.Position) bool {
+	if p.Bought.IsZero() {
+		return false
+	}
+	return hasBought(p) || p.Sold.Sign() > 0 || g.market.Symbol.Sellable(p.Held, p.BuyPrice())
+}
+
+// sellPrice returns the next level. It is raised to cover the fees, and to let a small purchase reach the minimum order.
+func (g *grid) sellPrice(p *strategy.Position, step, remainder decimal.Decimal) decimal.Decimal {
+	price, symbol := decimal.Max(p.BuyPrice().Add(step), g.market.MinSellPrice(p.BuyPrice())), &g.market.Symbol
+	quantity := symbol.FloorQuantity(p.Held.Add(decimal.Max(decimal.Zero, remainder)))
+	if p.Sold.IsZero() && quantity.Sign() > 0 && quantity.Mul(price).LessThan(symbol.Filters.MinNotional) {
+		return symbol.Filters.MinNotional.Div(quantity)
+	}
+	return price
+}
+
+// hasBought reports whether a position has bought all that it will. p may be nil.
+func hasBought(p *strategy.Position) bool {
 	return p != nil && p.Bought.Sign() > 0 && !p.Last(exchange.Buy, 0).Live()
 }
 

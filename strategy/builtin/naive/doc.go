@@ -9,9 +9,9 @@
 //  1. There is no buy order yet: place a limit order to buy at floor_tick(price − price × buy_down_interval) for
 //     budget / chunks. If another position has a buy price p that is closer to it than p × rebuy_interval × min_distance,
 //     wait.
-//  2. The sell order is placed, and there is an update for the buy order: do nothing.
-//  3. There is an update for the buy order: when it is filled, continue with rule 4.
-//  4. The buy order is filled and there is no sell order: place a limit order to sell what was received at
+//  2. The sell order is placed, and there is an update for the buy order: add any new coins to the sell order.
+//  3. There is an update for the buy order: when it is filled, or has bought enough for a sale, continue with rule 4.
+//  4. Coins are bought and there is no sell order: place a limit order to sell what was received at
 //     floor_tick(buy price × (1 + fee) × (1 + profit_target) × (1 + fee)), or at the lowest price that covers the fees if
 //     that is higher. This happens when a tick is a large part of the price.
 //  5. The sell order is filled: the next trade ends the position, and the one after that opens a new one in its place. If

@@ -96,11 +96,17 @@ func (n *naive) Decide(in *strategy.Input) (strategy.Plan, error) {
 		}
 		order, price := openOrder(p), p.BuyPrice()
 		switch {
-		case order != nil && order.Side == exchange.Sell: // kept without being in the plan
+		case order != nil && order.Side == exchange.Sell: // kept without being in the plan, unless it has to grow (rule 2)
+			if !p.Held.LessThan(order.Unsold().Add(n.market.Symbol.Filters.StepSize)) {
+				orders = append(orders, n.sale(p, in.Remainder))
+			}
 		case order != nil:
 			orders = append(orders, strategy.TargetOrder{Lot: s.Lot, Side: exchange.Buy, Keep: true})
+			if p.Sold.Sign() > 0 || p.Held.Sign() > 0 && n.market.Symbol.Sellable(p.Held, price) { // rule 3
+				orders = append(orders, n.sale(p, in.Remainder))
+			}
 		case p != nil && p.Held.Sign() > 0: // rule 4
-			orders = append(orders, strategy.TargetOrder{Lot: s.Lot, Side: exchange.Sell, Price: n.sellPrice(price)})
+			orders = append(orders, n.sale(p, in.Remainder))
 		case p == nil && trade && !s.Ended: // rule 1
 			*s = slot{Lot: s.Lot}
 			at := n.buyPrice(in.Price)
@@ -205,6 +211,19 @@ func (n *naive) update(slots []slot, in *strategy.Input) []slot {
 // buyPrice returns the price to buy at: at least a tick, since an order without a price is a market order.
 func (n *naive) buyPrice(price decimal.Decimal) decimal.Decimal {
 	return decimal.Max(n.market.Symbol.FloorPrice(price.Mul(n.buyFactor)), n.market.Symbol.Filters.TickSize)
+}
+
+// sale returns the sell order for all coins of a position. New parameters do not move an open order.
+func (n *naive) sale(p *strategy.Position, remainder decimal.Decimal) strategy.TargetOrder {
+	if open := p.Last(exchange.Sell, 0); open.Live() {
+		return strategy.TargetOrder{Lot: p.Lot, Side: exchange.Sell, Price: open.AskedPrice()}
+	}
+	price, symbol := n.sellPrice(p.BuyPrice()), &n.market.Symbol
+	quantity := symbol.FloorQuantity(p.Held.Add(decimal.Max(decimal.Zero, remainder)))
+	if p.Sold.IsZero() && quantity.Sign() > 0 && quantity.Mul(price).LessThan(symbol.Filters.MinNotional) {
+		price = symbol.Filters.MinNotional.Div(quantity) // a small purchase reaches the minimum order only above its target
+	}
+	return strategy.TargetOrder{Lot: p.Lot, Side: exchange.Sell, Price: price}
 }
 
 // sellPrice returns the price to sell at. It covers the fees also where a tick is more than the profit.

@@ -41,9 +41,11 @@ func bought(lot int) *strategy.Position {
 }
 
 func selling(lot int) *strategy.Position {
-	return strategytest.Position(lot,
+	p := strategytest.Position(lot,
 		strategytest.Order(exchange.Buy, 0, strategy.Closed, "0.4307", "46.4", "46.4"),
 		strategytest.Order(exchange.Sell, 0, strategy.Open, "0.4319", "46.3", "0"))
+	p.Held = strategytest.D("46.3536") // after the fee
+	return p
 }
 
 func TestRules(t *testing.T) {
@@ -66,10 +68,14 @@ func TestRules(t *testing.T) {
 			plan: "wake at every trade", remember: `[{"lot":0},{"lot":1,"ended":true}]`},
 		{name: "1: a buy order that was refused is placed again at the next price", event: strategy.Trade, price: "0.4400", memory: `[{"lot":0,"triggered":true}]`,
 			plan: "0.0 buy 0.4389 for 20, wake below 0.4384611", remember: `[{"lot":0}]`},
+		{name: "2: a sale grows at its price", event: strategy.OrderDone, memory: `[{"lot":0}]`, price: "0.4306",
+			positions: positions(strategytest.Position(0,
+				bought(0).Orders[0], strategytest.Order(exchange.Sell, 0, strategy.Open, "0.44", "20", "0"))),
+			plan: "0.0 sell 0.44, wake below 0.4302693"},
 		{name: "3 and 4: sells what was bought", event: strategy.OrderDone, memory: `[{"lot":0}]`, price: "0.4306", positions: positions(bought(0)),
 			plan: "0.0 sell 0.4319, wake below 0.4302693"},
 		{name: "4: sells what a cancelled buy order has bought", event: strategy.OrderDone, memory: `[{"lot":0}]`, price: "0.4306",
-			positions: positions(strategytest.Position(0, strategytest.Order(exchange.Buy, 0, strategy.Closed, "0.4307", "46.4", "20"))),
+			positions: positions(strategytest.Position(0, strategytest.Order(exchange.Buy, 0, strategy.Closed, "0.4307", "46.4", "30"))),
 			plan:      "0.0 sell 0.4319, wake below 0.4302693"},
 		{name: "5: the end of a position waits for the next trade", event: strategy.OrderDone, ended: selling(0), memory: `[{"lot":0,"triggered":true},{"lot":1}]`, price: "0.4320",
 			positions: positions(buying(1)),
@@ -201,7 +207,7 @@ func TestCoarseTickDoesNotTakeTheFees(t *testing.T) {
 	m.Symbol.Filters.TickSize = strategytest.D("0.00000001")
 	s := strategytest.New(t, &naive.Definition, m)
 	in := strategy.Input{Event: strategy.Event{Kind: strategy.OrderDone}, Price: strategytest.D("0.00000245")}
-	in.Positions = []*strategy.Position{strategytest.Position(0, strategytest.Order(exchange.Buy, 0, strategy.Closed, "0.00000245", "100", "100"))}
+	in.Positions = []*strategy.Position{strategytest.Position(0, strategytest.Order(exchange.Buy, 0, strategy.Closed, "0.00000245", "10000000", "10000000"))}
 	if got := strategytest.Format(strategytest.Decide(t, s, in)); !strings.HasPrefix(got, "0.0 sell 0.00000246,") {
 		t.Errorf("plan %s, want a sale one tick higher", got)
 	}
