@@ -131,6 +131,15 @@ func TestTakeProfitReturnsAfterFiveMinutesWithoutCandles(t *testing.T) {
 	}
 }
 
+func TestTakeProfitReturnsAtOnceIfItsScriptIsStopped(t *testing.T) {
+	next := takeOver(t, "test@1", trailedPosition(t))
+	stopped := next.Settings()
+	stopped.Status = strategy.Off
+	next.Configure(next.now, stopped, next.Market())
+	next.trade(1, "1.1")
+	next.want("commit", "send 0-0-s2s-1")
+}
+
 // driveWithdrawn starts a book that has bought 100 at 1, and whose take-profit of 5 % is withdrawn.
 func driveWithdrawn(t *testing.T, s planner) *driver {
 	t.Helper()
