@@ -165,13 +165,15 @@ func TestReleasedAnswersStayTheSame(t *testing.T) {
 	for _, path := range paths {
 		name := strings.TrimSuffix(filepath.Base(path), ".txt")
 		released := parseTranscript(t, readText(t, path))
-		for i, c := range corrections {
-			if c.release != "" && c.release != name {
-				continue
-			}
-			for j, r := range released {
-				if text, ok := corrected(formatTranscript(released[j:j+1]), c.was, c.is); ok && strings.HasPrefix(r.String(), c.call) {
+		for j, r := range released {
+			formatted := formatTranscript(released[j : j+1])
+			for i, c := range corrections {
+				if c.release != "" && c.release != name {
+					continue
+				}
+				if text, ok := corrected(formatted, c.was, c.is); ok && strings.HasPrefix(r.String(), c.call) {
 					released[j], used[i] = parseTranscript(t, text)[0], true
+					formatted = formatTranscript(released[j : j+1])
 				}
 			}
 		}
