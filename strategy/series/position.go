@@ -56,8 +56,7 @@ func holdingOf(positions []*strategy.Position) (h holding) {
 	return h
 }
 
-// entryPrice returns the average price of the coins that a position holds. It prefers the fills of its only buy order, since the
-// position's own average moves when it takes over a remainder, which can happen between decisions.
+// entryPrice returns the average price of the coins that a position holds, without dust of earlier positions.
 func entryPrice(p *strategy.Position) float64 {
 	if p.Perpetual() {
 		return p.HeldPrice().InexactFloat64()
@@ -69,7 +68,7 @@ func entryPrice(p *strategy.Position) float64 {
 	if o := p.Last(exchange.Buy, 0); buys == 1 && !p.Renewed && o != nil && o.QuoteQuantity.Sign() > 0 {
 		return o.QuoteQuantity.InexactFloat64() / o.ExecutedQuantity.InexactFloat64()
 	}
-	if p.Rebought() {
+	if p.Rebought() || !p.TakenDust().IsZero() {
 		return p.HeldPrice().InexactFloat64()
 	}
 	return p.Cost.InexactFloat64() / p.Bought.InexactFloat64()

@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
+	scripts "hedgehog/strategy/script"
 	"hedgehog/strategy/trader"
 )
 
@@ -220,5 +221,31 @@ func TestOwnPricesOfAStrategysBuyOrderHaveAWarning(t *testing.T) {
 			t.Errorf("warnings %q, want one about the buy order: %t", warnings, want)
 		}
 		d.filled("0-0-b0-1")
+	}
+}
+
+// The position has bought 100 coins at 1, and taken over 10 that have cost 2 each.
+func TestDustMovesNoStopThatAScriptComputes(t *testing.T) {
+	for _, rules := range []string{
+		"warmup = 1\ndef decide(m):\n    return sell(stop = m.entry * 0.9)",
+		"warmup, entry, exit = 1, False, False\ntrail = position.entry * 0.9",
+	} {
+		definition, err := scripts.Local(t.Context(), strategy.Script{Name: "test", Source: "timeframe = 1\n" + rules}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := &strategy.Position{Symbol: "XRPUSDT", Since: movingStart}
+		p.Post(&strategy.Posting{Time: movingStart, Bought: d("100"), Held: d("100"), Cost: d("100")})
+		p.Move(movingStart, d("10"), d("10"), d("20"))
+		next := driveSymbol(t, p.Symbol, definition, strategy.BookState{NextNumber: 1}, func(c *trader.Config) {
+			c.Positions = []*strategy.Position{p}
+		})
+		next.now += exchange.Minute
+		next.trade(1, "1")
+		next.loadCloses()
+		next.want("commit", "send 0-0-s2t-1")
+		if stop := next.orders["0-0-s2t-1"].StopPrice; stop.String() != "0.9" {
+			t.Errorf("%s: the stop is at %s, want 0.9", rules, stop)
+		}
 	}
 }
