@@ -50,3 +50,13 @@ func (m Market) MinSellPrice(buy decimal.Decimal) decimal.Decimal {
 	received := one.Sub(m.Fee)
 	return m.Symbol.FloorPrice(buy.Div(received.Mul(received))).Add(m.Symbol.Filters.TickSize)
 }
+
+// SellablePrice returns the price for a limit sale of a position and the remainder: the given one, or a higher one if a small
+// purchase would otherwise stay below the minimum order.
+func (m Market) SellablePrice(p *Position, remainder, price decimal.Decimal) decimal.Decimal {
+	quantity, minimum := m.Symbol.FloorQuantity(p.Held.Add(decimal.Max(decimal.Zero, remainder))), m.Symbol.Filters.MinNotional
+	if p.Sold.IsZero() && quantity.Sign() > 0 && quantity.Mul(price).LessThan(minimum) {
+		return minimum.Div(quantity)
+	}
+	return price
+}

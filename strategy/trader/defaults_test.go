@@ -65,6 +65,8 @@ func TestRestartKeepsTheStopsThatTheUserMeans(t *testing.T) {
 			detour: fallsDuringRestart, coins: 3.996, told: "would be sold at once"},
 		{name: "an outdated stop sells only its own coins", book: "dca", minutes: dca, detour: outage(93, 91.5, 95),
 			coins: 7.57, stops: []float64{88.15}},
+		{name: "one trade fills the safety orders and the outdated stop", book: "dca", minutes: []minute{dca[0], moveTo(90)},
+			coins: 7.57, stops: []float64{88.15}},
 		{name: "an outdated stop that fills below the new one ends the position", book: "dca", minutes: dca, detour: outage(93, 88, 95)},
 		{name: "the price is below the new stop after an outdated one", book: "dca", minutes: dca, detour: outage(93, 91.5, 88)},
 		{name: "an invalid purchase blocks no other", book: scriptBook, coins: 3.996, told: "stop 120",

@@ -55,6 +55,8 @@ func exemptions(original, other *storyRun, n int) []exemption {
 			filling || smallTrades && hasBought},
 		{"a small trade that fills a purchase triggers its stop only if the book hears of the fill first", otherSales,
 			step == touchStep && hasBought && differsByTouch},
+		{"an outdated stop sells only what small trades take, and the position keeps the rest", otherSales,
+			how.name == "fills in parts" && hasBought && want.stopped > before.stopped},
 		{"a new entry starts from the present price", otherBuying,
 			entersAtPrice && (how.cancelsBuys || original.settings.BuyTimeout > 0)},
 		{"all stop orders are in use", otherProtection,
@@ -69,7 +71,7 @@ func exemptions(original, other *storyRun, n int) []exemption {
 			s.buysAndSellsAtOnce(n)},
 		{"a new stop or target counts only when the buy order is placed again", otherSelling | otherProtection,
 			how.cancelsBuys && s.changesOwnExits(n)},
-		{"a setting sells before the next one is given", otherSales,
+		{"a setting sells before the next one is given", otherSales | otherBuying, // the next one can be the pause
 			how.inSteps && original.filledIn(n, changesSeveral)},
 		{"a limit sale at the present price cannot form an OCO", otherProtection,
 			want.atLimit},

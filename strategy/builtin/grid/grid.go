@@ -118,7 +118,8 @@ func (g *grid) Decide(in *strategy.Input) (strategy.Plan, error) {
 	}
 	for _, p := range in.Positions {
 		if g.sells(p) {
-			price := g.sellPrice(p, step, in.Remainder)
+			price := decimal.Max(p.BuyPrice().Add(step), g.market.MinSellPrice(p.BuyPrice()))
+			price = g.market.SellablePrice(p, in.Remainder, price)
 			plan.Orders = append(plan.Orders, strategy.TargetOrder{Lot: p.Lot, Side: exchange.Sell, Price: price})
 		}
 	}
@@ -148,16 +149,6 @@ func (g *grid) sells(p *strategy.Position) bool {
 		return false
 	}
 	return hasBought(p) || p.Sold.Sign() > 0 || g.market.Symbol.Sellable(p.Held, p.BuyPrice())
-}
-
-// sellPrice returns the next level. It is raised to cover the fees, and to let a small purchase reach the minimum order.
-func (g *grid) sellPrice(p *strategy.Position, step, remainder decimal.Decimal) decimal.Decimal {
-	price, symbol := decimal.Max(p.BuyPrice().Add(step), g.market.MinSellPrice(p.BuyPrice())), &g.market.Symbol
-	quantity := symbol.FloorQuantity(p.Held.Add(decimal.Max(decimal.Zero, remainder)))
-	if p.Sold.IsZero() && quantity.Sign() > 0 && quantity.Mul(price).LessThan(symbol.Filters.MinNotional) {
-		return symbol.Filters.MinNotional.Div(quantity)
-	}
-	return price
 }
 
 // hasBought reports whether a position has bought all that it will. p may be nil.

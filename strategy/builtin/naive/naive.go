@@ -218,11 +218,7 @@ func (n *naive) sale(p *strategy.Position, remainder decimal.Decimal) strategy.T
 	if open := p.Last(exchange.Sell, 0); open.Live() {
 		return strategy.TargetOrder{Lot: p.Lot, Side: exchange.Sell, Price: open.AskedPrice()}
 	}
-	price, symbol := n.sellPrice(p.BuyPrice()), &n.market.Symbol
-	quantity := symbol.FloorQuantity(p.Held.Add(decimal.Max(decimal.Zero, remainder)))
-	if p.Sold.IsZero() && quantity.Sign() > 0 && quantity.Mul(price).LessThan(symbol.Filters.MinNotional) {
-		price = symbol.Filters.MinNotional.Div(quantity) // a small purchase reaches the minimum order only above its target
-	}
+	price := n.market.SellablePrice(p, remainder, n.sellPrice(p.BuyPrice()))
 	return strategy.TargetOrder{Lot: p.Lot, Side: exchange.Sell, Price: price}
 }
 
