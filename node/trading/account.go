@@ -50,7 +50,11 @@ const maxSingleRequests = 13
 // fetchOpenOrders returns the open orders by symbol, at least those of the given symbols.
 func (a *AccountCache) fetchOpenOrders(ctx context.Context, symbols []string) (map[string][]exchange.Order, error) {
 	slices.Sort(symbols)
-	if symbols = slices.Compact(symbols); len(symbols) > maxSingleRequests {
+	most := maxSingleRequests
+	if a.node.Traits.PagedOrders { // a page of all orders costs no more than one symbol
+		most = 1
+	}
+	if symbols = slices.Compact(symbols); len(symbols) > most {
 		symbols = nil // all
 	}
 	orders, err := exchange.OpenOrdersOf(ctx, a.node.Client, symbols)

@@ -44,7 +44,8 @@ type view struct {
 	answered sync.Map // Answered of the latest trader that has ended, by book
 	refused  sync.Map // Status by book; see Books.refuse
 	log      scriptLog
-	starting sync.Map // its keys are the books with orders whose traders are being created
+	starting sync.Map                  // its keys are the books with orders whose traders are being created
+	checked  atomic.Pointer[orderList] // see verifier.checkOpen; may be nil
 	// recovering is the number of books that wait because the cluster was recovered.
 	recovering atomic.Int32
 	// verifiedIn is the latest generation in which the log was known to have the symbol's latest orders; see verifier.

@@ -15,6 +15,8 @@ const (
 	maxHold = 10 * time.Second
 	// outageAfter is the time without a price that counts as an interruption. The prices of quiet symbols are polled more often.
 	outageAfter = 15 * exchange.Second
+	// maxListAge is how old the open orders may be with which a trader starts. It covers verifyWait.
+	maxListAge = 2 * exchange.Second
 )
 
 // catchUp puts orders before prices. After a start or an interruption, orders may have filled unseen. Until the book knows, it gets
@@ -55,6 +57,26 @@ func (t *Trader) canBeValued(q streamer.Quote) bool {
 
 func hasLiveOrder(p *strategy.Position) bool {
 	return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Live() })
+}
+
+// orderList has the open orders of a symbol at a time.
+type orderList struct {
+	open []exchange.Order
+	asOf exchange.Micros
+}
+
+// beginCatchUp is fallBehind for the start. If the verifier has just read the open orders, prices need not wait for the next read.
+func (t *Trader) beginCatchUp() error {
+	t.fallBehind()
+	if t.symbol == nil || !t.catchUp.behind {
+		return nil
+	}
+	now, list := t.options.Now(), t.symbol.checked.Load()
+	if list == nil || now-list.asOf > maxListAge {
+		return nil
+	}
+	t.catchUp.listed = true
+	return t.book.Reconcile(now, list.asOf, list.open)
 }
 
 // fallBehind notes an interruption. A book without orders has missed nothing.

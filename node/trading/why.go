@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/strategy"
@@ -24,6 +25,7 @@ func (t *Trader) Why(ctx context.Context) trader.Why {
 			w.Blockers = append(w.Blockers, strategy.Blocker{Kind: strategy.BlockedCandles, Text: err.Error()})
 		}
 		if t.lacksFills() {
+			w.Blockers = slices.DeleteFunc(w.Blockers, func(b strategy.Blocker) bool { return b.Text == trader.AwaitsTurn })
 			w.Blockers = append(w.Blockers, strategy.Blocker{Kind: strategy.BlockedNode,
 				Text: "purchases wait until the exchange has reported what became of the symbol's orders"})
 		}
