@@ -257,7 +257,17 @@ func TestViolationsInTheJournalAreFound(t *testing.T) {
 			o.Quantity = o.Quantity.Sub(dec("0.01"))
 		}},
 		{"a missing fill", checkertest.FillsAddUp, func(t *testing.T, r *runRecord) {
-			r.drop(t, r.first(t, sim.JournalFill, exchange.Buy, exchange.PartiallyFilled))
+			partial := make(map[int64]*sim.JournalEntry) // by order; only a later fill that completes the order shows the gap
+			last := r.at(t, func(e event) bool {
+				if e.entry == nil || e.entry.Event != sim.JournalFill {
+					return false
+				}
+				if e.entry.Status == exchange.PartiallyFilled {
+					partial[e.entry.OrderID] = e.entry
+				}
+				return e.entry.Status == exchange.Filled && partial[e.entry.OrderID] != nil
+			})
+			r.drop(t, partial[r.events[last].entry.OrderID])
 		}},
 		{"a duplicate fill", checkertest.FillsAddUp, func(t *testing.T, r *runRecord) {
 			f := r.first(t, sim.JournalFill, exchange.Buy, exchange.PartiallyFilled)

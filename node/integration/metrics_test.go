@@ -339,7 +339,7 @@ func TestReadyNodeServesReadinessAndProfiles(t *testing.T) {
 	for path, want := range map[string]string{
 		"/debug/pprof/":                  "goroutine",
 		"/debug/pprof/goroutine?debug=1": "hedgehog/node",
-		"/debug/pprof/cmdline":           "node.test",
+		"/debug/pprof/cmdline":           "integration.test",
 	} {
 		if status, body := n.fetch(t, path, ""); status != http.StatusOK || !strings.Contains(body, want) {
 			t.Errorf("%s: status %d, %d bytes, want %q in it", path, status, len(body), want)

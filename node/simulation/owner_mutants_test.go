@@ -29,7 +29,7 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: limit order does not return": never("strategy/trader/planner_owed.go", `o.Owed() && !p.awaitsAnswer()`),
 	"owner: watched target is shown as resting": {{"strategy/protection.go", `return "a perpetual has no take-profit order"`,
 		"if MUTANT {\n\t\t\treturn \"\"\n\t\t}\n\t\treturn \"a perpetual has no take-profit order\""}},
-	"owner: later take-profit does not rest": never("strategy/trader/planner_wanted.go", `if pl.exits().hasTakeProfit(p) && !pl.saleWaits(p)`),
+	"owner: later take-profit does not rest": never("strategy/trader/planner_wanted.go", `if canBecomeOCO`),
 	"owner: shutdown is quiet about stops":   {{"node/app/protection.go", `<-ctx.Done()`, "<-ctx.Done()\n\tif MUTANT {\n\t\treturn context.Cause(ctx)\n\t}"}},
 
 	"owner: coins sold elsewhere are bought again": never("strategy/trader/ledger_shortage.go", `if l.settings.Reason == ""`),
