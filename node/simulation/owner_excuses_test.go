@@ -143,7 +143,8 @@ func judgeWithAlerts(t *testing.T, texts []string) *judge {
 		t.Fatal(err)
 	}
 	w := &world{began: time.Now().Add(-time.Hour)}
-	if w.recorder, err = newRecorder(w, []exchange.Symbol{rules}); err != nil {
+	w.recorder, err = newRecorder(w, []exchange.Symbol{rules})
+	if err != nil {
 		t.Fatal(err)
 	}
 	symbols := make([]exchange.Symbol, len(ownerCoins))
