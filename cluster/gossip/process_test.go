@@ -59,6 +59,7 @@ func startProcess(tb testing.TB, name, address string) process {
 	tb.Helper()
 	c := exec.Command(os.Args[0], address, tb.Name())
 	c.Env = append(os.Environ(), asNode+"="+name)
+	c.Stderr = os.Stderr // for a panic
 	out, err := c.StdoutPipe()
 	if err != nil {
 		tb.Fatal(err)
