@@ -30,7 +30,7 @@ type AccountTraits struct {
 	FillsHaveTradeIDs bool
 	// Replaces reports whether the client has ReplaceOrder.
 	Replaces bool
-	// UnlockedStops reports whether stop orders and OCOs leave their coins in Balance.Free.
+	// UnlockedStops reports whether stop orders and OCOs may leave their coins in Balance.Free.
 	UnlockedStops bool
 	// StopsApart reports whether the client has OpenStops.
 	StopsApart bool

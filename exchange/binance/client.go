@@ -17,7 +17,10 @@ var _ exchange.Client = (*Client)(nil)
 
 // Client implements exchange.Client with the REST and websocket APIs of the spot market.
 // It is created by New and safe for concurrent use.
-type Client struct{ *core }
+type Client struct {
+	*core
+	delistings delistings
+}
 
 // New returns a client. It connects when its methods are called.
 func New(cfg exchange.Config, log *slog.Logger) (*Client, error) {
@@ -25,7 +28,7 @@ func New(cfg exchange.Config, log *slog.Logger) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{c}, nil
+	return &Client{core: c}, nil
 }
 
 // Traits implements exchange.Client.

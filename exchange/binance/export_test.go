@@ -29,7 +29,7 @@ func DecodeOrderUpdate(message []byte) (*exchange.OrderUpdate, error) {
 }
 
 func DecodeOrders(body []byte) ([]exchange.Order, error) {
-	return (&Client{&core{log: slog.New(slog.DiscardHandler)}}).decodeOrders(body)
+	return (&Client{core: &core{log: slog.New(slog.DiscardHandler)}}).decodeOrders(body)
 }
 
 // Decode is decode for a frame that must be a trade.
@@ -68,6 +68,7 @@ func DecodeFutures(body []byte, symbol string) (orders []exchange.Order, fills [
 	note("stops", second(each(stopResponse.stop)(body)))
 	note("positions", second(each(positionResponse.position)(body)))
 	note("incomes", second(decodeJSON[[]income](body)))
+	_, _ = decodeSchedule(body)
 	note("wallet", second(decodeWallet(body)))
 	note("brackets", second(decodeBrackets(body, symbol)))
 	note("config", second(decodeSymbolConfig(body, symbol)))

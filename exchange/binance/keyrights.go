@@ -14,11 +14,16 @@ import (
 
 // KeyRights implements exchange.Client. The demo mode and the testnet do not report the rights.
 func (c *Client) KeyRights(ctx context.Context) (exchange.KeyRights, error) {
-	// Their answers to an unknown path are not documented. A status 403 would pause all requests.
-	if c.cfg.RESTURL == Demo().RESTURL || c.cfg.RESTURL == Testnet().RESTURL {
+	if !c.hasWalletAPI() {
 		return exchange.KeyRights{}, fmt.Errorf("rights of the API key: %w", exchange.ErrNotSupported)
 	}
 	return c.keyRights(ctx, false)
+}
+
+// hasWalletAPI reports whether the paths below /sapi exist. The demo mode and the testnet lack them, and their answers to an
+// unknown path are not documented. A status 403 would pause all requests.
+func (c *Client) hasWalletAPI() bool {
+	return c.cfg.RESTURL != Demo().RESTURL && c.cfg.RESTURL != Testnet().RESTURL
 }
 
 // keyRights reads the rights from the spot API. With futures, Trade is the right to trade those.

@@ -50,8 +50,8 @@ func fillsMarketableLimits(ctx context.Context, t *testing.T, f Fixture) {
 		order         exchange.OrderRequest
 		market, quote string // the fill's price, and the balance afterwards
 	}{
-		{f.stop("buy", exchange.Buy, exchange.Limit, "0", "0.51", "100"), "0.5", "950"},
-		{f.stop("sell", exchange.Sell, exchange.Limit, "0", "0.49", "100"), "0.5", "999.95"},
+		{f.stop("buy", exchange.Buy, exchange.Limit, "0", "0.502", "100"), "0.5", "950"},
+		{f.stop("sell", exchange.Sell, exchange.Limit, "0", "0.498", "100"), "0.5", "999.95"},
 		{f.stop("buy-stop", exchange.Buy, exchange.StopLossLimit, "0.55", "0.56", "100"), "0.55", "944.95"},
 		{f.stop("sell-stop", exchange.Sell, exchange.StopLossLimit, "0.45", "0.44", "100"), "0.45", "989.905"},
 	} {

@@ -110,6 +110,10 @@ func parseInstrument(w wire.Instrument) (instrument, error) {
 	}
 	s.BaseAssetPrecision = int(s.QuantityScale().Places())
 	s.Generated, _ = exchange.ParsePriceKind(w.Generated) // empty for real prices
+	var optional parser                                   // an invalid time must not keep positions from closing
+	if at := optional.time("expTime", w.Delisting); optional.err == nil {
+		s.Delisting = at
+	}
 	switch w.State {
 	case "live":
 		s.Status = exchange.StatusTrading

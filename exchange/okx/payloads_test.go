@@ -229,7 +229,7 @@ func TestAcceptedOrderIsNoErrorWhileQueriesLag(t *testing.T) {
 	x := &canned{answers: map[string]string{"POST trade/order": `[{"ordId":"8192","clOrdId":"aZ1","sCode":"0","sMsg":"","ts":"1760000000100"}]`}}
 	u, err := x.client(t).PlaceOrder(t.Context(), buy)
 	want(t, describe(u.Order), err, "8192 a-1 list -1: BUY LIMIT 2 at 120.5 stop 0, NEW, 0 for 0")
-	want(t, x.bodies, nil, `[{"instId":"SOL-EUR","tdMode":"cash","side":"buy","ordType":"limit","sz":"2","tradeQuoteCcy":"EUR","clOrdId":"aZ1","px":"120.5"}]`)
+	want(t, x.bodies, nil, `[{"instId":"SOL-EUR","tdMode":"cash","side":"buy","ordType":"limit","sz":"2","tradeQuoteCcy":"EUR","clOrdId":"aZ1","px":"120.5","pxAmendType":"1"}]`)
 }
 
 func TestOrderOfAStopThatQueriesDenyIsNoOrderOfItsOwn(t *testing.T) {

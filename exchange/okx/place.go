@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/link"
 	"hedgehog/exchange/okx/wire"
 )
@@ -41,11 +42,23 @@ func (c *Client) placeOrder(ctx context.Context, o exchange.OrderRequest) (excha
 			}
 			return c.stateOf(ctx, o, id), nil
 		},
-		Same: func(u exchange.OrderUpdate) bool { return link.SameTerms(u.Order, o) },
+		Same: func(u exchange.OrderUpdate) bool { return sameOrAmended(u.Order, o) },
 		Find: func(ctx context.Context) (exchange.OrderUpdate, error) {
 			return c.findWithFills(ctx, exchange.OrderRef{Symbol: o.Symbol, ClientID: o.ClientID, Type: o.Type})
 		},
 	})
+}
+
+// sameOrAmended is link.SameTerms, but accepts a limit order that OKX has moved into its price band, and so to a better price.
+func sameOrAmended(have exchange.Order, want exchange.OrderRequest) bool {
+	switch {
+	case want.Type.HasStopPrice():
+	case want.Side == exchange.Buy:
+		want.Price = decimal.Min(want.Price, have.Price)
+	default:
+		want.Price = decimal.Max(want.Price, have.Price)
+	}
+	return link.SameTerms(have, want)
 }
 
 // TestOrder implements exchange.Exchange. OKX has no such request, so it checks the order against the symbol's rules.
@@ -83,8 +96,9 @@ type orderBody struct {
 	// QuoteCcy is the asset to pay in. Accounts in some countries must name it.
 	QuoteCcy string `json:"tradeQuoteCcy"`
 
-	ClOrdID string `json:"clOrdId,omitempty"`
-	Price   string `json:"px,omitempty"`
+	ClOrdID   string `json:"clOrdId,omitempty"`
+	Price     string `json:"px,omitempty"`
+	AmendType string `json:"pxAmendType,omitempty"`
 	// BanAmend keeps the exchange from shrinking a market order to the balance.
 	BanAmend bool `json:"banAmend,omitempty"`
 
@@ -105,8 +119,10 @@ func orderRequest(o exchange.OrderRequest) request {
 	switch o.Type {
 	case exchange.Limit:
 		b.OrdType, b.ClOrdID, b.Price = wire.TypeLimit, id, o.Price.String()
+		b.AmendType = wire.AmendPrice
 	case exchange.LimitMaker:
 		b.OrdType, b.ClOrdID, b.Price = wire.TypePostOnly, id, o.Price.String()
+		b.AmendType = wire.AmendPrice
 	case exchange.Market:
 		b.OrdType, b.ClOrdID, b.TargetCcy, b.BanAmend = wire.TypeMarket, id, wire.TargetBase, true
 		if !o.QuoteAmount.IsZero() {

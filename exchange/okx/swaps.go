@@ -153,12 +153,9 @@ func parseSwap(name string, w wire.Instrument) (instrument, error) {
 	in, err := parseInstrument(wire.Instrument{
 		InstID: name, BaseCcy: w.ContractCcy, QuoteCcy: w.SettleCcy, State: w.State, TickSize: w.TickSize, Generated: w.Generated,
 		LotSize: inBase("lotSz", w.LotSize), MinSize: inBase("minSz", w.MinSize), MaxLimitSize: inBase("maxLmtSz", w.MaxLimitSize),
+		Delisting: w.Delisting,
 	})
 	in.contract, in.Filters.MarketMaxQuantity = contract, least(w.MaxMarketSize, w.MaxStopSize).Mul(contract)
-	var optional parser // an invalid time must not keep positions from closing
-	if at := optional.time("expTime", w.Delisting); optional.err == nil {
-		in.Delisting = at
-	}
 	return in, cmp.Or(p.err, err)
 }
 

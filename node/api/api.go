@@ -97,7 +97,8 @@ type SymbolStatus struct {
 	Halted string `json:"halted,omitempty"`
 	// When the node noticed the halt. Missing if the symbol was halted when the node started.
 	HaltedSinceUS exchange.Micros `json:"halted_since_us,omitempty"`
-	// When the exchange delists the perpetual and settles its positions. No position opens until then. Missing unless announced.
+	// When the exchange delists the symbol, and settles the positions of a perpetual. No position opens until then.
+	// Missing unless announced.
 	DelistingUS exchange.Micros `json:"delisting_us,omitempty"`
 	// Prices of orders are multiples of it.
 	TickSize decimal.Decimal `json:"tick_size,omitzero"`

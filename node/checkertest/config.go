@@ -24,6 +24,8 @@ type Config struct {
 	// OKX means that the nodes trade in OKX's protocol, where stop orders and OCOs lock nothing until they are
 	// triggered. The entries of the journal must come from an OKXJournal.
 	OKX bool
+	// LockingStops means that stop orders and OCOs lock their coins at OKX too.
+	LockingStops bool
 	// OtherCoins means that the account has coins of the symbols that no book has bought.
 	OtherCoins bool
 	// ClockUncertainty is the maximum error of the times passed to RecordAssignment. If

@@ -103,7 +103,8 @@ func (c *Checker) orderAccepted(s *symbolState, e sim.JournalEntry) {
 		return
 	}
 	o := &order{JournalEntry: e, status: e.Status, updated: e.Time}
-	o.unreserved = c.cfg.OKX && (e.Type.HasStopPrice() || e.OrderListID != exchange.NoList)
+	isAlgo := e.Type.HasStopPrice() || e.OrderListID != exchange.NoList
+	o.unreserved = isAlgo && c.cfg.OKX && !c.cfg.LockingStops
 	s.orders[e.OrderID] = o
 	id, err := trader.ParseOrderID(e.ClientOrderID)
 	if err != nil || id.Side != e.Side {

@@ -50,6 +50,9 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	if p.perpetuals {
 		market.url = servePerpetuals(t, market.engine)
 	}
+	if p.okx {
+		market.url = "okx+" + servePerpetuals(t, market.engine)
+	}
 	r.price.Store("0.5")
 	trade := func(at time.Time) {
 		id := nextTradeID(market)
@@ -91,7 +94,7 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	if p.nodes == 3 {
 		r.waitForVoters("n1", "n2", "n3")
 	}
-	if p.perpetuals || p.futures {
+	if p.perpetuals || p.futures || p.okx {
 		return r
 	}
 	userSends("PATCH /symbols/XRPUSDT", `{"streaming":true}`)(r)

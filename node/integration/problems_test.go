@@ -35,6 +35,8 @@ type problemCase struct {
 	configure func(*problemRun, *node.Config)
 	// perpetuals selects paper trading at OKX, which also lists XRP-USDT.P.
 	perpetuals bool
+	// okx selects an account at OKX, where XRPUSDT is XRP-USDT.
+	okx bool
 	// futures selects an account at Binance's futures, which lists XRPUSDT.P.
 	futures bool
 

@@ -179,8 +179,8 @@ func (e *lastingRun) hideMaximum() error {
 	return nil
 }
 
-// lockCoins has the user cancel the orders that lock coins, and offer all coins far above the price. OKX's stops lock
-// nothing, so they stay, and fail when they trigger.
+// lockCoins has the user cancel the orders that lock coins, and offer all coins far above the price. Stops that lock
+// nothing stay, and fail when they trigger.
 func (e *lastingRun) lockCoins() error {
 	v := e.w.venue
 	for _, symbol := range e.w.symbols {

@@ -327,8 +327,8 @@ var lastingMutants = mutanttest.Mutants{
 		}
 		for _, id := range b.Revoke(now, reasons) {`}},
 	"lasting: pause leaves buy orders": {{"strategy/trader/planner.go",
-		`if !pl.executor.mayBuy() {`,
-		`if !pl.executor.mayBuy() && !(MUTANT && pl.settings.MayBuy(pl.conditions) && !pl.leaving) {`}},
+		`if delists || !pl.executor.mayBuy() {`,
+		`if delists || !pl.executor.mayBuy() && !(MUTANT && pl.settings.MayBuy(pl.conditions) && !pl.leaving) {`}},
 	"lasting: evidence never expires": {{"strategy/audit/evidence.go",
 		`case !e.Checked && (e.Failed || !young):`,
 		`case !e.Checked && (e.Failed || !young) && !MUTANT:`}},

@@ -76,6 +76,7 @@ func TestSaleInAFinishedLegWarnsUnlessItIsARepetition(t *testing.T) {
 	for _, test := range []struct{ soldAt, orders, want string }{
 		{"0.6", "sell(30, 0.6, leg = 1)", ""},
 		{"0.6", "sell(30.04, 0.59996, leg = 1)", ""},
+		{"0.6", "sell(30, 0.5, leg = 1)", ""}, // the exchange has raised the limit
 		{"0.6", "sell(45, 0.7, leg = 1)", ""},
 		{"0.6", "sell(30, 0.7, leg = 2)", ""},
 		{"0.6", "sell(price = 0.7, leg = 1)", ""},

@@ -210,3 +210,17 @@ func TestExitLeavesTheStopOfAHaltedSymbol(t *testing.T) {
 	h.SetRules(h.now, rules)
 	h.want("cancel 0-0-s2t-1")
 }
+
+func TestLimitSaleBelowTheMinimumValueIsRaisedWithoutABand(t *testing.T) {
+	b := drive(t, func(in *strategy.Input) []strategy.TargetOrder {
+		if len(in.Positions) > 0 && in.Positions[0].Held.IsPositive() {
+			return []strategy.TargetOrder{{Side: exchange.Sell, Price: d("0.001")}}
+		}
+		return buyLots(1)(in)
+	})
+	b.setRules(func(s *exchange.Symbol) { s.Filters.AskMultiplierDown = d("0") })
+	b.trade(1, "1")
+	b.want("commit", "send 0-0-b0-1")
+	b.filled("0-0-b0-1")
+	b.want("commit", "send 0-0-s0-1")
+}

@@ -50,7 +50,6 @@ const (
 	CodeUnknownInstrument = "51001"
 	CodeNoOrderID         = "51003"
 	CodeAboveMaximum      = "51005"
-	CodePriceLimit        = "51006"
 	CodeBalance           = "51008"
 	CodeAccountMode       = "51010"
 	CodeDuplicateOrder    = "51016"
@@ -61,6 +60,8 @@ const (
 	CodeDuplicateAlgo     = "51065"
 	CodeLotSize           = "51121"
 	CodeNoBalance         = "51131"
+	CodeBuyPriceLimit     = "51137"
+	CodeSellPriceLimit    = "51138"
 	CodeOrderTimeout      = "51149"
 	CodeRegion            = "51155"
 	CodeLimitTooLarge     = "51185" // the value of a limit order is above maxLmtAmt

@@ -51,6 +51,9 @@ type Instrument struct {
 	MaxStopSize    string   `json:"maxStopSz"`
 	FeeGroup       string   `json:"groupId"`
 	Listed         string   `json:"listTime"`
+	Delisting      string   `json:"expTime,omitempty"`       // empty unless announced
+	PriceBand      string   `json:"floatPxLmtPct,omitempty"` // this and the next are fractions of the index price
+	MaxPriceBand   string   `json:"maxPxLmtPct,omitempty"`
 	Generated      string   `json:"generatedPrices,omitempty"` // only at the simulated exchange
 
 	// A swap has these instead of BaseCcy and QuoteCcy. All its sizes are in contracts.
@@ -59,7 +62,6 @@ type Instrument struct {
 	ContractFactor string `json:"ctMult,omitempty"`
 	ContractCcy    string `json:"ctValCcy,omitempty"`
 	SettleCcy      string `json:"settleCcy,omitempty"`
-	Delisting      string `json:"expTime,omitempty"` // empty unless announced
 }
 
 // Tier is the maintenance margin rate of a swap's positions up to a number of contracts.

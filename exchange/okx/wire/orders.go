@@ -51,6 +51,9 @@ const (
 // AtMarket is the order price of an algo order that places a market order.
 const AtMarket = "-1"
 
+// AmendPrice is the pxAmendType with which OKX moves a limit price into its price band, instead of refusing the order.
+const AmendPrice = "1"
+
 // SourceStop is the source of an order that a stop-loss or take-profit has placed.
 const SourceStop = "7"
 

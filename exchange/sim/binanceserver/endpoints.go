@@ -55,6 +55,7 @@ var endpoints = []endpoint{
 	{rest: "GET /api/v3/account", method: "account.status", signed: true, weight: fixedWeight(20), params: "omitZeroBalances", handle: (*Server).accountStatus},
 	{rest: "GET /api/v3/account/commission", method: "account.commission", signed: true, weight: fixedWeight(20), params: "symbol", handle: (*Server).commission},
 	{rest: "GET /sapi/v1/system/status", weight: fixedWeight(1), handle: (*Server).systemStatus},
+	{rest: "GET /sapi/v1/spot/delist-schedule", weight: fixedWeight(0), handle: (*Server).delistSchedule}, // Binance limits it separately
 	{rest: "GET /sapi/v1/capital/config/getall", signed: true, weight: fixedWeight(10), handle: (*Server).coins},
 	{rest: "GET /sapi/v1/margin/allPairs", signed: true, weight: fixedWeight(1), params: "symbol", handle: (*Server).marginPairs},
 	{rest: "GET /sapi/v1/margin/isolated/allPairs", signed: true, weight: fixedWeight(10), params: "symbol", handle: (*Server).marginPairs},

@@ -45,3 +45,14 @@ func (s *Server) systemStatus(*request) (any, error) {
 
 // marginPairs returns no symbols: the simulated exchange has no margin trading.
 func (s *Server) marginPairs(*request) (any, error) { return []struct{}{}, nil }
+
+// delistSchedule returns the announced delistings of spot symbols.
+func (s *Server) delistSchedule(*request) (any, error) {
+	schedule := []map[string]any{}
+	for _, symbol := range s.engine.Info().Symbols {
+		if symbol.Delisting != 0 && !symbol.Perpetual() {
+			schedule = append(schedule, map[string]any{"delistTime": symbol.Delisting.Millis(), "symbols": []string{symbol.Name}})
+		}
+	}
+	return schedule, nil
+}

@@ -47,7 +47,7 @@ func (s *Server) stopOrder(r *request, symbol exchange.Symbol, o exchange.OrderR
 func (s *Server) placeAlgo(r *request) (result wire.Result, err error) {
 	p, symbol := s.newOrder(r, "algoClOrdId")
 	result = wire.Result{AlgoClOrdID: p.Order.ClientID, Tag: p.Terms.Tag}
-	p.Terms.Unreserved = true
+	p.Terms.Unreserved = !s.cfg.LockingStops
 	r.oneOf("tdMode", wire.Cash, "cross") // ccxt sends cross for the spot market too
 	r.checkQuantity(p)
 	switch kind := r.oneOf("ordType", wire.TypeConditional, wire.TypeOCO); {

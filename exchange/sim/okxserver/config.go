@@ -38,6 +38,8 @@ type Config struct {
 	// ConsecutiveIDs gives an OCO that directly follows another one the next id, as OKX does within a millisecond. The function ID
 	// does not hold for such OCOs.
 	ConsecutiveIDs bool
+	// LockingStops makes algo orders lock their coins while they wait, as one real account has reported.
+	LockingStops bool
 	// LimitFactor multiplies the limits of requests and connections.
 	LimitFactor int
 	// MaxSilence is the time after which a websocket is closed if nothing was sent to the client.

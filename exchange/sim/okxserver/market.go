@@ -67,9 +67,6 @@ func Instrument(s exchange.Symbol) exchange.Symbol {
 	return s
 }
 
-// priceLimit is the name of the filter for prices that are too far through the market.
-const priceLimit = "PRICE_LIMIT"
-
 // filtersOf returns the published rules of an instrument. Unlike the symbol, it has no minimum value, and can have a finer step.
 func filtersOf(s exchange.Symbol) *exchange.Filters {
 	f, unit := s.Filters, decimal.New(1, -exchange.UnitPlaces)
@@ -85,7 +82,6 @@ func filtersOf(s exchange.Symbol) *exchange.Filters {
 	}
 	return &exchange.Filters{
 		TickSize: tick, StepSize: fineStep(s, step), MinQuantity: decimal.Max(f.MinQuantity, step), MaxQuantity: f.MaxQuantity, MarketMaxNotional: f.MarketMaxNotional,
-		PercentPriceFilter: priceLimit, BidMultiplierUp: f.BidMultiplierUp, AskMultiplierDown: f.AskMultiplierDown,
 		MaxNumOrders: 500, MaxNumAlgoOrders: 100,
 	}
 }
@@ -136,9 +132,18 @@ func (s *Server) instruments(r *request) (any, error) {
 			InstType: wire.Spot, InstID: instID(symbol), BaseCcy: symbol.BaseAsset, QuoteCcy: symbol.QuoteAsset, TradeQuoteCcys: []string{symbol.QuoteAsset},
 			State: state, TickSize: f.TickSize.String(), LotSize: f.StepSize.String(), MinSize: f.MinQuantity.String(), MaxLimitSize: f.MaxQuantity.String(),
 			MaxLimitValue: maxLimitDollars.String(), MaxMarketValue: maximum, MaxMarketSize: maximum, MaxStopSize: maximum,
-			FeeGroup: feeGroup, Generated: string(symbol.Generated),
+			FeeGroup: feeGroup, Generated: string(symbol.Generated), Delisting: delisting(symbol),
+			PriceBand: priceBand.String(), MaxPriceBand: priceBand.String(),
 		}
 	}), nil
+}
+
+// delisting returns the expTime of a symbol's instrument.
+func delisting(s exchange.Symbol) string {
+	if s.Delisting == 0 {
+		return ""
+	}
+	return itoa(s.Delisting.Millis())
 }
 
 // offers reports whether accounts may trade a symbol.

@@ -75,7 +75,7 @@ func (s *Server) place(r *request) (wire.Result, error) {
 	}
 	if o.Type.HasPrice() {
 		r.require("px")
-		o.Price = r.amount("px")
+		o.Price = s.withinBand(r, symbol, o.Side, r.amount("px"))
 	}
 	if o.Type == exchange.Market && r.inQuote() {
 		o.Quantity, o.QuoteAmount = decimal.Zero, o.Quantity
@@ -98,6 +98,29 @@ func (s *Server) place(r *request) (wire.Result, error) {
 	}
 	result.OrdID = id
 	return result, err
+}
+
+// priceBand is the fraction by which a limit price may cross the market. OKX publishes this one for BTC-USDT.
+var priceBand = decimal.New(5, -3)
+
+// withinBand returns the limit price of a new order. A price beyond the band is refused, or moved to the band's edge if the
+// request allows that. The last price stands in for OKX's index.
+func (s *Server) withinBand(r *request, symbol exchange.Symbol, side exchange.Side, price decimal.Decimal) decimal.Decimal {
+	mayAmend := r.oneOf("pxAmendType", "0", wire.AmendPrice) == wire.AmendPrice
+	last, traded := s.quote(symbol)
+	if !traded {
+		return price
+	}
+	rules, index := Instrument(symbol), last.Price.Decimal()
+	width := decimal.Max(index.Mul(priceBand), rules.Filters.TickSize)
+	allowed, code := decimal.Min(price, rules.LimitPrice(side, index.Add(width))), wire.CodeBuyPriceLimit
+	if side == exchange.Sell {
+		allowed, code = decimal.Max(price, rules.LimitPrice(side, index.Sub(width))), wire.CodeSellPriceLimit
+	}
+	if !mayAmend && !allowed.Equal(price) {
+		r.fail(refusal(code, "The price limit is "+allowed.String()+"."))
+	}
+	return allowed
 }
 
 // checkMinimum checks the value of an order at its limit price, or else at the last price.

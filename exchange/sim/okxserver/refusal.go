@@ -71,8 +71,6 @@ func translate(err error) *wire.Error {
 		return belowMinimum()
 	case filter == exchange.MarketNotionalFilter:
 		return refusal(wire.CodeMarketTooLarge, "The value of a market order exceeds the limit.")
-	case filter == priceLimit:
-		return refusal(wire.CodePriceLimit, "Order price is not within the price limit.")
 	case filter == "MAX_NUM_ORDERS", filter == "MAX_NUM_ALGO_ORDERS":
 		return refusal(wire.CodeTooManyOrders, "Order count exceeds the limit.")
 	default:

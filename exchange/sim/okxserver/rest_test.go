@@ -72,7 +72,7 @@ func TestInvalidOrdersAreRejected(t *testing.T) {
 	f.post("order", limitBuy+"clOrdId=taken", "0")
 	for fields, code := range map[string]string{
 		"clOrdId=taken": "51016", "clOrdId=a-b": "51000", "tag=seventeen01234567": "51000", "instId=BTCUSDT": "51001", "tdMode=cross": "51000",
-		"sz=": "50014", "sz=-1": "51000", "sz=0.000001": "51020", "sz=1.000000001": "51121", "sz=9999": "51008", "px=501": "51006", "px=90.001": "51000",
+		"sz=": "50014", "sz=-1": "51000", "sz=0.000001": "51020", "sz=1.000000001": "51121", "sz=9999": "51008", "px=501": "51137", "px=90.001": "51000",
 		"ordType=market tgtCcy=quote_ccy sz=200000 banAmend=true": "51008", "slTriggerPx=80": "51000",
 		"sz=0.00001 px=1": "51020", // the unpublished minimum value
 		"sz=1 px=1":       "0",
@@ -114,7 +114,7 @@ func TestMarketOrderShrinksToTheBalance(t *testing.T) {
 
 func TestPostOnlyOrderThatWouldTakeIsCancelled(t *testing.T) {
 	f := open(t)
-	f.post("order", limitBuy+"ordType=post_only px=101 clOrdId=a", "0")
+	f.post("order", limitBuy+"ordType=post_only px=100.5 clOrdId=a", "0")
 	f.get(orderBy+"clOrdId=a", "state=canceled cancelSource=31")
 }
 

@@ -72,3 +72,27 @@ func TestUnknownSymbolRefusesTheWholeSubscription(t *testing.T) {
 	f.trade("101")
 	s.idle()
 }
+
+func TestLimitPricesCrossTheMarketOnlyWithinTheBand(t *testing.T) {
+	f := open(t)
+	f.get("public/instruments?instType=SPOT", "floatPxLmtPct=0.005")
+	f.post("order", limitBuy+"px=100.51", "51137")
+	f.post("order", limitBuy+"px=100.5 sz=10", "0")
+	f.post("order", limitBuy+"side=sell px=99.49", "51138")
+	f.post("order", limitBuy+"side=sell px=99.5", "0")
+	for fields, want := range map[string]string{
+		"px=900": "px=100.5 state=filled", "side=sell px=10": "px=99.5 state=filled",
+		"px=10": "px=10 state=live", "side=sell px=900": "px=900 state=live",
+	} {
+		f.get(orderBy+"ordId="+f.post("order", limitBuy+"pxAmendType=1 "+fields, "0").get("ordId"), want)
+	}
+}
+
+func TestStopsCanLockTheirCoins(t *testing.T) {
+	for locking, code := range map[bool]string{false: "0", true: "51008"} {
+		f := open(t, func(c *okxserver.Config, _ *sim.Config) { c.LockingStops = locking })
+		f.post("order", limitBuy+"px=100.5 sz=1.5", "0")
+		f.post("order-algo", stopSell+"sz=1", "0")
+		f.post("order", limitBuy+"side=sell px=110 sz=1", code)
+	}
+}

@@ -32,7 +32,7 @@ func instType(s exchange.Symbol) string {
 func swapOf(s exchange.Symbol, state string) wire.Instrument {
 	f, id := filtersOf(s), instID(s)
 	return wire.Instrument{
-		InstType: wire.Swap, InstID: id, State: state, FeeGroup: feeGroup, Generated: string(s.Generated),
+		InstType: wire.Swap, InstID: id, State: state, FeeGroup: feeGroup, Generated: string(s.Generated), Delisting: delisting(s),
 		ContractType: wire.Linear, ContractValue: decimal.New(1, contractPower).String(), ContractFactor: "1", ContractCcy: s.BaseAsset, SettleCcy: s.QuoteAsset,
 		TickSize: f.TickSize.String(), LotSize: sizeOf(id, f.StepSize), MinSize: sizeOf(id, f.MinQuantity), MaxLimitSize: sizeOf(id, f.MaxQuantity),
 	}

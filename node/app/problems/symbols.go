@@ -37,8 +37,12 @@ func symbolIssues(s *api.SymbolStatus, unassigned bool, now exchange.Micros) []a
 		issues = append(issues, failureIssues(s)...)
 	}
 	if s.DelistingUS != 0 && !s.Held.IsZero() {
-		add(api.Warning, issueDelisting, fmt.Sprintf("%s: %s. To choose the price yourself, use 'hedgehog position close' before then.",
-			s.Symbol, exchange.DelistingNotice(s.DelistingUS)), 0)
+		outcome := "Hedgehog cannot sell its coins afterwards"
+		if exchange.IsPerpetual(s.Symbol) {
+			outcome = "settles its positions"
+		}
+		add(api.Warning, issueDelisting, fmt.Sprintf("%s: %s, and %s. To choose the price yourself, use 'hedgehog position close' before then.",
+			s.Symbol, exchange.DelistingNotice(s.DelistingUS), outcome), 0)
 	}
 	if len(s.Waiting) > 0 {
 		add(api.Notice, issueCandles, fmt.Sprintf("%s: %s.", s.Symbol, strings.Join(s.Waiting, "; ")), 0)
