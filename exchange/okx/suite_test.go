@@ -126,12 +126,12 @@ func TestSimulatedExchangeAnswersQuestions(t *testing.T) {
 		}
 	}))
 	want := []string{"the oldest that passed: 29", "of 2 orders", `tag "P`, "fails with code 51008", "did not exceed the limit", "0 of 2 were unknown",
-		"mode 1 accepts it with the trade mode cash", "refused when it is placed", "the others are not subscribed", "it is accepted"}
+		"mode 1 accepts it with the trade mode cash", "refused when it is placed", "the others are not subscribed", "it is accepted", "is accepted at"}
 	if !slices.EqualFunc(answers, want, strings.Contains) {
 		t.Errorf("answers %q, want them with %q", answers, want)
 	}
-	if last := answers[len(answers)-1]; strings.Contains(last, "have bought 0 ") {
-		t.Errorf("the last answer is %q, want what was bought", last)
+	if all := strings.Join(answers, "\n"); strings.Contains(all, "have bought 0 ") {
+		t.Errorf("answers %q, want what was bought", all)
 	}
 	if open, err := target.Exchange.OpenOrders(t.Context(), ""); err != nil || len(open) > 0 {
 		t.Errorf("open orders %+v, %v", open, err)

@@ -33,6 +33,7 @@ var futuresChecks = []check{
 	{"question 8, stop beside a take-profit", fromFlat(stopBesideTakeProfit)},
 	{"question 9, stop without a position", fromFlat(stopWithoutPosition)},
 	{"question 10, stop before its entry", fromFlat(stopBeforeEntry)},
+	{"question 11, stop beyond the position", fromFlat(oversizedStop)},
 }
 
 const (
@@ -116,7 +117,8 @@ func futuresAccount(ctx context.Context, s *session) error {
 		return stopError{fmt.Errorf("%s has no trades yet; choose another symbol", s.symbol.Name)}
 	}
 	s.plan = newPlan(s.symbol, s.market, false)
-	s.plan.quantity = decimal.Max(s.plan.quantity, s.symbol.Filters.MarketMinQuantity)
+	s.plan.half = decimal.Max(s.plan.quantity, s.symbol.Filters.MarketMinQuantity)
+	s.plan.quantity = s.plan.half.Add(s.plan.half)
 	a, err := s.Exchange.Account(ctx)
 	switch {
 	case err != nil:

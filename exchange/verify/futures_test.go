@@ -15,6 +15,7 @@ import (
 
 	"hedgehog/cluster/networktest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
@@ -134,6 +135,14 @@ func (f *venue) wantPosition(t *testing.T, size string) {
 	}
 }
 
+func (f *venue) cancelStops() {
+	for _, o := range f.engine.OpenOrders(account, f.symbol) {
+		if o.Type.HasStopPrice() {
+			_, _ = f.engine.Cancel(sim.CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: f.symbol, ID: o.ID}})
+		}
+	}
+}
+
 // intercepted lets a test change the requests of the questions, and their answers.
 type intercepted struct {
 	verify.FuturesProbe
@@ -146,6 +155,14 @@ func (p intercepted) Probe(ctx context.Context, method, path string, params url.
 
 func TestAnswersOfTheFuturesExchange(t *testing.T) {
 	type sender = func() ([]byte, error)
+	endStops := func(before func(url.Values) bool) func(*venue, url.Values, sender) ([]byte, error) {
+		return func(f *venue, params url.Values, send sender) ([]byte, error) {
+			if before(params) {
+				f.cancelStops()
+			}
+			return send()
+		}
+	}
 	for name, c := range map[string]struct {
 		faults    binanceserver.Faults
 		idStep    int64
@@ -157,14 +174,44 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 			"0 of 3 were unknown", "with a quantity, the first is accepted, the second accepted, and 2 are open",
 			"the exit is accepted, and the stop outlives its position, and is NEW in the next one", "for twice the position, it is accepted",
 			"without a position, it is refused (-2022", "is FINISHED, and its order has the client id verify-", "the position is 0", "question 9, stop without a position: it ends as",
+			"stop before its entry: \n", "stop beyond the position: it ends as FINISHED, and the position is 0",
 		}},
 		"other harmless answers": {
-			faults: binanceserver.Faults{ExitsBlocked: true, RenameTriggered: true, FillFirst: true, PositionLag: time.Second, Hide: func(string) time.Duration { return time.Second }},
-			want:   []string{"3 of 3 were unknown", "the exit is refused (-4118", "the take-profit is refused (-4118", "an exit beside a stop is refused"},
+			faults: binanceserver.Faults{RenameTriggered: true, FillFirst: true, PositionLag: time.Second, Hide: func(string) time.Duration { return time.Second }},
+			want:   []string{"3 of 3 were unknown"},
 		},
+		"no exit beside a stop": {faults: binanceserver.Faults{ExitsBlocked: true}, want: []string{
+			"DIFFERENT question 5", "the exit is refused (-4118", "the take-profit is refused (-4118", "an exit beside a stop is refused",
+		}},
+		"no second stop": {intercept: func(f *venue, params url.Values, send sender) ([]byte, error) {
+			if params.Has("algoType") && len(f.engine.OpenOrders(account, perpetual)) > 0 {
+				return nil, &wire.Error{Status: http.StatusBadRequest, Code: -4130, Futures: true}
+			}
+			return send()
+		}, want: []string{"DIFFERENT question 4", "the second refused (-4130"}},
+		"a stop beyond its position ends": {
+			intercept: endStops(func(p url.Values) bool { return p.Get("quantity") == "17.2" }),
+			want:      []string{"DIFFERENT question 5", "DIFFERENT question 11", "and the position is 17.2"},
+		},
+		"a stop beyond its position is not cut down": {intercept: func(f *venue, _ url.Values, send sender) ([]byte, error) {
+			body, err := send()
+			if strings.Contains(f.soFar(), "question 10") && strings.Contains(string(body), "FINISHED") {
+				err = f.server.TradeByHand(account, perpetual, decimal.New(-172, -1))
+			}
+			return body, err
+		}, want: []string{"DIFFERENT question 11", "and the position is -"}},
+		"a take-profit displaces the stop": {
+			intercept: endStops(func(p url.Values) bool { return p.Has("price") }), want: []string{"DIFFERENT question 8"},
+		},
+		"a stop from before the entry does not sell": {intercept: func(f *venue, params url.Values, send sender) ([]byte, error) {
+			if params.Has("algoType") && f.engine.Position(account, perpetual).Size.IsZero() {
+				params.Set("quantity", "0.1")
+			}
+			return send()
+		}, want: []string{"DIFFERENT question 10", "before its entry closes the position"}},
 		"no stops": {faults: binanceserver.Faults{StopsRefused: true}, want: []string{
 			"DIFFERENT entry, stop and exit", "DIFFERENT question 2", "DIFFERENT question 3", "DIFFERENT question 7", "DIFFERENT question 8", "DIFFERENT question 9",
-			"DIFFERENT question 10", "-4120",
+			"DIFFERENT question 4", "DIFFERENT question 5", "DIFFERENT question 10", "DIFFERENT question 11", "-4120",
 		}},
 		"stops need a position": {faults: binanceserver.Faults{StopsNeedPosition: true}, want: []string{"DIFFERENT question 10", "-2022"}},
 		"no deadlines": {intercept: func(_ *venue, params url.Values, send sender) ([]byte, error) {
@@ -176,7 +223,7 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 				params.Del("reduceOnly")
 			}
 			return send()
-		}, want: []string{"DIFFERENT question 6", "opens no position, got the position is -17.2"}},
+		}, want: []string{"DIFFERENT question 6", "opens no position, got the position is -34.4"}},
 		"a leftover stop sells": {intercept: func(f *venue, _ url.Values, send sender) ([]byte, error) {
 			body, err := send()
 			if strings.Contains(string(body), "REJECTED") && f.engine.Position(account, perpetual).Size.IsZero() {
@@ -217,6 +264,21 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestStopThatEndsWithItsEntryIsADifference(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := serveFutures(t, binanceserver.Faults{}, 1)
+		f.disturb(func(r *http.Request, send sendFunc) (*http.Response, error) {
+			if r.URL.Query().Get("side") == "BUY" {
+				f.cancelStops()
+			}
+			return send(r)
+		})
+		if report, err := f.run(t.Context()); err != nil || !strings.Contains(report, "during its entry, got it has ended") {
+			t.Errorf("error %v after\n%s", err, report)
+		}
+	})
 }
 
 func TestFuturesAreFlatAfterAnInterruptOrALostAnswer(t *testing.T) {

@@ -3,21 +3,17 @@ package verify
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/decimal"
 )
 
-// These questions ask Binance's futures what their documentation leaves open. An answer that Hedgehog can live with is a note.
-// One that forbids real money is a difference.
+// These questions ask Binance's futures what their documentation leaves open. An answer that contradicts what Hedgehog
+// relies on is a difference, even if a node has a fallback. Other answers are notes.
 
 // settleTime is how long the exchange gets for what it may do on its own, such as cancelling a stop.
 const settleTime = 2 * time.Second
@@ -135,6 +131,9 @@ func twoStops(ctx context.Context, s *session) error {
 			return err
 		}
 		notes = append(notes, fmt.Sprintf("%s, the first is %s, the second %s, and %d are open", kind.name, texts[0], texts[1], len(open)))
+		if kind.change == nil && len(open) != 2 {
+			s.differ("two stops can be open, since Hedgehog places a new stop before it cancels the old one", "%s", notes[0])
+		}
 	}
 	s.result.Note = strings.Join(notes, "; ")
 	return nil
@@ -150,6 +149,9 @@ func (s *session) reopen(ctx context.Context) error {
 
 // exitBesideStop also asks whether the stop outlives its position, and waits for the next one.
 func exitBesideStop(ctx context.Context, s *session) error {
+	if err := s.closeInHalves(ctx); err != nil {
+		return err
+	}
 	var notes []string
 	for _, timeInForce := range []string{"", "GTE_GTC"} {
 		story, err := s.outlive(ctx, with(s.stopAt(s.plan.low), "timeInForce", timeInForce))
@@ -159,6 +161,40 @@ func exitBesideStop(ctx context.Context, s *session) error {
 		notes = append(notes, story)
 	}
 	s.result.Note = strings.Join(notes, "; with GTE_GTC, ")
+	return nil
+}
+
+// closeInHalves checks that exits pass beside a stop for the whole position, and that the stop stays for the rest.
+func (s *session) closeInHalves(ctx context.Context) error {
+	if err := s.open(ctx); err != nil {
+		return err
+	}
+	stop, err := s.send(ctx, s.stopAt(s.plan.low))
+	if err != nil {
+		return err
+	}
+	for _, rest := range []decimal.Decimal{s.plan.half, decimal.Zero} {
+		if err := exchange.Sleep(ctx, settleTime); err != nil {
+			return err
+		}
+		if stop, _, err = s.query(ctx, stop); err != nil {
+			return err
+		}
+		if stop.AlgoStatus != "NEW" {
+			s.differ("a stop stays open while a part of its position is left", "it is %.20s", stop.AlgoStatus)
+		}
+		exit, text, err := s.try(ctx, s.exit(s.plan.half))
+		if err != nil {
+			return err
+		}
+		if !exit.accepted() {
+			s.differ("an exit is accepted beside a stop, so that the position stays protected", "it is %s", text)
+			return nil
+		}
+		if _, err := s.awaitSize(ctx, rest.Equal); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -231,144 +267,4 @@ func (s *session) wantNoShort(ctx context.Context, what string) error {
 		s.record(what+" opens no position", "the position is %s", size)
 	}
 	return err
-}
-
-func triggeredStop(ctx context.Context, s *session) error {
-	stop, err := s.triggerStop(ctx, nil)
-	if err != nil {
-		return err
-	}
-	id, _ := strconv.ParseInt(strings.Trim(string(stop.ActualOrderID), `"`), 10, 64)
-	if id == 0 {
-		s.differ("the stop names its order in actualOrderId, by which Hedgehog books its fills", "it is %.20s, and names %.40s", stop.AlgoStatus, stop.ActualOrderID)
-		return nil
-	}
-	o, _, err := s.query(ctx, rawOrder{OrderID: id})
-	if err != nil {
-		return err
-	}
-	s.result.Note = fmt.Sprintf("the stop %.40s is %.20s, and its order has the client id %.40s", stop.ClientAlgoID, stop.AlgoStatus, o.ClientOrderID)
-	var seen exchange.Order
-	filled, err := await(ctx, func() (_ bool, err error) {
-		seen, err = s.Exchange.Order(ctx, exchange.OrderRef{Symbol: s.symbol.Name, ClientID: stop.ClientAlgoID, Type: exchange.StopLoss})
-		return seen.Status == exchange.Filled && seen.ExecutedQuantity.Equal(s.plan.quantity), err
-	})
-	if err == nil && !filled {
-		s.differ(fmt.Sprintf("within %s, Hedgehog sees that the stop has sold %s", lag, s.plan.quantity), "%+v", seen)
-	}
-	return err
-}
-
-// stopBesideTakeProfit asks about an order that the user may place. Hedgehog's own take-profits do not rest.
-func stopBesideTakeProfit(ctx context.Context, s *session) error {
-	var profit rawOrder
-	var text string
-	stop, err := s.triggerStop(ctx, func() (err error) {
-		profit, text, err = s.try(ctx, with(s.exit(s.plan.quantity), "type", "LIMIT", "timeInForce", "GTC", "price", s.plan.high.String()))
-		return err
-	})
-	if err == nil && profit.accepted() {
-		profit, _, err = s.query(ctx, profit)
-		text = fmt.Sprintf("%.20s", profit.Status)
-	}
-	if err != nil {
-		return err
-	}
-	size, err := s.size(ctx)
-	s.result.Note = fmt.Sprintf("the stop is %.20s, the take-profit is %s, and the position is %s", stop.AlgoStatus, text, size)
-	return err
-}
-
-func stopWithoutPosition(ctx context.Context, s *session) error {
-	var text string
-	stop, err := s.triggerStop(ctx, func() (err error) {
-		var exit rawOrder
-		if exit, text, err = s.try(ctx, s.exit(s.plan.quantity)); err != nil || exit.accepted() {
-			return err
-		}
-		if size, err := s.size(ctx); err != nil || size.IsZero() {
-			return cmp.Or(err, errAgain) // the stop came first
-		}
-		return skipError("an exit beside a stop is " + text)
-	})
-	if err != nil {
-		return err
-	}
-	s.result.Note = fmt.Sprintf("it ends as %.20s", stop.AlgoStatus)
-	return s.wantNoShort(ctx, "a stop that is triggered after its position has ended")
-}
-
-// stopBeforeEntry opens a position as a node does. If the exchange refused or removed the stop, no entry would ever be made.
-func stopBeforeEntry(ctx context.Context, s *session) error {
-	const want = "a reduce-only stop is accepted without a position, and stays open during its entry"
-	stop, entry := s.order(exchange.StopLoss), s.order(exchange.Market)
-	stop.Side, stop.StopPrice, stop.ReduceOnly = exchange.Sell, s.plan.low, true
-	stop.Precedes, entry.Leverage, entry.Prepared = &exchange.Entry{Quantity: entry.Quantity, Leverage: leverage}, leverage, true
-	placed, err := s.place(ctx, stop)
-	if errors.Is(err, exchange.ErrOrderRejected) {
-		s.differ(want, "%v", err)
-		return nil
-	}
-	if err == nil {
-		err = exchange.Sleep(ctx, settleTime)
-	}
-	if err == nil {
-		_, err = s.place(ctx, entry)
-	}
-	if err == nil {
-		_, err = s.awaitSize(ctx, s.plan.quantity.Equal)
-	}
-	if err != nil {
-		return err
-	}
-	stays, err := await(ctx, func() (bool, error) { // question 3 measures this delay
-		open, err := s.Exchange.OpenOrders(ctx, s.symbol.Name)
-		return slices.ContainsFunc(open, func(o exchange.Order) bool { return o.ID == placed.ID }), err
-	})
-	if err == nil && !stays {
-		s.differ(want, "it has ended")
-	}
-	return err
-}
-
-// errAgain makes triggerStop begin again.
-var errAgain = errors.New("the stop was triggered too early")
-
-// triggerStop opens a position, places its stop just below the market, calls between unless it is nil, and returns the stop when
-// it has ended. The market can move away, so it begins again every few seconds.
-func (s *session) triggerStop(ctx context.Context, between func() error) (stop rawOrder, err error) {
-	ticks := int64(2)
-	for end := time.Now().Add(triggerWait); time.Now().Before(end); {
-		if err := s.reopen(ctx); err != nil {
-			return stop, err
-		}
-		last, err := s.Exchange.TradesFrom(ctx, s.symbol.Name, 0, 1)
-		if err != nil || len(last) == 0 {
-			return stop, cmp.Or[error](err, skipError("there are no trades"))
-		}
-		price := s.symbol.FloorPrice(last[0].Price.Decimal()).Sub(s.symbol.Filters.TickSize.Mul(decimal.NewFromInt(ticks)))
-		var text string
-		if stop, text, err = s.try(ctx, s.stopAt(price)); err == nil && !stop.accepted() {
-			if err = errAgain; stop.refusal != wire.CodeWouldTrigger {
-				err = errors.New("the stop is " + text)
-			}
-		}
-		if err == nil && between != nil {
-			err = between()
-		}
-		if errors.Is(err, errAgain) {
-			ticks *= 2
-			continue
-		}
-		// Each state gets some time, also the last one, so that the position shows its effect.
-		for i := 0; err == nil && (i < 2 || i < 6 && slices.Contains([]string{"TRIGGERING", "TRIGGERED"}, stop.AlgoStatus)); i++ {
-			if err = exchange.Sleep(ctx, settleTime); err == nil {
-				stop, _, err = s.query(ctx, stop)
-			}
-		}
-		if err != nil || stop.AlgoStatus != "NEW" {
-			return stop, err
-		}
-	}
-	return stop, skipError(fmt.Sprintf("the price has not fallen to a stop in %s; try again, or choose another symbol", triggerWait))
 }

@@ -85,9 +85,12 @@ func filters(ctx context.Context, s *session) error {
 func stopOutsideBand(ctx context.Context, s *session) error {
 	f, o := s.symbol.Filters, s.order(exchange.StopLossLimit)
 	o.StopPrice = s.symbol.FloorPrice(s.market.Mul(f.BidMultiplierUp).Mul(decimal.New(12, -1))) // the band follows the average price
-	if s.symbol.CheckOrder(&o, exchange.MarketState{}) != nil {
-		s.result.Note = "not tried: the symbol's rules have no valid price above a band"
+	if f.BidMultiplierUp.IsZero() {
+		s.result.Note = "the symbol's rules have no such band"
 		return nil
+	}
+	if s.symbol.CheckOrder(&o, exchange.MarketState{}) != nil {
+		return skipError("the symbol's rules have no valid price above the band; choose another symbol")
 	}
 	_, err := s.place(ctx, o)
 	s.wantFilter("order with a stop price outside the band", err, f.PercentPriceFilter)

@@ -16,6 +16,7 @@ import (
 type plan struct {
 	low, high decimal.Decimal // far below and above the market
 	quantity  decimal.Decimal // for little more than the minimum value
+	half      decimal.Decimal // of quantity, which futures double so that a part can be closed
 }
 
 // maxOpen is the maximum number of orders that are open at the same time.

@@ -14,7 +14,7 @@ import (
 	"hedgehog/exchange/okx/wire"
 )
 
-// questions ask OKX what Hedgehog relies on and its documentation leaves open. Three of them buy and sell, so they need play money.
+// questions ask OKX what Hedgehog relies on and its documentation leaves open. Four of them buy and sell, so they need play money.
 var questions = []check{
 	{"question 1, oldest timestamp", oldestTimestamp},
 	{"question 2, deadline of orders", orderDeadline},
@@ -26,6 +26,7 @@ var questions = []check{
 	{"question 8, stop-loss above the maximum", stopAboveMaximum},
 	{"question 9, unknown symbol in a subscription", unknownInSubscription},
 	{"question 10, purchase for an amount with 8 places", purchaseForFineAmount},
+	{"question 11, limit beyond the price band", limitBeyondBand},
 }
 
 // oldestTimestamp checks what keeps a cancellation or a stop-loss from arriving after the lease of its node.
@@ -237,6 +238,16 @@ func purchaseForFineAmount(ctx context.Context, s *session) error {
 			s.differ(fmt.Sprintf("it costs at most %s, so that it stays within a budget", amount), "%s", bought.QuoteQuantity)
 		}
 		s.result.Note = fmt.Sprintf("it is accepted: %s %s have bought %s %s", amount, s.symbol.QuoteAsset, bought.ExecutedQuantity, s.symbol.BaseAsset)
+		return nil
+	})
+}
+
+// limitBeyondBand checks what lets a limit order fill after the price has passed it. It uses a purchase, which needs no coins.
+func limitBeyondBand(ctx context.Context, s *session) error {
+	o := s.order(exchange.Limit)
+	o.Price, o.Quantity = s.plan.high, o.Quantity.Add(o.Quantity) // enough to be sold after the fee
+	return s.withPurchase(ctx, o, func(placed exchange.Order) error {
+		s.result.Note = fmt.Sprintf("a purchase at %s is accepted at %s", o.Price, placed.Price)
 		return nil
 	})
 }

@@ -103,13 +103,13 @@ func (s *session) withCoins(ctx context.Context, f func(quantity decimal.Decimal
 	return s.withPurchase(ctx, market, func(exchange.Order) error { return f(quantity) })
 }
 
-// withPurchase places a market order that buys, and calls f with it. Then it cancels all orders, and sells what is left of the coins.
-func (s *session) withPurchase(ctx context.Context, market exchange.OrderRequest, f func(exchange.Order) error) error {
+// withPurchase places an order that buys at once, and calls f with it. Then it cancels all orders, and sells what is left of the coins.
+func (s *session) withPurchase(ctx context.Context, purchase exchange.OrderRequest, f func(exchange.Order) error) error {
 	before, err := s.freeCoins(ctx)
 	if err != nil {
 		return err
 	}
-	bought, err := s.place(ctx, market)
+	bought, err := s.place(ctx, purchase)
 	if err != nil {
 		return err
 	}

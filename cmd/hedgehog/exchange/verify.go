@@ -34,12 +34,14 @@ func verifyCommand() *cli.Command {
 			"With --orders it also checks the account. It places small buy orders far below the market\n" +
 			"price, and cancels them at once, even if you interrupt it. Nothing is bought. Set the API\n" +
 			"key as for a node: HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET.\n\n" +
-			"At OKX, --orders needs a demo account, and HEDGEHOG_API_PASSPHRASE. It then also asks ten questions\n" +
+			"At OKX, --orders needs a demo account, and HEDGEHOG_API_PASSPHRASE. It then also asks questions\n" +
 			"that OKX's documentation leaves open, for which it buys and sells a little with play money. That\n" +
 			"takes about three minutes.\n\n" +
 			"At Binance's futures, SYMBOL is " + defaultSymbol + ".P, and --orders needs binance-futures-demo and a symbol\n" +
-			"without a position or orders. It sets isolated margin and leverage 2 there, and asks nine questions, for\n" +
-			"which it opens and closes the smallest positions. It closes them even if you interrupt it.\n\n" +
+			"without a position or orders. It sets isolated margin and leverage 2 there, and asks such questions, for\n" +
+			"which it opens and closes tiny positions. It closes them even if you interrupt it.\n\n" +
+			"The result is passed, different, or incomplete if a check was skipped or has no answer. The exit code\n" +
+			"is 0 only for passed.\n\n" +
 			"Please send the report, even if there are no differences: open an issue of the project and\n" +
 			"attach the file that --json writes. It contains no keys and no balances. Examples:\n\n" +
 			"  hedgehog exchange verify --exchange binance\n" +
@@ -59,6 +61,13 @@ const defaultSymbol = "BTCUSDT"
 // questionRounds is how often each request of the questions is sent.
 const questionRounds = 20
 
+// The results of a whole run.
+const (
+	passed     = "passed"     // all checks have run to their end, without a difference
+	different  = "different"  // whether or not all checks have run
+	incomplete = "incomplete" // no difference, but a check was skipped, unanswered or not reached
+)
+
 // verifyReport is the output of --json.
 type verifyReport struct {
 	Exchange string          `json:"exchange"`
@@ -66,6 +75,7 @@ type verifyReport struct {
 	Orders   bool            `json:"orders"`
 	Version  string          `json:"version"`
 	Time     time.Time       `json:"time"`
+	Result   string          `json:"result"` // passed, different or incomplete
 	Results  []verify.Result `json:"results"`
 	// Error is why the checks did not run to the end.
 	Error string `json:"error,omitempty"`
@@ -92,18 +102,32 @@ func runVerify(c *cli.Context) error {
 		report.Results = append(report.Results, r)
 		printResult(progress, r)
 	})
-	if err != nil {
-		report.Error = err.Error()
-	}
+	err = report.conclude(err)
 	report.print(progress)
 	if c.Bool("json") {
 		err = errors.Join(err, command.Write(c.App.Writer, true, report, nil))
 	}
-	if n := len(report.differences()); n > 0 {
-		err = errors.Join(err, fmt.Errorf("differences between %s and what Hedgehog expects: %d", report.Exchange, n))
+	return err
+}
+
+// conclude sets the result of a run that has ended with err, and returns an error unless the run has passed.
+func (r *verifyReport) conclude(err error) error {
+	if err != nil {
+		r.Error = err.Error()
 	}
-	if slices.ContainsFunc(report.Results, func(r verify.Result) bool { return r.Unanswered }) {
+	if slices.ContainsFunc(r.Results, func(r verify.Result) bool { return r.Unanswered }) {
 		err = errors.Join(err, errors.New("some checks have no answer, because requests were limited, late or lost: try again later"))
+	} else if slices.ContainsFunc(r.Results, func(r verify.Result) bool { return r.Skipped != "" }) {
+		err = errors.Join(err, errors.New("some checks were skipped: try again, or choose another symbol"))
+	}
+	switch n := len(r.differences()); {
+	case n > 0:
+		r.Result = different
+		err = errors.Join(err, fmt.Errorf("differences between %s and what Hedgehog expects: %d", r.Exchange, n))
+	case err != nil:
+		r.Result = incomplete
+	default:
+		r.Result = passed
 	}
 	return err
 }
@@ -197,15 +221,9 @@ func (r verifyReport) differences() []difference {
 	return all
 }
 
-// print prints the differences, and where to send them.
+// print prints the differences, the result, and where to send them.
 func (r verifyReport) print(w io.Writer) {
 	differences := r.differences()
-	if len(differences) == 0 {
-		if r.Error != "" {
-			return // nothing to report
-		}
-		fmt.Fprintln(w, "\nNo differences found.")
-	}
 	for i, d := range differences {
 		fmt.Fprintf(w, "\nDifference %d: %s\n", i+1, d.check)
 		for _, line := range [][2]string{{"expected", d.Want}, {"got", d.Got}, {"request", d.Request}, {"response", d.Response}} {
@@ -213,6 +231,19 @@ func (r verifyReport) print(w io.Writer) {
 				fmt.Fprintf(w, "  %-9s %s\n", line[0]+":", line[1])
 			}
 		}
+	}
+	explanation := "See the differences above."
+	switch {
+	case r.Result == incomplete:
+		explanation = "Not all checks have an answer, so the exchange may still differ."
+	case r.Result == passed && r.Orders:
+		explanation = "No differences found."
+	case r.Result == passed:
+		explanation = "No differences found in the market data. Orders are checked only with --orders."
+	}
+	fmt.Fprintf(w, "\nResult: %s. %s\n", r.Result, explanation)
+	if len(differences) == 0 && r.Error != "" {
+		return // nothing to send
 	}
 	fmt.Fprintln(w, "\nPlease send us the result, whatever it is: open an issue of the project and attach the output")
 	fmt.Fprintln(w, "of this command with --json > report.json. It contains no keys and no balances.")

@@ -90,7 +90,7 @@ func TestVerifyListsDifferences(t *testing.T) {
 		"ok         OCO\n",
 		"DIFFERENT  duplicate client order id: ",
 		"  expected:", "  request:  POST /api/v3/order?", `  response: 400 {"code":-2010,"msg":"Order sent twice."}`,
-		"open an issue",
+		"Result: different.", "open an issue",
 	} {
 		if !strings.Contains(r.Stdout, want) {
 			t.Errorf("no %q in the output", want)
@@ -111,8 +111,8 @@ func TestVerifyWritesAReport(t *testing.T) {
 	address := startBusy(t)
 	r := programtest.Run(t.Context(), "exchange", "verify", "ethusdt", "--exchange", address, "--json")
 	var report struct {
-		Exchange, Symbol string
-		Results          []struct {
+		Exchange, Symbol, Result string
+		Results                  []struct {
 			Check, Skipped string
 			Differences    []any
 		}
@@ -122,6 +122,9 @@ func TestVerifyWritesAReport(t *testing.T) {
 	}
 	if report.Exchange != address || report.Symbol != "ETHUSDT" || len(report.Results) < 7 {
 		t.Errorf("report %+v", report)
+	}
+	if report.Result != "passed" {
+		t.Errorf("result %q", report.Result)
 	}
 	for _, result := range report.Results {
 		if len(result.Differences) > 0 || result.Skipped != "" || !strings.Contains(r.Stderr, "ok         "+result.Check) {
