@@ -10,9 +10,6 @@ import (
 	"time"
 
 	"github.com/cenkalti/backoff/v5"
-	"github.com/nicholas-fedor/shoutrrr"
-
-	"hedgehog/exchange"
 )
 
 const (
@@ -38,7 +35,7 @@ func newServices(c Config, t telegram) []*service {
 		}})
 	}
 	for i, u := range c.URLs {
-		s := shoutrrrSender{url: u, idle: make(chan struct{}, 1), sendURL: shoutrrr.Send}
+		s := shoutrrrSender{idle: make(chan struct{}, 1), sendText: newURLClient(u).send}
 		s.idle <- struct{}{}
 		services = append(services, &service{fmt.Sprintf("alert URL %d (%s)", i+1, serviceName(u)), s.send})
 	}
@@ -105,9 +102,8 @@ func LimitDefaultClient() { http.DefaultClient.Timeout = sendTimeout }
 // server accepts a connection but does not answer. So they run in a goroutine that send does not wait
 // for; there is at most one for each URL.
 type shoutrrrSender struct {
-	url     exchange.Secret
-	idle    chan struct{} // has a value while nothing is being sent
-	sendURL func(url, text string) error
+	idle     chan struct{} // has a value while nothing is being sent
+	sendText func(text string) error
 }
 
 func (s shoutrrrSender) send(ctx context.Context, text string) error {
@@ -124,7 +120,7 @@ func (s shoutrrrSender) send(ctx context.Context, text string) error {
 			}
 			s.idle <- struct{}{}
 		}()
-		result <- s.sendURL(string(s.url), text)
+		result <- s.sendText(text)
 	}()
 	select {
 	case err := <-result:

@@ -10,7 +10,7 @@ import (
 	"hedgehog/exchange/human"
 )
 
-// Sizes of messages in characters, which all services accept.
+// Sizes of messages in characters. urlClient divides a message for services with lower limits.
 const (
 	maxLine = 600
 	maxText = 1800

@@ -464,7 +464,7 @@ func TestDeadServicesDoNotHoldUpTheOthers(t *testing.T) {
 		w.telegram.Fail(fmt.Sprint("sendMessage ", blocked), telegramtest.Failure{Status: http.StatusForbidden, Description: "Forbidden: bot was blocked by the user"})
 		hang := make(chan struct{})
 		calls := 0
-		dead := shoutrrrSender{url: "discord://planted-token@1", idle: make(chan struct{}, 1), sendURL: func(string, string) error {
+		dead := shoutrrrSender{idle: make(chan struct{}, 1), sendText: func(string) error {
 			calls++
 			<-hang
 			return errors.New("discord://planted-token@1: no")
@@ -501,7 +501,7 @@ func TestDeadServicesDoNotHoldUpTheOthers(t *testing.T) {
 }
 
 func TestPanicOfAServiceIsAnError(t *testing.T) {
-	s := shoutrrrSender{idle: make(chan struct{}, 1), sendURL: func(string, string) error { panic("planted") }}
+	s := shoutrrrSender{idle: make(chan struct{}, 1), sendText: func(string) error { panic("planted") }}
 	s.idle <- struct{}{}
 	for range 2 {
 		if err := s.send(t.Context(), ""); err == nil || strings.Contains(err.Error(), "planted") {
