@@ -24,6 +24,7 @@ var mayImport = map[string][]string{
 	"storage":  {"storage", "strategy", "exchange"},
 	"strategy": {"strategy", "exchange"},
 	"exchange": {"exchange"},
+	"deploy":   {}, // only tests of its scripts
 }
 
 // fromExchange has the packages below exchange that others may import. The clients of exchanges
