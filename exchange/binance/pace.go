@@ -58,7 +58,7 @@ func (l *limiter) admit(c cost) bool {
 func (w *window) pacedDelay(c cost, now time.Time) time.Duration {
 	start, end := w.limit.Limit*c.pace.start/100, w.limit.Limit*c.pace.end/100
 	used, coming := w.used, (w.pending+c.weight)*w.clients
-	if (w.clients == 1 || used > w.common()) && c.pace != historyPace && used+coming <= w.limit.Limit*regularPercent/100 {
+	if (w.clients == 1 || used > w.common(c)) && c.pace != historyPace && used+coming <= w.limit.Limit*regularPercent/100 {
 		used = min(used, w.own*w.clients)
 	}
 	switch need := used + coming; {

@@ -134,3 +134,25 @@ func TestFilledOrdersDoNotDelayThoseOfTheNextInterval(t *testing.T) {
 		}
 	})
 }
+
+func TestExitsDoNotWaitForTheShareOfTheRequestWeight(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLimiter(time.Now, time.Now)
+		l.setSharing(sharing{15, 15})
+		time.Sleep(time.Second) // into the minute
+		r, _ := l.tryAcquire(cost{weight: 500})
+		for _, byAll := range []string{"3500", "5990"} {
+			l.release(r, r.cost, http.Header{"X-Mbx-Used-Weight-1m": {byAll}})
+			for c, exits := range map[cost]bool{
+				{weight: 1, orders: 1, highPriority: true}:             true,
+				{weight: 1, highPriority: true, protects: true}:        true,
+				{weight: 1, orders: 1, highPriority: true, buys: true}: false,
+				{weight: 20, highPriority: true}:                       false,
+			} {
+				if sent := l.delay(c) == 0; sent != (exits && byAll == "3500") {
+					t.Errorf("%+v after a weight of %s: sent is %t", c, byAll, sent)
+				}
+			}
+		}
+	})
+}

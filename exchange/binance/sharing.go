@@ -29,11 +29,18 @@ func (s sharing) clients(w *window) int {
 
 // common returns how much of the limit the clients do not divide: half of the request weight. A node that takes over symbols
 // needs much at once, while the others need little. Each response tells how much all of them have used.
-func (w *window) common() int {
-	if w.limit.Type == "REQUEST_WEIGHT" {
+//
+// Such a node is then beyond its share. Its exits and cancellations weigh little, and must not wait for the next minute.
+func (w *window) common(c cost) int {
+	exits := c.protects || c.orders > 0 && !c.buys
+	switch {
+	case w.limit.Type != "REQUEST_WEIGHT":
+		return 0
+	case exits && c.weight <= 1:
+		return w.total()
+	default:
 		return w.limit.Limit / 2
 	}
-	return 0
 }
 
 // total returns how much of the limit all clients may use. Of a shared weight they leave half a percent: each knows the
