@@ -6,7 +6,6 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"net/http"
 	"time"
 
 	"hedgehog/cluster/consensus"
@@ -15,7 +14,6 @@ import (
 	"hedgehog/cluster/peer"
 	"hedgehog/data/collector"
 	"hedgehog/exchange"
-	"hedgehog/node/httpapi"
 	"hedgehog/node/member"
 	"hedgehog/node/process/logqueue"
 )
@@ -94,39 +92,4 @@ func DefaultEnvironment() Environment {
 		DiskSpace:      DiskSpace,
 		DiskCheckEvery: diskCheckEvery,
 	}
-}
-
-// portCalls sends and serves HTTP calls between nodes on their TLS port, which authenticates both
-// ends.
-type portCalls struct {
-	*http.Transport
-	listener net.Listener
-}
-
-func openCalls(port member.Port, address func(node string) (string, error)) member.Calls {
-	transport := &http.Transport{
-		// The host of a URL is the name of the node.
-		DialContext: func(ctx context.Context, _, host string) (net.Conn, error) {
-			node, _, err := net.SplitHostPort(host)
-			if err != nil {
-				return nil, err
-			}
-			at, err := address(node)
-			if err != nil {
-				return nil, err
-			}
-			return port.Dial(ctx, peer.Call, at, node)
-		},
-		MaxIdleConnsPerHost: 48, // more than the steps in progress, each of which would otherwise need a handshake
-		IdleConnTimeout:     time.Minute,
-	}
-	return portCalls{transport, port.Listener(peer.Call)}
-}
-
-// Serve implements member.Calls.
-func (c portCalls) Serve(ctx context.Context, handler http.Handler) error {
-	defer c.CloseIdleConnections()
-	return httpapi.Serve(ctx, c.listener, handler, func(ctx context.Context, conn net.Conn) context.Context {
-		return member.WithCaller(ctx, peer.PeerName(conn))
-	}, nil)
 }

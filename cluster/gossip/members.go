@@ -4,7 +4,6 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -164,10 +163,10 @@ func (m *members) list() []Member {
 		return e.State != Alive && time.Since(e.Since) > m.forget
 	})
 	list := make([]Member, 0, len(m.byName))
-	for _, e := range m.byName {
+	for _, name := range slices.Sorted(maps.Keys(m.byName)) {
+		e := m.byName[name]
 		e.Restarts = e.recentRestarts()
 		list = append(list, e.Member)
 	}
-	slices.SortFunc(list, func(a, b Member) int { return strings.Compare(a.Name, b.Name) })
 	return list
 }

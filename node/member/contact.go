@@ -33,7 +33,7 @@ type Contacts struct {
 	lease   time.Duration
 	now     func() time.Time
 	raft    Consensus
-	seen    func(node string) (gossip.Member, bool)
+	members func() []gossip.Member
 	peers   func() []cluster.Peer
 	query   func(ctx context.Context, node, path string, body, answer any) error
 	health  func() cluster.Health // of this node; may be nil
@@ -130,6 +130,7 @@ func (cs *Contacts) exchangeReports(ctx context.Context) {
 // the living nodes, since a joining node does not know the group yet.
 func (cs *Contacts) beginRound() []string {
 	now, led := cs.now(), cs.raft.HasQuorum()
+	members := cs.members()
 	var names []string
 	for _, s := range cs.raft.Servers() {
 		names = append(names, s.Name)
@@ -144,7 +145,7 @@ func (cs *Contacts) beginRound() []string {
 	}
 	nodes := make(map[string]*contact)
 	for _, name := range names {
-		seen, _ := cs.seen(name)
+		seen, _ := findMember(members, name)
 		if name == cs.self || seen.State == gossip.Left {
 			continue
 		}

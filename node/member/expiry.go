@@ -22,6 +22,9 @@ const (
 
 var errExpired = errors.New("the call has arrived too late")
 
+// IsQuery reports whether a call to another node does no harm if it arrives late.
+func IsQuery(r *http.Request) bool { return r.Header.Get(expiresHeader) == "" }
+
 // uptime is a time on the monotonic clock of one run of a node.
 type uptime struct {
 	incarnation int64

@@ -26,7 +26,7 @@ func (cs *Contacts) Isolation() (i Isolation) {
 	i.Recent = cs.now().Before(noticed)
 	voters := 0
 	for _, s := range cs.raft.Servers() {
-		seen, _ := cs.seen(s.Name)
+		seen, _ := findMember(cs.members(), s.Name)
 		c := cs.of(s.Name)
 		if s.Voter {
 			voters++

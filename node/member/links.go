@@ -41,11 +41,12 @@ func (cs *Contacts) report() (r quorum.Report) {
 	if cs.raft.Stalled() || health.Has(cluster.FaultStuck) || health.Has(cluster.FaultDirectory) {
 		r.Stalled = append(r.Stalled, cs.self)
 	}
+	members := cs.members()
 	for _, s := range cs.raft.Servers() {
 		if s.Name == cs.self {
 			continue
 		}
-		if cs.isUnreachable(s.Name) {
+		if cs.isUnreachable(members, s.Name) {
 			r.Unreachable = append(r.Unreachable, s.Name)
 		}
 		if c := cs.of(s.Name); cs.isRecent(c.reported) && slices.Contains(c.report.Stalled, s.Name) {
@@ -56,8 +57,8 @@ func (cs *Contacts) report() (r quorum.Report) {
 }
 
 // isUnreachable reports whether the link to a node is broken. A node that has just started or joined gets some rounds.
-func (cs *Contacts) isUnreachable(name string) bool {
-	seen, known := cs.seen(name)
+func (cs *Contacts) isUnreachable(members []gossip.Member, name string) bool {
+	seen, known := findMember(members, name)
 	switch c := cs.of(name); {
 	case known && seen.State != gossip.Alive, cs.flaps(seen):
 		return true
@@ -119,7 +120,7 @@ func (cs *Contacts) BrokenLinks() map[string][]string {
 func (cs *Contacts) SilentVoters(view quorum.View) []string {
 	leader, _ := cs.raft.Leader()
 	return slices.DeleteFunc(slices.Clone(view.Reports[leader.Name].Silent), func(name string) bool {
-		seen, _ := cs.seen(name)
+		seen, _ := findMember(cs.members(), name)
 		return cs.now().Sub(seen.Since) < cs.rounds(noticeAfter)
 	})
 }

@@ -96,8 +96,10 @@ func (m *Member) Raft() Raft {
 }
 
 // seen returns what gossip last knew of a node.
-func (m *Member) seen(name string) (gossip.Member, bool) {
-	for _, member := range m.gossip.Members() {
+func (m *Member) seen(name string) (gossip.Member, bool) { return findMember(m.gossip.Members(), name) }
+
+func findMember(members []gossip.Member, name string) (gossip.Member, bool) {
+	for _, member := range members {
 		if member.Name == name {
 			return member, true
 		}

@@ -16,7 +16,7 @@ const (
 	// roundEvery is the time between two rounds of background copies. Each transaction writes whole pages, so rare
 	// rounds write much less than frequent ones.
 	roundEvery = 60_013 * time.Millisecond
-	// settleTime is the delay of a round after a change of the cluster. Changes come in bursts.
+	// settleTime is the delay of a round after a change of a small cluster. Changes come in bursts.
 	settleTime = 1009 * time.Millisecond
 	// roundWait limits the time for one kind in a round, so that a large copy does not hold up the other kinds.
 	roundWait = 5 * time.Minute
@@ -59,15 +59,21 @@ func (c *Copier) round(ctx context.Context) {
 	}
 }
 
-// awaitRound returns when the next round is due.
+// awaitRound returns when the next round is due. After a change, it waits for the cluster to settle: overloaded nodes seem to
+// fail and return all the time, and a round after each such change would keep them overloaded. All nodes ask each other in a
+// round, so a larger cluster waits longer.
 func (c *Copier) awaitRound(ctx context.Context, seen layout) error {
 	timer := time.NewTimer(roundEvery)
 	defer timer.Stop()
-	for {
+	for due := false; ; {
 		changed := c.cluster.Changed()
 		now := c.layout()
-		if err := exchange.Sleep(ctx, settleTime); err != nil || now.epochs != seen.epochs || !maps.Equal(now.members, seen.members) {
+		due = due || !now.equal(seen)
+		if err := exchange.Sleep(ctx, settleTime*time.Duration(max(len(now.members)/2, 1))); err != nil {
 			return err
+		}
+		if due && now.equal(c.layout()) {
+			return nil
 		}
 		select { // a change must not put off a round that is due
 		case <-c.wake:
@@ -75,6 +81,9 @@ func (c *Copier) awaitRound(ctx context.Context, seen layout) error {
 		case <-timer.C:
 			return nil
 		default:
+		}
+		if due {
+			continue
 		}
 		select {
 		case <-changed:
@@ -92,6 +101,10 @@ func (c *Copier) awaitRound(ctx context.Context, seen layout) error {
 type layout struct {
 	members map[string]int64 // the start time of each; 0 unless it is alive
 	epochs  uint64           // the sum over all symbols, which grows with each change of an owner
+}
+
+func (l layout) equal(other layout) bool {
+	return l.epochs == other.epochs && maps.Equal(l.members, other.members)
 }
 
 func (c *Copier) layout() layout {

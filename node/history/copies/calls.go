@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"slices"
+	"sync"
 	"time"
 
 	"hedgehog/cluster/gossip"
@@ -24,6 +26,9 @@ const (
 	timeoutPerSymbol = 53 * time.Millisecond
 	// readTimeout is how long it has for a ReadRequest.
 	readTimeout = 20 * time.Second
+	// askAtOnce is the number of nodes that askInTurn begins with, and askPause the longest time until it asks one more.
+	askAtOnce = 2
+	askPause  = 211 * time.Millisecond
 )
 
 // HoldingsRequest asks a node what it holds of some symbols.
@@ -49,6 +54,32 @@ func (c *Copier) AnswerHoldings(ctx context.Context, q HoldingsRequest) (holding
 		}
 	}
 	return holdings, nil
+}
+
+// askInTurn is member.AskAll for a few nodes at a time. When many symbols start, all nodes ask each other about each of them. At
+// once, each of those calls would need a connection of its own, and the TLS handshakes would delay Raft's heartbeats. The key
+// chooses the first node, so that concurrent callers ask different ones.
+func askInTurn[A any](ctx context.Context, nodes []string, key string, ask func(node string) (A, error)) (answers []A, errs []error) {
+	answers, errs = make([]A, len(nodes)), make([]error, len(nodes))
+	first := int(uint16(crc32.ChecksumIEEE([]byte(key))))
+	answered := make(chan struct{}, len(nodes))
+	var asking sync.WaitGroup
+	for turn := range nodes {
+		if turn >= askAtOnce {
+			select {
+			case <-answered:
+			case <-time.After(askPause):
+			case <-ctx.Done():
+			}
+		}
+		i := (first + turn) % len(nodes)
+		asking.Go(func() {
+			answers[i], errs[i] = ask(nodes[i])
+			answered <- struct{}{}
+		})
+	}
+	asking.Wait()
+	return answers, errs
 }
 
 // ReadRequest asks a node for rows.

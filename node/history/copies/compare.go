@@ -91,6 +91,9 @@ func (k *comparer) symbols(context.Context) ([]string, error) {
 
 // alone reports whether the cluster has no other member, so that nobody needs digests.
 func (k *comparer) alone() bool {
+	if len(k.c.cluster.State().Members) > 1 { // listing the members for each symbol would cost more than its digests
+		return false
+	}
 	living, silent := k.c.otherMembers()
 	return len(living)+len(silent) == 0
 }

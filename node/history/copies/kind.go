@@ -11,7 +11,6 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
-	"hedgehog/node/member"
 	"hedgehog/storage/market"
 )
 
@@ -171,12 +170,12 @@ func (k registered[H, Q, A]) eachSurvey(ctx context.Context, w Want, visit func(
 	return errors.Join(errs...)
 }
 
-// askHoldings asks nodes in parallel. Each one in holdings has an element for each symbol.
+// askHoldings asks nodes what they hold. Each one in holdings has an element for each symbol.
 func (k registered[H, Q, A]) askHoldings(ctx context.Context, nodes []string, q HoldingsRequest) (holdings map[string][]H, silent []string) {
 	c := k.copier
-	ctx, cancel := context.WithTimeout(ctx, holdingsTimeout+time.Duration(len(q.Symbols))*timeoutPerSymbol)
-	defer cancel()
-	answers, errs := member.AskAll(nodes, func(node string) (theirs []H, err error) {
+	answers, errs := askInTurn(ctx, nodes, c.cluster.Name()+q.Want.Symbol, func(node string) (theirs []H, err error) {
+		ctx, cancel := context.WithTimeout(ctx, holdingsTimeout+time.Duration(len(q.Symbols))*timeoutPerSymbol)
+		defer cancel()
 		if err := c.cluster.Query(ctx, node, HoldingsPath, q, &theirs); err != nil {
 			return nil, err
 		}
