@@ -14,6 +14,7 @@ import (
 	"hedgehog/exchange/link"
 	"hedgehog/node/member"
 	"hedgehog/node/process/health"
+	"hedgehog/storage/sqlite"
 )
 
 // The pauses between successful probes. A request has a weight of 4 at Binance, which makes 80 of the 6,000 in a minute.
@@ -52,7 +53,7 @@ func (n *Node) newMonitor(p *components) *health.Monitor {
 			},
 		}},
 		Conditions: map[cluster.FaultKind]func() string{
-			cluster.FaultAccount: p.claim.Problem, cluster.FaultDisk: p.disk.Problem, cluster.FaultStalled: m.DiskProblem,
+			cluster.FaultAccount: p.claim.Problem, cluster.FaultDisk: p.disk.Problem, cluster.FaultStalled: p.stallProblem,
 			cluster.FaultBehind: func() string { return m.Contacts().Behind() },
 		},
 		Changed: m.Wake, Now: n.env.Now,
@@ -90,7 +91,25 @@ func awaitsSuccessor(m *member.Member) bool {
 		slices.ContainsFunc(m.RankedPeers(), func(p cluster.Peer) bool { return p.Rank < cluster.NoOrders })
 }
 
+// stallProblem returns the text of the fault cluster.FaultStalled, or "" if the node does not have it.
+func (p *components) stallProblem() string {
+	problem, locked := p.member.DiskProblem(), p.db.File.LockedFor()
+	if locked >= probeDatabaseTimeout || locked > 0 && problem != "" {
+		return sqlite.ErrWriteLocked.Error()
+	}
+	return problem
+}
+
 func (p *components) probeWrite(ctx context.Context) error {
+	before := p.db.Replicated.ComputeTime()
+	err := p.tryWrites(ctx)
+	if ctx.Err() != nil && p.db.Replicated.ComputeTime()-before > probeDatabaseTimeout/2 {
+		return nil // the probe has waited behind the log's entries, which are being written
+	}
+	return err
+}
+
+func (p *components) tryWrites(ctx context.Context) error {
 	if err := p.writes.Retry(ctx); err != nil {
 		return err
 	}

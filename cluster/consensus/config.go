@@ -91,6 +91,10 @@ type Config struct {
 	// BeforeWrite is called before each write of the log or the state machine. Tests in virtual time use it to make the disk
 	// slow. It is usually nil.
 	BeforeWrite func()
+
+	// ComputeTime returns the total time that the state machine has spent computing, which Stalled does not blame on the disk.
+	// It must be safe for concurrent use, and may be nil.
+	ComputeTime func() time.Duration
 }
 
 // Start is the part of the configuration that a new node knows only after it has met the other nodes.

@@ -63,7 +63,7 @@ func New(config Config, fsm StateMachine, listener net.Listener, dial Dial, log 
 		acks:          newAcks(),
 		resignation:   newResignation(),
 		logWrites:     newWriteTimer(config, config.Timing.Heartbeat/2), // a vote takes three writes within an election timeout
-		stateWrites:   newWriteTimer(config, config.Timing.Heartbeat),
+		stateWrites:   newStateTimer(config),
 		verifications: newVerifyQueue(),
 		changes:       make(chan Leadership, 1),
 		serversLock:   make(chan struct{}, 1),

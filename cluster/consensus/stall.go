@@ -38,23 +38,34 @@ func (c *Consensus) Ping(ctx context.Context) error {
 // the limit, and until writes have been fast for a while.
 type writeTimer struct {
 	slow, limit time.Duration
-	before      func() // see Config.BeforeWrite
+	before      func()               // see Config.BeforeWrite
+	computeTime func() time.Duration // see Config.ComputeTime
 
-	mu      sync.Mutex
-	began   time.Time     // of the write in progress; zero if there is none
-	delay   time.Duration // sum of the slow writes, which fast ones halve
-	changed time.Time     // when delay last changed
-	stalled bool
+	mu       sync.Mutex
+	began    time.Time     // of the write in progress; zero if there is none
+	computed time.Duration // computeTime when that write began
+	delay    time.Duration // sum of the slow writes, which fast ones halve
+	changed  time.Time     // when delay last changed
+	stalled  bool
 }
 
 func newWriteTimer(c Config, slow time.Duration) *writeTimer {
-	return &writeTimer{slow: slow, limit: 8 * c.Timing.Heartbeat, before: c.BeforeWrite}
+	return &writeTimer{slow: slow, limit: 8 * c.Timing.Heartbeat, before: c.BeforeWrite, computeTime: func() time.Duration { return 0 }}
+}
+
+// newStateTimer returns the timer for the state machine's writes.
+func newStateTimer(c Config) *writeTimer {
+	w := newWriteTimer(c, c.Timing.Heartbeat)
+	if c.ComputeTime != nil {
+		w.computeTime = c.ComputeTime
+	}
+	return w
 }
 
 // start notes that a write begins, and returns the function to call at its end.
 func (w *writeTimer) start() (end func()) {
 	w.mu.Lock()
-	w.began = time.Now()
+	w.began, w.computed = time.Now(), w.computeTime()
 	w.mu.Unlock()
 	if w.before != nil {
 		w.before()
@@ -74,9 +85,10 @@ func (w *writeTimer) end() {
 	w.began, w.stalled = time.Time{}, w.delay >= w.limit || w.stalled && w.delay > w.limit/3
 }
 
-// slowFor returns how long the write in progress has taken, or 0 unless that is slow. The caller holds mu.
+// slowFor returns how long the write in progress has waited for the disk, or 0 unless that is slow. The caller holds mu.
 func (w *writeTimer) slowFor() time.Duration {
-	if took := time.Since(w.began); !w.began.IsZero() && took > w.slow {
+	computed := w.computeTime() - w.computed
+	if took := time.Since(w.began) - computed; !w.began.IsZero() && took > w.slow {
 		return took
 	}
 	return 0
@@ -86,7 +98,7 @@ func (w *writeTimer) slowFor() time.Duration {
 func (w *writeTimer) isSlow() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.delay+w.slowFor() > w.slow
+	return w.delay > w.slow || !w.began.IsZero() && time.Since(w.began) > w.slow
 }
 
 func (w *writeTimer) isStalled() bool {

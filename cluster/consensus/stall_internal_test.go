@@ -46,3 +46,27 @@ func TestDiskIsStalledOnlyWhileItsWritesKeepBeingSlow(t *testing.T) {
 		})
 	}
 }
+
+func TestCatchingUpOnASlowProcessorIsNoStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const perCommand = 100 * time.Millisecond
+		var computed time.Duration
+		w := newStateTimer(Config{Timing: LANTiming(), ComputeTime: func() time.Duration { return computed }})
+		for range 10 {
+			end := w.start()
+			for range 64 {
+				time.Sleep(perCommand)
+				if w.isStalled() {
+					t.Fatalf("stalled after %s of computing", computed)
+				}
+				computed += perCommand
+			}
+			end()
+		}
+		defer w.start()()
+		time.Sleep(3 * time.Second)
+		if !w.isStalled() {
+			t.Error("a write that hangs afterwards is not noticed")
+		}
+	})
+}

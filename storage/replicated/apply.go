@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
@@ -50,7 +51,9 @@ type Result struct {
 // entries may be missing together with their index, and must be applied again from the log. So may routine entries
 // after a crash, since their commit is deferred; see sqlite.Defer. The caller must not change entries afterwards.
 func (db *DB) ApplyEntries(ctx context.Context, entries []Entry) ([]Result, error) {
-	return db.write(ctx, entries, func(ctx context.Context, tx sqlite.Tx) ([]Result, error) { return applyAfterBacklog(ctx, tx, entries) })
+	return db.write(ctx, entries, func(ctx context.Context, tx sqlite.Tx) ([]Result, error) {
+		return db.applyAfterBacklog(ctx, tx, entries)
+	})
 }
 
 func (db *DB) write(ctx context.Context, entries []Entry, apply func(context.Context, sqlite.Tx) ([]Result, error)) ([]Result, error) {
@@ -63,7 +66,11 @@ func (db *DB) write(ctx context.Context, entries []Entry, apply func(context.Con
 	return results, nil
 }
 
-func applyEntries(ctx context.Context, tx sqlite.Tx, entries []Entry) ([]Result, error) {
+// ComputeTime returns the total time of the entries that have been applied, without commits and waits for locks. It depends on the
+// processor rather than the disk.
+func (db *DB) ComputeTime() time.Duration { return time.Duration(db.computeTime.Load()) }
+
+func (db *DB) applyEntries(ctx context.Context, tx sqlite.Tx, entries []Entry) ([]Result, error) {
 	last, term, err := scanApplied(tx.Row(ctx, selectApplied))
 	if err != nil {
 		return nil, err
@@ -78,9 +85,11 @@ func applyEntries(ctx context.Context, tx sqlite.Tx, entries []Entry) ([]Result,
 		if e.Index <= index {
 			continue
 		}
+		began := time.Now()
 		if results[i], err = applyEntry(ctx, tx, e); err != nil {
 			return nil, fmt.Errorf("entry %d: %w", e.Index, err)
 		}
+		db.computeTime.Add(int64(time.Since(began)))
 		results[i].Index = e.Index
 		index, term = e.Index, e.Term
 	}

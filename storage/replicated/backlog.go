@@ -37,10 +37,10 @@ func (db *DB) ApplyUnattended(ctx context.Context, entries []Entry) ([]Result, e
 		}
 		b := backlogOf(tx)
 		if baskets || sizeOf(b.entries)+sizeOf(entries) > maxBacklog { // the steps of baskets can have a Scope
-			return applyAfterBacklog(ctx, tx, entries)
+			return db.applyAfterBacklog(ctx, tx, entries)
 		}
 		b.entries = append(b.entries, entries...)
-		tx.BeforeCommit(func() error { return b.apply(context.WithoutCancel(ctx), tx) })
+		tx.BeforeCommit(func() error { return b.apply(context.WithoutCancel(ctx), db, tx) })
 		return slices.Repeat([]Result{{Routine: true}}, len(entries)), nil
 	})
 }
@@ -52,18 +52,18 @@ func sizeOf(entries []Entry) (bytes int) {
 	return bytes
 }
 
-func applyAfterBacklog(ctx context.Context, tx sqlite.Tx, entries []Entry) ([]Result, error) {
-	if err := backlogOf(tx).apply(ctx, tx); err != nil {
+func (db *DB) applyAfterBacklog(ctx context.Context, tx sqlite.Tx, entries []Entry) ([]Result, error) {
+	if err := backlogOf(tx).apply(ctx, db, tx); err != nil {
 		return nil, err
 	}
-	return applyEntries(ctx, tx, entries)
+	return db.applyEntries(ctx, tx, entries)
 }
 
 // apply empties the backlog.
-func (b *backlog) apply(ctx context.Context, tx sqlite.Tx) (err error) {
+func (b *backlog) apply(ctx context.Context, db *DB, tx sqlite.Tx) (err error) {
 	if entries := b.entries; len(entries) > 0 {
 		b.entries = nil
-		_, err = applyEntries(ctx, tx, entries)
+		_, err = db.applyEntries(ctx, tx, entries)
 	}
 	return err
 }

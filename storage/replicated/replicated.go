@@ -27,10 +27,17 @@
 // snapshot, and restore it when Applied returns an older index.
 package replicated
 
-import "hedgehog/storage/sqlite"
+import (
+	"sync/atomic"
+
+	"hedgehog/storage/sqlite"
+)
 
 // DB is the replicated state in a database file.
-type DB struct{ file *sqlite.File }
+type DB struct {
+	file        *sqlite.File
+	computeTime atomic.Int64 // see ComputeTime
+}
 
 // New returns the replicated state in file.
 func New(file *sqlite.File) *DB { return &DB{file: file} }

@@ -15,6 +15,9 @@ var (
 	// ErrLocked is returned by Open when another process has the database open.
 	ErrLocked = errors.New("database is in use")
 
+	// ErrWriteLocked is returned by methods that write when another program has held SQLite's write lock for too long.
+	ErrWriteLocked = errors.New("another program has locked the database")
+
 	// ErrNewerVersion is returned when a newer release has changed the schema of the
 	// database.
 	ErrNewerVersion = errors.New("database is from a newer version")
@@ -50,6 +53,8 @@ func Classify(err error) error {
 		switch e.Code() & 0xff { // the low byte is the primary result code
 		case sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB:
 			return fmt.Errorf("%w: restore a backup, or move the file away to start afresh: %w", ErrCorrupt, err)
+		case sqlite3.SQLITE_BUSY:
+			return fmt.Errorf("%w: %w", ErrWriteLocked, err)
 		case sqlite3.SQLITE_CONSTRAINT:
 			return fmt.Errorf("%w: %w", ErrInvalid, err)
 		case sqlite3.SQLITE_FULL:

@@ -7,6 +7,8 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"sync/atomic"
+	"time"
 )
 
 // File is an open database file. Its queries run on the connections for reading of their Lane. It is safe for
@@ -20,7 +22,8 @@ type File struct {
 	reader  *readers
 	writes  writeStats
 
-	deferred deferredWrites
+	deferred    deferredWrites
+	lockedSince atomic.Pointer[time.Time] // see LockedFor
 }
 
 // Open opens the database at path for reading and writing. It creates the database if there
@@ -85,7 +88,7 @@ func (f *File) open(ctx context.Context, convert func(*File) error) (err error) 
 		return err
 	}
 	defer f.writer.release(c)
-	_, err = c.conn.ExecContext(ctx, "PRAGMA temp_store = MEMORY")
+	_, err = c.conn.ExecContext(ctx, "PRAGMA temp_store = MEMORY; PRAGMA busy_timeout = 0") // retryWhileLocked waits instead
 	return err
 }
 

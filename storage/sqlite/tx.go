@@ -38,7 +38,7 @@ func (f *File) write(ctx context.Context, do func(*connection) error) error {
 	}
 	defer f.writer.release(c)
 	acquired := time.Now()
-	err = Classify(do(c))
+	err = f.retryWhileLocked(ctx, c, do)
 	f.writes.record(ctx, acquired.Sub(start), time.Since(acquired), err)
 	return err
 }

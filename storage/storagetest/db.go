@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/storage"
@@ -148,5 +149,20 @@ func Exec(t *testing.T, path, statement string) {
 	defer db.Close()
 	if _, err := db.ExecContext(t.Context(), statement); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// Lock takes the write lock of a database, as another program would.
+func Lock(tb testing.TB, path string) (unlock func()) {
+	tb.Helper()
+	db := OpenRaw(tb, path)
+	for began := time.Now(); ; time.Sleep(7 * time.Millisecond) { // SQLite's own wait would stop a virtual clock
+		_, err := db.ExecContext(context.Background(), "PRAGMA busy_timeout = 0; BEGIN IMMEDIATE")
+		if err == nil {
+			return func() { _ = db.Close() } // nothing was written
+		}
+		if time.Since(began) > time.Minute {
+			tb.Fatal(err)
+		}
 	}
 }

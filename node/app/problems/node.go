@@ -10,6 +10,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/keycheck"
 	"hedgehog/node/api"
+	"hedgehog/storage/sqlite"
 	"hedgehog/strategy/audit"
 )
 
@@ -140,7 +141,11 @@ func (n *Node) healthIssues() (issues []api.Issue) {
 					" Check that its firewall and proxy allow websockets.")
 			}
 		case cluster.FaultStalled:
-			add(api.Critical, issueDatabase, "Node %s cannot trade reliably: %s."+n.takeover()+" Check its disk and its load.")
+			advice := " Check its disk and its load."
+			if f.Text == sqlite.ErrWriteLocked.Error() {
+				advice = " Close that program, or the node ends."
+			}
+			add(api.Critical, issueDatabase, "Node %s cannot trade reliably: %s."+n.takeover()+advice)
 		case cluster.FaultDirectory:
 			add(api.Critical, issueDirectory, "Node %s cannot rely on its data: %s."+n.takeover()+
 				" If the directory was moved, move it back. Otherwise let the node join again with an empty one, or restore a backup if it is the only one.")
