@@ -62,7 +62,9 @@ func (t *Trader) commit(turn *turn) {
 	t.call(func(ctx context.Context) func() {
 		ctx, cancel := withGracePeriod(ctx, commitTimeout)
 		defer cancel()
+		began := time.Now()
 		refused, err := t.log.Commit(ctx, step, audits)
+		took := time.Since(began)
 		t.options.Steps.leave(turn, t.options.Now())
 		return func() {
 			if err != nil {
@@ -79,6 +81,7 @@ func (t *Trader) commit(turn *turn) {
 			t.steps.flushing = false
 			t.book.Refused(refused)
 			t.book.Committed(t.options.Now())
+			t.releaseCancels(took)
 		}
 	})
 }
