@@ -90,16 +90,21 @@ func (n *Node) build(r resources) (p *components, err error) {
 		Bus: p.events, Events: p.clusterEvents, Access: tokens, Account: p.watcher, Unclaimed: p.search,
 		Workers: p.workers, Imports: p.importer, Copies: p.copier, Outputs: func() problems.Outputs { return n.outputs(p) },
 	}, log)
-	if n.mayTrade() {
-		c.Alerts.Money = n.account(sim.Prices{}).Money
-	}
-	p.alerts = alerts.New(c.Alerts, p.bot.Alerts, log)
+	p.alerts = alerts.New(n.alertsConfig(), p.bot.Alerts, log)
 	serverConfig := httpapi.Config{Node: c.Name, Version: c.Version, TLS: c.HTTPCert != "", Joining: len(c.Join) > 0, DataDir: c.DataDir}
 	if r.signals != nil {
 		serverConfig.SignalPort = r.signals.Addr().(*net.TCPAddr).Port
 	}
 	p.server = httpapi.New(serverConfig, p.bot, p.member, tokens, p.metrics, log)
 	return p, nil
+}
+
+func (n *Node) alertsConfig() alerts.Config {
+	c := n.config.Alerts
+	if n.mayTrade() {
+		c.Money = n.account(sim.Prices{}).Money
+	}
+	return c
 }
 
 // outputs returns what is wrong with the node's optional outputs.

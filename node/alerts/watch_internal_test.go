@@ -523,7 +523,7 @@ func TestHeartbeatStopsWithTheQuorum(t *testing.T) {
 		})
 		w.config.TelegramToken, w.config.TelegramChats, w.config.HeartbeatURL = "", nil, "https://hc-ping.com/planted-id"
 		stop := w.lead()
-		time.Sleep(5*time.Minute - time.Second)
+		time.Sleep(5*time.Minute + time.Second)
 		w.cluster.set(func() { w.cluster.noQuorum = true })
 		time.Sleep(5 * time.Minute)
 		if synctest.Wait(); beats != 5 {
@@ -561,8 +561,9 @@ func TestErrorsDoNotContainSecrets(t *testing.T) {
 	logged := make(chan struct{}, 100)
 	running := make(chan error)
 	go func() { running <- New(c, w.cluster, slog.New(signalling{w.log.Handler(), logged})).Run(ctx) }()
-	for range 2 { // Telegram and the heartbeat
-		<-logged
+	<-logged // Telegram
+	if err := New(c, w.cluster, w.log).sendHeartbeat(ctx); err == nil || strings.Contains(err.Error(), "planted") {
+		t.Errorf("heartbeat: %v", err)
 	}
 	cancel()
 	<-running
