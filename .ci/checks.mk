@@ -2,7 +2,7 @@
 
 .PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
   simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-futures simulate-owner matrix seeds seeds-binance \
-  seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures seeds-faults mutants soak lasting lasting-faults faults failover bench bench-age bench-cost bench-peers \
+  seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures matrix-single seeds-faults mutants soak lasting lasting-faults faults failover bench bench-age bench-cost bench-peers \
   uncalled nightly-parts shard-0 shard-1 shard-2 shard-3 FORCE
 
 # The shard chooses the repetitions that make check runs: the quarter of make race, the protocol of simulate-lasting, and
@@ -134,7 +134,8 @@ simulate-futures:
 	$(SIMULATE) -protocol binance-futures -owner -patient -seeds 4
 	$(SIMULATE) -test.run '^TestMatrix$$' -protocol binance-futures -row '.* (stop-loss|script exit|liquidation)' -fault 'order stream dead|sales refused|user adds contracts'
 
-matrix: ## test every protection under every fault, in both protocols
+matrix: ## test every protection under every fault, in both protocols, and some on a single node
+	$(SIMULATE) -test.run '^TestMatrix$$' -single -fault '.*' -protocol okx -row 'stop-loss|trailing stop|script exit|max age|daily loss'
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*'
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol okx
 	$(SIMULATE) -test.run '^TestMatrix$$' -distance 350ms -fault 'all nodes down and back'
@@ -142,7 +143,7 @@ matrix: ## test every protection under every fault, in both protocols
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol paper-okx -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
 
 # The parts of make nightly. The workflow runs each in a job of its own.
-SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures seeds-faults
+SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures matrix-single seeds-faults
 PARTS      := shard-0 shard-1 shard-2 shard-3 fuzz mutants uncalled $(SEED_PARTS) lasting-faults old-releases
 nightly-parts: ## list the parts of make nightly
 	@echo $(PARTS)
@@ -152,7 +153,7 @@ shard-1 shard-2 shard-3: export RACE_ONLY_QUARTER = true
 shard-0 shard-1 shard-2 shard-3: shard-%:
 	$(MAKE) --keep-going SHARD=$* race $(if $(filter 0 1,$*),simulate-lasting) $(IN_SHARD_$*)
 
-seeds: $(SEED_PARTS) ## run the seeds of make nightly: the next eight targets
+seeds: $(SEED_PARTS) ## run the seeds of make nightly: the next nine targets
 
 # Each batch has other seeds: $(call batch,40) runs 1 to 40 in the first, and 41 to 80 in the second. The simulation judges the use of
 # its rules only from 40 seeds, and the coverage of stop-losses from 100.
@@ -197,6 +198,10 @@ matrix-futures: ## the whole matrix, and histories of the random owner with such
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol binance-futures
 	$(call batch,40) -protocol binance-futures -owner
 
+matrix-single: ## every protection on a single node, with a full, slow or locked disk and repeated restarts
+	$(SIMULATE) -test.run '^TestMatrix$$' -single -fault '.*'
+	$(SIMULATE) -test.run '^TestMatrix$$' -single -fault '.*' -protocol okx
+
 seeds-faults: ## seeds with the real Raft and gossip, under faults of ports, links and disks
 	$(GO) test -vet=off ./node/integration -run '^TestRandomFaults$$' -timeout 30m -first-fault-seed $(call first,20) -fault-seeds 20
 
@@ -217,10 +222,10 @@ FAULTS   = $(E2E) -test.v -test.run '^TestSoak$$' -okx=$(OKX) -profile $(PROFILE
 LAST     = $(E2E) -test.v -test.run '^TestLastingFaults$$'
 soak lasting faults: bin/e2e.test
 soak: DISTANCE = 250ms
-soak: ## run a cluster under faults for MINUTES (30) with NODES (3 or 5) and SYMBOLS (up to 20), drawn from SEED (1), with PROFILE (local or lan) and DISTANCE (250ms) to the exchange; OKX=true as above
+soak: ## run a cluster under faults for MINUTES (30) with NODES (3; also 1 or 5) and SYMBOLS (up to 20), drawn from SEED (1), with PROFILE (local or lan) and DISTANCE (250ms) to the exchange; OKX=true as above
 	$(FAULTS) -test.timeout $$(($(MINUTES) + 15))m -soak $(MINUTES)m -nodes $(NODES) -symbols $(SYMBOLS) -seed $(SEED)
 
-lasting: ## check progress and truth under faults that stay, for MINUTES with NODES and SEED as above; FAULT=regexp runs each matching fault once instead
+lasting: ## check progress and truth under faults that stay, for MINUTES with NODES (3 or 5) and SEED as above; FAULT=regexp runs each matching fault once instead
 	$(LAST) -test.timeout $$(($(MINUTES) + 15))m -lasting $(MINUTES)m -nodes $(NODES) -seed $(SEED) -fault '$(FAULT)'
 
 lasting-faults: ## the part of make nightly with these: four minutes with three nodes, and three with five

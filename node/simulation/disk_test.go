@@ -3,6 +3,7 @@ package simulation_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"syscall"
 	"time"
 
@@ -51,7 +52,14 @@ type slowStateMachine struct {
 }
 
 func (s slowStateMachine) ApplyBatch(commands []consensus.Command) []any {
-	// A node stops if it cannot apply a command, so a full disk is left to the fault tests.
+	m := s.incarnation.machine
+	m.w.mu.Lock()
+	fails := m.logFails
+	m.w.mu.Unlock()
+	if fails {
+		return slices.Repeat([]any{syscall.ENOSPC}, len(commands))
+	}
+	// A node stops if it cannot apply a command, so a full disk alone does not fail here.
 	_ = s.incarnation.delayWrite("committed changes")
 	results := s.StateMachine.ApplyBatch(commands)
 	if !s.incarnation.hasEnded() {

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"hedgehog/cluster/consensus"
@@ -36,6 +37,8 @@ type machine struct {
 	disk         string        // data directory of the present or next incarnation
 	slow         time.Duration // maximum duration of a write; 0 if the disk is fast
 	full         bool          // the disk is full
+	logFails     bool          // committed commands cannot be stored
+	stalled      atomic.Bool   // Raft reports that the disk is too slow
 	restored     bool          // the disk has a new cluster, made from a backup
 
 	stopping sync.WaitGroup // incarnations whose goroutines are still running

@@ -22,6 +22,7 @@ type matrixPlan struct {
 	rows    []protection
 	columns []matrixFault
 	varied  bool // the seed chooses the timing and the variants of the faults
+	single  bool // one node instead of three
 }
 
 func (p matrixPlan) faultNames() string {
@@ -32,7 +33,7 @@ func (p matrixPlan) faultNames() string {
 	return strings.Join(names, " + ")
 }
 
-// matrixRun is a run of three nodes in which each row has its own symbol.
+// matrixRun is a run in which each row has its own symbol.
 type matrixRun struct {
 	*world
 	matrixPlan
@@ -44,6 +45,8 @@ type matrixRun struct {
 	down        []*machine    // they come back
 	ready       time.Duration // the end of an outage, or of the wait after a restore
 	alerts      []line        // guarded by the world's mu
+	undo        func()        // ends a fault that would keep the nodes from stopping; may be nil
+	heartbeats  int           // guarded by the world's mu
 }
 
 const (
@@ -107,6 +110,9 @@ func (p matrixPlan) run(w *world) error {
 		}
 		r.endOutage()
 		r.judge()
+		if r.undo != nil {
+			r.undo()
+		}
 	})
 }
 
@@ -157,7 +163,11 @@ func (r *matrixRun) openMarket() error {
 		}
 		r.cells = append(r.cells, c)
 	}
-	r.addMachines(3)
+	if r.single {
+		r.addMachines(1)
+	} else {
+		r.addMachines(3)
+	}
 	r.market = &scriptedMarket{
 		journal: func(e sim.JournalEntry) { bySymbol[e.Symbol].record(e) },
 		step:    func(s *replicated.StepChange) { bySymbol[s.Symbol].recordStep(s) },
@@ -205,12 +215,18 @@ func (r *matrixRun) startNodes() {
 	r.configure = func(c *node.Config) {
 		c.Profile = r.profileName
 		alertByTelegram(c)
+		if r.single {
+			c.Alerts.HeartbeatURL = exchange.Secret(c.Alerts.TelegramURL + heartbeatPath)
+		}
 	}
 	time.Sleep(clusterStart)
 	if !r.backups { // a run with a restore needs this time
 		time.Sleep(backupEvery + restoredBound)
 	}
 	r.formCluster()
+	if r.single {
+		time.Sleep(time.Minute) // for the first heartbeat
+	}
 }
 
 // alertByTelegram has a node send its alerts to the receiver.
@@ -225,7 +241,7 @@ func (r *matrixRun) formCluster() {
 		time.Sleep(r.randomDuration("next node", 100*time.Millisecond, 200*time.Millisecond))
 		r.await("there is a leader", func() bool { return r.raft.leaderName() != "" })
 	}
-	r.owner = r.names[1-r.choose("owner", 2)]
+	r.owner = r.names[min(1-r.choose("owner", 2), len(r.names)-1)]
 	r.insist(http.MethodPatch, "/symbols", fields{"symbols": r.symbols, "change": fields{"streaming": true}}, nil)
 	r.pin()
 	r.await(r.owner+" has all symbols", func() bool {

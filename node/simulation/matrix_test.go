@@ -16,6 +16,7 @@ import (
 var (
 	chosenRows   = flag.String("row", "", "TestMatrix: only the protections whose whole names match this regular expression")
 	chosenFaults = flag.String("fault", "", "TestMatrix: only the faults whose whole names match this regular expression")
+	single       = flag.Bool("single", false, "TestMatrix: run one node, with faults of its disk and restarts")
 	pairs        = flag.Bool("pairs", false, "TestSeeds: test some protections of the matrix under two of its faults")
 )
 
@@ -47,8 +48,8 @@ func TestMatrix(t *testing.T) {
 			fmt.Print(r.timeline)
 		}
 		if failed := r.failure(); failed != "" {
-			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -distance %v -protocol %s -fault '%s', and -row NAME for one cell\n",
-				failed, *distance, protocol, p.faultNames())
+			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -distance %v -protocol %s -single=%t -fault '%s', and -row NAME for one cell\n",
+				failed, *distance, protocol, p.single, p.faultNames())
 			t.Fail()
 		}
 	}
@@ -65,6 +66,9 @@ func matrixPlans() (plans []matrixPlan) {
 	if onPerpetuals() {
 		all, columns = perpetualRows(), perpetualFaults()
 	}
+	if *single {
+		columns = singleFaults
+	}
 	for _, p := range all {
 		switch last := &groups[len(groups)-1]; {
 		case !chosen(*chosenRows, p.title()):
@@ -80,7 +84,7 @@ func matrixPlans() (plans []matrixPlan) {
 		for _, f := range columns {
 			for _, rows := range f.split(rows) {
 				if len(rows) > 0 && chosen(*chosenFaults, f.name) {
-					plans = append(plans, matrixPlan{rows: rows, columns: []matrixFault{f}})
+					plans = append(plans, matrixPlan{rows: rows, columns: []matrixFault{f}, single: *single})
 				}
 			}
 		}

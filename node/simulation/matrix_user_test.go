@@ -225,6 +225,10 @@ func (r receiver) RoundTrip(request *http.Request) (*http.Response, error) {
 		return nil, request.Context().Err()
 	}
 	return r.roundTrip(inc, receiverName, request, func(request *http.Request) *http.Response {
+		if request.URL.Path == heartbeatPath {
+			r.receiveHeartbeat()
+			return httptest.NewRecorder().Result()
+		}
 		var message struct{ Text string }
 		_ = json.NewDecoder(request.Body).Decode(&message) // other methods have no text
 		r.mu.Lock()

@@ -293,8 +293,8 @@ func (n *raftNode) Ping(context.Context) error { return nil }
 // CheckFiles implements member.Consensus. The model has no files.
 func (n *raftNode) CheckFiles() error { return nil }
 
-// Stalled implements member.Consensus. The model's log has no disk; the tests of package node cover stalled ones.
-func (n *raftNode) Stalled() bool { return false }
+// Stalled implements member.Consensus. The model's log has no disk, so a fault sets the result.
+func (n *raftNode) Stalled() bool { return n.incarnation.machine.stalled.Load() }
 
 // Resign implements member.Consensus.
 func (n *raftNode) Resign(successors []string) error {

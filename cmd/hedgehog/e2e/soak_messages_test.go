@@ -100,6 +100,9 @@ func (in *inbox) receiveAlerts(l *lan, machine string) string {
 		return err
 	}))
 	server := &http.Server{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/"+heartbeat {
+			in.add(heartbeat, "")
+		}
 		text, _ := io.ReadAll(r.Body) // the node may be killed at any time
 		for line := range strings.Lines(string(text)) {
 			in.add("an alert of "+machine, strings.TrimSpace(line))

@@ -21,8 +21,8 @@ import (
 
 var (
 	soakTime     = flag.Duration("soak", 0, "how long TestSoak runs; 0: it is skipped")
-	soakNodes    = flag.Int("nodes", 3, "how many nodes TestSoak and TestLastingFaults have: 3 or 5")
-	soakCount    = flag.Int("symbols", 0, "how many symbols TestSoak trades, up to 20; 0: 5, or 10 with 5 nodes")
+	soakNodes    = flag.Int("nodes", 3, "how many nodes TestSoak and TestLastingFaults have: 3 or 5, and for TestSoak also 1")
+	soakCount    = flag.Int("symbols", 0, "how many symbols TestSoak trades, up to 20; 0: 3, 5 or 10, by the number of nodes")
 	soakSeed     = flag.Uint64("seed", 1, "what the faults of TestSoak and TestLastingFaults are drawn from")
 	soakProfile  = flag.String("profile", "local", "the profile of the nodes of TestSoak: local or lan")
 	soakOKX      = flag.Bool("okx", false, "TestSoak trades in OKX's protocol, with its faults")
@@ -34,11 +34,14 @@ var (
 // -9, after which the failover is measured, and a node's loss of its data or of the exchange. Even the shortest
 // run has each kind of loss. At the end the test checks the data that the exchange and the nodes have stored,
 // that the replicas are equal, that the books match the account, and that every node exports the whole history.
+// A single node has other faults; see runSingle.
 func TestSoak(t *testing.T) {
 	if *soakTime == 0 {
 		t.Skip("make soak and make faults run it")
 	}
-	checkNodesFlag(t)
+	if *soakNodes != 1 {
+		checkNodesFlag(t)
+	}
 	if *soakProfile != "local" && *soakProfile != "lan" {
 		t.Fatalf("-profile %s: want local or lan", *soakProfile)
 	}
@@ -47,7 +50,7 @@ func TestSoak(t *testing.T) {
 	}
 	count := *soakCount
 	if count == 0 {
-		count = map[int]int{3: 5, 5: 10}[*soakNodes]
+		count = map[int]int{1: 3, 3: 5, 5: 10}[*soakNodes]
 	}
 	needNamespaces(t)
 	defer func() {
@@ -58,6 +61,10 @@ func TestSoak(t *testing.T) {
 	}()
 	s := newSoak(t, *soakNodes, twentySymbols[:count], *soakSeed)
 	s.distance = *soakDistance
+	if *soakNodes == 1 {
+		s.runSingle(*soakTime)
+		return
+	}
 	smallDisk(t, filepath.Join(s.c.dir, s.names[*soakNodes-1]), systemName("disk"), smallDiskBytes)
 	s.startAll()
 	s.setLimits()
@@ -83,7 +90,7 @@ func TestSoak(t *testing.T) {
 func checkNodesFlag(t *testing.T) {
 	t.Helper()
 	if *soakNodes != 3 && *soakNodes != 5 {
-		t.Fatalf("-nodes %d: want 3 or 5", *soakNodes)
+		t.Fatalf("-nodes %d: want 3 or 5, or 1 for TestSoak", *soakNodes)
 	}
 }
 
