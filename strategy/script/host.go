@@ -1,6 +1,7 @@
 package script
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,6 +48,7 @@ type Host struct {
 	last    int    // latest instance
 	fault   error  // why the script must not run again
 	closed  bool
+	wasted  time.Duration // processor time of the unanswered requests since the latest decision
 }
 
 // NewHost returns a Host for a script. print is called with each line that the script prints; it may be
@@ -246,7 +248,7 @@ func (h *Host) call(r *request) (*response, error) {
 			r.Name, r.Source = h.script.Name, h.script.Source
 		}
 	case h.child == nil:
-		p, err := startProcess(h.ctx, h.script.ID(), h.limit)
+		p, err := startProcess(h.ctx, h.script.ID(), h.limit, &h.wasted)
 		if err != nil {
 			return nil, fmt.Errorf("%w: start a process for strategy %s: %w", strategy.ErrInterrupted, h.script.Name, err)
 		}
@@ -274,14 +276,17 @@ type process struct {
 	limit time.Duration
 	timer *time.Timer // kills the child
 	late  atomic.Bool // the timer has fired
+
+	used   time.Duration  // processor time up to the latest response
+	wasted *time.Duration // see Host
 }
 
-func startProcess(ctx context.Context, id string, limit time.Duration) (*process, error) {
+func startProcess(ctx context.Context, id string, limit time.Duration, wasted *time.Duration) (*process, error) {
 	started, err := child.Start(ctx, child.Config{Title: "strategy " + id, Env: []string{asChild + "=1", "GOMAXPROCS=1"}, Memory: maxData})
 	if err != nil {
 		return nil, err
 	}
-	p := &process{child: started, limit: limit}
+	p := &process{child: started, limit: limit, wasted: wasted}
 	p.timer = time.AfterFunc(startTime, func() {
 		p.late.Store(true)
 		started.Kill()
@@ -303,6 +308,10 @@ func (p *process) call(r *request) (*response, error) {
 		return nil, p.reason()
 	}
 	p.timer.Stop()
+	p.used = answer.Used
+	if !r.Load {
+		*p.wasted = 0
+	}
 	return answer, nil
 }
 
@@ -315,17 +324,23 @@ func (p *process) end() {
 }
 
 // reason waits for the end of the process and returns why it has ended. It is an ErrFault if the script
-// is to blame.
+// is to blame, and an ErrInterrupted if the machine may be, as with a stall or a limit on threads.
 func (p *process) reason() error {
 	p.end()
-	switch exit := p.child.Wait(); {
-	case p.late.Load():
-		return fmt.Errorf("%w: a decision took longer than %s", strategy.ErrFault, p.limit)
+	exit := p.child.Wait()
+	if exit.State != nil {
+		*p.wasted += exit.State.UserTime() - p.used
+	}
+	switch {
 	case exit.Exceeded != "":
 		return fmt.Errorf("%w: %s", strategy.ErrFault, exit.Exceeded)
-	case exit.State.Exited() && exit.State.ExitCode() != 0:
-		return fmt.Errorf("%w: it crashed, probably because it needs more than %d MB of memory (%.200s)", strategy.ErrFault, maxData>>20, exit.FirstLine)
-	default: // it was killed by something else
-		return fmt.Errorf("%w: %s", errGone, exit.State)
+	case strings.HasPrefix(exit.FirstLine, "panic: "):
+		return fmt.Errorf("%w: it crashed (%.200s)", strategy.ErrFault, exit.FirstLine)
+	case *p.wasted >= p.limit/2: // on a busy machine, an endless script needs several attempts to get here
+		return fmt.Errorf("%w: a decision took longer than %s", strategy.ErrFault, p.limit)
+	case p.late.Load(): // no errGone, so that the trader checks its exits before the next attempt
+		return fmt.Errorf("%w: the script got too little processor time: check the machine's load and memory", strategy.ErrInterrupted)
+	default:
+		return fmt.Errorf("%w: %.200s", errGone, cmp.Or(exit.FirstLine, exit.State.String()))
 	}
 }

@@ -61,7 +61,11 @@ func decide(t *testing.T, body string, limit time.Duration) (strategy.Plan, erro
 	h.SetLimit(limit)
 	s := strategytest.New(t, h.Definition(), strategytest.Market("0.52"))
 	in := input(40, 1000*minute)
-	return s.Decide(&in)
+	for { // as a trader does
+		if plan, err := s.Decide(&in); !errors.Is(err, strategy.ErrInterrupted) {
+			return plan, err
+		}
+	}
 }
 
 func TestPlanHasTheIndicators(t *testing.T) {
