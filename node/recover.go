@@ -50,7 +50,8 @@ func ReadRecoveryState(ctx context.Context, dataDir, node string) (RecoveryState
 
 // Recover makes the node the only member of its cluster, with the state in its data directory. All
 // other nodes have to join again, after Reset unless RecoveryState.Converted is set. Changes that
-// this node has not received are lost. It returns sqlite.ErrLocked if the node is running.
+// this node has not received are lost. A damaged log is rebuilt from the database.
+// It returns sqlite.ErrLocked if the node is running.
 func Recover(ctx context.Context, dataDir, node string) (RecoveryState, error) {
 	db, found, err := openRecoverable(ctx, dataDir, node)
 	if err != nil {
@@ -64,7 +65,17 @@ func Recover(ctx context.Context, dataDir, node string) (RecoveryState, error) {
 		return RecoveryState{}, errors.Join(err, db.Close())
 	}
 	alone := []consensus.Server{{Name: found.Node, Directory: directory, Address: found.address, Voter: true}}
-	err = consensus.Recover(dataDir, recovered{member.StateMachine{DB: db.Replicated}}, alone)
+	state := recovered{member.StateMachine{DB: db.Replicated}}
+	err = consensus.Recover(dataDir, state, alone)
+	if errors.Is(err, consensus.ErrCorrupt) {
+		// The failed attempt must not have taken the database back to a snapshot.
+		if index, term, unread := db.Replicated.Applied(ctx); unread == nil && index >= found.Index {
+			err = consensus.Recreate(dataDir, state, term, alone[0], err)
+		}
+		if err == nil { // the id was in the old Raft directory
+			err = member.StoreDirectoryID(dataDir, directory)
+		}
+	}
 	return found, errors.Join(err, db.Close())
 }
 

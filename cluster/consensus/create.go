@@ -27,6 +27,26 @@ func Create(dir string, fsm StateMachine, term uint64, self Server) error {
 	return nil
 }
 
+// Recreate is Create for a Raft directory whose damage Recover cannot repair. It keeps the old directory as Dir/raft-damaged, and
+// writes the DamageFile. Entries that fsm has not applied are lost. The node must not be running.
+func Recreate(dir string, fsm StateMachine, term uint64, self Server, damage error) error {
+	staging, kept := filepath.Join(dir, "raft-new"), filepath.Join(dir, "raft-damaged")
+	if err := errors.Join(os.RemoveAll(staging), os.RemoveAll(kept)); err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(staging) }()
+	if err := Create(staging, fsm, term, self); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(dir, DamageFile), []byte(damage.Error()+"\n"), 0o600); err != nil {
+		return err
+	}
+	if err := os.Rename(filepath.Join(dir, "raft"), kept); err != nil {
+		return err
+	}
+	return os.Rename(filepath.Join(staging, "raft"), filepath.Join(dir, "raft"))
+}
+
 // create stores a snapshot of the state, from which every member will start, and the term: later
 // entries of the log must not have a lower one.
 func (s *stores) create(fsm StateMachine, term uint64, self Server) error {

@@ -51,7 +51,18 @@ func openStores(dir string, logger hclog.Logger) (_ *stores, err error) {
 	if err != nil {
 		return nil, err
 	}
+	removeUnfinished(filepath.Join(dir, "snapshots")) // only now, since the open log locks out other processes
 	return &stores{dir: dir, log: log, snapshots: snapshotStore{snapshots, filepath.Join(dir, "snapshots")}, logger: logger}, nil
+}
+
+// removeUnfinished removes the snapshots that a crash has interrupted. They only take space, so it ignores errors.
+func removeUnfinished(dir string) {
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		if filepath.Ext(e.Name()) == ".tmp" {
+			_ = os.RemoveAll(filepath.Join(dir, e.Name()))
+		}
+	}
 }
 
 func (s *stores) close() error { return s.log.Close() }
@@ -98,8 +109,8 @@ func (s *stores) needsRestore(applied uint64) (restore bool, err error) {
 		return false, wrapCorrupt(s.dir, err)
 	}
 	if applied > last {
-		return false, fmt.Errorf("%w: %s ends at entry %d, but the database has entry %d: they do not belong together; "+
-			"move the whole data directory away and join the cluster again, or restore a backup with 'hedgehog restore' if no other node has the state", ErrCorrupt, s.dir, last, applied)
+		return false, fmt.Errorf("%w: %s ends at entry %d, but the database has entry %d: they do not belong together; %s",
+			ErrCorrupt, s.dir, last, applied, damageAdvice)
 	}
 	return applied < snapshot, nil
 }
@@ -139,6 +150,9 @@ func recoverPanic(err *error) func() {
 	}
 }
 
+const damageAdvice = "move the whole data directory away and join the cluster again; if no other node has the state, " +
+	"rebuild the log with 'hedgehog cluster recover', or else restore a backup with 'hedgehog restore'"
+
 // wrapCorrupt converts an error of reading dir to an ErrCorrupt that says what to do.
 // Errors with another cause, such as a full disk, keep their meaning.
 func wrapCorrupt(dir string, err error) error {
@@ -148,8 +162,7 @@ func wrapCorrupt(dir string, err error) error {
 	if hasOtherCause(err) {
 		return fmt.Errorf("open %s: %w", dir, err)
 	}
-	return fmt.Errorf("%w: %s: %w; move the whole data directory away and join the cluster again, "+
-		"or restore a backup with 'hedgehog restore' if no other node has the state", ErrCorrupt, dir, err)
+	return fmt.Errorf("%w: %s: %w; %s", ErrCorrupt, dir, err, damageAdvice)
 }
 
 // hasOtherCause reports whether an error has been explained already, or is no sign of damage.

@@ -238,3 +238,17 @@ func TestRecoverErrors(t *testing.T) {
 		lost.waitFor(t, []string{"x"})
 	})
 }
+
+func TestInterruptedSnapshotIsRemovedAtTheNextStart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := leader(t, newNode(t, newNetwork(), "n1").founding().start(t))
+		unfinished := filepath.Join(n.dir, "raft", "snapshots", "2-9-1700000000000.tmp")
+		if err := errors.Join(os.Mkdir(unfinished, 0o700), os.WriteFile(filepath.Join(unfinished, "state.bin"), nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		n.restart(t)
+		if _, err := os.Stat(unfinished); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("the folder is still there: %v", err)
+		}
+	})
+}

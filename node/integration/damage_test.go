@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hedgehog/cluster/consensus"
+	"hedgehog/node"
 )
 
 // damageLog overwrites the first book that is named in a node's Raft log.
@@ -85,4 +86,29 @@ func TestDamagedNodeDiscardsNothingWithoutAQuorumOfOthers(t *testing.T) {
 		c.waitForVoters("n1", "n2", "n3")
 		wantTexts(t, c.nodes["n1"].problems(t, "rebuilt"), "Node n2 has been rebuilt")
 	})
+}
+
+func TestRecoverRebuildsTheLogOfASingleNodeFromItsDatabase(t *testing.T) {
+	for name, damage := range map[string]func(*testCluster){
+		"zeroed end": func(c *testCluster) { c.damageLog("n1", make([]byte, 1<<20)) },
+		"unreadable index": func(c *testCluster) {
+			writeFile(c.t, filepath.Join(c.dirs["n1"], "raft", "log", "wal-meta.db"), strings.Repeat("garbage ", 4096))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				c := startClusterWith(t, newActiveExchange(t, sixSymbols[0]), atFixedAddress, "n1")
+				c.startTrading(sixSymbols[0])
+				c.stop("n1")
+				damage(c)
+				if _, err := node.Recover(t.Context(), c.dirs["n1"], "n1"); err != nil {
+					t.Fatal(err)
+				}
+				c.start("n1")
+				time.Sleep(time.Minute)
+				c.waitForTrading(sixSymbols[0])
+				wantTexts(t, c.nodes["n1"].problems(t, "rebuilt"), "Node n1 had a damaged Raft log")
+			})
+		})
+	}
 }
