@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -180,7 +181,10 @@ func TestSignalsStopTheProgramGracefully(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, signal := range []os.Signal{syscall.SIGTERM, syscall.SIGINT} {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP) // if the tests run under nohup, the program must not inherit its effect
+	defer signal.Stop(hangups)
+	for _, signal := range []os.Signal{syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP} {
 		t.Run(signal.String(), func(t *testing.T) {
 			command := exec.CommandContext(t.Context(), self, "exchange", "--listen", "127.0.0.1:0")
 			command.Env = append(os.Environ(), "HEDGEHOG_TEST_AS_PROGRAM=1")

@@ -51,14 +51,19 @@ const (
 	ExitUnreachable = 3 // no node answers
 )
 
-// Main runs the command line of the process and exits. SIGINT and SIGTERM stop the command
-// gracefully; a second signal kills the process.
+// Main runs the command line of the process and exits. SIGINT, SIGTERM and SIGHUP stop the command
+// gracefully; a further SIGINT or SIGTERM kills the process.
 func Main() {
 	script.Main()
 	worker.Main(worker.Lowest)
 	unsetMissingCredentials()
 	nodealerts.LimitDefaultClient()
-	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	stopping := []os.Signal{syscall.SIGINT, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // nohup has it ignored
+		stopping = append(stopping, syscall.SIGHUP)
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP) // when a terminal closes, both the shell and the kernel send one
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), stopping...)
 	context.AfterFunc(ctx, stop) // restores the default action of signals
 	os.Exit(Run(ctx, os.Stdout, child.Stderr(), os.Args[1:]))
 }
