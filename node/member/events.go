@@ -56,13 +56,16 @@ func (h *history) owners(before, changed *cluster.State, now exchange.Micros) {
 	}
 	for symbol, a := range changed.Assignments {
 		b := before.Assignments[symbol]
+		at := exchange.MicrosOf(a.Since) // a node that catches up applies the change much later
 		switch {
 		case a.Epoch != b.Epoch && a.Node == "":
-			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Text: fmt.Sprintf("unassigned from %s (epoch %d)", b.Node, a.Epoch)})
+			h.add(api.ClusterEvent{TimeUS: at, Kind: "owner", Symbol: symbol, Text: fmt.Sprintf("unassigned from %s (epoch %d)", b.Node, a.Epoch)})
 		case a.Epoch != b.Epoch && b.Node == "":
-			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Node: a.Node, Text: fmt.Sprintf("assigned (epoch %d)", a.Epoch)})
+			h.add(api.ClusterEvent{TimeUS: at, Kind: "owner", Symbol: symbol, Node: a.Node,
+				Text: fmt.Sprintf("assigned (epoch %d)", a.Epoch)})
 		case a.Epoch != b.Epoch:
-			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Node: a.Node, Text: fmt.Sprintf("moved here from %s (epoch %d)", b.Node, a.Epoch)})
+			h.add(api.ClusterEvent{TimeUS: at, Kind: "owner", Symbol: symbol, Node: a.Node,
+				Text: fmt.Sprintf("moved here from %s (epoch %d)", b.Node, a.Epoch)})
 		case a.Next != b.Next && a.Next != "":
 			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Node: a.Next, Text: "is taking over from " + a.Node})
 		}

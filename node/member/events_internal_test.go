@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"hedgehog/cluster"
+	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -71,5 +73,19 @@ func TestTradingEventsAreTheChangesOfTheState(t *testing.T) {
 	}
 	if got := m.TradingEvents(2 * MaxEvents); len(got) != MaxEvents || got[0].Symbol != "0" {
 		t.Errorf("%d events from %+v on, want the latest %d", len(got), got[0], MaxEvents)
+	}
+}
+
+func TestNodeThatCatchesUpDatesAChangeOfOwnerAtItsAssignment(t *testing.T) {
+	var h history
+	before := new(cluster.State)
+	for i, owner := range []string{"a", "b", ""} {
+		at := exchange.Minutes(i + 1)
+		after := &cluster.State{Assignments: map[string]cluster.Assignment{"A": {Node: owner, Epoch: uint64(i + 1), Since: at.Time()}}}
+		h.owners(before, after, exchange.Day)
+		if got := h.latest(1)[0]; got.TimeUS != at {
+			t.Errorf("%+v, want the time %d", got, at)
+		}
+		before = after
 	}
 }

@@ -31,9 +31,10 @@ func (cs *Contacts) Isolation() (i Isolation) {
 		if s.Voter {
 			voters++
 		}
+		current := cs.isRecent(c.reported) && c.reported.After(noticed)
 		switch leader := c.report.Leader; {
 		case s.Name == cs.self, seen.State == gossip.Left:
-		case leader != "" && cs.isRecent(c.reported) && c.reported.After(noticed):
+		case current && leader != "" && leader != cs.self: // a starved leader loses its quorum before the others notice
 			i.Leader = leader
 		case s.Voter && (leader != "" || !cs.isRecent(c.reported)):
 			i.Unheard = append(i.Unheard, s.Name)

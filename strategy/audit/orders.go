@@ -37,9 +37,14 @@ func checkOrders(r *Reading) (found []Finding) {
 			if o.Type.HasStopPrice() && !exchange.PositionIn(r.Account.Positions, o.Symbol).Size.IsZero() {
 				advice = fmt.Sprintf("It may be the only stop of the open position: close that first, and then cancel it with 'hedgehog order cancel %s'", id)
 			}
+			key, reason := "order "+id, "no strategy has it"
+			if r.Leaderless { // with another key, the finding has to last again once there is a leader
+				key, reason = "unconfirmed order "+id, "a node without a leader does not know it"
+				advice = "Leave it open until that node has caught up"
+			}
 			found = append(found, Finding{
-				Kind: Orders, Key: "order " + id, Symbol: o.Symbol, Number: NoPosition, Order: id, Amount: o.OriginalQuantity,
-				Reason: fmt.Sprintf("order %s is open at the exchange, and no strategy has it", id), Advice: advice,
+				Kind: Orders, Key: key, Symbol: o.Symbol, Number: NoPosition, Order: id, Amount: o.OriginalQuantity,
+				Reason: fmt.Sprintf("order %s is open at the exchange, and %s", id, reason), Advice: advice,
 			})
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/cluster"
 	"hedgehog/exchange"
+	"hedgehog/node/member"
 	"hedgehog/node/trading/symbols"
 	"hedgehog/storage"
 	"hedgehog/strategy/audit"
@@ -31,6 +32,7 @@ type Cluster interface {
 	Name() string
 	Cluster() (id string, generation int64)
 	State() *cluster.State
+	Raft() member.Raft
 	Peers() []cluster.Peer
 	// Differs or OlderMajority is not empty if this node's books cannot be trusted.
 	Differs() []string

@@ -35,6 +35,7 @@ func (c *Checker) read(ctx context.Context, all bool) (*audit.Reading, error) {
 	defer cancel()
 	id, _ := c.cluster.Cluster()
 	r := &audit.Reading{Time: c.config.ExchangeTime(), Prefix: trader.ClusterPrefix(id), Markets: make(map[string]*audit.Market)}
+	r.Leaderless = !c.cluster.Raft().Quorum
 	if !c.config.Paper {
 		if err := c.readAccount(ctx, r, all); err != nil {
 			return nil, err
