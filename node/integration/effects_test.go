@@ -373,6 +373,8 @@ func TestDryRunFailsAndWarnsAsItsChangeWould(t *testing.T) {
 		}{
 			{apiCall{"POST /baskets/none/signals", `{"request_id":"1","symbol":FIRST,"weight":"1"}`}, http.StatusNotFound, "there is no portfolio"},
 			{apiCall{"POST /baskets/p/signals", `{"request_id":"1","symbol":FIRST,"weight":"1"}`}, http.StatusConflict, "refused"},
+			{apiCall{"PUT /limits", `{"brake":-1}`}, http.StatusBadRequest, "brake"},
+			{apiCall{"POST /halt", `{"level":"cancel","reason":"` + strings.Repeat("x", 300) + `"}`}, http.StatusBadRequest, "reason"},
 			{apiCall{"PUT /limits", `{"revision":7}`}, http.StatusConflict, "limits"},
 			{apiCall{"POST /symbols/start", `{"symbols":["NONEUSDT"]}`}, http.StatusOK, `"failed":{"NONEUSDT":"unknown symbol`},
 			{setsBook("naive", `"stop_loss":"0.0005"`), http.StatusOK, "stop-loss of 0.05% is nearer than the fees of a round trip, 0.2%"},

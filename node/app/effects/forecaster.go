@@ -135,6 +135,9 @@ func (r *recorder) observe(ctx context.Context, c replicated.Command) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.ended && c.Auditable() && len(c.Assign) == 0 { // which node trades makes no difference
+		if _, err := c.Encode(); err != nil { // an invalid command is refused, whether or not the forecast succeeds
+			return err
+		}
 		if len(r.commands) == 0 {
 			if c.Signal == nil || r.dryRun { // the orders of a signal must not wait for that
 				ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
