@@ -25,6 +25,9 @@ import (
 // account lacks is known after two readings of the balance.
 const saleTimeout = 2 * time.Minute
 
+// storeTimeout is how long commands wait until a node has stored what a trader knows.
+const storeTimeout = 5 * time.Second
+
 // usualSale is the time after which commands ask why a sale takes so long.
 const usualSale = time.Second
 
@@ -305,23 +308,38 @@ func printSale(c *cli.Context, node *api.Client, name string, positions []*follo
 // dust is left.
 func SellPositions(c *cli.Context, node *api.Client, positions []*api.Position) ([]Sale, error) {
 	const look = "hedgehog trade positions --all"
-	var closing []*followed
-	var failed error
-	for _, p := range positions {
-		f := &followed{p, p}
-		// One of its own orders may have sold it meanwhile.
-		if _, err := node.ClosePosition(c.Context, requestOf(p)); err != nil && (f.read(c.Context, node) != nil || f.held().Sign() > 0) {
-			failed = errors.Join(failed, fmt.Errorf("sell %s: %w", requestOf(p), err))
-		} else {
-			closing = append(closing, f)
-		}
-	}
+	closing, failed := closeAll(c, node, positions)
 	if err := awaitSold(c, node, closing); err != nil {
 		return nil, orInterrupted(c, errors.Join(failed, fmt.Errorf("the sale was ordered, but its result is unknown: %w; check with: %s", err, look)), look)
 	}
 	all := sales(closing, (*followed).held)
 	explain(c.Context, node, all)
 	return all, orInterrupted(c, errors.Join(failed, errLeft(all)), look)
+}
+
+// closeAll orders the sale of positions. It returns those that are being sold or have ended, and an error for the others.
+func closeAll(c *cli.Context, node *api.Client, positions []*api.Position) (closing []*followed, failed error) {
+	var refused []*followed
+	var refusals []error
+	for _, p := range positions {
+		if _, err := node.ClosePosition(c.Context, requestOf(p)); err != nil {
+			refused = append(refused, &followed{p, p})
+			refusals = append(refusals, fmt.Errorf("sell %s: %w", requestOf(p), err))
+		} else {
+			closing = append(closing, &followed{p, p})
+		}
+	}
+	// A position's own order may have sold it meanwhile. The trader knows of the sale before the node has stored it.
+	sold := func(f *followed) bool { return f.held().IsZero() }
+	unread := await(c, node, refused, storeTimeout, "to end", sold)
+	for i, f := range refused {
+		if unread == nil && sold(f) {
+			closing = append(closing, f)
+		} else {
+			failed = errors.Join(failed, refusals[i])
+		}
+	}
+	return closing, failed
 }
 
 // AwaitBasketSale is SellPositions for a basket whose sale has been ordered. before are the open positions from before that.

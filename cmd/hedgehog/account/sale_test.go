@@ -170,3 +170,16 @@ func TestPartNamesTheExitThatOvertakesIt(t *testing.T) {
 		t.Errorf("it ends with %+v, want a warning that names the stop-loss", r)
 	}
 }
+
+func TestStopAcceptsAPositionThatHasJustSoldItself(t *testing.T) {
+	node := newNode(t)
+	books := []strategy.Settings{{Book: "manual", Strategy: "manual", Budget: number("2")}}
+	node.Settings["XRPETH"] = api.Settings{Symbol: "XRPETH", Books: books}
+	node.Refusal = "the book has no such open position"
+	open := []api.Position{state("0", "0")}
+	node.Answers["/api/v1/positions?all=false&symbol=XRPETH"] = open
+	node.Answers["/api/v1/positions?id=XRPETH%2Fmanual%2F3"] = commandtest.InTurn(open, []api.Position{state("1000", "0")})
+	if says := programtest.MustRun(t, "trade", "stop", "XRPETH", "--sell"); !strings.Contains(says, "sold 1000 XRP") {
+		t.Errorf("says %q, want the sale", says)
+	}
+}
