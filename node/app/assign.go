@@ -259,7 +259,7 @@ func (c *Cluster) namedSymbols(ctx context.Context, patterns []string, all bool)
 		return nil, invalid("no symbols: name at least one, or use all")
 	}
 	err = c.symbols.Await(ctx, func() error {
-		names, err = c.matchSymbols(ctx, patterns)
+		names, err = c.matchSymbols(ctx, distinct(patterns))
 		return err
 	})
 	return names, err

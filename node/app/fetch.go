@@ -29,7 +29,7 @@ func (h *History) Fetch(ctx context.Context, r api.FetchRequest, copied func(row
 	if len(r.Symbols) == 0 {
 		r.Symbols = []string{""}
 	}
-	for _, symbol := range r.Symbols {
+	for _, symbol := range distinct(r.Symbols) {
 		more, err := h.copier.Fetch(ctx, copies.Want{Kind: r.Kind, Symbol: symbol, Minutes: r.Minutes, From: r.FromUS, To: r.ToUS, Copied: copied})
 		if err != nil {
 			return nil, err

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"reflect"
 	"strconv"
 	"strings"
 
 	"hedgehog/exchange/human"
+	"hedgehog/node/trading/symbols"
 	"hedgehog/strategy"
 )
 
@@ -19,7 +21,7 @@ import (
 func (srv *Server) withPlainValues(c call) call {
 	next := c
 	c.handle = func(w http.ResponseWriter, r *http.Request) error {
-		symbol := func(text string) (string, error) { return srv.findSymbol(r.Context(), text) }
+		symbol := srv.symbolFinder(r.Context())
 		if name, err := symbol(r.PathValue("symbol")); err == nil {
 			r.SetPathValue("symbol", name)
 		}
@@ -41,19 +43,37 @@ func (srv *Server) withPlainValues(c call) call {
 	return c
 }
 
-// findSymbol returns the name of a symbol in any common spelling. It returns an error for another spelling of
-// an unknown symbol, so that refusals quote what the caller has sent.
-func (srv *Server) findSymbol(ctx context.Context, text string) (string, error) {
+// symbolFinder returns a converter for the symbols of one request, in any common spelling. The converter returns an error for
+// another spelling of an unknown symbol, so that refusals quote what the caller has sent.
+func (srv *Server) symbolFinder(ctx context.Context) converter {
+	results := make(map[string]error)
+	waits := 0 // without the exchange's symbols, each lookup waits for seconds
 	find := func(name string) error {
-		_, err := srv.app.Settings.Symbol(ctx, name)
+		err, known := results[name]
+		switch {
+		case known:
+			return err
+		case waits == maxSymbolWaits:
+			return symbols.ErrNoInfo
+		}
+		if _, err = srv.app.Settings.Symbol(ctx, name); errors.Is(err, symbols.ErrNoInfo) {
+			waits++
+		} else {
+			results[name] = err
+		}
 		return err
 	}
-	name, err := human.FindSymbol(text, func(name string) bool { return find(name) == nil })
-	if err == nil && name != text {
-		err = find(name)
+	return func(text string) (string, error) {
+		name, err := human.FindSymbol(text, func(name string) bool { return find(name) == nil })
+		if err == nil && name != text {
+			err = find(name)
+		}
+		return name, err
 	}
-	return name, err
 }
+
+// maxSymbolWaits is how often a request waits for the exchange's symbols. It is enough for the spellings of one symbol.
+const maxSymbolWaits = 3
 
 // converter returns the plain form of a value.
 type converter func(text string) (string, error)

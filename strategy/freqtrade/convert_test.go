@@ -206,6 +206,8 @@ func TestEndlessCodeEnds(t *testing.T) {
 		"def f(): return f() + f()\nx = f()",
 		"x = 'a'\nfor i in range(99): x += x",
 		"x = [0] * 10 ** 12",
+		"d['a'] = np.where(d.low > 1, 1, np.nan)\nfor i in range(60):\n" +
+			" d['a'] = np.where(d.low > i, d.a, np.where(d.high > i, d.a, 1))\nx = d.a.fillna(1) > 0",
 		"x = d.low\nfor i in range(5000):\n for j in range(5000): x = x * x",
 	} {
 		if r, err := freqtrade.Convert([]byte(strategyWith(code, "")), freqtrade.Options{}); err == nil && r.Whole() {

@@ -39,6 +39,7 @@ func (b *Builder) Fill(x, y *Expr) *Expr {
 	case x.Kind == Literal:
 		return y
 	case x.discrete:
+		b.step() // shared branches are visited once for each path
 		return b.Where(x.Args[0], b.Fill(x.Args[1], y), b.Fill(x.Args[2], y))
 	}
 	e := b.Call("fill", x, y)

@@ -193,6 +193,7 @@ func (m *Machine) call(callee Value, a arguments) Value {
 func (m *Machine) invoke(f *function, a arguments) Value {
 	caller, line, doubtBefore := m.current, m.Line, m.doubt
 	if caller.calls >= maxCalls {
+		m.spend(tooDeepSteps)
 		return m.call(&Unknown{Reasons: m.unsupported("calls that are nested so deeply").Reasons, foreign: true}, a)
 	}
 	s := &scope{vars: m.parameters(f, a), outer: f.scope, library: f.scope.library}

@@ -31,6 +31,9 @@ const (
 	// What stays in memory counts for several steps.
 	findingSteps = 20
 	keySteps     = 6
+
+	// tooDeepSteps is the cost of a call beyond maxCalls. A function that calls itself twice makes 2^maxCalls of them.
+	tooDeepSteps = maxSteps / 1000
 )
 
 // Finding is a part of a strategy that is not translated, or that behaves differently.
