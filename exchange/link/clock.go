@@ -47,7 +47,15 @@ func (c *Clock) Current(ctx context.Context) (exchange.ClockEstimate, error) {
 }
 
 func (c *Clock) fresh(e exchange.ClockEstimate) bool {
-	return !e.IsZero() && e.Age(c.now()) <= c.maxAge
+	now := c.now()
+	return EstimateHolds(e, now) && e.Age(now) <= c.maxAge
+}
+
+// EstimateHolds reports whether e has been measured, and the local wall clock has not jumped since. A jump can mean that the machine
+// was suspended, which stops the monotonic clock on which estimates rely.
+func EstimateHolds(e exchange.ClockEstimate, now time.Time) bool {
+	jump := e.Age(now.Round(0)) - e.Age(now)
+	return !e.IsZero() && jump.Abs() < time.Second
 }
 
 // Replace measures the clock, unless another goroutine has already replaced old. A poor measurement only confirms a precise

@@ -27,7 +27,7 @@ func (l *Link) Ping(ctx context.Context, attempt func() (Response, error)) error
 		if _, err = l.Clock.Replace(ctx, clock); err == nil {
 			err = l.pingError(attempt())
 		}
-	case err == nil && clock.IsZero(): // without an API key, no request measures it
+	case err == nil && !EstimateHolds(clock, l.cfg.Now()): // without an API key, no request measures it
 		_, err = l.Clock.Current(ctx)
 	case err == nil && clock.Improvable(resp.Received, resp.Received.Sub(resp.Sent)):
 		_, _ = l.Clock.Replace(ctx, clock) // the next ping tries again

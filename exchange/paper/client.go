@@ -132,7 +132,7 @@ func (c *Client) hold(ctx context.Context, symbol string) (b *book, release func
 	if err := c.checkSymbol(ctx, symbol); err != nil {
 		return nil, nil, err
 	}
-	if c.Clock().IsZero() { // the local time may be wrong, and decides which trades fill an order
+	if !link.EstimateHolds(c.Clock(), c.config.Now()) { // the local time may be wrong, and decides which trades fill an order
 		if err := c.Ping(ctx); err != nil {
 			return nil, nil, err
 		}

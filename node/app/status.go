@@ -140,6 +140,7 @@ func (st *Status) issues(symbols []api.SymbolStatus) []api.Issue {
 	if st.account != nil {
 		n.Key = st.account.Findings()
 	}
+	n.GeneratedUntil = st.parts.GeneratedUntil()
 	n.DamageNote = st.member.Replicas().DamageNote()
 	if dir, count := st.member.Replicas().Discarded(); count > 0 {
 		n.Discarded = dir

@@ -40,6 +40,8 @@ type faultyCluster struct {
 }
 
 type nodeFaults struct {
+	clockAhead atomic.Int64 // as the client of the exchange sees it
+
 	route       *exchangeRoute
 	writesFail  atomic.Bool // those of trades
 	stalled     atomic.Bool // its renewals are lost
@@ -77,7 +79,11 @@ func (c *faultyCluster) collect(symbols ...string) {
 
 func (c *faultyCluster) start(name string) {
 	f, env := c.faults[name], environment(c.t)
-	env.Exchange = f.route.use(name)
+	useRoute := f.route.use(name)
+	env.Exchange = func(c *exchange.Config) {
+		useRoute(c)
+		c.Now = func() time.Time { return time.Now().Add(time.Duration(f.clockAhead.Load())) }
+	}
 	f.outputs.install(c.t, &env)
 	env.Store = func(s collector.Store) collector.Store { return failingStore{s, &f.writesFail} }
 	env.DiskSpace = func(string) (free, total int64, err error) {

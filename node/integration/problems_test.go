@@ -113,6 +113,8 @@ var problemCases = map[string]problemCase{
 		cause: steps{func(r *problemRun) { rollBack := r.copyData(); withStopLoss.run(r); rollBack() }},
 		fix:   steps{userSets("manual", `"stop_loss":"0.05"`)}},
 
+	"wrong clock": {alerts: "WARNING: clock n1", never: "WARNING: api key",
+		cause: steps{nodeStops("n1"), clockIsAhead(5 * time.Second), nodeStarts("n1")}, fix: steps{clockIsAhead(0)}},
 	"full disk": {alerts: "WARNING: disk n1",
 		cause: steps{func(r *problemRun) { r.faults["n1"].diskIsShort.Store(true) }},
 		fix:   steps{func(r *problemRun) { r.faults["n1"].diskIsShort.Store(false) }}},
@@ -206,6 +208,10 @@ func n3IsDowngraded(r *problemRun) {
 type fixedMeta struct{ member.Gossip }
 
 func (fixedMeta) SetMeta(gossip.Meta) error { return nil }
+
+func clockIsAhead(d time.Duration) step {
+	return func(r *problemRun) { r.faults["n1"].clockAhead.Store(int64(d)) }
+}
 
 func n2Stalls(r *problemRun) {
 	r.faults["n2"].stalled.Store(true)

@@ -1,10 +1,15 @@
 package integration_test
 
 import (
+	"fmt"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/node"
 	"hedgehog/node/api"
 )
 
@@ -41,5 +46,44 @@ func TestTargetIsShownByTheExchangesClock(t *testing.T) {
 		if r.call("GET /positions", "", &open); len(open) != 1 || open[0].TargetPrice.LessThan(decimal.New(120, 0)) {
 			t.Errorf("positions %+v, want one with a target 20 %% above 100", open)
 		}
+	})
+}
+
+func TestClockThatStopsGeneratedPricesIsNamed(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		var offset atomic.Int64
+		env, dir := environment(t), t.TempDir()
+		env.Exchange = func(c *exchange.Config) {
+			c.Now = func() time.Time { return time.Now().Add(time.Duration(offset.Load())) }
+		}
+		env.Now = func() time.Time { return time.Now().Add(time.Duration(offset.Load())) }
+		generated := func(c *node.Config) { c.Exchange, c.DataDir = "sim", dir }
+		n := startNodeIn(t, env, generated)
+		n.mustChange(t, "XRPUSDT", collectTrades())
+		time.Sleep(5 * time.Second)
+		offset.Store(int64(-time.Hour))
+		time.Sleep(2 * time.Second)
+		wantTexts(t, n.problems(t, "clock"), "was set back")
+
+		offset.Store(0)
+		corrected := exchange.MicrosOf(time.Now())
+		time.Sleep(5 * time.Second)
+		if text := n.problems(t, "clock"); text != "" {
+			t.Errorf("after the correction: %s", text)
+		}
+		if err := n.stop(); err != nil {
+			t.Fatal(err)
+		}
+		const tradeEvery = exchange.Second / 5
+		if last := readStoredTrades(t, dir).last; last <= int64(corrected/tradeEvery) {
+			t.Errorf("the last trade, %d, is from before the correction", last)
+		}
+
+		offset.Store(int64(-time.Minute))
+		n = startNodeIn(t, env, generated)
+		waitFor(t, "an error that names the clock", func() (api.Status, bool) {
+			s, _ := n.Status(t.Context())
+			return s, strings.Contains(fmt.Sprint(s.Symbols), "ahead of this machine's clock")
+		})
 	})
 }

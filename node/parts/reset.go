@@ -20,6 +20,9 @@ func (r *Runner) idsRestarted(ctx context.Context, symbol string, newest int64) 
 	if err != nil {
 		return err
 	}
+	if r.config.Generated && !imported {
+		return fmt.Errorf("the stored trades of %s are ahead of this machine's clock: correct the clock, wait, or give the node another --data-dir", symbol)
+	}
 	if imported || r.config.KeepsIDs {
 		return fmt.Errorf("the data directory has trades of %s from another exchange than %s, with higher ids: give the node another one with --data-dir", symbol, r.config.Exchange)
 	}

@@ -27,6 +27,9 @@ func (r *Runner) streamPart(symbol string) *part {
 			arrivals.Add(t, r.client.Clock())
 			v.price.Streamed(r.config.ExchangeTime(), t)
 			r.symbols.Traded(symbol, t.TradeTime)
+			if r.config.Generated && t.TradeTime > r.GeneratedUntil() {
+				r.generatedUntil.Store(int64(t.TradeTime))
+			}
 		},
 		OnConnected: func() { r.takeovers.resumed(symbol, r.config.Now()) },
 		Resume:      func(ctx context.Context) (int64, bool, error) { return r.lastStored(ctx, symbol) },
@@ -42,6 +45,9 @@ func (r *Runner) streamPart(symbol string) *part {
 		v.price.Reset()
 	}}
 }
+
+// GeneratedUntil returns the time of the latest trade that the node has generated, or 0. It is in the future if the clock was set back.
+func (r *Runner) GeneratedUntil() exchange.Micros { return exchange.Micros(r.generatedUntil.Load()) }
 
 // historyPart is a part of its own, so that the stream goes on while trades that it has missed
 // can't be fetched.

@@ -1,10 +1,12 @@
 package problems
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"hedgehog/cluster"
 	"hedgehog/exchange"
@@ -29,6 +31,7 @@ type Node struct {
 	Sales             []BlockedSale
 	OverloadedSince   exchange.Micros // see trading.StepQueue
 	UnreadBills       exchange.Micros // the earliest of its traders; see trading.Status
+	GeneratedUntil    exchange.Micros // see parts.Runner
 }
 
 // Outputs is what is wrong with the outputs that a node can trade without.
@@ -37,6 +40,9 @@ type Outputs struct {
 	Backup        string   // the text of the problem
 	FailingAlerts []string // names of services
 }
+
+// setBackFrom is the longest pause of generated prices that is no issue.
+const setBackFrom = 10 * exchange.Second
 
 // unreadAfter is how long bills may be unreadable before that is an issue. It covers a second attempt.
 const unreadAfter = 75 * exchange.Second
@@ -56,12 +62,13 @@ func OfNode(n *Node) (issues []api.Issue) {
 		issues = append(issues, api.Issue{Severity: severity, Kind: kind, Node: n.Name, Text: text})
 	}
 	severities := map[keycheck.Severity]api.Severity{keycheck.Error: api.Critical, keycheck.Warning: api.Warning, keycheck.Notice: api.Notice}
+	kinds := map[string]string{keycheck.RestrictedLocation: issueExchange, keycheck.WrongClock: issueClock}
 	for _, f := range n.Key {
-		kind := issueKey
-		if f.Code == keycheck.RestrictedLocation {
-			kind = issueExchange
-		}
-		add(severities[f.Severity], kind, f.Text)
+		add(severities[f.Severity], cmp.Or(kinds[f.Code], issueKey), f.Text)
+	}
+	if n.GeneratedUntil-n.Time > setBackFrom {
+		add(api.Warning, issueClock, fmt.Sprintf("The clock of node %s was set back, so its generated prices stand still until %s UTC. "+
+			"Correct the clock, or wait.", n.Name, n.GeneratedUntil.Time().UTC().Format(time.DateTime)))
 	}
 	if errors.Is(n.SymbolsErr, exchange.ErrRestrictedLocation) {
 		add(api.Critical, issueExchange, keycheck.LocationText(n.SymbolsErr))

@@ -36,6 +36,7 @@ const (
 
 	issueRebuilt   = "rebuilt"
 	issueKey       = "api key"
+	issueClock     = "clock"
 	issueExchange  = "exchange"
 	issueStream    = "stream"
 	issueDatabase  = "database"

@@ -22,7 +22,7 @@ import (
 const (
 	// checkEvery is the time between two checks of a key that may trade.
 	checkEvery = time.Hour
-	// recheckAfter is the time until the next check of another key, or of one with unknown rights.
+	// recheckAfter is the time until the next check of another key, of one with unknown rights, or of a wrong clock.
 	recheckAfter = time.Minute
 	// recheckPause is the shortest time between two checks because of Recheck.
 	recheckPause = 10 * time.Second
@@ -121,7 +121,7 @@ func (w *Watcher) check(ctx context.Context) (next time.Duration, err error) {
 	}
 	w.logChanges(last, report)
 	next = checkEvery
-	if !report.MayTrade() || report.Has(keycheck.RightsUnknown) {
+	if !report.MayTrade() || report.Has(keycheck.RightsUnknown) || report.Has(keycheck.WrongClock) {
 		next = recheckAfter
 	}
 	rejected := report.Account == nil
