@@ -15,6 +15,22 @@ type sharing struct{ account, address int }
 // request per interval, even if that is more than its share.
 func (c *core) ShareLimits(account, address int) { c.limits.setSharing(sharing{account, address}) }
 
+// AdmitEntry reports whether this client's share of a divided order limit has room for a purchase. Small shares are used up soon,
+// and every node would have to store each attempt and its refusal.
+func (c *Client) AdmitEntry() bool { return c.limits.shareAdmitsPurchase() }
+
+func (l *limiter) shareAdmitsPurchase() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := l.roll()
+	for _, w := range l.windows {
+		if w.clients > 1 && w.delay(cost{orders: 1, buys: true}, now) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
 // clients returns the number of clients among which the limit of w is divided.
 func (s sharing) clients(w *window) int {
 	switch {

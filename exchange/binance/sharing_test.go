@@ -140,3 +140,24 @@ func TestClientsThatShareLimitsDoNotExceedThem(t *testing.T) {
 		t.Error("no request exceeds a limit even if the clients do not share them")
 	}
 }
+
+func TestPurchasesAreNotAdmittedWhileTheShareIsUsedUp(t *testing.T) {
+	orders := exchange.RateLimit{Type: "ORDERS", Interval: "SECOND", IntervalNum: 10, Limit: 100}
+	withSimulated(t, limited(orders), func(ctx context.Context, t *testing.T, s *simulated) {
+		s.client.ShareLimits(15, 15)
+		atMinute()
+		time.Sleep(time.Second)
+		for i := range 5 {
+			if got := s.client.AdmitEntry(); got != (i < 3) {
+				t.Errorf("after %d of 6 orders: admitted is %t", i, got)
+			}
+			if _, err := s.client.PlaceOrder(ctx, sellOrder(fmt.Sprint("sale-", i))); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(10 * time.Second)
+		if !s.client.AdmitEntry() {
+			t.Error("not admitted in the next interval")
+		}
+	})
+}

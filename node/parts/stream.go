@@ -136,6 +136,9 @@ const copyWait = 10 * time.Second
 // fetchOpenCandles copies what an aggregator continues from: the latest candles, and the trades of the longest open one. It
 // reports whether some may be missing.
 func (r *Runner) fetchOpenCandles(ctx context.Context, symbol string) (missing bool) {
+	if r.member.State().Assignments[symbol].Epoch == 1 { // no other node has owned the symbol
+		return false
+	}
 	day := exchange.CandleStart(r.config.ExchangeTime()-10*exchange.Minute, 1440) // the former owner may have failed before midnight
 	for _, w := range []copies.Want{{Kind: copies.Candles, From: day - exchange.Day}, {Kind: copies.Trades, From: day}} {
 		w.Symbol, w.PeersOnly, w.SkipPruned, w.Wait = symbol, true, true, copyWait
