@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
@@ -45,7 +46,7 @@ var detours = []detour{
 	{name: "refusal", take: func(m runMinute) { m.failOrder(exchange.ErrOrderRejected, false, nil) }},
 	{name: "lost answer", take: func(m runMinute) { m.failOrder(errUnknown, true, nil) }},
 	{name: "unsent order", take: func(m runMinute) { m.failOrder(trader.ErrNeverSent, false, nil) }},
-	{name: "new tick", take: func(m runMinute) { m.changeRules(func(s *exchange.Symbol) { s.Filters.TickSize = d("0.1") }) }},
+	{name: "new tick", take: func(m runMinute) { m.changeRules(func(s *exchange.Symbol) { s.Filters.TickSize = m.largerTick() }) }},
 	{name: "cancel only", take: func(m runMinute) { m.changeRules(func(s *exchange.Symbol) { s.Status = "CANCEL_ONLY" }) }},
 	{name: "stop cancelled at the exchange", take: runMinute.cancelStops},
 	{name: "fills in parts", take: runMinute.fillInParts},
@@ -144,6 +145,25 @@ func (m runMinute) changeRules(change func(*exchange.Symbol)) {
 	change(&changed)
 	m.at(begin, func() { set(changed) })
 	m.at(20, func() { set(before) })
+}
+
+// largerTick returns a tick size that rounds no manual order beyond a price of the story. Such an order would rightly miss its fill.
+func (m runMinute) largerTick() decimal.Decimal {
+	symbol := m.symbol
+	missesFill := func(ordered minute) bool {
+		r := ordered.step.request
+		asked, rounded := r.Price.InexactFloat64(), symbol.LimitPrice(r.Side, r.Price).InexactFloat64()
+		return asked != rounded && slices.ContainsFunc(m.story.minutes, func(k minute) bool {
+			return min(asked, rounded) <= k.step.price && k.step.price <= max(asked, rounded)
+		})
+	}
+	for _, tick := range []string{"0.1", "0.05", "0.02"} {
+		symbol.Filters.TickSize = d(tick)
+		if !slices.ContainsFunc(m.story.minutes, missesFill) {
+			break
+		}
+	}
+	return symbol.Filters.TickSize
 }
 
 // cancelStops has the user cancel the plain stop orders at the exchange.

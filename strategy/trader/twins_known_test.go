@@ -34,7 +34,7 @@ func TestKnownStoriesEndAsTheUserMeans(t *testing.T) {
 		startWith(settingValues{"stop_loss": "0.25"}), orderOf(strategy.Request{Side: exchange.Sell, Price: d("490")}), moveTo(85),
 		{}, {}, {}, {}, {}, changeTo(settingValues{"stop_loss": "0.3"}),
 	}
-	purchase := scriptCall{buy: true, amount: 400}
+	purchase, invalid := scriptCall{buy: true, amount: 400}, scriptCall{buy: true, amount: 400, stop: 105}
 	for _, test := range []struct {
 		name, book, detour string
 		minutes            []minute
@@ -123,6 +123,9 @@ func TestKnownStoriesEndAsTheUserMeans(t *testing.T) {
 		{name: "a sale of all grows beside a stop", book: scriptBook,
 			minutes: []minute{startWith(stop), returns(purchase), returns(scriptCall{amount: 1, price: 110}), returns(scriptCall{price: 110})},
 			coins:   all, orders: []openOrder{{limitSale, 110, all}, {stopOrder, 90, all}}},
+		{name: "an invalid purchase does not delay that of the next candle", book: scriptBook,
+			minutes: []minute{startWith(nil), returns(invalid), returns(invalid), returns(invalid), returns(invalid), returns(invalid),
+				{step: moveTo(125).step, calls: []scriptCall{purchase}}}, coins: all},
 		{name: "a sale without effect is a problem", book: scriptBook, detour: string(quantityForAll),
 			minutes: []minute{startWith(nil), returns(purchase), returns(scriptCall{amount: 2.5}), returns(scriptCall{})},
 			coins:   all - 2.5, told: "leaves coins in lot 0"},

@@ -213,7 +213,11 @@ func (s story) source(how spelling) string {
 	for n, m := range s.minutes {
 		var lists []string
 		for _, c := range m.calls {
-			lists = append(lists, c.source(how, n > 0 && slices.Contains(s.minutes[n-1].calls, c)))
+			call := c.source(how, n > 0 && slices.Contains(s.minutes[n-1].calls, c))
+			if m.step.kind == closeStep { // a quantity includes its leg's earlier sales, and closing the rest would start a pause
+				call = strings.Replace(call, "quantity = m.lots", "quantity = 100 + m.lots", 1)
+			}
+			lists = append(lists, call)
 		}
 		if how == reversedList {
 			slices.Reverse(lists)
