@@ -253,3 +253,19 @@ func TestOutageEndsWithASaleOrAnAlertIfOrdersCannotBeRead(t *testing.T) {
 		}
 	})
 }
+
+// The manual position's symbol has its price only after its orders are read. The strategy in the other symbol wants to buy at once.
+func TestRestartRefusedPurchasesForLackOfAPrice(t *testing.T) {
+	inEachOutage(t, 2, func(t *testing.T, r *outageRun) {
+		r.send("PUT /limits", `{"assets":{"USDT":{"daily_loss":"150"}}}`)
+		r.send("POST /orders", `{"symbol":FIRST,"side":"BUY","spend":"800"}`)
+		r.setManualExits(`"stop_loss":"0.04"`)
+		r.send("POST /symbols/start", fmt.Sprintf(`{"symbols":[%q],"trading":{"strategy":"grid","budget":"400"}}`, r.symbols[1]))
+		back := r.miss(100, 100)
+		r.wantNoLossWarning()
+		isPrompt := func(o sim.JournalEntry) bool { return isOpenBuy(o) && o.Time < back+9*exchange.Second }
+		if r.symbolsWith(isPrompt) == 0 || strings.Contains(r.log.String(), "lack a current price") {
+			t.Error("want the grid's buy orders within nine seconds, without a refusal")
+		}
+	})
+}

@@ -32,6 +32,7 @@ type Books struct {
 	group       *groupCommit
 	promptReads *rate.Limiter // see promptPerMinute
 	idQueries   *rate.Limiter // see queriesPerMinute
+	firstPrices firstPrices
 
 	mu    sync.Mutex       // guards views
 	views map[string]*view // by symbol
@@ -60,6 +61,7 @@ func NewBooks(n *Node) *Books {
 	return &Books{Account: newAccountCache(n), Fees: newFees(n), Settings: newSettingsFeed(n), node: n, views: make(map[string]*view),
 		Steps:       NewStepQueue(exchange.Micros(n.SlowStep.Microseconds())),
 		Requests:    NewRequests(),
+		firstPrices: firstPrices{wanted: make(chan struct{}, 1)},
 		group:       &groupCommit{propose: n.Member.Propose, stagger: n.StaggerStep},
 		promptReads: perMinute(promptPerMinute), idQueries: perMinute(queriesPerMinute)}
 }

@@ -1,0 +1,69 @@
+package trading
+
+import (
+	"context"
+	"maps"
+	"sync/atomic"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy/risk"
+)
+
+// maxPriceWait is how long purchases wait for the prices of loss limits. The log then refuses them, and names the missing price.
+const maxPriceWait = 15 * exchange.Second
+
+// firstPrices holds back a node's purchases after a start, until the log has the prices that loss limits need.
+type firstPrices struct {
+	deadline atomic.Int64  // of the wait; 0: the prices are known
+	wanted   chan struct{} // has a value if a wait has begun
+}
+
+// request begins a wait if prices are missing.
+func (f *firstPrices) request(ctx context.Context, n *Node) error {
+	missing, err := n.unpricedSymbols(ctx)
+	if len(missing) > 0 {
+		f.deadline.Store(int64(n.ExchangeTime() + maxPriceWait))
+		signal(f.wanted)
+	}
+	return err
+}
+
+func (f *firstPrices) awaited(now exchange.Micros) bool { return int64(now) < f.deadline.Load() }
+
+// unpricedSymbols returns the symbols whose prices the loss limits lack, or are about to lack.
+func (n *Node) unpricedSymbols(ctx context.Context) (map[string]*risk.Symbol, error) {
+	safety, err := n.DB.Replicated.RiskState(ctx)
+	if err != nil || len(safety.Limits.Assets) == 0 {
+		return nil, err
+	}
+	symbols, err := n.DB.Replicated.SymbolRisks(ctx)
+	now := n.ExchangeTime()
+	maps.DeleteFunc(symbols, func(_ string, s *risk.Symbol) bool {
+		return !s.NeedsPrice() || now-s.Priced < risk.MaxPriceAge/2 || !safety.Limits.Assets[s.Asset].LimitsLosses()
+	})
+	return symbols, err
+}
+
+// reportFirstPrices reports each price that purchases wait for as soon as this node has it, until ctx ends.
+func (r *Risk) reportFirstPrices(ctx context.Context) {
+	first := &r.books.firstPrices
+	for {
+		select {
+		case <-first.wanted:
+		case <-ctx.Done():
+			return
+		}
+		for first.awaited(r.node.ExchangeTime()) && exchange.Sleep(ctx, withheldPause+stagger(r.node.Member.Name())) == nil {
+			missing, err := r.node.unpricedSymbols(ctx)
+			if err != nil || len(missing) == 0 { // the log has the last word
+				first.deadline.Store(0)
+				break
+			}
+			prices, _ := r.tradedPrices(ctx)
+			maps.DeleteFunc(prices, func(symbol string, _ decimal.Decimal) bool { return missing[symbol] == nil })
+			r.report(ctx, replicated.MarksChange{Prices: prices})
+		}
+	}
+}
