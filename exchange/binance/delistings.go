@@ -22,10 +22,21 @@ type delistings struct {
 // ExchangeInfo implements exchange.Exchange. With an API key, the symbols have their announced delistings. If the schedule
 // cannot be read, the former one stays.
 func (c *Client) ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error) {
-	info, err := c.core.ExchangeInfo(ctx)
-	if err != nil || c.cfg.APIKey == "" || !c.hasWalletAPI() {
-		return info, err
+	var reading sync.WaitGroup
+	if c.cfg.APIKey != "" && c.hasWalletAPI() {
+		reading.Go(func() { c.updateSchedule(ctx) })
 	}
+	info, err := c.core.ExchangeInfo(ctx)
+	reading.Wait()
+	c.delistings.mu.Lock()
+	defer c.delistings.mu.Unlock()
+	for i := range info.Symbols {
+		info.Symbols[i].Delisting = c.delistings.bySymbol[info.Symbols[i].Name]
+	}
+	return info, err
+}
+
+func (c *Client) updateSchedule(ctx context.Context) {
 	schedule, err := c.readSchedule(ctx)
 	c.delistings.mu.Lock()
 	defer c.delistings.mu.Unlock()
@@ -34,10 +45,6 @@ func (c *Client) ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error
 	} else if ctx.Err() == nil {
 		c.log.Warn("schedule of delistings not read", "error", err)
 	}
-	for i := range info.Symbols {
-		info.Symbols[i].Delisting = c.delistings.bySymbol[info.Symbols[i].Name]
-	}
-	return info, nil
 }
 
 // readSchedule asks once, without the limiter: the endpoint has a rate limit of its own, and its refusal must pause no orders.

@@ -22,11 +22,11 @@ const (
 type shared[T any] struct {
 	now   func() exchange.Micros
 	fetch func(ctx context.Context, symbols []string) (T, error) // of the calls; may have repeats
-	// maxAge is how old an earlier response may be to answer a call. 0: none is used again.
+	// maxAge is how old an earlier request, finished or not, may be to answer a call. 0: none is used again.
 	maxAge exchange.Micros
 
 	mu     sync.Mutex
-	latest *sharedCall[T] // that has succeeded
+	latest *sharedCall[T] // that was sent and has not failed
 	next   *sharedCall[T] // not sent yet; nil: none
 	sent   time.Time      // when the last request was sent
 }
@@ -43,9 +43,9 @@ type sharedCall[T any] struct {
 // get returns the response for a symbol, and when the request for it was sent.
 func (s *shared[T]) get(ctx context.Context, symbol string) (T, exchange.Micros, error) {
 	s.mu.Lock()
-	if c := s.latest; c != nil && s.now()-c.asOf < s.maxAge {
+	if c := s.latest; c != nil && s.maxAge > 0 && s.now()-c.asOf < s.maxAge {
 		s.mu.Unlock()
-		return c.value, c.asOf, nil
+		return s.await(ctx, c, symbol)
 	}
 	c := s.next
 	first := c == nil
@@ -60,26 +60,35 @@ func (s *shared[T]) get(ctx context.Context, symbol string) (T, exchange.Micros,
 		c.err = exchange.Sleep(ctx, max(time.Until(due), sharePause))
 		s.mu.Lock()
 		s.next, s.sent = nil, time.Now()
+		s.latest, c.asOf = c, s.now()
 		s.mu.Unlock()
 		if c.err == nil {
-			c.asOf = s.now()
 			c.value, c.err = s.fetch(ctx, c.symbols)
 		}
-		if c.err == nil {
+		if c.err != nil {
 			s.mu.Lock()
-			s.latest = c
+			s.latest = nil
 			s.mu.Unlock()
 		}
 		c.ended = ctx.Err() != nil
 		close(c.done)
 	}
+	return s.await(ctx, c, symbol)
+}
+
+// await returns the response of a call.
+func (s *shared[T]) await(ctx context.Context, c *sharedCall[T], symbol string) (T, exchange.Micros, error) {
 	select {
 	case <-c.done:
+	case <-ctx.Done():
+	}
+	select {
+	case <-c.done: // a known response counts even if ctx has ended
 		if c.err != nil && c.ended && ctx.Err() == nil {
 			return s.get(ctx, symbol)
 		}
 		return c.value, c.asOf, c.err
-	case <-ctx.Done():
+	default:
 		var none T // the request may still be writing its value
 		return none, 0, context.Cause(ctx)
 	}
