@@ -40,8 +40,8 @@ func verifyCommand() *cli.Command {
 			"At Binance's futures, SYMBOL is " + defaultSymbol + ".P, and --orders needs binance-futures-demo and a symbol\n" +
 			"without a position or orders. It sets isolated margin and leverage 2 there, and asks such questions, for\n" +
 			"which it opens and closes tiny positions. It closes them even if you interrupt it.\n\n" +
-			"The result is passed, different, or incomplete if a check was skipped or has no answer. The exit code\n" +
-			"is 0 only for passed.\n\n" +
+			"The result is passed, different, or incomplete if a check was skipped or has no answer. A skipped check\n" +
+			"alone leaves the exit code at 0.\n\n" +
 			"Please send the report, even if there are no differences: open an issue of the project and\n" +
 			"attach the file that --json writes. It contains no keys and no balances. Examples:\n\n" +
 			"  hedgehog exchange verify --exchange binance\n" +
@@ -110,21 +110,19 @@ func runVerify(c *cli.Context) error {
 	return err
 }
 
-// conclude sets the result of a run that has ended with err, and returns an error unless the run has passed.
+// conclude sets the result of a run that has ended with err. It returns no error for skipped checks, as scripts expect.
 func (r *verifyReport) conclude(err error) error {
 	if err != nil {
 		r.Error = err.Error()
 	}
 	if slices.ContainsFunc(r.Results, func(r verify.Result) bool { return r.Unanswered }) {
 		err = errors.Join(err, errors.New("some checks have no answer, because requests were limited, late or lost: try again later"))
-	} else if slices.ContainsFunc(r.Results, func(r verify.Result) bool { return r.Skipped != "" }) {
-		err = errors.Join(err, errors.New("some checks were skipped: try again, or choose another symbol"))
 	}
 	switch n := len(r.differences()); {
 	case n > 0:
 		r.Result = different
 		err = errors.Join(err, fmt.Errorf("differences between %s and what Hedgehog expects: %d", r.Exchange, n))
-	case err != nil:
+	case err != nil, slices.ContainsFunc(r.Results, func(r verify.Result) bool { return r.Skipped != "" }):
 		r.Result = incomplete
 	default:
 		r.Result = passed

@@ -11,12 +11,13 @@ import (
 
 func TestVerifyPassesOnlyIfEveryCheckHasItsAnswer(t *testing.T) {
 	for _, c := range []struct {
-		last verify.Result
-		err  error
-		want string
+		last     verify.Result
+		err      error
+		want     string
+		succeeds bool
 	}{
-		{want: "passed"},
-		{last: verify.Result{Skipped: "the price has not moved"}, want: "incomplete"},
+		{want: "passed", succeeds: true},
+		{last: verify.Result{Skipped: "the price has not moved"}, want: "incomplete", succeeds: true},
 		{last: verify.Result{Skipped: "status 429", Unanswered: true}, want: "incomplete"},
 		{err: errors.New("interrupt"), want: "incomplete"},
 		{last: verify.Result{Skipped: "the connection was lost", Differences: []verify.Difference{{}}}, want: "different"},
@@ -28,7 +29,7 @@ func TestVerifyPassesOnlyIfEveryCheckHasItsAnswer(t *testing.T) {
 		_ = json.NewEncoder(&output).Encode(report)
 		text, passes := output.String(), c.want == "passed"
 		named := strings.Contains(text, "Result: "+c.want) && strings.Contains(text, `"result":"`+c.want)
-		if !named || (err == nil) != passes || strings.Contains(text, "No differences") != passes {
+		if !named || (err == nil) != c.succeeds || strings.Contains(text, "No differences") != passes {
 			t.Errorf("error %v after\n%s\nwant %s", err, text, c.want)
 		}
 	}
