@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"hedgehog/cluster/peer"
@@ -27,6 +28,7 @@ type portCalls struct {
 	listener net.Listener
 	serving  context.Context // ends when Serve returns
 	stop     context.CancelFunc
+	queries  *sync.RWMutex // each goroutine of RoundTrip holds a read lock, so that Serve can wait for them
 }
 
 func openCalls(port member.Port, address func(node string) (string, error)) member.Calls {
@@ -47,13 +49,17 @@ func openCalls(port member.Port, address func(node string) (string, error)) memb
 		IdleConnTimeout:     time.Minute,
 	}
 	serving, stop := context.WithCancel(context.Background())
-	return portCalls{transport, port.Listener(peer.Call), serving, stop}
+	return portCalls{transport, port.Listener(peer.Call), serving, stop, new(sync.RWMutex)}
 }
 
 // Serve implements member.Calls.
 func (c portCalls) Serve(ctx context.Context, handler http.Handler) error {
-	defer c.CloseIdleConnections()
-	defer c.stop()
+	defer func() {
+		c.stop()
+		c.queries.Lock()
+		defer c.queries.Unlock()
+		c.CloseIdleConnections()
+	}()
 	return httpapi.Serve(ctx, c.listener, handler, func(ctx context.Context, conn net.Conn) context.Context {
 		return member.WithCaller(ctx, peer.PeerName(conn))
 	}, nil)
@@ -65,13 +71,16 @@ func (c portCalls) Serve(ctx context.Context, handler http.Handler) error {
 func (c portCalls) RoundTrip(r *http.Request) (*http.Response, error) {
 	caller := r.Context()
 	deadline, limited := caller.Deadline()
-	if !limited || !member.IsQuery(r) || caller.Err() != nil {
+	ended := caller.Err() != nil || c.serving.Err() != nil
+	if !limited || !member.IsQuery(r) || ended {
 		return c.Transport.RoundTrip(r)
 	}
 	ctx, cancel := context.WithDeadline(c.serving, deadline.Add(lateAnswerWait))
 	var response *http.Response
 	answered := make(chan error)
+	c.queries.RLock()
 	go func() {
+		defer c.queries.RUnlock()
 		var err error
 		response, err = c.Transport.RoundTrip(r.WithContext(ctx))
 		select {

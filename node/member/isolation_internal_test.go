@@ -21,8 +21,8 @@ func TestNodeIsNotIsolatedFromItself(t *testing.T) {
 	for reported, want := range map[string]string{"n1": "n1", "n3": ""} {
 		cs := &Contacts{
 			self: "n3", lease: time.Hour, now: time.Now, raft: withoutQuorum{},
-			seen:  func(string) (gossip.Member, bool) { return gossip.Member{State: gossip.Alive}, true },
-			nodes: map[string]*contact{"n1": {report: quorum.Report{Leader: reported}, reported: time.Now()}},
+			members: func() []gossip.Member { return nil },
+			nodes:   map[string]*contact{"n1": {report: quorum.Report{Leader: reported}, reported: time.Now()}},
 		}
 		if got := cs.Isolation().Leader; got != want {
 			t.Errorf("n1 follows %s: n3 is isolated from %q, want %q", reported, got, want)
