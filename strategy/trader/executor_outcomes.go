@@ -200,6 +200,9 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 	x.ledger.applyFills(p, o, u.Fills)
 	p.exitRefused = p.exitRefused && len(u.Fills) == 0
 	if u.Supersedes(&o.Order) {
+		if isMoved(o, &u.Order) {
+			defer x.withdrawMoved(p, o, o.Price)
+		}
 		o.Order = u.Order
 		x.ledger.touch(p)
 	}
@@ -220,6 +223,29 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 		return true
 	}
 	return false
+}
+
+// isMoved reports whether the exchange has moved a new limit order into its price band, where it has not filled.
+func isMoved(o *strategy.Order, reported *exchange.Order) bool {
+	isNew := o.State != strategy.Open || o.Canceling
+	if !isNew || o.Type != exchange.Limit || reported.Status == exchange.Filled {
+		return false
+	}
+	return reported.Price.IsPositive() && !reported.Price.Equal(o.Price)
+}
+
+var errMoved = fmt.Errorf("%w: the exchange has moved its price into the price band, where it did not fill", exchange.ErrOrderRejected)
+
+// withdrawMoved cancels a moved order, which could otherwise rest at a price that the market never reaches. Once it has ended, it counts
+// as refused, and returns at the asked price.
+func (x *executor) withdrawMoved(p *position, o *strategy.Order, asked decimal.Decimal) {
+	o.Price = asked
+	if o.Status.Done() {
+		x.fail(ordering(p.Lot, o.Intent()), errMoved)
+	} else if !o.Canceling {
+		x.ledger.setReturns(o, isStrategyLimit(o))
+		x.requestCancel(o)
+	}
 }
 
 // endsPosition reports whether o is a resting exit whose fills begin the exit of the whole position.
