@@ -24,7 +24,7 @@ type nextStep struct {
 
 // queueStep commits the next step when it is its turn. Until then, the book can add to it.
 func (t *Trader) queueStep() {
-	if t.holdBack() {
+	if len(t.stops.held) == 0 && t.holdBack() {
 		t.catchUp.step = true
 		return
 	}

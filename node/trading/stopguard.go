@@ -29,7 +29,11 @@ func (t *Trader) cancelOrHold(ref exchange.OrderRef) {
 
 // proveLog commits a step for the held cancellations, unless one is under way.
 func (t *Trader) proveLog() {
-	if len(t.stops.held) > 0 && t.book.AllCommitted() {
+	if len(t.stops.held) == 0 {
+		return
+	}
+	t.releaseStep() // a catch-up waits for the answers to these cancellations
+	if t.book.AllCommitted() {
 		t.book.RequestCommit(t.options.Now())
 		t.perform()
 	}
