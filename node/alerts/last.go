@@ -21,6 +21,9 @@ const (
 	lastAlertTimeout = 5 * time.Second
 )
 
+// issueNode is the kind of the last alert.
+const issueNode = "node down"
+
 // Failure is the end of a node with an error.
 type Failure struct {
 	Err     error
@@ -31,7 +34,7 @@ type Failure struct {
 // SendLast tries to send a critical alert about a failure. It needs neither the cluster nor the database.
 func SendLast(ctx context.Context, c Config, f Failure, log *slog.Logger) {
 	a, now := New(c, nil, log), time.Now()
-	issue := api.Issue{Severity: api.Critical, Kind: "node down", Node: c.Node, Text: fmt.Sprintf(
+	issue := api.Issue{Severity: api.Critical, Kind: issueNode, Node: c.Node, Text: fmt.Sprintf(
 		"Node %s has ended with an error: %v. If it is the only node, only orders at the exchange protect your positions until it runs again.",
 		c.Node, f.Err)}
 	if len(a.services) == 0 || !c.selects(issue) || c.isQuiet(now, issue.Severity) {

@@ -146,7 +146,10 @@ func (r *Reports) observe(now time.Time, issues []api.Issue) (left int) {
 		if !isNew {
 			continue
 		}
-		added := Issue{Severity: severity, Kind: i.Kind, Symbol: i.Symbol, Node: i.Node, Subject: i.Subject, From: cmp.Or(i.Since, exchange.MicrosOf(now))}
+		added := Issue{
+			Kind: i.Kind, Symbol: i.Symbol, Node: i.Node, Subject: i.Subject,
+			Severity: severity, From: cmp.Or(i.Since, exchange.MicrosOf(now)),
+		}
 		if len(r.Issues) < maxIssues {
 			r.Issues = append(r.Issues, added)
 		} else if replaced := r.leastUrgent(severity); replaced != nil {
