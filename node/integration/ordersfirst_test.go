@@ -269,3 +269,20 @@ func TestRestartRefusedPurchasesForLackOfAPrice(t *testing.T) {
 		}
 	})
 }
+
+func TestRestartRefusedAManualPurchaseForLackOfAPrice(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newFarRun(t, "binance", 2, 1).start()
+		purchase := fmt.Sprintf(`{"symbol":%q,"side":"BUY","spend":"100"}`, r.symbols[1])
+		r.send("PUT /limits", `{"assets":{"USDT":{"daily_loss":"150"}}}`)
+		r.send("POST /orders", `{"symbol":FIRST,"side":"BUY","spend":"800"}`)
+		r.send("POST /orders", purchase)
+		r.shutDown()
+		time.Sleep(time.Minute)
+		back := exchange.MicrosOf(time.Now())
+		r.start().send("POST /orders", purchase)
+		if r.symbolsWith(placedSince(back, exchange.Buy)) != 1 {
+			t.Error("the purchase has not reached the exchange")
+		}
+	})
+}

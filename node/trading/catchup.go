@@ -22,9 +22,10 @@ const (
 // catchUp puts orders before prices. After a start or an interruption, orders may have filled unseen. Until the book knows, it gets
 // no prices and commits no step, so the log receives the fills and the new price together.
 type catchUp struct {
-	interruptions int  // number so far
-	behind        bool // the book may lack fills
-	listed        bool // the open orders were compared after the latest interruption
+	interruptions int    // number so far
+	behind        bool   // the book may lack fills
+	listed        bool   // the open orders were compared after the latest interruption
+	taken         outage // see takeOutage
 
 	hold   *time.Timer            // started when the first price or step was held back; nil: none was
 	waited atomic.Bool            // hold has fired
@@ -42,6 +43,19 @@ func (c *catchUp) followsOutage(at exchange.Micros, missed bool) bool {
 	latest := exchange.Micros(c.priced.Load())
 	silent := latest != 0 && at-latest > outageAfter
 	return silent || missed && !c.polling.Load()
+}
+
+// outage tells the periods before, during and after an interruption apart.
+type outage struct {
+	interruptions int
+	unpriced      bool
+}
+
+// takeOutage reports whether an interruption has begun or ended since the last call.
+func (c *catchUp) takeOutage(now exchange.Micros) bool {
+	before := c.taken
+	c.taken = outage{c.interruptions, c.followsOutage(now, false)}
+	return c.taken != before
 }
 
 // Reconnected reports that the stream of order updates has connected. It is safe for concurrent use and does not block.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"sync/atomic"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -14,23 +15,36 @@ import (
 // maxPriceWait is how long purchases wait for the prices of loss limits. The log then refuses them, and names the missing price.
 const maxPriceWait = 15 * exchange.Second
 
-// firstPrices holds back a node's purchases after a start, until the log has the prices that loss limits need.
+// manualPriceWait is maxPriceWait for a user's purchase.
+const manualPriceWait = 3 * time.Second
+
+// firstPrices holds back a node's purchases after a start or an outage, until the log has the prices that loss limits need.
 type firstPrices struct {
 	deadline atomic.Int64  // of the wait; 0: the prices are known
 	wanted   chan struct{} // has a value if a wait has begun
 }
 
 // request begins a wait if prices are missing.
-func (f *firstPrices) request(ctx context.Context, n *Node) error {
-	missing, err := n.unpricedSymbols(ctx)
+func (f *firstPrices) request(ctx context.Context, n *Node) {
+	missing, _ := n.unpricedSymbols(ctx) // without a wait, the log still checks the prices
 	if len(missing) > 0 {
 		f.deadline.Store(int64(n.ExchangeTime() + maxPriceWait))
 		signal(f.wanted)
 	}
-	return err
 }
 
 func (f *firstPrices) awaited(now exchange.Micros) bool { return int64(now) < f.deadline.Load() }
+
+// AwaitPrices lets a user's purchase wait a moment for the prices that loss limits lack after a start.
+func (bs *Books) AwaitPrices(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, manualPriceWait)
+	defer cancel()
+	for bs.firstPrices.awaited(bs.node.ExchangeTime()) {
+		if exchange.Sleep(ctx, traderPause) != nil {
+			return
+		}
+	}
+}
 
 // unpricedSymbols returns the symbols whose prices the loss limits lack, or are about to lack.
 func (n *Node) unpricedSymbols(ctx context.Context) (map[string]*risk.Symbol, error) {
