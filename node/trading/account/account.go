@@ -128,8 +128,11 @@ func (w *Watcher) check(ctx context.Context) (next time.Duration, err error) {
 	if rejected {
 		report.Account, report.Rights = last.Account, last.Rights
 	}
+	same := func(a, b keycheck.Finding) bool {
+		return a == b || a.Code == keycheck.WrongClock && b.Code == a.Code // each measurement gives another offset
+	}
 	w.mu.Lock()
-	changed := !w.checked || !slices.Equal(last.Findings, report.Findings)
+	changed := !w.checked || !slices.EqualFunc(last.Findings, report.Findings, same)
 	w.checked, w.rejected, w.report = true, rejected, report
 	w.mu.Unlock()
 	if changed {
