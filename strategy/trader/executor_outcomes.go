@@ -200,9 +200,7 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 	x.ledger.applyFills(p, o, u.Fills)
 	p.exitRefused = p.exitRefused && len(u.Fills) == 0
 	if u.Supersedes(&o.Order) {
-		if isMoved(o, &u.Order) {
-			defer x.withdrawMoved(p, o, o.Price)
-		}
+		x.withdrawIfMoved(o, &u.Order)
 		o.Order = u.Order
 		x.ledger.touch(p)
 	}
@@ -225,25 +223,20 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 	return false
 }
 
-// isMoved reports whether the exchange has moved a new limit order into its price band, where it has not filled.
-func isMoved(o *strategy.Order, reported *exchange.Order) bool {
-	isNew := o.State != strategy.Open || o.Canceling
-	if !isNew || o.Type != exchange.Limit || reported.Status == exchange.Filled {
-		return false
+var errMoved = fmt.Errorf("%w: the exchange has moved its price into the price band, and it has not filled", exchange.ErrOrderRejected)
+
+// withdrawIfMoved cancels a new order that the exchange has moved into its price band, unless it has filled. It could otherwise rest at
+// a price that the market never reaches. It then counts as refused, and returns at the asked price. The node watches a take-profit anyway.
+func (x *executor) withdrawIfMoved(o *strategy.Order, reported *exchange.Order) {
+	if o.State == strategy.Open || reported.Status.Done() || reported.Price.Equal(o.Price) {
+		return
 	}
-	return reported.Price.IsPositive() && !reported.Price.Equal(o.Price)
-}
-
-var errMoved = fmt.Errorf("%w: the exchange has moved its price into the price band, where it did not fill", exchange.ErrOrderRejected)
-
-// withdrawMoved cancels a moved order, which could otherwise rest at a price that the market never reaches. Once it has ended, it counts
-// as refused, and returns at the asked price.
-func (x *executor) withdrawMoved(p *position, o *strategy.Order, asked decimal.Decimal) {
-	o.Price = asked
-	if o.Status.Done() {
-		x.fail(ordering(p.Lot, o.Intent()), errMoved)
-	} else if !o.Canceling {
-		x.ledger.setReturns(o, isStrategyLimit(o))
+	if o.Type != exchange.Limit || takesProfit(o) || reported.Price.IsZero() {
+		return
+	}
+	o.OwnPrice = o.Price
+	if !o.Canceling {
+		x.ledger.setReturns(o, true)
 		x.requestCancel(o)
 	}
 }
@@ -323,6 +316,8 @@ func (x *executor) close(p *position, o *strategy.Order) {
 		}
 		x.backoff.reset(op)
 		x.blockers.clear(op)
+	case isMoved(o) && p.followsPlan():
+		x.fail(op, errMoved)
 	case o.Canceling, p.End != 0:
 	case o.Returns && o.Status == exchange.Canceled: // by the previous owner
 	case o.Status == exchange.Canceled && p.hadSuccessor(o): // by a request whose new order has failed

@@ -114,7 +114,12 @@ func hasAllFills(o *strategy.Order) bool {
 
 // takesProfit reports whether o rests at the position's take-profit: as that exit, or as a farther limit sale that it has lowered.
 func takesProfit(o *strategy.Order) bool {
-	return o.Role() == strategy.RoleTakeProfit || o.OwnPrice.Sign() > 0
+	return o.Role() == strategy.RoleTakeProfit || o.OwnPrice.Sign() > 0 && !isMoved(o)
+}
+
+// isMoved reports whether the exchange has given o a better limit than the asked one; see executor.withdrawIfMoved.
+func isMoved(o *strategy.Order) bool {
+	return o.OwnPrice.Sign() > 0 && (o.Opens() || o.OwnPrice.LessThan(o.Price))
 }
 
 // restingExit returns the exit for which an order rests at the exchange, or "".
