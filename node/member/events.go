@@ -16,6 +16,8 @@ const MaxEvents = 1000
 // history keeps the latest events in the cluster as this node saw them. Its zero value is
 // empty.
 type history struct {
+	started exchange.Micros // of the node
+
 	mu     sync.Mutex
 	events []api.ClusterEvent
 	added  uint64                  // total number, including dropped ones
@@ -49,6 +51,12 @@ func (h *history) since(seen uint64) (events []api.ClusterEvent, added uint64) {
 	return append([]api.ClusterEvent{}, h.events[uint64(len(h.events))-unseen:]...), h.added
 }
 
+// hasMissed reports whether a starting node catches up with an assignment from before its start. That is no event of this node, whose
+// events have the time of its own clock. The assignment's time is that of the leader's clock, which can be wrong.
+func (h *history) hasMissed(a cluster.Assignment, now exchange.Micros) bool {
+	return h.started != 0 && now-h.started < exchange.Minute && exchange.MicrosOf(a.Since) < h.started
+}
+
 // owners adds the changes of owners since the state before.
 func (h *history) owners(before, changed *cluster.State, now exchange.Micros) {
 	if before == nil {
@@ -56,16 +64,14 @@ func (h *history) owners(before, changed *cluster.State, now exchange.Micros) {
 	}
 	for symbol, a := range changed.Assignments {
 		b := before.Assignments[symbol]
-		at := exchange.MicrosOf(a.Since) // a node that catches up applies the change much later
 		switch {
+		case a.Epoch != b.Epoch && h.hasMissed(a, now):
 		case a.Epoch != b.Epoch && a.Node == "":
-			h.add(api.ClusterEvent{TimeUS: at, Kind: "owner", Symbol: symbol, Text: fmt.Sprintf("unassigned from %s (epoch %d)", b.Node, a.Epoch)})
+			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Text: fmt.Sprintf("unassigned from %s (epoch %d)", b.Node, a.Epoch)})
 		case a.Epoch != b.Epoch && b.Node == "":
-			h.add(api.ClusterEvent{TimeUS: at, Kind: "owner", Symbol: symbol, Node: a.Node,
-				Text: fmt.Sprintf("assigned (epoch %d)", a.Epoch)})
+			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Node: a.Node, Text: fmt.Sprintf("assigned (epoch %d)", a.Epoch)})
 		case a.Epoch != b.Epoch:
-			h.add(api.ClusterEvent{TimeUS: at, Kind: "owner", Symbol: symbol, Node: a.Node,
-				Text: fmt.Sprintf("moved here from %s (epoch %d)", b.Node, a.Epoch)})
+			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Node: a.Node, Text: fmt.Sprintf("moved here from %s (epoch %d)", b.Node, a.Epoch)})
 		case a.Next != b.Next && a.Next != "":
 			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Node: a.Next, Text: "is taking over from " + a.Node})
 		}

@@ -76,16 +76,21 @@ func TestTradingEventsAreTheChangesOfTheState(t *testing.T) {
 	}
 }
 
-func TestNodeThatCatchesUpDatesAChangeOfOwnerAtItsAssignment(t *testing.T) {
-	var h history
-	before := new(cluster.State)
-	for i, owner := range []string{"a", "b", ""} {
-		at := exchange.Minutes(i + 1)
-		after := &cluster.State{Assignments: map[string]cluster.Assignment{"A": {Node: owner, Epoch: uint64(i + 1), Since: at.Time()}}}
-		h.owners(before, after, exchange.Day)
-		if got := h.latest(1)[0]; got.TimeUS != at {
-			t.Errorf("%+v, want the time %d", got, at)
+func TestChangeOfOwnerHasTheNodesTimeUnlessTheNodeHasMissedIt(t *testing.T) {
+	const start, second = exchange.Day, exchange.Second
+	for name, c := range map[string]struct {
+		assigned, applied exchange.Micros
+		events            int
+	}{
+		"before the start":        {start - 20*second, start + second, 0},
+		"after the start":         {start + second, start + 2*second, 1},
+		"by a clock that is late": {start - 100*second, start + 200*second, 1},
+	} {
+		h := history{started: start}
+		after := &cluster.State{Assignments: map[string]cluster.Assignment{"A": {Node: "a", Epoch: 1, Since: c.assigned.Time()}}}
+		h.owners(new(cluster.State), after, c.applied)
+		if len(h.events) != c.events || c.events > 0 && h.events[0].TimeUS != c.applied {
+			t.Errorf("assigned %s: events %+v, want %d at %d", name, h.events, c.events, c.applied)
 		}
-		before = after
 	}
 }
