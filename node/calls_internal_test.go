@@ -46,9 +46,10 @@ func TestLateAnswersCauseNoHandshakes(t *testing.T) {
 			port.listener, _ = port.network.Listen(t.Context(), "127.0.0.1:1")
 			transport := openCalls(port, func(string) (string, error) { return "127.0.0.1:1", nil })
 			var waiting atomic.Int64
-			served := make(chan error)
+			served := make(chan struct{})
 			go func() {
-				served <- transport.Serve(t.Context(), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				defer close(served)
+				_ = transport.Serve(t.Context(), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 					waiting.Add(1)
 					defer waiting.Add(-1)
 					select {

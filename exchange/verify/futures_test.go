@@ -177,8 +177,10 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 			"stop before its entry: \n", "stop beyond the position: it ends as FINISHED, and the position is 0",
 		}},
 		"other harmless answers": {
-			faults: binanceserver.Faults{RenameTriggered: true, FillFirst: true, PositionLag: time.Second, Hide: func(string) time.Duration { return time.Second }},
-			want:   []string{"3 of 3 were unknown"},
+			faults: binanceserver.Faults{
+				RenameTriggered: true, FillFirst: true, PositionLag: time.Second, Hide: func(string) time.Duration { return time.Second },
+			},
+			want: []string{"3 of 3 were unknown"},
 		},
 		"no exit beside a stop": {faults: binanceserver.Faults{ExitsBlocked: true}, want: []string{
 			"DIFFERENT question 5", "the exit is refused (-4118", "the take-profit is refused (-4118", "an exit beside a stop is refused",

@@ -34,8 +34,9 @@ func TestOrderThatTheExchangeHasMovedReturnsAtItsPrice(t *testing.T) {
 		"manual purchase": {"manual", minute{}, orderOf(strategy.Request{Side: exchange.Buy, Quantity: d("4"), Price: d("103")}), 2 * all},
 		"script's sale":   {scriptBook, purchase, returns(scriptCall{price: 97}), 0},
 	} {
-		s := story{book: test.book, minutes: []minute{start, test.before, test.order, {calls: test.order.calls}}} // each candle decides anew
-		for s.seed = range 8 {                                                                                    // other latencies, in both protocols
+		// A script has to repeat a refused order in the next candle.
+		s := story{book: test.book, minutes: []minute{start, test.before, test.order, {calls: test.order.calls}}}
+		for s.seed = range 8 { // other latencies, in both protocols
 			r := tell(t, s, twin{minutes: 1 << 2, detour: detour{take: moveOrders}})
 			if got := r.outcomes[2]; exceeds(all, got.protected()) || !strings.Contains(got.told, "price band") {
 				t.Errorf("%s, seed %d: %s, want a stop order and a warning", name, s.seed, got)
