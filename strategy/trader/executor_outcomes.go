@@ -228,6 +228,9 @@ var errMoved = fmt.Errorf("%w: the exchange has moved its price into the price b
 // withdrawIfMoved cancels a new order that the exchange has moved into its price band, unless it has filled. It could otherwise rest at
 // a price that the market never reaches. It then counts as refused, and returns at the asked price. The node watches a take-profit anyway.
 func (x *executor) withdrawIfMoved(o *strategy.Order, reported *exchange.Order) {
+	if !x.retryOrders { // a user sees the moved price, and would repeat an order that seems to have failed
+		return
+	}
 	if o.State == strategy.Open || reported.Status.Done() || reported.Price.Equal(o.Price) {
 		return
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // The price is 100. For a minute, the exchange moves a sale at 97 to 100.5, or a purchase at 103 to 99.5.
-func TestOrderThatTheExchangeHasMovedReturnsAtItsPrice(t *testing.T) {
+func TestOrderThatTheExchangeHasMovedReturnsUnlessItIsManual(t *testing.T) {
 	const all = 3.996
 	start, purchase := startWith(settingValues{"stop_loss": "0.1"}), returns(scriptCall{buy: true, amount: 400})
 	moveOrders := func(m runMinute) {
@@ -25,25 +25,19 @@ func TestOrderThatTheExchangeHasMovedReturnsAtItsPrice(t *testing.T) {
 		})
 		m.at(59, func() { m.onPlace = nil })
 	}
-	for name, test := range map[string]struct {
-		book          string
-		before, order minute
-		coins         float64
-	}{
-		"manual sale":     {"manual", minute{}, orderOf(strategy.Request{Side: exchange.Sell, Price: d("97")}), 0},
-		"manual purchase": {"manual", minute{}, orderOf(strategy.Request{Side: exchange.Buy, Quantity: d("4"), Price: d("103")}), 2 * all},
-		"script's sale":   {scriptBook, purchase, returns(scriptCall{price: 97}), 0},
-	} {
-		// A script has to repeat a refused order in the next candle.
-		s := story{book: test.book, minutes: []minute{start, test.before, test.order, {calls: test.order.calls}}}
-		for s.seed = range 8 { // other latencies, in both protocols
-			r := tell(t, s, twin{minutes: 1 << 2, detour: detour{take: moveOrders}})
-			if got := r.outcomes[2]; exceeds(all, got.protected()) || !strings.Contains(got.told, "price band") {
-				t.Errorf("%s, seed %d: %s, want a stop order and a warning", name, s.seed, got)
-			}
-			if got := r.outcomes[3]; exceeds(got.held, test.coins) || exceeds(test.coins, got.held) || got.told != "" {
-				t.Errorf("%s, seed %d: %s, want %v coins in the end", name, s.seed, got, test.coins)
-			}
+	how, sale := twin{minutes: 1 << 2, detour: detour{take: moveOrders}}, returns(scriptCall{price: 97})
+	manual := orderOf(strategy.Request{Side: exchange.Buy, Quantity: d("4"), Price: d("103")})
+	for seed := range uint64(8) { // other latencies, in both protocols
+		r := tell(t, story{seed: seed, book: scriptBook, minutes: []minute{start, purchase, sale, sale}}, how)
+		if got := r.outcomes[2]; exceeds(all, got.protected()) || !strings.Contains(got.told, "price band") {
+			t.Errorf("seed %d: %s, want a stop order and a warning", seed, got)
+		}
+		if got := r.outcomes[3]; exceeds(got.held, 0) || got.told != "" {
+			t.Errorf("seed %d: %s, want no coins in the end", seed, got)
+		}
+		r = tell(t, story{seed: seed, book: "manual", minutes: []minute{start, {}, manual, {}}}, how)
+		if got := r.outcomes[3]; got.quantityAt(limitPurchase, 99.5) != 4 || exceeds(got.held, all) {
+			t.Errorf("seed %d: %s, want the user's order once, at the moved price", seed, got)
 		}
 	}
 }
