@@ -85,6 +85,14 @@ func (m meteredClient) ReplaceOrder(ctx context.Context, cancel exchange.OrderRe
 	return update, err
 }
 
+// PlaceOCO places an OCO and counts its outcome as that of one order.
+func (m meteredClient) PlaceOCO(ctx context.Context, o exchange.OCORequest) (above, below exchange.OrderUpdate, err error) {
+	sent := m.node.Now()
+	above, below, err = m.Client.PlaceOCO(ctx, o)
+	m.observe(&o.Above, sent, err)
+	return above, below, err
+}
+
 func (m meteredClient) observe(o *exchange.OrderRequest, sent time.Time, err error) {
 	m.node.Metrics.ObserveOrder(string(o.Side), outcomeOf(err), m.node.Now().Sub(sent))
 	if errors.Is(err, exchange.ErrOrderRejected) && !errors.Is(err, exchange.ErrInsufficientBalance) && !errors.Is(err, exchange.ErrNotFlat) {
