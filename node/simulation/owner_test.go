@@ -143,6 +143,29 @@ func TestClusterThatShutsDownNamesAMissingStopOrder(t *testing.T) {
 	}
 }
 
+func TestStopOrderThatWaitsForACancellationRaisesAnAlert(t *testing.T) {
+	s := &ownStrategy{kind: manualOrders, name: "manual", symbols: []int{0}}
+	h := history{faults: true, strategies: []*ownStrategy{s}, actions: []action{{routes: limitOrders.routes, do: func(r *ownerRun) {
+		r.buy(s, 0)
+		r.apply(s, change{flags: exitFlags{"take_profit": 0.1}})
+		r.pass(5 * time.Second)
+		r.breakVenue(time.Minute, func(v *venue) *bool { return &v.losesCancels })
+		r.apply(s, change{flags: exitFlags{"stop_loss": 0.1}})
+		r.pass(30 * time.Second)
+		r.judge.observe(func() {
+			if !r.judge.excuses(r.judge.booksOf(s)[0], []alertKind{stopRefused}) {
+				t.Error("no alert names the missing stop order")
+			}
+		})
+	}}}}
+	for _, h.protocol = range []protocolName{binanceSpot, okxSpot} {
+		useProtocol(t, h.protocol)
+		if failure := runWorld(t, 1, nil, h.run).failure(); failure != "" {
+			t.Errorf("%s: %s", h.protocol, failure)
+		}
+	}
+}
+
 func TestFollowerAnswersWithThePositionThatItHasChanged(t *testing.T) {
 	useProtocol(t, binanceSpot)
 	s := &ownStrategy{kind: manualOrders, name: "manual", symbols: []int{0}}
@@ -199,6 +222,17 @@ func TestKnownHistoriesBreakNoRule(t *testing.T) {
 			r.pass(5 * time.Second)
 			r.apply(mine, change{flags: exitFlags{"stop_loss": 0.05}})
 			r.pass(actBound)
+		},
+		"a refused OCO reveals a larger tick": func(r *ownerRun) {
+			start(r, ownScript{target: true})
+			r.changeSymbol(r.symbols[0], enlargeTick)
+			r.apply(mine, change{flags: exitFlags{"stop_loss": 0.0503}})
+			r.pass(actBound)
+			r.judge.observe(func() {
+				if !r.judge.covers(r.judge.booksOf(mine)[0], 0, 94.8, 0) {
+					t.Error("no stop order rests at the larger tick")
+				}
+			})
 		},
 		"a take-profit whose first attempt has no answer begins the pause": func(r *ownerRun) {
 			r.changeVenue(func(v *venue) { v.losesSale = map[string]bool{r.symbols[0]: true} })

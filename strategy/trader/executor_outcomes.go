@@ -381,12 +381,15 @@ func (x *executor) end(p *position, o *strategy.Order, state strategy.OrderState
 	}
 }
 
-// cancelFailed handles the error of the call c. A stop order that cannot be cancelled keeps its successor away, which is a blocker
-// once it has lasted.
+// cancelFailed handles the error of the call c. An order that cannot be cancelled keeps the position's next stop order away, which is a
+// blocker once it has lasted.
 func (x *executor) cancelFailed(c *call, err error) {
 	gone := errors.Is(err, exchange.ErrUnknownOrder) || x.isDelisted(err)
-	if p, o := x.ledger.positions.find(c.clientID); !gone && x.now-c.since >= maxCallDelay && carriesStop(o) {
-		x.block(Operation{p.Lot, Protecting}, fmt.Errorf("the previous one cannot be cancelled: %w", err))
+	if p, o := x.ledger.positions.find(c.clientID); !gone && x.now-c.since >= maxCallDelay {
+		needsStop := p.holding() && p.HasStopLoss(&x.settings.Exits)
+		if carriesStop(o) || needsStop && !p.Covered(&x.market.Symbol, x.price) {
+			x.block(Operation{p.Lot, Protecting}, fmt.Errorf("the previous order cannot be cancelled: %w", err))
+		}
 	}
 	c.missed = exchange.Transient(err)
 	c.cancelFailed(x.now, gone)
