@@ -1,12 +1,8 @@
 # Settings of the Hedgehog node on this machine. After a change: sudo systemctl restart hedgehog
 # Every flag of "hedgehog node" is a setting: see man hedgehog-node.
 
-# paper has real prices and play money. For an account at Binance, choose binance, binance-demo or
-# binance-testnet. Its API key is not set here, but in files that only root can read:
-#   sudo install -D -m 600 KEY    /etc/credstore/hedgehog.api-key
-#   sudo install -D -m 600 SECRET /etc/credstore/hedgehog.api-secret
-# For OKX, choose okx, okx-eea, okx-us, okx-au or okx-tr, or one of them with -demo. Its keys also have a passphrase:
-#   sudo install -D -m 600 PASSPHRASE /etc/credstore/hedgehog.api-passphrase
+# paper has real prices and play money. To change the exchange or its API key, run "sudo hedgehog setup".
+# Editing this line is not enough: a node that has run refuses another account without --new-account.
 exchange: paper
 
 data-dir: /var/lib/hedgehog

@@ -143,7 +143,11 @@ func clientToken(c *cli.Context) (access.Secret, error) {
 	case path != "" && text != "":
 		return "", fmt.Errorf("--token-file (or %s_FILE) and %[1]s are both set: use one", tokenVariable)
 	case path != "":
-		if text, err = access.ReadFile(path); err != nil {
+		text, err = access.ReadFile(path)
+		if os.IsPermission(err) {
+			err = fmt.Errorf("%w: run the command with sudo, or name your own token's file", err)
+		}
+		if err != nil {
 			return "", fmt.Errorf("--token-file: %w", err)
 		}
 	case text != "" && !access.LooksLikeToken(text.Text()):

@@ -56,13 +56,13 @@ func Origin(c *cli.Context, variable string) string {
 
 // ConfigFlag returns the flag that chooses the configuration file.
 func ConfigFlag() cli.Flag {
-	return &cli.StringFlag{Name: "config", Usage: "read settings from the YAML `FILE`; see hedgehog config", DefaultText: DefaultConfigFile + " if it exists", EnvVars: []string{ConfigVariable}}
+	return &cli.StringFlag{Name: "config", Usage: "read settings from the YAML `FILE`; see hedgehog config", DefaultText: DefaultConfigFile + ", or else the file of hedgehog setup", EnvVars: []string{ConfigVariable}}
 }
 
 // ConfigVariable is the environment variable with the path of the configuration file.
 const ConfigVariable = "HEDGEHOG_CONFIG"
 
-// DefaultConfigFile is the path of the configuration file if none is chosen.
+// DefaultConfigFile is the path of the configuration file if none is chosen. Without that file, commands read the user's own.
 const DefaultConfigFile = "/etc/hedgehog/hedgehog.yaml"
 
 // LogConfigFile logs which configuration file the command has read.

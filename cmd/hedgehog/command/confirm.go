@@ -42,6 +42,15 @@ func Confirm(c *cli.Context, action, word string) error {
 
 // ReadLine returns the next line without spaces around it. It returns early if ctx is canceled.
 func ReadLine(ctx context.Context, file *os.File) (string, error) {
+	line, err := ReadWholeLine(ctx, file)
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return line, err
+}
+
+// ReadWholeLine is ReadLine, but also returns io.EOF if the input ends before the line does.
+func ReadWholeLine(ctx context.Context, file *os.File) (string, error) {
 	var from io.Reader = file
 	if input, err := cancelreader.NewReader(file); err == nil { // otherwise it is a file on a disk, which never blocks
 		defer input.Close()
@@ -55,5 +64,5 @@ func ReadLine(ctx context.Context, file *os.File) (string, error) {
 	case err != nil && !errors.Is(err, io.EOF):
 		return "", fmt.Errorf("read a line: %w", err)
 	}
-	return strings.TrimSpace(line), nil
+	return strings.TrimSpace(line), err
 }

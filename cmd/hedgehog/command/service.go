@@ -26,6 +26,9 @@ func Credentials() map[string]string {
 	}
 }
 
+// CredentialFile returns the file from which systemd reads a secret of the service.
+func CredentialFile(name string) string { return filepath.Join(credentialDir, "hedgehog."+name) }
+
 // UseCredentials adds the secrets that systemd gives to the service, if the configuration file is that of the
 // service. Those of the environment and the configuration file replace them.
 func UseCredentials(c *cli.Context) { useCredentials(c, credentialDir) }

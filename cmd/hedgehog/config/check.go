@@ -23,7 +23,7 @@ func checkCommand() *cli.Command {
 		Name: "check", Usage: "validate a configuration file", ArgsUsage: "[FILE]",
 		Description: "It lists everything that a node would refuse, and settings that have no effect. Environment\n" +
 			"variables count as they do for a node. The exit code is 1 if there are mistakes. Without a file\n" +
-			"it checks the one in HEDGEHOG_CONFIG, or else " + command.DefaultConfigFile + " and the " + defaultFile + "\n" +
+			"it checks the one in HEDGEHOG_CONFIG, or else the one that commands find, and the " + defaultFile + "\n" +
 			"that hedgehog config new writes in this directory. Examples:\n\n" +
 			"  hedgehog config check\n" +
 			"  hedgehog config check okx.yaml",
@@ -39,7 +39,7 @@ func checkCommand() *cli.Command {
 
 // filesToCheck returns the file that the user has chosen, or else those of the usual ones that exist.
 func filesToCheck(c *cli.Context) ([]string, error) {
-	usual, chosen := choice(c)
+	usual, chosen := Choice(c)
 	if !c.Args().Present() && (!chosen || usual == "") {
 		existing := slices.DeleteFunc([]string{usual, defaultFile}, func(path string) bool {
 			_, err := os.Stat(path)

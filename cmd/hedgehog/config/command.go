@@ -12,14 +12,15 @@ func Command() *cli.Command {
 		Name:  "config",
 		Usage: "write, check and show the configuration file",
 		Description: "A node reads its settings from the YAML file of --config or HEDGEHOG_CONFIG, or from\n" +
-			command.DefaultConfigFile + " if that exists. The keys are the names of its flags:\n\n" +
+			command.DefaultConfigFile + ", or else from your own file that hedgehog setup has written. The keys\n" +
+			"are the names of its flags:\n\n" +
 			"  name: alpha\n" +
 			"  exchange: binance-demo\n" +
 			"  api-key-file: /etc/hedgehog/api-key\n" +
 			"  api-secret-file: /etc/hedgehog/api-secret\n" +
 			"  join: [192.0.2.1:7946, 192.0.2.3:7946]\n\n" +
 			"Environment variables override the file, and flags override both. Other commands\n" +
-			"read the file of HEDGEHOG_CONFIG too, for example to find the node. Examples:\n\n" +
+			"read the same file, for example to find the node. Examples:\n\n" +
 			"  hedgehog config new hedgehog.yaml\n" +
 			"  hedgehog config check hedgehog.yaml\n" +
 			"  hedgehog node --config hedgehog.yaml",

@@ -114,3 +114,18 @@ func TestUnreadableFileAtTheDefaultPathIsIgnored(t *testing.T) {
 		t.Errorf("a file that cannot be read is not ignored: %v", err)
 	}
 }
+
+func TestEditingKeepsAllOtherLines(t *testing.T) {
+	values := map[string]string{"exchange": "binance", "telegram-chat": "-42", "api-key": ""}
+	for before, want := range map[string]string{
+		"# mine\nexchange: paper\n\n# port\nhttp: :80":         "# mine\nexchange: binance\n\n# port\nhttp: :80\ntelegram-chat: [-42]\n",
+		"telegram-chat:\n- 1\n# Anna\n- 2\n\n#exchange: sim\n": "telegram-chat: [-42]\n\n#exchange: sim\nexchange: binance\n",
+		"api-key: |\n  old\nexchange-ipv4: true\n":             "exchange-ipv4: true\nexchange: binance\ntelegram-chat: [-42]\n",
+		"{exchange: paper}\n":                                  "", // refused
+	} {
+		got, err := Edited(commandtest.WriteFile(t, "hedgehog.yaml", before), values)
+		if got != want || (err != nil) != (want == "") {
+			t.Errorf("%q becomes %q, %v; want %q", before, got, err, want)
+		}
+	}
+}

@@ -5,19 +5,25 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/node"
 )
 
 // Load wraps the action of a command: it applies the configuration file first.
 func Load(action cli.ActionFunc) cli.ActionFunc {
 	return func(c *cli.Context) error {
-		path, chosen := choice(c)
+		path, chosen := Choice(c)
 		if path == "" || !slices.ContainsFunc(c.Command.Flags, isSetting) {
+			return action(c)
+		}
+		if !chosen && path != command.DefaultConfigFile && concernsOtherNode(c, path) {
+			command.SetConfigFile(c, command.ConfigFile{Ignored: fmt.Errorf("%s is for another data directory", path)})
 			return action(c)
 		}
 		if err := load(c, path, chosen); err != nil {
@@ -70,16 +76,43 @@ func isNode(c *cli.Context) bool {
 	return slices.ContainsFunc(c.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "config" })
 }
 
-// choice returns the path of the configuration file, and whether the user has chosen it. The path is
+// Choice returns the path of the configuration file, and whether the user has chosen it. The path is
 // empty if the user wants none.
-func choice(c *cli.Context) (path string, chosen bool) {
+func Choice(c *cli.Context) (path string, chosen bool) {
 	if c.IsSet("config") {
 		return c.String("config"), true
 	}
 	if path, chosen = os.LookupEnv(command.ConfigVariable); chosen {
 		return path, true
 	}
+	dir, noHome := command.UserDir()
+	if _, err := os.Stat(command.DefaultConfigFile); errors.Is(err, fs.ErrNotExist) && noHome == nil {
+		return filepath.Join(dir, defaultFile), false
+	}
 	return command.DefaultConfigFile, false
+}
+
+// HasOtherDirectory reports whether the working directory has a default data directory that is not dataDir.
+func HasOtherDirectory(dataDir string) bool {
+	here, err := os.Stat(node.DefaultConfig().DataDir)
+	configured, _ := os.Stat(dataDir) // nil is the same as no other file
+	return err == nil && !os.SameFile(here, configured)
+}
+
+// concernsOtherNode reports whether the command has found another data directory than the file's. The user's own file then
+// does not apply, so that other nodes do not get its account and its secrets.
+func concernsOtherNode(c *cli.Context, path string) bool {
+	entries, _, _ := read(path) // load reports mistakes
+	i := slices.IndexFunc(entries, func(e entry) bool { return e.name == "data-dir" })
+	dir := c.String("data-dir")
+	if i < 0 || dir == "" {
+		return false
+	}
+	if !c.IsSet("data-dir") {
+		return HasOtherDirectory(entries[i].value)
+	}
+	dir, _ = filepath.Abs(dir)
+	return dir != filepath.Clean(entries[i].value)
 }
 
 // apply gives the command the entries that neither a flag nor the environment replaces.

@@ -1,12 +1,14 @@
 package config
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -71,13 +73,16 @@ func answers(c *cli.Context, dir string) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	q := questions{c: c, values: make(map[string]string)}
-	var exchanges strings.Builder
-	for _, name := range registry.Names() {
-		x, _ := registry.Find(name)
-		fmt.Fprintf(&exchanges, "  %-22s %s\n", name, x.Description)
+	q := questions{Dialogue: NewDialogue(c), c: c, values: make(map[string]string)}
+	q.values["exchange"] = usual.Exchange
+	if !c.Bool("defaults") {
+		for _, name := range registry.Names() {
+			x, _ := registry.Find(name)
+			q.Sayf("  %-22s %s", name, x.Description)
+		}
+		q.Sayf("Answer with one of these names, or with a number.")
+		q.values["exchange"] = q.Exchange(usual.Exchange)
 	}
-	q.ask("exchange", exchanges.String()+"Exchange", usual.Exchange)
 	q.ask("name", "Name of the node, unique in its cluster", usual.Name)
 	q.ask("data-dir", "Directory for the database", data)
 	if x, err := registry.Find(q.values["exchange"]); err == nil && !x.Paper && !x.Simulated {
@@ -87,65 +92,61 @@ func answers(c *cli.Context, dir string) (map[string]string, error) {
 			q.ask("api-passphrase-file", "File with the passphrase of the API key", filepath.Join(dir, "api-passphrase"))
 		}
 	}
-	if q.confirm("Do nodes on other machines belong to the cluster?") {
+	if !c.Bool("defaults") && q.Yes("Do nodes on other machines belong to the cluster?") {
 		host, _ := sockaddr.GetPrivateIP()
 		q.ask("secret-file", "File with the cluster's secret", filepath.Join(dir, "cluster-secret"))
 		q.ask("bind", "Address of this node for the other nodes", net.JoinHostPort(host, "7946"))
 		q.ask("join", "Addresses of other nodes, separated by commas; none for the first node", "")
 	}
-	return q.values, q.err
+	return q.values, q.Err
 }
 
-// questions asks for settings. After an error it asks nothing more.
+// questions asks for settings.
 type questions struct {
+	*Dialogue
 	c      *cli.Context
 	values map[string]string
-	err    error
 }
+
+// pastedSecret matches the keys and secrets of exchanges, and no likely path.
+var pastedSecret = regexp.MustCompile(`^(-----BEGIN|[[:alnum:]]{32,}$|[[:xdigit:]-]{36}$)`)
 
 // ask asks for a setting until the answer is valid. With --defaults it takes the default.
 func (q *questions) ask(name, question, initial string) {
+	if q.c.Bool("defaults") {
+		q.values[name] = initial
+		return
+	}
 	s, err := find(settings(), name)
-	for q.err == nil {
-		answer := initial
-		if !q.c.Bool("defaults") {
-			answer, q.err = q.read(question, initial)
-		}
-		if answer == "" || q.err != nil {
-			return
-		}
+	q.Fail(err)
+	q.Repeat(func() error {
+		answer := q.Text(question, initial)
 		if s.separator != "" {
 			answer = strings.ReplaceAll(answer, " ", "")
 		}
-		// Others than this setting can be wrong too, and its files need not exist yet.
-		wrong := try(q.c.Context, []entry{{s, answer, 0}})
-		before := try(q.c.Context, nil)
-		wrong = slices.DeleteFunc(wrong, func(text string) bool { return slices.Contains(before, text) })
-		if len(wrong) == 0 || s.name == "bind" || strings.HasSuffix(s.name, "-file") || q.c.Bool("defaults") {
-			q.values[name] = answer
-			return
+		if answer == "" {
+			return nil
 		}
-		fmt.Fprintln(q.c.App.ErrWriter, strings.Join(wrong, "\n"))
-	}
-	q.err = errors.Join(q.err, err)
+		err := s.checkAnswer(q.c.Context, answer)
+		if err == nil {
+			q.values[name] = answer
+		}
+		return err
+	})
 }
 
-func (q *questions) confirm(question string) bool {
-	if q.err != nil || q.c.Bool("defaults") {
-		return false
+// checkAnswer returns what a node would refuse because of the answer. Files need not exist yet.
+func (s setting) checkAnswer(ctx context.Context, answer string) error {
+	isFile := strings.HasSuffix(s.name, "-file")
+	if isFile && pastedSecret.MatchString(answer) {
+		return errors.New("want the path of a file, not the secret itself; hedgehog setup takes secrets")
 	}
-	var answer string
-	answer, q.err = q.read(question, "no")
-	return strings.HasPrefix(strings.ToLower(answer), "y")
-}
-
-func (q *questions) read(question, initial string) (string, error) {
-	fmt.Fprintf(q.c.App.ErrWriter, "%s [%s]: ", question, initial)
-	answer, err := command.ReadLine(q.c.Context, os.Stdin)
-	if answer == "" {
-		answer = initial
+	before := try(ctx, nil) // other settings can be wrong too
+	wrong := slices.DeleteFunc(try(ctx, []entry{{s, answer, 0}}), func(text string) bool { return slices.Contains(before, text) })
+	if len(wrong) == 0 || s.name == "bind" || isFile {
+		return nil
 	}
-	return answer, err
+	return errors.New(strings.Join(wrong, "\n"))
 }
 
 // forFile turns the usage of flags into that of settings in the file.

@@ -124,11 +124,15 @@ func formerValue(c *cli.Context, setting string) string {
 	return ""
 }
 
-// withoutArguments returns the context of the same command without the flags of the command line.
+// withoutArguments returns a context with the flags of a node and its commands, which only the environment sets.
 func withoutArguments(c *cli.Context) *cli.Context {
 	set := flag.NewFlagSet("", flag.ContinueOnError)
-	for _, f := range showFlags() {
-		_ = f.Apply(set) // cannot fail: the command would not run
+	flags := showFlags()
+	for _, f := range flags {
+		_ = f.Apply(set) // a node reports invalid variables
 	}
-	return cli.NewContext(c.App, set, nil)
+	plain := cli.NewContext(c.App, set, nil)
+	plain.Context = c.Context
+	plain.Command = &cli.Command{Name: c.Command.Name, HelpName: c.Command.HelpName, Flags: flags}
+	return plain
 }

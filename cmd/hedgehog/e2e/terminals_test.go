@@ -26,6 +26,7 @@ type terminals struct {
 	dir, home string
 	nodes     map[string]*terminal // by name
 	node      string               // the value of HEDGEHOG_NODE for commands
+	env       []string             // further variables
 }
 
 // terminal is a node in a terminal.
@@ -40,13 +41,14 @@ type terminal struct {
 type place struct{ dir, http, gossip string }
 
 func newTerminals(t *testing.T) *terminals {
-	return &terminals{t: t, dir: t.TempDir(), home: t.TempDir(), nodes: make(map[string]*terminal)}
+	return &terminals{t: t, dir: t.TempDir(), home: t.TempDir(), nodes: make(map[string]*terminal), env: []string{"HEDGEHOG_CONFIG="}}
 }
 
 // command returns the process for a command line that begins with "hedgehog".
 func (ts *terminals) command(ctx context.Context, line string) *exec.Cmd {
 	c := program(ctx, ts.t, strings.Fields(line)[1:]...)
-	c.Dir, c.Env = ts.dir, append(c.Env, "HOME="+ts.home, "XDG_CONFIG_HOME=", "HEDGEHOG_CONFIG=")
+	c.Dir, c.Env = ts.dir, append(c.Env, "HOME="+ts.home, "XDG_CONFIG_HOME=")
+	c.Env = append(c.Env, ts.env...)
 	if ts.node != "" {
 		c.Env = append(c.Env, "HEDGEHOG_NODE="+ts.node)
 	}

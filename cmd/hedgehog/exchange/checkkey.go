@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -26,7 +27,8 @@ func checkKeyCommand() *cli.Command {
 			"HEDGEHOG_API_SECRET, at OKX also HEDGEHOG_API_PASSPHRASE. A node makes the same check when it\n" +
 			"starts, and every hour. The command also shows the account's fees and the round-trip time. It\n" +
 			"warns if that is too long for the default profile, and about coins in Binance Earn. For futures,\n" +
-			"it also checks the account's position and margin modes.\n\n" +
+			"it also checks the account's position and margin modes. While you paper trade, it checks the key at\n" +
+			"the exchange whose prices you use.\n\n" +
 			"The exit code is 1 if the key must not or cannot trade. Binance's demo accounts and testnet do not\n" +
 			"report what a key may do. Examples:\n\n" +
 			"  hedgehog exchange check-key\n" +
@@ -59,6 +61,11 @@ func runCheckKey(c *cli.Context) error {
 		return err
 	}
 	command.UseCredentials(c)
+	if name, isPaper := strings.CutPrefix(c.String("exchange")+"-", "paper-"); isPaper { // the key is for the source of the prices
+		if err := c.Set("exchange", cmp.Or(strings.TrimSuffix(name, "-"), "binance")); err != nil {
+			return err
+		}
+	}
 	x, err := chosenExchange(c, true)
 	if err != nil {
 		return err

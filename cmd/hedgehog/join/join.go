@@ -40,7 +40,7 @@ func Command() *cli.Command {
 			"  hedgehog node\n\n" +
 			"Without TOKEN the command reads it from standard input, so that other users of this machine\n" +
 			"cannot see it in the list of processes. A token is valid for an hour.\n\n" +
-			"API keys are not copied: set them in the environment of every node.",
+			"API keys and alerts are not copied: run hedgehog setup before the first start.",
 		Flags:  append(setupFlags(), command.JSONFlag()),
 		Action: join,
 	}
@@ -86,6 +86,7 @@ func join(c *cli.Context) error {
 	result := joined{Node: s.name, Address: s.join(answer.Host, 0), File: member.SavedPath(s.dataDir), Members: answer.Members}
 	return command.Print(c, result, func(w io.Writer) {
 		fmt.Fprintf(w, "This machine can join the cluster of %s as %s, at %s. Start its node:\n     %s\n", answer.Node, s.name, answer.Host, command.StartCommand(c))
+		_, _ = fmt.Fprintf(w, "If the cluster has an API key or alerts, first run:\n     %shedgehog setup\n", command.Sudo())
 	})
 }
 

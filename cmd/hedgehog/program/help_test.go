@@ -30,7 +30,7 @@ Safety: halt resume limits reconcile
 Results: status top why profit balance positions orders fills log/logs
 Research: strategy backtest optimize
 Market data: data stream collect aggregate trades candles watch
-Servers: node config cluster join doctor drill restore token alerts
+Servers: setup node config cluster join doctor drill restore token alerts
 Other: exchange man completion version`
 	if got.String() != want {
 		t.Errorf("got%s\n\nwant%s", &got, want)

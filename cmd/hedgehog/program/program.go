@@ -31,6 +31,7 @@ import (
 	"hedgehog/cmd/hedgehog/node"
 	"hedgehog/cmd/hedgehog/query"
 	"hedgehog/cmd/hedgehog/restore"
+	"hedgehog/cmd/hedgehog/setup"
 	"hedgehog/cmd/hedgehog/strategy"
 	"hedgehog/cmd/hedgehog/token"
 	"hedgehog/cmd/hedgehog/top"
@@ -188,6 +189,7 @@ func allCommands() []*cli.Command {
 			query.WatchCommand(),
 		),
 		group("Servers",
+			setup.Command(),
 			node.Command(),
 			config.Command(),
 			cluster.Command(),

@@ -22,7 +22,7 @@ import (
 // withoutNode has the commands that use no node: they set up this machine, or work on its files.
 var withoutNode = []string{
 	"alerts test", "cluster init", "cluster keygen", "cluster recover", "cluster reset", "completion", "config", "exchange", "join", "man", "node",
-	"optimize list", "optimize show", "restore", "strategy check", "strategy convert", "strategy new", "version",
+	"optimize list", "optimize show", "restore", "setup", "strategy check", "strategy convert", "strategy new", "version",
 }
 
 // refusingNode counts the requests that it gets, and refuses them.

@@ -8,7 +8,7 @@ var All = []Hint{
 	{Typed: "backtesting, backtesting-analysis, backtesting-show, edge", Text: "hedgehog backtest"},
 	{Typed: "convert-data, convert-trade-data, import-candles", Text: "hedgehog data import"},
 	{Typed: "convert-db", Text: "the database is always SQLite; to read its data elsewhere, use hedgehog data export"},
-	{Typed: "create-userdir, new-config, setup", Text: "hedgehog config new"},
+	{Typed: "create-userdir, new-config", Text: "hedgehog setup"},
 	{Typed: "download-data", Text: "hedgehog data download"},
 	{Typed: "hyperopt", Text: "hedgehog optimize"},
 	{Typed: "hyperopt-list", Text: "hedgehog optimize list"},

@@ -20,6 +20,9 @@ import (
 // databaseFile is the name of a node's database in its data directory.
 const databaseFile = "hedgehog.db"
 
+// DatabasePath returns the path of a node's database.
+func DatabasePath(dataDir string) string { return filepath.Join(dataDir, databaseFile) }
+
 // dataDirVariable is the environment variable of --data-dir.
 const dataDirVariable = "HEDGEHOG_DATA_DIR"
 

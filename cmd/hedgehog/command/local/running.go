@@ -64,12 +64,12 @@ func OpenCluster(c *cli.Context, db *storage.DB) (*Cluster, error) {
 	if self := Owner(dir); len(members) > 1 {
 		cl.Others = slices.DeleteFunc(members, func(name string) bool { return name == self })
 	}
-	cl.Node, cl.Offline = runningNode(c, dir)
+	cl.Node, cl.Offline = RunningNode(c, dir)
 	return cl, nil
 }
 
-// runningNode returns a client of the node that runs on a directory. It sends no token to any other node.
-func runningNode(c *cli.Context, dir string) (*api.Client, error) {
+// RunningNode returns a client of the node that runs on a directory. It sends no token to any other node.
+func RunningNode(c *cli.Context, dir string) (*api.Client, error) {
 	r, announced := readRunning(dir)
 	if !announced {
 		return nil, fmt.Errorf("no node runs on %s; start it, or use another node", dir)

@@ -1,0 +1,177 @@
+package e2e_test
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+)
+
+// setupFiles matches the files that setup writes.
+const setupFiles = `hedgehog\.(yaml|api-.*|.*token|heartbeat-url)$`
+
+var (
+	binanceKey = []turn{{`API key \(hidden`, setupKey}, {"Its secret", setupKey + "-secret"}}
+	okxKey     = slices.Concat(binanceKey, []turn{{"Its passphrase", setupKey + "-passphrase"}})
+	liveLimits = []turn{{`Asset \[USDT\]`, ""}, {"Invest at most", "500"}, {`daily loss of \[25\]`, ""}}
+	liveWords  = []turn{{"Type REAL MONEY", "REAL MONEY"}}
+)
+
+func (s *services) alertTurns() []turn {
+	return []turn{{"bot's token", setupBotToken}, sendCode, {"ping URL", s.heartbeat}}
+}
+
+// buyOnce buys the symbol as soon as the node is ready.
+func (ts *terminals) buyOnce(symbol string) {
+	ts.t.Helper()
+	ts.expect("hedgehog status --wait 25s", 0)
+	ts.expect("hedgehog trade start "+symbol+" --strategy dca --budget 400 --set profit_target=20%", 0)
+	until(ts, "a purchase", "hedgehog positions", func(all []api.Position) bool {
+		return slices.ContainsFunc(all, func(p api.Position) bool { return p.Held.Sign() > 0 })
+	})
+}
+
+// goLive runs the dialogues for play money and for real money, buys, and halts.
+func (s *services) goLive(ts *terminals, exchange, symbol string, account []turn) (token string) {
+	d := s.setup(ts, turn{"Exchange", exchange}, turn{"Money", ""})
+	d.answer(s.alertTurns()...)
+	d.await("PAPER.*ssh -N -L")
+	token = strings.TrimSpace(d.finish(0, `hh_\S+\s`))
+	ts.start("hedgehog node")
+	ts.buyOnce(symbol)
+
+	before := filesBelow(s.t, ts.home, setupFiles)
+	turns := slices.Concat([]turn{{"PAPER.*chat 42.*Change", "1"}, {"Exchange", ""}, {"Money", "3"}}, account, liveLimits)
+	d = s.setup(ts, turns...)
+	d.answer(turn{"1 open position.*Type REAL MONEY", "yes"})
+	d.finish(1, "nothing was changed")
+	if !maps.Equal(filesBelow(s.t, ts.home, setupFiles), before) {
+		s.t.Fatal("files have changed without a confirmation")
+	}
+
+	d = s.setup(ts, slices.Concat(turns, liveWords)...)
+	d.await("Stop your node")
+	ts.nodes["a"].end(os.Interrupt)
+	d.finish(0, "REAL MONEY.*USDT: budget 500, daily loss 25.*cluster init")
+	ts.start("hedgehog node")
+	ts.buyOnce(symbol)
+	s.awaitFill("BUY")
+	ts.expect("hedgehog halt --reason holiday", 0)
+	s.awaitMessage("(?s)REAL MONEY.*holiday")
+	s.setup(ts, turn{"Change", "1"}, turn{"Exchange", ""}, turn{"Money", "1"}).finish(1, "1 open position with REAL MONEY")
+
+	ts.nodes["a"].end(os.Interrupt)
+	checkNoSetupSecret(s.t, "the log", strings.Join(ts.nodes["a"].lines(), "\n"))
+	for path, content := range filesBelow(s.t, ts.home, `share/hedgehog/|\.yaml$`) {
+		checkNoSetupSecret(s.t, path, content)
+	}
+	for path := range filesBelow(s.t, ts.home, setupFiles) {
+		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
+			s.t.Errorf("%s is not private: %v", path, err)
+		}
+	}
+	return token
+}
+
+func TestSetupLeadsToRealMoneyAtOKX(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws/v5/private", "--symbols", "XRPUSDT")
+	ts, _ := s.server("a")
+	s.goLive(ts, "2", "XRP-USDT", append([]turn{{"Region", "2"}}, okxKey...))
+	ts.expect("hedgehog exchange check-key", 0, "okx-eea")
+	ts.expect("hedgehog exchange check-key --exchange paper-okx --json", 0, `"okx"`)
+
+	// Other data directories do not get the account.
+	if err := os.Mkdir(filepath.Join(ts.dir, ".hedgehog"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for _, line := range []string{"hedgehog config show", "hedgehog config show --data-dir other"} {
+		if o := ts.run(line); o.code != 0 || strings.Contains(o.stdout, "/hedgehog/hedgehog.yaml") {
+			t.Errorf("%s: %+v", line, o)
+		}
+	}
+}
+
+func TestSetupLeadsToRealMoneyAtBinanceAndToACluster(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")
+	first, address := s.server("a")
+	token := s.goLive(first, "1", "XRPUSDT", binanceKey)
+
+	var invitation api.Invitation
+	commandtest.MustDecode(t, first.run("hedgehog cluster init --json --address "+address).stdout, &invitation)
+	first.start("hedgehog node")
+	first.awaitVoters("a")
+	var other *terminals
+	for _, name := range []string{"b", "c"} {
+		other, address = s.server(name)
+		other.expect("hedgehog join "+invitation.Token+" --address "+address, 0, "hedgehog setup")
+		d := s.setup(other, binanceKey...)
+		d.answer(turn{"bot's token", setupBotToken}, turn{"another server", ""}, turn{"chat's id", fmt.Sprint(userChat)})
+		code := strings.TrimPrefix(s.awaitMessage(`setup is \d+`), "setup is ")
+		d.answer(turn{"The code", code}, turn{"ping URL", ""}, turn{"Access token", token})
+		d.finish(0, "Start the node")
+		other.start("hedgehog node")
+	}
+	other.awaitVoters("a", "b", "c")
+	s.setup(first, turn{"Change", "1"}).finish(1, "must change their account together")
+
+	first.nodes["a"].kill()
+	other.awaitVoters("b", "c")
+	until(other, "a new owner", "hedgehog cluster symbols", func(all []api.ClusterSymbol) bool { return len(all) == 1 && all[0].Node != "a" })
+	other.expect("hedgehog halt --sell --yes", 0, "XRPUSDT: sold")
+	s.awaitFill("SELL")
+}
+
+func TestSetupChangesNothingBeforeTheLastAnswer(t *testing.T) {
+	t.Parallel()
+	private, public := commandtest.Ed25519Key(t)
+	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT", "--ed25519-key", setupKey+"-ed="+public)
+	ts, _ := s.server("a")
+	ts.expect("hedgehog setup", 2, "need a terminal", "hedgehog limits set")
+	turns := slices.Concat([]turn{
+		{"Exchange", "1"}, {"Money", "3"},
+		binanceKey[0], {"Its secret", setupKey + "-wrong"},
+		{`does not belong.*API key \(hidden`, setupKey + "-ed"}, {"Its secret", strings.TrimSpace(private)},
+		{"bot's token", setupBotToken + "-wrong"},
+	}, s.alertTurns(), liveLimits, liveWords)
+	const ctrlC, ctrlD = "\x03", "\x04"
+	for i, next := range turns {
+		for _, key := range []string{ctrlC, ctrlD} {
+			if next == sendCode && key == ctrlD { // the terminal is not read meanwhile
+				continue
+			}
+			d := s.setup(ts, turns[:i]...)
+			d.await(next.question)
+			d.press(key)
+			d.finish(1, "nothing was changed")
+			if n := len(filesBelow(t, ts.home, "")) + len(filesBelow(t, ts.dir, "")); n > 0 {
+				t.Fatalf("%q at %q leaves %d files", key, next.question, n)
+			}
+		}
+	}
+
+	taken, err := new(net.ListenConfig).Listen(t.Context(), "tcp", strings.TrimPrefix(ts.node, "http://"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.setup(ts, turns...).finish(1, "former settings are back")
+	_ = taken.Close()
+	if files := filesBelow(t, ts.home, setupFiles); len(files) > 0 {
+		t.Fatalf("a failed start leaves %v", slices.Collect(maps.Keys(files)))
+	}
+
+	s.setup(ts, turns...).finish(0, "hh_")
+	ts.start("hedgehog node")
+	until(ts, "the permission", "hedgehog status", func(status struct{ Account api.Account }) bool {
+		return status.Account.Money == strategy.RealMoney && status.Account.RealMoneyAllowed
+	})
+}

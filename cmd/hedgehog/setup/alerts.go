@@ -1,0 +1,95 @@
+package setup
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"math/big"
+	"strconv"
+
+	"hedgehog/exchange/human"
+	"hedgehog/node/alerts"
+)
+
+func (p *plan) hasAlerts() bool {
+	return len(p.node.Alerts.TelegramChats) > 0 || len(p.node.Alerts.URLs) > 0
+}
+
+// askAlerts asks for Telegram and the heartbeat. A skipped one stays as it is.
+func (s *setup) askAlerts() {
+	s.Sayf("\nFor alerts in Telegram, you need a bot: send /newbot to @BotFather. Enter skips this step.")
+	s.Repeat(s.askTelegram)
+	s.Sayf("\nA dead server sends no alerts, so let a service such as healthchecks.io watch its heartbeat. Enter skips this step.")
+	s.Repeat(s.askHeartbeat)
+}
+
+func (s *setup) askTelegram() error {
+	next := s.node.Alerts
+	next.TelegramToken = s.Secret("The bot's token")
+	if next.TelegramToken == "" {
+		return nil
+	}
+	bot, err := alerts.FindBot(s.c.Context, next)
+	if err != nil {
+		return errors.New(withoutVariables.Replace(err.Error()))
+	}
+	chat, err := s.findChat(bot, s.running && next.TelegramToken == s.node.Alerts.TelegramToken)
+	if err != nil {
+		return err
+	}
+	if err := bot.Send(s.c.Context, chat, "This is a test message from hedgehog setup."); err != nil {
+		return err
+	}
+	s.Sayf("  A test message was delivered. Only chat %d will get alerts and control trading.", chat)
+	next.TelegramChats = []int64{chat}
+	s.node.Alerts = next
+	s.secrets["telegram-token"] = next.TelegramToken
+	s.settings["telegram-chat"] = strconv.FormatInt(chat, 10)
+	return nil
+}
+
+// findChat returns the chat that a code proves to be the user's. A node that uses the bot would consume a message with the
+// code, so the code then travels from the chat to the terminal.
+func (s *setup) findChat(bot alerts.Bot, inUse bool) (int64, error) {
+	number, err := rand.Int(rand.Reader, big.NewInt(1e8))
+	if err != nil {
+		return 0, err
+	}
+	code := fmt.Sprintf("%08d", number)
+	if !inUse && s.before.cluster {
+		inUse = s.Choose("Does another server use this bot", 0, "yes", "no") == 0
+	}
+	if !inUse {
+		s.Sayf("  Send %s to @%s, or open https://t.me/%[2]s?start=%[1]s. Waiting ...", code, bot.Name)
+		return bot.AwaitCode(s.c.Context, code)
+	}
+	s.Sayf("  The bot tells a new chat its id. hedgehog setup shows the present chat on a server that has it.")
+	chat, err := human.ParseInt(s.Text("The chat's id", ""))
+	if err != nil {
+		return 0, err
+	}
+	if err := bot.Send(s.c.Context, chat, "Your code for hedgehog setup is "+code); err != nil {
+		return 0, err
+	}
+	if s.Text("The code that the chat has received", "") != code {
+		return 0, errors.New("the code is wrong")
+	}
+	return chat, nil
+}
+
+func (s *setup) askHeartbeat() error {
+	test := alerts.DefaultConfig()
+	test.HeartbeatURL = s.Secret("The ping URL")
+	if test.HeartbeatURL == "" {
+		return nil
+	}
+	if err := test.Validate(); err != nil {
+		return err
+	}
+	if failure := alerts.Test(s.c.Context, test)[0].Error; failure != "" {
+		return errors.New(failure)
+	}
+	s.Sayf("  A heartbeat was delivered. The node will send one every minute.")
+	s.node.Alerts.HeartbeatURL, s.secrets["heartbeat-url"] = test.HeartbeatURL, test.HeartbeatURL
+	return nil
+}

@@ -1,0 +1,191 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/node/api/access"
+	"hedgehog/storage"
+	"hedgehog/storage/sqlite"
+)
+
+const (
+	// startTimeout is how long a started node may take to get its account.
+	startTimeout = 2 * time.Minute
+	// stopTimeout is how long the user may take to stop a node.
+	stopTimeout = time.Hour
+)
+
+// apply carries out the plan.
+func (s *setup) apply() error {
+	needsNode := s.limits != nil || s.newAccount || s.createsCluster()
+	switch {
+	case !s.changesFiles() && !needsNode:
+		return nil
+	case !s.changesFiles() && s.running:
+		return s.configureNode()
+	case s.service:
+		if err := s.restart(service{}); err != nil {
+			return err
+		}
+		s.running = true
+		return errors.Join(systemctl(s.c.Context, "enable", "hedgehog"), s.configureNode())
+	case needsNode:
+		return s.applyWithChild()
+	}
+	if former, err := s.writeFiles(); err != nil {
+		return errors.Join(err, former.restore())
+	}
+	if s.running {
+		s.Sayf("\nThe change takes effect when you restart the node.")
+	}
+	return nil
+}
+
+func (s *setup) changesFiles() bool { return len(s.settings)+len(s.secrets) > 0 || s.before.isNew() }
+
+func (s *setup) createsCluster() bool { return s.before.isNew() && !s.before.cluster }
+
+// applyWithChild waits until the user's node has stopped, and runs one in its place for a moment.
+func (s *setup) applyWithChild() error {
+	if !s.before.isNew() {
+		if err := s.awaitStop(); err != nil {
+			return s.unchanged(err)
+		}
+	}
+	s.running = false
+	node := &child{configFile: s.path}
+	if err := s.restart(node); err != nil {
+		return err
+	}
+	return errors.Join(s.configureNode(), node.stop())
+}
+
+func (s *setup) awaitStop() error {
+	request := sync.OnceFunc(func() { s.Sayf("\nStop your node now, for example with Ctrl-C in its terminal. Waiting ...") })
+	return command.Poll(s.c.Context, stopTimeout, func(ctx context.Context) error {
+		db, err := storage.Open(ctx, local.DatabasePath(s.node.DataDir))
+		if errors.Is(err, sqlite.ErrLocked) {
+			request()
+			return err
+		}
+		if err != nil {
+			return ctx.Err() // the node reports other errors when it starts
+		}
+		return db.Close()
+	})
+}
+
+// restart writes the files, and starts the node with them. If the start fails, it restores the former files.
+func (s *setup) restart(node runner) error {
+	former, err := s.writeFiles()
+	if err != nil {
+		return errors.Join(err, former.restore())
+	}
+	s.Sayf("\nStarting the node ...")
+	failure := s.start(node)
+	if failure == nil {
+		return nil
+	}
+	failure = errors.Join(failure, node.stop())
+	ctx := context.WithoutCancel(s.c.Context)
+	if (s.newAccount || s.before.isNew()) && s.checkStoredAccount(ctx) == nil { // the former files no longer fit
+		s.Sayf("The node has the new account, but is stopped. Run setup again, and choose the limits.")
+		return failure
+	}
+	if err := former.restore(); err != nil {
+		return errors.Join(failure, err)
+	}
+	s.Sayf("The node did not start, so the former settings are back.")
+	if s.running {
+		return errors.Join(failure, node.start(ctx, nil, func(error) {}))
+	}
+	return failure
+}
+
+// start starts the node, and waits until it has the chosen account.
+func (s *setup) start(node runner) error {
+	ctx, fail := context.WithCancelCause(s.c.Context)
+	defer fail(nil)
+	var flags []string
+	if s.newAccount {
+		flags = []string{"--new-account"}
+	}
+	if err := node.start(ctx, flags, fail); err != nil {
+		return err
+	}
+	return command.Poll(ctx, startTimeout, func(ctx context.Context) error {
+		if err := s.checkStoredAccount(ctx); err != nil {
+			return err
+		}
+		client, err := local.RunningNode(s.c, s.node.DataDir)
+		if err != nil || s.limits == nil {
+			return err
+		}
+		cluster, err := client.Cluster(ctx)
+		if err == nil && !cluster.Quorum {
+			return errors.New("the node has no quorum")
+		}
+		return err
+	})
+}
+
+// checkStoredAccount returns an error unless the data directory has the chosen account.
+func (s *setup) checkStoredAccount(ctx context.Context) error {
+	now, err := readState(ctx, s.node.DataDir)
+	switch {
+	case err != nil:
+		return err
+	case now.isNew():
+		return errors.New("the node has no account yet")
+	case now.Account.Exchange != s.exchange().Name, s.account.ID != "" && now.Account.ID != s.account.ID:
+		return fmt.Errorf("the cluster has %s instead of the chosen account", now.Account)
+	}
+	return nil
+}
+
+// configureNode makes the changes that need the node's API.
+func (s *setup) configureNode() error {
+	client, err := local.RunningNode(s.c, s.node.DataDir)
+	if err != nil {
+		return err
+	}
+	if s.createsCluster() {
+		if err := s.createToken(client); err != nil {
+			return fmt.Errorf("create the access token: %w", err)
+		}
+	}
+	if s.limits != nil {
+		err = s.limits.set(s.c.Context, client)
+	}
+	if err == nil && s.allowRealMoney {
+		_, err = client.AllowUnverifiedRealMoney(s.c.Context)
+	}
+	if err != nil {
+		return fmt.Errorf("%w; to finish, run setup again and choose the limits", err)
+	}
+	return nil
+}
+
+// createToken creates the first token. All commands need it from then on, so Ctrl-C does not keep it from being stored.
+func (s *setup) createToken(client *api.Client) error {
+	client.SetToken("") // a configured token belongs to an earlier data directory
+	made, err := client.CreateToken(context.WithoutCancel(s.c.Context), api.NewToken{Name: "admin", Role: "admin"})
+	if err != nil {
+		return err
+	}
+	s.token = exchange.Secret(made.Secret)
+	client.SetToken(access.Secret(made.Secret))
+	if _, err := s.writeFiles(); err != nil {
+		s.Sayf("Keep this access token, which could not be stored: %s", made.Secret)
+		return err
+	}
+	return nil
+}

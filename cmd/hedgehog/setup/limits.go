@@ -1,0 +1,122 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+)
+
+// limits are the risk limits that setup asks for.
+type limits struct {
+	asset             string
+	budget, dailyLoss decimal.Decimal
+}
+
+// cashAssets are the usual quote assets.
+var cashAssets = []string{"USDT", "USDC", "FDUSD", "USD", "EUR", "AUD", "TRY"}
+
+// funds returns the account's cash, the largest amount first.
+func (p *plan) funds() []exchange.Balance {
+	funds := slices.DeleteFunc(slices.Clone(p.account.Balances), func(b exchange.Balance) bool {
+		return b.Free.Sign() <= 0 || !slices.Contains(cashAssets, b.Asset)
+	})
+	slices.SortStableFunc(funds, func(a, b exchange.Balance) int { return b.Free.Cmp(a.Free) })
+	return funds
+}
+
+func (s *setup) changeLimits() {
+	s.askLimits()
+	if s.realMoney() && !s.before.Account.RealMoneyAllowed {
+		s.confirmRealMoney()
+	}
+}
+
+func (s *setup) askLimits() {
+	likely := cashAssets[0]
+	if funds := s.funds(); len(funds) > 0 {
+		likely = funds[0].Asset
+	} else if limited := slices.Sorted(maps.Keys(s.before.Limits.Assets)); len(limited) > 0 {
+		likely = limited[0]
+	}
+	s.Sayf("\nLimits apply only to the symbols that you buy with one asset, such as %s.", likely)
+	l := new(limits)
+	s.Repeat(func() error {
+		l.asset = strings.ToUpper(s.Text("Asset", likely))
+		return s.withClient(s.plan, l.checkAsset)
+	})
+	var present strategy.AssetLimits
+	if !s.newAccount { // amounts of play money are no defaults for real money
+		present = s.before.Limits.Assets[l.asset]
+	}
+	l.budget = s.askAmount("Invest at most ("+l.asset+")", present.Budget)
+	if present.DailyLoss.IsZero() {
+		present.DailyLoss = l.budget.Mul(decimal.New(5, -2))
+	}
+	l.dailyLoss = s.askAmount("Stop buying after a daily loss of", present.DailyLoss)
+	s.limits = l
+}
+
+func (l *limits) checkAsset(ctx context.Context, client exchange.Client) error {
+	info, err := client.ExchangeInfo(ctx)
+	if err == nil && !slices.ContainsFunc(info.Symbols, func(s exchange.Symbol) bool { return s.QuoteAsset == l.asset }) {
+		return errors.New("no symbol of the exchange is bought with this asset")
+	}
+	return err
+}
+
+// askAmount asks for a positive amount. With an initial amount of 0, there is no default.
+func (s *setup) askAmount(question string, initial decimal.Decimal) (amount decimal.Decimal) {
+	text := ""
+	if !initial.IsZero() {
+		text = initial.String()
+	}
+	s.Repeat(func() (err error) {
+		amount, err = human.ParseNumber(s.Text(question, text))
+		if err == nil && amount.Sign() <= 0 {
+			return errors.New("want more than 0")
+		}
+		return err
+	})
+	return amount
+}
+
+func (s *setup) confirmRealMoney() {
+	if !s.hasAlerts() && !s.Yes("Without alerts, nobody tells you when a stop-loss fails. Continue anyway?") {
+		s.Fail(errors.New("not confirmed"))
+	}
+	if s.exchange().Unverified {
+		s.Sayf("Nobody has verified Hedgehog at %s yet, so a stop-loss might fail, or two nodes might trade the same symbol.\n"+
+			"To check it first with a demo account's key: hedgehog exchange verify --exchange %[1]s-demo --orders", s.node.Exchange)
+	}
+	if !s.newAccount && !s.before.isNew() {
+		s.Sayf("Strategies that are switched on can buy at once.")
+	}
+	s.Sayf("This allows orders with REAL MONEY at %s. You can lose all that you invest.", s.node.Exchange)
+	s.Confirm("REAL MONEY")
+	s.allowRealMoney = true
+}
+
+// set changes these limits, and keeps the cluster's others.
+func (l *limits) set(ctx context.Context, client *api.Client) error {
+	account, err := client.Account(ctx)
+	if err != nil {
+		return err
+	}
+	all := account.Limits
+	if all.Assets == nil {
+		all.Assets = make(map[string]strategy.AssetLimits)
+	}
+	asset := all.Assets[l.asset]
+	asset.Budget, asset.DailyLoss = l.budget, l.dailyLoss
+	all.Assets[l.asset] = asset
+	_, err = client.WithoutEffects().SetLimits(ctx, all)
+	return err
+}

@@ -1,0 +1,231 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"time"
+
+	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange"
+	"hedgehog/exchange/human"
+	"hedgehog/exchange/keycheck"
+	"hedgehog/exchange/registry"
+	"hedgehog/node/api/access"
+	"hedgehog/strategy"
+)
+
+// checkTimeout limits a check at the exchange.
+const checkTimeout = 30 * time.Second
+
+var errCluster = errors.New("all nodes of a cluster must change their account together, see docs/trading/real-money.md")
+
+// withoutVariables adapts messages about environment variables to answers.
+var withoutVariables = strings.NewReplacer("HEDGEHOG_API_KEY", "Your answer", "HEDGEHOG_API_SECRET", "The secret",
+	"HEDGEHOG_API_PASSPHRASE", "The passphrase", " in HEDGEHOG_TELEGRAM_TOKEN", "")
+
+// ask asks all questions, and fills the plan.
+func (s *setup) ask() {
+	// The file can name another exchange than the cluster has, as the Debian package's file does after "hedgehog join".
+	if _, err := registry.Find(s.before.exchange); err == nil && s.before.exchange != s.node.Exchange {
+		s.setExchange(s.before.exchange)
+	}
+	switch {
+	case !s.before.isNew():
+		s.describe(s.before)
+		s.askChange()
+	case s.before.cluster:
+		s.Sayf("This server joins a cluster at %s. Give it the same answers as the first server.", s.node.Exchange)
+		s.askKey()
+		s.askAlerts()
+		s.askToken()
+	default:
+		s.askAccount()
+	}
+	s.Fail(s.node.Validate())
+}
+
+func (s *setup) askChange() {
+	changes := []func(){s.askAccount, s.changeKey, s.askAlerts, s.changeLimits, func() {}}
+	chosen := s.Choose("Change", len(changes)-1, "exchange or money", "API key", "alerts", "limits", "nothing")
+	if chosen == len(changes)-1 {
+		clear(s.settings)
+	}
+	changes[chosen]()
+}
+
+// exchange returns the chosen exchange.
+func (p *plan) exchange() registry.Entry {
+	x, _ := registry.Find(p.node.Exchange) // an unknown one fails the validation
+	return x
+}
+
+func (p *plan) setExchange(name string) { p.node.Exchange, p.settings["exchange"] = name, name }
+
+func (p *plan) needsKey() bool { return !p.exchange().Paper && !p.exchange().Simulated }
+
+func (p *plan) realMoney() bool { return p.needsKey() && !p.exchange().TestMoney }
+
+// askAccount asks for the exchange, and for all that its account needs.
+func (s *setup) askAccount() {
+	if s.before.cluster {
+		s.Fail(errCluster)
+	}
+	present := s.node.Exchange
+	if present == registry.Sim {
+		present = "paper"
+	}
+	s.Repeat(func() error {
+		s.setExchange(s.Exchange(present))
+		return s.checkExchange()
+	})
+	s.checkAccount()
+	s.askKey()
+	s.completeAccount()
+}
+
+func (s *setup) changeKey() {
+	if !s.needsKey() {
+		s.Fail(errors.New("play money needs no API key, so change the money first"))
+	}
+	s.askKey()
+	if s.newAccount {
+		s.completeAccount()
+	}
+}
+
+// checkAccount notes whether the answers so far lead to another account, and ends the dialogue if the present one must stay.
+func (s *setup) checkAccount() {
+	former := s.before.Account
+	otherID := s.account.ID != "" && former.ID != "" && s.account.ID != former.ID
+	s.newAccount = !s.before.isNew() && (former.Exchange != s.exchange().Name || otherID)
+	switch {
+	case !s.newAccount:
+	case s.before.cluster:
+		s.Fail(fmt.Errorf("the cluster trades with %s; %w", former, errCluster))
+	case former.Money == strategy.RealMoney && s.before.positions() > 0:
+		s.Fail(fmt.Errorf("%s with REAL MONEY would be left unmanaged on %s, so run 'hedgehog halt --sell' first",
+			human.Count(s.before.positions(), "open position"), former))
+	}
+}
+
+// completeAccount asks for the alerts, the limits and the confirmation, where the account needs them.
+func (s *setup) completeAccount() {
+	if s.before.isNew() || s.realMoney() && !s.hasAlerts() {
+		s.askAlerts()
+	}
+	if s.realMoney() {
+		s.askLimits()
+	}
+	if s.newAccount {
+		s.Sayf("\nAfter a backup, this deletes the present %s account's profits and %s.",
+			s.before.Account.Money.Label(), human.Count(s.before.positions(), "open position"))
+		s.Sayf("Strategies stay, stopped. Check their budgets before you start them again.")
+	}
+	if s.realMoney() {
+		s.confirmRealMoney()
+	} else if s.newAccount {
+		s.Confirm("yes")
+	}
+}
+
+// withClient calls check with a client of the exchange, unless the dialogue has ended.
+func (s *setup) withClient(p plan, check func(context.Context, exchange.Client) error) error {
+	x, err := p.node.ClientConfig()
+	if s.Err != nil || err != nil || x.Generated {
+		return err
+	}
+	client, err := x.NewClient(x.Config, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(s.c.Context, checkTimeout)
+	defer cancel()
+	return check(ctx, client)
+}
+
+func (s *setup) checkExchange() error {
+	public := s.plan // the present key may belong to another exchange
+	public.node.APIKey, public.node.APISecret = "", ""
+	public.node.APIPassphrase = ""
+	return s.withClient(public, func(ctx context.Context, client exchange.Client) error {
+		err := client.Ping(ctx)
+		if errors.Is(err, exchange.ErrRestrictedLocation) {
+			return errors.New(keycheck.LocationText(err))
+		}
+		if err != nil {
+			return fmt.Errorf("the exchange does not answer: %w", err)
+		}
+		s.Sayf("  The exchange answers in %d ms.", max(1, client.Clock().RoundTrip().Milliseconds()))
+		if err := s.node.CheckRoundTrip(client.Clock().RoundTrip()); err != nil {
+			s.Sayf("  warning: %v", err)
+		}
+		return nil
+	})
+}
+
+func (s *setup) askKey() {
+	if !s.needsKey() {
+		return
+	}
+	s.Sayf("\nYou need an API key of %s for reading and trading, without withdrawals.\n%s", s.node.Exchange, restrictionAdvice())
+	s.Repeat(func() error {
+		s.node.APIKey = s.Secret("API key")
+		s.node.APISecret = secretOrFile(s.Secret("Its secret, or the path of its private key"))
+		s.secrets["api-key"], s.secrets["api-secret"] = s.node.APIKey, s.node.APISecret
+		if s.exchange().NeedsPassphrase {
+			s.node.APIPassphrase = s.Secret("Its passphrase")
+			s.secrets["api-passphrase"] = s.node.APIPassphrase
+		}
+		for _, part := range s.secrets {
+			if part == "" {
+				return errors.New("an answer was empty; Ctrl-C ends the setup")
+			}
+		}
+		return s.withClient(s.plan, s.checkKey)
+	})
+	s.checkAccount()
+}
+
+// secretOrFile returns the content of the file that the answer names, or else the answer. It drops errors, which would show a secret.
+func secretOrFile(answer exchange.Secret) exchange.Secret {
+	path, _ := human.ExpandHome(string(answer))
+	content, _ := command.ReadText(path)
+	return cmp.Or(exchange.Secret(content), answer)
+}
+
+func (s *setup) checkKey(ctx context.Context, client exchange.Client) error {
+	report, err := keycheck.Check(ctx, client, keycheck.Options{AllowWithdrawals: s.node.AllowWithdrawals, WarnOfEarn: true})
+	if err != nil {
+		return err
+	}
+	for _, f := range report.Findings {
+		s.Sayf("  %s: %s", f.Severity, withoutVariables.Replace(f.Text))
+	}
+	if !report.MayTrade() {
+		return errors.New("this API key cannot be used for trading")
+	}
+	s.account = *report.Account
+	var funds []string
+	for _, b := range s.funds() {
+		funds = append(funds, human.Money(b.Free)+" "+b.Asset)
+	}
+	s.Sayf("  The key can trade on account %s. Free cash: %s.", s.account.ID, cmp.Or(strings.Join(funds, ", "), "none"))
+	return nil
+}
+
+// askToken asks for the access token of a cluster that exists already.
+func (s *setup) askToken() {
+	s.Sayf("\nCommands on this server, such as halt, need the token with which you log in. Enter skips it.")
+	s.Repeat(func() error {
+		s.token = s.Secret("Access token")
+		if s.token != "" && !access.LooksLikeToken(string(s.token)) {
+			return errors.New("want a token that begins with hh_")
+		}
+		return nil
+	})
+}

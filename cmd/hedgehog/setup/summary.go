@@ -1,0 +1,130 @@
+package setup
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"slices"
+	"strings"
+
+	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/config"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/strategy"
+)
+
+// describe prints the state of the server.
+func (s *setup) describe(now state) {
+	row := func(name, text string) { s.Sayf("  %-10s %s", name, text) }
+	if !now.isNew() {
+		row("Money", fmt.Sprintf("%s, %s", now.Account.Money.Label(), now.Account))
+	}
+	if now.Account.Money == strategy.RealMoney && !now.Account.RealMoneyAllowed {
+		row("", "Orders are not allowed yet. To allow them, choose the limits in setup.")
+	}
+	for _, asset := range slices.Sorted(maps.Keys(now.Limits.Assets)) {
+		l := now.Limits.Assets[asset]
+		row("Limits", fmt.Sprintf("%s: budget %s, daily loss %s", asset, limitText(l.Budget), limitText(l.DailyLoss)))
+	}
+	var services []string
+	for _, chat := range s.node.Alerts.TelegramChats {
+		services = append(services, fmt.Sprint("Telegram chat ", chat))
+	}
+	if n := len(s.node.Alerts.URLs); n > 0 {
+		services = append(services, human.Count(n, "alert URL"))
+	}
+	row("Alerts", cmp.Or(strings.Join(services, ", "), "none"))
+	heartbeat, node := "set", "running"
+	if s.node.Alerts.HeartbeatURL == "" {
+		heartbeat = "none, so nobody tells you when this server dies"
+	}
+	if !s.running {
+		node = "stopped"
+	}
+	row("Heartbeat", heartbeat)
+	row("Node", node)
+	row("Settings", s.path)
+	row("Backups", cmp.Or(s.node.BackupDir, "off"))
+}
+
+func limitText(limit decimal.Decimal) string {
+	if limit.IsZero() {
+		return "unlimited"
+	}
+	return limit.String()
+}
+
+// conclude prints the new state and the next steps.
+func (s *setup) conclude() error {
+	now, err := readState(s.c.Context, s.node.DataDir)
+	if err != nil {
+		return err
+	}
+	if s.changesFiles() || s.limits != nil {
+		s.Sayf("\nHedgehog is set up.")
+		s.describe(now)
+	}
+	sudo, start := "", "hedgehog node --config "+s.path
+	if s.service {
+		sudo, start = "sudo ", "sudo systemctl start hedgehog"
+	} else if config.HasOtherDirectory(s.node.DataDir) {
+		s.Sayf("\nRun your commands in another directory: here, some would use the data in .hedgehog.")
+	}
+	if !s.running {
+		s.Sayf("\nStart the node, and keep it running:\n  %s", start)
+	}
+	s.describeLogin()
+	if !now.cluster {
+		s.Sayf("\nTo add two more servers, stop the node, run '%shedgehog cluster init', and start it again.\n"+
+			"On each new server, run '%[1]shedgehog join TOKEN' and '%[1]shedgehog setup'. Your positions stay.", sudo)
+	}
+	return nil
+}
+
+func (s *setup) describeLogin() {
+	host, port, _ := net.SplitHostPort(strings.TrimPrefix(command.LocalURL(s.node.HTTP), "http://"))
+	if port == "" || s.node.HTTPCert != "" {
+		return
+	}
+	server := "SERVER"
+	if public, _ := addresses(); len(public) > 0 {
+		server = public[0]
+	}
+	s.Sayf("\nStart strategies in the web UI. To reach it from another computer, run there:\n  ssh -N -L %s:%s %s@%s",
+		port, net.JoinHostPort(host, port), cmp.Or(os.Getenv("SUDO_USER"), os.Getenv("USER"), "USER"), server)
+	login := ""
+	if file := cmp.Or(s.settings["token-file"], s.c.String("token-file")); s.createsCluster() {
+		login = fmt.Sprintf(", and log in with this token, which is also in %s:\n  %s", file, string(s.token))
+	} else if file != "" {
+		login = ", and log in with the token in " + file
+	}
+	s.Sayf("Open http://127.0.0.1:%s%s", port, login)
+}
+
+// restrictionAdvice says which addresses an API key should allow.
+func restrictionAdvice() string {
+	public, hasIPv4 := addresses()
+	if !hasIPv4 {
+		public = append(public, "the public IPv4 address that your provider or router shows (this server seems to be behind NAT)")
+	}
+	return "Restrict it to " + strings.Join(public, " and ") + "."
+}
+
+// sharedRange has the addresses of carrier-grade NAT, which VPNs use too.
+var sharedRange = net.IPNet{IP: net.IPv4(100, 64, 0, 0), Mask: net.CIDRMask(10, 32)}
+
+// addresses returns the public addresses of this machine's interfaces.
+func addresses() (public []string, hasIPv4 bool) {
+	all, _ := net.InterfaceAddrs() // the advice works without them
+	for _, a := range all {
+		ip, _, _ := net.ParseCIDR(a.String())
+		if ip.IsGlobalUnicast() && !ip.IsPrivate() && !sharedRange.Contains(ip) {
+			public = append(public, ip.String())
+			hasIPv4 = hasIPv4 || ip.To4() != nil
+		}
+	}
+	return public, hasIPv4
+}
