@@ -43,6 +43,7 @@ type state struct {
 	sources uint32  // has a bit for each Series that it depends on
 	results int
 	known   bool
+	decider int       // of an And: the argument that was last false for a whole block
 	values  []float64 // for the latest candles of its source
 	space   []float64
 	steps   []float64                   // the values within its scan
@@ -241,10 +242,32 @@ func (e *Evaluator) compute(node Ref) {
 	default:
 		if all := length * s.results; c.past != nil && s.shared != nil && s.shared() != nil {
 			s.values = c.past.Shared(s.shared(), c.Time, all, func(to []float64) { e.fill(to, node, c) })
+		} else if n.Op == And && e.ruledOut(node, length) {
+			s.values = never[:length]
 		} else {
 			e.fill(s.own(all), node, c)
 		}
 	}
+}
+
+// never has the values of all conditions that are ruled out. It is read-only.
+var never [strategy.BlockLength + whole]float64
+
+// ruledOut reports whether an argument of an And is false for all of the latest n candles, so that the other argument need not be
+// computed. Most entries have a condition that rarely holds, so it begins with the argument that was false the last time.
+func (e *Evaluator) ruledOut(node Ref, n int) bool {
+	s := &e.nodes[node]
+	for _, arg := range [...]int{s.decider, 1 - s.decider} {
+		if allFalse(e.latest(e.graph.Nodes[node].Args[arg], n)) {
+			s.decider = arg
+			return true
+		}
+	}
+	return false
+}
+
+func allFalse(values []float64) bool {
+	return len(values) == 0 || &values[0] == &never[0] || !slices.ContainsFunc(values, func(v float64) bool { return v != 0 })
 }
 
 // own sets the node's values to n elements of its buffer, and returns them.
@@ -287,19 +310,30 @@ func (e *Evaluator) fill(to []float64, node Ref, c *source) {
 		x := e.latest(n.Args[0], min(len(to)+n.Lookback, len(c.Close)))
 		rightAlign(to, x[:max(len(x)-n.Lookback, 0)])
 	case align:
-		x, longer := e.latest(n.Args[0], e.length(n.Args[0])), &e.sources[e.graph.Nodes[n.Args[0]].Source]
-		for i := range to {
-			to[i] = undefined
-			if at := len(x) - 1 - longer.after(first+exchange.Micros(i)*c.length); at >= 0 {
-				to[i] = x[at]
-			}
-		}
+		e.align(to, n.Args[0], first, c.length)
 	default:
 		var args [3][]float64
 		for at, arg := range n.args() {
 			args[at] = e.latest(arg, len(to))
 		}
 		n.Op.Apply(to, args[0], args[1], args[2])
+	}
+}
+
+// align fills in the values that a node has at evenly spaced times.
+func (e *Evaluator) align(to []float64, node Ref, now, step exchange.Micros) {
+	x, longer := e.latest(node, e.length(node)), e.nodes[node].source
+	value, changes := undefined, now
+	for i := range to {
+		if now >= changes {
+			later := longer.after(now)
+			changes = longer.Time - exchange.Micros(later-1)*longer.length
+			if later < len(x) {
+				value = x[len(x)-1-later]
+			}
+		}
+		to[i] = value
+		now += step
 	}
 }
 
@@ -317,13 +351,11 @@ func (e *Evaluator) call(to []float64, n *Node, f *Function) {
 			first = max(first, begins)
 		}
 	}
-	if n.Function == "ema" && window-first > n.Lookback+length { // the most common indicator, without an allocation
-		ta.LastEma(to, real[0][first:], int(n.Numbers[0]))
+	if window-first > n.Lookback+length && n.fillLast(to, real[0][first:]) {
 		return
 	}
-	if n.Function == "bbands" && !n.Numbered && window-first > n.Lookback+length && n.Numbers[0] > 1 && n.Numbers[3] == 0 { // with a simple average
-		ta.LastBBands(to[:length], to[length:2*length], to[2*length:], real[0][first:], int(n.Numbers[0]), n.Numbers[1], n.Numbers[2])
-		return
+	if f.memoryless {
+		first = max(first, window-length-n.Lookback)
 	}
 	var results [][]float64
 	if window-first > n.Lookback {
@@ -343,6 +375,26 @@ func (e *Evaluator) call(to []float64, n *Node, f *Function) {
 		}
 		rightAlign(to[r*length:][:length], defined)
 	}
+}
+
+// fillLast computes the latest results of the most common indicators without an allocation, and reports whether n is one of them.
+// The results must all be defined.
+func (n *Node) fillLast(to, values []float64) bool {
+	switch period := int(n.Numbers[0]); n.Function {
+	case "ema":
+		ta.LastEma(to, values, period)
+	case "sma":
+		ta.LastSMA(to, values, period)
+	case "bbands":
+		if n.Numbered || period == 1 || n.recursive() {
+			return false
+		}
+		length := len(to) / 3
+		ta.LastBBands(to[:length], to[length:2*length], to[2*length:], values, period, n.Numbers[1], n.Numbers[2])
+	default:
+		return false
+	}
+	return true
 }
 
 // rightAlign copies the last values to the end of to. Those before them are undefined.

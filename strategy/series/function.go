@@ -26,7 +26,8 @@ type Function struct {
 	Positions  bool // its results are positions in its argument
 	Oscillator bool // its arguments need ta.Enlarge
 
-	f reflect.Value
+	f          reflect.Value
+	memoryless bool
 
 	mu       sync.RWMutex
 	variants map[[MaxNumbers]uint64]Variant // by the bits of the numbers, because integers hash faster than floats
@@ -49,6 +50,7 @@ var Functions = sync.OnceValue(func() map[string]*Function {
 		f := &Function{Name: name, Signature: row.params, Help: row.help, f: reflect.ValueOf(row.f), Price: slices.Contains(priceFunctions, name),
 			Oscillator: slices.Contains(oscillators, name), Positions: strings.HasSuffix(name, "index"), variants: make(map[[MaxNumbers]uint64]Variant)}
 		f.Results = f.f.Type().NumOut()
+		f.memoryless = slices.Contains(memoryless, name)
 		for at, param := range strings.Fields(row.params) {
 			param, value, _ := strings.Cut(param, "=")
 			if f.Params = append(f.Params, param); f.f.Type().In(at).Kind() == reflect.Slice {

@@ -128,6 +128,11 @@ var functions = map[string]struct {
 var rolling = strings.Fields("aroon aroonosc avgprice beta cci correl donchian hma ichimoku linearreg linearreg_slope ln max medprice mfi midpoint midprice " +
 	"min minmax mom pivothigh pivotlow roc rocp rocr sma stddev sum trange trima typprice var willr wma")
 
+// memoryless are functions whose results have the same bits wherever the values begin, so a block needs only its own periods.
+// A running sum, as in sma, keeps the rounding errors of all earlier values.
+var memoryless = strings.Fields("aroon aroonosc avgprice donchian exp ichimoku ln log10 max medprice midpoint midprice min minmax mom " +
+	"pivothigh pivotlow roc rocp rocr sqrt trange typprice willr")
+
 // squaring are the functions that sum up the squares of their arguments.
 var squaring = strings.Fields("bbands correl stddev var")
 

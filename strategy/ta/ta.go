@@ -142,6 +142,25 @@ func LastEma(to, values []float64, period int) {
 	}
 }
 
+// LastSMA fills to with exactly the last results of SMA. They must all be defined.
+func LastSMA(to, values []float64, period int) {
+	sum, earlier := 0.0, len(values)-len(to)
+	for _, v := range values[:period-1] {
+		sum += v
+	}
+	for i, v := range values[period-1 : earlier] {
+		sum = sum + v - values[i]
+	}
+	for i, v := range values[earlier:] {
+		x := values[earlier+i+1-period:][:period]
+		to[i] = v
+		if slices.ContainsFunc(x, func(other float64) bool { return other != v }) {
+			to[i] = (sum + v) / float64(period)
+		}
+		sum = sum + v - x[0]
+	}
+}
+
 // LastBBands computes exactly the last results of BBands with a simple average, without an allocation. They must all be defined.
 func LastBBands(upper, middle, lower, values []float64, period int, up, down float64) {
 	var sum, squares float64
