@@ -1,5 +1,6 @@
 // Peers measures scripts in Hedgehog beside the same rules in vectorbt. It runs both in turns on the same generated candles,
 // checks that their trades agree, and prints the ratios of their processor times. make bench-peers runs it.
+// With -beside, it compares two versions of Hedgehog instead.
 package main
 
 import (
@@ -22,6 +23,7 @@ var scripts embed.FS
 // bench has what the tasks need.
 type bench struct {
 	program, released, python string
+	beside                    string // another version of the program, or ""
 	runs                      int
 	only                      string // a rule; "": all
 	dir                       string // for scripts and data
@@ -31,9 +33,10 @@ func main() {
 	var b bench
 	flag.StringVar(&b.program, "program", "bin/hedgehog", "the `program` to measure")
 	flag.StringVar(&b.released, "released", "", "the `program` of release 0.4, to compare a single backtest with")
+	flag.StringVar(&b.beside, "beside", "", "measure beside this other version of the `program`, instead of vectorbt")
 	flag.StringVar(&b.python, "python", "python3", "a Python `interpreter` that has vectorbt")
 	flag.IntVar(&b.runs, "runs", 3, "`number` of runs of each tool")
-	flag.StringVar(&b.only, "only", "", "measure only the tasks of this `rule`, averages or bands, beside vectorbt")
+	flag.StringVar(&b.only, "only", "", "measure only the tasks of this `rule`, averages, bands or large")
 	flag.Parse()
 	if err := b.run(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -45,9 +48,13 @@ func (b *bench) run() (err error) {
 	if b.runs < 1 {
 		return fmt.Errorf("-runs %d: want 1 or more", b.runs)
 	}
-	chosen := slices.DeleteFunc(slices.Clone(tasks), func(t task) bool { return b.only != "" && t.rule != b.only })
+	chosen, measure := slices.Clone(tasks), b.measure
+	if b.beside != "" {
+		chosen, measure = append(chosen, large), b.measureBeside
+	}
+	chosen = slices.DeleteFunc(chosen, func(t task) bool { return b.only != "" && t.rule != b.only })
 	if len(chosen) == 0 {
-		return fmt.Errorf("-only %q: want averages or bands", b.only)
+		return fmt.Errorf("-only %q: want averages, bands, or large with -beside", b.only)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -60,11 +67,11 @@ func (b *bench) run() (err error) {
 	}
 	for _, t := range chosen {
 		fmt.Println(t.title)
-		if err := b.measure(ctx, t); err != nil {
+		if err := measure(ctx, t); err != nil {
 			return err
 		}
 	}
-	if b.only != "" {
+	if b.only != "" || b.beside != "" {
 		return nil
 	}
 	fmt.Println("the bands with a take-profit table and position.profit, beside the plain bands, for a million orders")

@@ -59,7 +59,7 @@ func steps(first, step float64, n int) (all []string) {
 	return all
 }
 
-func (t task) isSearch() bool { return len(t.params[0].values) > 1 }
+func (t task) isSearch() bool { return len(t.params) > 0 && len(t.params[0].values) > 1 }
 
 // measure checks that the tools agree in a task, runs them in turns, and prints their times.
 func (b *bench) measure(ctx context.Context, t task) error {
@@ -123,6 +123,14 @@ func (t task) inSample() int {
 	return minutesInYear / t.minutes
 }
 
+// firstSetting returns the flags for the first value of each parameter.
+func (t task) firstSetting() (flags []string) {
+	for _, p := range t.params {
+		flags = append(flags, "--set", p.name+"="+p.values[0])
+	}
+	return flags
+}
+
 // command returns what a run measures. backtest is the result of prepare.
 func (t task) command(backtest []string, run int) []string {
 	if !t.isSearch() {
@@ -142,9 +150,7 @@ func (b *bench) prepare(ctx context.Context, t task, program, script string, wan
 	if err != nil {
 		return nil, err
 	}
-	for _, p := range t.params {
-		backtest = append(backtest, "--set", p.name+"="+p.values[0])
-	}
+	backtest = append(backtest, t.firstSetting()...)
 	fills, end := filepath.Join(b.dir, "fills.csv"), start.Add(time.Duration(t.inSample()*t.minutes)*time.Minute)
 	if _, _, err := execute(ctx, slices.Concat(backtest, []string{"--fills", fills, "--to", end.Format(time.RFC3339)})...); err != nil {
 		return nil, err

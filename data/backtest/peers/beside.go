@@ -1,0 +1,33 @@
+package main
+
+import "context"
+
+// large has no counterpart in vectorbt.
+var large = task{title: "one backtest of a large script, on a year of 5-minute candles", rule: "large", minutes: 5, fee: "0.001"}
+
+// measureBeside runs a task with two versions of Hedgehog in turns, and prints their times.
+func (b *bench) measureBeside(ctx context.Context, t task) error {
+	if err := generate(b.candles(t), t.minutes); err != nil {
+		return err
+	}
+	tools := []tool{{name: b.program}, {name: b.beside}}
+	var backtests [][]string
+	for _, version := range tools {
+		backtest, err := b.importCandles(ctx, t, version.name, t.rule)
+		if err != nil {
+			return err
+		}
+		backtests = append(backtests, append(backtest, t.firstSetting()...))
+	}
+	for run := range b.runs {
+		for i, backtest := range backtests {
+			_, used, err := execute(ctx, t.command(backtest, run)...)
+			if err != nil {
+				return err
+			}
+			tools[i].runs = append(tools[i].runs, used)
+		}
+	}
+	printTable(tools...)
+	return nil
+}
