@@ -69,6 +69,7 @@ func TestConvertFailsAndKeepsFiles(t *testing.T) {
 		"Dip.py": dipStrategy, "pasted.star": dipStrategy, "dip.star": "mine", "config.txt": dipConfig,
 		"Ahead.py":   strings.Replace(dipStrategy, "RSI(dataframe)", "RSI(dataframe).shift(-1)", 1),
 		"other.json": `{"strategy_name": "Other", "params": {}}`, "edge.json": `{"edge": {"enabled": true}}`,
+		"Slow.py": "from Dip import Dip\nclass Slow(Dip): timeframe = '4h'", "Lost.py": "from Gone import Gone\nclass Lost(Gone): pass",
 		"x.pine": "//@version=5\na = true\nb = hl2",
 	})
 	for _, tt := range []struct {
@@ -85,6 +86,8 @@ func TestConvertFailsAndKeepsFiles(t *testing.T) {
 		{"strategy convert config.txt", program.ExitFailure, "not a freqtrade strategy"},
 		{"strategy convert Dip.py other.json --force", program.ExitFailure, `parameters of "Other"`},
 		{"strategy convert Ahead.py -o ahead.star", program.ExitFailure, "Not translated:\n  line 9: "},
+		{"strategy convert Slow.py", program.ExitOK, "slow.star written from Slow.py, Dip.py"},
+		{"strategy convert Lost.py", program.ExitFailure, "builds on Gone.Gone"},
 		{"strategy check ahead.star", program.ExitFailure, "fail"},
 		{"strategy convert Dip.py edge.json -o edge.star --json", program.ExitFailure, `"whole": false`},
 		{"strategy check edge.star", program.ExitFailure, "fail"},

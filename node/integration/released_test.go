@@ -62,6 +62,8 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"ba533b9", "n2 POST /propose", "knows versions up to 7:", "knows versions up to 12:", "the command version is now 12"},
 	{"", "n2 POST /propose", "knows versions up to 9:", "knows versions up to 12:", "the command version is now 12"},
 	{"e8ec4f4", "n2 POST /propose", "knows versions up to 10:", "knows versions up to 12:", "the command version is now 12"},
+	{"ef3dd6c", "trade POST /api/v1/scripts/check", `\n\nfee = `, `\nwarmup = 1  # candles for the first decision\n\nfee = `,
+		"a converted script began 200 candles later than its original"},
 	{"ef3dd6c", "n2 POST /propose", "knows versions up to 11:", "knows versions up to 12:", "the command version is now 12"},
 	{"af35d8b", "n2 POST /propose", "knows versions up to 8:", "knows versions up to 12:", "the command version is now 12"},
 	{"95bd857", "", "a quantity or everything", "a quantity or all of one lot", "sell has always applied to one lot"},

@@ -28,6 +28,7 @@ type Options struct {
 	Class    string                    // needed only if the file has several strategies, and none is named like File
 	BotClass string                    // the strategy that the configuration names; it counts after Class
 	File     string                    // the base name of the file; may be empty
+	Folder   symbolic.Folder           // has the modules that the file imports; may be nil
 	Settings map[string]any            // override the class's attributes, and can appear in the script, so they must have no secrets
 	Params   map[string]map[string]any // override the values of parameters, by space and name
 	Findings []Finding                 // of the caller, to be listed with the others
@@ -40,6 +41,8 @@ type Result struct {
 	Findings         []Finding // those that block first, and then by line
 	Signals          bool      // all entry and exit signals are translated
 	Short            bool      // the script sells short, so it needs a perpetual
+	Perpetual        bool      // it is for perpetuals
+	Imports          []string  // the files that were read from the Folder
 	Symbols          []string  // the other symbols that it reads
 	Flags            []string  // that backtests and baskets need for it, such as --leverage and its value
 	MaxOpenTrades    int       // 0 if the strategy sets no limit
@@ -60,12 +63,8 @@ func Recognize(source []byte) bool {
 // Convert translates a strategy. What it cannot translate is among the findings. It returns an error only if the file has no such
 // strategy, or a *python.Error if it is not Python or exceeds a limit.
 func Convert(source []byte, opts Options) (*Result, error) {
-	file, err := python.Parse(source)
-	if err != nil {
-		return nil, err
-	}
 	t := &translation{opts: opts}
-	if err := symbolic.Evaluate(file, t.translate); err != nil {
+	if err := symbolic.Evaluate(source, opts.Folder, t.translate); err != nil {
 		return nil, err
 	}
 	return &t.result, nil
@@ -107,7 +106,8 @@ func (t *translation) translate(m *symbolic.Machine) error {
 	}
 	t.checkMethods()
 	t.checkFutures()
-	t.checkProtections()
+	t.readProtections()
+	t.result.Imports = m.Imports
 	t.write(statements)
 	return nil
 }
@@ -121,6 +121,9 @@ func chooseClass(classes []*symbolic.Class, opts Options) (*symbolic.Class, erro
 	}
 	names := slices.Sorted(maps.Keys(strategies))
 	switch likeFile := strategies[strings.TrimSuffix(opts.File, ".py")]; {
+	case len(names) == 0 && len(classes) > 0 && classes[len(classes)-1].Foreign != nil:
+		reason := classes[len(classes)-1].Foreign.Reasons[0]
+		return nil, fmt.Errorf("%w. %s %s", ErrMissingParent, reason.Text, reason.Advice)
 	case len(names) == 0:
 		return nil, errors.New("the file has no strategy: want a class such as MyStrategy(IStrategy)")
 	case strategies[opts.Class] != nil:
@@ -139,6 +142,9 @@ func chooseClass(classes []*symbolic.Class, opts Options) (*symbolic.Class, erro
 
 // ErrSeveralClasses is returned when Options.Class has to say which strategy is meant.
 var ErrSeveralClasses = errors.New("the file has several strategies")
+
+// ErrMissingParent is returned when the file has no strategy, unless a class inherits from one that was not found.
+var ErrMissingParent = errors.New("the file has no complete strategy")
 
 // block reports that an attribute or a method is not translated.
 func (t *translation) block(name, text, advice string) {

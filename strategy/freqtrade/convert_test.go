@@ -134,6 +134,12 @@ var translations = []struct{ code, members, want string }{
 	{rises, "order_types = {'entry': 'limit'}", "Note (line 9): order_types"},
 	{rises + "\nd['enter_short'] = d.low > 9", "can_short, stoploss = True, -0.6", "the margin stop"},
 	{"x = ta.EMA(d, 400) > 1", "", "Note (line 6): This average"},
+	{"d['open'] = q.heikinashi(d).open\n" + rises, "", "overwrites open, so"},
+	{rises, "minimal_roi = {0: 0.1, 12: 0.05}", "Note (line 9): minimal_roi has steps"},
+	{rises, "def custom_roi(self, **k): return None\nuse_custom_roi = True", "close > open"},
+	{rises, "def custom_exit(self, current_rate, **k):\n try:\n  print(f'at {current_rate:.2f}')\n  return current_rate > 5\n except: pass", "close > 5"},
+	{"# A dip\nx = (\n (d.low > 1) &  # cheap\n # (d['low'] > 2) &\n # and busy\n (d.volume > 3))", "",
+		"(\n    # A dip\n    # cheap\n    low > 1 and\n    # and busy\n    volume > 3\n)"},
 }
 
 func TestTranslations(t *testing.T) {
@@ -169,9 +175,18 @@ var refusals = []struct {
 	{rises, "def bot_loop_start(self, **k): self.stoploss = -0.2", 9, "one call to the next"},
 	{rises, "def custom_exit(self, pair, **k): self.lock_pair(pair, 1)", 9, "lock_pair"},
 	{rises, "def confirm_trade_exit(self, exit_reason, **k): return exit_reason != 'stop_loss'", 9, "refuse a stop"},
-	{rises, "def custom_stake_amount(self, proposed_stake, **k): return proposed_stake / 2", 9, "size"},
+	{rises, "def custom_stake_amount(self, proposed_stake, **k): return proposed_stake * 2", 9, "size"},
+	{rises, "def custom_roi(self, **k): return 0.1\nuse_custom_roi = True", 9, "target"},
+	{rises, "protections = [{'method': 'CooldownPeriod', 'stop_duration_candles': 300}]", 9, "a day"},
+	{"x = d.close > d.low.tail(5).min()", "", 6, "selection"},
+	{"x = (d.close / d.volume).replace(np.inf, 0) > 1", "", 6, "infinity"},
+	{"x = d.close > d.resample('1h', on='date').agg({'close': 'last'}).close", "", 6, "looks ahead"},
+	{"x = d.resample('1h', on='date').agg({'close': 'mean'}).close > 1", "", 6, "resampling"},
+	{"h = self.dp.get_pair_dataframe(metadata['pair'], '1h')\na = pd.Series(0, h.index)\na += h.low\nx = d.low > a", "", 9, "looks ahead"},
 	{rises, "def min_roi_reached(self, *a): return False", 9, "freqtrade itself"},
 	{rises, "def adjust_trade_position(self, **k): return 5\nposition_adjustment_enable = True", 9, "decide"},
+	{rises, "def custom_exit(self, pair, **k): return self.dp.get_pair_dataframe(pair).resample('1h', on='date').agg({'low': 'min'}).low.iloc[-1] > 1",
+		9, "unfinished"},
 	{rises, "timeframe = None", 9, "no timeframe"},
 }
 

@@ -3,6 +3,7 @@ package freqtrade
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -71,6 +72,10 @@ func (t *translation) takeProfit(steps []roiStep, sides []*side) (args []*formul
 	unless.Suggest("roi_waits", formula.Weak)
 	table := formula.Expr{Kind: formula.Table}
 	for i, step := range steps {
+		if step.minutes%t.Minutes != 0 {
+			t.note("minimal_roi", "minimal_roi has steps between the opens of two candles, where the backtests of freqtrade and Hedgehog differ.",
+				"Backtest on one-minute candles, and compare with freqtrade's --timeframe-detail 1m.")
+		}
 		if step.profit.Value >= 0 {
 			table.Args = append(table.Args, t.Entry(fmt.Sprint(step.minutes, "m"), t.Call("with_fees", t.distance(step.profit))))
 			continue
@@ -192,24 +197,47 @@ func (t *translation) customStoploss(s *side, price, profit *formula.Expr) *form
 	return loss.Suggest(strings.TrimPrefix(s.name+"_"+method, "long_"), formula.Final)
 }
 
-// checkProtections reports the protections. Hedgehog has similar ones, but none that count in the same way.
-func (t *translation) checkProtections() {
+// readProtections sets the pause, which is 0 without a CooldownPeriod. It reports the other protections: Hedgehog's count differently.
+func (t *translation) readProtections() {
 	const name = "protections"
 	v := t.strategy.Get(name)
 	all, known := t.Items(v)
 	if v != nil && !known {
 		t.block(name, "protections is not a fixed list.", "Use --pause, --max-losses and risk limits.")
 	}
+	minutes := 0
 	for _, item := range all {
 		p, _ := item.(*symbolic.Dict)
 		p = cmp.Or(p, new(symbolic.Dict))
 		switch method := symbolic.Text(p.Get("method")); method {
 		case "CooldownPeriod":
-			t.block(name, "The protection CooldownPeriod is not translated.", "Use --pause, which follows stops and take-profits, but not the script's exit.")
+			minutes = max(minutes, t.cooldown(p))
 		case "StoplossGuard", "LowProfitPairs":
 			t.block(name, "The protection "+method+" is not translated.", "Use max_losses in exits(…), which counts all losing positions of one symbol.")
 		default:
 			t.block(name, fmt.Sprintf("The protection %.30s is not translated.", method), "Limit the losses of all symbols with 'hedgehog limits'.")
 		}
 	}
+	pause := "0"
+	if minutes > 0 {
+		pause = fmt.Sprint(minutes, "m")
+		t.note(name, "CooldownPeriod becomes --pause "+pause+", which follows stops and take-profits, but not the script's exit.",
+			"freqtrade waits after every sale, and for up to two candles longer; its backtest only with --enable-protections.")
+	}
+	t.result.Flags = append(t.result.Flags, "--pause", pause)
+}
+
+// cooldown returns the minutes of a CooldownPeriod.
+func (t *translation) cooldown(p *symbolic.Dict) int {
+	const name, defaultMinutes, longest = "protections", 60, 24 * 60
+	length, unit := cmp.Or[symbolic.Value](p.Get("stop_duration"), defaultMinutes), 1
+	if candles := p.Get("stop_duration_candles"); candles != nil {
+		length, unit = candles, t.Minutes
+	}
+	minutes := math.Trunc(t.Fix(t.constant(name, length))) * float64(unit)
+	if minutes > longest || p.Get("unlock_at") != nil {
+		t.block(name, "CooldownPeriod lasts longer than a day, or until a time of day.", "Use --pause, which lasts up to a day.")
+		return 0
+	}
+	return int(minutes)
 }

@@ -20,6 +20,7 @@ type side struct {
 	enters, leaves *formula.Expr // the signals in the dataframe
 	entries, exits []rule
 	trade          symbolic.Trade
+	size           *formula.Expr
 }
 
 // rule is a named entry or exit. The first one that holds gives its name.
@@ -34,6 +35,10 @@ func (t *translation) rules() (statements []formula.Statement) {
 	found := len(t.Findings)
 	frame := t.strategy.Analyze()
 	t.result.Signals = (&Result{Findings: t.Findings[found:]}).Whole()
+	if changed := t.strategy.ChangedPrices(frame); changed != nil {
+		t.note("populate_indicators", "The strategy overwrites "+strings.Join(changed, ", ")+
+			", so freqtrade's backtest trades at prices that never existed.", "The script has the same signals, but trades at the real prices.")
+	}
 	long, short := t.newSide(frame, "long"), t.newSide(frame, "short")
 	sides := []*side{long}
 	if t.enabled("can_short") && t.opts.Settings["trading_mode"] != "spot" {
@@ -44,6 +49,7 @@ func (t *translation) rules() (statements []formula.Statement) {
 	t.readLeverage(sides)
 	sides = slices.DeleteFunc(sides, func(s *side) bool { return s == short && s.enters.Is(false) })
 	t.result.Short = len(sides) > 1
+	t.readMarket()
 	roi := t.readROI()
 	for i, s := range sides {
 		opposite := []*side{short, long}[i]
@@ -51,15 +57,16 @@ func (t *translation) rules() (statements []formula.Statement) {
 		t.findEntries(s, opposite, frame)
 		t.findExits(s, frame)
 		t.checkCallbacks(s)
+		s.size = t.size(s)
 	}
 	if !slices.ContainsFunc(slices.Concat(long.entries, short.entries), func(r rule) bool { return !r.when.Is(false) }) {
 		t.block(t.strategy.Method("populate_entry_trend", "populate_buy_trend"), "The strategy never enters.", "Check its conditions, and that it sets the column enter_long.")
 	}
 	settings := slices.Concat(t.stops(), t.takeProfit(roi, sides))
-	statements = t.statements(long)
+	statements = t.statements(long, t.Number(1))
 	if t.result.Short {
 		var args []*formula.Expr
-		for _, s := range t.statements(short) {
+		for _, s := range t.statements(short, long.size) {
 			args = append(args, t.Keyword(s.Name, s.Value))
 		}
 		statements = append(statements, formula.Statement{Value: t.Call("sell_short", args...)})
@@ -81,10 +88,13 @@ func (t *translation) newSide(frame *symbolic.Frame, name string) *side {
 	return &side{name: name, enters: signal("enter_" + name), leaves: signal("exit_" + name)}
 }
 
-func (t *translation) statements(s *side) []formula.Statement {
+func (t *translation) statements(s *side, defaultSize *formula.Expr) []formula.Statement {
 	all := []formula.Statement{{Name: "entry", Value: t.table(s.entries)}, {Name: "exit", Value: t.table(s.exits)}}
 	if trail := t.trail(s); trail.Series {
 		all = append(all, formula.Statement{Name: "trail", Value: trail})
+	}
+	if s.size != defaultSize {
+		all = append(all, formula.Statement{Name: "size", Value: s.size})
 	}
 	return all
 }

@@ -17,23 +17,29 @@ const draftLine = `fail("this draft lacks parts of the strategy: resolve each TO
 
 // write sets the script and the findings of the result.
 func (t *translation) write(statements []formula.Statement) {
-	t.inspect(statements)
-	body := fmt.Sprintf("timeframe = %q\n\n%s", t.result.Timeframe, formula.Print(statements))
-	if fixed := t.strategy.Fixed(); len(fixed) > 0 {
-		t.note(fixed[0], "These parameters keep their present values: "+strings.Join(fixed, ", ")+".", "To change one, convert the strategy again.")
-	}
-	if size := len(t.heading()) + len(body); size > strategy.MaxSource {
-		t.block("", fmt.Sprintf("The script has %d bytes, and may have %d.", size, strategy.MaxSource), "Remove some of its rules.")
-	}
-	t.result.Script = t.heading() + body
-}
-
-// inspect reports what is missing or different in the formulas that reach an order.
-func (t *translation) inspect(statements []formula.Statement) {
 	var roots []*formula.Expr
 	for _, s := range statements {
 		roots = append(roots, s.Value)
 	}
+	t.inspect(roots)
+	top, rules := fmt.Sprintf("timeframe = %q\n", t.result.Timeframe), t.Print(statements, nil)
+	if len(rules) <= strategy.MaxSource { // which bounds the indicators that warmup has to measure
+		top += t.warmup(roots) + "\n"
+	}
+	if fixed := t.strategy.Fixed(); len(fixed) > 0 {
+		t.note(fixed[0], "These parameters keep their present values: "+strings.Join(fixed, ", ")+".", "To change one, convert the strategy again.")
+	}
+	if commented := t.Print(statements, t.Comments); len(t.heading()+top+commented) <= strategy.MaxSource {
+		rules = commented
+	}
+	if size := len(t.heading() + top + rules); size > strategy.MaxSource {
+		t.block("", fmt.Sprintf("The script has %d bytes, and may have %d.", size, strategy.MaxSource), "Remove some of its rules.")
+	}
+	t.result.Script = t.heading() + top + rules
+}
+
+// inspect reports what is missing or different in the formulas that reach an order.
+func (t *translation) inspect(roots []*formula.Expr) {
 	formula.Walk(func(e *formula.Expr) {
 		if u, ok := e.Cause.(*symbolic.Unknown); ok && e.Kind == formula.Missing {
 			t.Report(u)
@@ -55,7 +61,13 @@ func (t *translation) inspect(statements []formula.Statement) {
 
 // heading lists the findings in the result, and returns the start of the script.
 func (t *translation) heading() string {
-	t.result.Findings = tidy(slices.Concat(t.opts.Findings, t.Findings))
+	all := slices.Concat(t.opts.Findings, t.Findings)
+	for i, f := range all {
+		if file, line := t.Locate(f.Line); file != "" {
+			all[i].Line, all[i].Text = 0, fmt.Sprintf("In %s, line %d: %s", file, line, f.Text)
+		}
+	}
+	t.result.Findings = tidy(all)
 	var text strings.Builder
 	fmt.Fprintf(&text, "\"%.100s, converted from freqtrade.\"\n\n", t.result.Class)
 	for _, f := range t.result.Findings {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"regexp"
 
+	"hedgehog/exchange"
 	"hedgehog/strategy"
 	"hedgehog/strategy/freqtrade/formula"
 	"hedgehog/strategy/freqtrade/symbolic"
@@ -101,10 +102,24 @@ func (t *translation) readLeverage(sides []*side) {
 	}
 }
 
+// readMarket finds whether the script is for perpetuals, and the fee that its profits count.
+func (t *translation) readMarket() {
+	const spotFee = 0.001
+	t.result.Perpetual = t.result.Short || t.leverage > 1 || t.opts.Settings["trading_mode"] == "futures"
+	switch fee, configured := t.opts.Settings["fee"].(float64); {
+	case configured:
+		t.Fee = max(fee, 0)
+	case t.result.Perpetual:
+		t.Fee = exchange.DefaultPerpetualFee.InexactFloat64()
+	default:
+		t.Fee = spotFee
+	}
+}
+
 // checkFutures reports how perpetuals trade differently.
 func (t *translation) checkFutures() {
 	const marginStop = 0.5
-	if !t.result.Short && t.opts.Settings["trading_mode"] != "futures" {
+	if !t.result.Perpetual {
 		return
 	}
 	t.note("can_short", "Unlike freqtrade's, the script's profits and take-profits leave out funding.", "")
@@ -113,14 +128,13 @@ func (t *translation) checkFutures() {
 	}
 	if t.result.Short {
 		t.note("can_short", "The script can reverse a position within one candle, as freqtrade does live, but not in its backtest.", "")
-		t.note("can_short", "with_fees is exact for long positions. For short ones, its distances are about 1.004 times freqtrade's.", "")
+		t.note("can_short", fmt.Sprintf("with_fees is exact for long positions. For short ones, its distances are about %.4g times freqtrade's.", 1+4*t.Fee), "")
 	}
 }
 
 // checkCallbacks evaluates the callbacks that have no translation. They pass if they leave orders as they are.
 func (t *translation) checkCallbacks(s *side) {
 	for _, c := range []struct{ method, proposal, advice string }{
-		{"custom_stake_amount", "proposed_stake", "Set size, the share of the budget that an entry spends."},
 		{"custom_entry_price", "proposed_rate", "Set entry_price."},
 		{"custom_exit_price", "proposed_rate", "Set exit_price."},
 	} {
@@ -128,11 +142,17 @@ func (t *translation) checkCallbacks(s *side) {
 			continue
 		}
 		args := arguments{"side": s.name}
-		for _, name := range []string{c.proposal, "trade", "current_rate", "current_profit", "min_stake", "max_stake", "leverage", "entry_tag", "exit_tag"} {
+		for _, name := range []string{c.proposal, "trade", "current_profit", "entry_tag", "exit_tag"} {
 			args[name] = t.strategy.Opaque(c.method, name)
 		}
 		if t.strategy.Callback(c.method, args) != args[c.proposal] {
 			t.block(c.method, c.method+" is not translated.", c.advice)
+		}
+	}
+	if t.enabled("use_custom_roi") {
+		args := arguments{"trade": s.trade, "trade_duration": t.MinutesHeld(), "entry_tag": s.trade.Tag, "side": s.name}
+		if t.strategy.Callback("custom_roi", args) != nil {
+			t.block("custom_roi", "custom_roi is not translated.", "Set target, or add a condition to exit.")
 		}
 	}
 	t.strategy.Callback("bot_loop_start", nil)
@@ -157,9 +177,8 @@ func (t *translation) checkMethods() {
 			t.note(name, name+" is left out: the script trades its signals at the market price.", "For limit orders, set entry_price and exit_price.")
 		case name == "adjust_trade_position" && t.enabled("position_adjustment_enable"):
 			t.block(name, name+" is not translated.", "Write a function decide, in which buy(…, leg = 1) adds to a position.")
-		case name == "custom_roi" && t.enabled("use_custom_roi"):
-			t.block(name, name+" is not translated.", "Set target, or add a condition to exit.")
-		case name == "adjust_trade_position", name == "custom_roi", name == "custom_stoploss" && t.has(name) && !t.enabled("use_custom_stoploss"):
+		case name == "adjust_trade_position", name == "custom_roi" && !t.enabled("use_custom_roi"),
+			name == "custom_stoploss" && t.has(name) && !t.enabled("use_custom_stoploss"):
 			t.note(name, name+" is left out, since the strategy does not switch it on.", "")
 		case name == "ignore_buying_expired_candle_after" && t.enabled(name):
 			t.note(name, name+" is left out: an entry is valid until the next candle closes.", "")

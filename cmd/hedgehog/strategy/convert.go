@@ -53,7 +53,7 @@ func convertCommand() *cli.Command {
 // conversion is the output of convert.
 type conversion struct {
 	Class       string   `json:"class"`
-	Read        []string `json:"read"` // the strategy's file, and then those with settings
+	Read        []string `json:"read"` // the strategy's file, those that it imports, and those with settings
 	File        string   `json:"file"`
 	Whole       bool     `json:"whole"`
 	Missing     []remark `json:"missing"` // what affects orders, and is not translated
@@ -99,8 +99,12 @@ func convert(c *cli.Context) error {
 	}
 	b := bot.Basket(r.MaxOpenTrades)
 	findings := slices.Concat(r.Findings, b.Findings)
+	read := []string{path}
+	for _, name := range r.Imports {
+		read = append(read, filepath.Join(filepath.Dir(path), name))
+	}
 	out := conversion{
-		Class: r.Class, Read: append([]string{path}, bot.Files...), File: file, Whole: r.Whole(),
+		Class: r.Class, Read: append(read, bot.Files...), File: file, Whole: r.Whole(),
 		Missing: remarks(findings, true), Differences: remarks(findings, false), Commands: nextCommands(file, s.Name, r, b),
 	}
 	if err := command.Print(c, out, out.write); err != nil || out.Whole {
@@ -134,9 +138,13 @@ func translate(path, class string, bot *config.Config) (*freqtrade.Result, error
 	}
 	options := bot.Options()
 	options.Class, options.File = class, filepath.Base(path)
+	options.Folder = func(name string) []byte {
+		module, _ := human.ReadText(filepath.Join(filepath.Dir(path), name), freqtrade.MaxSource) // most imports are not the user's files
+		return module
+	}
 	r, err := freqtrade.Convert(text, options)
 	switch {
-	case err != nil && !freqtrade.Recognize(text): // err could quote a file with secrets
+	case err != nil && !freqtrade.Recognize(text) && !errors.Is(err, freqtrade.ErrMissingParent): // err could quote a file with secrets
 		return nil, cmp.Or(foreign.Check(path, string(text)), fmt.Errorf("%s is not a freqtrade strategy", path))
 	case errors.Is(err, freqtrade.ErrSeveralClasses):
 		return nil, fmt.Errorf("%s: %w with --class", path, err)
@@ -191,14 +199,11 @@ func remarks(findings []freqtrade.Finding, blocking bool) []remark {
 func nextCommands(file, name string, r *freqtrade.Result, b config.Basket) []string {
 	file = foreign.ShellWord(file)
 	flags := slices.Concat(b.Flags, r.Flags)
-	if !slices.Contains(flags, "--pause") { // freqtrade does not wait after an exit
-		flags = append(flags, "--pause", "0")
-	}
 	check := "hedgehog strategy check " + file
 	backtest := fmt.Sprintf("--strategy %s %s --candles", file, strings.Join(slices.Concat(flags, b.Backtest), " "))
 	if b.Flags == nil {
 		symbol := "ETHUSDT"
-		if r.Short || slices.Contains(flags, "--leverage") {
+		if r.Perpetual {
 			symbol += exchange.PerpetualSuffix
 		}
 		return []string{check, "hedgehog backtest " + symbol + " " + backtest}

@@ -12,7 +12,6 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/strategy/basket"
 	"hedgehog/strategy/freqtrade"
-	"hedgehog/strategy/freqtrade/formula"
 )
 
 // Basket has the flags that make a basket trade like the bot. None needs quotes in a shell.
@@ -32,15 +31,14 @@ func (c *Config) Basket(slots int) Basket {
 	if !c.configured {
 		return b
 	}
-	if pairs := b.addPairs(&c.bot); pairs == 0 || !b.addBudget(&c.bot, pairs, slots) {
-		return Basket{Findings: b.Findings}
-	}
+	var commission []string
 	if c.bot.Fee != nil {
-		b.Backtest = append(b.Backtest, "--commission", amount(*c.bot.Fee).String())
-		if *c.bot.Fee != formula.Fee {
-			b.note("fee is not carried into the profits that the script computes.", "If it has the variable fee, set that.")
-		}
+		commission = []string{"--commission", amount(*c.bot.Fee).String()}
 	}
+	if pairs := b.addPairs(&c.bot); pairs == 0 || !b.addBudget(&c.bot, pairs, slots) {
+		return Basket{Backtest: commission, Findings: b.Findings}
+	}
+	b.Backtest = append(b.Backtest, commission...)
 	for _, d := range []struct {
 		applies      bool
 		text, advice string

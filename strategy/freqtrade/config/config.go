@@ -76,7 +76,7 @@ var attributes = []string{
 	"trailing_stop", "trailing_stop_positive", "trailing_stop_positive_offset", "trailing_only_offset_is_reached",
 	"use_exit_signal", "exit_profit_only", "exit_profit_offset", "ignore_roi_if_entry_signal", "ignore_buying_expired_candle_after",
 	"order_types", "order_time_in_force", "position_adjustment_enable", "max_entry_position_adjustment", "protections",
-	"max_open_trades", "stake_currency", "stake_amount", "trading_mode",
+	"max_open_trades", "stake_currency", "stake_amount", "trading_mode", "fee",
 }
 
 // formerNames maps the names in freqtrade's earlier releases to the current ones.

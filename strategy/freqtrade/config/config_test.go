@@ -61,7 +61,7 @@ func TestBasketTradesLikeTheBot(t *testing.T) {
 		{``, 2, three + "--budget 200 --hold 2", ""},
 		{``, -1, three + "--budget 300 --hold 3", ""},
 		{``, 10, three + "--budget 300 --hold 3", ""},
-		{`"available_capital": 250, "fee": 0.00075`, 3, three + "--budget 200 --hold 2 --wallet 250 --commission 0.00075", "fee"},
+		{`"available_capital": 250, "fee": 0.00075`, 3, three + "--budget 200 --hold 2 --wallet 250 --commission 0.00075", ""},
 		{`"stake_amount": "unlimited", "available_capital": 1000`, 5, three + "--reinvest --budget 600 --hold 3", ""},
 		{`"stake_amount": "unlimited", "dry_run_wallet": {"USDT": 500}`, 2, three + "--reinvest --budget 495 --hold 2", "unlimited"},
 		{`"unfilledtimeout": {"entry": 90, "unit": "seconds"}`, 1, three + "--budget 100 --hold 1", "unfilledtimeout"},

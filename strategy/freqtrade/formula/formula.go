@@ -114,8 +114,9 @@ func Walk(visit func(*Expr), roots ...*Expr) {
 
 // Builder builds expressions.
 type Builder struct {
-	Minutes int // the script's timeframe
-	Line    int // of the original, for new expressions
+	Minutes int     // the script's timeframe
+	Line    int     // of the original, for new expressions
+	Fee     float64 // the commission of an order
 
 	step    func()
 	known   map[string]*Expr

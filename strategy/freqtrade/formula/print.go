@@ -3,6 +3,7 @@ package formula
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,24 +15,31 @@ type Statement struct {
 	Value *Expr
 }
 
-// Fee is the commission of an order that translations assume.
-const Fee = 0.001
-
 // helpers are the definitions that a script gets if it uses their names.
 var helpers = []struct{ name, source string }{
-	{"fee", fmt.Sprint("fee = ", Fee, "  # of each order; freqtrade counts profits after fees")},
 	{"undefined", "undefined = close / 0"},
 	{"with_fees", "def with_fees(profit):\n    \"The price change that leaves a profit after fees.\"\n    return (1 + profit) * (1 + fee) / (1 - fee) - 1"},
 	{"per_candle", "def per_candle(x):\n    \"Repeats x for each of the script's own candles, as in a merged dataframe.\"\n    return x + 0 * close"},
 	{"ewm", "def ewm(x, alpha):\n    \"An exponential average in which the latest value has the weight alpha.\"\n" +
 		"    return scan(lambda previous, value: previous + alpha * (value - previous), x, start = x)"},
+	{"trend_bands", `def trend_bands(price, upper, lower):
+    "The direction and the bands of pandas_ta's supertrend, which differ from those of ta.supertrend."
+    def step(direction, top, bottom, price, upper, lower):
+        inside = price <= top and price >= bottom
+        return (
+            where(inside, direction, where(price > top, 1, -1)),
+            where(inside and direction < 0, min(upper, top), upper),
+            where(inside and direction > 0, max(lower, bottom), lower),
+        )
+    return scan(step, price, upper, lower, start = (1, upper, lower))`},
 }
 
 // reserved are the names that have a meaning in scripts.
 const reserved = `and as assert async await break class continue def del elif else except finally for from global if import in is lambda load
 	nonlocal not or pass raise return try while with yield True False None abs min max int fail round sum ta math param candles buy sell exits
 	where bars_since value_when crossed_above crossed_below hour weekday bar_index open high low close volume defined fill scan position plot
-	sell_short entry exit entry_price exit_price stop target trail size timeframe warmup decide fee undefined with_fees per_candle ewm`
+	sell_short entry exit entry_price exit_price stop target trail size timeframe warmup decide fee undefined with_fees per_candle ewm
+	trend_bands`
 
 const (
 	width      = 110  // columns
@@ -48,11 +56,15 @@ type printer struct {
 	flat    map[*Expr]string // each expression on one line
 	taken   map[string]int   // how often each name was wanted
 	keys    map[string]int   // the same for the names of parameters
+
+	comments map[int]string // those that are not printed yet
 }
 
 // Print returns the statements, after the parameters and variables that they need. It fixes parameters beyond a script's limit.
-func Print(statements []Statement) string {
-	p := &printer{map[*Expr]int{}, map[*Expr][]*Expr{}, map[*Expr]string{}, map[*Expr]string{}, map[string]int{}, map[string]int{}}
+// Each comparison gets the comment of its line in the original.
+func (b *Builder) Print(statements []Statement, comments map[int]string) string {
+	p := &printer{map[*Expr]int{}, map[*Expr][]*Expr{}, map[*Expr]string{}, map[*Expr]string{}, map[string]int{}, map[string]int{},
+		maps.Clone(comments)}
 	for name := range strings.FieldsSeq(reserved) {
 		p.taken[name] = 1
 	}
@@ -68,7 +80,7 @@ func Print(statements []Statement) string {
 	for _, s := range statements {
 		rules.WriteString(p.assignment(s.Name, s.Value))
 	}
-	sections := slices.Concat([]string{params.String()}, helpersOf(all), []string{variables.String(), rules.String()})
+	sections := slices.Concat([]string{params.String()}, b.helpersOf(all), []string{variables.String(), rules.String()})
 	return strings.TrimSpace(blankLines.ReplaceAllString(strings.Join(sections, "\n\n"), "\n\n")) + "\n"
 }
 
@@ -106,10 +118,13 @@ func (p *printer) collect(statements []Statement) (all []*Expr) {
 	return all
 }
 
-func helpersOf(all []*Expr) (sources []string) {
+func (b *Builder) helpersOf(all []*Expr) (sources []string) {
+	if slices.ContainsFunc(all, func(e *Expr) bool { return e.Text == "fee" || e.Text == "with_fees" }) {
+		sources = append(sources, "fee = "+numeral(b.Fee)+"  # of each order; freqtrade counts profits after fees")
+	}
 	for _, h := range helpers {
 		if slices.ContainsFunc(all, func(e *Expr) bool {
-			return e.Text == h.name || h.name == "fee" && e.Text == "with_fees" || h.name == "undefined" && e.Kind == Missing
+			return e.Text == h.name || h.name == "undefined" && e.Kind == Missing
 		}) {
 			sources = append(sources, h.source)
 		}
@@ -201,7 +216,7 @@ func (p *printer) assignment(target string, e *Expr) string {
 	if target != "" {
 		target += " = "
 	}
-	text := target + p.wrapped(e, 0, "", len(target))
+	text := p.comment(e, "") + target + p.wrapped(e, 0, "", len(target))
 	if strings.Contains(text, "\n") {
 		return "\n" + text + "\n\n"
 	}
@@ -282,16 +297,43 @@ func (p *printer) terms(e *Expr) (all []*Expr) {
 	return all
 }
 
+// pending returns the comment that belongs before e and is not printed yet.
+func (p *printer) pending(e *Expr) string {
+	if _, compares := Holds(e.Text, 0, 0); p.names[e] == "" && (compares || strings.HasPrefix(e.Text, "crossed_")) {
+		return p.comments[e.Line]
+	}
+	return ""
+}
+
+// comment returns the lines of the pending comment of e, which then counts as printed.
+func (p *printer) comment(e *Expr, margin string) string {
+	text := p.pending(e)
+	if text == "" {
+		return ""
+	}
+	delete(p.comments, e.Line)
+	return margin + "# " + strings.ReplaceAll(text, "\n", "\n"+margin+"# ") + "\n"
+}
+
+// hasComments reports whether e combines conditions that have pending comments.
+func (p *printer) hasComments(e *Expr) bool {
+	combines := precedence(e) <= precAnd || e.Kind == Table || e.Kind == Item
+	return combines && p.names[e] == "" && slices.ContainsFunc(e.Args, func(arg *Expr) bool {
+		return p.pending(arg) != "" || p.hasComments(arg)
+	})
+}
+
 // wrapped is like inline, but uses several lines if e does not fit after a margin and some used columns.
 func (p *printer) wrapped(e *Expr, least int, margin string, used int) string {
-	if text := p.inline(e, least); len(margin)+used+len(text) <= width || p.names[e] != "" || len(margin) > width/2 {
-		return text
+	fits := len(margin)+used+len(p.inline(e, least)) <= width && !p.hasComments(e)
+	if fits || p.names[e] != "" || len(margin) > width/2 {
+		return p.inline(e, least)
 	}
 	inner := margin + "    "
 	lines := func(args []*Expr, separator string, least int) string {
 		texts := make([]string, len(args))
 		for i, arg := range args {
-			texts[i] = inner + p.wrapped(arg, least, inner, len(separator))
+			texts[i] = p.comment(arg, inner) + inner + p.wrapped(arg, least, inner, len(separator))
 		}
 		return "\n" + strings.Join(texts, separator+"\n")
 	}

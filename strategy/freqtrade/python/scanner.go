@@ -49,10 +49,12 @@ type scanner struct {
 	tokens  []token
 	open    []int // the lines of the open brackets
 	indents []int // the widths of the open blocks
+
+	comments map[int]string // by line
 }
 
-func scan(text string) []token {
-	s := &scanner{rest: text + "\n", line: 1}
+func scan(text string) *scanner {
+	s := &scanner{rest: text + "\n", line: 1, comments: make(map[int]string)}
 	for s.rest != "" {
 		width := s.skipSpace()
 		if s.rest == "" || s.accept("\n") {
@@ -72,7 +74,7 @@ func scan(text string) []token {
 		s.indent(s.indents[0])
 	}
 	s.emit(end, "")
-	return s.tokens
+	return s
 }
 
 func (s *scanner) emit(kind, text string) {
@@ -101,7 +103,7 @@ func (s *scanner) skipSpace() (width int) {
 		case s.accept("\t"):
 			width += 8 - width%8
 		case s.accept("#"):
-			s.take(strings.IndexByte(s.rest, '\n'))
+			s.comments[s.line] = s.take(strings.IndexByte(s.rest, '\n'))
 		case s.accept("\f"), s.accept("\\\n"), len(s.open) > 0 && s.accept("\n"):
 		default:
 			return width

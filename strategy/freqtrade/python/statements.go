@@ -20,7 +20,7 @@ func Parse(source []byte) (body []*Node, err error) {
 	if len(source) > MaxSource {
 		fail(1, "the file has %d bytes: want at most %d", len(source), MaxSource)
 	}
-	p := &parser{tokens: scan(Decode(source))}
+	p := &parser{tokens: scan(Decode(source)).tokens}
 	return p.statements(end), nil
 }
 

@@ -157,9 +157,9 @@ func (m *Machine) augment(n *python.Node) {
 			v = o
 		}
 	case *column:
-		m.mutate(o, func() { m.update(o, as[*column](m, v).value) })
+		m.mutate(o, func() { m.replace(o, v) })
 		v = o
-	case *Frame, *Dict, *choice, *Unknown:
+	case *Frame, *Dict, *choice, *Unknown, tail:
 		m.spoil(o, cmp.Or(unknownAmong(v), m.unsupported("%s= on %s", n.Text, describe(o))))
 	}
 	m.assign(n.X, v)

@@ -94,6 +94,7 @@ func (m *Machine) define(n *python.Node) Value {
 		switch d := m.eval(decorator); {
 		case d == imported("property"), d == imported("staticmethod"), d == imported("classmethod"):
 			f.binding = describe(d)
+		case d == imported("abc.abstractmethod"), d == imported("typing.override"):
 		case isInstance(d, "informative"):
 			f.informative = append(f.informative, d)
 		default:

@@ -116,9 +116,7 @@ func (m *Machine) candles(pair Value, minutes int) *Frame {
 		e := formula.Expr{Kind: formula.Atom, Text: string(name), Series: true, Minutes: minutes, Positive: name != series.Volume}
 		if f.suffix != "" {
 			source := m.Call("candles", args...).Suggest("candles"+f.suffix, formula.Final)
-			if e.Kind, e.Args = formula.Member, []*formula.Expr{source}; minutes >= Minutes("1d") {
-				source.Caveat = "The script waits for 200 of these candles, unless you add a count to candles(…)."
-			}
+			e.Kind, e.Args = formula.Member, []*formula.Expr{source}
 		}
 		m.put(f.columns, e.Text, &column{value: m.Make(e), minutes: minutes, born: m.birth()})
 	}
@@ -141,6 +139,9 @@ func (m *Machine) barIndex(v Value) Value {
 
 // resample returns longer candles. Weeks would begin on the day of the first row.
 func (m *Machine) resample(f *Frame, minutes int) Value {
+	if m.callback {
+		return m.unsupported("a resampling in a callback, whose last candle is unfinished")
+	}
 	own := m.candles(ownPair, m.Minutes)
 	for _, name := range own.columns.keys {
 		if m.cell(m.getColumn(f, name), 0) != m.cell(m.getColumn(own, name), 0) || minutes > Minutes("1d") {

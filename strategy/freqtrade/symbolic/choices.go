@@ -101,7 +101,7 @@ func (m *Machine) Truth(v Value) *formula.Expr {
 	case *provider, *function, *label, sketch, marker:
 		return m.Bool(true)
 	case *Unknown: // each is a formula of its own: two conditions that are unknown for the same reason need not be equal
-		return m.Make(formula.Expr{Kind: formula.Missing, Text: fmt.Sprint("missing ", m.birth()), Value: float64(v.Reasons[0].Line),
+		return m.Make(formula.Expr{Kind: formula.Missing, Text: fmt.Sprint("missing ", m.birth()), Value: float64(v.Reasons[0].Line % fileLines),
 			Cause: v.viewOf(), Condition: true, Series: true})
 	default:
 		return m.Truth(m.mismatch(v, "a condition"))

@@ -257,6 +257,11 @@ func (m *Machine) index(v, key Value) Value {
 		return v.items[m.position(key, len(v.items))]
 	case string:
 		return m.concat(m.items(m.index(m.newList(m.items(v)...), key))...)
+	case tail:
+		if f, ok := v.of.(*Frame); ok && isText(key) {
+			return tail{m.getColumn(f, key), v.count, v.back}
+		}
+		return m.unsupported("this selection of rows").viewOf(v)
 	case row:
 		return m.cell(m.getColumn(v.frame, key), v.back)
 	case *Frame, *column, *locator:

@@ -40,6 +40,9 @@ type row struct {
 	back  Value
 }
 
+// tail is a count of rows of a frame or a column, which end some rows before the last one.
+type tail struct{ of, count, back Value }
+
 // Cell returns the value that a column has in any one row, and whether the frame may have that column.
 func (f *Frame) Cell(name string) (Value, bool) {
 	v, ok := f.columns.find(name)
@@ -90,6 +93,15 @@ func (m *Machine) aligned(a, b int) int {
 	return max(a, b)
 }
 
+// adoptRows gives a column that fits all candles those of the columns that change it.
+func (m *Machine) adoptRows(c *column, sources ...Value) {
+	for _, v := range sources {
+		if other, ok := v.(*column); ok {
+			c.minutes = m.aligned(c.minutes, other.minutes)
+		}
+	}
+}
+
 func (m *Machine) update(c *column, v Value) {
 	if c.shared && !is[*Unknown](v) { // whether the other frames see the change depends on the types
 		v = m.unsupported("the change of a column that two dataframes share")
@@ -102,6 +114,7 @@ func (m *Machine) update(c *column, v Value) {
 func (m *Machine) replace(object, v Value) {
 	f, ok := object.(*Frame)
 	if !ok {
+		m.adoptRows(as[*column](m, object), v)
 		m.update(as[*column](m, object), as[*column](m, v).value)
 		return
 	}
@@ -292,6 +305,7 @@ func (m *Machine) rows(key Value, minutes int) *formula.Expr {
 }
 
 func (m *Machine) setRows(c *column, key, v Value) {
+	m.adoptRows(c, key, v)
 	mask := m.rows(key, c.minutes)
 	v = m.assigned(v, c.minutes, mask)
 	if is[*Unknown](v) || is[*Unknown](c.value) && !mask.Is(true) {
@@ -372,6 +386,8 @@ func (m *Machine) part(l *locator, key Value) Value {
 	switch e := m.Formula(key); {
 	case key == slice{}:
 		return l.of
+	case m.callback && is[slice](key) && l.positional:
+		return m.tail(l.of, as[slice](m, key))
 	case e != nil && !e.Series && e.Whole && e.Value < 0:
 		if !m.callback {
 			return m.unknown(lookAhead, "This applies one of the dataframe's last rows to all earlier ones.")
@@ -393,6 +409,23 @@ func (m *Machine) part(l *locator, key Value) Value {
 		}
 	}
 	return m.unsupported("this selection of rows")
+}
+
+// tail returns some of the latest rows, as in iloc[-10:] or iloc[-10:-1].
+func (m *Machine) tail(rows Value, s slice) Value {
+	from, to := m.Formula(s.from), m.Formula(cmp.Or[Value](s.to, 0))
+	fromEnd := func(e *formula.Expr) bool { return e != nil && !e.Series && e.Value < 0 }
+	if !fromEnd(from) || s.step != nil || s.to != nil && !fromEnd(to) {
+		return m.unsupported("this selection of rows")
+	}
+	return tail{rows, m.binary("-", to, from), m.binary("-", 0, to)}
+}
+
+// summary returns a method such as max of a column's latest rows.
+func (m *Machine) summary(t tail, name string) Value {
+	return &native{func(a arguments) Value {
+		return m.cell(m.call(m.attribute(m.helper("Rolling", t.of, t.count), name), a), t.back)
+	}}
 }
 
 // cell returns the value of a column some rows before the last one.

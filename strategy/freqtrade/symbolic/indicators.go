@@ -155,10 +155,15 @@ func (m *Machine) indicator(name string, args []Value, sample bool) Value {
 	if f.Results == 1 {
 		return m.like(args[0], call)
 	}
+	return m.results(args[0], call, outputs[name])
+}
+
+// results returns the named results of a call as columns with the rows of another.
+func (m *Machine) results(other Value, call *formula.Expr, names string) Value {
 	results := m.newList()
-	for i, output := range strings.Fields(outputs[name]) {
-		result := formula.Expr{Kind: formula.Result, Text: output, Args: []*formula.Expr{call}, Value: float64(i), Positive: e.Positive}
-		results.items = append(results.items, m.like(args[0], m.Make(result)))
+	for i, output := range strings.Fields(names) {
+		result := formula.Expr{Kind: formula.Result, Text: output, Args: []*formula.Expr{call}, Value: float64(i), Positive: call.Positive}
+		results.items = append(results.items, m.like(other, m.Make(result)))
 	}
 	return results
 }
@@ -235,6 +240,15 @@ func (m *Machine) exponential(v, span, weight Value) Value {
 	}
 	return m.like(v, m.Make(formula.Expr{Kind: formula.Call, Text: "ewm", Args: []*formula.Expr{x, alpha},
 		Positive: x.Positive, Caveat: caveat("ema", n.Value)}))
+}
+
+// trendBands returns the direction and the two bands of pandas_ta's supertrend, for the columns of a price and of its plain bands.
+func (m *Machine) trendBands(columns []Value) Value {
+	e := formula.Expr{Kind: formula.Call, Text: "trend_bands", Results: len(columns)}
+	for _, c := range columns {
+		e.Args = append(e.Args, m.history(c))
+	}
+	return m.results(columns[0], m.Make(e), "direction upper_band lower_band")
 }
 
 // crossed returns crossed_above or crossed_below.

@@ -47,6 +47,9 @@ func harmless(library string) bool {
 
 // imported returns the value of a dotted path.
 func (m *Machine) imported(path string) Value {
+	if v, ok := m.fromModule(path); ok {
+		return v
+	}
 	averages := strings.Fields("SMA EMA WMA DEMA TEMA TRIMA KAMA MAMA T3")
 	switch library, name := imported(path).split(); {
 	case library == "numpy" && strings.EqualFold(name, "nan"):
@@ -64,10 +67,20 @@ func (m *Machine) libraryFunction(path imported) Value {
 	library, name := path.split()
 	if m.library != nil && library == strings.ToLower(library) {
 		if c, ok := m.library.vars[library].(*Class); ok {
+			m.trace(c, name)
 			return c.attrs.Get(name)
 		}
 	}
 	return nil
+}
+
+// onUse is nil outside of tests, which learn from it which members of library.py's classes they cover.
+var onUse func(member string)
+
+func (m *Machine) trace(c *Class, name string) {
+	if onUse != nil && c.library && m.library != nil {
+		onUse(c.Name + "." + name)
+	}
 }
 
 // helper calls a function or a class at the top level of library.py.
@@ -76,14 +89,17 @@ func (m *Machine) helper(name string, args ...Value) Value {
 }
 
 func (m *Machine) callImported(path imported, a arguments) Value {
-	if f := m.libraryFunction(path); f != nil && path != "math.isclose" { // its tolerance is not numpy's
+	if strings.HasPrefix(string(path), "talib.stream") || path == "math.isclose" { // they differ from their namesakes
+		return unknownAmong(append(a.all(), m.unsupported("%s", path))...)
+	}
+	if f := m.libraryFunction(path); f != nil {
 		return m.call(f, a)
 	}
 	library, name := path.split()
 	switch {
 	case library == "logging", library == "warnings", path == "print":
 		return imported("logging.Logger")
-	case library == "talib" && !strings.Contains(string(path), "stream"):
+	case library == "talib":
 		return m.talib(name, a)
 	case library == "numpy" && mathFunctions[name] != nil && a.signature("") == "/1":
 		return m.call(m.primitive("_math"), a.after(name))
@@ -140,7 +156,7 @@ func (m *Machine) foreign(path string) *Unknown {
 	case name == "freqai", among(library, "sklearn tensorflow keras torch xgboost lightgbm catboost darts stable_baselines3 joblib"):
 		advice = "Scripts have no machine learning. Run the model elsewhere, and send its signals to Hedgehog."
 	case library != "freqtrade" && library != "self" && library == strings.ToLower(library):
-		advice = "If it is your own code, copy it into this file. Otherwise write this part manually."
+		advice = "If it is your own code, put its file beside the strategy's, and use hedgehog strategy convert. Otherwise write this part manually."
 	}
 	u := m.unknown(advice, "The converter does not know %.100s.", path)
 	if u.foreign = true; actsOnOrders(name) {
@@ -175,6 +191,9 @@ func (m *Machine) builtin(name string, a arguments) Value {
 	case "getattr/2":
 		return m.attribute(a.list[0], as[string](m, a.list[1]))
 	case "getattr/3", "hasattr/2":
+		if name == "hasattr" && m.Formula(a.list[0]) != nil && a.list[1] == "value" { // a number in place of a parameter
+			return false
+		}
 		v := m.attribute(as[*Object](m, a.list[0]), as[string](m, a.list[1]))
 		if name == "getattr" || is[*Unknown](v) {
 			return v
@@ -225,7 +244,10 @@ func (m *Machine) primitive(name string) Value {
 			return describe(v[0])
 		case "_refuse":
 			return m.unsupported("%s", Text(v[0]))
+		case "_str":
+			return m.Map(v[0], func(v Value) Value { return m.concat(v) })
 		case "_ahead":
+			need(v...)
 			return m.wholeColumn(Text(v[0]))
 		case "_note":
 			m.note(Text(v[0]), "")
@@ -236,6 +258,13 @@ func (m *Machine) primitive(name string) Value {
 			return m.shift(v[0], v[1])
 		case "_ewm":
 			return m.exponential(v[0], v[1], a.named.Get("alpha"))
+		case "_trend_bands":
+			return m.trendBands(v)
+		case "_complete":
+			e := m.Formula(m.cell(v[0], 0))
+			return e != nil && e.Gaps == formula.Never
+		case "_column":
+			return &column{value: m.assigned(v[0], 0, nil), born: m.birth()}
 		case "_crossed":
 			return m.crossed(Text(v[0]), v[1], v[2])
 		case "_ffill":

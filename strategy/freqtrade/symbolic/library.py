@@ -2,8 +2,9 @@
 #
 # A class in lower case is a library, and the others are types. Names that begin with an underscore are the primitives of library.go.
 # A call with an argument that is not listed here is refused, so list only those that are translated or make no difference.
+# Each function needs a row in testdata/values.txt.
 
-from numpy import nan
+from numpy import inf, nan
 
 
 def frame_of(names, columns):
@@ -19,7 +20,7 @@ def same(x): return x
 
 def extreme(name, f, args):
     if _kind(args[0]) == "a column":
-        return _ahead(name)
+        return _ahead(name, args[0])
     return fold(lambda a, b: f(a, _fill(b, a)), args[0] if len(args) == 1 else args)
 
 def across(name, frame, axis, f):
@@ -27,6 +28,8 @@ def across(name, frame, axis, f):
 
 def of_all_rows(index, value):
     return value if index is None or _kind(index) == _kind(_index()) else _refuse("another index")
+
+def in_utc(time, zone): return time if _kind(zone) in ("datetime.timezone.utc", "datetime.UTC") else _refuse("a time zone")
 
 
 class builtins:
@@ -36,7 +39,7 @@ class builtins:
     def round(x, ndigits=None): return _math("int", _round(x, 0)) if ndigits is None else _round(x, ndigits)
     def pow(x, y): return x ** y
     def bool(x): return not not x
-    def str(x): return x if _kind(x) == "a text" else f"{x}"
+    def str(x): return x if _kind(x) == "a text" else _str(x)
     def list(items=()): return [*items]
     def tuple(items=()): return (*items,)
     def set(items=()): return {*items}
@@ -107,7 +110,8 @@ class Time:
     def total_seconds(self): return _length(self) * 60
     def timestamp(self): return _stamp(self)
     def weekday(self): return _calendar(self, "weekday")
-    def replace(self, *, tzinfo): return self if _kind(tzinfo) in ("None", "datetime.timezone.utc") else _refuse("a time zone")
+    def replace(self, *, tzinfo): return self if _kind(tzinfo) == "None" else in_utc(self, tzinfo)
+    def astimezone(self, tz): return in_utc(self, tz)
     @property
     def seconds(self): return _length(self) * 60 % 86400
     @property
@@ -130,12 +134,16 @@ class numpy:  # and math
     def fmin(x, y): return _min(_fill(x, y), _fill(y, x))
     def fmax(x, y): return _max(_fill(x, y), _fill(y, x))
     def log(x): return _math("ln", x)
+    def log1p(x): return _math("ln", 1 + x)
+    def log2(x): return _math("ln", x) / _math("ln", 2)
+    def degrees(x): return x * 45 / _math("atan", 1)
     def arctan(x): return _math("atan", x)
     def square(x): return x * x
     def sign(x): return _where(x > 0, 1, _where(x < 0, -1, x * 0))
     def round(x, decimals=0): return _round(x, decimals)
     def clip(x, a_min, a_max): return Series.clip(x, a_min, a_max)
     def isnan(x): return _defined(x) == False
+    def isfinite(x): return _defined(x)
     def isclose(x, y, rtol=1e-5, atol=1e-8): return abs(x - y) <= atol + rtol * abs(y)
     def nan_to_num(x, *, nan=0): return _fill(x, nan)
     def array(x): return _shift(x, 0)
@@ -145,6 +153,8 @@ class numpy:  # and math
     def logical_or(x, y): return truth(x) | truth(y)
     def logical_and_reduce(items): return fold(numpy.logical_and, items)
     def logical_or_reduce(items): return fold(numpy.logical_or, items)
+    def minimum_reduce(items): return fold(_min, items)
+    def maximum_reduce(items): return fold(_max, items)
 
     def select(condlist, choicelist, default=0):
         for condition, value in reversed(zip(condlist, choicelist)):
@@ -156,7 +166,13 @@ class pandas:
     isna = isnull = numpy.isnan
     def notna(x): return _defined(x)
     notnull = notna
-    def Series(data, index=None, *, name=None): return of_all_rows(index, data if _kind(data) == "a column" else _shift(data, 0))
+    def Timedelta(**parts): return datetime.timedelta(**parts)
+    def to_numeric(arg, errors=None): return arg + 0
+    def to_datetime(arg, *, utc=False): return arg.dt
+
+    def Series(data, index=None, dtype=None, name=None):
+        column = of_all_rows(index, data if _kind(data) == "a column" else _shift(data, 0) if index is None else _column(data))
+        return column if _kind(dtype) == "None" else column.astype(dtype)
 
     def DataFrame(data={}, index=None):
         if _kind(data) == "a column":
@@ -178,6 +194,7 @@ class Rows:
     @property
     def shape(self): return (len(self),)
     def infer_objects(self, copy=None): return self.copy()
+    def tail(self, n=5): return self.iloc[-n:]
     def pipe(self, f, *args, **named): return f(self, *args, **named)
 
 
@@ -198,10 +215,20 @@ class Series(Rows, operator):
     def ffill(self): return _ffill(self)
     def apply(self, func): return _each(self, func)
     map = apply
-    def replace(self, to_replace, value): return _where(self == to_replace + 0, value, self) if _defined(to_replace) else _fill(self, value)
+    def combine_first(self, other): return _fill(self, other)
     def crossed_above(self, other): return _crossed("crossed_above", self, other)
     def crossed_below(self, other): return _crossed("crossed_below", self, other)
     def rolling(self, window, min_periods=None, center=False): return _ahead("A centred window") if center else Rolling(self, window)
+
+    def replace(self, to_replace, value):
+        olds = to_replace if _kind(to_replace) == "a list" else [to_replace]
+        result = self.copy()
+        for old in olds:
+            if _kind(old) != "a number" or old not in (inf, -inf):
+                result = _where(self == old + 0, value, result) if _defined(old) else _fill(result, value)
+            elif _defined(value) and not _complete(self):  # a script cannot tell infinity from NaN
+                return _refuse("the replacement of infinity with a number")
+        return result
 
     def ewm(self, com=None, span=None, *, alpha=None, min_periods=0, adjust=True, ignore_na=False):
         return Exponential(self, span if span is not None else 2 / alpha - 1 if com is None else 2 * com + 1, alpha)
@@ -253,6 +280,12 @@ class DataFrame(Rows):
     def mean(self, axis=0): return self.sum(axis) / _mapped(self, _defined).sum(axis)
     def all(self, axis=0): return across("all", _mapped(self, truth), axis, operator.and_)
     def any(self, axis=0): return across("any", _mapped(self.fillna(0), truth), axis, operator.or_)
+    def replace(self, to_replace, value): return _mapped(self, lambda x: x.replace(to_replace, value))
+    def resample(self, rule, *, on): return self.set_index(on).resample(rule)
+    def set_index(self, keys): return Dated(self.copy()) if keys == "date" else _refuse("another index")
+
+    def dropna(self):
+        return self.copy() if all(_complete(self[name]) for name in self if name != "date") else _refuse("the removal of rows")
 
     def rename(self, *, columns):
         return _renamed(self, (lambda name: lookup(columns, name, name)) if _kind(columns) == "a dictionary" else columns)
@@ -269,6 +302,26 @@ class DataFrame(Rows):
         for name in columns:
             frame[name] = columns[name]
         return frame
+
+
+class Dated:  # a dataframe whose index is the date
+    def __init__(self, frame): self.frame = frame
+
+    def resample(self, rule):
+        for unit, minutes in dict(min=1, T=1, h=60, H=60, d=1440, D=1440).items():
+            if rule.endswith(unit):
+                return Resampler(self.frame, int(rule.replace(unit, "") or 1) * minutes)
+        return _refuse("the resampling to " + rule)
+
+
+class Resampler:
+    def __init__(self, frame, minutes): self.frame, self.minutes = frame, minutes
+
+    def agg(self, func):
+        usual = dict(open="first", high="max", low="min", close="last", volume="sum")
+        if self.minutes == _minutes(self.frame) or any(func[name] != lookup(usual, name) for name in func):
+            return _refuse("a resampling to anything but longer candles")
+        return _renamed(_resample(self.frame, self.minutes), lambda name: name if name in ["date", *func] else None)
 
 
 class Row:
@@ -355,6 +408,7 @@ class technical:
                     cloud_green=a.shift(lag) > b.shift(lag), cloud_red=a.shift(lag) < b.shift(lag))
 
 
+def labelled(names, ending, columns): return frame_of([name + "_" + ending for name in names.split()], columns)
 def of_close(name, default): return lambda close, length=default: _ta(name, close, length)
 def of_range(name, default): return lambda high, low, close, length=default: _ta(name, high, low, close, length)
 
@@ -364,6 +418,134 @@ class pandas_ta:  # beside freqtrade, it calls TA-Lib
     rsi, atr, cci, willr = of_close("rsi", 14), of_range("atr", 14), of_range("cci", 14), of_range("willr", 14)
     def cti(close, length=12): return _ta("correl", close, _bar_index(close), length)
     def vwma(close, volume, length=10): return by_volume(close, volume, length)
+    natr, stdev = of_range("natr", 14), of_close("stddev", 30)
+    def hl2(high, low): return _ta("medprice", high, low)
+    def hlc3(high, low, close): return _ta("typprice", high, low, close)
+    def rma(close, length=10): return _ewm(close, 2 * length - 1)
+    def zscore(close, length=30): return (close - _ta("sma", close, length)) / _ta("stddev", close, length)
+    def obv(close, volume): return _ta("obv", close, volume)
+    def efi(close, volume, length=13): return _ta("ema", close.diff() * volume, length)
+    def mfi(high, low, close, volume, length=14): return _ta("mfi", high, low, close, volume, length)
+    def cmf(high, low, close, volume, *, length=20): return by_volume(_fill((2 * close - high - low) / (high - low), 0), volume, length)
+
+    def hma(close, length=10):
+        return _ta("wma", 2 * _ta("wma", close, int(length / 2)) - _ta("wma", close, length), int(_math("sqrt", length)))
+
+    def adx(high, low, close, length=14):
+        return labelled("ADX DMP DMN", f"{length}", [_ta(name, high, low, close, length) for name in ("adx", "plus_di", "minus_di")])
+
+    def macd(close, fast=12, slow=26, signal=9):
+        line, average, histogram = _ta("macd", close, fast, slow, signal)
+        return labelled("MACD MACDh MACDs", f"{fast}_{slow}_{signal}", [line, histogram, average])
+
+    def bbands(close, length=5, std=2):
+        upper, middle, lower = _ta("bbands", close, length, std, std)
+        columns = [lower, middle, upper, 100 * (upper - lower) / middle, (close - lower) / (upper - lower)]
+        return labelled("BBL BBM BBU BBB BBP", f"{length}_{float(std)}", columns)
+
+    def kc(high, low, close, length=20, scalar=None):
+        scalar = 2 if scalar is None else float(scalar)
+        middle, distance = _ta("ema", close, length), scalar * _ta("ema", _ta("trange", high, low, close), length)
+        return labelled("KCLe KCBe KCUe", f"{length}_{scalar}", [middle - distance, middle, middle + distance])
+
+    def donchian(high, low, lower_length=20, upper_length=20):
+        lower, upper = _ta("min", low, lower_length), _ta("max", high, upper_length)
+        return labelled("DCL DCM DCU", f"{lower_length}_{upper_length}", [lower, (lower + upper) / 2, upper])
+
+    def stoch(high, low, close, k=14, d=3, smooth_k=3):
+        return labelled("STOCHk STOCHd", f"{k}_{d}_{smooth_k}", _ta("stoch", high, low, close, k, smooth_k, 0, d, 0))
+
+    def stochrsi(close, length=14, rsi_length=14, k=3, d=3):
+        rsi = _ta("rsi", close, rsi_length)
+        return labelled("STOCHRSIk STOCHRSId", f"{length}_{rsi_length}_{k}_{d}", _ta("stoch", rsi, rsi, rsi, length, k, 0, d, 0))
+
+    def supertrend(high, low, close, length=7, multiplier=3):
+        middle, distance = _ta("medprice", high, low), multiplier * _ta("atr", high, low, close, length)
+        direction, upper, lower = _trend_bands(close, middle + distance, middle - distance)
+        columns = [_where(direction > 0, lower, upper), direction, lower.where(direction > 0), upper.where(direction < 0)]
+        return labelled("SUPERT SUPERTd SUPERTl SUPERTs", f"{length}_{float(multiplier)}", columns)
+
+
+class ta:
+    def sma_indicator(close, window=12): return _ta("sma", close, window)
+    def ema_indicator(close, window=12): return _ta("ema", close, window)
+    def rsi(close, window=14): return _ta("rsi", close, window)
+    def adx(high, low, close, window=14): return _ta("adx", high, low, close, window)
+    def average_true_range(high, low, close, window=14): return _ta("atr", high, low, close, window)
+    def macd(close, window_slow=26, window_fast=12): return _ta("ema", close, window_fast) - _ta("ema", close, window_slow)
+    def macd_signal(close, window_slow=26, window_fast=12, window_sign=9): return _ta("macd", close, window_fast, window_slow, window_sign)[1]
+    def macd_diff(close, window_slow=26, window_fast=12, window_sign=9): return _ta("macd", close, window_fast, window_slow, window_sign)[2]
+    def bollinger_hband(close, window=20, window_dev=2): return _ta("bbands", close, window, window_dev, window_dev)[0]
+    def bollinger_lband(close, window=20, window_dev=2): return _ta("bbands", close, window, window_dev, window_dev)[2]
+    def SMAIndicator(close, window): return with_methods(sma_indicator=ta.sma_indicator(close, window))
+    def EMAIndicator(close, window=14): return with_methods(ema_indicator=ta.ema_indicator(close, window))
+    def RSIIndicator(close, window=14): return with_methods(rsi=ta.rsi(close, window))
+    def AverageTrueRange(high, low, close, window=14): return with_methods(average_true_range=_ta("atr", high, low, close, window))
+
+    def MACD(close, window_slow=26, window_fast=12, window_sign=9):
+        line, average, histogram = _ta("macd", close, window_fast, window_slow, window_sign)
+        return with_methods(macd=line, macd_signal=average, macd_diff=histogram)
+
+    def BollingerBands(close, window=20, window_dev=2):
+        upper, middle, lower = _ta("bbands", close, window, window_dev, window_dev)
+        return with_methods(bollinger_hband=upper, bollinger_mavg=middle, bollinger_lband=lower)
+
+
+class Indicator: pass
+
+
+def with_methods(**columns):
+    indicator = Indicator()
+    indicator.__dict__.update({name: columns[name].copy for name in columns})
+    return indicator
+
+
+class Candle:  # with TA-Lib's measures, which compare it with the candles before
+    def __init__(self, prices, back):
+        self.open, self.high, self.low, self.close = [x.shift(back) for x in prices]
+        self.top, self.bottom = _max(self.open, self.close), _min(self.open, self.close)
+        self.body, self.above, self.below = abs(self.close - self.open), self.high - self.top, self.bottom - self.low
+        self.white, self.black = self.close >= self.open, self.close < self.open
+        self.usual = _ta("sma", self.body, 10).shift(1)
+        self.short, self.long = self.body < self.usual, self.body > self.usual
+        self.tiny, self.near = [_ta("sma", self.high - self.low, n).shift(1) / n for n in (10, 5)]
+
+
+def pattern(value, count, rule):  # the rule gets a count of candles, the oldest first
+    def candlestick_pattern(*prices):
+        prices = [prices[0][name] for name in ("open", "high", "low", "close")] if len(prices) == 1 else prices
+        result = rule(*[Candle(prices, back) for back in reversed(range(count))])
+        return result if value is None else _where(result, value, 0)
+    return candlestick_pattern
+
+def hammer(c): return c.short & (c.below > c.body) & (c.above < c.tiny)
+def inverted_hammer(c): return c.short & (c.above > c.body) & (c.below < c.tiny)
+def star(a, b, c): return a.long & ~b.long & c.long
+def signed(c, value): return _where(c.white, value, -value)
+def covers(a, b): return (a.top >= b.top) & (a.bottom <= b.bottom)
+def exceeds(a, b): return (a.top > b.top) & (a.bottom < b.bottom)
+
+def engulfing(a, b):
+    holds = (a.white & b.black | a.black & b.white) & covers(b, a) & ~covers(a, b)
+    return _where(holds, _where(exceeds(b, a), signed(b, 100), signed(b, 80)), 0)
+
+def harami(a, b): return _where(a.long & ~b.long & covers(a, b), _where(exceeds(a, b), signed(a, -100), signed(a, -80)), 0)
+
+
+class talib:  # indicators.go has the indicators
+    CDLDOJI = pattern(100, 1, lambda c: c.body <= c.tiny)
+    CDLDRAGONFLYDOJI = pattern(100, 1, lambda c: (c.body <= c.tiny) & (c.above < c.tiny) & (c.below > c.tiny))
+    CDLGRAVESTONEDOJI = pattern(100, 1, lambda c: (c.body <= c.tiny) & (c.below < c.tiny) & (c.above > c.tiny))
+    CDLSPINNINGTOP = pattern(None, 1, lambda c: _where(c.short & (c.above > c.body) & (c.below > c.body), signed(c, 100), 0))
+    CDLHAMMER = pattern(100, 2, lambda a, b: hammer(b) & (b.bottom <= a.low + a.near))
+    CDLHANGINGMAN = pattern(-100, 2, lambda a, b: hammer(b) & (b.bottom >= a.high - a.near))
+    CDLINVERTEDHAMMER = pattern(100, 2, lambda a, b: inverted_hammer(b) & (b.top < a.bottom))
+    CDLSHOOTINGSTAR = pattern(-100, 2, lambda a, b: inverted_hammer(b) & (b.bottom > a.top))
+    CDLENGULFING, CDLHARAMI = pattern(None, 2, engulfing), pattern(None, 2, harami)
+    CDLMORNINGSTAR = pattern(100, 3, lambda a, b, c:
+                             star(a, b, c) & a.black & (b.top < a.bottom) & c.white & (c.close > a.close + 0.3 * a.body))
+    CDLEVENINGSTAR = pattern(-100, 3, lambda a, b, c:
+                             star(a, b, c) & a.white & (b.bottom > a.top) & c.black & (c.close < a.close - 0.3 * a.body))
 
 
 class Parameter:

@@ -1,5 +1,5 @@
 // Package symbolic finds the formulas that a freqtrade strategy computes. It evaluates the syntax tree with formulas in place of
-// prices. It has no access to files, the network or Python's modules, and its steps are bounded.
+// prices. It has no access to the network or Python's modules, reads files only through a Folder, and its steps are bounded.
 //
 // Three rules keep it from guessing:
 //
@@ -38,7 +38,7 @@ const (
 
 // Finding is a part of a strategy that is not translated, or that behaves differently.
 type Finding struct {
-	Line   int    // in the original; 0 if it has none
+	Line   int    // in the original; 0 if it has none; see Machine.Locate
 	Text   string // what it is, as a sentence
 	Advice string // what to do, as a sentence; may be empty
 	Blocks bool   // it affects orders, so the script is only a draft
@@ -47,8 +47,13 @@ type Finding struct {
 // Machine evaluates one file.
 type Machine struct {
 	*formula.Builder
-	Findings []Finding // those that apply whether or not a value is used
-	Classes  []*Class  // of the file, in their order
+	Findings []Finding      // those that apply whether or not a value is used
+	Classes  []*Class       // of the file, in their order
+	Imports  []string       // the files that were read from the folder
+	Comments map[int]string // by line
+
+	folder  Folder
+	modules map[string]*scope // by dotted path; nil for those that the folder lacks
 
 	library  *scope
 	current  *activation
@@ -78,9 +83,10 @@ type doubt struct {
 // place is an element of a container, or all of it.
 type place struct{ container, key Value }
 
-// Evaluate evaluates the top level of a file and calls use. It returns a *python.Error if they exceed a limit.
-func Evaluate(file []*python.Node, use func(*Machine) error) (err error) {
-	m := &Machine{stored: make(map[place]bool)}
+// Evaluate evaluates the top level of a file and calls use. The folder may be nil. It returns a *python.Error if the file is not
+// Python, or a limit is exceeded.
+func Evaluate(source []byte, folder Folder, use func(*Machine) error) (err error) {
+	m := &Machine{stored: make(map[place]bool), Comments: make(map[int]string), folder: folder, modules: make(map[string]*scope)}
 	m.Builder = formula.NewBuilder(func() { m.spend(1) })
 	defer func() {
 		switch reason := recover().(type) {
@@ -88,15 +94,24 @@ func Evaluate(file []*python.Node, use func(*Machine) error) (err error) {
 		case *python.Error:
 			err = reason
 		case *Unknown:
-			err = &python.Error{Line: m.Line, Text: reason.Reasons[0].Text}
+			err = m.failure(reason.Reasons[0].Text)
 		default:
 			panic(reason)
 		}
 	}()
 	m.library = m.module(libraryTree(), true)
-	m.Classes = nil
-	m.module(file, false)
+	if _, err := m.file(source, ".", 0); err != nil {
+		return err
+	}
 	return use(m)
+}
+
+func (m *Machine) failure(text string) *python.Error {
+	file, line := m.Locate(m.Line)
+	if file != "" {
+		text = "in " + file + ": " + text
+	}
+	return &python.Error{Line: line, Text: text}
 }
 
 func (m *Machine) module(body []*python.Node, library bool) *scope {
@@ -108,7 +123,7 @@ func (m *Machine) module(body []*python.Node, library bool) *scope {
 
 func (m *Machine) spend(steps int) {
 	if m.steps += steps; m.steps > maxSteps || m.Builder != nil && m.Size() > maxFormulas || m.depth > maxDepth {
-		panic(&python.Error{Line: m.Line, Text: "the strategy is too complex to convert: remove the parts that you do not use"})
+		panic(m.failure("the strategy is too complex to convert: remove the parts that you do not use"))
 	}
 }
 
@@ -287,6 +302,8 @@ func (m *Machine) containers(v Value) (all []Value) {
 			}
 		case row:
 			queue = append(queue, next.frame)
+		case tail:
+			queue = append(queue, next.of)
 		case *locator:
 			queue = append(queue, next.of)
 		case *Frame:

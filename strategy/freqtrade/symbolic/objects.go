@@ -71,7 +71,8 @@ func (m *Machine) inherit(c *Class, base Value) {
 		c.order = append(slices.DeleteFunc(c.order, func(other *Class) bool { return slices.Contains(b.order, other) }), b.order...)
 		c.Strategy, c.Foreign = c.Strategy || b.Strategy || b.Name == "IStrategy", cmp.Or(c.Foreign, b.Foreign)
 	} else if base != imported("object") && base != imported("abc.ABC") {
-		c.Foreign = m.unknown("Copy its source into this file.", "The class %.50s builds on %.50s, which is not in this file.", c.Name, describe(base))
+		c.Foreign = m.unknown("Put its file beside the strategy's, and use hedgehog strategy convert.",
+			"The class %.50s builds on %.50s, which was not found.", c.Name, describe(base))
 	}
 }
 
@@ -94,8 +95,11 @@ func (m *Machine) inherited(self Value, classes []*Class, name string) (Value, b
 	for _, c := range classes {
 		m.spend(1)
 		v, ok := c.attrs.find(name)
+		if !ok {
+			continue
+		}
+		m.trace(c, name)
 		switch f, isFunction := v.(*function); {
-		case !ok:
 		case !isFunction, f.binding == "staticmethod", is[*Class](self) && f.binding != "classmethod":
 			return v, true
 		case f.binding == "property":
@@ -129,7 +133,7 @@ func (m *Machine) attribute(v Value, name string) Value {
 		return m.imported(string(v) + "." + name)
 	case *Object:
 		found, ok = m.find(v, name)
-		if owner = v.class.Name; !ok && slices.Contains([]string{"Rolling", "Exponential"}, owner) {
+		if owner = v.class.Name; !ok && among(owner, "Rolling Exponential Resampler") {
 			return m.unsupported("the method %s of a window", name)
 		}
 	case *Class:
@@ -169,6 +173,10 @@ func (m *Machine) member(v Value, name string) Value {
 		}
 		if class = "Series"; is[moment](v.value) {
 			return m.elementwise(func(x ...Value) Value { return m.member(x[0], name) }, v)
+		}
+	case tail:
+		if among(name, "min max mean sum std") {
+			return m.summary(v, name)
 		}
 	case moment:
 		class = "Time"

@@ -14,6 +14,9 @@ func (m *Machine) unary(op string, v Value) Value {
 	case "not":
 		return m.Not(m.Truth(v))
 	case "-":
+		if f, ok := v.(float64); ok && math.IsInf(f, 0) {
+			return -f
+		}
 		if c, ok := v.(*column); !ok || !isCondition(c.value) { // for conditions, it is the same as ~
 			return m.binary("*", -1, v)
 		}

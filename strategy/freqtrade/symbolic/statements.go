@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"hedgehog/strategy/freqtrade/formula"
 	"hedgehog/strategy/freqtrade/python"
@@ -130,20 +129,6 @@ func (m *Machine) assert(test *python.Node) flow {
 	}
 	m.note("The script leaves out this assertion.", "")
 	return proceeds
-}
-
-func (m *Machine) importNames(names []*python.Node) {
-	for _, name := range names {
-		path := as[string](m, name.Value)
-		if library, _, _ := strings.Cut(path, "."); !harmless(library) && !among(library, "freqtrade math functools") {
-			m.refusals++ // it may not be installed
-		}
-		if prefix, all := strings.CutSuffix(path, "*"); all {
-			m.current.scope.stars = append(m.current.scope.stars, prefix)
-		} else {
-			m.bind(name.Text, m.imported(path))
-		}
-	}
 }
 
 // share makes a variable unknown that a function declares as global or nonlocal.

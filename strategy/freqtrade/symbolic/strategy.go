@@ -208,6 +208,18 @@ func (s *Strategy) Analyze() *Frame {
 	return frame
 }
 
+// ChangedPrices returns the names of the price columns that the strategy has overwritten in the analyzed dataframe.
+func (s *Strategy) ChangedPrices(f *Frame) (names []string) {
+	original := s.m.candles(ownPair, s.m.Minutes)
+	for _, name := range []string{"open", "high", "low", "close"} {
+		was, _ := original.Cell(name)
+		if now, _ := f.Cell(name); now != was && (f.columns.rest == nil || !is[*Unknown](now)) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // populate calls a method that fills the dataframe. In the first version of freqtrade's interface, it has no metadata.
 func (s *Strategy) populate(method string, frame, metadata Value) Value {
 	if f, ok := s.attributes()[method].(*function); ok && len(f.node.List) == 2 && f.binding == "" {
@@ -263,7 +275,7 @@ func (m *Machine) Profit(t Trade, price *formula.Expr) *formula.Expr {
 }
 
 func (m *Machine) fee() *formula.Expr {
-	return m.Make(formula.Expr{Kind: formula.Atom, Text: "fee", Value: formula.Fee})
+	return m.Make(formula.Expr{Kind: formula.Atom, Text: "fee", Value: m.Fee})
 }
 
 // Opaque returns an argument for a callback whose value a script does not have.

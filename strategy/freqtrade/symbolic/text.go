@@ -88,6 +88,7 @@ func str(v Value) string {
 
 var (
 	decimalsFormat = regexp.MustCompile(`^\.\df$`)
+	numberFormat   = regexp.MustCompile(`^\+?,?\.\d[f%]$`)
 	percentField   = regexp.MustCompile(`%([^a-z%]*.)`)
 	braceField     = regexp.MustCompile(`\{([^}]*)\}`)
 )
@@ -100,6 +101,8 @@ func (m *Machine) formatted(v, format Value) Value {
 		return v
 	case e != nil && !e.Series && decimalsFormat.MatchString(Text(format)):
 		return fmt.Sprintf("%"+Text(format), m.Fix(e))
+	case e != nil && numberFormat.MatchString(Text(format)): // it cannot fail, which matters for logging in a try block
+		return marker("a formatted number")
 	}
 	return m.unsupported("this format")
 }

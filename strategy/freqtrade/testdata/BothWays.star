@@ -3,7 +3,7 @@
 # Note (line 6): Unlike freqtrade's, the script's profits and take-profits leave out funding.
 # Note (line 6): The script can reverse a position within one candle, as freqtrade does live, but not in its
 #   backtest.
-# Note (line 6): with_fees is exact for long positions. For short ones, its distances are about 1.004 times
+# Note (line 6): with_fees is exact for long positions. For short ones, its distances are about 1.002 times
 #   freqtrade's.
 # Note (line 7): A negative step of minimal_roi sells only when a candle closes.
 # Note (line 9): exit_profit_only is evaluated when a candle closes, as in freqtrade's backtest. Live,
@@ -13,8 +13,9 @@
 # Note (line 15): The distances of exits are divided by the leverage. Trade a perpetual with --leverage 2.
 
 timeframe = "1h"
+warmup = 25  # candles for the first decision
 
-fee = 0.001  # of each order; freqtrade counts profits after fees
+fee = 0.0005  # of each order; freqtrade counts profits after fees
 
 def with_fees(profit):
     "The price change that leaves a profit after fees."

@@ -11,6 +11,7 @@
 #   low for a short position).
 
 timeframe = "15m"
+warmup = 55  # candles for the first decision
 
 buy_rsi = param("buy_rsi", 28, low = 10, high = 40)
 buy_period = param("buy_period", 55, low = 10, high = 55)
