@@ -30,6 +30,10 @@ type ScriptCheck struct {
 	// If the source is a freqtrade strategy, the script that "hedgehog strategy convert" makes of it. The findings then say what
 	// it lacks, and how it differs.
 	Converted string `json:"converted,omitempty"`
+	// The name of the converted script: its class in lower case.
+	ConvertedName string `json:"converted_name,omitempty"`
+	// The settings with which the converted script trades like the original, written as on the command line: pause, and maybe leverage.
+	ConvertedSettings map[string]string `json:"converted_settings,omitempty"`
 }
 
 // Example is a script to begin with: GET /scripts/examples.

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/klauspost/compress/gzip"
@@ -53,7 +55,15 @@ func Check(ctx context.Context, pool *worker.Pool, s strategy.Script, params str
 
 func runCheck(ctx context.Context, _ worker.Env[struct{}], t checkTask) (api.ScriptCheck, error) {
 	if findings, converted := foreign.Review(t.Script.Source); findings != nil {
-		return api.ScriptCheck{Findings: findings, Converted: converted, Params: []strategy.Param{}, Printed: *output.NewLog(0)}, nil
+		found := api.ScriptCheck{Findings: findings, Params: []strategy.Param{}, Printed: *output.NewLog(0)}
+		if converted != nil {
+			found.Converted, found.ConvertedName = converted.Script, strings.ToLower(converted.Class)
+			found.ConvertedSettings = make(map[string]string)
+			for flag := range slices.Chunk(converted.Flags, 2) {
+				found.ConvertedSettings[strings.TrimPrefix(flag[0], "--")] = flag[1]
+			}
+		}
+		return found, nil
 	}
 	r, err := check.Run(ctx, t.Script, script.OpenLocal)
 	found := api.ScriptCheck{

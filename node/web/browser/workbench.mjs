@@ -98,11 +98,19 @@ class Dip(IStrategy):
         return dataframe
 `);
       await button("Convert from freqtrade").click();
+      await button("Strategy: dip").waitFor();
       await editor.getByText("close < open").waitFor();
       await page.getByText("No errors").waitFor();
-      await editor.click();
-      await page.keyboard.press("Control+a");
-      await page.keyboard.press("Delete");
+      const pause = await page.evaluate(() => JSON.parse(localStorage.getItem("hedgehog-setup")).common.pause);
+      check(pause === "0", `the pause is ${pause}, and the command's is 0`);
+      check(await button("Start…").isEnabled(), "the converted settings are invalid");
+      await button("Strategy: dip").click();
+      await button("New strategy…").click();
+      await dialog.getByLabel("Name").fill("always-in");
+      await dialog.getByText("An empty editor").click();
+      await button("Create", dialog).click();
+      await button("Strategy: always-in").waitFor();
+      await page.evaluate(() => localStorage.removeItem("hedgehog-draft:dip"));
     },
   ],
   [

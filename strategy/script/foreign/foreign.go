@@ -36,17 +36,17 @@ func Check(path, source string) error {
 	return errors.Join(all...)
 }
 
-// Review returns the findings in a foreign source, and nil for any other. It also converts a freqtrade strategy.
-func Review(source string) (findings []output.Finding, converted string) {
+// Review returns the findings in a foreign source, and nil for any other. It also converts a freqtrade strategy, if it can.
+func Review(source string) (findings []output.Finding, converted *freqtrade.Result) {
 	if !isFreqtrade(source) {
-		return pine(source), ""
+		return pine(source), nil
 	}
 	r, err := freqtrade.Convert([]byte(source), freqtrade.Options{})
 	if errors.Is(err, freqtrade.ErrSeveralClasses) {
 		err = fmt.Errorf("%w with hedgehog strategy convert FILE --class NAME", err)
 	}
 	if err != nil {
-		return []output.Finding{{Severity: output.Error, Message: freqtradeStrategy + ", but it cannot be converted: " + err.Error()}}, ""
+		return []output.Finding{{Severity: output.Error, Message: freqtradeStrategy + ", but it cannot be converted: " + err.Error()}}, nil
 	}
 	findings = []output.Finding{{Severity: output.Error,
 		Message: freqtradeStrategy + ": convert it first; if your config.json or a parameter file overrides its settings, use hedgehog strategy convert"}}
@@ -57,7 +57,7 @@ func Review(source string) (findings []output.Finding, converted string) {
 		}
 		findings = append(findings, output.Finding{Line: f.Line, Severity: severity, Message: Message(f)})
 	}
-	return findings, r.Script
+	return findings, r
 }
 
 // Message returns the text of a converter's finding, followed by its advice.

@@ -29,7 +29,8 @@ func TestFreqtradeStrategyIsConverted(t *testing.T) {
 		t.Errorf("error %v, want the command", err)
 	}
 	for source, whole := range map[string]bool{python: true, strings.Replace(python, `["open"]`, `["open"].shift(-1)`, 1): false} {
-		findings, converted := foreign.Review(source)
+		findings, r := foreign.Review(source)
+		converted := r.Script
 		_, err := script.Local(t.Context(), strategy.Script{Name: "x", Source: converted}, func(string) {})
 		if findings[0].Severity != output.Error || converted == "" || whole != (err == nil) {
 			t.Errorf("findings %v, and error %v in\n%s", findings, err, converted)

@@ -1,14 +1,17 @@
 // The script of the strategy on the bench, with the result of its check and the reference.
 
 import { useState } from "preact/hooks";
-import type { ScriptHelp, Strategy } from "../api.gen";
+import type { ScriptCheck, ScriptHelp, Strategy } from "../api.gen";
 import { count, sentence } from "../format";
 import { lazy } from "../lazy";
+import { strategyPath } from "../route";
 import { may } from "../store";
 import { Icon, Popover, Scroll, Search } from "../ui";
+import { nameFault, versions } from "./catalog";
 import { ExampleLinks } from "./chooser";
 import { useLoaded } from "./load";
 import * as requests from "./requests";
+import { drafts, writeDraft } from "./saved";
 import type { Trial } from "./trial";
 import { settingName } from "./words";
 
@@ -57,10 +60,10 @@ function Verdict({ trial: t }: { trial: Trial }) {
     );
   }
   if (t.check.busy) return <span class="dim">Checking…</span>;
-  const converted = t.check.data?.converted;
-  if (converted)
+  const check = t.check.data;
+  if (check?.converted)
     return (
-      <button type="button" class="link fixed" onClick={() => t.setSource(converted)}>
+      <button type="button" class="link fixed" onClick={() => openConverted(t, check)}>
         Convert from freqtrade
       </button>
     );
@@ -85,6 +88,23 @@ function Verdict({ trial: t }: { trial: Trial }) {
       No errors
     </span>
   );
+}
+
+/** Opens a converted script as a draft with its own name and settings. Exits that were set for other strategies would override its own. */
+function openConverted(t: Trial, { converted = "", converted_name = "", converted_settings }: ScriptCheck): void {
+  const { budget, reinvest } = t.market.setup.common;
+  t.market.set({ common: { ...(budget && { budget }), ...(reinvest && { reinvest }), ...converted_settings } });
+  const short = converted_name.slice(0, 28); // leaves room for a number
+  const base = nameFault(short) ? "converted" : short;
+  let name = base;
+  for (let n = 2; name !== t.name && (versions(name).length > 0 || drafts().includes(name)); n++) name = `${base}-${n}`;
+  if (name !== t.name && writeDraft(name, { source: converted, params: {} })) {
+    writeDraft(t.id, { params: {} });
+    location.hash = strategyPath(name);
+  } else {
+    t.resetParams();
+    t.setSource(converted);
+  }
 }
 
 /** What a built-in strategy and its parameters do. */
