@@ -10,6 +10,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/alerts"
+	"hedgehog/node/api"
 	"hedgehog/node/api/access"
 	"hedgehog/node/app"
 	"hedgehog/node/app/problems"
@@ -27,6 +28,7 @@ import (
 	"hedgehog/node/trading/account"
 	"hedgehog/node/trading/check"
 	"hedgehog/node/trading/symbols"
+	"hedgehog/strategy"
 )
 
 // components are what one start of a node consists of.
@@ -89,6 +91,7 @@ func (n *Node) build(r resources) (p *components, err error) {
 		DB: db, Member: p.member, Symbols: p.symbols, Parts: p.runner, Books: p.books, Risk: p.risk, Check: p.checker, Client: p.exchange.client,
 		Bus: p.events, Events: p.clusterEvents, Access: tokens, Account: p.watcher, Unclaimed: p.search,
 		Workers: p.workers, Imports: p.importer, Copies: p.copier, Outputs: func() problems.Outputs { return n.outputs(p) },
+		TestAlert: func(ctx context.Context) error { return p.alerts.SendTest(ctx) },
 	}, log)
 	p.alerts = alerts.New(n.alertsConfig(), p.bot.Alerts, log)
 	serverConfig := httpapi.Config{Node: c.Name, Version: c.Version, TLS: c.HTTPCert != "", Joining: len(c.Join) > 0, DataDir: c.DataDir}
@@ -110,6 +113,13 @@ func (n *Node) alertsConfig() alerts.Config {
 // outputs returns what is wrong with the node's optional outputs.
 func (n *Node) outputs(p *components) problems.Outputs {
 	o := problems.Outputs{Backup: p.backups.Problem(), FailingAlerts: p.alerts.Failing()}
+	if c := n.alertsConfig(); c.Money == strategy.RealMoney {
+		needed := []api.Severity{api.Critical}
+		if n.exchange.RealFutures() {
+			needed = append(needed, api.Warning)
+		}
+		o.NoAlerts, o.NoHeartbeat = c.Obstacle(needed...), c.HeartbeatURL == "" && len(p.member.Members()) == 1
+	}
 	if n.env.Log != nil {
 		o.LogErr = n.env.Log.Err()
 	}

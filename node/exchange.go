@@ -10,7 +10,6 @@ import (
 	"hedgehog/data/history"
 	"hedgehog/exchange"
 	"hedgehog/exchange/paper"
-	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/history/imports"
 	"hedgehog/node/member"
@@ -38,9 +37,6 @@ func (n *Node) openExchange(db *storage.DB, m *member.Member) (c connection, err
 	config := n.exchange.Config
 	c.url = config.RESTURL
 	config.Guard = func(_ context.Context, symbol string, timestamp time.Time, window time.Duration) error {
-		if n.exchange.RealFutures() { // whatever the replicated state allows
-			return registry.ErrRealFutures
-		}
 		if awaitsSuccessor(m) {
 			return errAwaitsSuccessor
 		}

@@ -26,6 +26,8 @@ const (
 	RefusedDailyLoss    = "daily loss"
 	RefusedDrawdown     = "drawdown"
 	RefusedBrake        = "brake"
+	RefusedLeverage     = "leverage"
+	RefusedMissingLimit = "missing limit"
 	RefusedReserve      = "reserve"
 	RefusedBalance      = "balance"
 	RefusedHeldCoins    = "held coins"
@@ -53,8 +55,8 @@ type Refusal struct {
 
 	Price     decimal.Decimal `json:"price,omitzero"`
 	LastPrice decimal.Decimal `json:"last_price,omitzero"`
-	Count     int             `json:"count,omitempty"`     // positions or basket slots in use
-	MaxCount  int             `json:"max_count,omitempty"` // the limit for positions, slots or orders a minute
+	Count     int             `json:"count,omitempty"`     // positions or basket slots in use, or the leverage
+	MaxCount  int             `json:"max_count,omitempty"` // the limit for positions, slots, leverage or orders a minute
 	Age       time.Duration   `json:"age,omitempty"`       // of the last price, or how long a late sale can still arrive
 	MaxAge    time.Duration   `json:"max_age,omitempty"`
 
@@ -128,6 +130,12 @@ func (r *Refusal) sentence(v ClusterVersion) string {
 		return fmt.Sprintf("the profit is %s %s below its highest and the limit is %s: nothing is bought until %s", r.Used, r.Asset, r.Limit, v.drawdownEnd())
 	case RefusedBrake:
 		return "too many round trips have lost money within an hour: nothing is bought until " + Resume
+	case RefusedLeverage:
+		return fmt.Sprintf("%d is above the limit of %d: lower the strategy's --leverage, or use 'hedgehog limits set --leverage %[1]d'",
+			r.Count, r.MaxCount)
+	case RefusedMissingLimit:
+		return fmt.Sprintf("perpetuals with real money need a budget and a loss limit: "+
+			"use 'hedgehog limits set --asset %s --budget AMOUNT --daily-loss AMOUNT'", r.Asset)
 	case RefusedReserve:
 		if r.NoBalance {
 			return "the account's balance is not known yet"

@@ -29,6 +29,10 @@ type Limits struct {
 	//
 	// A request without it leaves it as it is. Missing in answers until all nodes are upgraded to release 0.11.
 	Brake *int `json:"brake,omitempty" value:"count"`
+	// Maximum leverage of a perpetual's entry.
+	//
+	// A request without it leaves it as it is. Until it is set, it is 3 with real money, and other money has no limit.
+	Leverage *int `json:"leverage,omitempty" value:"count"`
 	// Number of the latest change. A request with an earlier one fails with status 409. Without a revision it
 	// replaces the limits whatever they are.
 	Revision int64 `json:"revision,omitempty"`
@@ -89,6 +93,9 @@ func (l Limits) Validate() error {
 		if n.value < 0 || n.value > maxLimit {
 			errs = append(errs, fmt.Errorf("%s %d: want 1 to %d, or 0 for no limit", n.name, n.value, maxLimit))
 		}
+	}
+	if n := l.LeverageAt(NoMoney); n < 0 || n > MaxLeverage {
+		errs = append(errs, fmt.Errorf("leverage %d: want 1 to %d, or 0 for no limit", n, MaxLeverage))
 	}
 	amount := func(name string, v decimal.Decimal) {
 		if err := exchange.CheckAmount(name, v); err != nil {

@@ -187,6 +187,20 @@ func TestStartSaysThatNothingIsBought(t *testing.T) {
 	}
 }
 
+func TestCommandsThatCanBuyNameRealMoney(t *testing.T) {
+	for _, money := range []strategy.Money{strategy.RealMoney, strategy.Paper} {
+		node := commandtest.NewNode(t)
+		t.Setenv("HEDGEHOG_NODE", node.URL)
+		node.Answers["/api/v1/account"] = api.Account{Money: money, RealMoneyAllowed: true}
+		for _, line := range []string{"trade start XRPETH", "trade settings XRPETH --budget 7", "signal model BTC=50%",
+			"basket start model --weights BTC=50% --budget 100", "basket settings model --budget 200"} {
+			if r := programtest.Run(t.Context(), strings.Fields(line)...); strings.Contains(r.Stdout, "REAL MONEY") != (money == strategy.RealMoney) {
+				t.Errorf("%s with %s: %+v", line, money, r)
+			}
+		}
+	}
+}
+
 func TestStopWaitsAndSaysWhatItLeaves(t *testing.T) {
 	node := commandtest.NewNode(t)
 	t.Setenv("HEDGEHOG_NODE", node.URL)

@@ -1,7 +1,7 @@
 package registry
 
 import (
-	"errors"
+	"crypto/sha256"
 	"fmt"
 	"net/url"
 	"strings"
@@ -10,11 +10,12 @@ import (
 // futuresDemo is the name of Binance's demo account for futures.
 const futuresDemo = "binance-futures-demo"
 
-// ErrRealFutures is returned when an operation would send orders to a real futures account.
-var ErrRealFutures = errors.New("orders with real money are not possible at binance-futures yet: trade on the demo account with --exchange " + futuresDemo +
-	", and send us the report of 'hedgehog exchange verify --exchange " + futuresDemo + " --orders'")
+// AccountHash identifies an account in a report that its owner may publish.
+func AccountHash(exchange, id string) string {
+	return fmt.Sprintf("%.16x", sha256.Sum256([]byte(exchange+" "+id)))
+}
 
-// RealFutures reports whether the exchange is a futures account with real money, which must get no orders.
+// RealFutures reports whether the exchange is a futures account with real money.
 func (e Entry) RealFutures() bool { return e.futures && !e.TestMoney && !e.Simulated }
 
 // RealFutures reports whether the exchange with the name is Entry.RealFutures.
@@ -32,7 +33,7 @@ func (e Entry) CheckAddress() error {
 	u, err := url.Parse(e.Config.RESTURL)
 	// A proxy in the environment could add TLS.
 	if err != nil || u.Scheme != "http" || strings.Contains(strings.ToLower(u.Hostname()), "binance.") {
-		return fmt.Errorf("address %s could be Binance's real futures exchange, where orders are not possible yet: use --exchange %s without --rest-url, "+
+		return fmt.Errorf("address %s could be Binance's real futures exchange: use --exchange %s without --rest-url, "+
 			"or the http address of a simulated exchange", e.Config.RESTURL, futuresDemo)
 	}
 	return nil

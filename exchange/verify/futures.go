@@ -12,13 +12,19 @@ import (
 	"hedgehog/exchange/decimal"
 )
 
+// RealMoneyWarning is what a user must accept before the checks place orders in a real futures account.
+const RealMoneyWarning = "This trades with REAL MONEY, and we have run it only against a simulation. For some minutes, it opens and closes\n" +
+	"about 16 positions of twice the minimum order, at leverage 2. Expect a few USDT in fees, and losses if the price falls.\n" +
+	"Risk limits and halts do not apply, and most positions have no stop. No strategy may trade the symbol meanwhile.\n" +
+	"If the command is killed or loses its connection, close the position and cancel its orders at Binance."
+
 // futuresMarketChecks are added to marketChecks at Binance's futures.
 var futuresMarketChecks = []check{
 	{"funding rates", fundingRates},
 	{"ids of aggregate trades", aggregateIDs},
 }
 
-// futuresChecks replace orderChecks there. They open and close positions, so they need play money.
+// futuresChecks replace orderChecks there. They open and close positions.
 var futuresChecks = []check{
 	{"account", futuresAccount},
 	{"commission", commission},

@@ -36,11 +36,11 @@ type Target struct {
 	// OKX has the same account as Exchange if that has the API of OKX. Otherwise it is nil.
 	OKX *okx.Probe
 	// Futures has the same account as Exchange if that is Binance's futures. Otherwise it is nil. Orders then opens and closes
-	// positions, so it needs play money, Rounds, and a Symbol without a position.
+	// positions, so it needs Rounds, and a Symbol without a position.
 	Futures FuturesProbe
 	// LateChanges is the trait of Exchange.
 	LateChanges time.Duration
-	// Rounds is how often the questions repeat a request; 0: OKX is not asked. They need Orders, and play money.
+	// Rounds is how often the questions repeat a request; 0: OKX is not asked. They need Orders, and trade a little.
 	Rounds int
 }
 

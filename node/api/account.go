@@ -39,6 +39,10 @@ type Account struct {
 	Prices exchange.PriceKind `json:"prices,omitempty"`
 	// Whether nobody has verified Hedgehog at the exchange yet. To allow real money then needs the parameter unverified.
 	Unverified bool `json:"unverified,omitempty"`
+	// Whether it is a real futures account. To allow real money then needs a report of its own instead of the parameter unverified.
+	NeedsReport bool `json:"needs_report,omitempty"`
+	// What the user should know after a change of the limits, or after allowing real money.
+	Warnings []string `json:"warnings,omitempty"`
 	// The account's usual fees. Missing in the overview, and until the exchange has accepted the API key of the node that answers.
 	Fees   *Fees           `json:"fees,omitempty"`
 	Halt   Halt            `json:"halt"`
@@ -261,19 +265,32 @@ func (c *Client) Halt(ctx context.Context, h Halt) (Account, error) {
 	return post[Account](ctx, c, "/halt", h)
 }
 
-// SetLimits replaces the risk limits; a nil Brake stays as it is. It fails with status 409 if they have changed since l.Revision.
+// SetLimits replaces the risk limits; a nil Brake or Leverage stays. It fails with status 409 if they have changed since l.Revision.
 func (c *Client) SetLimits(ctx context.Context, l strategy.Limits) (Account, error) {
 	return fetch[Account](ctx, c, http.MethodPut, "/limits", nil, l)
 }
 
 // AllowRealMoney allows orders with real money.
 func (c *Client) AllowRealMoney(ctx context.Context) (Account, error) {
-	return post[Account](ctx, c, "/allow-real-money", struct{}{})
+	return c.AllowRealMoneyWith(ctx, RealMoneyQuery{})
 }
 
 // AllowUnverifiedRealMoney is AllowRealMoney, also at an exchange that is Account.Unverified.
 func (c *Client) AllowUnverifiedRealMoney(ctx context.Context) (Account, error) {
-	return fetch[Account](ctx, c, http.MethodPost, "/allow-real-money", url.Values{"unverified": {"true"}}, struct{}{})
+	return c.AllowRealMoneyWith(ctx, RealMoneyQuery{Unverified: true})
+}
+
+// AllowRealMoneyWith is AllowRealMoney with options.
+func (c *Client) AllowRealMoneyWith(ctx context.Context, q RealMoneyQuery) (Account, error) {
+	values := make(url.Values)
+	if q.Unverified {
+		values.Set("unverified", "true")
+	}
+	if q.ReportResult != "" {
+		values.Set("report_account", q.ReportAccount)
+		values.Set("report_result", q.ReportResult)
+	}
+	return fetch[Account](ctx, c, http.MethodPost, "/allow-real-money", values, struct{}{})
 }
 
 // Equity returns the profit over time since a time, oldest first.

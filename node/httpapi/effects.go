@@ -22,6 +22,15 @@ func change[B, A any, P forecasted[A]](srv *Server, do func(context.Context, str
 	}).forecasting()
 }
 
+// postRealMoney is a change that has a query instead of a body.
+func (srv *Server) postRealMoney(w http.ResponseWriter, r *http.Request) error {
+	var q api.RealMoneyQuery
+	if err := api.ReadQuery(r.URL.Query(), &q); err != nil {
+		return badRequest("%v", err)
+	}
+	return answerChange(srv, w, r, func(ctx context.Context) (api.Account, error) { return srv.app.RealMoney.Allow(ctx, q, isDryRun(r)) })
+}
+
 // answerChange makes a change, and answers with its result and its effects. For a dry run, it answers only with the effects.
 func answerChange[A any, P forecasted[A]](srv *Server, w http.ResponseWriter, r *http.Request, do func(context.Context) (A, error)) error {
 	var q api.ChangeQuery
@@ -55,6 +64,8 @@ func dryRunOf(result any, effects *api.Effects) api.DryRun {
 	switch r := result.(type) {
 	case api.Settings:
 		dry.Warnings = r.Warnings
+	case api.Account:
+		dry.Warnings = r.Warnings
 	case api.Basket:
 		dry.Warnings = r.Warnings
 	case api.ChangedSymbols:
@@ -83,7 +94,10 @@ func dryRuns(sections []section) section {
 		for _, e := range s.endpoints {
 			if e.forecasts {
 				e.summary, e.pattern = "Forecast "+strings.Replace(e.pattern, "/api/v1", "", 1), strings.Replace(e.pattern, "/api/v1", dryRunPrefix, 1)
-				e.call = e.asks(nil).gives(api.DryRun{}).means("The forecast. Where the change would fail, the response is its error.")
+				if e.query == typeOf[api.ChangeQuery]() {
+					e.query = nil
+				}
+				e.call = e.gives(api.DryRun{}).means("The forecast. Where the change would fail, the response is its error.")
 				dry.endpoints = append(dry.endpoints, e)
 			}
 		}

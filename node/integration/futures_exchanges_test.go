@@ -74,22 +74,6 @@ func TestAggregateTradesAreNotRecordedAfterImportedSingleOnes(t *testing.T) {
 	})
 }
 
-func TestRealFuturesGetNoOrders(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
-		r := startProblemRun(t, problemCase{futures: true, configure: atFutures("binance-futures")})
-		steps{userStarts(true, `"stop_loss":"0.05"`), timePasses(130 * time.Second)}.run(r)
-		if _, err := r.nodes["n1"].AllowUnverifiedRealMoney(t.Context()); err == nil || !strings.Contains(err.Error(), "verify --exchange binance-futures-demo") {
-			t.Errorf("error %v", err)
-		}
-		r.stop("n1") // and restore a state that allows them, as a later release may write it
-		storagetest.Exec(t, filepath.Join(r.dirs["n1"], "hedgehog.db"),
-			"UPDATE documents SET document = json_set(document, '$.real_money_allowed', json('true')) WHERE name = 'account'")
-		r.start("n1")
-		r.awaitWhy(future, "not possible at binance-futures")
-		r.wantNoOrders()
-	})
-}
-
 // These addresses are only validated. Nothing connects to them.
 func TestNoAddressLeadsPlayMoneyToRealFutures(t *testing.T) {
 	for _, c := range []struct {

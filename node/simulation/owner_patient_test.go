@@ -30,10 +30,11 @@ var (
 	forecastRoutes = []string{
 		"PATCH /symbols", "PATCH /symbols/{symbol}", "POST /symbols/start", "POST /baskets/{name}/start", "PATCH /baskets/{name}",
 		"POST /baskets/{name}/stop", "POST /baskets/{name}/stop-now", "POST /baskets/{name}/signals", "PUT /limits", "POST /cluster/assign", "POST /halt",
+		"POST /allow-real-money",
 	}
 	// idleRoutes change nothing that a book acts on.
 	idleRoutes = []string{
-		"POST /strategies", "DELETE /strategies/{name}", "DELETE /baskets/{name}", "POST /baskets/{name}/secret", "POST /allow-made-money", "POST /halt/unclaimed",
+		"POST /strategies", "DELETE /strategies/{name}", "DELETE /baskets/{name}", "POST /baskets/{name}/secret", "POST /halt/unclaimed",
 	}
 )
 

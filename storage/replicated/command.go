@@ -162,6 +162,8 @@ func (c Command) Version() strategy.ClusterVersion {
 		return c.Upgrade.Version
 	case c.Script != nil && c.Script.Needs != 0:
 		return c.Script.Needs
+	case c.Limits != nil && c.Limits.Leverage != nil:
+		return strategy.V12
 	case slices.ContainsFunc(c.AllSteps(), func(s *StepChange) bool { return s != nil && s.NeedsV11() }),
 		c.Limits != nil && c.Limits.Brake != nil, c.Signal != nil && c.Signal.needsV11(),
 		c.Basket != nil && (c.Basket.Now || c.Basket.Sell || c.Basket.Remove):

@@ -12,8 +12,8 @@ import (
 
 const limitsDocument = "limits"
 
-// limitsChange replaces the risk limits, except for a brake that it lacks. It fails with ErrConflict if they have changed since the
-// revision that it is based on; see strategy.Limits.Revision.
+// limitsChange replaces the risk limits, except for a brake or leverage that it lacks. It fails with ErrConflict if they have changed
+// since the revision that it is based on; see strategy.Limits.Revision.
 type limitsChange strategy.Limits
 
 func (l *limitsChange) validate() error { return asInvalid(strategy.Limits(*l).Validate()) }
@@ -31,6 +31,7 @@ func (l *limitsChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 		return Result{}, fmt.Errorf("%w: the risk limits have changed meanwhile: look at them and try again", ErrConflict)
 	}
 	next.Revision, next.Brake = stored.Revision+1, cmp.Or(next.Brake, stored.Brake)
+	next.Leverage = cmp.Or(next.Leverage, stored.Leverage)
 	if next.BrakeAt() == 0 {
 		if err := changeAssets(ctx, tx, func(a *risk.Asset) { a.Braked = nil }); err != nil {
 			return Result{}, err

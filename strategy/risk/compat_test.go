@@ -94,3 +94,29 @@ func TestStoredValuesGiveTheAnswersOfRelease05(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyRealPerpetualsNeedLimitsAndOnlyFromV12(t *testing.T) {
+	var none strategy.AssetLimits
+	both := strategy.AssetLimits{Budget: d("100"), Drawdown: d("10")}
+	for _, c := range []struct {
+		version  strategy.ClusterVersion
+		money    strategy.Money
+		limits   strategy.AssetLimits
+		leverage int
+		want     string
+	}{
+		{strategy.V11, strategy.RealMoney, none, 10, ""},
+		{strategy.V12, strategy.TestMoney, none, 10, ""},
+		{strategy.V12, strategy.RealMoney, none, 0, ""},
+		{strategy.V12, strategy.RealMoney, none, 1, risk.MissingLimit},
+		{strategy.V12, strategy.RealMoney, both, 3, ""},
+		{strategy.V12, strategy.RealMoney, both, 4, risk.Leverage},
+	} {
+		l := newLedger(c.limits)
+		l.rules.Money, l.rules.RealMoneyAllowed = c.money, true
+		l.rules.Version, l.terms.Leverage = c.version, c.leverage
+		if got := l.buy("1", "10"); risk.Kind(got) != c.want {
+			t.Errorf("%+v: %v", c, got)
+		}
+	}
+}

@@ -15,6 +15,8 @@ const (
 	DailyLoss    = strategy.RefusedDailyLoss
 	Drawdown     = strategy.RefusedDrawdown
 	Brake        = strategy.RefusedBrake
+	Leverage     = strategy.RefusedLeverage
+	MissingLimit = strategy.RefusedMissingLimit
 	Reserve      = strategy.RefusedReserve
 	Balance      = strategy.RefusedBalance
 	HeldCoins    = strategy.RefusedHeldCoins
@@ -30,7 +32,7 @@ const Resume = strategy.Resume
 func Kinds() []string {
 	return []string{
 		RealMoney, Halted, PriceAge, Distance, Positions, OrderRate, Budget, SymbolBudget, DailyLoss, Drawdown, Brake, Reserve, Balance,
-		HeldCoins, LateSale, BasketBudget,
+		HeldCoins, LateSale, BasketBudget, Leverage, MissingLimit,
 	}
 }
 

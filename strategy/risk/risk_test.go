@@ -26,6 +26,7 @@ type ledger struct {
 	assets map[string]*risk.Asset
 	now    exchange.Micros
 	price  string
+	terms  strategy.Terms // of its orders
 }
 
 func newLedger(l strategy.AssetLimits) *ledger {
@@ -36,6 +37,7 @@ func newLedger(l strategy.AssetLimits) *ledger {
 func (l *ledger) buy(quantity, price string) *strategy.Refusal {
 	number := l.state.NextNumber
 	o := strategy.Order{State: strategy.Pending, Order: exchange.Order{Symbol: "XRPUSDT", ClientID: "x", Side: exchange.Buy, Price: d(price), OriginalQuantity: d(quantity)}}
+	o.Terms = l.terms
 	step := strategy.Step{BookState: l.state, Orders: []string{"x"}, Time: l.now, Price: d(l.price), PriceTime: l.now - minute,
 		Positions: []*strategy.Position{{Number: number, Orders: []strategy.Order{o}}}}
 	step.NextNumber++

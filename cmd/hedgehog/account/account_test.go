@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
 	"reflect"
 	"regexp"
 	"slices"
@@ -271,13 +272,14 @@ func TestManualOrders(t *testing.T) {
 	buy := commandtest.NewOrder(7, exchange.Buy, exchange.New, "0.0014", "1413", "0")
 	node.Answers["POST /api/v1/orders"] = strategy.Position{Symbol: "XRPETH", Book: "manual", Number: 3, Orders: []strategy.Order{{Order: buy, State: strategy.Open}}}
 	const says = "XRPETH/manual/3: buying, holds 0, open orders: buy 1413 at 0.0014\n"
+	const named = "REAL MONEY: orders go to account 35356478 at binance\n"
 	canceled := buy
 	canceled.Status = exchange.Canceled
 	node.Answers["/api/v1/orders?limit=10000&open=true&symbol="] = []exchange.Order{commandtest.NewOrder(8, exchange.Sell, exchange.New, "1", "1", "0"), buy}
 	node.Answers["POST /api/v1/orders/cancel"] = canceled
 	for _, test := range []struct{ args, request, says string }{
-		{"buy xrpeth --spend 2", `orders {"symbol":"XRPETH","side":"BUY","quantity":"0","spend":"2","price":"0","request_id":"NEW"}`, says},
-		{"buy XRPETH --quantity 1413 --price 0.0014", `orders {"symbol":"XRPETH","side":"BUY","quantity":"1413","spend":"0","price":"0.0014","request_id":"NEW"}`, says},
+		{"buy xrpeth --spend 2", `orders {"symbol":"XRPETH","side":"BUY","quantity":"0","spend":"2","price":"0","request_id":"NEW"}`, says + named},
+		{"buy XRPETH --quantity 1413 --price 0.0014", `orders {"symbol":"XRPETH","side":"BUY","quantity":"1413","spend":"0","price":"0.0014","request_id":"NEW"}`, says + named},
 		{"sell XRPETH --price 0.002 --request-id a1", `orders {"symbol":"XRPETH","side":"SELL","quantity":"0","spend":"0","price":"0.002","request_id":"a1"}`, says},
 		{"order cancel " + buy.ClientID, `orders/cancel {"symbol":"XRPETH","client_order_id":"` + buy.ClientID + `"}`,
 			"XRPETH " + buy.ClientID + ": canceled, filled 0 of 1413\n"},
@@ -348,10 +350,14 @@ func TestUsageErrors(t *testing.T) {
 	}
 }
 
-func TestAllowRealMoneyRefusesBinanceFutures(t *testing.T) {
+func TestAllowRealMoneyShowsItsForecastBeforeItAsks(t *testing.T) {
 	node := newNode(t)
-	node.Answers["/api/v1/account"] = api.Account{Exchange: "binance-futures", Money: strategy.RealMoney, Unverified: true}
-	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "trade", "allow-real-money", "--yes", "--unverified"), program.ExitFailure,
-		"hedgehog exchange verify --exchange binance-futures-demo --orders")
+	node.DryRun = &api.DryRun{Effects: api.Effects{Books: []api.Effect{{Text: "opens 5 XRP"}}}, Warnings: []string{"no alert service"}}
+	output, _ := programtest.RunOnTerminal(t, "no\n", "trade", "allow-real-money")
+	if before, _, _ := strings.Cut(output, "to confirm"); !strings.Contains(before, "opens 5 XRP") || !strings.Contains(before, "no alert service") {
+		t.Errorf("output %q", output)
+	}
+	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "trade", "allow-real-money", "--yes", "--report", os.DevNull),
+		program.ExitFailure, "want the output of 'hedgehog exchange verify")
 	checkChanges(t, node)
 }

@@ -88,6 +88,9 @@ func orderCommand(side exchange.Side, usage, description string, flags ...cli.Fl
 			if err != nil {
 				return err
 			}
+			if side == exchange.Buy {
+				defer command.NameRealMoney(c, node)
+			}
 			command.PrintEffects(c, position.Effects)
 			command.Warn(c, position.Warnings...)
 			return printPosition(c, &position)

@@ -82,6 +82,7 @@ func setLimitsCommand() *cli.Command {
 		&cli.IntFlag{Name: "orders-per-minute", Usage: "place at most `N` orders in a minute", DefaultText: "unchanged"},
 		&cli.StringFlag{Name: "distance", Usage: "refuse buy orders whose price differs by more than `PERCENT` from the last price", DefaultText: "unchanged"},
 		&cli.StringFlag{Name: "price-age", Usage: "block entries if the last price is older than `TIME`", DefaultText: "unchanged"},
+		&cli.IntFlag{Name: "leverage", Usage: "refuse entries of perpetuals with a leverage above `N`; at first 3 with real money", DefaultText: "unchanged"},
 		&cli.IntFlag{Name: "brake", Usage: "block a strategy's entries after `N` losing round trips within an hour", DefaultText: "unchanged"})
 	return &cli.Command{
 		Name:  "set",
@@ -106,6 +107,8 @@ func setLimitsCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			defer command.NameRealMoney(c, node)
+			command.Warn(c, account.Warnings...)
 			return printLimits(c, node, "", account.Forecast)
 		},
 	}
@@ -187,6 +190,10 @@ func changeLimits(c *cli.Context, limits *strategy.Limits) (err error) {
 	}
 	if c.IsSet("brake") {
 		limits.Brake = new(c.Int("brake"))
+		given++
+	}
+	if c.IsSet("leverage") {
+		limits.Leverage = new(c.Int("leverage"))
 		given++
 	}
 	if c.IsSet("distance") {
@@ -272,6 +279,7 @@ func writeLimits(w io.Writer, limits strategy.Limits, used []api.AssetOverview, 
 	row("orders-per-minute", limits.OrdersPerMinute, orders, limits.OrdersPerMinute == 0)
 	row("distance", human.Percent(limits.Distance), "-", limits.Distance.IsZero())
 	row("price-age", limits.PriceAge, "-", limits.PriceAge == 0)
+	row("leverage", limits.LeverageAt(strategy.NoMoney), "-", limits.Leverage == nil || *limits.Leverage == 0)
 	engaged := "-"
 	if len(braked) > 0 {
 		engaged = strings.Join(braked, ", ") + ": entries are blocked until 'hedgehog resume'"

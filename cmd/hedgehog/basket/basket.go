@@ -127,6 +127,7 @@ func startCommand() *cli.Command {
 			if err != nil {
 				return usageIfShort(c, err, change.Weights)
 			}
+			defer command.NameRealMoney(c, node)
 			command.Warn(c, b.OtherWarnings(b.Warnings)...)
 			if b.Cash == nil && command.LacksStop(c.Context, node, b.Book) {
 				command.Warn(c, command.NoStopWarning(b.Name, command.FormatBudget(b.Budget)+" "+b.Quote))
@@ -179,6 +180,7 @@ func settingsCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			defer command.NameRealMoney(c, node)
 			command.Warn(c, b.OtherWarnings(b.Warnings)...)
 			return command.Print(c, b, func(w io.Writer) { writeBasket(w, b, command.ParamsAt(c.Context, node), command.Zone(c)) })
 		},

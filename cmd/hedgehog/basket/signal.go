@@ -102,6 +102,7 @@ func sendSignal(c *cli.Context) error {
 		}
 		return usageIfShort(c, err, s.Weights)
 	}
+	defer command.NameRealMoney(c, node)
 	a.Duplicate = a.Duplicate && c.String("request-id") != "" // otherwise it is that of an attempt of this command
 	if a.Fate == portfolio.Accepted && slices.ContainsFunc(slices.Collect(maps.Values(a.Weights)), func(w decimal.Decimal) bool { return !w.IsZero() }) {
 		defer command.WarnIfNothingIsBought(c, node)

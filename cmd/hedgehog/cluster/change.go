@@ -72,6 +72,9 @@ func changeCommand(ch change) *cli.Command {
 				return err
 			}
 			command.PrintEffects(c, plan.Effects)
+			if !plan.Effects.Empty() {
+				defer command.NameRealMoney(c, node)
+			}
 			last, failed := "", error(nil)
 			if request.then != nil && !c.Bool("dry-run") {
 				last, failed = request.then(c, node, plan)

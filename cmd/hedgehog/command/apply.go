@@ -45,7 +45,7 @@ func Apply[T interface{ Forecasted() *api.Effects }](c *cli.Context, node *api.C
 	if c.Bool("dry-run") {
 		return answer, printDryRun(c, dryRun, notes)
 	}
-	confirmed, err := confirmEffects(c, dryRun)
+	confirmed, err := confirmEffects(c, node, dryRun)
 	if err != nil {
 		return answer, err
 	}
@@ -91,7 +91,7 @@ func printDryRun(c *cli.Context, dryRun func() (api.DryRun, error), notes []stri
 }
 
 // confirmEffects returns an error unless the change may be made. If it has asked, it returns the effects that the user has accepted.
-func confirmEffects(c *cli.Context, dryRun func() (api.DryRun, error)) (*api.Effects, error) {
+func confirmEffects(c *cli.Context, node *api.Client, dryRun func() (api.DryRun, error)) (*api.Effects, error) {
 	if wanted, err := wantsConfirmation(c); !wanted {
 		return nil, err
 	}
@@ -109,6 +109,7 @@ func confirmEffects(c *cli.Context, dryRun func() (api.DryRun, error)) (*api.Eff
 	if !IsTerminal(os.Stdin) || !IsTerminal(c.App.ErrWriter) {
 		return nil, errors.New("nothing was changed: --confirm needs a terminal to ask; to make the change anyway, leave it out")
 	}
+	NameRealMoney(c, node)
 	_, _ = fmt.Fprint(c.App.ErrWriter, "Go ahead? [y/N] ")
 	answer, err := ReadLine(c.Context, os.Stdin)
 	if err == nil && !strings.EqualFold(answer, "y") && !strings.EqualFold(answer, "yes") {

@@ -202,6 +202,16 @@ func WarnIfNothingIsBought(c *cli.Context, node *api.Client) {
 	}
 }
 
+// NameRealMoney prints a line if the cluster has real money, unless the output is JSON. Each command that can start buying calls it.
+func NameRealMoney(c *cli.Context, node *api.Client) {
+	if c.Bool("json") {
+		return
+	}
+	if a, err := node.Account(c.Context); err == nil && a.Money == strategy.RealMoney {
+		_, _ = fmt.Fprintf(c.App.Writer, "%s: orders go to account %s at %s\n", a.Money.Label(), a.ID, a.Exchange)
+	}
+}
+
 // PositionID identifies a position in commands: "XRPUSDT/grid/3".
 func PositionID(p *strategy.Position) string {
 	return fmt.Sprintf("%s/%s/%d", p.Symbol, p.Book, p.Number)

@@ -19,6 +19,7 @@ import (
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/verify"
 	"hedgehog/node"
+	"hedgehog/strategy"
 )
 
 // verifyCommand returns "hedgehog exchange verify".
@@ -37,9 +38,10 @@ func verifyCommand() *cli.Command {
 			"At OKX, --orders needs a demo account, and HEDGEHOG_API_PASSPHRASE. It then also asks questions\n" +
 			"that OKX's documentation leaves open, for which it buys and sells a little with play money. That\n" +
 			"takes about three minutes.\n\n" +
-			"At Binance's futures, SYMBOL is " + defaultSymbol + ".P, and --orders needs binance-futures-demo and a symbol\n" +
+			"At Binance's futures, SYMBOL is " + defaultSymbol + ".P, and --orders needs a symbol\n" +
 			"without a position or orders. It sets isolated margin and leverage 2 there, and asks such questions, for\n" +
-			"which it opens and closes tiny positions. It closes them even if you interrupt it.\n\n" +
+			"which it opens and closes tiny positions. It closes them even if you interrupt it. At binance-futures\n" +
+			"that costs real money, so it asks first. 'hedgehog trade allow-real-money' needs that report.\n\n" +
 			"The result is passed, different, or incomplete if a check was skipped or has no answer. A skipped check\n" +
 			"alone leaves the exit code at 0.\n\n" +
 			"Please send the report, even if there are no differences: open an issue of the project and\n" +
@@ -51,6 +53,7 @@ func verifyCommand() *cli.Command {
 			&cli.StringFlag{Name: "exchange", Usage: "check `EXCHANGE`: binance, binance-demo, binance-futures-demo, okx, okx-demo, another one of 'hedgehog node', or the URL of a simulated exchange", Value: "binance-demo", EnvVars: []string{"HEDGEHOG_EXCHANGE"}},
 			&cli.BoolFlag{Name: "orders", Usage: "also place small orders and cancel them", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "json", Usage: "print the report as JSON", DisableDefaultText: true},
+			command.YesFlag(),
 		}, command.ExchangeURLFlags()),
 		Action: runVerify,
 	}
@@ -77,6 +80,8 @@ type verifyReport struct {
 	Time     time.Time       `json:"time"`
 	Result   string          `json:"result"` // passed, different or incomplete
 	Results  []verify.Result `json:"results"`
+	// Account is the registry.AccountHash of a real futures account whose orders were checked.
+	Account string `json:"account,omitempty"`
 	// Error is why the checks did not run to the end.
 	Error string `json:"error,omitempty"`
 }
@@ -93,7 +98,11 @@ func runVerify(c *cli.Context) error {
 		progress = c.App.ErrWriter
 	}
 	fmt.Fprintf(progress, "Checking %s with %s.\n", report.Exchange, report.Symbol)
-	if report.Orders && target.Rounds > 0 {
+	if report.Orders && registry.RealFutures(report.Exchange) {
+		if report.Account, err = confirmRealOrders(c, target.Exchange); err != nil {
+			return err
+		}
+	} else if report.Orders && target.Rounds > 0 {
 		fmt.Fprintln(progress, "Small orders are placed with play money, and a few of them fill. Do not trade this symbol meanwhile.")
 	} else if report.Orders {
 		fmt.Fprintln(progress, "Small buy orders are placed far below the market price and cancelled. Do not trade this symbol meanwhile.")
@@ -108,6 +117,22 @@ func runVerify(c *cli.Context) error {
 		err = errors.Join(err, command.Write(c.App.Writer, true, report, nil))
 	}
 	return err
+}
+
+// confirmRealOrders asks whether the checks may trade with real money, and returns the hash of the account.
+func confirmRealOrders(c *cli.Context, x exchange.Exchange) (string, error) {
+	_, _ = fmt.Fprintln(c.App.ErrWriter, verify.RealMoneyWarning)
+	if err := command.Confirm(c, "", strategy.RealMoney.Label()); err != nil {
+		return "", err
+	}
+	account, err := x.Account(c.Context)
+	if err != nil {
+		return "", fmt.Errorf("read the account: %w", err)
+	}
+	if account.ID == "" {
+		return "", errors.New("the exchange reports no id for this account: transfer money to its futures wallet, and try again")
+	}
+	return registry.AccountHash(c.String("exchange"), account.ID), nil
 }
 
 // conclude sets the result of a run that has ended with err. It returns no error for skipped checks, as scripts expect.
@@ -141,7 +166,7 @@ func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err e
 	if err != nil {
 		return target, nil, err
 	}
-	if orders && (x.Unverified || x.RealFutures()) {
+	if orders && x.Unverified && !x.RealFutures() {
 		return target, nil, command.UsageErrorf(c, "--orders would use real money at %[1]s: choose --exchange %[1]s-demo, with the API key of a demo account", x.Name)
 	}
 	if orders && x.Config.APIKey == "" {

@@ -141,7 +141,6 @@ func TestVerifyNeedsWhatItChecks(t *testing.T) {
 		want string
 	}{
 		{"orders without a key", []string{"--exchange", "binance", "--orders"}, program.ExitUsage, "set HEDGEHOG_API_KEY"},
-		{"orders with real futures", []string{"--exchange", "binance-futures", "--rest-url", "http://127.0.0.1:1", "--orders"}, program.ExitUsage, "choose --exchange binance-futures-demo"},
 		{"the exchange in a node", []string{"--exchange", "sim"}, program.ExitUsage, "start 'hedgehog exchange'"},
 		{"no exchange", []string{"--exchange", "nowhere"}, program.ExitUsage, `exchange "nowhere"`},
 	} {
@@ -149,5 +148,18 @@ func TestVerifyNeedsWhatItChecks(t *testing.T) {
 			r := programtest.Run(t.Context(), append([]string{"exchange", "verify"}, test.args...)...)
 			programtest.CheckFailureContains(t, r, test.code, test.want)
 		})
+	}
+}
+
+func TestVerifyAsksBeforeItTradesRealFutures(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("request %s", r.URL.Path) }))
+	defer server.Close()
+	t.Setenv("HEDGEHOG_API_KEY", "key")
+	t.Setenv("HEDGEHOG_API_SECRET", "secret")
+	socket := "ws" + strings.TrimPrefix(server.URL, "http")
+	r := programtest.Run(t.Context(), "exchange", "verify", "--exchange", "binance-futures", "--orders",
+		"--rest-url", server.URL, "--stream-url", socket, "--ws-api-url", socket+"/private/ws")
+	if r.Code != program.ExitUsage || !strings.Contains(r.Stderr, "REAL MONEY") || !strings.Contains(r.Stderr, "needs a confirmation") {
+		t.Errorf("%+v", r)
 	}
 }

@@ -1,13 +1,17 @@
 package trade
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"os"
 
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange/registry"
+	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
 
@@ -16,13 +20,16 @@ func allowRealMoneyCommand() *cli.Command {
 		Name:  "allow-real-money",
 		Usage: "allow orders with real money",
 		Description: "A cluster with the key of a real account buys nothing until you allow it once for that account.\n" +
-			"Set the risk limits first: hedgehog limits set.\n\n" +
-			"It refuses binance-futures for now: use binance-futures-demo and 'hedgehog exchange verify'.\n\n" +
+			"Set the risk limits first: hedgehog limits set. Before it asks, it shows what would be bought at once, and\n" +
+			"warns if alerts, a loss limit or a single node's heartbeat are missing.\n\n" +
+			"At binance-futures it needs a budget, a loss limit, a service that accepts a test alert, and --report:\n" +
+			"see docs/trading/binance-futures.md.\n\n" +
 			"At OKX it needs --unverified: Hedgehog relies on behaviour that OKX does not document, and no user\n" +
 			"has confirmed it yet with 'hedgehog exchange verify --exchange okx-demo --orders'. Examples:\n\n" +
 			"  hedgehog trade allow-real-money\n" +
 			"  hedgehog trade allow-real-money --unverified",
 		Flags: command.ClientFlags(command.YesFlag(),
+			&cli.StringFlag{Name: "report", Usage: "for futures, the `FILE` from 'hedgehog exchange verify --orders --json'", TakesFile: true},
 			&cli.BoolFlag{Name: "unverified", Usage: "allow it although nobody has verified Hedgehog at the exchange", DisableDefaultText: true}),
 		Action: func(c *cli.Context) error {
 			if err := command.NoArguments(c); err != nil {
@@ -39,26 +46,12 @@ func allowRealMoneyCommand() *cli.Command {
 			if account.Money != strategy.RealMoney {
 				return fmt.Errorf("the cluster has no account with real money: it trades with %s", account.Money.Label())
 			}
-			if registry.RealFutures(account.Exchange) {
-				return registry.ErrRealFutures
-			}
 			name := fmt.Sprintf("account %s at %s", account.ID, account.Exchange)
 			if account.Fees != nil {
 				name += fmt.Sprintf(" (fees: %s)", account.Fees)
 			}
 			if !account.RealMoneyAllowed {
-				text, allow := "This allows orders with REAL MONEY on "+name+".", node.AllowRealMoney
-				if account.Unverified {
-					if !c.Bool("unverified") {
-						return fmt.Errorf("nobody has verified Hedgehog at %[1]s yet, so two nodes might trade the same symbol, or a stop-loss might fail: "+
-							"run 'hedgehog exchange verify --exchange %[1]s-demo --orders' with the key of a demo account, then accept the risk with --unverified", account.Exchange)
-					}
-					text, allow = text+" Nobody has verified Hedgehog there yet.", node.AllowUnverifiedRealMoney
-				}
-				if err := command.Confirm(c, text, "REAL MONEY"); err != nil {
-					return err
-				}
-				if account, err = allow(c.Context); err != nil {
+				if account, err = allowRealMoney(c, node, account, name); err != nil {
 					return err
 				}
 			}
@@ -67,4 +60,48 @@ func allowRealMoneyCommand() *cli.Command {
 			})
 		},
 	}
+}
+
+// allowRealMoney shows the forecast and the warnings, asks, and then allows real money.
+func allowRealMoney(c *cli.Context, node *api.Client, account api.Account, name string) (api.Account, error) {
+	q, err := readReport(c.String("report"))
+	if err != nil {
+		return account, err
+	}
+	question := "This allows orders with REAL MONEY on " + name + "."
+	if account.Unverified && !registry.RealFutures(account.Exchange) {
+		if !c.Bool("unverified") {
+			return account, fmt.Errorf("nobody has verified Hedgehog at %[1]s yet, so two nodes might trade the same symbol, or a stop-loss might fail: "+
+				"run 'hedgehog exchange verify --exchange %[1]s-demo --orders' with the key of a demo account, then accept the risk with --unverified", account.Exchange)
+		}
+		question, q.Unverified = question+" Nobody has verified Hedgehog there yet.", true
+	}
+	forecast, err := node.DryRun(func(dry *api.Client) error { _, err := dry.AllowRealMoneyWith(c.Context, q); return err })
+	if err != nil && !errors.Is(err, api.ErrNoDryRun) {
+		return account, err
+	}
+	for _, line := range forecast.Effects.Lines() { // beside the question, even if the output is redirected
+		_, _ = fmt.Fprintln(c.App.ErrWriter, line)
+	}
+	command.Warn(c, forecast.Warnings...)
+	if err := command.Confirm(c, question, "REAL MONEY"); err != nil {
+		return account, err
+	}
+	return node.AllowRealMoneyWith(c.Context, q)
+}
+
+// readReport returns what a node needs of the report of "hedgehog exchange verify". The path may be empty.
+func readReport(path string) (q api.RealMoneyQuery, _ error) {
+	if path == "" {
+		return q, nil
+	}
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return q, fmt.Errorf("--report: %w", err)
+	}
+	var report struct{ Account, Result string }
+	if json.Unmarshal(data, &report) != nil || report.Result == "" {
+		return q, fmt.Errorf("--report %s: want the output of 'hedgehog exchange verify --orders --json'", path)
+	}
+	return api.RealMoneyQuery{ReportAccount: report.Account, ReportResult: report.Result}, nil
 }

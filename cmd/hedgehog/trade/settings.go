@@ -55,6 +55,9 @@ func settingsCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			if trading != nil {
+				defer command.NameRealMoney(c, node)
+			}
 			strategies, err := node.Strategies(c.Context)
 			if err != nil {
 				return err

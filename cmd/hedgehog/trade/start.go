@@ -80,6 +80,7 @@ func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) er
 			fmt.Fprintln(w, "trades, orders and candles are stored from now on; to end that: hedgehog collect stop SYMBOL")
 		}
 	})
+	command.NameRealMoney(c, node)
 	if !request.DryRun {
 		command.WarnIfNothingIsBought(c, node)
 	}

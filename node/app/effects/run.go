@@ -120,7 +120,7 @@ func (r *run) apply(ctx context.Context, commands []replicated.Command) error {
 		if err != nil {
 			return err
 		}
-		r.retries = r.retries || c.Limits != nil
+		r.retries = r.retries || c.Limits != nil || c.Account != nil
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
-	"hedgehog/exchange/registry"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -17,7 +16,7 @@ var nearly = decimal.New(9, -1)
 
 // OfAccount returns the problems with the account and the risk limits.
 func OfAccount(s replicated.RiskState) []api.Issue {
-	var issues []api.Issue
+	issues := lossLimitIssues(&s)
 	if s.Halt.Level != strategy.NotHalted {
 		text := "Trading is halted by " + s.Halt.By
 		if s.Halt.Reason != "" {
@@ -33,9 +32,6 @@ func OfAccount(s replicated.RiskState) []api.Issue {
 	}
 	if s.Account.Money == strategy.RealMoney && !s.Account.RealMoneyAllowed {
 		text := "Orders with real money are not allowed yet: allow them with 'hedgehog trade allow-real-money'."
-		if registry.RealFutures(s.Account.Exchange) {
-			text = "Orders with real money are not possible at binance-futures yet: use --exchange binance-futures-demo."
-		}
 		issues = append(issues, api.Issue{Severity: api.Notice, Kind: issueRealMoney, Text: text})
 	}
 	for name, a := range s.Assets {

@@ -39,6 +39,9 @@ type Outputs struct {
 	LogErr        error
 	Backup        string   // the text of the problem
 	FailingAlerts []string // names of services
+	// With real money, NoAlerts is alerts.Config.Obstacle, and NoHeartbeat reports whether a single node lacks a heartbeat URL.
+	NoAlerts    string
+	NoHeartbeat bool
 }
 
 // setBackFrom is the longest pause of generated prices that is no issue.
@@ -105,6 +108,7 @@ func OfNode(n *Node) (issues []api.Issue) {
 		add(api.Warning, issueAlerts, fmt.Sprintf("The latest requests of node %s have failed for %s, so messages may be late or lost. "+
 			"Read its log, and run 'hedgehog alerts test' there.", n.Name, strings.Join(failing, ", ")))
 	}
+	issues = append(issues, n.safeguardIssues()...)
 	if n.OverloadedSince != 0 && !n.Health.Has(cluster.FaultStalled) { // otherwise the cause is the same
 		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueOverload, Node: n.Name, Since: n.OverloadedSince,
 			Text: fmt.Sprintf("The orders of node %s are late, because the cluster is overloaded or slow. Sales go first, and purchases wait. "+

@@ -26,6 +26,9 @@ const (
 	issueLimit     = "limit"
 	issueBrake     = "brake"
 
+	issueNoLossLimit = "no loss limit"
+	issueNoHeartbeat = "no heartbeat"
+
 	issueNoLeader = "no leader"
 	issueIsolated = "isolated"
 	issueNode     = "node down"

@@ -168,6 +168,11 @@ export const account = () => call<Account>("GET", "/account").then(data);
 /** A halt waits for no forecast. */
 export const halt = (level: Exclude<Halt["level"], "">) => post<Account>("POST", "/halt", { level });
 export const resume = () => proposal<Account>("POST", "/halt", { level: "" });
+type RealMoneyQuery = { unverified?: boolean; report_account?: string; report_result?: string };
+export const forecastRealMoney = (q: RealMoneyQuery) =>
+  call<DryRun>("POST", `/dry-run/allow-real-money${query(q)}`, {}).then(data);
+export const allowRealMoney = (q: RealMoneyQuery) =>
+  call<Account>("POST", `/allow-real-money${query(q)}`, {}).then(data);
 export const setLimits = (l: Limits) => proposal<Account>("PUT", "/limits", l);
 
 /** Returns a random id for a request. crypto.randomUUID would need HTTPS. */

@@ -249,6 +249,26 @@ export const steps = [
       ),
   ],
   [
+    "real money is allowed after its warnings and the typed words",
+    () =>
+      within(
+        (w) => {
+          w.overview.account.money = "real";
+          w.dryRun = () => [200, { effects: { risky: false, books: [] }, warnings: ["No loss limit is set."] }];
+        },
+        async (page, w) => {
+          await page.getByRole("button", { name: "Allow real money" }).click();
+          const dialog = page.getByRole("dialog");
+          await dialog.getByText("No loss limit is set.").waitFor();
+          check(await dialog.getByRole("button", { name: "Allow" }).isDisabled(), "real money is not confirmed");
+          await dialog.getByLabel("Type REAL MONEY").fill("REAL MONEY");
+          await sound(page, "allow-real-money");
+          const sent = JSON.stringify(await submit(page, w, "Allow"));
+          check(sent === '["POST","/allow-real-money",{}]', sent);
+        },
+      ),
+  ],
+  [
     "a first start says what to do",
     () =>
       within(

@@ -13,6 +13,7 @@ import { testFailover } from "./drill";
 import { Meters } from "./limits";
 import { Nodes } from "./nodes";
 import { showWithoutStop } from "./positions";
+import { AllowRealMoney } from "./realmoney";
 import { type Known, membersOf, problemsOf, resilienceOf, type Verdict } from "./verdict";
 
 const known = computed((): Known | null => {
@@ -73,6 +74,7 @@ export function Health() {
             </div>
             {membersOf(k.cluster).length > 1 && <Nodes known={k} />}
           </div>
+          <AllowRealMoney account={k.overview.account} />
           <StopLosses protections={k.protections} />
           <Meters limits={k.overview.account.limits} />
         </>

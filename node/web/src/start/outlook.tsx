@@ -303,7 +303,7 @@ export function WhoseMoney() {
     case "real":
       return (
         <Notice tone="warn" title="The orders go to your account">
-          To try it with play money first, start another node:{" "}
+          To try it with play money first, start a node on another machine, and use its web UI:{" "}
           <code>hedgehog node --exchange paper --data-dir paper</code>
         </Notice>
       );
