@@ -71,8 +71,6 @@ func checkFutures(o *api.Overview, q api.RealMoneyQuery, version strategy.Cluste
 	advice := fmt.Sprintf("run 'hedgehog exchange verify --exchange %s --orders --json > report.json' with the node's API key, "+
 		"and then 'hedgehog trade allow-real-money --report report.json'", a.Exchange)
 	switch {
-	case a.NeedsReport:
-		return errors.New("orders with real money are not possible at binance-futures yet: use --exchange binance-futures-demo")
 	case version.Before(strategy.V12): // an older node would refuse to send even exits
 		return errors.New("real futures need release 0.12 on all nodes: run 'hedgehog cluster upgrade'")
 	case a.ID == "":
