@@ -68,6 +68,7 @@ func (rm *RealMoney) check(ctx context.Context, o *api.Overview, q api.RealMoney
 // checkFutures returns the first condition that a real futures account lacks. The report comes last, because it costs money.
 func checkFutures(o *api.Overview, q api.RealMoneyQuery, version strategy.ClusterVersion) error {
 	a, silent := &o.Account, slices.IndexFunc(o.Issues, problems.IsNoAlerts)
+	hash := registry.AccountHash(a.Exchange, a.ID)
 	advice := fmt.Sprintf("run 'hedgehog exchange verify --exchange %s --orders --json > report.json' with the node's API key, "+
 		"and then 'hedgehog trade allow-real-money --report report.json'", a.Exchange)
 	switch {
@@ -81,7 +82,7 @@ func checkFutures(o *api.Overview, q api.RealMoneyQuery, version strategy.Cluste
 		return errors.New(strings.TrimSuffix(o.Issues[silent].Text, "."))
 	case q.ReportResult == "":
 		return errors.New("real futures need a check of this account: " + advice)
-	case q.ReportAccount != registry.AccountHash(a.Exchange, a.ID):
+	case q.ReportAccount != hash:
 		return errors.New("the report is of another account, or was made without --orders: " + advice)
 	case q.ReportResult == "different":
 		return errors.New("the exchange differs from what Hedgehog expects, so stops may fail: please send us the report in an issue")
