@@ -23,6 +23,9 @@ const databaseFile = "hedgehog.db"
 // DatabasePath returns the path of a node's database.
 func DatabasePath(dataDir string) string { return filepath.Join(dataDir, databaseFile) }
 
+// serviceDir is the data directory of the Debian package.
+const serviceDir = "/var/lib/hedgehog"
+
 // dataDirVariable is the environment variable of --data-dir.
 const dataDirVariable = "HEDGEHOG_DATA_DIR"
 
@@ -138,6 +141,9 @@ func inDataDir(c *cli.Context, file string) (string, error) {
 
 // withDataDir adds the flag that chose the directory to an error.
 func withDataDir(c *cli.Context, err error) error {
+	if errors.Is(err, fs.ErrPermission) && c.String("data-dir") == serviceDir {
+		return fmt.Errorf("%w: %s belongs to the service: run the command with sudo, or choose another --data-dir", fs.ErrPermission, serviceDir)
+	}
 	if err != nil {
 		return fmt.Errorf("%w (--data-dir %s)", err, c.String("data-dir"))
 	}
