@@ -2,12 +2,14 @@ package node
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
@@ -30,6 +32,37 @@ func (n *Node) account(prices sim.Prices) replicated.Account {
 		a.Money = strategy.RealMoney
 	}
 	return a
+}
+
+// switching reports whether the node starts before or during a change of the account.
+func (n *Node) switching(ctx context.Context, db *storage.DB) (bool, error) {
+	state, err := db.Replicated.RiskState(ctx)
+	if err != nil {
+		return false, err
+	}
+	origin, err := db.Market.Origin(ctx)
+	otherExchange := state.Account.Exchange != "" && state.Account.Exchange != n.exchange.Name
+	return n.config.NewAccount || otherExchange || origin.Account != state.Account.Switch.Time, err
+}
+
+// CheckExchange returns an error if a data directory belongs to another exchange, so that a node needs --new-account. It
+// returns nil if the exchange is unknown or the database cannot be read.
+func CheckExchange(ctx context.Context, dataDir, nameOrURL string) error {
+	x, err := registry.Find(nameOrURL)
+	if err != nil {
+		return nil
+	}
+	db, err := storage.OpenReadOnly(ctx, Config{DataDir: dataDir}.databasePath())
+	if err != nil {
+		return nil
+	}
+	defer func() { _ = db.Close() }()
+	state, err := db.Replicated.RiskState(ctx)
+	if stored := state.Account.Exchange; err == nil && stored != "" && stored != x.Name {
+		return fmt.Errorf("%s belongs to the exchange %s: to switch to %s, start the node once with --new-account; see docs/trading/accounts.md",
+			dataDir, stored, x.Name)
+	}
+	return nil
 }
 
 // playMoney returns the balances of an account with play money: the wallet that the cluster began with,

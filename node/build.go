@@ -133,8 +133,11 @@ func (n *Node) buildTrading(p *components) {
 	if n.exchange.Config.APIKey != "" {
 		p.watcher = account.New(client, account.Config{AllowWithdrawals: c.AllowWithdrawals, Now: n.env.Now, Jitter: n.env.Jitter}, log)
 	}
-	p.claim = account.NewClaim(p.exchange.account, c.NewAccount, p.watcher, p.member, log)
-	p.symbols = symbols.New(client, db, p.member, p.events, n.env.Jitter, log)
+	p.claim = account.NewClaim(account.ClaimConfig{
+		Find: p.exchange.account, Replace: c.NewAccount, Switching: p.switching, Info: client.ExchangeInfo, Now: n.env.Now,
+		Archive: account.Archive{DB: db, Node: c.Name, Release: c.Version, Log: log},
+	}, p.watcher, p.member, log)
+	p.symbols = symbols.New(p.claim, db, p.member, p.events, n.env.Jitter, log)
 	config := &trading.Node{
 		MayTrade: n.mayTrade(), Paper: n.exchange.Paper, Traits: traits.AccountTraits,
 		RecvWindow: c.recvWindow(), SendTimeout: cmp.Or(n.env.SendTimeout, c.sendTimeout()),

@@ -36,14 +36,15 @@ func (n *Node) tasks(p *components) []func(context.Context) error {
 	tasks := []func(context.Context) error{
 		p.books.Settings.Run, p.runner.ReportWatermarks, p.server.CatchUp,
 		func(ctx context.Context) error { return p.books.Fees.Refresh(ctx, p.runner) },
-		p.risk.ReportMarks, p.risk.ApplyStandingRules, p.claim.Run, p.monitor.Run, p.copier.Run, p.member.Replicas().SetAside,
+		p.afterSwitch(p.risk.ReportMarks), p.risk.ApplyStandingRules, p.claim.Run, p.monitor.Run,
+		p.afterSwitch(p.copier.Run), p.member.Replicas().SetAside,
 		func(ctx context.Context) error { return p.exchange.shareLimits(ctx, p.member) },
 	}
 	if p.watcher != nil {
 		tasks = append(tasks, p.watcher.Run)
 	}
 	if p.search != nil {
-		tasks = append(tasks, p.search.Run)
+		tasks = append(tasks, p.afterSwitch(p.search.Run))
 	}
 	if n.config.RevokeTokens {
 		tasks = append(tasks, p.bot.Tokens.RevokeAll)
@@ -58,6 +59,16 @@ func (n *Node) tasks(p *components) []func(context.Context) error {
 		tasks = append(tasks, p.backups.Run)
 	}
 	return tasks
+}
+
+// afterSwitch delays a task that would mix the data of two accounts.
+func (p *components) afterSwitch(task func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if err := p.claim.AwaitSwitch(ctx); err != nil {
+			return err
+		}
+		return task(ctx)
+	}
 }
 
 // run runs the components until ctx ends or one of them fails. After ProtectAtEnd, the API and the membership stop, which hands

@@ -18,6 +18,9 @@ import (
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/node/api"
+	"hedgehog/storage/replicated"
+	"hedgehog/storage/storagetest"
+	"hedgehog/strategy"
 )
 
 // finding is an element of the JSON output.
@@ -315,4 +318,29 @@ func TestDoctorKnowsTheSecretOfTheUsersNodes(t *testing.T) {
 	startNode(t, t.TempDir(), "--name", "a", "--bind", bind)
 	findings, _ := examine(t, "--node", commandtest.ClosedAddress(t), "--data-dir", t.TempDir(), "--name", "b", "--join", bind)
 	check(t, findings, "ports", "ok", bind, "same secret")
+}
+
+func TestChecksNameTheSwitchToAnotherExchange(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "data")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	db := commandtest.MustOpenDatabase(t, dir)
+	account := replicated.Account{Exchange: "paper", Money: strategy.Paper}
+	if err := storagetest.Apply(t, db, replicated.Command{Account: &replicated.AccountChange{Account: account}}).Err; err != nil {
+		t.Fatal(err)
+	}
+	commandtest.MustClose(t, db)
+	file := filepath.Join(t.TempDir(), "hedgehog.yaml")
+	for _, name := range []string{"paper", "sim"} {
+		if err := os.WriteFile(file, []byte("exchange: "+name+"\ndata-dir: "+dir+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		r := programtest.Run(t.Context(), "config", "check", file)
+		if r.Code != 0 || strings.Contains(r.Stdout, "--new-account") != (name == "sim") {
+			t.Errorf("config check with the exchange %s: %+v", name, r)
+		}
+	}
+	findings, _ := examine(t, "--config", file, "--node", newNode(t, nil, nil).URL)
+	check(t, findings, "data directory", "problem", "paper", "--new-account")
 }

@@ -157,6 +157,21 @@ func Unverified(name string) bool {
 	return e.Unverified
 }
 
+// PriceSource returns a name that is the same for all exchanges with the same trades, such as paper and binance.
+func PriceSource(name string) string {
+	e, _ := Find(name) // zero for an exchange that was chosen by its URL
+	switch {
+	case name == "paper":
+		return "binance"
+	case strings.HasPrefix(e.Name, "okx") && e.TestMoney:
+		return "okx-demo"
+	case strings.HasPrefix(e.Name, "okx"):
+		return "okx"
+	default:
+		return strings.TrimPrefix(name, "paper-")
+	}
+}
+
 // At returns the exchange at a URL, which has the API of Binance, such as a simulated exchange.
 func At(url string) Entry { return simulated(protocol.Binance, url) }
 

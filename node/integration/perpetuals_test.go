@@ -24,7 +24,11 @@ const perpetual = "XRP-USDT.P"
 
 // servePerpetuals serves an engine with OKX's protocol, and returns its URL.
 func servePerpetuals(t *testing.T, engine *sim.Engine) string {
-	front, err := okxserver.New(okxserver.DefaultConfig(), engine, discardLog())
+	return serveAsOKX(t, okxserver.DefaultConfig(), engine)
+}
+
+func serveAsOKX(t *testing.T, config okxserver.Config, engine *sim.Engine) string {
+	front, err := okxserver.New(config, engine, discardLog())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -65,6 +65,8 @@ var problemCases = map[string]problemCase{
 		given: steps{userOpens(true, `"stop_loss":"0.05"`)}, cause: steps{priceMoves("0.7")}, fix: steps{anHourPasses}},
 	"contracts added manually": {alerts: "CRITICAL: position differs XRPUSDT.P", never: "CRITICAL: unprotected", futures: true,
 		given: steps{strategyGoesLong}, cause: steps{userTrades("500")}, fix: steps{userTrades("-1500")}},
+	"real account is left": {alerts: "CRITICAL: former account", configure: asRealExchange,
+		given: steps{userSends("POST /allow-real-money", `{}`), userBuys}, cause: steps{userSwitchesToPaper}, fix: steps{anHourPasses}},
 	"late funding": {alerts: "WARNING: figures differ XRPUSDT.P", within: 4 * time.Minute, never: "CRITICAL", futures: true,
 		given: steps{strategyGoesLong, timePasses(12 * time.Minute)},
 		cause: steps{incomeLags(time.Hour), fundingIsPaid("0.02")}, fix: steps{noFaults}},

@@ -160,6 +160,12 @@ func (c *digestCache) forget(s RowSet) {
 	delete(c.sets, s)
 }
 
+func (c *digestCache) forgetAll() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	clear(c.sets)
+}
+
 // touchBatch invalidates the digests that a stored batch may have changed.
 func (db *DB) touchBatch(ctx context.Context, b Batch) {
 	for _, c := range b.Candles {

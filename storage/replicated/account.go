@@ -26,6 +26,19 @@ type Account struct {
 	Wallet map[string]decimal.Decimal `json:"wallet,omitempty"`
 	// RealMoneyAllowed says that orders with real money are allowed.
 	RealMoneyAllowed bool `json:"real_money_allowed,omitempty"`
+	// Switch is the move to this account. It is zero for a cluster's first account, and after a move before V12.
+	Switch AccountSwitch `json:"switch,omitzero"`
+}
+
+// Replaces reports whether a move from the former account to a starts trading anew.
+func (a Account) Replaces(former Account) bool {
+	return !a.matches(former) || a.Wallet != nil && !maps.EqualFunc(a.Wallet, former.Wallet, decimal.Decimal.Equal)
+}
+
+// matches reports whether two accounts are the same, as far as their ids are known.
+func (a Account) matches(other Account) bool {
+	unknown := a.ID == "" || other.ID == ""
+	return a.Exchange == other.Exchange && (unknown || a.ID == other.ID)
 }
 
 // AccountChange is a node's announcement of the account that it has access to. It fails with
@@ -35,11 +48,16 @@ type AccountChange struct {
 	// Replace moves the cluster to the account. If it is another one, all books are switched off, and
 	// their positions and profits are deleted.
 	Replace bool `json:"replace,omitempty"`
+	// Unlisted are the symbols that the new exchange lacks. A switch deletes their settings and books.
+	Unlisted []string `json:"unlisted,omitempty"`
 	// AllowRealMoney allows orders with real money. The other fields are empty.
 	AllowRealMoney bool `json:"allow_real_money,omitempty"`
 }
 
 func (c *AccountChange) validate() error {
+	if err := c.validateSwitch(); err != nil {
+		return err
+	}
 	if c.AllowRealMoney {
 		if c.Exchange != "" || c.ID != "" || c.Replace {
 			return invalid("allow_real_money", c.AllowRealMoney, "no other change in the same command")
@@ -75,21 +93,17 @@ func (c *AccountChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error)
 		next = stored
 		next.RealMoneyAllowed = true
 	case !exists:
-	case c.Replace && next.Wallet != nil && !maps.EqualFunc(next.Wallet, stored.Wallet, decimal.Decimal.Equal):
-		if err := resetTrading(ctx, tx); err != nil {
+	case c.Replace && next.Replaces(stored):
+		if err := c.leave(ctx, tx, stored); err != nil {
 			return Result{}, err
 		}
-	case stored.Exchange == next.Exchange && (stored.ID == next.ID || stored.ID == "" || next.ID == ""):
+	case next.matches(stored):
 		if stored.ID != "" || next.ID == "" {
 			return Result{}, nil
 		}
-		next.RealMoneyAllowed = stored.RealMoneyAllowed
-	case !c.Replace:
-		return Result{}, fmt.Errorf("%w: the cluster trades with %s, and this node has %s", ErrConflict, stored, next)
+		next.RealMoneyAllowed, next.Switch = stored.RealMoneyAllowed, stored.Switch
 	default:
-		if err := resetTrading(ctx, tx); err != nil {
-			return Result{}, err
-		}
+		return Result{}, fmt.Errorf("%w: the cluster trades with %s, and this node has %s", ErrConflict, stored, next)
 	}
 	return Result{Applied: 1}, putDocument(ctx, tx, accountDocument, next)
 }

@@ -186,6 +186,29 @@ func TestRecoveryAndANewAccountEndSignals(t *testing.T) {
 	}
 }
 
+// Commands of earlier releases have no switch, and must keep their version and effect.
+func TestOnlyASwitchRemovesSymbolsAndTheirBaskets(t *testing.T) {
+	l := newWeightsLog(t)
+	for _, id := range []string{"first", "replaced", "switched"} {
+		change := replicated.AccountChange{Account: replicated.Account{Exchange: "x", ID: id, Money: strategy.Simulated}, Replace: true}
+		version, baskets := strategy.V02, 1
+		if id == "switched" {
+			change.Switch.Time, change.Unlisted = 1, []string{"A"}
+			version, baskets = strategy.V12, 0
+		}
+		command := replicated.Command{Account: &change}
+		l.must(command)
+		_, unknown := l.Replicated.Settings(t.Context(), "A")
+		all, err := l.Replicated.Baskets(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if command.Version() != version || len(all) != baskets || (unknown != nil) != (id == "switched") {
+			t.Errorf("%s: version %d, %d baskets, symbol: %v", id, command.Version(), len(all), unknown)
+		}
+	}
+}
+
 // The backup may have outdated weights or an outdated budget, and a rebalancing would sell for them.
 func TestPortfolioDoesNotRebalanceDuringTheHaltOfARestore(t *testing.T) {
 	for _, c := range []struct {

@@ -16,6 +16,7 @@ import (
 	"hedgehog/cmd/hedgehog/node"
 	"hedgehog/exchange"
 	"hedgehog/exchange/registry"
+	core "hedgehog/node"
 )
 
 func checkCommand() *cli.Command {
@@ -135,7 +136,7 @@ func try(ctx context.Context, entries []entry) []string {
 	return strings.Split(strings.TrimRight(text, "; \n"), "\n")
 }
 
-// unused returns the entries that have no effect.
+// unused returns the entries that have no effect, or none without --new-account.
 func unused(c *cli.Context, entries []entry) []problem {
 	values := make(map[string]string)
 	for _, s := range settings() {
@@ -157,6 +158,11 @@ func unused(c *cli.Context, entries []entry) []problem {
 		}
 		if reason != "" {
 			problems = append(problems, problem{e.line, e.name + " is not used: " + reason})
+		}
+		if e.name == "exchange" {
+			if err := core.CheckExchange(c.Context, values["data-dir"], values["exchange"]); err != nil {
+				problems = append(problems, problem{e.line, err.Error()})
+			}
 		}
 	}
 	return problems

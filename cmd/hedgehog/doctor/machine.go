@@ -98,6 +98,13 @@ func (e *examination) checkDataDir() {
 		e.problem("data directory", "%s belongs to the node %s: start it with --name %[2]s", dir, name)
 		return
 	}
+	// Without the setting, the user may only have left out the flag with which the node runs.
+	if e.context.IsSet("exchange") && !e.config.NewAccount {
+		if err := node.CheckExchange(e.context.Context, dir, e.config.Exchange); err != nil {
+			e.problem("data directory", "%v", err)
+			return
+		}
+	}
 	e.ok("data directory", "%s", dir)
 }
 

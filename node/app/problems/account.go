@@ -3,6 +3,7 @@ package problems
 import (
 	"fmt"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
@@ -13,6 +14,14 @@ import (
 
 // nearly is the part of a limit from which on its use is an issue.
 var nearly = decimal.New(9, -1)
+
+// abandonedIssues reports what a change of the account has left at the exchange. No node can see when that is solved.
+func abandonedIssues(s replicated.AccountSwitch, now exchange.Micros) []api.Issue {
+	if s.Abandoned == "" || now-s.Time > exchange.Hour {
+		return nil
+	}
+	return []api.Issue{{Severity: api.Critical, Kind: issueAbandoned, Text: s.Abandoned, Since: s.Time}}
+}
 
 // OfAccount returns the problems with the account and the risk limits.
 func OfAccount(s replicated.RiskState) []api.Issue {

@@ -62,6 +62,7 @@ const (
 
 	issueExitsOff    = "exits off"
 	issueUnprotected = "unprotected"
+	issueAbandoned   = "former account"
 	issueLiquidation = "liquidation"
 	issueForced      = "forced close"
 	issueLargeEntry  = "large entry"
@@ -105,7 +106,8 @@ func Derive(s *Snapshot) []api.Issue {
 	now := exchange.MicrosOf(s.Now)
 	issues := slices.Concat(OfAccount(s.Risk), s.Members.issues(s.Now), slices.Concat(s.Nodes...),
 		findingIssues(s.Restore.Explain(&s.Report), &s.Restore), protectionIssues(s.Open, &s.Restore, now), failedBookIssues(s.Open), lostStopIssues(s.Open),
-		largeEntryIssues(s.Open), forcedIssues(s.Forced), excessIssues(s.Exceeded), s.Restore.Issues(), rollbackIssues(s.Rollback, now))
+		largeEntryIssues(s.Open), forcedIssues(s.Forced), excessIssues(s.Exceeded), s.Restore.Issues(), rollbackIssues(s.Rollback, now),
+		abandonedIssues(s.Risk.Account.Switch, now))
 	for i := range s.Symbols {
 		issues = append(issues, symbolIssues(&s.Symbols[i], s.Unassigned[s.Symbols[i].Symbol], now)...)
 	}

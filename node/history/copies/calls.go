@@ -3,6 +3,7 @@ package copies
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"hedgehog/cluster/gossip"
+	"hedgehog/exchange"
 )
 
 // The paths at which other nodes call AnswerHoldings and AnswerRead.
@@ -33,8 +35,9 @@ const (
 
 // HoldingsRequest asks a node what it holds of some symbols.
 type HoldingsRequest struct {
-	Want    Want     `json:"want"` // its symbol is ignored
-	Symbols []string `json:"symbols"`
+	Want    Want            `json:"want"` // its symbol is ignored
+	Symbols []string        `json:"symbols"`
+	Account exchange.Micros `json:"account,omitempty"` // of the caller's market.Origin
 }
 
 // AnswerHoldings returns this node's holding of each symbol.
@@ -42,6 +45,9 @@ func (c *Copier) AnswerHoldings(ctx context.Context, q HoldingsRequest) (holding
 	k, ok := c.kinds[q.Want.Kind]
 	if !ok || len(q.Symbols) > maxSymbols || slices.Contains(q.Symbols, "") {
 		return nil, fmt.Errorf("%.60q of %d symbols: want a kind of history and at most %d names", q.Want.Kind, len(q.Symbols), maxSymbols)
+	}
+	if err := c.checkAccount(ctx, q.Account); err != nil {
+		return nil, err
 	}
 	holdings = make([]any, len(q.Symbols))
 	for i, symbol := range q.Symbols {
@@ -54,6 +60,15 @@ func (c *Copier) AnswerHoldings(ctx context.Context, q HoldingsRequest) (holding
 		}
 	}
 	return holdings, nil
+}
+
+// checkAccount returns an error if only one of two nodes has completed a change of the account.
+func (c *Copier) checkAccount(ctx context.Context, account exchange.Micros) error {
+	origin, err := c.db.Market.Origin(ctx)
+	if err == nil && origin.Account != account {
+		return errors.New("the nodes have the history of different accounts")
+	}
+	return err
 }
 
 // askInTurn is member.AskAll for a few nodes at a time. When many symbols start, all nodes ask each other about each of them. At
@@ -84,8 +99,9 @@ func askInTurn[A any](ctx context.Context, nodes []string, key string, ask func(
 
 // ReadRequest asks a node for rows.
 type ReadRequest struct {
-	Kind  string          `json:"kind"`
-	Query json.RawMessage `json:"query"`
+	Kind    string          `json:"kind"`
+	Query   json.RawMessage `json:"query"`
+	Account exchange.Micros `json:"account,omitempty"` // of the caller's market.Origin
 }
 
 // AnswerRead returns the rows that another node copies.
@@ -93,6 +109,9 @@ func (c *Copier) AnswerRead(ctx context.Context, q ReadRequest) (any, error) {
 	k, ok := c.kinds[q.Kind]
 	if !ok {
 		return nil, fmt.Errorf("unknown kind of history %.60q", q.Kind)
+	}
+	if err := c.checkAccount(ctx, q.Account); err != nil {
+		return nil, err
 	}
 	return k.answerRead(ctx, q.Query)
 }
@@ -103,9 +122,13 @@ func (c *Copier) read(ctx context.Context, node, kind string, query, answer any)
 	if err != nil {
 		return err
 	}
+	origin, err := c.db.Market.Origin(ctx)
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	return c.cluster.Query(ctx, node, ReadPath, ReadRequest{kind, encoded}, answer)
+	return c.cluster.Query(ctx, node, ReadPath, ReadRequest{kind, encoded, origin.Account}, answer)
 }
 
 // NoAnswer returns the reason for a gap whose rows may be on a node that is down or silent.

@@ -116,7 +116,7 @@ func TestInvalidQueriesForRowsAreRefused(t *testing.T) {
 		`{"to":1}`, `{"symbol":"A","minutes":7,"to":1}`, `{"symbol":"A","from":-1}`, `{"symbol":"A","from":2,"to":1}`,
 		`{"symbol":"A","to":1,"step":-1}`, `{"symbol":"A","to":9000000000000,"step":60000000}`, `{"symbol":"A","to":9223372036854775807}`,
 	} {
-		if _, err := a.AnswerRead(t.Context(), ReadRequest{Orders, []byte(query)}); err == nil {
+		if _, err := a.AnswerRead(t.Context(), ReadRequest{Kind: Orders, Query: []byte(query)}); err == nil {
 			t.Errorf("%s is answered", query)
 		}
 	}

@@ -126,6 +126,10 @@ func (k registered[H, Q, A]) eachSurvey(ctx context.Context, w Want, visit func(
 	if err != nil {
 		return err
 	}
+	origin, err := k.copier.db.Market.Origin(ctx)
+	if err != nil {
+		return err
+	}
 	var deadline time.Time
 	var errs []error
 	living, silent := k.copier.otherMembers()
@@ -134,7 +138,7 @@ func (k registered[H, Q, A]) eachSurvey(ctx context.Context, w Want, visit func(
 	}
 	for batch := range slices.Chunk(symbols, maxSymbols) {
 		asked := k.copier.config.Now()
-		holdings, failed := k.askHoldings(ctx, living, HoldingsRequest{w, batch})
+		holdings, failed := k.askHoldings(ctx, living, HoldingsRequest{w, batch, origin.Account})
 		living = slices.DeleteFunc(living, func(node string) bool { return holdings[node] == nil })
 		silent = append(silent, failed...)
 		slices.Sort(silent)

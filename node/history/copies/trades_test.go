@@ -300,6 +300,7 @@ func TestInvalidRequestsForHoldingsAreRefused(t *testing.T) {
 		{Want: copies.Want{Kind: "quotes"}, Symbols: []string{symbol}},
 		{Want: copies.Want{Kind: copies.Trades}, Symbols: []string{"no symbol"}},
 		{Want: copies.Want{Kind: copies.Trades}, Symbols: slices.Repeat([]string{symbol}, 101)},
+		{Want: copies.Want{Kind: copies.Orders}, Symbols: []string{symbol}, Account: 1},
 	} {
 		if _, err := n.AnswerHoldings(t.Context(), q); err == nil {
 			t.Errorf("%+v was answered", q)

@@ -2,6 +2,8 @@
 //
 // A Watcher checks the node's API key when the node starts, and then every hour. While it has not
 // found the key fit to trade, the node must not own symbols: nobody would look after their positions.
+//
+// A Claim announces the account to the cluster, or moves the cluster to it. An Archive keeps the records of former accounts.
 package account
 
 import (
