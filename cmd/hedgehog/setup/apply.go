@@ -129,6 +129,9 @@ func (s *setup) start(node runner) error {
 		if err != nil || s.limits == nil {
 			return err
 		}
+		if status, err := client.Status(ctx); err == nil && s.newAccount && !status.Exchange.Ready {
+			return errors.New("the node has not completed the change of the account")
+		}
 		cluster, err := client.Cluster(ctx)
 		if err == nil && !cluster.Quorum {
 			return errors.New("the node has no quorum")
