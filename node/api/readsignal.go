@@ -52,6 +52,7 @@ type Signal struct {
 	Target decimal.Decimal `json:"own_target,omitzero" value:"number"`
 
 	ignored []string // see portfolio.Signal
+	unread  []string // the further ones that a perpetual's signal names
 	action  action
 	implied bool     // whether only the action has named the position
 	names   []string // all that the message has for the symbol
@@ -180,6 +181,7 @@ func ReadSignalIn(body []byte, zone *time.Location) (Signal, error) {
 	s, err := m.signal(zone)
 	if err == nil {
 		s.ignored = s.ignoredFields(body)
+		s.unread = s.unreadFields(&m, body)
 	}
 	return s, err
 }

@@ -8,10 +8,12 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
+	"hedgehog/strategy"
 	"hedgehog/strategy/portfolio"
 )
 
@@ -89,4 +91,57 @@ func (s *Signal) ignoredFields(body []byte) []string {
 	}
 	maps.DeleteFunc(fields, func(name string, value scalar) bool { return value == "" || portfolio.Replacement(name) == "" })
 	return slices.Sorted(maps.Keys(fields))[:min(len(fields), portfolio.MaxIgnored)]
+}
+
+var (
+	// readFields are the paths of the fields of a message, in lower case.
+	readFields = strings.Fields(`request_id time timestamp weights weight symbol ticker instrument tv_instrument position marketposition
+		sentiment action side direction position_side positionside posside order_action reduce_only reduceonly close_part own_stop own_target
+		strategy_info.market_position strategy_info.order.action`)
+	// harmlessFields cannot ask for a size or limit a risk. They are in lower case and without underscores, and count at any depth.
+	harmlessFields = strings.Fields(`id orderid name comment note message strategy source exchange tvexchange interval timeframe time
+		prevmarketposition prevmarketpositionsize secret passphrase token signaltoken botuuid`)
+	// quotedFields are harmless only at the top. Within an object, they can be a stop.
+	quotedFields = strings.Fields("price open high low close")
+)
+
+// unreadFields returns all that a message says without effect, except for harmlessFields. An exit has no risk, so it has no such fields.
+func (s *Signal) unreadFields(m *message, body []byte) []string {
+	if s.isExit() {
+		return nil
+	}
+	unread := unreadPaths("", human.DecodeText(body))
+	position, _ := m.position() // the caller has checked it
+	weight, err := readWeight("", string(m.Weight.text))
+	isFlat := positions[strings.ToLower(position)] == flat || err == nil && weight.IsZero()
+	if isFlat {
+		unread = append(unread, portfolio.FlatField)
+	}
+	return unread
+}
+
+// maxFieldDepth is the number of nested objects whose fields are named one by one.
+const maxFieldDepth = 2
+
+// unreadPaths returns the paths of an object's unknown fields with a value, and of an empty weight, stop or target.
+func unreadPaths(prefix string, object []byte) (paths []string) {
+	var fields map[string]json.RawMessage
+	_ = json.Unmarshal(object, &fields) // the caller has checked the syntax
+	for name, raw := range fields {
+		var value scalar
+		_ = value.UnmarshalJSON(raw) // only a second value fails
+		path := strings.ToLower(prefix + name)
+		switch {
+		case value == "":
+			if path == "weight" || path == "own_stop" || path == "own_target" {
+				paths = append(paths, path)
+			}
+		case slices.Contains(readFields, path), slices.Contains(quotedFields, path) && raw[0] != '{':
+		case raw[0] == '{' && portfolio.Replacement(path) == "" && strings.Count(prefix, ".") < maxFieldDepth:
+			paths = append(paths, unreadPaths(prefix+name+".", raw)...)
+		case !slices.Contains(harmlessFields, strings.ReplaceAll(strings.ToLower(name), "_", "")):
+			paths = append(paths, strategy.ShortLine(fmt.Sprintf("%.40s", prefix+name)))
+		}
+	}
+	return paths
 }

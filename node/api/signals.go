@@ -67,6 +67,8 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r portfolio.Signal, 
 			return r, s.shortErr
 		}
 		short = long.Neg()
+		r.Ignored = slices.Compact(slices.Sorted(slices.Values(slices.Concat(s.ignored, s.unread))))
+		r.Ignored = r.Ignored[:min(len(r.Ignored), portfolio.MaxIgnored)]
 		if r.Closes, err = s.closes(); err != nil {
 			return r, err
 		}

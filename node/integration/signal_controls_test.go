@@ -101,11 +101,15 @@ func coreHasTraded(wantFills, wantOpen string) step {
 	}
 }
 
-func coreWarnsOfItsStop(r *problemRun) {
-	if answer := r.request("GET /overview", "", http.StatusOK); !strings.Contains(string(answer), "too low to protect") {
-		r.t.Fatalf("%s, want a warning about the stop", answer)
+func overviewSays(text string) step {
+	return func(r *problemRun) {
+		if answer := r.request("GET /overview", "", http.StatusOK); !strings.Contains(string(answer), text) {
+			r.t.Fatalf("%s, want %q", answer, text)
+		}
 	}
 }
+
+var coreWarnsOfItsStop = overviewSays("too low to protect")
 
 var halfIsHeld = coreHasTraded("1000 -500", "500 at 0.48")
 
@@ -199,6 +203,26 @@ var signalControlCases = map[string]struct {
 	"a restore keeps the stop of a waiting entry": {only: "spot", steps: steps{
 		userHalts, coreGets(longWithStop), restoreLoses(), timePasses(2 * time.Minute), userResumes, timePasses(time.Minute),
 		coreHasTraded("1000", "1000 at 0.48"),
+	}},
+	"the price passes the stop of a waiting entry and returns": {only: "perpetual", steps: steps{
+		userHalts, coreGets(longWithStop), priceMoves("0.47"), timePasses(5 * time.Second), priceMoves("0.5"), userResumes,
+		alertArrives("WARNING: signal expired"), coreHasTraded("", ""),
+	}},
+	"each ignored field raises an alert": {only: "perpetual", steps: steps{
+		coreGets(`"weight":0.5,"leverage":2`), alertArrives("WARNING: signal fields"), coreGets(`"position":"flat"`),
+		coreGets(`"position":"long","own_stop":null`), overviewSays("signal 3: own_stop (it is empty"),
+		coreGets(closesHalf + `,"position":"flat"`), overviewSays("signal 4: flat (close_part overrides it"),
+	}},
+	"a refused reversal names the position that stays": {only: "perpetual", steps: steps{
+		coreGets(longWithStop), userSends("POST /baskets/core/stop", `{}`), func(r *problemRun) {
+			r.request(coreSignals, alertOf(time.Now(), `"position":"short"`), http.StatusConflict)
+		}, alertArrives("WARNING: signal refused"), overviewSays("keeps the long position in " + future),
+	}},
+	"an exit overtakes its entry beside the other direction": {only: "perpetual", steps: steps{
+		coreGets(`"action":"enter_short"`), func(r *problemRun) {
+			entry := alertOf(time.Now().Add(-time.Second), `"action":"enter_long"`)
+			steps{coreGets(`"action":"exit_long"`), userSends(coreSignals, entry), timePasses(15 * time.Second)}.run(r)
+		}, coreHasTraded("-1000 1000", ""), coreGets(longWithStop), coreHasTraded("-1000 1000 1000", "1000 at 0.48"),
 	}},
 	"dry runs": {steps: steps{
 		dryAlertSays(`"position":"long","own_stop":0.51`, "already reached"), dryAlertSays(longWithStop, `0\.48`), coreGets(longWithStop),

@@ -216,6 +216,8 @@
 // By the rule less-is-less, the position then never grows, and its stop never loosens. An exit message with a further field means
 // the weight 0 unless it is refused, so bought-as-asked fails if it opens a position.
 //
+// TestBurstsEndLikeSlowSignals compares signals that are less than a second apart with the same ones sent slowly; -bursts runs more seeds.
+//
 // # Mutants
 //
 // A mutant is a deliberate bug that shows that a rule can fail. The lists are in mutants_list_test.go and the files whose names end

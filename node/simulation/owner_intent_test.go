@@ -33,12 +33,15 @@ type intent struct {
 	limited     bool // there is a risk limit, which can cancel buy orders
 }
 
-// take applies a change. Another weight ends the effect of parts.
+// take applies a change. Another weight ends the effect of parts, but a lower one buys none of a perpetual back.
 func (i *intent) take(mean func(*intent)) {
-	before := i.weight
+	before, rest := i.weight, i.weight*(1-i.sold)
 	mean(i)
 	if i.weight != before {
 		i.sold = 0
+	}
+	if lowers := i.weight*before > 0 && math.Abs(i.weight) < math.Abs(before); lowers && (onFutures() || onPaper()) {
+		i.sold = max(0, 1-rest/i.weight)
 	}
 }
 

@@ -257,6 +257,6 @@ func (l *lot) reopen(previous *lot, certain bool) {
 // mayEndUnopened reports whether an exit may end a position that is about to be reopened.
 func (l *lot) mayEndUnopened(all []intent, now time.Duration, price float64) bool {
 	return slices.ContainsFunc(l.bases, func(base float64) bool {
-		return anyIntent(all, func(i *intent) bool { return i.halt == "" && !i.selling && l.exitApplies(i, now, price, base, -slack) })
+		return anyIntent(all, func(i *intent) bool { return !i.sellsAll() && l.exitApplies(i, now, price, base, -slack) })
 	})
 }

@@ -148,7 +148,7 @@ func (t *Trader) Leave(ctx context.Context, last bool) error {
 			if last {
 				done = b.Leave(now)
 			} else {
-				done = !b.OwesStop()
+				done = b.HandOver(now)
 			}
 			done = done && t.calls.overdue == 0 // nobody else would get a late refusal
 			b.Flush(now)                        // so that the log shows which stop orders the exchange has accepted

@@ -162,7 +162,8 @@ func (c Command) Version() strategy.ClusterVersion {
 		return c.Upgrade.Version
 	case c.Script != nil && c.Script.Needs != 0:
 		return c.Script.Needs
-	case c.Limits != nil && c.Limits.Leverage != nil, c.Account != nil && c.Account.hasSwitch():
+	case c.Limits != nil && c.Limits.Leverage != nil, c.Account != nil && c.Account.hasSwitch(),
+		c.Signal != nil && c.Signal.needsV12():
 		return strategy.V12
 	case slices.ContainsFunc(c.AllSteps(), func(s *StepChange) bool { return s != nil && s.NeedsV11() }),
 		c.Limits != nil && c.Limits.Brake != nil, c.Signal != nil && c.Signal.needsV11(),

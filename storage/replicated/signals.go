@@ -56,7 +56,7 @@ func (c *SignalChange) validateControls() error {
 		return err
 	}
 	switch {
-	case len(c.Ignored) > portfolio.MaxIgnored, slices.ContainsFunc(c.Ignored, func(f string) bool { return portfolio.Replacement(f) == "" }):
+	case len(c.Ignored) > portfolio.MaxIgnored, slices.ContainsFunc(c.Ignored, func(f string) bool { return f != strategy.ShortLine(f) }):
 		return invalid("ignored", fmt.Sprintf("%.100q", fmt.Sprint(c.Ignored)), "a few fields such as stop_loss")
 	case c.Part.IsNegative(), !c.Part.LessThan(decimal.New(1, 0)), c.Part.Sign() > 0 && c.Symbol == "":
 		return invalid("close_part", c.Part, "a share above 0 and below 1, and a symbol")
@@ -83,6 +83,10 @@ func validOwnPrices(stop, target decimal.Decimal) error {
 
 func (c *SignalChange) needsV11() bool { return c.Side != "" || c.Controls() || len(c.Ignored) > 0 }
 
+func (c *SignalChange) needsV12() bool {
+	return slices.ContainsFunc(c.Ignored, portfolio.NamedSinceV12)
+}
+
 func (c *SignalChange) scope() Scope { return Scope{} }
 
 func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err error) {
@@ -103,6 +107,11 @@ func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err e
 	if err != nil {
 		return Result{}, err
 	}
+	if !version.Before(strategy.V12) && len(b.Follow.Perpetuals()) > 0 {
+		if err := c.preparePerpetuals(ctx, tx, b.Follow); err != nil {
+			return Result{}, err
+		}
+	}
 	r.Applied = 1
 	r.Scope.Symbols, err = b.follow(ctx, tx, c.Received, func(books portfolio.Books) {
 		if c.Refusal != "" {
@@ -111,6 +120,28 @@ func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err e
 			r.Revision = b.Follow.Receive(c.Signal, c.Received, books, version).Number
 		}
 	})
+	return r, err
+}
+
+// preparePerpetuals gives a portfolio of perpetuals what it needs to judge the signal, and does not store itself.
+func (c *SignalChange) preparePerpetuals(ctx context.Context, tx sqlite.Tx, s *portfolio.State) error {
+	account, _, err := document[Account](ctx, tx, accountDocument)
+	s.RealLeverage = account.Money == strategy.RealMoney
+	if err != nil || c.Time == 0 || !s.BeginsTrade(&c.Signal) {
+		return err
+	}
+	prefix := signalDocuments(c.Basket)
+	s.LaterExits, err = sqlite.Collect(ctx, tx, scanSignal, `SELECT document FROM documents WHERE name BETWEEN ? AND ?
+		AND document ->> 'time_us' BETWEEN ? AND ? AND document ->> 'closes' <> '' AND document ->> 'symbol' IS NULL AND document ->> 'fate' = ?
+		ORDER BY name`, prefix, prefix+"~", int64(c.Time+1), int64(c.Received+portfolio.MaxAhead), string(portfolio.Unchanged))
+	return err
+}
+
+func scanSignal(row sqlite.Scanner) (r portfolio.Record, err error) {
+	var text []byte
+	if err = row.Scan(&text); err == nil {
+		err = decode(text, &r)
+	}
 	return r, err
 }
 
@@ -153,13 +184,8 @@ func (db *DB) Signal(ctx context.Context, basket, id string) (r portfolio.Record
 // Signals returns at most limit of the latest signals of a basket, newest first.
 func (db *DB) Signals(ctx context.Context, basket string, limit int) ([]portfolio.Record, error) {
 	prefix := signalDocuments(basket)
-	all, err := sqlite.Collect(ctx, db.file, func(row sqlite.Scanner) (r portfolio.Record, err error) {
-		var text []byte
-		if err = row.Scan(&text); err == nil {
-			err = decode(text, &r)
-		}
-		return r, err
-	}, "SELECT document FROM documents WHERE name BETWEEN ? AND ? ORDER BY document ->> 'number' DESC LIMIT ?", prefix, prefix+"~", limit)
+	all, err := sqlite.Collect(ctx, db.file, scanSignal,
+		"SELECT document FROM documents WHERE name BETWEEN ? AND ? ORDER BY document ->> 'number' DESC LIMIT ?", prefix, prefix+"~", limit)
 	if err != nil {
 		return nil, fmt.Errorf("read the signals of basket %s: %w", basket, err)
 	}

@@ -375,7 +375,6 @@ func TestPartsAndPricesAreCheckedAndNeedVersion11(t *testing.T) {
 		`"symbol":"A","own_target":"2"`:              true,
 		`"weights":{"A":"1"},"own_stop":"2"`:         true,
 		`"weights":{"A":"1"},"ignored":["stopLoss"]`: true,
-		`"weights":{"A":"1"},"ignored":["other"]`:    false,
 		`"weights":{"A":"1"},"close_part":"0.5"`:     false,
 		`"weights":{"A":"0"},"own_stop":"2"`:         false,
 		`"whole":true,"own_stop":"2"`:                false,
@@ -392,6 +391,38 @@ func TestPartsAndPricesAreCheckedAndNeedVersion11(t *testing.T) {
 		}
 		if _, err := c.Encode(); (err == nil) != valid || c.Version() != strategy.V11 {
 			t.Errorf("%s: %v and version %d, want valid: %t, and 11", fields, err, c.Version(), valid)
+		}
+	}
+}
+
+func TestOnlyRealLeverageRefusesAnEntryWithIgnoredFields(t *testing.T) {
+	for _, test := range []struct {
+		symbol  string
+		money   strategy.Money
+		version strategy.ClusterVersion
+		want    string
+	}{
+		{"A.P", strategy.RealMoney, strategy.V12, "refused"},
+		{"A.P", strategy.RealMoney, strategy.V11, "accepted"},
+		{"A.P", strategy.TestMoney, strategy.V12, "accepted"},
+		{"A", strategy.RealMoney, strategy.V12, "accepted"},
+	} {
+		l := &basketLog{DB: seeded(t, test.symbol), t: t, now: 20_000 * oneDay}
+		l.must(replicated.Command{Upgrade: &replicated.UpgradeChange{Version: test.version}})
+		l.must(replicated.Command{Account: &replicated.AccountChange{Account: replicated.Account{Exchange: "any", ID: "1", Money: test.money}}})
+		l.must(l.start(replicated.BasketChange{Weights: &portfolio.Change{Symbols: []string{test.symbol}}, Trading: []byte(`{"budget":"30"}`)}))
+		c := l.signal("a", test.symbol, "0.5")
+		c.Signal.Ignored = []string{"stop_loss"}
+		l.must(c)
+		l.wantFates(test.want)
+		before := c.Version()
+		c.Signal.Ignored = []string{"leverage"}
+		if before != strategy.V11 || c.Version() != strategy.V12 {
+			t.Errorf("versions %d and %d, want 11 for stop_loss and 12 for leverage", before, c.Version())
+		}
+		c.Signal.Ignored = []string{"two\nlines"}
+		if _, err := c.Encode(); err == nil {
+			t.Error("a field's name may have a line break")
 		}
 	}
 }

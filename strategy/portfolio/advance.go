@@ -215,8 +215,8 @@ func (s *State) plan(symbols []string, now exchange.Micros, books Books, version
 			s.credit(symbol, b)
 		}
 		if m.Stage == due && (m.Weight.IsZero() || m.mustClose(symbol, b) || priced || late) {
-			s.choose(symbol, value, b)
-			m.Reopens = m.Reopens || m.reopens(symbol) && !version.Before(strategy.V10)
+			s.choose(symbol, value, b, version)
+			m.Reopens = m.Reopens || m.reopens(symbol) && m.passesOnExits(symbol, version)
 		}
 		s.expire(symbol, now, books)
 		s.startPart(symbol, b)
@@ -258,10 +258,12 @@ func (m *Member) sellsAnyway(symbol string, value decimal.Decimal, b strategy.Bo
 }
 
 // choose has a member that is due sell, wait for cash, or rest.
-func (s *State) choose(symbol string, value decimal.Decimal, b strategy.BookState) {
+func (s *State) choose(symbol string, value decimal.Decimal, b strategy.BookState, version strategy.ClusterVersion) {
 	m := s.Members[symbol]
+	isEmpty := hasTrades(symbol, version) && b.Totals.Held.IsZero() // a withdrawn entry leaves a position until its stop is cancelled
+	goes := m.Weight.IsZero() || value.Sign() <= 0 || isEmpty
 	switch excess := m.excess(b.Totals, value); {
-	case b.Totals.Positions > 0 && (m.Weight.IsZero() || value.Sign() <= 0), m.mustClose(symbol, b):
+	case b.Totals.Positions > 0 && goes, m.mustClose(symbol, b):
 		m.Opened = decimal.Zero
 		s.assign(m, selling, strategy.Task{Side: exchange.Sell}, b)
 	case b.Totals.Positions > 0 && exchange.IsPerpetual(symbol):

@@ -27,6 +27,18 @@ var misspellings = map[string]string{"ownstop": forStop, "owntarget": forTarget,
 // PartField is in Signal.Ignored if an exit has an unusable value for it.
 const PartField = "close_part"
 
+// FlatField is in Signal.Ignored if a perpetual's signal sells a part, although it also asks for no position.
+const FlatField = "flat"
+
+// remedies has the advice for fields that only perpetuals name. The signals' own fields are named if they are empty.
+var remedies = map[string]string{
+	"own_stop":   "it is empty: send a price",
+	"own_target": "it is empty: send a price",
+	"weight":     "it is empty: send a share",
+	"leverage":   "use the portfolio's --leverage",
+	FlatField:    "close_part overrides it, so the rest of the position stays open",
+}
+
 // MaxIgnored is the maximum length of Signal.Ignored.
 const MaxIgnored = 10
 
@@ -37,6 +49,22 @@ func Replacement(field string) string {
 	}
 	field = strings.ToLower(field)
 	return cmp.Or(misspellings[field], replacements[strings.Replace(field, "_", "", 1)])
+}
+
+// NamedSinceV12 reports whether nodes before strategy.V12 reject a signal that has a field in Signal.Ignored.
+func NamedSinceV12(field string) bool { return Replacement(field) == "" }
+
+// DescribeIgnored returns the ignored fields, each with advice.
+func (s *Signal) DescribeIgnored() string {
+	var fields []string
+	for _, field := range s.Ignored {
+		advice := "use " + Replacement(field)
+		if NamedSinceV12(field) {
+			advice = cmp.Or(remedies[strings.ToLower(field)], "it is unknown: leave it out")
+		}
+		fields = append(fields, fmt.Sprintf("%s (%s)", field, advice))
+	}
+	return strings.Join(fields, ", ")
 }
 
 // Advice says which fields of a signal were ignored.
@@ -51,11 +79,7 @@ func (s *State) noteIgnored(r *Record) {
 	if len(r.Ignored) == 0 {
 		return
 	}
-	var fields []string
-	for _, field := range r.Ignored {
-		fields = append(fields, fmt.Sprintf("%s (use %s)", field, Replacement(field)))
-	}
-	text := strings.Join(fields, ", ")
+	text := r.DescribeIgnored()
 	r.note("ignored %s", text)
 	if r.Received-s.Advice.Since >= exchange.Day {
 		s.Advice = Advice{r.Number, r.Received, text}

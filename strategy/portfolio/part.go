@@ -47,25 +47,28 @@ func (s *State) diluteParts(deposit decimal.Decimal, books Books, version strate
 }
 
 // amend takes a signal that leaves the weight of its symbol as it is, and returns its first status with the reason.
-func (s *State) amend(r *Record, timed bool, books Books) (Fate, string) {
+func (s *State) amend(r *Record, timed bool, books Books, version strategy.ClusterVersion) (Fate, string) {
 	m, b := s.Members[r.Symbol], books[r.Symbol]
 	if m == nil || m.Leaving() {
 		return Refused, notAMember(r.Symbol)
 	}
 	held, sells := m.Weight, r.Part.Sign() > 0
-	if m.Stage == idle && !m.Reopens || m.Stage == reducing {
+	trades := hasTrades(r.Symbol, version)
+	entryWaits := b.Totals.Positions == 0 && (m.Behind || m.Stage != idle)
+	opens := m.Reopens || trades && entryWaits
+	if m.Stage == idle && !opens || m.Stage == reducing {
 		held = s.share(r.Symbol, books)
 	}
 	switch age := r.Received - r.Time; {
 	case m.outdates(r, timed, m.Weight):
 		m.noteOutdated(r, r.Symbol, m.Weight)
 		return Outdated, r.Reason
-	case -age > maxAhead:
+	case -age > MaxAhead:
 		return Refused, aheadReason
 	case m.Recovering:
 		return Refused, fmt.Sprintf("the position in %s is not known yet after the restore: send a new signal in two minutes", r.Symbol)
-	case held.IsZero(), sells && b.Totals.Positions == 0 && !m.Reopens:
-		if !sells {
+	case held.IsZero(), sells && b.Totals.Positions == 0 && !opens:
+		if !sells || trades {
 			m.SentStop.keep(r.Stop, held, r.Time)
 			m.SentTarget.keep(r.Target, held, r.Time)
 		}
@@ -75,7 +78,7 @@ func (s *State) amend(r *Record, timed bool, books Books) (Fate, string) {
 	}
 	status, reason := r.conflict(r.Symbol, held)
 	if status == "" && sells {
-		status, reason = s.partConflict(r)
+		status, reason = s.partConflict(r, trades)
 	}
 	if status != "" {
 		return status, reason
@@ -85,7 +88,8 @@ func (s *State) amend(r *Record, timed bool, books Books) (Fate, string) {
 	}
 	if sells {
 		m.Amended = max(m.Amended, r.Time)
-	} else {
+	}
+	if !sells || trades {
 		m.SentStop.keep(r.Stop, held, r.Time)
 		m.SentTarget.keep(r.Target, held, r.Time)
 	}
@@ -93,8 +97,9 @@ func (s *State) amend(r *Record, timed bool, books Books) (Fate, string) {
 	return Accepted, r.Reason
 }
 
-// partConflict returns the status of a part that its member cannot take, and the reason. Otherwise it returns "".
-func (s *State) partConflict(r *Record) (Fate, string) {
+// partConflict returns the status of a part that its member cannot take, and the reason. Otherwise it returns "". trades is the
+// result of hasTrades.
+func (s *State) partConflict(r *Record, trades bool) (Fate, string) {
 	open := 0
 	for _, w := range s.Open {
 		switch earlier := w.Record; {
@@ -107,10 +112,13 @@ func (s *State) partConflict(r *Record) (Fate, string) {
 			open++
 		}
 	}
-	switch m := s.Members[r.Symbol]; {
+	m := s.Members[r.Symbol]
+	trading := m.Stage != idle && m.Stage != reducing
+	replaced := trades && trading && !m.Opened.Equal(m.Weight)
+	switch {
 	case m.isOff():
 		return Refused, r.Symbol + " is stopped and sells no part: close the whole position, or continue with 'hedgehog basket start'"
-	case r.Keep.Sign() > 0 && m.Reopens:
+	case r.Keep.Sign() > 0 && (m.Reopens || replaced):
 		return Refused, fmt.Sprintf("the position in %s is being closed and reopened: repeat this for the new one", r.Symbol)
 	case open >= maxParts:
 		return Refused, fmt.Sprintf("%d parts of %s are not sold yet: 'hedgehog status' says why", open, r.Symbol)

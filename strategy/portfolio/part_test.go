@@ -102,9 +102,11 @@ func TestRandomPartsAndStops(t *testing.T) {
 			case 0, 1:
 				next := d(choices[r.IntN(len(choices))])
 				if next.Sign() != weight.Sign() {
-					stop, fresh = decimal.Zero, len(s.Open) == 0
+					stop, fresh = decimal.Zero, len(s.Open) == 0 || exchange.IsPerpetual(s.symbol)
 				}
-				if !next.Equal(weight) {
+				if exchange.IsPerpetual(s.symbol) && next.IsPositive() && next.LessThan(weight) {
+					weight, most = next, decimal.Min(most, next)
+				} else if !next.Equal(weight) {
 					weight, most = next, next.Abs()
 				}
 				if action == 0 {
@@ -147,13 +149,18 @@ func TestOnlyAnotherWeightEndsTheSoldShare(t *testing.T) {
 			"0.6": func(s *single) { s.alert(`"weight":0.6`) },
 			"0.8": func(s *single) { s.change(portfolio.Change{Weights: weights(symbol + "=0.8")}, "1000") },
 		} {
+			if want == "0.6" && exchange.IsPerpetual(symbol) { // a lower weight adds no contracts
+				want = "0.4"
+			}
 			s := startSingle(t, symbol)
 			s.alert(`"weight":0.8`)
 			s.settle()
 			s.alert(`"close_part":0.5`)
 			s.wantShare("0.4")
 			change(s)
-			s.wantShare(want)
+			if got := s.settle().Round(6); !got.Equal(d(want)) { // the sold share has eight places
+				t.Errorf("%s holds %s of the budget, want %s", symbol, got, want)
+			}
 		}
 	}
 }

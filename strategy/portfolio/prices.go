@@ -75,6 +75,21 @@ func (s *State) givePrices(m *Member, r *Record, ordered bool, weight decimal.De
 	return true
 }
 
+// giveTradePrices is givePrices for a perpetual. A price can overtake several signals, so it stays for each trade that these begin.
+func (s *State) giveTradePrices(m *Member, r *Record, ordered bool, former, weight decimal.Decimal, b strategy.BookState) {
+	if former.IsZero() && !m.Reopens {
+		m.SentStop.Sign, m.SentTarget.Sign = 0, 0
+	}
+	stop, target := m.SentStop, m.SentTarget
+	s.givePrices(m, r, ordered, weight, b)
+	if r.Time < stop.Time {
+		m.SentStop.keep(stop.Early, weight, stop.Time)
+	}
+	if r.Time < target.Time {
+		m.SentTarget.keep(target.Early, weight, target.Time)
+	}
+}
+
 // collectPrices ends a signal's wait for its prices. They stay in the task until the member is idle and its position stores them,
 // since the position that has taken them may have been about to end.
 func (m *Member) collectPrices(b strategy.BookState) {

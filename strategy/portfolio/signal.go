@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// maxAhead is how far a sender's clock may be ahead.
-	maxAhead = exchange.Minute
+	// MaxAhead is how far a sender's clock may be ahead.
+	MaxAhead = exchange.Minute
 	// nodeClocks is how far the times at which nodes receive signals can be off.
 	nodeClocks = exchange.Second
 )
@@ -69,7 +69,7 @@ type Signal struct {
 	Stop decimal.Decimal `json:"own_stop,omitzero"`
 	// Price of a take-profit for that position.
 	Target decimal.Decimal `json:"own_target,omitzero"`
-	// The message's fields for stops, targets and sizes that had no effect. The reason names their replacements.
+	// The message's fields that can concern a size or a risk, and had no effect. The reason names their replacements.
 	Ignored []string `json:"ignored,omitempty"`
 }
 
@@ -137,7 +137,7 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 	r := s.newRecord(signal, now)
 	defer s.noteIgnored(r)
 	if signal.Symbol != "" {
-		r.Fate, r.Reason = s.amend(r, timed, books)
+		r.Fate, r.Reason = s.amend(r, timed, books, version)
 		return r
 	}
 	weights := make(map[string]decimal.Decimal)
@@ -147,6 +147,7 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 		}
 	}
 	maps.Copy(weights, signal.Weights)
+	s.applyLaterExits(r, weights)
 	held := make(map[string]decimal.Decimal)
 	for _, symbol := range slices.Sorted(maps.Keys(weights)) {
 		switch m := s.Members[symbol]; {
@@ -168,26 +169,10 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 			}
 		}
 	}
-	if fate, reason := s.judge(r, weights, held, version); fate == Refused {
+	if fate, reason := s.judge(r, weights, held, books, version); fate == Refused {
 		r.Fate, r.Reason = fate, reason
 	} else if r.Fate = fate; fate != Outdated {
-		rotates := s.raisesAny(weights)
-		for _, symbol := range slices.Sorted(maps.Keys(weights)) { // prices get numbers, which must be the same on all nodes
-			m, b, w := s.Members[symbol], books[symbol], weights[symbol]
-			if fate == Accepted {
-				if !m.keepsParts(w, b.Totals) {
-					s.resetParts(symbol, b)
-				}
-				s.dropStalePrices(m, w, b.Totals)
-			}
-			s.givePrices(m, r, timed && w.Sign() == m.Weight.Sign(), w, b) // the prices of another direction do not count
-			if fate == Accepted && !version.Before(strategy.V11) {
-				s.setBasis(symbol, held[symbol], w, s.Funded, rotates, books)
-			} else if m.Recovering && w.IsZero() && !signal.isLike(s.work(m.Signal)) {
-				m.Basis = nil // exits for both directions need no recheck
-			}
-			m.set(w, r.Time, now)
-		}
+		s.setWeights(r, timed, weights, held, books, version)
 	}
 	if r.Fate == Accepted {
 		symbols := slices.Sorted(maps.Keys(weights))
@@ -196,7 +181,7 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 				r.note("%s closes entirely, and reopens only after 'hedgehog basket start'", symbol)
 			}
 		}
-		s.begin(r, symbols, books)
+		s.begin(r, s.adoptEntries(r, symbols, version), books)
 		if !version.Before(strategy.V11) {
 			s.expireStoppedExits(r, symbols, held, books)
 		}
@@ -204,6 +189,38 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 		s.Open, r.Fate = append(s.Open, Work{Record: r}), Accepted
 	}
 	return r
+}
+
+// setWeights gives the members the weights and prices of a signal that is accepted or unchanged. held has the former weights.
+func (s *State) setWeights(r *Record, timed bool, weights, held map[string]decimal.Decimal, books Books, version strategy.ClusterVersion) {
+	rotates, accepted := s.raisesAny(weights), r.Fate == Accepted
+	for _, symbol := range slices.Sorted(maps.Keys(weights)) { // prices get numbers, which must be the same on all nodes
+		m, b, w := s.Members[symbol], books[symbol], weights[symbol]
+		rest := s.afterParts(symbol, w, b, version)
+		if !rest.Equal(w) {
+			r.note("%s stays at %s %%, because a lower weight never buys a part back", symbol, percent(rest))
+		}
+		if accepted {
+			if !m.keepsParts(w, b.Totals) {
+				s.resetParts(symbol, b)
+			}
+			s.dropStalePrices(m, w, b.Totals)
+		}
+		ordered := timed && w.Sign() == m.Weight.Sign() // the prices of another direction do not count
+		if accepted && hasTrades(symbol, version) {
+			s.separateTrades(m, held[symbol], w)
+			s.giveTradePrices(m, r, ordered, held[symbol], w, b)
+		} else {
+			s.givePrices(m, r, ordered, w, b)
+		}
+		if accepted && !version.Before(strategy.V11) {
+			s.setBasis(symbol, held[symbol], rest, s.Funded, rotates, books)
+		} else if m.Recovering && w.IsZero() && !r.isLike(s.work(m.Signal)) {
+			m.Basis = nil // exits for both directions need no recheck
+		}
+		m.set(w, r.Time, r.Received)
+		m.keepSold(rest)
+	}
 }
 
 const aheadReason = "its time is more than a minute ahead: set the sender's clock, and name the time zone"
@@ -257,7 +274,7 @@ func (s *State) Refuse(signal Signal, now exchange.Micros, reason string) *Recor
 
 // judge returns the first fate of a signal, and the reason for a refusal. weights are those that are not outdated, and held those
 // that they replace.
-func (s *State) judge(r *Record, weights, held map[string]decimal.Decimal, version strategy.ClusterVersion) (Fate, string) {
+func (s *State) judge(r *Record, weights, held map[string]decimal.Decimal, books Books, version strategy.ClusterVersion) (Fate, string) {
 	raises, changes, total := false, false, sum(weights)
 	for symbol, m := range s.Members {
 		w, named := weights[symbol]
@@ -267,13 +284,15 @@ func (s *State) judge(r *Record, weights, held map[string]decimal.Decimal, versi
 		}
 		former := held[symbol]
 		reverses := w.Sign()*former.Sign() < 0
-		raises = raises || reverses || w.Abs().GreaterThan(former.Abs()) || m.Behind && !w.IsZero() && version.Before(strategy.V11)
+		enlarges := reverses || s.afterParts(symbol, w, books[symbol], version).Abs().GreaterThan(former.Abs())
+		catchesUp := m.Behind && !w.IsZero() && version.Before(strategy.V11)
+		raises = raises || enlarges || catchesUp
 		changes = changes || !w.Equal(m.Weight) || m.Behind || w.IsZero() && !former.IsZero()
 	}
 	switch age := r.Received - r.Time; {
 	case len(weights) == 0:
 		return Outdated, ""
-	case -age > maxAhead:
+	case -age > MaxAhead:
 		return Refused, aheadReason
 	case total.GreaterThan(one) && len(s.Perpetuals()) > 0:
 		return Refused, fmt.Sprintf("the portfolio's absolute weights would add up to %s %%: reduce longs and shorts to 100 %% in total", total.Shift(2))
@@ -283,6 +302,8 @@ func (s *State) judge(r *Record, weights, held map[string]decimal.Decimal, versi
 		return Refused, "the basket is stopped and buys nothing: start it with 'hedgehog basket start'"
 	case raises && s.MaxDelay > 0 && age > s.MaxDelay.Micros():
 		return Refused, fmt.Sprintf("it raises a weight and is older than --max-delay %s", s.MaxDelay)
+	case raises && s.RealLeverage && len(r.Ignored) > 0:
+		return Refused, "with real money, an entry in a perpetual must have no ignored or empty field"
 	case !changes && !r.Whole:
 		return Unchanged, ""
 	default:

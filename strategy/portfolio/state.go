@@ -32,6 +32,10 @@ type State struct {
 	Advice Advice `json:"advice,omitzero"`
 	// LessLeverage tells the next Start that its change lowers the leverage.
 	LessLeverage bool `json:"-"`
+	// RealLeverage tells the next Receive that the portfolio trades perpetuals with real money.
+	RealLeverage bool `json:"-"`
+	// LaterExits gives the next Receive the exits for one direction that are later than its signal, and have found the other direction.
+	LaterExits []Record `json:"-"`
 
 	changed []*Record
 }
@@ -224,6 +228,7 @@ func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, b
 			m.Opened = decimal.Zero
 		}
 		dropped := m.Leaving() && !m.Weight.IsZero()
+		rest := s.afterParts(symbol, weights[symbol], b, version)
 		if weights != nil || dropped {
 			s.resetParts(symbol, b)
 			s.dropStalePrices(m, weights[symbol], b.Totals)
@@ -232,10 +237,13 @@ func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, b
 			symbols = append(symbols, symbol)
 			former, weight := m.Weight, m.Weight
 			if weights != nil || dropped {
-				weight = weights[symbol]
+				weight = rest
 			}
 			if weights != nil || resumes {
 				former = lowered(m.Weight, s.heldWeight(symbol, books), weight)
+			}
+			if hasTrades(symbol, version) {
+				s.separateTrades(m, former, weight)
 			}
 			if !version.Before(strategy.V11) {
 				s.setBasis(symbol, former, weight, s.Budget, rotates, books)
@@ -243,6 +251,7 @@ func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, b
 		}
 		if weights != nil || dropped {
 			m.set(weights[symbol], now, now)
+			m.keepSold(rest)
 		}
 		if weights != nil && !version.Before(strategy.V11) {
 			m.Given = weights[symbol]

@@ -76,6 +76,8 @@ func (f *follower) Decide(in *strategy.Input) (strategy.Plan, error) {
 	}
 	if f.symbol.Perpetual() {
 		plan.Orders, plan.Progress.Done = f.perpetualOrders(p, in)
+		hasExits := in.Task.Reopens || in.Task.Prices.Number() != 0
+		plan.Wake.EveryTrade = hasExits && p == nil && len(plan.Orders) > 0 // they also end an entry that is blocked
 		return plan, nil
 	}
 	switch o, ok := f.order(p, in); {

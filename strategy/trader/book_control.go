@@ -70,6 +70,9 @@ func (b *Book) SetOwnExits(now exchange.Micros, number int64, stop, target *deci
 	if err != nil {
 		return err
 	}
+	if p.Perpetual() && p.Since == 0 {
+		return errors.New("the entry has not filled yet, and another attempt would lack these prices: repeat this in a few seconds")
+	}
 	t := strategy.TargetOrder{Short: p.Short, Quantity: p.Held.Sub(p.DuePart())}
 	for i := 0; i < len(p.Orders) && p.Held.IsZero(); i++ { // the prices count from its first purchase
 		if o := &p.Orders[i]; isOutstandingBuy(o) && !o.Price.LessThan(t.Price) {

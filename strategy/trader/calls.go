@@ -53,6 +53,7 @@ type call struct {
 	absent   bool            // a query after the order's deadline has not found it, and the balance is being read
 	alone    bool            // that balance had only the order's coins
 	last     bool            // the order is given up if it is not found once more
+	denials  int             // cancellations for which the exchange has not known the order
 }
 
 const (
@@ -121,9 +122,28 @@ func (s *calls) start(now exchange.Micros, perform func(kind ActionKind, clientI
 func (c *call) cancelFailed(now exchange.Micros, gone bool) {
 	if gone {
 		c.kind, c.busy, c.at = Query, false, now
+		c.denials++
 	} else {
 		c.retry(now)
 	}
+}
+
+// quietDenials is how often the exchange may deny an open order before that is a blocker.
+const quietDenials = 4
+
+// repeatDenied is called when an order turns out to be open. If the exchange has denied it to a cancellation, repeatDenied schedules
+// the next one and reports true. Without the delay, cancellations and queries would use up the request limit.
+func (s *calls) repeatDenied(clientID string, now exchange.Micros) bool {
+	c := s.of(clientID)
+	if c == nil || c.denials == 0 {
+		return false
+	}
+	if c.kind != Cancel {
+		c.kind, c.last = Cancel, false
+		c.since = now
+		c.retry(now)
+	}
+	return true
 }
 
 // queryFailed schedules what follows a query of o that has failed, or reports that o is to be given up. That takes a query

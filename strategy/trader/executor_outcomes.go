@@ -297,6 +297,9 @@ func (x *executor) accepted(p *position, o *strategy.Order) {
 		x.ledger.setReturns(o, false)
 		x.ledger.save(p)
 	}
+	if x.perpetual && o.Canceling && x.calls.repeatDenied(o.ClientID, x.now) {
+		return
+	}
 	x.calls.end(o.ClientID, Query, Fills)
 	switch {
 	case o.Canceling, p.End != 0, !stays: // a late order is no longer needed
@@ -385,7 +388,8 @@ func (x *executor) end(p *position, o *strategy.Order, state strategy.OrderState
 // blocker once it has lasted.
 func (x *executor) cancelFailed(c *call, err error) {
 	gone := errors.Is(err, exchange.ErrUnknownOrder) || x.isDelisted(err)
-	if p, o := x.ledger.positions.find(c.clientID); !gone && x.now-c.since >= maxCallDelay {
+	lasts := !gone && x.now-c.since >= maxCallDelay || c.denials >= quietDenials
+	if p, o := x.ledger.positions.find(c.clientID); lasts {
 		needsStop := p.holding() && p.HasStopLoss(&x.settings.Exits)
 		if carriesStop(o) || needsStop && !p.Covered(&x.market.Symbol, x.price) {
 			x.block(Operation{p.Lot, Protecting}, fmt.Errorf("the previous order cannot be cancelled: %w", err))

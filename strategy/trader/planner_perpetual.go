@@ -14,6 +14,7 @@ import (
 type perpetualState struct {
 	account     accountView
 	passed      passedStop
+	lag         stopLag
 	exitRefused bool            // an exit has found nothing to reduce, and the bills have not been read since
 	goneAt      exchange.Micros // since when the account has had no contracts on its side, after such an exit; 0: it may have some
 	stopAside   bool            // see planner.setStopAside

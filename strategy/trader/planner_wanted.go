@@ -241,7 +241,8 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 	rules, quantity := pl.exits(), pl.market.Symbol.Closing(held)
 	var current bool
 	if o := want.live; o != nil && want.quantity.Equal(quantity) {
-		current = want.stop.Equal(rules.stopPrice(p)) || rules.lags(p, o) && pl.now < p.movesFrom(o)
+		delayed := pl.now < p.movesFrom(o) && !pl.handsOver
+		current = want.stop.Equal(rules.stopPrice(p)) || delayed && rules.lags(p, o)
 	}
 	// Beside two stops, a third one would only fail and back off. executor.cancelFailed reports a cancellation that lasts.
 	isPredecessor := func(o *strategy.Order) bool {
@@ -274,6 +275,9 @@ func (pl *planner) owesStop(p *position) bool {
 	}
 	closesContracts := p.Perpetual() && p.closing() && p.Held.Sign() > 0
 	if p.has(isUnderWay) || closesContracts { // a perpetual's resting stop can be far from its exit
+		return true
+	}
+	if !pl.laggingStop(p).IsZero() {
 		return true
 	}
 	partlySold := func(o *strategy.Order) bool { return isLimitSale(o) && o.ExecutedQuantity.Sign() > 0 }

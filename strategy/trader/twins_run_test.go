@@ -311,7 +311,7 @@ func (r *storyRun) kill() {
 // leave ends the owner as a node does that shuts down, and checks that it leaves the stop orders in place.
 func (r *storyRun) leave() {
 	r.withOwner(func(b *trader.Book) {
-		if r.handsOver && b.OwesStop() || !r.handsOver && !b.Leave(r.now) {
+		if r.handsOver && !b.HandOver(r.now) || !r.handsOver && !b.Leave(r.now) {
 			r.after(second/100, r.leave)
 			return
 		}

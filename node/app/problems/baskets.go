@@ -112,11 +112,16 @@ func signalIssues(name string, s *portfolio.State, latest []portfolio.Record, to
 		}
 		return false
 	}
+	const ignored = "Portfolio %s has ignored fields of signal %d: %s."
 	for i := range latest {
 		r := &latest[i]
+		if tradesDespiteFields(r) && r.Number != s.Advice.Signal && now-r.Received < reportFor {
+			add(api.Warning, issueSignalFields, r, r.Received, ignored, name, r.Number, r.DescribeIgnored())
+		}
 		switch exit := strategy.ExitReason(r.Source); {
 		case r.Fate == portfolio.Refused && now-r.Received < reportFor:
-			add(api.Warning, issueSignalRefused, r, r.Received, "Portfolio %s has refused signal %d: %s.", name, r.Number, r.Reason)
+			add(api.Warning, issueSignalRefused, r, r.Received, "Portfolio %s has refused signal %d: %s. %s",
+				name, r.Number, r.Reason, keptPositions(s, r, totals))
 		case r.Missed() && now-r.Received < reportFor:
 			add(api.Warning, issueSignalExpired, r, r.Received,
 				"Signal %d for portfolio %s came too late: %s. Check the position before you send a new one.", r.Number, name, r.Reason)
@@ -135,7 +140,7 @@ func signalIssues(name string, s *portfolio.State, latest []portfolio.Record, to
 		}
 	}
 	if a := s.Advice; a.Signal != 0 && now-a.Since < reportFor {
-		add(api.Warning, issueSignalFields, &portfolio.Record{Number: a.Signal}, a.Since, "Portfolio %s has ignored fields of signal %d: %s.", name, a.Signal, a.Text)
+		add(api.Warning, issueSignalFields, &portfolio.Record{Number: a.Signal}, a.Since, ignored, name, a.Signal, a.Text)
 	}
 	for _, w := range s.Open {
 		if now-w.Record.Received < lateSignal {
@@ -153,4 +158,31 @@ func signalIssues(name string, s *portfolio.State, latest []portfolio.Record, to
 		add(api.Warning, issueSignalWaits, w.Record, w.Record.Received, "Signal %d for portfolio %s still waits for %s. %s", w.Record.Number, name, strings.Join(symbols, ", "), problem)
 	}
 	return issues
+}
+
+// tradesDespiteFields reports whether a signal with ignored fields may have opened or changed a perpetual's position, and has left it open.
+// The daily advice is not enough for such a signal.
+func tradesDespiteFields(r *portfolio.Record) bool {
+	acts := r.Fate == portfolio.Accepted || r.Fate == portfolio.Superseded || len(r.Traded) > 0
+	return acts && len(r.Ignored) > 0 && slices.ContainsFunc(r.Symbols(), func(symbol string) bool {
+		return exchange.IsPerpetual(symbol) && (r.Part.Sign() > 0 || !r.Weights[symbol].IsZero())
+	})
+}
+
+// keptPositions names the positions in perpetuals that a refused signal may have been meant to close, or returns "".
+func keptPositions(s *portfolio.State, r *portfolio.Record, totals map[string]strategy.Totals) string {
+	var kept []string
+	named := r.Symbols() // none if the message was unreadable
+	for _, symbol := range s.Perpetuals() {
+		concerned := r.Whole || len(named) == 0 || slices.Contains(named, symbol)
+		if held := totals[symbol].Held; concerned && held.IsPositive() {
+			kept = append(kept, "the long position in "+symbol)
+		} else if concerned && held.IsNegative() {
+			kept = append(kept, "the short position in "+symbol)
+		}
+	}
+	if len(kept) == 0 {
+		return ""
+	}
+	return "The signal has closed nothing, so the portfolio keeps " + strings.Join(kept, ", ") + "."
 }

@@ -1,0 +1,113 @@
+package portfolio
+
+import (
+	"slices"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// A perpetual's trade lasts while its weight keeps its sign. Only positions of one trade share their exits and their Basis, so signals
+// that arrive together have the same result as signals that wait for each other.
+
+// hasTrades reports whether the rules for trades apply to a symbol.
+func hasTrades(symbol string, version strategy.ClusterVersion) bool {
+	return exchange.IsPerpetual(symbol) && !version.Before(strategy.V12)
+}
+
+// separateTrades is called before a member gets a weight. Unless that weight continues the trade, the position must close, and passes
+// nothing on. former is the weight that the position stands for.
+func (s *State) separateTrades(m *Member, former, weight decimal.Decimal) {
+	if m.Overtaken { // that part can still shrink the position
+		m.Opened = decimal.Zero
+	}
+	if former.IsZero() {
+		former = m.Weight
+	}
+	if weight.Sign()*former.Sign() > 0 || m.Recovering {
+		return
+	}
+	m.Opened, m.Reopens = decimal.Zero, false
+	m.Basis, m.Entry = &Basis{Budget: s.Funded}, nil
+}
+
+// passesOnExits reports whether the position that a member is closing leaves its exits to the next one.
+func (m *Member) passesOnExits(symbol string, version strategy.ClusterVersion) bool {
+	if !hasTrades(symbol, version) || m.Basis == nil {
+		return !version.Before(strategy.V10)
+	}
+	return m.Entry != nil || m.Basis.Held.Sign() == m.Weight.Sign()
+}
+
+// adoptEntries lets a signal take over the entries that are under way for its weights, and returns the other symbols. Frequent
+// repetitions would otherwise cancel each attempt.
+func (s *State) adoptEntries(r *Record, symbols []string, version strategy.ClusterVersion) (others []string) {
+	for _, symbol := range symbols {
+		m := s.Members[symbol]
+		enters := m.Stage == buying && !m.Weight.IsZero() && m.Opened.Equal(m.Weight)
+		if enters && hasTrades(symbol, version) {
+			s.supersede(m, r)
+			m.Signal, m.Since = r.Number, r.Received
+		} else {
+			others = append(others, symbol)
+		}
+	}
+	return others
+}
+
+// BeginsTrade reports whether a signal would give a perpetual a new direction. If so, Receive needs State.LaterExits.
+func (s *State) BeginsTrade(signal *Signal) bool {
+	return slices.ContainsFunc(s.Perpetuals(), func(symbol string) bool {
+		w := signal.Weights[symbol]
+		return !w.IsZero() && w.Sign() != s.Members[symbol].Weight.Sign()
+	})
+}
+
+// applyLaterExits gives the weight 0 to the entries that their own exits have overtaken.
+func (s *State) applyLaterExits(r *Record, weights map[string]decimal.Decimal) {
+	for _, exit := range s.LaterExits {
+		for _, symbol := range exit.Symbols() {
+			if w := weights[symbol]; !w.IsZero() && w.IsNegative() == (exit.Closes == Short) {
+				weights[symbol] = decimal.Zero
+				r.note("%s had an exit_%s later, at %s", symbol, exit.Closes, exit.Time.Time().UTC().Format(time.RFC3339Nano))
+			}
+		}
+	}
+}
+
+// afterParts returns how much of a new weight a member is to hold. A lower weight never buys back what parts have taken from a
+// perpetual, or are about to take.
+func (s *State) afterParts(symbol string, weight decimal.Decimal, b strategy.BookState, version strategy.ClusterVersion) decimal.Decimal {
+	m := s.Members[symbol]
+	lowers := weight.Sign() == m.Weight.Sign() && weight.Abs().LessThan(m.Weight.Abs())
+	if !lowers || !hasTrades(symbol, version) {
+		return weight
+	}
+	rest, held := m.unsold(m.Weight), b.Totals.Held.Abs()
+	if sells := m.Task.Part && !m.Overtaken && !m.isFinished(b); sells && m.Task.Held.LessThan(held) {
+		rest = rest.Mul(m.Task.Held).DivRound(held, exchange.MaxPlaces)
+	}
+	for _, w := range s.Open {
+		if w.Queued && w.Record.Symbol == symbol {
+			rest = rest.Mul(one.Sub(w.Record.Part)).Truncate(exchange.MaxPlaces)
+		}
+	}
+	if rest.Abs().LessThan(weight.Abs()) {
+		return rest
+	}
+	return weight
+}
+
+// keepSold is called after a member has got a weight. What the result of afterParts lacks of that weight counts as sold.
+func (m *Member) keepSold(rest decimal.Decimal) {
+	if rest.Equal(m.Weight) {
+		return
+	}
+	m.Sold, m.Opened = one.Sub(rest.DivRound(m.Weight, exchange.UnitPlaces)), decimal.Zero
+	if rest.IsZero() {
+		return
+	}
+	m.changeBases(func(b *Basis) { b.Weight = b.Weight.Mul(m.Weight).DivRound(rest, exchange.MaxPlaces) })
+}
