@@ -130,6 +130,9 @@ func (c Candle) Next() Candle {
 // CandleMinutes are the supported candle lengths in minutes.
 var CandleMinutes = [...]int{1, 5, 15, 60, 240, 1440}
 
+// StoredMinutes are the lengths that a database can have: CandleMinutes, and those that only come from imported files.
+var StoredMinutes = [...]int{1, 3, 5, 15, 30, 60, 240, 1440}
+
 // CandleStart returns the start of the candle that contains t: t rounded down to a
 // multiple of the candle's length, counted from the Unix epoch, or from a Monday for a week.
 func CandleStart(t Micros, minutes int) Micros {

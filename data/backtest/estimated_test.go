@@ -51,7 +51,11 @@ func TestThePathInsideACandleTimesNothing(t *testing.T) {
 		{"a table's step begins at an open", alwaysBuy, strategy.Exits{TakeProfitTable: profitTable(t, "0m=20%,6m=1%")},
 			[]ohlc{flat, {100, 110, 98, 99}, {99, 105, 99, 105}}, "0 BUY 100, 2 SELL 101"},
 		{"a trailing stop starts at a close", alwaysBuy, strategy.Exits{TrailingStop: d("0.01"), TrailingFrom: d("0.05")},
-			[]ohlc{{100, 110, 90, 95}, {96, 96, 96, 96}}, "0 BUY 100, 1 SELL 96"},
+			[]ohlc{{100, 110, 90, 95}, {96, 96, 96, 96}}, "0 BUY 100, 1 SELL 96, 1 BUY 96"},
+		{"a sale at the open for the previous close leaves the entry", again, strategy.Exits{TrailingStop: d("0.03")},
+			[]ohlc{{100, 110, 99, 105}, {105, 105, 105, 105}}, "0 BUY 100, 1 SELL 105, 1 BUY 105"},
+		{"a stop that only the open reaches blocks the entry", alwaysBuy, strategy.Exits{TrailingStop: d("0.03")},
+			[]ohlc{{100, 110, 99, 109}, {105, 105, 105, 105}, flat}, "0 BUY 100, 1 SELL 105, 2 BUY 100"},
 		{"a stop after a sale begins at an open", breakEven, strategy.Exits{Pause: 60 * minute},
 			[]ohlc{{100, 102, 98, 99}, {99, 99, 99, 99}}, "0 BUY 100, 0 SELL 100.25, 1 SELL 99"},
 		{"the buy timeout ends at an open", alwaysBuy + "entry_price = close - 5", strategy.Exits{BuyTimeout: minute}, []ohlc{{100, 101, 90, 91}}, "0 BUY 95"},
@@ -110,6 +114,26 @@ func TestAScriptsTightStopOrTargetCausesAWarning(t *testing.T) {
 	} {
 		if got := fiveMinutes(t, alwaysBuy+source, strategy.Exits{}, 0, candles...).Warning; !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: warning %q, want %q", source, got, want)
+		}
+	}
+}
+
+// With a latency, the trader gets the report of a sale before the trade that begins the sale's candle.
+func TestASaleCountsForTheCandleOfItsFill(t *testing.T) {
+	var trades []exchange.Trade
+	for i, second := range []exchange.Micros{0, 60, 70, 119, 120, 130, 180, 190} {
+		trades = append(trades, exchange.Trade{ID: int64(i + 1), Time: walkEpoch + second*exchange.Second, Price: 100e8, Quantity: 1e11})
+	}
+	for _, source := range []string{alwaysBuy, "def decide(m):\n    if not m.held:\n        return buy(spend = m.budget)"} {
+		c := newFairCase(t, localScript(t, "late", "timeframe = \"1m\"\nwarmup = 1\n"+source)).Config
+		c.CandleMinutes, c.Latency = 0, 2*time.Second
+		c.Settings.Exits = strategy.Exits{MaxAge: strategy.Duration(50 * time.Second)}
+		var seconds []exchange.Micros
+		for _, f := range mustRun(t, c, backtest.Memory(trades)).fills {
+			seconds = append(seconds, (f.Time-walkEpoch)/exchange.Second)
+		}
+		if want := []exchange.Micros{62, 121, 182}; !slices.Equal(seconds, want) {
+			t.Errorf("%s: fills at the seconds %d, want %d", source, seconds, want)
 		}
 	}
 }

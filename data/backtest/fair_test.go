@@ -204,7 +204,9 @@ func movingExitCases(t *testing.T) (all []fairCase) {
 			all = append(all, c)
 		}
 	}
-	return all
+	c := newFairCase(t, localScript(t, "limit-after-trail", "timeframe, warmup = 15, 2\n"+alwaysBuy+"entry_price = close * 0.9998"))
+	c.length, c.Settings.Exits = 50, strategy.Exits{TrailingStop: d("0.0005")}
+	return append(all, c)
 }
 
 // perpetualCases returns the spot cases that can sell short, in each direction on a perpetual, and random exits for both directions.

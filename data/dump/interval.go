@@ -75,7 +75,7 @@ func parseMinutes(text string, valid []int) (minutes int, err error) {
 
 // CheckStorable returns an error for candles of a length that the database does not keep.
 func (n Name) CheckStorable() error {
-	if n.Kind != Klines || slices.Contains(exchange.CandleMinutes[:], n.Minutes) {
+	if n.Kind != Klines || slices.Contains(exchange.StoredMinutes[:], n.Minutes) {
 		return nil
 	}
 	return fmt.Errorf("candles of %s cannot be stored: use the file with hedgehog backtest --file, or import candles of %s",

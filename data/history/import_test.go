@@ -258,7 +258,7 @@ func TestInvalidFileDoesNotStopTheImport(t *testing.T) {
 		"an empty file":            {"XRPETH-trades-1.csv", nil, "", "the file has no rows", 0},
 		"only a header":            {"XRPETH-trades-1.csv", []byte("id,price,qty,quote_qty,time,is_buyer_maker\n"), "", "the file has no rows", 0},
 		"a name without symbol":    {"trades.csv", whole, "", "give it with --symbol", 0},
-		"3-minute candles":         {"XRPETH-3m-1.csv", []byte("1570752000000,2,3,1,2,9\n"), "", "candles of 3m", 0},
+		"2-hour candles":           {"XRPETH-2h-1.csv", []byte("1570752000000,2,3,1,2,9\n"), "", "candles of 2h", 0},
 		"a contradiction":          {"XRPETH-trades-1.csv", []byte("20000,7,7,49,1570752011620,True,True\n"), "", "differs from stored data: trade 20000", 0},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -31,6 +31,8 @@ type Config struct {
 	Backtest backtest.Config
 	// Hold, if it is not 0, is the number of slots that the markets share. The budget is then that of all together.
 	Hold int
+	// Wallet, if it is not 0, is the initial balance that all markets spend. Profits and drawdowns are then shares of it.
+	Wallet decimal.Decimal
 	// Parameters are the settings to vary, with the values to try.
 	Parameters []Parameter
 	Method     Method

@@ -108,8 +108,8 @@ func (r *Report) warn(window int) {
 	if w.Base != nil && len(w.Base.Out.Flaws) == 0 && best.Out.ProfitShare.LessThan(w.Base.Out.ProfitShare) {
 		warn("out of sample the best settings performed worse than the current ones")
 	}
-	if tight := w.TightExit(); tight != "" {
-		warn("%s", tight)
+	for _, caveat := range w.Caveats() {
+		warn("%s", caveat)
 	}
 	if n := best.In.Liquidations + best.Out.Liquidations; n > 0 {
 		warn("the best settings led to %s", human.Count(n, "liquidation"))
@@ -159,13 +159,19 @@ func (r *Report) OutOfSample() (best, base, hold decimal.Decimal) {
 	return best, base, hold
 }
 
-// TightExit returns a warning if an exit of the best trial is too close for the candles, or "".
-func (w *WindowReport) TightExit() string {
+// Caveats returns the warnings about the best trial that its figures do not show: a tight exit, or a late first decision.
+func (w *WindowReport) Caveats() (all []string) {
 	if len(w.Trials) == 0 {
-		return ""
+		return nil
 	}
-	if tight := cmp.Or(w.Trials[0].In.TightExit, w.Trials[0].Out.TightExit); tight != "" {
-		return "in the best settings, " + tight
+	add := func(where, warning string) {
+		if warning != "" {
+			all = append(all, where+", "+warning)
+		}
 	}
-	return ""
+	best := &w.Trials[0]
+	add("in the best settings", cmp.Or(best.In.TightExit, best.Out.TightExit))
+	add("in sample", best.In.LateStart)
+	add("out of sample", best.Out.LateStart)
+	return all
 }

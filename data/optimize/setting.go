@@ -146,7 +146,8 @@ func set(s *strategy.Settings, name string, v decimal.Decimal) {
 func complete(d *strategy.Definition, s strategy.Settings) strategy.Settings {
 	s.Params, _ = d.Complete(s.Params) // no error: Config.Validate has checked them
 	s, _ = d.WithExits(s)              // and has run the script
-	s.Book, s.Status, s.ReinvestFrom = s.Strategy, strategy.Off, nil
+	s.Book, _ = strategy.SplitID(s.Strategy)
+	s.Status, s.ReinvestFrom = strategy.Off, nil
 	return s
 }
 

@@ -25,6 +25,8 @@ type Figures struct {
 	Flaws []backtest.Flaw `json:"flaws,omitempty"`
 	// TightExit warns that an exit is too close for the candles.
 	TightExit string `json:"tight_exit,omitempty"`
+	// LateStart warns that the first decision came late or never.
+	LateStart string `json:"late_start,omitempty"`
 
 	From             exchange.Micros `json:"from"` // time of the first trade
 	To               exchange.Micros `json:"to"`   // time of the last trade
@@ -58,7 +60,7 @@ func figuresOf(all *backtest.Performance, results []backtest.Result, budgets int
 	f := Figures{
 		From: results[0].From, Cycles: all.Cycles, Profit: all.Profit, ProfitShare: all.ProfitShare, Realized: all.Realized, Fees: all.Fees,
 		MaxDrawdownShare: all.MaxDrawdownShare, BuyAndHoldShare: all.BuyAndHoldShare, WinRate: all.WinRate, ProfitFactor: all.ProfitFactor,
-		BreakEvenSlippage: all.BreakEvenSlippage, Annual: all.Annual,
+		BreakEvenSlippage: all.BreakEvenSlippage, Annual: all.Annual, LateStart: backtest.LateStart(results),
 		Funding: all.Funding, AssumedFundings: all.AssumedFundings, MarginStops: all.MarginStops,
 	}
 	for _, e := range all.Exits {

@@ -29,6 +29,8 @@ func (d *Definition) outdated() bool {
 		return true
 	case d.Exits, d.PartialFills:
 		return true
+	case d.Latency > 0 && (d.Strategy == "trend" || d.Strategy == "reversion"): // they could buy again in the candle of a late sale
+		return true
 	case d.Version > v010Version:
 		return false
 	case d.Strategy != "naive":

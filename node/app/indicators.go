@@ -75,7 +75,8 @@ func (mk *Market) indicatorsOf(ctx context.Context, q api.IndicatorsQuery, book 
 		found.Minutes = cmp.Or(found.Minutes, series.Minutes)
 		// Each decision needs the candles before it.
 		needed := min(q.Limit*found.Minutes/series.Minutes+strategy.MaxCandles+1, 2*exchange.CandlePageSize)
-		candles, err := mk.candles.get(ctx, api.ExchangeCandlesQuery{Symbol: cmp.Or(series.Symbol, q.Symbol), Minutes: series.Minutes, Limit: needed})
+		symbol := series.SymbolBeside(q.Symbol)
+		candles, err := mk.candles.get(ctx, api.ExchangeCandlesQuery{Symbol: symbol, Minutes: series.Minutes, Limit: needed})
 		if err != nil {
 			return found, err
 		}

@@ -42,7 +42,7 @@ func (t *Trader) loadCandles() {
 					delete(t.candles.loading, s)
 					t.loadCandles()
 					t.noteRead(&t.candles.unread, err)
-					t.setWaiting(fmt.Sprintf("waits for candles of %s, which cannot be read: %v", cmp.Or(s.Symbol, symbol), err))
+					t.setWaiting(fmt.Sprintf("waits for candles of %s, which cannot be read: %v", s.SymbolBeside(symbol), err))
 				})
 			}
 			return func() {
@@ -67,7 +67,7 @@ func readSeries(
 	ctx context.Context, source exchange.CandleSource, symbol string, s strategy.Series, known []exchange.Candle,
 ) ([]exchange.Candle, error) {
 	const count = strategy.MaxCandles + 1
-	if symbol = cmp.Or(s.Symbol, symbol); len(known) > recentCandles {
+	if symbol = s.SymbolBeside(symbol); len(known) > recentCandles {
 		recent, err := exchange.LatestCandles(ctx, source, symbol, s.Minutes, recentCandles)
 		if err != nil || len(recent) == 0 {
 			return nil, err

@@ -30,7 +30,7 @@ func candleSeries(symbol string, minutes int) series {
 // allSeries returns every series that symbol can have, candles last.
 func allSeries(symbol string) []series {
 	all := []series{tradeSeries(symbol), aggTradeSeries(symbol)}
-	for _, minutes := range exchange.CandleMinutes {
+	for _, minutes := range exchange.StoredMinutes {
 		all = append(all, candleSeries(symbol, minutes))
 	}
 	return all

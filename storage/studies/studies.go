@@ -103,7 +103,8 @@ func (db *DB) All(ctx context.Context) ([]Study, error) {
 func (db *DB) PutTrials(ctx context.Context, study string, trials ...Trial) error {
 	err := db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
 		for _, t := range trials {
-			t.Settings.Book, t.Settings.Status = t.Settings.Strategy, strategy.Off
+			t.Settings.Book, _ = strategy.SplitID(t.Settings.Strategy)
+			t.Settings.Status = strategy.Off
 			settings, err := json.Marshal(t.Settings)
 			if err != nil {
 				return err

@@ -71,6 +71,7 @@ func (b *Book) Trade(now exchange.Micros, t exchange.Trade) {
 		closed := b.estimate.beginTrade(b.feed.latest.Time, t.Time)
 		if closed != 0 && stoppedAtClose(b.ledger.positions.open, &b.settings.Exits, closed, b.tick) {
 			b.now, b.skip = now, skipRange{} // the open must not be skipped
+			b.estimate.stopped = t.Time
 			b.planner.checkExits()
 		}
 	}

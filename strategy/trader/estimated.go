@@ -16,6 +16,9 @@ type estimate struct {
 	nextOpen exchange.Micros // the end of the latest trade's candle; 0 if that trade is the open
 	filled   bool            // the latest trade has filled an order
 	sold     bool            // that was a sell order
+	stopped  exchange.Micros // the latest open that has followed a close below a stop; see stoppedAtClose
+
+	sharedVolume bool // see Config.SharedVolume
 }
 
 // deferred has the changes of a position that an estimate holds back until the next open.
@@ -86,6 +89,13 @@ func stoppedAtClose(positions []*position, exits *strategy.Exits, closed exchang
 		}
 		return p.deferred.highFrom == closed && p.Stopped(last.Decimal(), p.TrailingStop(exits, p.High))
 	})
+}
+
+// soldLate reports whether a position is sold at an open for a stop that real trades would have triggered in the candle before.
+// A sale that uses up the new candle's volume belongs to that candle: a limit purchase after it would fill only if the price stayed low.
+func (e *estimate) soldLate(p *position, now exchange.Micros) bool {
+	stopped := now == e.stopped && p.Since < now && p.Exit != ""
+	return stopped && !e.sharedVolume
 }
 
 // deferStop keeps a stop that is raised inside a candle for the next open, and reports whether it has done so. The

@@ -21,6 +21,7 @@ type ledger struct {
 	trips          roundTrips
 
 	lastSold exchange.Micros // see Config.LastSold
+	soldAt   exchange.Micros // see strategy.Input.SoldAt
 }
 
 // newLedger returns a ledger with the state and the positions of the latest step.
@@ -178,6 +179,9 @@ func (l *ledger) end(p *position) {
 	if l.ends++; p.Sold.Sign() > 0 {
 		l.lastSold = l.now
 	}
+	if p.Since != 0 {
+		l.soldAt = l.saleTime(p)
+	}
 	l.save(p)
 	if p.Perpetual() && l.followTasks {
 		l.state.LastOrigin = p.Origin // without a fill, it has no exits of its own to pass on
@@ -191,6 +195,21 @@ func (l *ledger) end(p *position) {
 		l.addRemainder(p)
 	}
 	l.positions.move(p)
+}
+
+// saleTime returns when a position that ends now was sold, or 0. Only the recent fill of a resting order counts earlier than now.
+func (l *ledger) saleTime(p *position) exchange.Micros {
+	if p.Sold.IsZero() || len(p.Orders) == 0 {
+		return 0
+	}
+	switch o := p.lastExecuted(); {
+	case l.estimate.soldLate(p, l.now):
+		return l.now - 1
+	case o.Type == exchange.Market, l.now-o.UpdateTime > maxFillAge:
+		return max(o.UpdateTime, l.now)
+	default:
+		return o.UpdateTime
+	}
 }
 
 // settleLate handles the fills of a late order of an ended position. It reopens the position if the coins are sellable and its

@@ -67,8 +67,7 @@ func Command() *cli.Command {
 			"Existing files are overwritten, but only if the backtest succeeds.\n\n" +
 			settings.Strategies(),
 		Flags: slices.Concat(tradeFlags(), setupFlags(), basketFlags(), weightFlags(), []cli.Flag{
-			candlesFlag(),
-			&cli.StringFlag{Name: "wallet", Usage: "initial `AMOUNT` of the quote asset for all symbols and strategies; a buy order that exceeds what is left is refused", DefaultText: "each has its budget"},
+			candlesFlag(), walletFlag(),
 			&cli.StringFlag{Name: "positions", Usage: "write every closed position to `FILE`, as CSV"},
 			&cli.StringFlag{Name: "orders", Usage: "write every order to `FILE`"},
 			&cli.StringFlag{Name: "fills", Usage: "write every fill to `FILE`"},

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
@@ -515,6 +516,7 @@ func TestFailedBacktestCreatesNoFile(t *testing.T) {
 func TestBacktestOfAScript(t *testing.T) {
 	dump := commandtest.MustDump(t, "XRPETH-trades-2019-10-11.csv", commandtest.PastTrades(5000))
 	args := []string{"--file", dump, "--csv", "--set", "profit_target=default", "--set", "minutes=1", "--set", "fast=3", "--set", "slow=8"}
+	args = append(args, "--from", commandtest.PastTrades(2000)[1999].Time.Time().Format(time.RFC3339)) // after the warm-up
 	want := mustBacktest(t, append(args, "--strategy", "trend")...)
 	got := mustBacktest(t, append(args, "--strategy", "../../../strategy/script/testdata/trend.star")...)
 	if got != want || !strings.Contains(got, "trend") {

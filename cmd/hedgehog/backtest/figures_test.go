@@ -72,9 +72,9 @@ func TestFilesCanHaveEveryTimeframeOfScripts(t *testing.T) {
 			t.Errorf("%d minutes: want a profit of 100: %+v", minutes, r)
 		}
 	}
-	r := programtest.Run(t.Context(), "data", "import", "--data-dir", t.TempDir(), flatCandles(t, "AAAUSDT", 30, 0, 6, func(int) int { return 100 }))
-	if r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "backtest --file, or import candles of 15m") {
-		t.Errorf("the import of 30m candles: %+v", r)
+	r := programtest.Run(t.Context(), "data", "import", "--data-dir", t.TempDir(), flatCandles(t, "AAAUSDT", 120, 0, 6, func(int) int { return 100 }))
+	if r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "backtest --file, or import candles of 1h") {
+		t.Errorf("the import of 2h candles: %+v", r)
 	}
 }
 
@@ -87,5 +87,73 @@ func TestScriptsOfTheSizeOfPublicStrategiesRun(t *testing.T) {
 		if r.Code != program.ExitOK || !strings.Contains(r.Stdout, `"profit": "100"`) {
 			t.Errorf("%s: want a profit of 100: %+v", conditions, r)
 		}
+	}
+}
+
+// Each timeframe has its own last price, so the profit shows which candles were used.
+func TestImportedCandlesOf3And30MinutesServeTheScriptsThatTheyFit(t *testing.T) {
+	for _, tt := range []struct {
+		imported        []int
+		timeframe, used int
+	}{{[]int{3, 5}, 3, 3}, {[]int{3, 5}, 5, 5}, {[]int{30, 60}, 30, 30}, {[]int{30}, 60, 30}} {
+		dir := t.TempDir()
+		for _, minutes := range tt.imported {
+			file := flatCandles(t, "AAAUSDT", minutes, 0, 360/minutes, func(i int) int { return 100 + minutes*(i*minutes/240) })
+			programtest.MustRun(t, "data", "import", "--data-dir", dir, file)
+		}
+		script := tempFile(t, "hold.star", fmt.Sprintf("timeframe = %d\nwarmup = 1\nentry = close > 0\nexit = False", tt.timeframe))
+		r := programtest.Run(t.Context(), "backtest", "AAAUSDT", "--data-dir", dir, "--strategy", script, "--candles",
+			"--from", "2024-01-01T02:00", "--budget", "100", "--commission", "0", "--json")
+		if !strings.Contains(r.Stdout, fmt.Sprintf(`"profit": "%d"`, tt.used)) || strings.Contains(r.Stdout, "warm-up") {
+			t.Errorf("%+v: %+v", tt, r)
+		}
+	}
+}
+
+func TestBacktestsAndOptimizationsNameALateFirstDecision(t *testing.T) {
+	dir, price := t.TempDir(), func(i int) int { return 100 + i%2 }
+	programtest.MustRun(t, "data", "import", "--data-dir", dir,
+		flatCandles(t, "AAAUSDT", 1440, 0, 100, price), flatCandles(t, "BBBUSDT", 1440, -30, 100, price))
+	script := tempFile(t, "hold.star", "timeframe = \"1d\"\nwarmup = 30\nentry = close > 0\nexit = False")
+	const late = "the first decision came at 2024-01-31 00:00 UTC, after a warm-up of 30 candles of 1d, so the strategy missed "
+	for line, want := range map[string]string{
+		"backtest AAAUSDT":                              late + "30 %",
+		"backtest BBBUSDT AAAUSDT --hold 1":             "AAAUSDT: " + late + "30 %",
+		"optimize AAAUSDT --param budget=50,60":         "in sample, " + late,
+		"optimize AAAUSDT --param budget=50,60 --csv":   "in sample, " + late,
+		"optimize BBBUSDT AAAUSDT --param budget=50,60": "1 of 2 symbols started late; in AAAUSDT, " + late,
+		"backtest BBBUSDT":                              "",
+		"optimize BBBUSDT --param budget=50,60":         "",
+	} {
+		args := append(strings.Fields(line), "--data-dir", dir, "--strategy", script, "--candles", "--from", "2024-01-01")
+		r := programtest.Run(t.Context(), args...)
+		all := strings.Join(strings.Fields(r.Stdout+r.Stderr), " ")
+		if r.Code != program.ExitOK || !strings.Contains(all, want) || strings.Count(all, "warm-up") != min(len(want), 1) {
+			t.Errorf("%s: want only the warning %q: %+v", line, want, r)
+		}
+	}
+}
+
+// A position of 100 gains 10 in sample. Each wallet has its own saved trials.
+func TestOptimizationMeasuresProfitByTheWallet(t *testing.T) {
+	dir, file := t.TempDir(), flatCandles(t, "AAAUSDT", 60, 0, 20, func(i int) int { return 100 + 10*(i/10) })
+	script := tempFile(t, "hold.star", "timeframe = \"1h\"\nwarmup = 1\nentry = close > 0\nexit = False")
+	for wallet, share := range map[string]string{"200": "0.05", "500": "0.02"} {
+		r := programtest.Run(t.Context(), "optimize", "AAAUSDT", "--data-dir", dir, "--file", file, "--strategy", script,
+			"--budget", "100", "--wallet", wallet, "--commission", "0", "--param", "stop_loss=5%,9%", "--json")
+		if !strings.Contains(r.Stdout, `"profit_share": "`+share+`"`) {
+			t.Errorf("wallet %s: want a share of %s: %+v", wallet, share, r)
+		}
+	}
+}
+
+func TestAScriptFindsAnotherSymbolInEitherSpelling(t *testing.T) {
+	dir, price := t.TempDir(), func(int) int { return 100 }
+	programtest.MustRun(t, "data", "import", "--data-dir", dir,
+		flatCandles(t, "AAAUSDT", 60, 0, 9, price), flatCandles(t, "BBBUSDT", 60, 0, 9, price))
+	script := tempFile(t, "other.star", "timeframe = 60\nwarmup = 1\nentry = candles(60, 1, symbol = 'BBB-USDT').close > 0\nexit = False")
+	r := programtest.Run(t.Context(), "backtest", "AAAUSDT", "--data-dir", dir, "--strategy", script, "--candles", "--json")
+	if !strings.Contains(r.Stdout, `"fills": 1,`) {
+		t.Errorf("want a purchase: %+v", r)
 	}
 }

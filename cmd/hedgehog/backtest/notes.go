@@ -194,5 +194,9 @@ func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) [
 	if warnings := warningsOf(results); len(warnings) > 0 {
 		notes = append(notes, warnings[0])
 	}
+	first := slices.IndexFunc(results, func(r backtest.Result) bool { return r.Warning != "" })
+	if late := backtest.LateStart(results); late != "" && results[first].LateStart == "" {
+		notes = append(notes, "Warning: "+late+".")
+	}
 	return notes
 }

@@ -58,7 +58,7 @@ func OptimizeCommand() *cli.Command {
 			&cli.IntFlag{Name: "top", Usage: "show the best `N` of each window", Value: 10},
 			&cli.IntFlag{Name: "hold", Usage: "let `N` of the symbols be open at a time, each with an equal part of the budget", DefaultText: "each has the budget"},
 			&cli.StringSliceFlag{Name: "symbols", Usage: "instead of arguments, let these `ASSETS` or symbols share the budget, such as BTC,ETH,SOL"},
-			candlesFlag(),
+			candlesFlag(), walletFlag(),
 		}, tradeFlags(), setupFlags(), []cli.Flag{csvFlag(), command.TokenFlag(), command.TimezoneFlag(), command.JSONFlag()}),
 		Action: runOptimize,
 		Subcommands: []*cli.Command{
@@ -139,6 +139,7 @@ func runOptimize(c *cli.Context) (err error) {
 		return err
 	}
 	s.symbols, r.Hold = r.Symbols, s.config.Hold
+	s.config.Wallet = r.Wallet
 	var read command.Fraction
 	b, err := start(c, db, &r, s.memory, load.Hooks{Progress: read.Set})
 	if err != nil {
@@ -167,7 +168,7 @@ func runOptimize(c *cli.Context) (err error) {
 		return withAdvice(c, &r, b.Parts, err)
 	}
 	noteRounding(c.App.ErrWriter, b.Parts)
-	o.Source = settingsSource(&b.Parts[0])
+	o.Source, o.Wallet = settingsSource(&b.Parts[0]), r.Wallet
 	o.data, o.generated, o.Gaps = sourceOf(c), b.Generated, b.Gaps
 	return o.print(c, s.top)
 }

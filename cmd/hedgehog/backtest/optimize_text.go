@@ -29,6 +29,8 @@ type outcome struct {
 	Source string `json:"source"` // of the settings that were varied
 	// Choices has the names of the values of the parameters that are choices.
 	Choices choices `json:"choices,omitempty"`
+	// Wallet, if it is not 0, is the amount of which the shares are fractions.
+	Wallet decimal.Decimal `json:"wallet,omitzero"`
 	optimize.Report
 	incomplete
 	data      string // where the market data is from; empty for a saved optimization
@@ -50,8 +52,8 @@ func (o *outcome) print(c *cli.Context, top int) error {
 			fmt.Fprintln(c.App.ErrWriter, "note:", note)
 		}
 		for i, window := range o.Windows { // the columns do not show this
-			if tight := window.TightExit(); tight != "" {
-				fmt.Fprintf(c.App.ErrWriter, "warning: window %d: %s\n", i+1, tight)
+			for _, caveat := range window.Caveats() {
+				fmt.Fprintf(c.App.ErrWriter, "warning: window %d: %s\n", i+1, caveat)
 			}
 		}
 		return writeTrialsCSV(c.App.Writer, o.Report, o.Choices, perpetuals)
@@ -75,6 +77,9 @@ func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 			_, _ = fmt.Fprintln(w, "data:", o.data)
 		}
 		fmt.Fprintf(w, "current settings, from %s: %s\n", o.Source, settingsText(&o.Base, o.Choices))
+		if !o.Wallet.IsZero() {
+			fmt.Fprintf(w, "wallet: %s, which counts as the budget in all percentages\n", o.Wallet)
+		}
 		if !slices.Contains(optimize.FigureNames(), string(o.Objective)) {
 			fmt.Fprintf(w, "score: %s\n", o.Objective)
 		}

@@ -50,6 +50,11 @@ func candlesFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "candles", Usage: "estimate the trades from stored candles, for periods without stored trades; much less exact", DisableDefaultText: true}
 }
 
+func walletFlag() cli.Flag {
+	return &cli.StringFlag{Name: "wallet", DefaultText: "each has its budget",
+		Usage: "initial `AMOUNT` of the quote asset for all symbols and strategies; a buy order that exceeds what is left is refused"}
+}
+
 // basketFlags returns the flags of which any makes the backtest that of a basket.
 func basketFlags() []cli.Flag {
 	rule := basket.DefaultRule()
@@ -81,6 +86,14 @@ func requestOf(c *cli.Context, symbols, strategies []string) (r load.Request, er
 	}
 	if r.Slippage, err = command.Slippage(c); err != nil {
 		return r, err
+	}
+	if c.IsSet("wallet") {
+		if r.Wallet, err = command.Decimal(c, "wallet", c.String("wallet")); err != nil {
+			return r, err
+		}
+		if r.Wallet.Sign() <= 0 {
+			return r, command.UsageErrorf(c, "--wallet %s: want an amount above 0", r.Wallet)
+		}
 	}
 	if c.IsSet("brake") {
 		r.Brake = new(int(min(c.Uint("brake"), math.MaxInt32)))
@@ -150,14 +163,6 @@ func backtestRequestOf(c *cli.Context) (r load.Request, err error) {
 	}
 	if r.Basket, r.Hold = b, hold; b != nil && r.From == 0 {
 		return r, command.UsageErrorf(c, "no start given: use --from, such as --from 2026-01-01")
-	}
-	if c.IsSet("wallet") {
-		if r.Wallet, err = command.Decimal(c, "wallet", c.String("wallet")); err != nil {
-			return r, err
-		}
-		if r.Wallet.Sign() <= 0 {
-			return r, command.UsageErrorf(c, "--wallet %s: want an amount above 0", r.Wallet)
-		}
 	}
 	if r.CompareLive = c.Bool("compare-live"); r.CompareLive && len(r.Files) > 0 {
 		return r, command.UsageErrorf(c, "--compare-live needs the database of the node, not --file")

@@ -200,6 +200,9 @@ func record(ctx context.Context, env worker.Env[float64], t Task,
 			return out, all, t.addAdvice(err)
 		}
 		out.Result, out.Basket = all.Results[t.Shown], basketResult(&all)
+		if out.Result.LateStart == "" { // the basket's figures include the other symbols
+			out.Result.Warning = strings.Trim(out.Result.Warning+"; "+backtest.LateStart(all.Results), "; ")
+		}
 	}
 	out.Chart, out.Notes = recorder.Chart(out.Result), t.notes()
 	for _, f := range out.Result.Flaws {

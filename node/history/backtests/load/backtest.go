@@ -74,6 +74,10 @@ func (s *Setup) Start(ctx context.Context, db *storage.DB, hooks Hooks) (*Backte
 		if err != nil {
 			return nil, &InvalidError{err}
 		}
+		if err := p.Source.fitCandles(ctx, db, p.series); err != nil {
+			return nil, err
+		}
+		config.CandleMinutes = p.Source.Minutes
 		if err := b.add(ctx, db, config, p.Source, func(done float64) { all.set(i, done) }); err != nil {
 			return nil, err
 		}

@@ -99,7 +99,7 @@ func (s *Source) chooseFinest(ctx context.Context, db *storage.DB, from, to exch
 	} else if trades && covers(first, last) {
 		return s.chooseStored(ctx, db, false)
 	}
-	for _, s.Minutes = range exchange.CandleMinutes {
+	for _, s.Minutes = range exchange.StoredMinutes {
 		first, last, _, err := db.Market.CandlePeriod(ctx, s.Symbol, s.Minutes)
 		if err != nil || covers(first, last) {
 			return err

@@ -1,7 +1,6 @@
 package load
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -39,7 +38,7 @@ func (s *Setup) FetchWarmUp(ctx context.Context, db *storage.DB, fetch Fetch) er
 		p := &s.Parts[i]
 		longest := map[string]int{p.Source.Symbol: 0} // timeframe by symbol
 		for _, series := range p.series {
-			symbol := cmp.Or(series.Symbol, p.Source.Symbol)
+			symbol := series.SymbolBeside(p.Source.Symbol)
 			longest[symbol] = max(longest[symbol], series.Minutes)
 		}
 		for _, symbol := range slices.Sorted(maps.Keys(longest)) {

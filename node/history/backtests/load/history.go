@@ -54,7 +54,7 @@ func (s Source) historySources(ctx context.Context, db *storage.DB, minutes int)
 	if s.Minutes > 0 && minutes%s.Minutes == 0 {
 		all = append(all, Source{Minutes: s.Minutes})
 	}
-	for _, length := range slices.Backward(exchange.CandleMinutes[:]) {
+	for _, length := range slices.Backward(exchange.StoredMinutes[:]) {
 		if minutes%length == 0 && length != s.Minutes {
 			all = append(all, Source{Minutes: length})
 		}

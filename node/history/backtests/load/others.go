@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/storage"
 	"hedgehog/strategy"
 )
@@ -27,7 +28,7 @@ func OtherCandles(db *storage.DB) func(context.Context, strategy.Series, exchang
 		if candles, ok := kept[wanted]; ok {
 			return candles, nil
 		}
-		candles, err := wanted.read(ctx, db)
+		candles, err := wanted.readAnySpelling(ctx, db)
 		if err != nil {
 			return nil, err
 		}
@@ -47,10 +48,22 @@ type candleRange struct {
 	from, to exchange.Micros
 }
 
+// readAnySpelling is read, but also finds BTCUSDT as BTC-USDT, and the reverse.
+func (r candleRange) readAnySpelling(ctx context.Context, db *storage.DB) ([]exchange.Candle, error) {
+	stored, err := db.Market.HistorySymbols(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if found, err := human.FindSymbol(r.symbol, func(name string) bool { return slices.Contains(stored, name) }); err == nil {
+		r.symbol = found
+	}
+	return r.read(ctx, db)
+}
+
 // read builds the candles from the longest stored ones that divide them. Shorter ones fill in what these lack.
 func (r candleRange) read(ctx context.Context, db *storage.DB) (all []exchange.Candle, _ error) {
 	length := exchange.Minutes(r.minutes)
-	for _, minutes := range slices.Backward(exchange.CandleMinutes[:]) {
+	for _, minutes := range slices.Backward(exchange.StoredMinutes[:]) {
 		first, last, ok, err := db.Market.CandlePeriod(ctx, r.symbol, minutes)
 		if err != nil {
 			return nil, err

@@ -43,6 +43,8 @@ func (r *Request) settings(ctx context.Context, db *storage.DB, symbol, name str
 		return *r.Settings, true, nil
 	}
 	defaults := strategy.DefaultSettings(cmp.Or(name, builtin.Default))
+	name, _ = strategy.SplitID(name) // the name of a book has no version
+	defaults.Book = cmp.Or(name, defaults.Book)
 	if db == nil || r.Basket != nil || r.Hold != 0 {
 		return defaults, false, nil
 	}

@@ -6,23 +6,26 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
+	"hedgehog/strategy"
 )
 
 // errEnough ends the reading of pages.
 var errEnough = errors.New("enough trades")
 
 // chooseStored selects the kind of the database's trades, or the length of its candles. If it has none, it sets Missing.
-func (s *Source) chooseStored(ctx context.Context, db *storage.DB, candles bool) error {
-	choose := s.chooseTrades
+func (s *Source) chooseStored(ctx context.Context, db *storage.DB, candles bool) (err error) {
+	var found bool
 	if candles {
-		choose = s.chooseCandles
+		found, err = s.chooseCandles(ctx, db, exchange.StoredMinutes[:])
+	} else {
+		found, err = s.chooseTrades(ctx, db)
 	}
-	found, err := choose(ctx, db)
 	if err != nil || found {
 		return err
 	}
@@ -78,9 +81,9 @@ func (s Source) hasTrades(ctx context.Context, db *storage.DB) (found bool, err 
 
 // chooseCandles selects the shortest stored candles in the period. It selects longer candles only if they
 // cover more of it, by more than their length. It reports whether there are any.
-func (s *Source) chooseCandles(ctx context.Context, db *storage.DB) (found bool, err error) {
+func (s *Source) chooseCandles(ctx context.Context, db *storage.DB, lengths []int) (found bool, err error) {
 	var longest exchange.Micros
-	for _, length := range exchange.CandleMinutes { // shorter candles first
+	for _, length := range lengths { // shorter candles first
 		first, last, ok, err := db.Market.CandlePeriod(ctx, s.Symbol, length)
 		if err != nil {
 			return false, err
@@ -94,6 +97,25 @@ func (s *Source) chooseCandles(ctx context.Context, db *storage.DB) (found bool,
 		}
 	}
 	return found, nil
+}
+
+// fitCandles chooses the stored candles again if they do not divide longer ones that the strategy needs, as with 3m and 5m.
+func (s *Source) fitCandles(ctx context.Context, db *storage.DB, needed []strategy.Series) error {
+	if s.Minutes == 0 || len(s.Files) > 0 {
+		return nil
+	}
+	lengths, uneven := slices.Clone(exchange.StoredMinutes[:]), false
+	for _, series := range needed {
+		if series.Symbol == "" {
+			uneven = uneven || series.Minutes%s.Minutes != 0 && s.Minutes < series.Minutes
+			lengths = slices.DeleteFunc(lengths, func(length int) bool { return series.Minutes%length != 0 })
+		}
+	}
+	if !uneven {
+		return nil
+	}
+	_, err := s.chooseCandles(ctx, db, lengths)
+	return err
 }
 
 // pages calls batch with pages of the stored trades, up to limit trades in all, or all of them for 0. batch must not keep
