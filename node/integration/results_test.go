@@ -253,3 +253,25 @@ func TestEachKindOfTradingIsComparedWithItsBacktest(t *testing.T) {
 		}
 	})
 }
+
+// Live, a pause ends within a candle. A backtest on candles waits for the next open, and the two drift apart.
+func TestComparisonNamesThePauseAndItsConsequences(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		must := succeeds(t)
+		n := startClusterWith(t, &testExchange{url: "sim"}, func(c *node.Config) { c.SimSymbols = []string{"ETHUSDT"} }, "n1").any()
+		must(n.AddScript(t.Context(), api.NewScript{Name: "hold", Source: "timeframe = \"1m\"\nwarmup = 1\nentry = close > 0\nexit = False\n"}))
+		untilSecond(1)
+		must(n.StartBasket(t.Context(), "pairs", api.BasketChange{
+			Symbols: []string{"ETH"}, Hold: new(1), Trading: []byte(`{"strategy":"hold","budget":"600","max_age":"61s","pause":"130s"}`),
+		}))
+		time.Sleep(5 * time.Minute)
+		r, causes := compared(t, n, api.ResultsQuery{Book: "pairs", ToUS: untilSecond(1)})
+		if len(causes) < 2 || slices.Contains(causes, "unknown") {
+			t.Fatalf("want several differences, all with a reason: %+v", r.Difference.Unmatched)
+		}
+		first, last := r.Difference.Unmatched[len(causes)-1], r.Difference.Unmatched[0]
+		if first.Cause != "pause" || strings.Contains(first.Reason, "follows from") || !strings.Contains(last.Reason, "follows from") {
+			t.Errorf("want the pause first, and then its consequences: %+v", r.Difference.Unmatched)
+		}
+	})
+}

@@ -2,9 +2,12 @@ package backtest
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -33,6 +36,8 @@ type comparison struct {
 // comparisonTimeout is how long the node may take to get the candles and run the backtest.
 const comparisonTimeout = 15 * time.Minute
 
+const nameTheNode = "name the node that trades with --node URL, or its directory with --data-dir"
+
 // compareAtNode prints the node's comparison if --compare-live is for something that compareLive cannot repeat. Otherwise done is false,
 // and the ordinary backtest reports what is wrong with the arguments or the database.
 func compareAtNode(c *cli.Context) (done bool, _ error) {
@@ -40,7 +45,9 @@ func compareAtNode(c *cli.Context) (done bool, _ error) {
 		return false, nil
 	}
 	db, err := local.OpenDatabaseToRead(c)
-	if err != nil {
+	if errors.Is(err, local.ErrNoDatabase) {
+		return true, fmt.Errorf("%w in %s: %s", local.ErrNoDatabase, c.String("data-dir"), nameTheNode)
+	} else if err != nil {
 		return false, nil
 	}
 	defer func() { _ = db.Close() }() // it was only read
@@ -70,14 +77,15 @@ func compareAtNode(c *cli.Context) (done bool, _ error) {
 }
 
 // comparedAtNode returns the query for the argument if that is the name of a book, or a symbol whose book belongs to a portfolio or has
-// no recorded trades. Otherwise the query has no book.
+// no recorded trades. For another symbol, the query has no book. An unknown name is an error.
 func comparedAtNode(c *cli.Context, db *storage.DB, cluster *local.Cluster) (api.ResultsQuery, error) {
 	name := c.Args().First()
 	q, err := command.ResultsQuery(c, "", "")
 	if err != nil {
 		return q, err
 	}
-	if symbol, err := command.RequireSymbol(c); err == nil {
+	symbol, notSymbol := command.RequireSymbol(c)
+	if notSymbol == nil {
 		if settings, err := db.Replicated.Settings(c.Context, symbol); err == nil {
 			book, exists := settings.Book(cmp.Or(c.String("book"), c.String("strategy")))
 			if !c.IsSet("book") && !c.IsSet("strategy") && len(settings.Books) == 1 {
@@ -96,18 +104,42 @@ func comparedAtNode(c *cli.Context, db *storage.DB, cluster *local.Cluster) (api
 			return q, nil
 		}
 	}
-	_, known, err := db.Replicated.Basket(c.Context, name)
-	if err != nil {
+	books, symbols, err := tradedNames(c.Context, db)
+	switch {
+	case err != nil:
 		return q, err
-	}
-	bySymbol, err := db.Replicated.BookNames(c.Context)
-	for _, books := range bySymbol {
-		known = known || slices.Contains(books, name)
-	}
-	if known {
+	case slices.Contains(books, name):
 		q.Book = name
+		return q, nil
+	case slices.Contains(symbols, symbol):
+		return q, nil
+	}
+	advice := nameTheNode
+	if len(books) > 0 {
+		advice = "give a traded symbol, or one of " + strings.Join(books, ", ")
+	}
+	err = fmt.Errorf("there is nothing to compare: %.50q has not traded in %s: %s", name, sourceOf(c), advice)
+	if notSymbol != nil {
+		return q, command.UsageErrorf(c, "%v", err)
 	}
 	return q, err
+}
+
+// tradedNames returns the sorted names of all baskets, portfolios and strategies that have run, and their symbols.
+func tradedNames(ctx context.Context, db *storage.DB) (books, symbols []string, _ error) {
+	baskets, err := db.Replicated.Baskets(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	for i := range baskets {
+		books = append(books, baskets[i].Name())
+	}
+	bySymbol, err := db.Replicated.BookNames(ctx)
+	for symbol, names := range bySymbol {
+		books, symbols = append(books, names...), append(symbols, symbol)
+	}
+	slices.Sort(books)
+	return slices.Compact(books), symbols, err
 }
 
 // compareLive repeats the live trading of each book as a backtest, and prints the first decision that differs.

@@ -121,3 +121,14 @@ func TestCompareLive(t *testing.T) {
 	r = programtest.Run(t.Context(), "backtest", "XRPETH", "--data-dir", traded(t, false), "--compare-live")
 	programtest.CheckFailureContains(t, r, program.ExitFailure, "which are not stored: get them with hedgehog data download XRPETH --timeframe 1m --from 2019-10-1")
 }
+
+func TestCompareLiveSaysWhatCanBeCompared(t *testing.T) {
+	for dir, want := range map[string]string{
+		traded(t, false): "give a traded symbol, or one of trend",
+		t.TempDir():      "name the node that trades with --node URL",
+		commandtest.MustStore(t, commandtest.PastTrades(10)): "name the node that trades with --node URL",
+	} {
+		r := programtest.Run(t.Context(), "backtest", "trnd", "--compare-live", "--data-dir", dir)
+		programtest.CheckFailureContains(t, r, program.ExitFailure, want)
+	}
+}

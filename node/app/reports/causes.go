@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -129,6 +130,9 @@ func (r *repetition) explain(e *entry, live []ledger, events *events) (cause, re
 	case !e.live && r.wasStopped(e.Symbol, at, events):
 		return "stopped", "the " + r.out.Kind + " was not running"
 	}
+	if p := r.pausedBy(e, other); p != nil {
+		return "pause", side + " was in its pause after an exit" + r.consequence(p)
+	}
 	if cause, reason = r.obstacle(e, at, other, side); cause != "" {
 		return cause, reason
 	}
@@ -160,6 +164,7 @@ func (r *repetition) wasStopped(symbol string, at exchange.Micros, events *event
 // obstacle looks for the cause in the positions of the other side. It returns empty strings if they show none.
 func (r *repetition) obstacle(e *entry, at exchange.Micros, other []ledger, side string) (cause, reason string) {
 	var taken []string // symbols with a slot
+	var slotNote string
 	tolerance, decided := maxDelay, at
 	if minutes := r.candleMinutes(e.Symbol); minutes > 0 {
 		tolerance, decided = tolerance+exchange.Minutes(minutes), exchange.CandleStart(at, minutes)
@@ -174,7 +179,7 @@ func (r *repetition) obstacle(e *entry, at exchange.Micros, other []ledger, side
 			case l.symbol != e.Symbol:
 				// When symbols compete at the same close, the winner's order can be a moment later.
 				if open && refusal == nil && p.Start <= at+maxDelay {
-					taken = append(taken, l.symbol)
+					taken, slotNote = append(taken, l.symbol), cmp.Or(slotNote, r.consequence(p))
 				}
 			case refusal != nil && refusal.Kind == strategy.RefusedHalted:
 				return "halt", "trading was halted"
@@ -182,16 +187,46 @@ func (r *repetition) obstacle(e *entry, at exchange.Micros, other []ledger, side
 				return "limit", "a limit refused the order in " + side + ": " + refusal.Error()
 			case refusal != nil, p.Lot != e.Lot, p.Start > at+maxDelay:
 			case p.Since != 0 && p.Since <= at && (open || p.End >= decided):
-				cause, reason = "holding", side+" still held an earlier position"
+				cause, reason = "holding", side+" still held an earlier position"+r.consequence(p)
 			case open && (p.Since == 0 || p.Since > at+tolerance):
 				cause, reason = "unfilled", "the order in "+side+" was not filled then"
 			}
 		}
 	}
 	if taken = slices.Compact(taken); cause == "" && r.run.Basket != nil && len(taken) >= r.run.Basket.Hold {
-		return "slot", "in " + side + ", all slots were taken by " + abridge(taken)
+		return "slot", "in " + side + ", all slots were taken by " + abridge(taken) + slotNote
 	}
 	return cause, reason
+}
+
+// pausedBy returns the position of the other side whose exit had paused purchases when an entry was ordered, or nil.
+func (r *repetition) pausedBy(e *entry, other []ledger) *strategy.Position {
+	tested := slices.IndexFunc(r.result.Results, func(one backtest.Result) bool { return one.Symbol == e.Symbol })
+	own := slices.IndexFunc(other, func(l ledger) bool { return l.symbol == e.Symbol })
+	if tested < 0 || own < 0 {
+		return nil
+	}
+	pause, ordered := r.result.Results[tested].Settings.Pause.Micros(), e.Start
+	if pause == 0 {
+		return nil
+	}
+	if minutes := r.candleMinutes(e.Symbol); minutes > 0 { // a backtest on candles ends a pause only at an open
+		ordered = exchange.CandleStart(ordered, minutes)
+	}
+	for _, p := range slices.Backward(other[own].positions) {
+		if p.Exit != "" && p.End <= e.Start && ordered < p.End+pause {
+			return p
+		}
+	}
+	return nil
+}
+
+// consequence returns the end of a reason that names a position: a remark if only one side has that position too, or "".
+func (r *repetition) consequence(p *strategy.Position) string {
+	if r.unmatched[p] {
+		return " (follows from another difference)"
+	}
+	return ""
 }
 
 // refusalOf returns why a position has bought nothing, or nil if no order of it was refused.

@@ -132,6 +132,10 @@ func (r *repetition) split(live []ledger, events *events) *api.ProfitDifference 
 	}
 	all = slices.DeleteFunc(all, func(e *entry) bool { return e.partner != nil })
 	slices.SortStableFunc(all, func(a, b *entry) int { return cmp.Compare(b.Since, a.Since) })
+	r.unmatched = make(map[*strategy.Position]bool)
+	for _, e := range all {
+		r.unmatched[e.Position] = true
+	}
 	d.Omitted = max(len(all)-maxUnmatched, 0)
 	for _, e := range all[:len(all)-d.Omitted] {
 		u := api.UnmatchedPosition{Live: e.live, Symbol: e.Symbol, Number: e.Number, Short: e.Short, OpenedUS: e.Since, Profit: e.profit}

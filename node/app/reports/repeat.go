@@ -29,6 +29,8 @@ type repetition struct {
 	result  backtest.Portfolio
 	ledgers []ledger
 	others  map[strategy.Series][]exchange.Candle // see otherCandles
+
+	unmatched map[*strategy.Position]bool // the positions that only one side has
 }
 
 // compare adds a backtest of the present settings to the results, and its difference from live trading.

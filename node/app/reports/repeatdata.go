@@ -178,6 +178,7 @@ func (r *repetition) history(ctx context.Context, source load.Source, own int) b
 
 // otherCandles implements backtest.Config.Candles. All members of a basket ask for the same ones.
 func (r *repetition) otherCandles(ctx context.Context, s strategy.Series, before exchange.Micros) ([]exchange.Candle, error) {
+	s.Symbol = s.SymbolBeside(r.run.Parts[0].Symbol.Name)
 	key := strategy.Series{Symbol: s.Symbol, Minutes: s.Minutes}
 	all, known := r.others[key]
 	if !known {
