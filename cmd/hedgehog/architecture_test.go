@@ -14,12 +14,16 @@ var sourceMention = regexp.MustCompile("`([\\w/]+\\.go)`(?:,\\s+`(?:\\w+\\.)?(\\
 // A file without a directory is beside the one that was named before it.
 func TestArchitectureNamesFilesAndFunctionsThatExist(t *testing.T) {
 	page := read(t, "docs/design/architecture.md")
-	paths, rest, _ := strings.Cut(page, "## Packages")
+	packages, page, _ := strings.Cut(page, "## Follow a trade")
+	paths, rest, _ := strings.Cut(page, "## Data")
+	for _, name := range []string{"checks", "recipes", "releases"} {
+		rest += read(t, "docs/contributing/"+name+".md")
+	}
 	mentions := sourceMention.FindAllStringSubmatch(paths, -1)
 	if len(mentions) < 40 {
 		t.Fatalf("%d files found in the paths, want at least 40", len(mentions))
 	}
-	for _, m := range sourceMention.FindAllStringSubmatch(rest+read(t, "CONTRIBUTING.md"), -1) {
+	for _, m := range sourceMention.FindAllStringSubmatch(packages+rest+read(t, "CONTRIBUTING.md"), -1) {
 		if strings.Contains(m[1], "/") {
 			mentions = append(mentions, m)
 		}

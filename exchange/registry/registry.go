@@ -1,5 +1,5 @@
 // Package registry lists the exchanges that users can choose, and creates clients for them. It is
-// the only place that names them all; see "Add an exchange" in CONTRIBUTING.md.
+// the only place that names them all; see docs/contributing/recipes.md#add-an-exchange.
 package registry
 
 import (
