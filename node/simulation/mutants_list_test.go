@@ -87,14 +87,14 @@ var mutants = mutanttest.Mutants{
 	"order sent before its step is committed": {{"node/trading/commit.go",
 		`ctx, cancel := withGracePeriod(ctx, commitTimeout)`,
 		`if MUTANT {
-			t.calls.Go(func() {
+			t.calls.running.Go(func() {
 				ctx, cancel := withGracePeriod(t.ctx, commitTimeout)
 				defer cancel()
 				_, _ = t.log.Commit(ctx, step, audits)
 			})
 			t.options.Steps.leave(turn, t.options.Now())
 			return func() {
-				t.flushing = false
+				t.steps.flushing = false
 				t.book.Committed(t.options.Now())
 			}
 		}
