@@ -70,9 +70,6 @@ func (b *Book) SetOwnExits(now exchange.Micros, number int64, stop, target *deci
 	if err != nil {
 		return err
 	}
-	if p.Perpetual() && p.Since == 0 {
-		return errors.New("the entry has not filled yet, and another attempt would lack these prices: repeat this in a few seconds")
-	}
 	t := strategy.TargetOrder{Short: p.Short, Quantity: p.Held.Sub(p.DuePart())}
 	for i := 0; i < len(p.Orders) && p.Held.IsZero(); i++ { // the prices count from its first purchase
 		if o := &p.Orders[i]; isOutstandingBuy(o) && !o.Price.LessThan(t.Price) {
@@ -120,7 +117,11 @@ func (b *Book) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (stop
 	if reason := b.whyStopCannotRest(p.Number); reason != "" {
 		warn("The stop works only while a node runs, because %s.", reason)
 	}
-	if b.retryOrders && p.Held.IsZero() && p.HasOwnExits() {
+	switch {
+	case !p.Held.IsZero() || !p.HasOwnExits():
+	case p.Perpetual():
+		warn("The entry has not filled yet. If it is refused, the next attempt lacks these prices: check the position in a few seconds.")
+	case b.retryOrders:
 		warn("The position has bought nothing yet. If its buy order moves, times out or is halted, the next position lacks these prices.")
 	}
 	buysBelow := func(o strategy.Order) bool {

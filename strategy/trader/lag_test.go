@@ -106,9 +106,13 @@ func TestEntryThatWaitsForTheRequestLimitSaysSo(t *testing.T) {
 	}
 }
 
-func TestUnfilledEntryTakesNoStopThatItsRepetitionWouldLack(t *testing.T) {
+func TestStopOfAnUnfilledEntryComesWithAWarning(t *testing.T) {
 	d := driveFirstStop(t)
-	if err := d.SetOwnExits(d.now, 0, new(amount("0.95")), nil); err == nil {
-		t.Error("the stop was accepted")
+	if err := d.SetOwnExits(d.now, 0, new(amount("0.95")), nil); err != nil {
+		t.Fatal(err)
+	}
+	_, _, warnings := d.DescribeOwnExits(d.now, d.Positions()[0])
+	if !strings.Contains(strings.Join(warnings, " "), "the next attempt lacks these prices") {
+		t.Errorf("warnings %q, want that another attempt lacks the stop", warnings)
 	}
 }
