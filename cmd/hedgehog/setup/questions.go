@@ -95,6 +95,9 @@ func (s *setup) changeKey() {
 	if s.newAccount {
 		s.completeAccount()
 	}
+	if s.before.cluster && s.c.String("token-file") == "" { // as when the node was started before its setup
+		s.askToken()
+	}
 }
 
 // checkAccount notes whether the answers so far lead to another account, and ends the dialogue if the present one must stay.
