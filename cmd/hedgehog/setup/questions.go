@@ -18,8 +18,12 @@ import (
 	"hedgehog/strategy"
 )
 
-// checkTimeout limits a check at the exchange.
-const checkTimeout = 30 * time.Second
+const (
+	// checkTimeout limits a check at the exchange.
+	checkTimeout = 30 * time.Second
+	// limitPause is the time until a check that met a request limit is repeated.
+	limitPause = 3 * time.Second
+)
 
 var errCluster = errors.New("all nodes of a cluster must change their account together, see docs/trading/real-money.md")
 
@@ -148,7 +152,13 @@ func (s *setup) withClient(p plan, check func(context.Context, exchange.Client) 
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(s.c.Context, checkTimeout)
 	defer cancel()
-	return check(ctx, client)
+	for {
+		err := check(ctx, client)
+		// A running node uses the same request limits.
+		if !errors.Is(err, exchange.ErrRateLimited) || exchange.Sleep(ctx, limitPause) != nil {
+			return err
+		}
+	}
 }
 
 func (s *setup) checkExchange() error {
