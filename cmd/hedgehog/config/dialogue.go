@@ -153,6 +153,7 @@ type market struct {
 var markets = []market{
 	{"Binance", "paper", []string{"binance"}, nil},
 	{"OKX", "paper-okx", []string{"okx", "okx-eea", "okx-us", "okx-au", "okx-tr"}, []string{"global", "EU and EEA", "USA", "Australia", "Turkey"}},
+	{"Binance's futures", "paper-binance-futures", []string{"binance-futures"}, nil},
 }
 
 // Exchange asks for the exchange and the kind of money, and returns a value for the setting "exchange". It also accepts such a

@@ -175,3 +175,24 @@ func TestSetupChangesNothingBeforeTheLastAnswer(t *testing.T) {
 		return status.Account.Money == strategy.RealMoney && status.Account.RealMoneyAllowed
 	})
 }
+
+// A complete check takes minutes. This exchange lacks its symbol, so it fails at once.
+func TestSetupNeedsAlertsAndAPassedCheckForRealFutures(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/private/ws", "--symbols", "XRPUSDT.P")
+	ts, _ := s.server("a")
+	noAlerts := []turn{{"bot's token", ""}, {"ping URL", ""}}
+	s.setup(ts, append([]turn{{"Exchange", "3"}, {"Money", ""}}, noAlerts...)...).finish(0, "paper-binance-futures")
+	before := filesBelow(t, ts.home, setupFiles)
+
+	account := append([]turn{{"Change", "1"}, {"Exchange", ""}, {"Money", "3"}}, binanceKey...)
+	limits := slices.Concat(liveLimits, []turn{{`leverage \[3\]`, "0"}, {`leverage \[3\]`, "2"}})
+	s.setup(ts, slices.Concat(account, noAlerts, limits)...).finish(1, "must send alerts")
+
+	d := s.setup(ts, slices.Concat(account, s.alertTurns(), limits)...)
+	d.answer(turn{"only against a simulation.*worth 1000 USDT.*Type REAL MONEY", "REAL MONEY"})
+	d.finish(1, "Checking binance-futures.*need a passed check")
+	if !maps.Equal(filesBelow(t, ts.home, setupFiles), before) {
+		t.Error("files have changed without a passed check")
+	}
+}

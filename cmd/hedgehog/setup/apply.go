@@ -25,6 +25,11 @@ const (
 
 // apply carries out the plan.
 func (s *setup) apply() error {
+	if s.permission != nil && s.needsReport() {
+		if err := s.makeReport(); err != nil {
+			return err
+		}
+	}
 	needsNode := s.limits != nil || s.newAccount || s.createsCluster()
 	switch {
 	case !s.changesFiles() && !needsNode:
@@ -168,8 +173,11 @@ func (s *setup) configureNode() error {
 	if s.limits != nil {
 		err = s.limits.set(s.c.Context, client)
 	}
-	if err == nil && s.allowRealMoney {
-		_, err = client.AllowUnverifiedRealMoney(s.c.Context)
+	if err == nil && s.permission != nil {
+		_, err = client.WithoutEffects().AllowRealMoneyWith(s.c.Context, *s.permission)
+		if err != nil && s.needsReport() { // another report would cost money
+			return fmt.Errorf("%w; to finish, run '%shedgehog trade allow-real-money --report %s'", err, command.Sudo(), s.reportFile())
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("%w; to finish, run setup again and choose the limits", err)

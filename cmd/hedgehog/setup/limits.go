@@ -18,6 +18,7 @@ import (
 type limits struct {
 	asset             string
 	budget, dailyLoss decimal.Decimal
+	leverage          *int // nil: it stays
 }
 
 // cashAssets are the usual quote assets.
@@ -61,6 +62,9 @@ func (s *setup) askLimits() {
 		present.DailyLoss = l.budget.Mul(decimal.New(5, -2))
 	}
 	l.dailyLoss = s.askAmount("Stop buying after a daily loss of", present.DailyLoss)
+	if s.exchange().RealFutures() {
+		s.askLeverage(l)
+	}
 	s.limits = l
 }
 
@@ -89,10 +93,14 @@ func (s *setup) askAmount(question string, initial decimal.Decimal) (amount deci
 }
 
 func (s *setup) confirmRealMoney() {
+	if s.needsReport() {
+		s.announceReport()
+	}
 	if !s.hasAlerts() && !s.Yes("Without alerts, nobody tells you when a stop-loss fails. Continue anyway?") {
 		s.Fail(errors.New("not confirmed"))
 	}
-	if s.exchange().Unverified {
+	unverified := s.exchange().Unverified && !s.exchange().RealFutures()
+	if unverified {
 		s.Sayf("Nobody has verified Hedgehog at %s yet, so a stop-loss might fail, or two nodes might trade the same symbol.\n"+
 			"To check it first with a demo account's key: hedgehog exchange verify --exchange %[1]s-demo --orders", s.node.Exchange)
 	}
@@ -101,7 +109,7 @@ func (s *setup) confirmRealMoney() {
 	}
 	s.Sayf("This allows orders with REAL MONEY at %s. You can lose all that you invest.", s.node.Exchange)
 	s.Confirm("REAL MONEY")
-	s.allowRealMoney = true
+	s.permission = &api.RealMoneyQuery{Unverified: unverified}
 }
 
 // set changes these limits, and keeps the cluster's others.
@@ -110,13 +118,17 @@ func (l *limits) set(ctx context.Context, client *api.Client) error {
 	if err != nil {
 		return err
 	}
-	all := account.Limits
-	if all.Assets == nil {
-		all.Assets = make(map[string]strategy.AssetLimits)
-	}
-	asset := all.Assets[l.asset]
-	asset.Budget, asset.DailyLoss = l.budget, l.dailyLoss
-	all.Assets[l.asset] = asset
-	_, err = client.WithoutEffects().SetLimits(ctx, all)
+	_, err = client.WithoutEffects().SetLimits(ctx, l.merge(account.Limits))
 	return err
+}
+
+// merge returns a copy of all with these limits.
+func (l *limits) merge(all strategy.Limits) strategy.Limits {
+	assets := make(map[string]strategy.AssetLimits)
+	maps.Copy(assets, all.Assets)
+	asset := assets[l.asset]
+	asset.Budget, asset.DailyLoss = l.budget, l.dailyLoss
+	assets[l.asset] = asset
+	all.Assets, all.Leverage = assets, l.leverage
+	return all
 }

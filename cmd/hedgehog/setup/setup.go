@@ -16,6 +16,7 @@ import (
 	nodecommand "hedgehog/cmd/hedgehog/node"
 	"hedgehog/exchange"
 	"hedgehog/node"
+	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
 
@@ -63,9 +64,9 @@ type plan struct {
 	secrets  map[string]exchange.Secret // new secrets, by the names of their settings
 	token    exchange.Secret            // a new access token for commands
 
-	newAccount     bool
-	allowRealMoney bool
-	limits         *limits // nil: they stay
+	newAccount bool
+	permission *api.RealMoneyQuery // allows real money unless it is nil
+	limits     *limits             // nil: they stay
 }
 
 func run(c *cli.Context) error {

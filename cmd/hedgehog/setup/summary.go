@@ -29,6 +29,9 @@ func (s *setup) describe(now state) {
 		l := now.Limits.Assets[asset]
 		row("Limits", fmt.Sprintf("%s: budget %s, daily loss %s", asset, limitText(l.Budget), limitText(l.DailyLoss)))
 	}
+	if s.exchange().RealFutures() && !now.isNew() {
+		row("Leverage", fmt.Sprint("at most ", now.Limits.LeverageAt(strategy.RealMoney)))
+	}
 	var services []string
 	for _, chat := range s.node.Alerts.TelegramChats {
 		services = append(services, fmt.Sprint("Telegram chat ", chat))
