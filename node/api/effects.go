@@ -47,6 +47,8 @@ type Effect struct {
 	// What it closes at once, in the base asset. buys is what it opens. For a short position they are a purchase and a sale.
 	Sells decimal.Decimal `json:"sells,omitzero"`
 	Buys  decimal.Decimal `json:"buys,omitzero"`
+	// The profit that sells realizes after fees, in the quote asset. Missing without a sale.
+	Profit *decimal.Decimal `json:"profit,omitempty"`
 	// The exit that sells. Missing if the strategy does.
 	Exit   strategy.ExitReason `json:"exit,omitempty"`
 	Before Holding             `json:"before"`

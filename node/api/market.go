@@ -26,6 +26,8 @@ type (
 	// RatesQuery is that of GET /exchange/rates.
 	RatesQuery struct {
 		Currency string `query:"currency" needed:"true"` // the asset to convert to, such as USDT
+		// Return the prices of all assets, not only of those with profits or commissions.
+		All bool `query:"all"`
 	}
 	// IndicatorsQuery is that of GET /indicators.
 	IndicatorsQuery struct {

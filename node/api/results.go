@@ -64,6 +64,8 @@ type TradingFigures struct {
 	Won              int             `json:"won"`    // number of those with a profit
 	// Total profit of the winning positions divided by the total loss of the others, null if none lost.
 	ProfitFactor *decimal.Decimal `json:"profit_factor"`
+	// Missing if no position was closed.
+	PerPosition *PerPosition `json:"per_position,omitempty"`
 	// The closed positions by what closed them: an exit such as stop_loss, or strategy.
 	ByExit []Subtotal `json:"by_exit"`
 	// The parts of profit, which include open positions.
@@ -72,6 +74,14 @@ type TradingFigures struct {
 	Curve []ResultsPoint `json:"curve"` // at the start, and at the end of each candle
 	// The profit of each day, at the time of its start. A day ends at the price of the last candle that has closed.
 	Days []ValuePoint `json:"days"`
+}
+
+// PerPosition describes the positions that were closed in a period.
+type PerPosition struct {
+	Average        decimal.Decimal `json:"average"`         // average profit
+	Best           decimal.Decimal `json:"best"`            // highest profit
+	Worst          decimal.Decimal `json:"worst"`           // lowest profit
+	AverageSeconds float64         `json:"average_seconds"` // average time from the first fill to the end
 }
 
 // Subtotal is the profit of a group of positions.

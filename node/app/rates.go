@@ -10,7 +10,7 @@ import (
 	"hedgehog/node/api"
 )
 
-// Rates returns the prices in a currency of the assets in which profits were made and commissions were paid.
+// Rates returns the prices in a currency of the assets in which profits were made and commissions were paid, or of all assets.
 func (mk *Market) Rates(ctx context.Context, q api.RatesQuery) (api.Rates, error) {
 	safety, err := mk.db.Replicated.RiskState(ctx)
 	if err != nil {
@@ -31,12 +31,24 @@ func (mk *Market) Rates(ctx context.Context, q api.RatesQuery) (api.Rates, error
 		}
 		return candles[0].Close
 	}
-	rates := api.Rates{Currency: q.Currency, Prices: make(map[string]decimal.Decimal), Currencies: m.currencies}
+	var assets []string
 	for quote, a := range safety.Assets {
-		for _, asset := range slices.AppendSeq([]string{quote}, maps.Keys(a.Fees)) {
-			if rate, known := m.rate(asset, q.Currency, lastPrice); known {
-				rates.Prices[asset] = rate
-			}
+		assets = slices.AppendSeq(append(assets, quote), maps.Keys(a.Fees))
+	}
+	if q.All {
+		limited, cancel := context.WithTimeout(exchange.WithLowPriority(ctx), candlesTimeout)
+		defer cancel()
+		prices, err := mk.prices.recent(limited)
+		if err != nil {
+			mk.log.Debug("prices for rates not read", "error", err)
+		}
+		assets = slices.AppendSeq(assets, maps.Keys(m.pairs))
+		lastPrice = func(symbol string) decimal.Decimal { return prices[symbol] }
+	}
+	rates := api.Rates{Currency: q.Currency, Prices: make(map[string]decimal.Decimal), Currencies: m.currencies}
+	for _, asset := range assets {
+		if rate, known := m.rate(asset, q.Currency, lastPrice); known {
+			rates.Prices[asset] = rate
 		}
 	}
 	return rates, nil

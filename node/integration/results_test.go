@@ -140,6 +140,10 @@ func shownFigures(f *api.TradingFigures) map[string]float64 {
 		"closed": float64(f.Closed), "won": float64(f.Won), "open": float64(f.Open), "drawdown": f.MaxDrawdownShare.InexactFloat64(),
 		"day": f.Days[0].Value,
 	}
+	if p := f.PerPosition; p != nil {
+		all["average"], all["seconds"] = p.Average.InexactFloat64(), p.AverageSeconds
+		all["best"], all["worst"] = p.Best.InexactFloat64(), p.Worst.InexactFloat64()
+	}
 	if f.ProfitFactor != nil {
 		all["profit factor"] = f.ProfitFactor.InexactFloat64()
 	}
@@ -156,10 +160,13 @@ func shownFigures(f *api.TradingFigures) map[string]float64 {
 func journalFigures(t *testing.T, m *testExchange, journal []sim.JournalEntry, from, to exchange.Micros) map[string]float64 {
 	type account struct{ cash, held, cost, value float64 }
 	accounts, all := map[string]*account{"BTCUSDT": {}, "ETHUSDT": {}, "SOLUSDT": {}}, map[string]float64{"won": 0}
+	bought := make(map[string]time.Time)
+	var profits []float64
 	client, peak := sim.NewClient(m.engine, "reader", "test"), 900.0
 	for minute := exchange.CandleStart(journal[0].Time, 1); minute < to; minute += exchange.Minute {
 		if minute == from {
 			all, peak = map[string]float64{"open": all["open"], "won": 0}, 900
+			profits = nil
 		}
 		filled := make(map[string]bool)
 		for ; len(journal) > 0 && journal[0].Time < minute+exchange.Minute; journal = journal[1:] {
@@ -170,11 +177,14 @@ func journalFigures(t *testing.T, m *testExchange, journal []sim.JournalEntry, f
 			if e.Side == exchange.Buy {
 				a.cash, a.cost, a.held = a.cash-quantity*price, a.cost+quantity*price, a.held+quantity-fee[e.Symbol[:3]]
 				all["open"]++
+				bought[e.Symbol] = e.Time.Time()
 				continue
 			}
 			income, cost := quantity*price-fee["USDT"], a.cost*quantity/a.held
 			a.cash, a.cost, a.held = a.cash+income, a.cost-cost, a.held-quantity
 			all["open"], all["closed"], all["max_age"] = all["open"]-1, all["closed"]+1, all["max_age"]+income-cost
+			profits = append(profits, income-cost)
+			all["seconds"] += e.Time.Time().Sub(bought[e.Symbol]).Seconds()
 			if income > cost {
 				all["won"], all["gains"] = all["won"]+1, all["gains"]+income-cost
 			}
@@ -208,6 +218,8 @@ func journalFigures(t *testing.T, m *testExchange, journal []sim.JournalEntry, f
 	if all["won"] < all["closed"] {
 		all["profit factor"] = all["gains"] / (all["gains"] - all["max_age"])
 	}
+	all["average"], all["seconds"] = all["max_age"]/all["closed"], all["seconds"]/all["closed"]
+	all["best"], all["worst"] = slices.Max(profits), slices.Min(profits)
 	delete(all, "gains")
 	return all
 }

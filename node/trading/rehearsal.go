@@ -168,6 +168,7 @@ func (r *Rehearsal) Status() Status {
 // Traded is what the orders of a Rehearsal have filled, in the base asset.
 type Traded struct {
 	Opened, Closed decimal.Decimal
+	Realized       decimal.Decimal     // the profit of Closed, in the quote asset
 	Exit           strategy.ExitReason // the latest that has closed a position
 	Decided        bool                // an order has filled that was not in the log at the start
 }

@@ -23,6 +23,8 @@ type stage struct {
 	orders map[string]*staged // by client order id
 	held   decimal.Decimal
 	traded Traded
+
+	realized map[int64]decimal.Decimal // the realized profit of each position, by its number
 }
 
 // staged is an order of a stage.
@@ -37,7 +39,9 @@ type staged struct {
 func newStage(reader Reader, rc *RehearsalConfig, c *trader.Config) *stage {
 	s := &stage{Reader: reader, fork: rc.Fork, market: c.Market, price: rc.Price, now: rc.Now, orders: make(map[string]*staged),
 		lastID: int64(rc.Now), held: c.State.Remainder} // above the ids of the exchange
+	s.realized = make(map[int64]decimal.Decimal)
 	for _, p := range c.Positions {
+		s.realized[p.Number] = p.Profit().Add(p.Invested())
 		s.held = s.held.Add(p.Held)
 		for i := range p.Orders {
 			o := &p.Orders[i]
@@ -159,6 +163,9 @@ func (s *stage) Commit(ctx context.Context, step strategy.Step, _ []*replicated.
 		if p.Exit != "" && s.traded.Closed.IsZero() {
 			s.traded.Exit = p.Exit
 		}
+		realized := p.Profit().Add(p.Invested())
+		s.traded.Realized = s.traded.Realized.Add(realized).Sub(s.realized[p.Number])
+		s.realized[p.Number] = realized
 	}
 	result, err := s.fork.Step(ctx, step)
 	return result.Refused, err

@@ -271,6 +271,7 @@ func (b *book) traded() (t trading.Traded) {
 	if b.rehearsal != nil {
 		t = b.rehearsal.Traded()
 		t.Opened, t.Closed = t.Opened.Sub(b.anyway.Opened), t.Closed.Sub(b.anyway.Closed)
+		t.Realized = t.Realized.Sub(b.anyway.Realized)
 	}
 	return t
 }

@@ -137,7 +137,7 @@ func (b *book) compare(in input, stopped bool, now exchange.Micros) *comparison 
 	c := &comparison{book: b, next: &in.settings,
 		Effect: api.Effect{Symbol: b.Symbol, Book: b.Name, Price: b.price, Sells: traded.Closed, Buys: traded.Opened, Before: was, After: is}}
 	if traded.Closed.Sign() > 0 {
-		c.Exit = traded.Exit
+		c.Exit, c.Profit = traded.Exit, &traded.Realized
 	}
 	if stopped && is.Status == strategy.On {
 		c.say(api.Restarts, restartText)

@@ -107,10 +107,28 @@ func (p *period) measure(ledgers []ledger) *api.TradingFigures {
 	for _, e := range cycles.Exits {
 		f.ByExit = append(f.ByExit, api.Subtotal{Name: string(e.Reason), Closed: e.Cycles, Profit: e.Profit})
 	}
+	f.PerPosition = perPosition(closed)
 	f.ProfitShare = f.Profit.DivRound(p.paidIn(), performance.SharePlaces)
 	p.addCurve(f, ledgers)
 	p.addDays(f, ledgers)
 	return f
+}
+
+func perPosition(closed []*strategy.Position) *api.PerPosition {
+	if len(closed) == 0 {
+		return nil
+	}
+	each := &api.PerPosition{Best: closed[0].Profit(), Worst: closed[0].Profit()}
+	var total decimal.Decimal
+	var seconds float64
+	for _, p := range closed {
+		each.Best, each.Worst = decimal.Max(each.Best, p.Profit()), decimal.Min(each.Worst, p.Profit())
+		total = total.Add(p.Profit())
+		seconds += p.End.Time().Sub(p.Since.Time()).Seconds()
+	}
+	each.Average = total.DivRound(decimal.NewFromInt(int64(len(closed))), exchange.UnitPlaces)
+	each.AverageSeconds = seconds / float64(len(closed))
+	return each
 }
 
 func (p *period) addCurve(f *api.TradingFigures, ledgers []ledger) {
