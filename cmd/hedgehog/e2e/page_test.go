@@ -192,7 +192,7 @@ func TestDialogsShowEffects(t *testing.T) {
 	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
 	c := openMarket(t, []string{"XRPUSDT", "SOLUSDT", "LTCUSDT"})
 	c.startCluster("n1")
-	c.runScript("effects.mjs", map[string]any{})
+	c.runScript("effects.mjs", map[string]any{"journal": c.journal})
 }
 
 // TestBasketsCanDoWhatStrategiesCan takes both through the same views and actions in a browser. It then stops, sells and removes

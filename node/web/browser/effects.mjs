@@ -1,22 +1,36 @@
 // Tests with a real node that dialogs say what a change does to positions, and change nothing else:
 //
-//   node browser/effects.mjs '{"nodes": {"n1": "http://…"}}'
+//   node browser/effects.mjs '{"nodes": {"n1": "http://…"}, "journal": "FILE"}'
 //
 // The node trades nothing yet, and its simulated exchange lists XRPUSDT, SOLUSDT and LTCUSDT, with a fee of 0.01%.
 
-import { check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
+import { readFileSync } from "node:fs";
+import { agree, check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
 
-const url = `${JSON.parse(process.argv[2]).nodes.n1}/`;
+const { nodes, journal } = JSON.parse(process.argv[2]);
+const url = `${nodes.n1}/`;
+const fee = 0.0001;
 const browser = await launch();
 // On a busy machine the node can lack capacity for a moment.
 const { page, problems } = await open(browser, { url, expected: [/status of 503.*\/(previews|weights|check)$/] });
+
+// On a busy machine a forecast can take too long. The steps need one, so the node is asked again.
+await page.route("**/dry-run/**", async (route) => {
+  let response;
+  await until("a forecast", async () => {
+    response = await route.fetch();
+    return !(await response.text()).includes("the effects on positions are unknown");
+  });
+  await route.fulfill({ response });
+});
 
 const dialog = page.getByRole("dialog");
 const button = (name, within = dialog) => within.getByRole("button", { name, exact: true });
 const field = (name) => dialog.getByRole("textbox", { name, exact: true });
 const forecast = dialog.getByRole("group", { name: "What this would do" });
 const shown = page.getByRole("group", { name: "Warnings and effects" });
-const dismiss = () => page.getByRole("button", { name: "Dismiss the warnings" }).click();
+// Effects also fade by themselves.
+const dismiss = () => page.getByRole("button", { name: "Dismiss the warnings" }).evaluateAll((all) => all[0]?.click());
 
 async function call(path, body, method = body ? "POST" : "GET") {
   const headers = { "Content-Type": "application/json" };
@@ -32,10 +46,48 @@ const holds = async (symbol, book) =>
 /** Clicks a button of the dialog, and returns the change that the page sends. */
 async function submit(name) {
   const sent = page.waitForRequest((r) => r.method() !== "GET" && /v1\/(symbols|baskets|orders)/.test(r.url()));
-  await button(name).click();
+  await agree(page, name);
   const r = await sent;
-  await dialog.waitFor({ state: "detached" });
   return `${r.method()} ${r.url().split("v1")[1]} ${r.postData()}`;
+}
+
+/** Computes what the account has of a coin from the exchange's journal, at the average cost. */
+function ledger(coin) {
+  const l = { held: 0, cost: 0, realized: 0, bought: 0, paid: 0 };
+  for (const line of readFileSync(journal, "utf8").split("\n").slice(0, -1)) {
+    const e = JSON.parse(line);
+    if (e.event !== "fill" || e.symbol !== `${coin}USDT`) continue;
+    const value = e.quantity * e.price;
+    if (e.side === "BUY") {
+      l.bought += Number(e.quantity);
+      l.paid += value;
+      l.held += e.quantity - e.commission;
+      l.cost += value;
+    } else {
+      const cost = (l.cost * e.quantity) / l.held;
+      l.realized += value - e.commission - cost;
+      l.held -= e.quantity;
+      l.cost -= cost;
+    }
+  }
+  return l;
+}
+
+/** Returns the number that follows a label in a text. */
+function numberAfter(text, label) {
+  const plain = text
+    .replaceAll("\u202f", "")
+    .replace(/−|loss of /g, "-")
+    .replace(/\+|profit of /g, "");
+  return Number(new RegExp(`${label}\\s*(-?\\d+(\\.\\d+)?)`).exec(plain)?.[1]);
+}
+
+/** Checks the number that follows a label, apart from rounding. */
+function equals(text, label, want, rounding = 0.0051) {
+  check(
+    Math.abs(numberAfter(text, label) - want) <= rounding,
+    `"${label}" is ${want} by the journal, but not in: ${text}`,
+  );
 }
 
 async function portfolioSettings() {
@@ -88,13 +140,47 @@ await run([
     },
   ],
   [
+    "the figures of a sale, of a position and of the account equal the exchange's journal",
+    async () => {
+      await page.goto(`${url}#/`);
+      await button("Close position mine 0 of XRPUSDT", page).click();
+      await button("25%").click();
+      const sale = await dialog.getByText(/^Sells for about \d\d\..*\d\.$/).textContent();
+      equals(sale, "at a", numberAfter(sale, "about") - ledger("XRP").cost / 4, 0.0101);
+      await agree(page, "Close a part");
+      await until("the sale", async () => (await call("/positions?symbol=XRPUSDT")).some((p) => p.sold > 0));
+      await page.goto("about:blank"); // ends the requests of the former page
+      const rates = page.waitForResponse(/rates.*all=true/);
+      await page.goto(url);
+      const { prices } = await (await rates).json();
+      const gains = ["XRP", "SOL", "LTC"].map((coin) => {
+        const { held, cost, realized } = ledger(coin);
+        return held * prices[coin] - cost + realized;
+      });
+      equals(
+        await page.locator("[data-account] .num").textContent(),
+        "",
+        gains.reduce((a, b) => a + b, 100_000),
+      );
+      await button("#0", page.getByRole("row", { name: /XRP.*mine/ })).click();
+      const [text, l] = [await dialog.locator(".position-outcome").textContent(), ledger("XRP")];
+      const unrealized = l.held * numberAfter(text, "Price now") - l.cost;
+      equals(text, "Unrealized", unrealized);
+      equals(text, "USDT", (100 * unrealized) / l.cost);
+      equals(text, "Average price", l.paid / l.bought, 0.0001);
+      equals(text, "Quantity", l.held, 1e-8);
+      equals(text, "Realized", l.realized);
+      await button("Done").click();
+    },
+  ],
+  [
     "removing a stop warns above the button, until a field changes",
     async () => {
       await page.goto(`${url}#/symbols/XRPUSDT`);
       await button("Settings for mine", page).click();
       await field("Stop-loss").fill("");
       await button("Save 1 change").click();
-      await forecast.getByText(/XRPUSDT\/mine: stop .* → none/).waitFor();
+      await forecast.getByText(/mine on XRPUSDT: stop .* → none/).waitFor();
       for (const size of [phone, desktop]) {
         await page.setViewportSize(size);
         await until("the page to fit", () => sound(page, "a forecast").then(() => true));
@@ -105,8 +191,11 @@ await run([
       check((await bookOf("XRPUSDT", "mine")).stop_loss === "0.2", "the dry run has removed the stop");
       await field("Stop-loss").fill("0.01");
       await forecast.waitFor({ state: "detached" });
-      await dialog.getByText("This is 0.01%. For 1%, enter 1.").waitFor();
-      await dialog.getByText("A stop of 0.01% is nearer than the 0.02%").waitFor();
+      const hint = dialog.getByText("This is 0.01%. For 1%, enter 1.");
+      await hint.waitFor();
+      await button("Save 1 change").click();
+      await dialog.getByText("nearer than the fees").waitFor();
+      await hint.waitFor({ state: "hidden" });
     },
   ],
   [
@@ -114,11 +203,15 @@ await run([
     async () => {
       await field("Stop-loss").fill("20");
       await field("Max age").fill("1s");
+      const dryRun = page.waitForResponse(/dry-run/);
       await button("Save 1 change").click();
       await button("Save and sell").waitFor();
+      const [{ sells, price }] = (await (await dryRun).json()).effects.books;
+      const { cost, held } = ledger("XRP");
+      equals(await forecast.textContent(), "USDT, at a", sells * (price * (1 - fee) - cost / held));
       check(await holds("XRPUSDT", "mine"), "it has sold before the confirmation");
       await submit("Save and sell");
-      check((await shown.getByText(/XRPUSDT\/mine: sells/).count()) === 1, await shown.textContent());
+      check((await shown.getByText(/mine on XRPUSDT: sells/).count()) === 1, await shown.textContent());
       await until("the sale", async () => !(await holds("XRPUSDT", "mine")));
       await dismiss();
     },
@@ -153,7 +246,7 @@ await run([
       await field("Drift").fill("3");
       await dialog.getByText("saving starts LTCUSDT again").waitFor();
       await button("Save and start").click();
-      await forecast.getByText("LTCUSDT/model").waitFor();
+      await forecast.getByText("model on LTCUSDT").waitFor();
       await button("Cancel").click();
       const { status, stop_loss } = await bookOf("LTCUSDT", "model");
       check(status === "off" && stop_loss === "0.3", `${status}, with a stop-loss of ${stop_loss}`);

@@ -130,7 +130,7 @@ export function world() {
     trades: [1, 2, 3].map((i) => ({ symbol: "XRPUSDT", trade_id: i, price: `0.432${i}`, quantity: "100.5", trade_time: us() - (4 - i) * 1e6, buyer_is_maker: i % 2 === 0, source: "live" })),
     settings: [...["BTCUSDT", "ETHUSDT", "LTCUSDT", "XRPUSDT"].map((s) => settings(s, "off")), { ...settings("XRPETH"), books: [] }],
     /** The prices of assets, by currency. */
-    rates: { USDT: { USDT: "1", BNB: "600", ETH: "2000" }, EUR: { USDT: "0.8", BNB: "480" } },
+    rates: { USDT: { USDT: "1", BNB: "600", ETH: "2000", XRP: "0.4321" }, EUR: { USDT: "0.8", BNB: "480" } },
     /** Returns the exchange's candles, or null if it does not answer. */
     exchangeCandles: candlesOf,
     indicators: [{ book: "naive", from_us: closed[0].start_time, minutes: 60, indicators: [

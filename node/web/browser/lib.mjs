@@ -102,6 +102,17 @@ export async function until(what, holds, patience = patient) {
   }
 }
 
+/** Submits the dialog, and accepts its forecasts. With a real node, they depend on the prices and on the machine's load. */
+export async function agree(page, name) {
+  const dialog = page.locator("dialog");
+  await dialog.getByRole("button", { name, exact: true }).click();
+  const again = dialog.getByRole("button", { name: / (anyway|now|and buy|and sell)$/, disabled: false });
+  await until("the dialog to close", async () => {
+    if (await again.isVisible()) await again.click({ timeout: 2000 });
+    return (await dialog.count()) === 0;
+  });
+}
+
 /**
  * Returns the steps of the views that the variable VIEWS names, such as "overview,symbol", or else of all. Of
  * those, STEPS selects the ones whose names match it.

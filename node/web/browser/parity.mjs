@@ -5,7 +5,7 @@
 // The node trades nothing yet, and its simulated exchange lists XRPUSDT, SOLUSDT, LTCUSDT and ETHUSDT. At the end, the portfolio
 // core holds SOL and LTC.
 
-import { check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
+import { agree, check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
 
 const url = `${JSON.parse(process.argv[2]).nodes.n1}/`;
 const browser = await launch();
@@ -69,16 +69,10 @@ function stepsOf({ name, typed, symbols, slots, menu }) {
     await button(menu).click();
     await page.getByRole("menuitem", { name: new RegExp(`^${item}`) }).click();
   };
-  // A forecast with a warning needs a second click.
   const accept = async (action) => {
-    await button(action, dialog).click();
-    const again = dialog.getByRole("button", { name: / (anyway|now)$/ });
-    await until("the dialog to close", async () => {
-      if (await again.isVisible()) await again.click({ timeout: 2000 });
-      return (await dialog.count()) === 0;
-    });
+    await agree(page, action);
     const dismiss = button("Dismiss the warnings");
-    if (await dismiss.isVisible()) await dismiss.click();
+    await dismiss.evaluateAll((all) => all[0]?.click()); // effects also fade by themselves
   };
   const steps = {
     "assets are accepted, and one click downloads all history": async () => {
@@ -119,6 +113,22 @@ function stepsOf({ name, typed, symbols, slots, menu }) {
       await inspect(`${name}: the start`);
       await accept("Start with play money");
       await until("the purchases", async () => (await held(name)) === slots);
+    },
+    "it takes a new version from the workbench, and the former one in its settings": async () => {
+      const running = async () => (await call(`/symbols/${symbols[0]}`)).books.map((b) => b.strategy).join();
+      await field("Script").press("Control+End");
+      await page.keyboard.insertText("# a comment\n");
+      await button("Start…").click();
+      await dialog.getByText(`strategy ${name}@1 → ${name}@2`).waitFor();
+      await accept(/^Save/);
+      check((await running()) === `${name}@2`, await running());
+      await page.goto(`${url}#/`);
+      await choose("Settings");
+      await button(`Strategy: ${name} version 2`).click();
+      await page.getByRole("menuitem", { name: `${name}@1` }).click();
+      await accept(/^Save/);
+      check((await running()) === `${name}@1`, await running());
+      check((await held(name)) === slots, "a new version has sold");
     },
     "its menu leads back to the backtest": async () => {
       await page.evaluate(() => localStorage.clear());

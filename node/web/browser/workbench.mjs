@@ -4,7 +4,7 @@
 //
 // The node has no history yet, and its simulated exchange lists XRPUSDT.
 
-import { check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
+import { agree, check, desktop, launch, open, phone, run, sound, until } from "./lib.mjs";
 
 const url = `${JSON.parse(process.argv[2]).nodes.n1}/`;
 const patience = 120_000;
@@ -224,12 +224,8 @@ class Dip(IStrategy):
       await dialog.getByText("Saves the draft as version 1.").waitFor();
       await dialog.getByLabel(/^Budget/).fill("100");
       await dialog.getByLabel(/^Stop-loss/).fill("20");
-      await button("Start with play money", dialog).click();
-      // If the averages have just crossed, the script sells right after its purchase, and the dialog asks first.
-      const accept = button("Start and sell", dialog);
+      await agree(page, "Start with play money");
       const position = page.getByRole("table", { name: "Live positions" }).getByRole("row").nth(1);
-      await accept.or(position).waitFor();
-      if (await accept.isVisible()) await accept.click();
       await position.waitFor();
       await page.getByRole("tab", { name: "In the backtest" }).waitFor();
       for (const name of ["Live profit", "Backtest profit"]) await page.getByText(name, { exact: true }).waitFor();

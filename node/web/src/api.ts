@@ -46,7 +46,7 @@ import type {
   WeightsPreviewRequest,
   Why,
 } from "./api.gen";
-import { linesOf, type Remarks, report } from "./effects";
+import { type Line, linesOf, positionLines, type Remarks, report } from "./effects";
 import { parseJSON } from "./json";
 
 /** A failed request, with the error message of the node. The status is 0 if there was no response. */
@@ -122,9 +122,14 @@ export const query = (values: Record<string, string | number | boolean>) =>
 export const data = <T>(a: Answer<T>) => a.data;
 
 /** Makes a change, and shows the warnings and effects in its answer. Every change of trading goes through it. */
-async function post<T>(method: string, path: string, body?: unknown): Promise<T> {
+async function post<T>(
+  method: string,
+  path: string,
+  body?: unknown,
+  lines: (answer: T & Remarks) => Line[] = linesOf,
+): Promise<T> {
   const answer = data(await call<T & Remarks & { failed?: Record<string, string> }>(method, path, body));
-  report(linesOf(answer));
+  report(lines(answer));
   const [why] = Object.values(answer.failed ?? {});
   if (why) throw new Error(why);
   return answer;
@@ -132,9 +137,9 @@ async function post<T>(method: string, path: string, body?: unknown): Promise<T>
 
 /** A change whose effects the node can forecast. The form of a dialog sends it. */
 export interface Proposal<T> {
-  /** Never fails, and changes nothing. What it cannot find out is in effects.unknown. */
+  /** Never fails, and changes nothing. What it cannot find out is in effects.unknown, and a refusal is in failed. */
   forecast: () => Promise<DryRun>;
-  commit: () => Promise<T>;
+  commit: (accepted: DryRun | null) => Promise<T>;
 }
 
 /** How long a change waits for its forecast, in milliseconds. The node itself gives up after five seconds. */
@@ -142,13 +147,15 @@ const forecastTimeout = 8000;
 
 function proposal<T>(method: string, path: string, body?: unknown): Proposal<T> {
   const unknown = (e: Error): DryRun => {
-    const why = e.message.startsWith("no such address") ? "the node is of an earlier release" : e.message;
-    return { effects: { risky: false, books: [], unknown: [`The change was made without a forecast: ${why}`] } };
+    const older = e.message.startsWith("no such address");
+    const refused = !older && e instanceof Refusal && [400, 401, 403, 404, 409].includes(e.status);
+    const note = `The effects on positions are unknown: ${older ? "the node is of an earlier release" : e.message}`;
+    return { effects: { risky: false, books: [], unknown: [note] }, ...(refused && { failed: { "": e.message } }) };
   };
   return {
     forecast: () =>
       call<DryRun>(method, `/dry-run${path}`, body, AbortSignal.timeout(forecastTimeout)).then(data, unknown),
-    commit: () => post<T>(method, path, body),
+    commit: (accepted) => post<T>(method, path, body, (answer) => linesOf(answer, accepted)),
   };
 }
 
@@ -182,19 +189,19 @@ export const newRequestID = () =>
 /** Places an order with an id; during an upgrade, when not all nodes know ids, without it. */
 export async function placeOrder(o: ManualOrder, id: string): Promise<Position> {
   try {
-    return await post<Position>("POST", "/orders", { ...o, request_id: id });
+    return await post<Position>("POST", "/orders", { ...o, request_id: id }, positionLines);
   } catch (error) {
     if (!(error instanceof Refusal && error.message.includes("request_id works when"))) throw error;
-    return post<Position>("POST", "/orders", o);
+    return post<Position>("POST", "/orders", o, positionLines);
   }
 }
 
 export const cancelOrder = (symbol: string, id: string) =>
   post<Order>("POST", "/orders/cancel", { symbol, client_order_id: id });
 export const closePosition = ({ symbol, book, number }: Position, keep?: string) =>
-  post<Position>("POST", "/positions/close", { symbol, book, number, keep });
+  post<Position>("POST", "/positions/close", { symbol, book, number, keep }, positionLines);
 export const setOwnExits = ({ symbol, book, number }: Position, prices: Pick<Position, "own_stop" | "own_target">) =>
-  post<Position>("POST", "/positions/exits", { symbol, book, number, ...prices });
+  post<Position>("POST", "/positions/exits", { symbol, book, number, ...prices }, positionLines);
 
 export const settings = () => call<Settings[]>("GET", "/symbols").then(data);
 export const setting = (symbol: string) => call<Settings>("GET", `/symbols/${encodeURIComponent(symbol)}`).then(data);
@@ -260,6 +267,8 @@ export const indicators = (symbol: string) =>
 
 export const tickers = () => call<Ticker[]>("GET", "/exchange/tickers").then(data);
 export const rates = (currency: string) => call<Rates>("GET", "/exchange/rates" + query({ currency })).then(data);
+export const allRates = (currency: string) =>
+  call<Rates>("GET", `/exchange/rates${query({ currency, all: true })}`).then(data);
 export const profits = () => call<Profit[]>("GET", "/profit").then(data);
 export const profitsOf = (symbol: string) => call<Profit[]>("GET", "/profit" + query({ symbol })).then(data);
 

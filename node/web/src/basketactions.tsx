@@ -7,15 +7,14 @@ import { changeBasket, startBasket } from "./basketsettings";
 import { count, isPerpetual } from "./format";
 import { MoneyBadge } from "./frame/money";
 import { hasWeights, kindOf } from "./portfolio/draft";
+import { HeldProceeds } from "./proceeds";
 import { backtest, closing } from "./start/actions";
 import { status } from "./store";
 import { confirm, type MenuItem } from "./ui";
 
 /** Returns all that can be done with a basket that holds a number of positions, as strategyItems does for one strategy. */
 export function basketItems(b: Basket, holding: number): (MenuItem | false)[] {
-  const running = b.status !== "off" && !b.stopped_now;
   const symbols = b.symbols?.filter((s) => !b.without.includes(s)) ?? [];
-  const symbol = b.members.find((m) => isPerpetual(m.symbol))?.symbol ?? "";
   return [
     stoppedIn(b, status.value?.symbols).length > 0 && { name: "Start…", need: "trade", run: () => startBasket(b.name) },
     { name: "Settings…", need: "trade", run: () => changeBasket(b.name) },
@@ -23,6 +22,16 @@ export function basketItems(b: Basket, holding: number): (MenuItem | false)[] {
       name: "Backtest",
       run: () => backtest(symbols[0]!, { ...b.book, budget: b.budget }, { symbols, hold: b.hold }),
     },
+    ...basketStopItems(b, holding),
+    b.status === "off" && { name: "Remove…", danger: true, need: "trade", run: () => remove(b) },
+  ];
+}
+
+/** Returns the ways to stop a basket that holds a number of positions. */
+export function basketStopItems(b: Basket, holding: number): (MenuItem | false)[] {
+  const running = b.status !== "off" && !b.stopped_now;
+  const symbol = b.members.find((m) => isPerpetual(m.symbol))?.symbol ?? "";
+  return [
     b.status === "on" && {
       name: "Finish",
       help: hasWeights(b) ? "Stop entering, keep positions" : "Stop entering, exit as planned",
@@ -42,7 +51,6 @@ export function basketItems(b: Basket, holding: number): (MenuItem | false)[] {
       need: "trade",
       run: () => sell(b, closing(symbol, running)),
     },
-    b.status === "off" && { name: "Remove…", danger: true, need: "trade", run: () => remove(b) },
   ];
 }
 
@@ -78,6 +86,7 @@ function sell(b: Basket, action: string): void {
   confirm({
     title: `${action} ${kindOf(b)} ${b.name}?`,
     text: `Its orders are cancelled, and all its positions are closed at the market price.${hasWeights(b) ? " Its weights become 0." : ""}`,
+    detail: <HeldProceeds book={b.name} />,
     action,
     danger: true,
     note: <MoneyBadge />,

@@ -5,12 +5,13 @@ import * as api from "./api";
 import type { Basket, Strategy } from "./api.gen";
 import { BasketDialog } from "./basketdialog";
 import { countFault, namesOf, needsStart, type Rule, ruleChange, ruleOf, symbolsOf } from "./basketdraft";
-import { changesOf, type Draft, draftOf, faultsOf, settingsOf } from "./draft";
+import { changesOf, type Draft, draftOf, draftOver, faultsOf, sameStrategy, settingsOf } from "./draft";
 import { assetsOf, isPerpetual } from "./format";
 import { hasWeights, kindOf } from "./portfolio/draft";
 import { PortfolioForm } from "./portfolio/form";
 import { useScriptExits } from "./start/exits";
 import { BookFields, Loaded } from "./start/fields";
+import { Replaced } from "./start/open";
 import { BasketOutlook, type Period } from "./start/outlook";
 import { confirm, Input, Notice, openDialog } from "./ui";
 
@@ -18,11 +19,13 @@ import { confirm, Input, Notice, openDialog } from "./ui";
 interface Tested {
   strategy: Strategy;
   draft: Draft;
+  /** The parameters that the user has changed. */
+  moved: Draft["params"];
   symbols: string[];
   hold: number;
   period: Period;
-  /** A draft of a script. save stores it and returns its version, and open shows that. */
-  unsaved?: { source: string; save: () => Promise<string>; open: (id: string) => Promise<void> };
+  /** A draft of a script. save stores it and returns its version, which will probably be id. open shows that. */
+  unsaved?: { source: string; id: string; save: () => Promise<string>; open: (id: string) => Promise<void> };
 }
 
 /** Opens the form that starts a basket or a portfolio again. Without a name, it creates a basket. */
@@ -35,7 +38,8 @@ function open(start: boolean, name: string | undefined, tested?: Tested): void {
   openDialog(() => (
     <Loaded title={start ? `Start ${name ?? "a basket"}` : `Settings for ${name}`} load={api.baskets}>
       {(all, strategies) => {
-        const basket = all.find((b) => b.name === name);
+        // A script from the workbench takes the place of its earlier version.
+        const basket = all.find((b) => b.name === name && (!tested || sameStrategy(b.book, tested.draft)));
         return basket && hasWeights(basket) ? (
           <PortfolioForm all={all} basket={basket} start={start} />
         ) : (
@@ -44,7 +48,7 @@ function open(start: boolean, name: string | undefined, tested?: Tested): void {
             strategies={tested ? [tested.strategy] : strategies}
             basket={basket}
             tested={tested}
-            start={start}
+            start={start && !(tested && basket?.status === "on")}
           />
         );
       }}
@@ -79,17 +83,18 @@ function BasketForm({
   start: boolean;
 }) {
   const book = basket && { ...basket.book, budget: basket.budget };
-  const [draft, setDraft] = useState<Draft>(
-    () =>
-      tested?.draft ?? draftOf(strategies.find((s) => s.name === (book?.strategy ?? "trend")) ?? strategies[0]!, book),
-  );
+  const [draft, setDraft] = useState<Draft>(() => {
+    if (tested) return book ? draftOver(tested.strategy, book, tested.draft, tested.moved) : tested.draft;
+    return draftOf(strategies.find((s) => s.name === (book?.strategy ?? "trend")) ?? strategies[0]!, book);
+  });
   const [rule, setRule] = useState({
     ...ruleOf(basket),
-    ...(tested && {
-      symbols: tested.symbols.join(", "),
-      hold: String(tested.hold),
-      quote: assetsOf(tested.symbols[0]!)[1],
-    }),
+    ...(tested &&
+      !basket && {
+        symbols: tested.symbols.join(", "),
+        hold: String(tested.hold),
+        quote: assetsOf(tested.symbols[0]!)[1],
+      }),
   });
   const [first = ""] = namesOf(rule.symbols);
   // A basket keeps its kind: it has a list, or chooses its symbols.
@@ -103,11 +108,11 @@ function BasketForm({
       : taken
         ? `A ${kindOf(taken)} named ${draft.book} already exists: choose another name.`
         : "";
-  const change = {
-    ...ruleChange(rule, basket),
-    trading: book ? changesOf(strategy, book, draft).trading : settingsOf(draft, first),
-  };
   const declared = useScriptExits(strategy, draft, book?.script_exits, tested?.unsaved?.source);
+  const { trading, list } = book
+    ? changesOf(strategy, book, { ...draft, strategy: tested?.unsaved?.id ?? draft.strategy }, declared)
+    : { trading: settingsOf(draft, first), list: [] };
+  const change = { ...ruleChange(rule, basket), trading };
   const field = (key: keyof Rule) => ({ value: rule[key], set: (text: string) => setRule({ ...rule, [key]: text }) });
   const valid = faultsOf(strategy, draft).length === 0 && !symbolsFault && !countFault(rule.hold);
   const quote = rule.quote.trim().toUpperCase();
@@ -138,17 +143,17 @@ function BasketForm({
         )}
         <Input
           label="Max positions"
-          help="How many symbols can be held at once. Each gets an equal share of the budget."
+          help="Each gets an equal share of the budget."
           decimal
           error={countFault(rule.hold)}
           {...field("hold")}
         />
-        <Input label="Quote asset" help="The currency of the symbols and the budget." {...field("quote")} />
+        <Input label="Quote asset" {...field("quote")} />
       </div>
       {!given && (
         <Input label="Exclude" help="Assets or symbols that it never buys, such as WBTC, PAXG." {...field("without")} />
       )}
-      {tested?.unsaved && <Notice>Starting also saves the draft as a new version.</Notice>}
+      {tested?.unsaved && <Notice>This also saves the draft as a new version.</Notice>}
       {basket && !start && !given && needsStart(basket, change) && (
         <Notice>Saving also selects the symbols again.</Notice>
       )}
@@ -171,18 +176,33 @@ function BasketForm({
           draft={draft}
           valid={valid}
           declared={declared}
-          changes={book ? changesOf(strategy, book, draft, declared).list : []}
+          changes={list}
           source={tested?.unsaved?.source}
           period={tested?.period}
         />
       }
     >
+      {basket && tested && (
+        <Replaced
+          title={`The basket ${basket.name} exists`}
+          starts={start}
+          trial={tested}
+          draft={draft}
+          declared={declared}
+          set={setDraft}
+        >
+          <button type="button" class="link" onClick={() => startBasket(undefined, tested)}>
+            Start another basket
+          </button>
+          .
+        </Replaced>
+      )}
       <BookFields
         strategies={strategies}
         draft={draft}
         declared={declared}
         set={setDraft}
-        fixed={Boolean(basket || tested)}
+        book={book}
         unsaved={Boolean(tested?.unsaved)}
         perpetual={isPerpetual(first)}
         quote={quote}
@@ -191,7 +211,6 @@ function BasketForm({
           !basket && (
             <Input
               label="Name"
-              help="Identifies the basket."
               error={nameFault}
               value={draft.book}
               set={(name) => setDraft({ ...draft, book: name.trim() })}

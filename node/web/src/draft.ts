@@ -4,6 +4,7 @@ import { type Book, exitFields, type Param, type ScriptExits, type Strategy } fr
 import { compare, group, isDecimal, multiply, sign, trim } from "./decimal";
 import { isPerpetual, lengthName, percent } from "./format";
 import { lengths } from "./series";
+import { fieldName, reword } from "./wording";
 
 /** A field of the form: a parameter of the strategy, or a setting that all strategies have. */
 export interface Field {
@@ -134,8 +135,7 @@ export function optionsOf(f: Field): string[] | null {
 
 /** Returns the name of a field in a form. Parameters, which have a range, keep the lower case of their script. */
 export function labelOf(f: Field): string {
-  const words =
-    f.name === "minutes" ? "timeframe" : f.name.replace(/^(stop|take)_(loss|profit)/, "$1-$2").replace(/_/g, " ");
+  const words = fieldName(f.name);
   return f.low === undefined ? words[0]!.toUpperCase() + words.slice(1) : words;
 }
 
@@ -206,7 +206,7 @@ export function wantOf(f: Field, text: string): string {
 /** Returns the error in the text of a field, with its name, or "" if it is valid. */
 export function faultOf(f: Field, text: string): string {
   const want = wantOf(f, text);
-  return want && `${f.name} ${want === rangeOf(f) ? shown(f, text) : `"${text}"`}: enter ${want}`;
+  return want && `${fieldName(f.name)} ${want === rangeOf(f) ? shown(f, text) : `"${text}"`}: enter ${want}`;
 }
 
 /** An error of the node that is about one field. */
@@ -219,7 +219,9 @@ export interface Rejection {
 export function rejectionOf(d: Draft, error: string): Rejection | null {
   const names = [...Object.keys(d.common), ...Object.keys(d.params)];
   const found = [...error.matchAll(/(\w+) [^\s:]+: /g)].find(([, name]) => names.includes(name!));
-  return found ? { name: found[1]!, why: error.slice(found.index + found[0].length).replace(/ --/g, " ") } : null;
+  return found
+    ? { name: found[1]!, why: reword(error.slice(found.index + found[0].length)).replace(/^want /, "enter ") }
+    : null;
 }
 
 /** Returns the errors that prevent a draft from being sent. */
@@ -251,7 +253,7 @@ export function differences(s: Strategy, before: Draft, after: Draft, declared: 
         return { owner: script ? "the script's " : "", text: script ?? d[part][f.name]! };
       });
       if (was!.owner === is!.owner && same(f, was!.text, is!.text)) return [];
-      return [`${f.name} ${[was!, is!].map((v) => v.owner + shown(f, v.text)).join(" → ")}`];
+      return [`${fieldName(f.name)} ${[was!, is!].map((v) => v.owner + shown(f, v.text)).join(" → ")}`];
     });
   return [...lines(common, "common"), ...lines(s.params, "params")];
 }
@@ -277,7 +279,15 @@ export function changesOf(s: Strategy, b: Book, d: Draft, declared = b.script_ex
   return { trading, list };
 }
 
-const sameStrategy = (b: Book, d: Draft) => b.strategy.split("@")[0] === d.strategy.split("@")[0];
+/** Reports whether two books or drafts have versions of the same strategy. */
+export const sameStrategy = (a: { strategy: string }, b: { strategy: string }) =>
+  a.strategy.split("@")[0] === b.strategy.split("@")[0];
+
+/** Returns the draft of a book with another version of its script. Edited parameters stay, if that version has them. */
+export function withVersion(d: Draft, b: Book, from: Strategy, to: Strategy): Draft {
+  const edited = differing(d.params, draftOf(from, b).params);
+  return { ...d, strategy: to.name, params: texts(to.params, { ...b.params, ...edited }) };
+}
 
 /**
  * Returns the draft with which the workbench changes a book: the book's settings, and the parameters that the user has moved.

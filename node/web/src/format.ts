@@ -10,11 +10,11 @@ export const dayUS = 86_400_000_000;
 /** What stands in place of a value that does not exist. */
 export const nothing = "–";
 
-// These currencies have two decimal places. Other assets have up to eight, like on exchanges.
-const cents = new Set(["USDT", "USDC", "BUSD", "FDUSD", "TUSD", "USD", "EUR", "GBP", "TRY", "DAI"]);
+// These currencies have two decimal places. BTC has eight, and other assets have six.
+const cents = new Set(["USDT", "USDC", "BUSD", "FDUSD", "TUSD", "USD", "EUR", "GBP", "TRY", "BRL", "JPY", "DAI"]);
 
 /**
- * Formats an amount of an asset. Small amounts have more decimal places. asset is empty if it is not
+ * Formats an amount of an asset. Its decimal places depend only on the asset. asset is empty if it is not
  * known; amounts below 1 then have four significant digits, but at most eight decimal places.
  */
 export function money(amount: string, asset: string): string {
@@ -23,16 +23,18 @@ export function money(amount: string, asset: string): string {
     while (places < 8 && sign(amount) !== 0 && /^-?0\.0*\d{0,3}$/.test(round(amount, places))) places++;
     return group(round(amount, places));
   }
-  if (!cents.has(asset)) return group(trim(round(amount, /^-?0*[1-9]/.test(amount) ? 4 : 8)));
-  const small = sign(amount) !== 0 && sign(round(amount, 1)) === 0;
-  return group(round(amount, small ? 4 : 2));
+  return group(round(amount, cents.has(asset) ? 2 : asset === "BTC" ? 8 : 6));
 }
 
-/** Formats an amount like money, with a plus sign if it is positive. */
+/** Formats an amount like money, with a plus sign if the result is positive. */
 export function gain(amount: string, asset: string): string {
   const text = money(amount, asset);
-  return sign(amount) > 0 ? "+" + text : text;
+  return sign(amount) > 0 && /[1-9]/.test(text) ? `+${text}` : text;
 }
+
+/** Formats the profit of a sale: at a loss of 6.02. */
+export const outcome = (profit: string, asset: string): string =>
+  `at a ${sign(profit) < 0 ? "loss" : "profit"} of ${money(profit.replace(/^-/, ""), asset)}`;
 
 /** Formats a price with at least the given number of decimal places. */
 export function price(amount: string, atLeast: number): string {
@@ -46,7 +48,8 @@ export function quantity(amount: string): string {
 
 /** Formats a rough amount, such as a budget: without decimal places from 100 on, and otherwise like money. */
 export function rough(amount: string, asset: string): string {
-  return Math.abs(Number(amount)) >= 100 || places(amount) === 0 ? group(round(amount, 0)) : money(amount, asset);
+  if (Math.abs(Number(amount)) >= 100 || places(amount) === 0) return group(round(amount, 0));
+  return cents.has(asset) ? money(amount, asset) : money(amount, asset).replace(/\.?0+$/, "");
 }
 
 /** Formats a number with the given decimal places. */

@@ -1,6 +1,6 @@
 // Orders and positions, from API responses and from live events, which can arrive in any order.
 
-import type { Order, Position } from "./api.gen";
+import type { Order, Position, Protection } from "./api.gen";
 import { compare, sign, subtract } from "./decimal";
 import { span } from "./format";
 
@@ -54,7 +54,18 @@ export const exitNames: Record<NonNullable<Position["exit"]>, string> = {
 
 /** Returns the cost of what a position holds. */
 export function investedIn(p: Position): number {
-  return (Number(p.cost) * Number(p.held)) / (Number(p.held) + Number(p.sold));
+  const [cost, sold] = [subtract(p.cost, p.disposed?.cost ?? "0"), subtract(p.sold, p.disposed?.sold ?? "0")];
+  return (Number(cost) * Number(p.held)) / (Number(p.held) + Number(sold));
+}
+
+/** Returns the average entry price. A live event lacks the fill prices, which are loaded a moment later. */
+export const entryOf = (p: Position): number =>
+  Number(p.bought_at ?? (p.leverage ? Number(p.notional) / Number(p.held) : Number(p.cost) / Number(p.bought)));
+
+/** Returns the state of a position's protection. A user's stop below a tenth of the entry is a mistyped percentage, and counts as none. */
+export function stopState(p: Position): Protection["state"] | undefined {
+  const mistyped = p.user_exits && !p.exit && !p.short && Number(p.stop_price) < entryOf(p) / 10;
+  return mistyped ? "none" : p.protection?.state;
 }
 
 /** Says who sells a position when the price falls to its stop-loss. now is in milliseconds. */

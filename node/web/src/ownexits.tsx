@@ -2,28 +2,38 @@
 
 import { useState } from "preact/hooks";
 import type { Position } from "./api.gen";
-import { compare, sign, trim } from "./decimal";
+import { compare, round, sign, trim } from "./decimal";
 import { numberOf } from "./draft";
 import { quantity } from "./format";
-import { assets } from "./prices";
+import { assets, decimalsOf, priceOf } from "./prices";
 import { Input } from "./ui";
 
 const exits = [
-  { name: "own_stop", label: "Stop price", inForce: "stop_price" },
-  { name: "own_target", label: "Target price", inForce: "target_price" },
+  { name: "own_stop", label: "Stop price", inForce: "stop_price", direction: -1 },
+  { name: "own_target", label: "Target price", inForce: "target_price", direction: 1 },
 ] as const;
 
 /**
  * Returns the fields for a position, or without one for a purchase. changes has only the prices that the user has edited, since
- * a script may have moved the other one meanwhile. An emptied field is 0, which removes the price.
+ * a script may have moved the other one meanwhile. An emptied field is 0, which removes the price. A percentage is the
+ * distance from the limit price, or else from the market price at the time of typing.
  */
-export function useOwnExits(symbol: string, p?: Position) {
+export function useOwnExits(symbol: string, p?: Position, limit?: string | null) {
   const [texts, setTexts] = useState({ own_stop: p?.own_stop ?? "", own_target: p?.own_target ?? "" });
+  const [typedAt, setTypedAt] = useState<Record<string, string | undefined>>({});
+  const helps: Partial<typeof texts> = {};
   const changes: Partial<typeof texts> = {};
   const faults: Partial<typeof texts> = {};
-  for (const { name } of exits) {
-    const price = numberOf(texts[name] || "0");
-    if (price === null || sign(price) < 0) faults[name] = "Enter a price, such as 95.5.";
+  for (const { name, direction } of exits) {
+    let price = numberOf(texts[name] || "0");
+    const [distance, from] = [Math.abs(Number(numberOf(texts[name], true))), limit ?? typedAt[name]];
+    if (price === null && distance > 0 && from) {
+      const move = (p?.short ? -direction : direction) * distance;
+      const reached = round(String(Number(from) * (1 + move)), decimalsOf(symbol, from));
+      if (sign(reached) > 0) price = reached;
+      helps[name] = `${quantity(reached)}, ${move < 0 ? "below" : "above"} the price of ${quantity(from)}.`;
+    }
+    if (price === null || sign(price) < 0) faults[name] = "Enter a price, or a distance such as 3%.";
     else if (compare(price, p?.[name] ?? "0") !== 0) changes[name] = trim(price);
   }
   const fields = (
@@ -32,12 +42,14 @@ export function useOwnExits(symbol: string, p?: Position) {
         <Input
           key={name}
           label={label}
-          unit={assets(symbol)[1]}
-          placeholder="None"
-          help={p && `In force: ${p[inForce] ? quantity(p[inForce]) : "none"}`}
-          decimal
+          unit={texts[name].includes("%") ? "" : assets(symbol)[1]}
+          placeholder={p?.[inForce] && !p[name] ? quantity(p[inForce]) : ""}
+          help={helps[name] ?? (p?.[name] ? "Empty it to remove your price." : "Or a distance, such as 3%.")}
           value={texts[name]}
-          set={(text) => setTexts((before) => ({ ...before, [name]: text.trim() }))}
+          set={(text) => {
+            setTexts((before) => ({ ...before, [name]: text.trim() }));
+            setTypedAt((before) => ({ ...before, [name]: priceOf(symbol) ?? p?.last_price }));
+          }}
           error={faults[name]}
         />
       ))}

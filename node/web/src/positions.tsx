@@ -4,7 +4,7 @@ import type { Position } from "./api.gen";
 import { hasMargin, liquidationOf, marginOf, positionValue } from "./atrisk";
 import { sign } from "./decimal";
 import { age, assetsOf, change, fixed, quantity, stamp, termsOf } from "./format";
-import { exitNames, investedIn, profitOf, protectionOf } from "./orders";
+import { entryOf, exitNames, investedIn, profitOf, protectionOf } from "./orders";
 import { partState } from "./part";
 import { decimalsOf, priceOf } from "./prices";
 import { unrealizedAt } from "./profit";
@@ -23,9 +23,6 @@ export const quoteOf = ({ symbol, base_asset: base }: Position) =>
   base && symbol.startsWith(base) ? symbol.slice(base.length).replace(/^-|\.P$/g, "") : assetsOf(symbol)[1];
 
 const id = (p: Position) => `${p.symbol} ${p.book} ${p.number}`;
-// A live event lacks the fill prices, which are loaded a moment later.
-const entryOf = (p: Position) =>
-  Number(p.bought_at ?? (p.leverage ? Number(p.notional) / Number(p.held) : Number(p.cost) / Number(p.bought)));
 const ageOf = (p: Position) => age(now.value / 1000 - (p.held_since || p.start_time) / 1e6);
 const priceText = (p: Position, price: number | string) => fixed(Number(price), decimalsOf(p.symbol, String(price)));
 

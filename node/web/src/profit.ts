@@ -2,7 +2,7 @@
 
 import type { Balance, Basket, Overview, Position, Profit } from "./api.gen";
 import { add, compare, multiply, sign, subtract, sum } from "./decimal";
-import { isPerpetual } from "./format";
+import { assetsOf, isPerpetual } from "./format";
 
 /** The money of some books, in one asset. */
 export interface Sum extends Record<"realized" | "unrealized" | "budget" | "invested" | "buying", string> {
@@ -61,6 +61,44 @@ export function unrealizedAt(p: Profit | Position, price: string | undefined): s
   const move = multiply(p.held, subtract(price, p.last_price));
   // A book's quantity is signed, but a position's is not.
   return "short" in p && p.short ? subtract(p.unrealized, move) : add(p.unrealized, move);
+}
+
+/** Returns the value and the profit of selling a share of positions after the fee, or null if a price is unknown. */
+export function saleOf(
+  positions: Position[],
+  priceOf: (symbol: string) => string | undefined,
+  share: number,
+  fee: number,
+) {
+  let [value, profit] = [0, 0];
+  for (const p of positions) {
+    const price = priceOf(p.symbol) ?? p.last_price;
+    const unrealized = unrealizedAt(p, price);
+    if (!price || unrealized === null) return null;
+    const worth = Number(p.held) * Number(price);
+    value += p.leverage ? worth : worth * (1 - fee);
+    profit += Number(unrealized) - worth * fee;
+  }
+  return { value: String(share * value), profit: String(share * profit) };
+}
+
+/** Returns the value of the balances and of the perpetuals' price moves. without has the assets and symbols that lack a price. */
+export function accountValue(balances: Balance[], positions: Position[], rates: Record<string, string>) {
+  const amounts = balances.map((b) => ({ asset: b.asset, amount: sum([b.free, b.locked, b.margin ?? "0"]) }));
+  const without: string[] = [];
+  for (const { symbol, notional, position_value: worth, short } of positions) {
+    if (!notional) continue;
+    if (worth)
+      amounts.push({
+        asset: assetsOf(symbol)[1],
+        amount: short ? subtract(notional, worth) : subtract(worth, notional),
+      });
+    else without.push(symbol);
+  }
+  return {
+    value: sum(amounts.map((a) => multiply(a.amount, rates[a.asset] ?? "0"))),
+    without: [...new Set(amounts.map((a) => a.asset).filter((asset) => !rates[asset])), ...without],
+  };
 }
 
 /** Returns the profit of a book at a newer price, if there is one. */

@@ -2,9 +2,8 @@ import { describe, expect, test } from "vitest";
 import type { Basket, Book, Effect, Param, Strategy } from "../src/api.gen";
 import { isEmpty, needsStart, ruleChange, ruleOf, stoppedIn, symbolsOf } from "../src/basketdraft";
 import { changesOf, draftOf, draftOver, exits, hintOf, inherited, withCommon, withTested } from "../src/draft";
-import { acceptance, linesOf, warnsAnew } from "../src/effects";
+import { acceptance, asksAnew, linesOf } from "../src/effects";
 import * as portfolio from "../src/portfolio/draft";
-import { nearStop } from "../src/start/plan";
 
 const field = (name: string) => exits.find((f) => f.name === name)!;
 const param = (name: string, value: string): Param => ({
@@ -73,7 +72,7 @@ describe("an exit of a script", () => {
     expect(inherited(field("stop_loss"), draft.common, following.script_exits)).toBe("0.05");
     expect(changesOf(mine, following, draft, { stop_loss: "0.08" })).toEqual({
       trading: {},
-      list: ["stop_loss the script's 5% → the script's 8%"],
+      list: ["stop-loss the script's 5% → the script's 8%"],
     });
   });
 
@@ -131,14 +130,6 @@ test("a percentage that looks like a fraction gets a hint", () => {
   expect(portfolio.weightsHint("BTC=60%, ETH=0.4, SOL=0")).toBe("Without %, a weight is a fraction: ETH gets 40%.");
 });
 
-test("a stop that is nearer than the fees of a round trip gets a warning", () => {
-  const fees = { maker: "0.0008", taker: "0.001" };
-  expect(nearStop("0.0019", fees)).toContain("0.19% is nearer than the 0.2%");
-  expect(
-    [nearStop("0.002", fees), nearStop("0", fees), nearStop(null, fees), nearStop("0.0001", undefined)].join(""),
-  ).toBe("");
-});
-
 describe("a forecast", () => {
   const of = (...books: Partial<Effect>[]) => ({
     effects: { risky: true, books: books.map((b) => ({ symbol: "A", book: "b", ...b }) as Effect) },
@@ -163,18 +154,20 @@ describe("a forecast", () => {
 
   test("stays accepted while only its amounts change", () => {
     const near = of({ concerns: ["sells"], text: "stop 99" });
-    expect(warnsAnew(near, null)).toBe(true);
-    expect(warnsAnew(of({ buys: "1" }), null)).toBe(false);
-    expect(warnsAnew(of({ concerns: ["sells"], text: "stop 99.1" }), near)).toBe(false);
-    expect(warnsAnew(of({ concerns: ["sells"], sells: "3" }), near)).toBe(true);
-    const noted = (note: string) => warnsAnew({ effects: { ...of().effects, unknown: [note] } }, null);
+    expect(asksAnew(near, null)).toBe(true);
+    expect(asksAnew(of({ buys: "1" }), null)).toBe(true);
+    expect(asksAnew(of({ buys: "1" }), of({ buys: "2" }))).toBe(false);
+    expect(asksAnew(of({ concerns: ["sells"], text: "stop 99.1" }), near)).toBe(false);
+    expect(asksAnew(of({ concerns: ["sells"], sells: "3" }), near)).toBe(true);
+    const noted = (note: string) => asksAnew({ effects: { ...of().effects, unknown: [note] } }, near);
     expect(["A/b may trade at once: no price", "the effects are unknown"].map(noted)).toEqual([true, false]);
     const lacking = (amount: string) => ({ ...near, warnings: [`The account has only ${amount} USDT.`] });
-    expect([near, lacking("12.5")].map((seen) => warnsAnew(lacking("9"), seen))).toEqual([true, false]);
+    expect([near, lacking("12.5")].map((seen) => asksAnew(lacking("9"), seen))).toEqual([true, false]);
   });
 
   test("names a sale on the button", () => {
     expect(acceptance("Save 2 changes", of({ sells: "3" }))).toBe("Save and sell");
+    expect(acceptance("Resume", of({ buys: "3" }))).toBe("Resume and buy");
     expect(acceptance("Save", of({ symbol: "AUSDT.P", sells: "3" }))).toBe("Save and close");
     expect(acceptance("Start with play money", of({ concerns: ["looser_stop"] }))).toBe("Start anyway");
   });

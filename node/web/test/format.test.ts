@@ -21,12 +21,12 @@ import {
 
 const plain = (text: string) => text.replace(/[\u00a0\u202f]/g, " ");
 
-test("currencies have two decimal places, and more for small amounts", () => {
+test("currencies have two decimal places, also for small amounts", () => {
   expect(plain(money("12345.678", "USDT"))).toBe("12 345.68");
-  expect(money("0.01234", "USDT")).toBe("0.0123");
+  expect(money("0.01234", "USDT")).toBe("0.01");
   expect(money("0", "USDT")).toBe("0.00");
   expect(money("0.05", "USDT")).toBe("0.05");
-  expect(money("0.04", "USDT")).toBe("0.0400");
+  expect(money("0.04", "USDT")).toBe("0.04");
 });
 
 test("small amounts of an unknown asset have four significant digits", () => {
@@ -37,16 +37,16 @@ test("small amounts of an unknown asset have four significant digits", () => {
   expect(money("0", "")).toBe("0.00");
 });
 
-test("other assets have up to eight decimal places", () => {
+test("BTC has eight decimal places, and other assets six", () => {
   expect(money("0.000123456789", "BTC")).toBe("0.00012346");
-  expect(money("1.50", "ETH")).toBe("1.5");
-  expect(money("-306.58930401", "ETH")).toBe("−306.5893");
+  expect(money("1.50", "ETH")).toBe("1.500000");
+  expect(money("-306.58930401", "ETH")).toBe("−306.589304");
 });
 
 test("gains and losses have their signs", () => {
   expect(gain("1.5", "USDT")).toBe("+1.50");
   expect(gain("-1.5", "USDT")).toBe("−1.50");
-  expect(gain("0", "USDT")).toBe("0.00");
+  for (const tiny of ["0", "0.00001", "-0.004"]) expect(gain(tiny, "USDT")).toBe("0.00");
 });
 
 test("prices have a minimum number of decimal places", () => {

@@ -128,7 +128,7 @@ describe("a draft of a book", () => {
     const d = draftOf(grid, book);
     const { trading, list } = changesOf(grid, book, { ...d, common: { ...d.common, budget: "2000", max_age: "3d" }, params: { ...d.params, levels: "30" } });
     expect(trading).toEqual({ budget: "2000", max_age: "3d", params: { levels: "30" } });
-    expect(list).toEqual(["budget 1000 → 2000", "max_age 0s → 3d", "levels 20 → 30"]);
+    expect(list).toEqual(["budget 1000 → 2000", "max age 0s → 3d", "levels 20 → 30"]);
   });
 
   test("takes percentages and underscores, and shows fractions as percentages", () => {
@@ -137,7 +137,7 @@ describe("a draft of a book", () => {
     expect(faultsOf(grid, typed)).toEqual([]);
     const { trading, list } = changesOf(grid, book, typed);
     expect(trading).toEqual({ stop_loss: "5%", take_profit: "0.5", max_age: "2weeks" });
-    expect(list[1]).toBe("take_profit 0% → 50%");
+    expect(list[1]).toBe("take-profit 0% → 50%");
     expect(faultsOf(grid, { ...d, common: { ...d.common, budget: "5%" } })).toHaveLength(1);
   });
 
@@ -147,7 +147,7 @@ describe("a draft of a book", () => {
     expect(faultsOf(grid, typed("0m=7%,90m=0.02"))).toEqual([]);
     expect(changesOf(grid, book, typed("0m=7%,90m=0.02"))).toEqual({
       trading: { take_profit_table: "0m=7%,90m=0.02" },
-      list: ["take_profit_table off → 0m=7%, 90m=2%"],
+      list: ["take-profit table off → 0m=7%, 90m=2%"],
     });
     for (const wrong of ["7%", "90=2%", "0m=7%,"]) expect(faultsOf(grid, typed(wrong))).toHaveLength(1);
   });

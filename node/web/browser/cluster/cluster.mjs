@@ -1,6 +1,6 @@
 // The steps of the view Cluster, with a real cluster.
 
-import { sound, until } from "../lib.mjs";
+import { agree, sound, until } from "../lib.mjs";
 import { answer, command, dialog, go, nodes, ownedBy, page } from "./window.mjs";
 
 /** Returns the symbols in a node's card. */
@@ -106,8 +106,7 @@ export const steps = [
       await choose(symbol, /^Move/);
       await dialog.getByLabel("Node").selectOption(killed);
       await dialog.getByText("Pin it there").click();
-      await dialog.getByRole("button", { name: "Move" }).click();
-      await dialog.waitFor({ state: "detached" });
+      await agree(page, "Move");
       await go("#/cluster");
       await page.locator(`[data-node=${killed}] [data-symbol=${symbol}]`).getByText("pinned").waitFor();
     },

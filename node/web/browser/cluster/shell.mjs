@@ -1,7 +1,7 @@
 // The steps of the frame, and of the views Symbols and Activity, with a real cluster.
 
-import { check, desktop, open, phone, sound } from "../lib.mjs";
-import { answer, browser, command, context, dialog, go, off, page, url, useProxy } from "./window.mjs";
+import { agree, check, desktop, open, phone, sound } from "../lib.mjs";
+import { answer, browser, command, context, go, off, page, url, useProxy } from "./window.mjs";
 
 let tokens;
 
@@ -14,7 +14,7 @@ export const steps = [
       await page.locator("[data-banner=halt]:focus").waitFor();
       check((await answer("/account")).halt.level === "halt", "the node trades");
       await banner.getByRole("button", { name: "Resume" }).click();
-      await dialog.getByRole("button", { name: "Resume" }).click();
+      await agree(page, "Resume");
       await banner.waitFor({ state: "detached" });
       await page.locator("[aria-label='Halt trading']:focus").waitFor();
       await go("#/activity");
@@ -71,7 +71,7 @@ export const steps = [
       await page.getByRole("button", { name: "Examples" }).waitFor();
       await page.getByRole("button", { name: "Halt trading" }).click();
       await page.locator("[data-banner=halt]").getByRole("button", { name: "Resume" }).click();
-      await dialog.getByRole("button", { name: "Resume" }).click();
+      await agree(page, "Resume");
       await page.getByRole("button", { name: "Halt trading" }).waitFor();
       await go("#/cluster");
     },

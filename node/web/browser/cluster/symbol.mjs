@@ -1,6 +1,6 @@
 // The steps of a symbol's view, with a real cluster.
 
-import { check, sound, until } from "../lib.mjs";
+import { agree, check, sound, until } from "../lib.mjs";
 import { answer, buy, dialog, go, off, ownedBy, page } from "./window.mjs";
 
 const price = () => page.locator("[data-price]").getAttribute("data-price");
@@ -42,7 +42,7 @@ export const steps = [
       await dialog.getByRole("textbox", { name: "Stop-loss" }).fill("20");
       await dialog.getByText("One stop-loss costs about").waitFor();
       await sound(page, "start");
-      await dialog.getByRole("button", { name: "Start with play money" }).click();
+      await agree(page, "Start with play money");
       await page.getByRole("status").getByText(`naive trades ${off}`).waitFor();
       await page
         .getByRole("table", { name: "Symbols" })
@@ -60,13 +60,16 @@ export const steps = [
     async () => {
       await page.getByRole("button", { name: "Settings for naive" }).click();
       await dialog.getByRole("textbox", { name: "Budget" }).fill("1500.5");
-      await dialog.getByRole("button", { name: "Save 1 change" }).click();
-      await dialog.waitFor({ state: "detached" });
+      await agree(page, "Save 1 change");
       await until("the node to have the budget", async () => (await naive()).budget === "1500.5");
       await page.getByRole("button", { name: "Settings for naive" }).click();
       await dialog.getByRole("textbox", { name: "Budget" }).fill("-1");
       await dialog.getByRole("button", { name: "Save 1 change" }).click();
-      await dialog.locator(".invalid + small").getByText("Want more than 0").waitFor();
+      const refusal = dialog.locator(".invalid + small").getByText("Enter more than 0");
+      const anyway = dialog.getByRole("button", { name: "Save anyway" }); // a busy node makes no forecast
+      await refusal.or(anyway).waitFor();
+      if (await anyway.isVisible()) await anyway.click();
+      await refusal.waitFor();
       await dialog.getByRole("button", { name: "Cancel" }).click();
     },
   ],
@@ -75,8 +78,7 @@ export const steps = [
     async () => {
       await page.getByRole("button", { name: "Stop naive" }).click();
       await page.getByRole("menuitem", { name: "Finish" }).click();
-      await dialog.getByRole("button", { name: "Finish" }).click();
-      await dialog.waitFor({ state: "detached" });
+      await agree(page, "Finish");
       await until("it to be finishing or stopped", async () => (await naive()).status !== "on");
       await page.getByRole("button", { name: "Start naive" }).waitFor();
       await go("#/activity");

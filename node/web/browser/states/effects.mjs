@@ -13,6 +13,7 @@ const sells = {
   ...looser,
   concerns: ["sells"],
   sells: "100",
+  profit: "-0.333",
   text: "XRPUSDT/naive: sells 100 XRP (43.21 USDT) now, by its trailing stop",
 };
 
@@ -23,7 +24,7 @@ async function changeBudget(page) {
 
 /** Returns the step in which the dry run gets an answer without a forecast. */
 const unforecast = (name, answer, text) => [
-  `a change is made if ${name}, and says so`,
+  `a form asks before it saves if ${name}, but a stop does not`,
   () =>
     within(
       (w) => {
@@ -32,8 +33,13 @@ const unforecast = (name, answer, text) => [
       async (page, w) => {
         await changeBudget(page);
         await button(page, "Save 1 change").click();
-        await shown(page).getByText(text).waitFor();
-        check(w.changed.length === 1, JSON.stringify(w.changed));
+        await dialogOf(page).getByText(text).waitFor();
+        check(w.changed.length === 0, JSON.stringify(w.changed));
+        await button(page, "Save anyway").click();
+        await page.getByRole("button", { name: "Stop naive" }).click();
+        await page.getByRole("menuitem", { name: "Stop now" }).click();
+        await button(page, "Stop").click();
+        await until("both changes", () => w.changed.length === 2);
       },
       { at, expected: [/status of (404|500)/] },
     ),
@@ -41,10 +47,10 @@ const unforecast = (name, answer, text) => [
 
 export const steps = [
   unforecast("the node is older", [404, { error: "no such address: PATCH /api/v1/dry-run" }], "of an earlier release"),
-  unforecast("the dry run fails", [500, { error: "no memory" }], "made without a forecast: no memory"),
+  unforecast("the dry run fails", [500, { error: "no memory" }], "are unknown: no memory"),
   unforecast("the forecast fails", [200, { effects: { books: [], unknown: ["It took too long."] } }], "took too long"),
   [
-    "a double click accepts no warning, and a worse forecast is shown before the change",
+    "a double click accepts no warning, a worse forecast is shown before the change, and an accepted one fades",
     () =>
       within(
         (w) => {
@@ -59,12 +65,38 @@ export const steps = [
           await page.clock.resume();
           w.dryRun = () => forecast(sells);
           await button(page, "Save anyway").click();
-          await dialogOf(page).getByText(sells.text).waitFor();
+          await dialogOf(page)
+            .getByText("naive on XRPUSDT: sells 100 XRP (43.21 USDT, at a loss of 0.33) now")
+            .waitFor();
           check(w.changed.length === 0, JSON.stringify(w.changed));
+          w.changes = () => [200, { ...forecast(sells)[1], warnings: [sells.text] }];
           await button(page, "Save and sell").click();
-          await until("the change", () => w.changed.length === 1);
+          await shown(page).getByText("sells 100 XRP").waitFor();
+          await page.clock.fastForward("00:20");
+          await shown(page).waitFor({ state: "detached" });
         },
         { at },
+      ),
+  ],
+  [
+    "a purchase is shown before it is made, and a refusal needs no second click",
+    () =>
+      within(
+        (w) => {
+          w.dryRun = () => [400, { error: "invalid settings: budget 700: want less" }];
+        },
+        async (page, w) => {
+          await changeBudget(page);
+          await button(page, "Save 1 change").click();
+          await dialogOf(page).getByText("Enter less.").waitFor();
+          w.dryRun = () => forecast({ symbol: "XRPUSDT", buys: "5", text: "XRPUSDT/naive: buys 5 XRP now" });
+          await button(page, "Save 1 change").click();
+          await dialogOf(page).getByText("buys 5 XRP now").waitFor();
+          check(w.changed.length === 0, JSON.stringify(w.changed));
+          await button(page, "Save and buy").click();
+          await until("the change", () => w.changed.length === 1);
+        },
+        { at, expected: [/400/] },
       ),
   ],
   [
@@ -120,6 +152,7 @@ export const steps = [
         async (page, w) => {
           await page.getByRole("button", { name: "Halt trading" }).click();
           await page.getByRole("button", { name: "Sell everything…" }).click();
+          await dialogOf(page).getByText("Sells for about 43.17 USDT, at a loss of 0.33.").waitFor();
           await button(page, "Sell everything").click();
           await page.getByText("all positions are being closed").waitFor();
           check(w.dryRuns.length === 0, JSON.stringify(w.dryRuns));

@@ -138,11 +138,11 @@ export const steps = [
           await page.getByRole("button", { name: "Balances" }).click();
           await page
             .getByRole("dialog")
-            .getByRole("row", { name: /^XRP 12.5 100 100/ })
+            .getByRole("row", { name: /^XRP 12.500000 100.000000 100.000000/ })
             .waitFor();
           await page
             .getByRole("dialog")
-            .getByRole("row", { name: /^ETH \+0.01 / })
+            .getByRole("row", { name: /^ETH \+0.010000 / })
             .waitFor();
           await sound(page, "balances");
           await page.keyboard.press("Escape");
@@ -160,6 +160,22 @@ export const steps = [
       ),
   ],
   [
+    "Health does not count a stop that it calls too low",
+    () =>
+      within(
+        (w) => {
+          Object.assign(w.positions[1], { user_exits: true, stop_price: "0.03", protection: { state: "node" } });
+          const text = "The own stop of XRPUSDT/naive/2 at 0.03 is too low to protect it. Run 'hedgehog doctor'.";
+          w.overview.issues = [{ severity: "warning", kind: "unprotected", text }];
+        },
+        async (page) => {
+          for (const text of ["Stop too low", "naive #2 on XRPUSDT", "0 of 1 position is protected"])
+            await healthOf(page).getByText(text).waitFor();
+          await page.locator("code", { hasText: "hedgehog doctor" }).waitFor();
+        },
+      ),
+  ],
+  [
     "Health shows the worst problem first, and a position without protection and a halt from the beginning",
     () =>
       within(
@@ -170,10 +186,10 @@ export const steps = [
         async (page, w) => {
           const health = healthOf(page);
           await health.getByText("1 position unprotected").waitFor();
-          await health.getByText("6 of 7 positions have a stop-loss").waitFor();
+          await health.getByText("5 of 7 positions are protected").waitFor();
           await health.getByRole("button", { name: "2 more" }).click();
           await page.getByRole("dialog").getByRole("link", { name: "Show XRPUSDT" }).waitFor();
-          await page.getByRole("dialog").locator("code", { hasText: "hedgehog trade allow-real-money" }).waitFor();
+          await page.getByRole("dialog").getByText("allow them with “Allow real money”").waitFor();
           await sound(page, "problems");
           await page.keyboard.press("Escape");
           await health.getByRole("button", { name: "1 unprotected" }).click();
@@ -401,6 +417,7 @@ export const steps = [
         const dialog = page.getByRole("dialog");
         await page.getByRole("button", { name: "Start a basket" }).click();
         await dialog.getByText("A basket named trend already exists").waitFor();
+        check((await dialog.getByText("No stop-loss").boundingBox()).y < 200, "the risk is not at the top");
         await dialog.getByLabel(/^Name/).fill("wide");
         await dialog.getByLabel(/^Symbols/).fill("50");
         await sound(page, "a new basket");

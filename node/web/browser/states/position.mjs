@@ -15,7 +15,7 @@ function sent(w, path, ...bodies) {
 }
 
 function warns(w) {
-  w.changes = () => [200, { book: "manual", number: 1, warnings: ["A warning of the node"] }];
+  w.changes = () => [200, { symbol: "XRPUSDT", book: "manual", number: 1, warnings: ["A warning of the node"] }];
 }
 
 export const steps = [
@@ -39,6 +39,7 @@ export const steps = [
           }
           await button(page, "25%").click();
           await page.getByText("This sells 25 XRP at the market price. The position keeps 75 XRP").waitFor();
+          await page.getByText("Sells for about 10.79 USDT, at a loss of 0.08.").waitFor();
           await sound(page, "a part");
           await button(page, "Close a part").click();
           await page.getByText("the outcome is unknown").waitFor();
@@ -83,19 +84,19 @@ export const steps = [
         },
         async (page, w) => {
           for (const [name, text] of [
-            ["Target price", "0.45"],
+            ["Target price", "3%"],
             ["Stop price", ""],
           ]) {
             await button(page, "#2").click();
-            await page.getByText("In force: 0.4133").waitFor();
-            await field(page, name).fill("5%");
-            check(await button(page, "Save prices").isDisabled(), "a percentage can be sent");
+            await page.getByText(/Price now\s*0\.432\d\s*Stop\s*0\.4133\s*Target\s*0\.4420/).waitFor();
+            await field(page, name).fill("0%");
+            check(await button(page, "Save prices").isDisabled(), "a distance of 0 can be sent");
             await field(page, name).fill(text);
             await button(page, "Save prices").click();
             await page.getByRole("dialog").waitFor({ state: "detached" });
           }
           await page.getByText("A warning of the node").waitFor();
-          sent(w, "/positions/exits", { own_target: "0.45" }, { own_stop: "0" });
+          sent(w, "/positions/exits", { own_target: "0.4451" }, { own_stop: "0" });
         },
         { at },
       ),
@@ -111,13 +112,14 @@ export const steps = [
           await field(page, "Amount").fill("100");
           await field(page, "Stop price").fill("0,4");
           check(await buy.isDisabled(), "a purchase with an invalid stop can be sent");
-          await field(page, "Stop price").fill("0.4");
-          await field(page, "Target price").fill("0.5");
+          await field(page, "Stop price").fill("20%");
+          await field(page, "Limit price").fill("0.5");
+          await field(page, "Target price").fill("0.6");
           await buy.click();
-          for (const text of ["Ordered: position manual #1", "A warning of the node"])
+          for (const text of ["Ordered: position manual #1", "manual #1 on XRPUSDT: A warning of the node"])
             await page.getByText(text).waitFor();
           const [[, , order]] = w.changed;
-          check(order.own_stop === "0.4" && order.own_target === "0.5", `sent ${JSON.stringify(order)}`);
+          check(order.own_stop === "0.4" && order.own_target === "0.6", `sent ${JSON.stringify(order)}`);
         },
         { at },
       ),

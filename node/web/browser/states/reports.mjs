@@ -46,6 +46,26 @@ function twoAssets(w) {
 export const steps = [
   fits("reports", "#/reports", "Some figures are missing.", { change: twoAssets, chart: true }),
   [
+    "one named entry leaves the main table its height",
+    () =>
+      within(
+        (w) => {
+          twoAssets(w);
+          const { whole } = w.profitReport;
+          whole.books = Array.from({ length: 7 }, (_, i) => ({ ...whole.books[0], book: `grid-${i}` }));
+          whole.totals[1].by_entry_name = [{ name: "dip", closed: 4, won: 3, profit: "4" }];
+        },
+        async (page) => {
+          await page.locator(".chart canvas").first().waitFor();
+          const hidden = await page
+            .getByRole("group", { name: "Profit by strategy" })
+            .evaluate((e) => e.scrollHeight - e.clientHeight);
+          check(hidden === 0, `${hidden} pixels of the table are hidden`);
+        },
+        { at: "#/reports" },
+      ),
+  ],
+  [
     "the report opens with one total in one currency, and its chart ends there",
     () =>
       within(

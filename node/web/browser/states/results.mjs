@@ -1,5 +1,6 @@
 // The steps of a basket's results, with a fake node.
 
+import { addBasket } from "../fake.mjs";
 import { check, overflow, phone, sound, until } from "../lib.mjs";
 import { fits, within } from "./within.mjs";
 
@@ -16,6 +17,7 @@ const figures = (profit) => ({
   closed: 4,
   won: 3,
   profit_factor: "1.5",
+  per_position: { average: "1", best: "7", worst: "-8", average_seconds: 5400 },
   by_exit: [{ name: "stop_loss", closed: 1, profit: "-8" }],
   by_symbol: ["XRPUSDT", "ETHUSDT"].map((name) => ({ name, closed: 2, profit: String(profit / 2) })),
   by_entry_name: [{ name: "dip", closed: 4, won: 3, profit: "4" }],
@@ -25,6 +27,9 @@ const figures = (profit) => ({
 });
 
 function change(w) {
+  addBasket(w);
+  w.baskets[0].name = "pairs";
+  w.positions.push({ ...w.positions[1], book: "pairs", number: 78 });
   w.results = {
     book: "pairs",
     kind: "basket",
@@ -34,7 +39,7 @@ function change(w) {
     capital: "1000",
     buy_and_hold: "5",
     live: figures(12),
-    notes: [],
+    notes: ["The curve comes from 1m candles."],
     warnings: [],
   };
   const unmatched = [{ symbol: "ETHUSDT", number: 1, opened_us: from_us, profit: "6", reason: "trading was halted" }];
@@ -100,6 +105,55 @@ export const steps = [
       ),
   ],
   [
+    "the results lead with the profit, and have the notes, the open positions, the settings and Stop",
+    () =>
+      within(
+        change,
+        async (page, w) => {
+          await page.locator(".headline").getByText("+12.00 USDT").waitFor();
+          for (const name of [
+            /Best position \+7\.00 \+7/,
+            /Worst position −8\.00/,
+            /Average duration 1.h 30.min/,
+            /#78/,
+          ])
+            await page.getByRole("row", { name }).waitFor();
+          await page.getByText("15m, budget 1000").waitFor();
+          check((await page.getByText("1m candles").count()) === 0, "a note is shown unasked");
+          await page.getByRole("button", { name: "Notes on these figures" }).click();
+          await page.getByText("1m candles").waitFor();
+          await page.getByRole("button", { name: "Period: Last 30 days" }).click();
+          await Promise.all([
+            page.waitForRequest(/results.*to_us=[1-9]/),
+            page.getByRole("combobox", { name: "Period" }).selectOption("Yesterday"),
+          ]);
+          await page.getByRole("button", { name: "Stop pairs" }).click();
+          await page.getByRole("menuitem", { name: "Stop and sell" }).click();
+          await page.getByText("Sells for about 43.17 USDT, at a loss of 0.33.").waitFor();
+          await page.getByRole("button", { name: "Stop and sell" }).click();
+          await until("the stop", () => w.changed.some(([, path]) => path === "/baskets/pairs/stop-now"));
+        },
+        { at },
+      ),
+  ],
+  [
+    "the results of a single strategy have its settings and Stop",
+    () =>
+      within(
+        (w) => {
+          w.settings[3].books[1].status = "on";
+        },
+        async (page) => {
+          await page.getByRole("link", { name: "Results of naive" }).click();
+          await page.getByText("chunks 5, budget 1000").waitFor();
+          await page.getByRole("button", { name: "Stop naive" }).waitFor();
+          await page.getByRole("button", { name: "Settings" }).click();
+          await page.getByRole("dialog", { name: "Settings for naive" }).waitFor();
+        },
+        { at: "#/symbols/XRPUSDT" },
+      ),
+  ],
+  [
     "closed positions are filtered by the node, and each has its profit, fees, fills and chart",
     () =>
       within(
@@ -111,7 +165,7 @@ export const steps = [
           ]);
           await page.getByRole("button", { name: "#77" }).click();
           const dialog = page.getByRole("dialog");
-          await dialog.getByText(/Profit after fees\s*−8\.00\s*USDT\s*Fees\s*0\.09/).waitFor();
+          await dialog.getByText(/Profit after fees\s*−8\.00\s*USDT\s*−16\.00%.*Fees\s*0\.09/).waitFor();
           await dialog.getByRole("row", { name: /sell 100 0\.42/i }).waitFor();
           await dialog.locator("canvas").first().waitFor();
           await page.setViewportSize(phone);

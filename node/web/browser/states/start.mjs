@@ -87,6 +87,23 @@ export const steps = [
       ),
   ],
   [
+    "the form of a running grid shows its actual levels and buy orders",
+    () =>
+      within(
+        (w) => {
+          // The second of 20 levels within 10% of 0.47
+          Object.assign(w.positions[0], { book: "grid", lot: 1 });
+          w.positions[0].orders[0].price = "0.4277";
+        },
+        async (page) => {
+          await page.getByRole("button", { name: "Settings for grid" }).click();
+          await page.getByText("0.4230 to 0.5170").waitFor();
+          check((await page.locator("line.buys").count()) === 1, "the grid has other buy orders than the node");
+        },
+        { at },
+      ),
+  ],
+  [
     "budget warnings, the holders of coins and the fill price of a sale are shown",
     () =>
       within(
@@ -181,7 +198,7 @@ export const steps = [
           await dialog.getByText("Enter 2 to 100.").waitFor();
           check(await go.isDisabled(), "an invalid number of levels can be sent");
           await field(page, "levels").fill("30");
-          await dialog.getByText("levels: Number of prices to buy at.").waitFor();
+          await dialog.getByText("Number of prices to buy at.").waitFor();
           await dialog.getByText("No stop-loss").waitFor();
           await field(page, "Stop-loss").pressSequentially("0.7");
           await dialog.getByText("One stop-loss costs about 7 USDT").waitFor();

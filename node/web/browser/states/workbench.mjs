@@ -18,7 +18,7 @@ const previewing = (more) => (w) => {
     equity: { time_us: [first, first + day], value: [990, 1145], drawdown: [0.01, 0] },
     indicators: [],
     trades: [],
-    findings: [],
+    findings: more(request).flaws?.map(({ message }) => ({ severity: "warning", message })) ?? [],
     printed: { lines: ["a printed line"], omitted: 0 },
     notes: [],
   });
@@ -111,6 +111,7 @@ export const steps = [
           await page.getByRole("alert").getByText("The strategy needs candles of 240 minutes.").waitFor();
           await page.getByText("a printed line").waitFor();
           check((await figures.count()) === 0, `figures: ${await figures.allTextContents()}`);
+          check((await page.getByText(/240 minutes|shorter timeframe/).count()) === 1, "the flaw is repeated");
           await sound(page, "a meaningless result");
           await page.getByRole("button", { name: "Start…" }).click();
           await page.getByRole("dialog").getByText("The backtest is invalid").waitFor();

@@ -3,6 +3,7 @@
 import * as api from "../api";
 import type { Account } from "../api.gen";
 import { warn } from "../effects";
+import { HeldProceeds } from "../proceeds";
 import { may, overview, say, showAccount } from "../store";
 import { Button, confirm } from "../ui";
 import { MoneyBadge } from "./money";
@@ -38,6 +39,7 @@ export function sellEverything(): void {
     title: "Sell everything?",
     text: "This closes all positions at the market price.",
     note: <MoneyBadge />,
+    detail: <HeldProceeds />,
     action: "Sell everything",
     danger: true,
     run: () => api.halt("sell").then(changed),

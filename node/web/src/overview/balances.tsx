@@ -2,7 +2,6 @@
 
 import * as api from "../api";
 import type { Balance } from "../api.gen";
-import { quantity } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { type Column, DialogForm, Gain, Loading, Money, Notice, openDialog, Table, useAnswer } from "../ui";
 import { assets } from "./data";
@@ -41,7 +40,7 @@ function Balances() {
               { head: "Asset", main: true, cell: (b) => <b>{b.asset}</b> },
               { head: "Free", end: true, cell: (b) => <Money amount={b.free} asset={b.asset} /> },
               { head: "In orders", end: true, cell: (b) => <Money amount={b.locked} asset={b.asset} /> },
-              { head: "In positions", end: true, cell: (b) => quantity(b.books) },
+              { head: "In positions", end: true, cell: (b) => <Money amount={b.books} asset={b.asset} /> },
               ...(balances.some((b) => b.margin) ? [margin] : []),
             ]}
           />

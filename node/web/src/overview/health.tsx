@@ -4,7 +4,7 @@ import { computed } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { Protection } from "../api.gen";
 import { isUp } from "../cluster/facts";
-import { holds } from "../orders";
+import { holds, stopState } from "../orders";
 import { symbolPath } from "../route";
 import { cluster, connection, missing, moves, now, outdated, overview, symbols } from "../store";
 import { DialogForm, Icon, Loading, Notice, openDialog, refusal } from "../ui";
@@ -75,7 +75,7 @@ export function Health() {
             {membersOf(k.cluster).length > 1 && <Nodes known={k} />}
           </div>
           <AllowRealMoney account={k.overview.account} />
-          <StopLosses protections={k.protections} />
+          <StopLosses />
           <Meters limits={k.overview.account.limits} />
         </>
       ) : (
@@ -128,16 +128,17 @@ function AddNodes() {
   );
 }
 
-function StopLosses({ protections }: { protections: Protection[] }) {
-  const count = (state: Protection["state"]) => protections.filter((p) => p.state === state).length;
-  const [all, none, unprotected] = [protections.length, count("none"), count("unprotected")];
+function StopLosses() {
+  const states = (positions.value ?? []).filter(holds).flatMap((p) => stopState(p) ?? []);
+  const count = (state: Protection["state"]) => states.filter((s) => s === state).length;
+  const [all, none, unprotected] = [states.length, count("none"), count("unprotected")];
   if (all === 0) return null;
   const details = `${count("exchange")} at the exchange, ${count("node")} watched by a node, ${count("closing")} being closed`;
   return (
     <div class="strip" data-protection>
       <span class="sign" title={details}>
         <Icon name="shield" />
-        {all - none} of {all} {all === 1 ? "position has" : "positions have"} a stop-loss
+        {all - none - unprotected} of {all} {all === 1 ? "position is" : "positions are"} protected
       </span>
       {unprotected + none > 0 && (
         <button

@@ -5,7 +5,7 @@ import * as api from "../api";
 import type { Position, PositionOrder } from "../api.gen";
 import { multiply, sign, subtract } from "../decimal";
 import { age, change, price, quantity } from "../format";
-import { holds, investedIn } from "../orders";
+import { holds, investedIn, stopState } from "../orders";
 import { polled } from "../polled";
 import { Cost, nameColumns, OpenPositions, quoteOf } from "../positions";
 import { decimalsOf, priceOf, profits } from "../prices";
@@ -13,6 +13,7 @@ import { FilteredClosed } from "../results/closed";
 import { now } from "../store";
 import { cancelOrder } from "../symbol/manual";
 import { Button, Loading, Nothing, Table, Tabs } from "../ui";
+import { reword } from "../wording";
 import { positions, rates } from "./data";
 
 /** The tab that is shown. "exposed" is that of the open positions, with only those that no stop-loss protects. */
@@ -25,7 +26,7 @@ export function showWithoutStop(): void {
 
 const unanswered = polled(() => api.unansweredPositions());
 
-/** The orders that the exchange does not have but may still accept, in the words of the commands. */
+/** The orders that the exchange does not have but may still accept. */
 function Unanswered() {
   const texts = unanswered.value?.flatMap((p) => p.unanswered ?? []) ?? [];
   if (texts.length === 0) return null;
@@ -33,7 +34,7 @@ function Unanswered() {
     <details class="strip unanswered">
       <summary>{texts.length === 1 ? "1 order has no answer" : `${texts.length} orders have no answer`}</summary>
       {texts.map((text) => (
-        <p key={text}>{text}</p>
+        <p key={text}>{reword(text)}</p>
       ))}
     </details>
   );
@@ -54,7 +55,7 @@ export function Positions() {
   const buys = all?.flatMap((position) => position.orders.filter(waits).map((order) => ({ position, order })));
   const ended = profits.value?.reduce((n, p) => n + p.cycles, 0);
   const tab = shown.value === "exposed" ? "open" : shown.value;
-  const exposed = (p: Position) => p.protection?.state === "none" || p.protection?.state === "unprotected";
+  const exposed = (p: Position) => stopState(p) === "none" || stopState(p) === "unprotected";
   return (
     <section class="panel grow positions" id="positions" aria-label="Positions">
       <div class="head ruled">

@@ -7,7 +7,7 @@ import { onPhone, useChart } from "../chart";
 import { sign } from "../decimal";
 import { date, money, rough } from "../format";
 import { polled } from "../polled";
-import { freeToInvest } from "../profit";
+import { accountValue, freeToInvest } from "../profit";
 import { addProfit, profitFormat } from "../profitchart";
 import { currency, now, overview } from "../store";
 import { Change, Choice, Gain, Loading, Money, Nothing } from "../ui";
@@ -18,8 +18,16 @@ import { caveats, type Total, totalOf } from "./total";
 
 const ranges = [1, 7, 30, 365] as const; // days
 
-/** Tells what is free before anything is traded. */
-const balances = polled(api.balances, 30_000);
+/** The balances, which tell what is free before anything is traded, and their value in an asset. */
+const account = polled(async () => {
+  const asset = currency.value;
+  const balances = await api.balances();
+  const [positions, rates] = await Promise.all([
+    balances.some((b) => b.margin) ? api.openPositions() : [],
+    balances.some((b) => b.asset !== asset) ? api.allRates(asset).catch(() => null) : null,
+  ]);
+  return { asset, balances, ...accountValue(balances, positions, { ...rates?.prices, [asset]: "1" }) };
+}, 30_000);
 
 export function ProfitPanel() {
   const [days, setDays] = useState<(typeof ranges)[number]>(30);
@@ -76,6 +84,7 @@ function Summary({
   /** The asset whose free money is shown. Others are not added, since strategies cannot spend one for another. */
   spent: string;
 }) {
+  const worth = account.value?.asset === asset ? account.value : null;
   const known = (amount: string | undefined, of = asset) =>
     amount === undefined ? <Nothing /> : <Money amount={amount} asset={of} unit={of !== asset} />;
   return (
@@ -118,7 +127,14 @@ function Summary({
             Free to invest
           </button>
         </dt>
-        <dd class="wide">{known(freeToInvest(spent, overview.value, balances.value), spent)}</dd>
+        <dd class="wide">{known(freeToInvest(spent, overview.value, account.value?.balances ?? null), spent)}</dd>
+        <dt>
+          Account<span class="wide"> value</span>
+        </dt>
+        <dd data-account>
+          {worth?.without[0] && <abbr title={`Without ${worth.without.join(", ")}: no price`}>≥ </abbr>}
+          {known(worth?.value)}
+        </dd>
       </dl>
     </>
   );

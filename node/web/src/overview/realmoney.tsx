@@ -7,6 +7,7 @@ import { linesOf } from "../effects";
 import { MoneyBadge } from "../frame/money";
 import { refresh } from "../store";
 import { Button, DialogForm, Input, Lines, Loading, Notice, openDialog, useAnswer } from "../ui";
+import { reword } from "../wording";
 
 /** A button, while the account has real money that is not allowed yet. */
 export function AllowRealMoney({ account }: { account: Account }) {
@@ -73,7 +74,7 @@ function AllowForm({ account }: { account: Account }) {
         </label>
       )}
       {forecast === null && <Loading />}
-      {typeof forecast === "string" && <Notice tone="warn">{forecast}</Notice>}
+      {typeof forecast === "string" && <Notice tone="warn">{reword(forecast)}</Notice>}
       {lines !== null && lines.length > 0 && <Lines label="What this would do" lines={lines} />}
       <Input label="Type REAL MONEY to confirm" value={typed} set={setTyped} />
     </DialogForm>

@@ -5,7 +5,7 @@ import type { BasketMember } from "../api.gen";
 import { basketItems } from "../basketactions";
 import { startBasket } from "../basketsettings";
 import { add, multiply, sign } from "../decimal";
-import { price, rough, share } from "../format";
+import { money, price, rough, share } from "../format";
 import { hasWeights, kindOf } from "../portfolio/draft";
 import { startPortfolio } from "../portfolio/form";
 import { decimalsOf, pauseOf, priceOf, profits, statuses, tickers } from "../prices";
@@ -300,10 +300,10 @@ function Invested({ row: r }: { row: Row }) {
   const budget = add(budgetOf(r), r.sum.reinvested);
   const part = (amount: string) => Number(amount) / Number(budget);
   return (
-    <span class="row" title={`${rough(r.sum.invested, r.quote)} of ${rough(budget, r.quote)} ${r.quote}`}>
+    <span class="row" title={`${money(r.sum.invested, r.quote)} of ${rough(budget, r.quote)} ${r.quote}`}>
       {sign(r.sum.invested) > 0 ? (
         <span class="num">
-          {rate ? rough(multiply(r.sum.invested, rate), currency.value) : rough(r.sum.invested, r.quote)}
+          {rate ? money(multiply(r.sum.invested, rate), currency.value) : money(r.sum.invested, r.quote)}
           {!rate && r.quote !== currency.value && <small class="dim"> {r.quote}</small>}
         </span>
       ) : (

@@ -4,6 +4,7 @@ import type { ClusterNode, ClusterStatus, ClusterSymbol, Issue, Overview, Protec
 import { isUp, leaderOf, spareVoters } from "../cluster/facts";
 import { count, minute, span } from "../format";
 import { type Moved, pauseText } from "../takeover";
+import { reword } from "../wording";
 
 export interface Verdict {
   tone: "danger" | "warn" | "plain" | "good";
@@ -92,8 +93,15 @@ const tones = { critical: "danger", warning: "warn", notice: "plain" } as const;
 
 function ofIssue({ severity, kind, text, symbol }: Issue): Verdict {
   const title = kind === "api key" ? "API key" : kind[0]!.toUpperCase() + kind.slice(1);
+  // Such a position can have a nearer stop from its settings.
+  const mistyped = kind === "unprotected" && text.includes("is too low");
   // The symbol of a limit is an asset.
-  return { tone: tones[severity], title, text, ...(symbol && kind !== "limit" ? { symbol } : {}) };
+  return {
+    tone: tones[severity],
+    title: mistyped ? "Stop too low" : title,
+    text: reword(text),
+    ...(symbol && kind !== "limit" ? { symbol } : {}),
+  };
 }
 
 /** The kinds of issues that the page describes itself, from what it knows sooner. */

@@ -9,13 +9,12 @@ import { plain, token, useChart } from "../chart";
 import { leverage, percentHint } from "../draft";
 import { change, dayUS, fixed, rough, sentence } from "../format";
 import { freeToInvest } from "../profit";
-import { NearStop } from "../start/exits";
 import { availableText, FieldInput, Loaded } from "../start/fields";
 import { NoHistory, periodName, WhoseMoney } from "../start/outlook";
 import { overview } from "../store";
 import { Change, Input, Loading, Notice, openDialog, Select, useAnswer } from "../ui";
 import { useLoaded } from "../workbench/load";
-import { changeOf, type Draft, draftOf, faultsOf, fractionOf, hasPerpetuals, weightsHint } from "./draft";
+import { changeOf, type Draft, draftOf, faultsOf, hasPerpetuals, weightsHint } from "./draft";
 
 const schedules = { never: "Never", day: "Daily", week: "Weekly", month: "Monthly", quarter: "Quarterly" };
 
@@ -104,7 +103,6 @@ export function PortfolioForm({ all, basket, start }: { all: Basket[]; basket: B
         <Input label="Stop-loss" help="Exits, and sets the weight to 0." {...percentage("stop")} />
         <Input label="Symbols" help="Others for signals, such as SOL, XRP." {...field("symbols")} />
       </div>
-      <NearStop stop={fractionOf(draft.stop)} />
     </BasketDialog>
   );
 }
@@ -122,6 +120,7 @@ function Outlook({ draft, valid, quote }: { draft: Draft; valid: boolean; quote:
   const result = test.error || draft.weights.trim() === "" ? null : test.data;
   return (
     <>
+      <WhoseMoney />
       <h3>
         With these settings{" "}
         <span class="count">{result && !result.missing && periodName(result.from_us, result.to_us)}</span>
@@ -137,9 +136,6 @@ function Outlook({ draft, valid, quote }: { draft: Draft; valid: boolean; quote:
       ) : (
         <Notice title="No backtest">It needs weights. To test past signals, use hedgehog backtest --signals.</Notice>
       )}
-      <div class="risk">
-        <WhoseMoney />
-      </div>
     </>
   );
 }

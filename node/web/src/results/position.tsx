@@ -1,36 +1,89 @@
 // What a position has made: its profit and fees, and its fills in a table and on the candles of its time.
 
 import { CandlestickSeries, type UTCTimestamp } from "lightweight-charts";
+import type { ComponentChildren } from "preact";
 import * as api from "../api";
 import type { Candle, Position, PositionOrder } from "../api.gen";
+import { hasMargin, liquidationOf, marginOf, positionValue } from "../atrisk";
 import { axisFormat, plain, token, useChart } from "../chart";
 import { sign } from "../decimal";
-import { fixed, moment, money, quantity, sentence } from "../format";
-import { profitOf } from "../orders";
+import { age, fixed, moment, money, quantity, sentence, termsOf } from "../format";
+import { entryOf, holds, investedIn, profitOf } from "../orders";
+import { partState } from "../part";
 import { assets, decimalsOf, priceOf } from "../prices";
 import { unrealizedAt } from "../profit";
 import { showAll } from "../profitchart";
 import { useOutcome } from "../reports/outcome";
 import { otherFees } from "../reports/rows";
 import { resultsPath } from "../route";
+import { now } from "../store";
 import { levels, marks } from "../symbol/marks";
 import { addOverlay, labelRoom } from "../symbol/overlay";
 import { Figure, Gain, Loading, Nothing, Side, Table } from "../ui";
+import { Headline } from "./headline";
 
 const fillPrice = (o: PositionOrder) => Number(o.quote_quantity) / Number(o.executed_quantity);
 
-export function PositionOutcome({ of: p }: { of: Position }) {
-  const [, asset] = assets(p.symbol);
+const feeNote = "Prices are before fees. Fees in other assets, such as BNB, are not deducted from the profit.";
+
+const openNotes = [
+  "The unrealized profit is after the fee of the entry, and before that of the exit.",
+  feeNote,
+  "The stop and the target are those in force: the nearer of your price and the strategy's.",
+];
+
+/** action stands beside the profit, and children below the chart. */
+export function PositionOutcome({
+  of: p,
+  action,
+  children,
+}: {
+  of: Position;
+  action: ComponentChildren;
+  children: ComponentChildren;
+}) {
+  const [base, asset] = assets(p.symbol);
+  const open = holds(p);
   const fills = p.orders.filter((o) => sign(o.executed_quantity) > 0).sort((a, b) => a.update_time - b.update_time);
   const decimals = decimalsOf(p.symbol, priceOf(p.symbol) ?? p.high);
-  const profit = p.end_time ? profitOf(p) : unrealizedAt(p, priceOf(p.symbol));
+  const last = priceOf(p.symbol) ?? p.last_price;
+  const price = (name: string, value: number | string | undefined) => (
+    <Figure name={name}>{value ? fixed(Number(value), decimals) : <Nothing />}</Figure>
+  );
   const { answer: candles, error } = useOutcome(() => candlesAround(p), `${p.symbol} ${p.book} ${p.number}`);
   return (
     <div class="position-outcome">
+      {/* With the focus in a field, a phone's keyboard would cover the dialog. */}
+      <div class="row opening" tabIndex={-1} autofocus>
+        <Headline
+          name={open ? "Unrealized" : "Profit after fees"}
+          profit={open ? unrealizedAt(p, last) : profitOf(p)}
+          asset={asset}
+          base={open ? String(investedIn(p)) : p.cost}
+          baseName="invested"
+          notes={open ? openNotes : [feeNote]}
+        />
+        {action}
+      </div>
       <dl class="figures small">
-        <Figure name={p.end_time ? "Profit after fees" : "Unrealized"}>
-          {profit === null ? <Nothing /> : <Gain amount={String(profit)} asset={asset} unit />}
-        </Figure>
+        {price("Average price", entryOf(p))}
+        {open ? price("Price now", last) : price("Exit price", p.sold_at)}
+        {open && (
+          <>
+            {price("Stop", p.stop_price)}
+            {price("Target", p.target_price)}
+            <Figure name="Quantity">
+              {quantity(p.held)} {base}{" "}
+              <small class="dim">
+                {termsOf(p)} {partState(p)}
+              </small>
+            </Figure>
+            <Figure name="Realized">
+              <Gain amount={(Number(profitOf(p)) + investedIn(p)).toFixed(8)} asset={asset} />
+            </Figure>
+          </>
+        )}
+        <Figure name="Held for">{age(((p.end_time ?? now.value * 1000) - p.held_since) / 1e6)}</Figure>
         <Figure name="Fees">
           {p.fees_paid ? money(p.fees_paid, asset) : <Nothing />}
           {p.fees && ` + ${otherFees(p)}`}
@@ -40,12 +93,20 @@ export function PositionOutcome({ of: p }: { of: Position }) {
             <Gain amount={p.funding} asset={asset} />
           </Figure>
         )}
+        {hasMargin(p) && (
+          <>
+            <Figure name="Value">{positionValue(p)}</Figure>
+            <Figure name="Margin">{marginOf(p)}</Figure>
+            <Figure name="Liquidation price">{liquidationOf(p)}</Figure>
+          </>
+        )}
       </dl>
       {error ? (
         <p class="dim">{sentence(error)}</p>
       ) : (
         <div class="chart">{candles ? <FillChart candles={candles} of={p} decimals={decimals} /> : <Loading />}</div>
       )}
+      {children}
       <Table<PositionOrder>
         dense
         caption="Fills of the position"

@@ -4,10 +4,10 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { ProfitDifference, Results, Subtotal, TradingFigures } from "../api.gen";
 import { sign } from "../decimal";
-import { change, count, moment, money, namesOf, sentence } from "../format";
+import { age, change, count, fixed, moment, money, namesOf, sentence } from "../format";
 import { otherFees } from "../reports/rows";
 import { Gain, Nothing, Scroll, Section, SymbolName, Table, Tabs } from "../ui";
-import { part, ratio, reasons, whole } from "../workbench/words";
+import { ratio, reasons, whole } from "../workbench/words";
 
 type Row = [name: string, cell: (f: TradingFigures) => ComponentChildren];
 
@@ -39,13 +39,19 @@ export function FigureTable({ results: r }: { results: Results }) {
   const asset = r.quote_asset;
   const gain = (amount: string | null) =>
     amount ? noted(<Gain amount={amount} asset={asset} />, change(Number(amount) / Number(r.capital))) : <Nothing />;
+  const each = (name: "average" | "best" | "worst") => (f: TradingFigures) =>
+    noted(f.per_position ? <Gain amount={f.per_position[name]} asset={asset} /> : <Nothing />);
   const rows: Row[] = [
     ["Profit after fees", (f) => <b>{gain(f.profit)}</b>],
     ["Buy and hold", () => gain(r.buy_and_hold)],
-    ["Max drawdown", (f) => noted(money(f.max_drawdown, asset), part(Number(f.max_drawdown_share)))],
+    ["Max drawdown", (f) => noted(money(f.max_drawdown, asset), `${fixed(100 * Number(f.max_drawdown_share), 2)}%`)],
     ["Positions won", (f) => noted(whole(f.won), `of ${whole(f.closed)}`)],
     ["Still open", (f) => noted(whole(f.open))],
     ["Profit factor", (f) => noted(ratio(f.profit_factor))],
+    ["Average profit", each("average")],
+    ["Best position", each("best")],
+    ["Worst position", each("worst")],
+    ["Average duration", (f) => noted(f.per_position ? age(f.per_position.average_seconds) : <Nothing />)],
     ["Fees", (f) => noted(money(f.fees_paid, asset), f.fees ? `+ ${otherFees(f)}` : "")],
   ];
   if (r.live?.funding || r.backtest?.funding) rows.push(["Funding", (f) => gain(f.funding ?? "0")]);
@@ -93,18 +99,15 @@ export function Difference({ results: r, difference: d }: Compared) {
     </>
   );
   return (
-    <>
-      <dl class="pairs parts">
-        {line(`Prices of ${count(d.matched, "shared position")}`, d.prices)}
-        {line("Their fees", d.fees)}
-        {sign(d.funding) !== 0 && line("Their funding", d.funding)}
-        {line("Positions only live", d.only_live)}
-        {line("Positions only in the backtest", d.only_backtest)}
-        {sign(d.earlier) !== 0 && line("Held before the period", d.earlier)}
-        {line("Total", d.total)}
-      </dl>
-      <p class="strip">{r.notes.join(" ")}</p>
-    </>
+    <dl class="pairs parts">
+      {line(`Prices of ${count(d.matched, "shared position")}`, d.prices)}
+      {line("Their fees", d.fees)}
+      {sign(d.funding) !== 0 && line("Their funding", d.funding)}
+      {line("Positions only live", d.only_live)}
+      {line("Positions only in the backtest", d.only_backtest)}
+      {sign(d.earlier) !== 0 && line("Held before the period", d.earlier)}
+      {line("Total", d.total)}
+    </dl>
   );
 }
 

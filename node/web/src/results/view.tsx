@@ -1,11 +1,16 @@
 // The results of a strategy, a basket or a portfolio: how it is doing, and whether that is what its backtest does.
 
+import { OpenPositions } from "../positions";
+import { pauseOf } from "../prices";
+import { reword } from "../wording";
+import { Headline } from "./headline";
+import { useSubject } from "./subject";
 import "./results.css";
 import * as api from "../api";
 import { moment, sentence } from "../format";
 import { PeriodFields, periodOr } from "../reports/period";
 import { may } from "../store";
-import { Badge, Button, Empty, Loading, Notice, Section, SymbolName } from "../ui";
+import { Badge, Button, Empty, Icon, Loading, Menu, Notice, Popover, Section, State, SymbolName } from "../ui";
 import { showWhy } from "../why";
 import { useLoaded } from "../workbench/load";
 import { zone } from "../zone";
@@ -15,9 +20,18 @@ import { Difference, FigureTable, Subtotals, Unmatched } from "./tables";
 
 const preset = "Last 30 days";
 
+const opener = (text: string) => (
+  <>
+    {text}
+    <Icon name="down" />
+  </>
+);
+
 /** symbol is missing for a basket or a portfolio. */
 export function ResultsView({ book, symbol }: { book: string; symbol?: string | undefined }) {
-  const { period } = periodOr(preset);
+  const { period, chosen, first, last } = periodOr(preset);
+  const periodName = typeof chosen === "string" ? chosen : `${first || "Start"} – ${last || "today"}`;
+  const { open, controls } = useSubject(book, symbol);
   const query = { book, ...(symbol && { symbol }), ...period, from_us: period.from_us || 1, timezone: zone };
   const key = JSON.stringify(query);
   const live = useLoaded(key, (signal) => api.results(query, signal), { again: (r) => (r && !r.live ? 5000 : 0) });
@@ -29,22 +43,41 @@ export function ResultsView({ book, symbol }: { book: string; symbol?: string | 
   const r = (own?.live && !compared.busy && !compared.error && compared.data) || own;
   return (
     <div class="results">
-      <section class="panel whole" aria-label="Period">
+      <section class="panel whole" aria-label={book}>
         <div class="head filters">
           <h1>{book}</h1>
           {r && r.kind !== "strategy" ? <Badge>{r.kind}</Badge> : symbol && <SymbolName symbol={symbol} link />}
-          <Button
-            class="end"
-            onClick={() => (symbol && r?.kind === "strategy" ? showWhy(symbol, book) : showWhy(book))}
-          >
-            Why?
-          </Button>
-          <Button onClick={live.reload}>Refresh</Button>
+          {controls && (
+            <State status={controls.status} holding={open.length} pausedUntil={pauseOf(symbol ?? "", book)} />
+          )}
+          <span class="row end">
+            <Popover label={`Period: ${periodName}`} button={opener(periodName)}>
+              {() => <PeriodFields preset={preset} />}
+            </Popover>
+            <Button class="wide" onClick={live.reload}>
+              Refresh
+            </Button>
+            <Button onClick={() => (symbol && r?.kind === "strategy" ? showWhy(symbol, book) : showWhy(book))}>
+              Why?
+            </Button>
+            {controls && (
+              <>
+                <Button need="trade" onClick={controls.change}>
+                  Settings
+                </Button>
+                {controls.status === "on" ? (
+                  <Menu label={`Stop ${book}`} button={opener("Stop")} items={controls.items} />
+                ) : (
+                  <Menu label={`More for ${book}`} items={controls.items} />
+                )}
+              </>
+            )}
+          </span>
         </div>
-        <PeriodFields preset={preset} />
+        {controls && <p class="strip">{controls.settings}</p>}
         {(live.error ? [live.error] : r?.warnings)?.map((text) => (
           <Notice key={text} tone={live.error ? "danger" : "warn"} alert>
-            {sentence(text)}
+            {sentence(reword(text))}
           </Notice>
         ))}
         {live.busy && <Loading />}
@@ -52,11 +85,27 @@ export function ResultsView({ book, symbol }: { book: string; symbol?: string | 
       </section>
       {r?.live && (
         <>
-          <Section title="Figures" count={`${moment(r.from_us)} – ${moment(r.to_us)}`}>
+          <section class="panel" aria-label="Figures">
+            <Headline
+              name="Profit"
+              profit={r.live.profit}
+              asset={r.quote_asset}
+              base={r.capital}
+              baseName={`budget, ${moment(r.from_us)} – ${moment(r.to_us)}`}
+              notes={r.notes.map(reword)}
+            />
             <FigureTable results={r} />
-            {!r.difference && r.notes[0] && <p class="strip">{r.notes.join(" ")}</p>}
-          </Section>
+          </section>
           <ResultsChart results={r} />
+        </>
+      )}
+      {!live.busy && open.length > 0 && (
+        <Section title="Open positions" count={open.length} class="whole">
+          <OpenPositions positions={open} />
+        </Section>
+      )}
+      {r?.live && (
+        <>
           <Section title="Difference" count="live minus backtest">
             {r.difference ? (
               <Difference results={r} difference={r.difference} />

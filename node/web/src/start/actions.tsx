@@ -6,6 +6,7 @@ import { changeBasket, leaveOut } from "../basketsettings";
 import { count, isPerpetual } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { holds } from "../orders";
+import { HeldProceeds } from "../proceeds";
 import { strategyPath } from "../route";
 import { confirm, type MenuItem } from "../ui";
 import { ownCommonOf, readDraft, readSetup, writeDraft, writeSetup } from "../workbench/saved";
@@ -104,6 +105,7 @@ function stopAndSell(symbol: string, book: string, running: boolean): void {
       ? `Stop ${book} on ${symbol} and ${verb.toLowerCase()}?`
       : `${verb} what ${book} holds on ${symbol}?`,
     text: "Its orders are cancelled, and all its positions are closed at the market price.",
+    detail: <HeldProceeds symbol={symbol} book={book} />,
     action: closing(symbol, running),
     danger: true,
     note: <MoneyBadge />,
@@ -119,6 +121,7 @@ export function stopAllAndSell(symbol: string): void {
   confirm({
     title: `Stop all strategies on ${symbol} and sell?`,
     text: "Their orders are cancelled, and all positions in this symbol are sold at the market price, manual ones too. Baskets and portfolios stop trading it as well.",
+    detail: <HeldProceeds symbol={symbol} />,
     action: "Stop and sell",
     danger: true,
     note: <MoneyBadge />,

@@ -3,7 +3,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import * as api from "../api";
-import type { ScriptExits, Strategy } from "../api.gen";
+import type { Book, ScriptExits, Strategy } from "../api.gen";
 import {
   budget,
   type Draft,
@@ -20,15 +20,16 @@ import {
   type Rejection,
   rangeOf,
   reinvest,
+  sameStrategy,
   shown,
   textOf,
   wantOf,
   withCommon,
+  withVersion,
 } from "../draft";
 import { rough, sentence } from "../format";
 import { DialogForm, Icon, Input, Loading, Menu, Notice, Select } from "../ui";
-import { NearStop } from "./exits";
-import { stopOf } from "./plan";
+import { reword } from "../wording";
 import "./start.css";
 
 /** Loads what a dialog changes and the strategies, and renders children with them. */
@@ -82,7 +83,9 @@ export function FieldInput({ field: f, text, set, help, unit = "", rejected, scr
   const want = wantOf(f, text);
   const common = {
     label: labelOf(f),
-    help: script ? "Set by the script." : (help ?? sentence(f.help.replace("this fraction", "this percentage"))),
+    help: script
+      ? "Set by the script."
+      : (help ?? sentence(reword(f.help).replace("this fraction", "this percentage"))),
     error: want ? `Enter ${want}.` : rejected && sentence(rejected),
   };
   const options = optionsOf(f);
@@ -142,8 +145,8 @@ interface BookProps {
   set: (d: Draft) => void;
   /** The exits that the script declares. */
   declared: ScriptExits;
-  /** Whether the strategy cannot be changed. */
-  fixed: boolean;
+  /** The book that the form changes. It can only take another version of its script. */
+  book: Book | undefined;
   /** Marks the strategy as a script that is not saved. */
   unsaved?: boolean;
   /** The field beside the strategy. */
@@ -170,6 +173,9 @@ export const availableText = (free: string | undefined, quote: string) =>
 const rare = exits.filter((f) => ["pause", "buy_timeout", "max_losses", "loss_window", "loss_pause"].includes(f.name));
 const advanced = exits.filter((f) => f.name === "trailing_from" || f.name === "take_profit_table");
 
+/** Returns what a parameter does, or else its range. */
+const helpOf = (f: Field) => (f.help ? undefined : optionsOf(f) ? "" : rangeOf(f));
+
 /** The inputs for the strategy, budget, parameters and exits of a draft. */
 export function BookFields(p: BookProps) {
   const { draft, set, quote = "" } = p;
@@ -190,8 +196,6 @@ export function BookFields(p: BookProps) {
       {...more}
     />
   );
-  const [focused, setFocused] = useState("");
-  const explained = strategy.params.find((f) => f.name === focused);
   const [unfolded, setUnfolded] = useState(false);
   const [advancedOpen, setAdvancedOpen] = useState(advanced.some((f) => draft.common[f.name] !== f.default));
   const advancedFaulty = advanced.some((f) => wantOf(f, draft.common[f.name] ?? "") || p.rejected?.name === f.name);
@@ -214,19 +218,8 @@ export function BookFields(p: BookProps) {
       {strategy.params.length > 0 && (
         <>
           <h3>Settings</h3>
-          <div class="settings short">
-            {strategy.params.map((f) => (
-              <div key={f.name} title={sentence(f.help)} onFocusIn={() => setFocused(f.name)}>
-                {input("params", f, { help: f.unit === "price" || optionsOf(f) ? "" : rangeOf(f) })}
-              </div>
-            ))}
-          </div>
+          <div class="settings">{strategy.params.map((f) => input("params", f, { help: helpOf(f) }))}</div>
           {p.preview}
-          {explained && (
-            <small class="explained dim" aria-live="polite">
-              {explained.help && `${labelOf(explained)}: ${sentence(explained.help)}`}
-            </small>
-          )}
         </>
       )}
       <h3>
@@ -241,7 +234,6 @@ export function BookFields(p: BookProps) {
             </div>
           ))}
       </div>
-      <NearStop stop={stopOf(draft, p.declared)} />
       <details
         class="rare"
         open={advancedOpen || advanced.some((f) => inherited(f, draft.common, p.declared)) || advancedFaulty}
@@ -271,8 +263,9 @@ export function BookFields(p: BookProps) {
   );
 }
 
-function StrategyField({ strategy, strategies, draft, set, fixed, unsaved }: BookProps & { strategy: Strategy }) {
+function StrategyField({ strategy, strategies, draft, set, book, unsaved }: BookProps & { strategy: Strategy }) {
   const [name, version] = strategy.name.split("@");
+  const offered = strategies.filter((s) => !book || sameStrategy(book, { strategy: s.name }));
   const chosen = (
     <>
       <b>{name}</b> <span class="dim">{unsaved ? "draft" : version && `version ${version}`}</span>
@@ -280,11 +273,11 @@ function StrategyField({ strategy, strategies, draft, set, fixed, unsaved }: Boo
   );
   return (
     <Picked label="Strategy" help={strategy.summary}>
-      {fixed ? (
+      {offered.length < 2 ? (
         <span class="input">{chosen}</span>
       ) : (
         <Menu
-          label={`Strategy: ${strategy.name}`}
+          label={`Strategy: ${strategy.name.replace("@", " version ")}`}
           class="input"
           button={
             <>
@@ -292,10 +285,10 @@ function StrategyField({ strategy, strategies, draft, set, fixed, unsaved }: Boo
               <Icon name="down" class="dim end" />
             </>
           }
-          items={strategies.map((s) => ({
+          items={offered.map((s) => ({
             name: s.name,
             help: s.summary,
-            run: () => set({ ...draftOf(s), common: draft.common }),
+            run: () => set(book ? withVersion(draft, book, strategy, s) : { ...draftOf(s), common: draft.common }),
           }))}
         />
       )}

@@ -1,5 +1,6 @@
 // The dialog that starts a strategy on a symbol, or changes its settings.
 
+import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import * as api from "../api";
 import type { Book, ScriptExits, Settings, Strategy } from "../api.gen";
@@ -65,7 +66,7 @@ function open({ symbol, book, trial }: Options, start: boolean): void {
     >
       {(settings, all) => {
         const found = settings.books.find((b) => b.book === book);
-        const strategies = trial ? [trial.strategy] : found ? [strategyOf(found, all)] : all;
+        const strategies = trial ? [trial.strategy] : found ? [...new Set([...all, strategyOf(found, all)])] : all;
         return <Form first={settings} strategies={strategies} book={found} trial={trial} start={start} />;
       }}
     </Loaded>
@@ -97,7 +98,7 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
   // A book that exists has a draft of its own, which starts from its settings.
   const target = replaced ? `${symbol} ${replaced.book}` : "";
   const [drafts, setDrafts] = useState<Record<string, Draft>>(() => ({
-    "": trial?.draft ?? draftOf(proposed(offered, books), book),
+    "": trial?.draft ?? draftOf(book ? strategyOf(book, offered) : proposed(offered, books), book),
   }));
   const edited = drafts[target] ?? draftOver(trial!.strategy, replaced!, trial!.draft, trial!.moved);
   // A newly chosen symbol can rule out the chosen strategy.
@@ -147,13 +148,7 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
 
   const naming = !book && (
     <>
-      <Input
-        label="Name"
-        value={name}
-        set={(text) => setName(text.trim())}
-        help="Distinguishes it from the symbol's other strategies."
-        error={nameError}
-      />
+      <Input label="Name" value={name} set={(text) => setName(text.trim())} error={nameError} />
       {trial ? (
         !replaced && (
           <Notice>The trades of {symbol} are stored from the start, so that you can compare with a backtest.</Notice>
@@ -198,7 +193,16 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
     >
       {rival && <Notice tone="warn">A perpetual has only one strategy: stop and remove {rival.book} first.</Notice>}
       {replaced && (
-        <Replaced symbol={symbol} book={replaced} trial={trial} draft={draft} declared={declared} set={setDraft} />
+        <Replaced
+          title={`${symbol} already has ${name}`}
+          starts={starts}
+          trial={trial}
+          draft={draft}
+          declared={declared}
+          set={setDraft}
+        >
+          {!perpetual && "Choose another name to trade beside it."}
+        </Replaced>
       )}
       <BookFields
         strategies={offered}
@@ -206,12 +210,12 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
         draft={draft}
         declared={declared}
         set={setDraft}
-        fixed={fixed}
+        book={present}
         unsaved={Boolean(trial?.unsaved)}
         beside={<SymbolField symbol={symbol} choose={book ? undefined : setSettings} />}
         preview={
           draft.strategy === "grid" && (
-            <GridLevels key={symbol} symbol={symbol} draft={draft} exists={Boolean(present)} />
+            <GridLevels key={symbol} symbol={symbol} draft={draft} present={present && draftOf(strategy, present)} />
           )
         }
         quote={quote}
@@ -224,11 +228,12 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
   );
 }
 
-/** Says that the workbench changes a book that exists, and offers the settings that it has tested. */
-function Replaced(p: {
-  symbol: string;
-  book: Book;
-  trial: Trial;
+/** Says that the workbench changes a book or a basket that exists, and offers the settings that it has tested. */
+export function Replaced(p: {
+  title: string;
+  starts: boolean;
+  children: ComponentChildren;
+  trial: Pick<Trial, "strategy" | "draft">;
   draft: Draft;
   declared: ScriptExits;
   set: (d: Draft) => void;
@@ -236,11 +241,8 @@ function Replaced(p: {
   const tested = withTested(p.draft, p.trial.draft);
   const others = differences(p.trial.strategy, p.draft, tested, [p.declared, p.declared]);
   return (
-    <Notice
-      title={`${p.symbol} already has ${p.book.book}${p.book.status === "on" ? "" : ", which this starts again"}`}
-    >
-      The form starts from its settings, and it keeps its positions.
-      {!isPerpetual(p.symbol) && " Choose another name to trade beside it."}
+    <Notice title={`${p.title}${p.starts ? ", which this starts again" : ""}`}>
+      The form starts from its settings, and it keeps its positions. {p.children}
       {others.length > 0 && (
         <>
           {" "}

@@ -12,6 +12,7 @@ import { assets } from "../prices";
 import { addProfit } from "../profitchart";
 import { overview } from "../store";
 import { Button, Change, Empty, Loading, Meter, Notice } from "../ui";
+import { reword } from "../wording";
 import { certaintyOf, isAssumption } from "../workbench/caveats";
 import { DownloadButton, DownloadState } from "../workbench/data";
 import { Assumptions, Flaws } from "../workbench/figures";
@@ -118,6 +119,17 @@ function Consequences(p: Props & Shares & Basis) {
   const chart = on && !error && whole?.result.symbol === symbol ? whole : null;
   return (
     <>
+      <div class="risk">
+        <Loss {...p} chart={chart} />
+        <WhoseMoney />
+        {changes.length > 0 && (
+          <ul aria-label="What will change">
+            {changes.map((c) => (
+              <li key={c}>{c}</li>
+            ))}
+          </ul>
+        )}
+      </div>
       <h3>
         With these settings <span class="count">{chart && periodName(chart.result.from, chart.result.to)}</span>
       </h3>
@@ -131,17 +143,6 @@ function Consequences(p: Props & Shares & Basis) {
       ) : (
         p.absent
       )}
-      <div class="risk">
-        {changes.length > 0 && (
-          <ul aria-label="What will change">
-            {changes.map((c) => (
-              <li key={c}>{c}</li>
-            ))}
-          </ul>
-        )}
-        <Loss {...p} chart={chart} />
-        <WhoseMoney />
-      </div>
     </>
   );
 }
@@ -197,7 +198,7 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
         {sentence(chart.notes.find((n) => !isAssumption(n)) ?? "A backtest. Past results do not guarantee a profit.")}
       </small>
       <Assumptions result={r} notes={chart.notes} />
-      {r.warning && <small class="warn">{sentence(r.warning)}</small>}
+      {r.warning && <small class="warn">{sentence(reword(r.warning))}</small>}
     </div>
   );
 }

@@ -1,19 +1,10 @@
 // What the dialog that starts a strategy proposes and predicts.
 
 import type { UTCTimestamp } from "lightweight-charts";
-import type {
-  Account,
-  BacktestChart,
-  BacktestRequest,
-  Book,
-  Fees,
-  ScriptExits,
-  StoredHistory,
-  Strategy,
-} from "../api.gen";
-import { compare, multiply, sign } from "../decimal";
+import type { Account, BacktestChart, BacktestRequest, Book, ScriptExits, StoredHistory, Strategy } from "../api.gen";
+import { compare, sign } from "../decimal";
 import { type Draft, numberOf } from "../draft";
-import { dayUS, percent } from "../format";
+import { dayUS } from "../format";
 
 /** Reports whether settings are those of the orders by hand. */
 export const byHand = (b: Pick<Book, "strategy">): boolean => b.strategy === "manual";
@@ -59,13 +50,6 @@ export function stopOf(d: Draft, declared?: ScriptExits): string | null {
   };
   const stops = [value("stop_loss"), sign(value("trailing_from")) > 0 ? "0" : value("trailing_stop")];
   return stops.filter((s) => sign(s) > 0).sort(compare)[0] ?? null;
-}
-
-/** Returns a warning if a stop is nearer than the fees of buying and selling at the market price, or else "". */
-export function nearStop(stop: string | null, fees: Fees | undefined): string {
-  const both = multiply(fees?.taker ?? "0", "2");
-  if (stop === null || sign(stop) <= 0 || compare(stop, both) >= 0) return "";
-  return `A stop of ${percent(stop)} is nearer than the ${percent(both)} that buying and selling cost in fees. Almost any move of the price triggers it.`;
 }
 
 /** The number of days that the dialog's backtest covers at most. */
@@ -122,4 +106,16 @@ export function gridOf(params: Draft["params"], price: number, tick: number, fee
   const prices = Array.from({ length: levels + 1 }, (_, i) => lowest + i * step);
   const profit = (buy: number) => (1 + step / buy) * (1 - fee) ** 2 - 1;
   return { follows, prices, step, least: profit(prices.at(-2)!), most: profit(lowest) };
+}
+
+/** Returns the middle of a grid that has chosen its range, from the price at which one of its levels buys. */
+export function middleOf(params: Draft["params"], level: number, price: number, tick: number): number {
+  // A level rises with the middle, but in rounded steps, and lies between 0.1 and 1.9 times the middle.
+  let [low, high] = [price / 2, price * 11];
+  for (let i = 0; i < 50; i++) {
+    const middle = (low + high) / 2;
+    if ((gridOf(params, middle, tick, 0)?.prices[level] ?? 0) < price - tick / 2) low = middle;
+    else high = middle;
+  }
+  return high;
 }

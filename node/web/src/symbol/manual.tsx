@@ -11,6 +11,7 @@ import { positionKey } from "../orders";
 import { useOwnExits } from "../ownexits";
 import { keepAfter } from "../part";
 import { assets, profits, statuses } from "../prices";
+import { HeldProceeds, Proceeds } from "../proceeds";
 import { stopAllAndSell } from "../start/actions";
 import { withMoney } from "../start/plan";
 import { moneyName, overview } from "../store";
@@ -27,7 +28,7 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
   const [amount, setAmount] = useState("");
   const [price, setPrice] = useState("");
   const [requestID, setRequestID] = useState(api.newRequestID);
-  const exits = useOwnExits(symbol);
+  const exits = useOwnExits(symbol, undefined, numberOf(price));
   const [base, quote] = assets(symbol);
   const { tick_size: tick, step_size: step } = statuses.value.get(symbol) ?? {};
   const buys = side === "BUY";
@@ -90,6 +91,9 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
         error={faultOf(price)}
       />
       {buys && exits.fields}
+      {!buys && ready && (
+        <HeldProceeds symbol={symbol} book="manual" quantity={numberOf(amount) ?? ""} limit={numberOf(price) ?? ""} />
+      )}
       {ready && (
         <Notice>
           {moneyName}: {what} at {price === "" ? "the market price" : `a price of ${price} ${quote}`}.
@@ -151,7 +155,7 @@ function CloseForm({ of: p }: { of: Position }) {
         throw new Error("The position has grown meanwhile, so this would close more than shown. Open this form again.");
     }
     await api.closePosition(p, all ? undefined : keep);
-    return `Position ${name} is being ${all ? "closed" : `reduced to ${coins(keep)}`}`;
+    return `Position ${name} on ${p.symbol} is being ${all ? "closed" : `reduced to ${coins(keep)}`}`;
   };
   return (
     <DialogForm
@@ -182,6 +186,7 @@ function CloseForm({ of: p }: { of: Position }) {
           choose={setAmount}
         />
       </div>
+      <Proceeds of={keep === null ? [] : [p]} quantity={subtract(p.held, keep ?? "0")} />
       {keep !== null && (
         <Notice>
           This {p.short ? "buys back" : "sells"} {coins(subtract(p.held, keep))} at the market price

@@ -5,8 +5,10 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Proposal } from "../api";
 import type { DryRun, Plan } from "../api.gen";
-import { acceptance, linesOf, report, warnsAnew } from "../effects";
+import { acceptance, asksAnew, linesOf } from "../effects";
+import { sentence } from "../format";
 import { role, route, say } from "../store";
+import { reword } from "../wording";
 import { Button } from "./controls";
 import { Icon } from "./icon";
 import { Lines } from "./lines";
@@ -50,7 +52,7 @@ function Modal({ content: Content }: { content: () => ComponentChildren }) {
   );
 }
 
-/** Makes a change after its dry run. If that warns, it ends the action, which the user can then repeat to accept the warning. */
+/** Makes a change after its dry run. If that trades, warns or fails, it ends the action, which the user can repeat to accept that. */
 export type Send = <T>(change: Proposal<T>) => Promise<T>;
 
 /** How long the button stays disabled after a warning appears, in milliseconds, so that a double click does not accept it. */
@@ -98,30 +100,33 @@ export function DialogForm(p: FormProps) {
     const send: Send = async (change) => {
       // An accepted forecast is made again, since the prices have moved.
       const found = await change.forecast();
-      const { effects } = found;
       if (edits.current !== submitted) throw new Error("Nothing was changed, since you have edited the form.");
+      // A stop or a sale must work without a forecast.
+      const urgent = kind === "danger";
+      const [refusal] = Object.values(found.failed ?? {});
+      if (refusal && !urgent) throw new Error(refusal);
+      const effects = urgent ? { ...found.effects, unknown: [] } : found.effects;
       // A confirmation has no field to correct, so only its effects hold it up. Its other warnings come with the answer.
-      if (warnsAnew(p.values === undefined ? { effects } : found, forecast)) {
+      if (asksAnew(p.values === undefined ? { effects } : found, forecast)) {
         setForecast(found);
         setPaused(true);
         setTimeout(() => setPaused(false), warningPause);
         throw new Error(""); // the forecast says why
       }
-      const answer = await change.commit();
-      report(linesOf({ effects: { ...effects, books: [] } })); // what the user could not be asked about
-      return answer;
+      return change.commit(forecast);
     };
     try {
       const done = await run(send);
       closeDialog();
       say(done);
     } catch (e) {
-      setError((e as Error).message);
+      setError(reword((e as Error).message));
       setBusy(false);
     }
   };
+  const lines = forecast ? linesOf(forecast) : [];
   return (
-    <form onSubmit={submit}>
+    <form onSubmit={submit} class={lines.some((l) => l.text.includes("Did you mean")) ? "corrected" : undefined}>
       <div class="head ruled">
         <h2 id="dialog-title">{title}</h2>
         <Button kind="quiet" class="end" icon="x" label="Dismiss" onClick={closeDialog} />
@@ -132,12 +137,12 @@ export function DialogForm(p: FormProps) {
       </div>
       {error !== "" && (
         <Notice tone="danger" alert>
-          {error}
+          {sentence(error)}
         </Notice>
       )}
       {forecast ? (
         <div role="alert">
-          <Lines label="What this would do" lines={linesOf(forecast)} />
+          <Lines label="What this would do" lines={lines} />
         </div>
       ) : (
         p.warning
@@ -152,7 +157,7 @@ export function DialogForm(p: FormProps) {
             <Button
               large
               submit
-              kind={kind === "danger" || forecast ? "primary danger" : "primary"}
+              kind={kind === "danger" || lines[0]?.kind === "warning" ? "primary danger" : "primary"}
               disabled={busy || paused || !ready}
             >
               {busy ? "Working…" : forecast ? acceptance(action, forecast) : action}
@@ -202,6 +207,8 @@ export function confirm(p: {
   text: ComponentChildren;
   action: string;
   danger?: boolean;
+  /** What stands below the text. */
+  detail?: ComponentChildren;
   note?: ComponentChildren;
   plan?: () => Promise<Plan>;
   run: (send: Send) => Promise<string>;
@@ -209,6 +216,7 @@ export function confirm(p: {
   openDialog(() => (
     <DialogForm title={p.title} action={p.action} kind={p.danger ? "danger" : "primary"} note={p.note} run={p.run}>
       <p>{p.text}</p>
+      {p.detail}
       {p.plan && <Preview plan={p.plan} on={p.title} />}
     </DialogForm>
   ));

@@ -86,6 +86,22 @@ export function Popover(
   );
 }
 
+/** An icon that opens the caveats of some figures. */
+export function Notes({ label, notes, warns }: { label: string; notes: string[]; warns?: boolean }) {
+  const icon = warns ? <Icon name="warn" class="warn" /> : <Icon name="info" class="dim" />;
+  return (
+    <Popover label={label} class="button quiet square small" button={icon}>
+      {() => (
+        <ul class="form">
+          {notes.map((text) => (
+            <li key={text}>{text}</li>
+          ))}
+        </ul>
+      )}
+    </Popover>
+  );
+}
+
 export interface MenuItem {
   name: string;
   /** What it does, in a second line. */

@@ -29,9 +29,10 @@ interface AmountProps {
 
 /** A gain or a loss, with its sign and colour. */
 export function Gain({ amount, asset, unit }: AmountProps) {
+  const text = gain(amount, asset);
   return (
-    <span class={trend(amount)} title={`${amount} ${asset}`}>
-      {gain(amount, asset)}
+    <span class={trend(/[1-9]/.test(text) ? amount : 0)} title={`${amount} ${asset}`}>
+      {text}
       {unit && <small class="dim"> {asset}</small>}
     </span>
   );

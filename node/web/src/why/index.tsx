@@ -3,19 +3,19 @@
 import { useMemo } from "preact/hooks";
 import * as api from "../api";
 import type { BookWhy, Decision, Position, Term, Why } from "../api.gen";
-import { hasMargin, liquidationOf, marginOf, positionValue } from "../atrisk";
-import { clock, day, moment, price, quantity, sentence } from "../format";
+import { liquidationOf, marginOf, positionValue } from "../atrisk";
+import { clock, day, moment, price, sentence } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { holds } from "../orders";
 import { useOwnExits } from "../ownexits";
-import { partState } from "../part";
 import { polled } from "../polled";
-import { assets, decimalsOf } from "../prices";
+import { decimalsOf } from "../prices";
 import { PositionOutcome } from "../results/position";
 import { resultsPath } from "../route";
 import { may, now } from "../store";
 import { closePosition } from "../symbol/manual";
 import { Button, DialogForm, Loading, Notice, openDialog } from "../ui";
+import { positionName, reword } from "../wording";
 import "./why.css";
 
 /** Returns the current explanation for a symbol or a basket, an error message, or null while it loads. */
@@ -33,7 +33,7 @@ export function WhyLine({ why, symbol, book }: { why: Why | string | null; symbo
   return (
     <div class="row why-line">
       <small class={b?.state === "blocked" ? "warn" : "dim"} title={text}>
-        {text && b?.state !== "stopped" && sentence(text)}
+        {text && b?.state !== "stopped" && sentence(reword(text))}
       </small>
       <button type="button" class="link end" aria-label={`Why? Explain ${book}`} onClick={() => showWhy(symbol, book)}>
         Why?
@@ -95,7 +95,7 @@ export function Explanation({ name, book }: { name: string; book: string | undef
 function Blockers({ of: b }: { of: BookWhy }) {
   return b.blockers?.map(({ text, until_us }) => (
     <Notice key={text} tone="warn">
-      {sentence(until_us ? `${text} until ${time(until_us)}` : text)}
+      {sentence(reword(until_us ? `${text} until ${time(until_us)}` : text))}
     </Notice>
   ));
 }
@@ -103,7 +103,7 @@ function Blockers({ of: b }: { of: BookWhy }) {
 function Waiting({ texts }: { texts: string[] | undefined }) {
   return texts?.map((text) => (
     <p key={text} class="soft">
-      Waits for {text}.
+      Waits for {reword(text)}.
     </p>
   ));
 }
@@ -132,7 +132,7 @@ function PositionDialog({ of: p }: { of: Position }) {
   const controlled = holds(p) && may("trade");
   const save = async () => {
     await api.setOwnExits(p, exits.changes);
-    return `The prices of position ${p.book} #${p.number} are saved`;
+    return `The prices of ${positionName(p)} are saved`;
   };
   const part = (title: string, d: Decision | undefined, missing: string) => (
     <section class="why">
@@ -141,31 +141,22 @@ function PositionDialog({ of: p }: { of: Position }) {
   );
   return (
     <DialogForm
-      title={`${p.book} #${p.number} on ${p.symbol}`}
+      title={positionName(p)}
       {...(exits.edited && { action: "Save prices", ready: exits.valid, run: save, note: <MoneyBadge /> })}
     >
-      {holds(p) && (
-        <div class="row">
-          {/* With the focus in a field, a phone's keyboard would cover the dialog. */}
-          <p class="opening" tabIndex={-1} autofocus>
-            <b>
-              {quantity(p.held)} {assets(p.symbol)[0]}
-            </b>{" "}
-            {p.part && <span class="soft">· {partState(p)}</span>}
-          </p>
-          {controlled && (
-            <Button class="end fixed" onClick={() => closePosition(p)}>
-              Close all or a part…
-            </Button>
-          )}
-        </div>
-      )}
-      {controlled && exits.fields}
-      {p.held_since > 0 && <PositionOutcome of={p} />}
-      {hasMargin(p) && (
-        <dl class="pairs">
-          <AtRisk of={p} />
-        </dl>
+      {p.held_since > 0 && (
+        <PositionOutcome
+          of={p}
+          action={
+            controlled && (
+              <Button class="end" onClick={() => closePosition(p)}>
+                Close all or a part…
+              </Button>
+            )
+          }
+        >
+          {controlled && exits.fields}
+        </PositionOutcome>
       )}
       {part(p.short ? "Why it sold short" : "Why it bought", p.entry_decision, "No entry decision was recorded.")}
       {p.end_time || p.exit

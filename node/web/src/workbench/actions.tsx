@@ -60,9 +60,10 @@ function start(t: Trial, started: (id: string) => void): void {
   };
   const period = { from_us: from, to_us: to, ...(t.request.slippage && { slippage: t.request.slippage }) };
   if (symbols.length > 0) {
-    startBasket(undefined, {
+    startBasket(t.draft.book, {
       strategy: t.strategy,
       draft: t.draft,
+      moved: t.moved,
       symbols,
       hold,
       period,

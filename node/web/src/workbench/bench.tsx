@@ -175,6 +175,12 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
       {error && retry}
     </p>
   );
+  const tooLong = whole.flaws?.some((f) => f.kind === "long_candles");
+  const getMissing = missing && !problem && (
+    <DownloadButton history={history} request={missing}>
+      Download {kindName(missing.minutes)}
+    </DownloadButton>
+  );
   return (
     <ResultView
       result={result}
@@ -182,20 +188,15 @@ function Outcome({ trial: t, showData }: { trial: Trial; showData: () => void })
       busy={preview.busy}
       show={(symbol) => market.set({ symbol })}
       stale={Boolean(problem)}
+      remedy={tooLong && getMissing}
       above={
         <>
           {download}
           {problem}
-          {missing && !problem && (
+          {getMissing && !tooLong && (
             <div class="strip problem">
-              <span>
-                {whole.flaws?.some((f) => f.kind === "long_candles")
-                  ? "This strategy needs a shorter timeframe than is stored."
-                  : `Too little history: this backtest covers only ${periodText(result.from, result.to)}.`}
-              </span>
-              <DownloadButton history={history} request={missing}>
-                Download {kindName(missing.minutes)}
-              </DownloadButton>
+              <span>Too little history: this backtest covers only {periodText(result.from, result.to)}.</span>
+              {getMissing}
             </div>
           )}
         </>

@@ -2,6 +2,7 @@
 
 import type { Result } from "../api.gen";
 import { change, count, moment, sentence } from "../format";
+import { reword } from "../wording";
 import { breakEven, covered, part, placesFor } from "./words";
 
 export interface Caveats {
@@ -50,7 +51,7 @@ export function caveatsOf(r: Result, notes: string[]): Caveats {
   ];
   return {
     generated: notes.find(isGenerated) ?? "",
-    warnings: warnings.flatMap((w) => (w ? [sentence(w)] : [])),
+    warnings: warnings.flatMap((w) => (w ? [sentence(reword(w))] : [])),
     estimated: notes.map(brief).find((n) => n === estimated) ?? "",
   };
 }

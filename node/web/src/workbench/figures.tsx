@@ -1,16 +1,26 @@
 // The figures of a backtest, the flaws that take their place, and the line with its caveats.
 
+import type { ComponentChildren } from "preact";
 import type { Flaw, Result } from "../api.gen";
 import { assetsOf, change, count, gain, isPerpetual, money, sentence } from "../format";
-import { Badge, Change, DialogForm, Figure, Icon, Notice, openDialog, Popover } from "../ui";
+import { Badge, Change, DialogForm, Figure, Notes, Notice, openDialog } from "../ui";
+import { reword } from "../wording";
 import { caveatsOf, certaintyOf, isAssumption } from "./caveats";
 import { part, placesFor, ratio, whole } from "./words";
 
 /** What makes a result meaningless. No figures may stand beside it. */
-export function Flaws({ flaws, title = "This result is invalid" }: { flaws: Flaw[]; title?: string }) {
+export function Flaws({
+  flaws,
+  title = "This result is invalid",
+  children,
+}: {
+  flaws: Flaw[];
+  title?: string;
+  children?: ComponentChildren;
+}) {
   return (
     <Notice tone="danger" title={title} alert>
-      {flaws.map((f) => sentence(f.message)).join(" ")}
+      {flaws.map((f) => sentence(f.kind === "strategy_error" ? f.message : reword(f.message))).join(" ")} {children}
     </Notice>
   );
 }
@@ -72,18 +82,9 @@ export function CaveatLine({ result, notes }: { result: Result; notes: string[] 
   const { generated, warnings, estimated } = caveatsOf(result, notes);
   const all = [...warnings, ...notes];
   if (all.length === 0) return null;
-  const icon = warnings.length > 0 ? <Icon name="warn" class="warn" /> : <Icon name="info" class="dim" />;
   return (
     <div class="strip caveats">
-      <Popover label="All notes on this backtest" class="row fixed" button={icon}>
-        {() => (
-          <ul class="form">
-            {all.map((text) => (
-              <li key={text}>{text}</li>
-            ))}
-          </ul>
-        )}
-      </Popover>
+      <Notes label="All notes on this backtest" notes={all} warns={warnings.length > 0} />
       <p class="cut" title={warnings.join(" ")}>
         {generated} <span class="warn">{warnings.join(" ")}</span> {estimated}
         {!generated && !estimated && warnings.length === 0 && notes.at(-1)}

@@ -25,11 +25,13 @@ interface Props {
   stale?: boolean;
   /** What stands above the figures. */
   above?: ComponentChildren;
+  /** What to do about the flaws. */
+  remedy?: ComponentChildren;
   /** Shows another symbol of the basket. */
   show?: (symbol: string) => void;
 }
 
-export function ResultView({ result: r, chart, busy = false, stale = false, above, show }: Props) {
+export function ResultView({ result: r, chart, busy = false, stale = false, above, remedy, show }: Props) {
   const whole = useMemo(() => wholeOf({ ...chart, result: r }), [chart, r]);
   const { flaws } = whole.result;
   const [picked, setPicked] = useState<ChartTrade | null>(null);
@@ -54,7 +56,7 @@ export function ResultView({ result: r, chart, busy = false, stale = false, abov
         <Gaps gaps={chart.gaps} />
         <div class={`outcome${dimmed}`} aria-busy={busy}>
           {flaws ? (
-            <Flaws flaws={flaws} />
+            <Flaws flaws={flaws}>{remedy}</Flaws>
           ) : chart.live ? (
             <Compared result={r} live={chart.live} />
           ) : (

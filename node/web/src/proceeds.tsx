@@ -1,0 +1,40 @@
+// What a sale would bring, for its confirmation.
+
+import * as api from "./api";
+import type { Position } from "./api.gen";
+import { money, outcome } from "./format";
+import { holds } from "./orders";
+import { assets, priceOf } from "./prices";
+import { saleOf } from "./profit";
+import { useAnswer } from "./ui";
+
+interface Sale {
+  /** By default all that the positions hold. */
+  quantity?: string;
+  /** By default the market price. */
+  limit?: string;
+}
+
+/** The proceeds and the profit of selling positions, for each quote asset. */
+export function Proceeds({ of: positions, quantity, limit }: Sale & { of: Position[] }) {
+  const fee = useAnswer(api.account)?.fees?.[limit ? "maker" : "taker"];
+  const share = quantity ? Math.min(1, Number(quantity) / positions.reduce((sum, p) => sum + Number(p.held), 0)) : 1;
+  const texts = [...new Set(positions.map((p) => assets(p.symbol)[1]))].map((asset) => {
+    const own = positions.filter((p) => assets(p.symbol)[1] === asset);
+    const sale = saleOf(own, (symbol) => limit || priceOf(symbol), share, Number(fee ?? 0));
+    if (!sale) return `A price in ${asset} is unknown, and so is the profit.`;
+    const verb = own.some((p) => p.leverage) ? "Closes" : "Sells for";
+    return `${verb} about ${money(sale.value, asset)} ${asset}, ${outcome(sale.profit, asset)}${fee ? "" : " before the fee"}.`;
+  });
+  return (
+    <p class="proceeds num">
+      <b>{texts.join(" ")}</b>
+    </p>
+  );
+}
+
+/** Proceeds for the open positions of a symbol, of a book, or of the account. */
+export function HeldProceeds({ symbol, book, ...sale }: Sale & { symbol?: string; book?: string }) {
+  const meant = (p: Position) => holds(p) && p.symbol === (symbol ?? p.symbol) && p.book === (book ?? p.book);
+  return <Proceeds of={useAnswer(api.openPositions)?.filter(meant) ?? []} {...sale} />;
+}

@@ -1,0 +1,66 @@
+// The node writes its messages for the command line. This gives them the page's names for fields, buttons and positions.
+
+import { exitFields } from "./api.gen";
+import { count } from "./format";
+
+/** The commands that the page has a control for. The first match counts. */
+const controls: [RegExp, string][] = [
+  [/^resume/, "“Resume”"],
+  [/^halt$/, "“Halt”"],
+  [/^sell/, "“Sell”"],
+  [/^trade allow-real-money/, "“Allow real money”"],
+  [/^limits set/, "“Risk limits”"],
+  [/^position close/, "the position's “Close”"],
+  [/^position set/, "the position's “Stop price” or “Target price”"],
+  [/^(trade )?positions/, "“Open positions”"],
+  [/^order cancel/, "the order's “Cancel”"],
+  [/^orders/, "“Orders”"],
+  [/^balance/, "“Balances”"],
+  [/^cluster status/, "“Cluster”"],
+  [/^(trade|basket) stop.* --sell/, "“Stop and sell”"],
+  [/^(trade|cluster) remove/, "“Remove”"],
+  [/^(trade|basket) settings(?!.*--exits)/, "“Settings”"],
+  [/^basket start/, "“Start” or “Settings”"],
+];
+
+/** Returns the name of a setting as forms have it, in lower case. */
+export const fieldName = (name: string) =>
+  name === "minutes" ? "timeframe" : name.replace(/^(stop|take)_(loss|profit)/, "$1-$2").replace(/_/g, " ");
+
+const sameName = [...exitFields.map((f) => f.name), "budget", "reinvest", "leverage", "weights", "symbols", "drift"];
+
+/** The fields of forms, by the names of their flags with underscores. */
+const fields = new Map([
+  ...sameName.map((name) => [name, fieldName(name)] as const),
+  ["hold", "max positions"],
+  ["quote", "quote asset"],
+  ["every", "schedule"],
+  ["add", "deposit"],
+]);
+
+export const positionName = (p: { symbol: string; book: string; number: number }) =>
+  `${p.book} #${p.number} on ${p.symbol}`;
+
+function prose(text: string): string {
+  return text
+    .replace(/(\w+ position \d+: )?(not possible now|invalid settings|invalid request): /g, "")
+    .replace(/: want /g, ": choose ")
+    .replace(/ \(--set [^)]*\)/g, "")
+    .replace(/--[a-z-]+|\b[a-z]+(_[a-z]+)+\b/g, (name) => fields.get(name.replace("--", "").replace(/-/g, "_")) ?? name)
+    .replace(/\b([A-Z\d][A-Z\d.-]{3,})\/([a-z][\w-]*)\/(\d+)/g, "$2 #$3 on $1")
+    .replace(/^([A-Z\d][A-Z\d.-]{3,})(?:\/|, (?=\S+:))([a-z][\w-]*)/, "$2 on $1")
+    .replace(/(\w+ order)s (\d+) → (\d+)/g, (_, noun, was, is) =>
+      is - was > 0 ? `places ${count(is - was, noun)}` : `removes ${count(was - is, noun)}`,
+    );
+}
+
+/** Rewords a message of the node. A command without a control stays as it is, with its flags. */
+export function reword(text: string): string {
+  const command = (quoted: string) =>
+    controls.find(([pattern]) => pattern.test(/^'hedgehog (.*)'$/.exec(quoted)?.[1] ?? ""))?.[1] ?? quoted;
+  return text
+    .split(/('hedgehog [^']+'|hedgehog .*)/)
+    .map((part, i) => (i % 2 === 1 ? command(part) : prose(part)))
+    .join("")
+    .replace(/\brun (?=“|the \w+'s “)/g, "use ");
+}

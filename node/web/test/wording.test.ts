@@ -1,0 +1,25 @@
+import { expect, test } from "vitest";
+import { reword } from "../src/wording";
+
+test.each([
+  [
+    "XRPUSDT/grid: buy orders 1 → 0; sell orders 2 → 12",
+    "grid on XRPUSDT: removes 1\u00a0buy order; places 10\u00a0sell orders",
+  ],
+  ["BTC-EUR, dca: max_age sells first: raise --max-age", "dca on BTC-EUR: max age sells first: raise max age"],
+  [
+    "change position 0: not possible now: a stop at 9 would close it: want a price below 8",
+    "a stop at 9 would close it: choose a price below 8",
+  ],
+  [
+    "To sell ETHUSDT.P/my_own/3, run 'hedgehog position close ETHUSDT.P/my_own/3'.",
+    "To sell my_own #3 on ETHUSDT.P, use the position's “Close”.",
+  ],
+])("the page rewords %s", (text, want) => expect(reword(text)).toBe(want));
+
+test.each([
+  "use 'hedgehog position release XRPUSDT/grid/3'",
+  "turn them on with 'hedgehog trade settings XRPUSDT --book grid --exits on'",
+  "get them with hedgehog backtest --stop-loss 5%",
+  "BTC/USDT needs another --data-dir",
+])("the page has no words for %s", (text) => expect(reword(text)).toBe(text));
