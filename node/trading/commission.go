@@ -136,10 +136,16 @@ func (f *Fees) storedFee(ctx context.Context, symbol string, other decimal.Decim
 	return other
 }
 
-// Stored returns the fee with which strategies calculate in a symbol, or a usual one if its rates are not stored. It does not ask the
+// Stored returns the fee with which strategies calculate in a symbol, or a usual one if its rates are not known. It does not ask the
 // exchange.
 func (f *Fees) Stored(ctx context.Context, symbol string) decimal.Decimal {
-	return f.storedFee(ctx, symbol, exchange.FeeFor(symbol))
+	other := exchange.FeeFor(symbol)
+	if known, ok := f.read.Load(symbol); ok { // the cache of the stored rates lacks a new symbol for some minutes
+		if fee := known.(replicated.Commission).Highest(); fee.LessThan(decimal.New(1, 0)) {
+			other = fee
+		}
+	}
+	return f.storedFee(ctx, symbol, other)
 }
 
 // fee is Read for a new trader.
