@@ -201,7 +201,7 @@ export const steps = [
           withoutProblems(w);
           await page.reload();
           await health.getByText("All 3 nodes are up").waitFor();
-          await health.getByRole("button", { name: "1 has none" }).waitFor();
+          await health.getByRole("button", { name: "1 has no stop" }).waitFor();
           check((await page.getByText("No problems").count()) === 0, "no problems, but a position without a stop-loss");
           await page.getByRole("button", { name: "Halt trading" }).click();
           await health.getByText("Trading is halted").waitFor();

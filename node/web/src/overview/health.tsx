@@ -148,7 +148,7 @@ function StopLosses() {
           onClick={showWithoutStop}
         >
           <Icon name={unprotected > 0 ? "warn" : "none"} />
-          {unprotected > 0 ? `${unprotected} unprotected` : `${none} ${none === 1 ? "has" : "have"} none`}
+          {unprotected > 0 ? `${unprotected} unprotected` : `${none} ${none === 1 ? "has" : "have"} no stop`}
         </button>
       )}
     </div>
