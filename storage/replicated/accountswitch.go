@@ -58,6 +58,10 @@ func (c *AccountChange) leave(ctx context.Context, tx sqlite.Tx, former Account)
 	if c.Switch.PricesSince != former.Switch.PricesSince {
 		statements = append(statements, "DELETE FROM watermarks", "DELETE FROM documents WHERE name GLOB '"+collectionDocument+"*'")
 	}
+	if c.Money == strategy.RealMoney { // a limit for play money must not raise the default for real money
+		statements = append(statements, fmt.Sprintf(`UPDATE documents SET document = json_remove(document, '$.leverage')
+			WHERE name = '%s' AND document ->> 'leverage' NOT BETWEEN 1 AND %d`, limitsDocument, strategy.DefaultRealLeverage))
+	}
 	for _, statement := range statements {
 		if _, err := tx.Exec(ctx, statement); err != nil {
 			return err

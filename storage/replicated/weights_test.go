@@ -426,3 +426,17 @@ func TestOnlyRealLeverageRefusesAnEntryWithIgnoredFields(t *testing.T) {
 		}
 	}
 }
+
+func TestRealAccountInheritsNoLeverageLimitAboveTheDefault(t *testing.T) {
+	for limit, want := range map[int]int{0: 3, 2: 2, 4: 3} {
+		l := newWeightsLog(t)
+		l.must(replicated.Command{Account: &replicated.AccountChange{Account: replicated.Account{Exchange: "demo", Money: strategy.TestMoney}}})
+		l.must(replicated.Command{Limits: &strategy.Limits{Leverage: &limit}})
+		next := replicated.Account{Exchange: "real", Money: strategy.RealMoney, Switch: replicated.AccountSwitch{Time: 1}}
+		l.must(replicated.Command{Account: &replicated.AccountChange{Account: next, Replace: true}})
+		state, err := l.Replicated.RiskState(t.Context())
+		if got := state.Limits.LeverageAt(strategy.RealMoney); err != nil || got != want {
+			t.Errorf("the limit %d becomes %d, %v, want %d", limit, got, err, want)
+		}
+	}
+}
