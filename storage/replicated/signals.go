@@ -132,8 +132,8 @@ func (c *SignalChange) preparePerpetuals(ctx context.Context, tx sqlite.Tx, s *p
 	}
 	prefix := signalDocuments(c.Basket)
 	s.LaterExits, err = sqlite.Collect(ctx, tx, scanSignal, `SELECT document FROM documents WHERE name BETWEEN ? AND ?
-		AND document ->> 'time_us' BETWEEN ? AND ? AND document ->> 'closes' <> '' AND document ->> 'symbol' IS NULL AND document ->> 'fate' = ?
-		ORDER BY name`, prefix, prefix+"~", int64(c.Time+1), int64(c.Received+portfolio.MaxAhead), string(portfolio.Unchanged))
+		AND document ->> 'time_us' BETWEEN ? AND ? AND document ->> 'symbol' IS NULL AND document ->> 'fate' = ?
+		ORDER BY name`, prefix, prefix+"~", int64(c.Time), int64(c.Received+portfolio.MaxAhead), string(portfolio.Unchanged))
 	return err
 }
 

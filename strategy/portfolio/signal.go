@@ -119,7 +119,9 @@ func (r *Record) Own() bool { return strings.HasPrefix(r.ID, "#") }
 const NotApplied = "its part, stop or target was not applied"
 
 // Missed reports whether the signal has come too late to change a position that stays.
-func (r *Record) Missed() bool { return r.Fate == Outdated && strings.Contains(r.Reason, NotApplied) }
+func (r *Record) Missed() bool {
+	return r.Fate == Outdated && strings.Contains(r.Reason, NotApplied) || strings.Contains(r.Reason, outOfOrder)
+}
 
 // note adds to the reason, unless it has that already.
 func (r *Record) note(format string, args ...any) {
@@ -138,6 +140,10 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 	defer s.noteIgnored(r)
 	if signal.Symbol != "" {
 		r.Fate, r.Reason = s.amend(r, timed, books, version)
+		if unsold := r.Fate == Unchanged && r.Part.Sign() > 0; unsold && hasTrades(r.Symbol, version) { // it may have overtaken its entry
+			m := s.Members[r.Symbol]
+			m.Amended = max(m.Amended, r.Time)
+		}
 		return r
 	}
 	weights := make(map[string]decimal.Decimal)
@@ -156,6 +162,9 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 			return r
 		case m.outdates(r, timed, weights[symbol]):
 			m.noteOutdated(r, symbol, weights[symbol])
+			if hasTrades(symbol, version) {
+				m.noteLateReduction(r, symbol, weights[symbol])
+			}
 			delete(weights, symbol)
 		case version.Before(strategy.V11):
 			held[symbol] = m.Weight
@@ -208,7 +217,8 @@ func (s *State) setWeights(r *Record, timed bool, weights, held map[string]decim
 		}
 		ordered := timed && w.Sign() == m.Weight.Sign() // the prices of another direction do not count
 		if accepted && hasTrades(symbol, version) {
-			s.separateTrades(m, held[symbol], w)
+			m.noteEarlyPart(r, timed, symbol, w)
+			s.separateTrades(m, held[symbol], w, r.Time)
 			s.giveTradePrices(m, r, ordered, held[symbol], w, b)
 		} else {
 			s.givePrices(m, r, ordered, w, b)

@@ -34,7 +34,7 @@ type State struct {
 	LessLeverage bool `json:"-"`
 	// RealLeverage tells the next Receive that the portfolio trades perpetuals with real money.
 	RealLeverage bool `json:"-"`
-	// LaterExits gives the next Receive the exits for one direction that are later than its signal, and have found the other direction.
+	// LaterExits gives the next Receive the signals that are not earlier than its own, and have changed no weight.
 	LaterExits []Record `json:"-"`
 
 	changed []*Record
@@ -84,6 +84,8 @@ type Allocation struct {
 	// Time and Received are those of the signal that has set the weight.
 	Time     exchange.Micros `json:"time"`
 	Received exchange.Micros `json:"received"`
+	// Began is the time of the signal that has given a perpetual's weight its sign. It is 0 if that was before strategy.V12.
+	Began exchange.Micros `json:"began,omitempty"`
 	// Behind reports whether it was kept from reaching its weight. A signal with the same weight is then carried out.
 	Behind bool `json:"behind,omitempty"`
 	// Exited is the number of the latest position that an exit has closed, plus one.
@@ -243,7 +245,7 @@ func (s *State) Start(weights map[string]decimal.Decimal, now exchange.Micros, b
 				former = lowered(m.Weight, s.heldWeight(symbol, books), weight)
 			}
 			if hasTrades(symbol, version) {
-				s.separateTrades(m, former, weight)
+				s.separateTrades(m, former, weight, now)
 			}
 			if !version.Before(strategy.V11) {
 				s.setBasis(symbol, former, weight, s.Budget, rotates, books)

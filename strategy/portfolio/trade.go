@@ -19,7 +19,7 @@ func hasTrades(symbol string, version strategy.ClusterVersion) bool {
 
 // separateTrades is called before a member gets a weight. Unless that weight continues the trade, the position must close, and passes
 // nothing on. former is the weight that the position stands for.
-func (s *State) separateTrades(m *Member, former, weight decimal.Decimal) {
+func (s *State) separateTrades(m *Member, former, weight decimal.Decimal, sent exchange.Micros) {
 	if m.Overtaken { // that part can still shrink the position
 		m.Opened = decimal.Zero
 	}
@@ -31,6 +31,7 @@ func (s *State) separateTrades(m *Member, former, weight decimal.Decimal) {
 	}
 	m.Opened, m.Reopens = decimal.Zero, false
 	m.Basis, m.Entry = &Basis{Budget: s.Funded}, nil
+	m.Began = sent
 }
 
 // passesOnExits reports whether the position that a member is closing leaves its exits to the next one.
@@ -65,15 +66,46 @@ func (s *State) BeginsTrade(signal *Signal) bool {
 	})
 }
 
-// applyLaterExits gives the weight 0 to the entries that their own exits have overtaken.
+// outOfOrder is in the reason of a signal that leaves a perpetual with more contracts or another stop than its sender may expect.
+const outOfOrder = "signals have overtaken each other"
+
+// applyLaterExits gives the weight 0 to the entries that their own exits have overtaken. With equal times, the order is unknown.
 func (s *State) applyLaterExits(r *Record, weights map[string]decimal.Decimal) {
 	for _, exit := range s.LaterExits {
 		for _, symbol := range exit.Symbols() {
-			if w := weights[symbol]; !w.IsZero() && w.IsNegative() == (exit.Closes == Short) {
+			switch {
+			case !exit.Weights[symbol].IsZero() || !exit.concerns(weights[symbol]):
+			case exit.Time == r.Time:
+				r.note("an exit with the same time has found no position in %s, so this one stays open even if the %s", symbol, outOfOrder)
+			case exit.Closes != "":
 				weights[symbol] = decimal.Zero
 				r.note("%s had an exit_%s later, at %s", symbol, exit.Closes, exit.Time.Time().UTC().Format(time.RFC3339Nano))
 			}
 		}
+	}
+}
+
+// concerns reports whether the signal applies to a position with a weight.
+func (s *Signal) concerns(weight decimal.Decimal) bool {
+	return !weight.IsZero() && (s.Closes == "" || weight.IsNegative() == (s.Closes == Short))
+}
+
+// noteLateReduction marks an outdated signal that would have ended the present trade, or reduced it before a part.
+func (m *Member) noteLateReduction(r *Record, symbol string, weight decimal.Decimal) {
+	switch {
+	case r.Time < m.Began || !r.concerns(m.Weight):
+	case weight.Sign() != m.Weight.Sign() && r.Time > m.Began:
+		r.note("%s, so the former trade in %s goes on with its stop", outOfOrder, symbol)
+	case r.Time >= m.Time && weight.Abs().LessThan(m.Weight.Abs()):
+		r.note("%s, so %s keeps its higher weight", outOfOrder, symbol)
+	}
+}
+
+// noteEarlyPart marks a signal that begins a trade after a part of that trade has arrived.
+func (m *Member) noteEarlyPart(r *Record, timed bool, symbol string, weight decimal.Decimal) {
+	begins := !weight.IsZero() && weight.Sign() != m.Weight.Sign()
+	if timed && begins && r.Time <= m.Amended {
+		r.note("a close_part came before this entry, so %s has its full size even if the %s", symbol, outOfOrder)
 	}
 }
 

@@ -110,6 +110,35 @@ func TestTradesAreSeparateSinceV12(t *testing.T) {
 	}
 }
 
+func TestSignalsOutOfOrderAreMissedIfTheyLeaveMoreRisk(t *testing.T) {
+	fields := map[string]string{"flat": `"weight":0`, "long": `"weight":0.8`, "less": `"weight":0.3`, "more": `"weight":0.9`,
+		"short": `"weight":-0.8`, "half": `"close_part":0.5`, "exit_long": `"action":"exit_long"`, "exit_short": `"action":"exit_short"`}
+	for arrivals, want := range map[string]bool{ // each signal has the second in which it was sent
+		"long:2 flat:1": true, "more:2 exit_long:1": true, "long:2 short:1": true, "half:2 less:1": true, "short:1 short:3 flat:2": true,
+		"flat:1 half:3 long:2": true, "half:2 short:1": true, "flat:1 flat:2 long:2": true, "flat:1 exit_long:2 long:2": true,
+		"flat:1 long:2": false, "flat:1 long:1": false, "short:2 flat:1": false, "long:2 exit_short:1": false, "flat:2 long:1": false,
+		"half:2 more:1": false, "long:2 less:1": false, "flat:1 half:2 long:3": false, "flat:1 exit_short:2 long:2": false,
+	} {
+		s := longWithStop(t, 0)
+		start := s.now - 10*exchange.Second
+		for arrival := range strings.FieldsSeq(arrivals) {
+			name, second, _ := strings.Cut(arrival, ":")
+			sent := start + exchange.Micros(second[0]-'0')*exchange.Second
+			s.wait(exchange.Second)
+			if r := s.records[len(s.records)-1]; r.Fate == portfolio.Unchanged && r.Time == sent {
+				s.LaterExits = []portfolio.Record{r}
+			}
+			if err := s.post(fmt.Sprintf(`"symbol":"A",%s,"time":%d`, fields[name], int64(sent))); err != nil {
+				t.Fatal(err)
+			}
+			s.settle()
+		}
+		if r := s.records[len(s.records)-1]; r.Missed() != want {
+			t.Errorf("%s: the last one is %s (%s), want missed: %t", arrivals, r.Fate, r.Reason, want)
+		}
+	}
+}
+
 func TestRepeatedWeightsDoNotInterruptEntries(t *testing.T) {
 	b := start(t, portfolio.Change{Weights: weights("A.P=0.5 B.P=-0.3")})
 	b.send(0, "A.P=0.5 B.P=-0.3")
