@@ -22,10 +22,8 @@ func (t *translation) write(statements []formula.Statement) {
 		roots = append(roots, s.Value)
 	}
 	t.inspect(roots)
-	top, rules := fmt.Sprintf("timeframe = %q\n", t.result.Timeframe), t.Print(statements, nil)
-	if len(rules) <= strategy.MaxSource { // which bounds the indicators that warmup has to measure
-		top += t.warmup(roots) + "\n"
-	}
+	rules := t.Print(statements, nil)
+	top := fmt.Sprintf("timeframe = %q\n", t.result.Timeframe) + t.warmup(roots) + "\n"
 	if fixed := t.strategy.Fixed(); len(fixed) > 0 {
 		t.note(fixed[0], "These parameters keep their present values: "+strings.Join(fixed, ", ")+".", "To change one, convert the strategy again.")
 	}

@@ -49,8 +49,8 @@ func TestScriptBeginsWithFreqtradeAndLoadsWithItsLongestPeriod(t *testing.T) {
 		{"d.close.shift()", 5000, 900, false},
 		{"ta.SMA(d, 50).shift(2)", 20, 52, true},
 		{"ta.SMA(d, self.p.value)", 60, 61, false},
-		{"ta.SMA(d, 2 * self.p.value).shift(self.p.value)", 60, 120, true},
-		{"ta.SMA(d, 10 * self.p.value)", 60, 200, true},
+		{"ta.SMA(d, 2 * self.p.value).shift(self.p.value)", 60, 61, false},
+		{"ta.SMA(d, 10 * self.p.value)", 60, 61, false},
 	} {
 		members := fmt.Sprint("p = IntParameter(2, 40, default=5)\nstartup_candle_count = ", c.startup)
 		r := convert(t, strategyWith("x = "+c.column+" > self.p.value", members), freqtrade.Options{})

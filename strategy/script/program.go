@@ -180,6 +180,7 @@ func (i *instance) finish(globals starlark.StringDict) (err error) {
 	}
 	least, most := max(needed[0], 1), strategy.MaxCandles
 	if i.decide == nil {
+		least = 1                  // parameters change what series need, so warmup is only their minimum
 		most = strategy.FullWindow // with more, the window would begin with another candle at each decision
 	}
 	warmup, given := globals["warmup"]
@@ -187,6 +188,7 @@ func (i *instance) finish(globals starlark.StringDict) (err error) {
 		if main.Count, err = starlark.AsInt32(warmup); err != nil || main.Count < least || main.Count > strategy.MaxCandles {
 			return fmt.Errorf("warmup %.50s: want the number of candles that the script needs, %d to %d", warmup.String(), least, strategy.MaxCandles)
 		}
+		main.Count = max(main.Count, needed[0])
 	}
 	for at, s := range i.series {
 		switch {

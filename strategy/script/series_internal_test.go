@@ -246,6 +246,8 @@ func TestWarmupIsWhatSeriesNeed(t *testing.T) {
 		"warmup = 2\nentry = ta.ema(candles(5, symbol = 'BTCUSDT').low, 9) > 1": "[{ 1 2} {BTCUSDT 5 9}]",
 		"entry = ta.sma(candles(5, 20, 'BTCUSDT').low, 9) > 1":                  "[{ 1 200} {BTCUSDT 5 20}]",
 		"entry = ta.ema(candles(5, 20, 'BTCUSDT').low, 9) > 1":                  "[{ 1 200} {BTCUSDT 5 20 limited}]",
+		"warmup = 2\nentry = ta.sma(close, 9) > 1":                              "[{ 1 9}]",
+		"warmup = 2\nsell_short(ta.sma(close, 50) > 1, False)":                  "[{ 1 50}]",
 		"warmup = 2\na = candles(5).low - candles(5).high\ndef decide(m): pass": "[{ 1 2} { 5 200}]",
 	} {
 		r := loadSource(t, source+"\nexit = False")

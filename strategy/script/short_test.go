@@ -149,7 +149,6 @@ func TestMistakesWithShortPositions(t *testing.T) {
 		"size = 100\nsell_short(yes, no)":                "want a share of the budget",
 		"sell_short(position.age > 1, no)":               "apply while nothing is held",
 		"sell_short(yes, no, size = position.age)":       "apply while nothing is held",
-		"sell_short(ta.sma(close, 50) > 1, no)":          "the script needs, 50 to",
 		"sell_short(yes, no); sell_short(no, no)":        "call it once",
 		"sell_short(yes, no)\ndef decide(m): pass":       "decide cannot sell short",
 		"entry = no\nsell_short(yes, no)":                "it has no exit",

@@ -513,6 +513,7 @@ class Candle:  # with TA-Lib's measures, which compare it with the candles befor
 
 def pattern(value, count, rule):  # the rule gets a count of candles, the oldest first
     def candlestick_pattern(*prices):
+        _note("Where prices are equal, TA-Lib follows its rounding errors, so candlestick patterns can differ with a coarse tick size.")
         prices = [prices[0][name] for name in ("open", "high", "low", "close")] if len(prices) == 1 else prices
         result = rule(*[Candle(prices, back) for back in reversed(range(count))])
         return result if value is None else _where(result, value, 0)

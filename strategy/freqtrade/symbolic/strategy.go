@@ -213,7 +213,7 @@ func (s *Strategy) ChangedPrices(f *Frame) (names []string) {
 	original := s.m.candles(ownPair, s.m.Minutes)
 	for _, name := range []string{"open", "high", "low", "close"} {
 		was, _ := original.Cell(name)
-		if now, _ := f.Cell(name); now != was && (f.columns.rest == nil || !is[*Unknown](now)) {
+		if now, _ := f.Cell(name); now != was && !is[*Unknown](now) {
 			names = append(names, name)
 		}
 	}

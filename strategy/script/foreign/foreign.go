@@ -5,6 +5,7 @@ package foreign
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"hedgehog/exchange/human"
@@ -65,8 +66,12 @@ func Message(f freqtrade.Finding) string {
 	return human.Printable(strings.TrimSpace(f.Text + " " + f.Advice))
 }
 
+// subclass matches a class that only changes the settings of another strategy.
+var subclass = regexp.MustCompile(`(?ms)^class \w+\(.*^\s+(stoploss|minimal_roi|timeframe|trailing_stop|buy_params|sell_params)\s*=`)
+
 func isFreqtrade(source string) bool {
-	return freqtrade.Recognize([]byte(habit.WithoutDocstrings(source))) && !script.Parses(source)
+	code := habit.WithoutDocstrings(source)
+	return (freqtrade.Recognize([]byte(code)) || subclass.MatchString(code)) && !script.Parses(source)
 }
 
 func pine(source string) []output.Finding {

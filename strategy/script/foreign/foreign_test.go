@@ -41,6 +41,13 @@ func TestFreqtradeStrategyIsConverted(t *testing.T) {
 	}
 }
 
+func TestSubclassOfAMissingStrategyNamesItsParent(t *testing.T) {
+	findings, _ := foreign.Review("from Base import Dip\nclass Tight(Dip):\n    stoploss = -0.01\n")
+	if !strings.Contains(fmt.Sprint(findings), "Base.Dip") {
+		t.Errorf("findings %v, want the parent's name", findings)
+	}
+}
+
 func TestScriptThatQuotesItsOriginalIsNotForeign(t *testing.T) {
 	for _, original := range []string{python, "//@version=5\nstrategy('x')\n"} {
 		for _, quote := range []string{"'''\n" + original + "'''", "# " + strings.ReplaceAll(original, "\n", "\n# ")} {
