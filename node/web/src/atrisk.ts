@@ -2,7 +2,7 @@
 
 import type { Position } from "./api.gen";
 import { multiply } from "./decimal";
-import { assetsOf, money, nothing, price } from "./format";
+import { assetsOf, fixed, money, nothing } from "./format";
 import { decimalsOf, priceOf } from "./prices";
 
 const amount = (p: Position, value: string | undefined) => (value ? money(value, assetsOf(p.symbol)[1]) : nothing);
@@ -11,7 +11,7 @@ const amount = (p: Position, value: string | undefined) => (value ? money(value,
 export const hasMargin = (p: Position): boolean => p.margin !== undefined;
 
 export const liquidationOf = (p: Position): string =>
-  p.liquidation_price ? price(p.liquidation_price, decimalsOf(p.symbol)) : nothing;
+  p.liquidation_price ? fixed(Number(p.liquidation_price), decimalsOf(p.symbol, p.liquidation_price)) : nothing;
 
 export const marginOf = (p: Position): string => amount(p, p.margin);
 

@@ -63,11 +63,28 @@ export function unrealizedAt(p: Profit | Position, price: string | undefined): s
   return "short" in p && p.short ? subtract(p.unrealized, move) : add(p.unrealized, move);
 }
 
-/** Returns the value and the profit of selling a share of positions after the fee, or null if a price is unknown. */
+/** Higher legs are exits, which a sale replaces. */
+const lastOwnLeg = 99;
+
+/** Returns the share of each position that a manual sale takes: lowest lot first, and no coins that are in limit sells. */
+export function manualShares(positions: Position[], quantity: number): (p: Position) => number {
+  const shares = new Map<Position, number>();
+  let left = quantity;
+  for (const p of [...positions].sort((a, b) => a.lot - b.lot)) {
+    const sales = p.orders.filter((o) => o.side === "SELL" && o.leg <= lastOwnLeg && o.state === "open");
+    const free = subtract(p.held, sum(sales.map((o) => subtract(o.original_quantity, o.executed_quantity))));
+    const taken = Math.min(left, Number(free));
+    shares.set(p, taken / Number(p.held));
+    left -= taken;
+  }
+  return (p) => shares.get(p) ?? 0;
+}
+
+/** Returns the value and the profit of selling a share of each position after the fee, or null if a price is unknown. */
 export function saleOf(
   positions: Position[],
   priceOf: (symbol: string) => string | undefined,
-  share: number,
+  share: (p: Position) => number,
   fee: number,
 ) {
   let [value, profit] = [0, 0];
@@ -76,10 +93,10 @@ export function saleOf(
     const unrealized = unrealizedAt(p, price);
     if (!price || unrealized === null) return null;
     const worth = Number(p.held) * Number(price);
-    value += p.leverage ? worth : worth * (1 - fee);
-    profit += Number(unrealized) - worth * fee;
+    value += share(p) * (p.leverage ? worth : worth * (1 - fee));
+    profit += share(p) * (Number(unrealized) - worth * fee);
   }
-  return { value: String(share * value), profit: String(share * profit) };
+  return { value: String(value), profit: String(profit) };
 }
 
 /** Returns the value of the balances and of the perpetuals' price moves. without has the assets and symbols that lack a price. */

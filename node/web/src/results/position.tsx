@@ -120,6 +120,7 @@ export function PositionOutcome({
           { head: "Price", end: true, cell: (o) => fixed(fillPrice(o), decimals) },
         ]}
       />
+      {p.renewed && <p class="dim">The position also has the coins of the one before it, at their average price.</p>}
       <a class="link" href={resultsPath(p.book, p.symbol)}>
         Results of {p.book}
       </a>

@@ -1,5 +1,6 @@
 // The results of a strategy, a basket or a portfolio: how it is doing, and whether that is what its backtest does.
 
+import { useEffect } from "preact/hooks";
 import { OpenPositions } from "../positions";
 import { pauseOf } from "../prices";
 import { reword } from "../wording";
@@ -9,7 +10,7 @@ import "./results.css";
 import * as api from "../api";
 import { moment, sentence } from "../format";
 import { PeriodFields, periodOr } from "../reports/period";
-import { may } from "../store";
+import { may, notice } from "../store";
 import { Badge, Button, Empty, Icon, Loading, Menu, Notice, Popover, Section, State, SymbolName } from "../ui";
 import { showWhy } from "../why";
 import { useLoaded } from "../workbench/load";
@@ -35,6 +36,10 @@ export function ResultsView({ book, symbol }: { book: string; symbol?: string | 
   const query = { book, ...(symbol && { symbol }), ...period, from_us: period.from_us || 1, timezone: zone };
   const key = JSON.stringify(query);
   const live = useLoaded(key, (signal) => api.results(query, signal), { again: (r) => (r && !r.live ? 5000 : 0) });
+  // Only the user's actions reload the figures. Each fill of a busy strategy would start the comparison anew.
+  useEffect(() => {
+    if (live.data) live.reload();
+  }, [notice.value]);
   const own = live.busy || live.error ? null : live.data;
   // The comparison takes longer. It brings its own live figures, so that both sides end at the same moment.
   const compared = useLoaded(own?.live && may("trade") ? `${key} ${own.to_us}` : null, (signal) =>
