@@ -47,8 +47,17 @@ func (c *AccountChange) validateSwitch() error {
 
 // leave deletes what belongs to the former account. Commands before V12 have no switch, and only reset trading.
 func (c *AccountChange) leave(ctx context.Context, tx sqlite.Tx, former Account) error {
+	halt, _, err := document[Halt](ctx, tx, haltDocument)
+	if err != nil {
+		return err
+	}
 	if err := resetTrading(ctx, tx); err != nil || !c.hasSwitch() {
 		return err
+	}
+	if halt.Time != 0 { // nodes restore a halt unless they see a later resume
+		if err := putDocument(ctx, tx, haltDocument, Halt{Level: strategy.NotHalted, Time: halt.Time + 1}); err != nil {
+			return err
+		}
 	}
 	// All members know the command, but the leader may not have raised the cluster's version yet.
 	if _, err := (&UpgradeChange{Version: strategy.V12}).apply(ctx, tx); err != nil {
