@@ -3,7 +3,6 @@ package market
 import (
 	"context"
 	"fmt"
-	"math"
 	"slices"
 
 	"hedgehog/exchange"
@@ -39,10 +38,8 @@ func (o Origin) put(ctx context.Context, tx sqlite.Tx) error {
 // Departure describes the data that a change of the account outdates: all orders and fills, and perhaps prices.
 type Departure struct {
 	To Origin
-	// Prices includes the trades, candles and funding rates that were not imported from files.
+	// Prices includes the trades, candles and funding rates that may not be from files.
 	Prices bool
-	// RecordedFrom has the earliest time at which the cluster can have recorded candles, for each symbol that it has run.
-	RecordedFrom map[string]exchange.Micros
 }
 
 // notImported selects the blocks of trades in a schema that are not from files. The ids of a block are consecutive, so it has one source.
@@ -92,15 +89,15 @@ func (db *DB) Depart(ctx context.Context, d Departure) error {
 	return db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
 		statements := []string{"DELETE FROM orders", "DELETE FROM fills"}
 		if d.Prices {
-			if err := d.deleteCandles(ctx, tx); err != nil {
-				return err
-			}
+			// For a symbol that an exchange has listed, a download can extend or overwrite a file's candles and rates without a trace.
+			// Without its record, the file can be imported again.
+			const listed = "symbol IN (SELECT symbol FROM symbol_rules)"
 			statements = append(statements, "DELETE FROM deleted_history",
+				"DELETE FROM imported_dumps WHERE kind = '"+KindCandles+"' AND "+listed,
+				"DELETE FROM candle_blocks WHERE (symbol, minutes) NOT IN (SELECT symbol, minutes FROM imported_dumps)",
 				`DELETE FROM kept_ids AS k WHERE NOT EXISTS (SELECT 1 FROM trades
 					WHERE symbol = k.symbol AND kind = k.kind AND last_id >= k.first_id AND first_id < k.end_id)`,
-				`DELETE FROM funding_rates AS f WHERE
-					NOT EXISTS (SELECT 1 FROM candle_blocks WHERE symbol = f.symbol AND last_time + minutes * 60000000 >= f.funding_time)
-					AND NOT EXISTS (SELECT 1 FROM trades WHERE symbol = f.symbol AND last_time >= f.funding_time)`)
+				"DELETE FROM funding_rates WHERE "+listed)
 		}
 		for _, statement := range statements {
 			if _, err := tx.Exec(ctx, statement); err != nil {
@@ -136,75 +133,4 @@ func (db *DB) deleteRecordedTrades(ctx context.Context) error {
 func scanNumber(row sqlite.Scanner) (n int64, err error) {
 	err = row.Scan(&n)
 	return n, err
-}
-
-func (d Departure) deleteCandles(ctx context.Context, tx sqlite.Tx) error {
-	_, err := tx.Exec(ctx, "DELETE FROM candle_blocks WHERE (symbol, minutes) NOT IN (SELECT symbol, minutes FROM imported_dumps)")
-	if err != nil {
-		return err
-	}
-	// Only symbols that an exchange has listed can have candles from another source than files.
-	mixed, err := sqlite.Collect(ctx, tx, func(row sqlite.Scanner) (s series, err error) {
-		err = row.Scan(&s.symbol, &s.kind, &s.minutes)
-		return s, err
-	}, "SELECT DISTINCT symbol, kind, minutes FROM imported_dumps JOIN symbol_rules USING (symbol) WHERE kind = ?", KindCandles)
-	if err != nil {
-		return err
-	}
-	for _, s := range mixed {
-		end, recorded := d.RecordedFrom[s.symbol]
-		if !recorded {
-			end = math.MaxInt64
-		}
-		if err := s.keepImportedCandles(ctx, tx, end); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// keepImportedCandles deletes the candles that may not be from files. The end of a file is not recorded. So a file counts as
-// ended at a gap of more than a day, and at end.
-func (s series) keepImportedCandles(ctx context.Context, tx sqlite.Tx, end exchange.Micros) error {
-	starts, err := sqlite.Collect(ctx, tx, scanNumber,
-		"SELECT first_time FROM imported_dumps WHERE symbol = ? AND minutes = ? ORDER BY first_time", s.args()...)
-	if err != nil {
-		return err
-	}
-	length := exchange.Micros(s.minutes) * exchange.Minute
-	var next exchange.Micros // when the file's next candle is due
-	foreign := func(c exchange.UnitCandle) bool {
-		for len(starts) > 0 && starts[0] <= int64(c.StartTime) {
-			next, starts = max(next, exchange.Micros(starts[0])), starts[1:]
-		}
-		if c.StartTime > next+exchange.Day || c.StartTime+length > end {
-			return true
-		}
-		next = c.StartTime + length
-		return false
-	}
-	for from := int64(0); ; {
-		b, err := s.candleBlockFrom(ctx, tx, nil, from)
-		if err != nil || b.row == 0 {
-			return err
-		}
-		from = b.last + 1
-		candles, _ := b.decode(nil) // a damaged block is deleted
-		switch kept := slices.DeleteFunc(candles, foreign); len(kept) {
-		case b.count:
-			continue
-		case 0:
-			err = b.delete(ctx, tx)
-		default:
-			err = b.replace(ctx, tx, kept)
-		}
-		if err != nil {
-			return err
-		}
-		// A file may have lost candles. Without its checksum, it can be imported again.
-		_, err = tx.Exec(ctx, "UPDATE OR IGNORE imported_dumps SET sha256 = zeroblob(32) WHERE symbol = ? AND minutes = ?", s.args()...)
-		if err != nil {
-			return err
-		}
-	}
 }

@@ -19,10 +19,10 @@ func TestOnlyImportsOutlastTheirSourceOfPrices(t *testing.T) {
 		}
 	}
 	day := func(n int64) exchange.Micros { return exchange.Micros(20_000+n) * exchange.Day }
-	// Files have the days 10, 11 and 30 of MIXED. Days 1 and 20 were downloaded, and day 31 was recorded.
+	// Files have the days 10, 11 and 30 of MIXED. Days 1 and 20 were downloaded, and day 31 was recorded. No exchange lists FOREIGN.
 	all, one := []int64{1, 10, 11, 20, 30, 31}, amount("1")
-	for _, symbol := range []string{"MIXED", "RECORDED"} {
-		must(0, db.PutRules(ctx, []exchange.Symbol{{Name: symbol}}))
+	must(0, db.PutRules(ctx, []exchange.Symbol{{Name: "MIXED"}, {Name: "RECORDED"}}))
+	for _, symbol := range []string{"MIXED", "RECORDED", "FOREIGN"} {
 		for _, n := range all {
 			must(db.PutCandles(ctx, []exchange.Candle{
 				{Symbol: symbol, Minutes: 1440, StartTime: day(n), Open: one, High: one, Low: one, Close: one, Volume: one},
@@ -37,9 +37,10 @@ func TestOnlyImportsOutlastTheirSourceOfPrices(t *testing.T) {
 			Name: "c", Symbol: "MIXED", Kind: market.KindTrades, FirstTime: day(10),
 			IDs: []exchange.IDRun{{First: 100, End: 111}, {First: 300, End: 301}},
 		}),
+		db.PutImported(ctx, market.ImportedDump{Name: "d", Symbol: "FOREIGN", Kind: market.KindCandles, Minutes: 1440, FirstTime: day(1)}),
 		db.KeepTrades(ctx, "MIXED", exchange.IDRun{First: 10, End: 11}),
 	))
-	d := market.Departure{To: market.Origin{Account: 2, Prices: 1}, Prices: true, RecordedFrom: map[string]exchange.Micros{"MIXED": day(31)}}
+	d := market.Departure{To: market.Origin{Account: 2, Prices: 1}, Prices: true}
 	must(db.Archive(ctx, d, archive))
 	must(0, errors.Join(db.Depart(ctx, d), db.Depart(ctx, d)))
 
@@ -48,7 +49,7 @@ func TestOnlyImportsOutlastTheirSourceOfPrices(t *testing.T) {
 		symbol          string
 		candles, trades []int64
 	}{
-		{db, "MIXED", []int64{10, 11, 30}, []int64{10, 11, 30}}, {db, "RECORDED", nil, nil},
+		{db, "MIXED", nil, []int64{10, 11, 30}}, {db, "FOREIGN", all, nil}, {db, "RECORDED", nil, nil},
 		{archive, "MIXED", all, []int64{1, 20, 31}}, {archive, "RECORDED", all, all},
 	} {
 		var candles, trades []int64
@@ -65,6 +66,9 @@ func TestOnlyImportsOutlastTheirSourceOfPrices(t *testing.T) {
 		if !slices.Equal(candles, want.candles) || !slices.Equal(trades, want.trades) {
 			t.Errorf("case %d: candles of the days %v and trades of %v, want %v and %v", i, candles, trades, want.candles, want.trades)
 		}
+	}
+	if skipped, err := db.Imported(ctx, "a", [32]byte{}); err != nil || skipped {
+		t.Errorf("an archived file cannot be imported again: %v", err)
 	}
 	if origin, err := db.Origin(ctx); err != nil || origin != d.To {
 		t.Errorf("origin %+v, %v, want %+v", origin, err, d.To)

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"hedgehog/exchange"
 	"hedgehog/node/member/backup"
 	"hedgehog/storage"
 	"hedgehog/storage/atomicfile"
@@ -57,7 +56,7 @@ func (a Archive) Update(ctx context.Context) error {
 	if latest.Time == 0 { // the node was reset, and keeps its history in the new cluster
 		return a.DB.Market.SetOrigin(ctx, market.Origin{})
 	}
-	d := departure(state, origin)
+	d := market.Departure{To: market.Origin{Account: latest.Time, Prices: latest.PricesSince}, Prices: latest.PricesSince != origin.Prices}
 	dir := filepath.Join(a.dir(), latest.Time.Time().UTC().Format("20060102T150405Z"))
 	if _, err = os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		err = a.write(ctx, dir, origin, d)
@@ -69,19 +68,6 @@ func (a Archive) Update(ctx context.Context) error {
 		return fmt.Errorf("move the former account's history to %s: %w", dir, err)
 	}
 	return nil
-}
-
-func departure(state replicated.ClusterState, from market.Origin) market.Departure {
-	to := market.Origin{Account: state.Account.Switch.Time, Prices: state.Account.Switch.PricesSince}
-	d := market.Departure{To: to, Prices: to.Prices != from.Prices, RecordedFrom: make(map[string]exchange.Micros)}
-	founded := to.Account
-	for _, m := range state.Members {
-		founded = min(founded, m.Joined)
-	}
-	for _, s := range state.Assignments {
-		d.RecordedFrom[s.Symbol] = max(founded, from.Prices)
-	}
-	return d
 }
 
 // write creates the data directory dir, completely or not at all, unless there is nothing to archive.
