@@ -8,11 +8,14 @@ import (
 	"strings"
 	"time"
 
+	"hedgehog/cluster"
+	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/app/problems"
 	"hedgehog/node/member"
+	"hedgehog/node/trading/account"
 	"hedgehog/node/trading/check"
 	"hedgehog/node/trading/symbols"
 	"hedgehog/storage/replicated"
@@ -52,7 +55,7 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 	if err != nil {
 		return api.Overview{}, err
 	}
-	s := problems.Snapshot{Risk: safety, Symbols: symbols, Members: ov.members(missing)}
+	s := problems.Snapshot{Risk: safety, Symbols: symbols, Members: ov.members(missing), Keyless: ov.keyless()}
 	for i := range statuses {
 		s.Nodes = append(s.Nodes, statuses[i].Issues)
 	}
@@ -81,6 +84,16 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 		return cmp.Or(b.Invested.Cmp(a.Invested), strings.Compare(a.Asset, b.Asset))
 	})
 	return o, nil
+}
+
+// keyless returns problems.Snapshot.Keyless.
+func (ov *Overview) keyless() bool {
+	health := ov.member.Health()
+	lacksKey := func(node string) bool {
+		return slices.ContainsFunc(health[node].Faults, func(f cluster.Fault) bool { return f.Text == account.NoKey })
+	}
+	return lacksKey(ov.member.Name()) &&
+		!slices.ContainsFunc(ov.member.Members(), func(n member.Node) bool { return n.State == gossip.Alive && !lacksKey(n.Name) })
 }
 
 // profitsAtMidnight returns each asset's recorded profit at the start of the UTC day. risk.Asset.Midnight would not do: a

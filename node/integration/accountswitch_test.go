@@ -177,6 +177,7 @@ func TestSwitchWaitsForKeyAndBackupAndHappensOnce(t *testing.T) {
 		archive := filepath.Join(dir, "former-accounts")
 		n := startNodeIn(t, environment(t), func(c *node.Config) { c.DataDir = dir; paper(c) })
 		onPaper.buy(t, n)
+		orFail(n.Halt(t.Context(), api.Halt{Level: strategy.HaltBuying}))(t)
 		restart := func(change func(*node.Config)) {
 			orFail(0, n.stop())(t)
 			n = openNode(t, "", environment(t), func(c *node.Config) { c.DataDir = dir; account(c); change(c) })
@@ -212,6 +213,15 @@ func TestSwitchWaitsForKeyAndBackupAndHappensOnce(t *testing.T) {
 		onBinance.buy(t, n)
 		restart(account)
 		holds("binance", "")
+		if halt := orFail(n.Account(t.Context()))(t).Halt; halt.Level != strategy.NotHalted {
+			t.Errorf("the former account's halt is back: %+v", halt)
+		}
+
+		restart(func(c *node.Config) { c.APIKey, c.APISecret = "", "" })
+		issues := orFail(n.Overview(t.Context()))(t).Issues
+		if !slices.ContainsFunc(issues, func(i api.Issue) bool { return i.Kind == "api key" && i.Severity == api.Critical }) {
+			t.Errorf("a position without a key has the issues %+v", issues)
+		}
 	})
 }
 

@@ -2,6 +2,7 @@ package problems
 
 import (
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -21,6 +22,19 @@ func abandonedIssues(s replicated.AccountSwitch, now exchange.Micros) []api.Issu
 		return nil
 	}
 	return []api.Issue{{Severity: api.Critical, Kind: issueAbandoned, Text: s.Abandoned, Since: s.Time}}
+}
+
+// missingKeyIssues reports that no node can trade. A cluster that only records prices needs no key.
+func (s *Snapshot) missingKeyIssues() []api.Issue {
+	needed := len(s.Open) > 0 || slices.ContainsFunc(s.Symbols, func(symbol api.SymbolStatus) bool {
+		return slices.ContainsFunc(symbol.Books, func(b strategy.Settings) bool { return b.Status != strategy.Off })
+	})
+	if !s.Keyless || !needed || s.Risk.Account.Wallet != nil {
+		return nil
+	}
+	text := fmt.Sprintf("No running node has an API key for %s, so strategies and positions are not managed: "+
+		"add the key with 'hedgehog setup'.", s.Risk.Account)
+	return []api.Issue{{Severity: api.Critical, Kind: issueKey, Text: text}}
 }
 
 // OfAccount returns the problems with the account and the risk limits.

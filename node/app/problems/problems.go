@@ -86,6 +86,7 @@ type Snapshot struct {
 	Now     time.Time       // by the node's clock
 	Time    exchange.Micros // by the exchange's clock
 	Members Members
+	Keyless bool // every live node reports that it lacks the account's API key
 	// Nodes has the result of OfNode of each node that has answered, this one first.
 	Nodes [][]api.Issue
 	Risk  replicated.RiskState
@@ -107,7 +108,7 @@ func Derive(s *Snapshot) []api.Issue {
 	issues := slices.Concat(OfAccount(s.Risk), s.Members.issues(s.Now), slices.Concat(s.Nodes...),
 		findingIssues(s.Restore.Explain(&s.Report), &s.Restore), protectionIssues(s.Open, &s.Restore, now), failedBookIssues(s.Open), lostStopIssues(s.Open),
 		largeEntryIssues(s.Open), forcedIssues(s.Forced), excessIssues(s.Exceeded), s.Restore.Issues(), rollbackIssues(s.Rollback, now),
-		abandonedIssues(s.Risk.Account.Switch, now))
+		abandonedIssues(s.Risk.Account.Switch, now), s.missingKeyIssues())
 	for i := range s.Symbols {
 		issues = append(issues, symbolIssues(&s.Symbols[i], s.Unassigned[s.Symbols[i].Symbol], now)...)
 	}

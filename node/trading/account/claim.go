@@ -95,6 +95,9 @@ func (c *Claim) ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error)
 // Announced returns a channel that is closed when the cluster has accepted the account.
 func (c *Claim) Announced() <-chan struct{} { return c.announced }
 
+// NoKey is the Problem of a node that lacks the API key of the cluster's account.
+const NoKey = "it has no API key"
+
 // Problem returns why the node cannot trade with the cluster's account, or "" if it can or Watcher.Problem has the reason.
 func (c *Claim) Problem() string {
 	if c.canTrade.Load() || c.watcher != nil && c.watcher.Problem() != "" {
@@ -103,7 +106,7 @@ func (c *Claim) Problem() string {
 	select {
 	case <-c.announced:
 		if c.watcher == nil {
-			return "it has no API key"
+			return NoKey
 		}
 		return "its API key has not been checked yet"
 	default:
@@ -126,7 +129,10 @@ func (c *Claim) Run(ctx context.Context) error {
 		if err := c.announce(ctx); err != nil {
 			if errors.Is(err, replicated.ErrConflict) {
 				c.setCanTrade(false)
-				c.member.StopWith(fmt.Errorf("%w: use another --data-dir for this account, or start the node with the cluster's exchange and key. To move the whole cluster to this account, use --new-account, which deletes its positions and profits and starts with trading off", err))
+				c.member.StopWith(fmt.Errorf("%w: use another --data-dir for this account, "+
+					"or start the node with the cluster's exchange and key. "+
+					"To move the whole cluster to this account, use --new-account, which archives its positions and profits "+
+					"and starts with trading off", err))
 			}
 			if ctx.Err() != nil {
 				return context.Cause(ctx)

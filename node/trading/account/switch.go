@@ -55,7 +55,11 @@ func (c *Claim) planSwitch(ctx context.Context, a replicated.Account, canTrade b
 	if err := c.archive.Update(ctx); err != nil { // an earlier switch may have been interrupted
 		return nil, err
 	}
-	if change.Unlisted, err = c.unlisted(ctx, state.Settings); err != nil {
+	var symbols []string
+	for _, s := range state.Settings {
+		symbols = append(symbols, s.Symbol)
+	}
+	if change.Unlisted, err = Unlisted(ctx, c.info, symbols); err != nil {
 		return nil, err
 	}
 	if change.Switch, err = c.describeSwitch(ctx, former, a); err != nil {
@@ -66,9 +70,9 @@ func (c *Claim) planSwitch(ctx context.Context, a replicated.Account, canTrade b
 	return change, c.archive.backUp(ctx, cluster, c.now())
 }
 
-// unlisted returns the symbols that the node's exchange does not have.
-func (c *Claim) unlisted(ctx context.Context, settings []replicated.Settings) (symbols []string, err error) {
-	info, err := c.info(ctx)
+// Unlisted returns those of the symbols that an exchange does not have.
+func Unlisted(ctx context.Context, read func(context.Context) (exchange.ExchangeInfo, error), symbols []string) ([]string, error) {
+	info, err := read(ctx)
 	if err := errors.Join(err, info.PerpetualsErr); err != nil {
 		return nil, err
 	}
@@ -79,12 +83,7 @@ func (c *Claim) unlisted(ctx context.Context, settings []replicated.Settings) (s
 	for _, s := range info.Skipped {
 		listed = append(listed, s.Name)
 	}
-	for _, s := range settings {
-		if !slices.Contains(listed, s.Symbol) {
-			symbols = append(symbols, s.Symbol)
-		}
-	}
-	return symbols, nil
+	return slices.DeleteFunc(slices.Clone(symbols), func(s string) bool { return slices.Contains(listed, s) }), nil
 }
 
 func (c *Claim) describeSwitch(ctx context.Context, former, next replicated.Account) (replicated.AccountSwitch, error) {
