@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -128,4 +129,29 @@ func TestEditingKeepsAllOtherLines(t *testing.T) {
 			t.Errorf("%q becomes %q, %v; want %q", before, got, err, want)
 		}
 	}
+}
+
+func TestUserFileAppliesOnlyToItsNode(t *testing.T) {
+	t.Chdir(t.TempDir())
+	dir := t.TempDir()
+	path := commandtest.WriteFile(t, "hedgehog.yaml", "name: a\nexchange: binance\ndata-dir: "+dir)
+	check := func(flags, want string) {
+		t.Helper()
+		var reason string
+		app := &cli.App{Flags: node.Command().Flags, Action: func(c *cli.Context) error { reason = otherNode(c, path); return nil }}
+		if err := app.Run(strings.Fields("node " + flags)); err != nil || (reason == "") != (want == "") || !strings.Contains(reason, want) {
+			t.Errorf("%q: reason %q, %v, want %q", flags, reason, err, want)
+		}
+	}
+	check("", "")
+	check("--name a --exchange binance", "")
+	check("--exchange paper --new-account", "")
+	check("--name b", "another name")
+	check("--exchange sim", "another exchange")
+	check("--data-dir other", "another data directory")
+	if err := errors.Join(os.Symlink(dir, "link"), os.Mkdir(".hedgehog", 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	check("--data-dir link", "")
+	check("", "rename .hedgehog")
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/node"
 )
 
@@ -22,9 +24,15 @@ func Load(action cli.ActionFunc) cli.ActionFunc {
 		if path == "" || !slices.ContainsFunc(c.Command.Flags, isSetting) {
 			return action(c)
 		}
-		if !chosen && path != command.DefaultConfigFile && concernsOtherNode(c, path) {
-			command.SetConfigFile(c, command.ConfigFile{Ignored: fmt.Errorf("%s is for another data directory", path)})
-			return action(c)
+		if !chosen && path != command.DefaultConfigFile {
+			if reason := otherNode(c, path); reason != "" {
+				ignored := fmt.Errorf("%s is ignored, because %s", path, reason)
+				command.SetConfigFile(c, command.ConfigFile{Ignored: ignored})
+				if !c.IsSet("data-dir") {
+					command.Warn(c, ignored.Error())
+				}
+				return action(c)
+			}
 		}
 		if err := load(c, path, chosen); err != nil {
 			return err
@@ -94,25 +102,51 @@ func Choice(c *cli.Context) (path string, chosen bool) {
 
 // HasOtherDirectory reports whether the working directory has a default data directory that is not dataDir.
 func HasOtherDirectory(dataDir string) bool {
-	here, err := os.Stat(node.DefaultConfig().DataDir)
-	configured, _ := os.Stat(dataDir) // nil is the same as no other file
-	return err == nil && !os.SameFile(here, configured)
+	here := node.DefaultConfig().DataDir
+	_, err := os.Stat(here)
+	return err == nil && !sameDirectory(here, dataDir)
 }
 
-// concernsOtherNode reports whether the command has found another data directory than the file's. The user's own file then
-// does not apply, so that other nodes do not get its account and its secrets.
-func concernsOtherNode(c *cli.Context, path string) bool {
+// sameDirectory reports whether two paths name one directory, which need not exist.
+func sameDirectory(a, b string) bool {
+	infoA, _ := os.Stat(a) // nil is the same as no other file
+	infoB, _ := os.Stat(b)
+	a, _ = filepath.Abs(a)
+	b, _ = filepath.Abs(b)
+	return a == b || os.SameFile(infoA, infoB)
+}
+
+// otherNode returns why the command concerns another node than the user's own file, or "". The file then does not apply, so
+// that other nodes do not get its data and its secrets.
+func otherNode(c *cli.Context, path string) string {
 	entries, _, _ := read(path) // load reports mistakes
-	i := slices.IndexFunc(entries, func(e entry) bool { return e.name == "data-dir" })
-	dir := c.String("data-dir")
-	if i < 0 || dir == "" {
-		return false
+	file := make(map[string]string)
+	for _, e := range entries {
+		file[e.name] = e.value
 	}
-	if !c.IsSet("data-dir") {
-		return HasOtherDirectory(entries[i].value)
+	dir := file["data-dir"]
+	differs := func(name, own string) bool {
+		return own != "" && hasSetting(c, name) && c.String(name) != own
 	}
-	dir, _ = filepath.Abs(dir)
-	return dir != filepath.Clean(entries[i].value)
+	switch {
+	case dir == "" || c.String("data-dir") == "":
+	case c.IsSet("data-dir"):
+		if !sameDirectory(c.String("data-dir"), dir) {
+			return "it is for another data directory"
+		}
+	case differs("name", cmp.Or(file["name"], local.Owner(dir))):
+		return "it is for a node with another name"
+	case isNode(c) && !c.Bool("new-account") && differs("exchange", file["exchange"]):
+		return "it is for another exchange"
+	case HasOtherDirectory(dir):
+		return "the working directory has other data in .hedgehog: to use the file, rename .hedgehog, or change to another directory"
+	}
+	return ""
+}
+
+// hasSetting reports whether a flag or its environment variable gives the command a setting.
+func hasSetting(c *cli.Context, name string) bool {
+	return c.IsSet(name) && slices.ContainsFunc(c.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == name && isSetting(f) })
 }
 
 // apply gives the command the entries that neither a flag nor the environment replaces.
@@ -143,7 +177,7 @@ func replacement(c *cli.Context, s setting) string {
 		if variable := (setting{name: name}).variable(); os.Getenv(variable) != "" {
 			return variable
 		}
-		if c.IsSet(name) && slices.ContainsFunc(c.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == name && isSetting(f) }) {
+		if hasSetting(c, name) {
 			return "--" + name
 		}
 	}

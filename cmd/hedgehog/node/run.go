@@ -20,6 +20,7 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/exchange"
+	"hedgehog/exchange/registry"
 	"hedgehog/node"
 	"hedgehog/node/member"
 	"hedgehog/storage/sqlite"
@@ -75,6 +76,9 @@ func runOnce(c *cli.Context, addresses *detector) error {
 	queue := command.QueueOf(c.App.ErrWriter)
 	queue.OnLoss(func(lost int) { log.Error("lines of the log were lost", "lines", lost) })
 	command.LogConfigFile(c, log)
+	if x, _ := registry.Find(config.Exchange); !x.Paper && !x.Simulated && !x.TestMoney {
+		log.Warn("node starts with REAL MONEY", "exchange", x.Name, "data_dir", config.DataDir)
+	}
 	env, err := environment()
 	if err != nil {
 		return err
