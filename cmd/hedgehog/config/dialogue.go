@@ -156,20 +156,29 @@ var markets = []market{
 	{"Binance's futures", "paper-binance-futures", []string{"binance-futures"}, nil},
 }
 
-// Exchange asks for the exchange and the kind of money, and returns a value for the setting "exchange". It also accepts such a
-// value as the first answer. The defaults lead to the present value.
-func (d *Dialogue) Exchange(present string) (name string) {
+// has reports whether a value of the setting "exchange" belongs to the market.
+func (m market) has(name string) bool {
+	return m.paper == name || slices.Contains(m.accounts, strings.TrimSuffix(name, "-demo"))
+}
+
+// Exchange asks for the exchange and the kind of money, and returns a value for the setting "exchange". The defaults lead to the
+// present value.
+func (d *Dialogue) Exchange(present string) string { return d.exchange(present, nil) }
+
+// exchange is Exchange after a list of names with their kinds of money. Such a name answers both questions.
+func (d *Dialogue) exchange(present string, listed []string) (name string) {
 	var titles []string
 	initial := present
 	for i, m := range markets {
 		titles = append(titles, m.title)
-		if m.paper == present || slices.Contains(m.accounts, strings.TrimSuffix(present, "-demo")) {
+		if m.has(present) {
 			initial = strconv.Itoa(i + 1)
 		}
 	}
 	d.Repeat(func() error {
 		name = d.Text(menu("Exchange", titles), initial)
-		if i := optionIndex(titles, name); i >= 0 {
+		named := slices.IndexFunc(markets, func(m market) bool { return strings.EqualFold(name, m.title) || m.has(strings.ToLower(name)) })
+		if i := max(named, optionIndex(titles, name)); i >= 0 && !slices.Contains(listed, name) {
 			name = d.money(markets[i], present)
 		}
 		_, err := registry.Find(name)

@@ -81,7 +81,7 @@ func answers(c *cli.Context, dir string) (map[string]string, error) {
 			q.Sayf("  %-22s %s", name, x.Description)
 		}
 		q.Sayf("Answer with one of these names, or with a number.")
-		q.values["exchange"] = q.Exchange(usual.Exchange)
+		q.values["exchange"] = q.exchange(usual.Exchange, registry.Names())
 	}
 	q.ask("name", "Name of the node, unique in its cluster", usual.Name)
 	q.ask("data-dir", "Directory for the database", data)

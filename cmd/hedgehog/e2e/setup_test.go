@@ -12,6 +12,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 	"hedgehog/strategy"
 )
 
@@ -51,7 +52,7 @@ func (s *services) goLive(ts *terminals, exchange, symbol string, account []turn
 	before := filesBelow(s.t, ts.home, setupFiles)
 	turns := slices.Concat([]turn{{"PAPER.*chat 42.*Change", "1"}, {"Exchange", ""}, {"Money", "3"}}, account, liveLimits)
 	d = s.setup(ts, turns...)
-	d.answer(turn{"1 open position.*Type REAL MONEY", "yes"})
+	d.answer(turn{"limits stay.*brake 20.*archives.*1 open position.*Type REAL MONEY", "yes"})
 	d.finish(1, "nothing was changed")
 	if !maps.Equal(filesBelow(s.t, ts.home, setupFiles), before) {
 		s.t.Fatal("files have changed without a confirmation")
@@ -85,7 +86,7 @@ func TestSetupLeadsToRealMoneyAtOKX(t *testing.T) {
 	t.Parallel()
 	s := newServices(t, "/ws/v5/private", "--symbols", "XRPUSDT")
 	ts, _ := s.server("a")
-	s.goLive(ts, "2", "XRP-USDT", append([]turn{{"Region", "2"}}, okxKey...))
+	s.goLive(ts, "Okx", "XRP-USDT", append([]turn{{"Region", "2"}}, okxKey...))
 	ts.expect("hedgehog exchange check-key", 0, "okx-eea")
 	ts.expect("hedgehog exchange check-key --exchange paper-okx --json", 0, `"okx"`)
 
@@ -104,7 +105,7 @@ func TestSetupLeadsToRealMoneyAtBinanceAndToACluster(t *testing.T) {
 	t.Parallel()
 	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")
 	first, address := s.server("a")
-	token := s.goLive(first, "1", "XRPUSDT", binanceKey)
+	token := s.goLive(first, "binance", "XRPUSDT", binanceKey)
 
 	var invitation api.Invitation
 	commandtest.MustDecode(t, first.run("hedgehog cluster init --json --address "+address).stdout, &invitation)
@@ -159,11 +160,14 @@ func TestSetupChangesNothingBeforeTheLastAnswer(t *testing.T) {
 		}
 	}
 
+	d := s.setup(ts, turns[0])
 	taken, err := new(net.ListenConfig).Listen(t.Context(), "tcp", strings.TrimPrefix(ts.node, "http://"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.setup(ts, turns...).finish(1, "former settings are back")
+	d.answer(turns[1:]...)
+	d.finish(1, "former settings are back")
+	s.setup(ts).finish(1, "is in use")
 	_ = taken.Close()
 	if files := filesBelow(t, ts.home, setupFiles); len(files) > 0 {
 		t.Fatalf("a failed start leaves %v", slices.Collect(maps.Keys(files)))
@@ -195,4 +199,49 @@ func TestSetupNeedsAlertsAndAPassedCheckForRealFutures(t *testing.T) {
 	if !maps.Equal(filesBelow(t, ts.home, setupFiles), before) {
 		t.Error("files have changed without a passed check")
 	}
+}
+
+func TestSetupOfARealNodeThatHasLostItsSecrets(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")
+	ts, _ := s.server("a")
+	d := s.setup(ts, slices.Concat([]turn{{"Exchange", "Binance"}, {"Money", "3"}}, binanceKey, s.alertTurns(), liveLimits, liveWords)...)
+	token := strings.TrimSpace(d.finish(0, `hh_\S+\s`))
+	for path := range filesBelow(t, ts.home, setupFiles) {
+		if err := os.Remove(path); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	d = s.setup(ts, turn{"API key +MISSING.*Change", "4"}, turn{"Access token", access.NewToken().Text()})
+	d.answer(turn{"does not know.*Access token", token})
+	d.answer(binanceKey...)
+	d.answer(liveLimits[0], turn{"Invest at most", "450"}, liveLimits[2])
+	d.await("Only a running node.*Waiting")
+	ts.start("hedgehog node")
+	d.finish(0, "API key +set.*budget 450")
+
+	// A position opens after the last answer.
+	d = s.setup(ts, turn{"Change", "1"}, turn{"Exchange", ""}, turn{"Money", "1"}, turn{"Type yes", "yes"})
+	d.await("Stop your node")
+	ts.buyOnce("XRPUSDT")
+	ts.nodes["a"].end(os.Interrupt)
+	d.finish(1, "1 open position with REAL MONEY.*nothing was changed")
+	if !strings.Contains(strings.Join(ts.nodes["a"].lines(), "\n"), "starts with REAL MONEY") {
+		t.Error("the node does not name real money")
+	}
+}
+
+func TestSetupNamesTheStrategiesThatASwitchDeletes(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")
+	ts, _ := s.server("a")
+	ts.start("hedgehog node --exchange paper")
+	ts.buyOnce("XRPUSDT")
+	for i := range ts.env {
+		ts.env[i] = strings.Replace(ts.env[i], "/ws-api/v3", "/ws/v5/private", 1)
+	}
+	d := s.setup(ts, turn{"Change", "1"}, turn{"Exchange", "2"}, turn{"Money", "1"})
+	d.answer(turn{"DELETES.*lacks: XRPUSDT.*Type yes", "no"})
+	d.finish(1, "nothing was changed")
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"sync"
 	"time"
 
@@ -19,8 +20,8 @@ import (
 const (
 	// startTimeout is how long a started node may take to get its account.
 	startTimeout = 2 * time.Minute
-	// stopTimeout is how long the user may take to stop a node.
-	stopTimeout = time.Hour
+	// userTimeout is how long the user may take to stop or start a node.
+	userTimeout = time.Hour
 )
 
 // apply carries out the plan.
@@ -30,35 +31,44 @@ func (s *setup) apply() error {
 			return err
 		}
 	}
-	needsNode := s.limits != nil || s.newAccount || s.createsCluster()
+	needsStart := s.changesFiles() || s.limits != nil && !s.running
 	switch {
-	case !s.changesFiles() && !needsNode:
-		return nil
-	case !s.changesFiles() && s.running:
-		return s.configureNode()
-	case s.service:
+	case s.service && needsStart:
 		if err := s.restart(service{}); err != nil {
 			return err
 		}
 		s.running = true
 		return errors.Join(systemctl(s.c.Context, "enable", "hedgehog"), s.configureNode())
-	case needsNode:
+	case s.newAccount || s.createsCluster():
 		return s.applyWithChild()
+	case s.changesFiles() || s.token != "":
+		if former, err := s.writeFiles(); err != nil {
+			return errors.Join(err, former.restore())
+		}
 	}
-	if former, err := s.writeFiles(); err != nil {
-		return errors.Join(err, former.restore())
+	if s.running && needsStart {
+		s.Sayf("\nThe new settings take effect when you restart the node.")
 	}
-	if s.running {
-		s.Sayf("\nThe change takes effect when you restart the node.")
+	if s.limits == nil {
+		return nil
 	}
-	return nil
+	if !s.running {
+		s.Sayf("\nOnly a running node can change its limits. Until then, its strategies can buy within the present ones.\n"+
+			"Start it in another terminal, or press Ctrl-C:\n  hedgehog node --config %s\nWaiting ...", s.path)
+		if err := command.Poll(s.c.Context, userTimeout, s.checkStarted); err != nil {
+			return fmt.Errorf("the limits were not changed: %w", err)
+		}
+		s.running = true
+	}
+	return s.configureNode()
 }
 
 func (s *setup) changesFiles() bool { return len(s.settings)+len(s.secrets) > 0 || s.before.isNew() }
 
 func (s *setup) createsCluster() bool { return s.before.isNew() && !s.before.cluster }
 
-// applyWithChild waits until the user's node has stopped, and runs one in its place for a moment.
+// applyWithChild waits until the user's node has stopped, and runs one in its place for a moment. That is safe only for a
+// new account, in which no strategy is switched on.
 func (s *setup) applyWithChild() error {
 	if !s.before.isNew() {
 		if err := s.awaitStop(); err != nil {
@@ -75,7 +85,7 @@ func (s *setup) applyWithChild() error {
 
 func (s *setup) awaitStop() error {
 	request := sync.OnceFunc(func() { s.Sayf("\nStop your node now, for example with Ctrl-C in its terminal. Waiting ...") })
-	return command.Poll(s.c.Context, stopTimeout, func(ctx context.Context) error {
+	return command.Poll(s.c.Context, userTimeout, func(ctx context.Context) error {
 		db, err := storage.Open(ctx, local.DatabasePath(s.node.DataDir))
 		if errors.Is(err, sqlite.ErrLocked) {
 			request()
@@ -90,6 +100,9 @@ func (s *setup) awaitStop() error {
 
 // restart writes the files, and starts the node with them. If the start fails, it restores the former files.
 func (s *setup) restart(node runner) error {
+	if err := s.recheckSwitch(); err != nil {
+		return s.unchanged(err)
+	}
 	former, err := s.writeFiles()
 	if err != nil {
 		return errors.Join(err, former.restore())
@@ -115,6 +128,18 @@ func (s *setup) restart(node runner) error {
 	return failure
 }
 
+// recheckSwitch returns an error if the state has changed since the questions, so that the account must stay.
+func (s *setup) recheckSwitch() error {
+	now, err := readState(s.c.Context, s.node.DataDir)
+	switch {
+	case err != nil || !s.newAccount:
+		return err
+	case now.Account.Switch != s.before.Account.Switch:
+		return fmt.Errorf("the node has switched to %s meanwhile", now.Account)
+	}
+	return now.checkLeaving()
+}
+
 // start starts the node, and waits until it has the chosen account.
 func (s *setup) start(node runner) error {
 	ctx, fail := context.WithCancelCause(s.c.Context)
@@ -126,23 +151,38 @@ func (s *setup) start(node runner) error {
 	if err := node.start(ctx, flags, fail); err != nil {
 		return err
 	}
-	return command.Poll(ctx, startTimeout, func(ctx context.Context) error {
-		if err := s.checkStoredAccount(ctx); err != nil {
-			return err
-		}
-		client, err := local.RunningNode(s.c, s.node.DataDir)
-		if err != nil || s.limits == nil {
-			return err
-		}
-		if status, err := client.Status(ctx); err == nil && s.newAccount && !status.Exchange.Ready {
-			return errors.New("the node has not completed the change of the account")
-		}
-		cluster, err := client.Cluster(ctx)
-		if err == nil && !cluster.Quorum {
-			return errors.New("the node has no quorum")
-		}
+	return command.Poll(ctx, startTimeout, s.checkStarted)
+}
+
+// checkStarted returns an error until the node has the chosen account, and can answer configureNode.
+func (s *setup) checkStarted(ctx context.Context) error {
+	if err := s.checkStoredAccount(ctx); err != nil {
 		return err
-	})
+	}
+	client, err := s.client()
+	if err != nil || s.limits == nil {
+		return err
+	}
+	if status, err := client.Status(ctx); err == nil && s.newAccount && !status.Exchange.Ready {
+		return errors.New("the node has not completed the change of the account")
+	}
+	cluster, err := client.Cluster(ctx)
+	if err == nil && !cluster.Quorum {
+		return errors.New("the node has no quorum")
+	}
+	if refusal, ok := errors.AsType[*api.StatusError](err); ok && refusal.Status < http.StatusInternalServerError {
+		return nil // waiting does not help, and configureNode reports it
+	}
+	return err
+}
+
+// client returns a client of the running node.
+func (s *setup) client() (*api.Client, error) {
+	client, err := local.RunningNode(s.c, s.node.DataDir)
+	if err == nil && s.token != "" {
+		client.SetToken(access.Secret(s.token))
+	}
+	return client, err
 }
 
 // checkStoredAccount returns an error unless the data directory has the chosen account.
@@ -161,7 +201,7 @@ func (s *setup) checkStoredAccount(ctx context.Context) error {
 
 // configureNode makes the changes that need the node's API.
 func (s *setup) configureNode() error {
-	client, err := local.RunningNode(s.c, s.node.DataDir)
+	client, err := s.client()
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,6 @@ import (
 	"syscall"
 
 	"hedgehog/cmd/hedgehog/command"
-	"hedgehog/exchange/verify"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
@@ -45,7 +44,9 @@ func (s *setup) announceReport() {
 	if obstacle := s.node.Alerts.Obstacle(api.Critical, api.Warning); obstacle != "" {
 		s.Fail(fmt.Errorf("a node with real futures must send alerts, but %s", obstacle))
 	}
-	s.Sayf("\nHedgehog first checks how your account behaves, with orders in BTCUSDT.P.\n%s\n", verify.RealMoneyWarning)
+	s.Sayf("\nHedgehog first checks how your account behaves, with about 16 small REAL positions in BTCUSDT.P, most without a stop.\n" +
+		"Limits and halts do not apply to them. Expect a few USDT in fees, and losses if the price falls.\n" +
+		"No strategy may trade that symbol meanwhile.\n")
 }
 
 // makeReport checks the account with real orders, saves the report, and adds its result to the plan.

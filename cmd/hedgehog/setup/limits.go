@@ -3,6 +3,7 @@ package setup
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -65,7 +66,34 @@ func (s *setup) askLimits() {
 	if s.exchange().RealFutures() {
 		s.askLeverage(l)
 	}
+	if s.newAccount {
+		s.Sayf("  These limits stay, and 'hedgehog limits set' changes them: %s.", l.others(s.before.Limits))
+	}
 	s.limits = l
+}
+
+// others describes the limits that are set, besides these.
+func (l *limits) others(all strategy.Limits) string {
+	var texts []string
+	add := func(name string, value any) {
+		if text := fmt.Sprint(value); text != "0" {
+			texts = append(texts, name+" "+text)
+		}
+	}
+	for _, asset := range slices.Sorted(maps.Keys(all.Assets)) {
+		a := all.Assets[asset]
+		if asset != l.asset {
+			add(asset+" budget", a.Budget)
+			add(asset+" daily loss", a.DailyLoss)
+		}
+		add(asset+" symbol budget", a.SymbolBudget)
+		add(asset+" drawdown", a.Drawdown)
+		add(asset+" reserve", a.Reserve)
+	}
+	add("positions", all.Positions)
+	add("orders per minute", all.OrdersPerMinute)
+	distance := all.Distance.Mul(decimal.New(100, 0))
+	return strings.Join(append(texts, fmt.Sprintf("distance %s%%, price age %s, brake %d", distance, all.PriceAge, all.BrakeAt())), ", ")
 }
 
 func (l *limits) checkAsset(ctx context.Context, client exchange.Client) error {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,7 +16,8 @@ import (
 	"hedgehog/exchange/keycheck"
 	"hedgehog/exchange/registry"
 	"hedgehog/node/api/access"
-	"hedgehog/strategy"
+	"hedgehog/node/trading/account"
+	"hedgehog/storage/replicated"
 )
 
 const (
@@ -53,12 +55,24 @@ func (s *setup) ask() {
 }
 
 func (s *setup) askChange() {
-	changes := []func(){s.askAccount, s.changeKey, s.askAlerts, s.changeLimits, func() {}}
-	chosen := s.Choose("Change", len(changes)-1, "exchange or money", "API key", "alerts", "limits", "nothing")
-	if chosen == len(changes)-1 {
+	const money, key, alerts, limits, nothing = 0, 1, 2, 3, 4
+	chosen := s.Choose("Change", nothing, "exchange or money", "API key", "alerts", "limits", "nothing")
+	if s.lacksToken() {
+		s.askToken()
+	}
+	if chosen == money {
+		s.askAccount()
+	} else if chosen == key || s.lacksKey() {
+		s.changeKey()
+	}
+	switch {
+	case chosen == alerts:
+		s.askAlerts()
+	case chosen == limits && s.limits == nil:
+		s.changeLimits()
+	case chosen == nothing && len(s.secrets) == 0 && s.token == "":
 		clear(s.settings)
 	}
-	changes[chosen]()
 }
 
 // exchange returns the chosen exchange.
@@ -70,6 +84,8 @@ func (p *plan) exchange() registry.Entry {
 func (p *plan) setExchange(name string) { p.node.Exchange, p.settings["exchange"] = name, name }
 
 func (p *plan) needsKey() bool { return !p.exchange().Paper && !p.exchange().Simulated }
+
+func (p *plan) lacksKey() bool { return p.needsKey() && p.node.APIKey == "" }
 
 func (p *plan) realMoney() bool { return p.needsKey() && !p.exchange().TestMoney }
 
@@ -99,9 +115,6 @@ func (s *setup) changeKey() {
 	if s.newAccount {
 		s.completeAccount()
 	}
-	if s.before.cluster && s.c.String("token-file") == "" { // as when the node was started before its setup
-		s.askToken()
-	}
 }
 
 // checkAccount notes whether the answers so far lead to another account, and ends the dialogue if the present one must stay.
@@ -113,9 +126,8 @@ func (s *setup) checkAccount() {
 	case !s.newAccount:
 	case s.before.cluster:
 		s.Fail(fmt.Errorf("the cluster trades with %s; %w", former, errCluster))
-	case former.Money == strategy.RealMoney && s.before.positions() > 0:
-		s.Fail(fmt.Errorf("%s with REAL MONEY would be left unmanaged on %s, so run 'hedgehog halt --sell' first",
-			human.Count(s.before.positions(), "open position"), former))
+	default:
+		s.Fail(s.before.checkLeaving())
 	}
 }
 
@@ -128,15 +140,30 @@ func (s *setup) completeAccount() {
 		s.askLimits()
 	}
 	if s.newAccount {
-		s.Sayf("\nAfter a backup, this deletes the present %s account's profits and %s.",
-			s.before.Account.Money.Label(), human.Count(s.before.positions(), "open position"))
-		s.Sayf("Strategies stay, stopped. Check their budgets before you start them again.")
+		s.announceSwitch()
 	}
 	if s.realMoney() {
 		s.confirmRealMoney()
 	} else if s.newAccount {
 		s.Confirm("yes")
 	}
+}
+
+// announceSwitch says what happens to the present account's data.
+func (s *setup) announceSwitch() {
+	s.Sayf("\nAfter a backup, this archives the present %s account's orders, profits and %s.",
+		s.before.Account.Money.Label(), human.Count(s.before.positions(), "open position"))
+	if registry.PriceSource(s.before.exchange) != registry.PriceSource(s.node.Exchange) {
+		s.Sayf("It also archives the present exchange's prices, and imported candles of its symbols. You can import those again.")
+	}
+	s.Fail(s.withClient(s.withoutKey(), func(ctx context.Context, client exchange.Client) error {
+		unlisted, err := account.Unlisted(ctx, client.ExchangeInfo, s.before.symbols)
+		if len(unlisted) > 0 {
+			s.Sayf("It DELETES the strategies and baskets with symbols that %s lacks: %s.", s.node.Exchange, strings.Join(unlisted, ", "))
+		}
+		return err
+	}))
+	s.Sayf("Strategies whose symbols the new exchange has stay, stopped. Check their budgets before you start them again.")
 }
 
 // withClient calls check with a client of the exchange, unless the dialogue has ended.
@@ -161,11 +188,16 @@ func (s *setup) withClient(p plan, check func(context.Context, exchange.Client) 
 	}
 }
 
-func (s *setup) checkExchange() error {
-	public := s.plan // the present key may belong to another exchange
+// withoutKey returns a plan for public requests. The present key may belong to another exchange.
+func (p *plan) withoutKey() plan {
+	public := *p
 	public.node.APIKey, public.node.APISecret = "", ""
 	public.node.APIPassphrase = ""
-	return s.withClient(public, func(ctx context.Context, client exchange.Client) error {
+	return public
+}
+
+func (s *setup) checkExchange() error {
+	return s.withClient(s.withoutKey(), func(ctx context.Context, client exchange.Client) error {
 		err := client.Ping(ctx)
 		if errors.Is(err, exchange.ErrRestrictedLocation) {
 			return errors.New(keycheck.LocationText(err))
@@ -236,8 +268,13 @@ func (s *setup) askToken() {
 	s.Sayf("\nCommands on this server, such as halt, need the token with which you log in. Enter skips it.")
 	s.Repeat(func() error {
 		s.token = s.Secret("Access token")
-		if s.token != "" && !access.LooksLikeToken(string(s.token)) {
+		matches := func(t replicated.Token) bool { return t.Hash == access.HashOf(access.Secret(s.token)) }
+		switch {
+		case s.token == "":
+		case !access.LooksLikeToken(string(s.token)):
 			return errors.New("want a token that begins with hh_")
+		case len(s.before.tokens) > 0 && !slices.ContainsFunc(s.before.tokens, matches):
+			return errors.New("this node does not know the token")
 		}
 		return nil
 	})

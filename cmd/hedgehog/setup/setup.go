@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"github.com/urfave/cli/v2"
 
@@ -183,11 +185,37 @@ func (s *setup) inspect() (err error) {
 	}
 	client, err := local.RunningNode(s.c, s.node.DataDir)
 	s.running = err == nil || s.service && systemctl(s.c.Context, "is-active", "hedgehog") == nil
-	if err != nil || s.before.cluster {
+	if !s.running {
+		return s.checkPort()
+	}
+	if err != nil || s.before.cluster || s.lacksToken() {
 		return nil
 	}
 	if _, err := client.Tokens(s.c.Context); err != nil {
 		return errors.Join(err, fmt.Errorf("setup needs a token with the role admin: name its file as token-file in %s", s.path))
 	}
 	return nil
+}
+
+// checkPort returns an error if the HTTP port of a new node is taken. For another node it only warns, since the port may be
+// taken by that node itself, behind a certificate.
+func (s *setup) checkPort() error {
+	listener, err := new(net.ListenConfig).Listen(s.c.Context, "tcp", s.node.HTTP)
+	if err == nil {
+		return listener.Close()
+	}
+	if !errors.Is(err, syscall.EADDRINUSE) {
+		return nil // the node reports other errors when it starts
+	}
+	err = fmt.Errorf("%s is in use: stop the node or program that has it, or set another address as http in %s", s.node.HTTP, s.path)
+	if s.createsCluster() {
+		return err
+	}
+	s.Sayf("warning: %v", err)
+	return nil
+}
+
+// lacksToken reports whether commands need an access token, and none is configured.
+func (s *setup) lacksToken() bool {
+	return len(s.before.tokens) > 0 && s.c.String("token-file") == "" && os.Getenv("HEDGEHOG_TOKEN") == ""
 }

@@ -4,12 +4,16 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
+	"slices"
 
 	"hedgehog/cmd/hedgehog/command/local"
+	"hedgehog/exchange/human"
 	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 )
 
 // state is what a data directory has.
@@ -18,6 +22,8 @@ type state struct {
 	// exchange is the name of the cluster's exchange. It is empty until a node has run or "hedgehog join" has succeeded.
 	exchange string
 	cluster  bool // there are other nodes
+	tokens   []replicated.Token
+	symbols  []string // of strategies and baskets, sorted
 }
 
 // readState reads a data directory, which need not exist. A node may run on it.
@@ -42,9 +48,42 @@ func readState(ctx context.Context, dir string) (state, error) {
 	if len(members) > 0 {
 		s.cluster = len(members) > 1
 	}
+	if err := readSettings(ctx, db.Replicated, &s); err != nil {
+		return s, err
+	}
 	s.RiskState, err = db.Replicated.RiskState(ctx)
 	s.exchange = cmp.Or(s.Account.Exchange, s.exchange)
 	return s, err
+}
+
+// readSettings reads the tokens and the symbols.
+func readSettings(ctx context.Context, db *replicated.DB, s *state) error {
+	stored, err := db.ClusterState(ctx)
+	if err != nil {
+		return err
+	}
+	var symbols []string
+	for _, settings := range stored.Settings {
+		if len(settings.Books) > 0 {
+			symbols = append(symbols, settings.Symbol)
+		}
+	}
+	baskets, err := db.Baskets(ctx)
+	for _, b := range baskets {
+		symbols = append(symbols, b.Symbols...)
+	}
+	slices.Sort(symbols)
+	s.tokens, s.symbols = stored.Tokens, slices.Compact(symbols)
+	return err
+}
+
+// checkLeaving returns an error if a switch would abandon real positions.
+func (s state) checkLeaving() error {
+	if s.Account.Money != strategy.RealMoney || s.positions() == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s with REAL MONEY would be left unmanaged on %s, so run 'hedgehog halt --sell' first, while the node runs",
+		human.Count(s.positions(), "open position"), s.Account)
 }
 
 // isNew reports whether no node has had an account in the directory yet.

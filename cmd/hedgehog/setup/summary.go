@@ -25,6 +25,11 @@ func (s *setup) describe(now state) {
 	if now.Account.Money == strategy.RealMoney && !now.Account.RealMoneyAllowed {
 		row("", "Orders are not allowed yet. To allow them, choose the limits in setup.")
 	}
+	if s.lacksKey() {
+		row("API key", "MISSING, so this node cannot trade")
+	} else if s.needsKey() {
+		row("API key", "set")
+	}
 	for _, asset := range slices.Sorted(maps.Keys(now.Limits.Assets)) {
 		l := now.Limits.Assets[asset]
 		row("Limits", fmt.Sprintf("%s: budget %s, daily loss %s", asset, limitText(l.Budget), limitText(l.DailyLoss)))
@@ -69,6 +74,9 @@ func (s *setup) conclude() error {
 	if s.changesFiles() || s.limits != nil {
 		s.Sayf("\nHedgehog is set up.")
 		s.describe(now)
+	}
+	if text := now.Account.Switch.Abandoned; s.newAccount && text != "" {
+		s.Sayf("\nwarning: %s", text)
 	}
 	sudo, start := "", "hedgehog node --config "+s.path
 	if s.service {
