@@ -225,10 +225,10 @@ var signalControlCases = map[string]struct {
 		}, coreHasTraded("-1000 1000", ""), coreGets(longWithStop), coreHasTraded("-1000 1000 1000", "1000 at 0.48"),
 	}},
 	"an exit has the time of the entry that follows it": {only: "perpetual", steps: steps{
-		func(r *problemRun) {
+		coreGets(longWithStop), coreHasTraded("1000", "1000 at 0.48"), func(r *problemRun) {
 			exit, entry := alertOf(time.Now(), `"position":"flat"`), alertOf(time.Now(), longWithStop)
 			steps{userSends(coreSignals, exit), userSends(coreSignals, entry)}.run(r)
-		}, coreHasTraded("1000", "1000 at 0.48"), alertArrives("WARNING: signal expired"),
+		}, alertArrives("WARNING: signal expired"),
 	}},
 	"dry runs": {steps: steps{
 		dryAlertSays(`"position":"long","own_stop":0.51`, "already reached"), dryAlertSays(longWithStop, `0\.48`), coreGets(longWithStop),

@@ -127,13 +127,13 @@ func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err e
 func (c *SignalChange) preparePerpetuals(ctx context.Context, tx sqlite.Tx, s *portfolio.State) error {
 	account, _, err := document[Account](ctx, tx, accountDocument)
 	s.RealLeverage = account.Money == strategy.RealMoney
-	if err != nil || c.Time == 0 || !s.BeginsTrade(&c.Signal) {
+	if err != nil || c.Time == 0 || !s.MayRaise(&c.Signal) {
 		return err
 	}
 	prefix := signalDocuments(c.Basket)
-	s.LaterExits, err = sqlite.Collect(ctx, tx, scanSignal, `SELECT document FROM documents WHERE name BETWEEN ? AND ?
-		AND document ->> 'time_us' BETWEEN ? AND ? AND document ->> 'symbol' IS NULL AND document ->> 'fate' = ?
-		ORDER BY name`, prefix, prefix+"~", int64(c.Time), int64(c.Received+portfolio.MaxAhead), string(portfolio.Unchanged))
+	s.Overtakers, err = sqlite.Collect(ctx, tx, scanSignal, `SELECT document FROM documents WHERE name BETWEEN ? AND ?
+		AND document ->> 'time_us' BETWEEN ? AND ? AND document ->> 'symbol' IS NULL AND document ->> 'fate' <> ?
+		ORDER BY name`, prefix, prefix+"~", int64(c.Time), int64(c.Received+portfolio.MaxAhead), string(portfolio.Refused))
 	return err
 }
 

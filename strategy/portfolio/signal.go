@@ -153,7 +153,7 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 		}
 	}
 	maps.Copy(weights, signal.Weights)
-	s.applyLaterExits(r, weights)
+	s.applyOvertakers(r, weights)
 	held := make(map[string]decimal.Decimal)
 	for _, symbol := range slices.Sorted(maps.Keys(weights)) {
 		switch m := s.Members[symbol]; {

@@ -34,8 +34,8 @@ type State struct {
 	LessLeverage bool `json:"-"`
 	// RealLeverage tells the next Receive that the portfolio trades perpetuals with real money.
 	RealLeverage bool `json:"-"`
-	// LaterExits gives the next Receive the signals that are not earlier than its own, and have changed no weight.
-	LaterExits []Record `json:"-"`
+	// Overtakers gives the next Receive the stored signals with weights that are not earlier than its own, except refused ones.
+	Overtakers []Record `json:"-"`
 
 	changed []*Record
 }

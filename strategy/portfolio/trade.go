@@ -58,28 +58,32 @@ func (s *State) adoptEntries(r *Record, symbols []string, version strategy.Clust
 	return others
 }
 
-// BeginsTrade reports whether a signal would give a perpetual a new direction. If so, Receive needs State.LaterExits.
-func (s *State) BeginsTrade(signal *Signal) bool {
+// MayRaise reports whether a signal would change the weight of a perpetual, other than to 0. If so, Receive needs State.Overtakers.
+func (s *State) MayRaise(signal *Signal) bool {
 	return slices.ContainsFunc(s.Perpetuals(), func(symbol string) bool {
 		w := signal.Weights[symbol]
-		return !w.IsZero() && w.Sign() != s.Members[symbol].Weight.Sign()
+		return !w.IsZero() && !w.Equal(s.Members[symbol].Weight)
 	})
 }
 
 // outOfOrder is in the reason of a signal that leaves a perpetual with more contracts or another stop than its sender may expect.
 const outOfOrder = "signals have overtaken each other"
 
-// applyLaterExits gives the weight 0 to the entries that their own exits have overtaken. With equal times, the order is unknown.
-func (s *State) applyLaterExits(r *Record, weights map[string]decimal.Decimal) {
-	for _, exit := range s.LaterExits {
-		for _, symbol := range exit.Symbols() {
+// applyOvertakers gives the weight 0 to the entries that their own exits have overtaken. With equal times, the order is unknown, so it
+// only marks a signal that asks for more than the other one.
+func (s *State) applyOvertakers(r *Record, weights map[string]decimal.Decimal) {
+	for _, other := range s.Overtakers {
+		for _, symbol := range r.Symbols() {
+			w := weights[symbol]
+			asked, named := other.Weights[symbol]
+			less := asked.Sign() != w.Sign() || asked.Abs().LessThan(w.Abs())
 			switch {
-			case !exit.Weights[symbol].IsZero() || !exit.concerns(weights[symbol]):
-			case exit.Time == r.Time:
-				r.note("an exit with the same time has found no position in %s, so this one stays open even if the %s", symbol, outOfOrder)
-			case exit.Closes != "":
+			case !named && !other.Whole, !less, !other.concerns(w):
+			case other.Time == r.Time:
+				r.note("a signal with the same time has asked for less of %s, which is lost if the %s", symbol, outOfOrder)
+			case other.Closes != "" && other.Fate == Unchanged:
 				weights[symbol] = decimal.Zero
-				r.note("%s had an exit_%s later, at %s", symbol, exit.Closes, exit.Time.Time().UTC().Format(time.RFC3339Nano))
+				r.note("%s had an exit_%s later, at %s", symbol, other.Closes, other.Time.Time().UTC().Format(time.RFC3339Nano))
 			}
 		}
 	}

@@ -116,7 +116,9 @@ func TestSignalsOutOfOrderAreMissedIfTheyLeaveMoreRisk(t *testing.T) {
 	for arrivals, want := range map[string]bool{ // each signal has the second in which it was sent
 		"long:2 flat:1": true, "more:2 exit_long:1": true, "long:2 short:1": true, "half:2 less:1": true, "short:1 short:3 flat:2": true,
 		"flat:1 half:3 long:2": true, "half:2 short:1": true, "flat:1 flat:2 long:2": true, "flat:1 exit_long:2 long:2": true,
-		"flat:1 long:2": false, "flat:1 long:1": false, "short:2 flat:1": false, "long:2 exit_short:1": false, "flat:2 long:1": false,
+		"flat:1 long:1": true, "flat:1 less:1": true, "flat:1 short:1": true, "short:1 long:1": true, "less:1 long:1": true,
+		"exit_long:1 short:1": false, "more:1 less:1": false,
+		"flat:1 long:2": false, "short:2 flat:1": false, "long:2 exit_short:1": false, "flat:2 long:1": false,
 		"half:2 more:1": false, "long:2 less:1": false, "flat:1 half:2 long:3": false, "flat:1 exit_short:2 long:2": false,
 	} {
 		s := longWithStop(t, 0)
@@ -125,8 +127,8 @@ func TestSignalsOutOfOrderAreMissedIfTheyLeaveMoreRisk(t *testing.T) {
 			name, second, _ := strings.Cut(arrival, ":")
 			sent := start + exchange.Micros(second[0]-'0')*exchange.Second
 			s.wait(exchange.Second)
-			if r := s.records[len(s.records)-1]; r.Fate == portfolio.Unchanged && r.Time == sent {
-				s.LaterExits = []portfolio.Record{r}
+			if r := s.records[len(s.records)-1]; r.Time == sent {
+				s.Overtakers = []portfolio.Record{r}
 			}
 			if err := s.post(fmt.Sprintf(`"symbol":"A",%s,"time":%d`, fields[name], int64(sent))); err != nil {
 				t.Fatal(err)
