@@ -47,6 +47,9 @@ func (rm *RealMoney) Allow(ctx context.Context, q api.RealMoneyQuery, dryRun boo
 
 // check returns what the user must do first.
 func (rm *RealMoney) check(ctx context.Context, o *api.Overview, q api.RealMoneyQuery, dryRun bool) error {
+	if err := registry.CheckRealMoney(rm.venue); err != nil {
+		return err
+	}
 	switch a := &o.Account; {
 	case a.Exchange != rm.venue: // this node's copy of the account can be behind
 		return errors.New("this node's account is not the cluster's yet: check 'hedgehog status', and try again")

@@ -4,6 +4,7 @@ import (
 	"os"
 	"testing"
 
+	"hedgehog/exchange/registry"
 	"hedgehog/node/process/worker"
 	"hedgehog/strategy/script"
 )
@@ -11,5 +12,6 @@ import (
 func TestMain(m *testing.M) {
 	script.Main()
 	worker.Main(worker.Normal)
+	registry.RefuseRealFutures = false
 	os.Exit(m.Run())
 }

@@ -22,8 +22,7 @@ func allowRealMoneyCommand() *cli.Command {
 		Description: "A cluster with the key of a real account buys nothing until you allow it once for that account.\n" +
 			"Set the risk limits first: hedgehog limits set. Before it asks, it shows what would be bought at once, and\n" +
 			"warns if alerts, a loss limit or a single node's heartbeat are missing.\n\n" +
-			"At binance-futures it needs a budget, a loss limit, a service that accepts a test alert, and --report:\n" +
-			"see docs/trading/binance-futures.md.\n\n" +
+			"It refuses binance-futures for now: use binance-futures-demo and 'hedgehog exchange verify'.\n\n" +
 			"At OKX it needs --unverified: Hedgehog relies on behaviour that OKX does not document, and no user\n" +
 			"has confirmed it yet with 'hedgehog exchange verify --exchange okx-demo --orders'. Examples:\n\n" +
 			"  hedgehog trade allow-real-money\n" +

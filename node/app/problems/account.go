@@ -7,6 +7,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
+	"hedgehog/exchange/registry"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -55,6 +56,9 @@ func OfAccount(s replicated.RiskState) []api.Issue {
 	}
 	if s.Account.Money == strategy.RealMoney && !s.Account.RealMoneyAllowed {
 		text := "Orders with real money are not allowed yet: allow them with 'hedgehog trade allow-real-money'."
+		if err := registry.CheckRealMoney(s.Account.Exchange); err != nil {
+			text = fmt.Sprintf("Nothing is bought, because %v.", err)
+		}
 		issues = append(issues, api.Issue{Severity: api.Notice, Kind: issueRealMoney, Text: text})
 	}
 	for name, a := range s.Assets {
