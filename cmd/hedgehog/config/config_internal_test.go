@@ -145,7 +145,8 @@ func TestUserFileAppliesOnlyToItsNode(t *testing.T) {
 	}
 	check("", "")
 	check("--name a --exchange binance", "")
-	check("--exchange paper --new-account", "")
+	check("--exchange sim --new-account", "")
+	check("--exchange okx", "")
 	check("--name b", "another name")
 	check("--exchange sim", "another exchange")
 	check("--data-dir other", "another data directory")

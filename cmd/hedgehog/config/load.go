@@ -14,6 +14,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/command/local"
+	"hedgehog/exchange/registry"
 	"hedgehog/node"
 )
 
@@ -128,6 +129,8 @@ func otherNode(c *cli.Context, path string) string {
 	differs := func(name, own string) bool {
 		return own != "" && hasSetting(c, name) && c.String(name) != own
 	}
+	x, _ := registry.Find(c.String("exchange")) // the directory may have switched to any other, and refuses a wrong one itself
+	simulates := (x.Generated || x.Simulated) && !c.Bool("new-account")
 	switch {
 	case dir == "" || c.String("data-dir") == "":
 	case c.IsSet("data-dir"):
@@ -136,7 +139,7 @@ func otherNode(c *cli.Context, path string) string {
 		}
 	case differs("name", cmp.Or(file["name"], local.Owner(dir))):
 		return "it is for a node with another name"
-	case isNode(c) && !c.Bool("new-account") && differs("exchange", file["exchange"]):
+	case isNode(c) && simulates && differs("exchange", file["exchange"]):
 		return "it is for another exchange"
 	case HasOtherDirectory(dir):
 		return "the working directory has other data in .hedgehog: to use the file, rename .hedgehog, or change to another directory"

@@ -96,6 +96,9 @@ func (a Archive) write(ctx context.Context, dir string, from market.Origin, d ma
 		return err
 	}
 	a.Log.Info("history of the former account archived", "dir", dir)
+	if d.Prices {
+		a.Log.Warn("the archive also has the candles of the former exchange's symbols: import or download those that you need again", "dir", dir)
+	}
 	return errors.Join(atomicfile.Sync(a.dir()), atomicfile.Sync(filepath.Dir(a.dir())))
 }
 
