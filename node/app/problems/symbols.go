@@ -71,6 +71,7 @@ func failureIssues(s *api.SymbolStatus) (issues []api.Issue) {
 	}
 	for _, f := range s.Failures {
 		switch {
+		case awaitsTurn(f): // see waitingEntryIssues
 		case f.Book == "":
 			add(f.Purpose, api.Notice, f.Text)
 		case f.Purpose == api.OutsideSale, strategy.LeftElsewhere(f.Text):
@@ -88,4 +89,15 @@ func failureIssues(s *api.SymbolStatus) (issues []api.Issue) {
 		}
 	}
 	return issues
+}
+
+func awaitsTurn(f api.Failure) bool { return strings.HasPrefix(f.Text, "the entry waits for its turn") }
+
+// waitingEntryIssues returns one problem for all entries of perpetuals that wait for the request limit. None of them is refused.
+func waitingEntryIssues(symbols []api.SymbolStatus) []api.Issue {
+	if !slices.ContainsFunc(symbols, func(s api.SymbolStatus) bool { return slices.ContainsFunc(s.Failures, awaitsTurn) }) {
+		return nil
+	}
+	return []api.Issue{{Severity: api.Warning, Kind: issueOverload, Subject: "entries",
+		Text: "Entries of perpetuals wait for their turn, because the exchange's request limit is nearly used up or the cluster is slow."}}
 }
