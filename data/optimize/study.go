@@ -220,10 +220,12 @@ func (s *Study) runTrial(ctx context.Context, t *Trial) error {
 	config := s.config.Backtest
 	config.Settings = t.Settings
 	var err error
-	if t.In, err = s.in[t.Window].run(ctx, config, s.config.Hold, s.config.Wallet); err != nil {
+	t.In, err = s.in[t.Window].run(ctx, config, s.config.Hold, s.config.Wallet)
+	if err != nil {
 		return fmt.Errorf("in sample: %w", err)
 	}
-	if t.Out, err = s.out[t.Window].run(ctx, config, s.config.Hold, s.config.Wallet); err != nil {
+	t.Out, err = s.out[t.Window].run(ctx, config, s.config.Hold, s.config.Wallet)
+	if err != nil {
 		return fmt.Errorf("out of sample: %w", err)
 	}
 	s.mu.Lock()

@@ -242,7 +242,7 @@ func TestNodeThatMissedTheSwitchFollowsIt(t *testing.T) {
 			})
 		}
 		archived := func(name string) {
-			waitFor(t, name+" to be ready", func() (error, bool) {
+			_ = waitFor(t, name+" to be ready", func() (error, bool) {
 				s, err := c.nodes[name].Status(t.Context())
 				return err, err == nil && s.Exchange.Ready
 			})
@@ -254,7 +254,7 @@ func TestNodeThatMissedTheSwitchFollowsIt(t *testing.T) {
 		archived("n2")
 
 		open("n3", paper, true)
-		waitFor(t, "n3 to end", func() (error, bool) {
+		_ = waitFor(t, "n3 to end", func() (error, bool) {
 			_, err := c.nodes["n3"].Status(t.Context())
 			return err, errors.Is(err, api.ErrUnreachable)
 		})

@@ -447,7 +447,7 @@ func TestThirtyPositionsUseAtMostHalfOfTheRequestLimit(t *testing.T) {
 		if r.wantCriticalOnly("CRITICAL: halted"); r.received("WARNING: order refused") {
 			t.Error("an entry that waits was reported as refused")
 		}
-		if !r.received("Entries of perpetuals wait for their turn") {
+		if !r.received("WARNING: overload: Entries of perpetuals wait for their turn") {
 			t.Error("no alert says that entries wait")
 		}
 	})

@@ -115,7 +115,8 @@ func (s *services) setup(ts *terminals, turns ...turn) *dialogue {
 	s.t.Helper()
 	d := &dialogue{services: s, process: ts.command(s.t.Context(), "hedgehog setup")}
 	var err error
-	if d.terminal, err = pty.Start(d.process); err != nil {
+	d.terminal, err = pty.Start(d.process)
+	if err != nil {
 		s.t.Fatal(err)
 	}
 	go func() {

@@ -98,7 +98,8 @@ func runVerify(c *cli.Context) error {
 	}
 	fmt.Fprintf(progress, "Checking %s with %s.\n", report.Exchange, report.Symbol)
 	if report.Orders && registry.RealFutures(report.Exchange) {
-		if report.Account, err = confirmRealOrders(c, target.Exchange); err != nil {
+		report.Account, err = confirmRealOrders(c, target.Exchange)
+		if err != nil {
 			return err
 		}
 	} else if report.Orders && target.Rounds > 0 {

@@ -125,7 +125,8 @@ func newSetup(c *cli.Context) (*setup, error) {
 		Dialogue: config.NewDialogue(c), path: path, service: path == command.DefaultConfigFile && hasService(),
 		plan: plan{settings: make(map[string]string), secrets: make(map[string]exchange.Secret)},
 	}
-	if s.c, err = config.NodeContext(c, path); err != nil {
+	s.c, err = config.NodeContext(c, path)
+	if err != nil {
 		return nil, err
 	}
 	if s.service && !filepath.IsAbs(s.c.String("data-dir")) {
@@ -174,10 +175,12 @@ func (s *setup) chooseDirectory() error {
 
 // inspect reads the present configuration and state.
 func (s *setup) inspect() (err error) {
-	if s.node, err = nodecommand.UncheckedConfig(s.c); err != nil {
+	s.node, err = nodecommand.UncheckedConfig(s.c)
+	if err != nil {
 		return err
 	}
-	if s.before, err = readState(s.c.Context, s.node.DataDir); err != nil {
+	s.before, err = readState(s.c.Context, s.node.DataDir)
+	if err != nil {
 		return err
 	}
 	if _, err := command.Client(s.c); err != nil { // the token must be readable

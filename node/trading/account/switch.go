@@ -59,10 +59,12 @@ func (c *Claim) planSwitch(ctx context.Context, a replicated.Account, canTrade b
 	for _, s := range state.Settings {
 		symbols = append(symbols, s.Symbol)
 	}
-	if change.Unlisted, err = Unlisted(ctx, c.info, symbols); err != nil {
+	change.Unlisted, err = Unlisted(ctx, c.info, symbols)
+	if err != nil {
 		return nil, err
 	}
-	if change.Switch, err = c.describeSwitch(ctx, former, a); err != nil {
+	change.Switch, err = c.describeSwitch(ctx, former, a)
+	if err != nil {
 		return nil, err
 	}
 	change.Replace = true

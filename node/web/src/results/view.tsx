@@ -37,6 +37,7 @@ export function ResultsView({ book, symbol }: { book: string; symbol?: string | 
   const key = JSON.stringify(query);
   const live = useLoaded(key, (signal) => api.results(query, signal), { again: (r) => (r && !r.live ? 5000 : 0) });
   // Only the user's actions reload the figures. Each fill of a busy strategy would start the comparison anew.
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the notice reports an action
   useEffect(() => {
     if (live.data) live.reload();
   }, [notice.value]);
