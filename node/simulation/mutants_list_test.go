@@ -251,7 +251,7 @@ var mutants = mutanttest.Mutants{
 	if MUTANT {
 		commit = func(ctx context.Context, c replicated.Command) (replicated.Result, error) {
 			go func() {
-				ctx, cancel := st.member.Detach(ctx)
+				ctx, cancel := st.member.Detach(context.Background())
 				defer cancel()
 				_, _ = st.member.Propose(ctx, c)
 			}()
