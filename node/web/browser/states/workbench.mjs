@@ -153,7 +153,8 @@ export const steps = [
           };
           await page.getByRole("tab", { name: "Optimize" }).click();
           const search = page.getByRole("form", { name: "Optimization settings" }).locator("[type=submit]");
-          w.changes = () => [200, { id: "s1", state: "done", trials: 2, done: 2, result }];
+          const [preview, done] = [w.changes, { id: "s1", state: "done", trials: 2, done: 2, result }];
+          w.changes = (method, path, request) => (path === "/previews" ? preview(method, path, request) : [200, done]);
           await search.click();
           await page.getByText("Invalid", { exact: true }).first().waitFor();
           check((await page.getByText("239").count()) === 0, "the profit of a meaningless trial is shown");
