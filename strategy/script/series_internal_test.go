@@ -281,7 +281,7 @@ func TestMistakesWithSeries(t *testing.T) {
 		"entry = crossed_above(close, open) & ta.rsi(close) < 70":                  "bind tighter",
 		"entry = close":                                                            "x.star: entry: got series: want a condition",
 		"entry = close > ta.sma(ta.sma(close, 500), 500)":                          "needs 999 candles",
-		"entry = close > ta.sma(close, 50)\nwarmup = 20":                           "50 to 999",
+		"entry = close > ta.sma(close, 50)\nwarmup = 0":                            "1 to 999",
 		"entry = ta.atr(close, 14) > 1":                                            "ta.atr: low: got int: want a series; the arguments are high low close timeperiod=14",
 		"entry = close > ta.max(high, 1)":                                          "want 2 or more",
 		"entry = close > ta.bbands(close)":                                         "several results",

@@ -5,6 +5,8 @@
 #   does not, so results differ.
 # Note (line 18): These parameters keep their present values: use_trend. To change one, convert the strategy
 #   again.
+# Note (line 28): Where prices are equal, TA-Lib follows its rounding errors, so candlestick patterns can
+#   differ with a coarse tick size.
 # Note (line 46): custom_exit is evaluated when a candle closes, as in freqtrade's backtest. Live, freqtrade
 #   calls it every few seconds.
 # Note (line 54): custom_stoploss is evaluated at each close and at each new high within a candle (each new
