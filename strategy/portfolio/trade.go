@@ -99,7 +99,7 @@ func (m *Member) noteLateReduction(r *Record, symbol string, weight decimal.Deci
 	switch {
 	case r.Time < m.Began || !r.concerns(m.Weight):
 	case weight.Sign() != m.Weight.Sign() && r.Time > m.Began:
-		r.note("%s, so the former trade in %s goes on with its stop", outOfOrder, symbol)
+		r.note("%s, so the previous trade in %s stays open and keeps its stop", outOfOrder, symbol)
 	case r.Time >= m.Time && weight.Abs().LessThan(m.Weight.Abs()):
 		r.note("%s, so %s keeps its higher weight", outOfOrder, symbol)
 	}

@@ -283,7 +283,7 @@ export function changesOf(s: Strategy, b: Book, d: Draft, declared = b.script_ex
 export const sameStrategy = (a: { strategy: string }, b: { strategy: string }) =>
   a.strategy.split("@")[0] === b.strategy.split("@")[0];
 
-/** Returns the draft of a book with another version of its script. Edited parameters stay, if that version has them. */
+/** Returns the draft of a book with another version of its script. It keeps edited parameters that still exist. */
 export function withVersion(d: Draft, b: Book, from: Strategy, to: Strategy): Draft {
   const edited = differing(d.params, draftOf(from, b).params);
   return { ...d, strategy: to.name, params: texts(to.params, { ...b.params, ...edited }) };
