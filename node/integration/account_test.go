@@ -60,7 +60,7 @@ func TestDataDirectoryOfAnotherExchangeIsRefused(t *testing.T) {
 		_, err := n.Status(t.Context())
 		return err, errors.Is(err, api.ErrUnreachable)
 	})
-	if err := n.stop(); err == nil || !regexp.MustCompile(`--data-dir.*--new-account, which deletes`).MatchString(err.Error()) {
+	if err := n.stop(); err == nil || !regexp.MustCompile(`--data-dir.*--new-account, which archives`).MatchString(err.Error()) {
 		t.Errorf("error %v, want one that suggests another --data-dir before --new-account", err)
 	}
 
