@@ -31,7 +31,7 @@ func (s *setup) apply() error {
 			return err
 		}
 	}
-	needsStart := s.changesFiles() || s.limits != nil && !s.running
+	needsStart := s.needsStart()
 	switch {
 	case s.service && needsStart:
 		if err := s.restart(service{}); err != nil {
@@ -62,6 +62,8 @@ func (s *setup) apply() error {
 	}
 	return s.configureNode()
 }
+
+func (s *setup) needsStart() bool { return s.changesFiles() || s.limits != nil && !s.running }
 
 func (s *setup) changesFiles() bool { return len(s.settings)+len(s.secrets) > 0 || s.before.isNew() }
 

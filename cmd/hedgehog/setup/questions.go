@@ -43,6 +43,7 @@ func (s *setup) ask() {
 	case !s.before.isNew():
 		s.describe(s.before)
 		s.askChange()
+		s.confirmStart()
 	case s.before.cluster:
 		s.Sayf("This server joins a cluster at %s. Give it the same answers as the first server.", s.node.Exchange)
 		s.askKey()
@@ -52,6 +53,18 @@ func (s *setup) ask() {
 		s.askAccount()
 	}
 	s.Fail(s.node.Validate())
+}
+
+// confirmStart asks before a change starts a stopped service. A new account needs no question, since it begins with trading off.
+func (s *setup) confirmStart() {
+	stopped := s.service && !s.running
+	if !stopped || s.newAccount || !s.needsStart() {
+		return
+	}
+	s.Sayf("\nThis change starts the stopped service. Its strategies can buy at once, before any new limits apply.")
+	if !s.Yes("Start it?") {
+		s.Fail(errors.New("not confirmed"))
+	}
 }
 
 func (s *setup) askChange() {
