@@ -13,7 +13,7 @@ import { trim } from "../src/decimal";
 import { share } from "../src/format";
 import { curveOf } from "../src/overview/curve";
 import { usesOf } from "../src/overview/meters";
-import { type BasketRow, rowsOf, search } from "../src/overview/rows";
+import { type BasketRow, budgetOf, rowsOf, search } from "../src/overview/rows";
 import { assetSum, assetSums, caveats, totalOf } from "../src/overview/total";
 import { atPrice, freeToInvest, sumOf } from "../src/profit";
 import { gaugeAt } from "../src/ui/gauge";
@@ -58,6 +58,12 @@ test("a basket's budget counts once, and orders by hand count with their cost", 
   ] as Basket[];
   const members = ["A", "B", "C"].map((symbol) => book({ symbol, book: "top", budget: "500" }));
   expect(sumOf([...members, book({ book: "manual", budget: "0", invested: "30" })], baskets).budget).toBe("1030");
+});
+
+test("orders by hand have no budget for a percentage to refer to", () => {
+  const books = ["manual", "naive"].map((name) => ({ book: name, strategy: name, status: "on", budget: "1000" }));
+  const rows = rowsOf([{ symbol: "XRPUSDT", books }] as SymbolStatus[], [], [], []);
+  expect(rows.map((r) => `${r.name} ${budgetOf(r)}`)).toEqual(["manual 0", "naive 1000"]);
 });
 
 test("a newer price changes the unrealized profit", () => {

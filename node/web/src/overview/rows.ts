@@ -2,8 +2,9 @@
 
 import type { Basket, Book, Position, Profit, Protection, SymbolStatus } from "../api.gen";
 import { worstProtectionFirst } from "../api.gen";
-import { sign } from "../decimal";
+import { add, sign } from "../decimal";
 import { belongsTo, type Sum, sumOf } from "../profit";
+import { budgetOfBook } from "../start/plan";
 
 interface Common {
   key: string;
@@ -30,6 +31,12 @@ export interface BasketRow extends Common {
 }
 
 export type Row = StrategyRow | BasketRow;
+
+/** Returns what the percentage of a row refers to, or "0". */
+export function budgetOf(r: Row): string {
+  if ("basket" in r) return add(r.basket.budget, r.basket.added ?? "0");
+  return r.book ? budgetOfBook(r.book) : r.sum.budget;
+}
 
 function worst(all: (Protection | undefined)[]): Protection | undefined {
   return all

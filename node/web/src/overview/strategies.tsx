@@ -36,7 +36,7 @@ import {
 } from "../ui";
 import { memberStates, showMembers } from "./basket";
 import { baskets, positions, rates } from "./data";
-import { type BasketRow, type Row, rowsOf, type StrategyRow, search } from "./rows";
+import { type BasketRow, budgetOf, type Row, rowsOf, type StrategyRow, search } from "./rows";
 
 /** A row as it is shown. A member below its basket has the basket's row. */
 type Line = Row & { within?: BasketRow };
@@ -115,9 +115,6 @@ function changeOf(r: Row): number | undefined {
   const [day, last] = [dayOf(r), "symbol" in r ? priceOf(r.symbol) : undefined];
   return day && last ? Number(last) / Number(day.open) - 1 : undefined;
 }
-
-const budgetOf = (r: Row) =>
-  "basket" in r ? add(r.basket.budget, r.basket.added ?? "0") : (r.book?.budget ?? r.sum.budget);
 
 /** Returns the status of a row as that of a book. A basket that is stopping sells as planned, unless it was stopped at once. */
 function statusOf(r: Row) {
@@ -298,9 +295,10 @@ function RowState({ row: r }: { row: Line }) {
 function Invested({ row: r }: { row: Row }) {
   const rate = rates.value?.[r.quote];
   const budget = add(budgetOf(r), r.sum.reinvested);
-  const part = (amount: string) => Number(amount) / Number(budget);
+  const part = (amount: string) => (sign(budget) > 0 ? Number(amount) / Number(budget) : 0);
+  const limit = sign(budget) > 0 ? ` of ${rough(budget, r.quote)}` : "";
   return (
-    <span class="row" title={`${money(r.sum.invested, r.quote)} of ${rough(budget, r.quote)} ${r.quote}`}>
+    <span class="row" title={`${money(r.sum.invested, r.quote)}${limit} ${r.quote}`}>
       {sign(r.sum.invested) > 0 ? (
         <span class="num">
           {rate ? money(multiply(r.sum.invested, rate), currency.value) : money(r.sum.invested, r.quote)}

@@ -9,6 +9,9 @@ import { dayUS } from "../format";
 /** Reports whether settings are those of the orders by hand. */
 export const byHand = (b: Pick<Book, "strategy">): boolean => b.strategy === "manual";
 
+/** Returns the budget of a book. Orders by hand have none, although their settings have the default. */
+export const budgetOfBook = (b: Pick<Book, "strategy" | "budget">): string => (byHand(b) ? "0" : b.budget);
+
 /** Reports whether settings are those of a portfolio's symbol. */
 export const inPortfolio = (b: Pick<Book, "strategy">): boolean => b.strategy === "follow";
 

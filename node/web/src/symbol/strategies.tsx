@@ -11,7 +11,7 @@ import { assets, pauseOf, statuses } from "../prices";
 import { sumOf } from "../profit";
 import { backtest, stopItems, strategyItems } from "../start/actions";
 import { changeStrategy, startStrategy } from "../start/open";
-import { byHand, inPortfolio, strategyOf } from "../start/plan";
+import { budgetOfBook, byHand, inPortfolio, strategyOf } from "../start/plan";
 import { Badge, Button, Empty, Gain, Icon, Loading, Menu, Meter, State, useAnswer } from "../ui";
 import { AtRisk, useWhy, WhyLine } from "../why";
 import type { Feed } from "./feed";
@@ -73,7 +73,7 @@ interface CardProps {
 function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
   const quote = assets(symbol)[1];
   const total = p && sumOf([p]);
-  const budget = p?.present_budget ?? b.budget;
+  const budget = p?.present_budget ?? budgetOfBook(b);
   const part = (amount = "0") => Number(amount) / Number(budget);
   const settings = inPortfolio(b) ? "" : settingsText(b, strategy);
   const stop = stopText(b, held, isPerpetual(symbol));
@@ -88,7 +88,9 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
         {total && (
           <span class="row end">
             <Gain amount={total.profit} asset={quote} />
-            {sign(total.budget) > 0 && <small class="num dim">{share(total.profit, total.budget, 1)}</small>}
+            {!byHand(b) && sign(total.budget) > 0 && (
+              <small class="num dim">{share(total.profit, total.budget, 1)}</small>
+            )}
           </span>
         )}
       </div>
@@ -96,9 +98,10 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
       {!byHand(b) && <WhyLine why={why} symbol={symbol} book={b.book} />}
       <div class="limits">
         <span class="dim">Invested</span>
-        {sign(b.budget) > 0 ? <Meter used={part(p?.invested)} pending={part(p?.buying)} /> : <span />}
+        {sign(budgetOfBook(b)) > 0 ? <Meter used={part(p?.invested)} pending={part(p?.buying)} /> : <span />}
         <span class="num">
-          {rough(p?.invested ?? "0", quote)} {sign(b.budget) > 0 && <span class="dim">of {rough(budget, quote)}</span>}
+          {rough(p?.invested ?? "0", quote)}{" "}
+          {sign(budgetOfBook(b)) > 0 && <span class="dim">of {rough(budget, quote)}</span>}
         </span>
       </div>
       <dl class="pairs small">
