@@ -82,7 +82,7 @@ func drawBurst(d *dice, opening []string) burst {
 }
 
 // Two portfolios get the same signals at the same prices. One has time to carry out each signal, and the other gets them less than a
-// second apart. The exchange's journal must show the same side, size and stop for both.
+// second apart, followed by an older one that they have overtaken. The exchange's journal must show the same side, size and stop for both.
 func TestBurstsEndLikeSlowSignals(t *testing.T) {
 	useProtocol(t, binanceFutures)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // like the workers
@@ -129,10 +129,12 @@ func (r *ownerRun) compareBurst(b burst, slow, fast *ownBook) {
 	}
 	prepare(fields{"weight": 0}, 100)
 	prepare(b.entry, b.price)
+	overtaken := fields{"weight": b.entry["weight"], "time": time.Now().Add(-time.Second)}
 	for n, message := range b.messages {
 		r.postSignal(fast, message)
 		time.Sleep(b.pauses[n])
 	}
+	r.postSignal(fast, overtaken)
 	for _, message := range b.messages {
 		r.postSignal(slow, message)
 		r.awaitSignals(slow, fast)
@@ -148,8 +150,8 @@ func (r *ownerRun) compareBurst(b burst, slow, fast *ownBook) {
 
 // postSignal sends a message for a book's symbol. Its field "weights" has only that symbol's weight.
 func (r *ownerRun) postSignal(b *ownBook, message fields) {
-	body := maps.Clone(message)
-	body["request_id"], body["time"] = r.requestID(), time.Now()
+	body := fields{"request_id": r.requestID(), "time": time.Now()}
+	maps.Copy(body, message)
 	if weight, whole := message["weights"]; whole {
 		body["weights"] = fields{b.market.name: weight}
 	} else {
