@@ -4,6 +4,7 @@ package local_test
 
 import (
 	"context"
+	"io"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -38,10 +39,19 @@ func interrupt(t *testing.T, dir, command string) string {
 	script := exec.CommandContext(ctx, "./cluster.sh", "up")
 	script.Env = append(os.Environ(), "HEDGEHOG="+path, "CLUSTER_DIR="+dir, "INTERRUPT="+command, "SYMBOLS=BTCUSDT XRPUSDT")
 	script.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	if output, err := script.CombinedOutput(); err != nil || !strings.Contains(string(output), "Stopped.") {
+	ended, inherited, err := os.Pipe() // it ends with the last process that the script has started
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = ended.Close() }()
+	script.ExtraFiles = []*os.File{inherited}
+	output, err := script.CombinedOutput()
+	_ = inherited.Close()
+	if err != nil || !strings.Contains(string(output), "Stopped.") {
 		t.Fatalf("Ctrl-C during %s: %v\n%s", command, err, output)
 	}
-	if processes, err := exec.Command("ps", "-Awwo", "args").Output(); err != nil || strings.Contains(string(processes), path) {
+	defer context.AfterFunc(ctx, func() { _ = ended.Close() })()
+	if _, err := io.ReadAll(ended); err != nil {
 		t.Errorf("processes are left after Ctrl-C during %s: %v", command, err)
 	}
 	called, err := os.ReadFile(filepath.Join(dir, "commands"))
