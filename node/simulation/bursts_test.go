@@ -135,6 +135,7 @@ func (r *ownerRun) compareBurst(b burst, slow, fast *ownBook) {
 		time.Sleep(b.pauses[n])
 	}
 	r.postSignal(fast, overtaken)
+	r.misdirectSignal(fast, slow)
 	for _, message := range b.messages {
 		r.postSignal(slow, message)
 		r.awaitSignals(slow, fast)
@@ -158,6 +159,14 @@ func (r *ownerRun) postSignal(b *ownBook, message fields) {
 		body["symbol"] = b.market.name
 	}
 	r.insist(http.MethodPost, "/baskets/"+b.strategy.name+"/signals", body, nil)
+}
+
+// misdirectSignal sends a portfolio whole weights with the symbol of another one. If it took them, it would close its position.
+func (r *ownerRun) misdirectSignal(to, other *ownBook) {
+	body := fields{"request_id": r.requestID(), "weights": fields{other.market.name: 0.5}}
+	if _, err := r.repeat(http.MethodPost, "/baskets/"+to.strategy.name+"/signals", body, nil); err == nil {
+		r.recorder.addViolation("bursts", "%s has accepted a weight for %s", to, other.market.name)
+	}
 }
 
 // awaitSignals waits until the books' portfolios have no open signal, and their stop orders have had time to move.
