@@ -51,7 +51,7 @@ func (s *single) carryOut(task strategy.Task) {
 		state = s.done(s.symbol, task)
 		if held.IsZero() && task.Side == exchange.Buy {
 			if !task.Reopens || p.Short != task.Short {
-				p.Stop = task.Prices.Stop.Price
+				p.Stop, p.Target = task.Prices.Stop.Price, task.Prices.Target.Price
 			}
 			p.Number, p.Short, p.Orders = state.NextNumber, task.Short, nil
 			state.NextNumber++

@@ -110,6 +110,18 @@ func TestTradesAreSeparateSinceV12(t *testing.T) {
 	}
 }
 
+func TestTargetThatOvertakesTwoReversalsReachesTheLastTrade(t *testing.T) {
+	s := longWithStop(t, 0)
+	earlier := fmt.Sprint(`,"time":`, int64(s.now))
+	for _, message := range []string{`"own_target":12`, `"weight":-0.8` + earlier, `"weight":0.8` + earlier} {
+		s.alert("%s", message)
+		s.settle()
+	}
+	if got := s.position.Target.String(); got != "12" {
+		t.Errorf("target %s, want 12", got)
+	}
+}
+
 func TestSignalsOutOfOrderAreMissedIfTheyLeaveMoreRisk(t *testing.T) {
 	fields := map[string]string{"flat": `"weight":0`, "long": `"weight":0.8`, "less": `"weight":0.3`, "more": `"weight":0.9`,
 		"short": `"weight":-0.8`, "half": `"close_part":0.5`, "exit_long": `"action":"exit_long"`, "exit_short": `"action":"exit_short"`}
