@@ -39,7 +39,7 @@ func interrupt(t *testing.T, dir, command string) string {
 	script := exec.CommandContext(ctx, "./cluster.sh", "up")
 	script.Env = append(os.Environ(), "HEDGEHOG="+path, "CLUSTER_DIR="+dir, "INTERRUPT="+command, "SYMBOLS=BTCUSDT XRPUSDT")
 	script.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	ended, inherited, err := os.Pipe() // it ends with the last process that the script has started
+	ended, inherited, err := os.Pipe() // reads return EOF once all of the script's processes have exited
 	if err != nil {
 		t.Fatal(err)
 	}

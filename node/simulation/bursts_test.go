@@ -161,7 +161,7 @@ func (r *ownerRun) postSignal(b *ownBook, message fields) {
 	r.insist(http.MethodPost, "/baskets/"+b.strategy.name+"/signals", body, nil)
 }
 
-// misdirectSignal sends a portfolio whole weights with the symbol of another one. If it took them, it would close its position.
+// misdirectSignal checks that a portfolio rejects weights for another portfolio's symbol. Accepting them would close its position.
 func (r *ownerRun) misdirectSignal(to, other *ownBook) {
 	body := fields{"request_id": r.requestID(), "weights": fields{other.market.name: 0.5}}
 	if _, err := r.repeat(http.MethodPost, "/baskets/"+to.strategy.name+"/signals", body, nil); err == nil {

@@ -51,7 +51,7 @@ test("books are added up, and symbols without a price are named", () => {
   ).toMatchObject({ profit: "-1.7", budget: "200", holding: 2, buyOrders: 4, unpriced: ["X"] });
 });
 
-test("a basket's budget counts once, and orders by hand count with their cost", () => {
+test("a basket's budget counts once, and manual orders count at cost", () => {
   const baskets = [
     { name: "top", quote: "USDT", budget: "1000" },
     { name: "new", quote: "USDT", budget: "7" },
@@ -60,7 +60,7 @@ test("a basket's budget counts once, and orders by hand count with their cost", 
   expect(sumOf([...members, book({ book: "manual", budget: "0", invested: "30" })], baskets).budget).toBe("1030");
 });
 
-test("orders by hand have no budget for a percentage to refer to", () => {
+test("manual orders have no budget", () => {
   const books = ["manual", "naive"].map((name) => ({ book: name, strategy: name, status: "on", budget: "1000" }));
   const rows = rowsOf([{ symbol: "XRPUSDT", books }] as SymbolStatus[], [], [], []);
   expect(rows.map((r) => `${r.name} ${budgetOf(r)}`)).toEqual(["manual 0", "naive 1000"]);

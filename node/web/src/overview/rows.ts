@@ -32,7 +32,7 @@ export interface BasketRow extends Common {
 
 export type Row = StrategyRow | BasketRow;
 
-/** Returns what the percentage of a row refers to, or "0". */
+/** Returns a row's budget, or "0" if it has none. */
 export function budgetOf(r: Row): string {
   if ("basket" in r) return add(r.basket.budget, r.basket.added ?? "0");
   return r.book ? budgetOfBook(r.book) : r.sum.budget;

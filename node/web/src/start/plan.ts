@@ -6,16 +6,16 @@ import { compare, sign } from "../decimal";
 import { type Draft, numberOf } from "../draft";
 import { dayUS } from "../format";
 
-/** Reports whether settings are those of the orders by hand. */
+/** Reports whether b is the book for manual orders. */
 export const byHand = (b: Pick<Book, "strategy">): boolean => b.strategy === "manual";
 
-/** Returns the budget of a book. Orders by hand have none, although their settings have the default. */
+/** Returns a book's budget, or "0" for the manual book, whose budget setting is unused. */
 export const budgetOfBook = (b: Pick<Book, "strategy" | "budget">): string => (byHand(b) ? "0" : b.budget);
 
 /** Reports whether settings are those of a portfolio's symbol. */
 export const inPortfolio = (b: Pick<Book, "strategy">): boolean => b.strategy === "follow";
 
-/** Returns the strategy of a book. The node lists none for the orders by hand. */
+/** Returns the strategy of a book. The node lists none for manual orders. */
 export function strategyOf(book: Book, all: Strategy[]): Strategy {
   return (
     all.find((s) => s.name === book.strategy) ?? {
