@@ -1,8 +1,9 @@
 // Package simulation tests whole clusters in one process, on a simulated clock and a
 // simulated network, while it injects faults. It contains only tests.
 //
-// A seed determines everything that happens in a run: the number of nodes, the delays of
-// messages, the faults and what the users do. So a failure can be repeated.
+// A seed determines the number of nodes, the delays of messages, the faults and what the users
+// do. So a failure can usually be repeated. The seed does not determine the order of goroutines
+// that run at the same instant, and on a machine under load some runs with -busy differ.
 //
 // # Investigating a failed seed
 //
