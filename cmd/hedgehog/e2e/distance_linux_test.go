@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -65,8 +66,14 @@ func TestNodeSellsAfterAStallOfAFarExchangeWithTLS(t *testing.T) {
 		"--rest-url", "https://"+address, "--stream-url", "wss://"+address, "--ws-api-url", "wss://"+address+"/ws-api/v3")
 	node := d.await("node started")["http"].(string)
 	must(t, "status", "--wait", "20s", "--node", node)
-	const once = "trade start BTCUSDT --strategy naive --budget 100 --set chunks=1 --set buy_down_interval=0 --set profit_target=0.2 --max-age 1s --pause 1h"
-	must(t, append(strings.Fields(once), "--node", node)...)
+	// dca buys at the market price. The random walk can move away from a limit order and never return.
+	const once = "trade start BTCUSDT --strategy dca --budget 100 --set safety_orders=1 --set deviation=0.2 " +
+		"--set profit_target=0.2 --max-age 1s --pause 1h"
+	started := run(t, append(strings.Fields(once), "--node", node)...)
+	expected := regexp.MustCompile(`(?m)^warning: .*( now, by its maximum age| has no stop-loss, .*)\n|` + aboutToTrade.String())
+	if started.code != 0 || expected.ReplaceAllString(started.stderr, "") != "" {
+		t.Fatalf("trade start: exit code %d, errors %q", started.code, started.stderr)
+	}
 
 	awaitFill := func(side exchange.Side, limit time.Duration) sim.JournalEntry {
 		var fills []sim.JournalEntry
