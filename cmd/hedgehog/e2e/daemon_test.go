@@ -73,11 +73,12 @@ func must(t testing.TB, args ...string) string {
 // aboutToTrade matches the note that a change gets if it meets a strategy just before an order. In a moving market, any change can.
 var aboutToTrade = regexp.MustCompile(`(?m)^note: .* may trade at once: it was about to trade anyway, and the change can come first\n`)
 
-// mustWithNote is must for a command that may begin with the note, which is a line about its forecast.
+// mustWithNote is must for a command that may begin with a line about its forecast. note is a regular expression for that line.
 func mustWithNote(t testing.TB, note string, args ...string) string {
 	t.Helper()
 	o := run(t, args...)
-	o.stderr = aboutToTrade.ReplaceAllString(strings.TrimPrefix(o.stderr, note), "")
+	o.stderr = regexp.MustCompile("^"+note).ReplaceAllString(o.stderr, "")
+	o.stderr = aboutToTrade.ReplaceAllString(o.stderr, "")
 	// Most tests trade without a stop-loss.
 	if o.code != 0 || o.stderr != "" && (strings.Count(o.stderr, "\n") > 1 || !strings.Contains(o.stderr, " has no stop-loss, ")) {
 		t.Fatalf("hedgehog %s: exit code %d, errors %q", strings.Join(args, " "), o.code, o.stderr)

@@ -11,7 +11,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -69,11 +68,7 @@ func TestNodeSellsAfterAStallOfAFarExchangeWithTLS(t *testing.T) {
 	// dca buys at the market price. The random walk can move away from a limit order and never return.
 	const once = "trade start BTCUSDT --strategy dca --budget 100 --set safety_orders=1 --set deviation=0.2 " +
 		"--set profit_target=0.2 --max-age 1s --pause 1h"
-	started := run(t, append(strings.Fields(once), "--node", node)...)
-	expected := regexp.MustCompile(`(?m)^warning: .*( now, by its maximum age| has no stop-loss, .*)\n|` + aboutToTrade.String())
-	if started.code != 0 || expected.ReplaceAllString(started.stderr, "") != "" {
-		t.Fatalf("trade start: exit code %d, errors %q", started.code, started.stderr)
-	}
+	mustWithNote(t, `warning: .* now, by its maximum age\n`, append(strings.Fields(once), "--node", node)...)
 
 	awaitFill := func(side exchange.Side, limit time.Duration) sim.JournalEntry {
 		var fills []sim.JournalEntry
