@@ -53,9 +53,20 @@ type member struct {
 	failing         bool          // the process may exit by itself
 }
 
-// openMarket starts a simulated exchange in which the prices of the symbols follow a random walk. It passes
-// the additional arguments to the exchange. No node is started yet.
-func openMarket(t testing.TB, symbols []string, more ...string) *cluster {
+// openMarket starts a simulated exchange whose prices cross nearby limit orders within seconds. No node is started yet.
+func openMarket(t testing.TB, symbols []string) *cluster {
+	t.Helper()
+	return newCluster(t, symbols, zigzag(t, symbols...))
+}
+
+// openRandomMarket is openMarket with a random walk, which has past candles and no end. It passes the additional arguments to the
+// exchange. These prices depend on the clock, so a test must not wait for them to fill a limit order.
+func openRandomMarket(t testing.TB, symbols []string, more ...string) *cluster {
+	t.Helper()
+	return newCluster(t, symbols, append([]string{"--rate", "10", "--symbols", strings.Join(symbols, ",")}, more...))
+}
+
+func newCluster(t testing.TB, symbols, exchangeFlags []string) *cluster {
 	t.Helper()
 	dir := t.TempDir()
 	c := &cluster{
@@ -63,9 +74,8 @@ func openMarket(t testing.TB, symbols []string, more ...string) *cluster {
 		members: make(map[string]*member),
 	}
 	// All nodes have the same IP address and share its rate limits, so the limits are high.
-	c.market = launchExchange(t, append([]string{"--listen", "127.0.0.1:0", "--journal", c.journal, "--rate", "10",
-		"--commission", commission, "--weight-limit", "1000000", "--order-limit", "100000",
-		"--symbols", strings.Join(symbols, ",")}, more...)...)
+	c.market = launchExchange(t, append([]string{"--listen", "127.0.0.1:0", "--journal", c.journal,
+		"--commission", commission, "--weight-limit", "1000000", "--order-limit", "100000"}, exchangeFlags...)...)
 	c.exchange = c.market.url
 	c.newVerifier(c.market.url)
 	must(t, "cluster", "keygen", "--out", c.secret())

@@ -12,7 +12,7 @@ import (
 	"hedgehog/node/api"
 )
 
-// simulatedSymbols are the symbols with a random walk of prices.
+// simulatedSymbols are the symbols of most tests with a cluster.
 var simulatedSymbols = []string{"BTCUSDT", "ETHUSDT", "BNBUSDT", "SOLUSDT", "LTCUSDT"}
 
 // TestOtherNodesTakeOver stops the leader, and then kills the next one.
@@ -32,7 +32,8 @@ func TestKilledAndPausedNodesLoseNothing(t *testing.T) {
 	if testing.Short() {
 		t.Skip("lasts about a minute")
 	}
-	c := openMarket(t, simulatedSymbols, "--replay", exchangetest.FirstDay.File(t), "--speed", "2400")
+	// All replays have the same speed, so the other symbols cannot zigzag. The replayed day fills the orders that finish waits for.
+	c := openRandomMarket(t, simulatedSymbols, "--replay", exchangetest.FirstDay.File(t), "--speed", "2400")
 	c.symbols = append([]string{symbol}, simulatedSymbols...)
 	c.startCluster("n1", "n2", "n3")
 	c.trade()

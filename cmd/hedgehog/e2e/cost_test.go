@@ -86,7 +86,7 @@ func BenchmarkCostWrites(b *testing.B) {
 	symbols := numberedSymbols(10)
 	var daily [2]float64
 	for i, at := range comparedPrograms(b) {
-		c := openMarket(b, symbols, "--rate", "1", "--prices", "realistic")
+		c := openRandomMarket(b, symbols, "--rate", "1", "--prices", "realistic")
 		c.startCompared(at)
 		c.command(append(strings.Fields("trade start --budget 100 --set chunks=2 --set buy_down_interval=0.05"), symbols...)...)
 		c.awaitTrading(symbols...)
@@ -123,7 +123,7 @@ func BenchmarkCostTraffic(b *testing.B) {
 	}
 	var daily [2]float64
 	for i, at := range programs {
-		c := openMarket(b, simulatedSymbols)
+		c := openRandomMarket(b, simulatedSymbols)
 		c.startCompared(at)
 		daily[i] = c.measureAndStop(func() float64 { return procCounter(b, "/proc/net/dev", " lo:") })
 	}
@@ -136,7 +136,7 @@ func BenchmarkCostSignal(b *testing.B) {
 	var clusters [2]*cluster
 	var owners [2]string
 	for i, at := range comparedPrograms(b) {
-		c := openMarket(b, simulatedSymbols[:3])
+		c := openRandomMarket(b, simulatedSymbols[:3])
 		c.startCompared(at)
 		clusters[i], owners[i] = c, c.others(c.leader())[0]
 		if _, err := c.any().client.Pin(b.Context(), api.PinRequest{Symbols: c.symbols, Node: owners[i]}); err != nil {
@@ -200,7 +200,7 @@ func measureTogether(b *testing.B, start func(environment) *cluster, warmUp time
 // BenchmarkCostOrders measures what an order costs each node, with 90 books that sell a second after each purchase.
 func BenchmarkCostOrders(b *testing.B) {
 	used := measureTogether(b, func(at environment) *cluster {
-		c := openMarket(b, numberedSymbols(30), "--rate", "1", "--prices", "realistic", "--balance", "USDT=100000000")
+		c := openRandomMarket(b, numberedSymbols(30), "--rate", "1", "--prices", "realistic", "--balance", "USDT=100000000")
 		c.startCompared(at)
 		for _, book := range []string{"a", "b", "c"} {
 			const busy = " --strategy naive --budget 500 --set chunks=1 --set buy_down_interval=0 --max-age 1s --buy-timeout 10s --pause 0s"
@@ -218,7 +218,7 @@ func BenchmarkCostOrders(b *testing.B) {
 func BenchmarkCostQuiet(b *testing.B) {
 	const commissionsRead = 110 * time.Second // each node reads those of one symbol a second, once a day
 	used := measureTogether(b, func(at environment) *cluster {
-		c := openMarket(b, numberedSymbols(300), "--rate", "0.2", "--prices", "realistic", "--balance", "USDT=100000000")
+		c := openRandomMarket(b, numberedSymbols(300), "--rate", "0.2", "--prices", "realistic", "--balance", "USDT=100000000")
 		c.startCompared(at)
 		c.command(append(strings.Fields("trade start --strategy dca --budget 500"), c.symbols...)...)
 		return c

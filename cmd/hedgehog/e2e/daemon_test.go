@@ -36,7 +36,7 @@ func program(ctx context.Context, t testing.TB, args ...string) *exec.Cmd {
 	ours := func(variable string) bool { return strings.HasPrefix(variable, "HEDGEHOG_") }
 	command.Env = append(slices.DeleteFunc(os.Environ(), ours), "HEDGEHOG_TEST_AS_PROGRAM=1",
 		"GORACE=atexit_sleep_ms=0") // otherwise a process built with -race takes another second to exit
-	if _, isTest := t.(*testing.T); isTest {
+	if _, isBenchmark := t.(*testing.B); !isBenchmark {
 		// The Makefile sets GOGC for tests. A node that inherited it would not pace its collector as a user's node does.
 		command.Env = append(command.Env, "GOGC=")
 	}

@@ -55,7 +55,7 @@ func (c *cluster) serveTLS(way *line.Line) (address, certificate string) {
 func TestNodeSellsAfterAStallOfAFarExchangeWithTLS(t *testing.T) {
 	t.Parallel()
 	const stall, soon = 4 * time.Second, 10 * time.Second // a busy machine needs more than the promised five seconds
-	c := openMarket(t, []string{"BTCUSDT"}, "--balance", "USDT=10000", "--balance", "BTC=1")
+	c := openRandomMarket(t, []string{"BTCUSDT"}, "--balance", "USDT=10000", "--balance", "BTC=1")
 	way := line.New(line.Config{RoundTrip: 250 * time.Millisecond, Handshakes: 1})
 	address, certificate := c.serveTLS(way)
 	at := environment{env: []string{"SSL_CERT_FILE=" + certificate,

@@ -43,6 +43,7 @@ func TestHaltHoldsEverywhereUntilResume(t *testing.T) {
 	needNamespaces(t)
 	s := newSoak(t, 5, simulatedSymbols, 1)
 	s.c.more = s.c.more[:2] // two more strategies are enough for several orders a second
+	s.prices = zigzag(t, simulatedSymbols...)
 	s.startAll()
 	c := s.c
 	c.trade()

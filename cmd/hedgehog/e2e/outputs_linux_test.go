@@ -87,7 +87,7 @@ func TestNodeWithABlockedOutputSellsHaltsAndEnds(t *testing.T) {
 	for name, block := range blockedOutputs {
 		t.Run(name, func(t *testing.T) {
 			journal, address := filepath.Join(t.TempDir(), "journal"), commandtest.NodeAddress(t)
-			market := launchExchange(t, "--listen", "127.0.0.1:0", "--symbols", "XRPUSDT", "--rate", "50", "--journal", journal)
+			market := launchExchange(t, append(zigzag(t, "XRPUSDT"), "--listen", "127.0.0.1:0", "--journal", journal)...)
 			node := launchAt(t, block(t), "node", "--data-dir", t.TempDir(), "--exchange", market.url, "--http", address)
 			succeed := func(line string) string {
 				t.Helper()

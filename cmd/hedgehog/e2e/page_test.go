@@ -130,7 +130,7 @@ func openPage(t *testing.T) (c *cluster, off string) {
 	t.Helper()
 	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
 	off = "LTCUSDT"
-	c = openMarket(t, []string{"BTCUSDT", "ETHUSDT", "BNBUSDT", "SOLUSDT", "XRPUSDT", "DOGEUSDT", off})
+	c = openRandomMarket(t, []string{"BTCUSDT", "ETHUSDT", "BNBUSDT", "SOLUSDT", "XRPUSDT", "DOGEUSDT", off})
 	c.symbols = c.symbols[:len(c.symbols)-1]
 	c.placeNode = func(m *member) { // fixed addresses, which the page still knows after a restart
 		m.bind, m.http = commandtest.NodeAddress(t), commandtest.NodeAddress(t)
@@ -179,7 +179,7 @@ func TestWorkbench(t *testing.T) {
 		t.Skip("lasts about half a minute")
 	}
 	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
-	c := openMarket(t, []string{"XRPUSDT"})
+	c := openRandomMarket(t, []string{"XRPUSDT"})
 	c.startCluster("n1")
 	c.runScript("workbench.mjs", map[string]any{})
 }
@@ -190,7 +190,7 @@ func TestDialogsShowEffects(t *testing.T) {
 		t.Skip("lasts about twenty seconds")
 	}
 	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
-	c := openMarket(t, []string{"XRPUSDT", "SOLUSDT", "LTCUSDT"})
+	c := openRandomMarket(t, []string{"XRPUSDT", "SOLUSDT", "LTCUSDT"})
 	c.startCluster("n1")
 	c.runScript("effects.mjs", map[string]any{"journal": c.journal})
 }
@@ -202,7 +202,7 @@ func TestBasketsCanDoWhatStrategiesCan(t *testing.T) {
 		t.Skip("lasts about a minute")
 	}
 	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
-	c := openMarket(t, []string{"XRPUSDT", "SOLUSDT", "LTCUSDT", "ETHUSDT"})
+	c := openRandomMarket(t, []string{"XRPUSDT", "SOLUSDT", "LTCUSDT", "ETHUSDT"})
 	c.startCluster("n1")
 	c.runScript("parity.mjs", map[string]any{})
 	for _, tt := range []struct{ flags, want string }{

@@ -25,7 +25,7 @@ const signalWithin = 3 * time.Minute
 // startSignals starts three nodes with the basket model, and waits until its symbols have traders.
 func startSignals(t testing.TB) *cluster {
 	t.Helper()
-	c := openMarket(t, simulatedSymbols[:3])
+	c := openRandomMarket(t, simulatedSymbols[:3])
 	c.startCluster("n1", "n2", "n3")
 	c.startModel()
 	return c

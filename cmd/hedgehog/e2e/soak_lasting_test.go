@@ -101,11 +101,11 @@ func startLasting(t *testing.T, nodes int, seed uint64) *lasting {
 	l.c.placeNode = func(m *member) {
 		l.placeNode(m)
 		m.at.env = []string{"HEDGEHOG_ALERT_URLS=" + l.inbox.receiveAlerts(l.lan, m.name)}
-		disk, err := mountLoopDisk(t, m.dir)
-		check(t, err)
+		disk, err := mountLoopDisk(l.t, m.dir)
+		check(l.t, err)
 		l.disks[m.name] = disk
 	}
-	l.journal = journalTail{t: t, path: l.c.journal, openBuys: make(map[string]bool)}
+	l.journal = journalTail{t: l.t, path: l.c.journal, openBuys: make(map[string]bool)}
 	l.startAll()
 	l.c.trade()
 	for name, m := range l.c.members {

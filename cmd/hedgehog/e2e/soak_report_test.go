@@ -232,7 +232,7 @@ func (s *soak) print() {
 	}
 	violations := "none"
 	if s.t.Failed() {
-		violations = "see above"
+		violations = "listed below"
 	}
 	fmt.Fprintf(w, "\nviolations: %s\n", violations)
 	if err := w.Flush(); err != nil {

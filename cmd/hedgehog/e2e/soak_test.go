@@ -65,7 +65,7 @@ func TestSoak(t *testing.T) {
 		s.runSingle(*soakTime)
 		return
 	}
-	smallDisk(t, filepath.Join(s.c.dir, s.names[*soakNodes-1]), systemName("disk"), smallDiskBytes)
+	smallDisk(s.t, filepath.Join(s.c.dir, s.names[*soakNodes-1]), systemName("disk"), smallDiskBytes)
 	s.startAll()
 	s.setLimits()
 	s.c.trade()
@@ -96,7 +96,7 @@ func checkNodesFlag(t *testing.T) {
 
 // soak is a run of the soak test.
 type soak struct {
-	t          *testing.T
+	t          testing.TB
 	c          *cluster
 	lan        *lan
 	names      []string // node names, by node number
@@ -105,6 +105,7 @@ type soak struct {
 	operator   *operator
 	market     environment   // of the exchange
 	args       []string      // of the exchange
+	prices     []string      // the exchange's flags for prices; nil for a random walk
 	rate       float64       // trades a second, of all symbols together
 	distance   time.Duration // the round trip to the exchange
 	began      time.Time
@@ -129,12 +130,13 @@ var twentySymbols = append(slices.Concat(simulatedSymbols, tenSymbols[:5]),
 	"ETHBTC", "BNBBTC", "LTCETH", "AVAXUSDT", "LINKUSDT", "UNIUSDT", "ATOMUSDT", "XLMUSDT", "NEARUSDT", "FILUSDT")
 
 // newSoak creates the network. It starts no processes.
-func newSoak(t *testing.T, nodes int, symbols []string, seed uint64) *soak {
+func newSoak(t testing.TB, nodes int, symbols []string, seed uint64) *soak {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "hedgehog-soak-")
 	if err != nil {
 		t.Fatal(err)
 	}
+	t = logFailures(t, dir)
 	s := &soak{
 		t: t, lan: newLAN(t, seed), seed: seed, planner: newPlanner(seed, nodes), rate: 50, began: time.Now(),
 		report: report{faults: make(map[faultKind]int), samples: make(map[string][]sample)},
@@ -150,13 +152,6 @@ func newSoak(t *testing.T, nodes int, symbols []string, seed uint64) *soak {
 			},
 		},
 	}
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("data, logs and journal are in %s", dir)
-		} else if err := os.RemoveAll(dir); err != nil {
-			t.Error(err)
-		}
-	})
 	for n := range nodes {
 		s.names = append(s.names, fmt.Sprint("n", n+1))
 	}
@@ -191,11 +186,14 @@ func (s *soak) startAll() {
 	const at = lanBase + "100"
 	namespace := s.lan.addMachine(exchangeMachine, netip.MustParseAddr(at))
 	s.market = environment{start: startIn(namespace), log: s.logFile(exchangeMachine)}
-	rate := s.rate / float64(len(s.c.symbols))
+	if s.prices == nil {
+		rate := s.rate / float64(len(s.c.symbols))
+		s.prices = []string{"--seed", fmt.Sprint(s.seed), "--rate", fmt.Sprint(rate), "--symbols", strings.Join(s.c.symbols, ",")}
+	}
 	// Five strategies send far more orders than the exchange's usual limits for an account allow.
 	s.args = []string{"exchange", "--order-limit", "1000", "--weight-limit", "60000", "--listen", at + ":9090", "--journal", s.c.journal, "--data-dir", filepath.Join(s.c.dir, exchangeMachine),
-		"--seed", fmt.Sprint(s.seed), "--rate", fmt.Sprint(rate), "--commission", commission, "--symbols", strings.Join(s.c.symbols, ","),
-		"--balance", "BNB=1000000", "--distance", s.distance.String()}
+		"--commission", commission, "--balance", "BNB=1000000", "--distance", s.distance.String()}
+	s.args = append(s.args, s.prices...)
 	faults := []string{"bnb-fees=20s"}
 	if s.c.okx {
 		faults = []string{"late-cancels=" + cancelDelay.String(), "repeated-frames=10s", "upgrades=20s"}

@@ -1,0 +1,35 @@
+package e2e_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+// zigzag returns the flags of an exchange whose prices are the same at any time of day. Generated prices depend on the clock, and can
+// leave a limit order behind forever.
+//
+// Each symbol has ten trades a second for ten minutes, and no earlier candles. Its price swings around 100 and turns every two
+// seconds. Each high or low is 0.1 % beyond the one before, so it also crosses an order that was placed at that turn.
+func zigzag(t testing.TB, symbols ...string) []string {
+	t.Helper()
+	const trades, perSwing = 6000, 20
+	turn := func(n int) float64 { return 100 + (0.2+0.05*float64(n))*float64(1-2*(n%2)) }
+	start := time.Date(2019, time.October, 11, 0, 0, 0, 0, time.UTC).UnixMilli()
+	var dump []byte
+	for i := range trades {
+		from, to := turn(i/perSwing), turn(i/perSwing+1)
+		price := from + (to-from)*float64(i%perSwing)/perSwing
+		// An unknown symbol gets its tick and step sizes from the digits of its trades.
+		dump = fmt.Appendf(dump, "%d,%.2f,10.001,%.2f,%d,True,True\n", i+1, price, 10.001*price, start+100*int64(i))
+	}
+	dir, flags := t.TempDir(), []string{"--times", "now", "--start", "now"}
+	for _, symbol := range symbols {
+		path := filepath.Join(dir, symbol+"-trades.csv")
+		check(t, os.WriteFile(path, dump, 0o600))
+		flags = append(flags, "--replay", path)
+	}
+	return flags
+}
