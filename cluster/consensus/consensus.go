@@ -34,7 +34,7 @@ type Consensus struct {
 	elected       atomic.Pointer[time.Time] // nil unless this node leads
 	proposers     atomic.Int64              // number of running calls of Propose
 
-	segments atomic.Pointer[segmentIndex] // nil until Run has opened the log
+	stores atomic.Pointer[stores] // nil until Run has opened the log
 
 	mu        sync.Mutex
 	started   bool
@@ -90,7 +90,7 @@ func (c *Consensus) Run(ctx context.Context, start Start) error {
 		_ = c.listener.Close()
 		return fmt.Errorf("consensus of %s: %w", c.config.Name, err)
 	}
-	c.segments.Store(instance.stores.log.index)
+	c.stores.Store(instance.stores)
 
 	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()

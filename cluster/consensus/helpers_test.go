@@ -41,6 +41,7 @@ type testFSM struct {
 	failure  error         // returned by ApplyBatch if not nil
 	changed  chan struct{} // closed and replaced when state changes
 	restores int
+	applied  int           // number of commands that came from the log
 	attended int           // number of commands for which a proposer has waited
 	blocked  chan struct{} // if not nil, ApplyBatch waits until it is closed
 }
@@ -71,6 +72,7 @@ func (m *testFSM) ApplyBatch(commands []consensus.Command) []any {
 			m.tb.Errorf("command %d came after command %d", c.Index, m.state.Last)
 		}
 		m.state.Last = c.Index
+		m.applied++
 		if !c.Unattended {
 			m.attended++
 		}

@@ -135,8 +135,8 @@ func (i *segmentIndex) checkFiles() error {
 // CheckFiles returns an error if a file of the log is missing. Raft keeps them open, and would notice only at its next start.
 // The check can also fail for a moment while the log changes its files.
 func (c *Consensus) CheckFiles() error {
-	if index := c.segments.Load(); index != nil {
-		return index.checkFiles()
+	if s := c.stores.Load(); s != nil {
+		return s.log.index.checkFiles()
 	}
 	return nil
 }

@@ -160,6 +160,11 @@ func (c *Consensus) SetServers(ctx context.Context, want []Server) error {
 			case <-c.stopped:
 				return fmt.Errorf("set servers: %s: %w", next, ErrStopped)
 			}
+		case stepAdd:
+			if err := c.shortenReplay(ctx, r); err != nil {
+				c.log.Info("no snapshot taken for a new member", "member", next.server.Name, "error", err)
+			}
+			fallthrough
 		default:
 			index, err := c.applyStep(ctx, next)
 			if err != nil {
