@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/api"
 )
 
@@ -21,9 +22,6 @@ const (
 	lastAlertTimeout = 5 * time.Second
 )
 
-// issueNode is the kind of the last alert.
-const issueNode = "node down"
-
 // Failure is the end of a node with an error.
 type Failure struct {
 	Err     error
@@ -34,8 +32,9 @@ type Failure struct {
 // SendLast tries to send a critical alert about a failure. It needs neither the cluster nor the database.
 func SendLast(ctx context.Context, c Config, f Failure, log *slog.Logger) {
 	a, now := New(c, nil, log), time.Now()
-	issue := api.Issue{Severity: api.Critical, Kind: issueNode, Node: c.Node, Text: fmt.Sprintf(
-		"Node %s has ended with an error: %v. If it is the only node, only orders at the exchange protect your positions until it runs again.",
+	issue := api.Issue{Severity: api.Critical, Kind: api.IssueNode, Node: c.Node, Text: fmt.Sprintf(
+		"Node %s "+phrase.EndedWithError+": %v. If it is the only node, "+
+			"only orders at the exchange protect your positions until it runs again.",
 		c.Node, f.Err)}
 	if len(a.services) == 0 || !c.selects(issue) || c.isQuiet(now, issue.Severity) {
 		return

@@ -14,6 +14,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/strategy"
 )
 
@@ -133,11 +134,12 @@ func PositionSubject(book string, number int64) string { return fmt.Sprint(book,
 
 // IsEvent reports whether issues of a kind tell of something that has happened. They are listed for a while, and nothing solves them.
 func IsEvent(kind string) bool {
-	return slices.Contains([]string{"liquidation", "forced close", "basket exit", "signal refused", "signal expired", "signal fields", "sold elsewhere", "former account"}, kind)
+	return slices.Contains([]string{IssueLiquidation, IssueForced, IssueBasketExit, IssueSignalRefused, IssueSignalExpired,
+		IssueSignalFields, IssueElsewhere, IssueAbandoned}, kind)
 }
 
 // NoQuorum reports whether the issue says that the node has no quorum.
-func (i Issue) NoQuorum() bool { return i.Kind == "no leader" }
+func (i Issue) NoQuorum() bool { return i.Kind == IssueNoLeader }
 
 // EquityPoint is the profit of all books with the same quote asset at a time: GET /equity.
 type EquityPoint struct {
@@ -148,7 +150,7 @@ type EquityPoint struct {
 }
 
 // NoNode is the reason why a position is unprotected between the failure of its node and the takeover.
-const NoNode = "no node"
+const NoNode = phrase.NoNode
 
 // TradingEvent is a halt of trading, its end, or a change of a strategy's status: GET /trading/events.
 type TradingEvent struct {
@@ -214,7 +216,7 @@ type ManualOrder struct {
 }
 
 // NoRequestIDs is how releases 0.5 to 0.9 refuse an order with a request_id while their cluster has an older node.
-const NoRequestIDs = "request_id works when all nodes are upgraded: run 'hedgehog cluster upgrade', or leave it out"
+const NoRequestIDs = phrase.NoRequestIDs + " all nodes are upgraded: run 'hedgehog cluster upgrade', or leave it out"
 
 // PositionRequest selects a position: POST /positions/close.
 type PositionRequest struct {

@@ -6,6 +6,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin/manual"
 )
@@ -172,7 +173,7 @@ type Settings struct {
 }
 
 // CanStillChoose is part of the warning that a basket can buy a symbol whose strategies were all stopped.
-const CanStillChoose = "can still choose and buy it"
+const CanStillChoose = phrase.CanStillChoose + " and buy it"
 
 // Traded reports whether a strategy trades the symbol, or still has orders to cancel.
 func (s *Settings) Traded() bool {

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/api/access"
 )
 
@@ -428,9 +429,6 @@ func (c *Client) timeoutError(method string) error {
 	return fmt.Errorf("%w at %s within %s: %s", ErrUnreachable, exchange.RedactURL(c.Address()), c.timeout, advice)
 }
 
-// noSuchAddress begins the error of a node that lacks a route.
-const noSuchAddress = "no such address"
-
 // statusError reads an error response.
 func statusError(response *http.Response) error {
 	e := &StatusError{Status: response.StatusCode}
@@ -446,7 +444,7 @@ func statusError(response *http.Response) error {
 	}
 	// The client uses only the fields and the addresses of its own release.
 	// An address that ends in a slash lacks a name, which is the caller's error.
-	unknownRoute := strings.HasPrefix(e.Message, noSuchAddress+": ") && strings.Contains(e.Message, " /api/v1/") &&
+	unknownRoute := strings.HasPrefix(e.Message, phrase.NoSuchAddress+": ") && strings.Contains(e.Message, " /api/v1/") &&
 		!strings.HasSuffix(e.Message, "/")
 	if unknownRoute || strings.HasPrefix(e.Message, "body: json: unknown field") {
 		e.Message = "the node runs an earlier release, so upgrade it first: " + e.Message

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"net/http"
 	"strings"
+
+	"hedgehog/exchange/human/phrase"
 )
 
 // ErrNoDryRun is returned when a node of release 0.10 or earlier is asked for a dry run.
@@ -15,7 +17,8 @@ func (c *Client) DryRun(send func(*Client) error) (DryRun, error) {
 	dry := *c
 	dry.dryRun = new(DryRun)
 	err := send(&dry)
-	if e, ok := errors.AsType[*StatusError](err); ok && e.Status == http.StatusNotFound && strings.Contains(e.Message, noSuchAddress) {
+	e, ok := errors.AsType[*StatusError](err)
+	if ok && e.Status == http.StatusNotFound && strings.Contains(e.Message, phrase.NoSuchAddress) {
 		err = ErrNoDryRun
 	}
 	return *dry.dryRun, err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/node/trading"
@@ -51,7 +52,7 @@ func (m *Manual) reducePosition(ctx context.Context, p api.PositionRequest) (api
 			return answer, m.baskets.sellPart(ctx, &answer.Position, p.Keep)
 		}
 		if answer.Reduced() && p.Book != manual.Name {
-			answer.Warnings = []string{"The position buys nothing more until it ends. New positions are not affected."}
+			answer.Warnings = []string{phrase.BuysNothingMore + " until it ends. New positions are not affected."}
 		}
 		return answer, err
 	})

@@ -4,16 +4,17 @@ import (
 	"errors"
 	"fmt"
 
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/storage/replicated"
 )
 
 var (
 	// ErrInvalid is returned for requests that are invalid in every state.
-	ErrInvalid = errors.New("invalid request")
+	ErrInvalid = errors.New(phrase.InvalidRequest)
 	// ErrNotFound is returned for names and periods of which this node has nothing.
 	ErrNotFound = errors.New("not found")
 	// ErrSettings is returned for settings of a symbol or a strategy that are out of range.
-	ErrSettings = errors.New("invalid settings")
+	ErrSettings = errors.New(phrase.InvalidSettings)
 	// ErrExchange is returned if the exchange has not answered a query.
 	ErrExchange = errors.New("no answer from the exchange")
 	// ErrUnknownOutcome is returned if a change may have been carried out. Look before you repeat it.

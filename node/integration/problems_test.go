@@ -303,11 +303,11 @@ func TestEveryKindOfProblemHasACase(t *testing.T) {
 }
 
 // declaredKinds returns the kinds of problems in the source. It fails for a kind that is not declared as a constant
-// issueName or NameKind, or as an audit.Kind.
+// api.IssueName or NameKind, or as an audit.Kind, and for one that api.IssueKinds lacks.
 func declaredKinds(t *testing.T) (kinds []string) {
-	constant := regexp.MustCompile(`(?m)^(?:\t|const )(?:issue[A-Z]\w*|\w+ *Kind) += "(.+?)"`)
-	use := regexp.MustCompile(`(?:Severity: [^,]+,\s+Kind: +|\(api\.(?:Critical|Warning|Notice), )([^,}]+)`)
-	known := regexp.MustCompile(`^(kind|issue[A-Z]\w*|\w+Kind|string\((f\.Kind|audit\.\w+)\))$`)
+	constant := regexp.MustCompile(`(?m)^(?:\t|const )(?:[iI]ssue[A-Z]\w*|\w+ *Kind) += "(.+?)"`)
+	use := regexp.MustCompile(`(?:Severity: [^,]+,\s+Kind: +|\(api\.(?:Critical|Warning|Notice),\s+)([^,}]+)`)
+	known := regexp.MustCompile(`^(kind|api\.Issue[A-Z]\w*|\w+Kind|string\((f\.Kind|audit\.\w+)\))$`)
 	packages := make(map[string]string) // their sources, by directory
 	for _, root := range []string{"..", "../../strategy/audit"} {
 		err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
@@ -323,8 +323,9 @@ func declaredKinds(t *testing.T) (kinds []string) {
 			t.Fatal(err)
 		}
 	}
+	packages["../api"] = readText(t, "../api/issuekinds.go")
 	for dir, source := range packages {
-		if !strings.Contains(source, "api.Issue{") && filepath.Base(dir) != "audit" {
+		if !strings.Contains(source, "api.Issue{") && dir != "../api" && filepath.Base(dir) != "audit" {
 			continue
 		}
 		for _, m := range constant.FindAllStringSubmatch(source, -1) {
@@ -332,9 +333,13 @@ func declaredKinds(t *testing.T) (kinds []string) {
 		}
 		for _, m := range use.FindAllStringSubmatch(source, -1) {
 			if !known.MatchString(m[1]) {
-				t.Errorf("%s: declare the kind %s as a constant issueName", dir, m[1])
+				t.Errorf("%s: declare the kind %s as a constant api.IssueName", dir, m[1])
 			}
 		}
+	}
+	slices.Sort(kinds)
+	if listed := slices.Sorted(slices.Values(api.IssueKinds())); !slices.Equal(listed, kinds) {
+		t.Errorf("api.IssueKinds lists %q, want %q", listed, kinds)
 	}
 	return kinds
 }

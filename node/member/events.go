@@ -7,6 +7,7 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/api"
 )
 
@@ -67,13 +68,16 @@ func (h *history) owners(before, changed *cluster.State, now exchange.Micros) {
 		switch {
 		case a.Epoch != b.Epoch && h.hasMissed(a, now):
 		case a.Epoch != b.Epoch && a.Node == "":
-			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Text: fmt.Sprintf("unassigned from %s (epoch %d)", b.Node, a.Epoch)})
+			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol,
+				Text: fmt.Sprintf(phrase.Unassigned+" from %s (epoch %d)", b.Node, a.Epoch)})
 		case a.Epoch != b.Epoch && b.Node == "":
-			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Node: a.Node, Text: fmt.Sprintf("assigned (epoch %d)", a.Epoch)})
+			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Node: a.Node,
+				Text: fmt.Sprintf(phrase.Assigned+" (epoch %d)", a.Epoch)})
 		case a.Epoch != b.Epoch:
-			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Node: a.Node, Text: fmt.Sprintf("moved here from %s (epoch %d)", b.Node, a.Epoch)})
+			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Node: a.Node,
+				Text: fmt.Sprintf(phrase.MovedHere+" from %s (epoch %d)", b.Node, a.Epoch)})
 		case a.Next != b.Next && a.Next != "":
-			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Node: a.Next, Text: "is taking over from " + a.Node})
+			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Node: a.Next, Text: phrase.TakingOver + " from " + a.Node})
 		}
 	}
 }
@@ -83,6 +87,8 @@ func (m *Member) RulesChanged(symbol, text string) {
 	m.events.add(api.ClusterEvent{TimeUS: m.micros(), Kind: "rules", Symbol: symbol, Text: text})
 	m.changed.Notify()
 }
+
+var stateTexts = map[gossip.State]string{gossip.Alive: phrase.IsAlive, gossip.Failed: phrase.HasFailed, gossip.Left: phrase.HasLeft}
 
 // members adds the members that have joined, left or failed.
 func (h *history) members(members []gossip.Member, now exchange.Micros) {
@@ -95,10 +101,8 @@ func (h *history) members(members []gossip.Member, now exchange.Micros) {
 	h.mu.Unlock()
 	for _, m := range members {
 		if before[m.Name] != m.State {
-			text := "has " + string(m.State)
-			if m.State == gossip.Alive {
-				text = "is alive"
-			} else if m.Meta.Failure != "" {
+			text := stateTexts[m.State]
+			if m.State != gossip.Alive && m.Meta.Failure != "" {
 				text += ": " + m.Meta.Failure
 			}
 			h.add(api.ClusterEvent{TimeUS: now, Kind: "member", Node: m.Name, Text: text})

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"hedgehog/cluster"
+	"hedgehog/cluster/gossip"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
@@ -91,6 +92,27 @@ func TestChangeOfOwnerHasTheNodesTimeUnlessTheNodeHasMissedIt(t *testing.T) {
 		h.owners(new(cluster.State), after, c.applied)
 		if len(h.events) != c.events || c.events > 0 && h.events[0].TimeUS != c.applied {
 			t.Errorf("assigned %s: events %+v, want %d at %d", name, h.events, c.events, c.applied)
+		}
+	}
+}
+
+func TestEventsNameEachStateOfAMember(t *testing.T) {
+	var h history
+	for _, tt := range []struct {
+		state         gossip.State
+		failure, want string
+	}{
+		{gossip.Failed, "", "has failed"},
+		{gossip.Left, "", "has left"},
+		{gossip.Alive, "disk full", "is alive"},
+		{gossip.Left, "disk full", "has left: disk full"},
+	} {
+		m := gossip.Member{Name: "n1", State: tt.state}
+		m.Meta.Failure = tt.failure
+		h.members([]gossip.Member{m}, 1)
+		got := h.latest(1)
+		if len(got) != 1 || got[0].Text != tt.want {
+			t.Errorf("events %+v, want %q", got, tt.want)
 		}
 	}
 }

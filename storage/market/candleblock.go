@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 )
@@ -141,7 +142,8 @@ func (b candleBlock) readExact(r *columnReader, c *exchange.UnitCandle) bool {
 
 func (b candleBlock) damaged() error {
 	first, last := exchange.Micros(b.first).Time().UTC(), exchange.Micros(b.last).Time().UTC()
-	return fmt.Errorf("%w: the %d-minute candles of %s from %s to %s UTC are damaged: import them again, or run hedgehog data download %[3]s --timeframe %[8]s --from %[6]s --to %[7]s",
+	return fmt.Errorf("%w: the "+phrase.MinuteCandles+" of %s from %s to %s UTC are damaged: import them again, "+
+		"or run hedgehog data download %[3]s --timeframe %[8]s --from %[6]s --to %[7]s",
 		sqlite.ErrCorrupt, b.minutes, b.symbol, first.Format(time.DateTime), last.Format(time.DateTime),
 		first.Format(time.DateOnly), last.AddDate(0, 0, 1).Format(time.DateOnly), strategy.TimeframeName(b.minutes))
 }

@@ -3,6 +3,7 @@ package replicated
 import (
 	"errors"
 
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/storage/sqlite"
 )
 
@@ -21,7 +22,7 @@ var (
 	ErrUnknownToken = errors.New("no such token")
 
 	// ErrConflict is returned when the current state does not allow the change.
-	ErrConflict = errors.New("not possible now")
+	ErrConflict = errors.New(phrase.NotPossibleNow)
 
 	// ErrNewerPeer is returned when a command or snapshot comes from a newer release.
 	ErrNewerPeer = errors.New("created by a newer release")

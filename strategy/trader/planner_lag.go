@@ -6,6 +6,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/strategy"
 )
 
@@ -62,7 +63,7 @@ func (pl *planner) watchLag() exchange.Micros {
 // longWait is how long a perpetual's entry may wait for its turn before that is a blocker.
 const longWait = 20 * exchange.Second
 
-var errLongWait = errors.New("the entry waits for its turn, because the exchange's request limit is nearly used up or the cluster is slow")
+var errLongWait = errors.New(phrase.AwaitsTurn + ", because the exchange's request limit is nearly used up or the cluster is slow")
 
 // overdue returns the blocker of a perpetual for what has lasted too long without any failure.
 func (x *executor) overdue() Blockers {

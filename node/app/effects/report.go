@@ -13,6 +13,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -38,7 +39,7 @@ func (r *run) report(commands []replicated.Command) api.Effects {
 		case atWork(b.before):
 			all.Unknown = append(all.Unknown, fmt.Sprintf("portfolio %s has not finished an earlier change, and this one can interrupt it", name))
 		case b.after.Follow != nil && b.after.Follow.Drift.Sign() > 0 && b.after.On() && r.unpriced != nil:
-			all.Unknown = append(all.Unknown, fmt.Sprintf("portfolio %s may trade at once: %v", name, errNoPrice))
+			all.Unknown = append(all.Unknown, fmt.Sprintf("portfolio %s "+phrase.MayTradeAtOnce+": %v", name, errNoPrice))
 		case b.after.Ranks() && b.after.On() && b.after.Chosen == 0:
 			all.Unknown = append(all.Unknown, fmt.Sprintf("basket %s has yet to choose its symbols, and may trade them at once", name))
 		}
@@ -63,7 +64,7 @@ func (r *run) report(commands []replicated.Command) api.Effects {
 		if len(names) > 1 {
 			names[0] += " and " + human.Count(len(names)-1, "other")
 		}
-		all.Unknown = append(all.Unknown, fmt.Sprintf("%s may trade at once: %s", names[0], reason))
+		all.Unknown = append(all.Unknown, fmt.Sprintf("%s "+phrase.MayTradeAtOnce+": %s", names[0], reason))
 	}
 	slices.SortStableFunc(all.Books, func(a, b api.Effect) int { return cmp.Compare(min(len(b.Concerns), 1), min(len(a.Concerns), 1)) })
 	all.Risky = len(all.Books) > 0 && len(all.Books[0].Concerns) > 0
@@ -335,10 +336,10 @@ func (b *book) looser(next *strategy.Settings) (how string) {
 func (c *comparison) sayOrders(keeps bool) {
 	b, was, is := c.book, &c.Before, &c.After
 	if is.BuyOrders != was.BuyOrders {
-		c.say(plain, "%s orders %d → %d", when(b.rules.Perpetual(), "entry", "buy"), was.BuyOrders, is.BuyOrders)
+		c.say(plain, phrase.OrderCounts, when(b.rules.Perpetual(), "entry", "buy"), was.BuyOrders, is.BuyOrders)
 	}
 	if is.SellOrders != was.SellOrders && (keeps || is.SellOrders > 0) {
-		c.say(plain, "%s orders %d → %d", when(b.rules.Perpetual(), "exit", "sell"), was.SellOrders, is.SellOrders)
+		c.say(plain, phrase.OrderCounts, when(b.rules.Perpetual(), "exit", "sell"), was.SellOrders, is.SellOrders)
 	}
 	if b.rehearsal == nil {
 		return

@@ -22,7 +22,7 @@ func abandonedIssues(s replicated.AccountSwitch, now exchange.Micros) []api.Issu
 	if s.Abandoned == "" || now-s.Time > exchange.Hour {
 		return nil
 	}
-	return []api.Issue{{Severity: api.Critical, Kind: issueAbandoned, Text: s.Abandoned, Since: s.Time}}
+	return []api.Issue{{Severity: api.Critical, Kind: api.IssueAbandoned, Text: s.Abandoned, Since: s.Time}}
 }
 
 // missingKeyIssues reports that no node can trade. A cluster that only records prices needs no key.
@@ -35,7 +35,7 @@ func (s *Snapshot) missingKeyIssues() []api.Issue {
 	}
 	text := fmt.Sprintf("No running node has an API key for %s, so strategies and positions are not managed: "+
 		"add the key with 'hedgehog setup'.", s.Risk.Account)
-	return []api.Issue{{Severity: api.Critical, Kind: issueKey, Text: text}}
+	return []api.Issue{{Severity: api.Critical, Kind: api.IssueKey, Text: text}}
 }
 
 // OfAccount returns the problems with the account and the risk limits.
@@ -52,14 +52,15 @@ func OfAccount(s replicated.RiskState) []api.Issue {
 				resume = risk.Resume
 			}
 		}
-		issues = append(issues, api.Issue{Severity: api.Critical, Kind: issueHalted, Text: text + ": resume it with " + resume + ".", Since: s.Halt.Time})
+		issues = append(issues, api.Issue{Severity: api.Critical, Kind: api.IssueHalted,
+			Text: text + ": resume it with " + resume + ".", Since: s.Halt.Time})
 	}
 	if s.Account.Money == strategy.RealMoney && !s.Account.RealMoneyAllowed {
 		text := "Orders with real money are not allowed yet: allow them with 'hedgehog trade allow-real-money'."
 		if err := registry.CheckRealMoney(s.Account.Exchange); err != nil {
 			text = fmt.Sprintf("Nothing is bought, because %v.", err)
 		}
-		issues = append(issues, api.Issue{Severity: api.Notice, Kind: issueRealMoney, Text: text})
+		issues = append(issues, api.Issue{Severity: api.Notice, Kind: api.IssueRealMoney, Text: text})
 	}
 	for name, a := range s.Assets {
 		for _, b := range a.Braked {
@@ -85,7 +86,7 @@ func OfAccount(s replicated.RiskState) []api.Issue {
 				if !used.amount.LessThan(used.max) {
 					state = "reached at the latest prices"
 				}
-				issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueLimit, Symbol: name, Subject: used.kind,
+				issues = append(issues, api.Issue{Severity: api.Warning, Kind: api.IssueLimit, Symbol: name, Subject: used.kind,
 					Text: fmt.Sprintf("The %s limit is %s: %s of %s %s. Change it with 'hedgehog limits set'.", used.kind, state, used.amount.Round(2), used.max, name)})
 			}
 		}
@@ -95,12 +96,12 @@ func OfAccount(s replicated.RiskState) []api.Issue {
 
 func reachedIssue(asset, limit string) api.Issue {
 	until := map[string]string{risk.DailyLoss: "midnight UTC, or until "}[limit]
-	return api.Issue{Severity: api.Critical, Kind: issueLimit, Symbol: asset, Subject: limit,
+	return api.Issue{Severity: api.Critical, Kind: api.IssueLimit, Symbol: asset, Subject: limit,
 		Text: fmt.Sprintf("The %s limit was reached: entries are blocked for %s until %s%s.", limit, asset, until, risk.Resume)}
 }
 
 func brakeIssue(asset string, b risk.BrakedBook) api.Issue {
-	return api.Issue{Severity: api.Critical, Kind: issueBrake, Symbol: b.Symbol, Subject: b.Book, Since: b.Time,
+	return api.Issue{Severity: api.Critical, Kind: api.IssueBrake, Symbol: b.Symbol, Subject: b.Book, Since: b.Time,
 		Text: fmt.Sprintf("The brake has blocked the entries of %s in %s, after %s within an hour had cost about %s %s. "+
 			"Its buy orders are cancelled, and exits and sales still work. Fix or stop the strategy or its signals, and then run %s.",
 			b.Book, b.Symbol, human.Count(b.Trips, "losing round trip"), human.Money(b.Loss), asset, risk.Resume)}

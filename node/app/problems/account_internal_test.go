@@ -17,7 +17,7 @@ func TestLimitOfLossesIsAnIssueAfterThePriceHasRecovered(t *testing.T) {
 }
 
 func TestClientsRecognizeTheIssueOfNoQuorum(t *testing.T) {
-	if !(api.Issue{Kind: issueNoLeader}).NoQuorum() {
-		t.Errorf("api.Issue does not know the kind %q", issueNoLeader)
+	if !(api.Issue{Kind: api.IssueNoLeader}).NoQuorum() {
+		t.Errorf("api.Issue does not know the kind %q", api.IssueNoLeader)
 	}
 }

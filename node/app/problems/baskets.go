@@ -43,7 +43,8 @@ const (
 // choiceIssues returns the problems with the members of a basket. Waiting for a place is none.
 func choiceIssues(b *replicated.BasketState, now exchange.Micros) (issues []api.Issue) {
 	add := func(symbol string, since exchange.Micros, format string, args ...any) {
-		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueBasket, Symbol: symbol, Subject: b.Name(), Since: since, Text: fmt.Sprintf(format, args...)})
+		issues = append(issues, api.Issue{Severity: api.Warning, Kind: api.IssueBasket, Symbol: symbol,
+			Subject: b.Name(), Since: since, Text: fmt.Sprintf(format, args...)})
 	}
 	switch late := now.Time().Sub(b.Due().Time()); {
 	case !b.On(), !b.Ranks():
@@ -116,18 +117,19 @@ func signalIssues(name string, s *portfolio.State, latest []portfolio.Record, to
 	for i := range latest {
 		r := &latest[i]
 		if tradesDespiteFields(r) && r.Number != s.Advice.Signal && now-r.Received < reportFor {
-			add(api.Warning, issueSignalFields, r, r.Received, ignored, name, r.Number, r.DescribeIgnored())
+			add(api.Warning, api.IssueSignalFields, r, r.Received, ignored, name, r.Number, r.DescribeIgnored())
 		}
 		switch exit := strategy.ExitReason(r.Source); {
 		case r.Fate == portfolio.Refused && now-r.Received < reportFor:
-			add(api.Warning, issueSignalRefused, r, r.Received, "Portfolio %s has refused signal %d: %s. %s",
+			add(api.Warning, api.IssueSignalRefused, r, r.Received, "Portfolio %s has refused signal %d: %s. %s",
 				name, r.Number, r.Reason, keptPositions(s, r, totals))
 		case r.Missed() && now-r.Received < reportFor:
-			add(api.Warning, issueSignalExpired, r, r.Received,
+			add(api.Warning, api.IssueSignalExpired, r, r.Received,
 				"Signal %d for portfolio %s came too late: %s. Check the position before you send a new one.", r.Number, name, r.Reason)
 		// A restore ends signals of any age. The basket lacks their weights until the next one.
 		case r.Fate == portfolio.Expired && (now-r.Received < reportFor+s.BuyTimeout.Micros() || i == 0 && !s.Stopped):
-			add(api.Warning, issueSignalExpired, r, 0, "Signal %d for portfolio %s has expired: %s. Send a new one if you still want it.", r.Number, name, r.Reason)
+			add(api.Warning, api.IssueSignalExpired, r, 0,
+				"Signal %d for portfolio %s has expired: %s. Send a new one if you still want it.", r.Number, name, r.Reason)
 		case r.Own() && slices.Contains(strategy.AutomaticExits, exit) && now-r.Received < reportFor && !holds(r):
 			symbols := strings.Join(slices.Sorted(maps.Keys(r.Weights)), ", ")
 			what := fmt.Sprintf("has closed %s (%s)", symbols, strings.ReplaceAll(r.Source, "_", " "))
@@ -136,11 +138,12 @@ func signalIssues(name string, s *portfolio.State, latest []portfolio.Record, to
 			} else if r.Reason == portfolio.NotOpened {
 				what = fmt.Sprintf("has given %s the weight 0 (%s before the entry)", symbols, strings.ReplaceAll(r.Source, "_", " "))
 			}
-			add(api.Notice, issueBasketExit, r, r.Received, "Portfolio %s %s. It reopens it only after a new signal or new weights.", name, what)
+			add(api.Notice, api.IssueBasketExit, r, r.Received,
+				"Portfolio %s %s. It reopens it only after a new signal or new weights.", name, what)
 		}
 	}
 	if a := s.Advice; a.Signal != 0 && now-a.Since < reportFor {
-		add(api.Warning, issueSignalFields, &portfolio.Record{Number: a.Signal}, a.Since, ignored, name, a.Signal, a.Text)
+		add(api.Warning, api.IssueSignalFields, &portfolio.Record{Number: a.Signal}, a.Since, ignored, name, a.Signal, a.Text)
 	}
 	for _, w := range s.Open {
 		if now-w.Record.Received < lateSignal {
@@ -155,7 +158,8 @@ func signalIssues(name string, s *portfolio.State, latest []portfolio.Record, to
 				}
 			}
 		}
-		add(api.Warning, issueSignalWaits, w.Record, w.Record.Received, "Signal %d for portfolio %s still waits for %s. %s", w.Record.Number, name, strings.Join(symbols, ", "), problem)
+		add(api.Warning, api.IssueSignalWaits, w.Record, w.Record.Received,
+			"Signal %d for portfolio %s still waits for %s. %s", w.Record.Number, name, strings.Join(symbols, ", "), problem)
 	}
 	return issues
 }

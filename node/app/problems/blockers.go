@@ -25,24 +25,24 @@ func Blockers(symbol, quote string, book *strategy.Settings, issues []api.Issue)
 	}
 	for _, i := range issues {
 		switch {
-		case i.Kind == issueHalted:
+		case i.Kind == api.IssueHalted:
 			add(strategy.BlockedHalt, i.Text)
-		case i.Kind == issueRealMoney:
+		case i.Kind == api.IssueRealMoney:
 			add(strategy.BlockedRealMoney, i.Text)
-		case i.Kind == issueLimit && i.Severity == api.Critical && i.Symbol == quote:
+		case i.Kind == api.IssueLimit && i.Severity == api.Critical && i.Symbol == quote:
 			add(strategy.BlockedLimit, i.Text)
 		case i.Symbol != symbol:
-		case i.Kind == issueBrake && i.Subject == book.Book:
+		case i.Kind == api.IssueBrake && i.Subject == book.Book:
 			add(strategy.BlockedLimit, i.Text)
-		case i.Kind == issueOrder && strings.HasPrefix(i.Subject, book.Book+" "):
+		case i.Kind == api.IssueOrder && strings.HasPrefix(i.Subject, book.Book+" "):
 			add(strategy.BlockedOrder, i.Text)
 		case i.Kind == string(audit.Positions):
 			add(strategy.BlockedOrder, i.Text)
-		case i.Kind == issueMarket:
+		case i.Kind == api.IssueMarket:
 			add(strategy.BlockedMarket, i.Text)
-		case i.Kind == issueSilent:
+		case i.Kind == api.IssueSilent:
 			add(strategy.BlockedPrice, i.Text)
-		case i.Kind == issueUnassigned:
+		case i.Kind == api.IssueUnassigned:
 			add(strategy.BlockedNode, i.Text)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"hedgehog/cluster/gossip"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/strategy/audit"
@@ -34,7 +35,7 @@ type Members struct {
 }
 
 // IsNodeDown reports whether a problem says that a node has failed, was stopped or does not answer.
-func IsNodeDown(i api.Issue) bool { return i.Kind == issueNode }
+func IsNodeDown(i api.Issue) bool { return i.Kind == api.IssueNode }
 
 // issues returns the problems with the cluster's members.
 func (m *Members) issues(now time.Time) (issues []api.Issue) {
@@ -45,30 +46,36 @@ func (m *Members) issues(now time.Time) (issues []api.Issue) {
 	for _, n := range m.Nodes {
 		switch state := api.NodeState(n.State); {
 		case n.Meta.Failure != "":
-			add(api.Warning, issueNode, n.Name, "Node %s has ended with an error: %s. Remove the cause, and restart it.", n.Name, n.Meta.Failure)
+			add(api.Warning, api.IssueNode, n.Name,
+				"Node %s "+phrase.EndedWithError+": %s. Remove the cause, and restart it.", n.Name, n.Meta.Failure)
 		case n.State == gossip.Alive && slices.Contains(m.Missing, n.Name):
-			add(api.Warning, issueNode, n.Name, "Node %s does not answer: run 'hedgehog doctor' there.", n.Name)
+			add(api.Warning, api.IssueNode, n.Name, "Node %s does not answer: run 'hedgehog doctor' there.", n.Name)
 		case len(m.Broken[n.Name]) > 0:
-			add(api.Warning, issueNetwork, n.Name, "Node %s %s: run 'hedgehog doctor' to check the ports and the network.", n.Name, BrokenText(m.Broken[n.Name]))
+			add(api.Warning, api.IssueNetwork, n.Name,
+				"Node %s %s: run 'hedgehog doctor' to check the ports and the network.", n.Name, BrokenText(m.Broken[n.Name]))
 		case n.Heard: // its broken link is reported once it has lasted
 		case state == api.StateFailed && (n.Meta.Started != 0 || started):
-			add(api.Warning, issueNode, n.Name, "Node %s has failed: restart it, or remove it with 'hedgehog cluster remove %[1]s'.", n.Name)
+			add(api.Warning, api.IssueNode, n.Name,
+				"Node %s has failed: restart it, or remove it with 'hedgehog cluster remove %[1]s'.", n.Name)
 		case state == api.StateLeft && now.Sub(n.Since) > maintenanceTime:
-			add(api.Warning, issueNode, n.Name, "Node %s was stopped more than %s ago: start it, or remove it with 'hedgehog cluster remove %[1]s'.", n.Name, maintenanceTime)
+			add(api.Warning, api.IssueNode, n.Name,
+				"Node %s was stopped more than %s ago: start it, or remove it with 'hedgehog cluster remove %[1]s'.",
+				n.Name, maintenanceTime)
 		case n.Refused != nil:
-			add(api.Warning, issueRefused, n.Name, "Node %s %s.", n.Name, n.Refused)
+			add(api.Warning, api.IssueRefused, n.Name, "Node %s %s.", n.Name, n.Refused)
 		case n.Replaced() && !m.Quorum && started:
-			add(api.Warning, issueRefused, n.Name, "Node %s %s.", n.Name, ReplacedText)
+			add(api.Warning, api.IssueRefused, n.Name, "Node %s %s.", n.Name, ReplacedText)
 		}
 		if text := restartsText(n.Restarts); text != "" {
-			add(api.Warning, issueRestarts, n.Name, "Node %s %s. Check its log, disk and memory.", n.Name, text)
+			add(api.Warning, api.IssueRestarts, n.Name, "Node %s %s. Check its log, disk and memory.", n.Name, text)
 		}
 		if len(n.Differs) > 0 {
-			add(api.Critical, issueReplica, n.Name, "Node %s %s.", n.Name, member.DiffersText(n.Differs))
+			add(api.Critical, api.IssueReplica, n.Name, "Node %s %s.", n.Name, member.DiffersText(n.Differs))
 		}
 	}
 	if len(m.Disputed) > 0 {
-		add(api.Critical, issueReplica, "", "The nodes %s do not have the same state, and no majority of the voters agrees. None is excluded or rebuilt, and a halt that any of them has stays in force. "+
+		add(api.Critical, api.IssueReplica, "", "The nodes %s do not have the same state, and no majority of the voters agrees. "+
+			"None is excluded or rebuilt, and a halt that any of them has stays in force. "+
 			"Start missing voters, or run 'hedgehog halt', compare each node's positions and limits with your account, "+
 			"and rebuild the wrong nodes with 'hedgehog cluster reset'.", strings.Join(m.Disputed, ", "))
 	}
@@ -114,26 +121,35 @@ func (m *Members) withoutLeader(issues, own []api.Issue) []api.Issue {
 	}
 	switch older, unreachable := m.OlderMajority, m.UnreachableLeader; {
 	case len(older) > 0:
-		return []api.Issue{critical(issueNoLeader, "", "Most voters (%s) run an earlier release that cannot share a cluster with this one. They continue "+
-			"without this node, so what it shows is outdated. Stop all nodes, install this release on each, and start them again.", strings.Join(older, ", "))}
+		return []api.Issue{critical(api.IssueNoLeader, "",
+			"Most voters (%s) run an earlier release that cannot share a cluster with this one. They continue "+
+				"without this node, so what it shows is outdated. Stop all nodes, install this release on each, and start them again.",
+			strings.Join(older, ", "))}
 	case unreachable != "":
-		return append(issues, critical(issueIsolated, self, "Node %s cannot reach the leader %s, which is alive. It owns no symbols and accepts no changes, "+
-			"but other nodes can continue. Run 'hedgehog doctor' to check the ports and the network.", self, unreachable))
+		return append(issues, critical(api.IssueIsolated, self,
+			"Node %s cannot reach the leader %s, which is alive. It owns no symbols and accepts no changes, "+
+				"but other nodes can continue. Run 'hedgehog doctor' to check the ports and the network.", self, unreachable))
 	case m.Quorum:
 		return issues
 	case m.Uptime <= startupTime:
-		return append(issues, api.Issue{Severity: api.Notice, Kind: issueNoLeader, Text: "Node " + self + " has just started, and has no leader yet."})
+		return append(issues, api.Issue{Severity: api.Notice, Kind: api.IssueNoLeader,
+			Text: "Node " + self + " has just started, and has no leader yet."})
 	case isolation.Leader != "":
-		return append(slices.Clip(own), critical(issueIsolated, self, "Node %s is isolated from the leader %s. The other nodes continue without it, "+
-			"so what it shows is outdated. Run 'hedgehog doctor' there.", self, isolation.Leader))
+		return append(slices.Clip(own), critical(api.IssueIsolated, self,
+			"Node %s is isolated from the leader %s. The other nodes continue without it, "+
+				"so what it shows is outdated. Run 'hedgehog doctor' there.", self, isolation.Leader))
 	case isolation.Isolated() && isolation.Recent:
-		return append(issues, critical(issueNoLeader, "", "Node %s has no leader at the moment, and waits for one.", self))
+		return append(issues, critical(api.IssueNoLeader, "", "Node %s has no leader at the moment, and waits for one.", self))
 	case isolation.Isolated():
-		return append(doubted(issues, self), critical(issueNoLeader, "", "Node %s is isolated: it cannot reach a majority of the voters. If %s are running, "+
-			"they continue without it: run 'hedgehog doctor'. If they are down, trading has stopped until you start them.", self, strings.Join(isolation.Unheard, " and ")))
+		return append(doubted(issues, self), critical(api.IssueNoLeader, "",
+			"Node %s is isolated: it cannot reach a majority of the voters. If %s are running, "+
+				"they continue without it: run 'hedgehog doctor'. If they are down, trading has stopped until you start them.",
+			self, strings.Join(isolation.Unheard, " and ")))
 	default:
-		return append(issues, critical(issueNoLeader, "", "No majority of the voters works together, so no node trades: start the missing ones, "+
-			"and run 'hedgehog doctor' if that does not help. If their data is permanently lost, see 'hedgehog cluster recover --help'."))
+		return append(issues, critical(api.IssueNoLeader, "",
+			"No majority of the voters works together, so no node trades: start the missing ones, "+
+				"and run 'hedgehog doctor' if that does not help. If their data is permanently lost, "+
+				"see 'hedgehog cluster recover --help'."))
 	}
 }
 
@@ -152,8 +168,10 @@ func doubted(issues []api.Issue, self string) (kept []api.Issue) {
 		kept = append(kept, i)
 	}
 	if slices.Sort(differing); len(differing) > 0 {
-		kept = append(kept, api.Issue{Severity: api.Critical, Kind: issueNoLeader, Text: fmt.Sprintf("The exchange has changed in %s since node %s lost contact. "+
-			"That is expected if the other nodes continue; if not, check these positions at the exchange.", strings.Join(slices.Compact(differing), ", "), self)})
+		kept = append(kept, api.Issue{Severity: api.Critical, Kind: api.IssueNoLeader,
+			Text: fmt.Sprintf("The exchange has changed in %s since node %s lost contact. "+
+				"That is expected if the other nodes continue; if not, check these positions at the exchange.",
+				strings.Join(slices.Compact(differing), ", "), self)})
 	}
 	return kept
 }

@@ -65,52 +65,55 @@ func OfNode(n *Node) (issues []api.Issue) {
 		issues = append(issues, api.Issue{Severity: severity, Kind: kind, Node: n.Name, Text: text})
 	}
 	severities := map[keycheck.Severity]api.Severity{keycheck.Error: api.Critical, keycheck.Warning: api.Warning, keycheck.Notice: api.Notice}
-	kinds := map[string]string{keycheck.RestrictedLocation: issueExchange, keycheck.WrongClock: issueClock}
+	kinds := map[string]string{keycheck.RestrictedLocation: api.IssueExchange, keycheck.WrongClock: api.IssueClock}
 	for _, f := range n.Key {
-		add(severities[f.Severity], cmp.Or(kinds[f.Code], issueKey), f.Text)
+		add(severities[f.Severity], cmp.Or(kinds[f.Code], api.IssueKey), f.Text)
 	}
 	if n.GeneratedUntil-n.Time > setBackFrom {
-		add(api.Warning, issueClock, fmt.Sprintf("The clock of node %s was set back, so its generated prices stand still until %s UTC. "+
-			"Correct the clock, or wait.", n.Name, n.GeneratedUntil.Time().UTC().Format(time.DateTime)))
+		add(api.Warning, api.IssueClock,
+			fmt.Sprintf("The clock of node %s was set back, so its generated prices stand still until %s UTC. "+
+				"Correct the clock, or wait.", n.Name, n.GeneratedUntil.Time().UTC().Format(time.DateTime)))
 	}
 	if errors.Is(n.SymbolsErr, exchange.ErrRestrictedLocation) {
-		add(api.Critical, issueExchange, keycheck.LocationText(n.SymbolsErr))
+		add(api.Critical, api.IssueExchange, keycheck.LocationText(n.SymbolsErr))
 	} else if n.SymbolsErr != nil {
-		add(api.Critical, issueExchange, "The exchange's symbols cannot be read: "+n.SymbolsErr.Error()+".")
+		add(api.Critical, api.IssueExchange, "The exchange's symbols cannot be read: "+n.SymbolsErr.Error()+".")
 	}
-	explained := slices.ContainsFunc(issues, func(i api.Issue) bool { return i.Kind == issueExchange })
+	explained := slices.ContainsFunc(issues, func(i api.Issue) bool { return i.Kind == api.IssueExchange })
 	for _, i := range n.healthIssues() {
-		if i.Kind != issueExchange || !explained {
+		if i.Kind != api.IssueExchange || !explained {
 			issues = append(issues, i)
 		}
 	}
 	unreachable := explained || n.Health.Has(cluster.FaultExchange)
 	if n.UnreadBills != 0 && n.Time-n.UnreadBills >= unreadAfter && !unreachable {
-		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueFunding, Node: n.Name, Since: n.UnreadBills,
+		issues = append(issues, api.Issue{Severity: api.Warning, Kind: api.IssueFunding, Node: n.Name, Since: n.UnreadBills,
 			Text: fmt.Sprintf("Node %s cannot read funding payments or liquidations, so profits, loss limits and margin stops may lack them. "+
 				"Its log has the exchange's answer. Check the margin of open positions at the exchange.", n.Name)})
 	}
 	if n.Discarded != "" {
-		add(api.Warning, issueRebuilt, fmt.Sprintf("Node %s has been rebuilt, because its state was damaged or differed from the majority's. Its last orders and backups before that may be wrong: "+
+		add(api.Warning, api.IssueRebuilt, fmt.Sprintf("Node %s has been rebuilt, "+
+			"because its state was damaged or differed from the majority's. Its last orders and backups before that may be wrong: "+
 			"run 'hedgehog reconcile'. Its old state is in %s: delete that directory to end this warning.", n.Name, n.Discarded))
 	} else if n.DamageNote != "" {
-		add(api.Warning, issueRebuilt, fmt.Sprintf("Node %s had a damaged Raft log, and has rebuilt it from its database. "+
+		add(api.Warning, api.IssueRebuilt, fmt.Sprintf("Node %s had a damaged Raft log, and has rebuilt it from its database. "+
 			"Check its disk, and delete %s to end this warning.", n.Name, n.DamageNote))
 	}
 	if n.Outputs.Backup != "" {
-		add(api.Warning, issueBackup, n.Outputs.Backup)
+		add(api.Warning, api.IssueBackup, n.Outputs.Backup)
 	}
 	if err := n.Outputs.LogErr; err != nil {
-		add(api.Warning, issueLog, fmt.Sprintf("Node %s cannot write its log: %v. This does not affect trading. "+
+		add(api.Warning, api.IssueLog, fmt.Sprintf("Node %s cannot write its log: %v. This does not affect trading. "+
 			"Check the journal, container runtime or file that gets the log, or press Ctrl-Q in the node's terminal.", n.Name, err))
 	}
 	if failing := n.Outputs.FailingAlerts; len(failing) > 0 {
-		add(api.Warning, issueAlerts, fmt.Sprintf("The latest requests of node %s have failed for %s, so messages may be late or lost. "+
-			"Read its log, and run 'hedgehog alerts test' there.", n.Name, strings.Join(failing, ", ")))
+		add(api.Warning, api.IssueAlerts,
+			fmt.Sprintf("The latest requests of node %s have failed for %s, so messages may be late or lost. "+
+				"Read its log, and run 'hedgehog alerts test' there.", n.Name, strings.Join(failing, ", ")))
 	}
 	issues = append(issues, n.safeguardIssues()...)
 	if n.OverloadedSince != 0 && !n.Health.Has(cluster.FaultStalled) { // otherwise the cause is the same
-		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueOverload, Node: n.Name, Since: n.OverloadedSince,
+		issues = append(issues, api.Issue{Severity: api.Warning, Kind: api.IssueOverload, Node: n.Name, Since: n.OverloadedSince,
 			Text: fmt.Sprintf("The orders of node %s are late, because the cluster is overloaded or slow. Sales go first, and purchases wait. "+
 				"Run fewer strategies, or check the processors, disks and network of all nodes.", n.Name)})
 	}
@@ -144,11 +147,11 @@ func (n *Node) healthIssues() (issues []api.Issue) {
 		}
 		switch f.Kind {
 		case cluster.FaultExchange:
-			add(api.Critical, issueExchange, "Node %s cannot send orders: %s."+n.takeover()+
+			add(api.Critical, api.IssueExchange, "Node %s cannot send orders: %s."+n.takeover()+
 				" Check its network, and whether the exchange is down or has banned its address.")
 		case cluster.FaultStream:
 			if h.Rank() < cluster.NoOrders { // otherwise the cause is the same
-				add(api.Warning, issueStream, "Node %s misses trades or order updates: %s."+n.takeover()+
+				add(api.Warning, api.IssueStream, "Node %s misses trades or order updates: %s."+n.takeover()+
 					" Check that its firewall and proxy allow websockets.")
 			}
 		case cluster.FaultStalled:
@@ -156,26 +159,27 @@ func (n *Node) healthIssues() (issues []api.Issue) {
 			if f.Text == sqlite.ErrWriteLocked.Error() {
 				advice = " Close that program, or the node ends."
 			}
-			add(api.Critical, issueDatabase, "Node %s cannot trade reliably: %s."+n.takeover()+advice)
+			add(api.Critical, api.IssueDatabase, "Node %s cannot trade reliably: %s."+n.takeover()+advice)
 		case cluster.FaultDirectory:
-			add(api.Critical, issueDirectory, "Node %s cannot rely on its data: %s."+n.takeover()+
+			add(api.Critical, api.IssueDirectory, "Node %s cannot rely on its data: %s."+n.takeover()+
 				" If the directory was moved, move it back. Otherwise let the node join again with an empty one, or restore a backup if it is the only one.")
 		case cluster.FaultStuck:
 			if !h.Has(cluster.FaultStalled) { // otherwise the cause is the same
-				add(api.Critical, issueStuck, "Node %s cannot trade: %s."+n.takeover()+" Restart it.")
+				add(api.Critical, api.IssueStuck, "Node %s cannot trade: %s."+n.takeover()+" Restart it.")
 			}
 		case cluster.FaultBehind:
 			if !h.Has(cluster.FaultStalled) && !h.Has(cluster.FaultStuck) {
-				add(api.Warning, issueBehind, "Node %s is behind: %s. If that lasts, check its load and its link to the leader.")
+				add(api.Warning, api.IssueBehind, "Node %s is behind: %s. If that lasts, check its load and its link to the leader.")
 			}
 		case cluster.FaultDatabase:
 			if !h.Has(cluster.FaultStalled) { // otherwise the cause is the same
-				add(api.Critical, issueDatabase, "Node %s cannot store market data: %s."+n.takeover()+" Check its disk.")
+				add(api.Critical, api.IssueDatabase, "Node %s cannot store market data: %s."+n.takeover()+" Check its disk.")
 			}
 		case cluster.FaultDisk:
-			add(api.Warning, issueDisk, "Node %s is running out of disk space: %s. The node stops if its disk fills up, so free up disk space.")
+			add(api.Warning, api.IssueDisk,
+				"Node %s is running out of disk space: %s. The node stops if its disk fills up, so free up disk space.")
 		case cluster.FaultUnstable:
-			add(api.Warning, issueUnstable, "Node %s is unstable: %s. Check its load, memory and network. A restart ends the wait.")
+			add(api.Warning, api.IssueUnstable, "Node %s is unstable: %s. Check its load, memory and network. A restart ends the wait.")
 		case cluster.FaultAccount, cluster.FaultKey:
 		}
 	}

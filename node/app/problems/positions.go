@@ -9,6 +9,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
@@ -85,12 +86,14 @@ func protectionIssues(open []Position, restore *Restore, now exchange.Micros) []
 		}
 		late := p.Protection.State == strategy.Unprotected && age >= after
 		of := group{p.Symbol, p.Book, p.Protection.Reason}
-		issue := api.Issue{Severity: api.Critical, Kind: issueUnprotected, Symbol: p.Symbol, Subject: p.Book, Since: p.Protection.Since,
+		issue := api.Issue{Severity: api.Critical, Kind: api.IssueUnprotected, Symbol: p.Symbol, Subject: p.Book, Since: p.Protection.Since,
 			Text: fmt.Sprintf("Positions of %s (%s) have a stop-loss that would not execute: %s. Look at 'hedgehog trade positions %[1]s'.", p.Symbol, p.Book, p.Protection.Reason)}
 		switch {
 		case p.Held.Sign() > 0 && !p.Settings.ExitsApply() && p.HasExits(&p.Settings.Exits):
 			of.reason = ""
-			issue.Kind, issue.Text = issueExitsOff, fmt.Sprintf("The exits of the stopped strategy %s of %s are off: turn them on with 'hedgehog trade settings %[2]s --book %[1]s --exits on'.", p.Book, p.Symbol)
+			issue.Kind = api.IssueExitsOff
+			issue.Text = fmt.Sprintf("The exits of the stopped strategy %s of %s are off: "+
+				"turn them on with 'hedgehog trade settings %[2]s --book %[1]s --exits on'.", p.Book, p.Symbol)
 			if !late {
 				issue.Severity = api.Warning
 			}
@@ -102,7 +105,8 @@ func protectionIssues(open []Position, restore *Restore, now exchange.Micros) []
 				byHand(p.Symbol, "use 'hedgehog position release "+name+"'"))
 		case !late && hasUselessStop(p.Position):
 			of.reason, issue.Severity = "own stop", api.Warning
-			issue.Text = fmt.Sprintf("The own stop of %s/%s/%d at %s is too low to protect it: a stop is a price, not a percentage. "+
+			issue.Text = fmt.Sprintf("The own stop of %s/%s/%d at %s "+phrase.StopTooLow+" to protect it: "+
+				"a stop is a price, not a percentage. "+
 				"Change or remove it with 'hedgehog position set %[1]s/%s/%d --stop PRICE'.", p.Symbol, p.Book, p.Number, p.Stop)
 		case !late, p.Explained:
 			continue
@@ -166,7 +170,7 @@ func largeEntryIssues(open []Position) (issues []api.Issue) {
 		if !p.Perpetual() || at < 0 || !p.Margin().GreaterThan(p.Orders[at].Spend.Mul(decimal.New(102, -2))) {
 			continue
 		}
-		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueLargeEntry, Symbol: p.Symbol, Since: p.Since,
+		issues = append(issues, api.Issue{Severity: api.Warning, Kind: api.IssueLargeEntry, Symbol: p.Symbol, Since: p.Since,
 			Subject: api.PositionSubject(p.Book, p.Number),
 			Text: fmt.Sprintf("Position %s has a margin of %s instead of %s, because the price jumped during its entry. "+
 				"If that is too much risk, use 'hedgehog position close %[1]s'.",
@@ -200,12 +204,13 @@ func (p Forced) issue(first *strategy.Order) api.Issue {
 			quantity, value, profit = quantity.Add(o.ExecutedQuantity), value.Add(o.QuoteQuantity), profit.Add(p.Realized(o))
 		}
 	}
-	issue := api.Issue{Severity: api.Warning, Kind: issueForced, Symbol: p.Symbol, Since: first.Time,
+	issue := api.Issue{Severity: api.Warning, Kind: api.IssueForced, Symbol: p.Symbol, Since: first.Time,
 		Subject: api.PositionSubject(p.Book, p.Number)}
 	var what, advice string
 	switch p.ForcedBy(first) {
 	case strategy.ByLiquidation:
-		issue.Severity, issue.Kind = api.Critical, issueLiquidation
+		issue.Severity = api.Critical
+		issue.Kind = api.IssueLiquidation
 		what, advice = "liquidated", "Consider a lower --leverage, or stop the strategy."
 	case strategy.ByDeleveraging:
 		what, advice = "deleveraged by the exchange", "The strategy can open a new one; stop it if the market is too unsteady."

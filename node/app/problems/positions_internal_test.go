@@ -43,10 +43,10 @@ func TestIssuesWithProtection(t *testing.T) {
 	}{
 		{"protected", book, positionsOf(strategy.ProtectedByNode, "", 1, 2), 2 * unprotectedAfter, "", ""},
 		{"during a failover", book, positionsOf(strategy.Unprotected, "no node", 1, 2), unprotectedAfter - 1, "", ""},
-		{"for a minute", book, positionsOf(strategy.Unprotected, "no node", 1, 2), unprotectedAfter, api.Critical, issueUnprotected},
-		{"exits off", off, positionsOf(strategy.Unprotected, "off", 1, 2), 0, api.Warning, issueExitsOff},
-		{"exits off for a minute", off, positionsOf(strategy.Unprotected, "off", 1, 2), unprotectedAfter, api.Critical, issueExitsOff},
-		{"exits off without a stop-loss", aged, positionsOf(strategy.NoStopLoss, "", 1), unprotectedAfter, api.Warning, issueExitsOff},
+		{"for a minute", book, positionsOf(strategy.Unprotected, "no node", 1, 2), unprotectedAfter, api.Critical, api.IssueUnprotected},
+		{"exits off", off, positionsOf(strategy.Unprotected, "off", 1, 2), 0, api.Warning, api.IssueExitsOff},
+		{"exits off for a minute", off, positionsOf(strategy.Unprotected, "off", 1, 2), unprotectedAfter, api.Critical, api.IssueExitsOff},
+		{"exits off without a stop-loss", aged, positionsOf(strategy.NoStopLoss, "", 1), unprotectedAfter, api.Warning, api.IssueExitsOff},
 		{"exits off without any", plain, positionsOf(strategy.NoStopLoss, "", 1), unprotectedAfter, "", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -18,69 +18,6 @@ import (
 	"hedgehog/strategy/audit"
 )
 
-// Kinds of problems, besides those of package audit. docs/operations/troubleshooting.md says what to do about each, and
-// node/integration/problems_test.go causes each.
-const (
-	issueHalted    = "halted"
-	issueRealMoney = "real money not allowed"
-	issueLimit     = "limit"
-	issueBrake     = "brake"
-
-	issueNoLossLimit = "no loss limit"
-	issueNoHeartbeat = "no heartbeat"
-
-	issueNoLeader = "no leader"
-	issueIsolated = "isolated"
-	issueNode     = "node down"
-	issueRestarts = "restarts"
-	issueNetwork  = "network"
-	issueRefused  = "node refused"
-	issueReplica  = "replica"
-
-	issueRebuilt   = "rebuilt"
-	issueKey       = "api key"
-	issueClock     = "clock"
-	issueExchange  = "exchange"
-	issueStream    = "stream"
-	issueDatabase  = "database"
-	issueDisk      = "disk"
-	issueDirectory = "data directory"
-	issueStuck     = "stuck"
-	issueBehind    = "behind"
-	issueUnstable  = "unstable node"
-	issueBackup    = "backup"
-	issueLog       = "log"
-	issueAlerts    = "alerts"
-	issueOverload  = "overload"
-
-	issueOrder      = "order refused"
-	issueSilent     = "silent symbol"
-	issueUnassigned = "symbol without node"
-	issueMarket     = "market halted"
-	issueDelisting  = "delisting"
-	issueCandles    = "waiting for candles"
-
-	issueExitsOff    = "exits off"
-	issueUnprotected = "unprotected"
-	issueAbandoned   = "former account"
-	issueLiquidation = "liquidation"
-	issueForced      = "forced close"
-	issueLargeEntry  = "large entry"
-	issueFunding     = "funding unknown"
-	issueElsewhere   = "sold elsewhere"
-
-	issueSearching  = "searching for coins"
-	issueRolledBack = "rolled back"
-	issueLostStop   = "lost stop"
-
-	issueBasket        = "basket"
-	issueBasketExit    = "basket exit"
-	issueSignalRefused = "signal refused"
-	issueSignalExpired = "signal expired"
-	issueSignalFields  = "signal fields"
-	issueSignalWaits   = "signal waits"
-)
-
 // Snapshot is what a node knows of its cluster at one time.
 type Snapshot struct {
 	Now     time.Time       // by the node's clock

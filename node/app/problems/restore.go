@@ -65,7 +65,7 @@ func (r *Restore) Explain(report *audit.Report) *audit.Report {
 // notice until the search for them has ended.
 func (r *Restore) Issues() (issues []api.Issue) {
 	if r.Searching {
-		issues = append(issues, api.Issue{Severity: api.Notice, Kind: issueSearching,
+		issues = append(issues, api.Issue{Severity: api.Notice, Kind: api.IssueSearching,
 			Text: "The cluster was restored or recovered, and is searching the account for coins that its strategies lack: look again in a minute. " +
 				"Halts, stops, settings, signals and releases of coins from after its backup are lost: repeat them now."})
 	}
@@ -121,7 +121,7 @@ func lostStopIssues(open []Position) (issues []api.Issue) {
 		}
 		book := p.Settings
 		command := StopCommand(p.Symbol, p.Book, book.Basket)
-		issue := api.Issue{Severity: api.Warning, Kind: issueLostStop, Symbol: p.Symbol, Subject: p.Book}
+		issue := api.Issue{Severity: api.Warning, Kind: api.IssueLostStop, Symbol: p.Symbol, Subject: p.Book}
 		switch {
 		case p.RestoredStop == strategy.StopKept && book.StopLoss.Sign() > 0 && settingCoversStop(&p.Position.Position, book.StopLoss):
 			continue
@@ -151,7 +151,7 @@ func rollbackIssues(r replicated.Rollback, now exchange.Micros) []api.Issue {
 	if r.Time == 0 || now-r.Time >= rolledBackFor {
 		return nil
 	}
-	return []api.Issue{{Severity: api.Warning, Kind: issueRolledBack, Since: r.Time,
+	return []api.Issue{{Severity: api.Warning, Kind: api.IssueRolledBack, Since: r.Time,
 		Text: fmt.Sprintf("The cluster's data is an old copy, which lacked order %s of %s. The cluster continues as after a restore. "+
 			"Later changes of settings, limits, halts and tokens are lost: check them, and run 'hedgehog reconcile'.", r.Order, r.Symbol)}}
 }

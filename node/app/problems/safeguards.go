@@ -16,20 +16,20 @@ import (
 const notConfigured = "configuration"
 
 // IsNoAlerts reports whether a problem says that a node with real money is not configured to send alerts.
-func IsNoAlerts(i api.Issue) bool { return i.Kind == issueAlerts && i.Subject == notConfigured }
+func IsNoAlerts(i api.Issue) bool { return i.Kind == api.IssueAlerts && i.Subject == notConfigured }
 
 // IsMissingSafeguard reports whether a user should know of a problem before allowing real money.
 func IsMissingSafeguard(i api.Issue) bool {
-	return slices.Contains([]string{issueAlerts, issueNoLossLimit, issueNoHeartbeat}, i.Kind)
+	return slices.Contains([]string{api.IssueAlerts, api.IssueNoLossLimit, api.IssueNoHeartbeat}, i.Kind)
 }
 
 func (n *Node) safeguardIssues() (issues []api.Issue) {
 	if why := n.Outputs.NoAlerts; why != "" {
-		issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueAlerts, Node: n.Name, Subject: notConfigured,
+		issues = append(issues, api.Issue{Severity: api.Warning, Kind: api.IssueAlerts, Node: n.Name, Subject: notConfigured,
 			Text: fmt.Sprintf("Node %s has real money, but cannot alert you when an order or a stop fails: %s, and restart the node.", n.Name, why)})
 	}
 	if n.Outputs.NoHeartbeat {
-		issues = append(issues, api.Issue{Severity: api.Notice, Kind: issueNoHeartbeat, Node: n.Name,
+		issues = append(issues, api.Issue{Severity: api.Notice, Kind: api.IssueNoHeartbeat, Node: n.Name,
 			Text: fmt.Sprintf("Node %s is the only node and has no heartbeat, so nothing tells you if its server fails. "+
 				"Set HEDGEHOG_HEARTBEAT_URL, and restart the node.", n.Name)})
 	}
@@ -50,7 +50,7 @@ func lossLimitIssues(s *replicated.RiskState) []api.Issue {
 	if len(assets) == 0 {
 		return nil
 	}
-	return []api.Issue{{Severity: api.Notice, Kind: issueNoLossLimit,
+	return []api.Issue{{Severity: api.Notice, Kind: api.IssueNoLossLimit,
 		Text: fmt.Sprintf("No loss limit is set for %s: set one with 'hedgehog limits set --asset %s --daily-loss AMOUNT'.",
 			cmp.Or(strings.Join(assets, " and "), "real money"), cmp.Or(assets[0], "ASSET"))}}
 }

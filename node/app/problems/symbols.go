@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/portfolio"
@@ -22,17 +23,18 @@ func symbolIssues(s *api.SymbolStatus, unassigned bool, now exchange.Micros) []a
 	}
 	if s.MarketStatus == exchange.StatusRestricted {
 		if s.Held.Sign() > 0 {
-			add(api.Warning, issueMarket, fmt.Sprintf("%s: %s, but its positions hold %s. Sell them with 'hedgehog position close'. "+
+			add(api.Warning, api.IssueMarket, fmt.Sprintf("%s: %s, but its positions hold %s. Sell them with 'hedgehog position close'. "+
 				"If the exchange refuses that too, sell or convert the coins there.", s.Symbol, s.Halted, s.Held), s.HaltedSinceUS)
 		} else if slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status != strategy.Off }) {
-			add(api.Warning, issueMarket, fmt.Sprintf("%s: %s. Stop its strategies, and choose another symbol.", s.Symbol, s.Halted), s.HaltedSinceUS)
+			add(api.Warning, api.IssueMarket,
+				fmt.Sprintf("%s: %s. Stop its strategies, and choose another symbol.", s.Symbol, s.Halted), s.HaltedSinceUS)
 		}
 	} else if s.Halted != "" {
 		text := fmt.Sprintf("%s: %s. Trading resumes when the exchange reopens the market.", s.Symbol, s.Halted)
 		if !s.Held.IsZero() {
 			text += " Until then, the profit and the loss limits use the last price."
 		}
-		add(api.Notice, issueMarket, text, s.HaltedSinceUS)
+		add(api.Notice, api.IssueMarket, text, s.HaltedSinceUS)
 	} else {
 		issues = append(issues, failureIssues(s)...)
 	}
@@ -41,21 +43,22 @@ func symbolIssues(s *api.SymbolStatus, unassigned bool, now exchange.Micros) []a
 		if exchange.IsPerpetual(s.Symbol) {
 			outcome = "settles its positions"
 		}
-		add(api.Warning, issueDelisting, fmt.Sprintf("%s: %s, and %s. To choose the price yourself, use 'hedgehog position close' before then.",
-			s.Symbol, exchange.DelistingNotice(s.DelistingUS), outcome), 0)
+		add(api.Warning, api.IssueDelisting,
+			fmt.Sprintf("%s: %s, and %s. To choose the price yourself, use 'hedgehog position close' before then.",
+				s.Symbol, exchange.DelistingNotice(s.DelistingUS), outcome), 0)
 	}
 	if len(s.Waiting) > 0 {
-		add(api.Notice, issueCandles, fmt.Sprintf("%s: %s.", s.Symbol, strings.Join(s.Waiting, "; ")), 0)
+		add(api.Notice, api.IssueCandles, fmt.Sprintf("%s: %s.", s.Symbol, strings.Join(s.Waiting, "; ")), 0)
 	}
 	silent := fmt.Sprintf("Node %s is not receiving trades for %s: check its connection to the exchange.", s.Node, s.Symbol)
 	stream := slices.IndexFunc(s.Parts, func(p api.PartStatus) bool { return p.Name == "stream" })
 	switch {
 	case unassigned:
-		add(api.Critical, issueUnassigned, fmt.Sprintf("No node runs %s: check 'hedgehog cluster status'.", s.Symbol), 0)
+		add(api.Critical, api.IssueUnassigned, fmt.Sprintf("No node runs %s: check 'hedgehog cluster status'.", s.Symbol), 0)
 	case s.SilentSinceUS != 0 && s.Halted == "":
-		add(api.Critical, issueSilent, silent, s.SilentSinceUS)
+		add(api.Critical, api.IssueSilent, silent, s.SilentSinceUS)
 	case s.Node != "" && s.Streaming && !s.StreamConnected && stream >= 0 && now-s.Parts[stream].SinceUS > silentAfter:
-		add(api.Critical, issueSilent, silent, s.Parts[stream].SinceUS)
+		add(api.Critical, api.IssueSilent, silent, s.Parts[stream].SinceUS)
 	}
 	return issues
 }
@@ -63,7 +66,7 @@ func symbolIssues(s *api.SymbolStatus, unassigned bool, now exchange.Micros) []a
 // failureIssues returns a problem for each purpose for which a book of the symbol fails.
 func failureIssues(s *api.SymbolStatus) (issues []api.Issue) {
 	add := func(subject string, severity api.Severity, text string) {
-		issues = append(issues, api.Issue{Severity: severity, Kind: issueOrder, Symbol: s.Symbol, Subject: subject,
+		issues = append(issues, api.Issue{Severity: severity, Kind: api.IssueOrder, Symbol: s.Symbol, Subject: subject,
 			Text: fmt.Sprintf("%s is not traded as planned: %s.", s.Symbol, strings.TrimSuffix(text, "."))})
 	}
 	if len(s.Failures) == 0 && s.TradingError != "" { // from a node of release 0.9
@@ -82,8 +85,8 @@ func failureIssues(s *api.SymbolStatus) (issues []api.Issue) {
 			if strings.HasPrefix(f.Text, strategy.SoldElsewhere) && slices.ContainsFunc(s.Books, isPortfolio) {
 				f.Text += ". With --drift or --every, the portfolio rebalances what is left, which can sell its other coins"
 			}
-			issues = append(issues, api.Issue{Severity: api.Warning, Kind: issueElsewhere, Symbol: s.Symbol, Subject: f.Book + " " + f.Purpose,
-				Text: fmt.Sprintf("%s, strategy %s: %s.", s.Symbol, f.Book, f.Text)})
+			issues = append(issues, api.Issue{Severity: api.Warning, Kind: api.IssueElsewhere, Symbol: s.Symbol,
+				Subject: f.Book + " " + f.Purpose, Text: fmt.Sprintf("%s, strategy %s: %s.", s.Symbol, f.Book, f.Text)})
 		default:
 			add(f.Book+" "+f.Purpose, api.Warning, f.Book+": "+f.Text)
 		}
@@ -91,13 +94,13 @@ func failureIssues(s *api.SymbolStatus) (issues []api.Issue) {
 	return issues
 }
 
-func awaitsTurn(f api.Failure) bool { return strings.HasPrefix(f.Text, "the entry waits for its turn") }
+func awaitsTurn(f api.Failure) bool { return strings.HasPrefix(f.Text, phrase.AwaitsTurn) }
 
 // waitingEntryIssues returns one problem for all entries of perpetuals that wait for the request limit. None of them is refused.
 func waitingEntryIssues(symbols []api.SymbolStatus) []api.Issue {
 	if !slices.ContainsFunc(symbols, func(s api.SymbolStatus) bool { return slices.ContainsFunc(s.Failures, awaitsTurn) }) {
 		return nil
 	}
-	return []api.Issue{{Severity: api.Warning, Kind: issueOverload, Subject: "entries",
+	return []api.Issue{{Severity: api.Warning, Kind: api.IssueOverload, Subject: "entries",
 		Text: "Entries of perpetuals wait for their turn, because the exchange's request limit is nearly used up or the cluster is slow."}}
 }

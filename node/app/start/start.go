@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
@@ -39,7 +40,7 @@ type Checker interface {
 }
 
 // ErrInvalid is returned when a request is invalid for all symbols.
-var ErrInvalid = errors.New("invalid request")
+var ErrInvalid = errors.New(phrase.InvalidRequest)
 
 // Symbols carries out a request. A symbol that cannot be started does not stop the others, and is in Failed. So are the
 // symbols of a change that fails as a whole, unless no symbol was started: then Symbols returns its error.

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/api"
 	"hedgehog/node/process/worker"
 )
@@ -32,7 +33,7 @@ var (
 	// ErrNotFound is returned when no backtest has the given id.
 	ErrNotFound = errors.New("no such backtest")
 	// ErrNoTrades is returned when the node has no trades for a backtest.
-	ErrNoTrades = errors.New("this node has no trades of that symbol in that period")
+	ErrNoTrades = errors.New("this node " + phrase.HasNoTrades + " of that symbol in that period")
 	// ErrNoCandles is returned when the node has no candles for a backtest.
 	ErrNoCandles = errors.New("this node has no candles of that symbol in that period")
 	// ErrNoReport is returned by Report and Chart when the backtest has none.

@@ -14,15 +14,16 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/process/worker"
 	"hedgehog/storage/market"
 )
 
 var (
 	// ErrInvalid is returned for requests that are invalid.
-	ErrInvalid = errors.New("invalid request")
+	ErrInvalid = errors.New(phrase.InvalidRequest)
 	// ErrBusy is returned for requests that the node has no room for at the moment.
-	ErrBusy = errors.New("not possible now")
+	ErrBusy = errors.New(phrase.NotPossibleNow)
 )
 
 // diskInterval is the time between two looks at the disk while others write to it, such as a download or a worker.

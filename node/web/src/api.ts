@@ -9,8 +9,8 @@ import type {
   BasketChange,
   BasketSettings,
   BookIndicators,
-  Change,
   Candle,
+  Change,
   Download,
   DownloadRequest,
   DrillRequest,
@@ -34,18 +34,19 @@ import type {
   ResultsQuery,
   Session,
   Settings,
-  StartRequest,
+  SignalRecord,
+  SignalSecret,
   StartedSymbols,
+  StartRequest,
   Strategy,
   Ticker,
   TradeEvent,
   TradingEvent,
-  SignalRecord,
-  SignalSecret,
   WeightsPreview,
   WeightsPreviewRequest,
   Why,
 } from "./api.gen";
+import { phrases } from "./api.gen";
 import { type Line, linesOf, positionLines, type Remarks, report } from "./effects";
 import { parseJSON } from "./json";
 
@@ -147,7 +148,7 @@ const forecastTimeout = 8000;
 
 function proposal<T>(method: string, path: string, body?: unknown): Proposal<T> {
   const unknown = (e: Error): DryRun => {
-    const older = e.message.startsWith("no such address");
+    const older = e.message.startsWith(phrases.noSuchAddress);
     const refused = !older && e instanceof Refusal && [400, 401, 403, 404, 409].includes(e.status);
     const note = `The effects on positions are unknown: ${older ? "the node is of an earlier release" : e.message}`;
     return { effects: { risky: false, books: [], unknown: [note] }, ...(refused && { failed: { "": e.message } }) };
@@ -191,7 +192,7 @@ export async function placeOrder(o: ManualOrder, id: string): Promise<Position> 
   try {
     return await post<Position>("POST", "/orders", { ...o, request_id: id }, positionLines);
   } catch (error) {
-    if (!(error instanceof Refusal && error.message.includes("request_id works when"))) throw error;
+    if (!(error instanceof Refusal && error.message.includes(phrases.noRequestIDs))) throw error;
     return post<Position>("POST", "/orders", o, positionLines);
   }
 }
@@ -211,7 +212,7 @@ export const change = (symbol: string, what: Change) =>
 export async function stopForSale(symbol: string, book?: string): Promise<void> {
   const path = `/symbols/${encodeURIComponent(symbol)}?no_effects=true`;
   const { warnings = [] } = data(await call<Settings>("PATCH", path, { book, trading: { status: "stopping" } }));
-  report(linesOf({ warnings: warnings.filter((text) => text.includes("can still choose")) }));
+  report(linesOf({ warnings: warnings.filter((text) => text.includes(phrases.canStillChoose)) }));
 }
 export const start = (symbol: string, what: Omit<StartRequest, "symbols">) =>
   proposal<StartedSymbols>("POST", "/symbols/start", { symbols: [symbol], ...what });

@@ -1,7 +1,7 @@
 // The warnings and effects in the answers to changes, which the page shows in one place.
 
 import { signal } from "@preact/signals";
-import type { DryRun, Effect, Effects, Position } from "./api.gen";
+import { type DryRun, type Effect, type Effects, type Position, phrases } from "./api.gen";
 import { assetsOf, isPerpetual, outcome, sentence } from "./format";
 import { positionName, reword } from "./wording";
 
@@ -53,7 +53,7 @@ export function linesOf({ effects, warnings = [], settings }: Remarks, accepted:
 
 /** Returns the lines of an answer about a position, with its name. The form of a part has said that it buys nothing more. */
 export function positionLines(p: Position): Line[] {
-  const warnings = p.warnings?.filter((text) => !text.startsWith("The position buys nothing more")) ?? [];
+  const warnings = p.warnings?.filter((text) => !text.startsWith(phrases.buysNothingMore)) ?? [];
   return linesOf({ ...p, warnings: warnings.map((text) => `${positionName(p)}: ${text}`) });
 }
 
@@ -76,7 +76,7 @@ export function report(lines: Line[]): void {
 export const warn = (text: string) => report([{ kind: "warning", text }]);
 
 /** Reports whether a note is about a strategy that the node could not ask. */
-const namesBook = (note: string) => note.includes("may trade at once");
+const namesBook = (note: string) => note.includes(phrases.mayTradeAtOnce);
 
 /** Returns what the user must accept in a forecast: its warnings and its purchases. */
 const questionsOf = ({ effects, warnings = [] }: DryRun) => [

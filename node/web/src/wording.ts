@@ -1,6 +1,6 @@
 // The node writes its messages for the command line. This gives them the page's names for fields, buttons and positions.
 
-import { exitFields } from "./api.gen";
+import { exitFields, phrases } from "./api.gen";
 import { count } from "./format";
 
 /** The commands that the page has a control for. The first match counts. */
@@ -41,16 +41,25 @@ const fields = new Map([
 export const positionName = (p: { symbol: string; book: string; number: number }) =>
   `${p.book} #${p.number} on ${p.symbol}`;
 
+/** Returns the source of a regular expression that matches a phrase, with a group for each %s (a word) and %d. */
+export const patternOf = (phrase: string) =>
+  phrase
+    .replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")
+    .replaceAll("%s", "(\\w+)")
+    .replaceAll("%d", "(\\d+)");
+
+const refusals = [phrases.notPossibleNow, phrases.invalidSettings, phrases.invalidRequest].map(patternOf).join("|");
+
 function prose(text: string): string {
   return text
-    .replace(/(\w+ position \d+: )?(not possible now|invalid settings|invalid request): /g, "")
+    .replace(new RegExp(`(\\w+ position \\d+: )?(${refusals}): `, "g"), "")
     .replace(/: want /g, ": choose ")
     .replace(/ \(--set [^)]*\)/g, "")
     .replace(/--[a-z-]+|\b[a-z]+(_[a-z]+)+\b/g, (name) => fields.get(name.replace("--", "").replace(/-/g, "_")) ?? name)
     .replace(/\b([A-Z\d][A-Z\d.-]{3,})\/([a-z][\w-]*)\/(\d+)/g, "$2 #$3 on $1")
     .replace(/^([A-Z\d][A-Z\d.-]{3,})(?:\/|, (?=\S+:))([a-z][\w-]*)/, "$2 on $1")
-    .replace(/(\w+ order)s (\d+) → (\d+)/g, (_, noun, was, is) =>
-      is - was > 0 ? `places ${count(is - was, noun)}` : `removes ${count(was - is, noun)}`,
+    .replace(new RegExp(patternOf(phrases.orderCounts), "g"), (_, side, was, is) =>
+      is - was > 0 ? `places ${count(is - was, `${side} order`)}` : `removes ${count(was - is, `${side} order`)}`,
     );
 }
 

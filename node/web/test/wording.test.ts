@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { reword } from "../src/wording";
+import { patternOf, reword } from "../src/wording";
 
 test.each([
   [
@@ -23,3 +23,9 @@ test.each([
   "get them with hedgehog backtest --stop-loss 5%",
   "BTC/USDT needs another --data-dir",
 ])("the page has no words for %s", (text) => expect(reword(text)).toBe(text));
+
+test("a phrase matches literally, except for its placeholders", () => {
+  const pattern = new RegExp(patternOf("%s orders (%d)."));
+  expect(pattern.exec("buy orders (12).")?.slice(1)).toEqual(["buy", "12"]);
+  expect(pattern.test("buy orders (12)!")).toBe(false);
+});

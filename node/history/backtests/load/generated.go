@@ -3,12 +3,13 @@ package load
 import (
 	"context"
 
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/storage"
 	"hedgehog/strategy"
 )
 
 // GeneratedNote comes first among the notes of every result on generated prices.
-const GeneratedNote = "Generated prices: this tests the script, not the idea."
+const GeneratedNote = phrase.GeneratedPrices + ": this tests the script, not the idea."
 
 // isGenerated reports whether the database has generated prices of a symbol. minutes is the length of its candles, or 0 for
 // trades. Rows do not have their origin, so all that a node of a simulated exchange has not imported from files counts.

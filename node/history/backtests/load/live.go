@@ -9,6 +9,7 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
 	"hedgehog/strategy"
@@ -22,7 +23,8 @@ func (s Source) live(ctx context.Context, db *storage.DB, config backtest.Config
 		return nil, nil, err
 	}
 	if len(positions) == 0 {
-		return nil, nil, fmt.Errorf("there is nothing to compare: no position of the strategy %s of %s has started in this period while no other was open", config.Settings.Book, s.Symbol)
+		return nil, nil, fmt.Errorf("there is "+phrase.NothingToCompare+": "+
+			"no position of the strategy %s of %s has started in this period while no other was open", config.Settings.Book, s.Symbol)
 	}
 	trades, err := s.tradesSince(ctx, db, config, positions[0].Start, progress)
 	return positions, trades, err
@@ -78,7 +80,8 @@ func (s Source) tradesSince(ctx context.Context, db *storage.DB, config backtest
 		return nil, err
 	}
 	if from := s.From.Time().UTC(); len(candles) == 0 || candles[0].StartTime > s.From {
-		return nil, fmt.Errorf("the strategy needs %d-minute candles from %s on, which are not stored: get them with hedgehog data download %s --timeframe %s --from %s, with the same --data-dir, or with --node if the node is running",
+		return nil, fmt.Errorf("the strategy needs "+phrase.MinuteCandles+" from %s on, which are not stored: get them with "+
+			"hedgehog data download %s --timeframe %s --from %s, with the same --data-dir, or with --node if the node is running",
 			shortest, from.Format(time.RFC3339), s.Symbol, strategy.TimeframeName(shortest), window.Time().UTC().Format(time.DateOnly))
 	}
 	return afterCandles(candles, first, s.storedTrades(ctx, db, progress)), nil

@@ -1,6 +1,6 @@
 // What has happened, as one list: fills, changes by users, halts, starts and stops, and the events of the cluster.
 
-import type { AuditEntry, ClusterEvent, PositionFill, TradingEvent } from "../api.gen";
+import { type AuditEntry, type ClusterEvent, type PositionFill, phrases, type TradingEvent } from "../api.gen";
 
 /** An event in the words of the page: "n1 took over" and its symbols. */
 export interface Happening {
@@ -27,13 +27,13 @@ function happening({ kind, node = "", symbol, text }: ClusterEvent): Happening {
     symbols: symbol ? [symbol] : [],
   });
   if (kind === "leader") return said("info", `${node} is the leader`);
-  if (kind === "member" && text === "is alive") return said("up", `${node} is up`);
-  if (kind === "member" && text === "has failed") return said("failed", `${node} failed`);
-  if (kind === "member" && text === "has left") return said("left", `${node} was stopped`);
-  if (kind === "owner" && text.startsWith("moved here")) return said("move", `${node} took over`);
-  if (kind === "owner" && text.startsWith("is taking over")) return said("move", `${node} is taking over`);
-  if (kind === "owner" && text.startsWith("assigned")) return said("move", `${node} runs`);
-  if (kind === "owner" && text.startsWith("unassigned")) return said("left", "No node runs");
+  if (kind === "member" && text === phrases.isAlive) return said("up", `${node} is up`);
+  if (kind === "member" && text === phrases.hasFailed) return said("failed", `${node} failed`);
+  if (kind === "member" && text === phrases.hasLeft) return said("left", `${node} was stopped`);
+  if (kind === "owner" && text.startsWith(phrases.movedHere)) return said("move", `${node} took over`);
+  if (kind === "owner" && text.startsWith(phrases.takingOver)) return said("move", `${node} is taking over`);
+  if (kind === "owner" && text.startsWith(phrases.assigned)) return said("move", `${node} runs`);
+  if (kind === "owner" && text.startsWith(phrases.unassigned)) return said("left", "No node runs");
   return said("info", kind === "rules" ? "The exchange changed" : node, text);
 }
 

@@ -1,7 +1,7 @@
 // The one banner. It shows the first of: no connection, no quorum, a halt, an engaged brake.
 
 import type { ComponentChildren } from "preact";
-import type { Halt } from "../api.gen";
+import { type Halt, issueKinds } from "../api.gen";
 import { day, span, stamp } from "../format";
 import type { State } from "../live";
 import { pageOf } from "../route";
@@ -22,7 +22,7 @@ export function Banner() {
     );
   }
   if (halt && halt.level !== "") return <Halted halt={halt} />;
-  const braked = overview.value?.issues.filter((issue) => issue.kind === "brake") ?? [];
+  const braked = overview.value?.issues.filter((issue) => issue.kind === issueKinds.brake) ?? [];
   if (braked.length === 0) return null;
   return (
     <Alarm id="brake" icon="halt" title="The brake has engaged." buttons={<Resume />}>

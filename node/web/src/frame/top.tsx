@@ -1,5 +1,6 @@
 // The top bar: the views, whose money, the nodes, Halt and the preferences. On a phone the views are at the bottom.
 
+import { issueKinds } from "../api.gen";
 import { dotOf, isUp } from "../cluster/facts";
 import { count } from "../format";
 import type { Route } from "../route";
@@ -53,8 +54,9 @@ export function Top({ loggedOut }: { loggedOut: boolean }) {
 /** Leads from the other views to Health while money is at risk. */
 function Critical() {
   const issues =
-    overview.value?.issues.filter((i) => i.severity === "critical" && i.kind !== "halted" && i.kind !== "no leader") ??
-    [];
+    overview.value?.issues.filter(
+      (i) => i.severity === "critical" && i.kind !== issueKinds.halted && i.kind !== issueKinds.noLeader,
+    ) ?? [];
   if (issues.length === 0 || route.value.view === "overview") return null;
   const text = count(issues.length, "problem");
   return (

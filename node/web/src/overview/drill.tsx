@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import * as api from "../api";
-import type { ClusterNode } from "../api.gen";
+import { type ClusterNode, phrases } from "../api.gen";
 import { count } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { cluster, overview, symbols } from "../store";
@@ -25,7 +25,7 @@ function DrillForm() {
   const real = overview.value?.account.money === "real";
   const kill = async () => {
     await api.drill({ node, real_money: accepted, restart_by_hand: byHand }).catch((e: Error) => {
-      throw new Error(e.message.replace("use --restart-by-hand", "tick the box"));
+      throw new Error(e.message.replace(phrases.restartByHand, "tick the box"));
     });
     return byHand ? `${node} is killed. Start it again when you have seen the takeover.` : `${node} is killed`;
   };

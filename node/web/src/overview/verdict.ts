@@ -1,10 +1,19 @@
 // The answer to "Is anything wrong?".
 
-import type { ClusterNode, ClusterStatus, ClusterSymbol, Issue, Overview, Protection } from "../api.gen";
+import {
+  type ClusterNode,
+  type ClusterStatus,
+  type ClusterSymbol,
+  type Issue,
+  issueKinds,
+  type Overview,
+  type Protection,
+  phrases,
+} from "../api.gen";
 import { isUp, leaderOf, spareVoters } from "../cluster/facts";
 import { count, minute, span } from "../format";
 import { type Moved, pauseText } from "../takeover";
-import { reword } from "../wording";
+import { patternOf, reword } from "../wording";
 
 export interface Verdict {
   tone: "danger" | "warn" | "plain" | "good";
@@ -62,8 +71,8 @@ function nodeDown(n: ClusterNode, k: Known): Verdict {
       : moves.length > 0
         ? takeoverText(moves, "its")
         : "";
-  const reported = k.overview.issues.find((i) => i.kind === "node down" && i.node === n.name);
-  const cause = reported?.text.match(/^Node \S+ has ended with an error: .*\.(?= )/)?.[0];
+  const reported = k.overview.issues.find((i) => i.kind === issueKinds.node && i.node === n.name);
+  const cause = reported?.text.match(`^Node \\S+ ${patternOf(phrases.endedWithError)}: .*\\.(?= )`)?.[0];
   const remedy = `Restart ${n.name}${spareVoters(k.cluster, k.missing) > 0 ? "." : ": another failure would stop trading."}`;
   return {
     tone: "warn",
@@ -92,15 +101,15 @@ function noQuorum({ cluster, missing }: Known): Verdict {
 const tones = { critical: "danger", warning: "warn", notice: "plain" } as const;
 
 function ofIssue({ severity, kind, text, symbol }: Issue): Verdict {
-  const title = kind === "api key" ? "API key" : kind[0]!.toUpperCase() + kind.slice(1);
+  const title = kind === issueKinds.key ? "API key" : kind[0]!.toUpperCase() + kind.slice(1);
   // Such a position can have a nearer stop from its settings.
-  const mistyped = kind === "unprotected" && text.includes("is too low");
+  const mistyped = kind === issueKinds.unprotected && text.includes(phrases.stopTooLow);
   // The symbol of a limit is an asset.
   return {
     tone: tones[severity],
     title: mistyped ? "Stop too low" : title,
     text: reword(text),
-    ...(symbol && kind !== "limit" ? { symbol } : {}),
+    ...(symbol && kind !== issueKinds.limit ? { symbol } : {}),
   };
 }
 
@@ -111,7 +120,7 @@ const ownKinds = ["halted", "no leader", "node down"];
 const takeoverTime = 10_000;
 
 const inTakeover = (p: Protection, now: number) =>
-  p.reason === "no node" && now - (p.since_us ?? 0) / 1000 < takeoverTime;
+  p.reason === phrases.noNode && now - (p.since_us ?? 0) / 1000 < takeoverTime;
 
 /** Returns the current problems, the worst first. */
 export function problemsOf(k: Known): Verdict[] {
@@ -128,7 +137,7 @@ export function problemsOf(k: Known): Verdict[] {
     });
   if (!k.cluster.quorum) all.push(noQuorum(k));
   // The node reports them only after a minute.
-  if (unprotected > 0 && !issues.some((i) => i.kind === "unprotected")) {
+  if (unprotected > 0 && !issues.some((i) => i.kind === issueKinds.unprotected)) {
     all.push({
       tone: "danger",
       title: `${count(unprotected, "position")} unprotected`,

@@ -1,6 +1,6 @@
 // The reasons to doubt the result of a backtest.
 
-import type { Result } from "../api.gen";
+import { phrases, type Result } from "../api.gen";
 import { change, count, moment, sentence } from "../format";
 import { reword } from "../wording";
 import { breakEven, covered, part, placesFor } from "./words";
@@ -15,15 +15,15 @@ export interface Caveats {
 }
 
 /** Reports whether a note of the node is the one about generated prices. */
-export const isGenerated = (note: string) => note.startsWith("Generated prices");
+export const isGenerated = (note: string) => note.startsWith(phrases.generatedPrices);
 
 /** Reports whether a note of the node is the one about margin and liquidation. */
-export const isAssumption = (note: string) => note.startsWith("Perpetuals");
+export const isAssumption = (note: string) => note.startsWith(phrases.perpetuals);
 
 const estimated = "Fills are estimated from candles.";
 
 /** Returns a note of the node, or the short form of the long one about candles. */
-export const brief = (note: string) => (note.includes("estimated from") ? estimated : sentence(note));
+export const brief = (note: string) => (note.includes(phrases.estimatedFrom) ? estimated : sentence(note));
 
 /** Returns sentences on how far the profit can be trusted. Results of earlier releases have none. */
 export function certaintyOf(r: Result): string {

@@ -1,7 +1,8 @@
 // What the comparison of live trading with a backtest needs, and what it has found.
 
-import type { BacktestChart, LiveTrading } from "../api.gen";
+import { type BacktestChart, type LiveTrading, phrases } from "../api.gen";
 import { count, moment } from "../format";
+import { patternOf } from "../wording";
 
 /** The candles that a strategy needs before its first decision. */
 export interface Warmup {
@@ -14,16 +15,17 @@ export interface Warmup {
  * the backtest has begun with stored ones, which can end too early.
  */
 export function warmupOf(error: string, chart: BacktestChart | null): Warmup | null {
-  const [, minutes, day] = /(\d+)-minute candles.* --from (\d{4}-\d\d-\d\d)/.exec(error) ?? [];
+  const needed = new RegExp(`${patternOf(phrases.minuteCandles)}.* --from (\\d{4}-\\d\\d-\\d\\d)`);
+  const [, minutes, day] = needed.exec(error) ?? [];
   if (day) return { minutes: Number(minutes), from_us: Date.parse(day) * 1000 };
   return chart?.indicators.length ? { minutes: chart.candles.minutes, from_us: chart.candles.from_us } : null;
 }
 
 /** Reports whether the node's error says that the strategy has not opened a position yet. */
-export const hasNoOrders = (error: string) => error.includes("nothing to compare");
+export const hasNoOrders = (error: string) => error.includes(phrases.nothingToCompare);
 
 /** Reports whether the node's error says that the symbol's trades were not recorded. */
-export const hasNoTrades = (error: string) => error.includes("has no trades");
+export const hasNoTrades = (error: string) => error.includes(phrases.hasNoTrades);
 
 /** Returns in words which orders were compared, and how they differ. */
 export function verdictOf({ comparison: c, other_fills: fills, later_orders: later }: LiveTrading): {
