@@ -38,6 +38,30 @@ func TestNodeReadsTheFile(t *testing.T) {
 	}
 }
 
+func TestMistypedAlertKindCausesAWarning(t *testing.T) {
+	const warning = `alert-kinds has the unknown name "warnings", which selects no alerts: replace it with ` +
+		"critical, warning, notice, entry, exit, stop-loss or a kind from docs/operations/troubleshooting.md#alerts"
+	inDirectory(t, "data-dir: "+t.TempDir()+"\nhttp: 127.0.0.1:0\nalert-kinds: [critical, order refused, warnings]\n")
+	said := programtest.MustRun(t, "config", "check", "hedgehog.yaml")
+	if !strings.Contains(said, "hedgehog.yaml:3: "+warning+"\n") || strings.Count(said, "unknown name") != 1 {
+		t.Errorf("config check says %q, want one warning about line 3", said)
+	}
+
+	n := programtest.Start(t, "node", "--config", "hedgehog.yaml")
+	line := n.Await("alerts may be missed")
+	if line["level"] != "WARN" || line["reason"] != warning {
+		t.Errorf("log line %v, want the warning", line)
+	}
+	n.Await("node started")
+	n.Stop()
+
+	t.Setenv("HEDGEHOG_ALERT_KINDS", "notice, warnings")
+	said = programtest.MustRun(t, "config", "check", "hedgehog.yaml")
+	if !strings.Contains(said, "hedgehog.yaml: HEDGEHOG_ALERT_KINDS: "+warning+"\n") {
+		t.Errorf("config check says %q, want a warning about the variable", said)
+	}
+}
+
 const everySource = `# a comment
 name: alpha
 data-dir: /var/lib/hedgehog

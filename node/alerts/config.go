@@ -3,6 +3,7 @@ package alerts
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -148,7 +149,20 @@ func (c Config) names(kind string) bool {
 // formerKinds are the kinds that issues had in earlier releases, which configurations may still name.
 var formerKinds = map[string]string{
 	string(audit.Orders): "books and account differ", string(audit.Coins): "books and account differ", // up to 0.4
-	"isolated": "no leader", "network": "node down", "rebuilt": "replica", // up to 0.9
+	api.IssueIsolated: api.IssueNoLeader, api.IssueNetwork: api.IssueNode, api.IssueRebuilt: api.IssueReplica, // up to 0.9
+}
+
+// KindWarnings returns a warning for each name in Kinds that selects nothing. Validate accepts such names, as earlier releases did.
+func (c Config) KindWarnings() (warnings []string) {
+	general := []string{string(api.Critical), string(api.Warning), string(api.Notice), kindEntry, kindExit, kindStopLoss}
+	known := Config{Kinds: slices.Concat(general, api.IssueKinds(), slices.Collect(maps.Values(formerKinds)))}
+	for _, name := range c.Kinds {
+		if !known.names(name) {
+			warnings = append(warnings, fmt.Sprintf("alert-kinds has the unknown name %.50q, which selects no alerts: "+
+				"replace it with %s or a kind from docs/operations/troubleshooting.md#alerts", name, strings.Join(general, ", ")))
+		}
+	}
+	return warnings
 }
 
 // isQuiet reports whether messages about issues of a severity wait at a time.

@@ -6,6 +6,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/alerts"
+	"hedgehog/node/api"
 )
 
 func TestConfigErrorsNameTheFieldAndNoSecret(t *testing.T) {
@@ -44,5 +45,18 @@ func TestQuietHoursAreTwoTimes(t *testing.T) {
 		if q, err := alerts.ParseQuietHours(bad); err == nil {
 			t.Errorf("%q is %v", bad, q)
 		}
+	}
+}
+
+func TestOnlyUnknownKindsCauseAWarning(t *testing.T) {
+	c := alerts.DefaultConfig()
+	c.Kinds = append(c.Kinds, api.IssueKinds()...)
+	c.Kinds = append(c.Kinds, "entry", "exit", "API Key", "not sold", "books and account differ", "warnings", "order-refused")
+	got := c.KindWarnings()
+	if len(got) != 2 || !strings.Contains(got[0], `"warnings"`) || !strings.Contains(got[1], `"order-refused"`) {
+		t.Errorf("warnings %q, want one for each of the last two names", got)
+	}
+	if err := c.Validate(); err != nil {
+		t.Errorf("unknown kinds are refused: %v", err)
 	}
 }

@@ -15,8 +15,10 @@ import (
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/node"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/exchange/registry"
 	core "hedgehog/node"
+	"hedgehog/node/alerts"
 )
 
 func checkCommand() *cli.Command {
@@ -70,7 +72,7 @@ func check(c *cli.Context, path string) error {
 	for _, p := range problems {
 		fmt.Fprintln(c.App.Writer, p.in(path))
 	}
-	for _, p := range slices.Concat(unused(c, entries), unusedVariables(c)) {
+	for _, p := range slices.Concat(unused(c, entries), unknownAlertKinds(entries), unusedVariables(c)) {
 		fmt.Fprintln(c.App.Writer, p.in(path))
 	}
 	switch len(problems) {
@@ -165,6 +167,23 @@ func unused(c *cli.Context, entries []entry) []problem {
 			}
 		}
 	}
+	return problems
+}
+
+// unknownAlertKinds returns the names in alert-kinds that select nothing, in the file and in the environment.
+func unknownAlertKinds(entries []entry) (problems []problem) {
+	add := func(line int, origin, list string) {
+		for _, warning := range (alerts.Config{Kinds: human.SplitList(list)}).KindWarnings() {
+			problems = append(problems, problem{line, origin + warning})
+		}
+	}
+	kinds := setting{name: "alert-kinds"}
+	for _, e := range entries {
+		if e.name == kinds.name {
+			add(e.line, "", e.value)
+		}
+	}
+	add(0, kinds.variable()+": ", os.Getenv(kinds.variable()))
 	return problems
 }
 

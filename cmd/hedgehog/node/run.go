@@ -76,6 +76,9 @@ func runOnce(c *cli.Context, addresses *detector) error {
 	queue := command.QueueOf(c.App.ErrWriter)
 	queue.OnLoss(func(lost int) { log.Error("lines of the log were lost", "lines", lost) })
 	command.LogConfigFile(c, log)
+	for _, warning := range config.Alerts.KindWarnings() {
+		log.Warn("alerts may be missed", "reason", warning)
+	}
 	if x, _ := registry.Find(config.Exchange); !x.Paper && !x.Simulated && !x.TestMoney {
 		log.Warn("node starts with REAL MONEY", "exchange", x.Name, "data_dir", config.DataDir)
 	}
