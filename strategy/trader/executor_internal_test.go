@@ -96,3 +96,28 @@ func TestBuyOrdersThatCannotBeSentTogetherCountAsOneFailure(t *testing.T) {
 		t.Errorf("delay of %d µs and blockers %q, want one second and one blocker", delay, x.blockers)
 	}
 }
+
+// Orders are replicated with their position, so fills that nothing needs would enlarge the state.
+func TestClosedOrderDropsItsFills(t *testing.T) {
+	for _, tt := range []struct {
+		side   exchange.Side
+		shared bool
+		to     strategy.OrderState
+		want   int
+	}{
+		{exchange.Buy, false, strategy.Open, 1},
+		{exchange.Buy, false, strategy.Closed, 0},
+		{exchange.Sell, false, strategy.Closed, 0},
+		{exchange.Buy, true, strategy.Closed, 0},
+		{exchange.Sell, true, strategy.Closed, 1}, // for position.closings
+	} {
+		x, _, o := sentOrder(t)
+		x.shared = tt.shared
+		o.Side = tt.side
+		o.Fills = []exchange.Fill{{TradeID: 1, Side: tt.side, Price: one, Quantity: one}}
+		x.transition(o, tt.to)
+		if len(o.Fills) != tt.want {
+			t.Errorf("%s order, %s, shared %t: %d fills, want %d", tt.side, tt.to, tt.shared, len(o.Fills), tt.want)
+		}
+	}
+}

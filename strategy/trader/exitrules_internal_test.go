@@ -91,3 +91,31 @@ func TestLevelsHaveEveryExitAndDoNotAllocate(t *testing.T) {
 		t.Errorf("prices %s and deadline %d, want 90 99 110 and an hour", got, l.maxAge.deadline)
 	}
 }
+
+func TestRestOfAPartlyFilledTakeProfitIsNotSoldAtMarket(t *testing.T) {
+	target := func(state strategy.OrderState, filled string) strategy.Order {
+		return strategy.Order{Leg: strategy.ProfitLeg, State: state, Order: exchange.Order{
+			Side: exchange.Sell, Type: exchange.Limit, Price: parseDecimal("120"),
+			OriginalQuantity: one, ExecutedQuantity: parseDecimal(filled),
+		}}
+	}
+	ownSale := target(strategy.Open, "0")
+	ownSale.Leg = 0
+	for _, tt := range []struct {
+		name   string
+		orders []strategy.Order
+		want   strategy.ExitReason
+	}{
+		{"ended after a fill", []strategy.Order{target(strategy.Closed, "0.4")}, ""},
+		{"ended without a fill", []strategy.Order{target(strategy.Closed, "0")}, strategy.ExitTakeProfit},
+		{"still open above the target", []strategy.Order{target(strategy.Open, "0.4")}, strategy.ExitTakeProfit},
+		{"the strategy sells above the target", []strategy.Order{target(strategy.Closed, "0.4"), ownSale}, strategy.ExitTakeProfit},
+	} {
+		p := heldAt100()
+		p.Orders = tt.orders
+		got := rulesAt("110", strategy.Exits{TakeProfit: parseDecimal("0.1")}).due(p)
+		if got != tt.want {
+			t.Errorf("%s: exit %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
