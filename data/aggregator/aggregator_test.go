@@ -6,14 +6,17 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
 	"hedgehog/data/aggregator"
 	"hedgehog/data/bus"
 	"hedgehog/exchange"
+	"hedgehog/storage"
 )
 
 func TestPublishedCandlesMatchTheTradesOfADay(t *testing.T) {
@@ -40,35 +43,7 @@ func TestCrashesDoNotChangeStoredCandles(t *testing.T) {
 				published = append(published, trade)
 			}
 		}
-		// restart runs a new Aggregator on the trades that are not stored yet and returns
-		// the events on the bus.
-		restart := func() []bus.Event {
-			last, _, err := db.Market.LastTradeID(t.Context(), symbol)
-			if err != nil {
-				rt.Fatalf("last stored trade: %v", err)
-			}
-			next := slices.IndexFunc(published, func(t *exchange.TradeEvent) bool { return t.ID > last })
-			if next < 0 {
-				next = len(published)
-			}
-			type start struct {
-				minutes int
-				at      exchange.Micros
-			}
-			known := make(map[start]bool)
-			for _, minutes := range exchange.CandleMinutes {
-				for _, c := range storedCandles(rt, db, symbol, minutes) {
-					known[start{minutes, c.StartTime}] = true
-				}
-			}
-			events := aggregate(rt, database{db.Market}, history(trades), discardLog(), symbol, published[next:])
-			for _, c := range candlesOf(events) {
-				if known[start{c.Minutes, c.StartTime}] {
-					rt.Fatalf("published again: %v", *c)
-				}
-			}
-			return events
-		}
+		restart := func() []bus.Event { return resume(rt, db, symbol, trades, published) }
 		for range rapid.IntRange(0, 2).Draw(rt, "crashes") {
 			events := restart()
 			if rapid.Bool().Draw(rt, "candles first") {
@@ -81,6 +56,62 @@ func TestCrashesDoNotChangeStoredCandles(t *testing.T) {
 			wantCandles(rt, storedCandles(rt, db, symbol, minutes), plainCandles(trades, int64(minutes)))
 		}
 	})
+}
+
+func TestEarlyCrashAndLaterGapsLoseNoCandles(t *testing.T) {
+	const pauses = `1us 7h 30s 30s 21m 26h 20us 4s 30h 1s 30m 11us 30us 0us 1h 5h 28s 1us 15s 6h 0s 24s 6s 23h 0s 30h 1m 10m 9s 30s
+		3s 28s 2us 1us 5m 15h 19h 1h 23h 28us 0h 2h 3h 24us 23s 7h 0m 4h 10us 13s 0m 11s 2us 1m 14h 28s 5s 1h 1m`
+	missing := []int64{14, 15, 16, 18, 30, 33, 40, 46, 47, 50, 51} // only the exchange has these trades
+	var trades, published []*exchange.TradeEvent
+	at := midnight
+	for i, text := range strings.Fields(pauses) {
+		pause, err := time.ParseDuration(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		at += exchange.Micros(pause.Microseconds())
+		next := trade(int64(i+1), at, strconv.Itoa(1+i*37%101))
+		trades = append(trades, next)
+		if !slices.Contains(missing, next.ID) {
+			published = append(published, next)
+		}
+	}
+	db := openDB(t)
+	store(t, db, resume(t, db, symbol, trades, published)[:7]) // the crash loses the other events
+	store(t, db, resume(t, db, symbol, trades, published))
+	for _, minutes := range exchange.CandleMinutes {
+		wantCandles(t, storedCandles(t, db, symbol, minutes), plainCandles(trades, int64(minutes)))
+	}
+}
+
+// resume runs a new Aggregator on the published trades that are not stored yet, and returns the events on the bus.
+func resume(tb failer, db *storage.DB, symbol string, trades, published []*exchange.TradeEvent) []bus.Event {
+	tb.Helper()
+	last, _, err := db.Market.LastTradeID(context.Background(), symbol)
+	if err != nil {
+		tb.Fatalf("last stored trade: %v", err)
+	}
+	next := slices.IndexFunc(published, func(t *exchange.TradeEvent) bool { return t.ID > last })
+	if next < 0 {
+		next = len(published)
+	}
+	type start struct {
+		minutes int
+		at      exchange.Micros
+	}
+	known := make(map[start]bool)
+	for _, minutes := range exchange.CandleMinutes {
+		for _, c := range storedCandles(tb, db, symbol, minutes) {
+			known[start{minutes, c.StartTime}] = true
+		}
+	}
+	events := aggregate(tb, database{db.Market}, history(trades), discardLog(), symbol, published[next:])
+	for _, c := range candlesOf(events) {
+		if known[start{c.Minutes, c.StartTime}] {
+			tb.Fatalf("published again: %v", *c)
+		}
+	}
+	return events
 }
 
 // candlesFirst moves each candle before the trade that completed it. A collector receives
