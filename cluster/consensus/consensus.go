@@ -30,6 +30,7 @@ type Consensus struct {
 	verifications *verifyQueue
 	changes       chan Leadership           // holds the latest change that was not received yet
 	serversLock   chan struct{}             // holds a value while SetServers runs
+	attempt       snapshotAttempt           // the latest one; guarded by serversLock
 	stopped       chan struct{}             // closed when Run has ended
 	elected       atomic.Pointer[time.Time] // nil unless this node leads
 	proposers     atomic.Int64              // number of running calls of Propose

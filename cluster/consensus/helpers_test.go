@@ -44,6 +44,8 @@ type testFSM struct {
 	applied  int           // number of commands that came from the log
 	attended int           // number of commands for which a proposer has waited
 	blocked  chan struct{} // if not nil, ApplyBatch waits until it is closed
+
+	writeSnapshot func(io.Writer) error // if not nil, replaces the writing of the state
 }
 
 type fsmState struct {
@@ -102,6 +104,9 @@ func (m *testFSM) Snapshot() (func(io.Writer) error, func(), error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	data, err := json.Marshal(m.state)
+	if m.writeSnapshot != nil {
+		return m.writeSnapshot, func() {}, err
+	}
 	return func(w io.Writer) error {
 		_, err := w.Write(data)
 		return err

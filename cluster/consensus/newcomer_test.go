@@ -1,10 +1,15 @@
 package consensus_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"hedgehog/cluster/consensus"
 )
@@ -40,5 +45,29 @@ func TestANewMemberGetsASnapshotInsteadOfALongLog(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+	})
+}
+
+func TestANewMemberGetsTheLogIfItsSnapshotFailsSlowly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		network, nodes := newCluster(t, 1)
+		first, all := nodes[0], slices.Repeat([]string{"x"}, 1100)
+		first.fsm.writeSnapshot = func(io.Writer) error {
+			time.Sleep(2500 * time.Millisecond)
+			return errors.New("the disk is full")
+		}
+		for _, command := range all {
+			first.propose(t, command)
+		}
+		n := newNode(t, network, "new").start(t)
+		for i, want := range []error{context.DeadlineExceeded, context.DeadlineExceeded, nil} {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			err := first.SetServers(ctx, []consensus.Server{first.server(true), n.server(false)})
+			cancel()
+			if !errors.Is(err, want) {
+				t.Fatalf("in second %d: %v, want %v", i+1, err, want)
+			}
+		}
+		n.fsm.waitFor(t, all)
 	})
 }

@@ -162,7 +162,7 @@ func (c *Consensus) SetServers(ctx context.Context, want []Server) error {
 			}
 		case stepAdd:
 			if err := c.shortenReplay(ctx, r); err != nil {
-				c.log.Info("no snapshot taken for a new member", "member", next.server.Name, "error", err)
+				return fmt.Errorf("set servers: %s: %w", next, err)
 			}
 			fallthrough
 		default:
