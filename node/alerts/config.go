@@ -150,6 +150,7 @@ func (c Config) names(kind string) bool {
 var formerKinds = map[string]string{
 	string(audit.Orders): "books and account differ", string(audit.Coins): "books and account differ", // up to 0.4
 	api.IssueIsolated: api.IssueNoLeader, api.IssueNetwork: api.IssueNode, api.IssueRebuilt: api.IssueReplica, // up to 0.9
+	api.IssueClock: api.IssueKey, // up to 0.11
 }
 
 // KindWarnings returns a warning for each name in Kinds that selects nothing. Validate accepts such names, as earlier releases did.

@@ -74,8 +74,8 @@ func TestEachPositionHasItsOwnAlertAndIsSolvedOnlyOnceSold(t *testing.T) {
 }
 
 func TestFormerKindSelectsTheIssuesThatHaveReplacedIt(t *testing.T) {
-	c := Config{Kinds: []string{"books and account differ", "no leader"}}
-	for kind, want := range map[string]bool{"orders differ": true, "coins differ": true, "not sold": false, "isolated": true} {
+	c := Config{Kinds: []string{"books and account differ", "no leader", "api key"}}
+	for kind, want := range map[string]bool{"orders differ": true, "coins differ": true, "not sold": false, "isolated": true, "clock": true} {
 		if got := c.selects(issue(api.Critical, kind, "XRPUSDT")); got != want {
 			t.Errorf("%s is selected: %t, want %t", kind, got, want)
 		}
