@@ -42,9 +42,12 @@ SLOWEST    = ./node/integration ./cmd/hedgehog/e2e ./node/web
 PACKAGES  ?=
 TESTS     ?=
 # Compilers, linters and tests are faster if they collect garbage less often.
-build test test-all race lint lint-new check-computed check-system: export GOGC ?= 400
+build test test-slow test-all race race-packages race-0 race-1 race-2 race-3 lint lint-new: export GOGC ?= 400
 # Property tests draw the same values each time. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
+# With -short, rapid runs a fifth of its checks and half of its steps. These values make up for that.
+test: export RAPID_CHECKS ?= 500
+test: export RAPID_STEPS ?= 60
 
 # With an empty build cache, go test would be silent for minutes. It reports any error of the compiler.
 PROGRESS = { n=0; while read -r _; do n=$$((n + 1)); [ $$((n % 25)) != 0 ] || echo "  $$n packages"; done; }
@@ -57,8 +60,9 @@ test: ## run the quick tests, including a cluster of real processes
 	@packages=$(if $(PACKAGES)$(TESTS),'$(or $(PACKAGES),./...)',$$(.ci/tier quick)) && \
 	  $(GOTESTSUM) --hide-summary skipped -- -short $(TEST_FLAGS) $$packages
 
-test-slow: ## test in full the packages that make test leaves out or shortens
-	@slow=$$(.ci/tier slow) && $(MAKE) --silent test-all PACKAGES="$(SLOWEST) $$(echo $$slow)"
+test-slow: bin/tools/gotestsum ## run the tests that make test leaves out or shortens
+	slow=$$(.ci/tier slow) && $(GOTESTSUM) -- $(TEST_FLAGS) -exec "'$(CURDIR)/.ci/tier' rest" $(SLOWEST) $$slow
+	$(GO) -C $(GOBINANCE) test -mod=mod -vet=off ./...
 
 test-all: bin/tools/gotestsum ## run all tests, or those in PACKAGES that match TESTS
 	$(GOTESTSUM) -- $(TEST_FLAGS) $(or $(PACKAGES),$(SLOWEST) ./...)
@@ -68,7 +72,7 @@ lint: lint-new ## run all linters
 	.ci/lint $(NEW_CHECKS) $(MODULES)
 	$(GO) -C .ci/tools test -vet=off ./...
 
-check: check-computed check-timed ## check everything that must hold before a commit
+check: format build lint page-check test test-slow race ## check everything that must hold before a commit
 
 nightly: ## run the long checks, or continue them; BATCH (1) chooses the seeds, and PARTS the parts
 	@.ci/nightly $(BATCH) $(PARTS)

@@ -1,29 +1,9 @@
 # The parts of make check and make nightly, and the measurements. The Makefile includes this file.
 
-.PHONY: check-computed check-timed check-system format lint-new lint-modules vulnerabilities page-modules page-check race fuzz \
-  simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-futures simulate-owner matrix seeds seeds-binance \
-  seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures matrix-single seeds-faults mutants soak lasting lasting-faults faults failover bench bench-age bench-cost bench-peers \
-  uncalled nightly-parts shard-0 shard-1 shard-2 shard-3 FORCE
-
-# The shard chooses the repetitions that make check runs: the quarter of make race, the protocol of simulate-lasting, and
-# IN_SHARD. It is committed and not derived from the commit, so CI runs the same tests as the author of a change.
-SHARD ?= $(shell cat .ci/shard)
-export SHARD := $(strip $(SHARD))
-ifneq ($(words $(SHARD)) $(filter 0 1 2 3,$(SHARD)),1 $(SHARD))
-$(error the shard is "$(SHARD)": SHARD and .ci/shard must be 0, 1, 2 or 3)
-endif
-IN_SHARD_1 = package-check
-IN_SHARD_3 = stop-and-upgrade-$(firstword $(OLD))
-IN_SHARD   = $(IN_SHARD_$(SHARD))
-
-# check-computed only computes. check-timed runs in real time and often waits, so .ci/run runs them side by side.
-check-computed: SEEDS = 10
-check-computed: FROM = 4 # make test-slow runs the first three
-check-computed: format lint vulnerabilities page-check matrix simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-futures simulate-owner
-check-timed: build test test-slow race check-system
-# The fault runner has time limits, so it shares the machine with no other cluster.
-check-system: faults
-	$(MAKE) --jobs 2 upgrade-from-$(RELEASED) $(IN_SHARD)
+.PHONY: format lint-new lint-modules vulnerabilities page-modules page-check race race-packages race-0 race-1 race-2 race-3 fuzz \
+  simulate simulate-perpetuals simulate-owner matrix twins released-data seeds seeds-binance seeds-okx seeds-owner seeds-pairs \
+  seeds-perpetuals seeds-futures matrix-futures matrix-single seeds-faults mutants soak lasting lasting-faults faults failover \
+  bench bench-age bench-cost bench-peers uncalled nightly-parts FORCE
 
 # go tool ignores -trimpath, and would compile the standard library again.
 bin/tools/gotestsum:   TOOL = gotest.tools/gotestsum
@@ -42,11 +22,9 @@ bin/simulation.test: FORCE
 bin/e2e.test: FORCE
 	$(GO) test -c -vet=off -ldflags=-w -o $@ ./cmd/hedgehog/e2e
 
-# Modules of their own, so that only a benchmark needs NATS, and only a test go-binance. Their go.mod follow ours by
-# -mod=mod.
-NATS      := cluster/forward/bench
+# A module of its own, so that only a test needs go-binance. Its go.mod follows ours by -mod=mod.
 GOBINANCE := exchange/sim/binanceserver/gobinance
-MODULES   := . $(NATS) $(GOBINANCE)
+MODULES   := . $(GOBINANCE)
 
 format: ## list the Go files that need gofmt -w, and fail if there are any
 	@! gofmt -l $$(git ls-files '*.go') | sed 's/$$/: not formatted: run gofmt -w on it/' | grep .
@@ -57,7 +35,6 @@ lint-new: bin/tools/lint lint-modules ## run the linters that apply to new Go, T
 	.ci/lint-new $(NEW_CHECKS) $(MODULES)
 
 lint-modules:
-	@$(GO) -C $(NATS) list -mod=mod -test -deps ./... >/dev/null
 	@$(GO) -C $(GOBINANCE) list -mod=mod -test -deps ./... >/dev/null
 
 # A new report says nothing about the commit, so it does not fail the check. The query fails at once without the database, the
@@ -75,8 +52,18 @@ node/web/node_modules/.package-lock.json: node/web/package.json node/web/package
 page-check: ## test the page's sources, and check that the built page is current, if npm is installed
 	@.ci/page-check
 
-race: bin/tools/gotestsum ## run the short tests of concurrent code with the race detector; of ./node/integration and the simulation, the quarter of SHARD
-	.ci/race $(GOTESTSUM) --
+race race-packages race-0 race-1 race-2 race-3: bin/tools/gotestsum
+race: ## run the short tests of the cluster, the bus and trading with the race detector, or those of PACKAGES
+	.ci/race '$(or $(PACKAGES),./cluster ./data/bus ./node/trading)' $(GOTESTSUM) --
+
+# Other modules are left out, and so are the tests of the whole program, whose nodes do what those of ./node/integration do.
+CONCURRENT = git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!.ci' ':!$(GOBINANCE)' ':!node/integration' ':!node/simulation' \
+  ':!cmd/hedgehog/e2e' ':(exclude,glob)cmd/hedgehog/*' | xargs -n 1 dirname | sort -u | sed 's|^|./|'
+race-packages: ## the same for the packages that start goroutines; race-0 to race-3 each have a quarter of the two slowest
+	.ci/race "$$($(CONCURRENT))" $(GOTESTSUM) --
+
+race-0 race-1 race-2 race-3: race-%:
+	QUARTER=$* .ci/race './node/integration ./node/simulation' $(GOTESTSUM) --
 
 FUZZTIME     ?= 2000x
 FUZZREQUESTS ?= 300x
@@ -90,28 +77,12 @@ OKX     ?= false
 PROTOCOL = $(if $(filter true,$(OKX)),okx,binance)
 LASTING ?= false
 SIGNALS ?= false
-PAIRS   ?= 4
-simulate simulate-okx simulate-lasting simulate-signals simulate-pairs simulate-perpetuals simulate-futures simulate-owner matrix: bin/simulation.test
+simulate simulate-perpetuals simulate-owner matrix: bin/simulation.test
 simulate: ## run clusters in the simulation, of the seeds FROM (1) to SEEDS (300); OKX=true: in OKX's protocol; LASTING=true: with faults that stay; SIGNALS=true: with signals; DISTANCE=350ms: with that round trip to the exchange
 	$(SIMULATE) -protocol $(PROTOCOL) -lasting=$(LASTING) -signals=$(SIGNALS) -from $(FROM) -seeds $(SEEDS)
 ifneq ($(SIGNALS),true)
 	$(SIMULATE) -protocol $(PROTOCOL) -lasting=$(LASTING) -busy -seeds $$(($(SEEDS) / 5))
 endif
-
-simulate-okx:
-	$(SIMULATE) -protocol okx -seeds 5
-
-# Each lasting fault alone, and in Binance's protocol also with a second one. Odd shards have OKX's protocol.
-simulate-lasting:
-	$(SIMULATE) -lasting $(if $(filter 1 3,$(SHARD)),-protocol okx -seeds 13,-seeds 26)
-
-simulate-signals:
-	$(SIMULATE) -signals -seeds 3
-	$(SIMULATE) -signals -protocol okx -seeds 3
-
-simulate-pairs: ## test protections under two faults, with PAIRS (4) seeds in each protocol
-	$(SIMULATE) -pairs -seeds $(PAIRS)
-	$(SIMULATE) -pairs -protocol okx -seeds $(PAIRS)
 
 OWNER ?= 100
 PATIENT ?= 40
@@ -128,12 +99,6 @@ simulate-perpetuals: ## paper trade perpetuals: SEEDS (300) with failovers, and 
 	$(SIMULATE) -protocol paper-okx -seeds $(SEEDS)
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol paper-okx
 
-simulate-futures:
-	$(SIMULATE) -protocol binance-futures -seeds 4
-	$(SIMULATE) -protocol binance-futures -owner -seeds 10
-	$(SIMULATE) -protocol binance-futures -owner -patient -seeds 4
-	$(SIMULATE) -test.run '^TestMatrix$$' -protocol binance-futures -row '.* (stop-loss|script exit|liquidation)' -fault 'order stream dead|sales refused|user adds contracts'
-
 matrix: ## test every protection under every fault, in both protocols, and some on a single node
 	$(SIMULATE) -test.run '^TestMatrix$$' -single -fault '.*' -protocol okx -row 'stop-loss|trailing stop|script exit|max age|daily loss'
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*'
@@ -144,14 +109,13 @@ matrix: ## test every protection under every fault, in both protocols, and some 
 
 # The parts of make nightly. The workflow runs each in a job of its own.
 SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures matrix-single seeds-faults
-PARTS      := shard-0 shard-1 shard-2 shard-3 fuzz mutants uncalled $(SEED_PARTS) lasting-faults old-releases
+PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled twins matrix $(SEED_PARTS) faults lasting-faults \
+  released-data upgrade-check old-releases package-check vulnerabilities
 nightly-parts: ## list the parts of make nightly
 	@echo $(PARTS)
 
-# The later shards leave out what an earlier one has run.
-shard-1 shard-2 shard-3: export RACE_ONLY_QUARTER = true
-shard-0 shard-1 shard-2 shard-3: shard-%:
-	$(MAKE) --keep-going SHARD=$* race $(if $(filter 0 1,$*),simulate-lasting) $(IN_SHARD_$*)
+released-data: ## trade on with the recorded data of every release; make check has the oldest and the newest
+	$(GO) test -count=1 -vet=off ./node/integration -run '^TestReleased' -all-releases
 
 seeds: $(SEED_PARTS) ## run the seeds of make nightly: the next nine targets
 
@@ -197,6 +161,7 @@ seeds-futures: ## seeds with an account at Binance's futures
 matrix-futures: ## the whole matrix, and histories of the random owner with such an account
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol binance-futures
 	$(call batch,40) -protocol binance-futures -owner
+	$(call batch,4) -protocol binance-futures -owner -patient
 
 matrix-single: ## every protection on a single node, with a full, slow or locked disk and repeated restarts
 	$(SIMULATE) -test.run '^TestMatrix$$' -single -fault '.*'
@@ -205,6 +170,9 @@ matrix-single: ## every protection on a single node, with a full, slow or locked
 seeds-faults: ## seeds with the real Raft and gossip, under faults of ports, links and disks
 	$(GO) test -vet=off ./node/integration -run '^TestRandomFaults$$' -timeout 30m -first-fault-seed $(call first,20) -fault-seeds 20
 
+twins: ## compare the twins of 1,000 stories; make test has 100
+	$(GO) test -count=1 -vet=off ./strategy/trader -run TwinsAgree -first $$((($(BATCH) - 1) * 1000)) -stories 1000
+
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .
 
@@ -212,7 +180,7 @@ uncalled: ## update .ci/uncalled.tsv, the trading functions that no random test 
 	.ci/uncalled
 
 # A cluster in network namespaces while faults befall it; it skips without root. The
-# same SEED draws the same faults. The run of make check is short and its seed fixed.
+# same SEED draws the same faults.
 MINUTES ?= 30
 NODES   ?= 3
 SYMBOLS ?= 0
@@ -243,7 +211,6 @@ failover: build $(BESIDE:%=bin/hedgehog-%) ## measure takeovers: KILLS (20) of f
 BENCH ?= .
 bench: ## measure; BENCH=regexp chooses
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem ./...
-	$(GO) -C $(NATS) test -mod=mod -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
 # AGED=directory keeps the generated data directories (1.5 GB), and uses them again.
 bench-age: ## measure a node on a data directory of five years; fails beyond 300 MB

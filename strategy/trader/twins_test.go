@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	stories       = flag.Uint64("stories", 1000, "number of stories of TestTwinsAgree; a tenth with -short")
+	stories       = flag.Uint64("stories", 100, "number of stories of TestTwinsAgree")
 	chosenDetours = flag.String("detour", "", "TestTwinsAgree: only the detours that match this regular expression")
 	distance      = flag.Duration("distance", 0, "TestTwinsAgree: the round trip to the exchange, such as 350ms; 0: each story draws one")
 	printTraces   = flag.Bool("traces", false, "TestTwinsAgree: print what has happened in a story and in its twin if they differ")
@@ -27,9 +27,6 @@ func TestTwinsAgree(t *testing.T) { compareTwins(t, *stories, drawStory) }
 
 func compareTwins(t *testing.T, count uint64, draw func(seed uint64) story) {
 	chosen := regexp.MustCompile(*chosenDetours)
-	if testing.Short() {
-		count /= 10
-	}
 	twins, exempt, found := 0, make(map[string]int), make(map[string]int)
 	for seed := *first; seed < *first+count; seed++ {
 		s := draw(seed)
