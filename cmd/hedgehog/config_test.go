@@ -1,6 +1,8 @@
 package main_test
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -272,6 +274,14 @@ func TestNewFile(t *testing.T) {
 
 func TestFileOfThePackageHasNoMistakes(t *testing.T) {
 	programtest.MustRun(t, "config", "check", "../../deploy/debian/hedgehog.yaml")
+}
+
+// hedgehog setup edits the installed file. If the package's file changes too, dpkg asks which one to keep.
+func TestFileOfThePackageNeverChanges(t *testing.T) {
+	const path, released = "deploy/debian/hedgehog.yaml", "acad803c7e5c3af1cf8fddb1cae71f77bf7a9dec74a32ee9c24dda187a9278b6"
+	if sum := fmt.Sprintf("%x", sha256.Sum256([]byte(read(t, path)))); sum != released {
+		t.Errorf("%s differs from that of release 0.12, so unattended upgrades would fail: undo the change", path)
+	}
 }
 
 func TestNewFileAsks(t *testing.T) {

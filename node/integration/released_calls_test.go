@@ -116,6 +116,10 @@ func (s *callers) call(t *testing.T, c *call) (end func()) {
 	if r.URL.Path == "/api/v1/live" && c.body != "" {
 		return s.live(t, c, r)
 	}
+	if r.URL.Path == "/api/v1/profit/results" { // virtual time stands still while a worker process waits for candles
+		s.instant.Store(true)
+		defer s.instant.Store(false)
+	}
 	ctx, cancel := context.WithCancel(r.Context())
 	var response *http.Response
 	if c.caller == "n2" {

@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -31,10 +30,7 @@ func TestReleasedCopiesGoOn(t *testing.T) {
 	if testing.Short() {
 		t.Skip("trades on with the copies of each release")
 	}
-	for _, name := range releasedtest.Names(t) {
-		if slices.Contains(withoutCopies, name) {
-			continue
-		}
+	for _, name := range chosenReleases(t, withoutCopies...) {
 		for source, loseDatabase := range map[string]func(*testing.T, string){"backup": restoreBackup, "snapshot": leaveSnapshot} {
 			t.Run(name+"/"+source, func(t *testing.T) {
 				dir := releasedtest.Unpack(t, name)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"flag"
 	"io"
 	"io/fs"
 	"maps"
@@ -17,12 +18,31 @@ import (
 	"testing/synctest"
 	"time"
 
+	"golang.org/x/mod/semver"
+
 	"hedgehog/exchange"
+	"hedgehog/node"
+	"hedgehog/node/process/release"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
 	"hedgehog/storage/releasedtest"
 	"hedgehog/strategy"
 )
+
+var allReleases = flag.Bool("all-releases", false, "trade on with the data of all releases, not only of the oldest and the newest")
+
+// chosenReleases returns the oldest and the newest of the recorded releases, or all with -all-releases. A release that has no
+// number yet is the newest.
+func chosenReleases(t *testing.T, without ...string) []string {
+	t.Helper()
+	names := slices.DeleteFunc(releasedtest.Names(t), func(name string) bool { return slices.Contains(without, name) })
+	version := func(name string) string { return "v" + cmp.Or(release.Number(name), release.Version("")) }
+	slices.SortFunc(names, func(a, b string) int { return semver.Compare(version(a), version(b)) })
+	if *allReleases {
+		return names
+	}
+	return []string{names[0], names[len(names)-1]}
+}
 
 // TestReleasedDataGoesOn opens what each release has stored. Nothing may be missing. Then a node trades on with it: the
 // orders that were open at the exchange still belong to their positions, and books that are on buy again.
@@ -33,7 +53,7 @@ func TestReleasedDataGoesOn(t *testing.T) {
 	if *record != "" {
 		recordData(t, *record)
 	}
-	for _, name := range releasedtest.Names(t) {
+	for _, name := range chosenReleases(t) {
 		t.Run(name, func(t *testing.T) {
 			dir := releasedtest.Unpack(t, name)
 			stored, last := readStored(t, dir)
@@ -46,6 +66,7 @@ func TestReleasedDataGoesOn(t *testing.T) {
 				time.Sleep(time.Until(last.Time().Add(time.Hour)))
 				goOn(t, dir, false)
 			})
+			checkArchives(t, dir)
 		})
 	}
 }
@@ -53,7 +74,13 @@ func TestReleasedDataGoesOn(t *testing.T) {
 // readStored describes the database of the node in dir, and returns the time of its last order.
 func readStored(t *testing.T, dir string) (stored string, last exchange.Micros) {
 	t.Helper()
-	db, err := storage.Open(t.Context(), filepath.Join(dir, "data", "hedgehog.db"))
+	return readDataDir(t, filepath.Join(dir, "data"))
+}
+
+// readDataDir is readStored for a data directory.
+func readDataDir(t *testing.T, dataDir string) (stored string, last exchange.Micros) {
+	t.Helper()
+	db, err := storage.Open(t.Context(), filepath.Join(dataDir, "hedgehog.db"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,8 +105,13 @@ exits(take_profit = 0.05, take_profit_unless = close > 0)
 func recordData(t *testing.T, name string) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		n, stop := startSolitaryNodeWith(t, dir, copyOften, releasedSymbols...)
+		recordFormerAccounts(t, dir)
+		n, stop := startSolitaryNodeWith(t, dir, func(c *node.Config, env *node.Environment) {
+			copyOften(c, env)
+			c.NewAccount = true
+		}, releasedSymbols...)
 		defer stop()
+		sleepUntilMinute()
 		var created struct{ Token string }
 		if err := json.Unmarshal([]byte(n.change(t, "", http.MethodPost, "/api/v1/tokens", `{"name":"ops","role":"admin"}`)), &created); err != nil {
 			t.Fatal(err)
@@ -88,7 +120,8 @@ func recordData(t *testing.T, name string) {
 		writeFile(t, filepath.Join(dir, "token"), token+"\n")
 		n.change(t, token, http.MethodPost, "/api/v1/strategies", `{"name":"idle","source":"timeframe = \"1m\"\ndef decide(m): pass"}`)
 		n.change(t, token, http.MethodPost, "/api/v1/strategies", `{"name":"average","source":`+strconv.Quote(seriesScript)+`}`)
-		n.change(t, token, http.MethodPut, "/api/v1/limits", `{"assets":{"USDT":{"budget":"5000","daily_loss":"300"}},"distance":"0.5","brake":30}`)
+		n.change(t, token, http.MethodPut, "/api/v1/limits",
+			`{"assets":{"USDT":{"budget":"5000","daily_loss":"300"}},"distance":"0.5","brake":30,"leverage":4}`)
 		for _, change := range []string{
 			`BTCUSDT {"collect_trade_events":true,"collect_orders":true,"collect_ohlc":true,"aggregating":true}`,
 			`BTCUSDT {"streaming":true,"book":"naive","trading":{"status":"on","params":{"profit_target":"0.003"}}}`,

@@ -6,8 +6,10 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,6 +30,8 @@ type solitaryNode struct {
 	gossip *fixedGossip
 	calls  *peerCalls
 	behind time.Duration // how far its clock is behind the exchange's
+
+	instant atomic.Bool // the exchange has no latency
 
 	ctx     context.Context // ends with the node
 	running sync.WaitGroup
@@ -93,6 +97,9 @@ func (s *solitaryNode) startMarket(t *testing.T, dir string, symbols []string) (
 	}
 	config := sim.DefaultConfig(sim.InfoFor(listed))
 	config.DataDir, config.Now = dir, func() time.Time { return time.Now().Add(s.behind) }
+	if slices.ContainsFunc(symbols, exchange.IsPerpetual) {
+		config.Netting, config.DataDir = true, "" // such an exchange cannot store its state
+	}
 	var err error
 	if s.engine, err = sim.New(config); err != nil {
 		t.Fatal(err)
@@ -101,7 +108,12 @@ func (s *solitaryNode) startMarket(t *testing.T, dir string, symbols []string) (
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.market.latency = marketLatency
+	s.market.latency = func(sent []byte) time.Duration {
+		if s.instant.Load() {
+			return 0
+		}
+		return marketLatency(sent)
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- market.Run(ctx, s.market) }()

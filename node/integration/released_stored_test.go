@@ -50,6 +50,12 @@ func describeStored(t *testing.T, db *storage.DB) string {
 		l := safety.Limits.Assets[asset]
 		fmt.Fprintf(&text, "limits %s: %s %s %s %s %s\n", asset, l.Budget, l.SymbolBudget, l.DailyLoss, l.Drawdown, l.Reserve)
 	}
+	if most := safety.Limits.Leverage; most != nil { // since release 0.12
+		fmt.Fprintf(&text, "leverage limit: %d\n", *most)
+	}
+	if s := safety.Account.Switch; s.Time != 0 { // since release 0.12
+		fmt.Fprintf(&text, "switch to %s: at %d, prices since %d, %q\n", safety.Account.Exchange, s.Time, s.PricesSince, s.Abandoned)
+	}
 	scripts, err := db.Replicated.Scripts(t.Context())
 	check(err)
 	for _, s := range scripts {
@@ -66,11 +72,17 @@ func describeStored(t *testing.T, db *storage.DB) string {
 		for _, symbol := range b.Follow.Symbols() {
 			m := b.Follow.Members[symbol]
 			fmt.Fprintf(&text, "weight %s %s: %s since %d\n", b.Name(), symbol, m.Weight, m.Time)
+			if m.Began != 0 { // since release 0.12
+				fmt.Fprintf(&text, "trade %s %s: began at %d\n", b.Name(), symbol, m.Began)
+			}
 		}
 		signals, err := db.Replicated.Signals(t.Context(), b.Name(), 100)
 		check(err)
 		for _, r := range signals {
 			fmt.Fprintf(&text, "signal %s %d: %s from %s at %d, %v, %s, traded %v\n", b.Name(), r.Number, r.ID, r.Source, r.Time, r.Weights, r.Fate, r.Traded)
+			if len(b.Follow.Perpetuals()) > 0 { // since release 0.12
+				fmt.Fprintf(&text, "ignored: %v\n", r.Ignored)
+			}
 		}
 	}
 	earnings, err := db.Replicated.Earnings(t.Context(), "")

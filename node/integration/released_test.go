@@ -128,6 +128,7 @@ var variable = []struct{ pattern, replacement string }{
 	{`(hedgehog-n1-8080=)[^;]+`, `$1…`},      // session cookies
 	{`(Go struct field )(\w*\.)*`, `$1…`},    // names of Go types in errors
 	{` of type (struct {.*}|[\w.*\[\]]+)"}`, ` of type …"}`},
+	{`("average_seconds":\d+)\.\d+`, `$1`},
 	{`(?m)^(# HELP|# TYPE go_|# TYPE process_|go_|process_).*\n`, ``},
 	{`(?m)^(hedgehog_[a-z_]+({.*})?) \S+$`, `$1`}, // values of metrics
 }

@@ -2,7 +2,9 @@ package backtest_test
 
 import (
 	"encoding/json"
+	"errors"
 	"flag"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +12,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/backtest"
 	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/storage/releasedtest"
 )
@@ -25,6 +28,7 @@ func TestReleasedSearchGoesOn(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, printed), []byte(optimized(t, dir, strings.Fields(search)...)), 0o600); err != nil {
 			t.Fatal(err)
 		}
+		recordWalletSearch(t, filepath.Join(dir, walletDir))
 		releasedtest.Pack(t, dir, ".", "released/"+*record)
 	}
 	paths, err := filepath.Glob("testdata/released/*.tar.zst")
@@ -59,6 +63,8 @@ func TestReleasedSearchGoesOn(t *testing.T) {
 				t.Errorf("study %s has %d trials, %d from earlier runs; want %s with %d and %d", continued.Study, all, continued.Kept, was.Study, trials+4, trials)
 			}
 
+			checkWalletSearch(t, filepath.Join(dir, walletDir))
+
 			var anew backtest.Outcome
 			commandtest.MustDecode(t, optimized(t, dir, strings.Fields(search+" --name anew")...), &anew)
 			warns := func(o backtest.Outcome) bool {
@@ -68,6 +74,44 @@ func TestReleasedSearchGoesOn(t *testing.T) {
 				t.Errorf("warnings %q when shown, %q when continued, and %q under a new name with %d earlier trials", shown.Warnings, continued.Warnings, anew.Warnings, anew.Kept)
 			}
 		})
+	}
+}
+
+// walletDir is a second data directory in the recordings since release 0.12. Its study has a wallet, and a script that starts late.
+const walletDir = "wallet"
+
+func recordWalletSearch(t *testing.T, dir string) {
+	t.Helper()
+	file := flatCandles(t, "AAAUSDT", 60, 0, 20, func(i int) int { return 100 + 10*(i/10) })
+	script := tempFile(t, "late.star", "timeframe = \"1h\"\nwarmup = 4\nentry = close > 0\nexit = False")
+	r := programtest.Run(t.Context(), "optimize", "AAAUSDT", "--data-dir", dir, "--file", file, "--strategy", script,
+		"--budget", "100", "--wallet", "500", "--param", "stop_loss=5%,9%", "--json")
+	if r.Code != program.ExitOK {
+		t.Fatalf("optimize: %+v", r)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "printed.json"), []byte(r.Stdout), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// checkWalletSearch shows the study of recordWalletSearch, if the release has one.
+func checkWalletSearch(t *testing.T, dir string) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(dir, "printed.json"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	var was, shown backtest.Outcome
+	commandtest.MustDecode(t, string(text), &was)
+	commandtest.MustDecode(t, programtest.MustRun(t, "optimize", "show", was.Study, "--data-dir", dir, "--json"), &shown)
+	if got, want := trialsOf(t, shown), trialsOf(t, was); got != want || !strings.Contains(got, `"late_start"`) {
+		t.Errorf("shown\n%s\nwant late starts, and what the release printed\n%s", got, want)
+	}
+	if shown.Wallet.String() != "500" {
+		t.Errorf("wallet %s, want 500", shown.Wallet)
 	}
 }
 

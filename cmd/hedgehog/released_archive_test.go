@@ -1,0 +1,81 @@
+package main_test
+
+import (
+	"encoding/csv"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/storage/releasedtest"
+)
+
+// TestReleasedArchivesOpen uses the archives of former accounts as docs/trading/accounts.md says. Their exports must be those
+// that the released node gave before the switch.
+func TestReleasedArchivesOpen(t *testing.T) {
+	opened := 0
+	for _, name := range releasedtest.Names(t) {
+		dir := releasedtest.Unpack(t, name)
+		find := func(pattern string) []string {
+			paths, err := filepath.Glob(filepath.Join(dir, pattern))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return paths
+		}
+		accounts := find("former/*")
+		archives, backups := find("data/former-accounts/*Z"), find("data/former-accounts/*.backup.gz")
+		if len(archives) != len(accounts) || len(backups) != len(accounts) {
+			t.Fatalf("%s has the archives %v and the backups %v, want %d of each", name, archives, backups, len(accounts))
+		}
+		for i, account := range accounts {
+			opened++
+			t.Run(name+"/"+filepath.Base(account), func(t *testing.T) {
+				for _, kind := range []string{"fills", "orders", "candles", "equity"} {
+					checkReleasedExport(t, kind, archives[i], account)
+				}
+				restored := filepath.Join(t.TempDir(), "restored")
+				programtest.MustRun(t, "restore", backups[i], "--data-dir", restored, "--name", "n1", "--yes")
+				checkReleasedExport(t, "equity", restored, account)
+			})
+		}
+	}
+	if opened == 0 {
+		t.Error("no release has an archive")
+	}
+}
+
+// checkReleasedExport compares an export of a data directory with the file in the directory released. It allows new columns.
+func checkReleasedExport(t *testing.T, kind, dataDir, released string) {
+	t.Helper()
+	output := filepath.Join(t.TempDir(), kind+".csv")
+	programtest.MustRun(t, "data", "export", kind, "--output", output, "--data-dir", dataDir)
+	got := exportedColumns(t, output)
+	for name, want := range exportedColumns(t, filepath.Join(released, kind+".csv")) {
+		if !slices.Equal(got[name], want) {
+			t.Errorf("column %s of %s is %q, was %q", name, kind, got[name], want)
+		}
+	}
+}
+
+// exportedColumns returns the columns of a CSV file by name. The file must have rows.
+func exportedColumns(t *testing.T, path string) map[string][]string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows, err := csv.NewReader(strings.NewReader(string(text))).ReadAll()
+	if err != nil || len(rows) < 2 {
+		t.Fatalf("%s has %q, %v; want a header and rows", path, text, err)
+	}
+	columns := make(map[string][]string)
+	for _, row := range rows[1:] {
+		for i, name := range rows[0] {
+			columns[name] = append(columns[name], row[i])
+		}
+	}
+	return columns
+}
