@@ -10,7 +10,6 @@ import (
 	"hedgehog/exchange/registry"
 	"hedgehog/node/api"
 	"hedgehog/node/app/problems"
-	"hedgehog/node/member"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
@@ -18,7 +17,6 @@ import (
 // RealMoney gives the permission for entries with real money. Exits and stops need none.
 type RealMoney struct {
 	venue     string
-	member    *member.Member
 	account   *Account
 	overview  *Overview
 	testAlert func(context.Context) error
@@ -56,7 +54,7 @@ func (rm *RealMoney) check(ctx context.Context, o *api.Overview, q api.RealMoney
 	case a.RealMoneyAllowed:
 		return nil
 	case a.NeedsReport:
-		if err := checkFutures(o, q, rm.member.Version()); err != nil || dryRun {
+		if err := checkFutures(o, q); err != nil || dryRun {
 			return err
 		}
 		if err := rm.testAlert(ctx); err != nil {
@@ -69,14 +67,12 @@ func (rm *RealMoney) check(ctx context.Context, o *api.Overview, q api.RealMoney
 }
 
 // checkFutures returns the first condition that a real futures account lacks. The report comes last, because it costs money.
-func checkFutures(o *api.Overview, q api.RealMoneyQuery, version strategy.ClusterVersion) error {
+func checkFutures(o *api.Overview, q api.RealMoneyQuery) error {
 	a, silent := &o.Account, slices.IndexFunc(o.Issues, problems.IsNoAlerts)
 	hash := registry.AccountHash(a.Exchange, a.ID)
 	advice := fmt.Sprintf("run 'hedgehog exchange verify --exchange %s --orders --json > report.json' with the node's API key, "+
 		"and then 'hedgehog trade allow-real-money --report report.json'", a.Exchange)
 	switch {
-	case version.Before(strategy.V12): // an older node would refuse to send even exits
-		return errors.New("real futures need release 0.12 on all nodes: run 'hedgehog cluster upgrade'")
 	case a.ID == "":
 		return errors.New("the account has no id yet: transfer money to its futures wallet, and restart the node")
 	case len(a.Limits.BoundedAssets()) == 0:

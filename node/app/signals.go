@@ -63,9 +63,6 @@ func (bs *Baskets) signal(ctx context.Context, name, source string, s api.Signal
 		return a, invalid("%v", err)
 	}
 	c.Source = source
-	if bs.member.Version().Before(strategy.V12) {
-		c.Ignored = slices.DeleteFunc(c.Ignored, portfolio.NamedSinceV12)
-	}
 	return bs.store(ctx, &c)
 }
 

@@ -9,7 +9,7 @@ import (
 )
 
 // next is the version that the next release will have.
-const next = "0.12.0"
+const next = "0.13.0"
 
 // cutoff records that the nodes of releases after last refuse those of releases before oldest.
 type cutoff struct{ last, oldest string }
@@ -19,6 +19,7 @@ var cutoffs = []cutoff{
 	{last: "0.9", oldest: "0.7"},
 	{last: "0.10", oldest: "0.10"},
 	{last: "0.11", oldest: "0.11"},
+	{last: "0.12", oldest: "0.12"},
 }
 
 // numbers has the number of each release by the first seven digits of its commit.
@@ -34,6 +35,7 @@ var numbers = map[string]string{
 	"29fa757": "0.9",
 	"e8ec4f4": "0.10",
 	"ef3dd6c": "0.11",
+	"c3776e9": "0.12",
 }
 
 // Version returns the version of a build, given the one that Go has recorded for its module. A tag such as v0.5.0

@@ -103,6 +103,8 @@ func TestThrough(t *testing.T) {
 		{"0.9.0", "e8ec4f4", ""},
 		{"e8ec4f4", "0.12.0-dev", "0.11"},
 		{"ef3dd6c", "0.12.0-dev", ""},
+		{"ef3dd6c", "0.13.0-dev", "0.12"},
+		{"c3776e9", "0.13.0-dev", ""},
 	} {
 		if got := Through(tt.from, tt.to); got != tt.want {
 			t.Errorf("Through(%q, %q) = %q, want %q", tt.from, tt.to, got, tt.want)

@@ -47,11 +47,6 @@ func (c *Claim) planSwitch(ctx context.Context, a replicated.Account, canTrade b
 	if !canTrade || keyless && tradedSince != 0 {
 		return nil, errAwaitsKey
 	}
-	if c.member.Version().Before(strategy.V12) { // fails while a member is older
-		if err := c.commit(ctx, replicated.Command{Upgrade: &replicated.UpgradeChange{Version: strategy.V12}}); err != nil {
-			return nil, err
-		}
-	}
 	if err := c.archive.Update(ctx); err != nil { // an earlier switch may have been interrupted
 		return nil, err
 	}
