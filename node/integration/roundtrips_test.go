@@ -106,8 +106,12 @@ func (r *farRun) untilLogged(message string, times int) {
 // In virtual time, only waiting takes time. So the duration of a step is that of its longest chain of requests.
 func TestRoundTripsOfCommandsAndOrders(t *testing.T) {
 	const longest = farRoundTrip * 11 / 10 // with the line's jitter
+	sizes := []int{1, 8}
+	if !testing.Short() {
+		sizes = append(sizes, 100) // only these meet the request limits of OKX
+	}
 	for _, protocol := range []string{"binance", "okx", "futures"} {
-		for _, symbols := range []int{1, 8, 100} {
+		for _, symbols := range sizes {
 			t.Run(fmt.Sprint(protocol, "/", symbols), func(t *testing.T) {
 				inVirtualTime(t, func(t *testing.T) {
 					r := newFarRun(t, protocol, symbols, 1).start()
