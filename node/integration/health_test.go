@@ -28,6 +28,7 @@ import (
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
+	"hedgehog/storage/storagetest"
 )
 
 var threeSymbols = []string{"BTCUSDT", "ETHUSDT", "XRPUSDT"}
@@ -62,7 +63,7 @@ func startFaultyCluster(t *testing.T, symbols ...string) *faultyCluster {
 	config.Journal = filepath.Join(t.TempDir(), "journal")
 	c := &faultyCluster{startClusterWith(t, serveExchange(t, config), func(c *node.Config) { c.Profile = "lan" }), make(map[string]*nodeFaults)}
 	for _, name := range []string{"n1", "n2", "n3"} {
-		c.dirs[name], c.faults[name] = t.TempDir(), &nodeFaults{route: newExchangeRoute(networkOf(t))}
+		c.dirs[name], c.faults[name] = storagetest.Dir(t), &nodeFaults{route: newExchangeRoute(networkOf(t))}
 		c.start(name)
 	}
 	c.waitForNodes(3)

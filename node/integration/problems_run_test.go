@@ -19,6 +19,7 @@ import (
 	"hedgehog/exchange/sim"
 	"hedgehog/node"
 	"hedgehog/node/alerts/telegramtest"
+	"hedgehog/storage/storagetest"
 )
 
 // problemRun is a cluster that streams XRPUSDT, and a user who reads its alerts in Telegram.
@@ -86,7 +87,7 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	})}
 	for i := range cmp.Or(p.nodes, 1) {
 		name := fmt.Sprint("n", i+1)
-		r.dirs[name], r.faults[name] = t.TempDir(), &nodeFaults{route: newExchangeRoute(networkOf(t))}
+		r.dirs[name], r.faults[name] = storagetest.Dir(t), &nodeFaults{route: newExchangeRoute(networkOf(t))}
 		r.start(name)
 	}
 	t.Cleanup(r.stopAll)
