@@ -84,20 +84,22 @@ func TestNodeCreatesItsClusterAfterAFailedStart(t *testing.T) {
 
 // The node can crash before it has bootstrapped Raft, or before it has recorded that in the file.
 func TestNodeRecoversFromACrashWhileCreatingItsCluster(t *testing.T) {
-	t.Parallel()
+	parallelIfThreads(t)
 	for _, bootstrapped := range []bool{false, true} {
 		t.Run(fmt.Sprintf("bootstrapped %v", bootstrapped), func(t *testing.T) {
-			dir := t.TempDir()
-			if bootstrapped {
+			inVirtualTime(t, func(t *testing.T) {
+				dir := t.TempDir()
+				if bootstrapped {
+					checkStartsCluster(t, dir)
+				}
+				if err := os.WriteFile(filepath.Join(dir, "cluster-id"), []byte("abcd founding\n"), 0o600); err != nil {
+					t.Fatal(err)
+				}
 				checkStartsCluster(t, dir)
-			}
-			if err := os.WriteFile(filepath.Join(dir, "cluster-id"), []byte("abcd founding\n"), 0o600); err != nil {
-				t.Fatal(err)
-			}
-			checkStartsCluster(t, dir)
-			if id := readClusterID(t, dir); id != "abcd" {
-				t.Errorf("id %q, want the one in the file", id)
-			}
+				if id := readClusterID(t, dir); id != "abcd" {
+					t.Errorf("id %q, want the one in the file", id)
+				}
+			})
 		})
 	}
 }

@@ -132,23 +132,25 @@ func candlesOf(trades []exchange.TradeEvent, minutes int) []exchange.Candle {
 }
 
 func TestDayIsStoredAndTradedCompletely(t *testing.T) {
-	t.Parallel()
-	m := newReplayingExchange(t)
-	dir := t.TempDir()
-	n := startNode(t, func(c *node.Config) { c.Exchange, c.DataDir = m.url, dir })
-	n.mustChange(t, dumpSymbol, allPartsWith(`"budget":"10","params":{"profit_target":"0.001","buy_down_interval":"0.0005"}`))
-	waitFor(t, "the end of the day", func() (api.SymbolStatus, bool) {
-		s, err := n.Status(t.Context())
-		if err != nil || len(s.Symbols) == 0 {
-			return api.SymbolStatus{}, false
+	inVirtualTime(t, func(t *testing.T) {
+		skipTo2025()
+		m := newReplayingExchange(t)
+		dir := t.TempDir()
+		n := startNode(t, func(c *node.Config) { c.Exchange, c.DataDir = m.url, dir })
+		n.mustChange(t, dumpSymbol, allPartsWith(`"budget":"10","params":{"profit_target":"0.001","buy_down_interval":"0.0005"}`))
+		waitFor(t, "the end of the day", func() (api.SymbolStatus, bool) {
+			s, err := n.Status(t.Context())
+			if err != nil || len(s.Symbols) == 0 {
+				return api.SymbolStatus{}, false
+			}
+			return s.Symbols[0], s.Symbols[0].LastTradeID == dumpLastID
+		})
+		waitForOrders(t, n, m)
+		if err := n.stop(); err != nil {
+			t.Fatalf("stop: %v", err)
 		}
-		return s.Symbols[0], s.Symbols[0].LastTradeID == dumpLastID
+		checkStored(t, m, dir)
 	})
-	waitForOrders(t, n, m)
-	if err := n.stop(); err != nil {
-		t.Fatalf("stop: %v", err)
-	}
-	checkStored(t, m, dir)
 }
 
 // waitForOrders waits until the node has stored the final state of every order. Updates of the

@@ -403,8 +403,8 @@ func TestForecastNamesTheBooksThatItHasNotRun(t *testing.T) {
 	})
 }
 
-// scriptRun is a node whose script has bought at 0.5. The script runs in a process, and therefore in real time. Its next candle is a
-// day away.
+// scriptRun is a node whose script has bought at 0.5. The script runs in a process, and therefore in real time. The clocks of the
+// node and the exchange begin at noon, so that no daily candle closes during a test.
 type scriptRun struct {
 	t *testing.T
 	m *testExchange
@@ -413,13 +413,18 @@ type scriptRun struct {
 
 // newScriptRun takes the lines with which the script decides about its position.
 func newScriptRun(t *testing.T, lines ...string) scriptRun {
-	m := newExchange(t)
+	ahead := time.Until(time.Now().Truncate(24 * time.Hour).Add(12 * time.Hour))
+	now := func() time.Time { return time.Now().Add(ahead) }
+	config, env := sim.DefaultConfig(simulatedInfo(t, "XRPUSDT")), patientEnvironment(t)
+	config.Now, env.Now = now, now
+	env.Exchange = func(c *exchange.Config) { c.Now = now }
+	m := serveExchange(t, config)
 	err := m.engine.Trade(exchange.TradeEvent{Symbol: "XRPUSDT", ID: 1, Price: exchange.MustParseUnits("0.5"), Quantity: 1000e8,
 		TradeTime: exchange.MicrosOf(m.engine.Now().Add(-25 * time.Hour))})
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := startNode(t, func(c *node.Config) { c.Exchange = m.url })
+	n := startNodeIn(t, env, func(c *node.Config) { c.Exchange = m.url })
 	n.mustAddScript(t, api.NewScript{Name: "mine", Source: "timeframe, warmup = '1d', 1\ndef decide(m):\n" +
 		"    if not m.held: return None if m.price > 0.55 else buy(spend = 50)\n    " + strings.Join(lines, "\n    ")})
 	change := allPartsWith(`"strategy":"mine","stop_loss":"0.1"`)

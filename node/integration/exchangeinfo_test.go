@@ -6,6 +6,7 @@ import (
 	"net/http/httptrace"
 	"strings"
 	"testing"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/node"
@@ -13,7 +14,10 @@ import (
 )
 
 // delayedInfo is a transport that delays requests for the exchange info until release is closed.
-type delayedInfo struct{ release chan struct{} }
+type delayedInfo struct {
+	http.RoundTripper
+	release chan struct{}
+}
 
 func (h delayedInfo) RoundTrip(r *http.Request) (*http.Response, error) {
 	if strings.HasSuffix(r.URL.Path, "/exchangeInfo") {
@@ -23,12 +27,11 @@ func (h delayedInfo) RoundTrip(r *http.Request) (*http.Response, error) {
 			return nil, r.Context().Err()
 		}
 	}
-	return http.DefaultTransport.RoundTrip(r)
+	return h.RoundTripper.RoundTrip(r)
 }
 
 func TestEarlyRequestsWaitForTheExchangeInfo(t *testing.T) {
-	t.Parallel()
-	m := newExchange(t)
+	parallelIfThreads(t)
 	for name, call := range map[string]func(context.Context, *testNode) error{
 		"settings": func(ctx context.Context, n *testNode) error {
 			_, err := n.Symbol(ctx, "XRPUSDT")
@@ -40,21 +43,26 @@ func TestEarlyRequestsWaitForTheExchangeInfo(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			delayed := delayedInfo{make(chan struct{})}
-			env := node.DefaultEnvironment()
-			env.Exchange = func(c *exchange.Config) { c.Transport = delayed }
-			n := openNode(t, "", env, func(c *node.Config) { c.Exchange = m.url })
-			// The request does not wait as long as an election can take.
-			waitFor(t, "a leader", func() (api.ClusterStatus, bool) {
-				s, err := n.Cluster(t.Context())
-				return s, err == nil && s.Leader != ""
+			inVirtualTime(t, func(t *testing.T) {
+				m := newExchange(t)
+				delayed := delayedInfo{httpClient(t).Transport, make(chan struct{})}
+				env := environment(t)
+				env.Exchange = func(c *exchange.Config) { c.Dial, c.Transport = networkOf(t).Dial, delayed }
+				n := openNode(t, "", env, func(c *node.Config) { c.Exchange = m.url })
+				// The request does not wait as long as an election can take.
+				waitFor(t, "a leader", func() (api.ClusterStatus, bool) {
+					s, err := n.Cluster(t.Context())
+					return s, err == nil && s.Leader != ""
+				})
+				ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{
+					WroteRequest: func(httptrace.WroteRequestInfo) {
+						time.AfterFunc(time.Millisecond, func() { close(delayed.release) }) // by then, the request waits
+					},
+				})
+				if err := call(ctx, n); err != nil {
+					t.Errorf("request before the exchange info has been read: %v", err)
+				}
 			})
-			ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{
-				WroteRequest: func(httptrace.WroteRequestInfo) { close(delayed.release) },
-			})
-			if err := call(ctx, n); err != nil {
-				t.Errorf("request before the exchange info has been read: %v", err)
-			}
 		})
 	}
 }

@@ -10,13 +10,14 @@ import (
 )
 
 func TestSymbolWithMoreThanEightPlacesStartsInEverySpelling(t *testing.T) {
-	t.Parallel()
-	const fine = "BABYDOGE-USDT"
-	web := serveOKX(t, okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "BABYDOGEUSDT")))
-	n := startNode(t, func(c *node.Config) { c.Exchange = "okx+" + web.URL })
-	for _, spelling := range []string{fine, "babydoge/usdt", "babydogeusdt"} {
-		if s, err := n.Change(t.Context(), spelling, api.Change{Streaming: new(true)}); err != nil || s.Symbol != fine {
-			t.Errorf("%s: settings %+v, %v; want those of %s", spelling, s, err, fine)
+	inVirtualTime(t, func(t *testing.T) {
+		const fine = "BABYDOGE-USDT"
+		address := serveOKX(t, okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "BABYDOGEUSDT")))
+		n := startNode(t, func(c *node.Config) { c.Exchange = "okx+" + address })
+		for _, spelling := range []string{fine, "babydoge/usdt", "babydogeusdt"} {
+			if s, err := n.Change(t.Context(), spelling, api.Change{Streaming: new(true)}); err != nil || s.Symbol != fine {
+				t.Errorf("%s: settings %+v, %v; want those of %s", spelling, s, err, fine)
+			}
 		}
-	}
+	})
 }

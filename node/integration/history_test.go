@@ -12,67 +12,69 @@ import (
 )
 
 func TestHistoryIsDownloadedAndUploadedWhileTheNodeCollects(t *testing.T) {
-	t.Parallel()
-	n := startNode(t, func(c *node.Config) { c.SimSymbols = []string{"XRPUSDT"} })
-	n.mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(true), CollectTrades: ptr(true)})
-	root := n.createToken(t, "root", "admin")
-	n.Client = n.withToken(t, root)
-	reader, trader := n.withToken(t, n.createToken(t, "reader", "read")), n.withToken(t, n.createToken(t, "trader", "trade"))
-	history := func() api.History {
-		h, err := reader.History(t.Context(), "xrp/usdt")
-		if err != nil {
+	inVirtualTime(t, func(t *testing.T) {
+		skipTo2025()
+		n := startNode(t, func(c *node.Config) { c.SimSymbols = []string{"XRPUSDT"} })
+		n.mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(true), CollectTrades: ptr(true)})
+		root := n.createToken(t, "root", "admin")
+		n.Client = n.withToken(t, root)
+		reader, trader := n.withToken(t, n.createToken(t, "reader", "read")), n.withToken(t, n.createToken(t, "trader", "trade"))
+		history := func() api.History {
+			h, err := reader.History(t.Context(), "xrp/usdt")
+			if err != nil {
+				t.Fatal(err)
+			}
+			return h
+		}
+		waitFor(t, "collected trades", func() (api.History, bool) { h := history(); return h, len(h.Stored) > 0 })
+
+		request := api.DownloadRequest{Symbol: "XRPUSDT", FromUS: exchange.MicrosOf(time.Now().Add(-10 * time.Minute))}
+		file, candles := api.FileQuery{Name: "XRP_USDT-1d.csv"}, "time,open,high,low,close,volume\n2024-01-01,1,2,1,2,5\n2024-01-02,2,3,2,3,5\n"
+		_, errStart := reader.StartDownload(t.Context(), request)
+		_, errFile := reader.ImportFile(t.Context(), file, strings.NewReader(candles))
+		for _, err := range []error{errStart, errFile, reader.CancelDownload(t.Context(), "XRPUSDT")} {
+			if !hasStatus(err, http.StatusForbidden) {
+				t.Errorf("with the role read: %v, want 403", err)
+			}
+		}
+
+		if _, err := trader.StartDownload(t.Context(), request); err != nil {
 			t.Fatal(err)
 		}
-		return h
-	}
-	waitFor(t, "collected trades", func() (api.History, bool) { h := history(); return h, len(h.Stored) > 0 })
-
-	request := api.DownloadRequest{Symbol: "XRPUSDT", FromUS: exchange.MicrosOf(time.Now().Add(-10 * time.Minute))}
-	file, candles := api.FileQuery{Name: "XRP_USDT-1d.csv"}, "time,open,high,low,close,volume\n2024-01-01,1,2,1,2,5\n2024-01-02,2,3,2,3,5\n"
-	_, errStart := reader.StartDownload(t.Context(), request)
-	_, errFile := reader.ImportFile(t.Context(), file, strings.NewReader(candles))
-	for _, err := range []error{errStart, errFile, reader.CancelDownload(t.Context(), "XRPUSDT")} {
-		if !hasStatus(err, http.StatusForbidden) {
-			t.Errorf("with the role read: %v, want 403", err)
+		if f, err := trader.ImportFile(t.Context(), file, strings.NewReader(candles)); err != nil || f.Written != 2 || f.Content != "XRPUSDT 1d candles" {
+			t.Errorf("imported %+v, %v", f, err)
 		}
-	}
+		done := waitFor(t, "the download to end", func() (api.Download, bool) {
+			d, err := reader.Download(t.Context(), "XRPUSDT")
+			return d, err == nil && d.State != api.DownloadRunning
+		})
+		h := waitFor(t, "newer collected trades", func() (api.History, bool) { h := history(); return h, h.Stored[0].ToUS > done.ToUS })
+		if trades := h.Stored[0]; done.State != api.DownloadDone || trades.FromUS > request.FromUS+1e6 || trades.Missing != 0 || !h.Listed || h.Download == nil {
+			t.Errorf("download %+v, history %+v", done, h)
+		}
+		if days := h.Stored[len(h.Stored)-1]; days.Minutes != 1440 || days.ToUS.Time().Format(time.DateOnly) != "2024-01-03" {
+			t.Errorf("candles %+v, want them to end with January 2", days)
+		}
 
-	if _, err := trader.StartDownload(t.Context(), request); err != nil {
-		t.Fatal(err)
-	}
-	if f, err := trader.ImportFile(t.Context(), file, strings.NewReader(candles)); err != nil || f.Written != 2 || f.Content != "XRPUSDT 1d candles" {
-		t.Errorf("imported %+v, %v", f, err)
-	}
-	done := waitFor(t, "the download to end", func() (api.Download, bool) {
-		d, err := reader.Download(t.Context(), "XRPUSDT")
-		return d, err == nil && d.State != api.DownloadRunning
+		d := newValidator(t, n)
+		d.token = root
+		for _, tt := range []struct {
+			method, path, body string
+			status             int
+		}{
+			{"GET", "?symbol=XRPUSDT", "", 200},
+			{"GET", "?symbol=UNLISTED", "", 200},
+			{"GET", "?symbol=a%20%00", "", 400},
+			{"POST", "/downloads", `{"symbol":"XRPUSDT"}`, 400},
+			{"POST", "/downloads", `{"symbol":"XRPUSDT","base_url":"x"}`, 400},
+			{"GET", "/downloads/NOPE", "", 404},
+			{"DELETE", "/downloads/XRPUSDT", "", 204},
+			{"POST", "/files?name=a.csv", "no table", 200},
+			{"POST", "/files?name=a%2Fb.csv", candles, 400},
+		} {
+			if status, text := d.request(t, tt.method, "/api/v1/history"+tt.path, tt.body); status != tt.status {
+				t.Errorf("%s %s: %d %.300s, want %d", tt.method, tt.path, status, text, tt.status)
+			}
+		}
 	})
-	h := waitFor(t, "newer collected trades", func() (api.History, bool) { h := history(); return h, h.Stored[0].ToUS > done.ToUS })
-	if trades := h.Stored[0]; done.State != api.DownloadDone || trades.FromUS > request.FromUS+1e6 || trades.Missing != 0 || !h.Listed || h.Download == nil {
-		t.Errorf("download %+v, history %+v", done, h)
-	}
-	if days := h.Stored[len(h.Stored)-1]; days.Minutes != 1440 || days.ToUS.Time().Format(time.DateOnly) != "2024-01-03" {
-		t.Errorf("candles %+v, want them to end with January 2", days)
-	}
-
-	d := newValidator(t, n)
-	d.token = root
-	for _, tt := range []struct {
-		method, path, body string
-		status             int
-	}{
-		{"GET", "?symbol=XRPUSDT", "", 200},
-		{"GET", "?symbol=UNLISTED", "", 200},
-		{"GET", "?symbol=a%20%00", "", 400},
-		{"POST", "/downloads", `{"symbol":"XRPUSDT"}`, 400},
-		{"POST", "/downloads", `{"symbol":"XRPUSDT","base_url":"x"}`, 400},
-		{"GET", "/downloads/NOPE", "", 404},
-		{"DELETE", "/downloads/XRPUSDT", "", 204},
-		{"POST", "/files?name=a.csv", "no table", 200},
-		{"POST", "/files?name=a%2Fb.csv", candles, 400},
-	} {
-		if status, text := d.request(t, tt.method, "/api/v1/history"+tt.path, tt.body); status != tt.status {
-			t.Errorf("%s %s: %d %.300s, want %d", tt.method, tt.path, status, text, tt.status)
-		}
-	}
 }

@@ -3,7 +3,6 @@ package integration_test
 import (
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -17,74 +16,68 @@ import (
 	"hedgehog/strategy"
 )
 
-// serveOKX serves a simulated exchange in OKX's protocol.
-func serveOKX(t *testing.T, front okxserver.Config, back sim.Config) *httptest.Server {
+// serveOKX serves a simulated exchange in OKX's protocol, and returns its URL.
+func serveOKX(t *testing.T, front okxserver.Config, back sim.Config) string {
 	t.Helper()
 	engine, err := sim.New(back)
 	if err != nil {
 		t.Fatal(err)
 	}
-	okx, err := okxserver.New(front, engine, discardLog())
-	if err != nil {
-		t.Fatal(err)
-	}
-	web := httptest.NewServer(okx.Handler(http.NotFoundHandler()))
-	t.Cleanup(func() {
-		okx.Close()
-		web.Close()
-		_ = engine.Close()
-	})
-	return web
+	t.Cleanup(func() { _ = engine.Close() })
+	return serveAsOKX(t, front, engine)
 }
 
 func TestAccountAtOKXStartsOnlyWhatItMayTrade(t *testing.T) {
-	t.Parallel()
-	front, back := okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "XRPEUR"))
-	front.QuoteAssets, back.Balances = []string{"EUR"}, map[string]decimal.Decimal{"EUR": decimal.NewFromInt(5000)}
-	web := serveOKX(t, front, back)
-	n := startNode(t, func(c *node.Config) { c.Exchange = "okx+" + web.URL })
-	_, err := n.Change(t.Context(), "XRP-USDT", api.Change{Book: "naive", Trading: []byte(`{"status":"on"}`)})
-	if err == nil || !strings.Contains(err.Error(), "does not let this account trade XRP-USDT: choose another symbol, such as XRP-EUR") {
-		t.Errorf("start of a strategy: error %v", err)
-	}
-	_, err = n.PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRP-USDT", Side: exchange.Buy, Spend: decimal.New(50, 0)})
-	if err == nil || !strings.Contains(err.Error(), "such as XRP-EUR") {
-		t.Errorf("order by hand: error %v", err)
-	}
-	change := api.BasketChange{Quote: new("USDT"), Trading: []byte(`{"budget":"1000"}`)}
-	if _, err := n.StartBasket(t.Context(), "trend", change); err == nil || !strings.Contains(err.Error(), "for your account: choose one of EUR") {
-		t.Errorf("start of a basket in USDT: error %v", err)
-	}
-	change.Quote = nil
-	if b, err := n.StartBasket(t.Context(), "trend", change); err != nil || b.Quote != "EUR" {
-		t.Errorf("start of a basket: quote asset %q, %v", b.Quote, err)
-	}
+	inVirtualTime(t, func(t *testing.T) {
+		front, back := okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "XRPEUR"))
+		front.QuoteAssets, back.Balances = []string{"EUR"}, map[string]decimal.Decimal{"EUR": decimal.NewFromInt(5000)}
+		address := serveOKX(t, front, back)
+		n := startNode(t, func(c *node.Config) { c.Exchange = "okx+" + address })
+		_, err := n.Change(t.Context(), "XRP-USDT", api.Change{Book: "naive", Trading: []byte(`{"status":"on"}`)})
+		if err == nil || !strings.Contains(err.Error(), "does not let this account trade XRP-USDT: choose another symbol, such as XRP-EUR") {
+			t.Errorf("start of a strategy: error %v", err)
+		}
+		_, err = n.PlaceOrder(t.Context(), api.ManualOrder{Symbol: "XRP-USDT", Side: exchange.Buy, Spend: decimal.New(50, 0)})
+		if err == nil || !strings.Contains(err.Error(), "such as XRP-EUR") {
+			t.Errorf("order by hand: error %v", err)
+		}
+		change := api.BasketChange{Quote: new("USDT"), Trading: []byte(`{"budget":"1000"}`)}
+		if _, err := n.StartBasket(t.Context(), "trend", change); err == nil || !strings.Contains(err.Error(), "for your account: choose one of EUR") {
+			t.Errorf("start of a basket in USDT: error %v", err)
+		}
+		change.Quote = nil
+		if b, err := n.StartBasket(t.Context(), "trend", change); err != nil || b.Quote != "EUR" {
+			t.Errorf("start of a basket: quote asset %q, %v", b.Quote, err)
+		}
+	})
 }
 
 func TestRealMoneyAtOKXNeedsThePermissionForUnverifiedExchanges(t *testing.T) {
-	web := serveOKX(t, okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT")))
-	socket := "ws" + strings.TrimPrefix(web.URL, "http")
-	n := startNode(t, func(c *node.Config) {
-		c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "okx-eea", web.URL, socket, socket+"/ws/v5/private"
-		c.APIKey, c.APISecret, c.APIPassphrase = okxserver.DefaultAPIKey, okxserver.DefaultAPISecret, okxserver.DefaultPassphrase
+	inVirtualTime(t, func(t *testing.T) {
+		address := serveOKX(t, okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT")))
+		socket := "ws" + strings.TrimPrefix(address, "http")
+		n := startNode(t, func(c *node.Config) {
+			c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "okx-eea", address, socket, socket+"/ws/v5/private"
+			c.APIKey, c.APISecret, c.APIPassphrase = okxserver.DefaultAPIKey, okxserver.DefaultAPISecret, okxserver.DefaultPassphrase
+		})
+		account := waitFor(t, "the account", func() (api.Account, bool) {
+			a, err := n.Account(t.Context())
+			return a, err == nil && a.ID != ""
+		})
+		if account.Money != strategy.RealMoney || !account.Unverified || account.RealMoneyAllowed {
+			t.Fatalf("account %+v", account)
+		}
+		if _, err := n.AllowRealMoney(t.Context()); err == nil || !strings.Contains(err.Error(), "--unverified") {
+			t.Errorf("without unverified: error %v", err)
+		}
+		account, err := n.Account(t.Context())
+		if err != nil || account.RealMoneyAllowed {
+			t.Errorf("after the refusal: account %+v, %v", account, err)
+		}
+		if account, err = n.AllowUnverifiedRealMoney(t.Context()); err != nil || !account.RealMoneyAllowed {
+			t.Errorf("with unverified: account %+v, %v", account, err)
+		}
 	})
-	account := waitFor(t, "the account", func() (api.Account, bool) {
-		a, err := n.Account(t.Context())
-		return a, err == nil && a.ID != ""
-	})
-	if account.Money != strategy.RealMoney || !account.Unverified || account.RealMoneyAllowed {
-		t.Fatalf("account %+v", account)
-	}
-	if _, err := n.AllowRealMoney(t.Context()); err == nil || !strings.Contains(err.Error(), "--unverified") {
-		t.Errorf("without unverified: error %v", err)
-	}
-	account, err := n.Account(t.Context())
-	if err != nil || account.RealMoneyAllowed {
-		t.Errorf("after the refusal: account %+v, %v", account, err)
-	}
-	if account, err = n.AllowUnverifiedRealMoney(t.Context()); err != nil || !account.RealMoneyAllowed {
-		t.Errorf("with unverified: account %+v, %v", account, err)
-	}
 }
 
 func TestKeyOfOKXNeedsAPassphrase(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 func TestNodesTryThePortsOfAllOthers(t *testing.T) {
 	t.Parallel()
-	c := startRealCluster(t, newActiveExchange(t, "XRPUSDT"), "n1", "n2")
+	c := startRealCluster(t, newExchange(t), "n1", "n2")
 	ports, err := c.nodes["n1"].Ports(t.Context())
 	if err != nil {
 		t.Fatal(err)

@@ -38,22 +38,23 @@ func TestJoiningNodeAdoptsTheClustersPrices(t *testing.T) {
 }
 
 func TestClusterKeepsItsPrices(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	run := func(kind exchange.PriceKind, newAccount bool, want exchange.PriceKind) (id string) {
-		t.Helper()
-		n := startNodeIn(t, node.DefaultEnvironment(), func(c *node.Config) { c.DataDir, c.SimPrices, c.NewAccount = dir, kind, newAccount })
-		id = awaitPrices(t, n, want).ID
-		if err := n.stop(); err != nil {
-			t.Fatal(err)
+	inVirtualTime(t, func(t *testing.T) {
+		dir := t.TempDir()
+		run := func(kind exchange.PriceKind, newAccount bool, want exchange.PriceKind) (id string) {
+			t.Helper()
+			n := startNodeIn(t, environment(t), func(c *node.Config) { c.DataDir, c.SimPrices, c.NewAccount = dir, kind, newAccount })
+			id = awaitPrices(t, n, want).ID
+			if err := n.stop(); err != nil {
+				t.Fatal(err)
+			}
+			return id
 		}
-		return id
-	}
-	// This is the account that releases up to 0.4 store and announce.
-	if id := run(exchange.Classic, false, exchange.Classic); id != "seed 1" {
-		t.Errorf("classic prices have the account %q, want seed 1", id)
-	}
-	run("", false, exchange.Classic)
-	run(exchange.Realistic, true, exchange.Realistic)
-	run("", true, exchange.Realistic)
+		// This is the account that releases up to 0.4 store and announce.
+		if id := run(exchange.Classic, false, exchange.Classic); id != "seed 1" {
+			t.Errorf("classic prices have the account %q, want seed 1", id)
+		}
+		run("", false, exchange.Classic)
+		run(exchange.Realistic, true, exchange.Realistic)
+		run("", true, exchange.Realistic)
+	})
 }

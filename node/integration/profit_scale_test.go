@@ -67,12 +67,14 @@ func profitQueries(tb testing.TB, books, positions int) map[string]func() {
 }
 
 func TestProfitGrowsInProportionToTheBooks(t *testing.T) {
-	few, many := profitQueries(t, 4, 2), profitQueries(t, 40, 2)
-	for name := range few {
-		if a, b := testing.AllocsPerRun(3, few[name]), testing.AllocsPerRun(3, many[name]); b > 12*a {
-			t.Errorf("%s: %.0f allocations for 4 books, and %.0f for 40", name, a, b)
+	aloneInVirtualTime(t, func(t *testing.T) {
+		few, many := profitQueries(t, 4, 2), profitQueries(t, 40, 2)
+		for name := range few {
+			if a, b := testing.AllocsPerRun(3, few[name]), testing.AllocsPerRun(3, many[name]); b > 12*a {
+				t.Errorf("%s: %.0f allocations for 4 books, and %.0f for 40", name, a, b)
+			}
 		}
-	}
+	})
 }
 
 func BenchmarkProfit(b *testing.B) {

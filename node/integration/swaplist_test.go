@@ -2,10 +2,7 @@ package integration_test
 
 import (
 	"net/http"
-	"net/http/httputil"
-	"net/url"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -18,27 +15,14 @@ import (
 
 // proxyWithoutSwaps returns the URL of a proxy for OKX's REST API that refuses to list swaps while failing is set.
 func proxyWithoutSwaps(t *testing.T, target string, failing *atomic.Bool) string {
-	address, _ := url.Parse(target)
-	proxy := httputil.NewSingleHostReverseProxy(address)
-	proxy.Transport = &http.Transport{DialContext: networkOf(t).Dial, DisableKeepAlives: true}
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
+	proxy := proxyTo(t, target)
+	return serveHTTP(t, http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 		if failing.Load() && request.URL.Query().Get("instType") == "SWAP" {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
 		proxy.ServeHTTP(w, request)
-	})}
-	l, err := networkOf(t).Listen(t.Context(), "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var serving sync.WaitGroup
-	serving.Go(func() { _ = server.Serve(l) })
-	t.Cleanup(func() {
-		_ = server.Close()
-		serving.Wait()
-	})
-	return "http://" + l.Addr().String()
+	}))
 }
 
 func TestRestartWithoutTheSwapListTradesSpotAndKeepsThePerpetual(t *testing.T) {

@@ -2,9 +2,12 @@ package integration_test
 
 import (
 	"context"
+	"crypto/tls"
 	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"runtime"
 	"sync"
 	"testing"
@@ -18,6 +21,7 @@ import (
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
+	"hedgehog/strategy/script"
 )
 
 // virtualNetwork is the network of a test that runs in virtual time.
@@ -31,10 +35,25 @@ var networks sync.Map
 
 // inVirtualTime runs a test in which time passes only while all its goroutines wait. So no lease expires and no
 // node counts as failed because the machine is busy. The nodes have their own gossip, Raft and TLS, on a network
-// within the process. The test must not use sockets or processes: time stands still while it waits for them.
+// within the process. Time stands still while the test waits for a socket or a process. So it must use no socket, and
+// only processes that end by themselves, such as that of a backtest.
 func inVirtualTime(t *testing.T, test func(*testing.T)) {
 	t.Helper()
 	parallelIfThreads(t)
+	aloneInVirtualTime(t, test)
+}
+
+// withScriptsInVirtualTime is inVirtualTime for a test in which scripts trade. They run in the test's process.
+func withScriptsInVirtualTime(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	script.InProcess = true
+	defer func() { script.InProcess = false }()
+	aloneInVirtualTime(t, test)
+}
+
+// aloneInVirtualTime is inVirtualTime for a test that changes or measures the whole process. Parallel tests wait until it has ended.
+func aloneInVirtualTime(t *testing.T, test func(*testing.T)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		networks.Store(t, new(virtualNetwork))
 		t.Cleanup(func() {
@@ -43,6 +62,11 @@ func inVirtualTime(t *testing.T, test func(*testing.T)) {
 		})
 		test(t)
 	})
+}
+
+// skipTo2025 advances virtual time, which begins in 2000, for a test with later dates. Call it before anything runs.
+func skipTo2025() {
+	time.Sleep(time.Until(time.Date(2025, time.January, 1, 12, 0, 0, 0, time.UTC)))
 }
 
 // parallelIfThreads is t.Parallel for tests in virtual time, which never wait. On a single thread, as in make race, they
@@ -79,6 +103,50 @@ func (systemNetwork) Dial(ctx context.Context, network, address string) (net.Con
 // httpClient returns a client on the test's network.
 func httpClient(t testing.TB) *http.Client {
 	return &http.Client{Transport: &http.Transport{DialContext: networkOf(t).Dial, DisableKeepAlives: true}}
+}
+
+// serveHTTP serves a handler on the test's network until the test ends, and returns its URL.
+func serveHTTP(t testing.TB, handler http.Handler) string {
+	t.Helper()
+	l, err := networkOf(t).Listen(t.Context(), "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: handler}
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = server.Serve(l) })
+	t.Cleanup(func() {
+		_ = server.Close()
+		serving.Wait()
+	})
+	return "http://" + l.Addr().String()
+}
+
+// proxyTo returns a handler that passes requests on to a URL on the test's network.
+func proxyTo(t testing.TB, target string) http.Handler {
+	t.Helper()
+	address, err := url.Parse(target)
+	if err != nil {
+		t.Fatal(err)
+	}
+	proxy := httputil.NewSingleHostReverseProxy(address)
+	proxy.Transport = httpClient(t).Transport
+	return proxy
+}
+
+// handshake makes a TLS handshake with an address on the test's network, and returns its result.
+func handshake(t testing.TB, address string, config *tls.Config) tls.ConnectionState {
+	t.Helper()
+	plain, err := networkOf(t).Dial(t.Context(), "tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	conn := tls.Client(plain, config)
+	defer func() { _ = conn.Close() }()
+	if err := conn.HandshakeContext(t.Context()); err != nil {
+		t.Fatalf("handshake with %s: %v", address, err)
+	}
+	return conn.ConnectionState()
 }
 
 // clientAt returns a client of the API at the address.

@@ -49,33 +49,35 @@ func readStoredTrades(t *testing.T, dir string) storedTrades {
 func collectTrades() api.Change { return api.Change{Streaming: ptr(true), CollectTrades: ptr(true)} }
 
 func TestTradesUpToTheWatermarkSurviveAPowerLoss(t *testing.T) {
-	dir := t.TempDir()
-	disk := storagetest.NewDisk(t, dir)
-	m, walk := newExchange(t), sim.DefaultWalk([]string{"XRPUSDT"})
-	walk.PerSecond = 150 // enough for a watermark each second
-	m.walkWith(t, walk)
-	n := startNode(t, func(c *node.Config) { c.Exchange, c.DataDir = m.url, dir })
-	n.mustChange(t, "XRPUSDT", collectTrades())
-	var watermark int64
-	for range 3 {
-		watermark = waitFor(t, "a higher watermark", func() (int64, bool) {
-			s := readStoredTrades(t, dir)
-			return s.watermark, s.watermark >= s.first && s.first > 0 && s.watermark > watermark
-		})
-		copied := filepath.Join(t.TempDir(), "hedgehog.db")
-		disk.CopyFlushed(t, filepath.Join(dir, "hedgehog.db"), copied)
-		db, err := storage.Open(t.Context(), copied)
-		if err != nil {
-			t.Fatal(err)
+	aloneInVirtualTime(t, func(t *testing.T) {
+		dir := t.TempDir()
+		disk := storagetest.NewDisk(t, dir)
+		m, walk := newExchange(t), sim.DefaultWalk([]string{"XRPUSDT"})
+		walk.PerSecond = 150 // enough for a watermark each second
+		m.walkWith(t, walk)
+		n := startNode(t, func(c *node.Config) { c.Exchange, c.DataDir = m.url, dir })
+		n.mustChange(t, "XRPUSDT", collectTrades())
+		var watermark int64
+		for range 3 {
+			watermark = waitFor(t, "a higher watermark", func() (int64, bool) {
+				s := readStoredTrades(t, dir)
+				return s.watermark, s.watermark >= s.first && s.first > 0 && s.watermark > watermark
+			})
+			copied := filepath.Join(t.TempDir(), "hedgehog.db")
+			disk.CopyFlushed(t, filepath.Join(dir, "hedgehog.db"), copied)
+			db, err := storage.Open(t.Context(), copied)
+			if err != nil {
+				t.Fatal(err)
+			}
+			stats, err := db.Market.TradeStats(t.Context(), "XRPUSDT")
+			if err != nil || stats.LastID < watermark || stats.Missing != 0 {
+				t.Errorf("watermark %d, trades after the power loss %+v, %v", watermark, stats, err)
+			}
+			if err := db.Close(); err != nil {
+				t.Error(err)
+			}
 		}
-		stats, err := db.Market.TradeStats(t.Context(), "XRPUSDT")
-		if err != nil || stats.LastID < watermark || stats.Missing != 0 {
-			t.Errorf("watermark %d, trades after the power loss %+v, %v", watermark, stats, err)
-		}
-		if err := db.Close(); err != nil {
-			t.Error(err)
-		}
-	}
+	})
 }
 
 func TestTradesAndWatermarksAreWrittenInBatches(t *testing.T) {

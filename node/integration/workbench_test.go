@@ -16,68 +16,70 @@ import (
 )
 
 func TestLiveTradesBesideTheBacktestAndWhoMayRunIt(t *testing.T) {
-	t.Parallel()
-	m := newExchange(t)
-	n := startNode(t, func(c *node.Config) { c.Exchange = m.url })
-	n.mustChange(t, "XRPUSDT", allParts())
-	waitForStream(t, n)
-	m.trade(t, 1, "0.5")
-	d := newValidator(t, n)
-	waitFor(t, "a position that has bought", func() (string, bool) {
-		m.trade(t, nextTradeID(m), "0.45")
-		m.trade(t, nextTradeID(m), "0.4")
-		_, text := d.request(t, "GET", "/api/v1/positions?symbol=XRPUSDT&all=true", "")
-		return text, strings.Contains(text, `"held_since":1`)
-	})
-	waitFor(t, "stored trades", func() (int, bool) {
-		trades, _ := n.Trades(t.Context(), "XRPUSDT", 10)
-		return len(trades), len(trades) >= 3
-	})
-	c, err := n.Preview(t.Context(), api.BacktestRequest{Symbol: "XRPUSDT", Book: "naive", CompareLive: true})
-	if err != nil || c.Live == nil || len(c.Live.Trades) == 0 || c.Live.Trades[0].Fills[0].Side != exchange.Buy || c.Live.Comparison.From == 0 || len(c.Candles.Close) == 0 {
-		t.Fatalf("live %+v, %v; want the purchase", c.Live, err)
-	}
-	if c.Live.Profit == nil || c.Live.LaterOrders == nil || c.Live.OtherFills == nil || len(c.Candles.Volume) != len(c.Candles.Close) {
-		t.Errorf("live %+v and volumes %v, want what was compared, and a volume for each candle", c.Live, c.Candles.Volume)
-	}
-	all, err := n.Strategies(t.Context())
-	for _, s := range all {
-		if want := []api.StrategyBook{{Symbol: "XRPUSDT", Book: "naive", Status: strategy.On}}; slices.Equal(s.Books, want) != (s.Name == "naive") {
-			t.Errorf("%s has the books %+v", s.Name, s.Books)
+	inVirtualTime(t, func(t *testing.T) {
+		skipTo2025()
+		m := newExchange(t)
+		n := startNode(t, func(c *node.Config) { c.Exchange = m.url })
+		n.mustChange(t, "XRPUSDT", allParts())
+		waitForStream(t, n)
+		m.trade(t, 1, "0.5")
+		d := newValidator(t, n)
+		waitFor(t, "a position that has bought", func() (string, bool) {
+			m.trade(t, nextTradeID(m), "0.45")
+			m.trade(t, nextTradeID(m), "0.4")
+			_, text := d.request(t, "GET", "/api/v1/positions?symbol=XRPUSDT&all=true", "")
+			return text, strings.Contains(text, `"held_since":1`)
+		})
+		waitFor(t, "stored trades", func() (int, bool) {
+			trades, _ := n.Trades(t.Context(), "XRPUSDT", 10)
+			return len(trades), len(trades) >= 3
+		})
+		c, err := n.Preview(t.Context(), api.BacktestRequest{Symbol: "XRPUSDT", Book: "naive", CompareLive: true})
+		if err != nil || c.Live == nil || len(c.Live.Trades) == 0 || c.Live.Trades[0].Fills[0].Side != exchange.Buy || c.Live.Comparison.From == 0 || len(c.Candles.Close) == 0 {
+			t.Fatalf("live %+v, %v; want the purchase", c.Live, err)
 		}
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+		if c.Live.Profit == nil || c.Live.LaterOrders == nil || c.Live.OtherFills == nil || len(c.Candles.Volume) != len(c.Candles.Close) {
+			t.Errorf("live %+v and volumes %v, want what was compared, and a volume for each candle", c.Live, c.Candles.Volume)
+		}
+		all, err := n.Strategies(t.Context())
+		for _, s := range all {
+			if want := []api.StrategyBook{{Symbol: "XRPUSDT", Book: "naive", Status: strategy.On}}; slices.Equal(s.Books, want) != (s.Name == "naive") {
+				t.Errorf("%s has the books %+v", s.Name, s.Books)
+			}
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
 
-	n.SetToken(n.createToken(t, "root", "admin"))
-	reader, trader := n.createToken(t, "reader", "read"), n.createToken(t, "trader", "trade")
-	long := fmt.Sprintf("%q", "timeframe = \"1m\"\ndef decide(m): pass"+strings.Repeat("\n", 60_000)) // twice as long in JSON
-	for _, tt := range []struct {
-		method, path, body string
-		read, trade        int
-	}{
-		{"GET", "/scripts/examples", "", 200, 200},
-		{"GET", "/scripts/reference", "", 200, 200},
-		{"GET", "/capacity", "", 200, 200},
-		{"GET", "/backtests/none/chart", "", 404, 404},
-		{"POST", "/scripts/check", `{"source":` + long + `}`, 403, 200},
-		{"POST", "/scripts/check", `{"source":"` + strings.Repeat("x", 70_000) + `"}`, 403, 400},
-		{"POST", "/previews", `{"symbol":"XRPUSDT","source":` + long + `}`, 403, 200},
-		{"POST", "/previews", `{"symbol":"XRPUSDT","book":"naive","compare_live":true}`, 403, 200},
-		{"POST", "/previews", `{"symbol":"XRPUSDT","source":"import os"}`, 403, 400},
-		{"POST", "/previews", `{"symbol":"XRPUSDT","candles":true,"to_us":1}`, 403, 404},
-		{"POST", "/backtests", `{"symbol":"XRPUSDT","source":"import os"}`, 403, 400},
-		{"POST", "/backtests", `{"symbol":"XRPUSDT","name":"long","source":` + long + `}`, 403, 202},
-		{"POST", "/strategies", `{"name":"long","source":` + long + `}`, 403, 403},
-	} {
-		d.token = reader
-		read, _ := d.request(t, tt.method, "/api/v1"+tt.path, tt.body)
-		d.token = trader
-		if trade, text := d.request(t, tt.method, "/api/v1"+tt.path, tt.body); read != tt.read || trade != tt.trade {
-			t.Errorf("%s %s %.80s: %d for read and %d %.200s for trade, want %d and %d", tt.method, tt.path, tt.body, read, trade, text, tt.read, tt.trade)
+		n.SetToken(n.createToken(t, "root", "admin"))
+		reader, trader := n.createToken(t, "reader", "read"), n.createToken(t, "trader", "trade")
+		long := fmt.Sprintf("%q", "timeframe = \"1m\"\ndef decide(m): pass"+strings.Repeat("\n", 60_000)) // twice as long in JSON
+		for _, tt := range []struct {
+			method, path, body string
+			read, trade        int
+		}{
+			{"GET", "/scripts/examples", "", 200, 200},
+			{"GET", "/scripts/reference", "", 200, 200},
+			{"GET", "/capacity", "", 200, 200},
+			{"GET", "/backtests/none/chart", "", 404, 404},
+			{"POST", "/scripts/check", `{"source":` + long + `}`, 403, 200},
+			{"POST", "/scripts/check", `{"source":"` + strings.Repeat("x", 70_000) + `"}`, 403, 400},
+			{"POST", "/previews", `{"symbol":"XRPUSDT","source":` + long + `}`, 403, 200},
+			{"POST", "/previews", `{"symbol":"XRPUSDT","book":"naive","compare_live":true}`, 403, 200},
+			{"POST", "/previews", `{"symbol":"XRPUSDT","source":"import os"}`, 403, 400},
+			{"POST", "/previews", `{"symbol":"XRPUSDT","candles":true,"to_us":1}`, 403, 404},
+			{"POST", "/backtests", `{"symbol":"XRPUSDT","source":"import os"}`, 403, 400},
+			{"POST", "/backtests", `{"symbol":"XRPUSDT","name":"long","source":` + long + `}`, 403, 202},
+			{"POST", "/strategies", `{"name":"long","source":` + long + `}`, 403, 403},
+		} {
+			d.token = reader
+			read, _ := d.request(t, tt.method, "/api/v1"+tt.path, tt.body)
+			d.token = trader
+			if trade, text := d.request(t, tt.method, "/api/v1"+tt.path, tt.body); read != tt.read || trade != tt.trade {
+				t.Errorf("%s %s %.80s: %d for read and %d %.200s for trade, want %d and %d", tt.method, tt.path, tt.body, read, trade, text, tt.read, tt.trade)
+			}
 		}
-	}
+	})
 }
 
 func TestABusyNodeNamesAnotherUntilItsClientsLeave(t *testing.T) {
