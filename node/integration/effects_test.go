@@ -403,8 +403,7 @@ func TestForecastNamesTheBooksThatItHasNotRun(t *testing.T) {
 	})
 }
 
-// scriptRun is a node whose script has bought at 0.5. The script runs in a process, and therefore in real time. The clocks of the
-// node and the exchange begin at noon, so that no daily candle closes during a test.
+// scriptRun is a node whose script has bought at 0.5. Its next candle is a day away.
 type scriptRun struct {
 	t *testing.T
 	m *testExchange
@@ -413,18 +412,13 @@ type scriptRun struct {
 
 // newScriptRun takes the lines with which the script decides about its position.
 func newScriptRun(t *testing.T, lines ...string) scriptRun {
-	ahead := time.Until(time.Now().Truncate(24 * time.Hour).Add(12 * time.Hour))
-	now := func() time.Time { return time.Now().Add(ahead) }
-	config, env := sim.DefaultConfig(simulatedInfo(t, "XRPUSDT")), patientEnvironment(t)
-	config.Now, env.Now = now, now
-	env.Exchange = func(c *exchange.Config) { c.Now = now }
-	m := serveExchange(t, config)
+	m := newExchange(t)
 	err := m.engine.Trade(exchange.TradeEvent{Symbol: "XRPUSDT", ID: 1, Price: exchange.MustParseUnits("0.5"), Quantity: 1000e8,
 		TradeTime: exchange.MicrosOf(m.engine.Now().Add(-25 * time.Hour))})
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := startNodeIn(t, env, func(c *node.Config) { c.Exchange = m.url })
+	n := startNode(t, func(c *node.Config) { c.Exchange = m.url })
 	n.mustAddScript(t, api.NewScript{Name: "mine", Source: "timeframe, warmup = '1d', 1\ndef decide(m):\n" +
 		"    if not m.held: return None if m.price > 0.55 else buy(spend = 50)\n    " + strings.Join(lines, "\n    ")})
 	change := allPartsWith(`"strategy":"mine","stop_loss":"0.1"`)
@@ -456,25 +450,28 @@ func (r scriptRun) checkSale() {
 }
 
 func TestForecastHasWhatAScriptDecidesWhenItsExitsChange(t *testing.T) {
-	t.Parallel()
-	newScriptRun(t, "return sell() if m.price > 0.55 else None").checkSale()
+	withScriptsInVirtualTime(t, func(t *testing.T) {
+		newScriptRun(t, "return sell() if m.price > 0.55 else None").checkSale()
+	})
 }
 
 func TestForecastHasThePeakThatAScriptSees(t *testing.T) {
-	t.Parallel()
-	r := newScriptRun(t, "return sell() if m.price < m.peak * 0.9 else None")
-	r.moveTo("0.5") // until the log has all about the purchase
-	r.moveTo("0.5")
-	r.moveTo("0.7")
-	r.checkSale()
+	withScriptsInVirtualTime(t, func(t *testing.T) {
+		r := newScriptRun(t, "return sell() if m.price < m.peak * 0.9 else None")
+		r.moveTo("0.5") // until the log has all about the purchase
+		r.moveTo("0.5")
+		r.moveTo("0.7")
+		r.checkSale()
+	})
 }
 
 func TestForecastHasWhatAScriptRemembers(t *testing.T) {
-	t.Parallel()
-	r := newScriptRun(t, "m.memory['top'] = max(m.memory.get('top', 0), m.price)", "return sell() if m.price < m.memory['top'] * 0.9 else None")
-	r.moveTo("0.5") // until the log has all about the purchase
-	r.moveTo("0.7")
-	r.change(`{"pause":"1m"}`) // it decides, and places no order
-	r.moveTo("0.7")
-	r.checkSale()
+	withScriptsInVirtualTime(t, func(t *testing.T) {
+		r := newScriptRun(t, "m.memory['top'] = max(m.memory.get('top', 0), m.price)", "return sell() if m.price < m.memory['top'] * 0.9 else None")
+		r.moveTo("0.5") // until the log has all about the purchase
+		r.moveTo("0.7")
+		r.change(`{"pause":"1m"}`) // it decides, and places no order
+		r.moveTo("0.7")
+		r.checkSale()
+	})
 }
