@@ -20,7 +20,7 @@ func build(t testing.TB, version string) (path string) {
 	t.Helper()
 	path = filepath.Join(t.TempDir(), "hedgehog")
 	c := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", path,
-		"-ldflags", "-X hedgehog/cmd/hedgehog/program.release="+version, "hedgehog/cmd/hedgehog")
+		"-ldflags", "-w -X hedgehog/cmd/hedgehog/program.release="+version, "hedgehog/cmd/hedgehog")
 	if out, err := c.CombinedOutput(); err != nil {
 		t.Fatalf("build: %v: %s", err, out)
 	}

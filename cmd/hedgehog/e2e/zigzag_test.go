@@ -11,12 +11,12 @@ import (
 // zigzag returns the flags of an exchange whose prices are the same at any time of day. Generated prices depend on the clock, and can
 // leave a limit order behind forever.
 //
-// Each symbol has ten trades a second for ten minutes, and no earlier candles. Its price swings around 100 and turns every two
+// Each symbol has ten trades a second for ten minutes, and no earlier candles. Its price swings around 50 and turns every two
 // seconds. Each high or low is 0.1 % beyond the one before, so it also crosses an order that was placed at that turn.
 func zigzag(t testing.TB, symbols ...string) []string {
 	t.Helper()
 	const trades, perSwing = 6000, 20
-	turn := func(n int) float64 { return 100 + (0.2+0.05*float64(n))*float64(1-2*(n%2)) }
+	turn := func(n int) float64 { return 50 + (0.1+0.025*float64(n))*float64(1-2*(n%2)) }
 	start := time.Date(2019, time.October, 11, 0, 0, 0, 0, time.UTC).UnixMilli()
 	var dump []byte
 	for i := range trades {
