@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"hedgehog/cluster/lease"
 	"hedgehog/exchange"
 	"hedgehog/strategy/trader"
 )
@@ -110,11 +111,19 @@ func (t *Trader) answeredOrder(o *exchange.OrderRequest, updates []exchange.Orde
 	}
 	t.logger.Log(t.ctx, level, "order not placed", "client_order_id", o.ClientID, "side", o.Side, "price", o.Price,
 		"quantity", o.Quantity, "error", err)
+	if errors.Is(err, lease.ErrNoLease) {
+		err = leaseGapError{err}
+	}
 	t.book.SendFailed(t.options.Now(), o.ClientID, err)
 	if o.ReduceOnly && o.Precedes == nil {
 		t.wantBills()
 	}
 }
+
+// leaseGapError makes a lease.ErrNoLease transient: the lease is renewed within moments, or the trader ends.
+type leaseGapError struct{ error }
+
+func (e leaseGapError) Unwrap() []error { return []error{e.error, exchange.ErrUnavailable} }
 
 // query reads an order from the exchange.
 func (t *Trader) query(a trader.Action) {

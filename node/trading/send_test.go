@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"hedgehog/cluster/lease"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/trading"
@@ -41,6 +42,28 @@ func TestNearestOrderTakesItsPlaceFirstAndNoneWaitsForAResponse(t *testing.T) {
 		synctest.Wait()
 		if len(prices) != 5 || !slices.IsSortedFunc(prices, func(a, b decimal.Decimal) int { return b.Cmp(a) }) {
 			t.Errorf("safety orders at %v, want five with the nearest first", prices)
+		}
+	})
+}
+
+func TestGapInTheLeaseDoesNotDoubleTheDelayOfEarlierRefusals(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var attempts []time.Time
+		answers := append(slices.Repeat([]error{exchange.ErrOrderRejected}, 5), lease.ErrNoLease, nil)
+		f := start(t, func(f *fixture) {
+			f.client.guard = func() error {
+				attempts = append(attempts, time.Now())
+				return answers[len(attempts)-1]
+			}
+		})
+		defer func() { _ = f.stop() }()
+		for range 90 {
+			f.trade("0.5")
+			time.Sleep(time.Second)
+		}
+		synctest.Wait()
+		if len(attempts) != 7 || attempts[6].Sub(attempts[5]) > 3*time.Second {
+			t.Errorf("orders at %v, want seven, and the last one within three seconds of the one without a lease", attempts)
 		}
 	})
 }

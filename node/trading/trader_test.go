@@ -53,6 +53,7 @@ type slowClient struct {
 	candles *atomic.Int64                                // number of requests for candles
 	queried func()                                       // called before each query of an order; may be nil
 
+	guard          func() error // may be nil
 	noCandlesUntil time.Time
 }
 
@@ -78,6 +79,11 @@ func (c slowClient) Candles(ctx context.Context, symbol string, minutes, limit i
 func (c slowClient) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
 	if c.queued != nil {
 		c.queued(ctx, o)
+	}
+	if c.guard != nil {
+		if err := c.guard(); err != nil {
+			return exchange.OrderUpdate{}, err
+		}
 	}
 	u, err := c.Client.PlaceOrder(ctx, o)
 	select {

@@ -97,6 +97,18 @@ func TestBuyOrdersThatCannotBeSentTogetherCountAsOneFailure(t *testing.T) {
 	}
 }
 
+func TestBuyOrderThatMeetsAnOutageDoesNotWaitForARefusedOne(t *testing.T) {
+	for cause, resumes := range map[error]bool{exchange.ErrUnavailable: true, exchange.ErrUnauthorized: false} {
+		x, p, o := sentOrder(t)
+		x.retryOrders = true
+		x.rejected(p, o, exchange.ErrOrderRejected)
+		x.rejected(p, o, cause)
+		if got := x.backoff.resume(x.now); got != resumes {
+			t.Errorf("after %q, the delay ends when the exchange is reachable: %t, want %t", cause, got, resumes)
+		}
+	}
+}
+
 // Orders are replicated with their position, so fills that nothing needs would enlarge the state.
 func TestClosedOrderDropsItsFills(t *testing.T) {
 	for _, tt := range []struct {

@@ -179,6 +179,9 @@ func (x *executor) rejected(p *position, o *strategy.Order, err error) {
 func (x *executor) failTogether(op Operation, err error) {
 	if op.Purpose == Buying && x.retryOrders && x.backoff.waits(op, x.now) {
 		x.block(op, err)
+		if exchange.Transient(err) { // the delay may be that of a refused order
+			x.backoff.allowResume(op)
+		}
 	} else {
 		x.fail(op, err)
 	}

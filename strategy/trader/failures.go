@@ -140,6 +140,13 @@ func (s *backoff) miss(op Operation, now exchange.Micros) {
 	s.failures[op] = failure{count: f.count, misses: f.misses + 1, until: now + firstDelay<<min(f.misses, delayDoublings)}
 }
 
+// allowResume lets resume end the present delay of an operation.
+func (s *backoff) allowResume(op Operation) {
+	f := s.failures[op]
+	f.misses = max(f.misses, 1)
+	s.failures[op] = f
+}
+
 // missed reports whether the latest failure of an operation was transient.
 func (s *backoff) missed(op Operation) bool { return s.failures[op].misses > 0 }
 
