@@ -116,7 +116,8 @@ func (s *callers) call(t *testing.T, c *call) (end func()) {
 	if r.URL.Path == "/api/v1/live" && c.body != "" {
 		return s.live(t, c, r)
 	}
-	if r.URL.Path == "/api/v1/profit/results" { // virtual time stands still while a worker process waits for candles
+	// Virtual time stands still while a worker process waits for candles.
+	if c.method == http.MethodGet && r.URL.Path == "/api/v1/profit/results" {
 		s.instant.Store(true)
 		defer s.instant.Store(false)
 	}
