@@ -57,7 +57,8 @@ func TestRealMoneyAtOKXNeedsThePermissionForUnverifiedExchanges(t *testing.T) {
 		address := serveOKX(t, okxserver.DefaultConfig(), sim.DefaultConfig(simulatedInfo(t, "XRPUSDT")))
 		socket := "ws" + strings.TrimPrefix(address, "http")
 		n := startNode(t, func(c *node.Config) {
-			c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "okx-eea", address, socket, socket+"/ws/v5/private"
+			c.Exchange, c.RESTURL = "okx-eea", address
+			c.StreamURL, c.APIURL = socket, socket+"/ws/v5/private"
 			c.APIKey, c.APISecret, c.APIPassphrase = okxserver.DefaultAPIKey, okxserver.DefaultAPISecret, okxserver.DefaultPassphrase
 		})
 		account := waitFor(t, "the account", func() (api.Account, bool) {

@@ -42,7 +42,10 @@ func TestClusterKeepsItsPrices(t *testing.T) {
 		dir := t.TempDir()
 		run := func(kind exchange.PriceKind, newAccount bool, want exchange.PriceKind) (id string) {
 			t.Helper()
-			n := startNodeIn(t, environment(t), func(c *node.Config) { c.DataDir, c.SimPrices, c.NewAccount = dir, kind, newAccount })
+			n := startNodeIn(t, environment(t), func(c *node.Config) {
+				c.DataDir = dir
+				c.SimPrices, c.NewAccount = kind, newAccount
+			})
 			id = awaitPrices(t, n, want).ID
 			if err := n.stop(); err != nil {
 				t.Fatal(err)
