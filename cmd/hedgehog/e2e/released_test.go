@@ -118,7 +118,8 @@ func (c *cluster) ask(m *member, args ...string) (stdout []byte) {
 func (c *cluster) namesOnlyUnsentOrders(stderr string) bool {
 	c.t.Helper()
 	_, list, _ := strings.Cut(stderr, "trading is halted, but buy orders may still be filled:")
-	unsent := regexp.MustCompile(`(?m)^hedgehog:   \S+ (\S+): (it is not known whether|the exchange does not know it)`).FindAllStringSubmatch(list, -1)
+	doubt := regexp.MustCompile(`(?m)^hedgehog:   The buy order (\S+) of \S+ (has no answer, and may still arrive|is not at the exchange)`)
+	unsent := doubt.FindAllStringSubmatch(list, -1)
 	for _, e := range c.entries() {
 		if slices.ContainsFunc(unsent, func(m []string) bool { return m[1] == e.ClientOrderID && e.Event != sim.JournalReject }) {
 			return false
