@@ -119,7 +119,7 @@ func gridLevel(r *pageRun, middle float64, n int) float64 {
 func (g *gridPage) isOutside(price float64) bool { return math.Abs(price-g.middle) > 0.1*g.middle }
 
 func (g *gridPage) checkPurchase(r *pageRun, h *holding, o *journalOrder) {
-	fits := func(middle float64) bool { return math.Abs(o.price-gridLevel(r, middle, h.lot)) < r.tick/2 }
+	fits := func(middle float64) bool { return math.Abs(o.price-gridLevel(r, middle, h.lot%10)) < r.tick/2 }
 	if !fits(g.middle) {
 		at := slices.IndexFunc(r.recent, func(price float64) bool { return g.isOutside(price) && fits(price) })
 		if at < 0 || slices.ContainsFunc(r.open(), r.hasCoins) {
@@ -128,7 +128,7 @@ func (g *gridPage) checkPurchase(r *pageRun, h *holding, o *journalOrder) {
 		}
 		g.middle = r.recent[at]
 	}
-	g.sales[h] = gridLevel(r, g.middle, h.lot+1)
+	g.sales[h] = gridLevel(r, g.middle, h.lot%10+1)
 	r.checkAmount(h, o.price*o.quantity, r.budget/10)
 }
 
@@ -141,7 +141,7 @@ func (g *gridPage) checkPlan(r *pageRun) {
 		return
 	}
 	for n := 0; n < 10 && gridLevel(r, g.middle, n) < r.level-r.tick/2; n++ {
-		if !slices.ContainsFunc(open, func(h *holding) bool { return h.lot == n }) {
+		if !slices.ContainsFunc(open, func(h *holding) bool { return h.lot%10 == n }) {
 			r.fail("level %d has neither a buy order nor coins", n)
 		}
 	}

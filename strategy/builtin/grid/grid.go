@@ -21,15 +21,14 @@ var Definition = strategy.Definition{
 			Help: "highest price to sell at; 0: chosen with width"},
 		{Name: "width", Unit: strategy.Fraction, Default: decimal.New(1, -1), Low: decimal.New(1, -3), High: decimal.New(9, -1),
 			Help: "without lower and upper: how far the grid extends from the price in each direction"},
-		{Name: "levels", Unit: strategy.Count, Default: decimal.New(10, 0), Low: decimal.New(2, 0), High: decimal.New(100, 0),
+		{Name: "levels", Unit: strategy.Count, Default: decimal.New(10, 0), Low: decimal.New(2, 0), High: decimal.New(maxLevels, 0),
 			Help: "number of prices to buy at; each gets an equal part of the budget"},
 	},
 	New:          newGrid,
 	DecodeMemory: strategy.DecodeMemory[decimal.Decimal],
 }
 
-// grid buys at level i for the position with lot i. Its memory is the price in the middle of a
-// range that was not given.
+// grid is the strategy. Its memory is the price in the middle of a range that was not given.
 type grid struct {
 	market              strategy.Market
 	lower, upper, width decimal.Decimal
@@ -129,17 +128,7 @@ func (g *grid) Decide(in *strategy.Input) (strategy.Plan, error) {
 		}
 		return plan, err
 	}
-	for lot := g.levels - 1; lot >= 0; lot-- {
-		p, price := in.Position(lot), lower.Add(step.Mul(decimal.NewFromInt(int64(lot))))
-		buy := p.Last(exchange.Buy, 0)
-		switch {
-		case hasBought(p):
-		case price.LessThan(in.Price) || buy.Live() && buy.Price.Equal(price):
-			plan.Orders = append(plan.Orders, strategy.TargetOrder{Lot: lot, Side: exchange.Buy, Price: price, Spend: g.spend})
-		default:
-			plan.Wake.Above = price // the lowest such level remains
-		}
-	}
+	g.planPurchases(in, &plan, lower, step)
 	return plan, nil
 }
 

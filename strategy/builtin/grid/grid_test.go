@@ -44,7 +44,19 @@ func TestDecide(t *testing.T) {
 			positions: positions(strategytest.Position(1, strategytest.Order(exchange.Buy, 0, strategy.Open, "0.45", "500", "20"))),
 			plan:      "1.0 buy 0.45 for 250, 0.0 buy 0.4 for 250, wake above 0.5"},
 		{name: "sells positions of a grid that had more levels", set: given, price: "0.39", positions: positions(bought(7, "0.42")),
-			plan: "7.0 sell 0.47, wake above 0.4"},
+			plan: "7.0 sell 0.47, wake above 0.45"},
+		{name: "a position of a higher range leaves its level free", set: given, price: "0.47", positions: positions(bought(1, "0.7")),
+			plan: "1.0 sell 0.75, 5.0 buy 0.45 for 250, 0.0 buy 0.4 for 250, wake above 0.5"},
+		{name: "that level keeps its order when the position is sold", set: given, price: "0.47", positions: positions(buying(5, "0.45")),
+			plan: "5.0 buy 0.45 for 250, 0.0 buy 0.4 for 250, wake above 0.5"},
+		{name: "a position occupies the nearest level", set: given, price: "0.47", positions: positions(bought(0, "0.43")),
+			plan: "0.0 sell 0.48, 4.0 buy 0.4 for 250, wake above 0.5"},
+		{name: "a position just outside the range occupies none", set: given, price: "0.41",
+			positions: positions(bought(1, "0.37"), bought(2, "0.6")), plan: "1.0 sell 0.42, 2.0 sell 0.65, 0.0 buy 0.4 for 250, wake above 0.45"},
+		{name: "the nearest levels get what former positions leave", set: given, price: "0.52", positions: positions(bought(3, "1.3")),
+			plan: "3.0 sell 1.35, 2.0 buy 0.5 for 250, 1.0 buy 0.45 for 100, wake above 0.55"},
+		{name: "a nearer level waits for the money of the farthest", set: given, price: "0.47",
+			positions: positions(buying(0, "0.4"), bought(3, "1.5")), plan: "3.0 sell 1.55, wake above 0.5"},
 		{name: "does not move an order of another grid above the price", set: given, price: "0.43", positions: positions(buying(1, "0.42")),
 			plan: "0.0 buy 0.4 for 250, wake above 0.45"},
 		{name: "chooses a range around the first price", set: chosen, price: "0.5",
@@ -77,6 +89,26 @@ func TestDecide(t *testing.T) {
 				t.Errorf("memory %s, want %s", got, tt.remember)
 			}
 		})
+	}
+}
+
+func TestNewRangeWarnsIfFormerPositionsUseTheBudget(t *testing.T) {
+	g := strategytest.New(t, &grid.Definition, strategytest.Market("0.5"), "lower=0.4", "upper=0.6", "levels=4")
+	for _, tt := range []struct {
+		event        strategy.EventKind
+		price, entry string // the position has 500 coins, and the budget is 1000
+		warns        bool
+	}{
+		{strategy.Start, "0.5", "1.99", true},
+		{strategy.Start, "0.5", "1.5", false},
+		{strategy.Start, "0.3", "1.99", false},
+		{strategy.Trade, "0.5", "1.99", false},
+	} {
+		in := strategy.Input{Event: strategy.Event{Kind: tt.event}, Price: strategytest.D(tt.price)}
+		in.Positions = []*strategy.Position{bought(0, tt.entry)}
+		if plan := strategytest.Decide(t, g, in); (plan.Warning != nil) != tt.warns {
+			t.Errorf("%+v: warning %v", tt, plan.Warning)
+		}
 	}
 }
 
