@@ -18,18 +18,28 @@ const v010Version = 9
 // built-in strategies mishandled partial fills.
 const v011Version = 10
 
-// outdated reports whether later corrections can change the results of a study. Only built-in strategies other than dca can be
-// unaffected, without exits and partial fills. Before release 0.11, that is only naive, with one symbol, no slots and no weekly candles.
+// v012Version is the definition's version in release 0.12. A purchase below a stop could undo it, the nearest buy orders of a grid
+// shrank when money was short, and a late fill in a grid that had moved occupied the wrong level.
+const v012Version = 11
+
+// outdated reports whether later corrections can change the results of a study. Only built-in strategies can be unaffected, and those
+// with limit orders only without exits and a wallet. Before release 0.12, that excludes dca, and all exits and partial fills.
+// Before release 0.11, it leaves only naive, with one symbol, no slots and no weekly candles.
 // Before release 0.7, it also needs real trades and no marketable limit orders.
 func (d *Definition) outdated() bool {
+	buysAtMarket := d.Strategy == "trend" || d.Strategy == "reversion"
 	switch {
+	case d.Version > v012Version:
+		return false
+	case d.Source != "", !buysAtMarket && (d.Exits || d.Wallet.IsPositive()), d.Strategy == "grid" && d.Latency > 0:
+		return true
 	case d.Version > v011Version:
 		return false
-	case d.Source != "", d.Strategy == "dca":
+	case d.Strategy == "dca":
 		return true
 	case d.Exits, d.PartialFills:
 		return true
-	case d.Latency > 0 && (d.Strategy == "trend" || d.Strategy == "reversion"): // they could buy again in the candle of a late sale
+	case d.Latency > 0 && buysAtMarket: // they could buy again in the candle of a late sale
 		return true
 	case d.Version > v010Version:
 		return false

@@ -39,9 +39,15 @@ func TestAStudyOfAnEarlierReleaseContinuesOnlyIfItsResultsStand(t *testing.T) {
 		{10, optimize.Definition{Strategy: "grid", PartialFills: true}, false},
 		{10, optimize.Definition{Strategy: "trend", Exits: true}, false},
 		{10, optimize.Definition{Strategy: "script", Source: "digest"}, false},
+		{11, optimize.Definition{Strategy: "dca", Latency: 1, PartialFills: true}, true},
+		{11, optimize.Definition{Strategy: "grid"}, true},
+		{11, optimize.Definition{Strategy: "dca", Exits: true}, false},
+		{11, optimize.Definition{Strategy: "grid", Wallet: d("500")}, false},
+		{11, optimize.Definition{Strategy: "grid", Latency: 1}, false},
+		{11, optimize.Definition{Strategy: "script", Source: "digest"}, false},
 	} {
 		old := tt.now
-		old.Version, tt.now.Version = tt.version, 11
+		old.Version, tt.now.Version = tt.version, 12
 		warns := strings.Contains(strings.Join(old.Warnings(), ""), "corrected")
 		if got := tt.now.Continues(old, nil); got != tt.want || warns == tt.want || tt.now.Warnings() != nil {
 			t.Errorf("%+v: continues is %t, warnings %q", old, got, old.Warnings())

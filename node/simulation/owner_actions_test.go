@@ -581,39 +581,48 @@ func drawAtExchange(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	}
 	sells := strings.HasPrefix(then, "sell")
 	return fmt.Sprintf("cancel all orders in %v at the exchange, and %s", s.symbols[:1], then), func(r *ownerRun) {
-		m, engine, open := r.judge.markets[s.symbols[0]], r.venue.engine, r.positionsOf(r.judge.booksOf(s)[0])
-		symbol := m.name
-		withdrawn := r.judge.withdraw(r.judge.booksIn(m)...)
-		all := sim.CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol}, UserAgent: browser}
-		_, _ = engine.CancelAll(all) // there may be none
-		withdrawn()
-		rules, err := engine.Symbol(symbol)
-		r.must(err)
-		if other := r.judge.otherCoins(m); sells && other > 0 {
-			r.orderOwn(m, exchange.Sell, rules.FloorQuantity(decimal.New(int64(other*1e6), -6)), 0)
-		}
-		quantity := rules.FloorQuantity(engine.Free(account, ownerCoins[s.symbols[0]]))
-		if onFutures() {
-			quantity = engine.Position(account, symbol).Size
-		}
-		if !sells || quantity.Abs().InexactFloat64() < 1 {
+		open := r.positionsOf(r.judge.booksOf(s)[0])
+		if !r.cancelAtExchange(s, sells) {
 			return
 		}
-		r.changeVenue(func(v *venue) { v.shortOf[symbol] = true })
-		r.judge.sellOutside(m)
-		order := exchange.OrderRequest{Symbol: symbol, ClientID: r.requestID(), Side: exchange.Sell, Type: exchange.Market,
-			Quantity: quantity.Abs(), ReduceOnly: onFutures()}
-		if quantity.IsNegative() {
-			order.Side = exchange.Buy
-		}
-		_, err = engine.Place(sim.PlaceRequest{Account: account, Order: order})
-		r.must(err)
 		for _, p := range open {
 			if strings.Contains(then, "release") && p.Held.IsPositive() {
 				_, _ = r.send(http.MethodPost, "/positions/close", api.PositionRequest{Symbol: p.Symbol, Book: p.Book, Number: p.Number, Release: true}, nil) // it may have ended
 			}
 		}
 	}
+}
+
+// cancelAtExchange cancels all orders in a strategy's first symbol. With sells, it then sells the coins.
+func (r *ownerRun) cancelAtExchange(s *ownStrategy, sells bool) (sold bool) {
+	m, engine := r.judge.markets[s.symbols[0]], r.venue.engine
+	symbol := m.name
+	withdrawn := r.judge.withdraw(r.judge.booksIn(m)...)
+	all := sim.CancelRequest{Account: account, Ref: exchange.OrderRef{Symbol: symbol}, UserAgent: browser}
+	_, _ = engine.CancelAll(all) // there may be none
+	withdrawn()
+	rules, err := engine.Symbol(symbol)
+	r.must(err)
+	if other := r.judge.otherCoins(m); sells && other > 0 {
+		r.orderOwn(m, exchange.Sell, rules.FloorQuantity(decimal.New(int64(other*1e6), -6)), 0)
+	}
+	quantity := rules.FloorQuantity(engine.Free(account, ownerCoins[s.symbols[0]]))
+	if onFutures() {
+		quantity = engine.Position(account, symbol).Size
+	}
+	if !sells || quantity.Abs().InexactFloat64() < 1 {
+		return false
+	}
+	r.changeVenue(func(v *venue) { v.shortOf[symbol] = true })
+	r.judge.sellOutside(m)
+	order := exchange.OrderRequest{Symbol: symbol, ClientID: r.requestID(), Side: exchange.Sell, Type: exchange.Market,
+		Quantity: quantity.Abs(), ReduceOnly: onFutures()}
+	if quantity.IsNegative() {
+		order.Side = exchange.Buy
+	}
+	_, err = engine.Place(sim.PlaceRequest{Account: account, Order: order})
+	r.must(err)
+	return true
 }
 
 func drawUnrelated(d *dice, s *ownStrategy) (string, func(*ownerRun)) {

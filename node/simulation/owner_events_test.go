@@ -187,6 +187,34 @@ func (r *ownerRun) shutDown(down time.Duration) {
 	time.Sleep(restartBound / 2)
 }
 
+// drawUnseenSale ends a history. No order is on its way during the sale, so the books get no time to notice it.
+func drawUnseenSale(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
+	factor := pick(d, 1, 0.96, 0.9)
+	meaning := fmt.Sprintf("while no node runs, sell everything in %v, and move the price by the factor %v", s.symbols[:1], factor)
+	return meaning, func(r *ownerRun) {
+		const down = 10 * time.Second
+		r.faulty.Wait()
+		r.judge.blind(down + restartBound)
+		r.killAll()
+		time.Sleep(down)
+		m := r.judge.markets[s.symbols[0]]
+		var holders []*ownBook
+		r.judge.observe(func() {
+			holders = slices.DeleteFunc(r.judge.booksIn(m), func(b *ownBook) bool { return len(b.lots) == 0 || m.untracked })
+		})
+		sold := r.cancelAtExchange(s, true)
+		r.judge.observe(func() {
+			for _, b := range holders {
+				b.soldUnseen = sold
+			}
+		})
+		r.moveBy(m.name, factor)
+		r.judge.blind(restartBound)
+		r.endOutage()
+		time.Sleep(restartBound)
+	}
+}
+
 // readWarnings lets the judge read the warnings in the nodes' logs, where a node that shuts down says what it leaves undone.
 func (r *ownerRun) readWarnings() {
 	warnings := slog.NewTextHandler(warningLog{r}, &slog.HandlerOptions{Level: slog.LevelWarn, ReplaceAttr: withoutTime})

@@ -179,7 +179,7 @@ func drawHistory(seed uint64) history {
 	return d.finish(seed)
 }
 
-// finish adds the actions of -moving and -control, and numbers all.
+// finish adds the actions of -moving and -control, and sometimes a last one that no node sees. It numbers all.
 func (d *dice) finish(seed uint64) history {
 	if *moving {
 		d.drawSwings(seed)
@@ -188,6 +188,11 @@ func (d *dice) finish(seed uint64) history {
 		d.drawControl(seed)
 	}
 	h := *d.history
+	d.Rand = rand.New(rand.NewPCG(seed, 96))
+	if s := pick(d, h.strategies...); !h.perpetuals() && !*patient && (s.base == "dca" || d.oneIn(3)) {
+		meaning, do := drawUnseenSale(d, s)
+		h.actions = append(h.actions, action{meaning: meaning, do: do})
+	}
 	for n := range h.actions {
 		h.actions[n].number = n
 	}

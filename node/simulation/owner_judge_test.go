@@ -82,6 +82,7 @@ type ownBook struct {
 	pausedSince    time.Duration // 0: it is not paused
 	abandonedFrom  time.Duration // when it must have noticed the owner's sale at the exchange; 0: there was none since its start
 	abandoned      []int         // the lots whose coins that sale took
+	soldUnseen     bool          // no node ran during that sale
 }
 
 // ownOrder is an open order of a book. Its Quantity is what has not filled.

@@ -33,6 +33,7 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: shutdown is quiet about stops":   {{"node/app/protection.go", `<-ctx.Done()`, "<-ctx.Done()\n\tif MUTANT {\n\t\treturn context.Cause(ctx)\n\t}"}},
 
 	"owner: coins sold elsewhere are bought again": never("strategy/trader/ledger_shortage.go", `if l.settings.Reason == ""`),
+	"owner: purchase precedes the balance":         {{"node/trading/balances.go", `return !r.wanted`, `return MUTANT || !r.wanted`}},
 	"owner: restore does not halt":                 never("node/restore.go", `if err == nil && c.Halt`),
 	"owner: restore raises an alarm":               never("node/app/problems/restore.go", `return r.waitedAt(f.Since)`),
 

@@ -263,7 +263,7 @@ func (j *judge) checkPurchase(b *ownBook, position *lot, e *sim.JournalEntry) {
 		forbidden = "the owner has sold that share of its weight"
 	case b.pausedSince != 0 && j.now > b.pausedSince:
 		forbidden = "it pauses after an exit or a loss"
-	case b.abandonedFrom != 0 && j.now > max(b.abandonedFrom, j.disturbedUntil+actBound):
+	case b.soldUnseen, b.abandonedFrom != 0 && j.now > max(b.abandonedFrom, j.disturbedUntil+actBound):
 		forbidden = "the owner has sold its coins at the exchange"
 	case len(j.limits.reached) > 0 && !j.limits.unobservable:
 		forbidden = fmt.Sprint("a loss limit was reached: ", j.limits.reached)

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // accountAge is how old the account's rights and commission may be when a trader starts.
@@ -13,12 +14,16 @@ const accountAge = 10 * exchange.Minute
 // balancesAge is how old the balances may be with which a budget is compared.
 const balancesAge = 10 * exchange.Second
 
+// freshAge is how old the balances may be on which a purchase depends. The books that start together thus share one request.
+const freshAge = 2 * exchange.Second
+
 // AccountCache reads the exchange account for all books of a node, with as few requests as possible. Its methods are
 // safe for concurrent use.
 type AccountCache struct {
 	node       *Node
 	rights     shared[exchange.Account] // also for the commission
 	balances   shared[exchange.Account]
+	holdings   shared[holdings]
 	openOrders shared[map[string][]exchange.Order] // by symbol
 }
 
@@ -27,8 +32,34 @@ func newAccountCache(n *Node) *AccountCache {
 	read := func(ctx context.Context, _ []string) (exchange.Account, error) { return n.Client.Account(ctx) }
 	a.rights = shared[exchange.Account]{now: n.micros, maxAge: accountAge, fetch: read}
 	a.balances = shared[exchange.Account]{now: n.micros, maxAge: balancesAge, fetch: read}
+	fresh := &shared[exchange.Account]{now: n.micros, maxAge: freshAge, fetch: read}
+	a.holdings = shared[holdings]{now: n.micros, fetch: func(ctx context.Context, _ []string) (holdings, error) {
+		account, _, err := fresh.get(ctx, "")
+		if err != nil {
+			return holdings{}, err
+		}
+		held, err := n.DB.Holdings(ctx)
+		return holdings{account.Balances, held}, err
+	}}
 	a.openOrders = shared[map[string][]exchange.Order]{now: n.ExchangeTime, fetch: a.fetchOpenOrders}
 	return a
+}
+
+// holdings has the account's balances, and what the books hold of each asset according to the log.
+type holdings struct {
+	balances []exchange.Balance
+	held     map[string]decimal.Decimal
+}
+
+// of returns the free balance of an asset, and how much less of it the account has than the books hold.
+func (h holdings) of(asset string) (free, missing decimal.Decimal) {
+	missing = h.held[asset].Sub(exchange.InEarn(h.balances, asset))
+	for _, b := range h.balances {
+		if b.Asset == asset {
+			free, missing = b.Free, missing.Sub(b.Free).Sub(b.Locked)
+		}
+	}
+	return free, missing
 }
 
 // Recent returns the exchange account with balances that may be some seconds old.

@@ -93,8 +93,9 @@ func (t *Trader) beginCatchUp() error {
 	return t.book.Reconcile(now, list.asOf, list.open)
 }
 
-// fallBehind notes an interruption. A book without orders has missed nothing.
+// fallBehind notes an interruption. A book without orders has missed no fills.
 func (t *Trader) fallBehind() {
+	t.balances.doubted = t.options.Now()
 	if !slices.ContainsFunc(t.book.Positions(), hasLiveOrder) {
 		return
 	}

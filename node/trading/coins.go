@@ -26,12 +26,7 @@ func (h bookHost) Coins(ctx context.Context, since exchange.Micros, released boo
 	if err != nil {
 		return c, err
 	}
-	c.Missing = held[asset].Sub(exchange.InEarn(account.Balances, asset))
-	for _, b := range account.Balances {
-		if b.Asset == asset {
-			c.Free, c.Missing = b.Free, c.Missing.Sub(b.Free).Sub(b.Locked)
-		}
-	}
+	c.Free, c.Missing = holdings{account.Balances, held}.of(asset)
 	c.Alone, c.UnlockedStops = h.alone(ctx), n.Traits.UnlockedStops
 	if c.Missing.Sign() <= 0 && !released {
 		return c, nil

@@ -190,3 +190,7 @@ func (s *stage) OpenOrders(context.Context) ([]exchange.Order, exchange.Micros, 
 func (s *stage) UnbookedSale(context.Context, exchange.Micros) (exchange.Micros, error) {
 	return 0, errors.ErrUnsupported
 }
+
+func (s *stage) Balances(context.Context, exchange.Micros) (Balances, error) {
+	return Balances{}, errors.ErrUnsupported
+}

@@ -131,6 +131,10 @@ func (host) Coins(context.Context, exchange.Micros, bool) (trader.Coins, error) 
 	panic("the trader asks for the balance, although no sale has failed")
 }
 
+func (host) Balances(context.Context, exchange.Micros) (trading.Balances, error) {
+	panic("the trader asks for the balances, although no purchase waits for them")
+}
+
 func (h host) Rules(context.Context) (exchange.Symbol, error)                       { return h.market.Symbol, nil }
 func (host) NeverSent(context.Context, trading.OrderKey) bool                       { return false }
 func (host) UnbookedSale(context.Context, exchange.Micros) (exchange.Micros, error) { return 0, nil }

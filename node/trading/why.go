@@ -29,6 +29,11 @@ func (t *Trader) Why(ctx context.Context) trader.Why {
 			w.Blockers = append(w.Blockers, strategy.Blocker{Kind: strategy.BlockedNode,
 				Text: "purchases wait until the exchange has reported what became of the symbol's orders"})
 		}
+		for i := range w.Blockers {
+			if w.Blockers[i].Text == trader.AwaitsTurn && t.balances.wanted {
+				w.Blockers[i].Text = "purchases wait until the account has shown that the strategy's coins are still there"
+			}
+		}
 		return errOnlyRead
 	})
 	if !errors.Is(err, errOnlyRead) {

@@ -138,7 +138,7 @@ func (b *Book) ClosePosition(now exchange.Micros, number int64) error {
 		if p.Exit == "" {
 			b.planner.beginExit(p, strategy.ExitManual)
 		}
-		p.stoppedAt = decimal.Zero // the exit is final
+		p.stoppedAt = stopHit{} // the exit is final
 		b.syncPrice()
 		b.planner.exit(p)
 	}

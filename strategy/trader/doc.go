@@ -58,6 +58,11 @@
 // stops and exits. The sales that can still execute add up to no more than the position holds, unless the exchange can execute only one
 // of them; see position.reserved. docs/design/reliability.md has all cases.
 //
+// # Short money
+//
+// Once the account has not covered a purchase, a book spends only what is left of its own money and of later deposits
+// (executor_funds.go). The nearest buy orders get it first (planner_funds.go).
+//
 // # Remainders
 //
 // A position ends when it has no live order and holds less than the exchange would sell. The rest becomes the book's

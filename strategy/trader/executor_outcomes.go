@@ -153,6 +153,9 @@ func (x *executor) rejected(p *position, o *strategy.Order, err error) {
 	case filter != nil && filter.Filter == "MAX_NUM_ALGO_ORDERS", // another book took the slot, so the node watches the stop
 		o.Pair != "" && errors.Is(err, exchange.ErrPriceReached): // the limit order alone will sell at once
 		x.backoff.fail(op, x.now)
+	case x.awaitsBalance(p, o, op, err):
+		p.saleRefused = p.saleRefused && op.Purpose != Selling
+		x.backoff.fail(op, x.now)
 	case !errors.Is(err, exchange.ErrOrderRejected) && carriesStop(o) && !p.Covered(&x.market.Symbol, x.price):
 		x.fail(op, fmt.Errorf("%w; the position has no stop order meanwhile", err))
 	case !errors.Is(err, exchange.ErrOrderRejected):
@@ -170,9 +173,19 @@ func (x *executor) rejected(p *position, o *strategy.Order, err error) {
 		if !p.Perpetual() { // contracts are not in the balance, and are never written off
 			x.balance.request(x.now, x.ledger.markShortage(p))
 		}
-	case x.retryOrders:
-		x.underfunded = true
+	default:
+		x.lacksMoney(o)
 	}
+}
+
+// awaitsBalance reports whether the failure of a sale is reported only when the balance is known, since fees may have taken a few of its
+// coins. The user hears at once of a manual order, which is not repeated.
+func (x *executor) awaitsBalance(p *position, o *strategy.Order, op Operation, err error) bool {
+	isRepeated := x.retryOrders || o.Role() != strategy.RoleStrategy
+	if o.Opens() || x.perpetual || !isRepeated || !errors.Is(err, exchange.ErrInsufficientBalance) {
+		return false
+	}
+	return x.now < x.ledger.deferRefusal(p, op, err)+firstBalanceDelay
 }
 
 // failTogether is fail for a cause that hits several buy orders at once, such as a lost lease. They count as one attempt.
@@ -253,7 +266,7 @@ func (x *executor) endsPosition(p *position, o *strategy.Order) bool {
 	if p.Exit != "" || neverOpened || restingExit(o) == "" {
 		return false
 	}
-	return beginsExit(o, &x.market.Symbol) && !p.sharesTarget(o) && !x.exits().survives(p, stopReached(o), p.Held.Sub(o.Unsold()))
+	return beginsExit(o, &x.market.Symbol) && !p.sharesTarget(o) && !x.exits().survives(p, hitOf(o), p.Held.Sub(o.Unsold()))
 }
 
 // dropHigherTargets is called before the first fill of a purchase with a target. Limit purchases at higher prices have filled before
@@ -458,5 +471,9 @@ func (x *executor) balanceRead(free, missing decimal.Decimal) {
 	if late := x.ledger.positions.lateSales(x.now); late.Sign() > 0 {
 		missing, x.balance.delay = missing.Sub(late), firstBalanceDelay // they count only for a minute, so read again soon
 	}
-	x.balance.done(x.now, x.ledger.applyBalance(free, missing))
+	again, unexplained := x.ledger.applyBalance(free, missing)
+	for _, b := range unexplained {
+		x.block(b.Operation, b.Err)
+	}
+	x.balance.done(x.now, again)
 }

@@ -9,9 +9,9 @@ import (
 // setExit records why a position is being closed, with an explanation. filled is the order that has begun the exit, or nil.
 func (l *ledger) setExit(p *position, reason strategy.ExitReason, filled *strategy.Order) {
 	p.Exit, p.ExitDecision = reason, nil
-	p.stoppedAt = decimal.Zero
+	p.stoppedAt = stopHit{}
 	if filled != nil {
-		p.stoppedAt = stopReached(filled)
+		p.stoppedAt = hitOf(filled)
 		l.explainRestingExit(p, filled)
 	} else if reason != "" {
 		l.explainExit(p)

@@ -16,6 +16,8 @@ type shortage struct {
 	quantity  decimal.Decimal // not free in the latest balance read
 	missing   decimal.Decimal // the part of quantity that was not on the account at all
 	confirmed decimal.Decimal // missing in two consecutive reads
+
+	unreported *Blocker // the first refusal since that read; see executor.awaitsBalance
 }
 
 // markShortage records that the balance did not cover a sale, and reports whether that is new.
@@ -24,8 +26,17 @@ func (l *ledger) markShortage(p *position) (first bool) {
 	return first
 }
 
-// applyBalance divides the free and the missing coins among the positions with a shortage. It reports whether another read is needed.
-func (l *ledger) applyBalance(free, missing decimal.Decimal) (again bool) {
+// deferRefusal keeps the first refusal of a sale for applyBalance, and returns its time.
+func (l *ledger) deferRefusal(p *position, op Operation, err error) exchange.Micros {
+	if p.shortage.unreported == nil {
+		p.shortage.unreported = &Blocker{Operation: op, Err: err, Since: l.now}
+	}
+	return p.shortage.unreported.Since
+}
+
+// applyBalance divides the free and the missing coins among the positions with a shortage. It reports whether another read is needed,
+// and returns the unreported refusals that neither fees nor dust explain.
+func (l *ledger) applyBalance(free, missing decimal.Decimal) (again bool, unexplained []*Blocker) {
 	for _, p := range l.positions.open {
 		if !p.shortage.refused {
 			continue
@@ -38,10 +49,14 @@ func (l *ledger) applyBalance(free, missing decimal.Decimal) (again bool) {
 			s = shortage{}
 		}
 		free, missing = free.Sub(wanted.Sub(s.quantity)), missing.Sub(s.missing)
+		explained := s.missing.GreaterThan(p.shortage.missing) && !l.sellable(s.quantity.Sub(l.outflow.Fees))
+		if p.shortage.unreported != nil && !explained {
+			unexplained = append(unexplained, p.shortage.unreported)
+		}
 		p.shortage = s
 		again = again || !s.confirmed.Equal(s.quantity)
 	}
-	return again
+	return again, unexplained
 }
 
 // writeOff takes the confirmed shortage out of a position. Unless fees explain it all, the book must stop buying.

@@ -23,13 +23,14 @@ type holding struct {
 	weight       float64 // held before fees
 	average      float64 // purchase price of the held coins
 	// doubt is how far the average can be off after a sale and another purchase. The journal does not say whether the sale was of dust.
-	doubt    float64
-	entry    float64         // the price of the first limit order, or else of the first fill
-	high     float64         // since the first fill
-	spent    map[int]float64 // by leg
-	lastSale sim.JournalEntry
-	stopped  bool // a stop order has sold
-	ended    bool
+	doubt      float64
+	entry      float64         // the price of the first limit order, or else of the first fill
+	high       float64         // since the first fill
+	spent      map[int]float64 // by leg
+	lastSale   sim.JournalEntry
+	stopped    bool // a stop order has sold
+	passedStop bool // it has bought at or below its stop, which the price has thus reached
+	ended      bool
 }
 
 // journalOrder is the rest of an order.
@@ -131,6 +132,7 @@ func (r *pageRun) recordFill(h *holding, leg int, e sim.JournalEntry) {
 	if h.sold > 0 {
 		h.doubt += math.Abs(price-h.average) * min(1, r.dust(h)/(h.weight+quantity)+fee)
 	}
+	h.passedStop = h.passedStop || price <= r.stopLoss(h)
 	h.average = (h.average*h.weight + price*quantity) / (h.weight + quantity)
 	h.weight, h.bought = h.weight+quantity, h.bought+quantity
 	h.held, h.high = h.held+quantity, max(h.high, price)
@@ -256,7 +258,7 @@ func (r *pageRun) reasonsToEnd(h *holding) (reasons []strategy.ExitReason) {
 	addMarketSales := func() {
 		signals, ok := r.page.(*signalPage)
 		add("", h.sold == 0 || ok && signals.sells(r.closed()))
-		add(strategy.ExitStopLoss, low <= r.stopLoss(h)+h.doubt)
+		add(strategy.ExitStopLoss, h.passedStop || low <= r.stopLoss(h)+h.doubt)
 		add(strategy.ExitTrailingStop, trailed)
 		add(strategy.ExitTakeProfit, slices.Max(r.recent) >= r.takeProfit(h)-h.doubt)
 		add(strategy.ExitStopLoss, h.stopped && len(reasons) > 0) // an outdated stop has sold first

@@ -89,6 +89,9 @@ func (r *storyRun) outcome() outcome {
 	if !r.story.isPerpetual() && r.differsFromJournal() {
 		r.faults = append(r.faults, "the realized profit differs from the journal's")
 	}
+	if !r.story.isPerpetual() && !excused.has(otherSales) && r.outlivesStop() {
+		r.faults = append(r.faults, "a position continues after its current stop")
+	}
 	if fault := r.differsFromModel(o); fault != "" {
 		r.faults = append(r.faults, fault)
 	}

@@ -206,6 +206,12 @@ func (r *storyRun) takeStep(s step) {
 			r.after(second, func() { r.request(strategy.Request{Side: exchange.Buy, Spend: d("400")}) })
 		}
 	case moveStep:
+		if len(s.through) > 0 {
+			r.tradeAt(s.through[0], largeTrade)
+			s.through = s.through[1:]
+			r.after(20, func() { r.takeStep(s) })
+			return
+		}
 		r.level = s.price
 		r.tradeAt(s.price, largeTrade)
 	case touchStep:

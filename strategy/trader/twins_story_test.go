@@ -42,6 +42,7 @@ type step struct {
 	control  control
 	price    float64         // of move and touch
 	lasts    exchange.Micros // of touch: the time until the next trade
+	through  []float64       // of move: the prices that it passes within a millisecond
 }
 
 type stepKind string
@@ -266,6 +267,8 @@ func (c scriptCall) String() string {
 
 func (s step) String() string {
 	switch r := s.request; {
+	case len(s.through) > 0:
+		return fmt.Sprint(s.kind, " ", s.price, " through ", s.through)
 	case s.movesPrice():
 		return fmt.Sprint(s.kind, " ", s.price)
 	case s.kind == orderStep:

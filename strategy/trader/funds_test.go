@@ -1,0 +1,161 @@
+package trader_test
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
+)
+
+// bids returns the values of the open buy orders, from the nearest to the farthest.
+func (o outcome) bids() (values []float64) {
+	for _, k := range slices.SortedFunc(slices.Values(o.orders), func(a, b openOrder) int { return cmp.Compare(b.price, a.price) }) {
+		if k.kind == limitPurchase {
+			values = append(values, k.price*k.quantity)
+		}
+	}
+	return values
+}
+
+// limitMoney has the exchange refuse the purchases that an account could not pay if it had begun with *money. It returns the function
+// that gives the free balance of that account.
+func (r *storyRun) limitMoney(money *float64) (free func() decimal.Decimal) {
+	free = func() decimal.Decimal {
+		return r.engine.Free("a", "USDT").Sub(initial).Add(decimal.NewFromFloat(*money))
+	}
+	r.onPlace = func(a *trader.Action, place placement) ([]exchange.OrderUpdate, error) {
+		if o := &a.Order; o.Side == exchange.Buy && o.QuoteAmount.Add(o.Price.Mul(o.Quantity)).GreaterThan(free()) {
+			return nil, errors.Join(exchange.ErrInsufficientBalance, exchange.ErrOrderRejected)
+		}
+		return place()
+	}
+	return free
+}
+
+func TestFarthestBuyOrdersShrinkUntilADeposit(t *testing.T) {
+	start := startWith(settingValues{"stop_loss": "0.15", "pause": "0s"})
+	// dca loses 272 and buys again for 286. The grid loses 184, and is then left behind by the price, so that all levels have orders.
+	dca, grid := []minute{start, moveTo(70), {}, {}, {}}, []minute{start, moveTo(62.5), moveTo(70), {}, {}}
+	for _, test := range []struct {
+		name, book     string
+		minutes        []minute
+		money, deposit float64
+		before, after  []float64
+		told           bool // before the deposit
+	}{
+		{"dca", "dca", dca, 1000, 500, []float64{286, 157}, []float64{286, 429}, false},
+		{"a small deposit", "dca", dca, 1000, 100, []float64{286, 157}, []float64{286, 257}, false},
+		{"grid", "grid", grid, 1000, 500, []float64{333, 333, 149}, []float64{333, 333, 333}, false},
+		{"less than the budget", "dca", []minute{start, {}, {}, {}, {}}, 750, 250, []float64{286}, []float64{286, 429}, true},
+	} {
+		s := story{book: test.book, minutes: test.minutes}
+		for s.seed = range 16 { // the orders arrive in another order
+			money := test.money
+			setUp := func(r *storyRun) {
+				free := r.limitMoney(&money)
+				r.after(4*exchange.Minute, func() { money += test.deposit })
+				for n := range exchange.Micros(5) {
+					r.after(n*exchange.Minute+40*second, func() { r.withOwner(func(b *trader.Book) { b.SetFree(r.now, r.now, free()) }) })
+				}
+			}
+			got := tell(t, s, twin{detour: detour{setUp: setUp}}).outcomes
+			near := func(a, b float64) bool { return math.Abs(a-b) < 2 }
+			if !slices.EqualFunc(got[3].bids(), test.before, near) || !slices.EqualFunc(got[4].bids(), test.after, near) {
+				t.Fatalf("%s, seed %d: orders for %.0f, then %.0f; want %v, then %v",
+					test.name, s.seed, got[3].bids(), got[4].bids(), test.before, test.after)
+			}
+			if (got[3].told != "") != test.told || got[4].told != "" {
+				t.Fatalf("%s, seed %d: problems %q, then %q", test.name, s.seed, got[3].told, got[4].told)
+			}
+		}
+	}
+}
+
+func TestDustDoesNotBreakALimitThatEqualsTheBudget(t *testing.T) {
+	for _, test := range []struct {
+		limits strategy.AssetLimits
+		orders int
+	}{
+		{strategy.AssetLimits{SymbolBudget: d("1000")}, 2},
+		{strategy.AssetLimits{Budget: d("1000")}, 2},
+		{strategy.AssetLimits{SymbolBudget: d("990")}, 1},
+	} {
+		var complained bool
+		setUp := func(r *storyRun) {
+			r.rules.Limits.Assets = map[string]strategy.AssetLimits{"USDT": test.limits}
+			r.onPlace = func(_ *trader.Action, place placement) ([]exchange.OrderUpdate, error) {
+				complained = complained || len(r.owner.Blockers()) > 0
+				return place()
+			}
+			r.state.Remainder, r.state.RemainderCost = d("0.0009"), d("3")
+			r.state.Totals.Cash = d("-3")
+		}
+		got := tell(t, story{book: "dca", minutes: []minute{startWith(nil)}}, twin{detour: detour{setUp: setUp}}).outcomes[0]
+		if len(got.bids()) != test.orders || complained != (test.orders < 2) {
+			t.Errorf("%+v: %s, a problem: %t; want %d buy orders", test.limits, got, complained, test.orders)
+		}
+	}
+}
+
+func TestSaleThatFeesHaveMadeTooLargeIsNoProblem(t *testing.T) {
+	for name, test := range map[string]struct {
+		coins   trader.Coins
+		problem bool
+	}{
+		"fees":          {trader.Coins{Free: d("100"), Missing: d("11.1"), Fees: d("11.1")}, false},
+		"a withdrawal":  {trader.Coins{Free: d("100"), Missing: d("11.1")}, true},
+		"other orders":  {trader.Coins{Free: d("50"), Missing: d("11.1"), Fees: d("11.1")}, true},
+		"nothing lacks": {trader.Coins{Free: d("111.1")}, true},
+	} {
+		b := held(t, buyLots(1), func(s *strategy.Settings) { s.StopLoss = d("0.05") })
+		b.want("commit", "send 0-0-s2t-1")
+		b.SendFailed(b.now, b.id("0-0-s2t-1"), exchange.ErrInsufficientBalance)
+		b.want("commit", "balance")
+		early := b.Blockers().String()
+		b.Available(b.now, test.coins)
+		if late := b.Blockers().String(); early != "" || (late != "") != test.problem {
+			t.Errorf("%s: the problem is %q before the balance is known, and then %q", name, early, late)
+		}
+	}
+}
+
+func TestRefusedSaleIsAProblemIfTheBalanceStaysUnknown(t *testing.T) {
+	b := held(t, buyLots(1), func(s *strategy.Settings) { s.StopLoss = d("0.05") })
+	b.want("commit", "send 0-0-s2t-1")
+	b.SendFailed(b.now, b.id("0-0-s2t-1"), exchange.ErrInsufficientBalance)
+	b.want("commit", "balance")
+	b.now += 5 * second
+	b.TimerFired(b.now)
+	b.want("commit", "send 0-0-s2t-2")
+	b.SendFailed(b.now, b.id("0-0-s2t-2"), exchange.ErrInsufficientBalance)
+	if len(b.Blockers()) == 0 {
+		t.Error("the second refusal is no problem")
+	}
+}
+
+// A purchase beside a sale did not wait for the prices that loss limits need, and was refused.
+func TestUninformedPurchaseWaitsBesideASale(t *testing.T) {
+	plan := script(func(in *strategy.Input) []strategy.TargetOrder {
+		if !in.Position(0).Last(exchange.Buy, 0).Done() {
+			return buyLots(1)(in)
+		}
+		return []strategy.TargetOrder{{Side: exchange.Sell, Price: d("2")}, {Lot: 1, Side: exchange.Buy, Price: d("0.8"), Spend: d("80")}}
+	})
+	informed := true
+	definition := &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return plan, nil }}
+	b := driveSymbol(t, "XRPUSDT", definition, strategy.BookState{}, func(c *trader.Config) { c.Informed = func() bool { return informed } })
+	b.trade(1, "1")
+	b.want("commit", "send 0-0-b0-1")
+	informed = false
+	b.filled("0-0-b0-1")
+	b.want("commit", "send 0-0-s0-1")
+	informed = true
+	b.ResumePurchases(b.now)
+	b.want("commit", "send 1-1-b0-1")
+}
