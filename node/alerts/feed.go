@@ -51,7 +51,7 @@ type feed struct {
 	// newest is the time of the newest trade that was stored at newestRead. It becomes the cursor's Time after reorderTime.
 	newest     exchange.Micros
 	newestRead time.Time
-	// awaited has the ids of the entries whose orders were open at the last read. An entry has the time of its fill, which is
+	// awaited has the ids of the entries and stops that were open or undecided at the last read. Each has the time of its fill, which is
 	// long past if the symbol's node has learned of it late.
 	awaited map[string]bool
 }
@@ -112,7 +112,7 @@ func (f *feed) check(ctx context.Context, now time.Time) error {
 func (f *feed) report(ctx context.Context, now time.Time) error {
 	clock := f.cluster.ExchangeTime()
 	f.cursor.Time = min(max(f.cursor.Time, clock-maxTradeAge), clock) // the clock may have been set back
-	trades, awaited, err := f.read(ctx)
+	trades, awaited, err := f.read(ctx, clock)
 	if err != nil {
 		return err
 	}
@@ -136,8 +136,8 @@ func (f *feed) report(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// read returns the trades after the cursor's time, oldest first, and the ids of the entries that may follow.
-func (f *feed) read(ctx context.Context) (trades []trade, awaited map[string]bool, _ error) {
+// read returns the trades after the cursor's time, oldest first, and the ids of those that may follow.
+func (f *feed) read(ctx context.Context, clock exchange.Micros) (trades []trade, awaited map[string]bool, _ error) {
 	awaited = make(map[string]bool)
 	entries := f.config.names(kindEntry)
 	for p, err := range f.cluster.PositionsSince(ctx, f.cursor.Time+1) {
@@ -145,12 +145,22 @@ func (f *feed) read(ctx context.Context) (trades []trade, awaited map[string]boo
 			return nil, nil, fmt.Errorf("read positions: %w", err)
 		}
 		for i := range p.Orders {
-			switch o := &p.Orders[i]; {
-			case !entries || !o.Opens():
+			o := &p.Orders[i]
+			if wanted := entries && o.Opens() || o.Type.HasStopPrice(); !wanted {
+				continue
+			}
+			switch id := tradeID(o.ClientID); {
 			case o.State != strategy.Closed:
-				awaited[tradeID(o.ClientID)] = true
-			case o.ExecutedQuantity.IsPositive() && (o.UpdateTime > f.cursor.Time || f.awaited[tradeID(o.ClientID)]):
+				awaited[id] = true
+			case o.ExecutedQuantity.IsZero(), o.UpdateTime <= f.cursor.Time && !f.awaited[id]:
+			case o.Opens():
 				trades = append(trades, entryOf(p, o))
+			case isFilledStop(o) && p.Bought.IsPositive() && (p.End == 0 || outlives(p, o)):
+				if t := partialStopOf(p, o, clock); t.undecided && !slices.Contains(f.cursor.Sent, id) {
+					awaited[id] = true
+				} else {
+					trades = append(trades, t)
+				}
 			}
 		}
 		if p.Finished() {

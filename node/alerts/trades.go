@@ -22,7 +22,7 @@ import (
 const (
 	kindEntry    = "entry"     // an order that has opened or enlarged a position
 	kindExit     = "exit"      // a closed position
-	kindStopLoss = "stop-loss" // a position that a stop or a liquidation has closed
+	kindStopLoss = "stop-loss" // a position that a stop or a liquidation has closed, or a stop order that has left it open
 )
 
 // maxSingles is the number of trades that a message lists one by one.
@@ -34,6 +34,8 @@ type trade struct {
 	time         exchange.Micros
 	kind         string
 	liquidated   bool
+	partial      bool // a stop order that has left its position open
+	undecided    bool // such an order that may still be reported with the exit
 	symbol, book string
 	number       int64           // of the position
 	what         string          // such as "bought 40 at 0.5"
@@ -67,13 +69,49 @@ func exitOf(p *strategy.Position) trade {
 		id: tradeID(p.Symbol, p.Book, p.Number, int64(p.End)), time: p.End, kind: kindExit, liquidated: p.Exit == strategy.ExitLiquidation,
 		symbol: p.Symbol, book: p.Book, number: p.Number, cost: p.Cost, profit: p.Profit(), reason: reasonOf(p, p.ExitDecision, p.ExitName),
 	}
-	if p.Exit == strategy.ExitStopLoss || p.Exit == strategy.ExitTrailingStop || t.liquidated {
+	closes := func(o strategy.Order) bool { return isFilledStop(&o) && !outlives(p, &o) }
+	if isStopped(p) || slices.ContainsFunc(p.Orders, closes) {
 		t.kind = kindStopLoss
 	}
 	if p.Exit != "" && p.ExitDecision == nil {
 		t.reason = strings.ReplaceAll(string(p.Exit), "_", " ")
 	}
 	t.what = salesText(p, t.kind == kindStopLoss)
+	return t
+}
+
+func isStopped(p *strategy.Position) bool {
+	return p.Exit == strategy.ExitStopLoss || p.Exit == strategy.ExitTrailingStop || p.Exit == strategy.ExitLiquidation
+}
+
+// isFilledStop reports whether o is a stop order that has ended, and has sold something of its position.
+func isFilledStop(o *strategy.Order) bool {
+	return o.Type.HasStopPrice() && o.State == strategy.Closed && o.ExecutedQuantity.GreaterThan(o.Excess)
+}
+
+// closingTime is how long after a stop order the sale of the rest belongs to the same exit.
+const closingTime = 10 * exchange.Second
+
+// outlives reports whether a position has stayed open after a stop order. That order then has its own message, and is not part of
+// the exit. The position's end does not tell, since it is late if no node was running.
+func outlives(p *strategy.Position, stop *strategy.Order) bool {
+	return p.Exit == "" || !isStopped(p) && p.Withdrawn.IsPositive() || slices.ContainsFunc(p.Orders, func(o strategy.Order) bool {
+		return !o.Opens() && o.ExecutedQuantity.IsPositive() && o.UpdateTime > stop.UpdateTime+closingTime
+	})
+}
+
+// partialStopOf returns the sale of a stop order that has not closed its position.
+func partialStopOf(p *strategy.Position, o *strategy.Order, now exchange.Micros) trade {
+	t := trade{
+		id: tradeID(o.ClientID), time: o.UpdateTime, kind: kindStopLoss, symbol: p.Symbol, book: p.Book, number: p.Number,
+		partial: true, undecided: p.End == 0 && (now <= o.UpdateTime+closingTime || !outlives(p, o)), profit: p.Realized(o),
+		reason: fmt.Sprintf("the price reached a stop order at %s. The rest of the position stayed open", o.StopPrice),
+	}
+	_, closed := verbs(p)
+	t.what = fmt.Sprintf("%s %s at %s", closed, o.ExecutedQuantity, exchange.AveragePrice(o.QuoteQuantity, o.ExecutedQuantity))
+	if !p.Perpetual() {
+		t.cost = o.QuoteQuantity.Sub(t.profit)
+	}
 	return t
 }
 
@@ -92,7 +130,7 @@ func salesText(p *strategy.Position, byStop bool) string {
 	byStop = byStop && slices.ContainsFunc(p.Orders, isStop)
 	for _, o := range p.Orders {
 		sum := &closing
-		if byStop && !isStop(o) {
+		if byStop && !isStop(o) || isFilledStop(&o) && outlives(p, &o) {
 			sum = &earlier
 		}
 		if quantity, value := o.Booked(); !o.Opens() && quantity.IsPositive() {
@@ -210,7 +248,7 @@ func summaryLines(trades []trade, assets map[string]string) []string {
 		total, strategies[name] = total.add(t, assets[t.symbol]), strategies[name].add(t, assets[t.symbol])
 	}
 	names := slices.SortedFunc(maps.Keys(strategies), func(a, b string) int {
-		return cmp.Or(cmp.Compare(strategies[b].stops, strategies[a].stops), cmp.Compare(a, b))
+		return cmp.Or(cmp.Compare(strategies[b].stops+strategies[b].partial, strategies[a].stops+strategies[a].partial), cmp.Compare(a, b))
 	})
 	if len(names) == 1 {
 		return []string{fmt.Sprintf("SUMMARY %s: %s", names[0], total)}
@@ -225,12 +263,17 @@ func summaryLines(trades []trade, assets map[string]string) []string {
 // tally adds up trades.
 type tally struct {
 	entries, exits, stops int
+	partial               int                        // stop orders whose profit counts with the later exit
 	profit                map[string]decimal.Decimal // by quote asset
 }
 
 func (s tally) add(t trade, asset string) tally {
 	if t.kind == kindEntry {
 		s.entries++
+		return s
+	}
+	if t.partial {
+		s.partial++
 		return s
 	}
 	if s.exits++; t.kind == kindStopLoss {
@@ -257,6 +300,9 @@ func (s tally) String() string {
 	}
 	for _, asset := range slices.Sorted(maps.Keys(s.profit)) {
 		parts = append(parts, profitText(s.profit[asset], decimal.Zero, asset))
+	}
+	if s.partial > 0 {
+		parts = append(parts, human.Count(s.partial, "partial sale")+" by stop-loss")
 	}
 	return strings.Join(parts, ", ")
 }
