@@ -11,6 +11,8 @@
 //   - Trades are read from the stored positions. Each service has a Cursor, which is committed after the service
 //     has accepted a message. If the leader fails in between, that message is sent twice.
 //
+// Not every issue becomes an alert: triage withholds brief ones, and the symptoms of an outage of the exchange.
+//
 // Every node also runs RunFallback, which sends the critical alerts that the State does not show as delivered.
 //
 // Run starts two goroutines for each service (alerts and trades), one that watches the issues of the cluster,

@@ -24,6 +24,7 @@ type fallback struct {
 	since   map[issueID]time.Time // when each undelivered issue was first seen
 	reports Reports               // what this node has sent
 	paused  []time.Time           // by service: the end of the pause that it has asked for
+	triage  triage
 }
 
 // RunFallback sends the critical alerts that the leader does not deliver, until ctx ends. Every node runs it.
@@ -52,7 +53,7 @@ func (f *fallback) check(ctx context.Context, now time.Time) error {
 	f.reports.Issues = slices.DeleteFunc(f.reports.Issues, func(i Issue) bool { return state.Reports.sentAsCritical(i.id()) })
 	var overdue []api.Issue
 	since := make(map[issueID]time.Time)
-	for _, i := range o.Issues {
+	for _, i := range f.triage.filter(ctx, f.Alerts, now, o.Issues, slices.Concat(state.Reports.Issues, f.reports.Issues)) {
 		id := idOf(i)
 		if i.Severity != api.Critical || !f.config.selects(i) || state.Reports.sentAsCritical(id) {
 			continue
@@ -64,8 +65,9 @@ func (f *fallback) check(ctx context.Context, now time.Time) error {
 	f.since = since
 	next := f.reports.clone()
 	next.observe(now, overdue)
+	next.awaitRecovery(now, f.triage.recovering)
 	next.confirmSales(ctx, f.cluster)
-	if lines := next.take(now, f.config, linesByIssue(overdue)); len(lines) > 0 {
+	if lines := next.take(now, f.config, f.triage.lines(overdue, next.Issues)); len(lines) > 0 {
 		if err := f.send(ctx, f.header(o.Account.Money)+fit(lines)); err != nil {
 			return err
 		}

@@ -45,6 +45,7 @@ type Issue struct {
 	Repeated bool `json:"repeated,omitempty"`
 
 	sold        bool      // the position of an issue that was not sold is known to have ended
+	recovering  bool      // see awaitRecovery
 	earliestEnd time.Time // it is not reported as solved before
 }
 
@@ -64,7 +65,7 @@ func (i Issue) repeatKey() string {
 
 // settling reports whether the issue is gone, but may still return.
 func (i Issue) settling(now time.Time) bool {
-	return i.To != 0 && (now.Sub(i.To.Time()) < settleTime || now.Before(i.earliestEnd))
+	return i.To != 0 && (now.Sub(i.To.Time()) < settleTime || now.Before(i.earliestEnd) || i.recovering)
 }
 
 // endLine returns the line about an issue that is gone. A sale is solved only if its position has ended.
@@ -116,6 +117,18 @@ func (r *Reports) awaitDetection(started time.Time) {
 		if i := &r.Issues[n]; i.Severity == api.Critical {
 			i.earliestEnd = started.Add(detectTime)
 		}
+	}
+}
+
+// awaitRecovery delays the message that an outage has ended while it has symptoms, or while that of another node is settling.
+// The delay ends after recoveryTime.
+func (r *Reports) awaitRecovery(now time.Time, symptoms bool) {
+	endedWithin := func(i Issue, d time.Duration) bool {
+		return i.Kind == api.IssueExchange && i.To != 0 && now.Sub(i.To.Time()) < d
+	}
+	waits := symptoms || slices.ContainsFunc(r.Issues, func(i Issue) bool { return endedWithin(i, settleTime) })
+	for n := range r.Issues {
+		r.Issues[n].recovering = waits && endedWithin(r.Issues[n], recoveryTime)
 	}
 }
 

@@ -20,6 +20,7 @@ type watcher struct {
 	*Alerts
 	state  *sharedState
 	queues []chan message
+	triage triage
 
 	// reports and summary have been told, or are in the message on its way. They are committed when
 	// a service has accepted it.
@@ -81,13 +82,15 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 		return err
 	}
 	w.watched.Store(&o)
-	issues := slices.DeleteFunc(slices.Clone(o.Issues), func(i api.Issue) bool { return !w.config.selects(i) })
+	lasting := w.triage.filter(ctx, w.Alerts, now, o.Issues, w.reports.Issues)
+	issues := slices.DeleteFunc(slices.Clone(lasting), func(i api.Issue) bool { return !w.config.selects(i) })
 	left := w.reports.observe(now, issues)
+	w.reports.awaitRecovery(now, w.triage.recovering)
 	if w.sent == nil {
 		w.problems = w.problems.after(w.summary.Time)
 	}
 	if w.config.Summary != nil {
-		w.problems = w.problems.with(o.Issues, exchange.MicrosOf(now), w.summary.Time)
+		w.problems = w.problems.with(lasting, exchange.MicrosOf(now), w.summary.Time)
 	}
 	if w.sent != nil {
 		_, err = w.state.change(ctx, func(s *State) { s.Problems = w.problems })
@@ -97,7 +100,7 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 	_, err = w.state.change(ctx, func(s *State) {
 		s.Reports, s.Summary, s.Problems, s.Chats = w.reports.clone(), w.summary, w.problems, w.telegram.chats.all()
 	})
-	lines := w.reports.take(now, w.config, linesByIssue(issues)) // also if the commit failed: the news may be why
+	lines := w.reports.take(now, w.config, w.triage.lines(issues, w.reports.Issues)) // also if the commit failed: the news may be why
 	if left > 0 && (len(lines) > 0 || left > w.left && now.Sub(w.leftTold) >= w.config.Interval) {
 		lines, w.left, w.leftTold = append(lines, fmt.Sprintf("%d more problems: see hedgehog status", left)), left, now
 	}
@@ -109,14 +112,6 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 		w.queue(w.header(o.Account.Money)+fit(lines), now)
 	}
 	return err
-}
-
-func linesByIssue(issues []api.Issue) map[issueID][]string {
-	lines := make(map[issueID][]string)
-	for _, i := range issues {
-		lines[idOf(i)] = append(lines[idOf(i)], issueLine(i))
-	}
-	return lines
 }
 
 // queue gives a message to all services. One whose queue is full does not get it.

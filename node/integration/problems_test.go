@@ -140,7 +140,7 @@ var problemCases = map[string]problemCase{
 	"rejected key": {alerts: "CRITICAL: api key n1", cause: steps{routeBecomes(routeRejected)}, fix: steps{routeBecomes(routeOpen)}},
 	"blocked websockets": {alerts: "WARNING: stream n1, CRITICAL: silent symbol XRPUSDT", given: withTrailing,
 		cause: steps{routeBecomes(routeNoStreams)}, fix: steps{routeBecomes(routeOpen)}},
-	"unreachable exchange": {alerts: "CRITICAL: exchange n1, CRITICAL: silent symbol XRPUSDT", given: withTrailing,
+	"unreachable exchange": {alerts: "CRITICAL: exchange n1", never: "CRITICAL: silent symbol", given: withTrailing,
 		cause: steps{routeBecomes(routeRefused)}, fix: steps{routeBecomes(routeOpen)}},
 	"exit in a halted market": {alerts: "NOTICE: market halted XRPUSDT, CRITICAL: not sold XRPUSDT", given: steps{userBuys},
 		cause: steps{marketBecomes("BREAK"), userSets("manual", `"max_age":"1s"`)}, fix: steps{marketBecomes(exchange.StatusTrading)}},

@@ -1,0 +1,231 @@
+package alerts
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/cluster/lease"
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+	"hedgehog/strategy/audit"
+	"hedgehog/strategy/trader"
+)
+
+// How long issues must last for an alert. Each time ends shortly before a look at the issues.
+const (
+	// gatherTime lets all nodes notice an outage of the exchange.
+	gatherTime = watchEvery - time.Second
+	// briefTime lets a node notice that an outage is the cause.
+	briefTime = 2*watchEvery - time.Second
+	// pacingTime is longer than the minute for which a request limit can delay a purchase.
+	pacingTime = 15*watchEvery - time.Second
+)
+
+// recoveryTime is how long the symptoms of an outage can outlast it.
+const recoveryTime = time.Minute
+
+// triage withholds the issues that need no alert of their own: those that usually end within moments, and the symptoms of a node's
+// outage, in which it cannot reach the exchange. Its zero value is ready for use.
+type triage struct {
+	seen map[issueID]sighting
+	// named are the positions without a stop order in the latest alert about an outage; nil if they are not known.
+	named map[string]bool
+	// exposure is the line about these positions.
+	exposure string
+	// recovering reports whether symptoms of an outage that has ended are withheld.
+	recovering bool
+}
+
+// sighting has the times between which an issue was there, apart from gaps below settleTime.
+type sighting struct{ first, last time.Time }
+
+// filter returns the issues that are not withheld. It withholds none of the known ones, which would count as solved.
+func (t *triage) filter(ctx context.Context, a *Alerts, now time.Time, issues []api.Issue, known []Issue) []api.Issue {
+	t.observe(now, issues)
+	cut := make(map[string]bool) // by node: true during its outage, and false during its recovery
+	for _, k := range known {
+		if k.Kind == api.IssueExchange && (k.To == 0 || now.Sub(k.To.Time()) < recoveryTime) {
+			cut[k.Node] = false
+		}
+	}
+	var outage, unreported, gathered bool
+	for _, i := range issues {
+		if i.Kind == api.IssueExchange && a.config.selects(i) {
+			cut[i.Node], outage = true, true
+			if !isReported(known, idOf(i)) {
+				unreported, gathered = true, gathered || t.hasLasted(i)
+			}
+		}
+	}
+	if len(cut) > 0 {
+		cut[""] = outage // for symbols between two owners
+	}
+	var unnamed map[string]bool
+	if outage {
+		unnamed = t.readExposure(ctx, a.cluster, cut, unreported)
+	}
+	t.recovering = false
+	return slices.DeleteFunc(slices.Clone(issues), func(i api.Issue) bool {
+		if slices.ContainsFunc(known, func(k Issue) bool { return k.id() == idOf(i) }) || i.Kind == api.IssueExchange && gathered {
+			return false
+		}
+		node := i.Node
+		if i.Symbol != "" {
+			node = a.cluster.Owner(i.Symbol)
+		}
+		if lasts, affected := cut[node]; affected && isSymptom(i) && (!unnamed[i.Symbol] || i.Kind == api.IssueSilent) {
+			t.recovering = t.recovering || !lasts
+			return true
+		}
+		return !t.hasLasted(i)
+	})
+}
+
+func isReported(known []Issue, id issueID) bool {
+	return slices.ContainsFunc(known, func(k Issue) bool { return k.id() == id && k.Reported })
+}
+
+func (t *triage) observe(now time.Time, issues []api.Issue) {
+	if t.seen == nil {
+		t.seen = make(map[issueID]sighting)
+	}
+	for _, i := range issues {
+		s, exists := t.seen[idOf(i)]
+		if !exists {
+			s.first = now
+		}
+		t.seen[idOf(i)] = sighting{s.first, now}
+	}
+	maps.DeleteFunc(t.seen, func(_ issueID, s sighting) bool { return now.Sub(s.last) >= settleTime })
+}
+
+func (t *triage) hasLasted(i api.Issue) bool {
+	s := t.seen[idOf(i)]
+	return s.last.Sub(s.first) >= gracePeriod(i)
+}
+
+// readExposure describes the positions of the cut nodes that lack a stop order. It returns the symbols with such a position that
+// the alert has not named, unless an alert is yet to be sent.
+func (t *triage) readExposure(ctx context.Context, c Cluster, cut map[string]bool, unreported bool) (unnamed map[string]bool) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	positions, err := c.Uncovered(ctx)
+	if unreported || t.named == nil {
+		t.named, unreported = make(map[string]bool), true
+	}
+	positions = slices.DeleteFunc(positions, func(p api.PositionRequest) bool { return !cut[c.Owner(p.Symbol)] })
+	t.exposure = exposureLine(positions)
+	if err != nil {
+		t.exposure = "Positions may lack a stop order at the exchange: check 'hedgehog positions'."
+	}
+	unnamed = make(map[string]bool)
+	for _, p := range positions {
+		if unreported {
+			t.named[p.String()] = true
+		} else if !t.named[p.String()] {
+			unnamed[p.Symbol] = true
+		}
+	}
+	return unnamed
+}
+
+// exposureLine names positions without a stop order. It counts those of a strategy that has several.
+func exposureLine(positions []api.PositionRequest) string {
+	if len(positions) == 0 {
+		return "No affected position lacks a stop order at the exchange."
+	}
+	books := make(map[string][]api.PositionRequest)
+	for _, p := range positions {
+		book := p.Symbol + "/" + p.Book
+		books[book] = append(books[book], p)
+	}
+	const rest = "and %d more: see 'hedgehog positions'."
+	line, left := "Positions without a stop order at the exchange: ", len(positions)
+	for _, book := range slices.Sorted(maps.Keys(books)) {
+		name, count := books[book][0].String(), len(books[book])
+		if count > 1 {
+			name = fmt.Sprintf("%d of %s", count, book)
+		}
+		if len(line+name+", "+fmt.Sprintf(rest, left)) > maxLine {
+			return line + fmt.Sprintf(rest, left)
+		}
+		line, left = line+name+", ", left-count
+	}
+	return strings.TrimSuffix(line, ", ") + "."
+}
+
+// lines returns the lines that describe each issue. The exposure follows the last of the outages that are yet to be reported.
+func (t *triage) lines(issues []api.Issue, known []Issue) map[issueID][]string {
+	lines := make(map[issueID][]string)
+	for _, i := range issues {
+		lines[idOf(i)] = append(lines[idOf(i)], issueLine(i))
+	}
+	for _, k := range slices.Backward(known) {
+		if k.Kind == api.IssueExchange && !k.Reported && k.To == 0 {
+			lines[k.id()] = append(lines[k.id()], t.exposure)
+			break
+		}
+	}
+	return lines
+}
+
+// gracePeriod returns how long an issue must last for an alert.
+func gracePeriod(i api.Issue) time.Duration {
+	switch {
+	case i.Kind == api.IssueExchange:
+		return gatherTime
+	case isPaced(i):
+		return pacingTime
+	case i.Kind == api.IssueStream, i.Kind == api.IssueCandles, isFailedRequest(i):
+		return briefTime
+	default:
+		return 0
+	}
+}
+
+// isPaced reports whether Hedgehog itself delays a strategy's purchases, for a request limit or for what it has to read after a start.
+func isPaced(i api.Issue) bool {
+	noBalance := strategy.Refusal{Kind: strategy.RefusedReserve, NoBalance: true}
+	return failsAt(i, trader.Buying) && !mentions(i, "your limit buy") &&
+		mentions(i, exchange.ErrRateLimited.Error(), strategy.RefusedPriceAge+":", strategy.RefusedLateSale+":", noBalance.Error())
+}
+
+// transientTexts are parts of the errors of a slow, busy or unreachable exchange. Issues come from other nodes, and have only a text.
+var transientTexts = []string{
+	exchange.ErrUnavailable.Error(), exchange.ErrUnknownOutcome.Error(), exchange.ErrRateLimited.Error(), lease.ErrNoLease.Error(),
+	"deadline", "as too late", "the exchange's clock", "not confirmed",
+	"status 5", "status 418", "status 429", "(code 50001)", "(code 50004)", "(code 50011)", "(code 50013)", "(code 50026)",
+}
+
+// isFailedRequest reports whether an issue is about an order that has failed for a transient cause.
+func isFailedRequest(i api.Issue) bool {
+	return failsAt(i, trader.Buying, trader.Selling, trader.Protecting) && mentions(i, transientTexts...)
+}
+
+// isSymptom reports whether an outage of its node explains an issue. A sale that is due needs the user, so it is never a symptom.
+func isSymptom(i api.Issue) bool {
+	switch i.Kind {
+	case api.IssueSilent, api.IssueStream, api.IssueFunding:
+		return true
+	case api.IssueUnprotected:
+		return mentions(i, "cannot send orders", "able to read the exchange", "cannot be read", "no trader watches")
+	case api.IssueCandles, string(audit.Exits):
+		return mentions(i, "which cannot be read")
+	default:
+		return isFailedRequest(i) || isPaced(i)
+	}
+}
+
+func failsAt(i api.Issue, purposes ...trader.Purpose) bool {
+	_, purpose, _ := strings.Cut(i.Subject, " ")
+	return i.Kind == api.IssueOrder && slices.ContainsFunc(purposes, func(p trader.Purpose) bool { return p.String() == purpose })
+}
+
+func mentions(i api.Issue, phrases ...string) bool {
+	return slices.ContainsFunc(phrases, func(phrase string) bool { return strings.Contains(i.Text, phrase) })
+}
