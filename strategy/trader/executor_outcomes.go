@@ -223,6 +223,11 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 	if x.endsPosition(p, o) {
 		x.ledger.setExit(p, restingExit(o), o)
 	}
+	if len(u.Fills) > 0 && o.Opens() && p.Sold.IsPositive() && !x.perpetual {
+		if stop := p.stopOfSameFall(o); stop != nil && x.endsPosition(p, stop) { // it has only seemed outdated
+			x.ledger.setExit(p, strategy.ExitStopLoss, stop)
+		}
+	}
 	if x.cancelReplace {
 		x.noteReplacement(p, o)
 	}

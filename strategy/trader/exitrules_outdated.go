@@ -29,33 +29,47 @@ func (e exitRules) survives(p *position, hit stopHit, left decimal.Decimal) bool
 	if e.perpetual || e.followTasks || !hit.price.GreaterThan(e.stopPrice(p)) {
 		return false
 	}
-	return e.symbol.Sellable(left, hit.price) && hit.price.GreaterThan(e.stopAt(p, hit.time))
+	return e.symbol.Sellable(left, hit.price) && !e.boughtAfterStop(p, hit)
 }
 
-// fallTime is how long before a stop's fill a purchase can belong to the same fall.
+// fallTime is how long before and after a stop's fill a purchase can belong to the same fall.
 const fallTime = 5 * exchange.Second
 
-// stopAt returns the stop-loss that a position had when a stop was hit. A triggered stop takes a moment to fill, so the same fall can
-// fill a lower buy order first. That purchase does not count, since the price has passed the stop on its way there.
-func (e exitRules) stopAt(p *position, hit exchange.Micros) decimal.Decimal {
-	if len(p.Postings) == 0 { // it has had no fill since release 0.10
-		return e.stopPrice(p)
+// boughtAfterStop reports whether the price had already reached a position's stop-loss when a purchase lowered it. An earlier hit shows
+// that, and so does the purchase's own price: a triggered stop takes a moment to fill, so the same fall can fill a lower buy order first.
+func (e exitRules) boughtAfterStop(p *position, hit stopHit) bool {
+	price := func(k strategy.Posting) decimal.Decimal {
+		if k.Bought.IsZero() {
+			return decimal.Zero // so a sale follows the purchases of its moment
+		}
+		return exchange.AveragePrice(k.Cost, k.Bought)
+	}
+	postings := slices.Clone(p.Postings)
+	if len(postings) > 1 { // the first one stays first, or dust could take its place
+		slices.SortStableFunc(postings[1:], func(a, b strategy.Posting) int {
+			return cmp.Or(cmp.Compare(a.Time, b.Time), price(b).Cmp(price(a)))
+		})
 	}
 	var then strategy.Position
-	var fall []strategy.Posting
-	for _, k := range p.Postings {
-		switch {
-		case k.Moved || k.Time < hit-fallTime || then.Bought.IsZero():
-			then.Post(&k)
-		case k.Time <= hit && k.Bought.IsPositive():
-			fall = append(fall, k)
+	for _, k := range postings {
+		if k.Time >= hit.time-fallTime && k.Bought.IsPositive() && !k.Moved {
+			stop := p.RoundStop(e.symbol, p.StopLossFrom(e.Exits, then.HeldPrice()))
+			if k.Time > hit.time && p.Stopped(hit.price, stop) || k.Time <= hit.time+fallTime && p.Stopped(price(k), stop) {
+				return true
+			}
+		}
+		then.Post(&k)
+	}
+	return false
+}
+
+// stopOfSameFall returns a stop order that has filled at about the time of a purchase, or nil.
+func (p *position) stopOfSameFall(purchase *strategy.Order) *strategy.Order {
+	for i := range p.Orders {
+		o := &p.Orders[i]
+		if o.Type.HasStopPrice() && o.ExecutedQuantity.IsPositive() && purchase.UpdateTime <= o.UpdateTime+fallTime {
+			return o
 		}
 	}
-	price := func(k strategy.Posting) decimal.Decimal { return exchange.AveragePrice(k.Cost, k.Bought) }
-	slices.SortStableFunc(fall, func(a, b strategy.Posting) int { return cmp.Or(cmp.Compare(a.Time, b.Time), price(b).Cmp(price(a))) })
-	stop := func() decimal.Decimal { return p.RoundStop(e.symbol, p.StopLossFrom(e.Exits, then.HeldPrice())) }
-	for i := 0; i < len(fall) && price(fall[i]).GreaterThan(stop()); i++ {
-		then.Post(&fall[i])
-	}
-	return stop()
+	return nil
 }

@@ -77,6 +77,14 @@ func TestFarthestBuyOrdersShrinkUntilADeposit(t *testing.T) {
 	}
 }
 
+func TestNearestLevelsGetThePlayMoney(t *testing.T) {
+	setUp := func(r *storyRun) { r.rules.Wallet = map[string]decimal.Decimal{"USDT": d("500")} }
+	got := tell(t, story{book: "grid", minutes: []minute{startWith(nil)}}, twin{detour: detour{setUp: setUp}}).outcomes[0]
+	if len(got.orders) != 1 || got.orders[0].price != 93.33 || got.told == "" {
+		t.Errorf("%s, want only the order at 93.33, and a problem for that at 80", got)
+	}
+}
+
 func TestDustDoesNotBreakALimitThatEqualsTheBudget(t *testing.T) {
 	for _, test := range []struct {
 		limits strategy.AssetLimits

@@ -55,6 +55,8 @@ func TestDecide(t *testing.T) {
 			positions: positions(bought(1, "0.37"), bought(2, "0.6")), plan: "1.0 sell 0.42, 2.0 sell 0.65, 0.0 buy 0.4 for 250, wake above 0.45"},
 		{name: "the nearest levels get what former positions leave", set: given, price: "0.52", positions: positions(bought(3, "1.3")),
 			plan: "3.0 sell 1.35, 2.0 buy 0.5 for 250, 1.0 buy 0.45 for 100, wake above 0.55"},
+		{name: "and what those of a larger budget leave", set: given, price: "0.52", positions: positions(bought(3, "0.55")),
+			plan: "3.0 sell 0.6, 2.0 buy 0.5 for 250, 1.0 buy 0.45 for 250, 0.0 buy 0.4 for 225"},
 		{name: "a nearer level waits for the money of the farthest", set: given, price: "0.47",
 			positions: positions(buying(0, "0.4"), bought(3, "1.5")), plan: "3.0 sell 1.55, wake above 0.5"},
 		{name: "does not move an order of another grid above the price", set: given, price: "0.43", positions: positions(buying(1, "0.42")),
@@ -94,20 +96,20 @@ func TestDecide(t *testing.T) {
 
 func TestNewRangeWarnsIfFormerPositionsUseTheBudget(t *testing.T) {
 	g := strategytest.New(t, &grid.Definition, strategytest.Market("0.5"), "lower=0.4", "upper=0.6", "levels=4")
-	for _, tt := range []struct {
-		event        strategy.EventKind
-		price, entry string // the position has 500 coins, and the budget is 1000
-		warns        bool
+	type positions = []*strategy.Position // each has 500 coins, and the budget is 1000
+	for name, tt := range map[string]struct {
+		price string
+		held  positions
+		warns bool
 	}{
-		{strategy.Start, "0.5", "1.99", true},
-		{strategy.Start, "0.5", "1.5", false},
-		{strategy.Start, "0.3", "1.99", false},
-		{strategy.Trade, "0.5", "1.99", false},
+		"nothing is left":          {"0.5", positions{bought(0, "1.99")}, true},
+		"one order fits":           {"0.5", positions{bought(0, "1.5")}, false},
+		"no level is below":        {"0.3", positions{bought(0, "1.99")}, false},
+		"a new level has the rest": {"0.49", positions{bought(0, "1.5"), bought(2, "0.5")}, false},
 	} {
-		in := strategy.Input{Event: strategy.Event{Kind: tt.event}, Price: strategytest.D(tt.price)}
-		in.Positions = []*strategy.Position{bought(0, tt.entry)}
-		if plan := strategytest.Decide(t, g, in); (plan.Warning != nil) != tt.warns {
-			t.Errorf("%+v: warning %v", tt, plan.Warning)
+		plan := strategytest.Decide(t, g, strategy.Input{Price: strategytest.D(tt.price), Positions: tt.held})
+		if (plan.Warning != nil) != tt.warns {
+			t.Errorf("%s: warning %v", name, plan.Warning)
 		}
 	}
 }

@@ -10,8 +10,8 @@ import (
 
 const maxLevels = 100
 
-var errNoBudget = errors.New("the positions of the former levels use the whole budget, " +
-	"so the new levels get no buy orders until one is sold: raise the budget, or close a position")
+var errNoBudget = errors.New("the open positions use the whole budget, so the free levels get no buy orders until one is sold: " +
+	"raise the budget, or close a position")
 
 // level is a price at which the grid buys. Level i buys in lot i. If a position of a former range has that lot, it takes the next
 // free one of i+levels, i+2×levels, and so on.
@@ -28,7 +28,8 @@ func (g *grid) planPurchases(in *strategy.Input, plan *strategy.Plan, lower, ste
 	for i := range levels {
 		levels[i].price = lower.Add(step.Mul(decimal.NewFromInt(int64(i))))
 	}
-	moved, sales := assign(levels, step, in.Positions), len(plan.Orders)
+	former, present := g.assign(levels, step, in.Positions)
+	sales := len(plan.Orders)
 	for i := g.levels - 1; i >= 0; i-- {
 		switch l := &levels[i]; {
 		case l.occupied:
@@ -38,28 +39,31 @@ func (g *grid) planPurchases(in *strategy.Input, plan *strategy.Plan, lower, ste
 			plan.Wake.Above = l.price // the lowest such level remains
 		}
 	}
-	if moved && len(plan.Orders) > sales {
-		g.fitBudget(in, plan, sales)
+	if former && len(plan.Orders) > sales && !g.fitBudget(in, plan, sales) && !present {
+		plan.Warning = errNoBudget
 	}
 }
 
-// assign gives the levels their positions. It reports whether one has bought at a price that is not that of its lot's level.
-func assign(levels []level, step decimal.Decimal, positions []*strategy.Position) (moved bool) {
+// assign gives the levels their positions. It reports whether any has bought with former settings, which is at another price or for
+// more than a level's amount, and whether any has bought with the present ones.
+func (g *grid) assign(levels []level, step decimal.Decimal, positions []*strategy.Position) (former, present bool) {
 	for _, p := range positions {
 		own, buy := &levels[p.Lot%len(levels)], p.Last(exchange.Buy, 0)
 		switch atOwn := buy == nil || buy.AskedPrice().Equal(own.price); { // without a purchase, it sells the remainder
 		case atOwn && hasBought(p):
 			own.occupied = true
+			isLarger := buy != nil && buy.QuoteQuantity.GreaterThan(g.spend)
+			former, present = former || isLarger, present || !isLarger
 		case atOwn:
 			own.buyer = p
 		case p.Bought.IsPositive():
-			moved = true
+			former = true
 			if i := p.BuyPrice().Sub(levels[0].price).DivRound(step, 0).IntPart(); i >= 0 && i < int64(len(levels)) {
 				levels[i].occupied = true
 			}
 		}
 	}
-	return moved
+	return former, present
 }
 
 // lotOf returns the lot in which the level at an index buys.
@@ -74,8 +78,8 @@ func (g *grid) lotOf(in *strategy.Input, l *level, at int) int {
 }
 
 // fitBudget cuts the purchases of a plan, which begin at an index, to what the positions leave of the budget. The farthest shrink or
-// go. A new order waits until the orders that make room for it have ended.
-func (g *grid) fitBudget(in *strategy.Input, plan *strategy.Plan, first int) {
+// go. A new order waits until the orders that make room for it have ended. It reports whether any purchase fits.
+func (g *grid) fitBudget(in *strategy.Input, plan *strategy.Plan, first int) bool {
 	left := g.spend.Mul(decimal.NewFromInt(int64(g.levels)))
 	var ordered decimal.Decimal
 	for _, p := range in.Positions {
@@ -90,10 +94,7 @@ func (g *grid) fitBudget(in *strategy.Input, plan *strategy.Plan, first int) {
 	plan.Orders = plan.Orders[:first]
 	for i, t := range purchases {
 		if left.LessThan(g.spend) && !g.isWorthBuying(left, t.Price) {
-			if i == 0 && in.Event.Kind == strategy.Start {
-				plan.Warning = errNoBudget
-			}
-			return
+			return i > 0
 		}
 		t.Spend = decimal.Min(left, g.spend)
 		left = left.Sub(t.Spend)
@@ -105,6 +106,7 @@ func (g *grid) fitBudget(in *strategy.Input, plan *strategy.Plan, first int) {
 		}
 		plan.Orders = append(plan.Orders, t)
 	}
+	return true
 }
 
 // isWorthBuying reports whether an amount buys so much that half of it could still be sold.
