@@ -59,7 +59,7 @@ func CheckExchange(ctx context.Context, dataDir, nameOrURL string) error {
 	defer func() { _ = db.Close() }()
 	state, err := db.Replicated.RiskState(ctx)
 	if stored := state.Account.Exchange; err == nil && stored != "" && stored != x.Name {
-		return fmt.Errorf("%s belongs to the exchange %s: to switch to %s, start the node once with --new-account; see docs/trading/accounts.md",
+		return fmt.Errorf("%s belongs to the exchange %s: to switch to %s, run 'hedgehog setup', or start the node once with --new-account; see docs/trading/accounts.md",
 			dataDir, stored, x.Name)
 	}
 	return nil

@@ -307,7 +307,7 @@ func (c Config) exchange() (registry.Entry, error) {
 	case x.Simulated && c.APIKey == "":
 		x.Protocol.Authorize(&x.Config)
 	case x.NeedsPassphrase && c.APIKey != "" && c.APIPassphrase == "":
-		err = errors.Join(err, errors.New("the API key needs the passphrase that you chose for it: set HEDGEHOG_API_PASSPHRASE or HEDGEHOG_API_PASSPHRASE_FILE"))
+		err = errors.Join(err, errors.New("the API key needs the passphrase that you chose for it: enter the key in 'hedgehog setup', or without setup, set HEDGEHOG_API_PASSPHRASE or HEDGEHOG_API_PASSPHRASE_FILE"))
 	}
 	if invalid := x.ValidateSecret(c.APISecret); invalid != nil {
 		err = errors.Join(err, fmt.Errorf("API secret: %w", invalid))

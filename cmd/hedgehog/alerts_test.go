@@ -89,16 +89,16 @@ func TestChatsThatHaveWrittenToTheBotAreShown(t *testing.T) {
 	}
 	t.Setenv("HEDGEHOG_TELEGRAM_TOKEN", "1:planted-wrong")
 	r = programtest.Run(t.Context(), "alerts", "test", "--telegram-chat", "42")
-	if want := "Telegram chat 42  failed: telegram sendMessage: Unauthorized: check the token in HEDGEHOG_TELEGRAM_TOKEN\n"; r.Stdout != want {
+	if want := "Telegram chat 42  failed: telegram sendMessage: Unauthorized: check the token that you gave to 'hedgehog setup', or in HEDGEHOG_TELEGRAM_TOKEN\n"; r.Stdout != want {
 		t.Errorf("output %q, want %q", r.Stdout, want)
 	}
 }
 
 func TestAlertsWrongFlags(t *testing.T) {
 	for _, test := range []struct{ args, want string }{
-		{"", "nothing to test: set HEDGEHOG_TELEGRAM_TOKEN, HEDGEHOG_ALERT_URLS or HEDGEHOG_HEARTBEAT_URL"},
+		{"", "nothing to test: run 'hedgehog setup', and choose alerts; without setup, set HEDGEHOG_TELEGRAM_TOKEN, HEDGEHOG_ALERT_URLS or HEDGEHOG_HEARTBEAT_URL"},
 		{"--telegram-chat anna", `--telegram-chat "anna": want the id of a chat, such as 123456789; send the bot a message to learn it`},
-		{"--telegram-chat 42", "the Telegram chats are set without a bot token: set HEDGEHOG_TELEGRAM_TOKEN to the token of your bot"},
+		{"--telegram-chat 42", "the Telegram chats are set without a bot token: run 'hedgehog setup' and choose alerts, or without setup, set HEDGEHOG_TELEGRAM_TOKEN to the token of your bot"},
 		{"--alert-quiet 22", `--alert-quiet: quiet hours "22": want two times like 22:00-07:00`},
 		{"--alert-summary noon", `--alert-summary: time "noon": want one like 22:00`},
 		{"--alert-timezone Mars", `--alert-timezone "Mars": want a time zone such as Europe/Berlin`},

@@ -156,7 +156,7 @@ func Check(ctx context.Context, client Client, o Options) (Report, error) {
 func rejection(err error) Finding {
 	key, ok := errors.AsType[*exchange.KeyError](err)
 	if !ok || key.Field == exchange.KeyMissing {
-		return Finding{KeyMissing, Error, "There is no API key: set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET."}
+		return Finding{KeyMissing, Error, "There is no API key: add it with 'hedgehog setup', or without setup, set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET."}
 	}
 	f := advise(key)
 	f.Text += " The exchange says: " + human.Printable(key.Error())
@@ -167,16 +167,19 @@ func rejection(err error) Finding {
 func advise(key *exchange.KeyError) Finding {
 	switch key.Field {
 	case exchange.KeyPassphrase:
-		return Finding{PassphraseInvalid, Error, "HEDGEHOG_API_PASSPHRASE does not belong to the API key: set it to the passphrase that you chose for the key, or create a new key if you have lost it."}
+		return Finding{PassphraseInvalid, Error, "HEDGEHOG_API_PASSPHRASE does not belong to the API key: set it to the passphrase that you chose for the key, or create a new key if you have lost it." + SetupAdvice}
 	case exchange.KeyMalformed:
-		return Finding{KeyInvalid, Error, "HEDGEHOG_API_KEY is not an API key of this exchange: copy the whole key again."}
+		return Finding{KeyInvalid, Error, "HEDGEHOG_API_KEY is not an API key of this exchange: copy the whole key again." + SetupAdvice}
 	case exchange.KeySecret:
-		return Finding{SecretInvalid, Error, "HEDGEHOG_API_SECRET does not belong to the API key: copy the secret again, or create a new key if the exchange no longer shows it."}
+		return Finding{SecretInvalid, Error, "HEDGEHOG_API_SECRET does not belong to the API key: copy the secret again, or create a new key if the exchange no longer shows it." + SetupAdvice}
 	default:
 		return Finding{KeyRejected, Error, cmp.Or(key.Advice, "The exchange rejects the API key: check that the key still exists, belongs to this exchange "+
 			"(demo mode and testnet have keys of their own), may read, and may be used from this machine's public IP address.")}
 	}
 }
+
+// SetupAdvice ends the findings that name an environment variable with a part of the key.
+const SetupAdvice = " If you use 'hedgehog setup', enter the key there instead."
 
 // LocationText returns what to tell a user after an exchange.ErrRestrictedLocation, with the exchange's
 // own words.

@@ -67,7 +67,7 @@ func DefaultConfig() Config {
 func (c Config) Validate() error {
 	var errs []error
 	if c.TelegramToken == "" && len(c.TelegramChats) > 0 {
-		errs = append(errs, errors.New("the Telegram chats are set without a bot token: set HEDGEHOG_TELEGRAM_TOKEN to the token of your bot"))
+		errs = append(errs, errors.New("the Telegram chats are set without a bot token: run 'hedgehog setup' and choose alerts, or without setup, set HEDGEHOG_TELEGRAM_TOKEN to the token of your bot"))
 	}
 	if strings.ContainsAny(string(c.TelegramToken), "/?# \n") || c.TelegramToken != "" && !strings.Contains(string(c.TelegramToken), ":") {
 		errs = append(errs, errors.New("invalid Telegram bot token: want one like 123456:ABC-DEF, as BotFather shows it"))

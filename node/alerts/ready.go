@@ -8,14 +8,22 @@ import (
 	"hedgehog/node/api"
 )
 
+// Parts of messages that name "hedgehog setup".
+const (
+	// SetupAdvice precedes the advice for a node that is configured in another way.
+	SetupAdvice = "Run 'hedgehog setup' on its server, and choose alerts. If you do not use setup,"
+	// TokenAdvice says where the bot's token is set.
+	TokenAdvice = " that you gave to 'hedgehog setup', or in HEDGEHOG_TELEGRAM_TOKEN"
+)
+
 // Obstacle says why alerts of one of the severities cannot reach the user, and what to do. It returns "" if they can.
 func (c Config) Obstacle(severities ...api.Severity) string {
 	switch {
 	case len(c.TelegramChats)+len(c.URLs) > 0:
 	case c.TelegramToken != "":
-		return "its Telegram bot has no chat. Set telegram-chat"
+		return "its Telegram bot has no chat. " + SetupAdvice + " set telegram-chat"
 	default:
-		return "it has no alert service. Set up Telegram or HEDGEHOG_ALERT_URLS"
+		return "it has no alert service. " + SetupAdvice + " set up Telegram or HEDGEHOG_ALERT_URLS"
 	}
 	for _, s := range severities {
 		if !c.names(string(s)) {

@@ -166,9 +166,9 @@ func (t telegram) call(ctx context.Context, method string, parameters, result an
 // remedies says what to do about an error, by its HTTP status.
 var remedies = map[int]string{
 	http.StatusBadRequest:   ": check the id of the chat, and send the bot a message in it",
-	http.StatusUnauthorized: ": check the token in HEDGEHOG_TELEGRAM_TOKEN",
+	http.StatusUnauthorized: ": check the token" + TokenAdvice,
 	http.StatusForbidden:    ": unblock the bot in the chat, or send it a message there",
-	http.StatusNotFound:     ": check the token in HEDGEHOG_TELEGRAM_TOKEN",
+	http.StatusNotFound:     ": check the token" + TokenAdvice,
 	http.StatusConflict:     ": another program or cluster reads this bot's messages; use a bot for each cluster",
 }
 

@@ -22,7 +22,7 @@ var (
 )
 
 // errNoAccount is returned if a node without an account is to trade.
-var errNoAccount = fmt.Errorf("%w: trading needs an account: set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET and start the node again", replicated.ErrConflict)
+var errNoAccount = fmt.Errorf("%w: trading needs an account: add its API key with 'hedgehog setup', or without setup, set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET and start the node again", replicated.ErrConflict)
 
 // requestError is one of the errors above with a text of its own, which does not repeat it.
 type requestError struct {

@@ -24,7 +24,7 @@ func (ss *Secrets) Invite(uses int, expires time.Time) (invite.Token, error) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	if ss.loopbackOnly {
-		return invite.Token{}, fmt.Errorf("%w: this node only accepts nodes on its own machine: run 'hedgehog cluster init' there, then restart it", replicated.ErrConflict)
+		return invite.Token{}, fmt.Errorf("%w: this node only accepts nodes on its own machine: stop it, run 'hedgehog cluster init' there, and start it again", replicated.ErrConflict)
 	}
 	changed := ss.saved
 	changed.Invitations = ss.openInvitations()

@@ -3,6 +3,7 @@ package alerts
 import (
 	"errors"
 	"io"
+	"os"
 	"slices"
 
 	"github.com/urfave/cli/v2"
@@ -27,10 +28,10 @@ func Command() *cli.Command {
 func testCommand() *cli.Command {
 	return &cli.Command{
 		Name: "test", Usage: "send a test message to every service",
-		Description: "Set the same flags and environment variables as for the nodes: HEDGEHOG_TELEGRAM_TOKEN with\n" +
-			"the token of a Telegram bot, HEDGEHOG_ALERT_URLS with the URLs of other services, separated by\n" +
-			"spaces, and HEDGEHOG_HEARTBEAT_URL. Without --telegram-chat, the command shows the ids of the\n" +
-			"chats that have sent the bot a message. Examples:\n\n" +
+		Description: "It tests what hedgehog setup has configured. Without setup, set the same flags and environment\n" +
+			"variables as for the nodes: HEDGEHOG_TELEGRAM_TOKEN with the token of a Telegram bot,\n" +
+			"HEDGEHOG_ALERT_URLS with the URLs of other services, separated by spaces, and HEDGEHOG_HEARTBEAT_URL.\n" +
+			"Without --telegram-chat, it shows the ids of the chats that have sent the bot a message. Examples:\n\n" +
 			"  hedgehog alerts test\n" +
 			"  sudo hedgehog alerts test           # with the secrets of the Debian package's service\n" +
 			"  hedgehog alerts test --telegram-chat 123456789",
@@ -40,6 +41,9 @@ func testCommand() *cli.Command {
 				return err
 			}
 			command.UseCredentials(c)
+			if command.LoadedConfigFile(c).Path == command.DefaultConfigFile && command.Sudo() != "" && os.Geteuid() != 0 {
+				command.Warn(c, "only root can read the service's secrets: to test its alerts, run 'sudo hedgehog alerts test'")
+			}
 			config, err := node.AlertConfig(c)
 			if err != nil {
 				return err
@@ -49,7 +53,8 @@ func testCommand() *cli.Command {
 			}
 			results := alerts.Test(c.Context, config)
 			if len(results) == 0 {
-				return command.UsageErrorf(c, "nothing to test: set HEDGEHOG_TELEGRAM_TOKEN, HEDGEHOG_ALERT_URLS or HEDGEHOG_HEARTBEAT_URL")
+				return command.UsageErrorf(c, "nothing to test: run 'hedgehog setup', and choose alerts; "+
+					"without setup, set HEDGEHOG_TELEGRAM_TOKEN, HEDGEHOG_ALERT_URLS or HEDGEHOG_HEARTBEAT_URL")
 			}
 			err = command.Print(c, results, func(w io.Writer) {
 				for _, r := range results {

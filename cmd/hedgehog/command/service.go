@@ -82,9 +82,26 @@ func StartCommand(c *cli.Context) string {
 	switch {
 	case Sudo() != "" && dir == serviceDataDir:
 		return "sudo systemctl enable --now hedgehog"
-	case os.Getenv("HEDGEHOG_DATA_DIR") == dir || !c.IsSet("data-dir"):
+	case isUsualDirectory(c):
 		return "hedgehog node"
 	default:
 		return "hedgehog node --data-dir " + dir
 	}
+}
+
+// SetupCommand returns the command that sets up the node of --data-dir, or "" if setup would choose another directory.
+func SetupCommand(c *cli.Context) string {
+	switch {
+	case Sudo() != "" && c.String("data-dir") == serviceDataDir:
+		return "sudo hedgehog setup"
+	case !isUsualDirectory(c) || LoadedConfigFile(c).Ignored != nil:
+		return ""
+	default:
+		return "hedgehog setup"
+	}
+}
+
+// isUsualDirectory reports whether commands find the directory of --data-dir without that flag.
+func isUsualDirectory(c *cli.Context) bool {
+	return !c.IsSet("data-dir") || Getenv(c, "HEDGEHOG_DATA_DIR") == c.String("data-dir")
 }

@@ -63,7 +63,7 @@ func filesToCheck(c *cli.Context) ([]string, error) {
 func check(c *cli.Context, path string) error {
 	entries, problems, err := read(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w; hedgehog config new writes a configuration file", err)
+		return fmt.Errorf("%w; hedgehog setup or hedgehog config new writes a configuration file", err)
 	}
 	if err != nil {
 		return err

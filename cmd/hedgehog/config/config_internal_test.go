@@ -154,5 +154,12 @@ func TestUserFileAppliesOnlyToItsNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	check("--data-dir link", "")
+	check("", "")
+	for _, flags := range []string{"--name a", "--exchange paper --new-account", "--wallet USDT=5", "--join 127.0.0.1:7946"} {
+		check(flags, "rename .hedgehog")
+	}
+	if err := os.WriteFile(".hedgehog/hedgehog.db", []byte("damaged, so it may have an account"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	check("", "rename .hedgehog")
 }

@@ -141,10 +141,21 @@ func otherNode(c *cli.Context, path string) string {
 		return "it is for a node with another name"
 	case isNode(c) && simulates && differs("exchange", file["exchange"]):
 		return "it is for another exchange"
-	case HasOtherDirectory(dir):
+	case HasOtherDirectory(dir) && (!meansOwnNode(c) || local.HasAccount(c.Context, node.DefaultConfig().DataDir)):
 		return "the working directory has other data in .hedgehog: to use the file, rename .hedgehog, or change to another directory"
 	}
 	return ""
+}
+
+// meansOwnNode reports whether a command concerns a node, and has no settings that describe a simulation in the working directory.
+// Commands for market data have no --name. They keep using the data that the user has put there.
+func meansOwnNode(c *cli.Context) bool {
+	if !slices.ContainsFunc(c.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "name" && isSetting(f) }) {
+		return false
+	}
+	named := c.IsSet("name") && c.String("name") != os.Getenv("HEDGEHOG_NAME")
+	describing := []string{"exchange", "new-account", "join", "wallet", "slippage", "commission", "sim-symbols", "sim-seed", "sim-prices"}
+	return !named && !slices.ContainsFunc(describing, c.IsSet)
 }
 
 // hasSetting reports whether a flag or its environment variable gives the command a setting.

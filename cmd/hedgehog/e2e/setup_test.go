@@ -5,7 +5,6 @@ import (
 	"maps"
 	"net"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -35,9 +34,7 @@ func (ts *terminals) buyOnce(symbol string) {
 	ts.t.Helper()
 	ts.expect("hedgehog status --wait 25s", 0)
 	ts.expect("hedgehog trade start "+symbol+" --strategy dca --budget 400 --set profit_target=20%", 0)
-	until(ts, "a purchase", "hedgehog positions", func(all []api.Position) bool {
-		return slices.ContainsFunc(all, func(p api.Position) bool { return p.Held.Sign() > 0 })
-	})
+	ts.awaitPosition()
 }
 
 // goLive runs the dialogues for play money and for real money, buys, and halts.
@@ -91,9 +88,7 @@ func TestSetupLeadsToRealMoneyAtOKX(t *testing.T) {
 	ts.expect("hedgehog exchange check-key --exchange paper-okx --json", 0, `"okx"`)
 
 	// Other data directories do not get the account.
-	if err := os.Mkdir(filepath.Join(ts.dir, ".hedgehog"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	ts.runOnce("hedgehog node --data-dir .hedgehog --exchange paper-okx", "paper-okx")
 	for _, line := range []string{"hedgehog config show", "hedgehog config show --data-dir other"} {
 		if o := ts.run(line); o.code != 0 || strings.Contains(o.stdout, "/hedgehog/hedgehog.yaml") {
 			t.Errorf("%s: %+v", line, o)

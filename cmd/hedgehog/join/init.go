@@ -34,6 +34,7 @@ func InitCommand() *cli.Command {
 			"  hedgehog node\n\n" +
 			"and on each of the others, with the token that init has printed:\n\n" +
 			"  hedgehog join TOKEN\n" +
+			"  hedgehog setup\n" +
 			"  hedgehog node\n\n" +
 			"The machines have to reach each other at the TCP ports 7946 and 7947 and the UDP port 7946.\n" +
 			"A detected address follows the machine's; one from --address is fixed. To correct it on any\n" +

@@ -35,12 +35,12 @@ func Command() *cli.Command {
 		Description: "Create the token on a node of the cluster, with hedgehog cluster init or hedgehog cluster\n" +
 			"invite. This command gets the cluster's secret and the settings that all nodes share, and\n" +
 			"stores them in the data directory. It checks that the machines reach each other, and says\n" +
-			"which port is closed. Start the node afterwards:\n\n" +
+			"which port is closed. API keys and alerts are not copied, so run setup before the first start:\n\n" +
 			"  hedgehog join TOKEN\n" +
+			"  hedgehog setup\n" +
 			"  hedgehog node\n\n" +
 			"Without TOKEN the command reads it from standard input, so that other users of this machine\n" +
-			"cannot see it in the list of processes. A token is valid for an hour.\n\n" +
-			"API keys and alerts are not copied: run hedgehog setup before the first start.",
+			"cannot see it in the list of processes. A token is valid for an hour.",
 		Flags:  append(setupFlags(), command.JSONFlag()),
 		Action: join,
 	}
@@ -80,14 +80,21 @@ func join(c *cli.Context) error {
 	if err := s.write(saved, answer.Host); err != nil {
 		return err
 	}
-	if err := s.problems(c.Context, token, answer, secret); err != nil {
+	if err := s.problems(c, token, answer, secret); err != nil {
 		return err
 	}
 	result := joined{Node: s.name, Address: s.join(answer.Host, 0), File: member.SavedPath(s.dataDir), Members: answer.Members}
 	return command.Print(c, result, func(w io.Writer) {
-		fmt.Fprintf(w, "This machine can join the cluster of %s as %s, at %s. Start its node:\n     %s\n", answer.Node, s.name, answer.Host, command.StartCommand(c))
-		_, _ = fmt.Fprintf(w, "If the cluster has an API key or alerts, first run:\n     %shedgehog setup\n", command.Sudo())
+		_, _ = fmt.Fprintf(w, "This machine can join the cluster of %s as %s, at %s.\n%s\n", answer.Node, s.name, answer.Host, nextStep(c))
 	})
+}
+
+// nextStep says how to start a node that has joined. Without the API key and the alerts, it could lead the cluster, but not serve it.
+func nextStep(c *cli.Context) string {
+	if setup := command.SetupCommand(c); setup != "" {
+		return "Before its first start, give it the cluster's API key, alerts and access token:\n     " + setup
+	}
+	return "Start its node with the same API key and alerts as the others:\n     " + command.StartCommand(c)
 }
 
 // readToken returns the token from the argument or from standard input.
@@ -137,7 +144,7 @@ func (s setup) ask(c *cli.Context, token invite.Token) (invite.Answer, error) {
 }
 
 // problems returns an error that names all ports that are closed between the two machines, or a wrong address of the other.
-func (s setup) problems(ctx context.Context, token invite.Token, a invite.Answer, secret peer.Secret) error {
+func (s setup) problems(c *cli.Context, token invite.Token, a invite.Answer, secret peer.Secret) error {
 	var found []string
 	if len(a.Unreachable) > 0 {
 		found = append(found, fmt.Sprintf("%s cannot reach %s of this machine at %s: allow it here, and in the firewall of the provider, for connections from all nodes. If this machine has another address for them, join again with --address",
@@ -149,7 +156,7 @@ func (s setup) problems(ctx context.Context, token invite.Token, a invite.Answer
 		return err
 	}
 	reaches := func(host string) bool {
-		ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+		ctx, cancel := context.WithTimeout(c.Context, checkTimeout)
 		defer cancel()
 		return invite.CheckTCP(ctx, net.JoinHostPort(host, port)) == nil
 	}
@@ -175,5 +182,5 @@ func (s setup) problems(ctx context.Context, token invite.Token, a invite.Answer
 	if len(found) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%s\nEverything else is ready: start the node when the ports are open", strings.Join(found, "\n"))
+	return fmt.Errorf("%s\nEverything else is ready: continue when the ports are open. %s", strings.Join(found, "\n"), nextStep(c))
 }

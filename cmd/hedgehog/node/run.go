@@ -23,6 +23,7 @@ import (
 	"hedgehog/exchange/registry"
 	"hedgehog/node"
 	"hedgehog/node/member"
+	"hedgehog/storage/replicated"
 	"hedgehog/storage/sqlite"
 )
 
@@ -146,7 +147,17 @@ func runOnce(c *cli.Context, addresses *detector) error {
 		}
 		return fmt.Errorf("this machine does not have the node's address %s: if it has another now, %s", host, advice)
 	}
+	if errors.Is(err, replicated.ErrConflict) && needsSetup(c, config) {
+		return fmt.Errorf("%w\nto keep the cluster's account, as after a restore, run '%s', and choose alerts", err, command.SetupCommand(c))
+	}
 	return withAdvice(c, config, n, err)
+}
+
+// needsSetup reports whether the data directory has another exchange than the settings, and "hedgehog setup" can correct these.
+func needsSetup(c *cli.Context, config node.Config) bool {
+	_, inFile := command.LoadedConfigFile(c).Settings["HEDGEHOG_EXCHANGE"]
+	return (inFile || !c.IsSet("exchange")) && command.SetupCommand(c) != "" &&
+		node.CheckExchange(c.Context, config.DataDir, config.Exchange) != nil
 }
 
 // describeChoices says what the node has chosen in place of the defaults; "" if nothing.
@@ -167,14 +178,24 @@ func describeChoices(c *cli.Context, config node.Config, dirGiven bool) string {
 	return fmt.Sprintf("\nAnother node or program has the defaults, so node %s uses these, also after a restart:\n\n%s\n", config.Name, lines)
 }
 
-// describeJoin says how another node of this machine joins. It returns "" for a node that has joined another one itself, or
-// that has a secret for several machines.
+// simulates reports whether a node trades at a simulated exchange. Other nodes must not advise a second node on their machine: it
+// would lack their API key and alerts, and its directory would hide the settings of "hedgehog setup".
+func simulates(config node.Config) bool {
+	x, _ := registry.Find(config.Exchange) // it is valid
+	return x.Generated || x.Simulated
+}
+
+// describeJoin names the web UI, and says how another node of this machine joins a simulation. It returns "" for a node that has
+// joined another one itself, or that has a secret for several machines.
 func describeJoin(c *cli.Context, config node.Config, n *node.Node) string {
 	if !config.LoopbackOnly || c.IsSet("join") {
 		return ""
 	}
-	return fmt.Sprintf("\nNode %s serves the web UI at %s. To add a node, run this in another terminal:\n\n  %s\n\n",
-		config.Name, apiURL(config, n.Address().String()), joinCommand(c, config, n.Gossip()))
+	text := fmt.Sprintf("\nNode %s serves the web UI at %s.", config.Name, apiURL(config, n.Address().String()))
+	if simulates(config) {
+		text += " To add a node, run this in another terminal:\n\n  " + joinCommand(c, config, n.Gossip())
+	}
+	return text + "\n\n"
 }
 
 func apiURL(config node.Config, address string) string {
@@ -217,6 +238,10 @@ func withAdvice(c *cli.Context, config node.Config, n *node.Node, err error) err
 	portInUse := !c.IsSet("http") && c.Context.Err() == nil && !isFreeTCP(c.Context, portOf(config.HTTP))
 	if !dirInUse && !portInUse {
 		return err
+	}
+	if !simulates(config) {
+		return fmt.Errorf("%w\nto see whether the node runs already: hedgehog status\n"+
+			"for a separate cluster, give the node its own --http and --data-dir", err)
 	}
 	address := local.Loopback(cmp.Or(local.ReadPorts(config.DataDir).Gossip, defaultGossipPort))
 	return fmt.Errorf("%w\nto add a node to the cluster on this machine, run: hedgehog node --name NAME --join %s\n"+

@@ -52,7 +52,7 @@ func TestGuessesGetSafeHints(t *testing.T) {
 		"logs -f":                 "use hedgehog top",
 		"price XRPUSDT":           "did you mean hedgehog trades?",
 		"backtest --days 30":      "as in --from 30d",
-		"init":                    "hedgehog config new",
+		"init":                    "did you mean hedgehog setup?",
 		"stats":                   "did you mean hedgehog profit?",
 		"trades":                  "hedgehog positions --all",
 		"force_exit 3":            "did you mean hedgehog position close?",

@@ -2,6 +2,7 @@ package restore
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/exchange"
 	"hedgehog/node"
 	"hedgehog/node/member"
@@ -31,7 +33,7 @@ func Command() *cli.Command {
 			"1. Stop all nodes of the old cluster permanently. Otherwise both clusters trade the same positions.\n" +
 			"   If a majority of the nodes still has its data, start these instead: you need no backup.\n" +
 			"2. Run the command without --yes: it checks the backup completely and changes nothing.\n" +
-			"3. Run it with --yes, and follow the steps that it prints.\n\n" +
+			"3. Run it with --yes, and follow the steps that it prints. On a new server, restore before hedgehog setup.\n\n" +
 			"Examples:\n\n" +
 			"  hedgehog restore /mnt/backups --data-dir /var/lib/hedgehog --name alpha\n" +
 			"  hedgehog restore /mnt/backups --data-dir /var/lib/hedgehog --name alpha --yes",
@@ -55,6 +57,9 @@ func run(c *cli.Context) error {
 	r, err := node.Restore(c.Context, config)
 	if err == nil && !config.DryRun {
 		err = member.SaveName(config.DataDir, config.Name)
+	}
+	if errors.Is(err, node.ErrHasCluster) {
+		return fmt.Errorf("restore: %w\nif hedgehog setup has only just created it, stop the node, rename %s, and restore again", err, config.DataDir)
 	}
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
@@ -111,10 +116,13 @@ func (r restoration) write(w io.Writer, c *cli.Context) {
 			"Then run the command with --yes, which creates node %s in %s.\n", r.Node, r.DataDir)
 		return
 	}
-	fmt.Fprintf(w, "Node %s has a new cluster with this state. Next:\n\n"+
-		"1. Prepare it for other machines, which join with the command that this prints:\n"+
-		"     %shedgehog cluster init --data-dir %s --name %[1]s\n"+
-		"2. Start the node, with the same exchange and API key as before:\n     %[4]s\n"+
-		"3. It finds newer orders at the exchange, and trades after about a minute. Then compare:\n     hedgehog reconcile\n",
-		r.Node, command.Sudo(), r.DataDir, command.StartCommand(c))
+	start := "Start the node, with the same exchange, API key and alerts as before:\n     " + command.StartCommand(c)
+	if setup := command.SetupCommand(c); setup != "" && local.HasAccount(c.Context, r.DataDir) {
+		start = "A backup has no secrets. Run this, choose alerts, and enter the former access token and API key:\n     " + setup
+	}
+	_, _ = fmt.Fprintf(w, "Node %s has a new cluster with this state. Next:\n\n"+
+		"1. %s\n"+
+		"2. Once it runs, the node finds newer orders at the exchange, and trades after about a minute. Then compare:\n"+
+		"     hedgehog reconcile\n\n"+
+		"Other servers can join after that: see docs/operations/three-servers.md.\n", r.Node, start)
 }

@@ -54,7 +54,7 @@ func (s *setup) apply() error {
 	}
 	if !s.running {
 		s.Sayf("\nOnly a running node can change its limits. Until then, its strategies can buy within the present ones.\n"+
-			"Start it in another terminal, or press Ctrl-C:\n  hedgehog node --config %s\nWaiting ...", s.path)
+			"Start it in another terminal, or press Ctrl-C:\n  %s\nWaiting ...", s.startCommand())
 		if err := command.Poll(s.c.Context, userTimeout, s.checkStarted); err != nil {
 			return fmt.Errorf("the limits were not changed: %w", err)
 		}

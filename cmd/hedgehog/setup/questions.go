@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,9 +14,9 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/exchange/keycheck"
 	"hedgehog/exchange/registry"
+	"hedgehog/node/alerts"
 	"hedgehog/node/api/access"
 	"hedgehog/node/trading/account"
-	"hedgehog/storage/replicated"
 )
 
 const (
@@ -27,11 +26,11 @@ const (
 	limitPause = 3 * time.Second
 )
 
-var errCluster = errors.New("all nodes of a cluster must change their account together, see docs/trading/real-money.md")
+var errCluster = errors.New("all nodes of a cluster must change their account together, see docs/trading/accounts.md")
 
 // withoutVariables adapts messages about environment variables to answers.
 var withoutVariables = strings.NewReplacer("HEDGEHOG_API_KEY", "Your answer", "HEDGEHOG_API_SECRET", "The secret",
-	"HEDGEHOG_API_PASSPHRASE", "The passphrase", " in HEDGEHOG_TELEGRAM_TOKEN", "")
+	"HEDGEHOG_API_PASSPHRASE", "The passphrase", alerts.TokenAdvice, "", keycheck.SetupAdvice, "")
 
 // ask asks all questions, and fills the plan.
 func (s *setup) ask() {
@@ -284,12 +283,11 @@ func (s *setup) askToken() {
 	s.Sayf("\nCommands on this server, such as halt, need the token with which you log in. Enter skips it.")
 	s.Repeat(func() error {
 		s.token = s.Secret("Access token")
-		matches := func(t replicated.Token) bool { return t.Hash == access.HashOf(access.Secret(s.token)) }
 		switch {
 		case s.token == "":
 		case !access.LooksLikeToken(string(s.token)):
 			return errors.New("want a token that begins with hh_")
-		case len(s.before.tokens) > 0 && !slices.ContainsFunc(s.before.tokens, matches):
+		case len(s.before.tokens) > 0 && !s.before.knows(access.Secret(s.token)):
 			return errors.New("this node does not know the token")
 		}
 		return nil

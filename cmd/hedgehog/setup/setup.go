@@ -19,6 +19,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 	"hedgehog/strategy"
 )
 
@@ -218,7 +219,9 @@ func (s *setup) checkPort() error {
 	return nil
 }
 
-// lacksToken reports whether commands need an access token, and none is configured.
+// lacksToken reports whether commands need an access token, and have none that the data directory knows. After a restore, the
+// configured one can belong to an earlier directory.
 func (s *setup) lacksToken() bool {
-	return len(s.before.tokens) > 0 && s.c.String("token-file") == "" && os.Getenv("HEDGEHOG_TOKEN") == ""
+	configured, _ := access.ReadFile(s.c.String("token-file")) // inspect reports an unreadable file
+	return len(s.before.tokens) > 0 && !s.before.knows(configured) && os.Getenv("HEDGEHOG_TOKEN") == ""
 }

@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/exchange/human"
+	"hedgehog/node/api/access"
 	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
@@ -84,6 +85,11 @@ func (s state) checkLeaving() error {
 	}
 	return fmt.Errorf("%s with REAL MONEY would be left unmanaged on %s, so run 'hedgehog halt --sell' first, while the node runs",
 		human.Count(s.positions(), "open position"), s.Account)
+}
+
+// knows reports whether the cluster has an access token.
+func (s state) knows(token access.Secret) bool {
+	return slices.ContainsFunc(s.tokens, func(t replicated.Token) bool { return t.Hash == access.HashOf(token) })
 }
 
 // isNew reports whether no node has had an account in the directory yet.

@@ -10,9 +10,11 @@ import (
 	"strings"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/cmd/hedgehog/config"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
+	"hedgehog/node"
 	"hedgehog/strategy"
 )
 
@@ -45,15 +47,15 @@ func (s *setup) describe(now state) {
 		services = append(services, human.Count(n, "alert URL"))
 	}
 	row("Alerts", cmp.Or(strings.Join(services, ", "), "none"))
-	heartbeat, node := "set", "running"
+	heartbeat, process := "set", "running"
 	if s.node.Alerts.HeartbeatURL == "" {
 		heartbeat = "none, so nobody tells you when this server dies"
 	}
 	if !s.running {
-		node = "stopped"
+		process = "stopped"
 	}
 	row("Heartbeat", heartbeat)
-	row("Node", node)
+	row("Node", process)
 	row("Settings", s.path)
 	row("Backups", cmp.Or(s.node.BackupDir, "off"))
 }
@@ -78,14 +80,14 @@ func (s *setup) conclude() error {
 	if text := now.Account.Switch.Abandoned; s.newAccount && text != "" {
 		s.Sayf("\nwarning: %s", text)
 	}
-	sudo, start := "", "hedgehog node --config "+s.path
+	sudo := ""
 	if s.service {
-		sudo, start = "sudo ", "sudo systemctl start hedgehog"
+		sudo = "sudo "
 	} else if config.HasOtherDirectory(s.node.DataDir) {
 		s.Sayf("\nRun your commands in another directory: here, some would use the data in .hedgehog.")
 	}
 	if !s.running {
-		s.Sayf("\nStart the node, and keep it running:\n  %s", start)
+		s.Sayf("\nStart the node, and keep it running:\n  %s", s.startCommand())
 	}
 	s.describeLogin()
 	if !now.cluster {
@@ -93,6 +95,19 @@ func (s *setup) conclude() error {
 			"On each new server, run '%[1]shedgehog join TOKEN' and '%[1]shedgehog setup'. Your positions stay.", sudo)
 	}
 	return nil
+}
+
+// startCommand returns the command that starts the configured node, also in another terminal.
+func (s *setup) startCommand() string {
+	_, chosen := config.Choice(s.c)
+	switch {
+	case s.service:
+		return "sudo systemctl enable --now hedgehog"
+	case chosen, config.HasOtherDirectory(s.node.DataDir) && local.HasAccount(s.c.Context, node.DefaultConfig().DataDir):
+		return "hedgehog node --config " + s.path
+	default:
+		return "hedgehog node"
+	}
 }
 
 func (s *setup) describeLogin() {

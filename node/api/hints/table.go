@@ -1,6 +1,6 @@
 package hints
 
-const paper = "to trade with play money on real prices, use hedgehog node --exchange paper"
+const paper = "to trade with play money on real prices, use hedgehog setup, or without it, hedgehog node --exchange paper"
 
 // All is the table of hints.
 var All = []Hint{
@@ -59,8 +59,8 @@ var All = []Hint{
 	{Typed: "audit, history", Text: "hedgehog log"},
 	{Typed: "cluster list, node list", Text: "hedgehog cluster nodes"},
 	{Typed: "dry-run, paper", Text: paper},
-	{Typed: "init", Text: "for a configuration file, use hedgehog config new; for the first of several servers, hedgehog cluster init"},
-	{Typed: "login", Text: "commands need no login; if the node asks for a token, put it in HEDGEHOG_TOKEN or use --token-file"},
+	{Typed: "init", Text: "hedgehog setup"},
+	{Typed: "login", Text: "commands need no login; if the node asks for a token, store it with hedgehog setup, or put it in HEDGEHOG_TOKEN"},
 	{Typed: "node status", Text: "hedgehog status"},
 	{Typed: "position sell, trade close", Text: "hedgehog position close"},
 	{Typed: "price, prices, ticker", Text: "hedgehog trades"},

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"hedgehog/node/alerts"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -31,7 +32,7 @@ func (n *Node) safeguardIssues() (issues []api.Issue) {
 	if n.Outputs.NoHeartbeat {
 		issues = append(issues, api.Issue{Severity: api.Notice, Kind: api.IssueNoHeartbeat, Node: n.Name,
 			Text: fmt.Sprintf("Node %s is the only node and has no heartbeat, so nothing tells you if its server fails. "+
-				"Set HEDGEHOG_HEARTBEAT_URL, and restart the node.", n.Name)})
+				"%s set HEDGEHOG_HEARTBEAT_URL, and restart the node.", n.Name, alerts.SetupAdvice)})
 	}
 	return issues
 }

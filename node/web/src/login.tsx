@@ -46,9 +46,11 @@ export function Login() {
       <small class="dim">
         {first
           ? "The cluster has no tokens yet. Without one, the web UI works only on the node's own machine. To create the first token, run there:"
-          : "An admin of this cluster can create a token for you:"}
+          : "Use the token that setup has printed, or ask an admin for one. On the server, this shows the token's file:"}
       </small>
-      <code class="soft">hedgehog token create NAME --role {first ? "admin" : "read"}</code>
+      <code class="soft">
+        {first ? "hedgehog token create NAME --role admin" : "hedgehog config show | grep ^token-file"}
+      </code>
     </form>
   );
 }

@@ -120,8 +120,12 @@ function AddNodes() {
     <DialogForm title="Add nodes">
       <p>With three nodes on three machines, trading continues when one of them fails.</p>
       <p>
-        Run <code>hedgehog cluster invite</code> on this node's machine. It prints a command with a token. Install
-        Hedgehog on each new machine, and run that command there.
+        Stop this node, run <code>hedgehog cluster init</code> on its machine, and start it again. If you have done that
+        before, run <code>hedgehog cluster invite</code> instead. Both print a command with a token.
+      </p>
+      <p>
+        Install Hedgehog on each new machine. Run that command there, and then <code>hedgehog setup</code>. With the
+        Debian package, all these commands need sudo.
       </p>
       <p class="soft">See "Three servers" in the manual for all steps.</p>
     </DialogForm>

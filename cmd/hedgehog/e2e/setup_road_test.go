@@ -1,0 +1,115 @@
+package e2e_test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/node/api"
+	"hedgehog/storage"
+)
+
+var (
+	skipAlerts = []turn{{"bot's token", ""}, {"ping URL", ""}}
+	paperTurns = append([]turn{{"Exchange", "1"}, {"Money", "1"}}, skipAlerts...)
+)
+
+// liveTurns are the answers that lead a new node to real money at Binance.
+func (s *services) liveTurns() []turn {
+	return slices.Concat([]turn{{"Exchange", "1"}, {"Money", "3"}}, binanceKey, s.alertTurns(), liveLimits, liveWords)
+}
+
+// runOnce runs node a until it has an account, checks the exchange, and returns what the node has printed.
+func (ts *terminals) runOnce(line, exchange string) string {
+	ts.t.Helper()
+	ts.start(line)
+	n := ts.nodes["a"]
+	eventually(ts.t, "the account", func() bool { return storedExchange(ts, n.place.dir) != "" })
+	if got := storedExchange(ts, n.place.dir); got != exchange {
+		ts.t.Errorf("%s trades at %s in %s, want %s", line, got, n.place.dir, exchange)
+	}
+	output := n.printed(`(?s)serves the web UI.*`)
+	n.end(os.Interrupt)
+	return output
+}
+
+// storedExchange returns the exchange of a data directory, or "". Unlike a command, it needs no token.
+func storedExchange(ts *terminals, dir string) string {
+	if !filepath.IsAbs(dir) {
+		dir = filepath.Join(ts.dir, dir)
+	}
+	db, err := storage.OpenReadOnly(ts.t.Context(), filepath.Join(dir, "hedgehog.db"))
+	if err != nil {
+		return ""
+	}
+	defer func() { _ = db.Close() }()
+	state, _ := db.Replicated.RiskState(ts.t.Context()) // the caller tries again
+	return state.Account.Exchange
+}
+
+func (ts *terminals) awaitPosition() {
+	ts.t.Helper()
+	until(ts, "a position", "hedgehog positions", func(all []api.Position) bool {
+		return slices.ContainsFunc(all, func(p api.Position) bool { return p.Held.Sign() > 0 })
+	})
+}
+
+func TestSetupOutranksOnlyASimulation(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")
+	ts, _ := s.server("a")
+	if slices.ContainsFunc(ts.env, regexp.MustCompile("^HEDGEHOG_CONFIG=").MatchString) {
+		t.Skip("the installed node's configuration hides the user's own")
+	}
+	const generated = " --rest-url= --stream-url= --ws-api-url="
+	if banner := ts.runOnce("hedgehog node"+generated, "sim"); !strings.Contains(banner, "--join") {
+		t.Errorf("a simulation prints %q", banner)
+	}
+	s.setup(ts, s.liveTurns()...).finish(0, `running:\s+hedgehog node\r`)
+	if banner := ts.runOnce("hedgehog node", "binance"); strings.Contains(banner, "--join") {
+		t.Errorf("a node with real money prints %q", banner)
+	}
+
+	// Flags, variables and files select the same nodes as in release 0.12.
+	ts.runOnce("hedgehog node --sim-symbols XRPUSDT"+generated, "sim")
+	ts.dir = t.TempDir()
+	ts.runOnce("hedgehog node --exchange paper --data-dir .hedgehog", "paper")
+	ts.runOnce("hedgehog node --exchange paper", "paper")
+	ts.runOnce("hedgehog node --config "+commandtest.WriteFile(t, "own.yaml", "exchange: paper"), "paper")
+	ts.expect("hedgehog config show", 0, "other data in .hedgehog")
+	ts.env = append(ts.env, "HEDGEHOG_EXCHANGE=paper")
+	ts.runOnce("hedgehog node", "paper")
+}
+
+func TestSetupCompletesARestore(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")
+	lost, _ := s.server("a")
+	token := strings.TrimSpace(s.setup(lost, s.liveTurns()...).finish(0, `hh_\S+\s`))
+	lost.start("hedgehog node")
+	lost.buyOnce("XRPUSDT")
+	lost.nodes["a"].end(os.Interrupt)
+	backups := t.TempDir()
+	lost.start("hedgehog node --backup-dir " + backups)
+	eventually(t, "a backup", func() bool { return len(filesBelow(t, backups, `\.backup\.gz$`)) > 0 })
+	lost.nodes["a"].kill()
+
+	// On the new server, the user has followed the installation up to setup.
+	ts, _ := s.server("a")
+	s.setup(ts, paperTurns...).finish(0, "hh_")
+	restore, dir := "hedgehog restore --halt --yes "+backups, filepath.Join(ts.home, ".local/share/hedgehog")
+	ts.expect(restore, 1, "rename "+dir)
+	if err := os.Rename(dir, dir+".old"); err != nil {
+		t.Fatal(err)
+	}
+	ts.expect(restore, 0, "choose alerts", "hedgehog setup")
+	ts.expect("hedgehog node", 1, "run 'hedgehog setup', and choose alerts")
+	turns := slices.Concat([]turn{{"3 alerts", "3"}, {"Access token", token}}, binanceKey, s.alertTurns())
+	s.setup(ts, turns...).finish(0, "REAL MONEY.*API key +set.*chat 42")
+	ts.start("hedgehog node")
+	ts.awaitPosition()
+}
