@@ -3,6 +3,7 @@ package alerts
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 )
 
@@ -30,8 +31,9 @@ func (b Bot) Send(ctx context.Context, chat int64, text string) error {
 	return b.api.send(ctx, chat, text)
 }
 
-// AwaitCode returns the first chat that sends the code, alone or as "/start CODE". It discards all messages up to the code, so
-// that no node runs them as commands later. No node may read the bot's messages meanwhile.
+// AwaitCode returns the first chat that sends the code, alone or as "/start CODE". In a group, a bot gets only commands such as
+// "/start@my_bot CODE". It discards all messages up to the code, so that no node runs them as commands later.
+// No node may read the bot's messages meanwhile.
 func (b Bot) AwaitCode(ctx context.Context, code string) (chat int64, err error) {
 	var offset int64
 	for {
@@ -41,7 +43,9 @@ func (b Bot) AwaitCode(ctx context.Context, code string) (chat int64, err error)
 		}
 		for _, u := range updates {
 			offset = u.ID + 1
-			if strings.TrimPrefix(u.Message.Text, "/start ") == code {
+			c, _ := parseCommand(u.Message.Text)
+			starts := c.name == "start" && (c.bot == "" || strings.EqualFold(c.bot, b.Name))
+			if u.Message.Text == code || starts && slices.Equal(c.arguments, []string{code}) {
 				_, err := b.api.updates(ctx, offset, 0)
 				return u.Message.Chat.ID, err
 			}

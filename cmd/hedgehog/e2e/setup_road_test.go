@@ -113,3 +113,18 @@ func TestSetupCompletesARestore(t *testing.T) {
 	ts.start("hedgehog node")
 	ts.awaitPosition()
 }
+
+func TestSetupWithAGroupAndAnAccountThatCannotTradeUSDT(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws/v5/private", "--symbols", "XRPUSDT,BTCUSDC", "--okx-quotes", "USDC",
+		"--balance", "USDT=900", "--balance", "USDC=100")
+	ts, _ := s.server("a")
+	d := s.setup(ts, slices.Concat([]turn{{"Exchange", "2"}, {"Money", "3"}, {"Region", "2"}}, okxKey)...)
+	d.answer(turn{"bot's token", setupBotToken})
+	start := d.await(`/start@my_bot \d{8}`)
+	s.telegram.Write(strangerChat, strings.Replace(start, "my_bot", "other_bot", 1))
+	s.telegram.Write(-1001, start)
+	d.answer(turn{"ping URL", ""}, turn{`Asset \[USDC\]`, "usdt"}, turn{"only with USDC.*Asset", ""}, turn{"Invest at most", "100"},
+		turn{"daily loss", "5%"}, turn{"not a percentage.*daily loss", "7"}, liveWords[0])
+	d.finish(0, "USDC: budget 100, daily loss 7.*chat -1001")
+}

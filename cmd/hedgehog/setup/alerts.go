@@ -60,7 +60,8 @@ func (s *setup) findChat(bot alerts.Bot, inUse bool) (int64, error) {
 		inUse = s.Choose("Does another server use this bot", 0, "yes", "no") == 0
 	}
 	if !inUse {
-		s.Sayf("  Send %s to @%s, or open https://t.me/%[2]s?start=%[1]s. Waiting ...", code, bot.Name)
+		s.Sayf("  Send %s to @%s, or open https://t.me/%[2]s?start=%[1]s.\n"+
+			"  For a group, add the bot to it, and send there: /start@%[2]s %[1]s\n  Waiting ...", code, bot.Name)
 		return bot.AwaitCode(s.c.Context, code)
 	}
 	s.Sayf("  The bot tells a new chat its id. hedgehog setup shows the present chat on a server that has it.")

@@ -42,17 +42,12 @@ func (s *setup) changeLimits() {
 }
 
 func (s *setup) askLimits() {
-	likely := cashAssets[0]
-	if funds := s.funds(); len(funds) > 0 {
-		likely = funds[0].Asset
-	} else if limited := slices.Sorted(maps.Keys(s.before.Limits.Assets)); len(limited) > 0 {
-		likely = limited[0]
-	}
+	likely := s.likelyAsset()
 	s.Sayf("\nLimits apply only to the symbols that you buy with one asset, such as %s.", likely)
 	l := new(limits)
 	s.Repeat(func() error {
 		l.asset = strings.ToUpper(s.Text("Asset", likely))
-		return s.withClient(s.plan, l.checkAsset)
+		return s.checkAsset(l.asset)
 	})
 	var present strategy.AssetLimits
 	if !s.newAccount { // amounts of play money are no defaults for real money
@@ -96,10 +91,36 @@ func (l *limits) others(all strategy.Limits) string {
 	return strings.Join(append(texts, fmt.Sprintf("distance %s%%, price age %s, brake %d", distance, all.PriceAge, all.BrakeAt())), ", ")
 }
 
-func (l *limits) checkAsset(ctx context.Context, client exchange.Client) error {
-	info, err := client.ExchangeInfo(ctx)
-	if err == nil && !slices.ContainsFunc(info.Symbols, func(s exchange.Symbol) bool { return s.QuoteAsset == l.asset }) {
-		return errors.New("no symbol of the exchange is bought with this asset")
+// quoteAssets returns the sorted assets with which the account can buy. It returns none for generated prices.
+func (s *setup) quoteAssets() (assets []string, err error) {
+	err = s.withClient(s.plan, func(ctx context.Context, client exchange.Client) error {
+		info, err := client.ExchangeInfo(ctx)
+		for i := range info.Symbols {
+			if symbol := &info.Symbols[i]; symbol.OpenTo(s.account) {
+				assets = append(assets, symbol.QuoteAsset)
+			}
+		}
+		return err
+	})
+	slices.Sort(assets)
+	return slices.Compact(assets), err
+}
+
+// likelyAsset returns a quote asset that the account can trade. It prefers one with funds, and then one with limits.
+func (s *setup) likelyAsset() string {
+	var funded []string
+	for _, b := range s.funds() {
+		funded = append(funded, b.Asset)
+	}
+	open, _ := s.quoteAssets() // checkAsset reports the error
+	candidates := slices.Concat(funded, slices.Sorted(maps.Keys(s.before.Limits.Assets)), cashAssets, open)
+	return candidates[max(0, slices.IndexFunc(candidates, func(asset string) bool { return slices.Contains(open, asset) }))]
+}
+
+func (s *setup) checkAsset(asset string) error {
+	open, err := s.quoteAssets()
+	if err == nil && len(open) > 0 && !slices.Contains(open, asset) {
+		return fmt.Errorf("your account can buy no symbol with this asset, only with %s", strings.Join(open, ", "))
 	}
 	return err
 }
@@ -111,7 +132,11 @@ func (s *setup) askAmount(question string, initial decimal.Decimal) (amount deci
 		text = initial.String()
 	}
 	s.Repeat(func() (err error) {
-		amount, err = human.ParseNumber(s.Text(question, text))
+		answer := s.Text(question, text)
+		if strings.HasSuffix(answer, "%") {
+			return errors.New("want an amount of money, not a percentage: for 5% of 500, type 25")
+		}
+		amount, err = human.ParseNumber(answer)
 		if err == nil && amount.Sign() <= 0 {
 			return errors.New("want more than 0")
 		}
