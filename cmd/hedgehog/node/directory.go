@@ -63,7 +63,7 @@ func checkConfiguredDirectory(file command.ConfigFile, dir string, access func(p
 	if file.Path == command.DefaultConfigFile {
 		advice = "that file configures the system service; to start it: sudo systemctl enable --now hedgehog\n" +
 			"for a personal node on the simulated exchange, ignore the file: export " + command.ConfigVariable + "= && hedgehog node\n" +
-			"to run both, see docs/start/install.md#a-personal-node-beside-the-service"
+			"to run both, see docs/reference/without-setup.md#a-personal-node-beside-the-service"
 	}
 	return fmt.Errorf("you have no permission to write to the data directory %s, which %s sets\n%s", dir, file.Path, advice)
 }
