@@ -1,8 +1,8 @@
-# An image with one node that trades with play money at real prices. From the root of the repository:
+# An image with one node. It paper trades until "hedgehog setup" chooses otherwise. From the root of the repository:
 #
 #   docker build --tag hedgehog --file deploy/container/Dockerfile .
 #
-# docs/start/install.md says how to run it.
+# docs/operations/container.md says how to run it.
 
 FROM golang:1.26 AS program
 WORKDIR /hedgehog
@@ -12,10 +12,11 @@ COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -tags=arrow_json_stdlib -ldflags='-s -w' -o /out/hedgehog ./cmd/hedgehog && mkdir /out/data
 
 # It has certificates, time zones and the user nonroot, but no shell.
-FROM gcr.io/distroless/static-debian12:nonroot
+FROM gcr.io/distroless/static-debian13:nonroot
 COPY --from=program /out/hedgehog /usr/bin/hedgehog
 COPY --from=program --chown=nonroot:nonroot --chmod=700 /out/data /var/lib/hedgehog
-ENV HOME=/var/lib/hedgehog HEDGEHOG_DATA_DIR=/var/lib/hedgehog HEDGEHOG_EXCHANGE=paper HEDGEHOG_HTTP=0.0.0.0:8080
+# With HEDGEHOG_CONTAINER, the default exchange is paper, and messages name commands of Docker.
+ENV HOME=/var/lib/hedgehog HEDGEHOG_DATA_DIR=/var/lib/hedgehog HEDGEHOG_CONTAINER=true HEDGEHOG_HTTP=0.0.0.0:8080
 VOLUME /var/lib/hedgehog
 EXPOSE 8080
 HEALTHCHECK --interval=30s --timeout=5s --start-period=1m CMD ["/usr/bin/hedgehog", "status", "--alive"]

@@ -82,6 +82,8 @@ func StartCommand(c *cli.Context) string {
 	switch {
 	case Sudo() != "" && dir == serviceDataDir:
 		return "sudo systemctl enable --now hedgehog"
+	case isUsualDirectory(c) && InContainer():
+		return ContainerStart
 	case isUsualDirectory(c):
 		return "hedgehog node"
 	default:
@@ -96,6 +98,8 @@ func SetupCommand(c *cli.Context) string {
 		return "sudo hedgehog setup"
 	case !isUsualDirectory(c) || LoadedConfigFile(c).Ignored != nil:
 		return ""
+	case InContainer():
+		return "docker compose run --rm hedgehog setup"
 	default:
 		return "hedgehog setup"
 	}

@@ -94,11 +94,19 @@ func Choice(c *cli.Context) (path string, chosen bool) {
 	if path, chosen = os.LookupEnv(command.ConfigVariable); chosen {
 		return path, true
 	}
-	dir, noHome := command.UserDir()
-	if _, err := os.Stat(command.DefaultConfigFile); errors.Is(err, fs.ErrNotExist) && noHome == nil {
-		return filepath.Join(dir, defaultFile), false
+	if _, err := os.Stat(command.DefaultConfigFile); errors.Is(err, fs.ErrNotExist) && OwnFile() != "" {
+		return OwnFile(), false
 	}
 	return command.DefaultConfigFile, false
+}
+
+// OwnFile returns the path of the user's own configuration file, or "" for a user without a home directory.
+func OwnFile() string {
+	dir, err := command.UserDir()
+	if err != nil {
+		return ""
+	}
+	return filepath.Join(dir, defaultFile)
 }
 
 // HasOtherDirectory reports whether the working directory has a default data directory that is not dataDir.

@@ -27,6 +27,7 @@ type terminals struct {
 	nodes     map[string]*terminal // by name
 	node      string               // the value of HEDGEHOG_NODE for commands
 	env       []string             // further variables
+	confine   func(*exec.Cmd)      // moves each process to another system, unless it is nil
 }
 
 // terminal is a node in a terminal.
@@ -51,6 +52,9 @@ func (ts *terminals) command(ctx context.Context, line string) *exec.Cmd {
 	c.Env = append(c.Env, ts.env...)
 	if ts.node != "" {
 		c.Env = append(c.Env, "HEDGEHOG_NODE="+ts.node)
+	}
+	if ts.confine != nil {
+		ts.confine(c)
 	}
 	return c
 }

@@ -59,6 +59,7 @@ func Main() {
 	script.Main()
 	worker.Main(worker.Lowest)
 	unsetMissingCredentials()
+	config.UseImageDefault(os.Args[1:])
 	nodealerts.LimitDefaultClient()
 	stopping := []os.Signal{syscall.SIGINT, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // nohup has it ignored

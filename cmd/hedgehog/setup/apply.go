@@ -48,6 +48,9 @@ func (s *setup) apply() error {
 	}
 	if s.running && needsStart {
 		s.Sayf("\nThe new settings take effect when you restart the node.")
+		if command.InContainer() {
+			s.Sayf("  docker compose restart")
+		}
 	}
 	if s.limits == nil {
 		return nil
@@ -88,16 +91,24 @@ func (s *setup) applyWithChild() error {
 func (s *setup) awaitStop() error {
 	request := sync.OnceFunc(func() { s.Sayf("\nStop your node now, for example with Ctrl-C in its terminal. Waiting ...") })
 	return command.Poll(s.c.Context, userTimeout, func(ctx context.Context) error {
-		db, err := storage.Open(ctx, local.DatabasePath(s.node.DataDir))
+		err := s.checkStopped(ctx)
 		if errors.Is(err, sqlite.ErrLocked) {
 			request()
-			return err
 		}
-		if err != nil {
-			return ctx.Err() // the node reports other errors when it starts
-		}
-		return db.Close()
+		return err
 	})
+}
+
+// checkStopped returns sqlite.ErrLocked while a node uses the data directory.
+func (s *setup) checkStopped(ctx context.Context) error {
+	db, err := storage.Open(ctx, local.DatabasePath(s.node.DataDir))
+	if errors.Is(err, sqlite.ErrLocked) {
+		return err
+	}
+	if err != nil {
+		return ctx.Err() // the node reports other errors when it starts
+	}
+	return db.Close()
 }
 
 // restart writes the files, and starts the node with them. If the start fails, it restores the former files.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
@@ -35,6 +36,9 @@ func (p *plan) funds() []exchange.Balance {
 }
 
 func (s *setup) changeLimits() {
+	if command.InContainer() && !s.running {
+		s.Fail(errContainerStopped)
+	}
 	s.askLimits()
 	if s.realMoney() && !s.before.Account.RealMoneyAllowed {
 		s.confirmRealMoney()

@@ -141,6 +141,8 @@ func (s *setup) checkAccount() {
 	case !s.newAccount:
 	case s.before.cluster:
 		s.Fail(fmt.Errorf("the cluster trades with %s; %w", former, errCluster))
+	case command.InContainer() && s.running:
+		s.Fail(cmp.Or(s.before.checkLeaving(), errContainerRuns))
 	default:
 		s.Fail(s.before.checkLeaving())
 	}

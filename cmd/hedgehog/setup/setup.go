@@ -119,6 +119,9 @@ func newSetup(c *cli.Context) (*setup, error) {
 	if err != nil {
 		return nil, err
 	}
+	if command.InContainer() && path != config.OwnFile() {
+		return nil, fmt.Errorf("in the container, setup stores your answers in the volume, where %s would hide them: run it without that file", path)
+	}
 	if path == command.DefaultConfigFile && os.Geteuid() != 0 {
 		return nil, fmt.Errorf("only root can change %s: run 'sudo hedgehog setup'", path)
 	}
@@ -141,7 +144,7 @@ func newSetup(c *cli.Context) (*setup, error) {
 func checkEnvironment() error {
 	for name := range strings.FieldsSeq("EXCHANGE API_KEY API_SECRET API_PASSPHRASE TELEGRAM_TOKEN TELEGRAM_CHAT HEARTBEAT_URL") {
 		for _, variable := range []string{"HEDGEHOG_" + name, "HEDGEHOG_" + name + "_FILE"} {
-			if os.Getenv(variable) != "" {
+			if value, set := os.LookupEnv(variable); value != "" || set && variable == "HEDGEHOG_EXCHANGE" {
 				return fmt.Errorf("the environment variable %s would override your answers: unset it", variable)
 			}
 		}
@@ -190,7 +193,7 @@ func (s *setup) inspect() (err error) {
 	client, err := local.RunningNode(s.c, s.node.DataDir)
 	s.running = err == nil || s.service && systemctl(s.c.Context, "is-active", "hedgehog") == nil
 	if !s.running {
-		return s.checkPort()
+		return cmp.Or(s.checkOtherContainer(), s.checkPort())
 	}
 	if err != nil || s.before.cluster || s.lacksToken() {
 		return nil

@@ -90,7 +90,7 @@ func (s *setup) conclude() error {
 		s.Sayf("\nStart the node, and keep it running:\n  %s", s.startCommand())
 	}
 	s.describeLogin()
-	if !now.cluster {
+	if !now.cluster && !command.InContainer() {
 		s.Sayf("\nTo add two more servers, stop the node, run '%shedgehog cluster init', and start it again.\n"+
 			"On each new server, run '%[1]shedgehog join TOKEN' and '%[1]shedgehog setup'. Your positions stay.", sudo)
 	}
@@ -103,6 +103,8 @@ func (s *setup) startCommand() string {
 	switch {
 	case s.service:
 		return "sudo systemctl enable --now hedgehog"
+	case command.InContainer():
+		return command.ContainerStart
 	case chosen, config.HasOtherDirectory(s.node.DataDir) && local.HasAccount(s.c.Context, node.DefaultConfig().DataDir):
 		return "hedgehog node --config " + s.path
 	default:

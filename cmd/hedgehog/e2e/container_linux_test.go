@@ -1,0 +1,102 @@
+package e2e_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"hedgehog/node/api"
+)
+
+// container returns terminals whose processes have the user, the environment and the files of the container image. ts.dir is their
+// root directory.
+func (s *services) container() *terminals {
+	const nonroot = 65532
+	t := s.t
+	if info, _ := debug.ReadBuildInfo(); slices.Contains(info.Settings, debug.BuildSetting{Key: "CGO_ENABLED", Value: "1"}) {
+		t.Skip("needs a static program: set CGO_ENABLED=0")
+	}
+	dockerfile, err := os.ReadFile("../../../deploy/container/Dockerfile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	image := strings.Fields(string(regexp.MustCompile(`(?m)^ENV (.*)`).FindSubmatch(dockerfile)[1]))
+	emptySystem(t)
+	ts, _ := s.server("a")
+	if err := unix.Mount("tmpfs", ts.dir, "tmpfs", 0, "mode=755"); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = unix.Unmount(ts.dir, unix.MNT_DETACH) })
+	shell(t, fmt.Sprintf(`cd '%s'; umask 022
+		mkdir -p usr/bin etc dev proc var/lib/hedgehog; mkdir -m 1777 tmp
+		install '%s' usr/bin/hedgehog
+		touch dev/null; mount --bind /dev/null dev/null; mount -t proc proc proc
+		chown %[3]d:%[3]d var/lib/hedgehog`, ts.dir, program(t.Context(), t).Path, nonroot))
+	ts.confine = func(c *exec.Cmd) {
+		c.Path, c.Dir = "/usr/bin/hedgehog", "/"
+		c.Env = slices.Concat(image, ts.env, []string{"HEDGEHOG_TEST_AS_PROGRAM=1", "HEDGEHOG_NODE=" + ts.node})
+		c.SysProcAttr = &syscall.SysProcAttr{Chroot: ts.dir, Credential: &syscall.Credential{Uid: nonroot, Gid: nonroot}}
+	}
+	return ts
+}
+
+func (ts *terminals) awaitExchange(name string) {
+	ts.t.Helper()
+	until(ts, "an account at "+name, "hedgehog status", func(s struct{ Account api.Account }) bool { return s.Account.Exchange == name })
+}
+
+func TestContainerReachesRealMoneyWithTwoCommands(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")
+	ts := s.container()
+	s.setup(ts, s.liveTurns()...).finish(0, "REAL MONEY.*docker compose up")
+	s.setup(ts, turn{"Change", "4"}).finish(1, "docker compose exec")
+	ts.start("hedgehog node")
+	ts.buyOnce("XRPUSDT")
+	s.awaitFill("BUY")
+	ts.expect("hedgehog status --alive", 0)
+	ts.expect("hedgehog halt", 0)
+
+	// A second container has the volume, but does not reach the node.
+	if err := os.Remove(filepath.Join(ts.dir, "var/lib/hedgehog/running.json")); err != nil {
+		t.Fatal(err)
+	}
+	s.setup(ts).finish(1, "runs in another container")
+}
+
+func TestContainerTradesOnPaperUntilSetupChoosesOtherwise(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")
+	ts := s.container()
+	shell(t, "umask 022; echo 'exchange: binance' > '"+ts.dir+"/mounted.yaml'")
+	ts.start("hedgehog node --config /mounted.yaml")
+	ts.awaitExchange("paper")
+	ts.nodes["a"].end(syscall.SIGTERM)
+	ts.expect("hedgehog config show --exchange binance-demo", 0, "binance-demo")
+	ts.env = append(ts.env, "HEDGEHOG_EXCHANGE=okx-demo")
+	ts.expect("hedgehog config show", 0, "okx-demo")
+	ts.env = ts.env[:len(ts.env)-1]
+
+	ts.start("hedgehog node")
+	ts.buyOnce("XRPUSDT")
+	token := strings.TrimSpace(ts.run("hedgehog token create admin --role admin").stdout)
+	ts.expect("hedgehog halt", 1, "hedgehog setup")
+	s.setup(ts, turn{"Change", ""}, turn{"Access token", token}).finish(0, "PAPER")
+	ts.expect("hedgehog halt", 0)
+
+	turns := append([]turn{{"Change", "1"}}, s.liveTurns()...)
+	s.setup(ts, turns[:3]...).finish(1, "docker compose stop")
+	ts.nodes["a"].end(syscall.SIGTERM)
+	s.setup(ts, turns...).finish(0, "docker compose up")
+	ts.start("hedgehog node")
+	ts.awaitExchange("binance")
+}
