@@ -263,6 +263,9 @@ func addArguments(c *cli.Context, node *api.Client, name string, change *api.Bas
 			return command.UsageErrorf(c, "%s is a portfolio: give its symbols with --symbols", name)
 		}
 	}
+	if err := command.CheckWords(c, 1); err != nil {
+		return err
+	}
 	change.Symbols = c.Args().Tail()
 	change.Trading, err = withStrategy(change.Trading, runs)
 	return err

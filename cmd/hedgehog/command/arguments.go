@@ -1,6 +1,7 @@
 package command
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -49,6 +50,9 @@ func RequireSymbols(c *cli.Context) ([]string, error) {
 // RequireSymbol returns the only argument, which must be a symbol.
 func RequireSymbol(c *cli.Context) (string, error) {
 	if c.NArg() > 1 {
+		if stray, ok := errors.AsType[*UsageError](CheckWords(c, 0)); ok {
+			return "", stray
+		}
 		return "", UsageErrorf(c, "want one symbol, not %d", c.NArg())
 	}
 	symbols, err := RequireSymbols(c)

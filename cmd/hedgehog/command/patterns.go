@@ -11,8 +11,11 @@ import (
 	"hedgehog/exchange/human"
 )
 
-// Patterns returns the symbols and patterns in the arguments, in upper case. An argument can be a list of them.
+// Patterns returns the symbols and patterns in the arguments, in upper case. An argument can be a list of them. See also CheckWords.
 func Patterns(c *cli.Context) ([]string, error) {
+	if err := CheckWords(c, 0); err != nil {
+		return nil, err
+	}
 	var patterns []string
 	plain := strings.NewReplacer("*", "", "?", "X")
 	for _, arg := range c.Args().Slice() {

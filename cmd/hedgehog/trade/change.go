@@ -38,6 +38,9 @@ func changeCommand(ch change) *cli.Command {
 		Action: func(c *cli.Context) error {
 			what, err := ch.to(c)
 			if err != nil {
+				if stray, ok := errors.AsType[*command.UsageError](command.CheckWords(c, 0)); ok {
+					return stray // it may be the value of the missing flag
+				}
 				return err
 			}
 			within := anySymbol

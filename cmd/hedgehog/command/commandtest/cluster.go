@@ -55,6 +55,7 @@ func NewCluster(t testing.TB) *Cluster {
 		return status
 	})
 	get("/status", func() any { return api.Status{} })
+	get("/symbols", func() any { return []api.Settings{{Symbol: "BNBBTC"}, {Symbol: "XRPETH"}} })
 	get("/cluster/symbols", func() any { return f.Symbols })
 	get("/cluster/events", func() any { return f.Events })
 	mux.HandleFunc("POST /api/v1/cluster/{what}", func(w http.ResponseWriter, r *http.Request) {
