@@ -92,7 +92,7 @@ type ExitSetting struct {
 var ExitSettings = []*ExitSetting{
 	{
 		Name: "stop_loss", Unit: Fraction, Low: decimal.New(5, -3), High: decimal.New(5, -1), belowOne: true,
-		Help:   "close a position when the price is `PERCENT` worse than its average price, such as 5%",
+		Help:   "close a position when the price is `PERCENT` worse than its average price",
 		Note:   "below the average price",
 		field:  func(e *Exits) any { return &e.StopLoss },
 		script: func(e *ScriptExits) any { return &e.StopLoss },

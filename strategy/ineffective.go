@@ -16,7 +16,7 @@ func (d *Definition) Ineffective(s *Settings, perpetual bool) (warnings []string
 		warning string
 	}{
 		{s.TrailingFrom.Sign() > 0 && s.TrailingStop.IsZero(),
-			"trailing_from has no effect without a trailing stop: set its distance, as in --trailing-stop 2%"},
+			"trailing_from has no effect without a trailing stop: set its distance with --trailing-stop"},
 		{s.TrailingStop.Sign() > 0 && s.TakeProfit.Sign() > 0 && s.TrailingFrom.GreaterThan(s.TakeProfit),
 			"trailing_stop has no effect, since the take-profit sells before it starts: set --trailing-from below --take-profit"},
 		{s.MaxAge > 0 && lastStep >= 0 && s.TakeProfitTable[lastStep].Age >= s.MaxAge,

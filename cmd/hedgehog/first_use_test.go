@@ -58,7 +58,7 @@ func TestAssetStandsForItsSymbolOnlyWhereThatIsClear(t *testing.T) {
 
 func TestStartWithoutAnyStopWarns(t *testing.T) {
 	for line, want := range map[string]string{
-		"XRPETH":                                       "warning: XRPETH: naive has no stop-loss, and can lose its whole budget of 1000 ETH; to set one, repeat the command with --stop-loss 5%\n",
+		"XRPETH":                                       "warning: XRPETH: naive has no stop-loss, and can lose its whole budget of 1000 ETH; to set one, repeat the command with --stop-loss PERCENT\n",
 		"XRPETH --dry-run":                             "budget of 1000 ETH",
 		"XRPETH LTCETH --budget 7":                     "budget of 7 ETH in each of 2 symbols",
 		"XRPETH --strategy commented@1":                "commented has no stop-loss",

@@ -21,7 +21,7 @@ func adoptCommand() *cli.Command {
 			"and cancels the lost strategy's open orders, including its stop-losses. The exits of \"manual\" apply at once.\n"+
 			"Example:\n\n"+
 			"  hedgehog position adopt XRPUSDT\n"+
-			"  hedgehog trade settings XRPUSDT --book manual --stop-loss 5%", (*api.Client).AdoptCoins)
+			"  hedgehog trade settings XRPUSDT --book manual --stop-loss PERCENT", (*api.Client).AdoptCoins)
 }
 
 func releaseCommand() *cli.Command {
@@ -102,6 +102,6 @@ func writeClaim(w io.Writer, c *api.Claim) {
 	if c.Selling {
 		fmt.Fprintln(w, "it is sold at the market price now, because of hedgehog halt --sell; to wait for that and see the result, run that command again")
 	} else if c.Position != nil {
-		fmt.Fprintf(w, "to protect it: hedgehog trade settings %s --book manual --stop-loss 5%%\nto sell it: hedgehog position close %s\n", c.Symbol, command.PositionID(c.Position))
+		fmt.Fprintf(w, "to protect it: hedgehog trade settings %s --book manual --stop-loss PERCENT\nto sell it: hedgehog position close %s\n", c.Symbol, command.PositionID(c.Position))
 	}
 }

@@ -28,7 +28,7 @@ func TestClaimsAreReported(t *testing.T) {
 		{"adopt", selling, "XRPETH/manual/3: holds 980 XRP, bought for 1.4 ETH\n" +
 			"it is sold at the market price now, because of hedgehog halt --sell; to wait for that and see the result, run that command again\n"},
 		{"adopt", adopted, "XRPETH/manual/3: holds 980 XRP, bought for 1.4 ETH\n20 XRP were missing from the account\norders cancelled: 2\n" +
-			"to protect it: hedgehog trade settings XRPETH --book manual --stop-loss 5%\nto sell it: hedgehog position close XRPETH/manual/3\n"},
+			"to protect it: hedgehog trade settings XRPETH --book manual --stop-loss PERCENT\nto sell it: hedgehog position close XRPETH/manual/3\n"},
 	} {
 		node, request := newNode(t), "POST /api/v1/positions/"+tt.command
 		node.Answers[request] = tt.answer

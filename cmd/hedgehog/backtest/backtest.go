@@ -32,7 +32,7 @@ func Command() *cli.Command {
 			"the symbol's strategy in the database, or with the defaults. With --file, settings and rules come from\n" +
 			"the database only if --data-dir is set. Examples:\n\n" +
 			"  hedgehog backtest XRPETH --from 2019-10-11 --to 2019-10-13 --html report.html\n" +
-			"  hedgehog backtest XRPETH --strategy grid --set levels=20 --budget 10 --stop-loss 5%\n" +
+			"  hedgehog backtest XRPETH --strategy grid --set levels=20 --budget 10\n" +
 			"  hedgehog backtest XRPETH --strategy cross.star --set fast=5\n" +
 			"  hedgehog backtest BTCUSDT.P --strategy trend --candles --leverage 3\n" +
 			"  hedgehog backtest BTCUSDT ETHUSDT --strategy grid,trend --budget 500 --wallet 1000\n" +

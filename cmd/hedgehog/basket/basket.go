@@ -100,12 +100,12 @@ func startCommand() *cli.Command {
 			"An existing basket keeps any settings that you leave out. A stopped one starts again; hedgehog basket settings\n" +
 			"changes it without that.\n\n" +
 			command.ConfirmHelp + " Examples:\n\n" +
-			"  hedgehog basket start trend --budget 1000 --stop-loss 10%\n" +
+			"  hedgehog basket start trend --budget 1000\n" +
 			"  hedgehog basket start pairs --strategy trend --budget 1000 --symbols BTC,ETH,SOL,XRP --hold 2\n" +
 			"  hedgehog basket start dips --strategy dca --budget 2000 --top 50 --hold 10 --without WBTC,PAXG\n" +
 			"  hedgehog portfolio start core --budget 5000 --weights BTC=60%,ETH=40% --drift 5%\n" +
 			"  hedgehog portfolio start save --budget 20 --weights BTC=100% --every day --add 20\n" +
-			"  hedgehog portfolio start model --budget 3000 --symbols BTC,ETH,SOL --stop-loss 10%\n" +
+			"  hedgehog portfolio start model --budget 3000 --symbols BTC,ETH,SOL\n" +
 			"  hedgehog portfolio start hedge --budget 3000 --symbols BTCUSDT.P,ETHUSDT.P --leverage 2\n\n" +
 			settings.Strategies(),
 		Flags: command.ClientFlags(startFlags()...),
@@ -155,8 +155,8 @@ func settingsCommand() *cli.Command {
 		Description: "A basket or a symbol that you have stopped stays stopped. Without flags it shows the basket. Symbols, --hold,\n" +
 			"weights and a portfolio's budget change only with hedgehog basket start.\n\n" +
 			command.ConfirmHelp + " Examples:\n\n" +
-			"  hedgehog basket settings trend --stop-loss 10%\n" +
-			"  hedgehog portfolio settings core --stop-loss 5%",
+			"  hedgehog basket settings trend --max-age 3d\n" +
+			"  hedgehog portfolio settings core --stop-loss PERCENT",
 		Flags: command.ClientFlags(settingsFlags("")...),
 		Action: func(c *cli.Context) error {
 			trading, err := settings.Change(c)

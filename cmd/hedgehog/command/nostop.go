@@ -35,5 +35,5 @@ func LacksStop(ctx context.Context, node *api.Client, b strategy.Settings) bool 
 
 // NoStopWarning returns the warning for a strategy that LacksStop. budget has its unit.
 func NoStopWarning(name, budget string) string {
-	return fmt.Sprintf("%s has no stop-loss, and can lose its whole budget of %s; to set one, repeat the command with --stop-loss 5%%", name, budget)
+	return fmt.Sprintf("%s has no stop-loss, and can lose its whole budget of %s; to set one, repeat the command with --stop-loss PERCENT", name, budget)
 }

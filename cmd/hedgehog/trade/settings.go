@@ -29,7 +29,7 @@ func settingsCommand() *cli.Command {
 			"It starts nothing. To see what the parameters of a strategy mean: hedgehog strategy show.\n\n" +
 			command.ConfirmHelp + " Examples:\n\n" +
 			"  hedgehog trade settings XRPUSDT\n" +
-			"  hedgehog trade settings XRPUSDT --budget 200 --set profit_target=0.003 --stop-loss 10%",
+			"  hedgehog trade settings XRPUSDT --budget 200 --set profit_target=0.003 --stop-loss PERCENT",
 		Flags: command.ClientFlags(append(bookFlags(), command.DryRunFlag(), command.ConfirmFlag(),
 			&cli.StringFlag{Name: "exits", Usage: "turn the exits of a stopped strategy `on` or off", DefaultText: "unchanged"})...),
 		Action: func(c *cli.Context) error {

@@ -33,8 +33,8 @@ func startCommand() *cli.Command {
 			"A pattern matches symbols of the exchange: * matches any characters, ? a single one. Each symbol gets\n" +
 			"the whole budget: 20 symbols with --budget 100 can spend 2000.\n\n" +
 			command.ConfirmHelp + " Examples:\n\n" +
-			"  hedgehog trade start XRPUSDT --budget 100 --stop-loss 5%\n" +
-			"  hedgehog trade start XRPUSDT BTCUSDT --strategy grid --set levels=20 --max-age 3d\n" +
+			"  hedgehog trade start XRPUSDT --budget 100\n" +
+			"  hedgehog trade start XRPUSDT BTCUSDT --strategy grid --set levels=20 --max-age 3d --stop-loss PERCENT\n" +
 			"  hedgehog trade start '*USDT' --budget 100 --dry-run\n\n" +
 			settings.Strategies(),
 		Flags: command.ClientFlags(append(bookFlags(), command.ConfirmFlag(),
