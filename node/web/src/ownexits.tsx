@@ -33,7 +33,7 @@ export function useOwnExits(symbol: string, p?: Position, limit?: string | null)
       if (sign(reached) > 0) price = reached;
       helps[name] = `${quantity(reached)}, ${move < 0 ? "below" : "above"} the price of ${quantity(from)}.`;
     }
-    if (price === null || sign(price) < 0) faults[name] = "Enter a price, or a distance such as 3%.";
+    if (price === null || sign(price) < 0) faults[name] = "Enter a price, or a distance with %.";
     else if (compare(price, p?.[name] ?? "0") !== 0) changes[name] = trim(price);
   }
   const fields = (
@@ -44,7 +44,7 @@ export function useOwnExits(symbol: string, p?: Position, limit?: string | null)
           label={label}
           unit={texts[name].includes("%") ? "" : assets(symbol)[1]}
           placeholder={p?.[inForce] && !p[name] ? quantity(p[inForce]) : ""}
-          help={helps[name] ?? (p?.[name] ? "Empty it to remove your price." : "Or a distance, such as 3%.")}
+          help={helps[name] ?? (p?.[name] ? "Empty it to remove your price." : "Or a distance with %.")}
           value={texts[name]}
           set={(text) => {
             setTexts((before) => ({ ...before, [name]: text.trim() }));
