@@ -144,16 +144,19 @@ func (st *Settings) budgetWarnings(ctx context.Context, q *inquiry, quote string
 			text, limit, human.RoundMoney(most), quote, remedy))
 		return true
 	}
-	const raise = "raise the limit with 'hedgehog limits set'"
+	raise := func(flag string) string {
+		return fmt.Sprintf("raise the limit with 'hedgehog limits set --asset %s --%s AMOUNT'", quote, flag)
+	}
 	limits, budget, wanted, taken := safety.Limits.Assets[quote], "The budget of", planned.sum(""), others.sum("")
 	if len(planned) > 1 {
 		budget = "The total budget of"
 	}
 	if limits.Budget.Sign() > 0 {
-		warn(budget, wanted, taken, "the budget limit", limits.Budget, raise)
+		warn(budget, wanted, taken, "the budget limit", limits.Budget, raise("budget"))
 	}
 	for _, symbol := range slices.Sorted(maps.Keys(shares)) {
-		if limits.SymbolBudget.IsZero() || warn("For "+symbol+", the budget of", shares[symbol], others.sum(symbol), "the per-symbol limit", limits.SymbolBudget, raise) {
+		if limits.SymbolBudget.IsZero() || warn("For "+symbol+", the budget of", shares[symbol], others.sum(symbol),
+			"the per-symbol limit", limits.SymbolBudget, raise("symbol-budget")) {
 			break // one example is enough
 		}
 	}

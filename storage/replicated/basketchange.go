@@ -83,7 +83,8 @@ func (c *BasketChange) mergeIn(version strategy.ClusterVersion, b Basket) (_ Bas
 		b.Started, b.Chosen, b.Deducted = c.Time, 0, decimal.Zero
 		b.StoppedNow, b.Settings.Selling = false, false
 	case b.Follow != nil && !b.Settings.Budget.Equal(before.Settings.Budget):
-		return Basket{}, fmt.Errorf("another budget makes a portfolio trade: change it with 'hedgehog basket start %s'", b.Name())
+		return Basket{}, fmt.Errorf("another budget makes a portfolio trade: change it with 'hedgehog basket start %s --budget %s'",
+			b.Name(), b.Settings.Budget)
 	default:
 		b.Settings.Status = before.Settings.Status
 	}

@@ -275,7 +275,7 @@ func (c *SettingsChange) changeBooks(s *Settings, version strategy.ClusterVersio
 			if b.Status != strategy.Off {
 				advice := "shut it down first"
 				if b.Status == strategy.Shutdown {
-					advice = "wait until it has sold its positions, or use 'hedgehog trade stop --sell'"
+					advice = fmt.Sprintf("wait until it has sold its positions, or use 'hedgehog trade stop %s --book %s --sell'", s.Symbol, b.Book)
 				}
 				return fmt.Errorf("%w: book %s of %s is %s: %s", ErrConflict, b.Book, s.Symbol, b.Status, advice)
 			}

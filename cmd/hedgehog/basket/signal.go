@@ -74,7 +74,7 @@ func listSignals(c *cli.Context) error {
 	}
 	return command.Print(c, all, func(w io.Writer) {
 		if len(all) == 0 {
-			fmt.Fprintf(w, "no signals; to send one: hedgehog signal %s BTC=50%%\n", c.Args().First())
+			fmt.Fprintf(w, "no signals; to send one: hedgehog signal %s ASSET=PERCENT\n", c.Args().First())
 			return
 		}
 		command.Row(w, "NUMBER", "RECEIVED", "FROM", "WEIGHTS", "TRADED", "STATUS")
