@@ -69,7 +69,7 @@ Try in another terminal (the first candle is complete after a minute):
   $hedgehog orders $symbol
   $hedgehog trade positions $symbol
   $hedgehog candles $symbol
-  $hedgehog trade start $symbol --strategy grid --budget 500 --stop-loss 5%
+  $hedgehog trade start $symbol --strategy grid --budget 500
   $hedgehog trade stop $symbol
 
 Press Ctrl-C to stop the node.
