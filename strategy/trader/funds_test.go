@@ -5,11 +5,13 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
 	"hedgehog/strategy/trader"
 )
 
@@ -77,11 +79,16 @@ func TestFarthestBuyOrdersShrinkUntilADeposit(t *testing.T) {
 	}
 }
 
-func TestNearestLevelsGetThePlayMoney(t *testing.T) {
-	setUp := func(r *storyRun) { r.rules.Wallet = map[string]decimal.Decimal{"USDT": d("500")} }
-	got := tell(t, story{book: "grid", minutes: []minute{startWith(nil)}}, twin{detour: detour{setUp: setUp}}).outcomes[0]
-	if len(got.orders) != 1 || got.orders[0].price != 93.33 || got.told == "" {
-		t.Errorf("%s, want only the order at 93.33, and a problem for that at 80", got)
+func TestNearestLevelsGetTheMoneyThatTheLogAllows(t *testing.T) {
+	for name, rules := range map[string]risk.Rules{
+		"balance": {Wallet: map[string]decimal.Decimal{"USDT": d("500")}},
+		"reserve": {Limits: strategy.Limits{Assets: map[string]strategy.AssetLimits{"USDT": {Reserve: d("100")}}}},
+	} {
+		setUp := func(r *storyRun) { r.rules, r.byAsset.Outside = rules, []decimal.Decimal{d("500")} }
+		got := tell(t, story{book: "grid", minutes: []minute{startWith(nil)}}, twin{detour: detour{setUp: setUp}}).outcomes[0]
+		if len(got.orders) != 1 || got.orders[0].price != 93.33 || !strings.HasPrefix(got.told, name) {
+			t.Errorf("%s, want only the order at 93.33, and the problem %s for that at 80", got, name)
+		}
 	}
 }
 

@@ -14,7 +14,8 @@ import (
 // awaitsMoney reports whether a limit purchase must wait, for a nearer one or for the money of a farther one.
 func (pl *planner) awaitsMoney(p *position, t *strategy.TargetOrder) bool {
 	x := pl.executor
-	if !x.funds.short || t.Side != exchange.Buy || t.Price.IsZero() {
+	isShort := x.funds.short || len(x.funds.claims) > 0
+	if !isShort || t.Side != exchange.Buy || t.Price.IsZero() {
 		return false
 	}
 	price := pl.limitPrice(t)
