@@ -42,6 +42,7 @@ func TestStrayWordGetsTheRightCommand(t *testing.T) {
 		"trade start BTCUSDT grid budget 100 levels=20": "trade start BTCUSDT --strategy grid --budget 100 --set levels=20",
 		"trade settings BTCUSDT dca --stop-loss 20%":    "trade settings BTCUSDT --book dca --stop-loss 20%",
 		"basket start dips BTC SOL dca 100":             "basket start dips BTC SOL --strategy dca --budget 100",
+		"trade start BTCUSDT 100 USDT":                  "trade start SYMBOL|PATTERN… --strategy NAME --budget AMOUNT",
 		"buy BTCUSDT 100":                               "buy BTCUSDT --spend 100",
 		"sell BTCUSDT 0.5":                              "sell BTCUSDT --quantity 0.5",
 		"trade stop BTCUSDT dac --sell":                 stopForm,
@@ -64,7 +65,7 @@ func TestNoCommandWithPatternsActsOnAStrayWord(t *testing.T) {
 		if !strings.HasPrefix(c.ArgsUsage, "SYMBOL|PATTERN") {
 			return
 		}
-		for word := range strings.FieldsSeq("grid GRID core 100 1,000 100USDT 2K now my-grid") {
+		for word := range strings.FieldsSeq("grid GRID core 100 1,000 100USDT 2K now my-grid USDT usdc FDUSD") {
 			r := programtest.Run(t.Context(), append(strings.Fields(name)[1:], "BTCUSDT", word)...)
 			if r.Code != program.ExitUsage || !strings.Contains(r.Stderr, "nothing was changed") || len(node.Changes) > 0 {
 				t.Fatalf("%s BTCUSDT %s: %+v, changes %q", name, word, r, node.Changes)

@@ -29,7 +29,7 @@ func CheckWords(c *cli.Context, first int) error {
 		}
 	}
 	doubtful := func(word string) bool {
-		return !HasWildcard(word) && (word != strings.ToUpper(word) || !hasQuoteAsset(word))
+		return !HasWildcard(word) && (word != strings.ToUpper(word) || !hasQuoteAsset(word) || slices.Contains(exchange.QuoteAssets, word))
 	}
 	if effectOf(c.Command.HelpName) == shows || first+len(words) < 2 || !slices.ContainsFunc(words, doubtful) {
 		return nil
@@ -112,6 +112,9 @@ func (v *vocabulary) canBeSymbol(word string) bool {
 	if amountWord.MatchString(word) || v.isStrategy(name) || slices.Contains(v.books, name) || v.flag(name) != nil {
 		return false
 	}
+	if slices.Contains(exchange.QuoteAssets, strings.ToUpper(word)) { // the unit of an amount, or half of a symbol
+		return false
+	}
 	_, err := human.ParseSymbol(word)
 	return err == nil && (hasQuoteAsset(word) || word == strings.ToUpper(word) || strings.Contains(name, "usd"))
 }
@@ -155,6 +158,9 @@ func (v *vocabulary) correction(kept, stray []string) string {
 		form := v.c.Command.HelpName + " " + v.c.Command.ArgsUsage
 		if f := v.flag("strategy", "book"); f != nil {
 			form += " --" + f.Names()[0] + " NAME"
+		}
+		if v.flag("budget") != nil { // the default can be far more than the user has typed
+			form += " --budget AMOUNT"
 		}
 		return "other values need their flags:\n  " + form
 	}
