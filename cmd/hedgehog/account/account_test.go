@@ -330,6 +330,8 @@ func TestReconcileFailsIfThereIsAProblem(t *testing.T) {
 func TestUsageErrors(t *testing.T) {
 	for _, test := range []struct{ args, want string }{
 		{"limits set", "no limit given"},
+		{"limits set", "hedgehog limits set --asset ASSET --budget AMOUNT"},
+		{"position close XRPETH/grid/3 50%", "hedgehog position close XRPETH/grid/3 --quantity 50%"},
 		{"limits set --budget 100", "--budget needs --asset with a quote asset, such as USDT"},
 		{"limits set --distance 5", `--distance "5": want a percentage such as 5%`},
 		{"limits set --price-age soon", `--price-age "soon": want a number with a unit`},

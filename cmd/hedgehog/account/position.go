@@ -68,6 +68,9 @@ func closeCommand() *cli.Command {
 
 func requirePosition(c *cli.Context) (api.PositionRequest, error) {
 	request, err := api.ParsePosition(c.Args().First())
+	if part := c.Args().Get(1); err == nil && c.NArg() == 2 && c.Command.Name == "close" && strings.HasSuffix(part, "%") {
+		return request, command.UsageErrorf(c, "a part needs its flag:\n  %s %s --quantity %s", c.Command.HelpName, c.Args().First(), part)
+	}
 	if err != nil || c.NArg() != 1 {
 		return request, command.UsageErrorf(c, "want one position, such as XRPUSDT/grid/3: hedgehog trade positions lists them")
 	}

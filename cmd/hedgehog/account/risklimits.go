@@ -209,7 +209,8 @@ func changeLimits(c *cli.Context, limits *strategy.Limits) (err error) {
 		given++
 	}
 	if given == 0 {
-		return command.UsageErrorf(c, "no limit given")
+		return command.UsageErrorf(c, "no limit given; 'hedgehog limits' lists them, and this changes one:\n"+
+			"  hedgehog limits set --asset ASSET --budget AMOUNT")
 	}
 	if err := limits.Validate(); err != nil {
 		return command.UsageErrorf(c, "%v", err)

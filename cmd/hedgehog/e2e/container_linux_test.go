@@ -90,7 +90,7 @@ func TestContainerTradesOnPaperUntilSetupChoosesOtherwise(t *testing.T) {
 	ts.buyOnce("XRPUSDT")
 	token := strings.TrimSpace(ts.run("hedgehog token create admin --role admin").stdout)
 	ts.expect("hedgehog halt", 1, "hedgehog setup")
-	s.setup(ts, turn{"Change", ""}, turn{"Access token", token}).finish(0, "PAPER")
+	s.setup(ts, turn{"Change", ""}, turn{"Access token", token}).finish(0, "PAPER.*docker compose cp")
 	ts.expect("hedgehog halt", 0)
 
 	turns := append([]turn{{"Change", "1"}}, s.liveTurns()...)
@@ -99,4 +99,22 @@ func TestContainerTradesOnPaperUntilSetupChoosesOtherwise(t *testing.T) {
 	s.setup(ts, turns...).finish(0, "docker compose up")
 	ts.start("hedgehog node")
 	ts.awaitExchange("binance")
+}
+
+func TestRestoredContainerNamesSetup(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")
+	ts := s.container()
+	s.setup(ts, s.liveTurns()...).finish(0, "REAL MONEY")
+	inRoot := "cd '" + ts.dir + "/var/lib/hedgehog' && "
+	shell(t, inRoot+"rm -rf backups")
+	ts.start("hedgehog node")
+	eventually(t, "a backup", func() bool {
+		files, _ := filepath.Glob(ts.dir + "/var/lib/hedgehog/backups/*.gz")
+		return len(files) > 0
+	})
+	ts.nodes["a"].end(syscall.SIGTERM)
+	shell(t, inRoot+"mv backups ../../.. && find . -mindepth 1 -delete")
+	ts.expect("hedgehog restore /backups --halt --yes", 0)
+	ts.expect("hedgehog node", 1, "docker compose run --rm hedgehog setup")
 }

@@ -128,3 +128,15 @@ func TestSetupWithAGroupAndAnAccountThatCannotTradeUSDT(t *testing.T) {
 		turn{"daily loss", "5%"}, turn{"not a percentage.*daily loss", "7"}, liveWords[0])
 	d.finish(0, "USDC: budget 100, daily loss 7.*chat -1001")
 }
+
+func TestSetupCountsOrdersApartFromPositions(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")
+	ts, _ := s.server("a")
+	s.setup(ts, s.liveTurns()...).finish(0, "REAL MONEY")
+	u := advisee{ts, s, ts}
+	u.startNode("hedgehog node")
+	u.do("trade start XRPUSDT --budget 100 --set buy_down_interval=30%")
+	u.do("orders XRPUSDT => BUY")
+	s.setup(ts, turn{"Change", "1"}, turn{"Exchange", ""}, turn{"Money", "1"}).finish(1, "0 open positions plus 1 entry order with REAL")
+}

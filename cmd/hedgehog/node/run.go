@@ -156,7 +156,8 @@ func runOnce(c *cli.Context, addresses *detector) error {
 // needsSetup reports whether the data directory has another exchange than the settings, and "hedgehog setup" can correct these.
 func needsSetup(c *cli.Context, config node.Config) bool {
 	_, inFile := command.LoadedConfigFile(c).Settings["HEDGEHOG_EXCHANGE"]
-	return (inFile || !c.IsSet("exchange")) && command.SetupCommand(c) != "" &&
+	imageDefault := command.InContainer() && config.Exchange == "paper"
+	return (inFile || imageDefault || !c.IsSet("exchange")) && command.SetupCommand(c) != "" &&
 		node.CheckExchange(c.Context, config.DataDir, config.Exchange) != nil
 }
 

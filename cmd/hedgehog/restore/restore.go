@@ -59,7 +59,8 @@ func run(c *cli.Context) error {
 		err = member.SaveName(config.DataDir, config.Name)
 	}
 	if errors.Is(err, node.ErrHasCluster) {
-		return fmt.Errorf("restore: %w\nif hedgehog setup has only just created it, stop the node, rename %s, and restore again", err, config.DataDir)
+		return fmt.Errorf("restore: %w\nif it has only a simulation, or hedgehog setup has only just created it, "+
+			"stop the node, rename %s, and restore again", err, config.DataDir)
 	}
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)

@@ -169,7 +169,7 @@ func (s *setup) completeAccount() {
 // announceSwitch says what happens to the present account's data.
 func (s *setup) announceSwitch() {
 	s.Sayf("\nAfter a backup, this archives the present %s account's orders, profits and %s.",
-		s.before.Account.Money.Label(), human.Count(s.before.positions(), "open position"))
+		s.before.Account.Money.Label(), s.before.describePositions())
 	if registry.PriceSource(s.before.exchange) != registry.PriceSource(s.node.Exchange) {
 		s.Sayf("It also archives the present exchange's prices, and imported candles of its symbols. You can import those again.")
 	}

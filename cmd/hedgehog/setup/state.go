@@ -25,6 +25,7 @@ type state struct {
 	cluster  bool // there are other nodes
 	tokens   []replicated.Token
 	symbols  []string // of strategies and baskets, sorted
+	holding  int      // the number of positions that hold something
 }
 
 // readState reads a data directory, which need not exist. A node may run on it.
@@ -52,6 +53,11 @@ func readState(ctx context.Context, dir string) (state, error) {
 	if err := readSettings(ctx, db.Replicated, &s); err != nil {
 		return s, err
 	}
+	open, err := db.Replicated.OpenPositions(ctx, "")
+	if err != nil {
+		return s, err
+	}
+	s.holding = len(slices.DeleteFunc(open, func(p *strategy.Position) bool { return p.Held.IsZero() }))
 	s.RiskState, err = db.Replicated.RiskState(ctx)
 	s.exchange = cmp.Or(s.Account.Exchange, s.exchange)
 	return s, err
@@ -84,7 +90,7 @@ func (s state) checkLeaving() error {
 		return nil
 	}
 	return fmt.Errorf("%s with REAL MONEY would be left unmanaged on %s, so run 'hedgehog halt --sell' first, while the node runs",
-		human.Count(s.positions(), "open position"), s.Account)
+		s.describePositions(), s.Account)
 }
 
 // knows reports whether the cluster has an access token.
@@ -95,7 +101,16 @@ func (s state) knows(token access.Secret) bool {
 // isNew reports whether no node has had an account in the directory yet.
 func (s state) isNew() bool { return s.Account.Exchange == "" }
 
-// positions returns the number of open positions.
+// describePositions counts the positions that hold something apart from those that only have an order.
+func (s state) describePositions() string {
+	text := human.Count(s.holding, "open position")
+	if waiting := s.positions() - s.holding; waiting > 0 {
+		text += " plus " + human.Count(waiting, "entry order")
+	}
+	return text
+}
+
+// positions returns the number of open positions, including those that wait for their first fill.
 func (s state) positions() (n int) {
 	for _, a := range s.Assets {
 		n += a.Positions

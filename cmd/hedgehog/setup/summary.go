@@ -128,6 +128,9 @@ func (s *setup) describeLogin() {
 		login = fmt.Sprintf(", and log in with this token, which is also in %s:\n  %s", file, string(s.token))
 	} else if file != "" {
 		login = ", and log in with the token in " + file
+		if command.InContainer() { // the image has no program that shows a file
+			login += ". To show it:\n  docker compose cp hedgehog:" + file + " - | tar -xO"
+		}
 	}
 	s.Sayf("Open http://127.0.0.1:%s%s", port, login)
 }

@@ -75,11 +75,11 @@ func OfAccount(s replicated.RiskState) []api.Issue {
 			continue
 		}
 		for _, used := range []struct {
-			kind        string
+			kind, flag  string
 			amount, max decimal.Decimal
 		}{
-			{risk.DailyLoss, a.Midnight.Sub(a.Profit()), l.DailyLoss},
-			{risk.Drawdown, a.High.Sub(a.Profit()), l.Drawdown},
+			{risk.DailyLoss, "daily-loss", a.Midnight.Sub(a.Profit()), l.DailyLoss},
+			{risk.Drawdown, "drawdown", a.High.Sub(a.Profit()), l.Drawdown},
 		} {
 			if used.max.Sign() > 0 && !used.amount.LessThan(used.max.Mul(nearly)) {
 				state := "nearly reached"
@@ -87,7 +87,8 @@ func OfAccount(s replicated.RiskState) []api.Issue {
 					state = "reached at the latest prices"
 				}
 				issues = append(issues, api.Issue{Severity: api.Warning, Kind: api.IssueLimit, Symbol: name, Subject: used.kind,
-					Text: fmt.Sprintf("The %s limit is %s: %s of %s %s. Change it with 'hedgehog limits set'.", used.kind, state, used.amount.Round(2), used.max, name)})
+					Text: fmt.Sprintf("The %s limit is %s: %s of %s %s. Change it with 'hedgehog limits set --asset %[5]s --%s AMOUNT'.",
+						used.kind, state, used.amount.Round(2), used.max, name, used.flag)})
 			}
 		}
 	}
