@@ -14,7 +14,11 @@ type funds struct {
 	ceiling decimal.Decimal // how much of the budget a risk limit allows; 0: all. See lowerCeiling
 	// claims are the prices of the limit purchases that lack money. No purchase is placed below one.
 	claims []decimal.Decimal
+	// unplaced is the highest price at which a lot is about to buy. The orders below it get no more money until it has.
+	unplaced decimal.Decimal
 }
+
+func (f *funds) scarce() bool { return f.short || len(f.claims) > 0 }
 
 // ownMoney returns the budget less fees, losses, purchases and open orders, and the realized profit.
 func (x *executor) ownMoney() (left, realized decimal.Decimal) {
@@ -47,12 +51,12 @@ func (x *executor) affords(amount decimal.Decimal) bool {
 
 // mayEnlarge reports whether an open buy order is worth replacing by one for a larger quantity, as far as the money goes.
 func (x *executor) mayEnlarge(o *strategy.Order, quantity decimal.Decimal) bool {
-	if !x.funds.short {
-		return true
-	}
 	symbol := &x.market.Symbol
+	if !x.funds.short { // below a ceiling, dust would otherwise move from order to order
+		return x.funds.ceiling.IsZero() || symbol.Sellable(quantity.Sub(o.OriginalQuantity), o.Price)
+	}
 	more := symbol.Affordable(x.affordable(quantity.Sub(o.OriginalQuantity).Mul(o.Price)), o.Price)
-	return o.ExecutedQuantity.IsZero() && symbol.Sellable(more, o.Price)
+	return o.ExecutedQuantity.IsZero() && !o.Price.LessThan(x.funds.unplaced) && symbol.Sellable(more, o.Price)
 }
 
 // lacksMoney is called when the account has not covered a buy order.

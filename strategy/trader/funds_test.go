@@ -79,6 +79,37 @@ func TestFarthestBuyOrdersShrinkUntilADeposit(t *testing.T) {
 	}
 }
 
+// The money of a level that has sold looked like a deposit to the farthest order, which was replaced after each sale.
+func TestSaleLeavesTheShrunkOrderOfAGrid(t *testing.T) {
+	start := startWith(settingValues{"stop_loss": "0.15", "pause": "0s"})
+	s := story{book: "grid", minutes: []minute{start, moveTo(62.5), moveTo(70), moveTo(66), moveTo(70)}}
+	money, placed := 1000.0, 0
+	setUp := func(r *storyRun) {
+		r.limitMoney(&money)
+		r.after(4*exchange.Minute-second, func() { r.must(r.owner.SetOwnExits(r.now, r.owner.Positions()[2].Number, nil, new(d("67")))) })
+		r.after(4*exchange.Minute+5*second, func() { placed = len(r.sent) })
+	}
+	r := tell(t, s, twin{detour: detour{setUp: setUp}})
+	if got := r.outcomes[4]; len(got.bids()) != 3 || len(r.sent) != placed+1 {
+		t.Errorf("%s after %d new orders, want three buy orders, of which one is new", got, len(r.sent)-placed)
+	}
+}
+
+func TestBalanceFromBeforeTheOrdersIsNoDeposit(t *testing.T) {
+	s := story{book: "dca", minutes: []minute{startWith(settingValues{"stop_loss": "0.15", "pause": "0s"}), moveTo(70), {}}}
+	money, placed := 1000.0, 0
+	r := tell(t, s, twin{detour: detour{setUp: func(r *storyRun) {
+		r.limitMoney(&money)
+		r.after(2*exchange.Minute, func() {
+			placed = len(r.sent)
+			r.owner.SetFree(r.now, r.bought+1, d("440"))
+		})
+	}}})
+	if len(r.sent) != placed {
+		t.Errorf("%d orders were replaced", len(r.sent)-placed)
+	}
+}
+
 func TestNearestLevelsGetTheMoneyThatTheLogAllows(t *testing.T) {
 	for name, rules := range map[string]risk.Rules{
 		"balance": {Wallet: map[string]decimal.Decimal{"USDT": d("500")}},

@@ -14,8 +14,7 @@ import (
 // awaitsMoney reports whether a limit purchase must wait, for a nearer one or for the money of a farther one.
 func (pl *planner) awaitsMoney(p *position, t *strategy.TargetOrder) bool {
 	x := pl.executor
-	isShort := x.funds.short || len(x.funds.claims) > 0
-	if !isShort || t.Side != exchange.Buy || t.Price.IsZero() {
+	if !x.funds.scarce() || t.Side != exchange.Buy || t.Price.IsZero() {
 		return false
 	}
 	price := pl.limitPrice(t)
@@ -30,12 +29,23 @@ func (pl *planner) awaitsMoney(p *position, t *strategy.TargetOrder) bool {
 	return slices.ContainsFunc(pl.ledger.positions.open, func(k *position) bool { return k.has(freesMoney) }) || x.claim(price)
 }
 
-// dropClaims ends the claims of the purchases that have got their money, or that the targets no longer have.
-func (pl *planner) dropClaims(targets []strategy.TargetOrder) {
+// reviewFunds precedes the orders of a plan. It ends the claims of the purchases that have got their money, or are no longer planned.
+func (pl *planner) reviewFunds(targets []strategy.TargetOrder) {
 	funds := &pl.executor.funds
+	funds.unplaced = decimal.Zero
+	for _, t := range targets {
+		if buys(t) && pl.ledger.positions.ofLot(t.Lot) == nil {
+			funds.unplaced = decimal.Max(funds.unplaced, t.Price)
+		}
+	}
+	for _, p := range pl.ledger.positions.open {
+		if p.Sold.IsPositive() && !pl.hasCoinsToSell(p) { // its lot is about to be free
+			funds.unplaced = decimal.Max(funds.unplaced, p.BuyPrice())
+		}
+	}
 	funds.claims = slices.DeleteFunc(funds.claims, func(price decimal.Decimal) bool {
 		return !slices.ContainsFunc(targets, func(t strategy.TargetOrder) bool {
-			return buys(t) && pl.limitPrice(&t).Equal(price) && pl.needsMoney(&t)
+			return buys(t) && pl.limitPrice(&t).Equal(price) && (price.LessThan(funds.unplaced) || pl.needsMoney(&t))
 		})
 	})
 }
