@@ -210,7 +210,7 @@ func isFailedRequest(i api.Issue) bool {
 // isSymptom reports whether an outage of its node explains an issue. A sale that is due needs the user, so it is never a symptom.
 func isSymptom(i api.Issue) bool {
 	switch i.Kind {
-	case api.IssueSilent, api.IssueStream, api.IssueFunding:
+	case api.IssueSilent, api.IssueStream, api.IssueFunding, string(audit.Orders):
 		return true
 	case api.IssueUnprotected:
 		return mentions(i, "cannot send orders", "able to read the exchange", "cannot be read", "no trader watches")

@@ -95,6 +95,18 @@ func TestNodesThatNoticeAnOutageAtDifferentTimesShareItsMessages(t *testing.T) {
 	})
 }
 
+func TestFillsDuringAnOutageRaiseNoAlertAtItsEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.cluster.owners = map[string]string{"A": "n1"}
+		defer w.leadFor()()
+		w.lasts(time.Minute, outageOf("n1"))
+		w.check(head + "CRITICAL: exchange n1: check it\n" + exposureLine(nil))
+		w.lasts(2*watchEvery, issue(api.Critical, "orders differ", "A"))
+		w.check("")
+	})
+}
+
 func TestSymptomIsSentIfItsOutageIsNotSelected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
