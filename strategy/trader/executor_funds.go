@@ -59,17 +59,17 @@ func (x *executor) mayEnlarge(o *strategy.Order, quantity decimal.Decimal) bool 
 	return o.ExecutedQuantity.IsZero() && !o.Price.LessThan(x.funds.unplaced) && symbol.Sellable(more, o.Price)
 }
 
-// lacksMoney is called when the account has not covered a buy order.
-func (x *executor) lacksMoney(o *strategy.Order) {
+// lacksMoney is called after the failure of a buy order that the account has not covered.
+func (x *executor) lacksMoney(op Operation, o *strategy.Order) {
 	if x.retryOrders {
 		x.funds.short, x.funds.deposit = true, decimal.Zero
-		x.claim(o.Price)
+		x.claim(op, o.Price)
 	}
 }
 
 // claim gives the limit purchase at a price the next money that becomes free. It cancels the farthest buy order below that price,
 // and reports whether there was one. The strategy asks for that order again, and it gets what is left.
-func (x *executor) claim(price decimal.Decimal) bool {
+func (x *executor) claim(op Operation, price decimal.Decimal) bool {
 	if price.IsPositive() && !slices.ContainsFunc(x.funds.claims, price.Equal) {
 		x.funds.claims = append(x.funds.claims, price)
 	}
@@ -83,7 +83,11 @@ func (x *executor) claim(price decimal.Decimal) bool {
 			}
 		}
 	}
-	return farthest != nil && x.cancel(farthest)
+	if farthest == nil || !x.cancel(farthest) {
+		return false
+	}
+	x.backoff.shorten(op, x.now+firstDelay) // or the money would lie idle
+	return true
 }
 
 // lowerCeiling reports whether a limit on budgets has refused an order only for dust, which fitBudget tolerates and the limit does not.

@@ -174,7 +174,7 @@ func (x *executor) rejected(p *position, o *strategy.Order, err error) {
 			x.balance.request(x.now, x.ledger.markShortage(p))
 		}
 	default:
-		x.lacksMoney(o)
+		x.lacksMoney(op, o)
 	}
 }
 

@@ -32,6 +32,12 @@ func (e exitRules) survives(p *position, hit stopHit, left decimal.Decimal) bool
 	return e.symbol.Sellable(left, hit.price) && !e.boughtAfterStop(p, hit)
 }
 
+// hasOutdatedStop reports whether a spot position has a live stop order above its stop-loss. If that has sold before the latest purchase,
+// the average price is lower than it seems.
+func (e exitRules) hasOutdatedStop(p *position) bool {
+	return !e.perpetual && p.has(func(o *strategy.Order) bool { return isLiveStop(o) && o.StopPrice.GreaterThan(e.stopPrice(p)) })
+}
+
 // fallTime is how long before and after a stop's fill a purchase can belong to the same fall.
 const fallTime = 5 * exchange.Second
 

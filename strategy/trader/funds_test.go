@@ -123,6 +123,22 @@ func TestNearestLevelsGetTheMoneyThatTheLogAllows(t *testing.T) {
 	}
 }
 
+func TestRefusedOrderTakesFreedMoneyAtOnce(t *testing.T) {
+	money := 0.0
+	setUp := func(r *storyRun) {
+		r.limitMoney(&money)
+		r.after(2*exchange.Minute, func() { money = 400 })
+	}
+	// The level at 93.33 has failed often. That at 80 gets the money while the price is between them.
+	s := story{book: "grid", minutes: []minute{startWith(nil), {}, moveTo(90), moveTo(100)}}
+	var soon outcome
+	look := func(m runMinute) { m.at(16, func() { soon = m.readExchange() }) }
+	tell(t, s, twin{minutes: 1 << 3, detour: detour{setUp: setUp, take: look}})
+	if len(soon.orders) != 1 || soon.orders[0].price != 93.33 {
+		t.Errorf("%s, want the order at 93.33", soon)
+	}
+}
+
 func TestDustDoesNotBreakALimitThatEqualsTheBudget(t *testing.T) {
 	for _, test := range []struct {
 		limits strategy.AssetLimits

@@ -26,7 +26,8 @@ func (pl *planner) awaitsMoney(p *position, t *strategy.TargetOrder) bool {
 		return false
 	}
 	freesMoney := func(o *strategy.Order) bool { return o.Opens() && o.Canceling && isActive(o) }
-	return slices.ContainsFunc(pl.ledger.positions.open, func(k *position) bool { return k.has(freesMoney) }) || x.claim(price)
+	isFreed := slices.ContainsFunc(pl.ledger.positions.open, func(k *position) bool { return k.has(freesMoney) })
+	return isFreed || x.claim(Operation{p.Lot, Buying}, price)
 }
 
 // reviewFunds precedes the orders of a plan. It ends the claims of the purchases that have got their money, or are no longer planned.

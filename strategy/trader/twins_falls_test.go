@@ -13,6 +13,11 @@ import (
 // TestTwinsAgreeInFalls has prices that pass stops and the buy orders around them before the book can hear of either.
 func TestTwinsAgreeInFalls(t *testing.T) { compareTwins(t, (*stories+4)/5, drawFalls) }
 
+func TestOrderOfReportsDoesNotDecideOnAStop(t *testing.T) {
+	seeds := []uint64{113, 141, 145, 409}
+	compareTwins(t, uint64(len(seeds)), func(n uint64) story { return drawFalls(seeds[n-*first]) })
+}
+
 func drawFalls(seed uint64) story {
 	r := rand.New(rand.NewPCG(seed, 74))
 	exits := settingValues{"stop_loss": oneOf(r, "0.02", "0.035", "0.055", "0.08"), "pause": "1h"}
