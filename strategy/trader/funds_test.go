@@ -123,6 +123,26 @@ func TestNearestLevelsGetTheMoneyThatTheLogAllows(t *testing.T) {
 	}
 }
 
+func TestFartherOrderWaitsUntilTheRefusedOneIsAccepted(t *testing.T) {
+	b := drive(t, func(*strategy.Input) []strategy.TargetOrder {
+		far := strategy.TargetOrder{Side: exchange.Buy, Price: d("0.8"), Spend: d("80")}
+		return []strategy.TargetOrder{far, {Lot: 1, Side: exchange.Buy, Price: d("0.9"), Spend: d("90")}}
+	})
+	b.trade(1, "1")
+	b.want("commit", "send 0-0-b0-1", "send 1-1-b0-1")
+	b.accepted("0-0-b0-1")
+	b.SendFailed(b.now, b.id("1-1-b0-1"), exchange.ErrInsufficientBalance)
+	b.want("commit", "cancel 0-0-b0-1")
+	b.canceled("0-0-b0-1", "0")
+	b.want("commit")
+	b.trade(2, "1")
+	b.want("commit", "send 2-1-b0-1")
+	b.trade(3, "1")
+	b.want()
+	b.accepted("2-1-b0-1")
+	b.want("commit", "send 3-0-b0-1")
+}
+
 func TestRefusedOrderTakesFreedMoneyAtOnce(t *testing.T) {
 	money := 0.0
 	setUp := func(r *storyRun) {
@@ -159,7 +179,7 @@ func TestDustDoesNotBreakALimitThatEqualsTheBudget(t *testing.T) {
 			r.state.Totals.Cash = d("-3")
 		}
 		got := tell(t, story{book: "dca", minutes: []minute{startWith(nil)}}, twin{detour: detour{setUp: setUp}}).outcomes[0]
-		if len(got.bids()) != test.orders || complained != (test.orders < 2) {
+		if len(got.bids()) != test.orders || complained != (test.orders < 2) || complained != strings.HasPrefix(got.told, "symbol budget") {
 			t.Errorf("%+v: %s, a problem: %t; want %d buy orders", test.limits, got, complained, test.orders)
 		}
 	}
