@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -38,6 +39,16 @@ func (r *storyRun) limitMoney(money *float64) (free func() decimal.Decimal) {
 		return place()
 	}
 	return free
+}
+
+// TestTwinsAgreeOnShortMoney has accounts that cannot pay for all buy orders after a stop.
+func TestTwinsAgreeOnShortMoney(t *testing.T) {
+	compareTwins(t, (*stories+19)/20, func(seed uint64) story {
+		r := rand.New(rand.NewPCG(seed, 78))
+		low, start := oneOf(r, 62.5, 65, 67), startWith(settingValues{"stop_loss": "0.15", "pause": "0s"})
+		minutes := []minute{start, moveTo(low), moveTo(cents(low * oneOf(r, 0.98, 1.1))), {}}
+		return story{seed: seed, book: oneOf(r, "dca", "grid"), money: d(oneOf(r, "1000", "1050")), minutes: minutes}
+	})
 }
 
 func TestFarthestBuyOrdersShrinkUntilADeposit(t *testing.T) {

@@ -1,6 +1,7 @@
 package trader_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -117,7 +118,7 @@ func (r *storyRun) readExchange() (o outcome) {
 		if total := b.Free.Add(b.Locked); b.Asset == r.symbol.BaseAsset {
 			o.held = total.InexactFloat64()
 		} else if b.Asset == r.symbol.QuoteAsset {
-			o.worth = total.Sub(initial).InexactFloat64()
+			o.worth = total.Sub(cmp.Or(r.story.money, initial)).InexactFloat64()
 		}
 	}
 	o.worth, o.fills = o.worth+o.held*r.level, len(r.filled)

@@ -142,7 +142,7 @@ func (r *storyRun) openWorld() {
 	f.TickSize, f.MinPrice, f.StepSize, f.MinQuantity = d("0.01"), d("0.01"), d("0.001"), d("0.001")
 	config := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{r.symbol}))
 	config.Now = func() time.Time { return r.now.Time() }
-	config.PartialFills, config.Balances = true, map[string]decimal.Decimal{"USDT": initial}
+	config.PartialFills, config.Balances = true, map[string]decimal.Decimal{"USDT": cmp.Or(r.story.money, initial)}
 	config.Netting = r.netting
 	config.OnJournalEntry = func(e sim.JournalEntry) {
 		r.changed = r.now
@@ -249,6 +249,9 @@ func (r *storyRun) tick(n int) {
 		}
 		for _, series := range b.Candles().Missing() {
 			b.LoadCandles(r.now, series, r.latestCandles())
+		}
+		if n%20 == 5 && !r.story.money.IsZero() {
+			b.SetFree(r.now, r.now-2*second, r.engine.Free("a", "USDT"))
 		}
 		if r.missedHighs && !b.Undecided() {
 			r.missedHighs = !b.RaiseHighs(r.now, r.since, r.prices)

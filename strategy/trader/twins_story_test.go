@@ -18,7 +18,8 @@ type story struct {
 	seed    uint64
 	book    string // the name of a built-in strategy, or scriptBook
 	minutes []minute
-	moving  *movingExits // takes the place of the book's strategy; may be nil
+	moving  *movingExits    // takes the place of the book's strategy; may be nil
+	money   decimal.Decimal // of the account; 0: plenty
 }
 
 const (
