@@ -71,7 +71,7 @@ func TestRestartKeepsTheStopsThatTheUserMeans(t *testing.T) {
 		{name: "the price is below the new stop after an outdated one", book: "dca", minutes: dca, detour: outage(93, 91.5, 88)},
 		{name: "a purchase after an outdated stop below the new one is sold", book: "dca", detour: outage(96, 92.7, 92, 95),
 			minutes: []minute{startWith(settingValues{"stop_loss": "0.055"}), {}, {}}},
-		{name: "the fall that fills an outdated stop goes on through the new one", book: "dca", detour: outage(96, 94, 92, 95),
+		{name: "the fall that fills an outdated stop also passes the new one", book: "dca", detour: outage(96, 94, 92, 95),
 			minutes: []minute{startWith(settingValues{"stop_loss": "0.055"}), {}, {}}},
 		{name: "a purchase after the current stop is sold", book: "dca", detour: outage(93, 92, 95),
 			minutes: []minute{startWith(settingValues{"stop_loss": "0.055"}), moveTo(96), {}}},

@@ -68,7 +68,8 @@ func (x *executor) lacksMoney(op Operation, o *strategy.Order) {
 }
 
 // claim gives the limit purchase at a price the next money that becomes free. It cancels the farthest buy order below that price,
-// and reports whether there was one. The strategy asks for that order again, and it gets what is left.
+// and reports whether there was one. The strategy asks for that order again, and it gets what is left. An order that the plan only
+// keeps would not return at its price, so it stays.
 func (x *executor) claim(op Operation, price decimal.Decimal) bool {
 	if price.IsPositive() && !slices.ContainsFunc(x.funds.claims, price.Equal) {
 		x.funds.claims = append(x.funds.claims, price)
@@ -77,7 +78,7 @@ func (x *executor) claim(op Operation, price decimal.Decimal) bool {
 	for _, p := range x.ledger.positions.open {
 		for i := range p.Orders {
 			o := &p.Orders[i]
-			canYield := isActive(o) && o.Opens() && isStrategyLimit(o) && !o.Canceling
+			canYield := isActive(o) && o.Opens() && isStrategyLimit(o) && !o.Canceling && !p.keepsBuy
 			if canYield && o.ExecutedQuantity.IsZero() && o.Price.LessThan(price) {
 				farthest, price = o, o.Price
 			}

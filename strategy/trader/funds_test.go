@@ -154,6 +154,23 @@ func TestFartherOrderWaitsUntilTheRefusedOneIsAccepted(t *testing.T) {
 	b.want("commit", "send 3-0-b0-1")
 }
 
+// naive would buy again at the present price, and so follow a rising one.
+func TestKeptOrderGivesNoMoneyToANearerOne(t *testing.T) {
+	b := drive(t, func(in *strategy.Input) []strategy.TargetOrder {
+		if in.Position(0) == nil {
+			return buyLots(1)(in)
+		}
+		return []strategy.TargetOrder{{Side: exchange.Buy, Keep: true}, {Lot: 1, Side: exchange.Buy, Price: d("0.95"), Spend: d("95")}}
+	})
+	b.trade(1, "1")
+	b.want("commit", "send 0-0-b0-1")
+	b.accepted("0-0-b0-1")
+	b.trade(2, "1")
+	b.want("commit", "send 1-1-b0-1")
+	b.SendFailed(b.now, b.id("1-1-b0-1"), exchange.ErrInsufficientBalance)
+	b.want("commit")
+}
+
 func TestRefusedOrderTakesFreedMoneyAtOnce(t *testing.T) {
 	money := 0.0
 	setUp := func(r *storyRun) {
