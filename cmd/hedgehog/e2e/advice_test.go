@@ -227,8 +227,9 @@ func TestAdviceSolvesItsProblem(t *testing.T) {
 		t.Skip("it runs some 200 commands")
 	}
 	t.Parallel()
+	// Each resume places all buy orders again. A fast machine does that more often within ten seconds than Binance's limits allow.
 	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT,LTCUSDT,SOLUSDT,ETHUSDT,ADAUSDT,DOGEUSDT,BTCUSDC", "--rate", "3",
-		"--balance", "USDT=10000,USDC=1000")
+		"--balance", "USDT=10000,USDC=1000", "--order-limit", "1000", "--weight-limit", "60000")
 	ts, _ := s.server("a")
 	limits := []turn{{`Asset \[`, "USDT"}, {"Invest at most", "5000"}, {"daily loss of", ""}}
 	alerts := []turn{{"bot's token", setupBotToken}, sendCode, {"ping URL", ""}}
