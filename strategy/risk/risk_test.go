@@ -117,6 +117,22 @@ func TestLimitsRefuseWhatExceedsThem(t *testing.T) {
 	}
 }
 
+func TestStopOfARefusedEntryCountsOnlyInFormerVersions(t *testing.T) {
+	for version, want := range map[strategy.ClusterVersion]int{strategy.V12: 1, strategy.V13: 0} {
+		l := newLedger(strategy.AssetLimits{})
+		l.rules.Version, l.rules.Halt = version, strategy.HaltBuying
+		entry := strategy.Order{State: strategy.Pending, Order: exchange.Order{ClientID: "entry", Side: exchange.Buy}}
+		stop := strategy.Order{State: strategy.Pending, Order: exchange.Order{ClientID: "stop", Side: exchange.Sell, Type: exchange.StopLoss}}
+		entry.Leverage, stop.Leverage = 2, 2
+		step := strategy.Step{Orders: []string{"entry", "stop"}, Time: now, Positions: []*strategy.Position{{Orders: []strategy.Order{entry, stop}}}}
+		step.Totals = strategy.Totals{Asset: "USDT", Positions: 1}
+		refused := l.rules.Apply(&step, &l.state, &step.Totals, &l.symbol, l.assets)
+		if got := l.assets["USDT"].Orders; len(refused) != 1 || got != want {
+			t.Errorf("version %d: %d orders are refused and %d count, want 1 and %d", version, len(refused), got, want)
+		}
+	}
+}
+
 // A strategy can open a position with several buy orders.
 func TestSecondOrderOfANewPositionExceededTheNumberOfPositions(t *testing.T) {
 	l := newLedger(strategy.AssetLimits{Budget: d("100")})
