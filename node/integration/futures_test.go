@@ -49,6 +49,13 @@ var futuresScenarios = map[string]futuresScenario{
 		alertArrives("WARNING: sold elsewhere XRPUSDT.P"), priceMoves("0.5"), timePasses(time.Minute), exchangeHas("0", 0),
 		userSends("POST /symbols/start", `{"symbols":["XRPUSDT.P"],"book":"own"}`), exchangeHas("1000", 1),
 	}},
+	"user closes a portfolio's position, and follows the advice": {steps: steps{
+		startsHedge, hedgeEnters, exchangeHas("599.1", 1), userTrades("-599.1"), exchangeHas("0", 0),
+		alertArrives("NOTICE: basket exit: Portfolio hedge no longer holds XRPUSDT.P, which was closed at the exchange. " +
+			"XRPUSDT.P is stopped: to reopen it, run 'hedgehog basket start hedge', and then send a new signal or new weights."),
+		userSends("POST /baskets/hedge/start", "{}"), timePasses(10 * time.Second), exchangeHas("0", 0),
+		userSends("POST /baskets/hedge/signals", `{"request_id":"s2","weights":{"XRPUSDT.P":"1"}}`), exchangeHas("597.3", 1), // less the fees
+	}},
 	"user closes unseen by the stream": {critical: []string{"CRITICAL: silent symbol"}, steps: steps{
 		strategyGoesLong, streamFails, userTrades("-1000"), exchangeHas("0", 0), positionEnds("exchange 0.4995"), rejectedAtMost(0),
 	}},

@@ -138,8 +138,7 @@ func signalIssues(name string, s *portfolio.State, latest []portfolio.Record, to
 			} else if r.Reason == portfolio.NotOpened {
 				what = fmt.Sprintf("has given %s the weight 0 (%s before the entry)", symbols, strings.ReplaceAll(r.Source, "_", " "))
 			}
-			add(api.Notice, api.IssueBasketExit, r, r.Received,
-				"Portfolio %s %s. It reopens it only after a new signal or new weights.", name, what)
+			add(api.Notice, api.IssueBasketExit, r, r.Received, "Portfolio %s %s. %s", name, what, reopeningAdvice(name, s, r))
 		}
 	}
 	if a := s.Advice; a.Signal != 0 && now-a.Since < reportFor {
@@ -162,6 +161,16 @@ func signalIssues(name string, s *portfolio.State, latest []portfolio.Record, to
 			"Signal %d for portfolio %s still waits for %s. %s", w.Record.Number, name, strings.Join(symbols, ", "), problem)
 	}
 	return issues
+}
+
+// reopeningAdvice says how a portfolio gets a position again after an exit. A user's close at the exchange also stops the symbol.
+func reopeningAdvice(name string, s *portfolio.State, exit *portfolio.Record) string {
+	for _, symbol := range exit.Symbols() {
+		if m := s.Members[symbol]; m != nil && m.Status != strategy.On {
+			return fmt.Sprintf("%s is stopped: to reopen it, run 'hedgehog basket start %s', and then send a new signal or new weights.", symbol, name)
+		}
+	}
+	return "It reopens it only after a new signal or new weights."
 }
 
 // tradesDespiteFields reports whether a signal with ignored fields may have opened or changed a perpetual's position, and has left it open.

@@ -39,7 +39,7 @@ func TestSignalIssues(t *testing.T) {
 		{"waiting", []portfolio.Record{record("d", "secret", portfolio.Accepted, 2*exchange.Minute)}, "signal waits: Signal 7 for portfolio model still waits for BTCUSDT. No money for BTCUSDT."},
 	} {
 		s := &portfolio.State{Rule: portfolio.Rule{BuyTimeout: 120 * strategy.Minute}, Members: map[string]*portfolio.Member{
-			"BTCUSDT": {Assignment: portfolio.Assignment{Signal: 7}}, "ETHUSDT": {},
+			"BTCUSDT": {Status: strategy.On, Assignment: portfolio.Assignment{Signal: 7}}, "ETHUSDT": {},
 		}}
 		totals := make(map[string]strategy.Totals)
 		if r := &tt.latest[0]; r.Fate == portfolio.Accepted {
