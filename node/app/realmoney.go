@@ -53,6 +53,8 @@ func (rm *RealMoney) check(ctx context.Context, o *api.Overview, q api.RealMoney
 		return errors.New("this node's account is not the cluster's yet: check 'hedgehog status', and try again")
 	case a.RealMoneyAllowed:
 		return nil
+	case a.NeedsReport && a.ID == "" && !rm.account.hasNoID():
+		return errors.New("this node has not read the account yet: try again in a few seconds, and check 'hedgehog status' if that lasts")
 	case a.NeedsReport:
 		if err := checkFutures(o, q); err != nil || dryRun {
 			return err

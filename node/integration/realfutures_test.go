@@ -1,6 +1,7 @@
 package integration_test
 
 import (
+	"fmt"
 	"net/http"
 	"testing"
 	"time"
@@ -137,5 +138,30 @@ func TestRealLeverageIsAtMostThreeUntilRaised(t *testing.T) {
 		// The second request is that of an earlier client, which does not know the leverage limit.
 		steps{userSends("PUT /limits", `{"leverage":4}`), userBounds("USDT"), userSends("PATCH /baskets/hedge", more), hedgeEnters}.run(r)
 		r.awaitPerpetual("open at 4×", func(p *api.Position) bool { return isProtected(p) && p.Leverage == 4 })
+	})
+}
+
+func TestRealFuturesAskForPatienceUntilTheAccountIsRead(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{futures: true, configure: func(r *problemRun, c *node.Config) {
+			atFutures("binance-futures")(r, c)
+			r.faults["n1"].route.set(routeNoBalance)
+		}})
+		steps{timePasses(time.Second), userBounds("USDT")}.run(r)
+		allow := "POST " + r.allowing("passed")
+		r.wantAnswer(allow, "", http.StatusConflict, "has not read the account yet: try again")
+		steps{routeBecomes(routeOpen), timePasses(time.Minute), userSends(allow, ""), startsHedge, hedgeEnters}.run(r)
+		r.awaitEntry()
+	})
+}
+
+func TestRefusedEntriesUseUpNoOrdersOfTheMinute(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startRealFutures(t)
+		time.Sleep(time.Until(time.Now().Truncate(time.Minute).Add(time.Minute)))
+		const limits = `{"orders_per_minute":2,"assets":{"USDT":{"budget":"500"%s}}}`
+		steps{userSends("PUT /limits", fmt.Sprintf(limits, "")), hedgeEnters, timePasses(10 * time.Second)}.run(r)
+		r.wantNoOrders()
+		steps{userSends("PUT /limits", fmt.Sprintf(limits, `,"drawdown":"50"`)), exchangeHas("599.1", 1)}.run(r)
 	})
 }
