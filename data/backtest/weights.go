@@ -169,7 +169,11 @@ func (f *follower) look(now exchange.Micros) {
 		s.Mark(r.config.Symbol.Name, r.curve.open.Close.Decimal(), now)
 	}
 	for ; len(f.signals) > 0 && f.signals[0].Time <= now; f.signals = f.signals[1:] {
-		s.Receive(f.signals[0], now, f.books, 0)
+		signal := f.signals[0]
+		s.Overtakers = slices.DeleteFunc(s.Overtakers, func(r portfolio.Record) bool { return r.Time < signal.Time-portfolio.CopyWindow })
+		if r := s.Receive(signal, now, f.books, 0); r.IsLink() && r.Fate != portfolio.Refused {
+			s.Overtakers = append(s.Overtakers, *r)
+		}
 	}
 	s.Tick(now, f.books, 0)
 	f.advance(now)

@@ -63,6 +63,7 @@ const (
 	IssueSignalExpired = "signal expired"
 	IssueSignalFields  = "signal fields"
 	IssueSignalWaits   = "signal waits"
+	IssueStopLoosened  = "stop loosened"
 )
 
 // IssueKinds returns every Issue.Kind that this release reports.
@@ -74,7 +75,7 @@ func IssueKinds() []string {
 		IssueAlerts, IssueOverload, IssueOrder, IssueSilent, IssueUnassigned, IssueMarket, IssueDelisting, IssueCandles,
 		IssueExitsOff, IssueUnprotected, IssueAbandoned, IssueLiquidation, IssueForced, IssueLargeEntry, IssueFunding,
 		IssueElsewhere, IssueSearching, IssueRolledBack, IssueLostStop, IssueBasket, IssueBasketExit, IssueSignalRefused,
-		IssueSignalExpired, IssueSignalFields, IssueSignalWaits, string(audit.Orders), string(audit.Coins),
+		IssueSignalExpired, IssueSignalFields, IssueSignalWaits, IssueStopLoosened, string(audit.Orders), string(audit.Coins),
 		string(audit.Positions), string(audit.Figures), string(audit.Exits), string(audit.OtherCluster),
 	}
 }

@@ -44,6 +44,9 @@ type Signal struct {
 	Weight *decimal.Decimal `json:"weight,omitempty" value:"fraction"`
 	// In place of a weight. long is the weight 1/hold, and flat is 0. short is -1/hold for a perpetual, and otherwise 0.
 	Position string `json:"position,omitempty"`
+	// long, flat or short: the sender's own position before its order. With it, signals with the same time can arrive in any order, and one
+	// that keeps the direction opens nothing. Other values are ignored.
+	Previous string `json:"prev_market_position,omitempty"`
 	// The share of the symbol's position to sell, above 0 and below 1. It overrides weight and position, and never buys.
 	Part decimal.Decimal `json:"close_part,omitzero" value:"fraction"`
 	// Price of a stop-loss for the symbol's position. If it is reached already, the position is closed, or not opened.
@@ -54,6 +57,7 @@ type Signal struct {
 	ignored []string // see portfolio.Signal
 	unread  []string // the further ones that a perpetual's signal names
 	action  action
+	named   string   // the direction in a field for the position
 	implied bool     // whether only the action has named the position
 	names   []string // all that the message has for the symbol
 	hints   []action // what all fields say about the order
@@ -65,7 +69,7 @@ type Signal struct {
 const (
 	Long  = portfolio.Long
 	Short = portfolio.Short
-	flat  = "flat"
+	flat  = portfolio.Flat
 )
 
 // message is a Signal with the other names that its fields have in the alerts of charting services. Their quantities
@@ -83,6 +87,8 @@ type message struct {
 	Position        scalar   `json:"position"`
 	MarketPosition  scalar   `json:"marketPosition"`
 	Sentiment       scalar   `json:"sentiment"`
+	Previous        scalar   `json:"prev_market_position"`
+	PreviousCamel   scalar   `json:"prevMarketPosition"`
 	Action          scalar   `json:"action"`
 	Side            scalar   `json:"side"`
 	Direction       scalar   `json:"direction"`
@@ -97,6 +103,7 @@ type message struct {
 	Target          scalar   `json:"own_target"`
 	Strategy        struct {
 		Position scalar      `json:"market_position"`
+		Previous scalar      `json:"prev_market_position"`
 		Order    orderAction `json:"order"`
 	} `json:"strategy_info"`
 }
@@ -206,6 +213,8 @@ func (m *message) signal(zone *time.Location) (s Signal, err error) {
 	if err != nil {
 		return Signal{}, err
 	}
+	s.named = positions[strings.ToLower(position)]
+	s.Previous = positions[strings.ToLower(string(cmp.Or(m.Previous, m.PreviousCamel, m.Strategy.Previous)))]
 	if s.action, err = readAction(string(m.Action)); err != nil {
 		return Signal{}, err
 	}

@@ -98,10 +98,16 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r portfolio.Signal, 
 	if err := names.checkSame(s.names); err != nil {
 		return r, err
 	}
-	if r.Weights, err = names.BySymbol(s.Weights); r.ID == "" {
+	if r.Weights, err = names.BySymbol(s.Weights); err == nil {
+		err = s.link(&r)
+	}
+	if r.ID == "" {
 		key := fmt.Appendf(nil, "%d %t %v%s%s", int64(r.Time), r.Whole, r.Weights, r.Closes, r.Side)
 		if r.Adds {
 			key = append(key, " adds"...)
+		}
+		if r.IsLink() {
+			key = fmt.Appendf(key, " %s to %s", r.From, r.To)
 		}
 		if r.Controls() {
 			key = fmt.Appendf(key, " %s %s %s %s", r.Symbol, r.Part, r.Stop, r.Target)

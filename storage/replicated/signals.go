@@ -29,6 +29,8 @@ type SignalChange struct {
 	Received exchange.Micros `json:"received"` // by the exchange's clock
 	// Refusal is why a request with the portfolio's secret is no valid signal. It is recorded as a refused one without weights.
 	Refusal string `json:"refusal,omitempty"`
+	// Unlinked reports whether a webhook for perpetuals has a position, but not the previous one. Real money refuses its entry.
+	Unlinked bool `json:"unlinked,omitempty"`
 	// Signal has the time 0 if its sender has named none.
 	portfolio.Signal
 }
@@ -43,11 +45,29 @@ func (c *SignalChange) validate() error {
 	if c.Side != "" && c.Side != exchange.Buy && c.Side != exchange.Sell {
 		return invalid("side", c.Side, "BUY or SELL")
 	}
-	if err := c.validateControls(); err != nil {
+	if err := cmp.Or(c.validateLink(), c.validateControls()); err != nil {
 		return err
 	}
 	return cmp.Or(validBook(c.Basket, strategy.Off), asInvalid(strategy.CheckRequestID(c.ID)), asInvalid(portfolio.CheckWeights(c.Weights)),
 		validText("source", c.Source), validText("refusal", c.Refusal), validNumber("received", int64(c.Received), 1), validNumber("time", int64(c.Time), 0))
+}
+
+// validateLink checks that a link has two directions, and one symbol whose weight agrees with the second.
+func (c *SignalChange) validateLink() error {
+	if c.Link == (portfolio.Link{}) {
+		return nil
+	}
+	directions := []string{portfolio.Short, portfolio.Flat, portfolio.Long}
+	if !slices.Contains(directions, c.From) || !slices.Contains(directions, c.To) {
+		return invalid("link", fmt.Sprintf("%.40q", c.From+" to "+c.To), "long, flat or short")
+	}
+	if c.Whole || len(c.Symbols()) != 1 || c.Symbol != "" && c.From != c.To {
+		return invalid("link for", c.Symbols(), "one symbol, with a weight if the direction changes")
+	}
+	if w := c.Weights[c.Symbols()[0]]; !w.IsZero() && directions[w.Sign()+1] != c.To {
+		return invalid("weight", w, "one that is "+c.To)
+	}
+	return nil
 }
 
 // validateControls checks the part, the prices and the ignored fields.
@@ -62,7 +82,7 @@ func (c *SignalChange) validateControls() error {
 		return invalid("close_part", c.Part, "a share above 0 and below 1, and a symbol")
 	case c.Keep.IsNegative(), c.Keep.Sign() > 0 && c.Part.IsZero():
 		return invalid("keep", c.Keep, "a quantity, and close_part")
-	case c.Symbol != "" && (c.Whole || len(c.Weights) > 0 || c.Part.IsZero() && !c.HasPrices()):
+	case c.Symbol != "" && (c.Whole || len(c.Weights) > 0 || c.Part.IsZero() && !c.HasPrices() && !c.IsLink()):
 		return invalid("symbol", fmt.Sprintf("%.40q", c.Symbol), "a part or prices, and no weights")
 	case c.Symbol != "":
 		return validSymbol(c.Symbol)
@@ -87,6 +107,8 @@ func (c *SignalChange) needsV12() bool {
 	return slices.ContainsFunc(c.Ignored, portfolio.NamedSinceV12)
 }
 
+func (c *SignalChange) needsV13() bool { return c.IsLink() || c.Unlinked }
+
 func (c *SignalChange) scope() Scope { return Scope{} }
 
 func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err error) {
@@ -107,8 +129,8 @@ func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err e
 	if err != nil {
 		return Result{}, err
 	}
-	if !version.Before(strategy.V12) && len(b.Follow.Perpetuals()) > 0 {
-		if err := c.preparePerpetuals(ctx, tx, b.Follow); err != nil {
+	if !version.Before(strategy.V12) {
+		if err := c.prepare(ctx, tx, b.Follow, version); err != nil {
 			return Result{}, err
 		}
 	}
@@ -123,17 +145,37 @@ func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err e
 	return r, err
 }
 
-// preparePerpetuals gives a portfolio of perpetuals what it needs to judge the signal, and does not store itself.
-func (c *SignalChange) preparePerpetuals(ctx context.Context, tx sqlite.Tx, s *portfolio.State) error {
-	account, _, err := document[Account](ctx, tx, accountDocument)
-	s.RealLeverage = account.Money == strategy.RealMoney
-	if err != nil || c.Time == 0 || !s.MayRaise(&c.Signal) {
-		return err
+// prepare gives a portfolio what it needs to judge the signal, and does not store itself.
+func (c *SignalChange) prepare(ctx context.Context, tx sqlite.Tx, s *portfolio.State, version strategy.ClusterVersion) (err error) {
+	if len(s.Perpetuals()) > 0 {
+		account, _, err := document[Account](ctx, tx, accountDocument)
+		if err != nil {
+			return err
+		}
+		s.RealLeverage, s.Unlinked = account.Money == strategy.RealMoney, c.Unlinked
+	}
+	if c.Stop.Sign() > 0 {
+		open, err := sqlite.Collect(ctx, tx, scanPosition, selectUnsettled+" AND symbol = ? AND book = ? AND end_time = 0 ORDER BY number",
+			c.Symbols()[0], c.Basket)
+		if err != nil {
+			return err
+		}
+		if len(open) > 0 {
+			s.HeldStop = open[len(open)-1].Stop
+		}
+	}
+	from := cmp.Or(c.Time, c.Received)
+	if !s.NeedsOvertakers(&c.Signal, from, version) {
+		return nil
+	}
+	needed := "document ->> 'symbol' IS NULL"
+	if c.IsLink() {
+		from, needed = from-portfolio.CopyWindow, "document ->> 'prev_market_position' IS NOT NULL"
 	}
 	prefix := signalDocuments(c.Basket)
 	s.Overtakers, err = sqlite.Collect(ctx, tx, scanSignal, `SELECT document FROM documents WHERE name BETWEEN ? AND ?
-		AND document ->> 'time_us' BETWEEN ? AND ? AND document ->> 'symbol' IS NULL AND document ->> 'fate' <> ?
-		ORDER BY name`, prefix, prefix+"~", int64(c.Time), int64(c.Received+portfolio.MaxAhead), string(portfolio.Refused))
+		AND document ->> 'time_us' BETWEEN ? AND ? AND `+needed+` AND document ->> 'fate' <> ?
+		ORDER BY name`, prefix, prefix+"~", int64(from), int64(c.Received+portfolio.MaxAhead), string(portfolio.Refused))
 	return err
 }
 

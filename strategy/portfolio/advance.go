@@ -166,7 +166,7 @@ func (s *State) collect(symbol string, books Books) {
 			s.credit(symbol, b)
 		case selling, buying:
 			if m.reopens(symbol) {
-				m.Stage = due
+				m.Stage, m.Replaces = due, false
 				s.credit(symbol, b)
 				break
 			}
@@ -250,7 +250,7 @@ func (m *Member) sellsAnyway(symbol string, value decimal.Decimal, b strategy.Bo
 	switch {
 	case b.Progress.Task != m.Task.Number || !b.Progress.Waits || b.Totals.Positions == 0:
 		return false
-	case m.Weight.IsZero() || exchange.IsPerpetual(symbol):
+	case m.Weight.IsZero() || m.Replaces || exchange.IsPerpetual(symbol):
 		return m.Weight.IsZero() || m.mustClose(symbol, b)
 	default:
 		return m.excess(b.Totals, value).GreaterThan(b.Progress.Selling.Mul(m.Price))
@@ -260,6 +260,7 @@ func (m *Member) sellsAnyway(symbol string, value decimal.Decimal, b strategy.Bo
 // choose has a member that is due sell, wait for cash, or rest.
 func (s *State) choose(symbol string, value decimal.Decimal, b strategy.BookState, version strategy.ClusterVersion) {
 	m := s.Members[symbol]
+	m.Replaces = m.Replaces && b.Totals.Positions > 0
 	isEmpty := hasTrades(symbol, version) && b.Totals.Held.IsZero() // a withdrawn entry leaves a position until its stop is cancelled
 	goes := m.Weight.IsZero() || value.Sign() <= 0 || isEmpty
 	switch excess := m.excess(b.Totals, value); {

@@ -44,6 +44,16 @@
 // A signal's stop and target travel with all tasks of their member, but have their own numbers. So the book takes them once, whether
 // it is trading, halted or stopped.
 //
+// # Links
+//
+// A chart's alerts can swap, repeat and get lost, and their times have whole seconds. So a signal can be a Link, which names its sender's
+// direction before and after the order. No link waits for another:
+//
+//   - One that keeps its direction is a partial exit or an addition. It opens nothing.
+//   - Those with the same time are a set. At each arrival, the member takes the direction that more of them enter than leave.
+//   - One that changes the direction begins a new trade, even if that direction is held, unless it is a copy.
+//   - An exit outdates only those for the direction that it has closed.
+//
 // # Invariants
 //
 // Task numbers only rise, and a task's progress is in the same step as its order. A book gets a task with an order only

@@ -30,6 +30,9 @@ const PartField = "close_part"
 // FlatField is in Signal.Ignored if a perpetual's signal sells a part, although it also asks for no position.
 const FlatField = "flat"
 
+// AddLink is the advice for a chart's message that is no link.
+const AddLink = `add "prev_market_position": "{{strategy.prev_market_position}}"`
+
 // remedies has the advice for fields that only perpetuals name. The signals' own fields are named if they are empty.
 var remedies = map[string]string{
 	"own_stop":   "it is empty: send a price",

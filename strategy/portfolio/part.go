@@ -69,8 +69,7 @@ func (s *State) amend(r *Record, timed bool, books Books, version strategy.Clust
 		return Refused, fmt.Sprintf("the position in %s is not known yet after the restore: send a new signal in two minutes", r.Symbol)
 	case held.IsZero(), sells && b.Totals.Positions == 0 && !opens:
 		if !sells || trades {
-			m.SentStop.keep(r.Stop, held, r.Time)
-			m.SentTarget.keep(r.Target, held, r.Time)
+			m.keepEarly(r, held)
 		}
 		return Unchanged, "there is no position in " + r.Symbol
 	case sells && s.MaxDelay > 0 && age > s.MaxDelay.Micros():
@@ -83,15 +82,14 @@ func (s *State) amend(r *Record, timed bool, books Books, version strategy.Clust
 	if status != "" {
 		return status, reason
 	}
-	if !s.givePrices(m, r, timed, held, b) && !sells {
+	if !s.givePrices(m, r, timed, held, b, version) && !sells {
 		return Outdated, r.Reason
 	}
 	if sells {
 		m.Amended = max(m.Amended, r.Time)
 	}
 	if !sells || trades {
-		m.SentStop.keep(r.Stop, held, r.Time)
-		m.SentTarget.keep(r.Target, held, r.Time)
+		m.keepEarly(r, held)
 	}
 	s.Open = append(s.Open, Work{Record: r, Queued: sells})
 	return Accepted, r.Reason

@@ -15,6 +15,7 @@ import (
 const (
 	Long  = "long"
 	Short = "short"
+	Flat  = "flat"
 )
 
 // Perpetuals returns the members that are perpetuals, sorted: all or none. s may be nil.
@@ -54,14 +55,14 @@ func (s *State) checkPerpetuals() error {
 	}
 }
 
-// mustClose reports whether the member is a perpetual whose position was opened for another weight.
+// mustClose reports whether the member's position is that of a former trade, or a perpetual's that was opened for another weight.
 func (m *Member) mustClose(symbol string, b strategy.BookState) bool {
-	return exchange.IsPerpetual(symbol) && b.Totals.Positions > 0 && !m.Opened.Equal(m.Weight)
+	return b.Totals.Positions > 0 && (m.Replaces || exchange.IsPerpetual(symbol) && !m.Opened.Equal(m.Weight))
 }
 
-// reopens reports whether the member is a perpetual that is closing its position in order to open another.
+// reopens reports whether the member is closing its position in order to open another.
 func (m *Member) reopens(symbol string) bool {
-	return m.Stage == selling && !m.Weight.IsZero() && exchange.IsPerpetual(symbol)
+	return m.Stage == selling && !m.Weight.IsZero() && (m.Replaces || exchange.IsPerpetual(symbol))
 }
 
 // noteSmallEntry adds a note if a limit, the lot size or a partial fill has left much of an entry's cash unused.

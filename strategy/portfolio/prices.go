@@ -49,16 +49,31 @@ func (p *SentPrice) take(price, weight decimal.Decimal, sent exchange.Micros, or
 
 // givePrices adds a signal's stop and target to the task of a member with a weight, and reports whether any of them applies. The task
 // keeps its number, so its orders are not interrupted.
-func (s *State) givePrices(m *Member, r *Record, ordered bool, weight decimal.Decimal, b strategy.BookState) bool {
+func (s *State) givePrices(m *Member, r *Record, ordered bool, weight decimal.Decimal, b strategy.BookState,
+	version strategy.ClusterVersion) bool {
+	if weight.Sign() != m.Weight.Sign() {
+		m.LastStop = decimal.Zero
+	}
 	if weight.IsZero() {
 		return false
 	}
+	tied := ordered && r.Time == m.SentStop.Time
 	stop, target := m.SentStop.take(r.Stop, weight, r.Time, ordered), m.SentTarget.take(r.Target, weight, r.Time, ordered)
 	if !stop.Equal(r.Stop) || !target.Equal(r.Target) {
 		r.note("the stop or target of a later signal applies")
 	}
 	if stop.IsZero() && target.IsZero() {
 		return false
+	}
+	if stop.Sign() > 0 && !version.Before(strategy.V13) {
+		if weight.Sign() == m.Weight.Sign() && s.keepsStop(m, r, stop, tied, b) {
+			stop = decimal.Zero
+		} else {
+			m.LastStop = stop
+		}
+	}
+	if stop.IsZero() && target.IsZero() {
+		return true
 	}
 	prices, short := &m.Task.Prices, weight.IsNegative()
 	if prices.Short != short {
@@ -75,13 +90,45 @@ func (s *State) givePrices(m *Member, r *Record, ordered bool, weight decimal.De
 	return true
 }
 
+// keepsStop reports whether a member's trade keeps its stop in spite of a signal's: that repeats the last one, which the user may have
+// changed since, or is the looser of two with one time. Any other stop applies, and the reason says so if it is looser.
+func (s *State) keepsStop(m *Member, r *Record, stop decimal.Decimal, tied bool, b strategy.BookState) bool {
+	present := *cmp.Or(m.Task.Prices.Stop.After(b.Progress.Prices), &s.HeldStop)
+	switch {
+	case stop.Equal(m.LastStop) && present.Sign() > 0:
+		r.note("its stop was sent before, and is not set again")
+		return true
+	case tied && isLooser(stop, m.LastStop, m.Weight):
+		r.note("the tighter stop of a signal with the same time applies")
+		return true
+	case isLooser(stop, present, m.Weight):
+		r.note("%s from %s to %s", Loosened, present, stop)
+	}
+	return false
+}
+
+// isLooser reports whether a stop is further from the price than another one, which may be 0, for a position with a weight.
+func isLooser(stop, other, weight decimal.Decimal) bool {
+	return other.Sign() > 0 && stop.Cmp(other)*weight.Sign() < 0
+}
+
+// keepEarly remembers the prices of a signal without a weight for an entry that it may have overtaken. Those of a link are only for
+// its own direction; see State.entry.
+func (m *Member) keepEarly(r *Record, held decimal.Decimal) {
+	if !r.IsLink() {
+		m.SentStop.keep(r.Stop, held, r.Time)
+		m.SentTarget.keep(r.Target, held, r.Time)
+	}
+}
+
 // giveTradePrices is givePrices for a perpetual. A price can overtake several signals, so it stays for each trade that these begin.
-func (s *State) giveTradePrices(m *Member, r *Record, ordered bool, former, weight decimal.Decimal, b strategy.BookState) {
+func (s *State) giveTradePrices(m *Member, r *Record, ordered bool, former, weight decimal.Decimal, b strategy.BookState,
+	version strategy.ClusterVersion) {
 	if former.IsZero() && !m.Reopens {
 		m.SentStop.Sign, m.SentTarget.Sign = 0, 0
 	}
 	stop, target := m.SentStop, m.SentTarget
-	s.givePrices(m, r, ordered, weight, b)
+	s.givePrices(m, r, ordered, weight, b, version)
 	if r.Time < stop.Time {
 		m.SentStop.keep(stop.Early, weight, stop.Time)
 	}

@@ -71,6 +71,7 @@ type Signal struct {
 	Target decimal.Decimal `json:"own_target,omitzero"`
 	// The message's fields that can concern a size or a risk, and had no effect. The reason names their replacements.
 	Ignored []string `json:"ignored,omitempty"`
+	Link
 }
 
 // Controls reports whether the signal has a field for a part or for prices. These need strategy.V11.
@@ -86,10 +87,10 @@ func (s *Signal) Symbols() []string {
 	return slices.Sorted(maps.Keys(s.Weights))
 }
 
-// SameTarget reports whether two signals ask for the same weights, part and prices, and not by opposite orders. A signal that was
-// stored before strategy.V11 has no side.
+// SameTarget reports whether two signals ask for the same weights, part and prices, and not by opposite orders or different links.
+// A signal that was stored before strategy.V11 has no side, and one before strategy.V13 no link.
 func (s *Signal) SameTarget(other *Signal) bool {
-	return (s.Side == other.Side || s.Side == "" || other.Side == "") &&
+	return (s.Side == other.Side || s.Side == "" || other.Side == "") && (s.Link == other.Link || !s.IsLink() || !other.IsLink()) &&
 		s.Symbol == other.Symbol && s.Part.Equal(other.Part) && s.Stop.Equal(other.Stop) && s.Target.Equal(other.Target) &&
 		s.Whole == other.Whole && s.Closes == other.Closes && maps.EqualFunc(s.Weights, other.Weights, decimal.Decimal.Equal)
 }
@@ -115,12 +116,22 @@ type Record struct {
 // Own reports whether the basket has sent the signal itself.
 func (r *Record) Own() bool { return strings.HasPrefix(r.ID, "#") }
 
-// NotApplied is in the reason of an outdated signal if the signals that have overtaken it do not replace its part or prices.
-const NotApplied = "its part, stop or target was not applied"
+// These parts of a reason raise an alert. They are stored, so they must not be reworded.
+const (
+	// NotApplied is for an outdated signal if the signals that have overtaken it do not replace its part or prices.
+	NotApplied = "its part, stop or target was not applied"
+	// UnknownOrder is for a signal that is no link, if one with the same time has asked for another direction.
+	UnknownOrder = "a signal with the same time has another direction"
+	// NotFollowed is for the first link in 24 hours that keeps its direction and has no effect.
+	NotFollowed = "partial exits and additions are not followed"
+	// Loosened is for a signal that moves a position's stop further from the price.
+	Loosened = "it loosens the stop"
+)
 
-// Missed reports whether the signal has come too late to change a position that stays.
+// Missed reports whether the signal has come too late to change a position that stays, or may have.
 func (r *Record) Missed() bool {
-	return r.Fate == Outdated && strings.Contains(r.Reason, NotApplied) || strings.Contains(r.Reason, outOfOrder)
+	return r.Fate == Outdated && strings.Contains(r.Reason, NotApplied) || strings.Contains(r.Reason, outOfOrder) ||
+		strings.Contains(r.Reason, UnknownOrder)
 }
 
 // note adds to the reason, unless it has that already.
@@ -138,28 +149,42 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 	timed := signal.Time != 0
 	r := s.newRecord(signal, now)
 	defer s.noteIgnored(r)
-	if signal.Symbol != "" {
-		r.Fate, r.Reason = s.amend(r, timed, books, version)
-		if unsold := r.Fate == Unchanged && r.Part.Sign() > 0; unsold && hasTrades(r.Symbol, version) { // it may have overtaken its entry
-			m := s.Members[r.Symbol]
-			m.Amended = max(m.Amended, r.Time)
-		}
-		return r
+	switch {
+	case r.IsLink():
+		s.receiveLink(r, timed, books)
+	case r.Symbol != "":
+		s.receiveAmendment(r, timed, books, version)
+	default:
+		s.receiveWeights(r, timed, books, version)
 	}
+	return r
+}
+
+// receiveAmendment takes a signal that has a part or prices, but no weights.
+func (s *State) receiveAmendment(r *Record, timed bool, books Books, version strategy.ClusterVersion) {
+	r.Fate, r.Reason = s.amend(r, timed, books, version)
+	if unsold := r.Fate == Unchanged && r.Part.Sign() > 0; unsold && hasTrades(r.Symbol, version) { // it may have overtaken its entry
+		m := s.Members[r.Symbol]
+		m.Amended = max(m.Amended, r.Time)
+	}
+}
+
+// receiveWeights takes a signal with weights.
+func (s *State) receiveWeights(r *Record, timed bool, books Books, version strategy.ClusterVersion) {
 	weights := make(map[string]decimal.Decimal)
-	if signal.Whole {
+	if r.Whole {
 		for _, symbol := range s.Symbols() {
 			weights[symbol] = decimal.Zero
 		}
 	}
-	maps.Copy(weights, signal.Weights)
-	s.applyOvertakers(r, weights)
+	maps.Copy(weights, r.Weights)
+	s.applyOvertakers(r, weights, version)
 	held := make(map[string]decimal.Decimal)
 	for _, symbol := range slices.Sorted(maps.Keys(weights)) {
 		switch m := s.Members[symbol]; {
 		case m == nil || m.Leaving():
 			r.Fate, r.Reason = Refused, notAMember(symbol)
-			return r
+			return
 		case m.outdates(r, timed, weights[symbol]):
 			m.noteOutdated(r, symbol, weights[symbol])
 			if hasTrades(symbol, version) {
@@ -172,17 +197,22 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 			held[symbol] = s.replacedWeight(symbol, weights[symbol], books)
 		}
 		if w, known := held[symbol]; known {
-			if fate, reason := signal.conflict(symbol, w); fate != "" {
+			if fate, reason := r.conflict(symbol, w); fate != "" {
 				r.Fate, r.Reason = fate, reason
-				return r
+				return
 			}
 		}
 	}
 	if fate, reason := s.judge(r, weights, held, books, version); fate == Refused {
 		r.Fate, r.Reason = fate, reason
 	} else if r.Fate = fate; fate != Outdated {
-		s.setWeights(r, timed, weights, held, books, version)
+		s.carryOut(r, timed, weights, held, books, version)
 	}
+}
+
+// carryOut sets the members on their way for a signal that is accepted or unchanged. held has the former weights.
+func (s *State) carryOut(r *Record, timed bool, weights, held map[string]decimal.Decimal, books Books, version strategy.ClusterVersion) {
+	s.setWeights(r, timed, weights, held, books, version)
 	if r.Fate == Accepted {
 		symbols := slices.Sorted(maps.Keys(weights))
 		for _, symbol := range symbols {
@@ -197,7 +227,6 @@ func (s *State) Receive(signal Signal, now exchange.Micros, books Books, version
 	} else if r.Fate == Unchanged && r.HasPrices() {
 		s.Open, r.Fate = append(s.Open, Work{Record: r}), Accepted
 	}
-	return r
 }
 
 // setWeights gives the members the weights and prices of a signal that is accepted or unchanged. held has the former weights.
@@ -219,9 +248,9 @@ func (s *State) setWeights(r *Record, timed bool, weights, held map[string]decim
 		if accepted && hasTrades(symbol, version) {
 			m.noteEarlyPart(r, timed, symbol, w)
 			s.separateTrades(m, held[symbol], w, r.Time)
-			s.giveTradePrices(m, r, ordered, held[symbol], w, b)
+			s.giveTradePrices(m, r, ordered, held[symbol], w, b, version)
 		} else {
-			s.givePrices(m, r, ordered, w, b)
+			s.givePrices(m, r, ordered, w, b, version)
 		}
 		if accepted && !version.Before(strategy.V11) {
 			s.setBasis(symbol, held[symbol], rest, s.Funded, rotates, books)
@@ -312,6 +341,9 @@ func (s *State) judge(r *Record, weights, held map[string]decimal.Decimal, books
 		return Refused, "the basket is stopped and buys nothing: start it with 'hedgehog basket start'"
 	case raises && s.MaxDelay > 0 && age > s.MaxDelay.Micros():
 		return Refused, fmt.Sprintf("it raises a weight and is older than --max-delay %s", s.MaxDelay)
+	case raises && s.RealLeverage && s.Unlinked:
+		return Refused, "with real money, an entry in a perpetual needs the previous position: " + AddLink +
+			`, or for an indicator send "action": "enter_long" or "enter_short" in place of the position`
 	case raises && s.RealLeverage && len(r.Ignored) > 0:
 		return Refused, "with real money, an entry in a perpetual must have no ignored or empty field"
 	case !changes && !r.Whole:
@@ -357,11 +389,17 @@ func (s *State) Step(step *strategy.Step, books Books) (floor *decimal.Decimal) 
 	for _, p := range step.Positions {
 		if p.Exit != "" && p.Number >= m.Exited {
 			m.Exited = p.Number + 1
+			if m.hasLeft(p) {
+				continue
+			}
 			notOpened := p.UserExits && p.Origin == nil && p.Since == 0 && len(p.Orders) == 0
 			if notOpened {
 				s.giveUp(step.Symbol, Expired, NotOpened, books)
 			}
 			s.exit(step.Symbol, step.Time, books)
+			if m.Sender.Time != 0 {
+				m.Closed = direction(p.Signed(one))
+			}
 			s.own(string(p.Exit), []string{step.Symbol}, step.Time, books)
 			if notOpened {
 				s.note(m, NotOpened)

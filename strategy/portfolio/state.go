@@ -30,12 +30,19 @@ type State struct {
 	Stopped bool            `json:"stopped,omitempty"`
 	// Advice is that of the first signal in 24 hours with ignored fields.
 	Advice Advice `json:"advice,omitzero"`
+	// Unfollowed is when a signal last got the reason NotFollowed.
+	Unfollowed exchange.Micros `json:"unfollowed,omitempty"`
 	// LessLeverage tells the next Start that its change lowers the leverage.
 	LessLeverage bool `json:"-"`
 	// RealLeverage tells the next Receive that the portfolio trades perpetuals with real money.
 	RealLeverage bool `json:"-"`
+	// Unlinked tells the next Receive that its signal may be a chart's partial exit, which cannot be told from an entry.
+	Unlinked bool `json:"-"`
 	// Overtakers gives the next Receive the stored signals with weights that are not earlier than its own, except refused ones.
+	// A link needs all links from CopyWindow before its time.
 	Overtakers []Record `json:"-"`
+	// HeldStop gives the next Receive the own stop of the position for which its signal has a stop, or 0.
+	HeldStop decimal.Decimal `json:"-"`
 
 	changed []*Record
 }
@@ -66,6 +73,7 @@ type Member struct {
 	Priced exchange.Micros `json:"priced"`
 
 	Assignment
+	Sender Sender `json:"sender,omitzero"`
 }
 
 // Allocation is a member's weight, where the weight came from, and how far the position stands for it.
@@ -90,6 +98,10 @@ type Allocation struct {
 	Behind bool `json:"behind,omitempty"`
 	// Exited is the number of the latest position that an exit has closed, plus one.
 	Exited int64 `json:"exited,omitempty"`
+	// Closed is the direction that an exit has closed, if Time is that of the exit and the member has had a link.
+	Closed string `json:"closed,omitempty"`
+	// Replaces reports whether a link has begun a trade, and the position of an earlier one may still be open.
+	Replaces bool `json:"replaces,omitempty"`
 }
 
 // Parts is what a member remembers of the parts that were sold.
@@ -107,6 +119,8 @@ type Parts struct {
 type OwnPrices struct {
 	SentStop   SentPrice `json:"sent_stop,omitzero"`
 	SentTarget SentPrice `json:"sent_target,omitzero"`
+	// LastStop is the latest stop that signals have given to the present trade, since strategy.V13.
+	LastStop decimal.Decimal `json:"last_stop,omitzero"`
 	// Pricing is the number of the signal that waits until the book has taken the prices of Task.
 	Pricing int64 `json:"pricing,omitempty"`
 	// Withheld has the prices of Task while the member is Recovering. A position that its book finds can have newer ones.
@@ -141,6 +155,9 @@ func (m *Member) Leaving() bool { return !m.Listed && !m.Weighted }
 func (m *Member) isOff() bool { return m.Status == strategy.Off || m.Status == strategy.Stopping }
 
 func (m *Member) set(weight decimal.Decimal, at, received exchange.Micros) {
+	if at > m.Time {
+		m.Closed = ""
+	}
 	m.Weight, m.Time, m.Received = weight, max(m.Time, at), max(m.Received, received)
 	m.Reopens = m.Reopens && !weight.IsZero()
 }

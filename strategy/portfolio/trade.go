@@ -1,7 +1,6 @@
 package portfolio
 
 import (
-	"slices"
 	"time"
 
 	"hedgehog/exchange"
@@ -36,6 +35,9 @@ func (s *State) separateTrades(m *Member, former, weight decimal.Decimal, sent e
 
 // passesOnExits reports whether the position that a member is closing leaves its exits to the next one.
 func (m *Member) passesOnExits(symbol string, version strategy.ClusterVersion) bool {
+	if m.Replaces {
+		return false
+	}
 	if !hasTrades(symbol, version) || m.Basis == nil {
 		return !version.Before(strategy.V10)
 	}
@@ -58,27 +60,40 @@ func (s *State) adoptEntries(r *Record, symbols []string, version strategy.Clust
 	return others
 }
 
-// MayRaise reports whether a signal would change the weight of a perpetual, other than to 0. If so, Receive needs State.Overtakers.
-func (s *State) MayRaise(signal *Signal) bool {
-	return slices.ContainsFunc(s.Perpetuals(), func(symbol string) bool {
-		w := signal.Weights[symbol]
-		return !w.IsZero() && !w.Equal(s.Members[symbol].Weight)
-	})
+// NeedsOvertakers reports whether Receive needs State.Overtakers for a signal that was sent at a time. Most exits need none.
+func (s *State) NeedsOvertakers(signal *Signal, sent exchange.Micros, version strategy.ClusterVersion) bool {
+	for symbol, w := range signal.Weights {
+		switch m := s.Members[symbol]; {
+		case m == nil:
+		case signal.IsLink():
+			return !w.IsZero() || sent <= m.Sender.Time+CopyWindow
+		case signal.Time == 0:
+		case hasTrades(symbol, version) && !w.IsZero() && !w.Equal(m.Weight), sent == m.Time && !version.Before(strategy.V13):
+			return true
+		}
+	}
+	return false
 }
 
 // outOfOrder is in the reason of a signal that leaves a perpetual with more contracts or another stop than its sender may expect.
 const outOfOrder = "signals have overtaken each other"
 
 // applyOvertakers gives the weight 0 to the entries that their own exits have overtaken. With equal times, the order is unknown, so it
-// only marks a signal that asks for more than the other one.
-func (s *State) applyOvertakers(r *Record, weights map[string]decimal.Decimal) {
+// only marks a signal that asks for another direction, or for more of a perpetual.
+func (s *State) applyOvertakers(r *Record, weights map[string]decimal.Decimal, version strategy.ClusterVersion) {
 	for _, other := range s.Overtakers {
 		for _, symbol := range r.Symbols() {
 			w := weights[symbol]
 			asked, named := other.Weights[symbol]
 			less := asked.Sign() != w.Sign() || asked.Abs().LessThan(w.Abs())
+			tied := named && other.Time == r.Time && !r.Whole && !other.Whole && !version.Before(strategy.V13)
 			switch {
-			case !named && !other.Whole, !less, !other.concerns(w):
+			case other.Time < r.Time:
+			case tied && asked.Sign() != w.Sign():
+				if (w.IsZero() || other.concerns(w)) && (asked.IsZero() || r.concerns(asked)) {
+					r.note(UnknownOrder)
+				}
+			case !named && !other.Whole, !less, !other.concerns(w), !exchange.IsPerpetual(symbol):
 			case other.Time == r.Time:
 				r.note("a signal with the same time has asked for less of %s, which is lost if the %s", symbol, outOfOrder)
 			case other.Closes != "" && other.Fate == Unchanged:

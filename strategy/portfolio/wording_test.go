@@ -12,7 +12,7 @@ func TestStoredReasonsOfSignalsKeepTheirWording(t *testing.T) {
 	if portfolio.NotApplied != notApplied {
 		t.Errorf("reason %q, want %q", portfolio.NotApplied, notApplied)
 	}
-	for _, reason := range []string{notApplied, "signals have overtaken each other"} {
+	for _, reason := range []string{notApplied, "signals have overtaken each other", "a signal with the same time has another direction"} {
 		r := portfolio.Record{Fate: portfolio.Outdated, Reason: reason}
 		if !r.Missed() {
 			t.Errorf("the stored reason %q is not recognized", reason)

@@ -171,6 +171,9 @@ func formatWeights(r portfolio.Record) string {
 	} else if r.Symbol != "" {
 		texts = append(texts, r.Symbol)
 	}
+	if r.IsLink() {
+		texts = append(texts, r.From+" to "+r.To)
+	}
 	if r.Stop.Sign() > 0 {
 		texts = append(texts, "stop "+r.Stop.String())
 	}

@@ -119,10 +119,23 @@ func signalIssues(name string, s *portfolio.State, latest []portfolio.Record, to
 		if tradesDespiteFields(r) && r.Number != s.Advice.Signal && now-r.Received < reportFor {
 			add(api.Warning, api.IssueSignalFields, r, r.Received, ignored, name, r.Number, r.DescribeIgnored())
 		}
+		says := func(text string) bool { return strings.Contains(r.Reason, text) && now-r.Received < reportFor }
+		if says(portfolio.NotFollowed) {
+			add(api.Warning, api.IssueSignalFields, r, r.Received, "Portfolio %s does not follow the chart's partial exits and additions, "+
+				"such as signal %d for %s. To sell a part, add \"close_part\" to the message of that order.", name, r.Number, r.Symbols()[0])
+		}
+		if says(portfolio.Loosened) {
+			add(api.Notice, api.IssueStopLoosened, r, r.Received, "Portfolio %s has taken signal %d for %s: %s.",
+				name, r.Number, r.Symbols()[0], r.Reason)
+		}
 		switch exit := strategy.ExitReason(r.Source); {
 		case r.Fate == portfolio.Refused && now-r.Received < reportFor:
 			add(api.Warning, api.IssueSignalRefused, r, r.Received, "Portfolio %s has refused signal %d: %s. %s",
 				name, r.Number, r.Reason, keptPositions(s, r, totals))
+		case says(portfolio.UnknownOrder):
+			add(api.Warning, api.IssueSignalExpired, r, r.Received, "Signal %d for portfolio %s and another one have the same time and "+
+				"different directions, so their order is unknown. Check the position in %s, and %s to the alert's message.",
+				r.Number, name, r.Symbols()[0], portfolio.AddLink)
 		case r.Missed() && now-r.Received < reportFor:
 			add(api.Warning, api.IssueSignalExpired, r, r.Received,
 				"Signal %d for portfolio %s came too late: %s. Check the position before you send a new one.", r.Number, name, r.Reason)

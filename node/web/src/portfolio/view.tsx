@@ -30,6 +30,7 @@ export function Portfolio({ basket: b, states }: { basket: Basket; states: Recor
   const request = (r: SignalRecord) => {
     const details = [
       r.keep ? `keep ${quantity(r.keep)}` : r.close_part && `close ${inPercent(r.close_part)}`,
+      r.prev_market_position && `${r.prev_market_position} to ${r.market_position}`,
       r.own_stop && `stop ${quantity(r.own_stop)}`,
       r.own_target && `target ${quantity(r.own_target)}`,
     ];
@@ -106,7 +107,8 @@ export function Portfolio({ basket: b, states }: { basket: Basket; states: Recor
   );
 }
 
-const message = '{"time": "{{timenow}}", "symbol": "{{ticker}}", "position": "{{strategy.market_position}}"}';
+const message =
+  '{"time": "{{timenow}}", "symbol": "{{ticker}}", "position": "{{strategy.market_position}}", "prev_market_position": "{{strategy.prev_market_position}}"}';
 
 /** Makes a secret, and shows the address and the message for the alert of a charting service. */
 function Alerts({ basket: b }: { basket: Basket }) {

@@ -1,0 +1,219 @@
+package portfolio
+
+import (
+	"cmp"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// CopyWindow is the time within which a repeated link can be a copy, as from one alert for each node.
+const CopyWindow = 5 * exchange.Second
+
+// Link is the direction of a sender's own position before and after its order. The package's documentation has the rules.
+type Link struct {
+	// long, flat or short: the sender's position before its order, if the message has named that.
+	From string `json:"prev_market_position,omitempty"`
+	// The sender's position after that order.
+	To string `json:"market_position,omitempty"`
+}
+
+// IsLink reports whether the signal has named its sender's previous position.
+func (l Link) IsLink() bool { return l.From != "" }
+
+// Sender is the direction of a member's sender before and after the links with the latest time. Exits do not change it.
+type Sender struct {
+	Time   exchange.Micros `json:"time"`
+	Before string          `json:"before"`
+	After  string          `json:"after"`
+}
+
+func direction(weight decimal.Decimal) string {
+	return [...]string{Short, Flat, Long}[weight.Sign()+1]
+}
+
+// holding is what a link makes a member hold.
+type holding struct{ weight, stop, target decimal.Decimal }
+
+// receiveLink takes a link, which concerns one symbol.
+func (s *State) receiveLink(r *Record, timed bool, books Books) {
+	symbol := r.Symbols()[0]
+	switch m := s.Members[symbol]; {
+	case m == nil || m.Leaving():
+		r.Fate, r.Reason = Refused, notAMember(symbol)
+	case r.Time-r.Received > MaxAhead:
+		r.Fate, r.Reason = Refused, aheadReason
+	case r.From == r.To:
+		s.stay(r, timed, symbol, books)
+	case m.outdates(r, timed, decimal.Zero) && (m.Closed == "" || r.Time < m.Sender.Time):
+		r.Fate = Outdated
+		m.noteOutdated(r, symbol, decimal.Zero)
+	default:
+		s.turn(r, timed, symbol, books)
+	}
+}
+
+// stay takes a link that keeps its direction. It opens nothing, but closes a position that its sender has left in a lost or late link.
+func (s *State) stay(r *Record, timed bool, symbol string, books Books) {
+	m, held := s.Members[symbol], direction(s.heldWeight(symbol, books))
+	meant := held
+	if held == Flat {
+		meant = direction(m.Weight)
+	}
+	isFlat := r.To == Flat || r.To == Short && !exchange.IsPerpetual(symbol)
+	isOpposite := meant != Flat && meant != r.To
+	r.Fate = Unchanged
+	switch {
+	case (isFlat || isOpposite) && r.Time > m.Time:
+		s.hold(r, timed, symbol, holding{}, false, books)
+		if isOpposite {
+			m.Closed = meant
+			r.note("the sender is %s, so the %s position in %s ends", r.To, meant, symbol)
+		}
+	case isFlat || isOpposite:
+	case r.Symbol == "" && held == r.To:
+		s.receiveWeights(r, timed, books, strategy.V13)
+		return
+	case r.Symbol != "" && (r.HasPrices() || r.Part.Sign() > 0):
+		s.receiveAmendment(r, timed, books, strategy.V13)
+	}
+	if r.Fate == Unchanged && !isFlat {
+		s.noteUnfollowed(r)
+	}
+}
+
+// turn takes a link that changes the direction, together with the others that have its time.
+func (s *State) turn(r *Record, timed bool, symbol string, books Books) {
+	m := s.Members[symbol]
+	sender := m.Sender
+	if r.Time != sender.Time {
+		sender = Sender{Time: r.Time, Before: cmp.Or(sender.After, direction(m.Weight))}
+	}
+	links := s.simultaneous(r, symbol, sender.Before)
+	if len(links) == 0 {
+		r.Fate, r.Reason = Unchanged, "it repeats a signal of the last five seconds"
+		return
+	}
+	sender.After = outcome(links, sender.Before)
+	if sender.After != r.To {
+		r.note("with the other signals of that time, the sender is %s", sender.After)
+	}
+	begins, h := sender != m.Sender, s.entry(links, symbol, sender)
+	switch {
+	case sender.After == m.Closed && m.outdates(r, timed, decimal.Zero):
+		m.noteOutdated(r, symbol, decimal.Zero)
+		if m.Weight.IsZero() {
+			r.Fate = Outdated
+		} else {
+			s.hold(r, timed, symbol, holding{}, false, books)
+		}
+	case begins || sender.After == direction(m.Weight):
+		s.hold(r, timed, symbol, h, begins && !h.weight.IsZero(), books)
+	default: // an exit has ended that trade
+		r.Fate = Unchanged
+	}
+	if r.Fate != Refused {
+		m.Sender = sender
+	}
+}
+
+// linksOf returns the links for a symbol among State.Overtakers, oldest first.
+func (s *State) linksOf(symbol string) []Record {
+	links := slices.DeleteFunc(slices.Clone(s.Overtakers), func(r Record) bool { return !r.IsLink() || r.Symbols()[0] != symbol })
+	slices.SortFunc(links, func(a, b Record) int { return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Number, b.Number)) })
+	return links
+}
+
+// simultaneous returns the links that have the time of r and change the direction, with r. Those that repeat a recent link are
+// left out as copies, unless the links continue from the direction before.
+func (s *State) simultaneous(r *Record, symbol, before string) []Record {
+	stored := s.linksOf(symbol)
+	links := append(slices.DeleteFunc(slices.Clone(stored), func(l Record) bool { return l.Time != r.Time || l.From == l.To }), *r)
+	if slices.ContainsFunc(links, func(l Record) bool { return l.From == before }) {
+		return links
+	}
+	return slices.DeleteFunc(links, func(l Record) bool {
+		return slices.ContainsFunc(stored, func(first Record) bool {
+			return first.Link == l.Link && first.Fate != Outdated && first.Time < l.Time && l.Time-first.Time <= CopyWindow
+		})
+	})
+}
+
+// outcome returns the direction that more of the links enter than leave. A round trip ends where it began. Any other set has a gap.
+func outcome(links []Record, before string) string {
+	entries := make(map[string]int)
+	for _, l := range links {
+		entries[l.To]++
+		entries[l.From]--
+	}
+	ends := slices.DeleteFunc([]string{Long, Flat, Short}, func(d string) bool { return entries[d] <= 0 })
+	if _, passed := entries[before]; len(ends) == 0 && passed {
+		return before
+	}
+	if len(ends) == 1 {
+		return ends[0]
+	}
+	return Flat
+}
+
+// entry returns the weight and the prices with which the sender has entered its direction. Links that keep that direction can have
+// overtaken the entry, so their prices count too: the latest ones, and of two stops with one time the tighter.
+func (s *State) entry(links []Record, symbol string, sender Sender) (h holding) {
+	others := slices.DeleteFunc(s.linksOf(symbol), func(l Record) bool { return l.From != l.To || l.Time < sender.Time })
+	var stopTime exchange.Micros
+	for _, l := range slices.Concat(links, others) {
+		if l.To != sender.After {
+			continue
+		}
+		if l.From != l.To {
+			h.weight = l.Weights[symbol]
+		}
+		if l.Stop.Sign() > 0 && (l.Time > stopTime || isLooser(h.stop, l.Stop, h.weight)) {
+			h.stop, stopTime = l.Stop, l.Time
+		}
+		if l.Target.Sign() > 0 {
+			h.target = l.Target
+		}
+	}
+	return h
+}
+
+// hold has a member hold h for a link. If that begins a trade, any position is closed first, and passes nothing on.
+func (s *State) hold(r *Record, timed bool, symbol string, h holding, begins bool, books Books) {
+	defer func(sent Signal) { r.Signal = sent }(r.Signal)
+	r.Stop, r.Target = h.stop, h.target
+	m, former := s.Members[symbol], s.replacedWeight(symbol, h.weight, books)
+	if begins && former.Sign() == h.weight.Sign() {
+		former = decimal.Zero
+	}
+	weights, held := map[string]decimal.Decimal{symbol: h.weight}, map[string]decimal.Decimal{symbol: former}
+	fate, reason := s.judge(r, weights, held, books, strategy.V13)
+	if fate == Refused {
+		r.Fate, r.Reason = fate, reason
+		return
+	}
+	if begins {
+		s.resetParts(symbol, books[symbol])
+		s.dropPrices(m)
+		m.Allocation = Allocation{Given: m.Given, Time: m.Time, Received: m.Received, Exited: m.Exited, Closed: m.Closed, Replaces: true}
+		fate = Accepted
+	}
+	r.Fate = fate
+	s.carryOut(r, timed, weights, held, books, strategy.V13)
+}
+
+// hasLeft reports whether a link has reversed the member since it opened p. An exit of p then says nothing about its weight.
+func (m *Member) hasLeft(p *strategy.Position) bool {
+	return !m.Weight.IsZero() && m.Weight.IsNegative() != p.Short && direction(m.Weight) == m.Sender.After
+}
+
+// noteUnfollowed gives the reason to a link that keeps its direction and has no effect. Once a day, that reason raises an alert.
+func (s *State) noteUnfollowed(r *Record) {
+	r.note("the sender was %s before, so nothing is opened", r.To)
+	if r.Received-s.Unfollowed >= exchange.Day {
+		s.Unfollowed = r.Received
+		r.note(NotFollowed)
+	}
+}
