@@ -438,10 +438,3 @@ func TestTradeListHasScriptsThatWereSwitchedOff(t *testing.T) {
 		t.Errorf("trade list says %q", said)
 	}
 }
-
-func TestVerifyPlacesNoOrdersInRealFutures(t *testing.T) {
-	r := programtest.Run(t.Context(), "exchange", "verify", "--exchange", "binance-futures", "--rest-url", "http://127.0.0.1:1", "--orders")
-	if r.Code != program.ExitUsage || !strings.Contains(r.Stderr, "choose --exchange binance-futures-demo") {
-		t.Errorf("%+v", r)
-	}
-}

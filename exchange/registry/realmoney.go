@@ -10,18 +10,6 @@ import (
 // futuresDemo is the name of Binance's demo account for futures.
 const futuresDemo = "binance-futures-demo"
 
-// RefuseRealFutures keeps all orders from real futures accounts. Only tests clear it, before they start anything, to check the
-// conditions that apply without it.
-var RefuseRealFutures = true
-
-// CheckRealMoney returns an error if the exchange with the name may get no orders with real money.
-func CheckRealMoney(name string) error {
-	if RefuseRealFutures && RealFutures(name) {
-		return fmt.Errorf("orders with real money are not possible at %s yet: use the demo account, %s", name, futuresDemo)
-	}
-	return nil
-}
-
 // AccountHash identifies an account in a report that its owner may publish.
 func AccountHash(exchange, id string) string {
 	return fmt.Sprintf("%.16x", sha256.Sum256([]byte(exchange+" "+id)))

@@ -73,7 +73,7 @@ func exchanges() []Entry {
 		{Name: "binance-demo", TestMoney: true, Description: "play money at Binance, with realistic prices", KeepsTradeIDs: true, Config: binance.Demo(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		{Name: "binance-testnet", TestMoney: true, Description: "play money at Binance, with prices of its own", Config: binance.Testnet(), ValidateSecret: binance.ValidateSecret, NewClient: newBinance},
 		{Name: "paper-binance-futures", Description: "the real prices of Binance's perpetuals and play money", Paper: true, KeepsTradeIDs: true, Config: binance.FuturesProduction(), NewClient: newFutures},
-		atFutures(Entry{Name: "binance-futures", Description: "perpetuals with real money at Binance; it gets no orders yet", Unverified: true, Config: binance.FuturesProduction()}),
+		atFutures(Entry{Name: "binance-futures", Description: "perpetuals with real money at Binance", Unverified: true, Config: binance.FuturesProduction()}),
 		atFutures(Entry{Name: "binance-futures-demo", Description: "perpetuals with play money at Binance", TestMoney: true, Config: binance.FuturesDemo()}),
 		{Name: "paper-okx", Description: "the real prices of OKX and play money", Paper: true, KeepsTradeIDs: true, Config: okx.Global.Production(), NewClient: newOKXWithSwaps},
 		atOKX(Entry{Name: "okx", Description: "real prices and real money", Unverified: true, Config: okx.Global.Production()}),

@@ -5,15 +5,20 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/registry"
 	"hedgehog/node/api"
+	"hedgehog/strategy"
 )
 
-func TestRealFuturesAreRefusedEvenWithAPassedReport(t *testing.T) {
-	rm := RealMoney{venue: "binance-futures"}
-	o := api.Overview{Account: api.Account{Exchange: rm.venue, ID: "1", NeedsReport: true}}
-	q := api.RealMoneyQuery{Unverified: true, ReportAccount: registry.AccountHash(rm.venue, "1"), ReportResult: "passed"}
-	if err := rm.check(t.Context(), &o, q, false); !strings.Contains(fmt.Sprint(err), "binance-futures-demo") {
-		t.Errorf("error %v, want the advice to use the demo account", err)
+func TestRealFuturesWaitForTheEndOfAnUpgrade(t *testing.T) {
+	o := api.Overview{Account: api.Account{Exchange: "binance-futures", ID: "1"}}
+	o.Account.Limits.Assets = map[string]strategy.AssetLimits{"USDT": {Budget: decimal.New(500, 0), DailyLoss: decimal.New(25, 0)}}
+	q := api.RealMoneyQuery{ReportAccount: registry.AccountHash("binance-futures", "1"), ReportResult: "passed"}
+	if err := checkFutures(&o, q, strategy.V12); !strings.Contains(fmt.Sprint(err), "upgrade all nodes") {
+		t.Errorf("during the upgrade: error %v", err)
+	}
+	if err := checkFutures(&o, q, strategy.V13); err != nil {
+		t.Errorf("after the upgrade: %v", err)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"os"
 	"testing"
 
-	"hedgehog/exchange/registry"
 	"hedgehog/node/process/worker"
 	"hedgehog/strategy/script"
 )
@@ -12,6 +11,5 @@ import (
 func TestMain(m *testing.M) {
 	script.Main()
 	worker.Main(worker.Normal)
-	registry.RefuseRealFutures = false
 	os.Exit(m.Run())
 }

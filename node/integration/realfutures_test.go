@@ -3,6 +3,7 @@ package integration_test
 import (
 	"fmt"
 	"net/http"
+	"os"
 	"testing"
 	"time"
 
@@ -77,7 +78,8 @@ func TestRealFuturesNeedEachCondition(t *testing.T) {
 		refused(allow, "no service has accepted a test alert")
 		r.telegram.Fail("sendMessage", telegramtest.Failure{})
 
-		r.wantAnswer("POST /dry-run"+allow, "", http.StatusOK, "hedge: opens", "not run Hedgehog against", "worth 1500 USDT", "all 500 USDT")
+		r.wantAnswer("POST /dry-run"+allow, "", http.StatusOK, "hedge: opens",
+			"not run Hedgehog against Binance's futures or TradingView", "worth 1500 USDT", "all 500 USDT")
 		r.wantNoOrders()
 		if r.received("This is a test alert") {
 			t.Error("the dry run has sent an alert")
@@ -120,6 +122,50 @@ func TestRealFuturesLimitEntriesButNoExits(t *testing.T) {
 				steps{c.exit, timePasses(10 * time.Second)}.run(r)
 				if size, stops := r.contracts.state(future); size != "0" || len(stops) > 0 {
 					t.Errorf("a position of %s and the stops %v are left", size, stops)
+				}
+			})
+		})
+	}
+}
+
+// The permission stands for the report and the alerts. An older disk lacks it, and finds the position at the exchange.
+func TestRealFuturesExitWithoutPermissionOrAlerts(t *testing.T) {
+	for name, exit := range map[string]step{
+		"stop-loss": priceMoves("0.47"), "halt": userCloses,
+		"signal": userSends("POST /baskets/hedge/signals", `{"request_id":"s0","weights":{"XRPUSDT.P":"0"}}`),
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				passFullHour()
+				silent := false
+				r := startProblemRun(t, problemCase{futures: true, configure: func(r *problemRun, c *node.Config) {
+					atFutures("binance-futures")(r, c)
+					if silent {
+						c.Alerts.TelegramToken, c.Alerts.TelegramChats = "", nil
+					}
+				}})
+				steps{timePasses(5 * time.Second), userBounds("USDT"), startsHedge, hedgeEnters, timePasses(5 * time.Second), nodeStops("n1")}.run(r)
+				r.wantNoOrders()
+				older := t.TempDir()
+				r.must(os.CopyFS(older, os.DirFS(r.dirs["n1"])))
+				steps{nodeStarts("n1"), timePasses(10 * time.Second), userSends("POST "+r.allowing("passed"), "")}.run(r)
+				r.awaitEntry()
+				r.stop("n1")
+				r.dirs["n1"], silent = older, true
+				steps{nodeStarts("n1"), timePasses(90 * time.Second), exchangeHas("599.1", 1)}.run(r)
+				r.wantAnswer("GET /overview", "", http.StatusOK, "real money are not allowed yet", "no alert service")
+
+				placed := len(r.contracts.of(sim.JournalOrder))
+				steps{userSends("PATCH /baskets/hedge", `{"trading":{"stop_loss":"0.03"}}`), timePasses(10 * time.Second), exchangeHas("599.1", 1)}.run(r)
+				if got := len(r.contracts.of(sim.JournalOrder)) - placed; got != 1 {
+					t.Errorf("%d new orders, want a stop that has moved", got)
+				}
+				steps{
+					exit, exchangeHas("0", 0), userResumes, priceMoves("0.5"),
+					userSends("POST /baskets/hedge/signals", `{"request_id":"s2","weights":{"XRPUSDT.P":"-1"}}`), timePasses(time.Minute),
+				}.run(r)
+				if fills := r.contracts.of(sim.JournalFill); len(fills) != 2 {
+					t.Errorf("fills %+v, want one entry and its exit", fills)
 				}
 			})
 		})

@@ -4,10 +4,6 @@ import (
 	"testing"
 
 	"hedgehog/cmd/hedgehog/program/programtest"
-	"hedgehog/exchange/registry"
 )
 
-func TestMain(m *testing.M) {
-	registry.RefuseRealFutures = false
-	programtest.Main(m)
-}
+func TestMain(m *testing.M) { programtest.Main(m) }

@@ -5,9 +5,11 @@ import (
 	"maps"
 	"net"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/node/api"
@@ -194,6 +196,52 @@ func TestSetupNeedsAlertsAndAPassedCheckForRealFutures(t *testing.T) {
 	if !maps.Equal(filesBelow(t, ts.home, setupFiles), before) {
 		t.Error("files have changed without a passed check")
 	}
+}
+
+func TestSetupOfAFuturesDemoAccountNeedsNoCheck(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/private/ws", "--symbols", "XRPUSDT.P")
+	ts, _ := s.server("a")
+	turns := slices.Concat([]turn{{"Exchange", "3"}, {"Money", "2"}}, binanceKey, []turn{{"bot's token", ""}, {"ping URL", ""}})
+	s.setup(ts, turns...).finish(0, "Hedgehog is set up.*binance-futures-demo")
+	s.tradePerpetual(ts)
+}
+
+func TestSetupLeadsToAProtectedPositionWithRealLeverage(t *testing.T) {
+	if testing.Short() {
+		t.Skip("the check of the account takes minutes")
+	}
+	t.Parallel()
+	s := newServices(t, "/private/ws", append(zigzag(t, "BTCUSDT.P"), "--symbols", "XRPUSDT.P", "--rate", "10")...)
+	ts, _ := s.server("a")
+	account := append([]turn{{"Exchange.*3 Binance's futures", "3"}, {"Money", "3"}}, binanceKey...)
+	d := s.setup(ts, slices.Concat(account, s.alertTurns(), liveLimits, []turn{{`leverage \[3\]`, ""}})...)
+	d.answer(turn{"not run Hedgehog against Binance's futures or TradingView.*worth 1500 USDT.*whole futures wallet.*Type REAL MONEY", "REAL MONEY"})
+	eventuallyWithin(t, 8*time.Minute, time.Second, "the report", func() bool {
+		screen, ended := d.read()
+		return ended || strings.Contains(screen, "The report is in")
+	})
+	d.finish(0, "Hedgehog is set up.*REAL MONEY.*Leverage +at most 3")
+	s.awaitMessage("This is a test alert")
+	s.tradePerpetual(ts)
+}
+
+// tradePerpetual starts the node, opens a position after its stop, and closes it.
+func (s *services) tradePerpetual(ts *terminals) {
+	inJournal := func(order string) {
+		s.t.Helper()
+		eventually(s.t, order, func() bool {
+			journal, _ := os.ReadFile(s.journal)
+			return regexp.MustCompile(order).Match(journal)
+		})
+	}
+	ts.start("hedgehog node")
+	ts.expect("hedgehog status --wait 25s", 0)
+	ts.expect("hedgehog portfolio start hedge --budget 100 --symbols XRPUSDT.P --leverage 3 --stop-loss 10%", 0)
+	ts.expect("hedgehog signal hedge XRPUSDT.P=100%", 0)
+	inJournal(`"event":"order","symbol":"XRPUSDT.P".*"type":"STOP_LOSS"(?s:.*)"event":"fill","symbol":"XRPUSDT.P".*"side":"BUY"`)
+	ts.expect("hedgehog halt --sell --yes", 0)
+	inJournal(`"event":"fill","symbol":"XRPUSDT.P".*"side":"SELL"`)
 }
 
 func TestSetupOfARealNodeThatHasLostItsSecrets(t *testing.T) {

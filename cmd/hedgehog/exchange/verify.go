@@ -38,9 +38,10 @@ func verifyCommand() *cli.Command {
 			"At OKX, --orders needs a demo account, and HEDGEHOG_API_PASSPHRASE. It then also asks questions\n" +
 			"that OKX's documentation leaves open, for which it buys and sells a little with play money. That\n" +
 			"takes about three minutes.\n\n" +
-			"At Binance's futures, SYMBOL is " + defaultSymbol + ".P, and --orders needs binance-futures-demo and a symbol\n" +
-			"without a position or orders. It sets isolated margin and leverage 2 there, and asks such questions, for\n" +
-			"which it opens and closes tiny positions. It closes them even if you interrupt it.\n\n" +
+			"At Binance's futures, SYMBOL is " + defaultSymbol + ".P, and --orders needs a symbol without a position or orders.\n" +
+			"It sets isolated margin and leverage 2 there, and asks such questions, for which it opens and closes tiny\n" +
+			"positions. It closes them even if you interrupt it. With binance-futures, these trade REAL MONEY, so it asks\n" +
+			"first. 'hedgehog trade allow-real-money' needs that report. Try binance-futures-demo before.\n\n" +
 			"The result is passed, different, or incomplete if a check was skipped or has no answer. A skipped check\n" +
 			"alone leaves the exit code at 0.\n\n" +
 			"Please send the report, even if there are no differences: open an issue of the project and\n" +
@@ -166,7 +167,7 @@ func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err e
 	if err != nil {
 		return target, nil, err
 	}
-	if allowed := x.RealFutures() && !registry.RefuseRealFutures; orders && x.Unverified && !allowed {
+	if orders && x.Unverified && !x.RealFutures() { // real futures need this report; see confirmRealOrders
 		return target, nil, command.UsageErrorf(c, "--orders would use real money at %[1]s: choose --exchange %[1]s-demo, with the API key of a demo account", x.Name)
 	}
 	if orders && x.Config.APIKey == "" {

@@ -10,7 +10,6 @@ import (
 	"syscall"
 
 	"hedgehog/cmd/hedgehog/command"
-	"hedgehog/exchange/registry"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
@@ -42,7 +41,6 @@ func (s *setup) askLeverage(l *limits) {
 
 // announceReport ends the dialogue if the node would refuse real futures in spite of a report, which costs money.
 func (s *setup) announceReport() {
-	s.Fail(registry.CheckRealMoney(s.node.Exchange))
 	if obstacle := s.node.Alerts.Obstacle(api.Critical, api.Warning); obstacle != "" {
 		s.Fail(fmt.Errorf("a node with real futures must send alerts, but %s", obstacle))
 	}

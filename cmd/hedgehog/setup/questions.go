@@ -112,9 +112,6 @@ func (s *setup) askAccount() {
 	}
 	s.Repeat(func() error {
 		s.setExchange(s.Exchange(present))
-		if err := registry.CheckRealMoney(s.node.Exchange); err != nil {
-			return err
-		}
 		return s.checkExchange()
 	})
 	s.checkAccount()

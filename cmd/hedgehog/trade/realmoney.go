@@ -22,10 +22,13 @@ func allowRealMoneyCommand() *cli.Command {
 		Description: "A cluster with the key of a real account buys nothing until you allow it once for that account.\n" +
 			"Set the risk limits first: hedgehog limits set. Before it asks, it shows what would be bought at once, and\n" +
 			"warns if alerts, a loss limit or a single node's heartbeat are missing.\n\n" +
-			"It refuses binance-futures for now: use binance-futures-demo and 'hedgehog exchange verify'.\n\n" +
+			"At binance-futures it needs alerts, a budget, a loss limit, and --report with a passed check of the account.\n" +
+			"It names the first that is missing. We have not run Hedgehog against Binance or TradingView. With leverage,\n" +
+			"a price gap can take the whole budget, and repeated losses the whole futures wallet.\n\n" +
 			"At OKX it needs --unverified: Hedgehog relies on behaviour that OKX does not document, and no user\n" +
 			"has confirmed it yet with 'hedgehog exchange verify --exchange okx-demo --orders'. Examples:\n\n" +
 			"  hedgehog trade allow-real-money\n" +
+			"  hedgehog trade allow-real-money --report report.json\n" +
 			"  hedgehog trade allow-real-money --unverified",
 		Flags: command.ClientFlags(command.YesFlag(),
 			&cli.StringFlag{Name: "report", Usage: "for futures, the `FILE` from 'hedgehog exchange verify --orders --json'", TakesFile: true},

@@ -7,7 +7,6 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
-	"hedgehog/exchange/registry"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -56,10 +55,7 @@ func OfAccount(s replicated.RiskState) []api.Issue {
 			Text: text + ": resume it with " + resume + ".", Since: s.Halt.Time})
 	}
 	if s.Account.Money == strategy.RealMoney && !s.Account.RealMoneyAllowed {
-		text := "Orders with real money are not allowed yet: allow them with 'hedgehog trade allow-real-money'."
-		if err := registry.CheckRealMoney(s.Account.Exchange); err != nil {
-			text = fmt.Sprintf("Nothing is bought, because %v.", err)
-		}
+		const text = "Orders with real money are not allowed yet: allow them with 'hedgehog trade allow-real-money'."
 		issues = append(issues, api.Issue{Severity: api.Notice, Kind: api.IssueRealMoney, Text: text})
 	}
 	for name, a := range s.Assets {
