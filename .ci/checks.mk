@@ -1,7 +1,7 @@
 # The parts of make check and make nightly, and the measurements. The Makefile includes this file.
 
 .PHONY: format lint-new lint-modules vulnerabilities page-modules page-check race race-packages race-0 race-1 race-2 race-3 fuzz \
-  simulate simulate-perpetuals simulate-owner matrix twins released-data seeds seeds-binance seeds-okx seeds-owner seeds-pairs \
+  simulate simulate-perpetuals simulate-owner matrix twins chart-runs released-data seeds seeds-binance seeds-okx seeds-owner seeds-pairs \
   seeds-perpetuals seeds-futures matrix-futures matrix-single seeds-faults mutants soak lasting lasting-faults faults failover \
   bench bench-age bench-cost bench-peers uncalled nightly-parts FORCE
 
@@ -109,13 +109,16 @@ matrix: ## test every protection under every fault, in both protocols, and some 
 
 # The parts of make nightly. The workflow runs each in a job of its own.
 SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures matrix-single seeds-faults
-PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled twins matrix $(SEED_PARTS) faults lasting-faults \
+PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled twins chart-runs matrix $(SEED_PARTS) faults lasting-faults \
   released-data upgrade-check old-releases package-check systemd-check vulnerabilities
 nightly-parts: ## list the parts of make nightly
 	@echo $(PARTS)
 
 released-data: ## trade on with the recorded data of every release; make check has the oldest and the newest
 	$(GO) test -count=1 -vet=off ./node/integration -run '^TestReleased' -all-releases
+
+chart-runs: ## send a cluster every run of up to three orders of a chart, in every order of arrival; make check has 20
+	$(GO) test -count=1 -vet=off -timeout 0 ./node/integration -run '^TestLinksReachDifferentNodes' -all-runs
 
 seeds: $(SEED_PARTS) ## run the seeds of make nightly: the next nine targets
 

@@ -440,3 +440,29 @@ func TestRealAccountInheritsNoLeverageLimitAboveTheDefault(t *testing.T) {
 		}
 	}
 }
+
+// Nodes of release 0.12 reject unknown fields, so only the commands that have none may keep an older version.
+func TestLinksAreValidatedAndNeedV13(t *testing.T) {
+	l := newWeightsLog(t)
+	for name, test := range map[string]struct {
+		change func(*replicated.SignalChange)
+		valid  bool
+	}{
+		"entry":             {func(*replicated.SignalChange) {}, true},
+		"partial exit":      {func(c *replicated.SignalChange) { c.From, c.Symbol, c.Weights = "long", "A", nil }, true},
+		"no link":           {func(c *replicated.SignalChange) { c.Link, c.Unlinked = portfolio.Link{}, true }, true},
+		"unknown direction": {func(c *replicated.SignalChange) { c.From = "up" }, false},
+		"one direction":     {func(c *replicated.SignalChange) { c.From = "" }, false},
+		"another direction": {func(c *replicated.SignalChange) { c.To = "short" }, false},
+		"entry, no weight":  {func(c *replicated.SignalChange) { c.Symbol, c.Weights = "A", nil }, false},
+		"two symbols":       {func(c *replicated.SignalChange) { c.Weights["B"] = dec("0.5") }, false},
+		"all symbols":       {func(c *replicated.SignalChange) { c.Whole = true }, false},
+	} {
+		c := l.signal("a", "A", "0.5")
+		c.Signal.Link = portfolio.Link{From: "flat", To: "long"}
+		test.change(c.Signal)
+		if _, err := c.Encode(); errors.Is(err, replicated.ErrInvalid) == test.valid || test.valid && c.Version() != strategy.V13 {
+			t.Errorf("%s: version %d, %v", name, c.Version(), err)
+		}
+	}
+}

@@ -122,7 +122,7 @@ func signalIssues(name string, s *portfolio.State, latest []portfolio.Record, to
 		says := func(text string) bool { return strings.Contains(r.Reason, text) && now-r.Received < reportFor }
 		if says(portfolio.NotFollowed) {
 			add(api.Warning, api.IssueSignalFields, r, r.Received, "Portfolio %s does not follow the chart's partial exits and additions, "+
-				"such as signal %d for %s. To sell a part, add \"close_part\" to the message of that order.", name, r.Number, r.Symbols()[0])
+				"such as signal %d for %s. To sell a part, send a separate signal with \"close_part\".", name, r.Number, r.Symbols()[0])
 		}
 		if says(portfolio.Loosened) {
 			add(api.Notice, api.IssueStopLoosened, r, r.Received, "Portfolio %s has taken signal %d for %s: %s.",
