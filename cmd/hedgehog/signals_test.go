@@ -125,11 +125,17 @@ func TestBacktestOfWeightsSaysWhatIsWrong(t *testing.T) {
 }
 
 func TestMessagesOfTheManualAreSignals(t *testing.T) {
-	filled := strings.NewReplacer("{{timenow}}", "2026-03-01T12:00:00Z", "{{ticker}}", "BTCUSDT", "{{strategy.market_position}}", "flat", `{{plot("Stop")}}`, "95000.5")
+	filled := strings.NewReplacer("{{timenow}}", "2026-03-01T12:00:00Z", "{{ticker}}", "BTCUSDT", "{{strategy.market_position}}", "flat", `{{plot("Stop")}}`, "95000.5",
+		"{{strategy.prev_market_position}}", "long")
 	messages := messageLine.FindAllStringSubmatch(read(t, "docs/trading/webhooks.md")+read(t, "docs/reference/signals.md"), -1)
+	page := read(t, "node/web/src/portfolio/view.tsx")
 	for _, m := range messages {
-		if _, err := api.ReadSignal([]byte(filled.Replace(m[1]))); err != nil {
+		s, err := api.ReadSignal([]byte(filled.Replace(m[1])))
+		if err != nil {
 			t.Errorf("%s: %v", m[1], err)
+		}
+		if isOfStrategy := strings.Contains(m[1], "{{strategy."); isOfStrategy && (s.Previous != "long" || !strings.Contains(page, m[1])) {
+			t.Errorf("%s lacks the previous position, or the web UI shows another message", m[1])
 		}
 	}
 	if len(messages) < 4 {

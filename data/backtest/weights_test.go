@@ -288,3 +288,23 @@ func TestSignalsSellAPartAndMoveAStop(t *testing.T) {
 		}
 	}
 }
+
+func TestLinksWithTheSameTimeAreASetInABacktest(t *testing.T) {
+	w := weighted{budget: "1000"}
+	w.add(t, "BTCUSDT.P", exchange.Hour, 100, 100, 100, 100, 100, 100)
+	link := func(at exchange.Micros, from, to, weight string) {
+		w.Signals = append(w.Signals, portfolio.Signal{ID: from + to, Time: firstDay + at, Link: portfolio.Link{From: from, To: to},
+			Weights: map[string]decimal.Decimal{"BTCUSDT.P": d(weight)}})
+	}
+	link(0, "flat", "long", "1")
+	link(2*exchange.Hour, "flat", "short", "-1")
+	link(2*exchange.Hour, "long", "flat", "0")
+	w.run(t)
+	var got []string
+	for _, f := range w.fills {
+		got = append(got, fmt.Sprint(f.Side, " ", f.Quantity.Round(0)))
+	}
+	if want := []string{"BUY 10", "SELL 10", "SELL 10"}; !slices.Equal(got, want) {
+		t.Errorf("fills %v, want %v", got, want)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -167,10 +168,12 @@ func (c *chartCluster) play(runs []portfoliotest.Run, owner string) {
 func TestLinksReachDifferentNodesWhileTheOwnerChanges(t *testing.T) {
 	var runs []portfoliotest.Run
 	for i, run := range slices.Concat(portfoliotest.Runs(1), portfoliotest.Runs(2), portfoliotest.Runs(3)) {
-		if *allRuns || i%61 == 0 {
+		isKnown := slices.ContainsFunc(runs, func(other portfoliotest.Run) bool { return reflect.DeepEqual(run, other) })
+		if !isKnown && (*allRuns || i%61 == 0) { // runs with different lots can have the same alerts
 			runs = append(runs, run)
 		}
 	}
+	t.Log(len(runs), "runs")
 	for market, suffix := range map[string]string{"spot": "", "perpetuals": exchange.PerpetualSuffix} {
 		t.Run(market, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
