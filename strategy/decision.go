@@ -56,6 +56,8 @@ type Explainer interface {
 type Explanation struct {
 	// Entry has the terms that open a position, Exit the terms that close one, and Common the terms that concern both.
 	Entry, Exit, Common []Term
+	// Missed is when the candle closed that Exit describes, if the decision makes up for that one. Otherwise it is 0.
+	Missed exchange.Micros
 	// Waiting completes "waits for", or is empty. The trader adds open orders and exits.
 	Waiting string
 }

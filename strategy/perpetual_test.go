@@ -2,6 +2,7 @@ package strategy_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"hedgehog/exchange"
@@ -102,6 +103,50 @@ func TestMarginStopCountsOnlyTheFundingOfOpenContracts(t *testing.T) {
 	symbol.Filters.TickSize = d("0.01")
 	if got := p.Liquidation(&symbol); got.String() != "84.69" { // 85 + 5 × (price - 100) = 2 % × 5 × price
 		t.Errorf("liquidation at %s, want 84.69", got)
+	}
+}
+
+func TestAddedContractsAreAveragedInUnlessThatLoosensTheStop(t *testing.T) {
+	d, symbol := strategytest.D, strategytest.Market("100").Symbol
+	exits := &strategy.Exits{StopLoss: d("0.02"), TakeProfit: d("0.5")}
+	for _, tt := range []struct {
+		short   bool
+		entries string // of one position after the other, as quantity@price
+		want    string // the stop-loss and the take-profit
+	}{
+		{false, "10@100 40@110", "105.35 161.25"},
+		{false, "10@100 20@110 40@115", "107.8 165"},
+		{false, "40@100 10@110", "98 150"},
+		{false, "40@100 10@104 20@110", "102.9 157.5"},
+		{false, "10@100 40@99", "98 150"},
+		{true, "10@100 40@90", "94.35 46.25"},
+		{true, "10@100 40@101", "102 50"},
+	} {
+		var p *strategy.Position
+		for _, entry := range strings.Fields(tt.entries) {
+			next := &strategy.Position{Terms: strategy.Terms{Short: tt.short, Leverage: 3}}
+			if p != nil {
+				next.Origin = p.PassOn()
+			}
+			p = next
+			quantity, price, _ := strings.Cut(entry, "@")
+			p.Apply(&exchange.Fill{Side: p.Mirror(exchange.Buy), Price: d(price), Quantity: d(quantity), Time: 1}, &symbol)
+		}
+		if got := fmt.Sprint(p.StopLoss(exits), p.TakeProfit(exits, 1)); got != tt.want {
+			t.Errorf("short %t, %s: %s, want %s", tt.short, tt.entries, got, tt.want)
+		}
+	}
+}
+
+func TestSoldPartsAreNotPassedOn(t *testing.T) {
+	d := strategytest.D
+	p := &strategy.Position{Terms: strategy.Terms{Leverage: 3}, Bought: d("40")}
+	for leg, quantity := range map[int]string{strategy.PartLeg: "10", strategy.TaskPartLeg: "5", 0: "25"} {
+		sale := exchange.Order{Side: exchange.Sell, ExecutedQuantity: d(quantity)}
+		p.Orders = append(p.Orders, strategy.Order{Order: sale, Leg: leg, State: strategy.Closed})
+	}
+	if held := p.PassOn().Held; !held.Equal(d("25")) {
+		t.Errorf("%s contracts keep their price, want the 25 that were left", held)
 	}
 }
 

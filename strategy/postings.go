@@ -89,7 +89,7 @@ func (p *Position) movesDust(at int) bool { return at > 0 && p.Postings[at].Move
 // costPrice is HeldPrice with the dust. It differs from AveragePrice only if the position has Rebought, or has an Origin.
 func (p *Position) costPrice() decimal.Decimal {
 	if p.Origin != nil {
-		return p.Origin.Price
+		return p.reopenedPrice()
 	}
 	if p.Rebought() {
 		if bought, cost, _ := p.averaged(); bought.Sign() > 0 {

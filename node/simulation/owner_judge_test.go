@@ -489,6 +489,9 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 	}
 	l.filled = j.now
 	byExit := id.Leg > strategy.MaxLeg && id.Leg != strategy.PartLeg
+	if id.Leg < strategy.TaskPartLeg {
+		l.resized += e.Quantity.InexactFloat64()
+	}
 	j.checkReason(b, l, id.Leg, e)
 	l.gained += l.sign * (e.Price.InexactFloat64() - l.average) * e.Quantity.InexactFloat64()
 	if l.held -= e.Quantity.InexactFloat64(); l.held*b.market.price >= dustValue {

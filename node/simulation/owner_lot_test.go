@@ -25,6 +25,7 @@ type lot struct {
 	ownTarget, mayOwnTarget float64
 	offerSold               float64   // by its script's limit order
 	bought                  float64   // by all its purchases
+	resized                 float64   // what its portfolio has closed of it for another weight
 	given                   ownPrices // by the owner; they replace the four prices above
 	moving                  movingLot
 	parts                   parts
@@ -236,7 +237,7 @@ func (l *lot) add(all []intent, leg int, quantity, price float64) {
 }
 
 // reopen gives a perpetual's new position the exits of the one that its portfolio has closed for another weight. Unless that is
-// certain, it may also have its own.
+// certain, it may also have its own. Further contracts are averaged in, unless that loosens the stop.
 func (l *lot) reopen(previous *lot, certain bool) {
 	l.best, l.mayTrail, l.opened[0] = l.tighter(l.best, previous.best), previous.mayTrail, previous.opened[0]
 	if l.leverage != previous.leverage || previous.mayOwnStop != 0 { // it keeps the tighter margin stop
@@ -248,9 +249,13 @@ func (l *lot) reopen(previous *lot, certain bool) {
 	}
 	l.given.inherit(previous.given, certain)
 	l.stopLeverage = min(l.leverage, previous.stopLeverage)
-	l.pastBases, l.bases = append(l.pastBases, previous.pastBases...), append(l.bases, previous.bases...)
+	var bases []float64
+	for _, base := range previous.bases {
+		bases = append(bases, l.tighter(base, base+(l.average-base)*max(0, 1-previous.resized/l.held)))
+	}
+	l.pastBases, l.bases = slices.Concat(l.pastBases, previous.pastBases, bases), append(l.bases, bases...)
 	if certain {
-		l.bases, l.opened[1], l.trailed, l.mustTrail = previous.bases, previous.opened[1], previous.trailed, previous.mustTrail
+		l.bases, l.opened[1], l.trailed, l.mustTrail = bases, previous.opened[1], previous.trailed, previous.mustTrail
 	}
 }
 

@@ -97,6 +97,8 @@ type movingLot struct {
 	tightest          float64      // of the stops that its trails have had for the prices of their time
 	bestClose         float64      // since the purchase
 	raised            []raisedStop // that are certain, but need not rest yet; the tightest is last
+	trailing          raisedStop   // the loosest stop of any kind that the owner may mean, and since when
+	mayTrailTo        float64      // the tightest trailing stop that the owner may mean
 }
 
 type raisedStop struct {
@@ -159,6 +161,33 @@ func (j *judge) noteRaise(b *ownBook, l *lot, all []intent) {
 	if l.moving.tightest != before && (b.changed != forever || b.market.moved == j.now) {
 		j.interrupt("a stop order follows its trail", stopMoveBound)
 	}
+}
+
+// tightestTrailingOrder returns the tightest price to which a stop order may follow the trailing stop, or 0.
+func (l *lot) tightestTrailingOrder(all []intent) (stop float64) {
+	for _, i := range all {
+		if l.perpetual && onFutures() {
+			stop = l.tighter(stop, l.trailingStop(&i, l.best, l.mayTrail))
+		}
+	}
+	return stop
+}
+
+// followTrailingStop returns the price that a stop order must have reached by following the trailing stop, or 0. While the order may
+// move, it interrupts the comparison of forecasts.
+func (j *judge) followTrailingStop(l *lot, all []intent) float64 {
+	state := &l.moving
+	if stop := l.tightestTrailingOrder(all); stop != state.mayTrailTo {
+		state.mayTrailTo = stop
+		j.interrupt("a stop order follows its trail", stopMoveBound)
+	}
+	if _, stop := l.requiredStops(all, 0.11); stop != state.trailing.price {
+		state.trailing = raisedStop{stop, j.now}
+	}
+	if state.mayTrailTo == 0 || j.now <= max(state.trailing.at, j.disturbedUntil)+stopMoveBound {
+		return 0
+	}
+	return state.trailing.price
 }
 
 // trailAt returns the stop that one meaning's trail has for a price, or 0.

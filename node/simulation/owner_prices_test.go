@@ -235,6 +235,7 @@ func (j *judge) checkFormerOrders(b *ownBook, number int, all []intent) {
 		return
 	}
 	_, stop := l.ownStops()
+	stop = l.tighter(stop, l.tightestTrailingOrder(all))
 	for _, i := range all {
 		for _, base := range l.pastBases {
 			stop = l.stopLoss(&i, base, stop)

@@ -166,6 +166,7 @@ func (j *judge) covers(b *ownBook, number int, stop, margin float64) bool {
 func (j *judge) checkStopOrders(b *ownBook, number int, all []intent) {
 	l := b.lots[number]
 	stop, _ := l.requiredStops(all, 0)
+	stop = l.tighter(stop, j.followTrailingStop(l, all))
 	if stop > 0 && !l.stopCounted {
 		j.w.checks(stopsHold)
 		l.stopCounted = true

@@ -162,7 +162,8 @@ func (c Command) Version() strategy.ClusterVersion {
 		return c.Upgrade.Version
 	case c.Script != nil && c.Script.Needs != 0:
 		return c.Script.Needs
-	case c.Signal != nil && c.Signal.needsV13():
+	case c.Signal != nil && c.Signal.needsV13(),
+		slices.ContainsFunc(c.AllSteps(), func(s *StepChange) bool { return s != nil && s.NeedsV13() }):
 		return strategy.V13
 	case c.Limits != nil && c.Limits.Leverage != nil, c.Account != nil && c.Account.hasSwitch(),
 		c.Signal != nil && c.Signal.needsV12():

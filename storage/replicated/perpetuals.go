@@ -97,6 +97,7 @@ func validOrigin(o *strategy.Origin) error {
 		return nil
 	}
 	return cmp.Or(validNumber("held_since of the origin", int64(o.Since), 0), validOwnPrices(o.Stop, o.Target),
+		validAmounts(amount{"held of the origin", o.Held}),
 		validAmounts(amount{"price of the origin", o.Price}, amount{"high of the origin", o.High}, amount{"margin_stop of the origin", o.MarginStop}))
 }
 

@@ -57,7 +57,7 @@ func (c *StepChange) validate() error {
 		}
 		err = cmp.Or(err, a.validate())
 	}
-	if err = cmp.Or(err, validOrigin(c.LastOrigin)); err != nil {
+	if err = cmp.Or(err, validOrigin(c.LastOrigin), validNumber("time_us of running", int64(c.Running.Time), 0)); err != nil {
 		return err
 	}
 	if len(c.Memory) > maxMemory || !utf8.Valid(c.Memory) {

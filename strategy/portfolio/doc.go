@@ -24,7 +24,7 @@
 // # Perpetuals
 //
 // A weight is margin, and negative for a short position. Buying opens a position and selling closes it. Positions are never
-// resized: a member with a changed weight closes its position and is then due again. The new position keeps the exits of the old
+// resized: a member with a changed weight closes its position and is then due again. The new position continues the exits of the old
 // one (see strategy.Origin), unless the weight was 0 or reversed meanwhile. If a sale is overdue and cash is short, buyers keep waiting.
 // An entry is sized before its fill price is known, so slippage and funding can make cash negative.
 //

@@ -12,7 +12,7 @@ import (
 
 const (
 	// PartLeg is the leg of the orders that sell parts. After a restore, it tells them from the sales of a rebalancing.
-	PartLeg = strategy.MaxLeg
+	PartLeg = strategy.TaskPartLeg
 	// maxParts is the number of parts of a member that can be open at once.
 	maxParts = 10
 )

@@ -1,6 +1,7 @@
 package series
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -35,9 +36,10 @@ func (r *Rules) Explain(in *strategy.Input, plan strategy.Plan) (e strategy.Expl
 		}
 	}
 	held := r.values.held
+	e.Missed = r.missed
 	for _, short := range directions {
 		r.turn(short)
-		e.Exit = append(e.Exit, r.terms(now, true)...)
+		e.Exit = append(e.Exit, r.terms(cmp.Or(r.missed, now), true)...)
 		if !holds {
 			r.assumePurchase(now, in.Price)
 		}

@@ -2,8 +2,6 @@ package trader
 
 import (
 	"cmp"
-	"fmt"
-	"hash/crc32"
 	"slices"
 
 	"hedgehog/exchange"
@@ -44,9 +42,6 @@ func (b *Book) TrailHighs() (highs []High) {
 
 // setTrail takes the PriceTrail of a plan, or nil, and shows it the prices that have waited. It reports whether there were any.
 func (b *Book) setTrail(trail strategy.PriceTrail) (followed bool) {
-	if trail != nil && b.plan.trail == nil {
-		b.plan.settings = int64(crc32.ChecksumIEEE(fmt.Append(nil, b.settings.Strategy, b.settings.Params)))
-	}
 	b.plan.trail, b.plan.noTrail = trail, trail == nil
 	for _, p := range b.ledger.positions.open {
 		switch {

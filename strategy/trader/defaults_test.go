@@ -47,13 +47,14 @@ func TestRestartKeepsTheStopsThatTheUserMeans(t *testing.T) {
 		detour     func(runMinute) // is taken in minute 2
 		coins      float64
 		stops      []float64
+		trailing   float64 // replaces stops where the order follows the trailing stop
 		told       string
 	}{
 		{name: "a new trailing stop ignores earlier highs", book: "manual", minutes: []minute{plain, moveTo(94), trails, moveTo(92)},
 			detour: runMinute.missChange, coins: 3.996},
 		{name: "a new trailing stop counts from the present price", book: "manual", minutes: []minute{plain, moveTo(94), trails, moveTo(91)},
 			detour: runMinute.missChange},
-		{name: "a short's new trailing stop ignores earlier lows", book: shortBook, detour: runMinute.missChange,
+		{name: "a short's new trailing stop ignores earlier lows", book: shortBook, detour: runMinute.missChange, trailing: 107.12,
 			minutes: []minute{startWith(settingValues{"stop_loss": "0.1"}), moveTo(104), trails, moveTo(107)}, coins: 3.996, stops: []float64{110}},
 		{name: "a short's new trailing stop counts from the present price", book: shortBook, detour: runMinute.missChange,
 			minutes: []minute{plain, moveTo(104), trails, moveTo(108)}},
@@ -85,10 +86,14 @@ func TestRestartKeepsTheStopsThatTheUserMeans(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			s := story{book: test.book, minutes: test.minutes}
 			for s.seed = range 8 { // other latencies, in both protocols
-				got := tell(t, s, twin{minutes: 1 << 2, detour: detour{take: test.detour}}).outcomes[len(s.minutes)-1]
-				isRight := math.Abs(got.held-test.coins) < 0.01 && slices.Equal(stopPrices(got), test.stops)
+				run := tell(t, s, twin{minutes: 1 << 2, detour: detour{take: test.detour}})
+				got, stops := run.outcomes[len(s.minutes)-1], test.stops
+				if run.netting && test.trailing != 0 {
+					stops = []float64{test.trailing}
+				}
+				isRight := math.Abs(got.held-test.coins) < 0.01 && slices.Equal(stopPrices(got), stops)
 				if !isRight || !strings.Contains(got.told, test.told) || (got.told == "") != (test.told == "") {
-					t.Fatalf("seed %d: %s\nwant %v coins, stops at %v and the message %q", s.seed, got, test.coins, test.stops, test.told)
+					t.Fatalf("seed %d: %s\nwant %v coins, stops at %v and the message %q", s.seed, got, test.coins, stops, test.told)
 				}
 			}
 		})

@@ -187,6 +187,9 @@ func (l *ledger) end(p *position) {
 		l.state.LastOrigin = p.Origin // without a fill, it has no exits of its own to pass on
 		if p.Since != 0 {
 			l.state.LastOrigin = p.PassOn()
+			if l.clusterBefore(strategy.V13) {
+				l.state.LastOrigin.Held = decimal.Zero
+			}
 		}
 	}
 	if p.Perpetual() {

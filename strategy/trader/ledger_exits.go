@@ -11,6 +11,9 @@ func (l *ledger) setExit(p *position, reason strategy.ExitReason, filled *strate
 	p.Exit, p.ExitDecision = reason, nil
 	p.stoppedAt = stopHit{}
 	if filled != nil {
+		if reason == strategy.ExitStopLoss {
+			p.Exit = l.exits().stopReason(p, filled.StopPrice)
+		}
 		p.stoppedAt = hitOf(filled)
 		l.explainRestingExit(p, filled)
 	} else if reason != "" {
@@ -64,6 +67,14 @@ func (l *ledger) trailFrom(p *position, since exchange.Micros) bool {
 
 // setUnread records whose highs are unread. That needs no step of its own, since it matters only after the steps of a resize.
 func (l *ledger) setUnread(u strategy.UnreadHighs) { l.state.Unread = u }
+
+// setRunning records since when the strategy runs. Only exits depend on that, so without a position the next step is soon enough.
+func (l *ledger) setRunning(start strategy.RunStart) {
+	if start != l.state.Running && len(l.positions.open) > 0 {
+		l.saveState()
+	}
+	l.state.Running = start
+}
 
 // trailFromNow compares the trailing stop of the settings with the positions. A new one starts from the current price, or from the next
 // one, unless the strategy needs the earlier highs.

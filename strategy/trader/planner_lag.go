@@ -19,8 +19,9 @@ type stopLag struct {
 	since exchange.Micros // 0: the order is up to date
 }
 
-// LaggingStop returns the price of a perpetual's tightest stop order if that is looser than its stop-loss, and otherwise 0.
-func LaggingStop(p *strategy.Position, exits *strategy.Exits, rules *exchange.Symbol) (resting decimal.Decimal) {
+// LaggingStop returns the price of a perpetual's tightest stop order if that is looser than its stop, and otherwise 0.
+// stopFirst is Config.StopFirst.
+func LaggingStop(p *strategy.Position, exits *strategy.Exits, rules *exchange.Symbol, stopFirst bool) (resting decimal.Decimal) {
 	if !p.Perpetual() || p.Held.Sign() <= 0 || p.Exit != "" {
 		return decimal.Zero
 	}
@@ -29,14 +30,14 @@ func LaggingStop(p *strategy.Position, exits *strategy.Exits, rules *exchange.Sy
 			resting = p.Tighter(resting, o.StopPrice)
 		}
 	}
-	if !p.Better(p.RoundStop(rules, p.StopLoss(exits)), resting) {
+	if !p.Better(p.RoundStop(rules, p.RestingStop(exits, stopFirst)), resting) {
 		return decimal.Zero
 	}
 	return resting
 }
 
 func (e *env) laggingStop(p *position) decimal.Decimal {
-	return LaggingStop(&p.Position, &e.settings.Exits, &e.market.Symbol)
+	return LaggingStop(&p.Position, &e.settings.Exits, &e.market.Symbol, e.stopFirst)
 }
 
 // watchLag updates the stopLag of a position at an exchange, and returns when it becomes a blocker.

@@ -241,8 +241,8 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 	rules, quantity := pl.exits(), pl.market.Symbol.Closing(held)
 	var current bool
 	if o := want.live; o != nil && want.quantity.Equal(quantity) {
-		delayed := pl.now < p.movesFrom(o) && !pl.handsOver
-		current = want.stop.Equal(rules.stopPrice(p)) || delayed && rules.lags(p, o)
+		delayed := pl.now < p.movesFrom(o) && rules.lags(p, o) || pl.now < o.SendBy+moveDelay && rules.lagsTrailingStop(p, o)
+		current = want.stop.Equal(rules.stopPrice(p)) || delayed && !pl.handsOver
 	}
 	// Beside two stops, a third one would only fail and back off. executor.cancelFailed reports a cancellation that lasts.
 	isPredecessor := func(o *strategy.Order) bool {

@@ -70,7 +70,8 @@ const (
 // one element and be sorted by start time, and no other position may have been open when the first one
 // started. trades must begin early enough for the candles that the strategy needs.
 func Run(ctx context.Context, config backtest.Config, positions []*strategy.Position, trades backtest.Trades) (Result, error) {
-	first := liveDecisions(positions, 0)
+	trails := config.Symbol.Perpetual() && config.Settings.TrailingStop.Sign() > 0
+	first := liveDecisions(positions, 0, trails)
 	if len(first) == 0 {
 		return Result{}, errors.New("the positions have no orders")
 	}
@@ -79,7 +80,7 @@ func Run(ctx context.Context, config backtest.Config, positions []*strategy.Posi
 	repeated := make(decisions)
 	config.Order = func(o exchange.Order) error {
 		id, err := trader.ParseOrderID(o.ClientID)
-		repeated.add(key{id.Number, id.Side, id.Leg}, &o, id.Attempt, o.Time)
+		repeated.add(key{id.Number, id.Side, id.Leg}, &o, id.Attempt, o.Time, trails)
 		return err
 	}
 	r, err := backtest.Run(ctx, config, trades)
@@ -90,12 +91,12 @@ func Run(ctx context.Context, config backtest.Config, positions []*strategy.Posi
 	for _, p := range positions {
 		result.LiveProfit = result.LiveProfit.Add(profitUntil(p, r.To+fillLag, r.LastPrice))
 	}
-	result.compare(liveDecisions(positions, r.To+fillLag), repeated.sorted(), config.Symbol.Filters.TickSize)
+	result.compare(liveDecisions(positions, r.To+fillLag, trails), repeated.sorted(), config.Symbol.Filters.TickSize)
 	return result, nil
 }
 
-// liveDecisions returns the sorted decisions of positions, with the fills until a time.
-func liveDecisions(positions []*strategy.Position, until exchange.Micros) []Decision {
+// liveDecisions returns the sorted decisions of positions, with the fills until a time. See decisions.add for trails.
+func liveDecisions(positions []*strategy.Position, until exchange.Micros, trails bool) []Decision {
 	live := make(decisions)
 	for _, p := range positions {
 		for _, o := range p.Orders {
@@ -108,7 +109,7 @@ func liveDecisions(positions []*strategy.Position, until exchange.Micros) []Deci
 			if o.UpdateTime > until {
 				o.ExecutedQuantity, o.QuoteQuantity = decimal.Zero, decimal.Zero
 			}
-			live.add(key{p.Number, o.Intent(), o.Leg}, &o.Order, o.Attempt, cmp.Or(o.Time, o.SendBy))
+			live.add(key{p.Number, o.Intent(), o.Leg}, &o.Order, o.Attempt, cmp.Or(o.Time, o.SendBy), trails)
 		}
 	}
 	return live.sorted()
@@ -150,9 +151,19 @@ type key struct {
 // decisions has the last attempt of each decision.
 type decisions map[key]Decision
 
-func (d decisions) add(k key, o *exchange.Order, attempt int, at exchange.Micros) {
+// add adds an order. trails says that it is of a perpetual with a trailing stop. That rests at an exchange, while a backtest
+// watches it, so a stop order counts only once it is filled, and then as the exit.
+func (d decisions) add(k key, o *exchange.Order, attempt int, at exchange.Micros, trails bool) {
+	stop := o.StopPrice
+	if trails && k.leg == strategy.StopLeg {
+		if o.ExecutedQuantity.IsZero() {
+			return
+		}
+		k.leg, attempt, at, stop = strategy.ExitLeg, 1, o.UpdateTime, decimal.Zero
+	}
 	d[k] = Decision{
-		Time: at, Side: o.Side, Leg: k.leg, Price: o.Price, Quantity: o.OriginalQuantity, StopPrice: o.StopPrice, Replaces: attempt > 1, Short: k.side != o.Side,
+		Time: at, Side: o.Side, Leg: k.leg, Price: o.Price, Quantity: o.OriginalQuantity, StopPrice: stop,
+		Replaces: attempt > 1, Short: k.side != o.Side,
 		Filled: d[k].Filled.Add(o.ExecutedQuantity), Value: d[k].Value.Add(o.QuoteQuantity),
 	}
 }

@@ -179,3 +179,26 @@ func TestShortPositionsAreCompared(t *testing.T) {
 		t.Errorf("decisions %+v and %+v, want opposite entries", r.Live, r.Backtest)
 	}
 }
+
+// At an exchange, the stop order of a perpetual follows the trailing stop and closes the position. A backtest watches that stop.
+func TestTrailingStopOrderOfAPerpetualCountsAsTheExit(t *testing.T) {
+	trades := exchangetest.Trades(exchangetest.FirstDay)
+	c := config(t, &trend.Definition, strategy.Params{"minutes": d("1"), "fast": d("3"), "slow": d("8")})
+	c.Symbol.Name, c.Settings.TrailingStop = "XRPETH.P", d("0.001")
+	positions := booked(t, c, trades)
+	var stop *strategy.Order
+	for _, p := range positions {
+		if p.Exit == strategy.ExitTrailingStop {
+			stop = p.Last(exchange.Sell, strategy.ExitLeg)
+			stop.Leg, stop.Attempt, stop.Type = strategy.StopLeg, 9, exchange.StopLoss
+			stop.StopPrice, stop.Time = p.TrailingStop(&c.Settings.Exits, p.High), p.Since
+		}
+	}
+	if r := run(t, c, positions, trades); stop == nil || r.Live != nil || r.Backtest != nil || r.Same < 20 {
+		t.Fatalf("%d same decisions, then %+v and %+v; the latest stop is %+v", r.Same, r.Live, r.Backtest, stop)
+	}
+	stop.UpdateTime -= exchange.Minute
+	if r := run(t, c, positions, trades); r.Live == nil {
+		t.Error("a stop that was filled a minute earlier is no difference")
+	}
+}

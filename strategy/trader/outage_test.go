@@ -1,0 +1,95 @@
+package trader_test
+
+import (
+	"strings"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	scripts "hedgehog/strategy/script"
+	"hedgehog/strategy/trader"
+)
+
+// driveCrossing starts a script that enters when the close crosses above 1.05, and exits when it crosses below 0.95.
+func driveCrossing(t *testing.T, symbol string, state strategy.BookState, p *strategy.Position, option func(*trader.Config)) *driver {
+	t.Helper()
+	definition, err := scripts.Local(t.Context(), strategy.Script{Name: "test", Source: "timeframe, warmup = 1, 9\n" +
+		"entry, exit = crossed_above(close, 1.05), crossed_below(close, 0.95)"}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return driveSymbol(t, symbol, definition, state, func(c *trader.Config) {
+		if c.Settings.Strategy = "test@1"; p != nil {
+			c.Positions = []*strategy.Position{p.Clone()}
+		}
+		option(c)
+	})
+}
+
+func TestExitOfAMissedCandleIsMadeUpFor(t *testing.T) {
+	unchanged := func(*trader.Config) {}
+	for name, tt := range map[string]struct {
+		closes  string // of the candles since the first owner's end
+		flat    bool
+		stopped bool // by the user, before these candles
+		next    func(*trader.Config)
+		want    bool // an order
+	}{
+		"a missed exit":              {closes: "0.9 0.9", next: unchanged, want: true},
+		"a missed exit long ago":     {closes: "0.9" + strings.Repeat(" 1", 99), next: unchanged, want: true},
+		"no exit":                    {closes: "0.96 1", next: unchanged},
+		"an exit and a later entry":  {closes: "0.9 1.1 1", next: unchanged},
+		"an entry and a later exit":  {closes: "1.1 0.9 1", next: unchanged, want: true},
+		"a missed entry":             {closes: "1.1 1.1", flat: true, next: unchanged},
+		"an entry on time":           {closes: "1 1.1", flat: true, next: unchanged, want: true},
+		"an exit while stopped":      {closes: "0.9 0.9", stopped: true, next: unchanged},
+		"an exit of a later version": {closes: "0.9 0.9", next: func(c *trader.Config) { c.Settings.Strategy = "test@2" }},
+	} {
+		for _, symbol := range []string{"XRPUSDT", "XRPUSDT.P"} {
+			p := &strategy.Position{Symbol: symbol, Bought: d("100"), Cost: d("100"), Held: d("100"), Since: movingStart}
+			if exchange.IsPerpetual(symbol) {
+				p.Leverage, p.Notional, p.MarginStop = 1, d("100"), d("0.5")
+			}
+			if tt.flat {
+				p = nil
+			}
+			first := driveCrossing(t, symbol, strategy.BookState{Generation: 2, NextNumber: 1}, p, unchanged)
+			first.loadCloses()
+			first.trade(1, "1")
+			if tt.stopped {
+				first.set(func(s *strategy.Settings) { s.Status = strategy.Off })
+			}
+
+			next, closes := driveCrossing(t, symbol, first.step().BookState, p, tt.next), strings.Fields(tt.closes)
+			next.now = movingStart + exchange.Minutes(len(closes))
+			next.BillsRead(next.now, next.now-exchange.Minute)
+			next.trade(2, "1")
+			next.loadCloses(closes...)
+			next.drain()
+			if next.orders[stopID].ClientID != "" { // a sale waits for the answer
+				next.accepted(stopID)
+				next.drain()
+			}
+			ordered := false
+			for _, r := range next.orders {
+				ordered = ordered || r.Type == exchange.Market
+			}
+			if ordered != tt.want {
+				t.Errorf("%s, %s: a market order: %t, want %t", symbol, name, ordered, tt.want)
+			} else if ordered && !tt.flat && !strings.Contains(next.Position(0).ExitDecision.Note, "outage") {
+				t.Errorf("%s, %s: the decision %+v does not say that it is late", symbol, name, next.Position(0).ExitDecision)
+			}
+		}
+	}
+}
+
+func TestRunIsNotStoredBesideNodesOfV12(t *testing.T) {
+	d := driveCrossing(t, "XRPUSDT", strategy.BookState{}, nil, func(c *trader.Config) {
+		c.Version = func() strategy.ClusterVersion { return strategy.V12 }
+	})
+	d.loadCloses()
+	d.trade(1, "1")
+	if step := d.step(); step.NeedsV13() {
+		t.Errorf("nodes of 0.12 would get %+v", step.Running)
+	}
+}
