@@ -64,9 +64,10 @@ func (s *State) stay(r *Record, timed bool, symbol string, books Books) {
 	}
 	isFlat := r.To == Flat || r.To == Short && !exchange.IsPerpetual(symbol)
 	isOpposite := meant != Flat && meant != r.To
+	mayBeCopy := r.To != Flat && r.Time <= m.Sender.Time+CopyWindow // of one that came before the latest reversal
 	r.Fate = Unchanged
 	switch {
-	case (isFlat || isOpposite) && r.Time > m.Time:
+	case (isFlat || isOpposite) && r.Time > m.Time && !mayBeCopy:
 		s.hold(r, timed, symbol, holding{}, false, books)
 		if isOpposite {
 			m.Closed = meant
@@ -126,18 +127,18 @@ func (s *State) linksOf(symbol string) []Record {
 	return links
 }
 
-// simultaneous returns the links that have the time of r and change the direction, with r. Those that repeat a recent link are
-// left out as copies, unless the links continue from the direction before.
+// simultaneous returns the links that have the time of r and change the direction, with r. Those that repeat one of the sender's
+// latest links are left out as copies, unless the links continue from the direction before.
 func (s *State) simultaneous(r *Record, symbol, before string) []Record {
 	stored := s.linksOf(symbol)
 	links := append(slices.DeleteFunc(slices.Clone(stored), func(l Record) bool { return l.Time != r.Time || l.From == l.To }), *r)
 	if slices.ContainsFunc(links, func(l Record) bool { return l.From == before }) {
 		return links
 	}
+	since := max(s.Members[symbol].Sender.Time, r.Time-CopyWindow)
+	originals := slices.DeleteFunc(stored, func(l Record) bool { return l.Time < since || l.Time >= r.Time })
 	return slices.DeleteFunc(links, func(l Record) bool {
-		return slices.ContainsFunc(stored, func(first Record) bool {
-			return first.Link == l.Link && first.Fate != Outdated && first.Time < l.Time && l.Time-first.Time <= CopyWindow
-		})
+		return slices.ContainsFunc(originals, func(original Record) bool { return original.Link == l.Link })
 	})
 }
 
