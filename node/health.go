@@ -100,11 +100,15 @@ func (p *components) stallProblem() string {
 	return problem
 }
 
-func (p *components) probeWrite(ctx context.Context) error {
-	before := p.db.Replicated.ComputeTime()
-	err := p.tryWrites(ctx)
-	if ctx.Err() != nil && p.db.Replicated.ComputeTime()-before > probeDatabaseTimeout/2 {
-		return nil // the probe has waited behind the log's entries, which are being written
+func (p *components) probeWrite(ctx context.Context) error { return p.unlessBusy(ctx, p.tryWrites) }
+
+// unlessBusy returns the error of a write, except if that has timed out behind the log's entries or a snapshot's rows, which were being
+// written for most of the time.
+func (p *components) unlessBusy(ctx context.Context, write func(context.Context) error) error {
+	began, before := time.Now(), p.db.Replicated.ComputeTime()
+	err := write(ctx)
+	if ctx.Err() != nil && p.db.Replicated.ComputeTime()-before > time.Since(began)/2 {
+		return nil
 	}
 	return err
 }
@@ -165,5 +169,5 @@ func (p *components) checkAlive(ctx context.Context) error {
 	if p.monitor.Health().Has(cluster.FaultStuck) {
 		return errors.New("the node is stuck")
 	}
-	return p.db.File.CheckWritable(ctx)
+	return p.unlessBusy(ctx, p.db.File.CheckWritable)
 }

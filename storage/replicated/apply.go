@@ -66,8 +66,8 @@ func (db *DB) write(ctx context.Context, entries []Entry, apply func(context.Con
 	return results, nil
 }
 
-// ComputeTime returns the total time of the entries that have been applied, without commits and waits for locks. It depends on the
-// processor rather than the disk.
+// ComputeTime returns the total time of the entries that have been applied and the rows that have been restored, without commits and
+// waits for locks. It depends on the processor rather than the disk, and does not grow while the disk hangs.
 func (db *DB) ComputeTime() time.Duration { return time.Duration(db.computeTime.Load()) }
 
 func (db *DB) applyEntries(ctx context.Context, tx sqlite.Tx, entries []Entry) ([]Result, error) {

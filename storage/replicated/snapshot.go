@@ -13,6 +13,7 @@ import (
 	"io"
 	"math"
 	"strings"
+	"time"
 
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
@@ -116,7 +117,12 @@ func (db *DB) SnapshotState(ctx context.Context, w io.Writer) error {
 // ErrNewerPeer if it comes from a newer release.
 func (db *DB) RestoreState(ctx context.Context, r io.Reader) error {
 	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error {
-		return restore(ctx, tx, r)
+		last := time.Now()
+		return restore(ctx, tx, r, func() {
+			now := time.Now()
+			db.computeTime.Add(int64(now.Sub(last)))
+			last = now
+		})
 	})
 	if err != nil {
 		return fmt.Errorf("restore snapshot: %w", err)
@@ -124,7 +130,8 @@ func (db *DB) RestoreState(ctx context.Context, r io.Reader) error {
 	return nil
 }
 
-func restore(ctx context.Context, tx sqlite.Tx, r io.Reader) error {
+// restore calls progress after each row.
+func restore(ctx context.Context, tx sqlite.Tx, r io.Reader, progress func()) error {
 	lines := snapshotReader{from: bufio.NewReaderSize(r, maxLine), sum: sha256.New()}
 	head, err := lines.header()
 	if err != nil {
@@ -144,8 +151,9 @@ func restore(ctx context.Context, tx sqlite.Tx, r io.Reader) error {
 		if err := restoreRow(ctx, tx, line); err != nil {
 			return err
 		}
+		progress()
 	}
-	if err := completeSums(ctx, tx); errors.Is(err, ErrInvalid) {
+	if err := completeSums(ctx, tx, progress); errors.Is(err, ErrInvalid) {
 		return fmt.Errorf("%w: %w", ErrCorruptSnapshot, err)
 	} else if err != nil {
 		return err

@@ -70,7 +70,7 @@ func (s *sums) put(ctx context.Context, tx sqlite.Tx, symbol, book string) error
 func (db *DB) CompleteSums(ctx context.Context) error {
 	books, err := booksWithoutSums(ctx, db.file)
 	if len(books) > 0 {
-		err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error { return completeSums(ctx, tx) })
+		err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error { return completeSums(ctx, tx, func() {}) })
 	}
 	if err != nil {
 		return fmt.Errorf("add up the positions: %w", sqlite.Classify(err))
@@ -84,7 +84,8 @@ func booksWithoutSums(ctx context.Context, q sqlite.Querier) ([]bookKey, error) 
 		AND EXISTS (SELECT 1 FROM positions WHERE symbol = b.symbol AND book = b.book AND settled = 1)`)
 }
 
-func completeSums(ctx context.Context, tx sqlite.Tx) error {
+// completeSums calls progress after each position.
+func completeSums(ctx context.Context, tx sqlite.Tx, progress func()) error {
 	books, err := booksWithoutSums(ctx, tx)
 	if err != nil {
 		return err
@@ -101,6 +102,7 @@ func completeSums(ctx context.Context, tx sqlite.Tx) error {
 				return fmt.Errorf("%w: position %.100q: %w", ErrInvalid, text, err)
 			}
 			s.add(&p, 1)
+			progress()
 			return nil
 		}, selectPositions+" WHERE symbol = ? AND book = ? AND settled = 1 ORDER BY number", b.symbol, b.book)
 		if err == nil {
