@@ -82,19 +82,19 @@ func (q *inquiry) market(symbol string) (strategy.Market, error) {
 }
 
 func (q *inquiry) readFees(ctx context.Context) (map[string]symbolFee, error) {
-	read := func(symbol string) (decimal.Decimal, error) { return exchange.FeeFor(symbol), nil }
-	if q.st.mayTrade {
-		account, err := q.recent()
-		if err != nil {
-			return nil, err
-		}
-		read = func(symbol string) (decimal.Decimal, error) {
-			return q.st.books.Fees.Read(exchange.WithRegular(ctx), symbol, &account)
-		}
-	}
 	listed := slices.DeleteFunc(slices.Clone(q.symbols), func(symbol string) bool { return q.st.quoteOf(symbol) == "" })
-	rates, errs := exchange.Parallel(listed, read)
 	fees := make(map[string]symbolFee)
+	if !q.st.mayTrade {
+		for _, symbol := range listed {
+			fees[symbol] = symbolFee{rate: exchange.FeeFor(symbol)}
+		}
+		return fees, nil
+	}
+	account, err := q.recent()
+	if err != nil {
+		return nil, err
+	}
+	rates, errs := q.st.books.Fees.Check(exchange.WithRegular(ctx), listed, &account)
 	for i, symbol := range listed {
 		fees[symbol] = symbolFee{rates[i], errs[i]}
 	}

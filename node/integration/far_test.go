@@ -44,6 +44,7 @@ type farRun struct {
 
 // newFarRun starts the exchange, whose protocol is binance, okx, futures or paper-okx. Each symbol has that many trades a second.
 // Only OKX has its real rate limits. Those of Binance last a minute, and would hide chains of requests.
+// The protocol binance-weight has the real limit of the request weight.
 func newFarRun(t *testing.T, protocol string, symbols, perSecond int) *farRun {
 	r := &farRun{t: t, line: line.New(line.Config{RoundTrip: farRoundTrip}), env: environment(t), orders: make(map[string]sim.JournalEntry)}
 	t.Cleanup(r.line.Close)
@@ -63,7 +64,9 @@ func newFarRun(t *testing.T, protocol string, symbols, perSecond int) *farRun {
 	front := binanceserver.DefaultConfig()
 	for _, limits := range [][]exchange.RateLimit{config.Info.RateLimits, front.FuturesLimits} {
 		for i := range limits {
-			limits[i].Limit *= 100
+			if protocol != "binance-weight" || limits[i].Type != "REQUEST_WEIGHT" {
+				limits[i].Limit *= 100
+			}
 		}
 	}
 	r.exchange = serveExchangeWith(t, front, config)

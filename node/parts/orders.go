@@ -67,6 +67,11 @@ func (r *Runner) ordersPart(symbol string, epoch uint64) *part {
 // long list is read only the second time, back to where a node has read it before. newest is set the first time, for the second.
 func (r *Runner) catchUp(ctx context.Context, symbol string, second bool, newest *exchange.Micros) error {
 	if !r.config.Traits.SlowOrders {
+		// Without stored orders, none is outdated, and the second answer has all that the first would have. New symbols come by
+		// the dozen, and their traders read the same list.
+		if stored, err := (store{r.db}).LatestOrders(ctx, symbol, 1); err != nil || len(stored) == 0 && !second {
+			return err
+		}
 		return r.orders.CatchUp(ctx, symbol)
 	}
 	_, err := r.copies.Fetch(ctx, copies.Want{Kind: copies.Orders, Symbol: symbol, PeersOnly: true, Wait: copyWait})

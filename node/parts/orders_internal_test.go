@@ -9,6 +9,8 @@ import (
 
 	"hedgehog/data/streamer"
 	"hedgehog/exchange"
+	"hedgehog/storage"
+	"hedgehog/storage/market"
 	"hedgehog/storage/storagetest"
 )
 
@@ -24,9 +26,18 @@ func (priorities) AllOrders(ctx context.Context, _ string, _ int64, _ int) ([]ex
 	return nil, errors.New("high priority")
 }
 
+// withOrderOfA returns a database with an order of the symbol A.
+func withOrderOfA(t *testing.T) *storage.DB {
+	db := storagetest.New(t)
+	o := exchange.Order{Symbol: "A", ID: 1, ClientID: "a", ListID: exchange.NoList,
+		Side: exchange.Buy, Type: exchange.Limit, Status: exchange.New, Time: 1}
+	storagetest.Write(t, db, market.Batch{Orders: []*exchange.OrderUpdate{{Order: o}}})
+	return db
+}
+
 func TestPastOrdersOfNewSymbolsUsedTheReserveForOrders(t *testing.T) {
 	r := newRunner()
-	r.db = storagetest.New(t)
+	r.db = withOrderOfA(t)
 	r.orders = streamer.NewOrders(priorities{}, store{db: r.db}, nil, nil, nil)
 	if err := r.ordersPart("A", 1).run(t.Context()); !errors.Is(err, errLowPriority) {
 		t.Errorf("the part ends with %v, want %v", err, errLowPriority)
@@ -49,7 +60,7 @@ func (listings) OpenOrders(context.Context, string) ([]exchange.Order, error) { 
 func TestPastOrdersAreReadAgainAfterTheLagOfTheExchange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, l := newRunner(), listings{times: make(chan time.Time)}
-		r.db = storagetest.New(t)
+		r.db = withOrderOfA(t)
 		r.orders = streamer.NewOrders(l, store{db: r.db}, nil, nil, nil)
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error)
@@ -69,6 +80,23 @@ func TestPastOrdersAreReadAgainAfterTheLagOfTheExchange(t *testing.T) {
 		cancel()
 		if err := <-ended; !errors.Is(err, context.Canceled) {
 			t.Error(err)
+		}
+	})
+}
+
+func TestPastOrdersOfANewSymbolAreReadOnceAfterTheLag(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, l := newRunner(), listings{times: make(chan time.Time, 2)}
+		r.db = storagetest.New(t)
+		r.orders = streamer.NewOrders(l, store{db: r.db}, nil, nil, nil)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+		defer cancel()
+		began := time.Now()
+		if err := r.ordersPart("A", 1).run(ctx); !errors.Is(err, context.DeadlineExceeded) || len(l.times) != 1 {
+			t.Fatalf("%d reads, %v; want one", len(l.times), err)
+		}
+		if after := (<-l.times).Sub(began); after != databaseLag {
+			t.Errorf("they are read after %v, want %v", after, databaseLag)
 		}
 	})
 }

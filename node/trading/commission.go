@@ -2,6 +2,8 @@ package trading
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,7 +26,14 @@ const (
 	// feeTimeout is how long a new trader waits for its symbol's rates. It is short, because positions need a trader. One that
 	// starts without them gets them from Refresh.
 	feeTimeout = time.Second
+	// commissionWeight is the request weight of a read.
+	commissionWeight = 20
+	// checkPercent is how much of a node's share of the request weight the check of a command may use for reads.
+	checkPercent = 20
 )
+
+// errLeftToOwners is returned by Fees.Check for the symbols whose rates it does not read.
+var errLeftToOwners = errors.New("this many would use up the node's share of the rate limit, so each is read when its trading starts")
 
 // Fees reads the commission rates of symbols, and knows the fees with which strategies calculate. Its methods are safe
 // for concurrent use.
@@ -112,10 +121,8 @@ func (f *Fees) refreshCommission(ctx context.Context, symbol string) error {
 // readCommission reads a symbol's rates from the exchange, once in commissionAge: each read costs 20 of the request weight,
 // and each new trader and Refresh ask for them.
 func (f *Fees) readCommission(ctx context.Context, symbol string) (replicated.Commission, error) {
-	if known, ok := f.read.Load(symbol); ok {
-		if rates := known.(replicated.Commission); f.node.Now().Sub(rates.ReadTime.Time()).Abs() < commissionAge {
-			return rates, nil
-		}
+	if rates, ok := f.remembered(symbol); ok {
+		return rates, nil
 	}
 	commission, err := f.node.Client.Commission(ctx, symbol)
 	rates := replicated.Commission{Commission: commission, ReadTime: exchange.MicrosOf(f.node.Now())}
@@ -123,6 +130,13 @@ func (f *Fees) readCommission(ctx context.Context, symbol string) (replicated.Co
 		f.read.Store(symbol, rates)
 	}
 	return rates, err
+}
+
+// remembered returns the rates of a symbol that this node has read within commissionAge.
+func (f *Fees) remembered(symbol string) (rates replicated.Commission, ok bool) {
+	known, _ := f.read.Load(symbol)
+	rates, ok = known.(replicated.Commission)
+	return rates, ok && f.node.Now().Sub(rates.ReadTime.Time()).Abs() < commissionAge
 }
 
 // storedFee returns the fee with which strategies calculate in a symbol, or another one if its rates are not stored. It asks
@@ -148,26 +162,65 @@ func (f *Fees) Stored(ctx context.Context, symbol string) decimal.Decimal {
 	return f.storedFee(ctx, symbol, other)
 }
 
-// fee is Read for a new trader.
+// fee returns the fee with which a new trader calculates in a symbol: the highest that a fill can cost. While the symbol's rates are not
+// known, it is that of the account, which lacks special rates and taxes. With a low request limit, only Refresh asks the exchange.
 func (f *Fees) fee(ctx context.Context, symbol string, account *exchange.Account) decimal.Decimal {
 	ctx, cancel := context.WithTimeout(ctx, feeTimeout)
 	defer cancel()
-	fee, _ := f.Read(ctx, symbol, account)
+	stored, _, err := f.stored.get(ctx, symbol)
+	if err != nil {
+		return accountFee(account)
+	}
+	fee, _ := f.readFee(ctx, symbol, stored, account)
 	return fee
 }
 
-// Read returns the fee with which strategies calculate in a symbol: the highest that a fill can cost. While the symbol's
-// rates are not known, also with an error, it is that of the account, which lacks special rates and taxes. With a low request
-// limit, only Refresh asks the exchange.
-func (f *Fees) Read(ctx context.Context, symbol string, account *exchange.Account) (decimal.Decimal, error) {
-	stored, _, err := f.stored.get(ctx, symbol)
-	rates, ok := stored[symbol]
-	if err == nil && !ok && !f.node.Traits.LowRequestLimit { // Refresh stores them when the symbol is traded
-		rates, err = f.readCommission(ctx, symbol)
-		ok = true
+// Check returns the fee of each symbol for the check of a command. Where there is an error, it is that of the account.
+//
+// A symbol's owner reads its rates anyway, but the check would read those of all symbols from this node's share of the request weight.
+// If that leaves too little for the node's own orders, it reads none.
+func (f *Fees) Check(ctx context.Context, symbols []string, account *exchange.Account) ([]decimal.Decimal, []error) {
+	stored, err := f.node.DB.Replicated.Commissions(ctx)
+	unknown := slices.DeleteFunc(slices.Clone(symbols), func(symbol string) bool {
+		_, isStored := stored[symbol]
+		_, isRead := f.remembered(symbol)
+		return isStored || isRead
+	})
+	if err == nil && !f.affords(len(unknown)) {
+		err = errLeftToOwners
 	}
-	if fee := rates.Highest(); err == nil && ok && fee.LessThan(decimal.New(1, 0)) {
+	return exchange.Parallel(symbols, func(symbol string) (decimal.Decimal, error) {
+		if err != nil && slices.Contains(unknown, symbol) {
+			return accountFee(account), err
+		}
+		return f.readFee(ctx, symbol, stored, account)
+	})
+}
+
+// affords reports whether a check may read the rates of that many symbols. A node that has the request weight to itself may read all.
+func (f *Fees) affords(symbols int) bool {
+	if f.node.Paper || f.node.Traits.LowRequestLimit { // the check sends no request
+		return true
+	}
+	return !slices.ContainsFunc(f.node.Client.Stats().Limits, func(l exchange.LimitUsage) bool {
+		return l.Type == "REQUEST_WEIGHT" && l.Share < l.Limit && symbols*commissionWeight > l.Share*checkPercent/100
+	})
+}
+
+// readFee returns the fee in a symbol from its stored rates, or else from the exchange, or else that of the account.
+func (f *Fees) readFee(ctx context.Context, symbol string, stored map[string]replicated.Commission,
+	account *exchange.Account) (_ decimal.Decimal, err error) {
+	rates, ok := stored[symbol]
+	if !ok && !f.node.Traits.LowRequestLimit { // Refresh stores them when the symbol is traded
+		rates, err = f.readCommission(ctx, symbol)
+		ok = err == nil
+	}
+	if fee := rates.Highest(); ok && fee.LessThan(decimal.New(1, 0)) {
 		return fee, nil
 	}
-	return decimal.Max(account.MakerCommission, account.TakerCommission), err
+	return accountFee(account), err
+}
+
+func accountFee(a *exchange.Account) decimal.Decimal {
+	return decimal.Max(a.MakerCommission, a.TakerCommission)
 }

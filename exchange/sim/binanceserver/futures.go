@@ -83,11 +83,8 @@ func (f *futures) close() {
 }
 
 // FuturesWeight returns the request weight that an IP address has used of the futures API in the current interval.
-func (s *Server) FuturesWeight(address string) (used int) {
-	for _, c := range s.futures.limiter.weights(address, s.now()) {
-		used = max(used, c.used)
-	}
-	return used
+func (s *Server) FuturesWeight(address string) int {
+	return s.futures.limiter.usedWeight(address, s.now())
 }
 
 func (f *futures) route(mux *http.ServeMux) {

@@ -197,6 +197,14 @@ func (l *limiter) weights(client string, now time.Time) []count {
 	return l.counts(limitWeight, client, now)
 }
 
+// usedWeight returns the request weight that client has used in the current interval.
+func (l *limiter) usedWeight(client string, now time.Time) (used int) {
+	for _, c := range l.weights(client, now) {
+		used = max(used, c.used)
+	}
+	return used
+}
+
 func (l *limiter) counts(limitType, client string, now time.Time) []count {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -91,6 +91,9 @@ func New(cfg Config, engine *sim.Engine, log *slog.Logger) (*Server, error) {
 	return s, nil
 }
 
+// Weight returns the request weight that an IP address has used of the spot API in the current interval.
+func (s *Server) Weight(address string) int { return s.limiter.usedWeight(address, s.now()) }
+
 // Handler returns the HTTP handler, for callers that do not use Run. They must call Close to end
 // the websocket connections, and RunFunding if positions are to pay funding.
 func (s *Server) Handler() http.Handler {
