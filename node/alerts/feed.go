@@ -18,6 +18,9 @@ const (
 	// Telegram's 20 messages a minute in a group to alerts and answers.
 	tradeBurst = 3
 	tradePause = time.Minute
+	// ntfy.sh accepts 250 messages a day from one address. At this pace, trades leave about 100 of them to alerts.
+	ntfyBurst = 10
+	ntfyPause = 10 * time.Minute
 	// reorderTime is how long after a trade an earlier one can still be committed, by another node or after a failover.
 	reorderTime = time.Minute
 	// maxTradeAge is how old a trade can be to be reported. It bounds what is read after an outage.
@@ -58,7 +61,7 @@ type feed struct {
 
 // run reports trades until ctx ends.
 func (f *feed) run(ctx context.Context) {
-	f.pace = rate.NewLimiter(rate.Every(tradePause), tradeBurst)
+	f.pace = f.newPace()
 	for failed := false; ctx.Err() == nil; _ = exchange.Sleep(ctx, watchEvery) { // it fails when ctx ends
 		err := f.check(ctx, time.Now())
 		if err != nil && !failed && ctx.Err() == nil {
@@ -66,6 +69,15 @@ func (f *feed) run(ctx context.Context) {
 		}
 		failed = err != nil
 	}
+}
+
+// newPace returns the limiter of the service's messages. All topics at ntfy.sh share its limit.
+func (f *feed) newPace() *rate.Limiter {
+	if !f.service.limited {
+		return rate.NewLimiter(rate.Every(tradePause), tradeBurst)
+	}
+	topics := len(slices.DeleteFunc(slices.Clone(f.services), func(s *service) bool { return !s.limited }))
+	return rate.NewLimiter(rate.Every(time.Duration(topics)*ntfyPause), max(ntfyBurst/topics, 1))
 }
 
 // check sends a message about the new trades if one is due, and commits the cursor.

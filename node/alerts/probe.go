@@ -26,10 +26,11 @@ func Test(ctx context.Context, c Config) []Result {
 	t := newTelegram(c, client)
 	services := newServices(c, t)
 	if c.TelegramToken != "" && len(c.TelegramChats) == 0 {
-		services = append(services, &service{"Telegram", func(ctx context.Context, _ string) error { return t.findChats(ctx) }})
+		services = append(services, &service{name: "Telegram", send: func(ctx context.Context, _ string) error { return t.findChats(ctx) }})
 	}
 	if c.HeartbeatURL != "" {
-		services = append(services, &service{"heartbeat", func(ctx context.Context, _ string) error { return get(ctx, client, c.HeartbeatURL) }})
+		ping := func(ctx context.Context, _ string) error { return get(ctx, client, c.HeartbeatURL) }
+		services = append(services, &service{name: "heartbeat", send: ping})
 	}
 	text := strategy.NoMoney.Label() + "\nThis is a test message from hedgehog alerts test, which uses no account."
 	results := make([]Result, len(services))

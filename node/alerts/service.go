@@ -25,19 +25,22 @@ const (
 type service struct {
 	name string // without secrets
 	send func(ctx context.Context, text string) error
+	// limited reports whether its messages count toward the daily limit of ntfy.sh.
+	limited bool
 }
 
 func newServices(c Config, t telegram) []*service {
 	var services []*service
 	for _, chat := range c.TelegramChats {
-		services = append(services, &service{fmt.Sprintf("Telegram chat %d", chat), func(ctx context.Context, text string) error {
+		services = append(services, &service{name: fmt.Sprintf("Telegram chat %d", chat), send: func(ctx context.Context, text string) error {
 			return t.send(ctx, chat, text)
 		}})
 	}
 	for i, u := range c.URLs {
 		s := shoutrrrSender{idle: make(chan struct{}, 1), sendText: newURLClient(u).send}
 		s.idle <- struct{}{}
-		services = append(services, &service{fmt.Sprintf("alert URL %d (%s)", i+1, serviceName(u)), s.send})
+		name := fmt.Sprintf("alert URL %d (%s)", i+1, serviceName(u))
+		services = append(services, &service{name: name, send: s.send, limited: isPublicNtfy(u)})
 	}
 	return services
 }

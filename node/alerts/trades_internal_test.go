@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -217,6 +219,40 @@ func TestBusyGridIsSummarized(t *testing.T) {
 			t.Errorf("without trades, %d positions were read and %d states committed", w.cluster.positionsRead-read, w.cluster.state.Revision-revision)
 		}
 	})
+}
+
+func TestTradesLeaveAPartOfNtfysDailyLimit(t *testing.T) {
+	for urls, want := range map[string]struct{ least, most int }{
+		"ntfy://ntfy.sh/a":                  {100, 160},
+		"ntfy://ntfy.sh/a ntfy://NTFY.sh/b": {100, 160}, // the limit is for the sender's address
+		"ntfy://ntfy.example/a":             {280, 288},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t)
+			w.config.TelegramToken, w.config.TelegramChats, w.config.URLs = "", nil, SplitURLs(exchange.Secret(urls))
+			w.config.Kinds = []string{kindExit}
+			a := New(w.config, w.cluster, w.log)
+			var messages atomic.Int64
+			for _, s := range a.tradeServices {
+				s.send = func(context.Context, string) error {
+					messages.Add(1)
+					return nil
+				}
+			}
+			ctx, cancel := context.WithCancel(t.Context())
+			var running sync.WaitGroup
+			running.Go(func() { _ = a.Run(ctx) }) // it returns the cause of ctx
+			for i := range 288 {
+				time.Sleep(5 * time.Minute)
+				w.store(closed(i, "0.6", ""))
+			}
+			cancel()
+			running.Wait()
+			if got := int(messages.Load()); got < want.least || got > want.most {
+				t.Errorf("%s: %d messages in a day, want %d to %d", urls, got, want.least, want.most)
+			}
+		})
+	}
 }
 
 func TestEntryThatIsBookedLateIsReported(t *testing.T) {

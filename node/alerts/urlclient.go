@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/nicholas-fedor/shoutrrr/pkg/router"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/push/gotify"
 	"github.com/nicholas-fedor/shoutrrr/pkg/types"
 
 	"hedgehog/exchange"
@@ -48,6 +49,12 @@ func newURLClient(u exchange.Secret) *urlClient {
 	return c
 }
 
+// isPublicNtfy reports whether a URL is one of ntfy.sh. Other ntfy servers have no daily limit by default.
+func isPublicNtfy(u exchange.Secret) bool {
+	parsed, err := url.Parse(string(u))
+	return err == nil && strings.EqualFold(parsed.Hostname(), "ntfy.sh")
+}
+
 // send sends a text in as many messages as the service needs. After an error, a call with the same text sends the rest.
 func (c *urlClient) send(text string) error {
 	if text != c.text || len(c.unsent) == 0 {
@@ -84,6 +91,9 @@ func (c *urlClient) sendPart(text string) error {
 			return err
 		}
 		c.client, c.created = client, time.Now()
+	}
+	if service, ok := c.client.(*gotify.Service); ok {
+		return sendToGotify(service, c.url, text)
 	}
 	err := c.client.Send(text, &types.Params{})
 	if err != nil && time.Since(c.created) >= loginPause { // the server may have ended the session

@@ -470,7 +470,7 @@ func TestDeadServicesDoNotHoldUpTheOthers(t *testing.T) {
 			return errors.New("discord://planted-token@1: no")
 		}}
 		dead.idle <- struct{}{}
-		stop := w.lead(&service{"alert URL 1 (discord)", dead.send})
+		stop := w.lead(&service{name: "alert URL 1 (discord)", send: dead.send})
 		for i := range 3 * queueSize {
 			w.cluster.setIssues(issue(api.Warning, fmt.Sprint("kind ", i), ""))
 			time.Sleep(watchEvery)
