@@ -9,7 +9,7 @@ out=$(cd "$1" && pwd)
 cd "$(dirname "$0")/.."
 
 find LICENSE README.md CHANGELOG.md CONTRIBUTING.md docs strategy/script/examples/*.star \
-  deploy/systemd/hedgehog.service node/api/openapi.yaml -type f | while read -r file; do
+  deploy/prometheus/{prometheus,alerts}.yml deploy/grafana/hedgehog.json deploy/systemd/hedgehog.service node/api/openapi.yaml -type f | while read -r file; do
   mkdir -p "$out/$(dirname "$file")"
   install -m 644 "$file" "$out/$file"
 done

@@ -121,7 +121,10 @@ func TestPackagedManualHasNoDeadLink(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, file := range []string{"docs/README.md", "deploy/systemd/hedgehog.service", "node/api/openapi.yaml", "strategy/script/examples/cross.star"} {
+	for _, file := range []string{
+		"docs/README.md", "deploy/systemd/hedgehog.service", "node/api/openapi.yaml", "strategy/script/examples/cross.star",
+		"deploy/prometheus/prometheus.yml", "deploy/prometheus/alerts.yml", "deploy/grafana/hedgehog.json",
+	} {
 		if !linked[file] {
 			t.Errorf("the packaged manual has no link to %s", file)
 		}

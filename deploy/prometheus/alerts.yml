@@ -11,6 +11,13 @@
 groups:
   - name: hedgehog-cluster
     rules:
+      # The severity is that of the problem. Those that often end by themselves do so within 75 seconds.
+      - alert: HedgehogProblem
+        expr: max by (job, severity, kind) (hedgehog_problems{severity=~"critical|warning"}) > 0
+        for: 90s
+        annotations:
+          summary: "{{ $labels.job }} has the problem '{{ $labels.kind }}'"
+          description: hedgehog status shows the problem and what to do about it.
       - alert: HedgehogNodeDown
         expr: up{job=~"hedgehog.*"} == 0
         for: 30s

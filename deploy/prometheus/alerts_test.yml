@@ -20,6 +20,20 @@ tests:
           - {labels: '{alertname="HedgehogFailover", instance="n1"}', value: 1}
           - {labels: '{alertname="HedgehogNodeDown", instance="n2"}', value: 1}
 
+  - name: a loss limit is reached, beside a notice and a brief warning
+    interval: 15s
+    input_series:
+      - {series: 'hedgehog_problems{job="hedgehog", instance="n1", severity="critical", kind="limit"}', values: 0x4 1x36}
+      - {series: 'hedgehog_problems{job="hedgehog", instance="n2", severity="critical", kind="limit"}', values: 0x4 1x36}
+      - {series: 'hedgehog_problems{job="hedgehog", instance="n1", severity="notice", kind="no heartbeat"}', values: 1x40}
+      - {series: 'hedgehog_problems{job="hedgehog", instance="n1", severity="warning", kind="order refused"}', values: 0x11 1x4 0x23}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 1m, exp_samples: []}
+      - expr: count by (alertname, severity, kind) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - {labels: '{alertname="HedgehogProblem", severity="critical", kind="limit"}', value: 1}
+
   - name: two nodes trade a symbol, for longer than a handover takes
     interval: 15s
     input_series:

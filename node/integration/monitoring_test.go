@@ -191,6 +191,9 @@ func checkDocumentation(t *testing.T, families scrape) {
 	}
 }
 
+// selectedSeverities matches a query whose results have the severity of their metric.
+var selectedSeverities = regexp.MustCompile(`by \([^)]*severity[^)]*\) \(\w+{severity=~"([a-z|]+)"}`)
+
 func checkAlerts(t *testing.T, families scrape) {
 	content, err := os.ReadFile("../../deploy/prometheus/alerts.yml")
 	if err != nil {
@@ -215,8 +218,14 @@ func checkAlerts(t *testing.T, families scrape) {
 				t.Errorf("%s %q: want a unique name with the prefix Hedgehog, a summary and a description", g.Name, r.Alert)
 			}
 			seen[r.Alert] = true
-			if !slices.Contains([]string{"critical", "warning", "info"}, r.Labels["severity"]) {
-				t.Errorf("%s: severity %q", r.Alert, r.Labels["severity"])
+			severities := []string{r.Labels["severity"]}
+			if selected := selectedSeverities.FindStringSubmatch(r.Expr); selected != nil && severities[0] == "" {
+				severities = strings.Split(selected[1], "|")
+			}
+			for _, severity := range severities {
+				if !slices.Contains([]string{"critical", "warning", "info"}, severity) {
+					t.Errorf("%s: severity %q", r.Alert, severity)
+				}
 			}
 			if _, err := time.ParseDuration(r.For); r.For != "" && err != nil {
 				t.Errorf("%s: %v", r.Alert, err)
@@ -345,4 +354,25 @@ func checkPrometheusConfig(t *testing.T) {
 	if len(config.RuleFiles) == 0 {
 		t.Error("no rule files")
 	}
+}
+
+func TestEveryNodeExportsAReachedLossLimit(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		loss := problemCases["loss"]
+		r := startProblemRun(t, problemCase{nodes: 2})
+		want := func(count float64, when string) {
+			time.Sleep(30 * time.Second)
+			for name, n := range r.nodes {
+				if got := n.scrape(t).value("hedgehog_problems", "limit,critical"); got != count {
+					t.Errorf("%s counts %v critical problems of the kind limit %s, want %v", name, got, when, count)
+				}
+			}
+		}
+		loss.given.run(r)
+		want(0, "before the loss")
+		loss.cause.run(r)
+		want(1, "after the loss")
+		loss.fix.run(r)
+		want(0, "after a resume")
+	})
 }

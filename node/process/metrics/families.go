@@ -124,6 +124,11 @@ func clusterFamilies() []family {
 				emit(float64(count), state)
 			}
 		}, "state"),
+		gauge("problems", "Problems of the whole cluster, as hedgehog status shows them on this node.", func(s Snapshot, emit emitFunc) {
+			for p, count := range s.Problems {
+				emit(float64(count), p.Severity, p.Kind)
+			}
+		}, "severity", "kind"),
 		gauge("positions_protection", "Positions of the whole cluster that hold something, by who protects them. It is the same on every node.", func(s Snapshot, emit emitFunc) {
 			for state, count := range s.Protection {
 				emit(float64(count), string(state))

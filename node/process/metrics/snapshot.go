@@ -37,7 +37,12 @@ type Snapshot struct {
 
 	// Protection is the number of open positions of the whole cluster by the state of their protection.
 	Protection map[strategy.ProtectionState]int
+	// Problems counts the problems of the whole cluster. It is nil if they cannot be read.
+	Problems map[Problem]int
 }
+
+// Problem has the labels of a problem.
+type Problem struct{ Severity, Kind string }
 
 // Cluster is the state of the cluster from the node's point of view.
 type Cluster struct {
