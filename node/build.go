@@ -120,6 +120,9 @@ func (n *Node) outputs(p *components) problems.Outputs {
 		}
 		o.NoAlerts, o.NoHeartbeat = c.Obstacle(needed...), c.HeartbeatURL == "" && len(p.member.Members()) == 1
 	}
+	if p.certificate != nil {
+		o.Certificate, o.Now = p.certificate.Leaf(), n.env.Now()
+	}
 	if n.env.Log != nil {
 		o.LogErr = n.env.Log.Err()
 	}

@@ -104,6 +104,20 @@ func TestDoctorOutput(t *testing.T) {
 	}
 }
 
+func TestDoctorFailsOnlyForACertificateThatHasExpired(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.Chmod(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for severity, want := range map[api.Severity]int{api.Warning: program.ExitOK, api.Critical: program.ExitFailure} {
+		node := newNode(t, nil, []api.Issue{{Severity: severity, Kind: api.IssueCertificate, Node: "n2", Text: "Renew it."}})
+		findings, code := examine(t, "--node", node.URL, "--data-dir", dir)
+		if code != want || !slices.ContainsFunc(findings, func(f finding) bool { return f.Text == "Renew it." }) {
+			t.Errorf("%s: exit code %d with %+v, want %d and the problem's text", severity, code, findings, want)
+		}
+	}
+}
+
 // A server whose firewall blocks UDP does not get the answers to its own requests either.
 func TestServersThatReceiveUDPAreNotBlamedForOneThatDoesNot(t *testing.T) {
 	for _, test := range []struct {

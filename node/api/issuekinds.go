@@ -37,6 +37,8 @@ const (
 	IssueAlerts    = "alerts"
 	IssueOverload  = "overload"
 
+	IssueCertificate = "certificate"
+
 	IssueOrder      = "order refused"
 	IssueSilent     = "silent symbol"
 	IssueUnassigned = "symbol without node"
@@ -76,6 +78,6 @@ func IssueKinds() []string {
 		IssueExitsOff, IssueUnprotected, IssueAbandoned, IssueLiquidation, IssueForced, IssueLargeEntry, IssueFunding,
 		IssueElsewhere, IssueSearching, IssueRolledBack, IssueLostStop, IssueBasket, IssueBasketExit, IssueSignalRefused,
 		IssueSignalExpired, IssueSignalFields, IssueSignalWaits, IssueStopLoosened, string(audit.Orders), string(audit.Coins),
-		string(audit.Positions), string(audit.Figures), string(audit.Exits), string(audit.OtherCluster),
+		string(audit.Positions), string(audit.Figures), string(audit.Exits), string(audit.OtherCluster), IssueCertificate,
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/tls"
-	"fmt"
+	"crypto/x509"
 	"log/slog"
 	"net"
 	"os"
@@ -14,9 +14,9 @@ import (
 	"hedgehog/exchange/human"
 )
 
-// certificate is the API's TLS certificate. A renewed one is used without a restart, since its
+// Certificate is the API's TLS certificate. A renewed one is used without a restart, since its
 // files are checked with every connection.
-type certificate struct {
+type Certificate struct {
 	cert, key string // paths
 	log       *slog.Logger
 
@@ -25,9 +25,9 @@ type certificate struct {
 	stamp  [2]time.Time // modification times of the files when they were last read
 }
 
-// openCertificate reads a certificate from its files.
-func openCertificate(cert, key string, log *slog.Logger) (*certificate, error) {
-	c := &certificate{cert: cert, key: key, log: log}
+// OpenCertificate reads a certificate from its files.
+func OpenCertificate(cert, key string, log *slog.Logger) (*Certificate, error) {
+	c := &Certificate{cert: cert, key: key, log: log}
 	stamp, err := c.stamps()
 	if err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func LoadCertificate(certFile, keyFile string) (tls.Certificate, error) {
 	return tls.X509KeyPair(bytes.TrimSpace(cert), bytes.TrimSpace(key))
 }
 
-func (c *certificate) stamps() (stamp [2]time.Time, err error) {
+func (c *Certificate) stamps() (stamp [2]time.Time, err error) {
 	for i, path := range []string{c.cert, c.key} {
 		info, err := os.Stat(path)
 		if err != nil {
@@ -67,7 +67,7 @@ func (c *certificate) stamps() (stamp [2]time.Time, err error) {
 
 // get returns the current certificate. If the changed files are invalid, as they are after
 // only one of them has been written, it returns the previous one.
-func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+func (c *Certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	stamp, err := c.stamps()
@@ -85,12 +85,13 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return c.loaded, nil
 }
 
-// ListenTLS returns the listener with TLS. The certificate and its key are read again when
-// their files have changed.
-func ListenTLS(l net.Listener, certFile, keyFile string, log *slog.Logger) (net.Listener, error) {
-	c, err := openCertificate(certFile, keyFile, log)
-	if err != nil {
-		return nil, fmt.Errorf("certificate of the API: %w: give its files with --http-cert and --http-key", err)
-	}
-	return tls.NewListener(l, &tls.Config{GetCertificate: c.get, MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}}), nil
+// Leaf returns the certificate that the next client gets, without its chain.
+func (c *Certificate) Leaf() *x509.Certificate {
+	current, _ := c.get(nil) // it never fails
+	return current.Leaf
+}
+
+// Listener returns the listener with TLS.
+func (c *Certificate) Listener(l net.Listener) net.Listener {
+	return tls.NewListener(l, &tls.Config{GetCertificate: c.get, MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}})
 }

@@ -202,7 +202,7 @@ func (e *examination) checkIssues(ctx context.Context) {
 		return
 	}
 	for _, i := range overview.Issues {
-		if i.Severity == api.Notice {
+		if i.Severity == api.Notice || i.Kind == api.IssueCertificate && i.Severity == api.Warning { // it is still valid
 			e.note(i.Kind, "%s", i.Text)
 		} else {
 			e.problem(i.Kind, "%s", i.Text)

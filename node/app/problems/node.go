@@ -2,6 +2,7 @@ package problems
 
 import (
 	"cmp"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
@@ -42,6 +43,9 @@ type Outputs struct {
 	// With real money, NoAlerts is alerts.Config.Obstacle, and NoHeartbeat reports whether a single node lacks a heartbeat URL.
 	NoAlerts    string
 	NoHeartbeat bool
+	// Certificate is that of the API, or nil. Now is the time by the node's clock.
+	Certificate *x509.Certificate
+	Now         time.Time
 }
 
 // setBackFrom is the longest pause of generated prices that is no issue.
@@ -111,7 +115,7 @@ func OfNode(n *Node) (issues []api.Issue) {
 			fmt.Sprintf("The latest requests of node %s have failed for %s, so messages may be late or lost. "+
 				"Read its log, and run 'hedgehog alerts test' there.", n.Name, strings.Join(failing, ", ")))
 	}
-	issues = append(issues, n.safeguardIssues()...)
+	issues = slices.Concat(issues, n.safeguardIssues(), n.certificateIssues())
 	if n.OverloadedSince != 0 && !n.Health.Has(cluster.FaultStalled) { // otherwise the cause is the same
 		issues = append(issues, api.Issue{Severity: api.Warning, Kind: api.IssueOverload, Node: n.Name, Since: n.OverloadedSince,
 			Text: fmt.Sprintf("The orders of node %s are late, because the cluster is overloaded or slow. Sales go first, and purchases wait. "+
