@@ -47,6 +47,30 @@ func TestReleasedArchivesOpen(t *testing.T) {
 	}
 }
 
+// Release 0.12 moved real fills and imported candles to its archives, where exports and backtests did not find them.
+func TestReleasedArchivesGiveFillsAndImportsBack(t *testing.T) {
+	dir := releasedtest.Unpack(t, "c3776e9")
+	export := func(args ...string) map[string][]string {
+		output := filepath.Join(t.TempDir(), "rows.csv")
+		programtest.MustRun(t, slices.Concat([]string{"data", "export"}, args,
+			[]string{"--output", output, "--data-dir", filepath.Join(dir, "data")})...)
+		return exportedColumns(t, output)
+	}
+	fills := exportedColumns(t, filepath.Join(dir, "former", "2", "fills.csv")) // the only account with real money
+	var want []string
+	for i, symbol := range fills["symbol"] {
+		want = append(want, symbol+"-"+fills["order_id"][i]+"-"+fills["trade_id"][i])
+	}
+	if got := export("fills", "--format", "koinly")["TxHash"]; !slices.Equal(got, want) {
+		t.Errorf("the tax export has the fills %q, want %q", got, want)
+	}
+	for _, symbol := range []string{"ADAUSDT.P", "ADAUSDT"} {
+		if got, want := export("candles", symbol)["volume"], []string{"1000", "2000", "3000"}; !slices.Equal(got, want) {
+			t.Errorf("the candles of %s have the volumes %q, want the imported %q", symbol, got, want)
+		}
+	}
+}
+
 // checkReleasedExport compares an export of a data directory with the file in the directory released. It allows new columns.
 func checkReleasedExport(t *testing.T, kind, dataDir, released string) {
 	t.Helper()

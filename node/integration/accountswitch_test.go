@@ -41,10 +41,15 @@ var (
 
 // serve starts an exchange with an unused account, and returns the settings of a node that switches to it. Its trades are those of
 // all exchanges of the test, once a second.
-func (v venue) serve(t *testing.T) func(*node.Config) {
+func (v venue) serve(t *testing.T) func(*node.Config) { return v.serveWithJournal(t, nil) }
+
+// serveWithJournal is serve for an exchange that passes its journal to record.
+func (v venue) serveWithJournal(t *testing.T, record func(sim.JournalEntry)) func(*node.Config) {
 	var at exchange.Config
 	if v.name != "sim" {
-		m := serveExchange(t, sim.DefaultConfig(simulatedInfo(t, "XRPUSDT")))
+		config := sim.DefaultConfig(simulatedInfo(t, "XRPUSDT"))
+		config.OnJournalEntry = record
+		m := serveExchange(t, config)
 		trade := func() { m.trade(t, time.Now().Unix(), "0.5") }
 		trade()
 		done := make(chan struct{})

@@ -2,7 +2,9 @@ package market
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"hedgehog/exchange"
@@ -54,11 +56,19 @@ func (db *DB) Archive(ctx context.Context, d Departure, archive *DB) (rows int64
 	if err := db.Flush(ctx, ""); err != nil {
 		return 0, err
 	}
+	origin, err := db.Origin(ctx)
+	if err != nil {
+		return 0, err
+	}
+	if err := errors.Join(archive.SetOrigin(ctx, origin), archive.SetImportsReturned(ctx, math.MaxInt64)); err != nil {
+		return 0, err
+	}
 	tables := map[string]string{"orders": "source.orders", "fills": "source.fills"}
 	if d.Prices {
 		tables["trades"] = notImported("source")
 		tables["candle_blocks"] = "source.candle_blocks"
 		tables["funding_rates"] = "source.funding_rates"
+		tables["imported_dumps"] = "source.imported_dumps WHERE kind = '" + KindCandles + "'"
 	}
 	// A transaction of Update would also lock the attached database for writing.
 	q, err := archive.file.Attach(ctx, db.file.Path(), "source")
@@ -90,9 +100,9 @@ func (db *DB) Depart(ctx context.Context, d Departure) error {
 		statements := []string{"DELETE FROM orders", "DELETE FROM fills"}
 		if d.Prices {
 			// For a symbol that an exchange has listed, a download can extend or overwrite a file's candles and rates without a trace.
-			// Without its record, the file can be imported again.
+			// ReturnImports sorts them.
 			const listed = "symbol IN (SELECT symbol FROM symbol_rules)"
-			statements = append(statements, "DELETE FROM deleted_history",
+			statements = append(statements, "DELETE FROM deleted_history WHERE symbol <> ''",
 				"DELETE FROM imported_dumps WHERE kind = '"+KindCandles+"' AND "+listed,
 				"DELETE FROM candle_blocks WHERE (symbol, minutes) NOT IN (SELECT symbol, minutes FROM imported_dumps)",
 				`DELETE FROM kept_ids AS k WHERE NOT EXISTS (SELECT 1 FROM trades

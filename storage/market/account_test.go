@@ -7,6 +7,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/storage/market"
+	"hedgehog/storage/sqlite"
 	"hedgehog/storage/storagetest"
 )
 
@@ -72,5 +73,63 @@ func TestOnlyImportsOutlastTheirSourceOfPrices(t *testing.T) {
 	}
 	if origin, err := db.Origin(ctx); err != nil || origin != d.To {
 		t.Errorf("origin %+v, %v, want %+v", origin, err, d.To)
+	}
+}
+
+func TestImportsReturnWithoutPricesThatAreNotReal(t *testing.T) {
+	day := func(n int) exchange.Micros { return exchange.Micros(20_000+n) * exchange.Day }
+	// A file has the days 0 to 4. The days 10 to 14 were downloaded, and recording began on day 20.
+	imported, all := []int{0, 1, 2, 3, 4}, []int{0, 1, 2, 3, 4, 10, 11, 12, 13, 14, 20}
+	for name, test := range map[string]struct {
+		real           bool
+		downloaded     int64 // trades in each candle
+		candles, rates []int
+	}{
+		"real exchange":      {true, 5 * 86400, all, all},
+		"simulated exchange": {false, 5 * 86400, imported, nil},
+		"demo exchange":      {false, 1234, all[:10], all[:10]},
+	} {
+		t.Run(name, func(t *testing.T) {
+			ctx, db, archive, one := t.Context(), storagetest.New(t).Market, storagetest.New(t).Market, amount("1")
+			must := func(_ int64, err error) {
+				t.Helper()
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			for _, symbol := range []string{"FILE.P", "NOFILE.P"} {
+				must(0, db.PutRules(ctx, []exchange.Symbol{{Name: symbol}}))
+				for _, n := range all {
+					c := exchange.Candle{Symbol: symbol, Minutes: 1440, StartTime: day(n), Open: one, High: one, Low: one, Close: one, Volume: one}
+					if n/10 == 1 {
+						c.Trades = test.downloaded
+					}
+					must(db.PutCandles(ctx, []exchange.Candle{c}))
+					must(db.PutFundingRates(ctx, symbol, []exchange.FundingRate{{Time: day(n), Rate: one}}))
+				}
+			}
+			file := market.ImportedDump{Name: "a", Sum: [32]byte{1}, Symbol: "FILE.P", Kind: market.KindCandles, Minutes: 1440, FirstTime: day(0)}
+			d := market.Departure{To: market.Origin{Account: 1, Prices: 1}, Prices: true}
+			source := market.PriceSource{Real: test.real, RecordedFrom: map[string]exchange.Micros{"FILE.P": day(20)}}
+			must(0, db.PutImported(ctx, file))
+			must(db.Archive(ctx, d, archive))
+			must(0, errors.Join(db.Depart(ctx, d), db.ReturnImports(ctx, archive, source), db.ReturnImports(ctx, archive, source)))
+
+			var candles, rates []int
+			for c, err := range db.SelectCandles(ctx, sqlite.Selection{}, 0) {
+				must(0, err)
+				candles = append(candles, int((c.StartTime-day(0))/exchange.Day))
+			}
+			for r, err := range db.SelectFundingRates(ctx, sqlite.Selection{}) {
+				must(0, err)
+				rates = append(rates, int((r.Time-day(0))/exchange.Day))
+			}
+			if !slices.Equal(candles, test.candles) || !slices.Equal(rates, test.rates) {
+				t.Errorf("candles of the days %v and rates of %v, want %v and %v", candles, rates, test.candles, test.rates)
+			}
+			if skipped, err := db.Imported(ctx, file.Name, file.Sum); err != nil || skipped != test.real {
+				t.Errorf("another import skips the file: %t, %v; want that only if nothing stayed in the archive", skipped, err)
+			}
+		})
 	}
 }

@@ -51,6 +51,9 @@ func (c *AccountChange) leave(ctx context.Context, tx sqlite.Tx, former Account)
 	if err != nil {
 		return err
 	}
+	if err := c.recordFormer(ctx, tx, former); err != nil {
+		return err
+	}
 	if err := resetTrading(ctx, tx); err != nil || !c.hasSwitch() {
 		return err
 	}

@@ -55,6 +55,7 @@ var comparedDocuments = []struct {
 	{haltDocument, comparison{"halt", comparedHalt}},
 	{limitsDocument, comparison{"limits", decoded[strategy.Limits]}},
 	{accountDocument, comparison{"account", decoded[Account]}},
+	{formerAccountsDocument, comparison{"account", decoded[formerAccounts]}},
 	{reconciledDocument, comparison{"account", decoded[Reconciliation]}},
 	{unclaimedDocument, comparison{"account", decoded[Unclaimed]}},
 	{untradedDocument, comparison{"loss counters", decoded[map[string]*risk.Asset]}},

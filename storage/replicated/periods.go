@@ -133,9 +133,13 @@ func (db *DB) BookNames(ctx context.Context) (map[string][]string, error) {
 }
 
 // TradingSince returns about when the cluster began to trade with its current account, or 0 if it has not.
-func (db *DB) TradingSince(ctx context.Context) (since exchange.Micros, err error) {
+func (db *DB) TradingSince(ctx context.Context) (exchange.Micros, error) {
+	return tradingSince(ctx, db.file)
+}
+
+func tradingSince(ctx context.Context, q sqlite.Querier) (since exchange.Micros, err error) {
 	// The equity curve outlasts the positions, with a point every hour.
-	err = db.file.Row(ctx, `SELECT coalesce(min(time), 0) FROM (SELECT min(start_time) AS time FROM positions
+	err = q.Row(ctx, `SELECT coalesce(min(time), 0) FROM (SELECT min(start_time) AS time FROM positions
 		UNION ALL SELECT min(sample_time) - ? FROM equity WHERE EXISTS (SELECT 1 FROM book_states WHERE deleted_count > 0))`,
 		int64(exchange.Hour)).Scan(&since)
 	if err != nil {

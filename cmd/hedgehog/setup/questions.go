@@ -168,7 +168,7 @@ func (s *setup) announceSwitch() {
 	s.Sayf("\nAfter a backup, this archives the present %s account's orders, profits and %s.",
 		s.before.Account.Money.Label(), s.before.describePositions())
 	if registry.PriceSource(s.before.exchange) != registry.PriceSource(s.node.Exchange) {
-		s.Sayf("It also archives the present exchange's prices, and imported candles of its symbols. You can import those again.")
+		s.Sayf("It also archives the present exchange's prices. Imported files stay.")
 	}
 	s.Fail(s.withClient(s.withoutKey(), func(ctx context.Context, client exchange.Client) error {
 		unlisted, err := account.Unlisted(ctx, client.ExchangeInfo, s.before.symbols)

@@ -58,7 +58,11 @@ func Table(ctx context.Context, db *storage.DB, q api.ExportQuery) (_ export.Tab
 		return export.Table{}, nil, err
 	}
 	unstored, err := reports.CheckStored(ctx, db, q)
-	return table, append(warnings, unstored...), err
+	if err != nil {
+		return export.Table{}, nil, err
+	}
+	archived, err := reports.CheckArchives(ctx, db, q)
+	return table, slices.Concat(warnings, unstored, archived), err
 }
 
 func selectRows(ctx context.Context, db *storage.DB, q api.ExportQuery) (_ export.Table, warnings []string, _ error) {

@@ -3,14 +3,14 @@ package reports
 import (
 	"context"
 	"fmt"
-	"strings"
+	"iter"
+	"path/filepath"
+	"slices"
 
 	"hedgehog/data/export"
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/storage"
-	"hedgehog/storage/market"
-	"hedgehog/storage/replicated"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
@@ -25,44 +25,39 @@ const (
 // noteOwnTrade marks a fill whose order Hedgehog has not placed. The user may import it from the exchange, too.
 const noteOwnTrade = "OWN TRADE"
 
-// TaxTable returns the selected fills in the format of a tax program, and warnings that the user must see.
+// TaxTable returns the selected fills of the current account and of former real ones in the format of a tax program, and warnings
+// that the user must see.
 func TaxTable(ctx context.Context, db *storage.DB, s sqlite.Selection, format export.Format) (export.Table, []string, error) {
 	t, err := newTaxExport(ctx, db, s)
 	if err != nil {
 		return export.Table{}, nil, err
 	}
-	warnings, err := t.checkAccounts(ctx)
+	warnings, err := t.check(ctx)
 	if err != nil {
 		return export.Table{}, nil, err
 	}
 	return export.TaxFills(format, func(yield func(export.TaxFill, error) bool) {
-		for f, err := range db.Market.SelectOrderFills(ctx, s) {
-			if err == nil && t.leavesOut(&f) {
-				continue
-			}
-			if err == nil && t.rules[f.Symbol] == nil {
+		for f, err := range t.fills(ctx, t.exports) {
+			if err == nil && f.account.rules[f.Symbol] == nil {
 				err = fmt.Errorf("the first fill of %s arrived during the export: try again", f.Symbol)
 			}
 			if err != nil {
 				yield(export.TaxFill{}, err)
 				return
 			}
-			if !yield(t.row(&f), nil) {
+			if !yield(f.row(), nil) {
 				return
 			}
 		}
 	}), warnings, nil
 }
 
-// taxExport attributes fills to strategies and accounts. Stored fills outlast a change of the account, such as the usual
-// one from paper trading to real money.
+// taxExport selects the fills of all accounts.
 type taxExport struct {
-	db        *storage.DB
 	selection sqlite.Selection
-	account   replicated.Account
-	since     exchange.Micros             // start of trading with the account; 0: not yet
-	books     map[string][]string         // by symbol
-	rules     map[string]*exchange.Symbol // set by checkAccounts
+	former    []*taxAccount // those with a readable archive, oldest first
+	current   *taxAccount
+	hasReal   bool // the current account or a selected fill has real money, so play money must not be in the file
 }
 
 func newTaxExport(ctx context.Context, db *storage.DB, s sqlite.Selection) (*taxExport, error) {
@@ -70,110 +65,125 @@ func newTaxExport(ctx context.Context, db *storage.DB, s sqlite.Selection) (*tax
 	if err != nil {
 		return nil, err
 	}
-	if state.Account.Money == strategy.Simulated { // its name can be just "url"
-		state.Account.Exchange = "simulated"
-	}
-	t := &taxExport{db: db, selection: s, account: state.Account, rules: make(map[string]*exchange.Symbol)}
-	if t.since, err = db.Replicated.TradingSince(ctx); err != nil {
+	books, err := db.Replicated.BookNames(ctx) // these outlast a switch
+	if err != nil {
 		return nil, err
 	}
-	t.books, err = db.Replicated.BookNames(ctx)
-	return t, err
-}
-
-func (t *taxExport) row(f *market.OrderFill) export.TaxFill {
-	rules, note := t.rules[f.Symbol], t.note(f)
-	if trader.IsOutside(f.ClientID) {
-		note = strings.TrimPrefix(note+": "+noteOwnTrade, ": ")
+	account := func(a storage.FormerAccount) *taxAccount {
+		return &taxAccount{FormerAccount: a, db: db, books: books, rules: make(map[string]*exchange.Symbol)}
 	}
-	return export.TaxFill{
-		Fill: f.Fill, BaseAsset: rules.BaseAsset, QuoteAsset: rules.QuoteAsset, Exchange: t.account.Exchange,
-		Strategy: t.book(f), Note: note,
+	t := &taxExport{selection: s, current: account(storage.FormerAccount{})}
+	t.current.Exchange, t.current.Money = state.Account.Exchange, state.Account.Money
+	if t.current.TradingSince, err = db.Replicated.TradingSince(ctx); err != nil {
+		return nil, err
 	}
-}
-
-// book returns the name of the book that placed a fill's order, or "".
-func (t *taxExport) book(f *market.OrderFill) string {
-	id, err := trader.ParseOrderID(f.ClientID)
-	cluster, _, _ := strings.Cut(id.Prefix, "-")
-	for _, book := range t.books[f.Symbol] {
-		if err == nil && trader.SameBook(id.Prefix, trader.Prefix(cluster, 0, f.Symbol, book)) || trader.IsB596399(f.ClientID, book) {
-			return book
+	t.hasReal = t.current.Money == strategy.RealMoney
+	former, err := db.FormerAccounts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, f := range former {
+		if f.Archive == "" || f.Err != nil {
+			continue
 		}
-	}
-	return ""
-}
-
-// clockTolerance allows for the error in a trader's estimate of the exchange's time.
-const clockTolerance = 5 * exchange.Second
-
-func (t *taxExport) note(f *market.OrderFill) string {
-	switch {
-	case isPaper(f):
-		return notePlayMoney
-	case (t.since == 0 || f.Time < t.since-clockTolerance) && t.book(f) != "":
-		return noteEarlierAccount
-	case t.account.Money == strategy.RealMoney || t.account.Money == strategy.NoMoney:
-		return ""
-	default:
-		return notePlayMoney
-	}
-}
-
-func (t *taxExport) leavesOut(f *market.OrderFill) bool {
-	return exchange.IsPerpetual(f.Symbol) || t.account.Money == strategy.RealMoney && isPaper(f)
-}
-
-// isPaper reports whether a node filled the order itself. The id of such an order is its time in microseconds; those of
-// Binance are far smaller, and those of OKX far larger.
-func isPaper(f *market.OrderFill) bool {
-	age := f.Time - exchange.Micros(f.OrderID)
-	return age > -24*exchange.Hour && age < 5*365*24*exchange.Hour
-}
-
-// checkAccounts returns warnings about fills that are not Hedgehog's on the current, real account. It also reads the symbols' rules.
-func (t *taxExport) checkAccounts(ctx context.Context) (warnings []string, err error) {
-	leftOut, contracts, own, noted := 0, 0, 0, make(map[string]int)
-	for f, err := range t.db.Market.SelectOrderFills(ctx, t.selection) {
-		switch {
-		case err != nil:
-			return nil, err
-		case exchange.IsPerpetual(f.Symbol):
-			contracts++
-		case t.leavesOut(&f):
-			leftOut++
-		default:
-			noted[t.note(&f)]++
-			t.rules[f.Symbol] = nil
-			if trader.IsOutside(f.ClientID) {
-				own++
+		a := account(f)
+		t.former = append(t.former, a)
+		if t.hasReal || a.Money != strategy.RealMoney {
+			continue
+		}
+		for _, err := range a.fills(ctx, s, t.exports) {
+			if err != nil {
+				return nil, err
 			}
+			t.hasReal = true
+			break
 		}
 	}
-	for symbol := range t.rules {
-		rules, ok, err := t.db.Market.Rules(ctx, symbol)
+	return t, nil
+}
+
+func (t *taxExport) exports(f accountFill) bool { return t.fateOf(f) == exported }
+
+// fills returns the selected fills of all accounts that keep accepts, sorted by time.
+func (t *taxExport) fills(ctx context.Context, keep func(accountFill) bool) iter.Seq2[accountFill, error] {
+	all := t.current.fills(ctx, t.selection, keep)
+	for _, a := range slices.Backward(t.former) {
+		all = mergeFills(a.fills(ctx, t.selection, keep), all)
+	}
+	return all
+}
+
+// taxFate says whether a fill is in the file, or why it is not.
+type taxFate int
+
+const (
+	exported taxFate = iota
+	isContract
+	isPlay
+	isDoubtful // it is archived, and may have been play money
+)
+
+func (t *taxExport) fateOf(f accountFill) taxFate {
+	a := f.account
+	switch {
+	case exchange.IsPerpetual(f.Symbol):
+		return isContract
+	case (a.archived() || t.hasReal) && f.note() == notePlayMoney:
+		return isPlay
+	case a.archived() && a.Money != strategy.RealMoney:
+		return isDoubtful
+	default:
+		return exported
+	}
+}
+
+// check returns warnings about fills that are not Hedgehog's on a real account. It also reads the symbols' rules.
+func (t *taxExport) check(ctx context.Context) (warnings []string, err error) {
+	own, unknown, fates, noted := 0, 0, make(map[taxFate]int), make(map[string]int)
+	count := func(f accountFill) bool {
+		fate := t.fateOf(f)
+		fates[fate]++
+		if fate == isDoubtful {
+			f.account.doubtful++
+		}
+		return fate == exported
+	}
+	for f, err := range t.fills(ctx, count) {
 		if err != nil {
 			return nil, err
 		}
-		if !ok {
-			return nil, fmt.Errorf("this node does not know the assets of %s: export from a node that ran while the symbol was listed", symbol)
+		note := f.note()
+		noted[note]++
+		f.account.rules[f.Symbol] = nil
+		if trader.IsOutside(f.ClientID) {
+			own++
 		}
-		t.rules[symbol] = &rules
+		if note == "" && f.account.Money == strategy.NoMoney {
+			unknown++
+		}
 	}
-	warn := func(fills int, format string) {
+	warn := func(fills int, format string, args ...any) {
 		if fills > 0 {
-			warnings = append(warnings, fmt.Sprintf(format, human.Count(fills, "fill")))
+			warnings = append(warnings, fmt.Sprintf(format, append([]any{human.Count(fills, "fill")}, args...)...))
 		}
 	}
-	warn(contracts, "left out %s in perpetuals, which exchange no coins: for their profit, use 'hedgehog data export equity'")
-	warn(leftOut, "left out %s from earlier trading with play money")
+	warn(fates[isContract], "left out %s in perpetuals, which exchange no coins: for their profit, use 'hedgehog data export equity'")
+	warn(fates[isPlay], "left out %s from trading with play money")
 	warn(noted[notePlayMoney], "the file has %s with play money, marked "+notePlayMoney+": do not use it for a tax return")
 	warn(noted[noteEarlierAccount], "the file has %s from before the current account's first position, marked "+noteEarlierAccount+
 		": if that was a demo or test account, start the export later")
 	warn(own, "the file has %s from your own orders at the exchange, marked "+noteOwnTrade+
 		", but lacks those in symbols that Hedgehog does not use: delete these rows if you import your own trades separately")
-	if t.account.Money == strategy.NoMoney {
-		warn(noted[""], "the file has %s of an unknown account: check that it traded with real money")
+	warn(unknown, "the file has %s of an unknown account: check that it traded with real money")
+	for _, a := range t.former {
+		warn(a.doubtful, "left out %s of an unknown former account %s: if it had real money, export them with --data-dir %s",
+			describePeriod(a.FormerAccount), filepath.Dir(a.Archive))
+	}
+	t.former = slices.DeleteFunc(t.former, func(a *taxAccount) bool { return len(a.rules) == 0 })
+	for _, a := range append(slices.Clip(t.former), t.current) {
+		if err := a.readRules(ctx); err != nil {
+			return nil, err
+		}
 	}
 	return warnings, nil
 }

@@ -56,7 +56,7 @@ func wantNoPaper(t *testing.T, lowest, highest int64) {
 	for year := 2017; year <= 2100; year++ {
 		at := exchange.MicrosOf(time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC))
 		for _, id := range []int64{lowest, highest, min(max(int64(at), lowest), highest)} {
-			if isPaper(&market.OrderFill{Fill: exchange.Fill{OrderID: id, Time: at}}) {
+			if (accountFill{OrderFill: &market.OrderFill{Fill: exchange.Fill{OrderID: id, Time: at}}}).isPaper() {
 				t.Fatalf("a fill of order %d in %d counts as paper: store the account with each fill instead", id, year)
 			}
 		}

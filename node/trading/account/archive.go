@@ -25,9 +25,7 @@ type Archive struct {
 	Log           *slog.Logger
 }
 
-func (a Archive) dir() string {
-	return filepath.Join(filepath.Dir(a.DB.File.Path()), "former-accounts")
-}
+func (a Archive) dir() string { return a.DB.ArchivesDir() }
 
 // backUp writes a backup that does not expire.
 func (a Archive) backUp(ctx context.Context, cluster string, now time.Time) error {
@@ -57,7 +55,7 @@ func (a Archive) Update(ctx context.Context) error {
 		return a.DB.Market.SetOrigin(ctx, market.Origin{})
 	}
 	d := market.Departure{To: market.Origin{Account: latest.Time, Prices: latest.PricesSince}, Prices: latest.PricesSince != origin.Prices}
-	dir := filepath.Join(a.dir(), latest.Time.Time().UTC().Format("20060102T150405Z"))
+	dir := a.DB.ArchiveDir(latest.Time)
 	if _, err = os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		err = a.write(ctx, dir, origin, d)
 	}
@@ -96,9 +94,6 @@ func (a Archive) write(ctx context.Context, dir string, from market.Origin, d ma
 		return err
 	}
 	a.Log.Info("history of the former account archived", "dir", dir)
-	if d.Prices {
-		a.Log.Warn("the archive also has the candles of the former exchange's symbols: import or download those that you need again", "dir", dir)
-	}
 	return errors.Join(atomicfile.Sync(a.dir()), atomicfile.Sync(filepath.Dir(a.dir())))
 }
 

@@ -218,6 +218,9 @@ func (c *Claim) announce(ctx context.Context) (err error) {
 		c.log.Warn("the cluster has a wallet already, so --wallet has no effect; to begin again with another one, see --new-account")
 	}
 	c.setCanTrade(canTrade)
+	if err := c.db.ReturnImports(ctx); err != nil && ctx.Err() == nil { // trading does not wait for this
+		c.log.Warn("imported candles are still in the archive, trying again at the next start", "error", err)
+	}
 	return nil
 }
 

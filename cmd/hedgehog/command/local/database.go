@@ -70,6 +70,13 @@ func OpenFileToRead(c *cli.Context, file string, missing error) (*storage.DB, er
 	}
 	db, err := storage.OpenReadOnly(c.Context, path)
 	switch {
+	case err == nil:
+		// This needs a second, writable handle, which a running node refuses: it copies the imports itself.
+		if awaits, _ := db.AwaitsImports(c.Context); awaits {
+			if writable, err := openToWrite(c, path); err == nil {
+				_ = writable.Close()
+			}
+		}
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, missing
 	case errors.Is(err, sqlite.ErrOlderVersion):
@@ -89,10 +96,16 @@ func openToWrite(c *cli.Context, path string) (*storage.DB, error) {
 	show := sync.OnceFunc(func() {
 		stop = command.ShowProgress(c, func() string { return "converting the database: " + command.FormatProgress(began, done.Get()) })
 	})
-	return storage.OpenWithProgress(c.Context, path, func(fraction float64) {
+	db, err := storage.OpenWithProgress(c.Context, path, func(fraction float64) {
 		done.Set(fraction)
 		show()
 	})
+	if err == nil {
+		if err := db.ReturnImports(c.Context); err != nil {
+			fmt.Fprintln(c.App.ErrWriter, "warning:", err)
+		}
+	}
+	return db, err
 }
 
 // OpenDatabase opens the node's database in the data directory for writing. It fails if a
