@@ -41,8 +41,12 @@ type FormerAccount struct {
 	Err error
 }
 
-// FormerAccounts returns periods that cover the time before the current account, oldest first.
+// FormerAccounts returns periods that cover the time before the current account, oldest first. An archive has none: it stands
+// for one account.
 func (db *DB) FormerAccounts(ctx context.Context) ([]FormerAccount, error) {
+	if _, err := time.Parse(archiveLayout, filepath.Base(filepath.Dir(db.File.Path()))); err == nil {
+		return nil, nil
+	}
 	state, err := db.Replicated.RiskState(ctx)
 	if err != nil {
 		return nil, err

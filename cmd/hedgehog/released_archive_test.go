@@ -52,8 +52,11 @@ func TestReleasedArchivesGiveFillsAndImportsBack(t *testing.T) {
 	dir := releasedtest.Unpack(t, "c3776e9")
 	export := func(args ...string) map[string][]string {
 		output := filepath.Join(t.TempDir(), "rows.csv")
-		programtest.MustRun(t, slices.Concat([]string{"data", "export"}, args,
+		r := programtest.Run(t.Context(), slices.Concat([]string{"data", "export"}, args,
 			[]string{"--output", output, "--data-dir", filepath.Join(dir, "data")})...)
+		if r.Code != 0 || strings.Contains(r.Stderr, "lack") {
+			t.Fatalf("export %v: %+v", args, r)
+		}
 		return exportedColumns(t, output)
 	}
 	fills := exportedColumns(t, filepath.Join(dir, "former", "2", "fills.csv")) // the only account with real money

@@ -145,6 +145,7 @@ func TestEveryNodeExportsOrNamesTheFormerAccount(t *testing.T) {
 
 func TestImportedCandlesOutlastSwitchesAndGeneratedOnesDoNot(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2024, 1, 10, 0, 0, 0, 0, time.UTC)))
 		dir, hour := storagetest.Dir(t), exchange.CandleStart(exchange.MicrosOf(time.Now()), 60)
 		start := func(v venue) *testNode {
 			configure := v.serve(t)
@@ -154,7 +155,8 @@ func TestImportedCandlesOutlastSwitchesAndGeneratedOnesDoNot(t *testing.T) {
 		for i := range exchange.Micros(3) {
 			file += (hour + (i-100)*exchange.Hour).Time().Format(time.RFC3339) + ",7,9,6,8,1000\n"
 		}
-		orFail(n.ImportFile(t.Context(), api.FileQuery{Name: "a.csv", Symbol: "XRPUSDT", Interval: "1h"}, strings.NewReader(file)))(t)
+		query := api.FileQuery{Name: "a.csv", Symbol: "XRPUSDT", Interval: "1h"}
+		t.Logf("import: %+v", orFail(n.ImportFile(t.Context(), query, strings.NewReader(file)))(t))
 		for _, minutes := range []int{60, 15} {
 			orFail(n.StartDownload(t.Context(), api.DownloadRequest{Symbol: "XRPUSDT", Minutes: minutes, FromUS: hour - exchange.Day}))(t)
 			time.Sleep(10 * time.Second)
