@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"sync"
 	"time"
@@ -118,6 +119,9 @@ func (w *Workers) page(ctx context.Context, p candlePage, now exchange.Micros) (
 }
 
 func runTask(ctx context.Context, env worker.Env[struct{}], t Task) (api.Results, error) {
+	if !t.Compare { // a worker's heap would otherwise grow to five times the positions of the period
+		debug.SetGCPercent(50)
+	}
 	node := &parent{ask: env.Ask}
 	return Results(ctx, env.DB, node, node.fetch, t)
 }

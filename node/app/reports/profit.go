@@ -26,7 +26,7 @@ func Profit(ctx context.Context, db *replicated.DB, prices *Prices, current []ap
 	if err != nil {
 		return api.ProfitReport{}, err
 	}
-	books, bounds, err := readBooks(ctx, db, current, q, now, false)
+	books, bounds, err := readBooks(ctx, db, current, q, now, nil)
 	if err != nil {
 		return api.ProfitReport{}, err
 	}
@@ -89,11 +89,12 @@ func ends(period, boundaries int) (from, to int) {
 	return period, period + 1
 }
 
-// readBooks returns the books that have bought something, their fellow members, and the boundaries of the periods. If detailed is set,
-// the books keep their positions, and current must have all books of a basket or none.
+// readBooks returns the books that have bought something, their fellow members, and the boundaries of the periods. Unless keep is nil,
+// the books keep their positions, keep gets each as soon as it has them, and current must have all books of a basket or none.
 func readBooks(
-	ctx context.Context, db *replicated.DB, current []api.Profit, q api.ReportQuery, now exchange.Micros, detailed bool,
+	ctx context.Context, db *replicated.DB, current []api.Profit, q api.ReportQuery, now exchange.Micros, keep func(*book),
 ) ([]*book, []exchange.Micros, error) {
+	detailed := keep != nil
 	baskets, err := db.BasketsWithRemoved(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -159,6 +160,7 @@ func readBooks(
 			b.split(&s, bookings, bounds, now, startsFromZero(&s, q))
 			if detailed {
 				b.positions, b.bookings = positions, bookings
+				keep(b)
 			}
 			if !hidden(b) {
 				rows += b.activeSpans()

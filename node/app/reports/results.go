@@ -168,7 +168,7 @@ func (s *study) readBooks(ctx context.Context) (err error) {
 	if s.out.Warnings, err = successorWarnings(ctx, s.db.Replicated, s.Query.Book, q.Symbol, q.FromUS); err != nil {
 		return err
 	}
-	books, bounds, err := readBooks(ctx, s.db.Replicated, s.Current, q, s.Now, true)
+	books, bounds, err := readBooks(ctx, s.db.Replicated, s.Current, q, s.Now, s.trim)
 	if err != nil {
 		return err
 	}
@@ -198,6 +198,18 @@ func (s *study) readBooks(ctx context.Context) (err error) {
 		}
 	}
 	return nil
+}
+
+// trim releases the orders and postings of a book's positions, which take most of their memory. A comparison needs all, and
+// priceHistory.estimate those of the first purchase and the last.
+func (s *study) trim(b *book) {
+	if s.Compare {
+		return
+	}
+	bought := slices.DeleteFunc(slices.Clone(b.positions), func(p *strategy.Position) bool { return p.Since == 0 })
+	for i := 1; i < len(bought)-1; i++ {
+		bought[i].Orders, bought[i].Postings = nil, nil
+	}
 }
 
 func (s *study) warn(text string) {
