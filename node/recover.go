@@ -95,7 +95,8 @@ func openRecoverable(ctx context.Context, dataDir, node string) (_ *storage.DB, 
 	path := Config{DataDir: dataDir}.databasePath()
 	for _, needed := range []string{path, filepath.Join(dataDir, "raft")} {
 		if _, err := os.Stat(needed); err != nil {
-			return nil, RecoveryState{}, fmt.Errorf("%w: %w", ErrNotRecoverable, err)
+			return nil, RecoveryState{}, fmt.Errorf("%w: %w; if no other node has its data, restore a backup into "+
+				"an empty directory with 'hedgehog restore'", ErrNotRecoverable, err)
 		}
 	}
 	db, err := storage.Open(ctx, path)

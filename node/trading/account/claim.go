@@ -126,13 +126,15 @@ func (c *Claim) Run(ctx context.Context) error {
 		if c.watcher != nil {
 			checked = c.watcher.Changed()
 		}
+		if last := c.failure.Load(); last != nil && errors.Is(*last, errAwaitsKey) {
+			c.failure.Store(nil) // the key may have been accepted, and the switch can take long
+		}
 		if err := c.announce(ctx); err != nil {
 			if errors.Is(err, replicated.ErrConflict) {
 				c.setCanTrade(false)
-				c.member.StopWith(fmt.Errorf("%w: use another --data-dir for this account, "+
-					"or start the node with the cluster's exchange and key. "+
-					"To move the whole cluster to this account, use --new-account, which archives its positions and profits "+
-					"and starts with trading off", err))
+				// Other nodes get only the last 255 bytes.
+				c.member.StopWith(fmt.Errorf("%w: use the cluster's exchange and key, another --data-dir, "+
+					"or --new-account to move the whole cluster", err))
 			}
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
