@@ -120,7 +120,7 @@ func (w *Workers) page(ctx context.Context, p candlePage, now exchange.Micros) (
 
 func runTask(ctx context.Context, env worker.Env[struct{}], t Task) (api.Results, error) {
 	if !t.Compare { // a worker's heap would otherwise grow to five times the positions of the period
-		debug.SetGCPercent(50)
+		debug.SetGCPercent(20)
 	}
 	node := &parent{ask: env.Ask}
 	return Results(ctx, env.DB, node, node.fetch, t)
