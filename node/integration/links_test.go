@@ -119,7 +119,7 @@ func (c *chartCluster) settle() (signals []portfolio.Record) {
 			return signals
 		}
 	}
-	c.t.Fatal("signals stay open")
+	c.t.Fatalf("signals stay open: %+v", slices.DeleteFunc(signals, func(r portfolio.Record) bool { return r.Fate != portfolio.Accepted }))
 	return nil
 }
 
