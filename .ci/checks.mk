@@ -132,7 +132,7 @@ first = $$((($(BATCH) - 1) * $(1) + 1))
 batch = $(SIMULATE) -from $(call first,$(1)) -seeds $$(($(BATCH) * $(1)))
 $(filter-out seeds-faults,$(SEED_PARTS)): bin/simulation.test
 
-seeds-binance: ## seeds in Binance's protocol: ordinary ones, busy ones, with lasting faults, and with signals
+seeds-binance: ## seeds in Binance's protocol: ordinary ones, busy ones, with lasting faults, with signals, and with charts
 seeds-okx: ## the same in OKX's protocol
 seeds-binance seeds-okx: seeds-%:
 	$(call batch,100) -protocol $*
@@ -140,6 +140,7 @@ seeds-binance seeds-okx: seeds-%:
 	$(call batch,40) -protocol $* -lasting
 	$(call batch,5) -protocol $* -lasting -busy
 	$(call batch,40) -protocol $* -signals
+	$(call batch,40) -protocol $* -chart
 
 seeds-owner: ## histories of the random owner, and of the patient one
 	$(call batch,100) -owner
@@ -160,6 +161,7 @@ seeds-perpetuals: ## seeds with perpetuals, and all their rows of the matrix
 
 seeds-futures: ## seeds with an account at Binance's futures
 	$(call batch,40) -protocol binance-futures
+	$(call batch,40) -protocol binance-futures -chart
 
 matrix-futures: ## the whole matrix, and histories of the random owner with such an account
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol binance-futures

@@ -174,6 +174,25 @@
 //
 // The rules leave out an order that the exchange accepts over a minute after its deadline, as those for budgets do.
 //
+// # Charts
+//
+// With -chart, a portfolio follows the webhooks of two charts, on spot or with -protocol binance-futures. Each chart has its own
+// position, and up to three orders in a second: entries, additions, partial exits, exits and reversals. Its alerts swap within that
+// second, repeat, get lost, or come again with the next second's time. Prices move between them, and trigger stops. Odd seeds have three
+// nodes, and the owner of the symbols changes or is killed. The rules in chart_rules_test.go compare the journal with the chart's orders:
+//
+//   - follows-chart: the account has the chart's direction, where short means flat on spot. After a stop, it stays flat until the
+//     chart changes its direction. An entry in the direction that a stop has just closed may be left out. If an exit is lost,
+//     a partial exit or an addition in another direction closes the position.
+//   - opens-on-turns: only a change of direction opens a position. A partial exit, an addition or a copy does not.
+//   - stop-of-trade: a position has the own_stop of its trade, or else the stop-loss from the price at which that trade began.
+//   - no-order-alarm: no alert doubts the order of signals, or says that one was refused or has expired.
+//
+// If lost alerts leave the chart's direction unknown, the account must be flat or have a direction that an alert of that second enters.
+//
+// In every fifth seed, the messages lack prev_market_position. The account must then have a direction of the last second. By the rule
+// names-field, an alert names that field if one second has had several.
+//
 // # Perpetuals
 //
 // With -protocol paper-okx, the nodes trade on the simulated exchange's market data. There is no journal, so the oracles check

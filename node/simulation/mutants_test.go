@@ -39,6 +39,7 @@ var mutantLists = []struct {
 	{mutants, []string{"-busy", "-aimed"}},
 	{lastingMutants, []string{"-lasting"}},
 	{signalMutants, []string{"-signals"}},
+	{chartMutants, []string{"-chart"}},
 	{perpetualMutants, []string{"-protocol=paper-okx"}},
 	{futuresMutants, []string{"-protocol=binance-futures"}},
 	{futuresOwnerMutants, []string{"-owner,-protocol=binance-futures"}},

@@ -36,3 +36,21 @@ var signalMutants = mutanttest.Mutants{
 		`return r.Time < m.Time ||`,
 		`return r.Time < m.Time && !MUTANT ||`}},
 }
+
+// chartMutants are found with -chart. They violate follows-chart and stop-of-trade.
+var chartMutants = mutanttest.Mutants{
+	"chart: the last arrival decides": {{"strategy/portfolio/link.go",
+		`	if len(ends) == 1 {
+`,
+		`	if MUTANT {
+		return links[len(links)-1].To
+	}
+	if len(ends) == 1 {
+`}},
+	"chart: new trade keeps the old stop": {{"strategy/portfolio/link.go",
+		`	m, former := s.Members[symbol], s.replacedWeight(symbol, h.weight, books)
+`,
+		`	begins = begins && !MUTANT
+	m, former := s.Members[symbol], s.replacedWeight(symbol, h.weight, books)
+`}},
+}
