@@ -32,11 +32,13 @@ type chartCluster struct {
 	held map[string]decimal.Decimal // by the exchange's journal
 }
 
+const chartSymbols = 20
+
 var chartNodes = []string{"n1", "n2", "n3"}
 
 func startChartCluster(t *testing.T, suffix string) *chartCluster {
 	c := &chartCluster{held: make(map[string]decimal.Decimal)}
-	for i := range 20 {
+	for i := range chartSymbols {
 		c.symbols = append(c.symbols, fmt.Sprintf("S%cUSDT%s", 'A'+i, suffix))
 	}
 	config := sim.DefaultConfig(simulatedInfo(t, c.symbols...))
@@ -175,14 +177,16 @@ func TestLinksReachDifferentNodesWhileTheOwnerChanges(t *testing.T) {
 	}
 	t.Log(len(runs), "runs")
 	for market, suffix := range map[string]string{"spot": "", "perpetuals": exchange.PerpetualSuffix} {
-		t.Run(market, func(t *testing.T) {
-			inVirtualTime(t, func(t *testing.T) {
-				c := startChartCluster(t, suffix)
-				for i, round := range slices.Collect(slices.Chunk(runs, len(c.symbols))) {
-					c.play(round, chartNodes[i%3])
-				}
+		for some := range slices.Chunk(runs, 6*chartSymbols) { // more round trips would trigger the brake
+			t.Run(market, func(t *testing.T) {
+				inVirtualTime(t, func(t *testing.T) {
+					c := startChartCluster(t, suffix)
+					for i, round := range slices.Collect(slices.Chunk(some, chartSymbols)) {
+						c.play(round, chartNodes[i%3])
+					}
+				})
 			})
-		})
+		}
 	}
 }
 

@@ -169,6 +169,8 @@ var problemCases = map[string]problemCase{
 		cause: steps{userSignalsAnotherSymbol, userGoesLong, priceMoves("0.45")}, fix: steps{anHourPasses}},
 	"signal for another bot": {alerts: "WARNING: signal fields", given: withPortfolio,
 		cause: steps{coreGets(`"position":"long","stop_loss":2`)}, fix: steps{anHourPasses}},
+	"signal with a looser stop": {alerts: "NOTICE: stop loosened", given: withPortfolio,
+		cause: steps{coreGets(`"position":"long","own_stop":0.48`), coreGets(`"own_stop":0.46`)}, fix: steps{anHourPasses}},
 	"signal during a halt": {alerts: "WARNING: signal waits", within: 3 * time.Minute, given: withPortfolio,
 		cause: steps{userHalts, userGoesLong}, fix: steps{userResumes}},
 	"halt beyond the buy timeout": {alerts: "CRITICAL: halted, WARNING: signal expired", given: withPortfolio,

@@ -184,7 +184,13 @@ func (j *chartJudge) noteTurns(turns []chartAlert, copied bool) {
 	mayBeCopy := r.hasLoss && slices.Contains(r.turns, last.chartLink)
 	// Turns that lead in a circle do not say where it began.
 	certain := turns[0].from != last.to || slices.Equal(j.told, []chartSide{last.to})
-	j.told, j.stopped = nil, false
+	// After a lost alert, an exit that repeats one of the last seconds cannot be told from its copy.
+	repeats := func(a chartAlert) bool { return !a.lost && a.to == 0 && slices.Contains(r.turns, a.chartLink) }
+	var former []chartSide
+	if r.hasLoss && slices.ContainsFunc(turns, repeats) && turns[0].from != j.told[0] {
+		former, certain = j.told, false
+	}
+	j.told, j.stopped = former, false
 	for _, a := range turns {
 		if certain = certain && !a.lost; !a.lost {
 			j.told, r.turns = append(j.told, a.to), append(r.turns, a.chartLink)

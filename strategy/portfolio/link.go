@@ -64,10 +64,12 @@ func (s *State) stay(r *Record, timed bool, symbol string, books Books) {
 	}
 	isFlat := r.To == Flat || r.To == Short && !exchange.IsPerpetual(symbol)
 	isOpposite := meant != Flat && meant != r.To
-	mayBeCopy := r.To != Flat && r.Time <= m.Sender.Time+CopyWindow // of one that came before the latest reversal
+	isCopy := r.To != Flat && slices.ContainsFunc(s.linksOf(symbol), func(l Record) bool { // of one before the latest reversal
+		return l.Link == r.Link && l.Time <= m.Sender.Time && r.Time-l.Time <= CopyWindow
+	})
 	r.Fate = Unchanged
 	switch {
-	case (isFlat || isOpposite) && r.Time > m.Time && !mayBeCopy:
+	case (isFlat || isOpposite) && r.Time > m.Time && !isCopy:
 		s.hold(r, timed, symbol, holding{}, false, books)
 		if isOpposite {
 			m.Closed = meant
@@ -128,11 +130,12 @@ func (s *State) linksOf(symbol string) []Record {
 }
 
 // simultaneous returns the links that have the time of r and change the direction, with r. Those that repeat one of the sender's
-// latest links are left out as copies, unless the links continue from the direction before.
+// latest links are left out as copies, unless the links continue from the direction before, or enter another position.
 func (s *State) simultaneous(r *Record, symbol, before string) []Record {
 	stored := s.linksOf(symbol)
 	links := append(slices.DeleteFunc(slices.Clone(stored), func(l Record) bool { return l.Time != r.Time || l.From == l.To }), *r)
-	if slices.ContainsFunc(links, func(l Record) bool { return l.From == before }) {
+	end := outcome(links, before)
+	if end != Flat && end != before || slices.ContainsFunc(links, func(l Record) bool { return l.From == before }) {
 		return links
 	}
 	since := max(s.Members[symbol].Sender.Time, r.Time-CopyWindow)

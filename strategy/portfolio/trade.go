@@ -62,12 +62,12 @@ func (s *State) adoptEntries(r *Record, symbols []string, version strategy.Clust
 
 // NeedsOvertakers reports whether Receive needs State.Overtakers for a signal that was sent at a time. Most exits need none.
 func (s *State) NeedsOvertakers(signal *Signal, sent exchange.Micros, version strategy.ClusterVersion) bool {
-	for symbol, w := range signal.Weights {
-		switch m := s.Members[symbol]; {
+	for _, symbol := range signal.Symbols() {
+		switch m, w := s.Members[symbol], signal.Weights[symbol]; {
 		case m == nil:
 		case signal.IsLink():
 			return !w.IsZero() || sent <= m.Sender.Time+CopyWindow
-		case signal.Time == 0:
+		case signal.Time == 0, signal.Symbol != "":
 		case hasTrades(symbol, version) && !w.IsZero() && !w.Equal(m.Weight), sent == m.Time && !version.Before(strategy.V13):
 			return true
 		}
