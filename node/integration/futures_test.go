@@ -52,7 +52,7 @@ var futuresScenarios = map[string]futuresScenario{
 	"user closes a portfolio's position, and follows the advice": {steps: steps{
 		startsHedge, hedgeEnters, exchangeHas("599.1", 1), userTrades("-599.1"), exchangeHas("0", 0),
 		alertArrives("NOTICE: basket exit: Portfolio hedge no longer holds XRPUSDT.P, which was closed at the exchange. " +
-			"XRPUSDT.P is stopped: to reopen it, run 'hedgehog basket start hedge', and then send a new signal or new weights."),
+			"XRPUSDT.P is stopped until you run 'hedgehog basket start hedge'. It then opens a position only for a signal since this exit."),
 		userSends("POST /baskets/hedge/start", "{}"), timePasses(10 * time.Second), exchangeHas("0", 0),
 		userSends("POST /baskets/hedge/signals", `{"request_id":"s2","weights":{"XRPUSDT.P":"1"}}`), exchangeHas("597.3", 1), // less the fees
 	}},

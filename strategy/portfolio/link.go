@@ -96,7 +96,7 @@ func (s *State) turn(r *Record, timed bool, symbol string, books Books) {
 	}
 	links := s.simultaneous(r, symbol, sender.Before)
 	if len(links) == 0 {
-		r.Fate, r.Reason = Unchanged, "it repeats a signal of the last five seconds"
+		r.Fate, r.Reason = Unchanged, "it is a copy of the signal before it"
 		return
 	}
 	sender.After = outcome(links, sender.Before)
@@ -202,6 +202,9 @@ func (s *State) hold(r *Record, timed bool, symbol string, h holding, begins boo
 		s.resetParts(symbol, books[symbol])
 		s.dropPrices(m)
 		m.Allocation = Allocation{Given: m.Given, Time: m.Time, Received: m.Received, Exited: m.Exited, Closed: m.Closed, Replaces: true}
+		if !exchange.IsPerpetual(symbol) { // as in giveTradePrices
+			m.SentStop.Sign, m.SentTarget.Sign = 0, 0
+		}
 		fate = Accepted
 	}
 	r.Fate = fate
@@ -209,8 +212,9 @@ func (s *State) hold(r *Record, timed bool, symbol string, h holding, begins boo
 }
 
 // hasLeft reports whether a link has reversed the member since it opened p. An exit of p then says nothing about its weight.
+// After a restore, which leaves the member behind, p can be newer than the link.
 func (m *Member) hasLeft(p *strategy.Position) bool {
-	return !m.Weight.IsZero() && m.Weight.IsNegative() != p.Short && direction(m.Weight) == m.Sender.After
+	return !m.Behind && !m.Weight.IsZero() && m.Weight.IsNegative() != p.Short && direction(m.Weight) == m.Sender.After
 }
 
 // noteUnfollowed gives the reason to a link that keeps its direction and has no effect. Once a day, that reason raises an alert.

@@ -175,12 +175,15 @@ func TestStoriesOfCharts(t *testing.T) {
 		"the action of a swapped exit":            {long + "flat-short@60,action:sell long-flat@60,action:exit_long", "-1 at 0, 2"},
 		"a placeholder that was not filled in":    {long + "stop {{prev}}-long@60", "1 at 0, 2"},
 
-		"a repeated stop":                  {"long@30,own_stop:8 user:9.5 long@60,own_stop:8", "1 at 9.5, 1"},
-		"a repeated stop of a short":       {"short@30,own_stop:12 user:10.5 @60,own_stop:12", "-1 at 10.5, 1"},
-		"a repeated stop after it is gone": {"long@30,own_stop:8 user:0 long@60,own_stop:8", "1 at 8, 1"},
-		"the same stop for the next trade": {long + "flat-long@60! @61,own_stop:8", "1 at 8, 2"},
-		"two stops in one second":          {long + "@60,own_stop:9.5 @60,own_stop:9", "1 at 9.5, 1"},
-		"two stops of a short in a second": {"short@30 @60,own_stop:11 @60,own_stop:12 @60,own_stop:10.5", "-1 at 10.5, 1"},
+		"a repeated stop":                    {"long@30,own_stop:8 user:9.5 long@60,own_stop:8", "1 at 9.5, 1"},
+		"a repeated stop of a short":         {"short@30,own_stop:12 user:10.5 @60,own_stop:12", "-1 at 10.5, 1"},
+		"a repeated stop after it is gone":   {"long@30,own_stop:8 user:0 long@60,own_stop:8", "1 at 8, 1"},
+		"the same stop for the next trade":   {long + "flat-long@60! @61,own_stop:8", "1 at 8, 2"},
+		"a separate stop for a reversal":     {"long@30,own_stop:8 short@60! @61,own_stop:11", "-1 at 11, 2"},
+		"a separate stop for the next trade": {long + "flat-long@60! @61,own_stop:7", "1 at 7, 2"},
+		"a stop overtakes the next trade":    {long + "@60,own_stop:9 long-flat@60 flat-long@60", "1 at 9, 2"},
+		"two stops in one second":            {long + "@60,own_stop:9.5 @60,own_stop:9", "1 at 9.5, 1"},
+		"two stops of a short in a second":   {"short@30 @60,own_stop:11 @60,own_stop:12 @60,own_stop:10.5", "-1 at 10.5, 1"},
 	} {
 		for _, symbol := range bothMarkets {
 			if symbol == "AUSDT" && strings.Contains(test.story, "short") {
@@ -203,6 +206,17 @@ func TestLinkWithItsOwnWeightResizesAnOpenPosition(t *testing.T) {
 		if got := c.result(); got != "0.25 at 8" {
 			t.Errorf("%s: %s, want a quarter with the same stop", symbol, got)
 		}
+	}
+}
+
+func TestStopOfAPositionThatIsNewerThanTheBackupEndsTheWeight(t *testing.T) {
+	c := startChart(t, "AUSDT.P")
+	c.play("flat-long@30")
+	c.Recover(c.books)
+	c.position.Number, c.position.Short = 1, true
+	c.stopOut()
+	if weight := c.Members[c.symbol].Weight; !weight.IsZero() {
+		t.Errorf("the weight is %s after the stop, want 0", weight)
 	}
 }
 

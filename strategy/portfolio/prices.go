@@ -93,7 +93,11 @@ func (s *State) givePrices(m *Member, r *Record, ordered bool, weight decimal.De
 // keepsStop reports whether a member's trade keeps its stop in spite of a signal's: that repeats the last one, which the user may have
 // changed since, or is the looser of two with one time. Any other stop applies, and the reason says so if it is looser.
 func (s *State) keepsStop(m *Member, r *Record, stop decimal.Decimal, tied bool, b strategy.BookState) bool {
-	present := *cmp.Or(m.Task.Prices.Stop.After(b.Progress.Prices), &s.HeldStop)
+	var held decimal.Decimal
+	if !m.Replaces && b.Totals.Held.Sign() == m.Weight.Sign() { // otherwise the position is that of the former trade
+		held = s.HeldStop
+	}
+	present := *cmp.Or(m.Task.Prices.Stop.After(b.Progress.Prices), &held)
 	switch {
 	case stop.Equal(m.LastStop) && present.Sign() > 0:
 		r.note("its stop was sent before, and is not set again")

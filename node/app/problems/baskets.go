@@ -180,7 +180,7 @@ func signalIssues(name string, s *portfolio.State, latest []portfolio.Record, to
 func reopeningAdvice(name string, s *portfolio.State, exit *portfolio.Record) string {
 	for _, symbol := range exit.Symbols() {
 		if m := s.Members[symbol]; m != nil && m.Status != strategy.On {
-			return fmt.Sprintf("%s is stopped: to reopen it, run 'hedgehog basket start %s', and then send a new signal or new weights.", symbol, name)
+			return fmt.Sprintf("%s is stopped until you run 'hedgehog basket start %s'. It then opens a position only for a signal since this exit.", symbol, name)
 		}
 	}
 	return "It reopens it only after a new signal or new weights."

@@ -125,6 +125,9 @@ func lostStopIssues(open []Position) (issues []api.Issue) {
 		switch {
 		case p.RestoredStop == strategy.StopKept && book.StopLoss.Sign() > 0 && settingCoversStop(&p.Position.Position, book.StopLoss):
 			continue
+		case p.RestoredStop == strategy.StopKept && p.Perpetual() && book.TrailingStop.Sign() > 0:
+			issue.Severity = api.Notice
+			issue.Text = fmt.Sprintf("%s: the stop order of %s has moved since the backup, probably with its trailing stop. It stays at %s or tighter. If you had changed the stop-loss, set it again with %s.", p.Symbol, p.Book, p.Stop, command)
 		case p.RestoredStop == strategy.StopKept:
 			issue.Text = fmt.Sprintf("%s: the exchange has a tighter stop for %s than the restored settings. It stays at %s, but new positions will not get it: set it again with %s.", p.Symbol, p.Book, p.Stop, command)
 		case p.UserExits:
