@@ -2,9 +2,8 @@ package storagetest
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -25,7 +24,7 @@ const (
 
 // Age adds five years of trading before a time to the books of a database: AgedOrders, the closed positions that are
 // kept, the profit over time of each quote asset, and candles of the first symbol. Of all but the profit it adds only
-// the latest 1/divisor. No node may run on the database.
+// the latest 1/divisor, and only with a divisor of 1 do positions have their real size. No node may run on the database.
 func Age(tb testing.TB, db *storage.DB, now exchange.Micros, divisor int) {
 	tb.Helper()
 	ctx := tb.Context()
@@ -40,7 +39,7 @@ func Age(tb testing.TB, db *storage.DB, now exchange.Micros, divisor int) {
 		}
 	}
 	// A position has two orders, and the books take turns.
-	a := ager{now: now, books: len(books), pause: AgedTime / AgedOrders * 2 * exchange.Micros(len(books))}
+	a := ager{now: now, whole: divisor == 1, books: len(books), pause: AgedTime / AgedOrders * 2 * exchange.Micros(len(books))}
 	orders := make(map[string]int) // by symbol
 	for i, b := range books {
 		update(func(tx sqlite.Tx) error { return a.positions(ctx, tx, b, i, replicated.KeepPositions/divisor) })
@@ -55,9 +54,10 @@ func Age(tb testing.TB, db *storage.DB, now exchange.Micros, divisor int) {
 	}
 }
 
-// ager writes the rows of Age. It leaves the loops to SQLite, which is several times as fast as a call for each row.
+// ager writes the rows of Age. Where rows are alike, it leaves the loops to SQLite, which is several times as fast.
 type ager struct {
 	now   exchange.Micros
+	whole bool // positions have their real size; otherwise only a purchase and a sale
 	books int
 	pause exchange.Micros // between two positions of a book
 }
@@ -67,58 +67,32 @@ const numbers = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n 
 
 // positions adds closed positions to a book, and counts earlier ones as deleted.
 func (a ager) positions(ctx context.Context, tx sqlite.Tx, b strategy.BookState, turn, count int) error {
-	// SQLite replaces these numbers. No time or number of a position contains them.
-	const number, start, end = 9111111111111111111, 9111111111111111112, 9111111111111111113
-	p := strategy.Position{
-		Symbol: b.Symbol, Book: b.Book, Number: number, Start: start, Since: start, End: end,
-		Bought: dec("0.2"), Sold: dec("0.2"), Cost: dec("20.02"), Income: dec("20.17980"),
-		ExitState: strategy.ExitState{High: dec("101.5")},
-	}
-	order := func(side exchange.Side, price string, at exchange.Micros) strategy.Order {
-		return strategy.Order{Attempt: 1, State: strategy.Closed, SendBy: at, Order: exchange.Order{
-			Symbol: b.Symbol, ID: number, ClientID: fmt.Sprintf("hh-aged%02d-%d-%s", turn, int64(number), side), ListID: exchange.NoList,
-			Side: side, Type: exchange.Limit, Status: exchange.Filled, Price: dec(price), OriginalQuantity: p.Bought,
-			ExecutedQuantity: p.Bought, QuoteQuantity: dec(price).Mul(p.Bought), Time: at, UpdateTime: at,
-		}}
-	}
-	p.Orders = []strategy.Order{order(exchange.Buy, "100", start), order(exchange.Sell, "101", end)}
-	text, err := json.Marshal(p)
-	if err != nil {
-		return err
-	}
 	// The book's own purchases have lower numbers, so they must have begun earlier.
-	_, err = tx.Exec(ctx, `UPDATE positions SET start_time = ?3, position = json_set(position, '$.start_time', ?3, '$.held_since', ?3)
+	_, err := tx.Exec(ctx, `UPDATE positions SET start_time = ?3, position = json_set(position, '$.start_time', ?3, '$.held_since', ?3)
 		WHERE symbol = ?1 AND book = ?2 AND position ->> 'held_since' > 0`, b.Symbol, b.Book, int64(a.now-a.pause*exchange.Micros(count+1)))
 	if err != nil {
 		return err
 	}
 	deleted := max(0, AgedOrders/2/a.books-replicated.KeepPositions)
-	first := b.NextNumber + int64(deleted)
-	_, err = tx.Exec(ctx, numbers+`INSERT INTO positions SELECT ?2, ?3, number, ended - ?6 / 2, ended, 1, 1, ?7,
-		replace(replace(replace(?8, ?9, number), ?10, ended - ?6 / 2), ?11, ended) FROM (SELECT ?4 + i AS number, ?5 - (?1 - i) * ?6 AS ended FROM n)`,
-		count, b.Symbol, b.Book, first-1, int64(a.now-a.pause*exchange.Micros(turn)/exchange.Micros(a.books)), int64(a.pause), p.Profit().String(),
-		string(text), int64(number), int64(start), int64(end))
-	if err != nil {
-		return err
+	b.NextNumber += int64(deleted)
+	random, last := rand.New(rand.NewPCG(1, uint64(turn))), a.now-a.pause*exchange.Micros(turn)/exchange.Micros(a.books)
+	var p *strategy.Position
+	for i := range count {
+		p = gridPosition(b, last-a.pause*exchange.Micros(count-1-i), a.pause, random)
+		if !a.whole {
+			p.Orders, p.Postings, p.EntryDecision, p.ExitDecision = p.Orders[:2], nil, nil, nil
+			p.Orders[1].Pair = ""
+		}
+		if err := replicated.PutPosition(ctx, tx, p, true); err != nil {
+			return err
+		}
+		b.NextNumber++
 	}
-	b.NextNumber = first + int64(count)
 	if err := replicated.PutBookState(ctx, tx, b); err != nil {
 		return err
 	}
 	_, err = tx.Exec(ctx, "UPDATE book_states SET deleted_count = ?, deleted_profit = ? WHERE symbol = ? AND book = ?",
 		deleted, p.Profit().Mul(decimal.NewFromInt(int64(deleted))).String(), b.Symbol, b.Book)
-	if err != nil {
-		return err
-	}
-	var profit, commission decimal.Decimal
-	err = tx.Row(ctx, "SELECT profit, commission FROM position_sums WHERE symbol = ? AND book = ?", b.Symbol, b.Book).Scan(&profit, &commission)
-	if err != nil && !sqlite.IsNoRows(err) {
-		return err
-	}
-	n := decimal.NewFromInt(int64(count))
-	_, err = tx.Exec(ctx, `INSERT INTO position_sums VALUES (?1, ?2, ?3, ?3, ?3, ?4, ?5)
-		ON CONFLICT DO UPDATE SET count = count + ?3, finished = finished + ?3, won = won + ?3, profit = ?4, commission = ?5`,
-		b.Symbol, b.Book, count, profit.Add(p.Profit().Mul(n)).String(), commission.Add(p.Commission().Mul(n)).String())
 	return err
 }
 
