@@ -104,6 +104,17 @@ func TestLostStopIsCriticalWithoutAnother(t *testing.T) {
 	}
 }
 
+func TestStopOrderThatMayHaveTrailedSinceTheBackupIsOnlyANotice(t *testing.T) {
+	for leverage, want := range map[int]api.Severity{0: api.Warning, 2: api.Notice} { // on spot, the order does not trail
+		kept := &api.Position{Position: strategy.Position{Symbol: "LTCUSDT", Book: "dip", Held: decimal.New(5, 0)}}
+		kept.Leverage, kept.RestoredStop = leverage, strategy.StopKept
+		book := strategy.Settings{Book: "dip", Exits: strategy.Exits{TrailingStop: decimal.New(2, -2)}}
+		if issues := lostStopIssues([]Position{{Position: kept, Settings: book}}); len(issues) != 1 || issues[0].Severity != want {
+			t.Errorf("leverage %d: problems %+v, want one that is %s", leverage, issues, want)
+		}
+	}
+}
+
 func TestOwnStopThatCannotProtectIsAProblem(t *testing.T) {
 	for _, test := range []struct {
 		stop  int64
