@@ -116,7 +116,8 @@ func (a *FormerAccount) identify(ctx context.Context, archive *DB, records []rep
 	own := state.Account
 	a.Exchange, a.Money = own.Exchange, own.Money
 	a.Start, a.HasPositions = own.Switch.Time, own.Exchange != ""
-	if a.TradingSince, err = archive.Replicated.TradingSince(ctx); err != nil {
+	a.TradingSince, err = archive.Replicated.TradingSince(ctx)
+	if err != nil {
 		return err
 	}
 	if known, err := archive.Market.KnowsOrigin(ctx); err != nil || !known {

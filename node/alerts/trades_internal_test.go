@@ -229,7 +229,9 @@ func TestTradesLeaveAPartOfNtfysDailyLimit(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
-			w.config.TelegramToken, w.config.TelegramChats, w.config.URLs = "", nil, SplitURLs(exchange.Secret(urls))
+			w.config.TelegramToken = ""
+			w.config.TelegramChats = nil
+			w.config.URLs = SplitURLs(exchange.Secret(urls))
 			w.config.Kinds = []string{kindExit}
 			a := New(w.config, w.cluster, w.log)
 			var messages atomic.Int64

@@ -98,7 +98,8 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r portfolio.Signal, 
 	if err := names.checkSame(s.names); err != nil {
 		return r, err
 	}
-	if r.Weights, err = names.BySymbol(s.Weights); err == nil {
+	r.Weights, err = names.BySymbol(s.Weights)
+	if err == nil {
 		err = s.link(&r)
 	}
 	if r.ID == "" {

@@ -24,7 +24,8 @@ func TestTradeStartReadTheOrdersOfEachSymbolTwice(t *testing.T) {
 		r.untilAll(isBought)
 		// A symbol needs its rates (20), its latest orders (20), its rules (2) and three orders. The rest is for the whole account.
 		used, most := r.exchange.server.Weight("127.0.0.1"), 30*45+400
-		if t.Log("weight", used); used > most {
+		t.Log("weight", used)
+		if used > most {
 			t.Errorf("a weight of %d until all symbols have bought, want at most %d", used, most)
 		}
 	})

@@ -159,7 +159,8 @@ func (j *chartJudge) noteBar(bar []chartAlert, copied bool) {
 		if a.turns() {
 			continue
 		}
-		if r.kept = append(r.kept, a.to); a.stop != 0 && r.stop != 0 && r.sides[0] == a.to {
+		r.kept = append(r.kept, a.to)
+		if a.stop != 0 && r.stop != 0 && r.sides[0] == a.to {
 			r.stop = a.stop
 		}
 	}
@@ -205,7 +206,8 @@ func (j *chartJudge) noteTurns(turns []chartAlert, copied bool) {
 		return
 	}
 	j.told, r.stop = []chartSide{last.to}, cmp.Or(last.stop, last.to.stopAt(j.price(), chartStopLoss))
-	if r.allow(last.to); mayBeCopy {
+	r.allow(last.to)
+	if mayBeCopy {
 		r.stop = 0
 	}
 }
@@ -216,7 +218,8 @@ func (j *chartJudge) notePlain(arrived []chartAlert) {
 	for _, a := range arrived {
 		sides = append(sides, a.to.traded())
 	}
-	if j.round.stop = 0; len(sides) == 0 {
+	j.round.stop = 0
+	if len(sides) == 0 {
 		return
 	}
 	j.ambiguous = j.ambiguous || len(slices.Compact(slices.Clone(sides))) > 1
@@ -230,7 +233,8 @@ func (j *chartJudge) notePlain(arrived []chartAlert) {
 func (r *chartRound) allow(sides ...chartSide) {
 	r.sides = nil
 	for _, s := range sides {
-		if r.sides = append(r.sides, s.traded()); s == r.raced {
+		r.sides = append(r.sides, s.traded())
+		if s == r.raced {
 			r.sides = append(r.sides, 0)
 		}
 	}
@@ -247,7 +251,8 @@ func (j *chartJudge) endRound() {
 		j.w.recorder.addViolation(string(rule), "at %.0f: %s %s. It was %s",
 			j.w.now().Seconds(), j.symbol, fmt.Sprintf(format, args...), strings.Join(r.story, "; "))
 	}
-	if j.w.applies(followsChart, len(r.sides) > 1); !slices.Contains(r.sides, side) {
+	j.w.applies(followsChart, len(r.sides) > 1)
+	if !slices.Contains(r.sides, side) {
 		fail(followsChart, "is %s, want one of %v", side, r.sides)
 	}
 	if j.w.applies(opensOnTurns, j.plain) && openings > len(r.turns) {
@@ -274,7 +279,8 @@ func (r *chartRun) checkAlerts() {
 	alarms := slices.DeleteFunc(slices.Clone(r.alerts), func(l line) bool { return !orderAlarm.MatchString(l.text) })
 	r.mu.Unlock()
 	if !slices.ContainsFunc(r.charts, func(c *chart) bool { return c.ambiguous }) {
-		if r.checks(noOrderAlarm); len(alarms) > 0 {
+		r.checks(noOrderAlarm)
+		if len(alarms) > 0 {
 			r.recorder.addViolation(string(noOrderAlarm), "%s", alarms[0])
 		}
 		return

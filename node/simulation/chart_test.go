@@ -297,14 +297,16 @@ func (r *chartRun) changeOwner() (recovered func()) {
 	next := r.names[(slices.Index(r.names, former)+1)%len(r.names)]
 	var err error
 	wait := background(func(context.Context) {
-		if time.Sleep(delay); kind == 0 {
+		time.Sleep(delay)
+		if kind == 0 {
 			r.machines[former].crash(killed)
 		}
 		err = r.repeat(http.MethodPost, "/cluster/pin", fields{"symbols": r.symbols, "node": next}, nil)
 	})
 	return func() {
 		wait()
-		if r.must(err); kind == 0 {
+		r.must(err)
+		if kind == 0 {
 			r.machines[former].start()
 		}
 		time.Sleep(failoverBound)

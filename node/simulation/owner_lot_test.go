@@ -255,7 +255,10 @@ func (l *lot) reopen(previous *lot, certain bool) {
 	}
 	l.pastBases, l.bases = slices.Concat(l.pastBases, previous.pastBases, bases), append(l.bases, bases...)
 	if certain {
-		l.bases, l.opened[1], l.trailed, l.mustTrail = bases, previous.opened[1], previous.trailed, previous.mustTrail
+		l.bases = bases
+		l.opened[1] = previous.opened[1]
+		l.trailed = previous.trailed
+		l.mustTrail = previous.mustTrail
 	}
 }
 

@@ -50,7 +50,8 @@ func (c *AccountChange) recordFormer(ctx context.Context, tx sqlite.Tx, a Accoun
 		return err
 	}
 	former := FormerAccount{Exchange: a.Exchange, Money: a.Money, Start: a.Switch.Time, End: c.Switch.Time}
-	if former.TradingSince, err = tradingSince(ctx, tx); err != nil {
+	former.TradingSince, err = tradingSince(ctx, tx)
+	if err != nil {
 		return err
 	}
 	list.Accounts = append(list.Accounts[max(len(list.Accounts)+1-maxFormerAccounts, 0):], former)

@@ -443,13 +443,14 @@ func TestRealAccountInheritsNoLeverageLimitAboveTheDefault(t *testing.T) {
 
 // Nodes of release 0.12 reject unknown fields, so only the commands that have none may keep an older version.
 func TestLinksAreValidatedAndNeedV13(t *testing.T) {
+	stays := portfolio.Signal{ID: "a", Source: "test", Symbol: "A", Link: portfolio.Link{From: "long", To: "long"}}
 	l := newWeightsLog(t)
 	for name, test := range map[string]struct {
 		change func(*replicated.SignalChange)
 		valid  bool
 	}{
 		"entry":             {func(*replicated.SignalChange) {}, true},
-		"partial exit":      {func(c *replicated.SignalChange) { c.From, c.Symbol, c.Weights = "long", "A", nil }, true},
+		"partial exit":      {func(c *replicated.SignalChange) { c.Signal = stays }, true},
 		"no link":           {func(c *replicated.SignalChange) { c.Link, c.Unlinked = portfolio.Link{}, true }, true},
 		"unknown direction": {func(c *replicated.SignalChange) { c.From = "up" }, false},
 		"one direction":     {func(c *replicated.SignalChange) { c.From = "" }, false},

@@ -49,7 +49,9 @@ func (c *chart) send(second int, fields string) {
 func (c *chart) stopOut() {
 	c.wait(exchange.Second / 10)
 	state, p := c.done(c.symbol, strategy.Task{Side: exchange.Sell}), c.position
-	state.Progress, p.Exit, p.Symbol = c.books[c.symbol].Progress, strategy.ExitStopLoss, c.symbol
+	state.Progress = c.books[c.symbol].Progress
+	p.Exit = strategy.ExitStopLoss
+	p.Symbol = c.symbol
 	c.step(c.symbol, state, &p)
 }
 
@@ -111,7 +113,8 @@ func TestLinksOfOneSecondEndInTheSendersDirection(t *testing.T) {
 					c.stopOut()
 				}
 				for _, o := range run.Arrivals {
-					if c.send(60, o.Fields()); !lags {
+					c.send(60, o.Fields())
+					if !lags {
 						c.settle()
 					}
 				}
@@ -237,7 +240,8 @@ func TestLinksAreRefusedLikeOtherSignals(t *testing.T) {
 		`"symbol":"A","action":"stop_loss"`: "cannot lead from flat to long",
 	} {
 		err := c.post(fields + "," + portfoliotest.Order{To: 1}.Fields())
-		if c.wantShare("0"); !strings.Contains(fmt.Sprint(err), want) && c.reasons(want) != 1 {
+		c.wantShare("0")
+		if !strings.Contains(fmt.Sprint(err), want) && c.reasons(want) != 1 {
 			t.Errorf("%s: %v and %+v, want %q", fields, err, c.records, want)
 		}
 	}
@@ -247,7 +251,8 @@ func TestUnfollowedOrdersAreNamedOnceADay(t *testing.T) {
 	c := startChart(t, "AUSDT")
 	c.play("short-short@10 flat-long@30 long-long@40,own_stop:8 long-long@50,close_part:0.5")
 	for i, story := range []string{"", "long-long@60 long-long@80000", "stop long-long@86500,own_stop:8"} {
-		if c.play(story); c.reasons(portfolio.NotFollowed) != i {
+		c.play(story)
+		if c.reasons(portfolio.NotFollowed) != i {
 			t.Errorf("%d notes after %q, want %d", c.reasons(portfolio.NotFollowed), story, i)
 		}
 	}
@@ -260,7 +265,8 @@ func TestLooserStopAppliesAndIsNamed(t *testing.T) {
 		"flat-long@30,own_stop:9 long-long@60,own_stop:8": "from 9 to 8",
 	} {
 		c := startChart(t, "AUSDT.P")
-		if c.play(story); c.reasons(portfolio.Loosened+" "+want) != 1 || !strings.HasSuffix(want, " "+c.position.Stop.String()) {
+		c.play(story)
+		if c.reasons(portfolio.Loosened+" "+want) != 1 || !strings.HasSuffix(want, " "+c.position.Stop.String()) {
 			t.Errorf("%s: stop %s and %+v, want %s", story, c.position.Stop, c.records, want)
 		}
 	}
@@ -273,7 +279,8 @@ func TestSignalsWithoutLinksKeepTheirOrdersAndNameTheDoubt(t *testing.T) {
 				c := startChart(t, symbol)
 				c.version = version
 				c.play("long@30 " + story)
-				if c.wantShare(want); c.reasons(portfolio.UnknownOrder) != notes {
+				c.wantShare(want)
+				if c.reasons(portfolio.UnknownOrder) != notes {
 					t.Errorf("%s in %s, version %d: %+v, want %d notes", story, symbol, version, c.records, notes)
 				}
 			}

@@ -19,7 +19,8 @@ func driveCrossing(t *testing.T, symbol string, state strategy.BookState, p *str
 		t.Fatal(err)
 	}
 	return driveSymbol(t, symbol, definition, state, func(c *trader.Config) {
-		if c.Settings.Strategy = "test@1"; p != nil {
+		c.Settings.Strategy = "test@1"
+		if p != nil {
 			c.Positions = []*strategy.Position{p.Clone()}
 		}
 		option(c)
@@ -48,7 +49,9 @@ func TestExitOfAMissedCandleIsMadeUpFor(t *testing.T) {
 		for _, symbol := range []string{"XRPUSDT", "XRPUSDT.P"} {
 			p := &strategy.Position{Symbol: symbol, Bought: d("100"), Cost: d("100"), Held: d("100"), Since: movingStart}
 			if exchange.IsPerpetual(symbol) {
-				p.Leverage, p.Notional, p.MarginStop = 1, d("100"), d("0.5")
+				p.Leverage = 1
+				p.Notional = d("100")
+				p.MarginStop = d("0.5")
 			}
 			if tt.flat {
 				p = nil

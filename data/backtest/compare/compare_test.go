@@ -190,7 +190,9 @@ func TestTrailingStopOrderOfAPerpetualCountsAsTheExit(t *testing.T) {
 	for _, p := range positions {
 		if p.Exit == strategy.ExitTrailingStop {
 			stop = p.Last(exchange.Sell, strategy.ExitLeg)
-			stop.Leg, stop.Attempt, stop.Type = strategy.StopLeg, 9, exchange.StopLoss
+			stop.Leg = strategy.StopLeg
+			stop.Attempt = 9
+			stop.Type = exchange.StopLoss
 			stop.StopPrice, stop.Time = p.TrailingStop(&c.Settings.Exits, p.High), p.Since
 		}
 	}

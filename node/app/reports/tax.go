@@ -74,7 +74,8 @@ func newTaxExport(ctx context.Context, db *storage.DB, s sqlite.Selection) (*tax
 	}
 	t := &taxExport{selection: s, current: account(storage.FormerAccount{})}
 	t.current.Exchange, t.current.Money = state.Account.Exchange, state.Account.Money
-	if t.current.TradingSince, err = db.Replicated.TradingSince(ctx); err != nil {
+	t.current.TradingSince, err = db.Replicated.TradingSince(ctx)
+	if err != nil {
 		return nil, err
 	}
 	t.hasReal = t.current.Money == strategy.RealMoney
