@@ -69,6 +69,19 @@ func (c *Consensus) HasQuorum() bool {
 	return known && time.Since(r.LastContact()) < 2*c.config.Timing.Heartbeat
 }
 
+// Installing reports whether this node installs a snapshot, and has heard from the leader within two Heartbeats. The library takes no
+// heartbeat during that time, so HasQuorum is soon false although the group works.
+func (c *Consensus) Installing() bool {
+	c.mu.Lock()
+	t := c.transport
+	c.mu.Unlock()
+	if t == nil || !t.installing.Load() {
+		return false
+	}
+	heard := t.heard.Load()
+	return heard != nil && time.Since(*heard) < 2*c.config.Timing.Heartbeat
+}
+
 // SilentVoters returns the voters that have not responded to this node within Timing.RPC, or not to its latest entries. A
 // node that does not lead, or has not led for that long, knows none.
 func (c *Consensus) SilentVoters() (names []string) {

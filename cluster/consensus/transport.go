@@ -34,6 +34,8 @@ type transport struct {
 	raft       atomic.Pointer[raft.Raft] // nil until attach
 	// installing is set if the last request that the main loop has taken has a snapshot, which it may take long to receive.
 	installing atomic.Bool
+	// heard is when answerHeartbeat last confirmed a heartbeat, or nil.
+	heard atomic.Pointer[time.Time]
 
 	ended    chan struct{} // closed by Close
 	close    sync.Once
@@ -86,6 +88,7 @@ func (t *transport) answerHeartbeat(rpc raft.RPC) {
 		t.deliver(rpc)
 		return
 	}
+	t.heard.Store(new(time.Now()))
 	header := raft.RPCHeader{ProtocolVersion: req.ProtocolVersion}
 	rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: header, Term: req.Term, LastLog: r.LastIndex(), Success: true}, nil)
 	select {

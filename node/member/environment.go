@@ -73,6 +73,7 @@ type Consensus interface {
 	Servers() []consensus.Server
 	SetServers(ctx context.Context, servers []consensus.Server) error
 	HasQuorum() bool
+	Installing() bool
 	SilentVoters() []string
 	Stalled() bool
 	CheckFiles() error

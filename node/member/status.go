@@ -95,6 +95,9 @@ func (m *Member) Raft() Raft {
 	return Raft{Leader: leader.Name, Term: m.consensus.Term(), Quorum: m.consensus.HasQuorum(), Servers: m.consensus.Servers()}
 }
 
+// Installing reports whether the node installs a snapshot from a leader that it still hears.
+func (m *Member) Installing() bool { return m.consensus.Installing() }
+
 // seen returns what gossip last knew of a node.
 func (m *Member) seen(name string) (gossip.Member, bool) { return findMember(m.gossip.Members(), name) }
 

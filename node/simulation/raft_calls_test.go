@@ -275,6 +275,9 @@ func (n *raftNode) HasQuorum() bool {
 	}
 }
 
+// Installing implements member.Consensus. The model has no main loop that a snapshot could block.
+func (n *raftNode) Installing() bool { return false }
+
 // SilentVoters implements member.Consensus.
 func (n *raftNode) SilentVoters() (names []string) {
 	n.mu.Lock()

@@ -32,6 +32,7 @@ type Members struct {
 	Disputed, OlderMajority []string
 	UnreachableLeader       string
 	Isolation               member.Isolation
+	Installing              bool
 }
 
 // IsNodeDown reports whether a problem says that a node has failed, was stopped or does not answer.
@@ -131,6 +132,8 @@ func (m *Members) withoutLeader(issues, own []api.Issue) []api.Issue {
 				"but other nodes can continue. Run 'hedgehog doctor' to check the ports and the network.", self, unreachable))
 	case m.Quorum:
 		return issues
+	case m.Installing: // the node hears the leader, and has the fault "behind"
+		return own
 	case m.Uptime <= startupTime:
 		return append(issues, api.Issue{Severity: api.Notice, Kind: api.IssueNoLeader,
 			Text: "Node " + self + " has just started, and has no leader yet."})
