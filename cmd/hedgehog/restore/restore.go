@@ -24,9 +24,10 @@ func Command() *cli.Command {
 		Name:      "restore",
 		Usage:     "start a new cluster from a backup, after all nodes were lost",
 		ArgsUsage: "[FILE|DIR]",
-		Description: "Every node writes a backup each minute (hedgehog node --backup-dir). It has the settings,\n" +
-			"strategies, positions, profits, limits and access tokens of the cluster. This command creates\n" +
-			"the data directory of a new cluster's first node from a backup, or from the latest one in DIR.\n" +
+		Description: "Every node writes a backup every minute, or less often if that takes long, as after years of\n" +
+			"trading (hedgehog node --backup-dir). A backup has the settings, strategies, positions, profits,\n" +
+			"limits and access tokens of the cluster. This command creates the data directory of a new\n" +
+			"cluster's first node from a backup, or from the latest one in DIR.\n" +
 			"Orders that are newer than the backup are not lost: the new cluster finds them at the exchange.\n" +
 			"Later halts, stops, settings, signals and releases of coins are lost. To repeat them before anything is\n" +
 			"bought or rebalanced, add --halt.\n\n" +
