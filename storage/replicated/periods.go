@@ -150,8 +150,12 @@ func tradingSince(ctx context.Context, q sqlite.Querier) (since exchange.Micros,
 
 // KeptSince returns a time since which all finished positions that a book has opened are stored.
 func (db *DB) KeptSince(ctx context.Context, symbol, book string) (since exchange.Micros, err error) {
-	err = db.file.Row(ctx, `SELECT start_time FROM positions WHERE symbol = ?1 AND book = ?2 AND number = (SELECT min(number) FROM
-		(SELECT number FROM positions WHERE symbol = ?1 AND book = ?2 ORDER BY number DESC LIMIT ?3))`, symbol, book, KeepPositions-keepUnfinished).Scan(&since)
+	// The latest ?3 positions are complete. Counting from the oldest one reads about a tenth as much of the index.
+	const ofBook = " WHERE symbol = ?1 AND book = ?2"
+	err = db.file.Row(ctx, `SELECT start_time FROM positions`+ofBook+` AND number = (SELECT number FROM positions`+ofBook+`
+		ORDER BY number LIMIT 1 OFFSET max(0, ifnull((SELECT count FROM position_sums`+ofBook+`), 0)
+			+ (SELECT count(*) FROM positions INDEXED BY positions_unsettled`+ofBook+` AND settled = 0) - ?3))`,
+		symbol, book, KeepPositions-keepUnfinished).Scan(&since)
 	if err != nil {
 		return 0, fmt.Errorf("read the oldest position of book %s of %s: %w", book, symbol, err)
 	}
