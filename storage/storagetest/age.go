@@ -24,7 +24,7 @@ const (
 
 // Age adds five years of trading before a time to the books of a database: AgedOrders, the closed positions that are
 // kept, the profit over time of each quote asset, and candles of the first symbol. Of all but the profit it adds only
-// the latest 1/divisor, and only with a divisor of 1 do positions have their real size. No node may run on the database.
+// the latest 1/divisor. No node may run on the database.
 func Age(tb testing.TB, db *storage.DB, now exchange.Micros, divisor int) {
 	tb.Helper()
 	ctx := tb.Context()
@@ -39,7 +39,7 @@ func Age(tb testing.TB, db *storage.DB, now exchange.Micros, divisor int) {
 		}
 	}
 	// A position has two orders, and the books take turns.
-	a := ager{now: now, whole: divisor == 1, books: len(books), pause: AgedTime / AgedOrders * 2 * exchange.Micros(len(books))}
+	a := ager{now: now, books: len(books), pause: AgedTime / AgedOrders * 2 * exchange.Micros(len(books))}
 	orders := make(map[string]int) // by symbol
 	for i, b := range books {
 		update(func(tx sqlite.Tx) error { return a.positions(ctx, tx, b, i, replicated.KeepPositions/divisor) })
@@ -57,7 +57,6 @@ func Age(tb testing.TB, db *storage.DB, now exchange.Micros, divisor int) {
 // ager writes the rows of Age. Where rows are alike, it leaves the loops to SQLite, which is several times as fast.
 type ager struct {
 	now   exchange.Micros
-	whole bool // positions have their real size; otherwise only a purchase and a sale
 	books int
 	pause exchange.Micros // between two positions of a book
 }
@@ -68,7 +67,8 @@ const numbers = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n 
 // positions adds closed positions to a book, and counts earlier ones as deleted.
 func (a ager) positions(ctx context.Context, tx sqlite.Tx, b strategy.BookState, turn, count int) error {
 	// The book's own purchases have lower numbers, so they must have begun earlier.
-	_, err := tx.Exec(ctx, `UPDATE positions SET start_time = ?3, position = json_set(position, '$.start_time', ?3, '$.held_since', ?3)
+	_, err := tx.Exec(ctx, `UPDATE positions SET start_time = ?3 + number,
+		position = json_set(position, '$.start_time', ?3 + number, '$.held_since', ?3 + number)
 		WHERE symbol = ?1 AND book = ?2 AND position ->> 'held_since' > 0`, b.Symbol, b.Book, int64(a.now-a.pause*exchange.Micros(count+1)))
 	if err != nil {
 		return err
@@ -79,10 +79,6 @@ func (a ager) positions(ctx context.Context, tx sqlite.Tx, b strategy.BookState,
 	var p *strategy.Position
 	for i := range count {
 		p = gridPosition(b, last-a.pause*exchange.Micros(count-1-i), a.pause, random)
-		if !a.whole {
-			p.Orders, p.Postings, p.EntryDecision, p.ExitDecision = p.Orders[:2], nil, nil, nil
-			p.Orders[1].Pair = ""
-		}
 		if err := replicated.PutPosition(ctx, tx, p, true); err != nil {
 			return err
 		}

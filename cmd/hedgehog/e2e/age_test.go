@@ -30,7 +30,6 @@ import (
 	"hedgehog/node/member/backup"
 	"hedgehog/node/web/browsertest"
 	"hedgehog/storage/storagetest"
-	"hedgehog/strategy"
 )
 
 var keptAge = flag.String("aged", "", "keep the data directories of BenchmarkAge in this `directory`, or use those that are there")
@@ -87,8 +86,8 @@ func BenchmarkAge(b *testing.B) {
 		fmt.Printf("%-16s %6.1f s, %5.1f s of processor time, peak %3d MB\n", what, time.Since(began).Seconds(), n.seconds()-used, n.checkMemory(what))
 	}
 	step("start and trade", func() { n = startAged(b, "n1", filepath.Join(dir, "aged")); n.trade() })
-	step("backup", n.awaitBackup)
-	step("snapshot", func() { n.forceSnapshot(n.fillEvents) })
+	step("backup, events", func() { n.fillEvents(); n.awaitBackup() })
+	step("snapshot", n.forceSnapshot)
 	var largest []string
 	step("every GET route", func() { largest = n.getAll() })
 	step("floods", func() {
@@ -175,36 +174,43 @@ func (n *agedNode) awaitBackup() {
 }
 
 // fillEvents assigns and unassigns idle symbols until the list of events is full. A node keeps it only in memory.
+// That takes four minutes, since each unassignment waits for the renewal of the lease.
 func (n *agedNode) fillEvents() {
 	request := api.AssignRequest{Symbols: []string{"DOGEUSDT", "LTCUSDT", "XRPETH"}}
-	n.await("a full list of events", func() bool {
-		_, err := n.client.Assign(n.t.Context(), request)
-		if err == nil {
-			request.Unassign = !request.Unassign
-		}
-		events, _ := n.client.ClusterEvents(n.t.Context(), nodemember.MaxEvents, api.Page{})
-		return len(events) == nodemember.MaxEvents
-	})
+	count := func() int {
+		events, err := n.client.ClusterEvents(n.t.Context(), nodemember.MaxEvents, api.Page{})
+		check(n.t, err)
+		return len(events)
+	}
+	for before := count(); before < nodemember.MaxEvents; before = count() {
+		n.await("an assignment", func() bool {
+			_, err := n.client.Assign(n.t.Context(), request)
+			return err == nil
+		})
+		// A change that is undone before it has taken effect leaves no event.
+		n.await("its event", func() bool { return count() > before })
+		request.Unassign = !request.Unassign
+	}
 }
 
-// forceSnapshot commits changes until Raft writes a snapshot, which it considers every one or two minutes.
-func (n *agedNode) forceSnapshot(meanwhile func()) {
+// forceSnapshot commits changes until Raft writes a snapshot, which it considers every 10 to 20 seconds.
+func (n *agedNode) forceSnapshot() {
 	snapshots := func() []string {
 		found, err := filepath.Glob(filepath.Join(n.dir, "raft", "snapshots", "*[0-9]"))
 		check(n.t, err)
 		return found
 	}
 	before := snapshots()
+	unpin := api.PinRequest{Symbols: agedSymbols[:1]} // most other changes first forecast their effects, which takes far longer
 	var changing sync.WaitGroup
 	for range 32 {
 		changing.Go(func() {
 			for range 8192 / 32 {
-				_, _ = n.client.SetLimits(n.t.Context(), strategy.Limits{}) // the node's own changes make up for a failure
+				_, _ = n.client.Pin(n.t.Context(), unpin) // the node's own changes make up for a failure
 			}
 		})
 	}
 	changing.Wait()
-	meanwhile()
 	n.await("a snapshot", func() bool { return !slices.Equal(snapshots(), before) })
 }
 
@@ -262,7 +268,7 @@ func (n *agedNode) getAll() (largest []string) {
 			continue
 		}
 		path = strings.Replace(path, "/{name}/signals", "/model/signals", 1)
-		base, options, maximum := url.Values{}, []string{""}, ""
+		base, options, little, maximum := url.Values{}, []string{""}, "", ""
 		for _, p := range r.Parameters {
 			switch {
 			case p.Required && values[p.Name] == "":
@@ -272,10 +278,12 @@ func (n *agedNode) getAll() (largest []string) {
 				path = strings.Replace(path, "{"+p.Name+"}", values[p.Name], 1)
 			case path == "/api/v1/export" && p.Name == "from_us": // it has a period in place of a limit
 				base.Set(p.Name, fmt.Sprint(time.Now().Add(-time.Hour).UnixMicro()))
+			case path == "/api/v1/profit/results" && p.Name == "from_us": // its curve needs each position of the period, by default 30 days
+				little = fmt.Sprint("&from_us=", time.Now().Add(-24*time.Hour).UnixMicro())
 			case p.Name == "search":
 				largest = append(largest, path+"?search=nosuch")
 			case p.Name == "limit":
-				maximum = fmt.Sprint("&limit=", p.Schema.Maximum)
+				little, maximum = "&limit=20", fmt.Sprint("&limit=", p.Schema.Maximum)
 			case p.Name == "symbol" || p.Schema.Type == "boolean":
 				for _, o := range options {
 					if p.Name == "symbol" {
@@ -290,10 +298,9 @@ func (n *agedNode) getAll() (largest []string) {
 			base.Set("name", agedSymbols[0])
 		}
 		for _, o := range options {
-			if address := path + "?" + base.Encode() + o; maximum == "" {
-				n.getLittle(address)
-			} else {
-				n.getLittle(address + "&limit=20")
+			address := path + "?" + base.Encode() + o
+			n.getLittle(address + little)
+			if little != "" {
 				n.get(address + maximum)
 			}
 		}
@@ -306,11 +313,17 @@ func (n *agedNode) getAll() (largest []string) {
 // positions would. Other work of the node counts too, so it tries again.
 func (n *agedNode) getLittle(address string) {
 	const maxRead = 2 << 20 // SQLite keeps no more in memory
-	n.await("GET "+address+" to read at most 2 MB", func() bool {
+	var read int
+	for try := range 8 {
+		time.Sleep(time.Duration(try*try) * 100 * time.Millisecond)
 		before := n.figure("io", "rchar")
 		n.get(address)
-		return n.figure("io", "rchar")-before <= maxRead || strings.HasPrefix(address, "/debug/")
-	})
+		read = n.figure("io", "rchar") - before
+		if read <= maxRead || strings.HasPrefix(address, "/debug/") {
+			return
+		}
+	}
+	n.t.Errorf("GET %s reads %d bytes, want at most %d", address, read, maxRead)
 }
 
 // get checks that a request succeeds with no more than api.MaxRows.
