@@ -112,7 +112,7 @@ func (n *Node) alertsConfig() alerts.Config {
 
 // outputs returns what is wrong with the node's optional outputs.
 func (n *Node) outputs(p *components) problems.Outputs {
-	o := problems.Outputs{Backup: p.backups.Problem(), FailingAlerts: p.alerts.Failing()}
+	o := problems.Outputs{Backup: p.backups.Problem(), FailingAlerts: p.alerts.Failing(), UnknownCheck: p.alerts.HasUnknownCheck()}
 	if c := n.alertsConfig(); c.Money == strategy.RealMoney {
 		needed := []api.Severity{api.Critical}
 		if n.exchange.RealFutures() {

@@ -118,6 +118,33 @@ func TestDoctorFailsOnlyForACertificateThatHasExpired(t *testing.T) {
 	}
 }
 
+func TestDoctorWarnsOfAdvisoryProblemsWithoutFailing(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.Chmod(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for _, test := range []struct {
+		issue  api.Issue
+		status string
+		code   int
+	}{
+		{api.Issue{Severity: api.Warning, Kind: api.IssueAlerts, Node: "n1", Subject: "heartbeat check"}, "warning", program.ExitOK},
+		{api.Issue{Severity: api.Warning, Kind: api.IssueAlerts, Node: "n1"}, "problem", program.ExitFailure},
+		{api.Issue{Severity: api.Warning, Kind: api.IssueKey}, "warning", program.ExitOK},
+		{api.Issue{Severity: api.Critical, Kind: api.IssueKey}, "problem", program.ExitFailure},
+		{api.Issue{Severity: api.Warning, Kind: api.IssueKey, Node: "n1"}, "problem", program.ExitFailure},
+		{api.Issue{Severity: api.Warning, Kind: api.IssueOrder, Subject: "fees of grid"}, "warning", program.ExitOK},
+		{api.Issue{Severity: api.Warning, Kind: api.IssueOrder, Subject: "grid purchases"}, "problem", program.ExitFailure},
+	} {
+		test.issue.Text = "Do this."
+		findings, code := examine(t, "--node", newNode(t, nil, []api.Issue{test.issue}).URL, "--data-dir", dir)
+		shown := slices.ContainsFunc(findings, func(f finding) bool { return f.Text == "Do this." && f.Status == test.status })
+		if code != test.code || !shown {
+			t.Errorf("%+v: exit code %d with %+v, want %d and a %s", test.issue, code, findings, test.code, test.status)
+		}
+	}
+}
+
 // A server whose firewall blocks UDP does not get the answers to its own requests either.
 func TestServersThatReceiveUDPAreNotBlamedForOneThatDoesNot(t *testing.T) {
 	for _, test := range []struct {

@@ -69,11 +69,23 @@ func (a *Alerts) sendHeartbeat(ctx context.Context) error {
 	if _, err := a.cluster.Load(ctx); err != nil {
 		return fmt.Errorf("no quorum: %w", err)
 	}
-	return a.outages.record("the heartbeat URL", get(ctx, a.client, a.config.HeartbeatURL))
+	return a.outages.record(heartbeatService, get(ctx, a.client, a.config.HeartbeatURL))
 }
 
 // unknownCheck is the answer of healthchecks.io, with status 200, to a ping of a mistyped or deleted check.
 const unknownCheck = "OK (not found)"
+
+// errUnknownCheck is returned when the answer to a heartbeat is unknownCheck.
+var errUnknownCheck = errors.New("the service has no check with this URL: copy the ping URL again")
+
+// heartbeatService is the name of the heartbeat URL in outages.
+const heartbeatService = "the heartbeat URL"
+
+// HasUnknownCheck reports whether heartbeats have failed for a minute, and the latest one because the service does not know its URL.
+func (a *Alerts) HasUnknownCheck() bool {
+	o := a.outages.of(heartbeatService)
+	return o.unknownCheck && o.duration() >= outageAfter
+}
 
 // get requests the heartbeat URL. Its errors do not contain the URL.
 func get(ctx context.Context, client *http.Client, url exchange.Secret) error {
@@ -91,7 +103,7 @@ func get(ctx context.Context, client *http.Client, url exchange.Secret) error {
 	}
 	answer, _ := io.ReadAll(io.LimitReader(response.Body, 64)) // after an error, the status decides
 	if string(bytes.TrimSpace(answer)) == unknownCheck {
-		return errors.New("the service has no check with this URL: copy the ping URL again")
+		return errUnknownCheck
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package alerts
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -25,6 +26,8 @@ type outages struct {
 type outage struct {
 	first, last time.Time
 	lastAlert   time.Time // the last failure that was not of a message about trades
+	// unknownCheck reports whether the last failure was errUnknownCheck.
+	unknownCheck bool
 }
 
 func (o outage) duration() time.Duration { return o.last.Sub(o.first) }
@@ -56,6 +59,7 @@ func (o *outages) note(service string, err error, isAlert bool) error {
 		delete(o.failed, service)
 	case err != nil && o.failed != nil:
 		current.first, current.last = cmp.Or(current.first, now), now
+		current.unknownCheck = errors.Is(err, errUnknownCheck)
 		if isAlert {
 			current.lastAlert = now
 		}
@@ -71,12 +75,13 @@ func (o *outages) of(service string) outage {
 	return o.failed[service]
 }
 
-// Failing returns the sorted names of the services whose calls have failed for a minute, and have not succeeded since.
+// Failing returns the sorted names of the services whose calls have failed for a minute, and have not succeeded since. It leaves out
+// what HasUnknownCheck reports.
 func (a *Alerts) Failing() (services []string) {
 	a.outages.mu.Lock()
 	defer a.outages.mu.Unlock()
 	for name, o := range a.outages.failed {
-		if o.duration() >= outageAfter {
+		if o.duration() >= outageAfter && !o.unknownCheck {
 			services = append(services, name)
 		}
 	}

@@ -129,6 +129,21 @@ type Issue struct {
 	Since   exchange.Micros `json:"since_us,omitempty"`
 }
 
+// UnknownCheckSubject is the Issue.Subject of a heartbeat URL that its service does not know.
+const UnknownCheckSubject = "heartbeat check"
+
+// FeesSubject returns the Issue.Subject for a book whose settings do not fit its symbol's fee.
+func FeesSubject(book string) string { return "fees of " + book }
+
+// Advisory reports whether an issue is a warning for which "hedgehog doctor" does not fail. Scripts rely on its exit code, which was 0
+// in these situations before they were reported.
+func (i Issue) Advisory() bool {
+	return i.Severity == Warning && (i.Kind == IssueCertificate ||
+		i.Kind == IssueKey && i.Node == "" ||
+		i.Kind == IssueAlerts && i.Subject == UnknownCheckSubject ||
+		i.Kind == IssueOrder && strings.HasPrefix(i.Subject, FeesSubject("")))
+}
+
 // PositionSubject returns the Issue.Subject for a position.
 func PositionSubject(book string, number int64) string { return fmt.Sprint(book, "/", number) }
 

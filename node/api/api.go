@@ -298,10 +298,13 @@ type Problem struct {
 // OutsideSale is the Failure.Purpose of a sale that may have been meant for the strategy's coins.
 const OutsideSale = "outside sale"
 
+// UnfitFees is the Failure.Purpose of settings that do not fit the symbol's fee. The strategy still trades.
+const UnfitFees = "fees"
+
 // Failure is why a strategy does not trade as planned.
 type Failure struct {
 	Book string `json:"book,omitempty"` // missing while all strategies wait after a restore
-	// What fails: settings, decisions, purchases, sales or stop orders; or stopped, restore, or outside sale.
+	// What fails: settings, decisions, purchases, sales or stop orders; or stopped, restore, fees, or outside sale.
 	Purpose string `json:"purpose"`
 	Text    string `json:"text"`
 }

@@ -1,19 +1,23 @@
 package integration_test
 
 import (
+	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"hedgehog/node"
+	"hedgehog/node/api"
 )
 
 // heartbeatMonitor counts the heartbeats of a problemRun, and can make Telegram fail.
 type heartbeatMonitor struct {
 	beats        atomic.Int64
 	telegramDown atomic.Bool
+	checkDeleted atomic.Bool
 }
 
 func (m *heartbeatMonitor) configure(r *problemRun, c *node.Config) {
@@ -22,6 +26,9 @@ func (m *heartbeatMonitor) configure(r *problemRun, c *node.Config) {
 		switch {
 		case request.URL.Host == "heartbeat.invalid":
 			m.beats.Add(1)
+			if m.checkDeleted.Load() {
+				_, _ = io.WriteString(w, "OK (not found)")
+			}
 		case m.telegramDown.Load() && strings.HasSuffix(request.URL.Path, "/sendMessage"):
 			w.WriteHeader(http.StatusBadGateway)
 		default:
@@ -78,7 +85,37 @@ func TestHeartbeatsEndWhenTheAccountHasLostItsKey(t *testing.T) {
 		m.want(t, 2, "of a node that only collects data")
 		restart(true)
 		m.want(t, 2, "with the key")
+		if r.received("WARNING: api key") || r.received("CRITICAL") {
+			t.Errorf("alerts before the loss of the key: %q", r.inbox)
+		}
 		restart(false)
 		m.want(t, 0, "after the loss of the key")
+		r.await("WARNING: api key: No running node has an API key", time.Now())
+		wantOnlyAdvisory(r, "No running node has an API key")
+		restart(true)
+		r.await("Solved: api key", time.Now().Add(2*time.Minute))
 	})
+}
+
+func TestUnknownHeartbeatCheckIsAdvisory(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		var m heartbeatMonitor
+		r := startProblemRun(t, problemCase{configure: m.configure})
+		m.checkDeleted.Store(true)
+		r.await("WARNING: alerts n1", time.Now().Add(4*time.Minute))
+		wantOnlyAdvisory(r, "has no check")
+		m.checkDeleted.Store(false)
+		r.await("Solved: alerts n1", time.Now().Add(3*time.Minute))
+	})
+}
+
+// wantOnlyAdvisory checks that the status has one problem besides notices, which contains a text and does not fail the doctor.
+func wantOnlyAdvisory(r *problemRun, text string) {
+	r.t.Helper()
+	overview, err := r.nodes["n1"].Overview(r.t.Context())
+	r.must(err)
+	issues := slices.DeleteFunc(overview.Issues, func(i api.Issue) bool { return i.Severity == api.Notice })
+	if len(issues) != 1 || !strings.Contains(issues[0].Text, text) || !issues[0].Advisory() {
+		r.t.Errorf("problems %+v, want an advisory one with %q", issues, text)
+	}
 }

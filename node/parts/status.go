@@ -79,6 +79,9 @@ func (r *Runner) Status(stored replicated.Settings) api.SymbolStatus {
 				s.Failures = append(s.Failures, api.Failure{Book: book.Book, Purpose: trader.Purpose(purpose).String(), Text: text})
 			}
 		}
+		if settings, _ := stored.Book(book.Book); s.LastPrice != nil {
+			s.Failures = append(s.Failures, feeFailures(&book, settings, strategy.Market{Symbol: rules, Price: *s.LastPrice})...)
+		}
 		soldElsewhere := func(b strategy.Settings) bool { return b.Reason == strategy.SoldElsewhere }
 		if p := book.UnclearSale(r.config.ExchangeTime()); p != nil && !slices.ContainsFunc(stored.Books, soldElsewhere) {
 			s.Failures = append(s.Failures, api.Failure{Book: book.Book, Purpose: api.OutsideSale, Text: fmt.Sprintf("coins were sold outside of Hedgehog. The account had others, "+

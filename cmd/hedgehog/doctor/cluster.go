@@ -202,9 +202,12 @@ func (e *examination) checkIssues(ctx context.Context) {
 		return
 	}
 	for _, i := range overview.Issues {
-		if i.Severity == api.Notice || i.Kind == api.IssueCertificate && i.Severity == api.Warning { // it is still valid
+		switch {
+		case i.Severity == api.Notice:
 			e.note(i.Kind, "%s", i.Text)
-		} else {
+		case i.Advisory():
+			e.add(statusWarning, i.Kind, "%s", i.Text)
+		default:
 			e.problem(i.Kind, "%s", i.Text)
 		}
 	}

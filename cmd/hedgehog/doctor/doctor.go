@@ -22,7 +22,8 @@ import (
 // The values of result.Status.
 const (
 	statusOK      = "ok"
-	statusNote    = "note" // nothing to do, but good to know
+	statusNote    = "note"    // nothing to do, but good to know
+	statusWarning = "warning" // needs action, but does not change the exit code
 	statusProblem = "problem"
 )
 

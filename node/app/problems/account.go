@@ -24,17 +24,20 @@ func abandonedIssues(s replicated.AccountSwitch, now exchange.Micros) []api.Issu
 	return []api.Issue{{Severity: api.Critical, Kind: api.IssueAbandoned, Text: s.Abandoned, Since: s.Time}}
 }
 
-// missingKeyIssues reports that no node can trade. A cluster that only records prices needs no key.
+// missingKeyIssues reports that no node can trade. A cluster that has never had a key is not Keyless.
 func (s *Snapshot) missingKeyIssues() []api.Issue {
 	needed := len(s.Open) > 0 || slices.ContainsFunc(s.Symbols, func(symbol api.SymbolStatus) bool {
 		return slices.ContainsFunc(symbol.Books, func(b strategy.Settings) bool { return b.Status != strategy.Off })
 	})
-	if !s.Keyless || !needed || s.Risk.Account.Wallet != nil {
+	if !s.Keyless || s.Risk.Account.Wallet != nil {
 		return nil
 	}
-	text := fmt.Sprintf("No running node has an API key for %s, so strategies and positions are not managed: "+
-		"add the key with 'hedgehog setup'.", s.Risk.Account)
-	return []api.Issue{{Severity: api.Critical, Kind: api.IssueKey, Text: text}}
+	severity, effect := api.Warning, "the cluster cannot trade and sends no heartbeats"
+	if needed {
+		severity, effect = api.Critical, "strategies and positions are not managed"
+	}
+	text := fmt.Sprintf("No running node has an API key for %s, so %s: add the key with 'hedgehog setup'.", s.Risk.Account, effect)
+	return []api.Issue{{Severity: severity, Kind: api.IssueKey, Text: text}}
 }
 
 // OfAccount returns the problems with the account and the risk limits.

@@ -17,12 +17,10 @@ func (n *Node) certificateIssues() []api.Issue {
 	}
 	severity, format := api.Warning, "The certificate of node %s expires at %s. Clients and senders of signals will then refuse to connect."
 	switch left := c.NotAfter.Sub(n.Outputs.Now); {
-	case left > certificateNotice:
+	case left > min(certificateNotice, c.NotAfter.Sub(c.NotBefore)/4): // a short-lived one is renewed with a third or more left
 		return nil
 	case left < 0:
 		severity, format = api.Critical, "The certificate of node %s expired at %s. Clients and senders of signals refuse to connect."
-	case left > c.NotAfter.Sub(c.NotBefore)/4: // a short-lived certificate whose renewal is not overdue
-		severity = api.Notice
 	}
 	text := fmt.Sprintf(format, n.Name, c.NotAfter.UTC().Format("2006-01-02 15:04 MST"))
 	return []api.Issue{{Severity: severity, Kind: api.IssueCertificate, Node: n.Name,

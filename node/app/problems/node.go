@@ -12,6 +12,7 @@ import (
 	"hedgehog/cluster"
 	"hedgehog/exchange"
 	"hedgehog/exchange/keycheck"
+	"hedgehog/node/alerts"
 	"hedgehog/node/api"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy/audit"
@@ -40,6 +41,7 @@ type Outputs struct {
 	LogErr        error
 	Backup        string   // the text of the problem
 	FailingAlerts []string // names of services
+	UnknownCheck  bool     // the heartbeat's service does not know its URL
 	// With real money, NoAlerts is alerts.Config.Obstacle, and NoHeartbeat reports whether a single node lacks a heartbeat URL.
 	NoAlerts    string
 	NoHeartbeat bool
@@ -114,6 +116,11 @@ func OfNode(n *Node) (issues []api.Issue) {
 		add(api.Warning, api.IssueAlerts,
 			fmt.Sprintf("The latest requests of node %s have failed for %s, so messages may be late or lost. "+
 				"Read its log, and run 'hedgehog alerts test' there.", n.Name, strings.Join(failing, ", ")))
+	}
+	if n.Outputs.UnknownCheck {
+		issues = append(issues, api.Issue{Severity: api.Warning, Kind: api.IssueAlerts, Node: n.Name, Subject: api.UnknownCheckSubject,
+			Text: fmt.Sprintf("The heartbeat service has no check with the URL of node %s, so nothing tells you if the cluster is down. "+
+				"Copy the ping URL again. %s set HEDGEHOG_HEARTBEAT_URL, and restart the node.", n.Name, alerts.SetupAdvice)})
 	}
 	issues = slices.Concat(issues, n.safeguardIssues(), n.certificateIssues())
 	if n.OverloadedSince != 0 && !n.Health.Has(cluster.FaultStalled) { // otherwise the cause is the same

@@ -77,6 +77,8 @@ func failureIssues(s *api.SymbolStatus) (issues []api.Issue) {
 		case awaitsTurn(f): // see waitingEntryIssues
 		case f.Book == "":
 			add(f.Purpose, api.Notice, f.Text)
+		case f.Purpose == api.UnfitFees:
+			add(api.FeesSubject(f.Book), api.Warning, f.Book+": "+f.Text)
 		case f.Purpose == api.OutsideSale, strategy.LeftElsewhere(f.Text):
 			if f.Text == strategy.SoldElsewhere && s.Held.Sign() > 0 {
 				f.Text += ". Positions that are left can still sell: to give one up, use 'hedgehog position release'"
