@@ -29,7 +29,7 @@ type urlClient struct {
 	url    exchange.Secret
 	scheme string
 
-	client  types.Service // nil: the next message creates one
+	service types.Service // nil: the next message creates one
 	created time.Time
 
 	text   string   // the latest
@@ -85,19 +85,19 @@ func (c *urlClient) parts(text string) []string {
 // sendPart sends one message. It keeps only the client for Matrix, whose creation is a login. The client for ntfy, for example,
 // would repeat the headers of all earlier messages.
 func (c *urlClient) sendPart(text string) error {
-	if c.client == nil || c.scheme != "matrix" {
-		client, err := new(router.ServiceRouter).Locate(string(c.url))
+	if c.service == nil || c.scheme != "matrix" {
+		service, err := new(router.ServiceRouter).Locate(string(c.url))
 		if err != nil {
 			return err
 		}
-		c.client, c.created = client, time.Now()
+		c.service, c.created = service, time.Now()
 	}
-	if service, ok := c.client.(*gotify.Service); ok {
-		return sendToGotify(service, c.url, text)
+	if s, ok := c.service.(*gotify.Service); ok {
+		return sendToGotify(s, c.url, text)
 	}
-	err := c.client.Send(text, &types.Params{})
+	err := c.service.Send(text, &types.Params{})
 	if err != nil && time.Since(c.created) >= loginPause { // the server may have ended the session
-		c.client = nil
+		c.service = nil
 	}
 	return err
 }

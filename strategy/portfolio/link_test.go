@@ -185,6 +185,8 @@ func TestStoriesOfCharts(t *testing.T) {
 		"a separate stop for a reversal":     {"long@30,own_stop:8 short@60! @61,own_stop:11", "-1 at 11, 2"},
 		"a separate stop for the next trade": {long + "flat-long@60! @61,own_stop:7", "1 at 7, 2"},
 		"a stop overtakes the next trade":    {long + "@60,own_stop:9 long-flat@60 flat-long@60", "1 at 9, 2"},
+		"a lower stop in the entry's second": {long + "flat-long@60,own_target:12 @60,own_stop:7", "1 at 7, 2"},
+		"the next trade repeats an old stop": {long + "flat-long@60 user:7 @61,own_stop:8", "1 at 8, 2"},
 		"two stops in one second":            {long + "@60,own_stop:9.5 @60,own_stop:9", "1 at 9.5, 1"},
 		"two stops of a short in a second":   {"short@30 @60,own_stop:11 @60,own_stop:12 @60,own_stop:10.5", "-1 at 10.5, 1"},
 	} {
