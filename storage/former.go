@@ -30,6 +30,12 @@ func (db *DB) ArchiveDir(switched exchange.Micros) string {
 	return filepath.Join(db.ArchivesDir(), switched.Time().UTC().Format(archiveLayout))
 }
 
+// IsArchive reports whether the database is that of a former account.
+func (db *DB) IsArchive() bool {
+	_, err := time.Parse(archiveLayout, filepath.Base(filepath.Dir(db.File.Path())))
+	return err == nil
+}
+
 // FormerAccount is a period before the current account, as far as this node knows it. Money is strategy.NoMoney if it is unknown.
 type FormerAccount struct {
 	replicated.FormerAccount
@@ -37,6 +43,8 @@ type FormerAccount struct {
 	Archive string
 	// HasPositions reports whether the archive has the replicated state, as it does on the node that made the switch.
 	HasPositions bool
+	// BeganEmpty reports whether the node had moved all earlier history away. Up to release 0.11, a switch left it in place.
+	BeganEmpty bool
 	// Err is the reason why the archive cannot be read.
 	Err error
 }
@@ -44,7 +52,7 @@ type FormerAccount struct {
 // FormerAccounts returns periods that cover the time before the current account, oldest first. An archive has none: it stands
 // for one account.
 func (db *DB) FormerAccounts(ctx context.Context) ([]FormerAccount, error) {
-	if _, err := time.Parse(archiveLayout, filepath.Base(filepath.Dir(db.File.Path()))); err == nil {
+	if db.IsArchive() {
 		return nil, nil
 	}
 	state, err := db.Replicated.RiskState(ctx)
@@ -92,6 +100,7 @@ func (db *DB) archives(ctx context.Context, records []replicated.FormerAccount) 
 			a := FormerAccount{Archive: filepath.Join(db.ArchivesDir(), e.Name(), filepath.Base(db.File.Path()))}
 			a.End = exchange.MicrosOf(switched)
 			a.Err = a.Read(ctx, func(archive *DB) error { return a.identify(ctx, archive, records) })
+			a.BeganEmpty = a.Start != 0
 			all = append(all, a)
 		}
 	}
@@ -104,7 +113,10 @@ func (a *FormerAccount) Read(ctx context.Context, read func(archive *DB) error) 
 	if err != nil {
 		return err
 	}
-	return errors.Join(read(archive), archive.Close())
+	if err := errors.Join(read(archive), archive.Close()); err != nil {
+		return fmt.Errorf("archive %s: %w", a.Archive, err)
+	}
+	return nil
 }
 
 // identify finds out which account an archive has. Its name does not tell, since a node can miss several switches.

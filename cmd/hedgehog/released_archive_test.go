@@ -34,11 +34,15 @@ func TestReleasedArchivesOpen(t *testing.T) {
 			opened++
 			t.Run(name+"/"+filepath.Base(account), func(t *testing.T) {
 				for _, kind := range []string{"fills", "orders", "candles", "equity"} {
-					checkReleasedExport(t, kind, archives[i], account)
+					checkReleasedExport(t, kind, archives[i], account, "")
 				}
 				restored := filepath.Join(t.TempDir(), "restored")
 				programtest.MustRun(t, "restore", backups[i], "--data-dir", restored, "--name", "n1", "--yes")
-				checkReleasedExport(t, "equity", restored, account)
+				warning := ""
+				if i > 0 { // a backup has no archives
+					warning = "warning: the file lacks the positions of any former account"
+				}
+				checkReleasedExport(t, "equity", restored, account, warning)
 			})
 		}
 	}
@@ -75,10 +79,14 @@ func TestReleasedArchivesGiveFillsAndImportsBack(t *testing.T) {
 }
 
 // checkReleasedExport compares an export of a data directory with the file in the directory released. It allows new columns.
-func checkReleasedExport(t *testing.T, kind, dataDir, released string) {
+// The export must have the warning, or none if that is empty.
+func checkReleasedExport(t *testing.T, kind, dataDir, released, warning string) {
 	t.Helper()
 	output := filepath.Join(t.TempDir(), kind+".csv")
-	programtest.MustRun(t, "data", "export", kind, "--output", output, "--data-dir", dataDir)
+	r := programtest.Run(t.Context(), "data", "export", kind, "--output", output, "--data-dir", dataDir)
+	if r.Code != 0 || !strings.HasPrefix(r.Stderr, warning) || warning == "" && r.Stderr != "" {
+		t.Fatalf("export %s: %+v, want the warning %q", kind, r, warning)
+	}
 	got := exportedColumns(t, output)
 	for name, want := range exportedColumns(t, filepath.Join(released, kind+".csv")) {
 		if !slices.Equal(got[name], want) {

@@ -175,3 +175,69 @@ func TestImportedCandlesOutlastSwitchesAndGeneratedOnesDoNot(t *testing.T) {
 		}
 	})
 }
+
+func TestTaxExportOfASymbolHasEveryAccountsSpelling(t *testing.T) {
+	for _, order := range [][]venue{{onBinance, venues[6]}, {venues[6], onBinance}} {
+		t.Run(order[0].name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				var journals purchases
+				var n *testNode
+				dir := storagetest.Dir(t)
+				for i, v := range order {
+					if i > 0 {
+						orFail(0, n.stop())(t)
+					}
+					configure := journals.serve(t, v)
+					n = startNodeIn(t, environment(t), func(c *node.Config) { c.DataDir = dir; configure(c) })
+					v.buy(t, n)
+				}
+				both := len(journals.all())
+				for symbol, want := range map[string]int{"XRPUSDT": both, "XRP-USDT": both, "XRP": both, "XRPUSDC": 0, "ETHUSDT": 0} {
+					var file bytes.Buffer
+					notes := orFail(n.Export(t.Context(), api.ExportQuery{Kind: "fills", Format: "koinly", Symbol: symbol}, &file))(t)
+					named := strings.Contains(strings.Join(notes.Warnings, "\n"), "has fills of "+order[0].symbol)
+					if rows := strings.Count(file.String(), "\n") - 1; rows != want || named != (symbol == "XRPUSDC") {
+						t.Errorf("%s: %d rows with the warnings %q, want %d", symbol, rows, notes.Warnings, want)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestExportsWarnOfOrdersThatASwitchLeftOpen(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		var journal purchases
+		dir, began, binance := storagetest.Dir(t), time.Now(), journal.serve(t, onBinance)
+		start := func(configure func(*node.Config)) *testNode {
+			return startNodeIn(t, environment(t), func(c *node.Config) { c.DataDir = dir; configure(c) })
+		}
+		n := start(binance)
+		time.Sleep(time.Minute)
+		bought := exchange.MicrosOf(time.Now())
+		onBinance.buy(t, n)
+		orFail(0, n.stop())(t)
+		n = start(onPaper.serve(t))
+		time.Sleep(time.Minute)
+		const left = "was left with 1 open order in XRPUSDT"
+		checkTax(t, n, began, journal.all(), left)
+		checkTax(t, n, time.Now(), nil, left)
+		for _, q := range []api.ExportQuery{{Symbol: "ETHUSDT"}, {ToUS: bought - exchange.Second}} {
+			q.Kind, q.Format = "fills", "koinly"
+			if _, warnings := exportRows(t, n, q); warnings != "" {
+				t.Errorf("%+v warns %q", q, warnings)
+			}
+		}
+		if _, warnings := exportRows(t, n, api.ExportQuery{Kind: "equity"}); !strings.Contains(warnings, "lacks the positions of the former") {
+			t.Errorf("the export of positions warns %q, want the former account", warnings)
+		}
+
+		// Without the archive, the file has only what the node reads from the exchange after its return.
+		orFail(0, n.stop())(t)
+		n = start(binance)
+		orFail(0, os.RemoveAll(filepath.Join(dir, "former-accounts")))(t)
+		n.mustChange(t, "XRPUSDT", api.Change{Streaming: ptr(true), CollectOrders: ptr(true)})
+		time.Sleep(2 * time.Minute)
+		checkTax(t, n, began, journal.all(), "no archive")
+	})
+}

@@ -44,8 +44,12 @@ func Check(q api.ExportQuery) error {
 // funding rates, which every node copies in the background, and for positions, which are replicated.
 func Needs(q api.ExportQuery) (r api.FetchRequest, ok bool) {
 	r = api.FetchRequest{Minutes: q.Minutes, FromUS: q.FromUS, ToUS: q.ToUS}
-	if q.Symbol != "" {
+	switch base, quote, isSymbol := exchange.SplitSymbol(q.Symbol); {
+	case q.Symbol == "":
+	case !export.Format(q.Format).IsTax() || exchange.IsPerpetual(q.Symbol):
 		r.Symbols = []string{q.Symbol}
+	case isSymbol: // a tax export has both spellings, or else all symbols of an asset
+		r.Symbols = []string{base + quote, base + "-" + quote}
 	}
 	r.Kind, ok = map[string]string{"trades": copies.Trades, "candles": copies.Candles, "orders": copies.Orders, "fills": copies.Orders}[q.Kind]
 	return r, ok

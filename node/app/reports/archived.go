@@ -4,18 +4,23 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"hedgehog/data/export"
+	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/storage"
+	"hedgehog/storage/market"
 	"hedgehog/strategy"
 )
 
-// CheckArchives returns a warning for each former account that may have had real money, and whose rows an export of fills or
-// orders may lack. Only the tax formats read archives.
+// CheckArchives returns a warning for each former account that may have had real money, and whose rows an export of fills,
+// orders or positions may lack. Only the tax formats read archives.
 func CheckArchives(ctx context.Context, db *storage.DB, q api.ExportQuery) (warnings []string, err error) {
-	if q.Kind != "fills" && q.Kind != "orders" {
+	rows, ok := map[string]string{"fills": "fills", "orders": "orders", "equity": "positions"}[q.Kind]
+	if !ok {
 		return nil, nil
 	}
 	accounts, err := db.FormerAccounts(ctx)
@@ -24,21 +29,31 @@ func CheckArchives(ctx context.Context, db *storage.DB, q api.ExportQuery) (warn
 	}
 	for _, a := range accounts {
 		isReal := a.Money == strategy.RealMoney
-		if !isReal && a.Money != strategy.NoMoney || q.FromUS >= a.End || q.ToUS != 0 && q.ToUS <= a.Start {
+		if !isReal && a.Money != strategy.NoMoney || q.ToUS != 0 && q.ToUS <= a.Start {
 			continue
 		}
 		account := "any former account"
 		if isReal {
 			account = "the former account at " + a.Exchange
 		}
-		lacks := fmt.Sprintf("the file lacks the %s of %s %s", q.Kind, account, describePeriod(a))
+		if isReal && q.Kind == "fills" && a.Archive != "" && a.Err == nil {
+			open, err := checkLeftOpen(ctx, a, q)
+			if err != nil {
+				return nil, err
+			}
+			warnings = append(warnings, open...)
+		}
+		lacks := fmt.Sprintf("the file lacks the %s of %s %s", rows, account, describePeriod(a))
 		switch {
+		case q.FromUS >= a.End:
 		case a.Archive == "" && isReal && a.TradingSince == 0:
 		case a.Archive == "":
 			warnings = append(warnings, lacks+", since this node has no archive of that period: if you traded with real money then, "+
 				"export from a node that has it, or copy it into "+db.ArchivesDir())
 		case a.Err != nil:
 			warnings = append(warnings, fmt.Sprintf("%s, since its archive cannot be read: %v", lacks, a.Err))
+		case q.Kind == "equity" && !a.HasPositions:
+			warnings = append(warnings, lacks+": only the archive on the node that made the switch has them")
 		case !export.Format(q.Format).IsTax():
 			warnings = append(warnings, lacks+": export them with --data-dir "+filepath.Dir(a.Archive))
 		case a.HasPositions:
@@ -56,6 +71,41 @@ func CheckArchives(ctx context.Context, db *storage.DB, q api.ExportQuery) (warn
 		}
 	}
 	return warnings, nil
+}
+
+// checkLeftOpen returns a warning if the cluster has left an account with open orders. They can fill at any later time, and no node
+// sees that.
+func checkLeftOpen(ctx context.Context, a storage.FormerAccount, q api.ExportQuery) (warnings []string, err error) {
+	var open []exchange.Order
+	err = a.Read(ctx, func(archive *storage.DB) (err error) {
+		if !a.HasPositions {
+			open, err = archive.Market.Orders(ctx, market.OrderFilter{OpenOnly: true})
+			return err
+		}
+		positions, err := archive.Replicated.OpenPositions(ctx, "") // these also have orders without an answer
+		for _, p := range positions {
+			for _, o := range p.Orders {
+				if o.Live() {
+					open = append(open, exchange.Order{Symbol: p.Symbol, Time: o.Time})
+				}
+			}
+		}
+		return err
+	})
+	var symbols []string
+	for _, o := range open {
+		if selects(q, o.Symbol) && (q.ToUS == 0 || o.Time < q.ToUS) {
+			symbols = append(symbols, o.Symbol)
+		}
+	}
+	if err != nil || len(symbols) == 0 {
+		return nil, err
+	}
+	slices.Sort(symbols)
+	orders := human.Count(len(symbols), "open order")
+	return []string{fmt.Sprintf("the former account at %s %s was left with %s in %s, whose later fills may be missing: "+
+		"compare the file with the exchange's own export, and add the missing fills from there",
+		a.Exchange, describePeriod(a), orders, abridge(slices.Compact(symbols)))}, nil
 }
 
 // describePeriod returns a text such as "before 2026-03-01 12:00:00 UTC".

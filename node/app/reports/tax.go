@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"hedgehog/data/export"
 	"hedgehog/exchange"
@@ -54,10 +56,11 @@ func TaxTable(ctx context.Context, db *storage.DB, s sqlite.Selection, format ex
 
 // taxExport selects the fills of all accounts.
 type taxExport struct {
-	selection sqlite.Selection
-	former    []*taxAccount // those with a readable archive, oldest first
-	current   *taxAccount
-	hasReal   bool // the current account or a selected fill has real money, so play money must not be in the file
+	period  sqlite.Selection // without a symbol, since exchanges spell it differently
+	symbol  string           // see taxSelects
+	former  []*taxAccount    // those with a readable archive, oldest first
+	current *taxAccount
+	hasReal bool // the current account or a selected fill has real money, so play money must not be in the file
 }
 
 func newTaxExport(ctx context.Context, db *storage.DB, s sqlite.Selection) (*taxExport, error) {
@@ -70,9 +73,16 @@ func newTaxExport(ctx context.Context, db *storage.DB, s sqlite.Selection) (*tax
 		return nil, err
 	}
 	account := func(a storage.FormerAccount) *taxAccount {
-		return &taxAccount{FormerAccount: a, db: db, books: books, rules: make(map[string]*exchange.Symbol)}
+		return &taxAccount{FormerAccount: a, db: db, books: books, rules: make(map[string]*exchange.Symbol), similar: make(map[string]bool)}
 	}
-	t := &taxExport{selection: s, current: account(storage.FormerAccount{})}
+	origin, err := db.Market.Origin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	t := &taxExport{
+		period: sqlite.Selection{From: s.From, To: s.To}, symbol: s.Symbol,
+		current: account(storage.FormerAccount{BeganEmpty: origin.Account != 0}),
+	}
 	t.current.Exchange, t.current.Money = state.Account.Exchange, state.Account.Money
 	t.current.TradingSince, err = db.Replicated.TradingSince(ctx)
 	if err != nil {
@@ -92,7 +102,7 @@ func newTaxExport(ctx context.Context, db *storage.DB, s sqlite.Selection) (*tax
 		if t.hasReal || a.Money != strategy.RealMoney {
 			continue
 		}
-		for _, err := range a.fills(ctx, s, t.exports) {
+		for _, err := range a.fills(ctx, t.period, t.exports) {
 			if err != nil {
 				return nil, err
 			}
@@ -107,9 +117,9 @@ func (t *taxExport) exports(f accountFill) bool { return t.fateOf(f) == exported
 
 // fills returns the selected fills of all accounts that keep accepts, sorted by time.
 func (t *taxExport) fills(ctx context.Context, keep func(accountFill) bool) iter.Seq2[accountFill, error] {
-	all := t.current.fills(ctx, t.selection, keep)
+	all := t.current.fills(ctx, t.period, keep)
 	for _, a := range slices.Backward(t.former) {
-		all = mergeFills(a.fills(ctx, t.selection, keep), all)
+		all = mergeFills(a.fills(ctx, t.period, keep), all)
 	}
 	return all
 }
@@ -119,6 +129,7 @@ type taxFate int
 
 const (
 	exported taxFate = iota
+	isUnselected
 	isContract
 	isPlay
 	isDoubtful // it is archived, and may have been play money
@@ -127,6 +138,8 @@ const (
 func (t *taxExport) fateOf(f accountFill) taxFate {
 	a := f.account
 	switch {
+	case !taxSelects(t.symbol, f.Symbol):
+		return isUnselected
 	case exchange.IsPerpetual(f.Symbol):
 		return isContract
 	case (a.archived() || t.hasReal) && f.note() == notePlayMoney:
@@ -138,6 +151,20 @@ func (t *taxExport) fateOf(f accountFill) taxFate {
 	}
 }
 
+// taxSelects reports whether a tax export for a name has a symbol. The name is empty, the symbol as any exchange spells it, or its
+// base asset.
+func taxSelects(name, symbol string) bool {
+	return name == "" || strings.ReplaceAll(name, "-", "") == strings.ReplaceAll(symbol, "-", "") || name == baseOf(symbol)
+}
+
+// baseOf returns the base asset of a symbol, or its name if that is unknown.
+func baseOf(symbol string) string {
+	if base, _, ok := exchange.SplitSymbol(symbol); ok {
+		return base
+	}
+	return symbol
+}
+
 // check returns warnings about fills that are not Hedgehog's on a real account. It also reads the symbols' rules.
 func (t *taxExport) check(ctx context.Context) (warnings []string, err error) {
 	own, unknown, fates, noted := 0, 0, make(map[taxFate]int), make(map[string]int)
@@ -146,6 +173,9 @@ func (t *taxExport) check(ctx context.Context) (warnings []string, err error) {
 		fates[fate]++
 		if fate == isDoubtful {
 			f.account.doubtful++
+		}
+		if fate == isUnselected && !exchange.IsPerpetual(f.Symbol) && baseOf(f.Symbol) == baseOf(t.symbol) {
+			f.account.similar[f.Symbol] = true
 		}
 		return fate == exported
 	}
@@ -179,6 +209,12 @@ func (t *taxExport) check(ctx context.Context) (warnings []string, err error) {
 	for _, a := range t.former {
 		warn(a.doubtful, "left out %s of an unknown former account %s: if it had real money, export them with --data-dir %s",
 			describePeriod(a.FormerAccount), filepath.Dir(a.Archive))
+		// The command turns ETH into the current account's symbol, which can have another quote asset.
+		if a.Money == strategy.RealMoney && len(a.rules) == 0 && len(a.similar) > 0 {
+			warnings = append(warnings, fmt.Sprintf("the former account at %s %s has fills of %s, but none of %s: "+
+				"to include them, export without a symbol", a.Exchange, describePeriod(a.FormerAccount),
+				abridge(slices.Sorted(maps.Keys(a.similar))), t.symbol))
+		}
 	}
 	t.former = slices.DeleteFunc(t.former, func(a *taxAccount) bool { return len(a.rules) == 0 })
 	for _, a := range append(slices.Clip(t.former), t.current) {

@@ -23,6 +23,7 @@ type taxAccount struct {
 	db                    *storage.DB                 // the node's own
 	books                 map[string][]string         // by symbol
 	rules                 map[string]*exchange.Symbol // of the symbols in the file
+	similar               map[string]bool             // unselected symbols with fills in the selected base asset
 	doubtful              int                         // number of fills that are left out because their money is unknown
 }
 
@@ -119,7 +120,7 @@ func (f accountFill) note() string {
 	switch a := f.account; {
 	case f.isPaper():
 		return notePlayMoney
-	case (a.TradingSince == 0 || f.Time < a.TradingSince-clockTolerance) && f.book() != "":
+	case !a.BeganEmpty && (a.TradingSince == 0 || f.Time < a.TradingSince-clockTolerance) && f.book() != "":
 		return noteEarlierAccount
 	case a.Money == strategy.RealMoney || a.Money == strategy.NoMoney:
 		return ""

@@ -30,7 +30,7 @@ func CheckStored(ctx context.Context, db *storage.DB, q api.ExportQuery) (warnin
 	var symbols []string
 	var times []exchange.Micros
 	for _, symbol := range slices.Sorted(maps.Keys(books)) {
-		if q.Symbol != "" && q.Symbol != symbol || exchange.IsPerpetual(symbol) && export.Format(q.Format).IsTax() {
+		if !selects(q, symbol) {
 			continue
 		}
 		found, err := unstoredOrders(ctx, db, q.Kind, sqlite.Selection{Symbol: symbol, From: q.FromUS, To: q.ToUS})
@@ -51,6 +51,14 @@ func CheckStored(ctx context.Context, db *storage.DB, q api.ExportQuery) (warnin
 	return []string{fmt.Sprintf("the file lacks %s of %s between %s and %s UTC: export again, and if they are still missing, "+
 		"take them from the exchange's own export", lacking, abridge(symbols),
 		slices.Min(times).Time().Format(time.DateTime), slices.Max(times).Time().Format(time.DateTime))}, nil
+}
+
+// selects reports whether an export has the rows of a symbol.
+func selects(q api.ExportQuery, symbol string) bool {
+	if export.Format(q.Format).IsTax() {
+		return taxSelects(q.Symbol, symbol) && !exchange.IsPerpetual(symbol)
+	}
+	return q.Symbol == "" || q.Symbol == symbol
 }
 
 // unstoredOrders returns the times of the selected orders of a symbol's books that are executed further than the

@@ -64,6 +64,10 @@ func OpenCluster(c *cli.Context, db *storage.DB) (*Cluster, error) {
 	if self := Owner(dir); len(members) > 1 {
 		cl.Others = slices.DeleteFunc(members, func(name string) bool { return name == self })
 	}
+	if db.IsArchive() {
+		cl.Offline = fmt.Errorf("%s is this node's archive of a former account; do not start a node on it", dir)
+		return cl, nil
+	}
 	cl.Node, cl.Offline = RunningNode(c, dir)
 	return cl, nil
 }
