@@ -24,7 +24,7 @@ const (
 
 // Age adds five years of trading before a time to the books of a database: AgedOrders, the closed positions that are
 // kept, the profit over time of each quote asset, and candles of the first symbol. Of all but the profit it adds only
-// the latest 1/divisor. No node may run on the database.
+// the latest 1/divisor, and only with a divisor of 1 do positions have their real size. No node may run on the database.
 func Age(tb testing.TB, db *storage.DB, now exchange.Micros, divisor int) {
 	tb.Helper()
 	ctx := tb.Context()
@@ -39,7 +39,7 @@ func Age(tb testing.TB, db *storage.DB, now exchange.Micros, divisor int) {
 		}
 	}
 	// A position has two orders, and the books take turns.
-	a := ager{now: now, books: len(books), pause: AgedTime / AgedOrders * 2 * exchange.Micros(len(books))}
+	a := ager{now: now, whole: divisor == 1, books: len(books), pause: AgedTime / AgedOrders * 2 * exchange.Micros(len(books))}
 	orders := make(map[string]int) // by symbol
 	for i, b := range books {
 		update(func(tx sqlite.Tx) error { return a.positions(ctx, tx, b, i, replicated.KeepPositions/divisor) })
@@ -57,6 +57,7 @@ func Age(tb testing.TB, db *storage.DB, now exchange.Micros, divisor int) {
 // ager writes the rows of Age. Where rows are alike, it leaves the loops to SQLite, which is several times as fast.
 type ager struct {
 	now   exchange.Micros
+	whole bool // positions have their real size; otherwise only a purchase and a sale
 	books int
 	pause exchange.Micros // between two positions of a book
 }
@@ -79,6 +80,11 @@ func (a ager) positions(ctx context.Context, tx sqlite.Tx, b strategy.BookState,
 	var p *strategy.Position
 	for i := range count {
 		p = gridPosition(b, last-a.pause*exchange.Micros(count-1-i), a.pause, random)
+		if !a.whole {
+			p.Orders, p.Postings = p.Orders[:2], nil
+			p.EntryDecision, p.ExitDecision = nil, nil
+			p.Orders[1].Pair = ""
+		}
 		if err := replicated.PutPosition(ctx, tx, p, true); err != nil {
 			return err
 		}

@@ -278,8 +278,6 @@ func (n *agedNode) getAll() (largest []string) {
 				path = strings.Replace(path, "{"+p.Name+"}", values[p.Name], 1)
 			case path == "/api/v1/export" && p.Name == "from_us": // it has a period in place of a limit
 				base.Set(p.Name, fmt.Sprint(time.Now().Add(-time.Hour).UnixMicro()))
-			case path == "/api/v1/profit/results" && p.Name == "from_us": // its curve needs each position of the period, by default 30 days
-				little = fmt.Sprint("&from_us=", time.Now().Add(-24*time.Hour).UnixMicro())
 			case p.Name == "search":
 				largest = append(largest, path+"?search=nosuch")
 			case p.Name == "limit":
@@ -313,17 +311,20 @@ func (n *agedNode) getAll() (largest []string) {
 // positions would. Other work of the node counts too, so it tries again.
 func (n *agedNode) getLittle(address string) {
 	const maxRead = 2 << 20 // SQLite keeps no more in memory
-	var read int
-	for try := range 8 {
-		time.Sleep(time.Duration(try*try) * 100 * time.Millisecond)
+	_, isBenchmark := n.t.(*testing.B)
+	tries := 0
+	n.await("GET "+address+" to read at most 2 MB", func() bool {
 		before := n.figure("io", "rchar")
 		n.get(address)
-		read = n.figure("io", "rchar") - before
-		if read <= maxRead || strings.HasPrefix(address, "/debug/") {
-			return
+		read := n.figure("io", "rchar") - before
+		isLittle := read <= maxRead || strings.HasPrefix(address, "/debug/")
+		tries++
+		if !isLittle && isBenchmark && tries == 8 { // it goes on, for the other figures
+			n.t.Errorf("GET %s reads %d bytes, want at most %d", address, read, maxRead)
+			return true
 		}
-	}
-	n.t.Errorf("GET %s reads %d bytes, want at most %d", address, read, maxRead)
+		return isLittle
+	})
 }
 
 // get checks that a request succeeds with no more than api.MaxRows.
