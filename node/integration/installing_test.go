@@ -35,7 +35,9 @@ func TestInstallingASnapshotCountedAsHavingNoLeader(t *testing.T) {
 		r := &problemRun{telegram: telegramtest.New(token)}
 		c := startClusterWith(t, newExchange(t), func(c *node.Config) {
 			c.Profile, c.Bind = "wan", bindOf(c.Name)
-			c.Alerts.Node, c.Alerts.TelegramToken, c.Alerts.TelegramChats = c.Name, token, []int64{1}
+			c.Alerts.Node = c.Name
+			c.Alerts.TelegramToken = token
+			c.Alerts.TelegramChats = []int64{1}
 			c.Alerts.TelegramURL, c.Alerts.Transport = "https://telegram.invalid", handlerTransport{r.telegram}
 		})
 		r.faultyCluster = &faultyCluster{testCluster: c}
@@ -47,7 +49,9 @@ func TestInstallingASnapshotCountedAsHavingNoLeader(t *testing.T) {
 		c.env.OpenConsensus = func(
 			config consensus.Config, m consensus.StateMachine, l net.Listener, d consensus.Dial, log *slog.Logger,
 		) (member.Consensus, error) {
-			config.SnapshotThreshold, config.SnapshotInterval, config.TrailingLogs = 1, time.Second, 0
+			config.SnapshotThreshold = 1
+			config.SnapshotInterval = time.Second
+			config.TrailingLogs = 0
 			return open(config, slowInstaller{m, hurried, began}, l, d, log)
 		}
 		c.startAll("n1")
