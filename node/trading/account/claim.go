@@ -134,7 +134,7 @@ func (c *Claim) Run(ctx context.Context) error {
 				c.setCanTrade(false)
 				// Other nodes get only the last 255 bytes.
 				c.member.StopWith(fmt.Errorf("%w: use the cluster's exchange and key, another --data-dir, "+
-					"or --new-account to move the whole cluster", err))
+					"or --new-account, which archives all positions", err))
 			}
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
