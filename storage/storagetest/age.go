@@ -79,11 +79,10 @@ func (a ager) positions(ctx context.Context, tx sqlite.Tx, b strategy.BookState,
 	random, last := rand.New(rand.NewPCG(1, uint64(turn))), a.now-a.pause*exchange.Micros(turn)/exchange.Micros(a.books)
 	var p *strategy.Position
 	for i := range count {
-		p = gridPosition(b, last-a.pause*exchange.Micros(count-1-i), a.pause, random)
-		if !a.whole {
-			p.Orders, p.Postings = p.Orders[:2], nil
-			p.EntryDecision, p.ExitDecision = nil, nil
-			p.Orders[1].Pair = ""
+		if end := last - a.pause*exchange.Micros(count-1-i); a.whole {
+			p = gridPosition(b, end, a.pause, random)
+		} else {
+			p = plainPosition(b, turn, end-a.pause/2, end)
 		}
 		if err := replicated.PutPosition(ctx, tx, p, true); err != nil {
 			return err

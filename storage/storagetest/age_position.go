@@ -57,3 +57,21 @@ func gridPosition(b strategy.BookState, end, period exchange.Micros, random *ran
 		ExitDecision: &strategy.Decision{Time: bought, Price: buy, Action: "sell at a limit of " + sell.String(), Terms: []strategy.Term{level}},
 	}
 }
+
+// plainPosition returns the next position of the book with an index. It has only a purchase and a sale.
+func plainPosition(b strategy.BookState, index int, start, end exchange.Micros) *strategy.Position {
+	p := &strategy.Position{
+		Symbol: b.Symbol, Book: b.Book, Number: b.NextNumber, Start: start, Since: start, End: end,
+		Bought: dec("0.2"), Sold: dec("0.2"), Cost: dec("20.02"), Income: dec("20.17980"),
+		ExitState: strategy.ExitState{High: dec("101.5")},
+	}
+	order := func(side exchange.Side, price string, at exchange.Micros) strategy.Order {
+		return strategy.Order{Attempt: 1, State: strategy.Closed, SendBy: at, Order: exchange.Order{
+			Symbol: b.Symbol, ID: p.Number, ClientID: fmt.Sprintf("hh-aged%02d-%d-%s", index, p.Number, side), ListID: exchange.NoList,
+			Side: side, Type: exchange.Limit, Status: exchange.Filled, Price: dec(price), OriginalQuantity: p.Bought,
+			ExecutedQuantity: p.Bought, QuoteQuantity: dec(price).Mul(p.Bought), Time: at, UpdateTime: at,
+		}}
+	}
+	p.Orders = []strategy.Order{order(exchange.Buy, "100", start), order(exchange.Sell, "101", end)}
+	return p
+}
