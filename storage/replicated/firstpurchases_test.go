@@ -12,15 +12,20 @@ import (
 	"hedgehog/strategy"
 )
 
-// Position 0 is never filled, and position 2 is filled before position 1.
+// Position 0 is filled never or last, and position 2 is filled before position 1.
 func TestFirstPurchasesDoNotReadTheHistory(t *testing.T) {
+	t.Run("never", func(t *testing.T) { checkFirstPurchase(t, 0) })
+	t.Run("last", func(t *testing.T) { checkFirstPurchase(t, 100_000) })
+}
+
+func checkFirstPurchase(t *testing.T, oldestFill exchange.Micros) {
 	db, ctx := storagetest.New(t), t.Context()
 	err := db.File.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) error {
 		err := replicated.PutBookState(ctx, tx, strategy.BookState{Symbol: "XRPUSDT", Book: "grid", Epoch: 1, Revision: 1})
 		for i := exchange.Micros(0); i < 5000 && err == nil; i++ {
 			p := strategy.Position{Symbol: "XRPUSDT", Book: "grid", Number: int64(i), Start: 10*i + 1, Since: 10*i + 2, End: 10*i + 50}
 			if i < 2 {
-				p.Since = 45 * i
+				p.Since = []exchange.Micros{oldestFill, 45}[i]
 			}
 			err = replicated.PutPosition(ctx, tx, &p, true)
 		}

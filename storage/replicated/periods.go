@@ -96,6 +96,7 @@ func (db *DB) EachNamed(ctx context.Context, symbol, book string, from, to excha
 // FirstPurchases returns the stored position that was filled first, for each book of a symbol that has one.
 func (db *DB) FirstPurchases(ctx context.Context, symbol string) (map[string]*strategy.Position, error) {
 	// Positions can fill in any order, but one that started after a fill cannot precede it. Nor can those with higher numbers.
+	// The oldest order may have waited for months, so the earliest fill of a few positions is the bound.
 	const filled = " AND position ->> 'held_since' > 0"
 	first := make(map[string]*strategy.Position)
 	err := db.file.Each(ctx, func(row sqlite.Scanner) error {
@@ -104,9 +105,10 @@ func (db *DB) FirstPurchases(ctx context.Context, symbol string) (map[string]*st
 			first[p.Book] = p
 		}
 		return err
-	}, `WITH oldest AS MATERIALIZED (SELECT book, number AS low, max(start_time, position ->> 'held_since') AS time FROM positions
-			WHERE rowid IN (SELECT (SELECT rowid FROM positions WHERE symbol = ?1 AND book = b.book`+filled+` ORDER BY number LIMIT 1)
-				FROM book_states b WHERE symbol = ?1)),
+	}, `WITH oldest AS MATERIALIZED (SELECT b.book, min(p.number) AS low, min(max(p.start_time, p.position ->> 'held_since')) AS time
+			FROM book_states b CROSS JOIN positions p NOT INDEXED WHERE b.symbol = ?1
+				AND p.rowid IN (SELECT rowid FROM positions WHERE symbol = ?1 AND book = b.book`+filled+` ORDER BY number LIMIT 4)
+			GROUP BY b.book),
 		bounds AS MATERIALIZED (SELECT book, low, ifnull((SELECT number FROM positions
 			WHERE symbol = ?1 AND book = oldest.book AND number > low AND start_time > time ORDER BY number LIMIT 1), ?2) AS high FROM oldest)
 		SELECT (SELECT position FROM positions WHERE symbol = ?1 AND book = bounds.book AND number >= low AND number < high`+filled+`
