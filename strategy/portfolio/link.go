@@ -184,7 +184,7 @@ func (s *State) entry(links []Record, symbol string, sender Sender) (h holding) 
 	return h
 }
 
-// hold has a member hold h for a link. If that begins a trade, any position is closed first, and passes nothing on.
+// hold sets a member's weight and prices to h. If begins is set, any open position is closed first, and its exits are not inherited.
 func (s *State) hold(r *Record, timed bool, symbol string, h holding, begins bool, books Books) {
 	defer func(sent Signal) { r.Signal = sent }(r.Signal)
 	r.Stop, r.Target = h.stop, h.target
@@ -193,9 +193,9 @@ func (s *State) hold(r *Record, timed bool, symbol string, h holding, begins boo
 		former = decimal.Zero
 	}
 	weights, held := map[string]decimal.Decimal{symbol: h.weight}, map[string]decimal.Decimal{symbol: former}
-	fate, reason := s.judge(r, weights, held, books, strategy.V13)
-	if fate == Refused {
-		r.Fate, r.Reason = fate, reason
+	status, reason := s.judge(r, weights, held, books, strategy.V13)
+	if status == Refused {
+		r.Fate, r.Reason = status, reason
 		return
 	}
 	if begins {
@@ -205,9 +205,9 @@ func (s *State) hold(r *Record, timed bool, symbol string, h holding, begins boo
 		if !exchange.IsPerpetual(symbol) { // as in giveTradePrices
 			m.SentStop.Sign, m.SentTarget.Sign = 0, 0
 		}
-		fate = Accepted
+		status = Accepted
 	}
-	r.Fate = fate
+	r.Fate = status
 	s.carryOut(r, timed, weights, held, books, strategy.V13)
 }
 

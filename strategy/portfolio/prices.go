@@ -90,8 +90,8 @@ func (s *State) givePrices(m *Member, r *Record, ordered bool, weight decimal.De
 	return true
 }
 
-// keepsStop reports whether a member's trade keeps its stop in spite of a signal's: that repeats the last one, which the user may have
-// changed since, or is the looser of two with one time. Any other stop applies, and the reason says so if it is looser.
+// keepsStop reports whether a signal's stop is ignored: it repeats the last one, which the user may have changed since, or it is the
+// looser of two with the same time. If any other stop is looser, keepsStop adds that to the signal's reason.
 func (s *State) keepsStop(m *Member, r *Record, stop decimal.Decimal, tied bool, b strategy.BookState) bool {
 	var held decimal.Decimal
 	if !m.Replaces && b.Totals.Held.Sign() == m.Weight.Sign() { // otherwise the position is that of the former trade

@@ -197,8 +197,8 @@ func (s *State) receiveWeights(r *Record, timed bool, books Books, version strat
 			held[symbol] = s.replacedWeight(symbol, weights[symbol], books)
 		}
 		if w, known := held[symbol]; known {
-			if fate, reason := r.conflict(symbol, w); fate != "" {
-				r.Fate, r.Reason = fate, reason
+			if status, reason := r.conflict(symbol, w); status != "" {
+				r.Fate, r.Reason = status, reason
 				return
 			}
 		}
@@ -210,7 +210,7 @@ func (s *State) receiveWeights(r *Record, timed bool, books Books, version strat
 	}
 }
 
-// carryOut sets the members on their way for a signal that is accepted or unchanged. held has the former weights.
+// carryOut applies an accepted or unchanged signal to its members. held contains their previous weights.
 func (s *State) carryOut(r *Record, timed bool, weights, held map[string]decimal.Decimal, books Books, version strategy.ClusterVersion) {
 	s.setWeights(r, timed, weights, held, books, version)
 	if r.Fate == Accepted {

@@ -317,13 +317,13 @@ func (n *agedNode) getLittle(address string) {
 		before := n.figure("io", "rchar")
 		n.get(address)
 		read := n.figure("io", "rchar") - before
-		isLittle := read <= maxRead || strings.HasPrefix(address, "/debug/")
+		withinLimit := read <= maxRead || strings.HasPrefix(address, "/debug/")
 		tries++
-		if !isLittle && isBenchmark && tries == 8 { // it goes on, for the other figures
+		if !withinLimit && isBenchmark && tries == 8 { // report the failure and continue measuring
 			n.t.Errorf("GET %s reads %d bytes, want at most %d", address, read, maxRead)
 			return true
 		}
-		return isLittle
+		return withinLimit
 	})
 }
 

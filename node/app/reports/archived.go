@@ -53,7 +53,7 @@ func CheckArchives(ctx context.Context, db *storage.DB, q api.ExportQuery) (warn
 		case a.Err != nil:
 			warnings = append(warnings, fmt.Sprintf("%s, since its archive cannot be read: %v", lacks, a.Err))
 		case q.Kind == "equity" && !a.HasPositions:
-			warnings = append(warnings, lacks+": only the archive on the node that made the switch has them")
+			warnings = append(warnings, lacks+": they are only in the archive of the node that switched accounts")
 		case !export.Format(q.Format).IsTax():
 			warnings = append(warnings, lacks+": export them with --data-dir "+filepath.Dir(a.Archive))
 		case a.HasPositions:

@@ -89,8 +89,9 @@ func ends(period, boundaries int) (from, to int) {
 	return period, period + 1
 }
 
-// readBooks returns the books that have bought something, their fellow members, and the boundaries of the periods. Unless keep is nil,
-// the books keep their positions, keep gets each as soon as it has them, and current must have all books of a basket or none.
+// readBooks returns the books that have bought something, their fellow members, and the boundaries of the periods. If keep is not nil,
+// the books retain their positions, and keep is called for each book after loading them. current must then include all books of a
+// basket or none.
 func readBooks(
 	ctx context.Context, db *replicated.DB, current []api.Profit, q api.ReportQuery, now exchange.Micros, keep func(*book),
 ) ([]*book, []exchange.Micros, error) {

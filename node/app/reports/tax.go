@@ -113,7 +113,7 @@ func newTaxExport(ctx context.Context, db *storage.DB, s sqlite.Selection) (*tax
 	return t, nil
 }
 
-func (t *taxExport) exports(f accountFill) bool { return t.fateOf(f) == exported }
+func (t *taxExport) exports(f accountFill) bool { return t.classify(f) == exported }
 
 // fills returns the selected fills of all accounts that keep accepts, sorted by time.
 func (t *taxExport) fills(ctx context.Context, keep func(accountFill) bool) iter.Seq2[accountFill, error] {
@@ -124,28 +124,28 @@ func (t *taxExport) fills(ctx context.Context, keep func(accountFill) bool) iter
 	return all
 }
 
-// taxFate says whether a fill is in the file, or why it is not.
-type taxFate int
+// fillStatus is whether a fill is exported, or the reason for omitting it.
+type fillStatus int
 
 const (
-	exported taxFate = iota
-	isUnselected
-	isContract
-	isPlay
-	isDoubtful // it is archived, and may have been play money
+	exported fillStatus = iota
+	otherSymbol
+	perpetual
+	playMoney
+	unknownMoney // archived, and possibly play money
 )
 
-func (t *taxExport) fateOf(f accountFill) taxFate {
+func (t *taxExport) classify(f accountFill) fillStatus {
 	a := f.account
 	switch {
 	case !taxSelects(t.symbol, f.Symbol):
-		return isUnselected
+		return otherSymbol
 	case exchange.IsPerpetual(f.Symbol):
-		return isContract
+		return perpetual
 	case (a.archived() || t.hasReal) && f.note() == notePlayMoney:
-		return isPlay
+		return playMoney
 	case a.archived() && a.Money != strategy.RealMoney:
-		return isDoubtful
+		return unknownMoney
 	default:
 		return exported
 	}
@@ -167,17 +167,17 @@ func baseOf(symbol string) string {
 
 // check returns warnings about fills that are not Hedgehog's on a real account. It also reads the symbols' rules.
 func (t *taxExport) check(ctx context.Context) (warnings []string, err error) {
-	own, unknown, fates, noted := 0, 0, make(map[taxFate]int), make(map[string]int)
+	own, unknown, counts, noted := 0, 0, make(map[fillStatus]int), make(map[string]int)
 	count := func(f accountFill) bool {
-		fate := t.fateOf(f)
-		fates[fate]++
-		if fate == isDoubtful {
-			f.account.doubtful++
+		status := t.classify(f)
+		counts[status]++
+		if status == unknownMoney {
+			f.account.omitted++
 		}
-		if fate == isUnselected && !exchange.IsPerpetual(f.Symbol) && baseOf(f.Symbol) == baseOf(t.symbol) {
+		if status == otherSymbol && !exchange.IsPerpetual(f.Symbol) && baseOf(f.Symbol) == baseOf(t.symbol) {
 			f.account.similar[f.Symbol] = true
 		}
-		return fate == exported
+		return status == exported
 	}
 	for f, err := range t.fills(ctx, count) {
 		if err != nil {
@@ -198,8 +198,8 @@ func (t *taxExport) check(ctx context.Context) (warnings []string, err error) {
 			warnings = append(warnings, fmt.Sprintf(format, append([]any{human.Count(fills, "fill")}, args...)...))
 		}
 	}
-	warn(fates[isContract], "left out %s in perpetuals, which exchange no coins: for their profit, use 'hedgehog data export equity'")
-	warn(fates[isPlay], "left out %s from trading with play money")
+	warn(counts[perpetual], "left out %s in perpetuals, which exchange no coins: for their profit, use 'hedgehog data export equity'")
+	warn(counts[playMoney], "left out %s from trading with play money")
 	warn(noted[notePlayMoney], "the file has %s with play money, marked "+notePlayMoney+": do not use it for a tax return")
 	warn(noted[noteEarlierAccount], "the file has %s from before the current account's first position, marked "+noteEarlierAccount+
 		": if that was a demo or test account, start the export later")
@@ -207,7 +207,7 @@ func (t *taxExport) check(ctx context.Context) (warnings []string, err error) {
 		", but lacks those in symbols that Hedgehog does not use: delete these rows if you import your own trades separately")
 	warn(unknown, "the file has %s of an unknown account: check that it traded with real money")
 	for _, a := range t.former {
-		warn(a.doubtful, "left out %s of an unknown former account %s: if it had real money, export them with --data-dir %s",
+		warn(a.omitted, "left out %s of an unknown former account %s: if it had real money, export them with --data-dir %s",
 			describePeriod(a.FormerAccount), filepath.Dir(a.Archive))
 		// The command turns ETH into the current account's symbol, which can have another quote asset.
 		if a.Money == strategy.RealMoney && len(a.rules) == 0 && len(a.similar) > 0 {

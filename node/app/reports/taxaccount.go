@@ -24,7 +24,7 @@ type taxAccount struct {
 	books                 map[string][]string         // by symbol
 	rules                 map[string]*exchange.Symbol // of the symbols in the file
 	similar               map[string]bool             // unselected symbols with fills in the selected base asset
-	doubtful              int                         // number of fills that are left out because their money is unknown
+	omitted               int                         // number of fills with the status unknownMoney
 }
 
 func (a *taxAccount) archived() bool { return a.Archive != "" }
