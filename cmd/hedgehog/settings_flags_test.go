@@ -54,6 +54,17 @@ func TestChangeHasOnlyGivenSettings(t *testing.T) {
 	}
 }
 
+func TestBudgetInPercentGetsAWarning(t *testing.T) {
+	for budget, want := range map[string]string{"50%": "warning: --budget 50% means an amount of only 0.5", "0.5": ""} {
+		var output strings.Builder
+		app := &cli.App{Flags: settings.Flags(), ErrWriter: &output, Action: func(*cli.Context) error { return nil }}
+		err := app.Run([]string{"trade", "--budget", budget})
+		if got, _, _ := strings.Cut(output.String(), ": want"); err != nil || got != want {
+			t.Errorf("--budget %s: output %q, %v; want %q", budget, &output, err, want)
+		}
+	}
+}
+
 func TestInvalidFlags(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--budget ten":              `--budget "ten": want a decimal number such as 0.001; see`,

@@ -35,7 +35,7 @@ func TestParseParameter(t *testing.T) {
 		"take_profit=1%, 2 %;0.5,":       "take_profit [0.01 0.02 0.5]",
 		"stop_loss=1%:3%:3":              "stop_loss [0.01 0.02 0.03]",
 		"budget=1_000,2_000":             "budget [1000 2000]",
-		"budget=5%":                      "want a decimal number",
+		"budget=5%":                      "not a percentage",
 		"pause=1 min":                    "pause [60000000000]",
 		"profit_target=0.1,0.10":         "given twice",
 		"profit_target=0:0.00000003:3":   "profit_target [0 0.000000015 0.00000003]",

@@ -13,6 +13,7 @@ import (
 var (
 	errNumber   = errors.New("want a decimal number such as 0.001")
 	errComma    = errors.New("want a number without a comma, such as 0.5 or 1_000")
+	errPercent  = errors.New("want an amount or a price, not a percentage: for 5% of a budget of 500, type 25")
 	errFraction = errors.New("want a percentage such as 0.5% or a fraction such as 0.005")
 	errInt      = errors.New("want a whole number")
 	errUint     = errors.New("want a whole number, 0 or more")
@@ -27,9 +28,13 @@ func ParseNumber(text string) (decimal.Decimal, error) {
 	if strings.Contains(text, ",") {
 		return decimal.Decimal{}, errComma
 	}
-	m := number.FindStringSubmatch(strings.TrimSpace(text))
+	digits, percent := strings.CutSuffix(strings.TrimSpace(text), "%")
+	m := number.FindStringSubmatch(strings.TrimSpace(digits))
 	if m == nil || m[2]+m[3] == "" {
 		return decimal.Decimal{}, errNumber
+	}
+	if percent {
+		return decimal.Decimal{}, errPercent
 	}
 	if m[2] == "" {
 		m[2] = "0"

@@ -55,6 +55,7 @@ func TestUsageErrors(t *testing.T) {
 		{"candles", "no symbol given; see hedgehog candles --help"},
 		{"candles XRPETH --minutes 2", "--minutes 2: want 1, 5, 15, 60, 240 or 1440; see hedgehog candles --help"},
 		{"trade start", "no symbol given; see hedgehog trade start --help"},
+		{"limits set --asset USDT --daily-loss 5%", `--daily-loss "5%": want an amount or a price, not a percentage: for 5% of a budget of 500, type 25; see hedgehog limits set --help`},
 		{"trade settings XRPETH --budget ten", `--budget "ten": want a decimal number such as 0.001; see hedgehog trade settings --help`},
 		{"trade settings XRPETH --budget 1e999999999", `--budget "1e999999999": want a decimal number such as 0.001; see hedgehog trade settings --help`},
 		{"collect start XRPETH --topic order", `--topic "order": want one of trade_events, orders, ohlc; see hedgehog collect start --help`},

@@ -136,11 +136,7 @@ func (s *setup) askAmount(question string, initial decimal.Decimal) (amount deci
 		text = initial.String()
 	}
 	s.Repeat(func() (err error) {
-		answer := s.Text(question, text)
-		if strings.HasSuffix(answer, "%") {
-			return errors.New("want an amount of money, not a percentage: for 5% of 500, type 25")
-		}
-		amount, err = human.ParseNumber(answer)
+		amount, err = human.ParseNumber(s.Text(question, text))
 		if err == nil && amount.Sign() <= 0 {
 			return errors.New("want more than 0")
 		}
