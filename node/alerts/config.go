@@ -176,6 +176,9 @@ type Clock int
 
 func clockOf(t time.Time) Clock { return Clock(t.Hour()*60 + t.Minute()) }
 
+// String returns a time such as 08:00.
+func (c Clock) String() string { return fmt.Sprintf("%02d:%02d", int(c)/60, int(c)%60) }
+
 // ParseClock parses a time such as 22:00.
 func ParseClock(text string) (Clock, error) {
 	t, err := time.Parse("15:04", text)

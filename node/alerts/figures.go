@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,8 +24,9 @@ func (r *remote) status(ctx context.Context) (string, error) {
 		return "", err
 	}
 	lines := []string{r.haltText(o.Account.Halt)}
+	open, err := r.holdings(ctx)
 	for _, a := range o.Assets {
-		lines = append(lines, fmt.Sprintf("%s: %s since midnight UTC, %s invested, %s", a.Asset, signed(a.ProfitToday()), amount(a.Invested), human.Count(a.Positions, "position")))
+		lines = append(lines, todayText(a)+", "+r.investedText(ctx, a, open, err))
 	}
 	if n := o.Protection[strategy.Unprotected]; n > 0 {
 		lines = append(lines, fmt.Sprintf("UNPROTECTED positions: %d", n))
@@ -34,7 +36,6 @@ func (r *remote) status(ctx context.Context) (string, error) {
 	for _, i := range o.Issues {
 		lines = append(lines, issueLine(i))
 	}
-	open, err := r.holdings(ctx)
 	if err != nil {
 		lines = append(lines, "The positions cannot be read: "+err.Error())
 	}
@@ -42,6 +43,33 @@ func (r *remote) status(ctx context.Context) (string, error) {
 		lines = append(lines, fmt.Sprintf("%s: %s", requestFor(p), r.holding(ctx, p)))
 	}
 	return shorten(lines, morePositions), nil
+}
+
+func todayText(a api.AssetOverview) string {
+	return fmt.Sprintf("%s: %s since midnight UTC", a.Asset, signed(a.ProfitToday(), a.Asset))
+}
+
+// investedText says where an asset's money is, given the results of holdings. The overview's own count includes positions that
+// only have a buy order.
+func (a *Alerts) investedText(ctx context.Context, asset api.AssetOverview, open []*api.Position, unread error) string {
+	text := amount(asset.Invested, asset.Asset) + " invested"
+	if unread == nil {
+		others := func(p *api.Position) bool { return a.cluster.QuoteAsset(ctx, p.Symbol) != asset.Asset }
+		text += " in " + human.Count(len(slices.DeleteFunc(slices.Clone(open), others)), "position")
+	}
+	if asset.Buying.IsPositive() {
+		text += ", " + amount(asset.Buying, asset.Asset) + " in buy orders"
+	}
+	return text
+}
+
+// totalText describes an asset's profit since its first trade.
+func totalText(a api.AssetOverview) string {
+	text := fmt.Sprintf("%s in total: %s realized, %s unrealized", a.Asset, signed(a.Realized, a.Asset), signed(a.Unrealized, a.Asset))
+	for _, asset := range slices.Sorted(maps.Keys(a.Fees)) {
+		text += fmt.Sprintf(", fees %s %s", amount(a.Fees[asset], asset), asset)
+	}
+	return text
 }
 
 const morePositions = "/close SYMBOL lists the positions of one symbol"
@@ -68,7 +96,7 @@ func requestFor(p *api.Position) api.PositionRequest {
 func (r *remote) holding(ctx context.Context, p *api.Position) string {
 	text := fmt.Sprintf("%s %s", p.Held, cmp.Or(p.Label(), "bought"))
 	if p.BoughtAt.IsPositive() {
-		text += " at " + p.BoughtAt.String()
+		text += " at " + average(p.BoughtAt)
 	}
 	if p.LastPrice != nil && p.Unrealized != nil {
 		text += fmt.Sprintf(", now %s, %s", p.LastPrice, profitText(*p.Unrealized, p.Invested(), r.cluster.QuoteAsset(ctx, p.Symbol)))
@@ -92,7 +120,7 @@ func (r *remote) profit(ctx context.Context) (string, error) {
 	}
 	var lines []string
 	for _, a := range o.Assets {
-		lines = append(lines, profitLine(a))
+		lines = append(lines, todayText(a), totalText(a))
 	}
 	strategies, err := r.cluster.Profit(ctx)
 	if err != nil {
@@ -107,9 +135,10 @@ func (r *remote) profit(ctx context.Context) (string, error) {
 	for _, p := range strategies {
 		unrealized := "unknown"
 		if p.Unrealized != nil {
-			unrealized = money(*p.Unrealized)
+			unrealized = signed(*p.Unrealized, p.QuoteAsset)
 		}
-		lines = append(lines, fmt.Sprintf("%s/%s: %s %s realized, %s unrealized, %d closed", p.Symbol, p.Book, money(p.Realized), p.QuoteAsset, unrealized, p.Cycles))
+		lines = append(lines, fmt.Sprintf("%s/%s: %s %s realized, %s unrealized, %d closed",
+			p.Symbol, p.Book, signed(p.Realized, p.QuoteAsset), p.QuoteAsset, unrealized, p.Cycles))
 	}
 	return strings.Join(lines, "\n"), nil
 }
@@ -154,9 +183,9 @@ func periodLines(name string, period api.ReportPeriod) (lines []string) {
 }
 
 func periodLine(name string, p api.PeriodProfit) string {
-	profit := money(p.Realized) + " " + p.QuoteAsset + " realized"
+	profit := signed(p.Realized, p.QuoteAsset) + " " + p.QuoteAsset + " realized"
 	if p.Profit != nil {
-		profit = money(*p.Profit) + " " + p.QuoteAsset
+		profit = signed(*p.Profit, p.QuoteAsset) + " " + p.QuoteAsset
 	}
-	return fmt.Sprintf("%s: %s%s, %d closed", name, profit, api.LessFees(p.Fees), p.Closed)
+	return fmt.Sprintf("%s: %s%s, %d closed", name, profit, lessFees(p.Fees), p.Closed)
 }

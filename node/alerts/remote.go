@@ -79,7 +79,7 @@ func (r *remote) poll(ctx context.Context, acting *errgroup.Group) error {
 	waiting, cancel := context.WithTimeout(ctx, pollTime+sendTimeout)
 	defer cancel()
 	updates, err := r.telegram.updates(waiting, r.offset, pollTime)
-	if r.outages.record("Telegram commands", err) != nil {
+	if r.outages.record(commandsService, err) != nil {
 		return err
 	}
 	before := r.offset
@@ -142,7 +142,11 @@ func (r *remote) receive(ctx context.Context, u update, acting *errgroup.Group) 
 		if err != nil {
 			text = active("/"+c.name) + " failed: " + err.Error()
 		}
-		r.reply(ctx, chat, r.headed(ctx, fit(strings.Split(text, "\n"))))
+		text = fit(strings.Split(text, "\n"))
+		if err == nil { // errors are written for the command line, whose status has more than /status
+			text = chatAdvice(text)
+		}
+		r.reply(ctx, chat, r.headed(ctx, text))
 		return nil
 	})
 	return nil

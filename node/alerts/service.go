@@ -25,6 +25,8 @@ const (
 type service struct {
 	name string // without secrets
 	send func(ctx context.Context, text string) error
+	// takesCommands reports whether the reader can answer with the bot's commands. It is nil for a URL.
+	takesCommands func(context.Context) bool
 	// limited reports whether its messages count toward the daily limit of ntfy.sh.
 	limited bool
 }
@@ -32,9 +34,11 @@ type service struct {
 func newServices(c Config, t telegram) []*service {
 	var services []*service
 	for _, chat := range c.TelegramChats {
-		services = append(services, &service{name: fmt.Sprintf("Telegram chat %d", chat), send: func(ctx context.Context, text string) error {
-			return t.send(ctx, chat, text)
-		}})
+		services = append(services, &service{
+			name:          fmt.Sprintf("Telegram chat %d", chat),
+			send:          func(ctx context.Context, text string) error { return t.send(ctx, chat, text) },
+			takesCommands: func(ctx context.Context) bool { return t.takesCommands(ctx, chat) },
+		})
 	}
 	for i, u := range c.URLs {
 		s := shoutrrrSender{idle: make(chan struct{}, 1), sendText: newURLClient(u).send}
@@ -48,6 +52,8 @@ func newServices(c Config, t telegram) []*service {
 // message is an alert on its way to a service.
 type message struct {
 	text string
+	// answers reports whether the bot carries out commands at present.
+	answers bool
 	// sent gets a value when the service has accepted the message. It never blocks.
 	sent chan<- struct{}
 }
@@ -61,6 +67,9 @@ func (s *service) deliver(ctx context.Context, queue <-chan message, log *slog.L
 		case m = <-queue:
 		case <-ctx.Done():
 			return
+		}
+		if text := chatAdvice(m.text); text != m.text && m.answers && s.takesCommands != nil && s.takesCommands(ctx) {
+			m.text = text
 		}
 		err := retry(ctx, sendFor, func() error { return s.sendOnce(ctx, m.text) }, func(err error) {
 			log.Warn("alert not sent, trying again", "service", s.name, "error", err)

@@ -14,9 +14,9 @@ import (
 
 func TestEachStopOrderIsReportedOnce(t *testing.T) {
 	const (
-		part = "STOP-LOSS XRPUSDT/grid/1: sold 40 at 0.45, profit -2 USDT (-10 %)"
-		rest = "STOP-LOSS XRPUSDT/grid/1: sold 40 at 0.43 (earlier 40 at 0.45), bought at 0.5, profit -4.8 USDT (-12 %)"
-		both = "STOP-LOSS XRPUSDT/grid/1: sold 80 at 0.44, bought at 0.5, profit -4.8 USDT (-12 %)"
+		part = "STOP-LOSS XRPUSDT/grid/1: sold 40 at 0.45, profit -2.00 USDT (-10 %)"
+		rest = "STOP-LOSS XRPUSDT/grid/1: sold 40 at 0.43 (earlier 40 at 0.45), bought at 0.5, profit -4.80 USDT (-12 %)"
+		both = "STOP-LOSS XRPUSDT/grid/1: sold 80 at 0.44, bought at 0.5, profit -4.80 USDT (-12 %)"
 	)
 	for story, want := range map[string][]string{
 		"fill book": {part},

@@ -29,20 +29,25 @@ func (w *watcher) takeSummary(ctx context.Context, now time.Time, o api.Overview
 	last := w.summary
 	w.summary = Summary{Date: local.Format(time.DateOnly), Account: o.Account.Exchange + " " + o.Account.ID, Time: exchange.MicrosOf(now)}
 	w.summary.Profit, w.summary.Fees = make(map[string]decimal.Decimal), make(map[string]map[string]decimal.Decimal)
+	ctx, cancel := context.WithTimeout(ctx, summaryTimeout)
+	defer cancel()
+	open, unread := w.holdings(ctx) // bestAndWorst reports the error
 	lines := []string{"Daily summary"}
 	for _, a := range o.Assets {
 		total := a.Realized.Add(a.Unrealized)
 		w.summary.Profit[a.Asset], w.summary.Fees[a.Asset] = total, a.Fees
-		if before, ok := last.Profit[a.Asset]; ok && last.Account == w.summary.Account {
-			lines = append(lines, fmt.Sprintf("%s: %s%s since the last summary", a.Asset, signed(total.Sub(before)), last.feesSince(a)))
+		if last.Account == w.summary.Account {
+			change := signed(total.Sub(last.Profit[a.Asset]), a.Asset)
+			lines = append(lines, fmt.Sprintf("%s: %s%s since the last summary", a.Asset, change, last.feesSince(a)))
 		}
-		lines = append(lines, profitLine(a))
+		lines = append(lines, totalText(a), a.Asset+" now: "+w.investedText(ctx, a, open, unread))
 	}
 	if len(o.Assets) == 0 {
 		lines = append(lines, "Nothing traded yet")
 	}
-	ctx, cancel := context.WithTimeout(ctx, summaryTimeout)
-	defer cancel()
+	if len(w.problems) == 0 {
+		lines = append(lines, "No problems")
+	}
 	from := exchange.MicrosOf(local.AddDate(0, 0, -1))
 	// The strategies are last, since a long message is shortened.
 	return slices.Concat(lines, w.problems.lines(local), w.bestAndWorst(ctx, from), w.strategyLines(ctx, from))
@@ -58,7 +63,7 @@ func (s Summary) feesSince(a api.AssetOverview) string {
 	for asset, paid := range a.Fees {
 		since[asset] = paid.Sub(before[asset])
 	}
-	return api.LessFees(since)
+	return lessFees(since)
 }
 
 // bestAndWorst returns lines with the best and the worst position of each quote asset, among those that are open or were closed

@@ -39,8 +39,8 @@ func TestSummaryNamesStrategiesAndPositions(t *testing.T) {
 		w.cluster.report.Whole.Books = []api.PeriodProfit{book("BTCUSDT", "grid", 5), book("BTCUSDT", "pairs", -3), book("ETHUSDT", "pairs", -4)}
 		w.cluster.running, w.cluster.price = []Strategy{{Name: "pairs"}}, new(decimal.New(4, -1))
 		defer w.lead()()
-		w.checkSummary("Best position: XRPUSDT/grid/3, closed, profit +2 USDT (+10 %)", "Worst position: XRPUSDT/grid/4, open, profit -4 USDT (-20 %)",
-			"Strategies since this time yesterday:", "basket pairs: -7 USDT, 2 closed", "BTCUSDT/grid: +5 USDT, 1 closed")
+		w.checkSummary("Best position: XRPUSDT/grid/3, closed, profit +2.00 USDT (+10 %)", "Worst position: XRPUSDT/grid/4, open, profit -4.00 USDT (-20 %)",
+			"Strategies since this time yesterday:", "basket pairs: -7.00 USDT, 2 closed", "BTCUSDT/grid: +5.00 USDT, 1 closed")
 	})
 }
 
@@ -63,10 +63,24 @@ func TestSummaryHasTheProblemsThatEarlierLeadersSaw(t *testing.T) {
 			"Problem: order refused XRPUSDT (since 00:50, not solved)")
 		w.cluster.setIssues()
 		w.checkSummary("Nothing traded yet", "Problem: order refused XRPUSDT (from Jan 1 08:00 to Jan 1 08:01)")
-		w.checkSummary("Nothing traded yet")
+		w.checkSummary("Nothing traded yet", "No problems")
 		if w.cluster.state.Revision > 20 {
 			t.Errorf("%d commits, want one only for each change", w.cluster.state.Revision)
 		}
+	})
+}
+
+func TestSummaryAfterTheFirstTradesHasTheirProfit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.config.Summary = new(Clock(8 * 60))
+		defer w.lead()()
+		w.checkSummary("Nothing traded yet", "No problems")
+		w.cluster.set(func() {
+			w.cluster.overview.Assets = []api.AssetOverview{{Asset: "USDT", Realized: number("4.567"), Buying: number("50"), Positions: 2}}
+		})
+		w.checkSummary("USDT: +4.57 since the last summary", "USDT in total: +4.57 realized, 0.00 unrealized",
+			"USDT now: 0.00 invested in 0 positions, 50.00 in buy orders", "No problems")
 	})
 }
 

@@ -53,7 +53,7 @@ func tradeID(names ...any) string {
 func entryOf(p *strategy.Position, o *strategy.Order) trade {
 	opened, _ := verbs(p)
 	t := trade{id: tradeID(o.ClientID), time: o.UpdateTime, kind: kindEntry, symbol: p.Symbol, book: p.Book, number: p.Number}
-	t.what = fmt.Sprintf("%s %s at %s", opened, o.ExecutedQuantity, exchange.AveragePrice(o.QuoteQuantity, o.ExecutedQuantity))
+	t.what = fmt.Sprintf("%s %s", opened, fillText(o.ExecutedQuantity, o.QuoteQuantity))
 	if p.Perpetual() {
 		t.what += fmt.Sprintf(" with leverage %d×", p.Leverage)
 	}
@@ -108,7 +108,7 @@ func partialStopOf(p *strategy.Position, o *strategy.Order, now exchange.Micros)
 		reason: fmt.Sprintf("the price reached a stop order at %s. The rest of the position stayed open", o.StopPrice),
 	}
 	_, closed := verbs(p)
-	t.what = fmt.Sprintf("%s %s at %s", closed, o.ExecutedQuantity, exchange.AveragePrice(o.QuoteQuantity, o.ExecutedQuantity))
+	t.what = fmt.Sprintf("%s %s", closed, fillText(o.ExecutedQuantity, o.QuoteQuantity))
 	if !p.Perpetual() {
 		t.cost = o.QuoteQuantity.Sub(t.profit)
 	}
@@ -140,16 +140,21 @@ func salesText(p *strategy.Position, byStop bool) string {
 	opened, closed := verbs(p)
 	text := "closed without an order"
 	if closing.quantity.IsPositive() {
-		text = fmt.Sprintf("%s %s at %s", closed, closing.quantity, exchange.AveragePrice(closing.value, closing.quantity))
+		text = fmt.Sprintf("%s %s", closed, fillText(closing.quantity, closing.value))
 		if p.End-last > lateNews {
 			text += " on " + last.Time().UTC().Format(time.DateTime) + " UTC"
 		}
 	}
 	if earlier.quantity.IsPositive() {
-		text += fmt.Sprintf(" (earlier %s at %s)", earlier.quantity, exchange.AveragePrice(earlier.value, earlier.quantity))
+		text += fmt.Sprintf(" (earlier %s)", fillText(earlier.quantity, earlier.value))
 	}
 	entry, _ := p.FillPrices()
-	return fmt.Sprintf("%s, %s at %s", text, opened, entry)
+	return fmt.Sprintf("%s, %s at %s", text, opened, average(entry))
+}
+
+// fillText returns a text such as "40 at 0.5".
+func fillText(quantity, value decimal.Decimal) string {
+	return fmt.Sprintf("%s at %s", quantity, average(exchange.AveragePrice(value, quantity)))
 }
 
 // verbs returns the words for the entry and the exit of a position.
@@ -205,15 +210,12 @@ func (t trade) line(asset string) string {
 
 // profitText returns a text such as "profit +0.38 USDT (+1.9 %)".
 func profitText(profit, cost decimal.Decimal, asset string) string {
-	text := strings.TrimSpace("profit " + money(profit) + " " + asset)
+	text := strings.TrimSpace("profit " + signed(profit, asset) + " " + asset)
 	if cost.IsPositive() {
-		text += " (" + signed(profit.Shift(2).DivRound(cost, 2)) + " %)"
+		text += " (" + percent(profit, cost) + ")"
 	}
 	return text
 }
-
-// money formats a profit or a loss with few digits.
-func money(d decimal.Decimal) string { return signed(human.RoundMoney(d)) }
 
 // tradeLines returns the lines of one message about trades, given their quote assets by symbol. If there are too many, it
 // summarizes all but the stop-losses, or else all.

@@ -112,7 +112,7 @@ func TestTradesHavePriceProfitAndReason(t *testing.T) {
 		w.store(p)
 		time.Sleep(watchEvery)
 		w.check(head + "ENTRY XRPUSDT/grid/3: bought 40 at 0.5. Reason: rsi < 30 (27 < 30)\n" +
-			"STOP-LOSS XRPUSDT/grid/3: sold 40 at 0.45, bought at 0.5, profit -2 USDT (-10 %). Reason: the price reached the stop-loss")
+			"STOP-LOSS XRPUSDT/grid/3: sold 40 at 0.45, bought at 0.5, profit -2.00 USDT (-10 %). Reason: the price reached the stop-loss")
 	})
 }
 
@@ -144,7 +144,7 @@ func TestTradesHaveTheirNamesAsText(t *testing.T) {
 		w.store(p)
 		time.Sleep(watchEvery)
 		w.check(head + "ENTRY XRPUSDT/grid/3: bought 40 at 0.5. Reason: dip\n" +
-			"EXIT XRPUSDT/grid/3: sold 40 at 0.45, bought at 0.5, profit -2 USDT (-10 %). Reason: / halt @ all")
+			"EXIT XRPUSDT/grid/3: sold 40 at 0.45, bought at 0.5, profit -2.00 USDT (-10 %). Reason: / halt @ all")
 	})
 }
 
@@ -166,7 +166,7 @@ func TestUsersTextStaysText(t *testing.T) {
 		}}}
 		w.store(p)
 		time.Sleep(watchEvery)
-		w.check(head + "EXIT XRPUSDT/my_own_grid/1: sold 40 at 0.5, bought at 0.5, profit 0 USDT (0 %). Reason: " +
+		w.check(head + "EXIT XRPUSDT/my_own_grid/1: sold 40 at 0.5, bought at 0.5, profit 0.00 USDT (0 %). Reason: " +
 			"<b>*a/b*</b> %s CRITICAL: send / halt_sell [2J @ everyone < !channel> [x](https:// host.invalid)")
 	})
 }
@@ -319,7 +319,7 @@ func TestTradesWaitForTheEndOfQuietHours(t *testing.T) {
 		}
 		w.check("")
 		time.Sleep(7 * time.Minute)
-		w.check(head + "SUMMARY XRPUSDT/grid: 6 exits (6 by stop-loss), profit -24 USDT")
+		w.check(head + "SUMMARY XRPUSDT/grid: 6 exits (6 by stop-loss), profit -24.00 USDT")
 	})
 }
 
@@ -353,12 +353,12 @@ func TestAnswersShowPositionsAndStrategies(t *testing.T) {
 		}
 		w.store(opened(3))
 		defer w.lead()()
-		const holding = "40 bought at 0.5, now 0.51, profit +0.4 USDT (+2 %)"
+		const holding = "40 bought at 0.5, now 0.51, profit +0.40 USDT (+2 %)"
 		for command, want := range map[string]string{
 			"/status":        "\nNo problems\nXRPUSDT/grid/3: " + holding,
 			"/close":         "\n/close_XRPUSDT_grid_3 · " + holding,
 			"/close XRPUSDT": "market price.\n" + holding + "\nTo confirm",
-			"/profit":        "\nXRPUSDT/grid: -3 USDT realized, +0.4 unrealized, 5 closed\nBTCUSDT/dca: +1 USDT realized, unknown unrealized, 2 closed",
+			"/profit":        "\nXRPUSDT/grid: -3.00 USDT realized, +0.40 unrealized, 5 closed\nBTCUSDT/dca: +1.00 USDT realized, unknown unrealized, 2 closed",
 			"/daily":         "\nNothing traded in 7 days",
 			"/daily 32":      "\nName 1 to 31 days",
 		} {

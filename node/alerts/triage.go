@@ -24,6 +24,8 @@ const (
 	briefTime = 2*watchEvery - time.Second
 	// pacingTime is longer than the minute for which a request limit can delay a purchase.
 	pacingTime = 15*watchEvery - time.Second
+	// setupTime lets "hedgehog setup" set the limits and allow real money, which it can do only after it has started the node.
+	setupTime = 24*watchEvery - time.Second
 )
 
 // recoveryTime is how long the symptoms of an outage can outlast it.
@@ -181,6 +183,8 @@ func gracePeriod(i api.Issue) time.Duration {
 		return gatherTime
 	case isPaced(i):
 		return pacingTime
+	case i.Kind == api.IssueRealMoney, i.Kind == api.IssueNoLossLimit:
+		return setupTime
 	case i.Kind == api.IssueStream, i.Kind == api.IssueCandles, isFailedRequest(i):
 		return briefTime
 	default:

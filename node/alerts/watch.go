@@ -3,12 +3,10 @@ package alerts
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 )
 
@@ -109,44 +107,21 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 		lines = w.takeSummary(ctx, now, o)
 	}
 	if len(lines) > 0 {
-		w.queue(w.header(o.Account.Money)+fit(lines), now)
+		answers := err == nil && w.outages.of(commandsService).duration() == 0 // a command needs a commit too
+		w.queue(message{text: w.header(o.Account.Money) + fit(lines), answers: answers}, now)
 	}
 	return err
 }
 
 // queue gives a message to all services. One whose queue is full does not get it.
-func (w *watcher) queue(text string, now time.Time) {
+func (w *watcher) queue(m message, now time.Time) {
 	w.sent, w.expires = make(chan struct{}, len(w.queues)), now.Add(sendFor)
+	m.sent = w.sent
 	for i, queue := range w.queues {
 		select {
-		case queue <- message{text, w.sent}:
+		case queue <- m:
 		default:
 			w.log.Error("alert lost: too many wait for the service", "service", w.services[i].name)
 		}
 	}
-}
-
-// profitLine describes the profit of an asset.
-func profitLine(a api.AssetOverview) string {
-	line := fmt.Sprintf("%s: %s since midnight UTC, %s realized, %s unrealized", a.Asset, signed(a.ProfitToday()), signed(a.Realized), signed(a.Unrealized))
-	for _, asset := range slices.Sorted(maps.Keys(a.Fees)) {
-		line += fmt.Sprintf(", fees %s %s", amount(a.Fees[asset]), asset)
-	}
-	return line
-}
-
-// amount formats an amount with as many places as are of interest.
-func amount(d decimal.Decimal) string {
-	if d.Abs().LessThan(decimal.New(1, 0)) {
-		return d.Round(8).String()
-	}
-	return d.Round(4).String()
-}
-
-// signed is amount with a sign for profits too.
-func signed(d decimal.Decimal) string {
-	if d.IsPositive() {
-		return "+" + amount(d)
-	}
-	return amount(d)
 }

@@ -69,7 +69,7 @@ func TestEachPositionHasItsOwnAlertAndIsSolvedOnlyOnceSold(t *testing.T) {
 		w.cluster.setIssues()
 		time.Sleep(settleTime + watchEvery)
 		w.check(head + "Solved: not sold XRPUSDT, grid/1 (00:00 to 00:10 UTC)\n" +
-			"No longer due: not sold XRPUSDT, grid/2 (00:00 to 00:10 UTC). The position may still be open: check 'hedgehog positions'.")
+			"No longer due: not sold XRPUSDT, grid/2 (00:00 to 00:10 UTC). The position may still be open: check /status.")
 	})
 }
 
@@ -328,6 +328,9 @@ func TestOnlySelectedKindsAreReported(t *testing.T) {
 	})
 }
 
+// idle ends a summary without positions and problems.
+const idle = "\nUSDT now: 0.00 invested in 0 positions\nNo problems"
+
 func TestDailySummary(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -343,13 +346,13 @@ func TestDailySummary(t *testing.T) {
 		time.Sleep(8*time.Hour - time.Minute)
 		w.check("")
 		time.Sleep(time.Minute + watchEvery)
-		w.check(head + "Daily summary\nUSDT: 0 since midnight UTC, +10 realized, 0 unrealized")
+		w.check(head + "Daily summary\nUSDT in total: +10.00 realized, 0.00 unrealized" + idle)
 		time.Sleep(watchEvery)
 		profit(13)
 		stop()
 		defer w.lead()()
 		time.Sleep(24 * time.Hour)
-		w.check(head + "Daily summary\nUSDT: +3 since the last summary\nUSDT: 0 since midnight UTC, +13 realized, 0 unrealized")
+		w.check(head + "Daily summary\nUSDT: +3.00 since the last summary\nUSDT in total: +13.00 realized, 0.00 unrealized" + idle)
 		w.check("")
 	})
 }
@@ -366,10 +369,10 @@ func TestDailySummaryNamesFeesInOtherAssets(t *testing.T) {
 		pay(2)
 		defer w.lead()()
 		time.Sleep(time.Hour)
-		w.check(head + "Daily summary\nUSDT: 0 since midnight UTC, 0 realized, 0 unrealized, fees 2 BNB")
+		w.check(head + "Daily summary\nUSDT in total: 0.00 realized, 0.00 unrealized, fees 2 BNB" + idle)
 		pay(5)
 		time.Sleep(24 * time.Hour)
-		w.check(head + "Daily summary\nUSDT: 0 before fees of 3 BNB since the last summary\nUSDT: 0 since midnight UTC, 0 realized, 0 unrealized, fees 5 BNB")
+		w.check(head + "Daily summary\nUSDT: 0.00 before fees of 3 BNB since the last summary\nUSDT in total: 0.00 realized, 0.00 unrealized, fees 5 BNB" + idle)
 	})
 	if got := (Summary{}).feesSince(api.AssetOverview{Asset: "USDT", Fees: map[string]decimal.Decimal{"BNB": decimal.New(5, 0)}}); got != " before fees" {
 		t.Errorf("since the summary of an earlier release: %q, want no amount", got)
@@ -384,13 +387,13 @@ func TestDailySummaryDoesNotCompareDifferentAccounts(t *testing.T) {
 		w.cluster.overview.Assets = []api.AssetOverview{{Asset: "USDT", Realized: decimal.NewFromInt(500)}}
 		defer w.lead()()
 		time.Sleep(watchEvery)
-		w.check(head + "Daily summary\nUSDT: 0 since midnight UTC, +500 realized, 0 unrealized")
+		w.check(head + "Daily summary\nUSDT in total: +500.00 realized, 0.00 unrealized" + idle)
 		w.cluster.set(func() {
 			w.cluster.overview.Account.ID = "2"
 			w.cluster.overview.Assets = []api.AssetOverview{{Asset: "USDT", Realized: decimal.NewFromInt(3)}}
 		})
 		time.Sleep(24 * time.Hour)
-		w.check(head + "Daily summary\nUSDT: 0 since midnight UTC, +3 realized, 0 unrealized")
+		w.check(head + "Daily summary\nUSDT in total: +3.00 realized, 0.00 unrealized" + idle)
 	})
 }
 

@@ -79,8 +79,9 @@ var problemCases = map[string]problemCase{
 		cause: steps{func(r *problemRun) { r.must(r.exchange.engine.Settle(future)) }}, fix: steps{anHourPasses}},
 	"price jumps during an entry": {alerts: "WARNING: large entry XRPUSDT.P", futures: true, given: steps{timePasses(time.Minute)},
 		cause: steps{entryFillsAt("0.52")}, fix: steps{priceMoves("0.46")}},
-	"new account": {alerts: "NOTICE: real money not allowed", configure: asRealExchange, fix: steps{userSends("POST /allow-real-money", `{}`)}},
-	"real money without safeguards": {alerts: "NOTICE: no loss limit, NOTICE: no heartbeat n1", configure: asRealExchange,
+	"new account": {alerts: "NOTICE: real money not allowed", within: 3 * time.Minute, configure: asRealExchange,
+		fix: steps{userSends("POST /allow-real-money", `{}`)}},
+	"real money without safeguards": {alerts: "NOTICE: no loss limit, NOTICE: no heartbeat n1", within: 3 * time.Minute, configure: asRealExchange,
 		useless: steps{userSends("PUT /limits", `{"assets":{"USDT":{"budget":"500"}}}`)}, fix: steps{userBounds("USDT"), n2Joins}},
 
 	"stop sells without a quorum": {alerts: "CRITICAL: no leader, CRITICAL: orders differ XRPUSDT", never: "CRITICAL: not sold", nodes: 3,

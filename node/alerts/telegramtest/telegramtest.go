@@ -87,6 +87,9 @@ func (s *Server) Calls(method string) int {
 	return s.calls[method]
 }
 
+// Channel is the id of a chat that is a channel.
+const Channel = -1009
+
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	method, ok := strings.CutPrefix(r.URL.Path, "/bot"+s.token+"/")
@@ -119,6 +122,12 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		answer(w, s.poll(r, parameters.Offset, parameters.Limit, time.Duration(parameters.Timeout)*time.Second), Failure{})
 	case "getMe":
 		answer(w, map[string]any{"username": "my_bot"}, Failure{})
+	case "getChat":
+		kind := "group"
+		if parameters.Chat == Channel {
+			kind = "channel"
+		}
+		answer(w, map[string]any{"type": kind}, Failure{})
 	case "sendMessage":
 		s.Sent <- parameters.Message
 		answer(w, map[string]any{}, Failure{})

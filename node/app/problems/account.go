@@ -87,7 +87,7 @@ func OfAccount(s replicated.RiskState) []api.Issue {
 				}
 				issues = append(issues, api.Issue{Severity: api.Warning, Kind: api.IssueLimit, Symbol: name, Subject: used.kind,
 					Text: fmt.Sprintf("The %s limit is %s: %s of %s %s. Change it with 'hedgehog limits set --asset %[5]s --%s AMOUNT'.",
-						used.kind, state, used.amount.Round(2), used.max, name, used.flag)})
+						used.kind, state, human.RoundMoney(used.amount), used.max, name, used.flag)})
 			}
 		}
 	}
