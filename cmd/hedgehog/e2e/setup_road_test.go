@@ -129,6 +129,23 @@ func TestSetupWithAGroupAndAnAccountThatCannotTradeUSDT(t *testing.T) {
 	d.finish(0, "USDC: budget 100, daily loss 7.*chat -1001")
 }
 
+func TestSetupEnablesTheSummaryOnlyWithTheFirstChat(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")
+	ts, _ := s.server("a")
+	advice := s.setup(ts, s.liveTurns()...).finish(0, `Settings +\S+`)
+	ts.expect("hedgehog config show", 0, "08:00")
+	path := strings.Fields(advice)[1]
+	text, err := os.ReadFile(path)
+	if err == nil {
+		err = os.WriteFile(path, regexp.MustCompile(`alert-summary:.*\n`).ReplaceAll(text, nil), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.setup(ts, append([]turn{{"3 alerts", "3"}}, s.alertTurns()...)...).finish(0, "is set up.*Summary +off")
+}
+
 func TestSetupCountsOrdersApartFromPositions(t *testing.T) {
 	t.Parallel()
 	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/big"
 	"strconv"
+	"time"
 
 	"hedgehog/exchange/human"
 	"hedgehog/node/alerts"
@@ -41,11 +42,30 @@ func (s *setup) askTelegram() error {
 		return err
 	}
 	s.Sayf("  A test message was delivered. Only chat %d will get alerts and control trading.", chat)
+	isFirst := !s.hasAlerts()
 	next.TelegramChats = []int64{chat}
 	s.node.Alerts = next
+	if isFirst && !s.c.IsSet("alert-summary") {
+		s.enableSummary()
+	}
 	s.secrets["telegram-token"] = next.TelegramToken
 	s.settings["telegram-chat"] = strconv.FormatInt(chat, 10)
 	return nil
+}
+
+// enableSummary turns on the daily summary. Without it, the only messages about trades would be those about stop-losses.
+func (s *setup) enableSummary() {
+	at := alerts.Clock(8 * 60)
+	s.node.Alerts.Summary, s.settings["alert-summary"] = &at, at.String()
+	s.Sayf("  It gets a summary %s. To turn that off, remove alert-summary from %s, and restart the node.", s.summaryTime(), s.path)
+}
+
+// summaryTime says when the daily summary is sent.
+func (p *plan) summaryTime() string {
+	if p.node.Alerts.Summary == nil {
+		return "off"
+	}
+	return fmt.Sprintf("daily at %s %s", p.node.Alerts.Summary, time.Now().In(p.node.Alerts.Location).Format("MST"))
 }
 
 // findChat returns the chat that a code proves to be the user's. A node that uses the bot would consume a message with the

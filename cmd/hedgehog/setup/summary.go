@@ -47,6 +47,9 @@ func (s *setup) describe(now state) {
 		services = append(services, human.Count(n, "alert URL"))
 	}
 	row("Alerts", cmp.Or(strings.Join(services, ", "), "none"))
+	if s.hasAlerts() {
+		row("Summary", s.summaryTime())
+	}
 	heartbeat, process := "set", "running"
 	if s.node.Alerts.HeartbeatURL == "" {
 		heartbeat = "none, so nobody tells you when this server dies"
