@@ -7,12 +7,18 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// appHelp is the library's template, except that it keeps the groups in order instead of sorting them by name.
-var appHelp = strings.Replace(cli.AppHelpTemplate, `{{template "visibleCommandCategoryTemplate" .}}`,
-	`{{$group := ""}}{{range .VisibleCommands}}{{if ne .Category $group}}{{$group = .Category}}
+// appHelp begins with the description. Unlike the library's template, it keeps the groups in order instead of sorting them by name.
+const appHelp = `{{.Name}} {{.Version}} - {{.Usage}}
+
+{{.Description}}
+
+COMMANDS:{{$group := ""}}{{range .VisibleCommands}}{{if ne .Category $group}}{{$group = .Category}}
 
    {{$group}}:{{end}}
-     {{printf "%-18s" (join .Names ", ")}} {{.Usage}}{{end}}`, 1)
+     {{printf "%-18s" (join .Names ", ")}} {{.Usage}}{{end}}
+
+GLOBAL OPTIONS:{{template "visibleFlagTemplate" .}}
+`
 
 // group puts commands under a heading in the help.
 func group(heading string, commands ...*cli.Command) []*cli.Command {

@@ -12,6 +12,12 @@ import (
 	"hedgehog/cmd/hedgehog/program/programtest"
 )
 
+func TestHelpBeginsWithSetup(t *testing.T) {
+	if lines := strings.Split(programtest.MustRun(t, "--help"), "\n"); !strings.HasPrefix(lines[4], "  hedgehog setup ") {
+		t.Errorf("the help begins with %q", lines[:5])
+	}
+}
+
 func TestHelpGroupsTheCommands(t *testing.T) {
 	_, list, _ := strings.Cut(programtest.MustRun(t, "--help"), "COMMANDS:\n\n")
 	list, _, _ = strings.Cut(list, "\n\nGLOBAL OPTIONS:")

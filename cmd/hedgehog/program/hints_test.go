@@ -12,6 +12,8 @@ import (
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
 	"hedgehog/node/api/hints"
+	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/builtin/manual"
 )
 
 // The verb of one group, typed in another, must not lead to a command that trades, deletes or affects the whole cluster.
@@ -62,7 +64,13 @@ func TestGuessesGetSafeHints(t *testing.T) {
 		"node --dry-run":          "--exchange paper",
 		"trade -c config.json":    "unknown flag -c: flags go after the subcommand; run the bot with hedgehog node",
 		"list-pairs":              "hedgehog trade list",
-		"telegram test":           "did you mean hedgehog alerts test?",
+		"telegram test":           "to test it, hedgehog alerts test",
+		"setup telegram":          "run hedgehog setup, and choose alerts",
+		"backup":                  "the folder backups",
+		"restart":                 "sudo systemctl start hedgehog",
+		"tax":                     "hedgehog data export --format koinly",
+		"history":                 "hedgehog positions --all",
+		"reset":                   "to begin again with play money",
 		"strategy import a.py":    "hedgehog strategy convert",
 		"wallet":                  "did you mean hedgehog balance?",
 		"ui":                      "open its address in a browser",
@@ -70,6 +78,14 @@ func TestGuessesGetSafeHints(t *testing.T) {
 		"profit --from lastweek":  "an age such as 7d",
 	} {
 		programtest.CheckFailureContains(t, programtest.Run(t.Context(), strings.Fields(line)...), program.ExitUsage, want)
+	}
+}
+
+func TestNameOfAStrategyIsNoCommand(t *testing.T) {
+	for _, d := range builtin.Definitions() {
+		if d.Name != manual.Name {
+			programtest.CheckFailureContains(t, programtest.Run(t.Context(), d.Name, "BTCUSDT"), program.ExitUsage, "--strategy NAME")
+		}
 	}
 }
 

@@ -121,11 +121,15 @@ func NewApp(stdout, stderr io.Writer) *cli.App {
 		Name:    "hedgehog",
 		Usage:   "a clustered crypto trading bot",
 		Version: version(),
-		Description: "Start a node, which has a simulated exchange built in, and trade a symbol on it:\n\n" +
-			"  hedgehog node\n" +
-			"  hedgehog trade start XRPUSDT --budget 100\n" +
-			"  hedgehog trade positions\n" +
-			"  hedgehog trade stop XRPUSDT\n\n" +
+		Description: "These commands are enough for the first day:\n\n" +
+			"  hedgehog setup                             # choose the exchange, money and alerts\n" +
+			"  hedgehog node                              # run the bot, unless setup has started it\n" +
+			"  hedgehog trade start XRPUSDT --budget 100  # start a strategy, or use the web UI\n" +
+			"  hedgehog positions                         # see what it has bought\n" +
+			"  hedgehog profit                            # see its profit or loss\n" +
+			"  hedgehog trade stop XRPUSDT                # stop its buying\n" +
+			"  hedgehog halt                              # stop all buying at once\n\n" +
+			"Without setup, a node trades on a built-in simulated exchange.\n\n" +
 			"Commands use the node at --node URL or HEDGEHOG_NODE, or else at 127.0.0.1:8080. Without --node,\n" +
 			"they fail over to its cluster's other local nodes. Backtests, optimizations and hedgehog data can\n" +
 			"use a directory instead: --data-dir or HEDGEHOG_DATA_DIR, or .hedgehog if no node is named.\n\n" +

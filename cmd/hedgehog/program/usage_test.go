@@ -23,7 +23,7 @@ func TestUsageErrors(t *testing.T) {
 		{"log --since yesterday", `--since "yesterday": want a time such as 2026-03-01, or an age such as 12h; see hedgehog log --help`},
 		{"protfolio", `unknown command "protfolio": did you mean portfolio?; see hedgehog --help`},
 		{"opt", `unknown command "opt": did you mean optimize?; see hedgehog --help`},
-		{"restart", `unknown command "restart"; see hedgehog --help`},
+		{"restock", `unknown command "restock"; see hedgehog --help`},
 		{"node ls", `unexpected argument "ls": did you mean hedgehog cluster nodes?; see hedgehog node --help`},
 		{"token ls", `unknown command "ls": did you mean list?; see hedgehog token --help`},
 		{"orders --sell", "unknown flag --sell; see hedgehog orders --help"},
