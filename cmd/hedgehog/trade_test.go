@@ -158,6 +158,9 @@ func TestStartTookTheBookOfOrdersByHandForAStrategy(t *testing.T) {
 	if said, want := mustStart(t, "trade", "start", "XRPETH", "--book", "manual"), "XRPETH: manual trading, budget 7\n"; said != want {
 		t.Errorf("says %q, want %q", said, want)
 	}
+	if list := programtest.MustRun(t, "trade", "list", "XRPETH"); !strings.Contains(list, "manual trading") || strings.Contains(list, "budget 7") {
+		t.Errorf("the list gives manual orders a budget, which has no effect on them: %s", list)
+	}
 }
 
 func TestStartSaysThatNothingIsBought(t *testing.T) {
@@ -400,6 +403,20 @@ func TestTradeOutput(t *testing.T) {
 }
 
 const openPositions = "/api/v1/positions?all=false&symbol="
+
+func TestTradeListLeadsToStoppedStrategies(t *testing.T) {
+	t.Setenv("HEDGEHOG_NODE", commandtest.NewNode(t).URL)
+	mustStart(t, "trade", "start", "XRPETH", "--budget", "123")
+	if r := programtest.Run(t.Context(), "trade", "list"); strings.Contains(r.Stderr, "stopped strategies") {
+		t.Errorf("with a running strategy: %+v", r)
+	}
+	programtest.Run(t.Context(), "trade", "stop", "XRPETH") // the fake node has no positions to report
+	_, advice, _ := strings.Cut(programtest.Run(t.Context(), "trade", "list").Stderr, "stopped strategies: hedgehog ")
+	advice, _, _ = strings.Cut(advice, "\n")
+	if said := programtest.MustRun(t, strings.Fields(advice)...); !strings.Contains(said, "naive stopped, budget 123") {
+		t.Errorf("hedgehog %s says %q", advice, said)
+	}
+}
 
 func TestTradeListNamesStoppedSymbolsWithPositions(t *testing.T) {
 	node := commandtest.NewNode(t)

@@ -17,6 +17,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/builtin/manual"
 	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/trader"
 )
@@ -104,6 +105,9 @@ func FormatBooks(books []strategy.Settings, params Params) string {
 func FormatBook(b strategy.Settings, params Params) string {
 	if portfolio.Is(&b) {
 		return strings.Join(append([]string{b.Book + " " + FormatState(b.Status), "in a portfolio"}, FormatExits(b)...), ", ")
+	}
+	if b.Strategy == manual.Name { // it has no budget
+		return strings.Join(append([]string{b.Book + " " + FormatState(b.Status)}, FormatExits(b)...), ", ")
 	}
 	if b.Basket {
 		return fmt.Sprintf("%s %s, in a basket, %s", b.Book, FormatState(b.Status), FormatSettings(b, params))

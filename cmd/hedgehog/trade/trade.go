@@ -19,6 +19,22 @@ func isTradedOrSwitchedOff(s api.Settings) bool {
 	return s.Traded() || slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Reason != "" })
 }
 
+// noteStopped says what the list leaves out.
+func noteStopped(c *cli.Context, node *api.Client, listed []api.Settings) {
+	noteOpenPositions(c, node, listed)
+	all, _ := node.Symbols(c.Context, false) // the list is right without the note
+	var names []string
+	for _, s := range all {
+		own := slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return !b.Basket })
+		if own && !slices.ContainsFunc(listed, func(l api.Settings) bool { return l.Symbol == s.Symbol }) {
+			names = append(names, s.Symbol)
+		}
+	}
+	if len(names) > 0 {
+		_, _ = fmt.Fprintln(c.App.ErrWriter, "to see the stopped strategies: hedgehog trade list", strings.Join(names, " "))
+	}
+}
+
 // noteOpenPositions names the symbols that are not listed although they have open positions, whose orders and exits remain.
 func noteOpenPositions(c *cli.Context, node *api.Client, listed []api.Settings) {
 	open, err := node.Positions(c.Context, "", false)
@@ -51,7 +67,7 @@ func Command() *cli.Command {
 			startCommand(),
 			stopCommand(),
 			finishCommand(),
-			listCommand(listing{of: "trading", on: isTradedOrSwitchedOff, footer: noteOpenPositions,
+			listCommand(listing{of: "trading", on: isTradedOrSwitchedOff, footer: noteStopped,
 				start: "hedgehog trade start", header: []any{"STRATEGIES"},
 				cells: func(s api.Settings, params command.Params) []any { return []any{command.FormatBooks(s.Books, params)} }}),
 			settingsCommand(),
