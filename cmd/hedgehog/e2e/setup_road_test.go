@@ -157,3 +157,37 @@ func TestSetupCountsOrdersApartFromPositions(t *testing.T) {
 	u.do("orders XRPUSDT => BUY")
 	s.setup(ts, turn{"Change", "1"}, turn{"Exchange", ""}, turn{"Money", "1"}).finish(1, "0 open positions plus 1 entry order with REAL")
 }
+
+func TestAdviceToBeginAgainWithPlayMoney(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")
+	ts, _ := s.server("a")
+	s.setup(ts, paperTurns...).finish(0, "hh_")
+	hasBegunWith := func(amount string) {
+		t.Helper()
+		until(ts, "a wallet of "+amount, "hedgehog balance", func(all []api.Balance) bool {
+			return len(all) == 1 && all[0].Free.String() == amount
+		})
+	}
+	ts.start("hedgehog node --new-account")
+	ts.nodes["a"].await("--new-account has no effect, since the cluster began with the same play money; to begin again, also give --wallet another amount")
+	ts.buyOnce("XRPUSDT")
+	ts.nodes["a"].end(os.Interrupt)
+
+	ts.start(regexp.MustCompile(`hedgehog node --new-account [^;]+`).FindString(ts.run("hedgehog reset").stderr))
+	hasBegunWith("5000")
+	ts.nodes["a"].end(os.Interrupt)
+
+	same := []turn{{"Change", "1"}, {"Exchange", ""}, {"Money", ""}}
+	advice := regexp.MustCompile(`amount in (\S+),(?s:.*)(wallet: \S+)`).FindStringSubmatch(s.setup(ts, same...).finish(0, `To begin again.*wallet: \S+\s`))
+	file, err := os.ReadFile(advice[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(advice[1], append(file, advice[2]+"\n"...), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s.setup(ts, append(same, turn{"archives.*Type yes", "yes"})...).finish(0, "hedgehog node")
+	ts.start("hedgehog node")
+	hasBegunWith("10000")
+}

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"strings"
 	"time"
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/exchange/keycheck"
 	"hedgehog/exchange/registry"
@@ -133,8 +135,12 @@ func (s *setup) changeKey() {
 func (s *setup) checkAccount() {
 	former := s.before.Account
 	otherID := s.account.ID != "" && former.ID != "" && s.account.ID != former.ID
-	s.newAccount = !s.before.isNew() && (former.Exchange != s.exchange().Name || otherID)
+	otherWallet := former.Wallet != nil && s.c.IsSet("wallet") && !maps.EqualFunc(s.node.Wallet, former.Wallet, decimal.Decimal.Equal)
+	s.newAccount = !s.before.isNew() && (former.Exchange != s.exchange().Name || otherID || otherWallet)
 	switch {
+	case !s.newAccount && former.Wallet != nil && s.Err == nil:
+		s.Sayf("\nThe node keeps its play money, positions and profits. To begin again, put another amount in %s,\n"+
+			"and give the same answers here:\n  wallet: [USDT=%s]", s.path, otherAmount(former.Wallet["USDT"]))
 	case !s.newAccount:
 	case s.before.cluster:
 		s.Fail(fmt.Errorf("the cluster trades with %s; %w", former, errCluster))
@@ -143,6 +149,14 @@ func (s *setup) checkAccount() {
 	default:
 		s.Fail(s.before.checkLeaving())
 	}
+}
+
+// otherAmount returns an example of play money that differs from the present amount.
+func otherAmount(present decimal.Decimal) string {
+	if present.String() == "5000" {
+		return "10000"
+	}
+	return "5000"
 }
 
 // completeAccount asks for the alerts, the limits and the confirmation, where the account needs them.
@@ -177,7 +191,7 @@ func (s *setup) announceSwitch() {
 		}
 		return err
 	}))
-	s.Sayf("Strategies whose symbols the new exchange has stay, stopped. Check their budgets before you start them again.")
+	s.Sayf("Strategies whose symbols the new exchange has stay, stopped. Check their budgets with 'hedgehog trade list' before you start them.")
 }
 
 // withClient calls check with a client of the exchange, unless the dialogue has ended.

@@ -12,6 +12,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/paper"
 	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
@@ -216,14 +217,18 @@ func (c *Claim) announce(ctx context.Context) (err error) {
 	case stored == nil:
 	case c.watcher == nil && a.Wallet == nil && stored.ID != "":
 		canTrade = false // the cluster trades, and this node has no key
-	case !replaced && stored.Wallet != nil && !maps.EqualFunc(a.Wallet, stored.Wallet, decimal.Decimal.Equal):
-		c.log.Warn("the cluster has a wallet already, so --wallet has no effect; to begin again with another one, see --new-account")
+	case !replaced && stored.Wallet != nil && !sameWallet(a.Wallet, stored.Wallet) && !sameWallet(a.Wallet, paper.DefaultWallet()):
+		c.log.Warn("the cluster has a wallet already, so --wallet has no effect; to begin again with this one, restart once with --new-account")
 	}
 	c.setCanTrade(canTrade)
 	if err := c.db.ReturnImports(ctx); err != nil && ctx.Err() == nil { // trading does not wait for this
 		c.log.Warn("imported candles are still in the archive, trying again at the next start", "error", err)
 	}
 	return nil
+}
+
+func sameWallet(a, b map[string]decimal.Decimal) bool {
+	return maps.EqualFunc(a, b, decimal.Decimal.Equal)
 }
 
 // commit returns when this node has applied the command. A node that still replays the log would not know of the symbols that it gets.

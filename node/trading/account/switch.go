@@ -36,7 +36,13 @@ func (c *Claim) planSwitch(ctx context.Context, a replicated.Account, canTrade b
 	former, change := state.Account, &replicated.AccountChange{Account: a}
 	// A node that was down during a switch may still have the flag of an earlier one, and must not move the others back.
 	missed := len(state.Members) > 1 && origin.Account < former.Switch.Time
-	if former.Exchange == "" || !a.Replaces(former) || missed {
+	if former.Exchange == "" || missed {
+		return change, nil
+	}
+	if !a.Replaces(former) {
+		if a.Wallet != nil && origin.Account == former.Switch.Time {
+			c.log.Warn("--new-account has no effect, since the cluster began with the same play money; to begin again, also give --wallet another amount")
+		}
 		return change, nil
 	}
 	tradedSince, err := c.db.Replicated.TradingSince(ctx)
