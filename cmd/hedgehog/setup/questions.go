@@ -135,8 +135,7 @@ func (s *setup) changeKey() {
 func (s *setup) checkAccount() {
 	former := s.before.Account
 	otherID := s.account.ID != "" && former.ID != "" && s.account.ID != former.ID
-	otherWallet := former.Wallet != nil && s.c.IsSet("wallet") && !maps.EqualFunc(s.node.Wallet, former.Wallet, decimal.Decimal.Equal)
-	s.newAccount = !s.before.isNew() && (former.Exchange != s.exchange().Name || otherID || otherWallet)
+	s.newAccount = !s.before.isNew() && (former.Exchange != s.exchange().Name || otherID || s.wantsOtherWallet(former.Wallet))
 	switch {
 	case !s.newAccount && former.Wallet != nil && s.Err == nil:
 		s.Sayf("\nThe node keeps its play money, positions and profits. To begin again, put another amount in %s,\n"+
@@ -149,6 +148,11 @@ func (s *setup) checkAccount() {
 	default:
 		s.Fail(s.before.checkLeaving())
 	}
+}
+
+// wantsOtherWallet reports whether the configuration has other play money than an account began with.
+func (s *setup) wantsOtherWallet(wallet map[string]decimal.Decimal) bool {
+	return wallet != nil && s.c.IsSet("wallet") && !maps.EqualFunc(s.node.Wallet, wallet, decimal.Decimal.Equal)
 }
 
 // otherAmount returns an example of play money that differs from the present amount.
