@@ -118,7 +118,7 @@ func TestTopOnATerminal(t *testing.T) {
 	node := toptest.New(t)
 	node.SendAll()
 	v := openTerminal(t, 80, 24, nil, "top", "--node", node.URL)
-	for _, text := range []string{"leader n1 (term 4)", "> BNBUSDT", "XRPUSDT       n2→n3               0.5", "-37.72  !", "moved here from n1", "q quit"} {
+	for _, text := range []string{"leader n1 (term 4)", "> BNBUSDT", "XRPUSDT  n2→n3          0.5", "-37.72  UNPROTECTED  !", "moved here from n1", "q quit"} {
 		v.await(text, true)
 	}
 	node.Trade("BTCUSDT", "59123.45")
@@ -134,9 +134,9 @@ func TestTopOnATerminal(t *testing.T) {
 		t.Errorf("asked the node for %q", got)
 	}
 
-	v.await("TRADES/S", true)
+	v.await("PRICE  TRADES/S", true)
 	v.resize(60, 20)
-	v.await("TRADES/S", false)
+	v.await("PRICE  TRADES/S", false)
 	v.await("> BTCUSDT", true)
 
 	node.Close()

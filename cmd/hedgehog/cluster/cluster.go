@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"time"
@@ -124,7 +123,7 @@ func watch(c *cli.Context, node *api.Client, v view) error {
 	ticker := time.NewTicker(refreshInterval)
 	defer ticker.Stop()
 	for shown := false; ; shown = true {
-		var frame bytes.Buffer // avoids flicker
+		frame := command.Screen{Width: command.Width(c.App.Writer)} // avoids flicker
 		err := show(c, &frame, node, v)
 		switch {
 		case c.Context.Err() != nil:

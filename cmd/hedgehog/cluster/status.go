@@ -115,6 +115,7 @@ func writeCluster(w io.Writer, now snapshot) {
 		_, _ = fmt.Fprintf(w, "\n%s\n", withoutQuorum(s))
 	}
 	fmt.Fprintln(w)
+	command.UseLayout(w, command.Layout{Minor: []string{"UPTIME"}, Text: []string{"STATE"}, Major: []string{"VERSION"}})
 	command.Row(w, "NODE", "STATE", "ROLE", "VERSION", "UPTIME", "SYMBOLS")
 	for _, n := range s.Nodes {
 		command.Row(w, n.Name, stateOf(n), n.Role, orNone(release.Name(n.Version)), uptime(n), n.ActiveSymbols)
@@ -122,7 +123,8 @@ func writeCluster(w io.Writer, now snapshot) {
 	gap := "\n"
 	for _, n := range s.Nodes {
 		for _, f := range n.Faults {
-			_, _ = fmt.Fprintf(w, "%s%s: %s\n", gap, n.Name, f.Text)
+			_, _ = fmt.Fprint(w, gap)
+			command.Sentence(w, "%s: %s", n.Name, f.Text)
 			gap = ""
 		}
 	}
@@ -213,6 +215,7 @@ func ownership(symbols []api.ClusterSymbol, quorum bool) string {
 }
 
 func writeNodes(w io.Writer, nodes []api.ClusterNode, zone *time.Location) {
+	command.UseLayout(w, command.Layout{Minor: []string{"SINCE", "WEIGHT", "ZONE"}, Text: []string{"STATE"}, Major: []string{"PEER", "ROLE"}})
 	command.Row(w, "NODE", "STATE", "ROLE", "ZONE", "WEIGHT", "GOSSIP", "PEER", "HTTP", "SINCE")
 	for _, n := range nodes {
 		command.Row(w, n.Name, stateOf(n), n.Role, orNone(n.Zone), n.Weight, orNone(n.Address), orNone(n.Peer), orNone(n.HTTP), command.FormatTime(n.SinceUS, zone))

@@ -40,6 +40,7 @@ func writeOwners(w io.Writer, symbols []api.ClusterSymbol, zone *time.Location) 
 		fmt.Fprintln(w, "no assigned symbols found; to assign some: hedgehog cluster assign SYMBOL…")
 		return
 	}
+	command.UseLayout(w, command.Layout{Minor: []string{"WEIGHT", "EPOCH", "SINCE", "PIN", "NEXT"}})
 	command.Row(w, "SYMBOL", "NODE", "EPOCH", "SINCE", "WEIGHT", "PIN", "NEXT")
 	for _, s := range symbols {
 		command.Row(w, s.Symbol, ownerOf(s), s.Epoch, command.FormatTime(s.SinceUS, zone), s.Weight, orNone(s.Pin), orNone(s.Next))
@@ -88,6 +89,7 @@ func writeEvents(w io.Writer, events []api.ClusterEvent, zone *time.Location) {
 		fmt.Fprintln(w, "no events since the node started")
 		return
 	}
+	command.UseLayout(w, command.Layout{Minor: []string{"KIND"}, Text: []string{"EVENT"}})
 	command.Row(w, "TIME", "KIND", "NODE", "SYMBOL", "EVENT")
 	for _, e := range events {
 		command.Row(w, command.FormatTime(e.TimeUS, zone), e.Kind, orNone(e.Node), orNone(e.Symbol), e.Text)

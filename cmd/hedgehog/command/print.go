@@ -16,7 +16,7 @@ import (
 )
 
 // Print prints the document as JSON if --json is set. Otherwise it prints what text
-// writes, with the cells of tables aligned; see Row.
+// writes, with the cells of tables aligned; see Row. On a terminal, tables are fitted to its width; see Layout.
 func Print(c *cli.Context, document any, text func(io.Writer)) error {
 	return Write(c.App.Writer, c.Bool("json"), document, text)
 }
@@ -31,8 +31,12 @@ func Write(out io.Writer, asJSON bool, document any, text func(io.Writer)) error
 		}
 		return nil
 	}
-	w := tabwriter.NewWriter(unfilled{out}, 0, 0, 2, ' ', 0)
-	text(filled{w})
+	w := tabwriter.NewWriter(unfilled{out}, 0, 0, columnGap, ' ', 0)
+	if width := Width(out); width > 0 {
+		_, _ = io.WriteString(filled{w}, fitted(text, width)) // Flush fails, too
+	} else {
+		text(filled{w})
+	}
 	if err := w.Flush(); err != nil {
 		return fmt.Errorf("print: %w", err)
 	}

@@ -144,6 +144,7 @@ func printCopies(c *cli.Context, coverage api.ClusterCoverage, title string) err
 	}
 	return command.Print(c, coverage, func(w io.Writer) {
 		_, _ = fmt.Fprint(w, title)
+		command.UseLayout(w, command.Layout{Minor: []string{"IDS", "COPIES"}, Text: []string{"FROM", "TO", "NODES"}})
 		command.Row(w, "SYMBOL", "KIND", "COUNT", "FROM", "TO", "IDS", "COPIES", "NODES")
 		for _, r := range coverage.Ranges {
 			command.Row(w, r.Symbol, kindText(r.Kind, r.Minutes), r.Count, bound(r.FromUS), bound(r.ToUS), idsText(r.FirstID, r.LastID),
@@ -172,6 +173,7 @@ func writeRanges(w io.Writer, ranges []api.StoredRange, zone *time.Location) {
 		fmt.Fprintln(w, "no history stored; to get some: hedgehog data download SYMBOL --from DATE")
 		return
 	}
+	command.UseLayout(w, command.Layout{Minor: []string{"IDS"}, Text: []string{"KIND", "FROM", "TO"}})
 	command.Row(w, "SYMBOL", "KIND", "COUNT", "FROM", "TO", "IDS", "MISSING", "GAPS")
 	for _, r := range ranges {
 		command.Row(w, r.Symbol, kindText(r.Kind, r.Minutes), r.Count, command.FormatTime(r.FirstTime, zone), command.FormatTime(r.LastTime, zone), idsText(r.FirstID, r.LastID), r.Missing, r.HoleCount)

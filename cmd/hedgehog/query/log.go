@@ -50,6 +50,7 @@ func printLog(c *cli.Context) error {
 		},
 		none:   func(string) string { return "no changes found" },
 		header: []any{"TIME", "BY", "ACTION", "CHANGES"},
+		layout: command.Layout{Text: []string{"BY", "ACTION", "CHANGES"}, Names: true},
 		cells: func(e api.AuditEntry, zone *time.Location) []any {
 			action := e.Action
 			if slices.ContainsFunc(e.Changes, func(c auditlog.Change) bool { return c.Strategy() == portfolio.Name }) {

@@ -32,6 +32,7 @@ func OrdersCommand() *cli.Command {
 				return "no orders found; to start trading: hedgehog trade start SYMBOL"
 			},
 			header: []any{"TIME", "SYMBOL", "SIDE", "PRICE", "QUANTITY", "FILLED", "STATUS", "ORDER", "CLIENT ORDER"},
+			layout: command.Layout{Minor: []string{"CLIENT ORDER", "ORDER"}, Text: []string{"PRICE"}, Major: []string{"FILLED", "TIME"}},
 			cells: func(o exchange.Order, zone *time.Location) []any {
 				return []any{command.FormatTime(o.Time, zone), o.Symbol, o.Side, command.FormatPrice(&o), o.OriginalQuantity, o.ExecutedQuantity, o.Status, o.ID, o.ClientID}
 			},
@@ -67,6 +68,7 @@ func FillsCommand() *cli.Command {
 				return fmt.Sprintf("no fills found; to see open orders: hedgehog orders %s --open", symbol)
 			},
 			header: []any{"TIME", "SIDE", "PRICE", "QUANTITY", "FEE", "ORDER", "TRADE"},
+			layout: command.Layout{Minor: []string{"TRADE", "ORDER"}},
 			cells: func(f exchange.Fill, zone *time.Location) []any {
 				return []any{command.FormatTime(f.Time, zone), f.Side, f.Price, f.Quantity, f.Commission.String() + " " + f.CommissionAsset, f.OrderID, f.TradeID}
 			},

@@ -71,6 +71,9 @@ func writeReport(w io.Writer, r *api.ProfitReport, zone *time.Location) {
 				rounded(b.Profit), rounded(b.BuyAndHold), percent(b.PriceChange, 2), b.QuoteAsset)
 		}
 	}
+	command.UseLayout(w, command.Layout{
+		Minor: []string{"PRICE CHANGE", "WIN RATE", "FEES", "BUY AND HOLD", "CLOSED", "UNREALIZED", "REALIZED"},
+	})
 	row("FROM", "SYMBOL", "STRATEGY", "CLOSED", "WIN RATE", "FEES", "REALIZED", "UNREALIZED", "PROFIT", "BUY AND HOLD", "PRICE CHANGE", "ASSET")
 	for _, p := range r.Periods {
 		rows(p.FromUS.Time().In(zone).Format(time.DateOnly), p)

@@ -23,6 +23,7 @@ type rows[T any] struct {
 	// none returns the text for no rows.
 	none   func(symbol string) string
 	header []any
+	layout command.Layout
 	cells  func(T, *time.Location) []any
 	// after is called when the rows are printed. It may be nil.
 	after func(c *cli.Context, node *api.Client, symbol string)
@@ -58,6 +59,7 @@ func (r rows[T]) print(c *cli.Context) error {
 			fmt.Fprintln(w, "there are no older entries")
 			return
 		}
+		command.UseLayout(w, r.layout)
 		command.Row(w, r.header...)
 		zone := command.Zone(c)
 		for _, row := range found {

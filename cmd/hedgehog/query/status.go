@@ -76,7 +76,7 @@ func StatusCommand() *cli.Command {
 				Baskets    []api.Basket                     `json:"baskets,omitempty"`
 			}{status, overview.Account, overview.Assets, overview.Issues, overview.Protection, baskets}
 			return command.Print(c, document, func(w io.Writer) {
-				writeOverview(w, overview)
+				writeOverview(w, overview, command.Width(w) > 0 && isSingle(c.Context, node))
 				writePerpetuals(w, open)
 				for _, b := range baskets {
 					kind := "basket"
@@ -140,15 +140,26 @@ func notReady(s api.ExchangeStatus) string {
 	return "the node is still loading its symbols"
 }
 
+// isSingle reports whether the node is known to have no cluster to speak of.
+func isSingle(ctx context.Context, node *api.Client) bool {
+	cluster, err := node.Cluster(ctx)
+	return err == nil && command.HidesCluster(&cluster)
+}
+
 // writeOverview writes the kind of money and the issues, one of which is a halt.
-func writeOverview(w io.Writer, o api.Overview) {
+func writeOverview(w io.Writer, o api.Overview, single bool) {
+	outage := "if all nodes fail"
+	if single {
+		outage = "if the server fails"
+	}
 	command.Row(w, "money", o.Account.Money.Label())
 	for _, issue := range o.Issues {
 		command.Row(w, issue.Severity, command.FormatIssue(issue))
 	}
 	for _, a := range o.Assets {
 		if a.BuyingUnprotected.Sign() > 0 {
-			command.Row(w, api.Warning, fmt.Sprintf("if all nodes fail, %s %s could be bought without a stop-loss", strings.TrimSuffix(human.Money(a.BuyingUnprotected), ".00"), a.Asset))
+			command.Row(w, api.Warning, fmt.Sprintf("%s, %s %s could be bought without a stop-loss",
+				outage, strings.TrimSuffix(human.Money(a.BuyingUnprotected), ".00"), a.Asset))
 		}
 	}
 	if text := command.FormatProtectionCount(o.Protection); text != "" {
@@ -204,6 +215,15 @@ func writeSymbols(w io.Writer, symbols []api.SymbolStatus, open []*api.Position,
 		return
 	}
 	fmt.Fprintln(w)
+	layout := command.Layout{
+		Minor: []string{"BACKFILLED", "TICK", "STEP", "RUNNING", "TRADES"},
+		Text:  []string{"STRATEGIES"},
+		Major: []string{"POSITIONS"},
+	}
+	if !slices.ContainsFunc(symbols, func(s api.SymbolStatus) bool { return s.TradesMissing > 0 }) {
+		layout.Minor = slices.Insert(layout.Minor, 1, "MISSING")
+	}
+	command.UseLayout(w, layout)
 	command.Row(w, "SYMBOL", "RUNNING", "LAST PRICE", "TRADES", "BACKFILLED", "MISSING", "POSITIONS", "STRATEGIES", "TICK", "STEP")
 	for _, symbol := range symbols {
 		command.Row(w, symbol.Symbol, running(symbol.Parts), known(symbol.LastPrice), symbol.TradesPublished, symbol.TradesBackfilled,
@@ -258,13 +278,13 @@ func running(parts []api.PartStatus) string {
 func writeErrors(w io.Writer, symbols []api.SymbolStatus, zone *time.Location) {
 	for _, s := range symbols {
 		if s.Halted != "" {
-			fmt.Fprintf(w, "%s: %s\n", s.Symbol, command.FormatHalt(s, zone))
+			command.Sentence(w, "%s: %s", s.Symbol, command.FormatHalt(s, zone))
 		} else if s.TradingError != "" {
-			fmt.Fprintf(w, "%s: %s\n", s.Symbol, s.TradingError)
+			command.Sentence(w, "%s: %s", s.Symbol, s.TradingError)
 		}
 		for _, part := range s.Parts {
 			if part.Restarts > 0 {
-				fmt.Fprintf(w, "%s: %s restarts: %d, last error: %s\n", s.Symbol, part.Name, part.Restarts, part.LastError)
+				command.Sentence(w, "%s: %s restarts: %d, last error: %s", s.Symbol, part.Name, part.Restarts, part.LastError)
 			}
 		}
 	}

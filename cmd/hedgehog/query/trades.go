@@ -71,6 +71,7 @@ func CandlesCommand() *cli.Command {
 				return fmt.Sprintf("no closed candles are stored for this timeframe; to build and store them: hedgehog aggregate start %s && hedgehog collect start %[1]s", symbol)
 			},
 			header: []any{"START", "OPEN", "HIGH", "LOW", "CLOSE", "VOLUME", "TRADES"},
+			layout: command.Layout{Minor: []string{"TRADES", "VOLUME"}},
 			cells: func(k exchange.Candle, zone *time.Location) []any {
 				return []any{command.FormatMinute(k.StartTime, zone), k.Open, k.High, k.Low, k.Close, k.Volume, k.Trades}
 			},

@@ -2,11 +2,13 @@ package top
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/charmbracelet/x/ansi"
 
+	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
@@ -14,49 +16,51 @@ import (
 	"hedgehog/strategy"
 )
 
-// defaultWidth is the default width of terminals.
-const defaultWidth = 80
-
 // column is a column of the table of nodes or of symbols.
 type column struct {
 	title  string
-	width  int  // 0 for the rest of the line
-	right  bool // aligned right
-	from   int  // the smallest width of the terminal at which it is shown
+	width  int  // of a figure, which is aligned right. It is the minimum, and keeps the table still while figures change.
+	live   bool // a snapshot leaves it out
 	node   func(api.ClusterNode) string
 	symbol func(Row) string
 }
 
+// The layouts wrap nothing, since the cursor needs one line for each row.
+var (
+	nodeLayout   = command.Layout{Minor: []string{"HTTP", "ZONE", "VERSION", "UPTIME", "SYMBOLS"}}
+	symbolLayout = command.Layout{Minor: []string{"PIN", "24 H", "TRADES/S", "POS", "NODE", "PRICE", "PROFIT"}}
+)
+
 var nodeColumns = []column{
-	{title: "NODE", width: 16, node: func(n api.ClusterNode) string { return clean(n.Name) }},
-	{title: "STATE", width: 16, node: stateOf},
-	{title: "ROLE", width: 10, node: func(n api.ClusterNode) string { return clean(string(n.Role)) }},
-	{title: "SYMBOLS", width: 7, right: true, from: 60, node: func(n api.ClusterNode) string { return fmt.Sprint(n.ActiveSymbols) }},
-	{title: "UPTIME", width: 10, right: true, from: 70, node: uptimeOf},
-	{title: "ZONE", width: 10, from: 90, node: func(n api.ClusterNode) string { return orNone(n.Zone) }},
-	{title: "HTTP", width: 22, from: 112, node: func(n api.ClusterNode) string { return orNone(n.HTTP) }},
-	{title: "VERSION", from: 70, node: func(n api.ClusterNode) string { return orNone(release.Name(n.Version)) }},
+	{title: "NODE", node: func(n api.ClusterNode) string { return clean(n.Name) }},
+	{title: "STATE", node: stateOf},
+	{title: "ROLE", node: func(n api.ClusterNode) string { return clean(string(n.Role)) }},
+	{title: "SYMBOLS", width: 7, node: func(n api.ClusterNode) string { return fmt.Sprint(n.ActiveSymbols) }},
+	{title: "UPTIME", width: 10, node: uptimeOf},
+	{title: "ZONE", live: true, node: func(n api.ClusterNode) string { return orNone(n.Zone) }},
+	{title: "HTTP", live: true, node: func(n api.ClusterNode) string { return orNone(n.HTTP) }},
+	{title: "VERSION", node: func(n api.ClusterNode) string { return orNone(release.Name(n.Version)) }},
 }
 
 var symbolColumns = []column{
-	{title: "SYMBOL", width: 12, symbol: func(r Row) string { return clean(r.Symbol) }},
-	{title: "NODE", width: 10, symbol: ownerOf},
-	{title: "PRICE", width: 11, right: true, symbol: func(r Row) string { return amountOrNone(r.Price, 11) }},
-	{title: "TRADES/S", width: 8, right: true, from: 70, symbol: func(r Row) string {
+	{title: "SYMBOL", symbol: func(r Row) string { return clean(r.Symbol) }},
+	{title: "NODE", symbol: ownerOf},
+	{title: "PRICE", width: 11, symbol: func(r Row) string { return amountOrNone(r.Price, 11) }},
+	{title: "TRADES/S", width: 8, symbol: func(r Row) string {
 		if r.TradesPerSecond == nil {
 			return "-"
 		}
 		return fmt.Sprintf("%.1f", *r.TradesPerSecond)
 	}},
-	{title: "POS", width: 3, right: true, from: 60, symbol: func(r Row) string {
+	{title: "POS", width: 3, symbol: func(r Row) string {
 		if r.holding == nil {
 			return "-"
 		}
 		return fmt.Sprint(*r.holding)
 	}},
-	{title: "PROFIT", width: 10, right: true, from: 70, symbol: func(r Row) string { return moneyOrNone(r.wholeProfit()) }},
-	{title: "24 H", width: 12, right: true, from: 96, symbol: func(r Row) string { return moneyOrNone(r.ProfitDay) }},
-	{title: "STOP-LOSS", width: 11, from: 110, symbol: func(r Row) string {
+	{title: "PROFIT", width: 8, symbol: func(r Row) string { return moneyOrNone(r.wholeProfit()) }},
+	{title: "24 H", width: 8, live: true, symbol: func(r Row) string { return moneyOrNone(r.ProfitDay) }},
+	{title: "STOP-LOSS", live: true, symbol: func(r Row) string {
 		switch {
 		case r.Protection == nil:
 			return "-"
@@ -66,7 +70,7 @@ var symbolColumns = []column{
 			return clean(string(r.Protection.State))
 		}
 	}},
-	{title: "PIN", width: 8, from: 122, symbol: func(r Row) string { return orNone(r.Pin) }},
+	{title: "PIN", live: true, symbol: func(r Row) string { return orNone(r.Pin) }},
 	{title: "STATE", symbol: func(r Row) string {
 		if r.Problem != "" {
 			return "! " + r.stateText()
@@ -154,31 +158,38 @@ const clockLayout = "15:04:05 MST"
 // formatEvent formats an event as a line.
 func formatEvent(e api.ClusterEvent, zone *time.Location) string {
 	about := strings.TrimSpace(clean(e.Node + " " + e.Symbol))
-	return strings.TrimSpace(fmt.Sprintf("%s  %-7s %s  %s", e.TimeUS.Time().In(zone).Format(clockLayout), clean(e.Kind), fit(about, 18, false), clean(e.Text)))
+	return strings.TrimSpace(fmt.Sprintf("%s  %-7s %s  %s", e.TimeUS.Time().In(zone).Format(clockLayout), clean(e.Kind), fit(about, 18), clean(e.Text)))
 }
 
-// line returns a row with the columns that fit the width.
-func line(columns []column, width int, cell func(column) string) string {
-	var cells []string
-	for _, c := range columns {
-		if c.from > width {
-			continue
-		}
-		text := cell(c)
-		if c.width > 0 {
-			text = fit(text, c.width, c.right)
-		}
-		cells = append(cells, text)
+// symbolColumnsOf returns the columns of the symbols, without those about nodes if the cluster is hidden.
+func symbolColumnsOf(single bool) []column {
+	return slices.DeleteFunc(slices.Clone(symbolColumns), func(c column) bool { return single && (c.title == "NODE" || c.title == "PIN") })
+}
+
+// eventsOf returns the events, without those about nodes if the cluster is hidden.
+func eventsOf(events []api.ClusterEvent, single bool) []api.ClusterEvent {
+	if !single {
+		return events
 	}
-	return strings.TrimRight(strings.Join(cells, "  "), " ")
+	return slices.DeleteFunc(slices.Clone(events), func(e api.ClusterEvent) bool {
+		return slices.Contains([]string{"leader", "member", "owner", "quorum"}, e.Kind)
+	})
+}
+
+// tableLines returns a line with the titles and one for each of count rows, and the titles of the columns that do not fit.
+func tableLines(columns []column, l command.Layout, width, count int, cell func(int, column) string) (lines, hidden []string) {
+	rows := make([][]string, 1+count)
+	for _, c := range columns {
+		rows[0] = append(rows[0], fmt.Sprintf("%*s", c.width, c.title))
+		for i := range count {
+			rows[1+i] = append(rows[1+i], fmt.Sprintf("%*s", c.width, cell(i, c)))
+		}
+	}
+	return l.Fit(rows, width)
 }
 
 // fit pads or truncates a text to the width.
-func fit(text string, width int, right bool) string {
+func fit(text string, width int) string {
 	text = ansi.Truncate(text, width, "…")
-	space := strings.Repeat(" ", max(0, width-ansi.StringWidth(text)))
-	if right {
-		return space + text
-	}
-	return text + space
+	return text + strings.Repeat(" ", max(0, width-ansi.StringWidth(text)))
 }

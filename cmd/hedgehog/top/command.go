@@ -15,7 +15,8 @@ func Command() *cli.Command {
 		Usage: "show and control the cluster live on the terminal",
 		Description: "It shows nodes, symbols with their node, price and profit, and events. Keys start, stop and halt\n" +
 			"trading, assign symbols and drain nodes, after a confirmation; ? lists them. If the node\n" +
-			"stops answering, another node is used. NO_COLOR=1 disables colors.\n\n" +
+			"stops answering, another node is used. With a single node, it leaves out nodes and elections.\n" +
+			"NO_COLOR=1 disables colors.\n\n" +
 			"With --once or --json it prints the current state and exits. Examples:\n\n" +
 			"  hedgehog top\n" +
 			"  hedgehog top --node http://127.0.0.1:8082\n" +

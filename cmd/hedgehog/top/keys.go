@@ -20,7 +20,7 @@ var keyHelp = [][2]string{
 	{"tab", "switch between nodes and symbols"},
 	{"s", "start trading the symbol"},
 	{"x", "stop trading the symbol, at once or when all positions are sold"},
-	{"h", "halt the whole cluster: block entries; or resume"},
+	{"h", "halt: block entries in all symbols; or resume"},
 	{"a", "assign the symbol to another node, or symbols to the node"},
 	{"d", "drain the node, or allow it to own symbols again"},
 	{"e", "show all events"},
@@ -98,7 +98,9 @@ func (m *model) overviewKey(name string) tea.Cmd {
 	case "end", "G", "shift+g":
 		m.move(len(m.nodes()) + len(m.rows()))
 	case "tab", "shift+tab":
-		m.cursor.onNode, m.cursor.name = !m.cursor.onNode, ""
+		if !m.single() {
+			m.cursor.onNode, m.cursor.name = !m.cursor.onNode, ""
+		}
 	case "s":
 		return m.start()
 	case "x":
@@ -106,7 +108,9 @@ func (m *model) overviewKey(name string) tea.Cmd {
 	case "h":
 		m.askHalt()
 	case "d":
-		m.askDrain()
+		if !m.single() {
+			m.askDrain()
+		}
 	case "a":
 		m.askAssign()
 	}
@@ -118,7 +122,7 @@ func (m *model) scrollEvents(name string) {
 	page := max(1, m.eventRoom()-1)
 	by := map[string]int{"up": 1, "k": 1, "down": -1, "j": -1, "pgup": page, "pgdown": -page,
 		"home": len(m.events), "g": len(m.events), "end": -len(m.events), "G": -len(m.events)}[name]
-	m.scrolledBack = max(0, min(m.scrolledBack+by, len(m.events)-m.eventRoom()))
+	m.scrolledBack = max(0, min(m.scrolledBack+by, len(eventsOf(m.events, m.single()))-m.eventRoom()))
 }
 
 // ask shows a prompt, unless it is for a change and nothing can be changed now.

@@ -7,6 +7,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/node/api"
 )
 
@@ -134,8 +135,12 @@ func scroll(first, index, room, count int) int {
 	return max(0, min(first, count-room))
 }
 
+// single reports whether the screen leaves out the cluster.
+func (m *model) single() bool { return command.HidesCluster(m.cluster) }
+
+// nodes returns the nodes that the screen lists.
 func (m *model) nodes() []api.ClusterNode {
-	if m.cluster == nil {
+	if m.cluster == nil || m.single() {
 		return nil
 	}
 	return m.cluster.Nodes

@@ -121,33 +121,42 @@ func (s Snapshot) Write(w io.Writer, zone *time.Location) {
 		}
 	}
 	c := s.Cluster
-	fmt.Fprintf(w, "%s\t%s\n", "leader", leaderOf(c))
-	fmt.Fprintf(w, "%s\t%s\n", "quorum", quorumOf(c))
+	terminal, nodes := command.Width(w) > 0, c.Nodes
+	single := terminal && command.HidesCluster(c)
+	if single {
+		nodes = nil
+	} else {
+		command.Row(w, "leader", leaderOf(c))
+		command.Row(w, "quorum", quorumOf(c))
+	}
 	if len(s.Missing) > 0 {
 		fmt.Fprintf(w, "%s\t%s; their data is missing\n", "no answer", clean(strings.Join(s.Missing, ", ")))
 	}
 	for _, t := range []struct {
 		columns []column
+		layout  command.Layout
 		count   int
 		cell    func(i int, c column) string
 	}{
-		{nodeColumns, len(c.Nodes), func(i int, col column) string { return col.node(c.Nodes[i]) }},
-		{symbolColumns, len(s.Symbols), func(i int, col column) string { return col.symbol(s.Symbols[i]) }},
+		{nodeColumns, nodeLayout, len(nodes), func(i int, col column) string { return col.node(nodes[i]) }},
+		{symbolColumnsOf(single), symbolLayout, len(s.Symbols), func(i int, col column) string { return col.symbol(s.Symbols[i]) }},
 	} {
 		if t.count == 0 {
 			continue
 		}
-		columns := slices.DeleteFunc(slices.Clone(t.columns), func(c column) bool { return c.from > defaultWidth })
+		columns := slices.DeleteFunc(slices.Clone(t.columns), func(c column) bool { return c.live && (!terminal || c.title != "STOP-LOSS") })
 		fmt.Fprintln(w)
+		command.UseLayout(w, t.layout)
 		writeRow(w, columns, func(c column) string { return c.title })
 		for i := range t.count {
 			writeRow(w, columns, func(c column) string { return t.cell(i, c) })
 		}
 	}
-	if len(s.Events) > 0 {
+	events := eventsOf(s.Events, single)
+	if len(events) > 0 {
 		fmt.Fprintln(w)
 	}
-	for _, e := range s.Events[max(0, len(s.Events)-printedEvents):] {
+	for _, e := range events[max(0, len(events)-printedEvents):] {
 		fmt.Fprintln(w, formatEvent(e, zone))
 	}
 }

@@ -2,6 +2,7 @@ package top
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,6 +40,9 @@ type layout struct{ nodes, symbols, events int }
 // events the rest but at least a few lines.
 func (m *model) layout() layout {
 	room := m.height - 7 - len(m.issuesView()) // two lines above, three titles, two lines below
+	if m.single() {
+		room++ // the nodes have no title
+	}
 	nodes := min(len(m.nodes()), max(1, room/3))
 	room -= nodes
 	few := min(4, room/3)
@@ -90,7 +94,9 @@ func (m *model) header() []string {
 		} else if !c.Quorum {
 			quorum = bad.Render("NO QUORUM, no trading:") + " " + votersOf(c)
 		}
-		first += "   leader " + leaderOf(c) + "   " + quorum
+		if !m.single() {
+			first += "   leader " + leaderOf(c) + "   " + quorum
+		}
 		if m.nodeTime != 0 {
 			first += "   " + m.nodeTime.Time().In(m.zone).Format(clockLayout)
 		}
@@ -150,11 +156,20 @@ func (m *model) issuesView() []string {
 func (m *model) overviewView() []string {
 	l := m.layout()
 	lines := append(m.header(), m.issuesView()...)
-	lines = append(lines, m.nodesView(l.nodes)...)
-	lines = append(lines, m.symbolsView(l.symbols)...)
+	nodes, hiddenOfNodes := m.nodesView(l.nodes)
+	symbols, hidden := m.symbolsView(l.symbols)
+	lines = slices.Concat(lines, nodes, symbols)
+	if hidden = append(hiddenOfNodes, hidden...); len(hidden) > 0 {
+		lines = append(lines, faint.Render("  a wider window shows "+strings.Join(hidden, ", ")))
+		l.events = max(0, l.events-1)
+	}
 	lines = append(lines, heading.Render("EVENTS"))
 	lines = append(lines, m.lastEvents(l.events, 0)...)
-	return m.withFooter(lines, m.detail(), "s start  x stop  h halt  a assign  d drain  e events  / filter  ? help  q quit")
+	nodeKeys := "a assign  d drain  "
+	if m.single() {
+		nodeKeys = ""
+	}
+	return m.withFooter(lines, m.detail(), "s start  x stop  h halt  "+nodeKeys+"e events  / filter  ? help  q quit")
 }
 
 // withFooter adds the two lines at the bottom.
@@ -176,10 +191,16 @@ func (m *model) withFooter(lines []string, detail, keys string) []string {
 	return append(lines[:m.height-2], detail, faint.Render(keys))
 }
 
-func (m *model) nodesView(room int) []string {
-	lines := []string{heading.Render("  " + line(nodeColumns, m.width-2, func(c column) string { return c.title }))}
+// nodesView returns the table of nodes, and the titles of its hidden columns.
+func (m *model) nodesView(room int) (lines, hidden []string) {
+	if m.single() {
+		return nil, nil
+	}
 	nodes := m.nodes()
-	for _, n := range nodes[m.firstNode:min(len(nodes), m.firstNode+room)] {
+	nodes = nodes[m.firstNode:min(len(nodes), m.firstNode+room)]
+	texts, hidden := tableLines(nodeColumns, nodeLayout, m.width-2, len(nodes), func(i int, c column) string { return c.node(nodes[i]) })
+	lines = []string{heading.Render("  " + texts[0])}
+	for i, n := range nodes {
 		style := lipgloss.NewStyle()
 		switch {
 		case n.State != api.StateAlive:
@@ -187,20 +208,22 @@ func (m *model) nodesView(room int) []string {
 		case n.Draining:
 			style = cautious
 		}
-		text := line(nodeColumns, m.width-2, func(c column) string { return c.node(n) })
-		lines = append(lines, m.renderRow(text, m.cursor == position{true, n.Name}, style))
+		lines = append(lines, m.renderRow(texts[1+i], m.cursor == position{true, n.Name}, style))
 	}
-	return lines
+	return lines, hidden
 }
 
-func (m *model) symbolsView(room int) []string {
-	title := line(symbolColumns, m.width-2, func(c column) string { return c.title })
+// symbolsView returns the table of symbols, and the titles of its hidden columns.
+func (m *model) symbolsView(room int) (lines, hidden []string) {
+	rows, filter := m.symbols(), ""
+	rows = rows[m.firstSymbol:min(len(rows), m.firstSymbol+room)]
 	if m.filter != "" {
-		title += "  (filter: " + m.filter + ")"
+		filter = "  (filter: " + m.filter + ")"
 	}
-	lines := []string{heading.Render("  " + title)}
-	rows := m.symbols()
-	for _, r := range rows[m.firstSymbol:min(len(rows), m.firstSymbol+room)] {
+	texts, hidden := tableLines(symbolColumnsOf(m.single()), symbolLayout, m.width-2-ansi.StringWidth(filter), len(rows),
+		func(i int, c column) string { return c.symbol(rows[i]) })
+	lines = []string{heading.Render("  " + texts[0] + filter)}
+	for i, r := range rows {
 		style := lipgloss.NewStyle()
 		switch {
 		case r.Problem != "":
@@ -210,13 +233,15 @@ func (m *model) symbolsView(room int) []string {
 		case r.State == "off":
 			style = faint
 		}
-		text := line(symbolColumns, m.width-2, func(c column) string { return c.symbol(r) })
-		lines = append(lines, m.renderRow(text, m.cursor == position{false, r.Symbol}, style))
+		lines = append(lines, m.renderRow(texts[1+i], m.cursor == position{false, r.Symbol}, style))
 	}
 	if len(rows) == 0 && room > 0 {
 		lines = append(lines, "  "+m.emptyText())
 	}
-	return lines
+	if len(rows) == 0 {
+		return lines, nil
+	}
+	return lines, hidden
 }
 
 // emptyText explains why no symbols are shown.
@@ -226,6 +251,8 @@ func (m *model) emptyText() string {
 		return "no symbol matches the filter; press esc to clear it"
 	case m.cluster == nil:
 		return m.problem
+	case m.ownersKnown && m.single():
+		return "no symbols; to trade one: hedgehog trade start SYMBOL"
 	case m.ownersKnown:
 		return "no symbols assigned; press a to assign some"
 	default:
@@ -238,7 +265,7 @@ func (m *model) renderRow(text string, on bool, style lipgloss.Style) string {
 	if !on {
 		return "  " + style.Render(text)
 	}
-	return chosen.Render(fit("> "+text, m.width, false))
+	return chosen.Render(fit("> "+text, m.width))
 }
 
 // detail describes the selected row.
@@ -266,7 +293,7 @@ func (m *model) detail() string {
 	if r.QuoteAsset != "" {
 		text += ", profits in " + clean(r.QuoteAsset)
 	}
-	if r.Pin != "" {
+	if r.Pin != "" && !m.single() {
 		text += ", pinned to " + clean(r.Pin)
 	}
 	return text
@@ -283,8 +310,9 @@ func nodeDetail(n api.ClusterNode) string {
 // lastEvents returns the latest events that fit, after skipping the given number of them.
 func (m *model) lastEvents(room, back int) []string {
 	var lines []string
-	end := max(0, len(m.events)-back)
-	for _, e := range m.events[max(0, end-room):end] {
+	events := eventsOf(m.events, m.single())
+	end := max(0, len(events)-back)
+	for _, e := range events[max(0, end-room):end] {
 		lines = append(lines, "  "+formatEvent(e, m.zone))
 	}
 	if len(lines) == 0 && m.eventsKnown && room > 0 {
@@ -306,13 +334,17 @@ func (m *model) eventView() []string {
 func (m *model) helpView() []string {
 	lines := []string{bold.Render("hedgehog top"), ""}
 	for _, k := range keyHelp {
-		lines = append(lines, "  "+fit(k[0], 10, false)+"  "+k[1])
+		if !m.single() || !slices.Contains([]string{"tab", "a", "d"}, k[0]) {
+			lines = append(lines, "  "+fit(k[0], 10)+"  "+k[1])
+		}
 	}
 	lines = append(lines, "", "POS counts the positions that hold coins. PROFIT is realized and unrealized,",
 		"after fees in the quote asset. 24 H counts closed positions. TRADES/S is a",
 		"five-second average. STOP-LOSS shows who enforces it for the least protected",
 		"position. The total includes symbols that are no longer listed.",
-		"! marks a problem: select the symbol to read it. If the node stops answering,",
-		"another node is used.")
+		"! marks a problem: select the symbol to read it.")
+	if !m.single() {
+		lines = append(lines, "If the node stops answering, another node is used.")
+	}
 	return m.withFooter(lines, "", "? back  q quit")
 }

@@ -80,7 +80,11 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 	now := exchange.MicrosOf(time.Now())
 	leveraged := slices.ContainsFunc(positions, func(p *api.Position) bool { return p.AtRisk() != "" })
 	named := slices.ContainsFunc(positions, func(p *api.Position) bool { return p.EntryName != "" || p.ExitName != "" })
+	terminal := command.Width(w) > 0
 	row := func(cells ...any) {
+		if !terminal {
+			cells = slices.Delete(cells, 8, 9) // a terminal shows the stop's price by itself, since it may hide the orders
+		}
 		if !named {
 			cells = cells[:len(cells)-2]
 		}
@@ -89,13 +93,29 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 		}
 		command.Row(w, cells...)
 	}
-	row("POSITION", "STATE", "HELD", "AVERAGE PRICE", "VALUE", "MARGIN", "LIQUIDATION", "ORDERS", "STOP-LOSS", "PROFIT", "OPENED", "CLOSED", "ENTRY NAME", "EXIT NAME")
+	priceTitle, profitTitle, unrealized := "AVERAGE PRICE", "PROFIT", " unrealized"
+	minor := []string{"EXIT NAME", "ENTRY NAME", "OPENED", "VALUE", "CLOSED"}
+	if terminal {
+		priceTitle = "AVG PRICE"
+	}
+	if terminal && !slices.ContainsFunc(positions, func(p *api.Position) bool { return p.End != 0 }) {
+		profitTitle, unrealized = "UNREALIZED", ""
+		minor = slices.Insert(minor, 0, "CLOSED") // it is empty
+	}
+	command.UseLayout(w, command.Layout{
+		Minor: minor,
+		Text:  []string{"STATE", "HELD", "ORDERS", "STOP-LOSS", profitTitle},
+		Names: true,
+		Major: []string{"ORDERS", "MARGIN", priceTitle},
+	})
+	row("POSITION", "STATE", "HELD", priceTitle, "VALUE", "MARGIN", "LIQUIDATION", "ORDERS", "STOP", "STOP-LOSS", profitTitle,
+		"OPENED", "CLOSED", "ENTRY NAME", "EXIT NAME")
 	for _, p := range positions {
 		profit := "-"
 		if p.End != 0 {
 			profit = human.Money(p.Profit())
 		} else if p.Unrealized != nil {
-			profit = human.Money(*p.Unrealized) + " unrealized"
+			profit = human.Money(*p.Unrealized) + unrealized
 		}
 		if !p.Funding.IsZero() && p.End == 0 {
 			profit += ", plus funding " + human.Money(p.Funding)
@@ -105,18 +125,18 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 		boughtAt, _ := p.FillPrices()
 		row(command.PositionID(&p.Position), command.FormatStage(&p.Position), command.FormatHeld(&p.Position), boughtAt,
 			unlessZero(p.PositionValue, human.Money), unlessZero(p.OpenMargin, human.Money), unlessZero(p.LiquidationPrice, decimal.Decimal.String),
-			command.FormatOrders(&p.Position), command.FormatProtection(p.Protection, now), profit, command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone),
-			cmp.Or(p.EntryName, "-"), cmp.Or(p.ExitName, "-"))
+			command.FormatOrders(&p.Position), unlessZero(p.StopPrice, decimal.Decimal.String), command.FormatProtection(p.Protection, now), profit,
+			command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone), cmp.Or(p.EntryName, "-"), cmp.Or(p.ExitName, "-"))
 	}
 	for _, p := range positions {
 		if p.TargetWatched != "" && !p.Perpetual() { // a perpetual's is always watched
-			fmt.Fprintf(w, "%s: only a node watches the take-profit: %s\n", command.PositionID(&p.Position), p.TargetWatched)
+			command.Sentence(w, "%s: only a node watches the take-profit: %s", command.PositionID(&p.Position), p.TargetWatched)
 		}
 		if p.TakeProfitWaits && p.End == 0 {
-			fmt.Fprintf(w, "%s: the take-profit is withdrawn while the script's take_profit_unless is true\n", command.PositionID(&p.Position))
+			command.Sentence(w, "%s: the take-profit is withdrawn while the script's take_profit_unless is true", command.PositionID(&p.Position))
 		}
 		if rate := p.AssumedMaintenance; !rate.IsZero() {
-			fmt.Fprintf(w, "%s: the liquidation price assumes a maintenance margin of %s %%\n", command.PositionID(&p.Position), rate.Shift(2))
+			command.Sentence(w, "%s: the liquidation price assumes a maintenance margin of %s %%", command.PositionID(&p.Position), rate.Shift(2))
 		}
 	}
 }

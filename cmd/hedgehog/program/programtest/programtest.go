@@ -63,13 +63,28 @@ func MustRun(t testing.TB, args ...string) string {
 // RunOnTerminal runs the program as a process on a terminal on which somebody types the text.
 func RunOnTerminal(t testing.TB, typed string, args ...string) (output string, code int) {
 	t.Helper()
+	return runOnTerminal(t, nil, typed, args)
+}
+
+// MustRunInWindow runs the program, which must succeed, on a terminal of the width. It returns the output with plain line ends.
+func MustRunInWindow(t testing.TB, width int, args ...string) string {
+	t.Helper()
+	output, code := runOnTerminal(t, &pty.Winsize{Rows: 24, Cols: uint16(width)}, "", args)
+	if code != program.ExitOK {
+		t.Fatalf("hedgehog %s: exit code %d, output %q", strings.Join(args, " "), code, output)
+	}
+	return strings.ReplaceAll(output, "\r\n", "\n")
+}
+
+func runOnTerminal(t testing.TB, size *pty.Winsize, typed string, args []string) (output string, code int) {
+	t.Helper()
 	test, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := exec.CommandContext(t.Context(), test, args...)
 	c.Env = append(os.Environ(), asProgram+"=1")
-	terminal, err := pty.Start(c)
+	terminal, err := pty.StartWithSize(c, size)
 	if err != nil {
 		t.Fatal(err)
 	}

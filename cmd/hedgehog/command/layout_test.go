@@ -1,0 +1,63 @@
+package command_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/charmbracelet/x/ansi"
+	"pgregory.net/rapid"
+
+	"hedgehog/cmd/hedgehog/command"
+)
+
+func TestFittedTableHasEveryWordOfItsColumns(t *testing.T) {
+	layout := command.Layout{Minor: []string{"MINOR"}, Text: []string{"TEXT"}, Names: true, Major: []string{"MAJOR"}}
+	titles := []string{"NAME", "MINOR", "TEXT", "MAJOR", "STOP"}
+	word := rapid.StringMatching(`(stop|币安|[0-9.]{1,12});?`)
+	rapid.Check(t, func(t *rapid.T) {
+		rows := [][]string{titles}
+		for range rapid.IntRange(0, 4).Draw(t, "rows") {
+			rows = append(rows, []string{
+				rapid.StringMatching(`[a-z]{1,30}`).Draw(t, "name"), word.Draw(t, "minor"),
+				strings.Join(rapid.SliceOfN(word, 0, 12).Draw(t, "text"), " "), word.Draw(t, "major"), word.Draw(t, "stop"),
+			})
+		}
+		width := rapid.IntRange(1, 120).Draw(t, "width")
+		lines, hidden := layout.Fit(rows, width)
+		if slices.ContainsFunc(hidden, func(title string) bool { return title != "MINOR" && title != "MAJOR" }) {
+			t.Fatalf("hidden: %q", hidden)
+		}
+		var want []string
+		for _, row := range rows {
+			for i, cell := range row {
+				if !slices.Contains(hidden, titles[i]) {
+					want = append(want, strings.Fields(cell)...)
+				}
+			}
+		}
+		got := strings.Fields(strings.Join(lines, "\n"))
+		if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
+			t.Fatalf("words %q, want %q", got, want)
+		}
+		const enough = 4 + 2 + 13 + 2 + 13 // for the title of the names, a word of the text, and the stop
+		for _, line := range lines {
+			if width >= enough && ansi.StringWidth(line) > width {
+				t.Fatalf("too wide: %q", line)
+			}
+		}
+	})
+}
+
+// A copy of a wrapped command would run without its last flags.
+func TestCommandsAreNeverWrapped(t *testing.T) {
+	for _, advice := range []string{
+		"sudo hedgehog trade stop BTCUSDT --sell --book dca", "hedgehog basket start trend --symbols A,B --budget 1", "'chmod 600 /etc/a/long/path/secret'.",
+	} {
+		out := &command.Screen{Width: 30}
+		command.Sentence(out, "The node's advice is to run %s", advice)
+		if want := "The node's advice is to run\n" + advice + "\n"; out.String() != want {
+			t.Errorf("got %q, want %q", out.String(), want)
+		}
+	}
+}
