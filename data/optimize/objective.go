@@ -115,8 +115,17 @@ func (o Objective) order(f *Figures) decimal.Decimal {
 	return score
 }
 
-// rank sorts trials of one window by their in-sample score, best first, and those with flaws last. Trials with equal
-// scores are sorted by their settings.
+// standing is like order, but puts settings that never trade after all valid ones that do: their 0 would beat every loss.
+// Samplers use order, so that a stored search continues with the same proposals.
+func (o Objective) standing(f *Figures) decimal.Decimal {
+	if f.idle() && len(f.Flaws) == 0 {
+		return o.order(f).Add(worst).Add(worst)
+	}
+	return o.order(f)
+}
+
+// rank sorts trials of one window by their in-sample score, best first, then those that never trade, and those with flaws
+// last. Trials with equal scores are sorted by their settings.
 func (o Objective) rank(trials []Trial) {
 	type scored struct {
 		score decimal.Decimal
@@ -124,7 +133,7 @@ func (o Objective) rank(trials []Trial) {
 	}
 	all, unsorted := make([]scored, len(trials)), slices.Clone(trials)
 	for i := range unsorted {
-		all[i] = scored{o.order(&unsorted[i].In), &unsorted[i]}
+		all[i] = scored{o.standing(&unsorted[i].In), &unsorted[i]}
 	}
 	slices.SortFunc(all, func(a, b scored) int {
 		if c := b.score.Cmp(a.score); c != 0 {

@@ -30,7 +30,7 @@ type WindowReport struct {
 	Window
 	// Base is the trial of the base settings; nil if it is not among Trials.
 	Base *Trial `json:"base"`
-	// Trials are sorted by their in-sample score, best first. They include Base.
+	// Trials are sorted by their in-sample score, best first. Those that never trade or have flaws are last. They include Base.
 	Trials []Trial `json:"trials"`
 	// Tried is the number of combinations that the study has tried so far, including earlier runs.
 	Tried int `json:"tried"`

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/data/backtest"
 	"hedgehog/data/optimize"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
@@ -48,5 +49,24 @@ func TestReportWarnings(t *testing.T) {
 				t.Errorf("out of sample %s, %s and %s", best, current, hold)
 			}
 		})
+	}
+}
+
+func TestSettingsThatNeverTradeRankAfterThoseThatLose(t *testing.T) {
+	base := config(t).Backtest.Settings
+	trial := func(target string, in optimize.Figures) optimize.Trial {
+		s := base
+		s.Params = strategy.Params{"profit_target": d(target)}
+		return optimize.Trial{Settings: s, In: in}
+	}
+	trials := []optimize.Trial{
+		trial("0.001", optimize.Figures{Cycles: 9, Profit: d("50"), Flaws: []backtest.Flaw{{}}}),
+		trial("0.002", optimize.Figures{}),
+		trial("0.003", optimize.Figures{Cycles: 20, Profit: d("-30"), Fees: d("4")}),
+		trial("0.004", optimize.Figures{Profit: d("-5"), Fees: d("0.1")}), // still holds its first position
+	}
+	report := optimize.NewReport(optimize.Profit, base, []optimize.Window{{Split: 7 * exchange.Day, To: 10 * exchange.Day}}, trials, nil)
+	if got, want := targets(report.Windows[0]), []string{"0.004", "0.003", "0.002", "0.001"}; !slices.Equal(got, want) {
+		t.Errorf("ranked %q, want %q", got, want)
 	}
 }

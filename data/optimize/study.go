@@ -249,7 +249,7 @@ func (s *Study) addExpected(n int) {
 func (s *Study) addDone(t *Trial) {
 	s.progress.Done++
 	objective := s.config.Objective
-	if best := s.progress.Best; best == nil || objective.order(&t.In).GreaterThan(objective.order(&best.In)) {
+	if best := s.progress.Best; best == nil || objective.standing(&t.In).GreaterThan(objective.standing(&best.In)) {
 		done := *t
 		s.progress.Best = &done
 	}

@@ -54,6 +54,9 @@ type Figures struct {
 	Liquidations    int             `json:"liquidations,omitempty"`
 }
 
+// idle reports whether no order was filled.
+func (f *Figures) idle() bool { return f.Cycles == 0 && f.Fees.IsZero() && f.Profit.IsZero() }
+
 // figuresOf returns the figures of backtests with the same budget. all is their performance together, with
 // that many budgets.
 func figuresOf(all *backtest.Performance, results []backtest.Result, budgets int) Figures {
