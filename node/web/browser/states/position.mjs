@@ -19,6 +19,26 @@ function warns(w) {
 }
 
 export const steps = [
+  ...[
+    ["a running strategy", {}, /other orders\. The strategy then pauses, as after any exit, before its next entry\.$/],
+    ["a stopped strategy", { status: "off" }, /other orders\.$/],
+    [
+      "a portfolio",
+      { strategy: "follow", basket: true },
+      /other orders\. Rebalancing does not reopen it until [^.]+\.$/,
+    ],
+  ].map(([whose, settings, text]) => [
+    `closing a position of ${whose} says what follows`,
+    () =>
+      within(
+        (w) => Object.assign(w.status.symbols.at(-1).books[1], settings),
+        async (page) => {
+          await button(page, "Close position naive 2").click();
+          await page.getByRole("dialog").getByText(text).waitFor();
+        },
+        { at },
+      ),
+  ]),
   [
     "a part of a position is sold once, also if its answer is lost",
     () =>

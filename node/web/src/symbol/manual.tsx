@@ -13,7 +13,7 @@ import { keepAfter } from "../part";
 import { assets, profits, statuses } from "../prices";
 import { HeldProceeds, Proceeds } from "../proceeds";
 import { stopAllAndSell } from "../start/actions";
-import { withMoney } from "../start/plan";
+import { inPortfolio, withMoney } from "../start/plan";
 import { moneyName, overview } from "../store";
 import { Button, Choice, confirm, DialogForm, Input, Notice, openDialog } from "../ui";
 
@@ -140,6 +140,15 @@ export function closePosition(p: Position): void {
   openDialog(() => <CloseForm of={p} />);
 }
 
+/** Says when the strategy of a position buys again after it is closed. */
+function afterClosing(p: Position): string {
+  const book = statuses.value.get(p.symbol)?.books.find((b) => b.book === p.book);
+  if (p.book === "manual" || book?.status !== "on") return "";
+  return inPortfolio(book)
+    ? " Rebalancing does not reopen it until you or a signal set its weight again."
+    : " The strategy then pauses, as after any exit, before its next entry.";
+}
+
 /** The position is not updated while the form is open, so a retry asks to keep the same quantity, and sells nothing more. */
 function CloseForm({ of: p }: { of: Position }) {
   const [amount, setAmount] = useState("100%");
@@ -147,7 +156,6 @@ function CloseForm({ of: p }: { of: Position }) {
   const all = keep === "0";
   const name = `${p.book} #${p.number}`;
   const coins = (n: string) => `${quantity(n)} ${assets(p.symbol)[0]}`;
-  const pause = p.book === "manual" ? "" : " The strategy then pauses, as after any exit, before its next entry.";
   const sell = async (keep: string) => {
     if (amount !== "100%") {
       const { data } = await api.positions(p.symbol, false);
@@ -191,7 +199,7 @@ function CloseForm({ of: p }: { of: Position }) {
         <Notice>
           This {p.short ? "buys back" : "sells"} {coins(subtract(p.held, keep))} at the market price
           {all
-            ? ` and cancels the position's other orders.${pause}`
+            ? ` and cancels the position's other orders.${afterClosing(p)}`
             : `. The position keeps ${coins(keep)}, and no strategy adds to that.`}
         </Notice>
       )}
