@@ -134,6 +134,12 @@ func TokenFlag() cli.Flag {
 	return &cli.StringFlag{Name: "token-file", Usage: "read the access token from `FILE`", EnvVars: []string{tokenVariable + "_FILE"}}
 }
 
+// WithTokenAdvice adds the remedies to an error about a missing or refused access token.
+func WithTokenAdvice(err error) error {
+	return fmt.Errorf("%w\non the node's server, '%shedgehog setup' stores your token for all commands\n"+
+		"if you have lost it, start the node once with --revoke-tokens, and create another: see 'hedgehog token --help'", err, Sudo())
+}
+
 // clientToken returns the access token that the flags or the environment give, "" for
 // none. Its errors do not contain the token.
 func clientToken(c *cli.Context) (access.Secret, error) {
@@ -146,6 +152,8 @@ func clientToken(c *cli.Context) (access.Secret, error) {
 		text, err = access.ReadFile(path)
 		if os.IsPermission(err) {
 			err = fmt.Errorf("%w: run the command with sudo, or name your own token's file", err)
+		} else if os.IsNotExist(err) {
+			err = WithTokenAdvice(err)
 		}
 		if err != nil {
 			return "", fmt.Errorf("--token-file: %w", err)

@@ -44,7 +44,7 @@ func dcaHolds(symbol step) []step {
 // firstAdvice runs in this order on one node. A symbol keeps the state that earlier rows have left.
 var firstAdvice = []advice{
 	{name: "no node runs", from: `status => is it running \((hedgehog .*?)\)`, by: advisee.startNode},
-	{name: "web UI: login", from: `read node/web/src/login.tsx => "(hedgehog [^"|]+)\| grep \^token-file`, persists: true,
+	{name: "web UI: login", from: `read node/web/src/login.tsx => <code>(hedgehog [^<|]+)\| grep \^token-file`, persists: true,
 		answer: `(?m)^token-file +\S+token\b`},
 	{name: "symbol is not traded", from: "trade settings LTCUSDT => to start: " + advisedLine,
 		then: []step{"orders LTCUSDT => BUY"}},
@@ -108,7 +108,11 @@ var firstAdvice = []advice{
 		then: []step{`orders --open => \A.*\n(?:.* SELL .*\n)+\z`, "resume --yes"}},
 	{name: "no heartbeat", from: "status => no heartbeat.* Run '(hedgehog setup)'", by: advisee.addHeartbeat,
 		then: []step{"why ETHUSDT => dca is holding"}},
-	{name: "web UI: more nodes", from: "read node/web/src/overview/health.tsx => Stop this node, run <code>(.*?)</code>",
+	{name: "lost token", from: "token --help => (hedgehog token create admin .*)", by: advisee.replaceToken, persists: true,
+		then: []step{"token list => admin", "why ETHUSDT => dca is holding"}},
+	{name: "web UI: lost token", from: "read node/web/src/login.tsx => <code>(hedgehog token create admin .*)</code>",
+		by: advisee.replaceToken, persists: true, then: []step{"token list => admin"}},
+	{name: "web UI: more nodes", from: "read node/web/src/cluster/adding.tsx => Stop this node, run <code>(.*?)</code>",
 		by: advisee.whileStopped, persists: true, then: []step{"cluster invite", "why ETHUSDT => dca is holding"}},
 }
 
@@ -129,6 +133,18 @@ func (u advisee) addHeartbeat(string) {
 	d.finish(0, "restart the node")
 	u.nodes["a"].end(os.Interrupt)
 	u.startNode("hedgehog node")
+}
+
+// replaceToken loses the token that setup has stored, and creates another with a command line.
+func (u advisee) replaceToken(line string) {
+	if err := os.Remove(u.do(`config show => (?m)^token-file +(\S+)`)); err != nil {
+		u.t.Fatal(err)
+	}
+	flag := u.do(`status => start the node once with (--[\w-]+)`)
+	u.nodes["a"].end(os.Interrupt)
+	u.server.start("hedgehog node " + flag)
+	token := u.do(step(strings.TrimPrefix(line, "hedgehog ") + ` => hh_\S+`))
+	u.services.setup(u.terminals, turn{"Change", ""}, turn{"Access token", token}).finish(0, "is set up")
 }
 
 func (u advisee) whileStopped(line string) {

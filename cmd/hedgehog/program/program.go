@@ -91,7 +91,7 @@ func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
 		err = fmt.Errorf("the node runs an earlier release, so upgrade it first: %w", err)
 	}
 	if refusal, ok := errors.AsType[*api.StatusError](err); ok && refusal.Status == http.StatusUnauthorized {
-		err = fmt.Errorf("%w\non the node's server, '%shedgehog setup' stores your token for all commands", err, command.Sudo())
+		err = command.WithTokenAdvice(err)
 	}
 	for _, s := range command.LoadedConfigFile(&cli.Context{App: app}).Settings {
 		given = append(given, s.Value)

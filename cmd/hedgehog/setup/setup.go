@@ -187,6 +187,11 @@ func (s *setup) inspect() (err error) {
 	if err != nil {
 		return err
 	}
+	if _, err := os.Stat(s.c.String("token-file")); os.IsNotExist(err) { // setup then asks for the token, and stores it again
+		if err := s.c.Set("token-file", ""); err != nil {
+			return err
+		}
+	}
 	if _, err := command.Client(s.c); err != nil { // the token must be readable
 		return err
 	}

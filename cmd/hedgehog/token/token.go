@@ -26,7 +26,16 @@ func Command() *cli.Command {
 			"requires one:\n\n" +
 			"  hedgehog token create root --role admin --out root.token\n" +
 			"  export HEDGEHOG_TOKEN_FILE=$PWD/root.token\n" +
-			"  hedgehog status",
+			"  hedgehog status\n\n" +
+			"If the last admin token is lost, restart one node with --revoke-tokens, which revokes all\n" +
+			"tokens. Then create another on its server, and enter it in setup if you use that:\n\n" +
+			"  hedgehog node --revoke-tokens\n" +
+			"  hedgehog token create admin --role admin --token-file=\n" +
+			"  hedgehog setup\n\n" +
+			"With the Debian package, use sudo, and restart the node like this:\n\n" +
+			"  systemctl set-environment HEDGEHOG_ONCE=--revoke-tokens\n" +
+			"  systemctl restart hedgehog\n" +
+			"  systemctl unset-environment HEDGEHOG_ONCE",
 		Subcommands: []*cli.Command{createCommand(), listCommand(), revokeCommand()},
 	}
 }

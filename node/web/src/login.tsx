@@ -43,14 +43,39 @@ export function Login() {
       <Button submit large kind="primary" disabled={busy || token.trim() === ""}>
         {busy ? "Logging in…" : "Log in"}
       </Button>
-      <small class="dim">
-        {first
-          ? "The cluster has no tokens yet. Without one, the web UI works only on the node's own machine. To create the first token, run there:"
-          : "Use the token that setup has printed, or ask an admin for one. On the server, this shows the token's file:"}
-      </small>
-      <code class="soft">
-        {first ? "hedgehog token create NAME --role admin" : "hedgehog config show | grep ^token-file"}
-      </code>
+      {first ? (
+        <>
+          <small class="dim">
+            There are no tokens yet. Without one, the web UI works only on the node's own machine. To create the first
+            token, run there:
+          </small>
+          <code class="soft">hedgehog token create NAME --role admin</code>
+        </>
+      ) : (
+        <>
+          <small class="dim">Use the token that setup has printed, or ask an admin for one.</small>
+          <LostToken />
+        </>
+      )}
     </form>
+  );
+}
+
+function LostToken() {
+  return (
+    <details class="lost-token">
+      <summary>Lost your token?</summary>
+      <p>On the server, this names the file in which setup has stored it:</p>
+      <code>hedgehog config show | grep ^token-file</code>
+      <p>If there is no such file, stop the node, and start it once like this. It revokes all tokens:</p>
+      <code>hedgehog node --revoke-tokens</code>
+      <p>
+        Then create a new token there. To store it for commands, enter it in <code>hedgehog setup</code>.
+      </p>
+      <code>hedgehog token create admin --role admin --token-file=</code>
+      <p>
+        With the Debian package, use sudo, and restart the node as <code>hedgehog token --help</code> shows.
+      </p>
+    </details>
   );
 }

@@ -48,6 +48,21 @@ export const steps = [
       ),
   ],
   [
+    "the login explains what to do about a lost token",
+    () =>
+      within(
+        (w) => {
+          w.session = { ...w.session, access: "none", role: "none", tokens: true };
+        },
+        async (page) => {
+          await page.getByText("Lost your token?").click();
+          await page.getByText("hedgehog node --revoke-tokens").waitFor();
+          await sound(page, "a lost token");
+        },
+        { size: phone },
+      ),
+  ],
+  [
     "actions that the role does not allow are disabled, with the reason",
     () =>
       within(
