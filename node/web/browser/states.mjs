@@ -13,6 +13,7 @@ import { steps as position } from "./states/position.mjs";
 import { steps as reports } from "./states/reports.mjs";
 import { steps as results } from "./states/results.mjs";
 import { steps as shell } from "./states/shell.mjs";
+import { steps as single } from "./states/single.mjs";
 import { steps as start } from "./states/start.mjs";
 import { steps as symbol } from "./states/symbol.mjs";
 import { steps as why } from "./states/why.mjs";
@@ -28,6 +29,7 @@ const views = {
   effects,
   workbench,
   cluster,
+  single,
   reports,
   results,
   perpetuals,

@@ -2,6 +2,7 @@
 
 import { useEffect, useRef } from "preact/hooks";
 import { ActivityView } from "./activity/view";
+import { ServerView } from "./cluster/server";
 import { ClusterView } from "./cluster/view";
 import { unread } from "./effects";
 import { Banner } from "./frame/banner";
@@ -13,7 +14,7 @@ import { OverviewView } from "./overview";
 import { ReportsView } from "./reports/view";
 import { ResultsView } from "./results/view";
 import { type Route, titleOf } from "./route";
-import { connection, notice, role, route, session } from "./store";
+import { cluster, clustered, connection, notice, role, route, session } from "./store";
 import { SymbolView } from "./symbol/view";
 import { SymbolsView } from "./symbols/view";
 import { Button, DialogPlace, Empty, Lines, Notice } from "./ui";
@@ -36,7 +37,9 @@ function viewOf(r: Route) {
       return { layout: "workbench", content: <Workbench route={r} /> };
 
     case "cluster":
-      return { layout: "cluster", content: <ClusterView /> };
+      return cluster.value && !clustered.value
+        ? { layout: "server", content: <ServerView cluster={cluster.value} /> }
+        : { layout: "cluster", content: <ClusterView /> };
 
     case "symbols":
       return { layout: "symbols", content: <SymbolsView /> };
@@ -58,7 +61,7 @@ function viewOf(r: Route) {
 export function App() {
   const main = useRef<HTMLElement>(null);
   const loggedOut = session.value !== null && role.value === "none";
-  const title = loggedOut ? "Log in" : titleOf(route.value);
+  const title = loggedOut ? "Log in" : titleOf(route.value, clustered.value);
   const node = session.value?.node;
   const shown = useRef(title);
   useEffect(() => {

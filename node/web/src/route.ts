@@ -74,8 +74,10 @@ export function backtestPath(...ids: string[]): string {
 }
 
 /** Returns the name of a view for the title of the window. */
-export function titleOf(r: Route): string {
+export function titleOf(r: Route, clustered: boolean): string {
   switch (r.view) {
+    case "cluster":
+      return clustered ? "Cluster" : "Server";
     case "symbol":
       return r.symbol;
     case "results":

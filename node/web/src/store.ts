@@ -2,18 +2,21 @@
 
 import { computed, signal } from "@preact/signals";
 import * as api from "./api";
+import type { ClusterEvent, ClusterStatus, ClusterSymbol, Overview, Session, Status } from "./api.gen";
+import { isSingle } from "./cluster/facts";
 import { unread, warn } from "./effects";
 import { moneyLabel } from "./format";
-import { Live, type Frame, type Socket, type State } from "./live";
+import { type Frame, Live, type Socket, type State } from "./live";
 import { parseRoute } from "./route";
 import { store, stored } from "./stored";
 import { mergeEvents, recentMoves } from "./takeover";
-import type { ClusterEvent, ClusterStatus, ClusterSymbol, Overview, Session, Status } from "./api.gen";
 
 /** The user's session; null until the node has answered. */
 export const session = signal<Session | null>(null);
 export const connection = signal<State>({ is: "connecting" });
 export const cluster = signal<ClusterStatus | null>(null);
+/** Whether the page shows what concerns several nodes. It does not for a single node, or before the nodes are known. */
+export const clustered = computed(() => cluster.value !== null && !isSingle(cluster.value));
 export const symbols = signal<ClusterSymbol[] | null>(null);
 export const status = signal<Status | null>(null);
 /** The money of the account and current problems; null until the node has answered. */
@@ -24,8 +27,11 @@ export const outdated = signal(false);
 export const moneyName = computed(() => moneyLabel(overview.value?.account.money ?? ""));
 /** The nodes that do not answer the node that serves this page. */
 export const missing = signal<string[]>([]);
-/** The events of the cluster, newest first. */
-export const events = signal<ClusterEvent[]>([]);
+const allEvents = signal<ClusterEvent[]>([]);
+/** The events of the cluster, newest first. A single node wins each election and gets each symbol, so those are left out. */
+export const events = computed(() =>
+  allEvents.value.filter((e) => clustered.value || (e.kind !== "leader" && e.kind !== "owner")),
+);
 /** The current time in milliseconds, updated every second, to display ages. */
 export const now = signal(Date.now());
 /** The symbols that have moved to another node in the last ten minutes. */
@@ -53,7 +59,9 @@ export function may(needed: Role): boolean {
 }
 
 /** The number of symbols that are traded again after a takeover. */
-export const takenOver = computed(() => status.value?.symbols.filter((s) => s.takeover?.pause_ms !== undefined).length ?? 0);
+export const takenOver = computed(
+  () => status.value?.symbols.filter((s) => s.takeover?.pause_ms !== undefined).length ?? 0,
+);
 
 function take(f: Frame): void {
   switch (f.kind) {
@@ -68,7 +76,7 @@ function take(f: Frame): void {
       missing.value = f.missing ?? [];
       break;
     case "events":
-      events.value = mergeEvents(events.value, f.data ?? []);
+      allEvents.value = mergeEvents(allEvents.value, f.data ?? []);
       break;
   }
 }
@@ -132,7 +140,7 @@ export async function leave(): Promise<void> {
   }
   live.stop();
   for (const s of [cluster, symbols, status, overview]) s.value = null;
-  events.value = [];
+  allEvents.value = [];
   missing.value = [];
   unread.value = [];
   await meet();

@@ -157,7 +157,6 @@ test("only a cluster that survives a failure is called good", () => {
   expect(resilienceOf(known({ moves: [move("n1", { pause_ms: 1200 })] })).text).toContain(
     "n1 took over n2's symbol in 1.2",
   );
-  expect(resilienceOf(known({ all: nodes("alive") })).title).toBe("No node can take over");
   expect(resilienceOf(known({ all: nodes("alive", "alive") })).tone).toBe("plain");
 });
 

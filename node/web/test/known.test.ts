@@ -93,7 +93,7 @@ test("URL fragments are parsed into views", () => {
   expect(parseRoute("#/backtests/7")).toEqual({ view: "backtest", id: "7" });
   expect(parseRoute("#/events/7").view).toBe("nowhere");
   expect(parseRoute("#/%").view).toBe("nowhere");
-  expect(titleOf(parseRoute("#/events"))).toBe("Activity");
+  expect(titleOf(parseRoute("#/events"), true)).toBe("Activity");
 });
 
 describe("a draft of a book", () => {

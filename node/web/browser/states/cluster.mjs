@@ -44,20 +44,6 @@ export const steps = [
       ),
   ],
   [
-    "a single node says that none can take over",
-    () =>
-      within(
-        (w) => {
-          w.cluster.nodes.length = 1;
-        },
-        async (page) => {
-          await page.getByText("No node can take over").waitFor();
-          await page.getByRole("link", { name: /^1\snode$/ }).waitFor();
-        },
-        { at: "#/cluster" },
-      ),
-  ],
-  [
     "without a quorum, no leader is named and no symbol counts as traded",
     () =>
       within(

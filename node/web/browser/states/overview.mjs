@@ -202,7 +202,7 @@ export const steps = [
           await page.reload();
           await health.getByText("All 3 nodes are up").waitFor();
           await health.getByRole("button", { name: "1 has no stop" }).waitFor();
-          check((await page.getByText("No problems").count()) === 0, "no problems, but a position without a stop-loss");
+          check((await page.getByText("The node is running").count()) === 0, "no problems, but a position without a stop-loss");
           await page.getByRole("button", { name: "Halt trading" }).click();
           await health.getByText("Trading is halted").waitFor();
         },
@@ -298,7 +298,7 @@ export const steps = [
         async (page) => {
           for (const text of [
             "Nothing trades yet",
-            "No node can take over",
+            "The node is running",
             "No open positions",
             "Nothing has happened yet",
             "The curve begins",

@@ -11,7 +11,7 @@ import { rates } from "../overview/data";
 import { polled } from "../polled";
 import { decimalsOf, shortName } from "../prices";
 import { symbolPath } from "../route";
-import { currency, events } from "../store";
+import { clustered, currency, events } from "../store";
 import { Gain, Icon, Loading } from "../ui";
 import { type Entry, entriesOf, type Happening } from "./entries";
 
@@ -22,6 +22,10 @@ export const trading = polled(() => api.tradingEvents(500));
 export const activity = computed(() =>
   fills.value || events.value.length > 0 ? entriesOf(fills.value ?? [], events.value, trading.value ?? []) : null,
 );
+
+/** Returns the name of a kind of entries, for the choice above a list. */
+export const kindName = (kind: Entry["kind"] | "all") =>
+  ({ all: "All", orders: "Orders", changes: "Changes", cluster: clustered.value ? "Cluster" : "Events" })[kind];
 
 interface ListProps {
   entries: Entry[] | null;

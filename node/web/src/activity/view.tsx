@@ -6,11 +6,11 @@ import { polled } from "../polled";
 import { events } from "../store";
 import { Choice, Search } from "../ui";
 import { type Entry, entriesOf, isRecorded, matches } from "./entries";
-import { ActivityList, trading } from "./list";
+import { ActivityList, kindName, trading } from "./list";
 
-const kinds = { all: "All", orders: "Orders", changes: "Changes", cluster: "Cluster" };
+const kinds = ["all", "orders", "changes", "cluster"] as const;
 
-type Kind = keyof typeof kinds;
+type Kind = (typeof kinds)[number];
 
 const rows = 200;
 /** The time after the last key until a search starts, in milliseconds. */
@@ -49,14 +49,7 @@ export function ActivityView() {
       <div class="head filters">
         <h1>Activity</h1>
         <span class="count">{found?.length === rows ? `latest ${rows}` : found?.length}</span>
-        <Choice
-          class="end"
-          legend="Kind of activity"
-          options={Object.keys(kinds) as Kind[]}
-          name={(k) => kinds[k]}
-          chosen={kind}
-          choose={setKind}
-        />
+        <Choice class="end" legend="Kind of activity" options={kinds} name={kindName} chosen={kind} choose={setKind} />
         <Search label="Search all history for a symbol, strategy, setting or user" value={typed} set={setTyped} />
       </div>
       {stored?.problem && <p class="incomplete dim">Incomplete: {stored.problem}</p>}

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import * as api from "../api";
 import type { ClusterNode, ClusterStatus, ClusterSymbol } from "../api.gen";
 import { count } from "../format";
-import { cluster } from "../store";
+import { cluster, clustered } from "../store";
 import { Check, confirm, DialogForm, type MenuItem, openDialog, Preview, Select } from "../ui";
 
 /** Returns the actions that apply to a node. */
@@ -46,6 +46,7 @@ export function nodeItems(c: ClusterStatus, n: ClusterNode): MenuItem[] {
         "becomes the leader",
       ),
     alive &&
+      clustered.value &&
       !n.draining &&
       item(
         "drain",

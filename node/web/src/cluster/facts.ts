@@ -7,6 +7,15 @@ export function tradingOf(s: Settings | undefined): Book["status"] {
   return (["on", "shutdown", "stopping"] as const).find((status) => s?.books.some((b) => b.status === status)) ?? "off";
 }
 
+/** Returns the nodes of the cluster, without those that have left it for good. */
+export const membersOf = (c: ClusterStatus) => c.nodes.filter((n) => n.state !== "left" || n.role !== "none");
+
+/** Reports whether a node is on its own. A second member counts even if it is down, and so does a cluster that the node is joining. */
+export function isSingle(c: ClusterStatus): boolean {
+  const members = membersOf(c);
+  return members.length === 1 && members[0]!.role !== "none";
+}
+
 /** Reports whether a node answers. missing are those that have not answered the node of the page. */
 export const isUp = (n: ClusterNode, missing: string[]) => n.state === "alive" && !missing.includes(n.name);
 

@@ -4,7 +4,7 @@ import type { ClusterNode, ClusterStatus, ClusterSymbol } from "../api.gen";
 import { age, assetsOf, isPerpetual, stamp } from "../format";
 import { statuses } from "../prices";
 import { symbolPath } from "../route";
-import { missing, moves, now, status, symbols } from "../store";
+import { clustered, missing, moves, now, status, symbols } from "../store";
 import { Badge, Menu, Nothing, Scroll, Section } from "../ui";
 import { nodeItems } from "./actions";
 import { dotOf, leaderOf, leaseOf, tradingOf } from "./facts";
@@ -29,11 +29,13 @@ export function NodePanel({ cluster: c, node: n }: { cluster: ClusterStatus; nod
         {items.length > 0 && <Menu label={`Actions for ${n.name}`} items={items} />}
       </div>
       <div class="row">
-        <Badge tone={n.name === leaderOf(c) ? "accent" : "plain"}>
-          {n.name === leaderOf(c)
-            ? "Leader"
-            : { leader: "Voter", voter: "Voter", "non-voter": "Non-voter", none: "Not a member" }[n.role]}
-        </Badge>
+        {clustered.value && (
+          <Badge tone={n.name === leaderOf(c) ? "accent" : "plain"}>
+            {n.name === leaderOf(c)
+              ? "Leader"
+              : { leader: "Voter", voter: "Voter", "non-voter": "Non-voter", none: "Not a member" }[n.role]}
+          </Badge>
+        )}
         {n.faults && <Badge tone="warn">{n.excluded ? "Excluded" : "Unhealthy"}</Badge>}
         {n.draining && <Badge tone="warn">Draining</Badge>}
         {alive && lease === 0 && <Badge tone="warn">Cannot trade</Badge>}
@@ -54,8 +56,12 @@ export function NodePanel({ cluster: c, node: n }: { cluster: ClusterStatus; nod
         <dd>
           <span class="sign">{n.release ?? (n.version || <Nothing />)}</span>
         </dd>
-        <dt>Address</dt>
-        <dd>{n.address || <Nothing />}</dd>
+        {clustered.value && (
+          <>
+            <dt>Address</dt>
+            <dd>{n.address || <Nothing />}</dd>
+          </>
+        )}
         {c.nodes.some((o) => o.zone) && (
           <>
             <dt>Zone</dt>

@@ -5,7 +5,7 @@ import type { ClusterEvent, ClusterStatus } from "../api.gen";
 import { clock, moment } from "../format";
 import { symbolPath } from "../route";
 import { cluster, events, missing, status, symbols } from "../store";
-import { Button, Figure, Loading, Nothing, Notice, Scroll, Search, Section } from "../ui";
+import { Button, Figure, Loading, Nothing, Scroll, Search, Section } from "../ui";
 import { rebalance } from "./actions";
 import { canTrade, leaderOf, spareVoters, tradingOf } from "./facts";
 import { NodePanel, Unassigned } from "./node";
@@ -59,14 +59,6 @@ function Summary({ cluster: c }: { cluster: ClusterStatus }) {
 function Members({ cluster: c }: { cluster: ClusterStatus }) {
   return (
     <div class="stack">
-      {c.nodes.length === 1 && (
-        <div class="panel fixed">
-          <Notice title="No node can take over">
-            If this one fails, only orders at the exchange protect you. With three nodes, one can fail: see{" "}
-            <code>hedgehog cluster --help</code>.
-          </Notice>
-        </div>
-      )}
       <div class="members">
         {c.nodes.map((n) => (
           <NodePanel key={n.name} cluster={c} node={n} />

@@ -5,13 +5,20 @@ import { type Halt, issueKinds } from "../api.gen";
 import { day, span, stamp } from "../format";
 import type { State } from "../live";
 import { pageOf } from "../route";
-import { cluster, connection, live, now, overview, session } from "../store";
+import { cluster, clustered, connection, live, now, overview, session } from "../store";
 import { Button, Icon, type IconName } from "../ui";
 import { resume, sellEverything } from "./halt";
 
 export function Banner() {
   const halt = overview.value?.account.halt;
   if (connection.value.is === "cut") return <CutOff state={connection.value} />;
+  if (cluster.value?.quorum === false && !clustered.value) {
+    return (
+      <Alarm id="quorum" icon="warn" title="The node is not ready.">
+        Trading is suspended. Orders at the exchange stay in place.
+      </Alarm>
+    );
+  }
   if (cluster.value?.quorum === false) {
     return (
       <Alarm id="quorum" icon="warn" title="No quorum.">

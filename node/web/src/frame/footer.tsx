@@ -44,7 +44,7 @@ export function Attribution() {
 
 const limits = {
   read: ": changes need the trade or admin role",
-  trade: ": cluster changes need the admin role",
+  trade: ": some changes need the admin role",
   admin: "",
 };
 

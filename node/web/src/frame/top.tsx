@@ -3,18 +3,18 @@
 import { issueKinds } from "../api.gen";
 import { dotOf, isUp } from "../cluster/facts";
 import { count } from "../format";
-import type { Route } from "../route";
-import { cluster, connection, missing, overview, route } from "../store";
+import { type Route, titleOf } from "../route";
+import { cluster, clustered, connection, missing, overview, route } from "../store";
 import { Icon, type IconName } from "../ui";
 import { HaltButton } from "./halt";
 import { MoneyBadge } from "./money";
 import { Preferences } from "./preferences";
 
-const tabs: { name: string; href: string; icon: IconName; views: Route["view"][] }[] = [
+const tabs = (): { name: string; href: string; icon: IconName; views: Route["view"][] }[] => [
   { name: "Overview", href: "#/", icon: "overview", views: ["overview"] },
   { name: "Symbols", href: "#/symbols", icon: "candles", views: ["symbols", "symbol"] },
   { name: "Workbench", href: "#/strategies", icon: "code", views: ["strategies", "strategy", "backtests", "backtest"] },
-  { name: "Cluster", href: "#/cluster", icon: "nodes", views: ["cluster"] },
+  { name: titleOf({ view: "cluster" }, clustered.value), href: "#/cluster", icon: "nodes", views: ["cluster"] },
   { name: "Activity", href: "#/activity", icon: "list", views: ["activity"] },
   { name: "Reports", href: "#/reports", icon: "bars", views: ["reports", "results"] },
 ];
@@ -31,8 +31,8 @@ export function Top({ loggedOut }: { loggedOut: boolean }) {
       ) : (
         <>
           <nav class="nav" aria-label="Views">
-            {tabs.map((t) => (
-              <a key={t.name} href={t.href} aria-current={t.views.includes(route.value.view) ? "page" : undefined}>
+            {tabs().map((t) => (
+              <a key={t.href} href={t.href} aria-current={t.views.includes(route.value.view) ? "page" : undefined}>
                 <Icon name={t.icon} />
                 {t.name}
               </a>
@@ -42,7 +42,7 @@ export function Top({ loggedOut }: { loggedOut: boolean }) {
           <MoneyBadge />
           <span class="end narrow" />
           <Critical />
-          <Nodes />
+          {clustered.value && <Nodes />}
           <HaltButton />
         </>
       )}

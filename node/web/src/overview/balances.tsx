@@ -61,7 +61,7 @@ function Balances() {
               columns={[
                 { head: "Asset", main: true, cell: (a) => <b>{a.asset}</b> },
                 { head: "Profit", end: true, cell: (a) => <Gain amount={a.profit} asset={a.asset} /> },
-                { head: "Today", end: true, cell: (a) => <Gain amount={a.today} asset={a.asset} /> },
+                { head: "Today (UTC)", end: true, cell: (a) => <Gain amount={a.today} asset={a.asset} /> },
                 { head: "Invested", end: true, cell: (a) => <Money amount={a.invested} asset={a.asset} /> },
                 { head: "Buying", end: true, wide: true, cell: (a) => <Money amount={a.buying} asset={a.asset} /> },
               ]}

@@ -3,10 +3,11 @@
 import { computed } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { Protection } from "../api.gen";
+import { AddingNodes } from "../cluster/adding";
 import { isUp } from "../cluster/facts";
 import { holds, stopState } from "../orders";
 import { symbolPath } from "../route";
-import { cluster, connection, missing, moves, now, outdated, overview, symbols } from "../store";
+import { cluster, clustered, connection, missing, moves, now, outdated, overview, symbols } from "../store";
 import { DialogForm, Icon, Loading, Notice, openDialog, refusal } from "../ui";
 import { positions } from "./data";
 import { testFailover } from "./drill";
@@ -14,7 +15,7 @@ import { Meters } from "./limits";
 import { Nodes } from "./nodes";
 import { showWithoutStop } from "./positions";
 import { AllowRealMoney } from "./realmoney";
-import { type Known, membersOf, problemsOf, resilienceOf, type Verdict } from "./verdict";
+import { type Known, problemsOf, resilienceOf, type Verdict } from "./verdict";
 
 const known = computed((): Known | null => {
   if (!overview.value || !cluster.value) return null;
@@ -33,7 +34,8 @@ const known = computed((): Known | null => {
 export function Health() {
   const k = known.value;
   const problems = k ? problemsOf(k) : [];
-  const resilience = k && resilienceOf(k);
+  const resilience = k && clustered.value ? resilienceOf(k) : null;
+  const verdict = problems[0] ?? resilience;
   const refused = refusal("admin");
   return (
     <section class="panel health fixed" aria-label="Health">
@@ -50,29 +52,38 @@ export function Health() {
             Test a failover
           </button>
         ) : (
-          <a class="link end" href="#/cluster">
-            Cluster
-          </a>
+          clustered.value && (
+            <a class="link end" href="#/cluster">
+              Cluster
+            </a>
+          )
         )}
       </div>
-      {k && resilience ? (
+      {k ? (
         <>
           <div class="body">
             <div role="status">
-              <Told verdict={problems[0] ?? resilience}>
-                {problems.length > 1 && (
-                  <button type="button" class="link" onClick={() => openDialog(Problems)}>
-                    {problems.length - 1} more
-                  </button>
-                )}
-                {problems.length === 0 && resilience.tone === "plain" && (
-                  <button type="button" class="link" onClick={() => openDialog(AddNodes)}>
-                    {membersOf(k.cluster).length === 1 ? "Add two nodes" : "Add a node"}
-                  </button>
-                )}
-              </Told>
+              {verdict ? (
+                <Told verdict={verdict}>
+                  {problems.length > 1 && (
+                    <button type="button" class="link" onClick={() => openDialog(Problems)}>
+                      {problems.length - 1} more
+                    </button>
+                  )}
+                  {problems.length === 0 && verdict.tone === "plain" && (
+                    <button type="button" class="link" onClick={() => openDialog(AddNode)}>
+                      Add a node
+                    </button>
+                  )}
+                </Told>
+              ) : (
+                <p class="sign soft">
+                  <i class="dot" />
+                  The node is running
+                </p>
+              )}
             </div>
-            {membersOf(k.cluster).length > 1 && <Nodes known={k} />}
+            {clustered.value && <Nodes known={k} />}
           </div>
           <AllowRealMoney account={k.overview.account} />
           <StopLosses />
@@ -115,19 +126,10 @@ function Problems() {
   );
 }
 
-function AddNodes() {
+function AddNode() {
   return (
     <DialogForm title="Add nodes">
-      <p>With three nodes on three machines, trading continues when one of them fails.</p>
-      <p>
-        Stop this node, run <code>hedgehog cluster init</code> on its machine, and start it again. If you have done that
-        before, run <code>hedgehog cluster invite</code> instead. Both print a command with a token.
-      </p>
-      <p>
-        Install Hedgehog on each new machine. Run that command there, and then <code>hedgehog setup</code>. With the
-        Debian package, all these commands need sudo.
-      </p>
-      <p class="soft">See "Three servers" in the manual for all steps.</p>
+      <AddingNodes />
     </DialogForm>
   );
 }

@@ -1,7 +1,7 @@
 // The overview: the profit, the strategies and their positions, Health, and Activity.
 
 import { useState } from "preact/hooks";
-import { ActivityList, activity } from "../activity/list";
+import { ActivityList, activity, kindName } from "../activity/list";
 import { startBasket } from "../basketsettings";
 import { startPortfolio } from "../portfolio/form";
 import { Button, Choice, Section } from "../ui";
@@ -44,9 +44,9 @@ export function OverviewView() {
   );
 }
 
-const kinds = { all: "All", orders: "Orders", cluster: "Cluster" };
+const kinds = ["all", "orders", "cluster"] as const;
 
-type Kind = keyof typeof kinds;
+type Kind = (typeof kinds)[number];
 
 /** The number of entries in the overview. The view Activity has more. */
 const latest = 50;
@@ -54,15 +54,7 @@ const latest = 50;
 function LatestActivity() {
   const [kind, setKind] = useState<Kind>("all");
   const entries = activity.value?.filter((e) => kind === "all" || e.kind === kind).slice(0, latest) ?? null;
-  const choice = (
-    <Choice
-      legend="Kind of activity"
-      options={Object.keys(kinds) as Kind[]}
-      name={(k) => kinds[k]}
-      chosen={kind}
-      choose={setKind}
-    />
-  );
+  const choice = <Choice legend="Kind of activity" options={kinds} name={kindName} chosen={kind} choose={setKind} />;
   return (
     <Section title="Activity" class="grow wide latest" extra={choice}>
       <ActivityList entries={entries} label="Latest activity" empty="Nothing has happened yet" />

@@ -3,13 +3,13 @@
 import type { RefObject } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { ClusterNode } from "../api.gen";
-import { dotOf, isUp } from "../cluster/facts";
+import { dotOf, isUp, membersOf } from "../cluster/facts";
 import { shortName } from "../prices";
 import { symbolPath } from "../route";
 import { moves } from "../store";
 import { moveText } from "../takeover";
 import { type Chip, chipsOf } from "./chips";
-import { type Known, membersOf, nodeNote } from "./verdict";
+import { type Known, nodeNote } from "./verdict";
 
 export function Nodes({ known }: { known: Known }) {
   const cards = useRef<HTMLDivElement>(null);

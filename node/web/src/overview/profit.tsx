@@ -100,7 +100,7 @@ function Summary({
         </p>
       )}
       <dl class="pairs">
-        <dt title="Since midnight UTC">Today</dt>
+        <dt title="Since midnight UTC">Today (UTC)</dt>
         <dd>
           <Gain amount={t.today} asset={asset} />
         </dd>

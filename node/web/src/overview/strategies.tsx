@@ -12,7 +12,7 @@ import { decimalsOf, pauseOf, priceOf, profits, statuses, tickers } from "../pri
 import { resultsPath } from "../route";
 import { strategyItems } from "../start/actions";
 import { startStrategy } from "../start/open";
-import { currency, moves, status } from "../store";
+import { clustered, currency, moves, status } from "../store";
 import { moveText } from "../takeover";
 import {
   Button,
@@ -197,6 +197,7 @@ function columns(unfolded: string[], toggle: (key: string) => void): Column<Line
     },
     {
       head: "Node",
+      absent: !clustered.value,
       wide: true,
       class: "roomy apart",
       cell: (r) => ("symbol" in r ? <Owner symbol={r.symbol} /> : <Nothing />),

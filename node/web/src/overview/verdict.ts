@@ -10,7 +10,7 @@ import {
   type Protection,
   phrases,
 } from "../api.gen";
-import { isUp, leaderOf, spareVoters } from "../cluster/facts";
+import { isSingle, isUp, leaderOf, membersOf, spareVoters } from "../cluster/facts";
 import { count, minute, span } from "../format";
 import { type Moved, pauseText } from "../takeover";
 import { patternOf, reword } from "../wording";
@@ -39,9 +39,6 @@ export interface Known {
   /** Whether the node of the page still answers. */
   current: boolean;
 }
-
-/** Returns the nodes of the cluster, without those that have left it for good. */
-export const membersOf = (c: ClusterStatus) => c.nodes.filter((n) => n.state !== "left" || n.role !== "none");
 
 const list = new Intl.ListFormat("en-GB");
 
@@ -94,7 +91,7 @@ function noQuorum({ cluster, missing }: Known): Verdict {
   const why =
     needed > 0
       ? `${down} of ${nodes.length} nodes ${down === 1 ? "does" : "do"} not answer. Restart ${needed === 1 ? "one" : needed}.`
-      : "The nodes have no leader. If this persists, run 'hedgehog doctor'.";
+      : `${isSingle(cluster) ? "The node is not ready" : "The nodes have no leader"}. If this persists, run 'hedgehog doctor'.`;
   return { tone: "danger", title: "Nothing is traded", text: `${why} Orders at the exchange stay in place.` };
 }
 
@@ -156,15 +153,9 @@ export function problemsOf(k: Known): Verdict[] {
   return [...all, ...reported("warning"), ...reported("notice")];
 }
 
-/** Says what a failure would do. It is for a cluster without problems, and claims nothing about positions. */
+/** Says what a failure would do. It is for several nodes without problems, and claims nothing about positions. */
 export function resilienceOf(k: Known): Verdict {
   const nodes = membersOf(k.cluster).length;
-  if (nodes <= 1)
-    return {
-      tone: "plain",
-      title: "No node can take over",
-      text: "If it fails, only orders at the exchange protect you.",
-    };
   if (spareVoters(k.cluster, k.missing) < 1)
     return {
       tone: "plain",

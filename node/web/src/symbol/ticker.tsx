@@ -7,7 +7,7 @@ import { assets, statuses } from "../prices";
 import { sumOf } from "../profit";
 import { symbolPath } from "../route";
 import { startStrategy } from "../start/open";
-import { cluster, moves, symbols } from "../store";
+import { cluster, clustered, moves, symbols } from "../store";
 import { Button, Change, Figure, Gain, Menu, type MenuItem, Nothing } from "../ui";
 import { changeData } from "./data";
 import { useDay } from "./day";
@@ -28,7 +28,8 @@ export function Ticker({ feed, decimals }: { feed: Feed; decimals: number }) {
   const start = () => startStrategy({ symbol });
   const rare: (MenuItem | false)[] = [
     { name: "Recording…", help: "Keep its history for backtests", need: "trade", run: () => changeData(symbol) },
-    owner !== undefined && { name: "Move…", help: "To another node", need: "admin", run: () => move(owner) },
+    clustered.value &&
+      owner !== undefined && { name: "Move…", help: "To another node", need: "admin", run: () => move(owner) },
   ];
   return (
     <section class="panel ticker" aria-label="Price">
@@ -71,9 +72,11 @@ export function Ticker({ feed, decimals }: { feed: Feed; decimals: number }) {
             </Figure>
           </>
         )}
-        <Figure name="Traded by">
-          <Owner symbol={symbol} />
-        </Figure>
+        {clustered.value && (
+          <Figure name="Traded by">
+            <Owner symbol={symbol} />
+          </Figure>
+        )}
       </dl>
       <div class="row end wide">
         {spot && (

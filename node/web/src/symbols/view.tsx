@@ -9,7 +9,7 @@ import { price } from "../format";
 import { polled } from "../polled";
 import { decimalsOf, priceOf, profits, tickers } from "../prices";
 import { startStrategy } from "../start/open";
-import { cluster, status, symbols } from "../store";
+import { clustered, status, symbols } from "../store";
 import { changeData, records, switchesOf } from "../symbol/data";
 import {
   Button,
@@ -68,7 +68,7 @@ export function SymbolsView() {
         rows={rows}
         id={(r) => r.symbol}
         empty={active && others ? none : <Loading />}
-        columns={columns}
+        columns={columns()}
       />
     </section>
   );
@@ -120,7 +120,7 @@ function figure(
   };
 }
 
-const columns: Column<Row>[] = [
+const columns = (): Column<Row>[] => [
   {
     head: "Symbol",
     main: true,
@@ -215,6 +215,7 @@ const columns: Column<Row>[] = [
   },
   {
     head: "Node",
+    absent: !clustered.value,
     wide: true,
     sort: (r) => r.status?.node ?? "",
     cell: (r) => (r.status?.node ? <span class="dim">{r.status.node}</span> : <Nothing />),
@@ -224,7 +225,7 @@ const columns: Column<Row>[] = [
 
 function Actions({ symbol }: { symbol: string }) {
   const assigned = symbols.value?.find((s) => s.symbol === symbol);
-  const movable = assigned !== undefined && (cluster.value?.nodes.length ?? 0) > 1;
+  const movable = assigned !== undefined && clustered.value;
   return (
     <Menu
       label={`Actions for ${symbol}`}

@@ -15,6 +15,8 @@ export interface Column<T> {
   end?: boolean;
   /** Hides the column on narrow screens. */
   wide?: boolean;
+  /** Leaves the column out. */
+  absent?: boolean;
   /** More classes of its cells: narrow, roomy, apart, edge. */
   class?: string;
   /** Makes the cells of the column row headers. */
@@ -103,7 +105,8 @@ function ScrollHint() {
 }
 
 /** A table that fills the rest of its panel and scrolls in it. */
-export function Table<T>({ caption, columns, rows, id, empty, mark, choose, dense, page = Infinity }: TableProps<T>) {
+export function Table<T>({ caption, rows, id, empty, mark, choose, dense, page = Infinity, ...p }: TableProps<T>) {
+  const columns = p.columns.filter((c) => !c.absent);
   const [by, setBy] = useState<{ head: string; down: boolean } | null>(null);
   const [all, setAll] = useState(false);
   const body = useRef<HTMLTableSectionElement>(null);

@@ -108,7 +108,7 @@ function discard(t: Trial): void {
 function remove(id: string): void {
   confirm({
     title: `Remove ${id}?`,
-    text: "This version is deleted from the cluster. No symbol may be using it.",
+    text: "This version is deleted. No symbol may be using it.",
     action: "Remove",
     danger: true,
     run: async () => {
@@ -163,7 +163,7 @@ function SaveForm({ trial: t }: { trial: Trial }) {
   const fault = nameFault(name);
   return (
     <DialogForm
-      title="Save the script in the cluster"
+      title="Save the script"
       action="Save"
       ready={fault === ""}
       run={async () => {

@@ -54,7 +54,7 @@ function Opened({ id, kept }: { id: string; kept: string[] | undefined }) {
     return (
       <Waiting
         title="No such strategy"
-        error={`The cluster has no strategy ${id}, and this browser has no draft of it.`}
+        error={`There is no stored strategy ${id}, and this browser has no draft of it.`}
       >
         <a class="button" href={strategyPath(usual())}>
           Open another
