@@ -1,0 +1,29 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+
+	"hedgehog/exchange/decimal"
+)
+
+// StopPreviewRequest asks what the stops of a built-in strategy would lose in a spot symbol: POST /previews/stop.
+type StopPreviewRequest struct {
+	Symbol string `json:"symbol" value:"symbol"`
+	// The fields of a Book that differ from the defaults, such as {"strategy":"dca","budget":"500","stop_loss":"5%"}.
+	Trading json.RawMessage `json:"trading" value:"book"`
+}
+
+// StopPreview is the result of a steady fall from the present price, in which nothing is bought after the first stop. A strategy that
+// waits for a signal has spent its budget when the fall begins. Amounts are in the quote asset.
+type StopPreview struct {
+	// What the strategy buys until the first stop sells.
+	Invested decimal.Decimal `json:"invested"`
+	// What it has lost when the stops have sold everything, with fees and without slippage.
+	Loss decimal.Decimal `json:"loss"`
+}
+
+// PreviewStop returns what a strategy's stops would lose.
+func (c *Client) PreviewStop(ctx context.Context, r StopPreviewRequest) (StopPreview, error) {
+	return post[StopPreview](ctx, c, "/previews/stop", r)
+}
