@@ -184,6 +184,17 @@ func TestWorkbench(t *testing.T) {
 	c.runScript("workbench.mjs", map[string]any{})
 }
 
+// TestAFirstStrategyStartsFromFourFields uses the start form of a new node in a browser.
+func TestAFirstStrategyStartsFromFourFields(t *testing.T) {
+	if testing.Short() {
+		t.Skip("lasts about half a minute")
+	}
+	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
+	c := openRandomMarket(t, []string{"BTCUSDT"})
+	c.startCluster("n1")
+	c.runScript("firststart.mjs", map[string]any{})
+}
+
 // TestDialogsShowEffects changes the settings of held positions in a browser.
 func TestDialogsShowEffects(t *testing.T) {
 	if testing.Short() {

@@ -38,6 +38,8 @@ import type {
   SignalSecret,
   StartedSymbols,
   StartRequest,
+  StopPreview,
+  StopPreviewRequest,
   Strategy,
   Ticker,
   TradeEvent,
@@ -235,6 +237,8 @@ export const signals = (name: string) =>
   call<SignalRecord[]>("GET", `/baskets/${encodeURIComponent(name)}/signals`).then(data);
 export const newSecret = (name: string) =>
   call<SignalSecret>("POST", `/baskets/${encodeURIComponent(name)}/secret`).then(data);
+export const previewStop = (r: StopPreviewRequest, signal: AbortSignal) =>
+  call<StopPreview>("POST", "/previews/stop", r, signal).then(data);
 export const previewWeights = (r: WeightsPreviewRequest, signal: AbortSignal) =>
   call<WeightsPreview>("POST", "/previews/weights", r, signal).then(data);
 

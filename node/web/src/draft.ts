@@ -239,7 +239,7 @@ export function differing<T extends object>(after: T, before: T): Partial<T> {
 }
 
 /** Reports whether two texts of a field mean the same, such as 5% and 0.05. */
-function same(f: Field, a: string, b: string): boolean {
+export function same(f: Field, a: string, b: string): boolean {
   const [x, y] = [numberOf(a, true), numberOf(b, true)];
   return x !== null && y !== null ? compare(x, y) === 0 : shown(f, a) === shown(f, b);
 }

@@ -38,7 +38,7 @@ export const steps = [
       await dialog.getByRole("button", { name: /^Strategy: / }).click();
       await page.getByRole("menuitem", { name: /^naive/ }).click();
       await dialog.getByText("It can lose its whole budget").waitFor();
-      await dialog.getByRole("button", { name: "Download 90 days" }).waitFor();
+      await dialog.getByRole("textbox", { name: "Budget" }).fill("1000");
       await dialog.getByRole("textbox", { name: "Stop-loss" }).fill("20");
       await dialog.getByText("One stop-loss costs about").waitFor();
       await sound(page, "start");

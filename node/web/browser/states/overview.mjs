@@ -432,6 +432,7 @@ export const steps = [
         await page.getByRole("button", { name: "Start a basket" }).click();
         await dialog.getByLabel(/^Name/).fill("pairs");
         await dialog.getByLabel(/^Symbol list/).fill("btc.p, eth.p");
+        await dialog.getByText("More settings").click();
         await dialog.getByLabel(/^Leverage/).selectOption("2");
         const [, , given] = await submit(page, w, "Start with play money");
         check(

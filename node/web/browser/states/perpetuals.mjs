@@ -90,6 +90,8 @@ export const steps = [
           await choose(symbol);
           await dialog.getByText("stop and remove trend first").waitFor();
           await choose("ETHUSDT.P");
+          await dialog.getByRole("textbox", { name: "Budget" }).fill("1000");
+          await dialog.getByText("More settings").click();
           await dialog.getByLabel("Leverage").selectOption("5");
           await dialog.getByText("One margin stop costs about 500 USDT").waitFor();
           await dialog.getByRole("textbox", { name: "Stop-loss", exact: true }).fill("2");
@@ -98,7 +100,7 @@ export const steps = [
           w.changes = () => [200, { failed: {} }];
           await dialog.getByRole("button", { name: "Start with" }).click();
           await dialog.waitFor({ state: "detached" });
-          const { trading } = w.changed.at(-1)[2];
+          const { trading } = w.changed.find(([, path]) => path === "/symbols/start")[2];
           check(trading.strategy === "trend" && trading.leverage === 5, JSON.stringify(trading));
         },
         { at: "#/symbols/XRPETH", size: phone },

@@ -9,17 +9,21 @@ const day = 86_400_000_000;
 const dialogOf = (page) => page.locator("dialog");
 const field = (page, name) => dialogOf(page).getByRole("textbox", { name, exact: true });
 const start = (page) => page.getByRole("button", { name: "Start a strategy", exact: true }).click();
+const unfold = (page) => dialogOf(page).getByText("More settings").click();
 
 async function choose(page, menu, item) {
   await page.getByRole("button", { name: menu }).click();
   await page.getByRole("menuitem", { name: item }).click();
 }
 
-/** Submits the dialog, and returns the request that it has sent last. */
+/** Returns the latest request other than those for the outlook, which can come at any time. */
+const lastChange = (w) => w.changed.findLast(([, path]) => !/^\/(previews|history)/.test(path));
+
+/** Submits the dialog, and returns the change that it has sent last. */
 async function submit(page, w, name) {
   await dialogOf(page).getByRole("button", { name }).click();
   await dialogOf(page).waitFor({ state: "detached" });
-  return JSON.stringify(w.changed.at(-1));
+  return JSON.stringify(lastChange(w));
 }
 
 /** Returns the preview of a backtest of the 90 days until a time. */
@@ -157,6 +161,8 @@ export const steps = [
         () => {},
         async (page, w) => {
           await start(page);
+          await field(page, "Budget").fill("500");
+          await unfold(page);
           await field(page, "Take-profit").first().fill("3");
           await field(page, "Trailing stop").fill("2");
           await dialogOf(page).getByText("Trailing start and take-profit table").click();
@@ -189,6 +195,8 @@ export const steps = [
           await dialog.getByText("Buys when the price rises").waitFor(); // the only one that the symbol does not have yet
           await dialog.getByText("812 USDT available").waitFor();
           await choose(page, "Strategy: trend", "grid");
+          await field(page, "Budget").fill("1000");
+          await unfold(page);
           await dialog.getByText("Name, pause and buy timeout").click();
           check((await field(page, "Name").inputValue()) === "grid-2", "the proposed name is not free");
           await field(page, "Name").fill("grid");
@@ -209,7 +217,7 @@ export const steps = [
           check(box.y + box.height <= phone.height, "the button is below the window");
           await go.click();
           await dialog.getByRole("alert").getByText("the book belongs to a basket").waitFor();
-          check(!("store" in w.changed.at(-1)[2]), "the page decides what is stored");
+          check(!("store" in lastChange(w)[2]), "the page decides what is stored");
           w.changes = () => [200, { failed: {} }];
           await dialog.getByRole("checkbox").uncheck();
           const [, path, { symbols, book, trading, store }] = JSON.parse(
@@ -217,7 +225,7 @@ export const steps = [
           );
           check(
             path === "/symbols/start" && symbols.join() === "XRPUSDT" && book === "grid-2" && store === false,
-            JSON.stringify(w.changed.at(-1)),
+            JSON.stringify(lastChange(w)),
           );
           check(
             trading.strategy === "grid" && trading.params.levels === "30" && trading.stop_loss === "0.7%",
@@ -232,7 +240,7 @@ export const steps = [
       ),
   ],
   [
-    "without history the dialog downloads it, says why that failed, and then shows the backtest",
+    "without history the dialog downloads it unasked, says why that failed, and then shows the backtest",
     () =>
       within(
         (w) => {
@@ -241,16 +249,21 @@ export const steps = [
         async (page, w) => {
           const dialog = dialogOf(page);
           const download = dialog.getByRole("button", { name: "Download 90 days" });
+          const go = dialog.getByRole("button", { name: "Start with real money" });
           const now = Math.floor(Date.now() / 1000) * 1e6;
+          w.changes = (_, path) => {
+            if (path === "/history/downloads") w.download = { state: "running", progress: 0.25 };
+            return [200, {}];
+          };
           await start(page);
-          await dialog.getByRole("button", { name: "Start with real money" }).waitFor();
-          await dialog.getByText("hedgehog node --exchange paper").waitFor();
-          await download.waitFor();
-          w.download = { state: "running", progress: 0.25 };
-          await download.click();
+          await dialog.getByText("The orders go to your account").waitFor();
+          check(!(await dialog.textContent()).includes("hedgehog node"), "the form has a command");
           await dialog.getByText("Downloading XRPUSDT: 25%").waitFor();
           w.download = { state: "failed", progress: 0.25, error: "no answer" };
           await dialog.getByRole("alert").getByText("The download failed: no answer").waitFor();
+          await field(page, "Budget").pressSequentially("1000");
+          check(await go.isEnabled(), "a failed download prevents the start");
+          check(w.changed.length === 1, `sent ${JSON.stringify(w.changed)}`);
           w.stored = [{ kind: "candles", minutes: 15, from_us: now - 90 * day, to_us: now }];
           w.changes = (_, path) => [200, path === "/previews" ? previewUntil(now) : {}];
           await download.click();
@@ -258,10 +271,29 @@ export const steps = [
             await dialog.getByText(text).waitFor();
           await field(page, "Stop-loss").fill("5");
           await dialog.getByText("One stop-loss costs about 52 USDT").waitFor();
-          await until("a backtest with the stop-loss", () => w.changed.at(-1)[2].settings.stop_loss === "5%");
+          await until("a backtest with the stop-loss", () =>
+            w.changed.some(([, , b]) => b.settings?.stop_loss === "5%"),
+          );
           await sound(page, "backtest");
         },
         { at },
+      ),
+  ],
+  [
+    "the folded settings open when the node rejects one of them",
+    () =>
+      within(
+        (w) => {
+          w.changes = (_, path) => (path === "/symbols/start" ? [400, { error: "pause 10m: too long" }] : [200, {}]);
+        },
+        async (page) => {
+          await start(page);
+          await field(page, "Budget").fill("500");
+          check(!(await field(page, "Pause").isVisible()), "the pause is not folded");
+          await dialogOf(page).getByRole("button", { name: "Start with play money" }).click();
+          await dialogOf(page).locator(".invalid:focus-within + small").getByText("Too long.").waitFor();
+        },
+        { at, expected: [/400/] },
       ),
   ],
   [

@@ -296,8 +296,11 @@ export const steps = [
             (await page.getByRole("button", { name: /paper|play money/ }).count()) === 0,
             "a button offers play money",
           );
-          await dialog.getByText("hedgehog node --exchange paper").waitFor();
-          check(w.changed.length === 0, JSON.stringify(w.changed));
+          check(!(await dialog.textContent()).includes("hedgehog node"), "the form has a command");
+          check(
+            w.changed.every(([, path]) => path === "/history/downloads"),
+            JSON.stringify(w.changed),
+          );
         },
         { at: "#/strategies/grid" },
       ),

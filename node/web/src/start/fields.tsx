@@ -20,6 +20,7 @@ import {
   type Rejection,
   rangeOf,
   reinvest,
+  same,
   sameStrategy,
   shown,
   textOf,
@@ -80,7 +81,8 @@ interface FieldProps {
 export function FieldInput({ field: f, text, set, help, unit = "", rejected, script, small }: FieldProps) {
   // What is typed stays as it is, such as "0." on the way to 0.5.
   const [typed, setTyped] = useState<string | null>(null);
-  const want = wantOf(f, text);
+  // A budget that the user has yet to enter is no error.
+  const want = f === budget && text === "" && typed === null ? "" : wantOf(f, text);
   const common = {
     label: labelOf(f),
     help: script
@@ -171,12 +173,27 @@ export const availableText = (free: string | undefined, quote: string) =>
   free === undefined ? "" : ` ${rough(free, quote)} ${quote} available.`;
 
 const rare = exits.filter((f) => ["pause", "buy_timeout", "max_losses", "loss_window", "loss_pause"].includes(f.name));
+const stopLoss = exits.find((f) => f.name === "stop_loss")!;
 const advanced = exits.filter((f) => f.name === "trailing_from" || f.name === "take_profit_table");
 
 /** Returns what a parameter does, or else its range. */
 const helpOf = (f: Field) => (f.help ? undefined : optionsOf(f) ? "" : rangeOf(f));
 
-/** The inputs for the strategy, budget, parameters and exits of a draft. */
+/** Fields that are folded away. They unfold when they matter, and stay so until the user folds them. */
+function Fold({ title, matters, children }: { title: string; matters: boolean; children: ComponentChildren }) {
+  const [unfolded, setUnfolded] = useState(false);
+  return (
+    <details class="rare" open={unfolded || matters} onToggle={(e) => setUnfolded(e.currentTarget.open)}>
+      <summary class="sign soft">
+        <Icon name="right" />
+        {title}
+      </summary>
+      {children}
+    </details>
+  );
+}
+
+/** The inputs for the strategy, budget and stop-loss of a draft, and in a fold those for its parameters and other settings. */
 export function BookFields(p: BookProps) {
   const { draft, set, quote = "" } = p;
   const strategy = p.strategies.find((s) => s.name === draft.strategy)!;
@@ -196,10 +213,20 @@ export function BookFields(p: BookProps) {
       {...more}
     />
   );
-  const [unfolded, setUnfolded] = useState(false);
-  const [advancedOpen, setAdvancedOpen] = useState(advanced.some((f) => draft.common[f.name] !== f.default));
-  const advancedFaulty = advanced.some((f) => wantOf(f, draft.common[f.name] ?? "") || p.rejected?.name === f.name);
-  const faulty = rare.some((f) => wantOf(f, draft.common[f.name]!) || p.rejected?.name === f.name);
+  // A field matters if it is wrong, or if the form has come with another value than the default.
+  const [first] = useState(draft);
+  const matter = (part: "common" | "params", fields: Field[]) =>
+    fields.some(
+      (f) =>
+        wantOf(f, draft[part][f.name]!) ||
+        p.rejected?.name === f.name ||
+        (first.strategy === draft.strategy && !same(f, first[part][f.name] ?? f.default, f.initial ?? f.default)),
+    );
+  const others = exits.filter((f) => f !== stopLoss);
+  const unfolds =
+    Boolean(p.book || p.nameMatters) ||
+    matter("params", strategy.params) ||
+    matter("common", [reinvest, leverage, ...others]);
   return (
     <>
       <div class="fields">
@@ -211,54 +238,54 @@ export function BookFields(p: BookProps) {
           unit: quote,
           help: `${p.perpetual ? "Its position's margin and entry fee" : "The maximum total cost of its positions"}.${availableText(p.free, quote)}`,
         })}
-        {input("common", reinvest)}
-        {p.perpetual && input("common", leverage)}
+        {input("common", stopLoss, {
+          help: p.perpetual
+            ? "Closes a position when the price has moved this far against it."
+            : "Sells a position this far below its average purchase price.",
+        })}
       </div>
       {p.below}
-      {strategy.params.length > 0 && (
-        <>
-          <h3>Settings</h3>
-          <div class="settings">{strategy.params.map((f) => input("params", f, { help: helpOf(f) }))}</div>
-          {p.preview}
-        </>
-      )}
-      <h3>
-        Exits<small>apply on top of the strategy</small>
-      </h3>
-      <div class="settings short">
-        {exits
-          .filter((f) => !rare.includes(f) && !advanced.includes(f))
-          .map((f) => (
-            <div key={f.name} title={sentence(f.help)}>
-              {input("common", f, { help: "" })}
+      <Fold title="More settings" matters={unfolds}>
+        <div class="more">
+          {strategy.params.length > 0 && (
+            <>
+              <div class="settings">{strategy.params.map((f) => input("params", f, { help: helpOf(f) }))}</div>
+              {p.preview}
+            </>
+          )}
+          <div class="settings">
+            {input("common", reinvest)}
+            {p.perpetual && input("common", leverage)}
+          </div>
+          <h3>
+            Other exits<small>apply on top of the strategy</small>
+          </h3>
+          <div class="settings short">
+            {others
+              .filter((f) => !rare.includes(f) && !advanced.includes(f))
+              .map((f) => (
+                <div key={f.name} title={sentence(f.help)}>
+                  {input("common", f, { help: "" })}
+                </div>
+              ))}
+          </div>
+          <Fold
+            title="Trailing start and take-profit table"
+            matters={matter("common", advanced) || advanced.some((f) => inherited(f, draft.common, p.declared))}
+          >
+            <div class="stack">{advanced.map((f) => input("common", f))}</div>
+          </Fold>
+          <Fold
+            title={`${p.name ? "Name, pause" : "Pause"} and buy timeout`}
+            matters={Boolean(p.nameMatters) || matter("common", rare)}
+          >
+            <div class="settings">
+              {rare.map((f) => input("common", f))}
+              {p.name}
             </div>
-          ))}
-      </div>
-      <details
-        class="rare"
-        open={advancedOpen || advanced.some((f) => inherited(f, draft.common, p.declared)) || advancedFaulty}
-        onToggle={(e) => setAdvancedOpen(e.currentTarget.open)}
-      >
-        <summary class="sign soft">
-          <Icon name="right" />
-          Trailing start and take-profit table
-        </summary>
-        <div class="stack">{advanced.map((f) => input("common", f))}</div>
-      </details>
-      <details
-        class="rare"
-        open={unfolded || faulty || p.nameMatters}
-        onToggle={(e) => setUnfolded(e.currentTarget.open)}
-      >
-        <summary class="sign soft">
-          <Icon name="right" />
-          {p.name ? "Name, pause" : "Pause"} and buy timeout
-        </summary>
-        <div class="settings">
-          {rare.map((f) => input("common", f))}
-          {p.name}
+          </Fold>
         </div>
-      </details>
+      </Fold>
     </>
   );
 }

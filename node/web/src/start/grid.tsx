@@ -2,7 +2,7 @@
 
 import * as api from "../api";
 import { type Draft, numberOf } from "../draft";
-import { change, fixed, percent, rough } from "../format";
+import { change, fixed, nothing, percent, rough } from "../format";
 import { holds, resting } from "../orders";
 import { assets, decimalsOf, priceOf, statuses } from "../prices";
 import { useAnswer } from "../ui";
@@ -53,9 +53,7 @@ export function GridLevels({ symbol, draft, present }: { symbol: string; draft: 
         <dt>Distance</dt>
         <dd>{fixed(grid.step, decimals)}</dd>
         <dt>Each level buys</dt>
-        <dd>
-          for {amount(1)} {quote}
-        </dd>
+        <dd>{spend > 0 ? `for ${amount(1)} ${quote}` : nothing}</dd>
         <dt>
           Gain per level
           <br />
@@ -64,7 +62,7 @@ export function GridLevels({ symbol, draft, present }: { symbol: string; draft: 
         <dd>
           {change(least)} to {change(most)}
           <br />
-          {amount(least)} to {amount(most)} {quote}
+          {spend > 0 && `${amount(least)} to ${amount(most)} ${quote}`}
         </dd>
       </dl>
       {least <= 0 && <small class="warn">The fees take the whole profit: use fewer levels or a wider range.</small>}

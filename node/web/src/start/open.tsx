@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import * as api from "../api";
 import type { Book, ScriptExits, Settings, Strategy } from "../api.gen";
 import {
+  budget,
   changesOf,
   type Draft,
   differences,
@@ -75,6 +76,8 @@ function open({ symbol, book, trial }: Options, start: boolean): void {
 
 const preferred = (all: Settings[]) => all.find((s) => s.symbol === "BTCUSDT") ?? all[0];
 
+const withBudget = (d: Draft, text: string): Draft => ({ ...d, common: { ...d.common, budget: text } });
+
 interface FormProps {
   /** The settings of the symbol that is chosen at first. */
   first: Settings;
@@ -98,7 +101,9 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
   // A book that exists has a draft of its own, which starts from its settings.
   const target = replaced ? `${symbol} ${replaced.book}` : "";
   const [drafts, setDrafts] = useState<Record<string, Draft>>(() => ({
-    "": trial?.draft ?? draftOf(book ? strategyOf(book, offered) : proposed(offered, books), book),
+    "":
+      trial?.draft ??
+      (book ? draftOf(strategyOf(book, offered), book) : withBudget(draftOf(proposed(offered, books)), "")),
   }));
   const edited = drafts[target] ?? draftOver(trial!.strategy, replaced!, trial!.draft, trial!.moved);
   // A newly chosen symbol can rule out the chosen strategy.
@@ -119,6 +124,7 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
   const nameError = name === "" ? "Enter a name." : taken ? `${symbol} already has ${name}: choose another name.` : "";
   const rival = perpetual && books.find((b) => b.book !== name);
   const valid = faultsOf(strategy, draft).length === 0;
+  const validButForBudget = faultsOf(strategy, withBudget(draft, draft.common.budget || budget.default)).length === 0;
   const declared = useScriptExits(strategy, draft, present?.script_exits, trial?.unsaved?.source);
   const { trading, list } = present
     ? changesOf(strategy, present, { ...draft, strategy: trial?.unsaved?.id ?? draft.strategy }, declared)
@@ -183,11 +189,12 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
         <Outlook
           symbol={symbol}
           draft={draft}
-          valid={valid}
+          valid={validButForBudget}
           declared={declared}
           changes={list}
           source={trial?.unsaved?.source}
           period={trial?.period}
+          unasked={starts}
         />
       }
     >
@@ -222,7 +229,7 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
         free={freeToInvest(quote, overview.value, balances)}
         rejected={rejected}
         name={naming}
-        nameMatters={taken}
+        nameMatters={nameError !== ""}
       />
     </DialogForm>
   );

@@ -2,18 +2,18 @@
 
 import { CrosshairMode, LineSeries } from "lightweight-charts";
 import type { ComponentChildren } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import * as api from "../api";
 import type { BacktestChart, BacktestRequest, History, ScriptExits } from "../api.gen";
 import { plain, token, useChart } from "../chart";
-import { type Draft, numberOf, settingsOf } from "../draft";
-import { change, count, date, dayUS, fixed, isPerpetual, percent, rough, sentence } from "../format";
+import { budget, type Draft, settingsOf } from "../draft";
+import { change, count, date, dayUS, fixed, sentence } from "../format";
 import { assets } from "../prices";
 import { addProfit } from "../profitchart";
 import { overview } from "../store";
 import { Button, Change, Empty, Loading, Meter, Notice } from "../ui";
 import { reword } from "../wording";
-import { certaintyOf, isAssumption } from "../workbench/caveats";
+import { certaintyOf, isGenerated } from "../workbench/caveats";
 import { DownloadButton, DownloadState } from "../workbench/data";
 import { Assumptions, Flaws } from "../workbench/figures";
 import { Gaps } from "../workbench/gaps";
@@ -21,15 +21,15 @@ import { available, symbolsIn, useHistory } from "../workbench/history";
 import { useLoaded } from "../workbench/load";
 import { preview } from "../workbench/requests";
 import { wholeOf } from "../workbench/whole";
-import { part } from "../workbench/words";
-import { byHand, curvesOf, stopOf, testDays, testedOn } from "./plan";
+import { Loss } from "./loss";
+import { byHand, curvesOf, testDays, testedOn } from "./plan";
 
 export type Period = Pick<BacktestRequest, "from_us" | "to_us" | "slippage">;
 
 interface Props {
   symbol: string;
   draft: Draft;
-  /** Whether the draft has no errors. */
+  /** Whether the draft has no errors. Its budget can still be empty. */
   valid: boolean;
   /** The exits that the script declares. */
   declared: ScriptExits;
@@ -40,7 +40,8 @@ interface Props {
   period: Period | undefined;
 }
 
-export function Outlook(p: Props) {
+/** The outlook for a symbol. With unasked, it downloads missing history itself. */
+export function Outlook({ unasked, ...p }: Props & { unasked: boolean }) {
   const { symbol, draft } = p;
   const history = useLoaded(byHand(draft) ? null : symbol, () => api.history(symbol), {
     again: (h) => (h?.download?.state === "running" ? 500 : 0),
@@ -49,7 +50,7 @@ export function Outlook(p: Props) {
   const on = known && known.download?.state !== "running" ? testedOn(available(known)) : null;
   const absent =
     known && !on ? (
-      <NoHistory history={known} minutes={minutesOf(draft)} changed={history.reload} />
+      <NoHistory key={symbol} history={known} minutes={minutesOf(draft)} changed={history.reload} unasked={unasked} />
     ) : (
       !byHand(draft) && <Loading />
     );
@@ -108,7 +109,8 @@ function Consequences(p: Props & Shares & Basis) {
     ...period,
     allow_holes: true,
     book: "draft",
-    settings: settingsOf(draft, symbol),
+    // The figures are percentages, so the backtest need not wait for a budget.
+    settings: { ...settingsOf(draft, symbol), budget: draft.common.budget || budget.default },
     ...(source && { source }),
   };
   const test = useLoaded(on && valid ? JSON.stringify(request) : null, (signal) => preview(request, signal), {
@@ -195,7 +197,7 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
       </dl>
       {certainty && <small class="dim">{certainty}</small>}
       <small class="dim">
-        {sentence(chart.notes.find((n) => !isAssumption(n)) ?? "A backtest. Past results do not guarantee a profit.")}
+        {sentence(chart.notes.find(isGenerated) ?? "A backtest. Past results do not guarantee a profit.")}
       </small>
       <Assumptions result={r} notes={chart.notes} />
       {r.warning && <small class="warn">{sentence(reword(r.warning))}</small>}
@@ -203,33 +205,49 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
   );
 }
 
-/** Offers to download the candles that a backtest needs, and shows the progress. */
+/** How long a symbol must stay chosen before its candles are downloaded unasked, in milliseconds. */
+const downloadDelay = 1000;
+
+/** Offers to download the candles that a backtest needs, and shows the progress. With unasked, it makes the first attempt itself. */
 export function NoHistory({
-  history: { symbol, listed, download },
+  history,
   minutes,
   days = testDays,
+  unasked = false,
   changed,
 }: {
   history: History;
   minutes: number;
   days?: number;
+  unasked?: boolean;
   changed: () => void;
 }) {
+  const { symbol, listed, download } = history;
+  const [first] = useState(history);
   const [refused, setRefused] = useState("");
-  if (download?.state === "running") {
-    return (
-      <Empty title={`Downloading ${symbol}: ${Math.floor(100 * download.progress)}%`}>
-        <Meter used={download.progress} />
-        <small class="dim">{download.waiting}</small>
-      </Empty>
-    );
-  }
+  const running = download?.state === "running";
+  const starting = unasked && listed && !running && history === first && !refused;
   const start = () => {
     setRefused("");
     api
       .download({ symbol, minutes, from_us: Date.now() * 1000 - days * dayUS })
       .then(changed, (e: Error) => setRefused(e.message));
   };
+  // biome-ignore lint/correctness/useExhaustiveDependencies: start depends only on the minutes
+  useEffect(() => {
+    if (!starting) return undefined;
+    const timer = setTimeout(start, downloadDelay);
+    return () => clearTimeout(timer);
+  }, [minutes]);
+  if (running || starting) {
+    const progress = running ? download.progress : 0;
+    return (
+      <Empty title={`Downloading ${symbol}: ${Math.floor(100 * progress)}%`}>
+        <Meter used={progress} />
+        <small class="dim">{(running && download.waiting) || "You can start without the backtest."}</small>
+      </Empty>
+    );
+  }
   const error = refused || download?.error;
   return (
     <Empty title={`No history for ${symbol} yet`}>
@@ -250,64 +268,10 @@ export function NoHistory({
   );
 }
 
-function setsStops({ result: { settings }, trades }: BacktestChart): boolean {
-  return Number(settings.stop_loss) === 0 && Number(settings.trailing_stop) === 0 && trades.some((t) => t.stops);
-}
-
-/** Says what the stop-loss costs. The chart of the backtest, if there is one, tells the fee and a script's own stops. */
-function Loss({ draft, declared, symbol, quote, slots, chart }: Props & Shares & { chart: BacktestChart | null }) {
-  const [stop, budget] = [stopOf(draft, declared), numberOf(draft.common.budget ?? "")];
-  const costs = (fall: number, leverage = 1) => {
-    const cost = (Number(budget) / slots) * leverage * (fall + 2 * Number(chart?.result.commission ?? 0));
-    return `costs about ${rough(cost.toFixed(cost >= 10 ? 0 : 8), quote)} ${quote}`;
-  };
-  if (isPerpetual(symbol)) {
-    const leverage = Number(draft.common.leverage);
-    const own = stop !== null && Number(stop) <= 0.5 / leverage;
-    const move = own ? Number(stop) : 0.5 / leverage;
-    return (
-      <Notice
-        icon="shield"
-        tone={own ? "plain" : "warn"}
-        title={`One ${own ? "stop-loss" : "margin stop"} ${costs(move, leverage)}`}
-      >
-        A price move of {part(move)} takes {part(move * leverage)} of the margin.
-        {stop !== null && !own && " Your wider stop is never reached."} A gap can liquidate the whole margin.
-      </Notice>
-    );
-  }
-  if (stop === null && chart && setsStops(chart)) {
-    return (
-      <Notice icon="shield" title="The script sets its own stops">
-        They rest at the exchange. A stop-loss in the settings also applies if it is higher.
-      </Notice>
-    );
-  }
-  if (stop === null) {
-    return (
-      <Notice tone="warn" icon="none" title="No stop-loss">
-        Only the strategy limits a loss. It can lose its whole budget.
-      </Notice>
-    );
-  }
-  if (budget === null) return null;
-  return (
-    <Notice icon="shield" title={`One stop-loss ${costs(Number(stop))}`}>
-      {percent(stop)} of {slots > 1 ? "one symbol's share" : "the budget"} if all is invested, plus fees. A sudden fall
-      can cost more.
-    </Notice>
-  );
-}
-
 export function WhoseMoney() {
   switch (overview.value?.account.money) {
     case "real":
-      return (
-        <Notice tone="warn" title="The orders go to your account">
-          To try it with play money first, start a node on another machine, and use its web UI:{" "}
-          <code>hedgehog node --exchange paper --data-dir paper</code>
-        </Notice>
-      );
+      return <Notice tone="warn">The orders go to your account.</Notice>;
     case "":
       return <Notice tone="warn">The cluster has not reached its account yet, so the money may be real.</Notice>;
     default:

@@ -55,6 +55,21 @@ export function stopOf(d: Draft, declared?: ScriptExits): string | null {
   return stops.filter((s) => sign(s) > 0).sort(compare)[0] ?? null;
 }
 
+/** Reports whether a draft is of a built-in strategy that decides by itself. A script has a version. */
+export const isBuiltIn = (d: Draft): boolean => !d.strategy.includes("@") && !byHand(d) && !inPortfolio(d);
+
+/** Says when a strategy buys again after a stop. It returns "" for manual orders. */
+export function resumption(d: Draft): string {
+  if (byHand(d)) return "";
+  const pause = `${d.common.pause?.replace(/^(\d+)m$/, "$1 min")} after a stop`;
+  const when = ["dca", "naive"].includes(d.strategy)
+    ? pause
+    : d.strategy === "grid"
+      ? `${pause}, at the levels below the price`
+      : `at the next signal, at the earliest ${pause}`;
+  return `Buying resumes ${when}, so the loss can repeat.`;
+}
+
 /** The number of days that the dialog's backtest covers at most. */
 export const testDays = 90;
 

@@ -1,0 +1,103 @@
+// What a strategy's stop costs, and what follows it.
+
+import * as api from "../api";
+import type { BacktestChart, ScriptExits } from "../api.gen";
+import { type Draft, numberOf, settingsOf } from "../draft";
+import { isPerpetual, percent, rough } from "../format";
+import { Notice } from "../ui";
+import { useLoaded } from "../workbench/load";
+import { part } from "../workbench/words";
+import { isBuiltIn, resumption, stopOf } from "./plan";
+
+interface Props {
+  symbol: string;
+  draft: Draft;
+  /** Whether the draft has no errors. Its budget can still be empty. */
+  valid: boolean;
+  declared: ScriptExits;
+  /** The script, if it is not saved. */
+  source: string | undefined;
+  quote: string;
+  /** The number of equal parts of the budget. */
+  slots: number;
+  /** The backtest, if there is one. It tells the fee and a script's own stops. */
+  chart: BacktestChart | null;
+}
+
+function setsStops({ result: { settings }, trades }: BacktestChart): boolean {
+  return Number(settings.stop_loss) === 0 && Number(settings.trailing_stop) === 0 && trades.some((t) => t.stops);
+}
+
+/** The node finds the loss of a built-in strategy in a spot symbol. Otherwise, and without its answer, all counts as invested. */
+export function Loss({ draft, valid, declared, source, symbol, quote, slots, chart }: Props) {
+  const [stop, budget] = [stopOf(draft, declared), numberOf(draft.common.budget ?? "")];
+  const asks =
+    valid &&
+    budget !== null &&
+    stop !== null &&
+    isBuiltIn(draft) &&
+    !source &&
+    slots === 1 &&
+    symbol &&
+    !isPerpetual(symbol);
+  const request = { symbol, trading: settingsOf(draft, symbol) };
+  const fall = useLoaded(asks ? JSON.stringify(request) : null, (signal) => api.previewStop(request, signal), {
+    pause: 300,
+  });
+  const amount = (n: number) => `${rough(n.toFixed(n >= 10 ? 0 : 8), quote)} ${quote}`;
+  const ofAll = (move: number, leverage = 1) =>
+    (Number(budget) / slots) * leverage * (move + 2 * Number(chart?.result.commission ?? 0));
+  const title = (name: string, loss: number) =>
+    budget === null ? `Enter a budget to see what a ${name} costs` : `One ${name} costs about ${amount(loss)}`;
+  const afterwards = <span class="afterwards">{resumption(draft)}</span>;
+  if (isPerpetual(symbol)) {
+    const leverage = Number(draft.common.leverage);
+    const own = stop !== null && Number(stop) <= 0.5 / leverage;
+    const move = own ? Number(stop) : 0.5 / leverage;
+    return (
+      <Notice
+        icon="shield"
+        tone={own ? "plain" : "warn"}
+        title={title(own ? "stop-loss" : "margin stop", ofAll(move, leverage))}
+      >
+        A price move of {part(move)} takes {part(move * leverage)} of the margin.
+        {stop !== null && !own && " Your wider stop is never reached."} A gap can liquidate the whole margin.
+        {afterwards}
+      </Notice>
+    );
+  }
+  if (stop === null && chart && setsStops(chart)) {
+    return (
+      <Notice icon="shield" title="The script sets its own stops">
+        They rest at the exchange. A stop-loss in the settings also applies if it is higher.
+      </Notice>
+    );
+  }
+  if (stop === null) {
+    return (
+      <Notice tone="warn" icon="none" title="No stop-loss">
+        Only the strategy limits a loss. It can lose its whole budget.
+      </Notice>
+    );
+  }
+  const most = ofAll(Number(stop));
+  const [invested, loss] = [Number(fall.data?.invested), Number(fall.data?.loss)];
+  if (!asks || fall.error || !(invested > 0 || fall.busy)) {
+    return (
+      <Notice icon="shield" title={title("stop-loss", most)}>
+        {percent(stop)} of {slots > 1 ? "one symbol's share" : "the budget"} if all is invested, plus fees. A sudden
+        fall can cost more.
+        {afterwards}
+      </Notice>
+    );
+  }
+  // The text keeps its length while the node computes, so that nothing moves under the user's finger.
+  const known = (n: number) => (fall.busy ? "…" : amount(n));
+  return (
+    <Notice icon="shield" title={`One stop-loss costs about ${known(loss)}`}>
+      That is with fees, in a steady fall with {known(invested)} invested. A sudden fall
+      {draft.strategy === "grid" && ", or one from higher up in the grid,"} can cost more.
+      {afterwards}
+    </Notice>
+  );
+}
