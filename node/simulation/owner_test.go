@@ -273,8 +273,8 @@ func TestForecastHasThePurchaseThatAnotherBooksSaleAllows(t *testing.T) {
 
 // routesWithoutTrading are the routes other than GET that change neither orders nor what protects positions.
 var routesWithoutTrading = []string{
-	"POST /replay", "POST /scripts/check", "POST /previews", "POST /previews/weights", "POST /previews/live", "POST /backtests", "DELETE /backtests/{id}", // research
 	"POST /previews/stop",
+	"POST /replay", "POST /scripts/check", "POST /previews", "POST /previews/weights", "POST /previews/live", "POST /backtests", "DELETE /backtests/{id}", // research
 	"POST /searches", "DELETE /searches/{id}", "POST /history/fetch", "POST /history/downloads", "DELETE /history/downloads/{symbol}", "POST /history/files",
 	"POST /session", "DELETE /session", "POST /tokens", "DELETE /tokens/{name}", "POST /cluster/invite", "POST /cluster/rotate-secret", // access
 	"POST /cluster/remove", "POST /cluster/readmit", "POST /drill", // to symbols, these are a node that is drained, joins or is killed

@@ -55,7 +55,7 @@ await run([
     "the backtest appears without a click",
     async () => {
       await dialog.getByText(/^Downloading BTCUSDT/).waitFor();
-      await dialog.getByText(/last \d+ days?/).waitFor();
+      await dialog.getByText("last 90 days").waitFor();
       await inspect("empty");
     },
   ],

@@ -297,6 +297,31 @@ export const steps = [
       ),
   ],
   [
+    "the settings from the workbench are folded unless they differ from the defaults",
+    () =>
+      within(
+        (w) => {
+          const fast = { name: "fast", help: "", unit: "count", default: "12", low: "2", high: "100" };
+          w.strategies = w.strategies.map((s) => (s.name === "trend" ? { ...s, params: [fast] } : s));
+        },
+        async (page) => {
+          const open = async () => {
+            await page.getByRole("button", { name: "Start…" }).click();
+            await dialogOf(page)
+              .getByRole("button", { name: /^Symbol:/ })
+              .waitFor();
+          };
+          await open();
+          check(!(await field(page, "fast").isVisible()), "the defaults are shown");
+          await dialogOf(page).getByRole("button", { name: "Cancel" }).click();
+          await page.getByRole("textbox", { name: "fast" }).fill("7");
+          await open();
+          check((await field(page, "fast").inputValue()) === "7", "the changed parameter is not shown");
+        },
+        { at: "#/strategies/trend" },
+      ),
+  ],
+  [
     "one strategy is stopped without the others, and can sell what it holds",
     () =>
       within(

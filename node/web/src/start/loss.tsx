@@ -17,6 +17,8 @@ interface Props {
   declared: ScriptExits;
   /** The script, if it is not saved. */
   source: string | undefined;
+  /** Whether it is a new strategy of one symbol, and so holds nothing yet. */
+  fresh?: boolean;
   quote: string;
   /** The number of equal parts of the budget. */
   slots: number;
@@ -28,18 +30,11 @@ function setsStops({ result: { settings }, trades }: BacktestChart): boolean {
   return Number(settings.stop_loss) === 0 && Number(settings.trailing_stop) === 0 && trades.some((t) => t.stops);
 }
 
-/** The node finds the loss of a built-in strategy in a spot symbol. Otherwise, and without its answer, all counts as invested. */
-export function Loss({ draft, valid, declared, source, symbol, quote, slots, chart }: Props) {
+/** The node finds the loss of a new built-in strategy on spot. Otherwise, and without its answer, all counts as invested. */
+export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slots, chart }: Props) {
   const [stop, budget] = [stopOf(draft, declared), numberOf(draft.common.budget ?? "")];
   const asks =
-    valid &&
-    budget !== null &&
-    stop !== null &&
-    isBuiltIn(draft) &&
-    !source &&
-    slots === 1 &&
-    symbol &&
-    !isPerpetual(symbol);
+    valid && budget !== null && stop !== null && isBuiltIn(draft) && !source && fresh && !isPerpetual(symbol);
   const request = { symbol, trading: settingsOf(draft, symbol) };
   const fall = useLoaded(asks ? JSON.stringify(request) : null, (signal) => api.previewStop(request, signal), {
     pause: 300,

@@ -194,6 +194,7 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
           changes={list}
           source={trial?.unsaved?.source}
           period={trial?.period}
+          fresh={!present}
           unasked={starts}
         />
       }

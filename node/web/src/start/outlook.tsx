@@ -38,6 +38,8 @@ interface Props {
   /** The script, if it is not saved. */
   source: string | undefined;
   period: Period | undefined;
+  /** Whether it is a new strategy of one symbol. */
+  fresh?: boolean;
 }
 
 /** The outlook for a symbol. With unasked, it downloads missing history itself. */
