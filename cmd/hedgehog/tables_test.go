@@ -38,7 +38,8 @@ func crowdedNode(t *testing.T, members int) *commandtest.Node {
 	}
 
 	stop := commandtest.NewOrder(1798934650036381, exchange.Sell, exchange.PartiallyFilled, "0.0000000111111", "81000000000", "40500000000")
-	stop.Symbol, stop.Type, stop.StopPrice = "1000SATSFDUSD", exchange.StopLossLimit, d("0.0000000112233")
+	stop.Symbol = "1000SATSFDUSD"
+	stop.Type, stop.StopPrice = exchange.StopLossLimit, d("0.0000000112233")
 	node.Answers["/api/v1/orders?limit=50&open=false&symbol="] = []exchange.Order{stop}
 	node.Answers["/api/v1/positions?all=false&symbol="] = []*api.Position{{
 		Position: strategy.Position{Symbol: "1000SATSFDUSD", Book: longBook, Number: 1234, Held: d("81000000000"), Start: commandtest.Noon,
