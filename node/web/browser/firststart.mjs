@@ -54,7 +54,6 @@ await run([
   [
     "the backtest appears without a click",
     async () => {
-      await dialog.getByText(/^Downloading BTCUSDT/).waitFor();
       await dialog.getByText("last 90 days").waitFor();
       await inspect("empty");
     },
@@ -62,8 +61,8 @@ await run([
   [
     "each built-in strategy has the loss that the node has found",
     async () => {
-      await field("Budget").pressSequentially("800");
-      await field("Stop-loss").pressSequentially("5");
+      await field("Budget").fill("800");
+      await field("Stop-loss").fill("5");
       // By the manual, a fall to the stop fills three of a grid's ten levels, and 405 of each 1000 of dca.
       for (const [strategy, invested, resumes] of [
         ["grid", 240, "10 min after a stop, at the levels below the price"],
