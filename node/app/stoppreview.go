@@ -21,7 +21,8 @@ func (st *Settings) PreviewStop(ctx context.Context, request api.StopPreviewRequ
 		return api.StopPreview{}, invalid("symbol %s: want a spot symbol", rules.Name)
 	}
 	c := backtest.Config{Symbol: rules, Commission: st.books.Fees.Stored(ctx, rules.Name)}
-	if c.Settings, err = strategy.DefaultSettings(builtin.Default).Merge(request.Trading); err == nil {
+	c.Settings, err = strategy.DefaultSettings(builtin.Default).Merge(request.Trading)
+	if err == nil {
 		c.Definition, err = builtin.Find(c.Settings.Strategy)
 	}
 	if err != nil {
