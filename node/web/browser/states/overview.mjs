@@ -202,7 +202,10 @@ export const steps = [
           await page.reload();
           await health.getByText("All 3 nodes are up").waitFor();
           await health.getByRole("button", { name: "1 has no stop" }).waitFor();
-          check((await page.getByText("The node is running").count()) === 0, "no problems, but a position without a stop-loss");
+          check(
+            (await page.getByText("The node is running").count()) === 0,
+            "no problems, but a position without a stop-loss",
+          );
           await page.getByRole("button", { name: "Halt trading" }).click();
           await health.getByText("Trading is halted").waitFor();
         },
