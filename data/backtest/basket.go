@@ -81,7 +81,7 @@ func RunBasket(ctx context.Context, b Basket, amount decimal.Decimal, tasks []Ta
 
 // places is what the runs of a basket share.
 type places struct {
-	limits risk.Basket     // of which nothing is used
+	limits risk.Basket     // with what all runs use of them
 	budget decimal.Decimal // with the closed profit of all runs, if they reinvest
 	rule   *Selection
 	runs   []*run
@@ -105,43 +105,51 @@ type member struct {
 // run is wallet.run for a basket. A run that waits for a place stands still, because it would skip past the time at
 // which one becomes free. It has nothing that affects the others, so it can catch up then.
 func (p *places) run(ctx context.Context) error {
-	var active, waiting []*run
-	file := func(r *run, more bool) {
+	var active schedule
+	var waiting []*run
+	// goesOn takes the outcome of a run's turn, and reports whether it has another without waiting.
+	goesOn := func(r *run, more bool) bool {
 		if !more {
 			r.member.delisted = p.rule.Day(r.feed.last.Time) + p.rule.Length()
+		} else if r.member.wake == 0 {
+			waiting = append(waiting, r)
+			return false
 		}
-		if more && r.member.wake == 0 {
-			active, waiting = without(active, r), append(waiting, r)
-		}
+		return true
 	}
 	for _, r := range p.runs {
-		more, err := r.begin(ctx)
-		if err != nil {
+		if more, err := r.begin(ctx); err != nil {
 			return r.wrap(err)
+		} else if goesOn(r, more) {
+			active.add(r)
 		}
-		active = append(active, r)
-		file(r, more)
 	}
-	for now := exchange.Micros(0); len(active) > 0; {
-		r := slices.MinFunc(active, compareTurns)
+	for now := exchange.Micros(0); !active.empty(); {
+		r := active.first()
 		now = max(now, r.nextEvent())
-		r.joint.advance(now)
+		r.joint.note(now)
 		if r.member.delisted != 0 {
-			r.member.gone, active = true, without(active, r)
+			p.limits.Remove(&r.limits.state.Totals)
+			p.limits.AddDelisted(&r.limits.state.Totals)
+			r.member.gone = true
+			active.removeFirst()
 		} else if more, err := r.nextInBasket(ctx); err != nil {
 			return r.wrap(err)
+		} else if goesOn(r, more) {
+			active.moveFirst()
 		} else {
-			file(r, more)
+			active.removeFirst()
 		}
-		if len(active) == 0 {
+		if active.empty() {
 			now = trader.Never - 1 // no place becomes free any more
-		} else if len(waiting) == 0 || p.used(nil).Full() {
+		} else if len(waiting) == 0 || p.limits.Full() {
 			continue
 		}
 		for _, r := range waiting {
 			r.member.wake = now
+			active.add(r)
 		}
-		active, waiting = append(active, waiting...), nil
+		waiting = waiting[:0]
 	}
 	return nil
 }
@@ -153,15 +161,11 @@ func without(runs []*run, r *run) []*run {
 // used returns the limits with what all runs but one use of them.
 func (p *places) used(except *run) *risk.Basket {
 	used := p.limits
-	for _, r := range p.runs {
-		switch {
-		case r == except:
-		case r.member.gone:
-			used.AddDelisted(&r.limits.state.Totals)
-		case except != nil && r.keepsSlotFrom(except):
+	used.Remove(&except.limits.state.Totals)
+	for _, r := range except.wallet.keepers {
+		if !r.member.gone && r.keepsSlotFrom(except) {
+			used.Remove(&r.limits.state.Totals)
 			used.Add(&r.kept.totals)
-		default:
-			used.Add(&r.limits.state.Totals)
 		}
 	}
 	return &used
@@ -172,10 +176,12 @@ func (r *run) keepsSlotFrom(other *run) bool {
 	return r.keepsFrom(other) && r.limits.state.Totals.Positions == 0 && other.limits.state.Totals.Positions == 0
 }
 
-// deduct makes the shares smaller if remainders need it. Each run takes its share before its next trade.
-func (p *places) deduct() {
-	if used := p.used(nil); used.Deduct() {
-		p.limits.Deducted = used.Deducted
+// count replaces the totals of a run after its step. It makes the shares smaller if remainders need it. Each run takes its share
+// before its next trade.
+func (p *places) count(before, after *strategy.Totals) {
+	p.limits.Remove(before)
+	p.limits.Add(after)
+	if after.Positions == 0 && p.limits.Deduct() {
 		for _, r := range p.runs {
 			r.member.deducted = true
 		}
@@ -184,20 +190,23 @@ func (p *places) deduct() {
 
 // nextEvent returns the time of the next trade, or that at which the symbol counts as delisted.
 func (r *run) nextEvent() exchange.Micros {
-	if r.member.delisted != 0 {
+	if r.member != nil && r.member.delisted != 0 {
 		return r.member.delisted
 	}
 	return r.feed.rest()[0].Time
 }
 
-// compareTurns orders runs by their next events. Of given symbols at the same time, those with a position come first, since
+// priority orders runs with events at the same time, the lowest first. Of given symbols, those with a position come first, since
 // they may free a place. The others follow in the order of the list.
-func compareTurns(a, b *run) int {
-	if c := cmp.Compare(a.nextEvent(), b.nextEvent()); c != 0 || a.member.rank < 0 {
-		return c
+func (r *run) priority() int {
+	switch m := r.member; {
+	case m == nil || m.rank < 0:
+		return 0
+	case r.limits.state.Totals.Positions > 0:
+		return m.rank
+	default:
+		return len(m.places.rule.Symbols) + m.rank
 	}
-	open := func(r *run) int { return min(r.limits.state.Totals.Positions, 1) }
-	return cmp.Or(cmp.Compare(open(b), open(a)), cmp.Compare(a.member.rank, b.member.rank))
 }
 
 // due returns the time from which trades must not be skipped.

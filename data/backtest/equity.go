@@ -15,10 +15,11 @@ type jointEquity struct {
 	paidIn   decimal.Decimal
 	drawdown performance.Drawdown
 	tracks   []*track
-	now      exchange.Micros // all earlier prices have been taken
+	now      exchange.Micros // all runs have reached it
 	low      float64         // a total profit from low to high leaves the drawdown as it is
 	high     float64
 	reach    exchange.Micros // the time that the next leap tries to cover
+	turns    int             // calls of note since the latest advance
 }
 
 // track has the profit of one run.
@@ -150,15 +151,21 @@ func (t *track) take(n int) {
 	}
 }
 
+// note takes a time that all runs have reached. Taking the prices looks at each track, so it waits for as many turns.
+func (e *jointEquity) note(now exchange.Micros) {
+	e.now = max(e.now, now)
+	e.turns++
+	if e.turns >= len(e.tracks) {
+		e.advance(now)
+	}
+}
+
 // advance takes the prices before a time that all runs have reached.
 func (e *jointEquity) advance(now exchange.Micros) {
 	const stepsPerLeap = 16 // a leap that has failed would fail at the next price too
-	if now <= e.now {
-		return
-	}
-	e.now = now
-	for from := e.next(); from < now; from = e.next() {
-		reach := min(max(e.reach, 1), now-from)
+	e.now, e.turns = max(e.now, now), 0
+	for from := e.next(); from < e.now; from = e.next() {
+		reach := min(max(e.reach, 1), e.now-from)
 		if e.leap(from + reach) {
 			e.reach = max(e.reach, 2*min(reach, exchange.Day))
 			continue

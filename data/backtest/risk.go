@@ -100,10 +100,10 @@ func (r *run) commit() []*strategy.Position {
 			r.book.SetConditions(r.now, strategy.Conditions{Halt: r.halt, BasketFull: true})
 		}
 	}
-	l.state = step.BookState
-	if r.member != nil && step.Totals.Positions == 0 {
-		r.member.places.deduct()
+	if r.member != nil {
+		r.member.places.count(&l.state.Totals, &step.Totals)
 	}
+	l.state = step.BookState
 	if f := r.follower; f != nil {
 		f.books[step.Symbol] = step.BookState
 		f.advance(r.now)

@@ -31,6 +31,9 @@ type Basket struct {
 // Add counts a book. Without a position it takes no place, and uses the cost of its remainder.
 func (b *Basket) Add(t *strategy.Totals) { b.count(t, true, 1) }
 
+// Remove reverses Add.
+func (b *Basket) Remove(t *strategy.Totals) { b.count(t, true, -1) }
+
 // AddDelisted counts the book of a delisted symbol, which uses budget but no place.
 func (b *Basket) AddDelisted(t *strategy.Totals) { b.count(t, false, 1) }
 
