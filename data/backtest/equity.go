@@ -1,6 +1,7 @@
 package backtest
 
 import (
+	"slices"
 	"sort"
 
 	"hedgehog/data/performance"
@@ -15,8 +16,9 @@ type jointEquity struct {
 	paidIn   decimal.Decimal
 	drawdown performance.Drawdown
 	tracks   []*track
-	now      exchange.Micros // all runs have reached it
-	low      float64         // a total profit from low to high leaves the drawdown as it is
+	times    []exchange.Micros // a buffer for step
+	now      exchange.Micros   // all runs have reached it
+	low      float64           // a total profit from low to high leaves the drawdown as it is
 	high     float64
 	reach    exchange.Micros // the time that the next leap tries to cover
 	turns    int             // calls of note since the latest advance
@@ -162,7 +164,7 @@ func (e *jointEquity) note(now exchange.Micros) {
 
 // advance takes the prices before a time that all runs have reached.
 func (e *jointEquity) advance(now exchange.Micros) {
-	const stepsPerLeap = 16 // a leap that has failed would fail at the next price too
+	stepsPerLeap := max(16, len(e.tracks)) // a leap that has failed would fail at the next price too
 	e.now, e.turns = max(e.now, now), 0
 	for from := e.next(); from < e.now; from = e.next() {
 		reach := min(max(e.reach, 1), e.now-from)
@@ -170,8 +172,7 @@ func (e *jointEquity) advance(now exchange.Micros) {
 			e.reach = max(e.reach, 2*min(reach, exchange.Day))
 			continue
 		}
-		for n := 0; n < stepsPerLeap && e.step(); n++ {
-		}
+		e.step(stepsPerLeap)
 		e.reach = max(reach/2, e.next()-from)
 	}
 }
@@ -185,22 +186,32 @@ func (e *jointEquity) next() exchange.Micros {
 	return at
 }
 
-// step takes the next change of each track that has one at the earliest time, and reports whether there was such a time.
-func (e *jointEquity) step() bool {
-	at, total, notable := e.next(), 0.0, false
-	if at == e.now {
-		return false
-	}
+// step takes up to n steps. Each takes the next change of each track that has one at the earliest time.
+func (e *jointEquity) step(n int) {
+	times, total := e.times[:0], 0.0
 	for _, t := range e.tracks {
-		for before := t.profit; t.profit == before && t.next() == at; {
-			t.take(1)
+		times, total = append(times, t.next()), total+t.profit
+	}
+	e.times = times
+	for at := slices.Min(times); n > 0 && at < e.now; n-- {
+		next, notable := e.now, false
+		for i := range times {
+			if times[i] == at {
+				t := e.tracks[i]
+				before := t.profit
+				for t.profit == before && t.next() == at {
+					t.take(1)
+				}
+				times[i], total = t.next(), total+(t.profit-before)
+				notable = notable || t.part.changesAt(t.profit, t.profit)
+			}
+			next = min(next, times[i])
 		}
-		total, notable = total+t.profit, notable || t.part.changesAt(t.profit, t.profit)
+		if notable || total < e.low || total > e.high {
+			e.record()
+		}
+		at = next
 	}
-	if notable || total < e.low || total > e.high {
-		e.record()
-	}
-	return true
 }
 
 // leap takes all prices before a time, unless their bounds allow for a new peak or a deeper drawdown. It reports whether it has.
