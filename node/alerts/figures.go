@@ -55,7 +55,11 @@ func (a *Alerts) investedText(ctx context.Context, asset api.AssetOverview, open
 	text := amount(asset.Invested, asset.Asset) + " invested"
 	if unread == nil {
 		others := func(p *api.Position) bool { return a.cluster.QuoteAsset(ctx, p.Symbol) != asset.Asset }
-		text += " in " + human.Count(len(slices.DeleteFunc(slices.Clone(open), others)), "position")
+		held := len(slices.DeleteFunc(slices.Clone(open), others))
+		text += " in " + human.Count(held, "position")
+		if held == 0 && asset.Invested.IsPositive() {
+			text = amount(asset.Invested, asset.Asset) + " in dust from closed positions"
+		}
 	}
 	if asset.Buying.IsPositive() {
 		text += ", " + amount(asset.Buying, asset.Asset) + " in buy orders"

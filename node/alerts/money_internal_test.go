@@ -60,6 +60,10 @@ func TestBuyOrdersAreNotCountedAsPositions(t *testing.T) {
 		if got := w.ask("/status"); !strings.Contains(got, "0.00 invested in 0 positions, 500.00 in buy orders\n") {
 			t.Errorf("with ten buy orders: %q", got)
 		}
+		w.cluster.set(func() { w.cluster.overview.Assets[0].Invested = number("2.51") })
+		if got := w.ask("/status"); !strings.Contains(got, "2.51 in dust from closed positions, 500.00 in buy orders\n") {
+			t.Errorf("with coins that were too few to sell: %q", got)
+		}
 		w.store(opened(11))
 		if got := w.ask("/status"); !strings.Contains(got, " in 1 position, ") {
 			t.Errorf("after a purchase: %q", got)
