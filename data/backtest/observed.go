@@ -18,7 +18,7 @@ func (c *Config) observed() *strategy.Definition {
 		if err != nil {
 			return nil, err
 		}
-		if skipper, ok := s.(strategy.Skipper); ok && (c.Indicators != nil || c.Skipped != nil) {
+		if skipper, ok := s.(strategy.Skipper); ok {
 			skipper.SetSkipped(c.skipped)
 		}
 		return observed{s, c.Indicators, c.Decided}, nil

@@ -1,6 +1,7 @@
 package backtest_test
 
 import (
+	"slices"
 	"testing"
 
 	"hedgehog/data/backtest"
@@ -24,5 +25,19 @@ func TestIndicatorsAreReported(t *testing.T) {
 	with := mustRun(t, c, backtest.Memory(trades))
 	if calls == 0 || with.Orders != without.Orders || with.Definition != &trend.Definition {
 		t.Errorf("%d reports and %d orders, want some reports and the same %d orders as without", calls, with.Orders, without.Orders)
+	}
+}
+
+func TestDecisionsAreReportedWithTheirIndicators(t *testing.T) {
+	c := backtest.DefaultConfig(mustSymbol(t, "XRPUSDT"), &trend.Definition)
+	c.Settings.Params = strategy.Params{"minutes": d("1"), "fast": d("2"), "slow": d("3")}
+	calls := 0
+	c.Decided = func(_ *strategy.Input, all []strategy.Indicator, _ error) {
+		if calls++; len(all) != 2 || all[0].Values[0] != 0.5 {
+			t.Errorf("the indicators are %+v, want two averages of 0.5", all)
+		}
+	}
+	if mustRun(t, c, backtest.Memory(minuteTrades(t, slices.Repeat([]string{"0.5"}, 18)...))); calls == 0 {
+		t.Error("no decision was reported")
 	}
 }

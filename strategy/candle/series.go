@@ -111,6 +111,15 @@ func (s *series) addAll(trades []exchange.Trade) {
 	}
 }
 
+// lookAhead sets s.ahead to the candles that one or more upcoming trades close until a time, within the current block.
+func (s *series) lookAhead(trades []exchange.Trade, until exchange.Micros) {
+	until = min(until, s.BlockEnd(s.start), trades[len(trades)-1].Time)
+	ahead := s.copy()
+	ahead.addAll(trades[:sort.Search(len(trades), func(i int) bool { return trades[i].Time >= until })])
+	ahead.closeUntil(until)
+	s.ahead = ahead
+}
+
 // catchUp takes the candles that the trades close from s.ahead, and returns the remaining trades.
 func (s *series) catchUp(trades []exchange.Trade) []exchange.Trade {
 	a := s.ahead

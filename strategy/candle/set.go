@@ -271,25 +271,27 @@ func (c *Set) upcomingInputs(n int, price exchange.Units) []strategy.Input {
 	return inputs
 }
 
-// lastUpcoming is upcomingInputs for a strategy.Skipper. It returns one input, in which each series ends n candles of the
-// first series later, or with its block or the known trades.
+// lastUpcoming is upcomingInputs for a strategy.Skipper. It returns one input, in which each series ends with its block or the
+// known trades, and the first at most n candles later. The others go further, since their indicators would otherwise be computed
+// again with each block of the first.
 func (c *Set) lastUpcoming(n int) []strategy.Input {
 	trades := c.upcoming()
 	if len(c.series) == 0 || len(trades) == 0 || slices.ContainsFunc(c.series, func(s *series) bool { return s.Limited }) {
 		return nil
 	}
 	trades = trades[:min(len(trades), maxUpcoming)]
-	last := min(c.series[0].start+exchange.Micros(n)*c.series[0].length, trades[len(trades)-1].Time)
 	c.views = c.views[:0]
-	for _, s := range c.series {
+	for i, s := range c.series {
 		if s.Symbol != "" { // the view leads to its block
 			c.views = append(c.views, s.view())
 			continue
 		}
-		ahead, end := s.copy(), min(last, s.BlockEnd(s.start))
-		ahead.addAll(trades[:sort.Search(len(trades), func(i int) bool { return trades[i].Time >= end })])
-		ahead.closeUntil(end)
-		s.ahead, c.views = ahead, append(c.views, ahead.view())
+		if i == 0 {
+			s.lookAhead(trades, s.start+exchange.Micros(n)*s.length)
+		} else if s.ahead == nil || s.ahead.start <= s.start {
+			s.lookAhead(trades, never)
+		}
+		c.views = append(c.views, s.ahead.view())
 	}
 	c.inputs = append(c.inputs[:0], strategy.Input{Candles: c.views})
 	return c.inputs

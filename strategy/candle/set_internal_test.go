@@ -92,3 +92,24 @@ func TestOnlyReloadsThatChangeAnEarlierCandleCount(t *testing.T) {
 		}
 	}
 }
+
+func TestLongerSeriesLooksAheadToTheEndOfItsOwnBlock(t *testing.T) {
+	var upcoming []exchange.Trade
+	for n := 11; n < 1100; n++ {
+		upcoming = append(upcoming, exchange.Trade{Time: exchange.Micros(n) * exchange.Minute, Price: exchange.Units(n) * 1e8, Quantity: 1e8})
+	}
+	c := NewSet(nil, func() []exchange.Trade { return upcoming })
+	c.Reset([]strategy.Series{{Minutes: 1, Count: 1}, {Minutes: 5, Count: 1}})
+	addMinutes(&c, 5, 10)
+	for now := 10; now < 900; now, upcoming = now+1, upcoming[1:] {
+		views := c.lastUpcoming(strategy.BlockLength)[0].Candles
+		for i, minutes := range []int{1, 5} {
+			block := minutes * strategy.BlockLength
+			end := (now - now%minutes + block - 1) / block * block
+			if v := views[i]; v.Time != exchange.Minutes(end) || v.Close[len(v.Close)-1] != float64(end-1) {
+				t.Fatalf("minute %d: the candles of %d minutes end at %d, want the minute %d", now, minutes, v.Time/exchange.Minute, end)
+			}
+		}
+		c.AddAll(upcoming[:1])
+	}
+}

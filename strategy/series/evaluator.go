@@ -19,8 +19,10 @@ type Evaluator struct {
 	nodes   []state
 	lines   []strategy.Indicator
 
+	known, signaled nodeSet // the nodes whose values and whose signals are up to date
+
 	held      holding
-	dependent []Ref // the nodes that depend on it
+	dependent nodeSet // the nodes that depend on it
 
 	window *Evaluator // computes the values of sliding sources
 }
@@ -32,6 +34,8 @@ type source struct {
 	past   *strategy.PastSeries // that they are a block of, or nil
 	space  [5][]float64
 	used   [5]bool // by Columns
+	// dependent are the nodes that depend on its candles.
+	dependent nodeSet
 	// sliding is the count of a limited Series that is loaded in blocks, and otherwise 0; see loadSliding.
 	sliding int
 	mixed   bool // a node needs earlier values of what is computed from this Series together with another or with the position
@@ -42,14 +46,14 @@ type state struct {
 	earlier int     // number of values before those of a block that are needed
 	sources uint32  // has a bit for each Series that it depends on
 	results int
-	known   bool
-	decider int       // of an And: the argument that was last false for a whole block
+	fixed   bool      // it is a constant
+	uses    int       // number of times that it is an argument
+	terms   []Ref     // of an And or an Or; see Evaluator.terms
 	values  []float64 // for the latest candles of its source
 	space   []float64
 	steps   []float64                   // the values within its scan
 	shared  func() *strategy.PastColumn // in an optimization; it returns nil if there is no room
 
-	signaled      bool // signals are known
 	signals       strategy.Signals
 	sharedSignals strategy.PastSignals // in an optimization, or nil
 }
@@ -78,17 +82,18 @@ func NewEvaluator(g *Graph) *Evaluator {
 		}
 		earlier := min(s.earlier+n.Lookback, whole)
 		if n.Position {
-			e.dependent = append(e.dependent, Ref(at))
+			e.dependent.add(Ref(at))
 		}
 		if s.results = n.results(); n.Op == call || n.Op == scan {
 			earlier = whole
 		}
 		for _, arg := range n.args() {
 			e.nodes[arg].earlier = max(e.nodes[arg].earlier, earlier)
+			e.nodes[arg].uses++
 		}
 	}
 	for at := range g.Nodes {
-		e.nodes[at].source = &e.sources[g.Nodes[at].Source]
+		e.nodes[at].source, e.nodes[at].fixed = &e.sources[g.Nodes[at].Source], g.Nodes[at].Op == constant
 		if column := slices.Index(Columns, g.Nodes[at].Op); column >= 0 {
 			e.nodes[at].source.used[column] = true
 		}
@@ -98,6 +103,11 @@ func NewEvaluator(g *Graph) *Evaluator {
 				e.nodes[at].sources |= e.nodes[arg].sources
 			}
 			e.noteMixed(Ref(at))
+		}
+		for series := range e.sources {
+			if e.nodes[at].sources&(1<<series) != 0 {
+				e.sources[series].dependent.add(Ref(at))
+			}
 		}
 	}
 	return e
@@ -131,11 +141,13 @@ func (e *Evaluator) loadBlock(series int, past *strategy.PastSeries, closed exch
 
 func (e *Evaluator) set(series int, c strategy.Candles, past *strategy.PastSeries) {
 	e.sources[series].Candles, e.sources[series].past = c, past
-	for at := range e.nodes {
-		if s := &e.nodes[at]; s.sources&(1<<series) != 0 {
-			s.known, s.signaled = false, false
-		}
-	}
+	e.outdate(e.sources[series].dependent)
+}
+
+// outdate makes the evaluator compute some nodes again when they are needed.
+func (e *Evaluator) outdate(nodes nodeSet) {
+	e.known.remove(nodes)
+	e.signaled.remove(nodes)
 }
 
 // share finds the places for the results of the nodes that depend only on one Series. Equal nodes of other graphs have the
@@ -216,21 +228,21 @@ func (e *Evaluator) length(node Ref) int {
 // latest returns the last n values of a node, or all if it has fewer.
 func (e *Evaluator) latest(node Ref, n int) []float64 {
 	s := &e.nodes[node]
-	if of := &e.graph.Nodes[node]; of.Op != constant {
+	if !s.fixed {
 		e.compute(node)
 	} else if len(s.values) < n {
-		s.values = slices.Repeat(of.Numbers[:1], n)
+		s.values = slices.Repeat(e.graph.Nodes[node].Numbers[:1], n)
 	}
 	return s.values[max(len(s.values)-n, 0):]
 }
 
 // compute computes the values of a node unless they are known.
 func (e *Evaluator) compute(node Ref) {
-	n, s := &e.graph.Nodes[node], &e.nodes[node]
-	if s.known {
+	if e.known.has(node) {
 		return
 	}
-	s.known = true
+	e.known.add(node)
+	n, s := &e.graph.Nodes[node], &e.nodes[node]
 	c, length := &e.sources[n.Source], e.length(node)
 	switch n.Op {
 	case Open, High, Low, Close, Volume:
@@ -240,34 +252,17 @@ func (e *Evaluator) compute(node Ref) {
 		each := e.length(n.Args[0])
 		s.values = e.nodes[n.Args[0]].values[int(n.Numbers[0])*each:][:each]
 	default:
-		if all := length * s.results; c.past != nil && s.shared != nil && s.shared() != nil {
+		switch all := length * s.results; {
+		case c.past != nil && s.shared != nil && s.shared() != nil:
 			s.values = c.past.Shared(s.shared(), c.Time, all, func(to []float64) { e.fill(to, node, c) })
-		} else if n.Op == And && e.ruledOut(node, length) {
-			s.values = never[:length]
-		} else {
+		case n.Op == And:
+			s.values = e.and(node, length)
+		case n.Op == Or:
+			s.values = e.or(node, length)
+		default:
 			e.fill(s.own(all), node, c)
 		}
 	}
-}
-
-// never has the values of all conditions that are ruled out. It is read-only.
-var never [strategy.BlockLength + whole]float64
-
-// ruledOut reports whether an argument of an And is false for all of the latest n candles, so that the other argument need not be
-// computed. Most entries have a condition that rarely holds, so it begins with the argument that was false the last time.
-func (e *Evaluator) ruledOut(node Ref, n int) bool {
-	s := &e.nodes[node]
-	for _, arg := range [...]int{s.decider, 1 - s.decider} {
-		if allFalse(e.latest(e.graph.Nodes[node].Args[arg], n)) {
-			s.decider = arg
-			return true
-		}
-	}
-	return false
-}
-
-func allFalse(values []float64) bool {
-	return len(values) == 0 || &values[0] == &never[0] || !slices.ContainsFunc(values, func(v float64) bool { return v != 0 })
 }
 
 // own sets the node's values to n elements of its buffer, and returns them.
@@ -351,7 +346,7 @@ func (e *Evaluator) call(to []float64, n *Node, f *Function) {
 			first = max(first, begins)
 		}
 	}
-	if window-first > n.Lookback+length && n.fillLast(to, real[0][first:]) {
+	if window-first > n.Lookback+length && n.fillLast(to, real, first) {
 		return
 	}
 	if f.memoryless {
@@ -378,9 +373,16 @@ func (e *Evaluator) call(to []float64, n *Node, f *Function) {
 }
 
 // fillLast computes the latest results of the most common indicators without an allocation, and reports whether n is one of them.
-// The results must all be defined.
-func (n *Node) fillLast(to, values []float64) bool {
-	switch period := int(n.Numbers[0]); n.Function {
+// Its arguments begin at the index first. The results must all be defined.
+func (n *Node) fillLast(to []float64, args [][]float64, first int) bool {
+	switch values, period := args[0][first:], int(n.Numbers[0]); n.Function {
+	case "rsi":
+		lastRSI(to, ta.Enlarge(values)[0], period)
+	case "atr":
+		if period == 1 { // the library does not smooth it
+			return false
+		}
+		lastATR(to, values, args[1][first:], args[2][first:], period)
 	case "ema":
 		ta.LastEma(to, values, period)
 	case "sma":

@@ -80,9 +80,7 @@ func (e *Evaluator) hold(h holding) {
 		return
 	}
 	e.held = h
-	for _, node := range e.dependent {
-		e.nodes[node].known, e.nodes[node].signaled = false, false
-	}
+	e.outdate(e.dependent)
 }
 
 // fill computes one of the position's series for the latest candles of c.

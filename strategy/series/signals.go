@@ -11,7 +11,7 @@ import (
 // every entry and exit, and most trials never read the indicators.
 func (e *Evaluator) signals(node Ref) strategy.Signals {
 	s := &e.nodes[node]
-	if s.signaled {
+	if e.signaled.has(node) {
 		return s.signals
 	}
 	compute := func() (found strategy.Signals) {
@@ -25,7 +25,7 @@ func (e *Evaluator) signals(node Ref) strategy.Signals {
 	} else {
 		s.signals = compute()
 	}
-	s.signaled = true
+	e.signaled.add(node)
 	return s.signals
 }
 
