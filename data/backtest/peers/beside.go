@@ -2,12 +2,15 @@ package main
 
 import "context"
 
-// large has no counterpart in vectorbt.
-var large = task{title: "one backtest of a large script, on a year of 5-minute candles", rule: "large", minutes: 5, fee: "0.001"}
+// manySymbols are tasks without a counterpart in vectorbt.
+var manySymbols = []task{
+	{title: "one backtest of a small script, on a year of 5-minute candles of 20 symbols", rule: "small", minutes: 5, fee: "0.001", symbols: 20},
+	{title: "one backtest of a large script, on a year of 5-minute candles of 20 symbols", rule: "large", minutes: 5, fee: "0.001", symbols: 20},
+}
 
 // measureBeside runs a task with two versions of Hedgehog in turns, and prints their times.
 func (b *bench) measureBeside(ctx context.Context, t task) error {
-	if err := generate(b.candles(t), t.minutes); err != nil {
+	if err := b.generateAll(t); err != nil {
 		return err
 	}
 	tools := []tool{{name: b.program}, {name: b.beside}}

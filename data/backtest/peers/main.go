@@ -36,7 +36,7 @@ func main() {
 	flag.StringVar(&b.beside, "beside", "", "measure beside this other version of the `program`, instead of vectorbt")
 	flag.StringVar(&b.python, "python", "python3", "a Python `interpreter` that has vectorbt")
 	flag.IntVar(&b.runs, "runs", 3, "`number` of runs of each tool")
-	flag.StringVar(&b.only, "only", "", "measure only the tasks of this `rule`, averages, bands or large")
+	flag.StringVar(&b.only, "only", "", "measure only the tasks of this `rule`, averages, bands, small or large")
 	flag.Parse()
 	if err := b.run(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -50,11 +50,11 @@ func (b *bench) run() (err error) {
 	}
 	chosen, measure := slices.Clone(tasks), b.measure
 	if b.beside != "" {
-		chosen, measure = append(chosen, large), b.measureBeside
+		chosen, measure = append(chosen, manySymbols...), b.measureBeside
 	}
 	chosen = slices.DeleteFunc(chosen, func(t task) bool { return b.only != "" && t.rule != b.only })
 	if len(chosen) == 0 {
-		return fmt.Errorf("-only %q: want averages, bands, or large with -beside", b.only)
+		return fmt.Errorf("-only %q: want averages or bands, or with -beside also small or large", b.only)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

@@ -10,7 +10,7 @@ import (
 // measurePerOrder runs the optimizations of table.star and bands.star in turns, and prints their times for a million orders.
 // vectorbt has no take-profit table, so the bands are the reference.
 func (b *bench) measurePerOrder(ctx context.Context) error {
-	if err := generate(b.candles(bands), bands.minutes); err != nil {
+	if err := b.generateAll(bands); err != nil {
 		return err
 	}
 	tools := []tool{{name: "table"}, {name: "bands"}}

@@ -30,6 +30,7 @@ type task struct {
 	minutes int    // length of a candle
 	fee     string
 	params  []param // in the order of the script
+	symbols int     // number of symbols that are traded at once
 	common  float64 // least share of the positions that both tools have to open at the same candle
 }
 
@@ -40,15 +41,15 @@ type param struct {
 
 // When a stop has sold, Hedgehog can buy at the end of the same candle. vectorbt has one order for each candle.
 var bands = task{"a search of 1,000 settings for Bollinger bands with RSI and a stop, on the same candles", "bands", 15, "0.001",
-	[]param{{"period", steps(12, 4, 10)}, {"width", steps(1.5, 0.25, 5)}, {"oversold", steps(25, 5, 4)}, {"risk", strings.Fields("1 1.5 2 3 4")}}, 0.5}
+	[]param{{"period", steps(12, 4, 10)}, {"width", steps(1.5, 0.25, 5)}, {"oversold", steps(25, 5, 4)}, {"risk", strings.Fields("1 1.5 2 3 4")}}, 1, 0.5}
 
 var tasks = []task{
 	{"a search of 1,000 settings for two averages, on a year of 15-minute candles", "averages", 15, "0.001",
-		[]param{{"fast", steps(5, 1, 25)}, {"slow", steps(30, 3, 40)}}, 0.99},
+		[]param{{"fast", steps(5, 1, 25)}, {"slow", steps(30, 3, 40)}}, 1, 0.99},
 	bands,
 	// A fee would use up the budget within weeks.
 	{"one backtest of two averages, on a year of one-minute candles", "averages", 1, "0",
-		[]param{{"fast", []string{"12"}}, {"slow", []string{"26"}}}, 1},
+		[]param{{"fast", []string{"12"}}, {"slow", []string{"26"}}}, 1, 1},
 }
 
 // steps returns n evenly spaced numbers.
@@ -63,7 +64,7 @@ func (t task) isSearch() bool { return len(t.params) > 0 && len(t.params[0].valu
 
 // measure checks that the tools agree in a task, runs them in turns, and prints their times.
 func (b *bench) measure(ctx context.Context, t task) error {
-	if err := generate(b.candles(t), t.minutes); err != nil {
+	if err := b.generateAll(t); err != nil {
 		return err
 	}
 	trial, err := b.vectorbt(ctx, t.sample()) // it compiles what it can keep for later processes
@@ -168,11 +169,15 @@ func (b *bench) importCandles(ctx context.Context, t task, program, script strin
 	if err != nil {
 		return nil, err
 	}
-	if _, _, err := execute(ctx, program, "data", "import", "--data-dir", data, b.candles(t)); err != nil {
-		return nil, err
+	backtest := []string{program, "backtest"}
+	for n := range t.symbols {
+		if _, _, err := execute(ctx, program, "data", "import", "--data-dir", data, b.candles(t, n)); err != nil {
+			return nil, err
+		}
+		backtest = append(backtest, symbol(n))
 	}
-	return []string{program, "backtest", "BTCUSDT", "--data-dir", data, "--candles", "--strategy", filepath.Join(b.dir, script+".star"),
-		"--budget", strconv.Itoa(budget), "--commission", t.fee, "--pause", "0s", "--set", fmt.Sprint("minutes=", t.minutes)}, nil
+	return append(backtest, "--data-dir", data, "--candles", "--strategy", filepath.Join(b.dir, script+".star"),
+		"--budget", strconv.Itoa(budget), "--commission", t.fee, "--pause", "0s", "--set", fmt.Sprint("minutes=", t.minutes)), nil
 }
 
 // output is what vectorbt_run.py prints.
@@ -185,7 +190,7 @@ type output struct {
 
 // vectorbt runs a task twice in one process.
 func (b *bench) vectorbt(ctx context.Context, t task) (o output, err error) {
-	command := []string{b.python, filepath.Join(b.dir, "vectorbt_run.py"), t.rule, b.candles(t), t.fee, strconv.Itoa(t.inSample())}
+	command := []string{b.python, filepath.Join(b.dir, "vectorbt_run.py"), t.rule, b.candles(t, 0), t.fee, strconv.Itoa(t.inSample())}
 	for _, p := range t.params {
 		command = append(command, strings.Join(p.values, ","))
 	}
@@ -196,20 +201,33 @@ func (b *bench) vectorbt(ctx context.Context, t task) (o output, err error) {
 	return o, err
 }
 
-// candles returns the path of the candles of a task.
-func (b *bench) candles(t task) string {
-	return filepath.Join(b.dir, fmt.Sprintf("BTCUSDT-%dm-2025.csv", t.minutes))
+// symbol returns the name of a task's symbol with an index.
+func symbol(n int) string { return fmt.Sprintf("S%dUSDT", n+1) }
+
+// candles returns the path of the candles of a task's symbol with an index.
+func (b *bench) candles(t task, n int) string {
+	return filepath.Join(b.dir, fmt.Sprintf("%s-%dm-2025.csv", symbol(n), t.minutes))
+}
+
+// generateAll writes the candles of all symbols of a task.
+func (b *bench) generateAll(t task) error {
+	for n := range t.symbols {
+		if err := generate(b.candles(t, n), t.minutes, uint64(n+1)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // generate writes a year of candles of a random walk, as in a dump of Binance. A candle opens at the previous close, so both
 // tools trade at the same price.
-func generate(path string, minutes int) error {
+func generate(path string, minutes int, seed uint64) error {
 	file, err := os.Create(path)
 	if err != nil {
 		return err
 	}
 	text := bufio.NewWriter(file) // not all in memory, which would count as that of each child
-	r, price, step := rand.New(rand.NewPCG(1, 1)), 40_000.0, 0.0008*math.Sqrt(float64(minutes))
+	r, price, step := rand.New(rand.NewPCG(seed, 1)), 40_000.0, 0.0008*math.Sqrt(float64(minutes))
 	for n := 0; n < minutesInYear; n += minutes {
 		next, at := price*(1+step*r.NormFloat64()), start.UnixMilli()+int64(n)*60_000
 		high, low := max(price, next)*(1+step*r.Float64()/2), min(price, next)*(1-step*r.Float64()/2)
