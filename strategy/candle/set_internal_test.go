@@ -96,7 +96,7 @@ func TestOnlyReloadsThatChangeAnEarlierCandleCount(t *testing.T) {
 func TestLongerSeriesLooksAheadToTheEndOfItsOwnBlock(t *testing.T) {
 	var upcoming []exchange.Trade
 	for n := 11; n < 1100; n++ {
-		upcoming = append(upcoming, exchange.Trade{Time: exchange.Micros(n) * exchange.Minute, Price: exchange.Units(n) * 1e8, Quantity: 1e8})
+		upcoming = append(upcoming, exchange.Trade{Time: exchange.Minutes(n), Price: exchange.Units(n) * 1e8, Quantity: 1e8})
 	}
 	c := NewSet(nil, func() []exchange.Trade { return upcoming })
 	c.Reset([]strategy.Series{{Minutes: 1, Count: 1}, {Minutes: 5, Count: 1}})

@@ -45,9 +45,9 @@ type state struct {
 	source  *source // for whose candles it has values
 	earlier int     // number of values before those of a block that are needed
 	sources uint32  // has a bit for each Series that it depends on
+	uses    uint16  // number of times that it is an argument
+	fixed   bool    // it is a constant
 	results int
-	fixed   bool      // it is a constant
-	uses    int       // number of times that it is an argument
 	terms   []Ref     // of an And or an Or; see Evaluator.terms
 	values  []float64 // for the latest candles of its source
 	space   []float64

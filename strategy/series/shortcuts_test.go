@@ -139,7 +139,8 @@ func TestBacktestWithoutAChartComputesNoLines(t *testing.T) {
 	r := series.NewRules(breakout(t, 10), spot)
 	r.SetUpcoming(func(int) []strategy.Input { return nil })
 	now := after(firstDecision)
-	plan, err := r.Decide(&strategy.Input{Candles: []strategy.Candles{withoutFuture(window(past, 1, now)), withoutFuture(window(past, 5, now))}})
+	candles := []strategy.Candles{withoutFuture(window(past, 1, now)), withoutFuture(window(past, 5, now))}
+	plan, err := r.Decide(&strategy.Input{Candles: candles})
 	if err != nil || len(plan.Indicators) > 0 {
 		t.Errorf("indicators %v and error %v, want none", plan.Indicators, err)
 	}
