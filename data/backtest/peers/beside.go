@@ -4,8 +4,8 @@ import "context"
 
 // manySymbols are tasks without a counterpart in vectorbt.
 var manySymbols = []task{
-	{title: "one backtest of a small script, on a year of 5-minute candles of 20 symbols", rule: "small", minutes: 5, fee: "0.001", symbols: 20},
-	{title: "one backtest of a large script, on a year of 5-minute candles of 20 symbols", rule: "large", minutes: 5, fee: "0.001", symbols: 20},
+	{title: "one backtest of a small script, on 20 symbols with 5-minute candles", rule: "small", minutes: 5, fee: "0.001", symbols: 20},
+	{title: "one backtest of a large script, on 20 symbols with 5-minute candles", rule: "large", minutes: 5, fee: "0.001", symbols: 20},
 }
 
 // measureBeside runs a task with two versions of Hedgehog in turns, and prints their times.

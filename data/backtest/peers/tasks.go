@@ -41,7 +41,8 @@ type param struct {
 
 // When a stop has sold, Hedgehog can buy at the end of the same candle. vectorbt has one order for each candle.
 var bands = task{"a search of 1,000 settings for Bollinger bands with RSI and a stop, on the same candles", "bands", 15, "0.001",
-	[]param{{"period", steps(12, 4, 10)}, {"width", steps(1.5, 0.25, 5)}, {"oversold", steps(25, 5, 4)}, {"risk", strings.Fields("1 1.5 2 3 4")}}, 1, 0.5}
+	[]param{{"period", steps(12, 4, 10)}, {"width", steps(1.5, 0.25, 5)}, {"oversold", steps(25, 5, 4)},
+		{"risk", strings.Fields("1 1.5 2 3 4")}}, 1, 0.5}
 
 var tasks = []task{
 	{"a search of 1,000 settings for two averages, on a year of 15-minute candles", "averages", 15, "0.001",
