@@ -108,7 +108,7 @@ func (b *Book) handleTrade(now exchange.Micros, t exchange.Trade) bool {
 	}
 	b.feed.traded = t.Time
 	isBest := !b.plan.noTrail && b.followPrice(t.Time, t.Price)
-	if low, high, until := b.SkipRange(); t.Price.Within(low, high) && now < until && !isBest {
+	if low, high, until := b.SkipRange(); t.Price.Within(low, high) && now < until && !isBest && !b.retriesAt(now) {
 		return false
 	}
 	b.now = now
@@ -116,6 +116,11 @@ func (b *Book) handleTrade(now exchange.Micros, t exchange.Trade) bool {
 	b.wakeStrategy()
 	b.executor.backoff.expire(now)
 	return true
+}
+
+// retriesAt reports whether a retry is due that SkipRange includes. Only Skip leaves it out.
+func (b *Book) retriesAt(now exchange.Micros) bool {
+	return b.skip.retries && now >= b.executor.backoff.nextEnd()
 }
 
 // wakeStrategy lets the strategy decide if it has asked for a trade at the latest price.
@@ -130,8 +135,11 @@ func (b *Book) wakeStrategy() {
 
 // nextTimer returns when the strategy decides without an event, or Never. A built-in strategy also decides when a partly filled
 // purchase has settled, so that the coins get their sale.
-func (b *Book) nextTimer() exchange.Micros {
-	next := min(b.executor.backoff.nextEnd(), cmp.Or(b.plan.wake.At, Never))
+func (b *Book) nextTimer() exchange.Micros { return min(b.executor.backoff.nextEnd(), b.planTimer()) }
+
+// planTimer is nextTimer without retries.
+func (b *Book) planTimer() exchange.Micros {
+	next := cmp.Or(b.plan.wake.At, Never)
 	for _, p := range b.ledger.positions.open {
 		if at := p.lastFill + settleDelay; at > b.feed.woken && !b.scripted && p.has(isPartialPurchase) {
 			next = min(next, at)
@@ -283,6 +291,9 @@ func (b *Book) Skip(trades []exchange.Trade) {
 	if len(trades) > 0 {
 		last := &trades[len(trades)-1]
 		b.candles.AddAll(trades)
+		if b.skip.retries {
+			b.executor.skipRetries(trades)
+		}
 		b.in.TradeID, b.tick, b.feed.arrived, b.feed.latest = last.ID, last.Price, last.Time, *last
 	}
 }
@@ -306,7 +317,12 @@ func (b *Book) nextSkipRange() *skipRange {
 	if b.plan.trail != nil {
 		b.narrowToTrail(q)
 	}
-	q.until = min(q.until, b.nextTimer(), b.candles.NextClose(q.candlesFrom))
+	backoff := &b.executor.backoff
+	q.retries = !backoff.broke && b.executor.retriesAreFutile()
+	if q.retries {
+		b.narrowToFutile(q)
+	}
+	q.until = min(q.until, backoff.nextEndOf(!backoff.broke && !q.retries), b.planTimer(), b.candles.NextClose(q.candlesFrom))
 	if wake.EveryTrade || b.tick == 0 {
 		q.low, q.high = 1, 0
 	}

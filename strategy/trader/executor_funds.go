@@ -62,6 +62,9 @@ func (x *executor) mayEnlarge(o *strategy.Order, quantity decimal.Decimal) bool 
 // lacksMoney is called after the failure of a buy order that the account has not covered.
 func (x *executor) lacksMoney(op Operation, o *strategy.Order) {
 	if x.retryOrders {
+		if !x.funds.short {
+			x.futile.forget(x.now)
+		}
 		x.funds.short, x.funds.deposit = true, decimal.Zero
 		x.claim(op, o.Price)
 	}
@@ -73,6 +76,7 @@ func (x *executor) lacksMoney(op Operation, o *strategy.Order) {
 func (x *executor) claim(op Operation, price decimal.Decimal) bool {
 	if price.IsPositive() && !slices.ContainsFunc(x.funds.claims, price.Equal) {
 		x.funds.claims = append(x.funds.claims, price)
+		x.futile.forget(x.now)
 	}
 	var farthest *strategy.Order
 	for _, p := range x.ledger.positions.open {

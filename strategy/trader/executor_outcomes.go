@@ -67,6 +67,7 @@ func (x *executor) sendFailed(p *position, o *strategy.Order, err error) (ended 
 
 // entryFailed records why a purchase was certainly not accepted.
 func (x *executor) entryFailed(p *position, o *strategy.Order, err error) {
+	x.noteRefusal(p.Lot, o.Price, true, err)
 	passes := errors.Is(err, exchange.ErrMissedDeadline) || errors.Is(err, exchange.ErrPriceMoved) || errors.Is(err, errNoFirstStop)
 	switch op := (Operation{p.Lot, Buying}); {
 	case passes && x.retryOrders && !x.backoff.missed(op): // the next attempt usually succeeds

@@ -121,6 +121,18 @@ type unfilled struct {
 	count int
 }
 
+// add counts n orders, and returns until when the next ones must wait, or 0.
+func (u *unfilled) add(now exchange.Micros, n int) exchange.Micros {
+	if n > 0 && now >= u.since+exchange.Minute {
+		*u = unfilled{since: now}
+	}
+	u.count += n
+	if n == 0 || u.count < maxUnfilled {
+		return 0
+	}
+	return u.since + exchange.Minute
+}
+
 func newBackoff() backoff {
 	return backoff{failures: make(map[Operation]failure), unfilled: make(map[exchange.Side]unfilled)}
 }
@@ -183,14 +195,10 @@ func (s *backoff) shorten(op Operation, until exchange.Micros) {
 // countUnfilled counts an order towards maxUnfilled.
 func (s *backoff) countUnfilled(side exchange.Side, now exchange.Micros) {
 	u := s.unfilled[side]
-	if now >= u.since+exchange.Minute {
-		u = unfilled{since: now}
+	if until := u.add(now, 1); until != 0 {
+		s.delay(ordering(AllLots, side), until)
 	}
-	u.count++
 	s.unfilled[side] = u
-	if u.count >= maxUnfilled {
-		s.delay(ordering(AllLots, side), u.since+exchange.Minute)
-	}
 }
 
 // expire ends the delays that are over.
@@ -243,13 +251,16 @@ func (s *backoff) targetWaits(t *strategy.TargetOrder, now exchange.Micros) bool
 }
 
 // nextEnd returns when the next delay ends, or Never.
-func (s *backoff) nextEnd() exchange.Micros {
+func (s *backoff) nextEnd() exchange.Micros { return s.nextEndOf(!s.broke) }
+
+// nextEndOf is nextEnd with or without the delays of purchases.
+func (s *backoff) nextEndOf(purchases bool) exchange.Micros {
 	next := Never
 	if len(s.failures) == 0 {
 		return next
 	}
 	for op, f := range s.failures {
-		if f.until != 0 && (!s.broke || op.Purpose != Buying) {
+		if f.until != 0 && (purchases || op.Purpose != Buying) {
 			next = min(next, f.until)
 		}
 	}

@@ -13,6 +13,7 @@ type skipRange struct {
 	lowest      exchange.Units // the same for a short position
 	until       exchange.Micros
 	candlesFrom exchange.Micros // no candle that closes before it matters; 0: any can
+	retries     bool            // it includes the retries of purchases; see futileRetries
 	known       bool            // Book.nextSkipRange has computed it; before that, until covers only calls
 }
 

@@ -26,7 +26,8 @@ var Definition = strategy.Definition{
 		{Name: "profit_target", Unit: strategy.Fraction, Default: decimal.New(1, -2), Low: decimal.New(1, -3), High: decimal.New(1, 0),
 			Help: "profit after fees, from the average price"},
 	},
-	New: newDCA,
+	New:            newDCA,
+	FixedBuyPrices: true,
 }
 
 // safetyOrder is a purchase below the first one.

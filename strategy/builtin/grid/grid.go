@@ -24,8 +24,9 @@ var Definition = strategy.Definition{
 		{Name: "levels", Unit: strategy.Count, Default: decimal.New(10, 0), Low: decimal.New(2, 0), High: decimal.New(maxLevels, 0),
 			Help: "number of prices to buy at; each gets an equal part of the budget"},
 	},
-	New:          newGrid,
-	DecodeMemory: strategy.DecodeMemory[decimal.Decimal],
+	New:            newGrid,
+	DecodeMemory:   strategy.DecodeMemory[decimal.Decimal],
+	FixedBuyPrices: true,
 }
 
 // grid is the strategy. Its memory is the price in the middle of a range that was not given.

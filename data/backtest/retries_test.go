@@ -1,0 +1,182 @@
+package backtest_test
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/dca"
+	"hedgehog/strategy/builtin/grid"
+)
+
+// swings returns the trades of a price that begins at 0.5, and moves by about step a minute. They are those of candles if
+// minutes is above 0, and otherwise come at irregular times.
+func swings(seed uint64, n, minutes int, step, drift float64) (trades []exchange.Trade) {
+	r, price, now := rand.New(rand.NewPCG(seed, 1)), 5e7, exchange.Micros(1_599_999_000e6)
+	next := func() exchange.Units {
+		price *= math.Exp(step*r.NormFloat64()/2 + drift/4)
+		return exchange.Units(max(price/1e4, 1)) * 1e4
+	}
+	for len(trades) < n {
+		id := int64(len(trades)) + 1
+		if minutes == 0 {
+			now += exchange.Micros(r.IntN(30)) * exchange.Second
+			trades = append(trades, exchange.Trade{ID: id, Time: now, Price: next(), Quantity: 1e13})
+			continue
+		}
+		p := []exchange.Units{next(), next(), next(), next()}
+		c := exchange.UnitCandle{StartTime: now, Open: p[0], Low: slices.Min(p), High: slices.Max(p), Close: p[3], Volume: 1e14}
+		trades, now = backtest.AppendCandles(trades, id, minutes, []exchange.UnitCandle{c}), now+exchange.Minutes(minutes)
+	}
+	return trades
+}
+
+// activity is what backtests with one wallet have done.
+type activity struct {
+	orders    []string
+	decisions int
+}
+
+// runTogether runs the tasks with a wallet.
+func runTogether(t failer, tb testing.TB, wallet decimal.Decimal, tasks []backtest.Task) (o activity) {
+	tasks = slices.Clone(tasks)
+	orders := make([][]string, len(tasks))
+	for i := range tasks {
+		c := &tasks[i].Config
+		c.Order = func(r exchange.Order) error {
+			orders[i] = append(orders[i], fmt.Sprintln(r.Symbol, r.Time, r.UpdateTime, r.Side, r.Price, r.OriginalQuantity, r.QuoteQuantity, r.Status))
+			return nil
+		}
+		d := *c.Definition
+		create := d.New
+		d.New = func(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
+			s, err := create(m, p)
+			return counted{s, &o.decisions}, err
+		}
+		c.Definition = &d
+	}
+	if _, err := backtest.RunPortfolio(tb.Context(), wallet, tasks); err != nil {
+		t.Fatalf("%v", err)
+	}
+	o.orders = slices.Concat(orders...)
+	return o
+}
+
+type counted struct {
+	strategy.Strategy
+	decisions *int
+}
+
+func (c counted) Decide(in *strategy.Input) (strategy.Plan, error) {
+	*c.decisions++
+	return c.Strategy.Decide(in)
+}
+
+// retryingAlways returns the tasks with strategies that do not promise fixed prices, so that each retry takes place.
+func retryingAlways(tasks []backtest.Task) []backtest.Task {
+	tasks = slices.Clone(tasks)
+	for i := range tasks {
+		d := *tasks[i].Config.Definition
+		d.FixedBuyPrices, tasks[i].Config.Definition = false, &d
+	}
+	return tasks
+}
+
+func checkSameOrders(t failer, got, want activity) {
+	t.Helper()
+	for i := range max(len(got.orders), len(want.orders)) {
+		if a, b := got.orders[min(i, len(got.orders)):], want.orders[min(i, len(want.orders)):]; len(a) == 0 || len(b) == 0 || a[0] != b[0] {
+			t.Fatalf("from order %d on: %q, want %q", i, a[:min(len(a), 3)], b[:min(len(b), 3)])
+		}
+	}
+}
+
+func withStrategy(c backtest.Config, d *strategy.Definition) backtest.Config {
+	c.Definition, c.Settings.Strategy = d, d.Name
+	return c
+}
+
+func TestSkippedRetriesChangeNoOrder(t *testing.T) {
+	rapid.Check(t, func(rt *rapid.T) {
+		pick := func(name string, values ...string) string { return rapid.SampledFrom(values).Draw(rt, name) }
+		limits := &strategy.Limits{Distance: d(pick("distance", "0", "0.03", "0.1", "0.5")), Positions: rapid.SampledFrom([]int{0, 0, 0, 3}).Draw(rt, "positions"),
+			Assets: map[string]strategy.AssetLimits{"USDT": {Budget: d(pick("limit", "0", "0", "3000")), Reserve: d(pick("reserve", "0", "0", "500"))}}}
+		if rapid.IntRange(0, 3).Draw(rt, "limits") == 0 {
+			limits = nil
+		}
+		minutes, step := rapid.SampledFrom([]int{0, 1, 1, 5}).Draw(rt, "minutes"), rapid.SampledFrom([]float64{0.002, 0.008}).Draw(rt, "step")
+		var tasks []backtest.Task
+		for _, symbol := range []string{"XRPUSDT", "ADAUSDT", "TRXUSDT"}[:rapid.IntRange(1, 3).Draw(rt, "symbols")] {
+			c := withStrategy(config(rt, symbol, "10000", "safety_orders="+pick("safety orders", "3", "7", "9")), &dca.Definition)
+			if rapid.Bool().Draw(rt, "grid") {
+				c = config(rt, symbol, "10000", "levels="+pick("levels", "5", "12", "32"), "width="+pick("width", "0.2", "0.4", "0.9"))
+				c = withStrategy(c, &grid.Definition)
+			}
+			c.Limits, c.CandleMinutes, c.NoCurve = limits, minutes, true
+			c.Settings.StopLoss, c.Settings.Reinvest = d(pick("stop-loss", "0", "0", "0.03")), rapid.IntRange(0, 4).Draw(rt, "reinvest") == 0
+			trades := swings(rapid.Uint64().Draw(rt, "seed"), 320, minutes, step, 0)
+			tasks = append(tasks, backtest.Task{Config: c, Trades: inBatches(trades, 250)})
+		}
+		wallet := d(pick("wallet", "0", "1200", "4000", "12000"))
+		checkSameOrders(rt, runTogether(rt, t, wallet, tasks), runTogether(rt, t, wallet, retryingAlways(tasks)))
+	})
+}
+
+func TestRefusedPurchasesAreNotRetriedInVain(t *testing.T) {
+	limits := strategy.DefaultLimits()
+	for name, test := range map[string]struct {
+		config  backtest.Config
+		wallet  string
+		symbols int
+	}{
+		"too far":       {withStrategy(config(t, "XRPUSDT", "10000", "safety_orders=9"), &dca.Definition), "0", 1},
+		"outside band":  {withStrategy(config(t, "XRPUSDT", "10000", "levels=20", "width=0.9"), &grid.Definition), "0", 1},
+		"throttled":     {withStrategy(config(t, "XRPUSDT", "10000", "levels=100", "width=0.9"), &grid.Definition), "1200", 1},
+		"small wallet":  {withStrategy(config(t, "XRPUSDT", "10000"), &grid.Definition), "2500", 1},
+		"shared wallet": {withStrategy(config(t, "XRPUSDT", "10000"), &grid.Definition), "2500", 2},
+	} {
+		var tasks []backtest.Task
+		for i, symbol := range []string{"XRPUSDT", "ADAUSDT"}[:test.symbols] {
+			c := test.config
+			c.Symbol, c.Limits, c.CandleMinutes = mustSymbol(t, symbol), &limits, 1
+			tasks = append(tasks, backtest.Task{Config: c, Trades: backtest.Memory(swings(uint64(i), 4000, 1, 0.0003, 0))})
+		}
+		got, want := runTogether(t, t, d(test.wallet), tasks), runTogether(t, t, d(test.wallet), retryingAlways(tasks))
+		checkSameOrders(t, got, want)
+		if got.decisions*10 > want.decisions {
+			t.Errorf("%s: %d decisions, and %d with every retry", name, got.decisions, want.decisions)
+		}
+	}
+}
+
+func TestStrategyWithoutMoneyStopsDeciding(t *testing.T) {
+	c := config(t, "XRPUSDT", "1000")
+	c.Settings.StopLoss, c.CandleMinutes, c.Brake = d("0.05"), 1, new(0)
+	falling := swings(1, 12000, 1, 0.002, -0.001)
+	alone := []backtest.Task{{Config: c, Trades: backtest.Memory(append(falling, sideways(falling, 40000)...))}}
+	got := runTogether(t, t, decimal.Zero, alone)
+	// Beside another strategy, money could come, so each retry takes place.
+	want := runTogether(t, t, decimal.Zero, append(alone, backtest.Task{Config: configOf(t, idle), Trades: backtest.Memory(falling[:1])}))
+	checkSameOrders(t, got, want)
+	if got.decisions*2 > want.decisions {
+		t.Errorf("%d decisions, and %d with every retry", got.decisions, want.decisions)
+	}
+}
+
+// sideways returns n trades that continue others at their last price.
+func sideways(before []exchange.Trade, n int) []exchange.Trade {
+	trades := slices.Repeat(before[len(before)-1:], n)
+	for i := range trades {
+		trades[i].ID += int64(i + 1)
+		trades[i].Time += exchange.Micros(i+1) * 15 * exchange.Second
+	}
+	return trades
+}

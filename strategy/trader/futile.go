@@ -1,0 +1,191 @@
+package trader
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// A refused purchase is retried every 32 seconds. That costs a node nothing, but it would take most of a backtest's time. So a backtest
+// skips the retries that must fail again, because neither the plan nor any order has changed, and the price is still in a certain range.
+// Book.Skip moves their delays as the retries would have, so that the first one that can succeed keeps its time.
+
+// retryDelay is the time between the retries of a purchase that keeps failing.
+const retryDelay = firstDelay << delayDoublings
+
+// futileRetries has the refusals of purchases since the latest change.
+type futileRetries struct {
+	enabled   bool
+	changedAt exchange.Micros
+	attempts  []attempt
+}
+
+// attempt is the latest attempt of a lot to place its buy orders.
+type attempt struct {
+	lot    int
+	at     exchange.Micros
+	orders int  // how many count towards maxUnfilled
+	lasts  bool // each of them will be refused again
+	shared bool // other books can help it
+
+	floor decimal.Decimal // a price down to this one can help it
+	until exchange.Micros // during skip, when its delay ends
+}
+
+// forget is called after a change that may help a purchase. An attempt at the same time may have seen only a part of it.
+func (f *futileRetries) forget(now exchange.Micros) { f.attempts, f.changedAt = f.attempts[:0], now }
+
+// of returns the attempt of a lot, or nil.
+func (f *futileRetries) of(lot int) *attempt {
+	if i := slices.IndexFunc(f.attempts, func(a attempt) bool { return a.lot == lot }); i >= 0 {
+		return &f.attempts[i]
+	}
+	return nil
+}
+
+// noteRefusal records why a buy order at a price was refused. created reports whether it had passed the book's own checks.
+func (x *executor) noteRefusal(lot int, price decimal.Decimal, created bool, err error) {
+	f := &x.futile
+	if !f.enabled || x.now == f.changedAt {
+		return
+	}
+	a := f.of(lot)
+	if a == nil {
+		f.attempts = append(f.attempts, attempt{})
+		a = &f.attempts[len(f.attempts)-1]
+	}
+	if a.at != x.now {
+		*a = attempt{lot: lot, at: x.now, lasts: true}
+	}
+	if created {
+		a.orders++
+	}
+	refusal, _ := errors.AsType[*strategy.Refusal](err)
+	filter, _ := errors.AsType[*exchange.FilterError](err)
+	filters := &x.market.Symbol.Filters
+	switch {
+	case price.IsZero(): // on candles, the time of a market order depends on more than its delay
+		a.lasts = false
+	case filter != nil && !created && filter.Filter == filters.PercentPriceFilter && filters.BidMultiplierDown.IsPositive():
+		a.floor = decimal.Max(a.floor, price.Div(filters.BidMultiplierDown))
+	case !created: // the budget or another filter
+	case refusal != nil && refusal.Kind == strategy.RefusedDistance && price.LessThan(refusal.LastPrice):
+		a.floor = decimal.Max(a.floor, price.Div(decimal.New(1, 0).Sub(refusal.Limit)))
+	case refusal != nil && slices.Contains(refusalsOfAmounts, refusal.Kind), errors.Is(err, exchange.ErrInsufficientBalance):
+		a.shared = true
+	default:
+		a.lasts = false
+	}
+}
+
+// refusalsOfAmounts are the refusals that last until an order of some book changes.
+var refusalsOfAmounts = []string{
+	strategy.RefusedBalance, strategy.RefusedReserve, strategy.RefusedBudget, strategy.RefusedSymbolBudget, strategy.RefusedPositions,
+}
+
+// samePlan reports whether two plans want the same orders.
+func samePlan(a, b []strategy.TargetOrder) bool {
+	return slices.EqualFunc(a, b, func(s, t strategy.TargetOrder) bool {
+		sameOrder := s.Lot == t.Lot && s.Leg == t.Leg && s.Side == t.Side
+		return sameOrder && same(&s.Price, &t.Price) && same(&s.Spend, &t.Spend) && same(&s.Quantity, &t.Quantity)
+	})
+}
+
+// retriesAreFutile reports whether purchases wait for retries, and all of these must fail.
+func (x *executor) retriesAreFutile() bool {
+	if len(x.futile.attempts) == 0 {
+		return false
+	}
+	x.futile.attempts = slices.DeleteFunc(x.futile.attempts, func(a attempt) bool { return !x.backoff.scheduled(Operation{a.lot, Buying}) })
+	for op, f := range x.backoff.failures {
+		if op.Purpose != Buying || op.Lot == AllLots || f.until == 0 {
+			continue
+		}
+		if a := x.futile.of(op.Lot); a == nil || !a.lasts || f.count <= delayDoublings {
+			return false
+		}
+	}
+	return len(x.futile.attempts) > 0
+}
+
+// narrowToFutile excludes the prices at which a retry can succeed. Below a buy order, the plan can change too.
+func (b *Book) narrowToFutile(q *skipRange) {
+	var floor decimal.Decimal
+	for i := range b.executor.futile.attempts {
+		floor = decimal.Max(floor, b.executor.futile.attempts[i].floor)
+	}
+	for i := range b.plan.orders {
+		if t := &b.plan.orders[i]; buys(*t) {
+			floor = decimal.Max(floor, t.Price)
+		}
+	}
+	q.lowest = q.lowest.Max(q.scale.Units(q.scale.Floor(floor) + 1)) // not low, at which a backtest would split a candle
+}
+
+// skipRetries leaves the backoff as if the purchases had been retried and refused during the trades.
+func (x *executor) skipRetries(trades []exchange.Trade) {
+	attempts, throttle := x.futile.attempts, ordering(AllLots, exchange.Buy)
+	unfilled, throttled, next := x.backoff.unfilled[exchange.Buy], x.backoff.failures[throttle].until, Never
+	for i := range attempts {
+		a := &attempts[i]
+		a.until = max(x.backoff.failures[Operation{a.lot, Buying}].until, throttled)
+		next = min(next, a.until)
+	}
+	for i := range trades {
+		now := trades[i].Time
+		if now < next {
+			continue
+		}
+		for j := range attempts {
+			if a := &attempts[j]; a.until <= now {
+				a.until = now + retryDelay
+				throttled = max(throttled, unfilled.add(now, a.orders))
+			}
+		}
+		next = Never
+		for j := range attempts {
+			attempts[j].until = max(attempts[j].until, throttled)
+			next = min(next, attempts[j].until)
+		}
+	}
+	for i := range attempts {
+		x.backoff.delay(Operation{attempts[i].lot, Buying}, attempts[i].until)
+	}
+	if throttled <= trades[len(trades)-1].Time {
+		throttled = 0
+	}
+	x.backoff.unfilled[exchange.Buy] = unfilled
+	x.backoff.delay(throttle, throttled)
+}
+
+// SkippedRetry returns the time of the next retry that SkipRange includes, or Never. shared reports whether other books can help it.
+func (b *Book) SkippedRetry() (at exchange.Micros, shared bool) {
+	if !b.nextSkipRange().retries {
+		return Never, false
+	}
+	return b.executor.backoff.nextEnd(), slices.ContainsFunc(b.executor.futile.attempts, func(a attempt) bool { return a.shared })
+}
+
+// OthersChanged is called before the next trade if the orders of other books have changed, which can help a purchase.
+func (b *Book) OthersChanged() {
+	b.executor.futile.attempts = b.executor.futile.attempts[:0]
+}
+
+// SetLastMoney records that the book has no position, and that the account will never have more than free, which only a backtest
+// knows. If that is too little for the limit orders of a built-in strategy, which all have the same size, the next trades are skipped.
+func (b *Book) SetLastMoney(free decimal.Decimal) {
+	at := slices.IndexFunc(b.plan.orders, buys)
+	if at < 0 || b.scripted || b.plan.orders[at].Price.IsZero() {
+		return
+	}
+	// Rounding makes an order cheaper by less than a step, so it fits only at a much higher price.
+	lacking, step := b.executor.affordable(b.plan.orders[at].Spend).Sub(free), b.market.Symbol.Filters.StepSize
+	if q := b.nextSkipRange(); step.IsPositive() && lacking.GreaterThan(step.Mul(b.price.Add(b.price))) {
+		b.skip = skipRange{known: true, scale: q.scale, high: q.scale.Units(math.MaxInt64), until: b.candles.NextClose(0)}
+		b.skip.highest = q.scale.Units(q.scale.Floor(lacking.Div(step)))
+	}
+}
