@@ -16,6 +16,7 @@ type refusals struct {
 
 	latest   trader.Blocker // without Err if it no longer counts
 	previous string         // the failure's key after the previous event
+	serial   int            // of that failure
 }
 
 // observe takes the book's blockers.
@@ -45,8 +46,14 @@ func (f *refusals) endEvent(blockers trader.Blockers, expired string) {
 		b = blockers[0]
 	}
 	if b.Err == nil {
-		f.previous = ""
-	} else if key := b.Key(); key != f.previous {
+		f.previous, f.serial = "", 0
+		return
+	}
+	if b.Serial != 0 && b.Serial == f.serial { // its key would take longer than the event
+		return
+	}
+	f.serial = b.Serial
+	if key := b.Key(); key != f.previous {
 		reason := b.Err.Error()
 		late := errors.Is(b.Err, exchange.ErrNoPosition) || expired != "" && strings.Contains(reason, expired)
 		if f.previous = key; b.Purpose != trader.Deciding && !late {

@@ -122,10 +122,11 @@ func TestSkippedRetriesChangeNoOrder(t *testing.T) {
 			}
 			c.Limits, c.CandleMinutes, c.NoCurve = limits, minutes, true
 			c.Settings.StopLoss, c.Settings.Reinvest = d(pick("stop-loss", "0", "0", "0.03")), rapid.IntRange(0, 4).Draw(rt, "reinvest") == 0
+			c.Settings.TrailingStop = d(pick("trailing stop", "0", "0", "0", "0.02"))
 			trades := swings(rapid.Uint64().Draw(rt, "seed"), 320, minutes, step, 0)
 			tasks = append(tasks, backtest.Task{Config: c, Trades: inBatches(trades, 250)})
 		}
-		wallet := d(pick("wallet", "0", "1200", "4000", "12000"))
+		wallet := d(pick("wallet", "0", "300", "1200", "4000", "12000"))
 		checkSameOrders(rt, runTogether(rt, t, wallet, tasks), runTogether(rt, t, wallet, retryingAlways(tasks)))
 	})
 }
@@ -137,11 +138,12 @@ func TestRefusedPurchasesAreNotRetriedInVain(t *testing.T) {
 		wallet  string
 		symbols int
 	}{
-		"too far":       {withStrategy(config(t, "XRPUSDT", "10000", "safety_orders=9"), &dca.Definition), "0", 1},
-		"outside band":  {withStrategy(config(t, "XRPUSDT", "10000", "levels=20", "width=0.9"), &grid.Definition), "0", 1},
-		"throttled":     {withStrategy(config(t, "XRPUSDT", "10000", "levels=100", "width=0.9"), &grid.Definition), "1200", 1},
-		"small wallet":  {withStrategy(config(t, "XRPUSDT", "10000"), &grid.Definition), "2500", 1},
-		"shared wallet": {withStrategy(config(t, "XRPUSDT", "10000"), &grid.Definition), "2500", 2},
+		"too far":        {withStrategy(config(t, "XRPUSDT", "10000", "safety_orders=9"), &dca.Definition), "0", 1},
+		"outside band":   {withStrategy(config(t, "XRPUSDT", "10000", "levels=20", "width=0.9"), &grid.Definition), "0", 1},
+		"throttled":      {withStrategy(config(t, "XRPUSDT", "10000", "levels=100", "width=0.9"), &grid.Definition), "1200", 1},
+		"no first order": {withStrategy(config(t, "XRPUSDT", "10000"), &dca.Definition), "100", 1},
+		"small wallet":   {withStrategy(config(t, "XRPUSDT", "10000"), &grid.Definition), "2500", 1},
+		"shared wallet":  {withStrategy(config(t, "XRPUSDT", "10000"), &grid.Definition), "2500", 2},
 	} {
 		var tasks []backtest.Task
 		for i, symbol := range []string{"XRPUSDT", "ADAUSDT"}[:test.symbols] {

@@ -17,7 +17,7 @@ import (
 var coarseGrids = map[string][]string{
 	"naive":     {"chunks=1,5,30", "buy_down_interval=0.0001,0.01", "profit_target=0.002,0.02"},
 	"grid":      {"levels=4,20,100", "width=0.15,0.4,0.7,0.9"},
-	"dca":       {"safety_orders=0,5,9", "profit_target=0.003,0.03"},
+	"dca":       {"safety_orders=1,5,9", "profit_target=0.003,0.03"},
 	"trend":     {"minutes=1,15,60", "fast=3,12"},
 	"reversion": {"minutes=1,15,60", "period=5,20"},
 }
@@ -49,7 +49,7 @@ type timing struct {
 
 // BenchmarkSettings finds settings that are much slower than their fills explain. Such a setting would dominate an optimization.
 func BenchmarkSettings(b *testing.B) {
-	const candles = 30 * 1440
+	const candles = 7 * 1440
 	trades := swings(1, 4*candles, 1, 0.001, 0)
 	for _, d := range builtin.Definitions() {
 		if d.Requests {
@@ -75,6 +75,7 @@ func BenchmarkSettings(b *testing.B) {
 
 func timeSettings(b *testing.B, definition *strategy.Definition, settings []string, trades []exchange.Trade) timing {
 	c, limits := withStrategy(config(b, "XRPUSDT", "20000", settings...), definition), strategy.DefaultLimits()
+	c.Settings.Params = definition.Initial(c.Settings.Params)
 	params := c.Settings.Params
 	wallet := params["wallet"]
 	c.Settings.StopLoss = params["stop_loss"]

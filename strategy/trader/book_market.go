@@ -120,7 +120,7 @@ func (b *Book) handleTrade(now exchange.Micros, t exchange.Trade) bool {
 
 // retriesAt reports whether a retry is due that SkipRange includes. Only Skip leaves it out.
 func (b *Book) retriesAt(now exchange.Micros) bool {
-	return b.skip.retries && now >= b.executor.backoff.nextEnd()
+	return b.skip.retries && now >= b.nextTimer()
 }
 
 // wakeStrategy lets the strategy decide if it has asked for a trade at the latest price.
@@ -292,7 +292,7 @@ func (b *Book) Skip(trades []exchange.Trade) {
 		last := &trades[len(trades)-1]
 		b.candles.AddAll(trades)
 		if b.skip.retries {
-			b.executor.skipRetries(trades)
+			b.skipRetries(trades)
 		}
 		b.in.TradeID, b.tick, b.feed.arrived, b.feed.latest = last.ID, last.Price, last.Time, *last
 	}
@@ -318,7 +318,7 @@ func (b *Book) nextSkipRange() *skipRange {
 		b.narrowToTrail(q)
 	}
 	backoff := &b.executor.backoff
-	q.retries = !backoff.broke && b.executor.retriesAreFutile()
+	q.retries = b.retriesAreFutile()
 	if q.retries {
 		b.narrowToFutile(q)
 	}

@@ -43,6 +43,11 @@ func (e *estimate) beginTrade(previous, traded exchange.Micros) (closed exchange
 	return closed
 }
 
+// isWithinCandle reports whether a trade is invented, given its time and that of the previous one.
+func (e *estimate) isWithinCandle(previous, traded exchange.Micros) bool {
+	return e.active() && previous >= exchange.CandleStart(traded, e.minutes)
+}
+
 // noteFill records that the latest trade has filled an order.
 func (e *estimate) noteFill(sold bool) { e.filled, e.sold = true, sold }
 

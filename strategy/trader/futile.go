@@ -31,9 +31,10 @@ type attempt struct {
 	orders int  // how many count towards maxUnfilled
 	lasts  bool // each of them will be refused again
 	shared bool // other books can help it
+	atOnce bool // its orders would fill at once
 
-	floor decimal.Decimal // a price down to this one can help it
-	until exchange.Micros // during skip, when its delay ends
+	floor, ceiling decimal.Decimal // all this holds at the prices between them; 0: no limit
+	until          exchange.Micros // when it is due again
 }
 
 // forget is called after a change that may help a purchase. An attempt at the same time may have seen only a part of it.
@@ -58,17 +59,23 @@ func (x *executor) noteRefusal(lot int, price decimal.Decimal, created bool, err
 		f.attempts = append(f.attempts, attempt{})
 		a = &f.attempts[len(f.attempts)-1]
 	}
+	atOnce := price.IsZero() || price.GreaterThan(x.price)
 	if a.at != x.now {
-		*a = attempt{lot: lot, at: x.now, lasts: true}
+		*a = attempt{lot: lot, at: x.now, lasts: true, atOnce: atOnce}
 	}
 	if created {
 		a.orders++
+	}
+	if !atOnce {
+		a.floor = decimal.Max(a.floor, price)
+	} else if a.ceiling.IsZero() || price.LessThan(a.ceiling) {
+		a.ceiling = price
 	}
 	refusal, _ := errors.AsType[*strategy.Refusal](err)
 	filter, _ := errors.AsType[*exchange.FilterError](err)
 	filters := &x.market.Symbol.Filters
 	switch {
-	case price.IsZero(): // on candles, the time of a market order depends on more than its delay
+	case atOnce != a.atOnce, atOnce && !created && price.IsPositive(): // within a candle, its other orders would go first
 		a.lasts = false
 	case filter != nil && !created && filter.Filter == filters.PercentPriceFilter && filters.BidMultiplierDown.IsPositive():
 		a.floor = decimal.Max(a.floor, price.Div(filters.BidMultiplierDown))
@@ -96,8 +103,9 @@ func samePlan(a, b []strategy.TargetOrder) bool {
 }
 
 // retriesAreFutile reports whether purchases wait for retries, and all of these must fail.
-func (x *executor) retriesAreFutile() bool {
-	if len(x.futile.attempts) == 0 {
+func (b *Book) retriesAreFutile() bool {
+	x := b.executor
+	if len(x.futile.attempts) == 0 || x.backoff.broke || b.plan.wake.At != 0 {
 		return false
 	}
 	x.futile.attempts = slices.DeleteFunc(x.futile.attempts, func(a attempt) bool { return !x.backoff.scheduled(Operation{a.lot, Buying}) })
@@ -105,61 +113,73 @@ func (x *executor) retriesAreFutile() bool {
 		if op.Purpose != Buying || op.Lot == AllLots || f.until == 0 {
 			continue
 		}
-		if a := x.futile.of(op.Lot); a == nil || !a.lasts || f.count <= delayDoublings {
+		a := x.futile.of(op.Lot)
+		if a == nil || !a.lasts || f.count <= delayDoublings {
 			return false
 		}
+		a.until = f.until
 	}
 	return len(x.futile.attempts) > 0
 }
 
-// narrowToFutile excludes the prices at which a retry can succeed. Below a buy order, the plan can change too.
+// narrowToFutile excludes the prices at which a retry can end otherwise. Below a purchase without a position, the plan can change too.
+// It leaves low and high alone, since a backtest splits candles at those.
 func (b *Book) narrowToFutile(q *skipRange) {
 	var floor decimal.Decimal
-	for i := range b.executor.futile.attempts {
-		floor = decimal.Max(floor, b.executor.futile.attempts[i].floor)
+	for _, a := range b.executor.futile.attempts {
+		floor = decimal.Max(floor, a.floor)
+		if a.ceiling.IsPositive() {
+			q.highest = q.highest.Min(q.scale.Units(q.scale.Ceil(a.ceiling) - 1))
+		}
 	}
 	for i := range b.plan.orders {
-		if t := &b.plan.orders[i]; buys(*t) {
+		if t := &b.plan.orders[i]; buys(*t) && b.ledger.positions.ofLot(t.Lot) == nil {
 			floor = decimal.Max(floor, t.Price)
 		}
 	}
-	q.lowest = q.lowest.Max(q.scale.Units(q.scale.Floor(floor) + 1)) // not low, at which a backtest would split a candle
+	q.lowest = q.lowest.Max(q.scale.Units(q.scale.Floor(floor) + 1))
 }
 
-// skipRetries leaves the backoff as if the purchases had been retried and refused during the trades.
-func (x *executor) skipRetries(trades []exchange.Trade) {
-	attempts, throttle := x.futile.attempts, ordering(AllLots, exchange.Buy)
-	unfilled, throttled, next := x.backoff.unfilled[exchange.Buy], x.backoff.failures[throttle].until, Never
-	for i := range attempts {
-		a := &attempts[i]
-		a.until = max(x.backoff.failures[Operation{a.lot, Buying}].until, throttled)
-		next = min(next, a.until)
-	}
+// skipRetries leaves the book as if its purchases had been retried and refused during the trades.
+func (b *Book) skipRetries(trades []exchange.Trade) {
+	backoff, attempts, throttle := &b.executor.backoff, b.executor.futile.attempts, ordering(AllLots, exchange.Buy)
+	unfilled, throttled := backoff.unfilled[exchange.Buy], backoff.failures[throttle].until
+	last, next := b.feed.latest.Time, delayAll(attempts, throttled)
 	for i := range trades {
-		now := trades[i].Time
-		if now < next {
+		previous := last
+		if last = trades[i].Time; last < next {
 			continue
 		}
 		for j := range attempts {
-			if a := &attempts[j]; a.until <= now {
-				a.until = now + retryDelay
-				throttled = max(throttled, unfilled.add(now, a.orders))
+			if a := &attempts[j]; a.until <= last && !(a.atOnce && b.estimate.isWithinCandle(previous, last)) {
+				a.until = last + retryDelay
+				throttled = max(throttled, unfilled.add(last, a.orders))
 			}
 		}
-		next = Never
-		for j := range attempts {
-			attempts[j].until = max(attempts[j].until, throttled)
-			next = min(next, attempts[j].until)
+		next = delayAll(attempts, throttled)
+	}
+	b.plan.wake.At = 0
+	for _, a := range attempts {
+		if a.until <= last { // see estimate.defersOrder
+			a.until, b.plan.wake.At = 0, b.estimate.deadline(last+1)
 		}
+		backoff.delay(Operation{a.lot, Buying}, a.until)
 	}
-	for i := range attempts {
-		x.backoff.delay(Operation{attempts[i].lot, Buying}, attempts[i].until)
-	}
-	if throttled <= trades[len(trades)-1].Time {
+	if throttled <= last {
 		throttled = 0
 	}
-	x.backoff.unfilled[exchange.Buy] = unfilled
-	x.backoff.delay(throttle, throttled)
+	backoff.unfilled[exchange.Buy] = unfilled
+	backoff.delay(throttle, throttled)
+}
+
+// delayAll lets no attempt happen before a time, and returns when the next one is due.
+func delayAll(attempts []attempt, until exchange.Micros) exchange.Micros {
+	next := Never
+	for i := range attempts {
+		attempts[i].until = max(attempts[i].until, until)
+		next = min(next, attempts[i].until)
+	}
+	return next
 }
 
 // SkippedRetry returns the time of the next retry that SkipRange includes, or Never. shared reports whether other books can help it.
@@ -167,7 +187,7 @@ func (b *Book) SkippedRetry() (at exchange.Micros, shared bool) {
 	if !b.nextSkipRange().retries {
 		return Never, false
 	}
-	return b.executor.backoff.nextEnd(), slices.ContainsFunc(b.executor.futile.attempts, func(a attempt) bool { return a.shared })
+	return b.nextTimer(), slices.ContainsFunc(b.executor.futile.attempts, func(a attempt) bool { return a.shared })
 }
 
 // OthersChanged is called before the next trade if the orders of other books have changed, which can help a purchase.

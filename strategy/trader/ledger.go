@@ -121,6 +121,7 @@ func (l *ledger) open(lot int) *position { return l.create(l.state.NextNumber, l
 // discard undoes the latest open.
 func (l *ledger) discard(p *position) {
 	l.positions.remove(p)
+	l.positions.spare = p
 	l.state.NextNumber--
 }
 

@@ -16,7 +16,7 @@ type positionSet struct {
 	ended []*position          // kept until they are committed and all their orders are settled
 	used  decimal.Decimal      // the sum of position.used of the open ones
 	taken []*strategy.Position // what takeChanged has returned last
-	spare *position            // one that takeChanged has forgotten, for blank
+	spare *position            // one that was forgotten or discarded, for blank
 
 	reinvest bool // what used was computed with
 }

@@ -109,6 +109,9 @@ func (n *naive) Decide(in *strategy.Input) (strategy.Plan, error) {
 			orders = append(orders, n.sale(p, in.Remainder))
 		case p == nil && trade && !s.Ended: // rule 1
 			*s = slot{Lot: s.Lot}
+			if wait.Above.IsPositive() { // it would find the same neighbor
+				break
+			}
 			at := n.buyPrice(in.Price)
 			if other := n.neighbor(at, in.Positions, orders); other.Sign() > 0 {
 				wait = n.apart(other)
