@@ -4,7 +4,6 @@ import "hedgehog/exchange"
 
 // orderLog calls emit for each order, in the order of creation, when the order is done or the run ends.
 type orderLog struct {
-	changes int // calls of record
 	emit    func(exchange.Order) error
 	placed  int
 	lastID  int64  // of the latest order
@@ -14,7 +13,6 @@ type orderLog struct {
 }
 
 func (l *orderLog) record(o *exchange.Order) {
-	l.changes++
 	if o.ID > l.lastID { // a stop order is reported as new again when it is triggered
 		l.placed, l.lastID = l.placed+1, o.ID
 	}

@@ -34,6 +34,7 @@ func (r *run) update(u *exchange.OrderUpdate) {
 		r.refusals.observe(r.book.Blockers())
 		r.refusals.latest.Err = nil
 	}
+	r.noteChange()
 	r.book.Update(r.now, u)
 }
 

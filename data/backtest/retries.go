@@ -1,9 +1,5 @@
 package backtest
 
-import (
-	"slices"
-)
-
 // The trader lets a run skip the retries of purchases that must be refused again. This file has what the trader cannot know: whether
 // the refusals depend on the time, and what the other runs of a wallet do.
 
@@ -23,7 +19,7 @@ func (c *Config) maySkipRetries() bool {
 // stopAtSharedRetry keeps the run from skipping past a retry that another run can help before its time.
 func (r *run) stopAtSharedRetry() {
 	r.skip.until = r.skip.acts
-	if len(r.peers) > 1 {
+	if r.peers != nil {
 		if at, shared := r.book.SkippedRetry(); shared {
 			r.skip.until = min(r.skip.until, at)
 		}
@@ -32,20 +28,23 @@ func (r *run) stopAtSharedRetry() {
 
 // checkPeers is called at such a stop. It lets the retry take place if any run's orders have changed since the previous one.
 func (r *run) checkPeers() {
-	changes := 0
-	for _, peer := range r.peers {
-		changes += peer.log.changes + peer.funding.payments
-	}
-	dependsOnTime := slices.ContainsFunc(r.peers, func(peer *run) bool { return peer.kept != nil })
-	if changes != r.peerChanges || dependsOnTime {
-		r.peerChanges, r.skip.acts = changes, 0
+	dependsOnTime := len(r.peers.keepers) > 0
+	if r.peers.changes != r.peerChanges || dependsOnTime {
+		r.peerChanges, r.skip.acts = r.peers.changes, 0
 		r.book.OthersChanged()
+	}
+}
+
+// noteChange tells the other runs that an order or the balance has changed.
+func (r *run) noteChange() {
+	if r.peers != nil {
+		r.peers.changes++
 	}
 }
 
 // noteLastMoney tells a book without positions how much money is left, if no other run can add to it.
 func (r *run) noteLastMoney() {
-	alone := len(r.peers) < 2 && r.member == nil && r.follower == nil
+	alone := r.peers == nil && r.member == nil && r.follower == nil
 	if !alone || len(r.book.Positions()) > 0 || !r.book.LacksMoney() || r.config.Symbol.Perpetual() {
 		return
 	}
