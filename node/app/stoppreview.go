@@ -32,7 +32,7 @@ func (st *Settings) PreviewStop(ctx context.Context, request api.StopPreviewRequ
 	defer cancel()
 	prices, err := st.prices.recent(reading)
 	if err != nil {
-		return api.StopPreview{}, fmt.Errorf("read the price of %s: %w", rules.Name, err)
+		return api.StopPreview{}, &requestError{ErrExchange, fmt.Sprintf("the exchange has not sent the price of %s: %v", rules.Name, err)}
 	}
 	if prices[rules.Name].Sign() <= 0 {
 		return api.StopPreview{}, invalid("symbol %s has no price yet", rules.Name)

@@ -144,7 +144,7 @@ func (u advisee) replaceToken(line string) {
 	u.nodes["a"].end(os.Interrupt)
 	u.server.start("hedgehog node " + flag)
 	token := u.do(step(strings.TrimPrefix(line, "hedgehog ") + ` => hh_\S+`))
-	u.services.setup(u.terminals, turn{"Change", ""}, turn{"Access token", token}).finish(0, "is set up")
+	u.services.setup(u.terminals, turn{"no valid access token.*Change", ""}, turn{"Access token", token}).finish(0, "is set up")
 }
 
 func (u advisee) whileStopped(line string) {

@@ -70,6 +70,9 @@ func (s *setup) confirmStart() {
 
 func (s *setup) askChange() {
 	const money, key, alerts, limits, nothing = 0, 1, 2, 3, 4
+	if s.lacksToken() {
+		s.Sayf("\nCommands have no valid access token. To store only that, press Enter here; the next question asks for it.")
+	}
 	chosen := s.Choose("Change", nothing, "exchange or money", "API key", "alerts", "limits", "nothing")
 	if s.lacksToken() {
 		s.askToken()

@@ -86,7 +86,7 @@ var All = []Hint{
 	{Typed: "stop, trade halt, trade pause", Text: "hedgehog trade stop"},
 	{Typed: "strategy import", Text: "hedgehog strategy convert"},
 	{Typed: "strategy upload", Text: "hedgehog strategy add"},
-	{Typed: "telegram, notify", Text: "to connect Telegram, run hedgehog setup; to test it, hedgehog alerts test"},
+	{Typed: "telegram, notify, notifications", Text: "to connect Telegram, run hedgehog setup; to test it, hedgehog alerts test"},
 	{Typed: "trade buy", Text: "hedgehog buy"},
 	{Typed: "trade sell", Text: "hedgehog sell"},
 	{Typed: "ui, web, gui, dashboard", Text: "every node serves the web UI: open its address in a browser, by default http://127.0.0.1:8080"},
@@ -137,6 +137,8 @@ var All = []Hint{
 	{Typed: "--print-json", Text: "--json"},
 	{Typed: "--verbose, -v", Text: "--log-level debug"},
 	{Typed: "--logfile", In: "node", Text: "a node logs to its standard error, which you can redirect to a file"},
+	{Typed: "--all", In: "sell",
+		Text: "without --quantity, it sells all manual holdings; to sell a strategy's coins too, use hedgehog trade stop SYMBOL --sell"},
 	{Typed: "--follow, -f", In: "log",
 		Text: "to follow what happens, use hedgehog top; for a node's own messages with systemd, journalctl -fu hedgehog"},
 }

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { BacktestChart, StoredHistory } from "../src/api.gen";
 import { budget, draftOf, exits, inputOf, rejectionOf, textOf } from "../src/draft";
 import { dayUS, sentence } from "../src/format";
-import { curvesOf, freeName, stopOf, testedOn, withMoney } from "../src/start/plan";
+import { curvesOf, freeName, resumption, stopOf, testedOn, withMoney } from "../src/start/plan";
 
 const field = (name: string) => exits.find((f) => f.name === name)!;
 const draft = draftOf({ name: "cross@3", summary: "", params: [] });
@@ -69,4 +69,11 @@ test("a comparison with live trading brings its own buy-and-hold curve", () => {
     equity: { time_us: [0, 120e6], value: [101, 98], buy_and_hold: [100, 103] },
   } as BacktestChart);
   expect(hold.map((p) => p.value)).toEqual([0, 3]);
+});
+
+test("the form names only a pause that is a length of time", () => {
+  const after = (pause: string) => resumption({ ...draft, strategy: "dca", common: { ...draft.common, pause } });
+  expect(after("5m")).toContain("resumes 5 min after a stop");
+  expect(after("1h30m")).toContain("resumes 1h30m after a stop");
+  for (const pause of ["0", "0m", "x", ""]) expect(after(pause)).toContain("resumes after a stop");
 });

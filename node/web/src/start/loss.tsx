@@ -32,14 +32,15 @@ function setsStops({ result: { settings }, trades }: BacktestChart): boolean {
 
 /** The node finds the loss of a new built-in strategy on spot. Otherwise, and without its answer, all counts as invested. */
 export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slots, chart }: Props) {
-  const [stop, budget] = [stopOf(draft, declared), numberOf(draft.common.budget ?? "")];
+  const [stop, typed] = [stopOf(draft, declared), numberOf(draft.common.budget ?? "")];
+  const budget = Number(typed) > 0 ? typed : null;
   const asks =
     valid && budget !== null && stop !== null && isBuiltIn(draft) && !source && fresh && !isPerpetual(symbol);
   const request = { symbol, trading: settingsOf(draft, symbol) };
   const fall = useLoaded(asks ? JSON.stringify(request) : null, (signal) => api.previewStop(request, signal), {
     pause: 300,
   });
-  const amount = (n: number) => `${rough(n.toFixed(n >= 10 ? 0 : 8), quote)} ${quote}`;
+  const amount = (n: number) => `${rough(n >= 10 ? n.toFixed(0) : Number(n.toPrecision(3)).toFixed(8), quote)} ${quote}`;
   const ofAll = (move: number, leverage = 1) =>
     (Number(budget) / slots) * leverage * (move + 2 * Number(chart?.result.commission ?? 0));
   const title = (name: string, loss: number) =>

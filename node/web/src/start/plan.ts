@@ -61,7 +61,9 @@ export const isBuiltIn = (d: Draft): boolean => !d.strategy.includes("@") && !by
 /** Says when a strategy buys again after a stop. It returns "" for manual orders. */
 export function resumption(d: Draft): string {
   if (byHand(d)) return "";
-  const pause = `${d.common.pause?.replace(/^(\d+)m$/, "$1 min")} after a stop`;
+  const typed = d.common.pause?.trim() ?? "";
+  const isLength = /^[\d.]+[smhd]/.test(typed) && /[1-9]/.test(typed);
+  const pause = isLength ? `${typed.replace(/^(\d+)m$/, "$1 min")} after a stop` : "after a stop";
   const when = ["dca", "naive"].includes(d.strategy)
     ? pause
     : d.strategy === "grid"
