@@ -40,7 +40,8 @@ export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slo
   const fall = useLoaded(asks ? JSON.stringify(request) : null, (signal) => api.previewStop(request, signal), {
     pause: 300,
   });
-  const amount = (n: number) => `${rough(n >= 10 ? n.toFixed(0) : Number(n.toPrecision(3)).toFixed(8), quote)} ${quote}`;
+  const amount = (n: number) =>
+    `${rough(n >= 10 ? n.toFixed(0) : Number(n.toPrecision(3)).toFixed(8), quote)} ${quote}`;
   const ofAll = (move: number, leverage = 1) =>
     (Number(budget) / slots) * leverage * (move + 2 * Number(chart?.result.commission ?? 0));
   const title = (name: string, loss: number) =>
