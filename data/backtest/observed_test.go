@@ -37,7 +37,8 @@ func TestDecisionsAreReportedWithTheirIndicators(t *testing.T) {
 			t.Errorf("the indicators are %+v, want two averages of 0.5", all)
 		}
 	}
-	if mustRun(t, c, backtest.Memory(minuteTrades(t, slices.Repeat([]string{"0.5"}, 18)...))); calls == 0 {
+	mustRun(t, c, backtest.Memory(minuteTrades(t, slices.Repeat([]string{"0.5"}, 18)...)))
+	if calls == 0 {
 		t.Error("no decision was reported")
 	}
 }

@@ -52,7 +52,8 @@ func runTogether(t failer, tb testing.TB, wallet decimal.Decimal, tasks []backte
 	for i := range tasks {
 		c := &tasks[i].Config
 		c.Order = func(r exchange.Order) error {
-			orders[i] = append(orders[i], fmt.Sprintln(r.Symbol, r.Time, r.UpdateTime, r.Side, r.Price, r.OriginalQuantity, r.QuoteQuantity, r.Status))
+			line := fmt.Sprintln(r.Symbol, r.Time, r.UpdateTime, r.Side, r.Price, r.OriginalQuantity, r.QuoteQuantity, r.Status)
+			orders[i] = append(orders[i], line)
 			return nil
 		}
 		d := *c.Definition
@@ -120,7 +121,8 @@ func TestSkippedRetriesChangeNoOrder(t *testing.T) {
 				c = config(rt, symbol, "10000", "levels="+pick("levels", "5", "12", "32"), "width="+pick("width", "0.2", "0.4", "0.9"))
 				c = withStrategy(c, &grid.Definition)
 			}
-			c.Limits, c.CandleMinutes, c.NoCurve = limits, minutes, true
+			c.Limits, c.CandleMinutes = limits, minutes
+			c.NoCurve = true
 			c.Settings.StopLoss, c.Settings.Reinvest = d(pick("stop-loss", "0", "0", "0.03")), rapid.IntRange(0, 4).Draw(rt, "reinvest") == 0
 			c.Settings.TrailingStop = d(pick("trailing stop", "0", "0", "0", "0.02"))
 			trades := swings(rapid.Uint64().Draw(rt, "seed"), 320, minutes, step, 0)
@@ -148,7 +150,8 @@ func TestRefusedPurchasesAreNotRetriedInVain(t *testing.T) {
 		var tasks []backtest.Task
 		for i, symbol := range []string{"XRPUSDT", "ADAUSDT"}[:test.symbols] {
 			c := test.config
-			c.Symbol, c.Limits, c.CandleMinutes = mustSymbol(t, symbol), &limits, 1
+			c.Symbol = mustSymbol(t, symbol)
+			c.Limits, c.CandleMinutes = &limits, 1
 			tasks = append(tasks, backtest.Task{Config: c, Trades: backtest.Memory(swings(uint64(i), 4000, 1, 0.0003, 0))})
 		}
 		got, want := runTogether(t, t, d(test.wallet), tasks), runTogether(t, t, d(test.wallet), retryingAlways(tasks))
@@ -161,7 +164,8 @@ func TestRefusedPurchasesAreNotRetriedInVain(t *testing.T) {
 
 func TestStrategyWithoutMoneyStopsDeciding(t *testing.T) {
 	c := config(t, "XRPUSDT", "1000")
-	c.Settings.StopLoss, c.CandleMinutes, c.Brake = d("0.05"), 1, new(0)
+	c.Settings.StopLoss = d("0.05")
+	c.CandleMinutes, c.Brake = 1, new(0)
 	falling := swings(1, 12000, 1, 0.002, -0.001)
 	alone := []backtest.Task{{Config: c, Trades: backtest.Memory(append(falling, sideways(falling, 40000)...))}}
 	got := runTogether(t, t, decimal.Zero, alone)

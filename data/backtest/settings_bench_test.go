@@ -81,7 +81,8 @@ func timeSettings(b *testing.B, definition *strategy.Definition, settings []stri
 	c.Settings.StopLoss = params["stop_loss"]
 	delete(params, "wallet")
 	delete(params, "stop_loss")
-	c.Limits, c.CandleMinutes, c.NoCurve = &limits, 1, true
+	c.Limits, c.CandleMinutes = &limits, 1
+	c.NoCurve = true
 	began := time.Now()
 	p, err := backtest.RunPortfolio(b.Context(), wallet, []backtest.Task{{Config: c, Trades: backtest.Memory(trades)}})
 	if err != nil {
