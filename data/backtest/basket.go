@@ -248,6 +248,12 @@ func (r *run) nextInBasket(ctx context.Context) (more bool, err error) {
 	return r.advance(ctx)
 }
 
+// onlyRefused reports whether a purchase was refused, and the share is still the same. Taking it would retry at once, without end.
+func (r *run) onlyRefused() bool {
+	lacksMoney := func(b trader.Blocker) bool { return errors.Is(b.Err, exchange.ErrInsufficientBalance) }
+	return r.book.Settings().Budget.Equal(r.member.places.limits.Share()) && slices.ContainsFunc(r.book.Blockers(), lacksMoney)
+}
+
 // takeShare gives the book the basket's share as its budget.
 func (r *run) takeShare() {
 	settings := r.book.Settings()

@@ -102,7 +102,8 @@ func TestLostBudgetWasTriedTwiceAMinute(t *testing.T) {
 	decisions := 0
 	c.Decided = func(*strategy.Input, []strategy.Indicator, error) { decisions++ }
 	got := mustRun(t, c, backtest.Memory(trades))
-	if want := "losses have left too little of the budget: the strategy could not buy after 2024-01-01 13:00 UTC"; got.Warning != want {
+	if want := "the strategy could not buy for 72 % of the period, from 2024-01-01 13:00 UTC to the end, " +
+		"because losses had left too little money for its orders"; got.Warning != want {
 		t.Errorf("warning %q, want %q", got.Warning, want)
 	}
 	if decisions > 2*hours {

@@ -55,18 +55,23 @@ func (r *run) lateStart() string {
 
 // LateStart returns the first Result.LateStart, or "". Among several results, it names the symbol and counts the other late ones.
 func LateStart(results []Result) string {
-	var late []*Result
+	return firstOf(results, "started late", func(r *Result) string { return r.LateStart })
+}
+
+// firstOf returns the first warning of a kind, or "". Among several results, it says how many symbols have done what it is about.
+func firstOf(results []Result, what string, warning func(*Result) string) string {
+	var warned []*Result
 	for i := range results {
-		if results[i].LateStart != "" {
-			late = append(late, &results[i])
+		if warning(&results[i]) != "" {
+			warned = append(warned, &results[i])
 		}
 	}
 	switch {
-	case len(late) == 0:
+	case len(warned) == 0:
 		return ""
 	case len(results) == 1:
-		return late[0].LateStart
+		return warning(warned[0])
 	default:
-		return fmt.Sprintf("%d of %d symbols started late; in %s, %s", len(late), len(results), late[0].Symbol, late[0].LateStart)
+		return fmt.Sprintf("%d of %d symbols %s; in %s, %s", len(warned), len(results), what, warned[0].Symbol, warning(warned[0]))
 	}
 }

@@ -83,6 +83,9 @@ func (r *run) commit() []*strategy.Position {
 	step := &l.step
 	r.book.BorrowStep(step)
 	if r.member != nil {
+		if r.config.CandleMinutes > 0 { // a new share comes between the prices of a candle, whose distance says nothing about their age
+			step.PriceTime = step.Time
+		}
 		l.rules.Basket = r.member.places.used(r)
 		r.reinvest(l.rules.Basket, step, &l.state)
 	}

@@ -23,6 +23,8 @@ type Report struct {
 	Windows []WindowReport    `json:"windows"`
 	// Warnings are reasons to distrust the best settings.
 	Warnings []string `json:"warnings"`
+	// LeftOut are those of Warnings that name combinations without a trial.
+	LeftOut []string `json:"-"`
 }
 
 // WindowReport is the result of a study in one window.
@@ -159,7 +161,8 @@ func (r *Report) OutOfSample() (best, base, hold decimal.Decimal) {
 	return best, base, hold
 }
 
-// Caveats returns the warnings about the best trial that its figures do not show: a tight exit, or a late first decision.
+// Caveats returns the warnings about the best trial that its figures do not show: a tight exit, a late first decision, or a
+// long time without purchases.
 func (w *WindowReport) Caveats() (all []string) {
 	if len(w.Trials) == 0 {
 		return nil
@@ -173,5 +176,7 @@ func (w *WindowReport) Caveats() (all []string) {
 	add("in the best settings", cmp.Or(best.In.TightExit, best.Out.TightExit))
 	add("in sample", best.In.LateStart)
 	add("out of sample", best.Out.LateStart)
+	add("in sample", best.In.Stalled)
+	add("out of sample", best.Out.Stalled)
 	return all
 }

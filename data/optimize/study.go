@@ -32,6 +32,7 @@ type Study struct {
 	store    Store
 	searches []search        // by window
 	observed [][]observation // by window
+	leftOut  leftOut
 
 	mu       sync.Mutex    // guards the fields below and calls of store.Keep
 	known    map[key]Trial // stored trials, including those of earlier runs
@@ -125,7 +126,10 @@ func (s *Study) Run(ctx context.Context) (Report, error) {
 		}
 		s.observe(proposals)
 	}
-	return NewReport(s.config.Objective, base, s.windows, trials, slices.Collect(maps.Values(s.known))), nil
+	report := NewReport(s.config.Objective, base, s.windows, trials, slices.Collect(maps.Values(s.known)))
+	report.LeftOut = s.leftOut.warnings()
+	report.Warnings = append(report.Warnings, report.LeftOut...)
+	return report, nil
 }
 
 // propose returns the next proposals of all searches. It appends their trials to trials, except for invalid
@@ -141,7 +145,13 @@ func (s *Study) propose(trials *[]Trial) []proposal {
 			p := proposal{window: window, combination: n, settings: space(s.config.Parameters).settings(s.config.Backtest.Settings, n)}
 			var err error
 			p.settings, err = s.config.Backtest.Definition.WithExits(p.settings)
-			p.invalid = err != nil || s.validate(p.settings) != nil
+			if err == nil {
+				err = s.validate(p.settings)
+			}
+			if err != nil {
+				p.invalid = true
+				s.leftOut.add(&s.config, n, err)
+			}
 			proposals = append(proposals, p)
 			if k := keyOf(window, p.settings); !planned[k] && !p.invalid {
 				planned[k] = true

@@ -27,6 +27,8 @@ type Figures struct {
 	TightExit string `json:"tight_exit,omitempty"`
 	// LateStart warns that the first decision came late or never.
 	LateStart string `json:"late_start,omitempty"`
+	// Stalled warns that the strategy could not buy for a long time.
+	Stalled string `json:"stalled,omitempty"`
 
 	From             exchange.Micros `json:"from"` // time of the first trade
 	To               exchange.Micros `json:"to"`   // time of the last trade
@@ -64,7 +66,7 @@ func figuresOf(all *backtest.Performance, results []backtest.Result, budgets int
 		From: results[0].From, Cycles: all.Cycles, Profit: all.Profit, ProfitShare: all.ProfitShare, Realized: all.Realized, Fees: all.Fees,
 		MaxDrawdownShare: all.MaxDrawdownShare, BuyAndHoldShare: all.BuyAndHoldShare, WinRate: all.WinRate, ProfitFactor: all.ProfitFactor,
 		BreakEvenSlippage: all.BreakEvenSlippage, Annual: all.Annual, LateStart: backtest.LateStart(results),
-		Funding: all.Funding, AssumedFundings: all.AssumedFundings, MarginStops: all.MarginStops,
+		Funding: all.Funding, AssumedFundings: all.AssumedFundings, MarginStops: all.MarginStops, Stalled: backtest.Stalled(results),
 	}
 	for _, e := range all.Exits {
 		if e.Reason == strategy.ExitLiquidation {

@@ -19,11 +19,13 @@ const v010Version = 9
 const v011Version = 10
 
 // v012Version is the definition's version in release 0.12. A purchase below a stop could undo it, the nearest buy orders of a grid
-// shrank when money was short, and a late fill in a grid that had moved occupied the wrong level.
+// shrank when money was short, and a late fill in a grid that had moved occupied the wrong level. After a refusal, a strategy did not
+// use the spare money of its wallet or basket.
 const v012Version = 11
 
-// outdated reports whether later corrections can change the results of a study. Only built-in strategies can be unaffected, and those
-// with limit orders only without exits and a wallet. Before release 0.12, that excludes dca, and all exits and partial fills.
+// outdated reports whether later corrections can change the results of a study. Only built-in strategies without a wallet can be
+// unaffected: those with limit orders without exits, and the others without slots.
+// Before release 0.12, that excludes dca, and all exits and partial fills.
 // Before release 0.11, it leaves only naive, with one symbol, no slots and no weekly candles.
 // Before release 0.7, it also needs real trades and no marketable limit orders.
 func (d *Definition) outdated() bool {
@@ -31,7 +33,7 @@ func (d *Definition) outdated() bool {
 	switch {
 	case d.Version > v012Version:
 		return false
-	case d.Source != "", !buysAtMarket && (d.Exits || d.Wallet.IsPositive()), d.Strategy == "grid" && d.Latency > 0:
+	case d.Source != "", d.Wallet.IsPositive(), !buysAtMarket && d.Exits, buysAtMarket && d.Hold > 0, d.Strategy == "grid" && d.Latency > 0:
 		return true
 	case d.Version > v011Version:
 		return false

@@ -43,6 +43,8 @@ func TestAStudyOfAnEarlierReleaseContinuesOnlyIfItsResultsStand(t *testing.T) {
 		{11, optimize.Definition{Strategy: "grid"}, true},
 		{11, optimize.Definition{Strategy: "dca", Exits: true}, false},
 		{11, optimize.Definition{Strategy: "grid", Wallet: d("500")}, false},
+		{11, optimize.Definition{Strategy: "trend", Wallet: d("500")}, false},
+		{11, optimize.Definition{Strategy: "reversion", Hold: 2}, false},
 		{11, optimize.Definition{Strategy: "grid", Latency: 1}, false},
 		{11, optimize.Definition{Strategy: "script", Source: "digest"}, false},
 	} {

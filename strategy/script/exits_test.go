@@ -77,14 +77,18 @@ def decide(m):
 
 func TestSeriesHaveExitsAndASize(t *testing.T) {
 	const prices = "1 1 1  1 1 1  1.2 1.2 1.2  1.1 1.1 1.1  1.3 1.3 1.3  1.3 0.7 0.7"
+	refused := func(reason string) []string {
+		const warning = "the strategy could not buy for 82 % of the period, from 1970-01-01 16:41 UTC to the end, because its orders were refused: "
+		return []string{reason, warning + reason}
+	}
 	for results, want := range map[string][]string{
 		"stop = close - 0.2":                        {"BUY FILLED 0/0", "SELL FILLED 0/0.8"},
 		"target = close + 0.25":                     {"BUY FILLED 0/0", "SELL FILLED 1.25/0"},
 		"trail = close - 0.25":                      {"BUY FILLED 0/0", "SELL CANCELED 0/0.75", "SELL CANCELED 0/0.95", "SELL FILLED 0/1.05"},
 		"trail = close - 0.25\nstop = close * 0.96": {"BUY FILLED 0/0", "SELL CANCELED 0/0.96", "SELL FILLED 0/1.05"},
-		"stop = close + 1":                          {"stop 2: want a price below that of the purchase, 1.2"},
-		"trail = close + 1":                         {"stop 2: want a price below that of the purchase, 1.2"},
-		"target = close / 2":                        {"target 0.5: want a price above that of the purchase, 1.2"},
+		"stop = close + 1":                          refused("stop 2: want a price below that of the purchase, 1.2"),
+		"trail = close + 1":                         refused("stop 2: want a price below that of the purchase, 1.2"),
+		"target = close / 2":                        refused("target 0.5: want a price above that of the purchase, 1.2"),
 		"trail = close / 10": {"BUY FILLED 0/0", // the stop is below the price band
 			"the first position was bought at 1 with a stop at 0.1: a stop is a price, not a distance, as in close - 2 * atr"},
 		"stop = close / (close - close)": nil,

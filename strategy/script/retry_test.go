@@ -49,7 +49,7 @@ def decide(m):
 			c := backtestOf(t, h.Definition())
 			c.Settings.Params, c.Settings.Budget = nil, strategytest.D("10")
 			got := run(t, c, trades)
-			if !strings.Contains(got.Warning, "could not buy after 2024-01-01 00:1") {
+			if !strings.Contains(got.Warning, "could not buy for 98 % of the period, from 2024-01-01 00:1") {
 				t.Errorf("warning %q, want since when the budget is lost", got.Warning)
 			}
 			if w := *work; w.Requests > tt.requests || w.Decisions > tt.decisions || w.Numbers > 50*minutes {

@@ -31,6 +31,7 @@ func (b *Book) SetFree(now, asOf exchange.Micros, free decimal.Decimal) {
 	}
 	funds.deposit, funds.short = deposit, deposit.Add(realized).IsNegative()
 	b.now = now
+	b.executor.futile.forget(now)
 	b.decide(strategy.Timer)
 	b.finish(now)
 }

@@ -198,5 +198,8 @@ func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) [
 	if late := backtest.LateStart(results); late != "" && results[first].LateStart == "" {
 		notes = append(notes, "Warning: "+late+".")
 	}
+	if stalled := backtest.Stalled(results); stalled != "" && results[first].Stalled == "" {
+		notes = append(notes, "Warning: "+stalled+".")
+	}
 	return notes
 }

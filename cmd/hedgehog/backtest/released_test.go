@@ -63,7 +63,7 @@ func TestReleasedSearchGoesOn(t *testing.T) {
 				t.Errorf("study %s has %d trials, %d from earlier runs; want %s with %d and %d", continued.Study, all, continued.Kept, was.Study, trials+4, trials)
 			}
 
-			checkWalletSearch(t, filepath.Join(dir, walletDir))
+			checkWalletSearch(t, name, filepath.Join(dir, walletDir))
 
 			var anew backtest.Outcome
 			commandtest.MustDecode(t, optimized(t, dir, strings.Fields(search+" --name anew")...), &anew)
@@ -80,12 +80,17 @@ func TestReleasedSearchGoesOn(t *testing.T) {
 // walletDir is a second data directory in the recordings since release 0.12. Its study has a wallet, and a script that starts late.
 const walletDir = "wallet"
 
-func recordWalletSearch(t *testing.T, dir string) {
+func searchWithWallet(t *testing.T, dir string, flags ...string) programtest.Result {
 	t.Helper()
 	file := flatCandles(t, "AAAUSDT", 60, 0, 20, func(i int) int { return 100 + 10*(i/10) })
 	script := tempFile(t, "late.star", "timeframe = \"1h\"\nwarmup = 4\nentry = close > 0\nexit = False")
-	r := programtest.Run(t.Context(), "optimize", "AAAUSDT", "--data-dir", dir, "--file", file, "--strategy", script,
-		"--budget", "100", "--wallet", "500", "--param", "stop_loss=5%,9%", "--json")
+	return programtest.Run(t.Context(), append([]string{"optimize", "AAAUSDT", "--data-dir", dir, "--file", file, "--strategy", script,
+		"--budget", "100", "--wallet", "500", "--param", "stop_loss=5%,9%", "--json"}, flags...)...)
+}
+
+func recordWalletSearch(t *testing.T, dir string) {
+	t.Helper()
+	r := searchWithWallet(t, dir)
 	if r.Code != program.ExitOK {
 		t.Fatalf("optimize: %+v", r)
 	}
@@ -95,7 +100,7 @@ func recordWalletSearch(t *testing.T, dir string) {
 }
 
 // checkWalletSearch shows the study of recordWalletSearch, if the release has one.
-func checkWalletSearch(t *testing.T, dir string) {
+func checkWalletSearch(t *testing.T, release, dir string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(dir, "printed.json"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -112,6 +117,20 @@ func checkWalletSearch(t *testing.T, dir string) {
 	}
 	if shown.Wallet.String() != "500" {
 		t.Errorf("wallet %s, want 500", shown.Wallet)
+	}
+	if release != "c3776e9" { // 0.12 had another rule for a wallet that has shrunk
+		return
+	}
+	if !strings.Contains(strings.Join(shown.Warnings, "\n"), "backtests have been corrected since") {
+		t.Errorf("warnings %q, want one about the corrections", shown.Warnings)
+	}
+	var again backtest.Outcome
+	commandtest.MustDecode(t, searchWithWallet(t, dir).Stdout, &again)
+	if again.Study == was.Study || again.Kept != 0 {
+		t.Errorf("the same search has continued %s with %d trials", again.Study, again.Kept)
+	}
+	if r := searchWithWallet(t, dir, "--name", was.Study); r.Code == program.ExitOK || !strings.Contains(r.Stderr, "from an earlier release") {
+		t.Errorf("under its name: %+v, want a refusal", r)
 	}
 }
 

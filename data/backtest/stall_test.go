@@ -1,0 +1,99 @@
+package backtest_test
+
+import (
+	"strings"
+	"testing"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/grid"
+)
+
+// dailyLoss returns a backtest of 20 days and an hour. byTheHour buys at 1 at each midnight but the first, and sells at a price.
+func dailyLoss(t *testing.T, sale exchange.Units) backtest.Task {
+	var trades []exchange.Trade
+	for hour := range int64(20*24 + 2) {
+		price := exchange.Units(1e8)
+		if hour%24 >= 12 {
+			price = sale
+		}
+		trades = append(trades, exchange.Trade{ID: hour + 1, Time: exchange.Micros(1704067200+hour*3600) * 1e6, Price: price, Quantity: 1e8})
+	}
+	c, _ := halving(t)
+	c.Commission, c.Limits = d("0"), new(strategy.DefaultLimits())
+	return backtest.Task{Config: c, Trades: backtest.Memory(trades)}
+}
+
+func TestAStrategyLeftTheSpareMoneyOfItsWalletUnused(t *testing.T) {
+	task := dailyLoss(t, 0.9e8)
+	var purchases []string
+	task.Config.Fill = func(f exchange.Fill) error {
+		if f.Side == exchange.Buy {
+			purchases = append(purchases, f.Quantity.String())
+		}
+		return nil
+	}
+	mustRunPortfolio(t, "1100", task)
+	// Each purchase loses a tenth. After the sixth, 509.51 are lost, which is over half of the budget.
+	if got, want := strings.Join(purchases, " "), "1000 1000 900 810 729 656.1"; got != want {
+		t.Errorf("purchases of %s, want %s", got, want)
+	}
+}
+
+func TestResultSaysWhenAndWhyTheStrategyCouldNotBuy(t *testing.T) {
+	gridAt := func(lower, upper string) func(*backtest.Config) {
+		return func(c *backtest.Config) {
+			c.Definition, c.Settings = &grid.Definition, strategy.DefaultSettings(grid.Definition.Name)
+			c.Settings.Params = strategy.Params{"lower": d(lower), "upper": d(upper), "levels": d("5")}
+		}
+	}
+	limit := func(l strategy.AssetLimits) func(*backtest.Config) {
+		return func(c *backtest.Config) { c.Limits.Assets = map[string]strategy.AssetLimits{"USDT": l} }
+	}
+	for _, tt := range []struct {
+		name, wallet string
+		sale         exchange.Units
+		change       func(*backtest.Config)
+		want         string
+	}{
+		{"smaller orders after small losses", "1000", 0.99e8, nil, ""},
+		{"a wallet below the budget", "900", 1e8, nil,
+			"for 95 % of the period, from 2024-01-02 00:00 UTC to the end, because the wallet had too little money"},
+		{"half of the budget is lost", "1000", 0.4e8, nil,
+			"for 90 % of the period, from 2024-01-03 00:00 UTC to the end, because losses had left too little money"},
+		{"a risk limit", "0", 0.9e8, limit(strategy.AssetLimits{Drawdown: d("250")}),
+			`for 80 % of the period, from 2024-01-05 00:00 UTC to the end, because the risk limit "drawdown"`},
+		{"a risk limit on the last days", "5000", 0.99e8, limit(strategy.AssetLimits{Drawdown: d("175")}), ""},
+		{"the minimum order", "0", 1e8, func(c *backtest.Config) { c.Symbol.Filters.MinNotional = d("2000") },
+			"from 2024-01-02 00:00 UTC to the end, because its orders were too small for the exchange (price × quantity 1000 is below the minimum 2000"},
+		{"the farthest level of a grid", "0", 0.9e8, gridAt("0.3", "1.3"), ""},
+		{"all levels of a grid", "0", 0.9e8, gridAt("0.2", "0.4"),
+			"for 100 % of the period, from 2024-01-01 00:00 UTC to the end, because its orders were over 50 % from the price"},
+		{"all levels of a grid, until the first noon", "0", 0.6e8, gridAt("0.35", "0.45"), ""},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			task := dailyLoss(t, tt.sale)
+			if tt.change != nil {
+				tt.change(&task.Config)
+			}
+			got := mustRunPortfolio(t, tt.wallet, task).Results[0]
+			if got.Refused == 0 {
+				t.Error("no order was refused")
+			}
+			if !strings.Contains(got.Warning, tt.want) || tt.want == "" && strings.Contains(got.Warning, "could not buy") {
+				t.Errorf("warning %q, want %q", got.Warning, tt.want)
+			}
+		})
+	}
+}
+
+func TestResultSaysSinceWhenAReinvestedBudgetIsLost(t *testing.T) {
+	task := dailyLoss(t, 0.1e8)
+	task.Config.Settings.Reinvest, task.Config.Symbol.Filters.MinNotional = true, d("100.5")
+	task.Config.Symbol.Filters.ApplyMinToMarket = false // or it could not sell
+	want := "from 2024-01-02 12:00 UTC to the end, because losses had left too little money"
+	if got := mustRun(t, task.Config, task.Trades); !strings.Contains(got.Warning, want) {
+		t.Errorf("warning %q, want %q", got.Warning, want)
+	}
+}
