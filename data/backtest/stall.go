@@ -119,8 +119,9 @@ func (r *run) explain(s *stall) string {
 	limit, isLimit := errors.AsType[*strategy.Refusal](s.cause)
 	rule, isRule := errors.AsType[*exchange.FilterError](s.cause)
 	noMoney := errors.Is(s.cause, exchange.ErrInsufficientBalance) || isLimit && limit.Kind == strategy.RefusedBalance
+	tooSmall := isRule && rule.Filter != "PRICE_FILTER" && strings.Contains(rule.Reason, "below the minimum")
 	switch {
-	case noMoney && (s.halfLost || r.wallet == nil):
+	case noMoney && (s.halfLost || r.wallet == nil), tooSmall && s.halfLost && r.config.Settings.Reinvest:
 		return "losses had left too little money for its orders"
 	case noMoney && r.wallet.reduces:
 		return "losses had left too little of the basket's budget for its orders"
@@ -133,7 +134,7 @@ func (r *run) explain(s *stall) string {
 		return "the basket's budget was in use"
 	case isLimit:
 		return fmt.Sprintf("the risk limit %q refused its orders: change it with 'hedgehog limits set'", limit.Kind)
-	case isRule && rule.Filter != "PRICE_FILTER" && strings.Contains(rule.Reason, "below the minimum"):
+	case tooSmall:
 		return fmt.Sprintf("its orders were too small for the exchange (%s): raise --budget, or divide it among fewer orders", rule.Reason)
 	default:
 		return "its orders were refused: " + strings.ReplaceAll(s.cause.Error(), "; ", ", ") // a semicolon separates warnings

@@ -3,11 +3,13 @@ package backtest_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin/grid"
+	"hedgehog/strategy/builtin/naive"
 )
 
 // dailyLoss returns a backtest of 20 days and an hour. byTheHour buys at 1 at each midnight but the first, and sells at a price.
@@ -93,6 +95,19 @@ func TestResultSaysSinceWhenAReinvestedBudgetIsLost(t *testing.T) {
 	task.Config.Settings.Reinvest, task.Config.Symbol.Filters.MinNotional = true, d("100.5")
 	task.Config.Symbol.Filters.ApplyMinToMarket = false // or it could not sell
 	want := "from 2024-01-02 12:00 UTC to the end, because losses had left too little money"
+	if got := mustRun(t, task.Config, task.Trades); !strings.Contains(got.Warning, want) {
+		t.Errorf("warning %q, want %q", got.Warning, want)
+	}
+}
+
+func TestResultBlamesLossesForReinvestedOrdersBelowTheMinimum(t *testing.T) {
+	task := dailyLoss(t, 0.4e8)
+	c := &task.Config
+	c.Definition, c.Settings = &naive.Definition, strategy.DefaultSettings(naive.Definition.Name)
+	c.Settings.Budget, c.Settings.Reinvest, c.Settings.StopLoss = d("1000"), true, d("0.05")
+	c.Settings.BuyTimeout = strategy.Duration(13 * time.Hour)                        // or its order would stay below the price for good
+	c.Symbol.Filters.MinNotional, c.Symbol.Filters.ApplyMinToMarket = d("50"), false // the first orders have 200
+	want := "to the end, because losses had left too little money"
 	if got := mustRun(t, task.Config, task.Trades); !strings.Contains(got.Warning, want) {
 		t.Errorf("warning %q, want %q", got.Warning, want)
 	}
