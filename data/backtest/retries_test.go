@@ -186,3 +186,35 @@ func sideways(before []exchange.Trade, n int) []exchange.Trade {
 	}
 	return trades
 }
+
+// On candles, an order above the price is retried only at an open. So the time of a retry depends on the side of the price.
+func TestRetriesKeepTheirTimesWhenThePricePassesTheOrder(t *testing.T) {
+	const minutes, start = 2, exchange.Micros(1_599_999_000e6)
+	for _, prices := range [][]exchange.Units{{0.5e8, 0.499e8, 0.49e8}, {0.5e8, 0.49e8, 0.499e8}} { // the order is at 0.495
+		var trades []exchange.Trade
+		for i := range 30 {
+			p := prices[min((i+9)/10, 2)]
+			candle := exchange.UnitCandle{StartTime: start + exchange.Minutes(minutes*i), Open: p, Low: p, High: p, Close: p, Volume: 1e14}
+			trades = backtest.AppendCandles(trades, int64(len(trades))+1, minutes, []exchange.UnitCandle{candle})
+		}
+		for _, last := range trades[80:100] {
+			other := configOf(t, func(in *strategy.Input) (plan strategy.Plan, _ error) { // it locks 500 until a trade
+				if in.Time < last.Time {
+					plan.Orders = []strategy.TargetOrder{{Side: exchange.Buy, Price: d("0.4"), Spend: d("500")}}
+					plan.Wake.At = last.Time
+				}
+				return plan, nil
+			})
+			waiting := withStrategy(config(t, "ADAUSDT", "1000", "safety_orders=1"), &dca.Definition)
+			other.CandleMinutes, waiting.CandleMinutes = minutes, minutes
+			tasks := []backtest.Task{{Config: other, Trades: backtest.Memory(trades)}, {Config: waiting, Trades: backtest.Memory(trades)}}
+			want := runTogether(t, t, d("1100"), retryingAlways(tasks))
+			if len(want.orders) < 4 {
+				t.Fatalf("orders %q, want the safety order among them", want.orders)
+			}
+			checkSameOrders(t, runTogether(t, t, d("1100"), tasks), want)
+			slices.Reverse(tasks) // the retry now comes before the other's turn
+			checkSameOrders(t, runTogether(t, t, d("1100"), tasks), runTogether(t, t, d("1100"), retryingAlways(tasks)))
+		}
+	}
+}
