@@ -108,7 +108,11 @@ func TestResultBlamesLossesForReinvestedOrdersBelowTheMinimum(t *testing.T) {
 	c.Settings.BuyTimeout = strategy.Duration(13 * time.Hour)                        // or its order would stay below the price for good
 	c.Symbol.Filters.MinNotional, c.Symbol.Filters.ApplyMinToMarket = d("50"), false // the first orders have 200
 	want := "to the end, because losses had left too little money"
-	if got := mustRun(t, task.Config, task.Trades); !strings.Contains(got.Warning, want) {
+	got := mustRun(t, task.Config, task.Trades)
+	if !strings.Contains(got.Warning, want) {
 		t.Errorf("warning %q, want %q", got.Warning, want)
+	}
+	if strings.Contains(got.Warning, "would refuse these settings") {
+		t.Errorf("warning %q, although the budget was large enough at the start", got.Warning)
 	}
 }
