@@ -128,7 +128,8 @@ func (r *run) explain(s *stall) string {
 	case noMoney:
 		return "the wallet had too little money for its orders: raise --wallet, or lower --budget"
 	case isLimit && limit.Kind == strategy.RefusedDistance:
-		return fmt.Sprintf("its orders were over %s %% from the price: place them closer, or raise the distance limit with 'hedgehog limits set'",
+		return fmt.Sprintf("its orders were over %s %% from the price: place them closer, or raise the distance limit of your node "+
+			"with 'hedgehog limits set', and backtest on that node's data",
 			limit.Limit.Shift(2))
 	case isLimit && limit.Kind == strategy.RefusedBasketBudget:
 		return "the basket's budget was in use"
