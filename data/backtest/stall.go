@@ -32,7 +32,8 @@ type stalls struct {
 
 func (s *stalls) end() {
 	length := s.current.to - s.current.from
-	if s.ended += length; length > s.longest.to-s.longest.from {
+	s.ended += length
+	if length > s.longest.to-s.longest.from {
 		s.longest = s.current
 	}
 	s.current = stall{}

@@ -104,7 +104,8 @@ func TestResultBlamesLossesForReinvestedOrdersBelowTheMinimum(t *testing.T) {
 	task := dailyLoss(t, 0.4e8)
 	c := &task.Config
 	c.Definition, c.Settings = &naive.Definition, strategy.DefaultSettings(naive.Definition.Name)
-	c.Settings.Budget, c.Settings.Reinvest, c.Settings.StopLoss = d("1000"), true, d("0.05")
+	c.Settings.Budget, c.Settings.StopLoss = d("1000"), d("0.05")
+	c.Settings.Reinvest = true
 	c.Settings.BuyTimeout = strategy.Duration(13 * time.Hour)                        // or its order would stay below the price for good
 	c.Symbol.Filters.MinNotional, c.Symbol.Filters.ApplyMinToMarket = d("50"), false // the first orders have 200
 	want := "to the end, because losses had left too little money"
