@@ -117,3 +117,21 @@ func TestResultBlamesLossesForReinvestedOrdersBelowTheMinimum(t *testing.T) {
 		t.Errorf("warning %q, although the budget was large enough at the start", got.Warning)
 	}
 }
+
+// The retries of these five days are skipped, so no event marks their end.
+func TestStallLastsUntilThePriceComesNear(t *testing.T) {
+	var trades []exchange.Trade
+	for hour := range int64(20*24 + 1) {
+		price := exchange.Units(1e8)
+		if hour >= 5*24 {
+			price = 0.6e8
+		}
+		trades = append(trades, exchange.Trade{ID: hour + 1, Time: exchange.Micros(1704067200+hour*3600) * 1e6, Price: price, Quantity: 1e8})
+	}
+	c := withStrategy(config(t, "XRPUSDT", "1000", "lower=0.35", "upper=0.45", "levels=5"), &grid.Definition)
+	c.Limits = new(strategy.DefaultLimits())
+	const want = "for 25 % of the period, from 2024-01-01 00:00 UTC to 2024-01-06 00:00 UTC"
+	if got := mustRun(t, c, backtest.Memory(trades)); !strings.Contains(got.Warning, want) {
+		t.Errorf("warning %q, want %q", got.Warning, want)
+	}
+}

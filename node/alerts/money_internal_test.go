@@ -46,6 +46,10 @@ func TestBalanceHasATotalAndNamesWhatItLacks(t *testing.T) {
 		w.telegram.Write(chat, "/balance")
 		w.check(head + "Total: 615.50 USDT. Not included, for lack of a price: OLD\n" +
 			"BTC: 0.01 free, 0.002 in orders, worth 600.00 USDT\nUSDT: 12.50 free, 3.00 in orders\nOLD: 7 free")
+		w.cluster.set(func() { w.cluster.coins = []api.Balance{{Asset: "BTC", Margin: number("0.01")}} })
+		if got := w.ask("/balance"); !strings.HasPrefix(got, head+"Total: 515.50 USDT, before the unrealized profit of perpetuals\n") {
+			t.Errorf("with a margin: %q", got)
+		}
 	})
 }
 

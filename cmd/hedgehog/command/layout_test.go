@@ -1,6 +1,7 @@
 package command_test
 
 import (
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -59,5 +60,21 @@ func TestCommandsAreNeverWrapped(t *testing.T) {
 		if want := "The node's advice is to run\n" + advice + "\n"; out.String() != want {
 			t.Errorf("got %q, want %q", out.String(), want)
 		}
+	}
+}
+
+func TestWrappedTextUsesTheWholeWidth(t *testing.T) {
+	text := strings.TrimSpace(strings.Repeat("word ", 20))
+	lines, _ := command.Layout{Text: []string{"TEXT"}}.Fit([][]string{{"ID", "TEXT"}, {"1", text}}, 53)
+	if want := []string{"ID  TEXT", "1   " + text[:49], "    " + text[50:]}; !slices.Equal(lines, want) {
+		t.Errorf("lines %q, want %q", lines, want)
+	}
+}
+
+func TestTextWithoutATableStaysOnATerminal(t *testing.T) {
+	out := &command.Screen{Width: 80}
+	err := command.Write(out, false, nil, func(w io.Writer) { command.Sentence(w, "no positions") })
+	if err != nil || out.String() != "no positions\n" {
+		t.Errorf("got %q, %v", out.String(), err)
 	}
 }
