@@ -32,7 +32,12 @@ type Account struct {
 
 // Replaces reports whether a move from the former account to a starts trading anew.
 func (a Account) Replaces(former Account) bool {
-	return !a.matches(former) || a.Wallet != nil && !maps.EqualFunc(a.Wallet, former.Wallet, decimal.Decimal.Equal)
+	return !a.matches(former) || a.Wallet != nil && !former.BeganWith(a.Wallet)
+}
+
+// BeganWith reports whether the account began with this play money.
+func (a Account) BeganWith(wallet map[string]decimal.Decimal) bool {
+	return maps.EqualFunc(a.Wallet, wallet, decimal.Decimal.Equal)
 }
 
 // matches reports whether two accounts are the same, as far as their ids are known.

@@ -123,11 +123,14 @@ type unfilled struct {
 
 // add counts n orders, and returns until when the next ones must wait, or 0.
 func (u *unfilled) add(now exchange.Micros, n int) exchange.Micros {
-	if n > 0 && now >= u.since+exchange.Minute {
+	if n == 0 {
+		return 0
+	}
+	if now >= u.since+exchange.Minute {
 		*u = unfilled{since: now}
 	}
 	u.count += n
-	if n == 0 || u.count < maxUnfilled {
+	if u.count < maxUnfilled {
 		return 0
 	}
 	return u.since + exchange.Minute

@@ -56,9 +56,7 @@ func (o *outcome) print(c *cli.Context, top int) error {
 				fmt.Fprintf(c.App.ErrWriter, "warning: window %d: %s\n", i+1, caveat)
 			}
 		}
-		for _, warning := range o.LeftOut {
-			_, _ = fmt.Fprintln(c.App.ErrWriter, "warning:", warning)
-		}
+		command.Warn(c, o.LeftOut...)
 		return writeTrialsCSV(c.App.Writer, o.Report, o.Choices, perpetuals)
 	}
 	if o.generated {

@@ -208,7 +208,7 @@ func (s *setup) checkStoredAccount(ctx context.Context) error {
 		return errors.New("the node has no account yet")
 	case now.Account.Exchange != s.exchange().Name, s.account.ID != "" && now.Account.ID != s.account.ID:
 		return fmt.Errorf("the cluster has %s instead of the chosen account", now.Account)
-	case s.newAccount && s.wantsOtherWallet(now.Account.Wallet):
+	case s.newAccount && s.wantsOtherWallet(now.Account):
 		return errors.New("the cluster still has its former play money")
 	}
 	return nil

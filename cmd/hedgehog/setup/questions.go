@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"strings"
 	"time"
 
@@ -19,6 +18,7 @@ import (
 	"hedgehog/node/alerts"
 	"hedgehog/node/api/access"
 	"hedgehog/node/trading/account"
+	"hedgehog/storage/replicated"
 )
 
 const (
@@ -138,7 +138,7 @@ func (s *setup) changeKey() {
 func (s *setup) checkAccount() {
 	former := s.before.Account
 	otherID := s.account.ID != "" && former.ID != "" && s.account.ID != former.ID
-	s.newAccount = !s.before.isNew() && (former.Exchange != s.exchange().Name || otherID || s.wantsOtherWallet(former.Wallet))
+	s.newAccount = !s.before.isNew() && (former.Exchange != s.exchange().Name || otherID || s.wantsOtherWallet(former))
 	switch {
 	case !s.newAccount && former.Wallet != nil && s.Err == nil:
 		s.Sayf("\nThe node keeps its play money, positions and profits. To begin again, put another amount in %s,\n"+
@@ -154,8 +154,8 @@ func (s *setup) checkAccount() {
 }
 
 // wantsOtherWallet reports whether the configuration has other play money than an account began with.
-func (s *setup) wantsOtherWallet(wallet map[string]decimal.Decimal) bool {
-	return wallet != nil && s.c.IsSet("wallet") && !maps.EqualFunc(s.node.Wallet, wallet, decimal.Decimal.Equal)
+func (s *setup) wantsOtherWallet(a replicated.Account) bool {
+	return a.Wallet != nil && s.c.IsSet("wallet") && !a.BeganWith(s.node.Wallet)
 }
 
 // otherAmount returns an example of play money that differs from the present amount.

@@ -5,13 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/paper"
 	"hedgehog/node/member"
 	"hedgehog/storage"
@@ -217,7 +215,7 @@ func (c *Claim) announce(ctx context.Context) (err error) {
 	case stored == nil:
 	case c.watcher == nil && a.Wallet == nil && stored.ID != "":
 		canTrade = false // the cluster trades, and this node has no key
-	case !replaced && stored.Wallet != nil && !sameWallet(a.Wallet, stored.Wallet) && !sameWallet(a.Wallet, paper.DefaultWallet()):
+	case !replaced && stored.Wallet != nil && !stored.BeganWith(a.Wallet) && !a.BeganWith(paper.DefaultWallet()):
 		c.log.Warn("the cluster has a wallet already, so --wallet has no effect; to begin again with this one, restart once with --new-account")
 	}
 	c.setCanTrade(canTrade)
@@ -225,10 +223,6 @@ func (c *Claim) announce(ctx context.Context) (err error) {
 		c.log.Warn("imported candles are still in the archive, trying again at the next start", "error", err)
 	}
 	return nil
-}
-
-func sameWallet(a, b map[string]decimal.Decimal) bool {
-	return maps.EqualFunc(a, b, decimal.Decimal.Equal)
 }
 
 // commit returns when this node has applied the command. A node that still replays the log would not know of the symbols that it gets.
