@@ -22,6 +22,11 @@ type stall struct {
 	halfLost bool  // over half of the budget was lost by then
 }
 
+func (s *stall) lacksMoney() bool {
+	limit, isLimit := errors.AsType[*strategy.Refusal](s.cause)
+	return errors.Is(s.cause, exchange.ErrInsufficientBalance) || isLimit && limit.Kind == strategy.RefusedBalance
+}
+
 // stalls measures the stalls of a run by the times of events, since retries can be skipped.
 type stalls struct {
 	current, longest stall
@@ -92,17 +97,22 @@ func hasBuyOrder(p *strategy.Position) bool {
 	return false
 }
 
-// stalled returns a warning if the strategy could not buy for a notable part of the period, or "".
+// stalled returns a warning if the strategy could not buy for a notable part of the period, or if losses have ended its purchases.
+// Otherwise it returns "".
 func (r *run) stalled() string {
 	s, last := r.stalls, r.feed.last.Time
 	idle := len(r.book.Positions()) == 0 && (r.member == nil || r.member.in)
 	if s.current.cause != nil && (s.refused || idle) {
 		s.current.to = last
 	}
+	final := s.current
 	s.end()
 	period := max(last-r.first.Time, 1)
 	percent := int64(100 * s.ended / period)
 	if percent < stallPercent {
+		if final.to >= last && final.halfLost && final.lacksMoney() {
+			return "losses have left too little of the budget: the strategy could not buy after " + minute(final.from)
+		}
 		return ""
 	}
 	when := "from " + minute(s.longest.from) + " to " + minute(s.longest.to)
@@ -119,7 +129,7 @@ func (r *run) stalled() string {
 func (r *run) explain(s *stall) string {
 	limit, isLimit := errors.AsType[*strategy.Refusal](s.cause)
 	rule, isRule := errors.AsType[*exchange.FilterError](s.cause)
-	noMoney := errors.Is(s.cause, exchange.ErrInsufficientBalance) || isLimit && limit.Kind == strategy.RefusedBalance
+	noMoney := s.lacksMoney()
 	tooSmall := isRule && rule.Filter != "PRICE_FILTER" && strings.Contains(rule.Reason, "below the minimum")
 	switch {
 	case noMoney && (s.halfLost || r.wallet == nil), tooSmall && s.halfLost && r.config.Settings.Reinvest:
