@@ -32,7 +32,11 @@ start_strategy() {
     BNBUSDT) settings=(--strategy trend --budget 1200 --set minutes=15 --stop-loss 4%) ;;
     SOLUSDT) settings=(--strategy reversion --budget 1000 --set minutes=1 --set period=5 --set buy_below=45 --set sell_above=55 --stop-loss 5%) ;;
     DOGEUSDT) settings=(--strategy grid --budget 600 --set width=0.015 --set levels=6) ;;
-    *) start_busy "$1" --stop-loss 5%; return ;;
+    *)
+        [[ $1 != *ETH ]] || "$hedgehog" limits set --asset ETH --budget 1 >/dev/null # the limits in USDT do not cover it
+        start_busy "$1" --stop-loss 5%
+        return
+        ;;
     esac
     "$hedgehog" trade start "$1" "${settings[@]}" >/dev/null
 }
