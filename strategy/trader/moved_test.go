@@ -9,23 +9,26 @@ import (
 	"hedgehog/strategy/trader"
 )
 
+// moveLimits has the exchange move the minute's new limit orders to the edges of a price band.
+func (m runMinute) moveLimits(purchase, sale string) {
+	edges := map[exchange.Side]string{exchange.Buy: purchase, exchange.Sell: sale}
+	m.at(0, func() {
+		m.onPlace = func(a *trader.Action, place placement) ([]exchange.OrderUpdate, error) {
+			if a.Order.Type == exchange.Limit {
+				a.Order.Price = d(edges[a.Order.Side])
+			}
+			return place()
+		}
+	})
+	m.at(59, func() { m.onPlace = nil })
+}
+
 // The price is 100. For a minute, the exchange moves a sale at 97 to 100.5, or a purchase at 103 to 99.5.
 func TestOrderThatTheExchangeHasMovedReturnsUnlessItIsManual(t *testing.T) {
 	const all = 3.996
 	start, purchase := startWith(settingValues{"stop_loss": "0.1"}), returns(scriptCall{buy: true, amount: 400})
-	moveOrders := func(m runMinute) {
-		edges := map[exchange.Side]string{exchange.Buy: "99.5", exchange.Sell: "100.5"}
-		m.at(0, func() {
-			m.onPlace = func(a *trader.Action, place placement) ([]exchange.OrderUpdate, error) {
-				if a.Order.Type == exchange.Limit {
-					a.Order.Price = d(edges[a.Order.Side])
-				}
-				return place()
-			}
-		})
-		m.at(59, func() { m.onPlace = nil })
-	}
-	how, sale := twin{minutes: 1 << 2, detour: detour{take: moveOrders}}, returns(scriptCall{price: 97})
+	how := twin{minutes: 1 << 2, detour: detour{take: func(m runMinute) { m.moveLimits("99.5", "100.5") }}}
+	sale := returns(scriptCall{price: 97})
 	manual := orderOf(strategy.Request{Side: exchange.Buy, Quantity: d("4"), Price: d("103")})
 	for seed := range uint64(8) { // other latencies, in both protocols
 		r := tell(t, story{seed: seed, book: scriptBook, minutes: []minute{start, purchase, sale, sale}}, how)
@@ -38,6 +41,21 @@ func TestOrderThatTheExchangeHasMovedReturnsUnlessItIsManual(t *testing.T) {
 		r = tell(t, story{seed: seed, book: "manual", minutes: []minute{start, {}, manual, {}}}, how)
 		if got := r.outcomes[3]; got.quantityAt(limitPurchase, 99.5) != 4 || exceeds(got.held, all) {
 			t.Errorf("seed %d: %s, want the user's order once, at the moved price", seed, got)
+		}
+	}
+}
+
+// The price is 100, and the exchange moves a sale at 97 to 99.5. The market takes 0.7 of the eight coins every three seconds.
+func TestMovedOrderThatFillsInPartsIsRepeatedWithoutAGrowingDelay(t *testing.T) {
+	start, purchase := startWith(settingValues{"stop_loss": "0.1"}), returns(scriptCall{buy: true, amount: 800})
+	how := twin{minutes: 1 << 2, detour: detour{take: func(m runMinute) {
+		m.at(-4, func() { m.thin = true })
+		m.moveLimits("100.5", "99.5")
+	}}}
+	for seed := range uint64(8) {
+		r := tell(t, story{seed: seed, book: scriptBook, minutes: []minute{start, purchase, returns(scriptCall{price: 97})}}, how)
+		if got := r.outcomes[2]; exceeds(got.held, 0) || got.fills < 13 || got.told != "" {
+			t.Errorf("seed %d: %s, want all coins sold in parts within the minute", seed, got)
 		}
 	}
 }
