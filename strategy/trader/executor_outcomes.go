@@ -245,8 +245,7 @@ func (x *executor) update(p *position, o *strategy.Order, u *exchange.OrderUpdat
 	return false
 }
 
-var errMoved = fmt.Errorf("%w: the exchange has moved its price into the price band, and it has not filled completely",
-	exchange.ErrOrderRejected)
+var errMoved = fmt.Errorf("%w: the exchange has moved its price into the price band, and it has not filled", exchange.ErrOrderRejected)
 
 // withdrawIfMoved cancels a new order that the exchange has moved into its price band, unless it has filled. It could otherwise rest at
 // a price that the market never reaches. It then counts as refused, and returns at the asked price. The node watches a take-profit anyway.
@@ -345,8 +344,11 @@ func (x *executor) close(p *position, o *strategy.Order) {
 		}
 		x.backoff.reset(op)
 		x.blockers.clear(op)
+	case isMoved(o) && p.followsPlan() && o.ExecutedQuantity.Sign() > 0: // progress: the rest follows soon, and needs no warning
+		x.backoff.reset(op)
+		x.fail(op, errMoved)
+		x.blockers.clear(op)
 	case isMoved(o) && p.followsPlan():
-		x.noteProgress(op, o)
 		x.fail(op, errMoved)
 	case o.Canceling, p.End != 0:
 	case o.Returns && o.Status == exchange.Canceled: // by the previous owner
@@ -355,7 +357,10 @@ func (x *executor) close(p *position, o *strategy.Order) {
 		p.pairsFrom = x.now + pairDelay
 	case other.Live(), other != nil && other.ExecutedQuantity.Sign() > 0: // the normal end of an OCO
 	default: // an immediate retry could loop forever
-		x.noteProgress(op, o)
+		if o.ExecutedQuantity.Sign() > 0 {
+			x.backoff.reset(op) // partial fills are progress
+			x.blockers.clear(op)
+		}
 		err := p.endedError(o)
 		if p.Perpetual() && op.Purpose == Selling {
 			x.reduceFailed(p, o, err, o.Status == exchange.Expired)
@@ -370,14 +375,6 @@ func (x *executor) close(p *position, o *strategy.Order) {
 		x.calls.request(Query, p.firedStop, x.now)
 	}
 	x.end(p, o, strategy.Closed)
-}
-
-// noteProgress forgets the earlier failures of an operation if its order o has filled in part.
-func (x *executor) noteProgress(op Operation, o *strategy.Order) {
-	if o.ExecutedQuantity.Sign() > 0 {
-		x.backoff.reset(op)
-		x.blockers.clear(op)
-	}
 }
 
 // endedError returns the error for an order that has ended unasked. An OCO is named after the limit sale that was asked for, if it has one.

@@ -1,6 +1,7 @@
 package trader_test
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 
@@ -45,17 +46,30 @@ func TestOrderThatTheExchangeHasMovedReturnsUnlessItIsManual(t *testing.T) {
 	}
 }
 
-// The price is 100, and the exchange moves a sale at 97 to 99.5. The market takes 0.7 of the eight coins every three seconds.
-func TestMovedOrderThatFillsInPartsIsRepeatedWithoutAGrowingDelay(t *testing.T) {
+// The price is 100, and the exchange moves a sale at 97 to 99.5. Each attempt sells 0.7 of the eight coins.
+func TestMovedOrderThatFillsInPartsIsRepeatedWithoutAGrowingDelayOrAWarning(t *testing.T) {
 	start, purchase := startWith(settingValues{"stop_loss": "0.1"}), returns(scriptCall{buy: true, amount: 800})
-	how := twin{minutes: 1 << 2, detour: detour{take: func(m runMinute) {
-		m.at(-4, func() { m.thin = true })
-		m.moveLimits("100.5", "99.5")
-	}}}
 	for seed := range uint64(8) {
-		r := tell(t, story{seed: seed, book: scriptBook, minutes: []minute{start, purchase, returns(scriptCall{price: 97})}}, how)
-		if got := r.outcomes[2]; exceeds(got.held, 0) || got.fills < 13 || got.told != "" {
+		var warning string
+		var protected bool
+		thinMarket := func(m runMinute) {
+			m.moveLimits("100.5", "99.5")
+			m.at(-4, func() { m.thin = true })
+			for i := range 100 {
+				m.at(float64(i)/2, func() {
+					m.tradeAt(100, largeTrade)
+					warning = cmp.Or(warning, m.owner.Blockers().String())
+					protected = protected || i > 10 && m.outcome().protected() > 0
+				})
+			}
+		}
+		s := story{seed: seed, book: scriptBook, minutes: []minute{start, purchase, returns(scriptCall{price: 97})}}
+		r := tell(t, s, twin{minutes: 1 << 2, detour: detour{take: thinMarket}})
+		if got := r.outcomes[2]; exceeds(got.held, 0) || got.fills < 13 {
 			t.Errorf("seed %d: %s, want all coins sold in parts within the minute", seed, got)
+		}
+		if warning != "" || !protected {
+			t.Errorf("seed %d: warning %q, stop order between the attempts: %t; want only the stop order", seed, warning, protected)
 		}
 	}
 }
