@@ -13,6 +13,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/api/access"
 	"hedgehog/node/app"
+	"hedgehog/node/app/admin"
 	"hedgehog/node/app/problems"
 	"hedgehog/node/app/unclaimed"
 	"hedgehog/node/history/copies"
@@ -58,7 +59,7 @@ type components struct {
 	alerts        *alerts.Alerts
 	disk          *diskWatch
 	monitor       *health.Monitor
-	clusterEvents *app.Events
+	clusterEvents *admin.Events
 	bot           app.App
 	server        *httpapi.Server
 }
@@ -85,7 +86,7 @@ func (n *Node) build(r resources) (p *components, err error) {
 		dir: c.DataDir, space: n.env.DiskSpace, every: n.env.DiskCheckEvery, db: db, runner: p.runner, retention: old, log: log,
 	}
 	p.monitor = n.newMonitor(p)
-	p.clusterEvents = app.NewEvents(p.events, p.member, p.symbols)
+	p.clusterEvents = admin.NewEvents(p.events, p.member, p.symbols)
 	tokens := access.New(httpapi.CookieName(c.Name, r.api.Addr()), n.env.Now)
 	p.bot = app.New(n.appConfig(p.exchange.url, p.exchangeTime), app.Node{
 		DB: db, Member: p.member, Symbols: p.symbols, Parts: p.runner, Books: p.books, Risk: p.risk, Check: p.checker, Client: p.exchange.client,

@@ -6,7 +6,7 @@ import (
 
 	"hedgehog/node/api"
 	"hedgehog/node/api/access"
-	"hedgehog/node/app"
+	"hedgehog/node/app/admin"
 	"hedgehog/storage/auditlog"
 )
 
@@ -24,7 +24,7 @@ func authorOf(r *http.Request, caller access.Caller) auditlog.Author {
 
 // act is send for an action that no replicated command describes; see app.Recorded.
 func act[B, A any](srv *Server, kind auditlog.Kind, action string, do func(context.Context, B) (A, error)) call {
-	return send(app.Recorded(srv.app.Audit, kind, action, do))
+	return send(admin.Recorded(srv.app.Audit, kind, action, do))
 }
 
 // noBody adapts a method without a request to send and act.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"hedgehog/node/api"
-	"hedgehog/node/app"
+	"hedgehog/node/app/marketdata"
 )
 
 // getExport streams a file. If it fails after the first byte, it aborts the connection, so that no client takes
@@ -21,7 +21,7 @@ func (srv *Server) getExport(w http.ResponseWriter, r *http.Request) error {
 		return badRequest("HTTP/1.0 cannot tell a truncated download from a complete one: let the client or the proxy use HTTP/1.1")
 	}
 	body := &steadyResponse{w: w}
-	err := srv.app.Market.Export(r.Context(), q, func(f app.ExportFile) io.Writer {
+	err := srv.app.Market.Export(r.Context(), q, func(f marketdata.ExportFile) io.Writer {
 		w.Header().Set("Content-Type", f.ContentType)
 		w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": f.Name}))
 		setListHeader(w, api.GapsHeader, api.ReportedGaps(f.Gaps, api.MaxHeaderGaps))

@@ -11,7 +11,7 @@ import (
 	"unicode/utf16"
 
 	"hedgehog/node/api"
-	"hedgehog/node/app"
+	"hedgehog/node/app/marketdata"
 )
 
 // fetchReportEvery is the time between two reports of a fetch's progress.
@@ -54,7 +54,7 @@ func (srv *Server) postFetch(w http.ResponseWriter, r *http.Request) error {
 }
 
 // queryList is query for a page of history. The body has the rows, and the headers say what they lack.
-func queryList[Q, T any](do func(context.Context, Q) (app.List[T], error)) call {
+func queryList[Q, T any](do func(context.Context, Q) (marketdata.List[T], error)) call {
 	return custom(func(w http.ResponseWriter, r *http.Request) error {
 		return queryAll(func(ctx context.Context, q Q) ([]T, []string, error) {
 			l, err := do(ctx, q)

@@ -14,7 +14,8 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/api/access"
 	"hedgehog/node/api/b596399"
-	"hedgehog/node/app"
+	"hedgehog/node/app/marketdata"
+	"hedgehog/node/app/service"
 	"hedgehog/node/app/start"
 	"hedgehog/node/history/backtests"
 	"hedgehog/node/history/imports"
@@ -68,14 +69,14 @@ var statuses = []struct {
 	errors []error
 }{
 	{http.StatusNotFound, []error{
-		app.ErrNotFound, exchange.ErrUnknownSymbol, exchange.ErrUnknownOrder, backtests.ErrNotFound, backtests.ErrNoSearch, backtests.ErrNoTrades, backtests.ErrNoCandles,
+		service.ErrNotFound, exchange.ErrUnknownSymbol, exchange.ErrUnknownOrder, backtests.ErrNotFound, backtests.ErrNoSearch, backtests.ErrNoTrades, backtests.ErrNoCandles,
 		replicated.ErrUnknownSymbol, replicated.ErrUnknownNode, replicated.ErrUnknownToken,
 	}},
 	{http.StatusUnauthorized, []error{access.ErrUnknownToken}},
 	{http.StatusForbidden, []error{member.ErrForbidden}},
 	{http.StatusTooManyRequests, []error{access.ErrTooManyTries}},
-	{http.StatusServiceUnavailable, []error{app.ErrUnknownOutcome, app.ErrExchange, sqlite.ErrBusy, app.ErrExportsBusy}},
-	{http.StatusBadRequest, []error{app.ErrInvalid, app.ErrSettings, replicated.ErrInvalid, replicated.ErrNewerPeer, imports.ErrInvalid, start.ErrInvalid}},
+	{http.StatusServiceUnavailable, []error{service.ErrUnknownOutcome, service.ErrExchange, sqlite.ErrBusy, marketdata.ErrExportsBusy}},
+	{http.StatusBadRequest, []error{service.ErrInvalid, service.ErrSettings, replicated.ErrInvalid, replicated.ErrNewerPeer, imports.ErrInvalid, start.ErrInvalid}},
 	{http.StatusConflict, []error{replicated.ErrConflict, replicated.ErrOlderPeer, trading.ErrNoTrader, backtests.ErrNoReport, imports.ErrBusy}},
 	{http.StatusMisdirectedRequest, []error{cluster.ErrNotLeader, consensus.ErrNotLeader, cluster.ErrUnknownMember}},
 	{http.StatusServiceUnavailable, []error{member.ErrNotReady, symbols.ErrNoInfo}},
@@ -112,7 +113,7 @@ func (srv *Server) writeError(w http.ResponseWriter, r *http.Request, err error)
 	if status == http.StatusInternalServerError {
 		srv.log.Error("request failed", "method", r.Method, "path", r.URL.Path, "error", err)
 	}
-	if errors.Is(err, sqlite.ErrBusy) || errors.Is(err, app.ErrExportsBusy) {
+	if errors.Is(err, sqlite.ErrBusy) || errors.Is(err, marketdata.ErrExportsBusy) {
 		w.Header().Set("Retry-After", "5")
 	}
 	if status == http.StatusUnauthorized {

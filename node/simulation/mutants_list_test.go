@@ -245,7 +245,7 @@ var mutants = mutanttest.Mutants{
 	limited, cancel := context.WithTimeout(ctx, watermarkTimeout)`}},
 
 	// What users are told.
-	"change acknowledged before it is committed": {{"node/app/settings.go",
+	"change acknowledged before it is committed": {{"node/app/control/settings.go",
 		`result, err = st.member.Change(ctx, replicated.Command{Settings:`,
 		`commit := st.member.Change
 	if MUTANT {
@@ -267,7 +267,7 @@ var mutants = mutanttest.Mutants{
 			return replicated.Result{}, nil
 		}
 		if err == nil || !Retryable(err) {`},
-		{"node/app/settings.go",
+		{"node/app/control/settings.go",
 			`if len(result.Settings) != len(symbols) {`,
 			`if MUTANT && result.Settings == nil {
 		stored, _ := st.db.Replicated.Settings(ctx, symbols[0])

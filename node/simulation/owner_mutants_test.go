@@ -30,7 +30,7 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: watched target is shown as resting": {{"strategy/protection.go", `return "a perpetual has no take-profit order"`,
 		"if MUTANT {\n\t\t\treturn \"\"\n\t\t}\n\t\treturn \"a perpetual has no take-profit order\""}},
 	"owner: later take-profit does not rest": never("strategy/trader/planner_wanted.go", `if canBecomeOCO`),
-	"owner: shutdown is quiet about stops":   {{"node/app/protection.go", `<-ctx.Done()`, "<-ctx.Done()\n\tif MUTANT {\n\t\treturn context.Cause(ctx)\n\t}"}},
+	"owner: shutdown is quiet about stops":   {{"node/app/monitor/protection.go", `<-ctx.Done()`, "<-ctx.Done()\n\tif MUTANT {\n\t\treturn context.Cause(ctx)\n\t}"}},
 
 	"owner: coins sold elsewhere are bought again": never("strategy/trader/ledger_shortage.go", `if l.settings.Reason == ""`),
 	"owner: purchase precedes the balance":         {{"node/trading/balances.go", `return !r.wanted`, `return MUTANT || !r.wanted`}},
@@ -44,8 +44,8 @@ var ownerMutants = mutanttest.Mutants{
 		}
 	}`}},
 	"owner: switched-off script only warns":   never("node/app/problems/positions.go", `p.Held.Sign() > 0 && reason != ""`),
-	"owner: unreadable signal has no alert":   {{"node/app/secrets.go", `reason error) {`, "reason error) {\n\tif MUTANT {\n\t\treturn\n\t}"}},
-	"owner: sale of all is quiet about coins": never("node/app/manual.go", `quantity.Sign() > 0 && p.Exit == ""`),
+	"owner: unreadable signal has no alert":   {{"node/app/control/secrets.go", `reason error) {`, "reason error) {\n\tif MUTANT {\n\t\treturn\n\t}"}},
+	"owner: sale of all is quiet about coins": never("node/app/control/manual.go", `quantity.Sign() > 0 && p.Exit == ""`),
 }
 
 // controlMutants are the bugs that -owner -control must find.

@@ -1,0 +1,29 @@
+package control
+
+import (
+	"strings"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+func TestWarningsAboutThePriceBand(t *testing.T) {
+	number := decimal.RequireFromString
+	rules := exchange.Symbol{Filters: exchange.Filters{PercentPriceFilter: "PERCENT_PRICE_BY_SIDE", AskMultiplierDown: number("0.9"), AskMultiplierUp: number("2")}}
+	for _, c := range []struct{ strategy, stopLoss, takeProfit, want string }{
+		{"grid", "0.05", "0.5", ""},
+		{"grid", "0", "0", ""},
+		{"grid", "0.15", "0.5", "set a --stop-loss below 10%."},
+		{"grid", "0.05", "1.2", "at most 100% above"},
+		{"own@1", "0", "0", "at most 10% below"},
+		{"own@1", "0.05", "0", ""},
+	} {
+		book := strategy.Settings{Strategy: c.strategy, Status: strategy.On, Exits: strategy.Exits{StopLoss: number(c.stopLoss), TakeProfit: number(c.takeProfit)}}
+		got := strings.Join(bandWarnings(&rules, []strategy.Settings{book}, map[string]scriptNotes{"own@1": {stops: true}}), "\n")
+		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%+v: warnings %q", c, got)
+		}
+	}
+}

@@ -1,0 +1,240 @@
+package control
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+	"hedgehog/node/app/service"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/manual"
+	"hedgehog/strategy/portfolio"
+)
+
+// budgetOwner is a book of a symbol, or a basket if symbol is empty.
+type budgetOwner struct{ symbol, name string }
+
+// budgets are amounts of one quote asset.
+type budgets map[budgetOwner]decimal.Decimal
+
+// sum adds up the amounts of a symbol's books, or all if symbol is empty.
+func (b budgets) sum(symbol string) (sum decimal.Decimal) {
+	for owner, amount := range b {
+		if symbol == "" || owner.symbol == symbol {
+			sum = sum.Add(amount)
+		}
+	}
+	return sum
+}
+
+// spends reports whether a book or basket buys with its budget.
+func spends(s *strategy.Settings) bool { return s.Status == strategy.On && s.Strategy != manual.Name }
+
+// isNewBudget reports whether a change starts a book or basket, or raises its budget.
+func isNewBudget(before, after *strategy.Settings) bool {
+	return spends(after) && (!spends(before) || after.Budget.GreaterThan(before.Budget))
+}
+
+// refillWarnings warns if a budget that is no higher than the former setting replaces one that reinvested losses have reduced. from
+// and to are the present budgets before and after the change.
+func refillWarnings(subject string, setting, from, to decimal.Decimal) []string {
+	if !to.GreaterThan(from) || to.GreaterThan(setting) {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s: losses had reduced the budget to %s, so %s raises it, and new positions can be larger. To keep it, give --budget %[2]s.",
+		subject, human.RoundMoney(from), to)}
+}
+
+// bookBudgetWarnings returns the refillWarnings and budgetWarnings of a change that is not committed yet, by symbol.
+func (st *Settings) bookBudgetWarnings(ctx context.Context, q *inquiry, symbols []string, c api.Change) map[string][]string {
+	if len(c.Trading) == 0 {
+		return nil
+	}
+	planned := make(map[string]budgets) // by quote asset
+	bySymbol := make(map[string][]string)
+	for _, symbol := range symbols {
+		stored, _ := st.db.Replicated.Settings(ctx, symbol) // the change reports errors
+		books, quote := stored.Books, st.quoteOf(symbol)
+		if c.Book != "" {
+			book, _ := stored.Book(c.Book)
+			books = []strategy.Settings{book}
+		}
+		for _, before := range books {
+			after, err := before.Merge(c.Trading)
+			if err != nil || before.Basket {
+				continue
+			}
+			if before.ReinvestFrom != nil && after.ReinvestFrom == nil { // the change has a budget
+				if from, err := st.db.Replicated.PresentBudget(ctx, symbol, before); err == nil {
+					bySymbol[symbol] = append(bySymbol[symbol], refillWarnings(symbol+", "+before.Book, before.Budget, from, after.Budget)...)
+				}
+			}
+			if isNewBudget(&before, &after) {
+				if planned[quote] == nil {
+					planned[quote] = make(budgets)
+				}
+				planned[quote][budgetOwner{symbol, before.Book}], _ = st.db.Replicated.PresentBudget(ctx, symbol, after) // the change reports errors
+			}
+		}
+	}
+	for _, quote := range slices.Sorted(maps.Keys(planned)) {
+		shares := make(map[string]decimal.Decimal)
+		for owner, budget := range planned[quote] {
+			shares[owner.symbol] = shares[owner.symbol].Add(budget)
+		}
+		warnings := st.budgetWarnings(ctx, q, quote, planned[quote], shares)
+		for symbol := range shares {
+			bySymbol[symbol] = append(bySymbol[symbol], warnings...)
+		}
+	}
+	return bySymbol
+}
+
+// basketBudgetWarnings returns the budgetWarnings of a basket that is about to start or change. c may be nil.
+func (st *Settings) basketBudgetWarnings(ctx context.Context, q *inquiry, before, after *replicated.Basket, c *portfolio.Change) []string {
+	if !isNewBudget(&before.Settings, &after.Settings) {
+		return nil
+	}
+	budget, shares := after.PresentBudget(), make(map[string]decimal.Decimal)
+	switch {
+	case after.Follow == nil:
+		shares["each member"] = after.Book().Budget
+	case c != nil && c.Weights != nil:
+		for symbol, weight := range c.Weights {
+			shares[symbol] = budget.Mul(weight.Abs())
+		}
+	default:
+		for symbol, m := range after.Follow.Members {
+			shares[symbol] = budget.Mul(m.Weight.Abs())
+		}
+	}
+	return st.budgetWarnings(ctx, q, after.Quote, budgets{{name: after.Name()}: budget}, shares)
+}
+
+// budgetWarnings warns if planned budgets do not fit the account or a risk limit beside those of the other strategies. That
+// is no error: strategies rarely use all their budgets at once. shares are the planned amounts by symbol.
+func (st *Settings) budgetWarnings(ctx context.Context, q *inquiry, quote string, planned budgets,
+	shares map[string]decimal.Decimal) (warnings []string) {
+	const what = "whether the budget fits beside those of other strategies"
+	safety, err := st.db.Replicated.RiskState(ctx)
+	if err != nil {
+		return service.NotChecked(what, err)
+	}
+	others, invested, err := st.committed(ctx, quote)
+	if err != nil {
+		return service.NotChecked(what, err)
+	}
+	for owner := range planned {
+		delete(others, owner)
+	}
+	warn := func(budget string, wanted, taken decimal.Decimal, limit string, most decimal.Decimal, remedy string) bool {
+		if wanted.IsZero() || !wanted.Add(taken).GreaterThan(most) {
+			return false
+		}
+		text := fmt.Sprintf("%s %s %s", budget, human.RoundMoney(wanted), quote)
+		if taken.Sign() > 0 {
+			text += fmt.Sprintf(", plus %s for other strategies,", human.RoundMoney(taken))
+		}
+		warnings = append(warnings, fmt.Sprintf("%s exceeds %s of %s %s, so entries can be refused. Lower a budget, or %s.",
+			text, limit, human.RoundMoney(most), quote, remedy))
+		return true
+	}
+	raise := func(flag string) string {
+		return fmt.Sprintf("raise the limit with 'hedgehog limits set --asset %s --%s AMOUNT'", quote, flag)
+	}
+	limits, budget, wanted, taken := safety.Limits.Assets[quote], "The budget of", planned.sum(""), others.sum("")
+	if len(planned) > 1 {
+		budget = "The total budget of"
+	}
+	if limits.Budget.Sign() > 0 {
+		warn(budget, wanted, taken, "the budget limit", limits.Budget, raise("budget"))
+	}
+	for _, symbol := range slices.Sorted(maps.Keys(shares)) {
+		if limits.SymbolBudget.IsZero() || warn("For "+symbol+", the budget of", shares[symbol], others.sum(symbol),
+			"the per-symbol limit", limits.SymbolBudget, raise("symbol-budget")) {
+			break // one example is enough
+		}
+	}
+	// A cached balance can still include the money of a recent purchase, so it suffices only if it covers everything alone.
+	cash, _, known, err := q.unspent(ctx, quote, wanted.Add(taken).Add(limits.Reserve))
+	if known {
+		funds := "the account's funds"
+		if limits.Reserve.Sign() > 0 {
+			funds = "the account's unreserved funds"
+		}
+		warn(budget, wanted, taken, funds, decimal.Max(decimal.Zero, cash.Add(invested).Sub(limits.Reserve)), "deposit "+quote)
+	}
+	return slices.Concat(warnings, unlimitedWarnings(&safety.Limits, quote), service.NotChecked(what, err))
+}
+
+// unlimitedWarnings warns if a quote asset has no limit while another has. The user may believe that those cover all assets.
+func unlimitedWarnings(limits *strategy.Limits, quote string) []string {
+	limited := slices.DeleteFunc(slices.Sorted(maps.Keys(limits.Assets)), func(asset string) bool {
+		l := limits.Assets[asset]
+		return l.Budget.IsZero() && l.SymbolBudget.IsZero() && l.Reserve.IsZero() && !l.LimitsLosses()
+	})
+	if len(limited) == 0 || slices.Contains(limited, quote) {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s has no risk limits, and those for %s do not apply to it: "+
+		"set some with 'hedgehog limits set --asset %[1]s --budget AMOUNT --daily-loss AMOUNT'.", quote, strings.Join(limited, " and "))}
+}
+
+// committed returns how much of a quote asset each book and basket may use: its budget while it runs, and at least the cost of
+// its positions and buy orders. invested is the cost of all positions.
+func (st *Settings) committed(ctx context.Context, quote string) (all budgets, invested decimal.Decimal, err error) {
+	symbols, err := st.db.Replicated.ActiveSettings(ctx)
+	if err != nil {
+		return nil, invested, err
+	}
+	baskets, err := st.db.Replicated.Baskets(ctx)
+	if err != nil {
+		return nil, invested, err
+	}
+	all = make(budgets)
+	for i := range baskets {
+		if b := &baskets[i]; b.Quote == quote && spends(&b.Settings) {
+			all[budgetOwner{name: b.Name()}] = b.PresentBudget()
+		}
+	}
+	inBasket := make(map[budgetOwner]bool)
+	for _, s := range symbols {
+		for _, b := range s.Books {
+			owner := budgetOwner{s.Symbol, b.Book}
+			if inBasket[owner] = b.Basket; !b.Basket && spends(&b) && st.quoteOf(s.Symbol) == quote {
+				if all[owner], err = st.db.Replicated.PresentBudget(ctx, s.Symbol, b); err != nil {
+					return nil, invested, err
+				}
+			}
+		}
+	}
+	open, err := st.db.Replicated.OpenPositions(ctx, "")
+	used := make(budgets)
+	for _, p := range open {
+		if st.quoteOf(p.Symbol) != quote {
+			continue
+		}
+		owner := budgetOwner{p.Symbol, p.Book}
+		if inBasket[owner] {
+			owner.symbol = ""
+		}
+		invested, used[owner] = invested.Add(p.Invested()), used[owner].Add(p.Invested())
+		for i := range p.Orders {
+			used[owner] = used[owner].Add(p.Orders[i].Unspent())
+		}
+		all[owner] = decimal.Max(all[owner], used[owner])
+	}
+	return all, invested, err
+}
+
+// quoteOf returns a symbol's quote asset, or "" if the exchange does not list it.
+func (st *Settings) quoteOf(symbol string) string {
+	rules, _ := st.symbols.Rules(symbol)
+	return rules.QuoteAsset
+}

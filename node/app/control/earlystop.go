@@ -1,0 +1,95 @@
+package control
+
+import (
+	"fmt"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
+)
+
+// earlyStopWarnings returns a warning for each stop of a book that a falling price reaches before some of the book's buy orders.
+// It knows the orders of built-in strategies only. symbol is empty for a basket that has not chosen any.
+func earlyStopWarnings(q *inquiry, subject, symbol string, b *strategy.Settings) (warnings []string) {
+	trails := b.TrailingStop.Sign() > 0 && b.TrailingFrom.IsZero()
+	if !spends(b) || b.StopLoss.IsZero() && !trails {
+		return nil
+	}
+	buys := plannedBuys(q, symbol, b)
+	warn := func(name, flag string, stop decimal.Decimal, falls []decimal.Decimal) {
+		var idle, deepest decimal.Decimal
+		for i, fall := range falls {
+			deepest = decimal.Max(deepest, fall)
+			if !deepest.LessThan(stop) {
+				idle = idle.Add(buys[i].Spend)
+			}
+		}
+		if idle.Sign() > 0 {
+			warnings = append(warnings, fmt.Sprintf("%s: the %s of %s%% sells before the price reaches buy orders for %s of the budget of %s. "+
+				"Place the orders closer together, or accept a larger loss with --%s %d%%.",
+				subject, name, stop.Shift(2), human.RoundMoney(idle), human.RoundMoney(b.Budget), flag, deepest.Shift(2).Round(1).IntPart()+1))
+		}
+	}
+	belowAverage, belowFirst := fallsTo(buys)
+	if b.StopLoss.Sign() > 0 {
+		warn("stop-loss", "stop-loss", b.StopLoss, belowAverage)
+	}
+	if trails {
+		warn("trailing stop", "trailing-stop", b.TrailingStop, belowFirst)
+	}
+	return warnings
+}
+
+// fallsTo returns how far each order is below the average price of the first position when a falling price reaches it, and below
+// the first purchase. Both are fractions.
+func fallsTo(buys []strategy.TargetOrder) (belowAverage, belowFirst []decimal.Decimal) {
+	var cost, coins decimal.Decimal
+	for _, o := range buys {
+		first, average := buys[0].Price, o.Price
+		if coins.Sign() > 0 {
+			average = cost.Div(coins)
+		}
+		belowAverage, belowFirst = append(belowAverage, average.Sub(o.Price).Div(average)), append(belowFirst, first.Sub(o.Price).Div(first))
+		if o.Lot == buys[0].Lot {
+			cost, coins = cost.Add(o.Spend), coins.Add(o.Spend.Div(o.Price))
+		}
+	}
+	return belowAverage, belowFirst
+}
+
+// plannedBuys returns the buy orders with which a built-in strategy begins, the highest first. It returns none for invalid
+// settings, which other checks report.
+func plannedBuys(q *inquiry, symbol string, b *strategy.Settings) []strategy.TargetOrder {
+	definition, err := builtin.Find(b.Strategy)
+	if err != nil || definition.Series != nil { // those buy once
+		return nil
+	}
+	// Unless a parameter is a price, any market gives the same distances. As in a real one, levels are rounded down to ticks.
+	market := strategy.Market{Price: decimal.New(1_000_003, -6)}
+	market.Symbol.Filters.TickSize = decimal.New(1, -6)
+	if slices.ContainsFunc(definition.Params, func(p strategy.Param) bool { return p.Unit == strategy.Price && b.Params[p.Name].Sign() > 0 }) {
+		if market, err = q.market(symbol); err != nil || market.Price.IsZero() {
+			return nil
+		}
+	}
+	instance, err := definition.Instance(*b, market)
+	if err != nil {
+		return nil
+	}
+	in := &strategy.Input{Price: market.Price}
+	plan, _ := instance.Decide(in)
+	orders := slices.Clone(plan.Orders)
+	if len(orders) == 1 && orders[0].Price.IsZero() { // further orders follow a purchase at the market price
+		orders[0].Price = market.Price
+		coins := orders[0].Spend.Div(market.Price)
+		in.Positions = []*strategy.Position{{Bought: coins, Held: coins, Cost: orders[0].Spend}}
+		plan, _ = instance.Decide(in)
+		orders = append(orders, plan.Orders...)
+	}
+	orders = slices.DeleteFunc(orders, func(o strategy.TargetOrder) bool { return o.Side != exchange.Buy || o.Price.Sign() <= 0 })
+	slices.SortFunc(orders, func(a, b strategy.TargetOrder) int { return b.Price.Cmp(a.Price) })
+	return orders
+}

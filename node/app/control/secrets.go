@@ -1,0 +1,58 @@
+package control
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"errors"
+
+	"hedgehog/node/api"
+	"hedgehog/node/api/access"
+	"hedgehog/node/app/service"
+	"hedgehog/node/member"
+	"hedgehog/storage/auditlog"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+)
+
+// HasSecret reports whether a secret is that of a basket. Its errors contain neither the name nor the secret.
+func (bs *Baskets) HasSecret(ctx context.Context, name string, secret access.Secret) (bool, error) {
+	if bs.member.State().Index == 0 { // senders do not repeat after a 401
+		return false, &service.Error{member.ErrNotReady, "the node does not know the cluster's state yet: send the same request again, to any node"}
+	}
+	b, _, err := bs.db.Basket(ctx, name)
+	if err != nil {
+		return false, &service.Error{member.ErrNotReady, "the node cannot read its database: send the same request again, to any node"}
+	}
+	return subtle.ConstantTimeCompare([]byte(b.SecretHash), []byte(access.HashOf(secret))) == 1, nil
+}
+
+// SignalWithSecret is Signal for a sender for whom HasSecret is true. Nobody reads the answer of a webhook, so it also records a
+// signal that is invalid.
+func (bs *Baskets) SignalWithSecret(ctx context.Context, name string, s api.Signal) (api.SignalAnswer, error) {
+	a, err := bs.signal(fromWebhook(ctx), name, secretSource, s)
+	if a.Number == 0 && (errors.Is(err, service.ErrInvalid) || errors.Is(err, replicated.ErrConflict) || errors.Is(err, replicated.ErrInvalid)) {
+		bs.RecordUnread(ctx, name, err)
+	}
+	return a, err
+}
+
+// RecordUnread stores a request with a basket's secret as a refused signal, which raises an alert. It logs a failure to do so.
+func (bs *Baskets) RecordUnread(ctx context.Context, name string, reason error) {
+	ctx, cancel := context.WithTimeout(fromWebhook(context.WithoutCancel(ctx)), bs.signalTimeout)
+	defer cancel()
+	c := replicated.SignalChange{Basket: name, Received: bs.exchangeTime(), Refusal: strategy.ShortLine(reason.Error())}
+	c.ID, c.Source = "unread-"+rand.Text(), secretSource
+	if _, err := bs.member.Propose(ctx, replicated.Command{Signal: &c}); err != nil {
+		bs.log.Error("invalid signal not recorded", "basket", name, "reason", reason, "error", err)
+		return
+	}
+	bs.log.Warn("invalid signal refused", "basket", name, "reason", reason)
+}
+
+// secretSource is the source of signals that come with a basket's secret.
+const secretSource = "secret"
+
+func fromWebhook(ctx context.Context) context.Context {
+	return auditlog.WithAuthor(ctx, auditlog.Author{Channel: auditlog.Webhook})
+}

@@ -1,0 +1,46 @@
+package control
+
+import (
+	"context"
+	"fmt"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/node/api"
+	"hedgehog/node/app/service"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
+)
+
+// PreviewStop returns what the stops of a built-in strategy would lose in a steady fall from the present price.
+func (st *Settings) PreviewStop(ctx context.Context, request api.StopPreviewRequest) (api.StopPreview, error) {
+	rules, err := st.symbols.Rules(request.Symbol)
+	if err != nil {
+		return api.StopPreview{}, err
+	}
+	if rules.Perpetual() {
+		return api.StopPreview{}, service.Invalid("symbol %s: want a spot symbol", rules.Name)
+	}
+	c := backtest.Config{Symbol: rules, Commission: st.books.Fees.Stored(ctx, rules.Name)}
+	c.Settings, err = strategy.DefaultSettings(builtin.Default).Merge(request.Trading)
+	if err == nil {
+		c.Definition, err = builtin.Find(c.Settings.Strategy)
+	}
+	if err != nil {
+		return api.StopPreview{}, fmt.Errorf("%w: %w", service.ErrSettings, err)
+	}
+	reading, cancel := context.WithTimeout(exchange.WithLowPriority(ctx), checkTimeout)
+	defer cancel()
+	prices, err := st.prices.Recent(reading)
+	if err != nil {
+		return api.StopPreview{}, &service.Error{service.ErrExchange, fmt.Sprintf("the exchange has not sent the price of %s: %v", rules.Name, err)}
+	}
+	if prices[rules.Name].Sign() <= 0 {
+		return api.StopPreview{}, service.Invalid("symbol %s has no price yet", rules.Name)
+	}
+	fall, err := backtest.RunFall(ctx, c, prices[rules.Name])
+	if err != nil {
+		return api.StopPreview{}, fmt.Errorf("%w: %w", service.ErrSettings, err)
+	}
+	return api.StopPreview{Invested: fall.Invested, Loss: fall.Loss}, nil
+}

@@ -1,0 +1,308 @@
+package control
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human/phrase"
+	"hedgehog/node/api"
+	"hedgehog/node/app/service"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/builtin/manual"
+	"hedgehog/strategy/portfolio"
+	"hedgehog/strategy/risk"
+	"hedgehog/strategy/script"
+)
+
+// warnings returns what may not work as expected for each symbol after a change of a book, or of all if book is empty.
+func (st *Settings) warnings(ctx context.Context, q *inquiry, symbols []replicated.Settings, book string) [][]string {
+	all, scripts := make([][]string, len(symbols)), make(map[string]scriptNotes)
+	for i, s := range symbols {
+		for _, b := range s.Books {
+			if _, known := scripts[b.Strategy]; !known {
+				scripts[b.Strategy] = st.scriptNotes(ctx, b.Strategy)
+			}
+			if book == "" || b.Book == book {
+				all[i] = append(all[i], ineffectiveWarnings(s.Symbol+", "+b.Book, &b, scripts[b.Strategy], exchange.IsPerpetual(s.Symbol))...)
+				all[i] = append(all[i], feeWarnings(s.Symbol+", "+b.Book, &b, st.books.Fees.Stored(ctx, s.Symbol))...)
+				all[i] = append(all[i], earlyStopWarnings(q, s.Symbol+", "+b.Book, s.Symbol, &b)...)
+			}
+			if b.Status != strategy.On {
+				continue
+			}
+			all[i] = append(all[i], scripts[b.Strategy].warnings...)
+			if warning := script.ShortWarning(s.Symbol); warning != "" && scripts[b.Strategy].shorts {
+				all[i] = append(all[i], fmt.Sprintf("%s, %s: %s.", s.Symbol, b.Book, warning))
+			}
+		}
+		all[i] = slices.Concat(all[i], st.marketLimitWarnings(q, s, scripts), st.lost.Warnings(ctx, s))
+		if rules, err := st.symbols.Rules(s.Symbol); err == nil {
+			all[i] = slices.Concat(all[i], bandWarnings(&rules, s.Books, scripts), delistingWarnings(&rules), leverageWarnings(&rules, s.Books...))
+		}
+	}
+	ctx, cancel := context.WithTimeout(exchange.WithRegular(ctx), checkTimeout)
+	defer cancel()
+	ofStops, errs := exchange.Parallel(symbols, func(s replicated.Settings) ([]string, error) { return st.stopWarnings(ctx, q, s, scripts) })
+	for i, s := range symbols {
+		all[i] = slices.Concat(all[i], ofStops[i], service.NotChecked("whether the exchange would execute a stop-loss of "+s.Symbol, errs[i]))
+	}
+	return all
+}
+
+// delistingWarnings returns a warning if the exchange has announced the end of a symbol.
+func delistingWarnings(rules *exchange.Symbol) []string {
+	if rules.Delisting == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s: %s, so no new position opens.", rules.Name, exchange.DelistingNotice(rules.Delisting))}
+}
+
+// leverageWarnings returns a warning for each running book whose leverage is too high for the symbol's maintenance margin.
+func leverageWarnings(rules *exchange.Symbol, books ...strategy.Settings) (warnings []string) {
+	for _, b := range books {
+		if warning := b.LeverageWarning(rules, decimal.Zero); warning != "" && b.Status == strategy.On {
+			warnings = append(warnings, fmt.Sprintf("%s, %s: %s.", rules.Name, b.Book, warning))
+		}
+	}
+	return warnings
+}
+
+// ineffectiveWarnings returns a warning for each setting of a book that has no effect. notes describes its strategy.
+func ineffectiveWarnings(subject string, b *strategy.Settings, notes scriptNotes, perpetual bool) (warnings []string) {
+	definition, err := builtin.Find(b.Strategy)
+	if b.Strategy == portfolio.Name { // a script with this name has a version
+		definition = &portfolio.Definition
+	} else if err != nil {
+		definition = &strategy.Definition{AtMarket: notes.atMarket} // to load a script would take a process
+	}
+	for _, warning := range definition.Ineffective(b, perpetual) {
+		warnings = append(warnings, fmt.Sprintf("%s: %s.", subject, warning))
+	}
+	return warnings
+}
+
+// feeWarnings returns a warning for each stop of a book that is nearer than the fees of a purchase and a sale.
+func feeWarnings(subject string, b *strategy.Settings, fee decimal.Decimal) (warnings []string) {
+	fees := fee.Add(fee)
+	warn := func(name string, distance decimal.Decimal) {
+		if distance.Sign() > 0 && distance.LessThan(fees) && b.ExitsApply() {
+			warnings = append(warnings, fmt.Sprintf("%s: the %s of %s%% is nearer than the fees of a round trip, %s%%, "+
+				"so it sells at the smallest move. "+phrase.DidYouMean+" %s%%?",
+				subject, name, distance.Shift(2), fees.Shift(2), distance.Shift(4)))
+		}
+	}
+	warn("stop-loss", b.StopLoss)
+	warn("trailing stop", b.TrailingStop)
+	return warnings
+}
+
+// stoppedWarnings returns a warning for each book that a change has stopped, if its strategy would have sold its positions, and
+// one for each sale that is due nevertheless.
+func (st *Settings) stoppedWarnings(ctx context.Context, s replicated.Settings, c *replicated.SettingsChange) (warnings []string) {
+	if status := c.Status(); status != strategy.Stopping && status != strategy.Off {
+		return nil
+	}
+	open, err := st.db.Replicated.OpenPositions(ctx, s.Symbol)
+	for _, b := range s.Books {
+		if c.Book != "" && c.Book != b.Book {
+			continue
+		}
+		holds := err != nil || slices.ContainsFunc(open, func(p *strategy.Position) bool { return p.Book == b.Book })
+		if ends := endsWithStop(&b); holds && ends != "" {
+			warnings = append(warnings, fmt.Sprintf("%s: %s is stopped, so %s. Open exit orders and the exits in its settings stay active.", s.Symbol, b.Book, ends))
+		}
+		for _, p := range open {
+			if p.Book == b.Book && len(p.DueSales) > 0 && !p.Released {
+				warnings = append(warnings, fmt.Sprintf("%s: %s has already decided to sell from position %s at the market price, and that sale still goes ahead.",
+					s.Symbol, b.Book, api.PositionSubject(p.Book, p.Number)))
+			}
+		}
+	}
+	return warnings
+}
+
+// choiceWarnings returns, by symbol, a warning for each basket that can still buy it after a change has stopped all its books. Such a
+// change reaches only the baskets that have chosen the symbol already.
+func (st *Settings) choiceWarnings(ctx context.Context, c *replicated.SettingsChange) map[string][]string {
+	if status := c.Status(); c.Book != "" || status != strategy.Stopping && status != strategy.Shutdown {
+		return nil
+	}
+	baskets, unread := st.db.Replicated.Baskets(ctx)
+	warnings := make(map[string][]string)
+	for _, symbol := range c.Symbols {
+		rules, err := st.symbols.Rules(symbol)
+		if err != nil || rules.Perpetual() {
+			continue
+		}
+		warnings[symbol] = service.NotChecked("whether a basket "+phrase.CanStillChoose+" a stopped symbol", unread)
+		for _, b := range baskets {
+			if b.On() && b.Ranks() && b.Quote == rules.QuoteAsset && !b.Excludes(&rules) {
+				warnings[symbol] = append(warnings[symbol], fmt.Sprintf("%s: basket %s %s. To prevent that: hedgehog basket start %[2]s --without %[4]s",
+					symbol, b.Name(), api.CanStillChoose, strings.Join(append(b.Without, symbol), ",")))
+			}
+		}
+	}
+	return warnings
+}
+
+// pausedWarnings returns a warning for each book that a change has started during its pause after an exit, or with its brake engaged.
+func (st *Settings) pausedWarnings(ctx context.Context, s replicated.Settings, c *replicated.SettingsChange) (warnings []string) {
+	if c.Status() != strategy.On {
+		return nil
+	}
+	braked, err := st.db.Replicated.BrakedBooks(ctx)
+	warnings = service.NotChecked("whether the brake blocks entries", err)
+	for _, b := range s.Books {
+		if c.Book != "" && c.Book != b.Book {
+			continue
+		}
+		if braked[risk.BookKey{Symbol: s.Symbol, Name: b.Book}] {
+			warnings = append(warnings, fmt.Sprintf("%s: the brake blocks the entries of %s until %s.", s.Symbol, b.Book, risk.Resume))
+		}
+		state, _, err := st.db.Replicated.Book(ctx, s.Symbol, b.Book)
+		if err != nil {
+			warnings = append(warnings, service.NotChecked("whether buying is paused", err)...)
+		} else if b.TooManyLosses(len(state.Losses)) && state.LossPauseUntil > max(st.exchangeTime(), state.PausedUntil) {
+			warnings = append(warnings, fmt.Sprintf("%s: %s buys nothing until %s UTC, since losses have reached max_losses. To end the pause, raise --max-losses.",
+				s.Symbol, b.Book, state.LossPauseUntil.Time().UTC().Format(time.DateTime)))
+		} else if state.PausedUntil > st.exchangeTime() {
+			warnings = append(warnings, fmt.Sprintf("%s: %s buys nothing until %s UTC, since buying is paused after an exit.",
+				s.Symbol, b.Book, state.PausedUntil.Time().UTC().Format(time.DateTime)))
+		}
+	}
+	return warnings
+}
+
+// endsWithStop says which sales end when a book is stopped. It returns "" for a strategy whose sell orders rest at the exchange.
+func endsWithStop(b *strategy.Settings) string {
+	switch definition, err := builtin.Find(b.Strategy); {
+	case portfolio.Is(b):
+		return "signals and rebalancing no longer close its position, not even a flat signal"
+	case b.Strategy == manual.Name:
+		return ""
+	case err != nil:
+		return "its script's exit and sell() no longer close positions, and a stop or trail stays at its current price"
+	case definition.Series != nil:
+		return "it no longer closes at its exit signal"
+	default:
+		return ""
+	}
+}
+
+// scriptNotes holds the facts found in the source of a script. It is empty for a built-in strategy.
+type scriptNotes struct {
+	warnings []string
+	stops    bool // it sets stops of its own
+	shorts   bool // it uses sell_short
+	atMarket bool // see strategy.Definition.AtMarket
+}
+
+func (st *Settings) scriptNotes(ctx context.Context, id string) (notes scriptNotes) {
+	s, ok, err := st.db.Replicated.Script(ctx, id)
+	if err != nil || !ok {
+		return scriptNotes{warnings: service.NotChecked("the script "+id, err)}
+	}
+	for _, warning := range script.Warnings(s) {
+		notes.warnings = append(notes.warnings, fmt.Sprintf("%s, %s", id, warning))
+	}
+	notes.stops, notes.shorts, notes.atMarket = script.SetsStops(s), script.SellsShort(s.Source), script.BuysAtMarket(s)
+	return notes
+}
+
+// stopWarnings returns a warning for each book of a symbol whose stop the exchange may not execute if the price
+// fell to it at once. Calls can be concurrent.
+func (st *Settings) stopWarnings(ctx context.Context, q *inquiry, s replicated.Settings,
+	scripts map[string]scriptNotes) (warnings []string, _ error) {
+	stopped := func(b strategy.Settings) bool {
+		return b.Status == strategy.On && (b.StopLoss.Sign() > 0 || scripts[b.Strategy].stops)
+	}
+	if !slices.ContainsFunc(s.Books, stopped) {
+		return nil, nil
+	}
+	lowest, err := st.client.LowestSale(ctx, s.Symbol)
+	if err != nil || lowest.IsZero() {
+		return nil, err
+	}
+	prices, err := q.prices()
+	price := prices[s.Symbol]
+	if err != nil || price.IsZero() {
+		return nil, err
+	}
+	rules, err := st.symbols.Rules(s.Symbol)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range s.Books {
+		switch stop := b.StopLossPrice(price); {
+		case !stopped(b):
+		case b.StopLoss.IsZero():
+			warnings = append(warnings, fmt.Sprintf("%s: at the moment the exchange sells at %s or more, and the price is %s. If %s sets a lower stop and the price falls to it within minutes, the exchange does not sell. A --stop-loss above that price rules this out.",
+				s.Symbol, exchange.RoundPrice(lowest), price, b.Book))
+		case stop.LessThan(lowest):
+			warnings = append(warnings, fmt.Sprintf("%s: if the price falls to the stop-loss of %s within minutes, the exchange does not sell: at the moment it sells at %s or more, and the stop-loss would be at %s. Choose a smaller --stop-loss.",
+				s.Symbol, b.Book, exchange.RoundPrice(lowest), rules.FloorPrice(stop)))
+		}
+	}
+	return warnings, nil
+}
+
+// narrowBand is the distance to the lower end of the price band below which the stops of scripts are likely to be outside.
+var narrowBand = decimal.New(5, -1)
+
+// bandWarnings returns a warning for each exit that is outside the exchange's price band at the time of a purchase.
+func bandWarnings(rules *exchange.Symbol, books []strategy.Settings, scripts map[string]scriptNotes) (warnings []string) {
+	one := decimal.New(1, 0)
+	below, above := one.Sub(rules.LowestStop(one)), rules.Filters.AskMultiplierUp.Sub(one)
+	for _, b := range books {
+		if !b.ExitsApply() {
+			continue
+		}
+		if b.StopLoss.GreaterThan(below) || b.StopLoss.IsZero() && scripts[b.Strategy].stops && below.LessThan(narrowBand) {
+			warnings = append(warnings, fmt.Sprintf("%s: the exchange accepts stop orders at most %s%% below the price. While a stop of %s is lower, only the node watches it, so it does not sell while no node runs. To avoid that, set a --stop-loss below %[2]s%%.",
+				rules.Name, below.Shift(2), b.Book))
+		}
+		tooHigh := func(s strategy.ProfitStep) bool { return s.Profit.GreaterThan(above) }
+		if above.Sign() > 0 && (b.TakeProfit.GreaterThan(above) || slices.ContainsFunc(b.TakeProfitTable, tooHigh)) {
+			warnings = append(warnings, fmt.Sprintf("%s: the exchange accepts sell orders at most %s%% above the price, so the node watches the take-profit of %s. It does not sell while no node runs.",
+				rules.Name, above.Shift(2), b.Book))
+		}
+	}
+	return warnings
+}
+
+// marketLimitWarnings returns a warning for each book of a symbol whose budget allows a position that is too large for one
+// market order. It reads prices only if the exchange limits the quantity of such orders.
+func (st *Settings) marketLimitWarnings(q *inquiry, s replicated.Settings, scripts map[string]scriptNotes) (warnings []string) {
+	rules, err := st.symbols.Rules(s.Symbol)
+	if err != nil || !slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status == strategy.On }) {
+		return nil
+	}
+	most := rules.Filters.MarketMaxNotional
+	if rules.Filters.MarketMaxQuantity.IsPositive() || rules.Filters.ApplyMaxToMarket {
+		all, err := q.prices()
+		q.skip("whether a position fits into one market order", err)
+		if all[s.Symbol].IsPositive() {
+			most = rules.MarketLimit(all[s.Symbol]).Mul(all[s.Symbol])
+		}
+	}
+	for _, b := range s.Books {
+		most := exchange.Margin(most, b.Leverage) // the budget is margin
+		if b.Status != strategy.On || most.IsZero() || !b.Budget.GreaterThan(most) {
+			continue
+		}
+		then := "Larger purchases at the market price are refused, and the node sells a larger position in parts."
+		if !rules.Perpetual() && (b.StopLoss.IsPositive() || scripts[b.Strategy].stops) {
+			then = "A larger position has no stop-loss at the exchange: the node watches its stop and sells in parts, so it is not protected while no node runs."
+		}
+		warnings = append(warnings, fmt.Sprintf("%s: the budget of %s, %s %s, is above the exchange's limit for one market order, about %s %s. %s To avoid that, keep positions smaller, such as with a lower --budget.",
+			s.Symbol, b.Book, b.Budget, rules.QuoteAsset, most, rules.QuoteAsset, then))
+	}
+	return warnings
+}

@@ -1,0 +1,38 @@
+package service
+
+import (
+	"errors"
+	"fmt"
+
+	"hedgehog/exchange/human/phrase"
+	"hedgehog/storage/replicated"
+)
+
+var (
+	// ErrInvalid is returned for requests that are invalid in every state.
+	ErrInvalid = errors.New(phrase.InvalidRequest)
+	// ErrNotFound is returned for names and periods of which this node has nothing.
+	ErrNotFound = errors.New("not found")
+	// ErrSettings is returned for settings of a symbol or a strategy that are out of range.
+	ErrSettings = errors.New(phrase.InvalidSettings)
+	// ErrExchange is returned if the exchange has not answered a query.
+	ErrExchange = errors.New("no answer from the exchange")
+	// ErrUnknownOutcome is returned if a change may have been carried out. Look before you repeat it.
+	ErrUnknownOutcome = errors.New("unknown outcome")
+)
+
+// ErrNoAccount is returned if a node without an account is to trade.
+var ErrNoAccount = fmt.Errorf("%w: trading needs an account: add its API key with 'hedgehog setup', or without setup, set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET and start the node again", replicated.ErrConflict)
+
+// Error is one of the errors above with a text of its own, which does not repeat it.
+type Error struct {
+	Kind error
+	Text string
+}
+
+func (e *Error) Error() string { return e.Text }
+func (e *Error) Unwrap() error { return e.Kind }
+
+func Invalid(format string, args ...any) error {
+	return &Error{ErrInvalid, fmt.Sprintf(format, args...)}
+}
