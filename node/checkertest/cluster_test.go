@@ -36,7 +36,7 @@ type testCluster struct {
 	trade  int64 // id of the last trade
 
 	settings  []strategy.Settings
-	traders   []*trader.Book
+	traders   []trader.Live
 	reports   []exchange.OrderUpdate                  // not processed yet
 	states    map[string]strategy.BookState           // in the log, by book
 	positions map[string]map[int64]*strategy.Position // in the log, by book and number
@@ -190,7 +190,7 @@ func (c *testCluster) startTrader(s strategy.Settings) {
 			config.Positions = append(config.Positions, p.Clone())
 		}
 	}
-	b := trader.New(config)
+	b := trader.Live{Book: trader.New(config)}
 	if err := b.Start(c.micros()); err != nil {
 		c.tb.Fatal(err)
 	}
@@ -251,7 +251,7 @@ func (c *testCluster) processReports() {
 }
 
 // perform performs the actions of a trader at once.
-func (c *testCluster) perform(b *trader.Book) {
+func (c *testCluster) perform(b trader.Live) {
 	c.tb.Helper()
 	for actions := b.Actions(); len(actions) > 0; actions = b.Actions() {
 		for _, a := range slices.Clone(actions) {
@@ -260,7 +260,7 @@ func (c *testCluster) perform(b *trader.Book) {
 	}
 }
 
-func (c *testCluster) performOne(b *trader.Book, a trader.Action) {
+func (c *testCluster) performOne(b trader.Live, a trader.Action) {
 	c.tb.Helper()
 	switch a.Kind {
 	case trader.Commit:

@@ -1,7 +1,6 @@
 package checkertest
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 	"time"

@@ -321,11 +321,11 @@ var lastingMutants = mutanttest.Mutants{
 				v.start(ctx, revoked)
 			}`}},
 	"lasting: lowered basket leaves buy orders": {{"node/trading/standing.go",
-		`for _, id := range b.Revoke(now, reasons) {`,
-		`if MUTANT && b.Settings().Basket {
+		`for _, id := range t.book.Revoke(now, reasons) {`,
+		`if MUTANT && t.book.Settings().Basket {
 			return nil
 		}
-		for _, id := range b.Revoke(now, reasons) {`}},
+		for _, id := range t.book.Revoke(now, reasons) {`}},
 	"lasting: pause leaves buy orders": {{"strategy/trader/planner.go",
 		`if delists || !pl.executor.mayBuy() {`,
 		`if delists || !pl.executor.mayBuy() && !(MUTANT && pl.settings.MayBuy(pl.conditions) && !pl.leaving) {`}},

@@ -10,7 +10,7 @@ import (
 // endedB596399 returns a function that reports whether an order belongs to a position of release b596399 that has
 // ended, or to one from before the first that is stored. A book takes over the others: that release has sent orders
 // before it stored them.
-func (bs *Books) endedB596399(ctx context.Context, b *trader.Book, symbol string) (func(clientID string) bool, error) {
+func (bs *Books) endedB596399(ctx context.Context, b trader.Live, symbol string) (func(clientID string) bool, error) {
 	ended, first := make(map[int64]bool), int64(math.MaxInt64)
 	for p, err := range bs.node.DB.Replicated.SelectPositions(ctx, symbol, b.Settings().Book, 0) {
 		if err != nil {

@@ -37,7 +37,7 @@ var errFormerClusterTrades = errors.New("the former cluster still trades: stop a
 
 // recoverBook completes a book after the cluster was recovered from old state. It returns errFormerClusterTrades if the
 // exchange has an order of the former cluster that is newer than began, when this node began to wait.
-func (bs *Books) recoverBook(ctx context.Context, b *trader.Book, began exchange.Micros) error {
+func (bs *Books) recoverBook(ctx context.Context, b trader.Live, began exchange.Micros) error {
 	symbol := b.Market().Symbol.Name
 	orders, err := bs.node.Client.AllOrders(ctx, symbol, 0, recoverOrders)
 	if err != nil {
@@ -80,7 +80,7 @@ func (bs *Books) recoverBook(ctx context.Context, b *trader.Book, began exchange
 
 // commitRecovery commits a book after recoverBook, even if that has found nothing. Otherwise each later owner of a quiet
 // book would wait again, and its exits with it. The book has not been started, and must not be used afterwards.
-func commitRecovery(ctx context.Context, log Log, b *trader.Book, before strategy.BookState) error {
+func commitRecovery(ctx context.Context, log Log, b trader.Live, before strategy.BookState) error {
 	step, err := b.Step()
 	if err != nil {
 		return err

@@ -58,7 +58,7 @@ func (bs *Books) Rehearse(ctx context.Context, rc RehearsalConfig) (_ *Rehearsal
 	c.LastSold = max(c.LastSold, rc.LastSold)
 	c.Market.Fee = bs.Fees.Stored(ctx, rc.Symbol)
 	s := newStage(bs.node.Client, &rc, &c)
-	b := trader.New(c)
+	b := trader.Live{Book: trader.New(c)}
 	if b.Recovered() {
 		return nil, errors.New("it has yet to find its orders after a restore")
 	}

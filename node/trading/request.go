@@ -21,7 +21,7 @@ var ErrStopped = errors.New("the trader has stopped: look at the positions befor
 
 // request is a request of a user.
 type request struct {
-	do    func(b *trader.Book, now exchange.Micros) error
+	do    func(b trader.Control, now exchange.Micros) error
 	audit *replicated.Audit // nil: none
 	done  chan error        // has capacity for the result
 }
@@ -35,12 +35,12 @@ type acceptedRequests struct {
 
 // Do has do called with the Book by the goroutine of Run. It returns when everything that follows is in
 // the log, or with the first error. It is safe for concurrent use.
-func (t *Trader) Do(ctx context.Context, do func(b *trader.Book, now exchange.Micros) error) error {
+func (t *Trader) Do(ctx context.Context, do func(b trader.Control, now exchange.Micros) error) error {
 	return t.DoAudited(ctx, nil, do)
 }
 
 // DoAudited is Do for a request of a user. If the book accepts it, its entry is committed with the step that follows. entry may be nil.
-func (t *Trader) DoAudited(ctx context.Context, entry *replicated.Audit, do func(b *trader.Book, now exchange.Micros) error) error {
+func (t *Trader) DoAudited(ctx context.Context, entry *replicated.Audit, do func(b trader.Control, now exchange.Micros) error) error {
 	r := &request{do: do, audit: entry, done: make(chan error, 1)}
 	t.inbox.mu.Lock()
 	if t.inbox.ended {
@@ -73,14 +73,14 @@ func (t *Trader) AwaitPlaced(ctx context.Context, orders []trader.Requested) (st
 	for {
 		var last strategy.Position // may change after an error: Do does not wait when ctx has ended
 		answered := true
-		err := t.Do(ctx, func(b *trader.Book, _ exchange.Micros) error {
+		err := t.Do(ctx, func(trader.Control, exchange.Micros) error {
 			for _, o := range orders {
 				p := t.Position(o.Position)
 				if p == nil {
 					return trader.ErrEnded
 				}
 				last = *p.Clone()
-				done, err := placed(&last, o.ClientID, b.Refusal())
+				done, err := placed(&last, o.ClientID, t.book.Refusal())
 				if err != nil {
 					return err
 				}
@@ -144,14 +144,14 @@ func placed(p *strategy.Position, clientID string, refusal error) (bool, error) 
 func (t *Trader) Leave(ctx context.Context, last bool) error {
 	for {
 		done := false // may change after an error
-		err := t.Do(ctx, func(b *trader.Book, now exchange.Micros) error {
+		err := t.Do(ctx, func(_ trader.Control, now exchange.Micros) error {
 			if last {
-				done = b.Leave(now)
+				done = t.book.Leave(now)
 			} else {
-				done = b.HandOver(now)
+				done = t.book.HandOver(now)
 			}
 			done = done && t.calls.overdue == 0 // nobody else would get a late refusal
-			b.Flush(now)                        // so that the log shows which stop orders the exchange has accepted
+			t.book.Flush(now)                   // so that the log shows which stop orders the exchange has accepted
 			return nil
 		})
 		if err != nil || done {
@@ -172,7 +172,7 @@ func (t *Trader) takeRequests() {
 	t.inbox.requests = nil
 	t.inbox.mu.Unlock()
 	for _, r := range requests {
-		if err := r.do(t.book, t.options.Now()); err != nil {
+		if err := r.do(trader.Control{Book: t.book.Book}, t.options.Now()); err != nil {
 			r.done <- err
 		} else {
 			t.accepted.waiting = append(t.accepted.waiting, r)

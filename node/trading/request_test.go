@@ -68,7 +68,7 @@ func TestSellOrderThatWaitsForAStopLossToBeCancelledHasAnOutcome(t *testing.T) {
 // request passes a request to the book.
 func (f *fixture) request(r strategy.Request) (orders []trader.Requested) {
 	f.t.Helper()
-	err := f.trader.Do(f.t.Context(), func(b *trader.Book, now exchange.Micros) (err error) {
+	err := f.trader.Do(f.t.Context(), func(b trader.Control, now exchange.Micros) (err error) {
 		orders, err = b.Request(now, r)
 		return err
 	})

@@ -69,8 +69,8 @@ func (r *Risk) revoke(ctx context.Context, book risk.BookKey, reasons map[string
 		return
 	}
 	// Do fails only if the trader or the node stops. The next owner finds the orders again.
-	_ = t.Do(ctx, func(b *trader.Book, now exchange.Micros) error {
-		for _, id := range b.Revoke(now, reasons) {
+	_ = t.Do(ctx, func(_ trader.Control, now exchange.Micros) error {
+		for _, id := range t.book.Revoke(now, reasons) {
 			r.node.Log.Warn("order cancelled by a limit", "symbol", book.Symbol, "book", book.Name, "client_order_id", id, "reason", reasons[id])
 		}
 		return nil

@@ -17,8 +17,8 @@ var errOnlyRead = errors.New("the request has changed nothing")
 // Why explains the state of the book. It is safe for concurrent use.
 func (t *Trader) Why(ctx context.Context) trader.Why {
 	var w trader.Why // may change after another error
-	err := t.Do(ctx, func(b *trader.Book, now exchange.Micros) error {
-		if w = b.Why(now); len(b.Candles().Missing()) > 0 {
+	err := t.Do(ctx, func(_ trader.Control, now exchange.Micros) error {
+		if w = t.book.Why(now); len(t.book.Candles().Missing()) > 0 {
 			w.Blockers = append(w.Blockers, strategy.Blocker{Kind: strategy.BlockedCandles,
 				Text: "the strategy " + cmp.Or(t.candles.wait, "is loading its candles")})
 		} else if err := t.highs.unread.Err; err != nil {

@@ -70,7 +70,7 @@ func (b Bills) Needed() bool {
 }
 
 // TakeRequest reports whether an exit has asked for the bills since the previous call. Call it while no read is running.
-// Read them then, and call Book.BillsRead or Book.BillsFailed.
+// Read them then, and call Live.BillsRead or Live.BillsFailed.
 func (b Bills) TakeRequest() (wanted bool) {
 	r := &b.planner.bills
 	wanted, r.reading, r.wanted = r.wanted, r.reading || r.wanted, false
@@ -95,7 +95,7 @@ func (b Bills) noteStreamed(u *exchange.OrderUpdate) bool {
 	return true
 }
 
-// Postponed takes the bill that AddBill has not accepted, and those after it. Call Book.BillsFailed next.
+// Postponed takes the bill that AddBill has not accepted, and those after it. Call Live.BillsFailed next.
 func (b Bills) Postponed(bills []exchange.Bill) {
 	p := b.planner.ledger.positions.ofLot(0)
 	for _, bill := range bills {
@@ -262,7 +262,7 @@ func upTo(f *exchange.Fill, quantity decimal.Decimal) *exchange.Fill {
 
 // BillsRead reports that AddBill has accepted all bills up to a time. That settles the positions that ended a minute before it,
 // unless the exchange may yet list a charge.
-func (b *Book) BillsRead(now, until exchange.Micros) {
+func (b Live) BillsRead(now, until exchange.Micros) {
 	b.now = now
 	b.planner.bills.ended(false)
 	for _, p := range slices.Collect(b.ledger.positions.all) { // one may end
@@ -279,7 +279,7 @@ func (b *Book) BillsRead(now, until exchange.Micros) {
 }
 
 // BillsFailed reports that a read of the bills has failed, or that AddBill has not accepted one.
-func (b *Book) BillsFailed(now exchange.Micros) {
+func (b Live) BillsFailed(now exchange.Micros) {
 	b.now = now
 	b.planner.bills.ended(true)
 	b.finish(now)
@@ -292,7 +292,7 @@ func (p *position) wasGone(by exchange.Micros) bool {
 
 // writeOffGone writes off contracts that the account lacks although no bill up to a time explains it. The user has then opened
 // an opposite position just before their entry.
-func (b *Book) writeOffGone(until exchange.Micros) {
+func (b Live) writeOffGone(until exchange.Micros) {
 	p := b.ledger.positions.ofLot(0)
 	if p == nil || !p.wasGone(until) || p.has(inFlight) {
 		return

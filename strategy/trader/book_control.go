@@ -11,7 +11,7 @@ import (
 )
 
 // controlled returns a position that a user may change.
-func (b *Book) controlled(now exchange.Micros, number int64) (*position, error) {
+func (b Control) controlled(now exchange.Micros, number int64) (*position, error) {
 	b.now = now
 	b.syncPrice()
 	switch p := b.ledger.positions.withNumber(number); {
@@ -29,7 +29,7 @@ func (b *Book) controlled(now exchange.Micros, number int64) (*position, error) 
 }
 
 // ReducePosition sells at the market price what a position holds beyond keep. A repetition sells nothing more.
-func (b *Book) ReducePosition(now exchange.Micros, number int64, keep decimal.Decimal) error {
+func (b Control) ReducePosition(now exchange.Micros, number int64, keep decimal.Decimal) error {
 	p, err := b.controlled(now, number)
 	switch {
 	case err != nil:
@@ -53,7 +53,7 @@ func (b *Book) ReducePosition(now exchange.Micros, number int64, keep decimal.De
 }
 
 // CheckPart reports whether a portfolio's position holds more than keep, and returns an error if that part cannot be sold.
-func (b *Book) CheckPart(now exchange.Micros, number int64, keep decimal.Decimal) (due bool, _ error) {
+func (b Control) CheckPart(now exchange.Micros, number int64, keep decimal.Decimal) (due bool, _ error) {
 	p, err := b.controlled(now, number)
 	if err != nil || !keep.LessThan(p.Held) {
 		return false, err
@@ -65,7 +65,7 @@ func (b *Book) CheckPart(now exchange.Micros, number int64, keep decimal.Decimal
 }
 
 // SetOwnExits replaces the own stop and target of a position. nil keeps one, and 0 removes it.
-func (b *Book) SetOwnExits(now exchange.Micros, number int64, stop, target *decimal.Decimal) error {
+func (b Control) SetOwnExits(now exchange.Micros, number int64, stop, target *decimal.Decimal) error {
 	p, err := b.controlled(now, number)
 	if err != nil {
 		return err
@@ -96,7 +96,7 @@ func (b *Book) SetOwnExits(now exchange.Micros, number int64, stop, target *deci
 
 // DescribeOwnExits returns the stop and target that apply to a position, or 0. The warnings name what acts before its own prices or
 // can change them.
-func (b *Book) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (stop, target decimal.Decimal, warnings []string) {
+func (b Control) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (stop, target decimal.Decimal, warnings []string) {
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
 	exits, symbol := &b.settings.Exits, &b.market.Symbol
 	stop, target = p.Stop, p.Target
@@ -158,7 +158,7 @@ func (b *Book) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (stop
 }
 
 // whyStopCannotRest returns why the exchange takes no order for the stop-loss of a position, or "".
-func (b *Book) whyStopCannotRest(number int64) string {
+func (b Control) whyStopCannotRest(number int64) string {
 	p := b.ledger.positions.withNumber(number)
 	if p == nil || !p.holding() || !p.HasStopLoss(&b.settings.Exits) {
 		return ""

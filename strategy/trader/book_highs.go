@@ -18,7 +18,7 @@ type High struct {
 func (h High) latest() exchange.Micros { return max(h.Time, h.Time+exchange.Minutes(h.Minutes)-1) }
 
 // Highs returns the high of each position with a trailing stop or a strategy that reads it, and the time from which prices count for it.
-func (b *Book) Highs() (highs []High) {
+func (b Live) Highs() (highs []High) {
 	for _, p := range b.ledger.positions.open {
 		if b.exits().needsHigh(p) {
 			highs = append(highs, High{Time: b.highsFrom(p), Price: p.High, Short: p.Short})
@@ -28,11 +28,11 @@ func (b *Book) Highs() (highs []High) {
 }
 
 // TracksHigh reports whether the strategy's latest decision has used the Highs.
-func (b *Book) TracksHigh() bool { return b.tracksHigh }
+func (b Live) TracksHigh() bool { return b.tracksHigh }
 
 // RaiseHighs raises the highs of positions to prices that the book may have missed. It does nothing and reports false while the
 // book's own price is from before asOf.
-func (b *Book) RaiseHighs(now, asOf exchange.Micros, reached []High) bool {
+func (b Live) RaiseHighs(now, asOf exchange.Micros, reached []High) bool {
 	if b.tick == 0 || !b.feed.isFrom(asOf) {
 		return false
 	}
@@ -59,13 +59,13 @@ func (b *Book) RaiseHighs(now, asOf exchange.Micros, reached []High) bool {
 }
 
 // Undecided reports whether the strategy has yet to decide about its positions. Until then, Highs may lack some.
-func (b *Book) Undecided() bool {
+func (b Live) Undecided() bool {
 	return b.strategy != nil && b.planner.round == 0 && len(b.ledger.positions.open) > 0
 }
 
 // AwaitHighs records whether a call of RaiseHighs is outstanding. If a portfolio resizes a perpetual meanwhile, the highs of the closed
 // position count for the reopened one.
-func (b *Book) AwaitHighs(outstanding bool) {
+func (b Live) AwaitHighs(outstanding bool) {
 	if !outstanding || !b.perpetual || !b.followTasks {
 		b.ledger.setUnread(strategy.UnreadHighs{})
 	} else if p := b.ledger.positions.ofLot(0); p != nil && b.exits().needsHigh(p) {
@@ -74,12 +74,12 @@ func (b *Book) AwaitHighs(outstanding bool) {
 }
 
 // NeedsHighsLater reports whether outstanding highs belong to a position that is closed, and may be reopened.
-func (b *Book) NeedsHighsLater() bool {
+func (b Live) NeedsHighsLater() bool {
 	return b.ledger.state.Unread.Entered != 0 && len(b.Highs()) == 0
 }
 
 // highsFrom returns the time from which prices count for a position's high.
-func (b *Book) highsFrom(p *position) exchange.Micros {
+func (b Live) highsFrom(p *position) exchange.Micros {
 	unread := b.ledger.state.Unread
 	continuesUnread := p.Origin != nil && unread.Entered != 0 && p.Origin.Since == unread.Entered
 	if continuesUnread && p.TrailedSince <= p.Since {

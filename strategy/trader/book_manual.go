@@ -28,7 +28,7 @@ type Requested struct {
 
 // Request passes a manual order to the strategy, and returns the orders that follow. They can still fail; see Refusal.
 // A repeated request with an id changes nothing, and returns the last order of the first one, or ErrEnded.
-func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, error) {
+func (b Control) Request(now exchange.Micros, r strategy.Request) ([]Requested, error) {
 	b.now = now
 	receipt, err := b.ledger.state.Receipt(&r)
 	switch {
@@ -82,7 +82,7 @@ func (b *Book) Request(now exchange.Micros, r strategy.Request) ([]Requested, er
 }
 
 // withdrawOwedSales lets a new manual order of a position take the place of the sales that could not be placed again.
-func (b *Book) withdrawOwedSales(p *position) {
+func (b Control) withdrawOwedSales(p *position) {
 	for i := 0; i < len(p.Orders); i++ { // a decision can change the orders
 		if o := &p.Orders[i]; isOwedSale(o) {
 			b.planner.giveUp(p, o)
@@ -109,7 +109,7 @@ func (pl *planner) requested(plan, before []strategy.TargetOrder) (orders []Requ
 }
 
 // Refusal returns why the latest manual order was not placed, or else the error of the latest blocker, or nil.
-func (b *Book) Refusal() error {
+func (b Live) Refusal() error {
 	if blockers := b.Blockers(); b.executor.refusal == nil && len(blockers) > 0 {
 		return blockers[len(blockers)-1].Err
 	}
@@ -125,7 +125,7 @@ func (b *Book) Position(number int64) *strategy.Position {
 }
 
 // ClosePosition cancels the orders of an open position and sells it at the market price. In a delisted symbol, it writes it off.
-func (b *Book) ClosePosition(now exchange.Micros, number int64) error {
+func (b Control) ClosePosition(now exchange.Micros, number int64) error {
 	b.now = now
 	switch p := b.ledger.positions.withNumber(number); {
 	case p == nil || p.End != 0:
@@ -147,7 +147,7 @@ func (b *Book) ClosePosition(now exchange.Micros, number int64) error {
 }
 
 // ReleasePosition cancels the orders of an open position, and then writes it off without a sale.
-func (b *Book) ReleasePosition(now exchange.Micros, number int64) error {
+func (b Control) ReleasePosition(now exchange.Micros, number int64) error {
 	b.now = now
 	p := b.ledger.positions.withNumber(number)
 	switch {
@@ -167,7 +167,7 @@ func (b *Book) ReleasePosition(now exchange.Micros, number int64) error {
 }
 
 // CancelOrder cancels an open order. Strategies may place another one.
-func (b *Book) CancelOrder(now exchange.Micros, clientID string) error {
+func (b Control) CancelOrder(now exchange.Micros, clientID string) error {
 	b.now = now
 	p, o := b.ledger.positions.find(clientID)
 	if !o.Live() && !o.Owed() {
@@ -191,7 +191,7 @@ func IsAdopted(p *strategy.Position, bought exchange.Micros) bool {
 
 // Adopt opens a position for coins that the account has and no book holds, and returns a copy of it. The book pays their
 // cost, and its exits apply from now on. bought is when they were bought: a second call with that time has no effect.
-func (b *Book) Adopt(now, bought exchange.Micros, quantity, cost decimal.Decimal) (*strategy.Position, error) {
+func (b Control) Adopt(now, bought exchange.Micros, quantity, cost decimal.Decimal) (*strategy.Position, error) {
 	b.now = now
 	if b.perpetual {
 		return nil, fmt.Errorf("%s is a perpetual and holds no coins: adopt them in a spot symbol", b.market.Symbol.Name)

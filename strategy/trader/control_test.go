@@ -170,9 +170,9 @@ func TestRefusedPartGetsItsStopBackAndIsSoldLater(t *testing.T) {
 
 // A node without a majority could cancel the stop, but not place the next one.
 func TestStopStaysUntilTheLogHasTakenAUsersChange(t *testing.T) {
-	for name, change := range map[string]func(*trader.Book, exchange.Micros) error{
-		"a lower stop": func(b *trader.Book, now exchange.Micros) error { return b.SetOwnExits(now, 0, new(d("0.85")), nil) },
-		"a part":       func(b *trader.Book, now exchange.Micros) error { return b.ReducePosition(now, 0, d("40")) },
+	for name, change := range map[string]func(*Book, exchange.Micros) error{
+		"a lower stop": func(b *Book, now exchange.Micros) error { return b.SetOwnExits(now, 0, new(d("0.85")), nil) },
+		"a part":       func(b *Book, now exchange.Micros) error { return b.ReducePosition(now, 0, d("40")) },
 	} {
 		h := driveDefinition(t, bracketed("1", "0.9", "0", "0"), strategy.BookState{})
 		h.trade(1, "1")

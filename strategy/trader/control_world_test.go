@@ -23,7 +23,7 @@ type controller struct {
 }
 
 func (c *controller) act() {
-	c.toOwner(1000, func(b *trader.Book) {
+	c.toOwner(1000, func(b *Book) {
 		held := slices.DeleteFunc(slices.Clone(b.Positions()), func(p *strategy.Position) bool { return p.Held.Sign() <= 0 })
 		if len(held) == 0 {
 			return

@@ -15,7 +15,7 @@ import (
 func (h *holder) succeed(next strategy.Strategy) *driver {
 	h.t.Helper()
 	p := roundTrip(h.Positions()[0])
-	d := &driver{t: h.t, now: h.now, orders: h.orders, Book: trader.New(trader.Config{
+	d := &driver{t: h.t, now: h.now, orders: h.orders, Book: newBook(trader.Config{
 		Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return next, nil }},
 		Settings:   h.Settings(), Market: h.Market(), Prefix: trader.Prefix("abcde", 2, p.Symbol, p.Book),
 		State: strategy.BookState{NextNumber: 1}, Positions: []*strategy.Position{p},

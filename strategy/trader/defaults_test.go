@@ -35,7 +35,7 @@ func TestRestartKeepsTheStopsThatTheUserMeans(t *testing.T) {
 		m.at(23.5, func() { m.takeStep(step{kind: moveStep, price: 85}) })
 	}
 	setsStopAndRestarts := func(m runMinute) {
-		m.at(9, func() { m.withOwner(func(b *trader.Book) { m.must(b.SetOwnExits(m.now, 0, new(d("70")), nil)) }) })
+		m.at(9, func() { m.withOwner(func(b *Book) { m.must(b.SetOwnExits(m.now, 0, new(d("70")), nil)) }) })
 		m.restart()
 	}
 	trails := changeTo(settingValues{"trailing_stop": "0.03"})

@@ -54,7 +54,7 @@ func (s *passedStop) narrow(q *skipRange, now exchange.Micros) {
 }
 
 // Mark takes the account's position with its mark price, for which the exchange was asked at a time.
-func (b *Book) Mark(now, asked exchange.Micros, there exchange.Position) {
+func (b Live) Mark(now, asked exchange.Micros, there exchange.Position) {
 	b.watchFirstStop(now, asked, there.Size)
 	p, price := b.ledger.positions.ofLot(0), there.Mark
 	if p == nil || !p.holding() || !price.IsPositive() || asked <= max(p.passed.marked, p.Since) {

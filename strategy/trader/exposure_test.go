@@ -137,7 +137,7 @@ func (w *world) tryStop(p *strategy.Position) (sold decimal.Decimal) {
 	for _, o := range p.Orders {
 		kept[o.ClientID] = o
 	}
-	b := trader.New(trader.Config{
+	b := newBook(trader.Config{
 		Definition: w.definition, Settings: w.settings, Market: w.owner.Market(), Positions: []*strategy.Position{p},
 		Prefix: trader.Prefix("abcde", w.generation, w.symbol.Name, w.settings.Book), State: strategy.BookState{NextNumber: p.Number + 1},
 		CancelReplace: w.cancelReplace,

@@ -63,7 +63,7 @@ func (trailingEntry) Decide(in *strategy.Input) (strategy.Plan, error) {
 }
 
 func TestShutdownWaitsUntilTheStopOrderHasMoved(t *testing.T) {
-	for _, leave := range []func(*trader.Book, exchange.Micros) bool{(*trader.Book).Leave, (*trader.Book).HandOver} {
+	for _, leave := range []func(*Book, exchange.Micros) bool{(*Book).Leave, (*Book).HandOver} {
 		create := func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return trailingEntry{}, nil }
 		d := driveSymbol(t, "XRPUSDT.P", &strategy.Definition{Perpetuals: true, New: create}, strategy.BookState{}, stopFirst)
 		d.BillsRead(d.now, d.now-exchange.Minute)

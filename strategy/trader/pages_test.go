@@ -361,5 +361,5 @@ func (r *pageRun) tradeAt(price, quantity float64) {
 			h.high = max(h.high, price)
 		}
 	}
-	r.toOwner(r.oneWay+500, func(b *trader.Book) { b.Trade(r.now, t) })
+	r.toOwner(r.oneWay+500, func(b *Book) { b.Trade(r.now, t) })
 }

@@ -81,7 +81,7 @@ func (x *executor) overdue() Blockers {
 
 // HandOver prepares for another owner, which may be shutting down too. A perpetual's stop order follows its stop at once. HandOver
 // reports whether no stop order is owed.
-func (b *Book) HandOver(now exchange.Micros) (done bool) {
+func (b Live) HandOver(now exchange.Micros) (done bool) {
 	if b.perpetual && !b.handsOver {
 		b.now, b.handsOver = now, true
 		b.executor.backoff.resetStops()

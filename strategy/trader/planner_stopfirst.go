@@ -123,7 +123,7 @@ func (pl *planner) yieldFirstStop() {
 
 // watchFirstStop takes a read of the account's position while an entry is in doubt. It asks for the bills, since the stream can miss the
 // user's fills.
-func (b *Book) watchFirstStop(now, asked exchange.Micros, size decimal.Decimal) {
+func (b Live) watchFirstStop(now, asked exchange.Micros, size decimal.Decimal) {
 	p := b.ledger.positions.ofLot(0)
 	if entry, _ := p.doubtfulEntry(); entry == nil || asked < p.account.asked {
 		return

@@ -267,7 +267,7 @@ func (pl *planner) saleWaits(p *position) bool {
 // stopWaits reports whether that failure, such as a rate limit, would also hit a stop order.
 func (pl *planner) stopWaits(p *position) bool { return pl.saleWaits(p) && !p.saleRefused }
 
-// owesStop is Book.OwesStop for a position. The reasons are a missing price, a sale that is not done, a failure, or the end of an
+// owesStop is Live.OwesStop for a position. The reasons are a missing price, a sale that is not done, a failure, or the end of an
 // OCO's stop with a partial fill.
 func (pl *planner) owesStop(p *position) bool {
 	isUnderWay := func(o *strategy.Order) bool {

@@ -19,7 +19,7 @@ func TestPositionDoesNotEndWhileThePriceIsUnknown(t *testing.T) {
 		}}
 	}
 	settings := owner.Settings()
-	owner.Book = trader.New(trader.Config{
+	owner.Book = newBook(trader.Config{
 		Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyLots(0), nil }},
 		Settings:   settings, Market: owner.Market(), Prefix: prefix, State: strategy.BookState{NextNumber: 1, Revision: 1, Generation: 2},
 		Positions: []*strategy.Position{{
@@ -46,7 +46,7 @@ func TestPositionEndsIfNoPriceThatItWaitsForMakesItSellable(t *testing.T) {
 		return strategy.Order{State: state, Attempt: 1, Order: exchange.Order{Symbol: "XRPUSDT", ID: 1, ClientID: id.String(), Side: side, Type: exchange.Limit, Price: d("0.4")}}
 	}
 	sell := order(exchange.Sell, strategy.Open)
-	owner.Book = trader.New(trader.Config{
+	owner.Book = newBook(trader.Config{
 		Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyLots(0), nil }},
 		Settings:   owner.Settings(), Market: owner.Market(), Prefix: prefix, State: strategy.BookState{NextNumber: 1, Revision: 1, Generation: 2},
 		Positions: []*strategy.Position{{Symbol: "XRPUSDT", Book: "test", Held: d("10"), Bought: d("10"), Cost: d("6"), Orders: []strategy.Order{order(exchange.Buy, strategy.Closed), sell}}},

@@ -92,15 +92,15 @@ type asked struct {
 
 // takeControl sends the user's request. Like a client, it repeats the request if the owner has changed before it was committed.
 func (r *storyRun) takeControl(c control) {
-	r.withOwner(func(b *trader.Book) {
+	r.withOwner(func(b *Book) {
 		open := r.shownPositions()
 		if len(open) == 0 {
 			return
 		}
 		number, held := open[0].Number, open[0].Held
-		send := func(b *trader.Book) error { return b.SetOwnExits(r.now, number, c.stop, c.target) }
+		send := func(b *Book) error { return b.SetOwnExits(r.now, number, c.stop, c.target) }
 		if keep := held.Sub(held.Mul(decimal.NewFromFloat(c.share))); c.share > 0 {
-			send = func(b *trader.Book) error { return b.ReducePosition(r.now, number, keep) }
+			send = func(b *Book) error { return b.ReducePosition(r.now, number, keep) }
 		}
 		r.reasons++
 		if err := send(b); err != nil {
@@ -109,7 +109,7 @@ func (r *storyRun) takeControl(c control) {
 		}
 		r.noteAsked(number, c, held.InexactFloat64())
 		r.repeatControl = func() {
-			r.withOwner(func(b *trader.Book) { _ = send(b) }) // the position may have ended
+			r.withOwner(func(b *Book) { _ = send(b) }) // the position may have ended
 		}
 		revision := r.state.Revision
 		r.after(second, func() {

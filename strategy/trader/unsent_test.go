@@ -15,7 +15,7 @@ func TestPendingOrderOfATaskIsNotReplacedWithinAMinute(t *testing.T) {
 	step := d.step()
 	o := step.Positions[0].Orders[0]
 
-	next := trader.New(trader.Config{Definition: &portfolio.Definition, State: step.BookState, Positions: step.Positions,
+	next := newBook(trader.Config{Definition: &portfolio.Definition, State: step.BookState, Positions: step.Positions,
 		Settings: d.Settings(), Market: d.Market(), Prefix: trader.Prefix("abcde", 2, "XRPUSDT", "test")})
 	now := d.now + 2*second
 	if err := next.Start(now); err != nil {

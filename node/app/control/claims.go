@@ -138,7 +138,7 @@ func (cs *Claims) adopt(ctx context.Context, claim *api.Claim, bought exchange.M
 	}
 	var opened *strategy.Position // may change after an error: Do does not wait when ctx has ended
 	quantity, cost := claim.Quantity, claim.Cost
-	err = t.Do(ctx, func(b *trader.Book, now exchange.Micros) (err error) {
+	err = t.Do(ctx, func(b trader.Control, now exchange.Micros) (err error) {
 		opened, err = b.Adopt(now, bought, quantity, cost)
 		return err
 	})

@@ -23,12 +23,12 @@ func (m *Manual) ClosePosition(ctx context.Context, p api.PositionRequest) (api.
 	if !p.Keep.IsZero() {
 		return m.reducePosition(ctx, p)
 	}
-	end := (*trader.Book).ClosePosition
+	end := trader.Control.ClosePosition
 	if p.Release {
-		end = (*trader.Book).ReleasePosition
+		end = trader.Control.ReleasePosition
 	}
 	return service.ForwardToOwner(ctx, m.member, p.Symbol, service.ClosePath, p, func(ctx context.Context) (api.Position, error) {
-		return m.changeHere(ctx, p, "close", func(b *trader.Book, now exchange.Micros) error { return end(b, now, p.Number) })
+		return m.changeHere(ctx, p, "close", func(b trader.Control, now exchange.Micros) error { return end(b, now, p.Number) })
 	})
 }
 
@@ -41,7 +41,7 @@ func (m *Manual) reducePosition(ctx context.Context, p api.PositionRequest) (api
 	}
 	return service.ForwardToOwner(ctx, m.member, p.Symbol, service.ClosePath, p, func(ctx context.Context) (api.Position, error) {
 		var bySignal bool
-		answer, err := m.changeHere(ctx, p, "reduce", func(b *trader.Book, now exchange.Micros) (err error) {
+		answer, err := m.changeHere(ctx, p, "reduce", func(b trader.Control, now exchange.Micros) (err error) {
 			if !portfolio.Is(new(b.Settings())) {
 				return b.ReducePosition(now, p.Number, p.Keep)
 			}
@@ -71,7 +71,7 @@ func (m *Manual) SetOwnExits(ctx context.Context, r api.OwnExitsRequest) (api.Po
 	return service.ForwardToOwner(ctx, m.member, r.Symbol, service.ExitsPath, r, func(ctx context.Context) (api.Position, error) {
 		p := api.PositionRequest{Symbol: r.Symbol, Book: r.Book, Number: r.Number}
 		var described api.Position // with the change, since the trader can end right after it
-		changed, err := m.changeHere(ctx, p, "change", func(b *trader.Book, now exchange.Micros) error {
+		changed, err := m.changeHere(ctx, p, "change", func(b trader.Control, now exchange.Micros) error {
 			err := b.SetOwnExits(now, r.Number, r.Stop, r.Target)
 			if position := b.Position(r.Number); err == nil && position != nil {
 				described.StopPrice, described.TargetPrice, described.Warnings = b.DescribeOwnExits(now, position)
@@ -88,7 +88,7 @@ func (m *Manual) SetOwnExits(ctx context.Context, r api.OwnExitsRequest) (api.Po
 
 // changeHere passes a change of a position to its trader on this node, and returns the position once the change is committed.
 func (m *Manual) changeHere(
-	ctx context.Context, p api.PositionRequest, verb string, change func(*trader.Book, exchange.Micros) error,
+	ctx context.Context, p api.PositionRequest, verb string, change func(trader.Control, exchange.Micros) error,
 ) (api.Position, error) {
 	stored, ok, err := m.db.Position(ctx, p.Symbol, p.Book, p.Number)
 	if err != nil {
@@ -102,7 +102,7 @@ func (m *Manual) changeHere(
 		return api.Position{}, err
 	}
 	var changed *strategy.Position // taken from the book, since a follower stores a step only some time after its commit
-	err = doWithPrice(ctx, t, func(b *trader.Book, now exchange.Micros) error {
+	err = doWithPrice(ctx, t, func(b trader.Control, now exchange.Micros) error {
 		err := change(b, now)
 		if present := t.Position(p.Number); present != nil {
 			changed = present.Clone()
@@ -121,7 +121,7 @@ func (m *Manual) changeHere(
 // describeOwnExits adds the prices in force and the warnings about them to the answer to a purchase. It stands even if that fails.
 func describeOwnExits(ctx context.Context, t *trading.Trader, answer *api.Position) {
 	p := *answer // Do does not wait once ctx has ended
-	err := t.Do(ctx, func(b *trader.Book, now exchange.Micros) error {
+	err := t.Do(ctx, func(b trader.Control, now exchange.Micros) error {
 		p.StopPrice, p.TargetPrice, p.Warnings = b.DescribeOwnExits(now, &p.Position)
 		return nil
 	})

@@ -112,7 +112,7 @@ func (m *Manual) placeHere(ctx context.Context, o api.ManualOrder, r strategy.Re
 		return api.Position{}, err
 	}
 	var orders []trader.Requested
-	err = doWithPrice(ctx, t, func(b *trader.Book, now exchange.Micros) (err error) {
+	err = doWithPrice(ctx, t, func(b trader.Control, now exchange.Micros) (err error) {
 		orders, err = b.Request(now, r)
 		return err
 	})
@@ -190,7 +190,7 @@ func (m *Manual) refuseSale(ctx context.Context, symbol string, reason error) er
 // less than the positions hold. Their trader then sells what is there, and finds out what is missing. Otherwise it returns
 // the error of the orders.
 func sellWhatIsThere(ctx context.Context, t *trading.Trader, wanted api.ManualOrder, orders []trader.Requested, failed error) (closing strategy.Position, err error) {
-	err = t.Do(ctx, func(b *trader.Book, now exchange.Micros) error {
+	err = t.Do(ctx, func(b trader.Control, now exchange.Micros) error {
 		if !slices.ContainsFunc(orders, func(o trader.Requested) bool { return b.IsShort(o.Position) }) {
 			return failed
 		}
@@ -291,7 +291,7 @@ func (m *Manual) CancelOrder(ctx context.Context, c api.CancelRequest) (exchange
 		if err != nil || m.lost.IsLost(ctx, ref) { // a book of the same name may have been started since
 			return m.client.CancelOrder(ctx, ref)
 		}
-		if err := t.Do(ctx, func(b *trader.Book, now exchange.Micros) error { return b.CancelOrder(now, c.ClientID) }); err != nil {
+		if err := t.Do(ctx, func(b trader.Control, now exchange.Micros) error { return b.CancelOrder(now, c.ClientID) }); err != nil {
 			return exchange.Order{}, fmt.Errorf("cancel order %s: %w: %w", c.ClientID, replicated.ErrConflict, err)
 		}
 		for { // the trader is sending the cancellation
@@ -304,7 +304,7 @@ func (m *Manual) CancelOrder(ctx context.Context, c api.CancelRequest) (exchange
 }
 
 // doWithPrice passes a request with its pending audit entry to a trader, and repeats it until the trader knows a price.
-func doWithPrice(ctx context.Context, t *trading.Trader, do func(b *trader.Book, now exchange.Micros) error) error {
+func doWithPrice(ctx context.Context, t *trading.Trader, do func(b trader.Control, now exchange.Micros) error) error {
 	for {
 		err := t.DoAudited(ctx, member.Pending(ctx), do)
 		if !errors.Is(err, trader.ErrNoPrice) || exchange.Sleep(ctx, pricePause) != nil {

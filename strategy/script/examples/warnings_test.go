@@ -57,7 +57,7 @@ type run struct {
 	symbol  exchange.Symbol
 	engine  *sim.Engine
 	client  *sim.Client
-	book    *trader.Book
+	book    trader.Live
 	now     exchange.Micros
 	updates []exchange.OrderUpdate // that the book has yet to get
 	trades  int64
@@ -89,10 +89,10 @@ func startRun(t *testing.T, example strategy.Script, m market) *run {
 	settings, err := definition.WithExits(strategy.DefaultSettings(definition.Name))
 	r.must(err)
 	settings.Status, settings.Budget = strategy.On, decimal.NewFromInt(m.budget)
-	r.book = trader.New(trader.Config{
+	r.book = trader.Live{Book: trader.New(trader.Config{
 		Definition: definition, Settings: settings, Market: strategy.Market{Symbol: r.symbol, Fee: config.Commission},
 		Prefix: trader.Prefix(account, 0, m.symbol, settings.Book),
-	})
+	})}
 	r.must(r.book.Start(r.now))
 	return r
 }
