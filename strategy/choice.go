@@ -22,11 +22,6 @@ func IsChoice(text string) bool {
 	return err != nil && text != "default" && choiceName.MatchString(text)
 }
 
-// HasChoices reports whether one of the parameters is a choice.
-func HasChoices(params []Param) bool {
-	return slices.ContainsFunc(params, func(p Param) bool { return len(p.Choices) > 0 })
-}
-
 // validateChoices returns an error unless the choices have distinct names and fit the range.
 func (p Param) validateChoices() error {
 	if len(p.Choices) == 0 {

@@ -70,7 +70,7 @@ func TestLeverageNeedsAPerpetualAndTheLatestVersion(t *testing.T) {
 	for value, valid := range map[string]bool{"1": true, "10": true, "11": false, "-1": false, "2.5": false} {
 		change := []byte(`{"leverage":` + value + `}`)
 		s, err := strategy.DefaultSettings("trend").Merge(change)
-		if (err == nil) != valid || !strategy.ChangeNeedsV07(change) {
+		if (err == nil) != valid {
 			t.Errorf("leverage %s: %v", value, err)
 		}
 		spot, perpetual := definition.CheckMarket(&exchange.Symbol{Name: "BTCUSDT"}, &s), definition.CheckMarket(&exchange.Symbol{Name: "BTCUSDT.P"}, &s)

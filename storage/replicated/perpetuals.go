@@ -12,14 +12,6 @@ import (
 	"hedgehog/strategy"
 )
 
-// hasPerpetual reports whether the command creates, configures or trades a perpetual, which older nodes would trade as spot.
-// Other commands can only affect a symbol that has been seeded.
-func (c Command) hasPerpetual() bool {
-	return slices.ContainsFunc(c.Seed, exchange.IsPerpetual) ||
-		c.Settings != nil && slices.ContainsFunc(c.Settings.Symbols, exchange.IsPerpetual) ||
-		c.Step != nil && exchange.IsPerpetual(c.Step.Symbol)
-}
-
 // CheckNewBook returns ErrConflict if the symbol is a perpetual that already has a book. The exchange would net their positions.
 func (s Settings) CheckNewBook() error {
 	if !exchange.IsPerpetual(s.Symbol) || len(s.Books) == 0 {

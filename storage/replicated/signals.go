@@ -101,12 +101,6 @@ func validOwnPrices(stop, target decimal.Decimal) error {
 	return err
 }
 
-func (c *SignalChange) needsV11() bool { return c.Side != "" || c.Controls() || len(c.Ignored) > 0 }
-
-func (c *SignalChange) needsV12() bool {
-	return slices.ContainsFunc(c.Ignored, portfolio.NamedSinceV12)
-}
-
 func (c *SignalChange) needsV13() bool { return c.IsLink() || c.Unlinked }
 
 func (c *SignalChange) scope() Scope { return Scope{} }

@@ -101,25 +101,6 @@ func (c *StepChange) validate() error {
 	return nil
 }
 
-// hasTasksOrRenewals reports whether the step has fields of strategy.V05 for these.
-func (c *StepChange) hasTasksOrRenewals() bool {
-	return c.Progress.Task != 0 || c.Progress.Done || c.Progress.Waits || slices.ContainsFunc(c.Positions, func(p *strategy.Position) bool {
-		return p != nil && (p.Renewed || p.FirstLeg != 0 || len(p.SoldLegs) > 0)
-	})
-}
-
-// hasV06Fields reports whether a position of the step uses a field that strategy.V06 added.
-func (c *StepChange) hasV06Fields() bool {
-	return slices.ContainsFunc(c.Positions, func(p *strategy.Position) bool {
-		return p != nil && (p.HasRefusalFields() || p.RestoredStop != "" || p.TrailedSince != 0)
-	})
-}
-
-// hasDecisions reports whether a position of the step has a stored decision, which needs strategy.V07.
-func (c *StepChange) hasDecisions() bool {
-	return slices.ContainsFunc(c.Positions, func(p *strategy.Position) bool { return p != nil && (p.EntryDecision != nil || p.ExitDecision != nil) })
-}
-
 func (c *StepChange) scope() Scope { return Scope{} }
 
 // stepInput is the sqlite.Memo key of what steps read, and only other commands and the steps of baskets change.

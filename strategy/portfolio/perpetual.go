@@ -31,16 +31,6 @@ func (c *Change) HasPerpetuals() bool {
 	return c != nil && slices.ContainsFunc(slices.AppendSeq(slices.Clone(c.Symbols), maps.Keys(c.Weights)), exchange.IsPerpetual)
 }
 
-// NeedsV07 reports whether nodes before strategy.V07 would reject the signal as invalid.
-func (s *Signal) NeedsV07() bool {
-	for _, w := range s.Weights {
-		if w.IsNegative() {
-			return true
-		}
-	}
-	return s.Closes != ""
-}
-
 // checkPerpetuals returns an error if the portfolio mixes perpetuals with spot symbols, or would have to resize positions.
 func (s *State) checkPerpetuals() error {
 	switch perpetuals, spot := s.Perpetuals(), slices.DeleteFunc(s.all(), exchange.IsPerpetual); {
