@@ -58,7 +58,7 @@ race: ## run the short tests of the cluster, the bus and trading with the race d
 
 # Other modules are left out, and so are the tests of the whole program, whose nodes do what those of ./node/integration do.
 CONCURRENT = git grep -lE '^[[:space:]]*go [a-z]|\.Go\(' -- '*.go' ':!.ci' ':!$(GOBINANCE)' ':!node/integration' ':!node/simulation' \
-  ':!cmd/hedgehog/e2e' ':(exclude,glob)cmd/hedgehog/*' | xargs -n 1 dirname | sort -u | sed 's|^|./|'
+  ':!cmd/hedgehog/e2e' ':!cmd/hedgehog/integration' | xargs -n 1 dirname | sort -u | sed 's|^|./|'
 race-packages: ## the same for the packages that start goroutines; race-0 to race-3 each have a quarter of the two slowest
 	.ci/race "$$($(CONCURRENT))" $(GOTESTSUM) --
 

@@ -1,6 +1,17 @@
 // Package app has everything that users can ask of a node or change in its cluster, as plain methods. Each subject has a
-// type, such as Cluster, Settings or Research, with only the fields that it uses. New connects them, and App lists them.
+// type, such as admin.Cluster or control.Settings, with only the fields that it uses. New connects them, and App lists them.
 // The HTTP API, alerts, Telegram, the live feed and the metrics call them.
+//
+// The types are in these packages. Each row imports only rows below it:
+//
+//	control      commands that can move money: settings, baskets, signals, manual orders, limits
+//	monitor      status, positions, problems, reports, metrics, and why a book does not trade
+//	research     scripts, backtests, imports
+//	marketdata   trades, candles, tickers, exports, replays
+//	admin        members, assignments, tokens, the audit log
+//	service      errors, queries of all nodes, searches and pages
+//
+// The other folders, such as effects, problems and reports, each do one job for these packages, and import none of them.
 //
 // Queries are answered for the whole cluster: a node asks the others and merges their answers. Changes are
 // committed to the replicated log, so users can send them to any node.

@@ -3,7 +3,7 @@
 // are the constants of type Rule.
 //
 // It is the equivalent of a checker in Jepsen. It is used by the simulation
-// (node/simulation) and by the fault tests with real processes (cmd/hedgehog).
+// (node/simulation) and by the fault tests with real processes (cmd/hedgehog/e2e).
 //
 // While the cluster runs, pass each change of a symbol's owner to Checker.RecordAssignment
 // and each entry of the exchange's journal to Checker.RecordEntry. If the test sees what the

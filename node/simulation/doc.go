@@ -44,7 +44,7 @@
 // HTTP API. They trade on the simulated exchange (exchange/sim) over Binance's REST and websocket
 // protocol, or OKX's with -protocol okx. Time, the network, Raft, gossip, and failures of disks are simulated. Scripts
 // run without a process of their own. TLS, the libraries for Raft and gossip, and the operating system are not covered; the fault
-// tests with real processes in cmd/hedgehog cover them.
+// tests with real processes in cmd/hedgehog/e2e cover them.
 //
 // In half of the seeds, the account has other coins of each symbol, which no book may sell.
 //

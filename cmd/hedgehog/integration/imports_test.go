@@ -48,16 +48,38 @@ var nodeLayers = [][]string{
 	{"process"},
 }
 
-// breaksNodeLayers reports whether both packages are in node, and the first may not import the second.
-func breaksNodeLayers(path, target string) bool {
-	from, to := strings.Split(path+"/", "/"), strings.Split(target+"/", "/")
-	if from[0] != "node" || to[0] != "node" || from[1] == to[1] {
+// appLayers is the same for node/app.
+var appLayers = [][]string{
+	{""},
+	{"control"},
+	{"monitor"},
+	{"research"},
+	{"marketdata"},
+	{"admin"},
+	{"service"},
+	{"exports"},
+	{"baskets", "effects", "live", "problems", "reports", "start", "unclaimed"},
+}
+
+// breaksLayers reports whether both packages are in root, and the first may not import the second.
+func breaksLayers(root string, layers [][]string, path, target string) bool {
+	from, fromInside := folderIn(root, path)
+	to, toInside := folderIn(root, target)
+	inside := fromInside && toInside
+	if !inside || from == to {
 		return false
 	}
 	row := func(folder string) int {
-		return slices.IndexFunc(nodeLayers, func(folders []string) bool { return slices.Contains(folders, folder) })
+		return slices.IndexFunc(layers, func(folders []string) bool { return slices.Contains(folders, folder) })
 	}
-	return row(from[1]) < 0 || row(to[1]) <= row(from[1])
+	return row(from) < 0 || row(to) <= row(from)
+}
+
+// folderIn returns the folder of root that has a package, or "" for root itself.
+func folderIn(root, path string) (folder string, inside bool) {
+	rest, inside := strings.CutPrefix(path+"/", root+"/")
+	folder, _, _ = strings.Cut(rest, "/")
+	return folder, inside
 }
 
 func TestPackagesImportInOneDirectionOnly(t *testing.T) {
@@ -92,7 +114,10 @@ func TestPackagesImportInOneDirectionOnly(t *testing.T) {
 			if library || own && (client || !allows(allowed, target)) {
 				t.Errorf("%s imports %s", p.ImportPath, i)
 			}
-			if own && breaksNodeLayers(path, target) {
+			if own && breaksLayers("node/app", appLayers, path, target) {
+				t.Errorf("%s imports %s, which is not below it in node/app/doc.go", p.ImportPath, i)
+			}
+			if own && breaksLayers("node", nodeLayers, path, target) {
 				t.Errorf("%s imports %s, which is not below it in node/doc.go", p.ImportPath, i)
 			}
 		}

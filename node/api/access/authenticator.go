@@ -269,6 +269,15 @@ func CallerFrom(ctx context.Context) Caller {
 	return Caller{Kind: Unauthenticated}
 }
 
+// CallerName returns a description of the request's caller for the logs of all nodes.
+func CallerName(ctx context.Context, node string) string {
+	c := CallerFrom(ctx)
+	if c.Kind == Local {
+		return "a local user of " + node
+	}
+	return "token " + c.Name
+}
+
 // WithCaller returns a context for handling a request of the caller. It is cancelled with
 // ErrEnded as the cause when the caller's credentials end. Call release when the request has
 // been handled.

@@ -17,6 +17,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/app/service"
 	"hedgehog/node/member"
+	"hedgehog/node/trading/symbols"
 	"hedgehog/storage/auditlog"
 	"hedgehog/storage/replicated"
 )
@@ -260,7 +261,7 @@ func (c *Cluster) namedSymbols(ctx context.Context, patterns []string, all bool)
 		return nil, service.Invalid("no symbols: name at least one, or use all")
 	}
 	err = c.symbols.Await(ctx, func() error {
-		names, err = c.matchSymbols(ctx, service.Distinct(patterns))
+		names, err = c.matchSymbols(ctx, symbols.Distinct(patterns))
 		return err
 	})
 	return names, err

@@ -47,7 +47,7 @@ func (au *Audit) List(ctx context.Context, q api.AuditQuery) ([]api.AuditEntry, 
 			return nil, err
 		}
 		e := api.AuditEntry{Number: row.Number, Entry: row.Entry, By: row.By(), Lines: row.Lines(), Description: row.Describe(params)}
-		if q.By != "" && !strings.EqualFold(q.By, e.User) && !strings.EqualFold(q.By, string(e.Channel)) || !words.FindsEntry(&e) {
+		if q.By != "" && !strings.EqualFold(q.By, e.User) && !strings.EqualFold(q.By, string(e.Channel)) || !findsEntry(words, &e) {
 			continue
 		}
 		if entries = append(entries, e); len(entries) == q.Skip+q.Limit {
@@ -85,7 +85,7 @@ func visibleKinds(list string, role access.Role) ([]auditlog.Kind, error) {
 	}
 	kinds = slices.DeleteFunc(kinds, func(k auditlog.Kind) bool { return k == auditlog.Access && !role.Allows(access.Admin) })
 	if len(kinds) == 0 {
-		return nil, &service.Error{member.ErrForbidden, "the kind access needs the role admin"}
+		return nil, &service.Error{Kind: member.ErrForbidden, Text: "the kind access needs the role admin"}
 	}
 	return kinds, nil
 }
@@ -164,4 +164,12 @@ func addResult(fields map[string]string, answer any) bool {
 		return canceled > 0
 	}
 	return true
+}
+
+func findsEntry(w service.Words, e *api.AuditEntry) bool {
+	texts := slices.Concat([]string{e.By, e.Action}, e.Lines, e.Description)
+	for _, c := range e.Changes {
+		texts = append(texts, c.Symbols...)
+	}
+	return w.Finds(texts...)
 }

@@ -155,3 +155,6 @@ func (e *Events) Decode(data []byte) (topic string, event any, err error) {
 	}
 	return name, event, nil
 }
+
+// Watched returns the bus of the events that users watch.
+func (e *Events) Watched() *bus.Bus { return e.watched }

@@ -47,7 +47,7 @@ func (ts *Tokens) Create(ctx context.Context, request api.NewToken) (api.MadeTok
 	made := api.Token{Name: request.Name, Role: request.Role, CreatedUS: now, ExpiresUS: request.ExpiresUS}
 	hash := access.HashOf(secret)
 	err := ts.changeToken(ctx, hash, true, replicated.TokenChange{
-		Name: made.Name, Role: made.Role, Hash: hash, Created: now, Expires: made.ExpiresUS, By: service.CallerName(ctx, ts.member.Name()),
+		Name: made.Name, Role: made.Role, Hash: hash, Created: now, Expires: made.ExpiresUS, By: access.CallerName(ctx, ts.member.Name()),
 	})
 	if err != nil {
 		return api.MadeToken{}, err
@@ -70,7 +70,7 @@ func (ts *Tokens) Revoke(ctx context.Context, name string) error {
 	if hash == "" { // an empty name would be all of them
 		return fmt.Errorf("%w: %q: check the spelling", replicated.ErrUnknownToken, name)
 	}
-	return ts.changeToken(ctx, hash, false, replicated.TokenChange{Name: name, Revoke: true, By: service.CallerName(ctx, ts.member.Name())})
+	return ts.changeToken(ctx, hash, false, replicated.TokenChange{Name: name, Revoke: true, By: access.CallerName(ctx, ts.member.Name())})
 }
 
 // RevokeAll revokes all access tokens, for operators who have lost the last one. An operator

@@ -22,6 +22,9 @@ import (
 	"hedgehog/strategy"
 )
 
+// errNoAccount is returned if a node without an account is to trade.
+var errNoAccount = fmt.Errorf("%w: trading needs an account: add its API key with 'hedgehog setup', or without setup, set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET and start the node again", replicated.ErrConflict)
+
 // Account shows the exchange account, and changes its risk limits and the emergency stop.
 type Account struct {
 	exchangeTime func() exchange.Micros
@@ -114,7 +117,7 @@ func (ac *Account) commitAccount(ctx context.Context, c replicated.Command) (api
 }
 
 func (ac *Account) describe(s replicated.RiskState) api.Account {
-	a := monitor.ApiAccount(s, ac.symbols.Generated())
+	a := monitor.DescribeAccount(s, ac.symbols.Generated())
 	if ac.key != nil {
 		if known, ok := ac.key.Account(); ok {
 			a.Fees = &api.Fees{Maker: known.MakerCommission, Taker: known.TakerCommission}

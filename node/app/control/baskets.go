@@ -13,8 +13,10 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 	"hedgehog/node/app/baskets"
 	"hedgehog/node/app/monitor"
+	"hedgehog/node/app/problems"
 	"hedgehog/node/app/service"
 	"hedgehog/node/member"
 	"hedgehog/node/trading"
@@ -284,7 +286,7 @@ func (bs *Baskets) nameWarnings(ctx context.Context, c *replicated.BasketChange,
 	}
 	_, isScript, unread := bs.db.Script(ctx, c.Name)
 	if _, err := builtin.Find(c.Name); err != nil && !isScript {
-		return service.NotChecked("whether a script has the portfolio's name", unread)
+		return problems.NotChecked("whether a script has the portfolio's name", unread)
 	}
 	return []string{fmt.Sprintf("%s is a portfolio, which trades only on signals. To run the strategy %[1]s on these symbols, choose another name and add --strategy %[1]s.", c.Name)}
 }
@@ -328,7 +330,7 @@ func mergeBasket(change *replicated.BasketChange, before replicated.Basket) (rep
 func (bs *Baskets) existingBasket(ctx context.Context, name string) (replicated.BasketState, error) {
 	b, exists, err := bs.storedBasket(ctx, name)
 	if err == nil && !exists {
-		err = &service.Error{service.ErrNotFound, fmt.Sprintf("there is no basket %.50q: to see all, use 'hedgehog basket'", name)}
+		err = &service.Error{Kind: service.ErrNotFound, Text: fmt.Sprintf("there is no basket %.50q: to see all, use 'hedgehog basket'", name)}
 	}
 	return b, err
 }
@@ -345,7 +347,7 @@ func (bs *Baskets) paymentWarnings(ctx context.Context, q *inquiry, before *repl
 	}
 	left, _, known, err := q.unspent(ctx, after.Quote, deposit.Add(add))
 	if left = left.Sub(deposit); !known || !add.GreaterThan(left) {
-		return service.NotChecked("whether the account covers the next payment", err)
+		return problems.NotChecked("whether the account covers the next payment", err)
 	}
 	return []string{fmt.Sprintf("--add %s is more than the %s %s that the account has left: deposit the rest before the next payment, or choose a lower --add. Otherwise portfolio %s counts cash that does not exist.",
 		add, left.Round(8), after.Quote, after.Name())}
@@ -371,7 +373,7 @@ func (bs *Baskets) Remove(ctx context.Context, name string) error {
 	if _, err := bs.member.Change(ctx, replicated.Command{Basket: &c}); err != nil {
 		return fmt.Errorf("remove basket %s: %w", name, err)
 	}
-	bs.log.Info("basket removed", "basket", name, "by", service.CallerName(ctx, bs.member.Name()))
+	bs.log.Info("basket removed", "basket", name, "by", access.CallerName(ctx, bs.member.Name()))
 	return nil
 }
 
@@ -392,7 +394,7 @@ func (bs *Baskets) changeBasket(ctx context.Context, c replicated.BasketChange) 
 	if _, err := bs.member.Change(ctx, replicated.Command{Basket: &c}); err != nil {
 		return api.Basket{}, fmt.Errorf("basket %s: %w", c.Name, err)
 	}
-	bs.log.Info("basket changed", "basket", c.Name, "on", !c.Stop, "by", service.CallerName(ctx, bs.member.Name()))
+	bs.log.Info("basket changed", "basket", c.Name, "on", !c.Stop, "by", access.CallerName(ctx, bs.member.Name()))
 	b, _, err := bs.storedBasket(ctx, c.Name)
 	if err != nil {
 		return api.Basket{}, err
@@ -416,12 +418,12 @@ const sampleSymbols = 3
 // yet, so one of a few symbols stands for them.
 func (bs *Baskets) checkBasket(ctx context.Context, q *inquiry, b *replicated.Basket) error {
 	if !bs.mayTrade {
-		return service.ErrNoAccount
+		return errNoAccount
 	}
 	if b.Name() == manual.Name || b.Settings.Strategy == manual.Name {
 		return fmt.Errorf("%w: %s is reserved for manual orders: choose another name and strategy", service.ErrSettings, manual.Name)
 	}
-	definition, closeStrategy, err := service.FindStrategy(ctx, bs.settings.workers, bs.db, b.Settings.Strategy)
+	definition, closeStrategy, err := bs.settings.workers.FindStrategy(ctx, bs.db, b.Settings.Strategy)
 	if err == nil {
 		defer closeStrategy()
 		_, err = definition.Complete(b.Settings.Params)

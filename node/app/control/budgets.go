@@ -10,7 +10,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
-	"hedgehog/node/app/service"
+	"hedgehog/node/app/problems"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin/manual"
@@ -124,11 +124,11 @@ func (st *Settings) budgetWarnings(ctx context.Context, q *inquiry, quote string
 	const what = "whether the budget fits beside those of other strategies"
 	safety, err := st.db.Replicated.RiskState(ctx)
 	if err != nil {
-		return service.NotChecked(what, err)
+		return problems.NotChecked(what, err)
 	}
 	others, invested, err := st.committed(ctx, quote)
 	if err != nil {
-		return service.NotChecked(what, err)
+		return problems.NotChecked(what, err)
 	}
 	for owner := range planned {
 		delete(others, owner)
@@ -170,7 +170,7 @@ func (st *Settings) budgetWarnings(ctx context.Context, q *inquiry, quote string
 		}
 		warn(budget, wanted, taken, funds, decimal.Max(decimal.Zero, cash.Add(invested).Sub(limits.Reserve)), "deposit "+quote)
 	}
-	return slices.Concat(warnings, unlimitedWarnings(&safety.Limits, quote), service.NotChecked(what, err))
+	return slices.Concat(warnings, unlimitedWarnings(&safety.Limits, quote), problems.NotChecked(what, err))
 }
 
 // unlimitedWarnings warns if a quote asset has no limit while another has. The user may believe that those cover all assets.

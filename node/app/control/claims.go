@@ -65,11 +65,11 @@ func (cs *Claims) claim(ctx context.Context, r api.ClaimRequest, adopt bool) (ap
 	coins, ok := found.Of(r.Symbol)
 	switch {
 	case !ok:
-		return api.Claim{}, &service.Error{service.ErrNotFound, fmt.Sprintf("no restore has left coins of %s without a strategy: 'hedgehog status' shows the symbols that have some", r.Symbol)}
+		return api.Claim{}, &service.Error{Kind: service.ErrNotFound, Text: fmt.Sprintf("no restore has left coins of %s without a strategy: 'hedgehog status' shows the symbols that have some", r.Symbol)}
 	case found.Generation != generation || found.Final == 0:
 		return api.Claim{}, fmt.Errorf("%w: orders of the former cluster can still arrive: try again in a minute", replicated.ErrConflict)
 	case cs.unclaimed == nil:
-		return api.Claim{}, service.ErrNoAccount
+		return api.Claim{}, errNoAccount
 	case !adopt && coins.Open == 0:
 		return cs.claimHere(ctx, coins, false)
 	}
@@ -79,7 +79,7 @@ func (cs *Claims) claim(ctx context.Context, r api.ClaimRequest, adopt bool) (ap
 		}
 	}
 	path := map[bool]string{true: adoptPath, false: releasePath}[adopt]
-	return service.ForwardToOwner(ctx, cs.member, r.Symbol, path, r, func(ctx context.Context) (api.Claim, error) { return cs.claimHere(ctx, coins, adopt) })
+	return forwardToOwner(ctx, cs.member, r.Symbol, path, r, func(ctx context.Context) (api.Claim, error) { return cs.claimHere(ctx, coins, adopt) })
 }
 
 // claimHere carries out a claim. The coins stay unclaimed until the last step, and each step can be repeated.

@@ -10,7 +10,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/node/app/service"
+	"hedgehog/node/app/problems"
 	"hedgehog/strategy"
 )
 
@@ -138,6 +138,6 @@ func (q *inquiry) unspent(ctx context.Context, asset string, needed decimal.Deci
 // skip notes that an error has prevented a check, once for each. It does nothing if err is nil.
 func (q *inquiry) skip(what string, err error) {
 	if err != nil && !slices.Contains(q.skipped, what) {
-		q.skipped, q.notes = append(q.skipped, what), append(q.notes, service.NotChecked(what, err)...)
+		q.skipped, q.notes = append(q.skipped, what), append(q.notes, problems.NotChecked(what, err)...)
 	}
 }

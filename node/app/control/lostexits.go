@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"hedgehog/node/api"
-	"hedgehog/node/app/service"
+	"hedgehog/node/app/problems"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
@@ -23,9 +23,9 @@ func (st *Settings) lostExits(ctx context.Context, symbol string, before *strate
 	}
 	open, err := st.db.Replicated.OpenPositions(ctx, symbol)
 	if open = slices.DeleteFunc(open, func(p *strategy.Position) bool { return p.Book != book.Book }); len(open) == 0 {
-		return service.NotChecked("whether the exits fit the positions of "+symbol, err)
+		return problems.NotChecked("whether the exits fit the positions of "+symbol, err)
 	}
-	definition, closeStrategy, err := service.FindStrategy(ctx, st.workers, st.db.Replicated, book.Strategy)
+	definition, closeStrategy, err := st.workers.FindStrategy(ctx, st.db.Replicated, book.Strategy)
 	if err != nil {
 		return nil // the check of the change reports it
 	}
@@ -54,7 +54,7 @@ func (st *Settings) lostBookExits(ctx context.Context, c *replicated.SettingsCha
 	warnings := make(map[string][]string)
 	for _, symbol := range c.Symbols {
 		s, err := st.db.Replicated.Settings(ctx, symbol)
-		warnings[symbol] = service.NotChecked("whether the exits fit the positions of "+symbol, err)
+		warnings[symbol] = problems.NotChecked("whether the exits fit the positions of "+symbol, err)
 		for _, b := range s.Books {
 			if (c.Book == "" || b.Book == c.Book) && !c.Skips(b) {
 				warnings[symbol] = append(warnings[symbol], st.lostExits(ctx, symbol, &b, c.Trading)...)

@@ -27,6 +27,14 @@ import (
 	"hedgehog/strategy/trader"
 )
 
+// Paths to which forwardToOwner sends requests.
+const (
+	ordersPath = "/api/v1/orders"
+	cancelPath = "/api/v1/orders/cancel"
+	closePath  = "/api/v1/positions/close"
+	exitsPath  = "/api/v1/positions/exits"
+)
+
 // Manual places and cancels orders and closes positions for users, on the node that owns the symbol.
 type Manual struct {
 	mayTrade bool
@@ -58,11 +66,11 @@ func (m *Manual) PlaceOrder(ctx context.Context, o api.ManualOrder) (api.Positio
 			return api.Position{}, err
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, service.ManualTimeout)
+	ctx, cancel := context.WithTimeout(ctx, manualTimeout)
 	defer cancel()
 	epoch := m.member.State().Assignments[o.Symbol].Epoch
 	p, err := m.placeAtOwner(ctx, o, r)
-	if r.ID != "" && member.Caller(ctx) == "" && service.IsUnavailable(err) && service.HasMoved(ctx, m.member, o.Symbol, epoch) {
+	if r.ID != "" && member.Caller(ctx) == "" && service.IsUnavailable(err) && hasMoved(ctx, m.member, o.Symbol, epoch) {
 		p, err = m.placeAtOwner(ctx, o, r) // the id prevents a second order
 	}
 	if !caused.Empty() {
@@ -88,12 +96,12 @@ func (m *Manual) prepareToBuy(ctx context.Context, symbol string) (*api.Effects,
 
 // placeAtOwner makes one attempt to place a manual order.
 func (m *Manual) placeAtOwner(ctx context.Context, o api.ManualOrder, r strategy.Request) (api.Position, error) {
-	p, err := service.ForwardToOwner(ctx, m.member, o.Symbol, service.OrdersPath, o, func(ctx context.Context) (api.Position, error) { return m.placeHere(ctx, o, r) })
-	if errors.Is(err, service.ErrNoOwner) && o.Side == exchange.Sell && m.holdsNothing(ctx, o.Symbol, &r) {
+	p, err := forwardToOwner(ctx, m.member, o.Symbol, ordersPath, o, func(ctx context.Context) (api.Position, error) { return m.placeHere(ctx, o, r) })
+	if errors.Is(err, errNoOwner) && o.Side == exchange.Sell && m.holdsNothing(ctx, o.Symbol, &r) {
 		return api.Position{}, m.refuseSale(ctx, o.Symbol, errNoManualCoins)
 	}
 	if r.ID != "" && m.isUndecided(ctx, o.Symbol, &r, err) {
-		err = &service.Error{service.ErrUnknownOutcome, "the outcome is unknown: send the same request again, to any node"}
+		err = &service.Error{Kind: service.ErrUnknownOutcome, Text: "the outcome is unknown: send the same request again, to any node"}
 	}
 	return p, err
 }
@@ -183,7 +191,7 @@ func (m *Manual) refuseSale(ctx context.Context, symbol string, reason error) er
 		text += fmt.Sprintf("; %s. To stop the symbol's strategies and sell all their coins, run 'hedgehog trade stop %s --sell'; for only one, add --book NAME",
 			strings.Join(holders, ", "), symbol)
 	}
-	return &service.Error{replicated.ErrConflict, text}
+	return &service.Error{Kind: replicated.ErrConflict, Text: text}
 }
 
 // sellWhatIsThere closes the positions that a user wants to sell, if their orders have failed because the account has
@@ -259,7 +267,7 @@ func checkAmount(name string, value *decimal.Decimal) error {
 // openManualBook turns on the book for orders by hand.
 func (m *Manual) openManualBook(ctx context.Context, symbol string) error {
 	if !m.mayTrade {
-		return service.ErrNoAccount
+		return errNoAccount
 	}
 	if rules, err := m.symbols.Rules(symbol); err == nil {
 		if err := m.settings.checkOpen(m.settings.newInquiry(ctx), rules); err != nil { // without an answer, the order tells
@@ -275,9 +283,9 @@ func (m *Manual) openManualBook(ctx context.Context, symbol string) error {
 		return err
 	}
 	// This node may apply the change later than the leader.
-	ctx, cancel := context.WithTimeout(ctx, service.AssignTimeout)
+	ctx, cancel := context.WithTimeout(ctx, assignTimeout)
 	defer cancel()
-	return service.AwaitState(ctx, m.member, func(s *cluster.State) bool { return s.Symbols[symbol].Enabled })
+	return awaitState(ctx, m.member, func(s *cluster.State) bool { return s.Symbols[symbol].Enabled })
 }
 
 // CancelOrder cancels an order of a book, or one that is not Hedgehog's.
@@ -285,7 +293,7 @@ func (m *Manual) CancelOrder(ctx context.Context, c api.CancelRequest) (exchange
 	if !exchange.ValidClientID(c.ClientID) {
 		return exchange.Order{}, service.Invalid("client_order_id %.50q: want the id that 'hedgehog orders' shows", c.ClientID)
 	}
-	return service.ForwardToOwner(ctx, m.member, c.Symbol, service.CancelPath, c, func(ctx context.Context) (exchange.Order, error) {
+	return forwardToOwner(ctx, m.member, c.Symbol, cancelPath, c, func(ctx context.Context) (exchange.Order, error) {
 		ref := exchange.OrderRef{Symbol: c.Symbol, ClientID: c.ClientID}
 		t, err := m.books.TraderOf(c.Symbol, c.ClientID)
 		if err != nil || m.lost.IsLost(ctx, ref) { // a book of the same name may have been started since

@@ -26,7 +26,7 @@ func (m *Manual) storedReceipt(ctx context.Context, symbol string, r *strategy.R
 	}
 	receipt, err := state.Receipt(r)
 	if err != nil {
-		return nil, &service.Error{replicated.ErrConflict, err.Error()}
+		return nil, &service.Error{Kind: replicated.ErrConflict, Text: err.Error()}
 	}
 	return receipt, nil
 }
@@ -76,7 +76,7 @@ func (m *Manual) awaitOutcome(ctx context.Context, symbol string, r *strategy.Re
 
 // isUndecided reports whether a request with an id may be carried out, or may have been, although it has ended with err.
 func (m *Manual) isUndecided(ctx context.Context, symbol string, r *strategy.Request, err error) bool {
-	if errors.Is(err, service.ErrNoOwner) || errors.Is(err, trading.ErrNoTrader) { // this attempt has done nothing, but an earlier one may have
+	if errors.Is(err, errNoOwner) || errors.Is(err, trading.ErrNoTrader) { // this attempt has done nothing, but an earlier one may have
 		receipt, err := m.storedReceipt(context.WithoutCancel(ctx), symbol, r)
 		return receipt != nil || err != nil
 	}

@@ -14,7 +14,6 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/app/monitor"
-	"hedgehog/node/app/service"
 	"hedgehog/node/member"
 	"hedgehog/node/trading"
 	"hedgehog/node/trading/check"
@@ -80,7 +79,7 @@ func (r *Reconciler) Reconcile(ctx context.Context) ([]api.Difference, error) {
 	if !r.mayTrade {
 		reader := r.risk.AccountReader()
 		if reader == "" || reader == r.member.Name() || member.Caller(ctx) != "" {
-			return nil, service.ErrNoAccount
+			return nil, errNoAccount
 		}
 		ctx, cancel := context.WithTimeout(ctx, reconcilePause)
 		defer cancel()

@@ -69,7 +69,7 @@ func (st *Settings) scriptExits(ctx context.Context, before, after strategy.Sett
 	if _, isScript, err := st.db.Replicated.Script(ctx, after.Strategy); err != nil || !isScript {
 		return nil, err
 	}
-	definition, closeStrategy, err := service.FindStrategy(ctx, st.workers, st.db.Replicated, after.Strategy)
+	definition, closeStrategy, err := st.workers.FindStrategy(ctx, st.db.Replicated, after.Strategy)
 	if err != nil {
 		return nil, err
 	}

@@ -18,11 +18,11 @@ import (
 // HasSecret reports whether a secret is that of a basket. Its errors contain neither the name nor the secret.
 func (bs *Baskets) HasSecret(ctx context.Context, name string, secret access.Secret) (bool, error) {
 	if bs.member.State().Index == 0 { // senders do not repeat after a 401
-		return false, &service.Error{member.ErrNotReady, "the node does not know the cluster's state yet: send the same request again, to any node"}
+		return false, &service.Error{Kind: member.ErrNotReady, Text: "the node does not know the cluster's state yet: send the same request again, to any node"}
 	}
 	b, _, err := bs.db.Basket(ctx, name)
 	if err != nil {
-		return false, &service.Error{member.ErrNotReady, "the node cannot read its database: send the same request again, to any node"}
+		return false, &service.Error{Kind: member.ErrNotReady, Text: "the node cannot read its database: send the same request again, to any node"}
 	}
 	return subtle.ConstantTimeCompare([]byte(b.SecretHash), []byte(access.HashOf(secret))) == 1, nil
 }

@@ -1,4 +1,3 @@
-// Package control carries out the commands that can move money: settings, baskets, signals, manual orders, limits and halts.
 package control
 
 import (

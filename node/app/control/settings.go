@@ -172,7 +172,7 @@ func (st *Settings) checkBook(ctx context.Context, q *inquiry, symbol string, be
 	case after.Status == strategy.Off:
 		return fmt.Errorf("%w: status off: want %s, which cancels the buy orders first", service.ErrSettings, strategy.Stopping)
 	case before.Status == strategy.Off && !st.mayTrade:
-		return service.ErrNoAccount
+		return errNoAccount
 	}
 	if after.Status == strategy.Stopping || after.Status == strategy.Shutdown {
 		if !exists {
@@ -190,7 +190,7 @@ func (st *Settings) checkBook(ctx context.Context, q *inquiry, symbol string, be
 	if err != nil {
 		return err
 	}
-	definition, closeStrategy, err := service.FindStrategy(ctx, st.workers, st.db.Replicated, after.Strategy)
+	definition, closeStrategy, err := st.workers.FindStrategy(ctx, st.db.Replicated, after.Strategy)
 	if err != nil {
 		return fmt.Errorf("%w: %w", service.ErrSettings, err)
 	}
@@ -347,7 +347,7 @@ func (st *Settings) CheckSymbols(ctx context.Context, request api.SymbolsChange)
 }
 
 func (st *Settings) changeSymbols(ctx context.Context, request api.SymbolsChange, onlyPlan bool) (api.ChangedSymbols, error) {
-	request.Symbols = service.Distinct(request.Symbols)
+	request.Symbols = symbols.Distinct(request.Symbols)
 	q := st.newInquiry(ctx, request.Symbols...)
 	valid, changed, err := st.checkSymbols(ctx, q, request)
 	if err != nil {
@@ -388,7 +388,7 @@ func (st *Settings) checkSymbols(ctx context.Context, q *inquiry,
 
 // StartSymbols starts a book of each symbol.
 func (st *Settings) StartSymbols(ctx context.Context, request api.StartRequest) (api.StartedSymbols, error) {
-	request.Symbols = service.Distinct(request.Symbols)
+	request.Symbols = symbols.Distinct(request.Symbols)
 	return start.Symbols(ctx, st, request)
 }
 

@@ -32,12 +32,12 @@ const (
 )
 
 // errSignalUnknown is returned if a signal could not be committed in time.
-var errSignalUnknown = &service.Error{member.ErrNotReady, "the cluster has no leader, so the signal may not be stored: send the same request again, to any node"}
+var errSignalUnknown = &service.Error{Kind: member.ErrNotReady, Text: "the cluster has no leader, so the signal may not be stored: send the same request again, to any node"}
 
 // Signal stores a result of api.ReadSignal in the replicated log. It does not wait for the exchange. For a signal that is
 // refused, it returns replicated.ErrConflict.
 func (bs *Baskets) Signal(ctx context.Context, name string, s api.Signal) (api.SignalAnswer, error) {
-	return bs.signal(ctx, name, service.CallerName(ctx, bs.member.Name()), s)
+	return bs.signal(ctx, name, access.CallerName(ctx, bs.member.Name()), s)
 }
 
 // signal is Signal with the name of the sender.
@@ -86,7 +86,7 @@ func (bs *Baskets) store(ctx context.Context, c *replicated.SignalChange) (a api
 		bs.log.Info("signal received", "basket", c.Basket, "number", a.Number, "request_id", c.ID, "fate", a.Fate, "by", c.Source)
 	}
 	if a.Fate == portfolio.Refused {
-		return a, &service.Error{replicated.ErrConflict, fmt.Sprintf("signal %d is refused: %s", a.Number, a.Reason)}
+		return a, &service.Error{Kind: replicated.ErrConflict, Text: fmt.Sprintf("signal %d is refused: %s", a.Number, a.Reason)}
 	}
 	return a, nil
 }
@@ -97,7 +97,7 @@ func (bs *Baskets) sellPart(ctx context.Context, p *strategy.Position, keep deci
 	s := portfolio.Signal{ID: rand.Text(), Source: "position close", Symbol: p.Symbol, Part: part, Keep: keep}
 	a, err := bs.store(ctx, &replicated.SignalChange{Basket: p.Book, Received: bs.exchangeTime(), Signal: s})
 	if err == nil && a.Fate == portfolio.Outdated {
-		return &service.Error{replicated.ErrConflict, fmt.Sprintf("signal %d is outdated: %s", a.Number, a.Reason)}
+		return &service.Error{Kind: replicated.ErrConflict, Text: fmt.Sprintf("signal %d is outdated: %s", a.Number, a.Reason)}
 	}
 	return err
 }
@@ -119,7 +119,7 @@ func (bs *Baskets) commit(ctx context.Context, c replicated.Command) (replicated
 func (bs *Baskets) withWeights(ctx context.Context, name string) (replicated.Basket, error) {
 	b, _, err := bs.db.Basket(ctx, name)
 	if err == nil && b.Follow == nil {
-		err = &service.Error{service.ErrNotFound, fmt.Sprintf("there is no portfolio %.50q: start one with 'hedgehog basket start' and --symbols or --weights", name)}
+		err = &service.Error{Kind: service.ErrNotFound, Text: fmt.Sprintf("there is no portfolio %.50q: start one with 'hedgehog basket start' and --symbols or --weights", name)}
 	}
 	return b, err
 }
@@ -167,7 +167,7 @@ func (bs *Baskets) NewSecret(ctx context.Context, name string) (api.SignalSecret
 	if _, err := bs.member.Change(ctx, replicated.Command{Secret: &replicated.SecretChange{Basket: name, Hash: access.HashOf(secret)}}); err != nil {
 		return api.SignalSecret{}, err
 	}
-	bs.log.Info("secret of a basket replaced", "basket", name, "by", service.CallerName(ctx, bs.member.Name()))
+	bs.log.Info("secret of a basket replaced", "basket", name, "by", access.CallerName(ctx, bs.member.Name()))
 	return api.SignalSecret{Secret: secret.Text()}, nil
 }
 
@@ -192,7 +192,7 @@ func (bs *Baskets) resolveWeights(ctx context.Context, before *replicated.Basket
 func (bs *Baskets) checkWeights(ctx context.Context, q *inquiry, before *replicated.BasketState, after *replicated.Basket) error {
 	switch {
 	case !bs.mayTrade && before.Follow == nil:
-		return service.ErrNoAccount
+		return errNoAccount
 	case after.Name() == manual.Name:
 		return fmt.Errorf("%w: %s is reserved for manual orders: choose another name", service.ErrSettings, manual.Name)
 	}

@@ -33,7 +33,7 @@ func (st *Settings) PreviewStop(ctx context.Context, request api.StopPreviewRequ
 	defer cancel()
 	prices, err := st.prices.Recent(reading)
 	if err != nil {
-		return api.StopPreview{}, &service.Error{service.ErrExchange, fmt.Sprintf("the exchange has not sent the price of %s: %v", rules.Name, err)}
+		return api.StopPreview{}, &service.Error{Kind: service.ErrExchange, Text: fmt.Sprintf("the exchange has not sent the price of %s: %v", rules.Name, err)}
 	}
 	if prices[rules.Name].Sign() <= 0 {
 		return api.StopPreview{}, service.Invalid("symbol %s has no price yet", rules.Name)

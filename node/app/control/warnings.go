@@ -11,7 +11,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/api"
-	"hedgehog/node/app/service"
+	"hedgehog/node/app/problems"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
@@ -51,7 +51,7 @@ func (st *Settings) warnings(ctx context.Context, q *inquiry, symbols []replicat
 	defer cancel()
 	ofStops, errs := exchange.Parallel(symbols, func(s replicated.Settings) ([]string, error) { return st.stopWarnings(ctx, q, s, scripts) })
 	for i, s := range symbols {
-		all[i] = slices.Concat(all[i], ofStops[i], service.NotChecked("whether the exchange would execute a stop-loss of "+s.Symbol, errs[i]))
+		all[i] = slices.Concat(all[i], ofStops[i], problems.NotChecked("whether the exchange would execute a stop-loss of "+s.Symbol, errs[i]))
 	}
 	return all
 }
@@ -141,7 +141,7 @@ func (st *Settings) choiceWarnings(ctx context.Context, c *replicated.SettingsCh
 		if err != nil || rules.Perpetual() {
 			continue
 		}
-		warnings[symbol] = service.NotChecked("whether a basket "+phrase.CanStillChoose+" a stopped symbol", unread)
+		warnings[symbol] = problems.NotChecked("whether a basket "+phrase.CanStillChoose+" a stopped symbol", unread)
 		for _, b := range baskets {
 			if b.On() && b.Ranks() && b.Quote == rules.QuoteAsset && !b.Excludes(&rules) {
 				warnings[symbol] = append(warnings[symbol], fmt.Sprintf("%s: basket %s %s. To prevent that: hedgehog basket start %[2]s --without %[4]s",
@@ -158,7 +158,7 @@ func (st *Settings) pausedWarnings(ctx context.Context, s replicated.Settings, c
 		return nil
 	}
 	braked, err := st.db.Replicated.BrakedBooks(ctx)
-	warnings = service.NotChecked("whether the brake blocks entries", err)
+	warnings = problems.NotChecked("whether the brake blocks entries", err)
 	for _, b := range s.Books {
 		if c.Book != "" && c.Book != b.Book {
 			continue
@@ -168,7 +168,7 @@ func (st *Settings) pausedWarnings(ctx context.Context, s replicated.Settings, c
 		}
 		state, _, err := st.db.Replicated.Book(ctx, s.Symbol, b.Book)
 		if err != nil {
-			warnings = append(warnings, service.NotChecked("whether buying is paused", err)...)
+			warnings = append(warnings, problems.NotChecked("whether buying is paused", err)...)
 		} else if b.TooManyLosses(len(state.Losses)) && state.LossPauseUntil > max(st.exchangeTime(), state.PausedUntil) {
 			warnings = append(warnings, fmt.Sprintf("%s: %s buys nothing until %s UTC, since losses have reached max_losses. To end the pause, raise --max-losses.",
 				s.Symbol, b.Book, state.LossPauseUntil.Time().UTC().Format(time.DateTime)))
@@ -207,7 +207,7 @@ type scriptNotes struct {
 func (st *Settings) scriptNotes(ctx context.Context, id string) (notes scriptNotes) {
 	s, ok, err := st.db.Replicated.Script(ctx, id)
 	if err != nil || !ok {
-		return scriptNotes{warnings: service.NotChecked("the script "+id, err)}
+		return scriptNotes{warnings: problems.NotChecked("the script "+id, err)}
 	}
 	for _, warning := range script.Warnings(s) {
 		notes.warnings = append(notes.warnings, fmt.Sprintf("%s, %s", id, warning))

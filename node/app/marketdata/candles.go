@@ -70,7 +70,7 @@ func (c *candleCache) get(caller context.Context, q api.ExchangeCandlesQuery) ([
 	ctx, cancel := context.WithTimeout(exchange.WithLowPriority(caller), candlesTimeout)
 	defer cancel()
 	failed := func(err error) error {
-		return &service.Error{service.ErrExchange, fmt.Sprintf("the exchange has not sent the candles of %s: %v", q.Symbol, err)}
+		return &service.Error{Kind: service.ErrExchange, Text: fmt.Sprintf("the exchange has not sent the candles of %s: %v", q.Symbol, err)}
 	}
 	if c.turn.Acquire(ctx, 1) != nil {
 		return nil, failed(context.Cause(ctx))

@@ -38,7 +38,7 @@ func (mk *Market) Export(ctx context.Context, q api.ExportQuery, open func(Expor
 		}
 	}
 	if len(file.Gaps) > 0 && !q.AllowGaps {
-		return api.WithGaps(&service.Error{replicated.ErrConflict, "the export may be incomplete: try again later, or add allow_gaps=true"}, file.Gaps)
+		return api.WithGaps(&service.Error{Kind: replicated.ErrConflict, Text: "the export may be incomplete: try again later, or add allow_gaps=true"}, file.Gaps)
 	}
 	file.Name, file.ContentType = exportName(q, len(file.Gaps) > 0)
 	if !mk.exporting.TryAcquire(1) {

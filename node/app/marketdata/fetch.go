@@ -9,6 +9,7 @@ import (
 	"hedgehog/node/app/service"
 	"hedgehog/node/history/copies"
 	"hedgehog/node/history/imports"
+	"hedgehog/node/trading/symbols"
 	"hedgehog/storage/market"
 )
 
@@ -30,7 +31,7 @@ func (h *History) Fetch(ctx context.Context, r api.FetchRequest, copied func(row
 	if len(r.Symbols) == 0 {
 		r.Symbols = []string{""}
 	}
-	for _, symbol := range service.Distinct(r.Symbols) {
+	for _, symbol := range symbols.Distinct(r.Symbols) {
 		more, err := h.copier.Fetch(ctx, copies.Want{Kind: r.Kind, Symbol: symbol, Minutes: r.Minutes, From: r.FromUS, To: r.ToUS, Copied: copied})
 		if err != nil {
 			return nil, err

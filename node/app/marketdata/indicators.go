@@ -10,7 +10,6 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
-	"hedgehog/node/app/service"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin/manual"
 	"hedgehog/strategy/portfolio"
@@ -54,7 +53,7 @@ func (mk *Market) Indicators(ctx context.Context, q api.IndicatorsQuery) ([]api.
 
 // indicatorsOf returns the indicators of a book. Minutes is 0 if its strategy uses no candles.
 func (mk *Market) indicatorsOf(ctx context.Context, q api.IndicatorsQuery, book strategy.Settings) (found api.BookIndicators, err error) {
-	d, closeStrategy, err := service.FindStrategy(ctx, mk.workers, mk.db.Replicated, book.Strategy)
+	d, closeStrategy, err := mk.workers.FindStrategy(ctx, mk.db.Replicated, book.Strategy)
 	if err != nil {
 		return found, err
 	}

@@ -32,6 +32,7 @@ func (l *LastPrices) Read(ctx context.Context) (map[string]decimal.Decimal, erro
 	return prices, err
 }
 
+// Set stores the outcome of a reading, for Recent.
 func (l *LastPrices) Set(prices map[string]decimal.Decimal, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

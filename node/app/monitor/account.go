@@ -10,7 +10,8 @@ import (
 	"hedgehog/strategy"
 )
 
-func ApiAccount(s replicated.RiskState, prices exchange.PriceKind) api.Account {
+// DescribeAccount returns the account, its halt and its limits as the API shows them.
+func DescribeAccount(s replicated.RiskState, prices exchange.PriceKind) api.Account {
 	futures := registry.RealFutures(s.Account.Exchange)
 	if futures {
 		s.Limits.Leverage = cmp.Or(s.Limits.Leverage, new(strategy.DefaultRealLeverage))

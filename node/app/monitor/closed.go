@@ -81,7 +81,7 @@ func (ps *Positions) Fills(ctx context.Context, q api.PositionFillsQuery) ([]api
 	}
 	closed, err := ps.db.EndedPositions(ctx, replicated.EndedFilter{
 		Symbol: q.Symbol, Book: q.Book, FinishedOnly: true, Until: q.UntilUS, Limit: q.Skip + q.Limit,
-	}, words.PositionWords()...)
+	}, positionWords(words)...)
 	if err == nil && q.UntilUS != 0 {
 		var later []*strategy.Position
 		later, err = ps.db.FinishedAfter(ctx, q.Symbol, q.Book, q.UntilUS)
@@ -102,7 +102,7 @@ func (ps *Positions) Fills(ctx context.Context, q api.PositionFillsQuery) ([]api
 			fills = append(fills, fillsOf(p, rules[p.Symbol])...)
 		}
 	}
-	fills = slices.DeleteFunc(fills, func(f api.PositionFill) bool { return !words.FindsFill(f) })
+	fills = slices.DeleteFunc(fills, func(f api.PositionFill) bool { return !findsFill(words, f) })
 	slices.SortFunc(fills, func(a, b api.PositionFill) int {
 		return cmp.Or(cmp.Compare(b.TimeUS, a.TimeUS), cmp.Compare(b.ClientID, a.ClientID))
 	})

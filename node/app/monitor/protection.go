@@ -82,6 +82,7 @@ func (ps *Positions) List(ctx context.Context, query api.PositionsQuery) ([]*api
 // priceTimeout is how long a list of positions waits for other nodes' prices. It is short, because a halt reads the list first.
 const priceTimeout = 300 * time.Millisecond
 
+// IsHolding reports whether a position is open and holds something.
 func IsHolding(p *api.Position) bool { return p.End == 0 && p.Held.Sign() > 0 }
 
 // setUnrealized values a position, unless the price is nil or 0.

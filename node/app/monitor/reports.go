@@ -22,7 +22,7 @@ type Reports struct {
 	positions *Positions
 	prices    *reports.Prices
 	workers   *reports.Workers
-	slippage  decimal.Decimal     // see Config.Slippage
+	slippage  decimal.Decimal     // see app.Config.Slippage
 	computing *semaphore.Weighted // a long report holds a database connection for seconds, and traders need the others
 }
 
@@ -67,7 +67,7 @@ func (r *Reports) results(ctx context.Context, q api.ResultsQuery, compare bool)
 	case errors.Is(err, reports.ErrInvalid):
 		return api.Results{}, service.Invalid("%v", err)
 	case errors.Is(err, reports.ErrUnknown):
-		return api.Results{}, &service.Error{service.ErrNotFound, err.Error()}
+		return api.Results{}, &service.Error{Kind: service.ErrNotFound, Text: err.Error()}
 	case err != nil:
 		return api.Results{}, err
 	}

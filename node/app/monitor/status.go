@@ -56,6 +56,7 @@ func (st *Status) Get(ctx context.Context) (api.Status, []string, error) {
 	return MergeStatus(statuses), missing, nil
 }
 
+// OfNodes returns the status of each living node, this one first, and the names of those that have not answered.
 func (st *Status) OfNodes(ctx context.Context, timeout time.Duration) ([]api.Status, []string, error) {
 	return service.QueryNodes(ctx, st.member, st.log, timeout, "/api/v1/status", struct{}{}, st.Local)
 }

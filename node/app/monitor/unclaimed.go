@@ -8,7 +8,6 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/app/problems"
-	"hedgehog/node/app/service"
 	"hedgehog/node/member"
 	"hedgehog/node/trading/symbols"
 	"hedgehog/storage/replicated"
@@ -25,6 +24,7 @@ type LostCoins struct {
 	canSearch bool // this node can search the account for them
 }
 
+// State returns what the search after a restore has found. It is zero if the cluster was never restored or recovered.
 func (l *LostCoins) State(ctx context.Context) (r problems.Restore, err error) {
 	if _, r.Current = l.member.Cluster(); r.Current <= 1 {
 		return problems.Restore{}, nil
@@ -56,7 +56,7 @@ func (l *LostCoins) IsLost(ctx context.Context, ref exchange.OrderRef) bool {
 func (l *LostCoins) Warnings(ctx context.Context, s replicated.Settings) []string {
 	restored, err := l.State(ctx)
 	if err != nil {
-		return service.NotChecked("whether coins are left from before a restore", err)
+		return problems.NotChecked("whether coins are left from before a restore", err)
 	}
 	coins, ok := restored.Of(s.Symbol)
 	if !ok || !slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status == strategy.On && b.Book != manual.Name }) {

@@ -52,7 +52,7 @@ func (y *Why) Get(ctx context.Context, q api.WhyQuery) (api.Why, error) {
 		}
 	}
 	if len(selected) == 0 && w.Basket == nil {
-		return api.Why{}, &service.Error{service.ErrNotFound, fmt.Sprintf("%.50q is not a known symbol, a running strategy, a basket or a portfolio: 'hedgehog status' lists them", q.Name)}
+		return api.Why{}, &service.Error{Kind: service.ErrNotFound, Text: fmt.Sprintf("%.50q is not a known symbol, a running strategy, a basket or a portfolio: 'hedgehog status' lists them", q.Name)}
 	}
 	if w.Books, err = y.explain(ctx, q, selected); err != nil {
 		return api.Why{}, err

@@ -68,7 +68,7 @@ func (rs *Research) StartDownload(_ context.Context, request api.DownloadRequest
 func (rs *Research) Download(_ context.Context, symbol string) (api.Download, error) {
 	d, found := rs.imports.Download(symbol)
 	if !found {
-		return d, &service.Error{service.ErrNotFound, fmt.Sprintf("node %s has no download of %.50s", rs.member.Name(), symbol)}
+		return d, &service.Error{Kind: service.ErrNotFound, Text: fmt.Sprintf("node %s has no download of %.50s", rs.member.Name(), symbol)}
 	}
 	return d, nil
 }

@@ -26,7 +26,7 @@ type Research struct {
 	backtests *backtests.Runner
 	searches  *backtests.Searches
 	imports   *imports.Runner
-	slippage  decimal.Decimal // see Config.Slippage
+	slippage  decimal.Decimal // see app.Config.Slippage
 	log       *slog.Logger
 }
 

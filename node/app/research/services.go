@@ -1,4 +1,3 @@
-// Package research stores scripts, imports history, and runs backtests and optimizations on a node.
 package research
 
 import (

@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/node/api/access"
 	"hedgehog/node/app/service"
 	"hedgehog/node/member"
 	"hedgehog/node/process/worker"
@@ -83,7 +84,7 @@ func (ss *Strategies) Add(ctx context.Context, request api.NewScript) (api.Strat
 		return api.Strategy{}, err
 	}
 	s.Version = int(result.Revision)
-	ss.log.Info("strategy added", "strategy", s.ID(), "by", service.CallerName(ctx, ss.member.Name()))
+	ss.log.Info("strategy added", "strategy", s.ID(), "by", access.CallerName(ctx, ss.member.Name()))
 	return added(s), nil
 }
 
@@ -115,7 +116,7 @@ func (ss *Strategies) Get(ctx context.Context, name string) (api.Strategy, error
 	}
 	d, err := builtin.Find(name)
 	if err != nil {
-		return api.Strategy{}, &service.Error{service.ErrNotFound, err.Error()}
+		return api.Strategy{}, &service.Error{Kind: service.ErrNotFound, Text: err.Error()}
 	}
 	return shipped(d), nil
 }
@@ -130,6 +131,6 @@ func (ss *Strategies) Remove(ctx context.Context, id string) error {
 	if _, err := ss.member.Change(ctx, replicated.Command{Script: &change}); err != nil {
 		return err
 	}
-	ss.log.Info("strategy removed", "strategy", id, "by", service.CallerName(ctx, ss.member.Name()))
+	ss.log.Info("strategy removed", "strategy", id, "by", access.CallerName(ctx, ss.member.Name()))
 	return nil
 }

@@ -3,9 +3,10 @@ package service
 import (
 	"errors"
 	"fmt"
+	"net/http"
 
 	"hedgehog/exchange/human/phrase"
-	"hedgehog/storage/replicated"
+	"hedgehog/node/member"
 )
 
 var (
@@ -21,9 +22,6 @@ var (
 	ErrUnknownOutcome = errors.New("unknown outcome")
 )
 
-// ErrNoAccount is returned if a node without an account is to trade.
-var ErrNoAccount = fmt.Errorf("%w: trading needs an account: add its API key with 'hedgehog setup', or without setup, set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET and start the node again", replicated.ErrConflict)
-
 // Error is one of the errors above with a text of its own, which does not repeat it.
 type Error struct {
 	Kind error
@@ -33,6 +31,13 @@ type Error struct {
 func (e *Error) Error() string { return e.Text }
 func (e *Error) Unwrap() error { return e.Kind }
 
+// Invalid returns an ErrInvalid with the formatted text.
 func Invalid(format string, args ...any) error {
 	return &Error{ErrInvalid, fmt.Sprintf(format, args...)}
+}
+
+// IsUnavailable reports whether another node has neither confirmed nor rejected a request.
+func IsUnavailable(err error) bool {
+	call, answered := errors.AsType[*member.CallError](err)
+	return errors.Is(err, ErrUnknownOutcome) || answered && call.Status == http.StatusServiceUnavailable
 }

@@ -26,7 +26,7 @@ func QueryNodes[Q, T any](ctx context.Context, m *member.Member, log *slog.Logge
 	return append([]T{mine}, answers...), missing, nil
 }
 
-// QueryPeers is queryNodes without this node.
+// QueryPeers is QueryNodes without this node.
 func QueryPeers[T any](ctx context.Context, m *member.Member, log *slog.Logger, timeout time.Duration, path string, query any) (answers []T, missing []string) {
 	address := url.URL{Path: path, RawQuery: api.EncodeQuery(query)}
 	return AskPeers(ctx, m, log, timeout, path, func(ctx context.Context, node string) (theirs T, err error) {

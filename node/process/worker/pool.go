@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"hedgehog/strategy"
+	"hedgehog/strategy/script"
 )
 
 const (
@@ -76,6 +79,20 @@ func (p *Pool) spareMemory() uint64 { return max(p.available(), reserve) - reser
 // to spare, since users wait for it to change how they trade.
 func (p *Pool) ReserveScript(ctx context.Context) (release func(), err error) {
 	return take(ctx, "script", p.scripts, scriptTime)
+}
+
+// FindStrategy is script.Find for a request: the process of a script has a place in the pool.
+func (p *Pool) FindStrategy(ctx context.Context, db script.Store, id string) (d *strategy.Definition, close func(), err error) {
+	d, end, err := script.Find(ctx, db, id, nil)
+	if err != nil || d.Digest == "" { // only scripts have one
+		return d, end, err
+	}
+	release, err := p.ReserveScript(ctx)
+	if err != nil {
+		end()
+		return nil, nil, err
+	}
+	return d, func() { end(); release() }, nil
 }
 
 // take waits for a place in slots.

@@ -27,7 +27,7 @@ func (m *Manual) ClosePosition(ctx context.Context, p api.PositionRequest) (api.
 	if p.Release {
 		end = trader.Control.ReleasePosition
 	}
-	return service.ForwardToOwner(ctx, m.member, p.Symbol, service.ClosePath, p, func(ctx context.Context) (api.Position, error) {
+	return forwardToOwner(ctx, m.member, p.Symbol, closePath, p, func(ctx context.Context) (api.Position, error) {
 		return m.changeHere(ctx, p, "close", func(b trader.Control, now exchange.Micros) error { return end(b, now, p.Number) })
 	})
 }
@@ -39,7 +39,7 @@ func (m *Manual) reducePosition(ctx context.Context, p api.PositionRequest) (api
 	if err := checkAmount("keep", &p.Keep); err != nil {
 		return api.Position{}, err
 	}
-	return service.ForwardToOwner(ctx, m.member, p.Symbol, service.ClosePath, p, func(ctx context.Context) (api.Position, error) {
+	return forwardToOwner(ctx, m.member, p.Symbol, closePath, p, func(ctx context.Context) (api.Position, error) {
 		var bySignal bool
 		answer, err := m.changeHere(ctx, p, "reduce", func(b trader.Control, now exchange.Micros) (err error) {
 			if !portfolio.Is(new(b.Settings())) {
@@ -68,7 +68,7 @@ func (m *Manual) SetOwnExits(ctx context.Context, r api.OwnExitsRequest) (api.Po
 	if err != nil {
 		return api.Position{}, err
 	}
-	return service.ForwardToOwner(ctx, m.member, r.Symbol, service.ExitsPath, r, func(ctx context.Context) (api.Position, error) {
+	return forwardToOwner(ctx, m.member, r.Symbol, exitsPath, r, func(ctx context.Context) (api.Position, error) {
 		p := api.PositionRequest{Symbol: r.Symbol, Book: r.Book, Number: r.Number}
 		var described api.Position // with the change, since the trader can end right after it
 		changed, err := m.changeHere(ctx, p, "change", func(b trader.Control, now exchange.Micros) error {

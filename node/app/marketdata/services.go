@@ -1,4 +1,3 @@
-// Package marketdata answers queries for trades, candles, orders, tickers and rates, and exports and replays them.
 package marketdata
 
 import (

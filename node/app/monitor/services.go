@@ -1,4 +1,3 @@
-// Package monitor shows what a cluster does: its status, positions, profits, problems and metrics. It changes nothing.
 package monitor
 
 import (

@@ -1,11 +1,9 @@
-// Package admin changes the cluster's members, assignments and tokens, and shows its events and audit log.
 package admin
 
 import (
 	"log/slog"
 	"time"
 
-	"hedgehog/data/bus"
 	"hedgehog/node/api/access"
 	"hedgehog/node/member"
 	"hedgehog/node/trading/symbols"
@@ -37,6 +35,3 @@ func New(n Node) Services {
 		Tokens:  &Tokens{now: n.Now, db: n.DB, member: n.Member, access: n.Access, log: n.Log},
 	}
 }
-
-// Watched returns the bus of the events that users watch.
-func (e *Events) Watched() *bus.Bus { return e.watched }
