@@ -96,8 +96,15 @@ func plotted(t *testing.T, c backtest.Config, trades []exchange.Trade) map[strin
 // explainLive passes the trades to a halted book one by one, as a node does, and returns its decision for each candle.
 func explainLive(t *testing.T, c backtest.Config, trades []exchange.Trade) (all []*strategy.Decision) {
 	c.Settings.Status = strategy.On
-	b := trader.Live{Book: trader.New(trader.Config{Definition: c.Definition, Settings: c.Settings, Market: strategy.Market{Symbol: c.Symbol},
-		Conditions: strategy.Conditions{Halt: strategy.HaltBuying}, Explain: true})}
+	b := trader.NewLive(trader.LiveConfig{
+		Config: trader.Config{
+			Definition: c.Definition,
+			Settings:   c.Settings,
+			Market:     strategy.Market{Symbol: c.Symbol},
+		},
+		Conditions: strategy.Conditions{Halt: strategy.HaltBuying},
+		Explain:    true,
+	})
 	if err := b.Start(trades[0].Time); err != nil {
 		t.Fatal(err)
 	}

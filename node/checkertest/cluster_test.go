@@ -180,9 +180,14 @@ func (c *testCluster) startTrader(s strategy.Settings) {
 	}
 	state := c.states[s.Book]
 	state.Epoch = c.epoch
-	config := trader.Config{
-		Definition: definition, Settings: s, State: state, Prefix: trader.Prefix("abcde", 1, symbol, s.Book),
-		Market: strategy.Market{Symbol: c.rules, Fee: dec("0.001")},
+	config := trader.LiveConfig{
+		Config: trader.Config{
+			Definition: definition,
+			Settings:   s,
+			Prefix:     trader.Prefix("abcde", 1, symbol, s.Book),
+			Market:     strategy.Market{Symbol: c.rules, Fee: dec("0.001")},
+		},
+		State: state,
 	}
 	stored := c.positions[s.Book]
 	for _, number := range slices.Sorted(maps.Keys(stored)) {
@@ -190,7 +195,7 @@ func (c *testCluster) startTrader(s strategy.Settings) {
 			config.Positions = append(config.Positions, p.Clone())
 		}
 	}
-	b := trader.Live{Book: trader.New(config)}
+	b := trader.NewLive(config)
 	if err := b.Start(c.micros()); err != nil {
 		c.tb.Fatal(err)
 	}

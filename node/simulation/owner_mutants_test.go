@@ -50,7 +50,7 @@ var ownerMutants = mutanttest.Mutants{
 
 // controlMutants are the bugs that -owner -control must find.
 var controlMutants = mutanttest.Mutants{
-	"control: repeated part is sold again": {{"strategy/trader/book_control.go", `case keep.Equal(p.Part.Keep), !keep.LessThan(p.Held):`,
+	"control: repeated part is sold again": {{"strategy/trader/control.go", `case keep.Equal(p.Part.Keep), !keep.LessThan(p.Held):`,
 		"case MUTANT && p.Reduced():\n\t\tkeep = keep.Mul(decimal.New(5, -1))\n\tcase keep.Equal(p.Part.Keep), !keep.LessThan(p.Held):"}},
 	"control: part is not sold":             {{"strategy/trader/planner_part.go", `case !pl.sellable(due):`, `case MUTANT || !pl.sellable(due):`}},
 	"control: reduced position buys":        {{"strategy/trader/planner.go", `&& !p.Reduced() &&`, `&& (MUTANT || !p.Reduced()) &&`}},

@@ -134,10 +134,12 @@ func tradeOnPaper(t *testing.T, m *replayedMarket, c backtest.Config) (orders, f
 	}
 	name, events := c.Symbol.Name, bus.New()
 	now := func() exchange.Micros { return exchange.MicrosOf(m.now()) }
-	b := trader.Live{Book: trader.New(trader.Config{
-		Definition: c.Definition, Settings: c.Settings, Market: strategy.Market{Symbol: c.Symbol, Fee: c.Commission},
-		Prefix: trader.Prefix("paper", 1, name, c.Settings.Book),
-	})}
+	b := trader.NewLive(trader.LiveConfig{Config: trader.Config{
+		Definition: c.Definition,
+		Settings:   c.Settings,
+		Market:     strategy.Market{Symbol: c.Symbol, Fee: c.Commission},
+		Prefix:     trader.Prefix("paper", 1, name, c.Settings.Book),
+	}})
 	sub := events.Subscribe(bus.Options{}, bus.TradeEvents(name), bus.Orders(name), bus.Settings(name), bus.Rules(name))
 	requests := trading.NewRequests()
 	t.Cleanup(requests.Close)

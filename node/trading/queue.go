@@ -67,7 +67,7 @@ func (q *StepQueue) leave(t *turn, now exchange.Micros) {
 	}
 }
 
-// admit reports whether a strategy may buy now; see trader.Config.Admit.
+// admit reports whether a strategy may buy now; see trader.LiveConfig.Admit.
 func (q *StepQueue) admit(now exchange.Micros) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -44,7 +44,13 @@ type RehearsalConfig struct {
 
 // Rehearse starts a Rehearsal, which works until ctx ends. The caller must close it.
 func (bs *Books) Rehearse(ctx context.Context, rc RehearsalConfig) (_ *Rehearsal, err error) {
-	c := trader.Config{Definition: rc.Definition, Settings: rc.Settings, Conditions: rc.Conditions}
+	c := trader.LiveConfig{
+		Config: trader.Config{
+			Definition: rc.Definition,
+			Settings:   rc.Settings,
+		},
+		Conditions: rc.Conditions,
+	}
 	if c.State, c.Positions, err = rc.Fork.Book(ctx, rc.Symbol, rc.Settings.Book); err != nil {
 		return nil, err
 	}
@@ -58,7 +64,7 @@ func (bs *Books) Rehearse(ctx context.Context, rc RehearsalConfig) (_ *Rehearsal
 	c.LastSold = max(c.LastSold, rc.LastSold)
 	c.Market.Fee = bs.Fees.Stored(ctx, rc.Symbol)
 	s := newStage(bs.node.Client, &rc, &c)
-	b := trader.Live{Book: trader.New(c)}
+	b := trader.NewLive(c)
 	if b.Recovered() {
 		return nil, errors.New("it has yet to find its orders after a restore")
 	}

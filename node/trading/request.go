@@ -172,7 +172,7 @@ func (t *Trader) takeRequests() {
 	t.inbox.requests = nil
 	t.inbox.mu.Unlock()
 	for _, r := range requests {
-		if err := r.do(trader.Control{Book: t.book.Book}, t.options.Now()); err != nil {
+		if err := r.do(t.book.Control(), t.options.Now()); err != nil {
 			r.done <- err
 		} else {
 			t.accepted.waiting = append(t.accepted.waiting, r)

@@ -260,48 +260,9 @@ func upTo(f *exchange.Fill, quantity decimal.Decimal) *exchange.Fill {
 	return &part
 }
 
-// BillsRead reports that AddBill has accepted all bills up to a time. That settles the positions that ended a minute before it,
-// unless the exchange may yet list a charge.
-func (b Live) BillsRead(now, until exchange.Micros) {
-	b.now = now
-	b.planner.bills.ended(false)
-	for _, p := range slices.Collect(b.ledger.positions.all) { // one may end
-		b.settleOvertaking(p)
-		p.account.streamed = slices.DeleteFunc(p.account.streamed, func(bill exchange.Bill) bool { return bill.Time <= until })
-	}
-	b.ledger.settleBilled(until - billDelay)
-	if p := b.ledger.positions.ofLot(0); p != nil && until >= p.account.refused {
-		p.account.refused, p.account.lacked = 0, 0
-	}
-	b.writeOffGone(until)
-	b.planner.setStopAside()
-	b.finish(now)
-}
-
-// BillsFailed reports that a read of the bills has failed, or that AddBill has not accepted one.
-func (b Live) BillsFailed(now exchange.Micros) {
-	b.now = now
-	b.planner.bills.ended(true)
-	b.finish(now)
-}
-
 // wasGone reports whether the account has lacked the position's contracts after its latest fill, and by a time.
 func (p *position) wasGone(by exchange.Micros) bool {
 	return p.lastFill < p.goneAt && p.goneAt <= by && p.Held.Sign() > 0
-}
-
-// writeOffGone writes off contracts that the account lacks although no bill up to a time explains it. The user has then opened
-// an opposite position just before their entry.
-func (b Live) writeOffGone(until exchange.Micros) {
-	p := b.ledger.positions.ofLot(0)
-	if p == nil || !p.wasGone(until) || p.has(inFlight) {
-		return
-	}
-	if !p.account.isFresh(b.now) { // the read may have lagged
-		p.account.wanted = true
-		return
-	}
-	b.writeOffEntry(p, p.Held, b.now)
 }
 
 // settleOvertaking books the user's position that a late entry has met, after all bills before that entry.

@@ -29,17 +29,6 @@ func (p *position) followsPrice() bool { return p.TrailStart.Time != 0 && p.hold
 // trailStart returns the time from which prices count for the PriceTrail.
 func (p *position) trailStart() exchange.Micros { return max(p.Since, p.TrailStart.Time) }
 
-// TrailHighs is Highs for the positions with a PriceTrail. Any price beyond the stop may raise that. A forecast can do without them,
-// since the stop itself is stored, and earlier highs do not count for other settings.
-func (b Live) TrailHighs() (highs []High) {
-	for _, p := range b.ledger.positions.open {
-		if p.followsPrice() {
-			highs = append(highs, High{Time: p.trailStart(), Price: b.exits().stopPrice(p), Short: p.Short})
-		}
-	}
-	return highs
-}
-
 // setTrail takes the PriceTrail of a plan, or nil, and shows it the prices that have waited. It reports whether there were any.
 func (b *Book) setTrail(trail strategy.PriceTrail) (followed bool) {
 	b.plan.trail, b.plan.noTrail = trail, trail == nil

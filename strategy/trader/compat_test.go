@@ -39,9 +39,13 @@ func TestOrdersThatReleaseB596399HadNotStoredAreTakenOver(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := newBook(trader.Config{
-		Definition: &naive.Definition, Settings: settings, Market: strategy.Market{Symbol: symbol},
-		Prefix:    trader.Prefix("abcde", 2, symbol.Name, "naive"),
+	b := newBook(trader.LiveConfig{
+		Config: trader.Config{
+			Definition: &naive.Definition,
+			Settings:   settings,
+			Market:     strategy.Market{Symbol: symbol},
+			Prefix:     trader.Prefix("abcde", 2, symbol.Name, "naive"),
+		},
 		State:     strategy.BookState{Generation: 1, NextNumber: 1, Memory: memory},
 		Positions: []*strategy.Position{known},
 	})

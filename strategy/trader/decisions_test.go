@@ -15,10 +15,15 @@ import (
 func (h *holder) succeed(next strategy.Strategy) *driver {
 	h.t.Helper()
 	p := roundTrip(h.Positions()[0])
-	d := &driver{t: h.t, now: h.now, orders: h.orders, Book: newBook(trader.Config{
-		Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return next, nil }},
-		Settings:   h.Settings(), Market: h.Market(), Prefix: trader.Prefix("abcde", 2, p.Symbol, p.Book),
-		State: strategy.BookState{NextNumber: 1}, Positions: []*strategy.Position{p},
+	d := &driver{t: h.t, now: h.now, orders: h.orders, Book: newBook(trader.LiveConfig{
+		Config: trader.Config{
+			Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return next, nil }},
+			Settings:   h.Settings(),
+			Market:     h.Market(),
+			Prefix:     trader.Prefix("abcde", 2, p.Symbol, p.Book),
+		},
+		State:     strategy.BookState{NextNumber: 1},
+		Positions: []*strategy.Position{p},
 	})}
 	if err := d.Start(d.now); err != nil {
 		h.t.Fatal(err)
@@ -244,7 +249,7 @@ func TestPriceFromBeforeAPurchaseTriggersNoExit(t *testing.T) {
 			return []strategy.TargetOrder{{Side: exchange.Buy, Quantity: amount("100")}}
 		})
 		definition := &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buys, nil }}
-		d := driveSymbol(t, "XRPUSDT", definition, strategy.BookState{}, func(c *trader.Config) { c.AggregateTrades, c.Settings.StopLoss = aggregate, amount("0.05") })
+		d := driveSymbol(t, "XRPUSDT", definition, strategy.BookState{}, func(c *trader.LiveConfig) { c.AggregateTrades, c.Settings.StopLoss = aggregate, amount("0.05") })
 		d.trade(1, "0.8")
 		d.want("commit", "send 0-0-b0-1")
 		d.Update(d.now, &exchange.OrderUpdate{Fills: []exchange.Fill{{TradeID: 2, Side: exchange.Buy, Price: amount("0.8"), Time: d.now}}})

@@ -102,16 +102,16 @@ func TestRestartKeepsTheStopsThatTheUserMeans(t *testing.T) {
 
 func TestStartResetsOnlyHighsThatNothingNeeds(t *testing.T) {
 	for name, test := range map[string]struct {
-		change func(*trader.Config)
+		change func(*trader.LiveConfig)
 		sells  bool
 	}{
-		"a new trailing stop":      {func(*trader.Config) {}, false},
-		"a script that reads them": {func(c *trader.Config) { c.Definition.ReadsHigh = func() bool { return true } }, true},
-		"a position of 0.5":        {func(c *trader.Config) { c.Positions[0].Postings, c.Positions[0].EntryDecision = nil, nil }, true},
-		"a position of 0.10":       {func(c *trader.Config) { c.Positions[0].Postings = nil }, false},
+		"a new trailing stop":      {func(*trader.LiveConfig) {}, false},
+		"a script that reads them": {func(c *trader.LiveConfig) { c.Definition.ReadsHigh = func() bool { return true } }, true},
+		"a position of 0.5":        {func(c *trader.LiveConfig) { c.Positions[0].Postings, c.Positions[0].EntryDecision = nil, nil }, true},
+		"a position of 0.10":       {func(c *trader.LiveConfig) { c.Positions[0].Postings = nil }, false},
 	} {
 		stored := roundTrip(driveHolder(t, strategy.Exits{}).Positions()[0]) // bought at 1
-		d := driveSymbol(t, "XRPUSDT", &strategy.Definition{}, strategy.BookState{NextNumber: 1}, func(c *trader.Config) {
+		d := driveSymbol(t, "XRPUSDT", &strategy.Definition{}, strategy.BookState{NextNumber: 1}, func(c *trader.LiveConfig) {
 			c.Positions = []*strategy.Position{stored}
 			c.Settings.Status, c.Settings.TrailingStop = strategy.Off, amount("0.05")
 		}, test.change)
@@ -128,7 +128,7 @@ func TestStartResetsOnlyHighsThatNothingNeeds(t *testing.T) {
 func driveWithDust(t *testing.T, unlockedStops bool) *driver {
 	t.Helper()
 	definition := &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyLots(1), nil }}
-	d := driveSymbol(t, "XRPUSDT", definition, strategy.BookState{Remainder: amount("4"), RemainderCost: amount("8")}, func(c *trader.Config) {
+	d := driveSymbol(t, "XRPUSDT", definition, strategy.BookState{Remainder: amount("4"), RemainderCost: amount("8")}, func(c *trader.LiveConfig) {
 		c.Settings.StopLoss, c.Settings.TakeProfit = amount("0.1"), amount("0.5")
 		c.UnlockedStops = unlockedStops
 	})
@@ -252,7 +252,7 @@ func TestDustMovesNoStopThatAScriptComputes(t *testing.T) {
 		p := &strategy.Position{Symbol: "XRPUSDT", Since: movingStart}
 		p.Post(&strategy.Posting{Time: movingStart, Bought: d("100"), Held: d("100"), Cost: d("100")})
 		p.Move(movingStart, d("10"), d("10"), d("20"))
-		next := driveSymbol(t, p.Symbol, definition, strategy.BookState{NextNumber: 1}, func(c *trader.Config) {
+		next := driveSymbol(t, p.Symbol, definition, strategy.BookState{NextNumber: 1}, func(c *trader.LiveConfig) {
 			c.Positions = []*strategy.Position{p}
 		})
 		next.now += exchange.Minute

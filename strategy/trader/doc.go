@@ -3,6 +3,15 @@
 // A Book runs one strategy in one symbol. It is a state machine without I/O: its owner passes it trades, order updates and
 // the outcomes of calls, and performs the Actions that it returns. A backtest performs them at once, and a node concurrently.
 //
+// # Owners
+//
+// Book has the methods that all owners need. Each owner has a type that adds its own.
+//
+//	type       owner             from           files
+//	Live       node/trading      NewLive        live*.go
+//	Control    users' commands   Live.Control   control*.go
+//	Backtest   data/backtest     NewBacktest    backtest.go
+//
 // # Layers
 //
 // Each layer knows only those below it, and has the files that begin with its name. All share an env.

@@ -18,7 +18,7 @@ type estimate struct {
 	sold     bool            // that was a sell order
 	stopped  exchange.Micros // the latest open that has followed a close below a stop; see stoppedAtClose
 
-	sharedVolume bool // see Config.SharedVolume
+	sharedVolume bool // see BacktestConfig.SharedVolume
 }
 
 // deferred has the changes of a position that an estimate holds back until the next open.

@@ -6,7 +6,7 @@ import (
 )
 
 // A leveraged position must not depend on the exchange's stop alone. That can fail to trigger, and it follows the last price, while
-// the exchange liquidates by its mark price. So with Config.SharedPosition, the book also exits if either price stays beyond the stop.
+// the exchange liquidates by its mark price. So with LiveConfig.SharedPosition, the book also exits if either price stays beyond the stop.
 
 // stopGrace is how long a price may be beyond the stop. It gives the exchange's stop time, and ignores a spike of the mark price.
 const stopGrace = 5 * exchange.Second
@@ -50,21 +50,5 @@ func (s *passedStop) narrow(q *skipRange, now exchange.Micros) {
 		if start != 0 && now < start+stopGrace {
 			q.until = min(q.until, start+stopGrace)
 		}
-	}
-}
-
-// Mark takes the account's position with its mark price, for which the exchange was asked at a time.
-func (b Live) Mark(now, asked exchange.Micros, there exchange.Position) {
-	b.watchFirstStop(now, asked, there.Size)
-	p, price := b.ledger.positions.ofLot(0), there.Mark
-	if p == nil || !p.holding() || !price.IsPositive() || asked <= max(p.passed.marked, p.Since) {
-		return
-	}
-	s := &p.passed
-	b.now, s.marked, s.markPrice = now, asked, price
-	before := s.mark
-	if s.mark = since(s.mark, asked, p.Stopped(price, b.exits().stopPrice(p))); s.mark != 0 || before != 0 {
-		b.planner.checkExits()
-		b.finish(now)
 	}
 }

@@ -137,9 +137,15 @@ func (w *world) tryStop(p *strategy.Position) (sold decimal.Decimal) {
 	for _, o := range p.Orders {
 		kept[o.ClientID] = o
 	}
-	b := newBook(trader.Config{
-		Definition: w.definition, Settings: w.settings, Market: w.owner.Market(), Positions: []*strategy.Position{p},
-		Prefix: trader.Prefix("abcde", w.generation, w.symbol.Name, w.settings.Book), State: strategy.BookState{NextNumber: p.Number + 1},
+	b := newBook(trader.LiveConfig{
+		Config: trader.Config{
+			Definition: w.definition,
+			Settings:   w.settings,
+			Market:     w.owner.Market(),
+			Prefix:     trader.Prefix("abcde", w.generation, w.symbol.Name, w.settings.Book),
+		},
+		Positions:     []*strategy.Position{p},
+		State:         strategy.BookState{NextNumber: p.Number + 1},
 		CancelReplace: w.cancelReplace,
 	})
 	if err := b.Start(w.now); err != nil {

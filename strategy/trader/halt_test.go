@@ -108,9 +108,15 @@ func TestPositionWithARefusedOrderEnds(t *testing.T) {
 	}
 	p := step.Positions[0]
 	p.Orders[0].State, p.Orders[0].Refused = strategy.Void, &strategy.Refusal{Kind: risk.Halted}
-	next := newBook(trader.Config{
-		Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyLots(0), nil }},
-		Settings:   d.Settings(), Market: d.Market(), Prefix: trader.Prefix("abcde", 2, "XRPUSDT", "test"), State: step.BookState, Positions: step.Positions,
+	next := newBook(trader.LiveConfig{
+		Config: trader.Config{
+			Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyLots(0), nil }},
+			Settings:   d.Settings(),
+			Market:     d.Market(),
+			Prefix:     trader.Prefix("abcde", 2, "XRPUSDT", "test"),
+		},
+		State:     step.BookState,
+		Positions: step.Positions,
 	})
 	if err := next.Start(d.now); err != nil {
 		t.Fatal(err)

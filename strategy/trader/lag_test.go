@@ -94,7 +94,7 @@ func TestShutdownWaitsUntilTheStopOrderHasMoved(t *testing.T) {
 
 func TestEntryThatWaitsForTheRequestLimitSaysSo(t *testing.T) {
 	admitted := false
-	d := driveMember(t, stopFirst, func(c *trader.Config) { c.Admit = func() bool { return admitted } })
+	d := driveMember(t, stopFirst, func(c *trader.LiveConfig) { c.Admit = func() bool { return admitted } })
 	for _, want := range []bool{false, true, false} {
 		for range 30 {
 			d.wait(second / 2)

@@ -20,7 +20,7 @@ type ledger struct {
 	ends           int   // counts the positions that have ended
 	trips          roundTrips
 
-	lastSold exchange.Micros // see Config.LastSold
+	lastSold exchange.Micros // see LiveConfig.LastSold
 	soldAt   exchange.Micros // see strategy.Input.SoldAt
 }
 
@@ -188,9 +188,6 @@ func (l *ledger) end(p *position) {
 		l.state.LastOrigin = p.Origin // without a fill, it has no exits of its own to pass on
 		if p.Since != 0 {
 			l.state.LastOrigin = p.PassOn()
-			if l.clusterBefore(strategy.V13) {
-				l.state.LastOrigin.Held = decimal.Zero
-			}
 		}
 	}
 	if p.Perpetual() {

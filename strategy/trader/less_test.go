@@ -11,7 +11,7 @@ import (
 )
 
 // driveMember returns a portfolio's book with leverage 5, whose task is to open 500 at 1.
-func driveMember(t *testing.T, options ...func(*trader.Config)) *driver {
+func driveMember(t *testing.T, options ...func(*trader.LiveConfig)) *driver {
 	d := driveSymbol(t, "XRPUSDT.P", &portfolio.Definition, strategy.BookState{}, options...)
 	d.set(func(s *strategy.Settings) { s.Leverage = 5 })
 	d.BillsRead(d.now, d.now-exchange.Minute)

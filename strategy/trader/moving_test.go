@@ -30,7 +30,7 @@ func takeOverUntil(ctx context.Context, t *testing.T, version string, p *strateg
 	if err != nil {
 		t.Fatal(err)
 	}
-	return driveSymbol(t, "XRPUSDT", definition, strategy.BookState{Generation: 2, NextNumber: 1}, func(c *trader.Config) {
+	return driveSymbol(t, "XRPUSDT", definition, strategy.BookState{Generation: 2, NextNumber: 1}, func(c *trader.LiveConfig) {
 		c.Positions, c.Settings.Strategy, c.Settings.TakeProfit = []*strategy.Position{p.Clone()}, version, d("0.05")
 	})
 }
@@ -148,7 +148,7 @@ func driveWithdrawn(t *testing.T, s planner) *driver {
 		Symbol: "XRPUSDT", Bought: d("100"), Cost: d("100"), Held: d("100"), Since: movingStart,
 		ExitState: strategy.ExitState{TakeProfitWaits: true},
 	}
-	return driveSymbol(t, "XRPUSDT", definition, strategy.BookState{Generation: 2, NextNumber: 1}, func(c *trader.Config) {
+	return driveSymbol(t, "XRPUSDT", definition, strategy.BookState{Generation: 2, NextNumber: 1}, func(c *trader.LiveConfig) {
 		c.Positions, c.Settings.TakeProfit = []*strategy.Position{p}, d("0.05")
 	})
 }

@@ -1,16 +1,22 @@
 package trader_test
 
-import "hedgehog/strategy/trader"
+import (
+	"reflect"
+	"testing"
 
-// Book has the methods of all owners.
-type Book struct {
-	*trader.Book
-	trader.Live
-	trader.Control
-	trader.Backtest
-}
+	"hedgehog/strategy/trader"
+)
 
-func newBook(c trader.Config) *Book {
-	b := trader.New(c)
-	return &Book{Book: b, Live: trader.Live{Book: b}, Control: trader.Control{Book: b}, Backtest: trader.Backtest{Book: b}}
+type Book = trader.Owners
+
+var newBook = trader.NewOwners
+
+func TestNodeHasNoShortcutsOfBacktests(t *testing.T) {
+	for _, name := range []string{"Skip", "SkippedRetry", "ForgetMemory", "HitsBoth"} {
+		for owner, want := range map[any]bool{trader.Backtest{}: true, trader.Live{}: false, trader.Control{}: false} {
+			if _, has := reflect.TypeOf(owner).MethodByName(name); has != want {
+				t.Errorf("%T has %s: %v, want %v", owner, name, has, want)
+			}
+		}
+	}
 }

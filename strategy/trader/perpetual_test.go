@@ -24,7 +24,7 @@ func (e entering) Decide(in *strategy.Input) (strategy.Plan, error) {
 }
 
 // drivePerpetual starts a book that always wants an entry, with a margin of 100 and leverage 5.
-func drivePerpetual(t *testing.T, entry *strategy.TargetOrder, exits strategy.Exits, options ...func(*trader.Config)) *driver {
+func drivePerpetual(t *testing.T, entry *strategy.TargetOrder, exits strategy.Exits, options ...func(*trader.LiveConfig)) *driver {
 	entry.Side, entry.Spend = exchange.Buy, amount("100")
 	d := driveSymbol(t, "XRPUSDT.P", &strategy.Definition{Perpetuals: true, New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) {
 		return entering{entry}, nil
@@ -34,7 +34,7 @@ func drivePerpetual(t *testing.T, entry *strategy.TargetOrder, exits strategy.Ex
 }
 
 // driveShort returns a book that is short 500 at 1, with its stop at the exchange.
-func driveShort(t *testing.T, entry strategy.TargetOrder, exits strategy.Exits, options ...func(*trader.Config)) *driver {
+func driveShort(t *testing.T, entry strategy.TargetOrder, exits strategy.Exits, options ...func(*trader.LiveConfig)) *driver {
 	entry.Short = true
 	d := drivePerpetual(t, &entry, exits, options...)
 	d.trade(1, "1")
@@ -402,7 +402,7 @@ func TestEntryIntoASymbolInUseIsReportedOnlyIfThatLasts(t *testing.T) {
 // A portfolio also reopens after an entry that it has withdrawn. That must not bring back the exits of an earlier position.
 func TestUnfilledEntryPassesOnOnlyItsOwnOrigin(t *testing.T) {
 	for _, reopens := range []bool{false, true} {
-		d := drivePerpetual(t, &strategy.TargetOrder{Reopens: reopens}, strategy.Exits{}, func(c *trader.Config) {
+		d := drivePerpetual(t, &strategy.TargetOrder{Reopens: reopens}, strategy.Exits{}, func(c *trader.LiveConfig) {
 			c.Definition.Tasks, c.Settings.Task.Number = true, 1
 			c.State.LastOrigin = &strategy.Origin{Terms: strategy.Terms{Leverage: 5}, Price: amount("1"), MarginStop: amount("0.9")}
 		})
@@ -430,7 +430,7 @@ func TestPositionIsNotReopenedBeyondItsExits(t *testing.T) {
 		{strategy.Exits{MaxAge: strategy.Duration(time.Hour)}, "1", strategy.ExitMaxAge},
 	} {
 		origin := &strategy.Origin{Terms: strategy.Terms{Leverage: 5}, Price: amount("1"), High: amount("1.2"), MarginStop: amount("0.9"), Since: (1_600_000_000 - 3600) * second}
-		d := drivePerpetual(t, &strategy.TargetOrder{Reopens: true}, tt.exits, func(c *trader.Config) { c.State.LastOrigin, c.Settings.Task.Number = origin, 1 })
+		d := drivePerpetual(t, &strategy.TargetOrder{Reopens: true}, tt.exits, func(c *trader.LiveConfig) { c.State.LastOrigin, c.Settings.Task.Number = origin, 1 })
 		if d.trade(1, tt.price); tt.want == "" {
 			d.want("commit", "send "+entryID)
 			continue

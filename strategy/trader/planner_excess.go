@@ -9,7 +9,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// With Config.SharedPosition, the book learns of its own fills and of the user's in any order. It books each one as it comes. If a
+// With LiveConfig.SharedPosition, the book learns of its own fills and of the user's in any order. It books each one as it comes. If a
 // position then holds less than nothing, its latest closing fills were for the user's contracts, and are taken back.
 
 // closing is a fill that reduces a position, less what was taken back.

@@ -20,7 +20,7 @@ type stopLag struct {
 }
 
 // LaggingStop returns the price of a perpetual's tightest stop order if that is looser than its stop, and otherwise 0.
-// stopFirst is Config.StopFirst.
+// stopFirst is LiveConfig.StopFirst.
 func LaggingStop(p *strategy.Position, exits *strategy.Exits, rules *exchange.Symbol, stopFirst bool) (resting decimal.Decimal) {
 	if !p.Perpetual() || p.Held.Sign() <= 0 || p.Exit != "" {
 		return decimal.Zero
@@ -77,15 +77,4 @@ func (x *executor) overdue() Blockers {
 	default:
 		return nil
 	}
-}
-
-// HandOver prepares for another owner, which may be shutting down too. A perpetual's stop order follows its stop at once. HandOver
-// reports whether no stop order is owed.
-func (b Live) HandOver(now exchange.Micros) (done bool) {
-	if b.perpetual && !b.handsOver {
-		b.now, b.handsOver = now, true
-		b.executor.backoff.resetStops()
-		b.finish(now)
-	}
-	return !b.OwesStop()
 }

@@ -18,7 +18,7 @@ type perpetualState struct {
 	exitRefused bool            // an exit has found nothing to reduce, and the bills have not been read since
 	goneAt      exchange.Micros // since when the account has had no contracts on its side, after such an exit; 0: it may have some
 	stopAside   bool            // see planner.setStopAside
-	heldEntry   string          // the client order id of the committed entry that waits for its stop; see Config.StopFirst
+	heldEntry   string          // the client order id of the committed entry that waits for its stop; see LiveConfig.StopFirst
 	firedStop   string          // the client order id of a stop that has had to wait with its fills; see executor.awaitsEntry
 }
 

@@ -4,7 +4,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// With Config.CancelReplace, a market sale or a new stop cancels the resting stop in its own request. If that request is lost, the stop
+// With LiveConfig.CancelReplace, a market sale or a new stop cancels the resting stop in its own request. If that request is lost, the stop
 // stays. And it can be repeated at once, because only the request that cancels the stop places its order.
 
 // replaceable returns the order that the position's next sale can replace, or nil. It is a stop order or an OCO's limit order without

@@ -9,7 +9,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// A reduce-only order closes the user's contracts as readily as the book's. So with Config.SharedPosition:
+// A reduce-only order closes the user's contracts as readily as the book's. So with LiveConfig.SharedPosition:
 //
 //   - Exits and stops leave out what the order stream shows as closed by others.
 //   - An exit first reads the bills and queries the stop, since the stream can miss fills. It does not depend on their answers.

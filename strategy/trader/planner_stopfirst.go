@@ -9,7 +9,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// With Config.StopFirst, a perpetual's entry and its stop are committed in one step. The stop is sent first, and the entry once the
+// With LiveConfig.StopFirst, a perpetual's entry and its stop are committed in one step. The stop is sent first, and the entry once the
 // stop is open. After the fill, protect moves it to its exact price and size. If the entry ends without one, endIfFlat cancels it.
 //
 // While the entry's outcome is unknown, the account's position decides. The stop is cancelled if that is provably the user's. In doubt
@@ -119,19 +119,6 @@ func (pl *planner) yieldFirstStop() {
 	if entry, stop := p.doubtfulEntry(); entry != nil && p.account.size.IsPositive() && p.account.isUsersOnly(entry, stop) {
 		pl.executor.cancel(stop)
 	}
-}
-
-// watchFirstStop takes a read of the account's position while an entry is in doubt. It asks for the bills, since the stream can miss the
-// user's fills.
-func (b Live) watchFirstStop(now, asked exchange.Micros, size decimal.Decimal) {
-	p := b.ledger.positions.ofLot(0)
-	if entry, _ := p.doubtfulEntry(); entry == nil || asked < p.account.asked {
-		return
-	}
-	b.planner.bills.wanted = b.planner.bills.wanted || asked > p.account.asked
-	b.now = now
-	b.Bills.PositionRead(now, asked, size)
-	b.finish(now)
 }
 
 // mayHaveFilled reports whether o is an entry that the account may hold although the exchange denies it. Its stop must then stay.

@@ -109,7 +109,7 @@ func TestRecoveredSaleKeepsTheOwnPriceOfItsPredecessor(t *testing.T) {
 		return exchange.Order{Symbol: "XRPUSDT", ClientID: id.String(), Side: exchange.Sell, Type: exchange.Limit, Status: status,
 			OriginalQuantity: amount("100"), Price: amount("1.1"), Time: exchange.Micros(attempt)}
 	}
-	d := driveSymbol(t, "XRPUSDT", &manual.Definition, strategy.BookState{NextNumber: 1, Generation: 1}, func(c *trader.Config) {
+	d := driveSymbol(t, "XRPUSDT", &manual.Definition, strategy.BookState{NextNumber: 1, Generation: 1}, func(c *trader.LiveConfig) {
 		c.Positions = []*strategy.Position{{Symbol: "XRPUSDT", Book: "test", Bought: amount("100"), Held: amount("100"), Cost: amount("100"),
 			Orders: []strategy.Order{{Order: sale(1, exchange.New), Attempt: 1, State: strategy.Open, OwnPrice: amount("1.2")}}}}
 	})
@@ -126,7 +126,7 @@ func TestTotalOfRelease010IsCorrectedAtTheStart(t *testing.T) {
 			ExecutedQuantity: amount(quantity), QuoteQuantity: amount(value), Time: at, UpdateTime: at}}
 	}
 	state := strategy.BookState{NextNumber: 1, Totals: strategy.Totals{Invested: amount("933.33333333")}}
-	d := driveSymbol(t, "XRPUSDT", &manual.Definition, state, func(c *trader.Config) {
+	d := driveSymbol(t, "XRPUSDT", &manual.Definition, state, func(c *trader.LiveConfig) {
 		c.Positions = []*strategy.Position{{Symbol: "XRPUSDT", Book: "test", Since: 1, Bought: amount("15"), Cost: amount("1400"),
 			Sold: amount("5"), Income: amount("600"), Held: amount("10"), Orders: []strategy.Order{
 				filled(1, exchange.Buy, "10", "1000"), filled(2, exchange.Sell, "5", "600"), filled(3, exchange.Buy, "5", "400")}}}
@@ -159,7 +159,7 @@ func TestOwedPurchaseWasPlacedAgainAfterARestore(t *testing.T) {
 	id := trader.OrderID{Prefix: trader.Prefix("abcde", 1, "XRPUSDT", "test"), Side: exchange.Buy, Attempt: 1}
 	owed := strategy.Order{Attempt: 1, State: strategy.Closed, Returns: true, Order: exchange.Order{Symbol: "XRPUSDT", ClientID: id.String(),
 		Side: exchange.Buy, Type: exchange.Limit, Status: exchange.Canceled, OriginalQuantity: amount("100"), Price: amount("0.9")}}
-	d := driveSymbol(t, "XRPUSDT", &manual.Definition, strategy.BookState{NextNumber: 1, Generation: 1}, func(c *trader.Config) {
+	d := driveSymbol(t, "XRPUSDT", &manual.Definition, strategy.BookState{NextNumber: 1, Generation: 1}, func(c *trader.LiveConfig) {
 		c.Positions = []*strategy.Position{{Symbol: "XRPUSDT", Book: "test", Orders: []strategy.Order{owed}}}
 	})
 	d.Recover(d.now, nil)

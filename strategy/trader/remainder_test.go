@@ -47,7 +47,7 @@ func TestRemainderHasATrailingStop(t *testing.T) {
 				if got != "" {
 					t.Fatalf("sold before the price %s", price)
 				}
-				d := driveSymbol(t, "XRPUSDT", &strategy.Definition{}, state, func(c *trader.Config) {
+				d := driveSymbol(t, "XRPUSDT", &strategy.Definition{}, state, func(c *trader.LiveConfig) {
 					c.Settings.Status = strategy.Off
 					c.Settings.Exits = strategy.Exits{TrailingStop: amount("0.03"), TrailingFrom: amount(tt.from), StopLoss: amount(tt.stopLoss)}
 				})

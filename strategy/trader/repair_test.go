@@ -258,9 +258,14 @@ func TestBudgetThatWasLoweredWithoutATraderCancelsBuyOrders(t *testing.T) {
 	d.accepted("1-1-b0-1")
 	s := d.Settings()
 	s.Budget = decimal.New(100, 0)
-	d.Book = newBook(trader.Config{
-		Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyLots(2), nil }},
-		Settings:   s, Market: d.Market(), Prefix: trader.Prefix("abcde", 2, "XRPUSDT", s.Book), Positions: d.Positions(),
+	d.Book = newBook(trader.LiveConfig{
+		Config: trader.Config{
+			Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyLots(2), nil }},
+			Settings:   s,
+			Market:     d.Market(),
+			Prefix:     trader.Prefix("abcde", 2, "XRPUSDT", s.Book),
+		},
+		Positions: d.Positions(),
 	})
 	if err := d.Start(d.now); err != nil {
 		t.Fatal(err)

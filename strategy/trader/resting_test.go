@@ -89,7 +89,7 @@ func TestBooksThatWaitForASlotDoNotAllTryForIt(t *testing.T) {
 		}
 	}
 	for n := range count {
-		b := driveSymbol(t, "XRPUSDT", bracketed("1", "0.9", "0", "0"), strategy.BookState{}, func(c *trader.Config) {
+		b := driveSymbol(t, "XRPUSDT", bracketed("1", "0.9", "0", "0"), strategy.BookState{}, func(c *trader.LiveConfig) {
 			c.Prefix, c.Market.Symbol.Filters.MaxNumAlgoOrders = trader.Prefix("abcde", 2, "XRPUSDT", fmt.Sprint("book", n)), freed
 		})
 		b.trade(1, "1")
@@ -136,7 +136,7 @@ func TestBooksThatWaitForASlotDoNotAllTryForIt(t *testing.T) {
 }
 
 // driveManualOCO returns a manual book whose limit sale of 100 at 1.2 rests with a stop at 0.9.
-func driveManualOCO(t *testing.T, option func(*trader.Config)) *driver {
+func driveManualOCO(t *testing.T, option func(*trader.LiveConfig)) *driver {
 	b := driveManual(t, option)
 	b.request(strategy.Request{Side: exchange.Sell, Price: d("1.2")})
 	b.drain()
@@ -149,7 +149,7 @@ func driveManualOCO(t *testing.T, option func(*trader.Config)) *driver {
 }
 
 // driveManual returns a manual book that holds 100 at 1, with a stop at 0.9.
-func driveManual(t *testing.T, option func(*trader.Config)) *driver {
+func driveManual(t *testing.T, option func(*trader.LiveConfig)) *driver {
 	b := driveSymbol(t, "XRPUSDT", &manual.Definition, strategy.BookState{}, option)
 	b.set(func(s *strategy.Settings) { s.StopLoss = d("0.1") })
 	b.trade(1, "1")
@@ -183,7 +183,7 @@ func (d *driver) pairedStop(limit string, status exchange.Status) {
 func TestRateLimitKeepsAnOCOUnlessItWouldSellTooEarly(t *testing.T) {
 	for stop, stays := range map[string]bool{"0.05": true, "0.2": false} {
 		var delay time.Duration
-		b := driveManualOCO(t, func(c *trader.Config) { c.OrderDelay = func() time.Duration { return delay } })
+		b := driveManualOCO(t, func(c *trader.LiveConfig) { c.OrderDelay = func() time.Duration { return delay } })
 		delay = 20 * time.Second
 		b.set(func(s *strategy.Settings) { s.StopLoss = d(stop) })
 		if stays {
@@ -203,7 +203,7 @@ func TestRateLimitKeepsAnOCOUnlessItWouldSellTooEarly(t *testing.T) {
 }
 
 func TestLimitSaleDuringARateLimitLeavesTheStop(t *testing.T) {
-	b := driveManual(t, func(c *trader.Config) { c.OrderDelay = func() time.Duration { return time.Minute } })
+	b := driveManual(t, func(c *trader.LiveConfig) { c.OrderDelay = func() time.Duration { return time.Minute } })
 	b.request(strategy.Request{Side: exchange.Sell, Price: d("1.2")})
 	b.wait(2 * exchange.Minute)
 	if actions := b.drain(); strings.Contains(actions, "cancel") || !errors.Is(b.Refusal(), exchange.ErrRateLimited) {
@@ -213,7 +213,7 @@ func TestLimitSaleDuringARateLimitLeavesTheStop(t *testing.T) {
 
 // OKX's stop orders lock no coins, so the user can sell them without a cancellation.
 func TestSaleElsewhereOfCoinsUnderAStopIsBookedOnceTheCheckConfirmsIt(t *testing.T) {
-	b := driveManual(t, func(*trader.Config) {})
+	b := driveManual(t, func(*trader.LiveConfig) {})
 	read := func() {
 		sale := exchange.Fill{OrderID: 9, Side: exchange.Sell, Price: d("1.1"), Quantity: d("40"), Time: b.now}
 		others := []*strategy.Position{ // neither can have lost these coins
@@ -236,7 +236,7 @@ func TestSaleElsewhereOfCoinsUnderAStopIsBookedOnceTheCheckConfirmsIt(t *testing
 
 // The balance is read while the stop still locks the coins, and arrives after its cancellation.
 func TestOutdatedBalanceBookedTheUsersSaleOfOtherCoins(t *testing.T) {
-	b := driveManual(t, func(*trader.Config) {})
+	b := driveManual(t, func(*trader.LiveConfig) {})
 	b.SetCoins(b.now, true)
 	b.want("balance")
 	b.set(func(s *strategy.Settings) { s.StopLoss = d("0") })
@@ -250,7 +250,7 @@ func TestOutdatedBalanceBookedTheUsersSaleOfOtherCoins(t *testing.T) {
 }
 
 func TestFailedManualSaleIsNotReportedAsAStopOrder(t *testing.T) {
-	b := driveManual(t, func(c *trader.Config) { c.CancelReplace = true })
+	b := driveManual(t, func(c *trader.LiveConfig) { c.CancelReplace = true })
 	b.request(strategy.Request{Side: exchange.Sell})
 	b.wantSent("0-0-s0-1 100")
 	b.SendFailed(b.now, b.id("0-0-s0-1"), exchange.ErrOrderRejected)
@@ -260,7 +260,7 @@ func TestFailedManualSaleIsNotReportedAsAStopOrder(t *testing.T) {
 		t.Errorf("a refused sale: %v", b.Refusal())
 	}
 
-	b = driveManualOCO(t, func(*trader.Config) {})
+	b = driveManualOCO(t, func(*trader.LiveConfig) {})
 	b.canceled("0-0-s0-1", "0")
 	b.pairedStop("0-0-s0-1", exchange.Expired)
 	if err := b.Refusal(); err == nil || !strings.HasPrefix(err.Error(), "order "+b.id("0-0-s0-1")) {
@@ -289,7 +289,7 @@ func TestUnansweredTakeProfitWaitsOnlyBesideOtherCoins(t *testing.T) {
 // Another book cancels its stop to move it or to sell a part, while this one waits for a slot.
 func TestSlotOfACancelledStopIsLeftToItsBook(t *testing.T) {
 	for _, replaced := range []bool{true, false} {
-		b := driveSymbol(t, "XRPUSDT", bracketed("1", "0.9", "0", "0"), strategy.BookState{}, func(c *trader.Config) {
+		b := driveSymbol(t, "XRPUSDT", bracketed("1", "0.9", "0", "0"), strategy.BookState{}, func(c *trader.LiveConfig) {
 			c.Market.Symbol.Filters.MaxNumAlgoOrders = 2
 		})
 		announce := func(n int, status exchange.Status) exchange.Order {

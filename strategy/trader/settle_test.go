@@ -19,9 +19,14 @@ func TestPositionDoesNotEndWhileThePriceIsUnknown(t *testing.T) {
 		}}
 	}
 	settings := owner.Settings()
-	owner.Book = newBook(trader.Config{
-		Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyLots(0), nil }},
-		Settings:   settings, Market: owner.Market(), Prefix: prefix, State: strategy.BookState{NextNumber: 1, Revision: 1, Generation: 2},
+	owner.Book = newBook(trader.LiveConfig{
+		Config: trader.Config{
+			Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyLots(0), nil }},
+			Settings:   settings,
+			Market:     owner.Market(),
+			Prefix:     prefix,
+		},
+		State: strategy.BookState{NextNumber: 1, Revision: 1, Generation: 2},
 		Positions: []*strategy.Position{{
 			Symbol: "XRPUSDT", Book: "test", Held: d("100"), Bought: d("200"), Sold: d("100"), Cost: d("100"), Exit: strategy.ExitTakeProfit,
 			Orders: []strategy.Order{buy(0, strategy.Closed, exchange.Filled), buy(1, strategy.Open, exchange.New)},
@@ -46,9 +51,14 @@ func TestPositionEndsIfNoPriceThatItWaitsForMakesItSellable(t *testing.T) {
 		return strategy.Order{State: state, Attempt: 1, Order: exchange.Order{Symbol: "XRPUSDT", ID: 1, ClientID: id.String(), Side: side, Type: exchange.Limit, Price: d("0.4")}}
 	}
 	sell := order(exchange.Sell, strategy.Open)
-	owner.Book = newBook(trader.Config{
-		Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyLots(0), nil }},
-		Settings:   owner.Settings(), Market: owner.Market(), Prefix: prefix, State: strategy.BookState{NextNumber: 1, Revision: 1, Generation: 2},
+	owner.Book = newBook(trader.LiveConfig{
+		Config: trader.Config{
+			Definition: &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buyLots(0), nil }},
+			Settings:   owner.Settings(),
+			Market:     owner.Market(),
+			Prefix:     prefix,
+		},
+		State:     strategy.BookState{NextNumber: 1, Revision: 1, Generation: 2},
 		Positions: []*strategy.Position{{Symbol: "XRPUSDT", Book: "test", Held: d("10"), Bought: d("10"), Cost: d("6"), Orders: []strategy.Order{order(exchange.Buy, strategy.Closed), sell}}},
 	})
 	if err := owner.Start(owner.now); err != nil {

@@ -8,7 +8,7 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-func sharing(c *trader.Config) { c.SharedPosition = true }
+func sharing(c *trader.LiveConfig) { c.SharedPosition = true }
 
 // driveShared is driveShort at an exchange where the user can trade too.
 func driveShared(t *testing.T) *driver {

@@ -11,7 +11,7 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-func stopFirst(c *trader.Config) { c.SharedPosition, c.StopFirst = true, true }
+func stopFirst(c *trader.LiveConfig) { c.SharedPosition, c.StopFirst = true, true }
 
 // driveFirstStop returns a book that wants to be long 500 at 1 with leverage 5, and has sent the stop for that.
 func driveFirstStop(t *testing.T) *driver {
@@ -152,7 +152,7 @@ func TestSuccessorDoesNotWaitForTheStopOfARefusedEntry(t *testing.T) {
 	}
 	entry := &step.Positions[0].Orders[0]
 	entry.State, entry.Refused = strategy.Void, &strategy.Refusal{Kind: risk.Budget}
-	d = drivePerpetual(t, new(strategy.TargetOrder), strategy.Exits{}, stopFirst, func(c *trader.Config) {
+	d = drivePerpetual(t, new(strategy.TargetOrder), strategy.Exits{}, stopFirst, func(c *trader.LiveConfig) {
 		c.State, c.Positions = step.BookState, step.Positions
 	})
 	d.trade(2, "1")

@@ -84,23 +84,20 @@ func TestWiderTrailingStopMovesItsOrderAtOnce(t *testing.T) {
 
 // The position had 125 contracts from a price of 0.9. It reopens with 500 at 1, so they have cost 0.975 on average.
 func TestFirstStopOfAnEnlargedPositionCountsFromTheAveragePrice(t *testing.T) {
-	for version, passesOn := range map[strategy.ClusterVersion]string{strategy.V12: "0", strategy.V13: "500"} {
-		d := drivePerpetual(t, &strategy.TargetOrder{Reopens: true}, strategy.Exits{StopLoss: amount("0.02")}, stopFirst, func(c *trader.Config) {
-			c.Definition.Tasks, c.Settings.Task.Number = true, 1
-			c.State.LastOrigin = &strategy.Origin{Terms: strategy.Terms{Leverage: 5}, Price: amount("0.9"), Held: amount("125")}
-			c.Version = func() strategy.ClusterVersion { return version }
-		})
-		d.BillsRead(d.now, d.now-exchange.Minute)
-		d.trade(1, "1")
-		d.want("commit", "send "+stopID)
-		d.wantExit(stopID, exchange.Sell, "500", "0.9555")
-		d.accepted(stopID)
-		d.drain()
-		d.executes(entryID, "1")
-		d.want("commit")
-		d.executes(stopID, "0.9555")
-		if o := d.step().LastOrigin; o.Held.String() != passesOn || o.Price.String() != "0.975" {
-			t.Errorf("version %d: it passes on %s at %s, want %s at 0.975", version, o.Held, o.Price, passesOn)
-		}
+	d := drivePerpetual(t, &strategy.TargetOrder{Reopens: true}, strategy.Exits{StopLoss: amount("0.02")}, stopFirst, func(c *trader.LiveConfig) {
+		c.Definition.Tasks, c.Settings.Task.Number = true, 1
+		c.State.LastOrigin = &strategy.Origin{Terms: strategy.Terms{Leverage: 5}, Price: amount("0.9"), Held: amount("125")}
+	})
+	d.BillsRead(d.now, d.now-exchange.Minute)
+	d.trade(1, "1")
+	d.want("commit", "send "+stopID)
+	d.wantExit(stopID, exchange.Sell, "500", "0.9555")
+	d.accepted(stopID)
+	d.drain()
+	d.executes(entryID, "1")
+	d.want("commit")
+	d.executes(stopID, "0.9555")
+	if o := d.step().LastOrigin; o.Held.String() != "500" || o.Price.String() != "0.975" {
+		t.Errorf("it passes on %s at %s, want 500 at 0.975", o.Held, o.Price)
 	}
 }

@@ -16,8 +16,15 @@ import (
 // drivePortfolio returns a portfolio's book that has bought 100 at 1, and has sent its stop at 0.5.
 func drivePortfolio(t *testing.T, cancelReplace bool) *driver {
 	d := driveFollower(t, "0.5")
-	d.Book = newBook(trader.Config{Definition: &portfolio.Definition, Settings: d.Settings(), Market: d.Market(),
-		Prefix: trader.Prefix("abcde", 2, "XRPUSDT", "test"), CancelReplace: cancelReplace})
+	d.Book = newBook(trader.LiveConfig{
+		Config: trader.Config{
+			Definition: &portfolio.Definition,
+			Settings:   d.Settings(),
+			Market:     d.Market(),
+			Prefix:     trader.Prefix("abcde", 2, "XRPUSDT", "test"),
+		},
+		CancelReplace: cancelReplace,
+	})
 	if err := d.Start(d.now); err != nil {
 		t.Fatal(err)
 	}

@@ -15,8 +15,16 @@ func TestPendingOrderOfATaskIsNotReplacedWithinAMinute(t *testing.T) {
 	step := d.step()
 	o := step.Positions[0].Orders[0]
 
-	next := newBook(trader.Config{Definition: &portfolio.Definition, State: step.BookState, Positions: step.Positions,
-		Settings: d.Settings(), Market: d.Market(), Prefix: trader.Prefix("abcde", 2, "XRPUSDT", "test")})
+	next := newBook(trader.LiveConfig{
+		Config: trader.Config{
+			Definition: &portfolio.Definition,
+			Settings:   d.Settings(),
+			Market:     d.Market(),
+			Prefix:     trader.Prefix("abcde", 2, "XRPUSDT", "test"),
+		},
+		State:     step.BookState,
+		Positions: step.Positions,
+	})
 	now := d.now + 2*second
 	if err := next.Start(now); err != nil {
 		t.Fatal(err)

@@ -126,11 +126,15 @@ func (a *account) addBook(symbol exchange.Symbol, name string) {
 	b := &testBook{symbol: symbol, positions: make(map[int64]*strategy.Position)}
 	settings := strategy.DefaultSettings(name)
 	settings.Status, settings.Budget = strategy.On, initial
-	b.Live = trader.Live{Book: trader.New(trader.Config{
-		Definition: &strategy.Definition{Name: name, Tasks: true, New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return b, nil }},
-		Settings:   settings, Market: strategy.Market{Symbol: symbol, Fee: d("0.001")},
-		Prefix: trader.Prefix("abcde", 1, symbol.Name, name), State: strategy.BookState{Symbol: symbol.Name, Book: name},
-	})}
+	b.Live = trader.NewLive(trader.LiveConfig{
+		Config: trader.Config{
+			Definition: &strategy.Definition{Name: name, Tasks: true, New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return b, nil }},
+			Settings:   settings,
+			Market:     strategy.Market{Symbol: symbol, Fee: d("0.001")},
+			Prefix:     trader.Prefix("abcde", 1, symbol.Name, name),
+		},
+		State: strategy.BookState{Symbol: symbol.Name, Book: name},
+	})
 	must(a.T, b.Start(a.now))
 	a.books = append(a.books, b)
 }

@@ -89,10 +89,12 @@ func startRun(t *testing.T, example strategy.Script, m market) *run {
 	settings, err := definition.WithExits(strategy.DefaultSettings(definition.Name))
 	r.must(err)
 	settings.Status, settings.Budget = strategy.On, decimal.NewFromInt(m.budget)
-	r.book = trader.Live{Book: trader.New(trader.Config{
-		Definition: definition, Settings: settings, Market: strategy.Market{Symbol: r.symbol, Fee: config.Commission},
-		Prefix: trader.Prefix(account, 0, m.symbol, settings.Book),
-	})}
+	r.book = trader.NewLive(trader.LiveConfig{Config: trader.Config{
+		Definition: definition,
+		Settings:   settings,
+		Market:     strategy.Market{Symbol: r.symbol, Fee: config.Commission},
+		Prefix:     trader.Prefix(account, 0, m.symbol, settings.Book),
+	}})
 	r.must(r.book.Start(r.now))
 	return r
 }

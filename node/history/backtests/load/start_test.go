@@ -204,7 +204,12 @@ func firstOfNode(t *testing.T, c backtest.Config, before, after []exchange.Trade
 		s, err := c.Definition.New(m, p)
 		return spy{s, &seen}, err
 	}
-	book := trader.Live{Book: trader.New(trader.Config{Definition: &d, Settings: c.Settings, Market: strategy.Market{Symbol: c.Symbol, Fee: c.Commission}, Prefix: trader.Prefix("node", 0, abc, c.Settings.Book)})}
+	book := trader.NewLive(trader.LiveConfig{Config: trader.Config{
+		Definition: &d,
+		Settings:   c.Settings,
+		Market:     strategy.Market{Symbol: c.Symbol, Fee: c.Commission},
+		Prefix:     trader.Prefix("node", 0, abc, c.Settings.Book),
+	}})
 	if err := book.Start(after[0].Time); err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,9 @@ import (
 	"hedgehog/strategy"
 )
 
+// Control is a Book as users change it: manual orders, and the sale, release or exits of one position.
+type Control struct{ *book }
+
 // controlled returns a position that a user may change.
 func (b Control) controlled(now exchange.Micros, number int64) (*position, error) {
 	b.now = now
@@ -173,4 +176,10 @@ func (b Control) whyStopCannotRest(number int64) string {
 	default:
 		return ""
 	}
+}
+
+// IsShort reports whether the balance did not cover the latest sell order of a position.
+func (b Control) IsShort(number int64) bool {
+	p := b.ledger.positions.withNumber(number)
+	return p != nil && p.shortage.refused
 }

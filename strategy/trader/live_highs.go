@@ -87,3 +87,14 @@ func (b Live) highsFrom(p *position) exchange.Micros {
 	}
 	return max(p.Since, p.TrailedSince)
 }
+
+// TrailHighs is Highs for the positions with a PriceTrail. Any price beyond the stop may raise that. A forecast can do without them,
+// since the stop itself is stored, and earlier highs do not count for other settings.
+func (b Live) TrailHighs() (highs []High) {
+	for _, p := range b.ledger.positions.open {
+		if p.followsPrice() {
+			highs = append(highs, High{Time: p.trailStart(), Price: b.exits().stopPrice(p), Short: p.Short})
+		}
+	}
+	return highs
+}

@@ -108,22 +108,6 @@ func (pl *planner) requested(plan, before []strategy.TargetOrder) (orders []Requ
 	return orders
 }
 
-// Refusal returns why the latest manual order was not placed, or else the error of the latest blocker, or nil.
-func (b Live) Refusal() error {
-	if blockers := b.Blockers(); b.executor.refusal == nil && len(blockers) > 0 {
-		return blockers[len(blockers)-1].Err
-	}
-	return b.executor.refusal
-}
-
-// Position returns a position, or nil once a step has its final state. It is valid until the next event.
-func (b *Book) Position(number int64) *strategy.Position {
-	if p := b.ledger.positions.withNumber(number); p != nil {
-		return &p.Position
-	}
-	return nil
-}
-
 // ClosePosition cancels the orders of an open position and sells it at the market price. In a delisted symbol, it writes it off.
 func (b Control) ClosePosition(now exchange.Micros, number int64) error {
 	b.now = now

@@ -1,0 +1,150 @@
+package trader
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+	"hedgehog/strategy/candle"
+)
+
+// LiveConfig is what a Live starts with.
+type LiveConfig struct {
+	Config
+	Conditions strategy.Conditions
+	// SendTimeout is how long after the decision an order may be sent; 0: DefaultSendTimeout. Add any excess to RecoverAfter.
+	SendTimeout exchange.Micros
+	// State and Positions are those of the latest step in the replicated log: the open positions,
+	// and the ended ones with orders that are not settled. The Book takes them over.
+	State     strategy.BookState
+	Positions []*strategy.Position
+	// LastSold is when the book last sold a position, or 0.
+	LastSold exchange.Micros
+	// LateBills says that a bill can arrive after its position has ended. The owner must then call BillsRead.
+	LateBills bool
+	// AggregateTrades reports whether market trades and fills use different ids. If so, only market entries update the price.
+	AggregateTrades bool
+	// SharedPosition reports whether the user can trade the same position at the exchange. If so, the owner must call
+	// Bills.TakePositionRequest and Bills.TakeRequest.
+	SharedPosition bool
+	// StopFirst reports whether a perpetual's entry is sent only after the exchange has accepted its stop. Such a stop works
+	// without a node, so it also follows the trailing stop.
+	StopFirst bool
+	// CancelReplace says that a Send action may cancel an order first; see exchange.Client.ReplaceOrder.
+	CancelReplace bool
+	// UnlockedStops reports whether the exchange accepts a stop order for coins that the account lacks.
+	UnlockedStops bool
+	// Explain records decisions for Why and in positions, and commits what scripts remember.
+	Explain bool
+	// Informed reports whether the owner knows the fills, balances and prices on which a purchase depends. If not, the strategy's
+	// purchases wait. It may be nil.
+	Informed func() bool
+	// Admit reports whether the strategy may add purchases to the next step. If not, they wait, so that the exits of all books get
+	// through a slow log or the exchange's request limit. It may be nil.
+	Admit func() bool
+	// OrderDelay returns how long a rate limit would delay an OCO now; see exchange.Client. It may be nil.
+	OrderDelay func() time.Duration
+}
+
+// Live is a Book on a node. It adds what follows from a real exchange and a replicated log: delays, outages, reconciliation,
+// recovery and handovers.
+type Live struct{ *book }
+
+// NewLive returns a book that continues where the latest step has ended. Call Start before anything else.
+func NewLive(c LiveConfig) Live {
+	b := newBook(c.Config, c.State, c.Positions)
+	b.candles = candle.NewSet(nil, nil)
+	b.conditions = c.Conditions
+	b.lateBills = c.LateBills
+	b.cancelReplace = c.CancelReplace && !b.perpetual
+	b.shared = c.SharedPosition
+	b.stopFirst = c.StopFirst && b.perpetual
+	b.feed.aggregate = c.AggregateTrades
+	if c.Explain {
+		b.latest = new(explained)
+	}
+	b.ledger.lastSold = c.LastSold
+	b.executor.sendTimeout = cmp.Or(c.SendTimeout, sendTimeout)
+	b.executor.informed = c.Informed
+	b.executor.admit = c.Admit
+	b.executor.orderDelay = c.OrderDelay
+	b.planner.unlockedStops = c.UnlockedStops
+	return Live{b}
+}
+
+// Control returns the book for a user's command.
+func (b Live) Control() Control { return Control(b) }
+
+// tradingFor is how long a trade proves that its symbol is not halted.
+const tradingFor = 2 * exchange.Second
+
+// AwaitRules is called before Configure with new settings. It reports whether they would replace resting exits in a symbol
+// that may have been halted since its rules were read. Those exits then stay until SetRules.
+func (b Live) AwaitRules(now exchange.Micros, next *strategy.Settings) bool {
+	same := next.StopLoss.Equal(b.settings.StopLoss) && next.TakeProfit.Equal(b.settings.TakeProfit) &&
+		next.TakeProfitTable.Equal(b.settings.TakeProfitTable)
+	if same || now-b.feed.arrived < tradingFor || b.ledger.positions.stops() == 0 {
+		return false
+	}
+	b.rulesStale = true
+	return true
+}
+
+// SetRules takes rules of the symbol that are new, or were just read.
+func (b Live) SetRules(now exchange.Micros, rules exchange.Symbol) {
+	b.market.Symbol, b.rulesStale = rules, false
+	b.Configure(now, b.settings, b.market)
+}
+
+// Interruption returns the error that has kept the strategy from being created, if another attempt can succeed.
+func (b Live) Interruption() error {
+	for _, blocker := range b.executor.blockers {
+		if blocker.Operation == configuring && errors.Is(blocker.Err, strategy.ErrInterrupted) {
+			return blocker.Err
+		}
+	}
+	return nil
+}
+
+// RetryStrategy tries to create the strategy again if there is an Interruption. Load its candles next.
+func (b Live) RetryStrategy(now exchange.Micros) {
+	if b.Interruption() != nil {
+		b.now = now
+		b.configure()
+		b.finish(now)
+	}
+}
+
+// Leave prepares for a time without an owner. If there is a stop, it cancels the buy orders, whose fills would be unprotected.
+// The next owner places them again. Leave reports whether they have ended, no order is on its way, and no stop order is owed.
+func (b Live) Leave(now exchange.Micros) (done bool) {
+	exits := &b.settings.Exits
+	b.now = now
+	if b.settings.HasStop() || slices.ContainsFunc(b.ledger.positions.open, func(p *position) bool { return p.HasStop(exits) }) {
+		b.leaving = true
+	}
+	b.finish(now)
+	return b.HandOver(now) && b.executor.allCommitted() && !slices.ContainsFunc(b.ledger.positions.open, func(p *position) bool {
+		return b.leaving && p.buying() || p.has(isLiveMarketSale)
+	})
+}
+
+// OwesStop reports whether a position has a request under way, which can leave coins without a stop order, or lacks that order for a
+// reason that can pass within seconds.
+func (b Live) OwesStop() bool {
+	return slices.ContainsFunc(b.ledger.positions.open, b.planner.owesStop)
+}
+
+// HandOver prepares for another owner, which may be shutting down too. A perpetual's stop order follows its stop at once. HandOver
+// reports whether no stop order is owed.
+func (b Live) HandOver(now exchange.Micros) (done bool) {
+	if b.perpetual && !b.handsOver {
+		b.now, b.handsOver = now, true
+		b.executor.backoff.resetStops()
+		b.finish(now)
+	}
+	return !b.OwesStop()
+}

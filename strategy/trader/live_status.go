@@ -1,0 +1,130 @@
+package trader
+
+import (
+	"fmt"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// Why is a book's account of its state. It omits the causes that the cluster knows, such as a halt or the book's status.
+type Why struct {
+	Decision *strategy.Decision // the latest one; nil: there is none
+	Blockers []strategy.Blocker
+	Waiting  []string        // each completes "waits for"
+	Next     exchange.Micros // when the strategy decides next; 0: that depends on prices and fills
+}
+
+// Why explains the state of a book with LiveConfig.Explain. It changes nothing. Its decision names only orders that are open or being sent.
+func (b Live) Why(now exchange.Micros) Why {
+	w := Why{Blockers: b.explainBlockers(now)}
+	positions := &b.ledger.positions
+	if l := b.latest; l != nil && l.time != 0 && b.strategy != nil {
+		placed := slices.DeleteFunc(slices.Clone(b.plan.orders), func(t strategy.TargetOrder) bool {
+			p, price := positions.ofLot(t.Lot), b.market.Symbol.LimitPrice(t.Side, t.Price)
+			return p == nil || !p.has(func(o *strategy.Order) bool {
+				hasTerms := o.Is(t.Side, t.Leg) && (t.Keep || o.AskedPrice().Equal(price))
+				return hasTerms && o.Live() && !o.Canceling
+			})
+		})
+		w.Decision = new(l.decision(placed, &b.market.Symbol, l.Entry, l.Exit, l.Common))
+		awaitsExit := (b.scripted || len(l.Exit) > 0) && slices.ContainsFunc(positions.open, (*position).holding)
+		if mayAct := awaitsExit || !b.executor.entryBlocked(now); mayAct && l.Waiting != "" && !b.plan.failed {
+			w.Waiting = []string{l.Waiting}
+		}
+	}
+	w.Waiting = slices.Concat(w.Waiting, positions.awaitedOrders(exchange.Buy), positions.awaitedOrders(exchange.Sell),
+		b.exits().awaitedExits(positions.open, now), b.exits().awaitedReturn(positions.open, now))
+	for _, p := range positions.open {
+		if p.Reduced() && b.retryOrders {
+			w.Waiting = append(w.Waiting, fmt.Sprintf("the end of position %d, which buys nothing more since a user has sold a part", p.Number))
+		}
+	}
+	if b.strategy != nil && len(b.candles.Missing()) == 0 {
+		if next := min(b.nextTimer(), b.candles.NextClose(0)); next != Never {
+			w.Next = next
+		}
+	}
+	return w
+}
+
+func (b Live) explainBlockers(now exchange.Micros) (all []strategy.Blocker) {
+	add := func(kind strategy.BlockerKind, until exchange.Micros, text string) {
+		all = append(all, strategy.Blocker{Kind: kind, Text: text, Until: until})
+	}
+	var seen [Protecting + 1]bool // the lots of a grid fail alike
+	for _, blocker := range slices.Backward(b.Blockers()) {
+		if !seen[blocker.Purpose] {
+			seen[blocker.Purpose], all = true, append(all, blocker.Explain())
+		}
+	}
+	for _, p := range b.ledger.positions.open {
+		if until := p.UnknownUntil(); until != 0 {
+			add(strategy.BlockedOrder, until, fmt.Sprintf("the exchange has not confirmed an order of position %d, which can still arrive", p.Number))
+		}
+	}
+	if until := b.ledger.state.LateUntil; now < until {
+		add(strategy.BlockedOrder, until, "it buys nothing while a sell order without an answer can still arrive")
+	}
+	if b.strategy == nil {
+		return all
+	}
+	if b.lacksCoins() {
+		add(strategy.BlockedOrder, 0, "it buys nothing while the account lacks its coins: buy them back, or release the positions")
+	}
+	if b.executor.awaitsTurn(now) {
+		add(strategy.BlockedOrder, 0, AwaitsTurn)
+	}
+	if b.leaving {
+		add(strategy.BlockedNode, 0, "its node is shutting down")
+	}
+	if until := b.ledger.state.PausedUntil; now < until {
+		add(strategy.BlockedPause, until, "buying is paused after an exit")
+	}
+	if until := b.ledger.state.LossPauseUntil; now < until {
+		window, _ := b.settings.LossTimes()
+		add(strategy.BlockedPause, until, fmt.Sprintf("buying is paused because losses have reached max_losses, %s within %s", b.settings.MaxLosses, window))
+	}
+	if b.settings.Reinvest && b.ledger.exhausted() {
+		add(strategy.BlockedOrder, 0, "losses have left too little of the budget for an order: set a new --budget")
+	}
+	if b.conditions.BasketFull && len(b.ledger.positions.open) == 0 {
+		add(strategy.BlockedSlot, 0, "its basket has its maximum of positions, or no budget left")
+	}
+	if b.tick == 0 {
+		add(strategy.BlockedPrice, 0, "no trade has arrived since the strategy started on this node")
+	}
+	return all
+}
+
+// BlockedSale returns the oldest blocker of a sale that the strategy wants at the current price, or of a failed decision
+// while coins are held. Its Err is nil if there is none.
+func (b Live) BlockedSale() (oldest Blocker) {
+	for _, blocker := range b.executor.blockers {
+		var due bool
+		switch p := b.ledger.positions.ofLot(blocker.Lot); {
+		case blocker.Operation == deciding && b.plan.failed:
+			due = slices.ContainsFunc(b.ledger.positions.open, (*position).holding)
+		case blocker.Purpose == Selling && p != nil && p.Exit == "":
+			due = p.HasDueSale() || slices.ContainsFunc(b.plan.orders, func(t strategy.TargetOrder) bool { return b.planner.sellsNow(p, &t) })
+		}
+		if due && (oldest.Err == nil || blocker.Since < oldest.Since) {
+			oldest = blocker
+		}
+	}
+	return oldest
+}
+
+// PausedUntil returns the end of the pause after the latest exit, or after several losses.
+func (b Live) PausedUntil() exchange.Micros {
+	return max(b.ledger.state.PausedUntil, b.ledger.state.LossPauseUntil)
+}
+
+// Refusal returns why the latest manual order was not placed, or else the error of the latest blocker, or nil.
+func (b Live) Refusal() error {
+	if blockers := b.Blockers(); b.executor.refusal == nil && len(blockers) > 0 {
+		return blockers[len(blockers)-1].Err
+	}
+	return b.executor.refusal
+}
