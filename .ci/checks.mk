@@ -37,11 +37,10 @@ lint-new: bin/tools/lint lint-modules ## run the linters that apply to new Go, T
 lint-modules:
 	@$(GO) -C $(GOBINANCE) list -mod=mod -test -deps ./... >/dev/null
 
-# A new report says nothing about the commit, so it does not fail the check. The query fails at once without the database, the
-# scan only after half a minute.
-vulnerabilities: bin/tools/govulncheck ## report known vulnerabilities that the program can reach (needs the network)
-	@$< -mode query -json hedgehog@v0.1.0 >/dev/null && $< ./cmd/hedgehog || \
-	  echo "see above: a vulnerability was found, or the database was not reached" >&2
+VULNDB          ?= https://vuln.go.dev
+VULNDB_REQUIRED ?= false
+vulnerabilities: bin/tools/govulncheck ## fail if the program can reach a known vulnerability; VULNDB_REQUIRED=true: also without the database
+	@.ci/vulnerabilities '$(VULNDB)' '$(VULNDB_REQUIRED)' $(or $(PACKAGES),./cmd/hedgehog)
 
 page-modules: node/web/node_modules/.package-lock.json
 

@@ -19,6 +19,7 @@ jobs:
         with:
           go-version: 1.26.x
           check-latest: true
+      - run: make vulnerabilities VULNDB_REQUIRED=true
       - run: make release
       - run: gh release create "$GITHUB_REF_NAME" --verify-tag --title "${GITHUB_REF_NAME#v}" --notes "See CHANGELOG.md." dist/*
         env:
