@@ -29,6 +29,7 @@ import (
 	nodemember "hedgehog/node/member"
 	"hedgehog/node/member/backup"
 	"hedgehog/node/web/browsertest"
+	"hedgehog/storage/replicated"
 	"hedgehog/storage/storagetest"
 )
 
@@ -307,16 +308,54 @@ func (n *agedNode) getAll() (largest []string) {
 	return largest
 }
 
-// getLittle is get for a request that needs few rows. It fails if the node reads as much as a scan of the orders, fills or
+// summarizedBytes returns the size of the rows that a report summarizes in a directory of five years, and 0 for other requests.
+func summarizedBytes(address string) int {
+	const (
+		candleBytes   = 14   // compressed
+		entryBytes    = 64   // of a position in an index
+		positionBytes = 4096 // two do not fit in one of SQLite's pages
+		month         = 30 * exchange.Day
+	)
+	candles := func(period exchange.Micros) (count int) {
+		for _, minutes := range exchange.CandleMinutes {
+			count += int(period / exchange.Minutes(minutes))
+		}
+		return count
+	}
+	path, _, _ := strings.Cut(address, "?")
+	switch path {
+	case "/api/v1/history/ranges":
+		// It lists the holes in the history, and each block of candles has one.
+		return candles(storagetest.AgedTime) * candleBytes
+	case "/api/v1/why":
+		// It shows the last closed position of each book. For a book without one, it searches the symbol's whole index.
+		return agedBooks / len(agedSymbols) * replicated.KeepPositions * entryBytes
+	case "/api/v1/profit/results":
+		// It finds a book's positions of 30 days among those of all books, and values them with candles.
+		positions := storagetest.AgedOrders / 2 / int(storagetest.AgedTime/month)
+		return positions*entryBytes + positions/agedBooks*positionBytes + candles(month)*candleBytes
+	default:
+		return 0
+	}
+}
+
+// getLittle is get for a request with a short answer. It fails if the node reads as much as a scan of the orders, fills or
 // positions would. Other work of the node counts too, so it tries again.
 func (n *agedNode) getLittle(address string) {
-	const maxRead = 2 << 20 // SQLite keeps no more in memory
+	const cacheBytes = 2 << 20 // SQLite keeps no more in memory
+	maxRead := cacheBytes
 	_, isBenchmark := n.t.(*testing.B)
+	if isBenchmark { // in the test's smaller directory, reports need no more than other requests
+		maxRead += summarizedBytes(address)
+	}
 	tries := 0
-	n.await("GET "+address+" to read at most 2 MB", func() bool {
+	n.await(fmt.Sprintf("GET %s to read at most %d bytes", address, maxRead), func() bool {
 		before := n.figure("io", "rchar")
 		n.get(address)
 		read := n.figure("io", "rchar") - before
+		if maxRead > cacheBytes {
+			fmt.Printf("GET %s reads %.1f MB of at most %.1f\n", address, float64(read)/1e6, float64(maxRead)/1e6)
+		}
 		withinLimit := read <= maxRead || strings.HasPrefix(address, "/debug/")
 		tries++
 		if !withinLimit && isBenchmark && tries == 8 { // report the failure and continue measuring
