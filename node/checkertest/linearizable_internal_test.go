@@ -1,6 +1,7 @@
 package checkertest
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
