@@ -69,14 +69,17 @@ var statuses = []struct {
 	errors []error
 }{
 	{http.StatusNotFound, []error{
-		service.ErrNotFound, exchange.ErrUnknownSymbol, exchange.ErrUnknownOrder, backtests.ErrNotFound, backtests.ErrNoSearch, backtests.ErrNoTrades, backtests.ErrNoCandles,
+		service.ErrNotFound, exchange.ErrUnknownSymbol, exchange.ErrUnknownOrder,
+		backtests.ErrNotFound, backtests.ErrNoSearch, backtests.ErrNoTrades, backtests.ErrNoCandles,
 		replicated.ErrUnknownSymbol, replicated.ErrUnknownNode, replicated.ErrUnknownToken,
 	}},
 	{http.StatusUnauthorized, []error{access.ErrUnknownToken}},
 	{http.StatusForbidden, []error{member.ErrForbidden}},
 	{http.StatusTooManyRequests, []error{access.ErrTooManyTries}},
 	{http.StatusServiceUnavailable, []error{service.ErrUnknownOutcome, service.ErrExchange, sqlite.ErrBusy, marketdata.ErrExportsBusy}},
-	{http.StatusBadRequest, []error{service.ErrInvalid, service.ErrSettings, replicated.ErrInvalid, replicated.ErrNewerPeer, imports.ErrInvalid, start.ErrInvalid}},
+	{http.StatusBadRequest, []error{
+		service.ErrInvalid, service.ErrSettings, replicated.ErrInvalid, replicated.ErrNewerPeer, imports.ErrInvalid, start.ErrInvalid,
+	}},
 	{http.StatusConflict, []error{replicated.ErrConflict, replicated.ErrOlderPeer, trading.ErrNoTrader, backtests.ErrNoReport, imports.ErrBusy}},
 	{http.StatusMisdirectedRequest, []error{cluster.ErrNotLeader, consensus.ErrNotLeader, cluster.ErrUnknownMember}},
 	{http.StatusServiceUnavailable, []error{member.ErrNotReady, symbols.ErrNoInfo}},

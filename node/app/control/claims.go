@@ -79,7 +79,9 @@ func (cs *Claims) claim(ctx context.Context, r api.ClaimRequest, adopt bool) (ap
 		}
 	}
 	path := map[bool]string{true: adoptPath, false: releasePath}[adopt]
-	return forwardToOwner(ctx, cs.member, r.Symbol, path, r, func(ctx context.Context) (api.Claim, error) { return cs.claimHere(ctx, coins, adopt) })
+	return forwardToOwner(ctx, cs.member, r.Symbol, path, r, func(ctx context.Context) (api.Claim, error) {
+		return cs.claimHere(ctx, coins, adopt)
+	})
 }
 
 // claimHere carries out a claim. The coins stay unclaimed until the last step, and each step can be repeated.

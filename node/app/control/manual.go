@@ -96,7 +96,9 @@ func (m *Manual) prepareToBuy(ctx context.Context, symbol string) (*api.Effects,
 
 // placeAtOwner makes one attempt to place a manual order.
 func (m *Manual) placeAtOwner(ctx context.Context, o api.ManualOrder, r strategy.Request) (api.Position, error) {
-	p, err := forwardToOwner(ctx, m.member, o.Symbol, ordersPath, o, func(ctx context.Context) (api.Position, error) { return m.placeHere(ctx, o, r) })
+	p, err := forwardToOwner(ctx, m.member, o.Symbol, ordersPath, o, func(ctx context.Context) (api.Position, error) {
+		return m.placeHere(ctx, o, r)
+	})
 	if errors.Is(err, errNoOwner) && o.Side == exchange.Sell && m.holdsNothing(ctx, o.Symbol, &r) {
 		return api.Position{}, m.refuseSale(ctx, o.Symbol, errNoManualCoins)
 	}

@@ -21,7 +21,9 @@ const manualTimeout = 15 * time.Second
 
 // forwardToOwner sends a request about a symbol to the path of its owner, and returns the owner's answer. If this
 // node is the owner, it calls do instead.
-func forwardToOwner[T any](ctx context.Context, m *member.Member, symbol, path string, request any, do func(context.Context) (T, error)) (answer T, err error) {
+func forwardToOwner[T any](
+	ctx context.Context, m *member.Member, symbol, path string, request any, do func(context.Context) (T, error),
+) (answer T, err error) {
 	ctx, cancel := context.WithTimeout(ctx, manualTimeout)
 	defer cancel()
 	switch owner := awaitOwner(ctx, m, symbol); {

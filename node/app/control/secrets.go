@@ -31,7 +31,8 @@ func (bs *Baskets) HasSecret(ctx context.Context, name string, secret access.Sec
 // signal that is invalid.
 func (bs *Baskets) SignalWithSecret(ctx context.Context, name string, s api.Signal) (api.SignalAnswer, error) {
 	a, err := bs.signal(fromWebhook(ctx), name, secretSource, s)
-	if a.Number == 0 && (errors.Is(err, service.ErrInvalid) || errors.Is(err, replicated.ErrConflict) || errors.Is(err, replicated.ErrInvalid)) {
+	refused := errors.Is(err, service.ErrInvalid) || errors.Is(err, replicated.ErrConflict) || errors.Is(err, replicated.ErrInvalid)
+	if a.Number == 0 && refused {
 		bs.RecordUnread(ctx, name, err)
 	}
 	return a, err

@@ -62,7 +62,9 @@ func TestUsersCannotFloodTheExchangeWithRequestsForCandles(t *testing.T) {
 			_, err := cache.get(t.Context(), api.ExchangeCandlesQuery{Minutes: 1, Limit: limit})
 			return err
 		}
-		if first, second := get(1), get(1); !errors.Is(first, service.ErrExchange) || !errors.Is(second, service.ErrExchange) || source.requests != 1 {
+		first := get(1)
+		second := get(1)
+		if !errors.Is(first, service.ErrExchange) || !errors.Is(second, service.ErrExchange) || source.requests != 1 {
 			t.Errorf("errors %v and %v with %d requests, want one request", first, second, source.requests)
 		}
 		source.err = nil

@@ -33,7 +33,8 @@ func (mk *Market) Export(ctx context.Context, q api.ExportQuery, open func(Expor
 	}
 	var file ExportFile
 	if needs, ok := exports.Needs(q); ok {
-		if file.Gaps, err = mk.history.FetchQuietly(ctx, needs); err != nil {
+		file.Gaps, err = mk.history.FetchQuietly(ctx, needs)
+		if err != nil {
 			return err
 		}
 	}

@@ -38,7 +38,8 @@ func (h *History) Fetch(ctx context.Context, r api.FetchRequest, copied func(row
 		}
 		gaps = append(gaps, more...)
 		if exchange.IsPerpetual(symbol) && (r.Kind == copies.Trades || r.Kind == copies.Candles) { // a backtest needs the rates too
-			if _, err := h.copier.Fetch(ctx, copies.Want{Kind: copies.Funding, Symbol: symbol, From: max(r.FromUS-exchange.Day, 0), Wait: service.QueryTimeout}); err != nil {
+			rates := copies.Want{Kind: copies.Funding, Symbol: symbol, From: max(r.FromUS-exchange.Day, 0), Wait: service.QueryTimeout}
+			if _, err := h.copier.Fetch(ctx, rates); err != nil {
 				return nil, err
 			}
 		}

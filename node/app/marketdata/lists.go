@@ -46,7 +46,9 @@ func (mk *Market) Trades(ctx context.Context, query api.RowsQuery) (l List[excha
 	trades := mergeRows(slices.Insert(answers, 0, mine), func(t exchange.TradeEvent) int64 { return t.ID })
 	unheard := mk.unheard(silent)
 	l.Gaps = slices.DeleteFunc(l.Gaps, func(g api.Gap) bool { return filled(g, trades, want.Last, unheard) })
-	l.Rows, l.Silent = service.OldestFirst(trades, query.Page, query.Limit, func(t exchange.TradeEvent) exchange.Micros { return t.TradeTime }), silent
+	timeOf := func(t exchange.TradeEvent) exchange.Micros { return t.TradeTime }
+	l.Rows = service.OldestFirst(trades, query.Page, query.Limit, timeOf)
+	l.Silent = silent
 	return l, mk.checkFound(ctx, query.Symbol, len(trades))
 }
 

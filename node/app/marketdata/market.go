@@ -101,13 +101,14 @@ func (mk *Market) endedOrders(ctx context.Context, orders latestOrders, silent [
 	if err != nil || len(open) == 0 {
 		return nil, silent, err
 	}
-	answers, missing = service.AskPeers(ctx, mk.member, mk.log, service.QueryTimeout, EndedOrdersPath, func(ctx context.Context, node string) (ended []exchange.Order, err error) {
+	ask := func(ctx context.Context, node string) (ended []exchange.Order, err error) {
 		if slices.Contains(silent, node) {
 			return nil, errors.New("no answer to the previous query")
 		}
 		err = mk.member.Query(ctx, node, EndedOrdersPath, open, &ended)
 		return ended, err
-	})
+	}
+	answers, missing = service.AskPeers(ctx, mk.member, mk.log, service.QueryTimeout, EndedOrdersPath, ask)
 	return append(answers, mine), missing, nil
 }
 
@@ -152,7 +153,8 @@ func (mk *Market) Candles(ctx context.Context, query api.CandlesQuery) (l List[e
 	candles := mergeCandles(answers)
 	timeOf := func(c exchange.Candle) exchange.Micros { return c.StartTime }
 	gap := api.Gap{Kind: copies.Candles, Symbol: query.Symbol, Minutes: query.Minutes, ToUS: query.UntilUS}
-	return listOf(mk, service.OldestFirst(candles, query.Page, query.Limit, timeOf), query.Limit, timeOf, missing, gap), mk.checkFound(ctx, query.Symbol, len(candles))
+	page := service.OldestFirst(candles, query.Page, query.Limit, timeOf)
+	return listOf(mk, page, query.Limit, timeOf, missing, gap), mk.checkFound(ctx, query.Symbol, len(candles))
 }
 
 // mergeCandles returns the candles of all nodes, oldest first. If nodes have different candles for

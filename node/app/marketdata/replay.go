@@ -75,15 +75,16 @@ func (r *Replays) fetchTrades(ctx context.Context, want api.Replay) ([]api.Gap, 
 	if _, err := r.symbols.Settings(ctx, want.Symbol); err != nil {
 		return nil, err
 	}
-	gaps, err := r.history.FetchQuietly(ctx, api.FetchRequest{Kind: copies.Trades, Symbols: []string{want.Symbol}, FromUS: want.FromUS, ToUS: want.ToUS})
+	needs := api.FetchRequest{Kind: copies.Trades, Symbols: []string{want.Symbol}, FromUS: want.FromUS, ToUS: want.ToUS}
+	gaps, err := r.history.FetchQuietly(ctx, needs)
 	if err != nil {
 		return nil, err
 	}
 	for _, err := range (stored{r.db}).TradesBetween(ctx, want.Symbol, want.FromUS, want.ToUS) {
 		return gaps, err // nil for the first trade, which is enough
 	}
-	return nil, api.WithGaps(&service.Error{service.ErrNotFound,
-		fmt.Sprintf("this node "+phrase.HasNoTrades+" of %s in that period", want.Symbol)}, gaps)
+	return nil, api.WithGaps(&service.Error{Kind: service.ErrNotFound,
+		Text: fmt.Sprintf("this node "+phrase.HasNoTrades+" of %s in that period", want.Symbol)}, gaps)
 }
 
 // stored implements publisher.Store.

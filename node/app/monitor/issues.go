@@ -87,7 +87,8 @@ func (ov *Overview) complete(ctx context.Context, s *problems.Snapshot, risks ma
 	if err = ov.addMishaps(ctx, s, risks); err != nil {
 		return err
 	}
-	if s.Restore, err = ov.lost.State(ctx); err != nil {
+	s.Restore, err = ov.lost.State(ctx)
+	if err != nil {
 		return err
 	}
 	if s.Rollback, err = ov.db.Rollback(ctx); err != nil {

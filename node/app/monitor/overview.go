@@ -68,7 +68,8 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 		return api.Overview{}, err
 	}
 	o := api.Overview{
-		Account: DescribeAccount(safety, ov.symbols.Generated()), Assets: []api.AssetOverview{}, Protection: countProtection(open), Issues: problems.Derive(&s),
+		Account: DescribeAccount(safety, ov.symbols.Generated()), Assets: []api.AssetOverview{},
+		Protection: countProtection(open), Issues: problems.Derive(&s),
 	}
 	midnight, err := ov.profitsAtMidnight(ctx)
 	if err != nil {

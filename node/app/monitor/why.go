@@ -115,12 +115,13 @@ func (y *Why) find(ctx context.Context, name string) (selected []replicated.Sett
 func (y *Why) explain(ctx context.Context, q api.WhyQuery, selected []replicated.Settings) ([]api.BookWhy, error) {
 	const path = "/api/v1/why"
 	owners := y.member.State().Assignments
-	answers, _ := service.AskPeers(ctx, y.member, y.log, service.QueryTimeout, path, func(ctx context.Context, node string) (theirs []api.BookWhy, err error) {
+	ask := func(ctx context.Context, node string) (theirs []api.BookWhy, err error) {
 		if slices.ContainsFunc(selected, func(s replicated.Settings) bool { return owners[s.Symbol].Node == node }) {
 			err = y.member.Get(ctx, node, path+"?"+api.EncodeQuery(q), &theirs)
 		}
 		return theirs, err
-	})
+	}
+	answers, _ := service.AskPeers(ctx, y.member, y.log, service.QueryTimeout, path, ask)
 	known := append(y.owned(ctx, selected), slices.Concat(answers...)...)
 	risk, err := y.db.RiskState(ctx)
 	if err != nil {
