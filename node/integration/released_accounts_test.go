@@ -12,6 +12,7 @@ import (
 	"hedgehog/exchange/binance"
 	"hedgehog/exchange/sim/binanceserver"
 	"hedgehog/node"
+	"hedgehog/storage/releasedtest"
 )
 
 // formerDir has a directory for each account that a recorded node has left, in their order. Each has stored.txt and the node's
@@ -30,8 +31,10 @@ func recordFormerAccounts(t *testing.T, dir string) {
 	time.Sleep(time.Until(time.Date(2024, 1, 2, 0, 0, 0, 0, time.UTC))) // candles of the future cannot be imported
 	recordAccount(t, dir, "1", "ADAUSDT.P", func(c *node.Config) { c.Exchange = "binance-futures+" + c.Exchange }, [][2]string{
 		{"baskets/hedge/start", `{"symbols":["ADAUSDT.P"],"trading":{"budget":"100","leverage":2,"stop_loss":"0.1"}}`},
-		{"baskets/hedge/signals", `{"request_id":"long","symbol":"ADAUSDT.P","position":"long"}`},
-		{"baskets/hedge/signals", `{"request_id":"short","symbol":"ADAUSDT.P","position":"short","leverage":5}`},
+		{"baskets/hedge/signals", `{"request_id":"long","symbol":"ADAUSDT.P","position":"long","prev_market_position":"flat"}`},
+		{"baskets/hedge/signals", `{"request_id":"short","symbol":"ADAUSDT.P","position":"short","prev_market_position":"long",
+			"own_stop":0.54,"leverage":5}`},
+		{"baskets/hedge/signals", `{"request_id":"resize","symbol":"ADAUSDT.P","weight":-0.5}`},
 	})
 	recordAccount(t, dir, "2", "ADAUSDT", func(c *node.Config) {
 		at := binance.At(c.Exchange)
@@ -94,6 +97,26 @@ func checkArchives(t *testing.T, dir string) {
 		got, _ := readDataDir(t, archive)
 		if want := readText(t, accounts[i]); got != want {
 			t.Errorf("archive %s has\n%s\nwant\n%s", filepath.Base(archive), got, want)
+		}
+	}
+}
+
+// The data of release 0.13 has the accounts and the previous positions that recordData has given it.
+func TestReleasedDataHasFormerAccountsAndLinks(t *testing.T) {
+	data := filepath.Join(releasedtest.Unpack(t, "c316af0"), "data")
+	archives := orFail(filepath.Glob(filepath.Join(data, "former-accounts", "*Z")))(t)
+	if len(archives) != 2 {
+		t.Fatalf("archives %v, want 2", archives)
+	}
+	for dir, lines := range map[string][]string{
+		data:        {"link core link: flat to long", "former account binance-futures-url: simulated", "former account binance: real"},
+		archives[0]: {"link hedge long: flat to long", "link hedge short: long to short", "resized ADAUSDT.P hedge"},
+	} {
+		stored, _ := readDataDir(t, dir)
+		for _, want := range lines {
+			if !strings.Contains(stored, want) {
+				t.Errorf("%s lacks %q:\n%s", filepath.Base(dir), want, stored)
+			}
 		}
 	}
 }

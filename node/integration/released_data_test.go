@@ -142,6 +142,8 @@ func recordData(t *testing.T, name string) {
 		n.change(t, token, http.MethodPost, "/api/v1/baskets/top/stop", "")
 		n.change(t, token, http.MethodPost, "/api/v1/baskets/core/start", portfolioSettings)
 		n.change(t, token, http.MethodPost, "/api/v1/baskets/core/secret", "")
+		n.signal(t, token, linkSignal)
+		n.checkHeldXRP(t, 0)
 		n.signal(t, token, doneSignal)
 		n.checkHeldXRP(t, 300)
 		n.recordOwnExits(t, token)
@@ -277,7 +279,11 @@ func goOn(t *testing.T, dir string, restored bool) {
 			}
 		}
 	}
-	if strings.Contains(readText(t, filepath.Join(dir, "stored.txt")), "\nbasket core: ") { // since release 0.5
+	stored := readText(t, filepath.Join(dir, "stored.txt"))
+	if strings.Contains(stored, "\nlink core ") { // since release 0.13
+		n.repeatLink(t, token)
+	}
+	if strings.Contains(stored, "\nbasket core: ") { // since release 0.5
 		n.continuePortfolio(t, token, restored)
 	}
 }

@@ -16,6 +16,7 @@ import (
 // The portfolio in the data of releases since 0.5. It is the only buyer of XRP.
 const (
 	portfolioSettings = `{"symbols":["SOL","XRP"],"trading":{"budget":"1000"}}`
+	linkSignal        = `{"request_id":"link","symbol":"SOL","weight":0.2,"prev_market_position":"flat"}` // since 0.13
 	doneSignal        = `{"request_id":"done","weights":{"SOL":0.2,"XRP":0.3}}`
 	waitingSignal     = `{"request_id":"waiting","symbol":"XRP","weight":0.5}` // sent during the halt
 )
@@ -50,6 +51,16 @@ func (s *solitaryNode) continuePortfolio(t *testing.T, token string, restored bo
 		t.Errorf("the answer to a new signal is %+v", answer)
 	}
 	s.checkHeldXRP(t, 0)
+}
+
+// repeatLink checks that the node still knows linkSignal, with its sender's positions.
+func (s *solitaryNode) repeatLink(t *testing.T, token string) {
+	t.Helper()
+	want := portfolio.Link{From: portfolio.Flat, To: portfolio.Long}
+	answer := s.signal(t, token, linkSignal)
+	if !answer.Duplicate || answer.Link != want {
+		t.Errorf("the answer to %s is %+v, want a duplicate with %+v", linkSignal, answer, want)
+	}
 }
 
 // checkHeldXRP checks how much XRP the account has bought and not sold, according to the exchange.

@@ -56,6 +56,11 @@ func describeStored(t *testing.T, db *storage.DB) string {
 	if s := safety.Account.Switch; s.Time != 0 { // since release 0.12
 		fmt.Fprintf(&text, "switch to %s: at %d, prices since %d, %q\n", safety.Account.Exchange, s.Time, s.PricesSince, s.Abandoned)
 	}
+	former, err := db.Replicated.FormerAccounts(t.Context())
+	check(err)
+	for _, a := range former { // since release 0.13
+		fmt.Fprintf(&text, "former account %s: %s from %d to %d, traded since %d\n", a.Exchange, a.Money, a.Start, a.End, a.TradingSince)
+	}
 	scripts, err := db.Replicated.Scripts(t.Context())
 	check(err)
 	for _, s := range scripts {
@@ -75,6 +80,9 @@ func describeStored(t *testing.T, db *storage.DB) string {
 			if m.Began != 0 { // since release 0.12
 				fmt.Fprintf(&text, "trade %s %s: began at %d\n", b.Name(), symbol, m.Began)
 			}
+			if s := m.Sender; s.Time != 0 { // since release 0.13
+				fmt.Fprintf(&text, "sender %s %s: %s to %s at %d, last stop %s\n", b.Name(), symbol, s.Before, s.After, s.Time, m.LastStop)
+			}
 		}
 		signals, err := db.Replicated.Signals(t.Context(), b.Name(), 100)
 		check(err)
@@ -82,6 +90,9 @@ func describeStored(t *testing.T, db *storage.DB) string {
 			fmt.Fprintf(&text, "signal %s %d: %s from %s at %d, %v, %s, traded %v\n", b.Name(), r.Number, r.ID, r.Source, r.Time, r.Weights, r.Fate, r.Traded)
 			if len(b.Follow.Perpetuals()) > 0 { // since release 0.12
 				fmt.Fprintf(&text, "ignored: %v\n", r.Ignored)
+			}
+			if r.IsLink() { // since release 0.13
+				fmt.Fprintf(&text, "link %s %s: %s to %s\n", b.Name(), r.ID, r.From, r.To)
 			}
 		}
 	}
@@ -97,6 +108,9 @@ func describeStored(t *testing.T, db *storage.DB) string {
 		if p.UserExits { // since release 0.11
 			fmt.Fprintf(&text, "own exits %s %s: %s to %s, keeps %s, trailed from %d, take-profit waits: %t, %d postings\n",
 				p.Symbol, p.Book, p.Stop, p.Target, p.Part.Keep, p.TrailStart.Time, p.TakeProfitWaits, len(p.Postings))
+		}
+		if p.Origin != nil && !p.Origin.Held.IsZero() { // since release 0.13
+			fmt.Fprintf(&text, "resized %s %s: from %s contracts\n", p.Symbol, p.Book, p.Origin.Held)
 		}
 		for _, o := range p.Orders {
 			ids = append(ids, o.ClientID)
@@ -116,6 +130,13 @@ func describeStored(t *testing.T, db *storage.DB) string {
 	digest(t, &text, "trades", db.Market.SelectTrades(t.Context(), sqlite.Selection{}), func(e exchange.TradeEvent) string {
 		return fmt.Sprintln(e.Symbol, e.ID, e.Price, e.Quantity, e.TradeTime, e.BuyerIsMaker)
 	})
+	books, err := db.Replicated.BookStates(t.Context(), "SOLUSDT")
+	check(err)
+	for _, b := range books {
+		if b.Running.Time != 0 { // since release 0.13
+			fmt.Fprintf(&text, "run %s %s: since %d with the settings %d\n", b.Symbol, b.Book, b.Running.Time, b.Running.Settings)
+		}
+	}
 	return text.String()
 }
 

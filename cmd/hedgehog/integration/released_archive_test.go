@@ -39,7 +39,8 @@ func TestReleasedArchivesOpen(t *testing.T) {
 				restored := filepath.Join(t.TempDir(), "restored")
 				programtest.MustRun(t, "restore", backups[i], "--data-dir", restored, "--name", "n1", "--yes")
 				warning := ""
-				if i > 0 { // a backup has no archives
+				// A backup has no archives. Since 0.13, it records that the first account had no real money, so nothing is missing.
+				if i > 0 && name == "c3776e9" {
 					warning = "warning: the file lacks the positions of any former account"
 				}
 				checkReleasedExport(t, "equity", restored, account, warning)
@@ -52,8 +53,15 @@ func TestReleasedArchivesOpen(t *testing.T) {
 }
 
 // Release 0.12 moved real fills and imported candles to its archives, where exports and backtests did not find them.
+// Release 0.13 has copied the candles back itself.
 func TestReleasedArchivesGiveFillsAndImportsBack(t *testing.T) {
-	dir := releasedtest.Unpack(t, "c3776e9")
+	for _, name := range []string{"c3776e9", "c316af0"} {
+		t.Run(name, func(t *testing.T) { checkFillsAndImports(t, releasedtest.Unpack(t, name)) })
+	}
+}
+
+// checkFillsAndImports checks that the exports of the node in dir have the real fills and the imports of its former accounts.
+func checkFillsAndImports(t *testing.T, dir string) {
 	export := func(args ...string) map[string][]string {
 		output := filepath.Join(t.TempDir(), "rows.csv")
 		r := programtest.Run(t.Context(), slices.Concat([]string{"data", "export"}, args,
