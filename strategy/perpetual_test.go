@@ -65,7 +65,7 @@ func TestFundingIsBookedWhenItWasDue(t *testing.T) {
 	check()
 }
 
-func TestLeverageNeedsAPerpetualAndTheLatestVersion(t *testing.T) {
+func TestLeverageNeedsAPerpetual(t *testing.T) {
 	definition := &strategy.Definition{Perpetuals: true}
 	for value, valid := range map[string]bool{"1": true, "10": true, "11": false, "-1": false, "2.5": false} {
 		change := []byte(`{"leverage":` + value + `}`)

@@ -3,6 +3,7 @@ package strategy_test
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -43,6 +44,7 @@ func FuzzProfitTable(f *testing.F) {
 }
 
 func TestMergeExits(t *testing.T) {
+	fieldsOfV07 := regexp.MustCompile(`"(trailing_from|take_profit_table|script_exits|leverage)":`)
 	s := strategy.DefaultSettings("mine")
 	for _, step := range []struct{ change, want string }{ // stop-loss, take-profit, table
 		{`{"take_profit":"0.05"}`, "0 0.05 []"},
@@ -62,9 +64,12 @@ func TestMergeExits(t *testing.T) {
 			t.Fatalf("after %s: %s, %v; want %s", step.change, got, err, step.want)
 		}
 		stored, _ := json.Marshal(after)
+		if fieldsOfV07.Match(stored) != after.NeedsV07() {
+			t.Fatalf("stored as %s, want new fields only if they are used", stored)
+		}
 		s = strategy.Settings{}
 		if err := json.Unmarshal(stored, &s); err != nil {
-			t.Fatalf("stored as %s, %v; want new fields only if they are used", stored, err)
+			t.Fatalf("stored as %s: %v", stored, err)
 		}
 	}
 	for _, change := range []string{`{"take_profit":"0.1","take_profit_table":"0s=0.1"}`, `{"trailing_from":"-0.1"}`, `{"take_profit_table":[]}`} {

@@ -205,14 +205,14 @@ func (r *Refusal) UnmarshalJSON(data []byte) error {
 	return d.Decode((*refusalFields)(r))
 }
 
-// HasRefusalFields reports whether an order has a refusal that is stored as an object, which needs V06.
-func (p *Position) HasRefusalFields() bool {
+// hasRefusalFields reports whether an order has a refusal that is stored as an object, which needs V06.
+func (p *Position) hasRefusalFields() bool {
 	return slices.ContainsFunc(p.Orders, func(o Order) bool { return o.Refused.hasFields() })
 }
 
 // Stored returns the position to encode for the replicated log and state; see Refusal.Stored. It does not modify p.
 func (p *Position) Stored() *Position {
-	if !p.HasRefusalFields() {
+	if !p.hasRefusalFields() {
 		return p
 	}
 	c := p.Clone()

@@ -74,7 +74,7 @@ func TestRepeatedOrderCompletesItsAuditEntry(t *testing.T) {
 
 func TestSnapshotsForRelease06HaveNoAuditLog(t *testing.T) {
 	c := auditedStopLoss("0.05")
-	if bytes.Contains(storagetest.Snapshot(t, auditedDB(t, strategy.V06, c)), []byte("audit")) || c.Version() != strategy.V07 {
+	if bytes.Contains(storagetest.Snapshot(t, auditedDB(t, strategy.V06, c)), []byte("audit")) {
 		t.Error("nodes of release 0.6 would get an audit entry")
 	}
 }

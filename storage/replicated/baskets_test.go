@@ -394,10 +394,6 @@ func TestSnapshotHasBaskets(t *testing.T) {
 }
 
 func TestCommandsOfBaskets(t *testing.T) {
-	start, choice := replicated.Command{Basket: &replicated.BasketChange{}}, replicated.Command{Choice: &replicated.BasketChoice{}}
-	if start.Version() != 4 || choice.Version() != 4 {
-		t.Errorf("versions %d and %d, want 4, so that they wait for nodes of earlier releases", start.Version(), choice.Version())
-	}
 	for want, c := range map[string]replicated.BasketChange{
 		"hold 0":    {Name: "a", Time: 1, Hold: new(0)},
 		"top 101":   {Name: "a", Time: 1, Top: new(101)},
@@ -415,9 +411,6 @@ func TestCommandsOfBaskets(t *testing.T) {
 func TestSoldBasketGetsNoPurchaseUntilItsStart(t *testing.T) {
 	l := newBasketLog(t, "A", "B")
 	sale := l.start(replicated.BasketChange{Stop: true, Now: true, Sell: true})
-	if sale.Version() != strategy.V11 || l.start(replicated.BasketChange{Remove: true}).Version() != strategy.V11 {
-		t.Error("nodes of release 0.10 would get the commands")
-	}
 	l.must(sale)
 	l.must(l.start(replicated.BasketChange{KeepStatus: true, Trading: []byte(`{"stop_loss":"0.1"}`)}))
 	l.must(l.start(replicated.BasketChange{Stop: true, Now: true}))

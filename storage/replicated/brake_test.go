@@ -8,20 +8,10 @@ import (
 	"hedgehog/strategy"
 )
 
-func TestNodesOfRelease010GetNothingOfTheBrake(t *testing.T) {
-	s := buying(1, 0)
-	s.RoundTrips = strategy.RoundTrips{Lost: 1, Profit: dec("-1")}
-	for _, c := range []replicated.Command{{Step: &s}, {Limits: &strategy.Limits{Brake: new(0)}}} {
-		if c.Version() != strategy.V11 {
-			t.Errorf("version %d of %+v, want 11", c.Version(), c)
-		}
-	}
-	s.RoundTrips = strategy.RoundTrips{}
-	limits := mustSafety(t, auditedDB(t, strategy.V10)).Limits // a client sends them back
-	for _, c := range []replicated.Command{{Step: &s}, {Limits: &limits}} {
-		if c.Version() > strategy.V10 {
-			t.Errorf("version %d of %+v, want at most 10", c.Version(), c)
-		}
+func TestClusterOfRelease010HasNoBrakeInItsLimits(t *testing.T) {
+	limits := mustSafety(t, auditedDB(t, strategy.V10)).Limits
+	if limits.Brake != nil {
+		t.Errorf("brake %d, want none", *limits.Brake)
 	}
 }
 

@@ -39,19 +39,6 @@ func withPerpetual(t *testing.T) *storage.DB {
 	return db
 }
 
-func TestOnlyCommandsAboutPerpetualsNeedV07(t *testing.T) {
-	for want, commands := range map[strategy.ClusterVersion][]replicated.Command{
-		strategy.V02: {{Seed: []string{"A"}}, trading("A", `{}`), {Step: new(step(1, 1, position(0)))}},
-		strategy.V07: {{Seed: []string{"A", perpetual}}, perpetualBook("grid", `{}`), shortStep(1, position(0)), trading("A", `{"leverage":0}`)},
-	} {
-		for _, c := range commands {
-			if got := c.Version(); got != want {
-				t.Errorf("%s: version %d, want %d", storagetest.JSON(t, c), got, want)
-			}
-		}
-	}
-}
-
 func TestLogRefusesBooksThatDoNotSuitTheMarket(t *testing.T) {
 	db := withPerpetual(t)
 	wantOutcome(t, db, nil, perpetualBook("second", `{}`), perpetualBook("second", "")) // as in an old log

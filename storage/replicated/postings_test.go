@@ -9,7 +9,7 @@ import (
 	"hedgehog/strategy"
 )
 
-func TestPostingsNeedV11AndValidAmounts(t *testing.T) {
+func TestPostingsNeedValidAmounts(t *testing.T) {
 	huge := decimal.New(1, 100)
 	for name, c := range map[string]struct {
 		posting  strategy.Posting
@@ -26,12 +26,8 @@ func TestPostingsNeedV11AndValidAmounts(t *testing.T) {
 		p.Postings, p.Disposed = []strategy.Posting{c.posting}, c.disposed
 		s := step(1, 1, p)
 		command := replicated.Command{Step: &s}
-		if _, err := command.Encode(); !errors.Is(err, c.want) || command.Version() != strategy.V11 {
-			t.Errorf("%s: version %d and error %v, want 11 and %v", name, command.Version(), err, c.want)
-		}
-		p.Postings, p.Disposed = nil, strategy.Disposal{}
-		if command.Version() > strategy.V10 {
-			t.Errorf("%s: version %d without postings", name, command.Version())
+		if _, err := command.Encode(); !errors.Is(err, c.want) {
+			t.Errorf("%s: error %v, want %v", name, err, c.want)
 		}
 	}
 }

@@ -17,9 +17,12 @@ func TestRefusalsAreStoredAsTextUntilTheUpgrade(t *testing.T) {
 	db := owned(t)
 	storagetest.Apply(t, db, replicated.Command{Halt: &replicated.Halt{Level: strategy.HaltBuying, By: "test", Time: 1}})
 	forms := []struct {
-		cluster, command strategy.ClusterVersion
-		stored, shown    string
-	}{{strategy.V05, strategy.V02, text, text}, {strategy.V06, strategy.V06, `"refused":{"kind":"halted"}`, strings.Replace(text, "limits of losses", "loss limits", 1)}}
+		cluster       strategy.ClusterVersion
+		stored, shown string
+	}{
+		{strategy.V05, text, text},
+		{strategy.V06, `"refused":{"kind":"halted"}`, strings.Replace(text, "limits of losses", "loss limits", 1)},
+	}
 	for i, tt := range forms {
 		n := int64(i)
 		storagetest.Apply(t, db, replicated.Command{Upgrade: &replicated.UpgradeChange{Version: tt.cluster}})
@@ -29,8 +32,9 @@ func TestRefusalsAreStoredAsTextUntilTheUpgrade(t *testing.T) {
 		p := position(n)
 		p.Orders[0].State, p.Orders[0].Refused = strategy.Void, refusal
 		next := replicated.Command{Step: new(step(2*n+2, n+1, p))}
-		if data := string(storagetest.Entry(t, 1, next).Data); !strings.Contains(data, tt.stored) || next.Version() != tt.command {
-			t.Errorf("command %s, want version %d with %s", data, tt.command, tt.stored)
+		data := string(storagetest.Entry(t, 1, next).Data)
+		if !strings.Contains(data, tt.stored) {
+			t.Errorf("command %s, want it with %s", data, tt.stored)
 		}
 		if got := storagetest.JSON(t, next.Step.Positions); !strings.Contains(got, tt.shown) {
 			t.Errorf("the trader publishes %s, want %s", got, tt.shown)

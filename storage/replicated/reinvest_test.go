@@ -75,16 +75,3 @@ func TestOrderInTheStepOfACloseWaitsForTheNewShare(t *testing.T) {
 	}
 	l.wantBuy("A", "")
 }
-
-func TestOlderNodesGetNoSettingsThatTheyDoNotKnow(t *testing.T) {
-	for change, needs := range map[string]bool{
-		`{"reinvest":false}`: true, `{"MAX_LOSSES":"3"}`: true, `{"script_exits":{"loss_pause":"1h"}}`: true,
-		`{"budget":"5","params":{"reinvest":"1","max_losses":"2"},"script_exits":null}`: false,
-	} {
-		for _, c := range []replicated.Command{trading("A", change), {Basket: &replicated.BasketChange{Trading: []byte(change)}}} {
-			if (c.Version() == strategy.V10) != needs {
-				t.Errorf("%s has the version %d", change, c.Version())
-			}
-		}
-	}
-}

@@ -33,9 +33,6 @@ func TestRollbackStartsOneGeneration(t *testing.T) {
 		{"again within the minute", 2, 100, nil, 101},
 	} {
 		c := replicated.Command{Rollback: &replicated.RollbackChange{Rollback: noticed, Node: "n1", Epoch: tt.epoch, Generation: tt.generation}}
-		if c.Version() != strategy.V06 {
-			t.Fatalf("version %d, which release 0.5 would try to apply", c.Version())
-		}
 		r := mustApplyAll(t, db, storagetest.Entry(t, uint64(100+i), c))[0]
 		if s := storagetest.State(t, db); !errors.Is(r.Err, tt.err) || s.Generation != tt.want || s.Origin != 1 {
 			t.Errorf("%s: %v, generation %d of origin %d; want %v, %d of 1", tt.name, r.Err, s.Generation, s.Origin, tt.err, tt.want)

@@ -101,8 +101,6 @@ func validOwnPrices(stop, target decimal.Decimal) error {
 	return err
 }
 
-func (c *SignalChange) needsV13() bool { return c.IsLink() || c.Unlinked }
-
 func (c *SignalChange) scope() Scope { return Scope{} }
 
 func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err error) {

@@ -60,8 +60,9 @@ func TestCoinsThatOtherBooksHoldAreNotSpent(t *testing.T) {
 		if held != "" {
 			c.Marks.Held = map[string]decimal.Decimal{"USDT": dec(held)}
 		}
-		if r := storagetest.Apply(t, db, c); r.Err != nil || (c.Version() == strategy.V05Risk) != (held != "") {
-			t.Fatalf("marks of version %d: %v", c.Version(), r.Err)
+		r := storagetest.Apply(t, db, c)
+		if r.Err != nil {
+			t.Fatalf("marks: %v", r.Err)
 		}
 	}
 	mark("14", "100")

@@ -72,11 +72,8 @@ func TestGroupOfStepsFailsAsAWhole(t *testing.T) {
 	mustStep(t, db, *steps[0])
 }
 
-func TestGroupOfStepsIsValidatedAndNeedsVersion10(t *testing.T) {
+func TestGroupOfStepsIsValidated(t *testing.T) {
 	valid := new(step(1, 0))
-	if v := (replicated.Command{Steps: []*replicated.StepChange{valid}}).Version(); v != strategy.V10 {
-		t.Errorf("version %d, want 10", v)
-	}
 	for _, other := range []*replicated.StepChange{nil, new(step(0, 0))} {
 		if _, err := (replicated.Command{Steps: []*replicated.StepChange{valid, other}}).Encode(); !errors.Is(err, replicated.ErrInvalid) {
 			t.Errorf("with %+v: %v, want ErrInvalid", other, err)

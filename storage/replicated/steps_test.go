@@ -213,18 +213,17 @@ func TestOldPositionsAreDeletedAndStillCounted(t *testing.T) {
 	}
 }
 
-// Nodes of earlier releases refuse fields that they do not know, and have to apply all other steps.
-func TestOnlyStepsWithOwnExitsHaveVersion6(t *testing.T) {
+func TestOwnExitsAreValidatedAndEncodedOnlyIfUsed(t *testing.T) {
 	p := position(0)
 	s := step(2, 1, p)
 	c := replicated.Command{Step: &s}
-	if data, err := c.Encode(); err != nil || c.Version() != 1 || bytes.Contains(data, []byte("own_")) {
-		t.Errorf("step of version %d: %s, %v; want version 1 without new fields", c.Version(), data, err)
+	if data, err := c.Encode(); err != nil || bytes.Contains(data, []byte("own_")) {
+		t.Errorf("step without own exits: %s, %v", data, err)
 	}
 	p.Stop, p.Target = dec("1.25"), dec("2")
 	data, err := c.Encode()
-	if err != nil || c.Version() != strategy.V05Scripts {
-		t.Fatalf("version %d, %v; want 6", c.Version(), err)
+	if err != nil {
+		t.Fatal(err)
 	}
 	decoded, err := replicated.DecodeCommand(data)
 	if err != nil {
@@ -239,15 +238,15 @@ func TestOnlyStepsWithOwnExitsHaveVersion6(t *testing.T) {
 	}
 }
 
-func TestOnlyStepsWithReceiptsHaveVersion7(t *testing.T) {
+func TestReceiptsAreValidatedAndEncodedOnlyIfUsed(t *testing.T) {
 	s := step(2, 1, position(0))
 	c := replicated.Command{Step: &s}
 	if data, err := c.Encode(); err != nil || bytes.Contains(data, []byte("receipts")) {
 		t.Errorf("step without receipts: %s, %v", data, err)
 	}
 	s.Receipts = []strategy.Receipt{{ID: "a1", Terms: "BUY 0 0 5", Order: "hh-1"}}
-	if _, err := c.Encode(); err != nil || c.Version() != strategy.V05 {
-		t.Errorf("version %d, %v; want 7", c.Version(), err)
+	if _, err := c.Encode(); err != nil {
+		t.Errorf("step with a receipt: %v", err)
 	}
 	s.Receipts[0].ID = "a 1"
 	if _, err := c.Encode(); !errors.Is(err, replicated.ErrInvalid) {

@@ -72,13 +72,10 @@ func TestOutdatedSearchIsRefused(t *testing.T) {
 	}
 }
 
-func TestUnclaimedCoinsAreValidatedAndNeedVersion5(t *testing.T) {
+func TestUnclaimedCoinsAreValidated(t *testing.T) {
 	for _, c := range []*replicated.UnclaimedChange{found(0, "1", "B", "A"), found(0, "1", "A", "A"), found(0, "1e99", "A"), found(0, "1", ""), found(-1, "1"), {}} {
 		if _, err := (replicated.Command{Unclaimed: c}).Encode(); !errors.Is(err, replicated.ErrInvalid) {
 			t.Errorf("%+v: %v, want it to be invalid", c, err)
 		}
-	}
-	if v := (replicated.Command{Unclaimed: found(0, "1", "A")}).Version(); v != 5 {
-		t.Errorf("version %d, want 5", v)
 	}
 }

@@ -186,15 +186,15 @@ func TestRecoveryAndANewAccountEndSignals(t *testing.T) {
 	}
 }
 
-// Commands of earlier releases have no switch, and must keep their version and effect.
+// Commands of earlier releases have no switch, and must keep their effect.
 func TestOnlyASwitchRemovesSymbolsAndTheirBaskets(t *testing.T) {
 	l := newWeightsLog(t)
 	for _, id := range []string{"first", "replaced", "switched"} {
 		change := replicated.AccountChange{Account: replicated.Account{Exchange: "x", ID: id, Money: strategy.Simulated}, Replace: true}
-		version, baskets := strategy.V02, 1
+		baskets := 1
 		if id == "switched" {
 			change.Switch.Time, change.Unlisted = 1, []string{"A"}
-			version, baskets = strategy.V12, 0
+			baskets = 0
 		}
 		command := replicated.Command{Account: &change}
 		l.must(command)
@@ -203,8 +203,8 @@ func TestOnlyASwitchRemovesSymbolsAndTheirBaskets(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if command.Version() != version || len(all) != baskets || (unknown != nil) != (id == "switched") {
-			t.Errorf("%s: version %d, %d baskets, symbol: %v", id, command.Version(), len(all), unknown)
+		if len(all) != baskets || (unknown != nil) != (id == "switched") {
+			t.Errorf("%s: %d baskets, symbol: %v", id, len(all), unknown)
 		}
 	}
 }
@@ -296,35 +296,26 @@ func TestSecretIsReplaced(t *testing.T) {
 	}
 }
 
-// Nodes of version 6 refuse fields that they do not know.
-func TestOnlyWeightsAndRenewalsNeedVersion7(t *testing.T) {
+func TestWeightsAndRenewalsAreStoredOnlyIfUsed(t *testing.T) {
 	l := newBasketLog(t, "A")
-	plain, progress, renewed := step(2, 1, position(0)), step(2, 1), step(2, 1, position(0))
-	progress.Progress.Task, renewed.Positions[0].Renewed = 1, true
+	plain := step(2, 1, position(0))
 	for _, c := range []replicated.Command{{Step: &plain}, l.start(replicated.BasketChange{Hold: new(1)})} {
 		data, err := c.Encode()
 		for _, field := range []string{"progress", "task", "renewed", "first_leg", "sold_legs", "weights"} {
-			if err != nil || c.Version() > strategy.V05Scripts || bytes.Contains(data, []byte(field)) {
-				t.Errorf("%s, %v: want a command of the former version", data, err)
+			if err != nil || bytes.Contains(data, []byte(field)) {
+				t.Errorf("%s, %v: want a command without %s", data, err, field)
 			}
 		}
 	}
 	if s := storagetest.Snapshot(t, l.DB); bytes.Contains(s, []byte("follow")) || bytes.Contains(s, []byte("task")) {
 		t.Errorf("the snapshot of a basket without weights has new fields: %s", s)
 	}
-	for _, c := range []replicated.Command{
-		{Step: &progress}, {Step: &renewed}, l.signal("a", "A", "1"), {Secret: new(replicated.SecretChange)}, l.start(replicated.BasketChange{Weights: new(portfolio.Change)}),
-	} {
-		if c.Version() != strategy.V05 {
-			t.Errorf("%+v has version %d, want 7", c, c.Version())
-		}
-	}
 	if state, err := newWeightsLog(t).Replicated.ClusterState(t.Context()); err != nil || state.Version != strategy.V05 {
 		t.Errorf("the cluster has version %d, %v; want 7, so that no older node joins", state.Version, err)
 	}
 }
 
-func TestOnlyPortfoliosOfPerpetualsNeedVersion9(t *testing.T) {
+func TestOnlyPortfoliosOfPerpetualsTakeShortsAndPerpetuals(t *testing.T) {
 	l := newWeightsLog(t)
 	exit := l.signal("a", "A.P", "0")
 	exit.Signal.Closes = portfolio.Long
@@ -334,15 +325,12 @@ func TestOnlyPortfoliosOfPerpetualsNeedVersion9(t *testing.T) {
 		l.start(replicated.BasketChange{Weights: &portfolio.Change{Weights: map[string]decimal.Decimal{"A.P": dec("1")}}}),
 		l.start(replicated.BasketChange{Trading: []byte(`{"leverage":2}`)}),
 	} {
-		if _, err := c.Encode(); err != nil || c.Version() != strategy.V07 {
-			t.Errorf("command %d has version %d, %v; want 9", i, c.Version(), err)
+		if _, err := c.Encode(); err != nil {
+			t.Errorf("command %d: %v", i, err)
 		}
 	}
 	for _, symbol := range []string{"A", "A.P"} { // earlier releases store the latter as refused
-		c := l.signal(symbol, symbol, "0")
-		if l.must(c); c.Version() != strategy.V05 {
-			t.Errorf("a spot portfolio's signal for %s has version %d, want 7", symbol, c.Version())
-		}
+		l.must(l.signal(symbol, symbol, "0"))
 	}
 	l.wantFates("unchanged refused")
 	if _, err := l.signal("b", "A", "-0.5").Encode(); !errors.Is(err, replicated.ErrInvalid) {
@@ -368,7 +356,7 @@ func TestStartWithALowerLeverageOpensNothing(t *testing.T) {
 	}
 }
 
-func TestPartsAndPricesAreCheckedAndNeedVersion11(t *testing.T) {
+func TestPartsAndPricesAreChecked(t *testing.T) {
 	l := newWeightsLog(t)
 	for fields, valid := range map[string]bool{
 		`"symbol":"A","close_part":"0.5","keep":"2"`: true,
@@ -389,8 +377,8 @@ func TestPartsAndPricesAreCheckedAndNeedVersion11(t *testing.T) {
 		if err := json.Unmarshal([]byte("{"+fields+"}"), c.Signal); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := c.Encode(); (err == nil) != valid || c.Version() != strategy.V11 {
-			t.Errorf("%s: %v and version %d, want valid: %t, and 11", fields, err, c.Version(), valid)
+		if _, err := c.Encode(); (err == nil) != valid {
+			t.Errorf("%s: %v, want valid: %t", fields, err, valid)
 		}
 	}
 }
@@ -415,11 +403,6 @@ func TestOnlyRealLeverageRefusesAnEntryWithIgnoredFields(t *testing.T) {
 		c.Signal.Ignored = []string{"stop_loss"}
 		l.must(c)
 		l.wantFates(test.want)
-		before := c.Version()
-		c.Signal.Ignored = []string{"leverage"}
-		if before != strategy.V11 || c.Version() != strategy.V12 {
-			t.Errorf("versions %d and %d, want 11 for stop_loss and 12 for leverage", before, c.Version())
-		}
 		c.Signal.Ignored = []string{"two\nlines"}
 		if _, err := c.Encode(); err == nil {
 			t.Error("a field's name may have a line break")
@@ -441,8 +424,7 @@ func TestRealAccountInheritsNoLeverageLimitAboveTheDefault(t *testing.T) {
 	}
 }
 
-// Nodes of release 0.12 reject unknown fields, so only the commands that have none may keep an older version.
-func TestLinksAreValidatedAndNeedV13(t *testing.T) {
+func TestLinksAreValidated(t *testing.T) {
 	stays := portfolio.Signal{ID: "a", Source: "test", Symbol: "A", Link: portfolio.Link{From: "long", To: "long"}}
 	l := newWeightsLog(t)
 	for name, test := range map[string]struct {
@@ -462,8 +444,8 @@ func TestLinksAreValidatedAndNeedV13(t *testing.T) {
 		c := l.signal("a", "A", "0.5")
 		c.Signal.Link = portfolio.Link{From: "flat", To: "long"}
 		test.change(c.Signal)
-		if _, err := c.Encode(); errors.Is(err, replicated.ErrInvalid) == test.valid || test.valid && c.Version() != strategy.V13 {
-			t.Errorf("%s: version %d, %v", name, c.Version(), err)
+		if _, err := c.Encode(); errors.Is(err, replicated.ErrInvalid) == test.valid {
+			t.Errorf("%s: %v, want valid: %t", name, err, test.valid)
 		}
 	}
 }

@@ -54,15 +54,12 @@ func Replacement(field string) string {
 	return cmp.Or(misspellings[field], replacements[strings.Replace(field, "_", "", 1)])
 }
 
-// NamedSinceV12 reports whether nodes before strategy.V12 reject a signal that has a field in Signal.Ignored.
-func NamedSinceV12(field string) bool { return Replacement(field) == "" }
-
 // DescribeIgnored returns the ignored fields, each with advice.
 func (s *Signal) DescribeIgnored() string {
 	var fields []string
 	for _, field := range s.Ignored {
 		advice := "use " + Replacement(field)
-		if NamedSinceV12(field) {
+		if Replacement(field) == "" {
 			advice = cmp.Or(remedies[strings.ToLower(field)], "it is unknown: leave it out")
 		}
 		fields = append(fields, fmt.Sprintf("%s (%s)", field, advice))

@@ -203,7 +203,7 @@ func openDatabase(t testing.TB, path string) *sql.DB {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = db.Close() }) // it is only read
+	t.Cleanup(func() { _ = db.Close() }) // no transaction is open
 	return db
 }
 

@@ -54,7 +54,7 @@ func (rm *RealMoney) check(ctx context.Context, o *api.Overview, q api.RealMoney
 	case a.NeedsReport && a.ID == "" && !rm.account.hasNoID():
 		return errors.New("this node has not read the account yet: try again in a few seconds, and check 'hedgehog status' if that lasts")
 	case a.NeedsReport:
-		if err := checkFutures(o, q, rm.account.member.Version()); err != nil || dryRun {
+		if err := checkFutures(o, q); err != nil || dryRun {
 			return err
 		}
 		if err := rm.testAlert(ctx); err != nil {
@@ -67,14 +67,12 @@ func (rm *RealMoney) check(ctx context.Context, o *api.Overview, q api.RealMoney
 }
 
 // checkFutures returns the first condition that a real futures account lacks. The report comes last, because it costs money.
-func checkFutures(o *api.Overview, q api.RealMoneyQuery, version strategy.ClusterVersion) error {
+func checkFutures(o *api.Overview, q api.RealMoneyQuery) error {
 	a, silent := &o.Account, slices.IndexFunc(o.Issues, problems.IsNoAlerts)
 	hash := registry.AccountHash(a.Exchange, a.ID)
 	advice := fmt.Sprintf("run 'hedgehog exchange verify --exchange %s --orders --json > report.json' with the node's API key, "+
 		"and then 'hedgehog trade allow-real-money --report report.json'", a.Exchange)
 	switch {
-	case version.Before(strategy.V13): // the permission would also apply to nodes with the former rules for stops and signals
-		return errors.New("release 0.12 must not trade real futures: upgrade all nodes, and try again")
 	case a.ID == "":
 		return errors.New("the account has no id yet: transfer money to its futures wallet, and restart the node")
 	case len(a.Limits.BoundedAssets()) == 0:

@@ -1,8 +1,6 @@
 package control
 
 import (
-	"fmt"
-	"strings"
 	"testing"
 
 	"hedgehog/exchange/decimal"
@@ -11,14 +9,11 @@ import (
 	"hedgehog/strategy"
 )
 
-func TestRealFuturesWaitForTheEndOfAnUpgrade(t *testing.T) {
+func TestRealFuturesAreAllowedWithLimitsAndAReport(t *testing.T) {
 	o := api.Overview{Account: api.Account{Exchange: "binance-futures", ID: "1"}}
 	o.Account.Limits.Assets = map[string]strategy.AssetLimits{"USDT": {Budget: decimal.New(500, 0), DailyLoss: decimal.New(25, 0)}}
 	q := api.RealMoneyQuery{ReportAccount: registry.AccountHash("binance-futures", "1"), ReportResult: "passed"}
-	if err := checkFutures(&o, q, strategy.V12); !strings.Contains(fmt.Sprint(err), "upgrade all nodes") {
-		t.Errorf("during the upgrade: error %v", err)
-	}
-	if err := checkFutures(&o, q, strategy.V13); err != nil {
-		t.Errorf("after the upgrade: %v", err)
+	if err := checkFutures(&o, q); err != nil {
+		t.Error(err)
 	}
 }

@@ -60,11 +60,7 @@ func (bs *Baskets) signal(ctx context.Context, name, source string, s api.Signal
 			return a, err
 		}
 	}
-	if bs.member.Version().Before(strategy.V13) {
-		s.Previous = ""
-	} else {
-		c.Unlinked = source == secretSource && s.LacksPrevious() && len(b.Follow.Perpetuals()) > 0
-	}
+	c.Unlinked = source == secretSource && s.LacksPrevious() && len(b.Follow.Perpetuals()) > 0
 	if c.Signal, err = s.Resolve(bs.names(ctx, &b, b.Quote), b.Follow.Long()); err != nil {
 		return a, service.Invalid("%v", err)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // next is the version that the next release will have.
-const next = "0.13.0"
+const next = "0.14.0"
 
 // cutoff records that the nodes of releases after last refuse those of releases before oldest.
 type cutoff struct{ last, oldest string }
@@ -20,6 +20,7 @@ var cutoffs = []cutoff{
 	{last: "0.10", oldest: "0.10"},
 	{last: "0.11", oldest: "0.11"},
 	{last: "0.12", oldest: "0.12"},
+	{last: "0.13", oldest: "0.13"},
 }
 
 // numbers has the number of each release by the first seven digits of its commit.
@@ -36,6 +37,7 @@ var numbers = map[string]string{
 	"e8ec4f4": "0.10",
 	"ef3dd6c": "0.11",
 	"c3776e9": "0.12",
+	"c316af0": "0.13",
 }
 
 // Version returns the version of a build, given the one that Go has recorded for its module. A tag such as v0.5.0

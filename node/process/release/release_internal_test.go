@@ -105,6 +105,8 @@ func TestThrough(t *testing.T) {
 		{"ef3dd6c", "0.12.0-dev", ""},
 		{"ef3dd6c", "0.13.0-dev", "0.12"},
 		{"c3776e9", "0.13.0-dev", ""},
+		{"c3776e9", "0.14.0-dev", "0.13"},
+		{"c316af0", "0.14.0-dev", ""},
 	} {
 		if got := Through(tt.from, tt.to); got != tt.want {
 			t.Errorf("Through(%q, %q) = %q, want %q", tt.from, tt.to, got, tt.want)
