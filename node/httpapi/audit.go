@@ -22,7 +22,7 @@ func authorOf(r *http.Request, caller access.Caller) auditlog.Author {
 	return a
 }
 
-// act is send for an action that no replicated command describes; see app.Recorded.
+// act is send for an action that no replicated command describes; see admin.Recorded.
 func act[B, A any](srv *Server, kind auditlog.Kind, action string, do func(context.Context, B) (A, error)) call {
 	return send(admin.Recorded(srv.app.Audit, kind, action, do))
 }

@@ -22,7 +22,7 @@ type StepQueue struct {
 type turn struct {
 	since    exchange.Micros
 	began    exchange.Micros // when it has stopped waiting
-	onlyBuys atomic.Bool     // see trader.Book.OnlyBuys
+	onlyBuys atomic.Bool     // see trader.Live.OnlyBuys
 	begun    chan struct{}   // closed when the step may be committed
 }
 

@@ -113,7 +113,7 @@ func (r *Rehearsal) err() error {
 func (r *Rehearsal) MissingCandles() []strategy.Series { return r.trader.book.Candles().Missing() }
 
 // ReadCandles reads a series from the exchange, and returns the function that passes it to the book; see
-// trader.Book.LoadCandles. It is safe for concurrent use.
+// trader.Live.LoadCandles. It is safe for concurrent use.
 func (r *Rehearsal) ReadCandles(ctx context.Context, s strategy.Series) (load func() bool, err error) {
 	candles, err := readSeries(ctx, r.stage, r.stage.market.Symbol.Name, s, nil)
 	return func() bool { return r.trader.book.LoadCandles(r.stage.now, s, candles) }, err

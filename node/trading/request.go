@@ -140,7 +140,7 @@ func placed(p *strategy.Position, clientID string, refusal error) (bool, error) 
 }
 
 // Leave waits until the book owes no stop order. If the node is the last one that can trade, it also cancels the orders that could buy
-// something that nobody protects; see trader.Book.Leave. It is safe for concurrent use.
+// something that nobody protects; see trader.Live.Leave. It is safe for concurrent use.
 func (t *Trader) Leave(ctx context.Context, last bool) error {
 	for {
 		done := false // may change after an error

@@ -24,14 +24,14 @@ import (
 	"hedgehog/strategy/builtin/manual"
 )
 
-// Node reads and changes the settings of symbols. app.Settings and api.Client implement it.
+// Node reads and changes the settings of symbols. control.Settings and api.Client implement it.
 type Node interface {
 	Symbol(ctx context.Context, name string) (api.Settings, error)
 	ChangeSymbols(ctx context.Context, change api.SymbolsChange) (api.ChangedSymbols, error)
 }
 
 // Checker is a Node that can check a change without making it. Only with such a node does a dry run find all that a start
-// would refuse. app.Settings implements it.
+// would refuse. control.Settings implements it.
 type Checker interface {
 	// CheckSymbols returns the failures and the warnings of ChangeSymbols.
 	CheckSymbols(ctx context.Context, change api.SymbolsChange) (api.ChangedSymbols, error)

@@ -1,6 +1,6 @@
 // Package unclaimed finds coins that the cluster had bought before it was restored or recovered, and that no book holds.
 //
-// A book that was trading in the restored state recovers its newer orders by itself (trader.Book.Recover). The orders
+// A book that was trading in the restored state recovers its newer orders by itself (trader.Live.Recover). The orders
 // of other books are lost: their ids have neither the book's name nor its stop-loss. What they have bought shows only as
 // a balance, like the user's own coins. So one node searches the past orders of each symbol whose base asset differs
 // from what the books hold, and stores the result in the replicated state (replicated.Unclaimed):
