@@ -216,9 +216,9 @@ BENCH ?= .
 bench: ## measure; BENCH=regexp chooses
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 
-# AGED=directory keeps the generated data directories (1.5 GB), and uses them again. The limit on memory is for a node without GOGC.
+# AGED=directory keeps the generated data directories (1.5 GB), and uses them again. The node inherits GOGC, so a high value breaks its limit.
 bench-age: ## measure a node on a data directory of five years; fails beyond 300 MB
-	env -u GOGC $(GO) test -run '^$$' -bench '^BenchmarkAge$$' -benchtime 1x -timeout 0 ./cmd/hedgehog/e2e $(if $(AGED),-aged $(abspath $(AGED)))
+	$(GO) test -run '^$$' -bench '^BenchmarkAge$$' -benchtime 1x -timeout 0 ./cmd/hedgehog/e2e $(if $(AGED),-aged $(abspath $(AGED)))
 
 # In a network namespace of its own, the loopback device counts only the benchmark's packets.
 COST ?= .
