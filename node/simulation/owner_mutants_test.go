@@ -9,7 +9,7 @@ import (
 // ownerMutants are the bugs that -owner must find.
 var ownerMutants = mutanttest.Mutants{
 	"owner: flag with the script's value is forgotten": {{"strategy/scriptexits.go", `!slices.Contains(own, x.Name)`, `(MUTANT || !slices.Contains(own, x.Name))`}},
-	"owner: candle waits for a trade":                  {{"strategy/trader/book_market.go", `if b.candles.Close(`, `if !MUTANT && b.candles.Close(`}},
+	"owner: candle waits for a trade":                  {{"strategy/trader/live_market.go", `if b.candles.Close(`, `if !MUTANT && b.candles.Close(`}},
 
 	"owner: losses are not reinvested": {{"strategy/reinvest.go", `if s.ReinvestFrom == nil || s.Basket {`, `if s.ReinvestFrom == nil || s.Basket || MUTANT && closed.LessThan(*s.ReinvestFrom) {`}},
 	"owner: young position is sold": {{"strategy/trader/exitrules.go", `if e.MaxAge > 0 {`, `if MUTANT {
