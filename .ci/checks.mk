@@ -1,7 +1,7 @@
 # The parts of make check and make nightly, and the measurements. The Makefile includes this file.
 
 .PHONY: format lint-new lint-modules vulnerabilities page-modules page-check race race-packages race-0 race-1 race-2 race-3 fuzz \
-  simulate simulate-perpetuals simulate-owner matrix twins chart-runs released-data seeds seeds-binance seeds-okx seeds-owner seeds-pairs \
+  simulate simulate-perpetuals simulate-owner matrix twins tight-money chart-runs released-data seeds seeds-binance seeds-okx seeds-owner seeds-pairs \
   seeds-perpetuals seeds-futures matrix-futures matrix-single seeds-faults mutants soak lasting lasting-faults faults failover \
   bench bench-age bench-cost bench-peers uncalled nightly-parts FORCE
 
@@ -108,7 +108,7 @@ matrix: ## test every protection under every fault, in both protocols, and some 
 
 # The parts of make nightly. The workflow runs each in a job of its own.
 SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures matrix-single seeds-faults
-PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled twins chart-runs matrix $(SEED_PARTS) faults lasting-faults \
+PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled twins tight-money chart-runs matrix $(SEED_PARTS) faults lasting-faults \
   released-data upgrade-check old-releases package-check systemd-check vulnerabilities
 nightly-parts: ## list the parts of make nightly
 	@echo $(PARTS)
@@ -176,6 +176,9 @@ seeds-faults: ## seeds with the real Raft and gossip, under faults of ports, lin
 
 twins: ## compare the twins of 1,000 stories; make test has 100
 	$(GO) test -count=1 -vet=off ./strategy/trader -run TwinsAgree -first $$((($(BATCH) - 1) * 1000)) -stories 1000
+
+tight-money: ## compare 400 backtests with tight and with ample money; make check has 50
+	$(GO) test -count=1 -vet=off ./data/backtest -run TightMoney -tight-first $$((($(BATCH) - 1) * 400)) -tight-runs 400
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .

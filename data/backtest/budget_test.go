@@ -20,8 +20,8 @@ func TestBudgetOfTheWholeAccountIsSpentAgain(t *testing.T) {
 	if w := p.Results[0].Warning; w != "" {
 		t.Errorf("warning %q after small losses", w)
 	}
-	if p.Cycles != 3 || p.Results[0].Refused != 1 {
-		t.Errorf("%d cycles, %d refusals (%s), want 3 and the first one", p.Cycles, p.Results[0].Refused, p.Results[0].LastRefusal)
+	if p.Cycles != 3 || p.Results[0].Refused != 0 {
+		t.Errorf("%d cycles, %d refusals (%s), want 3 and none", p.Cycles, p.Results[0].Refused, p.Results[0].LastRefusal)
 	}
 }
 
@@ -65,7 +65,7 @@ func TestStrategyLostMoreThanItsBudget(t *testing.T) {
 }
 
 // With a fine tick and step, the smaller order cost billionths more than was left, and was refused too.
-func TestOrderAfterALossIsRefusedOnce(t *testing.T) {
+func TestCutOrderAfterALossIsNoRefusal(t *testing.T) {
 	c := config(t, "XRPUSDT", "100", "chunks=1")
 	c.Settings.StopLoss, c.Settings.Pause = d("0.01"), 0
 	c.Symbol.Filters.TickSize, c.Symbol.Filters.StepSize = d("0.00000001"), d("0.00000001")
@@ -73,8 +73,8 @@ func TestOrderAfterALossIsRefusedOnce(t *testing.T) {
 	for high := d("0.51234567"); len(prices) < 60; high = high.Mul(d("0.97")).Round(8) {
 		prices = append(prices, high.String(), high.String(), high.String(), high.String(), high.String(), high.Mul(d("0.998")).Round(8).String())
 	}
-	if got := mustRun(t, c, backtest.Memory(minuteTrades(t, prices...))); got.Cycles != 9 || got.Refused != 1 {
-		t.Errorf("%d cycles and %d refusals, want 9 and 1: %s", got.Cycles, got.Refused, got.LastRefusal)
+	if got := mustRun(t, c, backtest.Memory(minuteTrades(t, prices...))); got.Cycles != 9 || got.Refused != 0 {
+		t.Errorf("%d cycles and %d refusals, want 9 and none: %s", got.Cycles, got.Refused, got.LastRefusal)
 	}
 }
 

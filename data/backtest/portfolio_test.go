@@ -53,10 +53,16 @@ func TestBacktestsShareWallet(t *testing.T) {
 	for i := range late {
 		late[i].Time += 3_600_000_000
 	}
-	p := mustRunPortfolio(t, "150", backtest.Task{second, backtest.Memory(late)}, backtest.Task{first, backtest.Memory(early)})
+	tasks := []backtest.Task{{second, backtest.Memory(late)}, {first, backtest.Memory(early)}}
+	p := mustRunPortfolio(t, "109", tasks...)
 	if bought, refused := p.Results[1], p.Results[0]; bought.Fills != 1 || refused.Fills != 0 || refused.Refused != 1 ||
-		!strings.Contains(refused.LastRefusal, "buy for 100 USDT: the wallet has 50 USDT free") {
+		!strings.Contains(refused.LastRefusal, "the order needs 100 USDT, and the account has 9 left, which is less than a tenth") {
 		t.Errorf("%d and %d fills, refused %q: want an order for the earlier trades only", bought.Fills, refused.Fills, refused.LastRefusal)
+	}
+	p = mustRunPortfolio(t, "150", tasks...)
+	const want = "the account left too little money, which cut 1 purchase by more than a tenth"
+	if cut := p.Results[0]; !cut.TakerVolume.Equal(d("50")) || cut.Warning != want || !strings.Contains(backtest.Cut(p.Results), want) {
+		t.Errorf("the later trades buy for %s with the warning %q, want 50 and %q", cut.TakerVolume, cut.Warning, want)
 	}
 	if p.CAGR == nil || p.Sharpe == nil || !p.ProfitShare.Equal(p.Profit.DivRound(d("150"), 8)) {
 		t.Errorf("CAGR %v, Sharpe ratio %v, profit %s of the wallet", p.CAGR, p.Sharpe, p.ProfitShare)

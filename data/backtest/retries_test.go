@@ -134,7 +134,6 @@ func TestSkippedRetriesChangeNoOrder(t *testing.T) {
 }
 
 func TestRefusedPurchasesAreNotRetriedInVain(t *testing.T) {
-	limits := strategy.DefaultLimits()
 	for name, test := range map[string]struct {
 		config  backtest.Config
 		wallet  string
@@ -147,6 +146,7 @@ func TestRefusedPurchasesAreNotRetriedInVain(t *testing.T) {
 		"small wallet":   {withStrategy(config(t, "XRPUSDT", "10000"), &grid.Definition), "2500", 1},
 		"shared wallet":  {withStrategy(config(t, "XRPUSDT", "10000"), &grid.Definition), "2500", 2},
 	} {
+		limits := strategy.DefaultLimits()
 		var tasks []backtest.Task
 		for i, symbol := range []string{"XRPUSDT", "ADAUSDT"}[:test.symbols] {
 			c := test.config
@@ -156,8 +156,12 @@ func TestRefusedPurchasesAreNotRetriedInVain(t *testing.T) {
 		}
 		got, want := runTogether(t, t, d(test.wallet), tasks), runTogether(t, t, d(test.wallet), retryingAlways(tasks))
 		checkSameOrders(t, got, want)
-		if got.decisions*10 > want.decisions {
-			t.Errorf("%s: %d decisions, and %d with every retry", name, got.decisions, want.decisions)
+		// A wallet causes no retries at all. An overbooked limit of the same amount does.
+		limits.Assets = map[string]strategy.AssetLimits{"USDT": {Budget: d(test.wallet)}}
+		limited, every := runTogether(t, t, decimal.Zero, tasks), runTogether(t, t, decimal.Zero, retryingAlways(tasks))
+		checkSameOrders(t, limited, every)
+		if max(got.decisions, limited.decisions)*10 > every.decisions {
+			t.Errorf("%s: %d decisions, %d under a limit, and %d with every retry", name, got.decisions, limited.decisions, every.decisions)
 		}
 	}
 }
@@ -169,11 +173,11 @@ func TestStrategyWithoutMoneyStopsDeciding(t *testing.T) {
 	falling := swings(1, 12000, 1, 0.002, -0.001)
 	alone := []backtest.Task{{Config: c, Trades: backtest.Memory(append(falling, sideways(falling, 40000)...))}}
 	got := runTogether(t, t, decimal.Zero, alone)
-	// Beside another strategy, money could come, so each retry takes place.
 	want := runTogether(t, t, decimal.Zero, append(alone, backtest.Task{Config: configOf(t, idle), Trades: backtest.Memory(falling[:1])}))
 	checkSameOrders(t, got, want)
-	if got.decisions*2 > want.decisions {
-		t.Errorf("%d decisions, and %d with every retry", got.decisions, want.decisions)
+	short := runTogether(t, t, decimal.Zero, []backtest.Task{{Config: c, Trades: backtest.Memory(append(falling, sideways(falling, 400)...))}})
+	if got.decisions != short.decisions {
+		t.Errorf("%d decisions, and %d with a hundredth of the time without money", got.decisions, short.decisions)
 	}
 }
 

@@ -37,8 +37,9 @@ func TestAStrategyLeftTheSpareMoneyOfItsWalletUnused(t *testing.T) {
 		return nil
 	}
 	mustRunPortfolio(t, "1100", task)
-	// Each purchase loses a tenth. After the sixth, 509.51 are lost, which is over half of the budget.
-	if got, want := strings.Join(purchases, " "), "1000 1000 900 810 729 656.1"; got != want {
+	// Each purchase loses a tenth, also beyond half of the budget.
+	const want = "1000 1000 900 810 729 656.1 590.4 531.4 478.3 430.4 387.4 348.7 313.8 282.4 254.2 228.7 205.9 185.3 166.8 150.1"
+	if got := strings.Join(purchases, " "); got != want {
 		t.Errorf("purchases of %s, want %s", got, want)
 	}
 }
@@ -59,12 +60,11 @@ func TestResultSaysWhenAndWhyTheStrategyCouldNotBuy(t *testing.T) {
 		change       func(*backtest.Config)
 		want         string
 	}{
-		{"smaller orders after small losses", "1000", 0.99e8, nil, ""},
-		{"a wallet below the budget", "900", 1e8, nil,
+		{"a wallet below a tenth of the budget", "90", 1e8, nil,
 			"for 95 % of the period, from 2024-01-02 00:00 UTC to the end, because the wallet had too little money"},
-		{"half of the budget is lost", "1000", 0.4e8, nil,
+		{"nine tenths of the budget are lost", "1000", 0.09e8, nil,
 			"for 90 % of the period, from 2024-01-03 00:00 UTC to the end, because losses had left too little money"},
-		{"half of the budget is lost in the last days", "1000", 0.961e8, nil,
+		{"nine tenths of the budget are lost in the last days", "1000", 0.883e8, nil,
 			"losses have left too little of the budget: the strategy could not buy after 2024-01-21 00:00 UTC"},
 		{"a risk limit on the last day, with half of the budget lost", "5000", 0.972e8, limit(strategy.AssetLimits{Drawdown: d("520")}), ""},
 		{"a risk limit", "0", 0.9e8, limit(strategy.AssetLimits{Drawdown: d("250")}),
@@ -136,5 +136,23 @@ func TestStallLastsUntilThePriceComesNear(t *testing.T) {
 	const want = "for 25 % of the period, from 2024-01-01 00:00 UTC to 2024-01-06 00:00 UTC"
 	if got := mustRun(t, c, backtest.Memory(trades)); !strings.Contains(got.Warning, want) {
 		t.Errorf("warning %q, want %q", got.Warning, want)
+	}
+}
+
+func TestResultSaysWhatHasCutPurchases(t *testing.T) {
+	for _, tt := range []struct {
+		name, wallet, reserve string
+		sale                  exchange.Units
+		want                  string
+	}{
+		{"a tenth", "900", "0", 1e8, ""},
+		{"small losses, from the twelfth purchase", "1000", "0", 0.99e8, "the account left too little money, which cut 9 purchases by more than a tenth"},
+		{"a reserve", "1000", "200", 1e8, `the risk limit "reserve" left too little money, which cut 20 purchases by more than a tenth`},
+	} {
+		task := dailyLoss(t, tt.sale)
+		task.Config.Limits.Assets = map[string]strategy.AssetLimits{"USDT": {Reserve: d(tt.reserve)}}
+		if got := mustRunPortfolio(t, tt.wallet, task).Results[0]; got.Warning != tt.want || got.Cycles != 19 || got.Refused != 0 {
+			t.Errorf("%s: %d cycles, %d refusals, warning %q; want 19, none and %q", tt.name, got.Cycles, got.Refused, got.Warning, tt.want)
+		}
 	}
 }

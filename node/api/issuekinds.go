@@ -40,6 +40,7 @@ const (
 	IssueCertificate = "certificate"
 
 	IssueOrder      = "order refused"
+	IssueShortfall  = "short of money"
 	IssueSilent     = "silent symbol"
 	IssueUnassigned = "symbol without node"
 	IssueMarket     = "market halted"
@@ -79,5 +80,6 @@ func IssueKinds() []string {
 		IssueElsewhere, IssueSearching, IssueRolledBack, IssueLostStop, IssueBasket, IssueBasketExit, IssueSignalRefused,
 		IssueSignalExpired, IssueSignalFields, IssueSignalWaits, IssueStopLoosened, string(audit.Orders), string(audit.Coins),
 		string(audit.Positions), string(audit.Figures), string(audit.Exits), string(audit.OtherCluster), IssueCertificate,
+		IssueShortfall,
 	}
 }

@@ -64,6 +64,7 @@ func (bs *Books) Rehearse(ctx context.Context, rc RehearsalConfig) (_ *Rehearsal
 	c.LastSold = max(c.LastSold, rc.LastSold)
 	c.Market.Fee = bs.Fees.Stored(ctx, rc.Symbol)
 	s := newStage(bs.node.Client, &rc, &c)
+	s.quoteOf = bs.node.Symbols.QuoteOf
 	b := trader.NewLive(c)
 	if b.Recovered() {
 		return nil, errors.New("it has yet to find its orders after a restore")
@@ -136,11 +137,15 @@ func (r *Rehearsal) ReadHighs(ctx context.Context, known []trader.High) (load fu
 func (r *Rehearsal) Settle(now exchange.Micros) (exchange.Micros, error) {
 	t, s := r.trader, r.stage
 	s.now = max(s.now, now)
+	t.rooms.asked = 0 // a command or another book may have changed them
 	horizon, fired, idle := s.now+lookahead, exchange.Micros(0), 0
 	for range maxTurns {
 		t.step()
 		if err := r.err(); err != nil {
 			return s.now, err
+		}
+		if t.calls.pending == 0 && t.book.RoomsDue(t.rooms.asked) <= s.now {
+			t.readRooms(s.now)
 		}
 		if t.calls.pending == 0 {
 			t.book.Trade(s.now, exchange.Trade{ID: s.nextID(), Time: s.now, Price: s.price})

@@ -42,8 +42,13 @@ type sharedCall[T any] struct {
 
 // get returns the response for a symbol, and when the request for it was sent.
 func (s *shared[T]) get(ctx context.Context, symbol string) (T, exchange.Micros, error) {
+	return s.getWithin(ctx, symbol, s.maxAge)
+}
+
+// getWithin is get with another maxAge.
+func (s *shared[T]) getWithin(ctx context.Context, symbol string, maxAge exchange.Micros) (T, exchange.Micros, error) {
 	s.mu.Lock()
-	if c := s.latest; c != nil && s.maxAge > 0 && s.now()-c.asOf < s.maxAge {
+	if c := s.latest; c != nil && maxAge > 0 && s.now()-c.asOf < maxAge {
 		s.mu.Unlock()
 		return s.await(ctx, c, symbol)
 	}

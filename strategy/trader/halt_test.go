@@ -85,6 +85,7 @@ func TestRefusedOrderIsTriedAgainLater(t *testing.T) {
 	d.Actions()
 	d.Refused(map[string]*strategy.Refusal{step.Orders[0]: {Kind: risk.Budget, Text: "budget: too much"}})
 	d.Committed(d.now)
+	d.SetRooms(d.now, d.now, append(accountWith("1000"), strategy.Room{Kind: risk.Budget, Amount: amount("50"), Overbooked: true}))
 	if got := d.drain(); strings.Contains(got, "send") || d.Blockers().String() != "budget: too much" {
 		t.Errorf("actions after the refusal: %q; problem %q", got, d.Blockers().String())
 	}

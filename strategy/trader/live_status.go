@@ -128,3 +128,12 @@ func (b Live) Refusal() error {
 	}
 	return b.executor.refusal
 }
+
+// Shortfalls returns the purchases that the user should hear of, beside those of Blockers.
+func (b Live) Shortfalls() Shortfalls {
+	s := b.executor.shortfalls
+	if slices.ContainsFunc(b.plan.orders, buys) || !b.settings.MayBuy(b.conditions) {
+		s.missed = nil
+	}
+	return s
+}

@@ -201,5 +201,8 @@ func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) [
 	if stalled := backtest.Stalled(results); stalled != "" && results[first].Stalled == "" {
 		notes = append(notes, "Warning: "+stalled+".")
 	}
+	if cut := backtest.Cut(results); cut != "" && results[first].Cut == "" {
+		notes = append(notes, "Warning: "+cut+".")
+	}
 	return notes
 }

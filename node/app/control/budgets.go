@@ -13,7 +13,6 @@ import (
 	"hedgehog/node/app/problems"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/builtin/manual"
 	"hedgehog/strategy/portfolio"
 )
 
@@ -33,12 +32,9 @@ func (b budgets) sum(symbol string) (sum decimal.Decimal) {
 	return sum
 }
 
-// spends reports whether a book or basket buys with its budget.
-func spends(s *strategy.Settings) bool { return s.Status == strategy.On && s.Strategy != manual.Name }
-
 // isNewBudget reports whether a change starts a book or basket, or raises its budget.
 func isNewBudget(before, after *strategy.Settings) bool {
-	return spends(after) && (!spends(before) || after.Budget.GreaterThan(before.Budget))
+	return replicated.Spends(after) && (!replicated.Spends(before) || after.Budget.GreaterThan(before.Budget))
 }
 
 // refillWarnings warns if a budget that is no higher than the former setting replaces one that reinvested losses have reduced. from
@@ -60,7 +56,7 @@ func (st *Settings) bookBudgetWarnings(ctx context.Context, q *inquiry, symbols 
 	bySymbol := make(map[string][]string)
 	for _, symbol := range symbols {
 		stored, _ := st.db.Replicated.Settings(ctx, symbol) // the change reports errors
-		books, quote := stored.Books, st.quoteOf(symbol)
+		books, quote := stored.Books, st.symbols.QuoteOf(symbol)
 		if c.Book != "" {
 			book, _ := stored.Book(c.Book)
 			books = []strategy.Settings{book}
@@ -199,7 +195,7 @@ func (st *Settings) committed(ctx context.Context, quote string) (all budgets, i
 	}
 	all = make(budgets)
 	for i := range baskets {
-		if b := &baskets[i]; b.Quote == quote && spends(&b.Settings) {
+		if b := &baskets[i]; b.Quote == quote && replicated.Spends(&b.Settings) {
 			all[budgetOwner{name: b.Name()}] = b.PresentBudget()
 		}
 	}
@@ -207,7 +203,7 @@ func (st *Settings) committed(ctx context.Context, quote string) (all budgets, i
 	for _, s := range symbols {
 		for _, b := range s.Books {
 			owner := budgetOwner{s.Symbol, b.Book}
-			if inBasket[owner] = b.Basket; !b.Basket && spends(&b) && st.quoteOf(s.Symbol) == quote {
+			if inBasket[owner] = b.Basket; !b.Basket && replicated.Spends(&b) && st.symbols.QuoteOf(s.Symbol) == quote {
 				if all[owner], err = st.db.Replicated.PresentBudget(ctx, s.Symbol, b); err != nil {
 					return nil, invested, err
 				}
@@ -217,7 +213,7 @@ func (st *Settings) committed(ctx context.Context, quote string) (all budgets, i
 	open, err := st.db.Replicated.OpenPositions(ctx, "")
 	used := make(budgets)
 	for _, p := range open {
-		if st.quoteOf(p.Symbol) != quote {
+		if st.symbols.QuoteOf(p.Symbol) != quote {
 			continue
 		}
 		owner := budgetOwner{p.Symbol, p.Book}
@@ -231,10 +227,4 @@ func (st *Settings) committed(ctx context.Context, quote string) (all budgets, i
 		all[owner] = decimal.Max(all[owner], used[owner])
 	}
 	return all, invested, err
-}
-
-// quoteOf returns a symbol's quote asset, or "" if the exchange does not list it.
-func (st *Settings) quoteOf(symbol string) string {
-	rules, _ := st.symbols.Rules(symbol)
-	return rules.QuoteAsset
 }

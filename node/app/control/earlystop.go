@@ -7,6 +7,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 )
@@ -15,7 +16,7 @@ import (
 // It knows the orders of built-in strategies only. symbol is empty for a basket that has not chosen any.
 func earlyStopWarnings(q *inquiry, subject, symbol string, b *strategy.Settings) (warnings []string) {
 	trails := b.TrailingStop.Sign() > 0 && b.TrailingFrom.IsZero()
-	if !spends(b) || b.StopLoss.IsZero() && !trails {
+	if !replicated.Spends(b) || b.StopLoss.IsZero() && !trails {
 		return nil
 	}
 	buys := plannedBuys(q, symbol, b)

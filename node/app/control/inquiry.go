@@ -82,7 +82,7 @@ func (q *inquiry) market(symbol string) (strategy.Market, error) {
 }
 
 func (q *inquiry) readFees(ctx context.Context) (map[string]symbolFee, error) {
-	listed := slices.DeleteFunc(slices.Clone(q.symbols), func(symbol string) bool { return q.st.quoteOf(symbol) == "" })
+	listed := slices.DeleteFunc(slices.Clone(q.symbols), func(symbol string) bool { return q.st.symbols.QuoteOf(symbol) == "" })
 	fees := make(map[string]symbolFee)
 	if !q.st.mayTrade {
 		for _, symbol := range listed {

@@ -203,6 +203,9 @@ func record(ctx context.Context, env worker.Env[float64], t Task,
 		if out.Result.LateStart == "" { // the basket's figures include the other symbols
 			out.Result.Warning = strings.Trim(out.Result.Warning+"; "+backtest.LateStart(all.Results), "; ")
 		}
+		if out.Result.Cut == "" {
+			out.Result.Warning = strings.Trim(out.Result.Warning+"; "+backtest.Cut(all.Results), "; ")
+		}
 		if out.Result.Stalled == "" {
 			out.Result.Warning = strings.Trim(out.Result.Warning+"; "+backtest.Stalled(all.Results), "; ")
 		}

@@ -396,3 +396,9 @@ func (r *Registry) Await(ctx context.Context, look func() error) error {
 		}
 	}
 }
+
+// QuoteOf returns a symbol's quote asset, or "" if the exchange does not list it.
+func (r *Registry) QuoteOf(symbol string) string {
+	rules, _ := r.Rules(symbol)
+	return rules.QuoteAsset
+}

@@ -1,0 +1,98 @@
+package trader
+
+import (
+	"errors"
+	"fmt"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/strategy"
+)
+
+// shortfallFor is how long a shortfall is reported.
+const shortfallFor = exchange.Hour
+
+// quietShare is the share of a purchase below which the user hears that it was cut.
+var quietShare = decimal.New(9, -1)
+
+// cut describes a buy order that is larger than its room.
+type cut struct {
+	clientID    string
+	asset       string
+	asked, cost decimal.Decimal // before and after the cut
+	room        strategy.Room
+}
+
+func (c *cut) isNotable() bool { return c.cost.LessThan(c.asked.Mul(quietShare)) }
+
+// roomError is the error of a purchase that would be too small within its room.
+type roomError struct {
+	cut
+	belowMinimum bool // of the exchange; otherwise it is below leastShare
+}
+
+func (e *roomError) Error() string {
+	why := "less than a tenth of that"
+	if e.belowMinimum {
+		why = "too little for the exchange's minimum order"
+	}
+	kind := e.room.Kind
+	if kind == strategy.RefusedBalance {
+		kind = exchange.ErrInsufficientBalance.Error()
+	}
+	return fmt.Sprintf("%s: the order needs %s %s, and %s has %s left, which is %s: %s",
+		kind, human.RoundMoney(e.asked), e.asset, e.room.Source(), human.RoundMoney(e.room.Amount), why, e.room.Advice(e.asset))
+}
+
+func (e *roomError) Unwrap() error {
+	if e.room.Kind == strategy.RefusedBalance {
+		return exchange.ErrInsufficientBalance
+	}
+	return &strategy.Refusal{Kind: e.room.Kind, Text: e.Error()}
+}
+
+// Shortfalls has a book's latest purchase that was cut by more than a tenth, and the latest one that it could not make.
+// A blocker ends with its signal, which can be sooner than any alert.
+type Shortfalls struct {
+	cut      cut
+	cutAt    exchange.Micros
+	missed   error // nil once a purchase has been accepted
+	missedAt exchange.Micros
+}
+
+// Cut describes a recent purchase that was cut, or returns "".
+func (s *Shortfalls) Cut(now exchange.Micros) string {
+	if s.cutAt == 0 || now >= s.cutAt+shortfallFor {
+		return ""
+	}
+	c := &s.cut
+	return fmt.Sprintf("a purchase was cut from %s to %s %s, because %s had no more left: %s",
+		human.RoundMoney(c.asked), human.RoundMoney(c.cost), c.asset, c.room.Source(), c.room.Advice(c.asset))
+}
+
+// Missed describes a recent purchase that was not made and is no longer planned, or returns "".
+func (s *Shortfalls) Missed(now exchange.Micros) string {
+	if s.missed == nil || now < s.missedAt+roomsTimeout || now >= s.missedAt+shortfallFor {
+		return ""
+	}
+	return "a purchase was not made, and its signal has ended: " + s.missed.Error()
+}
+
+// noteMissed records the failure of a purchase if that is due to its size, and if the strategy may not ask for it again.
+func (x *executor) noteMissed(err error) {
+	if !x.buysOnSignals || x.latest == nil {
+		return
+	}
+	if _, filtered := errors.AsType[*exchange.FilterError](err); filtered || lacksRoom(err) {
+		x.shortfalls.missed, x.shortfalls.missedAt = err, x.now
+	}
+}
+
+// notePurchase is called when the exchange has accepted a buy order.
+func (x *executor) notePurchase(p *position, o *strategy.Order) {
+	x.shortfalls.missed = nil
+	if p.isCut(o) && p.cut.isNotable() {
+		x.shortfalls.cut, x.shortfalls.cutAt = *p.cut, x.now
+	}
+}
