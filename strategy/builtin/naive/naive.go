@@ -27,6 +27,7 @@ var Definition = strategy.Definition{
 	},
 	New:          newNaive,
 	DecodeMemory: strategy.DecodeMemory[[]slot],
+	WakesToBuy:   true,
 }
 
 // slot is a place for a position. The strategy's memory is a []slot, sorted by lot.
