@@ -42,6 +42,10 @@
 //
 // A limit order that the trader cancels unasked, or whose placement fails, is owed. planner.placeOwed places its rest again.
 //
+// # Remembered purchases
+//
+// A script's decision changes its memory only if its purchases are not postponed (book_memory.go).
+//
 // # Order states
 //
 // A client order id is used once. An order is committed to the replicated log as pending before it is sent, so the next
