@@ -2,9 +2,11 @@ package audit
 
 import (
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
 )
 
 // checkCoins finds the books whose coins the account lacks, or other orders need. It does not use free balances, because
@@ -19,6 +21,9 @@ func checkCoins(r *Reading) (found []Finding) {
 		missing := held[asset].Sub(r.Account.Total(asset))
 		if missing.Sign() > 0 { // fees never make coins available to other orders
 			missing = decimal.Max(decimal.Zero, missing.Sub(r.Fees[asset]))
+		}
+		if missing.Sign() > 0 && m.isDust(missing, b) && r.coversSales(asset) { // a later sale writes it off
+			missing = decimal.Zero
 		}
 		f := Finding{
 			Kind: Coins, Key: fmt.Sprint("coins ", m.Rules.Name, " ", b.Settings.Book), Symbol: m.Rules.Name, Book: b.Settings.Book, Number: AllPositions,
@@ -41,6 +46,27 @@ func checkCoins(r *Reading) (found []Finding) {
 		found = append(found, f)
 	}
 	return found
+}
+
+// isDust reports whether a quantity is too small for an order. Without a price, the book's purchase prices decide.
+func (m *Market) isDust(quantity decimal.Decimal, b *Book) bool {
+	if !m.Price.IsZero() {
+		return !m.Rules.Sellable(quantity, m.Price)
+	}
+	return !slices.ContainsFunc(b.Positions, func(p *strategy.Position) bool { return m.Rules.Sellable(quantity, p.AveragePrice()) })
+}
+
+// coversSales reports whether the account has enough of an asset for the books' sell orders. A stop order that locks no coins
+// fails if it lacks even one step.
+func (r *Reading) coversSales(asset string) bool {
+	left := r.Account.Total(asset)
+	for p, o := range r.orders() {
+		sharesCoins := o.Pair != "" && o.Type.HasStopPrice() // with the limit order of its OCO
+		if !sharesCoins && !p.Perpetual() && r.Markets[p.Symbol].Rules.BaseAsset == asset {
+			left = left.Sub(o.Unsold())
+		}
+	}
+	return left.Sign() >= 0
 }
 
 // HeldSince returns when the oldest position that holds an asset got its first coins, or 0 if there is none.
