@@ -224,3 +224,43 @@ func TestLimitSaleBelowTheMinimumValueIsRaisedWithoutABand(t *testing.T) {
 	b.filled("0-0-b0-1")
 	b.want("commit", "send 0-0-s0-1")
 }
+
+func TestShutdownKeepsTheStopOrderOfARefusedExit(t *testing.T) {
+	h := driveProtected(t)
+	h.setExits(strategy.Exits{StopLoss: d("0.05"), MaxAge: strategy.Duration(1e9)})
+	h.move("1")
+	h.drain()
+	h.canceled("0-0-s2t-1", "0")
+	for _, attempt := range "1234" { // each is half as large
+		h.refuse("0-0-s2s-" + string(attempt))
+		h.want("commit")
+		h.move("1")
+	}
+	h.refuse("0-0-s2s-5")
+	h.wantStop("0-0-s2t-2", "0.95")
+	if !h.Leave(h.now) {
+		t.Fatal("the book stays although its stop order is open")
+	}
+	for range 20 {
+		h.move("1")
+		h.want()
+	}
+}
+
+func TestShutdownDelaysNoOtherSale(t *testing.T) {
+	limit := []strategy.TargetOrder{{Side: exchange.Sell, Price: d("1.5")}}
+	first := driveProtected(t)
+	first.Leave(first.now)
+	first.sales = limit
+	first.move("1")
+	first.want("cancel 0-0-s2t-1")
+
+	withoutStop := driveHolder(t, strategy.Exits{})
+	withoutStop.sales = limit
+	withoutStop.move("1")
+	withoutStop.refuse("0-0-s0-1")
+	withoutStop.Leave(withoutStop.now)
+	withoutStop.drain()
+	withoutStop.move("1")
+	withoutStop.want("commit", "send 0-0-s0-2")
+}

@@ -146,5 +146,23 @@ func (b Live) HandOver(now exchange.Micros) (done bool) {
 		b.executor.backoff.resetStops()
 		b.finish(now)
 	}
+	if !b.perpetual { // a perpetual's stop order stays during a sale
+		b.postponeRefusedSales(now)
+	}
 	return !b.OwesStop()
+}
+
+// handOverDelay is longer than a node takes to shut down.
+const handOverDelay = exchange.Minute
+
+// postponeRefusedSales leaves the next attempt of a refused sale to the next owner if the position has a stop order. That attempt
+// would cancel the order, and this node may end before it is back.
+func (b Live) postponeRefusedSales(now exchange.Micros) {
+	for _, p := range b.ledger.positions.open {
+		sale := Operation{p.Lot, Selling}
+		awaitsRetry := p.saleRefused && b.executor.backoff.scheduled(sale)
+		if awaitsRetry && p.has(isLiveStop) {
+			b.executor.backoff.delay(sale, now+handOverDelay)
+		}
+	}
 }

@@ -73,3 +73,35 @@ func TestMovedOrderThatFillsInPartsIsRepeatedWithoutAGrowingDelayOrAWarning(t *t
 		}
 	}
 }
+
+// A node keeps running for a while after a book has reported that it is done, for example to wait for other books.
+func TestShutdownKeepsTheStopOrderOfAMovedSale(t *testing.T) {
+	const all = 3.996
+	start, purchase := startWith(settingValues{"stop_loss": "0.1"}), returns(scriptCall{buy: true, amount: 400})
+	sale := returns(scriptCall{price: 97})
+	for name, leave := range map[string]func(*Book, exchange.Micros) bool{"last node": (*Book).Leave, "handover": (*Book).HandOver} {
+		for seed := range uint64(8) {
+			var done, unprotected bool
+			shutDown := func(m runMinute) {
+				m.moveLimits("99.5", "100.5")
+				for i := range 1000 {
+					m.at(3+float64(i)/50, func() {
+						if !done {
+							m.withOwner(func(b *Book) { done = leave(b, m.now) })
+						}
+						unprotected = unprotected || done && exceeds(all, m.outcome().protected())
+					})
+				}
+				m.at(24, m.kill)
+			}
+			s := story{seed: seed, book: scriptBook, minutes: []minute{start, purchase, sale, sale}}
+			r := tell(t, s, twin{minutes: 1 << 2, detour: detour{take: shutDown}})
+			if !done || unprotected {
+				t.Errorf("%s, seed %d: done: %t, without a stop order afterwards: %t", name, seed, done, unprotected)
+			}
+			if got := r.outcomes[3]; exceeds(got.held, 0) {
+				t.Errorf("%s, seed %d: %s, want that the next owner sells", name, seed, got)
+			}
+		}
+	}
+}
