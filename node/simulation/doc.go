@@ -190,6 +190,10 @@
 //
 // If lost alerts leave the chart's direction unknown, the account must be flat or have a direction that an alert of that second enters.
 //
+// The seed also chooses a purse: ample money, an account or a risk limit as large as the budget, both, a withdrawal after the start, or
+// a symbol whose smallest order takes nearly all of its share. Only an entry for which the journal shows less money than that order
+// needs may be missing. By the rule names-minimum, a warning then says so.
+//
 // In every fifth seed, the messages lack prev_market_position. The account must then have a direction of the last second. By the rule
 // names-field, an alert names that field if one second has had several.
 //
