@@ -59,6 +59,25 @@ func (e *Engine) acceptNetted(a *account, m *market, o *Order) *wire.Error {
 	return checkImmediate(o, last)
 }
 
+// assumedAsk is the multiple of the ask at which Binance expects a long market order to fill.
+var assumedAsk = decimal.New(10005, -4)
+
+// openingCost returns what must be free to open a quantity: its initial margin, plus its loss at the mark price.
+func (e *Engine) openingCost(m *market, o *Order, quantity decimal.Decimal) decimal.Decimal {
+	last := m.average.last.Price
+	price := e.state.takerPrice(o, last.Decimal())
+	if o.Type.HasPrice() {
+		price = o.Price
+	} else if o.Side == exchange.Buy {
+		price = price.Mul(assumedAsk)
+	}
+	loss := price.Sub(m.mark(last)).Mul(quantity)
+	if o.Side == exchange.Sell {
+		loss = loss.Neg()
+	}
+	return exchange.Margin(quantity.Mul(price), int(o.Leverage)).Add(decimal.Max(decimal.Zero, loss))
+}
+
 // mark returns the mark price at a last price.
 func (m *market) mark(last exchange.Units) decimal.Decimal {
 	return m.rules.FloorPrice(last.Decimal().Add(last.Decimal().Mul(m.markShift)))

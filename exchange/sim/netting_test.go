@@ -74,3 +74,37 @@ func TestNettedPositionAndWalletFollowFromTheJournal(t *testing.T) {
 		}
 	}
 }
+
+// 100 contracts at 100 with leverage 10 have a margin of 1,000.
+func TestEntryNeedsItsMarginAndItsLossAtTheMarkPrice(t *testing.T) {
+	for _, tt := range []struct {
+		side               exchange.Side
+		limit, shift, cost string
+	}{
+		{exchange.Buy, "", "0", "1005.5"},
+		{exchange.Buy, "", "0.01", "1000.5"},
+		{exchange.Buy, "", "-0.01", "1105.5"},
+		{exchange.Sell, "", "0", "1000"},
+		{exchange.Sell, "", "0.01", "1100"},
+		{exchange.Buy, "99", "0", "990"},
+		{exchange.Buy, "101", "0", "1110"},
+	} {
+		for missing, want := range map[string]error{"0": nil, "0.01": exchange.ErrInsufficientBalance} {
+			cfg := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{mustSymbol(t, perpetual)}))
+			cfg.Netting, cfg.PerpetualCommission = true, decimal.Zero
+			cfg.Balances = map[string]decimal.Decimal{"USDT": dec(tt.cost).Sub(dec(missing))}
+			f := &futures{Engine: mustOpen(t, cfg), t: t, clock: newClock()}
+			f.trade("100")
+			if err := f.ShiftMark(perpetual, dec(tt.shift)); err != nil {
+				t.Fatal(err)
+			}
+			o := opening(tt.side, "100", 10)
+			if tt.limit != "" {
+				o.Type, o.Price = exchange.Limit, dec(tt.limit)
+			}
+			if _, err := f.Place(sim.PlaceRequest{Account: alice, Order: o}); !errors.Is(err, want) {
+				t.Errorf("%+v, with %s missing: %v, want %v", tt, missing, err, want)
+			}
+		}
+	}
+}

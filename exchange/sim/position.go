@@ -190,7 +190,11 @@ func (e *Engine) checkMargin(a *account, m *market, o *Order, quantity decimal.D
 		return refusal(wire.CodeInvalidParameter, "Leverage is not valid.")
 	}
 	fee := value.Mul(e.cfg.PerpetualCommission).Truncate(exchange.UnitPlaces)
-	if !e.covers(a, m.rules.QuoteAsset, exchange.Margin(value, leverage).Add(fee)) {
+	cost := exchange.Margin(value, leverage)
+	if e.cfg.Netting {
+		cost = decimal.Max(cost, e.openingCost(m, o, quantity))
+	}
+	if !e.covers(a, m.rules.QuoteAsset, cost.Add(fee)) {
 		return refusal(wire.CodeOrderRejected, wire.MessageInsufficientBalance)
 	}
 	return nil
