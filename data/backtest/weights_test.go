@@ -308,3 +308,18 @@ func TestLinksWithTheSameTimeAreASetInABacktest(t *testing.T) {
 		t.Errorf("fills %v, want %v", got, want)
 	}
 }
+
+func TestSmallEntriesOfAPortfolioWarn(t *testing.T) {
+	w := weighted{budget: "1000"}
+	w.Change.Weights = map[string]decimal.Decimal{"BTCUSDT": d("0.001"), "ETHUSDT": d("0.5")}
+	w.add(t, "BTCUSDT", exchange.Hour, 100, 100, 100, 100)
+	w.add(t, "ETHUSDT", exchange.Hour, 100, 300, 300, 300)
+	w.add(t, "SOLUSDT", exchange.Hour, 100, 100, 100, 100)
+	w.signal(2*exchange.Hour, "SOLUSDT", "0.4")
+	p, _ := w.run(t)
+	for i, want := range []string{"1 of its entries opened nothing, because the exchange's minimum", "", "there was cash for 500 of 799.4"} {
+		if got := p.Results[i].Warning; !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s has the warning %q, want %q", p.Results[i].Symbol, got, want)
+		}
+	}
+}

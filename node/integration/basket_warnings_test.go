@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
@@ -81,5 +82,22 @@ func TestStopOfASymbolNamesTheBasketsThatCanStillChooseIt(t *testing.T) {
 		stop(member, "", "")
 		start("SOL", other)
 		stop(other, "", "")
+	})
+}
+
+func TestStartOfAPortfolioWarnsOfASmallShare(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := startCluster(t, newExchangeWithPast(t, "BTCUSDT", "ETHUSDT"), "n1").any()
+		time.Sleep(5 * time.Second) // for the first prices
+		for _, tt := range []struct {
+			budget string
+			want   int
+		}{{"8", 2}, {"100", 0}, {"9", 2}} {
+			change := api.BasketChange{Symbols: []string{"BTC", "ETH"}, Trading: fmt.Appendf(nil, `{"budget":%q}`, tt.budget)}
+			b, err := n.StartBasket(t.Context(), "model", change)
+			if err != nil || strings.Count(fmt.Sprint(b.Warnings), "cannot open a position") != tt.want {
+				t.Errorf("budget %s: warnings %q, %v; want %d about the minimum order", tt.budget, b.Warnings, err, tt.want)
+			}
+		}
 	})
 }

@@ -59,7 +59,7 @@ func (m *Member) reopens(symbol string) bool {
 func (s *State) noteSmallEntry(symbol string, t strategy.Totals) {
 	m := s.Members[symbol]
 	if granted := t.Invested.Add(t.Cash).Sub(m.Task.Cash); t.Invested.LessThan(granted.Mul(mostly)) {
-		s.note(m, "%s: the entry used only %s of %s", symbol, t.Invested.Round(2), granted.Round(2))
+		s.note(m, "%s: "+string(SmallEntry), symbol, t.Invested.Round(2), granted.Round(2))
 		if m.Task.Held.Sign() > 0 {
 			s.note(m, "%s: a lower weight or budget opens at most %s", symbol, m.Task.Held.RoundFloor(exchange.UnitPlaces))
 		}

@@ -18,8 +18,8 @@ import (
 // sharePlaces is the number of decimal places of a member's share.
 const sharePlaces = 4
 
-// valueOf returns the cash and the value of a basket with weights.
-func valueOf(b *replicated.BasketState) (cash, value decimal.Decimal) {
+// ValueOf returns the cash and the value of a basket with weights.
+func ValueOf(b *replicated.BasketState) (cash, value decimal.Decimal) {
 	books := make(portfolio.Books)
 	for symbol, t := range b.Totals {
 		books[symbol] = strategy.BookState{Totals: t}
@@ -29,7 +29,7 @@ func valueOf(b *replicated.BasketState) (cash, value decimal.Decimal) {
 
 // CheckWithdrawal returns an error if an amount is to be taken out of a basket with weights that is worth less.
 func CheckWithdrawal(b *replicated.BasketState, amount decimal.Decimal) error {
-	if _, value := valueOf(b); amount.Sign() > 0 && amount.GreaterThan(value) {
+	if _, value := ValueOf(b); amount.Sign() > 0 && amount.GreaterThan(value) {
 		return fmt.Errorf("that withdraws %s %s, but the portfolio is worth only %s: to sell everything, use 'hedgehog signal %s flat'",
 			amount, b.Quote, human.Money(value), b.Name())
 	}
@@ -39,7 +39,7 @@ func CheckWithdrawal(b *replicated.BasketState, amount decimal.Decimal) error {
 // describeWeights completes the description of a basket with weights.
 func describeWeights(d *api.Basket, b *replicated.BasketState) {
 	s := b.Follow
-	cash, value := valueOf(b)
+	cash, value := ValueOf(b)
 	d.Top, d.Full = len(s.Symbols()), false
 	d.Cash, d.Value, d.Added, d.HasSecret = &cash, &value, s.Added, b.SecretHash != ""
 	d.Drift, d.Every, d.Add, d.MaxDelay, d.NextRebalanceUS = s.Drift, s.Every, s.Add, &s.MaxDelay, s.Due

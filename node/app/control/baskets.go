@@ -252,6 +252,7 @@ func (bs *Baskets) startWithWarnings(ctx context.Context, q *inquiry, c replicat
 	if after.Follow != nil {
 		symbols = after.Follow.Symbols()
 		warnings = slices.Concat(warnings, bs.paymentWarnings(ctx, q, before, after), bs.nameWarnings(ctx, &c, before), idleWarnings(&c, after))
+		warnings = append(warnings, bs.shareWarnings(ctx, q, &c, before, after)...)
 	}
 	for _, symbol := range symbols {
 		rules, _ := bs.symbols.Rules(symbol) // zero if the exchange does not list the symbol

@@ -99,10 +99,22 @@ func (ov *Overview) complete(ctx context.Context, s *problems.Snapshot, risks ma
 		b := problems.Basket{BasketState: baskets[i]}
 		if b.Follow != nil {
 			b.Signals, err = ov.db.Signals(ctx, b.Name(), problems.RecentSignals)
+			b.Rules = ov.listedRules(b.Follow.Symbols())
 		}
 		s.Baskets = append(s.Baskets, b)
 	}
 	return err
+}
+
+// listedRules returns the rules of those symbols that the exchange lists.
+func (ov *Overview) listedRules(symbols []string) map[string]exchange.Symbol {
+	all := make(map[string]exchange.Symbol)
+	for _, symbol := range symbols {
+		if rules, err := ov.symbols.Rules(symbol); err == nil {
+			all[symbol] = rules
+		}
+	}
+	return all
 }
 
 // addMishaps adds the perpetuals' positions that have recently had forced fills, or have closed contracts of the user.
