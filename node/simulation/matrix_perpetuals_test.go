@@ -174,7 +174,7 @@ func (w *world) paperTrade(c *node.Config) {
 	c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "paper-okx", at.RESTURL, at.StreamURL, at.APIURL
 	c.Wallet, c.Slippage = make(map[string]decimal.Decimal), decimal.Zero
 	for _, s := range w.venue.engine.Info().Symbols {
-		c.Wallet[s.QuoteAsset] = decimal.NewFromInt(initialBalance)
+		c.Wallet[s.QuoteAsset] = w.initialMoney()
 	}
 }
 
