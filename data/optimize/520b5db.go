@@ -17,7 +17,7 @@ func (d *Definition) Continues(old Definition, markets []Market) bool {
 	switch {
 	case old.outdated():
 		return false
-	case old.Version >= v06Version && old.Version <= v012Version:
+	case old.Version >= v06Version && old.Version <= v013Version:
 		return d.sameAs(old)
 	case old.Version != coldVersion:
 		return false

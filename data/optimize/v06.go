@@ -23,31 +23,42 @@ const v011Version = 10
 // use the spare money of its wallet or basket.
 const v012Version = 11
 
-// outdated reports whether later corrections can change the results of a study. Only built-in strategies without a wallet can be
-// unaffected: those with limit orders without exits, and the others without slots.
-// Before release 0.12, that excludes dca, and all exits and partial fills.
-// Before release 0.11, it leaves only naive, with one symbol, no slots and no weekly candles.
+// v013Version is the definition's version in release 0.13. A strategy that was short of money guessed what it could afford, and left out
+// purchases that are now made smaller.
+const v013Version = 12
+
+// mayLackMoney reports whether a trial shares its money, or can sell at a loss.
+func (d *Definition) mayLackMoney() bool {
+	shares := d.Wallet.IsPositive() || d.Hold > 0
+	sellsAtSignals := d.Source != "" || d.Strategy == "trend" || d.Strategy == "reversion"
+	return shares || sellsAtSignals || d.Exits
+}
+
+// outdated reports whether later corrections can change the results of a study. Only built-in strategies with limit orders can be
+// unaffected, without exits, a wallet or slots.
+// Before release 0.13, that excludes a grid with a latency.
+// Before release 0.12, it excludes dca, and partial fills.
+// Before release 0.11, it leaves only naive, with one symbol and no weekly candles.
 // Before release 0.7, it also needs real trades and no marketable limit orders.
 func (d *Definition) outdated() bool {
-	buysAtMarket := d.Strategy == "trend" || d.Strategy == "reversion"
 	switch {
+	case d.Version > v013Version:
+		return false
+	case d.mayLackMoney():
+		return true
 	case d.Version > v012Version:
 		return false
-	case d.Source != "", d.Wallet.IsPositive(), !buysAtMarket && d.Exits, buysAtMarket && d.Hold > 0, d.Strategy == "grid" && d.Latency > 0:
+	case d.Strategy == "grid" && d.Latency > 0:
 		return true
 	case d.Version > v011Version:
 		return false
-	case d.Strategy == "dca":
-		return true
-	case d.Exits, d.PartialFills:
-		return true
-	case d.Latency > 0 && buysAtMarket: // they could buy again in the candle of a late sale
+	case d.Strategy == "dca", d.PartialFills:
 		return true
 	case d.Version > v010Version:
 		return false
 	case d.Strategy != "naive":
 		return true
-	case len(d.Others) > 0, d.Hold > 0, d.CandleMinutes == exchange.WeekMinutes:
+	case len(d.Others) > 0, d.CandleMinutes == exchange.WeekMinutes:
 		return true
 	case d.Version >= v07Version:
 		return d.Version == v07Version && d.Latency > 0

@@ -32,9 +32,9 @@ func TestAStudyOfAnEarlierReleaseContinuesOnlyIfItsResultsStand(t *testing.T) {
 		{9, optimize.Definition{Strategy: "naive", MarketDefinition: optimize.MarketDefinition{CandleMinutes: 7 * 1440}}, false},
 		{9, optimize.Definition{Strategy: "grid"}, false},
 		{9, optimize.Definition{Strategy: "trend"}, false},
-		{10, optimize.Definition{Strategy: "naive", Hold: 1}, true},
+		{10, optimize.Definition{Strategy: "naive", Hold: 1}, false},
 		{10, optimize.Definition{Strategy: "grid"}, true},
-		{10, optimize.Definition{Strategy: "trend"}, true},
+		{10, optimize.Definition{Strategy: "trend"}, false},
 		{10, optimize.Definition{Strategy: "dca"}, false},
 		{10, optimize.Definition{Strategy: "grid", PartialFills: true}, false},
 		{10, optimize.Definition{Strategy: "trend", Exits: true}, false},
@@ -47,9 +47,17 @@ func TestAStudyOfAnEarlierReleaseContinuesOnlyIfItsResultsStand(t *testing.T) {
 		{11, optimize.Definition{Strategy: "reversion", Hold: 2}, false},
 		{11, optimize.Definition{Strategy: "grid", Latency: 1}, false},
 		{11, optimize.Definition{Strategy: "script", Source: "digest"}, false},
+		{12, optimize.Definition{Strategy: "naive"}, true},
+		{12, optimize.Definition{Strategy: "grid", Latency: 1}, true},
+		{12, optimize.Definition{Strategy: "dca", PartialFills: true}, true},
+		{12, optimize.Definition{Strategy: "dca", Wallet: d("500")}, false},
+		{12, optimize.Definition{Strategy: "grid", Hold: 2}, false},
+		{12, optimize.Definition{Strategy: "naive", Exits: true}, false},
+		{12, optimize.Definition{Strategy: "reversion"}, false},
+		{12, optimize.Definition{Strategy: "script", Source: "digest"}, false},
 	} {
 		old := tt.now
-		old.Version, tt.now.Version = tt.version, 12
+		old.Version, tt.now.Version = tt.version, 13
 		warns := strings.Contains(strings.Join(old.Warnings(), ""), "corrected")
 		if got := tt.now.Continues(old, nil); got != tt.want || warns == tt.want || tt.now.Warnings() != nil {
 			t.Errorf("%+v: continues is %t, warnings %q", old, got, old.Warnings())

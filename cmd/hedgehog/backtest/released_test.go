@@ -118,7 +118,7 @@ func checkWalletSearch(t *testing.T, release, dir string) {
 	if shown.Wallet.String() != "500" {
 		t.Errorf("wallet %s, want 500", shown.Wallet)
 	}
-	if release != "c3776e9" { // 0.12 had another rule for a wallet that has shrunk
+	if release != "c3776e9" && release != "c316af0" { // 0.12 and 0.13 had other rules for a wallet that has shrunk
 		return
 	}
 	if !strings.Contains(strings.Join(shown.Warnings, "\n"), "backtests have been corrected since") {
