@@ -160,7 +160,7 @@ var problemCases = map[string]problemCase{
 	"no money above the reserve": {alerts: "WARNING: order refused XRPUSDT", given: steps{userSends("PUT /limits", `{"assets":{"USDT":{"reserve":"99999"}}}`)},
 		cause: steps{userSets("naive", `"status":"on","budget":"100"`)}, fix: steps{userSends("PUT /limits", `{}`)}},
 	"little money above the reserve": {alerts: "NOTICE: short of money XRPUSDT", never: "WARNING: order refused",
-		given: steps{userBuys, userSends("PUT /limits", `{"assets":{"USDT":{"reserve":"9900"}}}`), timePasses(time.Minute)},
+		given: steps{userBuys, userSends("PUT /limits", `{"assets":{"USDT":{"reserve":"99900"}}}`), timePasses(time.Minute)},
 		cause: steps{userSets("naive", `"status":"on","budget":"500"`)}, fix: steps{anHourPasses}},
 	"new symbol": {alerts: "NOTICE: waiting for candles XRPUSDT",
 		cause: steps{userSets("trend", `"strategy":"trend","status":"on","params":{"minutes":"1","fast":"2","slow":"3"}`)}, fix: steps{anHourPasses}},

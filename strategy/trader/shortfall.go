@@ -67,7 +67,7 @@ func (s *Shortfalls) Cut(now exchange.Micros) string {
 		return ""
 	}
 	c := &s.cut
-	return fmt.Sprintf("a purchase was cut from %s to %s %s, because %s had no more left: %s",
+	return fmt.Sprintf("a purchase was cut from %s to %s %s, because %s had no more left. For later purchases, %s",
 		human.RoundMoney(c.asked), human.RoundMoney(c.cost), c.asset, c.room.Source(), c.room.Advice(c.asset))
 }
 
@@ -92,6 +92,7 @@ func (x *executor) noteMissed(err error) {
 // notePurchase is called when the exchange has accepted a buy order.
 func (x *executor) notePurchase(p *position, o *strategy.Order) {
 	x.shortfalls.missed = nil
+	x.funds.refusedEntries = 0
 	if p.isCut(o) && p.cut.isNotable() {
 		x.shortfalls.cut, x.shortfalls.cutAt = *p.cut, x.now
 	}

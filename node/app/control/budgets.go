@@ -137,7 +137,7 @@ func (st *Settings) budgetWarnings(ctx context.Context, q *inquiry, quote string
 		if taken.Sign() > 0 {
 			text += fmt.Sprintf(", plus %s for other strategies,", human.RoundMoney(taken))
 		}
-		warnings = append(warnings, fmt.Sprintf("%s exceeds %s of %s %s, so entries can be refused. Lower a budget, or %s.",
+		warnings = append(warnings, fmt.Sprintf("%s exceeds %s of %s %s, so entries can be cut or refused. Lower a budget, or %s.",
 			text, limit, human.RoundMoney(most), quote, remedy))
 		return true
 	}
