@@ -90,7 +90,8 @@ func (r *run) commit() []*strategy.Position {
 		r.reinvest(l.rules.Basket, step, &l.state)
 	}
 	if f := r.follower; f != nil {
-		l.rules.Tasks, l.rules.Floor = true, f.state.Step(step, f.books)
+		l.rules.Tasks = true
+		l.rules.Floor = f.state.Step(step, f.books, l.rules.Version)
 	}
 	refused := l.rules.Apply(step, &l.state, &step.Totals, l.symbols[step.Symbol], l.assets)
 	if len(refused) > 0 {

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -22,7 +23,13 @@ const (
 	signalsPath = "/signals/"
 	// signalsPerMinute is how many requests with its secret a basket may get at one node, also at once.
 	signalsPerMinute = 60
+	// formerSecretPause is the time between two records of a basket's former secret at one node. That secret may have leaked, so its
+	// requests must not flood the alerts or the list of signals.
+	formerSecretPause = 10 * time.Minute
 )
+
+// errFormerSecret is only for the user. The sender gets errWrongSecret.
+var errFormerSecret = errors.New("it has the former secret: put the new one into every alert and program")
 
 // No error of the port repeats a part of the address, which can have the secret at any place.
 var (
@@ -80,9 +87,14 @@ func (p *signalPort) post(w http.ResponseWriter, r *http.Request, path string) e
 	if bearer, ok := access.BearerToken(r); ok && secret == "" {
 		secret = bearer
 	}
-	if valid, err := p.srv.app.Baskets.HasSecret(r.Context(), name, secret); err != nil {
+	current, former, err := p.srv.app.Baskets.MatchSecret(r.Context(), name, secret)
+	if err != nil {
 		return err
-	} else if !valid {
+	}
+	if !current {
+		if former {
+			p.reportFormerSecret(r.Context(), name)
+		}
 		p.srv.badLogins.Do(func() { p.srv.log.Warn("signal with a wrong name or secret", "remote", r.RemoteAddr) })
 		if err := p.srv.auth.CountFailure(r); err != nil {
 			return err
@@ -106,20 +118,37 @@ func (p *signalPort) post(w http.ResponseWriter, r *http.Request, path string) e
 	return answer(w, a, err)
 }
 
+// reportFormerSecret raises an alert, at most once in formerSecretPause.
+func (p *signalPort) reportFormerSecret(ctx context.Context, basket string) {
+	isDue := p.rateOf(basket).former.Allow()
+	if isDue {
+		p.srv.app.Baskets.RecordUnread(ctx, basket, errFormerSecret)
+	}
+}
+
 // signalRate limits the requests with the secret of a basket.
-type signalRate struct{ allowed, recorded *rate.Limiter }
+type signalRate struct{ allowed, recorded, former *rate.Limiter }
 
 // allow counts a request with the secret of a basket, and reports whether it is within the limit. Others do not count, so
 // that strangers cannot use the limit up. first is true for one request a minute that is not.
 func (p *signalPort) allow(basket string) (allowed, first bool) {
+	limits := p.rateOf(basket)
+	allowed = limits.allowed.Allow()
+	return allowed, !allowed && limits.recorded.Allow()
+}
+
+func (p *signalPort) rateOf(basket string) *signalRate {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.rates == nil {
 		p.rates = make(map[string]*signalRate)
 	}
 	if p.rates[basket] == nil {
-		p.rates[basket] = &signalRate{rate.NewLimiter(rate.Every(time.Minute/signalsPerMinute), signalsPerMinute), rate.NewLimiter(rate.Every(time.Minute), 1)}
+		p.rates[basket] = &signalRate{
+			allowed:  rate.NewLimiter(rate.Every(time.Minute/signalsPerMinute), signalsPerMinute),
+			recorded: rate.NewLimiter(rate.Every(time.Minute), 1),
+			former:   rate.NewLimiter(rate.Every(formerSecretPause), 1),
+		}
 	}
-	allowed = p.rates[basket].allowed.Allow()
-	return allowed, !allowed && p.rates[basket].recorded.Allow()
+	return p.rates[basket]
 }

@@ -315,7 +315,8 @@ func (b *Basket) remove(ctx context.Context, tx sqlite.Tx, now exchange.Micros) 
 	if _, err := (&UpgradeChange{Version: strategy.V11}).apply(ctx, tx); err != nil { // as in stopNow
 		return err
 	}
-	b.SecretHash, b.Removed = "", now
+	b.SecretHash, b.FormerSecretHash = "", ""
+	b.Removed = now
 	if err := putDocument(ctx, tx, removedDocument+b.Name(), b); err != nil {
 		return err
 	}

@@ -53,6 +53,8 @@ type Basket struct {
 	Follow *portfolio.State `json:"follow,omitempty"`
 	// SecretHash is the SHA-256 of the secret that may send it signals, in hexadecimal. Empty: there is none.
 	SecretHash string `json:"secret_hash,omitempty"`
+	// FormerSecretHash is the previous SecretHash, since strategy.V14. Its requests only raise an alert.
+	FormerSecretHash string `json:"former_secret_hash,omitempty"`
 }
 
 // NewBasket returns a basket with the default settings that is off.

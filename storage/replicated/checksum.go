@@ -32,8 +32,8 @@ func IsCheckpoint(command []byte) bool { return bytes.HasPrefix(command, encoded
 // which release has encoded them.
 type Checksum struct {
 	Index uint64 `json:"index"` // of the last applied command
-	// Version is the CommandVersion of the release that has computed the hashes. Those of different versions are not
-	// comparable.
+	// Version is the cluster's version at Index, and at least strategy.Oldest. All releases that know a version must compute the
+	// same hashes for it, so that replicas are also compared during an upgrade.
 	Version strategy.ClusterVersion `json:"version"`
 	// Parts has the hashes by names that users read, such as "settings". A part without rows is missing.
 	Parts map[string]string `json:"parts"`
@@ -72,7 +72,7 @@ func (s *Snapshot) Checksum(ctx context.Context) (Checksum, error) {
 			return Checksum{}, fmt.Errorf("checksum of %s: %w", t.name, sqlite.Classify(err))
 		}
 	}
-	c := Checksum{Index: s.head.Index, Version: CommandVersion, Parts: make(map[string]string)}
+	c := Checksum{Index: s.head.Index, Version: max(s.head.Version, strategy.Oldest), Parts: make(map[string]string)}
 	for part, sum := range parts {
 		c.Parts[part] = hex.EncodeToString(sum.Sum(nil))
 	}

@@ -7,6 +7,7 @@ import (
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/sqlite"
 	"hedgehog/storage/storagetest"
+	"hedgehog/strategy"
 )
 
 // moneyState has rows of most parts of a checksum, as one release may have encoded them.
@@ -97,5 +98,16 @@ func TestOnlyACheckpointIsRecognizedAsOne(t *testing.T) {
 	other := storagetest.Entry(t, 2, replicated.Command{Replicas: new(replicated.Replicas)})
 	if !replicated.IsCheckpoint(checkpoint.Data) || replicated.IsCheckpoint(other.Data) {
 		t.Errorf("%s and %s are not told apart", checkpoint.Data, other.Data)
+	}
+}
+
+// Nodes of the previous release ignore a checksum with a version that they do not know.
+func TestChecksumHasTheVersionOfTheCluster(t *testing.T) {
+	db := storagetest.New(t)
+	for _, version := range []strategy.ClusterVersion{strategy.Oldest, replicated.CommandVersion} {
+		storagetest.Apply(t, db, replicated.Command{Upgrade: &replicated.UpgradeChange{Version: version}})
+		if got := checksumOf(t, db.Replicated).Version; got != version {
+			t.Errorf("version %d, want %d", got, version)
+		}
 	}
 }

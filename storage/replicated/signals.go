@@ -249,6 +249,13 @@ func (c *SecretChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 	if err != nil {
 		return Result{}, err
 	}
+	version, err := clusterVersion(ctx, tx)
+	if err != nil {
+		return Result{}, err
+	}
+	if !version.Before(strategy.V14) {
+		b.FormerSecretHash = b.SecretHash
+	}
 	b.SecretHash = c.Hash
 	return Result{Applied: 1}, b.put(ctx, tx)
 }

@@ -205,7 +205,7 @@ func (c *StepChange) tellBasket(ctx context.Context, tx sqlite.Tx) (_ *Basket, f
 		if !version.Before(strategy.V11) {
 			b.Follow.SkipOldExits(&c.Step)
 		}
-		floor = b.Follow.Step(&c.Step, books)
+		floor = b.Follow.Step(&c.Step, books, version)
 	}
 	return b, floor, nil
 }

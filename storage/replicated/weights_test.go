@@ -296,6 +296,21 @@ func TestSecretIsReplaced(t *testing.T) {
 	}
 }
 
+func TestFormerSecretIsKeptSinceV14(t *testing.T) {
+	first := strings.Repeat("a", 64)
+	for version, want := range map[strategy.ClusterVersion]string{strategy.V13: "", strategy.V14: first} {
+		l := newWeightsLog(t)
+		l.must(replicated.Command{Upgrade: &replicated.UpgradeChange{Version: version}})
+		for _, hash := range []string{first, strings.Repeat("b", 64)} {
+			l.must(replicated.Command{Secret: &replicated.SecretChange{Basket: "grid", Hash: hash}})
+		}
+		l.must(l.start(replicated.BasketChange{}))
+		if got := l.basket().FormerSecretHash; got != want {
+			t.Errorf("version %d: former hash %q, want %q", version, got, want)
+		}
+	}
+}
+
 func TestWeightsAndRenewalsAreStoredOnlyIfUsed(t *testing.T) {
 	l := newBasketLog(t, "A")
 	plain := step(2, 1, position(0))

@@ -52,7 +52,9 @@
 //   - One that keeps its direction is a partial exit or an addition. It opens nothing.
 //   - Those with the same time are a set. At each arrival, the member takes the direction that more of them enter than leave.
 //   - One that changes the direction begins a new trade, even if that direction is held, unless it is a copy.
-//   - An exit outdates only those for the direction that it has closed.
+//   - A round trip ends where the sender was before, also according to a refused link. If that is unknown, the order of arrival decides.
+//
+// An exit outdates only signals for the direction that it has closed, whether they are links or not.
 //
 // # Invariants
 //

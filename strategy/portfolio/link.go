@@ -28,6 +28,23 @@ type Sender struct {
 	Time   exchange.Micros `json:"time"`
 	Before string          `json:"before"`
 	After  string          `json:"after"`
+	// Assumed reports whether Before is only taken from the first of these links to arrive.
+	Assumed bool `json:"assumed,omitempty"`
+}
+
+// senderAt returns the member's sender at the time of a link. If its direction is unknown, the order of arrival decides.
+func (m *Member) senderAt(r *Record, version strategy.ClusterVersion) Sender {
+	isNew := m.Sender.Time == 0 && m.Weight.IsZero()
+	isUnconfirmed := m.Sender.Assumed && m.Sender.After == m.Sender.Before // a round trip does not say where it began
+	isUnknown := isNew || isUnconfirmed
+	switch {
+	case r.Time == m.Sender.Time:
+		return m.Sender
+	case isUnknown && !version.Before(strategy.V14):
+		return Sender{Time: r.Time, Before: r.From, Assumed: true}
+	default:
+		return Sender{Time: r.Time, Before: cmp.Or(m.Sender.After, direction(m.Weight))}
+	}
 }
 
 func direction(weight decimal.Decimal) string {
@@ -38,7 +55,7 @@ func direction(weight decimal.Decimal) string {
 type holding struct{ weight, stop, target decimal.Decimal }
 
 // receiveLink takes a link, which concerns one symbol.
-func (s *State) receiveLink(r *Record, timed bool, books Books) {
+func (s *State) receiveLink(r *Record, timed bool, books Books, version strategy.ClusterVersion) {
 	symbol := r.Symbols()[0]
 	switch m := s.Members[symbol]; {
 	case m == nil || m.Leaving():
@@ -46,17 +63,17 @@ func (s *State) receiveLink(r *Record, timed bool, books Books) {
 	case r.Time-r.Received > MaxAhead:
 		r.Fate, r.Reason = Refused, aheadReason
 	case r.From == r.To:
-		s.stay(r, timed, symbol, books)
+		s.stay(r, timed, symbol, books, version)
 	case m.outdates(r, timed, decimal.Zero) && (m.Closed == "" || r.Time < m.Sender.Time):
 		r.Fate = Outdated
 		m.noteOutdated(r, symbol, decimal.Zero)
 	default:
-		s.turn(r, timed, symbol, books)
+		s.turn(r, timed, symbol, books, version)
 	}
 }
 
 // stay takes a link that keeps its direction. It opens nothing, but closes a position that its sender has left in a lost or late link.
-func (s *State) stay(r *Record, timed bool, symbol string, books Books) {
+func (s *State) stay(r *Record, timed bool, symbol string, books Books, version strategy.ClusterVersion) {
 	m, held := s.Members[symbol], direction(s.heldWeight(symbol, books))
 	meant := held
 	if held == Flat {
@@ -70,17 +87,17 @@ func (s *State) stay(r *Record, timed bool, symbol string, books Books) {
 	r.Fate = Unchanged
 	switch {
 	case (isFlat || isOpposite) && r.Time > m.Time && !isCopy:
-		s.hold(r, timed, symbol, holding{}, false, books)
+		s.hold(r, timed, symbol, holding{}, false, books, version)
 		if isOpposite {
 			m.Closed = meant
 			r.note("the sender is %s, so the %s position in %s ends", r.To, meant, symbol)
 		}
 	case isFlat || isOpposite:
 	case r.Symbol == "" && held == r.To:
-		s.receiveWeights(r, timed, books, strategy.V13)
+		s.receiveWeights(r, timed, books, version)
 		return
 	case r.Symbol != "" && (r.HasPrices() || r.Part.Sign() > 0):
-		s.receiveAmendment(r, timed, books, strategy.V13)
+		s.receiveAmendment(r, timed, books, version)
 	}
 	if r.Fate == Unchanged && !isFlat {
 		s.noteUnfollowed(r)
@@ -88,12 +105,9 @@ func (s *State) stay(r *Record, timed bool, symbol string, books Books) {
 }
 
 // turn takes a link that changes the direction, together with the others that have its time.
-func (s *State) turn(r *Record, timed bool, symbol string, books Books) {
+func (s *State) turn(r *Record, timed bool, symbol string, books Books, version strategy.ClusterVersion) {
 	m := s.Members[symbol]
-	sender := m.Sender
-	if r.Time != sender.Time {
-		sender = Sender{Time: r.Time, Before: cmp.Or(sender.After, direction(m.Weight))}
-	}
+	sender := m.senderAt(r, version)
 	links := s.simultaneous(r, symbol, sender.Before)
 	if len(links) == 0 {
 		r.Fate, r.Reason = Unchanged, "it is a copy of the signal before it"
@@ -103,21 +117,25 @@ func (s *State) turn(r *Record, timed bool, symbol string, books Books) {
 	if sender.After != r.To {
 		r.note("with the other signals of that time, the sender is %s", sender.After)
 	}
-	begins, h := sender != m.Sender, s.entry(links, symbol, sender)
+	begins := sender != m.Sender
+	if !begins && !version.Before(strategy.V14) { // a refused link has moved the sender, but has begun no trade
+		begins = !slices.ContainsFunc(links, func(l Record) bool { return l.To == sender.After && l.Number != r.Number })
+	}
+	h := s.entry(links, symbol, sender)
 	switch {
 	case sender.After == m.Closed && m.outdates(r, timed, decimal.Zero):
 		m.noteOutdated(r, symbol, decimal.Zero)
 		if m.Weight.IsZero() {
 			r.Fate = Outdated
 		} else {
-			s.hold(r, timed, symbol, holding{}, false, books)
+			s.hold(r, timed, symbol, holding{}, false, books, version)
 		}
 	case begins || sender.After == direction(m.Weight):
-		s.hold(r, timed, symbol, h, begins && !h.weight.IsZero(), books)
+		s.hold(r, timed, symbol, h, begins && !h.weight.IsZero(), books, version)
 	default: // an exit has ended that trade
 		r.Fate = Unchanged
 	}
-	if r.Fate != Refused {
+	if r.Fate != Refused || !version.Before(strategy.V14) {
 		m.Sender = sender
 	}
 }
@@ -185,7 +203,7 @@ func (s *State) entry(links []Record, symbol string, sender Sender) (h holding) 
 }
 
 // hold sets a member's weight and prices to h. If begins is set, any open position is closed first, and its exits are not inherited.
-func (s *State) hold(r *Record, timed bool, symbol string, h holding, begins bool, books Books) {
+func (s *State) hold(r *Record, timed bool, symbol string, h holding, begins bool, books Books, version strategy.ClusterVersion) {
 	defer func(sent Signal) { r.Signal = sent }(r.Signal)
 	r.Stop, r.Target = h.stop, h.target
 	m, former := s.Members[symbol], s.replacedWeight(symbol, h.weight, books)
@@ -193,7 +211,7 @@ func (s *State) hold(r *Record, timed bool, symbol string, h holding, begins boo
 		former = decimal.Zero
 	}
 	weights, held := map[string]decimal.Decimal{symbol: h.weight}, map[string]decimal.Decimal{symbol: former}
-	status, reason := s.judge(r, weights, held, books, strategy.V13)
+	status, reason := s.judge(r, weights, held, books, version)
 	if status == Refused {
 		r.Fate, r.Reason = status, reason
 		return
@@ -208,13 +226,16 @@ func (s *State) hold(r *Record, timed bool, symbol string, h holding, begins boo
 		status = Accepted
 	}
 	r.Fate = status
-	s.carryOut(r, timed, weights, held, books, strategy.V13)
+	s.carryOut(r, timed, weights, held, books, version)
 }
 
-// hasLeft reports whether a link has reversed the member since it opened p. An exit of p then says nothing about its weight.
-// After a restore, which leaves the member behind, p can be newer than the link.
-func (m *Member) hasLeft(p *strategy.Position) bool {
-	return !m.Behind && !m.Weight.IsZero() && m.Weight.IsNegative() != p.Short && direction(m.Weight) == m.Sender.After
+// hasLeft reports whether a signal has reversed the member since it opened p. An exit of p then says nothing about its weight.
+// After a restore, which leaves the member behind, p can be newer than the signal.
+func (m *Member) hasLeft(p *strategy.Position, version strategy.ClusterVersion) bool {
+	if version.Before(strategy.V14) && direction(m.Weight) != m.Sender.After { // only links count
+		return false
+	}
+	return !m.Behind && !m.Weight.IsZero() && m.Weight.IsNegative() != p.Short
 }
 
 // noteUnfollowed gives the reason to a link that keeps its direction and has no effect. Once a day, that reason raises an alert.

@@ -57,6 +57,7 @@ func (c *chart) stopOut() {
 
 // play carries out words. "flat-long@3,own_stop:9" is a link that was sent in second 3, and "long@3" a signal that is none. The book
 // catches up after each, unless it ends with "!". "stop" is the position's stop, and "user:9" sets that.
+// "off" and "on" stop and start the portfolio, and "sell" sells everything.
 func (c *chart) play(story string) {
 	c.t.Helper()
 	for word := range strings.FieldsSeq(story) {
@@ -65,6 +66,10 @@ func (c *chart) play(story string) {
 		directions, at, isSignal := strings.Cut(parts[0], "@")
 		if price, ok := strings.CutPrefix(word, "user:"); ok {
 			c.position.Stop = d(price)
+		} else if word == "off" || word == "on" {
+			c.Stopped = word == "off"
+		} else if word == "sell" {
+			c.SellAll(strategy.ExitManual, c.now, c.books)
 		} else if !isSignal {
 			c.stopOut()
 		} else {
@@ -108,6 +113,8 @@ func TestLinksOfOneSecondEndInTheSendersDirection(t *testing.T) {
 				c, lags := startChart(t, symbol), (i+j)%2 == 0
 				if run.Before != 0 {
 					c.send(30, portfoliotest.Order{To: run.Before}.Fields())
+				} else {
+					c.play("long-flat@30")
 				}
 				if !c.settle().IsZero() && run.Stopped {
 					c.stopOut()
@@ -296,5 +303,72 @@ func TestRepeatedStopAppliesBeforeV13(t *testing.T) {
 	c.play("long@30,own_stop:8 user:9.5 long@60,own_stop:8")
 	if got := c.result(); got != "1 at 8" || c.records[1].Reason != "" || !c.Members[c.symbol].LastStop.IsZero() {
 		t.Errorf("%s after %+v, want the result of release 0.12", got, c.records)
+	}
+}
+
+// Logs of release 0.13 must keep their results.
+func TestExitsAndUnknownSendersInBothVersions(t *testing.T) {
+	const (
+		stopped  = "long@10,own_stop:8 stop "
+		reversed = stopped + "short@28 "
+		again    = "long-flat@60 flat-long@60 "
+		swapped  = "flat-long@70 long-flat@70 "
+	)
+	for name, test := range map[string]struct{ story, v13, v14 string }{
+		"an indicator reverses at the stop": {stopped + "@30,action:enter_short,own_stop:11", "flat", "-1 at 11"},
+		"the stop is booked after it":       {"long@10 short@30,own_stop:11! stop", "flat", "-1 at 11"},
+		"all three have the same second":    {"long@30 stop short@30", "flat", "-1 at 0"},
+		"a weight reverses at the stop":     {"short@10 stop @30,weight:0.5", "flat", "0.5 at 0"},
+		"an entry in the closed direction":  {stopped + "long@30", "flat", "flat"},
+		"a reversal from before the entry":  {stopped + "short@9", "flat", "flat"},
+		"an exit overtakes the reversal":    {stopped + "flat@29 short@28", "flat", "flat"},
+		"the old exit follows the reversal": {reversed + "@28,action:exit_long", "flat", "-1 at 0"},
+		"its own exit follows the reversal": {reversed + "@29,action:exit_short", "flat", "flat"},
+		"an earlier exit follows it":        {reversed + "flat@27", "flat", "-1 at 0"},
+		"a return to the closed direction":  {reversed + "long@29,own_stop:8", "flat", "flat"},
+		"a part overtakes a lower weight":   {reversed + "@40,close_part:0.5 @29,weight:-0.25", "flat", "-0.5 at 0"},
+		"a reversal before all is sold":     {"long@10 sell! stop short@29", "flat", "flat"},
+
+		"a chart begins long":                {again, "flat", "1 at 0"},
+		"it enters once more":                {again + "long-flat@70 flat-long@70", "flat", "1 at 0"},
+		"a chart begins flat":                {swapped, "flat", "flat"},
+		"a wrong assumption does not last":   {again + swapped, "flat", "flat"},
+		"a first exit shows the direction":   {"long-flat@30 " + again, "flat", "flat"},
+		"a weight shows the direction":       {"long@30 " + swapped, "1 at 0", "1 at 0"},
+		"a refused entry shows it":           {"long-flat@20 off flat-long@30 on " + swapped, "flat", "1 at 0"},
+		"a refused entry is sent again":      {"off flat-long@30 on flat-long@30", "1 at 0", "1 at 0"},
+		"an entry is repeated in its second": {"flat-long@30 user:9 flat-long@30", "1 at 9", "1 at 9"},
+		"a round trip after a refused short": {"flat-long@20 off long-short@30 on short-flat@60 flat-short@60", "flat", "-1 at 0"},
+	} {
+		for version, want := range map[strategy.ClusterVersion]string{strategy.V13: test.v13, strategy.V14: test.v14} {
+			c := startChart(t, "AUSDT.P")
+			c.version = version
+			c.play(test.story)
+			if got := c.result(); got != want {
+				t.Errorf("%s, version %d: %s, want %s: %+v", name, version, got, want, c.records)
+			}
+		}
+	}
+}
+
+func TestV13StoresNothingNewAboutExitsAndSenders(t *testing.T) {
+	c := startChart(t, "AUSDT.P")
+	c.version = strategy.V13
+	c.play("long@10 stop off flat-long@40")
+	if m := c.Members[c.symbol]; m.Closed != "" || m.Sender != (portfolio.Sender{}) {
+		t.Errorf("closed %q and sender %+v, want neither", m.Closed, m.Sender)
+	}
+}
+
+func TestSignalBeforeAnExitNeedsOvertakers(t *testing.T) {
+	c := startChart(t, "AUSDT.P")
+	c.play("long@10 stop")
+	for _, s := range []portfolio.Signal{{Whole: true}, {Weights: map[string]decimal.Decimal{c.symbol: {}}}} {
+		if !c.NeedsOvertakers(&s, c.began, strategy.V14) {
+			t.Errorf("%+v needs none before the exit", s)
+		}
+		if c.NeedsOvertakers(&s, c.began, strategy.V13) || c.NeedsOvertakers(&s, c.now+exchange.Second, strategy.V14) {
+			t.Errorf("%+v needs them in version 13, or after the exit", s)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package portfolio
 
 import (
+	"slices"
 	"time"
 
 	"hedgehog/exchange"
@@ -62,6 +63,11 @@ func (s *State) adoptEntries(r *Record, symbols []string, version strategy.Clust
 
 // NeedsOvertakers reports whether Receive needs State.Overtakers for a signal that was sent at a time. Most exits need none.
 func (s *State) NeedsOvertakers(signal *Signal, sent exchange.Micros, version strategy.ClusterVersion) bool {
+	for symbol := range s.Members {
+		if signal.sets(symbol) && !signal.IsLink() && s.isBeforeExit(symbol, sent, version) {
+			return true
+		}
+	}
 	for _, symbol := range signal.Symbols() {
 		switch m, w := s.Members[symbol], signal.Weights[symbol]; {
 		case m == nil:
@@ -73,6 +79,30 @@ func (s *State) NeedsOvertakers(signal *Signal, sent exchange.Micros, version st
 		}
 	}
 	return false
+}
+
+// sets reports whether the signal gives a symbol a weight.
+func (s *Signal) sets(symbol string) bool {
+	_, named := s.Weights[symbol]
+	return named || s.Whole
+}
+
+// isBeforeExit reports whether a time is before an exit that has closed one of a perpetual's two directions.
+func (s *State) isBeforeExit(symbol string, sent exchange.Micros, version strategy.ClusterVersion) bool {
+	if version.Before(strategy.V14) || !exchange.IsPerpetual(symbol) {
+		return false
+	}
+	m := s.Members[symbol]
+	return m.Closed != "" && sent < m.Time
+}
+
+// isOnlyBeforeExit reports whether nothing but such an exit is later than r. Links have their own rule, in turn.
+func (s *State) isOnlyBeforeExit(r *Record, symbol string, version strategy.ClusterVersion) bool {
+	if r.IsLink() || !s.isBeforeExit(symbol, r.Time, version) || s.Members[symbol].hasLaterPart(r, r.Weights[symbol]) {
+		return false
+	}
+	later := slices.DeleteFunc(slices.Clone(s.Overtakers), func(other Record) bool { return other.Time <= r.Time || !other.sets(symbol) })
+	return len(later) == 0 || len(later) == 1 && later[0].Own()
 }
 
 // outOfOrder is in the reason of a signal that leaves a perpetual with more contracts or another stop than its sender may expect.

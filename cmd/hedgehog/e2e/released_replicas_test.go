@@ -8,8 +8,6 @@ import (
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/node/api"
-	"hedgehog/storage/replicated"
-	"hedgehog/strategy"
 )
 
 // TestReleasedAndNewNodesNoticeADivergingReplica edits the database of a follower whose leader runs the other release. With only
@@ -18,20 +16,19 @@ func TestReleasedAndNewNodesNoticeADivergingReplica(t *testing.T) {
 	if *releasedProgram == "" {
 		t.Skip("make upgrade-check runs it, with the program of a release")
 	}
-	if replicated.CommandVersion != strategy.Oldest {
-		t.Skip("nodes with different command versions do not compare their checksums")
-	}
-	for role, released := range map[string]string{"released leader": "n1", "released follower": "n2"} {
+	for role, upgraded := range map[string]string{"released leader": "n2", "released follower": "n1"} {
 		t.Run(role, func(t *testing.T) {
 			c := openMarket(t, simulatedSymbols)
 			c.placeNode = func(m *member) {
 				m.bind = commandtest.NodeAddress(t)
 				m.http = commandtest.NodeAddress(t)
-				if m.name == released {
-					m.at = runs(*releasedProgram)
-				}
+				m.at = runs(*releasedProgram) // a cluster that a new node has founded would refuse the release
 			}
 			c.startCluster("n1", "n2") // n1 is the only voter
+			c.stop(upgraded)
+			c.members[upgraded].at = environment{}
+			c.start(upgraded)
+			c.awaitMembers(2)
 			c.trade()
 			reported := func() bool {
 				overview, err := c.members["n1"].client.Overview(t.Context())

@@ -15,19 +15,24 @@ import (
 	"hedgehog/strategy"
 )
 
-// HasSecret reports whether a secret is that of a basket. Its errors contain neither the name nor the secret.
-func (bs *Baskets) HasSecret(ctx context.Context, name string, secret access.Secret) (bool, error) {
+// MatchSecret reports whether a secret is a basket's current or former one. Its errors contain neither the name nor the secret.
+func (bs *Baskets) MatchSecret(ctx context.Context, name string, secret access.Secret) (current, former bool, err error) {
 	if bs.member.State().Index == 0 { // senders do not repeat after a 401
-		return false, &service.Error{Kind: member.ErrNotReady, Text: "the node does not know the cluster's state yet: send the same request again, to any node"}
+		return false, false, &service.Error{Kind: member.ErrNotReady,
+			Text: "the node does not know the cluster's state yet: send the same request again, to any node"}
 	}
 	b, _, err := bs.db.Basket(ctx, name)
 	if err != nil {
-		return false, &service.Error{Kind: member.ErrNotReady, Text: "the node cannot read its database: send the same request again, to any node"}
+		return false, false, &service.Error{Kind: member.ErrNotReady,
+			Text: "the node cannot read its database: send the same request again, to any node"}
 	}
-	return subtle.ConstantTimeCompare([]byte(b.SecretHash), []byte(access.HashOf(secret))) == 1, nil
+	matches := func(hash string) bool {
+		return subtle.ConstantTimeCompare([]byte(hash), []byte(access.HashOf(secret))) == 1
+	}
+	return matches(b.SecretHash), matches(b.FormerSecretHash), nil
 }
 
-// SignalWithSecret is Signal for a sender for whom HasSecret is true. Nobody reads the answer of a webhook, so it also records a
+// SignalWithSecret is Signal for a sender with the current secret. Nobody reads the answer of a webhook, so it also records a
 // signal that is invalid.
 func (bs *Baskets) SignalWithSecret(ctx context.Context, name string, s api.Signal) (api.SignalAnswer, error) {
 	a, err := bs.signal(fromWebhook(ctx), name, secretSource, s)
