@@ -104,6 +104,9 @@ func (s *State) stay(r *Record, timed bool, symbol string, books Books, version 
 	}
 }
 
+// senderIs is in the reason of a link whose second ends in another direction. It is stored, so it must not be reworded.
+const senderIs = "with the other signals of that time, the sender is "
+
 // turn takes a link that changes the direction, together with the others that have its time.
 func (s *State) turn(r *Record, timed bool, symbol string, books Books, version strategy.ClusterVersion) {
 	m := s.Members[symbol]
@@ -115,7 +118,7 @@ func (s *State) turn(r *Record, timed bool, symbol string, books Books, version 
 	}
 	sender.After = outcome(links, sender.Before)
 	if sender.After != r.To {
-		r.note("with the other signals of that time, the sender is %s", sender.After)
+		r.note(senderIs+"%s", sender.After)
 	}
 	begins := sender != m.Sender
 	if !begins && !version.Before(strategy.V14) { // a refused link has moved the sender, but has begun no trade

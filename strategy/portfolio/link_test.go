@@ -372,3 +372,20 @@ func TestSignalBeforeAnExitNeedsOvertakers(t *testing.T) {
 		}
 	}
 }
+
+// Closing a position that has not filled yet trades nothing, like an entry that is too small.
+func TestOverruledEntryIsNoShortfall(t *testing.T) {
+	for story, want := range map[string]int{
+		"flat-long@60": 1,
+		"long-flat@30 long-flat@60 flat-short@60 short-long@60": 0,
+		"long@10 stop short@28 long@29":                         0,
+	} {
+		c := startChart(t, "AUSDT.P")
+		c.play(story)
+		last := c.records[len(c.records)-1]
+		last.Reason += "; AUSDT.P: " + string(portfolio.BelowMinimum)
+		if got := c.Shortfalls([]*portfolio.Record{&last}, nil); len(got) != want {
+			t.Errorf("%s: %+v, want %d", story, got, want)
+		}
+	}
+}
