@@ -247,7 +247,8 @@ func TestDoubtfulSignalsRaiseTheirAlerts(t *testing.T) {
 			alertArrives("WARNING: signal fields: Portfolio hedge does not follow the chart's partial exits and additions, such as signal 4"),
 			sends(http.StatusOK, `"position":"long"`, `"position":"flat"`),
 			alertArrives("WARNING: signal expired: Signal 6 for portfolio hedge and another one have the same time and different directions, " +
-				`so their order is unknown. Check the position in XRPUSDT, and add "prev_market_position"`),
+				`so their order is unknown. Check the position in XRPUSDT, and add "prev_market_position": ` +
+				`"{{strategy.prev_market_position}}" to a strategy's message. An indicator should send exit_long or exit_short`),
 		}.run(r)
 	})
 }

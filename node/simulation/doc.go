@@ -195,7 +195,11 @@
 // needs may be missing. By the rule names-minimum, a warning then says so.
 //
 // In every fifth seed, the messages lack prev_market_position. The account must then have a direction of the last second. By the rule
-// names-field, an alert names that field if one second has had several.
+// names-field, an alert names that field if one second has had several. Half of these seeds are indicators, which send actions, and
+// reverse in the second of a stop.
+//
+// In two of five seeds, the charts begin long. Nothing tells a new portfolio that, so links arrive complete and in order until a second
+// has changed the chart's direction.
 //
 // # Perpetuals
 //
