@@ -464,3 +464,19 @@ func FuzzDecodeFutures(f *testing.F) {
 		}
 	})
 }
+
+func TestWeightInTheAnswerWithPricesIsIgnored(t *testing.T) {
+	withFutures(t, func(f *futures) {
+		f.inject(http.MethodGet, "/fapi/v2/ticker/price", func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+			w.Header().Set("X-MBX-USED-WEIGHT-1M", "2000")
+			_, _ = w.Write([]byte("[]"))
+		})
+		_, err := f.client.Prices(f.ctx)
+		f.must(err)
+		for _, limit := range f.client.Stats().Limits {
+			if limit.Used >= 2000 {
+				f.Errorf("usage %+v", limit)
+			}
+		}
+	})
+}

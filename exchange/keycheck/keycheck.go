@@ -119,7 +119,7 @@ func Check(ctx context.Context, client Client, o Options) (Report, error) {
 	}
 	account, err := client.Account(ctx)
 	if errors.Is(err, exchange.ErrUnauthorized) {
-		return Report{Findings: []Finding{rejection(err)}}, nil
+		return Report{Findings: []Finding{rejection(err, client.Traits().OnlyPerpetuals)}}, nil
 	}
 	if errors.Is(err, exchange.ErrRestrictedLocation) {
 		return Report{Findings: []Finding{{RestrictedLocation, Error, LocationText(err)}}}, nil
@@ -153,12 +153,15 @@ func Check(ctx context.Context, client Client, o Options) (Report, error) {
 }
 
 // rejection returns the finding for a key that the exchange rejects with err.
-func rejection(err error) Finding {
+func rejection(err error, futures bool) Finding {
 	key, ok := errors.AsType[*exchange.KeyError](err)
 	if !ok || key.Field == exchange.KeyMissing {
 		return Finding{KeyMissing, Error, "There is no API key: add it with 'hedgehog setup', or without setup, set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET."}
 	}
 	f := advise(key)
+	if futures && f.Code == KeyRejected {
+		f.Text += " For futures, the key needs Enable Futures, and the account must not use Portfolio Margin."
+	}
 	f.Text += " The exchange says: " + human.Printable(key.Error())
 	return f
 }

@@ -68,6 +68,10 @@ func TestFindings(t *testing.T) {
 		{"no key", func(f *fake, _ *keycheck.Options) { f.accountErr = exchange.ErrUnauthorized }, "error key-missing", "set HEDGEHOG_API_KEY", false},
 		{"no valid key", func(f *fake, _ *keycheck.Options) { f.accountErr = rejected(wire.CodeKeyFormat) }, "error key-invalid", "copy the whole key", false},
 		{"a rejected key", func(f *fake, _ *keycheck.Options) { f.accountErr = rejected(wire.CodeKeyRejected) }, "error key-rejected", "IP address", false},
+		{"a key that futures reject", func(f *fake, _ *keycheck.Options) {
+			f.traits.OnlyPerpetuals = true
+			f.accountErr = rejected(wire.CodeKeyRejected)
+		}, "error key-rejected", "Portfolio Margin", false},
 		{"the exchange's reason", func(f *fake, _ *keycheck.Options) {
 			f.accountErr = &wire.Error{Status: 401, Code: wire.CodeKeyRejected, Message: "Invalid IP,\n\x1b192.0.2.1."}
 		}, "error key-rejected", "The exchange says: Invalid IP,  192.0.2.1 (code -2015, status 401)", false},

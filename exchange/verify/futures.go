@@ -12,12 +12,6 @@ import (
 	"hedgehog/exchange/decimal"
 )
 
-// RealMoneyWarning is what a user must accept before the checks place orders in a real futures account.
-const RealMoneyWarning = "This trades with REAL MONEY, and we have run it only against a simulation. For some minutes, it opens and closes\n" +
-	"about 16 positions of twice the minimum order, at leverage 2. Expect a few USDT in fees, and losses if the price falls.\n" +
-	"Risk limits and halts do not apply, and most positions have no stop. No strategy may trade the symbol meanwhile.\n" +
-	"If the command is killed or loses its connection, close the position and cancel its orders at Binance."
-
 // futuresMarketChecks are added to marketChecks at Binance's futures.
 var futuresMarketChecks = []check{
 	{"funding rates", fundingRates},
@@ -28,18 +22,18 @@ var futuresMarketChecks = []check{
 var futuresChecks = []check{
 	{"account", futuresAccount},
 	{"commission", commission},
-	{"entry, stop and exit", fromFlat(roundTrip)},
-	{"question 1, deadline of orders", fromFlat(deadlineOfOrders)},
-	{"question 2, deadline of stops", fromFlat(deadlineOfStops)},
-	{"question 3, query of a new stop", fromFlat(queryOfNewStop)},
-	{"question 4, two stops at once", fromFlat(twoStops)},
-	{"question 5, exit beside a stop", fromFlat(exitBesideStop)},
-	{"question 6, exit beyond the position", fromFlat(oversizedExit)},
-	{"question 7, triggered stop", fromFlat(triggeredStop)},
-	{"question 8, stop beside a take-profit", fromFlat(stopBesideTakeProfit)},
-	{"question 9, stop without a position", fromFlat(stopWithoutPosition)},
-	{"question 10, stop before its entry", fromFlat(stopBeforeEntry)},
-	{"question 11, stop beyond the position", fromFlat(oversizedStop)},
+	{"entry, stop and exit", thenFlatten(roundTrip)},
+	{"question 1, deadline of orders", thenFlatten(deadlineOfOrders)},
+	{"question 2, deadline of stops", keepPosition(deadlineOfStops)},
+	{"question 3, query of a new stop", keepPosition(queryOfNewStop)},
+	{"question 4, two stops at once", keepPosition(twoStops)},
+	{"question 5, exit beside a stop", keepPosition(exitBesideStop)},
+	{"question 6, exit beyond the position", thenFlatten(oversizedExit)},
+	{"question 7, triggered stop", thenFlatten(triggeredStop)},
+	{"question 8, stop beside a take-profit", thenFlatten(stopBesideTakeProfit)},
+	{"question 9, stop without a position", thenFlatten(stopWithoutPosition)},
+	{"question 10, stop before its entry", thenFlatten(stopBeforeEntry)},
+	{"question 11, stop beyond the position", thenFlatten(oversizedStop)},
 }
 
 const (
@@ -54,17 +48,31 @@ func ownsOrder(clientID string) bool {
 	return strings.HasPrefix(clientID, idPrefix) && !strings.HasSuffix(clientID, byHand)
 }
 
-// fromFlat returns a check that leaves the symbol flat and without orders, as the next one expects.
-func fromFlat(run func(context.Context, *session) error) func(context.Context, *session) error {
+// keepPosition is thenFlatten, except that a passed check leaves its position to the next one, which saves fees.
+func keepPosition(run func(context.Context, *session) error) func(context.Context, *session) error {
+	return withCleanup(run, true)
+}
+
+// thenFlatten returns a check that leaves the symbol flat and without orders.
+func thenFlatten(run func(context.Context, *session) error) func(context.Context, *session) error {
+	return withCleanup(run, false)
+}
+
+func withCleanup(run func(context.Context, *session) error, keep bool) func(context.Context, *session) error {
 	return func(ctx context.Context, s *session) error {
+		s.short = false
 		failed := run(ctx, s)
+		if ctx.Err() != nil {
+			defer time.Sleep(settleTime) // Run then looks again, for an order that was too new to be listed
+		}
 		if _, skipped := errors.AsType[skipError](failed); failed != nil && !skipped && !errors.Is(ctx.Err(), context.Canceled) {
 			s.unexpected("no error", failed) // now, while the last request is the one that has failed
 			failed = nil
 		}
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), checkTimeout)
 		defer cancel()
-		if err := s.flatten(ctx); err != nil {
+		passed := failed == nil && s.result.passed()
+		if _, err := s.cleanUp(ctx, keep && passed); err != nil {
 			return s.stop(err)
 		}
 		if s.unanswered {
@@ -122,9 +130,6 @@ func futuresAccount(ctx context.Context, s *session) error {
 	if s.market.Sign() <= 0 {
 		return stopError{fmt.Errorf("%s has no trades yet; choose another symbol", s.symbol.Name)}
 	}
-	s.plan = newPlan(s.symbol, s.market, false)
-	s.plan.half = decimal.Max(s.plan.quantity, s.symbol.Filters.MarketMinQuantity)
-	s.plan.quantity = s.plan.half.Add(s.plan.half)
 	a, err := s.Exchange.Account(ctx)
 	switch {
 	case err != nil:
@@ -145,10 +150,22 @@ func futuresAccount(ctx context.Context, s *session) error {
 	if len(open) > 0 || !size.IsZero() {
 		return stopError{fmt.Errorf("the account has a position or open orders in %s, which the checks would disturb; choose another symbol", s.symbol.Name)}
 	}
-	if need := s.plan.high.Mul(s.plan.quantity); freeBalance(a, s.symbol.QuoteAsset).LessThan(need) {
+	if s.Confirmed != nil {
+		s.cost = *s.Confirmed
+	} else {
+		s.cost, err = EstimateCost(ctx, s.Exchange, s.symbol.Name)
+	}
+	if err != nil {
+		return s.stop(err)
+	}
+	s.plan = newPlan(s.symbol, s.market, false)
+	s.plan.half = s.cost.half()
+	s.plan.quantity = s.cost.quantity()
+	need := s.cost.Balance()
+	if freeBalance(a, s.symbol.QuoteAsset).LessThan(need) {
 		return stopError{fmt.Errorf("the account has less than the %s %s that the orders need", need, s.symbol.QuoteAsset)}
 	}
-	s.result.Note = fmt.Sprintf("each position is long %s %s, the market is at %s", s.plan.quantity, s.symbol.BaseAsset, s.market)
+	s.result.Note = fmt.Sprintf("each position is %s %s, the market is at %s", s.plan.quantity, s.symbol.BaseAsset, s.market)
 	return nil
 }
 
@@ -160,6 +177,9 @@ func roundTrip(ctx context.Context, s *session) error {
 		return err
 	}
 	defer end()
+	if err := s.reservePosition(ctx); err != nil {
+		return err
+	}
 	entry := s.order(exchange.Market)
 	entry.Leverage = leverage
 	entered, err := s.place(ctx, entry)

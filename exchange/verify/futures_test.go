@@ -31,7 +31,7 @@ const (
 	account   = "hedgehog"
 )
 
-// venue is a simulated exchange whose price swings by 0.4 %.
+// venue is a simulated exchange. With serve, its price swings by 0.4 %.
 type venue struct {
 	symbol string // as the engine calls it
 	line   *line.Line
@@ -41,6 +41,7 @@ type venue struct {
 
 	mu     sync.Mutex
 	report string
+	failed []string // the checks that have not passed
 }
 
 func serveFutures(t *testing.T, faults binanceserver.Faults, idStep int64) *venue {
@@ -48,6 +49,19 @@ func serveFutures(t *testing.T, faults binanceserver.Faults, idStep int64) *venu
 }
 
 func serve(t *testing.T, protocol string, roundTrip time.Duration, faults binanceserver.Faults, idStep int64) *venue {
+	swing := func(id int64) string { return fmt.Sprintf("0.%d", 5020-id%5*5) }
+	return serveMarket(t, protocol, roundTrip, faults, market{idStep: idStep, price: swing, configure: func(*sim.Config) {}})
+}
+
+// market describes a venue's trades and rules.
+type market struct {
+	idStep    int64
+	price     func(id int64) string
+	configure func(*sim.Config)
+	filters   *exchange.Filters // nil: the built-in ones
+}
+
+func serveMarket(t *testing.T, protocol string, roundTrip time.Duration, faults binanceserver.Faults, m market) *venue {
 	f := &venue{symbol: "XRPUSDT", line: line.New(line.Config{RoundTrip: roundTrip, Handshakes: 2})}
 	t.Cleanup(f.line.Close)
 	if protocol == "binance-futures" {
@@ -55,8 +69,12 @@ func serve(t *testing.T, protocol string, roundTrip time.Duration, faults binanc
 	}
 	rules, err := sim.SymbolFor(f.symbol)
 	must(t, err)
+	if m.filters != nil {
+		rules.Filters = *m.filters
+	}
 	config, log := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{rules})), slog.New(slog.DiscardHandler)
 	config.Netting = true
+	m.configure(&config)
 	f.engine, err = sim.New(config)
 	must(t, err)
 	f.server, err = binanceserver.New(binanceserver.DefaultConfig(), f.engine, log)
@@ -74,8 +92,8 @@ func serve(t *testing.T, protocol string, roundTrip time.Duration, faults binanc
 	running.Go(func() { _ = socket.Serve(t.Context(), listener, okx.Handler(f.server.Handler()), log) })
 	running.Go(func() { f.server.RunFunding(t.Context()) })
 	running.Go(func() {
-		for id := int64(1); exchange.Sleep(t.Context(), 310*time.Millisecond) == nil; id += idStep {
-			price := exchange.MustParseUnits(fmt.Sprintf("0.%d", 5020-id%5*5))
+		for id := int64(1); exchange.Sleep(t.Context(), 310*time.Millisecond) == nil; id += m.idStep {
+			price := exchange.MustParseUnits(m.price(id))
 			now := exchange.MicrosOf(time.Now())
 			_ = f.engine.Trade(exchange.TradeEvent{Symbol: f.symbol, ID: id, Price: price, Quantity: 1000e8, TradeTime: now})
 		}
@@ -109,6 +127,9 @@ func (f *venue) run(ctx context.Context) (report string, err error) {
 	err = verify.Run(ctx, f.target, func(r verify.Result) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
+		if r.Skipped != "" || len(r.Differences) > 0 {
+			f.failed = append(f.failed, r.Check)
+		}
 		if r.Unanswered {
 			f.report += "UNANSWERED "
 		}
@@ -192,13 +213,13 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 			return send()
 		}, want: []string{"DIFFERENT question 4", "the second refused (-4130"}},
 		"a stop beyond its position ends": {
-			intercept: endStops(func(p url.Values) bool { return p.Get("quantity") == "17.2" }),
-			want:      []string{"DIFFERENT question 5", "DIFFERENT question 11", "and the position is 17.2"},
+			intercept: endStops(func(p url.Values) bool { return p.Get("quantity") == "10" }),
+			want:      []string{"DIFFERENT question 5", "DIFFERENT question 11", "and the position is 10"},
 		},
 		"a stop beyond its position is not cut down": {intercept: func(f *venue, _ url.Values, send sender) ([]byte, error) {
 			body, err := send()
 			if strings.Contains(f.soFar(), "question 10") && strings.Contains(string(body), "FINISHED") {
-				err = f.server.TradeByHand(account, perpetual, decimal.New(-172, -1))
+				err = f.server.TradeByHand(account, perpetual, decimal.New(-10, 0))
 			}
 			return body, err
 		}, want: []string{"DIFFERENT question 11", "and the position is -"}},
@@ -225,11 +246,11 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 				params.Del("reduceOnly")
 			}
 			return send()
-		}, want: []string{"DIFFERENT question 6", "opens no position, got the position is -34.4"}},
+		}, want: []string{"DIFFERENT question 6", "opens no position, got the position is -20"}},
 		"a leftover stop sells": {intercept: func(f *venue, _ url.Values, send sender) ([]byte, error) {
 			body, err := send()
 			if strings.Contains(string(body), "REJECTED") && f.engine.Position(account, perpetual).Size.IsZero() {
-				err = f.server.TradeByHand(account, perpetual, decimal.New(-172, -1))
+				err = f.server.TradeByHand(account, perpetual, decimal.New(-10, 0))
 			}
 			return body, err
 		}, want: []string{"DIFFERENT question 9"}},

@@ -25,7 +25,7 @@ func deadlineOfOrders(ctx context.Context, s *session) error {
 }
 
 func deadlineOfStops(ctx context.Context, s *session) error {
-	if err := s.open(ctx); err != nil {
+	if err := s.hold(ctx); err != nil {
 		return err
 	}
 	return s.deadlines(ctx, s.LateChanges, func() url.Values { return s.stopAt(s.plan.low) })
@@ -81,7 +81,7 @@ func (s *session) deadlines(ctx context.Context, tolerated time.Duration, order 
 }
 
 func queryOfNewStop(ctx context.Context, s *session) error {
-	if err := s.open(ctx); err != nil {
+	if err := s.hold(ctx); err != nil {
 		return err
 	}
 	late, longest := 0, time.Duration(0)
@@ -112,7 +112,7 @@ func twoStops(ctx context.Context, s *session) error {
 		name   string
 		change []string
 	}{{"with a quantity", nil}, {"with closePosition, which Hedgehog does not use", []string{"closePosition", "true", "quantity", "", "reduceOnly", ""}}} {
-		if err := s.reopen(ctx); err != nil {
+		if err := s.hold(ctx); err != nil {
 			return err
 		}
 		var texts []string
@@ -139,14 +139,6 @@ func twoStops(ctx context.Context, s *session) error {
 	return nil
 }
 
-// reopen opens a new position, without orders.
-func (s *session) reopen(ctx context.Context) error {
-	if err := s.flatten(ctx); err != nil {
-		return err
-	}
-	return s.open(ctx)
-}
-
 // exitBesideStop also asks whether the stop outlives its position, and waits for the next one.
 func exitBesideStop(ctx context.Context, s *session) error {
 	if err := s.closeInHalves(ctx); err != nil {
@@ -166,7 +158,7 @@ func exitBesideStop(ctx context.Context, s *session) error {
 
 // closeInHalves checks that exits pass beside a stop for the whole position, and that the stop stays for the rest.
 func (s *session) closeInHalves(ctx context.Context) error {
-	if err := s.open(ctx); err != nil {
+	if err := s.hold(ctx); err != nil {
 		return err
 	}
 	stop, err := s.send(ctx, s.stopAt(s.plan.low))
@@ -200,7 +192,7 @@ func (s *session) closeInHalves(ctx context.Context) error {
 
 // outlive closes a position while its stop is open, opens a new position, and describes the stop's resulting state.
 func (s *session) outlive(ctx context.Context, params url.Values) (story string, err error) {
-	if err := s.reopen(ctx); err != nil {
+	if err := s.hold(ctx); err != nil {
 		return "", err
 	}
 	stop, text, err := s.try(ctx, params)
@@ -232,7 +224,7 @@ func (s *session) outlive(ctx context.Context, params url.Values) (story string,
 
 // oversizedExit checks what keeps an exit from opening a position after the user has closed a part, or all.
 func oversizedExit(ctx context.Context, s *session) error {
-	if err := s.open(ctx); err != nil {
+	if err := s.hold(ctx); err != nil {
 		return err
 	}
 	var notes []string
@@ -245,7 +237,7 @@ func oversizedExit(ctx context.Context, s *session) error {
 			text += fmt.Sprintf(" for %.20s of %s", exit.Quantity, step.quantity)
 		}
 		if err == nil {
-			err = s.wantNoShort(ctx, "an exit "+step.name)
+			err = s.wantNoReversal(ctx, "an exit "+step.name)
 		}
 		if err == nil {
 			err = s.flatten(ctx)
@@ -259,8 +251,8 @@ func oversizedExit(ctx context.Context, s *session) error {
 	return nil
 }
 
-// wantNoShort records a difference if a reduce-only sale has opened a position.
-func (s *session) wantNoShort(ctx context.Context, what string) error {
+// wantNoReversal records a difference if a reduce-only order has opened a position.
+func (s *session) wantNoReversal(ctx context.Context, what string) error {
 	_ = exchange.Sleep(context.WithoutCancel(ctx), settleTime) // flatten must see such a position too
 	size, err := s.size(ctx)
 	if size.Sign() < 0 {

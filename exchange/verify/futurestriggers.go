@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/decimal"
 )
 
@@ -30,7 +29,7 @@ func (s *session) wantClosed(ctx context.Context, what string, stop rawOrder) (s
 }
 
 func triggeredStop(ctx context.Context, s *session) error {
-	stop, err := s.triggerStop(ctx, s.reopen, nil)
+	stop, err := s.triggerStop(ctx, stopTrial{})
 	if err != nil {
 		return err
 	}
@@ -50,7 +49,7 @@ func triggeredStop(ctx context.Context, s *session) error {
 		return seen.Status == exchange.Filled && seen.ExecutedQuantity.Equal(s.plan.quantity), err
 	})
 	if err == nil && !filled {
-		s.differ(fmt.Sprintf("within %s, Hedgehog sees that the stop has sold %s", lag, s.plan.quantity), "%+v", seen)
+		s.differ(fmt.Sprintf("within %s, Hedgehog sees that the stop has closed %s", lag, s.plan.quantity), "%+v", seen)
 	}
 	return err
 }
@@ -59,10 +58,14 @@ func triggeredStop(ctx context.Context, s *session) error {
 func stopBesideTakeProfit(ctx context.Context, s *session) error {
 	var profit rawOrder
 	var text string
-	stop, err := s.triggerStop(ctx, s.reopen, func(rawOrder) (err error) {
-		profit, text, err = s.try(ctx, with(s.exit(s.plan.quantity), "type", "LIMIT", "timeInForce", "GTC", "price", s.plan.high.String()))
+	stop, err := s.triggerStop(ctx, stopTrial{between: func(rawOrder) (err error) {
+		target := s.plan.high
+		if s.short {
+			target = s.plan.low
+		}
+		profit, text, err = s.try(ctx, with(s.exit(s.plan.quantity), "type", "LIMIT", "timeInForce", "GTC", "price", target.String()))
 		return err
-	})
+	}})
 	if err == nil && profit.accepted() {
 		profit, _, err = s.query(ctx, profit)
 		text = fmt.Sprintf("%.20s", profit.Status)
@@ -77,20 +80,20 @@ func stopBesideTakeProfit(ctx context.Context, s *session) error {
 
 // triggerAfterExit is triggerStop with an exit for a quantity before the stop is triggered.
 func (s *session) triggerAfterExit(ctx context.Context, quantity decimal.Decimal) (rawOrder, error) {
-	return s.triggerStop(ctx, s.reopen, func(stop rawOrder) error {
+	return s.triggerStop(ctx, stopTrial{between: func(stop rawOrder) error {
 		exit, text, err := s.try(ctx, s.exit(quantity))
 		if err != nil || exit.accepted() {
 			return err
 		}
 		return cmp.Or[error](s.stillWaits(ctx, stop), skipError("an exit beside a stop is "+text))
-	})
+	}})
 }
 
-// stillWaits returns errAgain if the stop was triggered already.
+// stillWaits returns errTooEarly if the stop was triggered already.
 func (s *session) stillWaits(ctx context.Context, stop rawOrder) error {
 	stop, _, err := s.query(ctx, stop)
 	if err == nil && stop.AlgoStatus != "NEW" {
-		return errAgain
+		return errTooEarly
 	}
 	return err
 }
@@ -112,12 +115,15 @@ func stopWithoutPosition(ctx context.Context, s *session) error {
 		return err
 	}
 	s.result.Note = fmt.Sprintf("it ends as %.20s", stop.AlgoStatus)
-	return s.wantNoShort(ctx, "a stop that is triggered after its position has ended")
+	return s.wantNoReversal(ctx, "a stop that is triggered after its position has ended")
 }
 
 // stopBeforeEntry opens a position as a node does. If the exchange refused or removed the stop, no entry would ever be made.
 func stopBeforeEntry(ctx context.Context, s *session) error {
 	const want = "a reduce-only stop is accepted without a position, and stays open during its entry"
+	if err := s.reservePosition(ctx); err != nil {
+		return err
+	}
 	stop, entry := s.order(exchange.StopLoss), s.order(exchange.Market)
 	stop.Side, stop.StopPrice, stop.ReduceOnly = exchange.Sell, s.plan.low, true
 	stop.Precedes, entry.Leverage, entry.Prepared = &exchange.Entry{Quantity: entry.Quantity, Leverage: leverage}, leverage, true
@@ -152,61 +158,26 @@ func stopBeforeEntry(ctx context.Context, s *session) error {
 	return s.triggerEarlyStop(ctx)
 }
 
-// triggerEarlyStop checks that a stop which was placed before its entry also sells.
+// triggerEarlyStop checks that a stop which was placed before its entry also closes the position.
 func (s *session) triggerEarlyStop(ctx context.Context) error {
-	stop, err := s.triggerStop(ctx, s.flatten, func(stop rawOrder) error {
+	stop, err := s.triggerStop(ctx, stopTrial{beforeEntry: true, between: func(stop rawOrder) error {
 		if _, err := s.send(ctx, s.entry()); err != nil {
 			return err
 		}
-		// Reads lag, and the stop may sell at any time, so no size shows that they have the entry.
-		defer time.Sleep(lag)
-		return s.stillWaits(ctx, stop)
-	})
+		err := s.stillWaits(ctx, stop)
+		// Reads lag, and the stop may be triggered at any time, so no size shows that they have the entry.
+		time.Sleep(lag)
+		if !errors.Is(err, errTooEarly) {
+			return err
+		}
+		size, err := s.size(ctx)
+		if err != nil || size.IsZero() { // the entry came first after all
+			return err
+		}
+		return errTooEarly
+	}})
 	if err == nil {
 		_, err = s.wantClosed(ctx, "a stop that was placed before its entry", stop)
 	}
 	return err
-}
-
-// errAgain makes triggerStop begin again.
-var errAgain = errors.New("the stop was triggered too early")
-
-// triggerStop calls prepare, places a stop just below the market, calls between unless it is nil, and returns the stop when
-// it has ended. The market can move away, so it begins again every few seconds.
-func (s *session) triggerStop(ctx context.Context, prepare func(context.Context) error, between func(rawOrder) error) (rawOrder, error) {
-	var stop rawOrder
-	ticks := int64(2)
-	for end := time.Now().Add(triggerWait); time.Now().Before(end); {
-		if err := prepare(ctx); err != nil {
-			return stop, err
-		}
-		last, err := s.Exchange.TradesFrom(ctx, s.symbol.Name, 0, 1)
-		if err != nil || len(last) == 0 {
-			return stop, cmp.Or[error](err, skipError("there are no trades"))
-		}
-		price := s.symbol.FloorPrice(last[0].Price.Decimal()).Sub(s.symbol.Filters.TickSize.Mul(decimal.NewFromInt(ticks)))
-		var text string
-		if stop, text, err = s.try(ctx, s.stopAt(price)); err == nil && !stop.accepted() {
-			if err = errAgain; stop.refusal != wire.CodeWouldTrigger {
-				err = errors.New("the stop is " + text)
-			}
-		}
-		if err == nil && between != nil {
-			err = between(stop)
-		}
-		if errors.Is(err, errAgain) {
-			ticks *= 2
-			continue
-		}
-		// Each state gets some time, also the last one, so that the position shows its effect.
-		for i := 0; err == nil && (i < 2 || i < 6 && slices.Contains([]string{"TRIGGERING", "TRIGGERED"}, stop.AlgoStatus)); i++ {
-			if err = exchange.Sleep(ctx, settleTime); err == nil {
-				stop, _, err = s.query(ctx, stop)
-			}
-		}
-		if err != nil || stop.AlgoStatus != "NEW" {
-			return stop, err
-		}
-	}
-	return stop, skipError(fmt.Sprintf("the price has not fallen to a stop in %s; try again, or choose another symbol", triggerWait))
 }

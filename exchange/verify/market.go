@@ -41,9 +41,6 @@ func (s *session) unlisted() string {
 // maxCandles is the number of candles that are requested, the largest possible one.
 const maxCandles = 1000
 
-// maxSkipped is the maximum number of skipped symbols that are reported.
-const maxSkipped = 10
-
 func serverTime(ctx context.Context, s *session) error {
 	first, err := s.Exchange.ServerTime(ctx)
 	if err != nil {
@@ -67,12 +64,8 @@ func exchangeInfo(ctx context.Context, s *session) error {
 	}
 	s.result.Note = fmt.Sprintf("%d symbols", len(info.Symbols))
 	invalid := slices.DeleteFunc(slices.Clone(info.Skipped), func(s exchange.SkippedSymbol) bool { return errors.Is(s.Reason, exchange.ErrSymbolNotSupported) })
-	for i, skipped := range invalid {
-		if i == maxSkipped {
-			s.differ("all symbols are valid", "%d more are not", len(invalid)-maxSkipped)
-			break
-		}
-		s.differ("all symbols are valid", "%q: %v", skipped.Name, skipped.Reason)
+	if len(invalid) > 0 { // no difference, since nodes trade the others
+		s.result.Note += fmt.Sprintf("; %d more cannot be read, such as %q: %v", len(invalid), invalid[0].Name, invalid[0].Reason)
 	}
 	for _, kind := range []string{"REQUEST_WEIGHT", "ORDERS"} {
 		if s.OKX == nil && !slices.ContainsFunc(info.RateLimits, func(l exchange.RateLimit) bool { return l.Type == kind && l.Limit > 0 }) {
@@ -189,7 +182,11 @@ func (s *session) checkTrades(name string, source exchange.Source, trades []exch
 // sameTrades checks that the trades from two sources are equal.
 func (s *session) sameTrades(want, got []exchange.TradeEvent) {
 	for i := range want {
-		if describe(want[i]) != describe(got[i]) {
+		same := describe(want[i]) == describe(got[i])
+		if s.Futures != nil { // the sources can aggregate different fills under one id
+			same = want[i].ID == got[i].ID && want[i].Price == got[i].Price
+		}
+		if !same {
 			s.differ(describe(want[i]), "%s", describe(got[i]))
 			return
 		}

@@ -94,24 +94,37 @@ func expired(code wire.Code) bool {
 	return code == wire.CodeTimestamp || code == wire.CodeEngineTimestamp
 }
 
-// entry returns the parameters of a market order that opens the checks' long position.
-func (s *session) entry() url.Values {
-	return url.Values{"newClientOrderId": {s.newID()}, "side": {"BUY"}, "type": {"MARKET"}, "quantity": {s.plan.quantity.String()}, "newOrderRespType": {"RESULT"}}
-}
-
-// exit returns the parameters of a market order that reduces a position of a signed size.
-func (s *session) exit(size decimal.Decimal) url.Values {
-	o := with(s.entry(), "reduceOnly", "true", "quantity", size.Abs().String())
-	if size.IsPositive() {
-		o.Set("side", "SELL")
+// directed negates a size or a change of the price while the checks' position is short.
+func (s *session) directed(d decimal.Decimal) decimal.Decimal {
+	if s.short {
+		return d.Neg()
 	}
-	return o
+	return d
 }
 
-// stopAt returns the parameters of a stop for the long position, as Hedgehog places it.
+// side returns the side of an order that adds a signed quantity to session.size.
+func (s *session) side(change decimal.Decimal) string {
+	if s.directed(change).IsPositive() {
+		return "BUY"
+	}
+	return "SELL"
+}
+
+// entry returns the parameters of a market order that opens the checks' position.
+func (s *session) entry() url.Values {
+	return url.Values{"newClientOrderId": {s.newID()}, "side": {s.side(s.plan.quantity)}, "type": {"MARKET"},
+		"quantity": {s.plan.quantity.String()}, "newOrderRespType": {"RESULT"}}
+}
+
+// exit returns the parameters of a market order that reduces a position of a signed size; see session.size.
+func (s *session) exit(size decimal.Decimal) url.Values {
+	return with(s.entry(), "reduceOnly", "true", "side", s.side(size.Neg()), "quantity", size.Abs().String())
+}
+
+// stopAt returns the parameters of a stop for the position, as Hedgehog places it.
 func (s *session) stopAt(price decimal.Decimal) url.Values {
-	return url.Values{"clientAlgoId": {s.newID()}, "algoType": {"CONDITIONAL"}, "side": {"SELL"}, "type": {"STOP_MARKET"},
-		"triggerPrice": {price.String()}, "quantity": {s.plan.quantity.String()}, "reduceOnly": {"true"}}
+	return url.Values{"clientAlgoId": {s.newID()}, "algoType": {"CONDITIONAL"}, "side": {s.side(s.plan.quantity.Neg())},
+		"type": {"STOP_MARKET"}, "triggerPrice": {price.String()}, "quantity": {s.plan.quantity.String()}, "reduceOnly": {"true"}}
 }
 
 // with sets names and values in params, and returns them. An empty value deletes the name.
@@ -180,7 +193,7 @@ func (s *session) resting(ctx context.Context) (all []rawOrder, _ error) {
 	return all, nil
 }
 
-// size returns the signed size of the symbol's position.
+// size returns the size of the symbol's position. It is negative if the position is opposite to the checks' own.
 func (s *session) size(ctx context.Context) (size decimal.Decimal, err error) {
 	var positions []struct {
 		Amount string `json:"positionAmt"`
@@ -192,7 +205,7 @@ func (s *session) size(ctx context.Context) (size decimal.Decimal, err error) {
 	if size, err = exchange.ParseAmount(text); short {
 		size = size.Neg()
 	}
-	return size, err
+	return s.directed(size), err
 }
 
 // awaitSize waits until the position has a size. Reads lag, so until then flatten could miss an order that has filled.
@@ -209,8 +222,20 @@ func (s *session) awaitSize(ctx context.Context, reached func(decimal.Decimal) b
 	return size, err
 }
 
-// open opens the long position.
+// hold leaves a whole position without orders. It opens one only if necessary.
+func (s *session) hold(ctx context.Context) error {
+	kept, err := s.cleanUp(ctx, true)
+	if err != nil || kept {
+		return err
+	}
+	return s.open(ctx)
+}
+
+// open opens the position.
 func (s *session) open(ctx context.Context) error {
+	if err := s.reservePosition(ctx); err != nil {
+		return err
+	}
 	if _, err := s.send(ctx, s.entry()); err != nil {
 		return err
 	}
@@ -220,8 +245,14 @@ func (s *session) open(ctx context.Context) error {
 
 // flatten closes the position, and cancels the orders that the checks have placed.
 func (s *session) flatten(ctx context.Context) error {
+	_, err := s.cleanUp(ctx, false)
+	return err
+}
+
+// cleanUp is flatten, except that a whole position stays if keep is true.
+func (s *session) cleanUp(ctx context.Context, keep bool) (kept bool, _ error) {
 	var failed error
-	flat, err := await(ctx, func() (bool, error) {
+	clean, err := await(ctx, func() (bool, error) {
 		open, unlisted := s.resting(ctx)
 		own := 0
 		for _, o := range open {
@@ -232,16 +263,18 @@ func (s *session) flatten(ctx context.Context) error {
 		}
 		size, err := s.size(ctx)
 		if size.Abs().GreaterThan(s.plan.quantity) {
-			return false, fmt.Errorf("the position of %s is larger than the checks' own, so they leave it open", size)
+			return false, fmt.Errorf("the position of %s is larger than the checks' own, so they leave it open", s.directed(size))
 		}
-		if err == nil && !size.IsZero() {
+		kept = keep && size.Equal(s.plan.quantity)
+		settled := kept || size.IsZero()
+		if err == nil && !settled {
 			_, err = s.send(ctx, s.exit(size))
 		}
 		failed = errors.Join(unlisted, err)
-		return failed == nil && own == 0 && size.IsZero(), nil
+		return failed == nil && own == 0 && settled, nil
 	})
-	if err == nil && !flat {
+	if err == nil && !clean {
 		err = errors.Join(errors.New("the position or an order is still open"), failed)
 	}
-	return err
+	return kept, err
 }

@@ -42,6 +42,11 @@ type Target struct {
 	LateChanges time.Duration
 	// Rounds is how often the questions repeat a request; 0: OKX is not asked. They need Orders, and trade a little.
 	Rounds int
+	// Confirmed is the cost that the user has accepted for Futures with real money. With it, the run trades only while it can
+	// still pass. It is nil for play money, where all questions are asked.
+	Confirmed *Cost
+	// Progress gets a line now and then while a question waits for the market. Optional.
+	Progress func(string)
 }
 
 // Result is the result of a check. A check without differences and Skipped has passed.
@@ -55,6 +60,8 @@ type Result struct {
 	Unanswered  bool         `json:"unanswered,omitempty"`
 	Differences []Difference `json:"differences,omitempty"`
 }
+
+func (r Result) passed() bool { return r.Skipped == "" && len(r.Differences) == 0 }
 
 // Difference is an observation that differs from what Hedgehog expects.
 type Difference struct {
@@ -95,11 +102,25 @@ func Run(ctx context.Context, target Target, done func(Result)) (err error) {
 		// The last check needs a ping, which comes only every three minutes there.
 		market, orders = slices.Concat(market[:len(market)-1], futuresMarketChecks), futuresChecks
 	}
-	if err := s.runAll(ctx, market, done); err != nil || !target.Orders {
-		return err
+	for _, c := range market {
+		if err := s.runAndReport(ctx, c, done); err != nil {
+			return err
+		}
+	}
+	if !target.Orders {
+		return nil
 	}
 	defer func() { err = errors.Join(err, s.cancelOrders(context.WithoutCancel(ctx))) }()
-	return s.runAll(ctx, orders, done)
+	for _, c := range orders {
+		if s.Confirmed != nil && s.failed {
+			done(Result{Check: "remaining checks", Skipped: string(errCannotPass)})
+			break
+		}
+		if err := s.runAndReport(ctx, c, done); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // session is a run of the checks.
@@ -113,22 +134,26 @@ type session struct {
 	orders     int             // number of client order ids
 	unanswered bool            // the exchange has not answered the request for an order
 	result     Result          // of the current check
+	failed     bool            // a check has not passed
+
+	// Only for futures.
+	cost      Cost
+	positions int  // how many were opened
+	short     bool // the current question's position is short
+	rising    bool // the price has last moved away from a stop below it
 }
 
-func (s *session) runAll(ctx context.Context, checks []check, done func(Result)) error {
-	for _, c := range checks {
-		err := s.runTwice(ctx, c)
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		if err == nil || len(s.result.Differences) > 0 || s.result.Unanswered {
-			done(s.result)
-		}
-		if err != nil {
-			return err
-		}
+// runAndReport passes the result of runTwice to done.
+func (s *session) runAndReport(ctx context.Context, c check, done func(Result)) error {
+	err := s.runTwice(ctx, c)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
 	}
-	return nil
+	s.failed = s.failed || !s.result.passed()
+	if err == nil || !s.result.passed() {
+		done(s.result)
+	}
+	return err
 }
 
 // runTwice is run with a second attempt for an unanswered check.
@@ -163,6 +188,9 @@ func (s *session) run(ctx context.Context, c check) error {
 	if s.Rounds > 0 {
 		timeout *= 3 // the questions wait for rate limits and for the market
 	}
+	if s.Futures != nil {
+		timeout += stopWait
+	}
 	limited, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("%w: the check took longer than %s", context.DeadlineExceeded, timeout))
 	defer cancel()
 	err := c.run(limited, s)
@@ -186,6 +214,8 @@ var errOutcome = errors.New("the outcome of an order is unknown, so no further o
 type skipError string
 
 func (e skipError) Error() string { return string(e) }
+
+const errCannotPass skipError = "the run can no longer pass, so it opens no further position"
 
 // stopError is returned by checks if the following ones cannot be run either. It is the reason,
 // and no difference by itself.

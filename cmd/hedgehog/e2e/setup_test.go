@@ -188,14 +188,36 @@ func TestSetupNeedsAlertsAndAPassedCheckForRealFutures(t *testing.T) {
 
 	account := append([]turn{{"Change", "1"}, {"Exchange", ""}, {"Money", "3"}}, binanceKey...)
 	limits := slices.Concat(liveLimits, []turn{{`leverage \[3\]`, "0"}, {`leverage \[3\]`, "2"}})
-	s.setup(ts, slices.Concat(account, noAlerts, limits)...).finish(1, "must send alerts")
+	d := s.setup(ts, slices.Concat(account, noAlerts, limits)...)
+	d.answer(turn{"must send alerts.*2 quit", "2"})
+	d.finish(1, "must send alerts")
 
-	d := s.setup(ts, slices.Concat(account, s.alertTurns(), limits)...)
-	d.answer(turn{"only against a simulation.*worth 1000 USDT.*Type REAL MONEY", "REAL MONEY"})
-	d.finish(1, "Checking binance-futures.*need a passed check")
+	d = s.setup(ts, slices.Concat(account, noAlerts, limits, []turn{{"1 set up alerts", ""}}, s.alertTurns())...)
+	d.answer(turn{"Type REAL MONEY", "REAL MONEY"}, turn{"BTCUSDT.P.*4 quit", "4"})
+	d.finish(1, "need a passed check")
 	if !maps.Equal(filesBelow(t, ts.home, setupFiles), before) {
 		t.Error("files have changed without a passed check")
 	}
+}
+
+// The wallet is too small, so each check fails before its first order.
+func TestSetupKeepsItsAnswersAfterAFailedCheck(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/private/ws", "--symbols", "BTCUSDT.P,XRPUSDT.P", "--balance", "USDT=1", "--rate", "50")
+	ts, _ := s.server("a")
+	d := s.setup(ts, append([]turn{{"Exchange", "3"}, {"Money", "3"}}, binanceKey...)...)
+	d.await(`needs \d+ USDT free`)
+	d.answer(slices.Concat(s.alertTurns(), liveLimits, []turn{
+		{`leverage \[3\]`, "2"},
+		{"only against a simulation.*worth 1000 USDT.*at most 20 positions.*Type REAL MONEY", "REAL MONEY"},
+		{"Checking binance-futures with BTCUSDT.P.*need a passed check.*1 try again", ""},
+		{"in BTCUSDT.P.*Start the check", ""},
+		{"not started.*2 try another symbol", "2"},
+		{"Symbol", "xrpusdt"},
+		{"in XRPUSDT.P.*Start the check", "yes"},
+		{"Checking binance-futures with XRPUSDT.P.*3 apply the answers", "3"},
+	})...)
+	d.finish(0, "Orders are not allowed yet.*budget 500.*at most 2.*Telegram chat")
 }
 
 func TestSetupOfAFuturesDemoAccountNeedsNoCheck(t *testing.T) {

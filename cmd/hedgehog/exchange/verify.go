@@ -99,7 +99,7 @@ func runVerify(c *cli.Context) error {
 	}
 	fmt.Fprintf(progress, "Checking %s with %s.\n", report.Exchange, report.Symbol)
 	if report.Orders && registry.RealFutures(report.Exchange) {
-		report.Account, err = confirmRealOrders(c, target.Exchange)
+		report.Account, err = confirmRealOrders(c, &target)
 		if err != nil {
 			return err
 		}
@@ -108,6 +108,7 @@ func runVerify(c *cli.Context) error {
 	} else if report.Orders {
 		fmt.Fprintln(progress, "Small buy orders are placed far below the market price and cancelled. Do not trade this symbol meanwhile.")
 	}
+	target.Progress = func(text string) { _, _ = fmt.Fprintf(progress, "%-10s %s\n", "waiting", text) }
 	err = verify.Run(c.Context, target, func(r verify.Result) {
 		report.Results = append(report.Results, r)
 		printResult(progress, r)
@@ -120,13 +121,18 @@ func runVerify(c *cli.Context) error {
 	return err
 }
 
-// confirmRealOrders asks whether the checks may trade with real money, and returns the hash of the account.
-func confirmRealOrders(c *cli.Context, x exchange.Exchange) (string, error) {
-	_, _ = fmt.Fprintln(c.App.ErrWriter, verify.RealMoneyWarning)
+// confirmRealOrders asks whether the checks may trade with real money, sets target.Confirmed, and returns the hash of the account.
+func confirmRealOrders(c *cli.Context, target *verify.Target) (string, error) {
+	cost, err := verify.EstimateCost(c.Context, target.Exchange, target.Symbol)
+	if err != nil {
+		return "", fmt.Errorf("estimate the cost of the check: %w", err)
+	}
+	_, _ = fmt.Fprintln(c.App.ErrWriter, cost.Warning())
 	if err := command.Confirm(c, "", strategy.RealMoney.Label()); err != nil {
 		return "", err
 	}
-	account, err := x.Account(c.Context)
+	target.Confirmed = &cost
+	account, err := target.Exchange.Account(c.Context)
 	if err != nil {
 		return "", fmt.Errorf("read the account: %w", err)
 	}

@@ -2,7 +2,9 @@ package exchange_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -152,14 +154,30 @@ func TestVerifyNeedsWhatItChecks(t *testing.T) {
 }
 
 func TestVerifyAsksBeforeItTradesRealFutures(t *testing.T) {
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("request %s", r.URL.Path) }))
+	answers := map[string]string{
+		"/fapi/v1/time": fmt.Sprintf(`{"serverTime":%d}`, time.Now().UnixMilli()),
+		"/fapi/v1/exchangeInfo": `{"symbols":[{"symbol":"BTCUSDT","contractType":"PERPETUAL","status":"TRADING","baseAsset":"BTC",
+			"quoteAsset":"USDT","marginAsset":"USDT","filters":[{"filterType":"MIN_NOTIONAL","notional":"50"},
+			{"filterType":"PRICE_FILTER","minPrice":"0.1","maxPrice":"1000000","tickSize":"0.1"},
+			{"filterType":"LOT_SIZE","minQty":"0.001","maxQty":"1000","stepSize":"0.001"}]}]}`,
+		"/fapi/v1/aggTrades":      `[{"a":1,"p":"100000","q":"1","T":1700000000000,"m":true}]`,
+		"/fapi/v1/commissionRate": `{"symbol":"BTCUSDT","makerCommissionRate":"0.0002","takerCommissionRate":"0.0005"}`,
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet {
+			t.Errorf("request %s %s", r.Method, r.URL.Path)
+		}
+		_, _ = io.WriteString(w, cmp.Or(answers[r.URL.Path], "[]"))
+	}))
 	defer server.Close()
 	t.Setenv("HEDGEHOG_API_KEY", "key")
 	t.Setenv("HEDGEHOG_API_SECRET", "secret")
 	socket := "ws" + strings.TrimPrefix(server.URL, "http")
 	r := programtest.Run(t.Context(), "exchange", "verify", "--exchange", "binance-futures", "--orders",
 		"--rest-url", server.URL, "--stream-url", socket, "--ws-api-url", socket+"/private/ws")
-	if r.Code != program.ExitUsage || !strings.Contains(r.Stderr, "REAL MONEY") || !strings.Contains(r.Stderr, "needs a confirmation") {
-		t.Errorf("%+v", r)
+	for _, want := range []string{"REAL MONEY", "at most 20 positions of 0.002 BTC", "at most 4.4 USDT", "needs a confirmation"} {
+		if r.Code != program.ExitUsage || !strings.Contains(r.Stderr, want) {
+			t.Errorf("want %q: %+v", want, r)
+		}
 	}
 }

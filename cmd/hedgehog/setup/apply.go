@@ -27,9 +27,10 @@ const (
 // apply carries out the plan.
 func (s *setup) apply() error {
 	if s.permission != nil && s.needsReport() {
-		if err := s.makeReport(); err != nil {
-			return err
-		}
+		s.passCheck()
+	}
+	if s.Err != nil {
+		return s.unchanged(s.Err)
 	}
 	needsStart := s.needsStart()
 	switch {

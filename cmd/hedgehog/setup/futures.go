@@ -1,15 +1,20 @@
 package setup
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange"
+	"hedgehog/exchange/verify"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
@@ -39,25 +44,102 @@ func (s *setup) askLeverage(l *limits) {
 	}
 }
 
-// announceReport ends the dialogue if the node would refuse real futures in spite of a report, which costs money.
-func (s *setup) announceReport() {
-	if obstacle := s.node.Alerts.Obstacle(api.Critical, api.Warning); obstacle != "" {
-		s.Fail(fmt.Errorf("a node with real futures must send alerts, but %s", obstacle))
+// checkSymbol is the symbol of the first check.
+const checkSymbol = "BTCUSDT.P"
+
+func (s *setup) estimateCost(symbol string) (cost verify.Cost, err error) {
+	err = s.withClient(s.plan, func(ctx context.Context, client exchange.Client) (err error) {
+		cost, err = verify.EstimateCost(ctx, client, symbol)
+		return err
+	})
+	return cost, cmp.Or(s.Err, err)
+}
+
+// announceBalance says how much money the check needs, so that the user can transfer it during the other questions.
+func (s *setup) announceBalance() {
+	cost, err := s.estimateCost(checkSymbol)
+	if err != nil {
+		return // attemptCheck reports it
 	}
-	s.Sayf("\nHedgehog first checks how your account behaves, with about 16 small REAL positions in BTCUSDT.P, most without a stop.\n" +
-		"Limits and halts do not apply to them. Expect a few USDT in fees, and losses if the price falls.\n" +
-		"No strategy may trade that symbol meanwhile.\n")
+	s.Sayf("  After the last question, a check with real orders needs %s USDT free in the futures wallet.", cost.Balance())
+}
+
+// announceReport says what the check can cost. It first demands alerts, without which the node would refuse real futures anyway.
+func (s *setup) announceReport() {
+	for s.Err == nil {
+		obstacle := s.node.Alerts.Obstacle(api.Critical, api.Warning)
+		if obstacle == "" {
+			break
+		}
+		s.Sayf("\nA node with real futures must send alerts, but %s.", obstacle)
+		choice := s.Choose("Next", 0, "set up alerts", "quit")
+		if choice != 0 {
+			s.Fail(errors.New("a node with real futures must send alerts"))
+			return
+		}
+		s.askAlerts()
+	}
+	s.Sayf("\nHedgehog first checks how your account behaves.")
+	cost, err := s.estimateCost(checkSymbol)
+	if err != nil {
+		return // attemptCheck reports it, or asks again with the cost
+	}
+	s.Sayf("%s\n", cost.Warning())
+	s.checkCost = cost
+}
+
+// passCheck repeats the check until it passes, or the user does without real money or ends the dialogue.
+func (s *setup) passCheck() {
+	const again, otherSymbol, save, quit = 0, 1, 2, 3
+	symbol := checkSymbol
+	for s.Err == nil {
+		err := s.attemptCheck(symbol)
+		if err == nil {
+			return
+		}
+		s.Fail(s.c.Err())
+		s.checkCost = verify.Cost{} // a confirmation is for one attempt
+		s.Sayf("\nReal futures need a passed check: %v.", err)
+		switch s.Choose("Next", again, "try again", "try another symbol", "apply the answers without allowing real money", "quit") {
+		case otherSymbol:
+			name := strings.ToUpper(s.Text("Symbol", "ETHUSDT.P"))
+			symbol = strings.TrimSuffix(name, exchange.PerpetualSuffix) + exchange.PerpetualSuffix
+		case save:
+			s.permission = nil
+			s.Sayf("To repeat the check later, run setup again and choose the limits.")
+			return
+		case quit:
+			s.Fail(errors.New("real futures need a passed check"))
+		}
+	}
+}
+
+// attemptCheck is makeReport after a confirmation, unless the user has already accepted the cost.
+func (s *setup) attemptCheck(symbol string) error {
+	cost, err := s.estimateCost(symbol)
+	if err != nil {
+		return err
+	}
+	if !s.checkCost.Covers(cost) {
+		s.Sayf("\n%s", cost.Warning())
+		confirmed := s.Yes("Start the check?")
+		if !confirmed {
+			return errors.New("it was not started")
+		}
+	}
+	return s.makeReport(symbol)
 }
 
 // makeReport checks the account with real orders, saves the report, and adds its result to the plan.
-func (s *setup) makeReport() error {
+func (s *setup) makeReport(symbol string) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
 	n := s.node
 	check := exec.CommandContext(s.c.Context, self, "exchange", "verify", "--orders", "--json", "--yes", "--exchange", n.Exchange,
-		"--rest-url="+n.RESTURL, "--stream-url="+n.StreamURL, "--ws-api-url="+n.APIURL, fmt.Sprint("--exchange-ipv4=", n.ExchangeIPv4))
+		"--rest-url="+n.RESTURL, "--stream-url="+n.StreamURL, "--ws-api-url="+n.APIURL,
+		fmt.Sprint("--exchange-ipv4=", n.ExchangeIPv4), symbol)
 	check.Env = append(os.Environ(), command.ConfigVariable+"=",
 		"HEDGEHOG_API_KEY="+string(n.APIKey), "HEDGEHOG_API_SECRET="+string(n.APISecret))
 	check.Stderr = os.Stderr
@@ -73,7 +155,7 @@ func (s *setup) makeReport() error {
 		s.Sayf("The report is in %s.", s.reportFile())
 	}
 	if failure != nil || report.Result != "passed" {
-		return errors.New("real futures need a passed check, so no setting was changed; after an incomplete check, run setup again")
+		return errors.New("see above why this one has failed")
 	}
 	s.permission.ReportAccount, s.permission.ReportResult = report.Account, report.Result
 	return nil

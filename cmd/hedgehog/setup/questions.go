@@ -168,6 +168,9 @@ func otherAmount(present decimal.Decimal) string {
 
 // completeAccount asks for the alerts, the limits and the confirmation, where the account needs them.
 func (s *setup) completeAccount() {
+	if s.needsReport() {
+		s.announceBalance()
+	}
 	if s.before.isNew() || s.realMoney() && !s.hasAlerts() {
 		s.askAlerts()
 	}

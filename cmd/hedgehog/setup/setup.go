@@ -17,6 +17,7 @@ import (
 	"hedgehog/cmd/hedgehog/config"
 	nodecommand "hedgehog/cmd/hedgehog/node"
 	"hedgehog/exchange"
+	"hedgehog/exchange/verify"
 	"hedgehog/node"
 	"hedgehog/node/api"
 	"hedgehog/node/api/access"
@@ -70,6 +71,7 @@ type plan struct {
 	newAccount bool
 	permission *api.RealMoneyQuery // allows real money unless it is nil
 	limits     *limits             // nil: they stay
+	checkCost  verify.Cost         // what the user has accepted for the next check of real futures
 }
 
 func run(c *cli.Context) error {

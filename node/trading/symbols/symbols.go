@@ -215,9 +215,10 @@ func (r *Registry) setSkipped(symbols []exchange.SkippedSymbol) {
 	before := r.skipped
 	r.skipped = skipped
 	r.mu.Unlock()
-	for _, name := range slices.Sorted(maps.Keys(skipped)) {
-		if skipped[name] != before[name] {
-			r.log.Warn("symbol skipped: its exchange info is invalid", "symbol", name, "reason", skipped[name])
+	for _, s := range symbols {
+		invalid := !errors.Is(s.Reason, exchange.ErrSymbolNotSupported)
+		if invalid && skipped[s.Name] != before[s.Name] {
+			r.log.Warn("symbol skipped: its exchange info is invalid", "symbol", s.Name, "reason", skipped[s.Name])
 		}
 	}
 }

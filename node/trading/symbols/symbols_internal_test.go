@@ -18,7 +18,7 @@ func TestSkippedSymbolIsLoggedOnce(t *testing.T) {
 	for range 3 {
 		r.setSkipped([]exchange.SkippedSymbol{skipped("A/B", "bad name"), skipped("XRPETH", "bad tick")})
 	}
-	r.setSkipped([]exchange.SkippedSymbol{skipped("XRPETH", "bad step")})
+	r.setSkipped([]exchange.SkippedSymbol{skipped("XRPETH", "bad step"), {Name: "XAUUSDT.P", Reason: exchange.ErrSymbolNotSupported}})
 	var reasons []string
 	for line := range strings.Lines(log.String()) {
 		_, reason, _ := strings.Cut(strings.TrimSpace(line), "symbol=")

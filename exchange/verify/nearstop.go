@@ -1,0 +1,178 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/binance/wire"
+	"hedgehog/exchange/decimal"
+)
+
+const (
+	// stopWait is how long a question waits for the market to trigger a stop.
+	stopWait = 7 * time.Minute
+	// reverseAfter is how long a position is kept at least, if the price moves away from its stop.
+	reverseAfter = 40 * time.Second
+	// progressInterval is the least time between two calls of Target.Progress.
+	progressInterval = 15 * time.Second
+)
+
+// After these errors, triggerStop begins again with a new position.
+var (
+	errTooEarly  = errors.New("the stop was triggered too early")
+	errMovedAway = errors.New("the price has moved away from the stop")
+)
+
+var errNotTriggered = skipError(fmt.Sprintf("the price has not reached a stop in %s; try again, or choose another symbol", stopWait))
+
+// stopTrial describes the situation in which a stop is to be triggered.
+type stopTrial struct {
+	// beforeEntry leaves the entry to between. Such a stop is never moved, since its replacement would follow the entry.
+	beforeEntry bool
+	// between is called after the first stop of each position is placed. Optional.
+	between func(rawOrder) error
+}
+
+// nearStop is a stop close to the market.
+type nearStop struct {
+	rawOrder
+	market  decimal.Decimal // the last price before it was placed
+	trigger decimal.Decimal
+	outcome string // see session.try
+}
+
+// triggerStop opens a position with a stop close to the market, and returns the stop when it has ended.
+func (s *session) triggerStop(ctx context.Context, trial stopTrial) (rawOrder, error) {
+	distance := s.ticks(2)
+	for end := time.Now().Add(stopWait); time.Now().Before(end); {
+		stop, err := s.beginTrial(ctx, trial, distance)
+		if err == nil {
+			stop, err = s.followPrice(ctx, trial, stop, end)
+		}
+		switch {
+		case errors.Is(err, errTooEarly):
+			// Each attempt costs a position, and a tick can be far less than the price moves in a second.
+			usualMove := s.symbol.FloorPrice(s.market.Mul(decimal.New(5, -5)))
+			distance = decimal.Max(distance.Add(distance), usualMove)
+		case errors.Is(err, errMovedAway):
+			s.rising = !s.short
+		default:
+			return stop.rawOrder, err
+		}
+	}
+	return rawOrder{}, errNotTriggered
+}
+
+// beginTrial opens a new position with a stop on the side to which the price has last moved.
+func (s *session) beginTrial(ctx context.Context, trial stopTrial, distance decimal.Decimal) (nearStop, error) {
+	if err := s.flatten(ctx); err != nil {
+		return nearStop{}, err
+	}
+	s.short = s.rising
+	prepare := s.open
+	if trial.beforeEntry {
+		prepare = s.reservePosition // now, so that no request delays the entry
+	}
+	if err := prepare(ctx); err != nil {
+		return nearStop{}, err
+	}
+	stop, err := s.placeNearStop(ctx, distance)
+	switch {
+	case err != nil:
+		return stop, err
+	case !stop.accepted():
+		return stop, errors.New("the stop is " + stop.outcome)
+	case trial.between == nil:
+		return stop, nil
+	}
+	return stop, trial.between(stop.rawOrder)
+}
+
+// followPrice keeps the stop next to the price until it has ended.
+func (s *session) followPrice(ctx context.Context, trial stopTrial, stop nearStop, end time.Time) (_ nearStop, err error) {
+	began := time.Now()
+	reported := began
+	firstPrice := stop.market
+	for time.Now().Before(end) {
+		stop.rawOrder, err = s.watchStop(ctx, stop.rawOrder)
+		if err != nil || stop.AlgoStatus != "NEW" {
+			return stop, err
+		}
+		price, err := lastPrice(ctx, s.Exchange, s.symbol.Name)
+		if err != nil {
+			return stop, err
+		}
+		if s.Progress != nil && time.Since(reported) >= progressInterval {
+			reported = time.Now()
+			s.Progress(fmt.Sprintf("the price is %s and the stop %s; position %d of at most %d, %s left for this question",
+				price, stop.trigger, s.positions, maxPositions, time.Until(end).Round(time.Second)))
+		}
+		movedAway := s.directed(price.Sub(firstPrice)).GreaterThan(s.ticks(2))
+		if movedAway && time.Since(began) >= reverseAfter {
+			return stop, errMovedAway
+		}
+		adjacent := s.directed(price.Sub(stop.trigger)).LessThanOrEqual(s.ticks(1))
+		if adjacent || trial.beforeEntry {
+			continue
+		}
+		stop, err = s.moveStop(ctx, stop)
+		if err != nil {
+			return stop, err
+		}
+	}
+	return stop, errNotTriggered
+}
+
+// watchStop returns a stop's state after a few seconds. A triggered stop gets more time, so that the position shows its effect.
+func (s *session) watchStop(ctx context.Context, stop rawOrder) (_ rawOrder, err error) {
+	for i := range 6 {
+		if err := exchange.Sleep(ctx, settleTime); err != nil {
+			return stop, err
+		}
+		stop, _, err = s.query(ctx, stop)
+		executing := stop.AlgoStatus == "TRIGGERING" || stop.AlgoStatus == "TRIGGERED"
+		settled := i > 0 && !executing
+		if err != nil || settled {
+			break
+		}
+	}
+	return stop, err
+}
+
+// moveStop replaces a stop with one next to the price.
+func (s *session) moveStop(ctx context.Context, stop nearStop) (nearStop, error) {
+	err := s.withdraw(ctx, stop.rawOrder)
+	if refused(err) { // it has just been triggered
+		return stop, nil
+	}
+	if err != nil {
+		return stop, err
+	}
+	moved, err := s.placeNearStop(ctx, s.ticks(1))
+	if err == nil && !moved.accepted() { // the exchange may accept it only for a whole position
+		err = errMovedAway
+	}
+	return moved, err
+}
+
+// placeNearStop is session.try for a stop at a distance from the price. If the price passes it on its way, the distance doubles.
+func (s *session) placeNearStop(ctx context.Context, distance decimal.Decimal) (stop nearStop, err error) {
+	for ; ; distance = distance.Add(distance) {
+		stop.market, err = lastPrice(ctx, s.Exchange, s.symbol.Name)
+		if err != nil {
+			return stop, err
+		}
+		stop.trigger = s.symbol.FloorPrice(stop.market).Sub(s.directed(distance))
+		stop.rawOrder, stop.outcome, err = s.try(ctx, s.stopAt(stop.trigger))
+		if stop.refusal != wire.CodeWouldTrigger || distance.GreaterThan(stop.market) {
+			return stop, err
+		}
+	}
+}
+
+func (s *session) ticks(n int64) decimal.Decimal {
+	return s.symbol.Filters.TickSize.Mul(decimal.NewFromInt(n))
+}
