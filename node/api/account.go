@@ -42,7 +42,7 @@ type Account struct {
 	Unverified bool `json:"unverified,omitempty"`
 	// Whether it is a real futures account. To allow real money then needs a report of its own instead of the parameter unverified.
 	NeedsReport bool `json:"needs_report,omitempty"`
-	// What the user should know after a change of the limits, or after allowing real money.
+	// What the user should know after changing the limits, resuming, or allowing real money.
 	Warnings []string `json:"warnings,omitempty"`
 	// The account's usual fees. Missing in the overview, and until the exchange has accepted the API key of the node that answers.
 	Fees   *Fees           `json:"fees,omitempty"`

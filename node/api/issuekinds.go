@@ -62,6 +62,7 @@ const (
 
 	IssueBasket        = "basket"
 	IssueBasketExit    = "basket exit"
+	IssueNoWeights     = "no weights"
 	IssueSignalRefused = "signal refused"
 	IssueSignalExpired = "signal expired"
 	IssueSignalFields  = "signal fields"
@@ -80,6 +81,6 @@ func IssueKinds() []string {
 		IssueElsewhere, IssueSearching, IssueRolledBack, IssueLostStop, IssueBasket, IssueBasketExit, IssueSignalRefused,
 		IssueSignalExpired, IssueSignalFields, IssueSignalWaits, IssueStopLoosened, string(audit.Orders), string(audit.Coins),
 		string(audit.Positions), string(audit.Figures), string(audit.Exits), string(audit.OtherCluster), IssueCertificate,
-		IssueShortfall,
+		IssueShortfall, IssueNoWeights,
 	}
 }

@@ -51,6 +51,7 @@ var (
 	userSellsAll  = userSends("POST /orders", `{"symbol":"XRPUSDT","side":"SELL"}`)
 	userHalts     = userSends("POST /halt", `{"level":"halt"}`)
 	userResumes   = userSends("POST /halt", `{"level":""}`)
+	userSaves     = userSends("POST /baskets/save/start", `{"weights":{"XRP":"1"},"every":"day","add":"20","trading":{"budget":"20"}}`)
 	withStopLoss  = steps{userBuys, userSets("manual", `"stop_loss":"0.05"`)}     // it rests at the exchange
 	withTrailing  = steps{userBuys, userSets("manual", `"trailing_stop":"0.05"`)} // a node watches it
 	withPortfolio = steps{userSends("POST /baskets/core/start", `{"symbols":["XRP"],"trading":{"budget":"100","stop_loss":"0.05"}}`)}
@@ -171,6 +172,8 @@ var problemCases = map[string]problemCase{
 		cause: steps{userSends("POST /baskets/naive/start", `{"top":1,"hold":1,"trading":{"budget":"100"}}`)}, fix: steps{userSends("POST /baskets/naive/stop", `{}`)}},
 	"wrong signal and stop-loss": {alerts: "WARNING: signal refused, NOTICE: basket exit", given: withPortfolio,
 		cause: steps{userSignalsAnotherSymbol, userGoesLong, priceMoves("0.45")}, fix: steps{anHourPasses}},
+	"savings plan after an emergency sale": {alerts: "NOTICE: no weights", given: steps{userSaves, timePasses(10 * time.Second)},
+		cause: steps{userSends("POST /halt", `{"level":"sell"}`)}, useless: steps{userResumes, anHourPasses}, fix: steps{userSaves}},
 	"signal for another bot": {alerts: "WARNING: signal fields", given: withPortfolio,
 		cause: steps{coreGets(`"position":"long","stop_loss":2`)}, fix: steps{anHourPasses}},
 	"signal with a looser stop": {alerts: "NOTICE: stop loosened", given: withPortfolio,

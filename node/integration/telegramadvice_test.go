@@ -34,3 +34,13 @@ func TestAdvisedResumeEndsALossLimit(t *testing.T) {
 		userBuys(r)
 	})
 }
+
+func TestResumeInTheChatNamesAPortfolioWithoutWeights(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		sale := problemCases["savings plan after an emergency sale"]
+		r := startProblemRun(t, sale)
+		sale.given.run(r)
+		sale.cause.run(r)
+		r.chat(r.chat("/resume", `/yes_\d+`), `Trading is not halted since.*\nAll weights of portfolio save are 0`)
+	})
+}

@@ -35,6 +35,12 @@ var (
 	coinsDiffer     = alertKind{alert: `\w+: coins differ SYMBOL:`, end: `coins differ SYMBOL`}
 	positionDiffers = alertKind{alert: `\w+: position differs SYMBOL:`, end: `position differs SYMBOL`}
 
+	entryRefused = alertKind{alert: refusal, end: `order refused SYMBOL, BOOK`, several: true}
+	limitReached = alertKind{alert: `CRITICAL: limit USDT`, end: `limit USDT`, several: true}
+	brakeEngaged = alertKind{alert: `CRITICAL: brake SYMBOL: .*\bBOOK\b`, end: `brake SYMBOL, BOOK`}
+	coinsLeft    = alertKind{alert: `WARNING: sold elsewhere SYMBOL: SYMBOL, strategy BOOK:`, end: `sold elsewhere SYMBOL, BOOK`}
+	noWeights    = alertKind{alert: `NOTICE: no weights: .*portfolio BOOK\b`, end: `no weights, BOOK`}
+
 	noNode     = alertKind{alert: `CRITICAL: symbol without node SYMBOL:`, end: `symbol without node SYMBOL`}
 	noLeader   = alertKind{alert: `CRITICAL: no leader`, end: `no leader`}
 	noExchange = alertKind{alert: `CRITICAL: exchange`, end: `exchange`, several: true}
@@ -46,6 +52,8 @@ var (
 	forMissingStop    = append([]alertKind{noExchange}, forStopAtShutdown...)
 	forUnsoldCoins    = []alertKind{notSold, noNode, noLeader, noExchange}
 	forWrongHolding   = []alertKind{ordersDiffer, coinsDiffer, positionDiffers}
+	forNoPurchase     = []alertKind{entryRefused, limitReached, brakeEngaged}
+	forTakenCoins     = []alertKind{coinsLeft, coinsDiffer, positionDiffers}
 	forMissingLimit   = map[exchange.Side][]alertKind{exchange.Buy: {purchaseRefused, noNode}, exchange.Sell: {saleRefused, noNode}}
 )
 

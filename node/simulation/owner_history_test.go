@@ -28,6 +28,7 @@ type history struct {
 	bnb        bool          // the account pays its fees in BNB, which the owner buys
 	faults     bool          // there are three nodes, and faults
 	long       bool          // its script opens long positions in a perpetual
+	sellsLast  bool          // it ends with an emergency sale, after which all strategies have to buy again
 	delay      time.Duration // of its start, so that funding is due during it
 	strategies []*ownStrategy
 	actions    []action
@@ -193,6 +194,7 @@ func (d *dice) finish(seed uint64) history {
 		meaning, do := drawUnseenSale(d, s)
 		h.actions = append(h.actions, action{meaning: meaning, do: do})
 	}
+	h.sellsLast = !*patient && d.oneIn(2) // a patient owner has drawPause
 	for n := range h.actions {
 		h.actions[n].number = n
 	}
@@ -245,7 +247,7 @@ func (d *dice) strategy() *ownStrategy {
 
 // describe returns the history as lines for a report.
 func (h history) describe() []string {
-	lines := []string{fmt.Sprintf("%s, fees in BNB %t, faults %t", h.protocol, h.bnb, h.faults)}
+	lines := []string{fmt.Sprintf("%s, fees in BNB %t, faults %t, emergency sale at the end %t", h.protocol, h.bnb, h.faults, h.sellsLast)}
 	for _, a := range h.actions {
 		lines = append(lines, fmt.Sprintf("%2d. %s; wait %v", a.number, a.meaning, a.wait))
 	}
@@ -309,14 +311,21 @@ func (h history) run(w *world) error {
 			}
 		}
 		r.faulty.Wait()
-		r.pass(quietTime + time.Second)
-		for end := r.now() + endBound; r.judge.waits() && r.now() < end; {
-			r.pass(quietTime + time.Second)
-		}
+		r.awaitRules()
+		r.checkBuying()
+		r.awaitRules()
 		if onFutures() {
 			r.closeAndCount()
 		}
 	})
+}
+
+// awaitRules waits until the judge has decided all that is due.
+func (r *ownerRun) awaitRules() {
+	r.pass(quietTime + time.Second)
+	for end := r.now() + endBound; r.judge.waits() && r.now() < end; {
+		r.pass(quietTime + time.Second)
+	}
 }
 
 func (r *ownerRun) openMarket() error {

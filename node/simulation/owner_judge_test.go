@@ -80,6 +80,7 @@ type ownBook struct {
 	rebalancing    time.Duration // until when a portfolio may sell for that command
 	withdrawnUntil time.Duration // until when its orders may end because the owner has cancelled one
 	pausedSince    time.Duration // 0: it is not paused
+	mayPause       bool          // a sale may have begun a pause, which later settings do not shorten
 	abandonedFrom  time.Duration // when it must have noticed the owner's sale at the exchange; 0: there was none since its start
 	abandoned      []int         // the lots whose coins that sale took
 	soldUnseen     bool          // no node ran during that sale
@@ -489,6 +490,11 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 	}
 	l.filled = j.now
 	byExit := id.Leg > strategy.MaxLeg && id.Leg != strategy.PartLeg
+	beginsPause := func(i *intent) bool {
+		asked := byExit && i.pauses || i.lossPauses
+		return asked && !i.sellsAll()
+	}
+	b.mayPause = b.mayPause || anyIntent(b.inForce(j.now), beginsPause)
 	if id.Leg < strategy.TaskPartLeg {
 		l.resized += e.Quantity.InexactFloat64()
 	}

@@ -16,7 +16,7 @@ import (
 	"hedgehog/strategy/portfolio"
 )
 
-// The seven rules. None of them names a command.
+// The eight rules. None of them names a command.
 const (
 	// stopsHold: a held position's stop is never looser than the owner asked for, unless a warning or an alert says so.
 	stopsHold checkertest.Rule = "stops-hold"
@@ -33,9 +33,13 @@ const (
 	// shownRests: a stop or target that is shown rests at the exchange, or the answer says that a node watches it. Nodes that shut down
 	// leave the stop orders there, or say which are missing.
 	shownRests checkertest.Rule = "shown-means-resting"
+	// runningBuys: after the last command, a running strategy whose money is idle buys at its next chance, or a standing alert says why not.
+	runningBuys checkertest.Rule = "running-means-buying"
 )
 
-var ownerRules = []checkertest.Rule{stopsHold, dueIsSold, boughtAsAsked, figuresTrue, soldAsAsked, ordersStay, shownRests, catchesUp}
+var ownerRules = []checkertest.Rule{
+	stopsHold, dueIsSold, boughtAsAsked, figuresTrue, soldAsAsked, ordersStay, shownRests, runningBuys, catchesUp,
+}
 
 // stopOrderBound is the time for a stop order to follow a change. It waits ten seconds for further fills.
 const stopOrderBound = 15 * time.Second

@@ -90,6 +90,7 @@ func changeHalt(c *cli.Context, halt api.Halt) error {
 		if err != nil {
 			return err
 		}
+		command.Warn(c, account.Warnings...)
 		return command.Print(c, account, func(w io.Writer) { writeHalt(w, account, command.Zone(c)) })
 	}
 	return stop(c, node, halt)

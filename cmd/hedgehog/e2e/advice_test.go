@@ -114,6 +114,9 @@ var firstAdvice = []advice{
 		by: advisee.replaceToken, persists: true, then: []step{"token list => admin"}},
 	{name: "web UI: more nodes", from: "read node/web/src/cluster/adding.tsx => Stop this node, run <code>(.*?)</code>",
 		by: advisee.whileStopped, persists: true, then: []step{"cluster invite", "why ETHUSDT => dca is holding"}},
+	{name: "savings plan after an emergency sale", given: []step{"portfolio start save --budget 20 --weights LTC=100% --every day --add 20",
+		"why LTCUSDT => save is holding", "halt --sell --yes"},
+		from: "resume --yes => buys nothing.* run " + advisedQuoted, then: []step{"why LTCUSDT => save is holding"}},
 }
 
 // advisee is a user who follows advice.

@@ -1,6 +1,7 @@
 package integration_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -85,6 +86,26 @@ func TestStartAddsUpTheBudgetsAlsoInADryRun(t *testing.T) {
 	}
 	if said := mustStart(t, "trade", "start", "XRPUSDT", "*USDT"); said != want+storing {
 		t.Errorf("says %q, want %q", said, want+storing)
+	}
+}
+
+func TestSecondStartNamesTheStrategiesThatStillTrade(t *testing.T) {
+	node := nodeWithUSDT(t)
+	member, orders := strategy.DefaultSettings("trend"), strategy.DefaultSettings("manual")
+	member.Basket = true
+	member.Status = strategy.On
+	orders.Status = strategy.On
+	stopped := strategy.DefaultSettings("grid")
+	node.Settings["XRPUSDT"] = api.Settings{Symbol: "XRPUSDT", Books: []strategy.Settings{member, orders, stopped}}
+	mustStart(t, "trade", "start", "XRPUSDT", "--strategy", "naive", "--budget", "200")
+	want := []string{"naive still trades XRPUSDT, with its own budget of 200\n", "trend still trades XRPUSDT, with its own budget\n"}
+	for _, flag := range []string{"--dry-run", "--no-store"} {
+		said := mustStart(t, "trade", "start", "XRPUSDT", "--strategy", "dca", "--budget", "300", flag)
+		isOtherLine := func(line string) bool { return !strings.Contains(line, "still trades") }
+		named := slices.DeleteFunc(slices.Sorted(strings.Lines(said)), isOtherLine)
+		if !slices.Equal(named, want) {
+			t.Errorf("with %s it says %q, want the lines %q", flag, said, want)
+		}
 	}
 }
 

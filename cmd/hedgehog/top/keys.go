@@ -254,7 +254,8 @@ func (m *model) askHalt() {
 func changeHalt(level strategy.HaltLevel, done string) action {
 	return func(ctx context.Context, node *api.Client) (string, error) {
 		account, err := node.Halt(ctx, api.Halt{Level: level})
-		return withEffects(done, account.Effects), err
+		texts := append([]string{done}, account.Warnings...)
+		return withEffects(strings.Join(texts, "; "), account.Effects), err
 	}
 }
 

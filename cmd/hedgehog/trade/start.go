@@ -18,6 +18,7 @@ import (
 	"hedgehog/node/app/start"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/builtin/manual"
 )
 
 func startCommand() *cli.Command {
@@ -152,6 +153,9 @@ func writeStarted(w io.Writer, before []api.Settings, started api.StartedSymbols
 				text = command.FormatBookChange(was[0], book, params)
 			}
 			_, _ = fmt.Fprintf(w, "%s: %s\n", s.Symbol, text)
+			if book.Strategy != manual.Name {
+				writeOtherBooks(w, s.Symbol, former[s.Symbol], book.Book)
+			}
 			sum = sum.Add(book.Budget)
 		}
 		_, quote, _ := strings.Cut(human.Hyphenate(strings.TrimSuffix(s.Symbol, exchange.PerpetualSuffix)), "-")
@@ -163,6 +167,21 @@ func writeStarted(w io.Writer, before []api.Settings, started api.StartedSymbols
 		fmt.Fprintf(w, "the budget is per symbol, in the quote asset of each of the %d\n", n)
 	default:
 		fmt.Fprintf(w, "the budget is per symbol: these %d can spend %s together\n", n, sum)
+	}
+}
+
+// writeOtherBooks names the strategies that buy in a symbol beside the started one. The user may have meant to replace them.
+func writeOtherBooks(w io.Writer, symbol string, books []strategy.Settings, started string) {
+	for _, b := range books {
+		buys := b.Status == strategy.On && b.Strategy != manual.Name
+		if !buys || b.Book == started {
+			continue
+		}
+		budget := "its own budget"
+		if !b.Basket { // a member shares the budget of its basket
+			budget += " of " + command.FormatBudget(b.Budget)
+		}
+		_, _ = fmt.Fprintf(w, "%s still trades %s, with %s\n", b.Book, symbol, budget)
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"hedgehog/exchange/registry"
 	"hedgehog/node/api"
 	"hedgehog/node/app/monitor"
+	"hedgehog/node/app/problems"
 	"hedgehog/node/app/service"
 	"hedgehog/node/member"
 	"hedgehog/node/trading/account"
@@ -102,10 +103,23 @@ func (ac *Account) Halt(ctx context.Context, h api.Halt) (api.Account, error) {
 	}
 	if h.Level == strategy.NotHalted {
 		ac.log.Info("trading resumed", "by", h.By)
+		account.Warnings = ac.resumeWarnings(ctx)
 	} else {
 		ac.log.Warn("trading halted", "halt", h.Level, "by", h.By, "reason", h.Reason)
 	}
 	return account, nil
+}
+
+// resumeWarnings names the portfolios that buy nothing although trading is allowed again.
+func (ac *Account) resumeWarnings(ctx context.Context) []string {
+	all, err := ac.db.Replicated.Baskets(ctx)
+	warnings := problems.NotChecked("whether the portfolios have weights", err)
+	for i := range all {
+		for _, issue := range problems.OfWeights(&all[i].Basket) {
+			warnings = append(warnings, issue.Text)
+		}
+	}
+	return warnings
 }
 
 func (ac *Account) commitAccount(ctx context.Context, c replicated.Command) (api.Account, error) {

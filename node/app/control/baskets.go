@@ -272,10 +272,8 @@ func idleWarnings(c *replicated.BasketChange, after *replicated.Basket) []string
 	if c.KeepStatus || c.Weights.Weights != nil {
 		return nil
 	}
-	for _, m := range after.Follow.Members {
-		if m.Listed || !m.Weight.IsZero() {
-			return nil
-		}
+	if !after.Follow.LacksWeights() {
+		return nil
 	}
 	return []string{fmt.Sprintf("All weights of portfolio %s are 0, so it buys nothing: give --weights again, or send a signal.", c.Name)}
 }
