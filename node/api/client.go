@@ -36,6 +36,7 @@ type Client struct {
 	base      *url.URL
 	plain     *connector
 	withToken *connector // nil: plain
+	pinned    *connector // replaces both after TrustCertificate
 	token     access.Secret
 	agent     string
 	timeout   time.Duration // of requests whose response is not streamed
@@ -64,6 +65,9 @@ func (c *Client) At(node string) (*Client, error) {
 	}
 	at := *c
 	at.base = other.base
+	if at.base.Host != c.base.Host {
+		at.pinned = nil
+	}
 	return &at, nil
 }
 

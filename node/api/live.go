@@ -72,6 +72,9 @@ func (c *Client) Live(ctx context.Context) (*Live, error) {
 	address := c.base.JoinPath("/api/v1/live")
 	address.Scheme = map[string]string{"http": "ws", "https": "wss"}[address.Scheme]
 	dialer := websocket.Dialer{Proxy: c.connector().transport.Proxy, HandshakeTimeout: callTimeout}
+	if c.pinned != nil {
+		dialer.TLSClientConfig = c.pinned.transport.TLSClientConfig
+	}
 	// The dialer observes ctx only while it connects, not during the handshake. The
 	// kernel completes the connection even if the node hangs.
 	stopClose := func() bool { return true }

@@ -23,6 +23,9 @@ func (c *Client) SetTokenDial(dial Dial) { c.withToken = newConnector(dial) }
 
 // connector returns the source of the client's connections.
 func (c *Client) connector() *connector {
+	if c.pinned != nil {
+		return c.pinned
+	}
 	if c.token != "" && c.withToken != nil {
 		return c.withToken
 	}

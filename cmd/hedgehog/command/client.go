@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"os"
@@ -50,7 +51,7 @@ func Limit(c *cli.Context) (int, error) {
 // Client returns a client of the node that the flags name. If they name none and the default node is down, the
 // client uses another node of its cluster on this machine, and says so. HEDGEHOG_NODE only changes the default.
 func Client(c *cli.Context) (*api.Client, error) {
-	address := NodeAddress(c)
+	address := cmp.Or(NodeAddress(c), ownTLSURL(c))
 	node, err := ClientAt(c, address)
 	if err == nil && (address == "" || address == Getenv(c, NodeVariable) && isRemembered(node.Address())) {
 		useFallback(node, c.App.ErrWriter)
@@ -92,10 +93,8 @@ func LocalURL(listen string) string {
 // that the flags or the environment give. It prints a warning if nodes do not answer, and if the token is
 // sent unencrypted.
 func ClientAt(c *cli.Context, address string) (*api.Client, error) {
-	if address == "" {
-		address = api.DefaultNode
-	}
-	node, err := api.NewClient(address)
+	address = cmp.Or(address, ownTLSURL(c), api.DefaultNode)
+	node, err := clientWithoutToken(c, address)
 	if err != nil {
 		return nil, UsageErrorf(c, "%v", err)
 	}

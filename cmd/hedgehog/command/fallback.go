@@ -11,6 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
 	"hedgehog/node/api"
 )
 
@@ -100,13 +102,13 @@ func (f *fallback) dialOther(ctx context.Context, usual string, addresses []stri
 }
 
 // Identify asks the node at an address for its name and its cluster. It sends no token.
-func Identify(ctx context.Context, address string) (api.Session, error) {
-	node, err := api.NewClient(address)
+func Identify(c *cli.Context, address string) (api.Session, error) {
+	node, err := clientWithoutToken(c, address)
 	if err != nil {
 		return api.Session{}, err
 	}
 	node.SetTimeout(probeTimeout)
-	return node.Session(ctx)
+	return node.Session(c.Context)
 }
 
 // remember stores the cluster of the default node, and the addresses of its members. Nodes store their own, but only

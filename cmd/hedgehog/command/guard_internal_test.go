@@ -3,6 +3,7 @@ package command
 import (
 	"encoding/json"
 	"errors"
+	"flag"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -197,7 +198,8 @@ func TestCommandsFollowedRedirects(t *testing.T) {
 	nodes, _ := startCluster(t, "0.10")
 	p := newPort(t)
 	p.run(otherPrograms()["redirect"](nodes[0]))
-	if s, err := Identify(t.Context(), p.URL); err == nil || !strings.Contains(err.Error(), "redirect") {
+	s, err := Identify(cli.NewContext(cli.NewApp(), new(flag.FlagSet), nil), p.URL)
+	if err == nil || !strings.Contains(err.Error(), "redirect") {
 		t.Errorf("session %+v, %v", s, err)
 	}
 }

@@ -207,13 +207,14 @@ func replacement(c *cli.Context, s setting) string {
 }
 
 // withNode adds the address of the node on this machine for commands that talk to it, unless the
-// entries have one. With TLS it is unknown: the certificate is for a name.
+// entries have one. With TLS, command.ClientAt finds it.
 func withNode(entries []entry) []entry {
 	index := func(name string) int {
 		return slices.IndexFunc(entries, func(e entry) bool { return e.name == name })
 	}
 	at := index("http")
-	if at < 0 || index("node") >= 0 || index("http-cert") >= 0 {
+	hasTLS := index("http-cert") >= 0 || os.Getenv(command.CertificateVariable) != ""
+	if at < 0 || index("node") >= 0 || hasTLS {
 		return entries
 	}
 	url := command.LocalURL(entries[at].value)

@@ -101,7 +101,7 @@ func run(c *cli.Context) error {
 	}
 }
 
-// ownAddress returns the address of the node's API, "" if it is not known. With TLS it is not: the certificate is for a name.
+// ownAddress returns the address of the node's API, "" if it is not known. With TLS, it leaves that to command.ClientAt.
 func ownAddress(config node.Config) string {
 	if config.HTTPCert != "" {
 		return ""

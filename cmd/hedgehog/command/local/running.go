@@ -83,7 +83,8 @@ func RunningNode(c *cli.Context, dir string) (*api.Client, error) {
 		return nil, err
 	}
 	for _, url := range []string{r.URL, command.NodeAddress(c)} { // a certificate can require the second
-		if s, err := command.Identify(c.Context, url); err == nil && s.Node == r.Node && s.ClusterID == cluster {
+		s, err := command.Identify(c, url)
+		if err == nil && s.Node == r.Node && s.ClusterID == cluster {
 			return command.ClientAt(c, url)
 		}
 	}

@@ -52,7 +52,7 @@ func isStoppedCluster(c *cli.Context) bool {
 	if err != nil || cluster == "" || cluster != command.RememberedCluster(address.Host) {
 		return false
 	}
-	_, err = command.Identify(c.Context, command.NodeAddress(c))
+	_, err = command.Identify(c, command.NodeAddress(c))
 	return err != nil
 }
 
@@ -108,7 +108,8 @@ func directoryOfNode(c *cli.Context) (string, error) {
 // NodeSource names the node of a command for its output: "node n1 at http://127.0.0.1:8081".
 func NodeSource(c *cli.Context) string {
 	address := exchange.RedactURL(command.NodeAddress(c))
-	if s, err := command.Identify(c.Context, command.NodeAddress(c)); err == nil && s.Node != "" {
+	s, err := command.Identify(c, command.NodeAddress(c))
+	if err == nil && s.Node != "" {
 		return fmt.Sprintf("node %.63s at %s", s.Node, address)
 	}
 	return "the cluster at " + address // another of its nodes may answer
