@@ -202,7 +202,9 @@ func (db *DB) priceSource(ctx context.Context, a FormerAccount, archive *DB) (ma
 		founded = min(founded, m.Joined)
 	}
 	source := market.PriceSource{
-		Real: a.Money == strategy.RealMoney || a.Money == strategy.Paper, RecordedFrom: make(map[string]exchange.Micros),
+		Real:         a.Money == strategy.RealMoney || a.Money == strategy.Paper,
+		Simulated:    a.Money == strategy.Simulated,
+		RecordedFrom: make(map[string]exchange.Micros),
 	}
 	if a.HasPositions {
 		founded = max(founded, state.Account.Switch.PricesSince)

@@ -2,6 +2,7 @@ package market_test
 
 import (
 	"errors"
+	"math"
 	"slices"
 	"testing"
 
@@ -129,6 +130,43 @@ func TestImportsReturnWithoutPricesThatAreNotReal(t *testing.T) {
 			}
 			if skipped, err := db.Imported(ctx, file.Name, file.Sum); err != nil || skipped != test.real {
 				t.Errorf("another import skips the file: %t, %v; want that only if nothing stayed in the archive", skipped, err)
+			}
+		})
+	}
+}
+
+func TestCandlesOfAnArchiveWithoutRecords(t *testing.T) {
+	for name, test := range map[string]struct {
+		source   market.PriceSource
+		returned int
+	}{
+		"real":            {market.PriceSource{Real: true}, 1},
+		"simulated":       {market.PriceSource{Simulated: true}, 1},
+		"demo or unknown": {market.PriceSource{}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			db := storagetest.New(t).Market
+			archive := storagetest.New(t).Market
+			put := func(db *market.DB, value string) error {
+				v := amount(value)
+				c := exchange.Candle{Symbol: "A", Minutes: 60, StartTime: 20_000 * exchange.Day, Open: v, High: v, Low: v, Close: v, Volume: v}
+				_, err := db.PutCandles(t.Context(), []exchange.Candle{c})
+				return err
+			}
+			err := errors.Join(archive.PutRules(t.Context(), []exchange.Symbol{{Name: "A"}}), put(archive, "9"))
+			if err := errors.Join(err, db.ReturnImports(t.Context(), archive, test.source)); err != nil {
+				t.Fatal(err)
+			}
+			candles, err := db.IntactCandles(t.Context(), market.RowSet{Symbol: "A", Minutes: 60}, 0, math.MaxInt64)
+			if err != nil || len(candles) != test.returned {
+				t.Errorf("%d candles have returned, %v; want %d", len(candles), err, test.returned)
+			}
+			if err := put(db, "2"); err != nil {
+				t.Fatal(err)
+			}
+			last, _, err := db.LastCandle(t.Context(), "A", 60)
+			if err != nil || last.Close.String() != "2" {
+				t.Errorf("after a download with less volume, the close is %s, %v; want 2", last.Close, err)
 			}
 		})
 	}

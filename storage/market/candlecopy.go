@@ -64,6 +64,11 @@ func hashCandle(c *exchange.UnitCandle) uint64 {
 	return hash
 }
 
+// replacementRule reports whether the candle c replaces old, which has the same start.
+type replacementRule func(c, old *exchange.UnitCandle) bool
+
+func differs(c, old *exchange.UnitCandle) bool { return hashCandle(c) != hashCandle(old) }
+
 // Supersedes reports whether Write would store the candle c in place of old, which has the same start.
 func Supersedes(c, old *exchange.UnitCandle) bool { return compareProgress(c, old) > 0 }
 
@@ -71,7 +76,7 @@ func Supersedes(c, old *exchange.UnitCandle) bool { return compareProgress(c, ol
 // candles with a greater volume, unless they may be imported. It returns the number of changes.
 func (db *DB) ReplaceCandles(ctx context.Context, s RowSet, candles []exchange.UnitCandle) (written int64, err error) {
 	db.flushCandles(ctx, s.Symbol) // or they could replace these afterwards
-	replaces := func(c, old *exchange.UnitCandle) bool { return hashCandle(c) != hashCandle(old) }
+	replaces := differs
 	if imported, err := db.HasImported(ctx, s.Symbol, s.Minutes); err != nil {
 		return 0, err
 	} else if imported {

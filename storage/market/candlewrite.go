@@ -15,14 +15,14 @@ import (
 // PutCandles stores imported candles, in any order, in one transaction. It returns the number of those that
 // are new or have replaced an unfinished one: of two candles with the same start, the one with the greater
 // volume is kept, and at equal volumes the one with more trades. Prices and volumes must be above 0. Trades
-// is 0 if the number is unknown.
+// is 0 if the number is unknown. In a series from an archive of release 0.12, the new candle is always kept.
 func (db *DB) PutCandles(ctx context.Context, candles []exchange.Candle) (written int64, err error) {
 	pointers := make([]*exchange.Candle, len(candles))
 	for i := range candles {
 		pointers[i] = &candles[i]
 	}
 	err = db.file.Update(ctx, sqlite.SyncNormal, func(tx sqlite.Tx) (err error) {
-		written, err = WriteCandles(ctx, tx, pointers)
+		written, err = writeCandles(ctx, tx, pointers, func(s series) (replacementRule, error) { return s.importRule(ctx, tx) })
 		return err
 	})
 	if err != nil {
@@ -32,8 +32,14 @@ func (db *DB) PutCandles(ctx context.Context, candles []exchange.Candle) (writte
 	return written, nil
 }
 
-// WriteCandles stores candles of any symbols and lengths as PutCandles describes.
+// WriteCandles stores candles of any symbols and lengths. Supersedes decides between two with the same start.
 func WriteCandles(ctx context.Context, tx sqlite.Tx, candles []*exchange.Candle) (written int64, err error) {
+	return writeCandles(ctx, tx, candles, func(series) (replacementRule, error) { return Supersedes, nil })
+}
+
+func writeCandles(
+	ctx context.Context, tx sqlite.Tx, candles []*exchange.Candle, ruleOf func(series) (replacementRule, error),
+) (written int64, err error) {
 	run := make([]exchange.UnitCandle, 0, len(candles))
 	for i, c := range candles {
 		run = append(run, c.InUnits())
@@ -50,7 +56,12 @@ func WriteCandles(ctx context.Context, tx sqlite.Tx, candles []*exchange.Candle)
 			return compareProgress(&b, &a)
 		})
 		run = slices.CompactFunc(run, func(a, b exchange.UnitCandle) bool { return a.StartTime == b.StartTime })
-		n, err := candleSeries(c.Symbol, c.Minutes).putCandles(ctx, tx, run, Supersedes)
+		s := candleSeries(c.Symbol, c.Minutes)
+		replaces, err := ruleOf(s)
+		if err != nil {
+			return 0, err
+		}
+		n, err := s.putCandles(ctx, tx, run, replaces)
 		if err != nil {
 			return 0, fmt.Errorf("%s candles of %s: %w", c.Symbol, human.Count(c.Minutes, "minute"), err)
 		}

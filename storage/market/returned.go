@@ -31,6 +31,8 @@ func (db *DB) KnowsOrigin(ctx context.Context) (bool, error) {
 type PriceSource struct {
 	// Real is false for a simulated or demo exchange, and for an unknown one.
 	Real bool
+	// Simulated reports whether the prices are generated, so that their candles can be recognized.
+	Simulated bool
 	// RecordedFrom has the earliest time at which the cluster can have recorded prices, for each symbol that it has run.
 	RecordedFrom map[string]exchange.Micros
 }
@@ -39,11 +41,16 @@ type PriceSource struct {
 // and can be repeated.
 //
 // A candle does not record its source. So a length of candles with imports returns as a whole, except for those candles that
-// may be from an exchange without real prices. In an archive of release 0.12, every length counts as having imports.
+// may be from an exchange without real prices. In an archive of release 0.12, every length counts as having imports,
+// so nothing returns from one that may be of a demo account.
 func (db *DB) ReturnImports(ctx context.Context, archive *DB, source PriceSource) error {
 	known, err := archive.KnowsOrigin(ctx)
 	if err != nil {
 		return err
+	}
+	mayBeDemo := !source.Real && !source.Simulated
+	if mayBeDemo && !known {
+		return nil
 	}
 	symbols, err := archive.HistorySymbols(ctx)
 	if err != nil {
@@ -151,7 +158,7 @@ func (r importReturn) copyCandles(ctx context.Context, s series, generated int64
 		return err
 	}
 	if len(files) == 0 {
-		files = []ImportedDump{{Name: fmt.Sprintf("earlier imports: %s %dm", s.symbol, s.minutes), FirstTime: first}}
+		files = []ImportedDump{{Name: s.earlierImports(), FirstTime: first}}
 	}
 	for _, d := range files {
 		d.Symbol, d.Kind = s.symbol, KindCandles
@@ -164,4 +171,21 @@ func (r importReturn) copyCandles(ctx context.Context, s series, generated int64
 		}
 	}
 	return nil
+}
+
+// earlierImports returns the name under which candles from an archive of release 0.12 are recorded.
+func (s series) earlierImports() string {
+	return fmt.Sprintf("earlier imports: %s %dm", s.symbol, s.minutes)
+}
+
+// importRule is the replacementRule of imports and downloads. They replace any candle of a series that has returned from an archive of
+// release 0.12, because release 0.13 also returned those of demo accounts.
+func (s series) importRule(ctx context.Context, tx sqlite.Tx) (replacementRule, error) {
+	var returned bool
+	err := tx.Row(ctx, "SELECT EXISTS (SELECT 1 FROM imported_dumps WHERE sha256 = zeroblob(32) AND name = ?)", s.earlierImports()).
+		Scan(&returned)
+	if returned {
+		return differs, err
+	}
+	return Supersedes, err
 }

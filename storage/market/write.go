@@ -26,7 +26,7 @@ type Written struct {
 
 // Write stores the batch in one transaction, so a candle never appears before its trades.
 // It does not change trades and fills that are stored already. It replaces an order if the
-// update is newer (exchange.Order.Supersedes), and a candle as PutCandles does.
+// update is newer (exchange.Order.Supersedes), and a candle as WriteCandles does.
 // Writing the same batch again has no effect.
 func (db *DB) Write(ctx context.Context, data Batch) (Written, error) {
 	w, err := db.writeGrouped(ctx, data)

@@ -41,7 +41,7 @@ func TestReleasedArchivesOpen(t *testing.T) {
 				warning := ""
 				// A backup has no archives. Since 0.13, it records that the first account had no real money, so nothing is missing.
 				if i > 0 && name == "c3776e9" {
-					warning = "warning: the file lacks the positions of any former account"
+					warning = "warning: the file may lack the positions of any former account"
 				}
 				checkReleasedExport(t, "equity", restored, account, warning)
 			})

@@ -43,7 +43,11 @@ func CheckArchives(ctx context.Context, db *storage.DB, q api.ExportQuery) (warn
 			}
 			warnings = append(warnings, open...)
 		}
-		lacks := fmt.Sprintf("the file lacks the %s of %s %s", rows, account, describePeriod(a))
+		verb := "lacks"
+		if !isReal && a.Archive == "" {
+			verb = "may lack"
+		}
+		lacks := fmt.Sprintf("the file %s the %s of %s %s", verb, rows, account, describePeriod(a))
 		switch {
 		case q.FromUS >= a.End:
 		case a.Archive == "" && isReal && a.TradingSince == 0:
