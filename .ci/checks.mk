@@ -109,7 +109,7 @@ matrix: ## test every protection under every fault, in both protocols, and some 
 # The parts of make nightly. The workflow runs each in a job of its own.
 SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures matrix-single seeds-faults
 PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled twins tight-money chart-runs matrix $(SEED_PARTS) faults lasting-faults \
-  released-data upgrade-check old-releases package-check systemd-check vulnerabilities
+  released-data upgrade-check old-releases package-check systemd-check image-check vulnerabilities
 nightly-parts: ## list the parts of make nightly
 	@echo $(PARTS)
 

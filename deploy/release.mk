@@ -1,6 +1,6 @@
 # Targets that make a release, and test it with earlier ones. The Makefile includes this file.
 
-.PHONY: release record-release screenshots package-check systemd-check upgrade-check old-releases
+.PHONY: release record-release screenshots package-check systemd-check image-check upgrade-check old-releases
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 release: ## build archives and Debian packages for PLATFORMS in dist (needs GNU tar)
@@ -28,6 +28,9 @@ RELEASED ?= c316af0
 OLD      ?= c3776e9 ef3dd6c e8ec4f4 29fa757 af35d8b ba533b9 520b5db 95bd857 8bdc121
 upgrade-check: upgrade-from-$(RELEASED) stop-and-upgrade-$(firstword $(OLD)) ## upgrade clusters of the previous release, and of one that is too old
 old-releases: $(addprefix stop-and-upgrade-,$(wordlist 2,$(words $(OLD)),$(OLD))) ## upgrade clusters of the other releases in OLD
+
+image-check: ## build and run the container image with ENGINE: docker if it runs, or else buildah (as root)
+	@.ci/image-check $(ENGINE)
 
 systemd-check: ## install the previous release under real systemd, set it up, trade, reboot, upgrade and restore (as root)
 ifeq ($(shell command -v debootstrap >/dev/null && command -v systemd-nspawn >/dev/null && id -u),0)

@@ -38,6 +38,6 @@ jobs:
         with:
           go-version: 1.26.x
       - run: git config --global --add safe.directory '*'
-      - run: apt-get update && apt-get install --yes --no-install-recommends iproute2 systemd systemd-container debootstrap
+      - run: apt-get update && apt-get install --yes --no-install-recommends iproute2 systemd systemd-container debootstrap buildah
       # Each night has other seeds.
       - run: make ${{ matrix.part }} BATCH=${{ github.event_name == 'schedule' && github.run_number || 1 }}

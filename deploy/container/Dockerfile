@@ -9,12 +9,14 @@ WORKDIR /hedgehog
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -tags=arrow_json_stdlib -ldflags='-s -w' -o /out/hedgehog ./cmd/hedgehog && mkdir /out/data
+RUN CGO_ENABLED=0 go build -trimpath -tags=arrow_json_stdlib -ldflags='-s -w' -o /out/hedgehog ./cmd/hedgehog
+# Some builders ignore the mode of the directory that COPY names, so the volume is copied with its parent.
+RUN mkdir /out/lib && mkdir -m 700 /out/lib/hedgehog
 
 # It has certificates, time zones and the user nonroot, but no shell.
 FROM gcr.io/distroless/static-debian13:nonroot
 COPY --from=program /out/hedgehog /usr/bin/hedgehog
-COPY --from=program --chown=nonroot:nonroot --chmod=700 /out/data /var/lib/hedgehog
+COPY --from=program --chown=nonroot:nonroot /out/lib /var/lib
 # With HEDGEHOG_CONTAINER, the default exchange is paper, and messages name commands of Docker.
 ENV HOME=/var/lib/hedgehog HEDGEHOG_DATA_DIR=/var/lib/hedgehog HEDGEHOG_CONTAINER=true HEDGEHOG_HTTP=0.0.0.0:8080
 VOLUME /var/lib/hedgehog

@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -14,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/node/api"
 )
 
@@ -117,4 +119,51 @@ func TestRestoredContainerNamesSetup(t *testing.T) {
 	shell(t, inRoot+"mv backups ../../.. && find . -mindepth 1 -delete")
 	ts.expect("hedgehog restore /backups --halt --yes", 0)
 	ts.expect("hedgehog node", 1, "docker compose run --rm hedgehog setup")
+}
+
+// Some builders give the directory that COPY names mode 755, whatever its flags say. All keep the modes of what it contains.
+func TestNewVolumeIsPrivate(t *testing.T) {
+	dockerfile, err := os.ReadFile("../../../deploy/container/Dockerfile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	creation := regexp.MustCompile(`(?m)^RUN (mkdir .*)`).FindSubmatch(dockerfile)
+	parent := regexp.MustCompile(`(?m)^COPY --from=program --chown=nonroot:nonroot /out(\S+) /var/lib$`).FindSubmatch(dockerfile)
+	if creation == nil || parent == nil {
+		t.Fatal("the Dockerfile does not copy the volume with its parent")
+	}
+	out := t.TempDir()
+	shell(t, "umask 022; "+strings.ReplaceAll(string(creation[1]), "/out", "'"+out+"'"))
+	info, err := os.Stat(filepath.Join(out, string(parent[1]), "hedgehog"))
+	if err != nil || info.Mode().Perm() != 0o700 {
+		t.Errorf("the volume is %+v, %v; want mode 700", info, err)
+	}
+}
+
+func TestDrillEndsTheFirstProcessOfAContainer(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts a cluster")
+	}
+	t.Parallel()
+	asFirstProcess := func(c *exec.Cmd) error {
+		c.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID}
+		err := c.Start()
+		if errors.Is(err, syscall.EPERM) {
+			t.Skipf("needs a process namespace: %v", err)
+		}
+		return err
+	}
+	c := openMarket(t, simulatedSymbols)
+	c.placeNode = func(m *member) {
+		m.bind = commandtest.NodeAddress(t)
+		m.at.start = asFirstProcess
+	}
+	c.startCluster("n1", "n2", "n3")
+	c.trade()
+	c.awaitBalance(3)
+	launch(t, "drill", "n2", "--yes", "--restart-by-hand", "--node", c.members["n1"].url)
+	code := c.members["n2"].exit()
+	if code != 137 {
+		t.Errorf("exit code %d, want that of a killed container", code)
+	}
 }
