@@ -138,7 +138,24 @@ func readBackup(ctx context.Context, source string, db *storage.DB) (r Restorati
 	if len(r.Damaged) > 0 {
 		return r, fmt.Errorf("%w: %s", ErrNoBackup, strings.Join(r.Damaged, "\n"))
 	}
+	folders := foldersWithBackups(source)
+	if len(folders) > 0 { // they can be of different clusters, so the user must choose
+		return r, fmt.Errorf("%w in %s itself: name one of its folders: %s", ErrNoBackup, source, strings.Join(folders, ", "))
+	}
 	return r, fmt.Errorf("%w in %s", ErrNoBackup, source)
+}
+
+// foldersWithBackups returns the paths of the readable folders in dir that have backups.
+func foldersWithBackups(dir string) (folders []string) {
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		path := filepath.Join(dir, e.Name())
+		files, _ := backup.List(path)
+		if len(files) > 0 {
+			folders = append(folders, path)
+		}
+	}
+	return folders
 }
 
 // describe reads what the backup has.

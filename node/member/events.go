@@ -65,12 +65,13 @@ func (h *history) owners(before, changed *cluster.State, now exchange.Micros) {
 	}
 	for symbol, a := range changed.Assignments {
 		b := before.Assignments[symbol]
+		hadOtherOwner := b.Node != "" && b.Node != a.Node
 		switch {
 		case a.Epoch != b.Epoch && h.hasMissed(a, now):
 		case a.Epoch != b.Epoch && a.Node == "":
 			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol,
 				Text: fmt.Sprintf(phrase.Unassigned+" from %s (epoch %d)", b.Node, a.Epoch)})
-		case a.Epoch != b.Epoch && b.Node == "":
+		case a.Epoch != b.Epoch && !hadOtherOwner:
 			h.add(api.ClusterEvent{TimeUS: now, Kind: "owner", Symbol: symbol, Node: a.Node,
 				Text: fmt.Sprintf(phrase.Assigned+" (epoch %d)", a.Epoch)})
 		case a.Epoch != b.Epoch:

@@ -116,3 +116,16 @@ func TestEventsNameEachStateOfAMember(t *testing.T) {
 		}
 	}
 }
+
+func TestSymbolDoesNotMoveFromItsOwnNode(t *testing.T) {
+	for former, want := range map[string]string{"": "assigned (epoch 2)", "c": "assigned (epoch 2)", "b": "moved here from b (epoch 2)"} {
+		var h history
+		before := cluster.State{Assignments: map[string]cluster.Assignment{"A": {Node: former, Epoch: 1}}}
+		after := cluster.State{Assignments: map[string]cluster.Assignment{"A": {Node: "c", Epoch: 2}}}
+		h.owners(&before, &after, 1)
+		events := h.latest(2)
+		if len(events) != 1 || events[0].Text != want {
+			t.Errorf("from %q: %+v, want %q", former, events, want)
+		}
+	}
+}

@@ -13,6 +13,8 @@ import (
 	"hedgehog/node/api"
 )
 
+const outdatedOwners = "this node has no quorum, so the owners may be outdated: see hedgehog cluster status"
+
 func symbolsCommand() *cli.Command {
 	return viewCommand(view{
 		name: "symbols", usage: "list the assigned symbols and their owners", args: "[PATTERN…]",
@@ -27,10 +29,23 @@ func symbolsCommand() *cli.Command {
 				return nil, nil, err
 			}
 			symbols, err := node.ClusterSymbols(c.Context, c.Bool("all"))
+			if err != nil {
+				return nil, nil, err
+			}
+			status, err := node.Cluster(c.Context)
+			outdated := err == nil && !status.Quorum
+			if outdated && !c.Bool("watch") {
+				command.Warn(c, outdatedOwners)
+			}
 			if len(patterns) > 0 {
 				symbols = slices.DeleteFunc(symbols, func(s api.ClusterSymbol) bool { return !command.Matches(s.Symbol, patterns...) })
 			}
-			return symbols, func(w io.Writer) { writeOwners(w, symbols, command.Zone(c)) }, err
+			return symbols, func(w io.Writer) {
+				writeOwners(w, symbols, command.Zone(c))
+				if outdated && c.Bool("watch") { // a refresh would erase a warning
+					_, _ = fmt.Fprintln(w, outdatedOwners)
+				}
+			}, nil
 		},
 	})
 }

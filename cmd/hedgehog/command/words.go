@@ -162,6 +162,9 @@ func (v *vocabulary) correction(kept, stray []string) string {
 		if v.flag("budget") != nil { // the default can be far more than the user has typed
 			form += " --budget AMOUNT"
 		}
+		if v.c.Command.HelpName == "hedgehog cluster assign" {
+			form += " [--node NAME]"
+		}
 		return "other values need their flags:\n  " + form
 	}
 	typed := v.c.Lineage()[1].Args().Tail() // the flags, "--" and the arguments

@@ -2,6 +2,7 @@ package integration_test
 
 import (
 	"context"
+	"io"
 	"reflect"
 	"strings"
 	"testing"
@@ -49,10 +50,10 @@ func TestOutputOfTheCluster(t *testing.T) {
 		{golden: "status_faults", args: "status", status: faulty, symbols: commandtest.TwoSymbols()},
 		{golden: "status_empty", args: "status", status: draining},
 		{golden: "nodes", args: "nodes", status: draining},
-		{golden: "symbols", args: "symbols", symbols: commandtest.TwoSymbols()},
-		{golden: "symbols_orphaned", args: "symbols --all", symbols: orphaned},
-		{golden: "symbols_matching", args: "symbols xrp* BNB???X", symbols: commandtest.TwoSymbols()},
-		{golden: "symbols_none", args: "symbols DOGE*", symbols: commandtest.TwoSymbols()},
+		{golden: "symbols", args: "symbols", status: well, symbols: commandtest.TwoSymbols()},
+		{golden: "symbols_orphaned", args: "symbols --all", status: well, symbols: orphaned},
+		{golden: "symbols_matching", args: "symbols xrp* BNB???X", status: well, symbols: commandtest.TwoSymbols()},
+		{golden: "symbols_none", args: "symbols DOGE*", status: well, symbols: commandtest.TwoSymbols()},
 		{golden: "events", args: "events", events: events},
 		{golden: "events_none", args: "events"},
 		{golden: "assign", args: "assign BNBBTC xrpeth"},
@@ -134,4 +135,25 @@ type writer func([]byte)
 func (f writer) Write(text []byte) (int, error) {
 	f(text)
 	return len(text), nil
+}
+
+func TestOwnersMayBeOutdatedWithoutAQuorum(t *testing.T) {
+	for _, quorum := range []bool{true, false} {
+		node := commandtest.NewCluster(t)
+		node.Status.Quorum = quorum
+		r := programtest.Run(t.Context(), "cluster", "symbols", "--node", node.URL)
+		if r.Code != program.ExitOK || strings.Contains(r.Stderr, "may be outdated") == quorum {
+			t.Errorf("quorum %t: %+v", quorum, r)
+		}
+		ctx, interrupt := context.WithCancel(t.Context())
+		var frame string
+		screen := writer(func(text []byte) {
+			frame += string(text)
+			interrupt()
+		})
+		program.Run(ctx, screen, io.Discard, []string{"cluster", "symbols", "--watch", "--node", node.URL})
+		if strings.Contains(frame, "may be outdated") == quorum {
+			t.Errorf("quorum %t: --watch shows %q", quorum, frame)
+		}
+	}
 }

@@ -56,6 +56,8 @@ func TestRestoreANodeFromItsBackups(t *testing.T) {
 		}
 	}
 	dir := filepath.Join(t.TempDir(), "new")
+	above := programtest.Run(t.Context(), "restore", filepath.Dir(backups), "--data-dir", dir)
+	programtest.CheckFailureContains(t, above, program.ExitFailure, "name one of its folders: "+backups+"\n")
 	args := []string{"restore", backups, "--data-dir", dir, "--name", "n2"}
 	said := programtest.MustRun(t, args...)
 	for _, want := range []string{"by node n1\n", "strategies on   1\n", "Nothing changed yet.", "Stop all nodes", "--yes", "after the backup are lost", "--halt"} {

@@ -43,6 +43,7 @@ func TestStrayWordGetsTheRightCommand(t *testing.T) {
 		"trade settings BTCUSDT dca --stop-loss 20%":    "trade settings BTCUSDT --book dca --stop-loss 20%",
 		"basket start dips BTC SOL dca 100":             "basket start dips BTC SOL --strategy dca --budget 100",
 		"trade start BTCUSDT 100 USDT":                  "trade start SYMBOL|PATTERN… --strategy NAME --budget AMOUNT",
+		"cluster assign BTCUSDT c":                      "cluster assign SYMBOL|PATTERN… | --all [--node NAME]",
 		"buy BTCUSDT 100":                               "buy BTCUSDT --spend 100",
 		"sell BTCUSDT 0.5":                              "sell BTCUSDT --quantity 0.5",
 		"trade stop BTCUSDT dac --sell":                 stopForm,
