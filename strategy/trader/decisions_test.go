@@ -249,7 +249,9 @@ func TestPriceFromBeforeAPurchaseTriggersNoExit(t *testing.T) {
 			return []strategy.TargetOrder{{Side: exchange.Buy, Quantity: amount("100")}}
 		})
 		definition := &strategy.Definition{New: func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return buys, nil }}
-		d := driveSymbol(t, "XRPUSDT", definition, strategy.BookState{}, func(c *trader.LiveConfig) { c.AggregateTrades, c.Settings.StopLoss = aggregate, amount("0.05") })
+		d := driveSymbol(t, "XRPUSDT", definition, strategy.BookState{}, func(c *trader.LiveConfig) {
+			c.AggregateTrades, c.Settings.StopLoss = aggregate, amount("0.05")
+		})
 		d.trade(1, "0.8")
 		d.want("commit", "send 0-0-b0-1")
 		d.Update(d.now, &exchange.OrderUpdate{Fills: []exchange.Fill{{TradeID: 2, Side: exchange.Buy, Price: amount("0.8"), Time: d.now}}})

@@ -430,7 +430,9 @@ func TestPositionIsNotReopenedBeyondItsExits(t *testing.T) {
 		{strategy.Exits{MaxAge: strategy.Duration(time.Hour)}, "1", strategy.ExitMaxAge},
 	} {
 		origin := &strategy.Origin{Terms: strategy.Terms{Leverage: 5}, Price: amount("1"), High: amount("1.2"), MarginStop: amount("0.9"), Since: (1_600_000_000 - 3600) * second}
-		d := drivePerpetual(t, &strategy.TargetOrder{Reopens: true}, tt.exits, func(c *trader.LiveConfig) { c.State.LastOrigin, c.Settings.Task.Number = origin, 1 })
+		d := drivePerpetual(t, &strategy.TargetOrder{Reopens: true}, tt.exits, func(c *trader.LiveConfig) {
+			c.State.LastOrigin, c.Settings.Task.Number = origin, 1
+		})
 		if d.trade(1, tt.price); tt.want == "" {
 			d.want("commit", "send "+entryID)
 			continue
