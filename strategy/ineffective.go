@@ -7,14 +7,16 @@ import (
 )
 
 // Ineffective describes each setting that is accepted, but cannot take effect in a book of the strategy. Definition.CheckMarket
-// and Settings.Validate refuse the others.
-func (d *Definition) Ineffective(s *Settings, perpetual bool) (warnings []string) {
+// and Settings.Validate refuse the others. fee is a Market.Fee. command is the one that changes the book, or empty in a backtest.
+func (d *Definition) Ineffective(s *Settings, perpetual bool, fee decimal.Decimal, command string) (warnings []string) {
 	defaults, leverage := DefaultSettings(""), s.EntryLeverage()
 	lastStep := len(s.TakeProfitTable) - 1
+	preceded := d.precededExit(s, fee, command)
 	for _, rule := range [...]struct {
 		applies bool
 		warning string
 	}{
+		{preceded != "", preceded},
 		{s.TrailingFrom.Sign() > 0 && s.TrailingStop.IsZero(),
 			"trailing_from has no effect without a trailing stop: set its distance with --trailing-stop"},
 		{s.TrailingStop.Sign() > 0 && s.TakeProfit.Sign() > 0 && s.TrailingFrom.GreaterThan(s.TakeProfit),
@@ -34,6 +36,8 @@ func (d *Definition) Ineffective(s *Settings, perpetual bool) (warnings []string
 			"max_losses has no effect on the sales of signals and rebalancing: it counts only positions that an exit such as the stop-loss has closed"},
 		{d.AtMarket && s.BuyTimeout > 0,
 			"buy_timeout has no effect, since the strategy buys at the market price"},
+		{d.SafetyOrders && s.BuyTimeout > 0,
+			"buy_timeout has no effect on safety orders, unless they are partly filled: to end a position after a time, use --max-age"},
 		{perpetual && !s.StopLoss.Mul(decimal.NewFromInt(int64(2*leverage))).LessThan(whole),
 			fmt.Sprintf("stop_loss has no effect, since the margin stop closes a position first, at %.3g%%: lower --stop-loss or --leverage", 50/float64(leverage))},
 	} {

@@ -48,6 +48,14 @@ func (u Unit) Format(v decimal.Decimal) string {
 	}
 }
 
+// typed formats a value as it is typed in a flag: a fraction as a percentage, without a space.
+func (u Unit) typed(v decimal.Decimal) string {
+	if u == Fraction {
+		return v.Shift(2).String() + "%"
+	}
+	return v.String()
+}
+
 // Param is a parameter of a strategy.
 type Param struct {
 	// Name in lower case with underscores, as in --set NAME=VALUE.
@@ -81,7 +89,7 @@ func (p Param) Check(v decimal.Decimal) error {
 	case len(p.Choices) > 0 && !IsChoice(p.Text(v)):
 		return fmt.Errorf("%s %s: want %s", p.Name, v, p.Range())
 	case v.LessThan(p.Low) || v.GreaterThan(p.High):
-		return fmt.Errorf("%s %s: want %s to %s", p.Name, v, p.Low, p.High)
+		return fmt.Errorf("%s %s: want %s to %s", p.Name, p.Unit.typed(v), p.Unit.typed(p.Low), p.Unit.typed(p.High))
 	case p.Unit == Count && !v.IsInteger():
 		return fmt.Errorf("%s %s: want a whole number", p.Name, v)
 	case p.Unit == Minutes && !slices.Contains(exchange.CandleMinutes[:], int(v.IntPart())):

@@ -393,7 +393,7 @@ func TestBacktestErrors(t *testing.T) {
 		{"XRPETH --set chunks=101 --file " + dump, program.ExitUsage, "chunks 101: want 1 to 100; see"},
 		{"XRPETH --set chunks=1.5 --file " + dump, program.ExitUsage, "chunks 1.5: want a whole number; see"},
 		{"XRPETH --set chunks=0 --file " + dump, program.ExitUsage, "chunks 0: want 1 to 100; see"},
-		{"XRPETH --set profit_target=1 --file " + dump, program.ExitUsage, "profit_target 1: want 0.0001 to 0.5; see"},
+		{"XRPETH --set profit_target=1 --file " + dump, program.ExitUsage, "profit_target 100%: want 0.01% to 50%; see"},
 		{"XRPETH --budget -1 --file " + dump, program.ExitUsage, "budget -1: want more than 0, in the quote asset; see"},
 		{"XRPETH --stop-loss 5 --file " + dump, program.ExitUsage, `--stop-loss "5": want a percentage such as 5%; see`},
 		{"XRPETH --strategy gird --file " + dump, program.ExitUsage, `strategy "gird": want one of dca, grid, naive, reversion, trend; see`},

@@ -193,7 +193,7 @@ func TestOptimizeErrors(t *testing.T) {
 	}{
 		{"", "no parameters given: use --param, such as --param profit_target=0.0005:0.01:20" + usage, program.ExitUsage},
 		{"--param chunks=1:2:3", `"chunks=1:2:3": chunks 1.5: want whole numbers` + usage, program.ExitUsage},
-		{"--param profit_target=0.5:1.5:3", "parameter profit_target 1: want 0.0001 to 0.5" + usage, program.ExitUsage},
+		{"--param profit_target=0.5:1.5:3", "parameter profit_target 100%: want 0.01% to 50%" + usage, program.ExitUsage},
 		{"--param chunks=1,2 --method guess", `method "guess": want grid, random or tpe` + usage, program.ExitUsage},
 		{"--param chunks=1,2 --objective luck", `objective "luck": there is no figure luck: want one of ` + strings.Join(optimize.FigureNames(), ", ") + usage, program.ExitUsage},
 		{"--param chunks=1,2 --split half", `--split "half": want a percentage such as 0.5% or a fraction such as 0.005` + usage, program.ExitUsage},

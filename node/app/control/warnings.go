@@ -30,9 +30,14 @@ func (st *Settings) warnings(ctx context.Context, q *inquiry, symbols []replicat
 				scripts[b.Strategy] = st.scriptNotes(ctx, b.Strategy)
 			}
 			if book == "" || b.Book == book {
-				all[i] = append(all[i], ineffectiveWarnings(s.Symbol+", "+b.Book, &b, scripts[b.Strategy], exchange.IsPerpetual(s.Symbol))...)
-				all[i] = append(all[i], feeWarnings(s.Symbol+", "+b.Book, &b, st.books.Fees.Stored(ctx, s.Symbol))...)
-				all[i] = append(all[i], earlyStopWarnings(q, s.Symbol+", "+b.Book, s.Symbol, &b)...)
+				subject := s.Symbol + ", " + b.Book
+				fee := st.books.Fees.Stored(ctx, s.Symbol)
+				command := "hedgehog trade settings " + s.Symbol + " --book " + b.Book
+				if b.Basket {
+					command = "hedgehog basket settings " + b.Book
+				}
+				ineffective := ineffectiveWarnings(subject, command, &b, scripts[b.Strategy], exchange.IsPerpetual(s.Symbol), fee)
+				all[i] = slices.Concat(all[i], ineffective, feeWarnings(subject, &b, fee), earlyStopWarnings(q, subject, s.Symbol, &b))
 			}
 			if b.Status != strategy.On {
 				continue
@@ -75,14 +80,15 @@ func leverageWarnings(rules *exchange.Symbol, books ...strategy.Settings) (warni
 }
 
 // ineffectiveWarnings returns a warning for each setting of a book that has no effect. notes describes its strategy.
-func ineffectiveWarnings(subject string, b *strategy.Settings, notes scriptNotes, perpetual bool) (warnings []string) {
+func ineffectiveWarnings(subject, command string, b *strategy.Settings, notes scriptNotes, perpetual bool,
+	fee decimal.Decimal) (warnings []string) {
 	definition, err := builtin.Find(b.Strategy)
 	if b.Strategy == portfolio.Name { // a script with this name has a version
 		definition = &portfolio.Definition
 	} else if err != nil {
 		definition = &strategy.Definition{AtMarket: notes.atMarket} // to load a script would take a process
 	}
-	for _, warning := range definition.Ineffective(b, perpetual) {
+	for _, warning := range definition.Ineffective(b, perpetual, fee, command) {
 		warnings = append(warnings, fmt.Sprintf("%s: %s.", subject, warning))
 	}
 	return warnings

@@ -27,6 +27,8 @@ var Definition = strategy.Definition{
 			Help: "profit after fees, from the average price"},
 	},
 	New:            newDCA,
+	OwnSale:        strategy.SaleAtProfitTarget,
+	SafetyOrders:   true,
 	FixedBuyPrices: true,
 }
 

@@ -25,6 +25,7 @@ var Definition = strategy.Definition{
 			Help: "number of prices to buy at; each gets an equal part of the budget"},
 	},
 	New:            newGrid,
+	OwnSale:        ownSale,
 	DecodeMemory:   strategy.DecodeMemory[decimal.Decimal],
 	FixedBuyPrices: true,
 }
@@ -57,6 +58,20 @@ func newGrid(m strategy.Market, p strategy.Params) (strategy.Strategy, error) {
 		return nil, g.tooClose(step)
 	}
 	return g, nil
+}
+
+// ownSale implements strategy.Definition.OwnSale. The lowest level needs the largest rise, and the highest level the smallest.
+func ownSale(p strategy.Params, _ decimal.Decimal) strategy.OwnSale {
+	one := decimal.New(1, 0)
+	lower, upper := p["lower"], p["upper"]
+	if lower.IsZero() || !lower.LessThan(upper) {
+		lower, upper = one.Sub(p["width"]), one.Add(p["width"])
+	}
+	span := upper.Sub(lower)
+	levelsFor := func(rise decimal.Decimal) decimal.Decimal {
+		return span.Mul(one.Add(rise)).Div(upper.Mul(rise)).Truncate(0)
+	}
+	return strategy.OwnSale{Rise: span.Div(lower.Mul(p["levels"])), Param: "levels", ValueFor: levelsFor}
 }
 
 // check returns an error if rounding leaves no levels. This can happen at any time, since prices and ticks change.

@@ -26,6 +26,7 @@ var Definition = strategy.Definition{
 			Help: "least distance between the buy prices of open positions, in multiples of rebuy_interval"},
 	},
 	New:          newNaive,
+	OwnSale:      strategy.SaleAtProfitTarget,
 	DecodeMemory: strategy.DecodeMemory[[]slot],
 	WakesToBuy:   true,
 }
