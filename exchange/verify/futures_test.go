@@ -164,6 +164,14 @@ func (f *venue) cancelStops() {
 	}
 }
 
+// overfill trades a quantity on the side of the stop in an answer.
+func (f *venue) overfill(answer []byte, quantity decimal.Decimal) error {
+	if strings.Contains(string(answer), `"side":"SELL"`) {
+		quantity = quantity.Neg()
+	}
+	return f.server.TradeByHand(account, perpetual, quantity)
+}
+
 // intercepted lets a test change the requests of the questions, and their answers.
 type intercepted struct {
 	verify.FuturesProbe
@@ -219,7 +227,7 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 		"a stop beyond its position is not cut down": {intercept: func(f *venue, _ url.Values, send sender) ([]byte, error) {
 			body, err := send()
 			if strings.Contains(f.soFar(), "question 10") && strings.Contains(string(body), "FINISHED") {
-				err = f.server.TradeByHand(account, perpetual, decimal.New(-10, 0))
+				err = f.overfill(body, decimal.New(10, 0))
 			}
 			return body, err
 		}, want: []string{"DIFFERENT question 11", "and the position is -"}},
@@ -250,7 +258,7 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 		"a leftover stop sells": {intercept: func(f *venue, _ url.Values, send sender) ([]byte, error) {
 			body, err := send()
 			if strings.Contains(string(body), "REJECTED") && f.engine.Position(account, perpetual).Size.IsZero() {
-				err = f.server.TradeByHand(account, perpetual, decimal.New(-10, 0))
+				err = f.overfill(body, decimal.New(10, 0))
 			}
 			return body, err
 		}, want: []string{"DIFFERENT question 9"}},

@@ -30,9 +30,10 @@ var errNotTriggered = skipError(fmt.Sprintf("the price has not reached a stop in
 
 // stopTrial describes the situation in which a stop is to be triggered.
 type stopTrial struct {
-	// beforeEntry leaves the entry to between. Such a stop is never moved, since its replacement would follow the entry.
+	// beforeEntry leaves the entry to between.
 	beforeEntry bool
-	// between is called after the first stop of each position is placed. Optional.
+	// between is called after the stop is placed. Optional. With it, the stop is never moved: the question is about a stop
+	// that precedes another order, and a replacement would follow that order.
 	between func(rawOrder) error
 }
 
@@ -41,7 +42,6 @@ type nearStop struct {
 	rawOrder
 	market  decimal.Decimal // the last price before it was placed
 	trigger decimal.Decimal
-	outcome string // see session.try
 }
 
 // triggerStop opens a position with a stop close to the market, and returns the stop when it has ended.
@@ -80,18 +80,13 @@ func (s *session) beginTrial(ctx context.Context, trial stopTrial, distance deci
 		return nearStop{}, err
 	}
 	stop, err := s.placeNearStop(ctx, distance)
-	switch {
-	case err != nil:
+	if err != nil || trial.between == nil {
 		return stop, err
-	case !stop.accepted():
-		return stop, errors.New("the stop is " + stop.outcome)
-	case trial.between == nil:
-		return stop, nil
 	}
 	return stop, trial.between(stop.rawOrder)
 }
 
-// followPrice keeps the stop next to the price until it has ended.
+// followPrice waits until the stop has ended, and keeps it next to the price if the trial allows that.
 func (s *session) followPrice(ctx context.Context, trial stopTrial, stop nearStop, end time.Time) (_ nearStop, err error) {
 	began := time.Now()
 	reported := began
@@ -115,7 +110,7 @@ func (s *session) followPrice(ctx context.Context, trial stopTrial, stop nearSto
 			return stop, errMovedAway
 		}
 		adjacent := s.directed(price.Sub(stop.trigger)).LessThanOrEqual(s.ticks(1))
-		if adjacent || trial.beforeEntry {
+		if adjacent || trial.between != nil {
 			continue
 		}
 		stop, err = s.moveStop(ctx, stop)
@@ -151,14 +146,10 @@ func (s *session) moveStop(ctx context.Context, stop nearStop) (nearStop, error)
 	if err != nil {
 		return stop, err
 	}
-	moved, err := s.placeNearStop(ctx, s.ticks(1))
-	if err == nil && !moved.accepted() { // the exchange may accept it only for a whole position
-		err = errMovedAway
-	}
-	return moved, err
+	return s.placeNearStop(ctx, s.ticks(1))
 }
 
-// placeNearStop is session.try for a stop at a distance from the price. If the price passes it on its way, the distance doubles.
+// placeNearStop places a stop at a distance from the price. If the price passes it on its way, the distance doubles.
 func (s *session) placeNearStop(ctx context.Context, distance decimal.Decimal) (stop nearStop, err error) {
 	for ; ; distance = distance.Add(distance) {
 		stop.market, err = lastPrice(ctx, s.Exchange, s.symbol.Name)
@@ -166,9 +157,13 @@ func (s *session) placeNearStop(ctx context.Context, distance decimal.Decimal) (
 			return stop, err
 		}
 		stop.trigger = s.symbol.FloorPrice(stop.market).Sub(s.directed(distance))
-		stop.rawOrder, stop.outcome, err = s.try(ctx, s.stopAt(stop.trigger))
-		if stop.refusal != wire.CodeWouldTrigger || distance.GreaterThan(stop.market) {
+		var outcome string
+		stop.rawOrder, outcome, err = s.try(ctx, s.stopAt(stop.trigger))
+		if err != nil || stop.accepted() {
 			return stop, err
+		}
+		if stop.refusal != wire.CodeWouldTrigger || distance.GreaterThan(stop.market) {
+			return stop, errors.New("the stop is " + outcome)
 		}
 	}
 }
