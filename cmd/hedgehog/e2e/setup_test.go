@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"net"
@@ -226,7 +227,7 @@ func TestSetupOfAFuturesDemoAccountNeedsNoCheck(t *testing.T) {
 	ts, _ := s.server("a")
 	turns := slices.Concat([]turn{{"Exchange", "3"}, {"Money", "2"}}, binanceKey, []turn{{"bot's token", ""}, {"ping URL", ""}})
 	s.setup(ts, turns...).finish(0, "Hedgehog is set up.*binance-futures-demo")
-	s.tradePerpetual(ts)
+	s.tradePerpetual(ts, "XRPUSDT.P")
 }
 
 func TestSetupLeadsToAProtectedPositionWithRealLeverage(t *testing.T) {
@@ -234,7 +235,7 @@ func TestSetupLeadsToAProtectedPositionWithRealLeverage(t *testing.T) {
 		t.Skip("the check of the account takes minutes")
 	}
 	t.Parallel()
-	s := newServices(t, "/private/ws", append(zigzag(t, "BTCUSDT.P"), "--symbols", "XRPUSDT.P", "--rate", "10")...)
+	s := newServices(t, "/private/ws", append(bitcoinPerpetual(t), "--balance", "USDT=250")...)
 	ts, _ := s.server("a")
 	account := append([]turn{{"Exchange.*3 Binance's futures", "3"}, {"Money", "3"}}, binanceKey...)
 	d := s.setup(ts, slices.Concat(account, s.alertTurns(), liveLimits, []turn{{`leverage \[3\]`, ""}})...)
@@ -245,25 +246,27 @@ func TestSetupLeadsToAProtectedPositionWithRealLeverage(t *testing.T) {
 	})
 	d.finish(0, "Hedgehog is set up.*REAL MONEY.*Leverage +at most 3")
 	s.awaitMessage("This is a test alert")
-	s.tradePerpetual(ts)
+	s.tradePerpetual(ts, "BTCUSDT.P")
 }
 
 // tradePerpetual starts the node, opens a position after its stop, and closes it.
-func (s *services) tradePerpetual(ts *terminals) {
+func (s *services) tradePerpetual(ts *terminals, symbol string) {
+	earlier, err := os.ReadFile(s.journal) // the orders of the check
+	check(s.t, err)
 	inJournal := func(order string) {
 		s.t.Helper()
 		eventually(s.t, order, func() bool {
 			journal, _ := os.ReadFile(s.journal)
-			return regexp.MustCompile(order).Match(journal)
+			return regexp.MustCompile(order).Match(bytes.TrimPrefix(journal, earlier))
 		})
 	}
 	ts.start("hedgehog node")
 	ts.expect("hedgehog status --wait 25s", 0)
-	ts.expect("hedgehog portfolio start hedge --budget 100 --symbols XRPUSDT.P --leverage 3 --stop-loss 10%", 0)
-	ts.expect("hedgehog signal hedge XRPUSDT.P=100%", 0)
-	inJournal(`"event":"order","symbol":"XRPUSDT.P".*"type":"STOP_LOSS"(?s:.*)"event":"fill","symbol":"XRPUSDT.P".*"side":"BUY"`)
+	ts.expect("hedgehog portfolio start hedge --budget 100 --symbols "+symbol+" --leverage 3 --stop-loss 10%", 0)
+	ts.expect("hedgehog signal hedge "+symbol+"=100%", 0)
+	inJournal(`"event":"order","symbol":"` + symbol + `".*"type":"STOP_LOSS"(?s:.*)"event":"fill","symbol":"` + symbol + `".*"side":"BUY"`)
 	ts.expect("hedgehog halt --sell --yes", 0)
-	inJournal(`"event":"fill","symbol":"XRPUSDT.P".*"side":"SELL"`)
+	inJournal(`"event":"fill","symbol":"` + symbol + `".*"side":"SELL"`)
 }
 
 func TestSetupOfARealNodeThatHasLostItsSecrets(t *testing.T) {

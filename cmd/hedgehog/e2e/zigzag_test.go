@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"hedgehog/cmd/hedgehog/command/commandtest"
 )
 
 // zigzag returns the flags of an exchange whose prices are the same at any time of day. Generated prices depend on the clock, and can
@@ -32,4 +34,31 @@ func zigzag(t testing.TB, symbols ...string) []string {
 		flags = append(flags, "--replay", path)
 	}
 	return flags
+}
+
+// bitcoinPerpetual returns the flags of an exchange with Binance's rules for BTCUSDT.P. For ten minutes, the price falls from 100,000
+// by a tick with each trade.
+func bitcoinPerpetual(t *testing.T) []string {
+	t.Helper()
+	const info = `{"rateLimits": [
+		{"rateLimitType": "REQUEST_WEIGHT", "interval": "MINUTE", "intervalNum": 1, "limit": 2400},
+		{"rateLimitType": "ORDERS", "interval": "MINUTE", "intervalNum": 1, "limit": 1200}
+	], "symbols": [{
+		"symbol": "BTCUSDT.P", "status": "TRADING", "baseAsset": "BTC", "quoteAsset": "USDT", "baseAssetPrecision": 8, "quotePrecision": 8,
+		"filters": [
+			{"filterType": "PRICE_FILTER", "minPrice": "0.1", "maxPrice": "1000000", "tickSize": "0.1"},
+			{"filterType": "LOT_SIZE", "minQty": "0.001", "maxQty": "1000", "stepSize": "0.001"},
+			{"filterType": "MIN_NOTIONAL", "minNotional": "50", "applyToMarket": true}
+		]
+	}]}`
+	start := time.Date(2025, time.January, 7, 0, 0, 0, 0, time.UTC).UnixMilli()
+	var dump []byte
+	for i := range int64(6000) {
+		price := 100_000 - 0.1*float64(i)
+		dump = fmt.Appendf(dump, "%d,%.1f,1,%.1f,%d,True,True\n", i+1, price, price, start+100*i)
+	}
+	return []string{
+		"--times", "now", "--start", "now", "--exchange-info", commandtest.WriteFile(t, "info.json", info),
+		"--replay", commandtest.WriteFile(t, "BTCUSDT.P-trades.csv", string(dump)),
+	}
 }
