@@ -443,6 +443,9 @@ func statusError(response *http.Response) error {
 		e.Message = fmt.Sprintf("the answer is a redirect to %.200q, which is not followed: give the node's own address with --node", exchange.RedactURL(to))
 	case err == nil && json.Unmarshal(text, &p) == nil && p.Error != "":
 		e.Message = p.Error
+	case strings.Contains(string(text), "HTTP request to an HTTPS server"): // the answer of net/http
+		e.Message = "the node expects HTTPS: on its machine, set HEDGEHOG_HTTP_CERT to the file of its --http-cert, and HEDGEHOG_HTTP " +
+			"to its --http if it has one; an address in --node or HEDGEHOG_NODE must begin with https://"
 	default:
 		e.Message = fmt.Sprintf("the node answers with status %s", response.Status)
 	}
