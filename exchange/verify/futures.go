@@ -232,6 +232,9 @@ func (s *session) checkBills(ctx context.Context, entry exchange.Order, users in
 	var billed map[int64]decimal.Decimal // by order
 	found, err := await(ctx, func() (bool, error) {
 		bills, _, err := source.Bills(ctx, s.symbol.Name, exchange.BillCursor{})
+		if errors.Is(err, exchange.ErrUnknownOrder) { // a fill can be listed before its order
+			return false, nil
+		}
 		billed = make(map[int64]decimal.Decimal)
 		for _, b := range bills {
 			if b.Fill != nil {
