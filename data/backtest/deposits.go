@@ -34,6 +34,7 @@ func (g *growth) until(end exchange.Micros, equity float64) {
 // addDeposits corrects a result that was computed without deposits. Profits become fractions of all the money that was put
 // in. The curve's drawdown and the annual figures are weighted by time. days is that of wallet.days.
 func (p *Portfolio) addDeposits(deposits []deposit, days performance.Periods) {
+	p.deposits = deposits
 	initial := p.Wallet
 	g := growth{deposits: deposits, equity: initial.RoughFloat64(), factor: 1}
 	peak := 1.0

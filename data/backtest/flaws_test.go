@@ -256,3 +256,21 @@ func TestTakeProfitStepsWithinACandleCauseAWarning(t *testing.T) {
 		}
 	}
 }
+
+// Stop orders leave dust. The trader values it at the last price, and the exchange at its average price.
+func TestRefusedSaleOfDustIsNoFlaw(t *testing.T) {
+	trail := localScript(t, "trail", "timeframe = '15m'\nentry = close > ta.max(high, 10).shift(1)\nexit = False\ntrail = close * 0.99")
+	c := backtest.DefaultConfig(mustSymbol(t, "ETHUSDT"), trail)
+	c.Settings.Budget, c.Settings.StopLoss = d("5000"), d("0.03")
+	c.Symbol.Filters.StepSize, c.Symbol.Filters.MinNotional, c.Symbol.Filters.AvgPriceMinutes = d("0.0001"), d("5"), 60
+	refused := false
+	for seed := range uint64(10) {
+		w := weighted{budget: "1"}
+		got := mustRun(t, c, w.add(t, "ETHUSDT", 5*exchange.Minute, randomWalk(seed, 3000, 0.003, 20000)...).Trades)
+		checkFlaw(t, got.Flaws, backtest.RefusedSale, "")
+		refused = refused || strings.Contains(got.LastRefusal, "NOTIONAL")
+	}
+	if !refused {
+		t.Error("no sale of dust was refused")
+	}
+}

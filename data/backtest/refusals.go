@@ -2,6 +2,7 @@ package backtest
 
 import (
 	"errors"
+	"regexp"
 	"strings"
 
 	"hedgehog/exchange"
@@ -18,6 +19,12 @@ type refusals struct {
 	previous string         // the failure's key after the previous event
 	serial   int            // of that failure
 }
+
+// limitAdvice matches the clause of a refusal that advises loosening a risk limit.
+var limitAdvice = regexp.MustCompile(`(, or use|: to allow more, use|: raise the limit with) 'hedgehog limits set[^']*'`)
+
+// reason returns the last reason, without advice to change the real account's limits for a test.
+func (f *refusals) reason() string { return limitAdvice.ReplaceAllString(f.last, "") }
 
 // observe takes the book's blockers.
 func (f *refusals) observe(blockers trader.Blockers) {

@@ -194,6 +194,7 @@ func TestNoCurveDoesNotChangeOtherFigures(t *testing.T) {
 			t.Fatalf("%d and %d points", len(with.Curve), len(without.Curve))
 		}
 		with.Curve, without.Curve = nil, nil
+		with.Days, with.MonthlyProfits, with.BuyAndHoldDrawdownShare, with.BuyAndHoldSharpe = nil, nil, nil, nil // they come with the curve
 		if !reflect.DeepEqual(without, with) {
 			t.Fatalf("without the curve %+v, with it %+v", without.Result, with.Result)
 		}

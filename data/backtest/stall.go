@@ -139,13 +139,13 @@ func (r *run) explain(s *stall) string {
 	case noMoney:
 		return "the wallet had too little money for its orders: raise --wallet, or lower --budget"
 	case isLimit && limit.Kind == strategy.RefusedDistance:
-		return fmt.Sprintf("its orders were over %s %% from the price: place them closer, or raise the distance limit of your node "+
-			"with 'hedgehog limits set', and backtest on that node's data",
-			limit.Limit.Shift(2))
+		return fmt.Sprintf("its orders were over %s %% from the price, which the distance limit refuses: place them closer", limit.Limit.Shift(2))
 	case isLimit && limit.Kind == strategy.RefusedBasketBudget:
 		return "the basket's budget was in use"
+	case isLimit && strategy.LimitsBudgets(limit.Kind):
+		return fmt.Sprintf("the risk limit %q refused its orders: lower --budget", limit.Kind)
 	case isLimit:
-		return fmt.Sprintf("the risk limit %q refused its orders: change it with 'hedgehog limits set'", limit.Kind)
+		return fmt.Sprintf("the risk limit %q refused its orders, as it would in live trading", limit.Kind)
 	case tooSmall:
 		return fmt.Sprintf("its orders were too small for the exchange (%s): raise --budget, or divide it among fewer orders", rule.Reason)
 	default:
@@ -156,4 +156,14 @@ func (r *run) explain(s *stall) string {
 // Stalled returns the first Result.Stalled, or "". Among several results, it names the symbol and counts those with one.
 func Stalled(results []Result) string {
 	return firstOf(results, "could not always buy", func(r *Result) string { return r.Stalled })
+}
+
+// Warnings returns a sentence for each result with a warning.
+func Warnings(results []Result) (warnings []string) {
+	for i := range results {
+		if r := &results[i]; r.Warning != "" {
+			warnings = append(warnings, fmt.Sprintf("Warning for %s: %s.", r.Symbol, r.Warning))
+		}
+	}
+	return warnings
 }

@@ -272,6 +272,10 @@ func (l *layout) checkUnique(names []string) error {
 // nameColumns is the advice for a file whose columns are not clear.
 const nameColumns = "name the columns in their order with --columns, such as --columns time,open,high,low,close,volume"
 
+// useCandles is the advice for trades without numeric ids. The database finds duplicates and gaps by the ids, so row numbers,
+// which begin anew in each file, cannot take their place.
+const useCandles = "trades without numeric ids cannot be read: import the exchange's candles of 1m instead, and backtest with --candles"
+
 // checkMarketData returns an error if the normalized names are those of an export of an account's own data.
 func checkMarketData(names []string) error {
 	for _, export := range [][2]string{{"clientorderid", "orders"}, {"commissionasset", "fills"}, {"cumulatedprofit", "profits"}} {

@@ -96,6 +96,8 @@ var candleForms = map[string]string{
 		"2024-01-13 23:00:00+00:00,40200.5,40300,39900,40000,1100.5\n2024-01-14 00:00:00+00:00,40250,40350,40100,40200.5,0.3\n",
 	"yfinance, rearranged": "Volume,Open,Low,High,Close,Price,Remark\n,,,,,Date,x\n" +
 		"1100.5,40000,39900,40300,40200.5,1705186800,x\n0.3,40200.5,40100,40350,40250,1705190400,x\n",
+	"hours without minutes": "Date,Open,High,Low,Close,Volume\n" +
+		"2024-01-14 12-AM,40200.5,40350,40100,40250,0.3\n2024-01-13 11-PM,40000,40300,39900,40200.5,1100.5\n",
 	"Kraken": "1705186800,40000,40300,39900,40200.5,1100.5,4\n1705190400,40200.5,40350,40100,40250,0.3,1\n",
 	"Kraken's API": `{"error":[],"result":{"XBTUSDT":[[1705186800,"40000","40300","39900","40200.5","40100","1100.5",4],` +
 		`[1705190400,"40200.5","40350","40100","40250","40222.1","0.3",1]],"last":1705186800}}`,
@@ -453,6 +455,25 @@ func TestZipWithOtherFiles(t *testing.T) {
 		defer closeReader(t, r)
 		if got := describe(r); got != "XRPETH 7 0.00141342 23 1570752011620 true\n" {
 			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
+func TestTradesWithoutNumericIDsAdviseCandles(t *testing.T) {
+	const id = "08ff9568-cb50-55d6-b497-13727eec09dc"
+	for name, text := range map[string]string{
+		"Kraken": "1705186800,40000.1,0.5\n1705186801,40000.2,0.1\n",
+		"Bybit":  "timestamp,symbol,side,size,price,tickDirection,trdMatchID\n1705186800.0647,BTCUSDT,Buy,0.042,40000.5,PlusTick," + id + "\n",
+		"Tardis": "symbol,timestamp,id,side,price,amount\nBTCUSDT,1705186800000000," + id + ",buy,40000.5,2\n",
+	} {
+		r, err := newReader(t, "BTCUSDT.csv", text, dump.Options{})
+		if err == nil {
+			for _, failed := range trades(r) {
+				err = failed
+			}
+		}
+		if err == nil || !strings.Contains(err.Error(), "backtest with --candles") {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }

@@ -77,6 +77,10 @@ func (w *row) leaveOut(count *int64) {
 
 func (w *row) whole(r role) int64 {
 	n, ok := parseWhole(w.text(r), w.sign)
+	isUUID := !ok && strings.Count(w.text(r), "-") == 4
+	if isUUID {
+		w.fail(r, useCandles)
+	}
 	if !ok || n == math.MaxInt64 {
 		w.fail(r, "want a whole number with all its digits")
 	}

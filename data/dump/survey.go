@@ -227,6 +227,11 @@ func (s *survey) findLayout() error {
 		return nil
 	case noVolume:
 		return fmt.Errorf("the header %.200q has no column for volume, but another column may hold it: %s, with - for each that is not needed", s.join(header), nameColumns)
+	case header != nil && slices.Equal(missing, []string{roleNames[colID]}):
+		return fmt.Errorf("the header %.200q has no column for id, which trades need; if it has another name, use --columns; %s",
+			s.join(header), useCandles)
+	case header == nil && len(typical) == 3 && inSeconds(typical[0]):
+		return fmt.Errorf("%.200q looks like a trade of Kraken's archive; %s", s.join(typical), useCandles)
 	case header != nil:
 		return fmt.Errorf("the header %.200q has no column for %s, which %s need; if they have other names, %s", s.join(header), listColumns(missing), kind.plain(), nameColumns)
 	case !known && err == nil && len(typical) == 5:

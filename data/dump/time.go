@@ -69,6 +69,9 @@ func timestamp(n int64) exchange.Micros {
 }
 
 func (n *notation) parseOtherTime(text string, notBefore exchange.Micros) (exchange.Micros, error) {
+	if strings.HasSuffix(text, "-AM") || strings.HasSuffix(text, "-PM") { // as in 2017-07-01 11-AM
+		text = text[:len(text)-len("-AM")] + ":00 " + text[len(text)-len("AM"):]
+	}
 	zone := n.zone
 	if !strings.Contains(text, ":") {
 		if d, ok := parseNumber(text, n.sign); ok && d.NumDigits()+int(d.Exponent()) != len("20240131") {

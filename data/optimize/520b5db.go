@@ -14,6 +14,7 @@ const coldVersion = 4
 // release 520b5db, it then changes the market of d so that new trials are computed as the stored ones were.
 func (d *Definition) Continues(old Definition, markets []Market) bool {
 	old.Exits = d.Exits
+	old.RanksCost = old.RanksCost || d.RanksCost
 	switch {
 	case old.outdated():
 		return false
@@ -41,6 +42,9 @@ func wasGuessed(f *exchange.Filters) bool {
 
 // Warnings returns what the reader of a study must know if an earlier release has begun it, or if it has perpetuals.
 func (d *Definition) Warnings() []string {
+	if d.RanksCost && d.outdated() {
+		return []string{"an earlier release searched for the highest cost instead of the lowest: run the optimization again, with a new --name or none"}
+	}
 	if d.outdated() {
 		return []string{"an earlier release computed this optimization, and backtests have been corrected since: run the optimization again, with a new --name or none"}
 	}

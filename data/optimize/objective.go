@@ -17,7 +17,7 @@ import (
 
 // Objective is what a search maximizes: the name of a figure, or an expression of figures and numbers such as
 // "profit_share - 2*max_drawdown_share". It can have + - * /, parentheses, min and max, and the comparisons < <= > >=,
-// which are 1 or 0.
+// which are 1 or 0. A cost on its own is minimized.
 type Objective string
 
 // Profit is the default objective: the profit in the quote asset, including open positions at the last price.
@@ -93,7 +93,13 @@ func (o Objective) Validate() error {
 	return nil
 }
 
-// Score returns the value of the objective. Higher is better. It returns nil if there is none, because a figure has
+// IsCost reports whether the objective is a single figure of which less is better.
+func (o Objective) IsCost() bool {
+	name := strings.ToLower(strings.Trim(string(o), "() \t\n"))
+	return slices.Contains([]string{"max_drawdown_share", "fees", "refused"}, name)
+}
+
+// Score returns the value of the objective. Higher is better, except for a cost. It returns nil if there is none, because a figure has
 // none or the objective is invalid.
 func (o Objective) Score(f *Figures) *decimal.Decimal {
 	t, err := o.compile()
@@ -106,9 +112,15 @@ func (o Objective) Score(f *Figures) *decimal.Decimal {
 // worst stands for a score without a value, and for that of invalid settings.
 var worst = decimal.New(-1, 100)
 
-// order returns the score, or worst. With flaws it is less than either.
+// order returns the score, negated for a cost, or worst. With flaws it is less than either.
 func (o Objective) order(f *Figures) decimal.Decimal {
 	score := *cmp.Or(o.Score(f), &worst)
+	if o.IsCost() {
+		score = score.Neg()
+		if f.idle() { // a sampler would seek the settings that never trade
+			score = worst
+		}
+	}
 	if len(f.Flaws) > 0 {
 		return score.Add(worst.Shift(1))
 	}

@@ -24,7 +24,7 @@ const v011Version = 10
 const v012Version = 11
 
 // v013Version is the definition's version in release 0.13. A strategy that was short of money guessed what it could afford, and left out
-// purchases that are now made smaller.
+// purchases that are now made smaller. A search maximized even a cost.
 const v013Version = 12
 
 // mayLackMoney reports whether a trial shares its money, or can sell at a loss.
@@ -44,7 +44,7 @@ func (d *Definition) outdated() bool {
 	switch {
 	case d.Version > v013Version:
 		return false
-	case d.mayLackMoney():
+	case d.mayLackMoney(), d.RanksCost:
 		return true
 	case d.Version > v012Version:
 		return false

@@ -71,3 +71,17 @@ func TestAStudyOfAnEarlierReleaseContinuesOnlyIfItsResultsStand(t *testing.T) {
 		}
 	}
 }
+
+func TestASearchForTheHighestCostDoesNotContinue(t *testing.T) {
+	for _, costs := range [][2]bool{{false, false}, {true, false}, {false, true}} {
+		old := optimize.Definition{Version: 12, Strategy: "grid", RanksCost: costs[0]}
+		now := optimize.Definition{Version: 13, Strategy: "grid", RanksCost: costs[1]}
+		if got := now.Continues(old, nil); got != (costs == [2]bool{}) {
+			t.Errorf("costs %v: continues is %v", costs, got)
+		}
+		warns := strings.Contains(strings.Join(old.Warnings(), ""), "highest cost")
+		if warns != old.RanksCost || len(now.Warnings()) > 0 {
+			t.Errorf("costs %v: warnings %q, and %q for a new search", costs, old.Warnings(), now.Warnings())
+		}
+	}
+}

@@ -59,7 +59,8 @@ func Command() *cli.Command {
 			"the whole budget again, as in live trading on a larger account.\n\n" +
 			"An invalid result is preceded by the reasons: candles that are too long for the strategy,\n" +
 			"a price jump, script errors, refused sales, or positions that close instantly.\n\n" +
-			"The result lists the latest closed positions with their times, prices, reason and profit.\n" +
+			"A terminal gets a short report; add | cat for the full one.\n" +
+			"That lists the latest closed positions with their times, prices, reason and profit.\n" +
 			"--json and --positions include all of them.\n" +
 			"--orders writes a line side,price,quantity,status for each order, in order of creation, and\n" +
 			"--fills a line time,side,price,quantity,fee,asset for each fill, without headers.\n" +
@@ -69,6 +70,7 @@ func Command() *cli.Command {
 		Flags: slices.Concat(tradeFlags(), setupFlags(), basketFlags(), weightFlags(), []cli.Flag{
 			candlesFlag(), walletFlag(),
 			&cli.StringFlag{Name: "positions", Usage: "write every closed position to `FILE`, as CSV"},
+			&cli.StringFlag{Name: "equity", Usage: "write the equity at the end of each day to `FILE`, as CSV"},
 			&cli.StringFlag{Name: "orders", Usage: "write every order to `FILE`"},
 			&cli.StringFlag{Name: "fills", Usage: "write every fill to `FILE`"},
 			&cli.StringFlag{Name: "html", Usage: "write an HTML report with charts to `FILE`"},
@@ -174,6 +176,7 @@ type incomplete struct {
 
 // printResult prints the result in the format that the flags select.
 func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finished) error {
+	warnOfLimits(c, b)
 	if c.Bool("json") || c.Bool("csv") {
 		writeFlaws(c.App.ErrWriter, result.Flaws)
 		if note := backtest.FindPerpetualNote(result.notes); note != "" {
@@ -192,7 +195,7 @@ func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finis
 		for i, one := range results { // warnOfMarkets has printed that part
 			results[i].Warning = strings.TrimLeft(strings.TrimPrefix(one.Warning, script.ShortWarning(one.Symbol)), "; ")
 		}
-		for _, warning := range warningsOf(results) {
+		for _, warning := range backtest.Warnings(results) {
 			fmt.Fprintln(c.App.ErrWriter, warning)
 		}
 	}
@@ -202,6 +205,11 @@ func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finis
 		return report.CSV(c.App.Writer, first)
 	case c.Bool("csv"):
 		return report.PortfolioCSV(c.App.Writer, result.Portfolio)
+	case !c.Bool("json") && command.Width(c.App.Writer) > 0:
+		if r.Single() {
+			notes = append(notes, backtest.Warnings(result.Results)...)
+		}
+		return command.Print(c, nil, func(w io.Writer) { writeShort(w, &result.Portfolio, notes, command.Zone(c)) })
 	case r.Single():
 		document := struct {
 			backtest.Result

@@ -89,8 +89,8 @@ func TestBacktestOutputAsJSONAndCSV(t *testing.T) {
 	if err := json.Unmarshal([]byte(text), &fields); err != nil {
 		t.Fatal(err)
 	}
-	want := strings.Fields("assumed_rules buy_and_hold buy_and_hold_share cagr calmar commission coverage cycles exits expectancy exposure fees fills first_price from last_price max_drawdown " +
-		"max_drawdown_share missing_trades months open orders positions profit profit_factor profit_share realized refused remainder remainder_cost resampled settings sharpe sortino symbol taker_volume time_in_market to trades win_rate won")
+	want := strings.Fields("assumed_rules buy_and_hold buy_and_hold_drawdown_share buy_and_hold_share cagr calmar commission coverage cycles exits expectancy exposure fees fills first_price from last_price max_drawdown " +
+		"max_drawdown_share missing_trades monthly_profits months open orders positions profit profit_factor profit_share realized refused remainder remainder_cost resampled settings sharpe sortino symbol taker_volume time_in_market to trades win_rate won")
 	if got := slices.Sorted(maps.Keys(fields)); !slices.Equal(got, want) {
 		t.Errorf("fields\n got %q\nwant %q", got, want)
 	}

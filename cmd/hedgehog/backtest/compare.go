@@ -147,7 +147,7 @@ func compareLive(c *cli.Context, r *load.Request, b *load.Backtest) error {
 	if c.IsSet("wallet") {
 		fmt.Fprintln(c.App.ErrWriter, "warning: --wallet has no effect, since --compare-live repeats each strategy on its own, with enough money")
 	}
-	for _, name := range []string{"positions", "orders", "fills", "html", "svg", "csv"} {
+	for _, name := range []string{"positions", "equity", "orders", "fills", "html", "svg", "csv"} {
 		if c.IsSet(name) {
 			fmt.Fprintf(c.App.ErrWriter, "warning: --%s has no effect, since --compare-live only prints the first decision that differs\n", name)
 		}

@@ -9,8 +9,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/cmd/hedgehog/command/local"
 	"hedgehog/data/backtest"
+	"hedgehog/data/backtest/report"
 	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/node/history/backtests/load"
@@ -134,22 +136,12 @@ func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rules
 		add(basketNotes(r, b, results)...)
 	}
 	if b.Weights != nil {
-		add(weightsNotes(results)...)
+		add(report.ShortHistories(results)...)
 	}
 	if !b.Ranks() && !r.Single() { // a single result has its warning among the figures
-		add(warningsOf(results)...)
+		add(backtest.Warnings(results)...)
 	}
 	return b.WithOrigin(notes)
-}
-
-// warningsOf returns a sentence for each result with a warning.
-func warningsOf(results []backtest.Result) (warnings []string) {
-	for i := range results {
-		if r := &results[i]; r.Warning != "" {
-			warnings = append(warnings, fmt.Sprintf("Warning for %s: %s.", r.Symbol, r.Warning))
-		}
-	}
-	return warnings
 }
 
 // settingsSource says where the settings of a part are from.
@@ -191,7 +183,7 @@ func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) [
 		notes = append(notes, fmt.Sprintf("The rules of %d of %d symbols are assumed: they trade %s, or more for prices below 0.0001; --exchange-info FILE gives the exchange's own.",
 			guessed, len(b.Parts), load.AssumedRules))
 	}
-	if warnings := warningsOf(results); len(warnings) > 0 {
+	if warnings := backtest.Warnings(results); len(warnings) > 0 {
 		notes = append(notes, warnings[0])
 	}
 	first := slices.IndexFunc(results, func(r backtest.Result) bool { return r.Warning != "" })
@@ -205,4 +197,20 @@ func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) [
 		notes = append(notes, "Warning: "+cut+".")
 	}
 	return notes
+}
+
+// warnOfLimits begins a result with the warning that its budget exceeds a risk limit.
+func warnOfLimits(c *cli.Context, b *load.Backtest) {
+	w := c.App.Writer
+	if c.Bool("json") || c.Bool("csv") {
+		w = c.App.ErrWriter
+	}
+	for _, note := range b.LimitNotes() {
+		command.Sentence(w, "%s", note)
+	}
+}
+
+// isRoutine reports whether a note of notesOf only says where the settings or the rules are from.
+func isRoutine(note string) bool {
+	return strings.HasPrefix(note, "Settings: ") || strings.HasPrefix(note, "Rules of ")
 }

@@ -73,7 +73,8 @@ const objectiveUsage = "rank by `FIGURE`, such as profit, sharpe, sortino or cal
 // objectiveHelp describes what --objective can be.
 func objectiveHelp() string {
 	return ansi.Wordwrap("--objective is one of the figures "+strings.Join(optimize.FigureNames(), ", ")+
-		`, or an expression of them such as "profit_share - 2*max_drawdown_share" or "sharpe * (cycles >= 30)".`, 95, "")
+		`, or an expression of them such as "profit_share - 2*max_drawdown_share" or "sharpe * (cycles >= 30)". `+
+		"The highest score ranks first, but the lowest for max_drawdown_share, fees or refused on its own.", 95, "")
 }
 
 // search is the configuration of an optimization.
@@ -170,6 +171,7 @@ func runOptimize(c *cli.Context) (err error) {
 	noteRounding(c.App.ErrWriter, b.Parts)
 	o.Source, o.Wallet = settingsSource(&b.Parts[0]), r.Wallet
 	o.data, o.generated, o.Gaps = sourceOf(c), b.Generated, b.Gaps
+	o.candles = b.Parts[0].Source.Minutes > 0
 	return o.print(c, s.top)
 }
 
@@ -259,7 +261,7 @@ func progressLine(s search, p optimize.Progress, began time.Time) string {
 		for _, parameter := range s.config.Parameters {
 			values = append(values, parameter.Name+" "+choices(s.config.Backtest.Definition.Choices()).format(&p.Best.Settings, parameter.Name, optimize.Format))
 		}
-		text += fmt.Sprintf("; best %s so far %s, with %s", s.config.Objective, scoreText(s.config.Objective, p.Best, "-"), strings.Join(values, ", "))
+		text += fmt.Sprintf("; best %s so far %s, with %s", s.config.Objective, scoreText(s.config.Objective, p.Best, true), strings.Join(values, ", "))
 	}
 	return text
 }

@@ -116,6 +116,7 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 		return nil, fmt.Errorf("optimization %s: %w", name, err)
 	}
 	objective := optimize.Objective(study.Objective)
+	definition.RanksCost = objective.IsCost()
 	if c.IsSet("objective") {
 		objective = optimize.Objective(c.String("objective"))
 		if err := objective.Validate(); err != nil {
@@ -132,7 +133,7 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 	return &outcome{
 		Study: name, Symbol: study.Symbol, Trades: definition.AllTrades(), Kept: len(trials),
 		Choices: definition.Choices, Wallet: definition.Wallet, Report: report, Source: "the last run",
-		generated: hasGeneratedPrices(c, definition),
+		generated: hasGeneratedPrices(c, definition), candles: definition.CandleMinutes > 0,
 	}, nil
 }
 

@@ -54,6 +54,7 @@ func chooseStudy(ctx context.Context, db *storage.DB, name string, d optimize.De
 		if json.Unmarshal([]byte(s.Definition), &old) != nil {
 			continue // openStudy refuses it if it has the name
 		}
+		old.RanksCost = optimize.Objective(s.Objective).IsCost()
 		if own, err := old.Name(); err == nil && s.Name == cmp.Or(name, own) && d.Continues(old, markets) {
 			return s.Name, old, nil
 		}

@@ -35,12 +35,14 @@ type outcome struct {
 	incomplete
 	data      string // where the market data is from; empty for a saved optimization
 	generated bool   // the prices are generated
+	candles   bool   // the trades are estimated from candles
 }
 
 // print prints the outcome in the format that the flags select. The text has the top trials.
 func (o *outcome) print(c *cli.Context, top int) error {
 	if c.Bool("json") || c.Bool("csv") {
 		writeFlaws(c.App.ErrWriter, o.Flaws)
+		o.writeDirection(c.App.ErrWriter)
 	}
 	if c.Bool("csv") {
 		if o.generated {
@@ -73,7 +75,12 @@ func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 		for _, window := range o.Windows {
 			trials += len(window.Trials)
 		}
-		fmt.Fprintf(w, "optimization %s: %s on %s of %s, %d of them from earlier runs\n", o.Study, human.Count(trials, "trial"), human.Count(o.Trades, "trade"), o.Symbol, o.Kept)
+		history := human.Count(o.Trades, "trade")
+		if o.candles && command.Width(w) > 0 {
+			history = "candles"
+		}
+		command.Sentence(w, "optimization %s: %s on %s of %s, %d of them from earlier runs",
+			o.Study, human.Count(trials, "trial"), history, o.Symbol, o.Kept)
 		if o.data != "" {
 			_, _ = fmt.Fprintln(w, "data:", o.data)
 		}
@@ -84,6 +91,7 @@ func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 		if !slices.Contains(optimize.FigureNames(), string(o.Objective)) {
 			fmt.Fprintf(w, "score: %s\n", o.Objective)
 		}
+		o.writeDirection(w)
 		varied := o.Varied()
 		for i := range o.Windows {
 			writeWindow(w, o, i, varied, top, zone)
@@ -92,6 +100,13 @@ func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 		for _, warning := range o.Warnings {
 			fmt.Fprintf(w, "warning: %s\n", warning)
 		}
+	}
+}
+
+// writeDirection says if the lowest score ranks first.
+func (o *outcome) writeDirection(w io.Writer) {
+	if o.Objective.IsCost() {
+		command.Sentence(w, "%s is a cost, so the lowest ranks first", o.Objective)
 	}
 }
 
@@ -145,7 +160,8 @@ func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int, zone 
 		for _, name := range varied {
 			cells = append(cells, o.Choices.format(&t.Settings, name, optimize.Format))
 		}
-		cells = append(cells, scoreText(o.Objective, t, "-"), percent(t.In.ProfitShare), t.In.Cycles, percent(t.In.MaxDrawdownShare),
+		cells = append(cells, scoreText(o.Objective, t, command.Width(w) > 0),
+			percent(t.In.ProfitShare), t.In.Cycles, percent(t.In.MaxDrawdownShare),
 			percent(t.Out.ProfitShare), t.Out.Cycles, percent(t.Out.MaxDrawdownShare))
 		if notes := trialNotes(t, present); notes != "" {
 			cells = append(cells, notes)
@@ -176,11 +192,16 @@ func trialNotes(t *optimize.Trial, present bool) string {
 	return strings.Join(notes, "; ")
 }
 
-// scoreText returns the score of a trial with up to 8 places, or none if it has no value.
-func scoreText(o optimize.Objective, t *optimize.Trial, none string) string {
+// scoreText returns the score of a trial with up to 8 places, or "-" if it has no value. A short one has two places,
+// or three digits if that is more.
+func scoreText(o optimize.Objective, t *optimize.Trial, short bool) string {
 	score := o.Score(&t.In)
 	if score == nil {
-		return none
+		return "-"
+	}
+	if short && !score.IsZero() {
+		whole := int32(score.NumDigits()) + score.Exponent() // negative for zeros after the point
+		return score.StringFixed(min(max(3-whole, 2), 8))
 	}
 	return score.Round(8).String()
 }

@@ -17,15 +17,18 @@ import (
 )
 
 // outputs are the paths of the files that a backtest writes, "" for none.
-type outputs struct{ positions, orders, fills, html, svg string }
+type outputs struct{ positions, orders, fills, html, svg, equity string }
 
 func outputsOf(c *cli.Context) (outputs, error) {
 	if c.Bool("json") && c.Bool("csv") {
 		return outputs{}, command.UsageErrorf(c, "want --json or --csv, not both")
 	}
 	out := outputs{positions: c.String("positions"), orders: c.String("orders"), fills: c.String("fills"), html: c.String("html"), svg: c.String("svg")}
+	out.equity = c.String("equity")
 	named := make(map[string]string)
-	for _, f := range []struct{ flag, path string }{{"positions", out.positions}, {"orders", out.orders}, {"fills", out.fills}, {"html", out.html}, {"svg", out.svg}} {
+	for _, f := range []struct{ flag, path string }{
+		{"positions", out.positions}, {"orders", out.orders}, {"fills", out.fills}, {"html", out.html}, {"svg", out.svg}, {"equity", out.equity},
+	} {
 		if c.IsSet(f.flag) && f.path == "" {
 			return outputs{}, command.UsageErrorf(c, "--%s %q: want a file", f.flag, "")
 		}
@@ -59,8 +62,8 @@ type finished struct {
 // no file is created or changed. single selects the report of a single backtest.
 func (o outputs) write(ctx context.Context, b *load.Backtest, single bool, run func() (finished, error)) (result finished, err error) {
 	page, pictures := report.Page{Symbol: b.Tasks[0].Config.Symbol}, make([]report.Picture, len(b.Tasks))
-	err = writeFiles([]string{o.orders, o.fills, o.positions, o.svg, o.html}, func(w []io.Writer) error {
-		orders, fills, positions, svg, html := w[0], w[1], w[2], w[3], w[4]
+	err = writeFiles([]string{o.orders, o.fills, o.positions, o.svg, o.html, o.equity}, func(w []io.Writer) error {
+		orders, fills, positions, svg, html, equity := w[0], w[1], w[2], w[3], w[4], w[5]
 		for i := range b.Tasks {
 			c := &b.Tasks[i].Config
 			var whose []string // columns that tell the tasks apart
@@ -93,6 +96,11 @@ func (o outputs) write(ctx context.Context, b *load.Backtest, single bool, run f
 				return err
 			}
 		}
+		if o.equity != "" {
+			if err := report.EquityCSV(equity, result.DailyEquity()); err != nil {
+				return err
+			}
+		}
 		if o.svg != "" {
 			for i := range pictures {
 				pictures[i].Symbol, pictures[i].Result = b.Tasks[i].Config.Symbol, result.Results[i]
@@ -101,14 +109,15 @@ func (o outputs) write(ctx context.Context, b *load.Backtest, single bool, run f
 				return err
 			}
 		}
+		notes := append(b.LimitNotes(), result.notes...)
 		switch {
 		case o.html == "":
 			return nil
 		case single:
-			page.Result, page.Notes = result.Results[0], result.notes
+			page.Result, page.Notes = result.Results[0], notes
 			return report.HTML(ctx, html, page)
 		default:
-			return report.PortfolioHTML(ctx, html, result.Portfolio, result.notes)
+			return report.PortfolioHTML(ctx, html, result.Portfolio, notes)
 		}
 	})
 	return result, err

@@ -3,6 +3,7 @@ package backtest
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -27,6 +28,30 @@ func writeFlaws(w io.Writer, flaws []backtest.Flaw) {
 	fmt.Fprintln(w)
 }
 
+// writeShort writes the report for a terminal. Without its warnings, it fits 24 lines of 80 columns.
+func writeShort(w io.Writer, p *backtest.Portfolio, notes []string, zone *time.Location) {
+	writeFlaws(w, p.Flaws)
+	var strategies []string
+	for i := range p.Results {
+		strategies = append(strategies, p.Results[i].Settings.Strategy)
+	}
+	slices.Sort(strategies)
+	command.Sentence(w, "%s: %s with %s %s", report.PortfolioTitle(*p), strings.Join(slices.Compact(strategies), ", "), p.Wallet, p.Asset)
+	command.Sentence(w, "from %s to %s", command.FormatMinute(p.From, zone), command.FormatMinute(p.To, zone))
+	curve := p.Curve
+	if first := &p.Results[0]; len(p.Results) == 1 && first.Settings.Budget.Equal(p.Wallet) && p.Followed == nil {
+		curve = first.Curve // it also has the prices
+	}
+	_ = report.Plot(w, curve, p.To) // Flush returns the error
+	writeTable(w, report.Summary(p))
+	for _, note := range slices.Concat(notes, report.Caveats(p, zone)) {
+		if !isRoutine(note) {
+			command.Sentence(w, "%s", note)
+		}
+	}
+	command.Sentence(w, "For all figures, months, settings and positions, add | cat or --html FILE.")
+}
+
 func writePortfolio(w io.Writer, p backtest.Portfolio, notes []string, zone *time.Location) {
 	writeFlaws(w, p.Flaws)
 	fmt.Fprintf(w, "%s from %s to %s\n\n", report.PortfolioTitle(p), command.FormatTime(p.From, zone), command.FormatTime(p.To, zone))
@@ -35,7 +60,7 @@ func writePortfolio(w io.Writer, p backtest.Portfolio, notes []string, zone *tim
 	writeTable(w, report.PortfolioTable(p))
 	fmt.Fprintln(w)
 	writeFigures(w, report.PortfolioFigures(p, zone))
-	writeMonths(w, p.Months, p.Asset)
+	writeMonths(w, p.MonthlyProfits, p.Asset)
 	for _, note := range notes {
 		fmt.Fprintln(w, note)
 	}
@@ -49,7 +74,7 @@ func writeResult(w io.Writer, r backtest.Result, symbol exchange.Symbol, notes [
 	fmt.Fprintln(w)
 	quote := symbol.QuoteAsset
 	writeFigures(w, report.Figures(r, symbol, zone))
-	writeMonths(w, r.Months, quote)
+	writeMonths(w, r.MonthlyProfits, quote)
 	writeFigures(w, report.Settings(r, symbol))
 	for _, note := range notes {
 		fmt.Fprintln(w, note)
@@ -90,7 +115,7 @@ func writeFigures(w io.Writer, figures []report.Figure) {
 }
 
 // writeMonths writes the profit of each month, if there are several.
-func writeMonths(w io.Writer, months []backtest.Month, quote string) {
+func writeMonths(w io.Writer, months []backtest.MonthlyProfit, quote string) {
 	if len(months) < 2 {
 		return
 	}

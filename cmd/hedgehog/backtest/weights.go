@@ -101,18 +101,3 @@ func addWeights(c *cli.Context, db *storage.DB, r *load.Request) error {
 	}
 	return nil
 }
-
-// weightsNotes names the symbols of a basket with weights that lack a day or more of its period.
-func weightsNotes(results []backtest.Result) (notes []string) {
-	from, to := results[0].From, results[0].To
-	for i := range results {
-		from, to = min(from, results[i].From), max(to, results[i].To)
-	}
-	for i := range results {
-		if r := &results[i]; r.From-from > exchange.Day || to-r.To > exchange.Day {
-			notes = append(notes, fmt.Sprintf("%s has prices only from %s to %s. Before that its part stays cash and the drift waits; after that it is not traded.",
-				r.Symbol, formatISO(r.From), formatISO(r.To)))
-		}
-	}
-	return notes
-}

@@ -33,7 +33,8 @@ func downloadCommand() *cli.Command {
 			"downloads the shorter candles from which they are built.\n\n" +
 			"If the command is interrupted, run it again to continue. If the archive lacks dumps, they are\n" +
 			"listed at the end and the exit code is 1.\n\n" +
-			"With --node or HEDGEHOG_NODE, a running node downloads from its own exchange, also from a simulated one.\n\n" +
+			"With --node or HEDGEHOG_NODE, a running node downloads from its own exchange, also from a simulated one.\n" +
+			"So does a node that runs on the data directory.\n\n" +
 			"--quote downloads the candles of all symbols of a quote asset, delisted ones too, for the\n" +
 			"backtest of a basket. It takes whole months, and daily candles from 30 days earlier. Examples:\n\n" +
 			"  hedgehog data download XRPUSDT --from 2026-01-01 --to 2026-03-15\n" +
@@ -46,7 +47,7 @@ func downloadCommand() *cli.Command {
 			&cli.IntFlag{Name: "minutes", Usage: "the timeframe in `MINUTES`: 1, 5, 15, 60, 240 or 1440", Value: 1},
 			&cli.StringFlag{Name: "quote", Usage: "instead of one symbol, download the klines of all with the quote `ASSET`"},
 			&cli.StringFlag{Name: "base-url", Usage: "download from the archive or mirror at `URL`, which has data/spot/…", Value: history.Archive, EnvVars: []string{"HEDGEHOG_BASE_URL"}},
-			exchangeFlag(), restURLFlag(), local.WritableDataDirFlag(), nodeFlag(), command.TokenFlag(),
+			exchangeFlag(), restURLFlag(), local.DownloadDataDirFlag(), nodeFlag(), command.TokenFlag(),
 			&cli.StringFlag{Name: "keep-files", Usage: "keep the dumps in `DIR`", DefaultText: "delete them after the import"},
 			command.TimezoneFlag(), command.JSONFlag()),
 		Action: func(c *cli.Context) (err error) {
@@ -54,8 +55,12 @@ func downloadCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			if local.UsesNode(c) {
-				return downloadAtNode(c, config)
+			node, err := downloadingNode(c)
+			if err != nil {
+				return err
+			}
+			if node != nil {
+				return downloadAtNode(c, node, config)
 			}
 			rest, err := restClient(c)
 			if err != nil {

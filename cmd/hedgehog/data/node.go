@@ -51,11 +51,20 @@ func storeWithReserve(c *cli.Context, db *storage.DB) (imports.Store, error) {
 	return imports.Store{DB: db.Market, Room: room, AggregateTrades: x.Traits().TradeIDs == exchange.AggregateTrades}, err
 }
 
+// downloadingNode returns the command's node, or the one that runs on its data directory, or nil.
+func downloadingNode(c *cli.Context) (*api.Client, error) {
+	if local.UsesNode(c) {
+		return command.Client(c)
+	}
+	running, _ := local.RunningNode(c, c.String("data-dir")) // if one runs but does not answer, the database is locked
+	return running, nil
+}
+
 // downloadAtNode starts a download on the node and waits for it to finish. Ctrl-C cancels the download.
-func downloadAtNode(c *cli.Context, config history.DownloadConfig) error {
+func downloadAtNode(c *cli.Context, node *api.Client, config history.DownloadConfig) error {
 	for _, flag := range []string{"quote", "base-url", "exchange", "rest-url", "keep-files"} {
 		if c.IsSet(flag) {
-			return command.UsageErrorf(c, "--%s does not work with a running node, which downloads one symbol from its own exchange: use --data-dir", flag)
+			return command.UsageErrorf(c, "--%s does not work with a running node, which downloads one symbol from its own exchange: use --data-dir with another directory, also for the backtest", flag)
 		}
 	}
 	request := api.DownloadRequest{Symbol: config.Symbol, FromUS: config.From, ToUS: config.To}
@@ -63,11 +72,7 @@ func downloadAtNode(c *cli.Context, config history.DownloadConfig) error {
 	case dump.Klines:
 		request.Minutes = config.Minutes
 	case dump.AggTrades:
-		return command.UsageErrorf(c, "--kind %s does not work with a running node: want trades or klines, or use --data-dir", config.Kind)
-	}
-	node, err := command.Client(c)
-	if err != nil {
-		return err
+		return command.UsageErrorf(c, "--kind %s does not work with a running node: want trades or klines, or use --data-dir with another directory", config.Kind)
 	}
 	d, err := node.StartDownload(c.Context, request)
 	if err != nil {
@@ -88,7 +93,9 @@ func downloadAtNode(c *cli.Context, config history.DownloadConfig) error {
 
 // noteNode says what a node does, unless the command line names the node.
 func noteNode(c *cli.Context, does string) {
-	if !c.IsSet("node") {
+	if !local.UsesNode(c) {
+		_, _ = fmt.Fprintf(c.App.ErrWriter, "note: the node that runs on %s %s\n", c.String("data-dir"), does)
+	} else if !c.IsSet("node") {
 		_, _ = fmt.Fprintf(c.App.ErrWriter, "note: %s %s; to use a directory instead, add --data-dir\n", local.NodeSource(c), does)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,14 +21,20 @@ func TestRunningNodeDownloadsAndImports(t *testing.T) {
 	programtest.MustRun(t, "status", "--wait", "1m", "--node", url)
 	from := time.Now().UTC().AddDate(0, 0, -5)
 	download := []string{"data", "download", "xrp/usdt", "--timeframe", "1h", "--from", from.Format(time.DateOnly), "--to", from.AddDate(0, 0, 2).Format(time.DateOnly)}
-	programtest.CheckFailureContains(t, programtest.Run(t.Context(), append(download, "--data-dir", dir)...), program.ExitFailure, "add its address, such as --node")
-	if got := programtest.MustRun(t, append(download, "--node", url)...); got != "XRPUSDT: 48 new candles stored\n" {
+	firstDay := append(slices.Clone(download[:len(download)-1]), from.AddDate(0, 0, 1).Format(time.DateOnly), "--data-dir", dir)
+	r := programtest.Run(t.Context(), firstDay...)
+	if r.Stdout != "XRPUSDT: 24 new candles stored\n" || !strings.Contains(r.Stderr, "the node that runs on "+dir) {
+		t.Errorf("download into the node's directory: %+v", r)
+	}
+	if got := programtest.MustRun(t, append(download, "--node", url)...); got != "XRPUSDT: 24 new candles stored\n" {
 		t.Errorf("download printed %q", got)
 	}
 
 	// Results and errors are those of an import without a node.
 	const hours = "time,open,high,low,close,volume\n2024-01-01 01:00,1,2,1,2,5\n2024-01-01 02:00,2,3,2,3,5\n"
 	good, bad := commandtest.WriteFile(t, "ABCUSDT.csv", hours), commandtest.WriteFile(t, "DEFUSDT.csv", hours+"2024-01-01 03:00,2,3,2,x,5\n")
+	locked := programtest.Run(t.Context(), "data", "import", "--data-dir", dir, good)
+	programtest.CheckFailureContains(t, locked, program.ExitFailure, "add its address, such as --node")
 	direct := programtest.Run(t.Context(), "data", "import", "--data-dir", t.TempDir(), "--timezone", "+02:00", good, bad)
 	sent := programtest.Run(t.Context(), "data", "import", "--node", url, "--timezone", "+02:00", good, bad)
 	want := strings.ReplaceAll(direct.Stderr, bad, filepath.Base(bad))

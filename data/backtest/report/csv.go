@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
@@ -183,4 +184,13 @@ func FillLine(w io.Writer, f exchange.Fill, more ...string) error {
 func writeLine(w io.Writer, columns []string) error {
 	_, err := io.WriteString(w, strings.Join(columns, ",")+"\n")
 	return err
+}
+
+// EquityCSV writes a header and a record for the end of each day.
+func EquityCSV(w io.Writer, days []backtest.DailyEquity) error {
+	records := [][]string{{"date", "equity", "profit"}}
+	for _, d := range days {
+		records = append(records, []string{d.Time.Time().Format(time.DateOnly), d.Equity.String(), d.Profit.String()})
+	}
+	return human.NewCSVWriter(w).WriteAll(records)
 }

@@ -191,8 +191,19 @@ func closed(p *backtest.Performance, quote string) []Figure {
 		}
 		figures = append(figures, Figure{"closed by " + reason(string(e.Reason)), strconv.Itoa(e.Cycles), "", "for a profit of " + in(quote, e.Profit)})
 	}
-	figures = slices.Concat(figures, byName("entry ", p.ByEntryName, quote), byName("exit ", p.ByExitName, quote), annual(p.Annual))
+	figures = slices.Concat(figures, byName("entry ", p.ByEntryName, quote), byName("exit ", p.ByExitName, quote), annual(p.Annual), heldRisk(p))
 	return append(figures, Figure{"orders", strconv.Itoa(p.Orders), "", human.Count(p.Fills, "fill")})
+}
+
+// heldRisk returns the drawdown and the Sharpe ratio of buy and hold, if they are known.
+func heldRisk(p *backtest.Performance) (figures []Figure) {
+	if share := p.BuyAndHoldDrawdownShare; share != nil {
+		figures = append(figures, Figure{"hold drawdown", "", percent(*share), "max drawdown of buy and hold"})
+	}
+	if p.BuyAndHoldSharpe != nil {
+		figures = append(figures, Figure{"hold Sharpe", ratio(p.BuyAndHoldSharpe), "", "Sharpe ratio of buy and hold"})
+	}
+	return figures
 }
 
 // byName returns a figure for each name of an entry or an exit.

@@ -83,7 +83,7 @@ func HTML(ctx context.Context, w io.Writer, p Page) error {
 		"Tiles":    tiles(figures),
 		"Figures":  figures,
 		"Settings": Settings(r, p.Symbol),
-		"Months":   Months(r.Months, p.Symbol.QuoteAsset),
+		"Months":   Months(r.MonthlyProfits, p.Symbol.QuoteAsset),
 		"Closed":   Positions([]backtest.Result{r}, MaxPositions, p.Symbol.QuoteAsset, time.UTC),
 		"Cycles":   r.Cycles,
 		"Open":     OpenPositions(&r, p.Symbol.QuoteAsset, time.UTC),

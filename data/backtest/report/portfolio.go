@@ -33,12 +33,8 @@ func PortfolioTable(p backtest.Portfolio) Table {
 }
 
 func portfolioRow(symbol, strategy, budget string, p *backtest.Performance, refused int) []string {
-	sharpe := "-"
-	if p.Sharpe != nil {
-		sharpe = p.Sharpe.StringFixed(2)
-	}
 	return []string{symbol, strategy, budget, human.Money(p.Profit), percent(p.ProfitShare), percent(p.BuyAndHoldShare),
-		percent(p.MaxDrawdownShare), won(p).Value, sharpe, strconv.Itoa(refused)}
+		percent(p.MaxDrawdownShare), won(p).Value, ratio(p.Sharpe), strconv.Itoa(refused)}
 }
 
 // PortfolioTitle returns the symbols of a portfolio, separated by commas, or what a basket has.
@@ -84,7 +80,7 @@ func PortfolioHTML(ctx context.Context, w io.Writer, p backtest.Portfolio, notes
 		"Figures":  figures,
 		"Results":  PortfolioTable(p),
 		"Settings": settings,
-		"Months":   Months(p.Months, p.Asset),
+		"Months":   Months(p.MonthlyProfits, p.Asset),
 		"Closed":   Positions(p.Results, MaxPositions, p.Asset, time.UTC),
 		"Cycles":   p.Cycles,
 		"Charts":   []chart{profitChart(p), walletChart(p), drawdownChart(p.Curve, p.From, p.To)},

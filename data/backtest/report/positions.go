@@ -116,10 +116,10 @@ func OpenPositions(r *backtest.Result, quote string, zone *time.Location) Table 
 }
 
 // Months returns a table of the positions that were closed in each month.
-func Months(months []backtest.Month, quote string) Table {
-	t := Table{Columns: []string{"month", "positions", "profit " + quote}}
+func Months(months []backtest.MonthlyProfit, quote string) Table {
+	t := Table{Columns: []string{"month", "positions", "profit " + quote, "open positions", "total"}}
 	for _, m := range months {
-		t.Rows = append(t.Rows, []string{m.Month, strconv.Itoa(m.Cycles), human.Money(m.Profit)})
+		t.Rows = append(t.Rows, []string{m.Month, strconv.Itoa(m.Cycles), human.Money(m.Realized), human.Money(m.Open), human.Money(m.Profit)})
 	}
 	return t
 }

@@ -319,6 +319,12 @@ func TestCSVMatchesJSON(t *testing.T) {
 			t.Errorf("column %s is %q, want %q", name, got, want)
 		}
 	}
+	for _, name := range []string{"monthly_profits", "buy_and_hold_drawdown_share", "buy_and_hold_sharpe"} {
+		if _, there := seen[name]; there {
+			t.Errorf("the column %s changes the released lines", name)
+		}
+		delete(fields, name)
+	}
 	for name := range fields {
 		if _, there := seen[name]; !there && !slices.Contains([]string{"settings", "params", "book", "status", "exits", "months", "coverage", "positions", "resampled"}, name) {
 			t.Errorf("there is no column %s", name)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
@@ -93,4 +94,19 @@ func (t *tally) String() string {
 		parts[i] = fmt.Sprint(t.counts[word], " ", word)
 	}
 	return strings.Join(parts, ", ")
+}
+
+// ShortHistories names the symbols of a basket with weights that lack a day or more of its period.
+func ShortHistories(results []backtest.Result) (notes []string) {
+	from, to := results[0].From, results[0].To
+	for i := range results {
+		from, to = min(from, results[i].From), max(to, results[i].To)
+	}
+	for i := range results {
+		if r := &results[i]; r.From-from > exchange.Day || to-r.To > exchange.Day {
+			notes = append(notes, fmt.Sprintf("%s has prices only from %s to %s. Before that its part stays cash and the drift waits; after that it is not traded.",
+				r.Symbol, r.From.Time().Format(time.RFC3339), r.To.Time().Format(time.RFC3339)))
+		}
+	}
+	return notes
 }

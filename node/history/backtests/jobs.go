@@ -209,8 +209,12 @@ func record(ctx context.Context, env worker.Env[float64], t Task,
 		if out.Result.Stalled == "" {
 			out.Result.Warning = strings.Trim(out.Result.Warning+"; "+backtest.Stalled(all.Results), "; ")
 		}
+		out.Result.Warning = strings.Trim(b.OverLimit+"; "+out.Result.Warning, "; ")
 	}
 	out.Chart, out.Notes = recorder.Chart(out.Result), t.notes()
+	if out.Basket != nil {
+		out.Notes = slices.Concat(b.LimitNotes(), out.Notes, backtest.Warnings(all.Results))
+	}
 	for _, f := range out.Result.Flaws {
 		if f.Kind == backtest.LongCandles { // for the clients of releases without flaws
 			out.Findings = append(out.Findings, output.Finding{Severity: output.Warning, Message: f.Message})

@@ -2,8 +2,11 @@ package backtests
 
 import (
 	"context"
+	"slices"
 	"time"
 
+	"hedgehog/data/backtest"
+	"hedgehog/data/backtest/report"
 	"hedgehog/node/api"
 	"hedgehog/node/history/backtests/load"
 	"hedgehog/node/process/worker"
@@ -37,7 +40,8 @@ func runWeights(ctx context.Context, env worker.Env[struct{}], s load.Setup) (ou
 	if s.Parts[0].Symbol.Perpetual() {
 		out.Notes = append(out.Notes, s.PerpetualNote())
 	}
-	out.Notes = s.WithOrigin(append(out.Notes, s.GapNotes()...))
+	warnings := slices.Concat(backtest.Warnings(p.Results), report.ShortHistories(p.Results), report.Caveats(&p, time.UTC), s.GapNotes())
+	out.Notes = slices.Insert(s.WithOrigin(append(out.Notes, warnings...)), 0, s.LimitNotes()...)
 	for _, point := range p.Curve {
 		out.Curve = append(out.Curve, api.ValuePoint{TimeUS: point.Time, Value: point.Equity.InexactFloat64()})
 	}

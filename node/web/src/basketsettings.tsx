@@ -5,7 +5,7 @@ import * as api from "./api";
 import type { Basket, Strategy } from "./api.gen";
 import { BasketDialog } from "./basketdialog";
 import { countFault, namesOf, needsStart, type Rule, ruleChange, ruleOf, symbolsOf } from "./basketdraft";
-import { changesOf, type Draft, draftOf, draftOver, faultsOf, sameStrategy, settingsOf } from "./draft";
+import { changesOf, type Draft, draftOf, draftOver, faultsOf, fittingBudget, sameStrategy, settingsOf } from "./draft";
 import { assetsOf, isPerpetual } from "./format";
 import { hasWeights, kindOf } from "./portfolio/draft";
 import { PortfolioForm } from "./portfolio/form";
@@ -13,6 +13,7 @@ import { useScriptExits } from "./start/exits";
 import { BookFields, Loaded } from "./start/fields";
 import { Replaced } from "./start/open";
 import { BasketOutlook, type Period } from "./start/outlook";
+import { overview } from "./store";
 import { confirm, Input, Notice, openDialog } from "./ui";
 
 /** A basket that was tested in the workbench. */
@@ -85,7 +86,11 @@ function BasketForm({
   const book = basket && { ...basket.book, budget: basket.budget };
   const [draft, setDraft] = useState<Draft>(() => {
     if (tested) return book ? draftOver(tested.strategy, book, tested.draft, tested.moved) : tested.draft;
-    return draftOf(strategies.find((s) => s.name === (book?.strategy ?? "trend")) ?? strategies[0]!, book);
+    const first = draftOf(strategies.find((s) => s.name === (book?.strategy ?? "trend")) ?? strategies[0]!, book);
+    if (book) return first;
+    const { quote, hold } = ruleOf(undefined);
+    const budget = fittingBudget(overview.value?.account.limits, quote, 1 / Number(hold));
+    return { ...first, common: { ...first.common, budget } };
   });
   const [rule, setRule] = useState({
     ...ruleOf(basket),

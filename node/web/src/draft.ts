@@ -1,6 +1,6 @@
 // The settings of a book while the user edits them, and the resulting changes.
 
-import { type Book, exitFields, type Param, type ScriptExits, type Strategy } from "./api.gen";
+import { type Book, exitFields, type Limits, type Param, type ScriptExits, type Strategy } from "./api.gen";
 import { compare, group, isDecimal, multiply, sign, trim } from "./decimal";
 import { isPerpetual, lengthName, percent } from "./format";
 import { lengths } from "./series";
@@ -24,6 +24,14 @@ export const budget: Field = {
   unit: "number",
   default: "1000",
 };
+
+/** Returns the default budget, or less if the risk limits need that. share is the largest fraction that one symbol gets. */
+export function fittingBudget(limits: Limits | undefined, quote: string, share = 1): string {
+  const own = limits?.assets?.[quote];
+  const bySymbol = multiply(own?.symbol_budget ?? "0", String(Math.floor(100 / share) / 100));
+  const bounds = [budget.default, own?.budget ?? "0", bySymbol].filter((amount) => sign(amount) > 0);
+  return trim(bounds.sort(compare)[0]!);
+}
 
 export const reinvest: Field = {
   name: "reinvest",

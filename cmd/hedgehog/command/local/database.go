@@ -42,6 +42,11 @@ func WritableDataDirFlag() cli.Flag {
 	return dataDirFlag("use the database in `DIR`; no node may be running on it")
 }
 
+// DownloadDataDirFlag returns the flag for the data directory of a download.
+func DownloadDataDirFlag() cli.Flag {
+	return dataDirFlag("use the database in `DIR`, through its node if one is running")
+}
+
 func dataDirFlag(usage string) cli.Flag {
 	return &cli.StringFlag{Name: "data-dir", Usage: usage, Value: node.DefaultConfig().DataDir, EnvVars: []string{dataDirVariable}}
 }

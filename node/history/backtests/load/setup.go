@@ -28,6 +28,8 @@ type Setup struct {
 	Generated bool
 	// Gaps is the history that could not be fetched.
 	Gaps []api.Gap
+	// OverLimit is a warning if the budgets exceed a risk limit. The result begins with it.
+	OverLimit string
 }
 
 // Part is a symbol with a strategy.
@@ -38,6 +40,7 @@ type Part struct {
 	Chosen   strategy.Chosen  // parameters that Settings lacks, since only the script knows their numbers
 	FromBook bool             // the settings are those of a book, not the defaults
 	Changed  bool             // the request has changed them
+	Lowered  bool             // the default budget was above the risk limits
 
 	series []strategy.Series // that the strategy reads; set by Setup.config
 }
@@ -102,6 +105,9 @@ func Open(ctx context.Context, db *storage.DB, r Request) (Setup, error) {
 			}
 			s.Parts = append(s.Parts, p)
 		}
+	}
+	if err := s.fitBudgets(ctx, db, &r); err != nil {
+		return Setup{}, err
 	}
 	if s.Basket != nil {
 		s.Basket.Budget = s.Parts[0].Settings.Budget
@@ -198,6 +204,9 @@ func (s *Setup) PerpetualNote() string {
 // Notes returns sentences about what the backtest of a part assumes, for the reader of its result.
 func (s *Setup) Notes(p *Part) []string {
 	notes := s.GapNotes()
+	if p.Lowered {
+		notes = append(notes, fmt.Sprintf("The default budget is %s %s, to fit your risk limits.", p.Settings.Budget, p.Symbol.QuoteAsset))
+	}
 	if warning := p.Source.Warning(); warning != "" {
 		notes = append(notes, warning)
 	}

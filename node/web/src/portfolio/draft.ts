@@ -1,8 +1,8 @@
 // The fields of a portfolio's form, and the request that they make.
 
-import type { Basket, BasketChange } from "../api.gen";
+import type { Basket, BasketChange, Limits } from "../api.gen";
 import { compare, multiply, sign, sum, trim } from "../decimal";
-import { differing, numberOf } from "../draft";
+import { differing, fittingBudget, numberOf } from "../draft";
 import { percent } from "../format";
 
 /** The text of the fields. Drift and stop-loss are in percent. */
@@ -19,11 +19,11 @@ export const kindOf = (b: Basket) => (hasWeights(b) ? "portfolio" : "basket");
 
 const inPercent = (fraction = "0") => (sign(fraction) !== 0 ? trim(multiply(fraction, "100")) : "");
 
-export function draftOf(b?: Basket): Draft {
+export function draftOf(b?: Basket, limits?: Limits): Draft {
   if (!b) {
     const weights = "BTC=60%, ETH=40%";
     return {
-      budget: "1000",
+      budget: fittingBudget(limits, "USDT", 0.6),
       weights,
       symbols: "",
       drift: "5",

@@ -13,6 +13,7 @@ import { availableText, FieldInput, Loaded } from "../start/fields";
 import { NoHistory, periodName, WhoseMoney } from "../start/outlook";
 import { overview } from "../store";
 import { Change, Input, Loading, Notice, openDialog, Select, useAnswer } from "../ui";
+import { reword } from "../wording";
 import { useLoaded } from "../workbench/load";
 import { changeOf, type Draft, draftOf, faultsOf, hasPerpetuals, weightsHint } from "./draft";
 
@@ -29,7 +30,7 @@ export function startPortfolio(): void {
 
 export function PortfolioForm({ all, basket, start }: { all: Basket[]; basket: Basket | undefined; start: boolean }) {
   const [name, setName] = useState(basket?.name ?? "portfolio");
-  const [draft, setDraft] = useState(draftOf(basket));
+  const [draft, setDraft] = useState(draftOf(basket, overview.value?.account.limits));
   const faults = faultsOf(draft);
   const valid = Object.keys(faults).length === 0;
   const taken = !basket && all.some((b) => b.name === name);
@@ -162,8 +163,11 @@ function Backtest({ result: r, quote, old }: { result: WeightsPreview; quote: st
     c.addSeries(LineSeries, { ...plain, color: token(Number(r.profit) < 0 ? "down" : "up") }).setData(values);
     c.timeScale().fitContent();
   }, r);
+  const warnings = r.notes.filter((note) => note.startsWith("Warning"));
+  const notes = r.notes.filter((note) => !warnings.includes(note));
   return (
     <div class="backtest" aria-busy={old}>
+      {warnings.length > 0 && <small class="warn">{reword(warnings.join(" "))}</small>}
       <div class="chart">
         <div ref={place} data-chart role="img" aria-label="Portfolio value over time" />
       </div>
@@ -183,7 +187,7 @@ function Backtest({ result: r, quote, old }: { result: WeightsPreview; quote: st
         <dt>Orders</dt>
         <dd>{fixed(r.orders, 0)}</dd>
       </dl>
-      <small class="dim">{r.notes.join(" ") || "A backtest. Past results do not guarantee a profit."}</small>
+      <small class="dim">{notes.join(" ") || "A backtest. Past results do not guarantee a profit."}</small>
     </div>
   );
 }

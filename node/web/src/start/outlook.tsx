@@ -6,14 +6,13 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import * as api from "../api";
 import type { BacktestChart, BacktestRequest, History, ScriptExits } from "../api.gen";
 import { plain, token, useChart } from "../chart";
-import { budget, type Draft, settingsOf } from "../draft";
-import { change, count, date, dayUS, fixed, sentence } from "../format";
+import { type Draft, fittingBudget, settingsOf } from "../draft";
+import { assetsOf, change, count, date, dayUS, fixed, sentence } from "../format";
 import { assets } from "../prices";
 import { addProfit } from "../profitchart";
 import { overview } from "../store";
 import { Button, Change, Empty, Loading, Meter, Notice } from "../ui";
-import { reword } from "../wording";
-import { certaintyOf, isGenerated } from "../workbench/caveats";
+import { caveatsOf, certaintyOf, isGenerated } from "../workbench/caveats";
 import { DownloadButton, DownloadState } from "../workbench/data";
 import { Assumptions, Flaws } from "../workbench/figures";
 import { Gaps } from "../workbench/gaps";
@@ -105,6 +104,7 @@ interface Basis {
 
 function Consequences(p: Props & Shares & Basis) {
   const { symbol, draft, valid, changes, source, period, on } = p;
+  const fitting = fittingBudget(overview.value?.account.limits, assetsOf(symbol)[1]);
   const request: BacktestRequest = {
     symbol,
     ...on,
@@ -112,7 +112,7 @@ function Consequences(p: Props & Shares & Basis) {
     allow_holes: true,
     book: "draft",
     // The figures are percentages, so the backtest need not wait for a budget.
-    settings: { ...settingsOf(draft, symbol), budget: draft.common.budget || budget.default },
+    settings: { ...settingsOf(draft, symbol), budget: draft.common.budget || fitting },
     ...(source && { source }),
   };
   const test = useLoaded(on && valid ? JSON.stringify(request) : null, (signal) => preview(request, signal), {
@@ -158,6 +158,7 @@ export function periodName(from: number, to: number): string {
 
 function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
   const r = chart.result;
+  const { warnings } = caveatsOf(r, chart.notes);
   const certainty = certaintyOf(r);
   const place = useChart((c) => {
     const { profit, hold } = curvesOf(chart);
@@ -175,6 +176,7 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
   }, chart);
   return (
     <div class="backtest" aria-busy={old}>
+      {warnings.length > 0 && <small class="warn">{warnings.join(" ")}</small>}
       <div class="chart">
         <div ref={place} data-chart role="img" aria-label="Profit over time, compared with buy and hold" />
       </div>
@@ -202,7 +204,6 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
         {sentence(chart.notes.find(isGenerated) ?? "A backtest. Past results do not guarantee a profit.")}
       </small>
       <Assumptions result={r} notes={chart.notes} />
-      {r.warning && <small class="warn">{sentence(reword(r.warning))}</small>}
     </div>
   );
 }

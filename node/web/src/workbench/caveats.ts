@@ -32,7 +32,7 @@ export function certaintyOf(r: Result): string {
     const { profit_share: profit, max_drawdown_share: drawdown } = r.resampled;
     const [low, high] = [profit.low, profit.high].map((n) => change(Number(n), placesFor(Number(n))));
     const [least, most] = [drawdown.low, drawdown.high].map((n) => part(Number(n)));
-    all.push(`In 90% of resampled runs: profit ${low} to ${high}, max drawdown ${least} to ${most}.`);
+    all.push(`With more or less luck (9 of 10 cases): profit ${low} to ${high}, max drawdown ${least} to ${most}.`);
   }
   if (r.break_even_slippage) all.push(`Break-even slippage: ${breakEven(r.break_even_slippage)}.`);
   else if (r.taker_volume && Number(r.profit) > 0) all.push("Slippage has no effect: only limit orders filled.");

@@ -37,6 +37,7 @@ export function Invalid({ flaws }: { flaws: Flaw[] }) {
 export function Figures({ result: r }: { result: Result }) {
   const [, quote] = assetsOf(r.symbol);
   const [profit, hold] = [Number(r.profit_share), Number(r.buy_and_hold_share)];
+  const heldDrawdown = r.buy_and_hold_drawdown_share;
   return (
     <dl class="figures">
       <Figure name="Profit after fees" class="lead">
@@ -46,12 +47,18 @@ export function Figures({ result: r }: { result: Result }) {
         </small>
       </Figure>
       <Figure name="Buy and hold">{change(hold, placesFor(hold))}</Figure>
-      <Figure name="Max drawdown">{part(Number(r.max_drawdown_share))}</Figure>
+      <Figure name="Max drawdown">
+        {part(Number(r.max_drawdown_share))}
+        {heldDrawdown && <small class="dim"> hold {part(Number(heldDrawdown))}</small>}
+      </Figure>
       <Figure name="Positions won">
         {whole(r.won)} <small class="dim">of {whole(r.cycles)}</small>
       </Figure>
       <Figure name="Profit factor">{ratio(r.profit_factor)}</Figure>
-      <Figure name="Sharpe ratio">{ratio(r.sharpe)}</Figure>
+      <Figure name="Sharpe ratio">
+        {ratio(r.sharpe)}
+        {r.buy_and_hold_sharpe && <small class="dim"> hold {ratio(r.buy_and_hold_sharpe)}</small>}
+      </Figure>
       <Figure name="Fees">{money(r.fees, quote)}</Figure>
       {isPerpetual(r.symbol) && <Figure name="Funding">{gain(r.funding ?? "0", quote)}</Figure>}
     </dl>

@@ -31,6 +31,7 @@ export function Lists({ result: r, total = r, chart, decimals, selected, pick }:
   const [, quote] = assetsOf(r.symbol);
   const leverage = isPerpetual(r.symbol) ? (r.settings.leverage ?? 1) : 0;
   const own: Listed[] = chart?.trades ?? r.positions ?? [];
+  const months = total.monthly_profits ?? total.months ?? [];
   const omitted = omittedOf(own, r.cycles);
   const names = namesOf(total).map((n) => ({ ...n, cycles: n.closed }));
   const tabs = [
@@ -75,7 +76,7 @@ export function Lists({ result: r, total = r, chart, decimals, selected, pick }:
         />
       )}
       {open === "months" && (
-        <Sums head="Month" rows={(total.months ?? []).map((m) => ({ ...m, name: m.month })).reverse()} result={total} />
+        <Sums head="Month" rows={months.map((m) => ({ ...m, name: m.month })).reverse()} result={total} />
       )}
       {open === "exits" && (
         <Sums
@@ -192,26 +193,28 @@ function Positions({ title, list, omitted, leverage, quote, decimals, selected, 
   );
 }
 
-function Sums({
-  head,
-  rows,
-  result: r,
-}: {
-  head: string;
-  rows: { name: string; cycles: number; profit: string }[];
-  result: Result;
-}) {
+/** Only a month has the parts of its profit. */
+type Sum = { name: string; cycles: number; profit: string; realized?: string; open?: string };
+
+function Sums({ head, rows, result: r }: { head: string; rows: Sum[]; result: Result }) {
   const [, quote] = assetsOf(r.symbol);
+  const withOpen = rows.some((row) => row.open !== undefined);
+  const part = (head: string, key: "realized" | "open") => ({
+    head,
+    end: true,
+    cell: (row: Sum) => <Gain amount={row[key]!} asset={quote} />,
+  });
   return (
     <Table
       dense
-      caption={`Closed positions: ${head.toLowerCase()}`}
+      caption={withOpen ? "Profit by month" : `Closed positions: ${head.toLowerCase()}`}
       rows={rows}
       id={(row) => row.name}
       empty="No position was closed."
       columns={[
         { head, main: true, cell: (row) => row.name },
         { head: "Positions", end: true, cell: (row) => whole(row.cycles) },
+        ...(withOpen ? [part("Closed", "realized"), part("Open", "open")] : []),
         {
           head: quote ? `Profit, ${quote}` : "Profit",
           end: true,

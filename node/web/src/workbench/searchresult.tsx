@@ -62,6 +62,12 @@ export function Outcome({ result: r, fields, present, use }: Props) {
   return (
     <Scroll label="Optimization result" class="found">
       <div role="status">
+        <p class="strip">
+          <b>Best: {describe(best)}</b>
+          <Button small onClick={() => use(best.values)}>
+            {applied(best) ? "Applied" : "Apply"}
+          </Button>
+        </p>
         <dl class="figures">
           <Figure name="The best settings, in sample" class="lead">
             <Profit percent={best.in_sample.profit_percent} />
@@ -72,6 +78,7 @@ export function Outcome({ result: r, fields, present, use }: Props) {
           {best.out_of_sample.break_even_slippage && (
             <Figure name="Break-even slippage">{breakEven(best.out_of_sample.break_even_slippage)}</Figure>
           )}
+          {r.luck !== undefined && <Figure name="Chance of luck">{fixed(100 * r.luck, 1)}%</Figure>}
           <Figure name="Trials">{r.trials.length}</Figure>
         </dl>
       </div>

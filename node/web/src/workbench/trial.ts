@@ -2,9 +2,10 @@
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { BacktestRequest, Param, StoredHistory, Strategy } from "../api.gen";
-import { type Draft, draftOf, faultOf, faultsOf, settingsOf } from "../draft";
+import { type Draft, draftOf, faultOf, faultsOf, fittingBudget, settingsOf } from "../draft";
 import { warn } from "../effects";
-import { may, status } from "../store";
+import { assetsOf } from "../format";
+import { may, overview, status } from "../store";
 import { nameOf } from "./catalog";
 import { available, useHistory } from "./history";
 import { useLoaded } from "./load";
@@ -52,10 +53,12 @@ export function useTrial({ id, stored, original }: Subject) {
   };
   const defaults = draftOf(strategy);
   const moved = pick(changes.params, (p, text) => Object.hasOwn(defaults.params, p) && text !== defaults.params[p]);
+  const slots = market.setup.symbols.length > 0 ? market.setup.hold : 1;
+  const budget = fittingBudget(overview.value?.account.limits, assetsOf(market.setup.symbol)[1], 1 / slots);
   const draft: Draft = {
     book: name,
     strategy: strategy.name,
-    common: { ...defaults.common, ...market.setup.common },
+    common: { ...defaults.common, budget, ...market.setup.common },
     params: { ...defaults.params, ...moved },
   };
   const faults = [...faultsOf(strategy, draft), faultOf(slippage, market.setup.slippage)].filter(Boolean);
