@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"hedgehog/exchange/decimal"
+	"hedgehog/strategy/builtin/dca"
 )
 
 // StopPreviewRequest asks what the stops of a built-in strategy would lose in a spot symbol: POST /previews/stop.
@@ -21,6 +22,8 @@ type StopPreview struct {
 	Invested decimal.Decimal `json:"invested"`
 	// What it has lost when the stops have sold everything, with fees and without slippage.
 	Loss decimal.Decimal `json:"loss"`
+	// The first purchase and all safety orders, also those below a stop. Only dca has them.
+	Purchases []dca.Purchase `json:"purchases,omitempty"`
 }
 
 // PreviewStop returns what a strategy's stops would lose.

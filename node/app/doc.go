@@ -7,6 +7,7 @@
 //	control      commands that can move money: settings, baskets, signals, manual orders, limits
 //	monitor      status, positions, problems, reports, metrics, and why a book does not trade
 //	research     scripts, backtests, imports
+//	previews     what a stop costs, and the orders and exits that lie ahead of a position
 //	marketdata   trades, candles, tickers, exports, replays
 //	admin        members, assignments, tokens, the audit log
 //	service      errors, queries of all nodes, searches and pages

@@ -24,6 +24,7 @@ type fallingMarket struct {
 	price float64
 
 	mu                   sync.Mutex // guards what follows
+	journal              []sim.JournalEntry
 	paid, received, held float64
 	sold, ordered        exchange.Micros // the time of the first sale, and of the first buy order after it
 }
@@ -39,6 +40,7 @@ func newFallingMarket(t *testing.T) *fallingMarket {
 func (m *fallingMarket) record(e sim.JournalEntry) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.journal = append(m.journal, e)
 	quantity, value, fee := e.Quantity.InexactFloat64(), e.Quantity.Mul(e.Price).InexactFloat64(), e.Commission.InexactFloat64()
 	switch {
 	case e.Event == sim.JournalFill && e.Side == exchange.Buy:

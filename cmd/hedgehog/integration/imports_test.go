@@ -54,6 +54,7 @@ var appLayers = [][]string{
 	{"control"},
 	{"monitor"},
 	{"research"},
+	{"previews"},
 	{"marketdata"},
 	{"admin"},
 	{"service"},

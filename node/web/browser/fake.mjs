@@ -254,6 +254,7 @@ export async function play(page, w) {
     if (path === "/candles") return answer(candlesOf(Number(minutes), 4).slice(0, -1));
     if (path === "/exchange/tickers") return answer(w.status.symbols.map((s) => tickerOf(s.symbol)));
     if (path === "/positions") return answer(w.positions.filter((p) => all === "true" || Boolean(p.end_time) === (closed === "true")));
+    if (path === "/positions/preview") return answer({});
     if (path === "/equity") return answer(w.equity.filter((p) => p.time_us >= Number(since_us)));
     if (path === "/why") return answer(w.why ?? { time_us: 0, books: [] });
     if (path === "/indicators") return answer(w.indicators);

@@ -1,4 +1,4 @@
-// Tests with a real node that a first strategy starts from four fields, and that the form names the node's loss:
+// Tests with a real node that a first strategy starts from five fields, and that the form names the node's loss:
 //
 //   [PICTURES=DIRECTORY] node browser/firststart.mjs '{"nodes": {"n1": "http://…"}}'
 //
@@ -39,13 +39,14 @@ async function inspect(name) {
 
 await run([
   [
-    "the form has four fields, and an empty budget that is no error",
+    "the form has five fields, and an empty budget that is no error",
     async () => {
       await page.goto(url);
       await page.getByRole("button", { name: "Start a strategy" }).click();
       await dialog.getByText(/100\s000 USDT available/).waitFor();
+      await dialog.getByRole("button", { name: "Strategy: dca" }).waitFor();
       const labels = await dialog.locator(".field:visible > :first-child").allTextContents();
-      check(labels.join() === "Strategy,Symbol,Budget,Stop-loss", `the form shows ${labels}`);
+      check(labels.join() === "Strategy,Symbol,Budget,Stop-loss,Take-profit", `the form shows ${labels}`);
       check((await field("Budget").inputValue()) === "", "the form proposes a budget");
       check((await dialog.locator("[aria-invalid=true]").count()) === 0, "the form begins with an error");
       check(await dialog.getByRole("button", { name: /^Start with/ }).isDisabled(), "it starts without a budget");
@@ -87,6 +88,27 @@ await run([
     },
   ],
   [
+    "the table has the stop among the safety orders, and the take-profit can trail",
+    async () => {
+      const orders = () => dialog.locator(".purchases tbody th").allTextContents();
+      await until("the stop after the third order", async () => (await orders()).join() === "First,1,2,3,Stop,4,5");
+      await field("Stop-loss").fill("-5");
+      await dialog.getByText("Enter 5, without the minus").waitFor();
+      // The exits are so far away that the position outlasts the test.
+      await field("Stop-loss").fill("25");
+      await dialog.getByRole("checkbox", { name: "Trailing take-profit" }).check();
+      for (const [name, text] of [
+        ["Take-profit", "22,5"],
+        ["Trailing distance", "0,5"],
+      ]) {
+        await field(name).clear();
+        await field(name).pressSequentially(text);
+      }
+      await dialog.getByRole("row", { name: /^First.*\+22\.5%/ }).waitFor();
+      await inspect("trailing");
+    },
+  ],
+  [
     "the other settings unfold",
     async () => {
       await dialog.getByText("More settings").click();
@@ -100,8 +122,40 @@ await run([
     async () => {
       await agree(page, "Start with play money");
       const [book] = (await (await fetch(`${url}api/v1/symbols/BTCUSDT`)).json()).books;
-      const got = [book.strategy, book.status, book.budget, book.stop_loss].join();
-      check(got === "dca,on,800,0.05", got);
+      const got = [
+        book.strategy,
+        book.status,
+        book.budget,
+        book.stop_loss,
+        book.trailing_from,
+        book.trailing_stop,
+        book.params.profit_target,
+      ].join();
+      check(got === "dca,on,800,0.25,0.225,0.005,0.325", got);
+    },
+  ],
+  [
+    "the position shows its safety orders, and leads from prices without effect to the settings",
+    async () => {
+      await page.goto(`${url}#/symbols/BTCUSDT`);
+      await until("the position's orders", async () => {
+        await page.keyboard.press("Escape");
+        await page.getByRole("table", { name: "Open positions" }).getByRole("button", { name: /^#/ }).click();
+        await dialog.getByText(/\d of 5 filled/).waitFor({ timeout: 5000 });
+        return true;
+      });
+      await field("Stop price").fill("0,1%");
+      await dialog.getByRole("button", { name: "Save prices" }).waitFor();
+      await field("Stop price").fill("60%");
+      await field("Take-profit price").fill("90%");
+      for (const exit of ["stop", "take-profit"])
+        await dialog.getByText(`No effect now: the strategy's ${exit}`).waitFor();
+      await dialog.locator(".purchases").scrollIntoViewIfNeeded();
+      await inspect("position");
+      await dialog.getByRole("button", { name: "change the settings of dca" }).click();
+      await dialog.getByRole("checkbox", { name: "Trailing take-profit" }).uncheck();
+      check((await field("Take-profit").inputValue()) === "22.5", "the take-profit changes without trailing");
+      await dialog.getByText("take-profit 32.5% → 22.5%").waitFor();
     },
   ],
   ["the browser reported no problems", async () => check(problems.length === 0, problems.join("\n"))],

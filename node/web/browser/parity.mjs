@@ -135,7 +135,7 @@ function stepsOf({ name, typed, symbols, slots, menu }) {
       await page.goto(`${url}#/`);
       await offers("Settings, Backtest, Finish, Stop now, Stop and sell");
       await choose("Backtest");
-      await button(`Basket: ${slots > 1 ? `${slots} of ${symbols.length}` : "Alone"}`).waitFor();
+      await button(`Basket: ${slots > 1 ? `${slots} of ${symbols.length}` : "1 symbol"}`).waitFor();
       await page.goto(`${url}#/`);
     },
     "it finishes, stops, and is sold": async () => {

@@ -27,6 +27,7 @@ import type {
   Plan,
   Position,
   PositionFill,
+  PositionPreview,
   Profit,
   ProfitReport,
   Rates,
@@ -247,6 +248,8 @@ export const fills = (symbol: string, limit: number) => call<Fill[]>("GET", "/fi
 /** With all, it includes the 200 that have ended last. */
 export const positions = (symbol: string, all: boolean) =>
   call<Position[]>("GET", `/positions${query({ symbol, all, limit: 200 })}`);
+export const previewPosition = ({ symbol, book, number }: Position) =>
+  call<PositionPreview>("GET", `/positions/preview${query({ symbol, book, number })}`).then(data);
 export const openPositions = () => call<Position[]>("GET", "/positions").then(data);
 export const unansweredPositions = () => call<Position[]>("GET", "/positions?unanswered=true").then(data);
 export const closedPositions = (filter: Record<string, string | number>, signal: AbortSignal) =>

@@ -117,7 +117,7 @@ function Messages() {
     <>
       <div class="toast" role="status">
         {n && <Notice icon="check">{n.text}</Notice>}
-        {unread.value.length > 0 && (
+        {role.value !== "none" && unread.value.length > 0 && (
           <Lines label="Warnings and effects" lines={unread.value}>
             <Button
               small

@@ -103,9 +103,20 @@ export function settingsOf(d: Draft, symbol = ""): Partial<Book> {
   };
 }
 
-/** Returns the number in a text such as 0.05, 1_000 or, if it may be a fraction, 5%; null if there is none. */
+/** Replaces a decimal comma with a point. A comma that can separate thousands, as in 1,500, stays and is invalid. */
+const withPoint = (text: string) =>
+  /^[-+]?[1-9]\d{0,2},\d{3}(?!\d)/.test(text) ? text : text.replace(/^([^,.]*),([^,.]*)$/, "$1.$2");
+
+/** Reports whether a draft is of a built-in strategy whose take-profit is its parameter profit_target. */
+export const hasProfitTarget = (d: Draft) => ["dca", "naive"].includes(d.strategy) && "profit_target" in d.params;
+
+/** Reports whether that take-profit trails. */
+export const trails = (d: Draft) =>
+  hasProfitTarget(d) && d.common.trailing_from !== "0" && d.common.trailing_stop !== "0";
+
+/** Returns the number in a text such as 0.05, 0,05, 1_000 or, if it may be a fraction, 5%; null if there is none. */
 export function numberOf(text: string, fraction = false): string | null {
-  const digits = text.replace(/(?<=\d)_(?=\d)/g, "").trim();
+  const digits = withPoint(text.replace(/(?<=\d)_(?=\d)/g, "").trim());
   if (fraction && digits.endsWith("%") && isDecimal(digits.slice(0, -1))) return multiply(digits.slice(0, -1), "0.01");
   return isDecimal(digits) ? digits : null;
 }
@@ -172,7 +183,7 @@ export function textOf(f: Field, input: string): string {
   const text = input.replace(/\s/g, "").replace("−", "-");
   if (text === "") return optional(f) ? f.default : "";
   if (f.unit === "table") return text.replace(/(=[\d.]+)(?=,|$)/g, "$1%");
-  return f.unit === "fraction" ? text.replace(/%?$/, "%") : text;
+  return withPoint(f.unit === "fraction" ? text.replace(/%?$/, "%") : text);
 }
 
 /** Returns a hint if a percentage is typed like a fraction, as flags and scripts take it: 0.05 for 5%. */
@@ -207,6 +218,9 @@ export function wantOf(f: Field, text: string): string {
   }
   const n = numberOf(text, f.unit === "fraction");
   if (n === null) return f.unit === "fraction" ? "a percentage such as 1%" : "a number such as 0.01";
+  const isExit = f.unit === "fraction" && f.low === undefined && exits.some((exit) => exit.name === f.name);
+  if (isExit && sign(n) < 0) return `${inputOf(f, n.slice(1))}, without the minus`;
+  if (isExit && f.name.includes("stop") && compare(n, "1") >= 0) return "less than 100%";
   const inRange = (f.low === undefined || compare(n, f.low) >= 0) && (f.high === undefined || compare(n, f.high) <= 0);
   return inRange ? "" : rangeOf(f);
 }
@@ -261,7 +275,9 @@ export function differences(s: Strategy, before: Draft, after: Draft, declared: 
         return { owner: script ? "the script's " : "", text: script ?? d[part][f.name]! };
       });
       if (was!.owner === is!.owner && same(f, was!.text, is!.text)) return [];
-      return [`${fieldName(f.name)} ${[was!, is!].map((v) => v.owner + shown(f, v.text)).join(" → ")}`];
+      const isTarget = f.name === "profit_target" && hasProfitTarget(after);
+      const name = !isTarget ? fieldName(f.name) : trails(after) ? "latest sale" : "take-profit";
+      return [`${name} ${[was!, is!].map((v) => v.owner + shown(f, v.text)).join(" → ")}`];
     });
   return [...lines(common, "common"), ...lines(s.params, "params")];
 }

@@ -140,7 +140,7 @@ const boundsTitle = (
   <span class="row">
     <span class="bound">Stop-loss</span>
     <span class="gauge-room" />
-    <span class="bound">Target</span>
+    <span class="bound">Take-profit</span>
   </span>
 );
 
@@ -197,8 +197,14 @@ export function OpenPositions({ positions, ofSymbol = false }: Props) {
     leveraged && { head: "Value", end: true, wide: true, cell: positionValue },
     leveraged && { head: "Margin", end: true, wide: true, cell: marginOf },
     { head: "Entry", end: true, cell: entry },
-    { head: "Stop-loss and target", title: boundsTitle, wide: true, class: "apart", cell: (p) => <Bounds of={p} /> },
-    ofSymbol && { head: "Protection", wide: true, cell: (p) => <Protected protection={p.protection} /> },
+    {
+      head: "Stop-loss and take-profit",
+      title: boundsTitle,
+      wide: true,
+      class: "apart",
+      cell: (p) => <Bounds of={p} />,
+    },
+    ofSymbol && { head: "Stop", wide: true, cell: (p) => <Protected protection={p.protection} /> },
     {
       head: "Unrealized",
       end: true,

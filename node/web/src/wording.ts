@@ -11,7 +11,7 @@ const controls: [RegExp, string][] = [
   [/^trade allow-real-money/, "“Allow real money”"],
   [/^limits set/, "“Risk limits”"],
   [/^position close/, "the position's “Close”"],
-  [/^position set/, "the position's “Stop price” or “Target price”"],
+  [/^position set/, "the position's “Stop price” or “Take-profit price”"],
   [/^(trade )?positions/, "“Open positions”"],
   [/^order cancel/, "the order's “Cancel”"],
   [/^orders/, "“Orders”"],
@@ -32,6 +32,7 @@ const sameName = [...exitFields.map((f) => f.name), "budget", "reinvest", "lever
 /** The fields of forms, by the names of their flags with underscores. */
 const fields = new Map([
   ...sameName.map((name) => [name, fieldName(name)] as const),
+  ["profit_target", "profit target"],
   ["hold", "max positions"],
   ["quote", "quote asset"],
   ["every", "schedule"],

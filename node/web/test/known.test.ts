@@ -155,8 +155,8 @@ describe("a draft of a book", () => {
   test("reports values that are out of range or not a number", () => {
     const d = draftOf(grid);
     expect(faultsOf(grid, d)).toEqual([]);
-    expect(faultsOf(grid, { ...d, common: { ...d.common, budget: "1,5", pause: "soon" }, params: { levels: "1", width: "0.1" } })).toEqual([
-      'budget "1,5": enter a number such as 0.01',
+    expect(faultsOf(grid, { ...d, common: { ...d.common, budget: "1,500", pause: "soon" }, params: { levels: "1", width: "0.1" } })).toEqual([
+      'budget "1,500": enter a number such as 0.01',
       'pause "soon": enter a duration such as 10m, 12h or 3d',
       "levels 1: enter 2 to 100",
     ]);

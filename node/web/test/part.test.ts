@@ -13,7 +13,7 @@ test.each([
   ["0.30", "0"],
 ])("a sale of %s of 0.3 keeps %s", (text, keep) => expect(keepAfter("0.3", text)).toBe(keep));
 
-test.each(["", " ", "%", "0", "0%", "-1", "-5%", "0.31", "50", "100.1%", "0,1", "half", "5%%", "NaN"])(
+test.each(["", " ", "%", "0", "0%", "-1", "-5%", "0.31", "50", "100.1%", "0,1,0", "half", "5%%", "NaN"])(
   "the quantity '%s' sells nothing",
   (text) => expect(keepAfter("0.3", text)).toBeNull(),
 );

@@ -52,7 +52,7 @@ export const steps = [
           await button(page, "Close position naive 2").click();
           await page.getByText("The position holds 100 XRP.").waitFor();
           await page.keyboard.press("Enter");
-          for (const text of ["", "0", "0,5", "101"]) {
+          for (const text of ["", "0", "1,500", "101"]) {
             await field(page, "Quantity").fill(text);
             check(await button(page, "Close a part").isDisabled(), `"${text}" can be sent`);
             await page.keyboard.press("Enter");
@@ -104,11 +104,11 @@ export const steps = [
         },
         async (page, w) => {
           for (const [name, text] of [
-            ["Target price", "3%"],
+            ["Take-profit price", "3%"],
             ["Stop price", ""],
           ]) {
             await button(page, "#2").click();
-            await page.getByText(/Price now\s*0\.432\d\s*Stop\s*0\.4133\s*Target\s*0\.4420/).waitFor();
+            await page.getByText(/Price now\s*0\.432\d\s*Stop\s*0\.4133\s*Take-profit\s*0\.4420/).waitFor();
             await field(page, name).fill("0%");
             check(await button(page, "Save prices").isDisabled(), "a distance of 0 can be sent");
             await field(page, name).fill(text);
@@ -130,16 +130,19 @@ export const steps = [
           await button(page, "Buy XRPUSDT").click();
           const buy = page.getByRole("dialog").getByRole("button", { name: "Buy" });
           await field(page, "Amount").fill("100");
-          await field(page, "Stop price").fill("0,4");
+          await field(page, "Stop price").fill("1,400");
           check(await buy.isDisabled(), "a purchase with an invalid stop can be sent");
           await field(page, "Stop price").fill("20%");
-          await field(page, "Limit price").fill("0.5");
-          await field(page, "Target price").fill("0.6");
+          await field(page, "Limit price").fill("0,5");
+          await field(page, "Take-profit price").fill("0.6");
           await buy.click();
           for (const text of ["Ordered: position manual #1", "manual #1 on XRPUSDT: A warning of the node"])
             await page.getByText(text).waitFor();
           const [[, , order]] = w.changed;
-          check(order.own_stop === "0.4" && order.own_target === "0.6", `sent ${JSON.stringify(order)}`);
+          check(
+            order.price === "0.5" && order.own_stop === "0.4" && order.own_target === "0.6",
+            `sent ${JSON.stringify(order)}`,
+          );
         },
         { at },
       ),

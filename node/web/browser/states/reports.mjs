@@ -95,6 +95,11 @@ export const steps = [
             };
             return route.fulfill({ body: search, headers });
           });
+          await page.getByRole("button", { name: "Fills for tax…" }).click();
+          const year = new Date().getUTCFullYear() - 1;
+          const whole = await download(page, "Download anyway");
+          check(whole.includes(`from_us=${Date.UTC(year, 0)}000&to_us=${Date.UTC(year + 1, 0)}000`), whole);
+
           await page.getByLabel("First day").fill("2026-03-01");
           await Promise.all([
             page.waitForResponse((r) => r.url().includes(period)),

@@ -294,7 +294,7 @@ export const steps = [
         () => {},
         async (page, w) => {
           await page
-            .getByRole("row", { name: /^XRP\s?USDT.*grid, naive.*Holding 1.*trades, candles, orders.*n2/ })
+            .getByRole("row", { name: /^XRP\s?USDT.*grid, naive.*1\sposition.*trades, candles, orders.*n2/ })
             .waitFor();
           check((await page.getByRole("link", { name: "XRPETH" }).count()) === 0, "an inactive symbol is listed");
           await page.getByRole("searchbox").fill("xrp/eth");

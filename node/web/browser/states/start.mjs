@@ -38,6 +38,7 @@ const previewUntil = (to) => ({
     last_price: "0.5",
     cycles: 20,
     won: 7,
+    open: [{}, {}],
     warning: "losses have left too little",
     profit_share: "0.145",
     buy_and_hold_share: "0.25",
@@ -267,7 +268,14 @@ export const steps = [
           w.stored = [{ kind: "candles", minutes: 15, from_us: now - 90 * day, to_us: now }];
           w.changes = (_, path) => [200, path === "/previews" ? previewUntil(now) : {}];
           await download.click();
-          for (const text of ["last 90 days", "+14.5%", "+25.0%", "7 of 20", "Generated prices", "Losses have left"])
+          for (const text of [
+            "last 90 days",
+            "+14.5%",
+            "+25.0%",
+            "7 of 20, 2 still open",
+            "Generated prices",
+            "Losses have left",
+          ])
             await dialog.getByText(text).waitFor();
           await field(page, "Stop-loss").fill("5");
           await dialog.getByText("One stop-loss costs about 52 USDT").waitFor();

@@ -273,7 +273,7 @@ export const steps = [
           const held = positions.getByRole("row").filter({ hasText: "naive #2" });
           await held.getByText("Unprotected", { exact: true }).waitFor();
           await held.getByRole("img", { name: /^unprotected for \d+.s: no node$/i }).waitFor();
-          await page.getByRole("article", { name: "naive" }).getByText("Holding 1").waitFor();
+          await page.getByRole("article", { name: "naive" }).getByText("1 position", { exact: true }).waitFor();
           check((await positions.getByText("naive #3").count()) === 0, "a waiting buy order is an open position");
           await tab(page, "Orders 1");
           await page.getByRole("row", { name: /Buy naive #3 .* 0.4310 232.1 .* Open/ }).waitFor();

@@ -1,12 +1,14 @@
 // The view Server, which a single node has in place of Cluster: its state, and what its failure would mean.
 
-import type { ClusterStatus } from "../api.gen";
+import { type ClusterStatus, issueKinds } from "../api.gen";
+import { overview } from "../store";
 import { Section } from "../ui";
 import { AddingNodes } from "./adding";
 import { membersOf } from "./facts";
 import { NodePanel, Unassigned } from "./node";
 
 export function ServerView({ cluster: c }: { cluster: ClusterStatus }) {
+  const advised = overview.value?.issues.some((i) => i.kind === issueKinds.noHeartbeat);
   return (
     <>
       <h1 class="unseen">Server</h1>
@@ -19,7 +21,13 @@ export function ServerView({ cluster: c }: { cluster: ClusterStatus }) {
             open buy orders can still fill.
           </p>
           <p>
-            A dead server sends no alerts. To be told, add a heartbeat with <code>hedgehog setup</code>.
+            A dead server sends no alerts. Only a heartbeat tells you of it.
+            {advised && (
+              <>
+                {" "}
+                Add one with <code>hedgehog setup</code>.
+              </>
+            )}
           </p>
         </div>
       </Section>

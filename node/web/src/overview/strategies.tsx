@@ -175,7 +175,7 @@ function columns(unfolded: string[], toggle: (key: string) => void): Column<Line
       sort: by((r) => stateName(standingOf(r))),
     },
     {
-      head: "Protection",
+      head: "Stop",
       wide: true,
       cell: (r) => <Protected protection={r.protection} />,
       sort: by((r) => r.protection?.state ?? "~"),

@@ -2,9 +2,11 @@
 
 import { useState } from "preact/hooks";
 import * as api from "../api";
-import { sentence } from "../format";
+import { day, sentence } from "../format";
 import { DialogForm, Loading, Notice, Select } from "../ui";
+import { zone } from "../zone";
 import { useOutcome } from "./outcome";
+import { chosenPeriod, periodOf } from "./period";
 
 /** Has the browser save a file. */
 export function save(name: string, content: Blob): void {
@@ -14,9 +16,14 @@ export function save(name: string, content: Blob): void {
 }
 
 /** Shows the warnings of the file before the user can save it. */
-export function FillsDialog({ period, label }: { period: api.Period; label: string }) {
+export function FillsDialog({ shown }: { shown: [string, string] }) {
+  const thisYear = Number(day(Date.now() * 1000).slice(0, 4));
+  // A period that the user has chosen for the report is kept, since a tax year need not begin in January.
+  const [year, setYear] = useState(chosenPeriod.value ? "" : String(thisYear - 1));
+  const { first, last, period } = periodOf(year ? [`${year}-01-01`, `${year}-12-31`] : shown);
+  const label = `From ${first || "the beginning"} through ${last || "today"} (${zone}).`;
   const [format, setFormat] = useState("koinly");
-  const { answer: file, error } = useOutcome((signal) => api.exportFills(period, format, signal), format);
+  const { answer: file, error } = useOutcome((signal) => api.exportFills(period, format, signal), `${format} ${year}`);
   const run = async () => {
     save(file!.name, file!.content);
     return `Saved ${file!.name}.`;
@@ -24,7 +31,13 @@ export function FillsDialog({ period, label }: { period: api.Period; label: stri
   const action = file?.warnings.length ? "Download anyway" : "Download";
   return (
     <DialogForm title="Download fills" action={action} ready={file !== undefined} run={run}>
-      <Select label="Format" value={format} set={setFormat} help={label}>
+      <Select label="Year" value={year} set={setYear} help={label}>
+        {[0, 1, 2, 3, 4].map((ago) => (
+          <option key={ago}>{thisYear - ago}</option>
+        ))}
+        <option value="">As in the report</option>
+      </Select>
+      <Select label="Format" value={format} set={setFormat}>
         <option value="koinly">Koinly</option>
         <option value="cointracking">CoinTracking</option>
         <option value="csv">Plain CSV</option>

@@ -13,8 +13,10 @@ export const chosenPeriod = signal<string | [string, string] | null>(null);
 const midnight = (date: string) => (date ? Math.max(1, parseWallTime(`${date}T00:00`) * 1000) : 0);
 
 /** Returns the chosen period, or else that of a preset. Empty days and times of 0 mean no limit. */
-export function periodOr(preset: string) {
-  const chosen = chosenPeriod.value ?? preset;
+export const periodOr = (preset: string) => periodOf(chosenPeriod.value ?? preset);
+
+/** Returns the period of a preset, or from a first through a last day. */
+export function periodOf(chosen: string | [string, string]) {
   const [first, last] = typeof chosen === "string" ? daysOf(chosen, day(Date.now() * 1000)) : chosen;
   return { chosen, first, last, period: { from_us: midnight(first), to_us: midnight(addDays(last, 1)) } };
 }

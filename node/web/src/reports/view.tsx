@@ -48,7 +48,6 @@ export function ReportsView() {
       `profit-${day(rows[0]!.from_us)}-${last || today}.csv`,
       new Blob([csvOf(rows, report!.money)], { type: "text/csv" }),
     );
-  const label = `From ${first || "the beginning"} through ${last || "today"} (${zone}).`;
   return (
     <section class="panel" aria-label="Reports">
       <div class="head filters">
@@ -56,7 +55,7 @@ export function ReportsView() {
         <Button class="end" icon="download" disabled={rows.length === 0} onClick={saveReport}>
           Report
         </Button>
-        <Button icon="download" onClick={() => openDialog(() => <FillsDialog period={period} label={label} />)}>
+        <Button icon="download" onClick={() => openDialog(() => <FillsDialog shown={[first, last]} />)}>
           Fills for tax…
         </Button>
       </div>

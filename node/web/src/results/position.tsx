@@ -29,7 +29,7 @@ const feeNote = "Prices are before fees. Fees in other assets, such as BNB, are 
 const openNotes = [
   "The unrealized profit is after the fee of the entry, and before that of the exit.",
   feeNote,
-  "The stop and the target are those in force: the nearer of your price and the strategy's.",
+  "The stop and the take-profit are those in force: the nearer of your price and the strategy's.",
 ];
 
 /** action stands beside the profit, and children below the chart. */
@@ -71,7 +71,7 @@ export function PositionOutcome({
         {open && (
           <>
             {price("Stop", p.stop_price)}
-            {price("Target", p.target_price)}
+            {price("Take-profit", p.target_price)}
             <Figure name="Quantity">
               {quantity(p.held)} {base}{" "}
               <small class="dim">

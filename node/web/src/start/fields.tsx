@@ -24,13 +24,15 @@ import {
   sameStrategy,
   shown,
   textOf,
+  trails,
   wantOf,
   withCommon,
   withVersion,
 } from "../draft";
 import { rough, sentence } from "../format";
-import { DialogForm, Icon, Input, Loading, Menu, Notice, Select } from "../ui";
+import { Check, DialogForm, Icon, Input, Loading, Menu, Notice, Select } from "../ui";
 import { reword } from "../wording";
+import { carriedOver, takeProfitOf, targetOf, withTakeProfit, withTrailing } from "./takeprofit";
 import "./start.css";
 
 /** Loads what a dialog changes and the strategies, and renders children with them. */
@@ -66,6 +68,8 @@ interface FieldProps {
   field: Field;
   text: string;
   set: (text: string) => void;
+  /** Replaces the name of the field. */
+  label?: string;
   /** Replaces the help of the field. */
   help?: string | undefined;
   unit?: string;
@@ -78,13 +82,13 @@ interface FieldProps {
 }
 
 /** The input for a field, with its help or its error. */
-export function FieldInput({ field: f, text, set, help, unit = "", rejected, script, small }: FieldProps) {
+export function FieldInput({ field: f, text, set, label, help, unit = "", rejected, script, small }: FieldProps) {
   // What is typed stays as it is, such as "0." on the way to 0.5.
   const [typed, setTyped] = useState<string | null>(null);
   // A budget that the user has yet to enter is no error.
   const want = f === budget && text === "" && typed === null ? "" : wantOf(f, text);
   const common = {
-    label: labelOf(f),
+    label: label ?? labelOf(f),
     help: script
       ? "Set by the script."
       : (help ?? sentence(reword(f.help).replace("this fraction", "this percentage"))),
@@ -174,6 +178,8 @@ export const availableText = (free: string | undefined, quote: string) =>
 
 const rare = exits.filter((f) => ["pause", "buy_timeout", "max_losses", "loss_window", "loss_pause"].includes(f.name));
 const stopLoss = exits.find((f) => f.name === "stop_loss")!;
+// With a default, an emptied field is an error, and does not switch trailing off while the user types.
+const trailingDistance = { ...exits.find((f) => f.name === "trailing_stop")!, default: "0.003" };
 const advanced = exits.filter((f) => f.name === "trailing_from" || f.name === "take_profit_table");
 
 /** Returns what a parameter does, or else its range. */
@@ -193,7 +199,7 @@ function Fold({ title, matters, children }: { title: string; matters: boolean; c
   );
 }
 
-/** The inputs for the strategy, budget and stop-loss of a draft, and in a fold those for its parameters and other settings. */
+/** The inputs for the strategy, budget, stop-loss and take-profit of a draft, and in a fold those for its parameters and other settings. */
 export function BookFields(p: BookProps) {
   const { draft, set, quote = "" } = p;
   const strategy = p.strategies.find((s) => s.name === draft.strategy)!;
@@ -222,11 +228,17 @@ export function BookFields(p: BookProps) {
         p.rejected?.name === f.name ||
         (first.strategy === draft.strategy && !same(f, first[part][f.name] ?? f.default, f.initial ?? f.default)),
     );
-  const others = exits.filter((f) => f !== stopLoss);
+  const target = targetOf(draft, strategy.params);
+  const trailing = trails(draft);
+  const params = strategy.params.filter((f) => f !== target);
+  // The field Take-profit stands for these exits, unless they have been set in another way.
+  const unset = (name: string) => draft.common[name] === "0" && carriedOver(first)[name] === "0";
+  const covered = ({ name }: Field) =>
+    (trailing && name.startsWith("trailing")) || (["take_profit", "trailing_from"].includes(name) && unset(name));
+  const others = exits.filter((f) => f !== stopLoss && !(target && covered(f)));
+  const folded = advanced.filter((f) => others.includes(f));
   const unfolds =
-    Boolean(p.book || p.nameMatters) ||
-    matter("params", strategy.params) ||
-    matter("common", [reinvest, leverage, ...others]);
+    Boolean(p.book || p.nameMatters) || matter("params", params) || matter("common", [reinvest, leverage, ...others]);
   return (
     <>
       <div class="fields">
@@ -244,12 +256,42 @@ export function BookFields(p: BookProps) {
             : "Sells a position this far below its average purchase price.",
         })}
       </div>
+      {target && (
+        <>
+          <div class="fields">
+            {input("params", target, {
+              label: "Take-profit",
+              text: takeProfitOf(draft),
+              set: (text) => set(withTakeProfit(draft, target, text)),
+              help: trailing
+                ? "Trailing starts this far above the average price."
+                : "Sells a position at this profit, after fees.",
+            })}
+            {trailing &&
+              input("common", trailingDistance, {
+                label: "Trailing distance",
+                help: `Sells this far below the high, or at a profit of ${shown(target, draft.params.profit_target!)} at the latest.`,
+              })}
+          </div>
+          <Check checked={trailing} set={(on) => set(withTrailing(draft, target, on))}>
+            Trailing take-profit: follow a rising price
+          </Check>
+        </>
+      )}
       {p.below}
       <Fold title="More settings" matters={unfolds}>
         <div class="more">
           {strategy.params.length > 0 && (
             <>
-              <div class="settings">{strategy.params.map((f) => input("params", f, { help: helpOf(f) }))}</div>
+              <div class="settings">
+                {params.map((f) => input("params", f, { help: helpOf(f) }))}
+                {target &&
+                  trailing &&
+                  input("params", target, {
+                    label: "Latest sale",
+                    help: "Sells at this profit, even if the price still rises.",
+                  })}
+              </div>
               {p.preview}
             </>
           )}
@@ -265,15 +307,18 @@ export function BookFields(p: BookProps) {
               .filter((f) => !rare.includes(f) && !advanced.includes(f))
               .map((f) => (
                 <div key={f.name} title={sentence(f.help)}>
-                  {input("common", f, { help: "" })}
+                  {input("common", f, {
+                    help: "",
+                    ...(target && f.name === "take_profit" && { label: "Earlier sale" }),
+                  })}
                 </div>
               ))}
           </div>
           <Fold
-            title="Trailing start and take-profit table"
-            matters={matter("common", advanced) || advanced.some((f) => inherited(f, draft.common, p.declared))}
+            title={folded.length > 1 ? "Trailing start and take-profit table" : "Take-profit by age"}
+            matters={matter("common", folded) || folded.some((f) => inherited(f, draft.common, p.declared))}
           >
-            <div class="stack">{advanced.map((f) => input("common", f))}</div>
+            <div class="stack">{folded.map((f) => input("common", f))}</div>
           </Fold>
           <Fold
             title={`${p.name ? "Name, pause" : "Pause"} and buy timeout`}
@@ -315,7 +360,8 @@ function StrategyField({ strategy, strategies, draft, set, book, unsaved }: Book
           items={offered.map((s) => ({
             name: s.name,
             help: s.summary,
-            run: () => set(book ? withVersion(draft, book, strategy, s) : { ...draftOf(s), common: draft.common }),
+            run: () =>
+              set(book ? withVersion(draft, book, strategy, s) : { ...draftOf(s), common: carriedOver(draft) }),
           }))}
         />
       )}

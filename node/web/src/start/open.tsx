@@ -30,6 +30,8 @@ import { BookFields, Loaded, Picked } from "./fields";
 import { GridLevels } from "./grid";
 import { Outlook, type Period } from "./outlook";
 import { freeName, proposed, strategyOf, withMoney } from "./plan";
+import { PlannedPurchases } from "./purchases";
+import { carriedOver } from "./takeprofit";
 
 /** A strategy as the workbench has it. */
 export interface Trial {
@@ -109,7 +111,7 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
   // A newly chosen symbol can rule out the chosen strategy.
   const draft = offered.some((s) => s.name === edited.strategy)
     ? edited
-    : { ...draftOf(proposed(offered, books)), common: edited.common };
+    : { ...draftOf(proposed(offered, books)), common: carriedOver(edited) };
   const [keep, setKeep] = useState(true);
   const [rejected, setRejected] = useState<Rejection | null>(null);
   const balances = useAnswer(api.balances);
@@ -221,6 +223,11 @@ function Form({ first, strategies, book, trial, start }: FormProps) {
         book={present}
         unsaved={Boolean(trial?.unsaved)}
         beside={<SymbolField symbol={symbol} choose={book ? undefined : setSettings} />}
+        below={
+          draft.strategy === "dca" && (
+            <PlannedPurchases key={symbol} symbol={symbol} draft={draft} valid={validButForBudget} />
+          )
+        }
         preview={
           draft.strategy === "grid" && (
             <GridLevels key={symbol} symbol={symbol} draft={draft} present={present && draftOf(strategy, present)} />

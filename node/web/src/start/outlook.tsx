@@ -159,6 +159,7 @@ export function periodName(from: number, to: number): string {
 function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
   const r = chart.result;
   const { warnings } = caveatsOf(r, chart.notes);
+  const open = chart.basket ? 0 : r.open.length; // a basket's chart has only those of one symbol
   const certainty = certaintyOf(r);
   const place = useChart((c) => {
     const { profit, hold } = curvesOf(chart);
@@ -197,6 +198,7 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
         <dt>Positions won</dt>
         <dd>
           {fixed(r.won, 0)} of {fixed(r.cycles, 0)}
+          {open > 0 && `, ${open} still open`}
         </dd>
       </dl>
       {certainty && <small class="dim">{certainty}</small>}

@@ -1,7 +1,16 @@
 // What the dialog that starts a strategy proposes and predicts.
 
 import type { UTCTimestamp } from "lightweight-charts";
-import type { Account, BacktestChart, BacktestRequest, Book, ScriptExits, StoredHistory, Strategy } from "../api.gen";
+import type {
+  Account,
+  BacktestChart,
+  BacktestRequest,
+  Book,
+  Purchase,
+  ScriptExits,
+  StoredHistory,
+  Strategy,
+} from "../api.gen";
 import { compare, sign } from "../decimal";
 import { type Draft, numberOf } from "../draft";
 import { dayUS } from "../format";
@@ -29,7 +38,7 @@ export function strategyOf(book: Book, all: Strategy[]): Strategy {
 /** Returns a strategy that a symbol with these books does not have yet, if there is one. */
 export function proposed(all: Strategy[], books: Book[]): Strategy {
   const unused = all.filter((s) => !books.some((b) => b.book === s.name));
-  return unused.find((s) => s.name === "naive") ?? unused[0] ?? all[0]!;
+  return unused.find((s) => s.name === "dca") ?? unused[0] ?? all[0]!;
 }
 
 /** Returns a name, with a number if a book has it already: grid-2. */
@@ -71,6 +80,13 @@ export function resumption(d: Draft): string {
       : `at the next signal, at the earliest ${pause}`;
   return `Buying resumes ${when}, so the loss can repeat.`;
 }
+
+/** Returns the index of the last purchase that a falling price reaches before a stop sells. */
+export const lastBeforeStop = (rows: Purchase[]): number =>
+  rows.findIndex((r, i) => {
+    const next = rows[i + 1];
+    return !next || (!next.filled && compare(r.stop ?? "0", next.price) >= 0);
+  });
 
 /** The number of days that the dialog's backtest covers at most. */
 export const testDays = 90;

@@ -54,9 +54,9 @@ function OrderForm({ symbol, side }: { symbol: string; side: Order["side"] }) {
         const order = {
           symbol,
           side,
-          quantity: buys ? "0" : amount || "0",
-          spend: buys ? amount : "0",
-          price: price || "0",
+          quantity: buys ? "0" : (numberOf(amount) ?? "0"),
+          spend: buys ? numberOf(amount)! : "0",
+          price: numberOf(price) ?? "0",
           ...exits.changes,
         };
         const p = await api.placeOrder(order, requestID).catch((error: unknown) => {

@@ -73,9 +73,7 @@ export function Input(p: InputProps) {
         spellcheck={false}
         onInput={(e) => p.set(e.currentTarget.value)}
       />
-      {p.unit && (
-        <span class={p.unit === "%" && (p.value || p.placeholder !== "Off") ? "percent" : "dim"}>{p.unit}</span>
-      )}
+      {p.unit && <span class={p.unit === "%" && p.value ? undefined : "dim"}>{p.unit}</span>}
     </>
   );
   return <Labelled {...p} control={control} />;

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import type { Book, Protection } from "../api.gen";
-import { assetsOf, change, clock, gain, money, nothing, stamp } from "../format";
+import { assetsOf, change, clock, count, gain, money, nothing, stamp } from "../format";
 import { symbolPath } from "../route";
 import { Icon } from "./icon";
 
@@ -87,7 +87,7 @@ export function stateName({ status, holding, pausedUntil }: Standing): string {
   // The end is rounded up to a minute, or it would look overdue.
   const idle = pausedUntil ? `Paused until ${stamp(Math.ceil(pausedUntil / 60e6) * 60e6, Date.now())}` : "Waiting";
   return {
-    on: holding > 0 ? `Holding ${holding}` : idle,
+    on: holding > 0 ? count(holding, "position") : idle,
     shutdown: "Finishing",
     stopping: "Stopping",
     off: "Stopped",
@@ -106,8 +106,8 @@ export function State(standing: Standing) {
 }
 
 const protections = {
-  exchange: ["soft", "shield", "Exchange", "holds even if all nodes fail"],
-  node: ["soft", "eye", "Node", "a node watches the price"],
+  exchange: ["soft", "shield", "At exchange", "holds even if all nodes fail"],
+  node: ["soft", "eye", "Bot watches", "works only while the bot runs"],
   closing: ["soft", "move", "Closing", "it is being closed"],
   none: ["warn", "none", "No stop-loss", "none is set"],
   unprotected: ["danger", "warn", "Unprotected", "a stop-loss is set, but no node is watching it"],

@@ -4,18 +4,22 @@ import { useMemo } from "preact/hooks";
 import * as api from "../api";
 import type { BookWhy, Decision, Position, Term, Why } from "../api.gen";
 import { liquidationOf, marginOf, positionValue } from "../atrisk";
+import { changeBasket } from "../basketsettings";
 import { clock, day, moment, price, sentence } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { holds } from "../orders";
 import { useOwnExits } from "../ownexits";
 import { polled } from "../polled";
-import { decimalsOf } from "../prices";
+import { decimalsOf, statuses } from "../prices";
 import { PositionOutcome } from "../results/position";
 import { resultsPath } from "../route";
+import { changeStrategy } from "../start/open";
+import { PlacedPurchases } from "../start/purchases";
 import { may, now } from "../store";
 import { closePosition } from "../symbol/manual";
 import { Button, DialogForm, Loading, Notice, openDialog } from "../ui";
 import { positionName, reword } from "../wording";
+import { useLoaded } from "../workbench/load";
 import "./why.css";
 
 /** Returns the current explanation for a symbol or a basket, an error message, or null while it loads. */
@@ -128,7 +132,8 @@ export function showPosition(p: Position): void {
 }
 
 function PositionDialog({ of: p }: { of: Position }) {
-  const exits = useOwnExits(p.symbol, p);
+  const { data: preview } = useLoaded(holds(p) ? positionName(p) : null, () => api.previewPosition(p));
+  const exits = useOwnExits(p.symbol, p, null, preview);
   const controlled = holds(p) && may("trade");
   const save = async () => {
     await api.setOwnExits(p, exits.changes);
@@ -142,7 +147,12 @@ function PositionDialog({ of: p }: { of: Position }) {
   return (
     <DialogForm
       title={positionName(p)}
-      {...(exits.edited && { action: "Save prices", ready: exits.valid, run: save, note: <MoneyBadge /> })}
+      {...(exits.edited && {
+        action: exits.preceded ? "Save anyway" : "Save prices",
+        ready: exits.valid,
+        run: save,
+        note: <MoneyBadge />,
+      })}
     >
       {p.held_since > 0 && (
         <PositionOutcome
@@ -156,6 +166,8 @@ function PositionDialog({ of: p }: { of: Position }) {
           }
         >
           {controlled && exits.fields}
+          {controlled && exits.preceded && <SettingsLink of={p} />}
+          {preview?.purchases && <PlacedPurchases symbol={p.symbol} rows={preview.purchases} />}
         </PositionOutcome>
       )}
       {part(p.short ? "Why it sold short" : "Why it bought", p.entry_decision, "No entry decision was recorded.")}
@@ -163,6 +175,21 @@ function PositionDialog({ of: p }: { of: Position }) {
         ? part(p.short ? "Why it covered" : "Why it sold", p.exit_decision, "No exit decision was recorded.")
         : part(p.short ? "Latest buy order" : "Latest sell order", p.exit_decision, "The position is still open.")}
     </DialogForm>
+  );
+}
+
+/** Leads to the settings that sell a position before its own prices. */
+function SettingsLink({ of: p }: { of: Position }) {
+  const book = statuses.value.get(p.symbol)?.books.find((b) => b.book === p.book);
+  const open = () => (book?.basket ? changeBasket(p.book) : changeStrategy(p.symbol, p.book));
+  return (
+    <Notice>
+      To sell later,{" "}
+      <button type="button" class="link" onClick={open}>
+        change the settings of {p.book}
+      </button>
+      . They apply to all its positions{book?.strategy === "naive" && ", but do not raise an open sell order"}.
+    </Notice>
   );
 }
 

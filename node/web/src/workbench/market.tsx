@@ -16,7 +16,7 @@ export function MarketChoice({ market }: { market: Market }) {
   const end = Math.max(0, ...rows.map((r) => r.to_us)) || Date.now() * 1000;
   const from = setup.from || Math.min(...rows.map((r) => r.from_us));
   const period = Number.isFinite(from) ? periodText(from, (setup.to || end) - 1) : "All history";
-  const basket = setup.symbols.length > 0 ? `${setup.hold} of ${setup.symbols.length}` : "Alone";
+  const basket = setup.symbols.length > 0 ? `${setup.hold} of ${setup.symbols.length}` : "1 symbol";
   const down = <Icon name="down" />;
   return (
     <>

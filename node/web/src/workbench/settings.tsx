@@ -64,7 +64,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
           {active.length === 0 && (
             <span>
               {" "}
-              <span class="dim">{declared ? "The script's exits" : perpetual ? "Margin stop" : "No exits"}</span>
+              <span class="dim">{declared ? "The script's exits" : perpetual ? "Margin stop" : "No stop-loss"}</span>
             </span>
           )}
           {t.request.slippage && (

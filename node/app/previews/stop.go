@@ -1,8 +1,9 @@
-package control
+package previews
 
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
@@ -10,18 +11,22 @@ import (
 	"hedgehog/node/app/service"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/builtin/dca"
 )
 
-// PreviewStop returns what the stops of a built-in strategy would lose in a steady fall from the present price.
-func (st *Settings) PreviewStop(ctx context.Context, request api.StopPreviewRequest) (api.StopPreview, error) {
-	rules, err := st.symbols.Rules(request.Symbol)
+// priceTimeout is how long Stop waits for the exchange.
+const priceTimeout = 5 * time.Second
+
+// Stop returns what the stops of a built-in strategy would lose in a steady fall from the present price.
+func (pv *Previews) Stop(ctx context.Context, request api.StopPreviewRequest) (api.StopPreview, error) {
+	rules, err := pv.Symbols.Rules(request.Symbol)
 	if err != nil {
 		return api.StopPreview{}, err
 	}
 	if rules.Perpetual() {
 		return api.StopPreview{}, service.Invalid("symbol %s: want a spot symbol", rules.Name)
 	}
-	c := backtest.Config{Symbol: rules, Commission: st.books.Fees.Stored(ctx, rules.Name)}
+	c := backtest.Config{Symbol: rules, Commission: pv.Books.Fees.Stored(ctx, rules.Name)}
 	c.Settings, err = strategy.DefaultSettings(builtin.Default).Merge(request.Trading)
 	if err == nil {
 		c.Definition, err = builtin.Find(c.Settings.Strategy)
@@ -29,9 +34,9 @@ func (st *Settings) PreviewStop(ctx context.Context, request api.StopPreviewRequ
 	if err != nil {
 		return api.StopPreview{}, fmt.Errorf("%w: %w", service.ErrSettings, err)
 	}
-	reading, cancel := context.WithTimeout(exchange.WithLowPriority(ctx), checkTimeout)
+	reading, cancel := context.WithTimeout(exchange.WithLowPriority(ctx), priceTimeout)
 	defer cancel()
-	prices, err := st.prices.Recent(reading)
+	prices, err := pv.Prices.Recent(reading)
 	if err != nil {
 		return api.StopPreview{}, &service.Error{Kind: service.ErrExchange, Text: fmt.Sprintf("the exchange has not sent the price of %s: %v", rules.Name, err)}
 	}
@@ -42,5 +47,9 @@ func (st *Settings) PreviewStop(ctx context.Context, request api.StopPreviewRequ
 	if err != nil {
 		return api.StopPreview{}, fmt.Errorf("%w: %w", service.ErrSettings, err)
 	}
-	return api.StopPreview{Invested: fall.Invested, Loss: fall.Loss}, nil
+	preview := api.StopPreview{Invested: fall.Invested, Loss: fall.Loss}
+	if c.Definition == &dca.Definition {
+		preview.Purchases, err = dca.Purchases(strategy.Market{Symbol: rules, Fee: c.Commission, Price: prices[rules.Name]}, &c.Settings)
+	}
+	return preview, err
 }
