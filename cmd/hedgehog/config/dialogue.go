@@ -106,11 +106,19 @@ func (d *Dialogue) Yes(question string) bool {
 	return strings.HasPrefix(strings.ToLower(d.Text(question, "no")), "y")
 }
 
-// Confirm ends the dialogue unless the user types the words.
+// Confirm asks until the user types the words, or ends the dialogue with "no". A typing error must not cost the earlier answers.
 func (d *Dialogue) Confirm(words string) {
-	if !strings.EqualFold(d.Text("Type "+words+" to confirm", ""), words) {
-		d.Fail(errors.New("not confirmed"))
-	}
+	d.Repeat(func() error {
+		answer := d.Text("Type "+words+" to confirm", "")
+		switch strings.ToLower(answer) {
+		case strings.ToLower(words):
+		case "no", "n":
+			d.Fail(errors.New("not confirmed"))
+		default:
+			return fmt.Errorf("want %s, or no to quit without a change", words)
+		}
+		return nil
+	})
 }
 
 // Choose returns the index of the chosen option. initial is the index of the default.

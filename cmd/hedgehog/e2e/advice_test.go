@@ -135,7 +135,8 @@ func (u advisee) startNode(line string) {
 }
 
 func (u advisee) addHeartbeat(string) {
-	d := u.services.setup(u.terminals, turn{"Change.*3 alerts", "3"}, turn{"bot's token", ""}, turn{"ping URL", u.services.heartbeat})
+	d := u.services.setup(u.terminals, turn{"Change.*3 alerts", "3"}, turn{"bot's token", ""}, turn{"Report each", ""},
+		turn{"ping URL", u.services.heartbeat})
 	d.finish(0, "restart the node")
 	u.nodes["a"].end(os.Interrupt)
 	u.startNode("hedgehog node")
@@ -254,7 +255,7 @@ func TestAdviceSolvesItsProblem(t *testing.T) {
 		"--balance", "USDT=10000,USDC=1000", "--order-limit", "1000", "--weight-limit", "60000")
 	ts, _ := s.server("a")
 	limits := []turn{{`Asset \[`, "USDT"}, {"Invest at most", "5000"}, {"daily loss of", ""}}
-	alerts := []turn{{"bot's token", setupBotToken}, sendCode, {"ping URL", ""}}
+	alerts := []turn{{"bot's token", setupBotToken}, sendCode, {"Report each", ""}, {"ping URL", ""}}
 	account := []turn{{"Exchange", "binance"}, {"Money", "3"}}
 	s.setup(ts, slices.Concat(account, binanceKey, alerts, limits, liveWords)...).finish(0, "REAL MONEY")
 	for _, a := range firstAdvice {

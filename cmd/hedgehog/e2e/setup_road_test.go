@@ -124,6 +124,7 @@ func TestSetupWithAGroupAndAnAccountThatCannotTradeUSDT(t *testing.T) {
 	start := d.await(`/start@my_bot \d{8}`)
 	s.telegram.Write(strangerChat, strings.Replace(start, "my_bot", "other_bot", 1))
 	s.telegram.Write(-1001, start)
+	d.answer(turn{"Report each", ""})
 	d.answer(turn{"ping URL", ""}, turn{`Asset \[USDC\]`, "usdt"}, turn{"only with USDC.*Asset", ""}, turn{"Invest at most", "100"},
 		turn{"daily loss", "5%"}, turn{"not a percentage.*daily loss", "7"}, liveWords[0])
 	d.finish(0, "USDC: budget 100, daily loss 7.*chat -1001")
@@ -179,15 +180,21 @@ func TestAdviceToBeginAgainWithPlayMoney(t *testing.T) {
 	ts.nodes["a"].end(os.Interrupt)
 
 	same := []turn{{"Change", "1"}, {"Exchange", ""}, {"Money", ""}}
-	advice := regexp.MustCompile(`amount in (\S+),(?s:.*)(wallet: \S+)`).FindStringSubmatch(s.setup(ts, same...).finish(0, `To begin again.*wallet: \S+\s`))
-	file, err := os.ReadFile(advice[1])
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(advice[1], append(file, advice[2]+"\n"...), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s.setup(ts, append(same, turn{"archives.*Type yes", "yes"})...).finish(0, "hedgehog node")
+	s.setup(ts, append(same, turn{"Begin again", ""})...).finish(0, "hedgehog node")
+	d := s.setup(ts, append(same, turn{"Begin again", "yes"}, turn{"Play money in USDT", "5000"})...)
+	d.answer(turn{"another amount.*Play money", "700"}, turn{"archives.*Type yes", "yes"})
+	d.finish(0, "dca on XRPUSDT: budget 400")
+	d = s.setup(ts, append(same, turn{"Begin again", "yes"}, turn{`USDT \[10000`, ""}, turn{"Type yes", "yes"})...)
+	d.finish(0, "hedgehog node")
 	ts.start("hedgehog node")
 	hasBegunWith("10000")
+}
+
+func TestSetupAsksForAlertsAgainInsteadOfEnding(t *testing.T) {
+	t.Parallel()
+	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT")
+	ts, _ := s.server("a")
+	d := s.setup(ts, slices.Concat([]turn{{"Exchange", "1"}, {"Money", "3"}}, binanceKey, skipAlerts, liveLimits)...)
+	d.answer(slices.Concat([]turn{{"Continue anyway", ""}}, s.alertTurns(), liveWords)...)
+	d.finish(0, "budget 500.*chat 42.*each purchase and sale")
 }

@@ -29,7 +29,7 @@ var (
 )
 
 func (s *services) alertTurns() []turn {
-	return []turn{{"bot's token", setupBotToken}, sendCode, {"ping URL", s.heartbeat}}
+	return []turn{{"bot's token", setupBotToken}, sendCode, {"Report each", "1"}, {"ping URL", s.heartbeat}}
 }
 
 // buyOnce buys the symbol as soon as the node is ready.
@@ -52,19 +52,20 @@ func (s *services) goLive(ts *terminals, exchange, symbol string, account []turn
 	before := filesBelow(s.t, ts.home, setupFiles)
 	turns := slices.Concat([]turn{{"PAPER.*chat 42.*Change", "1"}, {"Exchange", ""}, {"Money", "3"}}, account, liveLimits)
 	d = s.setup(ts, turns...)
-	d.answer(turn{"limits stay.*brake 20.*archives.*1 open position.*Type REAL MONEY", "yes"})
+	d.answer(turn{"limits stay.*brake 20.*archives.*1 open position.*Type REAL MONEY", "yes"}, turn{"or no to quit.*Type", "no"})
 	d.finish(1, "nothing was changed")
 	if !maps.Equal(filesBelow(s.t, ts.home, setupFiles), before) {
 		s.t.Fatal("files have changed without a confirmation")
 	}
 
-	d = s.setup(ts, slices.Concat(turns, liveWords)...)
+	d = s.setup(ts, slices.Concat(turns, []turn{{"Type REAL MONEY", "REAL MONY"}}, liveWords)...)
 	d.await("Stop your node")
 	ts.nodes["a"].end(os.Interrupt)
-	d.finish(0, "REAL MONEY.*USDT: budget 500, daily loss 25.*cluster init")
+	d.finish(0, "REAL MONEY.*USDT: budget 500, daily loss 25.*are stopped.*dca on "+symbol+": budget 400")
 	ts.start("hedgehog node")
 	ts.buyOnce(symbol)
 	s.awaitFill("BUY")
+	s.awaitMessage("(?s)REAL MONEY.*" + symbol + "/dca/.*bought")
 	ts.expect("hedgehog halt --reason holiday", 0)
 	s.awaitMessage("(?s)REAL MONEY.*holiday")
 	s.setup(ts, turn{"Change", "1"}, turn{"Exchange", ""}, turn{"Money", "1"}).finish(1, "1 open position with REAL MONEY")
@@ -116,7 +117,7 @@ func TestSetupLeadsToRealMoneyAtBinanceAndToACluster(t *testing.T) {
 		d := s.setup(other, binanceKey...)
 		d.answer(turn{"bot's token", setupBotToken}, turn{"another server", ""}, turn{"chat's id", fmt.Sprint(userChat)})
 		code := strings.TrimPrefix(s.awaitMessage(`setup is \d+`), "setup is ")
-		d.answer(turn{"The code", code}, turn{"ping URL", ""}, turn{"Access token", token})
+		d.answer(turn{"The code", code}, turn{"Report each", "1"}, turn{"ping URL", ""}, turn{"Access token", token})
 		d.finish(0, "Start the node")
 		other.start("hedgehog node")
 	}

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"hedgehog/exchange/human"
@@ -20,6 +22,9 @@ func (p *plan) hasAlerts() bool {
 func (s *setup) askAlerts() {
 	s.Sayf("\nFor alerts in Telegram, you need a bot: send /newbot to @BotFather. Enter skips this step.")
 	s.Repeat(s.askTelegram)
+	if len(s.node.Alerts.TelegramChats) > 0 {
+		s.askTradeMessages()
+	}
 	s.Sayf("\nA dead server sends no alerts, so let a service such as healthchecks.io watch its heartbeat. Enter skips this step.")
 	s.Repeat(s.askHeartbeat)
 }
@@ -53,7 +58,45 @@ func (s *setup) askTelegram() error {
 	return nil
 }
 
-// enableSummary turns on the daily summary. Without it, the only messages about trades would be those about stop-losses.
+// askTradeMessages asks whether each trade gets a message. The other kinds of alerts stay.
+func (s *setup) askTradeMessages() {
+	const yes, no = 0, 1
+	present := no
+	if s.reportsTrades() {
+		present = yes
+	}
+	chosen := s.Choose("Report each purchase and sale", present, "yes", "no")
+	if chosen == present {
+		return
+	}
+	kinds := withTrades(s.node.Alerts.Kinds, chosen == yes)
+	s.node.Alerts.Kinds = kinds
+	s.settings["alert-kinds"] = strings.Join(kinds, ",")
+}
+
+func (p *plan) reportsTrades() bool {
+	return hasKind(p.node.Alerts.Kinds, "entry") && hasKind(p.node.Alerts.Kinds, "exit")
+}
+
+func hasKind(kinds []string, kind string) bool {
+	return slices.ContainsFunc(kinds, func(k string) bool { return strings.EqualFold(k, kind) })
+}
+
+// withTrades returns the kinds of alerts with or without those for each trade. Stop-losses, which are exits too, are still reported.
+func withTrades(kinds []string, wanted bool) []string {
+	trades := []string{"entry", "exit"}
+	others := slices.DeleteFunc(slices.Clone(kinds), func(k string) bool { return hasKind(trades, k) })
+	switch {
+	case wanted:
+		return append(others, trades...)
+	case hasKind(others, "stop-loss"):
+		return others
+	default:
+		return append(others, "stop-loss")
+	}
+}
+
+// enableSummary turns on the daily summary.
 func (s *setup) enableSummary() {
 	at := alerts.Clock(8 * 60)
 	s.node.Alerts.Summary, s.settings["alert-summary"] = &at, at.String()

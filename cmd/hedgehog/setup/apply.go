@@ -121,7 +121,7 @@ func (s *setup) restart(node runner) error {
 	if err != nil {
 		return errors.Join(err, former.restore())
 	}
-	s.Sayf("\nStarting the node ...")
+	s.Sayf("\nApplying your answers ...")
 	failure := s.start(node)
 	if failure == nil {
 		return nil

@@ -149,9 +149,7 @@ func (s *setup) confirmRealMoney() {
 	if s.needsReport() {
 		s.announceReport()
 	}
-	if !s.hasAlerts() && !s.Yes("Without alerts, nobody tells you when a stop-loss fails. Continue anyway?") {
-		s.Fail(errors.New("not confirmed"))
-	}
+	s.confirmMissingAlerts()
 	unverified := s.exchange().Unverified && !s.exchange().RealFutures()
 	if unverified {
 		s.Sayf("Nobody has verified Hedgehog at %s yet, so a stop-loss might fail, or two nodes might trade the same symbol.\n"+
@@ -163,6 +161,17 @@ func (s *setup) confirmRealMoney() {
 	s.Sayf("This allows orders with REAL MONEY at %s. You can lose all that you invest.", s.node.Exchange)
 	s.Confirm("REAL MONEY")
 	s.permission = &api.RealMoneyQuery{Unverified: unverified}
+}
+
+// confirmMissingAlerts asks for alerts until there are some, or the user does without them.
+func (s *setup) confirmMissingAlerts() {
+	for s.Err == nil && !s.hasAlerts() {
+		accepted := s.Yes("Without alerts, nobody tells you when a stop-loss fails. Continue anyway?")
+		if accepted {
+			return
+		}
+		s.askAlerts()
+	}
 }
 
 // set changes these limits, and keeps the cluster's others.

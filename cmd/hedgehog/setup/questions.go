@@ -6,6 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
+	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -73,6 +76,9 @@ func (s *setup) askChange() {
 	if s.lacksToken() {
 		s.Sayf("\nCommands have no valid access token. To store only that, press Enter here; the next question asks for it.")
 	}
+	if s.before.Account.Wallet != nil && !s.before.cluster {
+		s.Sayf("\nTo begin again with play money, choose 1, and keep the exchange and the money.")
+	}
 	chosen := s.Choose("Change", nothing, "exchange or money", "API key", "alerts", "limits", "nothing")
 	if s.lacksToken() {
 		s.askToken()
@@ -120,6 +126,9 @@ func (s *setup) askAccount() {
 		return s.checkExchange()
 	})
 	s.checkAccount()
+	if !s.newAccount && s.before.Account.Wallet != nil {
+		s.offerNewWallet()
+	}
 	s.askKey()
 	s.completeAccount()
 }
@@ -140,9 +149,6 @@ func (s *setup) checkAccount() {
 	otherID := s.account.ID != "" && former.ID != "" && s.account.ID != former.ID
 	s.newAccount = !s.before.isNew() && (former.Exchange != s.exchange().Name || otherID || s.wantsOtherWallet(former))
 	switch {
-	case !s.newAccount && former.Wallet != nil && s.Err == nil:
-		s.Sayf("\nThe node keeps its play money, positions and profits. To begin again, put another amount in %s,\n"+
-			"and give the same answers here:\n  wallet: [USDT=%s]", s.path, otherAmount(former.Wallet["USDT"]))
 	case !s.newAccount:
 	case s.before.cluster:
 		s.Fail(fmt.Errorf("the cluster trades with %s; %w", former, errCluster))
@@ -155,15 +161,48 @@ func (s *setup) checkAccount() {
 
 // wantsOtherWallet reports whether the configuration has other play money than an account began with.
 func (s *setup) wantsOtherWallet(a replicated.Account) bool {
-	return a.Wallet != nil && s.c.IsSet("wallet") && !a.BeganWith(s.node.Wallet)
+	chosen := s.c.IsSet("wallet") || s.settings["wallet"] != ""
+	return a.Wallet != nil && chosen && !a.BeganWith(s.node.Wallet)
 }
 
-// otherAmount returns an example of play money that differs from the present amount.
-func otherAmount(present decimal.Decimal) string {
-	if present.String() == "5000" {
-		return "10000"
+// offerNewWallet asks whether to begin again with play money. Accounts with play money are told apart by what they began with, so
+// one amount must change.
+func (s *setup) offerNewWallet() {
+	wanted := s.Yes("Begin again with new play money, and without the present positions and profits?")
+	if !wanted {
+		return
 	}
-	return "5000"
+	if os.Getenv("HEDGEHOG_WALLET") != "" {
+		s.Fail(errors.New("the environment variable HEDGEHOG_WALLET would override your answers: unset it"))
+	}
+	wallet := maps.Clone(s.before.Account.Wallet)
+	asset := "USDT"
+	if i := slices.IndexFunc(cashAssets, func(a string) bool { return wallet[a].Sign() > 0 }); i >= 0 {
+		asset = cashAssets[i]
+	}
+	former := wallet[asset]
+	s.Repeat(func() error {
+		wallet[asset] = s.askAmount("Play money in "+asset, otherAmount(former))
+		if wallet[asset].Equal(former) {
+			return fmt.Errorf("want another amount than last time, such as %s", former.Add(decimal.New(1, 0)))
+		}
+		return nil
+	})
+	var amounts []string
+	for _, name := range slices.Sorted(maps.Keys(wallet)) {
+		amounts = append(amounts, name+"="+wallet[name].String())
+	}
+	s.node.Wallet = wallet
+	s.settings["wallet"] = strings.Join(amounts, ",")
+	s.checkAccount()
+}
+
+// otherAmount proposes play money that differs from the present amount.
+func otherAmount(present decimal.Decimal) decimal.Decimal {
+	if usual := decimal.New(10000, 0); !present.Equal(usual) {
+		return usual
+	}
+	return decimal.New(5000, 0)
 }
 
 // completeAccount asks for the alerts, the limits and the confirmation, where the account needs them.
@@ -201,7 +240,7 @@ func (s *setup) announceSwitch() {
 		}
 		return err
 	}))
-	s.Sayf("Strategies whose symbols the new exchange has stay, stopped. Check their budgets with 'hedgehog trade list' before you start them.")
+	s.Sayf("All strategies are stopped. Those that stay keep their settings.")
 }
 
 // withClient calls check with a client of the exchange, unless the dialogue has ended.

@@ -58,3 +58,19 @@ func typeLine(t *testing.T, line string) {
 		_ = input.Close()
 	})
 }
+
+func TestAnswerAboutTradesKeepsOtherAlerts(t *testing.T) {
+	for _, test := range []struct {
+		kinds  string
+		wanted bool
+		want   string
+	}{
+		{"critical Exit", true, "critical entry exit"},
+		{"critical entry exit", false, "critical stop-loss"},
+		{"stop-loss entry exit", false, "stop-loss"},
+	} {
+		if got := strings.Join(withTrades(strings.Fields(test.kinds), test.wanted), " "); got != test.want {
+			t.Errorf("%+v: got %s", test, got)
+		}
+	}
+}

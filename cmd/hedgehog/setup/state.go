@@ -15,6 +15,7 @@ import (
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/manual"
 )
 
 // state is what a data directory has.
@@ -25,6 +26,7 @@ type state struct {
 	cluster  bool // there are other nodes
 	tokens   []replicated.Token
 	symbols  []string // of strategies and baskets, sorted
+	budgets  []string // a line for each strategy and basket
 	holding  int      // the number of positions that hold something
 }
 
@@ -63,7 +65,7 @@ func readState(ctx context.Context, dir string) (state, error) {
 	return s, err
 }
 
-// readSettings reads the tokens and the symbols.
+// readSettings reads the tokens, the symbols and the budgets.
 func readSettings(ctx context.Context, db *replicated.DB, s *state) error {
 	stored, err := db.ClusterState(ctx)
 	if err != nil {
@@ -74,10 +76,16 @@ func readSettings(ctx context.Context, db *replicated.DB, s *state) error {
 		if len(settings.Books) > 0 {
 			symbols = append(symbols, settings.Symbol)
 		}
+		for _, b := range settings.Books {
+			if !b.Basket && b.Strategy != manual.Name {
+				s.budgets = append(s.budgets, fmt.Sprintf("%s on %s: budget %s", b.Book, settings.Symbol, b.Budget))
+			}
+		}
 	}
 	baskets, err := db.Baskets(ctx)
 	for _, b := range baskets {
 		symbols = append(symbols, b.Symbols...)
+		s.budgets = append(s.budgets, fmt.Sprintf("%s: budget %s", b.Settings.Book, b.Settings.Budget))
 	}
 	slices.Sort(symbols)
 	s.tokens, s.symbols = stored.Tokens, slices.Compact(symbols)

@@ -49,13 +49,16 @@ func (s *setup) describe(now state) {
 	row("Alerts", cmp.Or(strings.Join(services, ", "), "none"))
 	if s.hasAlerts() {
 		row("Summary", s.summaryTime())
+		if s.reportsTrades() {
+			row("Trades", "each purchase and sale is reported")
+		}
 	}
 	heartbeat, process := "set", "running"
 	if s.node.Alerts.HeartbeatURL == "" {
 		heartbeat = "none, so nobody tells you when this server dies"
 	}
 	if !s.running {
-		process = "stopped"
+		process = "not running"
 	}
 	row("Heartbeat", heartbeat)
 	row("Node", process)
@@ -83,20 +86,16 @@ func (s *setup) conclude() error {
 	if text := now.Account.Switch.Abandoned; s.newAccount && text != "" {
 		s.Sayf("\nwarning: %s", text)
 	}
-	sudo := ""
-	if s.service {
-		sudo = "sudo "
-	} else if config.HasOtherDirectory(s.node.DataDir) {
+	if s.newAccount && len(now.budgets) > 0 {
+		s.Sayf("\nThese strategies are stopped. Check their budgets before you start them:\n  %s", strings.Join(now.budgets, "\n  "))
+	}
+	if !s.service && config.HasOtherDirectory(s.node.DataDir) {
 		s.Sayf("\nRun your commands in another directory: here, some would use the data in .hedgehog.")
 	}
 	if !s.running {
 		s.Sayf("\nStart the node, and keep it running:\n  %s", s.startCommand())
 	}
 	s.describeLogin()
-	if !now.cluster && !command.InContainer() {
-		s.Sayf("\nTo add two more servers, stop the node, run '%shedgehog cluster init', and start it again.\n"+
-			"On each new server, run '%[1]shedgehog join TOKEN' and '%[1]shedgehog setup'. Your positions stay.", sudo)
-	}
 	return nil
 }
 
