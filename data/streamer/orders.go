@@ -73,6 +73,9 @@ func (s orderSink) Connected(context.Context) error {
 
 // OrderUpdate publishes u.
 func (s orderSink) OrderUpdate(ctx context.Context, u *exchange.OrderUpdate) error {
+	for _, f := range u.Fills {
+		s.log.Debug("order filled", "symbol", u.Symbol, "side", u.Side, "quantity", f.Quantity, "price", f.Price)
+	}
 	if err := s.bus.Publish(ctx, bus.Orders(u.Symbol), u); err != nil {
 		return err
 	}

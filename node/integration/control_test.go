@@ -39,7 +39,7 @@ func TestUserSellsAPartAndMovesTheStop(t *testing.T) {
 					{changesManual("close", `"keep":"6"`), `"held":"6.09"`, reduced + ", stop 94"},
 					{changesManual("exits", `"own_stop":"0"`), "has no stop", reduced},
 					{setsBook("manual", `"stop_loss":"0.05"`), "→ 95", reduced + ", stop 95"},
-					{changesManual("exits", `"own_stop":"91"`), "settings at 95 is nearer", reduced + ", stop 95"},
+					{changesManual("exits", `"own_stop":"91"`), "stop at 95 comes first", reduced + ", stop 95"},
 					{setsBook("manual", `"stop_loss":"0.2"`), "stop 95 → 91", reduced + ", stop 91"},
 				} {
 					_, answer := r.call(step.route, step.body)

@@ -83,8 +83,8 @@ func (j *judge) excuses(b *ownBook, oneOf []alertKind) bool {
 var (
 	warnsOfLooserStop = regexp.MustCompile(`\bstop \S+ → |(loses|has) its (trailing )?stop|has a wider (trailing )?stop|its exits are off`)
 	warnsOfNoStop     = regexp.MustCompile(`has no stop`)
-	warnsOfNearerStop = regexp.MustCompile(`nearer than the own stop`)
-	warnsOfNearerSale = regexp.MustCompile(`nearer than the own target`)
+	warnsOfNearerStop = regexp.MustCompile(`Your stop has no effect`)
+	warnsOfNearerSale = regexp.MustCompile(`Your target has no effect`)
 	warnsOfKeptCoins  = regexp.MustCompile(`stay in limit orders`)
 )
 

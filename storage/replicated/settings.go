@@ -273,11 +273,7 @@ func (c *SettingsChange) changeBooks(s *Settings, version strategy.ClusterVersio
 		}
 		if c.RemoveBook {
 			if b.Status != strategy.Off {
-				advice := "shut it down first"
-				if b.Status == strategy.Shutdown {
-					advice = fmt.Sprintf("wait until it has sold its positions, or use 'hedgehog trade stop %s --book %s --sell'", s.Symbol, b.Book)
-				}
-				return fmt.Errorf("%w: book %s of %s is %s: %s", ErrConflict, b.Book, s.Symbol, b.Status, advice)
+				return stillTrading(s.Symbol, &b)
 			}
 			books = slices.Delete(books, i, i+1)
 			break
@@ -289,6 +285,20 @@ func (c *SettingsChange) changeBooks(s *Settings, version strategy.ClusterVersio
 	}
 	s.Books = books
 	return nil
+}
+
+// stillTrading returns the error for the removal of a book that is not off.
+func stillTrading(symbol string, b *strategy.Settings) error {
+	if b.Status == strategy.Shutdown {
+		return fmt.Errorf("%w: %s on %s is still finishing: wait until its positions have closed, or %s",
+			ErrConflict, b.Book, symbol, saleAdvice(symbol, b.Book))
+	}
+	return fmt.Errorf("%w: %s on %s is still trading: first run 'hedgehog trade finish %[3]s --book %[2]s'", ErrConflict, b.Book, symbol)
+}
+
+// saleAdvice names the book, so that the command does not sell the positions of the symbol's other books.
+func saleAdvice(symbol, book string) string {
+	return fmt.Sprintf("sell them with 'hedgehog trade stop %s --book %s --sell'", symbol, book)
 }
 
 // replaceBooks stores the changed books of a symbol. A book that was removed or has another strategy loses its
@@ -309,9 +319,13 @@ func replaceBooks(ctx context.Context, tx sqlite.Tx, symbol string, before, afte
 		if open > 0 && exchange.IsPerpetual(symbol) {
 			return fmt.Errorf("%w: %s has an open position: %s", ErrConflict, old.Book, removalAdvice(symbol, old.Book))
 		}
+		if open > 0 && at >= 0 {
+			return fmt.Errorf("%w: %s on %s has open positions of strategy %s: wait until they have closed, or choose another name with --book",
+				ErrConflict, old.Book, symbol, old.Strategy)
+		}
 		if open > 0 {
-			return fmt.Errorf("%w: book %s of %s has %d open positions of strategy %s: shut it down first, or create another book",
-				ErrConflict, old.Book, symbol, open, old.Strategy)
+			return fmt.Errorf("%w: %s on %s has open positions: wait until they have closed, or %s",
+				ErrConflict, old.Book, symbol, saleAdvice(symbol, old.Book))
 		}
 		if err := clearMemory(ctx, tx, symbol, old.Book); err != nil {
 			return err

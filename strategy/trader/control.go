@@ -113,9 +113,9 @@ func (b Control) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (st
 		warn("The position has no stop until its trailing stop starts.")
 	case p.Stop.IsZero() || !p.Better(stop, p.Stop):
 	case p.Stopped(stop, p.MarginStop):
-		warn("The margin stop at %s is nearer than the own stop, so it applies.", stop)
+		warn("Your stop has no effect: the margin stop at %s comes first.", stop)
 	default:
-		warn("The stop of the settings at %s is nearer than the own stop, so it applies.", stop)
+		warn("Your stop has no effect: the strategy's stop at %s comes first.", stop)
 	}
 	if reason := b.whyStopCannotRest(p.Number); reason != "" {
 		warn("The stop works only while a node runs, because %s.", reason)
@@ -137,10 +137,10 @@ func (b Control) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (st
 		warn("The script %s sets stops too, and can tighten this one.", b.definition.Name)
 	}
 	if p.Target.Sign() > 0 && p.Better(p.Target, target) {
-		warn("The take-profit of the settings at %s is nearer than the own target, so it applies.", target)
+		warn("Your target has no effect: the strategy's take-profit at %s comes first.", target)
 	}
 	if withdrawn := p.WithdrawnTakeProfit(exits, now); p.Target.Sign() > 0 && withdrawn.Sign() > 0 && p.Better(p.Target, withdrawn) {
-		warn("The take-profit at %s is nearer than the own target, so it applies once take_profit_unless is false.", p.RoundTarget(symbol, withdrawn))
+		warn("Your target has no effect once take_profit_unless is false: the take-profit at %s then comes first.", p.RoundTarget(symbol, withdrawn))
 	}
 	for i := range p.Orders {
 		o := &p.Orders[i]

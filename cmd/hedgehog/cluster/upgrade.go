@@ -320,6 +320,6 @@ func (u *upgrade) report(e upgradeEvent, format string, args ...any) error {
 	if u.context.Bool("json") {
 		return json.NewEncoder(u.context.App.Writer).Encode(e)
 	}
-	_, err := fmt.Fprintf(u.context.App.Writer, format+"\n", args...)
+	_, err := fmt.Fprintf(command.Prose(u.context.App.Writer), format+"\n", args...)
 	return err
 }

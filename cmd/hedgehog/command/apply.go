@@ -61,7 +61,7 @@ func PrintEffects(c *cli.Context, e *api.Effects) {
 		if !strings.HasPrefix(line, api.EffectPrefix) {
 			_, _ = fmt.Fprintln(c.App.ErrWriter, line)
 		} else if !c.Bool("json") {
-			_, _ = fmt.Fprintln(c.App.Writer, line)
+			_, _ = fmt.Fprintln(Prose(c.App.Writer), line)
 		}
 	}
 }

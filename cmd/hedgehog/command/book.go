@@ -212,7 +212,7 @@ func NameRealMoney(c *cli.Context, node *api.Client) {
 		return
 	}
 	if a, err := node.Account(c.Context); err == nil && a.Money == strategy.RealMoney {
-		_, _ = fmt.Fprintf(c.App.Writer, "%s: orders go to account %s at %s\n", a.Money.Label(), a.ID, a.Exchange)
+		_, _ = fmt.Fprintf(Prose(c.App.Writer), "%s: orders go to account %s at %s\n", a.Money.Label(), a.ID, a.Exchange)
 	}
 }
 

@@ -31,11 +31,12 @@ func Logger(c *cli.Context) (*slog.Logger, error) {
 			format = "text"
 		}
 	}
+	out := withFolding(c.App.ErrWriter, false)
 	switch format {
 	case "text":
-		return slog.New(slog.NewTextHandler(c.App.ErrWriter, options)), nil
+		return slog.New(slog.NewTextHandler(out, options)), nil
 	case "json":
-		return slog.New(slog.NewJSONHandler(c.App.ErrWriter, options)), nil
+		return slog.New(slog.NewJSONHandler(out, options)), nil
 	default:
 		return nil, UsageErrorf(c, "--log-format %q: want auto, text or json", format)
 	}

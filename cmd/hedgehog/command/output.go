@@ -15,6 +15,19 @@ type Output struct {
 	Raw io.Writer
 
 	queue *logqueue.Queue // on the way to Raw, or nil; see QueueOutput
+	folds bool            // see Prose
+}
+
+// Prose returns a writer that breaks long lines between words if w is a terminal. Do not use it for JSON, CSV or scripts.
+func Prose(w io.Writer) io.Writer { return withFolding(w, true) }
+
+func withFolding(w io.Writer, folds bool) io.Writer {
+	o, ok := w.(Output)
+	if !ok {
+		return w
+	}
+	o.folds = folds
+	return o
 }
 
 func (o Output) Write(p []byte) (int, error) {
@@ -22,7 +35,11 @@ func (o Output) Write(p []byte) (int, error) {
 	if o.queue != nil {
 		to = o.queue
 	}
-	if _, err := to.Write(bytes.Map(visible, p)); err != nil {
+	text := bytes.Map(visible, p)
+	if o.folds {
+		text = []byte(Fold(string(text), Width(o.Raw)))
+	}
+	if _, err := to.Write(text); err != nil {
 		return 0, err
 	}
 	return len(p), nil

@@ -11,6 +11,7 @@ import (
 	"github.com/charmbracelet/x/ansi"
 	"github.com/charmbracelet/x/term"
 
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 )
 
@@ -21,6 +22,7 @@ type Screen struct {
 	Width int
 
 	layouts map[int]Layout // by the offset of their table
+	code    string         // see EndWithCode
 }
 
 // Width returns the number of columns of the terminal that w writes to. It returns 0 for pipes and files, whose text must not
@@ -54,6 +56,15 @@ func Sentence(w io.Writer, format string, args ...any) {
 	_, _ = fmt.Fprintln(w, text) // Write reports errors
 }
 
+// EndWithCode writes the last text of an output. Its lines are never broken, since users copy them.
+func EndWithCode(w io.Writer, code string) {
+	if s, ok := w.(*Screen); ok && s.layouts != nil {
+		s.code = code
+		return
+	}
+	_, _ = io.WriteString(w, code) // Write reports errors
+}
+
 // fitted returns what text writes, with each table fitted to the width. A table is a run of lines with tabs.
 func fitted(text func(io.Writer), width int) string {
 	in, out := &Screen{Width: width, layouts: make(map[int]Layout)}, &Screen{Width: width}
@@ -67,11 +78,11 @@ func fitted(text func(io.Writer), width int) string {
 			continue
 		}
 		writeFitted(out, rows, in.layouts[start])
-		out.WriteString(line)
+		out.WriteString(Fold(line, width))
 		rows, start = nil, offset
 	}
 	writeFitted(out, rows, in.layouts[start])
-	return out.String()
+	return out.String() + in.code
 }
 
 func writeFitted(out *Screen, rows [][]string, l Layout) {
@@ -79,9 +90,13 @@ func writeFitted(out *Screen, rows [][]string, l Layout) {
 		return
 	}
 	if slices.ContainsFunc(rows, func(row []string) bool { return len(row) != len(rows[0]) }) { // it has no columns to fit
-		for _, row := range rows {
-			out.WriteString(strings.Join(row, "\t") + "\n")
-		}
+		var aligned strings.Builder
+		_ = Write(&aligned, false, nil, func(w io.Writer) { // a Builder never fails
+			for _, row := range rows {
+				_, _ = fmt.Fprintln(w, strings.Join(row, "\t"))
+			}
+		})
+		out.WriteString(Fold(aligned.String(), out.Width))
 		return
 	}
 	titled := len(l.Minor)+len(l.Text)+len(l.Major) > 0
@@ -92,10 +107,10 @@ func writeFitted(out *Screen, rows [][]string, l Layout) {
 	if titled && slices.ContainsFunc(lines, func(line string) bool { return ansi.StringWidth(line) > out.Width }) {
 		writeRecords(out, rows, hidden)
 	} else {
-		out.WriteString(strings.Join(lines, "\n") + "\n")
+		out.WriteString(Fold(strings.Join(lines, "\n"), out.Width) + "\n")
 	}
 	if len(hidden) > 0 {
-		Sentence(out, "hidden: %s; to see them, add | cat", strings.Join(hidden, ", "))
+		Sentence(out, "%s in a wider window, or with | cat", human.Count(len(hidden), "more column"))
 	}
 }
 

@@ -70,14 +70,14 @@ func check(c *cli.Context, path string) error {
 	}
 	problems = sorted(append(problems, refused(c.Context, entries)...))
 	for _, p := range problems {
-		fmt.Fprintln(c.App.Writer, p.in(path))
+		fmt.Fprintln(command.Prose(c.App.Writer), p.in(path))
 	}
 	for _, p := range slices.Concat(unused(c, entries), unknownAlertKinds(entries), unusedVariables(c)) {
-		fmt.Fprintln(c.App.Writer, p.in(path))
+		fmt.Fprintln(command.Prose(c.App.Writer), p.in(path))
 	}
 	switch len(problems) {
 	case 0:
-		fmt.Fprintf(c.App.Writer, "%s: no mistakes in %d settings\n", path, len(entries))
+		fmt.Fprintf(command.Prose(c.App.Writer), "%s: no mistakes in %d settings\n", path, len(entries))
 		return nil
 	case 1:
 		return errors.New("one mistake")

@@ -58,7 +58,7 @@ func newCommand() *cli.Command {
 			if err := write(path, document(path, values), c.Bool("force")); err != nil {
 				return fmt.Errorf("write the configuration file: %w", err)
 			}
-			fmt.Fprintf(c.App.Writer, "%s written\n%sstart the node: hedgehog node --config %[1]s\n", path, missingFiles(values))
+			fmt.Fprintf(command.Prose(c.App.Writer), "%s written\n%sstart the node: hedgehog node --config %[1]s\n", path, missingFiles(values))
 			return nil
 		},
 	}

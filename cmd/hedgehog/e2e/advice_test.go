@@ -71,7 +71,7 @@ var firstAdvice = []advice{
 	{name: "sale of a strategy's coins", from: "sell XRPUSDT => run " + advisedQuoted,
 		then: []step{"positions XRPUSDT => no open positions"}},
 	{name: "removal with a position", given: append(dcaHolds("SOLUSDT"), "trade start SOLUSDT --strategy grid --budget 100",
-		"trade finish SOLUSDT --book dca"), from: "trade remove SOLUSDT --book dca => or use " + advisedQuoted,
+		"trade finish SOLUSDT --book dca"), from: "trade remove SOLUSDT --book dca => sell them with " + advisedQuoted,
 		then: []step{"trade list SOLUSDT => SOLUSDT +grid trading"}},
 	{name: "no stored trades", from: "trades ETHUSDT => to store them: " + advisedLine},
 	{name: "purchase without a flag", from: "buy ETHUSDT 50 => may mean:\n.*?  " + advisedLine, persists: true,

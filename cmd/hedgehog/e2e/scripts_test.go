@@ -59,7 +59,7 @@ func TestNodeStopsWhileScriptsCompute(t *testing.T) {
 		source := "timeframe = \"1m\"\nzeros = [0] * 1000000\nif True:\n" + endless + "def decide(m): pass"
 		_, _ = n.client.AddScript(t.Context(), api.NewScript{Name: "added", Source: source})
 	}()
-	mustWithNote(t, `note: the effects on positions are unknown \(the forecast has taken too long\): check 'hedgehog positions'\n`,
+	mustWithNote(t, `note: the change is made, but the effects on positions are unknown \(the node was too busy for a preview\): check 'hedgehog positions'\n`,
 		"trade", "start", symbol, "--strategy", "traded", "--budget", "10", "--node", n.url)
 	for _, script := range []string{"backtest tested@1", "strategy added", "strategy traded@1"} {
 		n.awaitComputing(script)

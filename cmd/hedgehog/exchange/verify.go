@@ -93,7 +93,7 @@ func runVerify(c *cli.Context) error {
 	}
 	defer closeIdle()
 	report := verifyReport{Exchange: c.String("exchange"), Symbol: target.Symbol, Orders: target.Orders, Version: c.App.Version, Time: time.Now().UTC()}
-	progress := c.App.Writer
+	progress := command.Prose(c.App.Writer)
 	if c.Bool("json") {
 		progress = c.App.ErrWriter
 	}

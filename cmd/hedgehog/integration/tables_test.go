@@ -3,6 +3,7 @@ package integration_test
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -72,8 +73,6 @@ func crowdedNode(t *testing.T, members int) *commandtest.Node {
 	return node
 }
 
-var hiddenColumns = regexp.MustCompile(`hidden: (.*);\sto see them, add \| cat\n`)
-
 func TestTablesFitTheTerminal(t *testing.T) {
 	node := crowdedNode(t, 3)
 	for line, shown := range map[string][]string{
@@ -87,7 +86,6 @@ func TestTablesFitTheTerminal(t *testing.T) {
 		"cluster symbols": {"hedgehog-frankfurt-2.example.org", "none yet"},
 	} {
 		args := append(strings.Fields(line), "--node", node.URL)
-		piped := programtest.MustRun(t, args...)
 		for _, width := range []int{80, 100} {
 			t.Run(fmt.Sprint(line, " ", width), func(t *testing.T) {
 				text := programtest.MustRunInWindow(t, width, args...)
@@ -101,13 +99,6 @@ func TestTablesFitTheTerminal(t *testing.T) {
 						t.Errorf("%q is missing", want)
 					}
 				}
-				if hint := hiddenColumns.FindStringSubmatch(text); hint != nil {
-					for title := range strings.SplitSeq(strings.Replace(hint[1], "AVG", "AVERAGE", 1), ", ") {
-						if !strings.Contains("  "+piped, "  "+title) {
-							t.Errorf("a pipe does not get %s either", title)
-						}
-					}
-				}
 				commandtest.CheckGolden(t, fmt.Sprint("window_", strings.ReplaceAll(line, " ", "_"), "_", width), text)
 			})
 		}
@@ -118,7 +109,9 @@ func TestWideTerminalAndJSONHideNothing(t *testing.T) {
 	node := crowdedNode(t, 3)
 	for line, width := range map[string]int{"status": 300, "profit": 300, "orders": 300, "cluster symbols": 300, "positions --json": 40} {
 		args := append(strings.Fields(line), "--node", node.URL)
-		if got, want := programtest.MustRunInWindow(t, width, args...), programtest.MustRun(t, args...); got != want {
+		want := strings.Replace(programtest.MustRun(t, args...), "warning    if all nodes fail, 300 USDT could be bought without a stop-loss",
+			"note       Open buy orders: 300 USDT. If they fill while all nodes are down, their stop follows when the cluster returns.", 1)
+		if got := programtest.MustRunInWindow(t, width, args...); got != want {
 			t.Errorf("%s on a terminal:\n%s\nin a pipe:\n%s", line, got, want)
 		}
 	}
@@ -126,14 +119,14 @@ func TestWideTerminalAndJSONHideNothing(t *testing.T) {
 
 func TestWatchedTableFollowsTheWindow(t *testing.T) {
 	v := openTerminal(t, 80, 24, nil, "cluster", "symbols", "--watch", "--node", crowdedNode(t, 3).URL)
-	v.await("hidden: EPOCH", true)
+	v.await("4 more columns", true)
 	v.resize(160, 24)
-	v.await("hidden:", false)
+	v.await("more columns", false)
 	v.await("EPOCH", true)
 }
 
 func TestStatusOfASingleNodeSpeaksOfNoOthers(t *testing.T) {
-	for members, want := range map[int]string{1: "if the server fails, 300 USDT", 2: "if all nodes fail, 300 USDT"} {
+	for members, want := range map[int]string{1: "300 USDT. If they fill while the server is", 2: "300 USDT. If they fill while all nodes"} {
 		node := crowdedNode(t, members)
 		if text := programtest.MustRunInWindow(t, 100, "status", "--node", node.URL); !strings.Contains(text, want) {
 			t.Errorf("%d members: want %q in\n%s", members, want, text)
@@ -141,5 +134,59 @@ func TestStatusOfASingleNodeSpeaksOfNoOthers(t *testing.T) {
 		if text := programtest.MustRun(t, "status", "--node", node.URL); !strings.Contains(text, "if all nodes fail") {
 			t.Errorf("%d members: the text for a pipe has changed:\n%s", members, text)
 		}
+	}
+}
+
+func TestTerminalShowsHeldPositionsAndCountsBuyOrders(t *testing.T) {
+	buy := []strategy.Order{{Order: commandtest.NewOrder(1, exchange.Buy, exchange.New, "1", "10", "0"), State: strategy.Open}}
+	held := decimal.New(5, 0)
+	node := commandtest.NewNode(t)
+	node.Answers["/api/v1/positions?all=false&symbol="] = []*api.Position{
+		{Position: strategy.Position{Symbol: "XRPUSDT", Book: "dca", Number: 1, Held: held, Orders: buy}},
+		{Position: strategy.Position{Symbol: "ETHUSDT", Book: "grid", Number: 1, Orders: buy}},
+		{Position: strategy.Position{Symbol: "ETHUSDT", Book: "grid", Number: 2, Orders: buy}},
+		{Position: strategy.Position{Symbol: "BTCUSDT", Book: "dca", Number: 1, Held: held}},
+	}
+	text := programtest.MustRunInWindow(t, 80, "positions", "--node", node.URL)
+	if !regexp.MustCompile(`(?s)BTCUSDT.*XRPUSDT.*\n2 buy orders`).MatchString(text) || strings.Contains(text, "ETHUSDT") {
+		t.Errorf("on a terminal:\n%s", text)
+	}
+	if text := programtest.MustRun(t, "positions", "--node", node.URL); strings.Count(text, "ETHUSDT") != 2 {
+		t.Errorf("in a pipe:\n%s", text)
+	}
+}
+
+func TestHelpFitsTheTerminal(t *testing.T) {
+	for _, line := range []string{"--help", "positions --help", "setup --help"} {
+		text := programtest.MustRunInWindow(t, 80, strings.Fields(line)...)
+		for row := range strings.Lines(text) {
+			if ansi.StringWidth(row) > 80 {
+				t.Errorf("%s: too wide: %q", line, row)
+			}
+		}
+		got := slices.Sorted(strings.FieldsSeq(text))
+		want := slices.Sorted(strings.FieldsSeq(programtest.MustRun(t, strings.Fields(line)...)))
+		if !slices.Equal(got, want) {
+			t.Errorf("%s has other words than in a pipe:\n%s", line, text)
+		}
+	}
+}
+
+func TestNodeOnATerminalShowsTradesAndNoRoutine(t *testing.T) {
+	address := commandtest.NodeAddress(t)
+	v := openTerminal(t, 80, 60, nil, "node", "--data-dir", t.TempDir(), "--http", address, "--bind", commandtest.NodeAddress(t))
+	v.await("http://"+address, true)
+	programtest.MustRun(t, "status", "--wait", "25s", "--node", "http://"+address)
+	programtest.MustRun(t, "trade", "start", "XRPUSDT", "--strategy", "dca", "--stop-loss", "20%", "--node", "http://"+address)
+	v.await("order filled symbol=XRPUSDT side=BUY", true)
+	v.await("part started", false)
+}
+
+func TestTerminalKeepsTheLinesOfAScript(t *testing.T) {
+	source := "entry = close > 1" + strings.Repeat(" and close > 1", 10) + "\n"
+	node := commandtest.NewNode(t)
+	node.Answers["/api/v1/strategies/mine"] = api.Strategy{Source: source}
+	if text := programtest.MustRunInWindow(t, 80, "strategy", "show", "mine", "--node", node.URL); !strings.HasSuffix(text, source) {
+		t.Errorf("the script has changed:\n%s", text)
 	}
 }

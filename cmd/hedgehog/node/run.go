@@ -70,7 +70,7 @@ func runOnce(c *cli.Context, addresses *detector) error {
 			return err
 		}
 	}
-	log, err := command.Logger(c)
+	log, err := newLogger(c)
 	if err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func runOnce(c *cli.Context, addresses *detector) error {
 		}
 		defer withdraw()
 		release()
-		_, _ = fmt.Fprint(c.App.Writer, describeChoices(c, config, dirGiven)+describeJoin(c, config, n))
+		_, _ = fmt.Fprint(command.Prose(c.App.Writer), describeChoices(c, config, dirGiven)+describeJoin(c, config, n))
 		announcing.Go(func() {
 			if host := awaitMove(ctx, moved); host != "" {
 				log.Warn("the machine's address has changed, restarting the node", "former", n.Gossip(), "host", host)

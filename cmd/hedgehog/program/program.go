@@ -58,6 +58,7 @@ const (
 func Main() {
 	script.Main()
 	worker.Main(worker.Lowest)
+	cli.HelpPrinter = printHelp
 	unsetMissingCredentials()
 	config.UseImageDefault(os.Args[1:])
 	nodealerts.LimitDefaultClient()
@@ -74,7 +75,8 @@ func Main() {
 // Run runs a command line, given without the program's name, and returns the exit code.
 // It blocks until the command has ended; canceling ctx stops it.
 func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
-	stdout, stderr = command.Output{Raw: stdout}, command.Output{Raw: stderr}
+	stdout = command.Output{Raw: stdout}
+	stderr = command.Prose(command.Output{Raw: stderr})
 	app, given := NewApp(stdout, stderr), append(os.Environ(), args...)
 	defer command.FlushOutput(app)
 	args, err := plainValues(app, arrange(app, translateB596399(args, stderr)))
@@ -97,7 +99,7 @@ func Run(ctx context.Context, stdout, stderr io.Writer, args []string) int {
 		given = append(given, s.Value)
 	}
 	for line := range strings.Lines(domain.RedactPasswords(err.Error(), given...)) {
-		_, _ = fmt.Fprintf(app.ErrWriter, "hedgehog: %s\n", strings.TrimSuffix(line, "\n"))
+		_, _ = fmt.Fprintf(command.Prose(app.ErrWriter), "hedgehog: %s\n", strings.TrimSuffix(line, "\n"))
 	}
 	var usage *command.UsageError
 	switch {

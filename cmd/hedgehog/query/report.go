@@ -72,7 +72,7 @@ func writeReport(w io.Writer, r *api.ProfitReport, zone *time.Location) {
 		}
 	}
 	command.UseLayout(w, command.Layout{
-		Minor: []string{"PRICE CHANGE", "WIN RATE", "FEES", "BUY AND HOLD", "CLOSED", "UNREALIZED", "REALIZED"},
+		Minor: []string{"PRICE CHANGE", "WIN RATE", "FEES", "UNREALIZED", "REALIZED", "CLOSED", "BUY AND HOLD"},
 	})
 	row("FROM", "SYMBOL", "STRATEGY", "CLOSED", "WIN RATE", "FEES", "REALIZED", "UNREALIZED", "PROFIT", "BUY AND HOLD", "PRICE CHANGE", "ASSET")
 	for _, p := range r.Periods {

@@ -148,18 +148,22 @@ func isSingle(ctx context.Context, node *api.Client) bool {
 
 // writeOverview writes the kind of money and the issues, one of which is a halt.
 func writeOverview(w io.Writer, o api.Overview, single bool) {
-	outage := "if all nodes fail"
+	outage := "all nodes are down, their stop follows when the cluster returns"
 	if single {
-		outage = "if the server fails"
+		outage = "the server is down, their stop follows when it returns"
 	}
 	command.Row(w, "money", o.Account.Money.Label())
 	for _, issue := range o.Issues {
 		command.Row(w, issue.Severity, command.FormatIssue(issue))
 	}
 	for _, a := range o.Assets {
-		if a.BuyingUnprotected.Sign() > 0 {
-			command.Row(w, api.Warning, fmt.Sprintf("%s, %s %s could be bought without a stop-loss",
-				outage, strings.TrimSuffix(human.Money(a.BuyingUnprotected), ".00"), a.Asset))
+		amount := strings.TrimSuffix(human.Money(a.BuyingUnprotected), ".00") + " " + a.Asset
+		switch {
+		case a.BuyingUnprotected.Sign() <= 0:
+		case command.Width(w) > 0:
+			command.Row(w, "note", fmt.Sprintf("Open buy orders: %s. If they fill while %s.", amount, outage))
+		default:
+			command.Row(w, api.Warning, "if all nodes fail, "+amount+" could be bought without a stop-loss")
 		}
 	}
 	if text := command.FormatProtectionCount(o.Protection); text != "" {

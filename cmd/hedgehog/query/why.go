@@ -114,10 +114,13 @@ func strategyNames(ctx context.Context, node *api.Client) (names []string, _ err
 }
 
 func printWhy(c *cli.Context, document any, text string) error {
+	if c.Bool("json") {
+		return command.Print(c, document, nil)
+	}
 	var table strings.Builder
-	err := command.Write(&table, c.Bool("json"), document, func(w io.Writer) { _, _ = fmt.Fprint(w, text) })
+	err := command.Write(&table, false, document, func(w io.Writer) { _, _ = fmt.Fprint(w, text) })
 	for line := range strings.Lines(table.String()) {
-		_, _ = fmt.Fprintln(c.App.Writer, strings.TrimRight(line, " \n")) // empty cells are padded
+		_, _ = fmt.Fprintln(command.Prose(c.App.Writer), strings.TrimRight(line, " \n")) // empty cells are padded
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -14,6 +15,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
+	"hedgehog/strategy"
 )
 
 // PositionsCommand returns "hedgehog trade positions".
@@ -60,6 +62,8 @@ func PositionsCommand() *cli.Command {
 // writePage writes positions, and how to get older ones if there may be some.
 func writePage(w io.Writer, positions []*api.Position, all bool, page api.Page, limit int, zone *time.Location) {
 	switch {
+	case len(positions) > 0 && !all && command.Width(w) > 0:
+		writeHoldings(w, positions, zone)
 	case len(positions) > 0:
 		writePositions(w, positions, zone)
 	case !all:
@@ -73,6 +77,52 @@ func writePage(w io.Writer, positions []*api.Position, all bool, page api.Page, 
 	if len(ended) > 0 && (len(ended) == limit || len(positions) >= api.MaxRows) {
 		command.WriteNextPage(w, api.NextPage(page, ended, func(p *api.Position) exchange.Micros { return p.End }))
 	}
+}
+
+// writeHoldings writes the open positions by symbol, and one line for those that only wait for their first purchase.
+func writeHoldings(w io.Writer, positions []*api.Position, zone *time.Location) {
+	var shown []*api.Position
+	orders := 0
+	for _, p := range positions {
+		if p.Held.IsZero() && command.FormatStage(&p.Position) == "buying" {
+			orders += countBuyOrders(p)
+		} else {
+			shown = append(shown, p)
+		}
+	}
+	slices.SortStableFunc(shown, func(a, b *api.Position) int {
+		return cmp.Or(cmp.Compare(a.Symbol, b.Symbol), cmp.Compare(a.Book, b.Book))
+	})
+	if len(shown) > 0 {
+		writePositions(w, shown, zone)
+	} else {
+		command.Sentence(w, "no position holds coins")
+	}
+	if orders > 0 {
+		command.Sentence(w, "%s for new positions: hedgehog orders --open", human.Count(orders, "buy order"))
+	}
+}
+
+func countBuyOrders(p *api.Position) (n int) {
+	for _, o := range p.Orders {
+		if o.Opens() && o.Live() {
+			n++
+		}
+	}
+	return n
+}
+
+// watchers says in a trader's words who sells at the stop.
+var watchers = map[strategy.ProtectionState]string{strategy.ProtectedByExchange: "at exchange", strategy.ProtectedByNode: "by the bot"}
+
+// describeProtection is command.FormatProtection, in plainer words for a terminal.
+func describeProtection(p *strategy.Protection, now exchange.Micros, terminal bool) string {
+	text := command.FormatProtection(p, now)
+	state, reason, _ := strings.Cut(text, " ")
+	if watcher := watchers[strategy.ProtectionState(state)]; terminal && watcher != "" {
+		return strings.TrimSpace(watcher + " " + reason)
+	}
+	return text
 }
 
 // writePositions writes a table of positions.
@@ -125,7 +175,8 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 		boughtAt, _ := p.FillPrices()
 		row(command.PositionID(&p.Position), command.FormatStage(&p.Position), command.FormatHeld(&p.Position), boughtAt,
 			unlessZero(p.PositionValue, human.Money), unlessZero(p.OpenMargin, human.Money), unlessZero(p.LiquidationPrice, decimal.Decimal.String),
-			command.FormatOrders(&p.Position), unlessZero(p.StopPrice, decimal.Decimal.String), command.FormatProtection(p.Protection, now), profit,
+			command.FormatOrders(&p.Position), unlessZero(p.StopPrice, decimal.Decimal.String),
+			describeProtection(p.Protection, now, terminal), profit,
 			command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone), cmp.Or(p.EntryName, "-"), cmp.Or(p.ExitName, "-"))
 	}
 	for _, p := range positions {

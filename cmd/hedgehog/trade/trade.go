@@ -51,7 +51,7 @@ func noteOpenPositions(c *cli.Context, node *api.Client, listed []api.Settings) 
 	}
 	if len(stopped) > 0 {
 		names := strings.Join(slices.Sorted(maps.Keys(stopped)), ", ")
-		_, _ = fmt.Fprintf(c.App.Writer, "stopped, but with open positions: %s; to see them: hedgehog positions\n", names)
+		_, _ = fmt.Fprintf(command.Prose(c.App.Writer), "stopped, but with open positions: %s; to see them: hedgehog positions\n", names)
 	}
 }
 

@@ -79,11 +79,24 @@ func (f *Forecaster) Of(ctx context.Context, dryRun bool, change func(context.Co
 		return nil, refused.error
 	case failure != nil:
 		f.node.Log.Warn("effects not forecast", "error", failure)
-		effects.Unknown = append(effects.Unknown, fmt.Sprintf("the effects on positions are unknown (%v): check 'hedgehog positions'", failure))
+		effects.Unknown = append(effects.Unknown, describeFailure(failure, dryRun))
 	case r.behind && hasBooks(ctx, fork):
 		effects.Unknown = append(effects.Unknown, "this node may be behind the cluster, so effects can be missing: check 'hedgehog positions'")
 	}
 	return effects, nil
+}
+
+// describeFailure returns the note for a change that has no forecast.
+func describeFailure(failure error, dryRun bool) string {
+	reason := failure.Error()
+	if errors.Is(failure, errSlow) || errors.Is(failure, context.DeadlineExceeded) {
+		reason = "the node was too busy for a preview"
+	}
+	note := fmt.Sprintf("the effects on positions are unknown (%s)", reason)
+	if dryRun {
+		return note
+	}
+	return "the change is made, but " + note + ": check 'hedgehog positions'"
 }
 
 // hasBooks reports whether the cluster trades at all. In doubt, it does.

@@ -14,8 +14,8 @@ import (
 const maxReads = 20
 
 var (
-	errNoCandles = errors.New("the forecast has not read the candles")
-	errNoHighs   = errors.New("the forecast has not read the highs for trailing stops")
+	errNoCandles = errors.New("past prices were not ready for the preview")
+	errNoHighs   = errors.New("the highs for trailing stops were not ready for the preview")
 )
 
 // read is a read of past prices for a book. It returns the function that passes them to the book, and reports success.
