@@ -310,7 +310,7 @@ func TestTrialsWithEqualScoresAreRankedByTheirSettings(t *testing.T) {
 
 func TestInvalidConfig(t *testing.T) {
 	for want, change := range map[string]func(*optimize.Config){
-		"parameter profit_target 1.5": func(c *optimize.Config) {
+		"parameter profit_target 150%": func(c *optimize.Config) {
 			c.Parameters[0].Values = []decimal.Decimal{d("0.001"), d("1.5")}
 		},
 		"parameter chunks 101": func(c *optimize.Config) {

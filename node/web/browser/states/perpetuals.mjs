@@ -85,7 +85,7 @@ export const steps = [
           };
           await page.getByRole("button", { name: /^Buy, sell and more/ }).click();
           await page.getByRole("menuitem", { name: "Start a strategy" }).click();
-          await dialog.getByRole("button", { name: "Strategy: naive" }).waitFor();
+          await dialog.getByRole("button", { name: "Strategy: grid" }).waitFor();
           check((await dialog.getByLabel("Leverage").count()) === 0, "spot has a leverage");
           await choose(symbol);
           await dialog.getByText("stop and remove trend first").waitFor();
