@@ -47,7 +47,9 @@ func TestMonthsAndDaysAddUpToTheProfit(t *testing.T) {
 entry = close > ta.sma(close, %d)
 exit = not entry
 sell_short(entry = exit, exit = entry)`, minutes, 3+random.IntN(20)))).Config
-			c.NoCurve, c.Commission, c.Settings.Reinvest = false, d("0.001"), random.IntN(2) == 0
+			c.NoCurve = false
+			c.Commission = d("0.001")
+			c.Settings.Reinvest = random.IntN(2) == 0
 			var tasks []backtest.Task
 			var symbols []string
 			for _, name := range []string{"LTCUSDT", "ETHUSDT", "BNBUSDT"}[:1+random.IntN(3)] {

@@ -262,7 +262,9 @@ func TestRefusedSaleOfDustIsNoFlaw(t *testing.T) {
 	trail := localScript(t, "trail", "timeframe = '15m'\nentry = close > ta.max(high, 10).shift(1)\nexit = False\ntrail = close * 0.99")
 	c := backtest.DefaultConfig(mustSymbol(t, "ETHUSDT"), trail)
 	c.Settings.Budget, c.Settings.StopLoss = d("5000"), d("0.03")
-	c.Symbol.Filters.StepSize, c.Symbol.Filters.MinNotional, c.Symbol.Filters.AvgPriceMinutes = d("0.0001"), d("5"), 60
+	c.Symbol.Filters.StepSize = d("0.0001")
+	c.Symbol.Filters.MinNotional = d("5")
+	c.Symbol.Filters.AvgPriceMinutes = 60
 	refused := false
 	for seed := range uint64(10) {
 		w := weighted{budget: "1"}

@@ -194,7 +194,9 @@ func TestNoCurveDoesNotChangeOtherFigures(t *testing.T) {
 			t.Fatalf("%d and %d points", len(with.Curve), len(without.Curve))
 		}
 		with.Curve, without.Curve = nil, nil
-		with.Days, with.MonthlyProfits, with.BuyAndHoldDrawdownShare, with.BuyAndHoldSharpe = nil, nil, nil, nil // they come with the curve
+		// These come with the curve.
+		with.Days, with.MonthlyProfits = nil, nil
+		with.BuyAndHoldDrawdownShare, with.BuyAndHoldSharpe = nil, nil
 		if !reflect.DeepEqual(without, with) {
 			t.Fatalf("without the curve %+v, with it %+v", without.Result, with.Result)
 		}

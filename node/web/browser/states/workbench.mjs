@@ -13,7 +13,13 @@ const flaws = [{ kind: "long_candles", message: "the strategy needs candles of 2
 const previewing = (more) => (w) => {
   const prices = [0.4, 0.5];
   const preview = (request) => ({
-    result: { ...w.backtests[0].result, symbol: request.symbol, settings: { budget: "1000" }, ...more(request) },
+    result: {
+      ...w.backtests[0].result,
+      symbol: request.symbol,
+      open: [],
+      settings: { budget: "1000" },
+      ...more(request),
+    },
     candles: { from_us: first, minutes: 1440, open: prices, high: prices, low: prices, close: prices },
     equity: { time_us: [first, first + day], value: [990, 1145], drawdown: [0.01, 0] },
     indicators: [],
@@ -149,6 +155,7 @@ export const steps = [
             in_sample: sample,
             out_of_sample: sample,
             trials: [trial("1", figures("5")), trial("2", figures("239", { flaws }))],
+            luck: 0.448,
             warnings: [],
           };
           await page.getByRole("tab", { name: "Optimize" }).click();
@@ -158,6 +165,12 @@ export const steps = [
           await search.click();
           await page.getByText("Invalid", { exact: true }).first().waitFor();
           check((await page.getByText("239").count()) === 0, "the profit of a meaningless trial is shown");
+          const headline = page.getByRole("status").filter({ hasText: "Best: chunks 1" });
+          await headline.getByText("44.8%").waitFor();
+          const tested = page.waitForRequest((r) => r.postData()?.includes('"chunks":"1"'));
+          await headline.getByRole("button", { name: "Apply" }).click();
+          await tested;
+          await page.getByRole("tab", { name: "Optimize" }).click();
           result.flaws = flaws;
           await search.click();
           await page.getByText("The best settings have an invalid result").waitFor();

@@ -62,7 +62,7 @@ export function Outcome({ result: r, fields, present, use }: Props) {
   return (
     <Scroll label="Optimization result" class="found">
       <div role="status">
-        <p class="strip">
+        <p class="strip best">
           <b>Best: {describe(best)}</b>
           <Button small onClick={() => use(best.values)}>
             {applied(best) ? "Applied" : "Apply"}
