@@ -37,7 +37,7 @@ func (s *Setup) fitBudgets(ctx context.Context, db *storage.DB, r *Request) erro
 	for i := range s.Parts {
 		p := &s.Parts[i]
 		isDefault := !p.FromBook && !r.Strategies[i%len(r.Strategies)].setsBudget()
-		if isDefault && p.Settings.Budget.GreaterThan(fits) {
+		if r.FitBudget && isDefault && p.Settings.Budget.GreaterThan(fits) {
 			p.Settings.Budget = roundBudget(fits)
 			p.Lowered = true
 		}
