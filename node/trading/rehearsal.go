@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 
 	"hedgehog/exchange"
@@ -65,6 +66,7 @@ func (bs *Books) Rehearse(ctx context.Context, rc RehearsalConfig) (_ *Rehearsal
 	c.Market.Fee = bs.Fees.Stored(ctx, rc.Symbol)
 	s := newStage(bs.node.Client, &rc, &c)
 	s.quoteOf = bs.node.Symbols.QuoteOf
+	s.readDeposit = sync.OnceValue(func() decimal.Decimal { return bs.Account.unloggedDeposit(ctx, c.Market.Symbol.QuoteAsset) })
 	b := trader.NewLive(c)
 	if b.Recovered() {
 		return nil, errors.New("it has yet to find its orders after a restore")

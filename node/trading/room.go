@@ -34,6 +34,16 @@ func (a *AccountCache) fetchFunds(ctx context.Context, _ []string) (f funds, err
 	return f, err
 }
 
+// unloggedDeposit returns how much more of an asset is free than the log knows yet, or 0 if the account cannot be read.
+func (a *AccountCache) unloggedDeposit(ctx context.Context, asset string) decimal.Decimal {
+	f, _, err := a.funds.getWithin(ctx, "", freshAge)
+	logged := f.spending.Assets[asset]
+	if err != nil || logged == nil || len(logged.Outside) == 0 {
+		return decimal.Zero
+	}
+	return decimal.Max(decimal.Zero, f.free[asset].Sub(logged.Spare()))
+}
+
 // Rooms implements Host.
 func (h bookHost) Rooms(ctx context.Context, maxAge exchange.Micros) ([]strategy.Room, error) {
 	symbol := &h.market.Symbol

@@ -79,13 +79,15 @@ func (s *Shortfalls) Missed(now exchange.Micros) string {
 	return "a purchase was not made, and its signal has ended: " + s.missed.Error()
 }
 
+func (s *Shortfalls) miss(err error, now exchange.Micros) { s.missed, s.missedAt = err, now }
+
 // noteMissed records the failure of a purchase if that is due to its size, and if the strategy may not ask for it again.
 func (x *executor) noteMissed(err error) {
 	if !x.buysOnSignals || x.latest == nil {
 		return
 	}
 	if _, filtered := errors.AsType[*exchange.FilterError](err); filtered || lacksRoom(err) {
-		x.shortfalls.missed, x.shortfalls.missedAt = err, x.now
+		x.shortfalls.miss(err, x.now)
 	}
 }
 

@@ -29,7 +29,7 @@ func (bs *Baskets) shareWarnings(ctx context.Context, q *inquiry, c *replicated.
 	q.skip("whether each symbol's share is enough for an order", err)
 	for _, symbol := range after.Follow.Symbols() {
 		rules, err := bs.symbols.Rules(symbol)
-		if err != nil || !prices[symbol].IsPositive() {
+		if err != nil || !prices[symbol].IsPositive() || before.Totals[symbol].Positions > 0 && !rules.Perpetual() {
 			continue
 		}
 		share := value.Mul(entryWeight(after.Follow, c.Weights, symbol))
