@@ -69,7 +69,7 @@ func TestSignalsGetFreeSlotsWithinTheBudget(t *testing.T) {
 		t.Run(suffix+" "+flags, func(t *testing.T) {
 			p, signals := walkBasket(t, seed, suffix, flags)
 			for i := range p.Results {
-				if r := &p.Results[i]; r.Refused > 0 && (reinvests || !strings.Contains(r.LastRefusal, "after losses")) {
+				if r := &p.Results[i]; r.Refused > 0 && (reinvests || !strings.Contains(r.LastRefusal, "the account has 0.")) {
 					t.Errorf("%s: %d orders were refused, the last with %q", r.Symbol, r.Refused, r.LastRefusal)
 				}
 			}

@@ -70,7 +70,7 @@ func TestEachOutputSaysThatTheStrategyCouldNotBuy(t *testing.T) {
 	const want = "could not buy for 9"
 	script := tempFile(t, "always.star", "timeframe, warmup = '1h', 1\nentry, exit = close > 0, False\n")
 	price := func(int) int { return 100 }
-	one := " --strategy " + script + " --budget 1000 --wallet 100 --file " + flatCandles(t, "AAAUSDT", 60, 0, 100, price)
+	one := " --strategy " + script + " --budget 1000 --wallet 40 --file " + flatCandles(t, "AAAUSDT", 60, 0, 100, price)
 	two := one + " --file " + flatCandles(t, "BBBUSDT", 60, 0, 100, price)
 	for _, line := range []string{"AAAUSDT" + one, "AAAUSDT BBBUSDT" + two, "AAAUSDT BBBUSDT --hold 2" + two} {
 		page := tempFile(t, "report.html", "")
