@@ -43,7 +43,12 @@ func (c *Client) CandlesBefore(ctx context.Context, symbol string, minutes int, 
 	if err := checkCandles(symbol, minutes, candlePage); err != nil {
 		return nil, err
 	}
-	params := url.Values{"instId": {wire.InstID(symbol)}, "bar": {bars[minutes]}, "limit": {strconv.Itoa(candlePage)}, "after": {formatID((before - 1).Millis() + 1)}}
+	id, err := c.instID(ctx, symbol)
+	if err != nil {
+		return nil, fmt.Errorf("candles %s of %s: %w", symbol, bars[minutes], err)
+	}
+	params := url.Values{"instId": {id}, "bar": {bars[minutes]}, "limit": {strconv.Itoa(candlePage)}}
+	params.Set("after", formatID((before-1).Millis()+1))
 	candles, err := fetch(ctx, c, getPastCandles, params, func(w wire.Candle) (exchange.Candle, error) {
 		return parseEarlier(w, symbol, minutes, &before)
 	})
@@ -67,9 +72,13 @@ func checkCandles(symbol string, minutes, limit int) error {
 
 // listCandles returns the latest candles, newest first.
 func (c *Client) listCandles(ctx context.Context, symbol string, minutes, limit int) ([]exchange.Candle, error) {
+	id, err := c.instID(ctx, symbol)
+	if err != nil {
+		return nil, err
+	}
 	var candles []exchange.Candle
 	size := min(limit, candlePage)
-	params := url.Values{"instId": {wire.InstID(symbol)}, "bar": {bars[minutes]}, "limit": {strconv.Itoa(size)}}
+	params := url.Values{"instId": {id}, "bar": {bars[minutes]}, "limit": {strconv.Itoa(size)}}
 	for before := exchange.Micros(0); ; params.Set("after", formatID(before.Millis())) {
 		page, err := fetch(ctx, c, getCandles, params, func(w wire.Candle) (exchange.Candle, error) {
 			return parseEarlier(w, symbol, minutes, &before)

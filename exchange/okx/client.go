@@ -36,6 +36,7 @@ type Client struct {
 	mu          sync.Mutex
 	instruments map[string]instrument      // by name
 	swaps       map[string]instrument      // by name, and replaced as a whole; nil: not read yet
+	swapNames   map[string]string          // the keys of swaps, by instId
 	offered     map[string]bool            // the instruments that the account may trade; nil: not known
 	rates       map[string]decimal.Decimal // dollars for a unit of a quote asset, with a margin
 	algos       map[int64]algo             // recently seen, by id; their states can be outdated

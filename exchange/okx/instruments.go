@@ -21,7 +21,10 @@ type instrument struct {
 	exchange.Symbol
 	feeGroup   string
 	maxDollars decimal.Decimal // the largest value of a market order or a stop; 0: no limit
-	contract   decimal.Decimal // the base asset in one contract of a swap
+
+	// Only perpetuals have the following fields.
+	contract             decimal.Decimal // the base asset in one contract
+	id, instType, family string          // as OKX names them
 }
 
 // ExchangeInfo implements exchange.Exchange. With an API key, the symbols that the account may not trade have

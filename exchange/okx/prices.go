@@ -1,9 +1,11 @@
 package okx
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -19,13 +21,16 @@ func (c *Client) Prices(ctx context.Context) (map[string]decimal.Decimal, error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, swapPricesTimeout)
 	defer cancel()
-	more, err := c.pricesOf(ctx, wire.Swap)
-	if err != nil {
+	types := slices.DeleteFunc(slices.Clone(perpetualTypes), func(instType string) bool { return len(ofType(swaps, instType)) == 0 })
+	lists, errs := exchange.Parallel(types, func(instType string) (map[string]decimal.Decimal, error) { return c.pricesOf(ctx, instType) })
+	if err := cmp.Or(errs...); err != nil {
 		c.log.Debug("prices of perpetuals not read", "error", err)
 	}
-	for name, price := range more {
-		if _, listed := swaps[name]; listed {
-			prices[name] = price
+	for _, more := range lists {
+		for name, price := range more {
+			if _, listed := swaps[name]; listed {
+				prices[name] = price
+			}
 		}
 	}
 	return prices, nil
@@ -38,8 +43,9 @@ func (c *Client) pricesOf(ctx context.Context, instType string) (map[string]deci
 	}
 	prices := make(map[string]decimal.Decimal, len(tickers))
 	for _, t := range tickers {
-		if price, err := exchange.ParseAmount(t.Last); err == nil && price.IsPositive() && exchange.ValidSymbolName(t.InstID) {
-			prices[wire.Symbol(t.InstID)] = price
+		name := c.symbolOf(t.InstID)
+		if price, err := exchange.ParseAmount(t.Last); err == nil && price.IsPositive() && exchange.ValidSymbolName(name) {
+			prices[name] = price
 		}
 	}
 	return prices, nil

@@ -20,10 +20,16 @@ import (
 // How long the spot market's exchange info and prices wait for the swaps.
 const swapsTimeout, swapPricesTimeout = 5 * time.Second, 2 * time.Second
 
+// perpetualTypes are the instTypes of perpetuals. If two perpetuals would have the same name, the earlier type gets it.
+var perpetualTypes = []string{wire.Swap, wire.Futures}
+
+// expiryNotice is how long before its expiry an X-Perp counts as being delisted.
+const expiryNotice = 30 * exchange.Day
+
 // maxFundingRates is a year of hourly rates.
 const maxFundingRates = 365 * 24
 
-// NewWithSwaps returns a market data client that also lists linear swaps, as perpetuals such as BTC-USDT.P. Their
+// NewWithSwaps returns a market data client that also lists linear swaps and X-Perps, as perpetuals such as BTC-USDT.P. Their
 // quantities are in the base asset, not in contracts. It ignores the API key, so it cannot place orders.
 func NewWithSwaps(cfg exchange.Config, log *slog.Logger) (*Client, error) {
 	cfg.APIKey, cfg.Secret, cfg.Passphrase = "", "", ""
@@ -62,17 +68,20 @@ func (c *Client) readTiers(ctx context.Context) (_ map[string][]exchange.MarginT
 		return nil, err
 	}
 	swaps, tiers := c.knownSwaps(), make(map[string][]exchange.MarginTier)
-	for names := range slices.Chunk(slices.Sorted(maps.Keys(swaps)), familiesPerRequest) {
-		families := strings.ReplaceAll(strings.Join(names, ",")+",", exchange.PerpetualSuffix+",", ",")
-		params := url.Values{"instType": {wire.Swap}, "tdMode": {"isolated"}, "instFamily": {strings.TrimSuffix(families, ",")}}
+	for _, batch := range tierBatches(swaps) {
+		var families []string
+		for _, in := range batch {
+			families = append(families, in.family)
+		}
+		params := url.Values{"instType": {batch[0].instType}, "tdMode": {"isolated"}, "instFamily": {strings.Join(families, ",")}}
 		rows, err := fetch(ctx, c, getTiers, params, asIs[wire.Tier])
 		if exchange.Transient(err) || ctx.Err() != nil {
 			return nil, cmp.Or(err, ctx.Err())
 		}
 		failed = cmp.Or(err, failed)
-		for _, name := range names {
-			if parsed := parseTiers(rows, swaps[name]); len(parsed) > 0 {
-				tiers[name] = parsed
+		for _, in := range batch {
+			if parsed := parseTiers(rows, in); len(parsed) > 0 {
+				tiers[in.Name] = parsed
 			}
 		}
 	}
@@ -82,11 +91,29 @@ func (c *Client) readTiers(ctx context.Context) (_ map[string][]exchange.MarginT
 	return tiers, nil
 }
 
+// tierBatches groups the perpetuals whose tiers one request can return.
+func tierBatches(swaps map[string]instrument) (batches [][]instrument) {
+	for _, instType := range perpetualTypes {
+		batches = slices.AppendSeq(batches, slices.Chunk(ofType(swaps, instType), familiesPerRequest))
+	}
+	return batches
+}
+
+// ofType returns the perpetuals with an instType, sorted by name.
+func ofType(swaps map[string]instrument, instType string) (found []instrument) {
+	for _, name := range slices.Sorted(maps.Keys(swaps)) {
+		if swaps[name].instType == instType {
+			found = append(found, swaps[name])
+		}
+	}
+	return found
+}
+
 // parseTiers returns those of a swap, or nil if one is invalid.
 func parseTiers(rows []wire.Tier, in instrument) (tiers []exchange.MarginTier) {
 	var p parser
 	for _, w := range rows {
-		if w.Family+exchange.PerpetualSuffix == in.Name {
+		if w.Family == in.family {
 			t := exchange.MarginTier{MaxQuantity: p.positive("maxSz", w.MaxSize).Mul(in.contract), Rate: p.positive("mmr", w.Rate)}
 			if p.err != nil || !t.Rate.LessThan(decimal.New(1, 0)) {
 				return nil
@@ -98,31 +125,90 @@ func parseTiers(rows []wire.Tier, in instrument) (tiers []exchange.MarginTier) {
 	return tiers
 }
 
-// readSwaps replaces c.swaps. It leaves out inverse swaps, and those like BTC-USD_UM-SWAP whose name is not their assets.
+// readSwaps replaces c.swaps.
 func (c *Client) readSwaps(ctx context.Context) (skipped []exchange.SkippedSymbol, _ error) {
-	listed, err := fetch(ctx, c, getInstruments, url.Values{"instType": {wire.Swap}}, asIs[wire.Instrument])
-	if err == nil && len(listed) == 0 && len(c.knownSwaps()) > 0 { // it would delist all of them
-		err = getInstruments.badResponse(errNoItem)
-	}
-	if err != nil {
+	lists, errs := exchange.Parallel(perpetualTypes, func(instType string) ([]wire.Instrument, error) {
+		return c.listPerpetuals(ctx, instType)
+	})
+	if err := cmp.Or(errs...); err != nil {
 		return nil, fmt.Errorf("list perpetuals: %w", err)
 	}
 	swaps := make(map[string]instrument)
-	for _, w := range listed {
-		name := w.ContractCcy + "-" + w.SettleCcy + exchange.PerpetualSuffix
-		if w.ContractType != wire.Linear || w.InstID != wire.InstID(name) {
+	names := make(map[string]string)
+	for _, w := range slices.Concat(lists...) {
+		name := perpetualName(w)
+		if _, taken := swaps[name]; taken || name == "" {
 			continue
 		}
-		if in, err := parseSwap(name, w); err != nil {
+		in, err := parseSwap(name, w)
+		if err != nil {
 			skipped = append(skipped, exchange.SkippedSymbol{Name: fmt.Sprintf("%.60s", name), Reason: err})
-		} else {
-			swaps[name] = in
+			continue
 		}
+		if in.instType == wire.Futures && in.Delisting > c.now()+expiryNotice {
+			in.Delisting = 0
+		}
+		swaps[name] = in
+		names[in.id] = name
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.swaps = swaps
+	c.swapNames = names
 	return skipped, nil
+}
+
+// listPerpetuals returns the instruments of a type, with the earliest expiry first.
+func (c *Client) listPerpetuals(ctx context.Context, instType string) ([]wire.Instrument, error) {
+	listed, err := fetch(ctx, c, getInstruments, url.Values{"instType": {instType}}, asIs[wire.Instrument])
+	if err != nil {
+		return nil, err
+	}
+	if len(listed) == 0 && len(ofType(c.knownSwaps(), instType)) > 0 { // it would delist all of them
+		return nil, getInstruments.badResponse(errNoItem)
+	}
+	slices.SortStableFunc(listed, func(a, b wire.Instrument) int { return cmp.Compare(a.Delisting, b.Delisting) }) // all have 13 digits
+	return listed, nil
+}
+
+// perpetualName returns the symbol of a linear swap or of a coin's X-Perp. It returns "" for other instruments, and for swaps like
+// BTC-USD_UM-SWAP whose id is not their assets.
+func perpetualName(w wire.Instrument) string {
+	name := w.ContractCcy + "-" + marginAsset(w) + exchange.PerpetualSuffix
+	isSwap := w.InstID == wire.InstID(name)
+	isXPerp := w.RuleType == wire.XPerp && w.Category == wire.Crypto
+	if w.ContractType == wire.Linear && (isSwap || isXPerp) {
+		return name
+	}
+	return ""
+}
+
+func marginAsset(w wire.Instrument) string {
+	if w.RuleType == wire.XPerp {
+		return wire.XPerpAsset
+	}
+	return w.SettleCcy
+}
+
+// instID returns OKX's name for a symbol. Only one that can be an X-Perp needs the list of perpetuals.
+func (c *Client) instID(ctx context.Context, symbol string) (string, error) {
+	if !strings.HasSuffix(symbol, "-"+wire.XPerpAsset+exchange.PerpetualSuffix) {
+		return wire.InstID(symbol), nil
+	}
+	in, err := c.swap(ctx, symbol)
+	return in.id, err
+}
+
+// knownID is instID without a request.
+func (c *Client) knownID(symbol string) string {
+	return cmp.Or(c.knownSwaps()[symbol].id, wire.InstID(symbol))
+}
+
+// symbolOf is the inverse of knownID.
+func (c *Client) symbolOf(instID string) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return cmp.Or(c.swapNames[instID], wire.Symbol(instID))
 }
 
 func (c *Client) knownSwaps() map[string]instrument {
@@ -151,17 +237,23 @@ func parseSwap(name string, w wire.Instrument) (instrument, error) {
 	contract := p.positive("ctVal", w.ContractValue).Mul(p.positive("ctMult", cmp.Or(w.ContractFactor, "1")))
 	inBase := func(field, contracts string) string { return p.amount(field, contracts).Mul(contract).String() }
 	in, err := parseInstrument(wire.Instrument{
-		InstID: name, BaseCcy: w.ContractCcy, QuoteCcy: w.SettleCcy, State: w.State, TickSize: w.TickSize, Generated: w.Generated,
+		InstID: name, BaseCcy: w.ContractCcy, QuoteCcy: marginAsset(w), State: w.State, TickSize: w.TickSize, Generated: w.Generated,
 		LotSize: inBase("lotSz", w.LotSize), MinSize: inBase("minSz", w.MinSize), MaxLimitSize: inBase("maxLmtSz", w.MaxLimitSize),
 		Delisting: w.Delisting,
 	})
 	in.contract, in.Filters.MarketMaxQuantity = contract, least(w.MaxMarketSize, w.MaxStopSize).Mul(contract)
+	in.id = w.InstID
+	in.family = cmp.Or(w.Family, strings.TrimSuffix(name, exchange.PerpetualSuffix))
+	in.instType = wire.Swap
+	if w.RuleType == wire.XPerp {
+		in.instType = wire.Futures
+	}
 	return in, cmp.Or(p.err, err)
 }
 
 // parseAnyTrade is parseTrade for spot symbols and known swaps.
 func (c *Client) parseAnyTrade(w wire.Trade) (exchange.TradeEvent, error) {
-	if name := wire.Symbol(w.InstID); name != w.InstID {
+	if name := c.symbolOf(w.InstID); name != w.InstID {
 		in, ok := c.knownSwaps()[name]
 		if !ok {
 			return exchange.TradeEvent{}, fmt.Errorf("instId %.50q: want a listed swap", w.InstID)
@@ -175,7 +267,11 @@ func (c *Client) parseAnyTrade(w wire.Trade) (exchange.TradeEvent, error) {
 
 // FundingRates implements exchange.FundingSource. The exchange keeps three months of rates.
 func (c *Client) FundingRates(ctx context.Context, symbol string, from exchange.Micros) (rates []exchange.FundingRate, _ error) {
-	params := url.Values{"instId": {wire.InstID(symbol)}, "limit": {strconv.Itoa(pageSize)}}
+	id, err := c.instID(ctx, symbol)
+	if err != nil {
+		return nil, fmt.Errorf("funding rates of %s: %w", symbol, err)
+	}
+	params := url.Values{"instId": {id}, "limit": {strconv.Itoa(pageSize)}}
 	for before := exchange.Micros(0); ; params.Set("after", formatID(before.Millis())) {
 		page, err := fetch(ctx, c, getFundingRates, params, func(w wire.FundingRate) (exchange.FundingRate, error) {
 			var p parser

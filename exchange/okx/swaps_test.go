@@ -33,10 +33,15 @@ type swapMarket struct {
 }
 
 func withSwaps(t *testing.T, test func(*testing.T, *swapMarket)) {
+	withPerpetual(t, "BTCUSDT.P", "SWAP", test)
+}
+
+// withPerpetual is withSwaps for any perpetual. The answers are those to queries that contain the instType.
+func withPerpetual(t *testing.T, name, instType string, test func(*testing.T, *swapMarket)) {
 	synctest.Test(t, func(t *testing.T) {
 		spot, err := sim.SymbolFor("BTCUSDT")
 		must(t, err)
-		perpetual, err := sim.SymbolFor("BTCUSDT.P")
+		perpetual, err := sim.SymbolFor(name)
 		must(t, err)
 		m := &swapMarket{t: t}
 		m.engine, err = sim.New(sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{spot, perpetual})))
@@ -45,7 +50,7 @@ func withSwaps(t *testing.T, test func(*testing.T, *swapMarket)) {
 		must(t, err)
 		web := http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			switch data, ok := m.answers.Load(strings.TrimPrefix(r.URL.Path, "/api/v5/")); {
-			case !ok || !strings.Contains(r.URL.RawQuery, "SWAP"):
+			case !ok || !strings.Contains(r.URL.RawQuery, instType):
 				server.Handler(http.NotFoundHandler()).ServeHTTP(w, r)
 			case data == "":
 				<-r.Context().Done()
@@ -184,7 +189,13 @@ func (c tradeChannel) Trade(_ context.Context, t *exchange.TradeEvent) error {
 }
 
 func TestPaperShortReceivesFundingAndIsStopped(t *testing.T) {
-	withSwaps(t, func(t *testing.T, m *swapMarket) {
+	paperShort(t, swap)
+	paperShort(t, "BTC-USDC.P")
+}
+
+func paperShort(t *testing.T, swap string) {
+	name := strings.Replace(swap, "-", "", 1)
+	withPerpetual(t, name, "", func(t *testing.T, m *swapMarket) {
 		time.Sleep(7*time.Hour + 58*time.Minute)
 		c, err := paper.New(paper.DefaultConfig(), m.client("paper-okx"), quiet)
 		must(t, err)
@@ -198,9 +209,9 @@ func TestPaperShortReceivesFundingAndIsStopped(t *testing.T) {
 		<-trades
 		trade := func(price string) {
 			time.Sleep(time.Second)
-			m.trade("BTCUSDT.P", price)
+			m.trade(name, price)
 			got := <-trades
-			want(t, []any{got.Symbol, got.Price, got.Quantity}, nil, "[BTC-USDT.P "+price+" 0.25]")
+			want(t, []any{got.Symbol, got.Price, got.Quantity}, nil, "["+swap+" "+price+" 0.25]")
 		}
 		trade("40000")
 		entry, err := c.PlaceOrder(t.Context(), exchange.OrderRequest{Symbol: swap, Side: exchange.Sell, Type: exchange.Market, Quantity: dec("0.1"), Leverage: 2})
@@ -242,4 +253,48 @@ func TestSwapsGetTheirMarginTiersAndDelisting(t *testing.T) {
 			want(t, s.Delisting.Millis(), err, "1800000000000")
 		})
 	}
+}
+
+func TestXPerpsHaveMarketData(t *testing.T) {
+	const xperp = "BTC-USDC.P"
+	withPerpetual(t, "BTCUSDC.P", "", func(t *testing.T, m *swapMarket) {
+		m.trade("BTCUSDC.P", "101")
+		c := m.client("paper-okx")
+		candles, err := c.Candles(t.Context(), xperp, 1, 1)
+		must(t, err)
+		want(t, candles[0].Volume, nil, "0.25")
+		trades, err := c.TradesFrom(t.Context(), xperp, 0, 1)
+		must(t, err)
+		want(t, trades[0].Quantity, nil, "0.25")
+		prices, err := c.Prices(t.Context())
+		want(t, prices, err, "map[BTC-USDC.P:101]")
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		_ = c.Run(ctx) // it reads the tiers
+		info, err := c.ExchangeInfo(t.Context())
+		must(t, err)
+		s, err := info.Symbol(xperp)
+		want(t, []any{s.QuoteAsset, len(s.Tiers), s.Delisting == 0}, err, "[USDC 1 true]")
+	})
+}
+
+func TestACoinHasItsEarliestXPerpWhichIsDelistedInItsLastMonth(t *testing.T) {
+	withPerpetual(t, "BTCUSDT.P", "FUTURES", func(t *testing.T, m *swapMarket) {
+		time.Sleep(time.Until(time.Date(2031, 1, 1, 0, 0, 0, 0, time.UTC)))
+		row := func(coin, rule, category string, days int) string {
+			expiry := time.Now().AddDate(0, 0, days)
+			return fmt.Sprintf(`{"instId":"%s-USD_UM_XPERP-%s","ctValCcy":%[1]q,"ruleType":%[3]q,"instCategory":%q,"expTime":"%d","ctType":"linear",
+				"ctVal":"0.0001","settleCcy":"USD","state":"live","tickSz":"0.1","lotSz":"1","minSz":"1","maxLmtSz":"100000"}`,
+				coin, expiry.Format("060102"), rule, category, expiry.UnixMilli())
+		}
+		rows := []string{
+			row("BTC", "xperp", "1", 1800), row("BTC", "xperp", "1", 29), row("ETH", "xperp", "1", 31),
+			row("SOL", "normal", "1", 90), row("PLTR", "xperp", "3", 1800),
+		}
+		m.answers.Store("public/instruments", "["+strings.Join(rows, ",")+"]")
+		info, err := m.client("paper-okx").ExchangeInfo(t.Context())
+		want(t, info.Names(), err, "[BTC-USDC.P BTC-USDT BTC-USDT.P ETH-USDC.P]")
+		want(t, info.Symbols[1].Delisting.Time().UTC().Format(time.DateOnly), nil, "2031-01-30")
+		want(t, info.Symbols[3].Delisting == 0, nil, "true")
+	})
 }

@@ -83,7 +83,7 @@ func (c *Client) tradesBefore(ctx context.Context, symbol string, before int64) 
 			return nil, err
 		}
 	}
-	params := url.Values{"instId": {wire.InstID(symbol)}, "limit": {strconv.Itoa(pageSize)}}
+	params := url.Values{"instId": {c.knownID(symbol)}, "limit": {strconv.Itoa(pageSize)}}
 	if before != 0 {
 		params.Set("after", formatID(before))
 	}

@@ -34,7 +34,7 @@ func (c *Client) tradeProtocol() link.TradeProtocol {
 				r.Op = "subscribe"
 			}
 			for _, symbol := range symbols {
-				r.Args = append(r.Args, wire.Arg{Channel: wire.ChannelTrades, InstID: wire.InstID(symbol)})
+				r.Args = append(r.Args, wire.Arg{Channel: wire.ChannelTrades, InstID: c.knownID(symbol)})
 			}
 			return r
 		},
@@ -50,7 +50,7 @@ func (c *Client) handleTrades(conn *link.TradeConn, message []byte) error {
 	switch {
 	case err != nil:
 	case frame.Event == "subscribe":
-		conn.Subscribed(wire.Symbol(frame.Arg.InstID))
+		conn.Subscribed(c.symbolOf(frame.Arg.InstID))
 	case frame.Code == wire.CodeUpgradeNotice:
 		conn.ReplaceSoon()
 	case frame.Code == wire.CodeUnknownChannel: // a delisted symbol must not end the streams of the others

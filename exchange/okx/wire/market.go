@@ -6,13 +6,22 @@ import (
 	"hedgehog/exchange"
 )
 
-// The instType of the spot market and of perpetuals.
-const Spot, Swap = "SPOT", "SWAP"
+// The values of instType. Futures are X-Perps and dated futures.
+const Spot, Swap, Futures = "SPOT", "SWAP", "FUTURES"
+
+// XPerp is the ruleType of futures that pay funding and expire after five years.
+const XPerp = "xperp"
+
+// XPerpAsset is the quote asset of X-Perps. OKX lists them in USD, and each account chooses a currency to settle them in.
+const XPerpAsset = "USDC"
+
+// Crypto is the instCategory of coins, as opposed to shares and commodities.
+const Crypto = "1"
 
 // Linear is the ctType of swaps that are settled in their quote asset.
 const Linear = "linear"
 
-// InstID returns OKX's name for a symbol: BTC-USDT-SWAP for BTC-USDT.P.
+// InstID returns OKX's name for a symbol: BTC-USDT-SWAP for BTC-USDT.P. That of an X-Perp has a date, and must be looked up.
 func InstID(symbol string) string {
 	if pair, ok := strings.CutSuffix(symbol, exchange.PerpetualSuffix); ok {
 		return pair + "-" + Swap
@@ -51,17 +60,21 @@ type Instrument struct {
 	MaxStopSize    string   `json:"maxStopSz"`
 	FeeGroup       string   `json:"groupId"`
 	Listed         string   `json:"listTime"`
-	Delisting      string   `json:"expTime,omitempty"`       // empty unless announced
+	Delisting      string   `json:"expTime,omitempty"`       // the expiry of futures; otherwise empty unless announced
 	PriceBand      string   `json:"floatPxLmtPct,omitempty"` // this and the next are fractions of the index price
 	MaxPriceBand   string   `json:"maxPxLmtPct,omitempty"`
 	Generated      string   `json:"generatedPrices,omitempty"` // only at the simulated exchange
 
-	// A swap has these instead of BaseCcy and QuoteCcy. All its sizes are in contracts.
+	// A perpetual has these instead of BaseCcy and QuoteCcy. All its sizes are in contracts.
 	ContractType   string `json:"ctType,omitempty"`
 	ContractValue  string `json:"ctVal,omitempty"`
 	ContractFactor string `json:"ctMult,omitempty"`
 	ContractCcy    string `json:"ctValCcy,omitempty"`
 	SettleCcy      string `json:"settleCcy,omitempty"`
+	Family         string `json:"instFamily,omitempty"`
+	RuleType       string `json:"ruleType,omitempty"`
+	Category       string `json:"instCategory,omitempty"`
+	MaxLeverage    string `json:"lever,omitempty"`
 }
 
 // Tier is the maintenance margin rate of a swap's positions up to a number of contracts.

@@ -14,15 +14,26 @@ import (
 
 // instID returns OKX's name of a symbol.
 func instID(s exchange.Symbol) string {
+	if instType(s) == wire.Futures {
+		return s.BaseAsset + xperpSuffix
+	}
+	return wire.InstID(dashedName(s))
+}
+
+// dashedName returns the name that Hedgehog's client gives a symbol.
+func dashedName(s exchange.Symbol) string {
 	if s.Perpetual() {
-		return s.BaseAsset + "-" + s.QuoteAsset + "-" + wire.Swap
+		return s.BaseAsset + "-" + s.QuoteAsset + exchange.PerpetualSuffix
 	}
 	return s.BaseAsset + "-" + s.QuoteAsset
 }
 
-// symbol returns the Engine's symbol for an instrument. Its name is that of the instrument, with or without the dash.
+// symbol returns the Engine's symbol for an instrument. Its name is the dashedName, with or without the dash.
 func (s *Server) symbol(instrument string) (exchange.Symbol, error) {
 	dashed := wire.Symbol(instrument)
+	if base, ok := strings.CutSuffix(instrument, xperpSuffix); ok {
+		dashed = base + "-" + wire.XPerpAsset + exchange.PerpetualSuffix
+	}
 	for _, name := range []string{dashed, strings.Replace(dashed, "-", "", 1)} {
 		if symbol, err := s.engine.Symbol(name); err == nil && instID(symbol) == instrument {
 			return symbol, nil
@@ -44,16 +55,15 @@ func (s *Server) requiredSymbol(r *request) exchange.Symbol {
 
 // symbols returns the symbols that the parameters instType and instId select.
 func (s *Server) symbols(r *request) []exchange.Symbol {
-	swaps := r.params["instType"] == wire.Swap && r.account == ""
 	switch {
-	case !r.spot() && !swaps:
+	case !r.spot() && r.account != "":
 		return nil
 	case r.params["instId"] != "":
 		return []exchange.Symbol{s.requiredSymbol(r)}
 	}
 	return slices.DeleteFunc(slices.Clone(s.engine.Info().Symbols), func(listed exchange.Symbol) bool {
 		symbol, _ := s.symbol(instID(listed))
-		return symbol.Name != listed.Name || listed.Perpetual() != swaps
+		return symbol.Name != listed.Name || instType(listed) != cmp.Or(r.params["instType"], wire.Spot)
 	})
 }
 
@@ -63,7 +73,7 @@ func Instrument(s exchange.Symbol) exchange.Symbol {
 	if isDollar(s.QuoteAsset) && !s.Perpetual() { // in other assets, it depends on their price
 		s.Filters.NotionalFilter, s.Filters.MinNotional, s.Filters.ApplyMinToMarket = "NOTIONAL", minDollars, true
 	}
-	s.Name = wire.Symbol(instID(s))
+	s.Name = dashedName(s)
 	return s
 }
 
@@ -122,7 +132,7 @@ func (s *Server) instruments(r *request) (any, error) {
 			state = "live"
 		}
 		if symbol.Perpetual() {
-			return swapOf(symbol, state)
+			return swapOf(symbol, state, s.engine.Now())
 		}
 		var maximum string
 		if f.MarketMaxNotional.Sign() > 0 {

@@ -1,7 +1,9 @@
 package okxserver
 
 import (
+	"cmp"
 	"strings"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -9,44 +11,65 @@ import (
 	"hedgehog/exchange/sim"
 )
 
-// The Engine's perpetuals are linear swaps. They have market data, but accounts cannot trade them.
+// The Engine's perpetuals in USDC are X-Perps, and the others linear swaps. They have market data, but accounts cannot trade them.
+
+// xperpSuffix follows the base asset in the id of an X-Perp. Its date is not the expiry, which stays years away on any clock.
+const xperpSuffix = "-USD_UM_XPERP-310404"
 
 // contractPower makes each swap's contract 0.01 of its base asset.
 const contractPower = -2
 
 // sizeOf formats a quantity of an instrument's base asset, in contracts for a swap.
 func sizeOf(instrument string, quantity decimal.Decimal) string {
-	if wire.Symbol(instrument) != instrument {
+	if wire.Symbol(instrument) != instrument || strings.HasSuffix(instrument, xperpSuffix) {
 		quantity = quantity.Shift(-contractPower)
 	}
 	return quantity.String()
 }
 
 func instType(s exchange.Symbol) string {
-	if s.Perpetual() {
+	switch {
+	case !s.Perpetual():
+		return wire.Spot
+	case s.QuoteAsset == wire.XPerpAsset:
+		return wire.Futures
+	default:
 		return wire.Swap
 	}
-	return wire.Spot
 }
 
-func swapOf(s exchange.Symbol, state string) wire.Instrument {
+// familyOf returns the instFamily of a perpetual.
+func familyOf(s exchange.Symbol) string {
+	id := instID(s)
+	return id[:strings.LastIndex(id, "-")]
+}
+
+func swapOf(s exchange.Symbol, state string, now time.Time) wire.Instrument {
 	f, id := filtersOf(s), instID(s)
-	return wire.Instrument{
-		InstType: wire.Swap, InstID: id, State: state, FeeGroup: feeGroup, Generated: string(s.Generated), Delisting: delisting(s),
+	w := wire.Instrument{
+		Family: familyOf(s), RuleType: "normal", Category: wire.Crypto,
+		InstType: instType(s), InstID: id, State: state, FeeGroup: feeGroup, Generated: string(s.Generated), Delisting: delisting(s),
 		ContractType: wire.Linear, ContractValue: decimal.New(1, contractPower).String(), ContractFactor: "1", ContractCcy: s.BaseAsset, SettleCcy: s.QuoteAsset,
 		TickSize: f.TickSize.String(), LotSize: sizeOf(id, f.StepSize), MinSize: sizeOf(id, f.MinQuantity), MaxLimitSize: sizeOf(id, f.MaxQuantity),
 	}
+	if w.InstType == wire.Futures {
+		expiry := time.Date(now.Year()+5, time.April, 4, 8, 0, 0, 0, time.UTC)
+		w.RuleType = wire.XPerp
+		w.SettleCcy = "USD"
+		w.Delisting = cmp.Or(w.Delisting, itoa(expiry.UnixMilli()))
+	}
+	return w
 }
 
 // tiers has one tier for each swap, with the rate of its smallest positions.
 func (s *Server) tiers(r *request) (any, error) {
 	var tiers []wire.Tier
-	for family := range strings.SplitSeq(r.params["instFamily"], ",") {
-		id := family + "-" + wire.Swap
-		symbol, err := s.symbol(id)
-		if err != nil {
-			return nil, err
+	for _, symbol := range s.symbols(r) {
+		family := familyOf(symbol)
+		if !r.selects("instFamily", family) {
+			continue
 		}
+		id := instID(symbol)
 		rate := symbol.MaintenanceRate(decimal.Zero, decimal.Zero)
 		tiers = append(tiers, wire.Tier{Family: family, MaxSize: sizeOf(id, symbol.Filters.MaxQuantity), Rate: rate.String()})
 	}
