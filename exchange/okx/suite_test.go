@@ -126,7 +126,7 @@ func TestSimulatedExchangeAnswersQuestions(t *testing.T) {
 		}
 	}))
 	want := []string{"the oldest that passed: 29", "of 2 orders", `tag "P`, "fails with code 51008", "did not exceed the limit", "0 of 2 were unknown",
-		"mode 1 accepts it with the trade mode cash", "refused when it is placed", "the others are not subscribed", "it is accepted", "is accepted at"}
+		"mode 2 accepts it with the trade mode cash", "refused when it is placed", "the others are not subscribed", "it is accepted", "is accepted at"}
 	if !slices.EqualFunc(answers, want, strings.Contains) {
 		t.Errorf("answers %q, want them with %q", answers, want)
 	}

@@ -47,7 +47,7 @@ func (e *Engine) acceptNetted(a *account, m *market, o *Order) *wire.Error {
 	case o.Type.HasStopPrice() && (o.Type != exchange.StopLoss || !o.ReduceOnly):
 		return errPerpetualType
 	case o.Type.HasStopPrice(): // it meets the position only when it is triggered
-	case o.ReduceOnly && held.IsZero():
+	case o.ReduceOnly && !o.canReduce(held):
 		return errReduceOnly
 	case o.ReduceOnly:
 		o.OriginalQuantity = decimal.Min(o.OriginalQuantity, held)
@@ -57,6 +57,26 @@ func (e *Engine) acceptNetted(a *account, m *market, o *Order) *wire.Error {
 		}
 	}
 	return checkImmediate(o, last)
+}
+
+// canReduce reports whether a reduce-only order is executed when it finds a quantity to close.
+func (o *Order) canReduce(held decimal.Decimal) bool {
+	if o.Uncut {
+		return held.GreaterThanOrEqual(o.OriginalQuantity)
+	}
+	return held.IsPositive()
+}
+
+// TradeByHand places a market order for a perpetual as the account's user does on an exchange's web site. A negative quantity sells.
+func (e *Engine) TradeByHand(account, symbol, clientID string, quantity decimal.Decimal, leverage int) error {
+	o := exchange.OrderRequest{
+		Symbol: symbol, ClientID: clientID, Side: exchange.Buy, Type: exchange.Market, Quantity: quantity.Abs(), Leverage: leverage,
+	}
+	if quantity.IsNegative() {
+		o.Side = exchange.Sell
+	}
+	_, err := e.Place(PlaceRequest{Account: account, Order: o, UserAgent: "browser", Filters: new(exchange.Filters)})
+	return err
 }
 
 // assumedAsk is the multiple of the ask at which Binance expects a long market order to fill.

@@ -203,7 +203,7 @@ func (e *Engine) checkMargin(a *account, m *market, o *Order, quantity decimal.D
 // reduce appends the changes of a triggered reduce-only stop. It closes at most the quantity that the earlier changes leave.
 func (s *state) reduce(changes []change, o *order, available liquidity, now exchange.Micros) []change {
 	left := s.reducibleAfter(changes, o)
-	if !left.IsPositive() {
+	if !o.canReduce(left) {
 		return append(changes, expired(o.Order, NoPosition, now))
 	}
 	if available.quantity.IsNegative() || left.LessThan(available.quantity) {

@@ -10,6 +10,9 @@ type AccountConfig struct {
 	Label       string `json:"label"`
 	Permissions string `json:"perm"` // read_only, trade and withdraw, separated by commas
 	Addresses   string `json:"ip"`   // that may use the key, separated by commas; empty: all
+
+	PositionMode string `json:"posMode"`
+	SettleCcy    string `json:"settleCcy"` // of contracts in USD, such as X-Perps
 }
 
 // Balances are those of the trading account.
@@ -25,6 +28,7 @@ type Balance struct {
 	Frozen    string `json:"frozenBal"`
 	Total     string `json:"cashBal"`
 	Equity    string `json:"eq"`
+	Isolated  string `json:"isoEq,omitempty"` // the part of Equity in isolated positions
 }
 
 // Fees are an account's fee rates. Negative is a cost.

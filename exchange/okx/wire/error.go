@@ -64,8 +64,12 @@ const (
 	CodeSellPriceLimit    = "51138"
 	CodeOrderTimeout      = "51149"
 	CodeRegion            = "51155"
+	CodeNoPosition        = "51169" // a reduce-only order has no position in its direction to reduce
+	CodeSameDirection     = "51170" // a reduce-only order has the direction of the position
 	CodeLimitTooLarge     = "51185" // the value of a limit order is above maxLmtAmt
 	CodeMarketTooLarge    = "51201" // the value of a market order is above maxMktAmt
+	CodeTooManyContracts  = "51202" // the size of a market order is above maxMktSz
+	CodeExitsPending      = "51206" // other reduce-only orders claim the position
 	CodeTakeProfitTooHigh = "51277" // this and the next three: a trigger price is on the wrong side of the last price
 	CodeStopLossTooLow    = "51278"
 	CodeTakeProfitTooLow  = "51279"
@@ -75,6 +79,7 @@ const (
 	CodeCancelTimeout     = "51412" // also for an algo order that was triggered
 	CodeUnknownOrder      = "51603"
 	CodeNotActivated      = "54109" // the account has not activated the pairs in USDC
+	CodeMaxLeverage       = "59102"
 	CodeKYC               = "59113" // the account's KYC level is below 2
 
 	CodeLoginTimestamp  = "60004"

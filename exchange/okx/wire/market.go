@@ -72,6 +72,7 @@ type Instrument struct {
 	ContractCcy    string `json:"ctValCcy,omitempty"`
 	SettleCcy      string `json:"settleCcy,omitempty"`
 	Family         string `json:"instFamily,omitempty"`
+	Underlying     string `json:"uly,omitempty"`
 	RuleType       string `json:"ruleType,omitempty"`
 	Category       string `json:"instCategory,omitempty"`
 	MaxLeverage    string `json:"lever,omitempty"`

@@ -99,6 +99,12 @@ type Order struct {
 	CancelSource string `json:"cancelSource"`
 	Created      string `json:"cTime"`
 	Updated      string `json:"uTime"`
+
+	// The following fields matter only for perpetuals.
+	PositionSide string         `json:"posSide,omitempty"`
+	ReduceOnly   string         `json:"reduceOnly,omitempty"` // true or false
+	Category     string         `json:"category,omitempty"`
+	Attached     []AttachedAlgo `json:"attachAlgoOrds,omitempty"`
 }
 
 // Algo is an algo order in answers and in the channel "orders-algo". It waits for a trigger price, and then
@@ -125,6 +131,7 @@ type Algo struct {
 	ActualSize        string   `json:"actualSz"`
 	ActualPrice       string   `json:"actualPx"`
 	FailCode          string   `json:"failCode"`
+	ReduceOnly        string   `json:"reduceOnly,omitempty"`
 	Triggered         string   `json:"triggerTime"`
 	Created           string   `json:"cTime"`
 	Updated           string   `json:"uTime"`
@@ -146,5 +153,7 @@ type Fill struct {
 	FeeCcy   string `json:"feeCcy"`
 	ExecType string `json:"execType"` // M: maker, T: taker
 	Time     string `json:"fillTime"`
+	SubType  string `json:"subType,omitempty"`
+	Profit   string `json:"fillPnl,omitempty"`
 	Recorded string `json:"ts"`
 }

@@ -155,10 +155,8 @@ type position struct {
 // positionOf returns a position with the size that it had Faults.PositionLag ago, if lagging is true.
 func (f *futures) positionOf(account string, symbol exchange.Symbol, lagging bool) position {
 	p := position{Position: f.engine.Position(account, symbol.Name), symbol: symbol, mark: f.engine.MarkPrice(symbol.Name)}
-	if lag := f.faults.Current().PositionLag; lagging && lag > 0 {
-		if size := p.SizeBefore(f.ago(lag)); !size.Equal(p.Size) {
-			p.Size, p.Notional, p.Funding = size, size.Abs().Mul(p.mark), decimal.Zero
-		}
+	if lagging {
+		p.Position = f.faults.LaggingPosition(account, symbol.Name)
 	}
 	if !p.Size.IsZero() {
 		p.entry, p.initial = exchange.AveragePrice(p.Notional, p.Size.Abs()), exchange.Margin(p.Size.Abs().Mul(p.mark), p.Leverage)

@@ -79,8 +79,7 @@ func (f *futures) newOrder(r *request) (any, error) {
 	if detail == "FULL" {
 		r.fail(invalid("newOrderRespType"))
 	}
-	if p.Order.ReduceOnly && f.faults.Current().ExitsBlocked &&
-		slices.ContainsFunc(f.engine.OpenOrders(r.account, p.Order.Symbol), func(o sim.Order) bool { return o.ReduceOnly }) {
+	if p.Order.ReduceOnly && f.faults.BlocksExit(r.account, p.Order.Symbol) {
 		r.fail(refuse(wire.CodeReduceOnlyMargin, "ReduceOnly Order Failed. Please check your existing position and open orders."))
 	}
 	if p.Order.Type == exchange.Market && f.faults.Current().OutsidePriceBand {
@@ -118,10 +117,8 @@ func (f *futures) newAlgo(r *request) (any, error) {
 	if f.faults.Current().StopsRefused {
 		r.fail(algoOnly())
 	}
-	if r.err == nil && f.faults.Current().StopsNeedPosition {
-		if size := f.engine.Position(r.account, symbol.Name).Size; size.IsZero() || size.IsNegative() != (p.Order.Side == exchange.Buy) {
-			r.fail(futuresError(exchange.ErrNoPosition))
-		}
+	if r.err == nil && f.faults.LacksPosition(r.account, p.Order) {
+		r.fail(futuresError(exchange.ErrNoPosition))
 	}
 	o, err := f.submit(r, p)
 	if err != nil {
@@ -150,18 +147,11 @@ func (f *futures) submit(r *request, p sim.PlaceRequest) (sim.Order, error) {
 // quantity sells.
 func (s *Server) TradeByHand(account, symbol string, quantity decimal.Decimal) error {
 	f := s.futures
-	o := exchange.OrderRequest{
-		Symbol: symbol, Side: exchange.Buy, Type: exchange.Market, Quantity: quantity.Abs(), Leverage: f.settingsOf(account, symbol).leverage,
-	}
-	if quantity.IsNegative() {
-		o.Side = exchange.Sell
-	}
 	f.mu.Lock()
 	f.serial++
-	o.ClientID = fmt.Sprint("web_", f.serial)
+	clientID := fmt.Sprint("web_", f.serial)
 	f.mu.Unlock()
-	_, err := f.engine.Place(sim.PlaceRequest{Account: account, Order: o, UserAgent: "browser", Filters: new(exchange.Filters)})
-	return err
+	return f.engine.TradeByHand(account, symbol, clientID, quantity, f.settingsOf(account, symbol).leverage)
 }
 
 // futuresRefusals has the errors of the futures API by the Engine's messages, which are those of spot.

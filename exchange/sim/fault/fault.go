@@ -46,42 +46,53 @@ type Set struct {
 	ForgetCanceled time.Duration
 	// RepeatFrames sends each update of an order twice.
 	RepeatFrames bool
+	// AttachedStopsFail fills an entry, and then fails to place the stop that it carries.
+	AttachedStopsFail bool
+	// AttachLate returns how long after its entry's fill an attached stop is placed, 0 for one without this fault.
+	AttachLate func(clientID string) time.Duration
+	// OversizedStopsFail makes new stops fail if they exceed the position when they are triggered. Otherwise they close it.
+	OversizedStopsFail bool
+	// IsolatedRefused refuses orders with isolated margin.
+	IsolatedRefused bool
 
-	// Only Binance's futures have the following faults. There, a stop that Hide denies cannot be cancelled either.
+	// The futures of both exchanges have the following faults. OKX's list of income is its bills.
 
 	// StopsRefused refuses all stops.
 	StopsRefused bool
 	// StopsNeedPosition refuses a stop that has no position to reduce.
 	StopsNeedPosition bool
-	// StopsForgotten has queries deny all stops, as after 90 days. They still find the order of a triggered one.
-	StopsForgotten bool
-	// OutsidePriceBand refuses market orders of any size, as when the book's best price is far from the mark price.
+	// OutsidePriceBand refuses market orders of any size, as when the book's best price is far from the mark price. OKX cancels them.
 	OutsidePriceBand bool
-	// ReadsBannedUntil is the time until which reads get status 418, as in the demo account. Other requests pass.
-	ReadsBannedUntil time.Time
 	// SettingsIgnored answers changes of the leverage and the margin type with status 200 and a text that is not JSON. They
-	// have no effect.
+	// have no effect. OKX answers with the former leverage.
 	SettingsIgnored bool
-	// AutoAddMargin reports that isolated margin is topped up from the wallet. The Engine does not do that.
-	AutoAddMargin bool
 	// IncomeLag is how long the list of income lacks an entry, such as a funding payment or the fee of a liquidation.
 	IncomeLag time.Duration
 	// IncomeRefused refuses the list of income.
 	IncomeRefused bool
-	// IncomeInSeconds cuts the times in that list down to whole seconds, and gives funding the time at which it was due.
-	IncomeInSeconds bool
 	// ExitsBlocked refuses a reduce-only order while another one or a stop is open.
 	ExitsBlocked bool
-	// FillFirst reports the fill of a triggered stop before the trigger.
-	FillFirst bool
-	// RenameTriggered gives the order of a triggered stop a client id of its own.
-	RenameTriggered bool
-	// HedgeMode and MultiAssets are settings of all accounts. Orders are refused in hedge mode.
+	// HedgeMode and Binance's MultiAssets are settings of all accounts. Orders are refused in hedge mode.
 	HedgeMode, MultiAssets bool
 	// PositionLag is the age of the sizes in answers about positions.
 	PositionLag time.Duration
 	// MaintenanceRate is the rate in the published brackets; 0 means that of the symbol's smallest positions.
 	MaintenanceRate decimal.Decimal
+
+	// Only Binance's futures have the following faults. There, a stop that Hide denies cannot be cancelled either.
+
+	// StopsForgotten has queries deny all stops, as after 90 days. They still find the order of a triggered one.
+	StopsForgotten bool
+	// ReadsBannedUntil is the time until which reads get status 418, as in the demo account. Other requests pass.
+	ReadsBannedUntil time.Time
+	// AutoAddMargin reports that isolated margin is topped up from the wallet. The Engine does not do that.
+	AutoAddMargin bool
+	// IncomeInSeconds cuts the times in that list down to whole seconds, and gives funding the time at which it was due.
+	IncomeInSeconds bool
+	// FillFirst reports the fill of a triggered stop before the trigger.
+	FillFirst bool
+	// RenameTriggered gives the order of a triggered stop a client id of its own.
+	RenameTriggered bool
 	// FundingInterval is the time between funding payments, in whole hours; 0 means sim.FundingInterval.
 	FundingInterval time.Duration
 	// FundingDelay is how long after the hour funding is paid.
@@ -140,6 +151,11 @@ func (i *Injector) AcceptLate(clientID string, accept func()) bool {
 // CancelLate reports whether an order is cancelled late. If so, it calls cancel then.
 func (i *Injector) CancelLate(clientID string, cancel func()) bool {
 	return i.delay(i.Current().CancelLate, clientID, cancel)
+}
+
+// AttachLate reports whether an attached stop is placed late. If so, it calls place then.
+func (i *Injector) AttachLate(clientID string, place func()) bool {
+	return i.delay(i.Current().AttachLate, clientID, place)
 }
 
 func (i *Injector) delay(lateness func(string) time.Duration, clientID string, work func()) bool {
@@ -206,4 +222,32 @@ func (i *Injector) LaggingFills(fills []exchange.Fill) []exchange.Fill {
 	}
 	then := exchange.MicrosOf(i.now().Add(-lag))
 	return slices.DeleteFunc(fills, func(f exchange.Fill) bool { return f.Time > then })
+}
+
+// LaggingPosition returns a position with the size that it had PositionLag ago.
+func (i *Injector) LaggingPosition(account, symbol string) sim.Position {
+	p := i.engine.Position(account, symbol)
+	lag := i.Current().PositionLag
+	size := p.SizeBefore(exchange.MicrosOf(i.now().Add(-lag)))
+	if lag > 0 && !size.Equal(p.Size) {
+		p.Size = size
+		p.Notional = size.Abs().Mul(i.engine.MarkPrice(symbol))
+		p.Funding = decimal.Zero
+	}
+	return p
+}
+
+// BlocksExit reports whether ExitsBlocked refuses a reduce-only order now.
+func (i *Injector) BlocksExit(account, symbol string) bool {
+	return i.Current().ExitsBlocked &&
+		slices.ContainsFunc(i.engine.OpenOrders(account, symbol), func(o sim.Order) bool { return o.ReduceOnly })
+}
+
+// LacksPosition reports whether StopsNeedPosition refuses a stop.
+func (i *Injector) LacksPosition(account string, stop exchange.OrderRequest) bool {
+	if !i.Current().StopsNeedPosition {
+		return false
+	}
+	size := i.engine.Position(account, stop.Symbol).Size
+	return size.IsZero() || size.IsNegative() != (stop.Side == exchange.Buy)
 }

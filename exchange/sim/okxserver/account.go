@@ -11,6 +11,11 @@ func (s *Server) accountConfig(r *request) (any, error) {
 	id, rights := s.engine.Account(r.account).ID, s.cfg.KeyRights
 	c := wire.AccountConfig{UID: id, MainUID: id, Level: strconv.Itoa(s.cfg.AccountMode), FeeType: "0", Label: "simulated", Permissions: "read_only"}
 	c.KYCLevel = strconv.Itoa(s.cfg.KYCLevel)
+	c.SettleCcy = s.cfg.SettleCurrency
+	c.PositionMode = wire.NetMode
+	if s.faults.Current().HedgeMode {
+		c.PositionMode = wire.HedgeMode
+	}
 	if rights.Withdraw {
 		c.Permissions += ",withdraw"
 	}
@@ -26,8 +31,13 @@ func (s *Server) accountConfig(r *request) (any, error) {
 func (s *Server) balance(r *request) (any, error) {
 	all := wire.Balances{Details: []wire.Balance{}, Updated: itoa(s.engine.Now().UnixMilli())}
 	for _, b := range s.engine.Account(r.account).Balances {
-		if total := b.Free.Add(b.Locked); !total.IsZero() && r.selects("ccy", b.Asset) {
-			all.Details = append(all.Details, wire.Balance{Ccy: b.Asset, Available: b.Free.String(), Frozen: b.Locked.String(), Total: total.String(), Equity: total.String()})
+		total := b.Free.Add(b.Locked)
+		isolated := s.isolatedEquity(r.account, b.Asset)
+		if equity := total.Add(isolated); !equity.IsZero() && r.selects("ccy", b.Asset) {
+			all.Details = append(all.Details, wire.Balance{
+				Ccy: b.Asset, Available: b.Free.String(), Frozen: b.Locked.String(), Total: total.String(),
+				Equity: equity.String(), Isolated: isolated.String(),
+			})
 		}
 	}
 	return []wire.Balances{all}, nil
@@ -35,13 +45,20 @@ func (s *Server) balance(r *request) (any, error) {
 
 func (s *Server) fees(r *request) (any, error) {
 	r.require("instType")
-	r.oneOf("instType", wire.Spot)
+	r.oneOf("instType", wire.Spot, wire.Swap, wire.Futures)
 	if r.params["instId"] != "" {
 		s.requiredSymbol(r)
 	}
 	a := s.engine.Account(r.account)
 	maker, taker := a.MakerCommission.Neg().String(), a.TakerCommission.Neg().String()
-	return []wire.Fees{{InstType: wire.Spot, Maker: maker, Taker: taker, Groups: []wire.FeeGroup{{ID: feeGroup, Maker: maker, Taker: taker}}}}, nil
+	if perpetuals := s.perpetuals(r); len(perpetuals) > 0 {
+		rates, err := s.engine.Commission(perpetuals[0].Name)
+		r.fail(err)
+		maker = rates.Standard.Maker.Neg().String()
+		taker = rates.Standard.Taker.Neg().String()
+	}
+	groups := []wire.FeeGroup{{ID: feeGroup, Maker: maker, Taker: taker}}
+	return []wire.Fees{{InstType: r.params["instType"], Maker: maker, Taker: taker, Groups: groups}}, nil
 }
 
 // currencies lists the assets, none of which can be deposited or withdrawn.

@@ -30,7 +30,7 @@ func (s *Server) stopOrder(r *request, symbol exchange.Symbol, o exchange.OrderR
 	o.Type, o.StopPrice = t.market, r.amount(t.prefix+"TriggerPx")
 	if r.params[t.prefix+"OrdPx"] != wire.AtMarket {
 		o.Type, o.Price = t.limit, r.amount(t.prefix+"OrdPx")
-	} else if r.inQuote() {
+	} else if !symbol.Perpetual() && r.inQuote() {
 		r.fail(invalid("tgtCcy")) // the stop orders of the Engine have a quantity
 	}
 	s.checkMinimum(r, symbol, o)
@@ -47,18 +47,24 @@ func (s *Server) stopOrder(r *request, symbol exchange.Symbol, o exchange.OrderR
 func (s *Server) placeAlgo(r *request) (result wire.Result, err error) {
 	p, symbol := s.newOrder(r, "algoClOrdId")
 	result = wire.Result{AlgoClOrdID: p.Order.ClientID, Tag: p.Terms.Tag}
-	p.Terms.Unreserved = !s.cfg.LockingStops
-	r.oneOf("tdMode", wire.Cash, "cross") // ccxt sends cross for the spot market too
+	r.oneOf("attachAlgoOrds", "[]")
+	if symbol.Perpetual() {
+		r.oneOf("ordType", wire.TypeConditional)
+		r.fail(s.checkPerpetualStop(&p))
+	} else {
+		p.Terms.Unreserved = !s.cfg.LockingStops
+		r.oneOf("tdMode", wire.Cash, wire.Cross) // ccxt sends cross for the spot market too
+	}
 	r.checkQuantity(p)
 	switch kind := r.oneOf("ordType", wire.TypeConditional, wire.TypeOCO); {
 	case kind == wire.TypeOCO:
 		result.AlgoID, err = s.submitOCO(r, s.view(r.account, symbol), p, s.stopOrder(r, symbol, p.Order, stopLoss), s.stopOrder(r, symbol, p.Order, takeProfit))
 	case r.params["slTriggerPx"] != "": // OKX ignores a take-profit beside it
 		p.Order = s.stopOrder(r, symbol, p.Order, stopLoss)
-		result.AlgoID, err = s.submit(r, p)
+		result.AlgoID, err = s.submit(r, symbol, p)
 	default:
 		p.Order = s.stopOrder(r, symbol, p.Order, takeProfit)
-		result.AlgoID, err = s.submit(r, p)
+		result.AlgoID, err = s.submit(r, symbol, p)
 	}
 	if errors.Is(err, exchange.ErrDuplicateOrder) {
 		err = refusal(wire.CodeDuplicateAlgo, "algoClOrdId already exists.")

@@ -2,6 +2,7 @@ package okxserver
 
 import (
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/okx/wire"
@@ -12,17 +13,21 @@ import (
 // paths has the path of each channel. The channel "trades" may combine trades, but never does so here.
 var paths = map[string]string{"trades": public, wire.ChannelTrades: business, wire.ChannelOrders: private, wire.ChannelAlgos: business}
 
+// anyType subscribes to the orders of all instTypes.
+const anyType = "ANY"
+
 // channel returns a function that subscribes to the channel of arg, and returns one that cancels the subscription.
 func (c *session) channel(arg wire.Arg) (start func() (cancel func()), refused *wire.Error) {
 	engine := c.server.engine
 	symbol, err := c.server.symbol(arg.InstID)
 	ofAccount := arg.Channel == wire.ChannelOrders || arg.Channel == wire.ChannelAlgos
+	knownType := slices.Contains([]string{wire.Spot, wire.Swap, wire.Futures, anyType}, arg.InstType)
 	switch {
-	case paths[arg.Channel] != c.path, err != nil && (!ofAccount || arg.InstID != ""), ofAccount && arg.InstType != wire.Spot && arg.InstType != "ANY":
+	case paths[arg.Channel] != c.path, err != nil && (!ofAccount || arg.InstID != ""), ofAccount && !knownType:
 		return nil, refusal(wire.CodeUnknownChannel, fmt.Sprintf("Wrong URL or channel:%.50s,instId:%.50s doesn't exist. Please use the correct URL, channel and parameters referring to API document.", arg.Channel, arg.InstID))
 	case !ofAccount:
 		return func() func() {
-			cancel, err := engine.SubscribeTrades(symbol.Name, tradeFeed{c.Conn, arg})
+			cancel, err := engine.SubscribeTrades(symbol.Name, tradeFeed{c.Conn, arg, c.server, symbol})
 			if err != nil { // no longer listed
 				return func() {}
 			}
@@ -43,12 +48,14 @@ func (c *session) channel(arg wire.Arg) (start func() (cancel func()), refused *
 // tradeFeed implements sim.TradeListener for the subscription to a channel of trades.
 type tradeFeed struct {
 	*socket.Conn
-	arg wire.Arg
+	arg    wire.Arg
+	server *Server
+	symbol exchange.Symbol
 }
 
 // Trade queues the trade.
 func (f tradeFeed) Trade(t *exchange.TradeEvent) {
-	f.SendLater(func() [][]byte { return [][]byte{push(f.arg, tradeOf(f.arg.InstID, t))} })
+	f.SendLater(func() [][]byte { return [][]byte{push(f.arg, f.server.tradeOf(f.symbol, t))} })
 }
 
 // push returns the frame with an item of a channel.
@@ -59,7 +66,8 @@ func push(arg wire.Arg, item any) []byte {
 // frames returns the frames of a channel for the change of an order.
 func (s *Server) frames(arg wire.Arg, r *sim.Report) [][]byte {
 	symbol, ok := s.engine.LastRules(r.Update.Symbol) // a delisting must not swallow the reports before it
-	if !ok {
+	subscribed := arg.InstType == anyType || arg.InstType == instType(symbol)
+	if !ok || !subscribed {
 		return nil
 	}
 	var frames [][]byte
@@ -89,7 +97,7 @@ func (v view) orderUpdates(u sim.Update) []wire.Order {
 		return []wire.Order{plain}
 	}
 	f, filled := u.Fills[0], plain
-	filled.TradeID, filled.FillPrice, filled.FillSize, filled.FillTime = itoa(f.TradeID), f.Price.String(), f.Quantity.String(), millis(f.Time)
+	v.showFill(&filled, u.Order, f)
 	filled.FillFee, filled.FillFeeCcy, filled.ExecType = f.Commission.Neg().String(), f.CommissionAsset, execType(f)
 	if u.Status != exchange.Filled || u.Type.HasPrice() {
 		return []wire.Order{filled}

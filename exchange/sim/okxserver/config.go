@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/okx/wire"
 )
 
 // The API key of DefaultConfig. It is only valid on a simulated exchange.
@@ -29,8 +31,12 @@ type Config struct {
 	KeyRights exchange.KeyRights
 	// Demo makes the Keys those of demo accounts, whose requests need the header of the demo mode.
 	Demo bool
-	// AccountMode is that of all accounts, from 1 to 4. In 3 and 4, orders with the trade mode cash are rejected.
+	// AccountMode is that of all accounts, from 1 to 4. Mode 1 rejects orders for perpetuals, and 3 and 4 reject all.
 	AccountMode int
+	// SettleCurrency is the one in which all accounts settle X-Perps. Their orders find a balance only in USDC.
+	SettleCurrency string
+	// Contracts has the size of a perpetual's contract, by its base asset. The default is 0.01.
+	Contracts map[string]decimal.Decimal
 	// KYCLevel is that of all accounts, from 0 to 3. Below 2, orders are rejected.
 	KYCLevel int
 	// QuoteAssets are those of the symbols that accounts may trade, as in some countries. Empty means all.
@@ -53,7 +59,8 @@ func DefaultConfig() Config {
 	return Config{
 		Keys:           []Key{{APIKey: DefaultAPIKey, Account: "hedgehog", Secret: DefaultAPISecret, Passphrase: DefaultPassphrase}},
 		KeyRights:      exchange.KeyRights{Read: true, Trade: true, IPRestricted: true},
-		AccountMode:    1,
+		AccountMode:    2,
+		SettleCurrency: wire.XPerpAsset,
 		KYCLevel:       2,
 		LimitFactor:    1,
 		MaxSilence:     30 * time.Second,

@@ -1,4 +1,4 @@
-// Package okxserver provides the REST and websocket protocol of OKX (API v5, spot) for a sim.Engine, so that clients
+// Package okxserver provides the REST and websocket protocol of OKX (API v5) for a sim.Engine, so that clients
 // written for OKX can use the simulated exchange.
 //
 // Its paths begin with /api/v5/ and /ws/v5/. They do not collide with those of package server, so one port can serve
@@ -12,8 +12,12 @@
 // # Stop orders
 //
 // The Engine keeps a stop order as one order, and an OCO as two. OKX has one algo order for either, which places a
-// new order when it is triggered. view.go derives both from the Engine's orders, so the Server has no state that a
-// restart could lose.
+// new order when it is triggered. view.go derives both from the Engine's orders, so a restart loses neither.
+//
+// # Perpetuals
+//
+// Swaps and X-Perps count contracts (swaps.go). The Engine nets their orders, and has their positions (positions.go) and
+// funding (bills.go). An entry can carry a stop, which the Server places after the fill (attached.go).
 //
 // # Differences from OKX
 //

@@ -16,7 +16,7 @@ import (
 // maxBody is the largest body of a request, and the largest message on a websocket, in bytes.
 const maxBody = 64 << 10
 
-// endpoint is a method and path of the REST API. It has either query, or change.
+// endpoint is a method and path of the REST API. It has change if it changes orders, and otherwise query.
 type endpoint struct {
 	signed bool
 	// limit is the number of calls in two seconds: for each account if they are signed, otherwise for each address.
@@ -55,6 +55,12 @@ var endpoints = map[string]endpoint{
 	"GET /api/v5/account/trade-fee":   {signed: true, limit: 5, query: (*Server).fees},
 	"GET /api/v5/asset/currencies":    {signed: true, limit: 12, query: (*Server).currencies},
 
+	"GET /api/v5/account/positions":     {signed: true, limit: 10, query: (*Server).positions},
+	"GET /api/v5/account/leverage-info": {signed: true, limit: 20, query: (*Server).leverageInfo},
+	"POST /api/v5/account/set-leverage": {signed: true, limit: 20, query: (*Server).setLeverage},
+	"GET /api/v5/account/bills":         {signed: true, limit: 10, query: bills(7 * day)},
+	"GET /api/v5/account/bills-archive": {signed: true, limit: 5, query: bills(keepHistory)},
+
 	"POST /api/v5/trade/order":               {signed: true, limit: 60, perInstrument: true, change: (*Server).place},
 	"POST /api/v5/trade/batch-orders":        {signed: true, limit: 300, perInstrument: true, change: (*Server).place, batch: 20},
 	"POST /api/v5/trade/cancel-order":        {signed: true, limit: 60, perInstrument: true, change: (*Server).cancel},
@@ -77,7 +83,7 @@ var endpoints = map[string]endpoint{
 func (s *Server) call(e endpoint, w http.ResponseWriter, hr *http.Request) (any, error) {
 	var body []byte
 	var err error
-	if e.change != nil {
+	if hr.Method == http.MethodPost {
 		if body, err = io.ReadAll(http.MaxBytesReader(w, hr.Body, maxBody)); err != nil {
 			return nil, syntaxError()
 		}
@@ -88,16 +94,8 @@ func (s *Server) call(e endpoint, w http.ResponseWriter, hr *http.Request) (any,
 			return nil, err
 		}
 	}
-	if e.change == nil {
-		r := &request{caller: from, params: queryParams(hr.URL.Query())}
-		if err := s.charge(e, hr, r); err != nil {
-			return nil, err
-		}
-		data, err := e.query(s, r)
-		if r.err != nil {
-			return nil, r.err
-		}
-		return data, err
+	if hr.Method == http.MethodGet {
+		return s.query(e, hr, &request{caller: from, params: queryParams(hr.URL.Query())})
 	}
 	if !s.cfg.KeyRights.Trade {
 		return nil, unauthorized(wire.CodeNoPermission, "This API key doesn't have permission to use this function.")
@@ -109,12 +107,26 @@ func (s *Server) call(e endpoint, w http.ResponseWriter, hr *http.Request) (any,
 	if err != nil {
 		return nil, err
 	}
+	if e.query != nil {
+		return s.query(e, hr, &request{caller: from, params: items[0]})
+	}
 	for _, params := range items {
 		if err := s.charge(e, hr, &request{caller: from, params: params}); err != nil {
 			return nil, err
 		}
 	}
 	return s.change(e, from, items)
+}
+
+func (s *Server) query(e endpoint, hr *http.Request, r *request) (any, error) {
+	if err := s.charge(e, hr, r); err != nil {
+		return nil, err
+	}
+	data, err := e.query(s, r)
+	if r.err != nil {
+		return nil, r.err
+	}
+	return data, err
 }
 
 // change returns the result of each item. An error that does not concern an item is that of the request, unless

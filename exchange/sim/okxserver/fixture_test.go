@@ -70,6 +70,11 @@ func (f *fixture) trade(price string) {
 	f.trades++
 	t := exchange.Trade{ID: f.trades, Time: exchange.MicrosOf(f.engine.Now()), Price: exchange.MustParseUnits(price), Quantity: 1e8}
 	f.must(f.engine.Trade(t.Event("BTCUSDT")))
+	for _, symbol := range f.engine.Info().Symbols {
+		if symbol.Perpetual() {
+			f.must(f.engine.Trade(t.Event(symbol.Name)))
+		}
+	}
 }
 
 // row is an item of an answer.

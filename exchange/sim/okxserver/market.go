@@ -46,24 +46,23 @@ func (s *Server) symbol(instrument string) (exchange.Symbol, error) {
 func (s *Server) requiredSymbol(r *request) exchange.Symbol {
 	r.require("instId")
 	symbol, err := s.symbol(r.params["instId"])
-	if symbol.Perpetual() && r.account != "" {
-		err = unknownInstrument()
-	}
 	r.fail(err)
 	return symbol
 }
 
 // symbols returns the symbols that the parameters instType and instId select.
 func (s *Server) symbols(r *request) []exchange.Symbol {
-	switch {
-	case !r.spot() && r.account != "":
-		return nil
-	case r.params["instId"] != "":
-		return []exchange.Symbol{s.requiredSymbol(r)}
+	r.oneOf("instType", wire.Spot, wire.Swap, wire.Futures, "MARGIN", "OPTION", "EVENTS")
+	var symbols []exchange.Symbol
+	if r.params["instId"] != "" {
+		symbols = append(symbols, s.requiredSymbol(r))
+	} else {
+		symbols = slices.Clone(s.engine.Info().Symbols)
 	}
-	return slices.DeleteFunc(slices.Clone(s.engine.Info().Symbols), func(listed exchange.Symbol) bool {
-		symbol, _ := s.symbol(instID(listed))
-		return symbol.Name != listed.Name || instType(listed) != cmp.Or(r.params["instType"], wire.Spot)
+	return slices.DeleteFunc(symbols, func(listed exchange.Symbol) bool {
+		symbol, err := s.symbol(instID(listed))
+		shadowed := err != nil || symbol.Name != listed.Name
+		return shadowed || !r.selects("instType", instType(listed))
 	})
 }
 
@@ -90,9 +89,12 @@ func filtersOf(s exchange.Symbol) *exchange.Filters {
 	if f.MaxQuantity.IsZero() {
 		f.MaxQuantity = decimal.New(9_999_999_999, 0)
 	}
+	if !s.Perpetual() {
+		f.MarketMaxQuantity = decimal.Zero
+	}
 	return &exchange.Filters{
 		TickSize: tick, StepSize: fineStep(s, step), MinQuantity: decimal.Max(f.MinQuantity, step), MaxQuantity: f.MaxQuantity, MarketMaxNotional: f.MarketMaxNotional,
-		MaxNumOrders: 500, MaxNumAlgoOrders: 100,
+		MaxNumOrders: 500, MaxNumAlgoOrders: 100, MarketMaxQuantity: f.MarketMaxQuantity,
 	}
 }
 
@@ -132,7 +134,7 @@ func (s *Server) instruments(r *request) (any, error) {
 			state = "live"
 		}
 		if symbol.Perpetual() {
-			return swapOf(symbol, state, s.engine.Now())
+			return s.perpetualOf(r, symbol, state)
 		}
 		var maximum string
 		if f.MarketMaxNotional.Sign() > 0 {
@@ -212,7 +214,7 @@ func (s *Server) tickers(r *request) (any, error) {
 			list = append(list, map[string]string{"instType": instType(symbol), "instId": instID(symbol), "last": "", "bidPx": "", "askPx": ""})
 			continue
 		}
-		size := sizeOf(instID(symbol), q.Quantity.Decimal())
+		size := s.sizeOf(symbol, q.Quantity.Decimal())
 		list = append(list, map[string]string{
 			"instType": instType(symbol), "instId": instID(symbol), "last": q.Price.String(), "lastSz": size, "ts": millis(q.TradeTime),
 			"bidPx": q.bid.String(), "bidSz": size, "askPx": q.ask.String(), "askSz": size,
@@ -241,16 +243,19 @@ func trades(most int64) func(*Server, *request) (any, error) {
 			found, err = s.engine.Trades(symbol.Name, cmp.Or(after-int64(limit), -1), limit)
 		}
 		found = page(r, found, most, func(t exchange.TradeEvent) int64 { return t.ID })
-		return convert(found, func(t exchange.TradeEvent) wire.Trade { return tradeOf(instID(symbol), &t) }), err
+		return convert(found, func(t exchange.TradeEvent) wire.Trade { return s.tradeOf(symbol, &t) }), err
 	}
 }
 
-func tradeOf(instrument string, t *exchange.TradeEvent) wire.Trade {
+func (s *Server) tradeOf(symbol exchange.Symbol, t *exchange.TradeEvent) wire.Trade {
 	side := "buy"
 	if t.BuyerIsMaker {
 		side = "sell"
 	}
-	return wire.Trade{InstID: instrument, TradeID: itoa(t.ID), Price: t.Price.String(), Size: sizeOf(instrument, t.Quantity.Decimal()), Side: side, Time: millis(t.TradeTime)}
+	return wire.Trade{
+		InstID: instID(symbol), TradeID: itoa(t.ID), Price: t.Price.String(), Size: s.sizeOf(symbol, t.Quantity.Decimal()),
+		Side: side, Time: millis(t.TradeTime),
+	}
 }
 
 // bars has the lengths of candles. Those that begin at midnight in Hong Kong, such as 1D, are missing.
@@ -286,7 +291,8 @@ func (s *Server) candles(r *request) (any, error) {
 		}
 		c := wire.Candle{millis(k.StartTime), k.Open.String(), k.High.String(), k.Low.String(), k.Close.String(), k.Volume.String(), k.Quote.String(), k.Quote.String(), closed}
 		if symbol.Perpetual() {
-			c[5], c[6] = sizeOf(instID(symbol), k.Volume), c[5]
+			c[6] = c[5]
+			c[5] = s.sizeOf(symbol, k.Volume)
 		}
 		return c
 	}), err

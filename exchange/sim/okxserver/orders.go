@@ -1,6 +1,7 @@
 package okxserver
 
 import (
+	"cmp"
 	"errors"
 	"strconv"
 	"strings"
@@ -17,9 +18,8 @@ func (s *Server) newOrder(r *request, idParameter string) (sim.PlaceRequest, exc
 	r.require("instId", "tdMode", "side", "ordType", "sz")
 	symbol := s.requiredSymbol(r)
 	r.oneOf("tradeQuoteCcy", symbol.QuoteAsset)
-	r.oneOf("attachAlgoOrds", "[]")
 	if s.cfg.AccountMode > 2 {
-		r.fail(refusal(wire.CodeAccountMode, "You can't complete this request under your current account mode."))
+		r.fail(wrongAccountMode())
 	}
 	if s.cfg.KYCLevel < 2 {
 		r.fail(refusal(wire.CodeKYC, "Complete the identity verification to place orders."))
@@ -27,13 +27,17 @@ func (s *Server) newOrder(r *request, idParameter string) (sim.PlaceRequest, exc
 	if !s.offers(symbol) {
 		r.fail(refusal(wire.CodeRegion, "This pair is not available in the country of the account."))
 	}
-	return sim.PlaceRequest{
+	p := sim.PlaceRequest{
 		Account: r.account, UserAgent: r.agent, Filters: filtersOf(symbol), Terms: sim.Terms{Tag: r.id("tag", wire.MaxTag), FineCommission: true},
 		Order: exchange.OrderRequest{
 			Symbol: symbol.Name, ClientID: r.id(idParameter, wire.MaxClientID), Side: exchange.Side(strings.ToUpper(r.oneOf("side", "buy", "sell"))),
 			Quantity: r.amount("sz"), Deadline: r.deadline,
 		},
-	}, symbol
+	}
+	if symbol.Perpetual() {
+		s.perpetualTerms(r, symbol, &p)
+	}
+	return p, symbol
 }
 
 // inQuote reports whether the size of a market order is an amount of the quote asset.
@@ -61,7 +65,6 @@ func (s *Server) place(r *request) (wire.Result, error) {
 	for _, attached := range []string{"slTriggerPx", "tpTriggerPx"} {
 		r.oneOf(attached)
 	}
-	r.oneOf("tdMode", wire.Cash)
 	o.Type = exchange.Limit
 	switch r.oneOf("ordType", wire.TypeLimit, wire.TypePostOnly, wire.TypeMarket, wire.TypeIOC, wire.TypeFOK) {
 	case wire.TypeMarket:
@@ -77,27 +80,39 @@ func (s *Server) place(r *request) (wire.Result, error) {
 		r.require("px")
 		o.Price = s.withinBand(r, symbol, o.Side, r.amount("px"))
 	}
-	if o.Type == exchange.Market && r.inQuote() {
-		o.Quantity, o.QuoteAmount = decimal.Zero, o.Quantity
+	if symbol.Perpetual() {
+		s.checkPerpetualOrder(r, &p)
 	} else {
-		r.checkQuantity(p)
+		s.checkSpotOrder(r, symbol, &p)
 	}
-	s.checkMinimum(r, symbol, *o)
-	s.checkValue(r, symbol, o)
 	if r.expTime != 0 {
 		if o.Deadline = min(o.Deadline, r.expTime); r.expTime < exchange.MicrosOf(s.engine.Now()) {
 			r.fail(refusal(wire.CodeDeadlinePassed, "The expTime can't be earlier than the current system time. Please adjust the expTime and try again."))
 		}
 	}
-	if o.Type == exchange.Market && r.oneOf("banAmend", "true", "false") != "true" && r.err == nil {
-		s.shrink(r.account, symbol, o)
-	}
-	id, err := s.submit(r, p)
+	id, err := s.submit(r, symbol, p)
 	if errors.Is(err, exchange.ErrStaleTimestamp) && o.Deadline == r.expTime && r.err == nil {
 		return result, refusal(wire.CodeOrderExpired, "Order expired.")
 	}
 	result.OrdID = id
 	return result, err
+}
+
+// checkSpotOrder applies the rules of the spot market, which can change the size.
+func (s *Server) checkSpotOrder(r *request, symbol exchange.Symbol, p *sim.PlaceRequest) {
+	o := &p.Order
+	r.oneOf("tdMode", wire.Cash)
+	if o.Type == exchange.Market && r.inQuote() {
+		o.QuoteAmount = o.Quantity
+		o.Quantity = decimal.Zero
+	} else {
+		r.checkQuantity(*p)
+	}
+	s.checkMinimum(r, symbol, *o)
+	s.checkValue(r, symbol, o)
+	if o.Type == exchange.Market && r.oneOf("banAmend", "true", "false") != "true" && r.err == nil {
+		s.shrink(r.account, symbol, o)
+	}
 }
 
 // priceBand is the fraction by which a limit price may cross the market. OKX publishes this one for BTC-USDT.
@@ -125,7 +140,7 @@ func (s *Server) withinBand(r *request, symbol exchange.Symbol, side exchange.Si
 
 // checkMinimum checks the value of an order at its limit price, or else at the last price.
 func (s *Server) checkMinimum(r *request, symbol exchange.Symbol, o exchange.OrderRequest) {
-	if r.err != nil {
+	if r.err != nil || symbol.Perpetual() {
 		return
 	}
 	if last, _ := s.quote(symbol); !o.Type.HasPrice() {
@@ -177,20 +192,21 @@ func (s *Server) admit(r *request) error {
 }
 
 // submit places an order in the Engine and returns its ordId or algoId.
-func (s *Server) submit(r *request, p sim.PlaceRequest) (string, error) {
+func (s *Server) submit(r *request, symbol exchange.Symbol, p sim.PlaceRequest) (string, error) {
+	stop := s.attachedStop(r, symbol, p.Order)
 	if err := s.admit(r); err != nil {
 		return "", err
 	}
 	if expire := s.faults.Current().Expire; expire != nil {
-		p.Expire = expire(p.Order.ClientID)
+		p.Expire = cmp.Or(expire(p.Order.ClientID), p.Expire)
 	}
 	if s.faults.AcceptLate(p.Order.ClientID, func() {
 		p.Order.Deadline = 0
-		s.engine.Place(p) // only the journal shows a rejection
+		_, _ = s.execute(p, stop) // only the journal shows a rejection
 	}) {
 		return "", unknownOutcome()
 	}
-	u, err := s.engine.Place(p)
+	u, err := s.execute(p, stop)
 	if err != nil {
 		return "", err
 	}

@@ -50,6 +50,9 @@ func translate(err error) *wire.Error {
 	if refused, ok := errors.AsType[*wire.Error](err); ok {
 		return refused
 	}
+	if errors.Is(err, exchange.ErrNoPosition) {
+		return noPosition()
+	}
 	cause, ok := errors.AsType[*engine.Error](err)
 	if !ok || errors.Is(err, exchange.ErrUnavailable) {
 		return &wire.Error{Status: http.StatusInternalServerError, Code: wire.CodeSystemError, Message: "System error. Try again later."}
@@ -69,6 +72,8 @@ func translate(err error) *wire.Error {
 		return refusal(wire.CodeSuspended, "Trading of the instrument is suspended.")
 	case filter == "LOT_SIZE":
 		return belowMinimum()
+	case filter == "MARKET_LOT_SIZE":
+		return refusal(wire.CodeTooManyContracts, "Market order amount exceeds the maximum amount.")
 	case filter == exchange.MarketNotionalFilter:
 		return refusal(wire.CodeMarketTooLarge, "The value of a market order exceeds the limit.")
 	case filter == "MAX_NUM_ORDERS", filter == "MAX_NUM_ALGO_ORDERS":
@@ -90,4 +95,12 @@ func insufficientBalance() *wire.Error {
 
 func belowMinimum() *wire.Error {
 	return refusal(wire.CodeBelowMinimum, "Your order should meet or exceed the minimum order amount.")
+}
+
+func noPosition() *wire.Error {
+	return refusal(wire.CodeNoPosition, "Order failed because you don't have any positions in this direction for this contract to reduce or close.")
+}
+
+func wrongAccountMode() *wire.Error {
+	return refusal(wire.CodeAccountMode, "You can't complete this request under your current account mode.")
 }

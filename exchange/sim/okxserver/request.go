@@ -90,12 +90,6 @@ func (r *request) selects(name, value string) bool {
 	return r.params[name] == "" || slices.Contains(strings.Split(r.params[name], ","), value)
 }
 
-// spot reports whether the request is about the spot market.
-func (r *request) spot() bool {
-	kind := r.oneOf("instType", wire.Spot, "MARGIN", "SWAP", "FUTURES", "OPTION", "EVENTS")
-	return kind == "" || kind == wire.Spot
-}
-
 // id returns a parameter that has up to length letters and digits.
 func (r *request) id(name string, length int) string {
 	if !wire.ValidID(r.params[name], length) {

@@ -62,7 +62,7 @@ func TestDeadlinesAreCheckedAgainInTheEngine(t *testing.T) {
 
 func TestRightsAndAccountMode(t *testing.T) {
 	f := open(t, func(c *okxserver.Config, _ *sim.Config) { c.KeyRights.Trade, c.KeyRights.Withdraw = false, true })
-	f.get("account/config", "perm=read_only,withdraw acctLv=1")
+	f.get("account/config", "perm=read_only,withdraw acctLv=2")
 	f.post("order", limitBuy, "50120")
 	open(t, func(c *okxserver.Config, _ *sim.Config) { c.AccountMode = 3 }).post("order", limitBuy, "51010")
 }

@@ -25,6 +25,8 @@ type Server struct {
 	limiter  *limiter
 	conns    *socket.Group
 	faults   *fault.Injector
+	margins  margins
+	attached attachments
 	sessions atomic.Uint32 // the number of websockets so far
 }
 
@@ -35,6 +37,7 @@ func New(cfg Config, engine *sim.Engine, log *slog.Logger) (*Server, error) {
 	}
 	s := &Server{
 		cfg: cfg, engine: engine, log: log, keys: make(map[string]Key),
+		margins: margins{leverages: make(map[leverageKey]int), modes: make(map[holding]string)},
 		limiter: newLimiter(cfg.LimitFactor, engine.Now), conns: socket.NewGroup(), faults: fault.NewInjector(engine, engine.Now),
 	}
 	for _, key := range cfg.Keys {

@@ -2,6 +2,7 @@ package okxserver
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"time"
 
@@ -11,20 +12,30 @@ import (
 	"hedgehog/exchange/sim"
 )
 
-// The Engine's perpetuals in USDC are X-Perps, and the others linear swaps. They have market data, but accounts cannot trade them.
+// The Engine's perpetuals in USDC are X-Perps, and the others linear swaps.
 
 // xperpSuffix follows the base asset in the id of an X-Perp. Its date is not the expiry, which stays years away on any clock.
 const xperpSuffix = "-USD_UM_XPERP-310404"
 
-// contractPower makes each swap's contract 0.01 of its base asset.
-const contractPower = -2
+// contract returns the base asset in one contract of a perpetual.
+func (s *Server) contract(symbol exchange.Symbol) decimal.Decimal {
+	if size := s.cfg.Contracts[symbol.BaseAsset]; size.IsPositive() {
+		return size
+	}
+	return decimal.New(1, -2)
+}
 
-// sizeOf formats a quantity of an instrument's base asset, in contracts for a swap.
-func sizeOf(instrument string, quantity decimal.Decimal) string {
-	if wire.Symbol(instrument) != instrument || strings.HasSuffix(instrument, xperpSuffix) {
-		quantity = quantity.Shift(-contractPower)
+// sizeOf formats a quantity of a symbol's base asset, in contracts for a perpetual.
+func (s *Server) sizeOf(symbol exchange.Symbol, quantity decimal.Decimal) string {
+	if symbol.Perpetual() {
+		quantity = quantity.Div(s.contract(symbol))
 	}
 	return quantity.String()
+}
+
+// perpetuals is symbols without those of the spot market.
+func (s *Server) perpetuals(r *request) []exchange.Symbol {
+	return slices.DeleteFunc(s.symbols(r), func(symbol exchange.Symbol) bool { return !symbol.Perpetual() })
 }
 
 func instType(s exchange.Symbol) string {
@@ -44,19 +55,30 @@ func familyOf(s exchange.Symbol) string {
 	return id[:strings.LastIndex(id, "-")]
 }
 
-func swapOf(s exchange.Symbol, state string, now time.Time) wire.Instrument {
-	f, id := filtersOf(s), instID(s)
+// perpetualOf returns a perpetual's instrument, as the public list or that of an account has it.
+func (s *Server) perpetualOf(r *request, symbol exchange.Symbol, state string) wire.Instrument {
+	f := filtersOf(symbol)
 	w := wire.Instrument{
-		Family: familyOf(s), RuleType: "normal", Category: wire.Crypto,
-		InstType: instType(s), InstID: id, State: state, FeeGroup: feeGroup, Generated: string(s.Generated), Delisting: delisting(s),
-		ContractType: wire.Linear, ContractValue: decimal.New(1, contractPower).String(), ContractFactor: "1", ContractCcy: s.BaseAsset, SettleCcy: s.QuoteAsset,
-		TickSize: f.TickSize.String(), LotSize: sizeOf(id, f.StepSize), MinSize: sizeOf(id, f.MinQuantity), MaxLimitSize: sizeOf(id, f.MaxQuantity),
+		InstType: instType(symbol), InstID: instID(symbol), Family: familyOf(symbol), RuleType: "normal", Category: wire.Crypto,
+		State: state, FeeGroup: feeGroup, Generated: string(symbol.Generated), Delisting: delisting(symbol),
+		ContractType: wire.Linear, ContractValue: s.contract(symbol).String(), ContractFactor: "1", ContractCcy: symbol.BaseAsset,
+		Underlying: familyOf(symbol), SettleCcy: symbol.QuoteAsset, MaxLeverage: itoa(publicLeverage), TickSize: f.TickSize.String(),
+		LotSize: s.sizeOf(symbol, f.StepSize), MinSize: s.sizeOf(symbol, f.MinQuantity), MaxLimitSize: s.sizeOf(symbol, f.MaxQuantity),
 	}
-	if w.InstType == wire.Futures {
-		expiry := time.Date(now.Year()+5, time.April, 4, 8, 0, 0, 0, time.UTC)
-		w.RuleType = wire.XPerp
-		w.SettleCcy = "USD"
-		w.Delisting = cmp.Or(w.Delisting, itoa(expiry.UnixMilli()))
+	if f.MarketMaxQuantity.IsPositive() {
+		w.MaxMarketSize = s.sizeOf(symbol, f.MarketMaxQuantity)
+	}
+	if w.InstType == wire.Swap {
+		return w
+	}
+	expiry := time.Date(s.engine.Now().Year()+5, time.April, 4, 8, 0, 0, 0, time.UTC)
+	w.RuleType = wire.XPerp
+	w.Underlying = symbol.BaseAsset + "-USD"
+	w.SettleCcy = "USD"
+	w.Delisting = cmp.Or(w.Delisting, itoa(expiry.UnixMilli()))
+	if r.account != "" {
+		w.SettleCcy = s.cfg.SettleCurrency
+		w.MaxLeverage = itoa(xperpLeverage)
 	}
 	return w
 }
@@ -64,14 +86,16 @@ func swapOf(s exchange.Symbol, state string, now time.Time) wire.Instrument {
 // tiers has one tier for each swap, with the rate of its smallest positions.
 func (s *Server) tiers(r *request) (any, error) {
 	var tiers []wire.Tier
-	for _, symbol := range s.symbols(r) {
+	for _, symbol := range s.perpetuals(r) {
 		family := familyOf(symbol)
 		if !r.selects("instFamily", family) {
 			continue
 		}
-		id := instID(symbol)
 		rate := symbol.MaintenanceRate(decimal.Zero, decimal.Zero)
-		tiers = append(tiers, wire.Tier{Family: family, MaxSize: sizeOf(id, symbol.Filters.MaxQuantity), Rate: rate.String()})
+		if published := s.faults.Current().MaintenanceRate; !published.IsZero() {
+			rate = published
+		}
+		tiers = append(tiers, wire.Tier{Family: family, MaxSize: s.sizeOf(symbol, symbol.Filters.MaxQuantity), Rate: rate.String()})
 	}
 	return tiers, nil
 }

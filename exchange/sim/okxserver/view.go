@@ -2,6 +2,7 @@ package okxserver
 
 import (
 	"cmp"
+	"strconv"
 	"strings"
 
 	"hedgehog/exchange"
@@ -62,15 +63,33 @@ func follows(o sim.Order) bool { return o.ListID != exchange.NoList && isTakePro
 
 // view shows the orders of one account and symbol as OKX does.
 type view struct {
-	engine  *sim.Engine
+	*Server
 	account string
 	symbol  exchange.Symbol
-
-	consecutive bool // Config.ConsecutiveIDs
 }
 
 func (s *Server) view(account string, symbol exchange.Symbol) view {
-	return view{s.engine, account, symbol, s.cfg.ConsecutiveIDs}
+	return view{s, account, symbol}
+}
+
+func (v view) size(quantity decimal.Decimal) string { return v.sizeOf(v.symbol, quantity) }
+
+func (v view) tradeMode() string {
+	if v.symbol.Perpetual() {
+		return v.marginMode(holding{v.account, v.symbol.Name})
+	}
+	return wire.Cash
+}
+
+// showFill sets the fields of the latest fill.
+func (v view) showFill(w *wire.Order, o sim.Order, f exchange.Fill) {
+	w.TradeID = itoa(f.TradeID)
+	if causes[o.Forced()].unmatched {
+		w.TradeID = "0"
+	}
+	w.FillPrice = f.Price.String()
+	w.FillSize = v.size(f.Quantity)
+	w.FillTime = millis(f.Time)
 }
 
 // find returns the order with an id of the Engine or else a client id.
@@ -91,7 +110,7 @@ func (v view) head(o sim.Order) sim.Order {
 
 // algoID returns the id of the algo order with the head o.
 func (v view) algoID(o sim.Order) int64 {
-	if v.consecutive && o.ListID != exchange.NoList {
+	if v.cfg.ConsecutiveIDs && o.ListID != exchange.NoList {
 		if before, found := v.find(o.ID-1, ""); found && follows(before) {
 			return v.algoID(v.head(before)) + 1
 		}
@@ -159,6 +178,8 @@ func failCode(o sim.Order) string {
 	switch o.ExpiryReason {
 	case sim.NoFunds:
 		return wire.CodeBalance
+	case sim.NoPosition:
+		return wire.CodeNoPosition
 	case sim.TooLarge:
 		return wire.CodeMarketTooLarge
 	default:
@@ -178,9 +199,9 @@ func execType(f exchange.Fill) string {
 // order returns a placed order as in answers. o may be an earlier state.
 func (v view) order(o sim.Order) wire.Order {
 	w := wire.Order{
-		InstType: wire.Spot, InstID: instID(v.symbol), OrdID: itoa(ordID(o)), ClOrdID: clOrdID(o), Tag: o.Tag, TradeMode: wire.Cash,
-		Side: side(o.Side), OrdType: ordType(o), State: state(o), CancelSource: cancelSource(o),
-		Size: o.OriginalQuantity.String(), AccFillSize: o.ExecutedQuantity.String(), FillSize: "0", Fee: "0", FeeCcy: v.symbol.BaseAsset,
+		InstType: instType(v.symbol), InstID: instID(v.symbol), OrdID: itoa(ordID(o)), ClOrdID: clOrdID(o), Tag: o.Tag,
+		TradeMode: v.tradeMode(), Side: side(o.Side), OrdType: ordType(o), State: state(o), CancelSource: cancelSource(o),
+		Size: v.size(o.OriginalQuantity), AccFillSize: v.size(o.ExecutedQuantity), FillSize: "0", Fee: "0", FeeCcy: v.symbol.BaseAsset,
 		Created: millis(o.WorkingTime), Updated: millis(o.UpdateTime),
 	}
 	if o.Side == exchange.Sell {
@@ -193,6 +214,14 @@ func (v view) order(o sim.Order) wire.Order {
 		w.TargetCcy = wire.TargetBase
 	default:
 		w.TargetCcy, w.Size = wire.TargetQuote, o.QuoteAmount.String()
+	}
+	if v.symbol.Perpetual() {
+		w.TargetCcy = ""
+		w.FeeCcy = v.symbol.QuoteAsset
+		w.PositionSide = wire.Net
+		w.ReduceOnly = strconv.FormatBool(o.ReduceOnly)
+		w.Category = causes[o.Forced()].category
+		w.Attached = v.attached.of(o.ID)
 	}
 	if o.Type.HasStopPrice() {
 		head := v.head(o)
@@ -209,7 +238,7 @@ func (v view) order(o sim.Order) wire.Order {
 		}
 		fee = fee.Sub(f.Commission)
 		w.Fee, w.FeeCcy = fee.String(), f.CommissionAsset
-		w.TradeID, w.FillPrice, w.FillSize, w.FillTime = itoa(f.TradeID), f.Price.String(), f.Quantity.String(), millis(f.Time)
+		v.showFill(&w, o, f)
 	}
 	return w
 }
@@ -218,9 +247,17 @@ func (v view) order(o sim.Order) wire.Order {
 func (v view) algo(legs []sim.Order) wire.Algo {
 	head := legs[0]
 	w := wire.Algo{
-		InstType: wire.Spot, InstID: instID(v.symbol), AlgoID: itoa(v.algoID(head)), AlgoClOrdID: clientID(head), OrdIDs: []string{}, Tag: head.Tag,
-		TradeMode: wire.Cash, Side: side(head.Side), OrdType: wire.TypeConditional, State: wire.StateLive, Size: head.OriginalQuantity.String(),
+		InstType: instType(v.symbol), InstID: instID(v.symbol), AlgoID: itoa(v.algoID(head)), AlgoClOrdID: clientID(head),
+		OrdIDs: []string{}, Tag: head.Tag, TradeMode: v.tradeMode(),
+		Side: side(head.Side), OrdType: wire.TypeConditional, State: wire.StateLive, Size: v.size(head.OriginalQuantity),
 		TargetCcy: wire.TargetBase, ActualSize: "0", Created: millis(head.Time), Updated: millis(head.Time),
+	}
+	if v.symbol.Perpetual() {
+		w.TargetCcy = ""
+		w.ReduceOnly = strconv.FormatBool(head.ReduceOnly)
+	}
+	if head.Origin != nil { // it may have been cut down
+		w.Size = v.size(head.Origin.Requested)
 	}
 	if len(legs) > 1 {
 		w.OrdType = wire.TypeOCO
@@ -238,7 +275,9 @@ func (v view) algo(legs []sim.Order) wire.Algo {
 		switch {
 		case placed(o):
 			w.State, w.OrdID, w.OrdIDs = wire.StateEffective, itoa(ordID(o)), []string{itoa(ordID(o))}
-			w.ActualSide, w.ActualSize, w.ActualPrice = kind, w.Size, price
+			w.ActualSide = kind
+			w.ActualSize = v.size(head.OriginalQuantity)
+			w.ActualPrice = price
 			w.Triggered, w.Updated = millis(o.WorkingTime), millis(o.WorkingTime)
 		case failCode(o) != "":
 			w.State, w.FailCode, w.ActualSide = wire.StateOrderFailed, failCode(o), kind
