@@ -51,6 +51,8 @@ type AccountTraits struct {
 	SharedPosition bool
 	// EarlyStops reports whether a reduce-only stop is accepted without a position, and stays. Each entry then follows its stop.
 	EarlyStops bool
+	// AttachedStops reports whether an entry can carry its stop, in OrderRequest.Stop. Each entry then does.
+	AttachedStops bool
 	// MarginInBalance reports whether Balance.Locked includes the margin of positions.
 	MarginInBalance bool
 }
