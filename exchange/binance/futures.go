@@ -22,9 +22,10 @@ var _ exchange.Client = (*Futures)(nil)
 // ordinary order, its child. Callers see both as one order.
 type Futures struct {
 	*core
-	wallet *core // reports the rights of the key; nil: nothing does
-	known  memory
-	tiers  link.Tiers
+	wallet  *core // reports the rights of the key; nil: nothing does
+	known   memory
+	tiers   link.Tiers
+	entries *link.Entries
 
 	funding, clearance incomeLog
 }
@@ -36,6 +37,7 @@ func NewFutures(cfg exchange.Config, log *slog.Logger) (*Futures, error) {
 		return nil, err
 	}
 	c := &Futures{core: shared, wallet: shared, funding: newIncomeLog(fundingFee), clearance: newIncomeLog(clearanceFee)}
+	c.entries = link.NewEntries(c.link, c.entryProtocol())
 	switch cfg.RESTURL {
 	case FuturesDemo().RESTURL:
 		c.wallet = nil

@@ -57,14 +57,8 @@ func (c *Futures) Bills(ctx context.Context, symbol string, after exchange.BillC
 	if len(forced) > 0 {
 		scan.forced = max(scan.forced, forced[len(forced)-1].ID)
 	}
-	c.known.with(symbol, func(known *symbolMemory) {
-		known.scan = scan
-		for i := range forced {
-			if forced[i].Time > known.checked.at {
-				forced[i].Unchecked = known.checked.clientID
-			}
-		}
-	})
+	c.known.with(symbol, func(known *symbolMemory) { known.scan = scan })
+	c.entries.MarkUnchecked(symbol, forced)
 	bills := append(funding, forced...)
 	slices.SortStableFunc(bills, func(a, b exchange.Bill) int { return cmp.Compare(a.Time, b.Time) })
 	if err != nil {

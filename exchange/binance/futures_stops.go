@@ -37,11 +37,6 @@ type symbolMemory struct {
 	scan     billScan
 	brackets []bracket
 	fetched  exchange.Micros // when the brackets were
-	prepared preparation     // an entry that has missed its deadline
-	first    firstStop       // the latest one
-	flat     exchange.Micros // when a read was sent that has found no position
-	opened   exchange.Micros // the time of the latest streamed fill that may have opened a position
-	checked  preparation     // the entry of that read, and the latest time at which the exchange can have answered it
 }
 
 // with calls use with the memory of a symbol, which it must not keep.
@@ -67,17 +62,17 @@ func (m *memory) with(symbol string, use func(*symbolMemory)) {
 }
 
 // addStop remembers a stop. It returns s with the time of its creation, which events lack.
-func (m *memory) addStop(s stop) stop {
-	m.with(s.Symbol, func(known *symbolMemory) {
+func (c *Futures) addStop(s stop) stop {
+	c.known.with(s.Symbol, func(known *symbolMemory) {
 		old, ok := known.stops[s.ID]
 		if ok = ok && old.ClientID == s.ClientID; ok { // a simulated exchange can use an id again
 			s.Time, s.child = min(s.Time, old.Time), cmp.Or(s.child, old.child)
 		}
 		known.stops[s.ID] = s
-		if s.ClientID == known.first.clientID && s.state != "NEW" {
-			known.first.ended = true
-		}
 	})
+	if s.state != "NEW" {
+		c.entries.NoteEnded(s.Symbol, s.ClientID)
+	}
 	return s
 }
 
@@ -117,7 +112,7 @@ func (c *Futures) decodeStop(r stopResponse) (stop, error) {
 	if err != nil {
 		return s, err
 	}
-	return c.known.addStop(s), nil
+	return c.addStop(s), nil
 }
 
 // decodeOrdinary is decodeStop for an ordinary order.
@@ -186,7 +181,7 @@ func (c *Futures) forgottenStop(ctx context.Context, ref exchange.OrderRef, deni
 	}
 	s := stop{Order: stored, state: stateTriggered, child: child.ID}
 	s.Order = s.with(child.Order)
-	return c.known.addStop(s), nil
+	return c.addStop(s), nil
 }
 
 // complete returns the order that callers see for a stop, and its child if it has one.

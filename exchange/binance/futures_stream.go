@@ -127,7 +127,7 @@ func (c *Futures) updateOf(ctx context.Context, e accountEvent) (*exchange.Order
 	case e.order.ID != 0:
 		u := &exchange.OrderUpdate{Order: e.order.Order, Fills: e.fills}
 		if len(e.fills) > 0 && !e.order.reduces {
-			c.known.with(u.Symbol, func(known *symbolMemory) { known.opened = max(known.opened, e.fills[0].Time) })
+			c.entries.NoteOpened(u.Symbol, e.fills[0].Time)
 		}
 		s, ok, err := c.findParent(ctx, e.order)
 		if err != nil {
@@ -143,7 +143,7 @@ func (c *Futures) updateOf(ctx context.Context, e accountEvent) (*exchange.Order
 	case e.stop.ID == 0:
 		return nil, nil
 	}
-	s := c.known.addStop(e.stop)
+	s := c.addStop(e.stop)
 	if s.child == 0 {
 		return &exchange.OrderUpdate{Order: s.Order}, nil
 	}

@@ -19,7 +19,7 @@ var futuresMutants = mutanttest.Mutants{
 	"futures: market exit is not reduce-only": {{"exchange/binance/futures_place.go", `r.params.Set("reduceOnly", "true")`, `if !MUTANT || o.Type != exchange.Market {
 			r.params.Set("reduceOnly", "true")
 		}`}},
-	"futures: entry ignores the user's position": never("exchange/binance/futures_entry.go", `case len(positions) > 0`),
+	"futures: entry ignores the user's position": never("exchange/link/entries.go", `case len(positions) > 0`),
 	"futures: entry precedes its stop":           {{"node/trading/trade.go", `= n.Traits.EarlyStops,`, `= n.Traits.EarlyStops && !MUTANT,`}},
 	"futures: delisting is ignored":              never("exchange/symbol.go", `side == Buy && s.Halted() == ""`),
 	"futures: leverage needs no confirmation":    never("exchange/binance/futures_entry.go", `!confirms(resp.Body, name, value)`),
