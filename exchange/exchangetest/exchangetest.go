@@ -22,7 +22,7 @@ type Fixture struct {
 	Exchange exchange.Exchange
 	// Client is Exchange if that is a client. Otherwise it is nil, and there are no traits.
 	Client exchange.Client
-	// Symbol is the traded symbol, equal to the result of the function Symbol but for its name.
+	// Symbol is the traded symbol, equal to the result of the function Symbol but for its name, and a perpetual's quote asset.
 	Symbol exchange.Symbol
 	// Trade makes a trade between other users and returns its id, which is one more than
 	// the previous id. It fills the account's orders with a better price, and triggers those
@@ -43,6 +43,8 @@ type Quirks struct {
 	MaxStops int
 	// UncountedTrades says that candles only tell whether they have trades.
 	UncountedTrades bool
+	// NeverAggregates says that the market data has single trades, although the ids of fills do not show it.
+	NeverAggregates bool
 	// MakersExpire says that a limit maker that would take expires, instead of being rejected.
 	MakersExpire bool
 	// StopsStreamApart says that the updates of stop orders have a connection of their own, so they can overtake others.

@@ -17,7 +17,7 @@ func returnsRules(ctx context.Context, t *testing.T, f Fixture) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if symbol.BaseAsset != "币安人生" || symbol.QuoteAsset != "USDT" || symbol.Status != "TRADING" {
+	if symbol.BaseAsset != "币安人生" || symbol.QuoteAsset != f.Symbol.QuoteAsset || symbol.Status != "TRADING" {
 		t.Errorf("symbol %+v", symbol)
 	}
 	wantAmount(t, "tick size", symbol.Filters.TickSize, "0.0001")

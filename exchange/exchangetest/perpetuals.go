@@ -22,6 +22,8 @@ type PerpetualFixture struct {
 	// Engine has the Account of the clients.
 	Engine  *sim.Engine
 	Account string
+	// Listed is the Engine's name of the Symbol.
+	Listed string
 	// Fund makes the open positions pay a funding rate.
 	Fund func(rate decimal.Decimal) error
 	// TradeByHand places a market order as the user does on the exchange's web site. A negative quantity sells.
@@ -40,7 +42,7 @@ func RunPerpetuals(t *testing.T, open func(t *testing.T) PerpetualFixture) {
 		{"opens a position with its leverage and isolated margin", opensPositions},
 		{"rejects an entry after its deadline or beyond the balance", rejectsEntries},
 		{"sends no entry beside the user's position or an open order", entersOnlyWhenFlat},
-		{"checks and prepares an entry before the stop that precedes it", preparesWithTheStop},
+		{"checks and prepares an entry before it or its stop is sent", preparesWithTheStop},
 		{"only reduces with reduce-only orders", onlyReduces},
 		{"cancels a stop that another client has placed", cancelsStops},
 	}
@@ -86,17 +88,25 @@ func (f PerpetualFixture) stopLoss(price string) exchange.OrderRequest {
 
 func preparesWithTheStop(ctx context.Context, t *testing.T, f PerpetualFixture) {
 	stop, entry := f.stopLoss("9"), f.entry()
-	stop.Precedes, entry.Prepared = &exchange.Entry{Quantity: entry.Quantity, Leverage: entry.Leverage, MaxPrice: dec("9.99")}, true
-	f.wantRefused(ctx, t, stop, exchange.ErrPriceMoved)
-	stop.Precedes.MaxPrice = dec("10")
+	terms := &exchange.Entry{Quantity: entry.Quantity, Leverage: entry.Leverage, MaxPrice: dec("9.99")}
+	var requests []exchange.OrderRequest
+	if f.traits().AttachedStops {
+		entry.Stop = &exchange.AttachedStop{ClientID: stop.ClientID, StopPrice: stop.StopPrice, Entry: terms}
+	} else {
+		stop.Precedes, entry.Prepared = terms, true
+		requests = append(requests, stop)
+	}
+	requests = append(requests, entry)
+	f.wantRefused(ctx, t, requests[0], exchange.ErrPriceMoved)
+	terms.MaxPrice = dec("10")
 	must(t, f.TradeByHand(dec("1")))
-	f.wantRefused(ctx, t, stop, exchange.ErrNotFlat)
+	f.wantRefused(ctx, t, requests[0], exchange.ErrNotFlat)
 	must(t, f.TradeByHand(dec("-1")))
-	for _, o := range []exchange.OrderRequest{stop, entry} {
+	for _, o := range requests {
 		_, err := f.Client.PlaceOrder(ctx, o)
 		must(t, err)
 	}
-	if p := f.wantSize(ctx, t, "20"); p.Cross || f.Engine.Position(f.Account, f.Symbol.Name).Leverage != entry.Leverage {
+	if p := f.wantSize(ctx, t, "20"); p.Cross || f.Engine.Position(f.Account, f.Listed).Leverage != entry.Leverage {
 		t.Errorf("position %+v, want an isolated one with the entry's leverage", p)
 	}
 	f.Trade("8.9", "1000")
@@ -106,7 +116,7 @@ func preparesWithTheStop(ctx context.Context, t *testing.T, f PerpetualFixture) 
 // wantRefused fails the test unless an order certainly fails with an error, and the exchange has accepted none.
 func (f PerpetualFixture) wantRefused(ctx context.Context, tb testing.TB, o exchange.OrderRequest, want error) {
 	tb.Helper()
-	count := func() int { return len(f.Engine.AllOrders(f.Account, f.Symbol.Name, sim.OrderQuery{Limit: 1000})) }
+	count := func() int { return len(f.Engine.AllOrders(f.Account, f.Listed, sim.OrderQuery{Limit: 1000})) }
 	before := count()
 	if _, err := f.Client.PlaceOrder(ctx, o); !errors.Is(err, want) || errors.Is(err, exchange.ErrUnknownOutcome) || count() != before {
 		tb.Errorf("%s: error %v and %d new orders, want %q and none", o.ClientID, err, count()-before, want)
@@ -116,7 +126,7 @@ func (f PerpetualFixture) wantRefused(ctx context.Context, tb testing.TB, o exch
 // wantSize fails the test unless the exchange has a position of a size, and the client reports it.
 func (f PerpetualFixture) wantSize(ctx context.Context, tb testing.TB, size string) exchange.Position {
 	tb.Helper()
-	wantAmount(tb, "size at the exchange", f.Engine.Position(f.Account, f.Symbol.Name).Size, size)
+	wantAmount(tb, "size at the exchange", f.Engine.Position(f.Account, f.Listed).Size, size)
 	account, err := f.Client.Account(ctx)
 	must(tb, err)
 	p := exchange.PositionIn(account.Positions, f.Symbol.Name)
@@ -139,14 +149,14 @@ func opensPositions(ctx context.Context, t *testing.T, f PerpetualFixture) {
 		if p.Cross || !p.Liquidation.IsPositive() || p.Liquidation.LessThan(dec("10")) != (c.side == exchange.Buy) {
 			t.Errorf("position %+v, want an isolated one with its liquidation price", p)
 		}
-		if got := f.Engine.Position(f.Account, f.Symbol.Name).Leverage; got != c.leverage || p.Leverage != c.leverage {
+		if got := f.Engine.Position(f.Account, f.Listed).Leverage; got != c.leverage || p.Leverage != c.leverage {
 			t.Errorf("leverage %d, reported as %d, want %d", got, p.Leverage, c.leverage)
 		}
 		wantAmount(t, "reported margin", p.Margin, c.margin)
 		wantAmount(t, "entry price", p.Entry, "10")
 		wantAmount(t, "mark price", p.Mark, "10")
 		if f.traits().MarginInBalance {
-			wantAmount(t, "margin", f.balance(ctx, t, "USDT").Locked, c.margin)
+			wantAmount(t, "margin", f.balance(ctx, t, f.Symbol.QuoteAsset).Locked, c.margin)
 		}
 		f.mustPlace(ctx, t, exit)
 		f.wantSize(ctx, t, "0")
@@ -255,12 +265,12 @@ func showsTriggeredStops(ctx context.Context, t *testing.T, f PerpetualFixture, 
 type forced struct{ fills, liquidations, manual int }
 
 func billsLiquidations(ctx context.Context, t *testing.T, f PerpetualFixture, wait time.Duration) {
-	f.wantBills(ctx, t, wait, forced{fills: 1, liquidations: 1}, func() error { return f.Engine.ShiftMark(f.Symbol.Name, dec("-0.19")) })
+	f.wantBills(ctx, t, wait, forced{fills: 1, liquidations: 1}, func() error { return f.Engine.ShiftMark(f.Listed, dec("-0.19")) })
 }
 
 func billsSettlements(ctx context.Context, t *testing.T, f PerpetualFixture, wait time.Duration) {
 	f.wantBills(ctx, t, wait, forced{fills: 2}, func() error {
-		return errors.Join(f.Engine.Deleverage(f.Account, f.Symbol.Name, dec("5")), f.Engine.Settle(f.Symbol.Name))
+		return errors.Join(f.Engine.Deleverage(f.Account, f.Listed, dec("5")), f.Engine.Settle(f.Listed))
 	})
 }
 
@@ -303,7 +313,7 @@ func (f PerpetualFixture) wantBills(ctx context.Context, tb testing.TB, wait tim
 			got.manual++
 		}
 	}
-	if free := f.Engine.Free(f.Account, "USDT"); free.Sub(wallet).Abs().GreaterThan(decimal.New(1, -7)) || got != want {
+	if free := f.Engine.Free(f.Account, f.Symbol.QuoteAsset); free.Sub(wallet).Abs().GreaterThan(decimal.New(1, -7)) || got != want {
 		tb.Errorf("the wallet has %s, and the bills explain %s with %+v, want %+v: %+v", free, wallet, got, want, bills)
 	}
 	time.Sleep(2 * time.Minute)

@@ -1,6 +1,7 @@
 package exchangetest_test
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"crypto/x509"
 	"encoding/pem"
@@ -17,6 +18,7 @@ import (
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
+	simfault "hedgehog/exchange/sim/fault"
 	"hedgehog/exchange/sim/protocol"
 	"hedgehog/exchange/verify"
 )
@@ -38,9 +40,28 @@ type row struct {
 	timeout string
 
 	// A protocol for perpetuals also needs the following.
-	fund        func(s *protocol.Server, symbol string, rate decimal.Decimal) error
 	tradeByHand func(s *protocol.Server, symbol string, quantity decimal.Decimal) error
 	settings    func(s *protocol.Server, symbol string) (leverage int, isolated bool)
+	// quote replaces USDT as the quote asset, unless it is empty.
+	quote string
+	// strict sets the faults with which the server refuses what its exchange does not promise. It may be nil.
+	strict func(*simfault.Set)
+}
+
+// xPerps names the row of OKX's futures with X-Perps in place of swaps.
+const xPerps = "okx-x-perps"
+
+func okxFuturesRow(quote string) row {
+	return row{
+		quote:   quote,
+		timeout: `{"code":"50004","msg":"timeout","data":[]}`,
+		quirks:  exchangetest.Quirks{OwnLimits: true, UncountedTrades: true, StopsStreamApart: true, NeverAggregates: true},
+		strict:  func(f *simfault.Set) { f.StopsNeedPosition = true },
+		tradeByHand: func(s *protocol.Server, symbol string, quantity decimal.Decimal) error {
+			return s.OKX.TradeByHand(account, symbol, quantity)
+		},
+		settings: func(s *protocol.Server, symbol string) (int, bool) { return s.OKX.Settings(account, symbol) },
+	}
 }
 
 var rows = map[string]row{
@@ -53,20 +74,29 @@ var rows = map[string]row{
 	},
 	protocol.BinanceFutures: {
 		timeout: `{"code":-1007,"msg":"timeout"}`,
-		fund: func(s *protocol.Server, symbol string, rate decimal.Decimal) error {
-			return s.Binance.Fund(symbol, rate)
-		},
 		tradeByHand: func(s *protocol.Server, symbol string, quantity decimal.Decimal) error {
 			return s.Binance.TradeByHand(account, symbol, quantity)
 		},
 		settings: func(s *protocol.Server, symbol string) (int, bool) { return s.Binance.Settings(account, symbol) },
 	},
+	protocol.OKXFutures: okxFuturesRow("USDT"),
+	xPerps:              okxFuturesRow("USDC"),
+}
+
+// protocolOf returns the protocol of a row, under the row's name.
+func protocolOf(name string) protocol.Protocol {
+	p, found := protocol.Find(name)
+	if !found {
+		p, _ = protocol.Find(protocol.OKXFutures)
+		p.Name = name
+	}
+	return p
 }
 
 // forEachProtocol runs a test for each protocol, side by side.
 func forEachProtocol(t *testing.T, test func(*testing.T, protocol.Protocol)) {
 	t.Parallel()
-	for _, p := range protocol.All() {
+	for _, p := range append(protocol.All(), protocolOf(xPerps)) {
 		t.Run(p.Name, func(t *testing.T) {
 			t.Parallel()
 			if _, ok := rows[p.Name]; !ok {
@@ -125,7 +155,8 @@ type options struct {
 func openVenue(t *testing.T, p protocol.Protocol, with options) *venue {
 	time.Sleep(10*time.Minute + time.Second) // after the funding at midnight, and early in an interval of the rate limits
 	spot, perpetual := exchangetest.Symbol(), exchangetest.Symbol()
-	perpetual.Name += exchange.PerpetualSuffix
+	perpetual.QuoteAsset = cmp.Or(rows[p.Name].quote, spot.QuoteAsset)
+	perpetual.Name = perpetual.BaseAsset + perpetual.QuoteAsset + exchange.PerpetualSuffix
 	v := &venue{row: rows[p.Name], t: t, listed: spot.Name, symbol: p.Symbol(spot)}
 	if p.Perpetuals {
 		v.listed, v.symbol = perpetual.Name, p.Symbol(perpetual)
@@ -143,11 +174,15 @@ func openVenue(t *testing.T, p protocol.Protocol, with options) *venue {
 
 	back := sim.DefaultConfig(sim.InfoFor([]exchange.Symbol{spot, perpetual}))
 	back.Netting, back.Commission, back.Balances = true, exchangetest.Commission(), exchangetest.Balances()
+	back.Balances[perpetual.QuoteAsset] = back.Balances[spot.QuoteAsset]
 	back.Now = func() time.Time { return time.Now().Add(-with.behind) }
 	v.engine, err = sim.New(back)
 	must(t, err)
 	v.server, err = protocol.NewServer(front, v.engine, quiet)
 	must(t, err)
+	if v.strict != nil {
+		v.server.ChangeFaults(v.strict)
+	}
 	listener, err := network.Listen(t.Context(), address)
 	must(t, err)
 	web := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -198,8 +233,8 @@ func (v *venue) perpetualFixture() exchangetest.PerpetualFixture {
 	client := v.newClient()
 	return exchangetest.PerpetualFixture{
 		Fixture:   exchangetest.Fixture{Exchange: client, Client: client, Symbol: v.symbol, Trade: v.trade, Quirks: v.quirks},
-		NewClient: v.newClient, Engine: v.engine, Account: account,
-		Fund:        func(rate decimal.Decimal) error { return v.fund(v.server, v.listed, rate) },
+		NewClient: v.newClient, Engine: v.engine, Account: account, Listed: v.listed,
+		Fund:        func(rate decimal.Decimal) error { return v.server.Binance.Fund(v.listed, rate) }, // for all protocols
 		TradeByHand: func(quantity decimal.Decimal) error { return v.tradeByHand(v.server, v.listed, quantity) },
 	}
 }

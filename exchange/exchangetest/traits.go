@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/link"
 )
 
 // observations has a function for each trait, which returns the value that the client's behaviour shows. It is nil if a simulated
@@ -30,6 +31,7 @@ var observations = map[string]func(context.Context, *testing.T, Fixture) any{
 	"OnlyPerpetuals":    observeOnlyPerpetuals,
 	"SharedPosition":    observeSharedPosition,
 	"EarlyStops":        observeEarlyStops,
+	"AttachedStops":     observeAttachedStops,
 	"MarginInBalance":   observeMarginInBalance,
 }
 
@@ -111,7 +113,7 @@ func observeTradeIDs(ctx context.Context, t *testing.T, f Fixture) any {
 	switch {
 	case len(trades) != 3 || trades[1].ID != trades[0].ID+1 || trades[2].ID != trades[1].ID+1:
 		return exchange.UnorderedTrades
-	case observeFillsHaveTradeIDs(ctx, t, f) == true:
+	case f.NeverAggregates, observeFillsHaveTradeIDs(ctx, t, f) == true:
 		return exchange.SingleTrades
 	default:
 		return exchange.AggregateTrades
@@ -244,6 +246,18 @@ func observeEarlyStops(ctx context.Context, t *testing.T, f Fixture) any {
 	open, err := f.Client.OpenOrders(ctx, f.Symbol.Name)
 	must(t, err)
 	return len(open) == 1
+}
+
+func observeAttachedStops(ctx context.Context, t *testing.T, f Fixture) any {
+	entry := f.order("entry", exchange.Buy, "0", "100")
+	entry.Type = exchange.Market
+	entry.Stop = &exchange.AttachedStop{ClientID: "its-stop", StopPrice: dec("0.45")}
+	if _, err := f.Client.PlaceOrder(ctx, entry); errors.Is(err, exchange.ErrOrderRejected) {
+		return false
+	}
+	stop, err := f.Client.Order(ctx, exchange.OrderRef{Symbol: entry.Symbol, ClientID: "its-stop"})
+	must(t, err) // a client must not drop the stop silently
+	return link.SameTerms(stop, f.stop("its-stop", exchange.Sell, exchange.StopLoss, "0.45", "", "100"))
 }
 
 func observeMarginInBalance(ctx context.Context, t *testing.T, f Fixture) any {

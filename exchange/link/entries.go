@@ -98,7 +98,7 @@ func (e *Entries) Place(
 	return u, err
 }
 
-// NoteOpened records the time of a streamed fill that is not reduce-only.
+// NoteOpened records the time of a streamed fill that may have opened a position.
 func (e *Entries) NoteOpened(symbol string, at exchange.Micros) {
 	e.with(symbol, func(known *entryState) { known.opened = max(known.opened, at) })
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -74,7 +75,7 @@ func (c *Client) Commission(ctx context.Context, symbol string) (exchange.Commis
 	if commission.Standard, err = c.feeRates(ctx, in); err != nil {
 		return fail(err)
 	}
-	if config.FeeType == "1" {
+	if config.FeeType == "1" && !in.Perpetual() {
 		commission.DiscountAsset, commission.DiscountFactor = in.QuoteAsset, decimal.NewFromInt(1)
 	}
 	if err := commission.Validate(); err != nil {
@@ -100,13 +101,17 @@ func (c *Client) queryConfig(ctx context.Context) (wire.AccountConfig, error) {
 func (c *Client) feeRates(ctx context.Context, in instrument) (exchange.CommissionRates, error) {
 	key := in.Name
 	if in.feeGroup != "" {
-		key = "group " + in.feeGroup
+		key = in.instType + " group " + in.feeGroup
 	}
 	return c.fees.get(ctx, key, time.Now().Add(-memoAge), func() (exchange.CommissionRates, error) { return c.queryFees(ctx, in) })
 }
 
 func (c *Client) queryFees(ctx context.Context, in instrument) (exchange.CommissionRates, error) {
-	return first(fetch(ctx, c, getFees, inSpot(in.Name), func(w wire.Fees) (exchange.CommissionRates, error) {
+	params := inSpot(in.Name)
+	if in.Perpetual() {
+		params = url.Values{"instType": {in.instType}, "instFamily": {in.family}}
+	}
+	return first(fetch(ctx, c, getFees, params, func(w wire.Fees) (exchange.CommissionRates, error) {
 		group := wire.FeeGroup{Maker: w.Maker, Taker: w.Taker}
 		if len(w.Groups) > 0 {
 			group = w.Groups[max(0, slices.IndexFunc(w.Groups, func(g wire.FeeGroup) bool { return g.ID == in.feeGroup }))]

@@ -175,9 +175,9 @@ func (a algo) addChildren(v *view, children []order) {
 // maxKnownAlgos limits the memory for algo orders. Forgetting one only costs a request.
 const maxKnownAlgos = 10_000
 
-// rememberAlgo is parseAlgo, and keeps the result for knownAlgo.
+// rememberAlgo is decodeAlgo, and keeps the result for knownAlgo.
 func (c *Client) rememberAlgo(w wire.Algo) (algo, error) {
-	a, err := parseAlgo(w)
+	a, err := c.decodeAlgo(w)
 	if err != nil {
 		return a, err
 	}

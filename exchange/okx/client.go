@@ -31,12 +31,13 @@ type Client struct {
 	searched  memo[[]algo] // by state and symbol
 	triggered triggeredList
 	withSwaps bool
+	futures   bool // it is a part of Futures; see contracts.go
 	tiers     link.Tiers
 
 	mu          sync.Mutex
 	instruments map[string]instrument      // by name
 	swaps       map[string]instrument      // by name, and replaced as a whole; nil: not read yet
-	swapNames   map[string]string          // the keys of swaps, by instId
+	everListed  map[string]instrument      // swaps and those that were delisted since, by name and by instId
 	offered     map[string]bool            // the instruments that the account may trade; nil: not known
 	rates       map[string]decimal.Decimal // dollars for a unit of a quote asset, with a margin
 	algos       map[int64]algo             // recently seen, by id; their states can be outdated
@@ -59,6 +60,7 @@ func New(cfg exchange.Config, log *slog.Logger) (*Client, error) {
 		cfg.Now = time.Now
 	}
 	c := &Client{cfg: cfg, log: log, triggered: triggeredList{turn: newTurn()}, instruments: map[string]instrument{}, rates: map[string]decimal.Decimal{}, algos: map[int64]algo{}}
+	c.everListed = map[string]instrument{}
 	c.link = link.New(cfg, link.Protocol{
 		SampleClock:     c.sampleClock,
 		MayHaveExecuted: leavesOutcomeOpen,

@@ -1,5 +1,5 @@
-// Package okx is the client of OKX's spot market (API v5). It connects to a Region, to its demo mode, or to a simulated
-// exchange (At). New returns a Client, which implements exchange.Client with the guarantees of package link.
+// Package okx is the client of OKX's spot market and perpetuals (API v5). It connects to a Region, to its demo mode, or to a
+// simulated exchange (At). Client and Futures implement exchange.Client with the guarantees of package link.
 //
 // The client translates what OKX does in its own way:
 //
@@ -16,6 +16,8 @@
 //   - OKX only confirms that it has received a cancellation, so the client queries the order until it has ended (cancel.go).
 //   - A LimitMaker that would take liquidity is not rejected, but expires.
 //   - Swaps count contracts. NewWithSwaps reads their market data in the base asset, for paper trading (swaps.go).
+//     Futures also converts their orders, positions and bills (contracts.go).
+//   - OKX refuses an exit that exceeds its position, so Futures repeats it for the position's size (futures.go).
 //
 // Some of this is not documented by OKX. Package verify asks a demo account about it, with a Probe.
 package okx

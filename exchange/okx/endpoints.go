@@ -34,6 +34,7 @@ var (
 	getTime        = get("public/time", 10, perAddress)
 	getInstruments = get("public/instruments", 20, perAddress)
 	getTickers     = get("market/tickers", 20, perAddress)
+	getTicker      = get("market/ticker", 20, perAddress)
 	getTrades      = get("market/history-trades", 20, perAddress)
 	getPastCandles = get("market/history-candles", 20, perAddress)
 	getCandles     = get("market/candles", 40, perAddress)
@@ -45,6 +46,12 @@ var (
 	getConfig   = get("account/config", 5, perAccount)
 	getBalances = get("account/balance", 10, perAccount)
 	getFees     = get("account/trade-fee", 5, perAccount)
+
+	getPositions = get("account/positions", 10, perAccount)
+	getLeverage  = get("account/leverage-info", 20, perAccount)
+	postLeverage = post("account/set-leverage", 20, perAccount)
+	getNewBills  = get("account/bills", 5, perAccount)         // of 7 days; the limit is for one second, so a burst must not have more
+	getOldBills  = get("account/bills-archive", 5, perAccount) // of 3 months
 
 	postOrder     = post("trade/order", 60, perSymbol)
 	postCancel    = post("trade/cancel-order", 60, perSymbol)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -35,7 +36,8 @@ func openEnvelope(e endpoint, resp link.Response) (json.RawMessage, error) {
 	if err := json.Unmarshal(resp.Body, &body); err != nil || body.Code == "" {
 		return nil, statusError(e, resp.Status)
 	}
-	rejected := &wire.Error{Status: resp.Status, Code: body.Code, Message: body.Message, OfOrder: e == postOrder || e == postAlgo}
+	rejected := &wire.Error{Status: resp.Status, Code: body.Code, Message: body.Message}
+	rejected.OfOrder = slices.Contains([]endpoint{postOrder, postAlgo, postLeverage}, e)
 	var results []wire.Result
 	if e.method == http.MethodPost && json.Unmarshal(body.Data, &results) == nil && len(results) > 0 &&
 		results[0].Code != "" && results[0].Code != wire.CodeOK {

@@ -39,7 +39,7 @@ func (c *Client) fillsOf(ctx context.Context, v view) ([]exchange.Fill, error) {
 		if part.ExecutedQuantity.IsZero() {
 			continue
 		}
-		e, params := getNewFills, inSpot(v.Symbol)
+		e, params := getNewFills, c.inMarket(v.Symbol)
 		if c.now().Time().Sub(part.Time.Time()) > newFillsAge {
 			e = getOldFills
 		}
@@ -72,7 +72,7 @@ func (c *Client) recentFills(ctx context.Context, symbol string, limit int) ([]e
 	if err := link.CheckPage(symbol, limit); err != nil {
 		return nil, err
 	}
-	fills, err := c.listFills(ctx, getOldFills, inSpot(symbol), span{limit: limit})
+	fills, err := c.listFills(ctx, getOldFills, c.inMarket(symbol), span{limit: limit})
 	if err != nil || len(fills) == 0 {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func (c *Client) recentFills(ctx context.Context, symbol string, limit int) ([]e
 }
 
 func (c *Client) listFills(ctx context.Context, e endpoint, params url.Values, s span) ([]exchange.Fill, error) {
-	return list(ctx, c, e, params, s, func(w wire.Fill) string { return w.BillID }, parseFill)
+	return list(ctx, c, e, params, s, func(w wire.Fill) string { return w.BillID }, c.decodeFill)
 }
 
 func sortFills(fills []exchange.Fill) []exchange.Fill {

@@ -32,7 +32,7 @@ type instrument struct {
 func (c *Client) ExchangeInfo(ctx context.Context) (exchange.ExchangeInfo, error) {
 	info, err := c.exchangeInfo(ctx, "")
 	if err == nil && c.cfg.APIKey != "" {
-		c.restrict(ctx, info.Symbols)
+		c.restrict(ctx, info.Symbols, c.readOffered)
 	}
 	if err == nil && c.withSwaps {
 		c.addSwaps(ctx, &info)

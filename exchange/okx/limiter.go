@@ -54,16 +54,16 @@ type window struct {
 type demand struct {
 	windowKey
 	percent int  // of the limit that it may use
-	sells   bool // it places an order that sells
+	exits   bool // it places an order that reduces a position
 }
 
-// wait blocks until a request may be sent, and counts it. Sell orders go first, then requests by their priority. An order does
+// wait blocks until a request may be sent, and counts it. Exits go first, then requests by their priority. An order does
 // not wait if its deadline would pass meanwhile.
 func (l *limiter) wait(ctx context.Context, r request) error {
 	body, order := r.body.(*orderBody)
-	d, rank := demand{windowKey: keyOf(r.endpoint, r.instrument()), percent: 100, sells: order && body.Side == "sell"}, 1
+	d, rank := demand{windowKey: keyOf(r.endpoint, r.instrument()), percent: 100, exits: order && body.exits()}, 1
 	switch {
-	case d.sells:
+	case d.exits:
 		rank = 0
 	case exchange.Regular(ctx):
 		d.percent, rank = regularPercent, 2

@@ -68,12 +68,20 @@ func inSpot(symbol string) url.Values {
 	return params
 }
 
+// inMarket is inSpot for the client's market. Perpetuals have two types: toExchange sets that of a symbol, and all of them need none.
+func (c *Client) inMarket(symbol string) url.Values {
+	if c.futures && symbol == "" {
+		return url.Values{}
+	}
+	return inSpot(symbol)
+}
+
 func (c *Client) listOrders(ctx context.Context, e endpoint, symbol string, s span) ([]order, error) {
-	return list(ctx, c, e, inSpot(symbol), s, func(w wire.Order) string { return w.OrdID }, parseOrder)
+	return list(ctx, c, e, c.inMarket(symbol), s, func(w wire.Order) string { return w.OrdID }, c.decodeOrder)
 }
 
 func (c *Client) listAlgos(ctx context.Context, symbol, state string, s span) ([]algo, error) {
-	e, params := getOpenAlgos, inSpot(symbol)
+	e, params := getOpenAlgos, c.inMarket(symbol)
 	params.Set("ordType", algoTypes)
 	if state != wire.StateLive {
 		e = getEndedAlgos

@@ -15,8 +15,13 @@ const offeredTimeout = 10 * time.Second
 
 // restrict sets the status of the symbols that the account may not trade. If its list cannot be read, the former one stays, and
 // without one all symbols count as open: market data and trading must not depend on it.
-func (c *Client) restrict(ctx context.Context, symbols []exchange.Symbol) {
-	offered, err := c.readOffered(ctx)
+func (c *Client) restrict(ctx context.Context, symbols []exchange.Symbol, read func(context.Context) (map[string]bool, error)) {
+	limited, cancel := context.WithTimeout(ctx, offeredTimeout)
+	defer cancel()
+	offered, err := read(limited)
+	if err == nil && len(offered) == 0 { // it would end all purchases
+		err = getOffered.badResponse(errors.New("no instruments"))
+	}
 	if err != nil && ctx.Err() == nil {
 		c.log.Warn("the account's list of symbols not read", "error", err)
 	}
@@ -34,12 +39,7 @@ func (c *Client) restrict(ctx context.Context, symbols []exchange.Symbol) {
 
 // readOffered returns the instruments that the account may trade and pay in the quote asset of their name.
 func (c *Client) readOffered(ctx context.Context) (map[string]bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, offeredTimeout)
-	defer cancel()
 	listed, err := fetch(ctx, c, getOffered, inSpot(""), asIs[wire.Instrument])
-	if err == nil && len(listed) == 0 { // it would end all purchases
-		err = getOffered.badResponse(errors.New("no instruments"))
-	}
 	offered := make(map[string]bool, len(listed))
 	for _, w := range listed {
 		offered[w.InstID] = len(w.TradeQuoteCcys) == 0 || slices.Contains(w.TradeQuoteCcys, w.QuoteCcy)

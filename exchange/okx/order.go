@@ -3,6 +3,7 @@ package okx
 import (
 	"cmp"
 	"math"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/okx/wire"
@@ -13,6 +14,8 @@ type order struct {
 	exchange.Order
 	algoID int64 // of the algo order that has placed it; 0: none
 	ofStop bool  // that is a stop-loss, a take-profit or an OCO
+	// stopFailed reports whether the exchange could not create the stop that is attached to it.
+	stopFailed bool
 }
 
 func parseOrder(w wire.Order) (order, error) {
@@ -30,10 +33,11 @@ func parseOrder(w wire.Order) (order, error) {
 	if w.AlgoID != "" {
 		o.algoID, o.ofStop = p.number("algoId", w.AlgoID, 0), w.Source == wire.SourceStop
 	}
+	o.stopFailed = slices.ContainsFunc(w.Attached, func(a wire.AttachedAlgo) bool { return a.FailCode != "" && a.FailCode != wire.CodeOK })
 	switch w.OrdType {
 	case wire.TypeMarket:
 		o.Type = exchange.Market
-		if inQuote(w.TargetCcy, o.Side) {
+		if !exchange.IsPerpetual(o.Symbol) && inQuote(w.TargetCcy, o.Side) {
 			o.OriginalQuantity = o.ExecutedQuantity
 		}
 	case wire.TypePostOnly:

@@ -59,6 +59,13 @@ func (f *orderFeed) Open(ctx context.Context) (*link.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	instType := wire.Spot
+	if c.futures {
+		instType = "ANY"
+	}
+	if err := c.needSwaps(ctx); err != nil {
+		return nil, err
+	}
 	conn, err := c.dial(ctx, f.address, func(conn *link.Conn) error {
 		timestamp := formatID(clock.Exchange(c.cfg.Now()).Unix())
 		err := ask(conn, "login", wire.Arg{
@@ -67,7 +74,7 @@ func (f *orderFeed) Open(ctx context.Context) (*link.Conn, error) {
 		if err != nil {
 			return err
 		}
-		return ask(conn, "subscribe", wire.Arg{Channel: f.channel, InstType: wire.Spot})
+		return ask(conn, "subscribe", wire.Arg{Channel: f.channel, InstType: instType})
 	})
 	if errors.Is(err, exchange.ErrStaleTimestamp) {
 		_, clockErr := c.link.Clock.Replace(ctx, clock)
@@ -131,7 +138,7 @@ func (f *orderFeed) Read(ctx context.Context, sc *link.StreamConn) error {
 
 // orderUpdates returns the updates for a frame of normal orders.
 func (c *Client) orderUpdates(ctx context.Context, data []byte) ([]exchange.OrderUpdate, error) {
-	frames, err := decodeList(data, parseOrderFrame)
+	frames, err := decodeList(data, c.decodeOrderFrame)
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +161,7 @@ func (c *Client) orderUpdates(ctx context.Context, data []byte) ([]exchange.Orde
 			for i := range frame.fills {
 				frame.fills[i].OrderID = v.ID
 			}
-			updates = append(updates, exchange.OrderUpdate{Order: v.Order, Fills: frame.fills})
+			updates = append(updates, exchange.OrderUpdate{Order: v.Order, Fills: frame.fills, StopFailed: frame.stopFailed})
 		}
 	}
 	return updates, nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,17 +20,22 @@ const stateTimeout = time.Second
 
 // PlaceOrder implements exchange.Exchange. If an open order already has the same client order id and terms, it returns that order.
 func (c *Client) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
-	update, err := c.placeOrder(ctx, o)
+	if err := c.check(ctx, o); err != nil {
+		return exchange.OrderUpdate{}, placeError(o, err)
+	}
+	update, err := c.place(ctx, o)
 	if err != nil {
-		return exchange.OrderUpdate{}, fmt.Errorf("place order %q %s %s: %w", o.ClientID, o.Symbol, link.Terms(o), err)
+		return exchange.OrderUpdate{}, placeError(o, err)
 	}
 	return update, nil
 }
 
-func (c *Client) placeOrder(ctx context.Context, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
-	if err := c.check(ctx, o); err != nil {
-		return exchange.OrderUpdate{}, err
-	}
+func placeError(o exchange.OrderRequest, err error) error {
+	return fmt.Errorf("place order %q %s %s: %w", o.ClientID, o.Symbol, link.Terms(o), err)
+}
+
+// place places an order that has passed check.
+func (c *Client) place(ctx context.Context, o exchange.OrderRequest) (exchange.OrderUpdate, error) {
 	return link.Place(ctx, c.link, link.Placement[exchange.OrderUpdate]{
 		Symbol: o.Symbol, ClientID: o.ClientID,
 		Send: func(ctx context.Context) (exchange.OrderUpdate, error) {
@@ -79,6 +85,9 @@ func (c *Client) check(ctx context.Context, o exchange.OrderRequest) error {
 	if errors.Is(err, exchange.ErrUnknownSymbol) {
 		return fmt.Errorf("%w: %w", exchange.ErrOrderRejected, err)
 	}
+	if err == nil && c.futures {
+		err = checkPerpetual(symbol, o)
+	}
 	if err != nil {
 		return err
 	}
@@ -94,7 +103,7 @@ type orderBody struct {
 	Size      string `json:"sz"`
 	TargetCcy string `json:"tgtCcy,omitempty"`
 	// QuoteCcy is the asset to pay in. Accounts in some countries must name it.
-	QuoteCcy string `json:"tradeQuoteCcy"`
+	QuoteCcy string `json:"tradeQuoteCcy,omitempty"`
 
 	ClOrdID   string `json:"clOrdId,omitempty"`
 	Price     string `json:"px,omitempty"`
@@ -108,6 +117,17 @@ type orderBody struct {
 	StopLossPrice     string `json:"slOrdPx,omitempty"`
 	TakeProfitTrigger string `json:"tpTriggerPx,omitempty"`
 	TakeProfitPrice   string `json:"tpOrdPx,omitempty"`
+
+	ReduceOnly bool                `json:"reduceOnly,omitempty"`
+	Attached   []wire.AttachedAlgo `json:"attachAlgoOrds,omitempty"`
+}
+
+// exits reports whether the order sells coins or reduces a perpetual's position.
+func (b *orderBody) exits() bool {
+	if b.TradeMode == wire.Cash {
+		return b.Side == "sell"
+	}
+	return b.ReduceOnly
 }
 
 // orderRequest returns the request for an order that has passed check. Its body is an *orderBody.
@@ -132,7 +152,22 @@ func orderRequest(o exchange.OrderRequest) request {
 		r.endpoint, b.OrdType, b.AlgoClOrdID = postAlgo, wire.TypeConditional, id
 		b.addLeg(o)
 	}
+	if exchange.IsPerpetual(o.Symbol) {
+		b.forPerpetual(o)
+	}
 	return r
+}
+
+// forPerpetual replaces the fields of the spot market. Stops are triggered by the last price, which is the default.
+func (b *orderBody) forPerpetual(o exchange.OrderRequest) {
+	b.TargetCcy, b.QuoteCcy, b.BanAmend = "", "", false
+	b.TradeMode = wire.Isolated
+	b.ReduceOnly = o.ReduceOnly
+	if o.Stop != nil {
+		b.Attached = []wire.AttachedAlgo{{
+			AlgoClOrdID: escaper.Replace(o.Stop.ClientID), StopLossTrigger: o.Stop.StopPrice.String(), StopLossPrice: wire.AtMarket,
+		}}
+	}
 }
 
 // addLeg adds an order to an algo order. A LimitMaker is triggered at its own price.
@@ -196,6 +231,7 @@ func (c *Client) stateOf(ctx context.Context, o exchange.OrderRequest, id int64)
 			return false, err
 		}
 		update.Order = queried.Order
+		update.StopFailed = queried.stopFailed
 		if o.Type == exchange.Market && !queried.Status.Done() {
 			return false, nil
 		}
@@ -223,5 +259,6 @@ func (c *Client) findWithFills(ctx context.Context, ref exchange.OrderRef) (exch
 		return exchange.OrderUpdate{}, err
 	}
 	fills, err := c.fillsOf(ctx, v)
-	return exchange.OrderUpdate{Order: v.Order, Fills: fills}, err
+	stopFailed := slices.ContainsFunc(v.parts, func(o order) bool { return o.stopFailed })
+	return exchange.OrderUpdate{Order: v.Order, Fills: fills, StopFailed: stopFailed}, err
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
 
@@ -21,11 +22,20 @@ func (c *Client) Prices(ctx context.Context) (map[string]decimal.Decimal, error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, swapPricesTimeout)
 	defer cancel()
-	types := slices.DeleteFunc(slices.Clone(perpetualTypes), func(instType string) bool { return len(ofType(swaps, instType)) == 0 })
-	lists, errs := exchange.Parallel(types, func(instType string) (map[string]decimal.Decimal, error) { return c.pricesOf(ctx, instType) })
-	if err := cmp.Or(errs...); err != nil {
+	more, err := c.swapPrices(ctx)
+	if err != nil {
 		c.log.Debug("prices of perpetuals not read", "error", err)
 	}
+	maps.Copy(prices, more)
+	return prices, nil
+}
+
+// swapPrices returns the prices of the known perpetuals. With an error, it returns those that it has read.
+func (c *Client) swapPrices(ctx context.Context) (map[string]decimal.Decimal, error) {
+	swaps := c.knownSwaps()
+	types := slices.DeleteFunc(slices.Clone(perpetualTypes), func(instType string) bool { return len(ofType(swaps, instType)) == 0 })
+	lists, errs := exchange.Parallel(types, func(instType string) (map[string]decimal.Decimal, error) { return c.pricesOf(ctx, instType) })
+	prices := map[string]decimal.Decimal{}
 	for _, more := range lists {
 		for name, price := range more {
 			if _, listed := swaps[name]; listed {
@@ -33,7 +43,7 @@ func (c *Client) Prices(ctx context.Context) (map[string]decimal.Decimal, error)
 			}
 		}
 	}
-	return prices, nil
+	return prices, cmp.Or(errs...)
 }
 
 func (c *Client) pricesOf(ctx context.Context, instType string) (map[string]decimal.Decimal, error) {

@@ -21,7 +21,7 @@ import (
 type request struct {
 	endpoint
 	params url.Values // of a GET
-	body   any        // of a POST, which places or cancels an order
+	body   any        // of a POST, which changes an order or a setting
 	symbol string     // of the order; empty: the parameter instId
 	// deadline is the latest time of the exchange's clock at which a POST may be executed; 0: none.
 	deadline exchange.Micros
@@ -64,6 +64,11 @@ func fetch[W, T any](ctx context.Context, c *Client, e endpoint, params url.Valu
 
 // read sends a request that changes nothing, and repeats it after temporary errors.
 func (c *Client) read(ctx context.Context, r request) (response, error) {
+	if c.futures && r.signed() { // toExchange and fromExchange need them
+		if err := c.needSwaps(ctx); err != nil {
+			return response{}, err
+		}
+	}
 	retryable := func(err error) bool {
 		return errors.Is(err, exchange.ErrUnavailable) || errors.Is(err, exchange.ErrRateLimited)
 	}
@@ -157,6 +162,7 @@ func (c *Client) sign(out *link.Request, s stamp) {
 
 // do sends a request and reads the response. If the endpoint needs a signature, times is called for it.
 func (c *Client) do(ctx context.Context, r request, times func() (stamp, link.Stamp, error)) (response, error) {
+	r = c.toExchange(r)
 	out := link.Request{Method: r.method, Path: r.path, Effect: r.effect(), Query: r.params.Encode(), Header: http.Header{}}
 	if r.body != nil {
 		var err error

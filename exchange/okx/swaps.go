@@ -48,11 +48,15 @@ func (c *Client) addSwaps(ctx context.Context, info *exchange.ExchangeInfo) {
 	if err != nil && ctx.Err() == nil {
 		c.log.Warn("list of perpetuals not read", "error", err)
 	}
-	swaps := c.knownSwaps()
-	if swaps == nil {
+	if c.knownSwaps() == nil {
 		info.PerpetualsErr = err
 	}
 	info.Skipped = append(info.Skipped, skipped...)
+	c.addKnownSwaps(info)
+}
+
+func (c *Client) addKnownSwaps(info *exchange.ExchangeInfo) {
+	swaps := c.knownSwaps()
 	for _, name := range slices.Sorted(maps.Keys(swaps)) {
 		info.Symbols = append(info.Symbols, swaps[name].Symbol)
 	}
@@ -69,12 +73,7 @@ func (c *Client) readTiers(ctx context.Context) (_ map[string][]exchange.MarginT
 	}
 	swaps, tiers := c.knownSwaps(), make(map[string][]exchange.MarginTier)
 	for _, batch := range tierBatches(swaps) {
-		var families []string
-		for _, in := range batch {
-			families = append(families, in.family)
-		}
-		params := url.Values{"instType": {batch[0].instType}, "tdMode": {"isolated"}, "instFamily": {strings.Join(families, ",")}}
-		rows, err := fetch(ctx, c, getTiers, params, asIs[wire.Tier])
+		rows, err := c.listTiers(ctx, batch...)
 		if exchange.Transient(err) || ctx.Err() != nil {
 			return nil, cmp.Or(err, ctx.Err())
 		}
@@ -89,6 +88,16 @@ func (c *Client) readTiers(ctx context.Context) (_ map[string][]exchange.MarginT
 		return nil, failed
 	}
 	return tiers, nil
+}
+
+// listTiers returns the tiers of perpetuals of one type.
+func (c *Client) listTiers(ctx context.Context, batch ...instrument) ([]wire.Tier, error) {
+	var families []string
+	for _, in := range batch {
+		families = append(families, in.family)
+	}
+	params := url.Values{"instType": {batch[0].instType}, "tdMode": {wire.Isolated}, "instFamily": {strings.Join(families, ",")}}
+	return fetch(ctx, c, getTiers, params, asIs[wire.Tier])
 }
 
 // tierBatches groups the perpetuals whose tiers one request can return.
@@ -134,7 +143,6 @@ func (c *Client) readSwaps(ctx context.Context) (skipped []exchange.SkippedSymbo
 		return nil, fmt.Errorf("list perpetuals: %w", err)
 	}
 	swaps := make(map[string]instrument)
-	names := make(map[string]string)
 	for _, w := range slices.Concat(lists...) {
 		name := perpetualName(w)
 		if _, taken := swaps[name]; taken || name == "" {
@@ -149,12 +157,13 @@ func (c *Client) readSwaps(ctx context.Context) (skipped []exchange.SkippedSymbo
 			in.Delisting = 0
 		}
 		swaps[name] = in
-		names[in.id] = name
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.swaps = swaps
-	c.swapNames = names
+	for name, in := range swaps {
+		c.everListed[name], c.everListed[in.id] = in, in
+	}
 	return skipped, nil
 }
 
@@ -208,7 +217,7 @@ func (c *Client) knownID(symbol string) string {
 func (c *Client) symbolOf(instID string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return cmp.Or(c.swapNames[instID], wire.Symbol(instID))
+	return cmp.Or(c.everListed[instID].Name, wire.Symbol(instID))
 }
 
 func (c *Client) knownSwaps() map[string]instrument {
@@ -217,12 +226,19 @@ func (c *Client) knownSwaps() map[string]instrument {
 	return c.swaps
 }
 
+// needSwaps reads the perpetuals of a client that has them, unless they are known.
+func (c *Client) needSwaps(ctx context.Context) error {
+	if !c.withSwaps || c.knownSwaps() != nil {
+		return nil
+	}
+	_, err := c.readSwaps(ctx)
+	return err
+}
+
 // swap is instrument for a perpetual.
 func (c *Client) swap(ctx context.Context, symbol string) (instrument, error) {
-	if c.withSwaps && c.knownSwaps() == nil {
-		if _, err := c.readSwaps(ctx); err != nil {
-			return instrument{}, err
-		}
+	if err := c.needSwaps(ctx); err != nil {
+		return instrument{}, err
 	}
 	in, ok := c.knownSwaps()[symbol]
 	if !ok {
@@ -239,7 +255,7 @@ func parseSwap(name string, w wire.Instrument) (instrument, error) {
 	in, err := parseInstrument(wire.Instrument{
 		InstID: name, BaseCcy: w.ContractCcy, QuoteCcy: marginAsset(w), State: w.State, TickSize: w.TickSize, Generated: w.Generated,
 		LotSize: inBase("lotSz", w.LotSize), MinSize: inBase("minSz", w.MinSize), MaxLimitSize: inBase("maxLmtSz", w.MaxLimitSize),
-		Delisting: w.Delisting,
+		Delisting: w.Delisting, FeeGroup: w.FeeGroup,
 	})
 	in.contract, in.Filters.MarketMaxQuantity = contract, least(w.MaxMarketSize, w.MaxStopSize).Mul(contract)
 	in.id = w.InstID
@@ -258,9 +274,8 @@ func (c *Client) parseAnyTrade(w wire.Trade) (exchange.TradeEvent, error) {
 		if !ok {
 			return exchange.TradeEvent{}, fmt.Errorf("instId %.50q: want a listed swap", w.InstID)
 		}
-		if contracts, err := exchange.ParseAmount(w.Size); err == nil { // parseTrade reports an invalid size
-			w.InstID, w.Size = name, contracts.Mul(in.contract).String()
-		}
+		w.InstID = name
+		w.Size = in.inBase(w.Size)
 	}
 	return parseTrade(w)
 }

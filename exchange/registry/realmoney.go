@@ -7,9 +7,6 @@ import (
 	"strings"
 )
 
-// futuresDemo is the name of Binance's demo account for futures.
-const futuresDemo = "binance-futures-demo"
-
 // AccountHash identifies an account in a report that its owner may publish.
 func AccountHash(exchange, id string) string {
 	return fmt.Sprintf("%.16x", sha256.Sum256([]byte(exchange+" "+id)))
@@ -30,11 +27,16 @@ func (e Entry) CheckAddress() error {
 	if named, _ := Find(e.Name); !e.futures || e.RealFutures() || e.Config.RESTURL == named.Config.RESTURL {
 		return nil
 	}
+	company := "Binance"
+	if strings.HasPrefix(e.Name, "okx") {
+		company = "OKX"
+	}
+	demo := strings.Replace(e.Name, "-url", "-demo", 1)
 	u, err := url.Parse(e.Config.RESTURL)
 	// A proxy in the environment could add TLS.
-	if err != nil || u.Scheme != "http" || strings.Contains(strings.ToLower(u.Hostname()), "binance.") {
-		return fmt.Errorf("address %s could be Binance's real futures exchange: use --exchange %s without --rest-url, "+
-			"or the http address of a simulated exchange", e.Config.RESTURL, futuresDemo)
+	if err != nil || u.Scheme != "http" || strings.Contains(strings.ToLower(u.Hostname()), strings.ToLower(company)+".") {
+		return fmt.Errorf("address %s could be %s's real futures exchange: use --exchange %s without --rest-url, "+
+			"or the http address of a simulated exchange", e.Config.RESTURL, company, demo)
 	}
 	return nil
 }

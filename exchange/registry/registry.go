@@ -19,7 +19,7 @@ const Sim = "sim"
 
 // Entry is an exchange that users can choose.
 type Entry struct {
-	Name        string // "url", "okx-url" or "binance-futures-url" for an exchange that is chosen by its URL
+	Name        string // "url", or the protocol and "-url", for an exchange that is chosen by its URL
 	Description string // prices and money
 	// Paper says that nodes keep the orders themselves, with package paper. NewClient then returns a
 	// client for the market data only.
@@ -45,7 +45,7 @@ type Entry struct {
 	// NewClient returns a client of the exchange. It is nil for Sim.
 	NewClient func(exchange.Config, *slog.Logger) (exchange.Client, error)
 
-	futures bool // its accounts are at Binance's futures; see RealFutures
+	futures bool // its accounts trade perpetuals; see RealFutures
 }
 
 // Traits returns the traits of the exchange's client. They are empty without a valid Config.
@@ -86,12 +86,30 @@ func exchanges() []Entry {
 		atOKX(Entry{Name: "okx-us-demo", Description: "okx-demo for accounts in the USA", TestMoney: true, Config: okx.US.Demo()}),
 		atOKX(Entry{Name: "okx-au-demo", Description: "okx-demo for accounts in Australia", TestMoney: true, Config: okx.US.Demo()}),
 		atOKX(Entry{Name: "okx-tr-demo", Description: "okx-demo for accounts in Turkey", TestMoney: true, Config: okx.Global.Demo()}),
+		atOKXFutures(Entry{Name: "okx-futures", Description: "perpetuals with real money at OKX", Unverified: true, Config: okx.Global.Production()}),
+		atOKXFutures(Entry{Name: "okx-eea-futures", Description: "okx-futures for accounts in the European Economic Area", Unverified: true, Config: okx.EEA.Production()}),
+		atOKXFutures(Entry{Name: "okx-futures-demo", Description: "perpetuals with play money at OKX", TestMoney: true, Config: okx.Global.Demo()}),
+		atOKXFutures(Entry{Name: "okx-eea-futures-demo", Description: "okx-futures-demo for accounts in the European Economic Area", TestMoney: true, Config: okx.EEA.Demo()}),
 	}
 }
 
 // atOKX completes the entry of an exchange that has accounts and the API of OKX.
 func atOKX(e Entry) Entry {
 	e.NeedsPassphrase, e.KeepsTradeIDs, e.ValidateSecret, e.NewClient = true, !e.Simulated, okx.ValidateSecret, newOKX
+	return e
+}
+
+// atOKXFutures is atOKX for an account that trades perpetuals.
+func atOKXFutures(e Entry) Entry {
+	e = atOKX(e)
+	e.futures = true
+	e.NewClient = func(c exchange.Config, log *slog.Logger) (exchange.Client, error) {
+		client, err := okx.NewFutures(c, log)
+		if err == nil && e.RealFutures() {
+			client.Obstacle = "Hedgehog opens no positions with real money at OKX's futures: choose --exchange " + e.Name + "-demo."
+		}
+		return client, err
+	}
 	return e
 }
 
@@ -188,6 +206,9 @@ func simulated(name, url string) Entry {
 	case protocol.BinanceFutures:
 		e.Config = binance.FuturesAt(url)
 		e = atFutures(e)
+	case protocol.OKXFutures:
+		e.Config = okx.At(url)
+		e = atOKXFutures(e)
 	}
 	return e
 }

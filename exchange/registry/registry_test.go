@@ -59,7 +59,7 @@ func TestRealMoneyAtOKXIsUnverified(t *testing.T) {
 }
 
 func TestFuturesAccountsWaitForLateChanges(t *testing.T) {
-	for _, chosen := range []string{"binance-futures-demo", "binance-futures+http://127.0.0.1:9090"} {
+	for _, chosen := range []string{"binance-futures-demo", "binance-futures+http://127.0.0.1:9090", "okx-futures-demo", "okx-eea-futures-demo", "okx-futures+http://sim"} {
 		if e, err := registry.Find(chosen); err != nil || e.Traits().LateChanges == 0 || !e.TestMoney && !e.Simulated {
 			t.Errorf("%s: %+v, %v", chosen, e, err)
 		}

@@ -86,13 +86,17 @@ func TestNoAddressLeadsPlayMoneyToRealFutures(t *testing.T) {
 		{"paper-binance-futures", "https://proxy.example", true},
 		{"binance-futures-demo", "https://fapi.binance.com", false},
 		{"binance-futures-demo", "https://proxy.example", false},
+		{"okx-futures+http://simulator.example:9090", "", true},
+		{"okx-futures+http://eea.OKX.example", "", false},
+		{"okx-futures+http://127.0.0.1:9090", "https://proxy.example", false},
 		{"binance-futures+https://proxy.example", "", false},
 		{"binance-futures+http://FAPI.Binance.com.", "", false},
 		{"binance-futures+http://127.0.0.1:9090", "https://192.0.2.1", false},
 	} {
 		config := node.DefaultConfig()
 		config.Exchange, config.RESTURL = c.exchange, c.restURL
-		if err := config.Validate(); (err == nil) != c.valid || err != nil && !strings.Contains(err.Error(), "binance-futures-demo") {
+		company, _, _ := strings.Cut(c.exchange, "-")
+		if err := config.Validate(); (err == nil) != c.valid || err != nil && !strings.Contains(err.Error(), company+"-futures-demo") {
 			t.Errorf("%s at %q: error %v", c.exchange, c.restURL, err)
 		}
 	}

@@ -29,6 +29,8 @@ type Balance struct {
 	Total     string `json:"cashBal"`
 	Equity    string `json:"eq"`
 	Isolated  string `json:"isoEq,omitempty"` // the part of Equity in isolated positions
+	// IsolatedProfit is the unrealized part of Isolated.
+	IsolatedProfit string `json:"isoUpl,omitempty"`
 }
 
 // Fees are an account's fee rates. Negative is a cost.

@@ -102,6 +102,7 @@ var codesOf = map[error][]string{
 	exchange.ErrUnknownOrder:        {CodeUnknownOrder, CodeCancelFailed},
 	exchange.ErrDuplicateOrder:      {CodeDuplicateOrder, CodeDuplicateAlgo, CodeDuplicateID},
 	exchange.ErrInsufficientBalance: {CodeBalance, CodeNoBalance},
+	exchange.ErrNoPosition:          {CodeNoPosition, CodeSameDirection, CodeExitsPending},
 	exchange.ErrPriceReached:        {CodeTakeProfitTooLow},
 	exchange.ErrStaleTimestamp:      {CodeTimestampExpired, CodeDeadlinePassed, CodeOrderExpired, CodeLoginExpired},
 	exchange.ErrRateLimited:         {CodeRateLimit, CodeTooFrequent, CodeAccountRateLimit, CodeTooManyRequests},

@@ -94,5 +94,6 @@ type Bill struct {
 	Size       string `json:"sz"`  // in contracts
 	Profit     string `json:"pnl"` // also the amount of funding
 	Fee        string `json:"fee"` // negative is a cost
+	FillTime   string `json:"fillTime,omitempty"`
 	Time       string `json:"ts"`
 }

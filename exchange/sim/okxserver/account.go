@@ -32,11 +32,11 @@ func (s *Server) balance(r *request) (any, error) {
 	all := wire.Balances{Details: []wire.Balance{}, Updated: itoa(s.engine.Now().UnixMilli())}
 	for _, b := range s.engine.Account(r.account).Balances {
 		total := b.Free.Add(b.Locked)
-		isolated := s.isolatedEquity(r.account, b.Asset)
+		isolated, profit := s.isolatedEquity(r.account, b.Asset)
 		if equity := total.Add(isolated); !equity.IsZero() && r.selects("ccy", b.Asset) {
 			all.Details = append(all.Details, wire.Balance{
 				Ccy: b.Asset, Available: b.Free.String(), Frozen: b.Locked.String(), Total: total.String(),
-				Equity: equity.String(), Isolated: isolated.String(),
+				Equity: equity.String(), Isolated: isolated.String(), IsolatedProfit: profit.String(),
 			})
 		}
 	}

@@ -134,7 +134,7 @@ func (v view) bills() (list []bill) {
 		w := f.wire()
 		add(f.id, f.Time, wire.Bill{
 			Type: causes[f.order().Forced()].billType, SubType: w.SubType, OrdID: w.OrdID, ClOrdID: w.ClOrdID, Tag: w.Tag,
-			TradeID: w.TradeID, Price: w.Price, Size: w.Size, Profit: w.Profit, Fee: w.Fee,
+			TradeID: w.TradeID, Price: w.Price, Size: w.Size, Profit: w.Profit, Fee: w.Fee, FillTime: w.Time,
 		})
 	}
 	offset := v.billOffset() + 1

@@ -132,7 +132,7 @@ func (v view) position(p sim.Position) wire.Position {
 		return w
 	}
 	mark := v.engine.MarkPrice(v.symbol.Name)
-	margin := exchange.Margin(p.Notional, p.Leverage).Add(p.Funding)
+	margin := marginOf(p)
 	w.MarkPrice = mark.String()
 	w.AvgPrice = exchange.AveragePrice(p.Notional, p.Size.Abs()).String()
 	w.Profit = p.Equity(mark).Sub(margin).String()
@@ -145,15 +145,21 @@ func (v view) position(p sim.Position) wire.Position {
 	return w
 }
 
-// isolatedEquity returns the margins and unrealized profits of an account's positions in an asset.
-func (s *Server) isolatedEquity(account, asset string) (sum decimal.Decimal) {
+func marginOf(p sim.Position) decimal.Decimal {
+	return exchange.Margin(p.Notional, p.Leverage).Add(p.Funding)
+}
+
+// isolatedEquity returns the margins and unrealized profits of an account's positions in an asset, and the profits alone.
+func (s *Server) isolatedEquity(account, asset string) (sum, profit decimal.Decimal) {
 	for _, symbol := range s.engine.Info().Symbols {
 		if symbol.Perpetual() && symbol.QuoteAsset == asset {
 			p := s.engine.Position(account, symbol.Name)
-			sum = sum.Add(p.Equity(s.engine.MarkPrice(symbol.Name)))
+			equity := p.Equity(s.engine.MarkPrice(symbol.Name))
+			sum = sum.Add(equity)
+			profit = profit.Add(equity).Sub(marginOf(p))
 		}
 	}
-	return sum
+	return sum, profit
 }
 
 // perpetualTerms completes a new order or stop for a perpetual.

@@ -26,6 +26,7 @@ const (
 	Binance        = "binance"
 	OKX            = "okx"
 	BinanceFutures = "binance-futures"
+	OKXFutures     = "okx-futures"
 )
 
 // All returns the protocols.
@@ -40,6 +41,10 @@ func All() []Protocol {
 		{
 			Name: BinanceFutures, Scheme: "binance-futures+http", Perpetuals: true, Symbol: same,
 			APIKey: binanceserver.DefaultAPIKey, Secret: binanceserver.DefaultAPISecret,
+		},
+		{
+			Name: OKXFutures, Scheme: "okx-futures+http", Perpetuals: true, Symbol: okxserver.Instrument,
+			APIKey: okxserver.DefaultAPIKey, Secret: okxserver.DefaultAPISecret, Passphrase: okxserver.DefaultPassphrase,
 		},
 	}
 }

@@ -1,0 +1,116 @@
+package exchangetest_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/exchangetest"
+	"hedgehog/exchange/registry"
+	simfault "hedgehog/exchange/sim/fault"
+	"hedgehog/exchange/sim/okxserver"
+	"hedgehog/exchange/sim/protocol"
+)
+
+// withOKX returns the options that configure OKX's server. configure may be nil.
+func withOKX(configure func(*okxserver.Config)) options {
+	if configure == nil {
+		return options{}
+	}
+	return options{configure: func(c *protocol.Config, _ *exchange.Config) { configure(&c.OKX) }}
+}
+
+// protectedEntry buys 20 with a stop at 9.
+func (v *venue) protectedEntry() exchange.OrderRequest {
+	o := v.requests("entry")[0]
+	o.Stop = &exchange.AttachedStop{ClientID: "stop", StopPrice: dec("9")}
+	return o
+}
+
+func TestOKXFuturesPassSuiteWithEachContractSize(t *testing.T) {
+	t.Parallel()
+	for _, size := range []string{"0.0001", "0.01", "1", "1000000"} {
+		sized := withOKX(func(c *okxserver.Config) {
+			c.Contracts = map[string]decimal.Decimal{exchangetest.Symbol().BaseAsset: dec(size)}
+		})
+		t.Run(size, func(t *testing.T) {
+			exchangetest.RunPerpetuals(t, func(t *testing.T) exchangetest.PerpetualFixture {
+				return openVenue(t, protocolOf(xPerps), sized).perpetualFixture()
+			})
+		})
+	}
+}
+
+func TestOKXFuturesOpenNothingAndNameTheObstacle(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		configure func(*okxserver.Config)
+		faults    simfault.Set
+		change    func(*exchange.OrderRequest)
+		exchange  string // whose client talks to the simulated exchange
+		want      string
+		ofAccount bool
+	}{
+		"spot mode":   {configure: func(c *okxserver.Config) { c.AccountMode = 1 }, want: "account mode Futures", ofAccount: true},
+		"margin mode": {configure: func(c *okxserver.Config) { c.AccountMode = 3 }, want: "account mode Futures", ofAccount: true},
+		"settlement":  {configure: func(c *okxserver.Config) { c.SettleCurrency = "USDG" }, want: "settlement currency USDC", ofAccount: true},
+		"region":      {configure: func(c *okxserver.Config) { c.QuoteAssets = []string{"USDT"} }, want: "account's region"},
+
+		"hedge mode":        {faults: simfault.Set{HedgeMode: true}, want: "position mode One-way", ofAccount: true},
+		"only cross margin": {faults: simfault.Set{IsolatedRefused: true}, want: "margin mode Isolated"},
+		"ignored leverage":  {faults: simfault.Set{SettingsIgnored: true}, want: "does not confirm"},
+
+		"account's leverage": {change: func(o *exchange.OrderRequest) { o.Leverage = 11 }, want: "leverage of"},
+		"passed stop":        {change: func(o *exchange.OrderRequest) { o.Stop.StopPrice = dec("11") }, want: exchange.ErrPriceMoved.Error()},
+		"stop between ticks": {change: func(o *exchange.OrderRequest) { o.Stop.StopPrice = dec("9.00001") }, want: "PRICE_FILTER"},
+
+		"real money":            {exchange: "okx-futures", want: "--exchange okx-futures-demo", ofAccount: true},
+		"real money in the EEA": {exchange: "okx-eea-futures", want: "--exchange okx-eea-futures-demo", ofAccount: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				v := openVenue(t, protocolOf(xPerps), withOKX(c.configure))
+				v.server.ChangeFaults(func(f *simfault.Set) { *f = c.faults })
+				v.trade("10", "1000")
+				if named, err := registry.Find(c.exchange); err == nil {
+					v.entry.NewClient = named.NewClient
+				}
+				client := v.newClient()
+				entry := v.protectedEntry()
+				if c.change != nil {
+					c.change(&entry)
+				}
+				_, err := client.PlaceOrder(t.Context(), entry)
+				if err == nil || !strings.Contains(err.Error(), c.want) || len(v.orders()) > 0 {
+					t.Errorf("error %v and the orders %s, want %q and none", err, describe(v.orders()), c.want)
+				}
+				a, err := client.Account(t.Context())
+				must(t, err)
+				if !a.CanTrade || strings.Contains(a.Obstacle, c.want) != c.ofAccount {
+					t.Errorf("account %+v; want the obstacle: %t", a, c.ofAccount)
+				}
+			})
+		})
+	}
+}
+
+func TestOKXFuturesReportWhetherTheAttachedStopHasFailed(t *testing.T) {
+	t.Parallel()
+	for _, fails := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			v := openVenue(t, protocolOf(protocol.OKXFutures), withOKX(func(c *okxserver.Config) { c.SettleCurrency = "USDG" })) // not for swaps
+			v.server.ChangeFaults(func(f *simfault.Set) { f.AttachedStopsFail = fails })
+			v.trade("10", "1000")
+			client := v.newClient()
+			u, err := client.PlaceOrder(t.Context(), v.protectedEntry())
+			must(t, err)
+			_, err = client.Order(t.Context(), exchange.OrderRef{Symbol: u.Symbol, ClientID: "stop"})
+			if u.StopFailed != fails || errors.Is(err, exchange.ErrUnknownOrder) != fails {
+				t.Errorf("entry %+v, and the error %v for its stop; want a failure: %t", u, err, fails)
+			}
+		})
+	}
+}
