@@ -160,7 +160,8 @@ func orderRequest(o exchange.OrderRequest) request {
 
 // forPerpetual replaces the fields of the spot market. Stops are triggered by the last price, which is the default.
 func (b *orderBody) forPerpetual(o exchange.OrderRequest) {
-	b.TargetCcy, b.QuoteCcy, b.BanAmend = "", "", false
+	b.TargetCcy, b.QuoteCcy = "", ""
+	b.BanAmend = false
 	b.TradeMode = wire.Isolated
 	b.ReduceOnly = o.ReduceOnly
 	if o.Stop != nil {
