@@ -90,7 +90,7 @@
 // and "high" the best price: only executor.add converts an intent to the exchange's side. Entries and exits are market orders, and
 // closing orders are reduce-only. Only the stop rests. It stays until the position is flat, and the position ends once it is cancelled.
 // At an exchange, the stop precedes its entry (planner_stopfirst.go), and the book exits if it does not trigger (exitrules_passed.go).
-// There, the stop order also follows the trailing stop.
+// There, the stop order also follows the trailing stop. Where a stop needs a position, the entry carries it (planner_attached.go).
 // Funding and liquidations arrive as bills; see Book.AddBill. At an exchange, the user can trade the same position:
 // planner_shared.go keeps exits from closing the user's contracts, and planner_excess.go books what a race has closed all the same.
 package trader

@@ -58,7 +58,7 @@ func (x *executor) unanswered(p *position, o *strategy.Order) {
 	if carriesStop(o) && (earlier >= quietAttempts || stuck) {
 		x.block(Operation{p.Lot, Protecting}, fmt.Errorf("the exchange answers no request for it: %w", exchange.ErrUnknownOutcome))
 	}
-	for _, k := range [...]*strategy.Order{o, p.order(o.Pair)} {
+	for _, k := range [...]*strategy.Order{o, x.companion(p, o)} {
 		if k != nil && k.State == strategy.Pending {
 			x.transition(k, strategy.Unknown)
 			x.calls.request(Query, k.ClientID, x.now)

@@ -172,6 +172,9 @@ func (l *ledger) close(p *position) {
 	if p.Exit != "" {
 		l.pause()
 	}
+	if p.ClosedWithoutStop() && l.pauseAfterExit {
+		l.state.PausedUntil = max(l.state.PausedUntil, l.now+refusedStopPause)
+	}
 }
 
 // end ends a position without live orders. Its coins go to the remainder.

@@ -33,6 +33,8 @@ type LiveConfig struct {
 	// StopFirst reports whether a perpetual's entry is sent only after the exchange has accepted its stop. Such a stop works
 	// without a node, so it also follows the trailing stop.
 	StopFirst bool
+	// AttachedStops is like StopFirst, but the entry carries its stop; see exchange.AttachedStop.
+	AttachedStops bool
 	// CancelReplace says that a Send action may cancel an order first; see exchange.Client.ReplaceOrder.
 	CancelReplace bool
 	// UnlockedStops reports whether the exchange accepts a stop order for coins that the account lacks.
@@ -61,7 +63,8 @@ func NewLive(c LiveConfig) Live {
 	b.lateBills = c.LateBills
 	b.cancelReplace = c.CancelReplace && !b.perpetual
 	b.shared = c.SharedPosition
-	b.stopFirst = c.StopFirst && b.perpetual
+	b.attachesStops = c.AttachedStops && b.perpetual
+	b.stopFirst = c.StopFirst && b.perpetual || b.attachesStops
 	b.feed.aggregate = c.AggregateTrades
 	if c.Explain {
 		b.latest = new(explained)

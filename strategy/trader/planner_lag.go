@@ -20,7 +20,7 @@ type stopLag struct {
 }
 
 // LaggingStop returns the price of a perpetual's tightest stop order if that is looser than its stop, and otherwise 0.
-// stopFirst is LiveConfig.StopFirst.
+// stopFirst is LiveConfig.StopFirst or LiveConfig.AttachedStops.
 func LaggingStop(p *strategy.Position, exits *strategy.Exits, rules *exchange.Symbol, stopFirst bool) (resting decimal.Decimal) {
 	if !p.Perpetual() || p.Held.Sign() <= 0 || p.Exit != "" {
 		return decimal.Zero

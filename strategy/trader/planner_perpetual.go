@@ -20,6 +20,8 @@ type perpetualState struct {
 	stopAside   bool            // see planner.setStopAside
 	heldEntry   string          // the client order id of the committed entry that waits for its stop; see LiveConfig.StopFirst
 	firedStop   string          // the client order id of a stop that has had to wait with its fills; see executor.awaitsEntry
+	attachedBy  exchange.Micros // when the attached stop is overdue; 0: its entry has not filled
+	stopRefusal error           // see noteRefusedStop
 }
 
 // holdsEntry reports whether o is the entry that waits for its stop.
@@ -184,7 +186,7 @@ func (x *executor) maySendContracts(p *position, o *strategy.Order) bool {
 		return !x.shared || p.heldEntry != "" || !x.market.Symbol.Closing(p.ownHeld()).LessThan(o.OriginalQuantity)
 	case !x.stopFirst:
 		return true
-	case p.has(isPendingStop):
+	case !x.attachesStops && p.has(isPendingStop):
 		p.heldEntry = o.ClientID
 		return false
 	}
@@ -197,6 +199,9 @@ func (x *executor) maySendContracts(p *position, o *strategy.Order) bool {
 
 // finishContracts is the part of Book.finish for a perpetual.
 func (b *Book) finishContracts() {
+	if b.attachesStops {
+		b.followAttachedStop(b.ledger.positions.ofLot(0))
+	}
 	if b.stopFirst {
 		b.releaseEntry()
 		b.planner.yieldFirstStop()

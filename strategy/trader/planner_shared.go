@@ -137,6 +137,9 @@ func (a *accountView) isFresh(now exchange.Micros) bool {
 func (pl *planner) holdsBack(p *position, purpose Purpose) bool {
 	copies := 0
 	for i := range p.Orders {
+		if pl.isAttached(p, &p.Orders[i]) { // it has probably failed, and the position has no other stop
+			continue
+		}
 		if o := &p.Orders[i]; isUnknown(o) && !o.Opens() && o.Type.HasStopPrice() == (purpose == Protecting) && p.reserved(i).IsZero() {
 			copies++
 		}

@@ -55,13 +55,14 @@ func termsOf(entry *strategy.Order) *exchange.Entry {
 
 var errNoFirstStop = fmt.Errorf("%w: it has not confirmed the stop order, without which no position is opened", exchange.ErrUnavailable)
 
-// checkFirstStop returns an error unless an entry's stop is open, and the price has neither passed that nor moved too far.
+// checkFirstStop returns an error unless an entry's stop is open or attached, and the price has neither passed that nor moved too far.
 func (x *executor) checkFirstStop(p *position, entry *strategy.Order) error {
 	stop := p.Last(exchange.Sell, strategy.StopLeg)
+	attached := x.expectsStop(p) && !stop.Canceling
 	switch reason := x.market.Symbol.Refuses(exchange.Buy); {
 	case reason != "": // since the entry was planned
 		return fmt.Errorf("%w: %s", exchange.ErrOrderRejected, reason)
-	case !isUntouched(stop):
+	case !attached && !isUntouched(stop):
 		return errNoFirstStop
 	case !p.Better(x.price, stop.StopPrice):
 		return exchange.ErrPriceMoved
@@ -126,6 +127,9 @@ func (x *executor) mayHaveFilled(p *position, o *strategy.Order) bool {
 	entry, stop := p.doubtfulEntry()
 	holds := func(earlier *position) bool { return !earlier.Held.IsZero() } // its exit waits for this entry; see planner.unwind
 	if !x.stopFirst || entry != o || slices.ContainsFunc(x.ledger.positions.ended, holds) {
+		return false
+	}
+	if x.expectsStop(p) { // giving it up cancels nothing
 		return false
 	}
 	a := &p.account

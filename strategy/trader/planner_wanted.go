@@ -235,7 +235,11 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 		}
 	}
 	closing := p.has(isActiveMarketSale) || p.account.checkBy != 0
-	if closing || held.IsZero() || p.filling(pl.now) {
+	awaitsEntry := p.filling(pl.now)
+	if pl.attachesStops && want.live == nil {
+		awaitsEntry = pl.expectsStop(p)
+	}
+	if closing || held.IsZero() || awaitsEntry {
 		return wanted
 	}
 	rules, quantity := pl.exits(), pl.market.Symbol.Closing(held)

@@ -117,7 +117,7 @@ func (ov *Overview) listedRules(symbols []string) map[string]exchange.Symbol {
 	return all
 }
 
-// addMishaps adds the perpetuals' positions that have recently had forced fills, or have closed contracts of the user.
+// addMishaps adds the perpetuals' positions that have recently been forced to close, or have closed contracts of the user.
 func (ov *Overview) addMishaps(ctx context.Context, to *problems.Snapshot, risks map[string]*risk.Symbol) error {
 	for symbol, s := range risks {
 		if !exchange.IsPerpetual(symbol) {
@@ -127,7 +127,7 @@ func (ov *Overview) addMishaps(ctx context.Context, to *problems.Snapshot, risks
 			if err != nil {
 				return err
 			}
-			if p.Last(exchange.Sell, strategy.ForcedLeg) != nil {
+			if p.Last(exchange.Sell, strategy.ForcedLeg) != nil || p.ClosedWithoutStop() {
 				to.Forced = append(to.Forced, problems.Forced{Position: p, Asset: s.Asset})
 			}
 			if p.Excess().IsPositive() {

@@ -331,7 +331,8 @@ func (ps *Positions) uncovered(ctx context.Context, others []cluster.Peer) ([]*a
 	return slices.DeleteFunc(open, func(p *api.Position) bool {
 		owner, m := ps.member.State().Assignments[p.Symbol].Node, markets[p.Symbol]
 		book := m.book(p.Book)
-		lagging := trader.LaggingStop(&p.Position, &book.Exits, &m.Rules, ps.traits().EarlyStops)
+		traits := ps.traits()
+		lagging := trader.LaggingStop(&p.Position, &book.Exits, &m.Rules, traits.EarlyStops || traits.AttachedStops)
 		covered := p.Covered(&m.Rules, p.AveragePrice()) && lagging.IsZero()
 		return slices.ContainsFunc(others, func(peer cluster.Peer) bool { return peer.Name == owner }) ||
 			p.Protection.State == strategy.NoStopLoss || !p.HasStopLoss(&book.Exits) || covered

@@ -24,7 +24,7 @@ type Position struct {
 	Explained bool
 }
 
-// Forced is a position with forced fills.
+// Forced is a position with forced fills, or one that was closed for lack of a stop order.
 type Forced struct {
 	*strategy.Position
 	Asset string // the quote asset
@@ -179,9 +179,12 @@ func largeEntryIssues(open []Position) (issues []api.Issue) {
 	return issues
 }
 
-// forcedIssues returns a problem for each order with which the exchange has closed contracts.
+// forcedIssues returns a problem for each order with which the exchange has closed contracts, and for each refused stop.
 func forcedIssues(all []Forced) (issues []api.Issue) {
 	for _, p := range all {
+		if p.ClosedWithoutStop() {
+			issues = append(issues, p.refusedStopIssue())
+		}
 		var reported []int64
 		for i := range p.Orders {
 			if o := &p.Orders[i]; p.ForcedBy(o) != "" && !slices.Contains(reported, o.ID) {
@@ -194,6 +197,14 @@ func forcedIssues(all []Forced) (issues []api.Issue) {
 		}
 	}
 	return issues
+}
+
+func (p Forced) refusedStopIssue() api.Issue {
+	return api.Issue{Severity: api.Critical, Kind: api.IssueForced, Symbol: p.Symbol, Since: p.ExitDecision.Time,
+		Subject: api.PositionSubject(p.Book, p.Number) + " stop",
+		Text: fmt.Sprintf("Hedgehog closes position %s/%s/%d, because %s (%s). Its strategy then opens no position in the symbol for an hour. "+
+			"Check the position at the exchange, and stop the strategy if this happens again.",
+			p.Symbol, p.Book, p.Number, strategy.StopRefused, p.ExitDecision.Note)}
 }
 
 // issue describes a forced order, given its first fill. The position has each of its fills as an order with the same id.

@@ -55,6 +55,9 @@ func TestProblemsThatNeedDifferentActionsHaveDifferentSubjects(t *testing.T) {
 		{"nothing", problems.Snapshot{}, nil},
 		{"both loss limits", problems.Snapshot{Risk: replicated.RiskState{Assets: map[string]*risk.Asset{"USDT": {Lost: risk.Drawdown, AlsoLost: risk.DailyLoss}}}},
 			[]string{"critical limit USDT daily loss", "critical limit USDT drawdown"}},
+		{"refused stop", problems.Snapshot{Forced: []problems.Forced{{Position: &strategy.Position{
+			Symbol: "XRPUSDT", Book: "a", Exit: strategy.ExitExchange, ExitDecision: &strategy.Decision{Action: strategy.StopRefused},
+		}}}}, []string{"critical forced close XRPUSDT a/0 stop"}},
 		{"two liquidations", problems.Snapshot{Forced: []problems.Forced{forced(1, ""), forced(2, strategy.ByLiquidation)}},
 			[]string{"critical liquidation XRPUSDT a/1", "critical liquidation XRPUSDT a/2"}},
 		{"forced orders, and one of the user", problems.Snapshot{Forced: []problems.Forced{
