@@ -2,7 +2,8 @@
 
 .PHONY: format lint-new lint-modules vulnerabilities page-modules page-check race race-packages race-0 race-1 race-2 race-3 fuzz \
   simulate simulate-perpetuals simulate-owner matrix twins tight-money chart-runs released-data seeds seeds-binance seeds-okx seeds-owner seeds-pairs \
-  seeds-perpetuals seeds-futures matrix-futures matrix-single seeds-faults mutants soak lasting lasting-faults faults failover \
+  seeds-perpetuals seeds-futures matrix-futures seeds-okx-futures matrix-okx-futures \
+  matrix-single seeds-faults mutants soak lasting lasting-faults faults failover \
   bench bench-age bench-cost bench-peers uncalled nightly-parts FORCE
 
 # go tool ignores -trimpath, and would compile the standard library again.
@@ -107,7 +108,8 @@ matrix: ## test every protection under every fault, in both protocols, and some 
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol paper-okx -row '.* (stop-loss|trailing stop|script exit|margin stop|liquidation|daily loss)'
 
 # The parts of make nightly. The workflow runs each in a job of its own.
-SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures matrix-single seeds-faults
+SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures \
+  seeds-okx-futures matrix-okx-futures matrix-single seeds-faults
 PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled twins tight-money chart-runs matrix $(SEED_PARTS) faults lasting-faults \
   released-data upgrade-check old-releases package-check systemd-check image-check vulnerabilities
 nightly-parts: ## list the parts of make nightly
@@ -119,7 +121,7 @@ released-data: ## trade on with the recorded data of every release; make check h
 chart-runs: ## send a cluster every run of up to three orders of a chart, in every order of arrival; make check has 20
 	$(GO) test -count=1 -vet=off -timeout 0 ./node/integration -run '^TestLinksReachDifferentNodes' -all-runs
 
-seeds: $(SEED_PARTS) ## run the seeds of make nightly: the next nine targets
+seeds: $(SEED_PARTS) ## run the seeds of make nightly: the next eleven targets
 
 # Each batch has other seeds: $(call batch,40) runs 1 to 40 in the first, and 41 to 80 in the second. The simulation judges the use of
 # its rules only from 40 seeds, and the coverage of stop-losses from 100.
@@ -166,6 +168,14 @@ matrix-futures: ## the whole matrix, and histories of the random owner with such
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol binance-futures
 	$(call batch,40) -protocol binance-futures -owner
 	$(call batch,4) -protocol binance-futures -owner -patient
+
+seeds-okx-futures: ## seeds, charts and histories of the random owner with an account at OKX's futures
+	$(call batch,100) -protocol okx-futures
+	$(call batch,50) -protocol okx-futures -chart
+	$(call batch,50) -protocol okx-futures -owner
+
+matrix-okx-futures: ## the whole matrix with such an account
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol okx-futures
 
 matrix-single: ## every protection on a single node, with a full, slow or locked disk and repeated restarts
 	$(SIMULATE) -test.run '^TestMatrix$$' -single -fault '.*'

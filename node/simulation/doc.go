@@ -220,7 +220,7 @@
 //
 // # Futures
 //
-// With -protocol binance-futures, the same runs, the matrix and the random owner use an account there. The matrix then has all
+// With -protocol binance-futures or okx-futures, the same runs, the matrix and the random owner use an account there. The matrix has all
 // columns, and two more: the user adds contracts, and exits are refused beside a stop. The seeds add late and hidden orders, and the
 // user's own trades. Seeds and histories also draw the faults in futures_faults_test.go: a mark price apart from the last price, stops
 // that do not trigger, late and unreadable bills, funding on the hour, forced closings, delistings, -4131 and ignored settings.
@@ -228,7 +228,7 @@
 // The rules in futures_oracle_test.go and futures_stops_test.go compute positions and the wallet from the journal:
 //
 //   - stop-first: when an entry is accepted, its stop is open, unless the exchange has ended that before the node could know,
-//     or accepts the entry over a minute late.
+//     or accepts the entry over a minute late. At OKX, each entry carries its stop, and seeds let that fail or appear late.
 //   - enters-flat, exit-reduces: an entry finds no position and no other order, and an exit only reduces.
 //   - enters-listed: a node that has read the announcement of a delisting sends no entry.
 //

@@ -9,7 +9,7 @@ import (
 	"hedgehog/exchange/sim/binanceserver"
 )
 
-// The faults of Binance's futures that both the seeds and the random owner draw.
+// The faults of futures that both the seeds and the random owner draw.
 
 // futuresFault is a fault of the server that can be turned on and off.
 type futuresFault struct {

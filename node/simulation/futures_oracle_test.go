@@ -14,7 +14,7 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-// The rules of every run at Binance's futures. They need only the exchange's journal.
+// The rules of every run with a futures account. They need only the exchange's journal.
 const (
 	// exitReduces: every exit is reduce-only, and its fills bring the account's position closer to 0.
 	exitReduces checkertest.Rule = "exit-reduces"
@@ -60,6 +60,7 @@ type futuresAccount struct {
 	symbols     map[string]*contracts
 	late        map[string]bool          // client ids of orders that the exchange accepts late
 	sent        map[string]time.Duration // by client id; for a stop that is late, when the exchange has accepted it
+	attached    map[string]string        // the client ids of attached stops, by those of their entries
 	blindSpans  []blindSpan
 	blindUntil  time.Duration // the end of the latest outage; single requests that fail do not count
 	overreaches []overreach
@@ -67,6 +68,7 @@ type futuresAccount struct {
 
 func newFuturesAccount(w *world) *futuresAccount {
 	a := &futuresAccount{w: w, symbols: make(map[string]*contracts), late: make(map[string]bool), sent: make(map[string]time.Duration)}
+	a.attached = make(map[string]string)
 	for _, symbol := range w.symbols {
 		a.symbols[symbol] = &contracts{open: make(map[string]bool), exits: make(map[string]exitFill),
 			entries: make(map[positionID]entryState), informed: make(map[string]time.Duration)}
@@ -212,6 +214,9 @@ func (a *futuresAccount) acceptsLate(clientID string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.late[clientID] = true
+	if stop := a.attached[clientID]; stop != "" {
+		a.w.recorder.checker.ExpectLate(stop)
+	}
 }
 
 // checkedEntry returns a journal entry for the checker, and whether that understands it.

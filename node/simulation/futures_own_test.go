@@ -1,8 +1,11 @@
 package simulation_test
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -50,14 +53,37 @@ func (a *futuresAccount) blind(d time.Duration) {
 	a.blindUntil = max(a.blindUntil, a.w.now()+d)
 }
 
+// The requests for fills, for the list of symbols, and about a stop, at Binance and at OKX.
+var (
+	fillsPath  = regexp.MustCompile(`/(userTrades|fills|fills-history)$`)
+	symbolsURL = regexp.MustCompile(`/exchangeInfo|/public/instruments\?instType=SWAP$`)
+	stopPath   = regexp.MustCompile(`/(algoOrder|order-algo|cancel-algos)$`)
+)
+
+// outcomeOf reports whether a request has failed, and whether that is certain. OKX reports most errors with status 200.
+func outcomeOf(answer *http.Response) (failed, refused bool) {
+	if answer == nil {
+		return true, false
+	}
+	if !atOKX() {
+		return answer.StatusCode != http.StatusOK, answer.StatusCode == http.StatusBadRequest
+	}
+	body, _ := io.ReadAll(answer.Body) // it is in memory
+	answer.Body = io.NopCloser(bytes.NewReader(body))
+	failed = !bytes.Contains(body, []byte(`"code":"0"`))
+	certain := answer.StatusCode <= http.StatusBadRequest && !openOutcome.Match(body)
+	return failed, failed && certain
+}
+
 // follow notes a node's request. Call the result with its outcome.
 func (a *futuresAccount) follow(node string, r *http.Request, o sentOrder) (done func(*http.Response)) {
 	began, lags := a.w.now(), false
-	a.w.venue.front.ChangeFaults(func(f *binanceserver.Faults) { lags = f.QueryLag > 0 && strings.HasSuffix(r.URL.Path, "/userTrades") })
+	a.w.venue.front.ChangeFaults(func(f *binanceserver.Faults) { lags = f.QueryLag > 0 && fillsPath.MatchString(r.URL.Path) })
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if o.Side != "" {
 		a.sent[o.ClOrdID] = began
+		a.attached[o.ClOrdID] = o.attached
 	}
 	return func(answer *http.Response) {
 		s := blindSpan{from: began, to: a.w.now() + rereadBound, read: r.Method == http.MethodGet}
@@ -65,18 +91,19 @@ func (a *futuresAccount) follow(node string, r *http.Request, o sentOrder) (done
 			s.symbol = o.InstID
 		}
 		took := a.w.now() - began - 2*a.w.line.most()
-		failed := answer == nil || answer.StatusCode != http.StatusOK
+		failed, refused := outcomeOf(answer)
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if failed && o.Side != "" {
-			a.orderFailed(o, r.URL.Path, answer != nil && answer.StatusCode == http.StatusBadRequest)
-		} else if !failed && strings.HasSuffix(r.URL.Path, "/exchangeInfo") {
+			a.orderFailed(o, r.URL.Path, refused)
+		} else if !failed && symbolsURL.MatchString(r.URL.String()) {
 			a.noteExchangeInfo(node, began)
 		}
 		if !failed && took <= slowRequest && !lags {
 			return
 		}
-		if a.blindSpans = append(a.blindSpans, s); strings.HasSuffix(r.URL.Path, "/algoOrder") {
+		a.blindSpans = append(a.blindSpans, s)
+		if stopPath.MatchString(r.URL.Path) {
 			a.blindSpans = append(a.blindSpans, blindSpan{s.symbol, began, a.w.now() + recancelBound, false})
 		}
 	}

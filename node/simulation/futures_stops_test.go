@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"hedgehog/exchange"
@@ -15,9 +14,10 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-// The rules about the stops of an account at Binance's futures.
+// The rules about the stops of a futures account.
 const (
 	// stopFirst: when an entry is accepted, its stop is open, unless the exchange has ended that while the entry was on its way.
+	// At OKX, the entry carries its stop instead.
 	stopFirst checkertest.Rule = "stop-first"
 	// stopEnds: no stop outlives its position, or the end of its entry, by 30 seconds in which a node reaches the exchange.
 	stopEnds checkertest.Rule = "stop-ends"
@@ -82,6 +82,10 @@ func (a *futuresAccount) followStops(c *contracts, e *sim.JournalEntry) {
 
 // checkStopFirst applies stopFirst to an entry that is accepted.
 func (a *futuresAccount) checkStopFirst(c *contracts, id trader.OrderID, e *sim.JournalEntry) {
+	if atOKX() {
+		a.expect(stopFirst, false, a.attached[e.ClientOrderID] != "", e)
+		return
+	}
 	covers := func(s *stopOrder) bool { return s.Side != e.Side && !s.Quantity.LessThan(e.Quantity) }
 	sent := a.sent[e.ClientOrderID]
 	overtaken := slices.ContainsFunc(c.stops, func(s *stopOrder) bool { // the node could not know of its end
@@ -154,7 +158,7 @@ func (a *futuresAccount) waits() bool {
 func (a *futuresAccount) orderFailed(o sentOrder, path string, refused bool) {
 	c := a.symbols[o.InstID]
 	switch id, err := trader.ParseOrderID(o.ClOrdID); {
-	case err != nil || strings.HasSuffix(path, "/algoOrder"):
+	case err != nil || stopPath.MatchString(path):
 	case o.reduces || !refused:
 		c.orderFailed = a.w.now()
 	case c.entries[positionOf(id)] == entryAwaited:

@@ -17,7 +17,7 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-// This file has what a perpetualRun does differently at Binance's futures.
+// This file has what a perpetualRun does differently with a futures account.
 
 // futuresRules are the rules and the cases that many seeds must reach.
 var futuresRules = append([]checkertest.Rule{
@@ -66,10 +66,17 @@ func (r *perpetualRun) disturbExchange(ctx context.Context, f *faultInjector) {
 			fault()
 		}
 	}
+	endStreams := r.venue.front.ExpireListenKeys
+	if atOKX() {
+		endStreams = f.upgradeExchange
+	}
 	faults := []func(){
 		f.acceptLate, f.acceptLate, f.acceptLate, f.hideOrders, f.lagQueries, f.slowExchange, f.failingExchange, interrupting(f.dropStreams), f.reorderUpdates,
-		f.refuseOrders, f.expireOrders, f.refuseStops, f.lagPositions, f.shiftMark, f.deleverage, interrupting(r.venue.front.ExpireListenKeys),
+		f.refuseOrders, f.expireOrders, f.refuseStops, f.lagPositions, f.shiftMark, f.deleverage, interrupting(endStreams),
 		f.breakServer, f.breakServer, f.driftMark, f.holdStops,
+	}
+	if atOKX() {
+		faults = append(faults, f.failAttachedStops, f.attachLate, f.repeatFrames)
 	}
 	if symbol := r.symbols[r.choose("delisted", 3)]; r.seed%4 == 1 { // the user trades another one
 		r.announceDelisting(symbol)
@@ -115,6 +122,21 @@ func (r *perpetualRun) replaceByHand() {
 func (f *faultInjector) refuseStops() {
 	f.serverFault(f.randomDuration(time.Second, 6*time.Second), "refuses stops",
 		func(v *binanceserver.Faults) { v.StopsRefused = true }, func(v *binanceserver.Faults) { v.StopsRefused = false })
+}
+
+func (f *faultInjector) failAttachedStops() {
+	f.serverFault(f.randomDuration(time.Second, 15*time.Second), "fails to attach stops",
+		func(v *binanceserver.Faults) { v.AttachedStopsFail = true }, func(v *binanceserver.Faults) { v.AttachedStopsFail = false })
+}
+
+func (f *faultInjector) attachLate() {
+	lag := f.randomDuration(10*time.Millisecond, 4*time.Second)
+	late := func(id string) time.Duration {
+		f.w.recorder.checker.ExpectLate(clientIDOf(id))
+		return lag
+	}
+	f.serverFault(f.randomDuration(time.Second, 15*time.Second), "attaches stops "+lag.String()+" late",
+		func(v *binanceserver.Faults) { v.AttachLate = late }, func(v *binanceserver.Faults) { v.AttachLate = nil })
 }
 
 func (f *faultInjector) lagPositions() {

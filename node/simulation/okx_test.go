@@ -1,7 +1,11 @@
 package simulation_test
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
+	"net/url"
+	"strings"
 	"time"
 
 	"hedgehog/exchange"
@@ -25,6 +29,27 @@ func clientIDOf(id string) string {
 		return checkertest.OKXClientID(id)
 	}
 	return id
+}
+
+// okxFuturesOrderIn is orderIn for OKX's futures. The symbol and the client order id are those of the nodes.
+func okxFuturesOrderIn(query url.Values, body []byte) sentOrder {
+	var r struct {
+		InstID, Side, ClOrdID, AlgoClOrdID, Sz string
+		ReduceOnly                             any
+		AttachAlgoOrds                         []struct{ AttachAlgoClOrdID string }
+	}
+	_ = json.Unmarshal(body, &r) // other requests have no order
+	o := sentOrder{Side: r.Side, ClOrdID: clientIDOf(cmp.Or(r.AlgoClOrdID, r.ClOrdID)), Sz: r.Sz}
+	o.reduces = fmt.Sprint(r.ReduceOnly) == "true"
+	for _, stop := range r.AttachAlgoOrds {
+		o.attached = clientIDOf(stop.AttachAlgoClOrdID)
+	}
+	id := cmp.Or(r.InstID, query.Get("instId"))
+	if base, _, isXPerp := strings.Cut(id, "-USD_"); isXPerp {
+		id = base + "-USDC"
+	}
+	o.InstID = strings.TrimSuffix(id, "-SWAP") + exchange.PerpetualSuffix
+	return o
 }
 
 // openOrders returns the open orders of a symbol with the client order ids of the traders.

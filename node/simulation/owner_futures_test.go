@@ -19,7 +19,7 @@ import (
 // the stop is never looser.
 const lessIsLess checkertest.Rule = "less-is-less"
 
-// futuresKinds are the further actions of a history at Binance's futures.
+// futuresKinds are the further actions of a history with a futures account.
 func futuresKinds() []actionKind {
 	signals := []string{"POST /baskets/{name}/signals", "POST /baskets/{name}/secret"}
 	return []actionKind{

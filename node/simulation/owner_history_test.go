@@ -34,7 +34,9 @@ type history struct {
 	actions    []action
 }
 
-func (h *history) perpetuals() bool { return h.protocol == paperOKX || h.protocol == binanceFutures }
+func (h *history) perpetuals() bool {
+	return slices.Contains([]protocolName{paperOKX, binanceFutures, okxFutures}, h.protocol)
+}
 
 // action is a step of a history.
 type action struct {
@@ -107,7 +109,7 @@ func drawHistory(seed uint64) history {
 	d.events = rand.New(rand.NewPCG(seed, 72))
 	switch paper := d.oneIn(6); {
 	case onFutures():
-		h.protocol = binanceFutures
+		h.protocol = protocol
 	case *control:
 		h.protocol, h.bnb = protocol, protocol == binanceSpot && d.oneIn(5)
 	case paper:

@@ -17,6 +17,7 @@ const (
 	binanceSpot    protocolName = simulated.Binance
 	okxSpot        protocolName = simulated.OKX
 	binanceFutures protocolName = simulated.BinanceFutures
+	okxFutures     protocolName = simulated.OKXFutures
 	paperOKX       protocolName = "paper-okx" // perpetuals
 )
 
@@ -50,13 +51,13 @@ func servedProtocol() simulated.Protocol {
 }
 
 // atOKX reports whether the nodes talk to OKX, if only for market data.
-func atOKX() bool { return protocol == okxSpot || onPaper() }
+func atOKX() bool { return protocol == okxSpot || protocol == okxFutures || onPaper() }
 
 // onPaper reports whether the nodes paper trade, so that the exchange's journal stays empty.
 func onPaper() bool { return protocol == paperOKX }
 
-// onFutures reports whether the nodes have an account at Binance's futures.
-func onFutures() bool { return protocol == binanceFutures }
+// onFutures reports whether the nodes have a futures account.
+func onFutures() bool { return protocol == binanceFutures || protocol == okxFutures }
 
 // onPerpetuals reports whether the symbols are perpetuals.
 func onPerpetuals() bool { return onPaper() || servedProtocol().Perpetuals }

@@ -63,7 +63,7 @@ func TestBooksOnThreeNodesShareWhatIsFree(t *testing.T) {
 	if *logged {
 		timeline = os.Stdout
 	}
-	for _, p := range []protocolName{binanceSpot, okxSpot, binanceFutures, paperOKX} {
+	for _, p := range []protocolName{binanceSpot, okxSpot, binanceFutures, okxFutures, paperOKX} {
 		for _, c := range sizingCases {
 			t.Run(fmt.Sprint(p, "/", c.name), func(t *testing.T) {
 				useProtocol(t, p)
