@@ -159,7 +159,7 @@ func rejection(err error, futures bool) Finding {
 		return Finding{KeyMissing, Error, "There is no API key: add it with 'hedgehog setup', or without setup, set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET."}
 	}
 	f := advise(key)
-	if futures && f.Code == KeyRejected {
+	if futures && f.Code == KeyRejected && key.Advice == "" { // OKX's client has its own advice
 		f.Text += " For futures, the key needs Enable Futures, and the account must not use Portfolio Margin."
 	}
 	f.Text += " The exchange says: " + human.Printable(key.Error())
@@ -202,7 +202,7 @@ func (r *Report) checkRights(rights exchange.KeyRights, allowWithdrawals bool, n
 		r.add(Error, Withdrawals, "The API key may withdraw, so anyone who steals it can empty the account: turn off withdrawals for it at the exchange, or accept the risk with --allow-withdrawals.")
 	}
 	if !rights.Trade && r.onlyPerpetuals {
-		r.add(Error, NoTrading, "The API key may not trade futures: turn on Enable Futures for it at the exchange.")
+		r.add(Error, NoTrading, "The API key may not trade futures: turn on Enable Futures for it at Binance, or Trade at OKX.")
 	} else if !rights.Trade {
 		r.add(Error, NoTrading, "The API key may not trade: turn on spot trading for it at the exchange.")
 	} else if until := rights.TradeUntil; until != 0 && until.Time().Before(now.Add(expiryNotice)) {

@@ -12,6 +12,9 @@ func AccountHash(exchange, id string) string {
 	return fmt.Sprintf("%.16x", sha256.Sum256([]byte(exchange+" "+id)))
 }
 
+// AtOKX reports whether the exchange with the name is an account at OKX, or a simulation of one.
+func AtOKX(name string) bool { return strings.HasPrefix(name, "okx") }
+
 // RealFutures reports whether the exchange is a futures account with real money.
 func (e Entry) RealFutures() bool { return e.futures && !e.TestMoney && !e.Simulated }
 
@@ -28,7 +31,7 @@ func (e Entry) CheckAddress() error {
 		return nil
 	}
 	company := "Binance"
-	if strings.HasPrefix(e.Name, "okx") {
+	if AtOKX(e.Name) {
 		company = "OKX"
 	}
 	demo := strings.Replace(e.Name, "-url", "-demo", 1)

@@ -8,8 +8,8 @@ import (
 	"hedgehog/exchange/decimal"
 )
 
-// maxPositions limits the positions of a run at Binance's futures. It takes 11 if nothing is repeated.
-const maxPositions = 20
+// MaxPositions limits the positions of a run. If nothing is repeated, it takes 11 at Binance and 8 at OKX.
+const MaxPositions = 20
 
 var (
 	// toleratedRise is the factor by which the price may rise before a Cost is outdated.
@@ -18,7 +18,7 @@ var (
 	priceReserve = decimal.New(11, -1)
 )
 
-// Cost is what the checks of orders can cost at Binance's futures.
+// Cost is what the checks of orders can cost at a futures exchange.
 type Cost struct {
 	symbol exchange.Symbol
 	price  decimal.Decimal
@@ -52,8 +52,8 @@ func (c Cost) Warning() string {
 		"One after the other, it opens at most %d positions of %s %s in %s, long or short, at leverage %d.\n"+
 		"It pays at most %s %s in fees, and needs %s %[7]s in the futures wallet. Price moves and funding can add losses.\n"+
 		"Risk limits and halts do not apply, and most positions have no stop. No strategy may trade the symbol meanwhile.\n"+
-		"Ctrl-C closes the position. If the check is killed or loses its connection, close it and cancel its orders at Binance.",
-		maxPositions, c.quantity(), c.symbol.BaseAsset, c.symbol.Name, leverage, c.fees(), c.symbol.QuoteAsset, c.Balance())
+		"Ctrl-C closes the position. If the check is killed or loses its connection, close it and cancel its orders at the exchange.",
+		MaxPositions, c.quantity(), c.symbol.BaseAsset, c.symbol.Name, leverage, c.fees(), c.symbol.QuoteAsset, c.Balance())
 }
 
 // Balance returns the free amount of the quote asset that the margin and the fees need.
@@ -83,7 +83,7 @@ func (c Cost) value() decimal.Decimal { return c.quantity().Mul(c.price) }
 
 func (c Cost) fees() decimal.Decimal {
 	perOrder := c.value().Mul(priceReserve).Mul(c.rate)
-	return perOrder.Mul(decimal.NewFromInt(2 * maxPositions)).RoundCeil(2)
+	return perOrder.Mul(decimal.NewFromInt(2 * MaxPositions)).RoundCeil(2)
 }
 
 // reservePosition must precede each entry. It returns a skipError if the entry would be in vain, or could exceed the cost.
@@ -91,8 +91,8 @@ func (s *session) reservePosition(ctx context.Context) error {
 	if s.Confirmed != nil && !s.result.passed() {
 		return errCannotPass
 	}
-	if s.positions == maxPositions {
-		return skipError(fmt.Sprintf("the limit of %d positions is reached; try again, or choose another symbol", maxPositions))
+	if s.positions == MaxPositions {
+		return skipError(fmt.Sprintf("the limit of %d positions is reached; try again, or choose another symbol", MaxPositions))
 	}
 	price, err := lastPrice(ctx, s.Exchange, s.symbol.Name)
 	if err != nil {

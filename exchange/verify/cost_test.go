@@ -31,16 +31,20 @@ type realAccount struct {
 
 // serveBitcoin begins at a price of 100,000. move returns the change of each trade, in ticks.
 func serveBitcoin(t *testing.T, wallet int64, faults binanceserver.Faults, move func(id int64) int64) *realAccount {
+	return serveBitcoinAt(t, "binance-futures", wallet, faults, move)
+}
+
+func serveBitcoinAt(t *testing.T, protocol string, wallet int64, faults binanceserver.Faults, move func(id int64) int64) *realAccount {
 	a := new(realAccount)
 	price := int64(1_000_000)
-	a.venue = serveMarket(t, "binance-futures", 100*time.Millisecond, faults, market{
+	a.venue = serveMarket(t, protocol, 100*time.Millisecond, faults, market{
 		idStep: 1,
 		price: func(id int64) string {
 			price += move(id)
 			return decimal.New(price, -1).String()
 		},
 		configure: func(c *sim.Config) {
-			c.Balances["USDT"] = decimal.NewFromInt(wallet)
+			c.Balances[c.Info.Symbols[0].QuoteAsset] = decimal.NewFromInt(wallet)
 			c.OnJournalEntry = func(e sim.JournalEntry) {
 				a.fees = a.fees.Add(e.Commission)
 				if e.Event == sim.JournalFill && !e.ReduceOnly {
@@ -71,7 +75,7 @@ func (a *realAccount) check(t *testing.T) (report string) {
 	must(t, err)
 	a.wantPosition(t, "0")
 	warning := a.target.Confirmed.Warning()
-	stated := regexp.MustCompile(`(?s)at most (\d+) positions of 0.002 .*at most (\S+) USDT in fees`).FindStringSubmatch(warning)
+	stated := regexp.MustCompile(`(?s)at most (\d+) positions of 0.002 .*at most (\S+) USD[TC] in fees`).FindStringSubmatch(warning)
 	if a.positions > decimal.RequireFromString(stated[1]).IntPart() || a.fees.GreaterThan(decimal.RequireFromString(stated[2])) {
 		t.Errorf("%d positions for %s USDT after the warning\n%s", a.positions, a.fees, warning)
 	}

@@ -1,7 +1,7 @@
 // Package verify checks whether an exchange behaves as Hedgehog expects. It is for exchanges
 // that cannot be controlled, such as the real one: the checks place only buy orders far below
 // the market, of little more than the minimum value, and cancel them. With play money at OKX,
-// and at Binance's futures, they also trade a little, to ask what the documentation leaves open.
+// and at both exchanges' futures, they also trade a little, to ask what the documentation leaves open.
 //
 // Run runs the checks against a Target and returns their results, with the differences between
 // what was expected and what the exchange did. "hedgehog exchange verify" prints them. The test

@@ -12,13 +12,13 @@ import (
 	"hedgehog/exchange/decimal"
 )
 
-// futuresMarketChecks are added to marketChecks at Binance's futures.
-var futuresMarketChecks = []check{
-	{"funding rates", fundingRates},
-	{"ids of aggregate trades", aggregateIDs},
-}
+// The checks that are added to marketChecks at futures.
+var (
+	futuresMarketChecks    = []check{{"funding rates", fundingRates}, {"ids of aggregate trades", tradeIDs}}
+	okxFuturesMarketChecks = []check{{"funding rates", fundingRates}, {"ids of trades", tradeIDs}}
+)
 
-// futuresChecks replace orderChecks there. They open and close positions.
+// futuresChecks replace orderChecks at Binance's futures. They open and close positions.
 var futuresChecks = []check{
 	{"account", futuresAccount},
 	{"commission", commission},
@@ -31,9 +31,9 @@ var futuresChecks = []check{
 	{"question 6, exit beyond the position", thenFlatten(oversizedExit)},
 	{"question 7, triggered stop", thenFlatten(triggeredStop)},
 	{"question 8, stop beside a take-profit", thenFlatten(stopBesideTakeProfit)},
-	{"question 9, stop without a position", thenFlatten(stopWithoutPosition)},
+	{"question 9, stop without a position", thenFlatten(stopWithoutPosition(afterEntry))},
 	{"question 10, stop before its entry", thenFlatten(stopBeforeEntry)},
-	{"question 11, stop beyond the position", thenFlatten(oversizedStop)},
+	{"question 11, stop beyond the position", thenFlatten(oversizedStop(afterEntry))},
 }
 
 const (
@@ -101,8 +101,8 @@ func fundingRates(ctx context.Context, s *session) error {
 	return nil
 }
 
-// aggregateIDs looks for gaps in more trades than pastTrades does. Nodes take each gap for trades that they have missed.
-func aggregateIDs(ctx context.Context, s *session) error {
+// tradeIDs looks for gaps in more trades than pastTrades does. Nodes take each gap for trades that they have missed.
+func tradeIDs(ctx context.Context, s *session) error {
 	newest, err := s.Exchange.TradesFrom(ctx, s.symbol.Name, 0, 1)
 	if err != nil {
 		return err
@@ -139,7 +139,7 @@ func futuresAccount(ctx context.Context, s *session) error {
 	case !a.CanTrade:
 		return stopError{errors.New("the account may not trade")}
 	}
-	open, err := s.resting(ctx)
+	open, err := s.api.resting(ctx)
 	if err != nil {
 		return s.stop(err)
 	}
@@ -172,7 +172,7 @@ func futuresAccount(ctx context.Context, s *session) error {
 // roundTrip trades as a node does, and then closes the position as its user might.
 func roundTrip(ctx context.Context, s *session) error {
 	sink := orderSink{make(sink[exchange.OrderUpdate], 100)} // updates arrive while orders are placed
-	end, err := start(ctx, sink.sink, 1, func(ctx context.Context) error { return s.Exchange.StreamOrders(ctx, sink) })
+	end, err := start(ctx, sink.sink, s.orderConnections(), func(ctx context.Context) error { return s.Exchange.StreamOrders(ctx, sink) })
 	if err != nil {
 		return err
 	}
@@ -216,7 +216,7 @@ func roundTrip(ctx context.Context, s *session) error {
 	if err := s.checkUpdates(ctx, sink.sink, map[int64]exchange.OrderRequest{placed.ID: stop}); err != nil {
 		return err
 	}
-	closed, err := s.send(ctx, with(s.exit(s.plan.quantity), "newClientOrderId", s.newID()+byHand))
+	closed, err := s.api.submit(ctx, with(s.exit(s.plan.quantity), "newClientOrderId", s.newID()+byHand))
 	if err != nil {
 		return err
 	}

@@ -67,6 +67,9 @@ func serveMarket(t *testing.T, protocol string, roundTrip time.Duration, faults 
 	if protocol == "binance-futures" {
 		f.symbol = perpetual
 	}
+	if protocol == "okx-futures" {
+		f.symbol = "XRP-USDC.P"
+	}
 	rules, err := sim.SymbolFor(f.symbol)
 	must(t, err)
 	if m.filters != nil {
@@ -82,6 +85,7 @@ func serveMarket(t *testing.T, protocol string, roundTrip time.Duration, faults 
 	f.server.ChangeFaults(func(all *binanceserver.Faults) { *all = faults })
 	okx, err := okxserver.New(okxserver.DefaultConfig(), f.engine, log)
 	must(t, err)
+	okx.ChangeFaults(func(all *binanceserver.Faults) { *all = faults })
 	t.Cleanup(okx.Close)
 	t.Cleanup(f.server.Close)
 	var network networktest.Network
@@ -151,7 +155,7 @@ func (f *venue) soFar() string {
 func (f *venue) wantPosition(t *testing.T, size string) {
 	t.Helper()
 	open, err := sim.NewClient(f.engine, account, "test").OpenOrders(t.Context(), f.symbol)
-	if got := f.engine.Position(account, perpetual).Size; got.String() != size || len(open) > 0 || err != nil {
+	if got := f.engine.Position(account, f.symbol).Size; got.String() != size || len(open) > 0 || err != nil {
 		t.Errorf("the position is %s with the open orders %v (%v), want %s and none", got, open, err, size)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"hedgehog/exchange/decimal"
 )
 
-// These questions ask Binance's futures what their documentation leaves open. An answer that contradicts what Hedgehog
+// These questions ask a futures exchange what its documentation leaves open. An answer that contradicts what Hedgehog
 // relies on is a difference, even if a node has a fallback. Other answers are notes.
 
 // settleTime is how long the exchange gets for what it may do on its own, such as cancelling a stop.
@@ -50,7 +50,7 @@ func (s *session) deadlines(ctx context.Context, tolerated time.Duration, order 
 			s.result.Note = "a second after its deadline, one is " + text
 		}
 		if !o.accepted() {
-			if !expired(o.refusal) {
+			if !o.refusal.expired {
 				return fmt.Errorf("it is %s: want a refusal only for its time", text)
 			}
 			continue
@@ -63,7 +63,7 @@ func (s *session) deadlines(ctx context.Context, tolerated time.Duration, order 
 		if _, _, err := s.query(ctx, o); err != nil {
 			return err
 		}
-		if err := s.withdraw(ctx, o); err != nil {
+		if err := s.api.withdraw(ctx, o); err != nil {
 			return err
 		}
 	}
@@ -73,7 +73,7 @@ func (s *session) deadlines(ctx context.Context, tolerated time.Duration, order 
 	if err := exchange.Sleep(ctx, settleTime); err != nil {
 		return err
 	}
-	open, err := s.resting(ctx)
+	open, err := s.api.resting(ctx)
 	if len(open) > 0 {
 		s.differ("one that is refused or cancelled does not appear later", "%d are open", len(open))
 	}
@@ -86,13 +86,13 @@ func queryOfNewStop(ctx context.Context, s *session) error {
 	}
 	late, longest := 0, time.Duration(0)
 	for range s.Rounds {
-		stop, err := s.send(ctx, s.stopAt(s.plan.low))
+		stop, err := s.api.submit(ctx, s.stopAt(s.plan.low))
 		if err != nil {
 			return err
 		}
 		_, unknownFor, err := s.query(ctx, stop)
 		if err == nil {
-			err = s.withdraw(ctx, stop)
+			err = s.api.withdraw(ctx, stop)
 		}
 		if err != nil {
 			s.unanswered = s.unanswered || unknownFor >= lag // lists may lack it too
@@ -112,6 +112,9 @@ func twoStops(ctx context.Context, s *session) error {
 		name   string
 		change []string
 	}{{"with a quantity", nil}, {"with closePosition, which Hedgehog does not use", []string{"closePosition", "true", "quantity", "", "reduceOnly", ""}}} {
+		if kind.change != nil && s.OKX != nil {
+			break
+		}
 		if err := s.hold(ctx); err != nil {
 			return err
 		}
@@ -126,7 +129,7 @@ func twoStops(ctx context.Context, s *session) error {
 			}
 			texts = append(texts, text)
 		}
-		open, err := s.resting(ctx)
+		open, err := s.api.resting(ctx)
 		if err != nil {
 			return err
 		}
@@ -141,7 +144,7 @@ func twoStops(ctx context.Context, s *session) error {
 
 // exitBesideStop also asks whether the stop outlives its position, and waits for the next one.
 func exitBesideStop(ctx context.Context, s *session) error {
-	if err := s.closeInHalves(ctx); err != nil {
+	if err := closeInHalves(ctx, s); err != nil {
 		return err
 	}
 	var notes []string
@@ -157,11 +160,11 @@ func exitBesideStop(ctx context.Context, s *session) error {
 }
 
 // closeInHalves checks that exits pass beside a stop for the whole position, and that the stop stays for the rest.
-func (s *session) closeInHalves(ctx context.Context) error {
+func closeInHalves(ctx context.Context, s *session) error {
 	if err := s.hold(ctx); err != nil {
 		return err
 	}
-	stop, err := s.send(ctx, s.stopAt(s.plan.low))
+	stop, err := s.api.submit(ctx, s.stopAt(s.plan.low))
 	if err != nil {
 		return err
 	}

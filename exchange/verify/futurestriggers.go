@@ -35,7 +35,7 @@ func triggeredStop(ctx context.Context, s *session) error {
 	}
 	id, _ := strconv.ParseInt(strings.Trim(string(stop.ActualOrderID), `"`), 10, 64)
 	if id == 0 {
-		s.differ("the stop names its order in actualOrderId, by which Hedgehog books its fills", "it is %.20s, and names %.40s", stop.AlgoStatus, stop.ActualOrderID)
+		s.differ("the stop names its order, by which Hedgehog books its fills", "it is %.20s, and names %.40s", stop.AlgoStatus, stop.ActualOrderID)
 		return nil
 	}
 	o, _, err := s.query(ctx, rawOrder{OrderID: id})
@@ -79,8 +79,8 @@ func stopBesideTakeProfit(ctx context.Context, s *session) error {
 }
 
 // triggerAfterExit is triggerStop with an exit for a quantity before the stop is triggered.
-func (s *session) triggerAfterExit(ctx context.Context, quantity decimal.Decimal) (rawOrder, error) {
-	return s.triggerStop(ctx, stopTrial{between: func(stop rawOrder) error {
+func (s *session) triggerAfterExit(ctx context.Context, timing stopTiming, quantity decimal.Decimal) (rawOrder, error) {
+	return s.triggerStop(ctx, stopTrial{timing: timing, between: func(stop rawOrder) error {
 		exit, text, err := s.try(ctx, s.exit(quantity))
 		if err != nil || exit.accepted() {
 			return err
@@ -99,23 +99,27 @@ func (s *session) stillWaits(ctx context.Context, stop rawOrder) error {
 }
 
 // oversizedStop checks what protects the rest of a position after a partial exit, until a node has replaced the stop.
-func oversizedStop(ctx context.Context, s *session) error {
-	stop, err := s.triggerAfterExit(ctx, s.plan.half)
-	if err != nil {
+func oversizedStop(timing stopTiming) func(context.Context, *session) error {
+	return func(ctx context.Context, s *session) error {
+		stop, err := s.triggerAfterExit(ctx, timing, s.plan.half)
+		if err != nil {
+			return err
+		}
+		size, err := s.wantClosed(ctx, "a stop for twice the position", stop)
+		s.result.Note = fmt.Sprintf("it ends as %.20s, and the position is %s", stop.AlgoStatus, size)
 		return err
 	}
-	size, err := s.wantClosed(ctx, "a stop for twice the position", stop)
-	s.result.Note = fmt.Sprintf("it ends as %.20s, and the position is %s", stop.AlgoStatus, size)
-	return err
 }
 
-func stopWithoutPosition(ctx context.Context, s *session) error {
-	stop, err := s.triggerAfterExit(ctx, s.plan.quantity)
-	if err != nil {
-		return err
+func stopWithoutPosition(timing stopTiming) func(context.Context, *session) error {
+	return func(ctx context.Context, s *session) error {
+		stop, err := s.triggerAfterExit(ctx, timing, s.plan.quantity)
+		if err != nil {
+			return err
+		}
+		s.result.Note = fmt.Sprintf("it ends as %.20s", stop.AlgoStatus)
+		return s.wantNoReversal(ctx, "a stop that is triggered after its position has ended")
 	}
-	s.result.Note = fmt.Sprintf("it ends as %.20s", stop.AlgoStatus)
-	return s.wantNoReversal(ctx, "a stop that is triggered after its position has ended")
 }
 
 // stopBeforeEntry opens a position as a node does. If the exchange refused or removed the stop, no entry would ever be made.
@@ -160,8 +164,8 @@ func stopBeforeEntry(ctx context.Context, s *session) error {
 
 // triggerEarlyStop checks that a stop which was placed before its entry also closes the position.
 func (s *session) triggerEarlyStop(ctx context.Context) error {
-	stop, err := s.triggerStop(ctx, stopTrial{beforeEntry: true, between: func(stop rawOrder) error {
-		if _, err := s.send(ctx, s.entry()); err != nil {
+	stop, err := s.triggerStop(ctx, stopTrial{timing: beforeEntry, between: func(stop rawOrder) error {
+		if _, err := s.api.submit(ctx, s.entry()); err != nil {
 			return err
 		}
 		err := s.stillWaits(ctx, stop)

@@ -29,6 +29,9 @@ var binanceChecks = []string{"request weight", "stream requests and pings"}
 
 // unlisted returns a valid name of a symbol that the exchange does not list.
 func (s *session) unlisted() string {
+	if s.OKXFutures != nil {
+		return "NOBODY-USDT" + exchange.PerpetualSuffix
+	}
 	if s.OKX != nil {
 		return "NOBODY-USDT"
 	}

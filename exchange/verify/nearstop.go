@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/decimal"
 )
 
@@ -28,10 +27,18 @@ var (
 
 var errNotTriggered = skipError(fmt.Sprintf("the price has not reached a stop in %s; try again, or choose another symbol", stopWait))
 
+// stopTiming is when a stop is placed.
+type stopTiming int
+
+const (
+	afterEntry  stopTiming = iota
+	beforeEntry            // the entry is left to stopTrial.between
+	withEntry              // the entry carries it
+)
+
 // stopTrial describes the situation in which a stop is to be triggered.
 type stopTrial struct {
-	// beforeEntry leaves the entry to between.
-	beforeEntry bool
+	timing stopTiming
 	// between is called after the stop is placed. Optional. With it, the stop is never moved: the question is about a stop
 	// that precedes another order, and a replacement would follow that order.
 	between func(rawOrder) error
@@ -73,13 +80,13 @@ func (s *session) beginTrial(ctx context.Context, trial stopTrial, distance deci
 	}
 	s.short = s.rising
 	prepare := s.open
-	if trial.beforeEntry {
+	if trial.timing != afterEntry {
 		prepare = s.reservePosition // now, so that no request delays the entry
 	}
 	if err := prepare(ctx); err != nil {
 		return nearStop{}, err
 	}
-	stop, err := s.placeNearStop(ctx, distance)
+	stop, err := s.placeNearStop(ctx, trial.timing, distance)
 	if err != nil || trial.between == nil {
 		return stop, err
 	}
@@ -103,7 +110,7 @@ func (s *session) followPrice(ctx context.Context, trial stopTrial, stop nearSto
 		if s.Progress != nil && time.Since(reported) >= progressInterval {
 			reported = time.Now()
 			s.Progress(fmt.Sprintf("the price is %s and the stop %s; position %d of at most %d, %s left for this question",
-				price, stop.trigger, s.positions, maxPositions, time.Until(end).Round(time.Second)))
+				price, stop.trigger, s.positions, MaxPositions, time.Until(end).Round(time.Second)))
 		}
 		movedAway := s.directed(price.Sub(firstPrice)).GreaterThan(s.ticks(2))
 		if movedAway && time.Since(began) >= reverseAfter {
@@ -139,18 +146,18 @@ func (s *session) watchStop(ctx context.Context, stop rawOrder) (_ rawOrder, err
 
 // moveStop replaces a stop with one next to the price.
 func (s *session) moveStop(ctx context.Context, stop nearStop) (nearStop, error) {
-	err := s.withdraw(ctx, stop.rawOrder)
-	if refused(err) { // it has just been triggered
+	err := s.api.withdraw(ctx, stop.rawOrder)
+	if s.api.refusal(err) != nil { // it has just been triggered
 		return stop, nil
 	}
 	if err != nil {
 		return stop, err
 	}
-	return s.placeNearStop(ctx, s.ticks(1))
+	return s.placeNearStop(ctx, afterEntry, s.ticks(1))
 }
 
 // placeNearStop places a stop at a distance from the price. If the price passes it on its way, the distance doubles.
-func (s *session) placeNearStop(ctx context.Context, distance decimal.Decimal) (stop nearStop, err error) {
+func (s *session) placeNearStop(ctx context.Context, timing stopTiming, distance decimal.Decimal) (stop nearStop, err error) {
 	for ; ; distance = distance.Add(distance) {
 		stop.market, err = lastPrice(ctx, s.Exchange, s.symbol.Name)
 		if err != nil {
@@ -158,11 +165,15 @@ func (s *session) placeNearStop(ctx context.Context, distance decimal.Decimal) (
 		}
 		stop.trigger = s.symbol.FloorPrice(stop.market).Sub(s.directed(distance))
 		var outcome string
-		stop.rawOrder, outcome, err = s.try(ctx, s.stopAt(stop.trigger))
+		if timing == withEntry {
+			stop.rawOrder, outcome, err = s.tryAttached(ctx, stop.trigger)
+		} else {
+			stop.rawOrder, outcome, err = s.try(ctx, s.stopAt(stop.trigger))
+		}
 		if err != nil || stop.accepted() {
 			return stop, err
 		}
-		if stop.refusal != wire.CodeWouldTrigger || distance.GreaterThan(stop.market) {
+		if !stop.refusal.pricePassed || distance.GreaterThan(stop.market) {
 			return stop, errors.New("the stop is " + outcome)
 		}
 	}

@@ -257,11 +257,7 @@ func lateOrder(ctx context.Context, s *session) error {
 
 func orderUpdates(ctx context.Context, s *session) error {
 	sink := orderSink{make(sink[exchange.OrderUpdate], 100)} // updates arrive while orders are placed
-	connections := 1
-	if s.OKX != nil {
-		connections = 2 // algo orders have their own
-	}
-	end, err := start(ctx, sink.sink, connections, func(ctx context.Context) error { return s.Exchange.StreamOrders(ctx, sink) })
+	end, err := start(ctx, sink.sink, s.orderConnections(), func(ctx context.Context) error { return s.Exchange.StreamOrders(ctx, sink) })
 	if err != nil {
 		return err
 	}
@@ -314,4 +310,12 @@ func (s *session) checkUpdates(ctx context.Context, updates sink[exchange.OrderU
 		}
 	}
 	return nil
+}
+
+// orderConnections returns the number of websockets of the order stream.
+func (s *session) orderConnections() int {
+	if s.OKX != nil {
+		return 2 // algo orders have their own
+	}
+	return 1
 }

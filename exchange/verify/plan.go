@@ -127,14 +127,14 @@ func (s *session) cancelOrders(ctx context.Context) error {
 	// The exchange can still accept an order that it has not answered.
 	time.Sleep(lag)
 	advice := fmt.Sprintf("look for open orders of %s at the exchange: cancel those whose client order id begins with %s", s.symbol.Name, s.prefix)
-	if s.Futures != nil {
+	if s.Perpetuals() {
 		advice += ", and close the position if there is one"
 	}
 	return errors.Join(errors.New(advice), s.cancelOpen(ctx))
 }
 
 func (s *session) cancelOpen(ctx context.Context) error {
-	if s.Futures != nil {
+	if s.Perpetuals() {
 		return s.flatten(ctx)
 	}
 	done, err := await(ctx, func() (bool, error) {

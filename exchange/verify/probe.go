@@ -6,29 +6,33 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
-	"hedgehog/exchange"
-	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/decimal"
 )
 
-// FuturesProbe reaches Binance's futures without the client's checks and remedies, which would hide the exchange's answers.
-type FuturesProbe interface {
-	// Probe sends one signed request. A timestamp or receive window in params overrides the default.
-	Probe(ctx context.Context, method, path string, params url.Values) ([]byte, error)
-	Clock() exchange.ClockEstimate
+// futuresAPI sends the questions' requests for the symbol. Orders and answers have the names of Binance's API, which okxAPI translates.
+type futuresAPI interface {
+	// submit places an ordinary order or a stop, without the client's checks. It finishes even if ctx ends meanwhile.
+	submit(ctx context.Context, params url.Values) (rawOrder, error)
+	lookUp(ctx context.Context, placed rawOrder) (rawOrder, error)
+	withdraw(ctx context.Context, placed rawOrder) error
+	// resting returns the open orders and stops.
+	resting(ctx context.Context) ([]rawOrder, error)
+	// position returns the size, which is negative for a short position.
+	position(ctx context.Context) (decimal.Decimal, error)
+	// refusal returns nil unless err says that the exchange has refused the request itself.
+	refusal(err error) *refusal
 }
 
-// The paths of ordinary orders and of stops.
-const (
-	orderPath = "/fapi/v1/order"
-	stopPath  = "/fapi/v1/algoOrder"
-)
+// refusal is the exchange's reason to refuse a request.
+type refusal struct {
+	code, message string
+	expired       bool // its deadline has passed
+	pricePassed   bool // a stop would be triggered at once
+}
 
 // rawOrder is an ordinary order or a stop, as Binance sends it.
 type rawOrder struct {
@@ -44,54 +48,7 @@ type rawOrder struct {
 	ActualOrderID json.RawMessage `json:"actualOrderId"` // a text, empty until the stop is triggered
 	CreateTime    int64           `json:"createTime"`
 
-	refusal wire.Code // why session.try has not placed it
-}
-
-// ref returns the path and the parameters with which the order is queried or cancelled.
-func (o rawOrder) ref() (string, url.Values) {
-	if o.AlgoID != 0 {
-		return stopPath, url.Values{"clientAlgoId": {o.ClientAlgoID}} // its number may be unique only in its symbol
-	}
-	return orderPath, url.Values{"orderId": {strconv.FormatInt(o.OrderID, 10)}}
-}
-
-// probe sends a request about the symbol, and decodes the answer unless answer is nil. A request that changes something
-// finishes even if ctx ends meanwhile, so that its outcome is known.
-func (s *session) probe(ctx context.Context, method, path string, params url.Values, answer any) error {
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	if method != http.MethodGet {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), checkTimeout)
-		defer cancel()
-	}
-	if path != stopPath || method == http.MethodPost { // queries and cancellations of stops have no symbol
-		params.Set("symbol", strings.TrimSuffix(s.symbol.Name, exchange.PerpetualSuffix))
-	}
-	body, err := s.Futures.Probe(ctx, method, path, params)
-	if method == http.MethodPost && err != nil && !refused(err) && !errors.Is(err, exchange.ErrRateLimited) {
-		s.unanswered = true
-	}
-	// Unless the question has set the time, a late request has no answer. It must not pass for one that is refused.
-	if late, ok := errors.AsType[*wire.Error](err); ok && expired(late.Code) && !params.Has("timestamp") {
-		return fmt.Errorf("%s %s: %w", method, path, exchange.ErrStaleTimestamp)
-	}
-	if err != nil || answer == nil {
-		return err
-	}
-	return json.Unmarshal(body, answer)
-}
-
-// refused reports whether the exchange has refused a request for its content or its time.
-func refused(err error) bool {
-	answer, ok := errors.AsType[*wire.Error](err)
-	return ok && answer.Status == http.StatusBadRequest && answer.Code != wire.CodeUnexpectedResponse &&
-		!errors.Is(err, exchange.ErrUnavailable) && !errors.Is(err, exchange.ErrRateLimited) && !errors.Is(err, exchange.ErrUnauthorized)
-}
-
-func expired(code wire.Code) bool {
-	return code == wire.CodeTimestamp || code == wire.CodeEngineTimestamp
+	refusal refusal // why session.try has not placed it
 }
 
 // directed negates a size or a change of the price while the checks' position is short.
@@ -137,23 +94,14 @@ func with(params url.Values, pairs ...string) url.Values {
 	return params
 }
 
-// send places an ordinary order or a stop.
-func (s *session) send(ctx context.Context, params url.Values) (o rawOrder, err error) {
-	path := orderPath
-	if params.Has("algoType") {
-		path = stopPath
-	}
-	err = s.probe(ctx, http.MethodPost, path, params, &o)
-	return o, err
-}
-
-// try is send for an order that may be refused, which is no error. It also returns the outcome as a text for a note.
+// try is futuresAPI.submit for an order that may be refused, which is no error. It also returns the outcome as a text for a note.
 func (s *session) try(ctx context.Context, params url.Values) (o rawOrder, text string, err error) {
-	if o, err = s.send(ctx, params); !refused(err) {
+	o, err = s.api.submit(ctx, params)
+	why := s.api.refusal(err)
+	if why == nil {
 		return o, "accepted", err
 	}
-	answer, _ := errors.AsType[*wire.Error](err)
-	return rawOrder{refusal: answer.Code}, fmt.Sprintf("refused (%d, %.100s)", answer.Code, strings.TrimRight(answer.Message, ". ")), nil
+	return rawOrder{refusal: *why}, fmt.Sprintf("refused (%.20s, %.100s)", why.code, strings.TrimRight(why.message, ". ")), nil
 }
 
 func (o rawOrder) accepted() bool { return o.OrderID != 0 || o.AlgoID != 0 }
@@ -162,9 +110,8 @@ func (o rawOrder) accepted() bool { return o.OrderID != 0 || o.AlgoID != 0 }
 func (s *session) query(ctx context.Context, placed rawOrder) (o rawOrder, unknownFor time.Duration, err error) {
 	start := time.Now()
 	found, err := await(ctx, func() (bool, error) {
-		path, params := placed.ref()
-		err := s.probe(ctx, http.MethodGet, path, params, &o)
-		if refused(err) {
+		o, err = s.api.lookUp(ctx, placed)
+		if s.api.refusal(err) != nil {
 			unknownFor = time.Since(start) + time.Nanosecond
 			return false, nil
 		}
@@ -176,35 +123,9 @@ func (s *session) query(ctx context.Context, placed rawOrder) (o rawOrder, unkno
 	return o, unknownFor, err
 }
 
-func (s *session) withdraw(ctx context.Context, o rawOrder) error {
-	path, params := o.ref()
-	return s.probe(ctx, http.MethodDelete, path, params, nil)
-}
-
-// resting returns the symbol's open orders and stops.
-func (s *session) resting(ctx context.Context) (all []rawOrder, _ error) {
-	for _, path := range []string{"/fapi/v1/openOrders", "/fapi/v1/openAlgoOrders"} {
-		var open []rawOrder
-		if err := s.probe(ctx, http.MethodGet, path, url.Values{}, &open); err != nil {
-			return nil, err
-		}
-		all = append(all, open...)
-	}
-	return all, nil
-}
-
 // size returns the size of the symbol's position. It is negative if the position is opposite to the checks' own.
-func (s *session) size(ctx context.Context) (size decimal.Decimal, err error) {
-	var positions []struct {
-		Amount string `json:"positionAmt"`
-	}
-	if err := s.probe(ctx, http.MethodGet, "/fapi/v3/positionRisk", url.Values{}, &positions); err != nil || len(positions) == 0 {
-		return size, err
-	}
-	text, short := strings.CutPrefix(positions[0].Amount, "-")
-	if size, err = exchange.ParseAmount(text); short {
-		size = size.Neg()
-	}
+func (s *session) size(ctx context.Context) (decimal.Decimal, error) {
+	size, err := s.api.position(ctx)
 	return s.directed(size), err
 }
 
@@ -236,7 +157,7 @@ func (s *session) open(ctx context.Context) error {
 	if err := s.reservePosition(ctx); err != nil {
 		return err
 	}
-	if _, err := s.send(ctx, s.entry()); err != nil {
+	if _, err := s.api.submit(ctx, s.entry()); err != nil {
 		return err
 	}
 	_, err := s.awaitSize(ctx, s.plan.quantity.Equal)
@@ -253,12 +174,12 @@ func (s *session) flatten(ctx context.Context) error {
 func (s *session) cleanUp(ctx context.Context, keep bool) (kept bool, _ error) {
 	var failed error
 	clean, err := await(ctx, func() (bool, error) {
-		open, unlisted := s.resting(ctx)
+		open, unlisted := s.api.resting(ctx)
 		own := 0
 		for _, o := range open {
 			if strings.HasPrefix(cmp.Or(o.ClientAlgoID, o.ClientOrderID), s.prefix) {
 				own++
-				_ = s.withdraw(ctx, o) // otherwise it is still there in the next round
+				_ = s.api.withdraw(ctx, o) // otherwise it is still there in the next round
 			}
 		}
 		size, err := s.size(ctx)
@@ -268,7 +189,7 @@ func (s *session) cleanUp(ctx context.Context, keep bool) (kept bool, _ error) {
 		kept = keep && size.Equal(s.plan.quantity)
 		settled := kept || size.IsZero()
 		if err == nil && !settled {
-			_, err = s.send(ctx, s.exit(size))
+			_, err = s.api.submit(ctx, s.exit(size))
 		}
 		failed = errors.Join(unlisted, err)
 		return failed == nil && own == 0 && settled, nil

@@ -38,7 +38,8 @@ func NewTarget(x registry.Entry, log *slog.Logger) (target Target, closeIdle fun
 	target = Target{Exchange: client, Late: late, Traffic: traffic, StreamURL: x.Config.StreamURL, LateChanges: client.Traits().LateChanges}
 	target.Dial = transport.DialContext
 	target.Futures, _ = client.(FuturesProbe)
-	if c, ok := client.(*okx.Client); ok {
+	target.OKXFutures, _ = client.(*okx.Futures)
+	if c, ok := client.(interface{ Probe() okx.Probe }); ok {
 		target.OKX = new(c.Probe())
 	}
 	return target, transport.CloseIdleConnections, nil

@@ -38,16 +38,21 @@ type Target struct {
 	// Futures has the same account as Exchange if that is Binance's futures. Otherwise it is nil. Orders then opens and closes
 	// positions, so it needs Rounds, and a Symbol without a position.
 	Futures FuturesProbe
+	// OKXFutures is Exchange if that is OKX's futures. Orders then needs the same as with Futures.
+	OKXFutures *okx.Futures
 	// LateChanges is the trait of Exchange.
 	LateChanges time.Duration
 	// Rounds is how often the questions repeat a request; 0: OKX is not asked. They need Orders, and trade a little.
 	Rounds int
-	// Confirmed is the cost that the user has accepted for Futures with real money. With it, the run trades only while it can
+	// Confirmed is the cost that the user has accepted for futures with real money. With it, the run trades only while it can
 	// still pass. It is nil for play money, where all questions are asked.
 	Confirmed *Cost
 	// Progress gets a line now and then while a question waits for the market. Optional.
 	Progress func(string)
 }
+
+// Perpetuals reports whether the exchange trades perpetuals.
+func (t *Target) Perpetuals() bool { return t.Futures != nil || t.OKXFutures != nil }
 
 // Result is the result of a check. A check without differences and Skipped has passed.
 type Result struct {
@@ -98,7 +103,13 @@ func Run(ctx context.Context, target Target, done func(Result)) (err error) {
 	if target.OKX != nil && target.Rounds > 0 {
 		orders = slices.Concat(orders, questions)
 	}
+	if target.OKXFutures != nil {
+		s.api = okxAPI{s}
+		market = slices.Concat(market, okxFuturesMarketChecks)
+		orders = okxFuturesChecks
+	}
 	if target.Futures != nil {
+		s.api = binanceAPI{s}
 		// The last check needs a ping, which comes only every three minutes there.
 		market, orders = slices.Concat(market[:len(market)-1], futuresMarketChecks), futuresChecks
 	}
@@ -137,6 +148,7 @@ type session struct {
 	failed     bool            // a check has not passed
 
 	// Only for futures.
+	api       futuresAPI
 	cost      Cost
 	positions int  // how many were opened
 	short     bool // the current question's position is short
@@ -188,7 +200,7 @@ func (s *session) run(ctx context.Context, c check) error {
 	if s.Rounds > 0 {
 		timeout *= 3 // the questions wait for rate limits and for the market
 	}
-	if s.Futures != nil {
+	if s.Perpetuals() {
 		timeout += stopWait
 	}
 	limited, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("%w: the check took longer than %s", context.DeadlineExceeded, timeout))

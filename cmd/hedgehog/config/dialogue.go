@@ -162,6 +162,7 @@ var markets = []market{
 	{"Binance", "paper", []string{"binance"}, nil},
 	{"OKX", "paper-okx", []string{"okx", "okx-eea", "okx-us", "okx-au", "okx-tr"}, []string{"global", "EU and EEA", "USA", "Australia", "Turkey"}},
 	{"Binance's futures", "paper-binance-futures", []string{"binance-futures"}, nil},
+	{"OKX's futures", "paper-okx", []string{"okx-futures", "okx-eea-futures"}, []string{"global", "EU and EEA"}},
 }
 
 // has reports whether a value of the setting "exchange" belongs to the market.
@@ -177,11 +178,11 @@ func (d *Dialogue) Exchange(present string) string { return d.exchange(present, 
 func (d *Dialogue) exchange(present string, listed []string) (name string) {
 	var titles []string
 	initial := present
-	for i, m := range markets {
+	for _, m := range markets {
 		titles = append(titles, m.title)
-		if m.has(present) {
-			initial = strconv.Itoa(i + 1)
-		}
+	}
+	if i := slices.IndexFunc(markets, func(m market) bool { return m.has(present) }); i >= 0 {
+		initial = strconv.Itoa(i + 1)
 	}
 	d.Repeat(func() error {
 		name = d.Text(menu("Exchange", titles), initial)
@@ -204,7 +205,11 @@ func (d *Dialogue) money(m market, present string) string {
 	} else if isDemo {
 		money = demo
 	}
-	money = d.Choose("Money", money, "play money", "demo account", "real money")
+	kinds := []string{"play money", "demo account", "real money"}
+	if m.has("okx-futures") { // its client opens no position with real money
+		kinds = kinds[:live]
+	}
+	money = d.Choose("Money", min(money, len(kinds)-1), kinds...)
 	if money == paper {
 		return m.paper
 	}

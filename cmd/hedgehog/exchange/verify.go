@@ -42,6 +42,7 @@ func verifyCommand() *cli.Command {
 			"It sets isolated margin and leverage 2 there, and asks such questions, for which it opens and closes tiny\n" +
 			"positions. It closes them even if you interrupt it. With binance-futures, these trade REAL MONEY, so it asks\n" +
 			"first. 'hedgehog trade allow-real-money' needs that report. Try binance-futures-demo before.\n\n" +
+			"OKX's futures are checked in the same way, with a symbol such as BTC-USDC.P.\n\n" +
 			"The result is passed, different, or incomplete if a check was skipped or has no answer. A skipped check\n" +
 			"alone leaves the exit code at 0.\n\n" +
 			"Please send the report, even if there are no differences: open an issue of the project and\n" +
@@ -103,6 +104,8 @@ func runVerify(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
+	} else if report.Orders && target.Perpetuals() {
+		_, _ = fmt.Fprintf(progress, "At most %d tiny positions are opened and closed with play money. Do not trade this symbol meanwhile.\n", verify.MaxPositions)
 	} else if report.Orders && target.Rounds > 0 {
 		fmt.Fprintln(progress, "Small orders are placed with play money, and a few of them fill. Do not trade this symbol meanwhile.")
 	} else if report.Orders {
@@ -173,7 +176,7 @@ func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err e
 	if err != nil {
 		return target, nil, err
 	}
-	if orders && x.Unverified && !x.RealFutures() { // real futures need this report; see confirmRealOrders
+	if orders && x.Unverified && registry.AtOKX(x.Name) { // Binance's real futures need this report; see confirmRealOrders
 		return target, nil, command.UsageErrorf(c, "--orders would use real money at %[1]s: choose --exchange %[1]s-demo, with the API key of a demo account", x.Name)
 	}
 	if orders && x.Config.APIKey == "" {
@@ -186,7 +189,7 @@ func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err e
 		}
 		symbol, target.Rounds = human.Hyphenate(symbol), questionRounds
 	}
-	if target.Futures != nil {
+	if target.Perpetuals() {
 		symbol, target.Rounds = strings.TrimSuffix(cmp.Or(symbol, defaultSymbol), exchange.PerpetualSuffix)+exchange.PerpetualSuffix, questionRounds
 	}
 	target.Symbol, target.Orders = cmp.Or(symbol, defaultSymbol), orders

@@ -1,0 +1,81 @@
+package e2e_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+)
+
+// isProtected reports whether the journal shows an entry in one of the symbols, and then a stop for all of it.
+func (s *services) isProtected(symbols ...string) bool {
+	journal, _ := os.ReadFile(s.journal) // the caller tries again
+	entries := make(map[string]sim.JournalEntry)
+	for line := range strings.Lines(string(journal)) {
+		var e sim.JournalEntry
+		err := json.Unmarshal([]byte(line), &e)
+		if err != nil || !slices.Contains(symbols, e.Symbol) {
+			continue
+		}
+		if e.Event == sim.JournalFill && !e.ReduceOnly {
+			entries[e.Symbol] = e
+		}
+		entry := entries[e.Symbol]
+		isStop := e.Event == sim.JournalOrder && e.Type == exchange.StopLoss
+		if isStop && e.Side != entry.Side && e.Quantity.Equal(entry.Quantity) {
+			return true
+		}
+	}
+	return false
+}
+
+func TestSetupLeadsToProtectedXPerps(t *testing.T) {
+	if testing.Short() {
+		t.Skip("the strategies can wait for a candle")
+	}
+	t.Parallel()
+	var trending []string // so many that the averages of one have just crossed
+	for letter := 'A'; letter <= 'L'; letter++ {
+		trending = append(trending, fmt.Sprintf("COIN%c-USDC.P", letter))
+	}
+	listed := "BTC-USDT.P,BTC-USDC.P,ETH-USDC.P," + strings.Join(trending, ",")
+	s := newServices(t, "/ws/v5/private", "--symbols", listed, "--okx-demo", "--okx-quotes", "USDC")
+	ts, _ := s.server("a")
+	account := []turn{{"Exchange.*4 OKX's futures", "4"}, {"Money", "2"}, {"Region", "2"}}
+	s.setup(ts, slices.Concat(account, okxKey, skipAlerts)...).finish(0, "Hedgehog is set up.*okx-eea-futures-demo")
+	webhooks := commandtest.NodeAddress(t)
+	ts.start("hedgehog node --signal-http " + webhooks)
+	ts.expect("hedgehog status --wait 25s", 0)
+
+	ts.expect("hedgehog portfolio start chart --quote USDC --budget 100 --symbols BTC-USDC.P --leverage 2", 0)
+	var portfolio struct{ Secret string }
+	commandtest.MustDecode(t, ts.run("hedgehog portfolio secret chart --json").stdout, &portfolio)
+	alert := fmt.Sprintf(`{"time":%q,"symbol":"BTCUSDC.P","position":"short","prev_market_position":"flat"}`, time.Now().UTC().Format(time.RFC3339))
+	address := "http://" + webhooks + "/signals/chart/" + portfolio.Secret
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, address, strings.NewReader(alert))
+	if err != nil {
+		t.Fatal(err)
+	}
+	answer, err := http.DefaultClient.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = answer.Body.Close()
+	eventually(t, "the webhook's position after "+answer.Status, func() bool { return s.isProtected("BTC-USDC.P") })
+
+	script := commandtest.WriteFile(t, "always.star", "timeframe = '1m'\nentry = close > 0\nexit = close < 0\n")
+	ts.expect("hedgehog strategy add "+script, 0)
+	const terms = " --budget 100 --leverage 2"
+	ts.expect("hedgehog trade start ETH-USDC.P --strategy always"+terms, 0)
+	ts.expect("hedgehog trade start "+strings.Join(trending, " ")+" --strategy trend --set minutes=1 --set fast=2 --set slow=3"+terms, 0)
+	eventuallyWithin(t, 3*time.Minute, time.Second, "the script's position", func() bool { return s.isProtected("ETH-USDC.P") })
+	eventuallyWithin(t, 3*time.Minute, time.Second, "a position of trend", func() bool { return s.isProtected(trending...) })
+}
