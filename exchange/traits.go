@@ -53,6 +53,8 @@ type AccountTraits struct {
 	EarlyStops bool
 	// AttachedStops reports whether an entry can carry its stop, in OrderRequest.Stop. Each entry then does.
 	AttachedStops bool
+	// BillsHaveOwnIDs reports whether a Bill.ID differs from the trade id of its fill. A BillCursor then says nothing about streamed fills.
+	BillsHaveOwnIDs bool
 	// MarginInBalance reports whether Balance.Locked includes the margin of positions.
 	MarginInBalance bool
 }

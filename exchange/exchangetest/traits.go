@@ -32,6 +32,7 @@ var observations = map[string]func(context.Context, *testing.T, Fixture) any{
 	"SharedPosition":    observeSharedPosition,
 	"EarlyStops":        observeEarlyStops,
 	"AttachedStops":     observeAttachedStops,
+	"BillsHaveOwnIDs":   observeBillsHaveOwnIDs,
 	"MarginInBalance":   observeMarginInBalance,
 }
 
@@ -258,6 +259,20 @@ func observeAttachedStops(ctx context.Context, t *testing.T, f Fixture) any {
 	stop, err := f.Client.Order(ctx, exchange.OrderRef{Symbol: entry.Symbol, ClientID: "its-stop"})
 	must(t, err) // a client must not drop the stop silently
 	return link.SameTerms(stop, f.stop("its-stop", exchange.Sell, exchange.StopLoss, "0.45", "", "100"))
+}
+
+func observeBillsHaveOwnIDs(ctx context.Context, t *testing.T, f Fixture) any {
+	foreign := f.order("foreign", exchange.Buy, "0", "100")
+	foreign.Type = exchange.Market
+	placed := f.mustPlace(ctx, t, foreign)
+	bills, _, err := f.Client.Bills(ctx, f.Symbol.Name, exchange.BillCursor{})
+	if errors.Is(err, exchange.ErrNotSupported) {
+		return false
+	}
+	if len(bills) != 1 || bills[0].Fill.TradeID != placed.Fills[0].TradeID {
+		t.Fatalf("bills %+v, %v; want the fill of %+v", bills, err, placed)
+	}
+	return bills[0].ID != bills[0].Fill.TradeID
 }
 
 func observeMarginInBalance(ctx context.Context, t *testing.T, f Fixture) any {

@@ -45,7 +45,7 @@ func (c *Futures) Traits() exchange.Traits {
 		MarketTraits: exchange.MarketTraits{TradeIDs: exchange.SingleTrades, SlowHistory: true},
 		AccountTraits: exchange.AccountTraits{
 			PagedOrders: true, SlowOrders: true, LateChanges: LateChanges,
-			OnlyPerpetuals: true, SharedPosition: true, AttachedStops: true, MarginInBalance: true,
+			OnlyPerpetuals: true, SharedPosition: true, AttachedStops: true, BillsHaveOwnIDs: true, MarginInBalance: true,
 		},
 	}
 }

@@ -154,9 +154,8 @@ func (c *Futures) decodeBill(w wire.Bill) (bill, error) {
 	b.Liquidation = w.Type == wire.BillLiquidation
 	b.Settlement = w.Type == wire.BillDelivery
 	b.Manual = !b.Liquidation && !b.Settlement && w.Type != wire.BillADL
-	tradeID := b.ID // the exchange's own fills have a negative one, or none
-	if w.Type == wire.BillTrade {
-		tradeID = p.number("tradeId", w.TradeID, math.MinInt64)
+	tradeID := cmp.Or(p.number("tradeId", cmp.Or(w.TradeID, "0"), math.MinInt64), b.ID) // a delivery may have none
+	if b.Manual {                                                                       // as in the stream
 		b.Time = p.time("fillTime", cmp.Or(w.FillTime, w.Time))
 	}
 	b.Fill = &exchange.Fill{

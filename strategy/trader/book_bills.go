@@ -108,8 +108,11 @@ func (b Bills) Postponed(bills []exchange.Bill) {
 // noteFill stores a foreign fill until its bill is booked.
 func (b Bills) noteFill(p *position, bill exchange.Bill) {
 	a := &p.account
+	if b.planner.ownBillIDs {
+		bill.ID = bill.Fill.TradeID // as from the stream
+	}
 	at, known := slices.BinarySearchFunc(a.streamed, bill.ID, func(k exchange.Bill, id int64) int { return cmp.Compare(k.ID, id) })
-	if known || b.Cursor().Has(&bill) {
+	if known || b.planner.ledger.hasPassed(bill) {
 		return
 	}
 	a.streamed = slices.Insert(a.streamed, at, bill)

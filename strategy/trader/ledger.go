@@ -20,8 +20,9 @@ type ledger struct {
 	ends           int   // counts the positions that have ended
 	trips          roundTrips
 
-	lastSold exchange.Micros // see LiveConfig.LastSold
-	soldAt   exchange.Micros // see strategy.Input.SoldAt
+	lastSold   exchange.Micros // see LiveConfig.LastSold
+	soldAt     exchange.Micros // see strategy.Input.SoldAt
+	lastForced exchange.Fill   // the latest one that this owner has booked
 }
 
 // newLedger returns a ledger with the state and the positions of the latest step.
@@ -289,10 +290,19 @@ func (l *ledger) passBill(bill *exchange.Bill) {
 		l.state.LastFunding = bill.ID
 	} else {
 		l.state.LastForced = bill.ID
+		l.lastForced = *bill.Fill
 	}
 	for _, p := range l.positions.open {
-		p.account.streamed = slices.DeleteFunc(p.account.streamed, func(k exchange.Bill) bool { return k.ID <= l.state.LastForced })
+		p.account.streamed = slices.DeleteFunc(p.account.streamed, l.hasPassed)
 	}
+}
+
+// hasPassed reports whether the bill of a streamed fill is booked.
+func (l *ledger) hasPassed(streamed exchange.Bill) bool {
+	if l.ownBillIDs {
+		return compareFills(*streamed.Fill, l.lastForced) <= 0
+	}
+	return streamed.ID <= l.state.LastForced
 }
 
 func (l *ledger) setAdded(p *position, added decimal.Decimal) {

@@ -30,6 +30,8 @@ type LiveConfig struct {
 	// SharedPosition reports whether the user can trade the same position at the exchange. If so, the owner must call
 	// Bills.TakePositionRequest and Bills.TakeRequest.
 	SharedPosition bool
+	// BillsHaveOwnIDs reports whether the ids of bills are not the trade ids of their fills.
+	BillsHaveOwnIDs bool
 	// StopFirst reports whether a perpetual's entry is sent only after the exchange has accepted its stop. Such a stop works
 	// without a node, so it also follows the trailing stop.
 	StopFirst bool
@@ -63,6 +65,7 @@ func NewLive(c LiveConfig) Live {
 	b.lateBills = c.LateBills
 	b.cancelReplace = c.CancelReplace && !b.perpetual
 	b.shared = c.SharedPosition
+	b.ownBillIDs = c.BillsHaveOwnIDs
 	b.attachesStops = c.AttachedStops && b.perpetual
 	b.stopFirst = c.StopFirst && b.perpetual || b.attachesStops
 	b.feed.aggregate = c.AggregateTrades
