@@ -38,7 +38,7 @@ func putOrders(ctx context.Context, tx sqlite.Tx, updates []*exchange.OrderUpdat
 	for _, u := range withoutOutdated(updates) {
 		latest, n, err := putOrder(ctx, tx, u.Order)
 		orders += n
-		if err == nil && len(u.Fills) > 0 && latest.ClientID == u.ClientID { // or they are from before a reset
+		if err == nil && len(u.Fills) > 0 && sameOrder(&latest, &u.Order) { // or they are from before a reset
 			n, err = putFills(ctx, tx, latest, u.Fills)
 			fills += n
 		}
@@ -47,6 +47,12 @@ func putOrders(ctx context.Context, tx sqlite.Tx, updates []*exchange.OrderUpdat
 		}
 	}
 	return orders, fills, nil
+}
+
+// sameOrder reports whether two states with one id are of one order. A trader gives a perpetual's forced order another client order id.
+func sameOrder(a, b *exchange.Order) bool {
+	renamed := exchange.IsPerpetual(a.Symbol) && a.Time == b.Time && a.ExecutedQuantity.Equal(b.ExecutedQuantity)
+	return a.ClientID == b.ClientID || renamed
 }
 
 // withoutOutdated returns the updates without those that have no fills and that a later one replaces completely.
