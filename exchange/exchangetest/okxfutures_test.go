@@ -2,9 +2,13 @@ package exchangetest_test
 
 import (
 	"errors"
+	"io"
+	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -113,4 +117,45 @@ func TestOKXFuturesReportWhetherTheAttachedStopHasFailed(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The simulated exchange has none of these positions and bills.
+func TestOKXFuturesKeepCrossMarginAndOtherMarketsApart(t *testing.T) {
+	t.Parallel()
+	const fill = `"instId":"SWAP","ccy":"USDT","px":"10","sz":"300","fee":"-0.1","ts":"946685000000"`
+	answers := map[string]string{
+		"/api/v5/account/positions": `{"instId":"SWAP","mgnMode":"cross","pos":"700"},
+			{"instId":"SWAP","mgnMode":"isolated","posSide":"short","pos":"300"}, {"instId":"BTC-USDT","mgnMode":"isolated","pos":"1"}`,
+		"/api/v5/account/bills": `{"billId":"4","type":"5","subType":"105","tradeId":"-9","mgnMode":"isolated",` + fill + `},
+			{"billId":"3","type":"6","subType":"160","mgnMode":"isolated",` + fill + `},
+			{"billId":"2","type":"2","subType":"1","mgnMode":"cross",` + fill + `},
+			{"billId":"1","type":"1","subType":"11","ccy":"USDT","ts":"946685000000"}`,
+	}
+	synctest.Test(t, func(t *testing.T) {
+		var v *venue
+		v = openVenue(t, protocolOf(protocol.OKXFutures), options{line: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if rows, ok := answers[r.URL.Path]; ok {
+				_, _ = io.WriteString(w, `{"code":"0","data":[`+strings.ReplaceAll(rows, "SWAP", v.symbol.BaseAsset+"-USDT-SWAP")+`]}`)
+			} else {
+				v.server.ServeHTTP(w, r)
+			}
+		})})
+		client := v.newClient()
+		positions, err := client.Positions(t.Context())
+		if len(positions) != 1 || !positions[0].Size.Equal(dec("-3")) {
+			t.Errorf("positions %+v, %v; want the isolated one", positions, err)
+		}
+		bills, _, err := client.Bills(t.Context(), v.symbol.Name, exchange.BillCursor{})
+		if len(bills) != 1 || !bills[0].Liquidation || bills[0].Fill.Side != exchange.Buy {
+			t.Errorf("bills %+v, %v; want its liquidation", bills, err)
+		}
+		incomes, err := client.Incomes(t.Context(), exchange.MicrosOf(time.Now())-exchange.Hour)
+		var symbols []string
+		for _, income := range incomes {
+			symbols = append(symbols, income.Symbol)
+		}
+		if !slices.Equal(symbols, []string{"", "", v.symbol.Name, v.symbol.Name}) {
+			t.Errorf("incomes %+v, %v; want a symbol only for the isolated position", incomes, err)
+		}
+	})
 }

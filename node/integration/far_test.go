@@ -42,25 +42,29 @@ type farRun struct {
 	orders map[string]sim.JournalEntry // by client order id: the entry that has accepted it, with the latest status
 }
 
-// newFarRun starts the exchange, whose protocol is binance, okx, futures or paper-okx. Each symbol has that many trades a second.
+// newFarRun starts the exchange, whose protocol is binance, okx, futures, futures-okx or paper-okx. Each symbol has that many trades
+// a second.
 // Only OKX has its real rate limits. Those of Binance last a minute, and would hide chains of requests.
 // The protocol binance-weight has the real limit of the request weight.
 func newFarRun(t *testing.T, protocol string, symbols, perSecond int) *farRun {
 	r := &farRun{t: t, line: line.New(line.Config{RoundTrip: farRoundTrip}), env: environment(t), orders: make(map[string]sim.JournalEntry)}
 	t.Cleanup(r.line.Close)
 	r.env.Exchange = func(c *exchange.Config) { c.Dial = r.line.Dial(networkOf(t).Dial) }
+	futures := strings.HasPrefix(protocol, "futures")
 	for i := range symbols {
 		coin := fmt.Sprintf("C%c%cX", 'A'+i/26, 'A'+i%26)
 		listed, name := coin+"USDT", coin+"USDT"
-		if protocol == "futures" {
-			listed, name = coin+"USDT.P", coin+"USDT.P"
-		} else if strings.HasSuffix(protocol, "okx") {
+		if strings.HasSuffix(protocol, "okx") {
 			name = coin + "-USDT"
+		}
+		if futures {
+			listed += exchange.PerpetualSuffix
+			name += exchange.PerpetualSuffix
 		}
 		r.listed, r.symbols = append(r.listed, listed), append(r.symbols, name)
 	}
 	config := sim.DefaultConfig(simulatedInfo(t, r.listed...))
-	config.Netting, config.OnJournalEntry = protocol == "futures", r.record
+	config.Netting, config.OnJournalEntry = futures, r.record
 	front := binanceserver.DefaultConfig()
 	for _, limits := range [][]exchange.RateLimit{config.Info.RateLimits, front.FuturesLimits} {
 		for i := range limits {
@@ -75,7 +79,8 @@ func newFarRun(t *testing.T, protocol string, symbols, perSecond int) *farRun {
 		url = servePerpetuals(t, r.exchange.engine)
 	}
 	r.config = func(c *node.Config) {
-		c.Exchange, c.DataDir, c.Profile = map[string]string{"okx": "okx+", "futures": "binance-futures+"}[protocol]+url, dir, "lan"
+		c.Exchange = map[string]string{"okx": "okx+", "futures": "binance-futures+", "futures-okx": "okx-futures+"}[protocol] + url
+		c.DataDir, c.Profile = dir, "lan"
 		if protocol == "paper-okx" {
 			onPaperOKX(c)
 		}

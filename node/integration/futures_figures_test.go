@@ -93,7 +93,7 @@ var figuresScenarios = map[string]futuresScenario{
 		reconcileSays("no running strategy", true), userCloses,
 		func(r *problemRun) {
 			const want = `"positions":[{"symbol":"XRPUSDT.P","size":"1000"}]`
-			if left := r.request("POST /halt/unclaimed", "{}", http.StatusOK); !strings.Contains(string(left), want) {
+			if left := r.request("POST /halt/unclaimed", "{}", http.StatusOK); !strings.Contains(string(left), r.spelled(want)) {
 				r.t.Errorf("the halt reports %s, want %s", left, want)
 			}
 		},

@@ -1,6 +1,7 @@
 package integration_test
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -26,7 +27,8 @@ var futuresWallet = decimal.New(1000, 0)
 
 // contracts follows the journal of a futures exchange, and fails the test for each order of the cluster that must never be sent.
 type contracts struct {
-	t *testing.T
+	t        *testing.T
+	attached bool // entries carry their stops
 
 	mu      sync.Mutex
 	entries []sim.JournalEntry
@@ -50,20 +52,54 @@ func (c *contracts) add(e sim.JournalEntry) {
 	if e.Status.Done() {
 		c.stops[e.Symbol] = slices.DeleteFunc(stops, func(id string) bool { return id == e.ClientOrderID })
 	}
-	id, foreign := trader.ParseOrderID(e.ClientOrderID)
+	id, foreign := trader.ParseOrderID(unescaped(e.ClientOrderID))
 	switch {
 	case slices.Contains([]sim.JournalEvent{sim.JournalFill, sim.JournalLiquidation, sim.JournalADL, sim.JournalSettlement}, e.Event):
 		c.size[e.Symbol] = e.Position
 	case e.Event != sim.JournalOrder || foreign != nil:
 	case e.ReduceOnly != (id.Side == exchange.Sell):
 		c.t.Errorf("%s: reduce-only is %t", e.ClientOrderID, e.ReduceOnly)
-	case id.Side == exchange.Buy && (!size.IsZero() || len(stops) != 1 || !samePosition(stops[0], id)):
+	case id.Side == exchange.Buy && (!size.IsZero() || !c.allowsEntry(stops, id)):
 		c.t.Errorf("%s opens beside a position of %s and the stops %v, want none and its own stop", e.ClientOrderID, size, stops)
 	case e.Type.HasStopPrice():
 		if c.stops[e.Symbol] = append(stops, e.ClientOrderID); len(stops) >= 2 {
 			c.t.Errorf("%s is placed beside the stops %v", e.ClientOrderID, stops)
 		}
 	}
+}
+
+// unescaped returns a client order id of the cluster with the hyphens that OKX does not allow.
+func unescaped(clientID string) string { return strings.ReplaceAll(clientID, "Z", "-") }
+
+// allowsEntry reports whether the open stops are those that an entry must find.
+func (c *contracts) allowsEntry(stops []string, entry trader.OrderID) bool {
+	if c.attached {
+		return len(stops) == 0
+	}
+	return len(stops) == 1 && samePosition(stops[0], entry)
+}
+
+// futuresServer is what the servers of both exchanges can do.
+type futuresServer interface {
+	TradeByHand(account, symbol string, quantity decimal.Decimal) error
+	ChangeFaults(func(*binanceserver.Faults))
+}
+
+func (r *problemRun) server() futuresServer {
+	if r.okx != nil {
+		return r.okx
+	}
+	return r.exchange.server
+}
+
+var enginePerpetual = regexp.MustCompile(`(\w)USDT\.P`)
+
+// spelled replaces the engine's names of perpetuals in a text with the node's.
+func (r *problemRun) spelled(text string) string {
+	if r.okx == nil {
+		return text
+	}
+	return enginePerpetual.ReplaceAllString(text, "$1-USDT.P")
 }
 
 // samePosition reports whether a client order id belongs to the position of another.
@@ -100,12 +136,12 @@ var (
 // userTrades buys a quantity on the exchange's web site, or sells a negative one.
 func userTrades(quantity string) step {
 	return func(r *problemRun) {
-		r.must(r.exchange.server.TradeByHand("hedgehog", future, decimal.RequireFromString(quantity)))
+		r.must(r.server().TradeByHand("hedgehog", future, decimal.RequireFromString(quantity)))
 	}
 }
 
 func exchangeFails(change func(*binanceserver.Faults)) step {
-	return func(r *problemRun) { r.exchange.server.ChangeFaults(change) }
+	return func(r *problemRun) { r.server().ChangeFaults(change) }
 }
 
 func timePasses(d time.Duration) step { return func(*problemRun) { time.Sleep(d) } }
@@ -114,7 +150,9 @@ func alertArrives(words string) step {
 	return func(r *problemRun) { r.await(words, time.Now().Add(56*time.Second)) } // a minute after the previous step began
 }
 
-func whySays(pattern string) step { return func(r *problemRun) { r.awaitWhy(future, pattern) } }
+func whySays(pattern string) step {
+	return func(r *problemRun) { r.awaitWhy(r.spelled(future), pattern) }
+}
 
 // exchangeHas waits up to 30 s until the journal shows a position and a number of stops.
 func exchangeHas(size string, stops int) step {
@@ -161,7 +199,7 @@ func reconcileSays(words string, problem bool) step {
 		found, err := r.nodes["n1"].Reconcile(r.t.Context())
 		r.must(err)
 		if words == "" && len(found) > 0 || words != "" && !slices.ContainsFunc(found, func(d api.Difference) bool {
-			return strings.Contains(d.Text, words) && d.Problem == problem
+			return strings.Contains(d.Text, r.spelled(words)) && d.Problem == problem
 		}) {
 			r.t.Errorf("reconcile lists %+v, want %q", found, words)
 		}

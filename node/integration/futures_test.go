@@ -102,6 +102,11 @@ var futuresScenarios = map[string]futuresScenario{
 		strategyGoesLong, ordersAreLate(10 * time.Second), userCloses, timePasses(5 * time.Second), userTrades("2500"),
 		exchangeHas("1500", 0), positionEnds("halt 0.4995"), alertArrives(differs + ": Hedgehog has closed 1000 of your own contracts"),
 	}},
+	"user replaces the position after earlier trades while the lists lag": {critical: []string{differs}, steps: steps{
+		strategyGoesLong, userTrades("300"), userTrades("-300"), timePasses(10 * time.Second),
+		queriesLag(14 * time.Second), userTrades("-1000"), userTrades("1000"), timePasses(time.Second), userCloses,
+		timePasses(30 * time.Second), exchangeHas("1000", 0), positionEnds("exchange 0.4995"),
+	}},
 	"user replaces the position while the lists lag": {critical: []string{differs}, steps: steps{
 		strategyGoesLong, queriesLag(14 * time.Second), userTrades("-1000"), userTrades("1000"), timePasses(time.Second), userCloses,
 		timePasses(30 * time.Second), exchangeHas("1000", 0), positionEnds("exchange 0.4995"),
@@ -226,16 +231,22 @@ func runFuturesScenarios(t *testing.T, scenarios map[string]futuresScenario) {
 		t.Skip("starts a node for each scenario")
 	}
 	for name, s := range scenarios {
-		t.Run(name, func(t *testing.T) {
-			inVirtualTime(t, func(t *testing.T) {
-				passFullHour()
-				r := startProblemRun(t, problemCase{futures: true, others: s.others, history: 3 * time.Minute})
-				defer r.received("") // logs the alerts
-				s.steps.run(r)
-				r.wantCriticalOnly(append(s.critical, "CRITICAL: halted")...)
-			})
-		})
+		t.Run(name, func(t *testing.T) { s.play(t, problemCase{}) })
 	}
+}
+
+// play runs the scenario at the futures of the exchange that p selects.
+func (s futuresScenario) play(t *testing.T, p problemCase) {
+	p.futures = true
+	p.others = s.others
+	p.history = 3 * time.Minute
+	inVirtualTime(t, func(t *testing.T) {
+		passFullHour()
+		r := startProblemRun(t, p)
+		defer r.received("") // logs the alerts
+		s.steps.run(r)
+		r.wantCriticalOnly(append(s.critical, "CRITICAL: halted")...)
+	})
 }
 
 // passFullHour leaves the start of virtual time. A position that is open at the full hour awaits its funding for twelve minutes.
@@ -244,7 +255,7 @@ func passFullHour() { time.Sleep(time.Minute) }
 func (r *problemRun) wantCriticalOnly(allowed ...string) {
 	r.received("")
 	for _, line := range r.inbox {
-		if strings.HasPrefix(line, "CRITICAL") && !slices.ContainsFunc(allowed, func(a string) bool { return strings.HasPrefix(line, a) }) {
+		if strings.HasPrefix(line, "CRITICAL") && !slices.ContainsFunc(allowed, func(a string) bool { return strings.HasPrefix(line, r.spelled(a)) }) {
 			r.t.Errorf("false alert %q", line)
 		}
 	}
@@ -252,7 +263,7 @@ func (r *problemRun) wantCriticalOnly(allowed ...string) {
 
 var stopsAreDenied = exchangeFails(func(f *binanceserver.Faults) {
 	f.Hide = func(clientID string) time.Duration {
-		if strings.Contains(clientID, "-s2t-") {
+		if strings.Contains(unescaped(clientID), "-s2t-") {
 			return time.Hour
 		}
 		return 0

@@ -28,6 +28,11 @@ func servePerpetuals(t *testing.T, engine *sim.Engine) string {
 }
 
 func serveAsOKX(t *testing.T, config okxserver.Config, engine *sim.Engine) string {
+	_, url := startOKX(t, config, engine)
+	return url
+}
+
+func startOKX(t *testing.T, config okxserver.Config, engine *sim.Engine) (_ *okxserver.Server, url string) {
 	front, err := okxserver.New(config, engine, discardLog())
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +49,7 @@ func serveAsOKX(t *testing.T, config okxserver.Config, engine *sim.Engine) strin
 		_ = server.Close()
 		serving.Wait()
 	})
-	return "http://" + l.Addr().String()
+	return front, "http://" + l.Addr().String()
 }
 
 // onPaperOKX has the node paper trade at the simulated exchange, with 1,000 USDT.
@@ -62,7 +67,7 @@ func userOpens(short bool, exit string) step {
 // perpetual returns the exchange's name of the perpetual.
 func (r *problemRun) perpetual() string {
 	if r.contracts != nil {
-		return future
+		return r.spelled(future)
 	}
 	return perpetual
 }

@@ -17,6 +17,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
 	"hedgehog/node/alerts/telegramtest"
 	"hedgehog/storage/storagetest"
@@ -28,8 +29,9 @@ type problemRun struct {
 	backups   string       // the directory
 	price     atomic.Value // of the trades, as a string
 	telegram  *telegramtest.Server
-	inbox     []string   // the lines of all messages
-	contracts *contracts // only with futures
+	inbox     []string          // the lines of all messages
+	contracts *contracts        // only with futures
+	okx       *okxserver.Server // only with OKX's futures
 }
 
 func startProblemRun(t *testing.T, p problemCase) *problemRun {
@@ -45,14 +47,17 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 		r.contracts = followContracts(t, &config)
 	}
 	market := serveExchange(t, config)
-	if p.futures {
+	switch {
+	case p.futures && p.okx:
+		r.contracts.attached = true
+		r.okx, market.url = startOKX(t, okxserver.DefaultConfig(), market.engine)
+		market.url = "okx-futures+" + market.url
+	case p.futures:
 		market.url = "binance-futures+" + market.url
-	}
-	if p.perpetuals {
-		market.url = servePerpetuals(t, market.engine)
-	}
-	if p.okx {
+	case p.okx:
 		market.url = "okx+" + servePerpetuals(t, market.engine)
+	case p.perpetuals:
+		market.url = servePerpetuals(t, market.engine)
 	}
 	r.price.Store("0.5")
 	trade := func(at time.Time) {
@@ -123,7 +128,7 @@ func (r *problemRun) received(words string) bool {
 		r.t.Logf("alert at %s: %q", time.Now().UTC().Format(time.TimeOnly), text)
 		r.inbox = append(r.inbox, strings.Split(text, "\n")...)
 	}
-	return slices.ContainsFunc(r.inbox, func(line string) bool { return strings.HasPrefix(line, words) })
+	return slices.ContainsFunc(r.inbox, func(line string) bool { return strings.HasPrefix(line, r.spelled(words)) })
 }
 
 func (r *problemRun) await(words string, deadline time.Time) {
@@ -145,7 +150,8 @@ func (r *problemRun) must(err error) {
 // request sends a request such as "POST /halt" to n1, and checks the status of the response.
 func (r *problemRun) request(route, body string, want int) []byte {
 	r.t.Helper()
-	method, path, _ := strings.Cut(route, " ")
+	method, path, _ := strings.Cut(r.spelled(route), " ")
+	body = r.spelled(body)
 	request, err := http.NewRequestWithContext(r.t.Context(), method, fmt.Sprint("http://", r.nodes["n1"].node.Address(), "/api/v1", path), strings.NewReader(body))
 	r.must(err)
 	request.Header.Set("Content-Type", "application/json")

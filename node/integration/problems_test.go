@@ -37,7 +37,7 @@ type problemCase struct {
 	perpetuals bool
 	// okx selects an account at OKX, where XRPUSDT is XRP-USDT.
 	okx bool
-	// futures selects an account at Binance's futures, which lists XRPUSDT.P.
+	// futures selects an account at Binance's futures, which lists XRPUSDT.P. With okx, it is at OKX's.
 	futures bool
 
 	given, cause, fix steps

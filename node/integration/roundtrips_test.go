@@ -142,3 +142,32 @@ func TestRoundTripsOfCommandsAndOrders(t *testing.T) {
 		}
 	}
 }
+
+func TestRoundTripsFromASignalToAProtectedPosition(t *testing.T) {
+	// The symbol's first entry also sets its leverage.
+	for protocol, most := range map[string][]float64{"futures": {6.5, 3.5}, "futures-okx": {3.5, 2.5}} {
+		t.Run(protocol, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				r := newFarRun(t, protocol, 1, 1).start()
+				r.startPortfolio()
+				signal := func(position string) {
+					r.send("POST /baskets/p/signals", fmt.Sprintf(`{"symbol":FIRST,"position":%q,"time":%q}`, position, time.Now().Format(time.RFC3339)))
+				}
+				for _, want := range most {
+					time.Sleep(time.Minute + 100*time.Millisecond)
+					began := time.Now()
+					signal("long")
+					r.untilAll(func(o sim.JournalEntry) bool { return isBought(o) && o.Time.Time().After(began) })
+					r.untilAll(isStopAt(95))
+					took := float64(time.Since(began)) / float64(farRoundTrip)
+					t.Logf("%.1f round trips", took)
+					if took > want*1.1+0.2 { // with the line's jitter and the pauses of untilAll
+						t.Errorf("want at most %.1f", want)
+					}
+					time.Sleep(3 * time.Second)
+					signal("flat")
+				}
+			})
+		})
+	}
+}

@@ -20,7 +20,8 @@ var orderIDs = map[string][][2]int64{
 	// The same, but ETHUSDT has ids such as 8389765519993908929, and the client adds 1<<62 to those of stops.
 	"*binance.Futures": {{1, 1e14}, {1 << 62, math.MaxInt64}},
 	// Ids such as 312269865356374016 grow with time.
-	"*okx.Client": {{1e17, math.MaxInt64}},
+	"*okx.Client":  {{1e17, math.MaxInt64}},
+	"*okx.Futures": {{1e17, math.MaxInt64}},
 }
 
 // A tax export would leave out a real fill that counts as paper.
