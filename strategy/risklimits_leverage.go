@@ -42,7 +42,7 @@ func (l *Limits) BoundedAssets() []string {
 
 // LeverageWarnings says how much real money perpetuals can lose within the limits.
 func (l *Limits) LeverageWarnings() []string {
-	texts := []string{"We have not run Hedgehog against Binance's futures or TradingView, only against a simulation."}
+	var texts []string
 	leverage := l.LeverageAt(RealMoney)
 	for _, asset := range l.BoundedAssets() {
 		budget := l.Assets[asset].Budget

@@ -13,7 +13,6 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/exchangetest"
-	"hedgehog/exchange/registry"
 	simfault "hedgehog/exchange/sim/fault"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/exchange/sim/protocol"
@@ -54,7 +53,6 @@ func TestOKXFuturesOpenNothingAndNameTheObstacle(t *testing.T) {
 		configure func(*okxserver.Config)
 		faults    simfault.Set
 		change    func(*exchange.OrderRequest)
-		exchange  string // whose client talks to the simulated exchange
 		want      string
 		ofAccount bool
 	}{
@@ -70,18 +68,12 @@ func TestOKXFuturesOpenNothingAndNameTheObstacle(t *testing.T) {
 		"account's leverage": {change: func(o *exchange.OrderRequest) { o.Leverage = 11 }, want: "leverage of"},
 		"passed stop":        {change: func(o *exchange.OrderRequest) { o.Stop.StopPrice = dec("11") }, want: exchange.ErrPriceMoved.Error()},
 		"stop between ticks": {change: func(o *exchange.OrderRequest) { o.Stop.StopPrice = dec("9.00001") }, want: "PRICE_FILTER"},
-
-		"real money":            {exchange: "okx-futures", want: "--exchange okx-futures-demo", ofAccount: true},
-		"real money in the EEA": {exchange: "okx-eea-futures", want: "--exchange okx-eea-futures-demo", ofAccount: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				v := openVenue(t, protocolOf(xPerps), withOKX(c.configure))
 				v.server.ChangeFaults(func(f *simfault.Set) { *f = c.faults })
 				v.trade("10", "1000")
-				if named, err := registry.Find(c.exchange); err == nil {
-					v.entry.NewClient = named.NewClient
-				}
 				client := v.newClient()
 				entry := v.protectedEntry()
 				if c.change != nil {

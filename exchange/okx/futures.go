@@ -19,8 +19,6 @@ var _ exchange.Client = (*Futures)(nil)
 // and streams of Client, and is safe for concurrent use.
 type Futures struct {
 	*Client
-	// Obstacle is a sentence with which all entries are refused, or empty. Set it before the first call.
-	Obstacle string
 
 	entries    *link.Entries
 	entryTiers memo[[]exchange.MarginTier] // by instId

@@ -77,7 +77,7 @@ func (c *Futures) Account(ctx context.Context) (exchange.Account, error) {
 		return exchange.Account{}, fmt.Errorf("account: %w", err)
 	}
 	a.ID = config.UID
-	a.Obstacle = cmp.Or(c.Obstacle, obstacleOf(config, c.hasOnlyXPerps()))
+	a.Obstacle = obstacleOf(config, c.hasOnlyXPerps())
 	return a, nil
 }
 

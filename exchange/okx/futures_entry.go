@@ -68,7 +68,7 @@ func (c *Futures) checkAccount(ctx context.Context, in instrument) error {
 	if err != nil {
 		return err
 	}
-	if obstacle := cmp.Or(c.Obstacle, obstacleOf(config, in.instType == wire.Futures)); obstacle != "" {
+	if obstacle := obstacleOf(config, in.instType == wire.Futures); obstacle != "" {
 		return fmt.Errorf("%w: %s", exchange.ErrOrderRejected, obstacle)
 	}
 	return nil

@@ -24,6 +24,18 @@ func RealFutures(name string) bool {
 	return e.RealFutures()
 }
 
+// NeedsUnverified reports whether real money at the exchange with the name needs the flag --unverified. At Binance's futures, the
+// account's report replaces it.
+func NeedsUnverified(name string) bool { return Unverified(name) && name != "binance-futures" }
+
+// MarginAsset returns the usual quote asset of perpetuals at the exchange with the name.
+func MarginAsset(name string) string {
+	if strings.HasPrefix(name, "okx-eea") {
+		return "USDC"
+	}
+	return "USDT"
+}
+
 // CheckAddress returns an error if Config.RESTURL can lead a futures account with play money to the real exchange. That has many
 // names and addresses, but needs TLS at all of them.
 func (e Entry) CheckAddress() error {
@@ -42,4 +54,16 @@ func (e Entry) CheckAddress() error {
 			"or the http address of a simulated exchange", e.Config.RESTURL, company, demo)
 	}
 	return nil
+}
+
+// FuturesWarnings returns what a user must know about the futures exchange with the name before real money is allowed.
+func FuturesWarnings(name string) []string {
+	if !AtOKX(name) {
+		return []string{"We have not run Hedgehog against Binance's futures or TradingView, only against a simulation."}
+	}
+	return []string{
+		"We have not run Hedgehog against OKX or TradingView, only against a simulation.",
+		"Unlike at Binance, a position exists before its stop. If OKX fails to create the stop while no node runs, the position has none.",
+		"At OKX, the futures wallet is your whole trading account, so use a sub-account.",
+	}
 }

@@ -104,11 +104,7 @@ func atOKXFutures(e Entry) Entry {
 	e = atOKX(e)
 	e.futures = true
 	e.NewClient = func(c exchange.Config, log *slog.Logger) (exchange.Client, error) {
-		client, err := okx.NewFutures(c, log)
-		if err == nil && e.RealFutures() {
-			client.Obstacle = "Hedgehog opens no positions with real money at OKX's futures: choose --exchange " + e.Name + "-demo."
-		}
-		return client, err
+		return okx.NewFutures(c, log)
 	}
 	return e
 }

@@ -4,11 +4,14 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
+	"hedgehog/exchange/okx"
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
 	"hedgehog/node/alerts/telegramtest"
 	"hedgehog/node/api"
@@ -209,5 +212,45 @@ func TestRefusedEntriesUseUpNoOrdersOfTheMinute(t *testing.T) {
 		steps{userSends("PUT /limits", fmt.Sprintf(limits, "")), hedgeEnters, timePasses(10 * time.Second)}.run(r)
 		r.wantNoOrders()
 		steps{userSends("PUT /limits", fmt.Sprintf(limits, `,"drawdown":"50"`)), exchangeHas("599.1", 1)}.run(r)
+	})
+}
+
+func TestRealFuturesAtOKXAlsoNeedUnverified(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const name = "okx-eea-futures"
+		r := startProblemRun(t, problemCase{futures: true, okx: true, configure: func(r *problemRun, c *node.Config) {
+			c.Exchange = strings.TrimPrefix(c.Exchange, "okx-futures+")
+			atFutures(name)(r, c)
+			at := okx.At(c.RESTURL)
+			c.StreamURL = at.StreamURL
+			c.APIURL = at.APIURL
+			c.APIPassphrase = okxserver.DefaultPassphrase
+		}})
+		refused := func(request, advice string) {
+			t.Helper()
+			r.wantAnswer(request, "", http.StatusConflict, advice)
+			time.Sleep(2 * time.Second)
+			r.wantNoOrders()
+		}
+		report := "/allow-real-money?report_result=passed&report_account=" + registry.AccountHash(name, r.exchange.engine.Account("hedgehog").ID)
+		allow := report + "&unverified=true"
+		time.Sleep(5 * time.Second)
+		refused("POST "+allow, "limits set --asset USDC")
+		steps{
+			userBounds("USDT"),
+			userSends("POST /baskets/hedge/start", `{"symbols":["XRP-USDT.P"],"trading":{"budget":"100","leverage":3}}`),
+			userSends("PUT /limits", `{"leverage":2,"assets":{"USDT":{"budget":"500","drawdown":"50"}}}`),
+			userSends("POST /baskets/hedge/signals", `{"request_id":"s1","weights":{"XRP":"1"}}`),
+		}.run(r)
+		refused("POST "+report, "accept the risk")
+		refused("POST /allow-real-money?unverified=true", "--report report.json --unverified")
+		r.telegram.Fail("sendMessage", telegramtest.Failure{Status: http.StatusBadRequest, Description: "chat not found"})
+		refused("POST "+allow, "no service has accepted a test alert")
+		r.telegram.Fail("sendMessage", telegramtest.Failure{})
+		r.wantAnswer("POST "+allow, "", http.StatusOK, "not run Hedgehog against OKX", "exists before its stop")
+		r.awaitWhy("XRP-USDT.P", "limits set --leverage 3")
+		r.wantNoOrders()
+		userSends("PUT /limits", `{"leverage":3,"assets":{"USDT":{"budget":"500","drawdown":"50"}}}`)(r)
+		r.awaitEntry()
 	})
 }

@@ -205,11 +205,7 @@ func (d *Dialogue) money(m market, present string) string {
 	} else if isDemo {
 		money = demo
 	}
-	kinds := []string{"play money", "demo account", "real money"}
-	if m.has("okx-futures") { // its client opens no position with real money
-		kinds = kinds[:live]
-	}
-	money = d.Choose("Money", min(money, len(kinds)-1), kinds...)
+	money = d.Choose("Money", money, "play money", "demo account", "real money")
 	if money == paper {
 		return m.paper
 	}

@@ -79,3 +79,26 @@ func TestSetupLeadsToProtectedXPerps(t *testing.T) {
 	eventuallyWithin(t, 3*time.Minute, time.Second, "the script's position", func() bool { return s.isProtected("ETH-USDC.P") })
 	eventuallyWithin(t, 3*time.Minute, time.Second, "a position of trend", func() bool { return s.isProtected(trending...) })
 }
+
+func TestSetupLeadsToAProtectedXPerpWithRealMoney(t *testing.T) {
+	if testing.Short() {
+		t.Skip("the check of the account takes minutes")
+	}
+	t.Parallel()
+	s := newServices(t, "/ws/v5/private", append(zigzag(t, "BTCUSDC.P"), "--symbols", "XRPUSDC.P", "--rate", "10")...)
+	ts, _ := s.server("a")
+	account := []turn{{"Exchange", "4"}, {"Money", "3"}, {"Region", "2"}}
+	limits := []turn{{`Asset \[USDC\]`, ""}, liveLimits[1], liveLimits[2], {`leverage \[3\]`, ""}}
+	d := s.setup(ts, slices.Concat(account, okxKey, s.alertTurns(), limits)...)
+	d.answer(turn{"against OKX.*exists before its stop.*in BTC-USDC.P.*USDC in fees.*Nobody has verified.*Type REAL MONEY", "REAL MONEY"})
+	eventuallyWithin(t, 8*time.Minute, time.Second, "the report", func() bool {
+		screen, ended := d.read()
+		return ended || strings.Contains(screen, "The report is in")
+	})
+	d.finish(0, "Hedgehog is set up.*REAL MONEY.*Leverage +at most 3")
+	ts.start("hedgehog node")
+	ts.expect("hedgehog status --wait 25s", 0)
+	ts.expect("hedgehog portfolio start hedge --quote USDC --budget 100 --symbols XRP-USDC.P --leverage 3", 0)
+	ts.expect("hedgehog signal hedge XRP long", 0)
+	eventually(t, "a position with a stop", func() bool { return s.isProtected("XRPUSDC.P") })
+}

@@ -35,14 +35,15 @@ func verifyCommand() *cli.Command {
 			"With --orders it also checks the account. It places small buy orders far below the market\n" +
 			"price, and cancels them at once, even if you interrupt it. Nothing is bought. Set the API\n" +
 			"key as for a node: HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET.\n\n" +
-			"At OKX, --orders needs a demo account, and HEDGEHOG_API_PASSPHRASE. It then also asks questions\n" +
+			"At OKX's spot market, --orders needs a demo account, and HEDGEHOG_API_PASSPHRASE. It then also asks questions\n" +
 			"that OKX's documentation leaves open, for which it buys and sells a little with play money. That\n" +
 			"takes about three minutes.\n\n" +
 			"At Binance's futures, SYMBOL is " + defaultSymbol + ".P, and --orders needs a symbol without a position or orders.\n" +
 			"It sets isolated margin and leverage 2 there, and asks such questions, for which it opens and closes tiny\n" +
 			"positions. It closes them even if you interrupt it. With binance-futures, these trade REAL MONEY, so it asks\n" +
 			"first. 'hedgehog trade allow-real-money' needs that report. Try binance-futures-demo before.\n\n" +
-			"OKX's futures are checked in the same way, with a symbol such as BTC-USDC.P.\n\n" +
+			"OKX's futures are checked in the same way, with a symbol such as BTC-USDC.P. With okx-futures\n" +
+			"and okx-eea-futures, that trades REAL MONEY too.\n\n" +
 			"The result is passed, different, or incomplete if a check was skipped or has no answer. A skipped check\n" +
 			"alone leaves the exit code at 0.\n\n" +
 			"Please send the report, even if there are no differences: open an issue of the project and\n" +
@@ -176,7 +177,7 @@ func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err e
 	if err != nil {
 		return target, nil, err
 	}
-	if orders && x.Unverified && registry.AtOKX(x.Name) { // Binance's real futures need this report; see confirmRealOrders
+	if orders && x.Unverified && !x.RealFutures() { // real futures need this report; see confirmRealOrders
 		return target, nil, command.UsageErrorf(c, "--orders would use real money at %[1]s: choose --exchange %[1]s-demo, with the API key of a demo account", x.Name)
 	}
 	if orders && x.Config.APIKey == "" {

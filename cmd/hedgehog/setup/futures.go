@@ -14,6 +14,8 @@ import (
 
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
+	"hedgehog/exchange/registry"
 	"hedgehog/exchange/verify"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
@@ -39,13 +41,24 @@ func (s *setup) askLeverage(l *limits) {
 		return nil
 	})
 	all := l.merge(s.before.Limits)
-	for _, warning := range all.LeverageWarnings() {
+	for _, warning := range append(registry.FuturesWarnings(s.node.Exchange), all.LeverageWarnings()...) {
 		s.Sayf("  warning: %s", warning)
 	}
 }
 
-// checkSymbol is the symbol of the first check.
-const checkSymbol = "BTCUSDT.P"
+// perpetual returns the exchange's name for the perpetual of a pair such as BTCUSDT.
+func (s *setup) perpetual(pair string) string {
+	pair = strings.TrimSuffix(strings.ToUpper(pair), exchange.PerpetualSuffix)
+	if registry.AtOKX(s.node.Exchange) {
+		pair = human.Hyphenate(pair)
+	}
+	return pair + exchange.PerpetualSuffix
+}
+
+func (s *setup) marginAsset() string { return registry.MarginAsset(s.node.Exchange) }
+
+// checkSymbol returns the symbol of the first check.
+func (s *setup) checkSymbol() string { return s.perpetual("BTC" + s.marginAsset()) }
 
 func (s *setup) estimateCost(symbol string) (cost verify.Cost, err error) {
 	err = s.withClient(s.plan, func(ctx context.Context, client exchange.Client) (err error) {
@@ -57,11 +70,11 @@ func (s *setup) estimateCost(symbol string) (cost verify.Cost, err error) {
 
 // announceBalance says how much money the check needs, so that the user can transfer it during the other questions.
 func (s *setup) announceBalance() {
-	cost, err := s.estimateCost(checkSymbol)
+	cost, err := s.estimateCost(s.checkSymbol())
 	if err != nil {
 		return // attemptCheck reports it
 	}
-	s.Sayf("  After the last question, a check with real orders needs %s USDT free in the futures wallet.", cost.Balance())
+	s.Sayf("  After the last question, a check with real orders needs %s %s free in the futures wallet.", cost.Balance(), s.marginAsset())
 }
 
 // announceReport says what the check can cost. It first demands alerts, without which the node would refuse real futures anyway.
@@ -80,7 +93,7 @@ func (s *setup) announceReport() {
 		s.askAlerts()
 	}
 	s.Sayf("\nHedgehog first checks how your account behaves.")
-	cost, err := s.estimateCost(checkSymbol)
+	cost, err := s.estimateCost(s.checkSymbol())
 	if err != nil {
 		return // attemptCheck reports it, or asks again with the cost
 	}
@@ -91,7 +104,7 @@ func (s *setup) announceReport() {
 // passCheck repeats the check until it passes, or the user does without real money or ends the dialogue.
 func (s *setup) passCheck() {
 	const again, otherSymbol, save, quit = 0, 1, 2, 3
-	symbol := checkSymbol
+	symbol := s.checkSymbol()
 	for s.Err == nil {
 		err := s.attemptCheck(symbol)
 		if err == nil {
@@ -102,8 +115,7 @@ func (s *setup) passCheck() {
 		s.Sayf("\nReal futures need a passed check: %v.", err)
 		switch s.Choose("Next", again, "try again", "try another symbol", "apply the answers without allowing real money", "quit") {
 		case otherSymbol:
-			name := strings.ToUpper(s.Text("Symbol", "ETHUSDT.P"))
-			symbol = strings.TrimSuffix(name, exchange.PerpetualSuffix) + exchange.PerpetualSuffix
+			symbol = s.perpetual(s.Text("Symbol", s.perpetual("ETH"+s.marginAsset())))
 		case save:
 			s.permission = nil
 			s.Sayf("To repeat the check later, run setup again and choose the limits.")
@@ -141,7 +153,7 @@ func (s *setup) makeReport(symbol string) error {
 		"--rest-url="+n.RESTURL, "--stream-url="+n.StreamURL, "--ws-api-url="+n.APIURL,
 		fmt.Sprint("--exchange-ipv4=", n.ExchangeIPv4), symbol)
 	check.Env = append(os.Environ(), command.ConfigVariable+"=",
-		"HEDGEHOG_API_KEY="+string(n.APIKey), "HEDGEHOG_API_SECRET="+string(n.APISecret))
+		"HEDGEHOG_API_KEY="+string(n.APIKey), "HEDGEHOG_API_SECRET="+string(n.APISecret), "HEDGEHOG_API_PASSPHRASE="+string(n.APIPassphrase))
 	check.Stderr = os.Stderr
 	// The check closes its position after one signal. A second one, from the terminal, would kill it.
 	check.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

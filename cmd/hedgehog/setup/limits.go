@@ -12,6 +12,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
+	"hedgehog/exchange/registry"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 )
@@ -150,7 +151,7 @@ func (s *setup) confirmRealMoney() {
 		s.announceReport()
 	}
 	s.confirmMissingAlerts()
-	unverified := s.exchange().Unverified && !s.exchange().RealFutures()
+	unverified := registry.NeedsUnverified(s.node.Exchange)
 	if unverified {
 		s.Sayf("Nobody has verified Hedgehog at %s yet, so a stop-loss might fail, or two nodes might trade the same symbol.\n"+
 			"To check it first with a demo account's key: hedgehog exchange verify --exchange %[1]s-demo --orders", s.node.Exchange)

@@ -22,10 +22,10 @@ func allowRealMoneyCommand() *cli.Command {
 		Description: "A cluster with the key of a real account buys nothing until you allow it once for that account.\n" +
 			"Set the risk limits first: hedgehog limits set. Before it asks, it shows what would be bought at once, and\n" +
 			"warns if alerts, a loss limit or a single node's heartbeat are missing.\n\n" +
-			"At binance-futures it needs alerts, a budget, a loss limit, and --report with a passed check of the account.\n" +
-			"It names the first that is missing. We have not run Hedgehog against Binance or TradingView. With leverage,\n" +
+			"For futures it needs alerts, a budget, a loss limit, and --report with a passed check of the account.\n" +
+			"It names the first that is missing. We have not run Hedgehog against Binance, OKX or TradingView. With leverage,\n" +
 			"a price gap can take the whole budget, and repeated losses the whole futures wallet.\n\n" +
-			"At OKX it needs --unverified: Hedgehog relies on behaviour that OKX does not document, and no user\n" +
+			"At OKX, also for futures, it needs --unverified: Hedgehog relies on behaviour that OKX does not document, and no user\n" +
 			"has confirmed it yet with 'hedgehog exchange verify --exchange okx-demo --orders'. Examples:\n\n" +
 			"  hedgehog trade allow-real-money\n" +
 			"  hedgehog trade allow-real-money --report report.json\n" +
@@ -71,7 +71,7 @@ func allowRealMoney(c *cli.Context, node *api.Client, account api.Account, name 
 		return account, err
 	}
 	question := "This allows orders with REAL MONEY on " + name + "."
-	if account.Unverified && !registry.RealFutures(account.Exchange) {
+	if registry.NeedsUnverified(account.Exchange) {
 		if !c.Bool("unverified") {
 			return account, fmt.Errorf("nobody has verified Hedgehog at %[1]s yet, so two nodes might trade the same symbol, or a stop-loss might fail: "+
 				"run 'hedgehog exchange verify --exchange %[1]s-demo --orders' with the key of a demo account, then accept the risk with --unverified", account.Exchange)

@@ -39,7 +39,7 @@ func (rm *RealMoney) Allow(ctx context.Context, q api.RealMoneyQuery, dryRun boo
 		}
 	}
 	if o.Account.NeedsReport {
-		account.Warnings = append(o.Account.Limits.LeverageWarnings(), account.Warnings...)
+		account.Warnings = slices.Concat(registry.FuturesWarnings(o.Account.Exchange), o.Account.Limits.LeverageWarnings(), account.Warnings)
 	}
 	return account, err
 }
@@ -51,6 +51,8 @@ func (rm *RealMoney) check(ctx context.Context, o *api.Overview, q api.RealMoney
 		return errors.New("this node's account is not the cluster's yet: check 'hedgehog status', and try again")
 	case a.RealMoneyAllowed:
 		return nil
+	case !q.Unverified && registry.NeedsUnverified(a.Exchange):
+		return errors.New("nobody has verified Hedgehog at this exchange yet: accept the risk with 'hedgehog trade allow-real-money --unverified'")
 	case a.NeedsReport && a.ID == "" && !rm.account.hasNoID():
 		return errors.New("this node has not read the account yet: try again in a few seconds, and check 'hedgehog status' if that lasts")
 	case a.NeedsReport:
@@ -60,8 +62,6 @@ func (rm *RealMoney) check(ctx context.Context, o *api.Overview, q api.RealMoney
 		if err := rm.testAlert(ctx); err != nil {
 			return fmt.Errorf("%w: correct the node's alert settings, and try again", err)
 		}
-	case !q.Unverified && a.Unverified:
-		return errors.New("nobody has verified Hedgehog at this exchange yet: accept the risk with 'hedgehog trade allow-real-money --unverified'")
 	}
 	return nil
 }
@@ -70,13 +70,17 @@ func (rm *RealMoney) check(ctx context.Context, o *api.Overview, q api.RealMoney
 func checkFutures(o *api.Overview, q api.RealMoneyQuery) error {
 	a, silent := &o.Account, slices.IndexFunc(o.Issues, problems.IsNoAlerts)
 	hash := registry.AccountHash(a.Exchange, a.ID)
+	flags := "--report report.json"
+	if registry.NeedsUnverified(a.Exchange) {
+		flags += " --unverified"
+	}
 	advice := fmt.Sprintf("run 'hedgehog exchange verify --exchange %s --orders --json > report.json' with the node's API key, "+
-		"and then 'hedgehog trade allow-real-money --report report.json'", a.Exchange)
+		"and then 'hedgehog trade allow-real-money %s'", a.Exchange, flags)
 	switch {
 	case a.ID == "":
 		return errors.New("the account has no id yet: transfer money to its futures wallet, and restart the node")
 	case len(a.Limits.BoundedAssets()) == 0:
-		return &strategy.Refusal{Kind: strategy.RefusedMissingLimit, Asset: "USDT"}
+		return &strategy.Refusal{Kind: strategy.RefusedMissingLimit, Asset: registry.MarginAsset(a.Exchange)}
 	case silent >= 0:
 		return errors.New(strings.TrimSuffix(o.Issues[silent].Text, "."))
 	case q.ReportResult == "":
