@@ -151,3 +151,19 @@ func TestOKXFuturesKeepCrossMarginAndOtherMarketsApart(t *testing.T) {
 		}
 	})
 }
+
+// An exit waits for them.
+func TestOKXFuturesReadTheBillsOfANewPositionWithOneRequest(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		v := openVenue(t, protocolOf(xPerps), options{})
+		v.trade("10", "1000")
+		client := v.newClient()
+		must(t, failure(client.PlaceOrder(t.Context(), v.protectedEntry())))
+		before := client.Stats().Requests
+		_, _, err := client.Bills(t.Context(), v.symbol.Name, exchange.BillCursor{})
+		if sent := client.Stats().Requests - before; sent != 1 || err != nil {
+			t.Errorf("%d requests, error %v", sent, err)
+		}
+	})
+}
