@@ -66,7 +66,11 @@ func (d *Definition) adviseSale(sale OwnSale, command string, rises ...decimal.D
 			if command == "" {
 				return fmt.Sprintf("set %s to %s (--set %[1]s=%[2]s)", p.Name, p.Unit.typed(value))
 			}
-			return fmt.Sprintf("set %s to %s with '%s --set %[1]s=%[2]s'", p.Name, p.Unit.typed(value), command)
+			advice := fmt.Sprintf("set %s to %s with '%s --set %[1]s=%[2]s'", p.Name, p.Unit.typed(value), command)
+			if d.KeepsSales {
+				advice += "; sell orders that are already open keep their price"
+			}
+			return advice
 		}
 	}
 	return "lower or remove that exit"

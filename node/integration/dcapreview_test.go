@@ -141,3 +141,35 @@ func TestTheAdviceForAnExitWithoutEffectLeadsToThatExit(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAdviceForAnExitSaysWhetherAnOpenSaleStays(t *testing.T) {
+	for name, params := range map[string]string{"dca": `{"profit_target":"3%"}`, "naive": `{"profit_target":"3%"}`, "grid": `{"levels":"6"}`} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				m := newFallingMarket(t)
+				m.trade(t, 1, "2")
+				n := startNode(t, func(c *node.Config) { c.Exchange = m.url })
+				change := func(trading string) (warnings string) {
+					changed, err := n.Change(t.Context(), "XRPUSDT", api.Change{Book: name, Streaming: ptr(true), Trading: []byte(trading)})
+					if err != nil {
+						t.Fatal(err)
+					}
+					return strings.Join(changed.Warnings, "\n")
+				}
+				warnings := change(fmt.Sprintf(`{"strategy":%q,"status":"on","budget":"500","take_profit":"3%%"}`, name))
+				waitForStream(t, n)
+				m.move(t, time.Second, func() float64 { return 0.9995 }, func() bool { return m.paid > 0 })
+				time.Sleep(10 * time.Second) // for the sell order
+				change(`{"params":` + params + `}`)
+				m.move(t, time.Second, func() float64 { return 1.0005 }, func() bool { return m.sold != 0 })
+
+				bought := m.entries(sim.JournalFill, exchange.Buy)[0].Price.InexactFloat64()
+				sold := m.entries(sim.JournalFill, exchange.Sell)[0].Price.InexactFloat64()
+				stayed := sold/bought < 1.029
+				if stayed != strings.Contains(warnings, "keep their price") {
+					t.Errorf("bought at %v and sold at %v, after the warnings %q", bought, sold, warnings)
+				}
+			})
+		})
+	}
+}

@@ -27,6 +27,7 @@ var Definition = strategy.Definition{
 	},
 	New:          newNaive,
 	OwnSale:      strategy.SaleAtProfitTarget,
+	KeepsSales:   true,
 	DecodeMemory: strategy.DecodeMemory[[]slot],
 	WakesToBuy:   true,
 }
