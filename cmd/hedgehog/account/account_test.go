@@ -303,6 +303,8 @@ func TestOutput(t *testing.T) {
 	node.Answers["/api/v1/balances"] = []api.Balance{
 		{Asset: "USDT", Free: number("812.5"), Locked: number("34.5")}, {Asset: "XRP", Free: number("10"), Locked: number("1413"), Books: number("1413")}}
 	commandtest.CheckGolden(t, "limits", programtest.MustRun(t, "limits"))
+	commandtest.CheckGolden(t, "limits", programtest.MustRun(t, "limits", "show"))
+	commandtest.CheckGolden(t, "limits", programtest.MustRun(t, "limits", "list"))
 	commandtest.CheckGolden(t, "limits_asset", programtest.MustRun(t, "limits", "usdt"))
 	commandtest.CheckGolden(t, "balance", programtest.MustRun(t, "balance"))
 }

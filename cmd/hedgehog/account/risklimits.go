@@ -63,6 +63,9 @@ func LimitsCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			if word := c.Args().First(); word == "show" || word == "list" { // as an asset, it would hide all amounts
+				asset = ""
+			}
 			node, err := command.Client(c)
 			if err != nil {
 				return err
