@@ -59,6 +59,9 @@ func TestBacktestsShareWallet(t *testing.T) {
 		!strings.Contains(refused.LastRefusal, "the order needs 100 USDT, and the account has 9 left, which is less than a tenth") {
 		t.Errorf("%d and %d fills, refused %q: want an order for the earlier trades only", bought.Fills, refused.Fills, refused.LastRefusal)
 	}
+	if reason := p.Results[0].LastRefusal; strings.Contains(reason, "deposit") {
+		t.Errorf("a backtest advises a deposit: %s", reason)
+	}
 	p = mustRunPortfolio(t, "150", tasks...)
 	const want = "the account left too little money, which cut 1 purchase by more than a tenth"
 	if cut := p.Results[0]; !cut.TakerVolume.Equal(d("50")) || cut.Warning != want || !strings.Contains(backtest.Cut(p.Results), want) {

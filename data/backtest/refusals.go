@@ -20,11 +20,12 @@ type refusals struct {
 	serial   int            // of that failure
 }
 
-// limitAdvice matches the clause of a refusal that advises loosening a risk limit.
-var limitAdvice = regexp.MustCompile(`(, or use|: to allow more, use|: raise the limit with) 'hedgehog limits set[^']*'`)
+// accountAdvice matches the clause of a refusal that advises loosening a risk limit, or a deposit.
+var accountAdvice = regexp.MustCompile(`(, or use|: to allow more, use|: raise the limit with) 'hedgehog limits set[^']*'` +
+	`|: deposit \S+, or lower a budget`)
 
-// reason returns the last reason, without advice to change the real account's limits for a test.
-func (f *refusals) reason() string { return limitAdvice.ReplaceAllString(f.last, "") }
+// reason returns the last reason, without advice to change the real account for a test.
+func (f *refusals) reason() string { return accountAdvice.ReplaceAllString(f.last, "") }
 
 // observe takes the book's blockers.
 func (f *refusals) observe(blockers trader.Blockers) {

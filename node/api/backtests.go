@@ -156,6 +156,8 @@ type BasketResult struct {
 	Equity *chart.Equity `json:"equity,omitempty"`
 	// The profit of each symbol.
 	Profits map[string]decimal.Decimal `json:"profits"`
+	// Number of positions that are open at the end. Missing if it is 0, and in results before release 0.14.
+	OpenPositions int `json:"open_positions,omitempty"`
 }
 
 // LiveTrading is what a book has traded, beside the backtest of the same time.

@@ -4,6 +4,8 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -33,7 +35,15 @@ func TestRiskLimitsDoNotSpoilABacktestUnnoticed(t *testing.T) {
 			t.Errorf("%s with the default budget:\n%s", flags, text)
 		}
 		for _, budget := range []string{fits + ".01", "100000"} {
-			text, _ = mustRunLine(t, line+" --budget "+budget)
+			path := filepath.Join(t.TempDir(), "report.html")
+			text, _ = mustRunLine(t, line+" --budget "+budget+" --html "+path)
+			page, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if top, _, _ := strings.Cut(string(page), "<svg"); !strings.Contains(top, "the budget exceeds") {
+				t.Errorf("%s: the page has no warning above its charts", flags)
+			}
 			wantMatches(t, text, "^Warning: the budget exceeds your risk limit [^.]* a budget of "+fits+" USDT")
 			if strings.Contains(text, "limits set") {
 				t.Errorf("%s advises changing a limit:\n%s", flags, text)
@@ -44,6 +54,8 @@ func TestRiskLimitsDoNotSpoilABacktestUnnoticed(t *testing.T) {
 	const period = `"from_us":1704067200000000,"to_us":1704931200000000}`
 	for _, tt := range []struct{ path, body, want string }{
 		{"previews", `{"symbol":"LTCUSDT","candles":true,"settings":{"budget":"1000"},` + period, `"warning": ?"the budget exceeds`},
+		{"previews", `{"symbol":"LTCUSDT","symbols":["LTCUSDT","ETHUSDT"],"hold":2,"candles":true,` +
+			`"settings":{"strategy":"dca","budget":"300"},` + period, `"open_positions": ?2\b`},
 		{"previews/weights", `{"trading":{"budget":"1000"},"weights":{"LTC":"0.6","ETH":"0.4"}}`, "300 USDT fits.*could not be placed"},
 	} {
 		answer, err := http.Post(url+"/api/v1/"+tt.path, "application/json", strings.NewReader(tt.body))

@@ -74,6 +74,7 @@ func tone(text string) string {
 func HTML(ctx context.Context, w io.Writer, p Page) error {
 	r := p.Result
 	figures := Figures(r, p.Symbol, time.UTC)
+	warnings, notes := splitWarnings(p.Notes)
 	return execute(ctx, w, map[string]any{
 		"Title":    r.Symbol,
 		"From":     clock(r.From),
@@ -88,10 +89,23 @@ func HTML(ctx context.Context, w io.Writer, p Page) error {
 		"Cycles":   r.Cycles,
 		"Open":     OpenPositions(&r, p.Symbol.QuoteAsset, time.UTC),
 		"Charts":   charts(p),
-		"Notes":    append(p.Notes, p.sampling()...),
+		"Notes":    append(notes, p.sampling()...),
+		"Warnings": warnings,
 		"Names":    []string{"price", "equity", "buy and hold", "drawdown"},
 		"Points":   readout(p),
 	})
+}
+
+// splitWarnings separates the warnings about the whole backtest, with which a page begins, from the other notes.
+func splitWarnings(notes []string) (warnings, others []string) {
+	for _, note := range notes {
+		if strings.HasPrefix(note, "Warning: ") {
+			warnings = append(warnings, note)
+		} else {
+			others = append(others, note)
+		}
+	}
+	return warnings, others
 }
 
 func execute(ctx context.Context, w io.Writer, values map[string]any) error {

@@ -70,6 +70,7 @@ func PortfolioHTML(ctx context.Context, w io.Writer, p backtest.Portfolio, notes
 		at := max(point.Time, p.From)
 		rows[i] = []any{f.x(at), clock(at), level(point.Equity), percent(point.Drawdown)}
 	}
+	warnings, notes := splitWarnings(notes)
 	return execute(ctx, w, map[string]any{
 		"Title":    PortfolioTitle(p),
 		"From":     clock(p.From),
@@ -85,6 +86,7 @@ func PortfolioHTML(ctx context.Context, w io.Writer, p backtest.Portfolio, notes
 		"Cycles":   p.Cycles,
 		"Charts":   []chart{profitChart(p), walletChart(p), drawdownChart(p.Curve, p.From, p.To)},
 		"Notes":    notes,
+		"Warnings": warnings,
 		"Names":    []string{"equity", "drawdown"},
 		"Points":   rows,
 	})

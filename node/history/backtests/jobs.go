@@ -234,6 +234,7 @@ func basketResult(p *backtest.Portfolio) *api.BasketResult {
 	}
 	for i := range p.Results {
 		r.Profits[p.Results[i].Symbol] = p.Results[i].Profit
+		r.OpenPositions += len(p.Results[i].Open)
 	}
 	return r
 }

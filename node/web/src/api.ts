@@ -298,9 +298,12 @@ export async function exportFills(period: Period, format: string, signal: AbortS
     signal,
   );
   const list = <T>(header: string): T[] => JSON.parse(response.headers.get(header) ?? "[]");
+  const content = await response.blob();
+  const start = await content.slice(0, 4096).text();
   return {
     name: response.headers.get("Content-Disposition")?.match(/filename="?([^";]+)/)?.[1] ?? "fills.csv",
-    content: await response.blob(),
+    content,
+    onlyHeader: !start.trim().includes("\n"),
     warnings: [...list<HistoryGap>("Hedgehog-Gaps").map((gap) => gap.text), ...list<string>("Hedgehog-Warnings")],
   };
 }

@@ -80,6 +80,26 @@ export const steps = [
       ),
   ],
   [
+    "the dialog says if a year has no fills",
+    () =>
+      within(
+        change,
+        async (page) => {
+          let body = "Date,Amount\n";
+          await page.route("**/api/v1/export?*", (route) => route.fulfill({ body }));
+          await page.getByRole("button", { name: "Fills for tax…" }).click();
+          const notice = page.getByText("The file has no fills");
+          await notice.waitFor();
+          body += "2026-03-01,5\n";
+          await page.getByRole("dialog").getByLabel("Year").selectOption({ index: 0 });
+          await notice.waitFor({ state: "detached" });
+          await page.getByRole("button", { name: "Download", exact: true, disabled: false }).waitFor();
+          check((await notice.count()) === 0, "a file with a fill is called empty");
+        },
+        { at: "#/reports" },
+      ),
+  ],
+  [
     "the report and the fills of the chosen days are downloaded, after their warnings",
     () =>
       within(

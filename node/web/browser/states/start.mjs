@@ -241,6 +241,21 @@ export const steps = [
       ),
   ],
   [
+    "without a budget, the safety orders fit the risk limits",
+    () =>
+      within(
+        (w) => {
+          w.overview.account.limits.assets.USDT.budget = "300";
+          w.strategies = [{ ...w.strategies[0], name: "dca", params: [] }, ...w.strategies];
+        },
+        async (page) => {
+          const [request] = await Promise.all([page.waitForRequest("**/previews/stop"), start(page)]);
+          check(request.postDataJSON().trading.budget === "300", request.postData());
+        },
+        { at },
+      ),
+  ],
+  [
     "without history the dialog downloads it unasked, says why that failed, and then shows the backtest",
     () =>
       within(

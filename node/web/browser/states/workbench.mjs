@@ -108,6 +108,21 @@ export const steps = [
       ),
   ],
   [
+    "the months fit a phone",
+    () =>
+      within(
+        previewing(() => ({
+          monthly_profits: [{ month: "2024-01", cycles: 31, realized: "135.58", open: "-22.77", profit: "112.81" }],
+        })),
+        async (page) => {
+          await page.getByRole("tab", { name: "Months" }).click();
+          const box = await page.getByRole("table", { name: "Profit by month" }).boundingBox();
+          check(box.x + box.width <= phone.width, `the table is ${box.width} pixels wide`);
+        },
+        { at: "#/strategies/grid", size: phone },
+      ),
+  ],
+  [
     "a meaningless result has no figures, nor has it beside the start",
     () =>
       within(

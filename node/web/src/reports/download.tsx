@@ -48,6 +48,7 @@ export function FillsDialog({ shown }: { shown: [string, string] }) {
           exchange account, it may count trades twice.
         </Notice>
       )}
+      {file?.onlyHeader && <Notice tone="warn">The file has no fills for this period. Check the year.</Notice>}
       {!file && !error && <Loading />}
       {(error ? [error] : file?.warnings)?.map((text) => (
         <Notice key={text} tone={error ? "danger" : "warn"} alert>

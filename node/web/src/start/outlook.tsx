@@ -159,7 +159,7 @@ export function periodName(from: number, to: number): string {
 function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
   const r = chart.result;
   const { warnings } = caveatsOf(r, chart.notes);
-  const open = chart.basket ? 0 : r.open.length; // a basket's chart has only those of one symbol
+  const open = chart.basket ? (chart.basket.open_positions ?? 0) : r.open.length;
   const certainty = certaintyOf(r);
   const place = useChart((c) => {
     const { profit, hold } = curvesOf(chart);

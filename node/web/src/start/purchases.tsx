@@ -2,9 +2,10 @@
 
 import * as api from "../api";
 import type { Purchase } from "../api.gen";
-import { budget, type Draft, settingsOf } from "../draft";
+import { type Draft, fittingBudget, settingsOf } from "../draft";
 import { change, fixed, money, sentence } from "../format";
 import { assets, decimalsOf } from "../prices";
+import { overview } from "../store";
 import { Icon, Loading } from "../ui";
 import { reword } from "../wording";
 import { useLoaded } from "../workbench/load";
@@ -13,7 +14,8 @@ import "./start.css";
 
 /** The orders that a new position would have. valid says that the draft has no errors, although its budget can be empty. */
 export function PlannedPurchases({ symbol, draft, valid }: { symbol: string; draft: Draft; valid: boolean }) {
-  const request = { symbol, trading: { ...settingsOf(draft), budget: draft.common.budget || budget.default } };
+  const fitting = fittingBudget(overview.value?.account.limits, assets(symbol)[1]);
+  const request = { symbol, trading: { ...settingsOf(draft), budget: draft.common.budget || fitting } };
   const { data, error, busy } = useLoaded(
     valid ? JSON.stringify(request) : null,
     (signal) => api.previewStop(request, signal),
@@ -21,7 +23,7 @@ export function PlannedPurchases({ symbol, draft, valid }: { symbol: string; dra
   );
   if (error) return <small class="warn">{sentence(reword(error))}</small>;
   if (!data?.purchases) return busy ? <Loading /> : null;
-  const note = draft.common.budget ? "from the present price" : `for a budget of ${budget.default}`;
+  const note = draft.common.budget ? "from the present price" : `for a budget of ${fitting}`;
   return <Purchases symbol={symbol} rows={data.purchases} note={note} old={busy || !valid} />;
 }
 

@@ -222,6 +222,7 @@ function Sums({ head, rows, result: r }: { head: string; rows: Sum[]; result: Re
         },
         {
           head: "Of the budget",
+          wide: withOpen,
           end: true,
           cell: (row) => <Change fraction={Number(row.profit) / Number(r.settings.budget)} />,
         },
