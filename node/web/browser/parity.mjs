@@ -97,7 +97,8 @@ function stepsOf({ name, typed, symbols, slots, menu }) {
       for (const list of ["Months", "Exits"]) {
         await page.getByRole("tab", { name: list }).click();
         await until(`${list} to count all positions`, async () => {
-          const counts = page.getByRole("table", { name: /^Closed positions/ }).locator("tbody tr > :nth-child(2)");
+          const caption = list === "Months" ? "Profit by month" : /^Closed positions/;
+          const counts = page.getByRole("table", { name: caption }).locator("tbody tr > :nth-child(2)");
           return (await counts.allTextContents()).reduce((sum, n) => sum + Number(n), 0) === figures.cycles;
         });
       }
