@@ -159,7 +159,8 @@ func bills(period time.Duration) func(*Server, *request) (any, error) {
 		var list []bill
 		for _, symbol := range s.perpetuals(r) {
 			for _, b := range s.view(r.account, symbol).bills() {
-				inPeriod := b.at <= newest && !s.older(b.at, period) && r.during(b.at)
+				listed := b.at <= newest || b.Type != wire.BillFunding // the bill of a fill appears with it in the list of fills
+				inPeriod := listed && !s.older(b.at, period) && r.during(b.at)
 				selected := r.selects("type", b.Type) && r.selects("subType", b.SubType) && r.selects("ccy", b.Ccy)
 				if inPeriod && selected {
 					list = append(list, b)
