@@ -63,8 +63,8 @@ func perpetualRows() (rows []protection) {
 		case "budget":
 			p.assetLimits, p.forbids = fields{"budget": "110"}, func(f *facts, _ buyOrder) bool { return f.committed()/leverage+probe.value > 110 }
 		case "reserve":
-			p.assetLimits = fields{"reserve": "99890"}
-			p.forbids = func(f *facts, _ buyOrder) bool { return initialBalance-f.committed()/leverage-probe.value < 99890 }
+			p.assetLimits = fields{"reserve": "99900"} // with any room left, the entry would be cut to fit
+			p.forbids = func(f *facts, _ buyOrder) bool { return initialBalance-f.committed()/leverage-probe.value < 99900 }
 		case "drawdown":
 			p.prepare = func(c *cell) { c.move(110) }
 		}
