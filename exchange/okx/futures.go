@@ -20,9 +20,10 @@ var _ exchange.Client = (*Futures)(nil)
 type Futures struct {
 	*Client
 
-	entries    *link.Entries
-	entryTiers memo[[]exchange.MarginTier] // by instId
-	scans      sync.Map                    // of billScan, by symbol
+	entries      *link.Entries
+	entryTiers   memo[[]exchange.MarginTier] // by instId
+	allPositions memo[[]exchange.Position]   // by priority
+	scans        sync.Map                    // of billScan, by symbol
 }
 
 // NewFutures returns a client. It connects when its methods are called.
@@ -42,7 +43,7 @@ func (c *Futures) Traits() exchange.Traits {
 	return exchange.Traits{
 		MarketTraits: exchange.MarketTraits{TradeIDs: exchange.SingleTrades, SlowHistory: true},
 		AccountTraits: exchange.AccountTraits{
-			PagedOrders: true, SlowOrders: true, LateChanges: LateChanges,
+			PagedOrders: true, SlowOrders: true, LowRequestLimit: true, LateChanges: LateChanges,
 			OnlyPerpetuals: true, SharedPosition: true, AttachedStops: true, BillsHaveOwnIDs: true, MarginInBalance: true,
 		},
 	}

@@ -119,13 +119,16 @@ func parseWallet(w wire.Balances) ([]exchange.Balance, error) {
 	})
 }
 
-// Positions implements exchange.Client.
+// Positions implements exchange.Client. Concurrent callers of the same priority share a request that begins after their calls.
 func (c *Futures) Positions(ctx context.Context) ([]exchange.Position, error) {
-	positions, err := c.positions(ctx, "")
+	priority := fmt.Sprint(exchange.Regular(ctx), exchange.LowPriority(ctx))
+	positions, err := c.allPositions.get(ctx, priority, time.Now().Add(time.Nanosecond), func() ([]exchange.Position, error) {
+		return c.positions(ctx, "")
+	})
 	if err != nil {
 		return nil, fmt.Errorf("positions: %w", err)
 	}
-	return positions, nil
+	return slices.Clone(positions), nil
 }
 
 // positions returns the open positions of a symbol, or of all if it is empty. OKX keeps a position with cross margin apart from the

@@ -20,6 +20,13 @@ import (
 // tiersAge is how long a symbol's margin tiers are used again for entries.
 const tiersAge = time.Hour
 
+// AdmitEntry implements exchange.Client. If many entries began their checks at once, nearly all would time out in the rate limit.
+// That for positions is their lowest.
+func (c *Futures) AdmitEntry() bool { return c.limits.admit(getPositions) }
+
+// AdmitPoll implements exchange.Client. Routine reads must not queue up before the bills that an exit waits for.
+func (c *Futures) AdmitPoll() bool { return c.limits.admit(getNewBills) }
+
 // inspect is link.EntryProtocol.Inspect.
 func (c *Futures) inspect(ctx context.Context, symbol string) (link.Inspection, error) {
 	in, err := c.swap(ctx, symbol)

@@ -123,6 +123,15 @@ func (l *limiter) left(e endpoint) int {
 	return l.shareOf(e) - len(l.window(e, "").sent)
 }
 
+// admit reports whether an endpoint has room for work that will soon call it. Admissions count in a window of their own.
+func (l *limiter) admit(e endpoint) bool {
+	if l.left(e) == 0 {
+		return false
+	}
+	e.method = "admit"
+	return l.take(demand{windowKey: keyOf(e, ""), percent: regularPercent}) == 0
+}
+
 // pause holds requests back for an interval, after the exchange has rejected one for its limit.
 func (l *limiter) pause(e endpoint, symbol string) {
 	l.mu.Lock()

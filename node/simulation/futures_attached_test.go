@@ -16,21 +16,21 @@ import (
 	"hedgehog/node"
 )
 
-// entryRun is a run at OKX's futures in which a portfolio opens one position.
+// entryRun is a run at OKX's futures in which a portfolio opens positions.
 type entryRun struct {
 	*matrixRun
-	symbol  string
+	symbol  string        // the first one
 	entered chan struct{} // gets an element when the exchange accepts a purchase
 }
 
-// runEntry forms a cluster 250 ms from the exchange, and calls steps.
-func runEntry(t *testing.T, nodes int, steps func(*entryRun)) {
+// runEntries forms a cluster 250 ms from the exchange, and calls steps.
+func runEntries(t *testing.T, nodes, symbols int, steps func(*entryRun)) {
 	useProtocol(t, okxFutures)
 	defer func(before time.Duration) { *distance = before }(*distance)
 	*distance = 250 * time.Millisecond
 	result := runWorld(t, 1, timelineWriter(), func(w *world) error {
 		r := &entryRun{matrixRun: &matrixRun{world: w}, entered: make(chan struct{}, 100)}
-		if err := r.openMarket(nodes); err != nil {
+		if err := r.openMarket(nodes, symbols); err != nil {
 			return err
 		}
 		r.configure = func(c *node.Config) {
@@ -38,8 +38,8 @@ func runEntry(t *testing.T, nodes int, steps func(*entryRun)) {
 			alertByTelegram(c)
 		}
 		return r.play(func() {
-			r.trade(r.symbol, 100)
 			defer background(r.repeatPrice)()
+			time.Sleep(2 * tradeEvery)
 			r.formCluster()
 			steps(r)
 		})
@@ -49,24 +49,30 @@ func runEntry(t *testing.T, nodes int, steps func(*entryRun)) {
 	}
 }
 
-func (r *entryRun) openMarket(nodes int) error {
-	rules, err := rulesOf("COINUSDT")
-	if err != nil {
-		return err
+func (r *entryRun) openMarket(nodes, symbols int) error {
+	var rules []exchange.Symbol
+	for i := range symbols {
+		s, err := rulesOf(fmt.Sprintf("COIN%dUSDT", i))
+		if err != nil {
+			return err
+		}
+		rules = append(rules, s)
 	}
-	r.symbol = rules.Name
+	r.symbol = rules[0].Name
 	r.addMachines(nodes)
 	r.market = &scriptedMarket{unanswered: func(sentOrder, bool) {}, journal: func(e sim.JournalEntry) {
 		if e.Event == sim.JournalOrder && e.Side == exchange.Buy {
 			r.entered <- struct{}{}
 		}
 	}}
-	return r.open([]exchange.Symbol{rules})
+	return r.open(rules)
 }
 
 func (r *entryRun) repeatPrice(ctx context.Context) {
 	for exchange.Sleep(ctx, tradeEvery+1) == nil {
-		r.trade(r.symbol, 100)
+		for _, symbol := range r.symbols {
+			r.trade(symbol, 100)
+		}
 	}
 }
 
@@ -108,7 +114,7 @@ func (r *entryRun) awaitFlat() {
 }
 
 func TestPositionHasItsStopIfTheOnlyNodeDiesDuringTheEntry(t *testing.T) {
-	runEntry(t, 1, func(r *entryRun) {
+	runEntries(t, 1, 1, func(r *entryRun) {
 		r.enter()
 		r.kill(r.owner)
 		time.Sleep(time.Second)
@@ -120,7 +126,7 @@ func TestPositionHasItsStopIfTheOnlyNodeDiesDuringTheEntry(t *testing.T) {
 
 func TestThreeNodesKeepAPositionAtOKXThroughAKill(t *testing.T) {
 	for _, after := range []time.Duration{0, 5 * time.Second} {
-		runEntry(t, 3, func(r *entryRun) {
+		runEntries(t, 3, 1, func(r *entryRun) {
 			r.enter()
 			time.Sleep(after)
 			r.kill(r.owner)
@@ -130,7 +136,7 @@ func TestThreeNodesKeepAPositionAtOKXThroughAKill(t *testing.T) {
 }
 
 func TestFailedAttachedStopIsReplaced(t *testing.T) {
-	runEntry(t, 1, func(r *entryRun) {
+	runEntries(t, 1, 1, func(r *entryRun) {
 		r.venue.changeFaults(func(f *binanceserver.Faults) { f.AttachedStopsFail = true })
 		r.enter()
 		time.Sleep(time.Second)
@@ -139,7 +145,7 @@ func TestFailedAttachedStopIsReplaced(t *testing.T) {
 }
 
 func TestPositionWithoutAStopIsClosedWithAnAlert(t *testing.T) {
-	runEntry(t, 1, func(r *entryRun) {
+	runEntries(t, 1, 1, func(r *entryRun) {
 		r.venue.changeFaults(func(f *binanceserver.Faults) { f.AttachedStopsFail, f.StopsRefused = true, true })
 		r.enter()
 		r.awaitFlat()
@@ -148,5 +154,19 @@ func TestPositionWithoutAStopIsClosedWithAnAlert(t *testing.T) {
 			defer r.mu.Unlock()
 			return slices.ContainsFunc(r.alerts, func(l line) bool { return strings.Contains(l.text, "CRITICAL: forced close "+r.symbol) })
 		})
+	})
+}
+
+func TestManyEntriesAtOnceGetThroughTheRateLimitOfOKX(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates a cluster with 20 symbols")
+	}
+	runEntries(t, 3, 20, func(r *entryRun) {
+		weights := fields{}
+		for _, symbol := range r.symbols {
+			weights[symbol] = "0.04"
+		}
+		r.insist(http.MethodPost, "/baskets/p/start", fields{"weights": weights, "trading": fields{"budget": "10000", "leverage": 2}}, nil)
+		r.awaitWithin(time.Minute, "all positions are open", func() bool { return len(r.entered) == len(r.symbols) })
 	})
 }

@@ -261,6 +261,9 @@ func (r *matrixRun) protect() {
 	ages := func(c *cell) int { return strings.Count(c.name, "max age") }
 	for _, c := range slices.SortedStableFunc(slices.Values(r.cells), func(a, b *cell) int { return ages(a) - ages(b) }) {
 		c.start()
+		if protocol == okxFutures { // a node's share of the rate limit allows about one entry a second
+			c.awaitHolding(5)
+		}
 		if maps.Copy(limits, c.limits); c.assetLimits != nil {
 			assets[c.quote] = c.assetLimits
 		}
