@@ -67,6 +67,9 @@ func (l *limiter) wait(ctx context.Context, r request) error {
 		rank = 0
 	case exchange.Regular(ctx):
 		d.percent, rank = regularPercent, 2
+		if r.endpoint == getPositions && r.instrument() != "" { // an entry waits for it, and routine reads can use up the regular part
+			d.percent = 100
+		}
 	case exchange.LowPriority(ctx):
 		d.percent, rank = lowPriorityPercent, 3
 	}

@@ -15,13 +15,20 @@ const marksEvery = 1009*time.Millisecond + 11*time.Microsecond
 // needs no other request.
 func (c *Checker) readMarks(ctx context.Context) error {
 	var asked exchange.Micros
+	var idle bool
 	for {
 		if err := exchange.Sleep(ctx, marksEvery); err != nil {
 			return err
 		}
 		last, now := c.Report(), c.config.ExchangeTime()
 		recent := asked <= now && now < asked+audit.Every
-		if recent || now < last.Next+audit.Every || len(c.traders.Watches()) == 0 || c.isIdle(ctx, last) {
+		wasIdle := idle // the first reading since then has only just begun
+		idle = false
+		if recent || now < last.Next+audit.Every {
+			continue
+		}
+		idle = len(c.traders.Watches()) == 0 || c.isIdle(ctx, last)
+		if idle || wasIdle {
 			continue
 		}
 		asked = now
