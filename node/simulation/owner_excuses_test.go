@@ -39,6 +39,7 @@ var (
 	limitReached = alertKind{alert: `CRITICAL: limit USDT`, end: `limit USDT`, several: true}
 	brakeEngaged = alertKind{alert: `CRITICAL: brake SYMBOL: .*\bBOOK\b`, end: `brake SYMBOL, BOOK`}
 	coinsLeft    = alertKind{alert: `WARNING: sold elsewhere SYMBOL: SYMBOL, strategy BOOK:`, end: `sold elsewhere SYMBOL, BOOK`}
+	tooLittle    = alertKind{alert: `WARNING: short of money: Portfolio BOOK has opened nothing in SYMBOL`, end: `short of money, BOOK`}
 	noWeights    = alertKind{alert: `NOTICE: no weights: .*portfolio BOOK\b`, end: `no weights, BOOK`}
 
 	noNode     = alertKind{alert: `CRITICAL: symbol without node SYMBOL:`, end: `symbol without node SYMBOL`}
@@ -52,7 +53,7 @@ var (
 	forMissingStop    = append([]alertKind{noExchange}, forStopAtShutdown...)
 	forUnsoldCoins    = []alertKind{notSold, noNode, noLeader, noExchange}
 	forWrongHolding   = []alertKind{ordersDiffer, coinsDiffer, positionDiffers}
-	forNoPurchase     = []alertKind{entryRefused, limitReached, brakeEngaged}
+	forNoPurchase     = []alertKind{entryRefused, limitReached, brakeEngaged, tooLittle}
 	forTakenCoins     = []alertKind{coinsLeft, coinsDiffer, positionDiffers}
 	forMissingLimit   = map[exchange.Side][]alertKind{exchange.Buy: {purchaseRefused, noNode}, exchange.Sell: {saleRefused, noNode}}
 )

@@ -207,6 +207,9 @@ func (j *judge) advance() {
 		m, all := b.market, b.inForce(now)
 		b.reopens = b.reopens && now >= j.disturbedUntil && everyIntent(all, func(i *intent) bool { return i.weight*b.previous.sign > 0 && i.status == running })
 		b.mayHaveEnded = b.reopens && (b.mayHaveEnded || b.previous.mayEndUnopened(all, now, m.price))
+		if b.mayHaveEnded && anyIntent(all, func(i *intent) bool { return i.pauses }) { // an exit between a close and its reopening
+			b.mayPause = true
+		}
 		if !anyIntent(all, func(i *intent) bool { return i.status == running }) {
 			j.forgetSale(b)
 		}
