@@ -145,15 +145,25 @@ func (n *agedNode) await(what string, holds func() bool) {
 	})
 }
 
-// trade buys by hand and sells again, and waits until every book has a position.
-func (n *agedNode) trade() {
+// buy places a manual order, and waits until its position holds coins.
+func (n *agedNode) buy() (p api.Position) {
 	ctx := n.t.Context()
-	var p api.Position
 	n.await("a purchase", func() (ok bool) {
 		var err error
 		p, err = n.client.PlaceOrder(ctx, api.ManualOrder{Symbol: agedSymbols[0], Side: exchange.Buy, Spend: decimal.New(20, 0)})
 		return err == nil
 	})
+	n.await("its fill", func() bool {
+		booked, err := n.client.Position(ctx, api.PositionRequest{Symbol: p.Symbol, Book: p.Book, Number: p.Number})
+		return err == nil && booked != nil && booked.Held.IsPositive()
+	})
+	return p
+}
+
+// trade buys by hand and sells again, and waits until every book has a position.
+func (n *agedNode) trade() {
+	ctx := n.t.Context()
+	p := n.buy()
 	id := api.PositionRequest{Symbol: p.Symbol, Book: p.Book, Number: p.Number}
 	n.await("its sale", func() bool {
 		_, _ = n.client.ClosePosition(ctx, id) // fails before the purchase is booked, and after the sale
@@ -261,7 +271,7 @@ func (n *agedNode) getAll() (largest []string) {
 	check(n.t, err)
 	values := map[string]string{
 		"symbol": agedSymbols[0], "name": "grid", "id": backtests[0].ID, "currency": "USDT", "topic": "ORDERS:" + agedSymbols[0], "seconds": "1",
-		"kind": "trades", "book": "manual",
+		"kind": "trades", "book": "manual", "number": fmt.Sprint(n.buy().Number),
 	}
 	for _, path := range slices.Sorted(maps.Keys(description.Paths)) {
 		r := description.Paths[path].Get
