@@ -50,6 +50,6 @@ func TestQuestionsInTelegramForecastAndChangeNothing(t *testing.T) {
 			t.Errorf("%d sales, want none", sales)
 		}
 		n.mustChange(t, symbol, api.Change{Book: "dca", Trading: []byte(`{"params":{"safety_orders":"7"}}`)})
-		ask(regexp.MustCompile(`/yes_\d+`).FindString(question), `not halted.*\neffect: `+symbol+`/dca: buy orders 0 → \d+$`)
+		ask(regexp.MustCompile(`/yes_\d+`).FindString(question), `not halted.*\neffect: `+symbol+`/dca: buy orders 0 → \d+; is blocked: budget: .*$`)
 	})
 }
