@@ -266,7 +266,7 @@ func observeBillsHaveOwnIDs(ctx context.Context, t *testing.T, f Fixture) any {
 	foreign.Type = exchange.Market
 	placed := f.mustPlace(ctx, t, foreign)
 	bills, _, err := f.Client.Bills(ctx, f.Symbol.Name, exchange.BillCursor{})
-	if errors.Is(err, exchange.ErrNotSupported) || !f.Traits.SharedPosition { // only there are the fills of other orders bills
+	if errors.Is(err, exchange.ErrNotSupported) || !f.traits().SharedPosition { // only there are the fills of other orders bills
 		return false
 	}
 	if len(bills) != 1 || bills[0].Fill.TradeID != placed.Fills[0].TradeID {

@@ -257,6 +257,7 @@ func (m *machine) shutdown() {
 	m.w.logf("%s is asked to stop", m.name)
 	inc.stop()
 	<-inc.stopped
+	<-inc.ended
 }
 
 // stopProcess pauses the process, like SIGSTOP.

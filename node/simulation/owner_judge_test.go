@@ -494,7 +494,8 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 	l.filled = j.now
 	byExit := id.Leg > strategy.MaxLeg && id.Leg != strategy.PartLeg
 	beginsPause := func(i *intent) bool {
-		asked := byExit && i.pauses || i.lossPauses
+		atTakeProfit := i.exit("take_profit") > 0 // the strategy's own limit sale can rest there
+		asked := (byExit || atTakeProfit) && i.pauses || i.lossPauses
 		return asked && !i.sellsAll()
 	}
 	b.mayPause = b.mayPause || anyIntent(b.inForce(j.now), beginsPause)

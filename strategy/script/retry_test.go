@@ -23,7 +23,7 @@ func TestBacktestWasSlowOnceTheBudgetWasLost(t *testing.T) {
 	for i := range int64(4 * minutes) {
 		price := exchange.Units(100_000 + i%7)
 		if i < 40 {
-			price *= 3
+			price *= 30
 		}
 		trades = append(trades, exchange.Trade{ID: i + 1, Time: exchange.Micros(1704067200+i*15) * 1e6, Price: price, Quantity: 1e8})
 	}
@@ -31,9 +31,9 @@ func TestBacktestWasSlowOnceTheBudgetWasLost(t *testing.T) {
 		name, purchase      string
 		requests, decisions int // at most
 	}{
-		{"same order", "return buy(quantity = 3000 if m.close[-1] > 0.002 else 9000)", minutes / 20, minutes * 11 / 10},
-		{"reads the price", "return buy(quantity = int(9 / m.price))", 3 * minutes, 3 * minutes},
-		{"changes its memory", "m.memory['at'] = m.time; return buy(quantity = 3000 if m.close[-1] > 0.002 else 9000)", 3 * minutes, 3 * minutes},
+		{"same order", "return buy(quantity = 330 if m.close[-1] > 0.002 else 9000)", minutes / 20, minutes * 11 / 10},
+		{"reads the price", "return buy(quantity = int((9.9 if m.price > 0.002 else 9) / m.price))", 3 * minutes, 3 * minutes},
+		{"changes its memory", "m.memory['at'] = m.time; return buy(quantity = 330 if m.close[-1] > 0.002 else 9000)", 3 * minutes, 3 * minutes},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			h := host(t, "loser", `timeframe = "1m"

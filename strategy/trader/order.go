@@ -222,3 +222,8 @@ func marketSpend(r *exchange.OrderRequest, price decimal.Decimal) decimal.Decima
 func isDisplaced(o *strategy.Order) bool {
 	return o.Status == exchange.ExpiredInMatch && isStrategyLimit(o) && o.UpdateTime-o.Time >= exchange.Second
 }
+
+// attachStop lets the request of an entry carry its stop.
+func attachStop(o, stop *exchange.OrderRequest, terms *exchange.Entry) {
+	o.Stop = &exchange.AttachedStop{ClientID: stop.ClientID, StopPrice: stop.StopPrice, Entry: terms}
+}

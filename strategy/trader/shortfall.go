@@ -59,6 +59,7 @@ type Shortfalls struct {
 	cutAt    exchange.Micros
 	missed   error // nil once a purchase has been accepted
 	missedAt exchange.Micros
+	noted    *strategy.TargetOrder // the missed purchase, if no other one can take its place
 }
 
 // Cut describes a recent purchase that was cut, or returns "".
@@ -79,7 +80,15 @@ func (s *Shortfalls) Missed(now exchange.Micros) string {
 	return "a purchase was not made, and its signal has ended: " + s.missed.Error()
 }
 
-func (s *Shortfalls) miss(err error, now exchange.Micros) { s.missed, s.missedAt = err, now }
+func (s *Shortfalls) miss(err error, now exchange.Micros, noted *strategy.TargetOrder) {
+	s.missed, s.missedAt = err, now
+	s.noted = noted
+}
+
+// makesUp reports whether an order takes the place of the missed purchase.
+func (s *Shortfalls) makesUp(t strategy.TargetOrder) bool {
+	return buys(t) && (s.noted == nil || s.noted.Lot == t.Lot && s.noted.Leg == t.Leg)
+}
 
 // noteMissed records the failure of a purchase if that is due to its size, and if the strategy may not ask for it again.
 func (x *executor) noteMissed(err error) {
@@ -87,13 +96,15 @@ func (x *executor) noteMissed(err error) {
 		return
 	}
 	if _, filtered := errors.AsType[*exchange.FilterError](err); filtered || lacksRoom(err) {
-		x.shortfalls.miss(err, x.now)
+		x.shortfalls.miss(err, x.now, nil)
 	}
 }
 
 // notePurchase is called when the exchange has accepted a buy order.
 func (x *executor) notePurchase(p *position, o *strategy.Order) {
-	x.shortfalls.missed = nil
+	if x.shortfalls.makesUp(strategy.TargetOrder{Side: exchange.Buy, Lot: p.Lot, Leg: o.Leg}) {
+		x.shortfalls.missed = nil
+	}
 	x.funds.refusedEntries = 0
 	if p.isCut(o) && p.cut.isNotable() {
 		x.shortfalls.cut, x.shortfalls.cutAt = *p.cut, x.now
