@@ -352,7 +352,10 @@ func (r *ownerRun) close(b *ownBook, p *api.Position) {
 		l.closed = l.closed || number == p.Lot
 		return number == p.Lot
 	})
-	r.judge.observe(func() { b.closed[p.Number] = false })
+	r.judge.observe(func() {
+		b.closed[p.Number] = false
+		b.mayPause = b.mayPause || anyIntent(b.inForce(r.judge.now), func(i *intent) bool { return i.pauses }) // also without a fill
+	})
 	defer r.judge.withdraw(b)()
 	_, err := r.send(http.MethodPost, "/positions/close", api.PositionRequest{Symbol: p.Symbol, Book: p.Book, Number: p.Number}, nil)
 	r.judge.observe(func() {

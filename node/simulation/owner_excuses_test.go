@@ -34,6 +34,7 @@ var (
 	ordersDiffer    = alertKind{alert: `\w+: orders differ SYMBOL: .*\(BOOK\)`, end: `orders differ SYMBOL, BOOK`}
 	coinsDiffer     = alertKind{alert: `\w+: coins differ SYMBOL:`, end: `coins differ SYMBOL`}
 	positionDiffers = alertKind{alert: `\w+: position differs SYMBOL:`, end: `position differs SYMBOL`}
+	ownersPosition  = alertKind{alert: `\w+: position differs SYMBOL: .*opens nothing`, end: `position differs SYMBOL \(`}
 
 	entryRefused = alertKind{alert: refusal, end: `order refused SYMBOL, BOOK`, several: true}
 	limitReached = alertKind{alert: `CRITICAL: limit USDT`, end: `limit USDT`, several: true}
@@ -53,7 +54,7 @@ var (
 	forMissingStop    = append([]alertKind{noExchange}, forStopAtShutdown...)
 	forUnsoldCoins    = []alertKind{notSold, noNode, noLeader, noExchange}
 	forWrongHolding   = []alertKind{ordersDiffer, coinsDiffer, positionDiffers}
-	forNoPurchase     = []alertKind{entryRefused, limitReached, brakeEngaged, tooLittle}
+	forNoPurchase     = []alertKind{entryRefused, limitReached, brakeEngaged, tooLittle, ownersPosition}
 	forTakenCoins     = []alertKind{coinsLeft, coinsDiffer, positionDiffers}
 	forMissingLimit   = map[exchange.Side][]alertKind{exchange.Buy: {purchaseRefused, noNode}, exchange.Sell: {saleRefused, noNode}}
 )

@@ -37,6 +37,7 @@ func (j *judge) restart(books []*ownBook) {
 	j.observe(func() {
 		for _, b := range books {
 			b.pausedSince, b.abandonedFrom = 0, 0
+			b.soldUnseen = false
 			j.forgetSale(b)
 		}
 	})
