@@ -372,6 +372,9 @@ func (j *judge) record(e sim.JournalEntry) {
 			return
 		}
 		b := j.books[at]
+		if id.Side == exchange.Sell && e.Event == sim.JournalFill {
+			j.notePause(b, id)
+		}
 		if id.Leg == strategy.ForcedLeg && m.untracked && quantity != 0 { // it can include contracts that the owner has opened
 			own := reduced(b.held, quantity) - b.held
 			quantity, cash = own, cash*own/quantity
@@ -486,19 +489,25 @@ func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quant
 	j.checkCeiling(b, e)
 }
 
+func isExitLeg(leg int) bool { return leg > strategy.MaxLeg && leg != strategy.PartLeg }
+
+// notePause records that a sale can begin a pause that the owner has asked for.
+func (j *judge) notePause(b *ownBook, id trader.OrderID) {
+	beginsPause := func(i *intent) bool {
+		atTakeProfit := i.exit("take_profit") > 0 // the strategy's own limit sale can rest there
+		asked := (isExitLeg(id.Leg) || atTakeProfit) && i.pauses || i.lossPauses
+		return asked && !i.sellsAll()
+	}
+	b.mayPause = b.mayPause || anyIntent(b.inForce(j.now), beginsPause)
+}
+
 func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 	l := b.lots[id.Lot]
 	if l == nil {
 		return // dust
 	}
 	l.filled = j.now
-	byExit := id.Leg > strategy.MaxLeg && id.Leg != strategy.PartLeg
-	beginsPause := func(i *intent) bool {
-		atTakeProfit := i.exit("take_profit") > 0 // the strategy's own limit sale can rest there
-		asked := (byExit || atTakeProfit) && i.pauses || i.lossPauses
-		return asked && !i.sellsAll()
-	}
-	b.mayPause = b.mayPause || anyIntent(b.inForce(j.now), beginsPause)
+	byExit := isExitLeg(id.Leg)
 	if id.Leg < strategy.TaskPartLeg {
 		l.resized += e.Quantity.InexactFloat64()
 	}
