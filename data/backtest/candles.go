@@ -19,6 +19,7 @@ func AppendCandle(trades []exchange.Trade, id int64, c *exchange.Candle) []excha
 func AppendCandles(trades []exchange.Trade, id int64, minutes int, candles []exchange.UnitCandle) []exchange.Trade {
 	length := exchange.Minutes(minutes)
 	at := [...]exchange.Micros{0, length / 4, length / 2, length - 1}
+	trades = slices.Grow(trades, 4*len(candles))
 	for i := range candles {
 		c := &candles[i]
 		volume := c.Volume
@@ -36,7 +37,7 @@ func AppendCandles(trades []exchange.Trade, id int64, minutes int, candles []exc
 			prices[1], prices[2] = prices[2], prices[1]
 		}
 		n, quantity := len(trades), partOf(volume, 4)
-		trades = slices.Grow(trades, 4)[:n+4]
+		trades = trades[:n+4]
 		for j := range prices {
 			t := &trades[n+j]
 			t.ID, t.Time, t.Price, t.Quantity, t.BuyerIsMaker = id, c.StartTime+at[j], prices[j], quantity, false

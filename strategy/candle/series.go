@@ -117,7 +117,10 @@ func (s *series) lookAhead(trades []exchange.Trade, until exchange.Micros) {
 	ahead := s.copy()
 	ahead.addAll(trades[:sort.Search(len(trades), func(i int) bool { return trades[i].Time >= until })])
 	ahead.closeUntil(until)
-	s.ahead = ahead
+	if s.ahead == nil {
+		s.ahead = new(series)
+	}
+	*s.ahead = *ahead // saves an allocation for each decision
 }
 
 // catchUp takes the candles that the trades close from s.ahead, and returns the remaining trades.
