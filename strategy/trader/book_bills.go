@@ -99,7 +99,7 @@ func (b Bills) noteStreamed(u *exchange.OrderUpdate) bool {
 func (b Bills) Postponed(bills []exchange.Bill) {
 	p := b.planner.ledger.positions.ofLot(0)
 	for _, bill := range bills {
-		if entry, stop := p.doubtfulEntry(); entry != nil && bill.Fill != nil && bill.Time >= stop.Time {
+		if entry, stop := p.unknownEntry(); entry != nil && bill.Fill != nil && bill.Time >= lastFlat(entry, stop) {
 			b.noteFill(p, bill)
 		}
 	}
@@ -116,8 +116,8 @@ func (b Bills) noteFill(p *position, bill exchange.Bill) {
 		return
 	}
 	a.streamed = slices.Insert(a.streamed, at, bill)
-	if entry, _ := p.doubtfulEntry(); entry != nil {
-		a.wanted = true // see planner.yieldFirstStop
+	if entry, _ := p.unknownEntry(); entry != nil {
+		a.wanted = true // see planner.followUnknownEntry
 	}
 }
 

@@ -183,7 +183,9 @@ func (pl *planner) unwind(late, open *position) (changed bool) {
 func (x *executor) maySendContracts(p *position, o *strategy.Order) bool {
 	switch {
 	case !o.Opens(): // the user may have closed contracts while the order was being committed
-		return !x.shared || p.heldEntry != "" || !x.market.Symbol.Closing(p.ownHeld()).LessThan(o.OriginalQuantity)
+		unknown, _ := p.unknownEntry()
+		precedesFill := p.heldEntry != "" || unknown != nil
+		return !x.shared || precedesFill || !x.market.Symbol.Closing(p.ownHeld()).LessThan(o.OriginalQuantity)
 	case !x.stopFirst:
 		return true
 	case !x.attachesStops && p.has(isPendingStop):
@@ -204,7 +206,7 @@ func (b *Book) finishContracts() {
 	}
 	if b.stopFirst {
 		b.releaseEntry()
-		b.planner.yieldFirstStop()
+		b.planner.followUnknownEntry()
 	}
 	if p := b.ledger.positions.ofLot(0); p != nil && b.planner.endCheck(p) { // see planner.checksFirst
 		b.replan()

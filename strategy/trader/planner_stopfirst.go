@@ -12,7 +12,7 @@ import (
 // With LiveConfig.StopFirst, a perpetual's entry and its stop are committed in one step. The stop is sent first, and the entry once the
 // stop is open. After the fill, protect moves it to its exact price and size. If the entry ends without one, endIfFlat cancels it.
 //
-// While the entry's outcome is unknown, the account's position decides. The stop is cancelled if that is provably the user's. In doubt
+// While the entry's outcome is unknown, the account's position decides. The stop is absent while that is provably the user's. In doubt
 // the stop stays, and the entry is not given up: a liquidation is worse than closing the user's contracts at the stop.
 
 const (
@@ -84,25 +84,38 @@ func (b *Book) releaseEntry() {
 	}
 }
 
-// doubtfulEntry returns an entry whose outcome is unknown, and its stop. It returns nil unless that stop can still trigger.
-func (p *position) doubtfulEntry() (entry, stop *strategy.Order) {
+// unknownEntry returns an entry whose outcome is unknown, and its latest stop, or nil.
+func (p *position) unknownEntry() (entry, stop *strategy.Order) {
 	if p == nil || p.Since != 0 || p.firedStop != "" {
 		return nil, nil
 	}
 	at := slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Opens() && isUnknown(&o) })
-	if stop = p.Last(exchange.Sell, strategy.StopLeg); at < 0 || !stop.Live() || stop.Canceling {
+	stop = p.Last(exchange.Sell, strategy.StopLeg)
+	if at < 0 || stop == nil {
 		return nil, nil
 	}
 	return &p.Orders[at], stop
 }
 
-// isUsersOnly reports whether the account's position is exactly what the user has traded since the symbol was flat, which it was when the
-// exchange accepted the stop. The size alone proves nothing: the user may have closed a part of the entry.
+// doubtfulEntry is unknownEntry, but returns nil unless the stop can still trigger.
+func (p *position) doubtfulEntry() (entry, stop *strategy.Order) {
+	entry, stop = p.unknownEntry()
+	if !stop.Live() || stop.Canceling {
+		return nil, nil
+	}
+	return entry, stop
+}
+
+// lastFlat returns when the symbol last had no position: at an entry's first stop, or at the entry if the stop is a later one.
+func lastFlat(entry, stop *strategy.Order) exchange.Micros { return min(stop.Time, entry.Time) }
+
+// isUsersOnly reports whether the account's position is exactly what the user has traded since lastFlat. The size alone proves nothing:
+// the user may have closed a part of the entry.
 func (a *accountView) isUsersOnly(entry, stop *strategy.Order) bool {
 	var traded decimal.Decimal
 	var latest exchange.Micros
 	for _, bill := range a.streamed {
-		if bill.Time >= stop.Time {
+		if bill.Time >= lastFlat(entry, stop) {
 			_, traded = divide(entry.Terms, &exchange.Bill{Fill: bill.Fill, Manual: true}, decimal.Zero, traded)
 			latest = max(latest, bill.Time)
 		}
@@ -113,12 +126,23 @@ func (a *accountView) isUsersOnly(entry, stop *strategy.Order) bool {
 	return stop.State == strategy.Open && a.asked > latest && a.size.Equal(traded)
 }
 
-// yieldFirstStop cancels the stop of an entry whose outcome is unknown if it could only close the user's contracts. If the entry arrives
-// after all, it gets a new stop.
-func (pl *planner) yieldFirstStop() {
+// followUnknownEntry cancels the stop of an entry whose outcome is unknown if it could only close the user's contracts. It puts the stop
+// back once those are gone. An entry that arrives meanwhile gets a new stop.
+func (pl *planner) followUnknownEntry() {
 	p := pl.ledger.positions.ofLot(0)
-	if entry, stop := p.doubtfulEntry(); entry != nil && p.account.size.IsPositive() && p.account.isUsersOnly(entry, stop) {
+	entry, stop := p.unknownEntry()
+	if entry == nil {
+		return
+	}
+	a := &p.account
+	isCanceled := stop.Status == exchange.Canceled && a.asked > stop.UpdateTime
+	switch {
+	case a.size.IsPositive() && a.isUsersOnly(entry, stop):
 		pl.executor.cancel(stop)
+	case !a.size.IsPositive() && isCanceled && p.Better(pl.price, stop.StopPrice):
+		r := exchange.OrderRequest{Symbol: p.Symbol, Side: exchange.Sell, Type: exchange.StopLoss, Quantity: stop.OriginalQuantity}
+		r.StopPrice = stop.StopPrice
+		_ = pl.executor.add(p, strategy.StopLeg, &r, nil) // after a failure, the entry gets its stop if it arrives
 	}
 }
 

@@ -347,6 +347,53 @@ func TestStopOfAnUnknownEntryYieldsOnlyToAPositionThatIsTheUsers(t *testing.T) {
 	}
 }
 
+// driveYielded continues driveFirstStop until the entry is unknown, and its stop is cancelled because the user has bought 50.
+func driveYielded(t *testing.T) *driver {
+	d := driveFirstStop(t)
+	d.accepted(stopID)
+	d.drain()
+	d.unanswered(entryID)
+	d.drain()
+	d.userTrades(2, "50", "50")
+	d.want("cancel " + stopID)
+	d.canceled(stopID, "0")
+	d.want("commit")
+	return d
+}
+
+// userTrades streams a fill of the user, and answers the book's request for the account's position.
+func (d *driver) userTrades(id int64, quantity, size string) {
+	d.t.Helper()
+	d.streams(d.userFill(id, quantity, "1"))
+	if !d.Bills.TakePositionRequest() {
+		d.t.Fatal("the account's position is not read")
+	}
+	d.readsPosition(size)
+}
+
+func TestStopOfAnUnknownEntryReturnsOnceTheUsersContractsAreGone(t *testing.T) {
+	const next = "0-0-s2t-2"
+	d := driveYielded(t)
+	d.userTrades(3, "-20", "30")
+	d.want()
+	d.userTrades(4, "-40", "-10")
+	d.want("commit", "send "+next)
+	if first, r := d.orders[stopID], d.orders[next]; !r.StopPrice.Equal(first.StopPrice) || !r.Quantity.Equal(first.Quantity) {
+		t.Errorf("the stop is for %s at %s, want %s at %s", r.Quantity, r.StopPrice, first.Quantity, first.StopPrice)
+	}
+	d.accepted(next)
+	d.userTrades(5, "40", "30")
+	d.want("cancel " + next)
+}
+
+func TestStopOfAnUnknownEntryDoesNotReturnBeyondThePrice(t *testing.T) {
+	d := driveYielded(t)
+	d.streams(d.userFill(3, "-50", "1"))
+	d.trade(4, "0.5")
+	d.readsPosition("0")
+	d.want()
+}
+
 func TestShortIsSizedAgainAfterAFall(t *testing.T) {
 	d := drivePerpetual(t, &strategy.TargetOrder{Short: true}, strategy.Exits{}, stopFirst)
 	d.trade(1, "1")
