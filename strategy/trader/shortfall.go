@@ -102,7 +102,8 @@ func (x *executor) noteMissed(err error) {
 
 // notePurchase is called when the exchange has accepted a buy order.
 func (x *executor) notePurchase(p *position, o *strategy.Order) {
-	if x.shortfalls.makesUp(strategy.TargetOrder{Side: exchange.Buy, Lot: p.Lot, Leg: o.Leg}) {
+	isLater := o.Time >= x.shortfalls.missedAt // not another purchase of the same decision
+	if isLater && x.shortfalls.makesUp(strategy.TargetOrder{Side: exchange.Buy, Lot: p.Lot, Leg: o.Leg}) {
 		x.shortfalls.missed = nil
 	}
 	x.funds.refusedEntries = 0
