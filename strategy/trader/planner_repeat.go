@@ -1,0 +1,63 @@
+package trader
+
+import (
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/strategy"
+)
+
+// A purchase that was refused for its amount is cut when the strategy asks for it again. But if another order of the same decision has
+// filled meanwhile, a script may ask no more. So the planner repeats such a market purchase itself.
+
+// repeats has the market purchases of a script's latest decision to buy, if that had several orders.
+type repeats struct {
+	targets   []strategy.TargetOrder
+	signalEnd exchange.Micros
+	until     exchange.Micros // they are repeated until then; 0: none was refused
+}
+
+func buysAtMarket(t strategy.TargetOrder) bool { return buys(t) && t.Price.IsZero() && !t.Keep }
+
+// arm keeps the purchases that were refused, to be repeated now that the book has its rooms.
+func (r *repeats) arm(refused []refusedPurchase, now exchange.Micros) {
+	r.targets = slices.DeleteFunc(r.targets, func(t strategy.TargetOrder) bool {
+		return !slices.ContainsFunc(refused, func(k refusedPurchase) bool { return k.op.Lot == t.Lot && k.leg == t.Leg })
+	})
+	r.until = min(now+roomsTimeout, r.signalEnd)
+}
+
+// noteRepeats takes a script's plan, and the ids of the orders that it has added. A new purchase replaces the earlier ones.
+func (pl *planner) noteRepeats(targets []strategy.TargetOrder, added []string) {
+	opens := func(id string) bool {
+		_, o := pl.ledger.positions.find(id)
+		return o != nil && o.Opens()
+	}
+	if !slices.ContainsFunc(added, opens) {
+		return
+	}
+	pl.repeats = repeats{signalEnd: pl.signalEnd}
+	for _, t := range targets {
+		if len(added) > 1 && buysAtMarket(t) {
+			pl.repeats.targets = append(pl.repeats.targets, t)
+		}
+	}
+}
+
+// repeatRefused places the purchases of arm, unless the script has market purchases of its own.
+func (pl *planner) repeatRefused(planned []strategy.TargetOrder) {
+	if pl.now >= pl.repeats.until || slices.ContainsFunc(planned, buysAtMarket) {
+		return
+	}
+	for _, t := range pl.repeats.targets {
+		switch p := pl.ledger.positions.ofLot(t.Lot); {
+		case p == nil:
+			pl.open([]strategy.TargetOrder{t})
+		case p.Exit != "":
+		case p.awaitsAnswer():
+			pl.waiting = true
+		default:
+			pl.place(p, &t)
+		}
+	}
+}
