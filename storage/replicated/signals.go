@@ -162,7 +162,11 @@ func (c *SignalChange) prepare(ctx context.Context, tx sqlite.Tx, s *portfolio.S
 	}
 	needed := "document ->> 'symbol' IS NULL"
 	if c.IsLink() {
-		from, needed = from-portfolio.CopyWindow, "document ->> 'prev_market_position' IS NOT NULL"
+		needed = "document ->> 'prev_market_position' IS NOT NULL"
+		if s.NeedsAllOvertakers(&c.Signal, from, version) {
+			needed = "TRUE"
+		}
+		from -= portfolio.CopyWindow
 	}
 	prefix := signalDocuments(c.Basket)
 	s.Overtakers, err = sqlite.Collect(ctx, tx, scanSignal, `SELECT document FROM documents WHERE name BETWEEN ? AND ?

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/storagetest"
@@ -435,6 +436,31 @@ func TestRealAccountInheritsNoLeverageLimitAboveTheDefault(t *testing.T) {
 		state, err := l.Replicated.RiskState(t.Context())
 		if got := state.Limits.LeverageAt(strategy.RealMoney); err != nil || got != want {
 			t.Errorf("the limit %d becomes %d, %v, want %d", limit, got, err, want)
+		}
+	}
+}
+
+func TestFirstLinkBeforeAnExitCountsOnlyAfterTheEntry(t *testing.T) {
+	for afterEntry, want := range map[exchange.Micros]portfolio.Fate{-second: portfolio.Outdated, second: portfolio.Accepted} {
+		l := &basketLog{DB: seeded(t, "A.P"), t: t, now: 20_000 * oneDay}
+		l.must(replicated.Command{Upgrade: &replicated.UpgradeChange{Version: strategy.V14}})
+		l.must(replicated.Command{Assign: []replicated.Assignment{{Symbol: "A.P", Node: "n1", Epoch: 1}}})
+		l.must(l.start(replicated.BasketChange{Weights: &portfolio.Change{Symbols: []string{"A.P"}}, Trading: []byte(`{"budget":"30"}`)}))
+		l.must(l.signal("entry", "A.P", "1"))
+		sent := l.now + afterEntry
+		l.wantTaskBuy("A.P", "")
+		l.fill("A.P")
+		l.now += 2 * second
+		l.step("A.P", func(s *strategy.Step, open []*strategy.Position) {
+			open[0].Exit = strategy.ExitStopLoss
+			s.Positions = open
+		})
+		link := l.signal("link", "A.P", "-1")
+		link.Signal.Time, link.Signal.Link = sent, portfolio.Link{From: portfolio.Long, To: portfolio.Short}
+		l.must(link)
+		latest, err := l.Replicated.Signals(t.Context(), "grid", 1)
+		if err != nil || latest[0].Fate != want {
+			t.Errorf("sent %d µs after the entry: %+v, %v; want %s", afterEntry, latest, err, want)
 		}
 	}
 }

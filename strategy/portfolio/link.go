@@ -57,6 +57,7 @@ type holding struct{ weight, stop, target decimal.Decimal }
 // receiveLink takes a link, which concerns one symbol.
 func (s *State) receiveLink(r *Record, timed bool, books Books, version strategy.ClusterVersion) {
 	symbol := r.Symbols()[0]
+	precedesTrade := s.NeedsAllOvertakers(&r.Signal, r.Time, version) && s.isOvertaken(r, symbol)
 	switch m := s.Members[symbol]; {
 	case m == nil || m.Leaving():
 		r.Fate, r.Reason = Refused, notAMember(symbol)
@@ -64,7 +65,7 @@ func (s *State) receiveLink(r *Record, timed bool, books Books, version strategy
 		r.Fate, r.Reason = Refused, aheadReason
 	case r.From == r.To:
 		s.stay(r, timed, symbol, books, version)
-	case m.outdates(r, timed, decimal.Zero) && (m.Closed == "" || r.Time < m.Sender.Time):
+	case m.outdates(r, timed, decimal.Zero) && (m.Closed == "" || r.Time < m.Sender.Time || precedesTrade):
 		r.Fate = Outdated
 		m.noteOutdated(r, symbol, decimal.Zero)
 	default:

@@ -63,10 +63,8 @@ func (s *State) adoptEntries(r *Record, symbols []string, version strategy.Clust
 
 // NeedsOvertakers reports whether Receive needs State.Overtakers for a signal that was sent at a time. Most exits need none.
 func (s *State) NeedsOvertakers(signal *Signal, sent exchange.Micros, version strategy.ClusterVersion) bool {
-	for symbol := range s.Members {
-		if signal.sets(symbol) && !signal.IsLink() && s.isBeforeExit(symbol, sent, version) {
-			return true
-		}
+	if s.NeedsAllOvertakers(signal, sent, version) {
+		return true
 	}
 	for _, symbol := range signal.Symbols() {
 		switch m, w := s.Members[symbol], signal.Weights[symbol]; {
@@ -75,6 +73,18 @@ func (s *State) NeedsOvertakers(signal *Signal, sent exchange.Micros, version st
 			return !w.IsZero() || sent <= m.Sender.Time+CopyWindow
 		case signal.Time == 0, signal.Symbol != "":
 		case hasTrades(symbol, version) && !w.IsZero() && !w.Equal(m.Weight), sent == m.Time && !version.Before(strategy.V13):
+			return true
+		}
+	}
+	return false
+}
+
+// NeedsAllOvertakers reports whether a signal is from before an exit, and other signals must show whether it is older than that trade.
+// For a link, an earlier link shows that.
+func (s *State) NeedsAllOvertakers(signal *Signal, sent exchange.Micros, version strategy.ClusterVersion) bool {
+	for symbol, m := range s.Members {
+		followsLink := signal.IsLink() && m.Sender.Time != 0
+		if signal.sets(symbol) && !followsLink && s.isBeforeExit(symbol, sent, version) {
 			return true
 		}
 	}
@@ -101,8 +111,13 @@ func (s *State) isOnlyBeforeExit(r *Record, symbol string, version strategy.Clus
 	if r.IsLink() || !s.isBeforeExit(symbol, r.Time, version) || s.Members[symbol].hasLaterPart(r, r.Weights[symbol]) {
 		return false
 	}
+	return !s.isOvertaken(r, symbol)
+}
+
+// isOvertaken reports whether a signal after r has set a symbol, apart from one exit.
+func (s *State) isOvertaken(r *Record, symbol string) bool {
 	later := slices.DeleteFunc(slices.Clone(s.Overtakers), func(other Record) bool { return other.Time <= r.Time || !other.sets(symbol) })
-	return len(later) == 0 || len(later) == 1 && later[0].Own()
+	return len(later) > 1 || len(later) == 1 && !later[0].Own()
 }
 
 // outOfOrder is in the reason of a signal that leaves a perpetual with more contracts or another stop than its sender may expect.
