@@ -1,6 +1,7 @@
 package backtest_test
 
 import (
+	"database/sql"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -19,10 +20,13 @@ import (
 
 var record = flag.String("record", "", "record a search of this release in testdata/released/`NAME`.tar.zst")
 
+// releasedSearch has the flags of the recorded searches.
+const releasedSearch = "--walk-forward 2 --json --param chunks=1,5 --param profit_target=0.0005,0.001"
+
 // TestReleasedSearchGoesOn opens the study that each release has stored. It has all trials with their figures, and a
 // wider search runs only the new ones.
 func TestReleasedSearchGoesOn(t *testing.T) {
-	const search, printed = "--walk-forward 2 --json --param chunks=1,5 --param profit_target=0.0005,0.001", "printed.json"
+	const search, printed = releasedSearch, "printed.json"
 	if *record != "" {
 		dir := newPast(t, 600)
 		if err := os.WriteFile(filepath.Join(dir, printed), []byte(optimized(t, dir, strings.Fields(search)...)), 0o600); err != nil {
@@ -74,6 +78,27 @@ func TestReleasedSearchGoesOn(t *testing.T) {
 				t.Errorf("warnings %q when shown, %q when continued, and %q under a new name with %d earlier trials", shown.Warnings, continued.Warnings, anew.Warnings, anew.Kept)
 			}
 		})
+	}
+}
+
+// Release 0.13 ranked the highest cost first, and chose its trials accordingly.
+func TestReleasedSearchDoesNotContinueWithACost(t *testing.T) {
+	for _, test := range []struct{ stored, asked string }{{"fees", "profit"}, {"profit", "fees"}} {
+		dir := releasedtest.UnpackFrom(t, os.DirFS("."), "released/c316af0")
+		db, err := sql.Open("sqlite", filepath.Join(dir, "studies.db"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = db.ExecContext(t.Context(), "UPDATE studies SET objective = ?", test.stored)
+		if err := errors.Join(err, db.Close()); err != nil {
+			t.Fatal(err)
+		}
+		text, _ := mustRunLine(t, "optimize XRPUSDT --data-dir "+dir+" --objective "+test.asked+" "+releasedSearch)
+		var anew backtest.Outcome
+		commandtest.MustDecode(t, text, &anew)
+		if anew.Kept != 0 {
+			t.Errorf("%+v: %d trials are kept", test, anew.Kept)
+		}
 	}
 }
 
