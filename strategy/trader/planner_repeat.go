@@ -13,6 +13,7 @@ import (
 // repeats has the market purchases of a script's latest decision to buy, if that had several orders.
 type repeats struct {
 	targets   []strategy.TargetOrder
+	orders    []string // ids of all orders of the decision
 	signalEnd exchange.Micros
 	until     exchange.Micros // they are repeated until then; 0: none was refused
 }
@@ -27,18 +28,36 @@ func (r *repeats) arm(refused []refusedPurchase, now exchange.Micros) {
 	r.until = min(now+roomsTimeout, r.signalEnd)
 }
 
+// awaits reports whether a purchase is one of the decision's, which has not been repeated yet.
+func (r *repeats) awaits(lot, leg int, now exchange.Micros) bool {
+	isSame := func(t strategy.TargetOrder) bool { return t.Lot == lot && t.Leg == leg }
+	return r.until == 0 && now < r.signalEnd && slices.ContainsFunc(r.targets, isSame)
+}
+
+// noteUpdate drops the purchases after a later sale, which may have ended their trade.
+func (r *repeats) noteUpdate(u *exchange.OrderUpdate) {
+	sells := u.Side == exchange.Sell && len(u.Fills) > 0
+	if sells && !slices.Contains(r.orders, u.ClientID) {
+		r.targets = nil
+	}
+}
+
 // noteRepeats takes a script's plan, and the ids of the orders that it has added. A new purchase replaces the earlier ones.
 func (pl *planner) noteRepeats(targets []strategy.TargetOrder, added []string) {
-	opens := func(id string) bool {
-		_, o := pl.ledger.positions.find(id)
-		return o != nil && o.Opens()
+	isNewPurchase := func(id string) bool {
+		p, o := pl.ledger.positions.find(id)
+		return o != nil && o.Opens() && !pl.repeats.awaits(p.Lot, o.Leg, pl.now)
 	}
-	if !slices.ContainsFunc(added, opens) {
+	if !slices.ContainsFunc(added, isNewPurchase) {
 		return
 	}
-	pl.repeats = repeats{signalEnd: pl.signalEnd}
+	pl.repeats = repeats{}
+	if len(added) == 1 {
+		return
+	}
+	pl.repeats = repeats{orders: slices.Clone(added), signalEnd: pl.signalEnd}
 	for _, t := range targets {
-		if len(added) > 1 && buysAtMarket(t) {
+		if buysAtMarket(t) {
 			pl.repeats.targets = append(pl.repeats.targets, t)
 		}
 	}

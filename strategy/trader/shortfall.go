@@ -85,6 +85,13 @@ func (s *Shortfalls) miss(err error, now exchange.Micros, noted *strategy.Target
 	s.noted = noted
 }
 
+// identify names the purchase that has just been missed, if any. Others of the same plan then do not take its place.
+func (s *Shortfalls) identify(t *strategy.TargetOrder, now exchange.Micros) {
+	if s.missed != nil && s.missedAt == now {
+		s.noted = new(*t)
+	}
+}
+
 // makesUp reports whether an order takes the place of the missed purchase.
 func (s *Shortfalls) makesUp(t strategy.TargetOrder) bool {
 	return buys(t) && (s.noted == nil || s.noted.Lot == t.Lot && s.noted.Leg == t.Leg)
