@@ -76,7 +76,8 @@
 // A purchase spends the least of what the strategy asks, what its budget leaves, and its rooms: what the account and each risk limit
 // leave. Orders go out at full size. After a refusal, the owner reads the rooms (Book.SetRooms), and the purchase is repeated at once,
 // cut to the smallest (executor_room.go). The book keeps its rooms only while a purchase depends on them. The nearest buy orders get
-// the money first (planner_funds.go). The user hears of large cuts and of missed purchases (shortfall.go).
+// the money first (planner_funds.go). A script keeps the refused purchase of a decision with several orders (planner_repeat.go).
+// The user hears of large cuts and of missed purchases (shortfall.go).
 //
 // # Remainders
 //
