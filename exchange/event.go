@@ -2,6 +2,7 @@ package exchange
 
 import (
 	"fmt"
+	"math"
 	"time"
 
 	"hedgehog/exchange/decimal"
@@ -139,6 +140,10 @@ func CandleStart(t Micros, minutes int) Micros {
 	if minutes == WeekMinutes {
 		day := CandleStart(t, 1440)
 		return day - Minutes(1440*int((day.Time().UTC().Weekday()+6)%7))
+	}
+	if t >= 0 && t/Minute <= math.MaxUint32 { // a division of 32 bits is several times faster
+		minute := uint32(t / Minute)
+		return Micros(minute-minute%uint32(minutes)) * Minute
 	}
 	length := Minutes(minutes)
 	start := t - t%length

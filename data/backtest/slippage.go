@@ -88,14 +88,15 @@ func (p *Performance) breakEven(takerVolume decimal.Decimal, runs ...*run) {
 	if !earns(low) {
 		return
 	}
-	for range 32 {
+	rounded := func(slippage float64) decimal.Decimal { return decimal.NewFromFloat(slippage).Round(sharePlaces) }
+	for step := 0; step < 32 && !rounded(low).Equal(rounded(high)); step++ {
 		if middle := (low + high) / 2; earns(middle) {
 			low = middle
 		} else {
 			high = middle
 		}
 	}
-	if gone := decimal.NewFromFloat(high).Round(sharePlaces); gone.Sign() > 0 {
+	if gone := rounded(high); gone.Sign() > 0 {
 		p.BreakEvenSlippage = &gone
 	}
 }

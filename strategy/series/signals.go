@@ -1,6 +1,7 @@
 package series
 
 import (
+	"math"
 	"math/bits"
 
 	"hedgehog/exchange"
@@ -14,11 +15,10 @@ func (e *Evaluator) signals(node Ref) strategy.Signals {
 	if e.signaled.has(node) {
 		return s.signals
 	}
-	compute := func() (found strategy.Signals) {
-		for _, v := range e.latest(node, strategy.BlockLength) {
-			found.High, found.Low = found.High<<1|found.Low>>63, found.Low<<1|uint64(bit(v == 1))
-		}
-		return found
+	compute := func() strategy.Signals {
+		values := e.latest(node, strategy.BlockLength)
+		earlier := max(len(values)-64, 0)
+		return strategy.Signals{High: pack(values[:earlier]), Low: pack(values[earlier:])}
 	}
 	if c := s.source; c.past != nil && s.sharedSignals != nil {
 		s.signals = c.past.SharedSignals(s.sharedSignals, c.Time, compute)
@@ -27,6 +27,14 @@ func (e *Evaluator) signals(node Ref) strategy.Signals {
 	}
 	e.signaled.add(node)
 	return s.signals
+}
+
+// pack returns a bit for each of up to 64 values of a condition. The lowest bit is the last value's.
+func pack(values []float64) (packed uint64) {
+	for _, v := range values {
+		packed = packed<<1 | uint64(bit(math.Float64bits(v) == math.Float64bits(1)))
+	}
+	return packed
 }
 
 // next returns when the first candle closes at which a condition holds, beginning with the latest one at a time in the loaded

@@ -44,6 +44,9 @@ func (r *repeats) noteUpdate(u *exchange.OrderUpdate) {
 
 // noteRepeats takes a script's plan, and the ids of the orders that it has added. A new purchase replaces the earlier ones.
 func (pl *planner) noteRepeats(targets []strategy.TargetOrder, added []string) {
+	if len(added) < 2 && len(pl.repeats.targets) == 0 { // the usual case
+		return
+	}
 	isNewPurchase := func(id string) bool {
 		p, o := pl.ledger.positions.find(id)
 		return o != nil && o.Opens() && !pl.repeats.awaits(p.Lot, o.Leg, pl.now)
