@@ -26,10 +26,12 @@ var (
 	okxKey     = slices.Concat(binanceKey, []turn{{"Its passphrase", setupKey + "-passphrase"}})
 	liveLimits = []turn{{`Asset \[USDT\]`, ""}, {"Invest at most", "500"}, {`daily loss of \[25\]`, ""}}
 	liveWords  = []turn{{"Type REAL MONEY", "REAL MONEY"}}
+
+	reportTrades = turn{"Report each", "1"}
 )
 
 func (s *services) alertTurns() []turn {
-	return []turn{{"bot's token", setupBotToken}, sendCode, {"Report each", "1"}, {"ping URL", s.heartbeat}}
+	return []turn{{"bot's token", setupBotToken}, sendCode, reportTrades, {"ping URL", s.heartbeat}}
 }
 
 // buyOnce buys the symbol as soon as the node is ready.

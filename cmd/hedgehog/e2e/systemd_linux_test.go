@@ -115,7 +115,8 @@ func TestServiceUnderSystemd(t *testing.T) {
 	t.Log("install the release, set it up, and trade")
 	d.boot()
 	d.install("/opt/released.deb", s)
-	token := strings.TrimSpace(s.setup(d.terminals, s.liveTurns()...).finish(0, `hh_\S+\s`))
+	isNew := func(q turn) bool { return q == reportTrades } // release 0.13 does not ask it
+	token := strings.TrimSpace(s.setup(d.terminals, slices.DeleteFunc(s.liveTurns(), isNew)...).finish(0, `hh_\S+\s`))
 	d.buyOnce("XRPUSDT")
 	awaitFill("XRPUSDT", "BUY")
 
