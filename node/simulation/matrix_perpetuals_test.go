@@ -152,20 +152,23 @@ func perpetualFaults() []matrixFault {
 }
 
 // split divides rows among runs. Every perpetual with a failing script gets a warning, and an alert has room for only a few,
-// so the rows that need theirs run apart.
+// so the rows that need theirs run apart. So do those with a maximum age if scripts are replaced on paper. There, each command
+// reads OKX's three lists of prices, and the commands for all rows would wait in the rate limit until that age is reached.
 func (f *matrixFault) split(rows []protection) [][]protection {
-	var shared, apart []protection
+	replacesScripts := f.name == "script replaced" || f.name == "script failing"
+	var shared, warned, aging []protection
 	for _, p := range rows {
-		if f.exitsOnly && p.forbids != nil {
-			continue
-		}
-		if p.direction != "" && f.name == "script failing" && f.excused.covers(&p) {
-			apart = append(apart, p)
-		} else {
+		switch {
+		case f.exitsOnly && p.forbids != nil:
+		case p.direction != "" && f.name == "script failing" && f.excused.covers(&p):
+			warned = append(warned, p)
+		case onPaper() && replacesScripts && p.name == "max age":
+			aging = append(aging, p)
+		default:
 			shared = append(shared, p)
 		}
 	}
-	return [][]protection{shared, apart}
+	return [][]protection{shared, warned, aging}
 }
 
 // paperTrade has a node paper trade on the simulated exchange's market data.
