@@ -89,3 +89,62 @@ func TestLiquidationOfTwoMergedPositionsIsBookedForBoth(t *testing.T) {
 		t.Errorf("totals %+v, want a loss of 700 × 0.18 + 7, and no contracts", totals)
 	}
 }
+
+// An entry of 500 contracts that was given up fills against the next position, a short of 200. The book learns only afterwards that
+// one of the two had been closed before they met. The account then has the other one, which must be closed too.
+func TestOppositePositionsThatNeverMetAreBothClosed(t *testing.T) {
+	const nextEntry, nextStop = "1-0-b0-1", "1-0-s2t-1"
+	liquidation := func(d *driver, side exchange.Side, quantity, price string) *exchange.Bill {
+		d.now += second
+		f := exchange.Fill{TradeID: 70, Side: side, Price: amount(price), Quantity: amount(quantity), Time: d.now}
+		d.now += second
+		return &exchange.Bill{ID: 70, Time: f.Time, Liquidation: true, Fill: &f}
+	}
+	for name, tt := range map[string]struct {
+		story              func(*driver)
+		side               exchange.Side
+		exit, left, profit string
+	}{
+		"the late one is liquidated": {exit: "1-0-s2s-1", side: exchange.Buy, left: "200", profit: "-90", story: func(d *driver) {
+			d.executes(entryID, "1")
+			bill := liquidation(d, exchange.Sell, "500", "0.82")
+			d.executes(nextEntry, "1")
+			d.readsBills(bill)
+		}},
+		"the next one is liquidated": {exit: exitID, side: exchange.Sell, left: "500", profit: "-36", story: func(d *driver) {
+			d.executes(nextEntry, "1")
+			bill := liquidation(d, exchange.Buy, "200", "1.18")
+			d.executes(entryID, "1")
+			d.readsBills(bill)
+		}},
+		"the next one is stopped": {exit: exitID, side: exchange.Sell, left: "500", profit: "-20", story: func(d *driver) {
+			d.executes(nextEntry, "1")
+			d.drain()
+			d.accepted(nextStop)
+			stopped := d.execution(d.orders[nextStop], "1.1")
+			d.now += second
+			d.executes(entryID, "1")
+			d.Update(d.now, &stopped)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			entry := new(strategy.TargetOrder)
+			d := drivePerpetual(t, entry, strategy.Exits{}, sharing)
+			d.trade(1, "1")
+			d.drain()
+			entry.Short, entry.Spend = true, amount("40")
+			d.loses(entryID)
+			d.drain()
+			tt.story(d)
+			d.set(func(s *strategy.Settings) { s.Status = strategy.Stopping })
+			d.drain()
+			d.readsBills() // the check before an exit
+			d.drain()
+			d.wantExit(tt.exit, tt.side, tt.left, "0")
+			d.executes(tt.exit, "1")
+			if totals := d.step().Totals; !totals.Cash.Equal(amount(tt.profit)) || !totals.Held.IsZero() {
+				t.Errorf("totals %+v, want a profit of %s and no contracts", totals, tt.profit)
+			}
+		})
+	}
+}

@@ -72,7 +72,8 @@ func divide(terms strategy.Terms, bill *exchange.Bill, held, added decimal.Decim
 }
 
 // takeBackExcess reverses, with their fees, the fills that have closed more than a position held. It leaves those to
-// settleLateContracts that may have closed another position of the book.
+// settleLateContracts that may have closed another position of the book. If the excess was netted against an opposite position,
+// the two have not met at the exchange, so that one gets its contracts back.
 func (pl *planner) takeBackExcess(p *position) {
 	if !pl.shared || !p.Held.IsNegative() {
 		return
@@ -85,11 +86,33 @@ func (pl *planner) takeBackExcess(p *position) {
 	if other, known := pl.ledger.positions.billed(&exchange.Bill{Time: last.Time, Fill: &last.Fill}, pl.now); !known || other != nil && other.Held.IsPositive() {
 		return
 	}
-	f := *upTo(&last.Fill, p.Held.Neg())
-	f.Side, f.Commission, f.OrderID = f.Side.Opposite(), f.Commission.Neg(), 0
-	pl.ledger.addExcess(p, last.order, f.Quantity)
-	pl.executor.force(p, &f)
+	quantity := decimal.Min(last.Quantity, p.Held.Neg())
+	pl.takeBack(p, last, quantity)
+	if other, netted := pl.ledger.positions.nettedWith(last); other != nil {
+		pl.takeBack(other, netted, quantity)
+	}
 	pl.takeBackExcess(p)
+}
+
+// takeBack reverses a quantity of a closing.
+func (pl *planner) takeBack(p *position, c closing, quantity decimal.Decimal) {
+	f := *upTo(&c.Fill, quantity)
+	f.Side, f.Commission, f.OrderID = f.Side.Opposite(), f.Commission.Neg(), 0
+	pl.ledger.addExcess(p, c.order, f.Quantity)
+	pl.executor.force(p, &f)
+}
+
+// nettedWith returns the other half of a closing that planner.unwind has booked, with its position, or nil.
+func (s *positionSet) nettedWith(c closing) (*position, closing) {
+	for p := range s.all {
+		for _, other := range p.closings() {
+			withoutTrade := c.TradeID == 0 && other.TradeID == 0
+			if withoutTrade && other.Time == c.Time && other.Side != c.Side {
+				return p, other
+			}
+		}
+	}
+	return nil, closing{}
 }
 
 // noteOvertaking records a fill of the user that has come after an entry was sent into a flat symbol, and before its first fill. It
