@@ -148,3 +148,32 @@ func TestOppositePositionsThatNeverMetAreBothClosed(t *testing.T) {
 		})
 	}
 }
+
+// An entry of 500 contracts that was given up fills against the next position, a short. The user trades before the book has heard of that.
+func TestExitLeavesWhatTheUserHasTradedSinceTwoPositionsMet(t *testing.T) {
+	for _, tt := range []struct{ short, user, exit string }{
+		{"200", "7", "-300"}, {"200", "-7", "-293"}, {"500", "7", "0"}, {"500", "-7", "0"}, {"700", "7", "193"}, {"700", "-7", "200"},
+	} {
+		entry := new(strategy.TargetOrder)
+		d := drivePerpetual(t, entry, strategy.Exits{}, sharing)
+		d.trade(1, "1")
+		d.drain()
+		entry.Short, entry.Quantity = true, amount(tt.short)
+		d.loses(entryID)
+		d.drain()
+		d.executes("1-0-b0-1", "1")
+		d.now += second
+		late := d.execution(d.orders[entryID], "1")
+		d.now += second
+		bill := d.userFill(70, tt.user, "1")
+		d.Update(d.now, &late)
+		d.readsBills(bill)
+		d.set(func(s *strategy.Settings) { s.Status = strategy.Stopping })
+		d.drain()
+		d.readsBills() // the check before an exit
+		d.drain()
+		if bought := d.orders["1-0-s2s-1"].Quantity.Sub(d.orders[exitID].Quantity); !bought.Equal(amount(tt.exit)) {
+			t.Errorf("%+v: the exits buy %s", tt, bought)
+		}
+	}
+}

@@ -170,8 +170,9 @@ func (pl *planner) unwind(late, open *position) (changed bool) {
 		return changed
 	}
 	last := late.lastExecuted()
+	met := max(last.UpdateTime, open.Since) + 1 // after the fills of that time, and before any that the user has made since
 	f := exchange.Fill{Side: open.Mirror(exchange.Sell), Quantity: decimal.Min(open.Held, late.Held.Abs()),
-		Price: exchange.AveragePrice(last.QuoteQuantity, last.ExecutedQuantity), Time: pl.now}
+		Price: exchange.AveragePrice(last.QuoteQuantity, last.ExecutedQuantity), Time: met}
 	pl.executor.force(open, &f)
 	f.Side = f.Side.Opposite()
 	pl.executor.force(late, &f)
