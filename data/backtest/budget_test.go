@@ -1,6 +1,7 @@
 package backtest_test
 
 import (
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -178,4 +179,33 @@ func signalPlan(in *strategy.Input, spend decimal.Decimal, buy, sell bool) strat
 		plan.Orders = []strategy.TargetOrder{{Side: exchange.Buy, Spend: spend}}
 	}
 	return plan
+}
+
+// switching buys lot 0, and at noon of the first day asks once to sell it and to buy lot 1.
+type switching struct{}
+
+func (switching) Decide(in *strategy.Input) (plan strategy.Plan, _ error) {
+	switch first := in.Position(0); {
+	case in.Cash.IsZero():
+		plan.Orders = []strategy.TargetOrder{{Side: exchange.Buy, Spend: d("450")}}
+	case first != nil && in.Time.Time().Hour() == 12:
+		plan.Orders = []strategy.TargetOrder{{Side: exchange.Sell}, {Side: exchange.Buy, Lot: 1, Spend: d("450")}}
+	}
+	return plan, nil
+}
+
+func TestPurchaseThatNeedsASaleIsMadeOrReported(t *testing.T) {
+	for takeProfit, want := range map[string]struct {
+		fills int
+		warns bool
+	}{"0": {3, false}, "0.5": {2, true}} { // the sale first cancels the take-profit, so the purchase comes too early
+		c, trades := halving(t)
+		c.Definition.Digest = "1"
+		c.Definition.New = func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return switching{}, nil }
+		c.Settings.TakeProfit = d(takeProfit)
+		got := mustRunPortfolio(t, "800", backtest.Task{Config: c, Trades: trades}).Results[0]
+		if got.Fills != want.fills || strings.Contains(got.Warning, "the wallet had too little money") != want.warns {
+			t.Errorf("take-profit %s: %d fills, with the warning %q; want %+v", takeProfit, got.Fills, got.Warning, want)
+		}
+	}
 }

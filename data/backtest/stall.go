@@ -85,7 +85,7 @@ func (r *run) whyNoPurchase() error {
 			return b.Err
 		}
 	}
-	return nil
+	return r.book.RefusalAt(r.now)
 }
 
 func hasBuyOrder(p *strategy.Position) bool {

@@ -99,7 +99,7 @@ func (s *Shortfalls) makesUp(t strategy.TargetOrder) bool {
 
 // noteMissed records the failure of a purchase if that is due to its size, and if the strategy may not ask for it again.
 func (x *executor) noteMissed(err error) {
-	if !x.buysOnSignals || x.latest == nil {
+	if !x.buysOnSignals {
 		return
 	}
 	if _, filtered := errors.AsType[*exchange.FilterError](err); filtered || lacksRoom(err) {
