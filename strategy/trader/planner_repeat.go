@@ -1,6 +1,7 @@
 package trader
 
 import (
+	"errors"
 	"slices"
 
 	"hedgehog/exchange"
@@ -80,6 +81,25 @@ func (pl *planner) repeatRefused(planned []strategy.TargetOrder) {
 			pl.waiting = true
 		default:
 			pl.place(p, &t)
+		}
+	}
+}
+
+// noteOverBudget reports a market purchase as missed if the book's budget has refused it beside a market sale. It is not repeated,
+// and its blocker ends within a second if the script asks no more after that sale.
+func (pl *planner) noteOverBudget(targets []strategy.TargetOrder) {
+	x := pl.executor
+	sellsAtMarket := func(t strategy.TargetOrder) bool { return !buys(t) && t.Price.IsZero() && !t.Keep }
+	if len(x.blockers) == 0 || !slices.ContainsFunc(targets, sellsAtMarket) {
+		return
+	}
+	for _, t := range targets {
+		blocker := x.blockers.of(Operation{t.Lot, Buying})
+		if blocker == nil || !buysAtMarket(t) {
+			continue
+		}
+		if _, overBudget := errors.AsType[*budgetError](blocker.Err); overBudget {
+			x.shortfalls.miss(blocker.Err, pl.now, new(t))
 		}
 	}
 }
