@@ -90,6 +90,26 @@ func TestLiquidationOfTwoMergedPositionsIsBookedForBoth(t *testing.T) {
 	}
 }
 
+// driveShortAfterLostEntry returns a book that has given up an entry of 500 contracts, and has sent the entry of a short.
+func driveShortAfterLostEntry(t *testing.T, quantity string) *driver {
+	entry := new(strategy.TargetOrder)
+	d := drivePerpetual(t, entry, strategy.Exits{}, sharing)
+	d.trade(1, "1")
+	d.drain()
+	entry.Short, entry.Quantity = true, amount(quantity)
+	d.loses(entryID)
+	d.drain()
+	return d
+}
+
+// stopsAfterCheck stops the strategy, and answers the check that precedes an exit.
+func (d *driver) stopsAfterCheck() {
+	d.set(func(s *strategy.Settings) { s.Status = strategy.Stopping })
+	d.drain()
+	d.readsBills()
+	d.drain()
+}
+
 // An entry of 500 contracts that was given up fills against the next position, a short of 200. The book learns only afterwards that
 // one of the two had been closed before they met. The account then has the other one, which must be closed too.
 func TestOppositePositionsThatNeverMetAreBothClosed(t *testing.T) {
@@ -128,18 +148,9 @@ func TestOppositePositionsThatNeverMetAreBothClosed(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			entry := new(strategy.TargetOrder)
-			d := drivePerpetual(t, entry, strategy.Exits{}, sharing)
-			d.trade(1, "1")
-			d.drain()
-			entry.Short, entry.Spend = true, amount("40")
-			d.loses(entryID)
-			d.drain()
+			d := driveShortAfterLostEntry(t, "200")
 			tt.story(d)
-			d.set(func(s *strategy.Settings) { s.Status = strategy.Stopping })
-			d.drain()
-			d.readsBills() // the check before an exit
-			d.drain()
+			d.stopsAfterCheck()
 			d.wantExit(tt.exit, tt.side, tt.left, "0")
 			d.executes(tt.exit, "1")
 			if totals := d.step().Totals; !totals.Cash.Equal(amount(tt.profit)) || !totals.Held.IsZero() {
@@ -154,13 +165,7 @@ func TestExitLeavesWhatTheUserHasTradedSinceTwoPositionsMet(t *testing.T) {
 	for _, tt := range []struct{ short, user, exit string }{
 		{"200", "7", "-300"}, {"200", "-7", "-293"}, {"500", "7", "0"}, {"500", "-7", "0"}, {"700", "7", "193"}, {"700", "-7", "200"},
 	} {
-		entry := new(strategy.TargetOrder)
-		d := drivePerpetual(t, entry, strategy.Exits{}, sharing)
-		d.trade(1, "1")
-		d.drain()
-		entry.Short, entry.Quantity = true, amount(tt.short)
-		d.loses(entryID)
-		d.drain()
+		d := driveShortAfterLostEntry(t, tt.short)
 		d.executes("1-0-b0-1", "1")
 		d.now += second
 		late := d.execution(d.orders[entryID], "1")
@@ -168,10 +173,7 @@ func TestExitLeavesWhatTheUserHasTradedSinceTwoPositionsMet(t *testing.T) {
 		bill := d.userFill(70, tt.user, "1")
 		d.Update(d.now, &late)
 		d.readsBills(bill)
-		d.set(func(s *strategy.Settings) { s.Status = strategy.Stopping })
-		d.drain()
-		d.readsBills() // the check before an exit
-		d.drain()
+		d.stopsAfterCheck()
 		if bought := d.orders["1-0-s2s-1"].Quantity.Sub(d.orders[exitID].Quantity); !bought.Equal(amount(tt.exit)) {
 			t.Errorf("%+v: the exits buy %s", tt, bought)
 		}

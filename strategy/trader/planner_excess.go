@@ -104,10 +104,12 @@ func (pl *planner) takeBack(p *position, c closing, quantity decimal.Decimal) {
 
 // nettedWith returns the other half of a closing that planner.unwind has booked, with its position, or nil.
 func (s *positionSet) nettedWith(c closing) (*position, closing) {
+	if c.TradeID != 0 { // a netting has no trade
+		return nil, closing{}
+	}
 	for p := range s.all {
 		for _, other := range p.closings() {
-			withoutTrade := c.TradeID == 0 && other.TradeID == 0
-			if withoutTrade && other.Time == c.Time && other.Side != c.Side {
+			if other.TradeID == 0 && other.Time == c.Time && other.Side != c.Side {
 				return p, other
 			}
 		}
