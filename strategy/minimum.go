@@ -21,8 +21,9 @@ func (m Market) CheckBudget(parts decimal.Decimal) error {
 	}
 	f := &m.Symbol.Filters
 	if m.Symbol.Perpetual() { // exits have no minimum value
-		value := decimal.Max(f.MinQuantity, f.MarketMinQuantity, f.MinNotional.Div(m.Price)).Add(f.StepSize).Mul(m.Price)
-		if budget := exchange.Margin(value, m.Leverage).Add(value.Mul(m.Fee)).Mul(parts); m.Budget.LessThan(budget) {
+		quantity := decimal.Max(f.MinQuantity, f.MarketMinQuantity, f.MinNotional.Div(m.Price)).Add(f.StepSize)
+		pricing := exchange.Pricing{Market: m.Price, Leverage: max(m.Leverage, 1), Fee: m.Fee}
+		if budget := pricing.Cost(quantity).Mul(parts); m.Budget.LessThan(budget) {
 			return fmt.Errorf("budget %s: an entry with leverage %d is too small for the exchange: want a budget of at least %s",
 				m.Budget, max(m.Leverage, 1), roundUp(budget))
 		}

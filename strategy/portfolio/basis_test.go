@@ -38,7 +38,8 @@ func (a *account) carryOut(symbol string, task strategy.Task) {
 	plan, _ := strategytest.New(a.t, &portfolio.Definition, m).Decide(&strategy.Input{Task: task, Price: price, Cash: state.Totals.Cash})
 	for _, o := range plan.Orders {
 		if o.Quantity.IsZero() {
-			o.Quantity = m.Symbol.Leveraged(o.Spend, price, m.Fee, m.Leverage)
+			pricing := exchange.Pricing{Market: price, Leverage: m.Leverage, Fee: m.Fee}
+			o.Quantity = pricing.Quantity(o.Spend, &m.Symbol)
 		}
 		p := &strategy.Position{Terms: strategy.Terms{Short: o.Short, Leverage: m.Leverage}}
 		if o.Reopens {

@@ -81,7 +81,8 @@ func (f *follower) perpetualOrders(p *strategy.Position, in *strategy.Input) (or
 	if most := f.symbol.MarketLimit(in.Price); most.Sign() > 0 {
 		o.Spend = decimal.Min(o.Spend, exchange.Margin(most.Mul(in.Price).Mul(largestPart), f.leverage))
 	}
-	quantity := f.symbol.Leveraged(o.Spend, in.Price, f.fee, f.leverage)
+	pricing := exchange.Pricing{Market: in.Price, Leverage: f.leverage, Fee: f.fee}
+	quantity := pricing.Quantity(o.Spend, &f.symbol)
 	if most := in.Task.Held; most.Sign() > 0 && quantity.GreaterThan(most) {
 		quantity = f.symbol.FloorQuantity(most)
 		o.Quantity = quantity

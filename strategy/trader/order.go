@@ -181,40 +181,24 @@ func tooSmall(r *exchange.OrderRequest, symbol *exchange.Symbol, price decimal.D
 }
 
 // shrink reduces a buy order to an amount. It reports false, and changes nothing, if the order would be too small.
-func shrink(r *exchange.OrderRequest, amount decimal.Decimal, symbol *exchange.Symbol, price decimal.Decimal) bool {
+func shrink(r *exchange.OrderRequest, amount decimal.Decimal, symbol *exchange.Symbol, pricing *exchange.Pricing) bool {
 	smaller := *r
+	var value decimal.Decimal
 	switch {
 	case amount.Sign() <= 0:
 		return false
 	case r.QuoteAmount.Sign() > 0:
 		smaller.QuoteAmount = amount.RoundFloor(int32(symbol.QuoteAssetPrecision))
-	case r.Price.Sign() > 0:
-		smaller.Quantity = symbol.Affordable(amount, r.Price)
+		value = smaller.QuoteAmount
 	default:
-		smaller.Quantity = symbol.Affordable(amount, price)
+		smaller.Quantity = pricing.Quantity(amount, symbol)
+		value = smaller.Quantity.Mul(pricing.Price())
 	}
-	if cost := orderCost(&smaller, price); cost.IsZero() || cost.LessThan(symbol.Filters.MinNotional) {
+	if value.IsZero() || value.LessThan(symbol.Filters.MinNotional) {
 		return false
 	}
 	*r = smaller
 	return true
-}
-
-// orderCost returns what a buy order can spend at the latest price.
-func orderCost(r *exchange.OrderRequest, price decimal.Decimal) decimal.Decimal {
-	if spend := marketSpend(r, price); !spend.IsZero() {
-		return spend
-	}
-	return r.Price.Mul(r.Quantity)
-}
-
-// marketSpend returns what a market buy order spends, at the last price if it has a quantity. It returns 0 for
-// other orders.
-func marketSpend(r *exchange.OrderRequest, price decimal.Decimal) decimal.Decimal {
-	if r.Side == exchange.Buy && r.Type == exchange.Market && r.QuoteAmount.IsZero() {
-		return exchange.Margin(price.Mul(r.Quantity), r.Leverage)
-	}
-	return r.QuoteAmount
 }
 
 // isDisplaced reports whether self-trade prevention has ended a limit order of the strategy after it had rested. One that
