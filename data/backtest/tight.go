@@ -58,12 +58,16 @@ func (r *run) noteOwnExits(changed []*strategy.Position) {
 		return
 	}
 	for _, p := range changed {
-		if p.Since != 0 || p.End != 0 || len(p.Orders) == 0 {
+		if p.Since != 0 || p.End != 0 {
+			continue
+		}
+		first := p.FirstEntry()
+		if first == nil {
 			continue
 		}
 		entry := r.feed.current.Price.Float()
-		if limit := p.Orders[0].Price; !limit.IsZero() {
-			entry = limit.RoughFloat64()
+		if !first.Price.IsZero() {
+			entry = first.Price.RoughFloat64()
 		}
 		r.ownStop.add(p.Stop, entry)
 		r.ownTarget.add(p.Orders[len(p.Orders)-1].Target, entry)

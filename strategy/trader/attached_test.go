@@ -12,7 +12,7 @@ import (
 
 const separateID = "0-0-s2t-2"
 
-func attachedStops(c *trader.LiveConfig) { c.SharedPosition, c.AttachedStops = true, true }
+func attachedStops(c *trader.LiveConfig) { c.SharedPosition, c.EntryStop = true, trader.StopAttached }
 
 // driveAttached returns a book that has sent an entry for 500 at 1 with leverage 5, which carries its stop.
 func driveAttached(t *testing.T) *driver {

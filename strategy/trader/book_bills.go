@@ -99,7 +99,7 @@ func (b Bills) noteStreamed(u *exchange.OrderUpdate) bool {
 func (b Bills) Postponed(bills []exchange.Bill) {
 	p := b.planner.ledger.positions.ofLot(0)
 	for _, bill := range bills {
-		if entry, stop := p.unknownEntry(); entry != nil && bill.Fill != nil && bill.Time >= lastFlat(entry, stop) {
+		if en := b.planner.entryOf(p); en.stage == entryUnknown && bill.Fill != nil && bill.Time >= en.lastFlat() {
 			b.noteFill(p, bill)
 		}
 	}
@@ -116,7 +116,7 @@ func (b Bills) noteFill(p *position, bill exchange.Bill) {
 		return
 	}
 	a.streamed = slices.Insert(a.streamed, at, bill)
-	if entry, _ := p.unknownEntry(); entry != nil {
+	if b.planner.entryOf(p).stage == entryUnknown {
 		a.wanted = true // see planner.followUnknownEntry
 	}
 }
@@ -159,7 +159,7 @@ func (b *Book) AddBill(now exchange.Micros, bill *exchange.Bill) bool {
 	}
 	b.now = now
 	p, known := b.ledger.positions.billed(bill, now)
-	if !known || p != nil && p.order(p.firedStop).Live() {
+	if !known || p != nil && p.firedStop().Live() {
 		return false
 	}
 	b.ledger.passBill(bill)
@@ -284,7 +284,7 @@ func (b *Book) settleOvertaking(p *position) {
 
 // writeOffEntry closes, at their entry price, contracts that never existed: their entry has closed an opposite position of the user.
 func (b *Book) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.Micros) {
-	entry := &p.Orders[slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Opens() && o.ExecutedQuantity.IsPositive() })]
+	entry := b.entryOf(p).order
 	price := entry.QuoteQuantity.DivRound(entry.ExecutedQuantity, 2*exchange.UnitPlaces)
 	b.ledger.addExcess(p, entry, quantity)
 	p.goneAt = 0

@@ -90,8 +90,24 @@
 // A perpetual's book has at most one position, and no remainder. "Buy" and "sell" mean an order's intent, to open or to close,
 // and "high" the best price: only executor.add converts an intent to the exchange's side. Entries and exits are market orders, and
 // closing orders are reduce-only. Only the stop rests. It stays until the position is flat, and the position ends once it is cancelled.
-// At an exchange, the stop precedes its entry (planner_stopfirst.go), and the book exits if it does not trigger (exitrules_passed.go).
-// There, the stop order also follows the trailing stop. Where a stop needs a position, the entry carries it (planner_attached.go).
+// At an exchange, the stop order also follows the trailing stop, and the book exits if it does not trigger (exitrules_passed.go).
 // Funding and liquidations arrive as bills; see Book.AddBill. At an exchange, the user can trade the same position:
 // planner_shared.go keeps exits from closing the user's contracts, and planner_excess.go books what a race has closed all the same.
+//
+// # Entries
+//
+// At an exchange, a perpetual's entry and its stop are committed in one step. The stop precedes the entry (planner_stopfirst.go), or
+// the entry carries it where a stop needs a position (planner_attached.go); see EntryStop. env.entryOf returns both orders, and derives
+// the entry's stage from them (entry.go). Only an entry with StopFirst waits, and only one with StopAttached can be unprotected.
+//
+//	            stop refused, or the price has moved
+//	waiting ─────────────────────────────────────────────────────────┐
+//	   │ stop open                                                   v
+//	   v                  ended: filled beside its stop, or refused
+//	 sent ────────────────────────────────────────────────────────> done
+//	 │ ^  │ filled, stop not confirmed              stop open or void ^ ^
+//	 │ │  └────────────────────────> unprotected ─────────────────────┘ │
+//	 v │ found, or its stop has fired                                   │
+//	unknown ────────────────────────────────────────────────────────────┘
+//	 no answer                        given up
 package trader

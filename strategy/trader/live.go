@@ -32,11 +32,8 @@ type LiveConfig struct {
 	SharedPosition bool
 	// BillsHaveOwnIDs reports whether the ids of bills are not the trade ids of their fills.
 	BillsHaveOwnIDs bool
-	// StopFirst reports whether a perpetual's entry is sent only after the exchange has accepted its stop. Such a stop works
-	// without a node, so it also follows the trailing stop.
-	StopFirst bool
-	// AttachedStops is like StopFirst, but the entry carries its stop; see exchange.AttachedStop.
-	AttachedStops bool
+	// EntryStop is how a perpetual's entry gets its stop order.
+	EntryStop EntryStop
 	// CancelReplace says that a Send action may cancel an order first; see exchange.Client.ReplaceOrder.
 	CancelReplace bool
 	// UnlockedStops reports whether the exchange accepts a stop order for coins that the account lacks.
@@ -66,8 +63,9 @@ func NewLive(c LiveConfig) Live {
 	b.cancelReplace = c.CancelReplace && !b.perpetual
 	b.shared = c.SharedPosition
 	b.ownBillIDs = c.BillsHaveOwnIDs
-	b.attachesStops = c.AttachedStops && b.perpetual
-	b.stopFirst = c.StopFirst && b.perpetual || b.attachesStops
+	if b.perpetual {
+		b.entryStop = c.EntryStop
+	}
 	b.feed.aggregate = c.AggregateTrades
 	if c.Explain {
 		b.latest = new(explained)

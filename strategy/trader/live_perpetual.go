@@ -66,7 +66,7 @@ func (b Live) Mark(now, asked exchange.Micros, there exchange.Position) {
 // user's fills.
 func (b Live) watchFirstStop(now, asked exchange.Micros, size decimal.Decimal) {
 	p := b.ledger.positions.ofLot(0)
-	if entry, _ := p.unknownEntry(); entry == nil || asked < p.account.asked {
+	if b.entryOf(p).stage != entryUnknown || asked < p.account.asked {
 		return
 	}
 	b.planner.bills.wanted = b.planner.bills.wanted || asked > p.account.asked

@@ -7,7 +7,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// With LiveConfig.AttachedStops, an entry and its stop are committed in one step, as in planner_stopfirst.go, and sent in one request.
+// With StopAttached, an entry and its stop are committed in one step, as in planner_stopfirst.go, and sent in one request.
 // The exchange creates the stop after the fill, which can fail.
 //
 //	the entry                    its stop
@@ -24,105 +24,88 @@ const (
 	refusedStopPause = exchange.Hour
 )
 
-// attachedStop returns a position's entry and the stop that it carries, or nil for both. p may be nil.
-func (e *env) attachedStop(p *position) (entry, stop *strategy.Order) {
-	if !e.attachesStops || p == nil || len(p.Orders) < 2 {
-		return nil, nil
-	}
-	entry, stop = &p.Orders[0], &p.Orders[1]
-	if stop.Opens() { // a recovery sorts by time
-		entry, stop = stop, entry
-	}
-	addedTogether := stop.Attempt == entry.Attempt && stop.SendBy == entry.SendBy
-	if !addedTogether || !stop.Type.HasStopPrice() {
-		return nil, nil
-	}
-	return entry, stop
-}
-
 func (e *env) isAttached(p *position, o *strategy.Order) bool {
-	_, stop := e.attachedStop(p)
-	return o == stop
+	return e.entryStop == StopAttached && e.entryOf(p).carries(o)
 }
 
 // companion returns the order that is sent in the same request as o: an entry's stop, or the other order of an OCO. It can be nil.
 func (e *env) companion(p *position, o *strategy.Order) *strategy.Order {
-	if entry, stop := e.attachedStop(p); o == entry {
-		return stop
+	if e.entryStop != StopAttached {
+		return p.order(o.Pair)
 	}
-	return p.order(o.Pair)
-}
-
-// expectsStop reports whether a position's attached stop is neither confirmed nor overdue.
-func (e *env) expectsStop(p *position) bool {
-	_, stop := e.attachedStop(p)
-	overdue := p.attachedBy != 0 && e.now >= p.attachedBy
-	return stop != nil && inFlight(stop) && !overdue
+	if en := e.entryOf(p); en.attached && o == en.order {
+		return en.stop
+	}
+	return nil
 }
 
 // endAttachedStop is called when an order has ended. If that is an entry without a fill, its stop ends too.
 func (x *executor) endAttachedStop(p *position, ended *strategy.Order) {
-	switch entry, stop := x.attachedStop(p); {
-	case ended != entry, !inFlight(stop), entry.ExecutedQuantity.IsPositive():
-	case entry.State == strategy.Missing:
-		x.transition(stop, strategy.Missing)
+	if x.entryStop != StopAttached {
+		return
+	}
+	switch en := x.entryOf(p); {
+	case !en.attached, ended != en.order, !inFlight(en.stop), ended.ExecutedQuantity.IsPositive():
+	case ended.State == strategy.Missing:
+		x.transition(en.stop, strategy.Missing)
 	default:
-		x.transition(stop, strategy.Void)
+		x.transition(en.stop, strategy.Void)
 	}
 }
 
 // mayBeAttached reports whether o is a stop that the exchange may yet create for its entry.
 func (e *env) mayBeAttached(p *position, o *strategy.Order) bool {
-	waits := e.isAttached(p, o) && inFlight(o)
-	return waits && (p.buying() || e.expectsStop(p))
+	en := e.entryOf(p)
+	waits := en.carries(o) && inFlight(o)
+	return waits && (en.order.Live() || en.expectsStop(e.now))
 }
 
 // revealsEntry reports whether an update shows the open stop of an entry that was given up, and is not booked yet.
 func (e *env) revealsEntry(p *position, o *strategy.Order, u *exchange.OrderUpdate) bool {
-	entry, stop := e.attachedStop(p)
-	appears := o == stop && o.State == strategy.Missing && !u.Status.Done()
-	return appears && CanFill(entry, e.now)
+	en := e.entryOf(p)
+	appears := en.carries(o) && o.State == strategy.Missing && !u.Status.Done()
+	return appears && CanFill(en.order, e.now)
 }
 
 // queryRevealedEntry asks for the entry in place of its stop, which would be cancelled as a late order. Reconcile lists it again.
 func (x *executor) queryRevealedEntry(p *position) {
-	entry, stop := x.attachedStop(p)
-	if !entry.Live() {
-		x.calls.request(Query, entry.ClientID, x.now)
+	en := x.entryOf(p)
+	if !en.order.Live() {
+		x.calls.request(Query, en.order.ClientID, x.now)
 	}
-	x.calls.end(stop.ClientID)
+	x.calls.end(en.stop.ClientID)
 }
 
 // noteFailedStop takes the id of an entry for which the exchange could not create the stop.
 func (b *Book) noteFailedStop(entryID string) {
 	p, _ := b.ledger.positions.find(entryID)
-	if _, stop := b.attachedStop(p); stop != nil && inFlight(stop) {
-		b.executor.void(p, stop)
-		b.orderEnded(p, stop)
+	if en := b.entryOf(p); en.attached && inFlight(en.stop) {
+		b.executor.void(p, en.stop)
+		b.orderEnded(p, en.stop)
 		b.finish(b.now)
 	}
 }
 
 // followAttachedStop queries the stop of an entry that has filled, and makes it unknown once it is overdue.
 func (b *Book) followAttachedStop(p *position) {
-	switch entry, stop := b.attachedStop(p); {
-	case stop == nil, stop.State == strategy.Open, isSettled(stop), entry.ExecutedQuantity.IsZero():
-	case p.attachedBy == 0:
-		p.attachedBy = b.now + attachTimeout
-		b.executor.calls.request(Query, stop.ClientID, b.now)
-	case b.now >= p.attachedBy && stop.State == strategy.Pending:
-		b.executor.unanswered(p, stop)
+	switch en := b.entryOf(p); {
+	case en.stage != entryUnprotected:
+	case en.attachedBy == 0:
+		en.attachedBy = b.now + attachTimeout
+		b.executor.calls.request(Query, en.stop.ClientID, b.now)
+	case b.now >= en.attachedBy && en.stop.State == strategy.Pending:
+		b.executor.unanswered(p, en.stop)
 		b.replan()
 	}
 }
 
 // attachmentDue returns when an attached stop becomes overdue, or Never.
 func (pl *planner) attachmentDue() exchange.Micros {
-	if !pl.attachesStops {
+	if pl.entryStop != StopAttached {
 		return Never
 	}
-	if p := pl.ledger.positions.ofLot(0); p != nil && p.attachedBy != 0 && pl.expectsStop(p) {
-		return p.attachedBy
+	if en := pl.entryOf(pl.ledger.positions.ofLot(0)); en.expectsStop(pl.now) && en.attachedBy != 0 {
+		return en.attachedBy
 	}
 	return Never
 }
@@ -132,17 +115,18 @@ func (p *position) noteRefusedStop(err error) {
 	refused := errors.Is(err, exchange.ErrOrderRejected) || errors.Is(err, exchange.ErrNoPosition)
 	rests := p.has(func(o *strategy.Order) bool { return o.State == strategy.Open && o.Type.HasStopPrice() })
 	if refused && !rests {
-		p.stopRefusal = err
+		p.entryNotes.stopRefusal = err
 	}
 }
 
 // closeWithoutStop closes a position that noteRefusedStop has marked.
 func (pl *planner) closeWithoutStop() {
 	p := pl.ledger.positions.ofLot(0)
-	if p == nil || p.stopRefusal == nil || !p.holding() {
+	if p == nil || p.entryNotes.stopRefusal == nil || !p.holding() {
 		return
 	}
 	pl.beginExit(p, strategy.ExitExchange)
-	p.ExitDecision = strategy.Decision{Time: pl.now, Price: pl.price, Action: strategy.StopRefused, Note: p.stopRefusal.Error()}.Bounded()
+	reason := p.entryNotes.stopRefusal.Error()
+	p.ExitDecision = strategy.Decision{Time: pl.now, Price: pl.price, Action: strategy.StopRefused, Note: reason}.Bounded()
 	pl.exit(p)
 }

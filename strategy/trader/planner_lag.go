@@ -20,8 +20,7 @@ type stopLag struct {
 }
 
 // LaggingStop returns the price of a perpetual's tightest stop order if that is looser than its stop, and otherwise 0.
-// stopFirst is LiveConfig.StopFirst or LiveConfig.AttachedStops.
-func LaggingStop(p *strategy.Position, exits *strategy.Exits, rules *exchange.Symbol, stopFirst bool) (resting decimal.Decimal) {
+func LaggingStop(p *strategy.Position, exits *strategy.Exits, rules *exchange.Symbol, entryStop EntryStop) (resting decimal.Decimal) {
 	if !p.Perpetual() || p.Held.Sign() <= 0 || p.Exit != "" {
 		return decimal.Zero
 	}
@@ -30,14 +29,14 @@ func LaggingStop(p *strategy.Position, exits *strategy.Exits, rules *exchange.Sy
 			resting = p.Tighter(resting, o.StopPrice)
 		}
 	}
-	if !p.Better(p.RoundStop(rules, p.RestingStop(exits, stopFirst)), resting) {
+	if !p.Better(p.RoundStop(rules, p.RestingStop(exits, entryStop.comesWithEntry())), resting) {
 		return decimal.Zero
 	}
 	return resting
 }
 
 func (e *env) laggingStop(p *position) decimal.Decimal {
-	return LaggingStop(&p.Position, &e.settings.Exits, &e.market.Symbol, e.stopFirst)
+	return LaggingStop(&p.Position, &e.settings.Exits, &e.market.Symbol, e.entryStop)
 }
 
 // watchLag updates the stopLag of a position at an exchange, and returns when it becomes a blocker.

@@ -18,19 +18,7 @@ type perpetualState struct {
 	exitRefused bool            // an exit has found nothing to reduce, and the bills have not been read since
 	goneAt      exchange.Micros // since when the account has had no contracts on its side, after such an exit; 0: it may have some
 	stopAside   bool            // see planner.setStopAside
-	heldEntry   string          // the client order id of the committed entry that waits for its stop; see LiveConfig.StopFirst
-	firedStop   string          // the client order id of a stop that has had to wait with its fills; see executor.awaitsEntry
-	attachedBy  exchange.Micros // when the attached stop is overdue; 0: its entry has not filled
-	stopRefusal error           // see noteRefusedStop
-}
-
-// holdsEntry reports whether o is the entry that waits for its stop.
-func (s *perpetualState) holdsEntry(o *strategy.Order) bool { return s.heldEntry == o.ClientID }
-
-// takeHeldEntry returns the id of the entry that waits for its stop, and ends the wait.
-func (s *perpetualState) takeHeldEntry() (clientID string) {
-	clientID, s.heldEntry = s.heldEntry, ""
-	return clientID
+	entryNotes  entryNotes
 }
 
 var errPerpetualPlan = errors.New("a perpetual has one position and only market orders: use lot 0 and no price")
@@ -184,16 +172,16 @@ func (pl *planner) unwind(late, open *position) (changed bool) {
 func (x *executor) maySendContracts(p *position, o *strategy.Order) bool {
 	switch {
 	case !o.Opens(): // the user may have closed contracts while the order was being committed
-		unknown, _ := p.unknownEntry()
-		precedesFill := p.heldEntry != "" || unknown != nil
+		stage := x.entryOf(p).stage
+		precedesFill := stage == entryWaiting || stage == entryUnknown
 		return !x.shared || precedesFill || !x.market.Symbol.Closing(p.ownHeld()).LessThan(o.OriginalQuantity)
-	case !x.stopFirst:
+	case x.entryStop == NoEntryStop:
 		return true
-	case !x.attachesStops && p.has(isPendingStop):
-		p.heldEntry = o.ClientID
+	case x.entryStop == StopFirst && p.has(isPendingStop):
+		x.entryOf(p).held = true
 		return false
 	}
-	err := x.checkFirstStop(p, o)
+	err := x.checkFirstStop(x.entryOf(p))
 	if err != nil {
 		x.entryFailed(p, o, err)
 	}
@@ -202,10 +190,10 @@ func (x *executor) maySendContracts(p *position, o *strategy.Order) bool {
 
 // finishContracts is the part of Book.finish for a perpetual.
 func (b *Book) finishContracts() {
-	if b.attachesStops {
+	if b.entryStop == StopAttached {
 		b.followAttachedStop(b.ledger.positions.ofLot(0))
 	}
-	if b.stopFirst {
+	if b.entryStop.comesWithEntry() {
 		b.releaseEntry()
 		b.planner.followUnknownEntry()
 	}

@@ -9,7 +9,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// With LiveConfig.StopFirst, a perpetual's entry and its stop are committed in one step. The stop is sent first, and the entry once the
+// With StopFirst, a perpetual's entry and its stop are committed in one step. The stop is sent first, and the entry once the
 // stop is open. After the fill, protect moves it to its exact price and size. If the entry ends without one, endIfFlat cancels it.
 //
 // While the entry's outcome is unknown, the account's position decides. The stop is absent while that is provably the user's. In doubt
@@ -28,7 +28,7 @@ func isPendingStop(o *strategy.Order) bool {
 
 // addFirstStop adds the stop that a position would have if its new entry were filled at the latest price.
 func (pl *planner) addFirstStop(p *position) {
-	entry := p.Orders[len(p.Orders)-1]
+	entry := *pl.entryOf(p).order // a copy, since the stop moves the orders
 	filled := position{Position: *p.Clone()}
 	filled.Apply(&exchange.Fill{Side: entry.Side, Price: pl.price, Quantity: entry.OriginalQuantity, Time: pl.now}, &pl.market.Symbol)
 	r := exchange.OrderRequest{Symbol: p.Symbol, Side: exchange.Sell, Type: exchange.StopLoss, Quantity: entry.OriginalQuantity}
@@ -39,105 +39,66 @@ func (pl *planner) addFirstStop(p *position) {
 	}
 }
 
-// termsOf returns the terms of an entry, or nil if that is nil. The price may move as far as the budget has slack.
-func termsOf(entry *strategy.Order) *exchange.Entry {
-	if entry == nil {
-		return nil
-	}
-	price := entry.Spend.Mul(decimal.NewFromInt(int64(entry.Leverage))).DivRound(entry.OriginalQuantity, 2*exchange.UnitPlaces)
-	slack := price.Mul(strategy.BudgetSlack)
-	terms := &exchange.Entry{Quantity: entry.OriginalQuantity, Leverage: entry.Leverage, MaxPrice: price.Add(slack)}
-	if entry.Short {
-		terms.MinPrice = price.Sub(slack)
-	}
-	return terms
-}
-
 var errNoFirstStop = fmt.Errorf("%w: it has not confirmed the stop order, without which no position is opened", exchange.ErrUnavailable)
 
 // checkFirstStop returns an error unless an entry's stop is open or attached, and the price has neither passed that nor moved too far.
-func (x *executor) checkFirstStop(p *position, entry *strategy.Order) error {
-	stop := p.Last(exchange.Sell, strategy.StopLeg)
-	attached := x.expectsStop(p) && !stop.Canceling
+func (x *executor) checkFirstStop(en entry) error {
+	attached := en.expectsStop(x.now) && !en.stop.Canceling
 	switch reason := x.market.Symbol.Refuses(exchange.Buy); {
 	case reason != "": // since the entry was planned
 		return fmt.Errorf("%w: %s", exchange.ErrOrderRejected, reason)
-	case !attached && !isUntouched(stop):
+	case !attached && !isUntouched(en.stop):
 		return errNoFirstStop
-	case !p.Better(x.price, stop.StopPrice):
+	case !en.order.Better(x.price, en.stop.StopPrice):
 		return exchange.ErrPriceMoved
 	default:
-		return termsOf(entry).CheckPrice(x.price)
+		return en.terms().CheckPrice(x.price)
 	}
 }
 
 // releaseEntry sends or voids an entry whose stop is no longer pending.
 func (b *Book) releaseEntry() {
 	p := b.ledger.positions.ofLot(0)
-	if p == nil || p.heldEntry == "" || p.has(isPendingStop) {
+	en := b.entryOf(p)
+	if en.stage != entryWaiting || p.has(isPendingStop) {
 		return
 	}
-	entry := p.order(p.takeHeldEntry())
-	entry.Time = b.now // send checks the price, so the decision is not stale
-	if b.executor.send(p, entry) {
-		b.orderEnded(p, entry)
+	en.held = false
+	en.order.Time = b.now // send checks the price, so the decision is not stale
+	if b.executor.send(p, en.order) {
+		b.orderEnded(p, en.order)
 	}
 }
 
-// unknownEntry returns an entry whose outcome is unknown, and its latest stop, or nil.
-func (p *position) unknownEntry() (entry, stop *strategy.Order) {
-	if p == nil || p.Since != 0 || p.firedStop != "" {
-		return nil, nil
-	}
-	at := slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Opens() && isUnknown(&o) })
-	stop = p.Last(exchange.Sell, strategy.StopLeg)
-	if at < 0 || stop == nil {
-		return nil, nil
-	}
-	return &p.Orders[at], stop
-}
-
-// doubtfulEntry is unknownEntry, but returns nil unless the stop can still trigger.
-func (p *position) doubtfulEntry() (entry, stop *strategy.Order) {
-	entry, stop = p.unknownEntry()
-	if !stop.Live() || stop.Canceling {
-		return nil, nil
-	}
-	return entry, stop
-}
-
-// lastFlat returns when the symbol last had no position: at an entry's first stop, or at the entry if the stop is a later one.
-func lastFlat(entry, stop *strategy.Order) exchange.Micros { return min(stop.Time, entry.Time) }
-
-// isUsersOnly reports whether the account's position is exactly what the user has traded since lastFlat. The size alone proves nothing:
+// isUsersOnly reports whether the account's position is exactly what the user has traded since entry.lastFlat. The size alone proves nothing:
 // the user may have closed a part of the entry.
-func (a *accountView) isUsersOnly(entry, stop *strategy.Order) bool {
+func (a *accountView) isUsersOnly(en entry) bool {
 	var traded decimal.Decimal
 	var latest exchange.Micros
 	for _, bill := range a.streamed {
-		if bill.Time >= lastFlat(entry, stop) {
-			_, traded = divide(entry.Terms, &exchange.Bill{Fill: bill.Fill, Manual: true}, decimal.Zero, traded)
+		if bill.Time >= en.lastFlat() {
+			_, traded = divide(en.order.Terms, &exchange.Bill{Fill: bill.Fill, Manual: true}, decimal.Zero, traded)
 			latest = max(latest, bill.Time)
 		}
 	}
-	if !a.size.LessThan(entry.OriginalQuantity) { // a read that lags could show the entry in place of these fills
+	if !a.size.LessThan(en.order.OriginalQuantity) { // a read that lags could show the entry in place of these fills
 		latest += positionLag
 	}
-	return stop.State == strategy.Open && a.asked > latest && a.size.Equal(traded)
+	return en.stop.State == strategy.Open && a.asked > latest && a.size.Equal(traded)
 }
 
 // followUnknownEntry cancels the stop of an entry whose outcome is unknown if it could only close the user's contracts. It puts the stop
 // back once those are gone. An entry that arrives meanwhile gets a new stop.
 func (pl *planner) followUnknownEntry() {
 	p := pl.ledger.positions.ofLot(0)
-	entry, stop := p.unknownEntry()
-	if entry == nil {
+	en := pl.entryOf(p)
+	if en.stage != entryUnknown {
 		return
 	}
-	a := &p.account
+	a, stop := &p.account, en.stop
 	isCanceled := stop.Status == exchange.Canceled && a.asked > stop.UpdateTime
 	switch {
-	case a.size.IsPositive() && a.isUsersOnly(entry, stop):
+	case a.size.IsPositive() && a.isUsersOnly(en):
 		pl.executor.cancel(stop)
 	case !a.size.IsPositive() && isCanceled && p.Better(pl.price, stop.StopPrice):
 		r := exchange.OrderRequest{Symbol: p.Symbol, Side: exchange.Sell, Type: exchange.StopLoss, Quantity: stop.OriginalQuantity}
@@ -148,12 +109,13 @@ func (pl *planner) followUnknownEntry() {
 
 // mayHaveFilled reports whether o is an entry that the account may hold although the exchange denies it. Its stop must then stay.
 func (x *executor) mayHaveFilled(p *position, o *strategy.Order) bool {
-	entry, stop := p.doubtfulEntry()
+	en := x.entryOf(p)
+	isInDoubt := x.entryStop.comesWithEntry() && en.inDoubt() && o == en.order
 	holds := func(earlier *position) bool { return !earlier.Held.IsZero() } // its exit waits for this entry; see planner.unwind
-	if !x.stopFirst || entry != o || slices.ContainsFunc(x.ledger.positions.ended, holds) {
+	if !isInDoubt || slices.ContainsFunc(x.ledger.positions.ended, holds) {
 		return false
 	}
-	if x.expectsStop(p) { // giving it up cancels nothing
+	if en.expectsStop(x.now) { // giving it up cancels nothing
 		return false
 	}
 	a := &p.account
@@ -161,13 +123,14 @@ func (x *executor) mayHaveFilled(p *position, o *strategy.Order) bool {
 		a.wanted = true
 		return true
 	}
-	return a.size.IsPositive() && !a.isUsersOnly(entry, stop)
+	return a.size.IsPositive() && !a.isUsersOnly(en)
 }
 
 // mayProtect reports whether o is the open stop of an entry that the account may hold. It is not given up, which would cancel it.
-func (p *position) mayProtect(o *strategy.Order) bool {
-	_, stop := p.doubtfulEntry()
-	return o == stop && o.State == strategy.Open && p.account.size.IsPositive()
+func (e *env) mayProtect(p *position, o *strategy.Order) bool {
+	en := e.entryOf(p)
+	isItsStop := en.inDoubt() && o == en.stop
+	return isItsStop && o.State == strategy.Open && p.account.size.IsPositive()
 }
 
 // awaitsEntry reports whether an update shows that a stop has closed contracts whose entry is not booked yet, as after a takeover, or may
@@ -187,17 +150,21 @@ func (x *executor) awaitsEntry(p *position, o *strategy.Order, u *exchange.Order
 			x.calls.request(Query, entry.ClientID, max(x.now, u.UpdateTime+billDelay)) // see positionSet.billed
 		}
 	}
-	p.firedStop = o.ClientID
+	p.entryNotes.firedStop = o.ClientID
 	x.calls.request(Query, o.ClientID, x.now)
 	x.calls.of(o.ClientID).retry(x.now)
 	return true
 }
 
+// firedStop returns the stop whose fills awaitsEntry has made wait, or nil.
+func (p *position) firedStop() *strategy.Order { return p.order(p.entryNotes.firedStop) }
+
 // voidStopOfRefusedEntry ends a stop that the previous owner has not sent, because the log refused its entry. It reports whether it has.
 func (x *executor) voidStopOfRefusedEntry(p *position) bool {
-	if !p.Perpetual() || len(p.Orders) != 2 || p.Orders[0].Refused == nil || !isPendingStop(&p.Orders[1]) {
+	en := x.entryOf(p)
+	if en.stop == nil || en.order.Refused == nil || !isPendingStop(en.stop) {
 		return false
 	}
-	x.void(p, &p.Orders[1])
+	x.void(p, en.stop)
 	return true
 }

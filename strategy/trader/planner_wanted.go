@@ -236,8 +236,8 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 	}
 	closing := p.has(isActiveMarketSale) || p.account.checkBy != 0
 	awaitsEntry := p.filling(pl.now)
-	if pl.attachesStops && want.live == nil {
-		awaitsEntry = pl.expectsStop(p)
+	if pl.entryStop == StopAttached && want.live == nil {
+		awaitsEntry = pl.entryOf(p).expectsStop(pl.now)
 	}
 	if closing || held.IsZero() || awaitsEntry {
 		return wanted

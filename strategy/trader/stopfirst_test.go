@@ -11,7 +11,7 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-func stopFirst(c *trader.LiveConfig) { c.SharedPosition, c.StopFirst = true, true }
+func stopFirst(c *trader.LiveConfig) { c.SharedPosition, c.EntryStop = true, trader.StopFirst }
 
 // driveFirstStop returns a book that wants to be long 500 at 1 with leverage 5, and has sent the stop for that.
 func driveFirstStop(t *testing.T) *driver {

@@ -332,7 +332,7 @@ func (ps *Positions) uncovered(ctx context.Context, others []cluster.Peer) ([]*a
 		owner, m := ps.member.State().Assignments[p.Symbol].Node, markets[p.Symbol]
 		book := m.book(p.Book)
 		traits := ps.traits()
-		lagging := trader.LaggingStop(&p.Position, &book.Exits, &m.Rules, traits.EarlyStops || traits.AttachedStops)
+		lagging := trader.LaggingStop(&p.Position, &book.Exits, &m.Rules, trader.EntryStopOf(traits.AccountTraits))
 		covered := p.Covered(&m.Rules, p.AveragePrice()) && lagging.IsZero()
 		return slices.ContainsFunc(others, func(peer cluster.Peer) bool { return peer.Name == owner }) ||
 			p.Protection.State == strategy.NoStopLoss || !p.HasStopLoss(&book.Exits) || covered

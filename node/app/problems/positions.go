@@ -166,15 +166,16 @@ func byHand(symbol, release string) string {
 // order, so nothing bounds its price once it is sent.
 func largeEntryIssues(open []Position) (issues []api.Issue) {
 	for _, p := range open {
-		at := slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.Spend.IsPositive() && o.ExecutedQuantity.IsPositive() })
-		if !p.Perpetual() || at < 0 || !p.Margin().GreaterThan(p.Orders[at].Spend.Mul(decimal.New(102, -2))) {
+		entry := p.LastEntry()
+		hasPlannedMargin := p.Perpetual() && entry != nil && entry.Spend.IsPositive()
+		if !hasPlannedMargin || !p.Margin().GreaterThan(entry.Spend.Mul(decimal.New(102, -2))) {
 			continue
 		}
 		issues = append(issues, api.Issue{Severity: api.Warning, Kind: api.IssueLargeEntry, Symbol: p.Symbol, Since: p.Since,
 			Subject: api.PositionSubject(p.Book, p.Number),
 			Text: fmt.Sprintf("Position %s has a margin of %s instead of %s, because the price jumped during its entry. "+
 				"If that is too much risk, use 'hedgehog position close %[1]s'.",
-				fmt.Sprintf("%s/%s/%d", p.Symbol, p.Book, p.Number), human.Money(p.Margin()), human.Money(p.Orders[at].Spend))})
+				fmt.Sprintf("%s/%s/%d", p.Symbol, p.Book, p.Number), human.Money(p.Margin()), human.Money(entry.Spend))})
 	}
 	return issues
 }
