@@ -7,9 +7,9 @@ maintainer: Hedgehog contributors <hedgehog@localhost>
 license: Apache-2.0
 description: |
   trading bot that keeps trading when a server dies
-  Hedgehog trades spot markets at Binance and OKX, also with play money.
-  Several nodes form a cluster: when one dies, the others take over its symbols
-  and open orders within seconds.
+  Hedgehog trades spot markets and perpetual futures at Binance and OKX, also
+  with play money. Several nodes form a cluster: when one dies, the others take
+  over its symbols and open orders within seconds.
 depends:
   - ca-certificates
   - systemd | systemd-standalone-sysusers | systemd-sysusers
