@@ -1,17 +1,13 @@
 // The settings of a book while the user edits them, and the resulting changes.
 
-import { type Book, exitFields, type Limits, type Param, type ScriptExits, type Strategy } from "./api.gen";
+import { type Book, exitFields, type FormField, type Limits, type ScriptExits, type Strategy } from "./api.gen";
 import { compare, group, isDecimal, multiply, sign, trim } from "./decimal";
 import { isPerpetual, lengthName, percent } from "./format";
 import { lengths } from "./series";
 import { fieldName, reword } from "./wording";
 
 /** A field of the form: a parameter of the strategy, or a setting that all strategies have. */
-export interface Field {
-  name: string;
-  help: string;
-  unit: Param["unit"] | "duration" | "table";
-  default: string;
+export interface Field extends FormField {
   initial?: string;
   low?: string;
   high?: string;
