@@ -8,7 +8,9 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"hedgehog/node/api/access"
@@ -361,17 +363,45 @@ func TestTokensAreRandomAndHidden(t *testing.T) {
 }
 
 func TestWaitForToken(t *testing.T) {
-	h := newHarness()
-	h.WaitForToken(t.Context(), access.HashOf(secretOf(access.Read)), true)
-	h.WaitForToken(t.Context(), access.HashOf("hh_other"), false)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		h.WaitForToken(t.Context(), access.HashOf("hh_other"), true)
-	}()
-	h.SetTokens(append(tokensOf(access.Admin), access.Token{Name: "other", Role: access.Read, Hash: access.HashOf("hh_other")}), true)
-	<-done
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	h.WaitForToken(ctx, access.HashOf("hh_none"), true)
+	admin := access.HashOf(secretOf(access.Admin))
+	for _, c := range []struct {
+		name          string
+		present       bool
+		before, after []access.Token // without after, the context is canceled
+	}{
+		{"added", true, tokensOf(access.Read), tokensOf(access.Admin)},
+		{"removed", false, tokensOf(access.Admin), tokensOf(access.Read)},
+		{"canceled", true, tokensOf(access.Read), nil},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				h := newHarness()
+				h.SetTokens(c.before, true)
+				h.WaitForToken(t.Context(), admin, !c.present) // that is already so; synctest fails the test if it blocks
+				ctx, cancel := context.WithCancel(t.Context())
+				defer cancel()
+				var returned atomic.Bool
+				go func() {
+					h.WaitForToken(ctx, admin, c.present)
+					returned.Store(true)
+				}()
+				expect := func(want bool, when string) {
+					t.Helper()
+					synctest.Wait()
+					if returned.Load() != want {
+						t.Fatalf("%s: has returned %t, want %t", when, !want, want)
+					}
+				}
+				expect(false, "before a change")
+				h.SetTokens(append(tokensOf(access.Trade), c.before...), true)
+				expect(false, "after another token was added")
+				if c.after == nil {
+					cancel()
+				} else {
+					h.SetTokens(c.after, true)
+				}
+				expect(true, "at the end")
+			})
+		})
+	}
 }
