@@ -229,6 +229,8 @@
 //
 //   - stop-first: when an entry is accepted, its stop is open, unless the exchange has ended that before the node could know,
 //     or accepts the entry over a minute late. At OKX, each entry carries its stop, and seeds let that fail or appear late.
+//   - own-contracts: no order closes the user's contracts, except in a race that is alerted. If the user opens some while an entry is
+//     awaited, futures_yield_test.go decides for both rules: the stop yields, and is back once those are gone or the entry is filled.
 //   - enters-flat, exit-reduces: an entry finds no position and no other order, and an exit only reduces.
 //   - enters-listed: a node that has read the announcement of a delisting sends no entry.
 //

@@ -16,7 +16,7 @@ import (
 	"hedgehog/node"
 )
 
-// entryRun is a run at OKX's futures in which a portfolio opens positions.
+// entryRun is a run with a futures account in which a portfolio opens positions.
 type entryRun struct {
 	*matrixRun
 	symbol  string        // the first one
@@ -24,8 +24,8 @@ type entryRun struct {
 }
 
 // runEntries forms a cluster 250 ms from the exchange, and calls steps.
-func runEntries(t *testing.T, nodes, symbols int, steps func(*entryRun)) {
-	useProtocol(t, okxFutures)
+func runEntries(t *testing.T, p protocolName, nodes, symbols int, steps func(*entryRun)) {
+	useProtocol(t, p)
 	defer func(before time.Duration) { *distance = before }(*distance)
 	*distance = 250 * time.Millisecond
 	result := runWorld(t, 1, timelineWriter(), func(w *world) error {
@@ -76,10 +76,15 @@ func (r *entryRun) repeatPrice(ctx context.Context) {
 	}
 }
 
-// enter starts the portfolio, and returns before the answer to its entry has left the exchange.
-func (r *entryRun) enter() {
+// startPortfolio asks for a long position with a stop at 95.
+func (r *entryRun) startPortfolio() {
 	settings := fields{"budget": "1000", "leverage": 2, "stop_loss": "0.05"}
 	r.insist(http.MethodPost, "/baskets/p/start", fields{"weights": fields{r.symbol: "0.5"}, "trading": settings}, nil)
+}
+
+// enter starts the portfolio, and returns before the answer to its entry has left the exchange.
+func (r *entryRun) enter() {
+	r.startPortfolio()
 	select {
 	case <-r.entered:
 	case <-time.After(time.Minute):
@@ -114,7 +119,7 @@ func (r *entryRun) awaitFlat() {
 }
 
 func TestPositionHasItsStopIfTheOnlyNodeDiesDuringTheEntry(t *testing.T) {
-	runEntries(t, 1, 1, func(r *entryRun) {
+	runEntries(t, okxFutures, 1, 1, func(r *entryRun) {
 		r.enter()
 		r.kill(r.owner)
 		time.Sleep(time.Second)
@@ -126,7 +131,7 @@ func TestPositionHasItsStopIfTheOnlyNodeDiesDuringTheEntry(t *testing.T) {
 
 func TestThreeNodesKeepAPositionAtOKXThroughAKill(t *testing.T) {
 	for _, after := range []time.Duration{0, 5 * time.Second} {
-		runEntries(t, 3, 1, func(r *entryRun) {
+		runEntries(t, okxFutures, 3, 1, func(r *entryRun) {
 			r.enter()
 			time.Sleep(after)
 			r.kill(r.owner)
@@ -136,7 +141,7 @@ func TestThreeNodesKeepAPositionAtOKXThroughAKill(t *testing.T) {
 }
 
 func TestFailedAttachedStopIsReplaced(t *testing.T) {
-	runEntries(t, 1, 1, func(r *entryRun) {
+	runEntries(t, okxFutures, 1, 1, func(r *entryRun) {
 		r.venue.changeFaults(func(f *binanceserver.Faults) { f.AttachedStopsFail = true })
 		r.enter()
 		time.Sleep(time.Second)
@@ -145,7 +150,7 @@ func TestFailedAttachedStopIsReplaced(t *testing.T) {
 }
 
 func TestPositionWithoutAStopIsClosedWithAnAlert(t *testing.T) {
-	runEntries(t, 1, 1, func(r *entryRun) {
+	runEntries(t, okxFutures, 1, 1, func(r *entryRun) {
 		r.venue.changeFaults(func(f *binanceserver.Faults) { f.AttachedStopsFail, f.StopsRefused = true, true })
 		r.enter()
 		r.awaitFlat()
@@ -161,7 +166,7 @@ func TestManyEntriesAtOnceGetThroughTheRateLimitOfOKX(t *testing.T) {
 	if testing.Short() {
 		t.Skip("simulates a cluster with 20 symbols")
 	}
-	runEntries(t, 3, 20, func(r *entryRun) {
+	runEntries(t, okxFutures, 3, 20, func(r *entryRun) {
 		weights := fields{}
 		for _, symbol := range r.symbols {
 			weights[symbol] = "0.04"

@@ -42,6 +42,7 @@ type contracts struct {
 
 	stops       []*stopOrder
 	entries     map[positionID]entryState
+	contested   []*contestedEntry
 	orderFailed time.Duration            // when an exit has last failed, or an entry has had no answer; the next exit can wait
 	announced   time.Duration            // when its delisting was; 0: it was not
 	informed    map[string]time.Duration // when nodes have read that, by name
@@ -159,6 +160,7 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 		delete(c.open, e.ClientOrderID)
 	}
 	a.followStops(c, &e)
+	a.followContests(c, &e)
 }
 
 // noteExchangeInfo takes a node's answer to a request for the exchange info that began at a time.

@@ -17,7 +17,7 @@ import (
 )
 
 // ownContracts: the cluster's orders close none of the user's contracts. The only exemption is a race with another fill, which
-// no node could know of in time. It must be alerted.
+// no node could know of in time. It must be alerted. The stop of an awaited entry yields to them; see stopDuty.
 const ownContracts checkertest.Rule = "own-contracts"
 
 const (
@@ -112,21 +112,31 @@ func (a *futuresAccount) follow(node string, r *http.Request, o sentOrder) (done
 // raced reports whether no node could have prevented an overreach. A market order must have been sent right after its rival, or
 // beside a failed read: a failover is no excuse. A stop must have triggered before the nodes had reactBound without a fault.
 func (a *futuresAccount) raced(o *overreach) bool {
-	spans := slices.DeleteFunc(slices.Clone(a.blindSpans), func(s blindSpan) bool { return s.symbol != "" && s.symbol != o.Symbol })
+	spans := a.spansOf(o.Symbol)
 	switch {
 	case o.entry:
 		return o.sent < o.rival+raceBound
 	case !o.Type.HasStopPrice():
 		return o.sent < o.rival+reactBound || slices.ContainsFunc(spans, func(s blindSpan) bool { return s.read && s.from <= o.sent && o.sent <= s.to })
 	}
+	return o.filled < a.calmUntil(o.Symbol, o.rival, reactBound)
+}
+
+// spansOf returns the blind spans of a symbol, by their start.
+func (a *futuresAccount) spansOf(symbol string) []blindSpan {
+	spans := slices.DeleteFunc(slices.Clone(a.blindSpans), func(s blindSpan) bool { return s.symbol != "" && s.symbol != symbol })
 	slices.SortFunc(spans, func(a, b blindSpan) int { return int(a.from - b.from) })
-	calm := o.rival
-	for _, s := range spans {
-		if s.from < calm+reactBound {
-			calm = max(calm, s.to)
+	return spans
+}
+
+// calmUntil returns the end of the first period of length d after a time in which a symbol has no blind span.
+func (a *futuresAccount) calmUntil(symbol string, from, d time.Duration) time.Duration {
+	for _, s := range a.spansOf(symbol) {
+		if s.from < from+d {
+			from = max(from, s.to)
 		}
 	}
-	return o.filled < calm+reactBound
+	return from + d
 }
 
 // judgeOverreaches applies ownContracts to the fills that have closed the user's contracts, at the end of a run.

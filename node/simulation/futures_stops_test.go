@@ -17,7 +17,7 @@ import (
 // The rules about the stops of a futures account.
 const (
 	// stopFirst: when an entry is accepted, its stop is open, unless the exchange has ended that while the entry was on its way.
-	// At OKX, the entry carries its stop instead.
+	// A stop that has yielded to the user's contracts follows the fill; see stopDuty. At OKX, the entry carries its stop instead.
 	stopFirst checkertest.Rule = "stop-first"
 	// stopEnds: no stop outlives its position, or the end of its entry, by 30 seconds in which a node reaches the exchange.
 	stopEnds checkertest.Rule = "stop-ends"
@@ -43,6 +43,7 @@ type stopOrder struct {
 	accepted         time.Duration
 	lost             time.Duration // when the exchange or the user has ended it; 0: they have not
 	orphaned, passed timer
+	contest
 }
 
 // entryState is what has become of a position's entry. The zero value is an entry that may still arrive.
@@ -92,7 +93,12 @@ func (a *futuresAccount) checkStopFirst(c *contracts, id trader.OrderID, e *sim.
 		return s.position == positionOf(id) && s.lost != 0 && a.sighted(e.Symbol, s.lost, sent) <= a.w.line.most()+tradeLag
 	})
 	givenUp := sent != 0 && a.w.now() > sent+outcomeWait // as in checkertest; the rule protected still applies to its position
-	a.expect(stopFirst, overtaken || givenUp, slices.ContainsFunc(c.stopsOf(positionOf(id)), covers), e)
+	if overtaken || givenUp {
+		a.w.applies(stopFirst, true)
+		return
+	}
+	yielded := a.admitContested(c, positionOf(id), e)
+	a.expect(stopFirst, false, yielded || slices.ContainsFunc(c.stopsOf(positionOf(id)), covers), e)
 }
 
 // sighted returns how much of a period was outside of all blind spans of a symbol.
@@ -130,6 +136,7 @@ func (a *futuresAccount) lookAtStops(symbol string, last, mark float64) {
 		mayWait := now < c.orderFailed+deadlineError+outcomeWait && c.orderFailed != 0
 		a.limit(passedExits, &s.passed, watched && state == entryHeld && beyond && !mayWait, passedBound, s, "has been passed without an exit")
 	}
+	a.lookAtContests(c, last)
 }
 
 // limit fails a rule if a condition of a stop lasts beyond a bound.
@@ -148,7 +155,7 @@ func (a *futuresAccount) waits() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return slices.ContainsFunc(slices.Collect(maps.Values(a.symbols)), func(c *contracts) bool {
-		return slices.ContainsFunc(c.stops, func(s *stopOrder) bool {
+		return len(c.contested) > 0 || slices.ContainsFunc(c.stops, func(s *stopOrder) bool {
 			return c.open[s.ClientOrderID] && (c.entries[s.position] != entryHeld || s.passed != 0)
 		})
 	})
