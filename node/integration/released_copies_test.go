@@ -1,7 +1,6 @@
 package integration_test
 
 import (
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"net"
@@ -18,7 +17,6 @@ import (
 	"hedgehog/node/member/backup"
 	"hedgehog/storage"
 	"hedgehog/storage/releasedtest"
-	"hedgehog/storage/storagetest"
 )
 
 // withoutCopies are the releases that were recorded without a backup and a snapshot of their last state.
@@ -88,11 +86,7 @@ func describeReplicated(t *testing.T, dir string) string {
 	}
 	defer db.Close()
 	replicated, _, _ := strings.Cut(describeStored(t, db), "\norders: ")
-	text, err := json.Marshal(storagetest.Positions(t, db, ""))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return replicated + "\n" + string(text)
+	return replicated + "\n" + readPositions(t, dir)
 }
 
 // copyOften makes a node write a backup and a snapshot within two minutes of each change, and drop the log before it.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
+	"fmt"
 	"io"
 	"io/fs"
 	"maps"
@@ -26,6 +27,7 @@ import (
 	"hedgehog/storage"
 	"hedgehog/storage/market"
 	"hedgehog/storage/releasedtest"
+	"hedgehog/storage/storagetest"
 	"hedgehog/strategy"
 )
 
@@ -56,12 +58,7 @@ func TestReleasedDataGoesOn(t *testing.T) {
 	for _, name := range chosenReleases(t) {
 		t.Run(name, func(t *testing.T) {
 			dir := releasedtest.Unpack(t, name)
-			stored, last := readStored(t, dir)
-			for i, want := range strings.Split(readText(t, filepath.Join(dir, "stored.txt")), "\n") {
-				if got := strings.Split(stored, "\n"); i >= len(got) || got[i] != want {
-					t.Fatalf("stored:\n%s\nwant line %d to be\n%s", stored, i+1, want)
-				}
-			}
+			last := checkReleasedDatabase(t, dir)
 			synctest.Test(t, func(t *testing.T) {
 				time.Sleep(time.Until(last.Time().Add(time.Hour)))
 				goOn(t, dir, false)
@@ -69,6 +66,53 @@ func TestReleasedDataGoesOn(t *testing.T) {
 			checkArchives(t, dir)
 		})
 	}
+}
+
+// positionsFile has all fields of a node's positions, as JSON. Releases before 0.14 have none.
+const positionsFile = "positions.json"
+
+// recordDatabase describes the database of the node in dir, for checkReleasedDatabase.
+func recordDatabase(t *testing.T, dir string) {
+	t.Helper()
+	stored, _ := readStored(t, dir)
+	writeFile(t, filepath.Join(dir, "stored.txt"), stored)
+	writeFile(t, filepath.Join(dir, positionsFile), readPositions(t, dir))
+}
+
+// checkReleasedDatabase checks that the database of the node in dir lacks nothing that its release has described.
+// It returns the time of the last order.
+func checkReleasedDatabase(t *testing.T, dir string) (last exchange.Micros) {
+	t.Helper()
+	stored, last := readStored(t, dir)
+	for i, want := range strings.Split(readText(t, filepath.Join(dir, "stored.txt")), "\n") {
+		if got := strings.Split(stored, "\n"); i >= len(got) || got[i] != want {
+			t.Fatalf("stored:\n%s\nwant line %d to be\n%s", stored, i+1, want)
+		}
+	}
+	if path := filepath.Join(dir, positionsFile); isRecorded(t, path) {
+		for _, d := range contentDifferences("positions", parseContent(readPositions(t, dir)), parseContent(readText(t, path))) {
+			t.Error(d)
+		}
+	}
+	return last
+}
+
+// isRecorded reports whether a release's recording has a file.
+func isRecorded(t *testing.T, path string) bool {
+	t.Helper()
+	_, err := os.Stat(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		t.Fatal(err)
+	}
+	return err == nil
+}
+
+// readPositions returns the positions of the node in dir as JSON.
+func readPositions(t *testing.T, dir string) string {
+	t.Helper()
+	db := orFail(storage.OpenReadOnly(t.Context(), filepath.Join(dir, "data", "hedgehog.db")))(t)
+	defer db.Close()
+	return string(orFail(json.Marshal(storagetest.Positions(t, db, "")))(t))
 }
 
 // readStored describes the database of the node in dir, and returns the time of its last order.
@@ -120,8 +164,7 @@ func recordData(t *testing.T, name string) {
 		writeFile(t, filepath.Join(dir, "token"), token+"\n")
 		n.change(t, token, http.MethodPost, "/api/v1/strategies", `{"name":"idle","source":"timeframe = \"1m\"\ndef decide(m): pass"}`)
 		n.change(t, token, http.MethodPost, "/api/v1/strategies", `{"name":"average","source":`+strconv.Quote(seriesScript)+`}`)
-		n.change(t, token, http.MethodPut, "/api/v1/limits",
-			`{"assets":{"USDT":{"budget":"5000","daily_loss":"300"}},"distance":"0.5","brake":30,"leverage":4}`)
+		n.setLimits(t, token, 0)
 		for _, change := range []string{
 			`BTCUSDT {"collect_trade_events":true,"collect_orders":true,"collect_ohlc":true,"aggregating":true}`,
 			`BTCUSDT {"streaming":true,"book":"naive","trading":{"status":"on","params":{"profit_target":"0.003"}}}`,
@@ -141,12 +184,14 @@ func recordData(t *testing.T, name string) {
 		n.change(t, token, http.MethodPost, "/api/v1/baskets/top/start", `{"top":2,"hold":1,"without":["BTC"],"trading":{"strategy":"trend","budget":"100"}}`)
 		n.change(t, token, http.MethodPost, "/api/v1/baskets/top/stop", "")
 		n.change(t, token, http.MethodPost, "/api/v1/baskets/core/start", portfolioSettings)
-		n.change(t, token, http.MethodPost, "/api/v1/baskets/core/secret", "")
+		n.recordSecret(t, token, filepath.Join(dir, formerSecretFile))
+		n.recordSecret(t, token, filepath.Join(dir, secretFile))
 		n.signal(t, token, linkSignal)
 		n.checkHeldXRP(t, 0)
 		n.signal(t, token, doneSignal)
 		n.checkHeldXRP(t, 300)
 		n.recordOwnExits(t, token)
+		n.recordCutPurchase(t, token)
 		n.recordBacktest(t, token, dir)
 		n.change(t, token, http.MethodPost, "/api/v1/halt", `{"level":"halt"}`)
 		n.signal(t, token, waitingSignal)
@@ -154,9 +199,16 @@ func recordData(t *testing.T, name string) {
 		time.Sleep(3 * time.Minute) // for a backup and a snapshot
 	})
 	keepLatestBackup(t, dir)
-	stored, _ := readStored(t, dir)
-	writeFile(t, filepath.Join(dir, "stored.txt"), stored)
+	recordDatabase(t, dir)
+	recordFutures(t, filepath.Join(dir, futuresDir))
 	releasedtest.Pack(t, dir, filepath.Join("..", "..", "storage", "releasedtest"), name)
+}
+
+// setLimits sets all risk limits, with a reserve in USDT. The account begins with 100,000.
+func (s *solitaryNode) setLimits(t *testing.T, token string, reserve int) {
+	t.Helper()
+	const limits = `{"assets":{"USDT":{"budget":"20000","daily_loss":"300","reserve":"%d"}},"distance":"0.5","brake":30,"leverage":4}`
+	s.change(t, token, http.MethodPut, "/api/v1/limits", fmt.Sprintf(limits, reserve))
 }
 
 // recordOwnExits gives two positions their own stop and target, and sells a part of each: by requests, and by signals.
@@ -228,7 +280,7 @@ func lastOrder(t *testing.T, db *storage.DB) exchange.Micros {
 
 // goOn trades on with what is stored in dir, which may have been restored from a backup.
 func goOn(t *testing.T, dir string, restored bool) {
-	n, stop := startSolitaryNode(t, dir, releasedSymbols...)
+	n, stop := startSolitaryNodeWith(t, dir, func(c *node.Config, _ *node.Environment) { c.SignalHTTP = signalAddress }, releasedSymbols...)
 	defer stop()
 	time.Sleep(2 * time.Minute) // a recovered cluster waits before it trades
 	db, err := storage.OpenReadOnly(t.Context(), filepath.Join(dir, "data", "hedgehog.db"))
@@ -280,11 +332,17 @@ func goOn(t *testing.T, dir string, restored bool) {
 		}
 	}
 	stored := readText(t, filepath.Join(dir, "stored.txt"))
+	if strings.Contains(stored, "\nbook BTCUSDT "+cutBook+": ") { // since release 0.14
+		n.checkCutBook(t, db)
+	}
 	if strings.Contains(stored, "\nlink core ") { // since release 0.13
 		n.repeatLink(t, token)
 	}
 	if strings.Contains(stored, "\nbasket core: ") { // since release 0.5
 		n.continuePortfolio(t, token, restored)
+	}
+	if isRecorded(t, filepath.Join(dir, formerSecretFile)) { // since release 0.14
+		n.checkSecrets(t, token, dir)
 	}
 }
 

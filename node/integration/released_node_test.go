@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"net"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/binanceserver"
+	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/node"
 	"hedgehog/node/member"
 )
@@ -25,6 +27,7 @@ import (
 // through pipes in this process. Another node of its cluster, n2, can join it, but answers nothing.
 type solitaryNode struct {
 	engine *sim.Engine
+	hooks  *pipeListener // for signalAddress
 	market *pipeListener
 	api    *pipeListener
 	gossip *fixedGossip
@@ -55,14 +58,16 @@ func startSolitaryNodeBehind(t *testing.T, dir string, behind time.Duration, cha
 	t.Helper()
 	s = &solitaryNode{
 		behind: behind,
+		hooks:  newPipeListener(8443),
 		market: newPipeListener(9090), api: newPipeListener(8080),
 		gossip: &fixedGossip{changed: make(chan struct{}, 1)}, calls: &peerCalls{ready: make(chan struct{})},
 	}
-	stopMarket := s.startMarket(t, filepath.Join(dir, "exchange"), symbols)
 	c := node.DefaultConfig()
 	c.Name, c.DataDir, c.Exchange, c.LoopbackOnly = "n1", filepath.Join(dir, "data"), "http://127.0.0.1:9090", false
 	env := s.environment()
 	change(&c, &env)
+	s.openEngine(t, filepath.Join(dir, "exchange"), symbols)
+	stopMarket := s.startMarket(t, strings.HasPrefix(c.Exchange, "okx"))
 	n, err := node.New(env, c, discardLog())
 	if err != nil {
 		t.Fatal(err)
@@ -84,8 +89,8 @@ func startSolitaryNodeBehind(t *testing.T, dir string, behind time.Duration, cha
 	}
 }
 
-// startMarket starts the exchange, whose only trades are those of the test.
-func (s *solitaryNode) startMarket(t *testing.T, dir string, symbols []string) (stop func()) {
+// openEngine opens the exchange's state in dir. Its only trades are those of the test.
+func (s *solitaryNode) openEngine(t *testing.T, dir string, symbols []string) {
 	t.Helper()
 	var listed []exchange.Symbol
 	for _, name := range symbols {
@@ -97,23 +102,26 @@ func (s *solitaryNode) startMarket(t *testing.T, dir string, symbols []string) (
 	}
 	config := sim.DefaultConfig(sim.InfoFor(listed))
 	config.DataDir, config.Now = dir, func() time.Time { return time.Now().Add(s.behind) }
-	if slices.ContainsFunc(symbols, exchange.IsPerpetual) {
-		config.Netting, config.DataDir = true, "" // such an exchange cannot store its state
-	}
+	config.Netting = slices.ContainsFunc(symbols, exchange.IsPerpetual)
 	var err error
 	if s.engine, err = sim.New(config); err != nil {
 		t.Fatal(err)
 	}
-	market, err := binanceserver.New(binanceserver.DefaultConfig(), s.engine, discardLog())
-	if err != nil {
-		t.Fatal(err)
-	}
+}
+
+// startMarket serves the engine with the protocol of Binance or OKX. stop also closes the engine.
+func (s *solitaryNode) startMarket(t *testing.T, isOKX bool) (stop func()) {
+	t.Helper()
 	s.market.latency = func(sent []byte) time.Duration {
 		if s.instant.Load() {
 			return 0
 		}
 		return marketLatency(sent)
 	}
+	if isOKX {
+		return s.startOKXMarket(t)
+	}
+	market := orFail(binanceserver.New(binanceserver.DefaultConfig(), s.engine, discardLog()))(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- market.Run(ctx, s.market) }()
@@ -125,11 +133,35 @@ func (s *solitaryNode) startMarket(t *testing.T, dir string, symbols []string) (
 	}
 }
 
+func (s *solitaryNode) startOKXMarket(t *testing.T) (stop func()) {
+	t.Helper()
+	market := orFail(okxserver.New(okxserver.DefaultConfig(), s.engine, discardLog()))(t)
+	server := &http.Server{Handler: market.Handler(http.NotFoundHandler())}
+	var serving sync.WaitGroup
+	serving.Go(func() { _ = server.Serve(s.market) }) // it always returns an error
+	return func() {
+		market.Close()
+		err := server.Close()
+		serving.Wait()
+		if err := errors.Join(err, s.engine.Close()); err != nil {
+			t.Errorf("exchange ended with: %v", err)
+		}
+	}
+}
+
+// signalAddress is the address for webhooks, if a solitary node's configuration has one.
+const signalAddress = "127.0.0.1:8443"
+
 // environment connects the node to what the test controls.
 func (s *solitaryNode) environment() node.Environment {
 	env := node.DefaultEnvironment()
 	env.Jitter, env.DiskSpace = 0, nil
-	env.ListenAPI = func(context.Context, string) (net.Listener, error) { return s.api, nil }
+	env.ListenAPI = func(_ context.Context, address string) (net.Listener, error) {
+		if address == signalAddress {
+			return s.hooks, nil
+		}
+		return s.api, nil
+	}
 	env.Exchange = func(c *exchange.Config) { c.Dial = s.market.dial }
 	env.OpenPort = func(context.Context, member.Config, time.Time, *slog.Logger) (member.Port, error) {
 		return closedPort{}, nil

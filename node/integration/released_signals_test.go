@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"math"
 	"net/http"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -61,6 +63,55 @@ func (s *solitaryNode) repeatLink(t *testing.T, token string) {
 	if !answer.Duplicate || answer.Link != want {
 		t.Errorf("the answer to %s is %+v, want a duplicate with %+v", linkSignal, answer, want)
 	}
+}
+
+// These files have the portfolio's webhook secret, and the one that it has replaced. Releases before 0.14 have neither.
+const (
+	secretFile       = "secret"
+	formerSecretFile = "former-secret"
+)
+
+// recordSecret gives the portfolio a new secret, and writes it to a file.
+func (s *solitaryNode) recordSecret(t *testing.T, token, path string) {
+	t.Helper()
+	var made struct{ Secret string }
+	if err := json.Unmarshal([]byte(s.change(t, token, http.MethodPost, "/api/v1/baskets/core/secret", "")), &made); err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, path, made.Secret)
+}
+
+// checkSecrets checks that a webhook with the former secret only raises a warning, and that one with the current secret buys.
+// The portfolio must hold no XRP.
+func (s *solitaryNode) checkSecrets(t *testing.T, token, dir string) {
+	t.Helper()
+	const entry = `{"request_id":"webhook","symbol":"XRP","weight":0.1}`
+	if status := s.webhook(t, readText(t, filepath.Join(dir, formerSecretFile)), entry); status != http.StatusUnauthorized {
+		t.Errorf("status %d with the former secret, want 401", status)
+	}
+	s.checkHeldXRP(t, 0)
+	if overview := s.change(t, token, http.MethodGet, "/api/v1/overview", ""); !strings.Contains(overview, "it has the former secret") {
+		t.Errorf("no warning about the former secret in %s", overview)
+	}
+	if status := s.webhook(t, readText(t, filepath.Join(dir, secretFile)), entry); status != http.StatusOK {
+		t.Errorf("status %d with the current secret, want 200", status)
+	}
+	s.checkHeldXRP(t, 100)
+}
+
+// webhook sends a signal to the portfolio at signalAddress, and returns the status of the answer.
+func (s *solitaryNode) webhook(t *testing.T, secret, body string) int {
+	t.Helper()
+	transport := &http.Transport{DialContext: s.hooks.dial}
+	defer transport.CloseIdleConnections()
+	url := "http://" + signalAddress + "/signals/core/" + secret
+	request := orFail(http.NewRequestWithContext(t.Context(), http.MethodPost, url, strings.NewReader(body)))(t)
+	response, err := transport.RoundTrip(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	return response.StatusCode
 }
 
 // checkHeldXRP checks how much XRP the account has bought and not sold, according to the exchange.

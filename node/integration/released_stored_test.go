@@ -74,6 +74,9 @@ func describeStored(t *testing.T, db *storage.DB) string {
 			continue
 		}
 		fmt.Fprintf(&text, "portfolio %s: %s put in, secret %s\n", b.Name(), b.Follow.Funded, b.SecretHash)
+		if b.FormerSecretHash != "" { // since release 0.14
+			fmt.Fprintf(&text, "former secret %s: %s\n", b.Name(), b.FormerSecretHash)
+		}
 		for _, symbol := range b.Follow.Symbols() {
 			m := b.Follow.Members[symbol]
 			fmt.Fprintf(&text, "weight %s %s: %s since %d\n", b.Name(), symbol, m.Weight, m.Time)
@@ -82,6 +85,9 @@ func describeStored(t *testing.T, db *storage.DB) string {
 			}
 			if s := m.Sender; s.Time != 0 { // since release 0.13
 				fmt.Fprintf(&text, "sender %s %s: %s to %s at %d, last stop %s\n", b.Name(), symbol, s.Before, s.After, s.Time, m.LastStop)
+			}
+			if m.Sender.Assumed { // since release 0.14
+				fmt.Fprintf(&text, "sender %s %s: its first position is assumed\n", b.Name(), symbol)
 			}
 		}
 		signals, err := db.Replicated.Signals(t.Context(), b.Name(), 100)
