@@ -14,6 +14,9 @@ import (
 
 var serverRoot = flag.String("server", "", "boot the Debian in `DIR`, which has /opt/released.deb and /opt/new.deb")
 
+// shutdownTimeout exceeds the 90 seconds for which systemd waits for a process.
+const shutdownTimeout = 2 * time.Minute
+
 // debian is a system that systemd-nspawn boots. It shares the test's network.
 type debian struct {
 	*terminals
@@ -67,9 +70,20 @@ func (d *debian) boot() {
 	d.await("systemctl is-active multi-user.target")
 }
 
+// shutDown stops the system, if it runs. A command in the system would block that: systemd suspends all processes, nsenter then
+// suspends itself, and the system cannot end until nsenter has collected its child.
 func (d *debian) shutDown() {
-	_ = d.nspawn.Process.Signal(syscall.SIGTERM) // it asks systemd for an orderly shutdown, unless it has ended
+	d.t.Helper()
+	if d.nspawn == nil || d.nspawn.Process == nil {
+		return
+	}
+	process := d.nspawn.Process
+	_ = process.Signal(syscall.SIGTERM) // it asks systemd for an orderly shutdown, unless it has ended
+	deadline := time.AfterFunc(shutdownTimeout, func() { _ = process.Kill() })
 	_ = d.nspawn.Wait()
+	if !deadline.Stop() {
+		d.t.Errorf("the system has not shut down within %v", shutdownTimeout)
+	}
 }
 
 // install installs a package, and points its node at the services.
@@ -89,12 +103,10 @@ func TestServiceUnderSystemd(t *testing.T) {
 	s := newServices(t, "/ws-api/v3", "--symbols", "XRPUSDT,LTCUSDT,ETHUSDT")
 	d := &debian{terminals: newTerminals(t)}
 	d.confine = func(c *exec.Cmd) { d.enter(c, "hedgehog") }
+	t.Cleanup(d.shutDown) // by then, the test's context has ended its commands
 	defer func() {
 		if t.Failed() && d.pid != "" {
 			t.Log(d.try("journalctl --unit hedgehog --lines 50"))
-		}
-		if d.nspawn.Process != nil {
-			d.shutDown()
 		}
 	}()
 	awaitFill := func(symbol, side string) {
@@ -115,8 +127,7 @@ func TestServiceUnderSystemd(t *testing.T) {
 	t.Log("install the release, set it up, and trade")
 	d.boot()
 	d.install("/opt/released.deb", s)
-	isNew := func(q turn) bool { return q == reportTrades } // release 0.13 does not ask it
-	token := strings.TrimSpace(s.setup(d.terminals, slices.DeleteFunc(s.liveTurns(), isNew)...).finish(0, `hh_\S+\s`))
+	token := strings.TrimSpace(s.setup(d.terminals, s.liveTurns()...).finish(0, `hh_\S+\s`))
 	d.buyOnce("XRPUSDT")
 	awaitFill("XRPUSDT", "BUY")
 
