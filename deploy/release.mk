@@ -24,8 +24,8 @@ endif
 
 # Releases are built from the repository's history. Nodes of RELEASED share a cluster with new ones. Those of OLD are
 # refused, and the first of them is the newest release that must be.
-RELEASED ?= c316af0
-OLD      ?= c3776e9 ef3dd6c e8ec4f4 29fa757 af35d8b ba533b9 520b5db 95bd857 8bdc121
+RELEASED ?= b812b6f
+OLD      ?= c316af0 c3776e9 ef3dd6c e8ec4f4 29fa757 af35d8b ba533b9 520b5db 95bd857 8bdc121
 upgrade-check: upgrade-from-$(RELEASED) stop-and-upgrade-$(firstword $(OLD)) ## upgrade clusters of the previous release, and of one that is too old
 old-releases: $(addprefix stop-and-upgrade-,$(wordlist 2,$(words $(OLD)),$(OLD))) ## upgrade clusters of the other releases in OLD
 

@@ -43,6 +43,8 @@ func TestOldClusterIsUpgradedWithAllNodesStopped(t *testing.T) {
 		through = "--to 0.12"
 	case "0.12":
 		through = "--to 0.13"
+	case "0.13":
+		through = "--to 0.14"
 	}
 	wantFailure(run(t, "cluster", "upgrade", "--yes", "--node", c.any().url), "cannot share a cluster", through, "stop all nodes")
 	wantFailure(run(t, "node", "--name", "n4", "--data-dir", t.TempDir(), "--exchange", c.exchange, "--http", "127.0.0.1:0",

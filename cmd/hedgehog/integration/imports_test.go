@@ -193,7 +193,7 @@ func TestNodeAndStrategyDoNotAskWhichExchangeTheyUse(t *testing.T) {
 
 // No node trades before its cluster has the version strategy.Oldest, so only the replay of old logs needs earlier ones.
 func TestOnlyTheReplayOfLogsNamesOldClusterVersions(t *testing.T) {
-	old := regexp.MustCompile(`\bstrategy\.V(0\d|1[0-3])\w*`)
+	old := regexp.MustCompile(`\bstrategy\.V(0\d|1[0-4])\w*`)
 	allowed := []string{"storage", "strategy/risk", "strategy/portfolio", "node/member/admission.go"} // the last knows which releases have claims
 	files := 0
 	err := fs.WalkDir(repository, ".", func(path string, entry fs.DirEntry, err error) error {

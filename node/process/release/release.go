@@ -9,7 +9,7 @@ import (
 )
 
 // next is the version that the next release will have.
-const next = "0.14.0"
+const next = "0.15.0"
 
 // cutoff records that the nodes of releases after last refuse those of releases before oldest.
 type cutoff struct{ last, oldest string }
@@ -21,6 +21,7 @@ var cutoffs = []cutoff{
 	{last: "0.11", oldest: "0.11"},
 	{last: "0.12", oldest: "0.12"},
 	{last: "0.13", oldest: "0.13"},
+	{last: "0.14", oldest: "0.14"},
 }
 
 // numbers has the number of each release by the first seven digits of its commit.
@@ -38,6 +39,7 @@ var numbers = map[string]string{
 	"ef3dd6c": "0.11",
 	"c3776e9": "0.12",
 	"c316af0": "0.13",
+	"b812b6f": "0.14",
 }
 
 // Version returns the version of a build, given the one that Go has recorded for its module. A tag such as v0.5.0

@@ -107,6 +107,8 @@ func TestThrough(t *testing.T) {
 		{"c3776e9", "0.13.0-dev", ""},
 		{"c3776e9", "0.14.0-dev", "0.13"},
 		{"c316af0", "0.14.0-dev", ""},
+		{"c316af0", "0.15.0-dev", "0.14"},
+		{"b812b6f", "0.15.0-dev", ""},
 	} {
 		if got := Through(tt.from, tt.to); got != tt.want {
 			t.Errorf("Through(%q, %q) = %q, want %q", tt.from, tt.to, got, tt.want)
