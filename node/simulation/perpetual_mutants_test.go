@@ -20,7 +20,7 @@ var futuresMutants = mutanttest.Mutants{
 			r.params.Set("reduceOnly", "true")
 		}`}},
 	"futures: entry ignores the user's position": never("exchange/link/entries.go", `case len(positions) > 0`),
-	"futures: entry precedes its stop":           {{"node/trading/trade.go", `= n.Traits.EarlyStops,`, `= n.Traits.EarlyStops && !MUTANT,`}},
+	"futures: entry precedes its stop":           never("strategy/trader/entry.go", `case traits.EarlyStops`),
 	"futures: delisting is ignored":              never("exchange/symbol.go", `side == Buy && s.Halted() == ""`),
 	"futures: leverage needs no confirmation":    never("exchange/binance/futures_entry.go", `!confirms(resp.Body, name, value)`),
 	"futures: fees are not booked": {{"strategy/trader/ledger.go", `totals.Cash = totals.Cash.Add(p.Apply(f, symbol))`, `if MUTANT {

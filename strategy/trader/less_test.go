@@ -1,6 +1,7 @@
 package trader_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -78,4 +79,25 @@ func TestResizeKeepsTheStopThatARecoveryHasFound(t *testing.T) {
 	d.executes("1-0-b0-1", "1")
 	d.want("commit", "send 1-0-s2t-1")
 	d.wantExit("1-0-s2t-1", exchange.Sell, "400", "0.95")
+}
+
+func TestCutEntryWaitsBelowTheMinimumOfTheExchange(t *testing.T) {
+	for room, sends := range map[string]bool{"30": false, "60": true} { // with leverage 5, contracts for 150 or 300
+		d := driveMember(t, func(c *trader.LiveConfig) { c.Market.Symbol.Filters.MinNotional = amount("200") })
+		d.want("commit", "send "+entryID)
+		d.SendFailed(d.now, d.id(entryID), exchange.ErrInsufficientBalance)
+		d.drain()
+		d.SetRooms(d.now, d.now, accountWith(room))
+		actions := d.drain()
+		if strings.Contains(actions, "send") != sends || errors.Is(firstBlocker(d), exchange.ErrInsufficientBalance) == sends {
+			t.Errorf("with %s free: actions %q and the problem %q, want an entry: %t", room, actions, d.Blockers(), sends)
+		}
+	}
+}
+
+func firstBlocker(d *driver) error {
+	if blockers := d.Blockers(); len(blockers) > 0 {
+		return blockers[0].Err
+	}
+	return nil
 }
