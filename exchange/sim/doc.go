@@ -35,6 +35,8 @@
 // The two orders of an OCO lock the higher of their two amounts. When one of them is
 // triggered or has its first fill, the other expires.
 //
+// Engine.Amend changes the quantity or the prices of an open order, and with them what it locks.
+//
 // # Perpetuals
 //
 // An account has one Position in each perpetual, with isolated margin. Market orders open it, and reduce-only market

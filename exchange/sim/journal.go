@@ -49,11 +49,12 @@ type JournalEntry struct {
 // JournalEvent is the kind of a JournalEntry.
 type JournalEvent string
 
-// The kinds of journal entries. Rejected cancel requests are not journalled.
+// The kinds of journal entries. Rejected requests to cancel or amend are not journalled.
 const (
 	JournalOrder   JournalEvent = "order"   // order accepted
 	JournalTrigger JournalEvent = "trigger" // stop price reached
 	JournalFill    JournalEvent = "fill"    // order filled by a trade, completely or in part
+	JournalAmend   JournalEvent = "amend"   // terms changed; the entry has the new ones
 	JournalCancel  JournalEvent = "cancel"  // order cancelled
 	JournalExpire  JournalEvent = "expire"  // order ended by the exchange
 	JournalReject  JournalEvent = "reject"  // order rejected
@@ -146,6 +147,7 @@ func (s *state) journalEntries(r *record) []JournalEntry {
 var journalEvents = map[string]JournalEvent{
 	ExecutionNew:       JournalOrder,
 	ExecutionTrade:     JournalFill,
+	ExecutionAmended:   JournalAmend,
 	ExecutionCanceled:  JournalCancel,
 	ExecutionExpired:   JournalExpire,
 	ExecutionPrevented: JournalExpire,

@@ -23,9 +23,10 @@ type Origin struct {
 	// Forced is JournalLiquidation, JournalADL or JournalSettlement for an order that the account has not placed.
 	Forced JournalEvent `json:"forced,omitempty"`
 	// TriggeredID is the id that a stop gets when it is triggered, from the sequence of order ids. Requested is its quantity
-	// before it was cut down.
-	TriggeredID int64           `json:"triggered_id,omitempty"`
-	Requested   decimal.Decimal `json:"requested,omitzero"`
+	// before it was cut down, or amended after its trigger. RequestedPrice is its limit price before such an amendment.
+	TriggeredID    int64           `json:"triggered_id,omitempty"`
+	Requested      decimal.Decimal `json:"requested,omitzero"`
+	RequestedPrice decimal.Decimal `json:"requested_price,omitzero"`
 }
 
 // Forced returns the reason why the exchange has placed the order, or "" if the account has.

@@ -62,11 +62,12 @@ func newMarket(rules exchange.Symbol, listed bool, keep int) *market {
 	}
 }
 
-// The kinds of records, with the fields that they use. The first three are changes, the others
+// The kinds of records, with the fields that they use. The first four are changes, the others
 // restore a part of the state.
 const (
 	kindPlace   = "place"   // Account, Changes, UserAgent
 	kindCancel  = "cancel"  // Changes, UserAgent
+	kindAmend   = "amend"   // Changes, UserAgent
 	kindTrade   = "trade"   // Trade, Changes
 	kindIDs     = "ids"     // Version, LastOrderID, LastExecutionID, OrderLists
 	kindSymbol  = "symbol"  // Symbol, Base, Quote, Minutes
@@ -147,7 +148,7 @@ func (s *state) stored(o *Order) *order { return s.market(o.Symbol).orders[o.ID]
 // the state.
 func (s *state) apply(r *record) error {
 	switch r.Kind {
-	case kindPlace, kindCancel, kindTrade:
+	case kindPlace, kindCancel, kindAmend, kindTrade:
 		return s.applyChanges(r)
 	case kindOrder:
 		return s.restoreOrder(r)
@@ -238,6 +239,10 @@ func (s *state) applyChange(r *record, c *change) {
 		before = o.lockedWithOther()
 		if c.Fill != nil && o.ExecutedQuantity.IsZero() {
 			o.account.counts.change(c.Fill.Time, -fillCredit(c.Fill))
+		}
+		if o.ClientID != c.Order.ClientID { // only an amendment changes it
+			delete(o.account.open, o.ClientID)
+			o.account.open[c.Order.ClientID] = o
 		}
 		o.market.book.remove(o)
 		o.Order = c.Order

@@ -21,6 +21,7 @@ type TradeListener interface {
 const (
 	ExecutionNew       = "NEW"
 	ExecutionTrade     = "TRADE"
+	ExecutionAmended   = "REPLACED"
 	ExecutionCanceled  = "CANCELED"
 	ExecutionExpired   = "EXPIRED"
 	ExecutionPrevented = "TRADE_PREVENTION" // expired by self-trade prevention
@@ -41,7 +42,9 @@ type Report struct {
 	// exchange's protocol it takes the place of the order's client id ("c"), which moves
 	// to the original client id ("C").
 	CancelID string
-	// List has the orders of an order list that starts or ends with this change.
+	// FormerClientID is set in the report of an amendment that has changed the order's client id.
+	FormerClientID string
+	// List has the orders of an order list that starts, is amended or ends with this change.
 	List []Order
 	// Balances are the account's balances of the symbol's two assets, and of BNB if it pays
 	// commissions. If several orders of the account change at once, only the last report has
@@ -145,6 +148,8 @@ func (e *Engine) publish(changes []change, cancelID string, now exchange.Micros)
 			Time:        now,
 			Update:      Update{Order: c.Order},
 			CancelID:    cancelID,
+
+			FormerClientID: c.FormerClientID,
 		}
 		if c.Fill != nil {
 			r.Update.Fills = []exchange.Fill{*c.Fill}
@@ -168,10 +173,11 @@ func (e *Engine) publish(changes []change, cancelID string, now exchange.Micros)
 }
 
 // listIfChanged returns the orders of o's list if the execution of o, the last one of a
-// change, has started or ended the list.
+// change, has started, amended or ended the list.
 func listIfChanged(o *order, execution string) []Order {
 	started := execution == ExecutionNew && !o.other.Status.Done() // a triggered order has ended the other one
-	if started || o.Status.Done() && o.other.Status.Done() {
+	ended := o.Status.Done() && o.other.Status.Done()
+	if started || ended || execution == ExecutionAmended {
 		return states(o.list())
 	}
 	return nil

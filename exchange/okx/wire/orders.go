@@ -16,6 +16,7 @@ type Result struct {
 	AlgoID      string `json:"algoId,omitempty"`
 	AlgoClOrdID string `json:"algoClOrdId,omitempty"`
 	Tag         string `json:"tag"`
+	RequestID   string `json:"reqId,omitempty"` // of an amendment
 	Time        string `json:"ts,omitempty"`
 	Code        string `json:"sCode"`
 	Message     string `json:"sMsg"`

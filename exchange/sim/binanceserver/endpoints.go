@@ -48,6 +48,10 @@ var endpoints = []endpoint{
 	{rest: "GET /api/v3/openOrderList", method: "openOrderLists.status", signed: true, weight: fixedWeight(6), handle: (*Server).openOrderLists},
 	{rest: "DELETE /api/v3/order", method: "order.cancel", signed: true, weight: fixedWeight(1), params: "symbol orderId origClientOrderId newClientOrderId cancelRestrictions", handle: (*Server).cancelOrder},
 	{rest: "POST /api/v3/order/cancelReplace", method: "order.cancelReplace", signed: true, placesOrder: true, weight: fixedWeight(1), params: orderParameters + replaceParameters, handle: (*Server).replaceOrder},
+	{
+		rest: "PUT /api/v3/order/amend/keepPriority", method: "order.amend.keepPriority", signed: true, weight: fixedWeight(4),
+		params: "symbol orderId origClientOrderId newClientOrderId newQty", handle: (*Server).amendOrder,
+	},
 	{rest: "DELETE /api/v3/openOrders", method: "openOrders.cancelAll", signed: true, weight: fixedWeight(1), params: "symbol", handle: (*Server).cancelOpenOrders},
 	{rest: "GET /api/v3/order", method: "order.status", signed: true, weight: fixedWeight(4), params: "symbol orderId origClientOrderId", handle: (*Server).orderStatus},
 	{rest: "GET /api/v3/openOrders", method: "openOrders.status", signed: true, weight: weightWith("symbol", 6, 80), params: "symbol", handle: (*Server).openOrders},

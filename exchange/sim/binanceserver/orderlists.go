@@ -239,6 +239,9 @@ func listStatusOf(r *sim.Report, unit timeUnit) listStatusJSON {
 		StatusType: list.StatusType, OrderStatus: list.OrderStatus, RejectReason: "NONE",
 		ListClientOrderID: list.ListClientOrderID, TransactionTime: list.TransactionTime,
 	}
+	if r.Execution == sim.ExecutionAmended {
+		event.StatusType = "UPDATED"
+	}
 	for _, o := range list.Orders {
 		event.Orders = append(event.Orders, listStatusOrderJSON(o))
 	}

@@ -131,7 +131,7 @@ func (s *Server) cancelOrder(r *request) (any, error) {
 	return canceledAnswers(orders, id, r.unit)[0], nil
 }
 
-// cancelID returns the client id of a cancel request, which is generated if r has none in the parameter.
+// cancelID returns the client id of a cancel request or an amended order, which is generated if r has none in the parameter.
 func (r *request) cancelID(parameter string) string {
 	return cmp.Or(r.matching(parameter, clientIDRange), rand.Text()[:22])
 }

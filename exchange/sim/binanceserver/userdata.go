@@ -104,6 +104,7 @@ func executionOf(r *sim.Report, unit timeUnit) executionJSON {
 		CumulativeQuote: fixed{o.QuoteQuantity}, QuoteOrderQuantity: fixed{o.QuoteAmount}, WorkingTime: unit.of(o.WorkingTime),
 		SelfTradePrevention: selfTradePrevention(o), ExpiryReason: o.ExpiryReason,
 	}
+	e.OriginalClientOrderID = r.FormerClientID
 	if r.CancelID != "" {
 		e.ClientOrderID, e.OriginalClientOrderID = r.CancelID, o.ClientID
 	}

@@ -72,9 +72,9 @@ func (s *Server) frames(arg wire.Arg, r *sim.Report) [][]byte {
 	}
 	var frames [][]byte
 	if v := s.view(r.Account, symbol); arg.Channel == wire.ChannelOrders {
-		frames = convert(v.orderUpdates(r.Update), func(o wire.Order) []byte { return push(arg, o) })
+		frames = convert(v.orderUpdates(r.Update), func(o wire.Order) []byte { return push(arg, orderItem(o, r)) })
 	} else if legs := v.changedAlgo(r); legs != nil {
-		frames = append(frames, push(arg, v.algo(legs)))
+		frames = append(frames, push(arg, algoItem(v.algo(legs), r)))
 	}
 	if s.faults.Current().RepeatFrames {
 		return append(frames, frames...)

@@ -65,6 +65,8 @@ var endpoints = map[string]endpoint{
 	"POST /api/v5/trade/batch-orders":        {signed: true, limit: 300, perInstrument: true, change: (*Server).place, batch: 20},
 	"POST /api/v5/trade/cancel-order":        {signed: true, limit: 60, perInstrument: true, change: (*Server).cancel},
 	"POST /api/v5/trade/cancel-batch-orders": {signed: true, limit: 300, perInstrument: true, change: (*Server).cancel, batch: 20},
+	"POST /api/v5/trade/amend-order":         {signed: true, limit: 60, perInstrument: true, change: (*Server).amend},
+	"POST /api/v5/trade/amend-algos":         {signed: true, limit: 20, perInstrument: true, change: (*Server).amendAlgo},
 	"POST /api/v5/trade/order-algo":          {signed: true, limit: 20, perInstrument: true, change: (*Server).placeAlgo},
 	"POST /api/v5/trade/cancel-algos":        {signed: true, limit: 20, perInstrument: true, change: (*Server).cancelAlgo, batch: 10},
 

@@ -250,13 +250,13 @@ func (v view) algo(legs []sim.Order) wire.Algo {
 		InstType: instType(v.symbol), InstID: instID(v.symbol), AlgoID: itoa(v.algoID(head)), AlgoClOrdID: clientID(head),
 		OrdIDs: []string{}, Tag: head.Tag, TradeMode: v.tradeMode(),
 		Side: side(head.Side), OrdType: wire.TypeConditional, State: wire.StateLive, Size: v.size(head.OriginalQuantity),
-		TargetCcy: wire.TargetBase, ActualSize: "0", Created: millis(head.Time), Updated: millis(head.Time),
+		TargetCcy: wire.TargetBase, ActualSize: "0", Created: millis(head.Time), Updated: millis(head.UpdateTime),
 	}
 	if v.symbol.Perpetual() {
 		w.TargetCcy = ""
 		w.ReduceOnly = strconv.FormatBool(head.ReduceOnly)
 	}
-	if head.Origin != nil { // it may have been cut down
+	if head.Origin != nil { // it may have been cut down or amended
 		w.Size = v.size(head.Origin.Requested)
 	}
 	if len(legs) > 1 {
@@ -266,6 +266,9 @@ func (v view) algo(legs []sim.Order) wire.Algo {
 		price, kind := wire.AtMarket, "sl"
 		if o.Type.HasPrice() {
 			price = o.Price.String()
+		}
+		if o.Origin != nil && !o.Origin.RequestedPrice.IsZero() { // only the order that it has placed was amended
+			price = o.Origin.RequestedPrice.String()
 		}
 		if isTakeProfit(o) {
 			w.TakeProfitTrigger, w.TakeProfitPrice, kind = o.StopPrice.String(), price, "tp"
