@@ -55,6 +55,7 @@ const (
 	IssueLargeEntry  = "large entry"
 	IssueFunding     = "funding unknown"
 	IssueElsewhere   = "sold elsewhere"
+	IssueOrderEdited = "order edited"
 
 	IssueSearching  = "searching for coins"
 	IssueRolledBack = "rolled back"
@@ -81,6 +82,6 @@ func IssueKinds() []string {
 		IssueElsewhere, IssueSearching, IssueRolledBack, IssueLostStop, IssueBasket, IssueBasketExit, IssueSignalRefused,
 		IssueSignalExpired, IssueSignalFields, IssueSignalWaits, IssueStopLoosened, string(audit.Orders), string(audit.Coins),
 		string(audit.Positions), string(audit.Figures), string(audit.Exits), string(audit.OtherCluster), IssueCertificate,
-		IssueShortfall, IssueNoWeights,
+		IssueShortfall, IssueNoWeights, IssueOrderEdited,
 	}
 }

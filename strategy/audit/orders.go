@@ -12,7 +12,7 @@ import (
 	"hedgehog/strategy/trader"
 )
 
-// checkOrders finds the orders of the cluster that are open on one side only, or have fills that their book lacks.
+// checkOrders finds the orders of the cluster that are open on one side only, have other terms, or have fills that their book lacks.
 func checkOrders(r *Reading) (found []Finding) {
 	open := r.Account.byID()
 	for p, o := range r.orders() {
@@ -22,7 +22,7 @@ func checkOrders(r *Reading) (found []Finding) {
 		if slices.Contains(r.Account.Executed, o.ClientID) {
 			reason = "an order has bought, and its strategy does not know that"
 		} else if r.Account.Symbols == nil || slices.Contains(r.Account.Symbols, p.Symbol) {
-			reason = difference(o, there, r.Time)
+			reason = cmp.Or(difference(o, there, r.Time), r.edit(p, o, there))
 		}
 		if reason != "" {
 			found = append(found, Finding{
@@ -98,6 +98,17 @@ func difference(o *strategy.Order, there *exchange.Order, at exchange.Micros) st
 	default:
 		return ""
 	}
+}
+
+// edit returns how the user has changed an order that is open on both sides, or "".
+func (r *Reading) edit(p *strategy.Position, o *strategy.Order, there *exchange.Order) string {
+	if there == nil || o.State != strategy.Open {
+		return ""
+	}
+	if change := o.Edit(there, &r.Markets[p.Symbol].Rules, p.Held); change != "" {
+		return "an order was edited at the exchange: " + change
+	}
+	return ""
 }
 
 // Doubtful returns the buy orders whose outcome the books should know by now and do not, newest first. One that has filled

@@ -41,6 +41,7 @@
 // # Owed orders
 //
 // A limit order that the trader cancels unasked, or whose placement fails, is owed. planner.placeOwed places its rest again.
+// An order that the user has edited at the exchange is replaced too (executor_edits.go).
 //
 // # Remembered purchases
 //

@@ -137,3 +137,6 @@ func (b Live) Shortfalls() Shortfalls {
 	}
 	return s
 }
+
+// Edit returns the latest change that the user has made to an order at the exchange.
+func (b Live) Edit() Edit { return b.executor.edit }

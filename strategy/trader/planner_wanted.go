@@ -36,6 +36,8 @@ func (r *restingOrder) isLive() bool {
 		return false
 	case r.hasLimit && !same(&r.limit, &o.Price), r.hasStop && !same(&r.stop, &r.liveStop.StopPrice):
 		return false
+	case o.Perpetual() && o.Price.IsPositive(): // the user has given the stop a limit
+		return false
 	default:
 		return same(&r.quantity, &o.OriginalQuantity)
 	}
@@ -244,7 +246,7 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 	}
 	rules, quantity := pl.exits(), pl.market.Symbol.Closing(held)
 	var current bool
-	if o := want.live; o != nil && want.quantity.Equal(quantity) {
+	if o := want.live; o != nil && want.quantity.Equal(quantity) && o.Price.IsZero() {
 		delayed := pl.now < p.movesFrom(o) && rules.lags(p, o) || pl.now < o.SendBy+moveDelay && rules.lagsTrailingStop(p, o)
 		current = want.stop.Equal(rules.stopPrice(p)) || delayed && !pl.handsOver
 	}

@@ -1,0 +1,102 @@
+package trader
+
+import (
+	"fmt"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
+
+// The user can change the price or the quantity of an order at the exchange, and the order keeps its ids. Such an order is replaced.
+//
+//	the order                    what happens
+//	is a perpetual's stop        The book takes the reported terms. So the planner places a successor first, as for any outdated stop.
+//	is on spot                   It keeps its own terms, and is cancelled. A limit order returns with them, and a stop is wanted again.
+//	is on spot, without exits    The book takes the reported terms, and the order stays: nothing would replace its stop.
+
+// editFor is how long an edit is reported.
+const editFor = exchange.Hour
+
+// Edit is the latest change that the user has made to one of a book's orders at the exchange.
+type Edit struct {
+	text string
+	at   exchange.Micros
+}
+
+// Recent describes the edit, or returns "" if there is no recent one.
+func (e Edit) Recent(now exchange.Micros) string {
+	if now >= e.at+editFor {
+		return ""
+	}
+	return e.text
+}
+
+// followEdit handles a report in which the user may have changed an order. It returns the report with the terms that the order has now.
+func (x *executor) followEdit(p *position, o *strategy.Order, reported exchange.Order) exchange.Order {
+	last := p.Last(o.Intent(), o.Leg)
+	hasSuccessor := x.perpetual && o != last && last.Live()
+	if hasSuccessor || o.Status.Done() || reported.Status == exchange.Filled {
+		return reported
+	}
+	change := o.Edit(&reported, &x.market.Symbol, p.ownHeld())
+	if change == "" {
+		return reported
+	}
+	rests := !reported.Status.Done() && !o.Canceling
+	if x.perpetual || !x.exitsApply() {
+		if rests {
+			x.noteEdit(p, o, change)
+			copyTerms(&o.Order, &reported)
+			x.ledger.save(p)
+		}
+		return reported
+	}
+	if rests && x.canReplace() && !x.leaving { // otherwise a later reconciliation finds it again
+		x.noteEdit(p, o, change)
+		x.cancelEdited(p, o)
+	}
+	copyTerms(&reported, &o.Order)
+	reported.OriginalQuantity = decimal.Max(reported.OriginalQuantity, reported.ExecutedQuantity)
+	return reported
+}
+
+// hasSameTerms reports whether two states of an order have the same prices and quantity.
+func hasSameTerms(a, b *exchange.Order) bool {
+	return a.Price.Equal(b.Price) && a.StopPrice.Equal(b.StopPrice) && a.OriginalQuantity.Equal(b.OriginalQuantity)
+}
+
+func copyTerms(to, from *exchange.Order) {
+	to.Price, to.StopPrice = from.Price, from.StopPrice
+	to.Type, to.OriginalQuantity = from.Type, from.OriginalQuantity
+}
+
+// cancelEdited cancels a spot order, or the OCO that it belongs to. A limit order of the strategy is owed afterwards.
+func (x *executor) cancelEdited(p *position, o *strategy.Order) {
+	if limit := p.order(o.Pair); isPairedStop(o) && limit.Live() {
+		o = limit
+	}
+	if isStrategyLimit(o) && !o.Canceling {
+		x.ledger.setReturns(o, true)
+	}
+	x.requestCancel(o)
+	x.ledger.save(p)
+}
+
+func (x *executor) noteEdit(p *position, o *strategy.Order, change string) {
+	kind, advice := "a limit order", "change the strategy's settings"
+	switch {
+	case o.Type.HasStopPrice():
+		kind, advice = "a stop order", "use 'hedgehog position set'"
+	case takesProfit(o):
+		kind, advice = "a take-profit order", "use 'hedgehog position set'"
+	case !x.retryOrders:
+		advice = "use 'hedgehog sell' or 'hedgehog buy'"
+	}
+	outcome := "Hedgehog replaces it with its own terms. To move it, " + advice
+	if !x.exitsApply() {
+		outcome = "It stays so while the exits of the stopped strategy are off"
+	}
+	text := fmt.Sprintf("%s of position %s/%s/%d was edited at the exchange: %s. %s", kind, p.Symbol, p.Book, p.Number, change, outcome)
+	x.edit = Edit{text, x.now}
+}
