@@ -1,0 +1,76 @@
+package trader_test
+
+import (
+	"context"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+)
+
+// editByHand has the user move a resting order 3 % away from the price, or take a fifth off its quantity. It reports whether there was one.
+func (w *world) editByHand(r *rand.Rand) bool {
+	open, err := w.client.OpenOrders(context.Background(), w.symbol.Name)
+	if err != nil || len(open) == 0 {
+		return false
+	}
+	o := open[r.IntN(len(open))]
+	edit := sim.AmendRequest{Account: "a", Ref: exchange.OrderRef{Symbol: o.Symbol, ClientID: o.ClientID}, OnlyWaiting: true}
+	away := map[exchange.Side]string{exchange.Buy: "0.97", exchange.Sell: "1.03"}
+	switch {
+	case r.IntN(3) == 0:
+		edit.Quantity = w.symbol.FloorQuantity(o.OriginalQuantity.Mul(d("0.8")))
+	case o.Type.HasStopPrice():
+		edit.StopPrice = w.symbol.FloorPrice(o.StopPrice.Mul(d(away[o.Side.Opposite()])))
+	default:
+		edit.Price = w.symbol.FloorPrice(o.Price.Mul(d(away[o.Side])))
+	}
+	if _, err := w.engine.Amend(edit); err != nil { // for example, it would be too small
+		return false
+	}
+	w.reasons++
+	w.note("user: edits %s at the exchange: %+v", o.ClientID, edit)
+	w.awaitReplacement(edit.Ref, w.now)
+	return true
+}
+
+// awaitReplacement checks that an edited order has ended once an owner has run for a minute in a symbol that is not halted.
+func (w *world) awaitReplacement(ref exchange.OrderRef, since exchange.Micros) {
+	if there, err := w.engine.Order("a", ref); err != nil || there.Status.Done() {
+		return
+	}
+	if w.owner == nil || w.halted {
+		since = w.now
+	}
+	if w.now-max(since, w.since) > exchange.Minute {
+		w.fail("%s is still open after its edit", ref.ClientID)
+	}
+	w.after(second, func() { w.awaitReplacement(ref, since) })
+}
+
+func TestEditedOrdersAreReplacedAfterFaults(t *testing.T) {
+	count, edits := uint64(*seeds+9)/10, 0
+	for seed := *first; seed < *first+count; seed++ {
+		w, settling := scenario(t, seed), 200*second
+		if seed%3 == 0 {
+			w, settling = perpetualScenario(t, seed), 14*exchange.Minute
+			w.attaching = w.netting && seed%4 == 1
+		}
+		r := rand.New(rand.NewPCG(seed, 11))
+		for range 16 {
+			w.after(exchange.Micros(20+r.IntN(270))*second, func() {
+				if w.editByHand(r) {
+					edits++
+				}
+			})
+		}
+		if err := w.run(300*second, settling); err != nil {
+			t.Fatalf("seed %d: %v\n%s", seed, err, strings.Join(w.trace[max(0, len(w.trace)-*lines):], "\n"))
+		}
+	}
+	if edits < int(count) {
+		t.Errorf("only %d edits in %d worlds", edits, count)
+	}
+}
