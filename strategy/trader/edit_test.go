@@ -209,8 +209,8 @@ func TestEditedPurchaseReturnsAtItsPrice(t *testing.T) {
 	d.want("commit", "cancel "+entryID)
 	d.wantEdit("its price from 0.9 to 0.85")
 	d.reports(entryID, exchange.Canceled, limitAt("0.85"))
-	d.want("commit", "send 0-0-b0-2")
-	if r := d.orders["0-0-b0-2"]; !r.Price.Equal(asked.Price) || !r.Quantity.Equal(asked.Quantity) {
+	d.want("commit", "send 1-0-b0-1")
+	if r := d.orders["1-0-b0-1"]; !r.Price.Equal(asked.Price) || !r.Quantity.Equal(asked.Quantity) {
 		t.Errorf("the new order is %+v, want %+v", r, asked)
 	}
 }

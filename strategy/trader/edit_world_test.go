@@ -10,14 +10,17 @@ import (
 	"hedgehog/exchange/sim"
 )
 
+const faultsEnd = 300 * second
+
 // editByHand has the user move a resting order 3 % away from the price, or take a fifth off its quantity. It reports whether there was one.
-func (w *world) editByHand(r *rand.Rand) bool {
+func (w *world) editByHand(r *rand.Rand, limit exchange.Micros) bool {
 	open, err := w.client.OpenOrders(context.Background(), w.symbol.Name)
 	if err != nil || len(open) == 0 {
 		return false
 	}
 	o := open[r.IntN(len(open))]
-	edit := sim.AmendRequest{Account: "a", Ref: exchange.OrderRef{Symbol: o.Symbol, ClientID: o.ClientID}, OnlyWaiting: true}
+	edit := sim.AmendRequest{Account: "a", Ref: exchange.OrderRef{Symbol: o.Symbol, ClientID: o.ClientID}}
+	edit.OnlyWaiting = o.Type.HasStopPrice()
 	away := map[exchange.Side]string{exchange.Buy: "0.97", exchange.Sell: "1.03"}
 	switch {
 	case r.IntN(3) == 0:
@@ -32,22 +35,22 @@ func (w *world) editByHand(r *rand.Rand) bool {
 	}
 	w.reasons++
 	w.note("user: edits %s at the exchange: %+v", o.ClientID, edit)
-	w.awaitReplacement(edit.Ref, w.now)
+	w.awaitReplacement(edit.Ref, w.now, limit)
 	return true
 }
 
-// awaitReplacement checks that an edited order has ended once an owner has run for a minute in a symbol that is not halted.
-func (w *world) awaitReplacement(ref exchange.OrderRef, since exchange.Micros) {
+// awaitReplacement checks that an edited order has ended once an owner has run for limit in a symbol that is not halted.
+func (w *world) awaitReplacement(ref exchange.OrderRef, since, limit exchange.Micros) {
 	if there, err := w.engine.Order("a", ref); err != nil || there.Status.Done() {
 		return
 	}
 	if w.owner == nil || w.halted {
 		since = w.now
 	}
-	if w.now-max(since, w.since) > exchange.Minute {
+	if w.now-max(since, w.since) > limit {
 		w.fail("%s is still open after its edit", ref.ClientID)
 	}
-	w.after(second, func() { w.awaitReplacement(ref, since) })
+	w.after(second, func() { w.awaitReplacement(ref, since, limit) })
 }
 
 func TestEditedOrdersAreReplacedAfterFaults(t *testing.T) {
@@ -59,14 +62,18 @@ func TestEditedOrdersAreReplacedAfterFaults(t *testing.T) {
 			w.attaching = w.netting && seed%4 == 1
 		}
 		r := rand.New(rand.NewPCG(seed, 11))
-		for range 16 {
-			w.after(exchange.Micros(20+r.IntN(270))*second, func() {
-				if w.editByHand(r) {
+		for range 24 {
+			at, limit := exchange.Micros(20+r.IntN(400))*second, exchange.Minute
+			if w.contracts == nil && at > faultsEnd+exchange.Minute { // no request fails or is late any more
+				limit = 5 * second
+			}
+			w.after(at, func() {
+				if w.editByHand(r, limit) {
 					edits++
 				}
 			})
 		}
-		if err := w.run(300*second, settling); err != nil {
+		if err := w.run(faultsEnd, settling); err != nil {
 			t.Fatalf("seed %d: %v\n%s", seed, err, strings.Join(w.trace[max(0, len(w.trace)-*lines):], "\n"))
 		}
 	}

@@ -12,7 +12,7 @@ import (
 //
 //	the order                    what happens
 //	is a perpetual's stop        The book takes the reported terms. So the planner places a successor first, as for any outdated stop.
-//	is on spot                   It keeps its own terms, and is cancelled. A limit order returns with them, and a stop is wanted again.
+//	is on spot                   It keeps its own terms, and is cancelled. It is then owed, planned or wanted again.
 //	is on spot, without exits    The book takes the reported terms, and the order stays: nothing would replace its stop.
 
 // editFor is how long an edit is reported.
@@ -71,12 +71,14 @@ func copyTerms(to, from *exchange.Order) {
 	to.Type, to.OriginalQuantity = from.Type, from.OriginalQuantity
 }
 
-// cancelEdited cancels a spot order, or the OCO that it belongs to. A limit order of the strategy is owed afterwards.
+// cancelEdited cancels a spot order, or the OCO that it belongs to. A limit sale is owed afterwards, and so is a manual purchase.
+// A strategy asks for its purchase again.
 func (x *executor) cancelEdited(p *position, o *strategy.Order) {
 	if limit := p.order(o.Pair); isPairedStop(o) && limit.Live() {
 		o = limit
 	}
-	if isStrategyLimit(o) && !o.Canceling {
+	isAskedAgain := o.Opens() && x.retryOrders
+	if isStrategyLimit(o) && !o.Canceling && !isAskedAgain {
 		x.ledger.setReturns(o, true)
 	}
 	x.requestCancel(o)
