@@ -31,16 +31,17 @@ const (
 
 // Subtypes of bills and fills. Those from 100 to 107 are all liquidations, and those from 125 to 128 auto-deleveraging.
 const (
-	SubBuy             = "1"
-	SubSell            = "2"
-	SubLiquidationBuy  = "106"
-	SubLiquidationSell = "107"
-	SubDeliveryLong    = "112"
-	SubDeliveryShort   = "113"
-	SubADLBuy          = "127"
-	SubADLSell         = "128"
-	SubFundingPaid     = "173"
-	SubFundingReceived = "174"
+	SubBuy                = "1"
+	SubSell               = "2"
+	SubLiquidationBuy     = "106"
+	SubLiquidationSell    = "107"
+	SubLiquidationPenalty = "109"
+	SubDeliveryLong       = "112"
+	SubDeliveryShort      = "113"
+	SubADLBuy             = "127"
+	SubADLSell            = "128"
+	SubFundingPaid        = "173"
+	SubFundingReceived    = "174"
 )
 
 // AttachedAlgo is a stop that OKX places when its order has filled completely.
@@ -96,4 +97,8 @@ type Bill struct {
 	Fee        string `json:"fee"` // negative is a cost
 	FillTime   string `json:"fillTime,omitempty"`
 	Time       string `json:"ts"`
+
+	// BalanceChange and MarginChange add up to the change of the wallet.
+	BalanceChange string `json:"balChg,omitempty"`
+	MarginChange  string `json:"posBalChg,omitempty"`
 }

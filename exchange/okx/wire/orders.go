@@ -31,6 +31,8 @@ const (
 	TypeFOK         = "fok"
 	TypeConditional = "conditional"
 	TypeOCO         = "oco"
+	TypeTrigger     = "trigger"
+	TypeTrailing    = "move_order_stop"
 )
 
 // The values of state. StateLive and StateCanceled are those of both kinds of orders.

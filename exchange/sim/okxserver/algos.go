@@ -160,8 +160,9 @@ func algos(r *request, entries []entry, states ...string) []wire.Algo {
 		r.oneOf("ordType", "conditional,oco", "oco,conditional") // no others can be combined
 	}
 	found, limit := []wire.Algo{}, r.limit(100)
+	newest := r.pagingByID() == newestRows
 	for _, e := range newestFirst(r, entries, func(e entry) int64 { return e.view.algoID(*e.Order) }) {
-		if len(found) == limit {
+		if newest && len(found) == limit {
 			break
 		}
 		if !isAlgo(*e.Order) {
@@ -173,5 +174,5 @@ func algos(r *request, entries []entry, states ...string) []wire.Algo {
 			found = append(found, a)
 		}
 	}
-	return found
+	return found[max(0, len(found)-limit):]
 }

@@ -28,6 +28,9 @@ var causes = map[sim.JournalEvent]cause{
 // billsPerMicro is the number of bill ids for each microsecond. Each symbol has one for a fill, and the next for funding.
 const billsPerMicro = 1000
 
+// penaltyOffset is what the bill of a liquidation's penalty adds to the id of its fill.
+const penaltyOffset = billsPerMicro / 2
+
 // billOffset returns the symbol's place among the ids of a microsecond.
 func (v view) billOffset() int64 {
 	i := slices.IndexFunc(v.engine.Info().Symbols, func(s exchange.Symbol) bool { return s.Name == v.symbol.Name })
@@ -74,7 +77,7 @@ func (b billedFill) wire() wire.Fill {
 	w := wire.Fill{
 		InstType: instType(b.view.symbol), InstID: instID(b.view.symbol), OrdID: itoa(ordID(o)), ClOrdID: clOrdID(o), Tag: o.Tag,
 		BillID: itoa(b.id), TradeID: itoa(b.TradeID), Side: side(b.Side), SubType: why.buy, Price: b.Price.String(),
-		Size: b.view.size(b.Quantity), Profit: b.profit.String(), Fee: b.Commission.Neg().String(), FeeCcy: b.CommissionAsset,
+		Size: b.view.size(b.Quantity), Profit: b.profit.String(), Fee: tradingFee(o, b.Fill).Neg().String(), FeeCcy: b.CommissionAsset,
 		ExecType: execType(b.Fill), Time: millis(b.Time), Recorded: millis(b.Time),
 	}
 	if b.Side == exchange.Sell {
@@ -84,6 +87,14 @@ func (b billedFill) wire() wire.Fill {
 		w.TradeID = itoa(-b.TradeID)
 	}
 	return w
+}
+
+// tradingFee returns the fee of an order's fill. That of a liquidation is a penalty, which has its own bill.
+func tradingFee(o sim.Order, f exchange.Fill) decimal.Decimal {
+	if o.Forced() == sim.JournalLiquidation {
+		return decimal.Zero
+	}
+	return f.Commission
 }
 
 // fills returns the handler for the fills within a period, which requires the parameters.
@@ -108,7 +119,7 @@ func fills(period time.Duration, required ...string) func(*Server, *request) (an
 		if r.params["subType"] != "" {
 			list = slices.DeleteFunc(list, func(f billedFill) bool { return !r.selects("subType", f.wire().SubType) })
 		}
-		return convert(page(r, list, 100, func(f billedFill) int64 { return f.id }), billedFill.wire), nil
+		return convert(page(r, r.pagingByID(), list, 100, func(f billedFill) int64 { return f.id }), billedFill.wire), nil
 	}
 }
 
@@ -119,7 +130,7 @@ type bill struct {
 	at exchange.Micros
 }
 
-// bills returns the fills and funding payments of a perpetual.
+// bills returns the fills, penalties and funding payments of a perpetual.
 func (v view) bills() (list []bill) {
 	add := func(id int64, at exchange.Micros, w wire.Bill) {
 		w.BillID = itoa(id)
@@ -136,6 +147,12 @@ func (v view) bills() (list []bill) {
 			Type: causes[f.order().Forced()].billType, SubType: w.SubType, OrdID: w.OrdID, ClOrdID: w.ClOrdID, Tag: w.Tag,
 			TradeID: w.TradeID, Price: w.Price, Size: w.Size, Profit: w.Profit, Fee: w.Fee, FillTime: w.Time,
 		})
+		if penalty := f.Commission.Sub(tradingFee(*f.order(), f.Fill)); penalty.IsPositive() {
+			add(f.id+penaltyOffset, f.Time, wire.Bill{
+				Type: wire.BillLiquidation, SubType: wire.SubLiquidationPenalty, OrdID: w.OrdID,
+				Profit: "0", Fee: "0", BalanceChange: "0", MarginChange: penalty.Neg().String(),
+			})
+		}
 	}
 	offset := v.billOffset() + 1
 	for _, b := range v.engine.Bills(v.account, v.symbol.Name, exchange.BillCursor{}) {
@@ -159,7 +176,7 @@ func bills(period time.Duration) func(*Server, *request) (any, error) {
 		var list []bill
 		for _, symbol := range s.perpetuals(r) {
 			for _, b := range s.view(r.account, symbol).bills() {
-				listed := b.at <= newest || b.Type != wire.BillFunding // the bill of a fill appears with it in the list of fills
+				listed := b.at <= newest || b.TradeID != "" // the bill of a fill appears with it in the list of fills
 				inPeriod := listed && !s.older(b.at, period) && r.during(b.at)
 				selected := r.selects("type", b.Type) && r.selects("subType", b.SubType) && r.selects("ccy", b.Ccy)
 				if inPeriod && selected {
@@ -167,6 +184,6 @@ func bills(period time.Duration) func(*Server, *request) (any, error) {
 				}
 			}
 		}
-		return page(r, list, 100, func(b bill) int64 { return b.id }), nil
+		return page(r, r.pagingByTime(), list, 100, func(b bill) int64 { return b.id }), nil
 	}
 }

@@ -98,7 +98,7 @@ func (v view) orderUpdates(u sim.Update) []wire.Order {
 	}
 	f, filled := u.Fills[0], plain
 	v.showFill(&filled, u.Order, f)
-	filled.FillFee, filled.FillFeeCcy, filled.ExecType = f.Commission.Neg().String(), f.CommissionAsset, execType(f)
+	filled.FillFee, filled.FillFeeCcy, filled.ExecType = tradingFee(u.Order, f).Neg().String(), f.CommissionAsset, execType(f)
 	if u.Status != exchange.Filled || u.Type.HasPrice() {
 		return []wire.Order{filled}
 	}

@@ -239,10 +239,13 @@ func trades(most int64) func(*Server, *request) (any, error) {
 		symbol, limit := s.requiredSymbol(r), r.limit(most)
 		r.oneOf("type", "1") // pages by id
 		found, err := s.engine.Trades(symbol.Name, 0, limit)
-		if after := r.number("after", math.MaxInt64); len(found) > 0 && after <= found[len(found)-1].ID {
+		switch after := r.number("after", math.MaxInt64); {
+		case r.pagingByID() == oldestRows:
+			found, err = s.engine.Trades(symbol.Name, r.number("before", 0)+1, limit)
+		case len(found) > 0 && after <= found[len(found)-1].ID:
 			found, err = s.engine.Trades(symbol.Name, cmp.Or(after-int64(limit), -1), limit)
 		}
-		found = page(r, found, most, func(t exchange.TradeEvent) int64 { return t.ID })
+		found = page(r, r.pagingByID(), found, most, func(t exchange.TradeEvent) int64 { return t.ID })
 		return convert(found, func(t exchange.TradeEvent) wire.Trade { return s.tradeOf(symbol, &t) }), err
 	}
 }
@@ -284,7 +287,8 @@ func (s *Server) candles(r *request) (any, error) {
 	end := exchange.MicrosOfMillis(min(max(r.number("after", never), 1), never)) - 1
 	klines, err := s.engine.Klines(symbol.Name, sim.KlineQuery{Interval: interval, End: end, Limit: r.limit(most)})
 	now := exchange.MicrosOf(s.engine.Now())
-	return convert(page(r, klines, most, func(k sim.Kline) int64 { return k.StartTime.Millis() }), func(k sim.Kline) wire.Candle {
+	klines = page(r, newestRows, klines, most, func(k sim.Kline) int64 { return k.StartTime.Millis() })
+	return convert(klines, func(k sim.Kline) wire.Candle {
 		closed := "0"
 		if k.End <= now {
 			closed = "1"

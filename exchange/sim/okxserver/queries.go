@@ -58,11 +58,11 @@ func (s *Server) allOrders(r *request) []entry {
 }
 
 // orders returns the page of normal orders that r selects.
-func (s *Server) orders(r *request, entries []entry) []wire.Order {
+func (s *Server) orders(r *request, p paging, entries []entry) []wire.Order {
 	entries = slices.DeleteFunc(entries, func(e entry) bool {
-		return !s.visible(*e.Order) || !r.selects("ordType", ordType(*e.Order)) || !r.selects("state", state(*e.Order)) || !r.during(e.WorkingTime)
+		return !s.visible(*e.Order) || !r.selects("ordType", ordType(*e.Order)) || !r.selects("state", state(*e.Order))
 	})
-	entries = page(r, entries, 100, func(e entry) int64 { return ordID(*e.Order) })
+	entries = page(r, p, entries, 100, func(e entry) int64 { return ordID(*e.Order) })
 	return convert(entries, func(e entry) wire.Order { return e.view.order(*e.Order) })
 }
 
@@ -75,14 +75,18 @@ func (s *Server) order(r *request) (any, error) {
 	return []wire.Order{v.order(o)}, nil
 }
 
-func (s *Server) pendingOrders(r *request) (any, error) { return s.orders(r, s.openOrders(r)), nil }
+func (s *Server) pendingOrders(r *request) (any, error) {
+	return s.orders(r, r.pagingByID(), s.openOrders(r)), nil
+}
 
 // closedOrders returns the handler for the orders that have ended within a period. unfilled includes those without fills.
 func closedOrders(period time.Duration, unfilled bool) func(*Server, *request) (any, error) {
 	return func(s *Server, r *request) (any, error) {
 		r.require("instType")
-		return s.orders(r, slices.DeleteFunc(s.allOrders(r), func(e entry) bool {
-			return !e.Status.Done() || s.older(e.UpdateTime, period) || !unfilled && e.ExecutedQuantity.IsZero()
+		return s.orders(r, r.pagingByTime(), slices.DeleteFunc(s.allOrders(r), func(e entry) bool {
+			inPeriod := !s.older(e.UpdateTime, period) && r.during(e.WorkingTime)
+			kept := unfilled || !e.ExecutedQuantity.IsZero()
+			return !e.Status.Done() || !inPeriod || !kept
 		})), nil
 	}
 }

@@ -138,10 +138,39 @@ func (r *request) during(t exchange.Micros) bool {
 	return t.Millis() >= r.number("begin", 0) && t.Millis() <= r.number("end", math.MaxInt64)
 }
 
-// page returns the first rows of newestFirst.
-func page[T any](r *request, rows []T, most int64, key func(T) int64) []T {
+// paging says which rows a page has if more of them match. They always come newest first.
+type paging int
+
+const (
+	newestRows paging = iota
+	oldestRows
+)
+
+// pagingByID is the rule of OKX's lists: with before and without after, a page has the rows next to before.
+func (r *request) pagingByID() paging {
+	if r.params["before"] != "" && r.params["after"] == "" {
+		return oldestRows
+	}
+	return newestRows
+}
+
+// pagingByTime is pagingByID for the lists in which begin without an upper bound has the same effect.
+func (r *request) pagingByTime() paging {
+	hasUpperBound := r.params["end"] != "" || r.params["after"] != ""
+	if r.params["begin"] != "" && !hasUpperBound {
+		return oldestRows
+	}
+	return r.pagingByID()
+}
+
+// page returns the rows of newestFirst that fit the limit.
+func page[T any](r *request, p paging, rows []T, most int64, key func(T) int64) []T {
 	rows = newestFirst(r, rows, key)
-	return rows[:min(len(rows), r.limit(most))]
+	count := min(len(rows), r.limit(most))
+	if p == oldestRows {
+		return rows[len(rows)-count:]
+	}
+	return rows[:count]
 }
 
 // newestFirst returns the rows whose keys are below the parameter after and above before, with the highest key first.

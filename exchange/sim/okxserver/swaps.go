@@ -111,7 +111,7 @@ func (s *Server) fundingRates(r *request) (any, error) {
 	for at := oldest - oldest%sim.FundingInterval; at <= exchange.MicrosOf(now); at += sim.FundingInterval {
 		times = append(times, at)
 	}
-	return convert(page(r, times, 400, exchange.Micros.Millis), func(at exchange.Micros) wire.FundingRate {
+	return convert(page(r, r.pagingByID(), times, 400, exchange.Micros.Millis), func(at exchange.Micros) wire.FundingRate {
 		return wire.FundingRate{InstID: instID(symbol), Time: millis(at), Rate: rate, Realized: rate}
 	}), nil
 }

@@ -236,7 +236,7 @@ func (v view) order(o sim.Order) wire.Order {
 		if quantity = quantity.Add(f.Quantity); quantity.GreaterThan(o.ExecutedQuantity) {
 			break
 		}
-		fee = fee.Sub(f.Commission)
+		fee = fee.Sub(tradingFee(o, f))
 		w.Fee, w.FeeCcy = fee.String(), f.CommissionAsset
 		v.showFill(&w, o, f)
 	}
