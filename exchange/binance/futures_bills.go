@@ -52,7 +52,7 @@ func (c *Futures) Bills(ctx context.Context, symbol string, after exchange.BillC
 	}
 	funding, err := c.fundingBills(ctx, symbol, after, scan.begin, now)
 	err = cmp.Or(c.addClearance(ctx, symbol, forced, after, now), err)
-	forced = slices.DeleteFunc(forced, func(b exchange.Bill) bool { return !isWanted(&b, after) })
+	forced = slices.DeleteFunc(forced, func(b exchange.Bill) bool { return !after.Wants(&b) })
 	scan.until, scan.forced = now-billsLag, after.Forced
 	if len(forced) > 0 {
 		scan.forced = max(scan.forced, forced[len(forced)-1].ID)
@@ -65,11 +65,6 @@ func (c *Futures) Bills(ctx context.Context, symbol string, after exchange.BillC
 		return bills, 0, fmt.Errorf("bills of %s: %w: %w", symbol, exchange.ErrIncomeUnread, err)
 	}
 	return bills, scan.until, nil
-}
-
-// isWanted reports whether a forced fill is after the cursor, or is to be repeated.
-func isWanted(b *exchange.Bill, after exchange.BillCursor) bool {
-	return !after.Has(b) || b.Liquidation && after.Again != 0 && b.Time >= after.Again
 }
 
 // forcedFills returns those back to scan.until, or to the week of the cluster's latest entry, sorted by id. It sets scan.begin the

@@ -138,7 +138,7 @@ func (c *Futures) addClearance(
 	ctx context.Context, symbol string, bills []exchange.Bill, after exchange.BillCursor, now exchange.Micros,
 ) error {
 	liquidations := slices.DeleteFunc(slices.Clone(bills), func(b exchange.Bill) bool { return !b.Liquidation })
-	if len(liquidations) == 0 || !isWanted(&liquidations[len(liquidations)-1], after) {
+	if len(liquidations) == 0 || !after.Wants(&liquidations[len(liquidations)-1]) {
 		return nil
 	}
 	last := liquidations[len(liquidations)-1].Time

@@ -89,7 +89,11 @@ func (c *Client) decodeOrder(w wire.Order) (order, error) {
 	if err := c.fromExchange(&w.InstID, &w.Size, &w.AccFillSize); err != nil {
 		return order{}, err
 	}
-	return parseOrder(w)
+	o, err := parseOrder(w)
+	if err != nil && !c.placedByOwnStop(w) {
+		err = c.markForeign(err, w.ClOrdID, w.AlgoClOrdID)
+	}
+	return o, err
 }
 
 func (c *Client) decodeOrderFrame(w wire.Order) (orderFrame, error) {
@@ -107,7 +111,8 @@ func (c *Client) decodeAlgo(w wire.Algo) (algo, error) {
 	if err := c.fromExchange(&w.InstID, &w.Size); err != nil {
 		return algo{}, err
 	}
-	return parseAlgo(w)
+	a, err := parseAlgo(w)
+	return a, c.markForeign(err, w.AlgoClOrdID)
 }
 
 func (c *Client) decodeFill(w wire.Fill) (exchange.Fill, error) {

@@ -23,6 +23,7 @@ type Futures struct {
 	entries      *link.Entries
 	entryTiers   memo[[]exchange.MarginTier] // by instId
 	allPositions memo[[]exchange.Position]   // by priority
+	triggers     memo[[]wire.Algo]           // of all instruments
 	scans        sync.Map                    // of billScan, by symbol
 }
 

@@ -33,11 +33,14 @@ type billScan struct {
 	own    map[int64]bool      // whether the orders of the latest read are the cluster's, by id
 }
 
-// bill is a funding payment or any fill.
+// bill is a funding payment, any fill, or the penalty of a liquidation.
 type bill struct {
 	exchange.Bill
 	own    bool // its client order id is the cluster's; that of a triggered stop is not
 	enters bool // it is own, and has realized nothing
+
+	// penalty has only the order, the commission and its asset. It is nil for all other bills.
+	penalty *exchange.Fill
 }
 
 // Bills implements exchange.BillSource. Their ids are OKX's, and are not those of trades. Bills from more than a week before the
@@ -65,7 +68,7 @@ func (c *Futures) scanBills(
 		return nil, 0, err
 	}
 	for _, b := range listed {
-		if b.own || after.Has(&b.Bill) {
+		if b.own || !after.Wants(&b.Bill) {
 			continue
 		}
 		if b.Manual {
@@ -81,7 +84,7 @@ func (c *Futures) scanBills(
 		if b.Fill == nil {
 			next.cursor.Funding = b.ID
 		} else {
-			next.cursor.Forced = b.ID
+			next.cursor.Forced = max(next.cursor.Forced, b.ID)
 		}
 		bills = append(bills, b.Bill)
 	}
@@ -109,27 +112,67 @@ func (c *Futures) billsSince(ctx context.Context, symbol string, since exchange.
 		bills = slices.DeleteFunc(bills, func(b bill) bool { return b.Time < oldest })
 	}
 	slices.SortFunc(bills, func(a, b bill) int { return cmp.Compare(a.ID, b.ID) })
-	return bills, err
+	return addPenalties(bills), err
+}
+
+// addPenalties removes the penalties from bills, which are sorted by id, and adds each to the commission of a liquidation's fill. That is
+// the nearest one of its order, or else of any order. Without a fill within billsLag, the penalty is of one that is not among the bills.
+func addPenalties(bills []bill) []bill {
+	liquidations := slices.DeleteFunc(slices.Clone(bills), func(b bill) bool { return !b.Liquidation })
+	for _, p := range bills {
+		if p.penalty == nil {
+			continue
+		}
+		distance := func(b bill) exchange.Micros { return max(b.Time-p.Time, p.Time-b.Time) }
+		near := slices.DeleteFunc(slices.Clone(liquidations), func(b bill) bool {
+			return distance(b) > billsLag || b.Fill.CommissionAsset != p.penalty.CommissionAsset
+		})
+		ofOtherOrder := func(b bill) bool { return b.Fill.OrderID != p.penalty.OrderID }
+		if ofOrder := slices.DeleteFunc(slices.Clone(near), ofOtherOrder); len(ofOrder) > 0 {
+			near = ofOrder
+		}
+		if len(near) > 0 {
+			f := slices.MinFunc(near, func(a, b bill) int { return cmp.Compare(distance(a), distance(b)) }).Fill
+			f.Commission = f.Commission.Add(p.penalty.Commission)
+		}
+	}
+	return slices.DeleteFunc(bills, func(b bill) bool { return b.penalty != nil })
 }
 
 // listBills returns the bills since a time, newest first. It leaves out the archive if those of the last week are enough.
+//
+// It sends no period. With begin alone, OKX would return the oldest bills, and an end would hide those that our clock has not reached.
 func listBills[T any](
 	ctx context.Context, c *Client, params url.Values, since exchange.Micros, enough func([]T) bool, convert func(wire.Bill) (T, error),
 ) ([]T, error) {
-	if since > 0 {
-		params.Set("begin", formatID(since.Millis()))
-	}
 	id := func(w wire.Bill) string { return w.BillID }
-	recent, err := list(ctx, c, getNewBills, params, span{}, id, func(w wire.Bill) (T, error) {
-		params.Set("after", w.BillID) // the archive continues after the oldest one
-		return convert(w)
-	})
-	complete := since > c.now()-newBillsAge || enough(recent)
-	if err != nil || complete {
-		return recent, err
+	tooOld := func(w wire.Bill) bool {
+		var p parser
+		at := p.time("ts", w.Time)
+		return p.err == nil && at.Millis() < since.Millis()
 	}
-	older, err := list(ctx, c, getOldBills, params, span{}, id, convert)
-	return append(recent, older...), err
+	endsTooOld := func(read []wire.Bill, _ int64) bool { return tooOld(read[len(read)-1]) }
+	var bills []T
+	for _, e := range []endpoint{getNewBills, getOldBills} {
+		read, err := readPages(ctx, c, e, params, id, endsTooOld)
+		if err != nil {
+			return nil, err
+		}
+		wanted := slices.DeleteFunc(slices.Clone(read), tooOld)
+		converted, err := convertAll(wanted, convert)
+		if err != nil {
+			return nil, e.badResponse(err)
+		}
+		bills = append(bills, converted...)
+		complete := len(wanted) < len(read) || since > c.now()-newBillsAge
+		if complete || enough(bills) {
+			break
+		}
+		if len(read) > 0 { // the archive continues after the oldest one
+			params.Set("after", id(read[len(read)-1]))
+		}
+	}
+	return bills, nil
 }
 
 // decodeBill skips transfers of margin, and the bills of a position with cross margin.
@@ -145,6 +188,13 @@ func (c *Futures) decodeBill(w wire.Bill) (bill, error) {
 		return b, errSkip
 	case w.Type == wire.BillFunding:
 		b.Funding = p.signed("pnl", w.Profit)
+		return b, p.err
+	case w.SubType == wire.SubLiquidationPenalty:
+		change := p.signed("balChg", w.BalanceChange).Add(p.signed("posBalChg", w.MarginChange))
+		if change.IsZero() { // OKX does not document which fields have the amount
+			change = p.signed("pnl", w.Profit).Add(p.signed("fee", w.Fee))
+		}
+		b.penalty = &exchange.Fill{OrderID: p.number("ordId", cmp.Or(w.OrdID, "0"), 0), Commission: change.Neg(), CommissionAsset: w.Ccy}
 		return b, p.err
 	case slices.Contains(sellingBills, w.SubType):
 		side = exchange.Sell
@@ -182,15 +232,14 @@ func (c *Futures) ownsOrderOf(ctx context.Context, f *exchange.Fill, known ...ma
 	if errors.Is(err, exchange.ErrUnknownOrder) && c.now()-f.Time > exchange.Hour { // too old for a lag of queries
 		return false, nil
 	}
+	if errors.Is(err, errForeign) {
+		return false, nil
+	}
 	if err != nil {
 		return false, fmt.Errorf("order %d: %w", f.OrderID, err)
 	}
 	views, err := c.viewsOf(ctx, o)
 	return slices.ContainsFunc(views, func(v view) bool { return c.owns(v.ClientID) }), err
-}
-
-func (c *Futures) owns(clientID string) bool {
-	return c.cfg.OwnsOrder != nil && c.cfg.OwnsOrder(clientID)
 }
 
 // Incomes implements exchange.Client. Spot trades and positions with cross margin share the wallet, and have no symbol.

@@ -34,21 +34,23 @@ func (c *Futures) inspect(ctx context.Context, symbol string) (link.Inspection, 
 		return link.Inspection{}, err
 	}
 	var (
-		allowed  decimal.Decimal
-		settings []wire.Leverage
-		algos    []algo
-		reading  sync.WaitGroup
+		allowed         decimal.Decimal
+		settings        []wire.Leverage
+		algos, triggers []exchange.Order
+		reading         sync.WaitGroup
 
 		accountErr, offerErr, settingsErr, tiersErr, algosErr error
 	)
+	room := c.limits.room(getOpenAlgos, regularPercent)
 	reading.Go(func() { accountErr = c.checkAccount(ctx, in) })
 	reading.Go(func() { allowed, offerErr = c.allowedLeverage(ctx, in) })
 	reading.Go(func() {
 		settings, settingsErr = fetch(ctx, c.Client, getLeverage, url.Values{"instId": {symbol}, "mgnMode": {wire.Isolated}}, asIs[wire.Leverage])
 	})
 	reading.Go(func() { _, tiersErr = c.tiersOf(ctx, in) }) // so that checkTerms takes one round trip
-	reading.Go(func() { algos, algosErr = c.listAlgos(ctx, symbol, wire.StateLive, span{}) })
-	orders, err := c.listOrders(ctx, getOpenOrders, symbol, span{})
+	reading.Go(func() { algos, algosErr = c.waitingStops(ctx, symbol) })
+	reading.Go(func() { triggers = c.waitingTriggers(ctx, in, room) })
+	orders, err := c.waitingOrders(ctx, symbol)
 	reading.Wait()
 
 	found := link.Inspection{Configure: func(ctx context.Context, leverage int) error {
@@ -60,12 +62,7 @@ func (c *Futures) inspect(ctx context.Context, symbol string) (link.Inspection, 
 		}
 		return c.setLeverage(ctx, symbol, leverage)
 	}}
-	for _, a := range algos {
-		found.Orders = append(found.Orders, a.legs...)
-	}
-	for _, o := range orders {
-		found.Orders = append(found.Orders, o.Order)
-	}
+	found.Orders = slices.Concat(algos, triggers, orders)
 	return found, cmp.Or(accountErr, offerErr, explainSetting(settingsErr), tiersErr, algosErr, err)
 }
 

@@ -117,13 +117,16 @@ func (l *limiter) delay(e endpoint, symbol string, percent int) time.Duration {
 }
 
 // left returns how many requests to an endpoint would not have to wait.
-func (l *limiter) left(e endpoint) int {
+func (l *limiter) left(e endpoint) int { return l.room(e, 100) }
+
+// room is left for requests that may use a percentage of the limit.
+func (l *limiter) room(e endpoint, percent int) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.delay(e, "", 100) > 0 {
+	if l.delay(e, "", percent) > 0 {
 		return 0
 	}
-	return l.shareOf(e) - len(l.window(e, "").sent)
+	return max(l.shareOf(e)*percent/100, 1) - len(l.window(e, "").sent)
 }
 
 // admit reports whether an endpoint has room for work that will soon call it. Admissions count in a window of their own.

@@ -34,6 +34,23 @@ type span struct {
 
 // list reads the pages of a list, newest first, until it has the span. It can return more. id returns an item's place in the list.
 func list[W, T any](ctx context.Context, c *Client, e endpoint, params url.Values, s span, id func(W) string, convert func(W) (T, error)) ([]T, error) {
+	items, err := readPages(ctx, c, e, params, id, func(read []W, last int64) bool {
+		return s.limit > 0 && len(read) >= s.limit || last <= s.from
+	})
+	if err != nil {
+		return nil, err
+	}
+	converted, err := convertAll(items, convert)
+	if err != nil {
+		return nil, e.badResponse(err)
+	}
+	return converted, nil
+}
+
+// readPages reads a list, newest first, until it ends or enough returns true. That gets the items so far, and the id of the last one.
+func readPages[W any](
+	ctx context.Context, c *Client, e endpoint, params url.Values, id func(W) string, enough func(read []W, last int64) bool,
+) ([]W, error) {
 	params.Set("limit", strconv.Itoa(pageSize))
 	var items []W
 	for after := int64(0); ; params.Set("after", formatID(after)) {
@@ -41,22 +58,20 @@ func list[W, T any](ctx context.Context, c *Client, e endpoint, params url.Value
 		if err != nil {
 			return nil, err
 		}
-		if items = append(items, page...); len(page) < pageSize || s.limit > 0 && len(items) >= s.limit {
-			break
+		items = append(items, page...)
+		if len(page) < pageSize {
+			return items, nil
 		}
 		last, err := strconv.ParseInt(id(page[len(page)-1]), 10, 64)
-		if err != nil || after != 0 && last >= after || len(items) >= maxPages*pageSize {
+		advances := err == nil && (after == 0 || last < after)
+		if !advances || len(items) >= maxPages*pageSize {
 			return nil, e.badResponse(fmt.Errorf("the list does not end after %d items", len(items)))
 		}
-		if after = last; after <= s.from {
-			break
+		if enough(items, last) {
+			return items, nil
 		}
+		after = last
 	}
-	converted, err := convertAll(items, convert)
-	if err != nil {
-		return nil, e.badResponse(err)
-	}
-	return converted, nil
 }
 
 // inSpot returns the parameters for the orders of a symbol, or of all if it is empty.
@@ -77,7 +92,7 @@ func (c *Client) inMarket(symbol string) url.Values {
 }
 
 func (c *Client) listOrders(ctx context.Context, e endpoint, symbol string, s span) ([]order, error) {
-	return list(ctx, c, e, c.inMarket(symbol), s, func(w wire.Order) string { return w.OrdID }, c.decodeOrder)
+	return list(ctx, c, e, c.inMarket(symbol), s, func(w wire.Order) string { return w.OrdID }, skipForeign(c, c.decodeOrder))
 }
 
 func (c *Client) listAlgos(ctx context.Context, symbol, state string, s span) ([]algo, error) {
@@ -87,7 +102,7 @@ func (c *Client) listAlgos(ctx context.Context, symbol, state string, s span) ([
 		e = getEndedAlgos
 		params.Set("state", state)
 	}
-	return list(ctx, c, e, params, s, func(w wire.Algo) string { return w.AlgoID }, c.rememberAlgo)
+	return list(ctx, c, e, params, s, func(w wire.Algo) string { return w.AlgoID }, skipForeign(c, c.rememberAlgo))
 }
 
 // readLists reads the first list, and then the others concurrently. The list of open orders must come first, so that

@@ -23,9 +23,7 @@ var binanceScenarios = []string{
 	"user buys after a lost entry while no node runs",
 	"user buys more than a lost entry unseen by the stream",
 	// A list of income apart from the fills.
-	"fee of a liquidation is listed minutes late",
 	"liquidation while the income is refused",
-	"wallet differs only by a fee that is never listed",
 	// Features and faults of Binance's server.
 	"denied stop",
 	"fees in BNB",

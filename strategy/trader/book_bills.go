@@ -187,11 +187,15 @@ func (b *Book) addLateFee(now exchange.Micros, bill *exchange.Bill) {
 	if !bill.Liquidation || bill.Fill.CommissionAsset != b.market.Symbol.QuoteAsset {
 		return
 	}
+	tradeID := bill.ID
+	if b.planner.ownBillIDs {
+		tradeID = bill.Fill.TradeID
+	}
 	paid := false
 	for p := range b.ledger.positions.all {
 		for i := range p.Orders {
 			o := &p.Orders[i]
-			if o.Leg != strategy.ForcedLeg || len(o.Fills) != 1 || o.Fills[0].TradeID != bill.ID {
+			if o.Leg != strategy.ForcedLeg || len(o.Fills) != 1 || o.Fills[0].TradeID != tradeID {
 				continue
 			}
 			f := upTo(bill.Fill, o.Fills[0].Quantity)
