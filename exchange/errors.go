@@ -97,6 +97,21 @@ func (e *FilterError) Error() string {
 // Is reports whether target is ErrOrderRejected.
 func (e *FilterError) Is(target error) bool { return target == ErrOrderRejected }
 
+// ObstacleError is a refusal for a property of the API key or the account that only the user can change, such as a setting.
+type ObstacleError struct {
+	Err    error  // the exchange's answer, or ErrOrderRejected if the request was not sent
+	Advice string // what the obstacle is, and what to do
+}
+
+// RejectFor returns the ErrOrderRejected for an order that an obstacle keeps from being sent.
+func RejectFor(obstacle string) error { return &ObstacleError{Err: ErrOrderRejected, Advice: obstacle} }
+
+// Error returns the text of Err with the advice.
+func (e *ObstacleError) Error() string { return e.Err.Error() + ": " + e.Advice }
+
+// Unwrap returns Err.
+func (e *ObstacleError) Unwrap() error { return e.Err }
+
 // KeyField is the reason why an exchange does not accept an API key.
 type KeyField int
 

@@ -45,7 +45,7 @@ func (c *Futures) inspect(ctx context.Context, symbol string) (link.Inspection, 
 	reading.Go(func() {
 		var obstacle string
 		if _, obstacle, account = c.accountConfig(ctx); obstacle != "" {
-			account = fmt.Errorf("%w: %s", exchange.ErrOrderRejected, obstacle)
+			account = exchange.RejectFor(obstacle)
 		}
 	})
 	reading.Go(func() { _, bracket = c.brackets(ctx, symbol) }) // so that checkBracket takes one round trip
@@ -77,8 +77,8 @@ func (c *Futures) listedOrders(ctx context.Context, symbol string) ([]exchange.O
 // configure sets the isolated margin and the leverage of an entry, if they differ from config.
 func (c *Futures) configure(ctx context.Context, symbol string, leverage int, config symbolConfig) error {
 	if fmt.Sprint(config.AutoAdd) == "true" {
-		return fmt.Errorf("%w: Binance adds margin to this symbol automatically, so the budget would not limit the loss: turn off auto-add margin there",
-			exchange.ErrOrderRejected)
+		return exchange.RejectFor("Binance adds margin to this symbol automatically, so the budget would not limit the loss: " +
+			"turn off auto-add margin there")
 	}
 	if !strings.EqualFold(config.MarginType, "ISOLATED") {
 		if err := c.set(ctx, symbol, "marginType", "ISOLATED"); err != nil && !hasCode(err, wire.CodeSameMarginType) {

@@ -13,6 +13,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/exchangetest"
+	"hedgehog/exchange/keycheck"
 	simfault "hedgehog/exchange/sim/fault"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/exchange/sim/protocol"
@@ -166,4 +167,20 @@ func TestOKXFuturesReadTheBillsOfANewPositionWithOneRequest(t *testing.T) {
 			t.Errorf("%d requests, error %v", sent, err)
 		}
 	})
+}
+
+func TestAccountThatIsOfferedNoPerpetualIsReported(t *testing.T) {
+	t.Parallel()
+	for quote, reported := range map[string]bool{"USDC": false, "EUR": true} {
+		synctest.Test(t, func(t *testing.T) {
+			v := openVenue(t, protocolOf(xPerps), withOKX(func(c *okxserver.Config) { c.QuoteAssets = []string{quote} }))
+			report, err := keycheck.Check(t.Context(), v.newClient(), keycheck.Options{WarnOfNoOffer: true})
+			must(t, err)
+			namesTest := func(f keycheck.Finding) bool { return strings.Contains(f.Text, "appropriateness test") }
+			advised := slices.ContainsFunc(report.Findings, namesTest)
+			if advised != reported || report.Has(keycheck.AccountLimited) != reported {
+				t.Errorf("with symbols in %s, the findings are %+v", quote, report.Findings)
+			}
+		})
+	}
 }

@@ -99,12 +99,20 @@ type Client interface {
 	Traits() exchange.Traits
 }
 
+// offerer is a Client whose exchange decides which symbols an account gets.
+type offerer interface {
+	// OfferObstacle returns a sentence like Account.Obstacle if the account gets none, or else "".
+	OfferObstacle(ctx context.Context) (string, error)
+}
+
 // Options are the options of Check. The zero value is ready for use.
 type Options struct {
 	// AllowWithdrawals accepts a key that may withdraw, with a warning.
 	AllowWithdrawals bool
 	// WarnOfEarn adds a warning if the account has coins in Binance Earn. Nodes report only those that a position lacks.
 	WarnOfEarn bool
+	// WarnOfNoOffer adds a warning if the account is offered no symbol. Nodes report that when an entry is refused.
+	WarnOfNoOffer bool
 	// Rights are those of an earlier check. They are used if the exchange does not return the rights.
 	Rights *exchange.KeyRights
 	// Now returns the local time; nil: time.Now.
@@ -148,6 +156,9 @@ func Check(ctx context.Context, client Client, o Options) (Report, error) {
 	if o.WarnOfEarn {
 		r.checkEarn()
 	}
+	if source, ok := client.(offerer); ok && o.WarnOfNoOffer {
+		r.checkOffer(ctx, source)
+	}
 	r.checkClock(client.Clock(), now)
 	return r, nil
 }
@@ -165,6 +176,9 @@ func rejection(err error, futures bool) Finding {
 	f.Text += " The exchange says: " + human.Printable(key.Error())
 	return f
 }
+
+// RejectionText returns what to tell a user after an exchange.ErrUnauthorized, with the exchange's own words.
+func RejectionText(err error, futures bool) string { return rejection(err, futures).Text }
 
 // advise returns what to do about a rejected key.
 func advise(key *exchange.KeyError) Finding {
@@ -228,6 +242,15 @@ func (r *Report) checkAccount() {
 			text = "The futures wallet is empty: transfer money to it before you start trading."
 		}
 		r.add(Notice, AccountEmpty, "%s", text)
+	}
+}
+
+func (r *Report) checkOffer(ctx context.Context, source offerer) {
+	switch obstacle, err := source.OfferObstacle(ctx); {
+	case err != nil:
+		r.add(Notice, AccountLimited, "It is unknown which symbols the account may trade: %v.", err)
+	case obstacle != "":
+		r.add(Warning, AccountLimited, "%s", obstacle)
 	}
 }
 

@@ -58,13 +58,15 @@ func TestVerifyChoosesAQuoteAssetOfTheAccount(t *testing.T) {
 			"public/instruments": all, "account/instruments": c.offered, "account/config": `[{"uid":"1"}]`, "account/trade-fee": `[{"maker":"0","taker":"0"}]`,
 			"account/balance": `[{"details":[{"ccy":"` + c.holds + `","availBal":"100"}]}]`,
 		}}
-		want(t, verify.OKXSymbol(t.Context(), x.client(t)), nil, c.want)
+		want(t, verify.OKXSymbol(t.Context(), x.client(t), "USDT"), nil, c.want)
 	}
 }
 
 func TestEveryRefusalOfAnOrderIsARejection(t *testing.T) {
 	for code, advice := range map[string]string{
-		"54109": "choose Trade once", "51155": "choose another one", "54018": "", "50027": "", "50032": "", "50033": "", "50052": "", "50122": "", "59999": "",
+		"54109": "choose Trade once", "51155": "choose another one", "50052": "choose another one", "50124": "create a new key",
+		"50027": "ask its support", "51024_1": "ask its support", "50032": "allow it", "50033": "allow it", "50030": "permission Trade",
+		"50060": "identity verification", "54092": "disclaimer", "54094": "cool-off", "54018": "", "50122": "", "51030": "", "59999": "",
 	} {
 		for _, answer := range []string{
 			`200 {"code":"1","msg":"","data":[{"ordId":"","sCode":"` + code + `","sMsg":"refused"}]}`, `200 {"code":"` + code + `","msg":"refused","data":[]}`,

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
-	"strings"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/link"
@@ -25,6 +24,23 @@ const addressAdvice = "OKX does not accept the API key from this machine's addre
 
 // kycAdvice is what to do about a KYC level that is too low.
 const kycAdvice = "orders need KYC level 2, so complete the identity verification at OKX"
+
+// adviceFor says what to do about an obstacle. explainSetting has the modes, whose advice holds only for futures.
+var adviceFor = map[wire.Obstacle]string{
+	wire.OtherCoins: "the API key is limited to other coins, so allow this symbol's for it at OKX",
+	wire.OtherMarkets: "the API key may not trade this market, so create a new key that may; " +
+		"in the EEA, do that after OKX's appropriateness test, and choose an X-Perp such as BTC-USDC.P instead of a swap",
+	wire.KeyRights:      "the API key may not make this request, so give it the permission Trade at OKX, and bind it to your IP addresses",
+	wire.BlockedSymbol:  "the account's settings forbid this symbol, so allow it at OKX, or choose another one",
+	wire.Country:        "OKX does not offer this symbol in the account's country, so choose another one",
+	wire.Verification:   kycAdvice,
+	wire.BlockedAccount: "OKX has restricted the account, so log in there to see why, or ask its support",
+	wire.QuoteAsset:     "the account may not pay in this symbol's quote asset, so choose a symbol with another one",
+	wire.NotActivated:   "the account has not activated USDC pairs, so open this pair at OKX and choose Trade once",
+	wire.Disclaimer:     "the account has not accepted OKX's disclaimer for this perpetual, so begin an order for it at OKX once",
+	wire.CoolOff:        "the account's cool-off period allows only orders that reduce a position, so wait until it ends",
+	wire.LockedLeverage: "open orders or bots prevent a change of the leverage, so end those of this symbol at OKX",
+}
 
 // apiKeyFormat matches OKX's API keys, which some of its messages quote.
 var apiKeyFormat = regexp.MustCompile(`[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}`)
@@ -72,33 +88,19 @@ func statusError(e endpoint, status int) error {
 // explain adds to an error of the exchange what its code says about the API key or the account.
 func explain(e *wire.Error) error {
 	e.Message = apiKeyFormat.ReplaceAllString(e.Message, "***")
-	switch {
+	switch advice := adviceFor[e.Obstacle()]; {
 	case e.Code == wire.CodeBlockedAddress:
 		return fmt.Errorf("%w: %w", exchange.ErrRestrictedLocation, e)
-	case e.Code == wire.CodeParameter && strings.Contains(e.Message, "tradeQuoteCcy"):
-		return fmt.Errorf("%w: the account may not pay in this symbol's quote asset, so choose a symbol with another one", e)
-	case e.Code == wire.CodeNotActivated:
-		return fmt.Errorf("%w: the account has not activated USDC pairs, so open this pair at OKX and choose Trade once", e)
-	case e.Code == wire.CodeRegion:
-		return fmt.Errorf("%w: OKX does not offer this symbol in the account's country, so choose another one", e)
-	case e.Code == wire.CodeOtherCoins:
-		return fmt.Errorf("%w: the API key is limited to other coins, so allow this symbol's for it at OKX", e)
-	case e.Code == wire.CodeKYC:
-		return fmt.Errorf("%w: %s", e, kycAdvice)
+	case advice != "":
+		return &exchange.ObstacleError{Err: e, Advice: advice}
 	case !e.Is(exchange.ErrUnauthorized):
 		return e
 	}
-	key := &exchange.KeyError{Err: e}
-	switch e.Code {
-	case wire.CodeInvalidKey, wire.CodeLoginKey:
-		key.Field = exchange.KeyMalformed
-	case wire.CodeInvalidSignature, wire.CodeLoginSignature:
-		key.Field = exchange.KeySecret
-	case wire.CodeNoPassphrase, wire.CodeWrongPassphrase, wire.CodeLoginPassphrase:
-		key.Field = exchange.KeyPassphrase
-	case wire.CodeWrongAddress:
+	key := &exchange.KeyError{Field: e.KeyField(), Err: e}
+	switch {
+	case e.Code == wire.CodeWrongAddress:
 		key.Advice = addressAdvice
-	default:
+	case key.Field == exchange.KeyRejected:
 		key.Advice = keyAdvice
 	}
 	return key

@@ -106,7 +106,7 @@ func (c *Futures) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (exch
 		if o.ReduceOnly && errors.Is(err, exchange.ErrOrderRejected) {
 			u, err = c.cutDown(ctx, o, err)
 		}
-		if o.Stop != nil && hasPassedStop(err) {
+		if refusal, ok := errors.AsType[*wire.Error](err); ok && o.Stop != nil && refusal.PassedStop() {
 			err = fmt.Errorf("%w: %w", exchange.ErrPriceMoved, err)
 		}
 		if err != nil {
@@ -114,12 +114,6 @@ func (c *Futures) PlaceOrder(ctx context.Context, o exchange.OrderRequest) (exch
 		}
 		return u, nil
 	})
-}
-
-// hasPassedStop reports whether an order was refused because the last price is beyond its stop.
-func hasPassedStop(err error) bool {
-	refusal, ok := errors.AsType[*wire.Error](err)
-	return ok && (refusal.Code == wire.CodeStopLossTooLow || refusal.Code == wire.CodeStopLossTooHigh)
 }
 
 // cutDown handles the refusal of a reduce-only order. OKX refuses one that exceeds the position, with a code that it does not

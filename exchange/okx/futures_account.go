@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"hedgehog/exchange"
@@ -27,6 +26,8 @@ const (
 		"and that OKX offers you the margin mode Isolated for this symbol."
 	notOffered = "OKX does not offer this perpetual in the account's region: in the EEA, pass the appropriateness test at OKX " +
 		"and choose an X-Perp such as BTC-USDC.P."
+	noneOffered = "OKX offers this account no perpetuals: check that the account mode is Futures. In the EEA, pass the " +
+		"appropriateness test at OKX, and then create a new API key."
 )
 
 // obstacleOf returns the setting that prevents entries, or "".
@@ -49,14 +50,11 @@ func explainSetting(err error) error {
 	if !ok {
 		return err
 	}
-	names := func(parameter string) bool {
-		return refusal.Code == wire.CodeParameter && strings.Contains(refusal.Message, parameter)
-	}
-	switch {
-	case names("posSide"):
-		return fmt.Errorf("%w: %s", err, hedgeMode)
-	case names("tdMode"), names("mgnMode"), refusal.Code == wire.CodeAccountMode:
-		return fmt.Errorf("%w: %s", err, notIsolated)
+	switch refusal.Obstacle() {
+	case wire.PositionMode:
+		return &exchange.ObstacleError{Err: err, Advice: hedgeMode}
+	case wire.MarginMode:
+		return &exchange.ObstacleError{Err: err, Advice: notIsolated}
 	default:
 		return err
 	}
@@ -90,6 +88,24 @@ func (c *Futures) hasOnlyXPerps() bool {
 		return len(swaps) == 0 || c.cfg.RESTURL == EEA.Production().RESTURL
 	}
 	return !slices.ContainsFunc(swaps, func(in instrument) bool { return c.offered[in.Name] })
+}
+
+// OfferObstacle returns a sentence like Account.Obstacle if OKX offers the account no perpetual, or else "". ExchangeInfo does not show
+// that, since it distrusts an empty list.
+func (c *Futures) OfferObstacle(ctx context.Context) (string, error) {
+	if err := c.needSwaps(ctx); err != nil {
+		return "", fmt.Errorf("the account's perpetuals: %w", err)
+	}
+	offered, err := c.readOfferedPerpetuals(ctx)
+	if err != nil {
+		return "", fmt.Errorf("the account's perpetuals: %w", err)
+	}
+	for name := range offered {
+		if _, known := c.perpetual(name); known {
+			return "", nil
+		}
+	}
+	return noneOffered, nil
 }
 
 // readOfferedPerpetuals is Client.readOffered for a futures account.

@@ -73,7 +73,7 @@ func (c *Futures) checkAccount(ctx context.Context, in instrument) error {
 		return err
 	}
 	if obstacle := obstacleOf(config, in.instType == wire.Futures); obstacle != "" {
-		return fmt.Errorf("%w: %s", exchange.ErrOrderRejected, obstacle)
+		return exchange.RejectFor(obstacle)
 	}
 	return nil
 }
@@ -86,7 +86,7 @@ func (c *Futures) allowedLeverage(ctx context.Context, in instrument) (decimal.D
 	}
 	i := slices.IndexFunc(offered, func(w wire.Instrument) bool { return w.InstID == in.id })
 	if i < 0 {
-		return decimal.Zero, fmt.Errorf("%w: %s", exchange.ErrOrderRejected, notOffered)
+		return decimal.Zero, exchange.RejectFor(notOffered)
 	}
 	return least(offered[i].MaxLeverage), nil
 }

@@ -18,7 +18,7 @@ func (c *Client) Ping(ctx context.Context) error {
 	}
 	return c.link.Ping(ctx, func() (link.Response, error) {
 		resp, err := c.attempt(ctx, r)
-		if e, ok := errors.AsType[*wire.Error](err); ok && (e.Code == wire.CodeRegion || e.Code == wire.CodeOtherCoins) {
+		if e, ok := errors.AsType[*wire.Error](err); ok && e.Obstacle().OnlyOfSymbol() {
 			err = nil // the key was accepted, and the symbol does not matter
 		}
 		return resp.Response, err

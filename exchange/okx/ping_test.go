@@ -31,7 +31,7 @@ func TestPingOfStreamsReusesItsResult(t *testing.T) {
 }
 
 func TestPingFailedIfTheAccountMayNotTradeItsSymbol(t *testing.T) {
-	for _, code := range []string{"51155", "50123"} {
+	for _, code := range []string{"51155", "50123", "50124", "50032", "50033", "50052"} {
 		x := &canned{answers: map[string]string{"trade/order": `200 {"code":"` + code + `","msg":"Not this one.","data":[]}`}}
 		must(t, x.client(t).Ping(t.Context()))
 	}

@@ -53,6 +53,9 @@ func (p Probe) Place(ctx context.Context, o exchange.OrderRequest, d time.Durati
 	if err == nil {
 		id, err = placedID(r.endpoint, resp)
 	}
+	if p.c.futures {
+		err = explainSetting(err)
+	}
 	return id, exchange.MicrosOf(end), err
 }
 

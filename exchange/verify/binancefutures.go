@@ -76,7 +76,7 @@ func (s binanceAPI) lookUp(ctx context.Context, placed rawOrder) (o rawOrder, er
 }
 
 func (binanceAPI) refusal(err error) *refusal {
-	if !refused(err) {
+	if !refused(err) || isObstacle(err) {
 		return nil
 	}
 	answer, _ := errors.AsType[*wire.Error](err)
@@ -109,7 +109,8 @@ func (s binanceAPI) probe(ctx context.Context, method, path string, params url.V
 		params.Set("symbol", strings.TrimSuffix(s.symbol.Name, exchange.PerpetualSuffix))
 	}
 	body, err := s.Futures.Probe(ctx, method, path, params)
-	if method == http.MethodPost && err != nil && !refused(err) && !errors.Is(err, exchange.ErrRateLimited) {
+	notExecuted := refused(err) || isObstacle(err) || errors.Is(err, exchange.ErrRateLimited)
+	if method == http.MethodPost && err != nil && !notExecuted {
 		s.unanswered = true
 	}
 	// Unless the question has set the time, a late request has no answer. It must not pass for one that is refused.

@@ -132,7 +132,7 @@ func stopBeforeEntry(ctx context.Context, s *session) error {
 	stop.Side, stop.StopPrice, stop.ReduceOnly = exchange.Sell, s.plan.low, true
 	stop.Precedes, entry.Leverage, entry.Prepared = &exchange.Entry{Quantity: entry.Quantity, Leverage: leverage}, leverage, true
 	placed, err := s.place(ctx, stop)
-	if errors.Is(err, exchange.ErrOrderRejected) {
+	if rejectsOrder(err) {
 		s.differ(want, "%v", err)
 		return nil
 	}

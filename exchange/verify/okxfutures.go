@@ -182,9 +182,8 @@ func (okxAPI) refusal(err error) *refusal {
 	switch {
 	case errors.Is(err, exchange.ErrUnknownOrder):
 		return &refusal{code: wire.CodeUnknownOrder, message: err.Error()}
-	case answered && errors.Is(answer, exchange.ErrOrderRejected):
-		passed := answer.Code == wire.CodeStopLossTooLow || answer.Code == wire.CodeStopLossTooHigh
-		return &refusal{code: answer.Code, message: answer.Message, pricePassed: passed}
+	case answered && rejectsOrder(err):
+		return &refusal{code: answer.Code, message: answer.Message, pricePassed: answer.PassedStop()}
 	default:
 		return nil
 	}

@@ -27,7 +27,6 @@ func TestAnswersOfOKXsFutures(t *testing.T) {
 		"still":                 {move: steady(0), failed: "question 7", note: "has not reached a stop"},
 		"slow":                  {faults: fault.Set{AttachLate: second, Hide: second, PositionLag: time.Second}, note: "created 1s after its entry"},
 		"stops need a position": {faults: fault.Set{StopsNeedPosition: true}},
-		"no isolated margin":    {faults: fault.Set{IsolatedRefused: true}, failed: "isolated entry", note: "margin mode Isolated"},
 		"no attached stop":      {faults: fault.Set{AttachedStopsFail: true}, failed: "question 3", note: "there is none"},
 		"no exit beside a stop": {faults: fault.Set{ExitsBlocked: true}, failed: "question 5", note: "51206"},
 		"oversized stops fail":  {faults: fault.Set{OversizedStopsFail: true}, failed: "question 9", note: "ORDER_FAILED"},

@@ -184,7 +184,7 @@ func stopAboveMaximum(ctx context.Context, s *session) error {
 	switch {
 	case errors.Is(err, exchange.ErrInsufficientBalance):
 		return skipError(fmt.Sprintf("it is refused for the balance: %v", err))
-	case errors.Is(err, exchange.ErrOrderRejected):
+	case rejectsOrder(err):
 		s.result.Note = fmt.Sprintf("it is refused when it is placed: %v", err)
 		return nil
 	case err != nil:

@@ -55,11 +55,15 @@ func sendLate(ctx context.Context, _ string, _ time.Time, window time.Duration) 
 	}
 }
 
-// OKXSymbol returns the symbol of BTC in the best quote asset that the account has at OKX. If that cannot be found out, it returns
-// BTC-USDT, and the checks report the reason.
-func OKXSymbol(ctx context.Context, x exchange.Exchange) string {
+// OKXSymbol returns the symbol of BTC in the usual quote asset, or else in the best one that the account has at OKX. If that cannot be
+// found out, it is the usual one, and the checks report the reason.
+func OKXSymbol(ctx context.Context, x exchange.Exchange, usual string) string {
 	info, _ := x.ExchangeInfo(ctx)
 	account, _ := x.Account(ctx) // there may be no API key
 	symbols := slices.DeleteFunc(info.Symbols, func(s exchange.Symbol) bool { return s.BaseAsset != "BTC" || s.Halted() != "" })
-	return "BTC-" + append(exchange.OpenQuotes(symbols, account), "USDT")[0]
+	quotes := exchange.OpenQuotes(symbols, account)
+	if len(quotes) == 0 || slices.Contains(quotes, usual) {
+		return "BTC-" + usual
+	}
+	return "BTC-" + quotes[0]
 }

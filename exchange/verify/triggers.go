@@ -49,7 +49,7 @@ func stopWithoutCoins(ctx context.Context, s *session) error {
 		}
 		lock := s.order(exchange.Limit)
 		lock.Side, lock.Price, lock.Quantity = exchange.Sell, s.plan.high, s.symbol.FloorQuantity(free.Sub(quantity.Div(decimal.NewFromInt(2))))
-		if _, err := s.place(ctx, lock); errors.Is(err, exchange.ErrOrderRejected) {
+		if _, err := s.place(ctx, lock); rejectsOrder(err) {
 			return skipError("the account's coins do not fit into one order; choose another symbol")
 		} else if err != nil {
 			return err
@@ -170,7 +170,7 @@ func (s *session) placeNear(ctx context.Context, quantity decimal.Decimal) (id i
 		})
 		s.noteOutcome(err)
 		near := distance.IsPositive() && distance.Mul(decimal.NewFromInt(50)).LessThan(price)
-		if !near || !errors.Is(err, exchange.ErrOrderRejected) || errors.Is(err, exchange.ErrInsufficientBalance) {
+		if !near || !rejectsOrder(err) || errors.Is(err, exchange.ErrInsufficientBalance) {
 			return stop.ID, err
 		}
 	}

@@ -146,6 +146,7 @@ type session struct {
 	unanswered bool            // the exchange has not answered the request for an order
 	result     Result          // of the current check
 	failed     bool            // a check has not passed
+	obstacle   error           // the first refusal of the key or a setting, with its advice; it ends the run
 
 	// Only for futures.
 	api       futuresAPI
@@ -172,7 +173,7 @@ func (s *session) runAndReport(ctx context.Context, c check, done func(Result)) 
 func (s *session) runTwice(ctx context.Context, c check) error {
 	for again := true; ; again = false {
 		err := s.run(ctx, c)
-		if !s.result.Unanswered {
+		if !s.result.Unanswered || s.obstacle != nil {
 			return err
 		}
 		s.result.Note = ""
@@ -207,14 +208,14 @@ func (s *session) run(ctx context.Context, c check) error {
 	defer cancel()
 	err := c.run(limited, s)
 	if _, stopped := errors.AsType[stopError](err); stopped || ctx.Err() != nil {
-		return cmp.Or(context.Cause(ctx), err)
+		return cmp.Or(context.Cause(ctx), s.obstacle, err)
 	}
 	if skipped, ok := errors.AsType[skipError](err); ok {
 		s.result.Skipped = cmp.Or(s.result.Skipped, string(skipped))
 	} else if err != nil {
 		s.unexpected("no error", err)
 	}
-	return nil
+	return s.obstacle
 }
 
 // limitPause is how long OKX's rate limits last, with a reserve. The client for Binance waits as long as the exchange demands.
@@ -233,17 +234,24 @@ const errCannotPass skipError = "the run can no longer pass, so it opens no furt
 // and no difference by itself.
 type stopError struct{ error }
 
-// stop returns the stopError for an error of the exchange. It is also a difference, unless the API
-// key is wrong.
+// stop returns the stopError for an error of the exchange. It is also a difference, unless the API key or a setting is wrong.
 func (s *session) stop(err error) error {
-	if !errors.Is(err, exchange.ErrUnauthorized) {
+	if errors.Is(err, exchange.ErrUnauthorized) {
+		s.noteObstacle(err)
+	} else {
 		s.unexpected("no error", err)
 	}
 	return stopError{err}
 }
 
-// unexpected is differ for an error, which may be nil.
+// unexpected is differ for an error, which may be nil. An obstacle is no difference, but ends the run after this check.
 func (s *session) unexpected(want string, err error) {
+	if isObstacle(err) {
+		s.noteObstacle(err)
+	}
+	if isPause(err) {
+		s.Traffic.disturb("the exchange has paused trading")
+	}
 	for _, cause := range []error{exchange.ErrRateLimited, exchange.ErrStaleTimestamp, context.DeadlineExceeded} {
 		if errors.Is(err, cause) {
 			s.Traffic.disturb("%v", cause)
@@ -255,6 +263,9 @@ func (s *session) unexpected(want string, err error) {
 // differ records a difference. If a request of the check was limited, late or unanswered, that may be the cause, so it leaves
 // the check unanswered instead.
 func (s *session) differ(want, format string, args ...any) {
+	if s.obstacle != nil { // it explains whatever follows
+		return
+	}
 	if cause := s.Traffic.disturbance(); cause == "" {
 		s.record(want, format, args...)
 	} else if !s.result.Unanswered {

@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/cluster/lease"
 	"hedgehog/exchange"
+	"hedgehog/exchange/registry"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
@@ -200,11 +201,10 @@ func isPaced(i api.Issue) bool {
 }
 
 // transientTexts are parts of the errors of a slow, busy or unreachable exchange. Issues come from other nodes, and have only a text.
-var transientTexts = []string{
+var transientTexts = append(registry.OutageTexts(),
 	exchange.ErrUnavailable.Error(), exchange.ErrUnknownOutcome.Error(), exchange.ErrRateLimited.Error(), lease.ErrNoLease.Error(),
 	"deadline", "as too late", "the exchange's clock", "not confirmed",
-	"status 5", "status 418", "status 429", "(code 50001)", "(code 50004)", "(code 50011)", "(code 50013)", "(code 50026)",
-}
+)
 
 // isFailedRequest reports whether an issue is about an order that has failed for a transient cause.
 func isFailedRequest(i api.Issue) bool {

@@ -33,6 +33,9 @@ func TestDelayedOrderHasAnAlertOnlyIfItLasts(t *testing.T) {
 		{"purchases", "price age: the loss limits lack a current price", 70 * time.Second},
 		{"purchases", "reserve: the account's balance is not known yet", 70 * time.Second},
 		{"stop orders", "rate limited until noon", 10 * time.Second},
+		{"stop orders", "Systems are busy (code 50013)", 10 * time.Second},
+		{"stop orders", "Funding fee is being settled (code 51030)", 0},
+		{"stop orders", "The account's order limit is reached (code 50061)", 0},
 		{"purchases", "budget: order rejected", 0},
 		{"decisions", "the script has failed", 0},
 	} {

@@ -75,7 +75,8 @@ func runCheckKey(c *cli.Context) error {
 		return err
 	}
 	defer client.Close()
-	checked, err := keycheck.Check(c.Context, client, keycheck.Options{AllowWithdrawals: c.Bool("allow-withdrawals"), WarnOfEarn: true})
+	options := keycheck.Options{AllowWithdrawals: c.Bool("allow-withdrawals"), WarnOfEarn: true, WarnOfNoOffer: true}
+	checked, err := keycheck.Check(c.Context, client, options)
 	if err != nil {
 		return err
 	}

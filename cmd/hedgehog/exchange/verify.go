@@ -186,7 +186,7 @@ func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err e
 	target, closeIdle, err = verify.NewTarget(x, warnings(c))
 	if target.OKX != nil {
 		if symbol == "" {
-			symbol = verify.OKXSymbol(c.Context, target.Exchange)
+			symbol = verify.OKXSymbol(c.Context, target.Exchange, usualQuote(x.Name, &target))
 		}
 		symbol, target.Rounds = human.Hyphenate(symbol), questionRounds
 	}
@@ -195,6 +195,14 @@ func verifyTarget(c *cli.Context) (target verify.Target, closeIdle func(), err e
 	}
 	target.Symbol, target.Orders = cmp.Or(symbol, defaultSymbol), orders
 	return target, closeIdle, err
+}
+
+// usualQuote returns the quote asset of the default symbol at OKX.
+func usualQuote(exchangeName string, target *verify.Target) string {
+	if target.Perpetuals() {
+		return registry.MarginAsset(exchangeName)
+	}
+	return "USDT"
 }
 
 // chosenExchange returns the exchange that the flags choose, with the API key of the environment if

@@ -181,3 +181,22 @@ func TestVerifyAsksBeforeItTradesRealFutures(t *testing.T) {
 		}
 	}
 }
+
+// Before the appropriateness test, an account in the EEA is offered no perpetual.
+func TestAccountInTheEEAWithoutPerpetuals(t *testing.T) {
+	x := programtest.Start(t, "exchange", "--listen", "127.0.0.1:0", "--symbols", "BTCUSDT.P,BTCUSDC.P", "--okx-quotes", "EUR")
+	address := x.Await("simulated exchange listening")["url"].(string)
+	socket := "ws" + strings.TrimPrefix(address, "http")
+	t.Setenv("HEDGEHOG_API_KEY", "hedgehog-sim")
+	t.Setenv("HEDGEHOG_API_SECRET", "hedgehog-sim-secret")
+	t.Setenv("HEDGEHOG_API_PASSPHRASE", "hedgehog-sim-passphrase")
+	at := []string{"--exchange", "okx-eea-futures", "--rest-url", address, "--stream-url", socket, "--ws-api-url", socket + "/ws/v5/private"}
+	r := programtest.Run(t.Context(), append([]string{"exchange", "check-key"}, at...)...)
+	if r.Code != program.ExitOK || !strings.Contains(r.Stdout, "no perpetuals") {
+		t.Errorf("check-key: %+v", r)
+	}
+	r = programtest.Run(t.Context(), append([]string{"exchange", "verify", "--orders"}, at...)...) // it ends at the confirmation
+	if !strings.Contains(r.Stdout, "with BTC-USDC.P") {
+		t.Errorf("verify: %+v", r)
+	}
+}

@@ -321,7 +321,8 @@ func secretOrFile(answer exchange.Secret) exchange.Secret {
 }
 
 func (s *setup) checkKey(ctx context.Context, client exchange.Client) error {
-	report, err := keycheck.Check(ctx, client, keycheck.Options{AllowWithdrawals: s.node.AllowWithdrawals, WarnOfEarn: true})
+	options := keycheck.Options{AllowWithdrawals: s.node.AllowWithdrawals, WarnOfEarn: true, WarnOfNoOffer: true}
+	report, err := keycheck.Check(ctx, client, options)
 	if err != nil {
 		return err
 	}

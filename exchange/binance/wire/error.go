@@ -103,8 +103,12 @@ func (e *Error) Filter() (name string, ok bool) {
 	return name, true
 }
 
-// As converts an error about the API key to an *exchange.KeyError.
+// As converts an error about the API key to an *exchange.KeyError, and one about a blocked account to an *exchange.ObstacleError.
 func (e *Error) As(target any) bool {
+	if obstacle, ok := target.(**exchange.ObstacleError); ok && e.Message == MessageMayNotTrade {
+		*obstacle = &exchange.ObstacleError{Err: e, Advice: "log in at Binance to see why"}
+		return true
+	}
 	key, ok := target.(**exchange.KeyError)
 	if !ok || !e.Is(exchange.ErrUnauthorized) {
 		return false

@@ -46,6 +46,7 @@ const (
 	CodeNoPermission      = "50120"
 	CodeBlockedAddress    = "50121" // the exchange blocks this IP address
 	CodeOtherCoins        = "50123" // the key is limited to other coins
+	CodeOtherMarkets      = "50124" // the key may not trade this market
 	CodeParameter         = "51000"
 	CodeUnknownInstrument = "51001"
 	CodeNoOrderID         = "51003"
@@ -56,8 +57,11 @@ const (
 	CodeBelowMinimum      = "51020"
 	CodeSuspended         = "51022"
 	CodeTooManyOrders     = "51025"
+	CodeStopAboveAsk      = "51051" // the stop that a long entry carries
+	CodeStopBelowBid      = "51053" // the stop that a short entry carries
 	CodeMatchTimeout      = "51054"
 	CodeDuplicateAlgo     = "51065"
+	CodeDuplicateAttached = "51068" // among the ids of algo orders and attached stops
 	CodeLotSize           = "51121"
 	CodeNoBalance         = "51131"
 	CodeBuyPriceLimit     = "51137"
@@ -96,24 +100,6 @@ const (
 	CodeUpgradeNotice   = "64008" // the connection ends in a minute
 )
 
-// codesOf has the codes of each sentinel, except for exchange.ErrOrderRejected.
-var codesOf = map[error][]string{
-	exchange.ErrUnknownSymbol:       {CodeUnknownInstrument},
-	exchange.ErrUnknownOrder:        {CodeUnknownOrder, CodeCancelFailed},
-	exchange.ErrDuplicateOrder:      {CodeDuplicateOrder, CodeDuplicateAlgo, CodeDuplicateID},
-	exchange.ErrInsufficientBalance: {CodeBalance, CodeNoBalance},
-	exchange.ErrNoPosition:          {CodeNoPosition, CodeSameDirection, CodeExitsPending},
-	exchange.ErrPriceReached:        {CodeTakeProfitTooLow},
-	exchange.ErrStaleTimestamp:      {CodeTimestampExpired, CodeDeadlinePassed, CodeOrderExpired, CodeLoginExpired},
-	exchange.ErrRateLimited:         {CodeRateLimit, CodeTooFrequent, CodeAccountRateLimit, CodeTooManyRequests},
-	exchange.ErrUnavailable:         {CodeUnavailable, CodeBusy},
-	exchange.ErrUnauthorized: {
-		CodeKeyFrozen, CodeWrongEnvironment, CodeNoKey, CodeNoPassphrase, CodeWrongPassphrase, CodeNoSignature, CodeNoTimestamp,
-		CodeWrongAddress, CodeInvalidKey, CodeInvalidTimestamp, CodeInvalidSignature, CodeInvalidAuthority, CodeUnknownKey, CodeNoPermission,
-		CodeLoginKey, CodeLoginSignature, CodeLoginFailed, CodeLoginPassphrase, CodeLoginUnknownKey,
-	},
-}
-
 // notRejections are the errors that say nothing against an order itself.
 var notRejections = []error{
 	exchange.ErrUnknownOrder, exchange.ErrDuplicateOrder, exchange.ErrStaleTimestamp, exchange.ErrRateLimited, exchange.ErrUnavailable, exchange.ErrUnauthorized,
@@ -130,17 +116,15 @@ type Error struct {
 
 // Error returns the message with the code.
 func (e *Error) Error() string {
-	return fmt.Sprintf("%.300s (code %.20s)", strings.TrimRight(e.Message, ". "), e.Code)
+	return fmt.Sprintf("%.300s %s", strings.TrimRight(e.Message, ". "), codeText(e.Code))
 }
+
+func codeText(code string) string { return fmt.Sprintf("(code %.20s)", code) }
 
 // MayHaveExecuted reports whether the exchange may have executed the request, or may still do so.
 func (e *Error) MayHaveExecuted() bool {
-	switch e.code() {
-	case CodeTimeout, CodeSystemError, CodeMatchTimeout, CodeOrderTimeout, CodeCanceling, CodeCancelTimeout:
-		return true
-	default:
-		return e.Status >= http.StatusInternalServerError && e.code() != CodeUnavailable
-	}
+	serverFailed := e.Status >= http.StatusInternalServerError && e.code() != CodeUnavailable
+	return serverFailed || e.isOneOf(unknownOutcome)
 }
 
 // Is reports whether e corresponds to target, a sentinel of package exchange. After an error for which
@@ -156,11 +140,13 @@ func (e *Error) Is(target error) bool {
 	}
 	for sentinel, codes := range codesOf { // no lookup: the type of target may not be comparable
 		if sentinel == target {
-			return slices.Contains(codes, e.code())
+			return e.isOneOf(codes)
 		}
 	}
 	return false
 }
+
+func (e *Error) isOneOf(codes []string) bool { return slices.Contains(codes, e.code()) }
 
 // code returns the code without a sub-code, as in 51008_1000.
 func (e *Error) code() string {

@@ -54,6 +54,8 @@ type Set struct {
 	OversizedStopsFail bool
 	// IsolatedRefused refuses orders with isolated margin.
 	IsolatedRefused bool
+	// MarketForbidden refuses new orders, as for an API key that is older than the account's access to their market. Reads pass.
+	MarketForbidden bool
 
 	// The futures of both exchanges have the following faults. OKX's list of income is its bills.
 

@@ -23,8 +23,8 @@ var (
 	takeProfit = trigger{"tp", "TP", exchange.TakeProfit, exchange.TakeProfitLimit, exchange.Sell, wire.CodeTakeProfitTooLow, wire.CodeTakeProfitTooHigh}
 )
 
-// stopOrder returns o with the type and the prices of a trigger.
-func (s *Server) stopOrder(r *request, symbol exchange.Symbol, o exchange.OrderRequest, t trigger) exchange.OrderRequest {
+// triggeredOrder returns o with the type and the prices of a trigger.
+func (s *Server) triggeredOrder(r *request, symbol exchange.Symbol, o exchange.OrderRequest, t trigger) exchange.OrderRequest {
 	r.require(t.prefix+"TriggerPx", t.prefix+"OrdPx")
 	r.oneOf(t.prefix+"TriggerPxType", "last")
 	o.Type, o.StopPrice = t.market, r.amount(t.prefix+"TriggerPx")
@@ -34,6 +34,12 @@ func (s *Server) stopOrder(r *request, symbol exchange.Symbol, o exchange.OrderR
 		r.fail(invalid("tgtCcy")) // the stop orders of the Engine have a quantity
 	}
 	s.checkMinimum(r, symbol, o)
+	return o
+}
+
+// stopOrder is triggeredOrder for an algo order, whose trigger the last price must not have reached.
+func (s *Server) stopOrder(r *request, symbol exchange.Symbol, o exchange.OrderRequest, t trigger) exchange.OrderRequest {
+	o = s.triggeredOrder(r, symbol, o, t)
 	switch last, traded := s.quote(symbol); {
 	case !traded:
 	case o.Side == t.above && !o.StopPrice.GreaterThan(last.Price.Decimal()):

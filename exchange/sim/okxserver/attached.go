@@ -50,11 +50,18 @@ func (s *Server) attachedStop(r *request, symbol exchange.Symbol, entry exchange
 	item := &request{caller: r.caller, params: items[0]}
 	item.oneOf("tpTriggerPx")
 	item.oneOf("slOrdPx", wire.AtMarket)
-	stop := s.stopOrder(item, symbol, exchange.OrderRequest{
+	stop := s.triggeredOrder(item, symbol, exchange.OrderRequest{
 		Symbol: entry.Symbol, ClientID: item.id("attachAlgoClOrdId", wire.MaxClientID), Side: entry.Side.Opposite(),
 		Quantity: entry.Quantity, ReduceOnly: true,
 	}, stopLoss)
 	r.fail(item.err)
+	switch best, traded := s.quote(symbol); {
+	case !traded:
+	case entry.Side == exchange.Buy && !stop.StopPrice.LessThan(best.ask):
+		r.fail(refusal(wire.CodeStopAboveAsk, "Your SL price should be lower than the primary order price."))
+	case entry.Side == exchange.Sell && !stop.StopPrice.GreaterThan(best.bid):
+		r.fail(refusal(wire.CodeStopBelowBid, "Your SL price should be higher than the primary order price."))
+	}
 	return &stop
 }
 

@@ -94,7 +94,8 @@ func TestWrongSettingsOpenNothing(t *testing.T) {
 		open(t, withPerpetuals, change).post("order", longEntry, code)
 	}
 	f := open(t, withPerpetuals)
-	f.post("order", strings.Replace(longEntry, "90", "110", 1), "51280")
+	f.post("order", strings.Replace(longEntry, "90", "110", 1), "51051")
+	f.post("order", strings.Replace(longEntry, "buy", "sell", 1), "51053")
 	for _, faults := range []fault.Set{{IsolatedRefused: true}, {HedgeMode: true}} {
 		f.server.ChangeFaults(func(s *fault.Set) { *s = faults })
 		f.post("order", longEntry, "51000")

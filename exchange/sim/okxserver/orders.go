@@ -18,6 +18,9 @@ func (s *Server) newOrder(r *request, idParameter string) (sim.PlaceRequest, exc
 	r.require("instId", "tdMode", "side", "ordType", "sz")
 	symbol := s.requiredSymbol(r)
 	r.oneOf("tradeQuoteCcy", symbol.QuoteAsset)
+	if s.faults.Current().MarketForbidden {
+		r.fail(unauthorized(wire.CodeOtherMarkets, "This API Key does not have trading permission for the market"))
+	}
 	if s.cfg.AccountMode > 2 {
 		r.fail(wrongAccountMode())
 	}
