@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -78,7 +79,7 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r portfolio.Signal, 
 	names.all = true
 	switch {
 	case s.keepsWeight():
-		if r.Symbol, err = names.Symbol(s.Symbol); err != nil {
+		if r.Symbol, err = names.member(s.Symbol); err != nil {
 			return r, err
 		}
 		s.action, s.hints = action{}, nil // they are checked against a weight
@@ -151,7 +152,9 @@ func (n Names) Symbol(name string) (string, error) {
 	if other, err := human.FindSymbol(plain+suffix, n.Exists); err == nil && n.Exists(other) { // of another quote asset
 		return other, nil
 	}
-	if n.all {
+	_, quote, _ := exchange.SplitSymbol(plain)
+	isWholePerpetual := perpetual && (quote == "USDT" || quote == "USDC")
+	if n.all || isWholePerpetual {
 		return plain + suffix, nil
 	}
 	return base + n.Quote + suffix, nil
@@ -159,9 +162,14 @@ func (n Names) Symbol(name string) (string, error) {
 
 // checkSame returns an error if the names include existing symbols of different base assets.
 func (n Names) checkSame(names []string) error {
+	// If the first name is a member's own, the sender may have written it there to override the chart's name.
+	find := n.member
+	if symbol, _ := n.Symbol(cmp.Or(names...)); slices.Contains(n.Perpetuals, symbol) {
+		find = n.Symbol
+	}
 	var first, asset string
 	for _, name := range names {
-		symbol, err := n.Symbol(name)
+		symbol, err := find(name)
 		if err != nil || !n.Exists(symbol) {
 			continue
 		}
@@ -190,7 +198,7 @@ func (n Names) BySymbol(weights map[string]decimal.Decimal) (map[string]decimal.
 			}
 			continue
 		}
-		symbol, err := n.Symbol(name)
+		symbol, err := n.member(name)
 		if err != nil {
 			return nil, err
 		}
