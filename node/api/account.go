@@ -27,6 +27,8 @@ type Overview struct {
 	Issues []Issue `json:"issues"`
 	// Number of positions that hold something, by the state of their protection.
 	Protection map[strategy.ProtectionState]int `json:"protection"`
+	// The quote asset to propose for a new basket: USDT, unless the exchange offers the account only others.
+	DefaultQuote string `json:"default_quote,omitempty"`
 }
 
 // Account is the account at the exchange that the cluster trades with: GET /account.

@@ -106,7 +106,7 @@ func startCommand() *cli.Command {
 			"  hedgehog portfolio start core --budget 5000 --weights BTC=60%,ETH=40% --drift 5%\n" +
 			"  hedgehog portfolio start save --budget 20 --weights BTC=100% --every day --add 20\n" +
 			"  hedgehog portfolio start model --budget 3000 --symbols BTC,ETH,SOL\n" +
-			"  hedgehog portfolio start hedge --budget 3000 --symbols BTCUSDT.P,ETHUSDT.P --leverage 2\n\n" +
+			"  hedgehog portfolio start hedge --budget 3000 --symbols BTC.P,ETH.P --leverage 2\n\n" +
 			settings.Strategies(),
 		Flags: command.ClientFlags(startFlags()...),
 		Action: func(c *cli.Context) error {

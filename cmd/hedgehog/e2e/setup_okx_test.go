@@ -55,10 +55,11 @@ func TestSetupLeadsToProtectedXPerps(t *testing.T) {
 	ts.start("hedgehog node --signal-http " + webhooks)
 	ts.expect("hedgehog status --wait 25s", 0)
 
-	ts.expect("hedgehog portfolio start chart --quote USDC --budget 100 --symbols BTC-USDC.P --leverage 2", 0)
+	ts.expect("hedgehog portfolio start chart --budget 100 --symbols BTC-USDC.P --leverage 2", 0)
 	var portfolio struct{ Secret string }
 	commandtest.MustDecode(t, ts.run("hedgehog portfolio secret chart --json").stdout, &portfolio)
-	alert := fmt.Sprintf(`{"time":%q,"symbol":"BTCUSDC.P","position":"short","prev_market_position":"flat"}`, time.Now().UTC().Format(time.RFC3339))
+	now := time.Now().UTC().Format(time.RFC3339)
+	alert := fmt.Sprintf(`{"time":%q,"symbol":"BTCUSD.UMJ2031","position":"short","prev_market_position":"flat"}`, now)
 	address := "http://" + webhooks + "/signals/chart/" + portfolio.Secret
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, address, strings.NewReader(alert))
 	if err != nil {
@@ -98,7 +99,7 @@ func TestSetupLeadsToAProtectedXPerpWithRealMoney(t *testing.T) {
 	d.finish(0, "Hedgehog is set up.*REAL MONEY.*Leverage +at most 3")
 	ts.start("hedgehog node")
 	ts.expect("hedgehog status --wait 25s", 0)
-	ts.expect("hedgehog portfolio start hedge --quote USDC --budget 100 --symbols XRP-USDC.P --leverage 3", 0)
+	ts.expect("hedgehog portfolio start hedge --budget 100 --symbols XRP-USDC.P --leverage 3", 0)
 	ts.expect("hedgehog signal hedge XRP long", 0)
 	eventually(t, "a position with a stop", func() bool { return s.isProtected("XRPUSDC.P") })
 }

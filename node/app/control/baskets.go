@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -137,9 +138,9 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 		return api.Basket{}, err
 	}
 	if !exists && c.Quote == nil {
-		// checkBasket reports why there is none.
-		if _, quotes, _ := bs.openSymbols(ctx, q); len(quotes) > 0 && quotes[0] != before.Quote {
-			c.Quote = &quotes[0]
+		all := slices.Concat(names, c.Symbols, slices.Collect(maps.Keys(c.Weights)))
+		if quote := bs.defaultQuote(ctx, q, all); quote != before.Quote {
+			c.Quote = &quote
 		}
 	}
 	change := replicated.BasketChange{Name: name, Quote: c.Quote, Top: c.Top, Without: c.Without, Minutes: c.Minutes, Hold: c.Hold, Trading: c.Trading}
@@ -153,7 +154,7 @@ func (bs *Baskets) Start(ctx context.Context, name string, c api.BasketChange) (
 			return api.Basket{}, err
 		}
 	}
-	after, err := mergeBasket(&change, before.Basket)
+	after, err := bs.merge(q, &change, before.Basket)
 	if err != nil {
 		return api.Basket{}, err
 	}
@@ -213,7 +214,7 @@ func (bs *Baskets) resolveSymbols(ctx context.Context, q *inquiry, before *repli
 func (bs *Baskets) checkSymbol(ctx context.Context, q *inquiry, symbol, kind, quote string) error {
 	if exchange.IsPerpetual(symbol) { // refused with a spot account
 		if _, err := bs.symbols.Settings(ctx, symbol); err != nil {
-			return err
+			return bs.advisePerpetual(q, err, symbol, quote)
 		}
 	}
 	rules, err := bs.symbols.Rules(symbol)
@@ -221,7 +222,8 @@ func (bs *Baskets) checkSymbol(ctx context.Context, q *inquiry, symbol, kind, qu
 		return fmt.Errorf("%w: %s was delisted: leave it out", service.ErrSettings, symbol)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: the exchange has no symbol %s: check the spelling, and --quote", service.ErrSettings, symbol)
+		err = fmt.Errorf("%w: the exchange has no symbol %s: check the spelling, and --quote", service.ErrSettings, symbol)
+		return bs.advisePerpetual(q, err, symbol, quote)
 	}
 	if err := bs.settings.checkOpen(q, rules); err != nil {
 		return err
@@ -300,11 +302,11 @@ func (bs *Baskets) Configure(ctx context.Context, name string, c api.BasketSetti
 	if change.Trading, err = bs.settings.ResolveChange(ctx, c.Trading, before.Settings); err != nil {
 		return api.Basket{}, err
 	}
-	after, err := mergeBasket(&change, before.Basket)
+	q := bs.settings.newInquiry(ctx)
+	after, err := bs.merge(q, &change, before.Basket)
 	if err != nil {
 		return api.Basket{}, err
 	}
-	q := bs.settings.newInquiry(ctx)
 	if after.Follow == nil && !changesOnlyExits(before.Settings, after.Settings) {
 		if err := bs.checkBasket(ctx, q, &after); err != nil {
 			return api.Basket{}, err
@@ -313,16 +315,13 @@ func (bs *Baskets) Configure(ctx context.Context, name string, c api.BasketSetti
 	return bs.startWithWarnings(ctx, q, change, &before, &after)
 }
 
-// mergeBasket returns a basket after a change, or ErrSettings.
-func mergeBasket(change *replicated.BasketChange, before replicated.Basket) (replicated.Basket, error) {
+// merge returns a basket after a change, or ErrSettings.
+func (bs *Baskets) merge(q *inquiry, change *replicated.BasketChange, before replicated.Basket) (replicated.Basket, error) {
 	b, err := change.Merge(before)
 	if err != nil {
 		return b, fmt.Errorf("%w: %w", service.ErrSettings, err)
 	}
-	if b.Settings.Leverage != 0 && len(b.Follow.Perpetuals()) == 0 && !slices.ContainsFunc(b.Symbols, exchange.IsPerpetual) {
-		return b, fmt.Errorf("%w: --leverage needs perpetuals, such as --symbols BTCUSDT.P,ETHUSDT.P", service.ErrSettings)
-	}
-	return b, nil
+	return b, bs.checkLeveraged(q, &b)
 }
 
 // existingBasket returns a basket, or ErrNotFound.

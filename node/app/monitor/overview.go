@@ -69,7 +69,7 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 	}
 	o := api.Overview{
 		Account: DescribeAccount(safety, ov.symbols.Generated()), Assets: []api.AssetOverview{},
-		Protection: countProtection(open), Issues: problems.Derive(&s),
+		Protection: countProtection(open), Issues: problems.Derive(&s), DefaultQuote: ov.symbols.DefaultQuote(),
 	}
 	midnight, err := ov.profitsAtMidnight(ctx)
 	if err != nil {

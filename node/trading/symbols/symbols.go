@@ -7,6 +7,7 @@
 package symbols
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -344,6 +345,25 @@ func (r *Registry) All() ([]exchange.Symbol, error) {
 		return nil, r.NoInfo()
 	}
 	return slices.SortedFunc(maps.Values(symbols), func(a, b exchange.Symbol) int { return strings.Compare(a.Name, b.Name) }), nil
+}
+
+// DefaultQuote returns the quote asset to propose without a look at the account's balances: USDT, unless the exchange offers
+// the account only others. It returns "" before the exchange info is read.
+func (r *Registry) DefaultQuote() string {
+	r.mu.Lock()
+	symbols := r.symbols
+	r.mu.Unlock()
+	var open []exchange.Symbol
+	for _, s := range symbols {
+		if !s.OpenTo(exchange.Account{}) {
+			continue
+		}
+		if s.QuoteAsset == "USDT" {
+			return s.QuoteAsset
+		}
+		open = append(open, s)
+	}
+	return cmp.Or(exchange.OpenQuotes(open, exchange.Account{})...)
 }
 
 // didYouMean returns the end of an error for an unknown symbol that lacks a part of the quote asset or a perpetual's suffix,

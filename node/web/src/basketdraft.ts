@@ -8,11 +8,11 @@ import { hasWeights } from "./portfolio/draft";
 /** The text of the fields that only baskets have. */
 export type Rule = Record<"symbols" | "top" | "hold" | "quote" | "without", string>;
 
-export const ruleOf = (b?: Basket): Rule => ({
+export const ruleOf = (b?: Basket, quote = "USDT"): Rule => ({
   symbols: b?.symbols?.filter((s) => !b.without.includes(s)).join(", ") ?? "",
   top: String(b?.top ?? 20),
   hold: String(b?.hold ?? 5),
-  quote: b?.quote ?? "USDT",
+  quote: b?.quote ?? quote,
   without: b?.without.join(", ") ?? "",
 });
 

@@ -88,12 +88,12 @@ function BasketForm({
     if (tested) return book ? draftOver(tested.strategy, book, tested.draft, tested.moved) : tested.draft;
     const first = draftOf(strategies.find((s) => s.name === (book?.strategy ?? "trend")) ?? strategies[0]!, book);
     if (book) return first;
-    const { quote, hold } = ruleOf(undefined);
+    const { quote, hold } = ruleOf(undefined, overview.value?.default_quote);
     const budget = fittingBudget(overview.value?.account.limits, quote, 1 / Number(hold));
     return { ...first, common: { ...first.common, budget } };
   });
   const [rule, setRule] = useState({
-    ...ruleOf(basket),
+    ...ruleOf(basket, overview.value?.default_quote),
     ...(tested &&
       !basket && {
         symbols: tested.symbols.join(", "),

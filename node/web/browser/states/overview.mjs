@@ -79,6 +79,25 @@ export const steps = [
         },
       ),
   ],
+  [
+    "a new portfolio or basket begins with the quote asset that the exchange offers",
+    () =>
+      within(
+        (w) => {
+          w.overview.default_quote = "USDC";
+          w.changes = () => [200, { from_us: 0, to_us: 0, missing: "BTC-USDC", curve: [], notes: [] }];
+        },
+        async (page) => {
+          for (const kind of ["Start a portfolio", "Start a basket"]) {
+            await page.getByRole("button", { name: kind }).first().click();
+            const dialog = page.getByRole("dialog");
+            const quote = await dialog.getByLabel("Quote asset").inputValue();
+            check(quote === "USDC", `${kind} begins with ${quote}`);
+            await dialog.getByRole("button", { name: "Cancel" }).click();
+          }
+        },
+      ),
+  ],
   fits("overview", "#/", "Bought XRP", { chart: true }),
   [
     "risk limits are changed in a form",

@@ -19,18 +19,18 @@ export const kindOf = (b: Basket) => (hasWeights(b) ? "portfolio" : "basket");
 
 const inPercent = (fraction = "0") => (sign(fraction) !== 0 ? trim(multiply(fraction, "100")) : "");
 
-export function draftOf(b?: Basket, limits?: Limits): Draft {
+export function draftOf(b?: Basket, limits?: Limits, quote = "USDT"): Draft {
   if (!b) {
     const weights = "BTC=60%, ETH=40%";
     return {
-      budget: fittingBudget(limits, "USDT", 0.6),
+      budget: fittingBudget(limits, quote, 0.6),
       weights,
       symbols: "",
       drift: "5",
       every: "never",
       add: "",
       stop: "",
-      quote: "USDT",
+      quote,
       leverage: "1",
     };
   }
@@ -96,7 +96,7 @@ export function faultsOf(d: Draft): Partial<Draft> {
   if (sign(numberOf(d.budget) ?? "0") <= 0) faults.budget = "Enter a number above 0.";
   if (!weights) faults.weights = "Enter each asset once, such as BTC=60%, ETH=40%.";
   else if (!hasPerpetuals(d) && Object.values(weights).some((w) => sign(w) < 0))
-    faults.weights = "Only perpetuals can be short, such as ETHUSDT.P=-40%.";
+    faults.weights = "Only perpetuals can be short, such as ETH.P=-40%.";
   else if (compare(sum(Object.values(weights).map((w) => w.replace("-", ""))), "1") > 0)
     faults.weights = "Enter at most 100% in all.";
   else if (listOf(`${d.weights} ${d.symbols}`).length === 0) faults.weights = "Enter weights, or symbols for signals.";

@@ -30,7 +30,7 @@ export function startPortfolio(): void {
 
 export function PortfolioForm({ all, basket, start }: { all: Basket[]; basket: Basket | undefined; start: boolean }) {
   const [name, setName] = useState(basket?.name ?? "portfolio");
-  const [draft, setDraft] = useState(draftOf(basket, overview.value?.account.limits));
+  const [draft, setDraft] = useState(draftOf(basket, overview.value?.account.limits, overview.value?.default_quote));
   const faults = faultsOf(draft);
   const valid = Object.keys(faults).length === 0;
   const taken = !basket && all.some((b) => b.name === name);
@@ -76,7 +76,7 @@ export function PortfolioForm({ all, basket, start }: { all: Basket[]; basket: B
         help={
           basket
             ? "A change rebalances at once."
-            : "The target allocation. The rest is cash. Perpetuals can be short: ETHUSDT.P=-40%."
+            : "The target allocation. The rest is cash. Perpetuals can be short: ETH.P=-40%."
         }
         hint={weightsHint(draft.weights)}
         {...field("weights")}
