@@ -38,13 +38,13 @@ func parseEntry(line []byte) (e sim.JournalEntry, err error) {
 		return e, err
 	}
 	switch e.Event {
-	case sim.JournalOrder, sim.JournalTrigger, sim.JournalFill, sim.JournalCancel, sim.JournalExpire:
+	case sim.JournalOrder, sim.JournalTrigger, sim.JournalFill, sim.JournalAmend, sim.JournalCancel, sim.JournalExpire:
 		if _, err := exchange.ParseSide(string(e.Side)); err != nil {
 			return e, err
 		}
 	case sim.JournalReject: // may have any side
 	default:
-		return e, fmt.Errorf("event %q: want order, trigger, fill, cancel, expire or reject", e.Event)
+		return e, fmt.Errorf("event %q: want order, trigger, fill, amend, cancel, expire or reject", e.Event)
 	}
 	if _, err := exchange.ParseStatus(string(e.Status)); err != nil {
 		return e, err

@@ -27,6 +27,7 @@ import (
 type problemRun struct {
 	*faultyCluster
 	backups   string       // the directory
+	journal   string       // the exchange's file
 	price     atomic.Value // of the trades, as a string
 	telegram  *telegramtest.Server
 	inbox     []string          // the lines of all messages
@@ -43,6 +44,7 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	}
 	config := sim.DefaultConfig(simulatedInfo(t, symbols...))
 	config.Journal = filepath.Join(t.TempDir(), "journal")
+	r.journal = config.Journal
 	if p.futures {
 		r.contracts = followContracts(t, &config)
 	}
