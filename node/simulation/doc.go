@@ -100,6 +100,9 @@
 // (owner_events_test.go): a partial fill, a rate limit, new filters, a shutdown, or the owner's trade of other coins. Two of three
 // histories have a stall, or a slow period of up to five minutes.
 //
+// In three of four histories, the owner edits orders at the exchange, sometimes while no node runs (owner_edits_test.go). By the rule
+// edits-end, such an order ends within a minute, or a warning names it. The patient owner edits none.
+//
 // To add a command, add an actionKind to owner_actions_test.go. Its function sends the command, and tells the judge what the owner
 // means: usually a change of the book's intent (owner_intent_test.go). While a command is on its way or has no answer, several
 // intents may be in force. The judge builds its own positions from the journal (owner_lot_test.go), and applies the rules in

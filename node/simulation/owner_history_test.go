@@ -182,7 +182,7 @@ func drawHistory(seed uint64) history {
 	return d.finish(seed)
 }
 
-// finish adds the actions of -moving and -control, and sometimes a last one that no node sees. It numbers all.
+// finish adds the actions of -moving and -control, the edits, and sometimes a last one that no node sees. It numbers all.
 func (d *dice) finish(seed uint64) history {
 	if *moving {
 		d.drawSwings(seed)
@@ -190,13 +190,23 @@ func (d *dice) finish(seed uint64) history {
 	if *control {
 		d.drawControl(seed)
 	}
+	undisturbed := *patient || seed%4 == 1 // an edit has an order replaced, which can hide that it was outdated
+	edits := d.history.canEdit() && !undisturbed
+	if edits {
+		d.drawEdits(seed)
+	}
 	h := *d.history
 	d.Rand = rand.New(rand.NewPCG(seed, 96))
 	if s := pick(d, h.strategies...); !h.perpetuals() && !*patient && (s.base == "dca" || d.oneIn(3)) {
 		meaning, do := drawUnseenSale(d, s)
 		h.actions = append(h.actions, action{meaning: meaning, do: do})
+		edits = false // that sale leaves no order
 	}
 	h.sellsLast = !*patient && d.oneIn(2) // a patient owner has drawPause
+	if edits && d.oneIn(2) {
+		meaning, do := drawUnseenEdit(d)
+		h.actions = append(h.actions, action{meaning: meaning, do: do})
+	}
 	for n := range h.actions {
 		h.actions[n].number = n
 	}

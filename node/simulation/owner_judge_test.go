@@ -111,7 +111,8 @@ type judge struct {
 	books     []*ownBook
 	orders    map[string]ownOrder
 	missing   []*missingOrder
-	warnings  []line // in the nodes' logs
+	edited    map[string]editedOrder // the open ones, by client order id
+	warnings  []line                 // in the nodes' logs
 	expected  []expectation
 	realized  map[*ownStrategy][]realizedProfit // after each sale
 	limits    lossLimits
@@ -140,6 +141,7 @@ type judge struct {
 
 func newJudge(w *world, h *history, rules []exchange.Symbol, alerts func() []line) *judge {
 	j := &judge{w: w, alerts: alerts, orders: make(map[string]ownOrder), realized: make(map[*ownStrategy][]realizedProfit)}
+	j.edited = make(map[string]editedOrder)
 	for i, s := range rules {
 		m := &ownMarket{name: s.Name, price: 100, closes: [3]float64{100, 100, 100}}
 		if i >= len(ownerCoins) {
@@ -187,6 +189,7 @@ func (j *judge) look() {
 		j.checkForecasts()
 		j.checkCatchUp()
 		j.checkMissing()
+		j.checkEdits()
 		j.checkAlerts()
 		j.limits.sample(j.now, j.profit(), j.now >= j.blindUntil)
 	})
@@ -384,6 +387,8 @@ func (j *judge) record(e sim.JournalEntry) {
 		switch {
 		case e.Event == sim.JournalOrder:
 			j.ordered(b, id, e)
+		case e.Event == sim.JournalAmend:
+			j.amended(&e)
 		case e.Event == sim.JournalFill && id.Side == exchange.Buy:
 			j.bought(b, id, &e, math.Abs(quantity))
 		case e.Event == sim.JournalFill:
@@ -397,7 +402,7 @@ func (j *judge) record(e sim.JournalEntry) {
 		}
 		if open && e.Status.Done() {
 			delete(j.orders, e.ClientOrderID)
-			j.ended(o)
+			j.ended(j.asAsked(o))
 		}
 	})
 }

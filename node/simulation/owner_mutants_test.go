@@ -26,6 +26,9 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: looser stop has no warning": never("node/app/effects/report.go", `!slices.Contains(c.Concerns, concern)`),
 	"owner: former stop order counts":   {{"strategy/protection.go", `!p.Better(stop, p.loosestStopOrder())`, `(MUTANT || !p.Better(stop, p.loosestStopOrder()))`}},
 
+	"owner: edited purchase is not noticed": {{"strategy/edit.go", `if o.Type == exchange.Market {`,
+		`if o.Type == exchange.Market || MUTANT && o.Opens() {`}},
+
 	"owner: limit order does not return": never("strategy/trader/planner_owed.go", `o.Owed() && !p.awaitsAnswer()`),
 	"owner: watched target is shown as resting": {{"strategy/protection.go", `return "a perpetual has no take-profit order"`,
 		"if MUTANT {\n\t\t\treturn \"\"\n\t\t}\n\t\treturn \"a perpetual has no take-profit order\""}},

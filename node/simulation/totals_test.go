@@ -96,9 +96,13 @@ func expectedRules() []checkertest.Rule {
 		return controlCounts
 	case *owner && onFutures():
 		withoutLimitOrders := slices.DeleteFunc(slices.Clone(ownerRules), func(r checkertest.Rule) bool { return r == ordersStay })
-		return append(withoutLimitOrders, lessIsLess, stopFirst, stopEnds, passedExits, entersListed, askedLeverage, "profit")
+		rules := append(withoutLimitOrders, lessIsLess, stopFirst, stopEnds, passedExits, entersListed, askedLeverage, "profit")
+		if atOKX() {
+			rules = append(rules, editsEnd)
+		}
+		return rules
 	case *owner:
-		return ownerRules
+		return append(slices.Clone(ownerRules), editsEnd)
 	case onFutures():
 		return futuresRules
 	case onPerpetuals():
