@@ -36,8 +36,12 @@ const codeAmendRejected wire.Code = -2038
 
 // withLimit and withoutLimit map the type of a stop order to its twin.
 var (
-	withLimit    = map[exchange.OrderType]exchange.OrderType{exchange.StopLoss: exchange.StopLossLimit, exchange.TakeProfit: exchange.TakeProfitLimit}
-	withoutLimit = map[exchange.OrderType]exchange.OrderType{exchange.StopLossLimit: exchange.StopLoss, exchange.TakeProfitLimit: exchange.TakeProfit}
+	withLimit = map[exchange.OrderType]exchange.OrderType{
+		exchange.StopLoss: exchange.StopLossLimit, exchange.TakeProfit: exchange.TakeProfitLimit,
+	}
+	withoutLimit = map[exchange.OrderType]exchange.OrderType{
+		exchange.StopLossLimit: exchange.StopLoss, exchange.TakeProfitLimit: exchange.TakeProfit,
+	}
 )
 
 // Amendment is the outcome of an AmendRequest.

@@ -126,13 +126,13 @@ func onSpot(okx bool, requests ...[2]string) problemCase {
 }
 
 var (
-	buysCoins    = [2]string{"POST /orders", `{"symbol":"SYMBOL","side":"BUY","quantity":"101"}`}
-	bids         = [2]string{"POST /orders", `{"symbol":"SYMBOL","side":"BUY","quantity":"101","price":"0.45"}`}
-	offers       = [2]string{"POST /orders", `{"symbol":"SYMBOL","side":"SELL","price":"0.6"}`}
-	setsStop     = [2]string{"PATCH /symbols/SYMBOL", `{"book":"manual","trading":{"stop_loss":"0.05"}}`}
-	setsBoth     = [2]string{"PATCH /symbols/SYMBOL", `{"book":"manual","trading":{"stop_loss":"0.05","take_profit":"0.2"}}`}
-	runsDCA      = [2]string{"PATCH /symbols/SYMBOL", `{"book":"dca","trading":{"strategy":"dca","status":"on","budget":"200","params":` + farDCAOrders + `}}`}
-	farDCAOrders = `{"safety_orders":"1","deviation":"0.2","profit_target":"0.2"}`
+	buysCoins = [2]string{"POST /orders", `{"symbol":"SYMBOL","side":"BUY","quantity":"101"}`}
+	bids      = [2]string{"POST /orders", `{"symbol":"SYMBOL","side":"BUY","quantity":"101","price":"0.45"}`}
+	offers    = [2]string{"POST /orders", `{"symbol":"SYMBOL","side":"SELL","price":"0.6"}`}
+	setsStop  = [2]string{"PATCH /symbols/SYMBOL", `{"book":"manual","trading":{"stop_loss":"0.05"}}`}
+	setsBoth  = [2]string{"PATCH /symbols/SYMBOL", `{"book":"manual","trading":{"stop_loss":"0.05","take_profit":"0.2"}}`}
+	runsDCA   = [2]string{"PATCH /symbols/SYMBOL", `{"book":"dca","trading":{"strategy":"dca","status":"on","budget":"200",
+		"params":{"safety_orders":"1","deviation":"0.2","profit_target":"0.2"}}}`}
 )
 
 func TestAnOrderThatTheUserEditsAtTheExchangeReturnsWithAWarning(t *testing.T) {
@@ -157,9 +157,8 @@ func TestAnOrderThatTheUserEditsAtTheExchangeReturnsWithAWarning(t *testing.T) {
 	} {
 		for _, e := range c.edits {
 			for _, unseen := range []bool{false, true} {
-				t.Run(fmt.Sprintf("%s/%s price %s quantity %s/unseen %t", name, e.types[0], e.price, e.quantity, unseen), func(t *testing.T) {
-					editedRun(t, c.problemCase, e, unseen, wantAskedOrders)
-				})
+				title := fmt.Sprintf("%s/%s price %s quantity %s/unseen %t", name, e.types[0], e.price, e.quantity, unseen)
+				t.Run(title, func(t *testing.T) { editedRun(t, c.problemCase, e, unseen, wantAskedOrders) })
 			}
 		}
 	}

@@ -10,7 +10,9 @@ func TestAnAmendedOrderKeepsItsIDs(t *testing.T) {
 	f := open(t)
 	id := f.post("order", limitBuy+"clOrdId=a", "0").get("ordId")
 	orders := f.follow("private", wire.ChannelOrders)
-	for fields, code := range map[string]string{"": "51500", "newSz=5000": "51502", "newPx=110": wire.CodeBuyPriceLimit, "clOrdId=b newSz=2": "51503"} {
+	for fields, code := range map[string]string{
+		"": "51500", "newSz=5000": "51502", "newPx=110": wire.CodeBuyPriceLimit, "clOrdId=b newSz=2": "51503",
+	} {
 		f.post("amend-order", "clOrdId=a "+fields, code)
 	}
 	f.want(f.post("amend-order", "clOrdId=a newPx=80 newSz=2 reqId=r", "0"), "reqId=r ordId="+id)
