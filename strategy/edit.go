@@ -21,8 +21,14 @@ func (o *Order) Edit(reported *exchange.Order, rules *exchange.Symbol, held deci
 			changes = append(changes, fmt.Sprintf("its %s from %s to %s", name, own, there))
 		}
 	}
-	compare("stop price", o.StopPrice, reported.StopPrice, rules.Filters.TickSize)
+	if o.Type.HasStopPrice() {
+		compare("stop price", o.StopPrice, reported.StopPrice, rules.Filters.TickSize)
+	} else { // at OKX, the limit order of an OCO is triggered at its own price
+		compare("trigger price", o.Price, reported.StopPrice, rules.Filters.TickSize)
+	}
 	switch {
+	case o.Price.IsPositive() && reported.Type == exchange.TakeProfit:
+		changes = append(changes, fmt.Sprintf("its price from a limit of %s to the market", o.Price))
 	case o.Price.IsZero() && reported.Price.IsPositive():
 		changes = append(changes, fmt.Sprintf("its price from the market to a limit of %s", reported.Price))
 	case !o.movedIntoBand(reported):

@@ -20,7 +20,11 @@ import (
 // exchange.ErrUnknownOrder if the order has ended in another way, such as by being filled,
 // and exchange.ErrUnknownOutcome if it is open or not found.
 func (c *Client) CancelOrder(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error) {
-	order, err := c.cancel(ctx, ref)
+	cancel := c.cancel
+	if c.renamed.has(ref) {
+		cancel = c.cancelRenamed
+	}
+	order, err := cancel(ctx, ref)
 	if err != nil {
 		return exchange.Order{}, fmt.Errorf("cancel %s: %w", ref, err)
 	}

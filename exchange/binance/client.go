@@ -20,6 +20,7 @@ var _ exchange.Client = (*Client)(nil)
 type Client struct {
 	*core
 	delistings delistings
+	renamed    renamedOrders
 }
 
 // New returns a client. It connects when its methods are called.

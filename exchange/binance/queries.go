@@ -2,6 +2,7 @@ package binance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -13,15 +14,22 @@ import (
 
 // Order returns the state of an order, or exchange.ErrUnknownOrder if it does not exist.
 func (c *Client) Order(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error) {
-	params, err := refParams(ref)
-	if err != nil {
-		return exchange.Order{}, fmt.Errorf("query %s: %w", ref, err)
+	order, err := c.queryOrder(ctx, ref)
+	if errors.Is(err, exchange.ErrUnknownOrder) {
+		order, err = c.findRenamed(ctx, ref, err)
 	}
-	order, err := fetch(ctx, c.core, c.market.order.signed(params), decodeOrder)
 	if err != nil {
 		return exchange.Order{}, fmt.Errorf("query %s: %w", ref, err)
 	}
 	return order, nil
+}
+
+func (c *Client) queryOrder(ctx context.Context, ref exchange.OrderRef) (exchange.Order, error) {
+	params, err := refParams(ref)
+	if err != nil {
+		return exchange.Order{}, err
+	}
+	return fetch(ctx, c.core, c.market.order.signed(params), decodeOrder)
 }
 
 // orderWithFills returns the state of an order together with all its fills so far.

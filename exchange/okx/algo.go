@@ -72,10 +72,8 @@ func parseAlgo(w wire.Algo) (algo, error) {
 		kind, clientID := decodeTag(w.AlgoClOrdID, w.Tag)
 		stop.ListID, profit.ListID, profit.ID = a.id, a.id, profitID(a.id, kind)
 		profit.ClientID = decodeID(clientID, profit.ID)
-		if (kind == tagMaker || kind == tagMakerV09) && profit.Type == exchange.TakeProfitLimit {
-			if profit.Side == exchange.Sell { // if the user has raised only its trigger, it sells no earlier than there
-				profit.Price = decimal.Max(profit.Price, profit.StopPrice)
-			}
+		placedAsLimit := kind == tagMaker || kind == tagMakerV09
+		if placedAsLimit && profit.Price.Equal(profit.StopPrice) { // otherwise the user has edited one of the two
 			profit.Type, profit.StopPrice = exchange.LimitMaker, decimal.Decimal{}
 		}
 	}

@@ -165,16 +165,18 @@ func TestAnOrderThatTheUserEditsAtTheExchangeReturnsWithAWarning(t *testing.T) {
 }
 
 // Binance gives an amended order a random client id, unless the user asks for the former one.
-func TestAnEditedStopWithAnotherClientIDReturnsOrRaisesAnAlert(t *testing.T) {
+func TestAnEditedStopWithAnotherClientIDReturns(t *testing.T) {
 	renamed := smallerStop
 	renamed.clientID = "PFaq6hIHxqFENGfdtn4J6Q"
 	for name, exits := range map[string][2]string{"stop": setsStop, "OCO": setsBoth} {
 		for _, unseen := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s/unseen %t", name, unseen), func(t *testing.T) {
 				editedRun(t, onSpot(false, buysCoins, exits), renamed, unseen, func(r *problemRun, asked []string) {
-					alerted := r.received("CRITICAL: orders differ XRPUSDT")
-					if got := r.restingOrders(); !alerted && !slices.Equal(got, asked) {
-						r.t.Errorf("the exchange has %q instead of %q, and no alert says so", got, asked)
+					if got := r.restingOrders(); !slices.Equal(got, asked) {
+						r.t.Errorf("the exchange has %q instead of %q", got, asked)
+					}
+					if !r.received("WARNING: order edited XRPUSDT") {
+						r.t.Error("no warning names the edit")
 					}
 				})
 			})

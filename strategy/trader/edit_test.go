@@ -96,6 +96,13 @@ func TestEditedOCOReturnsWithItsOwnTerms(t *testing.T) {
 		"a stop order":  {true, stopAt("0.6")},
 		"a limit order": {false, limitAt("2")},
 		"its quantity":  {false, sizeOf("40")},
+		"its trigger price from 1.1 to 1.03": {false, func(o *exchange.Order) {
+			o.Type, o.StopPrice = exchange.TakeProfitLimit, amount("1.03")
+		}},
+		"its price from a limit of 1.1 to the market": {false, func(o *exchange.Order) {
+			o.Type, o.StopPrice = exchange.TakeProfit, o.Price
+			o.Price = amount("0")
+		}},
 	} {
 		d := driveHolding(t, "1.1")
 		orders := d.Positions()[0].Orders
@@ -169,6 +176,32 @@ func TestEditedStopOfAPerpetualStaysUntilItHasASuccessor(t *testing.T) {
 		if got := d.drain(); !strings.Contains(got, "cancel "+stopID) {
 			t.Errorf("%s: actions %q, want the edited stop cancelled", want, got)
 		}
+	}
+}
+
+func TestEditedTrailingStopDoesNotWaitForItsNextMove(t *testing.T) {
+	d := drivePerpetual(t, new(strategy.TargetOrder), strategy.Exits{TrailingStop: amount("0.02")}, stopFirst)
+	d.BillsRead(d.now, d.now-exchange.Minute)
+	d.trade(1, "1")
+	d.drain()
+	d.accepted(stopID)
+	d.drain()
+	d.executes(entryID, "1")
+	d.want("commit")
+	d.reports(stopID, exchange.New, stopAt("0.95"))
+	d.want("commit", "send 0-0-s2t-2")
+}
+
+func TestSaleThatHasFilledWithAnEditedTriggerIsNoStopLoss(t *testing.T) {
+	d := driveHolding(t, "1.1")
+	d.accepted("0-0-s0-1")
+	sale := d.orders["0-0-s0-1"]
+	filled := d.execution(sale, "1.1")
+	filled.Price, filled.StopPrice = sale.Price, amount("1.03")
+	filled.Type = exchange.TakeProfitLimit
+	d.Update(d.now, &filled)
+	if open := d.Positions(); len(open) > 0 && open[0].Exit != "" || d.PausedUntil() > d.now {
+		t.Errorf("the sale counts as an exit: %+v", open)
 	}
 }
 

@@ -36,6 +36,9 @@ func (e Edit) Recent(now exchange.Micros) string {
 func (x *executor) followEdit(p *position, o *strategy.Order, reported exchange.Order) exchange.Order {
 	last := p.Last(o.Intent(), o.Leg)
 	hasSuccessor := x.perpetual && o != last && last.Live()
+	if isOpenLimit(o) && reported.Status == exchange.Filled { // an edit can give it a trigger, but has not made it a stop
+		reported.Type, reported.StopPrice = o.Type, o.StopPrice
+	}
 	if hasSuccessor || o.Status.Done() || reported.Status == exchange.Filled {
 		return reported
 	}
@@ -48,6 +51,7 @@ func (x *executor) followEdit(p *position, o *strategy.Order, reported exchange.
 		if rests {
 			x.noteEdit(p, o, change)
 			copyTerms(&o.Order, &reported)
+			p.editedStop = o.ClientID
 			x.ledger.save(p)
 		}
 		return reported
@@ -86,16 +90,16 @@ func (x *executor) cancelEdited(p *position, o *strategy.Order) {
 }
 
 func (x *executor) noteEdit(p *position, o *strategy.Order, change string) {
-	kind, advice := "a limit order", "change the strategy's settings"
+	kind, advice := "a limit order", "To move it, change the strategy's settings"
 	switch {
 	case o.Type.HasStopPrice():
-		kind, advice = "a stop order", "use 'hedgehog position set'"
+		kind, advice = "a stop order", "To move it, use 'hedgehog position set'. For a looser stop than the strategy's, change its settings"
 	case takesProfit(o):
-		kind, advice = "a take-profit order", "use 'hedgehog position set'"
+		kind, advice = "a take-profit order", "To move it, use 'hedgehog position set'. For a farther target than the strategy's, change its settings"
 	case !x.retryOrders:
-		advice = "use 'hedgehog sell' or 'hedgehog buy'"
+		advice = "To move it, cancel it with 'hedgehog order cancel', and place another"
 	}
-	outcome := "Hedgehog replaces it with its own terms. To move it, " + advice
+	outcome := "Hedgehog replaces what is left of it with its own terms. " + advice
 	if !x.exitsApply() {
 		outcome = "It stays so while the exits of the stopped strategy are off"
 	}

@@ -144,7 +144,11 @@ func beginsExit(o *strategy.Order, symbol *exchange.Symbol) bool {
 }
 
 func refOf(o *strategy.Order) exchange.OrderRef {
-	return exchange.OrderRef{Symbol: o.Symbol, ID: o.ID, ClientID: o.ClientID, Type: o.Type}
+	ref := exchange.OrderRef{Symbol: o.Symbol, ID: o.ID, ClientID: o.ClientID, Type: o.Type}
+	if o.ID != 0 {
+		ref.Accepted = o.Time
+	}
+	return ref
 }
 
 // setRequest makes an empty request the one that places an order, and returns it.

@@ -18,6 +18,7 @@ type perpetualState struct {
 	exitRefused bool            // an exit has found nothing to reduce, and the bills have not been read since
 	goneAt      exchange.Micros // since when the account has had no contracts on its side, after such an exit; 0: it may have some
 	stopAside   bool            // see planner.setStopAside
+	editedStop  string          // the client order id of the latest stop that the user has edited at the exchange
 	entryNotes  entryNotes
 }
 

@@ -245,8 +245,9 @@ func (pl *planner) wantedReduceOnly(wanted []restingOrder, p *position) []restin
 		return wanted
 	}
 	rules, quantity := pl.exits(), pl.market.Symbol.Closing(held)
+	isEdited := func(o *strategy.Order) bool { return o.ClientID == p.editedStop || o.Price.IsPositive() }
 	var current bool
-	if o := want.live; o != nil && want.quantity.Equal(quantity) && o.Price.IsZero() {
+	if o := want.live; o != nil && want.quantity.Equal(quantity) && !isEdited(o) {
 		delayed := pl.now < p.movesFrom(o) && rules.lags(p, o) || pl.now < o.SendBy+moveDelay && rules.lagsTrailingStop(p, o)
 		current = want.stop.Equal(rules.stopPrice(p)) || delayed && !pl.handsOver
 	}
