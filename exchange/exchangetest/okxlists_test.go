@@ -177,7 +177,8 @@ func TestOKXFuturesEnterIfTriggerOrdersCannotBeRead(t *testing.T) {
 
 func TestOKXFuturesCheckAdmittedEntriesInOneRoundTripAndLeaveRoomForStops(t *testing.T) {
 	t.Parallel()
-	for _, nodes := range []int{1, 2, 3, 5, 7} {
+	for _, c := range []struct{ nodes, polls int }{{1, 0}, {2, 0}, {3, 0}, {3, 1}, {5, 0}, {7, 0}} {
+		nodes := c.nodes
 		synctest.Test(t, func(t *testing.T) {
 			var mu sync.Mutex
 			var lists []time.Time
@@ -198,10 +199,16 @@ func TestOKXFuturesCheckAdmittedEntriesInOneRoundTripAndLeaveRoomForStops(t *tes
 			must(t, failure(client.Positions(t.Context())))
 			client.ShareLimits(nodes, nodes)
 			time.Sleep(3 * time.Second)
+			for range c.polls { // a routine read has just used a part of the limit
+				must(t, failure(client.OpenOrders(t.Context(), v.symbol.Name)))
+			}
 
-			began := time.Now()
-			var entries sync.WaitGroup
+			began, admitted := time.Now(), 0
 			for client.AdmitEntry() {
+				admitted++
+			}
+			var entries sync.WaitGroup
+			for range admitted {
 				entries.Go(func() {
 					if _, err := client.PlaceOrder(t.Context(), v.protectedEntry()); !errors.Is(err, exchange.ErrNotFlat) {
 						t.Errorf("%d nodes: error %v, want the user's position", nodes, err)

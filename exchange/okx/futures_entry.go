@@ -41,7 +41,8 @@ func (c *Futures) inspect(ctx context.Context, symbol string) (link.Inspection, 
 
 		accountErr, offerErr, settingsErr, tiersErr, algosErr error
 	)
-	room := c.limits.room(getOpenAlgos, regularPercent)
+	entries := max(c.limits.admitted(getPositions), 1) // each needs a request for waitingStops
+	room := c.limits.room(getOpenAlgos, regularPercent) - entries
 	reading.Go(func() { accountErr = c.checkAccount(ctx, in) })
 	reading.Go(func() { allowed, offerErr = c.allowedLeverage(ctx, in) })
 	reading.Go(func() {

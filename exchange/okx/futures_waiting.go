@@ -45,10 +45,10 @@ func (c *Futures) waitingStops(ctx context.Context, symbol string) ([]exchange.O
 }
 
 // waitingTriggers returns an instrument's algo orders of triggerTypes, as far as they can be read without holding up the entry.
-// room is how many requests the rate limit had left before the entry's first one.
+// room is how many requests the rate limit leaves beside those of the entries.
 func (c *Futures) waitingTriggers(ctx context.Context, in instrument, room int) (orders []exchange.Order) {
 	all, err := c.triggers.get(ctx, "", time.Now().Add(-triggersAge), func() ([]wire.Algo, error) {
-		if room <= len(triggerTypes) { // waitingStops needs a request too
+		if room < len(triggerTypes) {
 			return nil, exchange.ErrRateLimited
 		}
 		clock, err := c.link.Clock.Current(ctx)

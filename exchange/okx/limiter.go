@@ -134,8 +134,19 @@ func (l *limiter) admit(e endpoint) bool {
 	if l.left(e) == 0 {
 		return false
 	}
+	return l.take(demand{windowKey: keyOf(admissionsTo(e), ""), percent: regularPercent}) == 0
+}
+
+// admitted returns how often admit has lately agreed for an endpoint.
+func (l *limiter) admitted(e endpoint) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.window(admissionsTo(e), "").sent)
+}
+
+func admissionsTo(e endpoint) endpoint {
 	e.method = "admit"
-	return l.take(demand{windowKey: keyOf(e, ""), percent: regularPercent}) == 0
+	return e
 }
 
 // pause holds requests back for an interval, after the exchange has rejected one for its limit.

@@ -16,6 +16,15 @@ var dollars = strings.Fields("USD USDT USDC USDG USDP USD1 FDUSD TUSD BUSD")
 // BTC-USD_UM_XPERP-310404.
 var xPerpSuffix = regexp.MustCompile(`-?USD(\.UM([A-Z]\d{4})?|_UM_XPERP-\d{6})$`)
 
+// PerpetualOfXPerp returns the name of a coin's perpetual for a name of its X-Perp, such as BTC.P for BTCUSD.UMJ2031. Other names stay.
+func PerpetualOfXPerp(name string) string {
+	upper := strings.ToUpper(strings.TrimSpace(name))
+	if !xPerpSuffix.MatchString(upper) {
+		return name
+	}
+	return xPerpSuffix.ReplaceAllString(upper, exchange.PerpetualSuffix)
+}
+
 // member is Symbol for a name in a signal or in weights. In a portfolio of perpetuals, a member's coin in any dollar means
 // that member. It returns an error if two members fit.
 func (n Names) member(name string) (string, error) {

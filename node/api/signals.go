@@ -222,7 +222,7 @@ func (c *BasketChange) Resolve(names Names) (r portfolio.Change, err error) {
 		return r, fmt.Errorf("%d symbols: want at most %d", len(c.Symbols), portfolio.MaxSymbols)
 	}
 	for i, name := range c.Symbols {
-		if r.Symbols[i], err = names.Symbol(name); err != nil {
+		if r.Symbols[i], err = names.Symbol(PerpetualOfXPerp(name)); err != nil {
 			return r, err
 		}
 	}

@@ -1,6 +1,7 @@
 package integration_test
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
@@ -27,7 +28,7 @@ func startAtXPerps(t *testing.T) *testNode {
 func TestPortfolioOfXPerpsNeedsNoQuoteAndKnowsTheChartsName(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := startAtXPerps(t)
-		change := api.BasketChange{Symbols: []string{"BTC-USDC.P", "eth.p"}, Trading: []byte(`{"budget":"100","leverage":2}`)}
+		change := api.BasketChange{Symbols: []string{"BTC-USDC.P", "ETHUSD.UMJ2031"}, Trading: []byte(`{"budget":"100","leverage":2}`)}
 		if b, err := n.StartBasket(t.Context(), "model", change); err != nil || b.Quote != "USDC" {
 			t.Fatalf("quote asset %q, %v", b.Quote, err)
 		}
@@ -38,6 +39,20 @@ func TestPortfolioOfXPerpsNeedsNoQuoteAndKnowsTheChartsName(t *testing.T) {
 		if o, err := n.Overview(t.Context()); err != nil || o.DefaultQuote != "USDC" {
 			t.Errorf("the web UI's forms begin with %q, %v", o.DefaultQuote, err)
 		}
+	})
+}
+
+func TestRankedBasketAtXPerpsAdvisesAList(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		n := startAtXPerps(t)
+		change := api.BasketChange{Top: new(2), Trading: []byte(`{"budget":"100","strategy":"trend"}`)}
+		_, err := n.StartBasket(t.Context(), "top", change)
+		_, list, _ := strings.Cut(fmt.Sprint(err), "such as --symbols ")
+		if list == "" {
+			t.Fatalf("got %v, want the advice to name symbols", err)
+		}
+		change.Top, change.Symbols = nil, strings.Split(list, ",")
+		orFail(n.StartBasket(t.Context(), "top", change))(t)
 	})
 }
 

@@ -471,6 +471,10 @@ func (bs *Baskets) samples(ctx context.Context, q *inquiry, b *replicated.Basket
 		return nil, err
 	}
 	listed = slices.DeleteFunc(listed, func(s exchange.Symbol) bool { return s.QuoteAsset != b.Quote })
+	if len(quotes) == 0 {
+		return nil, fmt.Errorf("%w: --top chooses spot symbols, and your account has none: name perpetuals, such as --symbols BTC.P,ETH.P",
+			service.ErrSettings)
+	}
 	if len(listed) == 0 {
 		return nil, fmt.Errorf("%w: quote %s: the exchange has no symbol with this quote asset for your account: choose one of %s",
 			service.ErrSettings, b.Quote, strings.Join(quotes, ", "))
