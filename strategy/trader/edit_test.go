@@ -76,6 +76,12 @@ func TestEditedSpotStopIsReplaced(t *testing.T) {
 			d.reports(stopID, exchange.New, change)
 			d.want("commit", "cancel "+stopID)
 			d.wantEdit(want)
+			reported := exchange.Order{StopPrice: amount("0.95"), OriginalQuantity: amount("100")}
+			change(&reported)
+			if o := d.Positions()[0].Last(exchange.Sell, strategy.StopLeg); !o.StopPrice.Equal(reported.StopPrice) ||
+				!o.OriginalQuantity.Equal(reported.OriginalQuantity) {
+				t.Errorf("%s: until it is cancelled, the position shows a stop for %s at %s", want, o.OriginalQuantity, o.StopPrice)
+			}
 			d.reports(stopID, exchange.Canceled, change)
 			d.want("commit", "send 0-0-s2t-2")
 			if r := d.orders["0-0-s2t-2"]; !r.Quantity.Equal(amount("100")) || !r.StopPrice.Equal(amount("0.95")) || !r.Price.IsZero() {

@@ -12,7 +12,8 @@ import (
 //
 //	the order                    what happens
 //	is a perpetual's stop        The book takes the reported terms. So the planner places a successor first, as for any outdated stop.
-//	is on spot                   It keeps its own terms, and is cancelled. It is then owed, planned or wanted again.
+//	is a spot stop               It is cancelled, and then wanted again. Until then it protects only as far as its reported terms go.
+//	is a spot limit order        It is cancelled, and keeps its own terms, with which it is then owed or planned again.
 //	is on spot, without exits    The book takes the reported terms, and the order stays: nothing would replace its stop.
 
 // editFor is how long an edit is reported.
@@ -46,19 +47,20 @@ func (x *executor) followEdit(p *position, o *strategy.Order, reported exchange.
 	if change == "" {
 		return reported
 	}
-	rests := !reported.Status.Done() && !o.Canceling
-	if x.perpetual || !x.exitsApply() {
-		if rests {
-			x.noteEdit(p, o, change)
-			copyTerms(&o.Order, &reported)
-			p.editedStop = o.ClientID
-			x.ledger.save(p)
-		}
-		return reported
-	}
-	if rests && x.canReplace() && !x.leaving { // otherwise a later reconciliation finds it again
+	isNews := !reported.Status.Done() && !o.Canceling
+	switch {
+	case isNews && (x.perpetual || !x.exitsApply()):
+		x.noteEdit(p, o, change)
+		p.editedStop = o.ClientID
+	case isNews && x.canReplace() && !x.leaving: // otherwise a later reconciliation finds it again
 		x.noteEdit(p, o, change)
 		x.cancelEdited(p, o)
+	}
+	isEndingStop := o.Type.HasStopPrice() && o.Canceling
+	if x.perpetual || !x.exitsApply() || isEndingStop {
+		copyTerms(&o.Order, &reported)
+		x.ledger.save(p)
+		return reported
 	}
 	copyTerms(&reported, &o.Order)
 	reported.OriginalQuantity = decimal.Max(reported.OriginalQuantity, reported.ExecutedQuantity)
