@@ -1,7 +1,6 @@
 package checkertest
 
 import (
-	"slices"
 	"strings"
 
 	"hedgehog/exchange"
@@ -103,13 +102,27 @@ func (c *Checker) updateBook(s *symbolState, o *order) {
 	}
 }
 
-// soleSales returns what a position's open orders can sell that lock no coins, and that were repeated in an account without other
-// coins. Either they or their successors find none.
+// soleSales returns what a position's open orders can sell that lock no coins, and that compete with another one in an account without
+// other coins. Either they were repeated, and they or their successors find none. Or the repeated order has arrived late, and locks the
+// coins that they would sell.
 func (s *symbolState) soleSales(p *position) decimal.Decimal {
-	return openSells(slices.DeleteFunc(slices.Clone(p.orders), func(o *order) bool {
+	isSole := func(o *order) bool {
 		intent := s.intents[o.ClientOrderID]
-		return !o.unreserved || o.givenUp || intent == nil || !intent.Sole
-	}))
+		return !o.givenUp && intent != nil && intent.Sole
+	}
+	var repeated, locking, unlocked []*order
+	for _, o := range p.orders {
+		switch {
+		case o.Side != exchange.Sell:
+		case isSole(o) && o.unreserved:
+			repeated = append(repeated, o)
+		case isSole(o):
+			locking = append(locking, o)
+		case o.unreserved && !o.givenUp:
+			unlocked = append(unlocked, o)
+		}
+	}
+	return openSells(repeated).Add(decimal.Min(openSells(locking), openSells(unlocked)))
 }
 
 // usageOf returns the usage of a position. The budget in use is the amount that its buy orders have
