@@ -218,6 +218,9 @@ func TestOKXFuturesCheckAdmittedEntriesInOneRoundTripAndLeaveRoomForStops(t *tes
 			synctest.Wait()
 			must(t, failure(client.OpenOrders(t.Context(), v.symbol.Name)))
 			entries.Wait()
+			if took := time.Since(began); took >= time.Second {
+				t.Errorf("%d nodes: the checks took %s", nodes, took)
+			}
 			mu.Lock()
 			defer mu.Unlock()
 			if last := slices.MaxFunc(lists, time.Time.Compare).Sub(began); last > latency || ofTriggers.Load() > 2 {
