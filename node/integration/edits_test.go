@@ -175,6 +175,9 @@ func TestAnEditedStopWithAnotherClientIDReturns(t *testing.T) {
 					if got := r.restingOrders(); !slices.Equal(got, asked) {
 						r.t.Errorf("the exchange has %q instead of %q", got, asked)
 					}
+					if listed, err := r.nodes["n1"].Orders(r.t.Context(), "XRPUSDT", true, 10); err != nil || len(listed) != len(asked) {
+						r.t.Errorf("the node lists the open orders %+v, %v; want %q", listed, err, asked)
+					}
 					if !r.received("WARNING: order edited XRPUSDT") {
 						r.t.Error("no warning names the edit")
 					}

@@ -52,7 +52,7 @@ func putOrders(ctx context.Context, tx sqlite.Tx, updates []*exchange.OrderUpdat
 // sameOrder reports whether two states with one id are of one order. A trader gives a perpetual's forced order another client order id.
 func sameOrder(a, b *exchange.Order) bool {
 	renamed := exchange.IsPerpetual(a.Symbol) && a.Time == b.Time && a.ExecutedQuantity.Equal(b.ExecutedQuantity)
-	return a.ClientID == b.ClientID || renamed
+	return a.ClientID == b.ClientID || renamed || a.Renames(b)
 }
 
 // withoutOutdated returns the updates without those that have no fills and that a later one replaces completely.
@@ -86,6 +86,8 @@ func putOrder(ctx context.Context, tx sqlite.Tx, o exchange.Order) (latest excha
 		accepted := o.Time
 		o = stored
 		o.Time = accepted
+	case o.Renames(&stored): // the first client order id names its book
+		o.ClientID = stored.ClientID
 	case o.ClientID != stored.ClientID: // after a reset the exchange assigns the same ids to new orders
 		if _, err := tx.Exec(ctx, "DELETE FROM fills WHERE symbol = ? AND order_id = ?", o.Symbol, o.ID); err != nil {
 			return o, 0, err
