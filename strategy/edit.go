@@ -21,7 +21,7 @@ func (o *Order) Edit(reported *exchange.Order, rules *exchange.Symbol, held deci
 			changes = append(changes, fmt.Sprintf("its %s from %s to %s", name, own, there))
 		}
 	}
-	if o.Type.HasStopPrice() {
+	if o.StopPrice.IsPositive() {
 		compare("stop price", o.StopPrice, reported.StopPrice, rules.Filters.TickSize)
 	} else { // at OKX, the limit order of an OCO is triggered at its own price
 		compare("trigger price", o.Price, reported.StopPrice, rules.Filters.TickSize)
