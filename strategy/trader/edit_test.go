@@ -231,6 +231,14 @@ func TestChangesOfTheExchangeAreNoEdit(t *testing.T) {
 	d.want()
 	d.wantEdit("")
 
+	d = drive(t, func(*strategy.Input) []strategy.TargetOrder { // the exchange computes the quantity for an amount
+		return []strategy.TargetOrder{{Side: exchange.Buy, Spend: amount("100")}}
+	})
+	d.trade(1, "1")
+	d.drain()
+	d.reports(entryID, exchange.New, sizeOf("99"))
+	d.wantEdit("")
+
 	d = drive(t, buyLots(1)) // the purchase is moved into the price band
 	d.trade(1, "1")
 	d.drain()
