@@ -79,7 +79,8 @@ func (s Signal) Resolve(names Names, long decimal.Decimal) (r portfolio.Signal, 
 	names.all = true
 	switch {
 	case s.keepsWeight():
-		if r.Symbol, err = names.member(s.Symbol); err != nil {
+		r.Symbol, err = names.member(s.Symbol)
+		if err != nil {
 			return r, err
 		}
 		s.action, s.hints = action{}, nil // they are checked against a weight
@@ -222,7 +223,8 @@ func (c *BasketChange) Resolve(names Names) (r portfolio.Change, err error) {
 		return r, fmt.Errorf("%d symbols: want at most %d", len(c.Symbols), portfolio.MaxSymbols)
 	}
 	for i, name := range c.Symbols {
-		if r.Symbols[i], err = names.Symbol(PerpetualOfXPerp(name)); err != nil {
+		r.Symbols[i], err = names.Symbol(PerpetualOfXPerp(name))
+		if err != nil {
 			return r, err
 		}
 	}

@@ -94,9 +94,9 @@ func TestAdvisedPerpetualsStartAtXPerps(t *testing.T) {
 			}
 			// The next case needs the same perpetuals.
 			orFail(n.StopBasket(t.Context(), name))(t)
-			waitFor(t, "the removal of "+name, func() (error, bool) {
+			waitFor(t, "the removal of "+name, func() (string, bool) {
 				err := n.RemoveBasket(t.Context(), name)
-				return err, err == nil
+				return fmt.Sprint(err), err == nil
 			})
 		}
 	})

@@ -111,7 +111,7 @@ func isRecorded(t *testing.T, path string) bool {
 func readPositions(t *testing.T, dir string) string {
 	t.Helper()
 	db := orFail(storage.OpenReadOnly(t.Context(), filepath.Join(dir, "data", "hedgehog.db")))(t)
-	defer db.Close()
+	defer func() { _ = db.Close() }()
 	return string(orFail(json.Marshal(storagetest.Positions(t, db, "")))(t))
 }
 

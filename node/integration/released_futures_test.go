@@ -95,7 +95,7 @@ func continueFutures(t *testing.T, dir string) {
 		t.Errorf("the account holds %s ADA after the stop", size)
 	}
 	db := orFail(storage.OpenReadOnly(t.Context(), filepath.Join(dir, "data", "hedgehog.db")))(t)
-	defer db.Close()
+	defer func() { _ = db.Close() }()
 	earnings := orFail(db.Replicated.Earnings(t.Context(), ""))(t)
 	if len(earnings) != 1 {
 		t.Fatalf("earnings %+v, want those of one book", earnings)

@@ -34,7 +34,8 @@ func newWrittenJournal(t *testing.T, sign int64) *writtenJournal {
 		t.Fatal(err)
 	}
 	w := &world{tb: t, began: time.Now(), symbols: []string{rules.Name}}
-	if w.recorder, err = newRecorder(w, []exchange.Symbol{rules}); err != nil {
+	w.recorder, err = newRecorder(w, []exchange.Symbol{rules})
+	if err != nil {
 		t.Fatal(err)
 	}
 	return &writtenJournal{futuresAccount: newFuturesAccount(w), symbol: rules.Name, sign: sign, price: 100}

@@ -38,7 +38,8 @@ func sizeOf(quantity string) func(*exchange.Order) {
 	return func(o *exchange.Order) { o.OriginalQuantity = amount(quantity) }
 }
 
-// driveHolding returns a book that has bought 100 at 1 with a stop-loss of 5 %. Its script asks once for a sale at a price, unless that is "".
+// driveHolding returns a book that has bought 100 at 1 with a stop-loss of 5 %. Its script asks once for a sale at a price,
+// unless that is "".
 func driveHolding(t *testing.T, sale string) *driver {
 	d := drive(t, func(in *strategy.Input) []strategy.TargetOrder {
 		p := in.Position(0)

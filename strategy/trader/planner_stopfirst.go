@@ -70,8 +70,8 @@ func (b *Book) releaseEntry() {
 	}
 }
 
-// isUsersOnly reports whether the account's position is exactly what the user has traded since entry.lastFlat. The size alone proves nothing:
-// the user may have closed a part of the entry.
+// isUsersOnly reports whether the account's position is exactly what the user has traded since entry.lastFlat. The size alone proves
+// nothing: the user may have closed a part of the entry.
 func (a *accountView) isUsersOnly(en entry) bool {
 	var traded decimal.Decimal
 	var latest exchange.Micros

@@ -98,7 +98,8 @@ func (v view) orderUpdates(u sim.Update) []wire.Order {
 	}
 	f, filled := u.Fills[0], plain
 	v.showFill(&filled, u.Order, f)
-	filled.FillFee, filled.FillFeeCcy, filled.ExecType = tradingFee(u.Order, f).Neg().String(), f.CommissionAsset, execType(f)
+	filled.FillFee, filled.FillFeeCcy = tradingFee(u.Order, f).Neg().String(), f.CommissionAsset
+	filled.ExecType = execType(f)
 	if u.Status != exchange.Filled || u.Type.HasPrice() {
 		return []wire.Order{filled}
 	}
