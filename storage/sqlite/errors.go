@@ -60,7 +60,7 @@ func Classify(err error) error {
 		case sqlite3.SQLITE_FULL:
 			return fmt.Errorf("%w: make room for the database: %w", ErrFull, err)
 		case sqlite3.SQLITE_READONLY, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_PERM:
-			return fmt.Errorf("%w: check owner and mode of its directory: %w", ErrNotWritable, err)
+			return fmt.Errorf("%w: check owner and mode of its directory, and that its disk has free inodes (df -i): %w", ErrNotWritable, err)
 		}
 		return err
 	}

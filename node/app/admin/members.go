@@ -50,7 +50,8 @@ func (c *Cluster) Remove(ctx context.Context, request api.NodeRequest) (api.Plan
 	}
 	for _, m := range c.member.Members() {
 		if m.Name == request.Node && m.State == gossip.Alive {
-			return api.Plan{}, fmt.Errorf("%w: %s is alive: stop it first, or drain it to move its symbols away", replicated.ErrConflict, request.Node)
+			return api.Plan{}, fmt.Errorf("%w: %s is alive: stop it first, or drain it to move its symbols away; "+
+				"if it has just stopped, try again in a few seconds", replicated.ErrConflict, request.Node)
 		}
 	}
 	delete(planned.Members, request.Node)

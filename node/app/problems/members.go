@@ -148,6 +148,10 @@ func (m *Members) withoutLeader(issues, own []api.Issue) []api.Issue {
 			"Node %s is isolated: it cannot reach a majority of the voters. If %s are running, "+
 				"they continue without it: run 'hedgehog doctor'. If they are down, trading has stopped until you start them.",
 			self, strings.Join(isolation.Unheard, " and ")))
+	case len(m.Nodes) == 1 && m.Nodes[0].Replaced():
+		return append(issues, critical(api.IssueNoLeader, "",
+			"Node %s does not trade, because the file raft/directory-id in its data directory is damaged or from another directory. "+
+				"Stop the node, run 'hedgehog cluster recover', and start it again.", self))
 	default:
 		return append(issues, critical(api.IssueNoLeader, "",
 			"No majority of the voters works together, so no node trades: start the missing ones, "+
