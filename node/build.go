@@ -122,7 +122,8 @@ func (n *Node) outputs(p *components) problems.Outputs {
 		o.NoAlerts, o.NoHeartbeat = c.Obstacle(needed...), c.HeartbeatURL == "" && len(p.member.Members()) == 1
 	}
 	if p.certificate != nil {
-		o.Certificate, o.Now = p.certificate.Leaf(), n.env.Now()
+		o.Certificate, o.RenewalErr = p.certificate.Leaf()
+		o.Now = n.env.Now()
 	}
 	if n.env.Log != nil {
 		o.LogErr = n.env.Log.Err()

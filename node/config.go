@@ -21,6 +21,7 @@ import (
 	"hedgehog/exchange/registry"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/alerts"
+	"hedgehog/node/api"
 	"hedgehog/node/history/copies"
 	"hedgehog/node/member"
 	"hedgehog/strategy/trader"
@@ -124,7 +125,7 @@ func DefaultConfig() Config {
 	}
 	return Config{
 		Name:          name,
-		DataDir:       ".hedgehog",
+		DataDir:       api.DefaultDataDir,
 		Exchange:      registry.Sim,
 		HTTP:          "127.0.0.1:8080",
 		Bind:          "127.0.0.1:0",

@@ -177,11 +177,16 @@ func (t *triage) lines(issues []api.Issue, known []Issue) map[issueID][]string {
 	return lines
 }
 
+// renewalTime is how long a renewal may take to write both a certificate and its key.
+const renewalTime = 10 * time.Second
+
 // gracePeriod returns how long an issue must last for an alert.
 func gracePeriod(i api.Issue) time.Duration {
 	switch {
 	case i.Kind == api.IssueExchange:
 		return gatherTime
+	case i.Kind == api.IssueCertificate && i.Subject == api.RenewalSubject:
+		return renewalTime
 	case isPaced(i):
 		return pacingTime
 	case i.Kind == api.IssueRealMoney, i.Kind == api.IssueNoLossLimit:

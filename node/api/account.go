@@ -134,13 +134,16 @@ type Issue struct {
 // UnknownCheckSubject is the Issue.Subject of a heartbeat URL that its service does not know.
 const UnknownCheckSubject = "heartbeat check"
 
+// RenewalSubject is the Issue.Subject for files of a certificate that the node cannot load.
+const RenewalSubject = "renewal"
+
 // FeesSubject returns the Issue.Subject for a book whose settings do not fit its symbol's fee.
 func FeesSubject(book string) string { return "fees of " + book }
 
 // Advisory reports whether an issue is a warning for which "hedgehog doctor" does not fail. Scripts rely on its exit code, which was 0
 // in these situations before they were reported.
 func (i Issue) Advisory() bool {
-	return i.Severity == Warning && (i.Kind == IssueCertificate ||
+	return i.Severity == Warning && (i.Kind == IssueCertificate && i.Subject != RenewalSubject ||
 		i.Kind == IssueKey && i.Node == "" ||
 		i.Kind == IssueAlerts && i.Subject == UnknownCheckSubject ||
 		i.Kind == IssueOrder && strings.HasPrefix(i.Subject, FeesSubject("")))

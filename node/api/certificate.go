@@ -1,27 +1,52 @@
 package api
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
+	"fmt"
 	"net"
-	"strings"
-	"time"
 )
 
-// TrustCertificate makes a certificate the only root of trust for the client's node, whose address need not be among the
-// certificate's names. The certificate may have expired. It does not apply to other nodes.
-// TrustCertificate must be called before the first request.
-func (c *Client) TrustCertificate(certificate *x509.Certificate) {
-	config := &tls.Config{RootCAs: x509.NewCertPool()}
-	config.RootCAs.AddCert(certificate)
-	// A failed renewal must not keep the user from halting the node.
-	config.Time = func() time.Time { return certificate.NotAfter }
-	switch {
-	case len(certificate.DNSNames) > 0:
-		config.ServerName = strings.Replace(certificate.DNSNames[0], "*", "node", 1)
-	case len(certificate.IPAddresses) > 0:
-		config.ServerName = certificate.IPAddresses[0].String()
-	}
+// ServedCertificateFile is the file in the data directory with the certificate that the running node serves.
+const ServedCertificateFile = "served-certificate.pem"
+
+// ErrHandshake is returned together with ErrUnreachable when a program has the address, but no acceptable certificate.
+var ErrHandshake = errors.New("a program listens there, but TLS fails")
+
+// TrustKeys makes the client accept its node if that has the key of one of the known certificates, whatever their names and
+// dates. Any other certificate needs the system's trust, as usual. known is called for each connection, since the node can get
+// a new key at any time.
+//
+// The client then uses no proxy. TrustKeys does not apply to other nodes, and must be called before the first request.
+func (c *Client) TrustKeys(known func() []*x509.Certificate) {
+	host := c.base.Hostname()
 	c.pinned = newConnector(new(net.Dialer).DialContext)
-	c.pinned.transport.TLSClientConfig = config
+	c.pinned.transport.TLSClientConfig = &tls.Config{
+		// This only hands the check of the certificate to VerifyConnection. The server must still prove that it has the private key.
+		InsecureSkipVerify: true,
+		VerifyConnection:   func(s tls.ConnectionState) error { return verifyChain(s.PeerCertificates, host, known()) },
+	}
+}
+
+// verifyChain returns an error unless a server's chain begins with a known key, or the system trusts it for the host.
+// crypto/tls has refused an empty chain.
+func verifyChain(chain []*x509.Certificate, host string, known []*x509.Certificate) error {
+	leaf := chain[0]
+	for _, certificate := range known {
+		if bytes.Equal(leaf.RawSubjectPublicKeyInfo, certificate.RawSubjectPublicKeyInfo) {
+			return nil
+		}
+	}
+	options := x509.VerifyOptions{DNSName: host, Intermediates: x509.NewCertPool()}
+	for _, issuer := range chain[1:] {
+		options.Intermediates.AddCert(issuer)
+	}
+	if _, err := leaf.Verify(options); err != nil {
+		err = fmt.Errorf("%w; if that is this machine's node, run the command as its user and with its HEDGEHOG_DATA_DIR, "+
+			"or set HEDGEHOG_HTTP_CERT to the certificate that it has loaded last", err)
+		return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
+	}
+	return nil
 }

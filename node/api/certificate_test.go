@@ -25,7 +25,7 @@ func TestCertificateIsTrustedOnlyForItsNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client.TrustCertificate(own.Certificate())
+	client.TrustKeys(func() []*x509.Certificate { return []*x509.Certificate{own.Certificate()} })
 	for url, trusted := range map[string]bool{own.URL: true, other.URL: false} {
 		node, err := client.At(url)
 		if err != nil {
@@ -65,7 +65,7 @@ func TestExpiredCertificateStillIdentifiesItsNode(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		client.TrustCertificate(certificate)
+		client.TrustKeys(func() []*x509.Certificate { return []*x509.Certificate{certificate} })
 		err = client.Alive(t.Context())
 		if (err == nil) != trusted {
 			t.Errorf("trusted %t: %v", trusted, err)

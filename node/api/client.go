@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,6 +27,9 @@ import (
 // DefaultNode is the URL at which a node listens by default.
 const DefaultNode = "http://127.0.0.1:8080"
 
+// DefaultDataDir is the data directory that a node has by default.
+const DefaultDataDir = ".hedgehog"
+
 const (
 	maxResponse = 64 << 20 // maximum size of a response, in bytes
 	maxLine     = 1 << 20  // maximum size of a line of a streamed response, in bytes
@@ -36,7 +40,7 @@ type Client struct {
 	base      *url.URL
 	plain     *connector
 	withToken *connector // nil: plain
-	pinned    *connector // replaces both after TrustCertificate
+	pinned    *connector // replaces both after TrustKeys
 	token     access.Secret
 	agent     string
 	timeout   time.Duration // of requests whose response is not streamed
@@ -421,7 +425,16 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 }
 
 func (c *Client) unreachable(err error) error {
-	return fmt.Errorf("%w at %s: is it running (hedgehog node), and is --node or HEDGEHOG_NODE right? (%v)", ErrUnreachable, exchange.RedactURL(c.Address()), unwrapURL(err))
+	address := exchange.RedactURL(c.Address())
+	if refused, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return fmt.Errorf("%w at %s: %w: %w", ErrUnreachable, address, ErrHandshake, refused)
+	}
+	if errors.Is(err, http.ErrSchemeMismatch) {
+		return fmt.Errorf("%w at %s: %w: if the node was started without a certificate, use --node http://%s",
+			ErrUnreachable, address, ErrHandshake, c.base.Host)
+	}
+	return fmt.Errorf("%w at %s: is it running (hedgehog node), and is --node or HEDGEHOG_NODE right? (%s)",
+		ErrUnreachable, address, unwrapURL(err).Error())
 }
 
 // timeoutError returns the error of a request that the node does not answer in time.

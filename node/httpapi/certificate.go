@@ -5,93 +5,129 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/pem"
 	"log/slog"
 	"net"
-	"os"
 	"sync"
-	"time"
 
 	"hedgehog/exchange/human"
+	"hedgehog/storage/atomicfile"
 )
 
-// Certificate is the API's TLS certificate. A renewed one is used without a restart, since its
-// files are checked with every connection.
+// Certificate is the API's TLS certificate. A renewed one is used without a restart, since its files are read for every
+// connection. While they are invalid, as after only one of them has been written, the previous certificate stays in use.
 type Certificate struct {
-	cert, key string // paths
-	log       *slog.Logger
+	cert, key, served string // paths
+	log               *slog.Logger
 
-	mu     sync.Mutex // guards what follows
-	loaded *tls.Certificate
-	stamp  [2]time.Time // modification times of the files when they were last read
+	mu          sync.Mutex // guards what follows
+	loaded      *tls.Certificate
+	source      pemPair          // of loaded
+	stored      *tls.Certificate // the one in the file served
+	loadFailed  bool             // at the last attempt
+	storeFailed bool
 }
 
-// OpenCertificate reads a certificate from its files.
-func OpenCertificate(cert, key string, log *slog.Logger) (*Certificate, error) {
-	c := &Certificate{cert: cert, key: key, log: log}
-	stamp, err := c.stamps()
-	if err != nil {
+// OpenCertificate reads a certificate from its files. Before a client gets a certificate, that is copied to the file served,
+// by which commands recognize the node.
+func OpenCertificate(cert, key, served string, log *slog.Logger) (*Certificate, error) {
+	c := &Certificate{cert: cert, key: key, served: served, log: log}
+	if err := c.load(); err != nil {
 		return nil, err
 	}
-	loaded, err := LoadCertificate(cert, key)
-	if err != nil {
-		return nil, err
-	}
-	c.loaded, c.stamp = &loaded, stamp
 	return c, nil
+}
+
+// LoadCertificate is tls.LoadX509KeyPair for files that can have a byte order mark, and spaces around their
+// content.
+func LoadCertificate(certFile, keyFile string) (tls.Certificate, error) {
+	files, err := readPair(certFile, keyFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return files.parse()
+}
+
+// Leaf returns the certificate that the next client gets, without its chain. If the files cannot be loaded, it also
+// returns why.
+func (c *Certificate) Leaf() (*x509.Certificate, error) {
+	current, err := c.refresh()
+	return current.Leaf, err
+}
+
+// Listener returns the listener with TLS.
+func (c *Certificate) Listener(l net.Listener) net.Listener {
+	get := func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+		current, _ := c.refresh() // the previous one is better than none
+		return current, nil
+	}
+	return tls.NewListener(l, &tls.Config{GetCertificate: get, MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}})
+}
+
+// refresh returns the certificate to serve, which is the previous one after an error. It repeats what has failed before.
+func (c *Certificate) refresh() (*tls.Certificate, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	previous := c.loaded
+	loadErr := c.load()
+	if loadErr != nil && !c.loadFailed {
+		c.log.Error("the API's new certificate is invalid, the previous one stays in use", "cert", c.cert, "error", loadErr)
+	}
+	c.loadFailed = loadErr != nil
+	if c.loaded != previous {
+		c.log.Info("the API has a new certificate", "cert", c.cert)
+	}
+
+	storeErr := c.store()
+	if storeErr != nil && !c.storeFailed {
+		c.log.Error("the API's certificate is not stored; commands depend on the file of --http-cert", "error", storeErr)
+	}
+	c.storeFailed = storeErr != nil
+	return c.loaded, loadErr
+}
+
+// load loads the files if their content has changed. Their modification times would not show a corrected owner or mode.
+func (c *Certificate) load() error {
+	files, err := readPair(c.cert, c.key)
+	if err != nil {
+		return err
+	}
+	if c.loaded != nil && files == c.source {
+		return nil
+	}
+	loaded, err := files.parse()
+	if err != nil {
+		return err
+	}
+	c.loaded, c.source = &loaded, files
+	return nil
+}
+
+// store writes the loaded certificate, without its key, to the file served.
+func (c *Certificate) store() error {
+	if c.stored == c.loaded {
+		return nil
+	}
+	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.loaded.Certificate[0]})
+	if err := atomicfile.Write(c.served, string(text), true); err != nil {
+		return err
+	}
+	c.stored = c.loaded
+	return nil
 }
 
 // maxPEM is the maximum size of a certificate's files in bytes.
 const maxPEM = 1 << 20
 
-// LoadCertificate is tls.LoadX509KeyPair for files that can have a byte order mark, and spaces around their
-// content.
-func LoadCertificate(certFile, keyFile string) (tls.Certificate, error) {
+// pemPair is the content of a certificate's files.
+type pemPair struct{ cert, key string }
+
+func readPair(certFile, keyFile string) (pemPair, error) {
 	cert, certErr := human.ReadText(certFile, maxPEM)
 	key, keyErr := human.ReadText(keyFile, maxPEM)
-	if err := cmp.Or(certErr, keyErr); err != nil {
-		return tls.Certificate{}, err
-	}
-	return tls.X509KeyPair(bytes.TrimSpace(cert), bytes.TrimSpace(key))
+	return pemPair{string(bytes.TrimSpace(cert)), string(bytes.TrimSpace(key))}, cmp.Or(certErr, keyErr)
 }
 
-func (c *Certificate) stamps() (stamp [2]time.Time, err error) {
-	for i, path := range []string{c.cert, c.key} {
-		info, err := os.Stat(path)
-		if err != nil {
-			return stamp, err
-		}
-		stamp[i] = info.ModTime()
-	}
-	return stamp, nil
-}
-
-// get returns the current certificate. If the changed files are invalid, as they are after
-// only one of them has been written, it returns the previous one.
-func (c *Certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	stamp, err := c.stamps()
-	if err != nil || stamp == c.stamp {
-		return c.loaded, nil
-	}
-	c.stamp = stamp
-	loaded, err := LoadCertificate(c.cert, c.key)
-	if err != nil {
-		c.log.Error("the API's new certificate is invalid, the previous one stays in use", "cert", c.cert, "error", err)
-		return c.loaded, nil
-	}
-	c.log.Info("the API has a new certificate", "cert", c.cert)
-	c.loaded = &loaded
-	return c.loaded, nil
-}
-
-// Leaf returns the certificate that the next client gets, without its chain.
-func (c *Certificate) Leaf() *x509.Certificate {
-	current, _ := c.get(nil) // it never fails
-	return current.Leaf
-}
-
-// Listener returns the listener with TLS.
-func (c *Certificate) Listener(l net.Listener) net.Listener {
-	return tls.NewListener(l, &tls.Config{GetCertificate: c.get, MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}})
+func (p pemPair) parse() (tls.Certificate, error) {
+	return tls.X509KeyPair([]byte(p.cert), []byte(p.key))
 }

@@ -5,6 +5,9 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
+	"net/http"
+	"net/url"
+	"path/filepath"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -29,20 +32,39 @@ func ownTLSURL(c *cli.Context) string {
 	return strings.Replace(LocalURL(listen), "http://", "https://", 1)
 }
 
-// clientWithoutToken returns a client of a node. From this machine's node, it expects the configured certificate, which
-// is usually for a public name and not for the listening address.
+// clientWithoutToken returns a client of a node. It recognizes this machine's node by its key, since the certificate is
+// usually for a public name and not for the listening address, and since a failed renewal must not prevent a halt.
 func clientWithoutToken(c *cli.Context, address string) (*api.Client, error) {
 	node, err := api.NewClient(address)
-	if err != nil || node.Address() != ownTLSURL(c) {
+	if err != nil || !mayBeOwnNode(node.Address(), ownTLSURL(c)) {
 		return node, err
 	}
-	certificate, err := readCertificate(ownCertificate(c))
-	if err != nil {
-		Warn(c, fmt.Sprintf("http-cert: %v; the system must trust the node's certificate instead", err))
-		return node, nil
-	}
-	node.TrustCertificate(certificate)
+	dataDir := cmp.Or(c.String("data-dir"), Getenv(c, "HEDGEHOG_DATA_DIR"), api.DefaultDataDir)
+	// The configured file is for users who cannot read the data directory, and for nodes of release 0.14, which store no copy.
+	paths := []string{filepath.Join(dataDir, api.ServedCertificateFile), ownCertificate(c)}
+	node.TrustKeys(func() (known []*x509.Certificate) {
+		for _, path := range paths {
+			if certificate, err := readCertificate(path); err == nil {
+				known = append(known, certificate)
+			}
+		}
+		return known
+	})
 	return node, nil
+}
+
+// mayBeOwnNode reports whether a URL is own, the result of ownTLSURL, or leads directly to the same port under another name.
+func mayBeOwnNode(address, own string) bool {
+	if address == own {
+		return true
+	}
+	target, err := url.Parse(address)
+	if err != nil || target.Scheme != "https" {
+		return false
+	}
+	samePort := strings.HasSuffix(own, ":"+cmp.Or(target.Port(), "443"))
+	proxy, _ := http.ProxyFromEnvironment(&http.Request{URL: target}) // a proxy with an invalid address is none
+	return samePort && proxy == nil
 }
 
 // readCertificate returns the first certificate of a PEM file, which may also have the key.

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +18,7 @@ import (
 	nodecommand "hedgehog/cmd/hedgehog/node"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/node/httpapi"
 	"hedgehog/node/member"
 	"hedgehog/node/process/release"
 )
@@ -27,8 +30,8 @@ const portTimeout = 3 * time.Second
 func (e *examination) checkNode(ctx context.Context) (status api.ClusterStatus, running bool) {
 	status, err := e.node.Cluster(ctx)
 	switch {
-	case errors.Is(err, api.ErrUnreachable):
-		e.problem("node", "no node answers at %s: start it, and read its log if it ends again", exchange.RedactURL(e.node.Address()))
+	case errors.Is(err, api.ErrUnreachable) && !errors.Is(err, api.ErrHandshake):
+		e.problem("node", "no node answers at %s: %s", exchange.RedactURL(e.node.Address()), e.startAdvice())
 		return status, false
 	case err != nil:
 		e.problem("node", "%v", err)
@@ -42,6 +45,19 @@ func (e *examination) checkNode(ctx context.Context) (status api.ClusterStatus, 
 	}
 	e.ok("node", "%s is running; live nodes in its cluster: %d", status.Node, alive)
 	return status, true
+}
+
+// startAdvice says how to start the node.
+func (e *examination) startAdvice() string {
+	if e.config.HTTPCert != "" {
+		_, err := httpapi.LoadCertificate(e.config.HTTPCert, e.config.HTTPKey)
+		user, known := e.nodeUser()
+		nodeMayRead := errors.Is(err, fs.ErrPermission) && known && int(user) != os.Geteuid()
+		if err != nil && !nodeMayRead {
+			return fmt.Sprintf("it cannot start until you correct the files of --http-cert and --http-key (%v)", err)
+		}
+	}
+	return "start it, and read its log if it ends again"
 }
 
 // checkVersions checks that all nodes run the version of this program.

@@ -130,6 +130,21 @@ func foreignFile(dir string, user uint32) (found string, err error) {
 
 func owner(info fs.FileInfo) uint32 { return info.Sys().(*syscall.Stat_t).Uid }
 
+// nodeUser returns the owner of the data directory. known is false if there is no directory.
+func (e *examination) nodeUser() (user uint32, known bool) {
+	info, err := os.Stat(e.config.DataDir)
+	if err != nil {
+		return 0, false
+	}
+	return owner(info), true
+}
+
+// isForeign reports whether the node cannot read a file that only its owner may read.
+func (e *examination) isForeign(info fs.FileInfo) bool {
+	user, known := e.nodeUser()
+	return known && user != 0 && user != owner(info)
+}
+
 // checkSecretFiles checks that only their owner can read the files with secrets.
 func (e *examination) checkSecretFiles() {
 	paths := []string{e.context.String("secret-file"), e.context.String("http-key"), e.context.String("token-file")}
@@ -151,6 +166,10 @@ func (e *examination) checkSecretFiles() {
 		checked[path] = true
 		if info, err := os.Stat(path); err != nil {
 			e.problem("secrets", "%v", err)
+			exposed = true
+		} else if path == e.config.HTTPKey && e.isForeign(info) {
+			e.problem("secrets", "%s must belong to the node's user, and no other may read it: chown --reference=%s %[1]s && chmod 600 %[1]s",
+				path, e.config.DataDir)
 			exposed = true
 		} else if info.Mode().Perm()&0o077 != 0 {
 			e.problem("secrets", "other users can read %s: chmod 600 %[1]s", path)
@@ -179,7 +198,20 @@ func (e *examination) checkDisk() {
 		e.problem("disk", "%v", err)
 	case free < minFree:
 		e.problem("disk", "only %.1f GB are free for %s: delete other files, or store trades for a shorter time with --keep-trades", float64(free)/1e9, e.config.DataDir)
+	case lacksInodes(dir):
+		e.problem("disk", "the disk of %s has hardly any free inodes, which new files need: delete other files, and see df -i", e.config.DataDir)
 	default:
 		e.ok("disk", "%.1f GB are free", float64(free)/1e9)
 	}
+}
+
+// lacksInodes reports whether the file system with a directory has room for only a few more files. Some have no limit,
+// and report a total of 0.
+func lacksInodes(dir string) bool {
+	const minInodes = 100
+	var s syscall.Statfs_t
+	if err := syscall.Statfs(dir, &s); err != nil {
+		return false
+	}
+	return s.Files > 0 && s.Ffree < minInodes
 }

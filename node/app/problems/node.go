@@ -45,8 +45,9 @@ type Outputs struct {
 	// With real money, NoAlerts is alerts.Config.Obstacle, and NoHeartbeat reports whether a single node lacks a heartbeat URL.
 	NoAlerts    string
 	NoHeartbeat bool
-	// Certificate is that of the API, or nil. Now is the time by the node's clock.
+	// Certificate is that of the API, or nil. RenewalErr is why its files cannot be loaded. Now is the time by the node's clock.
 	Certificate *x509.Certificate
+	RenewalErr  error
 	Now         time.Time
 }
 
@@ -122,7 +123,7 @@ func OfNode(n *Node) (issues []api.Issue) {
 			Text: fmt.Sprintf("The heartbeat service has no check with the URL of node %s, so nothing tells you if the cluster is down. "+
 				"Copy the ping URL again. %s set HEDGEHOG_HEARTBEAT_URL, and restart the node.", n.Name, alerts.SetupAdvice)})
 	}
-	issues = slices.Concat(issues, n.safeguardIssues(), n.certificateIssues())
+	issues = slices.Concat(issues, n.safeguardIssues(), n.renewalIssues(), n.certificateIssues())
 	if n.OverloadedSince != 0 && !n.Health.Has(cluster.FaultStalled) { // otherwise the cause is the same
 		issues = append(issues, api.Issue{Severity: api.Warning, Kind: api.IssueOverload, Node: n.Name, Since: n.OverloadedSince,
 			Text: fmt.Sprintf("The orders of node %s are late, because the cluster is overloaded or slow. Sales go first, and purchases wait. "+
