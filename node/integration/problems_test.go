@@ -156,6 +156,8 @@ var problemCases = map[string]problemCase{
 	"another cluster offers the coins": {alerts: "CRITICAL: another cluster XRPUSDT, CRITICAL: coins differ XRPUSDT", given: withTrailing,
 		cause: steps{foreignOrder(otherClustersOrder, exchange.Sell, "0.6")}, fix: steps{foreignCancel(otherClustersOrder)}},
 
+	"stop edited at the exchange": {alerts: "WARNING: order edited XRPUSDT", never: "CRITICAL",
+		given: onSpot(false, buysCoins, setsStop).given, cause: steps{smallerStop.apply}, fix: steps{anHourPasses}},
 	"sale at the exchange": {alerts: "WARNING: sold elsewhere XRPUSDT", given: withTrailing,
 		cause: steps{foreignOrder("web", exchange.Sell, "0.45")}, fix: steps{userBuys}},
 	"sale of savings at the exchange": {alerts: "WARNING: sold elsewhere XRPUSDT", never: "CRITICAL",
