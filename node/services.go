@@ -18,7 +18,7 @@ import (
 func (n *Node) services(p *components) member.Services {
 	return member.Services{
 		Parts: p.runner, Events: p.clusterEvents, Codec: p.clusterEvents, Tasks: append(n.tasks(p), p.alerts.RunFallback),
-		Health: p.monitor.Health,
+		Health: p.monitor.Health, BeforeUpgrade: p.backups.WriteBeforeUpgrade,
 		Leader: []func(context.Context) error{
 			p.bot.Reconciler.ReconcileDaily, p.bot.Claims.EnforceHalt, p.bot.Baskets.ChooseMembers, p.alerts.Run,
 		},

@@ -25,6 +25,12 @@ type outputFaults struct {
 	hung    atomic.Bool  // a call has waited for it
 }
 
+// With the fault slowUpgradeBackup, each write to the backup from before an upgrade takes slowWrite. Two of them are not yet a stall.
+const (
+	slowUpgradeBackup = "backup before the upgrade"
+	slowWrite         = 9 * time.Second
+)
+
 func outputHangs(name string) step {
 	return func(r *problemRun) { r.faults["n1"].outputs.blocked.Store(name) }
 }
@@ -50,7 +56,18 @@ func (f *outputFaults) install(t *testing.T, env *node.Environment) {
 		if err := f.pass(t.Context(), "backups"); err != nil {
 			return err
 		}
-		return atomicfile.WriteDurably(path, write)
+		if f.blocked.Load() != slowUpgradeBackup || !strings.Contains(path, "before-upgrade") {
+			return atomicfile.WriteDurably(path, write)
+		}
+		f.hung.Store(true)
+		return atomicfile.WriteDurably(path, func(file io.Writer) error {
+			return write(writeFunc(func(p []byte) (int, error) {
+				if err := exchange.Sleep(t.Context(), slowWrite); err != nil {
+					return 0, err
+				}
+				return file.Write(p)
+			}))
+		})
 	}
 	env.Log = logqueue.New(writeFunc(func(p []byte) (int, error) { return len(p), f.pass(t.Context(), "log") }))
 	listen := env.ListenAPI

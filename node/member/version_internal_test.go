@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"hedgehog/cluster"
@@ -62,6 +63,23 @@ func TestNewCommandsWaitForTheOldestMember(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestNewCommandsWaitForTheUpgrade(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := New(Config{Name: "n1"}, Environment{Now: time.Now}, nil, nil)
+		m.version.Store(int64(strategy.Oldest))
+		if err := m.checkInForce(t.Context(), next); !errors.Is(err, replicated.ErrOlderPeer) {
+			t.Errorf("while the upgrade waits: %v, want ErrOlderPeer", err)
+		}
+		time.AfterFunc(100*time.Millisecond, func() {
+			m.version.Store(int64(next))
+			m.changed.Notify()
+		})
+		if err := m.checkInForce(t.Context(), next); err != nil {
+			t.Errorf("just before the upgrade: %v", err)
+		}
+	})
 }
 
 // With --bootstrap-expect, the founder is a member before the others.

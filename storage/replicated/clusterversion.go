@@ -49,6 +49,18 @@ func (c *UpgradeChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error)
 	return Result{Applied: 1}, deductAllRemainders(ctx, tx)
 }
 
+// Version returns the version that is in force. It is higher than CommandVersion if a newer release has upgraded the cluster.
+func (db *DB) Version(ctx context.Context) (version strategy.ClusterVersion, err error) {
+	err = db.file.View(ctx, func(q sqlite.Querier) (err error) {
+		version, err = clusterVersion(ctx, q)
+		return err
+	})
+	if err != nil {
+		return 0, fmt.Errorf("read the cluster's version: %w", err)
+	}
+	return version, nil
+}
+
 // clusterVersion returns the version that is in force.
 func clusterVersion(ctx context.Context, q sqlite.Querier) (strategy.ClusterVersion, error) {
 	c, exists, err := document[UpgradeChange](ctx, q, versionDocument)

@@ -19,6 +19,7 @@ import (
 
 	"hedgehog/storage/atomicfile"
 	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
 
@@ -27,6 +28,9 @@ const (
 	version    = 1
 	timeLayout = "20060102T150405Z"
 	suffix     = ".backup.gz"
+	// upgradeMark follows the node's name in a backup from before an upgrade. No name has a plus sign. Releases up to 0.14 take
+	// the file for another node's, and so keep it too.
+	upgradeMark = "+before-upgrade"
 	// maxHeader is the maximum length of a header in bytes.
 	maxHeader = 4096
 )
@@ -44,6 +48,8 @@ type Header struct {
 	// Node is the name of the node that has written the backup, and Release its version of the program.
 	Node    string `json:"node"`
 	Release string `json:"release"`
+
+	beforeUpgrade bool // only the file's name says so
 }
 
 // File is a backup in a directory.
@@ -52,6 +58,8 @@ type File struct {
 	Node string // that has written it
 	Time time.Time
 	Size int64
+
+	beforeUpgrade bool
 }
 
 // copyMark matches what browsers and file managers add to the name of a copy, such as " (1)" or " - Copy".
@@ -78,9 +86,26 @@ func List(dir string) ([]File, error) {
 	return files, nil
 }
 
+// FindBeforeUpgrade returns the path of the backup that a cluster has written before it left this release's version, or "" if
+// the directory has none.
+func FindBeforeUpgrade(dir, cluster string) string {
+	files, _ := List(dir)
+	for _, f := range files {
+		if !f.beforeUpgrade {
+			continue
+		}
+		s := readState(f.Path)
+		if s.cluster == trader.ClusterPrefix(cluster) && s.Version == replicated.CommandVersion {
+			return f.Path
+		}
+	}
+	return ""
+}
+
 // state says how recent the state in a backup is. It can be compared with others of the same cluster.
 type state struct {
 	cluster    string // prefix of the cluster's order ids, which a restored cluster keeps
+	Version    strategy.ClusterVersion
 	Generation int64
 	Term       uint64
 	Index      uint64
@@ -131,7 +156,8 @@ func list(dir string, original func(name string) string) (files, partial []File,
 		if err != nil {
 			return nil, nil, err
 		}
-		f := File{filepath.Join(dir, e.Name()), name[:dash], at, info.Size()}
+		node, beforeUpgrade := strings.CutSuffix(name[:dash], upgradeMark)
+		f := File{filepath.Join(dir, e.Name()), node, at, info.Size(), beforeUpgrade}
 		if rest == "" {
 			files = append(files, f)
 		} else {
@@ -149,7 +175,11 @@ func Write(ctx context.Context, dir string, h Header, db *replicated.DB) error {
 
 // path returns the path of the backup in a directory.
 func (h Header) path(dir string) string {
-	return filepath.Join(dir, h.Node+"-"+h.Time.UTC().Format(timeLayout)+suffix)
+	name := h.Node
+	if h.beforeUpgrade {
+		name += upgradeMark
+	}
+	return filepath.Join(dir, name+"-"+h.Time.UTC().Format(timeLayout)+suffix)
 }
 
 // encode writes the content of a backup.

@@ -77,7 +77,7 @@ func (w *Writer) save(h Header, content io.Reader) error {
 	if err != nil {
 		return err
 	}
-	return w.deleteOld()
+	return w.deleteOld(h)
 }
 
 // progressWriter restarts a timer with each write.

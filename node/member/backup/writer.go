@@ -11,13 +11,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"hedgehog/exchange"
 	"hedgehog/storage/atomicfile"
 	"hedgehog/storage/replicated"
 )
 
 const (
-	// maxBytes is the size of all backups of a node together.
+	// maxBytes is the size of all regular backups of a node together.
 	maxBytes = 1 << 30
 	// writeDivisor limits the time for writing backups to 1/writeDivisor of all time.
 	writeDivisor = 20
@@ -25,7 +24,7 @@ const (
 
 // Config configures a Writer.
 type Config struct {
-	// Dir has the backups. It is created with mode 0700. Several nodes can have the same.
+	// Dir has the backups. It is created with mode 0700. Several nodes can have the same. Empty: backups are off.
 	Dir string
 	// Node is the name of the node, and Release its version of the program.
 	Node, Release string
@@ -48,6 +47,9 @@ type Writer struct {
 	last    uint64 // index of the latest change in the last backup
 	stalled bool   // the present backup has stalled
 	problem atomic.Pointer[string]
+
+	upgrade atomic.Pointer[chan struct{}] // set while WriteBeforeUpgrade waits for Run to close it
+	wake    chan struct{}                 // ends a pause of Run
 }
 
 // New returns a Writer. cluster returns the id of the cluster, "" before the node has joined one.
@@ -55,7 +57,7 @@ func New(c Config, db *replicated.DB, cluster func() (id string, generation int6
 	if c.WriteFile == nil {
 		c.WriteFile = atomicfile.WriteDurably
 	}
-	return &Writer{config: c, db: db, cluster: cluster, log: log}
+	return &Writer{config: c, db: db, cluster: cluster, log: log, wake: make(chan struct{}, 1)}
 }
 
 // Run writes a backup whenever the state has changed, at most one in Config.Every, until ctx ends.
@@ -71,18 +73,47 @@ func (w *Writer) Run(ctx context.Context) error {
 			pause, w.stalled = w.config.Every, false
 		}
 		w.report(err)
-		if err := exchange.Sleep(ctx, pause); err != nil {
-			return err
+		select {
+		case <-time.After(pause):
+		case <-w.wake:
+		case <-ctx.Done():
+			return context.Cause(ctx)
 		}
+	}
+}
+
+// WriteBeforeUpgrade has Run write the backup from before an upgrade, in place of its next regular one. It blocks until that has
+// succeeded, or ctx ends. If backups are off, it returns at once. Calls must not overlap.
+func (w *Writer) WriteBeforeUpgrade(ctx context.Context) error {
+	if w.config.Dir == "" {
+		w.log.Info("no backup before the upgrade, since backups are off")
+		return nil
+	}
+	written := make(chan struct{})
+	w.upgrade.Store(&written)
+	defer w.upgrade.Store(nil)
+	select {
+	case w.wake <- struct{}{}:
+	default:
+	}
+	select {
+	case <-written:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
 	}
 }
 
 // Problem returns the issue while backups cannot be written, or "".
 func (w *Writer) Problem() string {
-	if p := w.problem.Load(); p != nil {
+	switch p := w.problem.Load(); {
+	case p == nil:
+		return ""
+	case w.upgrade.Load() != nil:
+		return *p + " The upgrade waits for one. Trading continues, but some features of the new release are not available yet."
+	default:
 		return *p
 	}
-	return ""
 }
 
 // report logs the first of several failures.
@@ -100,33 +131,50 @@ func (w *Writer) report(err error) {
 	}
 }
 
-// backUp writes a backup if the state has changed since the last one, and deletes old ones.
+// backUp writes a backup if the state has changed since the last one or an upgrade waits, and deletes old ones.
 func (w *Writer) backUp(ctx context.Context) error {
 	index, _, err := w.db.Applied(ctx)
 	if err != nil {
 		return err
 	}
 	cluster, _ := w.cluster()
-	if index == w.last || cluster == "" || w.config.Paused != nil && w.config.Paused() {
+	upgrade := w.upgrade.Load()
+	isDue := index != w.last || upgrade != nil
+	isPaused := w.config.Paused != nil && w.config.Paused()
+	if !isDue || isPaused || cluster == "" {
 		return nil
 	}
-	if err := w.store(ctx, Header{Time: w.config.Now(), Cluster: cluster, Node: w.config.Node, Release: w.config.Release}); err != nil {
+	h := Header{Time: w.config.Now(), Cluster: cluster, Node: w.config.Node, Release: w.config.Release, beforeUpgrade: upgrade != nil}
+	if err := w.store(ctx, h); err != nil {
 		return err
 	}
 	w.last = index
+	if upgrade != nil {
+		w.log.Info("backup written before the upgrade", "file", h.path(w.config.Dir))
+		w.upgrade.CompareAndSwap(upgrade, nil) // a later call needs its own backup
+		close(*upgrade)
+	}
 	return nil
 }
 
-// deleteOld deletes this node's backups that are not kept, and what a write has left that was interrupted.
-func (w *Writer) deleteOld() error {
+// deleteOld deletes this node's backups that are not kept after the one written, and what a write has left that was interrupted.
+func (w *Writer) deleteOld(written Header) error {
 	files, partial, err := list(w.config.Dir, func(name string) string { return name }) // copies are the user's
 	if err != nil {
 		return err
 	}
 	foreign := func(f File) bool { return f.Node != w.config.Node }
-	old := usual.expired(slices.DeleteFunc(files, foreign), maxBytes)
+	var regular, replaced []File
+	for _, f := range slices.DeleteFunc(files, foreign) {
+		switch {
+		case !f.beforeUpgrade:
+			regular = append(regular, f)
+		case written.beforeUpgrade && f.Path != written.path(w.config.Dir):
+			replaced = append(replaced, f)
+		}
+	}
 	var errs []error
-	for _, f := range append(old, slices.DeleteFunc(partial, foreign)...) {
+	for _, f := range slices.Concat(usual.expired(regular, maxBytes), replaced, slices.DeleteFunc(partial, foreign)) {
 		errs = append(errs, os.Remove(f.Path))
 	}
 	if err := errors.Join(errs...); err != nil {

@@ -110,6 +110,46 @@ func TestBackupsAreWrittenWhenTheStateChanges(t *testing.T) {
 	}
 }
 
+func TestBackupFromBeforeAnUpgradeIsKeptUntilTheNext(t *testing.T) {
+	const day = 24 * time.Hour
+	db, dir := open(t), t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		w := backup.New(backup.Config{Dir: dir, Node: "n1", Every: day, Now: time.Now}, db.Replicated,
+			func() (string, int64) { return "abcdefgh", 1 }, slog.New(slog.DiscardHandler))
+		ctx, cancel := context.WithCancel(t.Context())
+		ended := make(chan error, 1)
+		go func() { ended <- w.Run(ctx) }()
+		upgrade := func() {
+			synctest.Wait()
+			if err := w.WriteBeforeUpgrade(ctx); err != nil {
+				t.Error(err)
+			}
+		}
+		check := func(want string) {
+			t.Helper()
+			synctest.Wait()
+			got, _ := filepath.Glob(filepath.Join(dir, "*upgrade*"))
+			if len(got) != 1 || filepath.Base(got[0]) != want {
+				t.Errorf("backups %q, want %s", got, want)
+			}
+		}
+		upgrade()
+		for i := range uint64(70) {
+			apply(t, db, i+1, "A")
+			time.Sleep(day)
+			synctest.Wait()
+		}
+		check("n1+before-upgrade-20000101T000000Z.backup.gz")
+		if files, err := backup.List(dir); err != nil || len(files) != 60+1 {
+			t.Errorf("%d backups, %v; want one more than the regular ones", len(files), err)
+		}
+		upgrade()
+		check("n1+before-upgrade-20000311T000000Z.backup.gz")
+		cancel()
+		<-ended
+	})
+}
+
 // writeBackup writes a backup of a node's database, as if it were the given time.
 func writeBackup(t *testing.T, dir, node, cluster string, at time.Time, db *storage.DB) {
 	t.Helper()
