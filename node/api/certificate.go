@@ -16,8 +16,8 @@ const ServedCertificateFile = "served-certificate.pem"
 var ErrHandshake = errors.New("a program listens there, but TLS fails")
 
 // TrustKeys makes the client accept its node if that has the key of one of the known certificates, whatever their names and
-// dates. Any other certificate needs the system's trust, as usual. known is called for each connection, since the node can get
-// a new key at any time.
+// dates. Any other certificate is verified as usual, with the known ones as further roots. known is called for each connection,
+// since the node can get a new key at any time.
 //
 // The client then uses no proxy. TrustKeys does not apply to other nodes, and must be called before the first request.
 func (c *Client) TrustKeys(known func() []*x509.Certificate) {
@@ -30,7 +30,8 @@ func (c *Client) TrustKeys(known func() []*x509.Certificate) {
 	}
 }
 
-// verifyChain returns an error unless a server's chain begins with a known key, or the system trusts it for the host.
+// verifyChain returns an error unless a server's chain begins with a known key, or the system or a known certificate vouches for it
+// as the host's.
 // crypto/tls has refused an empty chain.
 func verifyChain(chain []*x509.Certificate, host string, known []*x509.Certificate) error {
 	leaf := chain[0]
@@ -42,6 +43,14 @@ func verifyChain(chain []*x509.Certificate, host string, known []*x509.Certifica
 	options := x509.VerifyOptions{DNSName: host, Intermediates: x509.NewCertPool()}
 	for _, issuer := range chain[1:] {
 		options.Intermediates.AddCert(issuer)
+	}
+	private := options // the configured file can be that of a private authority
+	private.Roots = x509.NewCertPool()
+	for _, certificate := range known {
+		private.Roots.AddCert(certificate)
+	}
+	if _, err := leaf.Verify(private); err == nil {
+		return nil
 	}
 	if _, err := leaf.Verify(options); err != nil {
 		err = fmt.Errorf("%w; if that is this machine's node, run the command as its user and with its HEDGEHOG_DATA_DIR, "+

@@ -8,6 +8,7 @@ import (
 	"encoding/pem"
 	"log/slog"
 	"net"
+	"os"
 	"sync"
 
 	"hedgehog/exchange/human"
@@ -105,7 +106,7 @@ func (c *Certificate) load() error {
 
 // store writes the loaded certificate, without its key, to the file served.
 func (c *Certificate) store() error {
-	if c.stored == c.loaded {
+	if _, err := os.Stat(c.served); err == nil && c.stored == c.loaded {
 		return nil
 	}
 	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.loaded.Certificate[0]})

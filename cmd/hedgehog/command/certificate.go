@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"github.com/urfave/cli/v2"
 
@@ -39,9 +41,8 @@ func clientWithoutToken(c *cli.Context, address string) (*api.Client, error) {
 	if err != nil || !mayBeOwnNode(node.Address(), ownTLSURL(c)) {
 		return node, err
 	}
-	dataDir := cmp.Or(c.String("data-dir"), Getenv(c, "HEDGEHOG_DATA_DIR"), api.DefaultDataDir)
 	// The configured file is for users who cannot read the data directory, and for nodes of release 0.14, which store no copy.
-	paths := []string{filepath.Join(dataDir, api.ServedCertificateFile), ownCertificate(c)}
+	paths := []string{servedCertificate(c), ownCertificate(c)}
 	node.TrustKeys(func() (known []*x509.Certificate) {
 		for _, path := range paths {
 			if certificate, err := readCertificate(path); err == nil {
@@ -51,6 +52,20 @@ func clientWithoutToken(c *cli.Context, address string) (*api.Client, error) {
 		return known
 	})
 	return node, nil
+}
+
+// servedCertificate returns the path of the certificate that this machine's node serves, or "". The default data directory is in the
+// working directory, where anyone may have left one. So it counts only if it belongs to this user.
+func servedCertificate(c *cli.Context) string {
+	if dir := cmp.Or(c.String("data-dir"), Getenv(c, "HEDGEHOG_DATA_DIR")); dir != "" {
+		return filepath.Join(dir, api.ServedCertificateFile)
+	}
+	path := filepath.Join(api.DefaultDataDir, api.ServedCertificateFile)
+	info, err := os.Stat(path)
+	if err != nil || int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid() {
+		return ""
+	}
+	return path
 }
 
 // mayBeOwnNode reports whether a URL is own, the result of ownTLSURL, or leads directly to the same port under another name.

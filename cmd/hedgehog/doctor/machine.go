@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -139,6 +140,22 @@ func (e *examination) nodeUser() (user uint32, known bool) {
 	return owner(info), true
 }
 
+// closedDirectory returns a directory above a file that the node's user cannot enter, or "".
+func (e *examination) closedDirectory(path string) string {
+	user, known := e.nodeUser()
+	target, linkErr := filepath.EvalSymlinks(path)
+	target, err := filepath.Abs(target)
+	if !known || user == 0 || cmp.Or(linkErr, err) != nil {
+		return ""
+	}
+	for dir := filepath.Dir(target); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if info, err := os.Stat(dir); err == nil && owner(info) != user && info.Mode().Perm()&0o011 == 0 {
+			return dir
+		}
+	}
+	return ""
+}
+
 // isForeign reports whether the node cannot read a file that only its owner may read.
 func (e *examination) isForeign(info fs.FileInfo) bool {
 	user, known := e.nodeUser()
@@ -173,6 +190,9 @@ func (e *examination) checkSecretFiles() {
 			exposed = true
 		} else if info.Mode().Perm()&0o077 != 0 {
 			e.problem("secrets", "other users can read %s: chmod 600 %[1]s", path)
+			exposed = true
+		} else if closed := e.closedDirectory(path); closed != "" && path == e.config.HTTPKey {
+			e.problem("secrets", "the node's user cannot enter %s, which has %s: use copies of the certificate and its key elsewhere", closed, path)
 			exposed = true
 		}
 	}

@@ -137,6 +137,9 @@ func TestHaltWorksAfterAFailedRenewal(t *testing.T) {
 	replaceContent(t, settings["http-cert"], renewed)
 	programtest.MustRun(t, "status", "--alive")
 
+	if err := os.Remove(filepath.Join(settings["data-dir"], api.ServedCertificateFile)); err != nil { // the node writes it again
+		t.Fatal(err)
+	}
 	replaceContent(t, settings["http-cert"], writeKeyAndCertificate(t, "bot.example"))
 	programtest.MustRun(t, "halt")
 	if err := os.Remove(settings["http-cert"]); err != nil {
@@ -177,6 +180,27 @@ func TestAnotherCertificateOnTheNodesPortGetsNoRequest(t *testing.T) {
 	serveAt(t, settings["http"], nil, http.NotFound)
 	findings, _ := examine(t)
 	check(t, findings, "node", "problem", "a program listens there", "failed to verify certificate")
+}
+
+func TestAnotherUsersCertificateInTheWorkingDirectoryIsNotTrusted(t *testing.T) {
+	settings := tlsSettings(t, "bot.example")
+	delete(settings, "data-dir")
+	shareSettings(t, settings, "")
+	t.Setenv("HEDGEHOG_DATA_DIR", "")
+	server := serveAt(t, settings["http"], nil, func(http.ResponseWriter, *http.Request) {})
+	t.Chdir(t.TempDir())
+	left := filepath.Join(api.DefaultDataDir, api.ServedCertificateFile)
+	text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	if err := errors.Join(os.Mkdir(api.DefaultDataDir, 0o755), os.WriteFile(left, text, 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	programtest.MustRun(t, "status", "--alive")
+	if err := os.Chown(left, 65532, 65532); err != nil {
+		t.Skip("needs root: ", err)
+	}
+	if r := programtest.Run(t.Context(), "status", "--alive"); r.Code != program.ExitUnreachable {
+		t.Errorf("status: %+v", r)
+	}
 }
 
 func TestCertificateThatTheSystemTrustsNeedsNoKnownKey(t *testing.T) {
@@ -225,4 +249,11 @@ func TestDoctorGivesTheKeyToTheNodesUser(t *testing.T) {
 		findings, _ := examine(t)
 		check(t, findings, "secrets", "problem", "chown --reference="+settings["data-dir"]+" "+settings["http-key"])
 	}
+
+	folder := filepath.Dir(settings["http-key"])
+	if err := errors.Join(os.Chown(settings["http-key"], 65532, 65532), os.Chmod(settings["http-key"], 0o600), os.Chmod(folder, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	findings, _ := examine(t)
+	check(t, findings, "secrets", "problem", "cannot enter "+folder)
 }

@@ -146,7 +146,9 @@ func TestBackupFromBeforeAnUpgradeIsKeptUntilTheNext(t *testing.T) {
 		upgrade()
 		check("n1+before-upgrade-20000311T000000Z.backup.gz")
 		cancel()
-		<-ended
+		if err := <-ended; !errors.Is(err, context.Canceled) {
+			t.Errorf("the writer has ended with %v", err)
+		}
 	})
 }
 
