@@ -12,10 +12,10 @@ import (
 // ServedCertificateFile is the file in the data directory with the certificate that the running node serves.
 const ServedCertificateFile = "served-certificate.pem"
 
-// ErrHandshake is returned together with ErrUnreachable when a program has the address, but no acceptable certificate.
+// ErrHandshake is returned together with ErrUnreachable when a server is listening, but the TLS handshake fails.
 var ErrHandshake = errors.New("a program listens there, but TLS fails")
 
-// TrustKeys makes the client accept its node if that has the key of one of the known certificates, whatever their names and
+// TrustKeys makes the client accept a node whose public key matches a known certificate, regardless of names and
 // dates. Any other certificate is verified as usual, with the known ones as further roots. known is called for each connection,
 // since the node can get a new key at any time.
 //
@@ -30,9 +30,8 @@ func (c *Client) TrustKeys(known func() []*x509.Certificate) {
 	}
 }
 
-// verifyChain returns an error unless a server's chain begins with a known key, or the system or a known certificate vouches for it
-// as the host's.
-// crypto/tls has refused an empty chain.
+// verifyChain returns an error unless the leaf has a known public key, or is valid for host under the system's roots or a known
+// certificate. The chain must not be empty, which crypto/tls ensures.
 func verifyChain(chain []*x509.Certificate, host string, known []*x509.Certificate) error {
 	leaf := chain[0]
 	for _, certificate := range known {

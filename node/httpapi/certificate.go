@@ -15,8 +15,8 @@ import (
 	"hedgehog/storage/atomicfile"
 )
 
-// Certificate is the API's TLS certificate. A renewed one is used without a restart, since its files are read for every
-// connection. While they are invalid, as after only one of them has been written, the previous certificate stays in use.
+// Certificate holds the API's TLS certificate. It rereads the certificate and key files on every connection, so a renewal
+// needs no restart. If the files are invalid, for example because only one has been replaced, it keeps the previous certificate.
 type Certificate struct {
 	cert, key, served string // paths
 	log               *slog.Logger
@@ -24,13 +24,13 @@ type Certificate struct {
 	mu          sync.Mutex // guards what follows
 	loaded      *tls.Certificate
 	source      pemPair          // of loaded
-	stored      *tls.Certificate // the one in the file served
+	stored      *tls.Certificate // the certificate last written to served
 	loadFailed  bool             // at the last attempt
 	storeFailed bool
 }
 
-// OpenCertificate reads a certificate from its files. Before a client gets a certificate, that is copied to the file served,
-// by which commands recognize the node.
+// OpenCertificate loads a certificate from the files cert and key. Each certificate is copied to the path served before it is
+// sent to a client, so that commands can recognize the node.
 func OpenCertificate(cert, key, served string, log *slog.Logger) (*Certificate, error) {
 	c := &Certificate{cert: cert, key: key, served: served, log: log}
 	if err := c.load(); err != nil {
@@ -49,8 +49,8 @@ func LoadCertificate(certFile, keyFile string) (tls.Certificate, error) {
 	return files.parse()
 }
 
-// Leaf returns the certificate that the next client gets, without its chain. If the files cannot be loaded, it also
-// returns why.
+// Leaf returns the current certificate without its chain. If the files cannot be reloaded, it returns the previous
+// certificate and the error.
 func (c *Certificate) Leaf() (*x509.Certificate, error) {
 	current, err := c.refresh()
 	return current.Leaf, err
@@ -65,7 +65,7 @@ func (c *Certificate) Listener(l net.Listener) net.Listener {
 	return tls.NewListener(l, &tls.Config{GetCertificate: get, MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}})
 }
 
-// refresh returns the certificate to serve, which is the previous one after an error. It repeats what has failed before.
+// refresh reloads and stores the certificate, and returns it. If reloading fails, it returns the previous certificate and the error.
 func (c *Certificate) refresh() (*tls.Certificate, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -104,7 +104,7 @@ func (c *Certificate) load() error {
 	return nil
 }
 
-// store writes the loaded certificate, without its key, to the file served.
+// store writes the loaded certificate, without its key, to c.served.
 func (c *Certificate) store() error {
 	if _, err := os.Stat(c.served); err == nil && c.stored == c.loaded {
 		return nil

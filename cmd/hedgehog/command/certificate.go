@@ -68,7 +68,7 @@ func servedCertificate(c *cli.Context) string {
 	return path
 }
 
-// mayBeOwnNode reports whether a URL is own, the result of ownTLSURL, or leads directly to the same port under another name.
+// mayBeOwnNode reports whether address equals own, the result of ownTLSURL, or is an HTTPS URL with the same port and no proxy.
 func mayBeOwnNode(address, own string) bool {
 	if address == own {
 		return true
