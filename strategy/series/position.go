@@ -37,6 +37,8 @@ type holding struct {
 	short  bool
 	name   string // of the entry
 	stored extremes
+	// unpriced leaves its prices and its profit undefined; see Rules.missedAtAnyPrice.
+	unpriced bool
 }
 
 // holdingOf returns all lots as one position, which has the name and the stored extremes of the oldest.
@@ -89,7 +91,14 @@ func (h *holding) fill(to []float64, n *Node, c *source) {
 	if *h != (holding{}) && h.since < c.Time+c.length { // a fill can overtake the trade that closes a candle
 		count = min(age+1, len(to))
 	}
+	readsPrice := n.Op != PositionAge && n.Op != positionEntered
+	if h.unpriced && readsPrice {
+		count = 0
+	}
 	rightAlign(to[:len(to)-count], nil)
+	if count == 0 {
+		return
+	}
 	to = to[len(to)-count:]
 	switch n.Op {
 	case PositionHigh, PositionLow:
