@@ -143,6 +143,47 @@ func TestClusterThatShutsDownNamesAMissingStopOrder(t *testing.T) {
 	}
 }
 
+// The quorum ends while a stop order is being cancelled, so the log still has it as open.
+func TestShutdownNamesAStopOrderWhoseSuccessorWasNotCommitted(t *testing.T) {
+	defer func(before time.Duration) { *distance = before }(*distance)
+	*distance = 350 * time.Millisecond
+	s := &ownStrategy{kind: manualOrders, name: "manual", symbols: []int{0}}
+	for _, alone := range []time.Duration{0, 10 * time.Second} { // its trader still runs, or has lost the lease
+		h := history{faults: true, strategies: []*ownStrategy{s}, actions: []action{{routes: limitOrders.routes, do: func(r *ownerRun) {
+			r.buy(s, 0)
+			r.apply(s, change{flags: exitFlags{"stop_loss": 0.05}})
+			r.sell(s, "", 1.2)
+			r.insist(http.MethodPost, "/cluster/pin", fields{"symbols": r.symbols[:1], "node": "n3"}, nil)
+			r.pass(10 * time.Second)
+			r.judge.blind(alone + restartBound)
+			r.machines["n1"].shutdown()
+			r.during(100*time.Millisecond, r.machines["n2"].shutdown)
+			r.apply(s, change{flags: exitFlags{"stop_loss": 0.1}})
+			r.faulty.Wait()
+			time.Sleep(alone)
+			r.shutDown(time.Second)
+			r.machines["n1"].start()
+			r.machines["n2"].start()
+			r.judge.blind(restartBound)
+			r.pass(restartBound)
+			r.judge.observe(func() {
+				for _, w := range r.judge.warnings {
+					if strings.Contains(w.text, "cancelled manually") {
+						t.Errorf("nobody else has cancelled an order: %s", w.text)
+					}
+				}
+			})
+		}}}}
+		for _, h.protocol = range []protocolName{binanceSpot, okxSpot} {
+			useProtocol(t, h.protocol)
+			if r := runWorld(t, 1, nil, h.run); r.failure() != "" || r.usage[shownRests].Exempt != 1 {
+				t.Errorf("%s, alone for %v: %d stop orders are named as missing, want 1; %s",
+					h.protocol, alone, r.usage[shownRests].Exempt, r.failure())
+			}
+		}
+	}
+}
+
 func TestStopOrderThatWaitsForACancellationRaisesAnAlert(t *testing.T) {
 	s := &ownStrategy{kind: manualOrders, name: "manual", symbols: []int{0}}
 	h := history{faults: true, strategies: []*ownStrategy{s}, actions: []action{{routes: limitOrders.routes, do: func(r *ownerRun) {

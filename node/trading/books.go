@@ -16,6 +16,7 @@ import (
 	"hedgehog/data/streamer"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
+	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
 
@@ -43,6 +44,7 @@ type view struct {
 	traders  sync.Map // *Trader by book
 	tradedIn sync.Map // epoch of the latest trader by book
 	answered sync.Map // Answered of the latest trader that has ended, by book
+	left     sync.Map // *Status of the latest trader that has ended, by book
 	refused  sync.Map // Status by book; see Books.refuse
 	log      scriptLog
 	starting sync.Map                  // its keys are the books with orders whose traders are being created
@@ -186,6 +188,21 @@ func (bs *Books) Leave(ctx context.Context, last bool) {
 	leaving.Wait()
 }
 
+// LatestPosition returns a position as this node's latest trader of its book knows it, or nil. That trader may have ended long ago.
+// The result must not be changed.
+func (bs *Books) LatestPosition(symbol, book string, number int64) *strategy.Position {
+	var positions []*strategy.Position
+	if t, err := bs.Trader(symbol, book); err == nil {
+		positions = t.Status().Positions
+	} else if status, ok := bs.view(symbol).left.Load(book); ok {
+		positions = status.(*Status).Positions
+	}
+	if i := slices.IndexFunc(positions, func(p *strategy.Position) bool { return p.Number == number }); i >= 0 {
+		return positions[i]
+	}
+	return nil
+}
+
 func (bs *Books) view(symbol string) *view {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
@@ -207,6 +224,7 @@ func (v *view) add(book string, t *Trader) (remove func()) {
 	v.starting.Delete(book)
 	return func() {
 		v.answered.Store(book, t.prices.answered.Load())
+		v.left.Store(book, t.status.Load())
 		v.traders.Delete(book)
 	}
 }

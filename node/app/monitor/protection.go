@@ -328,6 +328,11 @@ func (ps *Positions) uncovered(ctx context.Context, others []cluster.Peer) ([]*a
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	open, markets, err := ps.OpenPositions(ctx)
+	for _, p := range open {
+		if latest := ps.books.LatestPosition(p.Symbol, p.Book, p.Number); latest != nil {
+			markCancelledStops(&p.Position, latest)
+		}
+	}
 	return slices.DeleteFunc(open, func(p *api.Position) bool {
 		owner, m := ps.member.State().Assignments[p.Symbol].Node, markets[p.Symbol]
 		book := m.book(p.Book)
@@ -337,6 +342,29 @@ func (ps *Positions) uncovered(ctx context.Context, others []cluster.Peer) ([]*a
 		return slices.ContainsFunc(others, func(peer cluster.Peer) bool { return peer.Name == owner }) ||
 			p.Protection.State == strategy.NoStopLoss || !p.HasStopLoss(&book.Exits) || covered
 	}), err
+}
+
+// markCancelledStops corrects the stop orders of a stored position that its trader has cancelled. If the quorum has ended meanwhile, the
+// log still has them as open.
+func markCancelledStops(stored, latest *strategy.Position) {
+	for i := range stored.Orders {
+		stop := &stored.Orders[i]
+		if !stop.Type.HasStopPrice() || stop.State != strategy.Open {
+			continue
+		}
+		known := slices.IndexFunc(latest.Orders, func(o strategy.Order) bool { return o.ClientID == stop.ClientID })
+		isSuccessor := func(o strategy.Order) bool { return o.Is(stop.Intent(), stop.Leg) && o.Attempt > stop.Attempt }
+		switch {
+		case known < 0:
+			if slices.ContainsFunc(latest.Orders, isSuccessor) { // a trader forgets an ended order when it adds the next one
+				stop.State = strategy.Closed
+			}
+		case latest.Orders[known].State == strategy.Closed:
+			stop.State = strategy.Closed
+		case latest.Orders[known].Canceling:
+			stop.State = strategy.Unknown
+		}
+	}
 }
 
 // countProtection returns the number of positions that hold something by the state of their protection.
