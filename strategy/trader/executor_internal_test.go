@@ -86,6 +86,25 @@ func TestBuyOrdersThatAreCancelledTogetherCountAsOneFailure(t *testing.T) {
 	}
 }
 
+func TestOCOThatThePreviousOwnerHasCancelledIsNoFailure(t *testing.T) {
+	for _, returns := range []bool{true, false} {
+		for first := range 2 { // either order can be reported first
+			x, p, _ := sentOrder(t)
+			sale := exchange.Order{Side: exchange.Sell, Status: exchange.Canceled}
+			limit := strategy.Order{Order: sale, State: strategy.Open, Pair: "stop", Returns: returns}
+			limit.ClientID, limit.Type = "limit", exchange.LimitMaker
+			stop := strategy.Order{Order: sale, State: strategy.Open, Pair: "limit", Leg: strategy.PairLeg}
+			stop.ClientID, stop.Type = "stop", exchange.StopLoss
+			p.Orders = []strategy.Order{limit, stop}
+			x.close(p, &p.Orders[first])
+			x.close(p, &p.Orders[1-first])
+			if failed := len(x.blockers) > 0; failed == returns {
+				t.Errorf("marked to return: %t, order %d first: blockers %q", returns, first, x.blockers)
+			}
+		}
+	}
+}
+
 func TestBuyOrdersThatCannotBeSentTogetherCountAsOneFailure(t *testing.T) {
 	x, p, o := sentOrder(t)
 	x.retryOrders = true
