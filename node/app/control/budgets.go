@@ -11,6 +11,7 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/app/problems"
+	"hedgehog/node/app/service"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/portfolio"
@@ -35,6 +36,47 @@ func (b budgets) sum(symbol string) (sum decimal.Decimal) {
 // isNewBudget reports whether a change starts a book or basket, or raises its budget.
 func isNewBudget(before, after *strategy.Settings) bool {
 	return replicated.Spends(after) && (!replicated.Spends(before) || after.Budget.GreaterThan(before.Budget))
+}
+
+// budgetChange is the present budget of a book or basket before and after a change.
+type budgetChange struct {
+	asset    string
+	from, to decimal.Decimal // from is 0 if the change creates it
+	isNew    bool            // see isNewBudget
+}
+
+// isSmallGap reports whether the account lacks at most a tenth of a budget. Purchases are cut to what is free, so that is no error.
+func isSmallGap(missing, budget decimal.Decimal) bool { return !missing.Shift(1).GreaterThan(budget) }
+
+// checkMoney returns an error if a budget rises, and is far above the account's funds: its balance of the asset, with what the books
+// have invested and without what they hold of it. Any other budget above the funds causes a warning.
+func (st *Settings) checkMoney(ctx context.Context, q *inquiry, c budgetChange) error {
+	safety, err := st.db.Replicated.RiskState(ctx)
+	if err != nil {
+		return err
+	}
+	var invested decimal.Decimal
+	if a := safety.Assets[c.asset]; a != nil {
+		invested = a.Invested
+	}
+	cash, held, known, err := q.unspent(ctx, c.asset, c.to.Sub(invested))
+	funds := cash.Add(invested)
+	if !known || !c.to.GreaterThan(funds) {
+		return err
+	}
+	if !c.to.GreaterThan(c.from) || isSmallGap(c.to.Sub(funds), c.to) {
+		if !c.isNew { // budgetWarnings covers a new budget
+			q.warn(fmt.Sprintf("The budget of %s %s exceeds the account's funds of %s %[2]s, so entries can be cut or refused. "+
+				"Lower the budget, or deposit %[2]s.", human.RoundMoney(c.to), c.asset, human.RoundMoney(funds)))
+		}
+		return nil
+	}
+	if held.Sign() > 0 {
+		return fmt.Errorf("%w: budget %s: the account has only %s %s beside the %s that strategies hold and no order may spend: "+
+			"deposit %[4]s, or choose a lower --budget", service.ErrSettings, c.to, funds.Round(8), c.asset, held.Round(8))
+	}
+	return fmt.Errorf("%w: budget %s: the account has only %s %s: choose a lower --budget",
+		service.ErrSettings, c.to, funds.Round(8), c.asset)
 }
 
 // refillWarnings warns if a budget that is no higher than the former setting replaces one that reinvested losses have reduced. from

@@ -31,7 +31,7 @@ type inquiry struct {
 	late            atomic.Bool // one of these has timed out, so the others are not tried
 
 	skipped []string // what was not checked
-	notes   []string // the warnings that say so
+	notes   []string // the warnings that say so, and those of checks that have let a change pass
 }
 
 // symbolFee is the fee in a symbol, or the account's usual one with an error.
@@ -139,5 +139,12 @@ func (q *inquiry) unspent(ctx context.Context, asset string, needed decimal.Deci
 func (q *inquiry) skip(what string, err error) {
 	if err != nil && !slices.Contains(q.skipped, what) {
 		q.skipped, q.notes = append(q.skipped, what), append(q.notes, problems.NotChecked(what, err)...)
+	}
+}
+
+// warn adds a warning to the notes, unless they have it already.
+func (q *inquiry) warn(text string) {
+	if !slices.Contains(q.notes, text) {
+		q.notes = append(q.notes, text)
 	}
 }

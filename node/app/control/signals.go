@@ -12,6 +12,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/api/access"
 	"hedgehog/node/app/baskets"
@@ -203,7 +204,7 @@ func (bs *Baskets) checkWeights(ctx context.Context, q *inquiry, before *replica
 	return bs.checkBudget(ctx, q, before, after)
 }
 
-// checkBudget returns an error if a new budget puts in more than the account has left, or takes out more than the basket has.
+// checkBudget returns an error if a new budget puts in much more than the account has left, or takes out more than the basket has.
 func (bs *Baskets) checkBudget(ctx context.Context, q *inquiry, before *replicated.BasketState, after *replicated.Basket) error {
 	budget := after.Settings.Budget
 	deposit := budget
@@ -217,9 +218,17 @@ func (bs *Baskets) checkBudget(ctx context.Context, q *inquiry, before *replicat
 		return nil
 	}
 	left, _, known, err := q.unspent(ctx, after.Quote, deposit)
-	if known && deposit.GreaterThan(left) {
+	if !known || !deposit.GreaterThan(left) {
+		return err
+	}
+	missing := deposit.Sub(left)
+	if !isSmallGap(missing, budget) {
 		return fmt.Errorf("%w: budget %s puts in %s %s, and the account has only %s that are not invested: choose a lower --budget",
 			service.ErrSettings, budget, deposit, after.Quote, left.Round(8))
 	}
-	return err
+	if before.Follow != nil { // budgetWarnings covers a new portfolio, but takes the gains of an existing one for free money
+		q.warn(fmt.Sprintf("The higher budget puts in %s %s, and the account has only %s that are not invested, so entries can be "+
+			"cut or refused. Lower the budget, or deposit %[2]s.", deposit, after.Quote, human.RoundMoney(left)))
+	}
+	return nil
 }
