@@ -252,3 +252,15 @@ func TestDoubtfulSignalsRaiseTheirAlerts(t *testing.T) {
 		}.run(r)
 	})
 }
+
+func TestPositionAfterASwappedRoundTripRaisesANotice(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{configure: withSignalPort})
+		userSends("POST /baskets/hedge/start", `{"symbols":["XRP"],"trading":{"budget":"100"}}`)(r)
+		steps{
+			r.chartSends()(http.StatusOK, `"position":"flat","prev_market_position":"long"`, `"position":"long","prev_market_position":"flat"`),
+			alertArrives("NOTICE: signal expired: Signal 2 for portfolio hedge and another one have the same time and undo each other, " +
+				"so their order of arrival has decided that the position in XRPUSDT stays open."),
+		}.run(r)
+	})
+}

@@ -184,6 +184,38 @@ func outcome(links []Record, before string) string {
 	return Flat
 }
 
+// DecidedByArrival reports whether r is the last link of a round trip that has left its member with a weight, and whose result would
+// differ if another link had arrived first. A later link or weight ends that doubt. latest are the recent signals.
+func (s *State) DecidedByArrival(r *Record, latest []Record) bool {
+	if !r.IsLink() || r.Fate == Refused {
+		return false
+	}
+	symbol := r.Symbols()[0]
+	m := s.Members[symbol]
+	if m == nil || m.Weight.IsZero() {
+		return false
+	}
+	followsAssumption := m.Sender.Assumed && m.Sender.Time == r.Time && m.Time <= r.Time
+	if !followsAssumption {
+		return false
+	}
+	var links []Record
+	var last int64
+	for _, l := range latest {
+		counts := l.IsLink() && l.Fate != Refused && l.Symbols()[0] == symbol
+		switch {
+		case !counts:
+		case l.Time > r.Time:
+			return false
+		case l.Time == r.Time && l.From != l.To:
+			links = append(links, l)
+			last = max(last, l.Number)
+		}
+	}
+	endsElsewhere := func(first Record) bool { return outcome(links, first.From) != outcome(links, m.Sender.Before) }
+	return r.Number == last && slices.ContainsFunc(links, endsElsewhere)
+}
+
 // entry returns the weight and the prices with which the sender has entered its direction. Links that keep that direction can have
 // overtaken the entry, so their prices count too: the latest ones, and of two stops with one time the tighter.
 func (s *State) entry(links []Record, symbol string, sender Sender) (h holding) {

@@ -353,6 +353,47 @@ func TestExitsAndUnknownSendersInBothVersions(t *testing.T) {
 	}
 }
 
+func TestPositionsThatTheOrderOfArrivalHasDecided(t *testing.T) {
+	const swapped = "long-flat@60 flat-long@60 "
+	for name, test := range map[string]struct {
+		story string
+		want  int
+	}{
+		"a swapped round trip":           {swapped, 1},
+		"after a round trip in order":    {"flat-long@40 long-flat@40 " + swapped, 1},
+		"two swapped round trips":        {"long-flat@40 flat-long@40 " + swapped, 1},
+		"two reversals":                  {"long-short@60 short-long@60", 1},
+		"a new stop follows":             {swapped + "@70,own_stop:8", 1},
+		"a round trip in order":          {"flat-long@60 long-flat@60", 0},
+		"an entry":                       {"flat-long@60", 0},
+		"an entry and its copy":          {"flat-long@60 flat-long@60,own_stop:8", 0},
+		"a reversal in two orders":       {"short-flat@60 flat-long@60", 0},
+		"a swapped reversal":             {"flat-long@60 short-flat@60", 0},
+		"three orders with one result":   {swapped + "flat-long@60,own_stop:8", 0},
+		"the sender is known to be long": {"flat-long@30 " + swapped, 0},
+		"the sender is known to be flat": {"long-flat@30 " + swapped, 0},
+		"the stop has closed it":         {swapped + "stop", 0},
+		"an exit follows":                {swapped + "long-flat@70", 0},
+		"an entry follows":               {swapped + "flat-long@70", 0},
+		"an addition confirms it":        {swapped + "long-long@70", 0},
+		"a weight follows":               {swapped + "@70,weight:0.5", 0},
+	} {
+		for _, symbol := range bothMarkets {
+			c := startChart(t, symbol)
+			c.play(test.story)
+			got := 0
+			for i := range c.records {
+				if c.DecidedByArrival(&c.records[i], c.records) {
+					got++
+				}
+			}
+			if got != test.want {
+				t.Errorf("%s in %s: %d signals, want %d: %+v", name, symbol, got, test.want, c.records)
+			}
+		}
+	}
+}
+
 func TestV13StoresNothingNewAboutExitsAndSenders(t *testing.T) {
 	c := startChart(t, "AUSDT.P")
 	c.version = strategy.V13
