@@ -187,8 +187,9 @@ seeds-faults: ## seeds with the real Raft and gossip, under faults of ports, lin
 twins: ## compare the twins of 1,000 stories; make test has 100
 	$(GO) test -count=1 -vet=off ./strategy/trader -run TwinsAgree -first $$((($(BATCH) - 1) * 1000)) -stories 1000
 
-tight-money: ## compare 400 backtests with tight and with ample money; make check has 50
+tight-money: ## run 400 seeds of backtests with tight money, and 60 of whole nodes; make check has 50 and 8
 	$(GO) test -count=1 -vet=off ./data/backtest -run TightMoney -tight-first $$((($(BATCH) - 1) * 400)) -tight-runs 400
+	$(GO) test -count=1 -vet=off -timeout 30m ./node/integration -run TightMoney -tight-first $$((($(BATCH) - 1) * 60)) -tight-runs 60
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .
