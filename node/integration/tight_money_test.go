@@ -259,7 +259,9 @@ func (s turnStory) judgePurchase(r *tightRun, fills turnFills, script, candle in
 		signal--
 	}
 	coin, outage := tightCoins[script], s.turns[candle-1].outage
-	hadNoMoney := s.purchaseFor(s.room(fills, script, r.at(signal, 0))) == 0
+	// After a restart, a script that had no money in an earlier candle can be the first to buy.
+	least := min(s.room(fills, script, r.at(signal, 0)), s.room(fills, script, r.at(signal, 54)))
+	hadNoMoney := s.purchaseFor(least) == 0
 	hasBought := costAt(fills[script], time.Now()) > 0
 	if hadNoMoney && !hasBought && s.scripts[script] == "memory" { // its memory stands, as the manual says, so it asks no more
 		if signal == candle && outage == noOutage {
