@@ -14,8 +14,9 @@ import (
 	"hedgehog/node/api"
 )
 
-// chanceCandles is the length of a chance to buy. For the indicators, the price rises, falls and rises again.
-const chanceCandles = 8
+// chanceCandles is the length of a chance to buy. For the indicators, the price rises, falls and rises again. The first rise
+// must outweigh an earlier crash, or the RSI would never cross its limit from above.
+const chanceCandles = 10
 
 // checkBuying ends a history with runningBuys. The owner resumes trading, and gives each idle strategy a chance.
 func (r *ownerRun) checkBuying() {
@@ -110,7 +111,7 @@ func (r *ownerRun) moveForEntry(s *ownStrategy, candle int) {
 		switch {
 		case s.hasScript():
 			price = 100
-		case candle >= 2 && candle < 5:
+		case candle >= 4 && candle < 7:
 			price *= 0.94
 		default:
 			price *= 1.06
