@@ -10,5 +10,6 @@ func (r *run) droppedWarning() string {
 		return ""
 	}
 	return "the script lost " + human.Count(r.dropped, "purchase") + " in the candle of a sale, where it cannot buy at the market, " +
-		"and did not ask again at the next candle: let it test 'm.held' or 'm.lots' instead of noting its purchases in 'm.memory'"
+		"since it changed its memory and did not ask again at the next candle: " +
+		"let its purchases depend on 'm.held' or 'm.lots' instead of 'm.memory'"
 }

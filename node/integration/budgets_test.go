@@ -113,5 +113,6 @@ func TestPortfolioInvestsWhatTheAccountHas(t *testing.T) {
 		}
 		c.wantStart("portfolio", `{"budget":"112000"}`, "refused", "puts in 12000 USDT")
 		c.wantStart("portfolio", `{"budget":"105000"}`, "warned", "The higher budget puts in 5000 USDT")
+		c.wantStart("portfolio", `{"budget":"112000"}`, "refused", "puts in 7000 USDT")
 	})
 }

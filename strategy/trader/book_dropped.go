@@ -11,8 +11,8 @@ import (
 // A script's market purchase is dropped in the candle of a sale. If the script has noted it in its memory, it may never ask again.
 // The book only reports that. Taking back the memory, or making the purchase later, would change the orders of other scripts.
 
-var errAfterSale = errors.New("a script cannot buy at the market in the candle of a sale, and this one has not asked again " +
-	"at the next candle: let it test 'm.held' or 'm.lots' instead of noting its purchases in 'm.memory'")
+var errAfterSale = errors.New("a script cannot buy at the market in the candle of a sale, and this one has changed its memory " +
+	"and not asked again at the next candle: let its purchases depend on 'm.held' or 'm.lots' instead of 'm.memory'")
 
 // droppedPurchase is one of strategy.Plan.Dropped, until the next candle shows whether it is lost.
 type droppedPurchase struct {

@@ -222,6 +222,10 @@ func (bs *Baskets) checkBudget(ctx context.Context, q *inquiry, before *replicat
 		return err
 	}
 	missing := deposit.Sub(left)
+	if before.Follow != nil { // its own cash may be missing too
+		cash, _ := baskets.ValueOf(before)
+		missing = missing.Add(decimal.Max(decimal.Zero, cash))
+	}
 	if !isSmallGap(missing, budget) {
 		return fmt.Errorf("%w: budget %s puts in %s %s, and the account has only %s that are not invested: choose a lower --budget",
 			service.ErrSettings, budget, deposit, after.Quote, left.Round(8))
