@@ -2,7 +2,6 @@ package backtest
 
 import (
 	"fmt"
-	"strings"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -103,7 +102,7 @@ func (w *wallet) coverWhole(results []Result) {
 		if to-last > tolerance && len(out.Open) > 0 {
 			warning += ", so its last position keeps its money from the other symbols"
 		}
-		out.Warning = strings.Trim(warning+": download the rest, or choose another period; "+out.Warning, "; ")
+		out.WarnFirst(WarnShortPeriod, warning+": download the rest, or choose another period")
 		out.Coverage = r.coverage(min(from, out.Coverage.From), max(to, out.Coverage.To))
 	}
 }

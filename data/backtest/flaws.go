@@ -132,9 +132,6 @@ func (r *run) countInstant(changed []*strategy.Position) {
 	}
 }
 
-// FarStop is a part of Result.Warning if a strategy's own stop is far below the price.
-const FarStop = "a stop is a price, not a distance, as in close - 2 * atr"
-
 // noteFirstStop notes if the first stop that the strategy sets is below a third of the price. It is probably a distance or a
 // fraction then.
 func (r *run) noteFirstStop(changed []*strategy.Position) {
@@ -144,7 +141,8 @@ func (r *run) noteFirstStop(changed []*strategy.Position) {
 		}
 		r.incidents.stopped = true
 		if price := p.AveragePrice(); p.Stop.LessThan(price.Div(decimal.New(3, 0))) {
-			r.incidents.farStop = fmt.Sprintf("the first position was bought at %.6g with a stop at %s: %s", price.InexactFloat64(), p.Stop, FarStop)
+			r.incidents.farStop = fmt.Sprintf("the first position was bought at %.6g with a stop at %s: "+
+				"a stop is a price, not a distance, as in close - 2 * atr", price.InexactFloat64(), p.Stop)
 		}
 	}
 }

@@ -53,25 +53,5 @@ func (r *run) lateStart() string {
 		"buy and hold covers: start at that time, or get candles from before the start", minute(r.waited.end), needed, percent)
 }
 
-// LateStart returns the first Result.LateStart, or "". Among several results, it names the symbol and counts the other late ones.
-func LateStart(results []Result) string {
-	return firstOf(results, "started late", func(r *Result) string { return r.LateStart })
-}
-
-// firstOf returns the first warning of a kind, or "". Among several results, it says how many symbols have done what it is about.
-func firstOf(results []Result, what string, warning func(*Result) string) string {
-	var warned []*Result
-	for i := range results {
-		if warning(&results[i]) != "" {
-			warned = append(warned, &results[i])
-		}
-	}
-	switch {
-	case len(warned) == 0:
-		return ""
-	case len(results) == 1:
-		return warning(warned[0])
-	default:
-		return fmt.Sprintf("%d of %d symbols %s; in %s, %s", len(warned), len(results), what, warned[0].Symbol, warning(warned[0]))
-	}
-}
+// LateStart returns the first warning of the kind WarnLateStart, or "". Among several results, it names the symbol and counts them.
+func LateStart(results []Result) string { return firstOf(results, WarnLateStart, "started late") }

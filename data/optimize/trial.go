@@ -75,7 +75,7 @@ func figuresOf(all *backtest.Performance, results []backtest.Result, budgets int
 	}
 	for i := range results {
 		r := &results[i]
-		f.TightExit = cmp.Or(f.TightExit, r.TightExit)
+		f.TightExit = cmp.Or(f.TightExit, r.WarningOf(backtest.WarnTightExit))
 		f.From, f.To = min(f.From, r.From), max(f.To, r.To)
 		f.Trades, f.Refused, f.Exposure = f.Trades+r.Trades, f.Refused+r.Refused, f.Exposure.Add(r.Exposure)
 	}

@@ -18,7 +18,6 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/history/backtests/load"
-	"hedgehog/strategy/script"
 )
 
 // Command returns "hedgehog backtest".
@@ -193,9 +192,11 @@ func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finis
 	if c.Bool("csv") && r.Basket == nil {
 		results := slices.Clone(result.Results)
 		for i, one := range results { // warnOfMarkets has printed that part
-			results[i].Warning = strings.TrimLeft(strings.TrimPrefix(one.Warning, script.ShortWarning(one.Symbol)), "; ")
+			results[i].SetWarnings(slices.DeleteFunc(slices.Clone(one.Warnings), func(w backtest.Warning) bool {
+				return w.Kind == backtest.WarnSpotShort
+			}))
 		}
-		for _, warning := range backtest.Warnings(results) {
+		for _, warning := range backtest.JoinedWarnings(results) {
 			fmt.Fprintln(c.App.ErrWriter, warning)
 		}
 	}
@@ -207,7 +208,7 @@ func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finis
 		return report.PortfolioCSV(c.App.Writer, result.Portfolio)
 	case !c.Bool("json") && command.Width(c.App.Writer) > 0:
 		if r.Single() {
-			notes = append(notes, backtest.Warnings(result.Results)...)
+			notes = append(notes, backtest.JoinedWarnings(result.Results)...)
 		}
 		return command.Print(c, nil, func(w io.Writer) { writeShort(w, &result.Portfolio, notes, command.Zone(c)) })
 	case r.Single():

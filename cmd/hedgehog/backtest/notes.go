@@ -139,7 +139,7 @@ func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rules
 		add(report.ShortHistories(results)...)
 	}
 	if !b.Ranks() && !r.Single() { // a single result has its warning among the figures
-		add(backtest.Warnings(results)...)
+		add(backtest.JoinedWarnings(results)...)
 	}
 	return b.WithOrigin(notes)
 }
@@ -183,17 +183,17 @@ func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) [
 		notes = append(notes, fmt.Sprintf("The rules of %d of %d symbols are assumed: they trade %s, or more for prices below 0.0001; --exchange-info FILE gives the exchange's own.",
 			guessed, len(b.Parts), load.AssumedRules))
 	}
-	if warnings := backtest.Warnings(results); len(warnings) > 0 {
+	if warnings := backtest.JoinedWarnings(results); len(warnings) > 0 {
 		notes = append(notes, warnings[0])
 	}
 	first := slices.IndexFunc(results, func(r backtest.Result) bool { return r.Warning != "" })
-	if late := backtest.LateStart(results); late != "" && results[first].LateStart == "" {
+	if late := backtest.LateStart(results); late != "" && results[first].WarningOf(backtest.WarnLateStart) == "" {
 		notes = append(notes, "Warning: "+late+".")
 	}
-	if stalled := backtest.Stalled(results); stalled != "" && results[first].Stalled == "" {
+	if stalled := backtest.Stalled(results); stalled != "" && results[first].WarningOf(backtest.WarnStalled) == "" {
 		notes = append(notes, "Warning: "+stalled+".")
 	}
-	if cut := backtest.Cut(results); cut != "" && results[first].Cut == "" {
+	if cut := backtest.Cut(results); cut != "" && results[first].WarningOf(backtest.WarnCut) == "" {
 		notes = append(notes, "Warning: "+cut+".")
 	}
 	return notes

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"strings"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
@@ -60,10 +59,8 @@ func Run(ctx context.Context, s strategy.Script, open Opener) (Report, error) {
 	}
 	r.Warnings, err = biases(ctx, symbol, s, open)
 	r.Warnings = append(script.Warnings(s), r.Warnings...)
-	for warning := range strings.SplitSeq(r.Result.Warning, "; ") {
-		if strings.Contains(warning, backtest.FarStop) { // the other warnings of a result are about its prices
-			r.Warnings = append(r.Warnings, output.Finding{Severity: output.Warning, Message: "on made-up prices, " + warning})
-		}
+	if warning := r.Result.WarningOf(backtest.WarnFarStop); warning != "" { // the other warnings of a result are about its prices
+		r.Warnings = append(r.Warnings, output.Finding{Severity: output.Warning, Message: "on made-up prices, " + warning})
 	}
 	return r, err
 }

@@ -200,20 +200,20 @@ func record(ctx context.Context, env worker.Env[float64], t Task,
 			return out, all, t.addAdvice(err)
 		}
 		out.Result, out.Basket = all.Results[t.Shown], basketResult(&all)
-		if out.Result.LateStart == "" { // the basket's figures include the other symbols
-			out.Result.Warning = strings.Trim(out.Result.Warning+"; "+backtest.LateStart(all.Results), "; ")
+		for _, w := range []backtest.Warning{ // the basket's figures include the other symbols
+			{Kind: backtest.WarnLateStart, Message: backtest.LateStart(all.Results)},
+			{Kind: backtest.WarnCut, Message: backtest.Cut(all.Results)},
+			{Kind: backtest.WarnStalled, Message: backtest.Stalled(all.Results)},
+		} {
+			if out.Result.WarningOf(w.Kind) == "" {
+				out.Result.Warn(w.Kind, w.Message)
+			}
 		}
-		if out.Result.Cut == "" {
-			out.Result.Warning = strings.Trim(out.Result.Warning+"; "+backtest.Cut(all.Results), "; ")
-		}
-		if out.Result.Stalled == "" {
-			out.Result.Warning = strings.Trim(out.Result.Warning+"; "+backtest.Stalled(all.Results), "; ")
-		}
-		out.Result.Warning = strings.Trim(b.OverLimit+"; "+out.Result.Warning, "; ")
+		out.Result.WarnFirst(backtest.WarnOverLimit, b.OverLimit)
 	}
 	out.Chart, out.Notes = recorder.Chart(out.Result), t.notes()
 	if out.Basket != nil {
-		out.Notes = slices.Concat(b.LimitNotes(), out.Notes, backtest.Warnings(all.Results))
+		out.Notes = slices.Concat(b.LimitNotes(), out.Notes, backtest.GroupedWarnings(all.Results))
 	}
 	for _, f := range out.Result.Flaws {
 		if f.Kind == backtest.LongCandles { // for the clients of releases without flaws
