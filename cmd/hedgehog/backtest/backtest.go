@@ -18,6 +18,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/node/history/backtests/load"
+	"hedgehog/storage"
 )
 
 // Command returns "hedgehog backtest".
@@ -56,7 +57,7 @@ func Command() *cli.Command {
 			"fees and positions that only one side has. It does the same for a symbol without recorded trades.\n\n" +
 			"A strategy can spend its budget minus its losses. With a larger --wallet it spends\n" +
 			"the whole budget again, as in live trading on a larger account.\n\n" +
-			"An invalid result is preceded by the reasons: candles that are too long for the strategy,\n" +
+			"An invalid result comes with the reasons: candles that are too long for the strategy,\n" +
 			"a price jump, script errors, refused sales, or positions that close instantly.\n\n" +
 			"A terminal gets a short report; add | cat for the full one.\n" +
 			"That lists the latest closed positions with their times, prices, reason and profit.\n" +
@@ -124,7 +125,7 @@ func runBacktest(c *cli.Context) (err error) {
 	if r.CompareLive {
 		return compareLive(c, &r, b)
 	}
-	result, err := run(c, &r, b, out, &read)
+	result, err := run(c, db, &r, b, out, &read)
 	if err != nil {
 		return err
 	}
@@ -133,7 +134,7 @@ func runBacktest(c *cli.Context) (err error) {
 }
 
 // run runs the backtest, shows its progress and writes its files. read is the fraction of the trades that has been read.
-func run(c *cli.Context, r *load.Request, b *load.Backtest, out outputs, read *command.Fraction) (finished, error) {
+func run(c *cli.Context, db *storage.DB, r *load.Request, b *load.Backtest, out outputs, read *command.Fraction) (finished, error) {
 	for i := range b.Tasks {
 		b.Tasks[i].Config.KeepPositions = out.keepPositions(c)
 	}
@@ -159,7 +160,9 @@ func run(c *cli.Context, r *load.Request, b *load.Backtest, out outputs, read *c
 		if err != nil {
 			return finished{}, err
 		}
-		return finished{all, notesOf(r, b, all.Results, c.String("exchange-info"))}, nil
+		unused, err := passedOver(c.Context, db, b, all.Results, command.Zone(c))
+		notes := notesOf(r, b, allOrigins(b, c.String("exchange-info")), all.Results)
+		return finished{all, slices.Concat(notes, unused), unused}, err
 	})
 	stop()
 	if err != nil && c.Context.Err() != nil {
@@ -175,15 +178,23 @@ type incomplete struct {
 
 // printResult prints the result in the format that the flags select.
 func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finished) error {
+	data := []string{"Data: " + sourceOf(c) + "."}
+	isText := !c.Bool("json") && !c.Bool("csv")
+	if isText && command.Width(c.App.Writer) > 0 {
+		noOrigins := func(*load.Part) []string { return nil }
+		notes := slices.Concat(untypedInputs(r, b), data, notesOf(r, b, noOrigins, result.Results), result.passedOver)
+		return command.Print(c, nil, func(w io.Writer) { writeShort(w, b, &result.Portfolio, notes, command.Zone(c)) })
+	}
+	result.notes = append(result.notes, pipedWarnings(r, b, result.Results)...)
 	warnOfLimits(c, b)
-	if c.Bool("json") || c.Bool("csv") {
+	if !isText {
 		writeFlaws(c.App.ErrWriter, result.Flaws)
 		if note := backtest.FindPerpetualNote(result.notes); note != "" {
 			fmt.Fprintln(c.App.ErrWriter, "note:", note)
 		}
 	}
 	switch {
-	case !c.Bool("json") && !c.Bool("csv"): // the text has the notes
+	case isText: // the text has the notes
 	case r.Basket != nil: // start has printed nothing about its members
 		fmt.Fprintln(c.App.ErrWriter, strings.Join(result.notes, "\n"))
 	case b.Generated:
@@ -200,17 +211,12 @@ func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finis
 			fmt.Fprintln(c.App.ErrWriter, warning)
 		}
 	}
-	notes := append([]string{"Data: " + sourceOf(c) + "."}, result.notes...)
+	notes := slices.Concat(data, result.notes)
 	switch first := result.Results[0]; {
 	case c.Bool("csv") && r.Single():
 		return report.CSV(c.App.Writer, first)
 	case c.Bool("csv"):
 		return report.PortfolioCSV(c.App.Writer, result.Portfolio)
-	case !c.Bool("json") && command.Width(c.App.Writer) > 0:
-		if r.Single() {
-			notes = append(notes, backtest.JoinedWarnings(result.Results)...)
-		}
-		return command.Print(c, nil, func(w io.Writer) { writeShort(w, &result.Portfolio, notes, command.Zone(c)) })
 	case r.Single():
 		document := struct {
 			backtest.Result

@@ -110,9 +110,8 @@ func warnOfMarkets(w io.Writer, parts []load.Part) {
 	}
 }
 
-// notesOf describes a backtest in sentences for the reader of its result, each once. rulesFile is that of --exchange-info.
-func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rulesFile string) []string {
-	rulesSource := map[load.Origin]string{load.Given: filepath.Base(rulesFile), load.Stored: "the database"}
+// notesOf describes a backtest in sentences for the reader of its result, each once. origins returns those with which a part's begin.
+func notesOf(r *load.Request, b *load.Backtest, origins func(*load.Part) []string, results []backtest.Result) []string {
 	var notes []string
 	add := func(more ...string) {
 		for _, note := range more {
@@ -123,25 +122,32 @@ func notesOf(r *load.Request, b *load.Backtest, results []backtest.Result, rules
 	}
 	for i := range b.Parts {
 		p := &b.Parts[i]
-		add("Settings: " + settingsSource(p) + ".")
-		if !b.Ranks() {
-			add(fmt.Sprintf("Rules of %s: %s.", p.Symbol.Name, p.DescribeRules(rulesSource[p.RulesFrom])))
-		}
+		add(origins(p)...)
 		if p.Source.Aggregate {
 			add("The trades are aggregate trades: an order's fills at one price count as one trade.")
 		}
 		add(b.Notes(p)...)
 	}
 	if b.Ranks() {
-		add(basketNotes(r, b, results)...)
+		add(basketNotes(r, b)...)
 	}
 	if b.Weights != nil {
 		add(report.ShortHistories(results)...)
 	}
-	if !b.Ranks() && !r.Single() { // a single result has its warning among the figures
-		add(backtest.JoinedWarnings(results)...)
-	}
 	return b.WithOrigin(notes)
+}
+
+// allOrigins returns the origins for notesOf that the full reports have: those of the settings and the rules, even if they are the
+// defaults. rulesFile is that of --exchange-info.
+func allOrigins(b *load.Backtest, rulesFile string) func(*load.Part) []string {
+	rulesSource := map[load.Origin]string{load.Given: filepath.Base(rulesFile), load.Stored: "the database"}
+	return func(p *load.Part) []string {
+		notes := []string{"Settings: " + settingsSource(p) + "."}
+		if !b.Ranks() {
+			notes = append(notes, fmt.Sprintf("Rules of %s: %s.", p.Symbol.Name, p.DescribeRules(rulesSource[p.RulesFrom])))
+		}
+		return notes
+	}
 }
 
 // settingsSource says where the settings of a part are from.
@@ -156,8 +162,8 @@ func settingsSource(p *load.Part) string {
 	return source
 }
 
-// basketNotes returns what the reader of a basket's result should know about the data, and the first warning of a member.
-func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) []string {
+// basketNotes returns what the reader of a basket's result should know about the data.
+func basketNotes(r *load.Request, b *load.Backtest) []string {
 	var notes []string
 	if b.Basket.Delisted == 0 {
 		notes = append(notes, "No symbol with candles was delisted in this period. If delisted ones were not downloaded, the result is too good: "+
@@ -182,6 +188,17 @@ func basketNotes(r *load.Request, b *load.Backtest, results []backtest.Result) [
 	if guessed > 0 {
 		notes = append(notes, fmt.Sprintf("The rules of %d of %d symbols are assumed: they trade %s, or more for prices below 0.0001; --exchange-info FILE gives the exchange's own.",
 			guessed, len(b.Parts), load.AssumedRules))
+	}
+	return notes
+}
+
+// pipedWarnings returns the warnings that follow the notes in output to a pipe, in the lines that releases have printed.
+func pipedWarnings(r *load.Request, b *load.Backtest, results []backtest.Result) (notes []string) {
+	if r.Single() { // it has them among the figures
+		return nil
+	}
+	if !b.Ranks() {
+		return slices.Compact(backtest.JoinedWarnings(results))
 	}
 	if warnings := backtest.JoinedWarnings(results); len(warnings) > 0 {
 		notes = append(notes, warnings[0])
@@ -208,9 +225,4 @@ func warnOfLimits(c *cli.Context, b *load.Backtest) {
 	for _, note := range b.LimitNotes() {
 		command.Sentence(w, "%s", note)
 	}
-}
-
-// isRoutine reports whether a note of notesOf only says where the settings or the rules are from.
-func isRoutine(note string) bool {
-	return strings.HasPrefix(note, "Settings: ") || strings.HasPrefix(note, "Rules of ")
 }

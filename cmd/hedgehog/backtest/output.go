@@ -55,7 +55,8 @@ func (o outputs) keepPositions(c *cli.Context) int {
 // finished is a backtest that has ended.
 type finished struct {
 	backtest.Portfolio
-	notes []string
+	notes      []string // of the full reports, without the warnings
+	passedOver []string // those of the notes that name unused candles
 }
 
 // write adds hooks for the files to the tasks of b, calls run, and returns its result. If anything fails or ctx is canceled,
@@ -117,7 +118,7 @@ func (o outputs) write(ctx context.Context, b *load.Backtest, single bool, run f
 			page.Result, page.Notes = result.Results[0], notes
 			return report.HTML(ctx, html, page)
 		default:
-			return report.PortfolioHTML(ctx, html, result.Portfolio, notes)
+			return report.PortfolioHTML(ctx, html, result.Portfolio, append(notes, backtest.GroupedWarnings(result.Results)...))
 		}
 	})
 	return result, err

@@ -3,7 +3,6 @@ package backtest
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -26,30 +25,6 @@ func writeFlaws(w io.Writer, flaws []backtest.Flaw) {
 		fmt.Fprintf(w, "- %s\n", f.Message)
 	}
 	fmt.Fprintln(w)
-}
-
-// writeShort writes the report for a terminal. Without its warnings, it fits 24 lines of 80 columns.
-func writeShort(w io.Writer, p *backtest.Portfolio, notes []string, zone *time.Location) {
-	writeFlaws(w, p.Flaws)
-	var strategies []string
-	for i := range p.Results {
-		strategies = append(strategies, p.Results[i].Settings.Strategy)
-	}
-	slices.Sort(strategies)
-	command.Sentence(w, "%s: %s with %s %s", report.PortfolioTitle(*p), strings.Join(slices.Compact(strategies), ", "), p.Wallet, p.Asset)
-	command.Sentence(w, "from %s to %s", command.FormatMinute(p.From, zone), command.FormatMinute(p.To, zone))
-	curve := p.Curve
-	if first := &p.Results[0]; len(p.Results) == 1 && first.Settings.Budget.Equal(p.Wallet) && p.Followed == nil {
-		curve = first.Curve // it also has the prices
-	}
-	_ = report.Plot(w, curve, p.To) // Flush returns the error
-	writeTable(w, report.Summary(p))
-	for _, note := range slices.Concat(notes, report.Caveats(p, zone)) {
-		if !isRoutine(note) {
-			command.Sentence(w, "%s", note)
-		}
-	}
-	command.Sentence(w, "For all figures, months, settings and positions, add | cat or --html FILE.")
 }
 
 func writePortfolio(w io.Writer, p backtest.Portfolio, notes []string, zone *time.Location) {

@@ -43,12 +43,26 @@ func Summary(p *backtest.Portfolio) Table {
 // caveatNames are the figures that a report has only if there is a reason to doubt it.
 var caveatNames = []string{"coverage", "assumed funding", "tightened stops", "stop or target", "reduced orders"}
 
-// Caveats returns a sentence for each reason to doubt a result that is neither a flaw nor in a Result.Warning.
+// Caveats returns a sentence for each reason to doubt a result that is neither a flaw nor a warning.
 func Caveats(p *backtest.Portfolio, zone *time.Location) (caveats []string) {
-	for _, f := range PortfolioFigures(*p, zone) {
-		if slices.Contains(caveatNames, f.Name) {
-			caveats = append(caveats, fmt.Sprintf("Note on %s (%s): %s.", f.Name, f.Value, strings.TrimSpace(f.Share+" "+f.Note)))
+	var withGaps []string // symbols
+	for i := range p.Results {
+		if r := &p.Results[i]; r.Coverage.Gaps > 0 && !slices.Contains(withGaps, r.Symbol) {
+			withGaps = append(withGaps, r.Symbol)
 		}
+	}
+	figures := PortfolioFigures(*p, zone)
+	for _, name := range caveatNames {
+		first := slices.IndexFunc(figures, func(f Figure) bool { return f.Name == name })
+		if first < 0 {
+			continue
+		}
+		f := figures[first]
+		caveat := fmt.Sprintf("Note on %s (%s): %s.", f.Name, f.Value, strings.TrimSpace(f.Share+" "+f.Note))
+		if name == "coverage" { // each symbol has its own figure
+			caveat += backtest.Likewise(withGaps[1:])
+		}
+		caveats = append(caveats, caveat)
 	}
 	var refused int
 	var missing int64

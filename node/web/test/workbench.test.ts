@@ -41,6 +41,13 @@ test("the caveats of a result are short, and name generated prices", () => {
   });
 });
 
+test("warnings are shown one by one, also those of a backtest that an earlier release has saved", () => {
+  const warning = "it started late; it could not buy";
+  const warnings = warning.split("; ").map((message) => ({ kind: "any", message }));
+  for (const result of [{ warning, warnings }, { warning }])
+    expect(caveatsOf(result as Result, []).warnings).toEqual(["It started late.", "It could not buy."]);
+});
+
 test("the candles that a comparison lacks are read from the node's error, or from its chart", () => {
   const error = "needs 15-minute candles: hedgehog data download ETHUSDT --timeframe 15m --from 2026-12-20";
   expect(warmupOf(error, null)).toEqual({ minutes: 15, from_us: Date.UTC(2026, 11, 20) * 1000 });

@@ -32,7 +32,21 @@ const previewing = (more) => (w) => {
   w.changes = (_, path, request) => [200, path === "/previews" ? preview(request) : {}];
 };
 
+const warnings = [
+  { kind: "short_latency", message: "a latency shorter than a candle has no effect: test it on trades" },
+  {
+    kind: "stalled",
+    message:
+      "the strategy could not buy for 40 % of the period, because losses had left too little money for its orders",
+  },
+  { kind: "cut", message: "the account left too little money, which cut 3 purchases by more than a tenth" },
+];
+
 export const steps = [
+  fits("of a backtest with warnings", "#/strategies/grid", /^(warning: )?The account left too little money.*tenth\.$/, {
+    chart: true,
+    change: previewing(() => ({ warnings })),
+  }),
   [
     "the tab Live shows the symbol that was just started, also if the strategy trades another",
     () =>

@@ -177,7 +177,11 @@ function Backtest({ chart, old }: { chart: BacktestChart; old: boolean }) {
   }, chart);
   return (
     <div class="backtest" aria-busy={old}>
-      {warnings.length > 0 && <small class="warn">{warnings.join(" ")}</small>}
+      {warnings.map((text) => (
+        <small key={text} class="warn">
+          {text}
+        </small>
+      ))}
       <div class="chart">
         <div ref={place} data-chart role="img" aria-label="Profit over time, compared with buy and hold" />
       </div>

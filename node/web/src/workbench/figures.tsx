@@ -3,9 +3,9 @@
 import type { ComponentChildren } from "preact";
 import type { Flaw, Result } from "../api.gen";
 import { assetsOf, change, count, gain, isPerpetual, money, sentence } from "../format";
-import { Badge, Change, DialogForm, Figure, Notes, Notice, openDialog } from "../ui";
+import { Badge, Change, DialogForm, Figure, Lines, Notes, Notice, openDialog } from "../ui";
 import { reword } from "../wording";
-import { caveatsOf, certaintyOf, isAssumption } from "./caveats";
+import { type Caveats, caveatsOf, certaintyOf, isAssumption } from "./caveats";
 import { part, placesFor, ratio, whole } from "./words";
 
 /** What makes a result meaningless. No figures may stand beside it. */
@@ -84,24 +84,31 @@ export function Assumptions({ result: r, notes }: { result: Result; notes: strin
   );
 }
 
-/** The caveats in one line. Its icon opens all of them, with the notes of the backtest. */
+/** The warnings one by one, and a line with the other caveats. Its icon opens the notes of the backtest. */
 export function CaveatLine({ result, notes }: { result: Result; notes: string[] }) {
   const { generated, warnings, estimated } = caveatsOf(result, notes);
-  const all = [...warnings, ...notes];
-  if (all.length === 0) return null;
+  return (
+    <>
+      {warnings.length > 0 && <Lines label="Warnings" lines={warnings.map((text) => ({ kind: "warning", text }))} />}
+      {notes.length > 0 && (
+        <NoteLine symbol={result.symbol} notes={notes} generated={generated} estimated={estimated} />
+      )}
+    </>
+  );
+}
+
+function NoteLine({
+  symbol,
+  notes,
+  generated,
+  estimated,
+}: { symbol: string; notes: string[] } & Omit<Caveats, "warnings">) {
   return (
     <div class="strip caveats">
-      <Notes label="All notes on this backtest" notes={all} warns={warnings.length > 0} />
-      <p class="cut" title={warnings.join(" ")}>
-        {generated} <span class="warn">{warnings.join(" ")}</span> {estimated}
-        {!generated && !estimated && warnings.length === 0 && notes.at(-1)}
-      </p>
+      <Notes label="All notes on this backtest" notes={notes} />
+      <p class="cut">{`${generated} ${estimated}`.trim() || notes.at(-1)}</p>
       {generated && (
-        <button
-          type="button"
-          class="link end fixed"
-          onClick={() => openDialog(() => <RealPrices symbol={result.symbol} />)}
-        >
+        <button type="button" class="link end fixed" onClick={() => openDialog(() => <RealPrices symbol={symbol} />)}>
           Get real prices
         </button>
       )}
