@@ -2,81 +2,84 @@ package backtest
 
 import (
 	"math"
+	"slices"
 
 	"hedgehog/data/performance"
-	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 )
 
-// heldPart is a symbol's part of buy and hold with a budget of 1.
-type heldPart struct {
-	*Result
-	cost, units float64
+// allocation is how buy and hold divides a wallet among the symbols of its tasks.
+type allocation struct {
+	weights []decimal.Decimal // one for each task
+	whole   decimal.Decimal   // the weight that stands for the whole wallet
 }
 
-func (h *heldPart) profitAt(price exchange.Units) float64 { return h.units*price.Float() - h.cost }
+// byBudgets returns the allocation in proportion to the budgets. Unless symbols is empty, only tasks with one of them get a part.
+func byBudgets(tasks []Task, symbols ...string) allocation {
+	a := allocation{weights: make([]decimal.Decimal, len(tasks))}
+	for i := range tasks {
+		if c := &tasks[i].Config; len(symbols) == 0 || slices.Contains(symbols, c.Symbol.Name) {
+			a.weights[i] = c.Settings.Budget
+			a.whole = a.whole.Add(c.Settings.Budget)
+		}
+	}
+	if len(symbols) > 0 && a.whole.IsZero() {
+		return byBudgets(tasks)
+	}
+	return a
+}
 
-// hold sets the figures of buy and hold. holdings has one for each result; see performance.BuyAndHold.
-func (p *Performance) hold(budget, whole decimal.Decimal, results []Result, holdings ...performance.Holding) {
+// byWeights returns the allocation for the weights of symbols. Without weights, it is that by budgets.
+func byWeights(tasks []Task, weights map[string]decimal.Decimal) allocation {
+	if len(weights) == 0 {
+		return byBudgets(tasks)
+	}
+	a := allocation{whole: decimal.New(1, 0)}
+	for i := range tasks {
+		a.weights = append(a.weights, weights[tasks[i].Config.Symbol.Name])
+	}
+	return a
+}
+
+// isSingle reports whether there is one task, and it gets the whole wallet.
+func (a allocation) isSingle() bool { return len(a.weights) == 1 && a.weights[0].Equal(a.whole) }
+
+func shareOf(weight, whole decimal.Decimal) float64 {
+	return math.Abs(weight.InexactFloat64()) / whole.InexactFloat64()
+}
+
+// holdWallet sets the figures of buy and hold with the whole wallet.
+func (p *Portfolio) holdWallet(w *wallet) {
+	holdings := make([]performance.Holding, len(p.Results))
+	for i := range p.Results {
+		holdings[i] = p.Results[i].held(w.allocation.weights[i])
+	}
+	p.hold(p.Wallet, w.allocation.whole, w.held, p.Results, holdings...)
+}
+
+// hold sets the figures of buy and hold. holdings has one for each result; see performance.BuyAndHold. equity is nil without curves.
+func (p *Performance) hold(budget, whole decimal.Decimal, equity *heldEquity, results []Result, holdings ...performance.Holding) {
 	p.BuyAndHold, p.BuyAndHoldShare = performance.BuyAndHold(budget, whole, holdings...)
-	if len(results[0].Days) == 0 {
+	if equity == nil {
 		return
 	}
-	parts := make([]heldPart, len(results))
-	for i, h := range holdings {
-		cost := math.Abs(h.Weight.InexactFloat64()) / whole.InexactFloat64()
-		parts[i] = heldPart{Result: &results[i], cost: cost, units: cost * (1 - h.Fee.InexactFloat64()) / h.First.InexactFloat64()}
-	}
-	p.BuyAndHoldDrawdownShare = new(decimal.NewFromFloat(heldDrawdown(parts)).Round(performance.RatioPlaces))
-	p.BuyAndHoldSharpe = heldSharpe(parts)
+	p.BuyAndHoldDrawdownShare = new(decimal.NewFromFloat(equity.drawdown()).Round(performance.RatioPlaces))
+	p.BuyAndHoldSharpe = heldSharpe(whole, results, holdings)
 }
 
-func heldSharpe(parts []heldPart) *decimal.Decimal {
-	from, to := parts[0].From, parts[0].To
-	periods := make([]performance.Periods, len(parts))
-	for i, h := range parts {
-		from, to = min(from, h.From), max(to, h.To)
-		periods[i] = performance.NewPeriods(h.From, h.CandleMinutes, 0)
-		for _, d := range h.Days {
-			periods[i].Advance(periods[i].End(), h.profitAt(d.Close))
+// heldSharpe returns the Sharpe ratio of buy and hold, from the same days as the strategy's.
+func heldSharpe(whole decimal.Decimal, results []Result, holdings []performance.Holding) *decimal.Decimal {
+	from, to := results[0].From, results[0].To
+	periods := make([]performance.Periods, len(results))
+	for i, h := range holdings {
+		r, cost := &results[i], shareOf(h.Weight, whole)
+		units := cost * (1 - h.Fee.InexactFloat64()) / h.First.InexactFloat64()
+		from, to = min(from, r.From), max(to, r.To)
+		periods[i] = performance.NewPeriods(r.From, r.CandleMinutes, 0)
+		for _, d := range r.Days {
+			periods[i].Advance(periods[i].End(), units*d.Close.Float()-cost)
 		}
 	}
 	sum := performance.Sum(1, periods)
 	return sum.Annual(to-from, 1, 0).Sharpe
-}
-
-// heldDrawdown returns the maximum drawdown along the curves, as a fraction. The highs and lows of several symbols were not at the
-// same time, so only their closes count.
-func heldDrawdown(parts []heldPart) (deepest float64) {
-	peak := 1.0
-	record := func(profit float64) {
-		peak = max(peak, 1+profit)
-		deepest = max(deepest, 1-(1+profit)/peak)
-	}
-	if h := &parts[0]; len(parts) == 1 {
-		for i := range h.Curve {
-			record(h.profitAt(h.Curve[i].Low))
-			record(h.profitAt(h.Curve[i].High))
-			record(h.profitAt(h.Curve[i].Close))
-		}
-		return deepest
-	}
-	taken := make([]int, len(parts))
-	for at := exchange.Micros(0); at != math.MaxInt64; {
-		next, profit := exchange.Micros(math.MaxInt64), 0.0
-		for i, h := range parts {
-			if taken[i] < len(h.Curve) && h.Curve[taken[i]].Time == at {
-				taken[i]++
-			}
-			if taken[i] > 0 {
-				profit += h.profitAt(h.Curve[taken[i]-1].Close)
-			}
-			if taken[i] < len(h.Curve) {
-				next = min(next, h.Curve[taken[i]].Time)
-			}
-		}
-		record(profit)
-		at = next
-	}
-	return deepest
 }
