@@ -17,9 +17,13 @@ type TaxFill struct {
 	Exchange              string
 	Strategy              string // empty for an order that Hedgehog did not place
 	Note                  string // a warning for the reader, or empty
+
+	// Profit is what a perpetual's fill realizes before its fee, and Funding what it receives. A funding payment has no quantity.
+	Profit, Funding decimal.Decimal
 }
 
 // TaxFills returns a table of fills in the format Koinly or CoinTracking. A fill can have a second row for its fee.
+// A perpetual exchanges no coins, so it has a row for each cash flow instead.
 func TaxFills(format Format, fills iter.Seq2[TaxFill, error]) Table {
 	header, rowsOf := koinlyHeader, koinlyRows
 	if format == CoinTracking {
@@ -52,11 +56,17 @@ const (
 )
 
 // koinlyRows returns amounts before the fee, which Koinly deducts.
-func koinlyRows(f *TaxFill) [][]string {
+func koinlyRows(f *TaxFill) (rows [][]string) {
 	row := func(sent, received, fee coins, tag, id string) []string {
 		return []string{
 			f.date(), sent.text(), sent.asset, received.text(), received.asset, fee.text(), fee.asset, "", "", tag, f.noted(f.Strategy), id,
 		}
+	}
+	if exchange.IsPerpetual(f.Symbol) {
+		for _, flow := range f.cashFlows() {
+			rows = append(rows, row(flow.sent, flow.received, coins{}, flow.koinlyTag, flow.id))
+		}
+		return rows
 	}
 	sent, received, fee := f.legs()
 	if fee.amount.IsNegative() {
@@ -66,11 +76,21 @@ func koinlyRows(f *TaxFill) [][]string {
 }
 
 // coinTrackingRows returns amounts after the fee, because CoinTracking's fee column changes no balance.
-func coinTrackingRows(f *TaxFill) [][]string {
-	row := func(kind string, received, sent, fee coins) []string {
+func coinTrackingRows(f *TaxFill) (rows [][]string) {
+	rowWithID := func(id, kind string, received, sent, fee coins) []string {
 		return []string{
-			kind, received.text(), received.asset, sent.text(), sent.asset, fee.text(), fee.asset, f.Exchange, f.Strategy, f.noted(f.id()), f.date(),
+			kind, received.text(), received.asset, sent.text(), sent.asset, fee.text(), fee.asset,
+			f.Exchange, f.Strategy, f.noted(id), f.date(),
 		}
+	}
+	if exchange.IsPerpetual(f.Symbol) {
+		for _, flow := range f.cashFlows() {
+			rows = append(rows, rowWithID(flow.id, flow.coinTrackingType, flow.received, flow.sent, coins{}))
+		}
+		return rows
+	}
+	row := func(kind string, received, sent, fee coins) []string {
+		return rowWithID(f.id(), kind, received, sent, fee)
 	}
 	sent, received, fee := f.legs()
 	switch {

@@ -1,6 +1,7 @@
 package export_test
 
 import (
+	"strings"
 	"testing"
 
 	"hedgehog/data/export"
@@ -44,6 +45,37 @@ Income,0.001,BNB,,,,,okx,grid,BTCUSDT-7-7,2019-10-11 12:00:00
 `,
 	} {
 		if got := string(mustWrite(t, export.TaxFills(format, fills), format)); got != want {
+			t.Errorf("%s:\n%s\nwant\n%s", format, got, want)
+		}
+	}
+}
+
+func TestTaxFormatsOfPerpetuals(t *testing.T) {
+	flow := func(tradeID int64, profit, fee, funding string) export.TaxFill {
+		fill := exchange.Fill{Symbol: "BTCUSDT.P", OrderID: 7, TradeID: tradeID, Commission: amount(fee), CommissionAsset: "BNB", Time: noon}
+		return export.TaxFill{
+			Fill: fill, BaseAsset: "BTC", QuoteAsset: "USDT", Exchange: "okx", Strategy: "trend",
+			Profit: amount(profit), Funding: amount(funding),
+		}
+	}
+	flows := rowsOf(flow(1, "5", "0.1", "0"), flow(2, "-6", "-0.2", "0"), flow(0, "0", "0", "-3"), flow(0, "0", "0", "4"))
+	for format, want := range map[export.Format]string{
+		export.Koinly: `2019-10-11 12:00:00,,,5,USDT,,,,,realized gain,trend,BTCUSDT.P-7-1-profit
+2019-10-11 12:00:00,0.1,BNB,,,,,,,futures fee,trend,BTCUSDT.P-7-1-fee
+2019-10-11 12:00:00,6,USDT,,,,,,,realized gain,trend,BTCUSDT.P-7-2-profit
+2019-10-11 12:00:00,,,0.2,BNB,,,,,fee refund,trend,BTCUSDT.P-7-2-fee
+2019-10-11 12:00:00,3,USDT,,,,,,,funding fee,trend,BTCUSDT.P-7-1570795200000000-funding
+2019-10-11 12:00:00,,,4,USDT,,,,,funding fee,trend,BTCUSDT.P-7-1570795200000000-funding
+`,
+		export.CoinTracking: `Derivatives / Futures Profit,5,USDT,,,,,okx,trend,BTCUSDT.P-7-1-profit,2019-10-11 12:00:00
+Other Fee,,,0.1,BNB,,,okx,trend,BTCUSDT.P-7-1-fee,2019-10-11 12:00:00
+Derivatives / Futures Loss,,,6,USDT,,,okx,trend,BTCUSDT.P-7-2-profit,2019-10-11 12:00:00
+Income,0.2,BNB,,,,,okx,trend,BTCUSDT.P-7-2-fee,2019-10-11 12:00:00
+Other Fee,,,3,USDT,,,okx,trend,BTCUSDT.P-7-1570795200000000-funding,2019-10-11 12:00:00
+Other Income,4,USDT,,,,,okx,trend,BTCUSDT.P-7-1570795200000000-funding,2019-10-11 12:00:00
+`,
+	} {
+		if _, got, _ := strings.Cut(string(mustWrite(t, export.TaxFills(format, flows), format)), "\n"); got != want {
 			t.Errorf("%s:\n%s\nwant\n%s", format, got, want)
 		}
 	}

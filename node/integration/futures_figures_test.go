@@ -35,6 +35,7 @@ var figuresScenarios = map[string]futuresScenario{
 		alertArrives(liquidated), reconcileSays("", false),
 		nodeStops("n1"), nodeStarts("n1"), timePasses(7 * time.Minute), positionEnds("liquidation -98.7325"), profitIsTheWallets,
 		reconcileSays("", false),
+		taxExportIsTheJournals,
 	}},
 	"liquidation while the income is refused": {critical: []string{liquidated}, steps: steps{
 		strategyGoesLong, incomeIsRefused, markLiquidates, alertArrives(liquidated), timePasses(time.Minute), alertArrives("WARNING: funding unknown"),
@@ -43,6 +44,7 @@ var figuresScenarios = map[string]futuresScenario{
 	"funding is listed minutes after the exit": {steps: steps{
 		strategyGoesLong, hourBegins, incomeLags(5 * time.Minute), fundingIsPaid("0.001"), timePasses(time.Second), userCloses, exchangeHas("0", 0),
 		timePasses(7 * time.Minute), positionEnds("halt -0.0015"), profitIsTheWallets,
+		taxExportIsTheJournals,
 	}},
 	"wallet differs only by a fee that is never listed": {critical: []string{liquidated}, others: []string{"CAAUSDT.P"}, steps: steps{
 		strategyGoesLong, timePasses(14 * time.Minute), userTradesElsewhere, timePasses(14 * time.Minute), noAlert(figuresDiffer),
@@ -87,6 +89,7 @@ var figuresScenarios = map[string]futuresScenario{
 			}
 			steps{timePasses(3 * time.Minute), exchangeHas(size, 1)}.run(r)
 		},
+		taxExportIsTheJournals,
 	}},
 	"restore from before the strategy": {critical: []string{differs, "CRITICAL: orders differ"}, steps: steps{
 		restoreLoses(strategyGoesLong), alertArrives(differs + ": XRPUSDT.P: the position has a stop order of this cluster"),

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -54,13 +53,13 @@ func TestFiguresAndExportsOfFuturesEqualTheJournal(t *testing.T) {
 		priceMoves("0.52"), timePasses(5 * time.Second), portfolioSignal("short"), timePasses(10 * time.Second), exchangeHas("-1143.6", 1),
 		priceMoves("0.5"), timePasses(5 * time.Second), portfolioSignal("long"), exchangeHas("1411.7", 1),
 		markLiquidates, timePasses(2 * time.Minute), exchangeHas("0", 0),
-		profitIsTheWallets, figuresAreTheJournals,
+		profitIsTheWallets, figuresAreTheJournals, taxExportIsTheJournals,
 	}}
 	t.Run("binance", func(t *testing.T) { story.play(t, problemCase{}) })
 	t.Run("okx", func(t *testing.T) { story.play(t, problemCase{okx: true}) })
 }
 
-// figuresAreTheJournals checks the fees, the funding and the exported fills. A tax export only counts the fills of perpetuals.
+// figuresAreTheJournals checks the fees, the funding and the exported fills.
 func figuresAreTheJournals(r *problemRun) {
 	var fees, funding, bookedFees, bookedFunding decimal.Decimal
 	var want, got []string
@@ -84,9 +83,5 @@ func figuresAreTheJournals(r *problemRun) {
 	}
 	if !slices.Equal(got, want) {
 		r.t.Errorf("exported fills %q, want %q", got, want)
-	}
-	rows, warnings := exportRows(r.t, n, api.ExportQuery{Kind: "fills", Format: "koinly"})
-	if len(rows) > 0 || !strings.Contains(warnings, fmt.Sprint(len(want), " fills in perpetuals")) {
-		r.t.Errorf("the tax export has %q and warns %q, want only a note on %d fills", rows, warnings, len(want))
 	}
 }

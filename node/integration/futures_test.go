@@ -39,10 +39,12 @@ var futuresScenarios = map[string]futuresScenario{
 		strategyGoesLong, func(r *problemRun) { r.must(r.exchange.engine.Deleverage("hedgehog", future, decimal.New(400, 0))) },
 		exchangeHas("0", 0), positionEnds("exchange 0.5997"), nodeStops("n1"), nodeStarts("n1"), timePasses(5 * time.Second), profitIsTheWallets,
 		priceMoves("0.5"), timePasses(40 * time.Second), exchangeHas("1000", 1),
+		taxExportIsTheJournals,
 	}},
 	"settlement of a delisted symbol": {steps: steps{
 		strategyGoesLong, func(r *problemRun) { r.must(r.exchange.engine.Settle(future)) },
 		positionEnds("exchange 0.4995"), timePasses(time.Minute), profitIsTheWallets,
+		taxExportIsTheJournals,
 	}},
 	"user closes": {steps: steps{
 		strategyGoesLong, userTrades("-1000"), exchangeHas("0", 0), positionEnds("exchange 0.4995"), profitIsTheWallets, rejectedAtMost(0),
@@ -74,6 +76,7 @@ var futuresScenarios = map[string]futuresScenario{
 	}},
 	"user reverses in one fill": {critical: []string{differs}, steps: steps{
 		strategyGoesLong, userTrades("-2000"), alertArrives(differs), positionEnds("exchange 0.4995"), exchangeHas("-1000", 0), rejectedAtMost(0),
+		taxExportIsTheJournals,
 	}},
 	"user reverses, and removes the strategy": {critical: []string{differs}, steps: steps{
 		strategyGoesLong, userTrades("-2000"), alertArrives(differs), differenceLasts, reconcileSays("hedgehog trade remove", true),
@@ -183,6 +186,7 @@ var futuresScenarios = map[string]futuresScenario{
 	"stop fills first under a new id": {steps: steps{
 		exchangeFails(func(f *binanceserver.Faults) { f.FillFirst, f.RenameTriggered = true, true }), strategyGoesLong,
 		priceMoves("0.46"), exchangeHas("0", 0), positionEnds("stop_loss -40.48"), timePasses(70 * time.Second), positionEnds("stop_loss -40.48"), profitIsTheWallets,
+		taxExportIsTheJournals,
 	}},
 	"exit is cut down": {steps: steps{
 		strategyGoesLong, streamFails, func(r *problemRun) { userTrades("-400")(r); userCloses(r) },
@@ -208,10 +212,12 @@ var futuresScenarios = map[string]futuresScenario{
 	"fees in BNB": {others: []string{"BNBUSDT.P"}, steps: steps{
 		func(r *problemRun) { r.exchange.engine.PayCommissionsInBNB(true) }, strategyGoesLong, reconcileSays("", false), userCloses,
 		positionEnds("halt 1"), profitIsTheWallets, feesAreTheJournals, reconcileSays("", false),
+		taxExportIsTheJournals,
 	}},
 	"older disk": {critical: []string{"CRITICAL: rolled back"}, steps: steps{
 		userOpens(true, `"stop_loss":"0.08","pause":"0s"`), priceMoves("0.54"), timePasses(time.Minute), exchangeHas("0", 0), diskMissesTheEntry,
 		timePasses(80 * time.Second), exchangeHas("-1000", 1), reconcileSays("", false), userCloses, exchangeHas("0", 0), profitIsTheWallets,
+		taxExportIsTheJournals,
 	}},
 	"basket": {others: []string{"CAAUSDT.P"}, steps: steps{
 		userSends("POST /strategies", `{"name":"own","source":"timeframe, warmup = '1m', 1\nentry, exit = close == 0.5, False"}`),

@@ -196,8 +196,9 @@ func TestLongContractsAreNotCoins(t *testing.T) {
 
 		var file strings.Builder
 		notes, err := n.Export(t.Context(), api.ExportQuery{Kind: "fills", Format: "koinly"}, &file)
-		if err != nil || strings.Contains(file.String(), "XRP") || !strings.Contains(fmt.Sprint(notes.Warnings), "2 fills in perpetuals") {
-			t.Errorf("tax export %q, %+v, %v; want no coins, and a warning", &file, notes, err)
+		const loss = ",20,USDT,,,,,,,realized gain,PLAY MONEY"
+		if err != nil || strings.Contains(file.String(), ",XRP,") || !strings.Contains(file.String(), loss) {
+			t.Errorf("tax export %q, %+v, %v; want no coins, and the loss", &file, notes, err)
 		}
 	})
 }

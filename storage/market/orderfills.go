@@ -14,6 +14,11 @@ type OrderFill struct {
 	ClientID string
 }
 
+// FilledSymbols returns the symbols that have stored fills, sorted.
+func (db *DB) FilledSymbols(ctx context.Context) ([]string, error) {
+	return db.selectedSymbols(ctx, sqlite.Selection{}, "fills")
+}
+
 // SelectOrderFills returns an iterator over the selected fills, sorted by time. It holds a connection until the loop ends.
 func (db *DB) SelectOrderFills(ctx context.Context, s sqlite.Selection) iter.Seq2[OrderFill, error] {
 	where, args := s.Where("fill_time")

@@ -32,7 +32,8 @@ func exportCommand() *cli.Command {
 			"A running node first fetches what it lacks from the other nodes and the exchange. A warning\n" +
 			"names each range that is still missing.\n\n" +
 			"The formats koinly and cointracking are for these tax programs, and name each fill's strategy. No file\n" +
-			"has been imported into either program yet, so check the balances that they show. Examples:\n\n" +
+			"has been imported into either program yet, so check the balances that they show. Perpetuals appear as\n" +
+			"profits, fees and funding. Set CoinTracking's time zone to UTC before an import. Examples:\n\n" +
 			"  hedgehog data export fills --format koinly --from 2026-01-01 --to 2027-01-01 --output koinly.csv\n" +
 			"  hedgehog data export fills --node https://bot.example.com --output fills.csv\n" +
 			"  hedgehog data export trades XRPUSDT --from 2026-01-01 --output trades.parquet\n" +

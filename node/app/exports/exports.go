@@ -46,8 +46,10 @@ func Needs(q api.ExportQuery) (r api.FetchRequest, ok bool) {
 	r = api.FetchRequest{Minutes: q.Minutes, FromUS: q.FromUS, ToUS: q.ToUS}
 	switch base, quote, isSymbol := exchange.SplitSymbol(q.Symbol); {
 	case q.Symbol == "":
-	case !export.Format(q.Format).IsTax() || exchange.IsPerpetual(q.Symbol):
+	case !export.Format(q.Format).IsTax():
 		r.Symbols = []string{q.Symbol}
+	case isSymbol && exchange.IsPerpetual(q.Symbol):
+		r.Symbols = []string{base + quote + exchange.PerpetualSuffix, base + "-" + quote + exchange.PerpetualSuffix}
 	case isSymbol: // a tax export has both spellings, or else all symbols of an asset
 		r.Symbols = []string{base + quote, base + "-" + quote}
 	}

@@ -11,11 +11,9 @@ import (
 
 	"hedgehog/data/export"
 	"hedgehog/exchange"
-	"hedgehog/exchange/human"
 	"hedgehog/storage"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
-	"hedgehog/strategy/trader"
 )
 
 // Notes in rows that may not be taxable.
@@ -28,7 +26,7 @@ const (
 const noteOwnTrade = "OWN TRADE"
 
 // TaxTable returns the selected fills of the current account and of former real ones in the format of a tax program, and warnings
-// that the user must see.
+// that the user must see. Perpetuals appear as cash flows: profits, fees and funding.
 func TaxTable(ctx context.Context, db *storage.DB, s sqlite.Selection, format export.Format) (export.Table, []string, error) {
 	t, err := newTaxExport(ctx, db, s)
 	if err != nil {
@@ -88,6 +86,9 @@ func newTaxExport(ctx context.Context, db *storage.DB, s sqlite.Selection) (*tax
 	if err != nil {
 		return nil, err
 	}
+	if err := t.current.readPerpetuals(ctx, t.symbol, t.period); err != nil {
+		return nil, err
+	}
 	t.hasReal = t.current.Money == strategy.RealMoney
 	former, err := db.FormerAccounts(ctx)
 	if err != nil {
@@ -98,6 +99,9 @@ func newTaxExport(ctx context.Context, db *storage.DB, s sqlite.Selection) (*tax
 			continue
 		}
 		a := account(f)
+		if err := a.readPerpetuals(ctx, t.symbol, t.period); err != nil {
+			return nil, err
+		}
 		t.former = append(t.former, a)
 		if t.hasReal || a.Money != strategy.RealMoney {
 			continue
@@ -130,7 +134,6 @@ type fillStatus int
 const (
 	exported fillStatus = iota
 	otherSymbol
-	perpetual
 	playMoney
 	unknownMoney // archived, and possibly play money
 )
@@ -140,8 +143,6 @@ func (t *taxExport) classify(f accountFill) fillStatus {
 	switch {
 	case !taxSelects(t.symbol, f.Symbol):
 		return otherSymbol
-	case exchange.IsPerpetual(f.Symbol):
-		return perpetual
 	case (a.archived() || t.hasReal) && f.note() == notePlayMoney:
 		return playMoney
 	case a.archived() && a.Money != strategy.RealMoney:
@@ -167,14 +168,15 @@ func baseOf(symbol string) string {
 
 // check returns warnings about fills that are not Hedgehog's on a real account. It also reads the symbols' rules.
 func (t *taxExport) check(ctx context.Context) (warnings []string, err error) {
-	own, unknown, counts, noted := 0, 0, make(map[fillStatus]int), make(map[string]int)
+	var own, unknown tally
+	counts, noted := make(map[fillStatus]tally), make(map[string]tally)
 	count := func(f accountFill) bool {
 		status := t.classify(f)
-		counts[status]++
+		counts[status] = counts[status].plus(f)
 		if status == unknownMoney {
-			f.account.omitted++
+			f.account.omitted = f.account.omitted.plus(f)
 		}
-		if status == otherSymbol && !exchange.IsPerpetual(f.Symbol) && baseOf(f.Symbol) == baseOf(t.symbol) {
+		if status == otherSymbol && baseOf(f.Symbol) == baseOf(t.symbol) {
 			f.account.similar[f.Symbol] = true
 		}
 		return status == exported
@@ -184,21 +186,20 @@ func (t *taxExport) check(ctx context.Context) (warnings []string, err error) {
 			return nil, err
 		}
 		note := f.note()
-		noted[note]++
+		noted[note] = noted[note].plus(f)
 		f.account.rules[f.Symbol] = nil
-		if trader.IsOutside(f.ClientID) {
-			own++
+		if f.isOwn() {
+			own = own.plus(f)
 		}
 		if note == "" && f.account.Money == strategy.NoMoney {
-			unknown++
+			unknown = unknown.plus(f)
 		}
 	}
-	warn := func(fills int, format string, args ...any) {
-		if fills > 0 {
-			warnings = append(warnings, fmt.Sprintf(format, append([]any{human.Count(fills, "fill")}, args...)...))
+	warn := func(rows tally, format string, args ...any) {
+		if rows != (tally{}) {
+			warnings = append(warnings, fmt.Sprintf(format, append([]any{rows}, args...)...))
 		}
 	}
-	warn(counts[perpetual], "left out %s in perpetuals, which exchange no coins: for their profit, use 'hedgehog data export equity'")
 	warn(counts[playMoney], "left out %s from trading with play money")
 	warn(noted[notePlayMoney], "the file has %s with play money, marked "+notePlayMoney+": do not use it for a tax return")
 	warn(noted[noteEarlierAccount], "the file has %s from before the current account's first position, marked "+noteEarlierAccount+
@@ -216,6 +217,7 @@ func (t *taxExport) check(ctx context.Context) (warnings []string, err error) {
 				abridge(slices.Sorted(maps.Keys(a.similar))), t.symbol))
 		}
 	}
+	warnings = append(warnings, t.checkPerpetuals()...)
 	t.former = slices.DeleteFunc(t.former, func(a *taxAccount) bool { return len(a.rules) == 0 })
 	for _, a := range append(slices.Clip(t.former), t.current) {
 		if err := a.readRules(ctx); err != nil {

@@ -24,7 +24,9 @@ type taxAccount struct {
 	books                 map[string][]string         // by symbol
 	rules                 map[string]*exchange.Symbol // of the symbols in the file
 	similar               map[string]bool             // unselected symbols with fills in the selected base asset
-	omitted               int                         // number of fills with the status unknownMoney
+	omitted               tally                       // rows with the status unknownMoney
+	flows                 []accountFill               // of the selected perpetuals, sorted by time
+	fundingSums           []accountFill               // payments that include earlier ones of the period, and can be after it
 }
 
 func (a *taxAccount) archived() bool { return a.Archive != "" }
@@ -37,8 +39,19 @@ func (a *taxAccount) read(ctx context.Context, f func(*storage.DB) error) error 
 	return f(a.db)
 }
 
-// fills returns the selected fills that keep accepts, sorted by time.
+// fills returns the selected fills and cash flows that keep accepts, sorted by time.
 func (a *taxAccount) fills(ctx context.Context, s sqlite.Selection, keep func(accountFill) bool) iter.Seq2[accountFill, error] {
+	flows := func(yield func(accountFill, error) bool) {
+		for _, f := range a.flows {
+			if keep(f) && !yield(f, nil) {
+				return
+			}
+		}
+	}
+	return mergeFills(flows, a.spotFills(ctx, s, keep))
+}
+
+func (a *taxAccount) spotFills(ctx context.Context, s sqlite.Selection, keep func(accountFill) bool) iter.Seq2[accountFill, error] {
 	return func(yield func(accountFill, error) bool) {
 		stopped := false
 		err := a.read(ctx, func(db *storage.DB) error {
@@ -46,7 +59,10 @@ func (a *taxAccount) fills(ctx context.Context, s sqlite.Selection, keep func(ac
 				if err != nil {
 					return err
 				}
-				f := accountFill{&stored, a}
+				if exchange.IsPerpetual(stored.Symbol) {
+					continue
+				}
+				f := accountFill{OrderFill: &stored, account: a}
 				if stopped = keep(f) && !yield(f, nil); stopped {
 					break
 				}
@@ -67,6 +83,9 @@ func (a *taxAccount) readRules(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
+			if !ok && exchange.IsPerpetual(symbol) { // a restored position can be of a delisted one
+				rules.BaseAsset, rules.QuoteAsset, ok = exchange.SplitSymbol(symbol)
+			}
 			if !ok {
 				return fmt.Errorf("this node does not know the assets of %s: export from a node that ran while the symbol was listed", symbol)
 			}
@@ -80,6 +99,15 @@ func (a *taxAccount) readRules(ctx context.Context) error {
 type accountFill struct {
 	*market.OrderFill
 	account *taxAccount
+	flow    *cashFlow // nil for spot
+}
+
+// isOwn reports whether the user has placed the fill's order.
+func (f accountFill) isOwn() bool {
+	if f.flow != nil {
+		return f.flow.own
+	}
+	return trader.IsOutside(f.ClientID)
 }
 
 // compare gives the order of market.DB.SelectOrderFills.
@@ -90,19 +118,26 @@ func (f accountFill) compare(g accountFill) int {
 
 func (f accountFill) row() export.TaxFill {
 	rules, note, name := f.account.rules[f.Symbol], f.note(), f.account.Exchange
-	if trader.IsOutside(f.ClientID) {
+	if f.isOwn() {
 		note = strings.TrimPrefix(note+": "+noteOwnTrade, ": ")
 	}
 	if f.account.Money == strategy.Simulated { // its name can be just "url"
 		name = "simulated"
 	}
-	return export.TaxFill{
+	row := export.TaxFill{
 		Fill: f.Fill, BaseAsset: rules.BaseAsset, QuoteAsset: rules.QuoteAsset, Exchange: name, Strategy: f.book(), Note: note,
 	}
+	if f.flow != nil {
+		row.Profit, row.Funding = f.flow.profit, f.flow.funding
+	}
+	return row
 }
 
 // book returns the name of the book that placed the fill's order, or "".
 func (f accountFill) book() string {
+	if f.flow != nil && f.flow.position != nil {
+		return f.flow.position.Book
+	}
 	id, err := trader.ParseOrderID(f.ClientID)
 	cluster, _, _ := strings.Cut(id.Prefix, "-")
 	for _, book := range f.account.books[f.Symbol] {

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"hedgehog/data/export"
 	"hedgehog/exchange"
@@ -30,7 +29,9 @@ func CheckStored(ctx context.Context, db *storage.DB, q api.ExportQuery) (warnin
 	var symbols []string
 	var times []exchange.Micros
 	for _, symbol := range slices.Sorted(maps.Keys(books)) {
-		if !selects(q, symbol) {
+		// A tax export computes a perpetual's missing fills from its orders.
+		replacesMissing := export.Format(q.Format).IsTax() && exchange.IsPerpetual(symbol)
+		if replacesMissing || !selects(q, symbol) {
 			continue
 		}
 		found, err := unstoredOrders(ctx, db, q.Kind, sqlite.Selection{Symbol: symbol, From: q.FromUS, To: q.ToUS})
@@ -48,15 +49,14 @@ func CheckStored(ctx context.Context, db *storage.DB, q api.ExportQuery) (warnin
 	if q.Kind == "orders" {
 		lacking = human.Count(len(times), "executed order")
 	}
-	return []string{fmt.Sprintf("the file lacks %s of %s between %s and %s UTC: export again, and if they are still missing, "+
-		"take them from the exchange's own export", lacking, abridge(symbols),
-		slices.Min(times).Time().Format(time.DateTime), slices.Max(times).Time().Format(time.DateTime))}, nil
+	return []string{fmt.Sprintf("the file lacks %s of %s %s: export again, and if they are still missing, "+
+		"take them from the exchange's own export", lacking, abridge(symbols), between(slices.Min(times), slices.Max(times)))}, nil
 }
 
 // selects reports whether an export has the rows of a symbol.
 func selects(q api.ExportQuery, symbol string) bool {
 	if export.Format(q.Format).IsTax() {
-		return taxSelects(q.Symbol, symbol) && !exchange.IsPerpetual(symbol)
+		return taxSelects(q.Symbol, symbol)
 	}
 	return q.Symbol == "" || q.Symbol == symbol
 }

@@ -132,6 +132,7 @@ export const steps = [
           await page.getByLabel("Format").selectOption("cointracking");
           await page.getByText("Node n3 does not answer.").waitFor();
           await page.getByText("The file has play money.").waitFor();
+          await page.getByText("Set CoinTracking's time zone to UTC").waitFor();
           check((await overflow(page)) <= 0, "the dialog is too wide");
           const fills = await download(page, "Download anyway");
           check(fills === `fills.csv\n?kind=fills&${period}&format=cointracking&allow_gaps=true`, fills);

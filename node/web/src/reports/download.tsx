@@ -46,6 +46,7 @@ export function FillsDialog({ shown }: { shown: [string, string] }) {
         <Notice>
           No file has been imported into this program yet, so check the balances that it shows. If it also reads your
           exchange account, it may count trades twice.
+          {format === "cointracking" && " Set CoinTracking's time zone to UTC before the import."}
         </Notice>
       )}
       {file?.onlyHeader && <Notice tone="warn">The file has no fills for this period. Check the year.</Notice>}
