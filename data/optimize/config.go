@@ -33,6 +33,8 @@ type Config struct {
 	Hold int
 	// Wallet, if it is not 0, is the initial balance that all markets spend. Profits and drawdowns are then shares of it.
 	Wallet decimal.Decimal
+	// Distance is the risk limit on the distance of buy orders, or 0. Trials ignore it, but the report warns if it affects the best.
+	Distance decimal.Decimal
 	// Parameters are the settings to vary, with the values to try.
 	Parameters []Parameter
 	Method     Method

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"hedgehog/exchange/human"
+	"hedgehog/exchange/human/phrase"
 	"hedgehog/strategy"
 )
 
@@ -32,7 +33,8 @@ func (l *leftOut) add(c *Config, combination int, reason error) {
 			}
 			values[i] = p.Name + " " + text
 		}
-		l.named = append(l.named, fmt.Sprintf("left out %s: %s", strings.Join(values, ", "), strings.ReplaceAll(reason.Error(), "\n", "; ")))
+		l.named = append(l.named, fmt.Sprintf(phrase.LeftOut+" %s: %s", strings.Join(values, ", "),
+			strings.ReplaceAll(reason.Error(), "\n", "; ")))
 	}
 	l.all[combination] = true
 }
@@ -41,7 +43,7 @@ func (l *leftOut) add(c *Config, combination int, reason error) {
 func (l *leftOut) warnings() []string {
 	lines := slices.Clone(l.named)
 	if more := len(l.all) - len(l.named); more > 0 {
-		lines = append(lines, "left out "+human.Count(more, "more combination")+" that the strategy does not allow")
+		lines = append(lines, phrase.LeftOut+" "+human.Count(more, "more combination")+" that the strategy does not allow")
 	}
 	return lines
 }

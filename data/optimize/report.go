@@ -23,6 +23,8 @@ type Report struct {
 	Windows []WindowReport    `json:"windows"`
 	// Warnings are reasons to distrust the best settings.
 	Warnings []string `json:"warnings"`
+	// Cautions are those of Warnings that follow from the settings instead of the figures.
+	Cautions []string `json:"-"`
 	// LeftOut are those of Warnings that name combinations without a trial.
 	LeftOut []string `json:"-"`
 }
@@ -47,7 +49,7 @@ func (w *WindowReport) LuckText() string {
 		return ""
 	}
 	return fmt.Sprintf("%d variants tried; if none of them had any merit, the best would still do this well in sample with a probability of %s %%",
-		w.Tried, decimal.NewFromFloat(100**w.Luck).StringFixed(1))
+		w.Tried, luckPercent(*w.Luck))
 }
 
 // NewReport returns a report that ranks the trials of each window by the objective. tried must contain all

@@ -127,6 +127,7 @@ func (s *Study) Run(ctx context.Context) (Report, error) {
 		s.observe(proposals)
 	}
 	report := NewReport(s.config.Objective, base, s.windows, trials, slices.Collect(maps.Values(s.known)))
+	s.review(&report)
 	report.LeftOut = s.leftOut.warnings()
 	report.Warnings = append(report.Warnings, report.LeftOut...)
 	return report, nil

@@ -40,6 +40,10 @@ type SearchResult struct {
 	// What makes the figures of the best trial meaningless, in or out of sample. Missing if there is nothing.
 	Flaws []backtest.Flaw `json:"flaws,omitempty"`
 
+	// How the profit of the best trial out of sample compares with that of the request's settings.
+	Comparison string `json:"comparison" enum:"better,worse,same,unknown"`
+	Verdict    string `json:"verdict"` // the comparison and the chance of luck, in one sentence
+
 	Varied      []VariedSetting `json:"varied"`
 	InSample    SearchSample    `json:"in_sample"`     // by which trials are ranked
 	OutOfSample SearchSample    `json:"out_of_sample"` // which has no influence on the search

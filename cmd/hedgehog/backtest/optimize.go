@@ -150,6 +150,7 @@ func runOptimize(c *cli.Context) (err error) {
 	if s.config.Backtest, s.config.Parameters, err = b.Vary(c.StringSlice("param")); err != nil {
 		return withAdvice(c, &r, b.Parts, err)
 	}
+	s.config.Distance = b.DistanceLimit()
 	if err := s.config.Validate(); err != nil {
 		return command.UsageErrorf(c, "%v", err)
 	}

@@ -59,6 +59,7 @@ type studyEntry struct {
 }
 
 func writeStudies(w io.Writer, studies []studyEntry, zone *time.Location) {
+	command.UseLayout(w, command.Layout{Minor: []string{"TRIALS", "OBJECTIVE"}, Names: true, Major: []string{"SYMBOL"}})
 	command.Row(w, "NAME", "SYMBOL", "OBJECTIVE", "TRIALS", "LAST RUN")
 	for _, s := range studies {
 		command.Row(w, s.Name, s.Symbol, s.Objective, s.Trials, command.FormatTime(s.Changed, zone))
@@ -129,6 +130,7 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 	}
 	definition.Exits = slices.ContainsFunc(trials, func(t optimize.Trial) bool { return new(strategy.Position).HasExits(&t.Settings.Exits) })
 	report := optimize.NewReport(objective, base, definition.Windows, trials, trials)
+	definition.Review(&report)
 	report.Warnings = slices.Insert(report.Warnings, 0, definition.Warnings()...)
 	return &outcome{
 		Study: name, Symbol: study.Symbol, Trades: definition.AllTrades(), Kept: len(trials),

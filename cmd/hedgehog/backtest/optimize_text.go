@@ -5,7 +5,6 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -58,7 +57,7 @@ func (o *outcome) print(c *cli.Context, top int) error {
 				fmt.Fprintf(c.App.ErrWriter, "warning: window %d: %s\n", i+1, caveat)
 			}
 		}
-		command.Warn(c, o.LeftOut...)
+		command.Warn(c, slices.Concat(o.Cautions, o.LeftOut)...)
 		return writeTrialsCSV(c.App.Writer, o.Report, o.Choices, perpetuals)
 	}
 	if o.generated {
@@ -71,6 +70,10 @@ func (o *outcome) print(c *cli.Context, top int) error {
 func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 	return func(w io.Writer) {
 		writeFlaws(w, o.Flaws)
+		if command.Width(w) > 0 && len(o.Flaws) == 0 { // a pipe keeps its released lines
+			_, verdict := o.Verdict()
+			_, _ = fmt.Fprintf(w, "%s\n\n", verdict)
+		}
 		trials := 0
 		for _, window := range o.Windows {
 			trials += len(window.Trials)
@@ -134,62 +137,6 @@ func settingsText(s *strategy.Settings, named choices) string {
 		text += ", " + name + " " + named.format(s, name, optimize.Format)
 	}
 	return text
-}
-
-// writeWindow writes the top trials of a window, and the rank of the present settings.
-func writeWindow(w io.Writer, o *outcome, n int, varied []string, top int, zone *time.Location) {
-	window := o.Windows[n]
-	fmt.Fprintf(w, "\nwindow %d: in sample from %s, out of sample from %s to before %s\n", n+1,
-		command.FormatMinute(window.From, zone), command.FormatMinute(window.Split, zone), command.FormatMinute(window.To, zone))
-	head := []any{"RANK"}
-	for _, name := range varied {
-		head = append(head, strings.ToUpper(strings.ReplaceAll(name, "_", " ")))
-	}
-	score := "score"
-	if slices.Contains(optimize.FigureNames(), string(o.Objective)) {
-		score = string(o.Objective)
-	}
-	command.Row(w, append(head, strings.ToUpper(strings.ReplaceAll(score, "_", " ")), "IN SAMPLE", "POSITIONS", "DRAWDOWN", "OUT OF SAMPLE", "POSITIONS", "DRAWDOWN")...)
-	for i := range window.Trials {
-		t := &window.Trials[i]
-		present := t == window.Base
-		if i >= top && !present {
-			continue
-		}
-		cells := []any{i + 1}
-		for _, name := range varied {
-			cells = append(cells, o.Choices.format(&t.Settings, name, optimize.Format))
-		}
-		cells = append(cells, scoreText(o.Objective, t, command.Width(w) > 0),
-			percent(t.In.ProfitShare), t.In.Cycles, percent(t.In.MaxDrawdownShare),
-			percent(t.Out.ProfitShare), t.Out.Cycles, percent(t.Out.MaxDrawdownShare))
-		if notes := trialNotes(t, present); notes != "" {
-			cells = append(cells, notes)
-		}
-		command.Row(w, cells...)
-	}
-	if len(window.Trials) > 0 {
-		t := &window.Trials[0]
-		cells := []any{"-"}
-		for range varied {
-			cells = append(cells, "")
-		}
-		command.Row(w, append(cells, "", percent(t.In.BuyAndHoldShare), "", "", percent(t.Out.BuyAndHoldShare), "", "", "buy and hold")...)
-	}
-}
-
-// trialNotes returns what follows the figures of a trial, or "".
-func trialNotes(t *optimize.Trial, present bool) string {
-	var notes []string
-	if present {
-		notes = append(notes, "current settings")
-	}
-	if len(t.In.Flaws) > 0 {
-		notes = append(notes, "invalid: "+backtest.FlawKinds(t.In.Flaws))
-	} else if len(t.Out.Flaws) > 0 {
-		notes = append(notes, "invalid out of sample: "+backtest.FlawKinds(t.Out.Flaws))
-	}
-	return strings.Join(notes, "; ")
 }
 
 // scoreText returns the score of a trial with up to 8 places, or "-" if it has no value. A short one has two places,

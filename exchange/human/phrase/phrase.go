@@ -47,5 +47,6 @@ const (
 const (
 	EstimatedFrom   = "estimated from"
 	GeneratedPrices = "Generated prices"
+	LeftOut         = "left out"
 	Perpetuals      = "Perpetuals"
 )

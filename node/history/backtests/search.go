@@ -90,6 +90,7 @@ func (t *SearchTask) config(b *load.Backtest) (optimize.Config, error) {
 	if c.Parameters = varied; b.Basket != nil {
 		c.Hold = b.Basket.Hold
 	}
+	c.Distance = b.DistanceLimit()
 	c.Trials, c.Objective = cmp.Or(t.Trials, 200), cmp.Or(t.Objective, c.Objective)
 	c.Jobs = min(max(runtime.GOMAXPROCS(0)-1, 1), maxSearchJobs) // leaves a core to previews
 	if !t.Split.IsZero() {
@@ -138,6 +139,8 @@ func searchResult(report optimize.Report, varied []optimize.Parameter) api.Searc
 		OutOfSample: api.SearchSample{FromUS: w.Split, ToUS: w.To, BuyAndHoldPercent: w.Base.Out.BuyAndHoldShare.Shift(2)},
 		Luck:        w.Luck, LuckText: w.LuckText(), Warnings: []string{}, Flaws: report.Flaws,
 	}
+	comparison, verdict := report.Verdict()
+	r.Comparison, r.Verdict = string(comparison), verdict
 	for _, p := range varied {
 		r.Varied = append(r.Varied, api.VariedSetting{Name: p.Name, Values: p.Texts(&report.Base)})
 	}

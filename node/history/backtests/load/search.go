@@ -5,6 +5,7 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/data/optimize"
+	"hedgehog/exchange/decimal"
 )
 
 // Vary returns what a search needs besides its trades: the backtest that it starts from, and the parameters that it varies.
@@ -23,6 +24,9 @@ func (b *Backtest) Vary(texts []string) (base backtest.Config, varied []optimize
 	}
 	return base, varied, nil
 }
+
+// DistanceLimit returns the value for optimize.Config.Distance.
+func (b *Backtest) DistanceLimit() decimal.Decimal { return b.Tasks[0].Config.Limits.Distance }
 
 // Markets reads the trades of all tasks into at most memory bytes, or returns optimize.ErrMemory. After each batch it calls
 // read with the number and the size in bytes of all trades so far.

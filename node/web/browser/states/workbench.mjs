@@ -185,6 +185,8 @@ export const steps = [
             out_of_sample: sample,
             trials: [trial("1", figures("5")), trial("2", figures("239", { flaws }))],
             luck: 0.448,
+            comparison: "unknown",
+            verdict: "The current settings have no valid result.",
             warnings: [],
           };
           await page.getByRole("tab", { name: "Optimize" }).click();
@@ -204,6 +206,51 @@ export const steps = [
           await search.click();
           await page.getByText("The best settings have an invalid result").waitFor();
           check((await page.getByText("+5.0").count()) === 0, "a profit is shown");
+        },
+        { at: "#/strategies/naive", expected: [/status of 404.*\/searches$/] },
+      ),
+  ],
+  [
+    "a search begins with its verdict, which is green only if it is better",
+    () =>
+      within(
+        previewing(() => ({})),
+        async (page, w) => {
+          const figures = (profit_percent) => ({ profit_percent, max_drawdown_percent: "1", cycles: 9 });
+          const trial = (chunks, inside, outside) => ({
+            values: { chunks },
+            score: inside,
+            in_sample: figures(inside),
+            out_of_sample: figures(outside),
+          });
+          const sample = { from_us: first, to_us: first + day, buy_and_hold_percent: "1" };
+          await page.getByRole("tab", { name: "Optimize" }).click();
+          const [preview, found] = [w.changes, page.locator(".found")];
+          for (const [comparison, profit] of [
+            ["worse", "1"],
+            ["better", "3"],
+          ]) {
+            const result = {
+              comparison,
+              verdict: `On unseen data, the best settings did ${comparison} than the current ones by 1.00 % of the budget.`,
+              varied: [{ name: "chunks", values: ["1", "2"] }],
+              in_sample: sample,
+              out_of_sample: sample,
+              trials: [trial("1", "5", profit), { ...trial("2", "4", "2"), base: true }],
+              warnings: ["left out chunks 90: too small", "varying stop_loss had no effect"],
+            };
+            const done = { id: comparison, state: "done", trials: 2, done: 2, result };
+            w.changes = (method, path, request) =>
+              path === "/previews" ? preview(method, path, request) : [200, done];
+            await page.getByRole("form", { name: "Optimization settings" }).locator("[type=submit]").click();
+            await found.getByText(result.verdict).waitFor();
+            check((await found.textContent()).trim().startsWith(result.verdict), "the verdict is not first");
+            const green = await found.locator(".good, .up, .won").count();
+            check(green > 0 === (comparison === "better"), `${green} green elements in a ${comparison} result`);
+            const lines = (await found.getByRole("listitem").allTextContents()).join("|");
+            check(lines === "warning: Varying stop-loss had no effect.|note: Left out chunks 90: too small.", lines);
+            await sound(page, `a ${comparison} result`);
+          }
         },
         { at: "#/strategies/naive", expected: [/status of 404.*\/searches$/] },
       ),

@@ -1,11 +1,20 @@
-// The result of a search: heat maps in sample and out of sample, the best trials, and reasons for doubt.
+// The result of a search: its verdict, reasons for doubt, heat maps in sample and out of sample, and the best trials.
 
 import { useState } from "preact/hooks";
-import type { SearchResult, SearchSample, SearchTrial, TrialFigures, VariedSetting } from "../api.gen";
+import {
+  phrases,
+  type SearchResult,
+  type SearchSample,
+  type SearchTrial,
+  type TrialFigures,
+  type VariedSetting,
+} from "../api.gen";
 import { compare, sign } from "../decimal";
 import { type Field, numberOf, shown } from "../draft";
-import { fixed, nothing, signed } from "../format";
-import { Badge, Button, Change, Figure, Notice, Scroll, Select, Table } from "../ui";
+import type { Line } from "../effects";
+import { change, fixed, nothing, signed } from "../format";
+import { Badge, Button, Figure, Lines, Notice, Scroll, Select, Table } from "../ui";
+import { reword } from "../wording";
 import { brief, isGenerated } from "./caveats";
 import { Flaws, Invalid } from "./figures";
 import { grid } from "./searchplan";
@@ -19,12 +28,23 @@ interface Props {
   use: (values: Record<string, string>) => void;
 }
 
-function Profit({ percent }: { percent: string }) {
-  return <Change fraction={Number(percent) / 100} />;
+type Part = "in_sample" | "out_of_sample";
+
+/** A loss is red. A profit is green only if it is better than that of the current settings. */
+function Profit({ percent, better = false }: { percent: string; better?: boolean }) {
+  return <span class={sign(percent) < 0 ? "down" : better ? "up" : "num"}>{change(Number(percent) / 100)}</span>;
 }
 
-function TrialProfit({ figures: f }: { figures: TrialFigures }) {
-  return f.flaws ? <Invalid flaws={f.flaws} /> : <Profit percent={f.profit_percent} />;
+/** Reports whether a trial has made more than the current settings in a part of the period. */
+const beats = (t: SearchTrial, base: SearchTrial | undefined, part: Part) =>
+  base !== undefined && !base[part].flaws && compare(t[part].profit_percent, base[part].profit_percent) > 0;
+
+const tones = { better: "good", worse: "warn", same: "plain", unknown: "plain" } as const;
+
+/** Returns a warning of the node as a line. Those that say nothing against the best settings are notes. */
+function lineOf(warning: string): Line {
+  const isNote = warning.startsWith(phrases.leftOut) || warning.includes(phrases.estimatedFrom);
+  return { kind: isNote ? "note" : "warning", text: brief(reword(warning)) };
 }
 
 export function Outcome({ result: r, fields, present, use }: Props) {
@@ -45,7 +65,8 @@ export function Outcome({ result: r, fields, present, use }: Props) {
   const applied = (t: SearchTrial) =>
     r.varied.every((v) => compare(numberOf(present(v.name), true) ?? "0", t.values[v.name]!) === 0);
   const [x, y] = [r.varied[axes[0]!]!, r.varied[axes[1]!]];
-  const map = { x, y, cells: grid(r.trials, x, y), text, describe, applied, use };
+  const base = r.trials.find((t) => t.base);
+  const map = { x, y, base, cells: grid(r.trials, x, y), text, describe, applied, use };
   const ranked = r.trials.map((t, i) => ({ ...t, rank: i + 1 }));
   const axis = (n: number, name: string) => (
     <Select label={name} value={String(axes[n])} set={(to) => setAxes(exchanged(axes, n, Number(to)))}>
@@ -58,10 +79,24 @@ export function Outcome({ result: r, fields, present, use }: Props) {
   );
   const best = r.trials[0]!;
   const generated = r.warnings.find(isGenerated);
-  const warnings = r.warnings.filter((w) => w !== generated);
+  const lines = r.warnings.filter((w) => w !== generated).map(lineOf);
+  const warnings = lines.filter((l) => l.kind === "warning");
+  const notes = lines.filter((l) => l.kind === "note");
+  const better = r.comparison === "better";
+  const profit = (t: SearchTrial, part: Part) => {
+    const { flaws, profit_percent } = t[part];
+    return flaws ? (
+      <Invalid flaws={flaws} />
+    ) : (
+      <Profit percent={profit_percent} better={part === "out_of_sample" && beats(t, base, part)} />
+    );
+  };
   return (
     <Scroll label="Optimization result" class="found">
       <div role="status">
+        <div class="padded verdict">
+          <Notice tone={tones[r.comparison]} title={r.verdict} />
+        </div>
         <p class="strip best">
           <b>Best: {describe(best)}</b>
           <Button small onClick={() => use(best.values)}>
@@ -73,8 +108,9 @@ export function Outcome({ result: r, fields, present, use }: Props) {
             <Profit percent={best.in_sample.profit_percent} />
           </Figure>
           <Figure name="Out of sample (unseen data)" class="lead">
-            <Profit percent={best.out_of_sample.profit_percent} />
+            <Profit percent={best.out_of_sample.profit_percent} better={better} />
           </Figure>
+          {base && base !== best && <Figure name="Original, out of sample">{profit(base, "out_of_sample")}</Figure>}
           {best.out_of_sample.break_even_slippage && (
             <Figure name="Break-even slippage">{breakEven(best.out_of_sample.break_even_slippage)}</Figure>
           )}
@@ -83,11 +119,8 @@ export function Outcome({ result: r, fields, present, use }: Props) {
         </dl>
       </div>
       <div class="padded">
-        {(r.luck_text || r.warnings.length > 0) && (
-          <Notice tone={warnings.length > 0 ? "warn" : "plain"} title={generated}>
-            {[r.luck_text ?? [], warnings].flat().map(brief).join(" ")}
-          </Notice>
-        )}
+        {generated && <Notice title={generated} />}
+        {warnings.length > 0 && <Lines label="Warnings" lines={warnings} />}
         {r.varied.length > 2 && (
           <div class="line">
             {axis(0, "Columns")}
@@ -100,9 +133,11 @@ export function Outcome({ result: r, fields, present, use }: Props) {
         </div>
         <small class="dim">
           Cells show the profit in percent of the budget
-          {r.varied.length > 2 && ", for the other settings that are best in sample"}. A click, or the arrow keys and
-          Enter, apply one. Trust a region that is good in both maps, not a single cell.
+          {r.varied.length > 2 && ", for the other settings that are best in sample"}. Green ones beat the original
+          settings out of sample. A click, or the arrow keys and Enter, apply one. Trust a region that is good in both
+          maps, not a single cell.
         </small>
+        {notes.length > 0 && <Lines label="Notes" lines={notes} />}
       </div>
       <Table
         caption="Trials, the best in sample first"
@@ -122,8 +157,8 @@ export function Outcome({ result: r, fields, present, use }: Props) {
               </>
             ),
           },
-          { head: "In sample", end: true, cell: (t) => <TrialProfit figures={t.in_sample} /> },
-          { head: "Out of sample", end: true, cell: (t) => <TrialProfit figures={t.out_of_sample} /> },
+          { head: "In sample", end: true, cell: (t) => profit(t, "in_sample") },
+          { head: "Out of sample", end: true, cell: (t) => profit(t, "out_of_sample") },
           {
             head: "Drawdown in, out",
             end: true,
@@ -166,7 +201,8 @@ const exchanged = (axes: number[], n: number, setting: number) =>
 
 interface MapProps {
   title: string;
-  part: "in_sample" | "out_of_sample";
+  part: Part;
+  base: SearchTrial | undefined;
   sample: SearchSample;
   x: VariedSetting;
   y: VariedSetting | undefined;
@@ -186,8 +222,8 @@ const moves: Record<string, [number, number]> = {
   End: [0, Infinity],
 };
 
-/** A table of profits. Each cell has its number with a sign, so the colour only repeats it. The table is one stop of the tab key. */
-function HeatMap({ title, part, sample, x, y, cells, text, describe, applied, use }: MapProps) {
+/** A table of profits. Each cell has its number with a sign, and the colours are those of Profit. The table is one stop of the tab key. */
+function HeatMap({ title, part, base, sample, x, y, cells, text, describe, applied, use }: MapProps) {
   const [[row, column], setFocus] = useState([0, 0] as [number, number]);
   const sizes = cells.flat().flatMap((t) => (t && !t[part].flaws ? [Math.abs(Number(t[part].profit_percent))] : []));
   const [smallest, largest] = [Math.min(...sizes), Math.max(...sizes)];
@@ -214,7 +250,8 @@ function HeatMap({ title, part, sample, x, y, cells, text, describe, applied, us
       );
     const profit = t[part].profit_percent;
     const size = (Math.abs(Number(profit)) - smallest) / (largest - smallest || 1);
-    const shade = `${["lost", "", "won"][sign(profit) + 1]} shade-${1 + Math.round(3 * size)}`;
+    const hue = sign(profit) < 0 ? "lost" : part === "out_of_sample" && beats(t, base, part) ? "won" : "";
+    const shade = `${hue} shade-${1 + Math.round(3 * size)}`;
     const label = `${signed(Number(profit), places)}% with ${describe(t)}`;
     return (
       <button

@@ -1,4 +1,4 @@
-package control
+package caution_test
 
 import (
 	"strings"
@@ -7,6 +7,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
+	"hedgehog/strategy/caution"
 )
 
 func TestWarningsAboutThePriceBand(t *testing.T) {
@@ -15,13 +16,13 @@ func TestWarningsAboutThePriceBand(t *testing.T) {
 	for _, c := range []struct{ strategy, stopLoss, takeProfit, want string }{
 		{"grid", "0.05", "0.5", ""},
 		{"grid", "0", "0", ""},
-		{"grid", "0.15", "0.5", "set a --stop-loss below 10%."},
+		{"grid", "0.15", "0.5", "set a --stop-loss below 10%"},
 		{"grid", "0.05", "1.2", "at most 100% above"},
 		{"own@1", "0", "0", "at most 10% below"},
 		{"own@1", "0.05", "0", ""},
 	} {
 		book := strategy.Settings{Strategy: c.strategy, Status: strategy.On, Exits: strategy.Exits{StopLoss: number(c.stopLoss), TakeProfit: number(c.takeProfit)}}
-		got := strings.Join(bandWarnings(&rules, []strategy.Settings{book}, map[string]scriptNotes{"own@1": {stops: true}}), "\n")
+		got := strings.Join(caution.OutsideBand(&book, &rules, c.strategy == "own@1"), "\n")
 		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%+v: warnings %q", c, got)
 		}

@@ -1,4 +1,4 @@
-package control
+package caution
 
 import (
 	"fmt"
@@ -7,19 +7,21 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
-	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 )
 
-// earlyStopWarnings returns a warning for each stop of a book that a falling price reaches before some of the book's buy orders.
-// It knows the orders of built-in strategies only. symbol is empty for a basket that has not chosen any.
-func earlyStopWarnings(q *inquiry, subject, symbol string, b *strategy.Settings) (warnings []string) {
+// MarketSource returns a book's market. It is called only if one of the strategy's parameters is a price.
+type MarketSource func() (strategy.Market, error)
+
+// EarlyStops returns a warning for each stop of a book that a falling price reaches before some of the book's buy orders.
+// It knows the orders of built-in strategies only.
+func EarlyStops(b *strategy.Settings, source MarketSource) (warnings []string) {
 	trails := b.TrailingStop.Sign() > 0 && b.TrailingFrom.IsZero()
-	if !replicated.Spends(b) || b.StopLoss.IsZero() && !trails {
+	if b.StopLoss.IsZero() && !trails {
 		return nil
 	}
-	buys := plannedBuys(q, symbol, b)
+	buys := plannedBuys(b, source)
 	warn := func(name, flag string, stop decimal.Decimal, falls []decimal.Decimal) {
 		var idle, deepest decimal.Decimal
 		for i, fall := range falls {
@@ -29,9 +31,9 @@ func earlyStopWarnings(q *inquiry, subject, symbol string, b *strategy.Settings)
 			}
 		}
 		if idle.Sign() > 0 {
-			warnings = append(warnings, fmt.Sprintf("%s: the %s of %s%% sells before the price reaches buy orders for %s of the budget of %s. "+
-				"Place the orders closer together, or accept a larger loss with --%s %d%%.",
-				subject, name, stop.Shift(2), human.RoundMoney(idle), human.RoundMoney(b.Budget), flag, deepest.Shift(2).Round(1).IntPart()+1))
+			warnings = append(warnings, fmt.Sprintf("the %s of %s%% sells before the price reaches buy orders for %s of the budget of %s. "+
+				"Place the orders closer together, or accept a larger loss with --%s %d%%",
+				name, stop.Shift(2), human.RoundMoney(idle), human.RoundMoney(b.Budget), flag, deepest.Shift(2).Round(1).IntPart()+1))
 		}
 	}
 	belowAverage, belowFirst := fallsTo(buys)
@@ -42,6 +44,27 @@ func earlyStopWarnings(q *inquiry, subject, symbol string, b *strategy.Settings)
 		warn("trailing stop", "trailing-stop", b.TrailingStop, belowFirst)
 	}
 	return warnings
+}
+
+// DistantOrders returns a warning if the risk limit on the distance refuses some of the buy orders with which a book begins. It knows
+// the orders of built-in strategies only. A limit of 0 is none.
+func DistantOrders(b *strategy.Settings, limit decimal.Decimal, source MarketSource) []string {
+	if limit.IsZero() {
+		return nil
+	}
+	buys := plannedBuys(b, source)
+	_, belowFirst := fallsTo(buys)
+	var refused decimal.Decimal
+	for i, fall := range belowFirst {
+		if fall.GreaterThan(limit) {
+			refused = refused.Add(buys[i].Spend)
+		}
+	}
+	if refused.IsZero() {
+		return nil
+	}
+	return []string{fmt.Sprintf("the distance limit of %s%% refuses buy orders for %s of the budget of %s until the price is nearer. "+
+		"Place the orders closer together", limit.Shift(2), human.RoundMoney(refused), human.RoundMoney(b.Budget))}
 }
 
 // fallsTo returns how far each order is below the average price of the first position when a falling price reaches it, and below
@@ -63,7 +86,7 @@ func fallsTo(buys []strategy.TargetOrder) (belowAverage, belowFirst []decimal.De
 
 // plannedBuys returns the buy orders with which a built-in strategy begins, the highest first. It returns none for invalid
 // settings, which other checks report.
-func plannedBuys(q *inquiry, symbol string, b *strategy.Settings) []strategy.TargetOrder {
+func plannedBuys(b *strategy.Settings, source MarketSource) []strategy.TargetOrder {
 	definition, err := builtin.Find(b.Strategy)
 	if err != nil || definition.Series != nil { // those buy once
 		return nil
@@ -72,7 +95,7 @@ func plannedBuys(q *inquiry, symbol string, b *strategy.Settings) []strategy.Tar
 	market := strategy.Market{Price: decimal.New(1_000_003, -6)}
 	market.Symbol.Filters.TickSize = decimal.New(1, -6)
 	if slices.ContainsFunc(definition.Params, func(p strategy.Param) bool { return p.Unit == strategy.Price && b.Params[p.Name].Sign() > 0 }) {
-		if market, err = q.market(symbol); err != nil || market.Price.IsZero() {
+		if market, err = source(); err != nil || market.Price.IsZero() {
 			return nil
 		}
 	}

@@ -1,0 +1,98 @@
+package backtest_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"strings"
+	"testing"
+
+	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/data/optimize"
+)
+
+// dcaSearch returns a command line that optimizes dca under the name mine, and the flag for its data directory.
+func dcaSearch(t *testing.T, seed uint64, flags string) (line, dir string) {
+	t.Helper()
+	dir = " --data-dir " + t.TempDir()
+	file := fallingHours(t, rand.New(rand.NewPCG(seed, 1)), "AAAUSDT")
+	return "optimize AAAUSDT --strategy dca --name mine --file " + file + dir + " " + flags, dir
+}
+
+func TestAnOptimizationBeginsWithItsVerdict(t *testing.T) {
+	seen := make(map[string]bool)
+	for seed := range uint64(12) {
+		line, dir := dcaSearch(t, seed, "--param deviation=0.5%,2% --param profit_target=0.5%,3%")
+		var report optimize.Report
+		text, _ := mustRunLine(t, line+" --json")
+		commandtest.MustDecode(t, text, &report)
+		w := report.Windows[0]
+		lead := w.Trials[0].Out.ProfitShare.Sub(w.Base.Out.ProfitShare).Shift(2).Round(2)
+		word := map[int]string{1: "better", -1: "worse"}[lead.Sign()]
+		if word == "" {
+			continue
+		}
+		seen[word] = true
+		want := fmt.Sprintf(`^On unseen data, the best settings did %s than the current ones by %s %% [^.]* luck is %.1f %%\. optimization mine`,
+			word, lead.Abs().StringFixed(2), 100**w.Luck)
+		wantMatches(t, onTerminal(t, line), want)
+		wantMatches(t, onTerminal(t, "optimize show mine"+dir), want)
+	}
+	if len(seen) != 2 {
+		t.Errorf("verdicts %v, want both", seen)
+	}
+}
+
+func TestReturnsOfAnOptimizationStandUnderTheirTitles(t *testing.T) {
+	for _, flags := range []string{
+		"--param safety_orders=3,4,5,6",
+		"--param deviation=1%,2% --param profit_target=1%,2% --objective drawdown_adjusted",
+		"--param deviation=1%,2% --param profit_target=1%,2% --param safety_orders=3,5",
+	} {
+		line, _ := dcaSearch(t, 1, flags)
+		var report optimize.Report
+		text, _ := mustRunLine(t, line+" --json")
+		commandtest.MustDecode(t, text, &report)
+		text = onTerminal(t, line)
+		_, table, _ := strings.Cut(text, "\nRANK")
+		rows := strings.Split("RANK"+table, "\n")
+		in, out := strings.Index(rows[0], "IN SAMPLE"), strings.Index(rows[0], "OUT OF SAMPLE")
+		for i, trial := range report.Windows[0].Trials {
+			row := rows[i+1]
+			inSample := strings.Index(row, trial.In.ProfitShare.Shift(2).StringFixed(2)+" %")
+			outOfSample := strings.LastIndex(row[:min(len(row), out+10)], trial.Out.ProfitShare.Shift(2).StringFixed(2)+" %")
+			if len(row) > 80 || inSample != in || outOfSample != out {
+				t.Fatalf("%s: row %d of\n%s", flags, i+1, text)
+			}
+		}
+		wantMatches(t, text, "% current ", "% holding ")
+	}
+}
+
+func TestAnOptimizationNamesASettingWithoutEffect(t *testing.T) {
+	line, dir := dcaSearch(t, 1, "--param take_profit=4%:8%:3 --param deviation=1.5%,2%")
+	for _, command := range []string{line, line + " --json", line + " --csv", "optimize show mine" + dir} {
+		text, notes := mustRunLine(t, command)
+		wantMatches(t, text+notes, "varying take_profit had no effect.* since dca sells first.*--set profit_target")
+		if strings.Contains(text+notes, "varying deviation") {
+			t.Errorf("%s: the deviation has an effect:\n%s%s", command, text, notes)
+		}
+	}
+}
+
+func TestTheBestSettingsGetTheWarningsOfAStart(t *testing.T) {
+	const prefix = "with the best settings, the "
+	for flags, want := range map[string]string{
+		"--stop-loss 2%":                           "stop-loss of 2% sells before the price reaches buy orders",
+		"--trailing-stop 0.1% --brake 0":           "trailing stop of 0.1% is nearer than the fees",
+		"--take-profit 9%":                         "take-profit of 9% has no effect",
+		"--set deviation=5% --set safety_orders=5": "distance limit of 50% refuses buy orders", // 5 + 7.5 + 11.25 + 16.9 + 25.3 = 66 %
+		"": "",
+	} {
+		line, _ := dcaSearch(t, 1, "--param profit_target=1%,2% "+flags)
+		text, _ := mustRunLine(t, line)
+		if regexp.MustCompile(prefix+want).MatchString(text) == (want == "") {
+			t.Errorf("%q: want %q in\n%s", flags, want, text)
+		}
+	}
+}

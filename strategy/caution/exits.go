@@ -1,0 +1,50 @@
+package caution
+
+import (
+	"fmt"
+	"slices"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human/phrase"
+	"hedgehog/strategy"
+)
+
+// NearStops returns a warning for each stop of a book that is nearer than the fees of a purchase and a sale.
+func NearStops(b *strategy.Settings, fee decimal.Decimal) (warnings []string) {
+	fees := fee.Add(fee)
+	warn := func(name string, distance decimal.Decimal) {
+		if distance.Sign() > 0 && distance.LessThan(fees) && b.ExitsApply() {
+			warnings = append(warnings, fmt.Sprintf("the %s of %s%% is nearer than the fees of a round trip, %s%%, "+
+				"so it sells at the smallest move. "+phrase.DidYouMean+" %s%%?", name, distance.Shift(2), fees.Shift(2), distance.Shift(4)))
+		}
+	}
+	warn("stop-loss", b.StopLoss)
+	warn("trailing stop", b.TrailingStop)
+	return warnings
+}
+
+// narrowBand is the distance to the lower end of the price band below which the stops of scripts are likely to be outside.
+var narrowBand = decimal.New(5, -1)
+
+// OutsideBand returns a warning for each exit that is outside the exchange's price band at the time of a purchase. ownStops
+// reports whether the book's script sets stops.
+func OutsideBand(b *strategy.Settings, rules *exchange.Symbol, ownStops bool) (warnings []string) {
+	if !b.ExitsApply() {
+		return nil
+	}
+	one := decimal.New(1, 0)
+	below, above := one.Sub(rules.LowestStop(one)), rules.Filters.AskMultiplierUp.Sub(one)
+	scriptMayExceed := b.StopLoss.IsZero() && ownStops && below.LessThan(narrowBand)
+	if b.StopLoss.GreaterThan(below) || scriptMayExceed {
+		warnings = append(warnings, fmt.Sprintf("the exchange accepts stop orders at most %s%% below the price. While a stop of %s is lower, "+
+			"only the node watches it, so it does not sell while no node runs. To avoid that, set a --stop-loss below %[1]s%%",
+			below.Shift(2), b.Book))
+	}
+	tooHigh := func(s strategy.ProfitStep) bool { return s.Profit.GreaterThan(above) }
+	if above.Sign() > 0 && (b.TakeProfit.GreaterThan(above) || slices.ContainsFunc(b.TakeProfitTable, tooHigh)) {
+		warnings = append(warnings, fmt.Sprintf("the exchange accepts sell orders at most %s%% above the price, so the node watches the "+
+			"take-profit of %s. It does not sell while no node runs", above.Shift(2), b.Book))
+	}
+	return warnings
+}
