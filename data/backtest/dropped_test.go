@@ -17,12 +17,13 @@ func TestNotedPurchaseAfterASaleVanishedSilently(t *testing.T) {
 timeframe, warmup = "1m", 2
 def decide(m):
     wanted = 1 if m.close[-1] > 0.55 else 0
-    sales = [sell(lot = n) for n in m.lots if n != wanted]
+    sales = [sell(lot = n) for n in m.lots if n == 1 - wanted]
     if sales:
         return sales
     if %s:
         m.memory["bought"] = %s
         return buy(spend = 40, lot = wanted)
+    return buy(spend = 10, price = 0.3, lot = 7)  # another purchase does not replace it
 `
 	var trades []exchange.Trade
 	for i := range int64(40) {

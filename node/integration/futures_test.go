@@ -393,7 +393,8 @@ func marginIsCountedOnce(r *problemRun) {
 	overview, err := r.nodes["n1"].Overview(r.t.Context())
 	r.must(err)
 	r.wantFigures("free for the limits", "899.75", overview.Assets[0].Free)
-	r.request("POST /symbols/start", `{"symbols":["XRPUSDT.P"],"book":"own","trading":{"budget":"1001"}}`, http.StatusBadRequest)
+	// Nine tenths of this budget are just above the wallet.
+	r.request("POST /symbols/start", `{"symbols":["XRPUSDT.P"],"book":"own","trading":{"budget":"1111"}}`, http.StatusBadRequest)
 }
 
 // fundingMeetsAReversal reverses a portfolio's position between a full hour and its payment, and closes it after the next one.

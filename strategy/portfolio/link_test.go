@@ -387,6 +387,9 @@ func TestPositionsThatTheOrderOfArrivalHasDecided(t *testing.T) {
 					got++
 				}
 			}
+			if c.DecidedByArrival(&portfolio.Record{}, c.records) {
+				t.Errorf("%s in %s: a signal without symbols counts", name, symbol)
+			}
 			if got != test.want {
 				t.Errorf("%s in %s: %d signals, want %d: %+v", name, symbol, got, test.want, c.records)
 			}
