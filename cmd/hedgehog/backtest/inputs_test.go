@@ -135,7 +135,11 @@ func TestTheWalletWasShownAsTheBudget(t *testing.T) {
 func TestTheVerdictScrolledAway(t *testing.T) {
 	line := "backtest AAAUSDT --strategy trend --set minutes=15 --max-age 90m --latency 1s --trailing-from 1% --file " +
 		fallingHours(t, rand.New(rand.NewPCG(1, 1)), "AAAUSDT")
-	text := onTerminal(t, line)
+	page := tempFile(t, "report.html", "")
+	text := onTerminal(t, line+" --html "+page)
+	if n := strings.Count(strings.ToLower(mustRead(t, page)), ">warning<"); n < 3 {
+		t.Errorf("the page has %d rows with a warning, want one for each", n)
+	}
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	wantMatches(t, strings.Join(lines[len(lines)-23:], "\n"), `HOLD profit \S+ USDT .* This result is invalid.* needs candles of 15 minutes`)
 	wantMatches(t, text, "estimated from candles .* equity .* Warning for")

@@ -198,7 +198,12 @@ func pipedWarnings(r *load.Request, b *load.Backtest, results []backtest.Result)
 		return nil
 	}
 	if !b.Ranks() {
-		return slices.Compact(backtest.JoinedWarnings(results))
+		for _, warning := range backtest.JoinedWarnings(results) {
+			if !slices.Contains(notes, warning) { // a symbol's strategies can have the same
+				notes = append(notes, warning)
+			}
+		}
+		return notes
 	}
 	if warnings := backtest.JoinedWarnings(results); len(warnings) > 0 {
 		notes = append(notes, warnings[0])
