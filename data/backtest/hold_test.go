@@ -98,7 +98,8 @@ func TestPortfolioThatBuysOnceHasTheDrawdownOfBuyAndHold(t *testing.T) {
 	if own := p.MaxDrawdownShare.InexactFloat64(); want < 0.3 || math.Abs(own-want) > 1e-3 {
 		t.Errorf("the strategy has a drawdown of %v, and a plain computation %v", own, want)
 	}
-	if p.Sharpe.Sub(*p.BuyAndHoldSharpe).Abs().GreaterThan(d("0.02")) || p.ProfitShare.Sub(p.BuyAndHoldShare).Abs().GreaterThan(d("0.001")) {
+	sharpeGap, returnGap := p.Sharpe.Sub(*p.BuyAndHoldSharpe).Abs(), p.ProfitShare.Sub(p.BuyAndHoldShare).Abs()
+	if sharpeGap.GreaterThan(d("0.02")) || returnGap.GreaterThan(d("0.001")) {
 		t.Errorf("Sharpe ratios %s and %s, returns %s and %s", p.Sharpe, p.BuyAndHoldSharpe, p.ProfitShare, p.BuyAndHoldShare)
 	}
 }
@@ -143,7 +144,10 @@ func TestBuyAndHoldKeepsACrashWhileAMemberWaitsForLong(t *testing.T) {
 			trades[i].Price = trades[1999].Price + exchange.Units(i%7)*1e6
 		}
 	}
-	tasks := []backtest.Task{buyOnceTask(t, names[0], inBatchesOf(4096, symbols[0])), buyOnceTask(t, names[1], inBatchesOf(4096, symbols[1]))}
+	var tasks []backtest.Task
+	for i, name := range names {
+		tasks = append(tasks, buyOnceTask(t, name, inBatchesOf(4096, symbols[i])))
+	}
 	p, err := backtest.RunBasket(t.Context(), backtest.GivenBasket(names, "USDT", 1, d("1000")), decimal.Zero, tasks)
 	if err != nil {
 		t.Fatal(err)

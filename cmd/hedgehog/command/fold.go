@@ -32,8 +32,11 @@ func Fold(text string, width int) string {
 	return strings.Join(lines, "\n")
 }
 
+// maxIndent returns how far the rest of a broken line can be indented.
+func maxIndent(width int) int { return width * 3 / 5 }
+
 func foldLine(line string, width int) string {
-	label := labelPattern.FindString(ansi.Truncate(line, width*3/5, ""))
+	label := labelPattern.FindString(ansi.Truncate(line, maxIndent(width), ""))
 	indent := ansi.StringWidth(label)
 	var lines []string
 	current := ""

@@ -11,7 +11,7 @@ import (
 )
 
 // Layout says how a table gives way on a terminal that is too narrow. It names columns by their titles. Other columns
-// are always shown, so do not name one that can show a stop or a problem.
+// are always shown, so do not name one that can show a stop or a problem. With the zero value, any column can be wrapped.
 type Layout struct {
 	// Minor columns are hidden first, in this order.
 	Minor []string
@@ -22,6 +22,8 @@ type Layout struct {
 	// Major columns are hidden last, in this order.
 	Major []string
 }
+
+func (l Layout) isZero() bool { return len(l.Minor)+len(l.Text)+len(l.Major) == 0 }
 
 const columnGap = 2
 
@@ -83,7 +85,7 @@ func (l Layout) columns(rows [][]string) []column {
 	columns := make([]column, len(rows[0]))
 	for i, title := range rows[0] {
 		title = strings.TrimSpace(title)
-		columns[i] = column{title: title, text: slices.Contains(l.Text, title), names: i == 0 && l.Names}
+		columns[i] = column{title: title, text: l.isZero() || slices.Contains(l.Text, title), names: i == 0 && l.Names}
 		for _, row := range rows {
 			columns[i].cells = append(columns[i].cells, row[i])
 		}
@@ -152,8 +154,8 @@ func rowLines(columns []column, widths []int, row int) (lines []string) {
 	return lines
 }
 
-// phrase matches a command, which is never broken since users copy it, or else a stop with its price, or a word.
-var phrase = regexp.MustCompile(`('[^']*'\S*|(?:sudo )?hedgehog (?:[^,]|,\S)*\S)|stop \d\S*|\S+`)
+// phrase matches a command, which is never broken since users copy it, or else a stop with its price, a percentage, or a word.
+var phrase = regexp.MustCompile(`('[^']*'\S*|(?:sudo )?hedgehog (?:[^,]|,\S)*\S)|stop \d\S*|\S*\d %\S*|\S+`)
 
 // wrap breaks a text that is wider than the width after each semicolon, and between words.
 func wrap(text string, width int) (lines []string) {

@@ -78,3 +78,30 @@ func TestTextWithoutATableStaysOnATerminal(t *testing.T) {
 		t.Errorf("got %q, %v", out.String(), err)
 	}
 }
+
+func TestRowsWithoutALayoutKeepTheirColumns(t *testing.T) {
+	for name, test := range map[string]struct{ rows, want string }{
+		"a text in the middle is wrapped": {
+			"ID\tREASON\tSUM\n1\tthe exchange has refused this order\t12.5\n",
+			"ID  REASON                  SUM\n1   the exchange has        12.5\n    refused this order\n",
+		},
+		"figures become records": {
+			"OPEN\tHIGH\tLOW\n0.0000012345\t0.0000023456\t0.0000011111\n",
+			"OPEN  0.0000012345\nHIGH  0.0000023456\nLOW   0.0000011111\n\n",
+		},
+		"a short row has empty cells": {
+			"OPEN\tHIGH\tLOW\n0.0000012345\t0.0000023456\t0.0000011111\n0.2\t0.3\n",
+			"OPEN  0.0000012345\nHIGH  0.0000023456\nLOW   0.0000011111\n\nOPEN  0.2\nHIGH  0.3\n\n",
+		},
+		"a wide row of a list has its cells one below the other": {
+			"data-dir\t/var/lib/hedgehog\tthe command line\nhttp\t:8080\tdefault\n",
+			"data-dir  /var/lib/hedgehog\n          the command line\nhttp      :8080  default\n",
+		},
+	} {
+		out := &command.Screen{Width: 32}
+		err := command.Write(out, false, nil, func(w io.Writer) { _, _ = io.WriteString(w, test.rows) })
+		if err != nil || out.String() != test.want {
+			t.Errorf("%s: %v, got\n%s\nwant\n%s", name, err, out, test.want)
+		}
+	}
+}

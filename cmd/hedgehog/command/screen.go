@@ -5,13 +5,10 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 
-	"github.com/charmbracelet/x/ansi"
 	"github.com/charmbracelet/x/term"
 
-	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 )
 
@@ -39,7 +36,7 @@ func Width(w io.Writer) int {
 	}
 }
 
-// UseLayout sets the layout of the table whose titles are written next. Without one, only the last column is wrapped.
+// UseLayout sets the layout of the table whose titles are written next. Without one, no column is hidden.
 // Use it only in commands that change nothing, since users repeat them to see hidden columns.
 func UseLayout(w io.Writer, l Layout) {
 	if s, ok := w.(*Screen); ok && s.layouts != nil {
@@ -83,49 +80,6 @@ func fitted(text func(io.Writer), width int) string {
 	}
 	writeFitted(out, rows, in.layouts[start])
 	return out.String() + in.code
-}
-
-func writeFitted(out *Screen, rows [][]string, l Layout) {
-	if len(rows) == 0 {
-		return
-	}
-	if slices.ContainsFunc(rows, func(row []string) bool { return len(row) != len(rows[0]) }) { // it has no columns to fit
-		var aligned strings.Builder
-		_ = Write(&aligned, false, nil, func(w io.Writer) { // a Builder never fails
-			for _, row := range rows {
-				_, _ = fmt.Fprintln(w, strings.Join(row, "\t"))
-			}
-		})
-		out.WriteString(Fold(aligned.String(), out.Width))
-		return
-	}
-	titled := len(l.Minor)+len(l.Text)+len(l.Major) > 0
-	if !titled {
-		l.Text = []string{strings.TrimSpace(rows[0][len(rows[0])-1])}
-	}
-	lines, hidden := l.Fit(rows, out.Width)
-	if titled && slices.ContainsFunc(lines, func(line string) bool { return ansi.StringWidth(line) > out.Width }) {
-		writeRecords(out, rows, hidden)
-	} else {
-		out.WriteString(Fold(strings.Join(lines, "\n"), out.Width) + "\n")
-	}
-	if len(hidden) > 0 {
-		Sentence(out, "%s in a wider window, or with | cat", human.Count(len(hidden), "more column"))
-	}
-}
-
-// writeRecords writes each row as a list of titles and cells, for a table that does not fit even without its hidden columns.
-func writeRecords(out *Screen, rows [][]string, hidden []string) {
-	for _, row := range rows[1:] {
-		var record [][]string
-		for i, title := range rows[0] {
-			if row[i] != "" && !slices.Contains(hidden, title) {
-				record = append(record, []string{title, row[i]})
-			}
-		}
-		writeFitted(out, record, Layout{})
-		out.WriteString("\n")
-	}
 }
 
 // HidesCluster reports whether everyday commands leave out nodes and elections on a terminal: there is only one member, and

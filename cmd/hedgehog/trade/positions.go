@@ -156,7 +156,7 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 		Minor: minor,
 		Text:  []string{"STATE", "HELD", "ORDERS", "STOP-LOSS", profitTitle},
 		Names: true,
-		Major: []string{"ORDERS", "MARGIN", priceTitle},
+		Major: []string{"ORDERS", "MARGIN"},
 	})
 	row("POSITION", "STATE", "HELD", priceTitle, "VALUE", "MARGIN", "LIQUIDATION", "ORDERS", "STOP", "STOP-LOSS", profitTitle,
 		"OPENED", "CLOSED", "ENTRY NAME", "EXIT NAME")

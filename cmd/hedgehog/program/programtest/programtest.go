@@ -69,11 +69,18 @@ func RunOnTerminal(t testing.TB, typed string, args ...string) (output string, c
 // MustRunInWindow runs the program, which must succeed, on a terminal of the width. It returns the output with plain line ends.
 func MustRunInWindow(t testing.TB, width int, args ...string) string {
 	t.Helper()
-	output, code := runOnTerminal(t, &pty.Winsize{Rows: 24, Cols: uint16(width)}, "", args)
+	output, code := RunInWindow(t, width, args...)
 	if code != program.ExitOK {
 		t.Fatalf("hedgehog %s: exit code %d, output %q", strings.Join(args, " "), code, output)
 	}
-	return strings.ReplaceAll(output, "\r\n", "\n")
+	return output
+}
+
+// RunInWindow is MustRunInWindow for a program that may fail.
+func RunInWindow(t testing.TB, width int, args ...string) (output string, code int) {
+	t.Helper()
+	output, code = runOnTerminal(t, &pty.Winsize{Rows: 24, Cols: uint16(width)}, "", args)
+	return strings.ReplaceAll(output, "\r\n", "\n"), code
 }
 
 func runOnTerminal(t testing.TB, size *pty.Winsize, typed string, args []string) (output string, code int) {
