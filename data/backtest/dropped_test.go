@@ -28,7 +28,8 @@ def decide(m):
 	var trades []exchange.Trade
 	for i := range int64(40) {
 		price := exchange.Units(5e7 + i/20*1e7)
-		trades = append(trades, exchange.Trade{ID: i + 1, Time: exchange.Micros(1_599_999_000+i*20) * exchange.Second, Price: price, Quantity: 1e13})
+		at := exchange.Micros(1_599_999_000+i*20) * exchange.Second
+		trades = append(trades, exchange.Trade{ID: i + 1, Time: at, Price: price, Quantity: 1e13})
 	}
 	for name, test := range map[string]struct {
 		condition, note string

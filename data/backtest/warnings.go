@@ -11,6 +11,8 @@ type Warning struct {
 	// What it is about, such as late_start or stalled. Later releases can add kinds.
 	Kind    WarningKind `json:"kind"`
 	Message string      `json:"message"` // what has happened, and what to do about it
+	// Extent ranks warnings of one kind: the greater, the worse.
+	Extent int64 `json:"-"`
 }
 
 // WarningKind classifies a warning.
@@ -54,12 +56,12 @@ func (r *Result) SetWarnings(all []Warning) {
 
 // Warn adds a warning after the others, unless the message is empty.
 func (r *Result) Warn(kind WarningKind, message string) {
-	r.SetWarnings(slices.Concat(r.Warnings, []Warning{{kind, message}}))
+	r.SetWarnings(slices.Concat(r.Warnings, []Warning{{Kind: kind, Message: message}}))
 }
 
 // WarnFirst adds a warning before the others, unless the message is empty.
 func (r *Result) WarnFirst(kind WarningKind, message string) {
-	r.SetWarnings(slices.Concat([]Warning{{kind, message}}, r.Warnings))
+	r.SetWarnings(slices.Concat([]Warning{{Kind: kind, Message: message}}, r.Warnings))
 }
 
 // WarningOf returns the message of the first warning of a kind, or "".
@@ -96,7 +98,8 @@ func (r *run) addWarnings(out *Result) {
 	if c.Latency > 0 && c.latency() == 0 {
 		out.Warn(WarnLatency, "a latency shorter than a candle has no effect: test it on trades")
 	}
-	out.Warn(WarnStalled, r.stalled())
+	stalled, percent := r.stalled()
+	out.SetWarnings(append(out.Warnings, Warning{Kind: WarnStalled, Message: stalled, Extent: percent}))
 	out.Warn(WarnCut, r.cuts.warning())
 	out.Warn(WarnDropped, r.droppedWarning())
 	out.Warn(WarnLateStart, r.lateStart())
@@ -138,11 +141,11 @@ func JoinedWarnings(results []Result) (sentences []string) {
 	return sentences
 }
 
-// GroupedWarnings returns a line for each kind of warning that the results have. It has the message of the first, and counts and
+// GroupedWarnings returns a line for each kind of warning that the results have. It has the message of the worst, and counts and
 // names the others. Each setting without effect has its own line.
 func GroupedWarnings(results []Result) (lines []string) {
-	var firsts []Warning
-	var names [][]string // of the results with each of them
+	var worst []Warning
+	var names [][]string // of the results with each kind, that of the worst first
 	severalStrategies := slices.ContainsFunc(results, func(r Result) bool { return r.Settings.Strategy != results[0].Settings.Strategy })
 	for i := range results {
 		name := results[i].Symbol
@@ -150,15 +153,19 @@ func GroupedWarnings(results []Result) (lines []string) {
 			name += " " + results[i].Settings.Strategy
 		}
 		for _, w := range results[i].Warnings {
-			if at := slices.IndexFunc(firsts, w.repeats); at >= 0 {
-				names[at] = append(names[at], name)
-			} else {
-				firsts = append(firsts, w)
+			switch at := slices.IndexFunc(worst, w.repeats); {
+			case at < 0:
+				worst = append(worst, w)
 				names = append(names, []string{name})
+			case w.Extent > worst[at].Extent:
+				worst[at] = w
+				names[at] = slices.Insert(names[at], 0, name)
+			default:
+				names[at] = append(names[at], name)
 			}
 		}
 	}
-	for i, w := range firsts {
+	for i, w := range worst {
 		lines = append(lines, fmt.Sprintf("Warning for %s: %s.", names[i][0], w.Message)+Likewise(names[i][1:]))
 	}
 	return lines

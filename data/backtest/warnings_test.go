@@ -45,3 +45,14 @@ func TestRepeatedWarningsBecomeOneLine(t *testing.T) {
 		t.Errorf("got %q\nwant %q", got, want)
 	}
 }
+
+func TestMildestWarningStoodForWorseOnes(t *testing.T) {
+	results := []backtest.Result{{Symbol: "A"}, {Symbol: "B"}, {Symbol: "C"}}
+	for i, percent := range []int64{79, 100, 90} {
+		results[i].SetWarnings([]backtest.Warning{{Kind: backtest.WarnStalled, Message: "stalled", Extent: percent}})
+	}
+	want := []string{"Warning for B: stalled. Likewise for 2 more: A, C."}
+	if got := backtest.GroupedWarnings(results); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -52,9 +52,14 @@ func (v *review) addTo(r *Report) {
 	best := r.Windows[len(r.Windows)-1].Trials[0].Settings
 	varied := r.Varied()
 	for _, name := range varied {
-		if lowest, highest, ok := r.withoutEffect(name, varied); ok {
+		lowest, highest, ok := r.withoutEffect(name, varied)
+		if !ok {
+			continue
+		}
+		reason := v.reason(best, name, decimal.Min(lowest, value(&r.Base, name)), highest)
+		if reason != "" || r.comparesAll(name, varied) { // in a sample, another setting may mask it in the few pairs
 			warning := fmt.Sprintf("varying %s had no effect: trials that differ only in it have the same result", name)
-			r.Cautions = append(r.Cautions, warning+v.reason(best, name, decimal.Min(lowest, value(&r.Base, name)), highest))
+			r.Cautions = append(r.Cautions, warning+reason)
 		}
 	}
 	for _, m := range v.markets {
@@ -124,6 +129,22 @@ func (r *Report) withoutEffect(name string, varied []string) (lowest, highest de
 	}
 	lowest, highest = slices.MinFunc(tried, decimal.Decimal.Cmp), slices.MaxFunc(tried, decimal.Decimal.Cmp)
 	return lowest, highest, slices.ContainsFunc(compared, lowest.Equal) && slices.ContainsFunc(compared, highest.Equal)
+}
+
+// comparesAll reports whether each searched trial has a twin that differs only in a setting.
+func (r *Report) comparesAll(name string, varied []string) bool {
+	for _, w := range r.Windows {
+		count := make(map[string]int) // by the values of the other settings
+		for i := range w.Trials {
+			count[otherValues(&w.Trials[i].Settings, name, varied)]++
+		}
+		for i := range w.Trials {
+			if t := &w.Trials[i]; t != w.Base && count[otherValues(&t.Settings, name, varied)] < 2 {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // otherValues returns the values of the varied settings except one.

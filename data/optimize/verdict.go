@@ -25,6 +25,9 @@ func (r *Report) Verdict() (c Comparison, text string) {
 		return Unknown, "The best settings have an invalid result, so they cannot be compared with the current ones."
 	}
 	c, text = r.compare()
+	if c == Worse { // a small chance of luck must not reassure
+		return c, text + ", so keep the current ones; " + r.luckClause() + "."
+	}
 	return c, text + ", and " + r.luckClause() + "."
 }
 

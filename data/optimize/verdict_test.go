@@ -33,7 +33,7 @@ func TestVerdictComparesOutOfSample(t *testing.T) {
 		{[]optimize.Trial{trial(0, "0.002", "10", "0.02", flaw), trial(0, "0.003", "70", "0.05")}, optimize.Unknown, "no valid result"},
 		{[]optimize.Trial{trial(0, "0.003", "70", "0.05")}, optimize.Unknown, "no valid result"},
 		{[]optimize.Trial{current, trial(0, "0.003", "70", "0.05"), trial(1, "0.002", "10", "0.01"), trial(1, "0.003", "70", "-0.06")},
-			optimize.Worse, "by 4.00 % of the budget, and the chance that the best result in sample is luck is 12.5 to 50.0 %."},
+			optimize.Worse, "by 4.00 % of the budget, so keep the current ones; the chance that the best result in sample is luck is 12.5 to 50.0 %."},
 	} {
 		windows := []optimize.Window{{Split: exchange.Day, To: 2 * exchange.Day}, {Split: exchange.Day, To: 2 * exchange.Day}}
 		report := optimize.NewReport(optimize.Profit, base, windows[:1+len(test.trials)/4], test.trials, nil)

@@ -72,10 +72,12 @@ func startTightRun(t *testing.T, v setup, money int64, prices map[string]string)
 		switch {
 		case v.paper && v.okx:
 			at := okx.At(c.Exchange)
-			c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "paper-okx", at.RESTURL, at.StreamURL, at.APIURL
+			c.Exchange, c.APIURL = "paper-okx", at.APIURL
+			c.RESTURL, c.StreamURL = at.RESTURL, at.StreamURL
 		case v.paper:
 			at := binance.At(c.Exchange)
-			c.Exchange, c.RESTURL, c.StreamURL, c.APIURL = "paper", at.RESTURL, at.StreamURL, at.APIURL
+			c.Exchange, c.APIURL = "paper", at.APIURL
+			c.RESTURL, c.StreamURL = at.RESTURL, at.StreamURL
 		case v.okx:
 			c.Exchange = "okx+" + c.Exchange
 		}

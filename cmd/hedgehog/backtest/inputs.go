@@ -133,7 +133,7 @@ func changedLimits(c *backtest.Config) (changed []string) {
 	add(limits.PriceAge != defaults.PriceAge, "price age", limits.PriceAge)
 	add(c.Brake == nil && limits.BrakeAt() != defaults.BrakeAt(), "brake", limits.BrakeAt())
 	leverage := limits.LeverageAt(strategy.NoMoney)
-	add(c.Symbol.Perpetual() && leverage > 0, "leverage", leverage)
+	add(c.Symbol.Perpetual() && leverage < strategy.MaxLeverage, "leverage", leverage)
 	return changed
 }
 

@@ -118,6 +118,24 @@ func TestTheShortReportHidTheRiskLimits(t *testing.T) {
 	wantMatches(t, onTerminal(t, line+" --budget 900"), "Warning: the budget exceeds your risk limit .* fits. STRATEGY")
 }
 
+func TestTheShortReportInventedALimitOnLeverage(t *testing.T) {
+	text := onTerminal(t, "backtest BTCUSDT.P --strategy trend --leverage 2 --file "+fallingHours(t, rand.New(rand.NewPCG(1, 1)), "BTCUSDT.P"))
+	if strings.Contains(text, "Risk limits") {
+		t.Errorf("no limit is set:\n%s", text)
+	}
+}
+
+func TestTheTitlePairedStrategiesWithWrongBudgets(t *testing.T) {
+	dir, random := t.TempDir(), rand.New(rand.NewPCG(1, 1))
+	line := "backtest AAAUSDT BBBUSDT --data-dir " + dir
+	for symbol, stored := range map[string]string{"AAAUSDT": `"strategy":"grid","budget":"100"`, "BBBUSDT": `"strategy":"dca","budget":"200"`} {
+		change := replicated.SettingsChange{Symbols: []string{symbol}, Book: "own", Trading: json.RawMessage("{" + stored + "}")}
+		applyTo(t, dir, replicated.Command{Seed: []string{"AAAUSDT", "BBBUSDT"}}, replicated.Command{Settings: &change})
+		line += " --file " + fallingHours(t, random, symbol)
+	}
+	wantMatches(t, onTerminal(t, line), "grid, dca with budgets of 100, 200")
+}
+
 func TestTheWalletWasShownAsTheBudget(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	one := " --budget 237 --file " + fallingHours(t, random, "AAAUSDT")

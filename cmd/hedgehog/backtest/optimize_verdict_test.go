@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -66,6 +67,21 @@ func TestReturnsOfAnOptimizationStandUnderTheirTitles(t *testing.T) {
 			}
 		}
 		wantMatches(t, text, "% current ", "% holding ")
+	}
+}
+
+func TestASampleCalledAMaskedSettingIneffective(t *testing.T) {
+	const flags = "--param stop_loss=0.2%,3%,10%,30% --param max_age=3h,10d --brake 0"
+	whole, _ := dcaSearch(t, 1, flags)
+	lines := []string{whole}
+	for seed := range 8 {
+		line, _ := dcaSearch(t, 1, flags+" --method random --trials 4 --seed "+strconv.Itoa(seed+1))
+		lines = append(lines, line)
+	}
+	for _, line := range lines {
+		if text, notes := mustRunLine(t, line); strings.Contains(text+notes, "varying max_age") {
+			t.Errorf("%s: the max age has an effect:\n%s%s", line, text, notes)
+		}
 	}
 }
 

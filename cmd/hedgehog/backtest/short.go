@@ -26,7 +26,7 @@ func writeShort(w io.Writer, b *load.Backtest, p *backtest.Portfolio, notes []st
 	if first := &p.Results[0]; len(p.Results) == 1 && first.Settings.Budget.Equal(p.Wallet) && p.Followed == nil {
 		curve = first.Curve // it also has the prices
 	}
-	_ = report.Plot(w, curve, p.To) // Flush returns the error
+	_ = report.Plot(w, curve, p.To, command.Width(w)) // Flush returns the error
 	writeSentences(w, slices.Concat(report.Caveats(p, zone), backtest.GroupedWarnings(p.Results), b.LimitNotes()))
 	writeTable(w, report.Summary(p))
 	if len(p.Flaws) > 0 { // many flaws push the table's profit off the screen
@@ -39,6 +39,10 @@ func writeShort(w io.Writer, b *load.Backtest, p *backtest.Portfolio, notes []st
 
 func writeSentences(w io.Writer, sentences []string) {
 	for _, sentence := range sentences {
+		if strings.HasPrefix(sentence, " ") { // the screen folds it, and keeps its indent
+			_, _ = fmt.Fprintln(w, sentence) // Flush returns the error
+			continue
+		}
 		command.Sentence(w, "%s", sentence)
 	}
 }
@@ -52,8 +56,15 @@ func strategiesOf(b *load.Backtest) string {
 	for i := range b.Parts {
 		names = append(names, b.Parts[i].Settings.Strategy)
 	}
-	slices.Sort(names)
-	return strings.Join(slices.Compact(names), ", ")
+	if slices.Min(names) == slices.Max(names) {
+		return names[0]
+	}
+	hasOtherBudget := func(p load.Part) bool { return !p.Settings.Budget.Equal(b.Parts[0].Settings.Budget) }
+	if !slices.ContainsFunc(b.Parts, hasOtherBudget) { // otherwise each name belongs to a budget of fundsOf
+		slices.Sort(names)
+		names = slices.Compact(names)
+	}
+	return strings.Join(names, ", ")
 }
 
 // fundsOf names the budgets of a backtest, and its wallet if it has one.

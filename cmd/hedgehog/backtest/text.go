@@ -30,7 +30,7 @@ func writeFlaws(w io.Writer, flaws []backtest.Flaw) {
 func writePortfolio(w io.Writer, p backtest.Portfolio, notes []string, zone *time.Location) {
 	writeFlaws(w, p.Flaws)
 	fmt.Fprintf(w, "%s from %s to %s\n\n", report.PortfolioTitle(p), command.FormatTime(p.From, zone), command.FormatTime(p.To, zone))
-	_ = report.Plot(w, p.Curve, p.To) // Flush returns the error
+	_ = report.Plot(w, p.Curve, p.To, command.Width(w)) // Flush returns the error
 	fmt.Fprintln(w)
 	writeTable(w, report.PortfolioTable(p))
 	fmt.Fprintln(w)
@@ -45,7 +45,7 @@ func writePortfolio(w io.Writer, p backtest.Portfolio, notes []string, zone *tim
 func writeResult(w io.Writer, r backtest.Result, symbol exchange.Symbol, notes []string, zone *time.Location) {
 	writeFlaws(w, r.Flaws)
 	fmt.Fprintf(w, "%s from %s to %s\n\n", r.Symbol, command.FormatTime(r.From, zone), command.FormatTime(r.To, zone))
-	_ = report.Plot(w, r.Curve, r.To) // Flush returns the error
+	_ = report.Plot(w, r.Curve, r.To, command.Width(w)) // Flush returns the error
 	fmt.Fprintln(w)
 	quote := symbol.QuoteAsset
 	writeFigures(w, report.Figures(r, symbol, zone))

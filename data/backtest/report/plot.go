@@ -3,7 +3,9 @@ package report
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
@@ -11,20 +13,32 @@ import (
 )
 
 const (
-	plotWidth = 60 // characters
-	plotLines = 4  // of text for each curve
+	plotWidth      = 60 // characters
+	leastPlotWidth = 10 // in a narrow terminal
+	plotLines      = 4  // of text for each curve
 )
 
 // Plot draws the price and the equity of a run as text for a terminal. Each is scaled from its lowest to its
 // highest value. until is the time of the last trade. Plot leaves out the price if the points have none, and
-// writes nothing if there are no points.
-func Plot(w io.Writer, points []backtest.Point, until exchange.Micros) error {
+// writes nothing if there are no points. It fits lines of a width, unless that is 0.
+func Plot(w io.Writer, points []backtest.Point, until exchange.Micros, width int) error {
 	if len(points) == 0 {
 		return nil
 	}
+	isTooWide := func(line string) bool { return width > 0 && utf8.RuneCountInString(line) > width }
+	lines := plot(points, until, plotWidth)
+	for count := plotWidth - 1; count >= leastPlotWidth && slices.ContainsFunc(lines, isTooWide); count-- {
+		lines = plot(points, until, count)
+	}
+	_, err := io.WriteString(w, strings.Join(lines, "\n")+"\n")
+	return err
+}
+
+// plot returns the lines of a plot with a number of columns.
+func plot(points []backtest.Point, until exchange.Micros, count int) (lines []string) {
 	drawn := []curve{
-		{"price", columns(points, until, func(p backtest.Point) decimal.Decimal { return p.Close.Decimal() })},
-		{"equity", columns(points, until, func(p backtest.Point) decimal.Decimal { return p.Equity })},
+		{"price", columns(points, until, count, func(p backtest.Point) decimal.Decimal { return p.Close.Decimal() })},
+		{"equity", columns(points, until, count, func(p backtest.Point) decimal.Decimal { return p.Equity })},
 	}
 	if points[0].Close == 0 {
 		drawn = drawn[1:]
@@ -35,13 +49,9 @@ func Plot(w io.Writer, points []backtest.Point, until exchange.Micros) error {
 		width = max(width, len(level(low)), len(level(high)))
 	}
 	for _, c := range drawn {
-		for _, line := range c.area(width) {
-			if _, err := io.WriteString(w, line+"\n"); err != nil {
-				return err
-			}
-		}
+		lines = append(lines, c.area(width)...)
 	}
-	return nil
+	return lines
 }
 
 // curve is a curve of the plot, with a value for each column.
@@ -56,13 +66,13 @@ func (c curve) bounds() (low, high decimal.Decimal) {
 
 // columns returns a value for each column: that of the latest point that started before the end of the
 // column. Columns without trades therefore repeat the previous value.
-func columns(points []backtest.Point, until exchange.Micros, value func(backtest.Point) decimal.Decimal) []decimal.Decimal {
+func columns(points []backtest.Point, until exchange.Micros, count int, value func(backtest.Point) decimal.Decimal) []decimal.Decimal {
 	first := points[0].Time
 	span := max(1, until-first)
-	all := make([]decimal.Decimal, plotWidth)
+	all := make([]decimal.Decimal, count)
 	i := 0
 	for c := range all {
-		end := first + exchange.Micros(float64(span)*float64(c+1)/plotWidth)
+		end := first + exchange.Micros(float64(span)*float64(c+1)/float64(count))
 		for i+1 < len(points) && points[i+1].Time <= end {
 			i++
 		}

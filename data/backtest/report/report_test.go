@@ -199,7 +199,7 @@ func TestFillsAtSameTimeAreMerged(t *testing.T) {
 func TestPlotHasFixedSize(t *testing.T) {
 	p := mustRun(t, walk(5000))
 	var out strings.Builder
-	if err := report.Plot(&out, p.Result.Curve, p.Result.To); err != nil {
+	if err := report.Plot(&out, p.Result.Curve, p.Result.To, 0); err != nil {
 		t.Fatal(err)
 	}
 	lines := strings.Split(strings.TrimSuffix(out.String(), "\n"), "\n")
@@ -213,7 +213,7 @@ func TestPlotHasFixedSize(t *testing.T) {
 		}
 	}
 	out.Reset()
-	if err := report.Plot(&out, nil, 0); err != nil || out.Len() > 0 {
+	if err := report.Plot(&out, nil, 0, 0); err != nil || out.Len() > 0 {
 		t.Errorf("without points it writes %q, %v", out.String(), err)
 	}
 }
@@ -224,7 +224,7 @@ func TestPlotFollowsValues(t *testing.T) {
 		return backtest.Point{Time: noon + exchange.Micros(minute)*60_000_000, Close: exchange.Units(price * 1e8), Equity: d("7")}
 	}
 	var out strings.Builder
-	if err := report.Plot(&out, []backtest.Point{point(0, 1), point(30, 2), point(45, 4)}, noon+3600_000_000); err != nil {
+	if err := report.Plot(&out, []backtest.Point{point(0, 1), point(30, 2), point(45, 4)}, noon+3600_000_000, 0); err != nil {
 		t.Fatal(err)
 	}
 	want := "" +
@@ -372,4 +372,19 @@ func BenchmarkHTML(b *testing.B) {
 		}
 	}
 	b.ReportMetric(float64(out.Len()), "bytes")
+}
+
+func TestPlotWasFoldedInANarrowTerminal(t *testing.T) {
+	var out strings.Builder
+	points := []backtest.Point{{Time: noon, Close: 1e8}, {Time: noon + exchange.Minute, Close: 2e8}}
+	if err := report.Plot(&out, points, noon+exchange.Hour, 50); err != nil {
+		t.Fatal(err)
+	}
+	widest := 0
+	for line := range strings.SplitSeq(out.String(), "\n") {
+		widest = max(widest, len([]rune(line)))
+	}
+	if widest != 50 {
+		t.Errorf("the widest line has %d columns, want 50:\n%s", widest, &out)
+	}
 }

@@ -116,7 +116,10 @@ func TestCashFlowsOfPerpetuals(t *testing.T) {
 			want: strings.Replace(all, " 2:0.3", "", 1), warning: "lacks the funding of XRPUSDT.P",
 		},
 		"exit without any record of its entry": {
-			then: func(a *perpetualAccount) { a.p.Orders, a.p.Payments, a.updates = nil, nil, a.updates[4:] },
+			then: func(a *perpetualAccount) {
+				a.p.Orders, a.p.Payments = nil, nil
+				a.updates = a.updates[4:]
+			},
 			want: "5:-1.3", warning: "do not add up to whole positions",
 		},
 		"user reverses": {

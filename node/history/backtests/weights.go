@@ -40,7 +40,8 @@ func runWeights(ctx context.Context, env worker.Env[struct{}], s load.Setup) (ou
 	if s.Parts[0].Symbol.Perpetual() {
 		out.Notes = append(out.Notes, s.PerpetualNote())
 	}
-	warnings := slices.Concat(backtest.GroupedWarnings(p.Results), report.ShortHistories(p.Results), report.Caveats(&p, time.UTC), s.GapNotes())
+	warnings := slices.Concat(backtest.GroupedWarnings(p.Results), report.ShortHistories(p.Results),
+		report.Caveats(&p, time.UTC), s.GapNotes())
 	out.Notes = slices.Insert(s.WithOrigin(append(out.Notes, warnings...)), 0, s.LimitNotes()...)
 	for _, point := range p.Curve {
 		out.Curve = append(out.Curve, api.ValuePoint{TimeUS: point.Time, Value: point.Equity.InexactFloat64()})

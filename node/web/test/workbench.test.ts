@@ -46,6 +46,7 @@ test("warnings are shown one by one, also those of a backtest that an earlier re
   const warnings = warning.split("; ").map((message) => ({ kind: "any", message }));
   for (const result of [{ warning, warnings }, { warning }])
     expect(caveatsOf(result as Result, []).warnings).toEqual(["It started late.", "It could not buy."]);
+  expect(caveatsOf({ warning: "2 started late; in A, it did" } as Result, []).warnings).toHaveLength(1);
 });
 
 test("the candles that a comparison lacks are read from the node's error, or from its chart", () => {
