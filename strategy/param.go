@@ -78,6 +78,10 @@ type Param struct {
 	// The names of the values from 0 on, if it is a choice, such as false and true. A change of settings can have them in
 	// place of the numbers.
 	Choices []string `json:"choices,omitempty"`
+	// Optional marks a parameter that results and saved searches leave out while it has its default.
+	Optional bool `json:"-"`
+	// SearchHigh takes the place of High in a search without a range, unless it is 0.
+	SearchHigh decimal.Decimal `json:"-"`
 }
 
 // Check returns an error that names the parameter if v is not a valid value.
@@ -111,9 +115,7 @@ func (p Params) Int(name string) int { return int(p[name].IntPart()) }
 func (d *Definition) Complete(given Params) (Params, error) {
 	all := make(Params, len(d.Params))
 	var errs []error
-	var list strings.Builder
 	for _, p := range d.Params {
-		fmt.Fprintf(&list, "\n  %s: %s", p.Name, p.Help)
 		v, ok := given[p.Name]
 		if !ok {
 			v = p.Default
@@ -124,10 +126,30 @@ func (d *Definition) Complete(given Params) (Params, error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if _, ok := all[name]; !ok {
-			errs = append(errs, fmt.Errorf("strategy %s has no parameter %.50q: want one of%s", d.Name, name, &list))
+			errs = append(errs, fmt.Errorf("strategy %s has no parameter %.50q: want one of%s", d.Name, name, d.listParams()))
 		}
 	}
 	return all, errors.Join(errs...)
+}
+
+// listParams returns a line for each parameter, with its help.
+func (d *Definition) listParams() string {
+	var list strings.Builder
+	for _, p := range d.Params {
+		fmt.Fprintf(&list, "\n  %s: %s", p.Name, p.Help)
+	}
+	return list.String()
+}
+
+// WithoutUnused returns a copy of the values without the optional parameters that have their defaults.
+func (d *Definition) WithoutUnused(values Params) Params {
+	used := maps.Clone(values)
+	for _, p := range d.Params {
+		if p.Optional && values[p.Name].Equal(p.Default) {
+			delete(used, p.Name)
+		}
+	}
+	return used
 }
 
 // StartValue returns the value of the parameter in a new book that does not set it.

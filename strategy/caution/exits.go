@@ -20,7 +20,9 @@ func NearStops(b *strategy.Settings, fee decimal.Decimal) (warnings []string) {
 		}
 	}
 	warn("stop-loss", b.StopLoss)
-	warn("trailing stop", b.TrailingStop)
+	if b.TrailingFrom.IsZero() {
+		warn("trailing stop", b.TrailingStop)
+	}
 	return warnings
 }
 

@@ -9,6 +9,7 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/builtin/dca"
 )
 
 // MarketSource returns a book's market. It is called only if one of the strategy's parameters is a price.
@@ -17,7 +18,7 @@ type MarketSource func() (strategy.Market, error)
 // EarlyStops returns a warning for each stop of a book that a falling price reaches before some of the book's buy orders.
 // It knows the orders of built-in strategies only.
 func EarlyStops(b *strategy.Settings, source MarketSource) (warnings []string) {
-	trails := b.TrailingStop.Sign() > 0 && b.TrailingFrom.IsZero()
+	trails := b.TrailingStop.Sign() > 0 && b.TrailingFrom.IsZero() && !dca.MeansTrail(b)
 	if b.StopLoss.IsZero() && !trails {
 		return nil
 	}
@@ -88,7 +89,7 @@ func fallsTo(buys []strategy.TargetOrder) (belowAverage, belowFirst []decimal.De
 // settings, which other checks report.
 func plannedBuys(b *strategy.Settings, source MarketSource) []strategy.TargetOrder {
 	definition, err := builtin.Find(b.Strategy)
-	if err != nil || definition.Series != nil { // those buy once
+	if err != nil || definition.AtMarket { // those buy once
 		return nil
 	}
 	// Unless a parameter is a price, any market gives the same distances. As in a real one, levels are rounded down to ticks.
@@ -99,7 +100,7 @@ func plannedBuys(b *strategy.Settings, source MarketSource) []strategy.TargetOrd
 			return nil
 		}
 	}
-	instance, err := definition.Instance(*b, market)
+	instance, err := definition.Instance(dca.AtOnce(*b), market)
 	if err != nil {
 		return nil
 	}
