@@ -34,7 +34,7 @@ func TestUpgradedClusterDoesNotWaitForAMemberThatIsDown(t *testing.T) {
 	m := &Member{gossip: fixedGossip{}}
 	m.state.Store(&cluster.State{Members: map[string]cluster.Member{"n2": {}}})
 	m.version.Store(int64(next))
-	if err := m.checkKnown(next); err != nil {
+	if err := m.CheckKnown(next); err != nil {
 		t.Error(err)
 	}
 }
@@ -57,7 +57,7 @@ func TestNewCommandsWaitForTheOldestMember(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			m := &Member{gossip: fixedGossip{members: test.members}}
 			m.state.Store(&cluster.State{Members: map[string]cluster.Member{"n1": {}, "n2": {}}})
-			err := m.checkKnown(test.version)
+			err := m.CheckKnown(test.version)
 			if allowed := test.older == ""; allowed != (err == nil) || !allowed && (!errors.Is(err, replicated.ErrOlderPeer) || !strings.Contains(err.Error(), "upgrade node "+test.older)) {
 				t.Errorf("got %v, want an error about %q", err, test.older)
 			}

@@ -20,7 +20,9 @@ func (st *Settings) ResolveChange(ctx context.Context, change json.RawMessage, b
 	if err != nil || len(change) == 0 {
 		return change, err
 	}
-	change = withoutEcho(withoutEchoedBudget(change, books))
+	if change, err = st.resolveAdditions(withoutEcho(withoutEchoedBudget(change, books)), books); err != nil {
+		return nil, err
+	}
 	var declared []json.RawMessage
 	changed := false
 	for _, before := range books {

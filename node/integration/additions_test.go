@@ -1,0 +1,79 @@
+package integration_test
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"testing"
+	"time"
+
+	"hedgehog/cluster/gossip"
+	"hedgehog/node/api"
+	"hedgehog/node/member"
+	"hedgehog/strategy"
+)
+
+// previousRelease makes a node announce strategy.Oldest.
+type previousRelease struct{ member.Gossip }
+
+func (g previousRelease) SetMeta(m gossip.Meta) error {
+	m.Commands = int(strategy.Oldest)
+	return g.Gossip.SetMeta(m)
+}
+
+func TestNewParametersWaitForTheLastNode(t *testing.T) {
+	withScriptsInVirtualTime(t, func(t *testing.T) {
+		c := startCluster(t, newExchangeWithPast(t, "ETHUSDT", "SOLUSDT"))
+		open := c.env.OpenGossip
+		c.env.OpenGossip = func(config gossip.Config, log *slog.Logger) (member.Gossip, error) {
+			config.Meta.Commands = int(strategy.Oldest)
+			g, err := open(config, log)
+			return previousRelease{g}, err
+		}
+		c.startAll("old")
+		c.env.OpenGossip = open
+		c.dirs["n1"] = t.TempDir()
+		c.start("n1")
+		c.waitForNodes(2)
+		r := &problemRun{faultyCluster: &faultyCluster{testCluster: c}}
+
+		requests := [][2]string{
+			{"POST /symbols/start", `{"symbols":["ETHUSDT"],"trading":{"strategy":"dca","budget":"900","params":{%s}}}`},
+			{"POST /symbols/start", `{"symbols":["ETHUSDT"],"dry_run":true,"trading":{"params":{%s}}}`},
+			{"PATCH /symbols/ETHUSDT", `{"trading":{"params":{%s}}}`},
+			{"POST /baskets/deals/start", `{"symbols":["SOLUSDT"],"trading":{"strategy":"dca","budget":"900","params":{%s}}}`},
+			{"PATCH /baskets/deals", `{"trading":{"params":{%s}}}`},
+		}
+		const defaults = `"trail":"0","first_scale":"1","rsi_below":"0","rsi_period":"14","rsi_minutes":"15",` +
+			`"safety_orders":"20","step_scale":"1","volume_scale":"1"`
+		additions := map[string]string{
+			"trail": `"trail":"0.002"`, "first_scale": `"first_scale":"2"`, "rsi_below": `"rsi_below":"30"`,
+			"safety_orders above 20": `"safety_orders":"21"`,
+		}
+		for _, request := range requests {
+			r.request(request[0], fmt.Sprintf(request[1], defaults), http.StatusOK)
+			for name, param := range additions {
+				answer := r.request(request[0], fmt.Sprintf(request[1], param), http.StatusConflict)
+				wantTexts(t, string(answer), name+" is new in this release", "upgrade node old")
+			}
+		}
+		for _, symbol := range []string{"ETHUSDT", "SOLUSDT"} {
+			s, err := c.nodes["n1"].Symbol(t.Context(), symbol)
+			if err != nil || len(s.Books) != 1 || len(s.Books[0].Params) != 3 {
+				t.Fatalf("%s has %+v, %v; want only the three released parameters", symbol, s.Books, err)
+			}
+		}
+		const script = "timeframe, warmup = '1m', 2\ntrail_by = param('trail', 0.1, low = 0.0, high = 1.0)\nentry, exit = close < trail_by, False"
+		c.nodes["n1"].mustAddScript(t, api.NewScript{Name: "mine", Source: script})
+		r.request("PATCH /symbols/ETHUSDT", `{"book":"mine","trading":{"params":{"trail":"0.002"}}}`, http.StatusOK)
+		r.request("PATCH /symbols/ETHUSDT", `{"book":"mine","remove_book":true}`, http.StatusOK)
+
+		c.stop("old")
+		c.start("old") // with this release
+		c.waitForNodes(2)
+		time.Sleep(10 * time.Second)
+		for _, request := range requests {
+			r.request(request[0], fmt.Sprintf(request[1], additions["trail"]), http.StatusOK)
+		}
+	})
+}
