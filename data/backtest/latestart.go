@@ -31,26 +31,27 @@ func (r *run) noteWarmUp() {
 	}
 }
 
-// lateStart returns a warning if the strategy has made its first decision late or never, or "".
-func (r *run) lateStart() string {
+// lateStart returns a warning if the strategy has made its first decision late or never, or "". percent is the part of the period
+// that it has missed.
+func (r *run) lateStart() (warning string, percent int64) {
 	if r.incidents.lateOther != "" {
-		return r.incidents.lateOther
+		return r.incidents.lateOther, 100
 	}
 	if missing := r.book.Candles().Missing(); len(missing) > 0 {
 		return fmt.Sprintf("the strategy has decided nothing: it needs %s of %s first, more than the trades have",
-			human.Count(missing[0].Count, "candle"), human.Count(missing[0].Minutes, "minute"))
+			human.Count(missing[0].Count, "candle"), human.Count(missing[0].Minutes, "minute")), 100
 	}
 	s := r.waited.series
-	percent := int64(100 * (r.waited.end - r.first.Time) / max(r.feed.last.Time-r.first.Time, 1))
+	percent = int64(100 * (r.waited.end - r.first.Time) / max(r.feed.last.Time-r.first.Time, 1))
 	if s.Count <= 1 || percent < latePercent { // every strategy on candles waits for one
-		return ""
+		return "", percent
 	}
 	needed := human.Count(s.Count, "candle") + " of " + strategy.TimeframeName(s.Minutes)
 	if !r.waited.own {
 		needed += " in " + s.Symbol
 	}
 	return fmt.Sprintf("the first decision came at %s, after a warm-up of %s, so the strategy missed %d %% of the period that "+
-		"buy and hold covers: start at that time, or get candles from before the start", minute(r.waited.end), needed, percent)
+		"buy and hold covers: start at that time, or get candles from before the start", minute(r.waited.end), needed, percent), percent
 }
 
 // LateStart returns the first warning of the kind WarnLateStart, or "". Among several results, it names the symbol and counts them.

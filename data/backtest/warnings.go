@@ -59,6 +59,12 @@ func (r *Result) Warn(kind WarningKind, message string) {
 	r.SetWarnings(slices.Concat(r.Warnings, []Warning{{Kind: kind, Message: message}}))
 }
 
+// warnRanked is Warn for a function that also returns the warning's Extent.
+func (r *Result) warnRanked(kind WarningKind, describe func() (string, int64)) {
+	message, extent := describe()
+	r.SetWarnings(slices.Concat(r.Warnings, []Warning{{Kind: kind, Message: message, Extent: extent}}))
+}
+
 // WarnFirst adds a warning before the others, unless the message is empty.
 func (r *Result) WarnFirst(kind WarningKind, message string) {
 	r.SetWarnings(slices.Concat([]Warning{{Kind: kind, Message: message}}, r.Warnings))
@@ -98,11 +104,10 @@ func (r *run) addWarnings(out *Result) {
 	if c.Latency > 0 && c.latency() == 0 {
 		out.Warn(WarnLatency, "a latency shorter than a candle has no effect: test it on trades")
 	}
-	stalled, percent := r.stalled()
-	out.SetWarnings(append(out.Warnings, Warning{Kind: WarnStalled, Message: stalled, Extent: percent}))
-	out.Warn(WarnCut, r.cuts.warning())
-	out.Warn(WarnDropped, r.droppedWarning())
-	out.Warn(WarnLateStart, r.lateStart())
+	out.warnRanked(WarnStalled, r.stalled)
+	out.warnRanked(WarnCut, func() (string, int64) { return r.cuts.warning(), int64(r.cuts.count) })
+	out.warnRanked(WarnDropped, func() (string, int64) { return r.droppedWarning(), int64(r.dropped) })
+	out.warnRanked(WarnLateStart, r.lateStart)
 	for _, message := range c.Definition.Ineffective(&c.Settings, r.ledger.perpetual, c.Commission, "") {
 		out.Warn(WarnIneffective, message)
 	}

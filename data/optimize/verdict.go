@@ -15,7 +15,7 @@ const (
 	Better  Comparison = "better"
 	Worse   Comparison = "worse"
 	Same    Comparison = "same"
-	Unknown Comparison = "unknown" // one of the two has no valid result
+	Unknown Comparison = "unknown" // one of the two has no valid result, or their budgets differ too much
 )
 
 // Verdict compares the best settings with the base settings out of sample, in all windows together. text is one sentence, which
@@ -41,6 +41,10 @@ func (r *Report) compare() (Comparison, string) {
 	}
 	best, base, _ := r.OutOfSample()
 	lead := best.Sub(base).Shift(2).Round(2)
+	disagree := r.profitLead().Sign()*lead.Sign() < 0
+	if disagree && r.variesBudget() {
+		return Unknown, "The best settings have another budget, so on unseen data their return and their profit disagree on which are better"
+	}
 	const differs = "On unseen data, the best settings did %s than the current ones by %s %% of the budget"
 	switch lead.Sign() {
 	case 1:
@@ -50,6 +54,18 @@ func (r *Report) compare() (Comparison, string) {
 	default:
 		return Same, "On unseen data, the best settings did no better than the current ones"
 	}
+}
+
+// profitLead returns how much more than the base settings the best ones have earned out of sample.
+func (r *Report) profitLead() (lead decimal.Decimal) {
+	for _, w := range r.Windows {
+		lead = lead.Add(w.Trials[0].Out.Profit).Sub(w.Base.Out.Profit)
+	}
+	return lead
+}
+
+func (r *Report) variesBudget() bool {
+	return slices.ContainsFunc(r.Windows, func(w WindowReport) bool { return !w.Trials[0].Settings.Budget.Equal(r.Base.Budget) })
 }
 
 // luckClause gives the Luck of the window, or the range of that of several.

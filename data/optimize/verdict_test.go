@@ -20,6 +20,9 @@ func TestVerdictComparesOutOfSample(t *testing.T) {
 			In: optimize.Figures{Profit: d(in), Cycles: 50}, Out: optimize.Figures{ProfitShare: d(out), Flaws: flaws}}
 	}
 	current, flaw := trial(0, "0.002", "10", "0.02"), backtest.Flaw{Kind: backtest.Brake}
+	small, large := trial(0, "0.003", "70", "0.09"), current
+	small.Settings.Budget, small.Out.Profit = d("20"), d("1.8")
+	large.Out.Profit = d("20")
 	for _, test := range []struct {
 		trials []optimize.Trial
 		want   optimize.Comparison
@@ -31,6 +34,7 @@ func TestVerdictComparesOutOfSample(t *testing.T) {
 		{[]optimize.Trial{current, trial(0, "0.003", "5", "0.09")}, optimize.Same, "No settings ranked above"},
 		{[]optimize.Trial{current, trial(0, "0.003", "70", "0.05", flaw)}, optimize.Unknown, "invalid result"},
 		{[]optimize.Trial{trial(0, "0.002", "10", "0.02", flaw), trial(0, "0.003", "70", "0.05")}, optimize.Unknown, "no valid result"},
+		{[]optimize.Trial{large, small}, optimize.Unknown, "another budget"},
 		{[]optimize.Trial{trial(0, "0.003", "70", "0.05")}, optimize.Unknown, "no valid result"},
 		{[]optimize.Trial{current, trial(0, "0.003", "70", "0.05"), trial(1, "0.002", "10", "0.01"), trial(1, "0.003", "70", "-0.06")},
 			optimize.Worse, "by 4.00 % of the budget, so keep the current ones; the chance that the best result in sample is luck is 12.5 to 50.0 %."},

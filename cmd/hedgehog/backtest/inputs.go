@@ -29,6 +29,9 @@ func untypedInputs(r *load.Request, b *load.Backtest) (notes []string) {
 		if flags := inheritedFlags(&b.Tasks[i].Config, r.Strategies[i%len(r.Strategies)]); len(flags) > 0 {
 			source := fmt.Sprintf("Settings from the strategy %s of %s in the database:", p.Settings.Book, p.Symbol.Name)
 			notes = append(notes, source, "  "+strings.Join(flags, " "))
+			if name := p.Settings.Strategy; b.Tasks[i].Config.Definition.Digest != "" && slices.Contains(flags, "--strategy "+name) {
+				notes = append(notes, fmt.Sprintf("That script is in the database too: 'hedgehog strategy show %s' prints it.", name))
+			}
 		}
 	}
 	if r.Commission == nil {

@@ -128,12 +128,28 @@ func TestTheShortReportInventedALimitOnLeverage(t *testing.T) {
 func TestTheTitlePairedStrategiesWithWrongBudgets(t *testing.T) {
 	dir, random := t.TempDir(), rand.New(rand.NewPCG(1, 1))
 	line := "backtest AAAUSDT BBBUSDT --data-dir " + dir
+	commands := []replicated.Command{{Seed: []string{"AAAUSDT", "BBBUSDT"}}}
 	for symbol, stored := range map[string]string{"AAAUSDT": `"strategy":"grid","budget":"100"`, "BBBUSDT": `"strategy":"dca","budget":"200"`} {
 		change := replicated.SettingsChange{Symbols: []string{symbol}, Book: "own", Trading: json.RawMessage("{" + stored + "}")}
-		applyTo(t, dir, replicated.Command{Seed: []string{"AAAUSDT", "BBBUSDT"}}, replicated.Command{Settings: &change})
+		commands = append(commands, replicated.Command{Settings: &change})
 		line += " --file " + fallingHours(t, random, symbol)
 	}
+	applyTo(t, dir, commands...)
 	wantMatches(t, onTerminal(t, line), "grid, dca with budgets of 100, 200")
+}
+
+func TestAnOptimizationOfABasketHidItsSlots(t *testing.T) {
+	dir, random := " --data-dir "+t.TempDir(), rand.New(rand.NewPCG(1, 1))
+	files := " --file " + fallingHours(t, random, "AAAUSDT") + " --file " + fallingHours(t, random, "BBBUSDT")
+	search := "optimize AAAUSDT BBBUSDT --strategy dca --hold 1 --param deviation=1%,2% --name mine"
+	for _, line := range []string{search + files + dir, "optimize show mine" + dir} {
+		wantMatches(t, onTerminal(t, line), "share the budget in 1 slot")
+	}
+}
+
+func TestTheMildestLateStartStoodForAWorseOne(t *testing.T) {
+	line := "backtest AAAUSDT --strategy reversion,trend --file " + fallingHours(t, rand.New(rand.NewPCG(1, 1)), "AAAUSDT")
+	wantMatches(t, onTerminal(t, line), "Warning for AAAUSDT trend: the strategy has decided nothing.* Likewise")
 }
 
 func TestTheWalletWasShownAsTheBudget(t *testing.T) {

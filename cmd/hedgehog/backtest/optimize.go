@@ -171,6 +171,7 @@ func runOptimize(c *cli.Context) (err error) {
 	}
 	noteRounding(c.App.ErrWriter, b.Parts)
 	o.Source, o.Wallet = settingsSource(&b.Parts[0]), r.Wallet
+	o.hold = r.Hold
 	o.data, o.generated, o.Gaps = sourceOf(c), b.Generated, b.Gaps
 	o.candles = b.Parts[0].Source.Minutes > 0
 	return o.print(c, s.top)

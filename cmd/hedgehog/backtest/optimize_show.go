@@ -134,7 +134,7 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 	report.Warnings = slices.Insert(report.Warnings, 0, definition.Warnings()...)
 	return &outcome{
 		Study: name, Symbol: study.Symbol, Trades: definition.AllTrades(), Kept: len(trials),
-		Choices: definition.Choices, Wallet: definition.Wallet, Report: report, Source: "the last run",
+		Choices: definition.Choices, Wallet: definition.Wallet, hold: definition.Hold, Report: report, Source: "the last run",
 		generated: hasGeneratedPrices(c, definition), candles: definition.CandleMinutes > 0,
 	}, nil
 }

@@ -30,6 +30,7 @@ type outcome struct {
 	Choices choices `json:"choices,omitempty"`
 	// Wallet, if it is not 0, is the amount of which the shares are fractions.
 	Wallet decimal.Decimal `json:"wallet,omitzero"`
+	hold   int             // the slots of a basket, or 0
 	optimize.Report
 	incomplete
 	data      string // where the market data is from; empty for a saved optimization
@@ -88,6 +89,9 @@ func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 			_, _ = fmt.Fprintln(w, "data:", o.data)
 		}
 		fmt.Fprintf(w, "current settings, from %s: %s\n", o.Source, settingsText(&o.Base, o.Choices))
+		if o.hold > 0 {
+			command.Sentence(w, "basket: the symbols share the budget in %s", human.Count(o.hold, "slot"))
+		}
 		if !o.Wallet.IsZero() {
 			fmt.Fprintf(w, "wallet: %s, which counts as the budget in all percentages\n", o.Wallet)
 		}
