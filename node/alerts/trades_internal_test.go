@@ -116,6 +116,26 @@ func TestTradesHavePriceProfitAndReason(t *testing.T) {
 	})
 }
 
+func TestAWinOfATrailingStopIsNotCalledAStopLoss(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		defer w.leadFor()() // the default kinds
+		win, loss := closed(1, "0.6", strategy.ExitTrailingStop), closed(2, "0.45", strategy.ExitTrailingStop)
+		win.Trailing, loss.Trailing = true, true
+		w.store(win, loss)
+		time.Sleep(time.Hour)
+		got := strings.Join(w.all(), "\n")
+		for _, want := range []string{"TRAILING STOP XRPUSDT/grid/1: sold 40 at 0.6, bought at 0.5, profit +4.00", "STOP-LOSS XRPUSDT/grid/2"} {
+			if !strings.Contains(got, want) {
+				t.Errorf("messages %q lack %q", got, want)
+			}
+		}
+		if summary := summaryLines([]trade{exitOf(win), exitOf(loss)}, nil)[0]; !strings.Contains(summary, "2 exits (1 by stop-loss)") {
+			t.Errorf("summary %q", summary)
+		}
+	})
+}
+
 func TestStopLossNamesOnlyWhatTheStopHasSold(t *testing.T) {
 	p := closed(3, "0.45", strategy.ExitStopLoss)
 	stop, partial := &p.Orders[1], filled("partial", exchange.Sell, "0.6")
