@@ -63,7 +63,7 @@ func TestBacktestsShareWallet(t *testing.T) {
 		t.Errorf("a backtest advises a deposit: %s", reason)
 	}
 	p = mustRunPortfolio(t, "150", tasks...)
-	const want = "the account left too little money, which cut 1 purchase by more than a tenth"
+	const want = "the backtest's own account left too little money, which cut 1 purchase by more than a tenth"
 	if cut := p.Results[0]; !cut.TakerVolume.Equal(d("50")) || cut.Warning != want || !strings.Contains(backtest.Cut(p.Results), want) {
 		t.Errorf("the later trades buy for %s with the warning %q, want 50 and %q", cut.TakerVolume, cut.Warning, want)
 	}

@@ -146,7 +146,8 @@ func TestResultSaysWhatHasCutPurchases(t *testing.T) {
 		want                  string
 	}{
 		{"a tenth", "900", "0", 1e8, ""},
-		{"small losses, from the twelfth purchase", "1000", "0", 0.99e8, "the account left too little money, which cut 9 purchases by more than a tenth"},
+		{"small losses, from the twelfth purchase", "1000", "0", 0.99e8,
+			"the backtest's own account left too little money, which cut 9 purchases by more than a tenth"},
 		{"a reserve", "1000", "200", 1e8, `the risk limit "reserve" left too little money, which cut 20 purchases by more than a tenth`},
 	} {
 		task := dailyLoss(t, tt.sale)

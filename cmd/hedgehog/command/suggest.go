@@ -11,6 +11,9 @@ import (
 	"hedgehog/node/api/hints"
 )
 
+// NothingYet is the advice for an empty list of orders or positions. A strategy may have been started, and not have bought yet.
+const NothingYet = "if a strategy runs, hedgehog why SYMBOL says what it waits for; to start one: hedgehog trade start SYMBOL"
+
 // riskySwitches are the flags that make a command do more than it does without them.
 var riskySwitches = []string{"sell", "yes", "force", "all", "unverified"}
 

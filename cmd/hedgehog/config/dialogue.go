@@ -143,12 +143,13 @@ func menu(question string, options []string) string {
 	return question + ": " + strings.Join(numbered, ", ")
 }
 
-// optionIndex returns the index of the option whose number is the answer, or -1.
+// optionIndex returns the index of the option whose number or name is the answer, or -1. "y" and "n" stand for yes and no.
 func optionIndex(options []string, answer string) int {
 	if n, err := strconv.Atoi(answer); err == nil && n >= 1 && n <= len(options) {
 		return n - 1
 	}
-	return -1
+	name := cmp.Or(map[string]string{"y": "yes", "n": "no"}[strings.ToLower(answer)], answer)
+	return slices.IndexFunc(options, func(option string) bool { return strings.EqualFold(option, name) })
 }
 
 // market is an exchange as users know it, with the values of the setting "exchange" that belong to it.

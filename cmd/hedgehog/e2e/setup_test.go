@@ -54,7 +54,8 @@ func (s *services) goLive(ts *terminals, exchange, symbol string, account []turn
 	before := filesBelow(s.t, ts.home, setupFiles)
 	turns := slices.Concat([]turn{{"PAPER.*chat 42.*Change", "1"}, {"Exchange", ""}, {"Money", "3"}}, account, liveLimits)
 	d = s.setup(ts, turns...)
-	d.answer(turn{"limits stay.*brake 20.*archives.*1 open position.*Type REAL MONEY", "yes"}, turn{"or no to quit.*Type", "no"})
+	d.answer(turn{"limits stay.*20 losing trades within an hour.*archives.*1 open position.*Type REAL MONEY", "yes"},
+		turn{"or no to quit.*Type", "no"})
 	d.finish(1, "nothing was changed")
 	if !maps.Equal(filesBelow(s.t, ts.home, setupFiles), before) {
 		s.t.Fatal("files have changed without a confirmation")

@@ -29,7 +29,7 @@ func OrdersCommand() *cli.Command {
 				return node.OrdersPage(c.Context, symbol, c.Bool("open"), limit, page)
 			},
 			none: func(string) string {
-				return "no orders found; to start trading: hedgehog trade start SYMBOL"
+				return "no orders found; " + command.NothingYet
 			},
 			header: []any{"TIME", "SYMBOL", "SIDE", "PRICE", "QUANTITY", "FILLED", "STATUS", "ORDER", "CLIENT ORDER"},
 			layout: command.Layout{Minor: []string{"CLIENT ORDER", "ORDER"}, Text: []string{"PRICE"}, Major: []string{"FILLED", "TIME"}},

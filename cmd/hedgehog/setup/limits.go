@@ -66,15 +66,14 @@ func (s *setup) askLimits() {
 	if s.exchange().RealFutures() {
 		s.askLeverage(l)
 	}
-	if s.newAccount {
-		s.Sayf("  These limits stay, and 'hedgehog limits set' changes them: %s.", l.others(s.before.Limits))
+	if others := l.others(s.before.Limits); s.newAccount && len(others) > 0 {
+		s.Sayf("  These limits stay, and 'hedgehog limits set' changes them:\n  - %s", strings.Join(others, "\n  - "))
 	}
 	s.limits = l
 }
 
 // others describes the limits that are set, besides these.
-func (l *limits) others(all strategy.Limits) string {
-	var texts []string
+func (l *limits) others(all strategy.Limits) (texts []string) {
 	add := func(name string, value any) {
 		if text := fmt.Sprint(value); text != "0" {
 			texts = append(texts, name+" "+text)
@@ -92,8 +91,16 @@ func (l *limits) others(all strategy.Limits) string {
 	}
 	add("positions", all.Positions)
 	add("orders per minute", all.OrdersPerMinute)
-	distance := all.Distance.Mul(decimal.New(100, 0))
-	return strings.Join(append(texts, fmt.Sprintf("distance %s%%, price age %s, brake %d", distance, all.PriceAge, all.BrakeAt())), ", ")
+	if all.Distance.Sign() > 0 {
+		texts = append(texts, fmt.Sprintf("no buy order more than %s%% from the price", all.Distance.Shift(2)))
+	}
+	if all.PriceAge > 0 {
+		texts = append(texts, fmt.Sprintf("no purchase if the last price is older than %s", all.PriceAge))
+	}
+	if all.BrakeAt() > 0 {
+		texts = append(texts, fmt.Sprintf("a strategy stops buying after %d losing trades within an hour", all.BrakeAt()))
+	}
+	return texts
 }
 
 // quoteAssets returns the sorted assets with which the account can buy. It returns none for generated prices.

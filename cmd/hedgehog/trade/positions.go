@@ -67,9 +67,9 @@ func writePage(w io.Writer, positions []*api.Position, all bool, page api.Page, 
 	case len(positions) > 0:
 		writePositions(w, positions, zone)
 	case !all:
-		fmt.Fprintln(w, "there are no open positions; --all shows closed ones; to start trading: hedgehog trade start SYMBOL")
+		fmt.Fprintln(w, "there are no open positions; --all shows closed ones; "+command.NothingYet)
 	case page == api.Page{}:
-		fmt.Fprintln(w, "there are no positions; to start trading: hedgehog trade start SYMBOL")
+		fmt.Fprintln(w, "there are no positions; "+command.NothingYet)
 	default:
 		fmt.Fprintln(w, "there are no older entries")
 	}
