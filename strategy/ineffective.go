@@ -2,6 +2,7 @@ package strategy
 
 import (
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange/decimal"
 )
@@ -11,15 +12,16 @@ import (
 func (d *Definition) Ineffective(s *Settings, perpetual bool, fee decimal.Decimal, command string) (warnings []string) {
 	defaults, leverage := DefaultSettings(""), s.EntryLeverage()
 	lastStep := len(s.TakeProfitTable) - 1
-	preceded := d.precededExit(s, fee, command)
+	rival, remedy := d.rivalExit(s, fee, command)
+	trailIsBehind := s.TakeProfit.Sign() > 0 && s.TrailingFrom.GreaterThan(s.TakeProfit)
 	for _, rule := range [...]struct {
 		applies bool
 		warning string
 	}{
-		{preceded != "", preceded},
+		{rival != "", rival},
 		{s.TrailingFrom.Sign() > 0 && s.TrailingStop.IsZero(),
 			"trailing_from has no effect without a trailing stop: set its distance with --trailing-stop"},
-		{s.TrailingStop.Sign() > 0 && s.TakeProfit.Sign() > 0 && s.TrailingFrom.GreaterThan(s.TakeProfit),
+		{s.TrailingStop.Sign() > 0 && trailIsBehind && !remedy.RemovesTakeProfit,
 			"trailing_stop has no effect, since the take-profit sells before it starts: set --trailing-from below --take-profit"},
 		{s.MaxAge > 0 && lastStep >= 0 && s.TakeProfitTable[lastStep].Age >= s.MaxAge,
 			"the last step of the take-profit has no effect, since max_age sells before it begins: raise --max-age"},
@@ -43,6 +45,22 @@ func (d *Definition) Ineffective(s *Settings, perpetual bool, fee decimal.Decima
 	} {
 		if rule.applies {
 			warnings = append(warnings, rule.warning)
+		}
+	}
+	return append(warnings, d.idleParams(s.Params)...)
+}
+
+// idleParams returns a warning for each parameter without effect that does not have its default.
+func (d *Definition) idleParams(given Params) (warnings []string) {
+	if d.IdleParams == nil {
+		return nil
+	}
+	names, advice := d.IdleParams(given)
+	for _, p := range d.Params {
+		value, isSet := given[p.Name]
+		isChanged := isSet && !value.Equal(p.Default)
+		if isChanged && slices.Contains(names, p.Name) {
+			warnings = append(warnings, fmt.Sprintf("%s %s has no effect %s", p.Name, p.Unit.typed(value), advice))
 		}
 	}
 	return warnings

@@ -2,9 +2,7 @@ package integration_test
 
 import (
 	"fmt"
-	"math"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -94,50 +92,6 @@ func checkSafetyOrders(t *testing.T, trading []byte) {
 		form.Purchases[i].Filled = true
 		if fmt.Sprint(position.Purchases) != fmt.Sprint(form.Purchases) {
 			t.Errorf("the position has %v, want %v", position.Purchases, form.Purchases)
-		}
-	}
-}
-
-// The price falls until the strategy buys, rises to 5 % above that purchase, and falls again.
-func TestTheAdviceForAnExitWithoutEffectLeadsToThatExit(t *testing.T) {
-	advice := regexp.MustCompile(`sells first.*'hedgehog trade settings XRPUSDT --book (\w+) --set (\w+)=(\S+)'`)
-	gains := map[string]float64{`"take_profit":"3%"`: 1.03, `"trailing_from":"3%","trailing_stop":"1%"`: 1.05 * 0.99}
-	for _, name := range []string{"dca", "grid", "naive"} {
-		for exit, gain := range gains {
-			t.Run(name+" "+exit, func(t *testing.T) {
-				inVirtualTime(t, func(t *testing.T) {
-					m := newFallingMarket(t)
-					m.trade(t, 1, "2")
-					n := startNode(t, func(c *node.Config) { c.Exchange = m.url })
-					change := api.Change{Book: name, Streaming: ptr(true)}
-					change.Trading = fmt.Appendf(nil, `{"strategy":%q,"status":"on","budget":"500",%s}`, name, exit)
-					advised := func() []string {
-						changed, err := n.Change(t.Context(), "XRPUSDT", change)
-						if err != nil {
-							t.Fatal(err)
-						}
-						return advice.FindStringSubmatch(strings.Join(changed.Warnings, "\n"))
-					}
-					command := advised()
-					if command == nil {
-						t.Fatal("the start gives no advice")
-					}
-					change = api.Change{Book: command[1], Trading: fmt.Appendf(nil, `{"params":{%q:%q}}`, command[2], command[3])}
-					if again := advised(); again != nil {
-						t.Errorf("the warning stays: %s", again[0])
-					}
-					waitForStream(t, n)
-					down := func() float64 { return 0.9995 }
-					m.move(t, time.Second, down, func() bool { return m.paid > 0 })
-					bought := m.entries(sim.JournalFill, exchange.Buy)[0].Price.InexactFloat64()
-					m.move(t, time.Second, func() float64 { return 1.0005 }, func() bool { return m.price > 1.05*bought })
-					m.move(t, time.Second, down, func() bool { return m.sold != 0 })
-					sold := m.entries(sim.JournalFill, exchange.Sell)[0].Price.InexactFloat64()
-					if math.Abs(sold/bought-gain) > 0.0015 {
-						t.Errorf("bought at %v and sold at %v, want %v", bought, sold, bought*gain)
-					}
-				})
-			})
 		}
 	}
 }

@@ -38,6 +38,12 @@ func Find(name string) (*strategy.Definition, error) {
 	return nil, fmt.Errorf("strategy %.50q: want one of %s", name, strings.Join(names, ", "))
 }
 
+// TrailsProfit reports whether a book's strategy has a trailing take-profit, which leaves no sell order at its target.
+func TrailsProfit(b *strategy.Settings) bool {
+	definition, err := Find(b.Strategy)
+	return err == nil && definition.Trails(b)
+}
+
 // Unit returns the unit of a strategy's parameter. Those of scripts are numbers.
 func Unit(name, param string) strategy.Unit {
 	if d, err := Find(name); err == nil {

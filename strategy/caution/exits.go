@@ -8,9 +8,11 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human/phrase"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
 )
 
-// NearStops returns a warning for each stop of a book that is nearer than the fees of a purchase and a sale.
+// NearStops returns a warning for each stop of a book that is nearer than the fees of a purchase and a sale. A trailing stop with
+// a start gets one if its first sale would lose.
 func NearStops(b *strategy.Settings, fee decimal.Decimal) (warnings []string) {
 	fees := fee.Add(fee)
 	warn := func(name string, distance decimal.Decimal) {
@@ -20,10 +22,41 @@ func NearStops(b *strategy.Settings, fee decimal.Decimal) (warnings []string) {
 		}
 	}
 	warn("stop-loss", b.StopLoss)
-	if b.TrailingFrom.IsZero() {
+	if b.TrailingFrom.Sign() > 0 {
+		return append(warnings, losingTrail(b, fee)...)
+	}
+	if !meansTrail(b) {
 		warn("trailing stop", b.TrailingStop)
 	}
 	return warnings
+}
+
+// losingTrail returns a warning if a trailing stop loses after fees when the price turns where it starts.
+func losingTrail(b *strategy.Settings, fee decimal.Decimal) []string {
+	one := decimal.New(1, 0)
+	received := one.Sub(fee)
+	atStart := one.Add(b.TrailingFrom).Mul(received).Mul(received) // what a sale there brings, as a multiple of the cost
+	loses := b.TrailingStop.Sign() > 0 && atStart.Mul(one.Sub(b.TrailingStop)).LessThan(one)
+	if !loses || !b.ExitsApply() {
+		return nil
+	}
+	advice := "raise --trailing-from"
+	if widest := one.Sub(one.Div(atStart)).Shift(2).Truncate(2); widest.Sign() > 0 {
+		advice = fmt.Sprintf("lower --trailing-stop to %s%% or less, or %s", widest, advice)
+	}
+	return []string{fmt.Sprintf("the trailing stop of %s%% sells at a loss after fees if the price turns where it starts, "+
+		"at a rise of %s%%: %s", b.TrailingStop.Shift(2), b.TrailingFrom.Shift(2), advice)}
+}
+
+// meansTrail reports whether a book's trailing stop stands for its strategy's trailing take-profit. Definition.Ineffective then advises
+// to replace it, so no other warning may advise another distance.
+func meansTrail(b *strategy.Settings) bool {
+	definition, err := builtin.Find(b.Strategy)
+	if err != nil {
+		return false
+	}
+	remedy, _ := definition.Replacement(b)
+	return remedy.RemovesTrailingStop
 }
 
 // narrowBand is the distance to the lower end of the price band below which the stops of scripts are likely to be outside.

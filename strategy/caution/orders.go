@@ -18,7 +18,7 @@ type MarketSource func() (strategy.Market, error)
 // EarlyStops returns a warning for each stop of a book that a falling price reaches before some of the book's buy orders.
 // It knows the orders of built-in strategies only.
 func EarlyStops(b *strategy.Settings, source MarketSource) (warnings []string) {
-	trails := b.TrailingStop.Sign() > 0 && b.TrailingFrom.IsZero() && !dca.MeansTrail(b)
+	trails := b.TrailingStop.Sign() > 0 && b.TrailingFrom.IsZero() && !meansTrail(b)
 	if b.StopLoss.IsZero() && !trails {
 		return nil
 	}

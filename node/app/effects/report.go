@@ -17,6 +17,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
 	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/risk"
 	"hedgehog/strategy/trader"
@@ -155,6 +156,9 @@ func (b *book) compare(in input, stopped bool, now exchange.Micros) *comparison 
 		c.sayExits()
 		if was.Watched && !is.Watched {
 			c.say(api.Unwatched, "without the stream, the exits of its %s see a price only every few seconds", c.quantity(is.Held))
+			if builtin.TrailsProfit(c.next) {
+				c.say(api.Unwatched, "its trailing take-profit neither starts nor rises")
+			}
 		}
 	} else if !is.Held.IsZero() {
 		c.say(plain, "%s", when(is.Stop.IsZero(), "no stop", "stop "+level(is.Stop)))
@@ -163,6 +167,8 @@ func (b *book) compare(in input, stopped bool, now exchange.Micros) *comparison 
 	}
 	c.sayOrders(keeps)
 	switch {
+	case c.addsFunds(keeps):
+		c.sayFunds()
 	case len(c.parts) > 0 && keeps && !in.settings.Basket && !is.Budget.Equal(was.Budget):
 		c.say(plain, "budget %s → %s", was.Budget, is.Budget)
 	case len(c.parts) == 0 && is.Held.IsZero() && len(b.holders) > 0 && b.missesCoins(&in.settings):

@@ -1,0 +1,243 @@
+package integration_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/node"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+)
+
+// advised is a user with one strategy in XRPUSDT, who follows the node's advice.
+type advised struct {
+	*fallingMarket
+	t    *testing.T
+	node *testNode
+	book string
+}
+
+func newAdvised(t *testing.T, book string) *advised {
+	m := newFallingMarket(t)
+	m.trade(t, 1, "2")
+	return &advised{m, t, startNode(t, func(c *node.Config) { c.Exchange = m.url }), book}
+}
+
+func (u *advised) start(settings string) api.Settings {
+	return u.change(fmt.Sprintf(`{"strategy":%q,"status":"on","budget":"500",%s}`, u.book, settings))
+}
+
+func (u *advised) change(trading string) api.Settings {
+	u.t.Helper()
+	changed, err := u.node.Change(u.t.Context(), "XRPUSDT", api.Change{Book: u.book, Streaming: ptr(true), Trading: []byte(trading)})
+	if err != nil {
+		u.t.Fatal(err)
+	}
+	return changed
+}
+
+// remarks returns the warnings of a change, except those about its effects.
+func remarks(s api.Settings) string { return strings.Join(s.OtherWarnings(s.Warnings), "\n") }
+
+// follow runs the command of the only warning, after which there must be none.
+func (u *advised) follow(s api.Settings) {
+	u.t.Helper()
+	command := regexp.MustCompile(`^.*'hedgehog trade settings XRPUSDT --book ` + u.book + ` ([^']+)'.*$`).FindStringSubmatch(remarks(s))
+	if command == nil {
+		u.t.Fatalf("want one warning with a command, got %q", remarks(s))
+	}
+	params := make(map[string]string)
+	change := map[string]any{"params": params}
+	for _, flag := range regexp.MustCompile(`--(\S+) (\S+)`).FindAllStringSubmatch(command[1], -1) {
+		if name, value, _ := strings.Cut(flag[2], "="); flag[1] == "set" {
+			params[name] = value
+		} else {
+			change[strings.ReplaceAll(flag[1], "-", "_")] = flag[2]
+		}
+	}
+	trading, _ := json.Marshal(change) // it has only strings
+	if again := remarks(u.change(string(trading))); again != "" {
+		u.t.Errorf("after %s: %s", command[1], again)
+	}
+}
+
+// buy lets the price fall until the strategy buys, and returns the price.
+func (u *advised) buy() float64 {
+	waitForStream(u.t, u.node)
+	u.move(u.t, time.Second, func() float64 { return 0.9995 }, func() bool { return u.paid > 0 })
+	return u.entries(sim.JournalFill, exchange.Buy)[0].Price.InexactFloat64()
+}
+
+// wantGain lets the price rise to a multiple of the first purchase and fall again. The first sale must be at another multiple.
+func (u *advised) wantGain(high, want float64) {
+	u.t.Helper()
+	bought := u.entries(sim.JournalFill, exchange.Buy)[0].Price.InexactFloat64()
+	u.move(u.t, time.Second, func() float64 { return 1.0005 }, func() bool { return u.price > high*bought })
+	u.move(u.t, time.Second, func() float64 { return 0.9995 }, func() bool { return u.sold != 0 })
+	if sold := u.entries(sim.JournalFill, exchange.Sell)[0].Price.InexactFloat64(); math.Abs(sold/bought-want) > 0.0015 {
+		u.t.Errorf("bought at %v and sold at %v, want %v", bought, sold, bought*want)
+	}
+}
+
+// withFees returns the multiple of the price of a purchase at which a sale leaves a profit after both fees.
+func withFees(profit float64) float64 { return (1 + profit) / (0.999 * 0.999) }
+
+// The price falls until the strategy buys, rises to 5 % above that purchase, and falls again.
+func TestTheAdviceForCompetingExitsLeadsToTheRightSale(t *testing.T) {
+	const trailing = `"trailing_from":"3%","trailing_stop":"1%"`
+	for _, tt := range []struct {
+		book, settings string
+		gain           float64
+	}{
+		{"dca", `"take_profit":"3%"`, withFees(0.03)},
+		{"naive", `"take_profit":"3%"`, withFees(0.03)},
+		{"grid", `"take_profit":"3%"`, 2 / (2 - 0.4/6)}, // six levels from 1.8 to 2.2
+		{"dca", trailing, 1.05 * 0.99},
+		{"naive", trailing, 1.05 * 0.99},
+		{"grid", trailing, 1.05 * 0.99},
+		{"dca", `"take_profit":"2%","params":{"profit_target":"4%"}`, withFees(0.04)},
+		{"naive", `"take_profit":"2%","params":{"profit_target":"4%"}`, withFees(0.04)},
+		{"grid", `"take_profit":"1%"`, 2 / 1.96},
+		{"dca", `"take_profit":"0.5%"`, withFees(0.005)},
+		{"dca", `"take_profit":"2%","trailing_stop":"0.5%"`, 1.05 * 0.995},
+		{"dca", `"take_profit":"2%",` + trailing, 1.05 * 0.99},
+		{"dca", `"params":{"profit_target":"12%"},` + trailing, 1.05 * 0.99},
+		{"dca", `"params":{"trail":"0.2%"},` + trailing, 1.05 * 0.998},
+		{"dca", `"params":{"trail":"0.2%"},"take_profit":"3%"`, 1.05 * 0.998},
+	} {
+		t.Run(tt.book+" "+tt.settings, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				u := newAdvised(t, tt.book)
+				u.follow(u.start(tt.settings))
+				u.buy()
+				u.wantGain(1.05, tt.gain)
+			})
+		})
+	}
+}
+
+func TestTheAdviceDoesNotCapALaterTakeProfit(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		u := newAdvised(t, "dca")
+		u.follow(u.start(`"take_profit":"3%"`))
+		u.buy()
+		u.change(`{"params":{"profit_target":"6%"}}`)
+		u.wantGain(1.07, withFees(0.06))
+	})
+}
+
+// The price turns just after the trail has started. The exchange's journal shows whether the sale has lost.
+func TestATrailingStopWarnsExactlyIfItsFirstSaleLoses(t *testing.T) {
+	for _, distance := range []string{"0.1%", "0.7%", "0.9%", "2%"} {
+		t.Run(distance, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				u := newAdvised(t, "dca")
+				const params = `"params":{"profit_target":"11%","deviation":"3%"},`
+				warnings := remarks(u.start(params + `"trailing_from":"1%","trailing_stop":"` + distance + `"`))
+				bought := u.buy()
+				u.stay(t, bought*1.0101)
+				u.move(t, time.Second, func() float64 { return 0.9999 }, func() bool { return u.sold != 0 })
+				loses := u.received+u.held*u.price < u.paid
+				if loses != strings.Contains(warnings, "at a loss") || strings.Contains(warnings, "Did you mean") {
+					t.Errorf("paid %v and received %v, after the warnings %q", u.paid, u.received, warnings)
+				}
+			})
+		})
+	}
+}
+
+func TestATrailingDCAIsNotLeftWithoutASaleUnnoticed(t *testing.T) {
+	const trail = `"params":{"trail":"0.5%"}`
+	for name, interrupt := range map[string]func(u *advised){
+		"trade stop": func(u *advised) {
+			if got := remarks(u.change(`{"status":"stopping"}`)); !strings.Contains(got, "'hedgehog trade finish XRPUSDT --book dca'") {
+				u.t.Errorf("warnings %q", got)
+			}
+			u.stay(u.t, u.price)
+			u.change(`{"status":"shutdown"}`)
+		},
+		"trade finish": func(u *advised) { u.change(`{"status":"shutdown"}`) },
+		"halt": func(u *advised) {
+			if _, err := u.node.Halt(u.t.Context(), api.Halt{Level: strategy.HaltBuying}); err != nil {
+				u.t.Fatal(err)
+			}
+		},
+		"stream stop": func(u *advised) {
+			changed, err := u.node.Change(u.t.Context(), "XRPUSDT", api.Change{Streaming: ptr(false)})
+			if got := strings.Join(changed.Warnings, "\n"); err != nil || !strings.Contains(got, "trailing take-profit neither starts nor rises") {
+				u.t.Errorf("warnings %q, error %v", got, err)
+			}
+			u.stay(u.t, u.price)
+			u.node.mustChange(u.t, "XRPUSDT", api.Change{Streaming: ptr(true)})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				u := newAdvised(t, "dca")
+				u.start(trail)
+				bought := u.buy()
+				u.stay(t, bought)
+				interrupt(u)
+				u.stay(t, bought*1.05)
+				u.stay(t, bought*1.05)
+				u.wantGain(1.05, 1.05*0.995)
+			})
+		})
+	}
+	t.Run("basket stop --now", func(t *testing.T) {
+		inVirtualTime(t, func(t *testing.T) {
+			u := newAdvised(t, "dca")
+			trading := []byte(`{"strategy":"dca","budget":"500",` + trail + `}`)
+			start := api.BasketChange{Symbols: []string{"XRPUSDT"}, Trading: trading}
+			if _, err := u.node.StartBasket(t.Context(), "deals", start); err != nil {
+				t.Fatal(err)
+			}
+			u.move(t, time.Second, func() float64 { return 1 }, func() bool { return u.paid > 0 })
+			u.stay(t, u.price)
+			stopped, err := u.node.StopBasketNow(t.Context(), "deals", api.BasketStop{})
+			if got := strings.Join(stopped.Warnings, "\n"); err != nil || !strings.Contains(got, "'hedgehog trade finish XRPUSDT --book deals'") {
+				t.Errorf("warnings %q, error %v", got, err)
+			}
+			u.stay(t, u.price)
+			u.node.mustChange(t, "XRPUSDT", api.Change{Book: "deals", Trading: []byte(`{"status":"shutdown"}`)})
+			u.wantGain(1.05, 1.05*0.995)
+		})
+	})
+}
+
+// Both safety orders have filled. The third is at 1.88, so it fills at once or later.
+func TestTheEffectOfAddedFundsHasTheAveragePriceOfTheJournal(t *testing.T) {
+	for _, price := range []float64{1.9, 1.8} {
+		t.Run(fmt.Sprint(price), func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				u := newAdvised(t, "dca")
+				u.start(`"params":{"safety_orders":"2","deviation":"2%","step_scale":"1"}`)
+				u.stay(t, u.buy())
+				u.stay(t, price)
+				text := strings.Join(u.change(`{"budget":"700","params":{"safety_orders":"3"}}`).Effects.Lines(), "\n")
+				t.Log(text)
+				u.stay(t, price)
+				u.stay(t, 1.8)
+				var cost, coins float64
+				for _, fill := range u.entries(sim.JournalFill, exchange.Buy) {
+					cost, coins = cost+fill.Price.Mul(fill.Quantity).InexactFloat64(), coins+fill.Quantity.InexactFloat64()
+				}
+				said := regexp.MustCompile(`average price (?:is|\S+ →) ([\d.]+).*500 → 700, also for later positions`).FindStringSubmatch(text)
+				if said == nil {
+					t.Fatalf("effects %q", text)
+				}
+				if average, _ := strconv.ParseFloat(said[1], 64); cost < 650 || math.Abs(average-cost/coins) > 0.0005 {
+					t.Errorf("bought for %v at %v, after the effects %q", cost, cost/coins, text)
+				}
+			})
+		})
+	}
+}
