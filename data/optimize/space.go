@@ -127,6 +127,9 @@ func wholeRange(p strategy.Param) ([]decimal.Decimal, error) {
 		}
 		return lengths, nil
 	}
+	if p.SearchHigh.Sign() > 0 {
+		p.High = p.SearchHigh
+	}
 	values := spaced(p.Low, p.High, steps)
 	low, high := p.Low.InexactFloat64(), p.High.InexactFloat64()
 	if low*far < high {

@@ -56,11 +56,13 @@ type key struct {
 
 func keyOf(window int, s strategy.Settings) key {
 	var settings strings.Builder
-	for _, name := range allNames(&s) {
+	for _, name := range namesWith(&s, s.Params) {
+		settings.WriteString(name)
+		settings.WriteByte('=')
 		settings.WriteString(value(&s, name).String())
 		settings.WriteByte(' ')
 	}
-	fmt.Fprint(&settings, s.Exits) // allNames lacks the take-profit table, and exits that share a name with a parameter
+	fmt.Fprint(&settings, s.Exits) // the names lack the take-profit table, and exits that share a name with a parameter
 	return key{window, settings.String()}
 }
 
@@ -144,6 +146,7 @@ func (s *Study) propose(trials *[]Trial) []proposal {
 	for window, search := range s.searches {
 		for _, n := range search.next(s.observed[window]) {
 			p := proposal{window: window, combination: n, settings: space(s.config.Parameters).settings(s.config.Backtest.Settings, n)}
+			p.settings.Params = s.config.Backtest.Definition.WithoutUnused(p.settings.Params)
 			var err error
 			p.settings, err = s.config.Backtest.Definition.WithExits(p.settings)
 			if err == nil {

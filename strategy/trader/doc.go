@@ -31,7 +31,7 @@
 // places and cancels the difference. In a backtest on candles, an estimate defers what the invented prices must not cause.
 //
 // A script can change two exits: its trail follows the price between decisions (book_trail.go), and it can withdraw the
-// take-profit (book_takeprofit.go).
+// take-profit (book_takeprofit.go). The take-profit of dca can trail between decisions too (book_profittrail.go).
 //
 // # Due sales
 //

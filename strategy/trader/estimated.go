@@ -87,12 +87,13 @@ func (p *position) restartDeferredHigh(exits *strategy.Exits, price decimal.Deci
 }
 
 // stoppedAtClose reports whether the candle that ended at closed has raised a position's trailing stop or trail above its last price.
-func stoppedAtClose(positions []*position, exits *strategy.Exits, closed exchange.Micros, last exchange.Units) bool {
-	return slices.ContainsFunc(positions, func(p *position) bool {
-		if p.deferred.stopFrom == closed && p.followsPrice() && p.Stopped(last.Decimal(), p.deferred.stop) {
+func (b *Book) stoppedAtClose(closed exchange.Micros) bool {
+	return slices.ContainsFunc(b.ledger.positions.open, func(p *position) bool {
+		hasRisen := p.deferred.stopFrom == closed && (p.followsPrice() || b.plan.profitTrail != nil)
+		if hasRisen && p.Stopped(b.tick.Decimal(), p.deferred.stop) {
 			return true
 		}
-		return p.deferred.highFrom == closed && p.Stopped(last.Decimal(), p.TrailingStop(exits, p.High))
+		return p.deferred.highFrom == closed && p.Stopped(b.tick.Decimal(), p.TrailingStop(&b.settings.Exits, p.High))
 	})
 }
 

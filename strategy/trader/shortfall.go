@@ -3,6 +3,7 @@ package trader
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -99,7 +100,8 @@ func (s *Shortfalls) makesUp(t strategy.TargetOrder) bool {
 
 // noteMissed records the failure of a purchase if that is due to its size, and if the strategy may not ask for it again.
 func (x *executor) noteMissed(err error) {
-	if !x.buysOnSignals {
+	needsSignal := x.buysOnSignals || x.opensOnSignals && !slices.ContainsFunc(x.ledger.positions.open, (*position).holding)
+	if !needsSignal {
 		return
 	}
 	if _, filtered := errors.AsType[*exchange.FilterError](err); filtered || lacksRoom(err) {

@@ -269,6 +269,9 @@ func Settings(r backtest.Result, symbol exchange.Symbol) []Figure {
 		figures = append(figures, Figure{"reinvest", "on", "", "closed positions change the budget"})
 	}
 	for _, p := range r.Definition.Params {
+		if !shows(&s, p) {
+			continue
+		}
 		f := Figure{Name: words(p.Name), Value: p.Text(s.Params[p.Name]), Note: p.Help}
 		if p.Unit == strategy.Fraction {
 			f.Share = human.Percent(s.Params[p.Name])
