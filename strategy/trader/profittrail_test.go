@@ -87,7 +87,8 @@ func TestDCAReportsASignalWithoutMoney(t *testing.T) {
 		"a first purchase at once": {"0", "1-0-b0-1", false, false},
 		"a safety order":           {"30", "0-0-b1-1", true, false},
 	} {
-		b := takeOverDCA(t, tt.holds, strategy.Params{"rsi_below": d(tt.rsiBelow), "rsi_period": d("2"), "rsi_minutes": d("1")})
+		params := strategy.Params{"trail": d("0.005"), "rsi_below": d(tt.rsiBelow), "rsi_period": d("2"), "rsi_minutes": d("1")}
+		b := takeOverDCA(t, tt.holds, params)
 		if tt.rsiBelow != "0" {
 			b.loadCloses(strings.Fields("1 1 1 1 1 1 1 1 1.03 1.02 1.01 1")...)
 		}
@@ -96,6 +97,10 @@ func TestDCAReportsASignalWithoutMoney(t *testing.T) {
 			t.Fatalf("%s: actions %q", name, actions)
 		}
 		b.SendFailed(b.now, b.id(tt.order), &strategy.Refusal{Kind: strategy.RefusedBalance, Text: "no money"})
+		b.drain()
+		b.trade(2, "1.2") // it ends the signal with this candle, or starts the trail
+		b.now += exchange.Minute
+		b.trade(3, "1.2")
 		told := b.Shortfalls()
 		if notice := told.Missed(b.now + exchange.Minute); (notice != "") != tt.reported {
 			t.Errorf("%s: the notice is %q", name, notice)
