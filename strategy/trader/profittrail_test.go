@@ -98,7 +98,8 @@ func TestDCAReportsASignalWithoutMoney(t *testing.T) {
 		}
 		b.SendFailed(b.now, b.id(tt.order), &strategy.Refusal{Kind: strategy.RefusedBalance, Text: "no money"})
 		b.drain()
-		b.trade(2, "1.2") // it ends the signal with this candle, or starts the trail
+		// Before any retry, a rise ends the signal with this candle, or starts the trail.
+		b.Trade(b.now, exchange.Trade{ID: 2, Time: b.now, Price: exchange.MustParseUnits("1.2"), Quantity: 1e8})
 		b.now += exchange.Minute
 		b.trade(3, "1.2")
 		told := b.Shortfalls()
