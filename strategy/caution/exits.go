@@ -8,7 +8,6 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human/phrase"
 	"hedgehog/strategy"
-	"hedgehog/strategy/builtin"
 )
 
 // NearStops returns a warning for each stop of a book that is nearer than the fees of a purchase and a sale. A trailing stop with
@@ -25,9 +24,7 @@ func NearStops(b *strategy.Settings, fee decimal.Decimal) (warnings []string) {
 	if b.TrailingFrom.Sign() > 0 {
 		return append(warnings, losingTrail(b, fee)...)
 	}
-	if !meansTrail(b) {
-		warn("trailing stop", b.TrailingStop)
-	}
+	warn("trailing stop", b.TrailingStop)
 	return warnings
 }
 
@@ -46,17 +43,6 @@ func losingTrail(b *strategy.Settings, fee decimal.Decimal) []string {
 	}
 	return []string{fmt.Sprintf("the trailing stop of %s%% sells at a loss after fees if the price turns where it starts, "+
 		"at a rise of %s%%: %s", b.TrailingStop.Shift(2), b.TrailingFrom.Shift(2), advice)}
-}
-
-// meansTrail reports whether a book's trailing stop stands for its strategy's trailing take-profit. Definition.Ineffective then advises
-// to replace it, so no other warning may advise another distance.
-func meansTrail(b *strategy.Settings) bool {
-	definition, err := builtin.Find(b.Strategy)
-	if err != nil {
-		return false
-	}
-	remedy, _ := definition.Replacement(b)
-	return remedy.RemovesTrailingStop
 }
 
 // narrowBand is the distance to the lower end of the price band below which the stops of scripts are likely to be outside.

@@ -47,6 +47,17 @@ func EarlyStops(b *strategy.Settings, source MarketSource) (warnings []string) {
 	return warnings
 }
 
+// meansTrail reports whether a book's trailing stop stands for its strategy's trailing take-profit. Definition.Ineffective then advises
+// to replace it, so EarlyStops must not advise a wider one.
+func meansTrail(b *strategy.Settings) bool {
+	definition, err := builtin.Find(b.Strategy)
+	if err != nil {
+		return false
+	}
+	remedy, _ := definition.Replacement(b)
+	return remedy.RemovesTrailingStop
+}
+
 // DistantOrders returns a warning if the risk limit on the distance refuses some of the buy orders with which a book begins. It knows
 // the orders of built-in strategies only. A limit of 0 is none.
 func DistantOrders(b *strategy.Settings, limit decimal.Decimal, source MarketSource) []string {
