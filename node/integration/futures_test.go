@@ -394,7 +394,7 @@ func marginIsCountedOnce(r *problemRun) {
 	r.must(err)
 	r.wantFigures("free for the limits", "899.75", overview.Assets[0].Free)
 	// Nine tenths of this budget are just above the wallet.
-	r.request("POST /symbols/start", `{"symbols":["XRPUSDT.P"],"book":"own","trading":{"budget":"1111"}}`, http.StatusBadRequest)
+	r.request("POST /symbols/start", `{"symbols":["XRPUSDT.P"],"book":"own","trading":{"budget":"1112"}}`, http.StatusBadRequest)
 }
 
 // fundingMeetsAReversal reverses a portfolio's position between a full hour and its payment, and closes it after the next one.
