@@ -46,6 +46,10 @@ func parseOrder(w wire.Order) (order, error) {
 	default:
 		o.Price = p.amount("px", w.Price)
 	}
+	if o.ExecutedQuantity.IsPositive() && o.QuoteQuantity.IsZero() { // the coins must not count as free
+		p.check(o.Price.IsPositive(), "avgPx", w.AvgPrice, "the price of the fills")
+		o.QuoteQuantity = o.Price.Mul(o.ExecutedQuantity)
+	}
 	switch w.State {
 	case wire.StateLive:
 		o.Status = exchange.New

@@ -275,3 +275,18 @@ func FuzzResponses(f *testing.F) {
 		}
 	})
 }
+
+// Coins that count as free would lower a position's average price, and with it the take-profit.
+func TestFillWithoutAnAveragePriceIsNotFree(t *testing.T) {
+	const filled = `"state":"filled","accFillSz":"2","avgPx":""`
+	read := func(fields string) ([]exchange.Order, error) {
+		answers := map[string]string{"trade/orders-history": "[" + with(limitOrder, fields) + "]", "trade/orders-algo-pending": "[]"}
+		return (&canned{answers: answers}).client(t).AllOrders(t.Context(), "SOL-EUR", 0, 10)
+	}
+	if orders, err := read(filled); err != nil || len(orders) != 1 || orders[0].QuoteQuantity.String() != "241" {
+		t.Errorf("a limit order is read as %+v, %v; want the value at its limit", orders, err)
+	}
+	if orders, err := read(filled + `,"ordType":"market","px":""`); err == nil {
+		t.Errorf("a market order is read as %+v, want an error", orders)
+	}
+}
