@@ -115,6 +115,9 @@
 // own prices, and signals with either. It combines with -patient and -moving. The same rules apply, with what each position may and must
 // sell (owner_parts_test.go) and the prices that it may have (owner_prices_test.go). A run counts the histories that have carried them out.
 //
+// With -deals, the first strategy is dca with a trail, a base order, an RSI or many safety orders, and gets more money after a fall
+// (owner_deals_test.go). The judge computes the trail from the owner's parameters and the journal, as it does a script's.
+//
 // # Forecasts
 //
 // The judge compares the effects in the owner's answers with the journal. A comparison begins with a command while the books are at

@@ -252,6 +252,9 @@ func drawStart(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	default:
 		c.trading["strategy"], c.trading["params"] = s.base, builtInParams[s.base]
 	}
+	if *deals && s.base == "dca" {
+		d.drawDeal(&c, s)
+	}
 	if s.kind == rotating {
 		c.basket = fields{"top": pick(d, 1, 2), "hold": pick(d, 1, 2), "minutes": 1, "without": []string{"BNB"}}
 	}

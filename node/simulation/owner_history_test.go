@@ -65,6 +65,8 @@ type ownStrategy struct {
 	base    string // the built-in strategy of its books, or "" for a script or a portfolio
 	symbols []int  // indexes of ownerCoins
 	given   bool   // a rotating basket is given its symbols
+	// With -deals, dca can start by an RSI, and have over 20 safety orders.
+	awaitsRSI, manyOrders bool
 }
 
 func (s *ownStrategy) isBasket() bool { return s.kind == weighted || s.kind == rotating }
@@ -74,7 +76,7 @@ func (s *ownStrategy) hasScript() bool {
 
 // followsCandles reports whether it can trade when a candle closes. A rotating basket has days of one minute.
 func (s *ownStrategy) followsCandles() bool {
-	return s.kind == scripted || s.kind == rotating || s.base == "trend" || s.base == "reversion"
+	return s.kind == scripted || s.kind == rotating || s.awaitsRSI || s.base == "trend" || s.base == "reversion"
 }
 
 var (
@@ -112,7 +114,7 @@ func drawHistory(seed uint64) history {
 		h.protocol = protocol
 	case *control:
 		h.protocol, h.bnb = protocol, protocol == binanceSpot && d.oneIn(5)
-	case paper:
+	case paper && !*deals:
 		h.protocol = paperOKX
 	case d.oneIn(2):
 		h.protocol = okxSpot
@@ -182,10 +184,13 @@ func drawHistory(seed uint64) history {
 	return d.finish(seed)
 }
 
-// finish adds the actions of -moving and -control, the edits, and sometimes a last one that no node sees. It numbers all.
+// finish adds the actions of -moving, -deals and -control, the edits, and sometimes a last one that no node sees. It numbers all.
 func (d *dice) finish(seed uint64) history {
-	if *moving {
+	if *moving || *deals {
 		d.drawSwings(seed)
+	}
+	if *deals {
+		d.drawDealEvents(seed)
 	}
 	if *control {
 		d.drawControl(seed)
@@ -235,6 +240,11 @@ func (d *dice) strategy() *ownStrategy {
 	if *moving && len(h.strategies) == 0 {
 		s.kind = scripted
 	}
+	isDeal := *deals && len(h.strategies) == 0
+	if isDeal {
+		s.kind, bases = pick(d, builtIn, builtIn, rotating), []string{"dca"}
+		s.awaitsRSI, s.manyOrders = d.oneIn(3), d.oneIn(4)
+	}
 	switch s.kind {
 	case builtIn:
 		s.base = pick(d, bases...)
@@ -249,6 +259,9 @@ func (d *dice) strategy() *ownStrategy {
 		}
 	case rotating:
 		s.name, s.base, s.symbols = "active", pick(d, "dca", "naive", ""), []int{0, 1}
+		if isDeal {
+			s.base = "dca"
+		}
 		s.given = s.base == "dca" // another draw would change the histories of all seeds with a basket
 	}
 	if slices.ContainsFunc(h.strategies, func(other *ownStrategy) bool { return other.name == s.name }) {

@@ -24,6 +24,8 @@ type intent struct {
 	sold     float64 // the share of that weight that was sold as parts
 	drifts   bool    // the portfolio rebalances by itself
 	halt     string  // the level, as in the API
+	// dealTrail is dca's parameter trail.
+	dealTrail float64
 	// reinvests adds the strategy's realized profit beyond from to the budget.
 	reinvests  bool
 	from       float64

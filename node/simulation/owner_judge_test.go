@@ -375,7 +375,8 @@ func (j *judge) record(e sim.JournalEntry) {
 			return
 		}
 		b := j.books[at]
-		if id.Side == exchange.Sell && e.Event == sim.JournalFill {
+		isSale := id.Side == exchange.Sell && e.Event == sim.JournalFill
+		if isSale && !b.lots[id.Lot].isTrailsWin(b.inForce(j.now), &e) {
 			j.notePause(b, id)
 		}
 		if id.Leg == strategy.ForcedLeg && m.untracked && quantity != 0 { // it can include contracts that the owner has opened
@@ -533,6 +534,7 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 		b.previous, b.reopens = l, true
 	case byExit && b.strategy.kind == weighted: // a signal that has come after the exit began counts
 		b.change(func(i *intent) { i.weight = 0 }, l.mayExit && b.weighted < l.mayExitAt && b.changed != forever, j.known())
+	case l.mayBeTrailsWin(all):
 	case byExit && !l.closed && b.strategy.kind != manualOrders &&
 		everyIntent(all, func(i *intent) bool { return i.pauses && !i.sellsAll() }):
 		b.pausedSince = j.known()

@@ -112,7 +112,8 @@ func (l *lot) requiredStops(all []intent, lag float64) (stopLoss, stop float64) 
 	}
 	for _, i := range all {
 		trailing := l.worse(l.trailingStop(&i, l.trailed, l.mustTrail), lag*i.exit("trailing_stop"))
-		trailing = l.tighter(trailing, l.worse(l.watchedTrail(), lag*i.script.trail))
+		_, distance := i.trail()
+		trailing = l.tighter(trailing, l.worse(l.watchedTrail(), lag*distance))
 		for _, base := range l.bases {
 			loss := l.stopLoss(&i, base, own)
 			stopLoss, stop, first = looser(stopLoss, loss), looser(stop, l.tighter(loss, trailing)), false

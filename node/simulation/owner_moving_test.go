@@ -98,6 +98,7 @@ type movingLot struct {
 	bestClose         float64      // since the purchase
 	raised            []raisedStop // that are certain, but need not rest yet; the tightest is last
 	trailing          raisedStop   // the loosest stop of any kind that the owner may mean, and since when
+	mayOffer          bool         // its strategy has run without dca's trail, which takes the place of a limit sale
 	mayTrailTo        float64      // the tightest trailing stop that the owner may mean
 }
 
@@ -127,11 +128,12 @@ func (j *judge) followScript(b *ownBook, l *lot, all []intent, candleCloses bool
 	m, state := b.market, &l.moving
 	state.mayWait = j.now < b.withdrawal.mayWait
 	state.mustWait = state.mayWait && j.now >= b.withdrawal.mayApply
-	if candleCloses {
+	if candleCloses && b.strategy.hasScript() {
 		state.bestClose = l.tighter(state.bestClose, m.closes[0])
 	}
 	var required []float64
 	for _, i := range all {
+		state.mayOffer = state.mayOffer || i.status != stopped && !trailsDeal(&i)
 		best := l.tighter(m.price, state.bestClose) // a script that starts catches up on closes
 		if j.now-m.moved < pollLag && l.opened[0] < m.moved {
 			best = l.tighter(best, m.former)
@@ -192,10 +194,11 @@ func (j *judge) followTrailingStop(l *lot, all []intent) float64 {
 
 // trailAt returns the stop that one meaning's trail has for a price, or 0.
 func (l *lot) trailAt(i *intent, price, margin float64) float64 {
-	if i.script.trail == 0 || i.status == stopped || !l.beyond(l.worse(l.average, -trailFrom), price, margin) {
+	from, distance := i.trail()
+	if distance == 0 || i.status == stopped || !l.beyond(l.worse(l.average, -from), price, margin) {
 		return 0
 	}
-	return l.worse(price, i.script.trail)
+	return l.worse(price, distance)
 }
 
 // watchedTrail returns the trail's stop that a node must watch until it rests, or 0.

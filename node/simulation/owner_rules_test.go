@@ -264,6 +264,8 @@ func (j *judge) checkPurchase(b *ownBook, position *lot, e *sim.JournalEntry) {
 		forbidden = "its weight is 0"
 	case position != nil && !b.market.untracked && position.parts.forbidPurchase(j.now):
 		forbidden = "the owner has sold a part of that position"
+	case position != nil && !b.market.untracked && position.isTrailing(all):
+		forbidden = "its trail has started"
 	case sized && everyIntent(all, func(i *intent) bool { return j.buysPartBack(b, i) }):
 		forbidden = "the owner has sold that share of its weight"
 	case b.pausedSince != 0 && j.now > b.pausedSince:
@@ -313,6 +315,8 @@ func (j *judge) checkReason(b *ownBook, l *lot, leg int, e *sim.JournalEntry) {
 	case s.hasScript() && leg == 1:
 		l.offerSold += e.Quantity.InexactFloat64()
 		justified = (e.Price.InexactFloat64() >= offerPrice || l.mayExit) && l.offerSold < offerQuantity+0.01
+	case s.base == "dca":
+		justified = e.Type != exchange.Market && l.moving.mayOffer
 	case s.base != "": // the judge computes no indicators
 		justified = e.Type != exchange.Market || s.base == "trend" || s.base == "reversion"
 	}
