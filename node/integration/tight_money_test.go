@@ -54,6 +54,7 @@ type turnStory struct {
 	leftover     int64    // in USDT
 	limited      bool     // a risk limit is tight instead of the account; the budgets exceed it, so it cuts nothing
 	safetyOrders int      // 0: dca does not trade
+	deal         string   // its further parameters, as fields of a JSON object
 	turns        []turn   // one for each candle from the second on
 }
 
@@ -108,6 +109,12 @@ func drawTurnStory(seed uint64) turnStory {
 		}
 		s.turns = append(s.turns, next)
 	}
+	r = rand.New(rand.NewPCG(seed, 138))
+	s.deal = fmt.Sprintf(`"trail":%q,"first_scale":%q`, oneOf(r, "0", "0.003"), oneOf(r, "1", "1", "2"))
+	if s.safetyOrders > 0 && r.IntN(3) == 0 {
+		s.safetyOrders = 22
+		s.deal += `,"deviation":"0.005","step_scale":"1","volume_scale":"1"`
+	}
 	return s
 }
 
@@ -142,8 +149,8 @@ func (s turnStory) start(t *testing.T) *tightRun {
 		r.send("PUT /limits", `{"assets":{"USDT":{"budget":"%d"}}}`, money)
 	}
 	if s.safetyOrders > 0 {
-		const settings = `"budget":"%d","stop_loss":"0.2","params":{"safety_orders":"%d"}`
-		r.trade(turnDCACoin, "dca", fmt.Sprintf(settings, s.dcaBudget(), s.safetyOrders))
+		const settings = `"budget":"%d","stop_loss":"0.2","params":{"safety_orders":"%d",%s}`
+		r.trade(turnDCACoin, "dca", fmt.Sprintf(settings, s.dcaBudget(), s.safetyOrders, s.deal))
 	}
 	for i, name := range s.scripts {
 		r.addScript(name, turnScripts[name])
@@ -290,8 +297,8 @@ func TestTightMoneyPassesBetweenBooks(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			withScriptsInVirtualTime(t, func(t *testing.T) {
 				s := drawTurnStory(seed)
-				t.Logf("-tight-first %d -tight-runs 1: %s, scripts %s, leftover %d, limited %t, %d safety orders, turns %+v",
-					seed, s.setup, s.scripts, s.leftover, s.limited, s.safetyOrders, s.turns)
+				t.Logf("-tight-first %d -tight-runs 1: %s, scripts %s, leftover %d, limited %t, %d safety orders, %s, turns %+v",
+					seed, s.setup, s.scripts, s.leftover, s.limited, s.safetyOrders, s.deal, s.turns)
 				r := s.start(t)
 				for i, turn := range s.turns {
 					s.play(r, i+1, turn)

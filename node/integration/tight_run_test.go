@@ -25,9 +25,11 @@ var tightCoins = []string{"ETH", "SOL", "BNB", "LTC"}
 
 // setup is the exchange and the cluster of a tightRun.
 type setup struct {
-	okx, paper bool
-	nodes      int
-	distance   time.Duration // the round trip to the exchange
+	okx, paper  bool
+	nodes       int
+	distance    time.Duration // the round trip to the exchange
+	crashes     bool          // the test can crash nodes
+	pastCandles int           // how many the market has at the start, if more than three
 }
 
 func (v setup) String() string {
@@ -45,7 +47,8 @@ func (v setup) String() string {
 type tightRun struct {
 	*testCluster
 	setup
-	began time.Time // the start of a candle
+	began time.Time         // the start of a candle
+	crash func(node string) // nil without setup.crashes
 
 	mu         sync.Mutex
 	prices     map[string]string    // by coin
@@ -90,6 +93,9 @@ func startTightRun(t *testing.T, v setup, money int64, prices map[string]string)
 		t.Cleanup(far.Close)
 		r.env.Exchange = func(c *exchange.Config) { c.Dial = far.Dial(networkOf(t).Dial) }
 	}
+	if v.crashes {
+		r.crash = r.withCrashes()
+	}
 	for _, name := range r.names() {
 		r.dirs[name] = storagetest.Dir(t)
 		r.start(name)
@@ -120,7 +126,7 @@ func (r *tightRun) makeTrades(t *testing.T, engine *sim.Engine) {
 			}
 		}
 	}
-	for candle := -3; candle < 0; candle++ {
+	for candle := -max(3, r.pastCandles); candle < 0; candle++ {
 		trade(r.at(candle, 0))
 	}
 	var trading sync.WaitGroup

@@ -96,6 +96,7 @@ func (r *storyRun) outcome() outcome {
 	if fault := r.differsFromModel(o); fault != "" {
 		r.faults = append(r.faults, fault)
 	}
+	r.deal.check(o)
 	o.faults, r.faults = r.faults, nil
 	r.told, r.explained = nil, 0
 	return o

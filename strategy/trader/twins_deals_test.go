@@ -1,0 +1,243 @@
+package trader_test
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/dca"
+)
+
+// TestTwinsAgreeOnDeals has stories of dca with a trail, a base order, an RSI, many safety orders and added funds. Both twins could
+// get those wrong alike, so each run is also judged by a dealModel.
+func TestTwinsAgreeOnDeals(t *testing.T) { compareTwins(t, (*stories+4)/5, drawDealStory) }
+
+// TestTwinsAgreeOnDealsWithExits gives those parameters to the usual stories, which have all exits and controls.
+func TestTwinsAgreeOnDealsWithExits(t *testing.T) {
+	compareTwins(t, (*stories+9)/10, func(seed uint64) story {
+		r := rand.New(rand.NewPCG(seed, 139))
+		s := drawStory(r.Uint64())
+		for s.book != "dca" {
+			s = drawStory(r.Uint64())
+		}
+		s.seed, s.deal = seed, drawDeal(r)
+		return s
+	})
+}
+
+// rsiPast is the history that an RSI of two candles gets.
+const rsiPast = 30 * exchange.Minute
+
+func drawDeal(r *rand.Rand) settingValues {
+	deal := settingValues{
+		"profit_target": "0.05", "trail": oneOf(r, "0", "0.02", "0.02", "0.045"), "first_scale": oneOf(r, "0.5", "1", "3"),
+		"safety_orders": "2", "deviation": "0.025", "step_scale": "1.5", "volume_scale": "1.5",
+	}
+	if r.IntN(4) == 0 {
+		maps.Copy(deal, settingValues{"safety_orders": "25", "deviation": "0.0113", "step_scale": "1", "volume_scale": "1", "first_scale": "3"})
+	}
+	if r.IntN(3) == 0 {
+		maps.Copy(deal, settingValues{"rsi_below": oneOf(r, "30", "60"), "rsi_period": "2", "rsi_minutes": "1"})
+	}
+	return deal
+}
+
+func drawDealStory(seed uint64) story {
+	r := rand.New(rand.NewPCG(seed, 138))
+	s := story{seed: seed, book: "dca", deal: drawDeal(r), modelled: true}
+	s.minutes = []minute{startWith(settingValues{"stop_loss": oneOf(r, "0", "0.15"), "pause": "1h"})}
+	orders, budget := int(s.deal.number("safety_orders")), 1000
+	for price := startPrice; len(s.minutes) < storyMinutes; {
+		var next minute
+		switch r.IntN(10) {
+		case 0:
+			orders, budget = min(orders+1, 30), budget+oneOf(r, 200, 1000)
+			next = changeTo(settingValues{"safety_orders": fmt.Sprint(orders), "budget": fmt.Sprint(budget)})
+		case 1:
+			next.step.kind = oneOf(r, stopStep, haltStep, closeStep, cancelStep)
+		default:
+			price = cents(price * oneOf(r, 0.92, 0.97, 0.97, 0.99, 1.01, 1.03, 1.07, 1.07))
+			next = moveTo(price)
+		}
+		s.minutes = append(s.minutes, next)
+	}
+	return s
+}
+
+func (v settingValues) number(name string) float64 {
+	x, _ := strconv.ParseFloat(v[name], 64) // 0 if it is not set
+	return x
+}
+
+// withParams returns the parameters with those of the values that are dca's.
+func withParams(params strategy.Params, values settingValues) strategy.Params {
+	params = maps.Clone(params)
+	for _, p := range dca.Definition.Params {
+		if value, isSet := values[p.Name]; isSet {
+			params[p.Name] = d(value)
+		}
+	}
+	return params
+}
+
+// prepareDeal gives a story of dca a past in which the RSI has a value, and its model.
+func (r *storyRun) prepareDeal() {
+	if r.story.deal == nil {
+		return
+	}
+	for ago := exchange.Minute; ago <= rsiPast+exchange.Minute; ago += exchange.Minute {
+		r.closes[storyStart-ago] = startPrice + float64(1-ago/exchange.Minute%2)
+	}
+	if r.story.modelled {
+		r.deal = &dealModel{run: r}
+	}
+}
+
+// dealModel follows dca's position by the user's input, the market's trades and the exchange's journal.
+// Its methods do nothing if it is nil.
+type dealModel struct {
+	run        *storyRun
+	held, cost float64
+	entry      float64         // the price of the first purchase
+	stop       float64         // of the trail; 0: it has not started
+	due        bool            // the price has fallen to that stop
+	doubtful   bool            // a price was so near the target or the stop that rounding decides
+	paused     bool            // a position has ended otherwise than by its take-profit
+	soldAt     exchange.Micros // when the latest position ended
+}
+
+// value returns what the user has last given a parameter or a setting.
+func (m *dealModel) value(name string) float64 {
+	if m.run.given[name] != "" {
+		return m.run.given.number(name)
+	}
+	if name == "budget" {
+		return 1000
+	}
+	return m.run.story.deal.number(name)
+}
+
+func (m *dealModel) fault(text string) {
+	if !m.doubtful {
+		m.run.faults = append(m.run.faults, text)
+	}
+}
+
+// took reports whether the story has had a step of a kind by the present minute.
+func (m *dealModel) took(kind stepKind) bool {
+	return slices.ContainsFunc(m.run.story.minutes[:len(m.run.outcomes)+1], func(k minute) bool { return k.step.kind == kind })
+}
+
+func (m *dealModel) holds() bool { return m.held > smallQuantity }
+
+func (m *dealModel) trade(price float64) {
+	if m == nil || !m.holds() || m.value("trail") == 0 {
+		return
+	}
+	const afterFee = 0.999
+	target := m.cost / m.held * (1 + m.value("profit_target")) / afterFee
+	isNear := func(level float64) bool { return math.Abs(price-level) < 0.11 }
+	m.doubtful = m.doubtful || m.stop == 0 && isNear(target) || isNear(m.stop)
+	m.due = m.due || price <= m.stop
+	if price >= target && !m.took(stopStep) {
+		m.stop = max(m.stop, price*(1-m.value("trail")))
+	}
+}
+
+func (m *dealModel) fill(e sim.JournalEntry) {
+	if m == nil {
+		return
+	}
+	price, quantity := e.Price.InexactFloat64(), e.Quantity.InexactFloat64()
+	if e.Side == exchange.Buy {
+		m.buy(price, quantity, e)
+		return
+	}
+	atTarget := m.value("trail") == 0 && price > m.cost/m.held*(1+m.value("profit_target"))
+	atTrail := m.due || price <= m.stop
+	atStopLoss := m.value("stop_loss") > 0 && price < m.entry*(1-m.value("stop_loss"))*(1+priceTolerance)
+	if !atTarget && !atTrail && !atStopLoss && !m.took(closeStep) {
+		m.fault("the model has no sale")
+	}
+	isWin := price > m.cost/m.held*(1+2*priceTolerance)
+	m.paused = m.paused || !isWin || m.took(closeStep)
+	m.cost, m.held = m.cost*(1-quantity/m.held), m.held-quantity
+	if !m.holds() {
+		*m = dealModel{run: m.run, doubtful: m.doubtful, paused: m.paused, soldAt: e.Time}
+	}
+}
+
+func (m *dealModel) buy(price, quantity float64, e sim.JournalEntry) {
+	if m.stop > 0 {
+		m.fault("a safety order has filled during the trail")
+	}
+	if e.Type == exchange.Market && m.entry == 0 {
+		m.entry = price
+		if !m.signals() {
+			m.fault("a deal starts without its signal")
+		}
+		isWhole := e.Status == exchange.Filled && !m.run.thin && !m.took(changeStep)
+		if isWhole && math.Abs(price*quantity-m.firstPurchase()) > worthTolerance {
+			m.fault("the first purchase has another amount")
+		}
+	}
+	m.held, m.cost = m.held+quantity-e.Commission.InexactFloat64(), m.cost+price*quantity
+	if m.cost > m.value("budget")+worthTolerance {
+		m.fault("the deal exceeds its budget")
+	}
+}
+
+func (m *dealModel) firstPurchase() float64 {
+	parts := m.value("first_scale")
+	for i := range int(m.value("safety_orders")) {
+		parts += math.Pow(m.value("volume_scale"), float64(i))
+	}
+	return m.value("budget") * m.value("first_scale") / parts
+}
+
+// signals reports whether a deal may start in the present candle, by Wilder's RSI of two candles.
+func (m *dealModel) signals() bool {
+	below, candle := m.value("rsi_below"), exchange.CandleStart(m.run.now, 1)
+	if below == 0 {
+		return true
+	}
+	var gain, loss float64
+	for start := candle - rsiPast; start < candle; start += exchange.Minute {
+		change := m.run.closes[start] - m.run.closes[start-exchange.Minute]
+		gain, loss = (gain+max(change, 0))/2, (loss+max(-change, 0))/2
+	}
+	return 100*gain/(gain+loss) < below && m.soldAt < candle
+}
+
+// check compares the exchange's orders at the end of a minute with the model.
+func (m *dealModel) check(o outcome) {
+	if m == nil {
+		return
+	}
+	mayStart := !m.paused && !m.took(stopStep) && !m.took(haltStep)
+	has := func(kind orderKind) bool { return o.quantityUpTo(kind, math.Inf(1)) > 0 }
+	switch {
+	case !m.holds():
+		if mayStart && m.signals() {
+			m.fault("no deal has started")
+		}
+	case m.value("trail") == 0:
+	case m.due:
+		m.fault("the trail has not sold")
+	case has(limitSale):
+		m.fault("a limit sale rests in place of the trail")
+	case m.stop == 0 && o.protected() > o.quantityUpTo(stopOrder, m.cost/m.held):
+		m.fault("the trail has started below its target")
+	case m.stop > 0 && o.quantityAt(stopOrder, m.stop) < m.held-smallQuantity:
+		m.fault("the trail's stop does not rest")
+	case m.stop > 0 && has(limitPurchase):
+		m.fault("safety orders rest during the trail")
+	}
+}
