@@ -70,3 +70,17 @@ func TestDealAvoidsTheMishapsOfOtherBots(t *testing.T) {
 		})
 	}
 }
+
+func TestTrailDelayedTheStopLossOfAPurchase(t *testing.T) {
+	s := story{book: "dca", deal: settingValues{"trail": "0.02"}, minutes: []minute{startWith(settingValues{"stop_loss": "0.1"}), moveTo(96)}}
+	look := func(m runMinute) {
+		m.at(12, func() {
+			if o := m.readExchange(); o.held == 0 || o.protected() < o.held-smallQuantity {
+				t.Errorf("seed %d, two seconds after a purchase: %s", s.seed, o)
+			}
+		})
+	}
+	for s.seed = range 8 {
+		tell(t, s, twin{minutes: 0b11, detour: detour{take: look}})
+	}
+}

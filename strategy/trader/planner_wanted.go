@@ -63,7 +63,10 @@ func (pl *planner) wantedOrders(wanted []restingOrder, p *position) []restingOrd
 	if !hasExit && !p.has(isRestingExit) {
 		return wanted
 	}
-	if p.awaitsAnswer() || p.filling(pl.now) {
+	// A trail has no limit sale that would bring the stop-loss at once, as its OCO. So its stop waits only for the rest of a purchase.
+	mayWait := !pl.trails(&pl.settings) || p.has(isPartialPurchase)
+	settling := mayWait && p.filling(pl.now)
+	if p.awaitsAnswer() || settling {
 		return wanted
 	}
 	for i := range p.Orders {
