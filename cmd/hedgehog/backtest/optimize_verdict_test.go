@@ -96,6 +96,12 @@ func TestAnOptimizationNamesASettingWithoutEffect(t *testing.T) {
 	}
 }
 
+func TestAnOptimizationSaysThatAnRSIPeriodNeedsAStartCondition(t *testing.T) {
+	line, _ := dcaSearch(t, 1, "--param rsi_period=7,21")
+	text, notes := mustRunLine(t, line)
+	wantMatches(t, text+notes, "varying rsi_period had no effect.*--set rsi_below=")
+}
+
 func TestTheBestSettingsGetTheWarningsOfAStart(t *testing.T) {
 	const prefix = "with the best settings, the "
 	for flags, want := range map[string]string{
