@@ -184,8 +184,8 @@ func TestWorkbench(t *testing.T) {
 	c.runScript("workbench.mjs", map[string]any{})
 }
 
-// TestAFirstStrategyStartsFromFiveFields uses the start form of a new node in a browser.
-func TestAFirstStrategyStartsFromFiveFields(t *testing.T) {
+// TestAFirstStrategyStartsFromItsForm uses the start form of a new node in a browser.
+func TestAFirstStrategyStartsFromItsForm(t *testing.T) {
 	if testing.Short() {
 		t.Skip("lasts about half a minute")
 	}

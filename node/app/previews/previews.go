@@ -48,9 +48,12 @@ func (pv *Previews) Position(ctx context.Context, query api.PositionPreviewQuery
 	book, _ := settings.Book(query.Book)
 	now := pv.ExchangeTime()
 	preview.Stop, preview.Target = strategyExits(*open[at], &book, &rules, now)
+	market := strategy.Market{Symbol: rules, Fee: pv.Books.Fees.Stored(ctx, rules.Name)}
 	if book.Strategy == dca.Definition.Name {
-		market := strategy.Market{Symbol: rules, Fee: pv.Books.Fees.Stored(ctx, rules.Name)}
 		preview.Purchases, err = dca.PurchasesOf(market, &book, open[at], now)
+	}
+	if err == nil && query.Add != "" {
+		preview.Added, err = pv.addFunds(ctx, market, book, open[at], query.Add)
 	}
 	return preview, err
 }

@@ -1,11 +1,11 @@
-// Tests with a real node that a first strategy starts from five fields, and that the form names the node's loss:
+// Tests with a real node that a first strategy starts from its form, and that the form names the node's loss:
 //
 //   [PICTURES=DIRECTORY] node browser/firststart.mjs '{"nodes": {"n1": "http://…"}}'
 //
 // The node trades nothing yet, and has no history.
 
-import { join } from "node:path";
-import { agree, check, desktop, launch, open, overflow, phone, run, sound, until } from "./lib.mjs";
+import { dca } from "./dca.mjs";
+import { agree, check, inspect, launch, open, run, until } from "./lib.mjs";
 
 const url = `${JSON.parse(process.argv[2]).nodes.n1}/`;
 const browser = await launch();
@@ -17,36 +17,44 @@ page.on("request", (r) => r.url().endsWith("/history/downloads") && downloads.pu
 const dialog = page.getByRole("dialog");
 const field = (name) => dialog.getByRole("textbox", { name, exact: true });
 
+/** Reports whether an element is in the part of the dialog that is not scrolled away. */
+async function isInView(element) {
+  const [box, view] = [await element.boundingBox(), await dialog.locator("form > .scroll").boundingBox()];
+  return box.y >= view.y && box.y + box.height <= view.y + view.height;
+}
+
+const openPosition = () =>
+  until("the position's orders", async () => {
+    await page.keyboard.press("Escape");
+    await page.getByRole("table", { name: "Open positions" }).getByRole("button", { name: /^#/ }).click();
+    await dialog.getByText(/\d of 5 filled/).waitFor({ timeout: 5000 });
+    return true;
+  });
+
 async function choose(strategy) {
   await dialog.getByRole("button", { name: /^Strategy: / }).click();
   await page.getByRole("menuitem", { name: new RegExp(`^${strategy}`) }).click();
 }
 
-/** Checks the dialog in both sizes and themes. */
-async function inspect(name) {
-  for (const size of [phone, desktop]) {
-    for (const look of ["dark", "light"]) {
-      await page.setViewportSize(size);
-      await page.emulateMedia({ colorScheme: look });
-      await page.locator(`html[data-theme=${look}]`).waitFor();
-      await until("the page to fit", async () => (await overflow(page)) <= 0);
-      await sound(page, `${name}, ${size.width} wide, ${look}`);
-      if (process.env.PICTURES)
-        await page.screenshot({ path: join(process.env.PICTURES, `${name}-${size.width}-${look}.png`) });
-    }
-  }
-}
+const get = async (path) => (await fetch(`${url}api/v1${path}`)).json();
 
 await run([
   [
-    "the form has five fields, and an empty budget that is no error",
+    "the form shows the fields of dca, and an empty budget that is no error",
     async () => {
       await page.goto(url);
       await page.getByRole("button", { name: "Start a strategy" }).click();
       await dialog.getByText(/100\s000 USDT available/).waitFor();
       await dialog.getByRole("button", { name: "Strategy: dca" }).waitFor();
       const labels = await dialog.locator(".field:visible > :first-child").allTextContents();
-      check(labels.join() === "Strategy,Symbol,Budget,Stop-loss,Take-profit", `the form shows ${labels}`);
+      const orders = "First purchase,Safety order size,Safety orders,Deviation,Step scale,Volume scale";
+      check(
+        labels.join() === `Strategy,Symbol,Budget,Stop-loss,Take-profit,Start,${orders}`,
+        `the form shows ${labels}`,
+      );
+      check(await isInView(field("Volume scale")), "a parameter is below the visible part");
+      const real = (await get("/strategies")).find((s) => s.name === "dca").params.map((p) => ({ ...p, help: "" }));
+      check(JSON.stringify(real) === JSON.stringify(dca.params), `the fake dca differs from ${JSON.stringify(real)}`);
       check((await field("Budget").inputValue()) === "", "the form proposes a budget");
       check((await dialog.locator("[aria-invalid=true]").count()) === 0, "the form begins with an error");
       check(await dialog.getByRole("button", { name: /^Start with/ }).isDisabled(), "it starts without a budget");
@@ -56,7 +64,7 @@ await run([
     "the backtest appears without a click",
     async () => {
       await dialog.getByText("last 90 days").waitFor();
-      await inspect("empty");
+      await inspect(page, "empty");
     },
   ],
   [
@@ -84,7 +92,7 @@ await run([
       await dialog.locator(".backtest[aria-busy=false]").waitFor();
       check(!(await dialog.textContent()).includes("draft"), "the form speaks of a draft");
       check(downloads.join() === "BTCUSDT", `downloads: ${downloads}`);
-      await inspect("filled");
+      await inspect(page, "filled");
     },
   ],
   [
@@ -104,16 +112,17 @@ await run([
         await field(name).clear();
         await field(name).pressSequentially(text);
       }
-      await dialog.getByRole("row", { name: /^First.*\+22\.5%/ }).waitFor();
-      await inspect("trailing");
+      // The rise includes both fees: the exchange's 0.01%, or the usual 0.1% until the node has read that.
+      await dialog.getByRole("row", { name: /^First.*\+22\.[57]%/ }).waitFor();
+      await inspect(page, "trailing");
     },
   ],
   [
     "the other settings unfold",
     async () => {
       await dialog.getByText("More settings").click();
-      await field("safety orders").waitFor();
-      await inspect("unfolded");
+      await until("the other exits to be in view", () => isInView(field("Max age")));
+      await inspect(page, "unfolded");
       await dialog.getByText("More settings").click();
     },
   ],
@@ -121,7 +130,7 @@ await run([
     "the strategy starts with its budget and its stop",
     async () => {
       await agree(page, "Start with play money");
-      const [book] = (await (await fetch(`${url}api/v1/symbols/BTCUSDT`)).json()).books;
+      const [book] = (await get("/symbols/BTCUSDT")).books;
       const got = [
         book.strategy,
         book.status,
@@ -130,32 +139,75 @@ await run([
         book.trailing_from,
         book.trailing_stop,
         book.params.profit_target,
+        book.params.trail,
       ].join();
-      check(got === "dca,on,800,0.25,0.225,0.005,0.325", got);
+      check(got === "dca,on,800,0.25,,0,0.225,0.005", got);
+      check(!/first_scale|rsi_/.test(Object.keys(book.params)), `the book has ${Object.keys(book.params)}`);
     },
   ],
   [
     "the position shows its safety orders, and leads from prices without effect to the settings",
     async () => {
       await page.goto(`${url}#/symbols/BTCUSDT`);
-      await until("the position's orders", async () => {
-        await page.keyboard.press("Escape");
-        await page.getByRole("table", { name: "Open positions" }).getByRole("button", { name: /^#/ }).click();
-        await dialog.getByText(/\d of 5 filled/).waitFor({ timeout: 5000 });
-        return true;
-      });
+      await openPosition();
+      await dialog.getByText(/The trailing take-profit starts at .*, while a node runs/).waitFor();
+      await dialog.getByText("Possible once all safety orders have filled").waitFor();
       await field("Stop price").fill("0,1%");
       await dialog.getByRole("button", { name: "Save prices" }).waitFor();
       await field("Stop price").fill("60%");
-      await field("Take-profit price").fill("90%");
-      for (const exit of ["stop", "take-profit"])
-        await dialog.getByText(`No effect now: the strategy's ${exit}`).waitFor();
+      await dialog.getByText("No effect now: the strategy's stop").waitFor();
       await dialog.locator(".purchases").scrollIntoViewIfNeeded();
-      await inspect("position");
+      await inspect(page, "position");
       await dialog.getByRole("button", { name: "change the settings of dca" }).click();
       await dialog.getByRole("checkbox", { name: "Trailing take-profit" }).uncheck();
       check((await field("Take-profit").inputValue()) === "22.5", "the take-profit changes without trailing");
-      await dialog.getByText("take-profit 32.5% → 22.5%").waitFor();
+      await dialog.getByText("trailing distance 0.5% → 0%").waitFor();
+      await agree(page, "Save 1 change");
+      const [book] = (await get("/symbols/BTCUSDT")).books;
+      check(!("trail" in book.params), "the book still has a trail");
+      await until("the sale in place of the trail", async () => {
+        await openPosition();
+        await field("Take-profit price").fill("90%");
+        await dialog.getByText("No effect now: the strategy's take-profit").waitFor({ timeout: 2000 });
+        return true;
+      });
+      await page.keyboard.press("Escape");
+    },
+  ],
+  [
+    "a preset of 3Commas is entered as it is written",
+    async () => {
+      await page.getByRole("button", { name: "Start a strategy", exact: true }).click();
+      await choose("dca");
+      await dialog.getByRole("checkbox", { name: "Trailing take-profit" }).check();
+      await dialog.getByRole("combobox", { name: "Start" }).selectOption("RSI below");
+      await dialog.getByRole("combobox", { name: "RSI timeframe" }).selectOption("5m");
+      for (const [name, text] of [
+        ["Take-profit", "1.5"],
+        ["RSI period", "7"],
+        ["First purchase", "20"],
+        ["Safety order size", "40"],
+        ["Safety orders", "25"],
+        ["Deviation", "1.2"],
+        ["Step scale", "1"],
+        ["Volume scale", "1.05"],
+      ]) {
+        await field(name).clear();
+        await field(name).pressSequentially(text);
+      }
+      await dialog.locator(".purchases[aria-busy=false] tbody tr").nth(25).waitFor();
+      const amounts = await dialog.locator(".purchases tbody td:nth-of-type(2)").allTextContents();
+      for (const [i, amount] of amounts.entries()) {
+        const want = i === 0 ? 20 : 40 * 1.05 ** (i - 1);
+        check(Math.abs(amount / want - 1) < 0.05, `order ${i} is for ${amount}, want ${want}`);
+      }
+      await dialog.locator(".backtest[aria-busy=false]").waitFor();
+      check(await dialog.getByText("No stop-loss").isVisible(), "the trail counts as a stop-loss");
+      await inspect(page, "preset");
+      await agree(page, "Start with play money");
+      const { budget, params: p } = (await get("/symbols/BTCUSDT")).books.find((b) => b.book === "dca-2");
+      const got = [budget, ...dca.params.map(({ name }) => p[name])].join();
+      check(got === "1929.09,25,0.012,1,1.05,0.015,0.002,0.5,30,7,5", got);
     },
   ],
   ["the browser reported no problems", async () => check(problems.length === 0, problems.join("\n"))],

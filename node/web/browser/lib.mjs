@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
+import { join } from "node:path";
 import { chromium } from "playwright-core";
 
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
@@ -85,6 +86,21 @@ export async function sound(page, what) {
   check(found.length === 0, `${what}: ${found.join("\n")}`);
   const wide = await overflow(page);
   check(wide <= 0, `${what}: ${wide} pixels wider than the window`);
+}
+
+/** Checks the page in both sizes and themes. If the variable PICTURES names a directory, it saves a picture of each there. */
+export async function inspect(page, name) {
+  for (const size of [phone, desktop]) {
+    for (const look of ["dark", "light"]) {
+      await page.setViewportSize(size);
+      await page.emulateMedia({ colorScheme: look });
+      await page.locator(`html[data-theme=${look}]`).waitFor();
+      await until("the page to fit", async () => (await overflow(page)) <= 0);
+      await sound(page, `${name}, ${size.width} wide, ${look}`);
+      if (process.env.PICTURES)
+        await page.screenshot({ path: join(process.env.PICTURES, `${name}-${size.width}-${look}.png`) });
+    }
+  }
 }
 
 /** Waits until holds returns true. An error that it throws counts as false. */

@@ -6,6 +6,7 @@
 
 import { run, selected } from "./lib.mjs";
 import { steps as cluster } from "./states/cluster.mjs";
+import { steps as dca } from "./states/dca.mjs";
 import { steps as effects } from "./states/effects.mjs";
 import { steps as overview } from "./states/overview.mjs";
 import { steps as perpetuals } from "./states/perpetuals.mjs";
@@ -34,6 +35,7 @@ const views = {
   results,
   perpetuals,
   position,
+  dca,
 };
 const half = process.argv[3];
 const steps = selected(views).filter((_, i) => half === undefined || i % 2 === Number(half));

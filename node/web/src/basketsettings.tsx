@@ -211,6 +211,7 @@ function BasketForm({
         unsaved={Boolean(tested?.unsaved)}
         perpetual={isPerpetual(first)}
         quote={quote}
+        slots={Number(rule.hold) || 1}
         below={members}
         beside={
           !basket && (

@@ -32,7 +32,7 @@ const sameName = [...exitFields.map((f) => f.name), "budget", "reinvest", "lever
 /** The fields of forms, by the names of their flags with underscores. */
 const fields = new Map([
   ...sameName.map((name) => [name, fieldName(name)] as const),
-  ["profit_target", "profit target"],
+  ["profit_target", "take-profit"],
   ["hold", "max positions"],
   ["quote", "quote asset"],
   ["every", "schedule"],

@@ -1,5 +1,6 @@
 // The steps of the dialogs that start, change and stop a strategy, with a fake node.
 
+import { dca } from "../dca.mjs";
 import { check, phone, sound, until } from "../lib.mjs";
 import { within } from "./within.mjs";
 
@@ -246,7 +247,7 @@ export const steps = [
       within(
         (w) => {
           w.overview.account.limits.assets.USDT.budget = "300";
-          w.strategies = [{ ...w.strategies[0], name: "dca", params: [] }, ...w.strategies];
+          w.strategies = [dca, ...w.strategies];
         },
         async (page) => {
           const [request] = await Promise.all([page.waitForRequest("**/previews/stop"), start(page)]);

@@ -20,7 +20,7 @@ import { settingText } from "../workbench/words";
 function describe(b: Book, strategies: Strategy[]): string {
   const set = [budget, reinvest, leverage, ...exits].flatMap((f) => {
     const text = textFor(f, b[f.name as keyof Book]);
-    return f === budget || text !== f.default ? [settingText(f.name, text)] : [];
+    return f === budget || text !== f.default ? [settingText(f.name, text, b.strategy)] : [];
   });
   return [!inPortfolio(b) && settingsText(b, strategyOf(b, strategies)), ...set].filter(Boolean).join(", ");
 }

@@ -1,7 +1,9 @@
-// The exits that a script declares, for forms.
+// The exits of a strategy, for forms.
 
+import { useRef } from "preact/hooks";
 import type { ScriptExits, Strategy } from "../api.gen";
-import { type Draft, faultOf } from "../draft";
+import { type Draft, exits, type Field, faultOf } from "../draft";
+import { hasProfitTarget, isOn, rivalExits } from "../ownparams";
 import { useLoaded } from "../workbench/load";
 import * as requests from "../workbench/requests";
 
@@ -21,4 +23,12 @@ export function useScriptExits(s: Strategy, d: Draft, present?: ScriptExits, sou
   );
   const answered = data?.name === s.name && !data.findings.some((f) => f.severity === "error");
   return (answered ? data.exits : present) ?? {};
+}
+
+/** Returns the exits that a form offers. One that competes with the strategy's take-profit is among them once it has had a value. */
+export function useOfferedExits(d: Draft): Field[] {
+  const seen = useRef<string[]>([]);
+  seen.current = rivalExits.filter((name) => seen.current.includes(name) || isOn(d.common[name]));
+  const ownTarget = hasProfitTarget(d.strategy) && "profit_target" in d.params;
+  return exits.filter((f) => !ownTarget || !rivalExits.includes(f.name) || seen.current.includes(f.name));
 }

@@ -4,6 +4,7 @@ import * as api from "../api";
 import type { BacktestChart, ScriptExits } from "../api.gen";
 import { type Draft, numberOf, settingsOf } from "../draft";
 import { isPerpetual, percent, rough } from "../format";
+import { trails } from "../ownparams";
 import { Notice } from "../ui";
 import { useLoaded } from "../workbench/load";
 import { part } from "../workbench/words";
@@ -63,7 +64,8 @@ export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slo
       </Notice>
     );
   }
-  if (stop === null && chart && setsStops(chart)) {
+  const hasOwnStops = chart && setsStops(chart) && !trails(draft.strategy, draft.params); // dca's trail limits no loss
+  if (stop === null && hasOwnStops) {
     return (
       <Notice icon="shield" title="The script sets its own stops">
         They rest at the exchange. A stop-loss in the settings also applies if it is higher.

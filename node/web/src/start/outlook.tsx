@@ -8,6 +8,7 @@ import type { BacktestChart, BacktestRequest, History, ScriptExits } from "../ap
 import { plain, token, useChart } from "../chart";
 import { type Draft, fittingBudget, settingsOf } from "../draft";
 import { assetsOf, change, count, date, dayUS, fixed, sentence } from "../format";
+import { timeframeOf } from "../ownparams";
 import { assets } from "../prices";
 import { addProfit } from "../profitchart";
 import { overview } from "../store";
@@ -48,7 +49,7 @@ export function Outlook({ unasked, ...p }: Props & { unasked: boolean }) {
     again: (h) => (h?.download?.state === "running" ? 500 : 0),
   });
   const known = history.data?.symbol === symbol ? history.data : null;
-  const on = known && known.download?.state !== "running" ? testedOn(available(known)) : null;
+  const on = known && known.download?.state !== "running" ? testedOn(usable(known, draft)) : null;
   const absent =
     known && !on ? (
       <NoHistory key={symbol} history={known} minutes={minutesOf(draft)} changed={history.reload} unasked={unasked} />
@@ -58,13 +59,17 @@ export function Outlook({ unasked, ...p }: Props & { unasked: boolean }) {
   return <Consequences {...p} quote={assets(symbol)[1]} slots={1} on={on} failure={history.error} absent={absent} />;
 }
 
-const minutesOf = (draft: Draft) => Math.min(15, Number(draft.params.minutes ?? 15));
+const minutesOf = (draft: Draft) => Math.min(15, timeframeOf(draft.strategy, draft.params) ?? 15);
+
+/** Returns the history that a draft can be tested on: no candles that are longer than its own. */
+const usable = (history: History, draft: Draft) =>
+  available(history).filter((s) => (s.minutes ?? 0) <= (timeframeOf(draft.strategy, draft.params) ?? Infinity));
 
 /** Outlook for a basket. It has no symbols if it trades the most active ones. */
 export function BasketOutlook({ symbols, ...p }: Omit<Props, "symbol"> & Shares & { symbols: string[] }) {
   const history = useHistory(symbols[0] ?? "", symbols);
   const symbol = history.known?.symbol ?? symbols[0] ?? "";
-  const each = history.all.map((h) => testedOn(available(h)));
+  const each = history.all.map((h) => testedOn(usable(h, p.draft)));
   const lacking = history.all.filter((_, i) => !each[i] || (!each[i].candles && each.some((on) => on?.candles)));
   const ready = each[0] && lacking.length === 0 && history.download?.state !== "running";
   const on = ready ? { ...each[0], symbols: history.all.map((h) => h.symbol), hold: p.slots } : null;

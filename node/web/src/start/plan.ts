@@ -14,6 +14,7 @@ import type {
 import { compare, sign } from "../decimal";
 import { type Draft, numberOf } from "../draft";
 import { dayUS } from "../format";
+import { startsByRSI } from "../ownparams";
 
 /** Reports whether b is the book for manual orders. */
 export const byHand = (b: Pick<Book, "strategy">): boolean => b.strategy === "manual";
@@ -73,7 +74,8 @@ export function resumption(d: Draft): string {
   const typed = d.common.pause?.trim() ?? "";
   const isLength = /^[\d.]+[smhd]/.test(typed) && /[1-9]/.test(typed);
   const pause = isLength ? `${typed.replace(/^(\d+)m$/, "$1 min")} after a stop` : "after a stop";
-  const when = ["dca", "naive"].includes(d.strategy)
+  const buysAtOnce = ["dca", "naive"].includes(d.strategy) && !startsByRSI(d.strategy, d.params);
+  const when = buysAtOnce
     ? pause
     : d.strategy === "grid"
       ? `${pause}, at the levels below the price`

@@ -4,12 +4,16 @@ import type { Book, Order, Position, PositionOrder, Strategy } from "../api.gen"
 import { sign } from "../decimal";
 import { labelOf, shown } from "../draft";
 import { percent } from "../format";
+import { isUnused, nameIn } from "../ownparams";
 
-/** Returns the parameters of a book: "15m, fast 48, slow 192". Prices of 0, which are not set, are left out. */
+/** Returns the parameters of a book: "15m, fast 48, slow 192". Prices of 0 and unused parameters are left out. */
 export function settingsText(b: Book, s: Strategy): string {
   const params = s.params.flatMap((f) => {
     const text = b.params?.[f.name] ?? f.default;
     if (f.unit === "price" && sign(text) === 0) return [];
+    if (isUnused(b.strategy, b.params ?? {}, f.name)) return [];
+    const own = nameIn(b.strategy, f.name);
+    if (own) return [`${own} ${shown(f, text)}`];
     return [f.unit === "minutes" ? shown(f, text) : `${labelOf(f)} ${shown(f, text)}`];
   });
   return [...(b.strategy === b.book ? [] : [b.strategy]), ...params].join(", ");

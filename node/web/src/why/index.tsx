@@ -1,14 +1,16 @@
 // Why a strategy waits, and why a position was bought and sold.
 
 import { useMemo } from "preact/hooks";
+import { AddFundsButton } from "../addfunds";
 import * as api from "../api";
-import type { BookWhy, Decision, Position, Term, Why } from "../api.gen";
+import type { BookWhy, Decision, Position, Purchase, Term, Why } from "../api.gen";
 import { liquidationOf, marginOf, positionValue } from "../atrisk";
 import { changeBasket } from "../basketsettings";
 import { clock, day, moment, price, sentence } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { holds } from "../orders";
 import { useOwnExits } from "../ownexits";
+import { trails } from "../ownparams";
 import { polled } from "../polled";
 import { decimalsOf, statuses } from "../prices";
 import { PositionOutcome } from "../results/position";
@@ -165,8 +167,10 @@ function PositionDialog({ of: p }: { of: Position }) {
             )
           }
         >
+          {preview?.purchases && <TrailStart of={p} purchases={preview.purchases} />}
           {controlled && exits.fields}
           {controlled && exits.preceded && <SettingsLink of={p} />}
+          {controlled && preview?.purchases && <AddFundsButton of={p} purchases={preview.purchases} />}
           {preview?.purchases && <PlacedPurchases symbol={p.symbol} rows={preview.purchases} />}
         </PositionOutcome>
       )}
@@ -175,6 +179,22 @@ function PositionDialog({ of: p }: { of: Position }) {
         ? part(p.short ? "Why it covered" : "Why it sold", p.exit_decision, "No exit decision was recorded.")
         : part(p.short ? "Latest buy order" : "Latest sell order", p.exit_decision, "The position is still open.")}
     </DialogForm>
+  );
+}
+
+/** Says where the trailing take-profit of a position starts, or that it has started. No order shows that. */
+function TrailStart({ of: p, purchases }: { of: Position; purchases: Purchase[] }) {
+  const book = statuses.value.get(p.symbol)?.books.find((b) => b.book === p.book);
+  const latest = purchases.findLast((r) => r.filled);
+  const running = book?.status === "on" || book?.status === "shutdown";
+  if (!latest || !running || !trails(book.strategy, book.params)) return null;
+  const started = Number(p.stop_price) > Number(latest.average);
+  return (
+    <p class="soft">
+      {started
+        ? "The stop secures a profit. It follows the price while a node runs."
+        : `The trailing take-profit starts at ${price(latest.target, decimalsOf(p.symbol))}, while a node runs.`}
+    </p>
   );
 }
 

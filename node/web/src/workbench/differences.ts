@@ -14,8 +14,10 @@ export function differences(books: Book[]): string[][] {
   });
   const names = new Set(all.flatMap((settings) => [...settings.keys()]));
   const different = [...names].filter((name) => new Set(all.map((settings) => settings.get(name))).size > 1);
-  return all.map((settings) =>
-    different.filter((name) => settings.has(name)).map((name) => settingText(name, settings.get(name)!)),
+  return all.map((settings, i) =>
+    different
+      .filter((name) => settings.has(name))
+      .map((name) => settingText(name, settings.get(name)!, books[i]!.strategy)),
   );
 }
 

@@ -3,6 +3,7 @@
 import { useState } from "preact/hooks";
 import type { Backtest } from "../api.gen";
 import { assetsOf, gain, moment } from "../format";
+import { usedParams } from "../ownparams";
 import { backtestPath } from "../route";
 import { notice } from "../store";
 import { Badge, Button, Change, confirm, Empty, Loading, Nothing, Notice, Table } from "../ui";
@@ -24,12 +25,13 @@ export const subjectOf = (b: Backtest) =>
 
 export const labelOf = (b: Backtest) => b.name || subjectOf(b);
 
-/** Returns the parameters of a backtest, with the names of choices in place of their numbers. */
-export const paramsOf = (b: Backtest) => ({ ...b.settings.params, ...b.summary?.chosen });
+/** Returns the parameters that a backtest has used, with the names of choices in place of their numbers. */
+export const paramsOf = (b: Backtest) =>
+  usedParams(b.settings.strategy, { ...b.settings.params, ...b.summary?.chosen });
 
 /** Returns what the label of a backtest does not tell. */
 function detailsOf(b: Backtest): string {
-  const params = Object.entries(paramsOf(b)).map(([name, text]) => settingText(name, text));
+  const params = Object.entries(paramsOf(b)).map(([name, text]) => settingText(name, text, b.settings.strategy));
   return [...(b.name ? [subjectOf(b)] : []), ...params].join(", ");
 }
 

@@ -66,8 +66,8 @@ export function KeptView({ id }: { id: string }) {
           <dl class="pairs padded">
             {settingsOf(b).map(([name, text]) => (
               <Fragment key={name}>
-                <dt>{settingName(name)}</dt>
-                <dd>{settingValue(name, text)}</dd>
+                <dt>{settingName(name, b.settings.strategy)}</dt>
+                <dd>{settingValue(name, text, b.settings.strategy)}</dd>
               </Fragment>
             ))}
           </dl>

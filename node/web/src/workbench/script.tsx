@@ -7,6 +7,7 @@ import { lazy } from "../lazy";
 import { strategyPath } from "../route";
 import { may } from "../store";
 import { Icon, Popover, Scroll, Search } from "../ui";
+import { reword } from "../wording";
 import { nameFault, versions } from "./catalog";
 import { ExampleLinks } from "./chooser";
 import { useLoaded } from "./load";
@@ -116,9 +117,9 @@ function About({ strategy: s }: { strategy: Strategy }) {
         {s.params.map((p) => (
           <div key={p.name}>
             <dt>
-              <code class="accent">{settingName(p.name)}</code>
+              <code class="accent">{settingName(p.name, s.name)}</code>
             </dt>
-            <dd>{sentence(p.help)}</dd>
+            <dd>{sentence(reword(p.help))}</dd>
           </div>
         ))}
       </dl>

@@ -5,6 +5,7 @@ import { call, type Refusal } from "../api";
 import type { BacktestRequest, Search as Job, Param, SearchRequest } from "../api.gen";
 import { group } from "../decimal";
 import { type Draft, exits, type Field } from "../draft";
+import { describesRSI, hasProfitTarget, isOn, rivalExits, startsByRSI, usualValues } from "../ownparams";
 import { Button, Check, Empty, Input, Notice, Select } from "../ui";
 import { defaultRange, maxSteps, type Range, valuesOf } from "./searchplan";
 import { Outcome } from "./searchresult";
@@ -60,6 +61,7 @@ function useKept<T>(key: string, initial: T): [T, (value: T) => void] {
 export function Search({ request, params, draft, apply }: Props) {
   const isParam = (name: string) => params.some((p) => p.name === name);
   const fields: Field[] = [...params, ...exits.filter((f) => f.unit === "fraction" && !isParam(f.name))];
+  const { strategy } = draft;
   const present = (name: string) => (isParam(name) ? draft.params : draft.common)[name] ?? "";
   // Both have only what the user has changed, so the rest follows the script and the sliders.
   const [ticked, setTicked] = useKept<Record<string, boolean>>(`${draft.book} ticked`, {});
@@ -70,8 +72,17 @@ export function Search({ request, params, draft, apply }: Props) {
   const [searched, setSearched] = useKept("searched", "");
 
   const usual = params.filter((p) => p.unit !== "minutes" && p.unit !== "price" && p.low !== p.high).slice(0, 2);
-  const rows = fields.map((field) => {
-    const range = ranges[field.name] ?? defaultRange(field, present(field.name));
+  const hasEffect = ({ name }: Field) => {
+    if (describesRSI(strategy, name)) return startsByRSI(strategy, draft.params) || ticked.rsi_below;
+    return !hasProfitTarget(strategy) || !rivalExits.includes(name) || isOn(present(name));
+  };
+  // The whole range of dca's trail or RSI has mostly values that nobody uses.
+  const middle = (name: string) => {
+    const isOff = strategy === "dca" && name in usualValues && !isOn(present(name));
+    return isOff ? usualValues[name as keyof typeof usualValues] : present(name);
+  };
+  const rows = fields.filter(hasEffect).map((field) => {
+    const range = ranges[field.name] ?? defaultRange(field, middle(field.name));
     return { field, range, on: ticked[field.name] ?? usual.some((p) => p === field), values: valuesOf(field, range) };
   });
   const chosen = rows.filter((r) => r.on);
@@ -106,6 +117,7 @@ export function Search({ request, params, draft, apply }: Props) {
             <RangeRow
               key={field.name}
               field={field}
+              label={settingName(field.name, strategy)}
               range={range}
               on={on}
               tick={(value) => setTicked({ ...ticked, [field.name]: value })}
@@ -175,7 +187,7 @@ export function Search({ request, params, draft, apply }: Props) {
             </div>
           </Empty>
         ) : job?.result ? (
-          <Outcome key={job.id} result={job.result} fields={fields} present={present} use={use} />
+          <Outcome key={job.id} result={job.result} strategy={strategy} fields={fields} present={present} use={use} />
         ) : (
           <Empty title="Optimize the settings">
             <p class="soft">
@@ -198,12 +210,14 @@ function plan(settings: number, combinations: number, trials: number): string {
 
 function RangeRow({
   field: f,
+  label,
   range,
   on,
   tick,
   set,
 }: {
   field: Field;
+  label: string;
   range: Range;
   on: boolean;
   tick: (on: boolean) => void;
@@ -225,7 +239,7 @@ function RangeRow({
     <div class="range" title={f.help}>
       <Check checked={on} set={tick}>
         <span class="unseen">Vary </span>
-        {settingName(f.name)}
+        {label}
       </Check>
       {on &&
         (f.unit === "minutes" || f.choices ? (

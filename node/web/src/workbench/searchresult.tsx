@@ -22,6 +22,7 @@ import { breakEven, periodText, settingName } from "./words";
 
 interface Props {
   result: SearchResult;
+  strategy: string;
   fields: Field[];
   /** Returns the text that a setting has now. */
   present: (name: string) => string;
@@ -47,7 +48,7 @@ function lineOf(warning: string): Line {
   return { kind: isNote ? "note" : "warning", text: brief(reword(warning)) };
 }
 
-export function Outcome({ result: r, fields, present, use }: Props) {
+export function Outcome({ result: r, strategy, fields, present, use }: Props) {
   const [axes, setAxes] = useState([0, 1]);
   if (r.flaws) {
     return (
@@ -61,18 +62,18 @@ export function Outcome({ result: r, fields, present, use }: Props) {
     return field ? shown(field, value) : value;
   };
   const describe = (t: SearchTrial) =>
-    r.varied.map((v) => `${settingName(v.name)} ${text(v.name, t.values[v.name]!)}`).join(", ");
+    r.varied.map((v) => `${settingName(v.name, strategy)} ${text(v.name, t.values[v.name]!)}`).join(", ");
   const applied = (t: SearchTrial) =>
     r.varied.every((v) => compare(numberOf(present(v.name), true) ?? "0", t.values[v.name]!) === 0);
   const [x, y] = [r.varied[axes[0]!]!, r.varied[axes[1]!]];
   const base = r.trials.find((t) => t.base);
-  const map = { x, y, base, cells: grid(r.trials, x, y), text, describe, applied, use };
+  const map = { strategy, x, y, base, cells: grid(r.trials, x, y), text, describe, applied, use };
   const ranked = r.trials.map((t, i) => ({ ...t, rank: i + 1 }));
   const axis = (n: number, name: string) => (
     <Select label={name} value={String(axes[n])} set={(to) => setAxes(exchanged(axes, n, Number(to)))}>
       {r.varied.map((v, i) => (
         <option key={v.name} value={i}>
-          {settingName(v.name)}
+          {settingName(v.name, strategy)}
         </option>
       ))}
     </Select>
@@ -200,6 +201,7 @@ const exchanged = (axes: number[], n: number, setting: number) =>
   axes.map((old, i) => (i === n ? setting : old === setting ? axes[n]! : old));
 
 interface MapProps {
+  strategy: string;
   title: string;
   part: Part;
   base: SearchTrial | undefined;
@@ -223,7 +225,7 @@ const moves: Record<string, [number, number]> = {
 };
 
 /** A table of profits. Each cell has its number with a sign, and the colours are those of Profit. The table is one stop of the tab key. */
-function HeatMap({ title, part, base, sample, x, y, cells, text, describe, applied, use }: MapProps) {
+function HeatMap({ strategy, title, part, base, sample, x, y, cells, text, describe, applied, use }: MapProps) {
   const [[row, column], setFocus] = useState([0, 0] as [number, number]);
   const sizes = cells.flat().flatMap((t) => (t && !t[part].flaws ? [Math.abs(Number(t[part].profit_percent))] : []));
   const [smallest, largest] = [Math.min(...sizes), Math.max(...sizes)];
@@ -282,11 +284,11 @@ function HeatMap({ title, part, base, sample, x, y, cells, text, describe, appli
               <th scope="col">
                 {y && (
                   <>
-                    {settingName(y.name)}&nbsp;↓
+                    {settingName(y.name, strategy)}&nbsp;↓
                     <br />
                   </>
                 )}
-                {settingName(x.name)}&nbsp;→
+                {settingName(x.name, strategy)}&nbsp;→
               </th>
               {x.values.map((v) => (
                 <th key={v} scope="col">

@@ -5,6 +5,8 @@ import type { Param } from "../api.gen";
 import { compare } from "../decimal";
 import { budget, exits, inherited, leverage, numberOf, optionsOf, reinvest, shown, withCommon } from "../draft";
 import { assetsOf, isPerpetual, rough } from "../format";
+import { describesRSI, labelIn, startsByRSI } from "../ownparams";
+import { useOfferedExits } from "../start/exits";
 import { FieldInput } from "../start/fields";
 import { may } from "../store";
 import { Icon, Popover, Section } from "../ui";
@@ -14,8 +16,11 @@ import { ValueInput } from "./valueinput";
 import { settingName } from "./words";
 
 export function Settings({ trial: t, search }: { trial: Trial; search: () => void }) {
-  const { common } = t.draft;
-  const { params } = t.strategy;
+  const { common, strategy } = t.draft;
+  const params = t.strategy.params.filter(
+    (p) => !describesRSI(strategy, p.name) || startsByRSI(strategy, t.draft.params),
+  );
+  const offered = useOfferedExits(t.draft);
   const active = exits.filter((f) => /[1-9]/.test(common[f.name]!) && f.name !== "pause");
   const declared = t.preview.data ? t.preview.data.result.settings.script_exits : t.check.data?.exits;
   const amount = numberOf(common.budget!);
@@ -42,7 +47,13 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
       ) : (
         <div class="sliders">
           {params.map((p) => (
-            <Slider key={p.name} param={p} text={t.draft.params[p.name]!} set={(text) => t.setParam(p.name, text)} />
+            <Slider
+              key={p.name}
+              name={settingName(p.name, strategy)}
+              param={p}
+              text={t.draft.params[p.name]!}
+              set={(text) => t.setParam(p.name, text)}
+            />
           ))}
         </div>
       )}
@@ -58,7 +69,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
           {(perpetual ? [leverage, ...active] : active).map((f) => (
             <span key={f.name}>
               {" "}
-              <span class="dim">{settingName(f.name)}</span> {shown(f, common[f.name]!)}
+              <span class="dim">{settingName(f.name, strategy)}</span> {shown(f, common[f.name]!)}
             </span>
           ))}
           {active.length === 0 && (
@@ -78,10 +89,11 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
           <Popover label="Change the budget, the exits and the slippage" class="link end fixed" button="Change">
             {() => (
               <div class="form">
-                {[budget, reinvest, ...(perpetual ? [leverage] : []), ...exits].map((f) => (
+                {[budget, reinvest, ...(perpetual ? [leverage] : []), ...offered].map((f) => (
                   <FieldInput
                     key={f.name}
                     field={f}
+                    label={labelIn(strategy, f.name)}
                     text={common[f.name]!}
                     unit={f === budget ? quote : ""}
                     script={inherited(f, common, declared)}
@@ -104,11 +116,21 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
 }
 
 /** A row of the sliders: the name, the slider if the parameter has a useful range, and the value. */
-function Slider({ param: p, text, set }: { param: Param; text: string; set: (text: string) => void }) {
+function Slider({
+  name,
+  param: p,
+  text,
+  set,
+}: {
+  name: string;
+  param: Param;
+  text: string;
+  set: (text: string) => void;
+}) {
   const id = useId();
   const label = (
     <label for={id} class="soft cut" title={p.help}>
-      {settingName(p.name)}
+      {name}
     </label>
   );
   const disabled = !may("trade");

@@ -5,6 +5,7 @@ import type { BacktestRequest, Param, StoredHistory, Strategy } from "../api.gen
 import { type Draft, draftOf, faultOf, faultsOf, fittingBudget, settingsOf } from "../draft";
 import { warn } from "../effects";
 import { assetsOf } from "../format";
+import { timeframeOf, usedParams } from "../ownparams";
 import { may, overview, status } from "../store";
 import { nameOf } from "./catalog";
 import { available, useHistory } from "./history";
@@ -73,7 +74,10 @@ export function useTrial({ id, stored, original }: Subject) {
     allow_holes: true,
     ...(/[1-9]/.test(market.setup.slippage) && { slippage: market.setup.slippage }),
     book: "draft",
-    settings: { ...settingsOf(draft, market.setup.symbol), params: source === undefined ? draft.params : moved },
+    settings: {
+      ...settingsOf(draft, market.setup.symbol),
+      params: source === undefined ? usedParams(draft.strategy, draft.params) : moved,
+    },
     ...(unsaved && { source: source! }),
   };
   const downloading = market.history.download?.state === "running";
@@ -123,7 +127,7 @@ export function useTrial({ id, stored, original }: Subject) {
     /** Whether the settings can be traded, too. */
     valid: sound && faults.length === 0,
     /** The length of the candles that the backtest needs, or 0 for trades. */
-    minutes: market.data === "trades" ? 0 : (check.data?.minutes ?? Number(draft.params.minutes ?? 15)),
+    minutes: market.data === "trades" ? 0 : (check.data?.minutes ?? timeframeOf(draft.strategy, draft.params) ?? 15),
     setSource: (text: string) => change((c) => ({ ...c, source: text })),
     setParam: (param: string, text: string) => change((c) => ({ ...c, params: { ...c.params, [param]: text } })),
     apply: (d: Draft) => {

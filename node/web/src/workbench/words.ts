@@ -2,8 +2,9 @@
 
 import type { ClosedPosition, Coverage } from "../api.gen";
 import { group } from "../decimal";
-import { budget, exits, labelOf, leverage, reinvest, shown } from "../draft";
+import { budget, exits, labelOf, leverage, numberOf, reinvest, shown } from "../draft";
 import { date, fixed, lengthName, nothing, percent } from "../format";
+import { labelIn, nameIn } from "../ownparams";
 import { slippage } from "./saved";
 
 const significant = (maximumSignificantDigits: number) =>
@@ -58,17 +59,20 @@ export const reasons: Record<ClosedPosition["reason"], string> = {
 const fieldOf = (name: string) => [budget, reinvest, leverage, ...exits, slippage].find((f) => f.name === name);
 
 /** Returns the label of a setting, of which only the name is known. A parameter has the name that its script uses. */
-export function settingName(name: string): string {
+export function settingName(name: string, strategy: string): string {
   const f = fieldOf(name);
-  return f ? labelOf(f) : name === "minutes" ? "timeframe" : name;
+  return labelIn(strategy, name) ?? (f ? labelOf(f) : name === "minutes" ? "timeframe" : name);
 }
 
 /** Formats the value of a setting, of which only the name is known. */
-export function settingValue(name: string, text: string): string {
+export function settingValue(name: string, text: string, strategy: string): string {
+  const own = nameIn(strategy, name) !== undefined;
+  if (own && ["profit_target", "trail", "deviation"].includes(name)) return percent(numberOf(text, true) ?? "0");
+  if (own && name === "rsi_minutes") return lengthName(Number(text));
   const f = fieldOf(name);
   return f ? shown(f, text) : name === "minutes" ? lengthName(Number(text)) : text;
 }
 
 /** Returns a setting as a part of a list: stop-loss 5%. */
-export const settingText = (name: string, text: string) =>
-  `${settingName(name).toLowerCase()} ${settingValue(name, text)}`;
+export const settingText = (name: string, text: string, strategy: string) =>
+  `${nameIn(strategy, name) ?? settingName(name, strategy).toLowerCase()} ${settingValue(name, text, strategy)}`;

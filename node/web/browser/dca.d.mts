@@ -1,0 +1,3 @@
+import type { Strategy } from "../src/api.gen";
+
+export const dca: Strategy;

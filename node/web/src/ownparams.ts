@@ -1,0 +1,71 @@
+// What the page knows of the parameters of dca and naive: their names, and when they are in use.
+
+type Params = Record<string, string>;
+
+/** Reports whether a strategy's take-profit is its parameter profit_target. */
+export const hasProfitTarget = (strategy: string) => strategy === "dca" || strategy === "naive";
+
+/** The exits that compete with that take-profit. They are offered only if they are set already. */
+export const rivalExits = ["take_profit", "trailing_from"];
+
+const targetNames = new Map([
+  ["profit_target", "take-profit"],
+  ["take_profit", "earlier sale"],
+]);
+
+const dcaNames = new Map([
+  ...targetNames,
+  ["safety_orders", "safety orders"],
+  ["deviation", "deviation"],
+  ["step_scale", "step scale"],
+  ["volume_scale", "volume scale"],
+  ["trail", "trailing distance"],
+  ["first_scale", "first purchase ratio"],
+  ["rsi_below", "RSI below"],
+  ["rsi_period", "RSI period"],
+  ["rsi_minutes", "RSI timeframe"],
+]);
+
+/** Returns the name that a setting has in a strategy, as within a sentence, if that is not its usual one. */
+export function nameIn(strategy: string, name: string): string | undefined {
+  if (strategy === "dca") return dcaNames.get(name);
+  return hasProfitTarget(strategy) ? targetNames.get(name) : undefined;
+}
+
+/** Is nameIn for a label. */
+export const labelIn = (strategy: string, name: string) =>
+  nameIn(strategy, name)?.replace(/^./, (first) => first.toUpperCase());
+
+/** The values with which dca's trail and start condition are switched on. */
+export const usualValues = { trail: "0.002", rsi_below: "30" };
+
+/** Reports whether the text of a setting is something other than 0. An invalid text is, so that its error is shown. */
+export const isOn = (text = "0") => !/^0+(\.0*)?%?$/.test(text);
+
+/** Reports whether a strategy with these parameters has a trailing take-profit. */
+export const trails = (strategy: string, params: Params = {}) => strategy === "dca" && isOn(params.trail);
+
+/** Reports whether it is dca, and starts its positions by the RSI. */
+export const startsByRSI = (strategy: string, params: Params = {}) => strategy === "dca" && isOn(params.rsi_below);
+
+/** Reports whether a parameter describes the RSI of dca, but does not switch it on. */
+export const describesRSI = (strategy: string, name: string) =>
+  strategy === "dca" && (name === "rsi_period" || name === "rsi_minutes");
+
+/** Reports whether a parameter is one of dca's options, and is not in use. */
+export function isUnused(strategy: string, params: Params, name: string): boolean {
+  if (strategy !== "dca") return false;
+  if (name === "trail") return !trails(strategy, params);
+  if (name === "first_scale") return Number(params.first_scale ?? 1) === 1;
+  return name.startsWith("rsi_") && !startsByRSI(strategy, params);
+}
+
+/** Returns the parameters that are in use. Only those are shown in summaries, and sent: nodes before release 0.15 refuse the others. */
+export const usedParams = (strategy: string, params: Params): Params =>
+  Object.fromEntries(Object.entries(params).filter(([name]) => !isUnused(strategy, params, name)));
+
+/** Returns the length of the candles that a built-in strategy decides on, in minutes, if it has any. */
+export function timeframeOf(strategy: string, params: Params): number | undefined {
+  const minutes = startsByRSI(strategy, params) ? params.rsi_minutes : params.minutes;
+  return minutes === undefined ? undefined : Number(minutes);
+}

@@ -1,0 +1,114 @@
+// The fields of dca that say when a position starts, and what it buys.
+
+import { useState } from "preact/hooks";
+import { group } from "../decimal";
+import { type Draft, rangeOf, wantOf, withParams } from "../draft";
+import { sentence } from "../format";
+import { isOn, usualValues } from "../ownparams";
+import { Input, Select } from "../ui";
+import { type Amounts, amountsOf, positive, withAmounts } from "./amounts";
+import type { GroupProps } from "./fields";
+
+const rsiParams = ["rsi_below", "rsi_period", "rsi_minutes"];
+
+/** The parameters that Start and Orders have the fields for. */
+export const dealParams = [...rsiParams, "first_scale", "safety_orders", "deviation", "step_scale", "volume_scale"];
+
+export function Start({ draft, set, input, fields }: GroupProps) {
+  const [typing, setTyping] = useState(false); // a 0 on the way to another number does not switch the RSI off
+  const waits = isOn(draft.params.rsi_below);
+  const byRSI = typing || waits;
+  const defaults = Object.fromEntries(fields.filter((f) => rsiParams.includes(f.name)).map((f) => [f.name, f.default]));
+  const choose = (start: string) => {
+    setTyping(false);
+    set(withParams(draft, start === "rsi" ? { rsi_below: usualValues.rsi_below } : defaults));
+  };
+  const setLevel = (text: string) => {
+    setTyping(true);
+    set(withParams(draft, { rsi_below: text }));
+  };
+  return (
+    <div class={byRSI ? "settings quarters" : "fields"}>
+      <Select
+        label="Start"
+        value={byRSI ? "rsi" : "once"}
+        set={choose}
+        help={byRSI ? "" : "Buys whenever it holds nothing."}
+      >
+        <option value="once">At once</option>
+        <option value="rsi">RSI below</option>
+      </Select>
+      {byRSI && (
+        <>
+          {input("rsi_below", { help: waits ? "" : "With 0, it starts at once.", set: setLevel })}
+          {input("rsi_period", { help: "" })}
+          {input("rsi_minutes", { help: "" })}
+        </>
+      )}
+    </div>
+  );
+}
+
+/** The amounts that the user has typed, and the budget that they have led to. One that is missing equals the other. */
+interface Typed {
+  amounts: Partial<Amounts>;
+  budget: string;
+  slots: number;
+}
+
+const complete = ({ first, safety }: Partial<Amounts>): Amounts => ({
+  first: first ?? safety ?? "",
+  safety: safety ?? first ?? "",
+});
+
+/** The amounts follow the budget. Once the user types one, the budget follows them, until the user changes that. */
+export function Orders(p: GroupProps & { quote: string; slots: number; rejected: string | undefined }) {
+  const { draft, input, slots } = p;
+  const [latest, setLatest] = useState<Typed | null>(null);
+  const typed = latest && latest.budget === draft.common.budget && latest.slots === slots ? latest.amounts : null;
+  const derived = amountsOf(draft, slots);
+  const amounts = typed ? complete(typed) : { first: group(derived.first), safety: group(derived.safety) };
+  const keep = (kept: Partial<Amounts>, d: Draft) => {
+    const next = withAmounts(d, complete(kept), slots);
+    setLatest({ amounts: kept, budget: next.common.budget!, slots });
+    p.set(next);
+  };
+  const amount = (name: keyof Amounts, label: string, help: string, fault = "") => (
+    <Input
+      label={label}
+      help={help}
+      unit={p.quote}
+      decimal
+      value={amounts[name]}
+      set={(text) => keep({ ...(typed ?? (derived.first ? amounts : {})), [name]: text }, draft)}
+      error={typed && Number.isNaN(positive(amounts[name])) ? "Enter an amount." : fault}
+    />
+  );
+  const sizing = (name: string, help: string) =>
+    input(name, { help, ...(typed && { set: (text: string) => keep(typed, withParams(draft, { [name]: text })) }) });
+  const ratio = p.fields.find((f) => f.name === "first_scale")!;
+  const lacksSafety = typed && Number.isNaN(positive(amounts.safety));
+  const outOfRange = !lacksSafety && wantOf(ratio, draft.params.first_scale!) !== "";
+  const fault = outOfRange
+    ? `Enter ${rangeOf(ratio)} times the safety order size.`
+    : p.rejected && sentence(p.rejected);
+  const whole = typed && draft.common.budget ? `a budget of ${group(draft.common.budget)} ${p.quote}` : "the budget";
+  return (
+    <>
+      <h3>
+        Orders
+        <small>
+          {slots > 1 && `of ${slots} positions `}add up to {whole}
+        </small>
+      </h3>
+      <div class="settings short">
+        {amount("first", "First purchase", "The base order.", fault)}
+        {amount("safety", "Safety order size", "Of the first one.")}
+        {sizing("safety_orders", "How many.")}
+        {input("deviation", { help: "The fall to the first one." })}
+        {input("step_scale", { help: "Factor for distances." })}
+        {sizing("volume_scale", "Factor for amounts.")}
+      </div>
+    </>
+  );
+}
