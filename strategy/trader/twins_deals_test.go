@@ -32,6 +32,21 @@ func TestTwinsAgreeOnDealsWithExits(t *testing.T) {
 	})
 }
 
+// The trail sells 2.854 coins in parts of 0.7. The last 0.054 are worth 5.42, which is just above the minimum order.
+func TestDealLastsUntilItsRestIsDust(t *testing.T) {
+	s := story{book: "dca", modelled: true, minutes: []minute{startWith(settingValues{}), moveTo(108.07), moveTo(100.34)}}
+	s.deal = settingValues{
+		"profit_target": "0.05", "trail": "0.045", "first_scale": "1",
+		"safety_orders": "2", "deviation": "0.025", "step_scale": "1.5", "volume_scale": "1.5",
+	}
+	r := tell(t, s, twin{minutes: 1 << 2, detour: detour{take: runMinute.fillInParts}})
+	sellsRest := func(e sim.JournalEntry) bool { return e.Side == exchange.Sell && e.Quantity.Equal(d("0.054")) }
+	soldRest := slices.ContainsFunc(r.filled, sellsRest)
+	if faults := r.outcomes[2].faults; !soldRest || len(faults) > 0 {
+		t.Errorf("the rest is sold: %t, faults %q, want its sale and no fault", soldRest, faults)
+	}
+}
+
 // rsiPast is the history that an RSI of two candles gets.
 const rsiPast = 30 * exchange.Minute
 
@@ -105,6 +120,7 @@ func (r *storyRun) prepareDeal() {
 type dealModel struct {
 	run        *storyRun
 	held, cost float64
+	dust       float64         // the coins that earlier positions have left, which are sold with this one
 	entry      float64         // the price of the first purchase
 	stop       float64         // of the trail; 0: it has not started
 	due        bool            // the price has fallen to that stop
@@ -135,7 +151,14 @@ func (m *dealModel) took(kind stepKind) bool {
 	return slices.ContainsFunc(m.run.story.minutes[:len(m.run.outcomes)+1], func(k minute) bool { return k.step.kind == kind })
 }
 
-func (m *dealModel) holds() bool { return m.held > smallQuantity }
+func (m *dealModel) holds() bool { return m.held > 0 }
+
+// isDust reports whether coins are below the exchange's minimum order.
+func (m *dealModel) isDust(coins, price float64) bool {
+	filters := m.run.symbol.Filters
+	step := filters.StepSize.InexactFloat64()
+	return math.Floor(coins/step+1e-6)*step*price < filters.MinNotional.InexactFloat64()
+}
 
 func (m *dealModel) trade(price float64) {
 	if m == nil || !m.holds() || m.value("trail") == 0 {
@@ -168,10 +191,15 @@ func (m *dealModel) fill(e sim.JournalEntry) {
 	}
 	isWin := price > m.cost/m.held*(1+2*priceTolerance)
 	m.paused = m.paused || !isWin || m.took(closeStep)
-	m.cost, m.held = m.cost*(1-quantity/m.held), m.held-quantity
-	if !m.holds() {
-		*m = dealModel{run: m.run, doubtful: m.doubtful, paused: m.paused, soldAt: e.Time}
+	rest := m.held + m.dust - quantity
+	if m.isDust(rest, price) {
+		*m = dealModel{run: m.run, dust: rest, doubtful: m.doubtful, paused: m.paused, soldAt: e.Time}
+		return
 	}
+	share := rest / (m.held + m.dust)
+	m.cost *= share
+	m.held *= share
+	m.dust *= share
 }
 
 func (m *dealModel) buy(price, quantity float64, e sim.JournalEntry) {
