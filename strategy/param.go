@@ -80,8 +80,8 @@ type Param struct {
 	Choices []string `json:"choices,omitempty"`
 	// Optional marks a parameter that results and saved searches leave out while it has its default.
 	Optional bool `json:"-"`
-	// SearchHigh takes the place of High in a search without a range, unless it is 0.
-	SearchHigh decimal.Decimal `json:"-"`
+	// SearchLow and SearchHigh take the place of Low and High in a search without a range, unless SearchHigh is 0.
+	SearchLow, SearchHigh decimal.Decimal `json:"-"`
 }
 
 // Check returns an error that names the parameter if v is not a valid value.

@@ -61,3 +61,12 @@ func TestSearchWithoutARangeHasUpToTwentySafetyOrders(t *testing.T) {
 		t.Errorf("the values are %v, want 1 to 20", values)
 	}
 }
+
+func TestSearchWithoutARangeHasUsualTrailsAndRSIs(t *testing.T) {
+	for name, want := range map[string][2]string{"trail": {"0.0004", "0.008"}, "rsi_below": {"12", "50"}} {
+		values := dcaConfig(t, name).Parameters[0].Texts(new(strategy.Settings))
+		if len(values) != 20 || values[0] != want[0] || values[19] != want[1] {
+			t.Errorf("%s has the values %v, want 20 from %s to %s", name, values, want[0], want[1])
+		}
+	}
+}

@@ -128,7 +128,7 @@ func wholeRange(p strategy.Param) ([]decimal.Decimal, error) {
 		return lengths, nil
 	}
 	if p.SearchHigh.Sign() > 0 {
-		p.High = p.SearchHigh
+		p.Low, p.High = p.SearchLow, p.SearchHigh
 	}
 	values := spaced(p.Low, p.High, steps)
 	low, high := p.Low.InexactFloat64(), p.High.InexactFloat64()

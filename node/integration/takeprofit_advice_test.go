@@ -241,3 +241,21 @@ func TestTheEffectOfAddedFundsHasTheAveragePriceOfTheJournal(t *testing.T) {
 		})
 	}
 }
+
+func TestHigherTargetFrozeATrailSilently(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		u := newAdvised(t, "dca")
+		u.start(`"params":{"profit_target":"1%","trail":"0.5%"}`)
+		price := u.buy()
+		wantEffect := func(target, want string) {
+			effects := u.change(`{"params":{"profit_target":"` + target + `"}}`).Effects
+			if text := strings.Join(effects.Lines(), "\n"); !strings.Contains(text, want) {
+				t.Errorf("a target of %s has the effects %q, want %q", target, text, want)
+			}
+		}
+		u.stay(t, price)
+		wantEffect("2%", "its trail starts at a profit of 2% instead of 1%")
+		u.stay(t, price*1.03)
+		wantEffect("6%", "its trail's stop stays, and rises only at a profit of 6% or more")
+	})
+}

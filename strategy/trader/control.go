@@ -130,8 +130,15 @@ func (b Control) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (st
 	buysBelow := func(o strategy.Order) bool {
 		return isOutstandingBuy(&o) && o.Price.Sign() > 0 && p.Stopped(o.Price, p.Stop)
 	}
-	if slices.ContainsFunc(p.Orders, buysBelow) {
+	trail := b.plan.profitTrail
+	switch {
+	case trail != nil && p.StopsInProfit():
+		warn("The stop is above the average price, so the position gets no more safety orders.")
+	case slices.ContainsFunc(p.Orders, buysBelow):
 		warn("Buy orders stay open at or below the stop. They can fill in a fast fall, or while no node runs, and add to the loss.")
+	}
+	if trail != nil {
+		warn("The trailing take-profit raises the stop at any price from %s on. To prevent that, set the strategy's trail to 0.", trail.Start)
 	}
 	if b.runs() && setsStops(b.definition) {
 		warn("The script %s sets stops too, and can tighten this one.", b.definition.Name)

@@ -108,3 +108,23 @@ func TestDCAReportsASignalWithoutMoney(t *testing.T) {
 		}
 	}
 }
+
+func TestUsersStopHidWhatTheTrailDoesToIt(t *testing.T) {
+	for stop, want := range map[string]string{"0.95": "Buy orders stay open", "1.001": "no more safety orders"} {
+		b := takeOverDCA(t, true, strategy.Params{"trail": d("0.005"), "deviation": d("0.1")})
+		b.trade(1, "1.005")
+		b.drain()
+		b.accepted("0-0-b1-1")
+		if err := b.SetOwnExits(b.now, 0, new(d(stop)), nil); err != nil {
+			t.Fatal(err)
+		}
+		_, _, warnings := b.DescribeOwnExits(b.now, b.Positions()[0])
+		got := strings.Join(warnings, " ")
+		if !strings.Contains(got, want) || !strings.Contains(got, "raises the stop at any price from 1.0101 on") {
+			t.Errorf("a stop at %s has the warnings %q, want %q and the trail's start", stop, got, want)
+		}
+		if waiting := strings.Join(b.Why(b.now).Waiting, " "); !strings.Contains(waiting, "the price to reach 1.01") {
+			t.Errorf("with a stop at %s, it waits for %q", stop, waiting)
+		}
+	}
+}

@@ -154,6 +154,7 @@ func (b *book) compare(in input, stopped bool, now exchange.Micros) *comparison 
 	c.sayTrades()
 	if keeps {
 		c.sayExits()
+		c.sayTrail()
 		if was.Watched && !is.Watched {
 			c.say(api.Unwatched, "without the stream, the exits of its %s see a price only every few seconds", c.quantity(is.Held))
 			if builtin.TrailsProfit(c.next) {

@@ -70,6 +70,7 @@ func TestRefusedParameters(t *testing.T) {
 		{"a safety order below zero", []string{"deviation=0.1", "step_scale=2"}, "deviation 0.1: the last safety order would be 310 % below"},
 		{"the first order is too small", []string{"safety_orders=12", "step_scale=1"}, "fewer safety_orders"},
 		{"a small first purchase", []string{"safety_orders=8", "first_scale=0.1"}, "fewer safety_orders"},
+		{"an RSI as a percentage", []string{"rsi_below=0.3"}, "without a percent sign"},
 		{"a trail that loses", []string{"profit_target=0.01", "trail=0.01"}, "it would sell at a loss: want less than 0.99%"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

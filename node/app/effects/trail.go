@@ -1,0 +1,33 @@
+package effects
+
+import (
+	"slices"
+
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin"
+)
+
+// sayTrail says what a new profit_target does to a trailing take-profit. No order shows that.
+func (c *comparison) sayTrail() {
+	before := &c.book.first.settings
+	if !builtin.TrailsProfit(before) || !builtin.TrailsProfit(c.next) {
+		return
+	}
+	was, is := profitTarget(before), profitTarget(c.next)
+	hasStarted := slices.ContainsFunc(c.book.positions, (*strategy.Position).StopsInProfit)
+	switch {
+	case is.Equal(was):
+	case hasStarted && is.GreaterThan(was):
+		c.say(plain, "its trail's stop stays, and rises only at a profit of %s%% or more", is.Shift(2))
+	default:
+		c.say(plain, "its trail starts at a profit of %s%% instead of %s%%", is.Shift(2), was.Shift(2))
+	}
+}
+
+// profitTarget returns that parameter of a built-in strategy with valid settings.
+func profitTarget(s *strategy.Settings) decimal.Decimal {
+	definition, _ := builtin.Find(s.Strategy)
+	params, _ := definition.Complete(s.Params)
+	return params["profit_target"]
+}
