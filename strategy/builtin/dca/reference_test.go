@@ -227,7 +227,7 @@ func pick[T any](random *rand.Rand, values ...T) T { return values[random.IntN(l
 
 func TestFillsEqualASeparateComputation(t *testing.T) {
 	exits := make(map[string]int)
-	for seed := range uint64(60) {
+	for seed := range uint64(120) {
 		r := rand.New(rand.NewPCG(seed, 0))
 		b := bot{
 			base: d(pick(r, "1000", "2000", "5000")), safety: d("2000"), count: pick(r, 1, 5, 25, 25, 30),
