@@ -184,6 +184,57 @@ func TestShutdownNamesAStopOrderWhoseSuccessorWasNotCommitted(t *testing.T) {
 	}
 }
 
+// The quorum ends while a buy order is under way or rests, so the log has a position that holds nothing.
+func TestShutdownNamesABuyOrderThatCanFillWithoutAStopOrder(t *testing.T) {
+	defer func(before time.Duration) { *distance = before }(*distance)
+	*distance = 350 * time.Millisecond
+	useProtocol(t, okxSpot)
+	s := &ownStrategy{kind: manualOrders, name: "manual", symbols: []int{0}}
+	for _, c := range []struct {
+		name  string
+		limit float64 // as a factor of the price; 0: a market order
+	}{
+		{"a market order fills", 0},
+		{"a limit order stays", 0.97},
+	} {
+		named := false
+		h := history{faults: true, strategies: []*ownStrategy{s}, actions: []action{{routes: limitOrders.routes, do: func(r *ownerRun) {
+			r.buy(s, 0) // creates the book
+			r.apply(s, change{flags: exitFlags{"stop_loss": 0.05}})
+			r.sell(s, "", 0)
+			book := r.judge.booksOf(s)[0]
+			r.insist(http.MethodPost, "/cluster/pin", fields{"symbols": r.symbols[:1], "node": "n3"}, nil)
+			r.pass(10 * time.Second)
+			r.judge.blind(restartBound)
+			r.machines["n1"].shutdown()
+			if c.limit > 0 {
+				r.buy(s, c.limit)
+				r.machines["n2"].shutdown()
+			} else {
+				r.during(0, func() { // the fill is still on its way to n3
+					for filled, end := false, r.now()+5*time.Second; !filled && r.now() < end; time.Sleep(10 * time.Millisecond) {
+						r.judge.observe(func() { filled = len(book.lots) > 0 })
+					}
+					r.machines["n2"].shutdown()
+				})
+				r.buy(s, 0)
+			}
+			r.faulty.Wait()
+			r.shutDown(time.Second)
+			r.machines["n1"].start()
+			r.machines["n2"].start()
+			r.judge.blind(restartBound)
+			r.pass(restartBound)
+			r.judge.observe(func() {
+				named = slices.ContainsFunc(r.judge.warnings, func(w line) bool { return strings.Contains(w.text, "without a stop order") })
+			})
+		}}}}
+		if r := runWorld(t, 1, nil, h.run); r.failure() != "" || !named {
+			t.Errorf("%s: the position is named: %t; %s", c.name, named, r.failure())
+		}
+	}
+}
+
 func TestStopOrderThatWaitsForACancellationRaisesAnAlert(t *testing.T) {
 	s := &ownStrategy{kind: manualOrders, name: "manual", symbols: []int{0}}
 	h := history{faults: true, strategies: []*ownStrategy{s}, actions: []action{{routes: limitOrders.routes, do: func(r *ownerRun) {

@@ -282,10 +282,11 @@ func (ps *Positions) ProtectAtEnd(ctx context.Context) error {
 	<-ctx.Done()
 	servers, living := ps.member.Raft().Servers, ps.member.Peers()
 	others := slices.DeleteFunc(slices.Clone(living), func(p cluster.Peer) bool { return p.Name == ps.member.Name() })
+	last := !hasMajority(servers, others)
 	if hasMajority(servers, living) {
-		ps.leave(context.WithoutCancel(ctx), others, !hasMajority(servers, others))
+		ps.leave(context.WithoutCancel(ctx), others, last)
 	}
-	uncovered, err := ps.uncovered(context.WithoutCancel(ctx), others)
+	uncovered, err := ps.uncovered(context.WithoutCancel(ctx), others, last)
 	if err != nil {
 		ps.log.Warn("cannot check the stop orders", "error", err)
 	}
@@ -293,6 +294,9 @@ func (ps *Positions) ProtectAtEnd(ctx context.Context) error {
 		message := "position lacks a stop order, and is unprotected while no node trades"
 		if p.Perpetual() && slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Type.HasStopPrice() && o.Live() }) {
 			message = "the stop order is looser or smaller than the position needs, and stays so while no node trades"
+		}
+		if last && isBuying(p) {
+			message = "an entry order has not ended, so the position may be without a stop order while no node trades"
 		}
 		if awaitsStop(p) {
 			message = "the exchange has not confirmed a stop order, so the position may be unprotected while no node trades"
@@ -308,7 +312,7 @@ func (ps *Positions) leave(ctx context.Context, others []cluster.Peer, last bool
 	defer cancel()
 	for {
 		ps.books.Leave(ctx, last)
-		uncovered, _ := ps.uncovered(ctx, others) // the caller reads them again
+		uncovered, _ := ps.uncovered(ctx, others, last) // the caller reads them again
 		if !slices.ContainsFunc(uncovered, awaitsStop) || exchange.Sleep(ctx, leavePause) != nil {
 			return
 		}
@@ -322,9 +326,15 @@ func awaitsStop(p *api.Position) bool {
 	})
 }
 
-// uncovered returns the positions whose stop-loss is not known to be at the exchange. It leaves out the symbols of the other living
-// nodes, which know more about them.
-func (ps *Positions) uncovered(ctx context.Context, others []cluster.Peer) ([]*api.Position, error) {
+// isBuying reports whether a position has an entry order that has not ended.
+func isBuying(p *api.Position) bool {
+	return slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Opens() && o.Live() })
+}
+
+// uncovered returns the positions whose stop-loss is not known to be at the exchange. If no node trades after this one, that includes
+// those with a live entry order: without a quorum, the log does not get its fills. It leaves out the symbols of the other living nodes,
+// which know more about them.
+func (ps *Positions) uncovered(ctx context.Context, others []cluster.Peer, last bool) ([]*api.Position, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	open, markets, err := ps.OpenPositions(ctx)
@@ -339,8 +349,15 @@ func (ps *Positions) uncovered(ctx context.Context, others []cluster.Peer) ([]*a
 		traits := ps.traits()
 		lagging := trader.LaggingStop(&p.Position, &book.Exits, &m.Rules, trader.EntryStopOf(traits.AccountTraits))
 		covered := p.Covered(&m.Rules, p.AveragePrice()) && lagging.IsZero()
-		return slices.ContainsFunc(others, func(peer cluster.Peer) bool { return peer.Name == owner }) ||
-			p.Protection.State == strategy.NoStopLoss || !p.HasStopLoss(&book.Exits) || covered
+		ownedByOther := slices.ContainsFunc(others, func(peer cluster.Peer) bool { return peer.Name == owner })
+		switch {
+		case ownedByOther, !p.HasStopLoss(&book.Exits):
+			return true
+		case last && isBuying(p):
+			return false
+		default:
+			return p.Protection.State == strategy.NoStopLoss || covered
+		}
 	}), err
 }
 
