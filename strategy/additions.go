@@ -26,6 +26,11 @@ var Additions = []Addition{
 	{Version: V15, Strategy: "dca", Name: "rsi_period"},
 	{Version: V15, Strategy: "dca", Name: "rsi_minutes"},
 	{Version: V15, Strategy: "dca", Name: "safety_orders", Above: decimal.New(20, 0)},
+	{Version: V15, Strategy: "grid", Name: "buy_above"},
+	{Version: V15, Strategy: "grid", Name: "spacing"},
+	{Version: V15, Strategy: "grid", Name: "trail_up"},
+	{Version: V15, Name: "stop_price"},
+	{Version: V15, Name: "take_profit_price"},
 }
 
 // String returns the name for a message.

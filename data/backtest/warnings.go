@@ -29,6 +29,8 @@ const (
 	WarnUnevenStep  WarningKind = "uneven_step"       // a step of the take-profit begins within a candle
 	WarnUnevenAge   WarningKind = "uneven_age"        // the max age ends within a candle
 	WarnLatency     WarningKind = "short_latency"     // the latency is shorter than a candle
+	WarnEnded       WarningKind = "ended"             // the stop price or the take-profit price has ended the strategy
+	WarnOutside     WarningKind = "outside_range"     // the price was outside the strategy's range for a time
 	WarnStalled     WarningKind = "stalled"           // the strategy could not buy for a time
 	WarnCut         WarningKind = "cut"               // the account or a limit has cut purchases
 	WarnDropped     WarningKind = "dropped"           // a script has lost purchases after a sale
@@ -104,6 +106,8 @@ func (r *run) addWarnings(out *Result) {
 	if c.Latency > 0 && c.latency() == 0 {
 		out.Warn(WarnLatency, "a latency shorter than a candle has no effect: test it on trades")
 	}
+	out.Warn(WarnEnded, r.ended)
+	out.warnRanked(WarnOutside, r.outsideRange)
 	out.warnRanked(WarnStalled, r.stalled)
 	out.warnRanked(WarnCut, func() (string, int64) { return r.cuts.warning(), int64(r.cuts.count) })
 	out.warnRanked(WarnDropped, func() (string, int64) { return r.droppedWarning(), int64(r.dropped) })
