@@ -21,8 +21,8 @@ func (g previousRelease) SetMeta(m gossip.Meta) error {
 	return g.Gossip.SetMeta(m)
 }
 
-func TestNewParametersWaitForTheLastNode(t *testing.T) {
-	withScriptsInVirtualTime(t, func(t *testing.T) {
+// startBesidePreviousRelease starts the node "old" with the previous release, and n1 with this one.
+func startBesidePreviousRelease(t *testing.T) (*testCluster, *problemRun) {
 		c := startCluster(t, newExchangeWithPast(t, "ETHUSDT", "SOLUSDT"))
 		open := c.env.OpenGossip
 		c.env.OpenGossip = func(config gossip.Config, log *slog.Logger) (member.Gossip, error) {
@@ -35,8 +35,12 @@ func TestNewParametersWaitForTheLastNode(t *testing.T) {
 		c.dirs["n1"] = t.TempDir()
 		c.start("n1")
 		c.waitForNodes(2)
-		r := &problemRun{faultyCluster: &faultyCluster{testCluster: c}}
+		return c, &problemRun{faultyCluster: &faultyCluster{testCluster: c}}
+}
 
+func TestNewParametersWaitForTheLastNode(t *testing.T) {
+	withScriptsInVirtualTime(t, func(t *testing.T) {
+		c, r := startBesidePreviousRelease(t)
 		requests := [][2]string{
 			{"POST /symbols/start", `{"symbols":["ETHUSDT"],"trading":{"strategy":"dca","budget":"900","params":{%s}}}`},
 			{"POST /symbols/start", `{"symbols":["ETHUSDT"],"dry_run":true,"trading":{"params":{%s}}}`},
@@ -74,6 +78,46 @@ func TestNewParametersWaitForTheLastNode(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		for _, request := range requests {
 			r.request(request[0], fmt.Sprintf(request[1], additions["trail"]), http.StatusOK)
+		}
+	})
+}
+
+func TestGridParametersAndEndPricesWaitForTheLastNode(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		c, r := startBesidePreviousRelease(t)
+		const start = `"trading":{"strategy":"grid","budget":"900",%s}}`
+		requests := [][2]string{
+			{"POST /symbols/start", `{"symbols":["ETHUSDT"],` + start},
+			{"POST /symbols/start", `{"symbols":["ETHUSDT"],"dry_run":true,"trading":{%s}}`},
+			{"PATCH /symbols/ETHUSDT", `{"trading":{%s}}`},
+			{"POST /baskets/grids/start", `{"symbols":["SOLUSDT"],` + start},
+			{"PATCH /baskets/grids", `{"trading":{%s}}`},
+		}
+		const defaults = `"stop_price":"0","take_profit_price":"0","params":{"buy_above":"false","spacing":"arithmetic","trail_up":"0"}`
+		additions := map[string]string{
+			"buy_above": `"params":{"buy_above":"true"}`, "spacing": `"params":{"spacing":"geometric"}`, "trail_up": `"params":{"trail_up":"1"}`,
+			"stop_price": `"stop_price":"0.01"`, "take_profit_price": `"take_profit_price":"900000"`,
+		}
+		for _, request := range requests {
+			r.request(request[0], fmt.Sprintf(request[1], defaults), http.StatusOK)
+			for name, setting := range additions {
+				answer := r.request(request[0], fmt.Sprintf(request[1], setting), http.StatusConflict)
+				wantTexts(t, string(answer), name+" is new in this release", "upgrade node old")
+			}
+		}
+		for _, symbol := range []string{"ETHUSDT", "SOLUSDT"} {
+			s, err := c.nodes["n1"].Symbol(t.Context(), symbol)
+			if err != nil || len(s.Books) != 1 || len(s.Books[0].Params) != 0 {
+				t.Fatalf("%s has %+v, %v; want no parameters", symbol, s.Books, err)
+			}
+		}
+
+		c.stop("old")
+		c.start("old") // with this release
+		c.waitForNodes(2)
+		time.Sleep(10 * time.Second)
+		for _, name := range []string{"buy_above", "spacing", "stop_price", "take_profit_price"} {
+			r.request("PATCH /symbols/ETHUSDT", `{"trading":{`+additions[name]+`}}`, http.StatusOK)
 		}
 	})
 }
