@@ -11,6 +11,8 @@ type Range struct {
 	Lower, Upper decimal.Decimal
 	// Floor and Ceiling are one level outside the range. A price beyond them is worth a notice.
 	Floor, Ceiling decimal.Decimal
+	// Rises reports whether the range follows a price above it.
+	Rises bool
 }
 
 // RangeFunc returns the range of a strategy that has a Plan.Memory.
@@ -24,9 +26,12 @@ func (r Range) IsAbove(price decimal.Decimal) bool {
 	return r.Upper.IsPositive() && price.LessThan(r.Lower)
 }
 
-// IsBelow reports whether the whole range is below a price.
+// IsBelow reports whether the whole range is below a price, and stays there.
 func (r Range) IsBelow(price decimal.Decimal) bool {
-	return r.Upper.IsPositive() && price.GreaterThan(r.Upper)
+
+	staysPut := r.Upper.IsPositive() && !r.Rises
+	return staysPut && price.GreaterThan(r.Upper)
+
 }
 
 // Left returns a notice if a price is more than one level outside the range, and otherwise "".

@@ -45,7 +45,7 @@ type farRun struct {
 // newFarRun starts the exchange, whose protocol is binance, okx, futures, futures-okx or paper-okx. Each symbol has that many trades
 // a second.
 // Only OKX has its real rate limits. Those of Binance last a minute, and would hide chains of requests.
-// The protocol binance-weight has the real limit of the request weight.
+// The protocol binance-weight has the real limit of the request weight, and binance-limits has all real limits.
 func newFarRun(t *testing.T, protocol string, symbols, perSecond int) *farRun {
 	r := &farRun{t: t, line: line.New(line.Config{RoundTrip: farRoundTrip}), env: environment(t), orders: make(map[string]sim.JournalEntry)}
 	t.Cleanup(r.line.Close)
@@ -68,7 +68,8 @@ func newFarRun(t *testing.T, protocol string, symbols, perSecond int) *farRun {
 	front := binanceserver.DefaultConfig()
 	for _, limits := range [][]exchange.RateLimit{config.Info.RateLimits, front.FuturesLimits} {
 		for i := range limits {
-			if protocol != "binance-weight" || limits[i].Type != "REQUEST_WEIGHT" {
+			isReal := protocol == "binance-limits" || protocol == "binance-weight" && limits[i].Type == "REQUEST_WEIGHT"
+			if !isReal {
 				limits[i].Limit *= 100
 			}
 		}

@@ -60,6 +60,9 @@ var (
 var problemCases = map[string]problemCase{
 	"loss": {alerts: "CRITICAL: limit USDT", given: steps{userBuys, userSends("PUT /limits", `{"assets":{"USDT":{"daily_loss":"5"}}}`)},
 		cause: steps{priceMoves("0.4")}, fix: steps{userResumes}},
+	"price leaves a grid's range": {alerts: "NOTICE: out of range XRPUSDT", within: 3 * time.Minute,
+		given: steps{userSets("grid", `"strategy":"grid","status":"on","budget":"200","params":{"lower":"0.45","upper":"0.55"}`)},
+		cause: steps{priceMoves("0.6")}, fix: steps{priceMoves("0.54")}},
 	"round trips": {alerts: "CRITICAL: brake XRPUSDT", given: steps{userSends("PUT /limits", `{"brake":2}`), userBuys, userSellsAll},
 		cause: steps{userBuys, userSellsAll}, useless: steps{userSends("PUT /limits", `{"brake":9}`)}, fix: steps{userResumes}},
 	"gap against a short position": {alerts: "CRITICAL: liquidation XRP-USDT.P", within: 10 * time.Second, never: "CRITICAL: not sold", perpetuals: true,

@@ -16,7 +16,7 @@ func givenRange(b *strategy.Settings) strategy.Range {
 	if b.Strategy != grid.Definition.Name {
 		return strategy.Range{}
 	}
-	return strategy.Range{Lower: b.Params["lower"], Upper: b.Params["upper"]}
+	return strategy.Range{Lower: b.Params["lower"], Upper: b.Params["upper"], Rises: grid.TrailsUp(b.Params)}
 }
 
 // OutsideRange returns a warning if the price is outside the range that a grid was given.
@@ -35,7 +35,7 @@ func OutsideRange(b *strategy.Settings, source MarketSource) []string {
 		side, effect = "below", "buys all free levels at once, and sells nothing until the price is in the range"
 	case given.IsAbove(price):
 		side, effect = "below", "trades nothing until the price is in the range"
-	case given.IsBelow(price) && !grid.TrailsUp(b.Params):
+	case given.IsBelow(price):
 		side, effect = "above", "trades nothing until the price is in the range"
 	default:
 		return nil
