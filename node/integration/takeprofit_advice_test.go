@@ -256,6 +256,6 @@ func TestHigherTargetFrozeATrailSilently(t *testing.T) {
 		u.stay(t, price)
 		wantEffect("2%", "its trail starts at a profit of 2% instead of 1%")
 		u.stay(t, price*1.03)
-		wantEffect("6%", "its trail's stop stays, and rises only at a profit of 6% or more")
+		wantEffect("6%", "its stop stays, and its trail raises it only at a profit of 6% or more")
 	})
 }

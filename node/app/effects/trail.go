@@ -19,7 +19,7 @@ func (c *comparison) sayTrail() {
 	switch {
 	case is.Equal(was):
 	case hasStarted && is.GreaterThan(was):
-		c.say(plain, "its trail's stop stays, and rises only at a profit of %s%% or more", is.Shift(2))
+		c.say(plain, "its stop stays, and its trail raises it only at a profit of %s%% or more", is.Shift(2))
 	default:
 		c.say(plain, "its trail starts at a profit of %s%% instead of %s%%", is.Shift(2), was.Shift(2))
 	}
