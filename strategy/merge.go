@@ -134,7 +134,10 @@ func namedExits(change json.RawMessage) (names []string) {
 	return names
 }
 
-func isPriceExit(name string) bool { return FindExitSetting(name).Unit == Fraction }
+func isPriceExit(name string) bool {
+	unit := FindExitSetting(name).Unit
+	return unit == Fraction || unit == Price
+}
 
 // fieldName is a key of a JSON object in lower case. Package json ignores case when it decodes the fields of a struct.
 type fieldName string

@@ -94,9 +94,10 @@ func TestTightExitsCauseAWarning(t *testing.T) {
 	candles := append(slices.Repeat([]ohlc{{99, 100, 98, 99}}, 600), ohlc{50, 50, 49, 50})
 	for want, exits := range map[string]strategy.Exits{
 		"the trailing stop of 0.3 % is tight for candles of 5 minutes, which span 2 % on average": {TrailingStop: d("0.003")},
-		"the take-profit of 1 % is tight": {TakeProfit: d("0.01"), StopLoss: d("0.1")},
-		"the stop-loss of 1.9 % is tight": {StopLoss: d("0.019")},
-		"":                                {TrailingStop: d("0.021")},
+		"the take-profit of 1 % is tight":   {TakeProfit: d("0.01"), StopLoss: d("0.1")},
+		"the stop-loss of 1.9 % is tight":   {StopLoss: d("0.019")},
+		"the stop price's average distance": {StopPrice: d("97.5")},
+		"":                                  {TrailingStop: d("0.021")},
 	} {
 		if got := fiveMinutes(t, alwaysBuy, exits, 0, candles...).Warning; !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("warning %q, want %q", got, want)
@@ -134,6 +135,22 @@ func TestASaleCountsForTheCandleOfItsFill(t *testing.T) {
 		}
 		if want := []exchange.Micros{62, 121, 182}; !slices.Equal(seconds, want) {
 			t.Errorf("%s: fills at the seconds %d, want %d", source, seconds, want)
+		}
+	}
+}
+
+func TestAScriptEndsAtEitherPrice(t *testing.T) {
+	calm := slices.Repeat([]ohlc{{100, 101, 99, 100}}, 10)
+	for name, c := range map[string]struct {
+		exits strategy.Exits
+		move  ohlc
+	}{
+		"stop price":        {strategy.Exits{StopPrice: d("90")}, ohlc{100, 100, 88, 100}},
+		"take-profit price": {strategy.Exits{TakeProfitPrice: d("110")}, ohlc{100, 112, 100, 100}},
+	} {
+		got := fiveMinutes(t, alwaysBuy, c.exits, 0, slices.Concat(calm, []ohlc{c.move}, calm)...)
+		if len(got.fills) != 2 || got.fills[1].Side != exchange.Sell {
+			t.Errorf("%s: fills %+v, want one purchase and its sale", name, got.fills)
 		}
 	}
 }

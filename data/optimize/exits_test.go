@@ -27,7 +27,7 @@ func scriptConfig(t *testing.T, lines, parameter string) optimize.Config {
 }
 
 func TestParametersOfExitsAreOptimized(t *testing.T) {
-	for _, name := range []string{"first", "take_profit", "trailing_from"} {
+	for _, name := range []string{"first", "take_profit", "trailing_from", "stop_price"} {
 		c := scriptConfig(t, `exits(take_profit = {"0m": param("`+name+`", 0.001, 0, 1), "1h": 0})`, name+"=0.001,0.003")
 		trials := mustRun(t, c, waves(t, 3000)).Windows[0].Trials
 		var tables []string
@@ -51,5 +51,21 @@ func TestStoredTrialsWithAnotherTableAreNotReused(t *testing.T) {
 	}
 	if len(store.kept) != 4 {
 		t.Errorf("%d trials have run, want two for each table", len(store.kept))
+	}
+}
+
+func TestScriptsParameterKeepsTheNameOfAnEndPrice(t *testing.T) {
+	for _, name := range []string{"stop_price", "take_profit_price"} {
+		c := scriptConfig(t, `distance = param("`+name+`", 0.001, 0, 1)`, name+"=0.001,0.003")
+		var values []string
+		for _, trial := range mustRun(t, c, waves(t, 1000)).Windows[0].Trials {
+			values = append(values, trial.Settings.Params[name].String())
+			if trial.Settings.HasEnd() {
+				t.Errorf("%s has set an exit: %+v", name, trial.Settings.Exits)
+			}
+		}
+		if slices.Sort(values); !slices.Equal(values, []string{"0.001", "0.003"}) {
+			t.Errorf("%s: the script got %q", name, values)
+		}
 	}
 }

@@ -77,6 +77,7 @@ func (v *review) addTo(r *Report) {
 func (v *review) startWarnings(s strategy.Settings, m strategy.Market) []string {
 	if v.hold > 0 {
 		s.Budget = (&risk.Basket{Hold: v.hold, Budget: s.Budget}).Share()
+		s.Basket = true
 	}
 	market := func() (strategy.Market, error) { return m, nil }
 	warnings := slices.Concat(v.ineffective(&s, m), caution.NearStops(&s, m.Fee), caution.EarlyStops(&s, market),

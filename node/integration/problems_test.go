@@ -161,6 +161,9 @@ var problemCases = map[string]problemCase{
 
 	"stop edited at the exchange": {alerts: "WARNING: order edited XRPUSDT", never: "CRITICAL",
 		given: onSpot(false, buysCoins, setsStop).given, cause: steps{smallerStop.apply}, fix: steps{anHourPasses}},
+	"stop price is reached": {alerts: "WARNING: ended XRPUSDT", never: "CRITICAL",
+		given: steps{userSets("dca", `"status":"on","budget":"500","stop_price":"0.4"`), timePasses(time.Minute)},
+		cause: steps{priceMoves("0.39")}, fix: steps{userSets("dca", `"status":"on","stop_price":"0.3"`)}},
 	"sale at the exchange": {alerts: "WARNING: sold elsewhere XRPUSDT", given: withTrailing,
 		cause: steps{foreignOrder("web", exchange.Sell, "0.45")}, fix: steps{userBuys}},
 	"sale of savings at the exchange": {alerts: "WARNING: sold elsewhere XRPUSDT", never: "CRITICAL",

@@ -75,7 +75,7 @@ func (bs *Books) recoverBook(ctx context.Context, b trader.Live, began exchange.
 	}
 	recent = slices.DeleteFunc(recent, func(u exchange.OrderUpdate) bool { return ended(u.ClientID) })
 	b.Recover(bs.node.ExchangeTime(), recent, account.Positions...)
-	return nil
+	return bs.recoverEnd(ctx, b, recent)
 }
 
 // commitRecovery commits a book after recoverBook, even if that has found nothing. Otherwise each later owner of a quiet

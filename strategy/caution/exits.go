@@ -56,7 +56,7 @@ func OutsideBand(b *strategy.Settings, rules *exchange.Symbol, ownStops bool) (w
 	}
 	one := decimal.New(1, 0)
 	below, above := one.Sub(rules.LowestStop(one)), rules.Filters.AskMultiplierUp.Sub(one)
-	scriptMayExceed := b.StopLoss.IsZero() && ownStops && below.LessThan(narrowBand)
+	scriptMayExceed := !b.HasStopLoss() && ownStops && below.LessThan(narrowBand)
 	if b.StopLoss.GreaterThan(below) || scriptMayExceed {
 		warnings = append(warnings, fmt.Sprintf("the exchange accepts stop orders at most %s%% below the price. While a stop of %s is lower, "+
 			"only the node watches it, so it does not sell while no node runs. To avoid that, set a --stop-loss below %[1]s%%",

@@ -12,15 +12,23 @@ import (
 	"hedgehog/strategy/builtin/dca"
 )
 
-// MarketSource returns a book's market. It is called only if one of the strategy's parameters is a price.
+// MarketSource returns a book's market. It is called only if one of the book's settings is a price.
 type MarketSource func() (strategy.Market, error)
 
 // EarlyStops returns a warning for each stop of a book that a falling price reaches before some of the book's buy orders.
-// It knows the orders of built-in strategies only.
-func EarlyStops(b *strategy.Settings, source MarketSource) (warnings []string) {
+// It knows the orders of built-in strategies only. A grid with buy_above gets other advice, since it buys the sold lots again.
+func EarlyStops(b *strategy.Settings, source MarketSource) []string {
+	return slices.Concat(earlyDistances(b, source), earlyStopPrice(b, source))
+}
+
+// earlyDistances is EarlyStops for the stop-loss and the trailing stop.
+func earlyDistances(b *strategy.Settings, source MarketSource) (warnings []string) {
 	trails := b.TrailingStop.Sign() > 0 && b.TrailingFrom.IsZero() && !meansTrail(b)
 	if b.StopLoss.IsZero() && !trails {
 		return nil
+	}
+	if NeedsStopPrice(b) {
+		return reboughtLots(b)
 	}
 	buys := plannedBuys(b, source)
 	warn := func(name, flag string, stop decimal.Decimal, falls []decimal.Decimal) {
@@ -103,10 +111,11 @@ func plannedBuys(b *strategy.Settings, source MarketSource) []strategy.TargetOrd
 	if err != nil || definition.AtMarket { // those buy once
 		return nil
 	}
-	// Unless a parameter is a price, any market gives the same distances. As in a real one, levels are rounded down to ticks.
+	// Unless a setting is a price, any market gives the same distances. As in a real one, levels are rounded down to ticks.
 	market := strategy.Market{Price: decimal.New(1_000_003, -6)}
 	market.Symbol.Filters.TickSize = decimal.New(1, -6)
-	if slices.ContainsFunc(definition.Params, func(p strategy.Param) bool { return p.Unit == strategy.Price && b.Params[p.Name].Sign() > 0 }) {
+	isPrice := func(p strategy.Param) bool { return p.Unit == strategy.Price && b.Params[p.Name].Sign() > 0 }
+	if b.StopPrice.Sign() > 0 || slices.ContainsFunc(definition.Params, isPrice) {
 		if market, err = source(); err != nil || market.Price.IsZero() {
 			return nil
 		}

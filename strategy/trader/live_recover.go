@@ -56,6 +56,9 @@ func (b Live) Recover(now exchange.Micros, recent []exchange.OrderUpdate, held .
 	b.planner.giveUpAll()
 }
 
+// RecoverEnd follows Recover. It ends the book if a price that the market has had since the restored state would have ended it.
+func (b Live) RecoverEnd(price decimal.Decimal) { b.ledger.endAt(price) }
+
 // SentBeforeRecovery reports whether an order was sent for this book before the cluster was recovered.
 func (b Live) SentBeforeRecovery(clientID string) bool {
 	id, err := b.executor.parseID(clientID)

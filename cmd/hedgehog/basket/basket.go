@@ -130,7 +130,7 @@ func startCommand() *cli.Command {
 			defer command.NameRealMoney(c, node)
 			command.Warn(c, b.OtherWarnings(b.Warnings)...)
 			if b.Cash == nil && command.LacksStop(c.Context, node, b.Book) {
-				command.Warn(c, command.NoStopWarning(b.Name, command.FormatBudget(b.Budget)+" "+b.Quote))
+				command.Warn(c, command.NoStopWarning(b.Name, command.FormatBudget(b.Budget)+" "+b.Quote, false))
 			}
 			if err := awaitChoice(c, node, &b); err != nil {
 				fmt.Fprintf(c.App.ErrWriter, "warning: the basket is started, but %v\n", err)

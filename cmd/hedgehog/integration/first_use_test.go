@@ -62,6 +62,8 @@ func TestStartWithoutAnyStopWarns(t *testing.T) {
 		"XRPETH --dry-run":                             "budget of 1000 ETH",
 		"XRPETH LTCETH --budget 7":                     "budget of 7 ETH in each of 2 symbols",
 		"XRPETH --strategy commented@1":                "commented has no stop-loss",
+		"XRPETH --stop-price 0.001":                    "",
+		"XRPETH --strategy grid --set buy_above=1":     "repeat the command with --stop-price PRICE",
 		"XRPETH --stop-loss 5%":                        "",
 		"XRPETH --trailing-stop 1% --trailing-from 5%": "has no stop-loss",
 		"XRPETH --trailing-stop 5%":                    "",

@@ -19,6 +19,7 @@ import (
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 	"hedgehog/strategy/builtin/manual"
+	"hedgehog/strategy/caution"
 )
 
 func startCommand() *cli.Command {
@@ -128,12 +129,13 @@ func warnOfNoStop(c *cli.Context, node *api.Client, started api.StartedSymbols) 
 		}
 	}
 	for _, g := range groups {
+		needsStopPrice := caution.NeedsStopPrice(new(books[g]))
 		switch n := len(symbols[g]); {
 		case !command.LacksStop(c.Context, node, books[g]):
 		case n == 1:
-			command.Warn(c, symbols[g][0]+": "+command.NoStopWarning(g.book, g.budget))
+			command.Warn(c, symbols[g][0]+": "+command.NoStopWarning(g.book, g.budget, needsStopPrice))
 		default:
-			command.Warn(c, command.NoStopWarning(g.book, fmt.Sprintf("%s in each of %d symbols", g.budget, n)))
+			command.Warn(c, command.NoStopWarning(g.book, fmt.Sprintf("%s in each of %d symbols", g.budget, n), needsStopPrice))
 		}
 	}
 }

@@ -94,10 +94,12 @@ func (r *Restore) Issues() (issues []api.Issue) {
 // part of its average price.
 var sameStop = decimal.New(1001, -3)
 
-// settingCoversStop reports whether a stop-loss setting is about as tight as the position's own stop, or tighter.
-func settingCoversStop(p *strategy.Position, loss decimal.Decimal) bool {
-	price := p.AveragePrice()
-	set := price.Sub(p.Signed(price.Mul(loss)))
+// settingCoversStop reports whether the stop-loss or the stop price is about as tight as the position's own stop, or tighter.
+func settingCoversStop(p *strategy.Position, e *strategy.Exits) bool {
+	price, set := p.AveragePrice(), e.StopPrice
+	if e.StopLoss.Sign() > 0 {
+		set = p.Tighter(set, price.Sub(p.Signed(price.Mul(e.StopLoss))))
+	}
 	if p.Short {
 		return set.LessThan(p.Stop.Mul(sameStop))
 	}
@@ -121,9 +123,12 @@ func lostStopIssues(open []Position) (issues []api.Issue) {
 		}
 		book := p.Settings
 		command := StopCommand(p.Symbol, p.Book, book.Basket)
+		if book.StopPrice.Sign() > 0 && book.StopLoss.IsZero() {
+			command = fmt.Sprintf("'hedgehog trade settings %s --book %s --stop-price PRICE'", p.Symbol, p.Book)
+		}
 		issue := api.Issue{Severity: api.Warning, Kind: api.IssueLostStop, Symbol: p.Symbol, Subject: p.Book}
 		switch {
-		case p.RestoredStop == strategy.StopKept && book.StopLoss.Sign() > 0 && settingCoversStop(&p.Position.Position, book.StopLoss):
+		case p.RestoredStop == strategy.StopKept && book.HasStopLoss() && settingCoversStop(&p.Position.Position, &book.Exits):
 			continue
 		case p.RestoredStop == strategy.StopKept && p.Perpetual() && book.TrailingStop.Sign() > 0:
 			issue.Severity = api.Notice

@@ -1,0 +1,46 @@
+package caution_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+	"hedgehog/strategy/caution"
+)
+
+func TestWarningsAboutTheStopPrice(t *testing.T) {
+	const grid = `"strategy":"grid","params":{"lower":"90","upper":"110","buy_above":"1"},`
+	for _, c := range []struct {
+		settings string
+		slots    int
+		want     []string
+	}{
+		{grid + `"stop_price":"85"`, 5, []string{"at most 5 of the 10 lots. A node sells the others"}},
+		{grid + `"stop_price":"85"`, 100, []string{"all 10 lots, but a purchase that fills while no node runs"}},
+		{grid + `"stop_price":"93"`, 5, []string{"for 200 of the budget of 1000. Place the orders above it, " +
+			"or accept a larger loss with a --stop-price below 90", "at most 5"}},
+		{grid + `"stop_price":"60"`, 5, []string{"below 80 at the moment. Until the price has fallen to about 75,", "at most 5"}},
+		{grid + `"stop_loss":"0.05"`, 5, []string{"use --stop-loss 0 --stop-price PRICE"}},
+		{grid + `"stop_loss":"0.05","stop_price":"60"`, 5, []string{"The stop price is enough", "at most 5"}},
+		{grid + `"take_profit_price":"120"`, 5, nil},
+		{`"strategy":"dca","stop_price":"99"`, 5, []string{"ends the strategy before it can use buy orders"}},
+		{`"strategy":"trend","stop_price":"85"`, 5, nil},
+	} {
+		book, err := strategy.DefaultSettings("test").Merge([]byte("{" + c.settings + "}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		filters := exchange.Filters{TickSize: decimal.New(1, -2), StepSize: decimal.New(1, -3), MaxNumAlgoOrders: c.slots,
+			PercentPriceFilter: "PERCENT_PRICE_BY_SIDE", AskMultiplierDown: decimal.New(8, -1), AskMultiplierUp: decimal.New(2, 0)}
+		market := func() (strategy.Market, error) {
+			return strategy.Market{Symbol: exchange.Symbol{Filters: filters}, Price: decimal.New(100, 0)}, nil
+		}
+		got := slices.Concat(caution.EarlyStops(&book, market), caution.StopPriceOrders(&book, market))
+		if !slices.EqualFunc(got, c.want, strings.Contains) {
+			t.Errorf("%s: warnings %q, want %q", c.settings, got, c.want)
+		}
+	}
+}
