@@ -16,7 +16,7 @@ import (
 
 const (
 	gridOfTen   = `"strategy":"grid","params":{"lower":"90","upper":"110","buy_above":"1"}`
-	gridBelow   = `"strategy":"grid","params":{"lower":"90","upper":"99"}` // it holds nothing at 100
+	emptyGrid   = `"strategy":"grid","params":{"lower":"90","upper":"99"}` // it holds nothing at 100
 	trailingDCA = `"strategy":"dca","params":{"trail":"0.005","profit_target":"0.2"}`
 )
 
@@ -73,7 +73,7 @@ func (r *restorable) wantEnd(buys int, reason string) {
 var ends = map[string]struct{ trading, price, reason string }{
 	"grid falls":       {gridOfTen, "84", "stop price"},
 	"grid rises":       {gridOfTen, "105.5", "take-profit price"},
-	"empty grid rises": {gridBelow, "105.5", "take-profit price"},
+	"empty grid rises": {emptyGrid, "105.5", "take-profit price"},
 	"dca falls":        {trailingDCA, "84", "stop price"},
 	"dca rises":        {trailingDCA, "105.5", "take-profit price"},
 }
@@ -167,12 +167,12 @@ func TestEndPricesAreRefused(t *testing.T) {
 	const unsuited, symbols = "in one spot symbol", "POST /symbols/start"
 	for protocol, cases := range map[string][]struct{ route, body, want string }{
 		"binance": {
-			{symbols, `{"symbols":ALL,"trading":{"strategy":"dca","stop_price":"400"}}`, "want a price below 400"},
-			{symbols, `{"symbols":ALL,"trading":{"strategy":"dca","take_profit_price":"399"}}`, "want a price above 400"},
-			{symbols, `{"symbols":ALL,"trading":{"strategy":"dca","stop_price":"0.00000001"}}`, "below the tick size"},
+			{symbols, `{"symbols":ALL,"trading":{"budget":"3000","strategy":"dca","stop_price":"400"}}`, "want a price below 400"},
+			{symbols, `{"symbols":ALL,"trading":{"budget":"3000","strategy":"dca","take_profit_price":"399"}}`, "want a price above 400"},
+			{symbols, `{"symbols":ALL,"trading":{"budget":"3000","strategy":"dca","stop_price":"0.00000001"}}`, "below the tick size"},
 			{"PATCH /symbols/CAAXUSDT", `{"book":"manual","trading":{"strategy":"manual","stop_price":"300"}}`, unsuited},
 			{"PATCH /symbols/CAAXUSDT", `{"book":"dca","trading":{"status":"shutdown","stop_price":"500"}}`, "at once"},
-			{"POST /baskets/new/start", `{"symbols":ALL,"trading":{"strategy":"dca","stop_price":"300"}}`, unsuited},
+			{"POST /baskets/new/start", `{"symbols":ALL,"trading":{"budget":"3000","strategy":"dca","stop_price":"300"}}`, unsuited},
 			{"POST /baskets/b/start", `{"trading":{"stop_price":"300"}}`, unsuited},
 			{"POST /baskets/p/start", `{"trading":{"take_profit_price":"500"}}`, unsuited},
 		},
@@ -184,8 +184,8 @@ func TestEndPricesAreRefused(t *testing.T) {
 				r.price.Store(400)
 				r.start()
 				if protocol == "binance" {
-					r.send(symbols, `{"symbols":ALL,"trading":{"strategy":"dca"}}`)
-					r.send("POST /baskets/b/start", `{"symbols":ALL,"trading":{"strategy":"dca"}}`)
+					r.send(symbols, `{"symbols":ALL,"trading":{"budget":"3000","strategy":"dca"}}`)
+					r.send("POST /baskets/b/start", `{"symbols":ALL,"trading":{"budget":"3000","strategy":"dca"}}`)
 					r.startPortfolio()
 				}
 				for _, c := range cases {
@@ -205,7 +205,7 @@ func TestStartSaysHowManyLotsTheExchangeProtects(t *testing.T) {
 				r := newFarRun(t, protocol, 1, 1)
 				r.price.Store(400)
 				r.start()
-				warnings := r.send("POST /symbols/start", `{"symbols":ALL,"trading":{"strategy":"grid","stop_price":"340"}}`)
+				warnings := r.send("POST /symbols/start", `{"symbols":ALL,"trading":{"budget":"3000","strategy":"grid","stop_price":"340"}}`)
 				if len(warnings) != 1 || !strings.Contains(warnings[0], want) {
 					t.Errorf("warnings %q, want %q", warnings, want)
 				}
