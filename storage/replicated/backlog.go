@@ -1,6 +1,7 @@
 package replicated
 
 import (
+	"bytes"
 	"context"
 	"slices"
 
@@ -24,7 +25,7 @@ func backlogOf(tx sqlite.Tx) *backlog {
 // ApplyUnattended is ApplyEntries for a node on which no proposer waits for the results. It may defer steps until the commit, and
 // return empty results for them. Queries see no difference, since they wait for the commit.
 func (db *DB) ApplyUnattended(ctx context.Context, entries []Entry) ([]Result, error) {
-	if slices.ContainsFunc(entries, func(e Entry) bool { return !IsStep(e.Data) }) {
+	if slices.ContainsFunc(entries, needsResult) {
 		return db.ApplyEntries(ctx, entries)
 	}
 	return db.write(ctx, entries, func(ctx context.Context, tx sqlite.Tx) ([]Result, error) {
@@ -45,11 +46,15 @@ func (db *DB) ApplyUnattended(ctx context.Context, entries []Entry) ([]Result, e
 	})
 }
 
-func sizeOf(entries []Entry) (bytes int) {
+// needsResult reports whether an entry may have a Scope, without which the node would keep its former settings. Among steps, that is
+// one that ends its book.
+func needsResult(e Entry) bool { return !IsStep(e.Data) || bytes.Contains(e.Data, []byte(`"end":`)) }
+
+func sizeOf(entries []Entry) (size int) {
 	for _, e := range entries {
-		bytes += len(e.Data)
+		size += len(e.Data)
 	}
-	return bytes
+	return size
 }
 
 func (db *DB) applyAfterBacklog(ctx context.Context, tx sqlite.Tx, entries []Entry) ([]Result, error) {

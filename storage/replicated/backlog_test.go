@@ -110,6 +110,21 @@ func TestStepsOfBasketsAreNotDeferred(t *testing.T) {
 	}
 }
 
+// A follower that owned the symbol kept the book running, and bought again when the price had recovered.
+func TestStepThatEndsItsBookIsNotDeferred(t *testing.T) {
+	db := owned(t)
+	storagetest.Apply(t, db, replicated.Command{Seed: []string{"A"}})
+	storagetest.Apply(t, db, trading("A", `{"stop_price":"1"}`))
+	index, _, _ := db.Replicated.Applied(t.Context())
+	s := step(1, 0)
+	s.End = strategy.EndedAtStop
+	entry := storagetest.Entry(t, index+1, replicated.Command{ProposalID: "p", Step: &s})
+	results, err := db.Replicated.ApplyUnattended(t.Context(), []replicated.Entry{entry})
+	if err != nil || !slices.Contains(results[0].Scope.Symbols, "A") {
+		t.Errorf("results %+v, %v; want the scope of the book's symbol", results, err)
+	}
+}
+
 func TestIsStep(t *testing.T) {
 	encoded := func(c replicated.Command) []byte { return storagetest.Entry(t, 1, c).Data }
 	plain := replicated.Command{ProposalID: "n1/2/3", Step: new(step(1, 0))}
