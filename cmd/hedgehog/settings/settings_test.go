@@ -16,7 +16,7 @@ func TestHelpShowsWhatANewStrategyGets(t *testing.T) {
 			if !stored {
 				value = p.Default
 			}
-			if want := fmt.Sprintf("  %s=%s  %s", p.Name, value, p.Help); !strings.Contains(settings.Strategies(), want) {
+			if want := fmt.Sprintf("  %s=%s  %s", p.Name, p.Text(value), p.Help); !strings.Contains(settings.Strategies(), want) {
 				t.Errorf("the help of %s lacks %q", d.Name, want)
 			}
 		}
