@@ -1,3 +1,4 @@
+import subsetFont from "subset-font";
 import { defineConfig, type Plugin } from "vite";
 import { issueKinds } from "./src/api.gen.ts";
 
@@ -14,10 +15,24 @@ const inlineIssueKinds: Plugin = {
   },
 };
 
+/** Leaves the ligatures out of the editor's font. They are two fifths of its size, and would show != as another sign. */
+const dropLigatures: Plugin = {
+  name: "drop-ligatures",
+  async generateBundle(_, bundle) {
+    const characters = String.fromCodePoint(...Array(0x2300).keys()); // the Latin letters, punctuation and mathematical signs
+    for (const file of Object.values(bundle)) {
+      if (file.type === "asset" && file.fileName.includes("jetbrains-mono")) {
+        const options = { targetFormat: "woff2", noLayoutClosure: true };
+        file.source = await subsetFont(Buffer.from(file.source), characters, options);
+      }
+    }
+  },
+};
+
 export default defineConfig({
   base: "./", // a proxy can serve the page in a sub-path
   oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
-  plugins: [inlineIssueKinds],
+  plugins: [inlineIssueKinds, dropLigatures],
   define: { "typeof process": '"undefined"' }, // leaves out the debug log of the editor's parser
   build: {
     outDir: "dist/page",
