@@ -18,3 +18,14 @@ func TestProfitLeftOutWhatAnOpenPositionHadSold(t *testing.T) {
 		}
 	}
 }
+
+func TestProfitAddsUpTheGridsAlone(t *testing.T) {
+	book := api.Profit{Strategy: "grid", QuoteAsset: "USDT", Cycles: 3, Realized: decimal.New(4, 0), Unrealized: new(decimal.New(-1, 0))}
+	other := book
+	other.Strategy = "dca"
+	var out strings.Builder
+	writeProfits(&out, []api.Profit{book, other, book})
+	if want := "\ngrid profit: 8.00 USDT (6 closed), unrealized: -2.00, total: 6.00\n"; !strings.Contains(out.String(), want) {
+		t.Errorf("no %q in\n%s", want, &out)
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/grid"
 )
 
 // Figure is a figure of a result, formatted for people: a value with its unit, the same value in percent, and
@@ -28,6 +29,7 @@ func Figures(r backtest.Result, symbol exchange.Symbol, zone *time.Location) []F
 	if symbol.Perpetual() {
 		figures, exposure = withPerpetuals(figures, &r.Performance, r.Settings.Budget, symbol.QuoteAsset), "of the budget was the average position size, with leverage"
 	}
+	figures = append(figures, gridProfit(&r, symbol.QuoteAsset)...)
 	figures = append(figures, certainty(&r.Performance, r.Slippage)...)
 	figures = append(figures,
 		Figure{"exposure", "", percent(r.Exposure), exposure},
@@ -136,6 +138,20 @@ func money(p *backtest.Performance, initial decimal.Decimal, quote, held, fees s
 		{"realized", in(quote, p.Realized), percent(p.Realized.DivRound(initial, 8)), "by closed positions"},
 		{"fees", in(quote, p.Fees), percent(p.Fees.DivRound(initial, 8)), fees},
 		{"max drawdown", in(quote, p.MaxDrawdown), percent(p.MaxDrawdownShare), "from the highest equity"},
+	}
+}
+
+// gridProfit returns the two parts of a grid's profit, in the words of the exchanges. Other strategies have none.
+func gridProfit(r *backtest.Result, quote string) []Figure {
+	if r.Settings.Strategy != grid.Definition.Name {
+		return nil
+	}
+	part := func(name string, amount decimal.Decimal, note string) Figure {
+		return Figure{name, in(quote, amount), percent(amount.DivRound(r.Settings.Budget, 8)), note}
+	}
+	return []Figure{
+		part("grid profit", r.Realized, "the realized part of the profit"),
+		part("unrealized", r.Profit.Sub(r.Realized), "the rest of it, in open positions"),
 	}
 }
 

@@ -30,7 +30,8 @@ func (ps *Positions) profit(ctx context.Context, e replicated.Statement, setting
 		Realized: e.Amounts().Realized, Buying: e.Totals.Buying, Fees: e.Totals.Fees, Funding: e.Totals.Funding,
 	}
 	if book, exists := settings.Book(e.Book); exists && book.Strategy != manual.Name && !portfolio.Is(&book) {
-		if p.Budget = book.Budget; book.Reinvest && !book.Basket {
+		p.Strategy, p.Budget = book.Strategy, book.Budget
+		if book.Reinvest && !book.Basket {
 			if p.PresentBudget, err = ps.db.PresentBudget(ctx, e.Symbol, book); err != nil {
 				return api.Profit{}, err
 			}
