@@ -24,6 +24,8 @@ type StopPreview struct {
 	Loss decimal.Decimal `json:"loss"`
 	// The first purchase and all safety orders, also those below a stop. Only dca has them.
 	Purchases []dca.Purchase `json:"purchases,omitempty"`
+	// The levels and the first purchase. Only a grid has them.
+	Grid *GridPreview `json:"grid,omitempty"`
 }
 
 // PreviewStop returns what a strategy's stops would lose.

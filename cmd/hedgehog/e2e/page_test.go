@@ -195,6 +195,17 @@ func TestAFirstStrategyStartsFromItsForm(t *testing.T) {
 	c.runScript("firststart.mjs", map[string]any{})
 }
 
+// TestAGridStartsFromItsForm starts a grid with a stop price in a browser, and reads its page.
+func TestAGridStartsFromItsForm(t *testing.T) {
+	if testing.Short() {
+		t.Skip("lasts about half a minute")
+	}
+	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
+	c := openRandomMarket(t, []string{"BTCUSDT"})
+	c.startCluster("n1")
+	c.runScript("gridstart.mjs", map[string]any{})
+}
+
 // TestDialogsShowEffects changes the settings of held positions in a browser.
 func TestDialogsShowEffects(t *testing.T) {
 	if testing.Short() {

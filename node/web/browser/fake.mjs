@@ -1,5 +1,7 @@
 // A fake node, which sends the data that a test sets. The page itself is the real one.
 
+import { grid } from "./grid.mjs";
+
 const hour = 3_600_000_000;
 const us = () => Date.now() * 1000;
 
@@ -20,10 +22,7 @@ const settings = (symbol, status) => ({
 });
 
 const strategies = [
-  { name: "grid", summary: "Buys at evenly spaced prices below the current one", params: [
-    { name: "levels", help: "number of prices to buy at", unit: "count", default: "10", low: "2", high: "100" },
-    { name: "width", help: "how far the grid extends", unit: "fraction", default: "0.1", low: "0.001", high: "0.9" },
-  ] },
+  grid,
   { name: "naive", summary: "Buys a little below the price, and sells for a fixed profit", params: [
     { name: "chunks", help: "maximum number of open positions", unit: "count", default: "5", low: "1", high: "100" },
   ] },

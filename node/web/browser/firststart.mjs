@@ -72,9 +72,8 @@ await run([
     async () => {
       await field("Budget").fill("800");
       await field("Stop-loss").fill("5");
-      // By the manual, a fall to the stop fills three of a grid's ten levels, and 405 of each 1000 of dca.
+      // By the manual, a fall to the stop fills 405 of each 1000 of dca. gridstart.mjs has the grid.
       for (const [strategy, invested, resumes] of [
-        ["grid", 240, "10 min after a stop, at the levels below the price"],
         ["trend", 800, "at the next signal"],
         ["naive", 800, "10 min after a stop, so"],
         ["reversion", 800, "at the next signal"],

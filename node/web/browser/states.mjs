@@ -8,6 +8,7 @@ import { run, selected } from "./lib.mjs";
 import { steps as cluster } from "./states/cluster.mjs";
 import { steps as dca } from "./states/dca.mjs";
 import { steps as effects } from "./states/effects.mjs";
+import { steps as grid } from "./states/grid.mjs";
 import { steps as overview } from "./states/overview.mjs";
 import { steps as perpetuals } from "./states/perpetuals.mjs";
 import { steps as position } from "./states/position.mjs";
@@ -36,6 +37,7 @@ const views = {
   perpetuals,
   position,
   dca,
+  grid,
 };
 const half = process.argv[3];
 const steps = selected(views).filter((_, i) => half === undefined || i % 2 === Number(half));

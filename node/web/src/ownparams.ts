@@ -1,4 +1,4 @@
-// What the page knows of the parameters of dca and naive: their names, and when they are in use.
+// What the page knows of the parameters of dca, naive and grid: their names, and when they are in use.
 
 type Params = Record<string, string>;
 
@@ -52,8 +52,9 @@ export const startsByRSI = (strategy: string, params: Params = {}) => strategy =
 export const describesRSI = (strategy: string, name: string) =>
   strategy === "dca" && (name === "rsi_period" || name === "rsi_minutes");
 
-/** Reports whether a parameter is one of dca's options, and is not in use. */
+/** Reports whether a parameter is one of the options of dca or grid, and is not in use. */
 export function isUnused(strategy: string, params: Params, name: string): boolean {
+  if (strategy === "grid") return ["buy_above", "spacing", "trail_up"].includes(name) && !isOn(params[name]);
   if (strategy !== "dca") return false;
   if (name === "trail") return !trails(strategy, params);
   if (name === "first_scale") return Number(params.first_scale ?? 1) === 1;

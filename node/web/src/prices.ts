@@ -15,6 +15,9 @@ export const statuses = computed(() => new Map(status.value?.symbols.map((s) => 
 /** Returns when a strategy ends its pause after an exit, in microseconds, or undefined if it does not pause. */
 export const pauseOf = (symbol: string, book: string) => statuses.value.get(symbol)?.paused_until_us?.[book];
 
+/** Returns the present range of a running grid. */
+export const rangeOfBook = (symbol: string, book: string) => statuses.value.get(symbol)?.ranges?.[book];
+
 const tickerList = polled(api.tickers);
 
 /** The last 24 hours of each symbol. One request loads all of them. */

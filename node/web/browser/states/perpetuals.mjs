@@ -90,6 +90,7 @@ export const steps = [
           await choose(symbol);
           await dialog.getByText("stop and remove trend first").waitFor();
           await choose("ETHUSDT.P");
+          check((await dialog.getByLabel(/^(Stop|Take-profit) price/).count()) === 0, "a perpetual can end at a price");
           await dialog.getByRole("textbox", { name: "Budget" }).fill("1000");
           await dialog.getByText("More settings").click();
           await dialog.getByLabel("Leverage").selectOption("5");

@@ -53,63 +53,6 @@ const previewUntil = (to) => ({
 
 export const steps = [
   [
-    "the form of a grid shows its prices, its levels and what each earns",
-    () =>
-      within(
-        (w) => {
-          const prices = ["lower", "upper"].map((name) => ({
-            name,
-            help: "",
-            unit: "price",
-            default: "0",
-            low: "0",
-            high: "1000",
-          }));
-          w.strategies = w.strategies.map((s) => (s.name === "grid" ? { ...s, params: [...prices, ...s.params] } : s));
-        },
-        async (page, w) => {
-          const grid = page.getByRole("region", { name: "The grid" });
-          await page.getByRole("button", { name: "Settings for grid" }).click();
-          await grid.getByText("0.3888 to 0.4748").waitFor();
-          check((await field(page, "lower").inputValue()) === "", "a price that the grid chooses is shown as 0");
-          await field(page, "lower").fill("0.4");
-          await page.getByText("or leave both empty").waitFor();
-          await field(page, "upper").fill("0.5");
-          await field(page, "levels").fill("10");
-          // 0.5 / 0.49 and 0.41 / 0.4, less 0.1% twice
-          await grid.getByText("+1.84% to +2.30%").waitFor();
-          const lines = [await grid.locator("line").count(), await grid.locator("line.buys").count()].join();
-          check(lines === "11,4", `lines and buy orders: ${lines}`);
-          await field(page, "upper").fill("0.405");
-          for (const text of ["The fees take the whole profit", "The price is above"])
-            await grid.getByText(text).waitFor();
-          await sound(page, "the form");
-          for (const name of ["lower", "upper"]) await field(page, name).fill("");
-          w.changes = () => [200, {}];
-          const sent = await submit(page, w, "Save 1 change");
-          check(sent.includes('"levels":"10"') && !sent.includes('""'), sent);
-        },
-        { at },
-      ),
-  ],
-  [
-    "the form of a running grid shows its actual levels and buy orders",
-    () =>
-      within(
-        (w) => {
-          // The second of 20 levels within 10% of 0.47
-          Object.assign(w.positions[0], { book: "grid", lot: 1 });
-          w.positions[0].orders[0].price = "0.4277";
-        },
-        async (page) => {
-          await page.getByRole("button", { name: "Settings for grid" }).click();
-          await page.getByText("0.4230 to 0.5170").waitFor();
-          check((await page.locator("line.buys").count()) === 1, "the grid has other buy orders than the node");
-        },
-        { at },
-      ),
-  ],
-  [
     "budget warnings, the holders of coins and the fill price of a sale are shown",
     () =>
       within(
@@ -204,11 +147,12 @@ export const steps = [
           await field(page, "Name").fill("grid");
           await dialog.getByText("XRPUSDT already has grid: choose another name").waitFor();
           await field(page, "Name").fill("grid-2");
-          await field(page, "levels").fill("1");
+          await field(page, "Levels").fill("1");
           await dialog.getByText("Enter 2 to 100.").waitFor();
           check(await go.isDisabled(), "an invalid number of levels can be sent");
-          await field(page, "levels").fill("30");
-          await dialog.getByText("Number of prices to buy at.").waitFor();
+          await field(page, "Levels").fill("30");
+          await dialog.getByText("Enter 2 to 100.").waitFor({ state: "detached" });
+          await field(page, "Stop price").fill("");
           await dialog.getByText("No stop-loss").waitFor();
           await field(page, "Stop-loss").pressSequentially("0.7");
           await dialog.getByText("One stop-loss costs about 7 USDT").waitFor();
@@ -221,7 +165,7 @@ export const steps = [
           await dialog.getByRole("alert").getByText("the book belongs to a basket").waitFor();
           check(!("store" in lastChange(w)[2]), "the page decides what is stored");
           w.changes = () => [200, { failed: {} }];
-          await dialog.getByRole("checkbox").uncheck();
+          await dialog.getByRole("checkbox", { name: "Store trades" }).uncheck();
           const [, path, { symbols, book, trading, store }] = JSON.parse(
             await submit(page, w, "Start with play money"),
           );

@@ -49,5 +49,5 @@ export function useSubject(name: string, symbol: string | undefined) {
           change: () => changeBasket(name),
           items: (basket.status === "on" ? basketStopItems : basketItems)(basket, holding),
         };
-  return { open: open ?? [], controls };
+  return { open: open ?? [], controls, settings: book };
 }

@@ -4,6 +4,7 @@ import { useEffect } from "preact/hooks";
 import { OpenPositions } from "../positions";
 import { pauseOf } from "../prices";
 import { reword } from "../wording";
+import { GridSummary } from "./grid";
 import { Headline } from "./headline";
 import { useSubject } from "./subject";
 import "./results.css";
@@ -32,7 +33,7 @@ const opener = (text: string) => (
 export function ResultsView({ book, symbol }: { book: string; symbol?: string | undefined }) {
   const { period, chosen, first, last } = periodOr(preset);
   const periodName = typeof chosen === "string" ? chosen : `${first || "Start"} – ${last || "today"}`;
-  const { open, controls } = useSubject(book, symbol);
+  const { open, controls, settings } = useSubject(book, symbol);
   const query = { book, ...(symbol && { symbol }), ...period, from_us: period.from_us || 1, timezone: zone };
   const key = JSON.stringify(query);
   const live = useLoaded(key, (signal) => api.results(query, signal), { again: (r) => (r && !r.live ? 5000 : 0) });
@@ -81,6 +82,7 @@ export function ResultsView({ book, symbol }: { book: string; symbol?: string | 
           </span>
         </div>
         {controls && <p class="strip">{controls.settings}</p>}
+        {settings?.reason && <Notice tone="warn">{sentence(reword(settings.reason))}</Notice>}
         {(live.error ? [live.error] : r?.warnings)?.map((text) => (
           <Notice key={text} tone={live.error ? "danger" : "warn"} alert>
             {sentence(reword(text))}
@@ -89,6 +91,7 @@ export function ResultsView({ book, symbol }: { book: string; symbol?: string | 
         {live.busy && <Loading />}
         {r && !r.live && <Empty title="Nothing was traded or held in this period" />}
       </section>
+      {symbol && settings?.strategy === "grid" && <GridSummary symbol={symbol} book={settings} held={open} />}
       {r?.live && (
         <>
           <section class="panel" aria-label="Figures">

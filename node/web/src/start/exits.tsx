@@ -2,7 +2,7 @@
 
 import { useRef } from "preact/hooks";
 import type { ScriptExits, Strategy } from "../api.gen";
-import { type Draft, exits, type Field, faultOf } from "../draft";
+import { type Draft, ends, exits, type Field, faultOf } from "../draft";
 import { hasProfitTarget, isOn, rivalExits } from "../ownparams";
 import { useLoaded } from "../workbench/load";
 import * as requests from "../workbench/requests";
@@ -25,10 +25,15 @@ export function useScriptExits(s: Strategy, d: Draft, present?: ScriptExits, sou
   return (answered ? data.exits : present) ?? {};
 }
 
-/** Returns the exits that a form offers. One that competes with the strategy's take-profit is among them once it has had a value. */
-export function useOfferedExits(d: Draft): Field[] {
+/**
+ * Returns the exits that a form offers. One that competes with the strategy's take-profit is among them once it has had a value.
+ * canEnd says that the strategy trades one spot symbol.
+ */
+export function useOfferedExits(d: Draft, canEnd: boolean): Field[] {
   const seen = useRef<string[]>([]);
   seen.current = rivalExits.filter((name) => seen.current.includes(name) || isOn(d.common[name]));
   const ownTarget = hasProfitTarget(d.strategy) && "profit_target" in d.params;
-  return exits.filter((f) => !ownTarget || !rivalExits.includes(f.name) || seen.current.includes(f.name));
+  return exits
+    .filter((f) => canEnd || !ends.includes(f.name))
+    .filter((f) => !ownTarget || !rivalExits.includes(f.name) || seen.current.includes(f.name));
 }

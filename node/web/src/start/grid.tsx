@@ -1,90 +1,184 @@
-// The levels of a grid while its settings are typed: where they lie, and what each earns.
+// The fields of a grid in one symbol, with what the node makes of them: the levels, their profit, and the first purchase.
 
+import type { ComponentChildren } from "preact";
 import * as api from "../api";
-import { type Draft, numberOf } from "../draft";
-import { change, fixed, nothing, percent, rough } from "../format";
-import { holds, resting } from "../orders";
-import { assets, decimalsOf, priceOf, statuses } from "../prices";
-import { useAnswer } from "../ui";
-import { gridOf, middleOf } from "./plan";
+import type { Candle, GridPreview, PriceRange } from "../api.gen";
+import { type Draft, fittingBudget, numberOf, settingsOf, withParams } from "../draft";
+import { change, fixed, nothing, percent, quantity, rough, sentence } from "../format";
+import { resting } from "../orders";
+import { isOn } from "../ownparams";
+import { assets, decimalsOf, priceOf, rangeOfBook } from "../prices";
+import { overview } from "../store";
+import { Check, useAnswer } from "../ui";
+import { reword } from "../wording";
+import { useLoaded } from "../workbench/load";
+import type { GroupProps } from "./fields";
+import { amountIn, daysOf, rangeCandles } from "./suggestion";
 
-/** The fee of a fill if the node reports none. */
-const usualFee = "0.001";
+/** The parameters that GridFields has the fields for. */
+export const gridParams = ["lower", "upper", "levels", "buy_above"];
 
-/** present has the settings of a grid that was started earlier, and may have chosen its range at another price. */
-export function GridLevels({ symbol, draft, present }: { symbol: string; draft: Draft; present: Draft | undefined }) {
-  const open = useAnswer(async () => (present ? (await api.positions(symbol, false)).data : []), present?.book);
-  const positions = open?.filter((p) => p.book === present?.book) ?? [];
-  const closes = useAnswer(() => api.exchangeCandles(symbol, 60, 7 * 24), symbol)?.map((c) => c.close) ?? [];
-  const fee = useAnswer(api.account)?.fees?.maker ?? usualFee;
-  const last = priceOf(symbol) ?? closes.at(-1);
-  const decimals = decimalsOf(symbol, last ?? draft.params.lower);
-  const tick = Number(statuses.value.get(symbol)?.tick_size ?? 10 ** -decimals);
-  const orders = positions.flatMap((p) =>
-    p.orders.filter((o) => o.side === "BUY").map((o) => ({ ...o, level: p.lot })),
-  );
-  const latest = orders.sort((a, b) => b.time - a.time).find((o) => o.level < Number(present?.params.levels));
-  const chosen = present && latest && gridOf(present.params, Number(last), tick, 0)?.follows;
-  const middle = chosen ? middleOf(present.params, latest.level, Number(latest.price), tick) : Number(last);
-  const grid = gridOf(draft.params, middle, tick, Number(fee));
-  if (!grid) {
-    return <small class="levels dim">To see the levels, enter a lower and an upper price, or leave both empty.</small>;
+export interface GridProps {
+  symbol: string;
+  /** Whether the draft has no errors. Its budget can still be empty. */
+  valid: boolean;
+  /** The settings of a grid that was started earlier. */
+  present: Draft | undefined;
+  candles: Candle[];
+  suggested: boolean;
+  reset: (() => void) | undefined;
+}
+
+const follows = (d: Draft) => !isOn(d.params.lower) && !isOn(d.params.upper);
+
+/** Returns the draft of a running grid with the range that it has chosen or trailed to, as far as the draft keeps that. */
+function withPresentRange(d: Draft, present: Draft, range: PriceRange): Draft {
+  if (follows(d) && follows(present)) {
+    const [middle, width] = [(Number(range.lower) + Number(range.upper)) / 2, fractionIn(d.params.width)];
+    const end = (side: number) => (middle * (1 + side * width)).toPrecision(12);
+    return withParams(d, d.params.width === present.params.width ? range : { lower: end(-1), upper: end(1) });
   }
-  const { prices, least, most } = grid;
-  const quote = assets(symbol)[1];
-  const spend = Number(numberOf(draft.common.budget ?? "")) / (prices.length - 1);
-  const amount = (part: number) => rough((spend * part).toFixed(8), quote);
-  const outside = Number(last) <= prices[0]! ? "below" : Number(last) > prices.at(-1)! && "above";
-  const unchanged = latest && JSON.stringify(draft.params) === JSON.stringify(present?.params);
-  const buys = (level: number) =>
-    unchanged
-      ? orders.some((o) => o.level === level && resting(o.status))
-      : level < prices.length - 1 &&
-        Number(prices[level]) < Number(last) &&
-        !positions.some((p) => p.lot === level && holds(p));
+  const kept = ["lower", "upper", "levels", "spacing", "trail_up"].every((n) => d.params[n] === present.params[n]);
+  return kept && isOn(d.params.trail_up) ? withParams(d, range) : d;
+}
+
+const fractionIn = (text = "") => Number(numberOf(text, true));
+
+/** children are the fields of the stop price and the budget. */
+export function GridFields(p: GroupProps & GridProps & { children: ComponentChildren }) {
+  const { symbol, draft, input, present } = p;
+  const [base, quote] = assets(symbol);
+  const budget = draft.common.budget || fittingBudget(overview.value?.account.limits, quote);
+  const range = present && rangeOfBook(symbol, present.book);
+  const shown = range ? withPresentRange(draft, present, range) : draft;
+  const request = { symbol, trading: { ...settingsOf(shown), budget } };
+  const halfRange = isOn(draft.params.lower) !== isOn(draft.params.upper);
+  const { data, error, busy } = useLoaded(
+    p.valid && !halfRange ? JSON.stringify(request) : null,
+    async (signal) => ({ symbol, ...(await api.previewStop(request, signal)) }),
+    { pause: 300 },
+  );
+  const fault = halfRange ? "enter a lower and an upper price, or leave both empty" : error;
+  const grid = !fault && data?.symbol === symbol ? data.grid : undefined;
+  const [buysAbove, first] = [isOn(draft.params.buy_above), grid?.buy_above];
+  const amount = (n: string | number) => `${rough(Number(n).toFixed(8), quote)} ${quote}`;
+  const recent = p.candles.slice(-rangeCandles);
+  const last = priceOf(symbol) ?? recent.at(-1)?.close;
+  const decimals = decimalsOf(symbol, last ?? "1");
   return (
-    <section class="levels" aria-label="The grid">
-      <Ladder prices={prices} buys={buys} history={(last ? [...closes, last] : []).map(Number)} />
-      <dl class="pairs small">
-        <dt>Range</dt>
-        <dd>
-          {fixed(prices[0]!, decimals)} to {fixed(prices.at(-1)!, decimals)}
-        </dd>
-        <dt>Distance</dt>
-        <dd>{fixed(grid.step, decimals)}</dd>
-        <dt>Each level buys</dt>
-        <dd>{spend > 0 ? `for ${amount(1)} ${quote}` : nothing}</dd>
-        <dt>
-          Gain per level
-          <br />
-          after {percent(fee)} fees
-        </dt>
-        <dd>
-          {change(least)} to {change(most)}
-          <br />
-          {spend > 0 && `${amount(least)} to ${amount(most)} ${quote}`}
-        </dd>
-      </dl>
-      {least <= 0 && <small class="warn">The fees take the whole profit: use fewer levels or a wider range.</small>}
-      {outside && <small class="warn">The price is {outside} the grid, which buys nothing until it returns.</small>}
-      {grid.follows && present && !chosen && <small class="dim">This range is around the current price.</small>}
-    </section>
+    <>
+      <div class="fields">
+        {input("lower", { label: "Lower price", help: "" })}
+        {input("upper", { label: "Upper price", help: "" })}
+        {input("levels", { label: "Levels", help: "" })}
+      </div>
+      <small class="dim">
+        {p.suggested
+          ? `Suggested: the low and the high of the last ${daysOf(recent)}.`
+          : "If both prices are empty, the range follows the market."}{" "}
+        {p.reset && (
+          <button type="button" class="link" onClick={p.reset}>
+            Use the suggestion
+          </button>
+        )}
+      </small>
+      <div class="fields">{p.children}</div>
+      <div class="buy-above">
+        <Check checked={buysAbove} set={(on) => p.set(withParams(draft, { buy_above: on ? "1" : "0" }))}>
+          Buy now for the levels above
+        </Check>
+        <small class="dim">
+          A rise then earns too, but a fall{" "}
+          {first && !present
+            ? `to ${fixed(Number(first.fall_to), decimals)} loses ${amount(first.extra_loss)}`
+            : "loses"}{" "}
+          more.
+        </small>
+      </div>
+      <section class="levels" aria-label="The grid" aria-busy={busy || !p.valid}>
+        <Ladder {...p} candles={recent} lines={grid?.lines.map(Number) ?? []} last={Number(last)} decimals={decimals} />
+        {fault && <small class="warn">{sentence(reword(fault))}</small>}
+        {grid && (
+          <>
+            <dl class="pairs small">
+              {!present && (
+                <>
+                  <dt>First purchase{!draft.common.budget && `, with a budget of ${budget}`}</dt>
+                  <dd>
+                    {buysAbove && first ? `${quantity(first.quantity)} ${base} for ${amount(first.amount)}` : nothing}
+                  </dd>
+                </>
+              )}
+              <dt>Each level buys for</dt>
+              <dd>{amount(amountIn(budget) / (grid.lines.length - 1))}</dd>
+              <dt>Profit per level after {percent(grid.fee)} fees</dt>
+              <dd>{[...new Set([grid.least_profit, grid.most_profit].map((f) => change(Number(f))))].join(" to ")}</dd>
+            </dl>
+            <Cautions grid={grid} draft={draft} last={Number(last)} />
+          </>
+        )}
+      </section>
+    </>
   );
 }
 
-/** Draws the levels over the past prices. buys reports whether a level has a buy order. */
-function Ladder({ prices, buys, history }: { prices: number[]; buys: (level: number) => boolean; history: number[] }) {
-  const [low, high] = [Math.min(...prices, ...history), Math.max(...prices, ...history)];
-  const y = (price: number) => 2 + (96 * (high - price)) / (high - low);
+function Cautions({ grid, draft, last }: { grid: GridPreview; draft: Draft; last: number }) {
+  const [lowest, highest, lots] = [Number(grid.lines[0]), Number(grid.lines.at(-1)), grid.lines.length - 1];
+  const outside = last < lowest ? "below" : last > highest && "above";
+  const stop = amountIn(draft.common.stop_price);
+  return (
+    <>
+      {outside && <small class="warn">The price is {outside} the range.</small>}
+      {stop >= lowest && (
+        <small class="warn">The stop price is within the range, so the levels below it never buy.</small>
+      )}
+      {(stop > 0 || isOn(draft.common.stop_loss)) && (
+        <small class="dim">
+          {grid.protected_lots < lots &&
+            `At most ${grid.protected_lots} of the ${lots} lots have their stop at the exchange. The others are sold only while a node runs. `}
+          A purchase that fills while no node runs has no stop until one returns.
+        </small>
+      )}
+    </>
+  );
+}
+
+/** Draws the lines of the grid and its stop price over the past prices. */
+function Ladder(p: GroupProps & GridProps & { lines: number[]; last: number; decimals: number }) {
+  const { symbol, draft, present, lines, last } = p;
+  const open = useAnswer(async () => (present ? (await api.positions(symbol, false)).data : []), present?.book);
+  const orders = open?.flatMap((o) => (o.book === present?.book ? o.orders : [])) ?? [];
+  const buyOrders = orders.filter((o) => o.side === "BUY" && resting(o.status));
+  const unchanged = orders.length > 0 && JSON.stringify(draft.params) === JSON.stringify(present?.params);
+  const buys = (line: number, next = 0) =>
+    unchanged ? buyOrders.some((o) => Math.abs(Number(o.price) - line) < (next - line) / 4) : next > 0 && line < last;
+  const history = [...p.candles.map((c) => Number(c.close)), last].filter((price) => price > 0);
+  const stop = amountIn(draft.common.stop_price);
+  const all = [...lines, ...history, ...(stop > 0 ? [stop] : [])];
+  const [low, high] = [Math.min(...all), Math.max(...all)];
+  const y = (price: number) => (high > low ? 2 + (96 * (high - price)) / (high - low) : 50);
+  const label = (price: number | undefined, name = "") =>
+    price ? (
+      <span class={name ? "danger" : "dim"} style={{ "--at": `${y(price)}%` }}>
+        {name} {fixed(price, p.decimals)}
+      </span>
+    ) : null;
+  const hidesLowest = stop > 0 && Math.abs(y(stop) - y(lines[0] ?? 0)) < 9; // the two labels would overlap
   return (
     <figure>
-      <svg viewBox="0 0 100 100" preserveAspectRatio="none" role="img" aria-label="The grid over the past prices">
-        {prices.map((price, level) => (
-          <line key={price} class={buys(level) ? "buys" : ""} x2="100" y1={y(price)} y2={y(price)} />
-        ))}
-        <polyline points={history.map((price, i) => `${(100 * (i + 1)) / history.length},${y(price)}`).join(" ")} />
-      </svg>
-      <figcaption class="dim">Last 7 days. Solid lines are buy orders.</figcaption>
+      <div class="ladder">
+        <svg viewBox="0 0 100 100" preserveAspectRatio="none" role="img" aria-label="The grid over the past prices">
+          {lines.map((line, i) => (
+            <line key={line} class={buys(line, lines[i + 1]) ? "buys" : ""} x2="100" y1={y(line)} y2={y(line)} />
+          ))}
+          {stop > 0 && <path d={`M0 ${y(stop)}H100`} />}
+          <polyline points={history.map((price, i) => `${(100 * (i + 1)) / history.length},${y(price)}`).join(" ")} />
+        </svg>
+        {label(lines.at(-1))}
+        {!hidesLowest && label(lines[0])}
+        {label(stop, "Stop")}
+      </div>
+      <figcaption class="dim">Last {daysOf(p.candles)}. Solid lines are buy orders.</figcaption>
     </figure>
   );
 }

@@ -4,7 +4,7 @@ import * as api from "../api";
 import type { BacktestChart, ScriptExits } from "../api.gen";
 import { type Draft, numberOf, settingsOf } from "../draft";
 import { isPerpetual, percent, rough } from "../format";
-import { trails } from "../ownparams";
+import { isOn, trails } from "../ownparams";
 import { Notice } from "../ui";
 import { useLoaded } from "../workbench/load";
 import { part } from "../workbench/words";
@@ -35,8 +35,9 @@ function setsStops({ result: { settings }, trades }: BacktestChart): boolean {
 export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slots, chart }: Props) {
   const [stop, typed] = [stopOf(draft, declared), numberOf(draft.common.budget ?? "")];
   const budget = Number(typed) > 0 ? typed : null;
-  const asks =
-    valid && budget !== null && stop !== null && isBuiltIn(draft) && !source && fresh && !isPerpetual(symbol);
+  const ends = isOn(draft.common.stop_price);
+  const hasStop = stop !== null || ends;
+  const asks = valid && budget !== null && hasStop && isBuiltIn(draft) && !source && fresh && !isPerpetual(symbol);
   const request = { symbol, trading: settingsOf(draft, symbol) };
   const fall = useLoaded(asks ? JSON.stringify(request) : null, (signal) => api.previewStop(request, signal), {
     pause: 300,
@@ -47,7 +48,11 @@ export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slo
     (Number(budget) / slots) * leverage * (move + 2 * Number(chart?.result.commission ?? 0));
   const title = (name: string, loss: number) =>
     budget === null ? `Enter a budget to see what a ${name} costs` : `One ${name} costs about ${amount(loss)}`;
-  const afterwards = <span class="afterwards">{resumption(draft)}</span>;
+  const afterwards = (
+    <span class="afterwards">
+      {resumption(draft)} {ends && "Only the stop price ends the strategy."}
+    </span>
+  );
   if (isPerpetual(symbol)) {
     const leverage = Number(draft.common.leverage);
     const own = stop !== null && Number(stop) <= 0.5 / leverage;
@@ -61,6 +66,22 @@ export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slo
         A price move of {part(move)} takes {part(move * leverage)} of the margin.
         {stop !== null && !own && " Your wider stop is never reached."} A gap can liquidate the whole margin.
         {afterwards}
+      </Notice>
+    );
+  }
+  // The text keeps its length while the node computes, so that nothing moves under the user's finger.
+  const known = (n: number) => (fall.busy ? "…" : amount(n));
+  const [invested, loss] = [Number(fall.data?.invested), Number(fall.data?.loss)];
+  const answered = asks && !fall.error && (invested > 0 || fall.busy);
+  const steadyFall = `That is with fees, in a steady fall with ${known(invested || 0)} invested. A sudden fall${
+    draft.strategy === "grid" ? ", or one from higher up in the grid," : ""
+  } can cost more.`;
+  if (stop === null && ends) {
+    const unknown = budget === null ? title("stop", 0) : "The stop price limits the loss";
+    return (
+      <Notice icon="shield" title={answered ? `The stop price costs about ${known(loss)}` : unknown}>
+        {answered && steadyFall}
+        <span class="afterwards">At that price, everything is sold, and the strategy ends.</span>
       </Notice>
     );
   }
@@ -80,8 +101,7 @@ export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slo
     );
   }
   const most = ofAll(Number(stop));
-  const [invested, loss] = [Number(fall.data?.invested), Number(fall.data?.loss)];
-  if (!asks || fall.error || !(invested > 0 || fall.busy)) {
+  if (!answered) {
     return (
       <Notice icon="shield" title={title("stop-loss", most)}>
         {percent(stop)} of {slots > 1 ? "one symbol's share" : "the budget"} if all is invested, plus fees. A sudden
@@ -90,12 +110,9 @@ export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slo
       </Notice>
     );
   }
-  // The text keeps its length while the node computes, so that nothing moves under the user's finger.
-  const known = (n: number) => (fall.busy ? "…" : amount(n));
   return (
     <Notice icon="shield" title={`One stop-loss costs about ${known(loss)}`}>
-      That is with fees, in a steady fall with {known(invested)} invested. A sudden fall
-      {draft.strategy === "grid" && ", or one from higher up in the grid,"} can cost more.
+      {steadyFall}
       {afterwards}
     </Notice>
   );

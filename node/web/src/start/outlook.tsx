@@ -6,9 +6,9 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import * as api from "../api";
 import type { BacktestChart, BacktestRequest, History, ScriptExits } from "../api.gen";
 import { plain, token, useChart } from "../chart";
-import { type Draft, fittingBudget, settingsOf } from "../draft";
+import { type Draft, ends, fittingBudget, settingsOf, withoutEnds } from "../draft";
 import { assetsOf, change, count, date, dayUS, fixed, sentence } from "../format";
-import { timeframeOf } from "../ownparams";
+import { isOn, timeframeOf } from "../ownparams";
 import { assets } from "../prices";
 import { addProfit } from "../profitchart";
 import { overview } from "../store";
@@ -23,6 +23,7 @@ import { preview } from "../workbench/requests";
 import { wholeOf } from "../workbench/whole";
 import { Loss } from "./loss";
 import { byHand, curvesOf, testDays, testedOn } from "./plan";
+import type { Tested } from "./suggestion";
 
 export type Period = Pick<BacktestRequest, "from_us" | "to_us" | "slippage">;
 
@@ -38,6 +39,8 @@ interface Props {
   /** The script, if it is not saved. */
   source: string | undefined;
   period: Period | undefined;
+  /** What the backtest runs in place of the draft. */
+  tested?: Tested | null;
   /** Whether it is a new strategy of one symbol. */
   fresh?: boolean;
 }
@@ -108,16 +111,21 @@ interface Basis {
 }
 
 function Consequences(p: Props & Shares & Basis) {
-  const { symbol, draft, valid, changes, source, period, on } = p;
+  const { symbol, draft, valid, changes, source, period, on, tested } = p;
+  // Without the workbench's period, the prices that end a strategy are meant for today.
+  const dropsEnds = !tested && !period && ends.some((name) => isOn(draft.common[name]));
+  const settings = settingsOf(tested?.draft ?? (dropsEnds ? withoutEnds(draft) : draft), symbol);
+  const note = dropsEnds ? "Tested without the stop price and the take-profit price." : tested?.note;
   const fitting = fittingBudget(overview.value?.account.limits, assetsOf(symbol)[1]);
   const request: BacktestRequest = {
     symbol,
     ...on,
     ...period,
+    ...(tested && { from_us: Math.max(tested.from_us, on?.from_us ?? 0) }),
     allow_holes: true,
     book: "draft",
     // The figures are percentages, so the backtest need not wait for a budget.
-    settings: { ...settingsOf(draft, symbol), budget: draft.common.budget || fitting },
+    settings: { ...settings, budget: draft.common.budget || fitting },
     ...(source && { source }),
   };
   const test = useLoaded(on && valid ? JSON.stringify(request) : null, (signal) => preview(request, signal), {
@@ -142,6 +150,7 @@ function Consequences(p: Props & Shares & Basis) {
       <h3>
         With these settings <span class="count">{chart && periodName(chart.result.from, chart.result.to)}</span>
       </h3>
+      {chart && note && <small class="dim">{note}</small>}
       <Gaps gaps={chart?.gaps} />
       {chart?.result.flaws ? (
         <Flaws flaws={chart.result.flaws} title="The backtest is invalid" />

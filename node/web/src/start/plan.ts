@@ -128,32 +128,3 @@ export function curvesOf({ result, equity, candles }: BacktestChart) {
     hold: curve((i) => held(i) - budget),
   };
 }
-
-/**
- * Returns the prices of a grid, from its lowest purchase to its highest sale, and the least and the most that a level
- * earns after fees, as fractions. It returns null if the parameters give no grid. It rounds as strategy/builtin/grid does.
- */
-export function gridOf(params: Draft["params"], price: number, tick: number, fee: number) {
-  const value = (name: string) => Number(numberOf(params[name] ?? "0", true) ?? Number.NaN);
-  const [levels, width] = [value("levels"), value("width")];
-  const follows = value("lower") === 0 && value("upper") === 0;
-  const [lower, upper] = follows ? [price * (1 - width), price * (1 + width)] : [value("lower"), value("upper")];
-  const floor = (v: number) => Math.floor(v / tick + 1e-6) * tick;
-  const [lowest, step] = [floor(lower), floor((upper - lower) / levels)];
-  if (!(lowest > 0 && step > 0 && Number.isInteger(levels) && levels >= 2 && levels <= 100)) return null;
-  const prices = Array.from({ length: levels + 1 }, (_, i) => lowest + i * step);
-  const profit = (buy: number) => (1 + step / buy) * (1 - fee) ** 2 - 1;
-  return { follows, prices, step, least: profit(prices.at(-2)!), most: profit(lowest) };
-}
-
-/** Returns the middle of a grid that has chosen its range, from the price at which one of its levels buys. */
-export function middleOf(params: Draft["params"], level: number, price: number, tick: number): number {
-  // A level rises with the middle, but in rounded steps, and lies between 0.1 and 1.9 times the middle.
-  let [low, high] = [price / 2, price * 11];
-  for (let i = 0; i < 50; i++) {
-    const middle = (low + high) / 2;
-    if ((gridOf(params, middle, tick, 0)?.prices[level] ?? 0) < price - tick / 2) low = middle;
-    else high = middle;
-  }
-  return high;
-}

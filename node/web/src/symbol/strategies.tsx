@@ -9,13 +9,14 @@ import { fixed, gain, isPerpetual, rough, sentence, share } from "../format";
 import { holds } from "../orders";
 import { assets, pauseOf, statuses } from "../prices";
 import { sumOf } from "../profit";
+import { rangeText } from "../results/grid";
 import { backtest, stopItems, strategyItems } from "../start/actions";
 import { changeStrategy, startStrategy } from "../start/open";
 import { budgetOfBook, byHand, inPortfolio, strategyOf } from "../start/plan";
 import { Badge, Button, Empty, Gain, Icon, Loading, Menu, Meter, State, useAnswer } from "../ui";
 import { AtRisk, useWhy, WhyLine } from "../why";
 import type { Feed } from "./feed";
-import { settingsText, stopText } from "./words";
+import { protectedLots, settingsText, stopText } from "./words";
 
 export function Strategies({ feed, books }: { feed: Feed; books: Book[] }) {
   const { symbol } = feed;
@@ -76,6 +77,8 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
   const budget = p?.present_budget ?? budgetOfBook(b);
   const part = (amount = "0") => Number(amount) / Number(budget);
   const settings = inPortfolio(b) ? "" : settingsText(b, strategy);
+  const isGrid = b.strategy === "grid";
+  const range = isGrid && rangeText(symbol, b);
   const stop = stopText(b, held, isPerpetual(symbol));
   return (
     <article class="book" aria-label={b.book}>
@@ -111,6 +114,20 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
             <dd title={settings}>{settings}</dd>
           </>
         )}
+        {range && (
+          <>
+            <dt>Range</dt>
+            <dd>{range}</dd>
+          </>
+        )}
+        {isGrid && total && (
+          <>
+            <dt>Grid profit</dt>
+            <dd>{gain(total.realized, quote)}</dd>
+            <dt>Unrealized</dt>
+            <dd>{gain(total.unrealized, quote)}</dd>
+          </>
+        )}
         {b.reinvest && !b.basket && (
           <>
             <dt>Reinvesting</dt>
@@ -139,6 +156,7 @@ function Card({ symbol, book: b, why, strategy, profit: p, held }: CardProps) {
           </>
         )}
       </dl>
+      {isGrid && held.length > 0 && <small class="dim">{protectedLots(held, true)}</small>}
       <Buttons symbol={symbol} book={b} holding={held.length} />
     </article>
   );

@@ -3,8 +3,8 @@
 import type { Book, Order, Position, PositionOrder, Strategy } from "../api.gen";
 import { sign } from "../decimal";
 import { labelOf, shown } from "../draft";
-import { percent } from "../format";
-import { isUnused, nameIn } from "../ownparams";
+import { count, percent, quantity } from "../format";
+import { isOn, isUnused, nameIn } from "../ownparams";
 
 /** Returns the parameters of a book: "15m, fast 48, slow 192". Prices of 0 and unused parameters are left out. */
 export function settingsText(b: Book, s: Strategy): string {
@@ -12,6 +12,7 @@ export function settingsText(b: Book, s: Strategy): string {
     const text = b.params?.[f.name] ?? f.default;
     if (f.unit === "price" && sign(text) === 0) return [];
     if (isUnused(b.strategy, b.params ?? {}, f.name)) return [];
+    if (b.strategy === "grid" && f.name === "width" && isOn(b.params?.lower)) return [];
     const own = nameIn(b.strategy, f.name);
     if (own) return [`${own} ${shown(f, text)}`];
     return [f.unit === "minutes" ? shown(f, text) : `${labelOf(f)} ${shown(f, text)}`];
@@ -25,6 +26,7 @@ export function stopText(b: Book, held: Position[], perpetual = false): { text: 
   const set = [
     sign(b.stop_loss) > 0 && percent(b.stop_loss),
     sign(b.trailing_stop) > 0 && `${percent(b.trailing_stop)} trailing${from}`,
+    isOn(b.stop_price) && quantity(b.stop_price!),
     perpetual && (held.some((p) => p.replaced_stop) ? "tightened by the margin stop" : "margin stop"),
   ].filter(Boolean);
   const some = (state: string) => held.some((p) => p.protection?.state === state);
@@ -33,6 +35,20 @@ export function stopText(b: Book, held: Position[], perpetual = false): { text: 
   if (set.length === 0 && !some("node") && !some("exchange")) return { text: "None", tone: "warn" };
   if (some("none")) return { text: text("not active"), tone: "warn" };
   return { text: text(some("node") ? "watched by a node" : some("exchange") ? "at the exchange" : ""), tone: "" };
+}
+
+/** Says how many of a grid's lots that hold something have their stop at the exchange. brief leaves out what happens to others. */
+export function protectedLots(held: Position[], brief = false): string {
+  const lots = (state: string) => held.filter((p) => p.protection?.state === state).length;
+  if (lots("none") === held.length) return "No lot has a stop.";
+  const [resting, unprotected] = [lots("exchange"), lots("unprotected")];
+  const others = [
+    unprotected > 0 && `${unprotected} ${unprotected === 1 ? "is" : "are"} unprotected now.`,
+    lots("node") > 0 && "The others are sold only while a node runs.",
+    "A purchase that fills while no node runs has no stop until one returns.",
+  ];
+  const head = `${resting} of ${count(held.length, "lot")} ${resting === 1 ? "has its" : "have their"} stop at the exchange.`;
+  return brief ? head : [head, ...others].filter(Boolean).join(" ");
 }
 
 const statuses: Record<string, string> = {

@@ -11,7 +11,7 @@ import { FieldInput } from "../start/fields";
 import { may } from "../store";
 import { Icon, Popover, Section } from "../ui";
 import { slippage } from "./saved";
-import type { Trial } from "./trial";
+import { canEnd, type Trial } from "./trial";
 import { ValueInput } from "./valueinput";
 import { settingName } from "./words";
 
@@ -20,7 +20,7 @@ export function Settings({ trial: t, search }: { trial: Trial; search: () => voi
   const params = t.strategy.params.filter(
     (p) => !describesRSI(strategy, p.name) || startsByRSI(strategy, t.draft.params),
   );
-  const offered = useOfferedExits(t.draft);
+  const offered = useOfferedExits(t.draft, canEnd(t.market.setup));
   const active = exits.filter((f) => /[1-9]/.test(common[f.name]!) && f.name !== "pause");
   const declared = t.preview.data ? t.preview.data.result.settings.script_exits : t.check.data?.exits;
   const amount = numberOf(common.budget!);

@@ -2,9 +2,9 @@
 
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { BacktestRequest, Param, StoredHistory, Strategy } from "../api.gen";
-import { type Draft, draftOf, faultOf, faultsOf, fittingBudget, settingsOf } from "../draft";
+import { type Draft, draftOf, faultOf, faultsOf, fittingBudget, settingsOf, withoutEnds } from "../draft";
 import { warn } from "../effects";
-import { assetsOf } from "../format";
+import { assetsOf, isPerpetual } from "../format";
 import { timeframeOf, usedParams } from "../ownparams";
 import { may, overview, status } from "../store";
 import { nameOf } from "./catalog";
@@ -56,12 +56,13 @@ export function useTrial({ id, stored, original }: Subject) {
   const moved = pick(changes.params, (p, text) => Object.hasOwn(defaults.params, p) && text !== defaults.params[p]);
   const slots = market.setup.symbols.length > 0 ? market.setup.hold : 1;
   const budget = fittingBudget(overview.value?.account.limits, assetsOf(market.setup.symbol)[1], 1 / slots);
-  const draft: Draft = {
+  const entered: Draft = {
     book: name,
     strategy: strategy.name,
     common: { ...defaults.common, budget, ...market.setup.common },
     params: { ...defaults.params, ...moved },
   };
+  const draft = canEnd(market.setup) ? entered : withoutEnds(entered);
   const faults = [...faultsOf(strategy, draft), faultOf(slippage, market.setup.slippage)].filter(Boolean);
 
   // The request leaves out the defaults of a script, so that it need not wait for the check.
@@ -197,3 +198,7 @@ function useMarket() {
   const lacking = history.all.filter((h) => !available(h).some(usable));
   return { setup, set, data, history, rows: stored.filter(ofKind), lacking, ofKind };
 }
+
+/** Reports whether a backtest is of one spot symbol, and so can have a stop price or a take-profit price. */
+export const canEnd = (setup: { symbol: string; symbols: string[] }) =>
+  setup.symbols.length === 0 && !isPerpetual(setup.symbol);

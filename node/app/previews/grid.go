@@ -1,0 +1,138 @@
+package previews
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"hedgehog/data/backtest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+)
+
+var one = decimal.New(1, 0)
+
+var errNoLevels = errors.New("the grid has no levels at this price")
+
+// previewGrid asks a grid for its orders. The settings must be valid at the price.
+func previewGrid(ctx context.Context, c backtest.Config, price decimal.Decimal) (*api.GridPreview, error) {
+	lines, err := gridLines(c, price)
+	if err != nil {
+		return nil, err
+	}
+	kept := one.Sub(c.Commission)
+	profits := make([]decimal.Decimal, len(lines)-1)
+	for i := range profits {
+		profits[i] = lines[i+1].Mul(kept).Mul(kept).DivRound(lines[i], exchange.UnitPlaces).Sub(one)
+	}
+	preview := &api.GridPreview{
+		Lines: lines, Fee: c.Commission, ProtectedLots: len(profits),
+		LeastProfit: slices.MinFunc(profits, decimal.Decimal.Cmp), MostProfit: slices.MaxFunc(profits, decimal.Decimal.Cmp),
+	}
+	if most := c.Symbol.Filters.MaxNumAlgoOrders; most > 0 {
+		preview.ProtectedLots = min(most, len(profits))
+	}
+	if highestLevel := lines[len(lines)-2]; price.GreaterThan(lines[0]) && !price.GreaterThan(highestLevel) {
+		preview.BuyAbove, err = firstPurchase(ctx, c, price, lines[0])
+	}
+	return preview, err
+}
+
+// gridLines returns the prices of a new grid's levels, and that of its highest sale.
+func gridLines(c backtest.Config, price decimal.Decimal) ([]decimal.Decimal, error) {
+	instance, err := c.Definition.Instance(withBuyAbove(c.Settings, decimal.Zero), marketAt(&c, price))
+	if err != nil {
+		return nil, err
+	}
+	in := &strategy.Input{Price: price}
+	plan, err := instance.Decide(in)
+	if err != nil {
+		return nil, err
+	}
+	explainer, explains := instance.(strategy.Explainer)
+	if !explains {
+		return nil, errNoLevels
+	}
+	// At the upper end of the range, every level has a buy order.
+	in = &strategy.Input{Price: explainer.Explain(in, plan).Range.Upper, Memory: plan.Memory}
+	if plan, err = instance.Decide(in); err != nil {
+		return nil, err
+	}
+	if len(plan.Orders) == 0 {
+		return nil, errNoLevels
+	}
+	slices.SortFunc(plan.Orders, func(a, b strategy.TargetOrder) int { return a.Price.Cmp(b.Price) })
+	var lines []decimal.Decimal
+	for _, o := range plan.Orders {
+		lines = append(lines, o.Price)
+	}
+	in.Positions = []*strategy.Position{filled(&c.Symbol, plan.Orders[len(plan.Orders)-1])}
+	if plan, err = instance.Decide(in); err != nil {
+		return nil, err
+	}
+	sale := slices.IndexFunc(plan.Orders, func(o strategy.TargetOrder) bool { return o.Side == exchange.Sell })
+	if sale < 0 {
+		return nil, errNoLevels
+	}
+	return append(lines, c.Symbol.LimitPrice(exchange.Sell, plan.Orders[sale].Price)), nil
+}
+
+// filled returns the position of a buy order that has filled.
+func filled(symbol *exchange.Symbol, buy strategy.TargetOrder) *strategy.Position {
+	quantity := symbol.Affordable(buy.Spend, buy.Price)
+	order := strategy.Order{State: strategy.Closed}
+	order.Side, order.Price = exchange.Buy, buy.Price
+	order.Status, order.ExecutedQuantity = exchange.Filled, quantity
+	p := &strategy.Position{Lot: buy.Lot, Orders: []strategy.Order{order}}
+	p.Bought, p.Held = quantity, quantity
+	p.Cost = quantity.Mul(buy.Price)
+	return p
+}
+
+// firstPurchase returns what a grid with buy_above buys at once, and what that loses in a fall.
+func firstPurchase(ctx context.Context, c backtest.Config, price, lowest decimal.Decimal) (*api.FirstPurchase, error) {
+	first := &api.FirstPurchase{FallTo: c.Settings.StopPrice}
+	if first.FallTo.IsZero() {
+		first.FallTo = lowest
+	}
+	c.Settings.Exits = strategy.Exits{StopPrice: first.FallTo}
+	c.Settings = withBuyAbove(c.Settings, decimal.Zero)
+	without, err := backtest.RunFall(ctx, c, price)
+	if err != nil {
+		return nil, err
+	}
+	c.Settings = withBuyAbove(c.Settings, one)
+	with, err := backtest.RunFall(ctx, c, price)
+	if err != nil {
+		return nil, err
+	}
+	first.ExtraLoss = with.Loss.Sub(without.Loss)
+
+	instance, err := c.Definition.Instance(c.Settings, marketAt(&c, price))
+	if err != nil {
+		return nil, err
+	}
+	plan, err := instance.Decide(&strategy.Input{Price: price})
+	for _, o := range plan.Orders {
+		if !o.Price.LessThan(price) {
+			first.Quantity = first.Quantity.Add(c.Symbol.Affordable(o.Spend, o.Price))
+		}
+	}
+	first.Amount = first.Quantity.Mul(price)
+	return first, err
+}
+
+func withBuyAbove(s strategy.Settings, value decimal.Decimal) strategy.Settings {
+	params := strategy.Params{}
+	maps.Copy(params, s.Params)
+	params["buy_above"] = value
+	s.Params = params
+	return s
+}
+
+func marketAt(c *backtest.Config, price decimal.Decimal) strategy.Market {
+	return strategy.Market{Symbol: c.Symbol, Fee: c.Commission, Price: price}
+}
