@@ -40,7 +40,8 @@ func OutsideRange(b *strategy.Settings, source MarketSource) []string {
 	default:
 		return nil
 	}
-	return []string{fmt.Sprintf("the price of %s is %s the range of %s, so the grid %s. Check lower and upper", market.Price, side, given, effect)}
+	const text = "the price of %s is %s the range of %s, so the grid %s. Check lower and upper"
+	return []string{fmt.Sprintf(text, market.Price, side, given, effect)}
 }
 
 // CheckRange returns an error if a change makes a grid with buy_above spend its budget at once, for a range that is far above the price.
