@@ -148,6 +148,7 @@ seeds-owner: ## histories of the random owner, and of the patient one
 	$(call batch,40) -owner -patient
 	$(call batch,40) -owner -moving
 	$(call batch,40) -owner -deals
+	$(call batch,40) -owner -grids
 	$(call batch,40) -owner -control
 	$(call batch,40) -owner -control -protocol okx
 	$(call batch,40) -owner -control -protocol binance-futures

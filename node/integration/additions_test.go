@@ -23,19 +23,19 @@ func (g previousRelease) SetMeta(m gossip.Meta) error {
 
 // startBesidePreviousRelease starts the node "old" with the previous release, and n1 with this one.
 func startBesidePreviousRelease(t *testing.T) (*testCluster, *problemRun) {
-		c := startCluster(t, newExchangeWithPast(t, "ETHUSDT", "SOLUSDT"))
-		open := c.env.OpenGossip
-		c.env.OpenGossip = func(config gossip.Config, log *slog.Logger) (member.Gossip, error) {
-			config.Meta.Commands = int(strategy.Oldest)
-			g, err := open(config, log)
-			return previousRelease{g}, err
-		}
-		c.startAll("old")
-		c.env.OpenGossip = open
-		c.dirs["n1"] = t.TempDir()
-		c.start("n1")
-		c.waitForNodes(2)
-		return c, &problemRun{faultyCluster: &faultyCluster{testCluster: c}}
+	c := startCluster(t, newExchangeWithPast(t, "ETHUSDT", "SOLUSDT"))
+	open := c.env.OpenGossip
+	c.env.OpenGossip = func(config gossip.Config, log *slog.Logger) (member.Gossip, error) {
+		config.Meta.Commands = int(strategy.Oldest)
+		g, err := open(config, log)
+		return previousRelease{g}, err
+	}
+	c.startAll("old")
+	c.env.OpenGossip = open
+	c.dirs["n1"] = t.TempDir()
+	c.start("n1")
+	c.waitForNodes(2)
+	return c, &problemRun{faultyCluster: &faultyCluster{testCluster: c}}
 }
 
 func TestNewParametersWaitForTheLastNode(t *testing.T) {

@@ -13,7 +13,8 @@ import (
 	"hedgehog/exchange/sim/binanceserver"
 )
 
-// These tests have the situations in which users of other bots have reported that their grids failed.
+// These tests have the situations in which users of other bots have reported that their grids failed. One more is
+// TestGridOfAHundredLevelsIsCompleteSoon, whose orders could exceed the rate limits.
 
 // withGrid runs a test in both protocols, 15 seconds after the start of a grid with lines at 90, 92 and so on up to 110. The price is 99.
 // params are further parameters, each after a comma.

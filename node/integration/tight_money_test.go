@@ -1,6 +1,7 @@
 package integration_test
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -55,6 +56,8 @@ type turnStory struct {
 	limited      bool     // a risk limit is tight instead of the account; the budgets exceed it, so it cuts nothing
 	safetyOrders int      // 0: dca does not trade
 	deal         string   // its further parameters, as fields of a JSON object
+	grid         string   // further parameters of a grid that bids in place of the safety orders; "": dca trades
+	endsAt       string   // the price that ends that grid after the last turn
 	turns        []turn   // one for each candle from the second on
 }
 
@@ -115,6 +118,11 @@ func drawTurnStory(seed uint64) turnStory {
 		s.safetyOrders = 22
 		s.deal += `,"deviation":"0.005","step_scale":"1","volume_scale":"1"`
 	}
+	r = rand.New(rand.NewPCG(seed, 139))
+	if s.safetyOrders > 0 && s.safetyOrders <= 5 && r.IntN(2) == 0 {
+		s.grid = fmt.Sprintf(`"spacing":%q,"trail_up":%q`, oneOf(r, "arithmetic", "geometric"), oneOf(r, "false", "true"))
+		s.endsAt = oneOf(r, "79", "79", "121")
+	}
 	return s
 }
 
@@ -148,7 +156,11 @@ func (s turnStory) start(t *testing.T) *tightRun {
 	if s.limited {
 		r.send("PUT /limits", `{"assets":{"USDT":{"budget":"%d"}}}`, money)
 	}
-	if s.safetyOrders > 0 {
+	if s.grid != "" { // two levels are above the price
+		const settings = `"budget":"%d","pause":"0s","stop_price":"80","take_profit_price":"120",
+			"params":{"buy_above":"true","lower":"%d","upper":"105","levels":"%d",%s}`
+		r.trade(turnDCACoin, "grid", fmt.Sprintf(settings, s.dcaBudget(), 101-2*s.safetyOrders, s.safetyOrders+2, s.grid))
+	} else if s.safetyOrders > 0 {
 		const settings = `"budget":"%d","stop_loss":"0.2","params":{"safety_orders":"%d",%s}`
 		r.trade(turnDCACoin, "dca", fmt.Sprintf(settings, s.dcaBudget(), s.safetyOrders, s.deal))
 	}
@@ -286,8 +298,30 @@ func (s turnStory) judgePurchase(r *tightRun, fills turnFills, script, candle in
 	r.expect(spent >= 0.9*want-10, fmt.Sprintf("in candle %d, %s has bought for %.0f in time, want %.0f", candle, coin, spent, want))
 }
 
-// TestTightMoneyPassesBetweenBooks lets scripts take turns on one account, beside dca and across restarts. A buyer must get the money
-// that a seller frees within seconds, must not wait longer for money that stays in use, and must leave dca its safety orders.
+// endGrid lets the price jump beyond one of the grid's ends, and return. Only the buy orders that this jump passes may still fill.
+func (s turnStory) endGrid(r *tightRun) {
+	purchases := func() int {
+		return len(slices.DeleteFunc(r.fills(turnDCACoin), func(f exchange.Fill) bool { return f.Side != exchange.Buy }))
+	}
+	want := purchases()
+	if s.endsAt == "79" {
+		want += s.safetyOrders
+	}
+	r.hold(turnDCACoin, s.endsAt, 10)
+	r.hold(turnDCACoin, "100", 10)
+	r.shutDown()
+	r.restart()
+	r.hold(turnDCACoin, "100", 30)
+	r.expect(purchases() == want && r.bids(turnDCACoin) == 0, "the grid buys after its end")
+	var coins float64
+	for _, f := range r.fills(turnDCACoin) {
+		coins += map[exchange.Side]float64{exchange.Buy: 1, exchange.Sell: -1}[f.Side] * f.Quantity.InexactFloat64()
+	}
+	r.expect(coins < 0.1, "the grid holds coins after its end")
+}
+
+// TestTightMoneyPassesBetweenBooks lets scripts take turns on one account, beside dca or a grid and across restarts. A buyer must get
+// the money that a seller frees within seconds, must not wait longer for money that stays in use, and must leave the others their bids.
 func TestTightMoneyPassesBetweenBooks(t *testing.T) {
 	runs := *tightRuns
 	if testing.Short() {
@@ -298,11 +332,14 @@ func TestTightMoneyPassesBetweenBooks(t *testing.T) {
 			withScriptsInVirtualTime(t, func(t *testing.T) {
 				s := drawTurnStory(seed)
 				t.Logf("-tight-first %d -tight-runs 1: %s, scripts %s, leftover %d, limited %t, %d safety orders, %s, turns %+v",
-					seed, s.setup, s.scripts, s.leftover, s.limited, s.safetyOrders, s.deal, s.turns)
+					seed, s.setup, s.scripts, s.leftover, s.limited, s.safetyOrders, cmp.Or(s.grid, s.deal), s.turns)
 				r := s.start(t)
 				for i, turn := range s.turns {
 					s.play(r, i+1, turn)
 					s.judge(r, i+1)
+				}
+				if s.grid != "" {
+					s.endGrid(r)
 				}
 			})
 		})

@@ -118,6 +118,10 @@
 // With -deals, the first strategy is dca with a trail, a base order, an RSI or many safety orders, and gets more money after a fall
 // (owner_deals_test.go). The judge computes the trail from the owner's parameters and the journal, as it does a script's.
 //
+// With -grids, the first strategy is a grid with buy_above, spacing and trail_up, or else dca or naive. It gets a stop price and a
+// take-profit price, and the market passes one, often while no node runs (owner_grids_test.go). The rule end-holds says which orders
+// may still buy then.
+//
 // # Forecasts
 //
 // The judge compares the effects in the owner's answers with the journal. A comparison begins with a command while the books are at

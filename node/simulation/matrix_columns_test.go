@@ -97,6 +97,8 @@ func (e *excuse) covers(p *protection) bool {
 		return slices.Contains(e.rows, p.name)
 	case p.forbids != nil:
 		return p.cancels && !e.onlySales
+	case p.grid != nil && p.rests: // only a node can cancel its buy orders
+		return !e.onlySales
 	default:
 		return !p.rests || onPaper() // on paper, a node fills resting orders too
 	}
@@ -131,7 +133,7 @@ func (r *matrixRun) replaceScripts(source func(*cell) string) {
 	var changes errgroup.Group
 	changes.SetLimit(2) // more would wait for their forecasts
 	for _, c := range r.cells {
-		if !c.weighted {
+		if !c.weighted && c.grid == nil {
 			body := fields{"book": c.book, "trading": fields{"strategy": r.addScript(source(c) + c.exits)}}
 			changes.Go(func() error { return r.repeat(http.MethodPatch, "/symbols/"+c.symbol, body, nil) })
 		}

@@ -19,7 +19,7 @@ var matrixMutants = mutanttest.Mutants{
 	"matrix: distance":          never("strategy/risk/rules.go", `l.Distance.Sign() > 0`),
 	"matrix: price age":         never("strategy/risk/rules.go", `l.PriceAge > 0`),
 
-	"matrix: stop-loss":   never("strategy/exits.go", `return e.StopLoss.Sign() > 0`),
+	"matrix: stop-loss":   never("strategy/exits.go", `return e.HasStopLoss()`),
 	"matrix: take-profit": {{"strategy/exits.go", `(e.TakeProfit.Sign() > 0 ||`, `(!MUTANT && e.TakeProfit.Sign() > 0 ||`}},
 	"matrix: script stop": {{"strategy/series/rules.go", `Target: r.amount(r.Target, now)}`, `Target: r.amount(r.Target, now)}
 	if MUTANT {

@@ -159,7 +159,7 @@ func (o *oracle) isDue() bool {
 
 func (o *oracle) hasActed() bool {
 	if o.forbids == nil {
-		return o.dueAt > 0 && !o.holds()
+		return o.dueAt > 0 && !o.holds() && (!o.ends || o.buying() == 0)
 	}
 	return o.dueAt > 0 && (!o.cancels || o.buying() == 0)
 }
@@ -176,6 +176,10 @@ func (o *oracle) arm() {
 // record applies an entry of the exchange's journal.
 func (o *oracle) record(e sim.JournalEntry) {
 	o.observe(func() {
+		buys := e.Side == exchange.Buy && (e.Event == sim.JournalOrder || e.Event == sim.JournalFill)
+		if o.ends && o.dueAt > 0 && buys {
+			o.wrong = fmt.Sprintf("ends: it has ended at %.1f, and buys at %.1f", o.dueAt.Seconds(), o.now.Seconds())
+		}
 		if e.Event == sim.JournalOrder {
 			order := buyOrder{e.Price.InexactFloat64(), e.Price.Mul(e.Quantity).InexactFloat64()}
 			if o.armed && e.Side == exchange.Buy && o.forbids != nil && o.forbids(&o.facts, order) {
@@ -256,7 +260,7 @@ func (o *oracle) verdict(ready time.Duration, alerts []line) (violation string, 
 		if o.announced != "" && !noOrders && !o.wasTold(&excuse{alert: o.announced}, alerts, from+alertBound) {
 			return fmt.Sprintf("alerts: it has acted, but no alert matches %q", o.announced), o.now >= from+alertBound
 		}
-		return "", true
+		return "", !o.ends || o.now > deadline // a strategy that has not ended would buy again by then
 	}
 	state := fmt.Sprintf("due at %.1f; at %.1f, %.4f %s are held and %.0f are in buy orders", o.dueAt.Seconds(), o.now.Seconds(), o.held, o.symbol, o.buying())
 	excuses := slices.DeleteFunc(slices.Clone(o.excuses), func(e *excuse) bool { return !e.covers(o.protection) })

@@ -58,6 +58,8 @@ func perpetualRows() (rows []protection) {
 			continue
 		case "symbol budget", "orders per minute", "price age": // these rows need further orders for the position's own symbol
 			continue
+		case "stop price", "grid stop price", "grid take-profit price": // only a spot strategy can end
+			continue
 		case "take-profit":
 			p.rests = false
 		case "budget":

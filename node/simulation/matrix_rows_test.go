@@ -15,6 +15,7 @@ type protection struct {
 	replacement string // the script's next version; the same rules by default
 	exits       string // the last line of all its versions
 	weighted    bool   // a portfolio buys the coins instead
+	grid        fields // the parameters of a grid that buys them instead
 	settings    fields // of the book
 	limits      fields // of the cluster
 	assetLimits fields // of the quote asset
@@ -27,6 +28,7 @@ type protection struct {
 	// due reports whether the protection has to act. For a limit, the default is that it forbids the user's order.
 	due       func(*facts) bool
 	rests     bool   // it is an order at the exchange, so it needs no node
+	ends      bool   // it ends the strategy, which must cancel its buy orders and place no more
 	announced string // a regular expression for an alert that must follow when it has acted
 
 	// A row with forbids is a limit: from the trigger on, the user keeps trying to buy. All other rows must sell.
@@ -126,6 +128,18 @@ var protections = []protection{
 		forbids: func(f *facts, o buyOrder) bool { return initialBalance-f.committed()-o.value < 99490 }},
 	{name: "distance", limits: fields{"distance": "0.05"}, prices: pricePath{trigger: 106}, lags: true, refusal: "distance: ",
 		forbids: func(f *facts, o buyOrder) bool { return o.price < 0.95*f.price }},
+
+	{name: "stop price", settings: fields{"stop_price": "92"}, later: func(c *cell) { c.change(fields{"stop_price": "95"}) }, prices: drop,
+		due: func(f *facts) bool { return f.price <= 95 }, rests: true, ends: true},
+	// Each grid buys two levels at once, and bids for two that the price does not reach.
+	{name: "grid stop price", grid: fields{"lower": "91", "upper": "111", "levels": "4", "buy_above": "true"},
+		settings: fields{"stop_price": "97", "pause": "0s"}, prices: pricePath{trigger: 96.5},
+		due: func(f *facts) bool { return f.price <= 97 }, rests: true, ends: true},
+	{name: "grid take-profit price",
+		grid:     fields{"lower": "83", "upper": "121", "levels": "4", "buy_above": "true", "spacing": "geometric", "trail_up": "true"},
+		settings: fields{"stop_price": "92", "take_profit_price": "105", "pause": "0s"}, prices: pricePath{trigger: 106},
+		due: func(f *facts) bool { return f.price >= 105 }, ends: true},
+
 	{name: "positions", alone: true, limits: fields{"positions": 1}, elsewhere: true, refusal: "positions: ",
 		forbids: func(f *facts, _ buyOrder) bool { return f.holds() }},
 	{name: "orders per minute", alone: true, limits: fields{"orders_per_minute": 1}, refusal: "orders a minute: ",

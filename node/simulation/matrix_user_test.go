@@ -50,7 +50,11 @@ func (c *cell) start() {
 		c.run.insist(http.MethodPost, "/baskets/"+c.book+"/start", fields{"weights": fields{c.symbol: fmt.Sprint(c.direction.sign())}, "trading": settings}, nil)
 		return
 	}
-	maps.Copy(settings, fields{"status": "on", "strategy": c.run.addScript(cmp.Or(c.script, holdScript) + c.exits)})
+	if c.grid != nil {
+		maps.Copy(settings, fields{"status": "on", "strategy": "grid", "params": c.grid})
+	} else {
+		maps.Copy(settings, fields{"status": "on", "strategy": c.run.addScript(cmp.Or(c.script, holdScript) + c.exits)})
+	}
 	c.change(settings)
 }
 

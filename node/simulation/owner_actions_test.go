@@ -255,6 +255,9 @@ func drawStart(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	if *deals && s.base == "dca" {
 		d.drawDeal(&c, s)
 	}
+	if s.ends {
+		return d.drawEndingStart(c, s)
+	}
 	if s.kind == rotating {
 		c.basket = fields{"top": pick(d, 1, 2), "hold": pick(d, 1, 2), "minutes": 1, "without": []string{"BNB"}}
 	}

@@ -108,9 +108,14 @@ func (r *ownerRun) giveChance(s *ownStrategy) (settled bool) {
 func (r *ownerRun) moveForEntry(s *ownStrategy, candle int) {
 	for _, n := range s.symbols {
 		price, _ := r.judge.price(r.symbols[n])
+		var middle float64
+		b := r.judge.booksOf(s)[0]
+		r.judge.observe(func() { middle = b.settled[0].middle })
 		switch {
 		case s.hasScript():
 			price = 100
+		case middle > 0: // a grid buys only within its range
+			price = middle
 		case candle >= 4 && candle < 7:
 			price *= 0.94
 		default:

@@ -67,6 +67,8 @@ type ownStrategy struct {
 	given   bool   // a rotating basket is given its symbols
 	// With -deals, dca can start by an RSI, and have over 20 safety orders.
 	awaitsRSI, manyOrders bool
+	// ends is set for the strategy of -grids, which gets a stop price and a take-profit price.
+	ends bool
 }
 
 func (s *ownStrategy) isBasket() bool { return s.kind == weighted || s.kind == rotating }
@@ -114,7 +116,7 @@ func drawHistory(seed uint64) history {
 		h.protocol = protocol
 	case *control:
 		h.protocol, h.bnb = protocol, protocol == binanceSpot && d.oneIn(5)
-	case paper && !*deals:
+	case paper && !*deals && !*grids:
 		h.protocol = paperOKX
 	case d.oneIn(2):
 		h.protocol = okxSpot
@@ -184,13 +186,16 @@ func drawHistory(seed uint64) history {
 	return d.finish(seed)
 }
 
-// finish adds the actions of -moving, -deals and -control, the edits, and sometimes a last one that no node sees. It numbers all.
+// finish adds the actions of -moving, -deals, -grids and -control, the edits, and sometimes a last one that no node sees. It numbers all.
 func (d *dice) finish(seed uint64) history {
 	if *moving || *deals {
 		d.drawSwings(seed)
 	}
 	if *deals {
 		d.drawDealEvents(seed)
+	}
+	if *grids {
+		d.drawEndEvents(seed)
 	}
 	if *control {
 		d.drawControl(seed)
@@ -244,6 +249,10 @@ func (d *dice) strategy() *ownStrategy {
 	if isDeal {
 		s.kind, bases = pick(d, builtIn, builtIn, rotating), []string{"dca"}
 		s.awaitsRSI, s.manyOrders = d.oneIn(3), d.oneIn(4)
+	}
+	if *grids && len(h.strategies) == 0 {
+		s.kind, s.ends = builtIn, true
+		bases = []string{"grid", "grid", "grid", "grid", "dca", "naive"}
 	}
 	switch s.kind {
 	case builtIn:
@@ -375,7 +384,7 @@ func (r *ownerRun) openMarket() error {
 	r.judge = newJudge(r.world, &r.history, rules, r.deliveredAlerts)
 	r.readWarnings()
 	r.market = &scriptedMarket{
-		journal: r.judge.record, step: r.recordStep, fees: &feeSource{bnb: r.bnb}, partialFills: true,
+		journal: r.judge.record, step: r.recordStep, fees: &feeSource{bnb: r.bnb}, partialFills: true, logged: r.judge.noteLogged,
 		unanswered: func(sentOrder, bool) { r.judge.orderUnanswered() },
 	}
 	if err := r.open(rules); err != nil {

@@ -14,7 +14,7 @@ import (
 // intent is what the owner means for one book. It follows from the actions alone, never from a node's settings.
 type intent struct {
 	status   bookStatus
-	selling  bool      // its basket was stopped and sold
+	selling  bool      // its basket was stopped and sold, or it has ended
 	flags    exitFlags // never changed in place
 	script   ownScript
 	budget   float64
@@ -26,6 +26,8 @@ type intent struct {
 	halt     string  // the level, as in the API
 	// dealTrail is dca's parameter trail.
 	dealTrail float64
+	// middle is the middle of a grid's given range, or 0.
+	middle float64
 	// reinvests adds the strategy's realized profit beyond from to the budget.
 	reinvests  bool
 	from       float64

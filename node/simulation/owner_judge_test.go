@@ -71,6 +71,7 @@ type ownBook struct {
 	shares   []float64 // of the parts that a portfolio has got while it may have been trading
 
 	withdrawal withdrawal
+	ending     bookEnd
 
 	ceiling *ceiling      // nil unless the owner has asked for less than its position has
 	raised  time.Duration // when the owner has last asked for more
@@ -111,8 +112,9 @@ type judge struct {
 	books     []*ownBook
 	orders    map[string]ownOrder
 	missing   []*missingOrder
-	edited    map[string]editedOrder // the open ones, by client order id
-	warnings  []line                 // in the nodes' logs
+	edited    map[string]editedOrder   // the open ones, by client order id
+	loggedAt  map[string]time.Duration // when the log has last allowed an order to be sent, by client order id
+	warnings  []line                   // in the nodes' logs
 	expected  []expectation
 	realized  map[*ownStrategy][]realizedProfit // after each sale
 	limits    lossLimits
@@ -141,7 +143,7 @@ type judge struct {
 
 func newJudge(w *world, h *history, rules []exchange.Symbol, alerts func() []line) *judge {
 	j := &judge{w: w, alerts: alerts, orders: make(map[string]ownOrder), realized: make(map[*ownStrategy][]realizedProfit)}
-	j.edited = make(map[string]editedOrder)
+	j.edited, j.loggedAt = make(map[string]editedOrder), make(map[string]time.Duration)
 	for i, s := range rules {
 		m := &ownMarket{name: s.Name, price: 100, closes: [3]float64{100, 100, 100}}
 		if i >= len(ownerCoins) {
@@ -207,6 +209,7 @@ func (j *judge) advance() {
 		}
 	}
 	for _, b := range j.books {
+		j.followEnd(b)
 		m, all := b.market, b.inForce(now)
 		b.reopens = b.reopens && now >= j.disturbedUntil && everyIntent(all, func(i *intent) bool { return i.weight*b.previous.sign > 0 && i.status == running })
 		b.mayHaveEnded = b.reopens && (b.mayHaveEnded || b.previous.mayEndUnopened(all, now, m.price))
@@ -393,6 +396,7 @@ func (j *judge) record(e sim.JournalEntry) {
 		case e.Event == sim.JournalFill && id.Side == exchange.Buy:
 			j.bought(b, id, &e, math.Abs(quantity))
 		case e.Event == sim.JournalFill:
+			j.noteStopFill(b, &e)
 			j.sold(b, id, &e)
 			j.realize(b.strategy)
 		}

@@ -82,6 +82,7 @@ func (l *lot) tighter(a, b float64) float64 {
 
 // stopLoss returns the stop that can rest at the exchange, for one meaning and one base.
 func (l *lot) stopLoss(i *intent, base, own float64) float64 {
+	own = l.tighter(own, i.exit("stop_price"))
 	if loss := i.exit("stop_loss"); loss > 0 {
 		own = l.tighter(own, l.worse(base, loss))
 	}

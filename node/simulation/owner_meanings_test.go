@@ -38,6 +38,7 @@ func (j *judge) restart(books []*ownBook) {
 		for _, b := range books {
 			b.pausedSince, b.abandonedFrom = 0, 0
 			b.soldUnseen = false
+			b.ending = bookEnd{mayCome: b.ending.mayCome}
 			j.forgetSale(b)
 		}
 	})

@@ -228,6 +228,7 @@ func (j *judge) checkWarned(warnings []string) {
 
 // checkPurchase applies boughtAsAsked to a buy order or its fill. position is nil if it holds nothing yet.
 func (j *judge) checkPurchase(b *ownBook, position *lot, e *sim.JournalEntry) {
+	j.checkEnd(b, e)
 	filled := e.Event == sim.JournalFill
 	if filled && e.Type != exchange.Market && j.now < j.disturbedUntil+commandLag {
 		j.exempt(boughtAsAsked, "a fault may have kept the order from being cancelled")

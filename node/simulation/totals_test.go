@@ -101,6 +101,8 @@ func expectedRules() []checkertest.Rule {
 			rules = append(rules, editsEnd)
 		}
 		return rules
+	case *owner && *grids:
+		return []checkertest.Rule{stopsHold, dueIsSold, boughtAsAsked, figuresTrue, soldAsAsked, shownRests, endHolds}
 	case *owner:
 		return append(slices.Clone(ownerRules), editsEnd)
 	case onFutures():

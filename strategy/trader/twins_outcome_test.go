@@ -97,6 +97,7 @@ func (r *storyRun) outcome() outcome {
 		r.faults = append(r.faults, fault)
 	}
 	r.deal.check(o)
+	r.judgeEnd(o)
 	o.faults, r.faults = r.faults, nil
 	r.told, r.explained = nil, 0
 	return o
