@@ -136,13 +136,18 @@ func withParams(change json.RawMessage, edit func(params map[string]json.RawMess
 	return change
 }
 
-// Chosen returns the names of the values of the parameters that are choices, or nil if there are none.
+// Chosen returns the names of the values of the parameters that are choices, or nil if there are none. It leaves out an optional
+// one that has its default.
 func (d *Definition) Chosen(values Params) (all Chosen) {
-	for name, choices := range d.Choices() {
+	for _, p := range d.Params {
+		isUnused := p.Optional && values[p.Name].Equal(p.Default)
+		if len(p.Choices) == 0 || isUnused {
+			continue
+		}
 		if all == nil {
 			all = make(Chosen)
 		}
-		all[name] = Param{Choices: choices}.Text(values[name])
+		all[p.Name] = p.Text(values[p.Name])
 	}
 	return all
 }

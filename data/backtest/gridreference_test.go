@@ -170,3 +170,12 @@ func TestGridOutsideItsRangeHadNoWarning(t *testing.T) {
 		}
 	}
 }
+
+func TestResultHasOnlyTheChoicesThatAGridUses(t *testing.T) {
+	for params, want := range map[string]string{"levels=5": "map[]", "spacing=1": "map[spacing:geometric]"} {
+		result := mustRun(t, gridConfig(t, params), tradesInCents(t, []int{10000, 9900}))
+		if got := fmt.Sprint(result.Chosen); got != want || len(result.Settings.Params) != 4+len(result.Chosen) {
+			t.Errorf("%s: choices %s and parameters %v; want %s, and the four released ones", params, got, result.Settings.Params, want)
+		}
+	}
+}
