@@ -36,6 +36,13 @@ async function choose(strategy) {
   await page.getByRole("menuitem", { name: new RegExp(`^${strategy}`) }).click();
 }
 
+/** Turns the suggested grid into one with the default parameters. */
+async function dropSuggestion() {
+  await dialog.getByText("Suggested:").waitFor();
+  for (const name of ["Lower price", "Upper price"]) await field(name).fill("");
+  await dialog.getByRole("checkbox", { name: "Buy now" }).uncheck();
+}
+
 const get = async (path) => (await fetch(`${url}api/v1${path}`)).json();
 
 await run([
@@ -72,22 +79,27 @@ await run([
     async () => {
       await field("Budget").fill("800");
       await field("Stop-loss").fill("5");
-      // By the manual, a fall to the stop fills 405 of each 1000 of dca. gridstart.mjs has the grid.
+      // By the manual, a fall to the stop fills three of a grid's ten levels, and 405 of each 1000 of dca.
       for (const [strategy, invested, resumes] of [
+        ["grid", 240, "10 min after a stop, at the levels below the price"],
         ["trend", 800, "at the next signal"],
         ["naive", 800, "10 min after a stop, so"],
         ["reversion", 800, "at the next signal"],
         ["dca", 324, "10 min after a stop, so"],
       ]) {
+        const isMeant = (t) => t.strategy === strategy && !t.params.buy_above;
         const answer = page.waitForResponse(
-          (r) => r.url().endsWith("/previews/stop") && r.request().postDataJSON().trading.strategy === strategy,
+          (r) => r.url().endsWith("/previews/stop") && isMeant(r.request().postDataJSON().trading),
         );
         await choose(strategy);
+        if (strategy === "grid") await dropSuggestion();
         const loss = Number((await (await answer).json()).loss);
         check(loss > 0.048 * invested && loss < 0.054 * invested, `${strategy} loses ${loss} of ${invested}`);
         await dialog.getByText(`One stop-loss costs about ${loss.toFixed(0)} USDT`).waitFor();
         await dialog.getByText(`Buying resumes ${resumes}`).waitFor();
       }
+      check(await field("Max age").isVisible(), "the grid has hidden its stop-loss in the folded settings");
+      await dialog.getByText("More settings").click();
       await dialog.locator(".backtest[aria-busy=false]").waitFor();
       check(!(await dialog.textContent()).includes("draft"), "the form speaks of a draft");
       check(downloads.join() === "BTCUSDT", `downloads: ${downloads}`);

@@ -48,6 +48,10 @@ export const trails = (strategy: string, params: Params = {}) => strategy === "d
 /** Reports whether it is dca, and starts its positions by the RSI. */
 export const startsByRSI = (strategy: string, params: Params = {}) => strategy === "dca" && isOn(params.rsi_below);
 
+/** Reports whether it is a grid with only one end of its range, as while that is typed. */
+export const hasHalfRange = ({ strategy, params }: { strategy: string; params: Params }) =>
+  strategy === "grid" && isOn(params.lower) !== isOn(params.upper);
+
 /** Reports whether a parameter describes the RSI of dca, but does not switch it on. */
 export const describesRSI = (strategy: string, name: string) =>
   strategy === "dca" && (name === "rsi_period" || name === "rsi_minutes");

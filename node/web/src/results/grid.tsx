@@ -22,10 +22,10 @@ export function GridSummary({ symbol, book, held }: { symbol: string; book: Book
     profits.value && amount ? <Gain amount={amount} asset={assets(symbol)[1]} unit /> : <Nothing />;
   const price = (value = "0") => (Number(value) > 0 ? fixed(Number(value), decimalsOf(symbol)) : <Nothing />);
   return (
-    <Section title="Profit and range" count="since its first start" class="whole grid-summary">
+    <Section title="Profit and range" count="since its first start, at the latest price" class="whole grid-summary">
       <dl class="figures">
         <Figure name="Grid profit">
-          {gain(realized)} <small class="dim">{fixed(cycles, 0)} closed</small>
+          {gain(realized)} <small class="dim">({fixed(cycles, 0)} closed)</small>
         </Figure>
         <Figure name="Unrealized">{gain(unrealized)}</Figure>
         <Figure name="Total">{gain(unrealized && add(realized, unrealized))}</Figure>

@@ -6,7 +6,7 @@ import type { Candle, GridPreview, PriceRange } from "../api.gen";
 import { type Draft, fittingBudget, numberOf, settingsOf, withParams } from "../draft";
 import { change, fixed, nothing, percent, quantity, rough, sentence } from "../format";
 import { resting } from "../orders";
-import { isOn } from "../ownparams";
+import { hasHalfRange, isOn } from "../ownparams";
 import { assets, decimalsOf, priceOf, rangeOfBook } from "../prices";
 import { overview } from "../store";
 import { Check, useAnswer } from "../ui";
@@ -52,7 +52,7 @@ export function GridFields(p: GroupProps & GridProps & { children: ComponentChil
   const range = present && rangeOfBook(symbol, present.book);
   const shown = range ? withPresentRange(draft, present, range) : draft;
   const request = { symbol, trading: { ...settingsOf(shown), budget } };
-  const halfRange = isOn(draft.params.lower) !== isOn(draft.params.upper);
+  const halfRange = hasHalfRange(draft);
   const { data, error, busy } = useLoaded(
     p.valid && !halfRange ? JSON.stringify(request) : null,
     async (signal) => ({ symbol, ...(await api.previewStop(request, signal)) }),

@@ -8,7 +8,7 @@ import type { BacktestChart, BacktestRequest, History, ScriptExits } from "../ap
 import { plain, token, useChart } from "../chart";
 import { type Draft, ends, fittingBudget, settingsOf, withoutEnds } from "../draft";
 import { assetsOf, change, count, date, dayUS, fixed, sentence } from "../format";
-import { isOn, timeframeOf } from "../ownparams";
+import { hasHalfRange, isOn, timeframeOf } from "../ownparams";
 import { assets } from "../prices";
 import { addProfit } from "../profitchart";
 import { overview } from "../store";
@@ -128,9 +128,13 @@ function Consequences(p: Props & Shares & Basis) {
     settings: { ...settings, budget: draft.common.budget || fitting },
     ...(source && { source }),
   };
-  const test = useLoaded(on && valid ? JSON.stringify(request) : null, (signal) => preview(request, signal), {
-    pause: 300,
-  });
+  const test = useLoaded(
+    on && valid && !hasHalfRange(draft) ? JSON.stringify(request) : null,
+    (signal) => preview(request, signal),
+    {
+      pause: 300,
+    },
+  );
   const error = p.failure || test.error || test.data?.findings.find((f) => f.severity === "error")?.message;
   const whole = useMemo(() => test.data && wholeOf(test.data), [test.data]);
   const chart = on && !error && whole?.result.symbol === symbol ? whole : null;
