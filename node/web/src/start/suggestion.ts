@@ -84,9 +84,8 @@ export function fairTest(d: Draft, candles: Candle[], suggested: boolean, mostLe
   const range = suggested ? rangeOf(earlier) : { lower: priceText(lower * scale), upper: priceText(upper * scale) };
   const stop_price = priceText((amountIn(d.common.stop_price) * Number(range.lower)) / lower);
   const take_profit_price = priceText((amountIn(d.common.take_profit_price) * Number(range.upper)) / upper);
-  // The levels keep their distance in percent, as far as the budget allows.
-  const widening = Math.log(Number(range.upper) / Number(range.lower)) / Math.log(upper / lower);
-  const levels = suggested ? levelsText(amountIn(d.params.levels) * widening, mostLevels) : d.params.levels!;
+  const suggestedLevels = suggested && d.params.levels === suggest(candles, {}, mostLevels).levels;
+  const levels = suggestedLevels ? suggest(earlier, {}, mostLevels).levels : d.params.levels!;
   const params = { ...d.params, ...range, levels };
   const prices = `${group(range.lower)} to ${group(range.upper)}`;
   return {
