@@ -64,7 +64,8 @@ func TestScriptsParameterKeepsTheNameOfAnEndPrice(t *testing.T) {
 				t.Errorf("%s has set an exit: %+v", name, trial.Settings.Exits)
 			}
 		}
-		if slices.Sort(values); !slices.Equal(values, []string{"0.001", "0.003"}) {
+		slices.Sort(values)
+		if !slices.Equal(values, []string{"0.001", "0.003"}) {
 			t.Errorf("%s: the script got %q", name, values)
 		}
 	}

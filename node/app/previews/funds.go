@@ -28,7 +28,8 @@ func (pv *Previews) addFunds(ctx context.Context, m strategy.Market, book strate
 	if err != nil {
 		return nil, err
 	}
-	if m.Price, err = pv.price(ctx, m.Symbol.Name); err != nil {
+	m.Price, err = pv.price(ctx, m.Symbol.Name)
+	if err != nil {
 		return nil, err
 	}
 	params, err := dca.Definition.Complete(book.Params)

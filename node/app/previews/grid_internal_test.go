@@ -22,7 +22,8 @@ func mustPreview(t *testing.T, price, settings string) *api.GridPreview {
 	f.TickSize, f.StepSize = d("0.01"), d("0.001")
 	f.MinQuantity, f.MaxNumAlgoOrders = d("0.001"), 5
 	var err error
-	if c.Settings, err = strategy.DefaultSettings("grid").Merge([]byte(`{"budget":"1000",` + settings + `}`)); err != nil {
+	c.Settings, err = strategy.DefaultSettings("grid").Merge([]byte(`{"budget":"1000",` + settings + `}`))
+	if err != nil {
 		t.Fatal(err)
 	}
 	preview, err := previewGrid(t.Context(), c, d(price))

@@ -218,7 +218,8 @@ func walk(random *rand.Rand, n int, step float64) (trades []exchange.Trade) {
 			level += 0.02 * random.NormFloat64()
 		}
 		price := exchange.Units(1e4*math.Exp(level)) * 1e6
-		trades = append(trades, exchange.Trade{ID: int64(i + 1), Time: epoch + exchange.Micros(5*i)*exchange.Second, Price: price, Quantity: 1e13})
+		at := epoch + exchange.Micros(5*i)*exchange.Second
+		trades = append(trades, exchange.Trade{ID: int64(i + 1), Time: at, Price: price, Quantity: 1e13})
 	}
 	return trades
 }
@@ -252,7 +253,8 @@ func TestFiftyCancellationsInAMinuteDelayTheNextPosition(t *testing.T) {
 	var trades []exchange.Trade
 	for i := range 40 {
 		price := exchange.Units(10_000+20*i) * 1e6
-		trades = append(trades, exchange.Trade{ID: int64(i + 1), Time: epoch + exchange.Micros(5*i)*exchange.Second, Price: price, Quantity: 1e13})
+		at := epoch + exchange.Micros(5*i)*exchange.Second
+		trades = append(trades, exchange.Trade{ID: int64(i + 1), Time: at, Price: price, Quantity: 1e13})
 	}
 	for _, tt := range []struct {
 		count                 int

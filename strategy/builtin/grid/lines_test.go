@@ -55,7 +55,8 @@ func TestBuyAboveSpacingAndTrailUp(t *testing.T) {
 			in := strategy.Input{Price: strategytest.D(tt.price), Positions: tt.positions}
 			if tt.memory != "" {
 				var err error
-				if in.Memory, err = grid.Definition.DecodeMemory([]byte(tt.memory)); err != nil {
+				in.Memory, err = grid.Definition.DecodeMemory([]byte(tt.memory))
+				if err != nil {
 					t.Fatal(err)
 				}
 			}
