@@ -251,7 +251,9 @@ export const positions = (symbol: string, all: boolean) =>
 export const previewPosition = ({ symbol, book, number }: Position) =>
   call<PositionPreview>("GET", `/positions/preview${query({ symbol, book, number })}`).then(data);
 export const previewFunds = ({ symbol, book, number }: Position, add: string, signal: AbortSignal) =>
-  call<PositionPreview>("GET", `/positions/preview${query({ symbol, book, number, add })}`, undefined, signal).then(data);
+  call<PositionPreview>("GET", `/positions/preview${query({ symbol, book, number, add })}`, undefined, signal).then(
+    data,
+  );
 export const openPositions = () => call<Position[]>("GET", "/positions").then(data);
 export const unansweredPositions = () => call<Position[]>("GET", "/positions?unanswered=true").then(data);
 export const closedPositions = (filter: Record<string, string | number>, signal: AbortSignal) =>
