@@ -158,7 +158,8 @@ func TestGridOutsideItsRangeHadNoWarning(t *testing.T) {
 		{given, []int{100, 120, 120, 120, 100, 100, 100, 100, 100, 100}, "above the strategy's range for 30 %"},
 		{given, []int{100, 120, 100, 80, 80, 100, 100, 100, 100, 80}, "outside the strategy's range for 40 %"},
 		{append(given, "trail_up=1"), []int{100, 120, 119, 119, 119, 119, 119, 119, 119, 119}, ""},
-		{nil, []int{100, 130, 130, 130, 130, 130, 130, 130, 100, 100}, "below the strategy's range for 20 %"}, // it follows only upwards
+		{nil, []int{100, 130, 130, 130, 130, 130, 130, 130, 100, 100}, // it follows only upwards
+			"below the strategy's range for 20 % of the period, and nothing is traded there: set lower and upper"},
 	} {
 		var prices []int
 		for _, price := range tt.tenths {
@@ -176,6 +177,15 @@ func TestResultHasOnlyTheChoicesThatAGridUses(t *testing.T) {
 		result := mustRun(t, gridConfig(t, params), tradesInCents(t, []int{10000, 9900}))
 		if got := fmt.Sprint(result.Chosen); got != want || len(result.Settings.Params) != 4+len(result.Chosen) {
 			t.Errorf("%s: choices %s and parameters %v; want %s, and the four released ones", params, got, result.Settings.Params, want)
+		}
+	}
+}
+
+func TestBacktestWarnsOfARangeThatAStartRefuses(t *testing.T) {
+	for params, refused := range map[string]bool{"upper=1050 buy_above=1": true, "upper=1050": false, "upper=110 buy_above=1": false} {
+		result := mustRun(t, gridConfig(t, strings.Fields("lower=90 "+params)...), tradesInCents(t, []int{10000, 10001, 10000}))
+		if got := result.WarningOf(backtest.WarnSettings); strings.Contains(got, "a digit too many") != refused {
+			t.Errorf("%s: warning %q", params, got)
 		}
 	}
 }

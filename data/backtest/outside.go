@@ -52,6 +52,6 @@ func (r *run) outsideRange() (warning string, percent int64) {
 		side = "above"
 	}
 	const text = "the price was %s the strategy's range for %d %% of the period, and nothing is traded there: " +
-		"try a range that covers the period's prices"
+		"set lower and upper so that the range covers the period's prices"
 	return fmt.Sprintf(text, side, percent), percent
 }

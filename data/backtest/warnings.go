@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"hedgehog/strategy"
+	"hedgehog/strategy/caution"
 )
 
 // Warning is a reason to doubt a result that does not make its figures meaningless.
@@ -93,6 +96,9 @@ func (r *run) addWarnings(out *Result) {
 	instance, err := c.Definition.New(market, c.Settings.Params)
 	if script, ok := instance.(interface{ Warning() string }); ok {
 		out.Warn(WarnSpotShort, script.Warning())
+	}
+	if err == nil {
+		err = caution.CheckRange(new(strategy.Settings), &c.Settings, out.FirstPrice)
 	}
 	if err != nil {
 		out.Warn(WarnSettings, "trading would refuse these settings: "+err.Error())

@@ -11,6 +11,11 @@ import (
 // A range is taken for mistyped if it begins above twice the price, or ends above eight times the price.
 var maxLowerFactor, maxUpperFactor = decimal.New(2, 0), decimal.New(8, 0)
 
+// BuysAbove reports whether a book is a grid with buy_above.
+func BuysAbove(b *strategy.Settings) bool {
+	return b.Strategy == grid.Definition.Name && grid.BuysAbove(b.Params)
+}
+
 // givenRange returns the range that the user has given a grid, or the zero value.
 func givenRange(b *strategy.Settings) strategy.Range {
 	if b.Strategy != grid.Definition.Name {

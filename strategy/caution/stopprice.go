@@ -11,8 +11,7 @@ import (
 
 // NeedsStopPrice reports whether a book buys again what a stop-loss has sold, at any price, and could have a stop price instead.
 func NeedsStopPrice(b *strategy.Settings) bool {
-	buysAbove := b.Strategy == "grid" && b.Params["buy_above"].IsPositive()
-	return buysAbove && !b.Basket
+	return BuysAbove(b) && !b.Basket
 }
 
 // reboughtLots returns the warning for a book that NeedsStopPrice, and has a stop-loss or a trailing stop.

@@ -46,9 +46,9 @@ func closeCommand() *cli.Command {
 				return err
 			}
 			left := (*followed).held
+			answer := positions[0].latest
+			command.Warn(c, answer.Warnings...)
 			if request.Keep.Sign() > 0 {
-				answer := positions[0].latest
-				command.Warn(c, answer.Warnings...)
 				left = func(f *followed) decimal.Decimal { return f.partLeft(answer, request.Keep) }
 			}
 			if err := awaitLeft(c, node, positions, left); err != nil {

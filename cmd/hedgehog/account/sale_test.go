@@ -183,3 +183,13 @@ func TestStopAcceptsAPositionThatHasJustSoldItself(t *testing.T) {
 		t.Errorf("says %q, want the sale", says)
 	}
 }
+
+func TestCloseOfAWholePositionPrintsTheNodesWarnings(t *testing.T) {
+	node, answer := sellingNode(t), state("0", "0")
+	answer.Warnings = []string{"The grid buys this lot again."}
+	node.Answers["POST /api/v1/positions/close"] = answer
+	node.Answers["/api/v1/positions?id=XRPETH%2Fmanual%2F3"] = commandtest.InTurn([]api.Position{answer}, []api.Position{state("1000", "0")})
+	if r := programtest.Run(t.Context(), "position", "close", "XRPETH/manual/3"); r.Stderr != "warning: The grid buys this lot again.\n" {
+		t.Errorf("%+v", r)
+	}
+}

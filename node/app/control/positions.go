@@ -8,12 +8,14 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/api"
+	"hedgehog/node/app/problems"
 	"hedgehog/node/app/service"
 	"hedgehog/node/member"
 	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin/manual"
+	"hedgehog/strategy/caution"
 	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/trader"
 )
@@ -28,8 +30,27 @@ func (m *Manual) ClosePosition(ctx context.Context, p api.PositionRequest) (api.
 		end = trader.Control.ReleasePosition
 	}
 	return forwardToOwner(ctx, m.member, p.Symbol, closePath, p, func(ctx context.Context) (api.Position, error) {
-		return m.changeHere(ctx, p, "close", func(b trader.Control, now exchange.Micros) error { return end(b, now, p.Number) })
+		answer, err := m.changeHere(ctx, p, "close", func(b trader.Control, now exchange.Micros) error { return end(b, now, p.Number) })
+		if !p.Release && answer.Bought.IsPositive() {
+			answer.Warnings = m.reboughtWarnings(ctx, p)
+		}
+		return answer, err
 	})
+}
+
+// reboughtWarnings returns a warning if a running grid buys a closed position again at any price.
+func (m *Manual) reboughtWarnings(ctx context.Context, p api.PositionRequest) []string {
+	s, err := m.db.Settings(ctx, p.Symbol)
+	b, _ := s.Book(p.Book)
+	if err != nil || b.Status != strategy.On || !caution.BuysAbove(&b) {
+		return problems.NotChecked("whether the strategy buys again", err)
+	}
+	when := "after its pause"
+	if b.Pause == 0 {
+		when = "at once"
+	}
+	return []string{fmt.Sprintf("With buy_above, the grid buys this lot again %s, unless the price is above its level. "+
+		"To prevent that, run 'hedgehog trade stop %s --book %s'.", when, p.Symbol, p.Book)}
 }
 
 func (m *Manual) reducePosition(ctx context.Context, p api.PositionRequest) (api.Position, error) {

@@ -155,6 +155,7 @@ func (b *book) compare(in input, stopped bool, now exchange.Micros) *comparison 
 	if keeps {
 		c.sayExits()
 		c.sayTrail()
+		c.sayLoweredSales()
 		if was.Watched && !is.Watched {
 			c.say(api.Unwatched, "without the stream, the exits of its %s see a price only every few seconds", c.quantity(is.Held))
 			if builtin.TrailsProfit(c.next) {

@@ -3,6 +3,7 @@ package grid_test
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"testing"
 
 	"hedgehog/exchange"
@@ -82,7 +83,7 @@ func TestTrailedRangeSurvivesAFailover(t *testing.T) {
 		t.Errorf("range %s, want 0.5 to 0.7", prices)
 	}
 	for price, left := range map[string]bool{"0.4499": true, "0.45": false, "0.75": false, "0.7501": true} {
-		if notice := prices.Left(d(price)); (notice != "") != left {
+		if notice := prices.Left(d(price)); strings.HasSuffix(notice, "set a new range with lower and upper") != left {
 			t.Errorf("at %s: notice %q", price, notice)
 		}
 	}
