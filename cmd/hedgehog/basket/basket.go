@@ -200,7 +200,7 @@ func startFlags() []cli.Flag {
 
 // settingsFlags returns the flags of all commands that change the settings of a basket. The help of --budget ends with the note.
 func settingsFlags(note string) []cli.Flag {
-	flags := settings.Flags()
+	flags := settings.BasketFlags()
 	for _, f := range flags {
 		if f, ok := f.(*cli.StringFlag); ok && f.Name == "budget" {
 			f.Usage = "spend at most `AMOUNT` of the quote asset on all symbols together" + note

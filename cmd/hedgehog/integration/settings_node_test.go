@@ -21,7 +21,7 @@ import (
 var settingValues = map[string]string{
 	"set": "profit_target=2%", "strategy": "dca", "budget": "700", "leverage": "2", "reinvest": "true", "exits": "on", "book": "other --strategy=naive",
 	"stop-loss": "30%", "trailing-stop": "30%", "trailing-from": "10%", "take-profit": "50%", "max-age": "3d", "pause": "1h", "buy-timeout": "1h",
-	"max-losses": "3", "loss-window": "2h", "loss-pause": "2h",
+	"max-losses": "3", "loss-window": "2h", "loss-pause": "2h", "stop-price": "0.01", "take-profit-price": "1000000",
 }
 
 // settingFlags returns each flag of a group's settings command that changes a setting, with a value.

@@ -6,12 +6,21 @@ import (
 	"hedgehog/strategy/builtin"
 )
 
-// addsFunds reports whether the change raises the budget of a strategy with safety orders, which keeps its position.
+// addsFunds reports whether the change raises the budget and the number of safety orders of a strategy that keeps its position.
 func (c *comparison) addsFunds(keeps bool) bool {
-	d, err := builtin.Find(c.next.Strategy)
-	hasSafetyOrders := err == nil && d.SafetyOrders
+	addsOrder := paramOf(c.next, "safety_orders").GreaterThan(paramOf(&c.book.first.settings, "safety_orders"))
 	raises := !c.next.Basket && c.After.Budget.GreaterThan(c.Before.Budget)
-	return keeps && hasSafetyOrders && raises
+	return keeps && addsOrder && raises
+}
+
+// paramOf returns a parameter of a built-in strategy with valid settings, and 0 for a script.
+func paramOf(s *strategy.Settings, name string) decimal.Decimal {
+	definition, err := builtin.Find(s.Strategy)
+	if err != nil {
+		return decimal.Zero
+	}
+	params, _ := definition.Complete(s.Params)
+	return params[name]
 }
 
 // sayFunds says what a higher budget does to the average price, and that it outlasts the position.

@@ -3,7 +3,6 @@ package effects
 import (
 	"slices"
 
-	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
 )
@@ -14,7 +13,7 @@ func (c *comparison) sayTrail() {
 	if !builtin.TrailsProfit(before) || !builtin.TrailsProfit(c.next) {
 		return
 	}
-	was, is := profitTarget(before), profitTarget(c.next)
+	was, is := paramOf(before, "profit_target"), paramOf(c.next, "profit_target")
 	hasStarted := slices.ContainsFunc(c.book.positions, (*strategy.Position).StopsInProfit)
 	switch {
 	case is.Equal(was):
@@ -23,11 +22,4 @@ func (c *comparison) sayTrail() {
 	default:
 		c.say(plain, "its trail starts at a profit of %s%% instead of %s%%", is.Shift(2), was.Shift(2))
 	}
-}
-
-// profitTarget returns that parameter of a built-in strategy with valid settings.
-func profitTarget(s *strategy.Settings) decimal.Decimal {
-	definition, _ := builtin.Find(s.Strategy)
-	params, _ := definition.Complete(s.Params)
-	return params["profit_target"]
 }
