@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Book, Candle, Position, Strategy } from "../src/api.gen";
 import { changesOf, draftOf, exits, inherited, settingsOf, withCommon, withoutEnds, withParams } from "../src/draft";
 import { affordableLevels, fairTest, suggest, withValues } from "../src/start/suggestion";
-import { protectedLots, stopText } from "../src/symbol/words";
+import { nextEntry, protectedLots, stopText } from "../src/symbol/words";
 
 const params = Object.entries({ lower: "0", upper: "0", levels: "10", buy_above: "0", spacing: "0", trail_up: "0" });
 const grid = { name: "grid", params: params.map(([name, value]) => ({ name, default: value })) } as Strategy;
@@ -82,4 +82,10 @@ test("a grid says how many lots have their stop at the exchange", () => {
   expect(protectedLots(lots("none"))).toBe("No lot has a stop.");
   const book = { stop_loss: "0", trailing_stop: "0", stop_price: "85" } as Book;
   expect(stopText(book, [])).toEqual({ text: "85", tone: "" });
+});
+
+test("closing a lot says that buy_above buys it again", () => {
+  const book = (buy_above: string) => ({ strategy: "grid", params: { buy_above } }) as unknown as Book;
+  expect(nextEntry(book("1"))).toContain("buys this lot again");
+  expect(nextEntry(book("0"))).toContain("before its next entry");
 });

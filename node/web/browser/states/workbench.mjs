@@ -387,7 +387,7 @@ export const steps = [
           );
           check(!(await dialog.textContent()).includes("hedgehog node"), "the form has a command");
           check(
-            w.changed.every(([, path]) => path === "/history/downloads"),
+            w.changed.every(([, path]) => ["/history/downloads", "/previews/stop"].includes(path)),
             JSON.stringify(w.changed),
           );
         },

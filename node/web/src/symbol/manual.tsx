@@ -16,6 +16,7 @@ import { stopAllAndSell } from "../start/actions";
 import { inPortfolio, withMoney } from "../start/plan";
 import { moneyName, overview } from "../store";
 import { Button, Choice, confirm, DialogForm, Input, Notice, openDialog } from "../ui";
+import { nextEntry } from "./words";
 
 /** Opens the form for an order by hand. */
 export function trade(symbol: string, side: Order["side"]): void {
@@ -146,7 +147,7 @@ function afterClosing(p: Position): string {
   if (p.book === "manual" || book?.status !== "on") return "";
   return inPortfolio(book)
     ? " Rebalancing does not reopen it until you or a signal set its weight again."
-    : " The strategy then pauses, as after any exit, before its next entry.";
+    : ` ${nextEntry(book)}`;
 }
 
 /** The position is not updated while the form is open, so a retry asks to keep the same quantity, and sells nothing more. */

@@ -65,3 +65,9 @@ export function orderState(o: Order, own: PositionOrder | undefined): string {
   if (own?.state === "open" && own.canceling) return "Being cancelled";
   return statuses[o.status] ?? o.status[0] + o.status.slice(1).toLowerCase().replace(/_/g, " ");
 }
+
+/** Says what a running strategy does after the user has closed a position. */
+export const nextEntry = (b: Book) =>
+  b.strategy === "grid" && b.params?.buy_above === "1"
+    ? "After its pause, the grid buys this lot again, unless the price is above its level. To prevent that, stop the grid."
+    : "The strategy then pauses, as after any exit, before its next entry.";
