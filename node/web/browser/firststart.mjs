@@ -193,6 +193,7 @@ await run([
       await dialog.getByRole("checkbox", { name: "Trailing take-profit" }).check();
       await dialog.getByRole("combobox", { name: "Start" }).selectOption("RSI below");
       await dialog.getByRole("combobox", { name: "RSI timeframe" }).selectOption("5m");
+      const beforeTyping = problems.length;
       for (const [name, text] of [
         ["Take-profit", "1.5"],
         ["RSI period", "7"],
@@ -213,6 +214,8 @@ await run([
         check(Math.abs(amount / want - 1) < 0.05, `order ${i} is for ${amount}, want ${want}`);
       }
       await dialog.locator(".backtest[aria-busy=false]").waitFor();
+      // Until the last field is typed, the orders reach below zero. After a pause in typing, the node says so.
+      problems.push(...problems.splice(beforeTyping).filter((p) => !/status of 400.*\/previews(\/stop)?$/.test(p)));
       check(await dialog.getByText("No stop-loss").isVisible(), "the trail counts as a stop-loss");
       await inspect(page, "preset");
       await agree(page, "Start with play money");
