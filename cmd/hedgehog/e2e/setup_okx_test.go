@@ -37,17 +37,35 @@ func (s *services) isProtected(symbols ...string) bool {
 	return false
 }
 
+// turningEachMinute returns the flags of an exchange with a symbol whose short averages cross at every candle. Generated prices
+// would depend on the clock. Each past candle has its own file, since a replay makes no pause between files.
+func turningEachMinute(t *testing.T, symbol string) []string {
+	t.Helper()
+	const pastCandles, seconds = 20, 600
+	now, id := time.Now(), 0
+	trade := func(at time.Time) string {
+		id++
+		price := 50.01 + 0.2*float64(at.Unix()/60%2)
+		return fmt.Sprintf("%d,%.2f,1000.001,%.2f,%d,True,True\n", id, price, 1000.001*price, at.UnixMilli())
+	}
+	flags := []string{"--start", "now"}
+	for day := 1; day <= pastCandles+1; day++ {
+		dump := trade(now.Add(time.Duration(day-pastCandles-1) * time.Minute))
+		for second := 1; day > pastCandles && second < seconds; second++ {
+			dump += trade(now.Add(time.Duration(second) * time.Second))
+		}
+		flags = append(flags, "--replay", commandtest.WriteFile(t, fmt.Sprintf("%s-trades-2024-01-%02d.csv", symbol, day), dump))
+	}
+	return flags
+}
+
 func TestSetupLeadsToProtectedXPerps(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the strategies can wait for a candle")
 	}
 	t.Parallel()
-	var trending []string // so many that the averages of one have just crossed
-	for letter := 'A'; letter <= 'L'; letter++ {
-		trending = append(trending, fmt.Sprintf("COIN%c-USDC.P", letter))
-	}
-	listed := "BTC-USDT.P,BTC-USDC.P,ETH-USDC.P," + strings.Join(trending, ",")
-	s := newServices(t, "/ws/v5/private", "--symbols", listed, "--okx-demo", "--okx-quotes", "USDC")
+	flags := []string{"--symbols", "BTC-USDT.P,BTC-USDC.P,ETH-USDC.P", "--okx-demo", "--okx-quotes", "USDC"}
+	s := newServices(t, "/ws/v5/private", append(flags, turningEachMinute(t, "COINUSDC.P")...)...)
 	ts, _ := s.server("a")
 	account := []turn{{"Exchange.*4 OKX's futures", "4"}, {"Money", "2"}, {"Region", "2"}}
 	s.setup(ts, slices.Concat(account, okxKey, skipAlerts)...).finish(0, "Hedgehog is set up.*okx-eea-futures-demo")
@@ -76,9 +94,9 @@ func TestSetupLeadsToProtectedXPerps(t *testing.T) {
 	ts.expect("hedgehog strategy add "+script, 0)
 	const terms = " --budget 100 --leverage 2"
 	ts.expect("hedgehog trade start ETH-USDC.P --strategy always"+terms, 0)
-	ts.expect("hedgehog trade start "+strings.Join(trending, " ")+" --strategy trend --set minutes=1 --set fast=2 --set slow=3"+terms, 0)
+	ts.expect("hedgehog trade start COIN-USDC.P --strategy trend --set minutes=1 --set fast=2 --set slow=3"+terms, 0)
 	eventuallyWithin(t, 3*time.Minute, time.Second, "the script's position", func() bool { return s.isProtected("ETH-USDC.P") })
-	eventuallyWithin(t, 3*time.Minute, time.Second, "a position of trend", func() bool { return s.isProtected(trending...) })
+	eventuallyWithin(t, 3*time.Minute, time.Second, "a position of trend", func() bool { return s.isProtected("COINUSDC.P") })
 }
 
 func TestSetupLeadsToAProtectedXPerpWithRealMoney(t *testing.T) {
