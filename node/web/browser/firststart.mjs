@@ -209,9 +209,13 @@ await run([
       }
       await dialog.locator(".purchases[aria-busy=false] tbody tr").nth(25).waitFor();
       const amounts = await dialog.locator(".purchases tbody td:nth-of-type(2)").allTextContents();
+      // An order is rounded down to 0.00001 BTC, which can be over 5 % of the first one.
+      const price = await dialog.locator(".purchases tbody td:nth-of-type(1)").first().textContent();
+      const step = 0.00001 * Number(price.replace(/[^\d.]/g, "")) + 0.01;
+      check(step > 0.1 && step < 5, `the first price is ${price}`);
       for (const [i, amount] of amounts.entries()) {
         const want = i === 0 ? 20 : 40 * 1.05 ** (i - 1);
-        check(Math.abs(amount / want - 1) < 0.05, `order ${i} is for ${amount}, want ${want}`);
+        check(Math.abs(amount - want) < Math.max(0.05 * want, step), `order ${i} is for ${amount}, want ${want}`);
       }
       await dialog.locator(".backtest[aria-busy=false]").waitFor();
       // Until the last field is typed, the orders reach below zero. After a pause in typing, the node says so.
