@@ -61,13 +61,19 @@ func (r *Result) SetWarnings(all []Warning) {
 
 // Warn adds a warning after the others, unless the message is empty.
 func (r *Result) Warn(kind WarningKind, message string) {
-	r.SetWarnings(slices.Concat(r.Warnings, []Warning{{Kind: kind, Message: message}}))
+	r.addWarning(Warning{Kind: kind, Message: message})
+}
+
+func (r *Result) addWarning(w Warning) {
+	if w.Message != "" {
+		r.SetWarnings(slices.Concat(r.Warnings, []Warning{w}))
+	}
 }
 
 // warnRanked is Warn for a function that also returns the warning's Extent.
 func (r *Result) warnRanked(kind WarningKind, describe func() (string, int64)) {
 	message, extent := describe()
-	r.SetWarnings(slices.Concat(r.Warnings, []Warning{{Kind: kind, Message: message, Extent: extent}}))
+	r.addWarning(Warning{Kind: kind, Message: message, Extent: extent})
 }
 
 // WarnFirst adds a warning before the others, unless the message is empty.
@@ -115,8 +121,8 @@ func (r *run) addWarnings(out *Result) {
 	out.Warn(WarnEnded, r.ended)
 	out.warnRanked(WarnOutside, r.outsideRange)
 	out.warnRanked(WarnStalled, r.stalled)
-	out.warnRanked(WarnCut, func() (string, int64) { return r.cuts.warning(), int64(r.cuts.count) })
-	out.warnRanked(WarnDropped, func() (string, int64) { return r.droppedWarning(), int64(r.dropped) })
+	out.addWarning(Warning{Kind: WarnCut, Message: r.cuts.warning(), Extent: int64(r.cuts.count)})
+	out.addWarning(Warning{Kind: WarnDropped, Message: r.droppedWarning(), Extent: int64(r.dropped)})
 	out.warnRanked(WarnLateStart, r.lateStart)
 	for _, message := range c.Definition.Ineffective(&c.Settings, r.ledger.perpetual, c.Commission, "") {
 		out.Warn(WarnIneffective, message)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin/dca"
 	"hedgehog/strategy/builtin/grid"
@@ -42,6 +43,17 @@ func Find(name string) (*strategy.Definition, error) {
 func TrailsProfit(b *strategy.Settings) bool {
 	definition, err := Find(b.Strategy)
 	return err == nil && definition.Trails(b)
+}
+
+// Param returns the value of a book's parameter, or its default. ok is false for a script, an unknown name and invalid parameters.
+func Param(b *strategy.Settings, name string) (value decimal.Decimal, ok bool) {
+	definition, err := Find(b.Strategy)
+	if err != nil {
+		return decimal.Zero, false
+	}
+	params, err := definition.Complete(b.Params)
+	value, exists := params[name]
+	return value, exists && err == nil
 }
 
 // Unit returns the unit of a strategy's parameter. Those of scripts are numbers.

@@ -82,14 +82,9 @@ var lotParams = map[string]string{"grid": "levels", "naive": "chunks"}
 
 // mostLots returns how many positions a book can hold at a time. A script counts as one.
 func mostLots(b *strategy.Settings) int {
-	definition, err := builtin.Find(b.Strategy)
-	name, hasLots := lotParams[b.Strategy]
-	if err != nil || !hasLots {
+	lots, ok := builtin.Param(b, lotParams[b.Strategy])
+	if !ok { // other checks report invalid parameters
 		return 1
 	}
-	params, err := definition.Complete(b.Params)
-	if err != nil {
-		return 1 // other checks report it
-	}
-	return params.Int(name)
+	return int(lots.IntPart())
 }

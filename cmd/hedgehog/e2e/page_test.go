@@ -173,15 +173,21 @@ func proxyTo(t *testing.T, node string) string {
 	return proxy.URL + "/bot1/"
 }
 
+// runOnNewNode runs a browser script on a single node with one symbol.
+func runOnNewNode(t *testing.T, script, symbol string) {
+	t.Helper()
+	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
+	c := openRandomMarket(t, []string{symbol})
+	c.startCluster("n1")
+	c.runScript(script, map[string]any{})
+}
+
 // TestWorkbench writes a strategy in a browser, tests it and trades with it.
 func TestWorkbench(t *testing.T) {
 	if testing.Short() {
 		t.Skip("lasts about half a minute")
 	}
-	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
-	c := openRandomMarket(t, []string{"XRPUSDT"})
-	c.startCluster("n1")
-	c.runScript("workbench.mjs", map[string]any{})
+	runOnNewNode(t, "workbench.mjs", "XRPUSDT")
 }
 
 // TestAFirstStrategyStartsFromItsForm uses the start form of a new node in a browser.
@@ -189,10 +195,7 @@ func TestAFirstStrategyStartsFromItsForm(t *testing.T) {
 	if testing.Short() {
 		t.Skip("lasts about half a minute")
 	}
-	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
-	c := openRandomMarket(t, []string{"BTCUSDT"})
-	c.startCluster("n1")
-	c.runScript("firststart.mjs", map[string]any{})
+	runOnNewNode(t, "firststart.mjs", "BTCUSDT")
 }
 
 // TestAGridStartsFromItsForm starts a grid with a stop price in a browser, and reads its page.
@@ -200,10 +203,7 @@ func TestAGridStartsFromItsForm(t *testing.T) {
 	if testing.Short() {
 		t.Skip("lasts about half a minute")
 	}
-	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
-	c := openRandomMarket(t, []string{"BTCUSDT"})
-	c.startCluster("n1")
-	c.runScript("gridstart.mjs", map[string]any{})
+	runOnNewNode(t, "gridstart.mjs", "BTCUSDT")
 }
 
 // TestDialogsShowEffects changes the settings of held positions in a browser.

@@ -8,19 +8,19 @@ import (
 
 // addsFunds reports whether the change raises the budget and the number of safety orders of a strategy that keeps its position.
 func (c *comparison) addsFunds(keeps bool) bool {
-	addsOrder := paramOf(c.next, "safety_orders").GreaterThan(paramOf(&c.book.first.settings, "safety_orders"))
 	raises := !c.next.Basket && c.After.Budget.GreaterThan(c.Before.Budget)
-	return keeps && addsOrder && raises
+	if !keeps || !raises {
+		return false
+	}
+	was, is := c.param("safety_orders")
+	return is.GreaterThan(was)
 }
 
-// paramOf returns a parameter of a built-in strategy with valid settings, and 0 for a script.
-func paramOf(s *strategy.Settings, name string) decimal.Decimal {
-	definition, err := builtin.Find(s.Strategy)
-	if err != nil {
-		return decimal.Zero
-	}
-	params, _ := definition.Complete(s.Params)
-	return params[name]
+// param returns a parameter before and after the change. It is 0 for a script.
+func (c *comparison) param(name string) (was, is decimal.Decimal) {
+	was, _ = builtin.Param(&c.book.first.settings, name)
+	is, _ = builtin.Param(c.next, name)
+	return was, is
 }
 
 // sayFunds says what a higher budget does to the average price, and that it outlasts the position.

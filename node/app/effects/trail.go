@@ -13,7 +13,7 @@ func (c *comparison) sayTrail() {
 	if !builtin.TrailsProfit(before) || !builtin.TrailsProfit(c.next) {
 		return
 	}
-	was, is := paramOf(before, "profit_target"), paramOf(c.next, "profit_target")
+	was, is := c.param("profit_target")
 	hasStarted := slices.ContainsFunc(c.book.positions, (*strategy.Position).StopsInProfit)
 	switch {
 	case is.Equal(was):
