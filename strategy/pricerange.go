@@ -28,10 +28,8 @@ func (r Range) IsAbove(price decimal.Decimal) bool {
 
 // IsBelow reports whether the whole range is below a price, and stays there.
 func (r Range) IsBelow(price decimal.Decimal) bool {
-
 	staysPut := r.Upper.IsPositive() && !r.Rises
 	return staysPut && price.GreaterThan(r.Upper)
-
 }
 
 // Left returns a notice if a price is more than one level outside the range, and otherwise "".

@@ -152,7 +152,7 @@ func firstOf(results []Result, kind WarningKind, what string) string {
 	}
 }
 
-// JoinedWarnings returns a sentence for each result with all its warnings, as output to a pipe has them.
+// JoinedWarnings returns one sentence for each result, with all its warnings. That is the format of piped output.
 func JoinedWarnings(results []Result) (sentences []string) {
 	for i := range results {
 		if r := &results[i]; r.Warning != "" {

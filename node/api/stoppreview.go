@@ -24,7 +24,7 @@ type StopPreview struct {
 	Loss decimal.Decimal `json:"loss"`
 	// The first purchase and all safety orders, also those below a stop. Only dca has them.
 	Purchases []dca.Purchase `json:"purchases,omitempty"`
-	// The levels and the first purchase. Only a grid has them.
+	// The levels and the first purchase of a grid. Missing for other strategies.
 	Grid *GridPreview `json:"grid,omitempty"`
 }
 

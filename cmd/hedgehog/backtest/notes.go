@@ -194,7 +194,7 @@ func basketNotes(r *load.Request, b *load.Backtest) []string {
 
 // pipedWarnings returns the warnings that follow the notes in output to a pipe, in the lines that releases have printed.
 func pipedWarnings(r *load.Request, b *load.Backtest, results []backtest.Result) (notes []string) {
-	if r.Single() { // it has them among the figures
+	if r.Single() { // its report lists the warnings with the figures
 		return nil
 	}
 	if !b.Ranks() {

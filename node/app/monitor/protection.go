@@ -362,7 +362,7 @@ func (ps *Positions) uncovered(ctx context.Context, others []cluster.Peer, last 
 }
 
 // markCancelledStops corrects the stop orders of a stored position that its trader has cancelled. If the quorum has ended meanwhile, the
-// log still has them as open.
+// log still lists those orders as open.
 func markCancelledStops(stored, latest *strategy.Position) {
 	for i := range stored.Orders {
 		stop := &stored.Orders[i]

@@ -23,7 +23,7 @@ var (
 
 const epoch exchange.Micros = 1704067200_000_000
 
-// bot is a separate computation of dca, trade by trade, with its settings as other bots have them. It knows only how the simulated
+// bot is a separate computation of dca, trade by trade, configured the way other bots are. It knows only how the simulated
 // exchange fills: a limit order at its price once a trade has passed it, and other orders at the latest trade.
 type bot struct {
 	base, safety                decimal.Decimal // amounts of the first purchase and of the first safety order
