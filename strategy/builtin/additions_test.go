@@ -7,6 +7,7 @@ import (
 
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/builtin/dca"
 )
 
 // knownToOldest are the parameters of the release with strategy.Oldest, by strategy, and its exit settings.
@@ -25,6 +26,9 @@ func TestAdditionsAreWhatThePreviousReleaseLacks(t *testing.T) {
 		names[""] = append(names[""], x.Name)
 	}
 	for _, definition := range builtin.Definitions() {
+		if definition.Name == dca.ShortName { // it is new as a whole
+			continue
+		}
 		for _, p := range definition.Params {
 			names[definition.Name] = append(names[definition.Name], p.Name)
 		}
