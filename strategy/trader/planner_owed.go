@@ -111,6 +111,7 @@ func (pl *planner) placeRest(p *position, o *strategy.Order) {
 	case !symbol.Sellable(r.Quantity, r.Price):
 		pl.giveUp(p, o)
 	case pl.executor.backoff.targetWaits(&t, pl.now), side == exchange.Buy && pl.suspendsBuys(p), pl.executor.yields(ordering(p.Lot, side)):
+	case pl.perpetual && !pl.mayPlaceContracts(p, &t):
 	case locking != nil && !pl.exitsApply(): // nothing would put the stop back after a refusal
 	case locking != nil:
 		pl.unlock(p, &t, &r)
