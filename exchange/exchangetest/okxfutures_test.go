@@ -15,6 +15,7 @@ import (
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/keycheck"
 	simfault "hedgehog/exchange/sim/fault"
+	"hedgehog/exchange/okx"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/exchange/sim/protocol"
 )
@@ -46,6 +47,32 @@ func TestOKXFuturesPassSuiteWithEachContractSize(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestOKXAttachesAStopToEachEntryOfAPosition(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		v := openVenue(t, protocolOf(xPerps), options{})
+		v.trade("10", "1000")
+		client := v.newClient().(*okx.Futures)
+		_, err := client.PlaceOrder(t.Context(), v.protectedEntry())
+		must(t, err)
+		first := v.engine.Position(account, v.listed).Size
+		addition := v.protectedEntry()
+		addition.ClientID, addition.Quantity = "addition", dec("5")
+		addition.Stop = &exchange.AttachedStop{ClientID: "second", StopPrice: dec("9.5")}
+		_, _, err = client.Probe().Place(t.Context(), addition, time.Second)
+		must(t, err)
+		for _, step := range []struct {
+			price string
+			size  decimal.Decimal
+		}{{"10", first.Add(dec("5"))}, {"9.4", first}, {"8.9", decimal.Zero}} {
+			v.trade(step.price, "1000")
+			if size := v.engine.Position(account, v.listed).Size; !size.Equal(step.size) {
+				t.Errorf("a position of %s at a price of %s, want %s", size, step.price, step.size)
+			}
+		}
+	})
 }
 
 func TestOKXFuturesOpenNothingAndNameTheObstacle(t *testing.T) {

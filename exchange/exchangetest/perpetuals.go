@@ -3,12 +3,14 @@ package exchangetest
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/fault"
 )
 
 // weeks is longer than the period that an exchange lists by default.
@@ -28,11 +30,13 @@ type PerpetualFixture struct {
 	Fund func(rate decimal.Decimal) error
 	// TradeByHand places a market order as the user does on the exchange's web site. A negative quantity sells.
 	TradeByHand func(quantity decimal.Decimal) error
+	// ChangeFaults changes the faults of the exchange's server.
+	ChangeFaults func(change func(*fault.Set))
 }
 
 // OwnsOrder reports whether a client order id is the cluster's in RunPerpetuals.
 func OwnsOrder(clientID string) bool {
-	return clientID == "entry" || clientID == "exit" || clientID == "stop"
+	return slices.Contains([]string{"entry", "exit", "stop", "sale"}, clientID)
 }
 
 // RunPerpetuals is Run for an account that has only perpetuals.
@@ -45,11 +49,18 @@ func RunPerpetuals(t *testing.T, open func(t *testing.T) PerpetualFixture) {
 		{"checks and prepares an entry before it or its stop is sent", preparesWithTheStop},
 		{"only reduces with reduce-only orders", onlyReduces},
 		{"cancels a stop that another client has placed", cancelsStops},
+		{"places, finds and cancels a limit sale beside a stop", restsLimitSales},
+		{"opens no position with a limit sale that is left over", leavesLimitSalesHarmless},
+		{"reports that a stop has displaced a limit sale", reportsDisplacedSales},
+		{"reports that a liquidation has ended a limit sale", reportsLiquidatedSales},
+		{"reports that a limit sale has blocked an exit and a stop", reportsBlockedExits},
+		{"reports that the later of a stop and a limit sale is refused", reportsRefusedLaterExits},
 	}
 	for _, wait := range []time.Duration{time.Second, weeks} {
 		tests = append(tests, suite[PerpetualFixture]{
 			{"finds the latest orders after " + wait.String(), with(wait, findsLatestOrders)},
 			{"shows a stop as one order if it is triggered after " + wait.String(), with(wait, showsTriggeredStops)},
+			{"follows a limit sale that fills in parts after " + wait.String(), with(wait, followsLimitSales)},
 			{"explains a liquidation with bills after " + wait.String(), with(wait, billsLiquidations)},
 			{"explains deleveraging and a settlement with bills after " + wait.String(), with(wait, billsSettlements)},
 			{"explains the user's sale with bills after " + wait.String(), with(wait, billsManualSales)},

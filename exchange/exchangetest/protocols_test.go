@@ -233,7 +233,7 @@ func (v *venue) perpetualFixture() exchangetest.PerpetualFixture {
 	client := v.newClient()
 	return exchangetest.PerpetualFixture{
 		Fixture:   exchangetest.Fixture{Exchange: client, Client: client, Symbol: v.symbol, Trade: v.trade, Quirks: v.quirks},
-		NewClient: v.newClient, Engine: v.engine, Account: account, Listed: v.listed,
+		NewClient: v.newClient, Engine: v.engine, Account: account, Listed: v.listed, ChangeFaults: v.server.ChangeFaults,
 		Fund:        func(rate decimal.Decimal) error { return v.server.Binance.Fund(v.listed, rate) }, // for all protocols
 		TradeByHand: func(quantity decimal.Decimal) error { return v.tradeByHand(v.server, v.listed, quantity) },
 	}

@@ -65,6 +65,10 @@ func parseOrder(w wire.Order) (order, error) {
 			o.Status = exchange.ExpiredInMatch
 		case w.CancelSource == wire.CancelPostOnly:
 			o.Status, o.ExpiryReason = exchange.Expired, "it would have taken liquidity"
+		case w.CancelSource == wire.CancelRisk:
+			o.Status, o.ExpiryReason = exchange.Expired, "the position had too little margin"
+		case w.CancelSource == wire.CancelReduceOnly:
+			o.Status, o.ExpiryReason = exchange.Expired, "another order has reduced the position"
 		case o.Type == exchange.Market:
 			o.Status = exchange.Expired
 		}

@@ -44,7 +44,8 @@
 // positions before it triggers stops. The caller settles funding, with NextFunding and Engine.Fund.
 //
 // With Config.Netting, an order against the position closes it, and its rest opens the opposite one. A reduce-only order is
-// cut down to the position, a stop only when it is triggered. Limit orders are accepted too. Positions are liquidated by a mark
+// cut down to the position, a stop only when it is triggered. Limit orders are accepted too; see LimitExits.
+// Positions are liquidated by a mark
 // price, which is the last price unless Engine.ShiftMark moves it, and pay LiquidationFee. Liquidations, Engine.Deleverage and
 // Engine.Settle are orders of the account, not bills. Each fill has a trade id of its own. Besides its margin and fee, an
 // entry needs free money for its loss at the mark price.

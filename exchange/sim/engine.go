@@ -267,7 +267,7 @@ func (e *Engine) trade(t exchange.TradeEvent) error {
 	e.counts.Trades++
 	e.listeners[t.Symbol].publish(t)
 	e.publish(r.Changes, "", now)
-	return nil
+	return e.displaceLimitExits(m)
 }
 
 // Trades returns up to limit trades of symbol with ids from fromID upwards, in order of

@@ -50,6 +50,8 @@ func (e *Engine) acceptNetted(a *account, m *market, o *Order) *wire.Error {
 	case o.Type.HasStopPrice(): // it meets the position only when it is triggered
 	case o.ReduceOnly && !o.canReduce(held):
 		return errReduceOnly
+	case o.ReduceOnly && e.state.isBlocked(a, m, o, held):
+		return errClaimed
 	case o.ReduceOnly:
 		o.OriginalQuantity = decimal.Min(o.OriginalQuantity, held)
 	case o.OriginalQuantity.GreaterThan(held):
@@ -198,7 +200,10 @@ func (e *Engine) liquidateAtMark(a *account, m *market, last exchange.Units) err
 		price = p.priceAt(decimal.Zero)
 	}
 	fee := decimal.Min(p.Equity(price), p.Size.Abs().Mul(price).Mul(LiquidationFee))
-	return e.force(a, m, JournalLiquidation, p.Size.Abs(), price, fee)
+	if err := e.force(a, m, JournalLiquidation, p.Size.Abs(), price, fee); err != nil {
+		return err
+	}
+	return e.endLimitExits(a, m, Liquidated)
 }
 
 // force reduces a position with an order of the exchange, which has the client id that Binance gives it.

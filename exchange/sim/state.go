@@ -20,6 +20,8 @@ type state struct {
 	lastExecutionID int64
 	orderLists      int64 // number of order lists so far; their ids start at 0
 
+	limitExits LimitExits // see Engine.SetLimitExits
+
 	// The latest results of account and market. A backtest has only one of each, and asks several times for each order.
 	lastAccount *account
 	lastMarket  *market

@@ -84,6 +84,7 @@ const (
 	CodeUnknownOrder      = "51603"
 	CodeNotActivated      = "54109" // the account has not activated the pairs in USDC
 	CodeMaxLeverage       = "59102"
+	CodeLeverageHasStops  = "59668" // algo orders prevent a change of the leverage
 	CodeKYC               = "59113" // the account's KYC level is below 2
 
 	CodeLoginTimestamp  = "60004"

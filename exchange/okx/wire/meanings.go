@@ -114,7 +114,7 @@ var obstacles = []struct {
 	{NotActivated, []string{CodeNotActivated}, nil},
 	{Disclaimer, []string{"54092"}, nil},
 	{CoolOff, []string{"54094"}, nil},
-	{LockedLeverage, []string{"59000", "59101", "59107", "59112", "59668", "59669", "59670"}, nil},
+	{LockedLeverage, []string{"59000", "59101", "59107", "59112", CodeLeverageHasStops, "59669", "59670"}, nil},
 	{PositionMode, nil, []string{"posSide"}},
 	{MarginMode, []string{CodeAccountMode, "50072", "59111"}, []string{"tdMode", "mgnMode"}},
 }

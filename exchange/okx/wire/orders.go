@@ -63,6 +63,12 @@ const SourceStop = "7"
 // CancelSelfTrade is the cancelSource of an order that would have traded with another one of the account.
 const CancelSelfTrade = "32"
 
+// The cancelSource of an order that OKX has ended for lack of margin, and of a reduce-only one that exceeds its position.
+const (
+	CancelRisk       = "3"
+	CancelReduceOnly = "22"
+)
+
 // CancelPostOnly is the cancelSource of a post-only order that would have taken liquidity.
 const CancelPostOnly = "31"
 

@@ -79,8 +79,8 @@ func (f *futures) newOrder(r *request) (any, error) {
 	if detail == "FULL" {
 		r.fail(invalid("newOrderRespType"))
 	}
-	if p.Order.ReduceOnly && f.faults.BlocksExit(r.account, p.Order.Symbol) {
-		r.fail(refuse(wire.CodeReduceOnlyMargin, "ReduceOnly Order Failed. Please check your existing position and open orders."))
+	if f.faults.BlocksExit(r.account, p.Order) {
+		r.fail(futuresError(sim.ErrClaimed))
 	}
 	if p.Order.Type == exchange.Market && f.faults.Current().OutsidePriceBand {
 		r.fail(refuse(wire.CodeOutsidePriceBand, "The counterparty's best price does not meet the PERCENT_PRICE filter limit."))
@@ -116,6 +116,9 @@ func (f *futures) newAlgo(r *request) (any, error) {
 	}
 	if f.faults.Current().StopsRefused {
 		r.fail(algoOnly())
+	}
+	if f.faults.BlocksExit(r.account, p.Order) {
+		r.fail(futuresError(sim.ErrClaimed))
 	}
 	if r.err == nil && f.faults.LacksPosition(r.account, p.Order) {
 		r.fail(futuresError(exchange.ErrNoPosition))
@@ -172,6 +175,8 @@ var futuresRefusals = map[string]*wire.Error{
 func futuresError(err error) error {
 	refused, isRefusal := errors.AsType[*wire.Error](err)
 	switch {
+	case errors.Is(err, sim.ErrClaimed):
+		return refuse(wire.CodeReduceOnlyMargin, "ReduceOnly Order Failed. Please check your existing position and open orders.")
 	case errors.Is(err, exchange.ErrNoPosition):
 		return refuse(wire.CodeReduceOnlyRejected, "ReduceOnly Order is rejected.")
 	case errors.Is(err, exchange.ErrStaleTimestamp):
@@ -375,7 +380,7 @@ func algoStatus(o *sim.Order) string {
 		return "FINISHED"
 	case o.Origin != nil:
 		return "TRIGGERED"
-	case o.ExpiryReason == sim.NoPosition || o.ExpiryReason == sim.TooLarge:
+	case o.ExpiryReason == sim.NoPosition, o.ExpiryReason == sim.Claimed, o.ExpiryReason == sim.TooLarge:
 		return "REJECTED"
 	case o.Status == exchange.ExpiredInMatch:
 		return string(exchange.Expired)

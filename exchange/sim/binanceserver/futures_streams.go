@@ -210,6 +210,9 @@ func (f *futures) eventsOf(r *sim.Report, fillFirst bool) (events []userEvent) {
 	return events
 }
 
+// expiryNumbers has the field er of an order's event.
+var expiryNumbers = map[sim.ExpiryReason]string{sim.Displaced: "4", sim.Liquidated: "5", sim.NoLiquidity: "9"}
+
 func (f *futures) orderUpdate(r *sim.Report, o *sim.Order) userEvent {
 	kind, lifetime := orderTerms(o)
 	fields := object{
@@ -220,8 +223,8 @@ func (f *futures) orderUpdate(r *sim.Report, o *sim.Order) userEvent {
 	}
 	if r.Execution == sim.ExecutionPrevented {
 		fields["x"], fields["er"] = sim.ExecutionExpired, "1"
-	} else if o.ExpiryReason == sim.NoLiquidity {
-		fields["er"] = "9"
+	} else if number, has := expiryNumbers[o.ExpiryReason]; has {
+		fields["er"] = number
 	}
 	if o.Forced() == sim.JournalLiquidation {
 		fields["x"], fields["o"], fields["ot"] = "CALCULATED", "LIQUIDATION", "LIQUIDATION"
@@ -248,7 +251,7 @@ func algoUpdate(o *sim.Order, status string, at exchange.Micros) userEvent {
 	if orderID != "" {
 		maps.Copy(fields, object{"ap": averagePrice(o), "aq": fixed{o.ExecutedQuantity}, "act": "MARKET"})
 	}
-	if o.ExpiryReason == sim.NoPosition {
+	if o.ExpiryReason == sim.NoPosition || o.ExpiryReason == sim.Claimed {
 		fields["rm"] = "Reduce Only reject"
 	}
 	return userEvent{Event: "ALGO_UPDATE", Time: at.Millis(), Matched: at.Millis(), Order: fields}

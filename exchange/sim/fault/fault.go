@@ -74,6 +74,11 @@ type Set struct {
 	IncomeRefused bool
 	// ExitsBlocked refuses a reduce-only order while another one or a stop is open.
 	ExitsBlocked bool
+	// LimitExits is how a resting reduce-only limit order gets along with other exits. It is a rule of the Engine, so it holds
+	// for all servers of that Engine.
+	LimitExits sim.LimitExits
+	// LaterExitRefused refuses a stop beside a resting reduce-only limit order, and such an order beside a stop.
+	LaterExitRefused bool
 	// HedgeMode and Binance's MultiAssets are settings of all accounts. Orders are refused in hedge mode.
 	HedgeMode, MultiAssets bool
 	// PositionLag is the age of the sizes in answers about positions.
@@ -134,8 +139,13 @@ func (i *Injector) Close() {
 // Change calls change with the present faults.
 func (i *Injector) Change(change func(*Set)) {
 	i.mu.Lock()
-	defer i.mu.Unlock()
+	before := i.faults.LimitExits
 	change(&i.faults)
+	after := i.faults.LimitExits
+	i.mu.Unlock() // the Engine may be locked before i.mu, never after
+	if after != before {
+		i.engine.SetLimitExits(after)
+	}
 }
 
 // Current returns the present faults.
@@ -239,10 +249,20 @@ func (i *Injector) LaggingPosition(account, symbol string) sim.Position {
 	return p
 }
 
-// BlocksExit reports whether ExitsBlocked refuses a reduce-only order now.
-func (i *Injector) BlocksExit(account, symbol string) bool {
-	return i.Current().ExitsBlocked &&
-		slices.ContainsFunc(i.engine.OpenOrders(account, symbol), func(o sim.Order) bool { return o.ReduceOnly })
+// BlocksExit reports whether ExitsBlocked or LaterExitRefused refuses a new order now.
+func (i *Injector) BlocksExit(account string, o exchange.OrderRequest) bool {
+	faults := i.Current()
+	blocks := func(open sim.Order) bool {
+		if !open.ReduceOnly {
+			return false
+		}
+		if o.Type.HasStopPrice() {
+			return faults.LaterExitRefused && open.Type.HasPrice()
+		}
+		limitBesideStop := o.Type.HasPrice() && open.Type.HasStopPrice()
+		return faults.ExitsBlocked || faults.LaterExitRefused && limitBesideStop
+	}
+	return o.ReduceOnly && slices.ContainsFunc(i.engine.OpenOrders(account, o.Symbol), blocks)
 }
 
 // LacksPosition reports whether StopsNeedPosition refuses a stop.

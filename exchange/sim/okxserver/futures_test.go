@@ -85,6 +85,25 @@ func TestOversizedExitsAreRefusedAndStopsCutDownOrFail(t *testing.T) {
 	}
 }
 
+func TestALimitSaleCanBlockTheOtherExits(t *testing.T) {
+	f := open(t, withPerpetuals)
+	f.server.ChangeFaults(func(s *fault.Set) { s.LimitExits = sim.LimitExitsBlock })
+	f.post("order", longEntry, "0")
+	f.post("order", longExit+" ordType=limit px=110 sz=40", "0")
+	f.post("order", longExit+" sz=20", "51206")
+	f.post("order", longExit+" sz=10", "0")
+	f.trade("90")
+	f.get(stopQuery, "state=order_failed failCode=51206")
+	f.get("account/positions", "pos=40")
+}
+
+func TestTheLeverageCannotBeSetBesideAStop(t *testing.T) {
+	f := open(t, withPerpetuals)
+	f.post("order", longEntry, "0")
+	a := f.call("POST", "account/set-leverage", object(xperp+" mgnMode=isolated lever=3"))
+	f.want(row{"code": a.code}, "code=59668")
+}
+
 func TestWrongSettingsOpenNothing(t *testing.T) {
 	for code, change := range map[string]func(*okxserver.Config, *sim.Config){
 		"51010": func(c *okxserver.Config, _ *sim.Config) { c.AccountMode = 1 },

@@ -2,6 +2,7 @@ package okxserver
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -102,6 +103,8 @@ func (s *Server) setLeverage(r *request) (any, error) {
 		return nil, invalid("lever")
 	case leverage > maxLeverage(symbol):
 		return nil, refusal(wire.CodeMaxLeverage, "Leverage exceeds the maximum limit.")
+	case key.mode == s.marginMode(key.holding) && slices.ContainsFunc(s.engine.OpenOrders(r.account, symbol.Name), isAlgo):
+		return nil, refusal(wire.CodeLeverageHasStops, "Cancel TP/SL, trailing, trigger, and chase orders before adjusting your leverage.")
 	case !s.faults.Current().SettingsIgnored:
 		s.margins.mu.Lock()
 		s.margins.leverages[key] = int(leverage)
@@ -200,8 +203,8 @@ func (s *Server) checkPerpetualOrder(r *request, p *sim.PlaceRequest) {
 	if faults.OutsidePriceBand && p.Order.Type == exchange.Market {
 		p.Expire = exchange.Expired
 	}
-	if p.Order.ReduceOnly && s.faults.BlocksExit(r.account, p.Order.Symbol) {
-		r.fail(refusal(wire.CodeExitsPending, "Cancel the pending reduce-only orders first."))
+	if s.faults.BlocksExit(r.account, p.Order) {
+		r.fail(exitsPending())
 	}
 }
 
@@ -209,11 +212,14 @@ func (s *Server) checkPerpetualOrder(r *request, p *sim.PlaceRequest) {
 func (s *Server) checkPerpetualStop(p *sim.PlaceRequest) error {
 	faults := s.faults.Current()
 	p.Terms.Uncut = faults.OversizedStopsFail
+	p.Order.Type = exchange.StopLoss // a perpetual has no other algo orders
 	switch {
 	case faults.StopsRefused:
 		return refusal(wire.CodeTooManyOrders, "Order count exceeds the limit.")
 	case s.faults.LacksPosition(p.Account, p.Order):
 		return noPosition()
+	case s.faults.BlocksExit(p.Account, p.Order):
+		return exitsPending()
 	default:
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"hedgehog/exchange"
 	engine "hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/okx/wire"
+	"hedgehog/exchange/sim"
 )
 
 // refusal returns an error that comes with status 200.
@@ -49,6 +50,9 @@ func cancelFailed() *wire.Error {
 func translate(err error) *wire.Error {
 	if refused, ok := errors.AsType[*wire.Error](err); ok {
 		return refused
+	}
+	if errors.Is(err, sim.ErrClaimed) {
+		return exitsPending()
 	}
 	if errors.Is(err, exchange.ErrNoPosition) {
 		return noPosition()
@@ -99,6 +103,10 @@ func belowMinimum() *wire.Error {
 
 func noPosition() *wire.Error {
 	return refusal(wire.CodeNoPosition, "Order failed because you don't have any positions in this direction for this contract to reduce or close.")
+}
+
+func exitsPending() *wire.Error {
+	return refusal(wire.CodeExitsPending, "Cancel the pending reduce-only orders first.")
 }
 
 func wrongAccountMode() *wire.Error {

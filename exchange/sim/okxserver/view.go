@@ -168,7 +168,10 @@ func cancelSource(o sim.Order) string {
 	case o.Status != exchange.Expired:
 		return ""
 	default:
-		sources := map[sim.ExpiryReason]string{sim.WouldTake: wire.CancelPostOnly, sim.UnfilledFOK: "13", sim.UnfilledIOC: "14", sim.PriceRange: "15"}
+		sources := map[sim.ExpiryReason]string{
+			sim.WouldTake: wire.CancelPostOnly, sim.UnfilledFOK: "13", sim.UnfilledIOC: "14", sim.PriceRange: "15",
+			sim.Liquidated: wire.CancelRisk, sim.Displaced: wire.CancelReduceOnly, sim.NoPosition: wire.CancelReduceOnly,
+		}
 		return cmp.Or(sources[o.ExpiryReason], "0") // by the system
 	}
 }
@@ -180,6 +183,8 @@ func failCode(o sim.Order) string {
 		return wire.CodeBalance
 	case sim.NoPosition:
 		return wire.CodeNoPosition
+	case sim.Claimed:
+		return wire.CodeExitsPending
 	case sim.TooLarge:
 		return wire.CodeMarketTooLarge
 	default:
