@@ -99,7 +99,9 @@ func (b Bills) noteStreamed(u *exchange.OrderUpdate) bool {
 func (b Bills) Postponed(bills []exchange.Bill) {
 	p := b.planner.ledger.positions.ofLot(0)
 	for _, bill := range bills {
-		if en := b.planner.entryOf(p); en.stage == entryUnknown && bill.Fill != nil && bill.Time >= en.lastFlat() {
+		en := b.planner.entryOf(p)
+		concernsEntry := en.stage == entryUnknown && bill.Time >= en.lastFlat() || p != nil && p.adding()
+		if concernsEntry && bill.Fill != nil {
 			b.noteFill(p, bill)
 		}
 	}
@@ -288,8 +290,11 @@ func (b *Book) settleOvertaking(p *position) {
 
 // writeOffEntry closes, at their entry price, contracts that never existed: their entry has closed an opposite position of the user.
 func (b *Book) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.Micros) {
-	entry := b.entryOf(p).order
+	entry := p.firstEntry()
 	price := entry.QuoteQuantity.DivRound(entry.ExecutedQuantity, 2*exchange.UnitPlaces)
+	if p.hasAddition() {
+		price = p.AveragePrice()
+	}
 	b.ledger.addExcess(p, entry, quantity)
 	p.goneAt = 0
 	b.ledger.setExit(p, strategy.ExitExchange, nil)

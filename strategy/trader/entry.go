@@ -51,14 +51,15 @@ type entryNotes struct {
 	stopRefusal error           // see position.noteRefusedStop
 }
 
-// entry is the latest order that opens a perpetual's position, with its stop. It points into the position's orders, which move when one
-// is added, and its stage is not updated. So get it from env.entryOf for each use, and never keep it.
+// entry is the latest order that opens or enlarges a perpetual's position, with its stop. It points into the position's orders, which
+// move when one is added, and its stage is not updated. So get it from env.entryOf for each use, and never keep it.
 type entry struct {
 	*entryNotes                 // nil without an order
 	order       *strategy.Order // nil: the position has no entry, or is no perpetual's
 	stop        *strategy.Order // the stop that it carries, or else the latest one; it can be nil
 	attached    bool            // the entry carries that stop
 	stage       entryStage
+	addsTo      decimal.Decimal // the signed size of the position that it adds to; 0 for the first entry
 }
 
 // entryOf returns a position's entry. p may be nil.
@@ -77,11 +78,14 @@ func (e *env) entryOf(p *position) entry {
 	if !en.attached {
 		en.stop = p.Last(exchange.Sell, strategy.StopLeg)
 	}
+	if p.Since != 0 {
+		en.addsTo = p.Signed(p.Held)
+	}
 	en.stage = en.stageIn(p)
 	return en
 }
 
-// stopAddedWith returns the stop that has an entry's attempt and deadline, or nil.
+// stopAddedWith returns the stop that has an entry's attempt and deadline, or nil; see position.sharedAttempt.
 func (p *position) stopAddedWith(entry *strategy.Order) *strategy.Order {
 	for i := range p.Orders {
 		o := &p.Orders[i]
@@ -94,7 +98,7 @@ func (p *position) stopAddedWith(entry *strategy.Order) *strategy.Order {
 }
 
 func (en *entry) stageIn(p *position) entryStage {
-	showsFill := p.Since != 0 || en.firedStop != ""
+	showsFill := p.Since != 0 || en.firedStop != "" // an unknown addition counts as sent; see executor.mayHaveAdded
 	stopUnconfirmed := en.attached && en.stop.State != strategy.Open && !isSettled(en.stop)
 	switch {
 	case en.held:
@@ -112,6 +116,9 @@ func (en *entry) stageIn(p *position) entryStage {
 
 // carries reports whether o is the stop that the entry carries.
 func (en entry) carries(o *strategy.Order) bool { return en.attached && en.stop == o }
+
+// waitsFor reports whether o is the stop for which the entry is held back.
+func (en entry) waitsFor(o *strategy.Order) bool { return en.stage == entryWaiting && en.stop == o }
 
 // expectsStop reports whether the stop that the entry carries is neither confirmed nor overdue.
 func (en entry) expectsStop(now exchange.Micros) bool {
@@ -134,7 +141,7 @@ func (en entry) terms() *exchange.Entry {
 	o := en.order
 	price := o.Spend.Mul(decimal.NewFromInt(int64(o.Leverage))).DivRound(o.OriginalQuantity, 2*exchange.UnitPlaces)
 	slack := price.Mul(strategy.BudgetSlack)
-	terms := &exchange.Entry{Quantity: o.OriginalQuantity, Leverage: o.Leverage, MaxPrice: price.Add(slack)}
+	terms := &exchange.Entry{Quantity: o.OriginalQuantity, Leverage: o.Leverage, MaxPrice: price.Add(slack), Held: en.addsTo}
 	if o.Short {
 		terms.MinPrice = price.Sub(slack)
 	}

@@ -13,7 +13,7 @@ import (
 //	the order                    what happens
 //	is a perpetual's stop        The book takes the reported terms. So the planner places a successor first, as for any outdated stop.
 //	is a spot stop               It is cancelled, and then wanted again. Until then it protects only as far as its reported terms go.
-//	is a spot limit order        It is cancelled, and keeps its own terms, with which it is then owed or planned again.
+//	is a limit order             It is cancelled, and keeps its own terms, with which it is then owed or planned again.
 //	is on spot, without exits    The book takes the reported terms, and the order stays: nothing would replace its stop.
 
 // editFor is how long an edit is reported.
@@ -48,8 +48,9 @@ func (x *executor) followEdit(p *position, o *strategy.Order, reported exchange.
 		return reported
 	}
 	isNews := !reported.Status.Done() && !o.Canceling
+	takesTerms := x.perpetual && !isStrategyLimit(o) || !x.exitsApply()
 	switch {
-	case isNews && (x.perpetual || !x.exitsApply()):
+	case isNews && takesTerms:
 		x.noteEdit(p, o, change)
 		p.editedStop = o.ClientID
 	case isNews && x.canReplace() && !x.leaving: // otherwise a later reconciliation finds it again
@@ -57,7 +58,7 @@ func (x *executor) followEdit(p *position, o *strategy.Order, reported exchange.
 		x.cancelEdited(p, o)
 	}
 	isEndingStop := o.Type.HasStopPrice() && o.Canceling
-	if x.perpetual || !x.exitsApply() || isEndingStop {
+	if takesTerms || isEndingStop {
 		copyTerms(&o.Order, &reported)
 		x.ledger.save(p)
 		return reported
@@ -77,8 +78,8 @@ func copyTerms(to, from *exchange.Order) {
 	to.Type, to.OriginalQuantity = from.Type, from.OriginalQuantity
 }
 
-// cancelEdited cancels a spot order, or the OCO that it belongs to. A limit sale is owed afterwards, and so is a manual purchase.
-// A strategy asks for its purchase again.
+// cancelEdited cancels a limit order or a spot stop, or the OCO that it belongs to. A limit sale is owed afterwards, and so is
+// a manual purchase. A strategy asks for its purchase again.
 func (x *executor) cancelEdited(p *position, o *strategy.Order) {
 	if limit := p.order(o.Pair); isPairedStop(o) && limit.Live() {
 		o = limit

@@ -62,3 +62,62 @@ func (p *position) hasAddition() bool { return p.has(p.isAddition) }
 func (p *position) adding() bool {
 	return p.has(func(o *strategy.Order) bool { return o.Live() && p.isAddition(o) })
 }
+
+// firstEntry returns the order that has opened the position, which must have had a fill.
+func (p *position) firstEntry() (first *strategy.Order) {
+	for i := range p.Orders {
+		if o := &p.Orders[i]; o.Opens() && o.Leg != strategy.ForcedLeg && !p.isAddition(o) {
+			first = o
+		}
+	}
+	return first
+}
+
+// sharedAttempt returns the lowest attempt for the next order of a leg. An addition and its stop have the same one, by which
+// position.stopAddedWith finds that stop among the position's others.
+func (p *position) sharedAttempt(side exchange.Side, leg int) int {
+	stop, entry := p.Last(exchange.Sell, strategy.StopLeg), p.LastEntry()
+	switch {
+	case side == exchange.Buy && leg != strategy.ForcedLeg && stop != nil:
+		return stop.Attempt + 1
+	case leg == strategy.StopLeg && entry != nil:
+		return entry.Attempt
+	default:
+		return 0
+	}
+}
+
+// additionKeepsStops reports whether the position's stops stay as they are, because an addition is on its way, or may still arrive.
+func (p *position) additionKeepsStops(symbol *exchange.Symbol) bool {
+	if !p.adding() {
+		return false
+	}
+	return p.LastEntry().State == strategy.Pending || p.Covered(symbol, p.HeldPrice())
+}
+
+// cancelSpareStop is called when an order has ended. If that is an addition without a fill, its stop is cancelled, unless the position
+// has no other.
+func (pl *planner) cancelSpareStop(p *position, ended *strategy.Order) {
+	en := pl.entryOf(p)
+	if ended != en.order || !p.isAddition(ended) || ended.ExecutedQuantity.IsPositive() || en.stop == nil {
+		return
+	}
+	hasOther := p.has(func(o *strategy.Order) bool { return o != en.stop && isUntouched(o) && isStandby(o) })
+	if en.stop.Attempt == ended.Attempt && (hasOther || en.stop.State == strategy.Pending) {
+		pl.executor.cancel(en.stop)
+	}
+}
+
+// mayHaveAdded reports whether the account may hold the contracts of an addition that the exchange denies.
+func (x *executor) mayHaveAdded(p *position, addition *strategy.Order) bool {
+	if !x.shared || x.ledger.positions.ofLot(0) != p { // the account is read only for the open position
+		return false
+	}
+	a := &p.account
+	if !a.isReadToGiveUp(addition, x.now) {
+		a.wanted = true
+		return true
+	}
+	held, added := p.withStreamed()
+	return a.size.GreaterThan(held.Add(added))
+}

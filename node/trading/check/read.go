@@ -142,7 +142,12 @@ func (c *Checker) readAccount(ctx context.Context, r *audit.Reading, all bool) (
 	c.traders.Mark(r.Time, account.Positions) // now, since exits must not depend on the rest of the reading
 	var orders exchange.Exchange = c.client
 	if traits.StopsApart && !all {
-		orders, r.Account.StopsOnly = onlyStops{c.client}, true
+		if r.Account.StopsOnly, err = c.restsOnlyStops(ctx); err != nil {
+			return err
+		}
+	}
+	if r.Account.StopsOnly {
+		orders = onlyStops{c.client}
 	}
 	if r.Account.Open, err = exchange.OpenOrdersOf(ctx, orders, r.Account.Symbols); err != nil {
 		return fmt.Errorf("read the open orders: %w", err)
@@ -153,6 +158,13 @@ func (c *Checker) readAccount(ctx context.Context, r *audit.Reading, all bool) (
 		}
 	}
 	return nil
+}
+
+// restsOnlyStops reports whether no book has a live limit order.
+func (c *Checker) restsOnlyStops(ctx context.Context) (bool, error) {
+	_, positions, err := c.db.Replicated.OpenBooks(ctx)
+	sells := func(p *strategy.Position) bool { return p.InLimitSales().IsPositive() }
+	return !slices.ContainsFunc(positions, sells), err
 }
 
 // onlyStops is an exchange whose open orders are only its stops, which halves the cost of a reading.
