@@ -40,11 +40,13 @@ func (piling) Decide(in *strategy.Input) (strategy.Plan, error) {
 // additions is the part of a perpetual's history that only strategies with additions have.
 type additions struct {
 	stops      map[string]sim.JournalEntry // the placement of each, by client order id
-	filledLegs map[string]string           // the entry that has filled each
-	wasCovered bool                        // before the latest entry of the journal
-	covered    exchange.Micros             // like contracts.safe, for each contract
-	notPassed  exchange.Micros             // when no stop had last failed to close the position at the present price
-	failedStop decimal.Decimal             // the price of the open position's latest stop that was triggered in vain
+	replaced   map[string]bool             // the stops after which a newer one has covered the position
+	liquidated decimal.Decimal
+	filledLegs map[string]string // the entry that has filled each
+	wasCovered bool              // before the latest entry of the journal
+	covered    exchange.Micros   // like contracts.safe, for each contract
+	notPassed  exchange.Micros   // when no stop had last failed to close the position at the present price
+	failedStop decimal.Decimal   // the price of the open position's latest stop that was triggered in vain
 
 	added, limitSales, failedStops int
 }
@@ -65,7 +67,12 @@ func (w *world) judgeAdditions(e sim.JournalEntry) {
 	isEntry := err == nil && id.Side == exchange.Buy
 	switch {
 	case e.Event == sim.JournalOrder && e.Type.HasStopPrice():
+		for earlier := range a.stops {
+			a.replaced[earlier] = a.replaced[earlier] || !e.Quantity.LessThan(c.size.Abs())
+		}
 		a.stops[e.ClientOrderID] = e
+	case e.Event == sim.JournalLiquidation:
+		a.liquidated = a.liquidated.Add(e.Quantity.Abs())
 	case e.Event == sim.JournalOrder && isEntry && e.Type != exchange.Market:
 		w.fail("the entry %s rests", e.ClientOrderID)
 	case e.Event == sim.JournalFill && isEntry:
@@ -82,7 +89,7 @@ func (w *world) judgeAdditions(e sim.JournalEntry) {
 		a.failedStops++
 	case e.Event == sim.JournalCancel && e.Type.HasStopPrice():
 		uncovers := a.wasCovered && c.uncovered().IsPositive()
-		if uncovers && !w.veryLate && c.latestStop != c.endedByExchange {
+		if uncovers && !w.veryLate && !a.replaced[e.ClientOrderID] {
 			w.fail("cancelling %s leaves %s of %s without a stop", e.ClientOrderID, c.uncovered(), c.size)
 		}
 	}
@@ -112,6 +119,18 @@ func (w *world) checkAdditions() {
 	}
 }
 
+// liquidatedOf returns the contracts that positions have booked as liquidated.
+func liquidatedOf(positions []*strategy.Position) (quantity decimal.Decimal) {
+	for _, p := range positions {
+		for i := range p.Orders {
+			if o := &p.Orders[i]; p.ForcedBy(o) == strategy.ByLiquidation {
+				quantity = quantity.Add(o.ExecutedQuantity).Sub(o.Excess)
+			}
+		}
+	}
+	return quantity
+}
+
 // entryWith returns the terms of the entry that a request precedes or is, or nil.
 func entryWith(o *exchange.OrderRequest) *exchange.Entry {
 	if o.Stop != nil {
@@ -138,7 +157,7 @@ func additionsScenario(t *testing.T, seed uint64) *world {
 	settings := strategy.Settings{Book: "test", Strategy: definition.Name, Status: strategy.On, Budget: d("100"), Leverage: 1, Params: params}
 	w := contractScenario(t, seed, definition, settings)
 	w.attaching = w.netting && seed/8%2 == 0
-	w.contracts.additions = &additions{stops: map[string]sim.JournalEntry{}, filledLegs: map[string]string{}}
+	w.contracts.additions = &additions{stops: map[string]sim.JournalEntry{}, replaced: map[string]bool{}, filledLegs: map[string]string{}}
 	if w.netting {
 		w.engine.SetLimitExits([...]sim.LimitExits{sim.LimitExitsStay, sim.LimitExitsBlock, sim.LimitExitsYield}[seed/2%3])
 	}

@@ -95,15 +95,16 @@ func (p *position) additionKeepsStops(symbol *exchange.Symbol) bool {
 	return p.LastEntry().State == strategy.Pending || p.Covered(symbol, p.HeldPrice())
 }
 
-// cancelSpareStop is called when an order has ended. If that is an addition without a fill, its stop is cancelled, unless the position
-// has no other.
+// cancelSpareStop is called when an order has ended. If that is an addition without a fill, its stop is cancelled, unless the position's
+// other one has ended or is about to trigger.
 func (pl *planner) cancelSpareStop(p *position, ended *strategy.Order) {
 	en := pl.entryOf(p)
 	if ended != en.order || !p.isAddition(ended) || ended.ExecutedQuantity.IsPositive() || en.stop == nil {
 		return
 	}
-	hasOther := p.has(func(o *strategy.Order) bool { return o != en.stop && isUntouched(o) && isStandby(o) })
-	if en.stop.Attempt == ended.Attempt && (hasOther || en.stop.State == strategy.Pending) {
+	stays := func(o *strategy.Order) bool { return isUntouched(o) && isStandby(o) && p.Better(pl.price, o.StopPrice) }
+	hasOther := p.has(func(o *strategy.Order) bool { return o != en.stop && stays(o) })
+	if hasOther && en.stop.Attempt == ended.Attempt {
 		pl.executor.cancel(en.stop)
 	}
 }
