@@ -23,7 +23,11 @@ func (g previousRelease) SetMeta(m gossip.Meta) error {
 
 // startBesidePreviousRelease starts the node "old" with the previous release, and n1 with this one.
 func startBesidePreviousRelease(t *testing.T) (*testCluster, *problemRun) {
-	c := startCluster(t, newExchangeWithPast(t, "ETHUSDT", "SOLUSDT"))
+	return addPreviousRelease(t, startCluster(t, newExchangeWithPast(t, "ETHUSDT", "SOLUSDT")))
+}
+
+// addPreviousRelease is startBesidePreviousRelease for a cluster without nodes.
+func addPreviousRelease(t *testing.T, c *testCluster) (*testCluster, *problemRun) {
 	open := c.env.OpenGossip
 	c.env.OpenGossip = func(config gossip.Config, log *slog.Logger) (member.Gossip, error) {
 		config.Meta.Commands = int(strategy.Oldest)
@@ -119,5 +123,43 @@ func TestGridParametersAndEndPricesWaitForTheLastNode(t *testing.T) {
 		for _, name := range []string{"buy_above", "spacing", "stop_price", "take_profit_price"} {
 			r.request("PATCH /symbols/ETHUSDT", `{"trading":{`+additions[name]+`}}`, http.StatusOK)
 		}
+	})
+}
+
+func TestDCAOnPerpetualsWaitsForTheLastNode(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		market := newExchangeWithPast(t, "SOLUSDT", "ETHUSDT.P", "SOLUSDT.P", "ADAUSDT.P")
+		market.url = servePerpetuals(t, market.engine)
+		c, r := addPreviousRelease(t, startClusterWith(t, market, onPaperOKX))
+		r.request("POST /symbols/start", `{"symbols":["ETH-USDT.P"],"trading":{"strategy":"trend","budget":"200"}}`, http.StatusOK)
+		r.request("POST /baskets/old/start", `{"symbols":["SOL-USDT.P"],"trading":{"strategy":"trend","budget":"200"}}`, http.StatusOK)
+		r.request("POST /baskets/spot/start", `{"symbols":["SOL-USDT"],"trading":{"strategy":"dca","budget":"200"}}`, http.StatusOK)
+		refused := func(route, body, name string) {
+			t.Helper()
+			wantTexts(t, string(r.request(route, body, http.StatusConflict)), name+" on a perpetual is new in this release", "upgrade node old")
+		}
+		for _, name := range []string{"dca", "dca-short"} {
+			for _, request := range [][2]string{
+				{"POST /symbols/start", `{"symbols":["ADA-USDT.P"],"trading":{"strategy":%q,"budget":"200"}}`},
+				{"POST /symbols/start", `{"symbols":["ADA-USDT.P"],"dry_run":true,"trading":{"strategy":%q,"budget":"200"}}`},
+				{"POST /symbols/start", `{"symbols":["ADA-USDT.P"],"book":%q}`},
+				{"PATCH /symbols/ETH-USDT.P", `{"trading":{"strategy":%q}}`},
+				{"PATCH /symbols/ETH-USDT.P", `{"trading":{"strategy":%q,"status":"shutdown"}}`},
+				{"POST /baskets/new/start", `{"symbols":["ADA-USDT.P"],"trading":{"strategy":%q,"budget":"200"}}`},
+				{"PATCH /baskets/old", `{"trading":{"strategy":%q}}`},
+			} {
+				refused(request[0], fmt.Sprintf(request[1], name), name)
+			}
+		}
+		refused("POST /baskets/spot/start", `{"symbols":["ADA-USDT.P"]}`, "dca")
+
+		c.stop("old")
+		c.start("old") // with this release
+		c.waitForNodes(2)
+		time.Sleep(10 * time.Second)
+		r.request("POST /symbols/start", `{"symbols":["ADA-USDT.P"],"trading":{"strategy":"dca-short","budget":"200"}}`, http.StatusOK)
+		r.request("PATCH /baskets/old", `{"trading":{"strategy":"dca"}}`, http.StatusOK)
+		answer := r.request("POST /baskets/top/start", `{"top":2,"hold":1,"trading":{"strategy":"dca-short","budget":"200"}}`, http.StatusBadRequest)
+		wantTexts(t, string(answer), "--top chooses spot symbols, and dca-short sells short")
 	})
 }

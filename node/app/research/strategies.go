@@ -67,7 +67,7 @@ func (ss *Strategies) List(ctx context.Context) ([]api.Strategy, error) {
 
 // Add adds a version of a script, after it has run in a process of its own.
 func (ss *Strategies) Add(ctx context.Context, request api.NewScript) (api.Strategy, error) {
-	if _, err := builtin.Find(request.Name); err == nil {
+	if ss.isBuiltIn(ctx, request.Name) {
 		return api.Strategy{}, fmt.Errorf("%w: Hedgehog has a strategy %s already: choose another name", replicated.ErrConflict, request.Name)
 	}
 	s := strategy.Script{Name: request.Name, Source: request.Source, Added: exchange.MicrosOf(ss.now())}
@@ -86,6 +86,15 @@ func (ss *Strategies) Add(ctx context.Context, request api.NewScript) (api.Strat
 	s.Version = int(result.Revision)
 	ss.log.Info("strategy added", "strategy", s.ID(), "by", access.CallerName(ctx, ss.member.Name()))
 	return added(s), nil
+}
+
+// isBuiltIn reports whether a name stands for a built-in strategy. A script that had the name before a release took it keeps it.
+func (ss *Strategies) isBuiltIn(ctx context.Context, name string) bool {
+	if _, err := builtin.Find(name); err != nil {
+		return false
+	}
+	_, isScript, _ := ss.db.Script(ctx, name) // if that fails, the name stays protected
+	return !isScript
 }
 
 // inspect returns the script with its summary and its parameters.
@@ -124,7 +133,7 @@ func (ss *Strategies) Get(ctx context.Context, name string) (api.Strategy, error
 // Remove removes a version of a script, or all of them if the id has none.
 func (ss *Strategies) Remove(ctx context.Context, id string) error {
 	name, version := strategy.SplitID(id)
-	if _, err := builtin.Find(name); err == nil {
+	if ss.isBuiltIn(ctx, name) {
 		return errors.Join(replicated.ErrConflict, fmt.Errorf("strategy %s is built in", name))
 	}
 	change := replicated.ScriptChange{Script: strategy.Script{Name: name, Version: version}, Remove: true}
