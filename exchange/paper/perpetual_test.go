@@ -28,6 +28,7 @@ type swap struct {
 	ratesErr error
 	client   *paper.Client
 	stop     exchange.OrderUpdate
+	sales    []exchange.OrderUpdate // limit orders that close the position
 	logged   sim.Position
 	requests int // for rates, and for 100 trades each
 }
@@ -91,11 +92,11 @@ func (s *swap) place(o exchange.OrderRequest) exchange.OrderUpdate {
 	return u
 }
 
-// failOver replaces the client with one that knows only the logged position and its stop.
+// failOver replaces the client with one that knows only the logged position and its orders.
 func (s *swap) failOver() {
 	c := paper.DefaultConfig()
 	c.Orders = func(context.Context, string) ([]exchange.OrderUpdate, error) {
-		return []exchange.OrderUpdate{s.stop}, nil
+		return append([]exchange.OrderUpdate{s.stop}, s.sales...), nil
 	}
 	c.Position = func(context.Context, string) (sim.Position, error) { return s.logged, nil }
 	s.client = mustOpen(s.t, c, s)
@@ -191,6 +192,42 @@ func TestOutageEndsAsIfANodeHadWatched(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+func TestLimitSaleFillsDuringAnOutage(t *testing.T) {
+	for _, c := range []struct {
+		prices string
+		keeps  int64  // 0: all trades are known; 1: only candles
+		want   string // the order that has closed the position
+	}{
+		{"100 94 100", 0, "LIMIT 4750"},
+		{"100 94 100", 1, "LIMIT 4750"},
+		{"100 94 110 100", 0, "LIMIT 4750"},
+		{"100 94 110 100", 1, "STOP_LOSS 5500"}, // the candle does not show which came first
+		{"94 110 100", 1, "LIMIT 4750"},
+	} {
+		withShort(t, func(s *swap) {
+			sale := s.place(exchange.OrderRequest{Side: exchange.Buy, Type: exchange.Limit,
+				Price: decimal.New(95, 0), ReduceOnly: true})
+			s.sales = append(s.sales, sale)
+			s.tradeAt("7h10m", strings.Fields(c.prices)...)
+			s.tradeAt("7h30m", "100")
+			s.keeps = c.keeps
+			s.failOver()
+			s.wantBills("7h31m", "until 07:30")
+			var got []string
+			for _, id := range []int64{sale.ID, s.stop.ID} {
+				o, err := s.client.Order(s.t.Context(), exchange.OrderRef{Symbol: perpetual, ID: id})
+				s.must(err)
+				if o.ExecutedQuantity.IsPositive() {
+					got = append(got, fmt.Sprintf("%s %s", o.Type, o.QuoteQuantity))
+				}
+			}
+			if !slices.Equal(got, []string{c.want}) {
+				s.t.Errorf("%+v: %q were executed", c, got)
+			}
+		})
 	}
 }
 
