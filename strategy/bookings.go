@@ -50,7 +50,7 @@ const LateBookings = exchange.Hour
 
 // Bookings returns how the positions of one book, which are sorted by number, changed its amounts. The result is sorted by time.
 //
-// A spot position has a booking for each posting. A perpetual's order counts at its last update, its fees are divided among its orders
+// A spot position has a booking for each posting. A perpetual's order counts when it was executed, its fees are divided among its orders
 // by value, and funding counts when it was due.
 func Bookings(positions []*Position) (all []Booking) {
 	type renewal struct {
@@ -111,21 +111,17 @@ func (p *Position) appendContractBookings(all []Booking) []Booking {
 	if opened.IsZero() {
 		return all
 	}
-	for i := range p.Orders {
-		o := &p.Orders[i]
-		quantity, value := o.Booked()
-		if quantity.IsZero() {
-			continue
-		}
-		b, notional := Booking{Time: max(o.UpdateTime, p.Since)}, value
+	for _, e := range p.executions() {
+		o, quantity, value, notional := e.order, e.quantity, e.value, e.entryValue
+		b := Booking{Time: max(e.time, p.Since)}
 		if p.End != 0 {
 			b.Time = min(b.Time, p.End)
 		}
 		if o.Opens() {
 			b.Commission = prorate(entryFee, value, entryValue)
 		} else {
-			b.Commission, b.Realized = prorate(exitFee, value, exitValue), p.Realized(o)
-			quantity, value, notional = quantity.Neg(), value.Neg(), prorate(entryValue, quantity, opened).Neg()
+			b.Commission, b.Realized = prorate(exitFee, value, exitValue), p.Realized(o).Add(p.entryAdvantage(o))
+			quantity, value, notional = quantity.Neg(), value.Neg(), notional.Neg()
 		}
 		b.Held, b.Offset = p.Signed(quantity), exchange.Margin(notional, p.Leverage).Sub(p.Signed(notional))
 		b.Cash = p.Signed(value).Add(b.Offset).Add(b.Commission).Neg()

@@ -2,10 +2,12 @@ package strategy_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"testing"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
 )
 
@@ -54,6 +56,72 @@ func TestBookings(t *testing.T) {
 		}
 		if fmt.Sprint(got) != fmt.Sprint(test.want) {
 			t.Errorf("%s: %v, want %v", name, got, test.want)
+		}
+	}
+}
+
+// deal is a perpetual's position without fees, with the fills that an exchange has made for it.
+type deal struct {
+	position strategy.Position
+	fills    []exchange.Fill // one for each order
+}
+
+// drawDeal returns a closed position whose limit sale fills in part between its entries. As in the trader, that sale is cancelled only
+// after the next addition.
+func drawDeal(r *rand.Rand, symbol *exchange.Symbol) (k deal) {
+	p := &k.position
+	p.Terms = strategy.Terms{Short: r.IntN(2) == 0, Leverage: 1 + r.IntN(5)}
+	fill := func(intent exchange.Side, quantity decimal.Decimal) *strategy.Order {
+		f := exchange.Fill{Side: p.Mirror(intent), Quantity: quantity, Price: decimal.New(9000+r.Int64N(2000), -2)}
+		f.OrderID, f.Time = int64(len(k.fills)+1), exchange.Minutes(len(k.fills)+1)
+		k.fills = append(k.fills, f)
+		p.Apply(&f, symbol)
+		p.Orders = append(p.Orders, strategy.Order{Terms: p.Terms, State: strategy.Closed, Order: exchange.Order{
+			ID: f.OrderID, Side: f.Side, Type: exchange.Market, Status: exchange.Filled, UpdateTime: f.Time,
+			ExecutedQuantity: quantity, QuoteQuantity: quantity.Mul(f.Price),
+		}})
+		return &p.Orders[len(p.Orders)-1]
+	}
+	for range 1 + r.IntN(5) {
+		if p.Held.IsPositive() && r.IntN(3) > 0 {
+			sale := fill(exchange.Sell, p.Held.Mul(decimal.New(1+r.Int64N(8), -1)).Truncate(3))
+			sale.Type, sale.Status = exchange.Limit, exchange.Canceled
+			sale.UpdateTime += exchange.Minute + exchange.Second
+		}
+		fill(exchange.Buy, decimal.New(1+r.Int64N(20), 0))
+	}
+	p.End = fill(exchange.Sell, p.Held).UpdateTime
+	return k
+}
+
+func TestBookingsOfAdditionsAfterSalesEqualTheExchanges(t *testing.T) {
+	symbol, err := sim.SymbolFor("SOLUSDT.P")
+	if err != nil {
+		t.Fatal(err)
+	}
+	near := func(a, b decimal.Decimal) bool { return a.Sub(b).Abs().LessThan(decimal.New(1, -6)) }
+	for seed := range uint64(200) {
+		k := drawDeal(rand.New(rand.NewPCG(seed, 0)), &symbol)
+		p, profits := &k.position, sim.Realized(k.fills)
+		bookings := strategy.Bookings([]*strategy.Position{p})
+		var realized, cash, size decimal.Decimal
+		for i, f := range k.fills {
+			quantity := strategy.Terms{Short: f.Side == exchange.Sell}.Signed(f.Quantity)
+			size, cash = size.Add(quantity), cash.Sub(quantity.Mul(f.Price))
+			realized = realized.Add(profits[i])
+			if p.Orders[i].Status == exchange.Canceled { // the time of its fill is not stored
+				continue
+			}
+			var sum strategy.Amounts
+			for _, b := range bookings {
+				if b.Time <= f.Time {
+					sum = sum.Sub(strategy.Amounts{}.Sub(b.Amounts))
+				}
+			}
+			if profit := cash.Add(size.Mul(f.Price)); !sum.Held.Equal(size) || !near(sum.Realized, realized) || !near(sum.Profit(f.Price), profit) {
+				t.Errorf("seed %d: after fill %d, the bookings add up to %+v, want %s held, %s realized and a profit of %s",
+					seed, i, sum, size, realized, profit)
+			}
 		}
 	}
 }
