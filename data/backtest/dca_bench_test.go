@@ -11,6 +11,7 @@ import (
 
 	"hedgehog/data/backtest"
 	"hedgehog/exchange"
+	"hedgehog/strategy"
 	"hedgehog/strategy/builtin/dca"
 )
 
@@ -33,6 +34,31 @@ func BenchmarkDCAYear(b *testing.B) {
 	b.Logf("%d positions, and %d of the plain dca", cost.positions, plainCost.positions)
 	if ratio > maxRatio || cost.heap>>20 >= maxMiB {
 		b.Errorf("%.2f times the time and %d MiB, want at most %d times and under %d MiB", ratio, cost.heap>>20, maxRatio, maxMiB)
+	}
+}
+
+// BenchmarkDCAPerpetualYear compares the processor time of dca on a perpetual with that on spot, on the same candles.
+func BenchmarkDCAPerpetualYear(b *testing.B) {
+	const maxRatio = 1.5
+	candles := revertingCandles(365 * 1440)
+	spot := withStrategy(config(b, "XRPUSDT", "1000"), &dca.Definition)
+	for _, definition := range []*strategy.Definition{&dca.Definition, &dca.Short} {
+		b.Run(definition.Name, func(b *testing.B) {
+			perpetual := withStrategy(config(b, "XRPUSDT.P", "1000"), definition)
+			perpetual.Commission = spot.Commission // so that both close about as many positions
+			var spotCost, cost yearCost
+			for b.Loop() {
+				spotCost.add(b, spot, candles)
+				cost.add(b, perpetual, candles)
+			}
+			ratio := float64(cost.time) / float64(spotCost.time)
+			b.ReportMetric(cost.time.Seconds()*1000/float64(b.N), "cpu-ms")
+			b.ReportMetric(ratio, "ratio")
+			b.Logf("%d positions, and %d on spot", cost.positions, spotCost.positions)
+			if ratio > maxRatio {
+				b.Errorf("%.2f times the time, want at most %g times", ratio, maxRatio)
+			}
+		})
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 func TestEveryBuiltInStrategyFollowsItsBudget(t *testing.T) {
 	for _, definition := range builtin.Definitions() {
 		params, _ := definition.Complete(nil)
-		s, err := definition.New(strategy.Market{Symbol: mustSymbol(t, "XRPUSDT"), Budget: d("1000")}, params)
+		s, err := definition.New(strategy.Market{Symbol: mustSymbol(t, symbolFor(definition)), Budget: d("1000")}, params)
 		if _, resizes := s.(strategy.Resizer); err != nil || !resizes && !definition.Requests && !definition.Tasks {
 			t.Errorf("%s is no Resizer: %v", definition.Name, err)
 		}

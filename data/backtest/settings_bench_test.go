@@ -18,6 +18,7 @@ var coarseGrids = map[string][]string{
 	"naive":     {"chunks=1,5,30", "buy_down_interval=0.0001,0.01", "profit_target=0.002,0.02"},
 	"grid":      {"levels=4,20,100", "width=0.15,0.4,0.7,0.9"},
 	"dca":       {"safety_orders=1,5,9", "profit_target=0.003,0.03", "trail=0,0.002", "first_scale=0.5,1", "rsi_below=0,40", "rsi_minutes=1"},
+	"dca-short": {"safety_orders=1,5", "profit_target=0.003,0.03", "trail=0,0.002", "rsi_below=0,40", "rsi_minutes=1"},
 	"trend":     {"minutes=1,15,60", "fast=3,12"},
 	"reversion": {"minutes=1,15,60", "period=5,20"},
 }
@@ -74,7 +75,7 @@ func BenchmarkSettings(b *testing.B) {
 }
 
 func timeSettings(b *testing.B, definition *strategy.Definition, settings []string, trades []exchange.Trade) timing {
-	c, limits := withStrategy(config(b, "XRPUSDT", "20000", settings...), definition), strategy.DefaultLimits()
+	c, limits := withStrategy(config(b, symbolFor(definition), "20000", settings...), definition), strategy.DefaultLimits()
 	c.Settings.Params = definition.Initial(c.Settings.Params)
 	params := c.Settings.Params
 	wallet := params["wallet"]

@@ -73,6 +73,7 @@ var corrections = []struct{ release, call, was, is, reason string }{
 	{"520b5db", "", "a quantity or everything", "a quantity or all of one lot", "sell has always applied to one lot"},
 	{"ba533b9", "", "a quantity or everything", "a quantity or all of one lot", "sell has always applied to one lot"},
 	{"", "", `"high":"20","low":"1","name":"safety_orders"`, `"high":"30","low":"1","name":"safety_orders"`, "dca can have more"},
+	{"", "", "want one of dca, grid", "want one of dca, dca-short, grid", "a new strategy"},
 	{"", "trade PATCH /api/v1/symbols/BTCUSDT", `each gets an equal part of the budget"`, `each gets an equal part of the budget` +
 		`\n  buy_above: buy the levels above the price at once, so that a rise earns too` +
 		`\n  spacing: whether the levels are an equal amount or an equal percentage apart` +

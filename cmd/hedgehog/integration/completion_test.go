@@ -27,7 +27,7 @@ func TestCandidates(t *testing.T) {
 		{"trade start BNBBTC --js", "--json"},
 		{"trade start -- X", "XRPETH"},
 		{"trade settings XRPETH --b", "--book --budget --buy-timeout"},
-		{"trade start XRPETH --strategy ", "dca grid naive reversion trend"},
+		{"trade start XRPETH --strategy ", "dca dca-short grid naive reversion trend"},
 		{"trade start XRPETH --set=pro", "--set=profit_target="},
 		{"trade start XRPETH --set chu", "chunks="},
 		{"strategy show g", "grid"},

@@ -50,6 +50,8 @@ type fill struct {
 	price, quantity decimal.Decimal
 }
 
+func (f fill) String() string { return fmt.Sprintf("%s %s at %s", f.side, f.quantity, f.price) }
+
 // wilder is the RSI of closed candles.
 type wilder struct {
 	candle                   exchange.Micros
