@@ -1,5 +1,7 @@
 package binance
 
+import "time"
+
 // sharing is the number of clients that share the rate limits; see Client.ShareLimits.
 type sharing struct{ account, address int }
 
@@ -15,20 +17,26 @@ type sharing struct{ account, address int }
 // request per interval, even if that is more than its share.
 func (c *core) ShareLimits(account, address int) { c.limits.setSharing(sharing{account, address}) }
 
-// AdmitEntry reports whether this client's share of a divided order limit has room for a purchase. Small shares are used up soon,
-// and every node would have to store each attempt and its refusal.
-func (c *Client) AdmitEntry() bool { return c.limits.shareAdmitsPurchase() }
+// shortWait is the longest wait for a limit that an order's deadline can cover.
+const shortWait = 3 * time.Second
 
-func (l *limiter) shareAdmitsPurchase() bool {
+// DelaysPurchase implements exchange.Client. If an undivided limit is used up for long, the purchase is to fail, so that the user
+// learns the cause. Small shares of a divided limit are used up soon, and every node would have to store each attempt and its refusal.
+func (c *Client) DelaysPurchase(_ string, ahead int) bool { return c.limits.delaysPurchase(ahead) }
+
+func (l *limiter) delaysPurchase(ahead int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.roll()
 	for _, w := range l.windows {
-		if w.clients > 1 && w.delay(cost{orders: 1, buys: true}, now) > 0 {
-			return false
+		after := *w
+		after.pending += ahead * w.costOf(cost{orders: 1})
+		delay := after.delay(cost{orders: 1, buys: true}, now)
+		if delay > 0 && (w.clients > 1 || delay <= shortWait) {
+			return true
 		}
 	}
-	return true
+	return false
 }
 
 // clients returns the number of clients among which the limit of w is divided.

@@ -57,5 +57,8 @@ func (Defaults) OrderDelay() time.Duration { return 0 }
 // AdmitEntry returns true.
 func (Defaults) AdmitEntry() bool { return true }
 
+// DelaysPurchase returns false.
+func (Defaults) DelaysPurchase(string, int) bool { return false }
+
 // AdmitPoll returns true.
 func (Defaults) AdmitPoll() bool { return true }

@@ -129,6 +129,14 @@ func (l *limiter) room(e endpoint, percent int) int {
 	return max(l.shareOf(e)*percent/100, 1) - len(l.window(e, "").sent)
 }
 
+// DelaysPurchase implements exchange.Client. Purchases leave a part of the symbol's order limit to the sales that follow them.
+func (c *Client) DelaysPurchase(symbol string, ahead int) bool {
+	l := &c.limits
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.window(postOrder, symbol).sent)+ahead >= l.shareOf(postOrder)*link.BuyPercent/100
+}
+
 // admit reports whether an endpoint has room for work that will soon call it. Admissions count in a window of their own.
 func (l *limiter) admit(e endpoint) bool {
 	if l.left(e) == 0 {

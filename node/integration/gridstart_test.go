@@ -51,10 +51,10 @@ func (c watchedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// startOn starts the node with a line.
-func (r *farRun) startOn(l *watchedLine) {
+// through has a node reach the exchange by a line.
+func (r *farRun) through(l *watchedLine) func(*exchange.Config) {
 	dial := r.line.Dial(networkOf(r.t).Dial)
-	r.env.Exchange = func(c *exchange.Config) {
+	return func(c *exchange.Config) {
 		c.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := dial(ctx, network, address)
 			if err != nil {
@@ -63,7 +63,47 @@ func (r *farRun) startOn(l *watchedLine) {
 			return watchedConn{conn, l}, nil
 		}
 	}
+}
+
+// startOn starts the node with a line.
+func (r *farRun) startOn(l *watchedLine) {
+	r.env.Exchange = r.through(l)
 	r.start()
+}
+
+// startOne starts the node. The function that it returns kills it, and starts it again.
+func (r *farRun) startOne(rateLimited *atomic.Bool) (kill func()) {
+	first := &watchedLine{rateLimited: rateLimited}
+	r.startOn(first)
+	return func() {
+		r.kill(first)
+		r.startOn(&watchedLine{rateLimited: rateLimited})
+	}
+}
+
+// startThree starts a cluster. The function that it returns kills the owner of the first symbol.
+func (r *farRun) startThree(rateLimited *atomic.Bool) (kill func()) {
+	c := startClusterWith(r.t, r.exchange, func(c *node.Config) {
+		dir := c.DataDir
+		r.config(c)
+		c.DataDir = dir
+	})
+	crash, lines := c.withCrashes(), make(map[string]*watchedLine)
+	for _, name := range []string{"n1", "n2", "n3"} {
+		lines[name] = &watchedLine{rateLimited: rateLimited}
+		c.env.Exchange = r.through(lines[name])
+		c.dirs[name] = r.t.TempDir()
+		c.start(name)
+	}
+	c.waitForNodes(len(lines))
+	r.testNode = c.nodes["n1"]
+	return func() {
+		owner := c.owners()[r.symbols[0]]
+		synctest.Wait()
+		lines[owner].killed.Store(true)
+		crash(owner)
+		r.testNode = c.any()
+	}
 }
 
 // kill stops the node as a crash would: nothing more reaches the exchange, and the next start has the files of this instant.
@@ -98,9 +138,25 @@ func (r *farRun) gridOrders() (open []string, purchases int) {
 	return open, purchases
 }
 
-func TestGridOfAHundredLevelsIsCompleteSoon(t *testing.T) {
-	const start = `{"symbols":ALL,"trading":{"strategy":"grid","budget":"5000",` +
-		`"params":{"lower":"80.25","upper":"130.25","levels":"100","buy_above":"true"}}}`
+// newGridRun returns a run that is 250 ms from its exchange.
+func newGridRun(t *testing.T, protocol string) *farRun {
+	r := newFarRun(t, protocol, 1, 1)
+	r.line = line.New(line.Config{RoundTrip: 250 * time.Millisecond})
+	t.Cleanup(r.line.Close)
+	return r
+}
+
+// startHundredLevels starts a grid with buy_above, and returns when the command was sent.
+func (r *farRun) startHundredLevels() (began time.Time) {
+	began = time.Now()
+	r.send("POST /symbols/start", `{"symbols":ALL,"trading":{"strategy":"grid","budget":"5000",`+
+		`"params":{"lower":"80.25","upper":"130.25","levels":"100","buy_above":"true"}}}`)
+	return began
+}
+
+// wantHundredLevels waits until the exchange has all orders of that grid.
+func (r *farRun) wantHundredLevels(deadline time.Time, rateLimited *atomic.Bool) {
+	r.t.Helper()
 	const below, above = 40, 60 // levels, at the price of 100
 	var want []string
 	for i := range int64(below + above) {
@@ -111,6 +167,22 @@ func TestGridOfAHundredLevelsIsCompleteSoon(t *testing.T) {
 		}
 	}
 	slices.Sort(want)
+	open, purchases := r.gridOrders()
+	for ; !slices.Equal(open, want); open, purchases = r.gridOrders() {
+		if _, overview := r.call("GET /overview", ""); bytes.Contains(overview, []byte("without a fill")) {
+			r.t.Fatalf("a warning about unfilled orders: %s", overview)
+		}
+		if time.Now().After(deadline) {
+			r.t.Fatalf("at the deadline, there are %d purchases and %d open orders: %q", purchases, len(open), open)
+		}
+		time.Sleep(time.Second)
+	}
+	if purchases != above || rateLimited.Load() {
+		r.t.Errorf("%d purchases, want %d; a rate limit was exceeded: %t", purchases, above, rateLimited.Load())
+	}
+}
+
+func TestGridOfAHundredLevelsIsCompleteSoon(t *testing.T) {
 	for _, protocol := range []string{"binance-limits", "okx"} {
 		for name, within := range map[string]time.Duration{
 			"no kill": 30 * time.Second, "kill at the first purchase": 30 * time.Second,
@@ -118,34 +190,44 @@ func TestGridOfAHundredLevelsIsCompleteSoon(t *testing.T) {
 		} {
 			t.Run(protocol+"/"+name, func(t *testing.T) {
 				inVirtualTime(t, func(t *testing.T) {
-					r := newFarRun(t, protocol, 1, 1)
-					r.line = line.New(line.Config{RoundTrip: 250 * time.Millisecond})
-					t.Cleanup(r.line.Close)
+					r := newGridRun(t, protocol)
 					first := &watchedLine{losesOrders: name == "kill before the orders leave", rateLimited: new(atomic.Bool)}
 					r.startOn(first)
-					began := time.Now()
-					r.send("POST /symbols/start", start)
+					began := r.startHundredLevels()
 					if name != "no kill" {
 						r.until(func() bool { return first.lost.Load() > 0 || r.symbolsWith(isBought) > 0 })
 						r.kill(first)
 						r.startOn(&watchedLine{rateLimited: first.rateLimited})
 					}
-					open, purchases := r.gridOrders()
-					for ; !slices.Equal(open, want); open, purchases = r.gridOrders() {
-						if _, overview := r.call("GET /overview", ""); bytes.Contains(overview, []byte("without a fill")) {
-							t.Fatalf("a warning about unfilled orders: %s", overview)
-						}
-						if time.Since(began) > within {
-							t.Fatalf("after %s, there are %d purchases and %d open orders: %q", within, purchases, len(open), open)
-						}
-						time.Sleep(time.Second)
-					}
-					t.Logf("complete after %s", time.Since(began))
-					if purchases != above || first.rateLimited.Load() {
-						t.Errorf("%d purchases, want %d; a rate limit was exceeded: %t", purchases, above, first.rateLimited.Load())
-					}
+					r.wantHundredLevels(began.Add(within), first.rateLimited)
 				})
 			})
+		}
+	}
+}
+
+// Orders that waited for a rate limit were already committed, so the next owner waited a minute for them.
+func TestGridIsCompleteSoonAfterAKillAtAnyMoment(t *testing.T) {
+	const interval = 10 * time.Second // of Binance's order limit; the first orders are due shortly before its end
+	for protocol, last := range map[string]time.Duration{"binance-limits": 3 * time.Second, "okx": 9 * time.Second} {
+		for nodes, step := range map[int]time.Duration{1: 430 * time.Millisecond, 3: 870 * time.Millisecond} {
+			for after := time.Duration(0); after < last; after += step {
+				t.Run(fmt.Sprintf("%s/%d nodes/%s", protocol, nodes, after), func(t *testing.T) {
+					inVirtualTime(t, func(t *testing.T) {
+						r, rateLimited := newGridRun(t, protocol), new(atomic.Bool)
+						start := r.startOne
+						if nodes == 3 {
+							start = r.startThree
+						}
+						kill := start(rateLimited)
+						time.Sleep(time.Until(time.Now().Truncate(interval).Add(interval + 7500*time.Millisecond)))
+						began := r.startHundredLevels()
+						time.Sleep(after)
+						kill()
+						r.wantHundredLevels(began.Add(30*time.Second), rateLimited)
+					})
+				})
+			}
 		}
 	}
 }
