@@ -40,7 +40,7 @@ func (piling) Decide(in *strategy.Input) (strategy.Plan, error) {
 // additions is the part of a perpetual's history that only strategies with additions have.
 type additions struct {
 	stops      map[string]sim.JournalEntry // the placement of each, by client order id
-	replaced   map[string]bool             // the stops after which a newer one has covered the position
+	spare      map[string]bool             // the stops that the position has not needed, since others have covered it
 	liquidated decimal.Decimal
 	filledLegs map[string]string // the entry that has filled each
 	wasCovered bool              // before the latest entry of the journal
@@ -60,6 +60,13 @@ func (c *contracts) uncovered() decimal.Decimal {
 	return rest
 }
 
+// noteCancellation is called when the owner asks for one. The exchange can end another stop while that request is on its way.
+func (c *contracts) noteCancellation(id string) {
+	if a := c.additions; a != nil && !c.uncovered().Add(a.stops[id].Quantity).IsPositive() {
+		a.spare[id] = true
+	}
+}
+
 // judgeAdditions follows judgeContracts.
 func (w *world) judgeAdditions(e sim.JournalEntry) {
 	c, a := w.contracts, w.contracts.additions
@@ -68,7 +75,7 @@ func (w *world) judgeAdditions(e sim.JournalEntry) {
 	switch {
 	case e.Event == sim.JournalOrder && e.Type.HasStopPrice():
 		for earlier := range a.stops {
-			a.replaced[earlier] = a.replaced[earlier] || !e.Quantity.LessThan(c.size.Abs())
+			a.spare[earlier] = a.spare[earlier] || !e.Quantity.LessThan(c.size.Abs())
 		}
 		a.stops[e.ClientOrderID] = e
 	case e.Event == sim.JournalLiquidation:
@@ -89,7 +96,7 @@ func (w *world) judgeAdditions(e sim.JournalEntry) {
 		a.failedStops++
 	case e.Event == sim.JournalCancel && e.Type.HasStopPrice():
 		uncovers := a.wasCovered && c.uncovered().IsPositive()
-		if uncovers && !w.veryLate && !a.replaced[e.ClientOrderID] {
+		if uncovers && !w.veryLate && !a.spare[e.ClientOrderID] {
 			w.fail("cancelling %s leaves %s of %s without a stop", e.ClientOrderID, c.uncovered(), c.size)
 		}
 	}
@@ -157,7 +164,7 @@ func additionsScenario(t *testing.T, seed uint64) *world {
 	settings := strategy.Settings{Book: "test", Strategy: definition.Name, Status: strategy.On, Budget: d("100"), Leverage: 1, Params: params}
 	w := contractScenario(t, seed, definition, settings)
 	w.attaching = w.netting && seed/8%2 == 0
-	w.contracts.additions = &additions{stops: map[string]sim.JournalEntry{}, replaced: map[string]bool{}, filledLegs: map[string]string{}}
+	w.contracts.additions = &additions{stops: map[string]sim.JournalEntry{}, spare: map[string]bool{}, filledLegs: map[string]string{}}
 	if w.netting {
 		w.engine.SetLimitExits([...]sim.LimitExits{sim.LimitExitsStay, sim.LimitExitsBlock, sim.LimitExitsYield}[seed/2%3])
 	}
