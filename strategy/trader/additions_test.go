@@ -374,3 +374,17 @@ func TestContractsThatAreGoneAreWrittenOffAfterARefusedAddition(t *testing.T) {
 	d.BillsRead(d.now, d.now)
 	d.wantResult("0", "0", "500")
 }
+
+func TestOwnTargetOfAShortWarnsOnlyIfTheSaleComesFirst(t *testing.T) {
+	for own, want := range map[string]string{"0.9": "0.98", "0.99": "0.99"} {
+		d := driveAveraging(t, true)
+		if err := d.Control.SetOwnExits(d.now, 0, nil, new(amount(own))); err != nil {
+			t.Fatal(err)
+		}
+		_, target, warnings := d.Control.DescribeOwnExits(d.now, d.Position(0))
+		warns := strings.Contains(strings.Join(warnings, " "), "A limit order buys 500 XRP at 0.98")
+		if !target.Equal(amount(want)) || warns != (want != own) {
+			t.Errorf("own target %s: the target is %s with the warnings %q, want %s", own, target, warnings, want)
+		}
+	}
+}

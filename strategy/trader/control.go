@@ -131,14 +131,18 @@ func (b Control) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (st
 		return isOutstandingBuy(&o) && o.Price.Sign() > 0 && p.Stopped(o.Price, p.Stop)
 	}
 	trail := b.plan.profitTrail
+	above, raises, sells := "above", "raises", "sells"
+	if p.Short {
+		above, raises, sells = "below", "lowers", "buys"
+	}
 	switch {
 	case trail != nil && p.StopsInProfit():
-		warn("The stop is above the average price, so the position gets no more safety orders.")
+		warn("The stop is %s the average price, so the position gets no more safety orders.", above)
 	case slices.ContainsFunc(p.Orders, buysBelow):
 		warn("Buy orders stay open at or below the stop. They can fill in a fast fall, or while no node runs, and add to the loss.")
 	}
 	if trail != nil {
-		warn("The trailing take-profit raises the stop at any price from %s on. To prevent that, set the strategy's trail to 0.", trail.Start)
+		warn("The trailing take-profit %s the stop at any price from %s on. To prevent that, set the strategy's trail to 0.", raises, trail.Start)
 	}
 	if b.runs() && setsStops(b.definition) {
 		warn("The script %s sets stops too, and can tighten this one.", b.definition.Name)
@@ -154,10 +158,11 @@ func (b Control) DescribeOwnExits(now exchange.Micros, p *strategy.Position) (st
 		if !isStrategyLimit(o) || !isLiveSale(o) && !isOwedSale(o) {
 			continue
 		}
-		if rest := o.OriginalQuantity.Sub(o.ExecutedQuantity); o.AskedPrice().LessThan(p.Target) {
-			warn("A limit order sells %s %s at %s, before the own target.", rest, symbol.BaseAsset, o.AskedPrice())
+		if p.Target.IsPositive() && p.Better(p.Target, o.AskedPrice()) {
+			rest := o.OriginalQuantity.Sub(o.ExecutedQuantity)
+			warn("A limit order %s %s %s at %s, before the own target.", sells, rest, symbol.BaseAsset, o.AskedPrice())
 		}
-		if target.IsZero() || o.AskedPrice().LessThan(target) {
+		if target.IsZero() || p.Better(target, o.AskedPrice()) {
 			target = o.AskedPrice()
 		}
 	}

@@ -129,3 +129,27 @@ func TestOwnStopThatCannotProtectIsAProblem(t *testing.T) {
 		}
 	}
 }
+
+func TestLargeEntryCountsTheMarginOfAllEntries(t *testing.T) {
+	entry := func(leg int, spend, executed int64) strategy.Order {
+		o := strategy.Order{Terms: strategy.Terms{Leverage: 2}, Leg: leg, State: strategy.Closed, Spend: decimal.NewFromInt(spend)}
+		o.Side, o.ExecutedQuantity = exchange.Buy, decimal.NewFromInt(executed)
+		return o
+	}
+	for name, c := range map[string]struct {
+		orders []strategy.Order
+		margin int64
+		want   int
+	}{
+		"as planned":                 {[]strategy.Order{entry(0, 100, 1), entry(1, 150, 1)}, 255, 0},
+		"over 2 % more":              {[]strategy.Order{entry(0, 100, 1), entry(1, 150, 1)}, 256, 1},
+		"an addition without a fill": {[]strategy.Order{entry(0, 100, 1), entry(1, 150, 0)}, 103, 1},
+		"a recovered addition":       {[]strategy.Order{entry(0, 100, 1), entry(1, 0, 1)}, 250, 0},
+	} {
+		p := strategy.Position{Terms: strategy.Terms{Leverage: 2}, Orders: c.orders}
+		p.Notional = decimal.NewFromInt(2 * c.margin)
+		if got := largeEntryIssues([]Position{{Position: &api.Position{Position: p}}}); len(got) != c.want {
+			t.Errorf("%s: issues %+v, want %d", name, got, c.want)
+		}
+	}
+}
