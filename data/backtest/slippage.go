@@ -1,6 +1,8 @@
 package backtest
 
 import (
+	"math"
+
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
@@ -89,7 +91,8 @@ func (p *Performance) breakEven(takerVolume decimal.Decimal, runs ...*run) {
 		return
 	}
 	rounded := func(slippage float64) decimal.Decimal { return decimal.NewFromFloat(slippage).Round(sharePlaces) }
-	for step := 0; step < 32 && !rounded(low).Equal(rounded(high)); step++ {
+	differ := func() bool { return high-low > 2*math.Pow10(-sharePlaces) || !rounded(low).Equal(rounded(high)) } // rounding is slow
+	for step := 0; step < 32 && differ(); step++ {
 		if middle := (low + high) / 2; earns(middle) {
 			low = middle
 		} else {

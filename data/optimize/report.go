@@ -138,14 +138,23 @@ func perDay(f *Figures, span exchange.Micros) decimal.Decimal {
 func (r *Report) Varied() []string {
 	var names []string
 	for _, name := range allNames(&r.Base) {
-		base := value(&r.Base, name)
-		if slices.ContainsFunc(r.Windows, func(w WindowReport) bool {
-			return slices.ContainsFunc(w.Trials, func(t Trial) bool { return !value(&t.Settings, name).Equal(base) })
-		}) {
+		if r.varies(name) {
 			names = append(names, name)
 		}
 	}
 	return names
+}
+
+func (r *Report) varies(name string) bool {
+	base := value(&r.Base, name)
+	for _, w := range r.Windows {
+		for i := range w.Trials {
+			if !value(&w.Trials[i].Settings, name).Equal(base) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // OutOfSample returns the sums of the out-of-sample profits of all windows as fractions of the budget: for

@@ -160,11 +160,16 @@ func (d Decimal) divide(e Decimal, places int32) (quotient int128, rest, divisor
 func isUsual(places int32) bool { return places > -1000 && places < 1000 }
 
 // cut returns the coefficient of d with a number of places, rounded towards 0. The absolute value of the exact one is
-// higher by rest / unit. ok is false if a number does not fit.
+// higher by rest / unit; if more than maxPower digits are dropped, that is only exact enough for rounding. ok is false if a
+// number does not fit.
 func (d Decimal) cut(places int32) (whole int128, rest, unit uint64, ok bool) {
 	switch dropped := -int64(places) - int64(d.exp); {
-	case d.big != nil || dropped > maxPower || !isUsual(places):
+	case d.big != nil || dropped > 2*maxPower || !isUsual(places):
 		return whole, 0, 0, false
+	case dropped > maxPower:
+		first, lowest := d.n.quoRem(powers[dropped-maxPower])
+		whole, rest = first.quoRem(powers[maxPower])
+		return whole, rest | min(lowest, 1), powers[maxPower], true // half of the unit is even, so the last bit cannot reach it
 	case dropped > 0:
 		whole, rest = d.n.quoRem(powers[dropped])
 		return whole, rest, powers[dropped], true

@@ -187,6 +187,16 @@ func TestWhatHasNoResultPanics(t *testing.T) {
 	}
 }
 
+// The price of a safety order is a product of several factors.
+func TestRoundingOfManyPlacesDoesNotAllocate(t *testing.T) {
+	price := decimal.RequireFromString("40000.12500000000000000000000001")
+	var down, nearest decimal.Decimal
+	allocations := testing.AllocsPerRun(10, func() { down, nearest = price.RoundFloor(2), price.Round(2) })
+	if allocations != 0 || down.String() != "40000.12" || nearest.String() != "40000.13" {
+		t.Errorf("got %s and %s with %v allocations, want 40000.12 and 40000.13 with none", down, nearest, allocations)
+	}
+}
+
 func TestAmountsOfAnOrderDoNotAllocate(t *testing.T) {
 	price, quantity, fee := decimal.New(40_000_12345678, -8), decimal.New(25_12345678, -8), decimal.New(1, -3)
 	var stop decimal.Decimal
