@@ -59,24 +59,29 @@ func TestFiguresAndExportsOfFuturesEqualTheJournal(t *testing.T) {
 	t.Run("okx", func(t *testing.T) { story.play(t, problemCase{okx: true}) })
 }
 
-// figuresAreTheJournals checks the fees, the funding and the exported fills.
-func figuresAreTheJournals(r *problemRun) {
+func feesAndFundingAreTheJournals(r *problemRun) {
 	var fees, funding, bookedFees, bookedFunding decimal.Decimal
-	var want, got []string
 	for _, e := range slices.Concat(r.contracts.of(sim.JournalFill), r.contracts.of(sim.JournalLiquidation)) {
 		fees = fees.Add(e.Commission)
-		want = append(want, fmt.Sprintf("%s %s %s %s", e.Side, e.Price, e.Quantity, e.Commission))
 	}
 	for _, e := range r.contracts.of(sim.JournalFunding) {
 		funding = funding.Add(e.Funding)
 	}
-	n := r.nodes["n1"]
-	for _, p := range orFail(n.Positions(r.t.Context(), r.perpetual(), true))(r.t) {
+	for _, p := range orFail(r.nodes["n1"].Positions(r.t.Context(), r.perpetual(), true))(r.t) {
 		bookedFees = bookedFees.Add(p.FeesPaid)
 		bookedFunding = bookedFunding.Add(p.Funding)
 	}
 	r.wantFigures("fees and funding", fmt.Sprint(fees, funding), bookedFees, bookedFunding)
-	rows, _ := exportRows(r.t, n, api.ExportQuery{Kind: "fills", Format: "csv", Symbol: r.perpetual()})
+}
+
+// figuresAreTheJournals checks the fees, the funding and the exported fills.
+func figuresAreTheJournals(r *problemRun) {
+	feesAndFundingAreTheJournals(r)
+	var want, got []string
+	for _, e := range slices.Concat(r.contracts.of(sim.JournalFill), r.contracts.of(sim.JournalLiquidation)) {
+		want = append(want, fmt.Sprintf("%s %s %s %s", e.Side, e.Price, e.Quantity, e.Commission))
+	}
+	rows, _ := exportRows(r.t, r.nodes["n1"], api.ExportQuery{Kind: "fills", Format: "csv", Symbol: r.perpetual()})
 	number := decimal.RequireFromString
 	for _, row := range rows {
 		got = append(got, fmt.Sprintf("%s %s %s %s", row[3], number(row[4]), number(row[5]), number(row[6])))

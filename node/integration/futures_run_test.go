@@ -29,11 +29,14 @@ var futuresWallet = decimal.New(1000, 0)
 type contracts struct {
 	t        *testing.T
 	attached bool // entries carry their stops
+	adds     bool // positions may have additions; see checkDeal
 
 	mu      sync.Mutex
 	entries []sim.JournalEntry
 	size    map[string]decimal.Decimal // signed, by symbol
 	stops   map[string][]string        // the open ones, by symbol
+	// exitNeedsRoom is set when an exit is due that the exchange refuses beside a stop.
+	exitNeedsRoom bool
 }
 
 func followContracts(t *testing.T, c *sim.Config) *contracts {
@@ -48,7 +51,14 @@ func (c *contracts) add(e sim.JournalEntry) {
 	defer c.mu.Unlock()
 	c.t.Logf("journal at %s: %s %s %s %s %s at %s %s, code %d", e.Time.Time().Format(time.TimeOnly), e.Event, e.ClientOrderID, e.Side, e.Type, e.Quantity, e.Price, e.Status, e.Code)
 	c.entries = append(c.entries, e)
+	if c.adds {
+		c.checkDeal(&e)
+	}
 	size, stops := c.size[e.Symbol], c.stops[e.Symbol]
+	mostStops := 2 // one, and its successor
+	if c.adds {
+		mostStops++
+	}
 	if e.Status.Done() {
 		c.stops[e.Symbol] = slices.DeleteFunc(stops, func(id string) bool { return id == e.ClientOrderID })
 	}
@@ -59,10 +69,12 @@ func (c *contracts) add(e sim.JournalEntry) {
 	case e.Event != sim.JournalOrder || foreign != nil:
 	case e.ReduceOnly != (id.Side == exchange.Sell):
 		c.t.Errorf("%s: reduce-only is %t", e.ClientOrderID, e.ReduceOnly)
+	case id.Side == exchange.Buy && id.Leg > 0 && c.adds:
 	case id.Side == exchange.Buy && (!size.IsZero() || !c.allowsEntry(stops, id)):
 		c.t.Errorf("%s opens beside a position of %s and the stops %v, want none and its own stop", e.ClientOrderID, size, stops)
 	case e.Type.HasStopPrice():
-		if c.stops[e.Symbol] = append(stops, e.ClientOrderID); len(stops) >= 2 {
+		c.stops[e.Symbol] = append(stops, e.ClientOrderID)
+		if len(stops) >= mostStops {
 			c.t.Errorf("%s is placed beside the stops %v", e.ClientOrderID, stops)
 		}
 	}

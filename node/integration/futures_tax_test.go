@@ -99,7 +99,7 @@ func (c *contracts) cashFlows(from, to exchange.Micros) (flows []string) {
 		if slices.Contains([]sim.JournalEvent{sim.JournalFill, sim.JournalLiquidation, sim.JournalADL, sim.JournalSettlement}, e.Event) {
 			fills[e.Symbol] = append(fills[e.Symbol], exchange.Fill{Side: e.Side, Price: e.Price, Quantity: e.Quantity})
 			profits := sim.Realized(fills[e.Symbol])
-			add("profit", profits[len(profits)-1], "USDT")
+			add("profit", profits[len(profits)-1].Round(exchange.UnitPlaces), "USDT") // an average price can have more places
 			add("fee", e.Commission.Neg(), e.CommissionAsset)
 		}
 	}

@@ -47,6 +47,7 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	r.journal = config.Journal
 	if p.futures {
 		r.contracts = followContracts(t, &config)
+		r.contracts.adds = p.adds
 	}
 	market := serveExchange(t, config)
 	switch {
@@ -81,6 +82,7 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 			trade(time.Now())
 		}
 	})
+	toExchange := networkAt(t, p.distance)
 	r.faultyCluster = &faultyCluster{faults: make(map[string]*nodeFaults), testCluster: startClusterWith(t, market, func(c *node.Config) {
 		c.Profile, c.Bind = "wan", bindOf(c.Name) // the fewest heartbeats to simulate
 		c.Alerts.Node, c.Alerts.TelegramToken, c.Alerts.TelegramChats = c.Name, token, []int64{1}
@@ -94,7 +96,7 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	})}
 	for i := range cmp.Or(p.nodes, 1) {
 		name := fmt.Sprint("n", i+1)
-		r.dirs[name], r.faults[name] = storagetest.Dir(t), &nodeFaults{route: newExchangeRoute(networkOf(t))}
+		r.dirs[name], r.faults[name] = storagetest.Dir(t), &nodeFaults{route: newExchangeRoute(toExchange)}
 		r.start(name)
 	}
 	t.Cleanup(r.stopAll)

@@ -39,6 +39,10 @@ type problemCase struct {
 	okx bool
 	// futures selects an account at Binance's futures, which lists XRPUSDT.P. With okx, it is at OKX's.
 	futures bool
+	// adds allows entries that add to a futures position, and orders that rest beside its stop.
+	adds bool
+	// distance is the round trip to the exchange.
+	distance time.Duration
 
 	given, cause, fix steps
 	useless           steps // tried before the fix

@@ -9,8 +9,11 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"testing"
+	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim/line"
 )
 
 // routeMode is what happens to a node's traffic with the exchange.
@@ -37,6 +40,8 @@ type exchangeRoute struct {
 	network network
 	banned  atomic.Int64 // requests that have got status 418
 	lists   atomic.Int64 // requests for open orders
+	// leverages counts the requests that set a leverage.
+	leverages atomic.Int64
 
 	mu    sync.Mutex
 	mode  routeMode
@@ -47,6 +52,26 @@ func newExchangeRoute(n network) *exchangeRoute {
 	r := &exchangeRoute{network: n, conns: make(map[net.Conn]bool)}
 	r.Transport = &http.Transport{DialContext: r.dialer(false)}
 	return r
+}
+
+// distantNetwork is a network whose connections pass a line.
+type distantNetwork struct {
+	network
+	line *line.Line
+}
+
+// networkAt returns the test's network, with a round trip unless that is 0.
+func networkAt(t *testing.T, roundTrip time.Duration) network {
+	if roundTrip == 0 {
+		return networkOf(t)
+	}
+	n := distantNetwork{networkOf(t), line.New(line.Config{RoundTrip: roundTrip})}
+	t.Cleanup(n.line.Close)
+	return n
+}
+
+func (n distantNetwork) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	return n.line.Dial(n.network.Dial)(ctx, network, address)
 }
 
 // use has a client take the route, and send a name with each request.
@@ -94,6 +119,9 @@ func (r *exchangeRoute) RoundTrip(request *http.Request) (*http.Response, error)
 	}
 	if strings.HasSuffix(request.URL.Path, "/openOrders") {
 		r.lists.Add(1)
+	}
+	if request.Method == http.MethodPost && strings.HasSuffix(request.URL.Path, "leverage") {
+		r.leverages.Add(1)
 	}
 	switch {
 	case r.is(routeBanned):
