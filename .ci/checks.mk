@@ -2,7 +2,7 @@
 
 .PHONY: format lint-new lint-modules vulnerabilities page-modules page-check race race-packages race-0 race-1 race-2 race-3 fuzz \
   simulate simulate-perpetuals simulate-owner matrix twins tight-money chart-runs released-data seeds seeds-binance seeds-okx seeds-owner seeds-pairs \
-  seeds-perpetuals seeds-futures matrix-futures seeds-okx-futures matrix-okx-futures \
+  seeds-perpetuals seeds-futures matrix-futures seeds-okx-futures matrix-okx-futures seeds-ladders seeds-okx-ladders matrix-ladders \
   matrix-single seeds-faults mutants soak lasting lasting-faults faults failover \
   bench bench-age bench-cost bench-peers uncalled nightly-parts FORCE
 
@@ -109,7 +109,7 @@ matrix: ## test every protection under every fault, in both protocols, and some 
 
 # The parts of make nightly. The workflow runs each in a job of its own.
 SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures \
-  seeds-okx-futures matrix-okx-futures matrix-single seeds-faults
+  seeds-okx-futures matrix-okx-futures seeds-ladders seeds-okx-ladders matrix-ladders matrix-single seeds-faults
 PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled twins tight-money chart-runs matrix $(SEED_PARTS) faults lasting-faults \
   released-data upgrade-check old-releases package-check systemd-check image-check vulnerabilities
 nightly-parts: ## list the parts of make nightly
@@ -121,7 +121,7 @@ released-data: ## trade on with the recorded data of every release; make check h
 chart-runs: ## send a cluster every run of up to three orders of a chart, in every order of arrival; make check has 20
 	$(GO) test -count=1 -vet=off -timeout 0 ./node/integration -run '^TestLinksReachDifferentNodes' -all-runs
 
-seeds: $(SEED_PARTS) ## run the seeds of make nightly: the next eleven targets
+seeds: $(SEED_PARTS) ## run the seeds of make nightly: the next fourteen targets
 
 # Each batch has other seeds: $(call batch,40) runs 1 to 40 in the first, and 41 to 80 in the second. The simulation judges the use of
 # its rules only from 40 seeds, and the coverage of stop-losses from 100.
@@ -178,6 +178,18 @@ seeds-okx-futures: ## seeds, charts and histories of the random owner with an ac
 
 matrix-okx-futures: ## the whole matrix with such an account
 	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -protocol okx-futures
+
+seeds-ladders: LADDERS = binance-futures
+seeds-okx-ladders: LADDERS = okx-futures
+seeds-ladders: ## seeds and histories of the random owner with dca and dca-short at Binance's futures
+seeds-okx-ladders: ## the same at OKX's
+seeds-ladders seeds-okx-ladders:
+	$(call batch,160) -deals -protocol $(LADDERS)
+	$(call batch,40) -deals -protocol $(LADDERS) -owner
+
+matrix-ladders: ## the exits of these strategies under every fault, at both exchanges
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -deals -protocol binance-futures
+	$(SIMULATE) -test.run '^TestMatrix$$' -fault '.*' -deals -protocol okx-futures
 
 matrix-single: ## every protection on a single node, with a full, slow or locked disk and repeated restarts
 	$(SIMULATE) -test.run '^TestMatrix$$' -single -fault '.*'

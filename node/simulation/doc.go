@@ -258,6 +258,27 @@
 //
 // TestBurstsEndLikeSlowSignals compares signals that are less than a second apart with the same ones sent slowly; -bursts runs more seeds.
 //
+// # Ladders
+//
+// With -deals and a futures account, dca and dca-short trade. A seed draws their safety orders, trails, base orders, RSIs and leverages.
+// Prices follow trends, and gap beyond safety orders, stops and liquidation prices. After the faults, each price passes its stop. Every
+// third seed has a wallet for little more than one of its four budgets, and every sixth such a budget limit. In a third of the seeds,
+// a resting sale makes the exchange refuse the triggered stop and other exits; in others, the exchange ends or refuses that sale.
+//
+// With -owner, the first strategy is one of the two. TestMatrix has the rows and the further columns in matrix_ladders_test.go.
+//
+// The rules for futures apply, but an addition has adds-to-own instead of enters-flat. The further ones are in ladder_rules_test.go:
+//
+//   - adds-once, adds-at-level, adds-to-own: each leg adds once, after its price, and only to exactly the cluster's contracts.
+//   - within-budget, asked-direction: the margin is at most the budget, and each entry has the strategy's direction.
+//   - entries-never-rest: each entry is a market order, so none can open a position while no node runs.
+//   - all-covered, stop-stays: every contract has a stop, and a node cancels one only if others cover the position. The exception is
+//     an exchange that refuses all exits beside a stop.
+//   - stop-closes: a price that stays beyond the stop for 15 seconds closes the position, even if the stop has failed.
+//   - fees: the positions' fees are those of the journal.
+//
+// From 40 seeds on, additions in both directions, resting sales and stops must have filled.
+//
 // # Mutants
 //
 // A mutant is a deliberate bug that shows that a rule can fail. The lists are in mutants_list_test.go and the files whose names end

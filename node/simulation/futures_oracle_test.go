@@ -34,12 +34,14 @@ type contracts struct {
 	size, own float64 // signed; own is the cluster's part of the size
 	cash      float64 // sales minus purchases and fees, plus funding
 	funding   float64
+	fees      float64
 	ownCash   float64             // cash of the cluster's contracts alone, without funding
 	open      map[string]bool     // orders by client id
 	changed   time.Duration       // time of the latest manual or forced fill
 	exits     map[string]exitFill // the latest of each of the cluster's orders, by client id
 	shared    bool                // the user has traded
 
+	ladder      *ladder // nil unless dca trades it
 	stops       []*stopOrder
 	entries     map[positionID]entryState
 	contested   []*contestedEntry
@@ -49,9 +51,12 @@ type contracts struct {
 }
 
 type exitFill struct {
-	at   time.Duration
-	stop bool
+	at    time.Duration
+	rests bool
 }
+
+// rests reports whether an order waits at the exchange for its price.
+func rests(e *sim.JournalEntry) bool { return e.Type != exchange.Market }
 
 // futuresAccount follows the account in the journal, and applies the rules.
 type futuresAccount struct {
@@ -62,6 +67,7 @@ type futuresAccount struct {
 	late        map[string]bool          // client ids of orders that the exchange accepts late
 	sent        map[string]time.Duration // by client id; for a stop that is late, when the exchange has accepted it
 	attached    map[string]string        // the client ids of attached stops, by those of their entries
+	withdrawn   []string                 // client ids of the orders that the user has asked a node to cancel
 	blindSpans  []blindSpan
 	blindUntil  time.Duration // the end of the latest outage; single requests that fail do not count
 	overreaches []overreach
@@ -120,6 +126,10 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 	switch {
 	case e.Event == sim.JournalFunding:
 		c.cash, c.funding = c.cash+e.Funding.InexactFloat64(), c.funding+e.Funding.InexactFloat64()
+	case e.Event == sim.JournalOrder && entry && id.Leg > 0 && c.ladder != nil:
+		a.checkAddition(c, id, &e)
+		a.checkStopFirst(c, id, &e)
+		a.checkListed(c, &e)
 	case e.Event == sim.JournalOrder && entry:
 		// The exchange has no way to make an entry depend on the position, so the user can be faster.
 		raced := c.changed != 0 && now < c.changed+raceBound || a.late[e.ClientOrderID]
@@ -127,7 +137,8 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 		a.checkStopFirst(c, id, &e)
 		a.checkListed(c, &e)
 	case e.Event == sim.JournalOrder && ours:
-		if a.expect(exitReduces, false, e.ReduceOnly, &e); e.Type.HasStopPrice() {
+		a.expect(exitReduces, false, e.ReduceOnly, &e)
+		if rests(&e) {
 			a.sent[e.ClientOrderID] = now
 		}
 	case e.Event == sim.JournalFill && entry:
@@ -138,7 +149,7 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 		a.expect(exitReduces, false, c.size*by < 0 && math.Abs(by) <= math.Abs(c.size)+tolerance, &e)
 		c.own = reduced(c.own, by)
 		a.checkOwn(&e, c, math.Abs(by-c.own+own), false)
-		c.exits[e.ClientOrderID] = exitFill{now, e.Type.HasStopPrice()}
+		c.exits[e.ClientOrderID] = exitFill{now, rests(&e)}
 	case e.Event == sim.JournalFill, isForced(&e):
 		if c.own*by < 0 || c.changed == 0 || same(c.own, 0) {
 			c.changed = now
@@ -152,6 +163,7 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 	if e.Event == sim.JournalFill || isForced(&e) {
 		paid := by*e.Price.InexactFloat64() + fee
 		c.size, c.cash, c.ownCash = c.size+by, c.cash-paid, c.ownCash-paid*(c.own-own)/by
+		c.fees += fee
 		a.expect("exchange", false, same(c.size, e.Position.InexactFloat64()), &e)
 	}
 	if e.Event == sim.JournalOrder {
@@ -161,6 +173,9 @@ func (a *futuresAccount) record(e sim.JournalEntry) {
 	}
 	a.followStops(c, &e)
 	a.followContests(c, &e)
+	if c.ladder != nil {
+		a.followLadder(c, &e, own)
+	}
 }
 
 // noteExchangeInfo takes a node's answer to a request for the exchange info that began at a time.
@@ -188,13 +203,13 @@ func (a *futuresAccount) checkOwn(e *sim.JournalEntry, c *contracts, quantity fl
 		return
 	}
 	o := overreach{JournalEntry: *e, quantity: quantity, entry: entry, rival: c.changed, sent: a.sent[e.ClientOrderID], filled: a.w.now()}
-	stop := e.Type.HasStopPrice()
+	resting := rests(e)
 	for id, other := range c.exits {
-		if id != e.ClientOrderID && (stop || other.stop) { // the stop stays during an exit; two market orders need not race
+		if id != e.ClientOrderID && (resting || other.rests) { // the stop stays during an exit; two market orders need not race
 			o.rival = max(o.rival, other.at)
 		}
 	}
-	if stop {
+	if resting {
 		o.rival = max(o.rival, o.sent)
 	}
 	a.overreaches = append(a.overreaches, o)

@@ -77,8 +77,10 @@ func outcomeOf(answer *http.Response) (failed, refused bool) {
 
 // follow notes a node's request. Call the result with its outcome.
 func (a *futuresAccount) follow(node string, r *http.Request, o sentOrder) (done func(*http.Response)) {
-	began, lags := a.w.now(), false
-	a.w.venue.front.ChangeFaults(func(f *binanceserver.Faults) { lags = f.QueryLag > 0 && fillsPath.MatchString(r.URL.Path) })
+	began := a.w.now()
+	var faults binanceserver.Faults
+	a.w.venue.front.ChangeFaults(func(f *binanceserver.Faults) { faults = *f })
+	lags := faults.QueryLag > 0 && fillsPath.MatchString(r.URL.Path)
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if o.Side != "" {
@@ -95,11 +97,12 @@ func (a *futuresAccount) follow(node string, r *http.Request, o sentOrder) (done
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if failed && o.Side != "" {
-			a.orderFailed(o, r.URL.Path, refused)
+			a.orderFailed(o, r.URL.Path, refused, faults.ExitsBlocked)
 		} else if !failed && symbolsURL.MatchString(r.URL.String()) {
 			a.noteExchangeInfo(node, began)
 		}
-		if !failed && took <= slowRequest && !lags {
+		answered := !failed || refused && o.limit // a sale that may not rest hides nothing from its node
+		if answered && took <= slowRequest && !lags {
 			return
 		}
 		a.blindSpans = append(a.blindSpans, s)
@@ -110,13 +113,13 @@ func (a *futuresAccount) follow(node string, r *http.Request, o sentOrder) (done
 }
 
 // raced reports whether no node could have prevented an overreach. A market order must have been sent right after its rival, or
-// beside a failed read: a failover is no excuse. A stop must have triggered before the nodes had reactBound without a fault.
+// beside a failed read: a failover is no excuse. A resting one must have filled before the nodes had reactBound without a fault.
 func (a *futuresAccount) raced(o *overreach) bool {
 	spans := a.spansOf(o.Symbol)
 	switch {
 	case o.entry:
 		return o.sent < o.rival+raceBound
-	case !o.Type.HasStopPrice():
+	case !rests(&o.JournalEntry):
 		return o.sent < o.rival+reactBound || slices.ContainsFunc(spans, func(s blindSpan) bool { return s.read && s.from <= o.sent && o.sent <= s.to })
 	}
 	return o.filled < a.calmUntil(o.Symbol, o.rival, reactBound)

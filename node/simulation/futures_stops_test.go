@@ -28,6 +28,15 @@ const (
 // passedBound is the time until such an exit is sent: five seconds to learn the mark price, five of grace, and the requests.
 const passedBound = 15 * time.Second
 
+// passedBound returns that time for a symbol. At OKX, the mark price is read every ten seconds, which leaves no time to cancel a
+// resting sale. For the last price, stopCloses has the usual bound.
+func (c *contracts) passedBound() time.Duration {
+	if c.ladder != nil && atOKX() {
+		return passedBound + 2*time.Second
+	}
+	return passedBound
+}
+
 // positionID identifies a position in client order ids. A restore changes their prefix, but not its tag.
 type positionID struct {
 	tag    string
@@ -134,9 +143,13 @@ func (a *futuresAccount) lookAtStops(symbol string, last, mark float64) {
 		worst := map[exchange.Side]float64{exchange.Sell: min(last, mark), exchange.Buy: max(last, mark)}[s.Side]
 		beyond := (&lot{sign: math.Copysign(1, c.own)}).beyond(worst, s.StopPrice.InexactFloat64(), slack)
 		mayWait := now < c.orderFailed+deadlineError+outcomeWait && c.orderFailed != 0
-		a.limit(passedExits, &s.passed, watched && state == entryHeld && beyond && !mayWait, passedBound, s, "has been passed without an exit")
+		isDue := watched && state == entryHeld && beyond && !mayWait
+		a.limit(passedExits, &s.passed, isDue, c.passedBound(), s, "has been passed without an exit")
 	}
 	a.lookAtContests(c, last)
+	if c.ladder != nil {
+		a.lookAtLadder(symbol, c, last)
+	}
 }
 
 // limit fails a rule if a condition of a stop lasts beyond a bound.
@@ -162,12 +175,15 @@ func (a *futuresAccount) waits() bool {
 }
 
 // orderFailed takes a node's order that was refused, or has no certain outcome.
-func (a *futuresAccount) orderFailed(o sentOrder, path string, refused bool) {
+func (a *futuresAccount) orderFailed(o sentOrder, path string, refused, exitsBlocked bool) {
 	c := a.symbols[o.InstID]
 	switch id, err := trader.ParseOrderID(o.ClOrdID); {
-	case err != nil || stopPath.MatchString(path):
+	case err != nil || stopPath.MatchString(path) || o.limit:
 	case o.reduces || !refused:
 		c.orderFailed = a.w.now()
+		if c.ladder != nil {
+			c.ladder.exitFailed(a.w.now(), refused, exitsBlocked)
+		}
 	case c.entries[positionOf(id)] == entryAwaited:
 		c.entries[positionOf(id)] = entryOver
 	}

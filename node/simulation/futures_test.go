@@ -167,6 +167,13 @@ func (w *world) tradeByHand(symbol string, quantity float64) {
 	}
 }
 
+// judgeAccount compares all positions, books and wallets with the journal, once all bills are booked.
+func (r *perpetualRun) judgeAccount(positions []*api.Position) {
+	r.checkAdoption(positions)
+	r.checkExcess(positions)
+	r.judgeFutures()
+}
+
 // awaitLateOrders waits until the exchange has accepted all orders that it will, and the nodes have had time to react.
 func (r *perpetualRun) awaitLateOrders() {
 	r.world.mu.Lock()
@@ -181,13 +188,14 @@ func (r *perpetualRun) awaitLateOrders() {
 // judgeFutures compares each node's books and wallet with the journal, after all positions have ended.
 func (r *perpetualRun) judgeFutures() {
 	time.Sleep(settleTime)
-	wallet, flat := float64(initialBalance), true
+	initial := r.initialMoney().InexactFloat64()
+	wallet, flat := initial, true
 	for _, symbol := range r.symbols {
 		c := r.venue.futures.of(symbol)
 		wallet, flat = wallet+c.cash, flat && same(c.size, 0)
 		r.expect("closed", math.Abs(c.own) < tolerance && len(c.open) == 0, "the cluster has left %.3f of %s, and the orders %v", c.own, symbol, c.open)
 	}
-	r.expect("traded", wallet != initialBalance, "no position was opened")
+	r.expect("traded", wallet != initial, "no position was opened")
 	for _, name := range r.names {
 		var profits []api.Profit
 		var balances []api.Balance

@@ -159,7 +159,8 @@ func (o *oracle) isDue() bool {
 
 func (o *oracle) hasActed() bool {
 	if o.forbids == nil {
-		return o.dueAt > 0 && !o.holds() && (!o.ends || o.buying() == 0)
+		isClosed := !o.holds() || o.reopens && o.actedAt > 0
+		return o.dueAt > 0 && isClosed && (!o.ends || o.buying() == 0)
 	}
 	return o.dueAt > 0 && (!o.cancels || o.buying() == 0)
 }

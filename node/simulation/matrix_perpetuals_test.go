@@ -153,18 +153,21 @@ func perpetualFaults() []matrixFault {
 	return columns
 }
 
+func (f *matrixFault) replacesScripts() bool {
+	return f.name == "script replaced" || f.name == "script failing"
+}
+
 // split divides rows among runs. Every perpetual with a failing script gets a warning, and an alert has room for only a few,
 // so the rows that need theirs run apart. So do those with a maximum age if scripts are replaced on paper. There, each command
 // reads OKX's three lists of prices, and the commands for all rows would wait in the rate limit until that age is reached.
 func (f *matrixFault) split(rows []protection) [][]protection {
-	replacesScripts := f.name == "script replaced" || f.name == "script failing"
 	var shared, warned, aging []protection
 	for _, p := range rows {
 		switch {
 		case f.exitsOnly && p.forbids != nil:
 		case p.direction != "" && f.name == "script failing" && f.excused.covers(&p):
 			warned = append(warned, p)
-		case onPaper() && replacesScripts && p.name == "max age":
+		case onPaper() && f.replacesScripts() && p.name == "max age":
 			aging = append(aging, p)
 		default:
 			shared = append(shared, p)

@@ -16,6 +16,7 @@ type protection struct {
 	exits       string // the last line of all its versions
 	weighted    bool   // a portfolio buys the coins instead
 	grid        fields // the parameters of a grid that buys them instead
+	deal        fields // the parameters of dca, which buys them instead
 	settings    fields // of the book
 	limits      fields // of the cluster
 	assetLimits fields // of the quote asset
@@ -29,6 +30,7 @@ type protection struct {
 	due       func(*facts) bool
 	rests     bool   // it is an order at the exchange, so it needs no node
 	ends      bool   // it ends the strategy, which must cancel its buy orders and place no more
+	reopens   bool   // the strategy opens its next position at once
 	announced string // a regular expression for an alert that must follow when it has acted
 
 	// A row with forbids is a limit: from the trigger on, the user keeps trying to buy. All other rows must sell.

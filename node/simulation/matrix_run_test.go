@@ -200,6 +200,9 @@ func (r *matrixRun) tradeQuantity(symbol string, price float64, quantity exchang
 	if last, _ := r.venue.engine.Trades(symbol, 0, 1); len(last) > 0 { // Trade has the same errors
 		t.ID += last[0].ID
 	}
+	if onFutures() {
+		r.venue.futures.noteTrade(symbol, price)
+	}
 	if err := r.venue.engine.Trade(t.Event(symbol)); err != nil {
 		r.recorder.addViolation("exchange", "%v", err)
 	}

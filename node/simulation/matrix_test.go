@@ -48,8 +48,8 @@ func TestMatrix(t *testing.T) {
 			fmt.Print(r.timeline)
 		}
 		if failed := r.failure(); failed != "" {
-			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -distance %v -protocol %s -single=%t -fault '%s', and -row NAME for one cell\n",
-				failed, *distance, protocol, p.single, p.faultNames())
+			fmt.Printf("%s\n    replay: go test ./node/simulation -run 'TestMatrix$' -v -logs -distance %v -protocol %s -single=%t -deals=%t -fault '%s', and -row NAME for one cell\n",
+				failed, *distance, protocol, p.single, *deals, p.faultNames())
 			t.Fail()
 		}
 	}
@@ -65,6 +65,9 @@ func matrixPlans() (plans []matrixPlan) {
 	all, columns := protections, matrixFaults
 	if onPerpetuals() {
 		all, columns = perpetualRows(), perpetualFaults()
+	}
+	if withLadders() {
+		all, columns = ladderRows(), ladderFaults()
 	}
 	if *single {
 		columns = singleFaults

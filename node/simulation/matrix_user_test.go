@@ -50,6 +50,10 @@ func (c *cell) start() {
 		c.run.insist(http.MethodPost, "/baskets/"+c.book+"/start", fields{"weights": fields{c.symbol: fmt.Sprint(c.direction.sign())}, "trading": settings}, nil)
 		return
 	}
+	if c.deal != nil {
+		c.startDeal(settings)
+		return
+	}
 	if c.grid != nil {
 		maps.Copy(settings, fields{"status": "on", "strategy": "grid", "params": c.grid})
 	} else {

@@ -42,6 +42,7 @@ var mutantLists = []struct {
 	{chartMutants, []string{"-chart"}},
 	{perpetualMutants, []string{"-protocol=paper-okx"}},
 	{futuresMutants, []string{"-protocol=binance-futures"}},
+	{ladderMutants, []string{"-deals,-protocol=binance-futures"}},
 	{futuresOwnerMutants, []string{"-owner,-protocol=binance-futures"}},
 	{ownerMutants, []string{"-owner"}},
 	{controlMutants, []string{"-owner,-control"}},

@@ -34,12 +34,12 @@ func clientIDOf(id string) string {
 // okxFuturesOrderIn is orderIn for OKX's futures. The symbol and the client order id are those of the nodes.
 func okxFuturesOrderIn(query url.Values, body []byte) sentOrder {
 	var r struct {
-		InstID, Side, ClOrdID, AlgoClOrdID, Sz string
-		ReduceOnly                             any
-		AttachAlgoOrds                         []struct{ AttachAlgoClOrdID string }
+		InstID, Side, ClOrdID, AlgoClOrdID, Sz, Px string
+		ReduceOnly                                 any
+		AttachAlgoOrds                             []struct{ AttachAlgoClOrdID string }
 	}
 	_ = json.Unmarshal(body, &r) // other requests have no order
-	o := sentOrder{Side: r.Side, ClOrdID: clientIDOf(cmp.Or(r.AlgoClOrdID, r.ClOrdID)), Sz: r.Sz}
+	o := sentOrder{Side: r.Side, ClOrdID: clientIDOf(cmp.Or(r.AlgoClOrdID, r.ClOrdID)), Sz: r.Sz, limit: r.Px != ""}
 	o.reduces = fmt.Sprint(r.ReduceOnly) == "true"
 	for _, stop := range r.AttachAlgoOrds {
 		o.attached = clientIDOf(stop.AttachAlgoClOrdID)

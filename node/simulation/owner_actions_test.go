@@ -385,6 +385,9 @@ func drawClose(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		default:
 			if orders := slices.DeleteFunc(open[n%len(open)].Orders, func(o strategy.Order) bool { return !o.Live() }); len(orders) > 0 {
 				defer r.judge.withdraw(b)()
+				if onFutures() {
+					r.venue.futures.noteUsersCancel(orders[0].ClientID)
+				}
 				_, _ = r.send(http.MethodPost, "/orders/cancel", api.CancelRequest{Symbol: b.market.name, ClientID: orders[0].ClientID}, nil) // it means nothing for the rules
 			}
 		}

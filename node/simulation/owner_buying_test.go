@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
 	"hedgehog/node/api"
 )
 
@@ -82,9 +83,15 @@ func (j *judge) usesMoney(b *ownBook) bool {
 func (r *ownerRun) giveChance(s *ownStrategy) (settled bool) {
 	j := r.judge
 	began := r.now()
+	isDelisted := func(b *ownBook) bool {
+		rules, err := r.venue.engine.Symbol(b.market.name)
+		return err == nil && rules.Status == sim.StatusSettling
+	}
+	delisted := slices.ContainsFunc(j.booksOf(s), isDelisted)
 	settles := func(b *ownBook) bool {
 		lacksCoins := b.market.untracked && j.excuses(b, forTakenCoins)
-		explained := lacksCoins || j.excuses(b, forNoPurchase)
+		lacksMarket := delisted && j.excuses(b, []alertKind{marketHalted})
+		explained := lacksCoins || lacksMarket || j.excuses(b, forNoPurchase)
 		return b.ordered >= began || explained
 	}
 	for candle := range chanceCandles {

@@ -12,7 +12,7 @@ import (
 	"hedgehog/exchange/sim"
 )
 
-var deals = flag.Bool("deals", false, "with -owner: trade dca with a trail, a base order, an RSI, many safety orders and added funds")
+var deals = flag.Bool("deals", false, "with -owner, or with a futures account: trade dca with a trail, a base order, an RSI and many safety orders")
 
 // TestOwnerOfDeals runs the first histories of -owner -deals.
 func TestOwnerOfDeals(t *testing.T) {
@@ -31,8 +31,17 @@ func (d *dice) drawDeal(c *change, s *ownStrategy) {
 		"profit_target": fmt.Sprint(dealTarget), "trail": fmt.Sprint(trail), "first_scale": pick(d, "0.5", "1", "3"),
 		"safety_orders": "2", "deviation": "0.03", "step_scale": "1.5", "volume_scale": "1.5",
 	}
+	if d.history.perpetuals() { // so that the leverage reaches a third safety order
+		params["step_scale"] = "1"
+	}
 	if s.manyOrders {
 		maps.Copy(params, fields{"safety_orders": "22", "deviation": "0.0113", "step_scale": "1", "volume_scale": "1", "first_scale": "3"})
+	}
+	if s.manyOrders && d.history.perpetuals() { // the margin stop must not come before the last one
+		params["deviation"] = "0.0043"
+	}
+	if s.short {
+		c.trading["strategy"] = s.name
 	}
 	if s.awaitsRSI {
 		maps.Copy(params, fields{"rsi_below": "60", "rsi_period": "2", "rsi_minutes": "1"})
@@ -51,10 +60,13 @@ func (d *dice) drawDealEvents(seed uint64) {
 	h, s := d.history, d.history.strategies[0]
 	moveAll := func(r *ownerRun, factor float64) {
 		for _, n := range s.symbols {
-			r.moveBy(r.symbols[n], factor)
+			r.moveBy(r.symbols[n], s.mirror(factor))
 		}
 	}
 	fall, budget, orders := pick(d, 0.96, 0.9, 0.9), pick(d, 1200.0, 2400), "3"
+	if h.perpetuals() { // short of the margin stop
+		fall = max(fall, 0.92)
+	}
 	if s.manyOrders {
 		orders = "23"
 	}
@@ -78,6 +90,24 @@ func (d *dice) drawDealEvents(seed uint64) {
 	h.actions = slices.Insert(h.actions, len(h.strategies), signal)
 }
 
+// mirror returns the factor that is as good for the strategy as another is for a long position.
+func (s *ownStrategy) mirror(factor float64) float64 {
+	if s.short {
+		return 2 - factor
+	}
+	return factor
+}
+
+// prepareLadder applies the rules for additions to the first strategy.
+func (r *ownerRun) prepareLadder() {
+	s, terms := r.strategies[0], ladderTerms{direction: long}
+	if s.short {
+		terms.direction = short
+	}
+	r.venue.futures.expectLadder(r.symbols[s.symbols[0]], terms)
+	r.drawSaleHabit()
+}
+
 // trail returns the gain beyond which the strategy's stop follows the price, and its distance, which is 0 if it has no trail.
 func (i *intent) trail() (from, distance float64) {
 	if i.dealTrail > 0 {
@@ -99,7 +129,7 @@ func (l *lot) isTrailsWin(all []intent, e *sim.JournalEntry) bool {
 	if l == nil || !everyIntent(all, trailsDeal) {
 		return false
 	}
-	return e.Type.HasStopPrice() && l.gained >= 0 && e.Price.InexactFloat64() > l.average*(1+slack)
+	return e.Type.HasStopPrice() && l.gained >= 0 && l.sign*(e.Price.InexactFloat64()-l.average) > l.average*slack
 }
 
 // mayBeTrailsWin reports whether dca's trail may have ended a position with a profit.

@@ -41,6 +41,7 @@ var (
 	brakeEngaged = alertKind{alert: `CRITICAL: brake SYMBOL: .*\bBOOK\b`, end: `brake SYMBOL, BOOK`}
 	coinsLeft    = alertKind{alert: `WARNING: sold elsewhere SYMBOL: SYMBOL, strategy BOOK:`, end: `sold elsewhere SYMBOL, BOOK`}
 	tooLittle    = alertKind{alert: `WARNING: short of money: Portfolio BOOK has opened nothing in SYMBOL`, end: `short of money, BOOK`}
+	marketHalted = alertKind{alert: `NOTICE: market halted SYMBOL:`, end: `market halted SYMBOL`}
 	noWeights    = alertKind{alert: `NOTICE: no weights: .*portfolio BOOK\b`, end: `no weights, BOOK`}
 
 	noNode     = alertKind{alert: `CRITICAL: symbol without node SYMBOL:`, end: `symbol without node SYMBOL`}

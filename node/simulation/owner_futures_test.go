@@ -229,6 +229,9 @@ func (j *judge) checkCeiling(b *ownBook, e *sim.JournalEntry) {
 	if c == nil || l == nil || b.market.untracked || !onFutures() {
 		return
 	}
+	if b.strategy.base == "dca" { // it adds within a lower budget, by boughtAsAsked, and not with a lower leverage, by askedLeverage
+		return
+	}
 	j.w.checks(lessIsLess)
 	if stop := e.StopPrice.InexactFloat64(); e.Event == sim.JournalOrder && l.beyond(stop, c.stop, slack) {
 		j.violate(lessIsLess, "the owner has asked for less, and the stop of %s has moved from %.2f to %.2f", b, c.stop, stop)

@@ -67,6 +67,7 @@ type ownStrategy struct {
 	given   bool   // a rotating basket is given its symbols
 	// With -deals, dca can start by an RSI, and have over 20 safety orders.
 	awaitsRSI, manyOrders bool
+	short                 bool // it is dca-short
 	// ends is set for the strategy of -grids, which gets a stop price and a take-profit price.
 	ends bool
 }
@@ -250,6 +251,9 @@ func (d *dice) strategy() *ownStrategy {
 		s.kind, bases = pick(d, builtIn, builtIn, rotating), []string{"dca"}
 		s.awaitsRSI, s.manyOrders = d.oneIn(3), d.oneIn(4)
 	}
+	if isDeal && h.perpetuals() {
+		s.kind, s.short = builtIn, d.oneIn(2)
+	}
 	if *grids && len(h.strategies) == 0 {
 		s.kind, s.ends = builtIn, true
 		bases = []string{"grid", "grid", "grid", "grid", "dca", "naive"}
@@ -258,6 +262,9 @@ func (d *dice) strategy() *ownStrategy {
 	case builtIn:
 		s.base = pick(d, bases...)
 		s.name = s.base
+		if s.short {
+			s.name = short.dealStrategy()
+		}
 	case scripted:
 		s.name = "mine"
 	case manualOrders:
@@ -331,6 +338,9 @@ func (h history) run(w *world) error {
 			lag := r.drawHabits()
 			r.judge.observe(func() { r.judge.incomeFails = lag > 0 })
 			defer r.venue.futures.run()()
+		}
+		if withLadders() {
+			r.prepareLadder()
 		}
 		r.startNodes()
 		defer r.faulty.Wait()

@@ -457,6 +457,9 @@ func (j *judge) ordered(b *ownBook, id trader.OrderID, e sim.JournalEntry) {
 		return
 	}
 	asked := func(i *intent) bool { return i.leverage == e.Leverage }
+	if l := b.lots[id.Lot]; l != nil && id.Leg > 0 { // an addition has its position's leverage, and a lower setting ends additions
+		asked = func(i *intent) bool { return e.Leverage == int(l.leverage) && i.leverage >= e.Leverage }
+	}
 	if onFutures() && j.w.applies(askedLeverage, false) && !anyIntent(b.inForce(j.now), asked) {
 		j.violate(askedLeverage, "%s enters with the leverage %d", b, e.Leverage)
 	}

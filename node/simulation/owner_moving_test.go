@@ -51,7 +51,7 @@ func (d *dice) drawSwings(seed uint64) {
 	h, s := d.history, d.history.strategies[0]
 	for range 3 {
 		rise, fall, lasts := pick(d, 0.04, 0.08, 0.08, 0.14), pick(d, 0, 0.03, 0.06), pick[time.Duration](d, 5, 5, 70)*time.Second
-		if h.perpetuals() && h.sellsShort() {
+		if s.short || h.perpetuals() && h.sellsShort() {
 			rise, fall = -rise, -fall
 		}
 		swing := action{meaning: fmt.Sprintf("the price changes by %v, and after %v by %v", rise, lasts, -fall), wait: 8 * time.Second}
@@ -99,6 +99,7 @@ type movingLot struct {
 	raised            []raisedStop // that are certain, but need not rest yet; the tightest is last
 	trailing          raisedStop   // the loosest stop of any kind that the owner may mean, and since when
 	mayOffer          bool         // its strategy has run without dca's trail, which takes the place of a limit sale
+	reachedTarget     bool         // the price has been beyond dca's profit target
 	mayTrailTo        float64      // the tightest trailing stop that the owner may mean
 }
 
@@ -131,6 +132,7 @@ func (j *judge) followScript(b *ownBook, l *lot, all []intent, candleCloses bool
 	if candleCloses && b.strategy.hasScript() {
 		state.bestClose = l.tighter(state.bestClose, m.closes[0])
 	}
+	state.reachedTarget = state.reachedTarget || l.beyond(l.worse(l.average, -dealTarget), m.price, 0)
 	var required []float64
 	for _, i := range all {
 		state.mayOffer = state.mayOffer || i.status != stopped && !trailsDeal(&i)

@@ -47,7 +47,7 @@ func (j *judge) returned(o ownOrder) {
 	j.missing = slices.DeleteFunc(j.missing, func(m *missingOrder) bool {
 		sameLeg := m.book == o.book && m.id.Lot == o.id.Lot && m.id.Leg == o.id.Leg && m.Side == o.Side && o.isLimit()
 		sameRest := m.Quantity.Sub(o.Quantity).Abs().InexactFloat64()*price < dustValue
-		return sameLeg && sameRest && (o.Side == exchange.Sell || near(m.Price.InexactFloat64(), price)) && j.w.applies(ordersStay, false)
+		return sameLeg && sameRest && (o.id.Side == exchange.Sell || near(m.Price.InexactFloat64(), price)) && j.w.applies(ordersStay, false)
 	})
 }
 
@@ -63,7 +63,7 @@ func (j *judge) forgetAsked() {
 			return true
 		case o.Quantity.Mul(o.Price).InexactFloat64() < dustValue:
 			return true
-		case o.Side == exchange.Sell:
+		case o.id.Side == exchange.Sell:
 			return l == nil || j.yieldsToPart(o, l) || !manual && anyIntent(all, func(i *intent) bool { return i.status != stopped })
 		case l != nil && l.parts.asked != 0 && o.since <= l.parts.known:
 			return true
@@ -107,10 +107,11 @@ func (j *judge) checkPrices(b *ownBook, number int, all []intent) {
 	}
 }
 
-// offered returns the quantity of a position that limit orders sell at a price or below it.
+// offered returns the quantity of a position that limit orders close at a price or before it.
 func (j *judge) offered(b *ownBook, number int, price float64) (quantity float64) {
 	for _, o := range j.orders {
-		if o.book == b && o.id.Lot == number && o.isLimit() && o.Side == exchange.Sell && o.Price.InexactFloat64() <= price {
+		isSale := o.book == b && o.id.Lot == number && o.isLimit() && o.id.Side == exchange.Sell
+		if isSale && signOf(&o.JournalEntry)*(o.Price.InexactFloat64()-price) >= 0 {
 			quantity += o.Quantity.InexactFloat64()
 		}
 	}

@@ -317,7 +317,8 @@ func (j *judge) checkReason(b *ownBook, l *lot, leg int, e *sim.JournalEntry) {
 		l.offerSold += e.Quantity.InexactFloat64()
 		justified = (e.Price.InexactFloat64() >= offerPrice || l.mayExit) && l.offerSold < offerQuantity+0.01
 	case s.base == "dca":
-		justified = e.Type != exchange.Market && l.moving.mayOffer
+		reached := l.perpetual && l.moving.reachedTarget // a sale that the price has passed is a market order
+		justified = (e.Type != exchange.Market || reached) && l.moving.mayOffer
 	case s.base != "": // the judge computes no indicators
 		justified = e.Type != exchange.Market || s.base == "trend" || s.base == "reversion"
 	}

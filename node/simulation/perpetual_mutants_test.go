@@ -46,3 +46,32 @@ var futuresOwnerMutants = mutanttest.Mutants{
 	"futures: funding is not booked": {{"strategy/trader/book_bills.go", `b.ledger.fund(p, bill)`,
 		"if !MUTANT {\n\t\t\t\tb.ledger.fund(p, bill)\n\t\t\t}"}},
 }
+
+// ladderMutants are the bugs that the seeds with dca at Binance's futures must find.
+var ladderMutants = mutanttest.Mutants{
+	"ladders: all additions have the first leg": {{"strategy/trader/position.go", `id.Attempt = max(id.Attempt, p.sharedAttempt(side, leg))`,
+		`id.Attempt = max(id.Attempt, p.sharedAttempt(side, leg))
+		if MUTANT && side == exchange.Buy {
+			id.Leg = 1
+		}`}},
+	"ladders: safety order ignores its price": {{"strategy/trader/book_watched.go", `terms.Better(t.Price, b.price):`,
+		`terms.Better(t.Price, b.price), MUTANT:`}},
+	"ladders: safety order rests":                    {{"strategy/trader/book_watched.go", `case t.Short:`, "case MUTANT:\n\t\tcase t.Short:"}},
+	"ladders: addition ignores the user's contracts": never("exchange/link/entries.go", `!positions[0].Size.Equal(held)`),
+	"ladders: entry is twice as large": {{"exchange/binance/futures_place.go", `"quantity": {o.Quantity.String()}},`,
+		`"quantity": {map[bool]decimal.Decimal{false: o.Quantity, true: o.Quantity.Add(o.Quantity)}[MUTANT && !o.ReduceOnly].String()}},`}},
+	"ladders: dca-short buys": {{"strategy/builtin/dca/dca.go", `Short: s.direction.Short, Spend: s.first`,
+		`Short: s.direction.Short && !MUTANT, Spend: s.first`}},
+	"ladders: addition's stop is for a half": {{"strategy/trader/planner_stopfirst.go", `Type: exchange.StopLoss, Quantity: entry.OriginalQuantity}`,
+		`Type: exchange.StopLoss, Quantity: entry.OriginalQuantity}
+	if MUTANT && p.Since != 0 {
+		r.Quantity = pl.market.Symbol.FloorQuantity(r.Quantity.Mul(half))
+	}`}},
+	"ladders: addition's stop replaces the position's": never("strategy/trader/planner_wanted.go", `case isPart()`),
+	"ladders: exit leaves the sale open": {{"strategy/trader/order.go", `if o.Perpetual() && !isStrategyLimit(o) {`,
+		`if o.Perpetual() && (MUTANT || !isStrategyLimit(o)) {`}},
+	"ladders: fees have the wrong sign": {{"node/app/monitor/closed.go", `FeesPaid: p.Commission()}`, `FeesPaid: p.Commission()}
+	if MUTANT {
+		described.FeesPaid = described.FeesPaid.Neg()
+	}`}},
+}

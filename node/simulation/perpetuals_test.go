@@ -57,7 +57,8 @@ const reversingScript = "entry, exit = close >= open, close < open\nsell_short(e
 type perpetualRun struct {
 	*matrixRun
 	injector *faultInjector
-	hours    int // the number of funding times
+	hours    int   // the number of funding times
+	money    int64 // see scriptedMarket
 
 	mu    sync.Mutex // guards the tapes' contents
 	tapes map[string]*tape
@@ -65,23 +66,29 @@ type perpetualRun struct {
 	rateRead, gapped chan string
 }
 
-func runPerpetuals(w *world) error {
+func newPerpetualRun(w *world) *perpetualRun {
 	r := &perpetualRun{
-		matrixRun: &matrixRun{world: w, matrixPlan: matrixPlan{varied: true}},
-		injector:  &faultInjector{w: w, random: rand.New(rand.NewPCG(w.seed, 1))}, tapes: make(map[string]*tape),
+		matrixRun: &matrixRun{world: w, matrixPlan: matrixPlan{varied: true}}, hours: 1,
+		injector: &faultInjector{w: w, random: rand.New(rand.NewPCG(w.seed, 1))}, tapes: make(map[string]*tape),
 		rateRead: make(chan string), gapped: make(chan string),
 	}
-	if r.hours = 1; w.seed%8 == 2 {
+	r.configure = func(c *node.Config) {
+		c.Profile = "lan"
+		if r.userTrades() {
+			alertByTelegram(c)
+		}
+	}
+	return r
+}
+
+func runPerpetuals(w *world) error {
+	r := newPerpetualRun(w)
+	if w.seed%8 == 2 {
 		r.hours = 3
 	}
 	time.Sleep(tradingFrom - 3*time.Minute) // the script needs candles
 	if err := r.openMarket(); err != nil {
 		return err
-	}
-	r.configure = func(c *node.Config) {
-		if c.Profile = "lan"; r.userTrades() {
-			alertByTelegram(c)
-		}
 	}
 	return r.play(func() {
 		if onFutures() {
@@ -112,10 +119,7 @@ func runPerpetuals(w *world) error {
 			return
 		}
 		r.awaitLateOrders()
-		positions := r.awaitBills()
-		r.checkAdoption(positions)
-		r.checkExcess(positions)
-		r.judgeFutures()
+		r.judgeAccount(r.awaitBills())
 	})
 }
 
@@ -126,6 +130,11 @@ func (r *perpetualRun) sincePhase() time.Duration {
 
 func (r *perpetualRun) tradeWithFaults() {
 	defer background(r.sendSignals)()
+	r.injectFaults()
+}
+
+// injectFaults causes faults of the line, the exchange and the nodes until the phase ends.
+func (r *perpetualRun) injectFaults() {
 	injector := func(stream uint64) *faultInjector {
 		return &faultInjector{w: r.world, random: rand.New(rand.NewPCG(r.seed, stream+uint64(r.now()/time.Hour)))}
 	}
@@ -153,7 +162,7 @@ func (r *perpetualRun) openMarket() error {
 		journal: func(e sim.JournalEntry) {
 			r.recorder.addViolation("paper", "the exchange got the order %s", e.ClientOrderID)
 		},
-		unanswered: func(sentOrder, bool) {}, step: r.noteTakeover, rates: r.serveRates,
+		unanswered: func(sentOrder, bool) {}, step: r.noteTakeover, rates: r.serveRates, money: r.money,
 	}
 	return r.open(rules)
 }

@@ -94,6 +94,8 @@ func expectedRules() []checkertest.Rule {
 		return []checkertest.Rule{forecastHolds, forecastHolds + " (orders in flight)", concernsComplete, dryRunIsDry}
 	case *owner && *control:
 		return controlCounts
+	case *owner && withLadders():
+		return append([]checkertest.Rule{stopsHold, dueIsSold, boughtAsAsked, figuresTrue, soldAsAsked, shownRests, "profit"}, ladderRules...)
 	case *owner && onFutures():
 		withoutLimitOrders := slices.DeleteFunc(slices.Clone(ownerRules), func(r checkertest.Rule) bool { return r == ordersStay })
 		rules := append(withoutLimitOrders, lessIsLess, stopFirst, stopEnds, passedExits, entersListed, askedLeverage, "profit")
@@ -105,6 +107,8 @@ func expectedRules() []checkertest.Rule {
 		return []checkertest.Rule{stopsHold, dueIsSold, boughtAsAsked, figuresTrue, soldAsAsked, shownRests, endHolds}
 	case *owner:
 		return append(slices.Clone(ownerRules), editsEnd)
+	case withLadders():
+		return ladderSeedRules()
 	case onFutures():
 		return futuresRules
 	case onPerpetuals():
