@@ -80,8 +80,12 @@ func (v *review) startWarnings(s strategy.Settings, m strategy.Market) []string 
 		s.Basket = true
 	}
 	market := func() (strategy.Market, error) { return m, nil }
+	distance := v.distance
+	if m.Symbol.Perpetual() { // its entries are market orders
+		distance = decimal.Zero
+	}
 	warnings := slices.Concat(v.ineffective(&s, m), caution.NearStops(&s, m.Fee), caution.EarlyStops(&s, market),
-		caution.DistantOrders(&s, v.distance, market), caution.OutsideBand(&s, &m.Symbol, false))
+		caution.DistantOrders(&s, distance, market), caution.OutsideBand(&s, &m.Symbol, false))
 	if warning := s.LeverageWarning(&m.Symbol, m.Price); warning != "" {
 		warnings = append(warnings, warning)
 	}

@@ -64,6 +64,8 @@ type Basket struct {
 	Others []BasketCandidate `json:"others"`
 	// What may not work as expected. Only the answer to a change has it.
 	Warnings []string `json:"warnings,omitempty"`
+	// What dca risks in each perpetual. Only the answer to a start has it, or to a change of that risk.
+	Risks []DealRisk `json:"risks,omitempty"`
 
 	// What the basket can spend: budget and added, plus sales, minus purchases. Only a basket with weights has this field and
 	// those that follow.

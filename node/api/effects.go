@@ -22,6 +22,8 @@ type DryRun struct {
 	Effects Effects `json:"effects"`
 	// What may not work as expected later, such as a stop that is nearer than the fees. It does not repeat the effects.
 	Warnings []string `json:"warnings,omitempty"`
+	// What dca would risk in each perpetual, if the change starts it or changes that risk.
+	Risks []DealRisk `json:"risks,omitempty"`
 	// By symbol, why it would not be changed.
 	Failed map[string]string `json:"failed,omitempty"`
 }

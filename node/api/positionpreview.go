@@ -27,7 +27,7 @@ type PositionPreview struct {
 	Stop decimal.Decimal `json:"stop,omitzero"`
 	// Price of the take-profit, or of a built-in strategy's sale. An own_target beyond it has no effect. Missing if there is none.
 	Target decimal.Decimal `json:"target,omitzero"`
-	// The filled and the open buy orders. Only dca has them.
+	// The filled and the open buy orders, or in a perpetual the filled and the watched entries. Only dca and dca-short have them.
 	Purchases []dca.Purchase `json:"purchases,omitempty"`
 	// What the amount in add would do. Missing without one.
 	Added *AddedFunds `json:"added,omitempty"`
@@ -40,7 +40,7 @@ type AddedFunds struct {
 	Budget decimal.Decimal `json:"budget"`
 	// The new safety order, with the state of the position after its fill.
 	Order dca.Purchase `json:"order"`
-	// Whether the market is at or below its limit price. It then fills at once, and order has the market's price.
+	// Whether the market has reached its price. It then fills at once, and order has the market's price.
 	AtOnce bool `json:"at_once,omitempty"`
 }
 

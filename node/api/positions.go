@@ -51,6 +51,8 @@ type Position struct {
 	// Why a node watches the take-profit, which then works only while one runs. Missing if orders at the exchange sell everything at
 	// that price or below it, or if protection is missing.
 	TargetWatched string `json:"target_watched,omitempty"`
+	// The safety orders that lie ahead in a perpetual, the nearest first. Missing like protection.
+	WatchedOrders []WatchedOrder `json:"watched_orders,omitempty"`
 	// One text for each order that the exchange does not have but may still accept, with what to do. Missing in the answers to
 	// requests that change the position.
 	Unanswered []string `json:"unanswered,omitempty"`

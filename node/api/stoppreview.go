@@ -8,7 +8,8 @@ import (
 	"hedgehog/strategy/builtin/dca"
 )
 
-// StopPreviewRequest asks what the stops of a built-in strategy would lose in a spot symbol: POST /previews/stop.
+// StopPreviewRequest asks what the stops of a built-in strategy would lose: POST /previews/stop. In a perpetual, the strategy
+// must be dca or dca-short.
 type StopPreviewRequest struct {
 	Symbol string `json:"symbol" value:"symbol"`
 	// The fields of a Book that differ from the defaults, such as {"strategy":"dca","budget":"500","stop_loss":"5%"}.
@@ -26,6 +27,8 @@ type StopPreview struct {
 	Purchases []dca.Purchase `json:"purchases,omitempty"`
 	// The levels and the first purchase of a grid. Missing for other strategies.
 	Grid *GridPreview `json:"grid,omitempty"`
+	// The orders of dca or dca-short in a perpetual, and their outcome. invested is the margin then, and purchases is missing.
+	Risk *DealRisk `json:"risk,omitempty"`
 }
 
 // PreviewStop returns what a strategy's stops would lose.

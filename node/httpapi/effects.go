@@ -63,17 +63,18 @@ func dryRunOf(result any, effects *api.Effects) api.DryRun {
 	var symbols []api.Settings
 	switch r := result.(type) {
 	case api.Settings:
-		dry.Warnings = r.Warnings
+		dry.Warnings, dry.Risks = r.Warnings, r.Risks
 	case api.Account:
 		dry.Warnings = r.Warnings
 	case api.Basket:
-		dry.Warnings = r.Warnings
+		dry.Warnings, dry.Risks = r.Warnings, r.Risks
 	case api.ChangedSymbols:
 		symbols, dry.Failed = r.Settings, r.Failed
 	case api.StartedSymbols:
 		symbols, dry.Failed = r.Settings, r.Failed
 	}
 	for i := range symbols {
+		dry.Risks = append(dry.Risks, symbols[i].Risks...)
 		for _, warning := range symbols[i].Warnings {
 			if !slices.Contains(dry.Warnings, warning) {
 				dry.Warnings = append(dry.Warnings, warning)

@@ -129,7 +129,8 @@ func startCommand() *cli.Command {
 			}
 			defer command.NameRealMoney(c, node)
 			command.Warn(c, b.OtherWarnings(b.Warnings)...)
-			if b.Cash == nil && command.LacksStop(c.Context, node, b.Book) {
+			hasMarginStop := len(b.Risks) > 0
+			if b.Cash == nil && !hasMarginStop && command.LacksStop(c.Context, node, b.Book) {
 				command.Warn(c, command.NoStopWarning(b.Name, command.FormatBudget(b.Budget)+" "+b.Quote, false))
 			}
 			if err := awaitChoice(c, node, &b); err != nil {
@@ -139,6 +140,7 @@ func startCommand() *cli.Command {
 			return command.Print(c, b, func(w io.Writer) {
 				writeBasket(w, b, command.ParamsAt(c.Context, node), command.Zone(c))
 				writeOthers(w, b, false)
+				command.WriteRisks(w, b.Risks)
 				if b.Cash != nil {
 					fmt.Fprintf(w, "\nto see what it trades: hedgehog signal %s\n", b.Name)
 				}
@@ -182,7 +184,10 @@ func settingsCommand() *cli.Command {
 			}
 			defer command.NameRealMoney(c, node)
 			command.Warn(c, b.OtherWarnings(b.Warnings)...)
-			return command.Print(c, b, func(w io.Writer) { writeBasket(w, b, command.ParamsAt(c.Context, node), command.Zone(c)) })
+			return command.Print(c, b, func(w io.Writer) {
+				writeBasket(w, b, command.ParamsAt(c.Context, node), command.Zone(c))
+				command.WriteRisks(w, b.Risks)
+			})
 		},
 	}
 }

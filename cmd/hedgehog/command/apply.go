@@ -82,6 +82,7 @@ func printDryRun(c *cli.Context, dryRun func() (api.DryRun, error), notes []stri
 		if result.Effects.Empty() && len(result.Failed) == 0 {
 			_, _ = fmt.Fprintln(w, "no position or order would change now")
 		}
+		WriteRisks(w, result.Risks)
 		_, _ = fmt.Fprintln(w, ErrDryRun)
 	})
 	if err := errors.Join(err, api.JoinFailed(nil, result.Failed)); err != nil {
@@ -105,6 +106,7 @@ func confirmEffects(c *cli.Context, node *api.Client, dryRun func() (api.DryRun,
 		return nil, nil
 	}
 	PrintEffects(c, &result.Effects)
+	_ = Write(c.App.ErrWriter, false, nil, func(w io.Writer) { WriteRisks(w, result.Risks) }) // beside the question
 	Warn(c, result.Warnings...)
 	if !IsTerminal(os.Stdin) || !IsTerminal(c.App.ErrWriter) {
 		return nil, errors.New("nothing was changed: --confirm needs a terminal to ask; to make the change anyway, leave it out")

@@ -238,6 +238,7 @@ func FormatStage(p *strategy.Position) string {
 			return o.Intent() == side && o.Live() && (o.Type == exchange.Market || o.Status == exchange.PartiallyFilled)
 		})
 	}
+	isAddition := func(o strategy.Order) bool { return o.Opens() && o.Live() && p.Bought.GreaterThan(o.ExecutedQuantity) }
 	exit := strings.NewReplacer("stop_loss", "stop-loss", "_", " ").Replace(string(p.Exit))
 	if p.Exit == strategy.ExitManual {
 		exit = "hand"
@@ -265,6 +266,8 @@ func FormatStage(p *strategy.Position) string {
 		return "selling a part"
 	case p.Reduced():
 		return "reduced, buys no more"
+	case p.Perpetual() && buys && slices.ContainsFunc(p.Orders, isAddition):
+		return "adding"
 	case p.Perpetual() && buys:
 		return "opening"
 	case p.Perpetual() && fills(exchange.Sell):

@@ -198,6 +198,18 @@ func TestAFirstStrategyStartsFromItsForm(t *testing.T) {
 	runOnNewNode(t, "firststart.mjs", "BTCUSDT")
 }
 
+// TestADealShowsItsRiskInAPerpetual starts dca-short in a browser, and reads its position.
+func TestADealShowsItsRiskInAPerpetual(t *testing.T) {
+	if testing.Short() {
+		t.Skip("lasts about half a minute")
+	}
+	browsertest.Script(t.Context(), t, pageSources, "") // skips the test if the page cannot be tested
+	c := openRandomMarket(t, []string{"BTCUSDT.P", "BTCUSDT"})
+	c.exchange = "binance-futures+" + c.exchange
+	c.startCluster("n1")
+	c.runScript("dealstart.mjs", map[string]any{})
+}
+
 // TestAGridStartsFromItsForm starts a grid with a stop price in a browser, and reads its page.
 func TestAGridStartsFromItsForm(t *testing.T) {
 	if testing.Short() {

@@ -22,7 +22,10 @@ func OrdersCommand() *cli.Command {
 			"  hedgehog orders XRPUSDT --open",
 		Flags: command.ClientFlags(command.PageFlags(50, &cli.BoolFlag{Name: "open", Usage: "only orders that can still fill", DisableDefaultText: true})...),
 		Action: rows[exchange.Order]{
-			after:  warnOfUnanswered,
+			after: func(c *cli.Context, node *api.Client, symbol string) {
+				warnOfUnanswered(c, node, symbol)
+				noteWatched(c, node, symbol)
+			},
 			symbol: command.OptionalSymbol,
 			time:   func(o exchange.Order) exchange.Micros { return o.Time },
 			read: func(c *cli.Context, node *api.Client, symbol string, limit int, page api.Page) ([]exchange.Order, error) {
@@ -46,6 +49,20 @@ func warnOfUnanswered(c *cli.Context, node *api.Client, symbol string) {
 	for _, p := range positions {
 		if symbol == "" || p.Symbol == symbol {
 			command.Warn(c, p.Unanswered...)
+		}
+	}
+}
+
+// noteWatched names the safety orders of perpetuals, which a list of open orders lacks.
+func noteWatched(c *cli.Context, node *api.Client, symbol string) {
+	isSpot := symbol != "" && !exchange.IsPerpetual(symbol)
+	if !c.Bool("open") || isSpot {
+		return
+	}
+	positions, _ := node.Positions(c.Context, symbol, false) // it is only a note
+	for _, p := range positions {
+		if watched := command.FormatWatched(p); watched != "" {
+			_, _ = fmt.Fprintln(c.App.ErrWriter, "note: "+watched)
 		}
 	}
 }

@@ -191,6 +191,9 @@ func writePerpetuals(w io.Writer, open []*api.Position) {
 		if risk := p.AtRisk(); risk != "" {
 			text += "; " + risk
 		}
+		if watched := p.WatchedOrders; len(watched) > 0 {
+			text += fmt.Sprintf("; safety order %d at %s", watched[0].Number, watched[0].Price)
+		}
 		command.Row(w, "perpetual", text)
 	}
 }

@@ -180,7 +180,10 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 			command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone), cmp.Or(p.EntryName, "-"), cmp.Or(p.ExitName, "-"))
 	}
 	for _, p := range positions {
-		if p.TargetWatched != "" && !p.Perpetual() { // a perpetual's is always watched
+		if watched := command.FormatWatched(p); watched != "" {
+			command.Sentence(w, "%s", watched)
+		}
+		if p.TargetWatched != "" && !p.Perpetual() { // a perpetual's --take-profit is always watched
 			command.Sentence(w, "%s: only a node watches the take-profit: %s", command.PositionID(&p.Position), p.TargetWatched)
 		}
 		if p.TakeProfitWaits && p.End == 0 {

@@ -68,7 +68,10 @@ func settingsCommand() *cli.Command {
 					return err
 				}
 			}
-			return command.Print(c, list[0], func(w io.Writer) { writeSettings(w, list[0], c.String("book"), strategies, profits) })
+			return command.Print(c, list[0], func(w io.Writer) {
+				writeSettings(w, list[0], c.String("book"), strategies, profits)
+				command.WriteRisks(w, list[0].Risks)
+			})
 		},
 	}
 }

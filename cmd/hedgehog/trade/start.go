@@ -76,6 +76,7 @@ func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) er
 	warnOfNoStop(c, node, started)
 	err = command.Print(c, started.Settings, func(w io.Writer) {
 		writeStarted(w, before, started, command.ParamsAt(c.Context, node))
+		command.WriteRisks(w, command.RisksOf(started.Settings))
 		if request.DryRun {
 			fmt.Fprintln(w, "dry run, nothing changed")
 		} else if len(started.Storing) > 0 {

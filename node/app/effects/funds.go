@@ -31,7 +31,9 @@ func (c *comparison) sayFunds() {
 		c.say(plain, "average price %s → %s", level(was), level(is))
 	}
 	open := restingOrders(b.positions, entering)
-	if len(open) > 0 {
+	if len(c.watched) > 0 {
+		c.say(plain, "after the last of them, the average price is %s", level(c.watched[len(c.watched)-1].Average))
+	} else if len(open) > 0 {
 		c.say(plain, "once it has bought %s, the average price is %s", describeOrders(open), level(averagePrice(b.positions, open)))
 	} else if c.Buys.IsZero() && b.rehearsal != nil {
 		c.say(plain, "places no further safety order")

@@ -18,6 +18,7 @@ import (
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
+	"hedgehog/strategy/builtin/dca"
 	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/risk"
 	"hedgehog/strategy/trader"
@@ -120,6 +121,8 @@ type comparison struct {
 	book  *book
 	next  *strategy.Settings
 	parts []string
+
+	watched []dca.Purchase // after the change
 }
 
 // plain is the concern of a part that is no warning.
@@ -136,7 +139,7 @@ func (c *comparison) say(concern api.Concern, format string, args ...any) {
 func (b *book) compare(in input, stopped bool, now exchange.Micros) *comparison {
 	b.now = cmp.Or(b.now, now) // it has no time unless it was run
 	traded, was, is := b.traded(), b.before, b.holding(&in, b.now)
-	c := &comparison{book: b, next: &in.settings,
+	c := &comparison{book: b, next: &in.settings, watched: b.watched(&in, b.positions),
 		Effect: api.Effect{Symbol: b.Symbol, Book: b.Name, Price: b.price, Sells: traded.Closed, Buys: traded.Opened, Before: was, After: is}}
 	if traded.Closed.Sign() > 0 {
 		c.Exit, c.Profit = traded.Exit, &traded.Realized
@@ -155,11 +158,12 @@ func (b *book) compare(in input, stopped bool, now exchange.Micros) *comparison 
 	if keeps {
 		c.sayExits()
 		c.sayTrail()
+		c.sayWatched()
 		c.sayLoweredSales()
 		if was.Watched && !is.Watched {
 			c.say(api.Unwatched, "without the stream, the exits of its %s see a price only every few seconds", c.quantity(is.Held))
 			if builtin.TrailsProfit(c.next) {
-				c.say(api.Unwatched, "its trailing take-profit neither starts nor rises")
+				c.say(api.Unwatched, "its trailing take-profit neither starts nor %s", when(is.Held.IsNegative(), "falls", "rises"))
 			}
 		}
 	} else if !is.Held.IsZero() {
@@ -240,7 +244,8 @@ func (c *comparison) sayTrades() {
 		trades, concern = append(trades, when(perpetual, "closes ", "sells ")+c.amount(c.Sells, was)), api.Sells
 	}
 	if c.Buys.Sign() > 0 {
-		trades = append(trades, when(perpetual, "opens ", "buys ")+c.amount(c.Buys, is))
+		adds := perpetual && !was.IsZero() && c.Sells.IsZero()
+		trades = append(trades, when(adds, "adds ", when(perpetual, "opens ", "buys "))+c.amount(c.Buys, is))
 	}
 	if perpetual && !was.IsZero() && (is.Abs().GreaterThan(was.Abs()) || is.Sign()*was.Sign() < 0) {
 		concern = api.Enlarges

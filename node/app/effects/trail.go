@@ -18,7 +18,8 @@ func (c *comparison) sayTrail() {
 	switch {
 	case is.Equal(was):
 	case hasStarted && is.GreaterThan(was):
-		c.say(plain, "its stop stays, and its trail raises it only at a profit of %s%% or more", is.Shift(2))
+		c.say(plain, "its stop stays, and its trail %s it only at a profit of %s%% or more",
+			when(c.After.Held.IsNegative(), "lowers", "raises"), is.Shift(2))
 	default:
 		c.say(plain, "its trail starts at a profit of %s%% instead of %s%%", is.Shift(2), was.Shift(2))
 	}

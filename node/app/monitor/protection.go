@@ -23,6 +23,7 @@ import (
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
+	"hedgehog/strategy/builtin/dca"
 	"hedgehog/strategy/trader"
 )
 
@@ -216,6 +217,9 @@ func (m *protectionInputs) position(p *strategy.Position) *api.Position {
 		described.StopPrice, described.TargetPrice = p.Bracket(&book, &m.Rules, m.now)
 		described.TargetWatched = p.WatchedTarget(&book, &m.Rules, m.evidence.Trade.Value.Decimal(), m.now)
 		if p.Perpetual() {
+			for _, o := range dca.Watched(&m.Rules, &book, p) {
+				described.WatchedOrders = append(described.WatchedOrders, api.WatchedOrder{Number: o.Number, Price: o.Price})
+			}
 			described.ReplacedStop = exchange.RoundPrice(p.ReplacedStop(&book.Exits))
 			described.OpenMargin, described.LiquidationPrice = p.Margin().Add(p.OpenFunding()), p.Liquidation(&m.Rules)
 			if l := m.evidence.Liquidation; l != nil && l.Number == p.Number && p.Held.Sign() > 0 {
@@ -303,7 +307,22 @@ func (ps *Positions) ProtectAtEnd(ctx context.Context) error {
 		}
 		ps.log.Warn(message, "symbol", p.Symbol, "book", p.Book, "position", p.Number)
 	}
+	if last {
+		ps.warnOfWatchedOrders(context.WithoutCancel(ctx))
+	}
 	return context.Cause(ctx)
+}
+
+// warnOfWatchedOrders logs the positions whose safety orders wait for a node.
+func (ps *Positions) warnOfWatchedOrders(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	open, _, _ := ps.OpenPositions(ctx) // ProtectAtEnd has logged the error
+	for _, p := range open {
+		if len(p.WatchedOrders) > 0 {
+			ps.log.Warn("position gets no safety order while no node trades", "symbol", p.Symbol, "book", p.Book, "position", p.Number)
+		}
+	}
 }
 
 // leave calls Books.Leave until no stop order is unconfirmed. A trader may still have to start, or to query the order.

@@ -72,7 +72,8 @@ func Symbols(ctx context.Context, node Node, r api.StartRequest) (api.StartedSym
 		if ok {
 			started, err = apply(ctx, checker.CheckSymbols, plans, trading, result.Failed)
 			for i := range plans {
-				plans[i].present.Warnings = started[plans[i].present.Symbol].Warnings
+				present := &plans[i].present
+				present.Warnings, present.Risks = started[present.Symbol].Warnings, started[present.Symbol].Risks
 			}
 		}
 		started = preview(ctx, checker, plans, trading, result.Failed)

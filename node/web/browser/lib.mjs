@@ -122,7 +122,7 @@ export async function until(what, holds, patience = patient) {
 export async function agree(page, name) {
   const dialog = page.locator("dialog");
   await dialog.getByRole("button", { name, exact: true }).click();
-  const again = dialog.getByRole("button", { name: / (anyway|now|and buy|and sell)$/, disabled: false });
+  const again = dialog.getByRole("button", { name: / (anyway|now|and buy|and open|and sell)$/, disabled: false });
   await until("the dialog to close", async () => {
     if (await again.isVisible()) await again.click({ timeout: 2000 });
     return (await dialog.count()) === 0;

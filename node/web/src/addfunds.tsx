@@ -3,13 +3,14 @@
 import { useState } from "preact/hooks";
 import * as api from "./api";
 import type { AddedFunds, Position, Purchase } from "./api.gen";
-import { compare, sign, subtract } from "./decimal";
+import { sign, subtract } from "./decimal";
 import { budget, numberOf, textOf } from "./draft";
 import { fixed, money, sentence } from "./format";
 import { MoneyBadge } from "./frame/money";
 import { assets, decimalsOf, statuses } from "./prices";
 import { freeToInvest } from "./profit";
 import { availableText } from "./start/fields";
+import { stopsBefore } from "./start/plan";
 import { overview } from "./store";
 import { Button, DialogForm, Input, Loading, Notice, openDialog, type Send, useAnswer } from "./ui";
 import { positionName, reword } from "./wording";
@@ -31,7 +32,7 @@ export function AddFundsButton({ of: p, purchases }: { of: Position; purchases: 
       <Button class="fixed" disabled={why !== ""} onClick={() => openDialog(() => <AddFunds of={p} />)}>
         Add funds…
       </Button>
-      <small class="dim">{why || "Buys more with one further safety order."}</small>
+      <small class="dim">{why || `${p.leverage ? "Adds" : "Buys"} more with one further safety order.`}</small>
     </div>
   );
 }
@@ -69,7 +70,7 @@ function AddFunds({ of: p }: { of: Position }) {
       />
       <div class="stack" role="status">
         {busy && <Loading />}
-        {added && <Outcome symbol={p.symbol} amount={amount!} before={data!.purchases!.at(-1)!} added={added} />}
+        {added && <Outcome of={p} amount={amount!} before={data!.purchases!.at(-1)!} added={added} />}
       </div>
       <Notice title="Later deals keep the larger budget">
         They also keep the further safety order. To undo both, change the settings of {p.book} after this position has
@@ -80,11 +81,12 @@ function AddFunds({ of: p }: { of: Position }) {
 }
 
 /** What the order buys, and what that changes. before is the latest purchase. */
-function Outcome(p: { symbol: string; amount: string; before: Purchase; added: AddedFunds }) {
+function Outcome(p: { of: Position; amount: string; before: Purchase; added: AddedFunds }) {
   const { before, added } = p;
   const { order } = added;
-  const quote = assets(p.symbol)[1];
-  const price = (value: string) => fixed(Number(value), decimalsOf(p.symbol, order.target));
+  const { symbol, short, leverage } = p.of;
+  const quote = assets(symbol)[1];
+  const price = (value: string) => fixed(Number(value), decimalsOf(symbol, order.target));
   const pair = (name: string, was: string, is: string) => (
     <>
       <dt>{name}</dt>
@@ -93,20 +95,29 @@ function Outcome(p: { symbol: string; amount: string; before: Purchase; added: A
       </dd>
     </>
   );
-  const stopsFirst = !added.at_once && before.stop !== undefined && compare(before.stop, order.price) >= 0;
+  const stopsFirst = !added.at_once && stopsBefore(before.stop, order.price, short);
   const spendsLess = Number(order.amount) < 0.9 * Number(p.amount);
   return (
     <>
       <p>
-        Safety order {order.number} buys for {money(order.amount, quote)} {quote}{" "}
-        {added.at_once ? `at once, at about ${price(order.price)}` : `when the price falls to ${price(order.price)}`}.
-        {spendsLess && " The rest of the amount is for later deals."}
+        Safety order {order.number} {leverage ? "adds a margin of" : "buys for"} {money(order.amount, quote)} {quote}{" "}
+        {added.at_once
+          ? `at once, at about ${price(order.price)}`
+          : `when the price ${short ? "rises" : "falls"} to ${price(order.price)}`}
+        .{spendsLess && " The rest of the amount is for later deals."}
       </p>
-      {stopsFirst && <Notice tone="warn">The stop at {price(before.stop!)} sells before this order can buy.</Notice>}
+      {stopsFirst && (
+        <Notice tone="warn">
+          The stop at {price(before.stop!)} {leverage ? "comes before this order" : "sells before this order can buy"}.
+        </Notice>
+      )}
       <dl class="pairs">
         {pair("Average price", price(before.average), price(order.average))}
         {pair("Take-profit", price(before.target), price(order.target))}
         {before.stop && order.stop && pair("Stop", price(before.stop), price(order.stop))}
+        {before.liquidation &&
+          order.liquidation &&
+          pair("Liquidation price", price(before.liquidation), price(order.liquidation))}
         {pair(`Budget, ${quote}`, money(subtract(added.budget, p.amount), quote), money(added.budget, quote))}
       </dl>
     </>

@@ -7,12 +7,14 @@ import { BasketDialog } from "./basketdialog";
 import { countFault, namesOf, needsStart, type Rule, ruleChange, ruleOf, symbolsOf } from "./basketdraft";
 import { changesOf, type Draft, draftOf, draftOver, faultsOf, fittingBudget, sameStrategy, settingsOf } from "./draft";
 import { assetsOf, isPerpetual } from "./format";
+import { isDCA } from "./ownparams";
 import { hasWeights, kindOf } from "./portfolio/draft";
 import { PortfolioForm } from "./portfolio/form";
 import { useScriptExits } from "./start/exits";
 import { BookFields, Loaded } from "./start/fields";
 import { Replaced } from "./start/open";
 import { BasketOutlook, type Period } from "./start/outlook";
+import { PlannedPurchases, usePlan } from "./start/purchases";
 import { overview } from "./store";
 import { confirm, Input, Notice, openDialog } from "./ui";
 
@@ -121,6 +123,9 @@ function BasketForm({
   const field = (key: keyof Rule) => ({ value: rule[key], set: (text: string) => setRule({ ...rule, [key]: text }) });
   const valid = faultsOf(strategy, draft).length === 0 && !symbolsFault && !countFault(rule.hold);
   const quote = rule.quote.trim().toUpperCase();
+  const [sample = ""] = symbolsOf(rule.symbols, quote);
+  const plans = isPerpetual(sample) && isDCA(draft.strategy);
+  const plan = usePlan(sample, draft, valid && plans, Number(rule.hold));
   const members = (
     <>
       <h3>Which symbols</h3>
@@ -158,6 +163,7 @@ function BasketForm({
       {!given && (
         <Input label="Exclude" help="Assets or symbols that it never buys, such as WBTC, PAXG." {...field("without")} />
       )}
+      {plans && <PlannedPurchases symbol={sample} plan={plan} />}
       {tested?.unsaved && <Notice>This also saves the draft as a new version.</Notice>}
       {basket && !start && !given && needsStart(basket, change) && (
         <Notice>Saving also selects the symbols again.</Notice>
@@ -203,7 +209,8 @@ function BasketForm({
         </Replaced>
       )}
       <BookFields
-        strategies={strategies}
+        strategies={strategies.filter((s) => s === strategy || !s.only_perpetuals || isPerpetual(first))}
+        rejected={plan.rejected}
         draft={draft}
         declared={declared}
         set={setDraft}

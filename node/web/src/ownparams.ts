@@ -2,8 +2,14 @@
 
 type Params = Record<string, string>;
 
+/** Reports whether a strategy is dca's mirror image, which only sells short. */
+export const isShortDCA = (strategy: string) => strategy === "dca-short";
+
+/** Reports whether a strategy is dca, in either direction. */
+export const isDCA = (strategy: string) => strategy === "dca" || isShortDCA(strategy);
+
 /** Reports whether a strategy's take-profit is its parameter profit_target. */
-export const hasProfitTarget = (strategy: string) => strategy === "dca" || strategy === "naive";
+export const hasProfitTarget = (strategy: string) => isDCA(strategy) || strategy === "naive";
 
 /** The exits that compete with that take-profit. They are offered only if they are set already. */
 export const rivalExits = ["take_profit", "trailing_from"];
@@ -26,9 +32,11 @@ const dcaNames = new Map([
   ["rsi_minutes", "RSI timeframe"],
 ]);
 
+const shortNames = new Map([...dcaNames, ["first_scale", "first sale ratio"], ["rsi_below", "mirrored RSI below"]]);
+
 /** Returns the name that a setting has in a strategy, as within a sentence, if that is not its usual one. */
 export function nameIn(strategy: string, name: string): string | undefined {
-  if (strategy === "dca") return dcaNames.get(name);
+  if (isDCA(strategy)) return (isShortDCA(strategy) ? shortNames : dcaNames).get(name);
   return hasProfitTarget(strategy) ? targetNames.get(name) : undefined;
 }
 
@@ -43,10 +51,10 @@ export const usualValues = { trail: "0.002", rsi_below: "30" };
 export const isOn = (text = "0") => !/^0+(\.0*)?%?$/.test(text);
 
 /** Reports whether a strategy with these parameters has a trailing take-profit. */
-export const trails = (strategy: string, params: Params = {}) => strategy === "dca" && isOn(params.trail);
+export const trails = (strategy: string, params: Params = {}) => isDCA(strategy) && isOn(params.trail);
 
 /** Reports whether it is dca, and starts its positions by the RSI. */
-export const startsByRSI = (strategy: string, params: Params = {}) => strategy === "dca" && isOn(params.rsi_below);
+export const startsByRSI = (strategy: string, params: Params = {}) => isDCA(strategy) && isOn(params.rsi_below);
 
 /** Reports whether it is a grid with only one end of its range, as while that is typed. */
 export const hasHalfRange = ({ strategy, params }: { strategy: string; params: Params }) =>
@@ -54,12 +62,12 @@ export const hasHalfRange = ({ strategy, params }: { strategy: string; params: P
 
 /** Reports whether a parameter describes the RSI of dca, but does not switch it on. */
 export const describesRSI = (strategy: string, name: string) =>
-  strategy === "dca" && (name === "rsi_period" || name === "rsi_minutes");
+  isDCA(strategy) && (name === "rsi_period" || name === "rsi_minutes");
 
 /** Reports whether a parameter is one of the options of dca or grid, and is not in use. */
 export function isUnused(strategy: string, params: Params, name: string): boolean {
   if (strategy === "grid") return ["buy_above", "spacing", "trail_up"].includes(name) && !isOn(params[name]);
-  if (strategy !== "dca") return false;
+  if (!isDCA(strategy)) return false;
   if (name === "trail") return !trails(strategy, params);
   if (name === "first_scale") return Number(params.first_scale ?? 1) === 1;
   return name.startsWith("rsi_") && !startsByRSI(strategy, params);

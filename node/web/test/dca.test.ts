@@ -1,10 +1,12 @@
 import { expect, test } from "vitest";
 import { dca as strategy } from "../browser/dca.mjs";
-import type { Book } from "../src/api.gen";
+import type { Book, Order, Position } from "../src/api.gen";
 import { changesOf, draftOf, faultsOf, settingsOf, withParams } from "../src/draft";
 import { timeframeOf } from "../src/ownparams";
 import { amountsOf, withAmounts } from "../src/start/amounts";
-import { resumption } from "../src/start/plan";
+import { canTrade, proposed, resumption } from "../src/start/plan";
+import { placeLabels } from "../src/symbol/layout";
+import { levels } from "../src/symbol/marks";
 import { settingsText } from "../src/symbol/words";
 
 const fresh = draftOf(strategy);
@@ -71,4 +73,29 @@ test("with an RSI, dca needs its candles, and waits for a signal after a stop", 
   const waiting = withParams(fresh, { rsi_below: "30", rsi_minutes: "5" });
   expect([fresh, waiting].map((d) => timeframeOf("dca", d.params))).toEqual([undefined, 5]);
   expect(resumption(waiting)).toContain("at the next signal");
+});
+
+test("dca-short is offered only for perpetuals, where neither direction is proposed", () => {
+  const long = { ...strategy, perpetuals: true };
+  const short = { ...long, name: "dca-short", only_perpetuals: true };
+  const all = [long, short, { ...long, name: "trend" }];
+  const offered = (symbol: string) => all.filter((s) => canTrade(s, symbol)).map((s) => s.name);
+  expect(offered("BTCUSDT")).toEqual(["dca", "trend"]);
+  expect(offered("BTCUSDT.P")).toEqual(["dca", "dca-short", "trend"]);
+  expect([proposed(all, []).name, proposed(all, [], true).name]).toEqual(["dca", "trend"]);
+});
+
+test("the chart of a short has its watched orders, and its resting exit once", () => {
+  const exit = { symbol: "BTCUSDT.P", side: "BUY", type: "LIMIT", status: "NEW", price: "99", time: 1 } as Order;
+  const watched_orders = [{ number: 1, price: "101" }];
+  const short = { short: true, held: "1", held_since: 1, stop_price: "116", target_price: "99", watched_orders };
+  const shown = levels([exit], [short as Position]).map((l) => `${l.kind} ${l.price} ×${l.count}`);
+  expect(shown).toEqual(["stop 116 ×1", "add 101 ×1", "cover 99 ×1"]);
+  const two = levels([], [{ ...short, watched_orders: [...watched_orders, { number: 2, price: "103" }] } as Position]);
+  const labels = placeLabels(
+    two.map((l) => ({ ...l, y: -5 })),
+    20,
+    300,
+  );
+  expect(labels.find((l) => l.kind === "add")).toMatchObject({ price: 101, count: 2 });
 });

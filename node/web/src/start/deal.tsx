@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { group } from "../decimal";
 import { type Draft, rangeOf, wantOf, withParams } from "../draft";
 import { sentence } from "../format";
-import { isOn, usualValues } from "../ownparams";
+import { isOn, isShortDCA, usualValues } from "../ownparams";
 import { Input, Select } from "../ui";
 import { type Amounts, amountsOf, positive, withAmounts } from "./amounts";
 import type { GroupProps } from "./fields";
@@ -18,6 +18,8 @@ export function Start({ draft, set, input, fields }: GroupProps) {
   const [typing, setTyping] = useState(false); // a 0 on the way to another number does not switch the RSI off
   const waits = isOn(draft.params.rsi_below);
   const byRSI = typing || waits;
+  const short = isShortDCA(draft.strategy);
+  const threshold = short ? `Starts above an RSI of ${100 - (positive(draft.params.rsi_below) || 0)}.` : "";
   const defaults = Object.fromEntries(fields.filter((f) => rsiParams.includes(f.name)).map((f) => [f.name, f.default]));
   const choose = (start: string) => {
     setTyping(false);
@@ -33,14 +35,14 @@ export function Start({ draft, set, input, fields }: GroupProps) {
         label="Start"
         value={byRSI ? "rsi" : "once"}
         set={choose}
-        help={byRSI ? "" : "Buys whenever it holds nothing."}
+        help={byRSI ? "" : `${short ? "Sells short" : "Buys"} whenever it holds nothing.`}
       >
         <option value="once">At once</option>
-        <option value="rsi">RSI below</option>
+        <option value="rsi">{short ? "High RSI" : "RSI below"}</option>
       </Select>
       {byRSI && (
         <>
-          {input("rsi_below", { help: waits ? "" : "With 0, it starts at once.", set: setLevel })}
+          {input("rsi_below", { help: waits ? threshold : "With 0, it starts at once.", set: setLevel })}
           {input("rsi_period", { help: "" })}
           {input("rsi_minutes", { help: "" })}
         </>
@@ -62,7 +64,9 @@ const complete = ({ first, safety }: Partial<Amounts>): Amounts => ({
 });
 
 /** The amounts follow the budget. Once the user types one, the budget follows them, until the user changes that. */
-export function Orders(p: GroupProps & { quote: string; slots: number; rejected: string | undefined }) {
+export function Orders(
+  p: GroupProps & { quote: string; perpetual: boolean; slots: number; rejected: string | undefined },
+) {
   const { draft, input, slots } = p;
   const [latest, setLatest] = useState<Typed | null>(null);
   const typed = latest && latest.budget === draft.common.budget && latest.slots === slots ? latest.amounts : null;
@@ -86,6 +90,7 @@ export function Orders(p: GroupProps & { quote: string; slots: number; rejected:
   );
   const sizing = (name: string, help: string) =>
     input(name, { help, ...(typed && { set: (text: string) => keep(typed, withParams(draft, { [name]: text })) }) });
+  const short = isShortDCA(draft.strategy);
   const ratio = p.fields.find((f) => f.name === "first_scale")!;
   const lacksSafety = typed && Number.isNaN(positive(amounts.safety));
   const outOfRange = !lacksSafety && wantOf(ratio, draft.params.first_scale!) !== "";
@@ -98,14 +103,15 @@ export function Orders(p: GroupProps & { quote: string; slots: number; rejected:
       <h3>
         Orders
         <small>
-          {slots > 1 && `of ${slots} positions `}add up to {whole}
+          {slots > 1 && `of ${slots} positions `}
+          {p.perpetual && "have margins that "}add up to {whole}
         </small>
       </h3>
       <div class="settings short">
-        {amount("first", "First purchase", "The base order.", fault)}
+        {amount("first", short ? "First sale" : "First purchase", "The base order.", fault)}
         {amount("safety", "Safety order size", "Of the first one.")}
         {sizing("safety_orders", "How many.")}
-        {input("deviation", { help: "The fall to the first one." })}
+        {input("deviation", { help: `The ${short ? "rise" : "fall"} to the first one.` })}
         {input("step_scale", { help: "Factor for distances." })}
         {sizing("volume_scale", "Factor for amounts.")}
       </div>

@@ -1,14 +1,15 @@
 // What a strategy's stop costs, and what follows it.
 
 import * as api from "../api";
-import type { BacktestChart, ScriptExits } from "../api.gen";
+import type { BacktestChart, DealRisk, ScriptExits } from "../api.gen";
 import { type Draft, numberOf, settingsOf } from "../draft";
-import { isPerpetual, percent, rough } from "../format";
-import { hasHalfRange, isOn, trails } from "../ownparams";
+import { count, isPerpetual, money, percent, rough } from "../format";
+import { hasHalfRange, isDCA, isOn, trails } from "../ownparams";
 import { Notice } from "../ui";
 import { useLoaded } from "../workbench/load";
 import { part } from "../workbench/words";
 import { isBuiltIn, resumption, stopOf } from "./plan";
+import { usePlan } from "./purchases";
 
 interface Props {
   symbol: string;
@@ -31,7 +32,13 @@ function setsStops({ result: { settings }, trades }: BacktestChart): boolean {
   return Number(settings.stop_loss) === 0 && Number(settings.trailing_stop) === 0 && trades.some((t) => t.stops);
 }
 
-/** The node finds the loss of a new built-in strategy on spot. Otherwise, and without its answer, all counts as invested. */
+/** Compares the loss at the stop with the usual win. */
+const winsOf = ({ win, wins_per_stop: wins = 0, quote }: DealRisk) =>
+  Number(win) > 0
+    ? `That is ${wins > 0 ? "as much as" : "less than"} ${count(wins || 1, "win")} of ${money(win, quote)} ${quote} without a safety order.`
+    : "A position without a safety order earns nothing after fees.";
+
+/** The node finds the loss of a new built-in strategy on spot, and of dca in a perpetual. Otherwise, and without its answer, all counts as invested. */
 export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slots, chart }: Props) {
   const [stop, typed] = [stopOf(draft, declared), numberOf(draft.common.budget ?? "")];
   const budget = Number(typed) > 0 ? typed : null;
@@ -43,6 +50,8 @@ export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slo
   const fall = useLoaded(asks ? JSON.stringify(request) : null, (signal) => api.previewStop(request, signal), {
     pause: 300,
   });
+  const isDeal = isPerpetual(symbol) && isDCA(draft.strategy);
+  const plan = usePlan(symbol, draft, isDeal && complete, slots);
   const amount = (n: number) =>
     `${rough(n >= 10 ? n.toFixed(0) : Number(n.toPrecision(3)).toFixed(8), quote)} ${quote}`;
   const ofAll = (move: number, leverage = 1) =>
@@ -54,6 +63,17 @@ export function Loss({ draft, valid, declared, source, fresh, symbol, quote, slo
       {resumption(draft)} {ends && "Only the stop price ends the strategy."}
     </span>
   );
+  if (isDeal) {
+    const risk = complete && !plan.error ? plan.data?.risk : undefined;
+    const unknown = budget === null ? title("stop", 0) : "One stop can cost half of the margin";
+    return (
+      <Notice icon="shield" tone="warn" title={risk ? title("stop", Number(risk.loss)) : unknown}>
+        {risk && `${winsOf(risk)} A gap can liquidate the whole margin of ${amount(Number(risk.margin))}. `}
+        {risk?.needs_node ?? "Safety orders need a running node."}
+        {afterwards}
+      </Notice>
+    );
+  }
   if (isPerpetual(symbol)) {
     const leverage = Number(draft.common.leverage);
     const own = stop !== null && Number(stop) <= 0.5 / leverage;

@@ -13,8 +13,8 @@ import type {
 } from "../api.gen";
 import { compare, sign } from "../decimal";
 import { type Draft, numberOf } from "../draft";
-import { dayUS } from "../format";
-import { startsByRSI } from "../ownparams";
+import { dayUS, isPerpetual } from "../format";
+import { hasProfitTarget, isDCA, isShortDCA, startsByRSI } from "../ownparams";
 
 /** Reports whether b is the book for manual orders. */
 export const byHand = (b: Pick<Book, "strategy">): boolean => b.strategy === "manual";
@@ -36,10 +36,14 @@ export function strategyOf(book: Book, all: Strategy[]): Strategy {
   );
 }
 
-/** Returns a strategy that a symbol with these books does not have yet, if there is one. */
-export function proposed(all: Strategy[], books: Book[]): Strategy {
+/** Reports whether a strategy suits the kind of a symbol. */
+export const canTrade = (s: Strategy, symbol: string): boolean =>
+  Boolean(isPerpetual(symbol) ? s.perpetuals : !s.only_perpetuals);
+
+/** Returns a strategy that a symbol with these books does not have yet, if there is one. With leverage, dca must be the user's choice. */
+export function proposed(all: Strategy[], books: Book[], perpetual = false): Strategy {
   const unused = all.filter((s) => !books.some((b) => b.book === s.name));
-  return unused.find((s) => s.name === "dca") ?? unused[0] ?? all[0]!;
+  return unused.find((s) => (perpetual ? !isDCA(s.name) : s.name === "dca")) ?? unused[0] ?? all[0]!;
 }
 
 /** Returns a name, with a number if a book has it already: grid-2. */
@@ -74,20 +78,24 @@ export function resumption(d: Draft): string {
   const typed = d.common.pause?.trim() ?? "";
   const isLength = /^[\d.]+[smhd]/.test(typed) && /[1-9]/.test(typed);
   const pause = isLength ? `${typed.replace(/^(\d+)m$/, "$1 min")} after a stop` : "after a stop";
-  const buysAtOnce = ["dca", "naive"].includes(d.strategy) && !startsByRSI(d.strategy, d.params);
+  const buysAtOnce = hasProfitTarget(d.strategy) && !startsByRSI(d.strategy, d.params);
   const when = buysAtOnce
     ? pause
     : d.strategy === "grid"
       ? `${pause}, at the levels below the price`
       : `at the next signal, at the earliest ${pause}`;
-  return `Buying resumes ${when}, so the loss can repeat.`;
+  return `${isShortDCA(d.strategy) ? "Shorting" : "Buying"} resumes ${when}, so the loss can repeat.`;
 }
 
-/** Returns the index of the last purchase that a falling price reaches before a stop sells. */
-export const lastBeforeStop = (rows: Purchase[]): number =>
+/** Reports whether a price that moves against a position reaches its stop before it has passed another price. */
+export const stopsBefore = (stop: string | undefined, price: string, short = false): boolean =>
+  stop !== undefined && compare(stop, price) * (short ? -1 : 1) >= 0;
+
+/** Returns the index of the last purchase that such a price reaches before a stop sells. */
+export const lastBeforeStop = (rows: Purchase[], short = false): number =>
   rows.findIndex((r, i) => {
     const next = rows[i + 1];
-    return !next || (!next.filled && compare(r.stop ?? "0", next.price) >= 0);
+    return !next || (!next.filled && stopsBefore(r.stop, next.price, short));
   });
 
 /** The number of days that the dialog's backtest covers at most. */

@@ -1,9 +1,9 @@
 // The table of dca's first purchase and safety orders.
 
 import * as api from "../api";
-import type { Purchase } from "../api.gen";
-import { type Draft, fittingBudget, settingsOf } from "../draft";
-import { change, fixed, money, sentence } from "../format";
+import type { Position, Purchase } from "../api.gen";
+import { type Draft, fittingBudget, numberOf, rejectionOf, settingsOf } from "../draft";
+import { change, fixed, isPerpetual, money, sentence } from "../format";
 import { assets, decimalsOf } from "../prices";
 import { overview } from "../store";
 import { Icon, Loading } from "../ui";
@@ -12,34 +12,74 @@ import { useLoaded } from "../workbench/load";
 import { lastBeforeStop } from "./plan";
 import "./start.css";
 
-/** The orders that a new position would have. valid says that the draft has no errors, although its budget can be empty. */
-export function PlannedPurchases({ symbol, draft, valid }: { symbol: string; draft: Draft; valid: boolean }) {
-  const fitting = fittingBudget(overview.value?.account.limits, assets(symbol)[1]);
-  const request = { symbol, trading: { ...settingsOf(draft), budget: draft.common.budget || fitting } };
-  const { data, error, busy } = useLoaded(
-    valid ? JSON.stringify(request) : null,
-    (signal) => api.previewStop(request, signal),
+/**
+ * Loads the orders that a new position would have, with one of some equal shares of the budget. asks says that the draft is of dca
+ * and has no errors, although its budget can be empty. rejected is set if the node refuses the leverage.
+ */
+export function usePlan(symbol: string, draft: Draft, asks: boolean, slots = 1) {
+  const whole = draft.common.budget || fittingBudget(overview.value?.account.limits, assets(symbol)[1]);
+  const budget = slots > 1 ? (Number(numberOf(whole)) / slots).toFixed(8) : whole;
+  const request = { symbol, trading: { ...settingsOf(draft, symbol), budget } };
+  const {
+    data,
+    error: refusal,
+    busy,
+  } = useLoaded(
+    asks ? JSON.stringify(request) : null,
+    async (signal) => ({ symbol, ...(await api.previewStop(request, signal)) }),
     { pause: 300 },
   );
+  const error = isPerpetual(symbol) ? refusal.replace(/(step|volume|safety)_/g, "$1 ") : refusal;
+  const rejection = rejectionOf(draft, error);
+  const start = slots > 1 ? `in ${symbol}, from the present price` : "from the present price";
+  return {
+    data: data?.symbol === symbol ? data : null,
+    error,
+    busy,
+    old: busy || !asks,
+    rejected: rejection?.name === "leverage" ? rejection : null,
+    note: draft.common.budget ? start : `for a budget of ${whole}`,
+  };
+}
+
+export function PlannedPurchases({ symbol, plan }: { symbol: string; plan: ReturnType<typeof usePlan> }) {
+  const { data, error } = plan;
   if (error) return <small class="warn">{sentence(reword(error))}</small>;
-  if (!data?.purchases) return busy ? <Loading /> : null;
-  const note = draft.common.budget ? "from the present price" : `for a budget of ${fitting}`;
-  return <Purchases symbol={symbol} rows={data.purchases} note={note} old={busy || !valid} />;
+  const rows = data?.risk?.orders ?? data?.purchases;
+  if (!rows) return plan.busy ? <Loading /> : null;
+  return <Purchases symbol={symbol} short={data?.risk?.short} rows={rows} note={plan.note} old={plan.old} />;
 }
 
 /** The orders of a position. */
-export function PlacedPurchases({ symbol, rows }: { symbol: string; rows: Purchase[] }) {
+export function PlacedPurchases({ of: p, rows }: { of: Position; rows: Purchase[] }) {
   const safety = rows.slice(1);
-  const note = `${safety.filter((r) => r.filled).length} of ${safety.length} filled`;
-  return safety.length > 0 ? <Purchases symbol={symbol} rows={rows} note={note} old={false} /> : null;
+  const filled = safety.filter((r) => r.filled).length;
+  const watched = p.leverage && filled < safety.length ? "; the others need a running node" : "";
+  const note = `${filled} of ${safety.length} filled${watched}`;
+  return safety.length > 0 ? <Purchases symbol={p.symbol} short={p.short} rows={rows} note={note} old={false} /> : null;
 }
 
-function Purchases({ symbol, rows, note, old }: { symbol: string; rows: Purchase[]; note: string; old: boolean }) {
+interface Props {
+  symbol: string;
+  short: boolean | undefined;
+  rows: Purchase[];
+  note: string;
+  old: boolean;
+}
+
+function Purchases({ symbol, short, rows, note, old }: Props) {
   const quote = assets(symbol)[1];
+  const perpetual = isPerpetual(symbol);
   const price = (value: string) => fixed(Number(value), decimalsOf(symbol, rows.at(-1)!.target));
-  const last = lastBeforeStop(rows);
-  const stop = rows[last]!.stop;
+  const last = lastBeforeStop(rows, short);
+  const { stop, liquidation } = rows[last]!;
   const unreached = rows.slice(last + 1);
+  const [verb, beyond] = perpetual ? ["closes", "after"] : ["sells", "below"];
+  const heads = [
+    `${perpetual ? "Margin" : "Amount"}, ${quote}`,
+    "Average price",
+    `${short ? "Fall" : "Rise"} to take-profit`,
+  ];
   const line = (r: Purchase) => (
     <tr key={r.number} class={unreached.includes(r) ? "dim" : undefined}>
       <th scope="row">
@@ -62,7 +102,7 @@ function Purchases({ symbol, rows, note, old }: { symbol: string; rows: Purchase
       </caption>
       <thead>
         <tr class="dim">
-          {["Order", "Price", `Amount, ${quote}`, "Average price", "Rise to take-profit"].map((head) => (
+          {["Order", "Price", ...heads].map((head) => (
             <th key={head} scope="col">
               {head}
             </th>
@@ -75,10 +115,17 @@ function Purchases({ symbol, rows, note, old }: { symbol: string; rows: Purchase
           <tr class={unreached.length > 0 ? "warn" : "soft"}>
             <th scope="row">Stop</th>
             <td>{price(stop)}</td>
-            <td colSpan={3}>{unreached.length > 0 ? "sells before the orders below" : "below all orders"}</td>
+            <td colSpan={3}>{unreached.length > 0 ? `${verb} before the orders below` : `${beyond} all orders`}</td>
           </tr>
         )}
         {unreached.map(line)}
+        {liquidation && (
+          <tr class="soft">
+            <th scope="row">Liquidation</th>
+            <td>{price(liquidation)}</td>
+            <td colSpan={3}>if the price jumps past the stop</td>
+          </tr>
+        )}
       </tbody>
     </table>
   );

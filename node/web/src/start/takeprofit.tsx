@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { exits, shown, withParams } from "../draft";
-import { isOn, nameIn, rivalExits, usualValues } from "../ownparams";
+import { isOn, isShortDCA, nameIn, rivalExits, usualValues } from "../ownparams";
 import { Check, Notice } from "../ui";
 import { fieldName } from "../wording";
 import type { GroupProps } from "./fields";
@@ -13,6 +13,8 @@ export const takeProfitParams = ["profit_target", "trail"];
 export function TakeProfit({ draft, set, input }: GroupProps) {
   const [typing, setTyping] = useState(false); // a 0 on the way to 0.5 does not switch trailing off
   const trailing = typing || isOn(draft.params.trail);
+  const short = isShortDCA(draft.strategy);
+  const distanceHelp = short ? "Covers this far above the low." : "Sells this far below the high.";
   const setTrail = (trail: string, typed: boolean) => {
     setTyping(typed);
     set(withParams(draft, { trail }));
@@ -28,24 +30,24 @@ export function TakeProfit({ draft, set, input }: GroupProps) {
         {input("profit_target", {
           help: trailing
             ? "The trail starts at this profit, after fees."
-            : "Sells a position at this profit, after fees.",
+            : `${short ? "Covers" : "Sells"} a position at this profit, after fees.`,
         })}
         {trailing &&
           input("trail", {
-            help: isOn(draft.params.trail) ? "Sells this far below the high." : "With 0, it does not trail.",
+            help: isOn(draft.params.trail) ? distanceHelp : "With 0, it does not trail.",
             small: true,
             set: (text) => setTrail(text, true),
           })}
       </div>
       {"trail" in draft.params && (
         <Check checked={trailing} set={(on) => setTrail(on ? usualValues.trail : "0", false)}>
-          Trailing take-profit: follow a rising price
+          Trailing take-profit: follow a {short ? "falling" : "rising"} price
         </Check>
       )}
       {trailing && (
         <small class="dim">
-          The trail starts and rises only while a node runs. Its stop rests at the exchange. After a win, there is no
-          pause.
+          The trail starts and {short ? "falls" : "rises"} only while a node runs. Its stop rests at the exchange. After
+          a win, there is no pause.
         </small>
       )}
       {rivals.length > 0 && (

@@ -37,6 +37,7 @@ function withExits(p: Position, from: Position | undefined): Position {
     unrealized: from.held === p.held ? from.unrealized : undefined,
     last_price: from.last_price,
     position_value: from.position_value,
+    watched_orders: from.watched_orders,
     margin: from.margin,
     liquidation_price: from.liquidation_price,
     replaced_stop: from.replaced_stop,

@@ -46,6 +46,9 @@ function merge(all: Label[], reach: number): Label[] {
     else groups.push([l]);
   }
   return groups
-    .map((g) => ({ ...g.at(g[0]!.kind === "target" ? -1 : 0)!, count: g.reduce((n, l) => n + l.count, 0) }))
+    .map((g) => ({
+      ...g.at(g[0]!.kind === "target" || g[0]!.rising ? -1 : 0)!,
+      count: g.reduce((n, l) => n + l.count, 0),
+    }))
     .sort((a, b) => b.price - a.price);
 }

@@ -26,18 +26,20 @@ export function marks(orders: Order[], minutes: number): Mark[] {
     .sort((a, b) => a.time - b.time);
 }
 
-/** A price at which the bot buys, covers a short or sells with a profit, or stops a loss. */
+/** A price at which the bot buys, adds to a perpetual, covers a short or sells with a profit, or stops a loss. */
 export interface Level {
   price: number;
-  kind: "buy" | "cover" | "target" | "stop";
+  kind: "buy" | "add" | "cover" | "target" | "stop";
   /** The number of orders and positions with this price. */
   count: number;
   /** When the first of them began, in microseconds. */
   since: number;
+  /** Whether it is a safety order of a short, which a rising price reaches. */
+  rising?: boolean;
 }
 
 /**
- * Returns the levels of open orders and of the exits of positions, highest first. Of the stops, it has only the nearest, and
+ * Returns the levels of open and watched orders and of the exits of positions, highest first. Of the stops, it has only the nearest, and
  * those of positions to which the user has given prices.
  */
 export function levels(orders: Order[], positions: Position[]): Level[] {
@@ -48,8 +50,9 @@ export function levels(orders: Order[], positions: Position[]): Level[] {
       found.set(`${kind} ${price}`, { kind, price, count: before.count + 1, since: Math.min(since, before.since) });
   };
   for (const o of orders.filter((o) => resting(o.status))) {
-    const kind =
-      o.side === "BUY" && !isPerpetual(o.symbol) ? "buy" : o.type.startsWith("STOP_LOSS") ? "stop" : "target";
+    const buys = isPerpetual(o.symbol) ? "cover" : "buy"; // in a perpetual, only exits rest
+    const limit = o.side === "BUY" ? buys : "target";
+    const kind = limit !== "buy" && o.type.startsWith("STOP_LOSS") ? "stop" : limit;
     note(kind, Number(o.stop_price ?? 0) || Number(o.price), o.time);
   }
   const placed = new Set(found.keys());
@@ -59,6 +62,10 @@ export function levels(orders: Order[], positions: Position[]): Level[] {
       [p.short ? "cover" : "target", Number(p.target_price)],
     ] as const) {
       if (!placed.has(`${kind} ${price}`)) note(kind, price, p.held_since);
+    }
+    for (const o of p.watched_orders ?? []) {
+      const price = Number(o.price);
+      found.set(`add ${price}`, { kind: "add", price, count: 1, since: p.held_since, rising: Boolean(p.short) });
     }
   }
   const all = [...found.values()].sort((a, b) => b.price - a.price);

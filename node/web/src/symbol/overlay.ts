@@ -13,7 +13,7 @@ export interface Shown {
   minutes: number;
 }
 
-const names = { buy: "Buy", cover: "Cover", target: "Sell", stop: "Stop" };
+const names = { buy: "Buy", add: "Add", cover: "Cover", target: "Sell", stop: "Stop" };
 const labelHeight = 20;
 
 /** Returns the pixels that the labels need to the right of the last candle. */
@@ -22,7 +22,13 @@ export const labelRoom = (): number => (onPhone() ? 60 : 124);
 /** Adds the overlay to a series, in the colours of the current theme. It returns the function that sets what is shown. */
 export function addOverlay(chart: IChartApi, series: ISeriesApi<"Candlestick">): (shown: Shown) => void {
   let shown: Shown = { marks: [], levels: [], minutes: 1 };
-  const colours = { buy: token("accent"), cover: token("text-2"), target: token("text-2"), stop: token("warn") };
+  const colours = {
+    buy: token("accent"),
+    add: token("accent"),
+    cover: token("text-2"),
+    target: token("text-2"),
+    stop: token("warn"),
+  };
   const [text, panel, edge] = [token("text"), token("panel"), token("edge")];
   const x = (time: number) => chart.timeScale().timeToCoordinate(time as UTCTimestamp);
   const placed = () =>

@@ -171,7 +171,7 @@ function PositionDialog({ of: p }: { of: Position }) {
           {controlled && exits.fields}
           {controlled && exits.preceded && <SettingsLink of={p} />}
           {controlled && preview?.purchases && <AddFundsButton of={p} purchases={preview.purchases} />}
-          {preview?.purchases && <PlacedPurchases symbol={p.symbol} rows={preview.purchases} />}
+          {preview?.purchases && <PlacedPurchases of={p} rows={preview.purchases} />}
         </PositionOutcome>
       )}
       {part(p.short ? "Why it sold short" : "Why it bought", p.entry_decision, "No entry decision was recorded.")}
@@ -188,7 +188,7 @@ function TrailStart({ of: p, purchases }: { of: Position; purchases: Purchase[] 
   const latest = purchases.findLast((r) => r.filled);
   const running = book?.status === "on" || book?.status === "shutdown";
   if (!latest || !running || !trails(book.strategy, book.params)) return null;
-  const started = Number(p.stop_price) > Number(latest.average);
+  const started = (Number(p.stop_price) - Number(latest.average)) * (p.short ? -1 : 1) > 0;
   return (
     <p class="soft">
       {started

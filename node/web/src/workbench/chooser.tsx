@@ -2,15 +2,15 @@
 
 import { useState } from "preact/hooks";
 import type { Strategy } from "../api.gen";
-import { isPerpetual } from "../format";
 import { strategyPath } from "../route";
+import { canTrade } from "../start/plan";
 import { Badge, Button, Choice, DialogForm, Icon, Input, openDialog, Popover } from "../ui";
 import { booksOf, catalog, examples, nameFault, nameOf, scriptName, versionOf, versions } from "./catalog";
 import { drafts, writeDraft } from "./saved";
 import type { Trial } from "./trial";
 
 export function Chooser({ trial: t }: { trial: Trial }) {
-  const fits = (s: Strategy) => s.perpetuals || !isPerpetual(t.market.setup.symbol);
+  const fits = (s: Strategy) => canTrade(s, t.market.setup.symbol);
   const state = t.changed
     ? "Draft"
     : t.stored?.added_us

@@ -5,7 +5,7 @@ import { call, type Refusal } from "../api";
 import type { BacktestRequest, Search as Job, Param, SearchRequest } from "../api.gen";
 import { group } from "../decimal";
 import { type Draft, exits, type Field } from "../draft";
-import { describesRSI, hasProfitTarget, isOn, rivalExits, startsByRSI, usualValues } from "../ownparams";
+import { describesRSI, hasProfitTarget, isDCA, isOn, rivalExits, startsByRSI, usualValues } from "../ownparams";
 import { Button, Check, Empty, Input, Notice, Select } from "../ui";
 import { defaultRange, maxSteps, type Range, valuesOf } from "./searchplan";
 import { Outcome } from "./searchresult";
@@ -78,7 +78,7 @@ export function Search({ request, params, draft, apply }: Props) {
   };
   // The whole range of dca's trail or RSI has mostly values that nobody uses.
   const middle = (name: string) => {
-    const isOff = strategy === "dca" && name in usualValues && !isOn(present(name));
+    const isOff = isDCA(strategy) && name in usualValues && !isOn(present(name));
     return isOff ? usualValues[name as keyof typeof usualValues] : present(name);
   };
   const rows = fields.filter(hasEffect).map((field) => {

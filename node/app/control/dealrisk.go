@@ -1,0 +1,99 @@
+package control
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"hedgehog/node/api"
+	"hedgehog/node/app/previews"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+)
+
+// stopCost is the subject of the note for an unknown risk.
+const stopCost = "what one stop costs"
+
+// changedRisks returns the risk of each dca in a perpetual that a change has started, or whose risk it has changed.
+func (st *Settings) changedRisks(ctx context.Context, q *inquiry, before, after replicated.Settings) (risks []api.DealRisk) {
+	for _, b := range after.Books {
+		former, _ := before.Book(b.Book)
+		if !previews.HasDealRisk(after.Symbol, &b) || !changesRisk(&former, &b) {
+			continue
+		}
+		budget, err := st.db.Replicated.PresentBudget(ctx, after.Symbol, b)
+		if err != nil {
+			q.skip(stopCost, err)
+			continue
+		}
+		b.Budget = budget
+		risks = append(risks, dealRisks(q, &b, after.Symbol)...)
+	}
+	return risks
+}
+
+// basketRisks is changedRisks for the symbols of a basket.
+func basketRisks(q *inquiry, before, after *replicated.Basket) []api.DealRisk {
+	former, book := before.Book(), after.Book()
+	if !changesRisk(&former, &book) && slices.Equal(before.Symbols, after.Symbols) {
+		return nil
+	}
+	if len(q.symbols) == 0 { // a change of the exits has not read their fees
+		q.symbols = after.Symbols
+	}
+	return dealRisks(q, &book, after.Symbols...)
+}
+
+// changesRisk reports whether a change starts a book, or changes what its next position can win or lose.
+func changesRisk(before, after *strategy.Settings) bool {
+	if after.Status != before.Status {
+		return after.Status == strategy.On
+	}
+	sameStops := after.StopLoss.Equal(before.StopLoss) && after.TrailingStop.Equal(before.TrailingStop) &&
+		after.TrailingFrom.Equal(before.TrailingFrom)
+	return !sameStops || !after.TakeProfit.Equal(before.TakeProfit) || !changesOnlyExits(*before, *after)
+}
+
+// dealRisks returns the risk of a book in each symbol where it has one. It leaves a note for one that is unknown.
+func dealRisks(q *inquiry, book *strategy.Settings, symbols ...string) (risks []api.DealRisk) {
+	for _, symbol := range symbols {
+		if !previews.HasDealRisk(symbol, book) {
+			continue
+		}
+		risk, err := dealRisk(q, book, symbol)
+		q.skip(stopCost, err)
+		if err == nil {
+			risks = append(risks, risk)
+		}
+	}
+	return risks
+}
+
+func dealRisk(q *inquiry, book *strategy.Settings, symbol string) (api.DealRisk, error) {
+	market, err := q.market(symbol)
+	if err != nil {
+		return api.DealRisk{}, err
+	}
+	if market.Price.IsZero() {
+		return api.DealRisk{}, fmt.Errorf("%s has no price", symbol)
+	}
+	return previews.DealRisk(market, book)
+}
+
+// riskWarnings says what one stop costs in the worst of some risks, and warns if it comes before a safety order.
+func riskWarnings(subject string, risks ...api.DealRisk) []string {
+	if len(risks) == 0 {
+		return nil
+	}
+	worst := slices.MaxFunc(risks, func(a, b api.DealRisk) int { return a.Loss.Cmp(b.Loss) })
+	cost := worst.Cost()
+	if len(risks) > 1 {
+		cost += ". Several symbols can reach their stops together"
+	}
+	warnings := []string{cost}
+	if unreached := worst.Orders[worst.Reached+1:]; len(unreached) > 0 {
+		warnings = append(warnings, fmt.Sprintf("the stop closes a position before the price reaches safety order %d. "+
+			"Place the orders closer together, or accept a larger loss with a wider stop", unreached[0].Number))
+	}
+	return withSubject(subject, warnings)
+}
