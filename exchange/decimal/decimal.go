@@ -145,7 +145,7 @@ func (d Decimal) Sign() int { return d.n.sign() }
 func (d Decimal) IsZero() bool { return d.n.high|d.n.low == 0 }
 
 // IsPositive reports whether d is above 0.
-func (d Decimal) IsPositive() bool { return d.n.sign() > 0 }
+func (d Decimal) IsPositive() bool { return int64(d.n.high) >= 0 && d.n.high|d.n.low != 0 }
 
 // IsNegative reports whether d is below 0.
 func (d Decimal) IsNegative() bool { return d.n.negative() }
