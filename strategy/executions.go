@@ -21,7 +21,7 @@ func (p *Position) executions() (all []execution) {
 	for i := range p.Orders {
 		o := &p.Orders[i]
 		if quantity, value := o.Booked(); !quantity.IsZero() {
-			all = append(all, execution{order: o, time: p.executedAt(i), quantity: quantity, value: value})
+			all = append(all, execution{order: o, time: p.ExecutedAt(i), quantity: quantity, value: value})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b execution) int { return cmp.Compare(a.time, b.time) })
@@ -44,9 +44,9 @@ func (p *Position) executions() (all []execution) {
 	return all
 }
 
-// executedAt returns when the order at an index was executed, which is usually its last update. A partly filled limit sale is cancelled
+// ExecutedAt returns when the order at an index was executed, which is usually its last update. A partly filled limit sale is cancelled
 // after the next addition, but has filled before it.
-func (p *Position) executedAt(index int) exchange.Micros {
+func (p *Position) ExecutedAt(index int) exchange.Micros {
 	o := &p.Orders[index]
 	if o.Opens() || !o.Type.HasPrice() || o.Status == exchange.Filled {
 		return o.UpdateTime

@@ -130,8 +130,9 @@ func (h *perpetualHistory) addOrders(p *strategy.Position) {
 // executedOrders returns the orders of a position that the exchange has executed, with their booked amounts. A position records each
 // forced fill as an order, so these are merged by id.
 func executedOrders(p *strategy.Position) (executed []strategy.Order) {
-	for _, o := range p.Orders {
+	for at, o := range p.Orders {
 		o.ExecutedQuantity, o.QuoteQuantity = o.Booked()
+		o.UpdateTime = p.ExecutedAt(at)
 		o.Forced = p.ForcedBy(&o)
 		isCorrection := o.ID == 0 && o.Forced == ""
 		if isCorrection || o.ExecutedQuantity.IsZero() {

@@ -101,7 +101,24 @@ func TestCashFlowsOfPerpetuals(t *testing.T) {
 		fromHour      exchange.Micros
 		want, warning string
 	}{
-		"entries between exits":     {want: all},
+		"entries between exits": {want: all},
+		"a partly filled sale that is cancelled after the next entry": {
+			then: func(a *perpetualAccount) {
+				sale := &a.p.Orders[1]
+				sale.Type, sale.Status = exchange.Limit, exchange.Canceled
+				sale.UpdateTime = a.p.Orders[2].UpdateTime + exchange.Second
+			},
+			want: all,
+		},
+		"the same after a restore without fills": {
+			then: func(a *perpetualAccount) {
+				a.updates = nil
+				sale := &a.p.Orders[1]
+				sale.Type, sale.Status = exchange.Limit, exchange.Canceled
+				sale.UpdateTime = a.p.Orders[2].UpdateTime + exchange.Second
+			},
+			want: "0:-1 2:0.3 3:50 3:-0.45 3:-1.8 4:50 4:-1.1 5:-150 5:-1.3", warning: "some fills of XRPUSDT.P are not stored",
+		},
 		"entries before the period": {fromHour: 4, want: "4:50 4:-1.1 5:-150 5:-1.3"},
 		"restore without fills": {
 			then: func(a *perpetualAccount) { a.updates = nil },
