@@ -162,3 +162,27 @@ func TestExplanationNamesTheWatchedPrices(t *testing.T) {
 		}
 	}
 }
+
+func TestShortStartsAboveTheMirroredRSI(t *testing.T) {
+	for _, tt := range []struct {
+		latest      []float64
+		plan, terms string
+	}{
+		{[]float64{101, 102}, "0.0 buy short market for 500", "short entry true, RSI > 100 - rsi_below true"},
+		{[]float64{99, 98}, "", "short entry false, RSI > 100 - rsi_below false"},
+		{nil, "", "short entry false, RSI > 100 - rsi_below false"},
+	} {
+		s := strategytest.New(t, &dca.Short, perpetual("100"), "safety_orders=1", "rsi_below=30")
+		in := strategy.Input{Price: d("100"), Candles: []strategy.Candles{{Close: strategytest.Closes(100, 140, tt.latest...), Time: epoch}}}
+		plan := strategytest.Decide(t, s, in)
+		e := s.(strategy.Explainer).Explain(&in, plan)
+		var terms []string
+		for _, term := range e.Entry {
+			terms = append(terms, term.Text+" "+term.Value)
+		}
+		waits := e.Waiting == "short entry to become true"
+		if got := strategytest.Format(plan); got != tt.plan || strings.Join(terms, ", ") != tt.terms || waits != (got == "") {
+			t.Errorf("after %v: plan %q, explanation %+v", tt.latest, got, e)
+		}
+	}
+}
