@@ -120,7 +120,7 @@ func (p *Position) appendContractBookings(all []Booking) []Booking {
 		if o.Opens() {
 			b.Commission = prorate(entryFee, value, entryValue)
 		} else {
-			b.Commission, b.Realized = prorate(exitFee, value, exitValue), p.Realized(o).Add(p.entryAdvantage(o))
+			b.Commission, b.Realized = prorate(exitFee, value, exitValue), p.Realized(o)
 			quantity, value, notional = quantity.Neg(), value.Neg(), notional.Neg()
 		}
 		b.Held, b.Offset = p.Signed(quantity), exchange.Margin(notional, p.Leverage).Sub(p.Signed(notional))

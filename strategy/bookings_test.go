@@ -109,7 +109,11 @@ func TestBookingsOfAdditionsAfterSalesEqualTheExchanges(t *testing.T) {
 			quantity := strategy.Terms{Short: f.Side == exchange.Sell}.Signed(f.Quantity)
 			size, cash = size.Add(quantity), cash.Sub(quantity.Mul(f.Price))
 			realized = realized.Add(profits[i])
-			if p.Orders[i].Status == exchange.Canceled { // the time of its fill is not stored
+			o := &p.Orders[i]
+			if !o.Opens() && !near(p.Realized(o), profits[i]) {
+				t.Errorf("seed %d: order %d has realized %s, want %s", seed, i, p.Realized(o), profits[i])
+			}
+			if o.Status == exchange.Canceled { // the time of its fill is not stored
 				continue
 			}
 			var sum strategy.Amounts

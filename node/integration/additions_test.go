@@ -159,7 +159,8 @@ func TestDCAOnPerpetualsWaitsForTheLastNode(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		r.request("POST /symbols/start", `{"symbols":["ADA-USDT.P"],"trading":{"strategy":"dca-short","budget":"200"}}`, http.StatusOK)
 		r.request("PATCH /baskets/old", `{"trading":{"strategy":"dca"}}`, http.StatusOK)
-		answer := r.request("POST /baskets/top/start", `{"top":2,"hold":1,"trading":{"strategy":"dca-short","budget":"200"}}`, http.StatusBadRequest)
+		const top = `{"top":2,"hold":1,"trading":{"strategy":"dca-short","budget":"200"}}`
+		answer := r.request("POST /baskets/top/start", top, http.StatusBadRequest)
 		wantTexts(t, string(answer), "--top chooses spot symbols, and dca-short sells short")
 	})
 }

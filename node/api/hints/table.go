@@ -33,7 +33,7 @@ var All = []Hint{
 	// The commands of freqtrade's Telegram bot and REST client. Those without a Text exist on the command line.
 	{Typed: "forceexit, forcesell, fx", Text: "hedgehog position close", Chat: "/close sells one position, and /halt_sell sells all."},
 	{Typed: "forcebuy, forcelong, forceenter", Text: "hedgehog buy"},
-	{Typed: "forceshort", Text: "a script or a portfolio opens short positions; for a portfolio, use hedgehog signal"},
+	{Typed: "forceshort", Text: "a strategy such as dca-short, or a portfolio, opens short positions; for a portfolio, use hedgehog signal"},
 	{Typed: "stopentry, stopbuy, pause", Text: "hedgehog halt", Chat: "/halt stops buying, and /resume allows it again."},
 	{Typed: "unhalt, unpause", Text: "hedgehog resume", Chat: "/resume allows trading again."},
 	{Typed: "stats, performance, pnl, entries, exits, mix-tags", Text: "hedgehog profit", Chat: "/profit shows the profit of each strategy."},

@@ -249,7 +249,8 @@ func jumpyMarket(r *rand.Rand, minutes int) (trades []exchange.Trade, rates []ex
 			level += (r.Float64() - 0.5) * 0.45
 		}
 		price := exchange.Units(2e4*math.Exp(level)) * 1e6
-		trades = append(trades, exchange.Trade{ID: int64(i + 1), Time: epoch + exchange.Minutes(i) + 7*exchange.Second, Price: price, Quantity: 1e13})
+		at := epoch + exchange.Minutes(i) + 7*exchange.Second
+		trades = append(trades, exchange.Trade{ID: int64(i + 1), Time: at, Price: price, Quantity: 1e13})
 	}
 	for i := 0; i < minutes+480; i += 480 {
 		rates = append(rates, exchange.FundingRate{Time: epoch + exchange.Minutes(i), Rate: decimal.New(r.Int64N(6001)-3000, -6)})
