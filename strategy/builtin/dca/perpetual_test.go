@@ -34,7 +34,8 @@ func contracts(short bool, entries ...string) *strategy.Position {
 		o := strategytest.Order(p.Mirror(exchange.Buy), leg, strategy.Closed, price, quantity, quantity)
 		o.Terms = p.Terms
 		p.Orders = append(p.Orders, o)
-		p.Apply(&exchange.Fill{Side: o.Side, Price: d(price), Quantity: d(quantity), Commission: o.QuoteQuantity.Mul(m.Fee), Time: epoch}, &m.Symbol)
+		fee := o.QuoteQuantity.Mul(m.Fee)
+		p.Apply(&exchange.Fill{Side: o.Side, Price: d(price), Quantity: d(quantity), Commission: fee, Time: epoch}, &m.Symbol)
 	}
 	return p
 }
