@@ -16,7 +16,7 @@ import (
 	"hedgehog/node/api"
 )
 
-// deal is dca with its default parameters, a budget of 900 and leverage 3, from a price of 0.5. It computes by the manual, without rounding.
+// deal is dca with its default parameters, a budget of 900 and leverage 3, from a price of 0.5. It computes by the manual.
 type deal struct {
 	strategy string
 	sign     float64 // of the position

@@ -21,6 +21,7 @@ func WriteRisks(w io.Writer, risks []api.DealRisk) {
 	_, _ = fmt.Fprintln(w)
 	Sentence(w, "a new position of %s in %s, %s, from the present price:", first.Book, first.Symbol, first.Label())
 	places := pricePlaces(first.Orders)
+	UseLayout(w, Layout{Minor: []string{"ADDS", "AVG PRICE"}})
 	Row(w, "ORDER", "PRICE", "ADDS", "MARGIN", "AVG PRICE", "TARGET", "STOP")
 	for _, o := range first.Orders[:first.Reached+1] {
 		name := "safety " + strconv.Itoa(o.Number)
@@ -54,7 +55,8 @@ func describeEnd(r *api.DealRisk) string {
 	if r.Liquidation.IsZero() {
 		return text + ", and no price liquidates the position."
 	}
-	return fmt.Sprintf("%s. A gap to the liquidation price, %s, takes the whole margin of %s %s.", text, r.Liquidation, human.Money(r.Margin), r.Quote)
+	return fmt.Sprintf("%s. A gap to the liquidation price, %s, takes the whole margin of %s %s.",
+		text, r.Liquidation, human.Money(r.Margin), r.Quote)
 }
 
 // RisksOf returns the risks in the answer to a change of symbols.

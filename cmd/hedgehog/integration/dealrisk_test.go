@@ -39,7 +39,8 @@ func TestCommandsShowTheRiskOfDCAOnAPerpetual(t *testing.T) {
 		t.Fatal("leverage 10 is not refused with a lower one")
 	}
 	var started []api.Settings
-	if err := json.Unmarshal([]byte(run(start+"--dry-run --json --leverage "+advised[1]).Stdout), &started); err != nil || len(started[0].Risks) != 1 {
+	out := run(start + "--dry-run --json --leverage " + advised[1]).Stdout
+	if err := json.Unmarshal([]byte(out), &started); err != nil || len(started[0].Risks) != 1 {
 		t.Fatalf("with the advised leverage: %+v, %v", started, err)
 	}
 
