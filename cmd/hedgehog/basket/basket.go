@@ -123,6 +123,9 @@ func startCommand() *cli.Command {
 					return err
 				}
 			}
+			if err := command.ConfirmDeals(c, name, change.Symbols); err != nil {
+				return err
+			}
 			b, err := command.Apply(c, node, func(node *api.Client) (api.Basket, error) { return node.StartBasket(c.Context, name, change) })
 			if err != nil {
 				return usageIfShort(c, err, change.Weights)

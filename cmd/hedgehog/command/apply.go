@@ -123,8 +123,7 @@ func confirmEffects(c *cli.Context, node *api.Client, dryRun func() (api.DryRun,
 // wantsConfirmation reads ConfirmFlag. Scripts inherit the variable from the user's profile, so it counts only if a person can answer.
 func wantsConfirmation(c *cli.Context) (bool, error) {
 	text := os.Getenv(ConfirmVariable)
-	attended := !c.Bool("json") && IsTerminal(os.Stdin) && IsTerminal(c.App.Writer) && IsTerminal(c.App.ErrWriter)
-	if c.Value("confirm") == nil || c.IsSet("confirm") || text == "" || !attended {
+	if c.Value("confirm") == nil || c.IsSet("confirm") || text == "" || !isAttended(c) {
 		return c.Bool("confirm"), nil
 	}
 	wanted, err := human.ParseBool(text)
@@ -132,6 +131,11 @@ func wantsConfirmation(c *cli.Context) (bool, error) {
 		return false, UsageErrorf(c, "%s %.50q: %v", ConfirmVariable, text, err)
 	}
 	return wanted, nil
+}
+
+// isAttended reports whether a person can answer a question.
+func isAttended(c *cli.Context) bool {
+	return !c.Bool("json") && IsTerminal(os.Stdin) && IsTerminal(c.App.Writer) && IsTerminal(c.App.ErrWriter)
 }
 
 // risks returns what needs a confirmation: the concerns of each book, and what is unknown. It leaves out amounts, which follow the price.

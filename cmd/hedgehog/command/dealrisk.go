@@ -1,15 +1,33 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"os"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
+	"hedgehog/exchange"
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/strategy/builtin/dca"
 )
+
+// ConfirmDeals turns ConfirmFlag on for a start of dca in a perpetual, so that a person sees its risk before the first order. The flag
+// and its variable take precedence. name is the book or basket, which is also the default of its strategy.
+func ConfirmDeals(c *cli.Context, name string, symbols []string) error {
+	isPerpetual := func(typed string) bool { return exchange.IsPerpetual(strings.ToUpper(typed)) }
+	startsDeals := dca.Find(cmp.Or(c.String("strategy"), name)) != nil && slices.ContainsFunc(symbols, isPerpetual)
+	isDecided := c.IsSet("confirm") || os.Getenv(ConfirmVariable) != ""
+	if !startsDeals || isDecided || !isAttended(c) {
+		return nil
+	}
+	return c.Set("confirm", "true")
+}
 
 // WriteRisks writes the orders of the first risk, and then the stop and the liquidation price of each. The node's warnings say what a stop
 // costs.

@@ -67,6 +67,27 @@ func TestCommandsShowTheRiskOfDCAOnAPerpetual(t *testing.T) {
 		}
 	}
 
+	t.Setenv(command.ConfirmVariable, "")
+	for _, line := range []string{start + "--leverage 3", "basket start deals --strategy dca --budget 2000 --symbols btc.p --leverage 3"} {
+		said, code := programtest.RunOnTerminal(t, "no\n", strings.Fields(line)...)
+		before, _, asked := strings.Cut(said, goAhead)
+		if !asked || code == 0 || !strings.Contains(before, "safety 5") || !strings.Contains(before, "one stop costs") {
+			t.Errorf("%s on a terminal ends with %d, want the risk and a question:\n%s", line, code, said)
+		}
+	}
+	if positions := run("positions").Stdout; strings.Contains(positions, "BTCUSDT.P") {
+		t.Fatalf("a start that was not confirmed has traded:\n%s", positions)
+	}
+	for _, line := range []string{
+		"trade start XRPUSDT.P --strategy dca --budget 1000 --confirm=false",
+		"trade start XRPUSDT --strategy dca --budget 1000",
+		"trade start SOLUSDT.P --strategy trend --budget 1000",
+	} {
+		if said, code := programtest.RunOnTerminal(t, "no\n", strings.Fields(line)...); code != 0 || strings.Contains(said, goAhead) {
+			t.Errorf("%s on a terminal ends with %d, want no question:\n%s", line, code, said)
+		}
+	}
+
 	// The orders are so far away that the position outlasts the test.
 	await(start+"--set safety_orders=2 --set deviation=15% --set profit_target=30%", "after safety order 2")
 	await("positions", "a node watches 2 safety orders")

@@ -51,6 +51,9 @@ func startCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			if err := command.ConfirmDeals(c, c.String("book"), symbols); err != nil {
+				return err
+			}
 			request := api.StartRequest{Symbols: symbols, Book: c.String("book"), Trading: trading, DryRun: c.Bool("dry-run")}
 			if c.Bool("no-store") {
 				request.Store = new(false)
