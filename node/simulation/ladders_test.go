@@ -101,6 +101,9 @@ func runLadders(w *world) error {
 		time.Sleep(tradingFrom - quietStart - r.now())
 		r.formCluster()
 		r.startDeals()
+		if r.userTrades() && r.seed%2 == 0 {
+			r.tradeBesideDeal()
+		}
 		time.Sleep(tradingFrom - r.now())
 		r.injectFaults()
 		r.injector.heal()
@@ -219,6 +222,20 @@ func (r *ladderRun) startDeals() {
 	for _, symbol := range r.symbols {
 		r.insist(http.MethodPatch, "/symbols/"+symbol, fields{"book": "deal", "trading": r.books[symbol].settings}, nil)
 	}
+}
+
+// tradeBesideDeal has the user add contracts to the last symbol's position, and hold them while the price passes all safety orders.
+func (r *ladderRun) tradeBesideDeal() {
+	symbol := r.symbols[len(r.symbols)-1]
+	b := r.books[symbol]
+	time.Sleep(raceBound)
+	if same(r.venue.futures.of(symbol).own, 0) {
+		return
+	}
+	r.tradeByHand(symbol, b.direction.sign())
+	time.Sleep(raceBound)
+	r.setPrice(symbol, r.priceOf(symbol)*(1-b.direction.sign()*b.distances[len(b.distances)-1]))
+	r.after(raceBound, func() { r.tradeByHand(symbol, -b.direction.sign()) })
 }
 
 // passStops waits until the nodes have recovered. It then moves each price beyond its position's stop, and gives stopCloses its time.

@@ -68,8 +68,7 @@ var ladderMutants = mutanttest.Mutants{
 		r.Quantity = pl.market.Symbol.FloorQuantity(r.Quantity.Mul(half))
 	}`}},
 	"ladders: addition's stop replaces the position's": never("strategy/trader/planner_wanted.go", `case isPart()`),
-	"ladders: exit leaves the sale open": {{"strategy/trader/order.go", `if o.Perpetual() && !isStrategyLimit(o) {`,
-		`if o.Perpetual() && (MUTANT || !isStrategyLimit(o)) {`}},
+	"ladders: exit leaves the sale open":               never("strategy/trader/planner_exits.go", `!stays && !isStandby(o)`),
 	"ladders: fees have the wrong sign": {{"node/app/monitor/closed.go", `FeesPaid: p.Commission()}`, `FeesPaid: p.Commission()}
 	if MUTANT {
 		described.FeesPaid = described.FeesPaid.Neg()
