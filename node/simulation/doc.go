@@ -272,8 +272,8 @@
 //   - adds-once, adds-at-level, adds-to-own: each leg adds once, after its price, and only to exactly the cluster's contracts.
 //   - within-budget, asked-direction: the margin is at most the budget, and each entry has the strategy's direction.
 //   - entries-never-rest: each entry is a market order, so none can open a position while no node runs.
-//   - all-covered, stop-stays: every contract has a stop, and a node cancels one only if others cover the position. The exception is
-//     an exchange that refuses all exits beside a stop.
+//   - all-covered, stop-stays: every contract has a stop, and a node cancels one only if others cover the position. The exceptions are
+//     an exchange that refuses all exits beside a stop, and the seconds after the user has closed contracts.
 //   - stop-closes: a price that stays beyond the stop for 15 seconds closes the position, even if the stop has failed.
 //   - fees: the positions' fees are those of the journal.
 //

@@ -61,6 +61,8 @@ func rests(e *sim.JournalEntry) bool { return e.Type != exchange.Market }
 // futuresAccount follows the account in the journal, and applies the rules.
 type futuresAccount struct {
 	w *world
+	// additions has the latest loggedAddition of each positionID. The recorder writes it under its own lock.
+	additions sync.Map
 
 	mu          sync.Mutex // guards the following fields
 	symbols     map[string]*contracts

@@ -138,7 +138,8 @@ func (a *futuresAccount) lookAtStops(symbol string, last, mark float64) {
 	for _, s := range c.stops {
 		state, watched := c.entries[s.position], c.open[s.ClientOrderID] && now >= a.blindUntil
 		givenUp := state == entryAwaited && now > max(s.accepted, a.blindUntil)+deadlineError+outcomeWait
-		a.limit(stopEnds, &s.orphaned, watched && (state == entryOver || givenUp), actBound, s, "has had no position")
+		isOver := state == entryOver && !a.awaitsAddition(c, s)
+		a.limit(stopEnds, &s.orphaned, watched && (isOver || givenUp), actBound, s, "has had no position")
 
 		worst := map[exchange.Side]float64{exchange.Sell: min(last, mark), exchange.Buy: max(last, mark)}[s.Side]
 		beyond := (&lot{sign: math.Copysign(1, c.own)}).beyond(worst, s.StopPrice.InexactFloat64(), slack)

@@ -68,6 +68,7 @@ type ladder struct {
 	stops   map[positionID]sim.JournalEntry // the latest of each position
 
 	surprised  time.Duration // when an entry has last filled late, or a stop has ended that no node has cancelled
+	userClosed time.Duration // when the user has last closed contracts
 	reduced    time.Duration // when it has last shrunk
 	exitWaits  time.Duration // when a market order has last had no answer, or an exit was refused although no sale rested
 	needsRoom  time.Duration // when the exchange has last refused a market exit because it allows none beside a stop
@@ -101,6 +102,34 @@ func (a *futuresAccount) noteUsersCancel(clientID string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.withdrawn = append(a.withdrawn, clientID)
+}
+
+// loggedAddition is an addition that the log has allowed a node to send.
+type loggedAddition struct {
+	leg int
+	at  time.Duration
+}
+
+// noteLogged takes the orders that a step allows to be sent.
+func (a *futuresAccount) noteLogged(clientIDs []string) {
+	for _, clientID := range clientIDs {
+		if id, err := trader.ParseOrderID(clientID); err == nil && id.Side == exchange.Buy && id.Leg > 0 {
+			a.additions.Store(positionOf(id), loggedAddition{id.Leg, a.w.now()})
+		}
+	}
+}
+
+// awaitsAddition reports whether a fault may have hidden the outcome of an addition to a stop's position. As for a first entry,
+// the stop stays until that is given up.
+func (a *futuresAccount) awaitsAddition(c *contracts, s *stopOrder) bool {
+	stored, known := a.additions.Load(s.position)
+	if !known || c.ladder == nil {
+		return false
+	}
+	addition := stored.(loggedAddition)
+	_, filled := c.ladder.legs[legID{s.position, addition.leg}]
+	disturbed := a.sighted(s.Symbol, addition.at, addition.at+deadlineError) < deadlineError
+	return !filled && disturbed && a.w.now() < addition.at+deadlineError+outcomeWait
 }
 
 // pricesSince returns the range of the prices from a time on, including the last price at that time.
@@ -179,6 +208,9 @@ func (a *futuresAccount) followLadder(c *contracts, e *sim.JournalEntry, before 
 	id, err := trader.ParseOrderID(e.ClientOrderID)
 	switch {
 	case err != nil:
+		if e.Event == sim.JournalFill && signOf(e) != l.direction.sign() {
+			l.userClosed = a.w.now()
+		}
 	case id.Side == exchange.Buy && e.Event == sim.JournalOrder:
 		a.expect(entriesNeverRest, false, e.Type == exchange.Market, e)
 		a.expect(askedDirection, false, signOf(e) == l.direction.sign(), e)
@@ -266,13 +298,19 @@ func (a *futuresAccount) checkCancellation(c *contracts, e *sim.JournalEntry) {
 	l, now := c.ladder, a.w.now()
 	overtaken := l.surprised != 0 && a.sighted(e.Symbol, l.surprised, now) <= 2*a.w.line.most()+slowRequest
 	makesRoom := l.needsRoom != 0 && now < l.needsRoom+outcomeWait
+	// Until a node has read whose contracts the user has closed, ownContracts demands a smaller stop.
+	inDoubt := l.userClosed != 0 && a.sighted(e.Symbol, l.userClosed, now) <= raceBound
 	switch {
-	case l.covers(c.own) || !overtaken && !makesRoom:
-		a.expect(stopStays, false, l.covers(c.own), e)
+	case l.covers(c.own):
+		a.w.checks(stopStays)
 	case makesRoom:
 		a.w.applies(stopStays+" (no exit is allowed beside a stop)", true)
-	default:
+	case overtaken:
 		a.w.applies(stopStays+" (the node could not know)", true)
+	case inDoubt:
+		a.w.applies(stopStays+" (the user has closed contracts)", true)
+	default:
+		a.expect(stopStays, false, false, e)
 	}
 }
 

@@ -68,7 +68,8 @@ var ladderMutants = mutanttest.Mutants{
 		r.Quantity = pl.market.Symbol.FloorQuantity(r.Quantity.Mul(half))
 	}`}},
 	"ladders: addition's stop replaces the position's": never("strategy/trader/planner_wanted.go", `case isPart()`),
-	"ladders: exit leaves the sale open":               never("strategy/trader/planner_exits.go", `!stays && !isStandby(o)`),
+	"ladders: sale delays the exit at a passed stop": {{"strategy/trader/planner_exits.go", `!stays && !isStandby(o)`,
+		`!stays && !isStandby(o) && !(MUTANT && pl.now < p.passed.last+40*exchange.Second)`}},
 	"ladders: fees have the wrong sign": {{"node/app/monitor/closed.go", `FeesPaid: p.Commission()}`, `FeesPaid: p.Commission()}
 	if MUTANT {
 		described.FeesPaid = described.FeesPaid.Neg()
