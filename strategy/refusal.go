@@ -28,6 +28,7 @@ const (
 	RefusedBrake        = "brake"
 	RefusedLeverage     = "leverage"
 	RefusedMissingLimit = "missing limit"
+	RefusedSafetyOrders = "safety orders"
 	RefusedReserve      = "reserve"
 	RefusedBalance      = "balance"
 	RefusedHeldCoins    = "held coins"
@@ -136,6 +137,9 @@ func (r *Refusal) sentence(v ClusterVersion) string {
 	case RefusedMissingLimit:
 		return fmt.Sprintf("perpetuals with real money need a budget and a loss limit: "+
 			"use 'hedgehog limits set --asset %s --budget AMOUNT --daily-loss AMOUNT'", r.Asset)
+	case RefusedSafetyOrders:
+		return "with real money, dca and dca-short need a passed check of this account: " +
+			"'hedgehog trade allow-real-money' explains what is missing"
 	case RefusedReserve:
 		if r.NoBalance {
 			return "the account's balance is not known yet"

@@ -14,8 +14,8 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/keycheck"
-	simfault "hedgehog/exchange/sim/fault"
 	"hedgehog/exchange/okx"
+	simfault "hedgehog/exchange/sim/fault"
 	"hedgehog/exchange/sim/okxserver"
 	"hedgehog/exchange/sim/protocol"
 )

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
+
+	"hedgehog/exchange"
 )
 
 // AccountHash identifies an account in a report that its owner may publish.
-func AccountHash(exchange, id string) string {
-	return fmt.Sprintf("%.16x", sha256.Sum256([]byte(exchange+" "+id)))
+func AccountHash(name, id string) string {
+	return fmt.Sprintf("%.16x", sha256.Sum256([]byte(name+" "+id)))
 }
 
 // AtOKX reports whether the exchange with the name is an account at OKX, or a simulation of one.
@@ -27,6 +29,26 @@ func RealFutures(name string) bool {
 // NeedsUnverified reports whether real money at the exchange with the name needs the flag --unverified. At Binance's futures, the
 // account's report replaces it.
 func NeedsUnverified(name string) bool { return Unverified(name) && name != "binance-futures" }
+
+// ReportAdvice says how to get the report of a real futures account, and give it to the cluster. allowed is whether the account
+// has real money already.
+func ReportAdvice(name string, allowed bool) string {
+	flags := "--report report.json"
+	if NeedsUnverified(name) && !allowed {
+		flags += " --unverified"
+	}
+	return fmt.Sprintf("run 'hedgehog exchange verify --exchange %s --orders --json > report.json' with the node's API key, "+
+		"and then 'hedgehog trade allow-real-money %s'", name, flags)
+}
+
+// SafetyOrderAdvice says why a real futures account allows no safety orders after a check that has not passed, and what to do.
+func SafetyOrderAdvice(name string, allowed bool, check exchange.SafetyOrderCheck) string {
+	reason := "dca and dca-short get no real money, because " + check.Explanation()
+	if check.Conclusive() {
+		return reason + ": choose another strategy or a demo account, and please send us the report in an issue"
+	}
+	return reason + ": " + ReportAdvice(name, allowed) + "; if a strategy trades Bitcoin, give verify another symbol"
+}
 
 // MarginAsset returns the usual quote asset of perpetuals at the exchange with the name.
 func MarginAsset(name string) string {

@@ -8,7 +8,8 @@ import (
 	"hedgehog/exchange/decimal"
 )
 
-// MaxPositions limits the positions of a run. If nothing is repeated, it takes 11 at Binance and 8 at OKX.
+// MaxPositions limits the positions of a run. If nothing is repeated, it takes 14 at Binance and 12 at OKX.
+// A position that two entries make counts once, since they pay the fees of one.
 const MaxPositions = 20
 
 var (
@@ -70,10 +71,11 @@ func (c Cost) Covers(later Cost) bool {
 	return later.value().LessThanOrEqual(c.value().Mul(toleratedRise))
 }
 
-// half returns the smallest order. A position is twice that, so that a part of it can be closed.
+// half returns the smallest order, also after the price has fallen by about 3 %. A position is twice that, so that a part of it
+// can be added or closed.
 func (c Cost) half() decimal.Decimal {
 	f := c.symbol.Filters
-	aboveMinimumValue := c.symbol.FloorQuantity(f.MinNotional.Div(c.price)).Add(f.StepSize)
+	aboveMinimumValue := c.symbol.FloorQuantity(f.MinNotional.Mul(toleratedRise).Div(c.price)).Add(f.StepSize)
 	return decimal.Max(aboveMinimumValue, f.MinQuantity, f.MarketMinQuantity)
 }
 
@@ -102,6 +104,7 @@ func (s *session) reservePosition(ctx context.Context) error {
 		return skipError("the price has risen so far that the fees could exceed their limit; try again")
 	}
 	s.positions++
+	s.entries = nil
 	return nil
 }
 

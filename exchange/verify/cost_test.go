@@ -25,7 +25,7 @@ import (
 // realAccount is a venue with Binance's rules for Bitcoin, whose user has confirmed the cost.
 type realAccount struct {
 	*venue
-	positions int64           // in the journal
+	positions int64           // in the journal; an addition is no new one
 	fees      decimal.Decimal // in the journal
 }
 
@@ -35,9 +35,15 @@ func serveBitcoin(t *testing.T, wallet int64, faults binanceserver.Faults, move 
 }
 
 func serveBitcoinAt(t *testing.T, protocol string, wallet int64, faults binanceserver.Faults, move func(id int64) int64) *realAccount {
+	return serveBitcoinOver(t, protocol, 100*time.Millisecond, wallet, faults, move)
+}
+
+func serveBitcoinOver(
+	t *testing.T, protocol string, roundTrip time.Duration, wallet int64, faults binanceserver.Faults, move func(id int64) int64,
+) *realAccount {
 	a := new(realAccount)
 	price := int64(1_000_000)
-	a.venue = serveMarket(t, protocol, 100*time.Millisecond, faults, market{
+	a.venue = serveMarket(t, protocol, roundTrip, faults, market{
 		idStep: 1,
 		price: func(id int64) string {
 			price += move(id)
@@ -47,7 +53,7 @@ func serveBitcoinAt(t *testing.T, protocol string, wallet int64, faults binances
 			c.Balances[c.Info.Symbols[0].QuoteAsset] = decimal.NewFromInt(wallet)
 			c.OnJournalEntry = func(e sim.JournalEntry) {
 				a.fees = a.fees.Add(e.Commission)
-				if e.Event == sim.JournalFill && !e.ReduceOnly {
+				if e.Event == sim.JournalFill && !e.ReduceOnly && e.Position.Abs().Equal(e.Quantity) {
 					a.positions++
 				}
 			}
@@ -82,6 +88,14 @@ func (a *realAccount) check(t *testing.T) (report string) {
 	return report
 }
 
+// feesSoFar returns the fees while the engine runs.
+func (a *realAccount) feesSoFar() (sum decimal.Decimal) {
+	for _, f := range a.engine.Fills(account, a.symbol, sim.FillQuery{}) {
+		sum = sum.Add(f.Commission)
+	}
+	return sum
+}
+
 func steady(ticks int64) func(int64) int64 { return func(int64) int64 { return ticks } }
 
 // quiet trades at the bid or the ask, which jump by up to 5 USDT about every ten seconds.
@@ -99,22 +113,33 @@ func quiet(seed uint64) func(int64) int64 {
 }
 
 func TestQuietMarketPassesSoonAndCheaply(t *testing.T) {
-	good := 0
+	good, complete := 0, 0
 	for seed := range uint64(20) {
 		synctest.Test(t, func(t *testing.T) {
 			a := serveBitcoin(t, 250, binanceserver.Faults{}, quiet(seed))
 			a.target.Rounds = 20
 			began := time.Now()
+			modest := false // until the questions about safety orders begin
+			a.onResult = func(r verify.Result) {
+				if !r.SafetyOrders {
+					modest = time.Since(began) <= 10*time.Minute && a.feesSoFar().LessThanOrEqual(decimal.New(3, 0))
+				}
+			}
 			a.check(t)
 			t.Logf("seed %d: %d positions, %s USDT, %s, failed: %q", seed, a.positions, a.fees, time.Since(began), a.failed)
-			modest := time.Since(began) <= 10*time.Minute && a.fees.LessThanOrEqual(decimal.New(3, 0))
 			if modest && len(a.failed) == 0 {
 				good++
+			}
+			if time.Since(began) <= 15*time.Minute && verify.SafetyOrderResult(a.results) == exchange.SafetyOrdersPassed {
+				complete++
 			}
 		})
 	}
 	if good < 19 {
 		t.Errorf("%d of 20 runs pass within ten minutes and 3 USDT, want 19", good)
+	}
+	if complete < 19 {
+		t.Errorf("%d of 20 runs also pass the questions about safety orders within 15 minutes, want 19", complete)
 	}
 }
 
@@ -125,8 +150,8 @@ func TestCostHasItsBoundInEveryMarket(t *testing.T) {
 		failure   string // in the report; empty: it passes
 		positions int64
 	}{
-		"falling":     {move: steady(-1), positions: 11},
-		"rising":      {move: steady(1), positions: 12},
+		"falling":     {move: steady(-1), positions: 14},
+		"rising":      {move: steady(1), positions: 16},
 		"still":       {move: steady(0), failure: "has not reached a stop", positions: 6},
 		"soaring":     {move: steady(2000), failure: "fees could exceed"},
 		"differences": {move: steady(-1), faults: binanceserver.Faults{ExitsBlocked: true}, failure: "DIFFERENT question 5", positions: 2},

@@ -41,7 +41,10 @@ type venue struct {
 
 	mu     sync.Mutex
 	report string
-	failed []string // the checks that have not passed
+	failed []string // the checks that have not passed, without those about safety orders
+	// results has all so far, and onResult is called before another is added, unless it is nil.
+	results  []verify.Result
+	onResult func(verify.Result)
 }
 
 func serveFutures(t *testing.T, faults binanceserver.Faults, idStep int64) *venue {
@@ -131,7 +134,11 @@ func (f *venue) run(ctx context.Context) (report string, err error) {
 	err = verify.Run(ctx, f.target, func(r verify.Result) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		if r.Skipped != "" || len(r.Differences) > 0 {
+		if f.onResult != nil {
+			f.onResult(r)
+		}
+		f.results = append(f.results, r)
+		if !r.SafetyOrders && (r.Skipped != "" || len(r.Differences) > 0) {
 			f.failed = append(f.failed, r.Check)
 		}
 		if r.Unanswered {
@@ -225,8 +232,8 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 			return send()
 		}, want: []string{"DIFFERENT question 4", "the second refused (-4130"}},
 		"a stop beyond its position ends": {
-			intercept: endStops(func(p url.Values) bool { return p.Get("quantity") == "10" }),
-			want:      []string{"DIFFERENT question 5", "DIFFERENT question 11", "and the position is 10"},
+			intercept: endStops(func(p url.Values) bool { return p.Get("quantity") == "10.3" }),
+			want:      []string{"DIFFERENT question 5", "DIFFERENT question 11", "and the position is 10.3"},
 		},
 		"a stop beyond its position is not cut down": {intercept: func(f *venue, _ url.Values, send sender) ([]byte, error) {
 			body, err := send()
@@ -289,6 +296,9 @@ func TestAnswersOfTheFuturesExchange(t *testing.T) {
 					if !strings.Contains(report, want) {
 						t.Errorf("the report lacks %q", want)
 					}
+				}
+				if strings.Contains(fmt.Sprint(c.want), "DIFFERENT") { // such an exchange can fail the questions about safety orders too
+					report, _, _ = strings.Cut(report, "question 12")
 				}
 				for line := range strings.Lines(report) {
 					if check, _, _ := strings.Cut(strings.Replace(line, ":", ",", 1), ","); strings.HasPrefix(line, "DIFFERENT") && !strings.Contains(fmt.Sprint(c.want), check) {

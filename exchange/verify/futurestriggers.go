@@ -54,16 +54,12 @@ func triggeredStop(ctx context.Context, s *session) error {
 	return err
 }
 
-// stopBesideTakeProfit asks about an order that the user may place. Hedgehog's own take-profits do not rest.
+// stopBesideTakeProfit asks about an order that the user may place. So it passes if the exchange refuses that order.
 func stopBesideTakeProfit(ctx context.Context, s *session) error {
 	var profit rawOrder
 	var text string
-	stop, err := s.triggerStop(ctx, stopTrial{between: func(rawOrder) (err error) {
-		target := s.plan.high
-		if s.short {
-			target = s.plan.low
-		}
-		profit, text, err = s.try(ctx, with(s.exit(s.plan.quantity), "type", "LIMIT", "timeInForce", "GTC", "price", target.String()))
+	stop, err := s.triggerStop(ctx, stopTrial{between: func(nearStop) (err error) {
+		profit, text, err = s.try(ctx, s.farSale())
 		return err
 	}})
 	if err == nil && profit.accepted() {
@@ -74,18 +70,20 @@ func stopBesideTakeProfit(ctx context.Context, s *session) error {
 		return err
 	}
 	size, err := s.wantClosed(ctx, "a stop beside a take-profit", stop)
+	s.result.blocked = size.IsPositive() && len(s.result.Differences) > 0
+	s.stopPassedSale = profit.accepted() && err == nil && size.IsZero()
 	s.result.Note = fmt.Sprintf("the stop is %.20s, the take-profit is %s, and the position is %s", stop.AlgoStatus, text, size)
 	return err
 }
 
 // triggerAfterExit is triggerStop with an exit for a quantity before the stop is triggered.
 func (s *session) triggerAfterExit(ctx context.Context, timing stopTiming, quantity decimal.Decimal) (rawOrder, error) {
-	return s.triggerStop(ctx, stopTrial{timing: timing, between: func(stop rawOrder) error {
+	return s.triggerStop(ctx, stopTrial{timing: timing, between: func(stop nearStop) error {
 		exit, text, err := s.try(ctx, s.exit(quantity))
 		if err != nil || exit.accepted() {
 			return err
 		}
-		return cmp.Or[error](s.stillWaits(ctx, stop), skipError("an exit beside a stop is "+text))
+		return cmp.Or[error](s.stillWaits(ctx, stop.rawOrder), skipError("an exit beside a stop is "+text))
 	}})
 }
 
@@ -164,11 +162,11 @@ func stopBeforeEntry(ctx context.Context, s *session) error {
 
 // triggerEarlyStop checks that a stop which was placed before its entry also closes the position.
 func (s *session) triggerEarlyStop(ctx context.Context) error {
-	stop, err := s.triggerStop(ctx, stopTrial{timing: beforeEntry, between: func(stop rawOrder) error {
+	stop, err := s.triggerStop(ctx, stopTrial{timing: beforeEntry, between: func(stop nearStop) error {
 		if _, err := s.api.submit(ctx, s.entry()); err != nil {
 			return err
 		}
-		err := s.stillWaits(ctx, stop)
+		err := s.stillWaits(ctx, stop.rawOrder)
 		// Reads lag, and the stop may be triggered at any time, so no size shows that they have the entry.
 		time.Sleep(lag)
 		if !errors.Is(err, errTooEarly) {

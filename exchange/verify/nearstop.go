@@ -15,6 +15,8 @@ const (
 	stopWait = 7 * time.Minute
 	// reverseAfter is how long a position is kept at least, if the price moves away from its stop.
 	reverseAfter = 40 * time.Second
+	// sparingReverseAfter replaces it where a longer wait is better than another position.
+	sparingReverseAfter = 2 * time.Minute
 	// progressInterval is the least time between two calls of Target.Progress.
 	progressInterval = 15 * time.Second
 )
@@ -26,6 +28,11 @@ var (
 )
 
 var errNotTriggered = skipError(fmt.Sprintf("the price has not reached a stop in %s; try again, or choose another symbol", stopWait))
+
+// refusedStop is the error for a stop that the exchange has refused. It is the outcome, as session.try describes it.
+type refusedStop string
+
+func (e refusedStop) Error() string { return "the stop is " + string(e) }
 
 // stopTiming is when a stop is placed.
 type stopTiming int
@@ -39,9 +46,17 @@ const (
 // stopTrial describes the situation in which a stop is to be triggered.
 type stopTrial struct {
 	timing stopTiming
+	// sparing is for the last questions, which have few positions left. It begins at knownDistance, and uses sparingReverseAfter.
+	sparing bool
+	// keep lets the first attempt use a whole position that is open, if it has the right direction.
+	keep bool
+	// half places the stop for half of the position.
+	half bool
+	// before is called before the stop is placed. Optional.
+	before func() error
 	// between is called after the stop is placed. Optional. With it, the stop is never moved: the question is about a stop
 	// that precedes another order, and a replacement would follow that order.
-	between func(rawOrder) error
+	between func(nearStop) error
 }
 
 // nearStop is a stop close to the market.
@@ -54,16 +69,18 @@ type nearStop struct {
 // triggerStop opens a position with a stop close to the market, and returns the stop when it has ended.
 func (s *session) triggerStop(ctx context.Context, trial stopTrial) (rawOrder, error) {
 	distance := s.ticks(2)
+	if trial.sparing {
+		distance = s.knownDistance()
+	}
 	for end := time.Now().Add(stopWait); time.Now().Before(end); {
 		stop, err := s.beginTrial(ctx, trial, distance)
 		if err == nil {
 			stop, err = s.followPrice(ctx, trial, stop, end)
 		}
+		trial.keep = false // reads may still show a position that the stop has closed
 		switch {
 		case errors.Is(err, errTooEarly):
-			// Each attempt costs a position, and a tick can be far less than the price moves in a second.
-			usualMove := s.symbol.FloorPrice(s.market.Mul(decimal.New(5, -5)))
-			distance = decimal.Max(distance.Add(distance), usualMove)
+			distance = s.widen(distance)
 		case errors.Is(err, errMovedAway):
 			s.rising = !s.short
 		default:
@@ -73,24 +90,41 @@ func (s *session) triggerStop(ctx context.Context, trial stopTrial) (rawOrder, e
 	return rawOrder{}, errNotTriggered
 }
 
+// knownDistance returns a distance from the price that was not too near for an earlier question.
+func (s *session) knownDistance() decimal.Decimal {
+	return decimal.Max(s.ticks(2), s.distance)
+}
+
+// widen returns the distance from the price for the attempt after errTooEarly. Each attempt costs a position, and a tick can be
+// far less than the price moves in a second.
+func (s *session) widen(distance decimal.Decimal) decimal.Decimal {
+	usualMove := s.symbol.FloorPrice(s.market.Mul(decimal.New(5, -5)))
+	s.distance = decimal.Max(distance.Add(distance), usualMove)
+	return s.distance
+}
+
 // beginTrial opens a new position with a stop on the side to which the price has last moved.
 func (s *session) beginTrial(ctx context.Context, trial stopTrial, distance decimal.Decimal) (nearStop, error) {
-	if err := s.flatten(ctx); err != nil {
-		return nearStop{}, err
-	}
 	s.short = s.rising
-	prepare := s.open
-	if trial.timing != afterEntry {
-		prepare = s.reservePosition // now, so that no request delays the entry
+	kept, err := s.cleanUp(ctx, trial.keep)
+	switch {
+	case err != nil, kept:
+	case trial.timing == afterEntry:
+		err = s.open(ctx)
+	default:
+		err = s.reservePosition(ctx) // now, so that no request delays the entry
 	}
-	if err := prepare(ctx); err != nil {
+	if err == nil && trial.before != nil {
+		err = trial.before()
+	}
+	if err != nil {
 		return nearStop{}, err
 	}
-	stop, err := s.placeNearStop(ctx, trial.timing, distance)
+	stop, err := s.placeNearStop(ctx, trial, distance)
 	if err != nil || trial.between == nil {
 		return stop, err
 	}
-	return stop, trial.between(stop.rawOrder)
+	return stop, trial.between(stop)
 }
 
 // followPrice waits until the stop has ended, and keeps it next to the price if the trial allows that.
@@ -98,6 +132,10 @@ func (s *session) followPrice(ctx context.Context, trial stopTrial, stop nearSto
 	began := time.Now()
 	reported := began
 	firstPrice := stop.market
+	patience := reverseAfter
+	if trial.sparing {
+		patience = sparingReverseAfter
+	}
 	for time.Now().Before(end) {
 		stop.rawOrder, err = s.watchStop(ctx, stop.rawOrder)
 		if err != nil || stop.AlgoStatus != "NEW" {
@@ -107,13 +145,9 @@ func (s *session) followPrice(ctx context.Context, trial stopTrial, stop nearSto
 		if err != nil {
 			return stop, err
 		}
-		if s.Progress != nil && time.Since(reported) >= progressInterval {
-			reported = time.Now()
-			s.Progress(fmt.Sprintf("the price is %s and the stop %s; position %d of at most %d, %s left for this question",
-				price, stop.trigger, s.positions, MaxPositions, time.Until(end).Round(time.Second)))
-		}
+		reported = s.reportWait(reported, price, "stop", stop.trigger, end)
 		movedAway := s.directed(price.Sub(firstPrice)).GreaterThan(s.ticks(2))
-		if movedAway && time.Since(began) >= reverseAfter {
+		if movedAway && time.Since(began) >= patience {
 			return stop, errMovedAway
 		}
 		adjacent := s.directed(price.Sub(stop.trigger)).LessThanOrEqual(s.ticks(1))
@@ -126,6 +160,17 @@ func (s *session) followPrice(ctx context.Context, trial stopTrial, stop nearSto
 		}
 	}
 	return stop, errNotTriggered
+}
+
+// reportWait calls Target.Progress about an order that waits for a price, unless the last call was recent. It returns the time of
+// the latest call.
+func (s *session) reportWait(last time.Time, market decimal.Decimal, order string, price decimal.Decimal, end time.Time) time.Time {
+	if s.Progress == nil || time.Since(last) < progressInterval {
+		return last
+	}
+	s.Progress(fmt.Sprintf("the price is %s and the %s %s; position %d of at most %d, %s left for this question",
+		market, order, price, s.positions, MaxPositions, time.Until(end).Round(time.Second)))
+	return time.Now()
 }
 
 // watchStop returns a stop's state after a few seconds. A triggered stop gets more time, so that the position shows its effect.
@@ -153,11 +198,11 @@ func (s *session) moveStop(ctx context.Context, stop nearStop) (nearStop, error)
 	if err != nil {
 		return stop, err
 	}
-	return s.placeNearStop(ctx, afterEntry, s.ticks(1))
+	return s.placeNearStop(ctx, stopTrial{}, s.ticks(1))
 }
 
 // placeNearStop places a stop at a distance from the price. If the price passes it on its way, the distance doubles.
-func (s *session) placeNearStop(ctx context.Context, timing stopTiming, distance decimal.Decimal) (stop nearStop, err error) {
+func (s *session) placeNearStop(ctx context.Context, trial stopTrial, distance decimal.Decimal) (stop nearStop, err error) {
 	for ; ; distance = distance.Add(distance) {
 		stop.market, err = lastPrice(ctx, s.Exchange, s.symbol.Name)
 		if err != nil {
@@ -165,16 +210,19 @@ func (s *session) placeNearStop(ctx context.Context, timing stopTiming, distance
 		}
 		stop.trigger = s.symbol.FloorPrice(stop.market).Sub(s.directed(distance))
 		var outcome string
-		if timing == withEntry {
+		switch {
+		case trial.timing == withEntry:
 			stop.rawOrder, outcome, err = s.tryAttached(ctx, stop.trigger)
-		} else {
+		case trial.half:
+			stop.rawOrder, outcome, err = s.try(ctx, s.halfStopAt(stop.trigger))
+		default:
 			stop.rawOrder, outcome, err = s.try(ctx, s.stopAt(stop.trigger))
 		}
 		if err != nil || stop.accepted() {
 			return stop, err
 		}
 		if !stop.refusal.pricePassed || distance.GreaterThan(stop.market) {
-			return stop, errors.New("the stop is " + outcome)
+			return stop, refusedStop(outcome)
 		}
 	}
 }

@@ -101,7 +101,7 @@ type okxAPI struct{ *session }
 // orderLife is how long OKX may take to accept an order. It is less than lag, after which cancelOrders looks for late ones.
 const orderLife = 5 * time.Second
 
-// submit takes market orders and stops. A market order with a triggerPrice carries that stop.
+// submit takes market orders, limit orders and stops. A market order with a triggerPrice carries that stop.
 func (a okxAPI) submit(ctx context.Context, params url.Values) (rawOrder, error) {
 	if ctx.Err() != nil {
 		return rawOrder{}, context.Cause(ctx)
@@ -115,6 +115,9 @@ func (a okxAPI) submit(ctx context.Context, params url.Values) (rawOrder, error)
 		o.Type = exchange.StopLoss
 		o.ClientID = params.Get("clientAlgoId")
 		o.StopPrice = decimal.RequireFromString(trigger)
+	case params.Has("price"):
+		o.Type = exchange.Limit
+		o.Price = decimal.RequireFromString(params.Get("price"))
 	case trigger != "":
 		o.Stop = &exchange.AttachedStop{ClientID: params.Get("clientAlgoId"), StopPrice: decimal.RequireFromString(trigger)}
 	}

@@ -84,6 +84,24 @@ func (s *session) stopAt(price decimal.Decimal) url.Values {
 		"type": {"STOP_MARKET"}, "triggerPrice": {price.String()}, "quantity": {s.plan.quantity.String()}, "reduceOnly": {"true"}}
 }
 
+// halfStopAt is stopAt for half of the position.
+func (s *session) halfStopAt(price decimal.Decimal) url.Values {
+	return with(s.stopAt(price), "quantity", s.plan.half.String())
+}
+
+// saleAt returns the parameters of a limit order that reduces the position by a quantity.
+func (s *session) saleAt(price, quantity decimal.Decimal) url.Values {
+	return with(s.exit(quantity), "type", "LIMIT", "timeInForce", "GTC", "price", price.String())
+}
+
+// farSale is saleAt for the whole position, at a profit that the price will not reach.
+func (s *session) farSale() url.Values {
+	if s.short {
+		return s.saleAt(s.plan.low, s.plan.quantity)
+	}
+	return s.saleAt(s.plan.high, s.plan.quantity)
+}
+
 // with sets names and values in params, and returns them. An empty value deletes the name.
 func with(params url.Values, pairs ...string) url.Values {
 	for ; len(pairs) > 1; pairs = pairs[2:] {

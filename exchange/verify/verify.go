@@ -64,6 +64,10 @@ type Result struct {
 	// Unanswered reports whether that reason is a limited, late or unanswered request, so that another run may have an answer.
 	Unanswered  bool         `json:"unanswered,omitempty"`
 	Differences []Difference `json:"differences,omitempty"`
+	// SafetyOrders reports whether the check matters only for safety orders on perpetuals; see SafetyOrderResult.
+	SafetyOrders bool `json:"safety_orders,omitempty"`
+
+	blocked bool // a difference is that a stop and a limit sale block each other
 }
 
 func (r Result) passed() bool { return r.Skipped == "" && len(r.Differences) == 0 }
@@ -122,9 +126,20 @@ func Run(ctx context.Context, target Target, done func(Result)) (err error) {
 		return nil
 	}
 	defer func() { err = errors.Join(err, s.cancelOrders(context.WithoutCancel(ctx))) }()
-	for _, c := range orders {
-		if s.Confirmed != nil && s.failed {
-			done(Result{Check: "remaining checks", Skipped: string(errCannotPass)})
+	if err := s.runOrders(ctx, orders, done); err != nil || !s.Perpetuals() || s.cannotPass() {
+		return err
+	}
+	return s.askSafetyOrders(ctx, done)
+}
+
+// remainingChecks names the result of those that were not reached.
+const remainingChecks = "remaining checks"
+
+// runOrders runs checks that place orders.
+func (s *session) runOrders(ctx context.Context, checks []check, done func(Result)) error {
+	for _, c := range checks {
+		if s.cannotPass() {
+			done(Result{Check: remainingChecks, Skipped: string(errCannotPass)})
 			break
 		}
 		if err := s.runAndReport(ctx, c, done); err != nil {
@@ -133,6 +148,9 @@ func Run(ctx context.Context, target Target, done func(Result)) (err error) {
 	}
 	return nil
 }
+
+// cannotPass reports whether further orders would spend real money in vain.
+func (s *session) cannotPass() bool { return s.Confirmed != nil && s.failed }
 
 // session is a run of the checks.
 type session struct {
@@ -154,6 +172,12 @@ type session struct {
 	positions int  // how many were opened
 	short     bool // the current question's position is short
 	rising    bool // the price has last moved away from a stop below it
+
+	// What later questions take from earlier ones, which saves positions.
+	distance       decimal.Decimal  // from the price, after the latest attempt that was too early
+	stopPassedSale bool             // a stop has closed its position beside a limit sale that was placed after it
+	saleEnded      bool             // the exchange has ended a limit sale with its position
+	entries        []exchange.Order // the two that have made the present position; otherwise nil
 }
 
 // runAndReport passes the result of runTwice to done.

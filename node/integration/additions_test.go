@@ -21,6 +21,16 @@ func (g previousRelease) SetMeta(m gossip.Meta) error {
 	return g.Gossip.SetMeta(m)
 }
 
+type gossipOpener = func(gossip.Config, *slog.Logger) (member.Gossip, error)
+
+func asPreviousRelease(open gossipOpener) gossipOpener {
+	return func(config gossip.Config, log *slog.Logger) (member.Gossip, error) {
+		config.Meta.Commands = int(strategy.Oldest)
+		g, err := open(config, log)
+		return previousRelease{g}, err
+	}
+}
+
 // startBesidePreviousRelease starts the node "old" with the previous release, and n1 with this one.
 func startBesidePreviousRelease(t *testing.T) (*testCluster, *problemRun) {
 	return addPreviousRelease(t, startCluster(t, newExchangeWithPast(t, "ETHUSDT", "SOLUSDT")))
@@ -29,11 +39,7 @@ func startBesidePreviousRelease(t *testing.T) (*testCluster, *problemRun) {
 // addPreviousRelease is startBesidePreviousRelease for a cluster without nodes.
 func addPreviousRelease(t *testing.T, c *testCluster) (*testCluster, *problemRun) {
 	open := c.env.OpenGossip
-	c.env.OpenGossip = func(config gossip.Config, log *slog.Logger) (member.Gossip, error) {
-		config.Meta.Commands = int(strategy.Oldest)
-		g, err := open(config, log)
-		return previousRelease{g}, err
-	}
+	c.env.OpenGossip = asPreviousRelease(open)
 	c.startAll("old")
 	c.env.OpenGossip = open
 	c.dirs["n1"] = t.TempDir()

@@ -44,6 +44,7 @@ type nodeFaults struct {
 	clockAhead atomic.Int64 // as the client of the exchange sees it
 
 	route       *exchangeRoute
+	previous    bool        // it announces the previous release
 	writesFail  atomic.Bool // those of trades
 	stalled     atomic.Bool // its renewals are lost
 	callsFail   atomic.Bool // all of its calls to other nodes, but not Raft
@@ -104,6 +105,9 @@ func (c *faultyCluster) start(name string) {
 	env.OpenConsensus = func(c consensus.Config, m consensus.StateMachine, l net.Listener, d consensus.Dial, log *slog.Logger) (member.Consensus, error) {
 		raft, err := openConsensus(c, m, entryLoser{l, &f.entriesLost}, d, log)
 		return limitedLog{faultyRaft{raft, f, crashed}, &f.commitTime, make(chan struct{}, 1)}, err
+	}
+	if f.previous {
+		env.OpenGossip = asPreviousRelease(env.OpenGossip)
 	}
 	c.env = env
 	c.testCluster.start(name)

@@ -96,7 +96,7 @@ func startProblemRun(t *testing.T, p problemCase) *problemRun {
 	})}
 	for i := range cmp.Or(p.nodes, 1) {
 		name := fmt.Sprint("n", i+1)
-		r.dirs[name], r.faults[name] = storagetest.Dir(t), &nodeFaults{route: newExchangeRoute(toExchange)}
+		r.dirs[name], r.faults[name] = storagetest.Dir(t), &nodeFaults{route: newExchangeRoute(toExchange), previous: name == p.previous}
 		r.start(name)
 	}
 	t.Cleanup(r.stopAll)

@@ -26,6 +26,8 @@ import (
 
 // problemCase is a fault with the alerts that it must cause.
 type problemCase struct {
+	previous string // the node that announces the previous release, if any
+
 	alerts    string        // their beginnings, separated by commas: severity, kind, and symbol or node
 	within    time.Duration // after the cause; a minute by default
 	never     string        // the beginning of a false alert

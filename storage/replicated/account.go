@@ -1,11 +1,13 @@
 package replicated
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
@@ -26,6 +28,8 @@ type Account struct {
 	Wallet map[string]decimal.Decimal `json:"wallet,omitempty"`
 	// RealMoneyAllowed says that orders with real money are allowed.
 	RealMoneyAllowed bool `json:"real_money_allowed,omitempty"`
+	// SafetyOrders is the latest conclusive result of a report about them, for real futures. It needs V15.
+	SafetyOrders exchange.SafetyOrderCheck `json:"safety_orders,omitempty"`
 	// Switch is the move to this account. It is zero for a cluster's first account, and after a move before V12.
 	Switch AccountSwitch `json:"switch,omitzero"`
 }
@@ -55,13 +59,17 @@ type AccountChange struct {
 	Replace bool `json:"replace,omitempty"`
 	// Unlisted are the symbols that the new exchange lacks. A switch deletes their settings and books.
 	Unlisted []string `json:"unlisted,omitempty"`
-	// AllowRealMoney allows orders with real money. The other fields are empty.
+	// AllowRealMoney allows orders with real money. SafetyOrders, if it is set, replaces the stored one. The other fields are empty.
 	AllowRealMoney bool `json:"allow_real_money,omitempty"`
 }
 
 func (c *AccountChange) validate() error {
 	if err := c.validateSwitch(); err != nil {
 		return err
+	}
+	validCheck := c.AllowRealMoney && c.SafetyOrders.Conclusive()
+	if c.SafetyOrders != "" && !validCheck {
+		return invalid("safety_orders", fmt.Sprintf("%.40q", c.SafetyOrders), "passed, blocked or different, beside allow_real_money")
 	}
 	if c.AllowRealMoney {
 		if c.Exchange != "" || c.ID != "" || c.Replace {
@@ -97,6 +105,7 @@ func (c *AccountChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error)
 	case c.AllowRealMoney:
 		next = stored
 		next.RealMoneyAllowed = true
+		next.SafetyOrders = cmp.Or(c.SafetyOrders, stored.SafetyOrders)
 	case !exists:
 	case c.Replace && next.Replaces(stored):
 		if err := c.leave(ctx, tx, stored); err != nil {

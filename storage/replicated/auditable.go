@@ -145,7 +145,11 @@ func (*AccountChange) action() (auditlog.Kind, string) {
 
 func (*AccountChange) observe(ctx context.Context, tx sqlite.Tx) (auditlog.State, error) {
 	a, _, err := document[Account](ctx, tx, accountDocument)
-	return auditlog.State{{}: map[string]bool{"real_money_allowed": a.RealMoneyAllowed}}, err
+	observed := map[string]any{"real_money_allowed": a.RealMoneyAllowed}
+	if a.SafetyOrders != "" {
+		observed["safety_orders"] = a.SafetyOrders
+	}
+	return auditlog.State{{}: observed}, err
 }
 
 func (c *TokenChange) action() (auditlog.Kind, string) {

@@ -100,6 +100,10 @@ func TestAccountOfTheCluster(t *testing.T) {
 	if r := storagetest.Apply(t, db, replicated.Command{Account: &replicated.AccountChange{AllowRealMoney: true}}); r.Err != nil {
 		t.Fatal(r.Err)
 	}
+	checked := replicated.AccountChange{AllowRealMoney: true, Account: replicated.Account{SafetyOrders: exchange.SafetyOrdersPassed}}
+	if r := storagetest.Apply(t, db, replicated.Command{Account: &checked}); r.Err != nil || mustSafety(t, db).Account.SafetyOrders == "" {
+		t.Fatalf("the check of safety orders is not stored: %v", r.Err)
+	}
 	if r := mustStep(t, db, buying(2, 1)); len(r.Refused) != 0 {
 		t.Errorf("refused after real money was allowed: %v", r.Refused)
 	}
@@ -115,6 +119,9 @@ func TestAccountOfTheCluster(t *testing.T) {
 	s := mustSafety(t, db)
 	if s.Account.Exchange != "paper" || s.Account.RealMoneyAllowed || len(s.Assets) != 0 || len(storagetest.Positions(t, db, "")) != 0 {
 		t.Errorf("after the move to another account: %+v", s)
+	}
+	if s.Account.SafetyOrders != "" {
+		t.Error("another account has the former one's check of safety orders")
 	}
 	if settings, err := db.Replicated.Settings(t.Context(), "A"); err != nil || settings.Books[0].Status != strategy.Off {
 		t.Errorf("books %+v after the move, %v, want them off", settings.Books, err)

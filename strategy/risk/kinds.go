@@ -17,6 +17,7 @@ const (
 	Brake        = strategy.RefusedBrake
 	Leverage     = strategy.RefusedLeverage
 	MissingLimit = strategy.RefusedMissingLimit
+	SafetyOrders = strategy.RefusedSafetyOrders
 	Reserve      = strategy.RefusedReserve
 	Balance      = strategy.RefusedBalance
 	HeldCoins    = strategy.RefusedHeldCoins
@@ -32,7 +33,7 @@ const Resume = strategy.Resume
 func Kinds() []string {
 	return []string{
 		RealMoney, Halted, PriceAge, Distance, Positions, OrderRate, Budget, SymbolBudget, DailyLoss, Drawdown, Brake, Reserve, Balance,
-		HeldCoins, LateSale, BasketBudget, Leverage, MissingLimit,
+		HeldCoins, LateSale, BasketBudget, Leverage, MissingLimit, SafetyOrders,
 	}
 }
 

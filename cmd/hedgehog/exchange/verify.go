@@ -44,6 +44,8 @@ func verifyCommand() *cli.Command {
 			"first. 'hedgehog trade allow-real-money' needs that report. Try binance-futures-demo before.\n\n" +
 			"OKX's futures are checked in the same way, with a symbol such as BTC-USDC.P. With okx-futures\n" +
 			"and okx-eea-futures, that trades REAL MONEY too.\n\n" +
+			"At both, questions 12 to 18 matter only to dca and dca-short, which need them for real money. They have a result\n" +
+			"of their own, safety_orders, and do not change the other one or the exit code.\n\n" +
 			"The result is passed, different, or incomplete if a check was skipped or has no answer. A skipped check\n" +
 			"alone leaves the exit code at 0.\n\n" +
 			"Please send the report, even if there are no differences: open an issue of the project and\n" +
@@ -82,6 +84,8 @@ type verifyReport struct {
 	Time     time.Time       `json:"time"`
 	Result   string          `json:"result"` // passed, different or incomplete
 	Results  []verify.Result `json:"results"`
+	// SafetyOrders is the result of the questions that only dca needs, if orders of futures were checked. Result does not count them.
+	SafetyOrders exchange.SafetyOrderCheck `json:"safety_orders,omitempty"`
 	// Account is the registry.AccountHash of a real futures account whose orders were checked.
 	Account string `json:"account,omitempty"`
 	// Error is why the checks did not run to the end.
@@ -117,6 +121,9 @@ func runVerify(c *cli.Context) error {
 		report.Results = append(report.Results, r)
 		printResult(progress, r)
 	})
+	if report.Orders && target.Perpetuals() {
+		report.SafetyOrders = verify.SafetyOrderResult(report.Results)
+	}
 	err = report.conclude(err)
 	report.print(progress)
 	if c.Bool("json") {
@@ -146,19 +153,22 @@ func confirmRealOrders(c *cli.Context, target *verify.Target) (string, error) {
 	return registry.AccountHash(c.String("exchange"), account.ID), nil
 }
 
-// conclude sets the result of a run that has ended with err. It returns no error for skipped checks, as scripts expect.
+// conclude sets the result of a run that has ended with err. It returns no error for skipped checks, as scripts expect, and none
+// for the answers about safety orders.
 func (r *verifyReport) conclude(err error) error {
 	if err != nil {
 		r.Error = err.Error()
 	}
-	if slices.ContainsFunc(r.Results, func(r verify.Result) bool { return r.Unanswered }) {
+	essential := slices.DeleteFunc(slices.Clone(r.Results), func(r verify.Result) bool { return r.SafetyOrders })
+	endedEarly := err != nil && len(essential) == len(r.Results) // the questions about safety orders come last
+	if slices.ContainsFunc(essential, func(r verify.Result) bool { return r.Unanswered }) {
 		err = errors.Join(err, errors.New("some checks have no answer, because requests were limited, late or lost: try again later"))
 	}
-	switch n := len(r.differences()); {
+	switch n := len(differencesOf(essential)); {
 	case n > 0:
 		r.Result = different
 		err = errors.Join(err, fmt.Errorf("differences between %s and what Hedgehog expects: %d", r.Exchange, n))
-	case err != nil, slices.ContainsFunc(r.Results, func(r verify.Result) bool { return r.Skipped != "" }):
+	case endedEarly, slices.ContainsFunc(essential, func(r verify.Result) bool { return r.Skipped != "" || r.Unanswered }):
 		r.Result = incomplete
 	default:
 		r.Result = passed
@@ -253,9 +263,9 @@ type difference struct {
 	verify.Difference
 }
 
-func (r verifyReport) differences() []difference {
+func differencesOf(results []verify.Result) []difference {
 	var all []difference
-	for _, result := range r.Results {
+	for _, result := range results {
 		for _, d := range result.Differences {
 			all = append(all, difference{result.Check, d})
 		}
@@ -265,7 +275,7 @@ func (r verifyReport) differences() []difference {
 
 // print prints the differences, the result, and where to send them.
 func (r verifyReport) print(w io.Writer) {
-	differences := r.differences()
+	differences := differencesOf(r.Results)
 	for i, d := range differences {
 		fmt.Fprintf(w, "\nDifference %d: %s\n", i+1, d.check)
 		for _, line := range [][2]string{{"expected", d.Want}, {"got", d.Got}, {"request", d.Request}, {"response", d.Response}} {
@@ -278,12 +288,19 @@ func (r verifyReport) print(w io.Writer) {
 	switch {
 	case r.Result == incomplete:
 		explanation = "Not all checks have an answer, so the exchange may still differ."
+	case r.Result == passed && r.SafetyOrders != "" && r.SafetyOrders != exchange.SafetyOrdersPassed:
+		explanation = "No differences found that matter to strategies other than dca and dca-short."
 	case r.Result == passed && r.Orders:
 		explanation = "No differences found."
 	case r.Result == passed:
 		explanation = "No differences found in the market data. Orders are checked only with --orders."
 	}
 	fmt.Fprintf(w, "\nResult: %s. %s\n", r.Result, explanation)
+	if r.SafetyOrders != "" && r.SafetyOrders != exchange.SafetyOrdersPassed {
+		_, _ = fmt.Fprintf(w, "Real money for dca and dca-short: no, because %s.\n", r.SafetyOrders.Explanation())
+	} else if r.SafetyOrders != "" && r.Result == passed {
+		_, _ = fmt.Fprintln(w, "That includes the questions for dca and dca-short.")
+	}
 	if len(differences) == 0 && r.Error != "" {
 		return // nothing to send
 	}

@@ -3,7 +3,6 @@ package setup
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -159,17 +158,21 @@ func (s *setup) makeReport(symbol string) error {
 	check.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	check.Cancel = func() error { return check.Process.Signal(syscall.SIGTERM) }
 	output, failure := check.Output()
-	var report struct{ Account, Result string }
-	if json.Unmarshal(output, &report) == nil {
+	report, isReport := api.ParseReport(output)
+	if isReport {
 		if err := make(formerFiles).replace(s.reportFile(), string(output)); err != nil {
 			return err
 		}
 		s.Sayf("The report is in %s.", s.reportFile())
 	}
-	if failure != nil || report.Result != "passed" {
+	if s.c.Err() != nil || report.ReportResult != "passed" {
 		return errors.New("see above why this one has failed")
 	}
-	s.permission.ReportAccount, s.permission.ReportResult = report.Account, report.Result
+	if failure != nil { // during the questions about safety orders
+		s.Sayf("  warning: the check has passed, but then ended with the error above. Look for its position and orders in %s.", symbol)
+	}
+	report.Unverified = s.permission.Unverified
+	s.permission = &report
 	return nil
 }
 

@@ -1,7 +1,6 @@
 package trade
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/command"
+	"hedgehog/exchange"
 	"hedgehog/exchange/registry"
 	"hedgehog/node/api"
 	"hedgehog/strategy"
@@ -25,6 +25,8 @@ func allowRealMoneyCommand() *cli.Command {
 			"For futures it needs alerts, a budget, a loss limit, and --report with a passed check of the account.\n" +
 			"It names the first that is missing. We have not run Hedgehog against Binance, OKX or TradingView. With leverage,\n" +
 			"a price gap can take the whole budget, and repeated losses the whole futures wallet.\n\n" +
+			"dca and dca-short need a report that has also passed the questions about safety orders. If your report has not, or is\n" +
+			"from release 0.14 or earlier, run this command again with a new one.\n\n" +
 			"At OKX, also for futures, it needs --unverified: Hedgehog relies on behaviour that OKX does not document, and no user\n" +
 			"has confirmed it yet with 'hedgehog exchange verify --exchange okx-demo --orders'. Examples:\n\n" +
 			"  hedgehog trade allow-real-money\n" +
@@ -52,8 +54,14 @@ func allowRealMoneyCommand() *cli.Command {
 			if account.Fees != nil {
 				name += fmt.Sprintf(" (fees: %s)", account.Fees)
 			}
-			if !account.RealMoneyAllowed {
-				if account, err = allowRealMoney(c, node, account, name); err != nil {
+			q, err := readReport(c.String("report"))
+			switch {
+			case account.RealMoneyAllowed && q.ReportSafetyOrders == "":
+				warnOfSafetyOrders(c, &account, err)
+			case err != nil:
+				return err
+			default:
+				if account, err = allowRealMoney(c, node, account, name, q); err != nil {
 					return err
 				}
 			}
@@ -64,14 +72,21 @@ func allowRealMoneyCommand() *cli.Command {
 	}
 }
 
-// allowRealMoney shows the forecast and the warnings, asks, and then allows real money.
-func allowRealMoney(c *cli.Context, node *api.Client, account api.Account, name string) (api.Account, error) {
-	q, err := readReport(c.String("report"))
-	if err != nil {
-		return account, err
+// warnOfSafetyOrders says what dca lacks on an account that has real money. unread is the error of --report, or nil.
+func warnOfSafetyOrders(c *cli.Context, a *api.Account, unread error) {
+	if !a.NeedsReport || a.SafetyOrders == exchange.SafetyOrdersPassed {
+		return
 	}
+	if unread != nil {
+		command.Warn(c, unread.Error())
+	}
+	command.Warn(c, registry.SafetyOrderAdvice(a.Exchange, true, a.SafetyOrders))
+}
+
+// allowRealMoney shows the forecast and the warnings, asks, and then allows real money.
+func allowRealMoney(c *cli.Context, node *api.Client, account api.Account, name string, q api.RealMoneyQuery) (api.Account, error) {
 	question := "This allows orders with REAL MONEY on " + name + "."
-	if registry.NeedsUnverified(account.Exchange) {
+	if registry.NeedsUnverified(account.Exchange) && !account.RealMoneyAllowed {
 		if !c.Bool("unverified") {
 			return account, fmt.Errorf("nobody has verified Hedgehog at %[1]s yet, so two nodes might trade the same symbol, or a stop-loss might fail: "+
 				"run 'hedgehog exchange verify --exchange %[1]s-demo --orders' with the key of a demo account, then accept the risk with --unverified", account.Exchange)
@@ -101,9 +116,9 @@ func readReport(path string) (q api.RealMoneyQuery, _ error) {
 	if err != nil {
 		return q, fmt.Errorf("--report: %w", err)
 	}
-	var report struct{ Account, Result string }
-	if json.Unmarshal(data, &report) != nil || report.Result == "" {
+	q, ok := api.ParseReport(data)
+	if !ok {
 		return q, fmt.Errorf("--report %s: want the output of 'hedgehog exchange verify --orders --json'", path)
 	}
-	return api.RealMoneyQuery{ReportAccount: report.Account, ReportResult: report.Result}, nil
+	return q, nil
 }

@@ -22,6 +22,7 @@ const (
 	CodePositionSide        Code = -4061 // the order does not fit the account's position mode
 	CodeDuplicateClientID   Code = -4116
 	CodeReduceOnlyMargin    Code = -4118
+	CodeMinNotional         Code = -4164
 	CodeOutsidePriceBand    Code = -4131 // the book's best price is too far from the mark price for a market order
 	CodeTradesTooOld        Code = -4166
 	CodeEngineTimestamp     Code = -5028 // the receive window has ended before the matching engine

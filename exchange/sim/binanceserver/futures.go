@@ -23,7 +23,6 @@ const (
 	codeMarginHasSize   wire.Code = -4048
 	codeAlgoOnly        wire.Code = -4120
 	codeLowerLeverage   wire.Code = -4161
-	codeMinNotional     wire.Code = -4164
 	codeWouldTake       wire.Code = -5022
 )
 

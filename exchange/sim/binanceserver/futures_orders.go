@@ -168,7 +168,7 @@ var futuresRefusals = map[string]*wire.Error{
 	wire.FilterFailure("PERCENT_PRICE").Message:   refuse(codePriceBand, "Limit price is too far from the mark price."),
 	wire.FilterFailure("MARKET_LOT_SIZE").Message: refuse(wire.CodeQuantityTooLarge, "Quantity greater than max quantity."),
 	wire.FilterFailure("MAX_NUM_ORDERS").Message:  refuse(codeTooManyOpen, "Reach max open order limit."),
-	wire.FilterFailure("NOTIONAL").Message:        refuse(codeMinNotional, "Order's notional must be no smaller than the minimum (unless you choose reduce only)."),
+	wire.FilterFailure("NOTIONAL").Message:        refuse(wire.CodeMinNotional, "Order's notional must be no smaller than the minimum (unless you choose reduce only)."),
 }
 
 // futuresError returns the futures API's form of an error of the Engine.

@@ -71,14 +71,18 @@ func blockedEntryWarnings(a *api.Account, next *strategy.Limits) (texts []string
 	return texts
 }
 
-// checkLeverage returns ErrSettings if the limits would refuse each entry of a book for its leverage.
-func checkLeverage(ctx context.Context, db *replicated.DB, book *strategy.Settings) error {
+// checkEntries returns ErrSettings if each entry of a book would be refused, for its leverage or for its safety orders.
+func checkEntries(ctx context.Context, db *replicated.DB, book *strategy.Settings) error {
 	s, err := db.RiskState(ctx)
 	if err != nil {
 		return err
 	}
 	if refusal := s.Limits.CheckLeverage(s.Account.Money, book.Leverage); refusal != nil {
 		return fmt.Errorf("%w: %w", service.ErrSettings, refusal)
+	}
+	a := &s.Account
+	if registry.RealFutures(a.Exchange) && strategy.CheckSafetyOrders(a.Money, book.Strategy, a.SafetyOrders) != nil {
+		return fmt.Errorf("%w: %s", service.ErrSettings, registry.SafetyOrderAdvice(a.Exchange, a.RealMoneyAllowed, a.SafetyOrders))
 	}
 	return nil
 }

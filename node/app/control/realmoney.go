@@ -1,12 +1,14 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/registry"
 	"hedgehog/node/api"
 	"hedgehog/node/app/monitor"
@@ -32,16 +34,43 @@ func (rm *RealMoney) Allow(ctx context.Context, q api.RealMoneyQuery, dryRun boo
 	if err := rm.check(ctx, &o, q, dryRun); err != nil {
 		return api.Account{}, fmt.Errorf("%w: %w", replicated.ErrConflict, err)
 	}
-	account, err := rm.account.commitAccount(ctx, replicated.Command{Account: &replicated.AccountChange{AllowRealMoney: true}})
+	change := &replicated.AccountChange{AllowRealMoney: true}
+	var notes []string
+	if o.Account.NeedsReport {
+		change.SafetyOrders, notes = rm.safetyOrders(&o.Account, q)
+	}
+	account, err := rm.account.commitAccount(ctx, replicated.Command{Account: change})
 	for _, i := range o.Issues {
 		if problems.IsMissingSafeguard(i) {
 			account.Warnings = append(account.Warnings, i.Text)
 		}
 	}
 	if o.Account.NeedsReport {
-		account.Warnings = slices.Concat(registry.FuturesWarnings(o.Account.Exchange), o.Account.Limits.LeverageWarnings(), account.Warnings)
+		risks := slices.Concat(registry.FuturesWarnings(o.Account.Exchange), o.Account.Limits.LeverageWarnings())
+		account.Warnings = slices.Concat(risks, notes, account.Warnings)
 	}
 	return account, err
+}
+
+// safetyOrders returns the result about safety orders that a request's report adds to a real futures account, or "". The warnings
+// say why dca still gets no real money.
+func (rm *RealMoney) safetyOrders(a *api.Account, q api.RealMoneyQuery) (_ exchange.SafetyOrderCheck, warnings []string) {
+	reported := exchange.SafetyOrderCheck(q.ReportSafetyOrders)
+	if reported == exchange.SafetyOrdersPassed && q.ReportResult != "passed" {
+		reported = exchange.SafetyOrdersIncomplete
+	}
+	var added exchange.SafetyOrderCheck
+	if reported.Conclusive() {
+		if err := rm.account.member.CheckKnown(strategy.V15); err != nil {
+			const advice = "Keep the report: dca and dca-short need you to repeat this command with it after all nodes are upgraded (%v)."
+			return "", []string{fmt.Sprintf(advice, err)}
+		}
+		added = reported
+	}
+	if now := cmp.Or(added, a.SafetyOrders, reported); now != exchange.SafetyOrdersPassed {
+		warnings = []string{registry.SafetyOrderAdvice(a.Exchange, true, now) + "."}
+	}
+	return added, warnings
 }
 
 // check returns what the user must do first.
@@ -49,6 +78,8 @@ func (rm *RealMoney) check(ctx context.Context, o *api.Overview, q api.RealMoney
 	switch a := &o.Account; {
 	case a.Exchange != rm.venue: // this node's copy of the account can be behind
 		return errors.New("this node's account is not the cluster's yet: check 'hedgehog status', and try again")
+	case a.RealMoneyAllowed && a.NeedsReport && q.ReportSafetyOrders != "":
+		return checkReportAccount(a, q)
 	case a.RealMoneyAllowed:
 		return nil
 	case !q.Unverified && registry.NeedsUnverified(a.Exchange):
@@ -69,13 +100,8 @@ func (rm *RealMoney) check(ctx context.Context, o *api.Overview, q api.RealMoney
 // checkFutures returns the first condition that a real futures account lacks. The report comes last, because it costs money.
 func checkFutures(o *api.Overview, q api.RealMoneyQuery) error {
 	a, silent := &o.Account, slices.IndexFunc(o.Issues, problems.IsNoAlerts)
-	hash := registry.AccountHash(a.Exchange, a.ID)
-	flags := "--report report.json"
-	if registry.NeedsUnverified(a.Exchange) {
-		flags += " --unverified"
-	}
-	advice := fmt.Sprintf("run 'hedgehog exchange verify --exchange %s --orders --json > report.json' with the node's API key, "+
-		"and then 'hedgehog trade allow-real-money %s'", a.Exchange, flags)
+	advice := registry.ReportAdvice(a.Exchange, false)
+	otherAccount := checkReportAccount(a, q)
 	switch {
 	case a.ID == "":
 		return errors.New("the account has no id yet: transfer money to its futures wallet, and restart the node")
@@ -85,8 +111,8 @@ func checkFutures(o *api.Overview, q api.RealMoneyQuery) error {
 		return errors.New(strings.TrimSuffix(o.Issues[silent].Text, "."))
 	case q.ReportResult == "":
 		return errors.New("real futures need a check of this account: " + advice)
-	case q.ReportAccount != hash:
-		return errors.New("the report is of another account, or was made without --orders: " + advice)
+	case otherAccount != nil:
+		return otherAccount
 	case q.ReportResult == "different":
 		return errors.New("the exchange differs from what Hedgehog expects, so stops may fail: please send us the report in an issue")
 	case q.ReportResult != "passed":
@@ -94,4 +120,13 @@ func checkFutures(o *api.Overview, q api.RealMoneyQuery) error {
 	default:
 		return nil
 	}
+}
+
+// checkReportAccount returns an error unless the report in a request is of the account.
+func checkReportAccount(a *api.Account, q api.RealMoneyQuery) error {
+	if q.ReportAccount == registry.AccountHash(a.Exchange, a.ID) {
+		return nil
+	}
+	advice := registry.ReportAdvice(a.Exchange, a.RealMoneyAllowed)
+	return errors.New("the report is of another account, or was made without --orders: " + advice)
 }

@@ -18,10 +18,11 @@ func DescribeAccount(s replicated.RiskState, prices exchange.PriceKind) api.Acco
 	}
 	return api.Account{
 		Exchange: s.Account.Exchange, ID: s.Account.ID, Money: s.Account.Money, RealMoneyAllowed: s.Account.RealMoneyAllowed,
-		Unverified:  registry.Unverified(s.Account.Exchange),
-		NeedsReport: futures,
-		Prices:      prices,
-		Halt:        api.Halt{Level: s.Halt.Level, Reason: s.Halt.Reason, By: s.Halt.By, TimeUS: s.Halt.Time},
-		Limits:      s.Limits,
+		Unverified:   registry.Unverified(s.Account.Exchange),
+		NeedsReport:  futures,
+		SafetyOrders: s.Account.SafetyOrders,
+		Prices:       prices,
+		Halt:         api.Halt{Level: s.Halt.Level, Reason: s.Halt.Reason, By: s.Halt.By, TimeUS: s.Halt.Time},
+		Limits:       s.Limits,
 	}
 }

@@ -179,7 +179,12 @@ export const account = () => call<Account>("GET", "/account").then(data);
 /** A halt waits for no forecast. */
 export const halt = (level: Exclude<Halt["level"], "">) => post<Account>("POST", "/halt", { level });
 export const resume = () => proposal<Account>("POST", "/halt", { level: "" });
-type RealMoneyQuery = { unverified?: boolean; report_account?: string; report_result?: string };
+type RealMoneyQuery = {
+  unverified?: boolean;
+  report_account?: string;
+  report_result?: string;
+  report_safety_orders?: string;
+};
 export const forecastRealMoney = (q: RealMoneyQuery) =>
   call<DryRun>("POST", `/dry-run/allow-real-money${query(q)}`, {}).then(data);
 export const allowRealMoney = (q: RealMoneyQuery) =>

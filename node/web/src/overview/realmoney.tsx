@@ -25,8 +25,8 @@ export function AllowRealMoney({ account }: { account: Account }) {
 async function readReport(file: File | undefined) {
   if (!file) return {};
   try {
-    const { account = "", result = "" } = JSON.parse(await file.text());
-    return { report_account: account, report_result: result };
+    const { account = "", result = "", safety_orders = "" } = JSON.parse(await file.text());
+    return { report_account: account, report_result: result, report_safety_orders: safety_orders };
   } catch {
     throw new Error(`${file.name} is no report in JSON.`);
   }
