@@ -8,6 +8,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/sim"
+	"hedgehog/exchange/sim/binanceserver"
 )
 
 // additionMoments is the number of an addition's entries in the journal, until one stop and one sale rest again: the order and
@@ -104,7 +105,30 @@ func TestSaleOfADealOutlivesTheOnlyNode(t *testing.T) {
 	})
 }
 
-// Both times count from when the node learns of the cause, as in TestRoundTripsFromASignalToAProtectedPosition.
+func TestPositionIsClosedAlthoughItsSaleBlocksTheStop(t *testing.T) {
+	withLadders(t, `,"pause":"0s"`, func(r *ladderRun) {
+		r.server().ChangeFaults(func(f *binanceserver.Faults) { f.LimitExits = sim.LimitExitsBlock })
+		wantExit := func(failedStops int, bound time.Duration) {
+			held := r.deal()
+			r.until("the node has closed the position", bound, func() bool { return r.deal().exit.OrderID != held.exit.OrderID })
+			exit, failed := r.deal().exit, r.contracts.of(sim.JournalExpire)
+			if exit.Type != exchange.Market || !exit.Quantity.Equal(held.size) || len(failed) != failedStops {
+				r.t.Fatalf("a %s order has closed %s of %s, after %d failed stops", exit.Type, exit.Quantity, held.size, len(failed))
+			}
+			r.awaitDeal(1)
+		}
+		r.add(98.9)
+		r.move(80)
+		wantExit(1, 5*time.Second)
+		r.kill("n1")
+		r.hold(map[float64]float64{1: 64, -1: 56}[r.sign], 5*time.Second) // a loss of 20 % in both directions
+		r.start("n1")
+		wantExit(2, 30*time.Second)
+		r.finish()
+	})
+}
+
+// The time counts from when the node learns of the cause, as in TestRoundTripsFromASignalToAProtectedPosition.
 func TestAdditionTakesNoMoreRoundTripsThanAFirstEntry(t *testing.T) {
 	withLadders(t, "", func(r *ladderRun) {
 		most := 3.5

@@ -31,6 +31,14 @@ func TestLadders(t *testing.T) {
 	}
 }
 
+// TestOwnerOfLadders runs the first histories of -owner -deals with a futures account.
+func TestOwnerOfLadders(t *testing.T) {
+	defer func(before bool) { *deals = before }(*deals)
+	*deals = true
+	useProtocol(t, okxFutures)
+	runHistories(t, 2, false)
+}
+
 // withLadders reports whether dca trades in a futures account.
 func withLadders() bool { return *deals && onFutures() }
 
