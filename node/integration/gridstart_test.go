@@ -182,6 +182,27 @@ func (r *farRun) wantHundredLevels(deadline time.Time, rateLimited *atomic.Bool)
 	}
 }
 
+func TestGridOfAHundredLevelsHasAStopForEachLotAtOKX(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newGridRun(t, "okx")
+		r.startOn(&watchedLine{rateLimited: new(atomic.Bool)})
+		r.send("POST /symbols/start", `{"symbols":ALL,"trading":{"strategy":"grid","budget":"5000","stop_price":"75",`+
+			`"params":{"lower":"80.25","upper":"130.25","levels":"100","buy_above":"true"}}}`)
+		time.Sleep(30 * time.Second)
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		stops := 0
+		for _, o := range r.orders {
+			if isOpen(o) && o.StopPrice.Equal(decimal.NewFromInt(75)) {
+				stops++
+			}
+		}
+		if stops != 60 {
+			t.Errorf("%d stops rest, want one for each of the 60 levels above the price", stops)
+		}
+	})
+}
+
 func TestGridOfAHundredLevelsIsCompleteSoon(t *testing.T) {
 	for _, protocol := range []string{"binance-limits", "okx"} {
 		for name, within := range map[string]time.Duration{
