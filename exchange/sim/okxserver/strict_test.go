@@ -96,3 +96,12 @@ func TestStopsCanLockTheirCoins(t *testing.T) {
 		f.post("order", limitBuy+"side=sell px=110 sz=1", code)
 	}
 }
+
+func TestAnOCOIsOneOfTheHundredAlgoOrders(t *testing.T) {
+	f := open(t, func(c *okxserver.Config, _ *sim.Config) { c.LimitFactor = 100 })
+	for range 100 {
+		f.post("order-algo", ocoSell, "0")
+	}
+	f.post("order-algo", ocoSell, "51025")
+	f.post("order-algo", stopSell, "51025")
+}
