@@ -81,10 +81,13 @@ func checkEntries(ctx context.Context, db *replicated.DB, book *strategy.Setting
 		return fmt.Errorf("%w: %w", service.ErrSettings, refusal)
 	}
 	a := &s.Account
-	if registry.RealFutures(a.Exchange) && strategy.CheckSafetyOrders(a.Money, book.Strategy, a.SafetyOrders) != nil {
-		return fmt.Errorf("%w: %s", service.ErrSettings, registry.SafetyOrderAdvice(a.Exchange, a.RealMoneyAllowed, a.SafetyOrders))
+	if !registry.RealFutures(a.Exchange) || strategy.CheckSafetyOrders(a.Money, book.Strategy, a.SafetyOrders) == nil {
+		return nil
 	}
-	return nil
+	if _, isScript, err := db.Script(ctx, book.Strategy); isScript || err != nil { // a script can be older than dca-short
+		return err
+	}
+	return fmt.Errorf("%w: %s", service.ErrSettings, registry.SafetyOrderAdvice(a.Exchange, a.RealMoneyAllowed, a.SafetyOrders))
 }
 
 // Halt stops trading in the whole cluster, or resumes it. When it has returned, the log accepts no order
