@@ -219,6 +219,18 @@ func TestAdditionIsNotSentAfterTheSaleHasFilled(t *testing.T) {
 	}
 }
 
+// The account's size is the book's again, so the client would not refuse the addition.
+func TestAdditionIsNotSentAfterTheUserHasReplacedContracts(t *testing.T) {
+	d := driveAveraging(t, false, stopFirst)
+	d.trade(2, "0.95")
+	d.drain()
+	d.streams(d.userFill(7, "-250", "0.95"), d.userFill(8, "250", "0.95"))
+	d.accepted(additionStopID)
+	if got := d.drain(); strings.Contains(got, "send "+additionID) {
+		t.Errorf("actions %q, although half of the contracts are the user's", got)
+	}
+}
+
 func TestAdditionTakesWhatTheBudgetHasLeftAfterFunding(t *testing.T) {
 	d := driveAveraging(t, false)
 	d.set(func(s *strategy.Settings) { s.Budget = amount("196") })

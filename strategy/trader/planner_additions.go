@@ -16,7 +16,7 @@ var errLowerLeverage = errors.New("the position has a higher leverage than the s
 // mayAddContracts reports whether a perpetual's open position may grow now. Each leg adds once, and only to a position that a single
 // stop order covers, which the price has not reached.
 func (pl *planner) mayAddContracts(p *position, t *strategy.TargetOrder) bool {
-	if p.hasAdded(t.Leg) || !p.holding() || p.closing() {
+	if p.hasAdded(t.Leg) || !p.isIntact() {
 		return false
 	}
 	if p.Leverage > pl.settings.EntryLeverage() {
@@ -30,6 +30,12 @@ func (pl *planner) mayAddContracts(p *position, t *strategy.TargetOrder) bool {
 		return false
 	}
 	return true
+}
+
+// isIntact reports whether the position holds contracts that nothing has begun to close. The user may have closed some and opened
+// as many, which the size at the exchange does not show.
+func (p *position) isIntact() bool {
+	return p.holding() && !p.closing() && p.ownHeld().Equal(p.Held)
 }
 
 // isTriggered reports whether a trade has just passed the price of an addition. In a backtest on candles, that price is no invented one.
