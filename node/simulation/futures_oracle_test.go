@@ -194,7 +194,11 @@ func (a *futuresAccount) noteExchangeInfo(node string, began time.Duration) {
 func (a *futuresAccount) checkListed(c *contracts, e *sim.JournalEntry) {
 	node, _ := checkertest.ParseUserAgent(e.UserAgent)
 	if read := c.informed[node]; read != 0 {
-		a.expect(entersListed, false, a.sent[e.ClientOrderID] < read+tradeLag, e)
+		lag := tradeLag
+		if c.ladder != nil && atOKX() { // deals enter often enough to meet the further requests of that read
+			lag += 2 * a.w.line.most()
+		}
+		a.expect(entersListed, false, a.sent[e.ClientOrderID] < read+lag, e)
 	}
 }
 
