@@ -195,8 +195,8 @@ func (a *futuresAccount) checkListed(c *contracts, e *sim.JournalEntry) {
 	node, _ := checkertest.ParseUserAgent(e.UserAgent)
 	if read := c.informed[node]; read != 0 {
 		lag := tradeLag
-		if c.ladder != nil && atOKX() { // deals enter often enough to meet the further requests of that read
-			lag += 2 * a.w.line.most()
+		if c.ladder != nil { // deals enter so often that some are in the two round trips of the client's last checks
+			lag += 4 * a.w.line.most()
 		}
 		a.expect(entersListed, false, a.sent[e.ClientOrderID] < read+lag, e)
 	}
