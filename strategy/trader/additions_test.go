@@ -45,7 +45,8 @@ func driveAveraging(t *testing.T, short bool, options ...func(*trader.LiveConfig
 	d := startAveraging(t, short, options...)
 	d.BillsRead(d.now, d.now-exchange.Minute)
 	d.trade(1, "1")
-	if d.drain(); d.id(entryID) == "" {
+	d.drain()
+	if d.id(entryID) == "" { // it waits for its stop
 		d.accepted(stopID)
 		d.drain()
 	}

@@ -142,7 +142,8 @@ func (c *Checker) readAccount(ctx context.Context, r *audit.Reading, all bool) (
 	c.traders.Mark(r.Time, account.Positions) // now, since exits must not depend on the rest of the reading
 	var orders exchange.Exchange = c.client
 	if traits.StopsApart && !all {
-		if r.Account.StopsOnly, err = c.restsOnlyStops(ctx); err != nil {
+		r.Account.StopsOnly, err = c.restsOnlyStops(ctx)
+		if err != nil {
 			return err
 		}
 	}
