@@ -401,3 +401,15 @@ func TestOwnTargetOfAShortWarnsOnlyIfTheSaleComesFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestAdditionThatWaitsLongForItsTurnIsReported(t *testing.T) {
+	d := driveAveraging(t, false, stopFirst)
+	d.busy = true
+	d.trade(2, "0.95")
+	for waited := second / 2; waited <= 21*second; waited += second / 2 {
+		d.wait(second / 2)
+		if got := d.Blockers().String(); strings.Contains(got, "waits for its turn") != (waited >= 20*second) {
+			t.Fatalf("after %d µs, the problem is %q", waited, got)
+		}
+	}
+}

@@ -67,12 +67,13 @@ var errLongWait = errors.New(phrase.AwaitsTurn + ", because the exchange's reque
 
 // overdue returns the blocker of a perpetual for what has lasted too long without any failure.
 func (x *executor) overdue() Blockers {
+	waitsLong := x.awaitsTurn(x.now) && x.yielded >= x.yieldsSince+longWait
 	switch p := x.ledger.positions.ofLot(0); {
-	case p == nil && x.awaitsTurn(x.now) && x.yielded >= x.yieldsSince+longWait:
-		return Blockers{{Operation: Operation{0, Buying}, Err: errLongWait, Since: x.yieldsSince}}
 	case p != nil && p.lag.since != 0 && x.now >= p.lag.since+maxStopLag:
 		err := fmt.Errorf("the order at %s has been looser than the position's stop for over a minute: check it at the exchange", x.laggingStop(p))
 		return Blockers{{Operation: Operation{0, Protecting}, Err: err, Since: p.lag.since, stopRests: true}}
+	case waitsLong && (p == nil || p.holding()):
+		return Blockers{{Operation: Operation{0, Buying}, Err: errLongWait, Since: x.yieldsSince}}
 	default:
 		return nil
 	}

@@ -97,3 +97,36 @@ func riskWarnings(subject string, risks ...api.DealRisk) []string {
 	}
 	return withSubject(subject, warnings)
 }
+
+// dealsAtOnce is the number of deals whose safety orders the request limit of any exchange admits at once.
+const dealsAtOnce = 5
+
+// crowdWarnings warns if a number of deals is so high that safety orders can wait for the exchange's request limit.
+func (st *Settings) crowdWarnings(ctx context.Context, deals int) []string {
+	if deals <= dealsAtOnce {
+		return nil
+	}
+	state, err := st.db.Replicated.RiskState(ctx)
+	if err != nil || state.Account.Wallet != nil { // paper trading has no such limit
+		return nil
+	}
+	return []string{fmt.Sprintf("with %d deals, a move of the whole market can make safety orders wait for the exchange's request limit, "+
+		"at Binance for a minute or more. One that waits is not sent if the price recovers. Up to %d deals avoid that", deals, dealsAtOnce)}
+}
+
+// countDeals returns the number of symbols that run dca in a perpetual outside baskets, once some settings have changed.
+func (st *Settings) countDeals(ctx context.Context, changed []replicated.Settings) (n int) {
+	stored, _ := st.db.Replicated.AllSettings(ctx) // without them, only the changed ones count
+	runsDeals := make(map[string]bool)
+	for _, s := range slices.Concat(stored, changed) {
+		runsDeals[s.Symbol] = slices.ContainsFunc(s.Books, func(b strategy.Settings) bool {
+			return b.Status == strategy.On && !b.Basket && previews.HasDealRisk(s.Symbol, &b)
+		})
+	}
+	for _, runs := range runsDeals {
+		if runs {
+			n++
+		}
+	}
+	return n
+}

@@ -164,6 +164,15 @@ func TestExplanationNamesTheWatchedPrices(t *testing.T) {
 	}
 }
 
+func TestExplanationNamesASafetyOrderThatIsDue(t *testing.T) {
+	s := strategytest.New(t, &dca.Definition, perpetual("100"))
+	in := strategy.Input{Price: d("95"), Positions: []*strategy.Position{contracts(false, "2.111 at 100")}}
+	const want = "safety order 1, which is due since the price has passed 99"
+	if got := s.(strategy.Explainer).Explain(&in, strategytest.Decide(t, s, in)).Waiting; got != want {
+		t.Errorf("it waits for %s, want %s", got, want)
+	}
+}
+
 func TestShortStartsAboveTheMirroredRSI(t *testing.T) {
 	for _, tt := range []struct {
 		latest      []float64
