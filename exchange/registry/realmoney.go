@@ -45,7 +45,8 @@ func ReportAdvice(name string, allowed bool) string {
 func SafetyOrderAdvice(name string, allowed bool, check exchange.SafetyOrderCheck) string {
 	reason := "dca and dca-short get no real money, because " + check.Explanation()
 	if check.Conclusive() {
-		return reason + ": choose another strategy or a demo account, and please send us the report in an issue"
+		return reason + ": choose another strategy or a demo account, and please send us the report in an issue. " +
+			"To repeat the check, " + ReportAdvice(name, allowed)
 	}
 	return reason + ": " + ReportAdvice(name, allowed) + "; if a strategy trades Bitcoin, give verify another symbol"
 }

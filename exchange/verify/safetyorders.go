@@ -25,6 +25,7 @@ func (s *session) askSafetyOrders(ctx context.Context, done func(Result)) error 
 		r.SafetyOrders = true
 		done(r)
 	}
+	s.asksSafetyOrders = true
 	err := s.runOrders(ctx, safetyOrderChecks, report)
 	if err != nil {
 		report(Result{Check: remainingChecks, Skipped: "the run has ended early"})

@@ -181,6 +181,24 @@ func TestEachQuestionAboutSafetyOrdersFindsTheOtherBehaviour(t *testing.T) {
 	}
 }
 
+func TestMarginThatAStrategyTakesMeanwhileIsNoVerdictOnSafetyOrders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := serveBitcoinAt(t, "binance-futures", 125, fault.Set{}, quiet(1))
+		a.disturb(func(r *http.Request, send sendFunc) (*http.Response, error) {
+			isOrder := r.Method == http.MethodPost && r.URL.Path == "/fapi/v1/order"
+			if !isOrder || !a.asksSafetyOrders() || !a.engine.Position(account, a.symbol).Size.IsZero() {
+				return send(r)
+			}
+			body := io.NopCloser(strings.NewReader(`{"code":-2019,"msg":"Margin is insufficient."}`))
+			return &http.Response{StatusCode: http.StatusBadRequest, Header: http.Header{}, Body: body, Request: r}, nil
+		})
+		report := a.check(t)
+		if got := verify.SafetyOrderResult(a.results); got != exchange.SafetyOrdersIncomplete || !strings.Contains(report, "free margin") {
+			t.Errorf("%s, want incomplete for lack of margin:\n%s", got, report)
+		}
+	})
+}
+
 // With play money, the run continues after question 12.
 func TestAStopThatIsBlockedByALaterSaleIsFound(t *testing.T) {
 	for _, protocol := range futuresProtocols {

@@ -173,6 +173,8 @@ type session struct {
 	short     bool // the current question's position is short
 	rising    bool // the price has last moved away from a stop below it
 
+	asksSafetyOrders bool // all other questions are done
+
 	// What later questions take from earlier ones, which saves positions.
 	distance       decimal.Decimal  // from the price, after the latest attempt that was too early
 	stopPassedSale bool             // a stop has closed its position beside a limit sale that was placed after it
@@ -280,6 +282,10 @@ func (s *session) unexpected(want string, err error) {
 		if errors.Is(err, cause) {
 			s.Traffic.disturb("%v", cause)
 		}
+	}
+	if s.asksSafetyOrders && errors.Is(err, exchange.ErrInsufficientBalance) { // a running strategy can have taken it
+		s.result.Skipped = cmp.Or(s.result.Skipped, "the wallet has too little free margin now")
+		return
 	}
 	s.differ(want, "%s", result(err))
 }

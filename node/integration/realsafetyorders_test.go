@@ -109,6 +109,16 @@ func TestAFailedReportEndsTheEntriesOfRealDCAButNotItsExits(t *testing.T) {
 	}
 }
 
+func TestALaterReportWithAnyDifferenceEndsRealDCA(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{futures: true, configure: atFutures("binance-futures")})
+		steps{timePasses(5 * time.Second), userBounds("USDT"), userSends(r.reporting("passed"), "")}.run(r)
+		failed := strings.Replace(r.reporting("incomplete"), "result=passed", "result=different", 1)
+		r.wantAnswer(failed, "", http.StatusOK, "stops may fail")
+		r.wantDCARefused("could be left without a stop", reportAdvice)
+	})
+}
+
 func TestAnOlderDiskLacksTheAnswersAboutSafetyOrders(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		r := startProblemRun(t, problemCase{futures: true, configure: atFutures("binance-futures")})

@@ -123,7 +123,7 @@ func startCommand() *cli.Command {
 					return err
 				}
 			}
-			if err := command.ConfirmDeals(c, name, change.Symbols); err != nil {
+			if err := confirmDeals(c, node, name, change.Symbols); err != nil {
 				return err
 			}
 			b, err := command.Apply(c, node, func(node *api.Client) (api.Basket, error) { return node.StartBasket(c.Context, name, change) })
@@ -179,6 +179,9 @@ func settingsCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
+			if err := confirmDeals(c, node, name, nil); err != nil {
+				return err
+			}
 			b, err := command.Apply(c, node, func(node *api.Client) (api.Basket, error) {
 				return node.ConfigureBasket(c.Context, name, api.BasketSettings{Trading: trading})
 			})
@@ -193,6 +196,22 @@ func settingsCommand() *cli.Command {
 			})
 		},
 	}
+}
+
+// confirmDeals is command.ConfirmDeals for a basket that may exist. Without symbols, it keeps its own.
+func confirmDeals(c *cli.Context, node *api.Client, name string, symbols []string) error {
+	if !command.MayConfirmDeals(c) {
+		return nil
+	}
+	baskets, _ := node.Baskets(c.Context) // the change itself reports a node that does not answer
+	at := slices.IndexFunc(baskets, func(b api.Basket) bool { return b.Name == name })
+	if at < 0 {
+		return command.ConfirmDeals(c, symbols, name)
+	}
+	if len(symbols) == 0 {
+		symbols = baskets[at].Symbols
+	}
+	return command.ConfirmDeals(c, symbols, baskets[at].Book.Strategy)
 }
 
 func startFlags() []cli.Flag {

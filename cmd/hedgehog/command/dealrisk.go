@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -17,13 +16,21 @@ import (
 	"hedgehog/strategy/builtin/dca"
 )
 
-// ConfirmDeals turns ConfirmFlag on for a start of dca in a perpetual, so that a person sees its risk before the first order. The flag
-// and its variable take precedence. name is the book or basket, which is also the default of its strategy.
-func ConfirmDeals(c *cli.Context, name string, symbols []string) error {
+// MayConfirmDeals reports whether a person can answer a question, and neither ConfirmFlag nor its variable is set.
+func MayConfirmDeals(c *cli.Context) bool {
+	return !c.IsSet("confirm") && os.Getenv(ConfirmVariable) == "" && isAttended(c)
+}
+
+// ConfirmDeals turns ConfirmFlag on for a start or change of dca in a perpetual, so that a person sees its risk before the next order.
+// strategies are those that the symbols may have without the flag --strategy.
+func ConfirmDeals(c *cli.Context, symbols []string, strategies ...string) error {
+	if c.IsSet("strategy") {
+		strategies = []string{c.String("strategy")}
+	}
+	isDCA := func(name string) bool { return dca.Find(name) != nil }
 	isPerpetual := func(typed string) bool { return exchange.IsPerpetual(strings.ToUpper(typed)) }
-	startsDeals := dca.Find(cmp.Or(c.String("strategy"), name)) != nil && slices.ContainsFunc(symbols, isPerpetual)
-	isDecided := c.IsSet("confirm") || os.Getenv(ConfirmVariable) != ""
-	if !startsDeals || isDecided || !isAttended(c) {
+	hasDeals := slices.ContainsFunc(strategies, isDCA) && slices.ContainsFunc(symbols, isPerpetual)
+	if !hasDeals || !MayConfirmDeals(c) {
 		return nil
 	}
 	return c.Set("confirm", "true")

@@ -68,7 +68,14 @@ func TestCommandsShowTheRiskOfDCAOnAPerpetual(t *testing.T) {
 	}
 
 	t.Setenv(command.ConfirmVariable, "")
-	for _, line := range []string{start + "--leverage 3", "basket start deals --strategy dca --budget 2000 --symbols btc.p --leverage 3"} {
+	await("basket start waiting --strategy trend --budget 1000 --symbols BNB.P", "BNBUSDT.P")
+	for _, line := range []string{
+		start + "--leverage 3",
+		"trade start ETHUSDT.P --budget 5000", // it has the settings of a dca
+		"trade settings ETHUSDT.P --leverage 5",
+		"basket start deals --strategy dca --budget 2000 --symbols btc.p --leverage 3",
+		"basket settings waiting --strategy dca-short",
+	} {
 		said, code := programtest.RunOnTerminal(t, "no\n", strings.Fields(line)...)
 		before, _, asked := strings.Cut(said, goAhead)
 		if !asked || code == 0 || !strings.Contains(before, "safety 5") || !strings.Contains(before, "one stop costs") {

@@ -98,6 +98,9 @@ func changeBook(c *cli.Context, node *api.Client, s api.Settings, trading json.R
 		books := slices.DeleteFunc(s.Books, func(b strategy.Settings) bool { return !slices.Contains(names, b.Book) })
 		return nil, fmt.Errorf("%s has several strategies: choose one with --book: %s", s.Symbol, command.FormatBooks(books, command.ParamsAt(c.Context, node)))
 	}
+	if err := confirmDeals(c, []string{s.Symbol}, []api.Settings{s}); err != nil {
+		return nil, err
+	}
 	changed, err := command.ChangeSymbols(c, node, []string{s.Symbol}, api.Change{Book: names[0], Trading: trading})
 	printWarnings(c, changed)
 	if err == nil && len(s.Books) > 0 && len(selectBooks(s.Books, names[0])) == 0 { // the user has probably meant another book

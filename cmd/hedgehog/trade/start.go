@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -51,9 +52,6 @@ func startCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			if err := command.ConfirmDeals(c, c.String("book"), symbols); err != nil {
-				return err
-			}
 			request := api.StartRequest{Symbols: symbols, Book: c.String("book"), Trading: trading, DryRun: c.Bool("dry-run")}
 			if c.Bool("no-store") {
 				request.Store = new(false)
@@ -66,6 +64,9 @@ func startCommand() *cli.Command {
 // startSymbols sends a request, and prints the books.
 func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) error {
 	before, _ := node.Symbols(c.Context, false) // without them, the output has all settings
+	if err := confirmDeals(c, request.Symbols, before); err != nil {
+		return err
+	}
 	started, err := sendStart(c, node, request)
 	if err != nil {
 		return err
@@ -91,6 +92,17 @@ func startSymbols(c *cli.Context, node *api.Client, request api.StartRequest) er
 		command.WarnIfNothingIsBought(c, node)
 	}
 	return errors.Join(err, failed)
+}
+
+// confirmDeals is command.ConfirmDeals for symbols that may have settings already.
+func confirmDeals(c *cli.Context, symbols []string, stored []api.Settings) error {
+	strategies := []string{c.String("book")} // a new book has the strategy of its name
+	for _, s := range stored {
+		if exchange.IsPerpetual(s.Symbol) && slices.Contains(symbols, s.Symbol) && len(s.Books) > 0 {
+			strategies = append(strategies, s.Books[0].Strategy) // a perpetual has one
+		}
+	}
+	return command.ConfirmDeals(c, symbols, strategies...)
 }
 
 // sendStart sends a request, and prints its effects. Its dry run is a field of the request, which earlier nodes know too.

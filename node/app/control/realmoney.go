@@ -38,6 +38,9 @@ func (rm *RealMoney) Allow(ctx context.Context, q api.RealMoneyQuery, dryRun boo
 	var notes []string
 	if o.Account.NeedsReport {
 		change.SafetyOrders, notes = rm.safetyOrders(&o.Account, q)
+		if q.ReportResult == "different" { // real money was allowed before
+			notes = append([]string{"In this report, " + errDifferent.Error() + "."}, notes...)
+		}
 	}
 	account, err := rm.account.commitAccount(ctx, replicated.Command{Account: change})
 	for _, i := range o.Issues {
@@ -56,7 +59,11 @@ func (rm *RealMoney) Allow(ctx context.Context, q api.RealMoneyQuery, dryRun boo
 // say why dca still gets no real money.
 func (rm *RealMoney) safetyOrders(a *api.Account, q api.RealMoneyQuery) (_ exchange.SafetyOrderCheck, warnings []string) {
 	reported := exchange.SafetyOrderCheck(q.ReportSafetyOrders)
-	if reported == exchange.SafetyOrdersPassed && q.ReportResult != "passed" {
+	switch {
+	case reported == "", reported == exchange.SafetyOrdersBlocked:
+	case q.ReportResult == "different": // safety orders rely on all other answers too
+		reported = exchange.SafetyOrdersDifferent
+	case q.ReportResult != "passed" && reported == exchange.SafetyOrdersPassed:
 		reported = exchange.SafetyOrdersIncomplete
 	}
 	var added exchange.SafetyOrderCheck
@@ -97,6 +104,8 @@ func (rm *RealMoney) check(ctx context.Context, o *api.Overview, q api.RealMoney
 	return nil
 }
 
+var errDifferent = errors.New("the exchange differs from what Hedgehog expects, so stops may fail: please send us the report in an issue")
+
 // checkFutures returns the first condition that a real futures account lacks. The report comes last, because it costs money.
 func checkFutures(o *api.Overview, q api.RealMoneyQuery) error {
 	a, silent := &o.Account, slices.IndexFunc(o.Issues, problems.IsNoAlerts)
@@ -114,7 +123,7 @@ func checkFutures(o *api.Overview, q api.RealMoneyQuery) error {
 	case otherAccount != nil:
 		return otherAccount
 	case q.ReportResult == "different":
-		return errors.New("the exchange differs from what Hedgehog expects, so stops may fail: please send us the report in an issue")
+		return errDifferent
 	case q.ReportResult != "passed":
 		return errors.New("the report is incomplete: " + advice)
 	default:

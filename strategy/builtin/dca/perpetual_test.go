@@ -173,6 +173,16 @@ func TestExplanationNamesASafetyOrderThatIsDue(t *testing.T) {
 	}
 }
 
+func TestExplanationNamesNoSafetyOrderAfterTheLeverageWasLowered(t *testing.T) {
+	market, p := perpetual("100"), contracts(false, "2.111 at 100")
+	market.Leverage = p.Leverage - 1
+	s := strategytest.New(t, &dca.Definition, market)
+	in := strategy.Input{Price: d("100"), Positions: []*strategy.Position{p}}
+	if got := s.(strategy.Explainer).Explain(&in, strategytest.Decide(t, s, in)).Waiting; got != "" {
+		t.Errorf("it waits for %s", got)
+	}
+}
+
 func TestShortStartsAboveTheMirroredRSI(t *testing.T) {
 	for _, tt := range []struct {
 		latest      []float64
