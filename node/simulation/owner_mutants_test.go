@@ -72,7 +72,7 @@ var forecastMutants = mutanttest.Mutants{
 	if traded.Closed.Sign() > 0 {`}},
 
 	"forecast: sale is no warning":         {{"node/app/effects/report.go", `if concern != plain &&`, `if !(MUTANT && concern == api.Sells) && concern != plain &&`}},
-	"forecast: larger perpetual is a sale": never("node/app/effects/report.go", `perpetual && !was.IsZero()`),
+	"forecast: larger perpetual is a sale": never("node/app/effects/report.go", `if perpetual && !was.IsZero()`),
 	"forecast: restart is no warning": slices.Concat(never("node/app/effects/report.go", `stopped && is.Status == strategy.On`),
 		never("node/app/effects/report.go", `!b.before.On()`)),
 
