@@ -47,9 +47,6 @@ var ladderRules = []checkertest.Rule{
 	longAddition, shortAddition, saleFills, stopFills,
 }
 
-// priceSlack is how far the price may have risen between the sizing of an entry and its last check.
-const priceSlack = 0.01
-
 // ladderTerms are what the user has asked of dca in a symbol.
 type ladderTerms struct {
 	direction direction
@@ -241,7 +238,7 @@ func (a *futuresAccount) followEntry(c *contracts, id trader.OrderID, e *sim.Jou
 
 	perPrice := quantity / float64(e.Leverage)
 	lowest, _ := l.pricesSince(a.sent[e.ClientOrderID] - reactBound - a.w.line.most())
-	planned := l.margin + perPrice*lowest/(1+priceSlack)
+	planned := l.margin + perPrice*lowest
 	l.margin += perPrice * e.Price.InexactFloat64()
 	if a.margins() > 0.9*a.w.initialMoney().InexactFloat64() {
 		a.w.checks(tightWallet)

@@ -413,3 +413,15 @@ func TestAdditionThatWaitsLongForItsTurnIsReported(t *testing.T) {
 		}
 	}
 }
+
+func TestLastAdditionIsNotSentAtAPriceThatWouldExceedTheBudget(t *testing.T) {
+	for budget, want := range map[string]string{"1000": "0.9595", "196.5": "0.955"} { // 1 % more, or 96.5 × 5 / 505.2
+		d := driveAveraging(t, false, stopFirst)
+		d.set(func(s *strategy.Settings) { s.Budget = amount(budget) })
+		d.trade(2, "0.95")
+		d.drain()
+		if got := d.orders[additionStopID].Precedes.MaxPrice.Truncate(4); !got.Equal(amount(want)) {
+			t.Errorf("with a budget of %s, it is sent up to a price of %s, want %s", budget, got, want)
+		}
+	}
+}

@@ -47,6 +47,17 @@ func (pl *planner) fitAddition(margin decimal.Decimal) decimal.Decimal {
 	return decimal.Min(margin, decimal.Max(left, decimal.Zero))
 }
 
+// entryTerms is entry.terms. An addition has no slack beyond the budget, so it is refused at a price that would need more margin.
+func (x *executor) entryTerms(en entry) *exchange.Entry {
+	terms := en.terms()
+	if !terms.Held.IsZero() {
+		left := x.ledger.budget().Sub(x.ledger.positions.ofLot(0).Margin())
+		highest := left.Mul(decimal.NewFromInt(int64(terms.Leverage))).Div(terms.Quantity)
+		terms.MaxPrice = decimal.Min(terms.MaxPrice, decimal.Max(highest, x.market.Symbol.Filters.TickSize)) // 0 would be no limit
+	}
+	return terms
+}
+
 // hasAdded reports whether an entry of a leg has executed anything.
 func (p *position) hasAdded(leg int) bool {
 	quantity, _ := p.executed(exchange.Buy, leg, nil)
