@@ -62,24 +62,19 @@ func (c *Futures) scanBills(
 	}
 	stored, _ := c.scans.Load(symbol)
 	last, _ := stored.(billScan)
-	next := billScan{until: c.now() - billsLag, cursor: after, own: map[int64]bool{}}
+	next := billScan{until: c.now() - billsLag, cursor: after}
 	listed, err := c.billsSince(ctx, symbol, last.resumeAt(after))
 	if err != nil {
 		return nil, 0, err
 	}
+	listed = slices.DeleteFunc(listed, func(b bill) bool { return b.own || !after.Wants(&b.Bill) })
+	next.own, err = c.ownOrders(ctx, listed, last.own)
+	if err != nil {
+		return nil, 0, err
+	}
 	for _, b := range listed {
-		if b.own || !after.Wants(&b.Bill) {
+		if b.Manual && next.own[b.Fill.OrderID] {
 			continue
-		}
-		if b.Manual {
-			own, err := c.ownsOrderOf(ctx, b.Fill, next.own, last.own)
-			if err != nil {
-				return nil, 0, err
-			}
-			next.own[b.Fill.OrderID] = own
-			if own {
-				continue
-			}
 		}
 		if b.Fill == nil {
 			next.cursor.Funding = b.ID
@@ -218,13 +213,38 @@ func (c *Futures) decodeBill(w wire.Bill) (bill, error) {
 	return b, p.err
 }
 
-// ownsOrderOf reports whether a stop of the cluster has placed the order of a fill. known has earlier answers, by order id.
-func (c *Futures) ownsOrderOf(ctx context.Context, f *exchange.Fill, known ...map[int64]bool) (bool, error) {
-	for _, answers := range known {
-		if own, ok := answers[f.OrderID]; ok {
-			return own, nil
+// parallelLookups is how many orders a read of the bills queries at a time. An exit waits for that read, and needs the same rate limit.
+const parallelLookups = 6
+
+// ownOrders returns ownsOrderOf for each bill that seems to be the user's, by order id. known are earlier results.
+func (c *Futures) ownOrders(ctx context.Context, bills []bill, known map[int64]bool) (map[int64]bool, error) {
+	own := make(map[int64]bool)
+	var unknown []*exchange.Fill
+	for _, b := range bills {
+		if !b.Manual {
+			continue
+		}
+		_, repeats := own[b.Fill.OrderID]
+		answer, isKnown := known[b.Fill.OrderID]
+		own[b.Fill.OrderID] = answer
+		if !repeats && !isKnown {
+			unknown = append(unknown, b.Fill)
 		}
 	}
+	for fills := range slices.Chunk(unknown, parallelLookups) {
+		answers, errs := exchange.Parallel(fills, func(f *exchange.Fill) (bool, error) { return c.ownsOrderOf(ctx, f) })
+		if err := cmp.Or(errs...); err != nil {
+			return nil, err
+		}
+		for i, f := range fills {
+			own[f.OrderID] = answers[i]
+		}
+	}
+	return own, nil
+}
+
+// ownsOrderOf reports whether a stop of the cluster has placed the order of a fill. known has earlier answers, by order id.
+func (c *Futures) ownsOrderOf(ctx context.Context, f *exchange.Fill) (bool, error) {
 	if f.OrderID == 0 { // a block trade
 		return false, nil
 	}

@@ -285,16 +285,21 @@ func TestAlertsCallAnAdditionToAShortASale(t *testing.T) {
 }
 
 func TestStartOfManyDealsWarnsOfTheRequestLimit(t *testing.T) {
-	const five = `["CAAXUSDT.P","CABXUSDT.P","CACXUSDT.P","CADXUSDT.P","CAEXUSDT.P"]`
-	for route, bodies := range map[string][2]string{
-		"POST /baskets/b/start": {`"symbols":ALL,"hold":5`, `"hold":6`},
-		"POST /symbols/start":   {`"symbols":` + five, `"symbols":["CAFXUSDT.P"]`},
+	const (
+		single, basket, other = "POST /symbols/start", "POST /baskets/b/start", "POST /baskets/other/start"
+		five, sixth           = `"symbols":["CAAXUSDT.P","CABXUSDT.P","CACXUSDT.P","CADXUSDT.P","CAEXUSDT.P"]`, `"symbols":["CAFXUSDT.P"]`
+	)
+	for name, requests := range map[string][2][2]string{
+		"more places":           {{basket, `"symbols":ALL,"hold":5`}, {basket, `"hold":6`}},
+		"single symbols":        {{single, five}, {single, sixth}},
+		"two baskets":           {{basket, five}, {other, sixth}},
+		"a basket and a symbol": {{basket, five}, {single, sixth}},
 	} {
-		t.Run(route, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {
 				r := newFarRun(t, "futures", 6, 1).start()
-				for i, body := range bodies {
-					_, answer := r.call(route, `{`+body+`,"trading":{"strategy":"dca","budget":"6000"}}`)
+				for i, request := range requests {
+					_, answer := r.call(request[0], `{`+request[1]+`,"trading":{"strategy":"dca","budget":"6000"}}`)
 					text := string(answer)
 					if !strings.Contains(text, "one stop costs") || strings.Contains(text, "deals, a move of the whole market") != (i == 1) {
 						t.Errorf("the answer to %d deals is %s", 5+i, text)

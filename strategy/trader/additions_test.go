@@ -425,3 +425,16 @@ func TestLastAdditionIsNotSentAtAPriceThatWouldExceedTheBudget(t *testing.T) {
 		}
 	}
 }
+
+func TestSaleReturnsWhileTheAttachedStopOfAnAdditionIsUnknown(t *testing.T) {
+	d := driveAveraging(t, false, attachedStops)
+	d.trade(2, "0.95")
+	d.drain()
+	d.executes(additionID, "0.95")
+	d.deniesFor(3 * second)
+	d.accepted(wholeStopID)
+	d.drain()
+	d.canceled(stopID, "0")
+	d.canceled(saleID, "0")
+	d.wantSent("0-0-s0-2 1005.2")
+}

@@ -114,19 +114,37 @@ func (st *Settings) crowdWarnings(ctx context.Context, deals int) []string {
 		"at Binance for a minute or more. One that waits is not sent if the price recovers. Up to %d deals avoid that", deals, dealsAtOnce)}
 }
 
-// countDeals returns the number of symbols that run dca in a perpetual outside baskets, once some settings have changed.
-func (st *Settings) countDeals(ctx context.Context, changed []replicated.Settings) (n int) {
+// countDeals returns how many deals of dca can be open in perpetuals, once some settings have changed. changedBasket may be nil.
+func (st *Settings) countDeals(ctx context.Context, changed []replicated.Settings, changedBasket *replicated.Basket) (n int) {
 	stored, _ := st.db.Replicated.AllSettings(ctx) // without them, only the changed ones count
-	runsDeals := make(map[string]bool)
+	baskets, _ := st.db.Replicated.Baskets(ctx)
+	deals := make(map[string]int) // by symbol, or by the name of a basket
 	for _, s := range slices.Concat(stored, changed) {
-		runsDeals[s.Symbol] = slices.ContainsFunc(s.Books, func(b strategy.Settings) bool {
-			return b.Status == strategy.On && !b.Basket && previews.HasDealRisk(s.Symbol, &b)
-		})
-	}
-	for _, runs := range runsDeals {
-		if runs {
-			n++
+		deals[s.Symbol] = 0
+		if slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return !b.Basket && runsDeals(s.Symbol, &b) }) {
+			deals[s.Symbol] = 1
 		}
 	}
+	for i := range baskets {
+		deals[baskets[i].Name()] = dealsOf(&baskets[i].Basket)
+	}
+	if changedBasket != nil {
+		deals[changedBasket.Name()] = dealsOf(changedBasket)
+	}
+	for _, count := range deals {
+		n += count
+	}
 	return n
+}
+
+func runsDeals(symbol string, book *strategy.Settings) bool {
+	return book.Status == strategy.On && previews.HasDealRisk(symbol, book)
+}
+
+// dealsOf returns how many deals of dca a basket can have open in perpetuals.
+func dealsOf(b *replicated.Basket) int {
+	if len(b.Symbols) == 0 || !runsDeals(b.Symbols[0], &b.Settings) {
+		return 0
+	}
+	return min(len(b.Symbols), b.Hold)
 }
