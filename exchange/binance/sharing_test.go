@@ -166,7 +166,7 @@ func TestPurchasesAreNotAdmittedWhileTheShareIsUsedUp(t *testing.T) {
 		atMinute()
 		time.Sleep(time.Second)
 		for i := range 5 {
-			if got := !s.client.DelaysPurchase("", 0); got != (i < 3) {
+			if got := s.client.AdmitEntry(); got != (i < 3) {
 				t.Errorf("after %d of 6 orders: admitted is %t", i, got)
 			}
 			if _, err := s.client.PlaceOrder(ctx, sellOrder(fmt.Sprint("sale-", i))); err != nil {
@@ -174,7 +174,7 @@ func TestPurchasesAreNotAdmittedWhileTheShareIsUsedUp(t *testing.T) {
 			}
 		}
 		time.Sleep(10 * time.Second)
-		if s.client.DelaysPurchase("", 0) {
+		if !s.client.AdmitEntry() {
 			t.Error("not admitted in the next interval")
 		}
 	})
