@@ -231,6 +231,20 @@ func TestLimitSaleFillsDuringAnOutage(t *testing.T) {
 	}
 }
 
+func TestFailoverSkipsTradesThatCannotReachTheSale(t *testing.T) {
+	withShort(t, func(s *swap) {
+		s.sales = append(s.sales, s.place(exchange.OrderRequest{Side: exchange.Buy, Type: exchange.Limit, Price: decimal.New(95, 0), ReduceOnly: true}))
+		s.tradeAt("7h10m", slices.Repeat([]string{"96"}, 5000)...)
+		s.tradeAt("7h30m", "101")
+		s.failOver()
+		s.requests = 0
+		s.wantBills("7h30m", "until 07:29")
+		if s.requests != 1 {
+			t.Errorf("%d requests, want one for the bills", s.requests)
+		}
+	})
+}
+
 func TestFailoverSkipsTradesThatCannotReachTheStop(t *testing.T) {
 	withShort(t, func(s *swap) {
 		s.tradeAt("7h10m", slices.Repeat([]string{"109"}, 5000)...)

@@ -209,6 +209,9 @@ func TestAStopThatIsBlockedByALaterSaleIsFound(t *testing.T) {
 				if err != nil || !strings.Contains(report, "DIFFERENT question 12") || !strings.Contains(report, "DIFFERENT question 13") {
 					t.Errorf("%s: error %v after\n%s", protocol, err, report)
 				}
+				if faults.LaterExitRefused && !strings.Contains(report, "a limit sale is accepted beside a stop") {
+					t.Errorf("%s: the report does not name the refused sale:\n%s", protocol, report)
+				}
 				f.wantPosition(t, "0")
 			})
 		}

@@ -206,3 +206,12 @@ func TestShortStartsAboveTheMirroredRSI(t *testing.T) {
 		}
 	}
 }
+
+func TestTakeProfitBeyondTheTargetOfAShortIsDescribedAsAFall(t *testing.T) {
+	s := strategy.DefaultSettings(dca.ShortName)
+	s.Strategy, s.TakeProfit = dca.ShortName, d("0.05")
+	const want = "since dca-short buys back first, after a fall of at most"
+	if got := fmt.Sprint(dca.Short.Ineffective(&s, true, d("0.0005"), "")); !strings.Contains(got, want) {
+		t.Errorf("the notes are %s, want %q", got, want)
+	}
+}
