@@ -133,7 +133,8 @@ func checkFutures(o *api.Overview, q api.RealMoneyQuery) error {
 
 // checkReportAccount returns an error unless the report in a request is of the account.
 func checkReportAccount(a *api.Account, q api.RealMoneyQuery) error {
-	if q.ReportAccount == registry.AccountHash(a.Exchange, a.ID) {
+	hash := registry.AccountHash(a.Exchange, a.ID)
+	if q.ReportAccount == hash {
 		return nil
 	}
 	advice := registry.ReportAdvice(a.Exchange, a.RealMoneyAllowed)
