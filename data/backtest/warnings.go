@@ -16,6 +16,8 @@ type Warning struct {
 	Message string      `json:"message"` // what has happened, and what to do about it
 	// Extent ranks warnings of one kind: the greater, the worse.
 	Extent int64 `json:"-"`
+	// Cause separates warnings of one kind that need different advice.
+	Cause string `json:"-"`
 }
 
 // WarningKind classifies a warning.
@@ -120,8 +122,8 @@ func (r *run) addWarnings(out *Result) {
 	}
 	out.Warn(WarnEnded, r.ended)
 	out.warnRanked(WarnOutside, r.outsideRange)
-	out.warnRanked(WarnStalled, r.stalled)
-	out.addWarning(Warning{Kind: WarnCut, Message: r.cuts.warning(), Extent: int64(r.cuts.count)})
+	out.addWarning(r.stalled())
+	out.addWarning(Warning{Kind: WarnCut, Message: r.cuts.warning(), Extent: int64(r.cuts.count), Cause: r.cuts.last.Kind})
 	out.addWarning(Warning{Kind: WarnDropped, Message: r.droppedWarning(), Extent: int64(r.dropped)})
 	out.warnRanked(WarnLateStart, r.lateStart)
 	for _, message := range c.Definition.Ineffective(&c.Settings, r.ledger.perpetual, c.Commission, "") {
@@ -162,8 +164,8 @@ func JoinedWarnings(results []Result) (sentences []string) {
 	return sentences
 }
 
-// GroupedWarnings returns a line for each kind of warning that the results have. It has the message of the worst, and counts and
-// names the others. Each setting without effect has its own line.
+// GroupedWarnings returns a line for each kind and cause of warning that the results have. It has the message of the worst, and counts
+// and names the others. Each setting without effect has its own line.
 func GroupedWarnings(results []Result) (lines []string) {
 	var worst []Warning
 	var names [][]string // of the results with each kind, that of the worst first
@@ -196,7 +198,7 @@ func (w Warning) repeats(other Warning) bool {
 	if w.Kind == WarnIneffective {
 		return w == other
 	}
-	return w.Kind == other.Kind
+	return w.Kind == other.Kind && w.Cause == other.Cause
 }
 
 // Likewise returns a sentence, after a space, that counts and names the others to which a remark applies. Without any, it returns "".

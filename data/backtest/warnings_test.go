@@ -46,6 +46,17 @@ func TestRepeatedWarningsBecomeOneLine(t *testing.T) {
 	}
 }
 
+func TestStallsWithDifferentCausesHaveTheirOwnLines(t *testing.T) {
+	results := []backtest.Result{{Symbol: "A"}, {Symbol: "B"}, {Symbol: "C"}}
+	for i, cause := range []string{"the wallet", "losses", "the wallet"} {
+		results[i].SetWarnings([]backtest.Warning{{Kind: backtest.WarnStalled, Message: "stalled by " + cause, Cause: cause}})
+	}
+	want := []string{"Warning for A: stalled by the wallet. Likewise for 1 more: C.", "Warning for B: stalled by losses."}
+	if got := backtest.GroupedWarnings(results); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestMildestWarningStoodForWorseOnes(t *testing.T) {
 	results := []backtest.Result{{Symbol: "A"}, {Symbol: "B"}, {Symbol: "C"}}
 	for i, percent := range []int64{79, 100, 90} {

@@ -74,7 +74,9 @@ func openStudy(c *cli.Context, db *storage.DB, s search, definition optimize.Def
 	if err != nil {
 		return nil, err
 	}
-	base, err := json.Marshal(s.config.Backtest.Settings)
+	settings := s.config.Backtest.Settings
+	settings.Params = s.config.Backtest.Definition.WithoutUnused(settings.Params)
+	base, err := json.Marshal(settings)
 	if err != nil {
 		return nil, fmt.Errorf("write settings: %w", err)
 	}

@@ -89,6 +89,19 @@ func TestInterruptedOptimizeCanContinue(t *testing.T) {
 	}
 }
 
+func TestSavedStudyHasTheColumnsOfItsRun(t *testing.T) {
+	dir := newPast(t, 300)
+	optimize := func(args string) string {
+		return programtest.Run(t.Context(), append(strings.Fields("optimize "+args+" --csv"), "--data-dir", dir)...).Stdout
+	}
+	run := optimize("XRPUSDT --strategy dca --param deviation=0.01,0.02 --name mine")
+	shown := optimize("show mine")
+	want, _, _ := strings.Cut(run, "\n")
+	if got, _, _ := strings.Cut(shown, "\n"); got != want || !strings.Contains(got, "deviation,profit_target") {
+		t.Errorf("the columns are\n%s\nwant those of release 0.14:\n%s", got, want)
+	}
+}
+
 func TestListAndShowStudies(t *testing.T) {
 	dir := newPast(t, 300)
 	run := optimized(t, dir, strings.Fields("--param profit_target=0.001:0.004:4 --name mine --top 2")...)

@@ -13,7 +13,7 @@ import (
 // Layout says how a table gives way on a terminal that is too narrow. It names columns by their titles. Other columns
 // are always shown, so do not name one that can show a stop or a problem. With the zero value, any column can be wrapped.
 type Layout struct {
-	// Minor columns are hidden first, in this order.
+	// Minor columns are hidden first, in this order. Of several with the same title, the last one stays longest.
 	Minor []string
 	// Text columns are then wrapped.
 	Text []string
@@ -50,17 +50,20 @@ func (l Layout) Fit(rows [][]string, width int) (lines, hidden []string) {
 	}
 	hide := func(titles []string, within limits) {
 		for _, title := range titles {
-			if tableWidth(columns, within) > width {
-				columns = slices.DeleteFunc(columns, func(c column) bool { return c.title == title })
+			for tableWidth(columns, within) > width {
+				at := slices.IndexFunc(columns, func(c column) bool { return c.title == title })
+				if at < 0 {
+					break
+				}
+				columns = slices.Delete(columns, at, at+1)
 			}
 		}
 	}
 	hide(l.Minor, unlimited)
 	hide(l.Major, readable)
-	for _, title := range rows[0] {
-		title = strings.TrimSpace(title)
-		if !slices.ContainsFunc(columns, func(c column) bool { return c.title == title }) {
-			hidden = append(hidden, title)
+	for i, title := range rows[0] {
+		if !slices.ContainsFunc(columns, func(c column) bool { return c.index == i }) {
+			hidden = append(hidden, strings.TrimSpace(title))
 		}
 	}
 	within, widths := limitsWithin(columns, width), make([]int, len(columns))
@@ -75,6 +78,7 @@ func (l Layout) Fit(rows [][]string, width int) (lines, hidden []string) {
 
 // column is a column of a table.
 type column struct {
+	index int      // in the rows
 	title string   // without padding
 	cells []string // beginning with the title
 	text  bool     // it can be wrapped
@@ -85,7 +89,7 @@ func (l Layout) columns(rows [][]string) []column {
 	columns := make([]column, len(rows[0]))
 	for i, title := range rows[0] {
 		title = strings.TrimSpace(title)
-		columns[i] = column{title: title, text: l.isZero() || slices.Contains(l.Text, title), names: i == 0 && l.Names}
+		columns[i] = column{index: i, title: title, text: l.isZero() || slices.Contains(l.Text, title), names: i == 0 && l.Names}
 		for _, row := range rows {
 			columns[i].cells = append(columns[i].cells, row[i])
 		}

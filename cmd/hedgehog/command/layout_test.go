@@ -105,3 +105,11 @@ func TestRowsWithoutALayoutKeepTheirColumns(t *testing.T) {
 		}
 	}
 }
+
+func TestColumnsWithTheSameTitleAreHiddenOneByOne(t *testing.T) {
+	rows := [][]string{{"IN", "DRAWDOWN", "OUT", "DRAWDOWN"}, {"1", "2", "3", "4"}}
+	lines, hidden := command.Layout{Minor: []string{"DRAWDOWN"}}.Fit(rows, 20)
+	if got, want := strings.Join(lines, "\n"), "IN  OUT  DRAWDOWN\n1   3    4"; got != want || len(hidden) != 1 {
+		t.Errorf("it hides %q, and shows\n%s\nwant\n%s", hidden, got, want)
+	}
+}

@@ -336,3 +336,18 @@ func TestPositionsKeepTheAveragePriceAt80Columns(t *testing.T) {
 		t.Error("want a table with the average price and the stop")
 	}
 }
+
+func TestPositionsInPerpetualsStayATableAt80Columns(t *testing.T) {
+	d := decimal.RequireFromString
+	node := commandtest.NewNode(t)
+	node.Answers["/api/v1/positions?all=false&symbol="] = []*api.Position{{
+		Position: strategy.Position{Symbol: "BTCUSDT.P", Book: "trend", Terms: strategy.Terms{Short: true, Leverage: 3},
+			Bought: d("0.012"), Held: d("0.012"), Notional: d("1251.85884")},
+		Unrealized: new(d("-12.34")), StopPrice: d("121708.5"), LiquidationPrice: d("136368.07189542"), OpenMargin: d("417.28"),
+		Protection: &strategy.Protection{State: strategy.ProtectedByExchange},
+	}}
+	text := programtest.MustRunInWindow(t, 80, "positions", "--node", node.URL)
+	if titles, _, _ := strings.Cut(text, "\n"); !strings.Contains(titles, "LIQUIDATION") || !strings.Contains(titles, "STOP") {
+		t.Errorf("want a table with the liquidation price and the stop:\n%s", text)
+	}
+}

@@ -65,6 +65,15 @@ func TestBudgetInPercentGetsAWarning(t *testing.T) {
 	}
 }
 
+func TestScriptsSwitchCanHaveTheNameOfALaterParameter(t *testing.T) {
+	if _, err := change(t, "--set trail=false"); err != nil {
+		t.Errorf("without a strategy: %v", err)
+	}
+	if _, err := change(t, "--strategy dca --set trail=false"); err == nil {
+		t.Error("dca's trail takes false")
+	}
+}
+
 func TestInvalidFlags(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--budget ten":              `--budget "ten": want a decimal number such as 0.001; see`,

@@ -148,7 +148,12 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 	if terminal {
 		priceTitle = "AVG PRICE"
 	}
-	if terminal && !slices.ContainsFunc(positions, func(p *api.Position) bool { return p.End != 0 }) {
+	hasClosed := slices.ContainsFunc(positions, func(p *api.Position) bool { return p.End != 0 })
+	major := []string{"ORDERS", "MARGIN"}
+	if leveraged || hasClosed { // with their further columns, each position would become a record
+		major = append(major, priceTitle)
+	}
+	if terminal && !hasClosed {
 		profitTitle, unrealized = "UNREALIZED", ""
 		minor = slices.Insert(minor, 0, "CLOSED") // it is empty
 	}
@@ -156,7 +161,7 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 		Minor: minor,
 		Text:  []string{"STATE", "HELD", "ORDERS", "STOP-LOSS", profitTitle},
 		Names: true,
-		Major: []string{"ORDERS", "MARGIN"},
+		Major: major,
 	})
 	row("POSITION", "STATE", "HELD", priceTitle, "VALUE", "MARGIN", "LIQUIDATION", "ORDERS", "STOP", "STOP-LOSS", profitTitle,
 		"OPENED", "CLOSED", "ENTRY NAME", "EXIT NAME")
