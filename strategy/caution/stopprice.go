@@ -3,6 +3,7 @@ package caution
 import (
 	"fmt"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
@@ -73,6 +74,30 @@ func StopPriceOrders(b *strategy.Settings, source MarketSource) (warnings []stri
 	case lots > 1:
 		warnings = append(warnings, fmt.Sprintf("the exchange can hold stop orders for all %d lots, but a purchase that fills "+
 			"while no node runs is not protected until a node returns", lots))
+	}
+	return warnings
+}
+
+// TrailsWithoutSlot warns of each running trail among a symbol's books that may get no stop order, because the lots of the others can
+// take all that the exchange allows.
+func TrailsWithoutSlot(books []strategy.Settings, rules *exchange.Symbol) (warnings []string) {
+	slots, lots := rules.Filters.MaxNumAlgoOrders, 0
+	var trailing []string
+	for i := range books {
+		switch b := &books[i]; {
+		case b.Status != strategy.On:
+		case builtin.TrailsProfit(b):
+			trailing = append(trailing, b.Book)
+		case b.HasStopLoss():
+			lots += mostLots(b)
+		}
+	}
+	if slots == 0 || lots < slots {
+		return nil
+	}
+	for _, name := range trailing {
+		warnings = append(warnings, fmt.Sprintf("%s, %s: other strategies can take all %d stop orders that the exchange allows in this symbol. "+
+			"The trail then sells only while a node runs. To avoid that, trade them in different symbols.", rules.Name, name, slots))
 	}
 	return warnings
 }

@@ -44,3 +44,29 @@ func TestWarningsAboutTheStopPrice(t *testing.T) {
 		}
 	}
 }
+
+func TestTrailIsWarnedOfLotsThatTakeAllStopOrders(t *testing.T) {
+	const trail, grid = `"strategy":"dca","params":{"trail":"0.002"}`, `"strategy":"grid","params":{"levels":"5"}`
+	for _, c := range []struct {
+		first, second string
+		slots, want   int
+	}{
+		{trail, grid + `,"stop_price":"85"`, 5, 1},
+		{trail, grid + `,"stop_price":"85"`, 100, 0},
+		{trail, grid, 5, 0},
+		{`"strategy":"dca"`, grid + `,"stop_price":"85"`, 5, 0},
+	} {
+		var books []strategy.Settings
+		for _, settings := range []string{c.first, c.second} {
+			book, err := strategy.DefaultSettings("test").Merge([]byte(`{"status":"on",` + settings + "}"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			books = append(books, book)
+		}
+		rules := exchange.Symbol{Filters: exchange.Filters{MaxNumAlgoOrders: c.slots}}
+		if got := caution.TrailsWithoutSlot(books, &rules); len(got) != c.want {
+			t.Errorf("%+v: warnings %q", c, got)
+		}
+	}
+}

@@ -290,7 +290,8 @@ func (b *Book) settleOvertaking(p *position) {
 
 // writeOffEntry closes, at their entry price, contracts that never existed: their entry has closed an opposite position of the user.
 func (b *Book) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.Micros) {
-	entry := p.firstEntry()
+	hasOpened := func(o strategy.Order) bool { return o.Opens() && o.ExecutedQuantity.IsPositive() }
+	entry := &p.Orders[slices.IndexFunc(p.Orders, hasOpened)] // the latest one can be an addition without a fill
 	price := entry.QuoteQuantity.DivRound(entry.ExecutedQuantity, 2*exchange.UnitPlaces)
 	if p.hasAddition() {
 		price = p.AveragePrice()

@@ -80,16 +80,6 @@ func (p *position) adding() bool {
 	return p.has(func(o *strategy.Order) bool { return o.Live() && p.isAddition(o) })
 }
 
-// firstEntry returns the order that has opened the position, which must have had a fill.
-func (p *position) firstEntry() (first *strategy.Order) {
-	for i := range p.Orders {
-		if o := &p.Orders[i]; o.Opens() && o.Leg != strategy.ForcedLeg && !p.isAddition(o) {
-			first = o
-		}
-	}
-	return first
-}
-
 // sharedAttempt returns the lowest attempt for the next order of a leg. An addition and its stop have the same one, by which
 // position.stopAddedWith finds that stop among the position's others.
 func (p *position) sharedAttempt(side exchange.Side, leg int) int {

@@ -321,8 +321,12 @@ func SellPositions(c *cli.Context, node *api.Client, positions []*api.Position) 
 func closeAll(c *cli.Context, node *api.Client, positions []*api.Position) (closing []*followed, failed error) {
 	var refused []*followed
 	var refusals []error
+	errs := make(map[*api.Position]error)
+	for _, p := range stopOrdersLast(positions) {
+		_, errs[p] = node.ClosePosition(c.Context, requestOf(p))
+	}
 	for _, p := range positions {
-		if _, err := node.ClosePosition(c.Context, requestOf(p)); err != nil {
+		if err := errs[p]; err != nil {
 			refused = append(refused, &followed{p, p})
 			refusals = append(refusals, fmt.Errorf("sell %s: %w", requestOf(p), err))
 		} else {
@@ -340,6 +344,20 @@ func closeAll(c *cli.Context, node *api.Client, positions []*api.Position) (clos
 		}
 	}
 	return closing, failed
+}
+
+// stopOrdersLast returns the positions in the order in which they are closed. An exchange can have few slots for stop orders, and
+// one that is freed early would pass from each lot to the next.
+func stopOrdersLast(positions []*api.Position) []*api.Position {
+	var watched, protected []*api.Position
+	for _, p := range positions {
+		if slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.Live() && o.Type.HasStopPrice() }) {
+			protected = append(protected, p)
+		} else {
+			watched = append(watched, p)
+		}
+	}
+	return append(watched, protected...)
 }
 
 // AwaitBasketSale is SellPositions for a basket whose sale has been ordered. before are the open positions from before that.
