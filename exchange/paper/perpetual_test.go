@@ -233,7 +233,8 @@ func TestLimitSaleFillsDuringAnOutage(t *testing.T) {
 
 func TestFailoverSkipsTradesThatCannotReachTheSale(t *testing.T) {
 	withShort(t, func(s *swap) {
-		s.sales = append(s.sales, s.place(exchange.OrderRequest{Side: exchange.Buy, Type: exchange.Limit, Price: decimal.New(95, 0), ReduceOnly: true}))
+		sale := s.place(exchange.OrderRequest{Side: exchange.Buy, Type: exchange.Limit, Price: decimal.New(95, 0), ReduceOnly: true})
+		s.sales = append(s.sales, sale)
 		s.tradeAt("7h10m", slices.Repeat([]string{"96"}, 5000)...)
 		s.tradeAt("7h30m", "101")
 		s.failOver()
