@@ -438,3 +438,16 @@ func TestSaleReturnsWhileTheAttachedStopOfAnAdditionIsUnknown(t *testing.T) {
 	d.canceled(saleID, "0")
 	d.wantSent("0-0-s0-2 1005.2")
 }
+
+func TestRepeatedLastAdditionLeavesRoomForARisingPrice(t *testing.T) {
+	d := driveAveraging(t, false, stopFirst)
+	d.set(func(s *strategy.Settings) { s.Budget = amount("196") })
+	d.trade(2, "0.95")
+	d.wantSent(additionStopID + " 505.2")
+	d.SendFailed(d.now, d.id(additionStopID), exchange.ErrPriceMoved)
+	d.wait(2 * second)
+	d.wantSent(wholeStopID + " 500.2") // 96 × 5 / 0.95 / 1.01
+	if got := d.orders[wholeStopID].Precedes.MaxPrice; got.LessThan(amount("0.9594")) {
+		t.Errorf("it is sent only up to a price of %s, want 1 %% more than 0.95", got)
+	}
+}

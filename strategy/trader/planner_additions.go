@@ -42,8 +42,11 @@ func (p *position) isIntact() bool {
 func (pl *planner) isTriggered(p *position) bool { return pl.atTrade && p.Since != 0 }
 
 // fitAddition returns the part of an addition's margin that the budget has left after fees, funding and slippage.
-func (pl *planner) fitAddition(margin decimal.Decimal) decimal.Decimal {
+func (pl *planner) fitAddition(margin decimal.Decimal, isRepeated bool) decimal.Decimal {
 	left := pl.ledger.budget().Sub(pl.ledger.usedBudget())
+	if isRepeated { // in a rise, executor.entryTerms would refuse each attempt that uses up the budget
+		left = left.Div(strategy.BudgetSlack.Add(decimal.New(1, 0)))
+	}
 	return decimal.Min(margin, decimal.Max(left, decimal.Zero))
 }
 

@@ -335,6 +335,10 @@ func TestPositionsKeepTheAveragePriceAt80Columns(t *testing.T) {
 	if !strings.Contains(text, "104321.57") || !strings.Contains(text, "93889.41") || !strings.Contains(text, "AVG PRICE  STOP") {
 		t.Error("want a table with the average price and the stop")
 	}
+	text = programtest.MustRunInWindow(t, 64, "positions", "--node", node.URL)
+	if titles, _, _ := strings.Cut(text, "\n"); !strings.Contains(titles, "STOP") {
+		t.Errorf("at 64 columns, want a table with the stop:\n%s", text)
+	}
 }
 
 func TestPositionsInPerpetualsStayATableAt80Columns(t *testing.T) {

@@ -150,7 +150,7 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 	}
 	hasClosed := slices.ContainsFunc(positions, func(p *api.Position) bool { return p.End != 0 })
 	major := []string{"ORDERS", "MARGIN"}
-	if leveraged || hasClosed { // with their further columns, each position would become a record
+	if leveraged || hasClosed || command.Width(w) < 80 { // otherwise each position would become a record
 		major = append(major, priceTitle)
 	}
 	if terminal && !hasClosed {
