@@ -451,3 +451,22 @@ func TestRepeatedLastAdditionLeavesRoomForARisingPrice(t *testing.T) {
 		t.Errorf("it is sent only up to a price of %s, want 1 %% more than 0.95", got)
 	}
 }
+
+// While streaming is off, a book gets only quotes.
+func TestQuoteThatPassesAnAdditionSendsIt(t *testing.T) {
+	for _, c := range []struct {
+		short              bool
+		at, past, quantity string
+	}{
+		{false, "0.96", "0.9599", "500"},
+		{true, "1.04", "1.0401", "461.4"},
+	} {
+		d := driveAveraging(t, c.short)
+		d.now += 5 * second
+		d.Quote(d.now, d.now, exchange.MustParseUnits(c.at))
+		d.want()
+		d.now += 5 * second
+		d.Quote(d.now, d.now, exchange.MustParseUnits(c.past))
+		d.wantSent(additionID + " " + c.quantity)
+	}
+}
