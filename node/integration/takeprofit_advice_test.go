@@ -172,11 +172,12 @@ func TestATrailingDCAIsNotLeftWithoutASaleUnnoticed(t *testing.T) {
 		},
 		"stream stop": func(u *advised) {
 			changed, err := u.node.Change(u.t.Context(), "XRPUSDT", api.Change{Streaming: ptr(false)})
-			if got := strings.Join(changed.Warnings, "\n"); err != nil || !strings.Contains(got, "trailing take-profit neither starts nor rises") {
-				u.t.Errorf("warnings %q, error %v", got, err)
+			if err != nil {
+				u.t.Fatal(err)
 			}
-			u.stay(u.t, u.price)
-			u.node.mustChange(u.t, "XRPUSDT", api.Change{Streaming: ptr(true)})
+			if got := strings.Join(changed.Warnings, "\n"); !strings.HasSuffix(got, "see a price only every few seconds") {
+				u.t.Errorf("warnings %q", got)
+			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -17,7 +17,6 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/builtin"
 	"hedgehog/strategy/builtin/dca"
 	"hedgehog/strategy/portfolio"
 	"hedgehog/strategy/risk"
@@ -162,9 +161,6 @@ func (b *book) compare(in input, stopped bool, now exchange.Micros) *comparison 
 		c.sayLoweredSales()
 		if was.Watched && !is.Watched {
 			c.say(api.Unwatched, "without the stream, the exits of its %s see a price only every few seconds", c.quantity(is.Held))
-			if builtin.TrailsProfit(c.next) {
-				c.say(api.Unwatched, "its trailing take-profit neither starts nor %s", when(is.Held.IsNegative(), "falls", "rises"))
-			}
 		}
 	} else if !is.Held.IsZero() {
 		c.say(plain, "%s", when(is.Stop.IsZero(), "no stop", "stop "+level(is.Stop)))
