@@ -208,6 +208,29 @@ func TestASafetyOrderIsSentExactlyIfTheForecastKeepsIt(t *testing.T) {
 	}
 }
 
+func TestDealThatAnRSIHasStartedContinuesWithoutTheStream(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{perpetuals: true, history: 5 * time.Hour})
+		n := r.nodes["n1"]
+		const trading = `{"strategy":"dca","budget":"900","leverage":3,"params":{"rsi_below":"30","rsi_period":"2","rsi_minutes":"1"}}`
+		_, err := n.Start(t.Context(), api.StartRequest{Symbols: []string{perpetual}, Trading: []byte(trading)})
+		r.must(err)
+		r.price.Store("0.501")
+		time.Sleep(90 * time.Second)
+		r.price.Store("0.499")
+		before := r.awaitPerpetual("be protected", isProtected)
+		_, err = n.Change(t.Context(), perpetual, api.Change{Streaming: new(false)})
+		r.must(err)
+		time.Sleep(3 * time.Minute) // no candle closes
+		deal{sign: 1}.passPrice(r, 0.499*0.99)
+		after := r.awaitPerpetual("stay open", func(p *api.Position) bool { return p.End == 0 })
+		if !after.Held.GreaterThan(before.Held) {
+			t.Errorf("the position still has %s, want a safety order", after.Held)
+		}
+		r.wantCriticalOnly()
+	})
+}
+
 func TestEachSymbolOfABasketRisksItsShare(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		r := startProblemRun(t, problemCase{perpetuals: true, configure: func(_ *problemRun, c *node.Config) {

@@ -98,16 +98,21 @@ func (t *Trader) noteRead(b *trader.Blocker, err error) {
 
 // blockedSale returns why the book's coins would not be sold as planned. Its Err is nil if they would.
 func (t *Trader) blockedSale() trader.Blocker {
-	if slices.ContainsFunc(t.book.Positions(), func(p *strategy.Position) bool { return p.Held.Sign() > 0 }) {
-		for _, b := range [...]trader.Blocker{t.book.BlockedSale(), t.candles.unread, t.candles.unstreamed, t.highs.unread} {
-			if b.Err == nil {
-				continue
-			}
-			if b.Purpose != trader.Selling {
-				b.Lot = trader.AllLots
-			}
-			return b
+	if !slices.ContainsFunc(t.book.Positions(), func(p *strategy.Position) bool { return p.Held.Sign() > 0 }) {
+		return trader.Blocker{}
+	}
+	blockers := []trader.Blocker{t.book.BlockedSale()}
+	if !t.book.HoldsWithoutCandles() {
+		blockers = append(blockers, t.candles.unread, t.candles.unstreamed)
+	}
+	for _, b := range append(blockers, t.highs.unread) {
+		if b.Err == nil {
+			continue
 		}
+		if b.Purpose != trader.Selling {
+			b.Lot = trader.AllLots
+		}
+		return b
 	}
 	return trader.Blocker{}
 }

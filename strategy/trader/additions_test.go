@@ -470,3 +470,24 @@ func TestQuoteThatPassesAnAdditionSendsIt(t *testing.T) {
 		d.wantSent(additionID + " " + c.quantity)
 	}
 }
+
+func TestQuoteThatCanBeOlderThanTheEntrySendsNoAddition(t *testing.T) {
+	d := startAveraging(t, false, stopFirst)
+	d.BillsRead(d.now, d.now-exchange.Minute)
+	d.trade(1, "1")
+	d.drain()
+	d.accepted(stopID)
+	d.drain()
+	d.now += 5 * second
+	d.executes(entryID, "1")
+	d.drain()
+	d.accepted(saleID)
+	d.drain()
+	low := exchange.MustParseUnits("0.95")
+	d.now += 4 * second
+	d.Quote(d.now, d.now, low)
+	d.wantSent()
+	d.now += second
+	d.Quote(d.now, d.now, low)
+	d.wantSent(additionStopID + " 505.2")
+}

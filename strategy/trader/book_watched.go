@@ -3,6 +3,7 @@ package trader
 import (
 	"slices"
 
+	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/strategy"
 )
@@ -45,4 +46,16 @@ func (b *Book) watchPrices(plan *strategy.Plan) {
 		orders = append(orders, t)
 	}
 	plan.Orders = orders
+}
+
+// watchQuote wakes the strategy if a quote has passed the price of an addition, since streaming may be off. Shortly after a fill, the
+// quote can be the older price.
+func (b *Book) watchQuote(now, at exchange.Micros) {
+	p := b.ledger.positions.ofLot(0)
+	if !b.perpetual || p == nil || at <= p.lastFill+quoteLag || !b.passedWakePrice() {
+		return
+	}
+	b.now = now
+	b.wakeStrategy()
+	b.finish(now)
 }

@@ -49,11 +49,7 @@ func (b Live) Quote(now, at exchange.Micros, price exchange.Units) {
 	}
 	b.feed.confirmed = at
 	b.setQuote(now, at, price)
-	if b.perpetual && b.passedWakePrice() { // that of an addition, which must not depend on the stream; see watchPrices
-		b.now = now
-		b.wakeStrategy()
-		b.finish(now)
-	}
+	b.watchQuote(now, at)
 }
 
 // Silence follows Quote while the stream has no trades. missed is the time of the latest trade that the stream has failed to
