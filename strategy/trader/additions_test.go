@@ -491,3 +491,48 @@ func TestQuoteThatCanBeOlderThanTheEntrySendsNoAddition(t *testing.T) {
 	d.Quote(d.now, d.now, low)
 	d.wantSent(additionStopID + " 505.2")
 }
+
+func TestEnlargedPositionWithoutAStopDoesNotWaitForUnansweredExits(t *testing.T) {
+	for name, c := range map[string]struct {
+		hasStop bool
+		size    string // of the account's position
+		isThird bool   // a third copy is sent
+	}{
+		"the stop rests":            {true, "1005.2", false},
+		"the stop has ended":        {false, "1005.2", true},
+		"the account holds another": {false, "1100", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			d := driveAdding(t)
+			d.executes(additionID, "0.95")
+			d.drain()
+			d.accepted(wholeStopID)
+			d.drain()
+			for _, id := range []string{saleID, stopID, additionStopID} {
+				d.canceled(id, "0")
+			}
+			d.BillsFailed(d.now)
+			d.trade(3, "0.8")
+			d.halt(strategy.HaltSell)
+			if !c.hasStop {
+				d.canceled(wholeStopID, "0")
+			}
+			repeat := func(size string) {
+				for range 10 {
+					d.wait(second)
+					d.Bills.PositionRead(d.now, d.now, amount(size))
+					d.drain()
+				}
+			}
+			repeat("1005.2")
+			d.unanswered(exitID)
+			repeat("1005.2")
+			d.now += second // the latest read no longer counts
+			d.unanswered("0-0-s2s-2")
+			repeat(c.size)
+			if _, isThird := d.orders["0-0-s2s-3"]; isThird != c.isThird {
+				t.Errorf("a third exit is sent: %t, want %t", isThird, c.isThird)
+			}
+		})
+	}
+}

@@ -17,7 +17,7 @@ import (
 //     that the copy can do no such harm.
 
 const (
-	// maxUnanswered is how many copies of a perpetual's exit, or of its stop, may have an unknown outcome.
+	// maxUnanswered is how many copies of a perpetual's exit, or of its stop, may have an unknown outcome, unless the exit is urgent.
 	maxUnanswered = 2
 	// positionFreshFor is how long a read of the account's position counts.
 	positionFreshFor = 3 * exchange.Second
@@ -144,6 +144,8 @@ func (pl *planner) holdsBack(p *position, purpose Purpose) bool {
 			copies++
 		}
 	}
+	isOpenStop := func(o *strategy.Order) bool { return isLiveStop(o) && o.State == strategy.Open }
+	isUrgent := purpose != Protecting && p.hasAddition() && !p.has(isOpenStop) // it can hold the whole budget
 	var reason error
 	held, added := p.withStreamed()
 	switch a := &p.account; {
@@ -151,7 +153,7 @@ func (pl *planner) holdsBack(p *position, purpose Purpose) bool {
 		reason = errAwaitsBills
 	case copies == 0 && !pl.awaitsBills(p):
 		return false
-	case copies >= maxUnanswered, copies > 0 && added.IsPositive():
+	case copies >= maxUnanswered && !isUrgent, copies > 0 && added.IsPositive():
 		reason = errAwaitsOutcome
 	case !a.isFresh(pl.now):
 		a.wanted = true
