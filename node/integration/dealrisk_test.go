@@ -221,7 +221,7 @@ func TestDealThatAnRSIHasStartedContinuesWithoutTheStream(t *testing.T) {
 		before := r.awaitPerpetual("be protected", isProtected)
 		_, err = n.Change(t.Context(), perpetual, api.Change{Streaming: new(false)})
 		r.must(err)
-		time.Sleep(3 * time.Minute) // no candle closes
+		time.Sleep(6 * time.Minute) // no candle closes, and the last streamed trade becomes older than the limit on price age
 		deal{sign: 1}.passPrice(r, 0.499*0.99)
 		after := r.awaitPerpetual("stay open", func(p *api.Position) bool { return p.End == 0 })
 		if !after.Held.GreaterThan(before.Held) {

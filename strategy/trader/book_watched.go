@@ -56,6 +56,7 @@ func (b *Book) watchQuote(now, at exchange.Micros) {
 		return
 	}
 	b.now = now
+	b.feed.missed = max(b.feed.missed, b.feed.quoted) // a new price shows a trade, which the limit on price age must know
 	b.wakeStrategy()
 	b.finish(now)
 }
