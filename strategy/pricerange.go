@@ -34,7 +34,7 @@ func (r Range) IsBelow(price decimal.Decimal) bool {
 
 // Left returns a notice if a price is more than one level outside the range, and otherwise "".
 func (r Range) Left(price decimal.Decimal) string {
-	const text = "the price is %s the range of %s, so nothing is traded until it returns, or until you set a new range with lower and upper"
+	const text = "the price is %s the range of %s, so the grid waits until the price returns, or until you set a new range with lower and upper"
 	switch {
 	case r.Upper.IsZero():
 		return ""
