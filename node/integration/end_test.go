@@ -180,8 +180,7 @@ func TestEndPricesAreRefused(t *testing.T) {
 	} {
 		t.Run(protocol, func(t *testing.T) {
 			aloneInVirtualTime(t, func(t *testing.T) {
-				r := newFarRun(t, protocol, 1, 1)
-				r.price.Store(400)
+				r := newFarRunAt(t, protocol, 1, 1, 400)
 				r.start()
 				if protocol == "binance" {
 					r.send(symbols, `{"symbols":ALL,"trading":{"budget":"3000","strategy":"dca"}}`)
@@ -202,8 +201,7 @@ func TestStartSaysHowManyLotsTheExchangeProtects(t *testing.T) {
 	for protocol, want := range map[string]string{"binance": "at most 5 of the 10 lots", "okx": "all 10 lots"} {
 		t.Run(protocol, func(t *testing.T) {
 			aloneInVirtualTime(t, func(t *testing.T) {
-				r := newFarRun(t, protocol, 1, 1)
-				r.price.Store(400)
+				r := newFarRunAt(t, protocol, 1, 1, 400)
 				r.start()
 				warnings := r.send("POST /symbols/start", `{"symbols":ALL,"trading":{"budget":"3000","strategy":"grid","stop_price":"340"}}`)
 				if len(warnings) != 1 || !strings.Contains(warnings[0], want) {

@@ -47,6 +47,11 @@ type farRun struct {
 // Only OKX has its real rate limits. Those of Binance last a minute, and would hide chains of requests.
 // The protocol binance-weight has the real limit of the request weight, and binance-limits has all real limits.
 func newFarRun(t *testing.T, protocol string, symbols, perSecond int) *farRun {
+	return newFarRunAt(t, protocol, symbols, perSecond, 100)
+}
+
+// newFarRunAt takes the price of the first trades, which happen at once.
+func newFarRunAt(t *testing.T, protocol string, symbols, perSecond int, price int64) *farRun {
 	r := &farRun{t: t, line: line.New(line.Config{RoundTrip: farRoundTrip}), env: environment(t), orders: make(map[string]sim.JournalEntry)}
 	t.Cleanup(r.line.Close)
 	r.env.Exchange = func(c *exchange.Config) { c.Dial = r.line.Dial(networkOf(t).Dial) }
@@ -86,7 +91,7 @@ func newFarRun(t *testing.T, protocol string, symbols, perSecond int) *farRun {
 			onPaperOKX(c)
 		}
 	}
-	r.price.Store(100)
+	r.price.Store(price)
 	var trading sync.WaitGroup
 	t.Cleanup(trading.Wait)
 	trading.Go(func() {

@@ -15,8 +15,7 @@ import (
 // and the value of the buy orders that have not filled.
 func fallUntilSale(t *testing.T, route, trading string) (warnings string, unfilled decimal.Decimal) {
 	aloneInVirtualTime(t, func(t *testing.T) {
-		r := newFarRun(t, "binance", 1, 1)
-		r.price.Store(400)
+		r := newFarRunAt(t, "binance", 1, 1, 400)
 		r.start()
 		body := `{"symbols":ALL,"trading":{"budget":"9000",` + trading + `}}`
 		warnings = strings.Join(r.send("POST /dry-run"+route, body), "\n")
