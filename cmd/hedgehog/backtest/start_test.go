@@ -76,8 +76,7 @@ func TestASearchHadNoOrdersOutOfSample(t *testing.T) {
 
 var releasedBinary = flag.String("released-binary", "", "take the orders of TestOrdersAreThoseOfTheRelease from the program at `PATH`; use it with -update")
 
-// The rules are given, and there is no history. The golden file has the orders of release 520b5db.
-// Those of dca are corrected: in that release, the dust of earlier positions moved its sales.
+// The rules are given, and there is no history. The golden file has the orders of release 0.15.
 func TestOrdersAreThoseOfTheRelease(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, content string) string {
@@ -99,11 +98,11 @@ func TestOrdersAreThoseOfTheRelease(t *testing.T) {
 		}
 		fmt.Fprintf(&candles, "%d,%d,%d,%d,%d,150\n", 1704067200+minute*60, prices[0], max(prices[0], prices[1], prices[2]), min(prices[0], prices[1], prices[2]), price)
 	}
-	files := []string{write("ABCUSDT-trades-2024-01-01.csv", trades.String()), write("ABCUSDT-1m.csv", candles.String())}
-	rules := write("rules.json", `{"symbols":[{"symbol":"ABCUSDT","status":"TRADING","baseAsset":"ABC","quoteAsset":"USDT","baseAssetPrecision":8,"quoteAssetPrecision":8,"filters":[
+	const info = `{"symbols":[{"symbol":%q,"status":"TRADING","baseAsset":"ABC","quoteAsset":"USDT",
+		"baseAssetPrecision":8,"quoteAssetPrecision":8,"filters":[
 		{"filterType":"PRICE_FILTER","minPrice":"1","maxPrice":"9000000","tickSize":"1"},
 		{"filterType":"LOT_SIZE","minQty":"0.000001","maxQty":"9000","stepSize":"0.000001"},
-		{"filterType":"NOTIONAL","minNotional":"5","applyMinToMarket":true}]}]}`)
+		{"filterType":"NOTIONAL","minNotional":"5","applyMinToMarket":true}]}]}`
 	write("average.star", "timeframe = \"5m\"\nwarmup = 40\ndef decide(m):\n    if m.close[-1] < ta.ema(m.close, 10)[-1]:\n        return sell()\n"+
 		"    if not m.held:\n        return buy(spend = m.budget)\n")
 	write("breakout.star", "timeframe = \"1m\"\nwarmup = 21\ndef decide(m):\n    if m.close[-1] < min(m.low[-11:-1]):\n        return sell()\n"+
@@ -117,10 +116,32 @@ func TestOrdersAreThoseOfTheRelease(t *testing.T) {
 	for _, strategy := range []string{
 		"naive", "grid --set width=0.03", "dca --set deviation=0.004 --set profit_target=0.003", "trend --set minutes=1", "trend --set minutes=5 --stop-loss 0.5%",
 		"reversion --set minutes=1", "average.star", "breakout.star", "names.star",
+		"dca",
+		"dca --set deviation=0.4% --set profit_target=0.5% --set trail=0.1% --set first_scale=0.5",
+		"dca --set deviation=0.3% --set safety_orders=8 --set step_scale=1.1 --set volume_scale=1.2 --set profit_target=0.3%",
+		"dca --set deviation=0.4% --set profit_target=0.3% --set rsi_below=35 --set rsi_period=7 --set rsi_minutes=1",
+		"dca --set deviation=0.2% --set safety_orders=2 --set profit_target=0.3% --stop-loss 1%",
+		"dca --set deviation=0.2% --set safety_orders=2 --set profit_target=0.3% --stop-loss 1% --reinvest",
+		"dca --set deviation=0.4% --take-profit 0.5%",
+		"dca --set deviation=0.2% --trailing-stop 0.8%",
+		"dca --set deviation=0.4% --set profit_target=0.3% --leverage 3",
+		"dca-short --set deviation=0.4% --set profit_target=0.3% --leverage 3",
+		"dca-short --set deviation=0.4% --set profit_target=0.5% --set trail=0.1% --leverage 3",
+		"grid --set lower=480000 --set upper=520000 --set buy_above=true",
+		"grid --set lower=490000 --set upper=520000 --set buy_above=true --stop-price 485000",
+		"grid --set lower=480000 --set upper=520000 --set levels=20 --set spacing=geometric --take-profit-price 515000",
+		"grid --set lower=470000 --set upper=490000 --set trail_up=true",
+		"grid --set width=0.03 --stop-loss 1%",
 	} {
-		for _, file := range files {
+		symbol := "ABCUSDT"
+		if strings.Contains(strategy, "--leverage") {
+			symbol += ".P"
+		}
+		rules := write("rules.json", fmt.Sprintf(info, symbol))
+		for _, file := range []string{write(symbol+"-trades-2024-01-01.csv", trades.String()), write(symbol+"-1m.csv", candles.String())} {
 			orders := filepath.Join(dir, "orders.txt")
-			args := append([]string{"backtest", "ABCUSDT", "--file", file, "--exchange-info", rules, "--orders", orders, "--budget", "10000", "--strategy"}, strings.Fields(strategy)...)
+			args := []string{"backtest", symbol, "--file", file, "--exchange-info", rules, "--orders", orders, "--budget", "10000", "--strategy"}
+			args = append(args, strings.Fields(strategy)...)
 			if last := &args[len(args)-1]; strings.HasSuffix(*last, ".star") {
 				*last = filepath.Join(dir, *last)
 			}
@@ -138,5 +159,5 @@ func TestOrdersAreThoseOfTheRelease(t *testing.T) {
 			fmt.Fprintf(&got, "%s, %s: %d orders, SHA-256 %.8x\n", strategy, filepath.Base(file), strings.Count(string(text), "\n"), sha256.Sum256(text))
 		}
 	}
-	commandtest.CheckGolden(t, "released/520b5db-orders", got.String())
+	commandtest.CheckGolden(t, "released/39122b1-orders", got.String())
 }
