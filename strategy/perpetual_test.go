@@ -74,7 +74,7 @@ func TestLeverageNeedsAPerpetual(t *testing.T) {
 			t.Errorf("leverage %s: %v", value, err)
 		}
 		spot, perpetual := definition.CheckMarket(&exchange.Symbol{Name: "BTCUSDT"}, &s), definition.CheckMarket(&exchange.Symbol{Name: "BTCUSDT.P"}, &s)
-		if valid && (!s.NeedsV07() || spot == nil || perpetual != nil) {
+		if valid && (s.Leverage == 0 || spot == nil || perpetual != nil) {
 			t.Errorf("leverage %s: for spot %v, for a perpetual %v", value, spot, perpetual)
 		}
 	}

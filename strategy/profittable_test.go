@@ -64,7 +64,8 @@ func TestMergeExits(t *testing.T) {
 			t.Fatalf("after %s: %s, %v; want %s", step.change, got, err, step.want)
 		}
 		stored, _ := json.Marshal(after)
-		if fieldsOfV07.Match(stored) != after.NeedsV07() {
+		used := !after.TrailingFrom.IsZero() || len(after.TakeProfitTable) > 0 || after.ScriptExits != nil || after.Leverage != 0
+		if fieldsOfV07.Match(stored) != used {
 			t.Fatalf("stored as %s, want new fields only if they are used", stored)
 		}
 		s = strategy.Settings{}

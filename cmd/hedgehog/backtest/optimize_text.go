@@ -48,9 +48,7 @@ func (o *outcome) print(c *cli.Context, top int) error {
 		if o.generated {
 			fmt.Fprintln(c.App.ErrWriter, load.GeneratedNote)
 		}
-		note := backtest.FindPerpetualNote(o.Warnings)
-		perpetuals := note != ""
-		if perpetuals {
+		if note := backtest.FindPerpetualNote(o.Warnings); note != "" {
 			fmt.Fprintln(c.App.ErrWriter, "note:", note)
 		}
 		for i, window := range o.Windows { // the columns do not show this
@@ -59,7 +57,7 @@ func (o *outcome) print(c *cli.Context, top int) error {
 			}
 		}
 		command.Warn(c, slices.Concat(o.Cautions, o.LeftOut)...)
-		return writeTrialsCSV(c.App.Writer, o.Report, o.Choices, perpetuals)
+		return writeTrialsCSV(c.App.Writer, o.Report, o.Choices)
 	}
 	if o.generated {
 		o.Warnings = slices.Insert(o.Warnings, 0, load.GeneratedNote)
@@ -186,12 +184,12 @@ func (o *outcome) writeSum(w io.Writer) {
 func percent(share decimal.Decimal) string { return share.Shift(2).StringFixed(2) + " %" }
 
 // writeTrialsCSV writes all trials, ordered by window and rank, with a header.
-func writeTrialsCSV(w io.Writer, r optimize.Report, named choices, perpetuals bool) error {
+func writeTrialsCSV(w io.Writer, r optimize.Report, named choices) error {
 	out := human.NewCSVWriter(w)
 	names := optimize.Names(&r.Base, r.Varied()...)
 	head := append([]string{"window", "rank"}, names...)
 	head = append(head, "score")
-	for _, f := range figuresOf(&optimize.Trial{}, perpetuals) {
+	for _, f := range figuresOf(&optimize.Trial{}) {
 		head = append(head, f.name)
 	}
 	lines := [][]string{head}
@@ -203,7 +201,7 @@ func writeTrialsCSV(w io.Writer, r optimize.Report, named choices, perpetuals bo
 				line = append(line, named.format(&t.Settings, name, optimize.Text))
 			}
 			line = append(line, textOr(r.Objective.Score(&t.In), ""))
-			for _, f := range figuresOf(t, perpetuals) {
+			for _, f := range figuresOf(t) {
 				line = append(line, f.value)
 			}
 			lines = append(lines, line)
@@ -218,13 +216,9 @@ func writeTrialsCSV(w io.Writer, r optimize.Report, named choices, perpetuals bo
 // figure is a column of the CSV output.
 type figure struct{ name, value string }
 
-// figuresOf returns the columns of a trial. Programs count on their places, so new ones go to the end.
-func figuresOf(t *optimize.Trial, perpetuals bool) (all []figure) {
-	groups := []func(*optimize.Figures) []figure{sumsOf, ratiosOf, doubtsOf}
-	if perpetuals {
-		groups = append(groups, perpetualFigures)
-	}
-	for _, group := range groups {
+// figuresOf returns the columns of a trial.
+func figuresOf(t *optimize.Trial) (all []figure) {
+	for _, group := range []func(*optimize.Figures) []figure{sumsOf, ratiosOf, doubtsOf, perpetualFigures} {
 		for _, f := range group(&t.In) {
 			all = append(all, figure{"in_" + f.name, f.value})
 		}

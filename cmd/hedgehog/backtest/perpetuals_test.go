@@ -118,7 +118,7 @@ func TestReportsOfAPerpetualStateItsAssumptions(t *testing.T) {
 	wantPhrases(t, text, assumption, "funding -0.50", "assumed funding 1 payment", "tightened stops 1 ", "leverage 5×",
 		"SIDE OPENED ENTRY CLOSED EXIT", "short 2024-01-01 07:00:00 UTC 100 2024-01-01 08:00:00 UTC 117 stop-loss")
 	wantPhrases(t, mustRead(t, page), assumption, "<dt>Funding</dt>", ">short<", "rates are missing", "replaced a wider stop")
-	wantPhrases(t, mustRead(t, positions), ",profit_share,short,leverage,funding ", ",-850.5,-0.8505,true,5,-0.5")
+	wantPhrases(t, mustRead(t, positions), ",short,leverage,funding,entry_name,exit_name ", ",-850.5,-0.8505,true,5,-0.5")
 	text, messages := mustRunLine(t, line+"--csv")
 	wantPhrases(t, text+messages, assumption, ",flaws,leverage,funding,assumed_fundings,margin_stops ", ",5,-0.5,1,1 ")
 }
@@ -217,7 +217,7 @@ func TestOptimizationOfAPerpetual(t *testing.T) {
 	out := w.Trials[0].Out
 	wantFields(t, got, fmt.Sprintf(`{"profit": %s, "funding": %s, "exposure": %s}`, out.Profit, out.Funding, out.Exposure))
 	got, _ = mustRunLine(t, alone+" --csv")
-	wantPhrases(t, got, ",budget,param_leverage,")
+	wantPhrases(t, got, ",budget,reinvest,param_leverage,")
 	got, messages := mustRunLine(t, "optimize show "+first.Study+dir+" --csv")
 	wantPhrases(t, got+messages, ",in_funding,", "isolated margin")
 

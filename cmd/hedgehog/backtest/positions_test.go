@@ -38,8 +38,10 @@ func TestAllOutputsListTheClosedPositions(t *testing.T) {
 	p := r.Positions[0]
 	const format = "2006-01-02T15:04:05.000000Z"
 	want := []string{
-		"symbol,strategy,entry_time,entry_price,exit_time,exit_price,reason,duration_seconds,quantity,cost,profit,profit_share",
-		fmt.Sprintf("XRPETH,naive,%s,%s,%s,%s,strategy,%d,%s,%s,%s,%s", p.EntryTime.Time().Format(format), p.EntryPrice, p.ExitTime.Time().Format(format), p.ExitPrice,
+		"symbol,strategy,entry_time,entry_price,exit_time,exit_price,reason,duration_seconds,quantity,cost,profit,profit_share," +
+			"short,leverage,funding,entry_name,exit_name",
+		fmt.Sprintf("XRPETH,naive,%s,%s,%s,%s,strategy,%d,%s,%s,%s,%s,false,,0,,",
+			p.EntryTime.Time().Format(format), p.EntryPrice, p.ExitTime.Time().Format(format), p.ExitPrice,
 			(p.ExitTime-p.EntryTime)/1e6, p.Quantity, p.Cost, p.Profit, p.ProfitShare),
 	}
 	if len(lines) != 1+r.Cycles || !slices.Equal(lines[:2], want) {

@@ -285,7 +285,7 @@ func Settings(r backtest.Result, symbol exchange.Symbol) []Figure {
 		figures = append(figures, Figure{"reinvest", "on", "", "closed positions change the budget"})
 	}
 	for _, p := range r.Definition.Params {
-		if !shows(&s, p) {
+		if _, isSet := s.Params[p.Name]; p.Optional && !isSet {
 			continue
 		}
 		f := Figure{Name: words(p.Name), Value: p.Text(s.Params[p.Name]), Note: p.Help}

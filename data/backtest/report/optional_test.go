@@ -1,8 +1,11 @@
 package report_test
 
 import (
+	"bytes"
+	"encoding/csv"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,16 +21,15 @@ func TestResultsHaveOptionalParametersOnlyIfTheyAreUsed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for trail, columns := range map[string]string{"0": ",profit_target,stop_loss,", "0.002": ",profit_target,trail,stop_loss,"} {
+	for trail, cell := range map[string]string{"0": "", "0.002": "0.002"} {
 		c := backtest.DefaultConfig(symbol, &dca.Definition)
 		c.Settings.Params = strategy.Params{"trail": d(trail)}
 		result, err := backtest.Run(t.Context(), c, backtest.Memory(walk(100)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		var csv strings.Builder
-		if err := report.CSV(&csv, result); err != nil || !strings.Contains(csv.String(), columns) {
-			t.Errorf("trail %s: the CSV lacks %s: %s (%v)", trail, columns, &csv, err)
+		if header, values := csvOf(t, result); values[slices.Index(header, "trail")] != cell {
+			t.Errorf("trail %s: the CSV has %q under %q", trail, values, header)
 		}
 		params, _ := json.Marshal(result.Settings.Params)
 		for _, text := range []string{string(params), fmt.Sprint(report.Settings(result, symbol))} {
@@ -35,5 +37,37 @@ func TestResultsHaveOptionalParametersOnlyIfTheyAreUsed(t *testing.T) {
 				t.Errorf("trail %s: the settings are %s", trail, text)
 			}
 		}
+	}
+}
+
+func csvOf(t *testing.T, r backtest.Result) (header, values []string) {
+	t.Helper()
+	var out bytes.Buffer
+	if err := report.CSV(&out, r); err != nil {
+		t.Fatal(err)
+	}
+	records, err := csv.NewReader(&out).ReadAll()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return records[0], records[1]
+}
+
+func TestColumnsOfTheCSVDependOnlyOnTheStrategy(t *testing.T) {
+	plain := backtest.Result{Symbol: "XRPUSDT", Definition: &dca.Definition}
+	other := plain
+	other.Symbol = "XRPUSDT.P"
+	other.Settings = strategy.Settings{Reinvest: true, Leverage: 3, Params: strategy.Params{"trail": d("0.002")}}
+	other.Settings.Exits = strategy.Exits{TrailingFrom: d("0.1"), StopPrice: d("1")}
+	want, _ := csvOf(t, plain)
+	if got, _ := csvOf(t, other); !slices.Equal(got, want) {
+		t.Errorf("columns %q, want %q", got, want)
+	}
+}
+
+func TestParameterWithTheNameOfAColumnHasAPrefix(t *testing.T) {
+	r := backtest.Result{Definition: &strategy.Definition{Params: []strategy.Param{{Name: "fast"}, {Name: "max_losses"}, {Name: "profit"}}}}
+	if header, _ := csvOf(t, r); !strings.Contains(strings.Join(header, ","), ",reinvest,fast,param_max_losses,param_profit,stop_loss,") {
+		t.Errorf("columns %q", header)
 	}
 }

@@ -129,22 +129,16 @@ func PositionsCSV(w io.Writer, results []backtest.Result) error {
 	out := human.NewCSVWriter(w) // Flush returns the errors of Write
 	header := []string{
 		"symbol", "strategy", "entry_time", "entry_price", "exit_time", "exit_price", "reason", "duration_seconds", "quantity", "cost", "profit", "profit_share",
-	}
-	if hasPerpetual(results) {
-		header = append(header, "short", "leverage", "funding")
-	}
-	all, unnamed := positionsOf(results), len(header)
-	if slices.ContainsFunc(all, func(p position) bool { return p.EntryName != "" || p.ExitName != "" }) {
-		header = append(header, "entry_name", "exit_name")
+		"short", "leverage", "funding", "entry_name", "exit_name",
 	}
 	_ = out.Write(header)
-	for _, p := range all {
+	for _, p := range positionsOf(results) {
 		record := []string{
 			p.of.Symbol, p.of.Settings.Strategy, p.EntryTime.Time().Format(csvTime), p.EntryPrice.String(), p.ExitTime.Time().Format(csvTime), p.ExitPrice.String(),
 			string(p.Reason), decimal.New(int64(p.Duration), -6).String(), p.Quantity.String(), p.Cost.String(), p.Profit.String(), p.ProfitShare.String(),
-			strconv.FormatBool(p.Short), leverage(p.of), p.Funding.String(),
+			strconv.FormatBool(p.Short), leverage(p.of), p.Funding.String(), p.EntryName, p.ExitName,
 		}
-		_ = out.Write(append(record[:unnamed], p.EntryName, p.ExitName)[:len(header)])
+		_ = out.Write(record)
 	}
 	return out.Flush()
 }
