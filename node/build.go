@@ -72,10 +72,9 @@ func (n *Node) build(r resources) (p *components, err error) {
 	p = &components{resources: r, events: bus.New(), member: member.New(memberConfig, n.env.Environment, db.Replicated, log)}
 	p.metrics = metrics.New(n.env.Now, func(ctx context.Context) (metrics.Snapshot, error) { return p.bot.Metrics.Snapshot(ctx) }, log)
 	db.File.OnWrite(p.metrics.ObserveWrite)
-	p.backups = backup.New(backup.Config{
-		Dir: c.BackupDir, Node: c.Name, Release: c.Version, Every: c.BackupEvery, Now: n.env.Now, WriteFile: n.env.WriteBackup,
-		Paused: func() bool { return len(p.member.Differs()) > 0 },
-	}, db.Replicated, p.member.Cluster, log)
+	backups := n.backupConfig()
+	backups.Paused = func() bool { return len(p.member.Differs()) > 0 }
+	p.backups = backup.New(backups, db.Replicated, p.member.Cluster, log)
 	if p.exchange, err = n.openExchange(db, p.member); err != nil {
 		return nil, err
 	}
@@ -202,4 +201,9 @@ func (n *Node) appConfig(exchangeURL string, exchangeTime func() exchange.Micros
 		config.Slippage = c.Slippage
 	}
 	return config
+}
+
+func (n *Node) backupConfig() backup.Config {
+	c := n.config
+	return backup.Config{Dir: c.BackupDir, Node: c.Name, Release: c.Version, Every: c.BackupEvery, Now: n.env.Now, WriteFile: n.env.WriteBackup}
 }

@@ -5,6 +5,7 @@
 //
 //	integration, simulation, checkertest   tests of whole nodes and clusters
 //	httpapi                                serves the API and the web UI
+//	v01                                    continues a cluster of release 0.1
 //	app                                    carries out requests, and reports results and problems
 //	parts                                  starts and stops what runs for a symbol
 //	trading                                runs the books, and compares them with the exchange

@@ -19,19 +19,7 @@ type Addition struct {
 
 // Additions are all that came after Oldest. A command that sets one has its version. A node leaves one out of a user's change while
 // it stays at its default.
-var Additions = []Addition{
-	{Version: V15, Strategy: "dca", Name: "trail"},
-	{Version: V15, Strategy: "dca", Name: "first_scale"},
-	{Version: V15, Strategy: "dca", Name: "rsi_below"},
-	{Version: V15, Strategy: "dca", Name: "rsi_period"},
-	{Version: V15, Strategy: "dca", Name: "rsi_minutes"},
-	{Version: V15, Strategy: "dca", Name: "safety_orders", Above: decimal.New(20, 0)},
-	{Version: V15, Strategy: "grid", Name: "buy_above"},
-	{Version: V15, Strategy: "grid", Name: "spacing"},
-	{Version: V15, Strategy: "grid", Name: "trail_up"},
-	{Version: V15, Name: "stop_price"},
-	{Version: V15, Name: "take_profit_price"},
-}
+var Additions []Addition
 
 // String returns the name for a message.
 func (a Addition) String() string {

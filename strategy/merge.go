@@ -23,9 +23,9 @@ const maxChange = 16 << 10
 // Params are merged by name; null restores a parameter's default. If the strategy changes, and not only
 // its version, the parameters of the old one are dropped. The name of a book cannot change. Merge returns an
 // error for unknown fields, and if the result is not valid. script_exits is replaced as a whole, and null removes it.
-func (s Settings) Merge(change json.RawMessage) (Settings, error) { return s.MergeIn(V10, change) }
+func (s Settings) Merge(change json.RawMessage) (Settings, error) { return s.MergeIn(Newest, change) }
 
-// MergeIn is Merge in a cluster of a version. Before V10, an exit that equals the script's counts as the script's.
+// MergeIn is Merge in a cluster of a version. Without OwnExitsStored, an exit that equals the script's counts as the script's.
 func (s Settings) MergeIn(version ClusterVersion, change json.RawMessage) (Settings, error) {
 	if len(change) > maxChange {
 		return Settings{}, fmt.Errorf("change of settings with %d bytes: want at most %d", len(change), maxChange)
@@ -84,10 +84,10 @@ func (s Settings) MergeIn(version ClusterVersion, change json.RawMessage) (Setti
 			return Settings{}, fmt.Errorf("script_exits: %w", err)
 		}
 	}
-	if !version.Before(V10) {
+	if version.Has(OwnExitsStored) {
 		after.OwnExits = slices.Concat(s.OwnExits, named)
 	}
-	if after = after.WithScriptExits(declared); version.Before(V10) {
+	if after = after.WithScriptExits(declared); !version.Has(OwnExitsStored) {
 		after.OwnExits = nil
 	}
 	if after.Status == On {

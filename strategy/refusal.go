@@ -79,7 +79,7 @@ func (r *Refusal) message(v ClusterVersion) string {
 		return r.Text
 	}
 	shown := *r
-	if !v.Before(V06) {
+	if v.Has(RefusalValues) {
 		shown.Used, shown.Needed, shown.Free = human.RoundMoney(r.Used), human.RoundMoney(r.Needed), human.RoundMoney(r.Free)
 	}
 	return r.Kind + ": " + shown.sentence(v)
@@ -120,12 +120,12 @@ func (r *Refusal) sentence(v ClusterVersion) string {
 	case RefusedSymbolBudget:
 		return fmt.Sprintf("%s %s of %s for %s are in use, and the order needs %s: to allow more, use 'hedgehog limits set'", r.Used, r.Asset, r.Limit, r.Symbol, r.Needed)
 	case RefusedDailyLoss:
-		if r.Recovered && !v.Before(V05Risk) {
+		if r.Recovered && v.Has(RecoveryExplained) {
 			return fmt.Sprintf("the limit was reached earlier today: nothing is bought with %s until midnight UTC, or until %s", r.Asset, v.resumeAdvice())
 		}
 		return fmt.Sprintf("%s %s were lost today and the limit is %s: nothing is bought until midnight UTC, or until %s", r.Used, r.Asset, r.Limit, v.resumeAdvice())
 	case RefusedDrawdown:
-		if r.Recovered && !v.Before(V05Risk) {
+		if r.Recovered && v.Has(RecoveryExplained) {
 			return fmt.Sprintf("the limit was reached earlier: nothing is bought with %s until %s", r.Asset, v.resumeAdvice())
 		}
 		return fmt.Sprintf("the profit is %s %s below its highest and the limit is %s: nothing is bought until %s", r.Used, r.Asset, r.Limit, v.drawdownEnd())

@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
 	"hedgehog/cluster/gossip"
+	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/member"
 	"hedgehog/strategy"
@@ -48,8 +50,23 @@ func addPreviousRelease(t *testing.T, c *testCluster) (*testCluster, *problemRun
 	return c, &problemRun{faultyCluster: &faultyCluster{testCluster: c}}
 }
 
+// withAdditions runs a test as if the previous release lacked some settings. Parallel tests begin only after its caller has ended.
+func withAdditions(t *testing.T, run func(*testing.T, func(*testing.T)), test func(*testing.T)) {
+	actual := strategy.Additions
+	t.Cleanup(func() { strategy.Additions = actual })
+	strategy.Additions = []strategy.Addition{{Version: strategy.Newest, Strategy: "dca", Name: "safety_orders", Above: decimal.New(20, 0)}}
+	for owner, names := range map[string]string{
+		"dca": "trail first_scale rsi_below rsi_period rsi_minutes", "grid": "buy_above spacing trail_up", "": "stop_price take_profit_price",
+	} {
+		for name := range strings.FieldsSeq(names) {
+			strategy.Additions = append(strategy.Additions, strategy.Addition{Version: strategy.Newest, Strategy: owner, Name: name})
+		}
+	}
+	t.Run("as additions", func(t *testing.T) { run(t, test) })
+}
+
 func TestNewParametersWaitForTheLastNode(t *testing.T) {
-	withScriptsInVirtualTime(t, func(t *testing.T) {
+	withAdditions(t, withScriptsInVirtualTime, func(t *testing.T) {
 		c, r := startBesidePreviousRelease(t)
 		requests := [][2]string{
 			{"POST /symbols/start", `{"symbols":["ETHUSDT"],"trading":{"strategy":"dca","budget":"900","params":{%s}}}`},
@@ -93,7 +110,7 @@ func TestNewParametersWaitForTheLastNode(t *testing.T) {
 }
 
 func TestGridParametersAndEndPricesWaitForTheLastNode(t *testing.T) {
-	inVirtualTime(t, func(t *testing.T) {
+	withAdditions(t, inVirtualTime, func(t *testing.T) {
 		c, r := startBesidePreviousRelease(t)
 		const start = `"trading":{"strategy":"grid","budget":"900",%s}}`
 		requests := [][2]string{
@@ -132,39 +149,16 @@ func TestGridParametersAndEndPricesWaitForTheLastNode(t *testing.T) {
 	})
 }
 
-func TestDCAOnPerpetualsWaitsForTheLastNode(t *testing.T) {
+func TestSettingsOfThePreviousReleaseWorkBesideIt(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		market := newExchangeWithPast(t, "SOLUSDT", "ETHUSDT.P", "SOLUSDT.P", "ADAUSDT.P")
 		market.url = servePerpetuals(t, market.engine)
-		c, r := addPreviousRelease(t, startClusterWith(t, market, onPaperOKX))
-		r.request("POST /symbols/start", `{"symbols":["ETH-USDT.P"],"trading":{"strategy":"trend","budget":"200"}}`, http.StatusOK)
+		_, r := addPreviousRelease(t, startClusterWith(t, market, onPaperOKX))
 		r.request("POST /baskets/old/start", `{"symbols":["SOL-USDT.P"],"trading":{"strategy":"trend","budget":"200"}}`, http.StatusOK)
-		r.request("POST /baskets/spot/start", `{"symbols":["SOL-USDT"],"trading":{"strategy":"dca","budget":"200"}}`, http.StatusOK)
-		refused := func(route, body, name string) {
-			t.Helper()
-			wantTexts(t, string(r.request(route, body, http.StatusConflict)), name+" on a perpetual is new in this release", "upgrade node old")
-		}
-		for _, name := range []string{"dca", "dca-short"} {
-			for _, request := range [][2]string{
-				{"POST /symbols/start", `{"symbols":["ADA-USDT.P"],"trading":{"strategy":%q,"budget":"200"}}`},
-				{"POST /symbols/start", `{"symbols":["ADA-USDT.P"],"dry_run":true,"trading":{"strategy":%q,"budget":"200"}}`},
-				{"POST /symbols/start", `{"symbols":["ADA-USDT.P"],"book":%q}`},
-				{"PATCH /symbols/ETH-USDT.P", `{"trading":{"strategy":%q}}`},
-				{"PATCH /symbols/ETH-USDT.P", `{"trading":{"strategy":%q,"status":"shutdown"}}`},
-				{"POST /baskets/new/start", `{"symbols":["ADA-USDT.P"],"trading":{"strategy":%q,"budget":"200"}}`},
-				{"PATCH /baskets/old", `{"trading":{"strategy":%q}}`},
-			} {
-				refused(request[0], fmt.Sprintf(request[1], name), name)
-			}
-		}
-		refused("POST /baskets/spot/start", `{"symbols":["ADA-USDT.P"]}`, "dca")
-
-		c.stop("old")
-		c.start("old") // with this release
-		c.waitForNodes(2)
-		time.Sleep(10 * time.Second)
 		r.request("POST /symbols/start", `{"symbols":["ADA-USDT.P"],"trading":{"strategy":"dca-short","budget":"200"}}`, http.StatusOK)
 		r.request("PATCH /baskets/old", `{"trading":{"strategy":"dca"}}`, http.StatusOK)
+		const trail = `{"symbols":["SOL-USDT"],"trading":{"strategy":"dca","budget":"200","params":{"trail":"0.002"}}}`
+		r.request("POST /symbols/start", trail, http.StatusOK)
 		const top = `{"top":2,"hold":1,"trading":{"strategy":"dca-short","budget":"200"}}`
 		answer := r.request("POST /baskets/top/start", top, http.StatusBadRequest)
 		wantTexts(t, string(answer), "--top chooses spot symbols, and dca-short sells short")

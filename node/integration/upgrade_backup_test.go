@@ -1,6 +1,7 @@
 package integration_test
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -64,13 +65,18 @@ func (r *problemRun) wantUpgradeBackup(writer string) {
 	if len(files) != 1 {
 		r.t.Fatalf("backups %q, want one", files)
 	}
+	r.wantBackup(files[0], writer, strategy.Oldest)
+}
+
+func (r *problemRun) wantBackup(file, writer string, want strategy.ClusterVersion) {
+	r.t.Helper()
 	db := storagetest.New(r.t)
-	header, err := backup.Read(r.t.Context(), files[0], db.Replicated)
+	header, err := backup.Read(r.t.Context(), file, db.Replicated)
 	r.must(err)
 	version, err := db.Replicated.Version(r.t.Context())
 	r.must(err)
-	if header.Node != writer || version != strategy.Oldest {
-		r.t.Errorf("backup of %s with version %d, want %s and %d", header.Node, version, writer, strategy.Oldest)
+	if header.Node != writer || version != want {
+		r.t.Errorf("backup of %s with version %d, want %s and %d", header.Node, version, writer, want)
 	}
 }
 
@@ -89,6 +95,44 @@ func (r *problemRun) wantPurchaseAndStop() {
 	}
 }
 
+// failedStart returns the error with which a node ends at its start.
+func (r *problemRun) failedStart(name string) string {
+	config := node.DefaultConfig()
+	config.HTTP = "127.0.0.1:0"
+	r.configOf(name)(&config)
+	n, err := node.New(r.env, config, discardLog())
+	r.must(err)
+	ctx, cancel := context.WithTimeout(r.t.Context(), time.Minute)
+	defer cancel()
+	return fmt.Sprint(n.Run(ctx))
+}
+
+func TestDataFromBeforeThePreviousReleaseIsBackedUpBeforeItsVersionRises(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		const old = strategy.Oldest - 1 // no node trades with it
+		r := startProblemRun(t, problemCase{configure: withOutputs})
+		withTrailing.run(r)
+		r.stopAtVersion(old)
+		r.must(os.RemoveAll(r.backups))
+		writeFile(t, r.backups, "")
+		wantTexts(t, r.failedStart("n1"), "its backup cannot be written to "+r.backups, "--backup-dir")
+		r.wantVersion("n1", old)
+
+		r.must(os.Remove(r.backups))
+		r.start("n1")
+		waitForStream(t, r.nodes["n1"])
+		time.Sleep(10 * time.Second)
+		r.wantVersion("n1", replicated.CommandVersion)
+		files := r.upgradeBackups()
+		if len(files) != 2 {
+			t.Fatalf("backups %q, want one for each version", files)
+		}
+		r.wantBackup(files[0], "n1", old)
+		r.wantBackup(files[1], "n1", strategy.Oldest)
+		r.wantPurchaseAndStop()
+	})
+}
+
 func TestVersionWaitsForItsBackupWhileTradingContinues(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		r := startProblemRun(t, problemCase{configure: withOutputs})
@@ -98,7 +142,7 @@ func TestVersionWaitsForItsBackupWhileTradingContinues(t *testing.T) {
 			t.Errorf("a new cluster has written %q", files)
 		}
 
-		r.stopAtVersion(strategy.Oldest - 1) // no node trades with it
+		r.stopAtVersion(strategy.Oldest)
 		r.must(os.RemoveAll(r.backups))
 		writeFile(t, r.backups, "")
 		r.start("n1")
@@ -122,10 +166,12 @@ func TestVersionWaitsForItsBackupWhileTradingContinues(t *testing.T) {
 func TestVersionRisesIfBackupsAreOff(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		r := startProblemRun(t, problemCase{})
-		r.stopAtVersion(strategy.Oldest)
-		r.start("n1")
-		time.Sleep(20 * time.Second)
-		r.wantVersion("n1", replicated.CommandVersion)
+		for _, version := range []strategy.ClusterVersion{strategy.Oldest, strategy.Oldest - 1} {
+			r.stopAtVersion(version)
+			r.start("n1")
+			time.Sleep(20 * time.Second)
+			r.wantVersion("n1", replicated.CommandVersion)
+		}
 	})
 }
 
@@ -209,22 +255,14 @@ func TestNodeThatIsTooOldForItsDataNamesTheWayBack(t *testing.T) {
 				r.stop("n1")
 				r.wantUpgradeBackup("n1")
 				storagetest.Exec(t, r.databaseOf("n1"), upgrade)
-				failure := func() string {
-					config := node.DefaultConfig()
-					config.HTTP = "127.0.0.1:0"
-					r.configOf("n1")(&config)
-					n, err := node.New(r.env, config, discardLog())
-					r.must(err)
-					return fmt.Sprint(n.Run(t.Context()))
-				}
-				wantTexts(t, failure(), "too old for "+r.dirs["n1"], "install the newer release", "has no backup from before the upgrade")
+				wantTexts(t, r.failedStart("n1"), "too old for "+r.dirs["n1"], "install the newer release", "has no backup from before the upgrade")
 				r.await("CRITICAL: node down n1", time.Now().Add(time.Second))
 
 				files, err := backup.List(r.backups)
 				r.must(err)
 				kept := strings.Replace(files[0].Path, "n1-", "n1+before-upgrade-", 1) // as the newer release writes it
 				r.must(os.Link(files[0].Path, kept))
-				wantTexts(t, failure(), fmt.Sprintf("'hedgehog restore %s --data-dir %s --name n1 --halt --yes'", kept, r.dirs["n1"]))
+				wantTexts(t, r.failedStart("n1"), fmt.Sprintf("'hedgehog restore %s --data-dir %s --name n1 --halt --yes'", kept, r.dirs["n1"]))
 			})
 		})
 	}

@@ -1,5 +1,3 @@
-// Package convert brings the databases of earlier releases into a form from which migrations lead to
-// today's schema. Each file is named after the last release with the format that it reads.
 package convert
 
 import (

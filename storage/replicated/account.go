@@ -28,7 +28,7 @@ type Account struct {
 	Wallet map[string]decimal.Decimal `json:"wallet,omitempty"`
 	// RealMoneyAllowed says that orders with real money are allowed.
 	RealMoneyAllowed bool `json:"real_money_allowed,omitempty"`
-	// SafetyOrders is the latest conclusive result of a report about them, for real futures. It needs V15.
+	// SafetyOrders is the latest conclusive result of a report about them, for real futures.
 	SafetyOrders exchange.SafetyOrderCheck `json:"safety_orders,omitempty"`
 	// Switch is the move to this account. It is zero for a cluster's first account, and after a move before V12.
 	Switch AccountSwitch `json:"switch,omitzero"`

@@ -62,8 +62,7 @@ func (c *AccountChange) leave(ctx context.Context, tx sqlite.Tx, former Account)
 			return err
 		}
 	}
-	// All members know the command, but the leader may not have raised the cluster's version yet.
-	if _, err := (&UpgradeChange{Version: strategy.V12}).apply(ctx, tx); err != nil {
+	if err := raiseVersion(ctx, tx, strategy.AccountSwitches); err != nil {
 		return err
 	}
 	statements := []string{"UPDATE documents SET document = json_remove(document, '$.coins') WHERE name = '" + unclaimedDocument + "'"}

@@ -147,7 +147,7 @@ func auditRowOf(ctx context.Context, tx sqlite.Tx, request string) (AuditRow, er
 // put stores the row, and deletes the oldest ones that exceed its kind's share. It stores nothing while older nodes may
 // have to read snapshots.
 func (row AuditRow) put(ctx context.Context, tx sqlite.Tx, request string) error {
-	if version, err := clusterVersion(ctx, tx); err != nil || version.Before(strategy.V07) {
+	if version, err := clusterVersion(ctx, tx); err != nil || !version.Has(strategy.AuditLog) {
 		return err
 	}
 	text, err := json.Marshal(row.Entry)

@@ -168,8 +168,7 @@ func (c *BasketChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 	return Result{Applied: 1}, next.resizeStored(ctx, tx)
 }
 
-// admitBasket prepares for another basket. All members know the command, but the leader may not have raised the
-// cluster's version yet, which keeps nodes of earlier releases from joining.
+// admitBasket prepares for another basket.
 func admitBasket(ctx context.Context, tx sqlite.Tx) error {
 	all, err := storedBaskets(ctx, tx)
 	if err != nil {
@@ -178,8 +177,7 @@ func admitBasket(ctx context.Context, tx sqlite.Tx) error {
 	if len(all) >= maxBaskets {
 		return fmt.Errorf("%w: there are %d baskets already: use the name of one that is off", ErrConflict, len(all))
 	}
-	_, err = (&UpgradeChange{Version: strategy.V03}).apply(ctx, tx)
-	return err
+	return raiseVersion(ctx, tx, strategy.Baskets)
 }
 
 // start stores the basket, and gives its settings to the books that it had before.
@@ -201,7 +199,7 @@ func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket, versio
 			return fmt.Errorf("%w: basket %s trades in %s: stop it and wait until it is off, or start one with another name", ErrConflict, b.Name(), before.Quote)
 		case slices.Contains(b.Members, symbol):
 			err = b.join(ctx, tx, symbol)
-		case resumes && states[symbol].Totals.Positions > 0 && !version.Before(strategy.V10):
+		case resumes && states[symbol].Totals.Positions > 0 && version.Has(strategy.FormerMembersFinish):
 			err = b.putBook(ctx, tx, symbol, strategy.Shutdown, "") // otherwise its strategy would never sell them, and no alert say so
 		default:
 			err = b.putBook(ctx, tx, symbol, books[symbol].Status, "")
@@ -218,8 +216,7 @@ func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket, versio
 
 // startGiven starts the books of given symbols at once, so that the start fails if one of them cannot have a book.
 func (b *Basket) startGiven(ctx context.Context, tx sqlite.Tx) error {
-	// All members know the command, but the leader may not have raised the cluster's version yet.
-	if _, err := (&UpgradeChange{Version: strategy.V10}).apply(ctx, tx); err != nil {
+	if err := raiseVersion(ctx, tx, strategy.GivenSymbolsStart); err != nil {
 		return err
 	}
 	return b.setMembers(ctx, tx, b.Members, b.Started)
@@ -272,8 +269,7 @@ func (b *Basket) stop(ctx context.Context, tx sqlite.Tx, now exchange.Micros) er
 
 // stopNow stops all books. With sell, those that run are shut down instead, so that each is removed after its sale.
 func (b *Basket) stopNow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, sell bool) error {
-	// All members know the command, but the leader may not have raised the cluster's version yet.
-	if _, err := (&UpgradeChange{Version: strategy.V11}).apply(ctx, tx); err != nil {
+	if err := raiseVersion(ctx, tx, strategy.BasketsStopNow); err != nil {
 		return err
 	}
 	b.StoppedNow, b.Settings.Selling = true, b.Settings.Selling || sell
@@ -312,7 +308,7 @@ func (b *Basket) remove(ctx context.Context, tx sqlite.Tx, now exchange.Micros) 
 		return fmt.Errorf("%w: it has not finished in %s: wait for its positions and orders to end, or use 'hedgehog basket stop %s --sell'",
 			ErrConflict, strings.Join(slices.Sorted(maps.Keys(books)), ", "), b.Name())
 	}
-	if _, err := (&UpgradeChange{Version: strategy.V11}).apply(ctx, tx); err != nil { // as in stopNow
+	if err := raiseVersion(ctx, tx, strategy.BasketsStopNow); err != nil {
 		return err
 	}
 	b.SecretHash, b.FormerSecretHash = "", ""

@@ -113,7 +113,7 @@ func (b *Basket) usage(ctx context.Context, q sqlite.Querier, except string) (ri
 	using, err := bySymbol[strategy.Totals](ctx, q,
 		selectTotals+" AND symbol <> ? AND (state ->> '$.totals.positions' > 0 OR state ->> '$.totals.invested' <> '0')", b.Name(), except)
 	for symbol, t := range using {
-		usage = b.count(usage, symbol, &t, !version.Before(strategy.V05Risk))
+		usage = b.count(usage, symbol, &t, version.Has(strategy.RemaindersCount))
 	}
 	return usage, err
 }
@@ -121,7 +121,7 @@ func (b *Basket) usage(ctx context.Context, q sqlite.Querier, except string) (ri
 // keepShares sets FormerHold if a start has left fewer places than are taken.
 func (b *Basket) keepShares(ctx context.Context, q sqlite.Querier, before *Basket) error {
 	version, err := clusterVersion(ctx, q)
-	if err != nil || version.Before(strategy.V05Risk) || b.Follow != nil {
+	if err != nil || !version.Has(strategy.TakenSlotsKeepShare) || b.Follow != nil {
 		return err
 	}
 	usage, err := b.usage(ctx, q, "")

@@ -23,7 +23,7 @@ func (*Checkpoint) scope() Scope    { return Scope{} }
 
 func (*Checkpoint) apply(context.Context, sqlite.Tx) (Result, error) { return Result{Applied: 1}, nil }
 
-var encodedCheckpoint = fmt.Appendf(nil, `{"v":%d,"checkpoint":{}}`, strategy.V06)
+var encodedCheckpoint = fmt.Appendf(nil, `{"v":%d,"checkpoint":{}}`, strategy.Checkpoints.Since())
 
 // IsCheckpoint reports whether an encoded command is a Checkpoint without a ProposalID or Term.
 func IsCheckpoint(command []byte) bool { return bytes.HasPrefix(command, encodedCheckpoint) }

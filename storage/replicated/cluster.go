@@ -139,7 +139,7 @@ func (db *DB) StartGeneration(ctx context.Context, least int64) error {
 }
 
 func startGeneration(ctx context.Context, tx sqlite.Tx, least int64, version strategy.ClusterVersion) error {
-	if err := markUnstepped(ctx, tx, version.Before(strategy.V10)); err != nil {
+	if err := markUnstepped(ctx, tx, !version.Has(strategy.RestoreSearchesAll)); err != nil {
 		return err
 	}
 	_, err := tx.Exec(ctx, "UPDATE replicated SET generation = max(generation + 1, ?)", least)

@@ -30,15 +30,17 @@ func (c *UpgradeChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error)
 	if err != nil || c.Version <= before {
 		return Result{}, err
 	}
-	if before.Before(strategy.V03) {
+	if !before.Has(strategy.StoppedBooksExit) {
 		if err := turnExitsOff(ctx, tx); err != nil {
 			return Result{}, fmt.Errorf("exits of stopped books: %w", err)
 		}
+	}
+	if !before.Has(strategy.CommissionsPriced) {
 		if err := exemptEarlierFees(ctx, tx); err != nil {
 			return Result{}, fmt.Errorf("commissions: %w", err)
 		}
 	}
-	if before.Before(strategy.V06) && !c.Version.Before(strategy.V06) {
+	if !before.Has(strategy.CollectionRecords) && c.Version.Has(strategy.CollectionRecords) {
 		if err := beginCollections(ctx, tx); err != nil {
 			return Result{}, fmt.Errorf("collected ranges: %w", err)
 		}
@@ -47,6 +49,12 @@ func (c *UpgradeChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error)
 		return Result{}, err
 	}
 	return Result{Applied: 1}, deductAllRemainders(ctx, tx)
+}
+
+// raiseVersion brings a rule into force for a command that needs it. Old logs can have such a command before the leader's upgrade.
+func raiseVersion(ctx context.Context, tx sqlite.Tx, g strategy.Gate) error {
+	_, err := (&UpgradeChange{Version: g.Since()}).apply(ctx, tx)
+	return err
 }
 
 // Version returns the version that is in force. It is higher than CommandVersion if a newer release has upgraded the cluster.
@@ -65,7 +73,7 @@ func (db *DB) Version(ctx context.Context) (version strategy.ClusterVersion, err
 func clusterVersion(ctx context.Context, q sqlite.Querier) (strategy.ClusterVersion, error) {
 	c, exists, err := document[UpgradeChange](ctx, q, versionDocument)
 	if err != nil || !exists {
-		return strategy.V02, err
+		return strategy.First, err
 	}
 	return c.Version, nil
 }

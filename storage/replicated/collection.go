@@ -69,7 +69,7 @@ func storedCollection(ctx context.Context, q sqlite.Querier, symbol string) (Col
 
 // updateCollection changes the record of a symbol, if the cluster's version has records.
 func updateCollection(ctx context.Context, tx sqlite.Tx, symbol string, change func(*Collection)) error {
-	if version, err := clusterVersion(ctx, tx); err != nil || version.Before(strategy.V06) {
+	if version, err := clusterVersion(ctx, tx); err != nil || !version.Has(strategy.CollectionRecords) {
 		return err
 	}
 	c, err := storedCollection(ctx, tx, symbol)

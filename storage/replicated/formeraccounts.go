@@ -42,7 +42,7 @@ func (db *DB) FormerAccounts(ctx context.Context) ([]FormerAccount, error) {
 // recordFormer records the account that a switch leaves. Its positions must still be stored.
 func (c *AccountChange) recordFormer(ctx context.Context, tx sqlite.Tx, a Account) error {
 	version, err := clusterVersion(ctx, tx)
-	if err != nil || version.Before(strategy.V13) || !c.hasSwitch() {
+	if err != nil || !version.Has(strategy.FormerAccountsKept) || !c.hasSwitch() {
 		return err
 	}
 	list, _, err := document[formerAccounts](ctx, tx, formerAccountsDocument)

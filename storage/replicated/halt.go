@@ -71,7 +71,7 @@ func awaitsResume(ctx context.Context, q sqlite.Querier) (bool, error) {
 		return false, err
 	}
 	version, err := clusterVersion(ctx, q)
-	return !version.Before(strategy.V10), err
+	return version.Has(strategy.RestoredHaltWaits), err
 }
 
 // StartHalted halts a new cluster with the state of a former one, outside of the log. It keeps a halt of the former one.

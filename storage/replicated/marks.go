@@ -70,7 +70,7 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 		return Result{}, err
 	}
 	changed := make(map[string]bool)
-	if !rules.Version.Before(strategy.V05Risk) {
+	if rules.Version.Has(strategy.DayStartsAtLastPrice) {
 		for _, a := range assets {
 			a.Advance(m.Time) // a new day is a new minute, in which the asset is stored
 		}
@@ -84,7 +84,7 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 			continue
 		}
 		assets[s.Asset].Mark(s, m.Prices[symbol])
-		if !rules.Version.Before(strategy.V06) {
+		if rules.Version.Has(strategy.PricesAge) {
 			s.Priced = m.Time
 		}
 		changed[s.Asset] = true
@@ -111,7 +111,7 @@ func (m *MarksChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	for _, asset := range slices.Sorted(maps.Keys(assets)) {
 		a := assets[asset]
 		a.Advance(m.Time)
-		if lost, also := a.Lost, a.AlsoLost; !rules.Version.Before(strategy.V03) {
+		if lost, also := a.Lost, a.AlsoLost; rules.Version.Has(strategy.LossLimitsLast) {
 			a.Limit(rules.Limits.Assets[asset], rules.Version)
 			changed[asset] = changed[asset] || a.Lost != lost || a.AlsoLost != also
 		}

@@ -37,8 +37,8 @@ func checkMarket(ctx context.Context, tx sqlite.Tx, symbol string, before, after
 		}
 		return nil
 	}
-	// Before V07, the suffix had no meaning.
-	if version, err := clusterVersion(ctx, tx); err != nil || version.Before(strategy.V07) {
+	// Without the rule, the suffix has no meaning.
+	if version, err := clusterVersion(ctx, tx); err != nil || !version.Has(strategy.PerpetualSymbols) {
 		return err
 	}
 	switch {

@@ -120,7 +120,7 @@ func (db *DB) riskState(ctx context.Context, also func(sqlite.Querier) error) (s
 		if err != nil {
 			return err
 		}
-		if !version.Before(strategy.V11) {
+		if version.Has(strategy.Brakes) {
 			s.Limits.Brake = new(s.Limits.BrakeAt())
 		}
 		if s.Account, _, err = document[Account](ctx, q, accountDocument); err != nil {

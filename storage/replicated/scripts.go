@@ -28,8 +28,8 @@ func (c *ScriptChange) validate() error {
 	if !c.Remove && (c.Version != 0 || c.Source == "") {
 		return invalid("version", c.Version, "none for a new version, and a source")
 	}
-	if c.Needs != 0 && c.Needs != strategy.V11 {
-		return invalid("needs", c.Needs, fmt.Sprint("none or ", strategy.V11))
+	if want := strategy.ScriptsKnowPosition.Since(); c.Needs != 0 && c.Needs != want {
+		return invalid("needs", c.Needs, fmt.Sprint("none or ", want))
 	}
 	return asInvalid(c.Script.Validate())
 }
@@ -41,8 +41,8 @@ func (c *ScriptChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 	if c.Remove {
 		return Result{Applied: 1}, removeScript(ctx, tx, c.Name, c.Version)
 	}
-	if c.Needs != 0 { // all members know it, and no older node may join from now on
-		if _, err := (&UpgradeChange{Version: c.Needs}).apply(ctx, tx); err != nil {
+	if c.Needs != 0 {
+		if err := raiseVersion(ctx, tx, strategy.ScriptsKnowPosition); err != nil {
 			return Result{}, err
 		}
 	}

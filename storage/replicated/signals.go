@@ -121,7 +121,7 @@ func (c *SignalChange) apply(ctx context.Context, tx sqlite.Tx) (r Result, err e
 	if err != nil {
 		return Result{}, err
 	}
-	if !version.Before(strategy.V12) {
+	if version.Has(strategy.SignalsSeeContext) {
 		if err := c.prepare(ctx, tx, b.Follow, version); err != nil {
 			return Result{}, err
 		}
@@ -257,7 +257,7 @@ func (c *SecretChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 	if err != nil {
 		return Result{}, err
 	}
-	if !version.Before(strategy.V14) {
+	if version.Has(strategy.FormerSecretKnown) {
 		b.FormerSecretHash = b.SecretHash
 	}
 	b.SecretHash = c.Hash

@@ -45,8 +45,7 @@ func (c *BasketChange) mergeWeights(b *Basket, before *Basket) (err error) {
 
 // startWeights is the end of a start of a basket with weights.
 func (b *Basket) startWeights(ctx context.Context, tx sqlite.Tx, c *BasketChange) error {
-	// All members know the command, but the leader may not have raised the cluster's version yet.
-	if _, err := (&UpgradeChange{Version: strategy.V05}).apply(ctx, tx); err != nil {
+	if err := raiseVersion(ctx, tx, strategy.Portfolios); err != nil {
 		return err
 	}
 	if err := b.setMembers(ctx, tx, b.Members, c.Time); err != nil {
@@ -87,7 +86,7 @@ func (b *Basket) follow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, 
 	if change != nil {
 		change(states)
 	}
-	if !waited && s.NeedsPrices() && !version.Before(strategy.V06) {
+	if !waited && s.NeedsPrices() && version.Has(strategy.PlansNeedFreshPrices) {
 		tasked = s.ExpirePrices(states)
 	}
 	members := maps.Clone(s.Members) // with those that leave now
@@ -102,7 +101,7 @@ func (b *Basket) follow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, 
 	s.Advance(now, states, version)
 	for _, symbol := range symbols {
 		if book, exists := books[symbol]; exists && !book.Task.Same(&members[symbol].Task) {
-			if version.Before(strategy.V10) {
+			if !version.Has(strategy.TaskKeepsReason) {
 				book.Reason = ""
 			}
 			if err := b.putBook(ctx, tx, symbol, book.Status, book.Reason); err != nil {

@@ -7,17 +7,17 @@ import (
 
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
-	"hedgehog/strategy/builtin/dca"
 )
 
 // knownToOldest are the parameters of the release with strategy.Oldest, by strategy, and its exit settings.
 var knownToOldest = map[string]string{
-	"dca":       "safety_orders deviation step_scale volume_scale profit_target",
-	"grid":      "lower upper width levels",
+	"dca":       "safety_orders deviation step_scale volume_scale profit_target trail first_scale rsi_below rsi_period rsi_minutes",
+	"dca-short": "safety_orders deviation step_scale volume_scale profit_target trail first_scale rsi_below rsi_period rsi_minutes",
+	"grid":      "lower upper width levels buy_above spacing trail_up",
 	"naive":     "chunks buy_down_interval profit_target rebuy_interval min_distance",
 	"reversion": "minutes period buy_below sell_above",
 	"trend":     "minutes fast slow",
-	"":          "stop_loss trailing_stop trailing_from take_profit max_age pause buy_timeout max_losses loss_window loss_pause",
+	"":          "stop_loss trailing_stop trailing_from take_profit max_age pause buy_timeout max_losses loss_window loss_pause stop_price take_profit_price",
 }
 
 func TestAdditionsAreWhatThePreviousReleaseLacks(t *testing.T) {
@@ -26,9 +26,6 @@ func TestAdditionsAreWhatThePreviousReleaseLacks(t *testing.T) {
 		names[""] = append(names[""], x.Name)
 	}
 	for _, definition := range builtin.Definitions() {
-		if definition.Name == dca.ShortName { // it is new as a whole
-			continue
-		}
 		for _, p := range definition.Params {
 			names[definition.Name] = append(names[definition.Name], p.Name)
 		}

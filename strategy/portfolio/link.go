@@ -40,7 +40,7 @@ func (m *Member) senderAt(r *Record, version strategy.ClusterVersion) Sender {
 	switch {
 	case r.Time == m.Sender.Time:
 		return m.Sender
-	case isUnknown && !version.Before(strategy.V14):
+	case isUnknown && version.Has(strategy.SenderMayHold):
 		return Sender{Time: r.Time, Before: r.From, Assumed: true}
 	default:
 		return Sender{Time: r.Time, Before: cmp.Or(m.Sender.After, direction(m.Weight))}
@@ -122,7 +122,7 @@ func (s *State) turn(r *Record, timed bool, symbol string, books Books, version 
 		r.note(senderIs+"%s", sender.After)
 	}
 	begins := sender != m.Sender
-	if !begins && !version.Before(strategy.V14) { // a refused link has moved the sender, but has begun no trade
+	if !begins && version.Has(strategy.RefusedLinksCount) { // a refused link has moved the sender, but has begun no trade
 		begins = !slices.ContainsFunc(links, func(l Record) bool { return l.To == sender.After && l.Number != r.Number })
 	}
 	h := s.entry(links, symbol, sender)
@@ -139,7 +139,7 @@ func (s *State) turn(r *Record, timed bool, symbol string, books Books, version 
 	default: // an exit has ended that trade
 		r.Fate = Unchanged
 	}
-	if r.Fate != Refused || !version.Before(strategy.V14) {
+	if r.Fate != Refused || version.Has(strategy.RefusedLinksCount) {
 		m.Sender = sender
 	}
 }
@@ -268,7 +268,7 @@ func (s *State) hold(r *Record, timed bool, symbol string, h holding, begins boo
 // hasLeft reports whether a signal has reversed the member since it opened p. An exit of p then says nothing about its weight.
 // After a restore, which leaves the member behind, p can be newer than the signal.
 func (m *Member) hasLeft(p *strategy.Position, version strategy.ClusterVersion) bool {
-	if version.Before(strategy.V14) && direction(m.Weight) != m.Sender.After { // only links count
+	if !version.Has(strategy.ExitsHaveDirection) && direction(m.Weight) != m.Sender.After { // only links count
 		return false
 	}
 	return !m.Behind && !m.Weight.IsZero() && m.Weight.IsNegative() != p.Short

@@ -34,7 +34,7 @@ func (m *Member) unsold(weight decimal.Decimal) decimal.Decimal {
 // diluteParts is called before the portfolio gets new money. It lowers the sold shares so that they stand for the same amounts
 // afterwards. The deposit is thus invested at the full weights.
 func (s *State) diluteParts(deposit decimal.Decimal, books Books, version strategy.ClusterVersion) {
-	if deposit.Sign() <= 0 || version.Before(strategy.V12) {
+	if deposit.Sign() <= 0 || !version.Has(strategy.DepositsAtFullWeights) {
 		return
 	}
 	_, value := s.Value(books)

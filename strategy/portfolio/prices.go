@@ -65,7 +65,7 @@ func (s *State) givePrices(m *Member, r *Record, ordered bool, weight decimal.De
 	if stop.IsZero() && target.IsZero() {
 		return false
 	}
-	if stop.Sign() > 0 && !version.Before(strategy.V13) {
+	if stop.Sign() > 0 && version.Has(strategy.LastStopKept) {
 		if weight.Sign() == m.Weight.Sign() && s.keepsStop(m, r, stop, tied, b) {
 			stop = decimal.Zero
 		} else {

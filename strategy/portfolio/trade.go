@@ -14,7 +14,7 @@ import (
 
 // hasTrades reports whether the rules for trades apply to a symbol.
 func hasTrades(symbol string, version strategy.ClusterVersion) bool {
-	return exchange.IsPerpetual(symbol) && !version.Before(strategy.V12)
+	return exchange.IsPerpetual(symbol) && version.Has(strategy.PerpetualTrades)
 }
 
 // separateTrades is called before a member gets a weight. Unless that weight continues the trade, the position must close, and passes
@@ -40,7 +40,7 @@ func (m *Member) passesOnExits(symbol string, version strategy.ClusterVersion) b
 		return false
 	}
 	if !hasTrades(symbol, version) || m.Basis == nil {
-		return !version.Before(strategy.V10)
+		return version.Has(strategy.ReopeningKeepsExits)
 	}
 	return m.Entry != nil || m.Basis.Held.Sign() == m.Weight.Sign()
 }
@@ -72,7 +72,7 @@ func (s *State) NeedsOvertakers(signal *Signal, sent exchange.Micros, version st
 		case signal.IsLink():
 			return !w.IsZero() || sent <= m.Sender.Time+CopyWindow
 		case signal.Time == 0, signal.Symbol != "":
-		case hasTrades(symbol, version) && !w.IsZero() && !w.Equal(m.Weight), sent == m.Time && !version.Before(strategy.V13):
+		case hasTrades(symbol, version) && !w.IsZero() && !w.Equal(m.Weight), sent == m.Time && version.Has(strategy.TiedSignalsOrdered):
 			return true
 		}
 	}
@@ -99,7 +99,7 @@ func (s *Signal) sets(symbol string) bool {
 
 // isBeforeExit reports whether a time is before an exit that has closed one of a perpetual's two directions.
 func (s *State) isBeforeExit(symbol string, sent exchange.Micros, version strategy.ClusterVersion) bool {
-	if version.Before(strategy.V14) || !exchange.IsPerpetual(symbol) {
+	if !version.Has(strategy.ExitsHaveDirection) || !exchange.IsPerpetual(symbol) {
 		return false
 	}
 	m := s.Members[symbol]
@@ -131,7 +131,7 @@ func (s *State) applyOvertakers(r *Record, weights map[string]decimal.Decimal, v
 			w := weights[symbol]
 			asked, named := other.Weights[symbol]
 			less := asked.Sign() != w.Sign() || asked.Abs().LessThan(w.Abs())
-			tied := named && other.Time == r.Time && !r.Whole && !other.Whole && !version.Before(strategy.V13)
+			tied := named && other.Time == r.Time && !r.Whole && !other.Whole && version.Has(strategy.TiedSignalsOrdered)
 			switch {
 			case other.Time < r.Time:
 			case tied && asked.Sign() != w.Sign():

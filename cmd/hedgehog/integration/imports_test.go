@@ -39,6 +39,7 @@ var nodeLayers = [][]string{
 	{"integration", "simulation", "checkertest"},
 	{""},
 	{"httpapi"},
+	{"v01"},
 	{"app"},
 	{"parts"},
 	{"trading"},
@@ -191,10 +192,10 @@ func TestNodeAndStrategyDoNotAskWhichExchangeTheyUse(t *testing.T) {
 	}
 }
 
-// No node trades before its cluster has the version strategy.Oldest, so only the replay of old logs needs earlier ones.
-func TestOnlyTheReplayOfLogsNamesOldClusterVersions(t *testing.T) {
-	old := regexp.MustCompile(`\bstrategy\.V(0\d|1[0-4])\w*`)
-	allowed := []string{"storage", "strategy/risk", "strategy/portfolio", "node/member/admission.go"} // the last knows which releases have claims
+// Other code asks for a strategy.Gate, whose name says what has changed.
+func TestOnlyTheTableOfGatesNamesClusterVersions(t *testing.T) {
+	old := regexp.MustCompile(`(?m)^[^/\n]*\bV[01]\d(Risk|Scripts)?\b`) // outside comments
+	allowed := []string{"strategy/version.go"}
 	files := 0
 	err := fs.WalkDir(repository, ".", func(path string, entry fs.DirEntry, err error) error {
 		switch {

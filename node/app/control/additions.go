@@ -1,17 +1,14 @@
 package control
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
 
-	"hedgehog/exchange"
 	"hedgehog/node/app/service"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin"
-	"hedgehog/strategy/builtin/dca"
 )
 
 // resolveAdditions returns a change of books without the additions that stay at their defaults, since forms send every field. It
@@ -46,21 +43,6 @@ func (st *Settings) resolveAdditions(change json.RawMessage, books []strategy.Se
 		}
 	}
 	return change, nil
-}
-
-// checkAddsToPerpetual returns an error if a book would run dca or dca-short on a perpetual beside a node of the previous release.
-// That node would refuse the book, and misread a position with several entries.
-func (st *Settings) checkAddsToPerpetual(ctx context.Context, book *strategy.Settings, symbols ...string) error {
-	if dca.Find(book.Strategy) == nil || !slices.ContainsFunc(symbols, exchange.IsPerpetual) {
-		return nil
-	}
-	if _, isScript, err := st.db.Replicated.Script(ctx, book.Strategy); isScript || err != nil { // a script can be older than dca-short
-		return err
-	}
-	if err := st.member.CheckUsable(ctx, strategy.V15); err != nil {
-		return fmt.Errorf("%s on a perpetual is new in this release: %w", book.Strategy, err)
-	}
-	return nil
 }
 
 // usesAddition reports whether a book has another value for an addition than its default.

@@ -68,10 +68,6 @@ func (rm *RealMoney) safetyOrders(a *api.Account, q api.RealMoneyQuery) (_ excha
 	}
 	var added exchange.SafetyOrderCheck
 	if reported.Conclusive() {
-		if err := rm.account.member.CheckKnown(strategy.V15); err != nil {
-			const advice = "Keep the report: dca and dca-short need you to repeat this command with it after all nodes are upgraded (%v)."
-			return "", []string{fmt.Sprintf(advice, err)}
-		}
 		added = reported
 	}
 	if now := cmp.Or(added, a.SafetyOrders, reported); now != exchange.SafetyOrdersPassed {

@@ -77,6 +77,9 @@ func (w *Writer) save(h Header, content io.Reader) error {
 	if err != nil {
 		return err
 	}
+	if h.beforeUpgrade {
+		w.log.Info("backup written before the upgrade", "file", h.path(w.config.Dir))
+	}
 	return w.deleteOld(h)
 }
 

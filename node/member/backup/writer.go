@@ -104,6 +104,16 @@ func (w *Writer) WriteBeforeUpgrade(ctx context.Context) error {
 	}
 }
 
+// WriteAtStart writes the backup from before an upgrade for a node that does not run yet. If backups are off, it does nothing.
+func WriteAtStart(ctx context.Context, c Config, db *replicated.DB, cluster string, log *slog.Logger) error {
+	if c.Dir == "" {
+		return nil
+	}
+	// The leader can write the next version's backup within the same second, and that needs another name.
+	h := Header{Time: c.Now().Add(-time.Second), Cluster: cluster, Node: c.Node, Release: c.Release, beforeUpgrade: true}
+	return New(c, db, nil, log).store(ctx, h)
+}
+
 // Problem returns the issue while backups cannot be written, or "".
 func (w *Writer) Problem() string {
 	switch p := w.problem.Load(); {
@@ -150,7 +160,6 @@ func (w *Writer) backUp(ctx context.Context) error {
 	}
 	w.last = index
 	if upgrade != nil {
-		w.log.Info("backup written before the upgrade", "file", h.path(w.config.Dir))
 		w.upgrade.CompareAndSwap(upgrade, nil) // a later call needs its own backup
 		close(*upgrade)
 	}
@@ -164,12 +173,13 @@ func (w *Writer) deleteOld(written Header) error {
 		return err
 	}
 	foreign := func(f File) bool { return f.Node != w.config.Node }
+	path := written.path(w.config.Dir)
 	var regular, replaced []File
 	for _, f := range slices.DeleteFunc(files, foreign) {
 		switch {
 		case !f.beforeUpgrade:
 			regular = append(regular, f)
-		case written.beforeUpgrade && f.Path != written.path(w.config.Dir):
+		case written.beforeUpgrade && f.Path != path && readState(f.Path).Version == readState(path).Version:
 			replaced = append(replaced, f)
 		}
 	}

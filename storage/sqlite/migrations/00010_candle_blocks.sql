@@ -1,4 +1,4 @@
--- Candles in blocks. After this migration, storage/convert/8bdc121.go moves the rows of the table candles here.
+-- Candles in blocks. After this migration, storage/convert/candles_v02.go moves the rows of the table candles here.
 
 -- +goose Up
 

@@ -22,25 +22,19 @@ func TestConvertedBooksKeepTheirMoney(t *testing.T) {
 		{registry.Sim, false, "8210.66159103"},
 	} {
 		t.Run(test.exchange, func(t *testing.T) {
-			db, err := storage.Open(t.Context(), filepath.Join(releasedtest.Unpack(t, "b596399"), "data", "hedgehog.db"))
+			c := DefaultConfig()
+			c.DataDir = filepath.Join(releasedtest.Unpack(t, "b596399"), "data")
+			db, err := storage.Open(t.Context(), c.databasePath())
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer db.Close()
-			if err := db.Replicated.StartLog(t.Context(), 1); err != nil {
-				t.Fatal(err)
-			}
-			state, err := db.Replicated.ClusterState(t.Context())
-			if err != nil {
-				t.Fatal(err)
-			}
-			c := DefaultConfig()
 			c.Exchange, c.Wallet = test.exchange, map[string]decimal.Decimal{"USDT": decimal.New(10000, 0)}
 			n := &Node{config: c, env: DefaultEnvironment()}
 			if n.exchange, err = registry.Find(test.exchange); err != nil {
 				t.Fatal(err)
 			}
-			if err := n.adoptAccount(t.Context(), db, state); err != nil {
+			if err := n.continueConverted(t.Context(), db); err != nil {
 				t.Fatal(err)
 			}
 			safety, err := db.Replicated.RiskState(t.Context())

@@ -1,10 +1,13 @@
-package node
+// Package v01 lets a node continue with a database that storage/convert has converted from release 0.1, whose Raft log cannot be
+// read any more.
+package v01
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,31 +15,28 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/exchange/sim"
 	"hedgehog/node/member"
 	"hedgehog/storage"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
 
-// progressEvery is the interval at which the progress of a conversion is logged.
-const progressEvery = 5 * time.Second
-
-// logConversion returns a function that logs the progress of converting the database of an earlier release.
-func (n *Node) logConversion() func(done float64) {
-	var logged time.Time
-	return func(done float64) {
-		if now := time.Now(); done == 1 || now.Sub(logged) >= progressEvery {
-			logged = now
-			n.log.Info("converting the database of an earlier release; it can be interrupted without loss", "percent", int(100*done))
-		}
-	}
+// Node is the node that starts with the database.
+type Node struct {
+	Name, DataDir string
+	Join          []string
+	Account       replicated.Account
+	Unverified    bool // real money at its exchange needs the user's consent
+	// CreateCluster makes the database's state that of a new cluster, which continues the one with the id former.
+	CreateCluster func(ctx context.Context, dir, name, former string, db *storage.DB) error
+	Now           func() time.Time
+	Log           *slog.Logger
 }
 
-// continueConverted does nothing unless the database was converted from release b596399, whose Raft log cannot be read
-// any more. The only node of a cluster begins a new one with the converted state. If there were others, a user decides
-// which node does that, since two of them would trade the same symbols: Recover makes it the only one. The others join it.
-func (n *Node) continueConverted(ctx context.Context, db *storage.DB) error {
+// Continue does nothing unless the database was converted. The only node of a cluster begins a new one with the converted state.
+// If there were others, a user decides which node does that, since two of them would trade the same symbols: node.Recover makes it
+// the only one. The others join it.
+func (n Node) Continue(ctx context.Context, db *storage.DB) error {
 	converted, err := db.Replicated.IsConverted(ctx)
 	if err != nil || !converted {
 		return err
@@ -45,8 +45,8 @@ func (n *Node) continueConverted(ctx context.Context, db *storage.DB) error {
 	if err != nil {
 		return err
 	}
-	dir, joins := n.config.DataDir, len(state.Members) > 1
-	if joins && len(n.config.Join) == 0 {
+	dir, joins := n.DataDir, len(state.Members) > 1
+	if joins && len(n.Join) == 0 {
 		return fmt.Errorf("it was in a cluster with %d nodes, which has to begin again: stop all of them, run 'hedgehog cluster recover' for one and start it, then start the others with --join", len(state.Members))
 	}
 	former, err := member.ClusterOf(dir)
@@ -57,7 +57,7 @@ func (n *Node) continueConverted(ctx context.Context, db *storage.DB) error {
 		return err
 	}
 	if joins {
-		n.log.Info("joining the new cluster: 'hedgehog cluster recover' begins it on one of the former nodes", "join", n.config.Join)
+		n.Log.Info("joining the new cluster: 'hedgehog cluster recover' begins it on one of the former nodes", "join", n.Join)
 		return errors.Join(member.ForgetCluster(dir), db.Replicated.StartLog(ctx, 0))
 	}
 	if err := db.Replicated.StartLog(ctx, 1); err != nil {
@@ -66,7 +66,7 @@ func (n *Node) continueConverted(ctx context.Context, db *storage.DB) error {
 	if err := n.adoptAccount(ctx, db, state); err != nil {
 		return err
 	}
-	if err := createCluster(ctx, dir, n.config.Name, former, db); err != nil {
+	if err := n.CreateCluster(ctx, dir, n.Name, former, db); err != nil {
 		return err
 	}
 	return db.Replicated.EndConversion(ctx)
@@ -86,13 +86,13 @@ func setAside(dir string) error {
 
 // adoptAccount makes the account of this node that of the converted books. Orders with real money stay allowed if the former
 // release has traded with it, which needed no permission. Play money is what the wallet has and the books have made of it.
-func (n *Node) adoptAccount(ctx context.Context, db *storage.DB, state replicated.ClusterState) error {
-	account := n.account(sim.Prices{Kind: exchange.Classic, Seed: n.config.SimSeed})
+func (n Node) adoptAccount(ctx context.Context, db *storage.DB, state replicated.ClusterState) error {
+	account := n.Account
 	commands := []replicated.Command{{Account: &replicated.AccountChange{Account: account}}}
 	trades := slices.ContainsFunc(state.Settings, func(s replicated.Settings) bool {
 		return slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status != strategy.Off })
 	})
-	if trades && account.Money == strategy.RealMoney && !n.exchange.Unverified {
+	if trades && account.Money == strategy.RealMoney && !n.Unverified {
 		commands = append(commands, replicated.Command{Account: &replicated.AccountChange{AllowRealMoney: true}})
 	}
 	if account.Wallet != nil {
@@ -100,7 +100,7 @@ func (n *Node) adoptAccount(ctx context.Context, db *storage.DB, state replicate
 		if err != nil {
 			return err
 		}
-		marks := &replicated.MarksChange{Node: n.config.Name, Time: exchange.MicrosOf(n.env.Now()), Balances: make(map[string]decimal.Decimal)}
+		marks := &replicated.MarksChange{Node: n.Name, Time: exchange.MicrosOf(n.Now()), Balances: make(map[string]decimal.Decimal)}
 		for asset, sums := range safety.Assets {
 			marks.Balances[asset] = decimal.Max(decimal.Zero, account.Wallet[asset].Add(sums.Cash))
 		}
