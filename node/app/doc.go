@@ -4,7 +4,10 @@
 //
 // The types are in these packages. Each row imports only rows below it:
 //
-//	control      commands that can move money: settings, baskets, signals, manual orders, limits
+//	orders       manual orders, sales of positions, claims
+//	control      settings of books, baskets and portfolios
+//	signals      signals of portfolios, and the secrets of webhooks
+//	accounts     limits, halts, real money, reconciliation
 //	monitor      status, positions, problems, reports, metrics, and why a book does not trade
 //	research     scripts, backtests, imports
 //	previews     what a stop costs, and the orders and exits that lie ahead of a position

@@ -49,7 +49,7 @@ func (srv *Server) RunSignals(ctx context.Context, listener net.Listener) error 
 
 // newSecret replaces the secret of a basket, and says where this node takes it.
 func (srv *Server) newSecret(ctx context.Context, name string) (api.SignalSecret, error) {
-	s, err := srv.app.Baskets.NewSecret(ctx, name)
+	s, err := srv.app.Signals.NewSecret(ctx, name)
 	s.Port, s.TLS = srv.config.SignalPort, srv.config.TLS
 	return s, err
 }
@@ -87,7 +87,7 @@ func (p *signalPort) post(w http.ResponseWriter, r *http.Request, path string) e
 	if bearer, ok := access.BearerToken(r); ok && secret == "" {
 		secret = bearer
 	}
-	current, former, err := p.srv.app.Baskets.MatchSecret(r.Context(), name, secret)
+	current, former, err := p.srv.app.Signals.MatchSecret(r.Context(), name, secret)
 	if err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (p *signalPort) post(w http.ResponseWriter, r *http.Request, path string) e
 	}
 	if allowed, first := p.allow(name); !allowed {
 		if first {
-			p.srv.app.Baskets.RecordUnread(r.Context(), name, errSignalRate)
+			p.srv.app.Signals.RecordUnread(r.Context(), name, errSignalRate)
 		}
 		w.Header().Set("Retry-After", "1")
 		return errSignalRate
@@ -111,10 +111,10 @@ func (p *signalPort) post(w http.ResponseWriter, r *http.Request, path string) e
 	defer connlimit.Busy(r.Context())()
 	s, err := readSignal(r)
 	if err != nil {
-		p.srv.app.Baskets.RecordUnread(r.Context(), name, err)
+		p.srv.app.Signals.RecordUnread(r.Context(), name, err)
 		return err
 	}
-	a, err := p.srv.app.Baskets.SignalWithSecret(r.Context(), name, s)
+	a, err := p.srv.app.Signals.SendWithSecret(r.Context(), name, s)
 	return answer(w, a, err)
 }
 
@@ -122,7 +122,7 @@ func (p *signalPort) post(w http.ResponseWriter, r *http.Request, path string) e
 func (p *signalPort) reportFormerSecret(ctx context.Context, basket string) {
 	isDue := p.rateOf(basket).former.Allow()
 	if isDue {
-		p.srv.app.Baskets.RecordUnread(ctx, basket, errFormerSecret)
+		p.srv.app.Signals.RecordUnread(ctx, basket, errFormerSecret)
 	}
 }
 

@@ -14,7 +14,7 @@ func (srv *Server) postSignal(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	return answerChange(srv, w, r, func(ctx context.Context) (api.SignalAnswer, error) { return srv.app.Baskets.Signal(ctx, nameIn(r), s) })
+	return answerChange(srv, w, r, func(ctx context.Context) (api.SignalAnswer, error) { return srv.app.Signals.Send(ctx, nameIn(r), s) })
 }
 
 // readSignal reads the signal in the body of a request, whatever its content type.
@@ -36,6 +36,6 @@ func (srv *Server) getSignals(w http.ResponseWriter, r *http.Request) error {
 	if err := api.ReadQuery(r.URL.Query(), &q); err != nil {
 		return badRequest("%v", err)
 	}
-	all, err := srv.app.Baskets.Signals(r.Context(), nameIn(r), q)
+	all, err := srv.app.Signals.List(r.Context(), nameIn(r), q)
 	return answer(w, all, err)
 }

@@ -52,7 +52,8 @@ var nodeLayers = [][]string{
 // appLayers is the same for node/app.
 var appLayers = [][]string{
 	{""},
-	{"control"},
+	{"orders"},
+	{"control", "signals", "accounts"},
 	{"monitor"},
 	{"research"},
 	{"previews"},

@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"slices"
 
+	"hedgehog/exchange/registry"
+
 	"hedgehog/node/api"
 	"hedgehog/node/app/previews"
+	"hedgehog/node/app/service"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
@@ -147,4 +150,23 @@ func dealsOf(b *replicated.Basket) int {
 		return 0
 	}
 	return min(len(b.Symbols), b.Hold)
+}
+
+// checkEntries returns ErrSettings if each entry of a book would be refused, for its leverage or for its safety orders.
+func checkEntries(ctx context.Context, db *replicated.DB, book *strategy.Settings) error {
+	s, err := db.RiskState(ctx)
+	if err != nil {
+		return err
+	}
+	if refusal := s.Limits.CheckLeverage(s.Account.Money, book.Leverage); refusal != nil {
+		return fmt.Errorf("%w: %w", service.ErrSettings, refusal)
+	}
+	a := &s.Account
+	if !registry.RealFutures(a.Exchange) || strategy.CheckSafetyOrders(a.Money, book.Strategy, a.SafetyOrders) == nil {
+		return nil
+	}
+	if _, isScript, err := db.Script(ctx, book.Strategy); isScript || err != nil { // a script can be older than dca-short
+		return err
+	}
+	return fmt.Errorf("%w: %s", service.ErrSettings, registry.SafetyOrderAdvice(a.Exchange, a.RealMoneyAllowed, a.SafetyOrders))
 }

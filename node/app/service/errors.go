@@ -7,6 +7,7 @@ import (
 
 	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/member"
+	"hedgehog/storage/replicated"
 )
 
 var (
@@ -18,6 +19,9 @@ var (
 	ErrSettings = errors.New(phrase.InvalidSettings)
 	// ErrExchange is returned if the exchange has not answered a query.
 	ErrExchange = errors.New("no answer from the exchange")
+	// ErrNoAccount is returned if a node without an account is to trade.
+	ErrNoAccount = fmt.Errorf("%w: trading needs an account: add its API key with 'hedgehog setup', or without setup, set "+
+		"HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET and start the node again", replicated.ErrConflict)
 	// ErrUnknownOutcome is returned if a change may have been carried out. Look before you repeat it.
 	ErrUnknownOutcome = errors.New("unknown outcome")
 )

@@ -1,4 +1,4 @@
-package control
+package orders
 
 import (
 	"context"
@@ -69,7 +69,7 @@ func (cs *Claims) claim(ctx context.Context, r api.ClaimRequest, adopt bool) (ap
 	case found.Generation != generation || found.Final == 0:
 		return api.Claim{}, fmt.Errorf("%w: orders of the former cluster can still arrive: try again in a minute", replicated.ErrConflict)
 	case cs.unclaimed == nil:
-		return api.Claim{}, errNoAccount
+		return api.Claim{}, service.ErrNoAccount
 	case !adopt && coins.Open == 0:
 		return cs.claimHere(ctx, coins, false)
 	}

@@ -1,4 +1,4 @@
-package control
+package orders
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
+	"hedgehog/node/app/service"
 	"hedgehog/node/member"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -86,7 +87,7 @@ func (cs *Claims) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err er
 			return left, cs.member.Post(ctx, reader, haltUnclaimedPath, struct{}{}, &left)
 		}
 		if len(restored.Coins) > 0 {
-			return left, errNoAccount
+			return left, service.ErrNoAccount
 		}
 		return left, nil
 	}

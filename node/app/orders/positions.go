@@ -1,4 +1,4 @@
-package control
+package orders
 
 import (
 	"cmp"
@@ -71,7 +71,7 @@ func (m *Manual) reducePosition(ctx context.Context, p api.PositionRequest) (api
 		})
 		if err == nil && bySignal && answer.Held.GreaterThan(p.Keep) {
 			answer.Warnings = []string{"The portfolio does not buy this part back until the symbol gets another weight."}
-			return answer, m.baskets.sellPart(ctx, &answer.Position, p.Keep)
+			return answer, m.signals.SellPart(ctx, &answer.Position, p.Keep)
 		}
 		if answer.Reduced() && p.Book != manual.Name {
 			answer.Warnings = []string{phrase.BuysNothingMore + " until it ends. New positions are not affected."}

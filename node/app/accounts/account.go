@@ -1,4 +1,4 @@
-package control
+package accounts
 
 import (
 	"context"
@@ -22,9 +22,6 @@ import (
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 )
-
-// errNoAccount is returned if a node without an account is to trade.
-var errNoAccount = fmt.Errorf("%w: trading needs an account: add its API key with 'hedgehog setup', or without setup, set HEDGEHOG_API_KEY and HEDGEHOG_API_SECRET and start the node again", replicated.ErrConflict)
 
 // Account shows the exchange account, and changes its risk limits and the emergency stop.
 type Account struct {
@@ -69,25 +66,6 @@ func blockedEntryWarnings(a *api.Account, next *strategy.Limits) (texts []string
 		texts = append(texts, fmt.Sprintf("Entries with a leverage above %d are refused.", most)+held)
 	}
 	return texts
-}
-
-// checkEntries returns ErrSettings if each entry of a book would be refused, for its leverage or for its safety orders.
-func checkEntries(ctx context.Context, db *replicated.DB, book *strategy.Settings) error {
-	s, err := db.RiskState(ctx)
-	if err != nil {
-		return err
-	}
-	if refusal := s.Limits.CheckLeverage(s.Account.Money, book.Leverage); refusal != nil {
-		return fmt.Errorf("%w: %w", service.ErrSettings, refusal)
-	}
-	a := &s.Account
-	if !registry.RealFutures(a.Exchange) || strategy.CheckSafetyOrders(a.Money, book.Strategy, a.SafetyOrders) == nil {
-		return nil
-	}
-	if _, isScript, err := db.Script(ctx, book.Strategy); isScript || err != nil { // a script can be older than dca-short
-		return err
-	}
-	return fmt.Errorf("%w: %s", service.ErrSettings, registry.SafetyOrderAdvice(a.Exchange, a.RealMoneyAllowed, a.SafetyOrders))
 }
 
 // Halt stops trading in the whole cluster, or resumes it. When it has returned, the log accepts no order

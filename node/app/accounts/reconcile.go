@@ -1,4 +1,4 @@
-package control
+package accounts
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/node/app/monitor"
+	"hedgehog/node/app/service"
 	"hedgehog/node/member"
 	"hedgehog/node/trading"
 	"hedgehog/node/trading/check"
@@ -79,7 +80,7 @@ func (r *Reconciler) Reconcile(ctx context.Context) ([]api.Difference, error) {
 	if !r.mayTrade {
 		reader := r.risk.AccountReader()
 		if reader == "" || reader == r.member.Name() || member.Caller(ctx) != "" {
-			return nil, errNoAccount
+			return nil, service.ErrNoAccount
 		}
 		ctx, cancel := context.WithTimeout(ctx, reconcilePause)
 		defer cancel()

@@ -1,4 +1,4 @@
-package control
+package orders
 
 import (
 	"cmp"
@@ -15,9 +15,11 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
+	"hedgehog/node/app/control"
 	"hedgehog/node/app/effects"
 	"hedgehog/node/app/monitor"
 	"hedgehog/node/app/service"
+	"hedgehog/node/app/signals"
 	"hedgehog/node/member"
 	"hedgehog/node/trading"
 	"hedgehog/node/trading/symbols"
@@ -45,8 +47,8 @@ type Manual struct {
 	risk     *trading.Risk
 	client   exchange.Client
 	lost     *monitor.LostCoins
-	settings *Settings
-	baskets  *Baskets
+	settings *control.Settings
+	signals  *signals.Signals
 	effects  *effects.Forecaster
 }
 
@@ -269,10 +271,10 @@ func checkAmount(name string, value *decimal.Decimal) error {
 // openManualBook turns on the book for orders by hand.
 func (m *Manual) openManualBook(ctx context.Context, symbol string) error {
 	if !m.mayTrade {
-		return errNoAccount
+		return service.ErrNoAccount
 	}
 	if rules, err := m.symbols.Rules(symbol); err == nil {
-		if err := m.settings.checkOpen(m.settings.newInquiry(ctx), rules); err != nil { // without an answer, the order tells
+		if err := m.settings.CheckOpen(ctx, rules); err != nil { // without an answer, the order tells
 			return err
 		}
 	}

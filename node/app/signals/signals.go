@@ -1,0 +1,174 @@
+// Package signals stores the signals of portfolios in the replicated log, and keeps the secrets of their webhooks.
+package signals
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/node/api"
+	"hedgehog/node/api/access"
+	"hedgehog/node/app/baskets"
+	"hedgehog/node/app/effects"
+	"hedgehog/node/app/monitor"
+	"hedgehog/node/app/service"
+	"hedgehog/node/member"
+	"hedgehog/node/trading/symbols"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/portfolio"
+)
+
+const (
+	// defaultTimeout is how long a signal waits for a leader. Charting services give up after three seconds.
+	defaultTimeout = 2500 * time.Millisecond
+	// appliedPause is the pause between two looks at what this node has applied.
+	appliedPause = 2 * time.Millisecond
+)
+
+// errSignalUnknown is returned if a signal could not be committed in time.
+var errSignalUnknown = &service.Error{Kind: member.ErrNotReady, Text: "the cluster has no leader, so the signal may not be stored: send the same request again, to any node"}
+
+// Node has the parts of a node that the package uses.
+type Node struct {
+	Timeout      time.Duration // how long a signal waits for a leader; 0: the default
+	ExchangeTime func() exchange.Micros
+
+	DB      *replicated.DB
+	Member  *member.Member
+	Symbols *symbols.Registry
+	Why     *monitor.Why
+	Log     *slog.Logger
+}
+
+// Signals receives and lists the signals of all portfolios.
+type Signals struct {
+	timeout      time.Duration
+	exchangeTime func() exchange.Micros
+	db           *replicated.DB
+	member       *member.Member
+	symbols      *symbols.Registry
+	why          *monitor.Why
+	log          *slog.Logger
+}
+
+// New returns the Signals of a node.
+func New(n Node) *Signals {
+	return &Signals{
+		timeout: cmp.Or(n.Timeout, defaultTimeout), exchangeTime: n.ExchangeTime,
+		db: n.DB, member: n.Member, symbols: n.Symbols, why: n.Why, log: n.Log,
+	}
+}
+
+// Send stores a result of api.ReadSignal in the replicated log. It does not wait for the exchange. For a signal that is
+// refused, it returns replicated.ErrConflict.
+func (sg *Signals) Send(ctx context.Context, name string, s api.Signal) (api.SignalAnswer, error) {
+	return sg.signal(ctx, name, access.CallerName(ctx, sg.member.Name()), s)
+}
+
+// signal is Send with the name of the sender.
+func (sg *Signals) signal(ctx context.Context, name, source string, s api.Signal) (a api.SignalAnswer, err error) {
+	ctx, cancel := context.WithTimeout(ctx, sg.timeout)
+	defer cancel()
+	defer func() {
+		if err != nil && ctx.Err() != nil {
+			err = errSignalUnknown
+		}
+	}()
+	c := replicated.SignalChange{Basket: name, Received: sg.exchangeTime()}
+	b, err := sg.withWeights(ctx, name)
+	if err != nil { // this node may be behind, and senders do not repeat after a 404
+		_, err = sg.commit(ctx, replicated.Command{Upgrade: &replicated.UpgradeChange{Version: strategy.Oldest}}) // it changes nothing
+		if err != nil && !errors.Is(err, effects.ErrDryRun) {
+			return a, err
+		}
+		if b, err = sg.withWeights(ctx, name); err != nil {
+			return a, err
+		}
+	}
+	c.Unlinked = source == secretSource && s.LacksPrevious() && len(b.Follow.Perpetuals()) > 0
+	if c.Signal, err = s.Resolve(baskets.Names(ctx, sg.db, sg.symbols, &b, b.Quote), b.Follow.Long()); err != nil {
+		return a, service.Invalid("%v", err)
+	}
+	c.Source = source
+	return sg.store(ctx, &c)
+}
+
+// store commits a signal, and returns its record.
+func (sg *Signals) store(ctx context.Context, c *replicated.SignalChange) (a api.SignalAnswer, err error) {
+	result, err := sg.commit(ctx, replicated.Command{Signal: c})
+	if err != nil {
+		return a, err
+	}
+	a.Duplicate = result.Applied == 0
+	if a.Record, _, err = sg.db.Signal(ctx, c.Basket, c.ID); err != nil {
+		return a, err
+	}
+	if !a.Duplicate {
+		sg.log.Info("signal received", "basket", c.Basket, "number", a.Number, "request_id", c.ID, "fate", a.Fate, "by", c.Source)
+	}
+	if a.Fate == portfolio.Refused {
+		return a, &service.Error{Kind: replicated.ErrConflict, Text: fmt.Sprintf("signal %d is refused: %s", a.Number, a.Reason)}
+	}
+	return a, nil
+}
+
+// SellPart sends a portfolio the signal that sells what one of its positions holds beyond keep.
+func (sg *Signals) SellPart(ctx context.Context, p *strategy.Position, keep decimal.Decimal) error {
+	part, _ := p.Held.Sub(keep).QuoRem(p.Held, exchange.UnitPlaces)
+	s := portfolio.Signal{ID: rand.Text(), Source: "position close", Symbol: p.Symbol, Part: part, Keep: keep}
+	a, err := sg.store(ctx, &replicated.SignalChange{Basket: p.Book, Received: sg.exchangeTime(), Signal: s})
+	if err == nil && a.Fate == portfolio.Outdated {
+		return &service.Error{Kind: replicated.ErrConflict, Text: fmt.Sprintf("signal %d is outdated: %s", a.Number, a.Reason)}
+	}
+	return err
+}
+
+// commit returns when a command is committed and this node has applied it.
+func (sg *Signals) commit(ctx context.Context, c replicated.Command) (replicated.Result, error) {
+	result, err := sg.member.Propose(ctx, c)
+	for err == nil {
+		var applied uint64
+		if applied, _, err = sg.db.Applied(ctx); err != nil || applied >= result.Index {
+			break
+		}
+		err = exchange.Sleep(ctx, appliedPause)
+	}
+	return result, err
+}
+
+// withWeights returns a basket, or ErrNotFound unless it has weights.
+func (sg *Signals) withWeights(ctx context.Context, name string) (replicated.Basket, error) {
+	b, _, err := sg.db.Basket(ctx, name)
+	if err == nil && b.Follow == nil {
+		err = &service.Error{Kind: service.ErrNotFound, Text: fmt.Sprintf("there is no portfolio %.50q: start one with 'hedgehog basket start' and --symbols or --weights", name)}
+	}
+	return b, err
+}
+
+// List returns the latest signals of a basket, newest first. The reason of an open one names its blockers.
+func (sg *Signals) List(ctx context.Context, name string, q api.SignalsQuery) ([]portfolio.Record, error) {
+	b, err := sg.withWeights(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	all, err := sg.db.Signals(ctx, name, q.Limit)
+	blocked := sg.why.BlockedMembers(ctx, &b)
+	for _, symbol := range slices.Sorted(maps.Keys(blocked)) {
+		for i := range all {
+			if r := &all[i]; r.Number == b.Follow.Members[symbol].Signal && r.Fate == portfolio.Accepted {
+				r.Reason = strings.TrimPrefix(fmt.Sprintf("%s; %s is blocked: %s", r.Reason, symbol, blocked[symbol]), "; ")
+			}
+		}
+	}
+	return append([]portfolio.Record{}, all...), err
+}
