@@ -11,9 +11,6 @@ import (
 	"log/slog"
 	"os"
 	"strings"
-
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 )
 
 var (
@@ -66,9 +63,9 @@ func ParseSecret(text string) (Secret, error) {
 	return s, nil
 }
 
-// ReadSecretFile reads a secret from a file. It returns ErrExposedSecret if the
+// ReadSecretFile reads a secret from a file, whose content decode turns into UTF-8. It returns ErrExposedSecret if the
 // file's mode gives the group or others any access.
-func ReadSecretFile(path string) (Secret, error) {
+func ReadSecretFile(path string, decode func([]byte) ([]byte, error)) (Secret, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return Secret{}, fmt.Errorf("secret file: %w", err)
@@ -81,10 +78,13 @@ func ReadSecretFile(path string) (Secret, error) {
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
 		return Secret{}, fmt.Errorf("%w: %s has mode %#o, not 0600", ErrExposedSecret, path, mode)
 	}
-	decoded := transform.NewReader(f, unicode.BOMOverride(transform.Nop)) // Windows writes a byte order mark
-	text, err := io.ReadAll(io.LimitReader(decoded, maxFileSize))
+	content, err := io.ReadAll(io.LimitReader(f, maxFileSize))
 	if err != nil {
 		return Secret{}, fmt.Errorf("secret file: %w", err)
+	}
+	text, err := decode(content)
+	if err != nil {
+		return Secret{}, fmt.Errorf("secret file %s: %w", path, err)
 	}
 	s, err := ParseSecret(string(text))
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"hedgehog/cluster/peer"
+	"hedgehog/exchange/human"
 )
 
 func newSecret(tb testing.TB) peer.Secret {
@@ -143,7 +144,7 @@ func TestSecretFilesOpenToOthersAreRejected(t *testing.T) {
 		if err := os.Chmod(path, mode); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := peer.ReadSecretFile(path); err != nil || got != s {
+		if got, err := peer.ReadSecretFile(path, human.DecodeText); err != nil || got != s {
 			t.Errorf("mode %#o: %v", mode, err)
 		}
 	}
@@ -151,7 +152,7 @@ func TestSecretFilesOpenToOthersAreRejected(t *testing.T) {
 		if err := os.Chmod(path, mode); err != nil {
 			t.Fatal(err)
 		}
-		_, err := peer.ReadSecretFile(path)
+		_, err := peer.ReadSecretFile(path, human.DecodeText)
 		if !errors.Is(err, peer.ErrExposedSecret) || !strings.Contains(err.Error(), path) {
 			t.Errorf("mode %#o: error %v, want ErrExposedSecret with the path", mode, err)
 		}
@@ -168,7 +169,7 @@ func TestSecretFileErrorsContainThePath(t *testing.T) {
 		filepath.Join(dir, "missing"): os.ErrNotExist,
 		bad:                           peer.ErrBadSecret,
 	} {
-		if _, err := peer.ReadSecretFile(path); !errors.Is(err, want) || !strings.Contains(err.Error(), path) {
+		if _, err := peer.ReadSecretFile(path, human.DecodeText); !errors.Is(err, want) || !strings.Contains(err.Error(), path) {
 			t.Errorf("error %v, want %v with the path", err, want)
 		}
 	}

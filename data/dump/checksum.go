@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 
 	"hedgehog/data/dump/table"
+	"hedgehog/exchange/human"
 )
 
 // MaxChecksumSize is the maximum size of a checksum file in bytes.
@@ -76,7 +77,7 @@ func verify(ctx context.Context, path string) (sum [sha256.Size]byte, err error)
 	}
 	want, err := ParseChecksum(text, filepath.Base(path))
 	if err != nil {
-		return sum, fmt.Errorf("%s.CHECKSUM: %w", path, err)
+		return sum, fmt.Errorf("%s.CHECKSUM: %w", path, mentionStrayBytes(err, string(text)))
 	}
 	if sum, err = sumOf(ctx, path); err == nil && sum != want {
 		err = fmt.Errorf("%w: sha256 is %x, want %x: download the file again", ErrChecksum, sum, want)
@@ -90,7 +91,7 @@ func readChecksum(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, MaxChecksumSize))
+	return io.ReadAll(io.LimitReader(human.NewTextReader(f), MaxChecksumSize))
 }
 
 // ParseChecksum parses the content of a checksum file, "<sha256 in hex>  <file name>". It

@@ -10,6 +10,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
 )
 
 // role is the meaning of a column.
@@ -370,7 +371,10 @@ func isValueOf(candle []string, quantity, value string) bool {
 }
 
 // isClock reports whether a cell begins as a time of day does.
-func isClock(text string) bool { return strings.Contains(text[:min(3, len(text))], ":") }
+func isClock(cell string) bool {
+	text := human.WithoutStrayBytes(cell)
+	return strings.Contains(text[:min(3, len(text))], ":")
+}
 
 // confirms reports whether a header, which lacks needed names, agrees with the layout that the rows have by
 // their form. It must name one of the columns that their form cannot tell apart.

@@ -7,6 +7,7 @@ import (
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
 )
 
 // clean removes what surrounds the values of a row, and the empty cells at its end.
@@ -66,9 +67,11 @@ func narrow(r rune) rune {
 	return r
 }
 
-// countNumbers returns how many cells are numbers with either decimal sign.
+// countNumbers returns how many cells are numbers with either decimal sign. Those with stray bytes count, so that their
+// row does not pass for a title.
 func countNumbers(cells []string) (n int) {
-	for _, text := range cells {
+	for _, cell := range cells {
+		text := human.WithoutStrayBytes(cell)
 		_, point := parseNumber(text, '.')
 		if _, comma := parseNumber(text, ','); point || comma {
 			n++

@@ -62,9 +62,16 @@ func (w *row) text(r role) string { return w.cell(w.cells, r) }
 
 // fail records that a column is invalid.
 func (w *row) fail(r role, format string, args ...any) {
-	if w.err == nil {
-		w.err = &LineError{File: w.file, Line: w.line, Column: roleNames[r], Value: w.text(r), Reason: fmt.Sprintf(format, args...)}
+	if w.err != nil {
+		return
 	}
+	reason := fmt.Errorf(format, args...)
+	if err := human.CheckText(w.text(r)); err != nil {
+		reason = err
+	} else { // stray bytes can also be in the time of day, or make a total pass for data
+		reason = mentionStrayBytes(reason, w.usedCells(w.cells)...)
+	}
+	w.err = &LineError{File: w.file, Line: w.line, Column: roleNames[r], Value: w.text(r), Reason: reason.Error()}
 }
 
 // leaveOut counts the row, unless it has an error already.
@@ -158,8 +165,9 @@ func (w *row) time(notBefore exchange.Micros) exchange.Micros {
 // makes the row's symbol and length of candles those of the Reader.
 func (w *row) begin(cells int) {
 	if len(w.cells) > w.width || cells < w.filled {
+		reason := mentionStrayBytes(fmt.Errorf("%d columns, want the %d of the other lines", len(w.cells), w.width), w.cells...)
 		w.err = &LineError{File: w.file, Line: w.line, Value: strings.Join(w.cells, string(cmp.Or(w.separator, ','))),
-			Reason: fmt.Sprintf("%d columns, want the %d of the other lines", len(w.cells), w.width)}
+			Reason: reason.Error()}
 		return
 	}
 	if !w.has(colSymbol) && !w.has(colInterval) {
@@ -377,6 +385,9 @@ func isData(cells []string) bool {
 	first := cells[0]
 	if first != "" && isDigit(first[0]) {
 		return true
+	}
+	if human.WithoutStrayBytes(strings.Join(cells, "")) == "" { // such as a no-break space in an empty row
+		return false
 	}
 	switch strings.ToLower(strings.TrimSuffix(first, ":")) {
 	case "total", "totals", "sum", "summe", "gesamt", "grand total", "average":

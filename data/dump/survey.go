@@ -73,11 +73,19 @@ func (s *survey) run() error {
 		return err
 	}
 	if len(s.sample) == 0 {
-		return cmp.Or(s.readErr, s.checkEmpty())
+		return cmp.Or(s.readErr, mentionStrayBytes(s.checkEmpty(), slices.Concat(s.above...)...))
 	}
-	for _, step := range []func() error{s.findLayout, s.findSymbol, s.checkPerpetual, s.findSign, s.findDateOrder} {
+	header, _ := s.findHeader()
+	if err := s.findLayout(); err != nil {
+		return mentionStrayBytes(err, slices.Concat(header, s.sample[0])...)
+	}
+	if err := s.checkNames(header); err != nil && s.opts.Columns == nil {
+		return err
+	}
+	stray := s.checkSample() // the likely cause if a step fails; otherwise the Reader reports it with its line
+	for _, step := range []func() error{s.findSymbol, s.checkPerpetual, s.findSign, s.findDateOrder} {
 		if err := step(); err != nil {
-			return err
+			return cmp.Or(stray, err)
 		}
 	}
 	s.name.Kind = s.kind
@@ -90,8 +98,11 @@ func (s *survey) run() error {
 		return s.cell(cells, colSymbol) != symbol || s.cell(cells, colInterval) != interval
 	})
 	s.findDirection()
-	if s.kind == Klines {
-		return cmp.Or(s.findPriceOrder(), s.findInterval())
+	if s.kind != Klines {
+		return nil
+	}
+	if err := cmp.Or(s.findPriceOrder(), s.findInterval()); err != nil {
+		return cmp.Or(stray, err)
 	}
 	return nil
 }
@@ -124,9 +135,10 @@ func (s *survey) takeSample() {
 
 // beginsData reports whether a cleaned row is the first of the data, and not a title or a header.
 func beginsData(cells []string) bool {
-	_, err := human.ParseTime(cells[0], time.UTC)
+	_, err := human.ParseTime(human.WithoutStrayBytes(cells[0]), time.UTC)
+	beginsWithNumber := countNumbers(cells[:1]) == 1 && human.CheckText(cells[0]) == nil // a title can begin with ©2024
 	return !isComment(cells) && !isNumbering(cells) &&
-		(countNumbers(cells) >= 3 || len(cells) > 1 && countNumbers(cells[:1]) == 1 || len(cells) >= 5 && err == nil)
+		(countNumbers(cells) >= 3 || len(cells) > 1 && beginsWithNumber || len(cells) >= 5 && err == nil)
 }
 
 // isNumbering reports whether a row is 0,1,2,…, which pandas writes as the header of columns without names. An
@@ -290,7 +302,8 @@ func (s *survey) layoutWithoutNames(typical []string) (known bool, err error) {
 		if len(cells) != len(typical) {
 			continue
 		}
-		if l, ok := layoutByForm(cells[index:], s.named); ok && (!known || s.kind == Klines) { // a damaged trade looks like a candle
+		l, ok := layoutByForm(withoutStrayBytes(cells[index:]), s.named)
+		if ok && (!known || s.kind == Klines) { // a damaged trade looks like a candle
 			s.layout, known = l, true
 		}
 	}

@@ -3,10 +3,12 @@ package human_test
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"hedgehog/exchange"
@@ -153,8 +155,8 @@ func TestReadText(t *testing.T) {
 		text, err := human.ReadText("~/key", 10)
 		return string(text), err
 	}, map[string]string{
-		"kéy": "kéy", "\xef\xbb\xbfkéy": "kéy", "\xff\xfek\x00\xe9\x00y\x00": "kéy", "\xfe\xff\x00k\x00\xe9\x00y": "kéy", "k\x00\xe9\x00y\x00": "kéy",
-		"k\xe9y": "k\xe9y", "eleven byte": "",
+		"kéy": "kéy", "\xef\xbb\xbfkéy": "kéy", "\xff\xfek\x00\xe9\x00y\x00": "kéy", "\xfe\xff\x00k\x00\xe9\x00y": "kéy",
+		"k\xe9y": "k\xe9y", "k\x00\xe9\x00y\x00": "", "\x00k\x00\xe9\x00y": "", "eleven byte": "",
 	})
 	check(t, human.ExpandHome, map[string]string{"~": home, "~/a": home + "/a", "~a": "~a", "a/~": "a/~", "./~": "./~"})
 	t.Chdir(t.TempDir())
@@ -162,6 +164,16 @@ func TestReadText(t *testing.T) {
 		t.Fatal(err)
 	}
 	check(t, human.ExpandHome, map[string]string{"~/old": "./~/old", "~/new": home + "/new"})
+}
+
+func TestCheckText(t *testing.T) {
+	for text, want := range map[string]error{
+		"": nil, "kéy 价格": nil, "k\xe9y": human.ErrNotUTF8, "k\ufffdy": human.ErrNotUTF8, "k\x00\xe9\x00": human.ErrNotText,
+	} {
+		if err := human.CheckText("valid", text); !errors.Is(err, want) {
+			t.Errorf("%q: got %v, want %v", text, err, want)
+		}
+	}
 }
 
 // FuzzParse checks that what is formatted reads as the same value, and that the forms of the standard library
@@ -189,7 +201,10 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("%q is the symbol %q", text, name)
 		}
 		_, _ = human.ParseInt(text)
-		human.DecodeText([]byte(text))
+		streamed, _ := io.ReadAll(human.NewTextReader(iotest.OneByteReader(strings.NewReader(text))))
+		if whole, err := human.DecodeText([]byte(text)); err == nil && string(streamed) != string(whole) {
+			t.Errorf("%q is %q as a whole, and %q as a stream", text, whole, streamed)
+		}
 	})
 }
 

@@ -177,13 +177,20 @@ func ReadSignalIn(body []byte, zone *time.Location) (Signal, error) {
 	if len(body) > MaxSignal {
 		return Signal{}, fmt.Errorf("the message is too long: want at most %d bytes", MaxSignal)
 	}
+	body, err := human.DecodeText(body)
+	if err != nil {
+		return Signal{}, fmt.Errorf("the message: %w", err)
+	}
 	var m message
-	if err := json.Unmarshal(human.DecodeText(body), &m); err != nil {
+	if err := json.Unmarshal(body, &m); err != nil {
 		const example = `want JSON such as {"time": "2026-03-01T12:00:00Z", "weights": {"BTC": 0.5}}`
 		if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 			return Signal{}, fmt.Errorf("%s is not an object: %s", cmp.Or(wrong.Field, "the message"), example)
 		}
-		return Signal{}, fmt.Errorf("%w: %s", err, example)
+		return Signal{}, cmp.Or(human.CheckText(string(body)), fmt.Errorf("%w: %s", err, example))
+	}
+	if errors.Is(human.CheckText(fmt.Sprint(m)), human.ErrNotUTF8) { // m lacks the fields that are not read, such as a comment
+		return Signal{}, human.ErrNotUTF8
 	}
 	s, err := m.signal(zone)
 	if err == nil {

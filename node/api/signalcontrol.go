@@ -85,7 +85,7 @@ func readOwnPrice(field string, text scalar) (decimal.Decimal, error) {
 // ignoredFields returns the fields of a message that have a value and a portfolio.Replacement, sorted.
 func (s *Signal) ignoredFields(body []byte) []string {
 	var fields map[string]scalar
-	_ = json.Unmarshal(human.DecodeText(body), &fields) // the caller has read it as an object
+	_ = json.Unmarshal(body, &fields) // the caller has read it as an object
 	if !s.Part.IsZero() {
 		delete(fields, portfolio.PartField)
 	}
@@ -110,7 +110,7 @@ func (s *Signal) unreadFields(m *message, body []byte) []string {
 	if s.isExit() {
 		return nil
 	}
-	unread := unreadPaths("", human.DecodeText(body))
+	unread := unreadPaths("", body)
 	position, _ := m.position() // the caller has checked it
 	weight, err := readWeight("", string(m.Weight.text))
 	isFlat := positions[strings.ToLower(position)] == flat || err == nil && weight.IsZero()

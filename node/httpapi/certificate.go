@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"log/slog"
 	"net"
 	"os"
@@ -130,5 +131,9 @@ func readPair(certFile, keyFile string) (pemPair, error) {
 }
 
 func (p pemPair) parse() (tls.Certificate, error) {
-	return tls.X509KeyPair([]byte(p.cert), []byte(p.key))
+	pair, err := tls.X509KeyPair([]byte(p.cert), []byte(p.key))
+	if err != nil {
+		return pair, errors.Join(err, human.CheckText(p.cert, p.key))
+	}
+	return pair, nil
 }

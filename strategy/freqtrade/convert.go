@@ -53,11 +53,12 @@ func (r *Result) Whole() bool {
 	return !slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Blocks })
 }
 
-var hallmark = regexp.MustCompile(`(?m)^[ \t]*(class\s+\w+\s*\([^)]*\bIStrategy\b|(from|import)\s+freqtrade\b|def\s+populate_\w+\s*\(\s*self\b)`)
+var hallmark = regexp.MustCompile(
+	`(?m)(^|\r)[ \t\x{feff}]*(class\s+\w+\s*\([^)]*\bIStrategy\b|(from|import)\s+freqtrade\b|def\s+populate_\w+\s*\(\s*self\b)`)
 
 // Recognize reports whether a text looks like a freqtrade strategy, even one with syntax errors.
 func Recognize(source []byte) bool {
-	return hallmark.MatchString(python.Decode(source[:min(len(source), MaxSource)]))
+	return hallmark.Match(source[:min(len(source), MaxSource)])
 }
 
 // Convert translates a strategy. What it cannot translate is among the findings. It returns an error only if the file has no such

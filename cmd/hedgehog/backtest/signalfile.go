@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
+	"slices"
 	"time"
 
 	"hedgehog/data/dump"
@@ -24,12 +25,12 @@ const maxSignalFile = 32 << 20
 // readSignals reads a file of past signals for a basket. A symbol that the basket lacks is an error: live trading would
 // refuse every signal that names it.
 func readSignals(ctx context.Context, path string, opts dump.Options, quote string, state *portfolio.State) ([]portfolio.Signal, error) {
-	text, err := human.ReadText(path, maxSignalFile)
+	content, err := human.ReadFile(path, maxSignalFile)
 	if err != nil {
 		return nil, err
 	}
 	names := api.Names{Quote: quote, Perpetuals: state.Perpetuals(), Exists: func(symbol string) bool { return state.Members[symbol] != nil }}
-	sent, err := parseSignals(ctx, text, opts, names)
+	sent, err := parseSignals(ctx, content, opts, names)
 	if err != nil {
 		return nil, err
 	}
@@ -51,13 +52,15 @@ func readSignals(ctx context.Context, path string, opts dump.Options, quote stri
 
 // parseSignals parses JSON messages, in lines or an array, or a table with a row of weights for each signal. Times without a zone
 // are read as those of candles, so that no signal trades before it was known.
-func parseSignals(ctx context.Context, text []byte, opts dump.Options, names api.Names) (all []api.Signal, err error) {
-	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+func parseSignals(ctx context.Context, content []byte, opts dump.Options, names api.Names) (all []api.Signal, err error) {
+	text, notText := human.DecodeText(content)
+	switch {
+	case bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")):
 		all, err = parseSignalLines(text, cmp.Or(opts.Zone, time.UTC))
-	} else if messageArray.Match(text) {
+	case messageArray.Match(text):
 		all, err = parseSignalArray(text, cmp.Or(opts.Zone, time.UTC))
-	} else if len(bytes.TrimSpace(text)) > 0 {
-		all, err = parseSignalTable(ctx, text, opts, names)
+	case notText != nil, len(bytes.TrimSpace(text)) > 0: // a table can also be packed, or Parquet
+		all, err = parseSignalTable(ctx, content, opts, names)
 	}
 	if err == nil && len(all) == 0 {
 		err = errors.New("the file has no signals: want a JSON message in each line, or CSV with the header time,BTC,ETH")
@@ -86,7 +89,7 @@ var messageArray = regexp.MustCompile(`(?im)^\s*\[\s*\{[^}]*"(weights?|symbol|ti
 func parseSignalArray(text []byte, zone *time.Location) (all []api.Signal, err error) {
 	var messages []json.RawMessage
 	if err := json.Unmarshal(text, &messages); err != nil {
-		return nil, fmt.Errorf("invalid JSON array: %w", err)
+		return nil, fmt.Errorf("invalid JSON array: %w", cmp.Or(human.CheckText(string(text)), err))
 	}
 	for i, message := range messages {
 		s, err := parseSignal(message, zone)
@@ -106,8 +109,8 @@ func parseSignal(message []byte, zone *time.Location) (api.Signal, error) {
 	return s, err
 }
 
-func parseSignalTable(ctx context.Context, text []byte, opts dump.Options, names api.Names) (all []api.Signal, err error) {
-	rows, err := dump.ReadDated(ctx, text, "signals.csv", opts)
+func parseSignalTable(ctx context.Context, content []byte, opts dump.Options, names api.Names) (all []api.Signal, err error) {
+	rows, err := dump.ReadDated(ctx, content, "signals.csv", opts)
 	if err != nil {
 		return nil, err
 	}
@@ -115,6 +118,11 @@ func parseSignalTable(ctx context.Context, text []byte, opts dump.Options, names
 	for _, row := range rows {
 		if row.Blank() && len(all) == 0 { // such as while a moving window fills; nothing is held yet
 			continue
+		}
+		for _, name := range slices.Sorted(maps.Keys(row.Values)) {
+			if err := human.CheckText(name, row.Values[name]); err != nil {
+				return nil, fmt.Errorf("line %d: weight %.40q of %.40q: %w", row.Line, row.Values[name], name, err)
+			}
 		}
 		weights, err := api.ReadWeights(row.Values)
 		if len(row.Values) == 0 {
@@ -128,7 +136,8 @@ func parseSignalTable(ctx context.Context, text []byte, opts dump.Options, names
 	return all, nil
 }
 
-// removeRemarks removes the columns that name no symbol of the basket, and have no number in any row.
+// removeRemarks removes the columns that name no symbol of the basket, and have no number in any row. Stray bytes
+// do not make a column a remark, which would sell its symbol.
 func removeRemarks(rows []dump.DatedRow, names api.Names) {
 	weighted := make(map[string]bool) // by the names of the columns
 	for _, row := range rows {
@@ -136,8 +145,8 @@ func removeRemarks(rows []dump.DatedRow, names api.Names) {
 			if weighted[name] {
 				continue
 			}
-			symbol, _ := names.Symbol(name)
-			_, err := human.ParseFraction(text)
+			symbol, _ := names.Symbol(human.WithoutStrayBytes(name))
+			_, err := human.ParseFraction(human.WithoutStrayBytes(text))
 			weighted[name] = names.Exists(symbol) || err == nil
 		}
 	}

@@ -2,6 +2,8 @@ package command
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +16,7 @@ import (
 	"hedgehog/exchange/binance/wire"
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
+	"hedgehog/strategy/script/habit"
 )
 
 // The maximum sizes of files in bytes.
@@ -22,10 +25,19 @@ const (
 	maxTextFile     = 1 << 20
 )
 
-// ReadText returns the text of a small file, such as a key, without the spaces around it.
+// ReadText returns the text of a small file, such as a key, without the spaces around it. It refuses stray bytes, except
+// beside a PEM block, where all text is a comment.
 func ReadText(path string) ([]byte, error) {
 	text, err := human.ReadText(path, maxTextFile)
-	return bytes.TrimSpace(text), err
+	if err != nil {
+		return nil, err
+	}
+	text = bytes.TrimSpace(text)
+	block, _ := pem.Decode(text)
+	if err := human.CheckText(string(text)); err != nil && block == nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return text, nil
 }
 
 // ReadExchangeInfo reads a file that has the exchange's answer to an exchangeInfo request.
@@ -36,7 +48,7 @@ func ReadExchangeInfo(path string) (exchange.ExchangeInfo, error) {
 	}
 	info, err := wire.ParseExchangeInfo(document)
 	if err != nil {
-		return exchange.ExchangeInfo{}, fmt.Errorf("%s: %w", path, err)
+		return exchange.ExchangeInfo{}, fmt.Errorf("%s: %w", path, cmp.Or(human.CheckText(string(document)), err))
 	}
 	return info, nil
 }
@@ -74,7 +86,7 @@ func ReadScript(path string, checkLanguage func(path, source string) error) (str
 	if err != nil {
 		return strategy.Script{}, err
 	}
-	source := strings.TrimLeft(human.ToUTF8(text), " \t") // empty lines stay, since errors have numbers of lines
+	source := strings.TrimLeft(human.MarkStrayBytes(string(text)), " \t") // empty lines stay, since errors have numbers of lines
 	if err := checkLanguage(path, source); err != nil {
 		return strategy.Script{}, err
 	}
@@ -86,6 +98,9 @@ func ReadScript(path string, checkLanguage func(path, source string) error) (str
 	s.Source = source
 	if err := s.Validate(); err != nil {
 		return s, fmt.Errorf("%s: %w", path, err)
+	}
+	if line := habit.StrayLine(source); line > 0 {
+		return s, fmt.Errorf("%s:%d: %w", path, line, human.ErrNotUTF8)
 	}
 	return s, nil
 }

@@ -122,6 +122,7 @@ func TestEditingKeepsAllOtherLines(t *testing.T) {
 		"# mine\nexchange: paper\n\n# port\nhttp: :80":         "# mine\nexchange: binance\n\n# port\nhttp: :80\ntelegram-chat: [-42]\n",
 		"telegram-chat:\n- 1\n# Anna\n- 2\n\n#exchange: sim\n": "telegram-chat: [-42]\n\n#exchange: sim\nexchange: binance\n",
 		"api-key: |\n  old\nexchange-ipv4: true\n":             "exchange-ipv4: true\nexchange: binance\ntelegram-chat: [-42]\n",
+		"# f\xfcr mich\nexchange: paper\n":                     "# f\xfcr mich\nexchange: binance\ntelegram-chat: [-42]\n",
 		"{exchange: paper}\n":                                  "", // refused
 	} {
 		got, err := Edited(commandtest.WriteFile(t, "hedgehog.yaml", before), values)

@@ -47,7 +47,8 @@ func Edited(path string, values map[string]string) (string, error) {
 		}
 	}
 	if _, problems := parse([]byte(text)); len(problems) > 0 {
-		return "", fmt.Errorf("%s cannot be edited: begin each setting on a line of its own, without quotes around its key", path)
+		layout := problem{text: "begin each setting on a line of its own, without quotes around its key"}
+		return "", fmt.Errorf("%s cannot be edited: %s", path, strayByteOr([]byte(text), layout)[0].text)
 	}
 	return text, nil
 }

@@ -68,8 +68,22 @@ var (
 	lineStart = regexp.MustCompile(`(?m)^[ \x{A0}]*(?:[\w-]+:|-)?[ \x{A0}]*`)
 )
 
+// comment matches a comment, and also the rest of a value in quotes that has " #".
+var comment = regexp.MustCompile(`(^|\s)#.*`)
+
+// strayByteOr returns the problem of the first line with a stray byte outside its comment, or else the given one.
+func strayByteOr(document []byte, other problem) []problem {
+	for i, line := range strings.Split(string(document), "\n") {
+		if err := human.CheckText(comment.ReplaceAllString(line, "")); err != nil {
+			return []problem{{i + 1, err.Error()}}
+		}
+	}
+	return []problem{other}
+}
+
 // parse returns the valid settings in a YAML document, and a problem for each of the others.
 func parse(document []byte) ([]entry, []problem) {
+	document = []byte(human.MarkStrayBytes(string(document))) // the parser refuses them even in comments
 	document = lineStart.ReplaceAllFunc(fence.ReplaceAll(document, nil), func(start []byte) []byte {
 		return bytes.ReplaceAll(start, []byte("\u00a0"), []byte(" "))
 	})
@@ -77,9 +91,9 @@ func parse(document []byte) ([]entry, []problem) {
 	if err := yaml.Load(document, &documents, yaml.WithAllDocuments()); err != nil {
 		var invalid *yaml.LoadError
 		if errors.As(err, &invalid) {
-			return nil, []problem{{invalid.Mark.Line, "invalid YAML: " + invalid.Message}}
+			return nil, strayByteOr(document, problem{invalid.Mark.Line, "invalid YAML: " + invalid.Message})
 		}
-		return nil, []problem{{0, "invalid YAML: " + err.Error()}}
+		return nil, strayByteOr(document, problem{0, "invalid YAML: " + err.Error()})
 	}
 	if len(documents) == 0 {
 		return nil, nil
@@ -92,7 +106,7 @@ func parse(document []byte) ([]entry, []problem) {
 		return nil, nil
 	}
 	if root.Kind != yaml.MappingNode {
-		return nil, []problem{{root.Line, "want lines such as name: alpha"}}
+		return nil, strayByteOr(document, problem{root.Line, "want lines such as name: alpha"})
 	}
 	var entries []entry
 	var problems []problem
@@ -100,8 +114,11 @@ func parse(document []byte) ([]entry, []problem) {
 	for i := 0; i+1 < len(root.Content); i += 2 {
 		key, value := root.Content[i], root.Content[i+1]
 		e := entry{line: key.Line}
-		var err error
-		if e.setting, err = find(all, key.Value); err == nil {
+		err := human.CheckText(key.Value)
+		if err == nil {
+			e.setting, err = find(all, key.Value)
+		}
+		if err == nil {
 			e.value, err = e.text(value)
 		}
 		if err == nil {
@@ -145,7 +162,10 @@ func (s setting) text(value *yaml.Node) (string, error) {
 		case v.Kind != yaml.ScalarNode:
 			return "", fmt.Errorf("%s: want one value, not %s", s.name, kind(v))
 		}
-		var err error
+		err := human.CheckText(v.Value)
+		if err != nil {
+			return "", fmt.Errorf("%s: %w", s.name, err)
+		}
 		if texts[i], err = s.plain(v.Value); err != nil {
 			return "", fmt.Errorf("%s %.50q: %w", s.name, v.Value, err)
 		}

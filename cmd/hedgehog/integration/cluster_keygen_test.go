@@ -8,6 +8,7 @@ import (
 	"hedgehog/cluster/peer"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
+	"hedgehog/exchange/human"
 )
 
 func TestKeygenPrintsAValidSecret(t *testing.T) {
@@ -26,7 +27,7 @@ func TestKeygenPrintsAValidSecret(t *testing.T) {
 func TestKeygenWritesAPrivateFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "secret")
 	said := programtest.MustRun(t, "cluster", "keygen", "--out", path)
-	secret, err := peer.ReadSecretFile(path)
+	secret, err := peer.ReadSecretFile(path, human.DecodeText)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +36,7 @@ func TestKeygenWritesAPrivateFile(t *testing.T) {
 	}
 	r := programtest.Run(t.Context(), "cluster", "keygen", "--out", path)
 	programtest.CheckFailure(t, r, program.ExitFailure, "--out "+path+": the file exists and may hold a secret that is in use: choose another name or remove it")
-	if after, err := peer.ReadSecretFile(path); err != nil || after != secret {
+	if after, err := peer.ReadSecretFile(path, human.DecodeText); err != nil || after != secret {
 		t.Errorf("the secret is another one afterwards, %v", err)
 	}
 }

@@ -18,7 +18,8 @@ func TestScriptsFromWebPagesAndWindows(t *testing.T) {
 	}{
 		{"timeframe = “1h”\nentry = close > open – 1\nexit =\u00a0close < open\n", program.ExitFailure,
 			[]string{`write: timeframe = "1h"`, "write: entry = close > open - 1", "write: exit = close < open"}},
-		{"timeframe = '1h'\nn = param('n', 9, low = 2, high = 50, help = 'L\xe4nge \x96 “größer”')\nentry = close > ta.sma(close, n)\nexit = not entry\n",
+		{"timeframe = '1h'\nn = param('n', 9, low = 2, high = 50, help = 'Länge – “größer”')\n" +
+			"entry = close > ta.sma(close, n)\nexit = not entry\n",
 			program.ExitOK, []string{"Länge – “größer”"}},
 	} {
 		path := filepath.Join(t.TempDir(), "copied.star")

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,6 +14,7 @@ import (
 	"hedgehog/cluster/peer"
 	"hedgehog/cmd/hedgehog/command"
 	"hedgehog/exchange"
+	"hedgehog/exchange/human"
 	"hedgehog/storage/atomicfile"
 )
 
@@ -28,7 +30,7 @@ func clusterSecret(c *cli.Context) (secret peer.Secret, given bool, err error) {
 	case path != "" && text != "":
 		return secret, false, fmt.Errorf("--secret-file (or %s_FILE) and %[1]s are both set: use one", secretVariable)
 	case path != "":
-		secret, err = peer.ReadSecretFile(path)
+		secret, err = readClusterSecret(path)
 	case text != "":
 		if secret, err = peer.ParseSecret(text); err != nil {
 			err = fmt.Errorf("%s: %w", command.Origin(c, secretVariable), err)
@@ -45,11 +47,11 @@ const userSecretFile = "cluster-secret"
 // ReadUserSecret returns the secret of a node that is started without one. It creates nothing.
 func ReadUserSecret(dataDir string) (peer.Secret, error) {
 	if dir, err := command.UserDir(); err == nil {
-		if secret, err := peer.ReadSecretFile(filepath.Join(dir, userSecretFile)); err == nil {
+		if secret, err := readClusterSecret(filepath.Join(dir, userSecretFile)); err == nil {
 			return secret, nil
 		}
 	}
-	return peer.ReadSecretFile(filepath.Join(dataDir, userSecretFile))
+	return readClusterSecret(filepath.Join(dataDir, userSecretFile))
 }
 
 // userSecret returns the secret of nodes that are started without one. All nodes of a user
@@ -68,12 +70,12 @@ func userSecret(dataDir string) (peer.Secret, error) {
 		}
 	}
 	path := filepath.Join(dir, userSecretFile)
-	secret, err := peer.ReadSecretFile(path)
+	secret, err := readClusterSecret(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		if err := createSecret(path); err != nil {
 			return peer.Secret{}, fmt.Errorf("create a cluster secret for this user: %w", err)
 		}
-		secret, err = peer.ReadSecretFile(path)
+		secret, err = readClusterSecret(path)
 	}
 	if err != nil {
 		return peer.Secret{}, fmt.Errorf("%w; remove the file to create a new secret, or use --secret-file", err)
@@ -110,4 +112,12 @@ func readSecret(c *cli.Context, name string) (exchange.Secret, error) {
 		return "", fmt.Errorf("%s: %w", command.Origin(c, name+"_FILE"), err)
 	}
 	return exchange.Secret(content), nil
+}
+
+// readClusterSecret reads a file with the secret of a cluster.
+func readClusterSecret(path string) (peer.Secret, error) {
+	return peer.ReadSecretFile(path, func(content []byte) ([]byte, error) {
+		text, err := human.DecodeText(content)
+		return text, cmp.Or(err, human.CheckText(string(text)))
+	})
 }

@@ -60,7 +60,7 @@ func TestSecretIsInTheDataDirectoryWithoutAHome(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if kept, err := peer.ReadSecretFile(filepath.Join(data, "cluster-secret")); err != nil || kept != made {
+			if kept, err := readClusterSecret(filepath.Join(data, "cluster-secret")); err != nil || kept != made {
 				t.Errorf("the data directory has another secret, %v", err)
 			}
 		})

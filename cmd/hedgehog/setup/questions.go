@@ -297,7 +297,11 @@ func (s *setup) askKey() {
 	s.Sayf("\nYou need an API key of %s for reading and trading, without withdrawals.\n%s", s.node.Exchange, restrictionAdvice())
 	s.Repeat(func() error {
 		s.node.APIKey = s.Secret("API key")
-		s.node.APISecret = secretOrFile(s.Secret("Its secret, or the path of its private key"))
+		secret, err := secretOrFile(s.Secret("Its secret, or the path of its private key"))
+		if err != nil {
+			return err
+		}
+		s.node.APISecret = secret
 		s.secrets["api-key"], s.secrets["api-secret"] = s.node.APIKey, s.node.APISecret
 		if s.exchange().NeedsPassphrase {
 			s.node.APIPassphrase = s.Secret("Its passphrase")
@@ -313,11 +317,15 @@ func (s *setup) askKey() {
 	s.checkAccount()
 }
 
-// secretOrFile returns the content of the file that the answer names, or else the answer. It drops errors, which would show a secret.
-func secretOrFile(answer exchange.Secret) exchange.Secret {
+// secretOrFile returns the content of the file that the answer names, or else the answer. It returns only errors about
+// the text of a file, since others would show a secret.
+func secretOrFile(answer exchange.Secret) (exchange.Secret, error) {
 	path, _ := human.ExpandHome(string(answer))
-	content, _ := command.ReadText(path)
-	return cmp.Or(exchange.Secret(content), answer)
+	content, err := command.ReadText(path)
+	if errors.Is(err, human.ErrNotUTF8) || errors.Is(err, human.ErrNotText) {
+		return "", err
+	}
+	return cmp.Or(exchange.Secret(content), answer), nil
 }
 
 func (s *setup) checkKey(ctx context.Context, client exchange.Client) error {

@@ -138,12 +138,20 @@ func translate(path, class string, bot *config.Config) (*freqtrade.Result, error
 	}
 	options := bot.Options()
 	options.Class, options.File = class, filepath.Base(path)
+	var moduleErr error
 	options.Folder = func(name string) []byte {
-		module, _ := human.ReadText(filepath.Join(filepath.Dir(path), name), freqtrade.MaxSource) // most imports are not the user's files
+		module, err := human.ReadText(filepath.Join(filepath.Dir(path), name), freqtrade.MaxSource)
+		if errors.Is(err, human.ErrNotText) { // others are normal, since most imports are not the user's files
+			moduleErr = err
+		}
 		return module
 	}
 	r, err := freqtrade.Convert(text, options)
 	switch {
+	case moduleErr != nil:
+		return nil, moduleErr
+	case errors.Is(err, human.ErrNotUTF8):
+		return nil, fmt.Errorf("%s: %w", path, err)
 	case err != nil && !freqtrade.Recognize(text) && !errors.Is(err, freqtrade.ErrMissingParent): // err could quote a file with secrets
 		return nil, cmp.Or(foreign.Check(path, string(text)), fmt.Errorf("%s is not a freqtrade strategy", path))
 	case errors.Is(err, freqtrade.ErrSeveralClasses):

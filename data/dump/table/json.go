@@ -2,13 +2,16 @@ package table
 
 import (
 	"bufio"
-	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/buger/jsonparser"
+
+	"hedgehog/exchange/human"
 )
 
 // maxDepth is how deeply arrays and objects can be nested.
@@ -41,7 +44,8 @@ func (f *File) readJSON(yield func(Row) bool) error {
 			keys, cells, err = objectCells(text, keys, cells[:0])
 		}
 		if err != nil {
-			return fmt.Errorf("row %d, %.80q, is not valid JSON: want numbers or strings", line, text)
+			cause := cmp.Or(human.CheckText(string(text)), errors.New("want numbers or strings"))
+			return fmt.Errorf("row %d, %.80q, is not valid JSON: %w", line, text, cause)
 		}
 		if first && keys != nil && !yield(Row{Cells: slices.Clone(keys)}) || !yield(Row{Line: line, Cells: cells, Share: s.share()}) {
 			return nil
@@ -66,10 +70,17 @@ func objectCells(text []byte, keys, cells []string) (_, _ []string, err error) {
 			keys, cells = append(keys, string(key)), append(cells, jsonCell(value))
 		} else if i := slices.Index(keys, string(key)); i >= 0 {
 			cells[i] = jsonCell(value)
+		} else if isDamagedKey(string(key), keys) {
+			return human.ErrNotUTF8
 		}
 		return nil
 	})
 	return keys, cells, err
+}
+
+// isDamagedKey reports whether a key that is not among keys differs from one of them only in stray bytes. Its value would get lost.
+func isDamagedKey(key string, keys []string) bool {
+	return human.CheckText(key) != nil && slices.Contains(keys, human.WithoutStrayBytes(key))
 }
 
 func jsonCell(value []byte) string {
@@ -149,7 +160,7 @@ func (s *jsonScanner) begin(c byte) error {
 		return nil
 	}
 	// With orient="split", pandas writes the names of the columns as a member.
-	s.isRow = !member || bytes.Contains(s.text, []byte(`"columns"`))
+	s.isRow = !member || strings.Contains(human.WithoutStrayBytes(string(s.text)), `"columns"`)
 	s.open, s.text, s.members = append(s.open, c), append(s.text[:0], c), s.members || member
 	return nil
 }

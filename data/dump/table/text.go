@@ -4,31 +4,31 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/csv"
-	"errors"
 	"fmt"
 	"io"
 	"regexp"
 	"strings"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/unicode"
+	"hedgehog/exchange/human"
 )
 
 const (
 	// headSize is the number of bytes from which the format of a text is found.
 	headSize = 32 << 10
+	// textProof is the number of bytes at the beginning of a text among which none is zero. Later ones only damage their row.
+	textProof = 256
 	// maxRow is the maximum size of a row in bytes. Real ones have a few hundred.
 	maxRow = 1 << 20
 )
 
-var errLongRow = fmt.Errorf("a row is longer than %d bytes", maxRow)
+var (
+	errLongRow = fmt.Errorf("a row is longer than %d bytes", maxRow)
+	errNoTable = fmt.Errorf("want CSV, JSON, feather or Parquet, but %w", human.ErrNotText)
+)
 
 // textFormat is how a text file was saved.
 type textFormat struct {
-	encoding  encoding.Encoding // nil: UTF-8 without a byte order mark
-	returns   bool              // some lines end with only a carriage return
+	returns   bool // some lines end with only a carriage return
 	quotes    bool
 	separator rune // 0: JSON
 }
@@ -42,17 +42,12 @@ func (f *File) findTextFormat() error {
 	if err != nil {
 		return err
 	}
-	if f.text.encoding = findEncoding(head); f.text.encoding != nil {
-		if head, err = f.head(); err != nil {
-			return err
-		}
-	}
-	if bytes.IndexByte(head[:min(len(head), 16)], 0) >= 0 {
-		return errors.New("it is not CSV, JSON, feather or Parquet")
+	if bytes.IndexByte(head[:min(len(head), textProof)], 0) >= 0 {
+		return errNoTable
 	}
 	text := strings.ReplaceAll(strings.TrimSuffix(string(head), "\r"), "\r\n", "\n")
 	f.text.returns, f.text.quotes = strings.Contains(text, "\r"), strings.Contains(text, `"`)
-	if text = strings.ReplaceAll(text, "\r", "\n"); jsonStart.MatchString(text) {
+	if text = strings.ReplaceAll(text, "\r", "\n"); jsonStart.MatchString(human.WithoutStrayBytes(text)) {
 		f.rows = rowsOf(f.readJSON)
 	} else {
 		f.rows, f.text.separator = rowsOf(f.readText), findSeparator(text, 4)
@@ -72,21 +67,6 @@ func (f *File) head() ([]byte, error) {
 		return head, nil
 	}
 	return nil, err
-}
-
-// findEncoding returns the encoding of a text that begins with head, or nil for plain UTF-8.
-func findEncoding(head []byte) encoding.Encoding {
-	switch {
-	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")):
-		return unicode.UTF8BOM
-	case bytes.HasPrefix(head, []byte("\xff\xfe")), len(head) > 3 && head[1] == 0 && head[3] == 0:
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)
-	case bytes.HasPrefix(head, []byte("\xfe\xff")), len(head) > 3 && head[0] == 0 && head[2] == 0:
-		return unicode.UTF16(unicode.BigEndian, unicode.UseBOM)
-	case !utf8.Valid(head[:bytes.LastIndexAny(head, "\r\n")+1]):
-		return charmap.Windows1252
-	}
-	return nil
 }
 
 var quoted = regexp.MustCompile(`"[^"\n]*"`)
@@ -145,9 +125,7 @@ func (f *File) decode() (*stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.text.encoding != nil {
-		s.Reader = f.text.encoding.NewDecoder().Reader(bufio.NewReaderSize(s.Reader, headSize))
-	}
+	s.Reader = human.NewTextReader(s.Reader)
 	if f.text.returns {
 		s.Reader = &lineFeeds{r: s.Reader}
 	}
@@ -203,6 +181,9 @@ func (f *File) readText(yield func(Row) bool) error {
 		}
 		line, _ := r.FieldPos(0)
 		if last := cells[len(cells)-1]; strings.Contains(last, "\n") && strings.Count(last, string(r.Comma)) >= len(cells)-1 {
+			if err := human.CheckText(last); err != nil { // a stray byte can follow the closing quote
+				return fmt.Errorf("a quote in line %d is not closed, or %w", line, err)
+			}
 			return fmt.Errorf("a quote in line %d is not closed", line) // the cell has swallowed rows
 		}
 		if !yield(Row{Line: line, Cells: cells, Share: s.share()}) {

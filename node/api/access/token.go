@@ -90,11 +90,14 @@ func ReadFile(path string) (Secret, error) {
 	if mode := info.Mode().Perm(); mode&0o077 != 0 {
 		return "", fmt.Errorf("%w: %s has mode %#o", ErrExposed, path, mode)
 	}
-	content, err := io.ReadAll(io.LimitReader(f, maxTokenFile))
+	content, err := io.ReadAll(io.LimitReader(human.NewTextReader(f), maxTokenFile))
 	if err != nil {
 		return "", err
 	}
-	text := string(bytes.TrimSpace(human.DecodeText(content)))
+	text := string(bytes.TrimSpace(content))
+	if err := human.CheckText(text); err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
+	}
 	if !LooksLikeToken(text) {
 		return "", fmt.Errorf("%s contains no token: tokens start with %s", path, tokenPrefix)
 	}

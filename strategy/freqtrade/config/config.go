@@ -132,6 +132,11 @@ func (c *Config) read(path string, merged map[string]any) error {
 			return fmt.Errorf("%s: %w", path, err)
 		}
 	}
+	for _, name := range attributes {
+		if err := checkText(object[name]); err != nil {
+			return fmt.Errorf("%s: %s: %w", path, name, err)
+		}
+	}
 	for _, name := range includes.Files {
 		if !filepath.IsAbs(name) {
 			name = filepath.Join(filepath.Dir(path), name)

@@ -2,9 +2,12 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+
+	"hedgehog/exchange/human"
 )
 
 // parse decodes an object in freqtrade's JSON, which allows comments and trailing commas. Errors never quote the text.
@@ -12,7 +15,12 @@ func parse(text []byte) (map[string]any, error) {
 	var object map[string]any
 	err := json.Unmarshal(standardize(text), &object)
 	if e, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return nil, fmt.Errorf("line %d is not valid JSON", 1+bytes.Count(text[:max(e.Offset-1, 0)], []byte("\n")))
+		at := max(e.Offset-1, 0)
+		line := 1 + bytes.Count(text[:at], []byte("\n"))
+		if err := human.CheckText(fmt.Sprintf("%.1s", text[at:])); err != nil {
+			return nil, fmt.Errorf("line %d: %w", line, err)
+		}
+		return nil, fmt.Errorf("line %d is not valid JSON", line)
 	}
 	if err != nil || object == nil {
 		return nil, errors.New("want a JSON object, such as freqtrade's config.json")
@@ -88,5 +96,14 @@ func decode(object map[string]any, into any) error {
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return fmt.Errorf("%s has a value of the wrong type", e.Field)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return checkText(into)
+}
+
+// checkText returns an error if a value had a stray byte in the file. Settings that the converter does not read can have them.
+func checkText(value any) error {
+	text, err := json.Marshal(value)
+	return cmp.Or(err, human.CheckText(string(text)))
 }

@@ -8,7 +8,7 @@ import (
 // Comments returns the comment of each line of code in a source that Parse accepts: those right above it, and the one at its end.
 // A line that ends with an opening bracket passes its comment on to the next.
 func Comments(source []byte) map[int]string {
-	s := scan(Decode(source))
+	s := scan(source)
 	last := make(map[int]string) // the kind of each line's last token
 	for _, t := range s.tokens {
 		last[t.line] = t.kind

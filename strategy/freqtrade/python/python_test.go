@@ -1,15 +1,14 @@
 package python_test
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
-	"unicode/utf16"
 
+	"hedgehog/exchange/human"
 	"hedgehog/strategy/freqtrade/python"
 )
 
@@ -67,18 +66,28 @@ func TestSyntax(t *testing.T) {
 
 func TestFilesAsEditorsSaveThem(t *testing.T) {
 	const source = "if a:\n    b = 'é'\n  # comment\n\n    c\n"
-	wide := func(order binary.ByteOrder) string {
-		b, _ := binary.Append(nil, order, utf16.Encode([]rune("\ufeff"+source)))
-		return string(b)
-	}
 	want, _ := python.Parse([]byte(source))
 	for name, text := range map[string]string{
-		"BOM": "\ufeff" + source, "UTF-16LE": wide(binary.LittleEndian), "UTF-16BE": wide(binary.BigEndian),
+		"BOM": "\ufeff" + source, "stray byte in a comment": strings.Replace(source, "if a:", "if a: # \xe9", 1),
 		"CRLF": strings.ReplaceAll(source, "\n", "\r\n"), "tabs": strings.ReplaceAll(source, "    ", "\t"),
-		"Latin-1": strings.ReplaceAll(source, "é", "\xe9"), "indented": "  " + strings.ReplaceAll(source, "\n", "\n  "),
+		"CR": strings.ReplaceAll(source, "\n", "\r"), "indented": "  " + strings.ReplaceAll(source, "\n", "\n  "),
 	} {
 		if got, err := python.Parse([]byte(text)); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: got %s, %v", name, show(got...), err)
+		}
+	}
+}
+
+func TestStrayBytesAreRefusedOutsideOfCommentsAndDocstrings(t *testing.T) {
+	for source, line := range map[string]int{
+		"'''M\xfcller'''\ndef f():\n 'gr\xf6\xdfer' # \x80": 0,
+
+		"a\nb = '\xe9'": 2, "f(\n'''\n\xe9''')": 3, "a\nb =\xa01": 2, "l\xe4nge = 1": 1,
+	} {
+		_, err := python.Parse([]byte(source))
+		isNamed := errors.Is(err, human.ErrNotUTF8) && strings.HasPrefix(err.Error(), fmt.Sprintf("line %d: ", line))
+		if line == 0 && err != nil || line > 0 && !isNamed {
+			t.Errorf("%q: got %v, want line %d", source, err, line)
 		}
 	}
 }

@@ -2,10 +2,14 @@ package python
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"hedgehog/exchange/human"
 )
 
 // token is a word of the source. The kind of a keyword or an operator is its text.
@@ -53,7 +57,11 @@ type scanner struct {
 	comments map[int]string // by line
 }
 
-func scan(text string) *scanner {
+var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
+
+func scan(source []byte) *scanner {
+	text := strings.TrimPrefix(human.MarkStrayBytes(string(source)), "\ufeff") // pasted text can still have its byte order mark
+	text = lineEnds.Replace(text)
 	s := &scanner{rest: text + "\n", line: 1, comments: make(map[int]string)}
 	for s.rest != "" {
 		width := s.skipSpace()
@@ -167,6 +175,7 @@ func (s *scanner) operator() {
 		s.emit(s.take(n), "")
 		return
 	}
+	checkText(s.line, fmt.Sprintf("%.1s", s.rest))
 	fail(s.line, "unexpected character %.1q", s.rest)
 }
 
@@ -175,9 +184,25 @@ func (s *scanner) string(prefix string) {
 	if triple := strings.Repeat(closing, 3); strings.HasPrefix(s.rest, triple) {
 		closing = triple
 	}
+	line, start, isDocstring := s.line, s.rest, s.beginsStatement()
 	s.take(len(closing))
 	s.characters(closing, strings.Contains(prefix, "r"), strings.Contains(prefix, "f"))
 	s.take(len(closing))
+	if !isDocstring {
+		checkText(line, start[:len(start)-len(s.rest)])
+	}
+}
+
+// beginsStatement reports whether the next token is the first of its statement.
+func (s *scanner) beginsStatement() bool {
+	return len(s.tokens) == 0 || slices.Contains([]string{newline, indent, dedent}, s.tokens[len(s.tokens)-1].kind)
+}
+
+// checkText ends Parse if code that begins in a line has a stray byte.
+func checkText(line int, code string) {
+	if before, _, found := strings.Cut(code, "\ufffd"); found {
+		panic(&Error{Line: line + strings.Count(before, "\n"), Text: human.ErrNotUTF8.Error(), cause: human.ErrNotUTF8})
+	}
 }
 
 // characters scans a string or the format of a field, up to its closing text.

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Parse returns the statements of a file. Its error is an *Error.
+// Parse returns the statements of a text from human.DecodeText. Its error is an *Error.
 func Parse(source []byte) (body []*Node, err error) {
 	defer func() {
 		switch reason := recover().(type) {
@@ -20,7 +20,7 @@ func Parse(source []byte) (body []*Node, err error) {
 	if len(source) > MaxSource {
 		fail(1, "the file has %d bytes: want at most %d", len(source), MaxSource)
 	}
-	p := &parser{tokens: scan(Decode(source)).tokens}
+	p := &parser{tokens: scan(source).tokens}
 	return p.statements(end), nil
 }
 

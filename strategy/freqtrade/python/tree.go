@@ -16,9 +16,14 @@ const (
 type Error struct {
 	Line int
 	Text string
+
+	cause error
 }
 
 func (e *Error) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e.Text) }
+
+// Unwrap returns human.ErrNotUTF8 if a stray byte is the cause, and otherwise nil.
+func (e *Error) Unwrap() error { return e.cause }
 
 // fail ends Parse with an error.
 func fail(line int, format string, args ...any) {

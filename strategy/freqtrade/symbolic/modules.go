@@ -1,10 +1,12 @@
 package symbolic
 
 import (
+	"errors"
 	"maps"
 	"path"
 	"strings"
 
+	"hedgehog/exchange/human"
 	"hedgehog/strategy/freqtrade/python"
 )
 
@@ -93,7 +95,9 @@ func (m *Machine) load(module string) {
 		m.spend(len(source) / 2)
 		m.Imports = append(m.Imports, name)
 		s, err := m.file(source, path.Dir(name), len(m.Imports)*fileLines)
-		if err != nil { // its text could quote a secret
+		if errors.Is(err, human.ErrNotUTF8) {
+			m.Findings = append(m.Findings, Finding{Text: name + " is left out: " + err.Error() + "."})
+		} else if err != nil { // its text could quote a secret
 			m.Findings = append(m.Findings, Finding{Text: name + " is left out, since it has a syntax error."})
 		}
 		m.modules[module] = s

@@ -10,9 +10,16 @@ const (
 	singleQuotes = `'‘’‚′`
 )
 
+// The patterns of valid strings and comments.
+const (
+	longString  = `"""(?:[^\\]|\\.)*?"""|'{3}(?:[^\\]|\\.)*?'{3}`
+	shortString = `"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'`
+	lineComment = `#[^\n]*`
+)
+
 // typeset matches a valid string or a comment (its group), a string with typographic quotes, or a character that is not ASCII.
 var typeset = lazily(strings.NewReplacer("DOUBLE", doubleQuotes, "SINGLE", singleQuotes).Replace(
-	`(?s)("""(?:[^\\]|\\.)*?"""|'{3}(?:[^\\]|\\.)*?'{3}|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|#[^\n]*)` +
+	`(?s)(` + longString + `|` + shortString + `|` + lineComment + `)` +
 		`|[DOUBLE]{3}.*?[DOUBLE]{3}|[DOUBLE][^DOUBLE\n]*[DOUBLE]|[SINGLE](?:\pL’\pL|[^SINGLE\n])*[SINGLE]|[^\x00-\x7f]`))
 
 var plainOperators = strings.NewReplacer("−", "-", "×", "*", "≤", "<=", "≥", ">=", "≠", "!=")

@@ -21,11 +21,22 @@ export function AllowRealMoney({ account }: { account: Account }) {
   );
 }
 
+/** Reads a text file. Unlike `file.text()`, it follows a byte order mark, so it also reads the UTF-16 that PowerShell writes. */
+const readText = (file: File) =>
+  new Promise<string>((resolve, reject) => {
+    const reader = new FileReader();
+    reader.onload = () => resolve(reader.result as string);
+    reader.onerror = () => reject(reader.error);
+    reader.readAsText(file);
+  });
+
 /** Returns what the node needs of a report of "hedgehog exchange verify". */
 async function readReport(file: File | undefined) {
   if (!file) return {};
+  const text = await readText(file);
+  if (text.includes("\0") || text.includes("\ufffd")) throw new Error(`${file.name} is not UTF-8: save it as UTF-8.`);
   try {
-    const { account = "", result = "", safety_orders = "" } = JSON.parse(await file.text());
+    const { account = "", result = "", safety_orders = "" } = JSON.parse(text);
     return { report_account: account, report_result: result, report_safety_orders: safety_orders };
   } catch {
     throw new Error(`${file.name} is no report in JSON.`);
