@@ -31,6 +31,8 @@ import (
 	"hedgehog/strategy"
 )
 
+var record = flag.String("record", "", "record the data of this release in storage/releasedtest/testdata/`NAME`.tar.zst")
+
 var allReleases = flag.Bool("all-releases", false, "trade on with the data of all releases, not only of the oldest and the newest")
 
 // chosenReleases returns the oldest and the newest of the recorded releases, or all with -all-releases. A release that has no
@@ -90,7 +92,7 @@ func checkReleasedDatabase(t *testing.T, dir string) (last exchange.Micros) {
 		}
 	}
 	if path := filepath.Join(dir, positionsFile); isRecorded(t, path) {
-		for _, d := range contentDifferences("positions", parseContent(readPositions(t, dir)), parseContent(readText(t, path))) {
+		for _, d := range lostContent("positions", parseContent(readPositions(t, dir)), parseContent(readText(t, path))) {
 			t.Error(d)
 		}
 	}
@@ -259,10 +261,22 @@ func (s *solitaryNode) checkAnswers(t *testing.T, token, dir string) {
 		t.Fatal(err)
 	}
 	for path, was := range answers {
-		for _, d := range contentDifferences(path, parseContent(s.change(t, token, http.MethodGet, path, "")), parseContent(string(was))) {
+		is := parseContent(s.change(t, token, http.MethodGet, path, ""))
+		for _, d := range lostContent(path, is, withoutRepeatedParams(parseContent(string(was)))) {
 			t.Error(d)
 		}
 	}
+}
+
+// withoutRepeatedParams removes the parameters of naive from a backtest's settings. Until release 0.15, the API added them there
+// for clients of 0.1. What is stored is in the field params.
+func withoutRepeatedParams(answer any) any {
+	backtest, _ := answer.(map[string]any)
+	settings, _ := backtest["settings"].(map[string]any)
+	for _, name := range []string{"chunks", "buy_down_interval", "profit_target", "rebuy_interval"} {
+		delete(settings, name)
+	}
+	return answer
 }
 
 // releasedSymbols are the symbols that the recorded nodes know.
@@ -429,4 +443,9 @@ func writeFile(t *testing.T, path, content string) {
 	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func readText(t *testing.T, path string) string {
+	t.Helper()
+	return string(orFail(os.ReadFile(path))(t))
 }

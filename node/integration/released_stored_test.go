@@ -159,3 +159,37 @@ func digest[T any](t *testing.T, to *strings.Builder, name string, rows iter.Seq
 	}
 	fmt.Fprintf(to, "%s: %d %x\n", name, count, sum.Sum(nil))
 }
+
+// lostContent compares two decoded JSON values, and describes each part of the former one that is missing or has changed.
+// Objects may have gained fields.
+func lostContent(at string, is, was any) (found []string) {
+	switch was := was.(type) {
+	case map[string]any:
+		is, ok := is.(map[string]any)
+		if !ok {
+			break
+		}
+		for _, name := range slices.Sorted(maps.Keys(was)) {
+			if value, ok := is[name]; ok {
+				found = append(found, lostContent(at+"."+name, value, was[name])...)
+			} else {
+				found = append(found, fmt.Sprintf("%s.%s: missing, was %s", at, name, layOut(was[name], "")))
+			}
+		}
+		return found
+	case []any:
+		is, ok := is.([]any)
+		if !ok || len(is) != len(was) {
+			break
+		}
+		for i := range was {
+			found = append(found, lostContent(fmt.Sprintf("%s[%d]", at, i), is[i], was[i])...)
+		}
+		return found
+	default:
+		if is == was {
+			return nil
+		}
+	}
+	return []string{fmt.Sprintf("%s: %s, was %s", at, layOut(is, ""), layOut(was, ""))}
+}

@@ -42,7 +42,7 @@ type callers struct {
 func send(t *testing.T, calls []*call) {
 	dir := t.TempDir()
 	// The ids of orders contain that of the cluster.
-	writeFile(t, filepath.Join(dir, "data", "cluster-id"), "releasedreleased founding\n")
+	writeFile(t, filepath.Join(dir, "data", "cluster-id"), "transcriptanswer founding\n")
 	synctest.Test(t, func(t *testing.T) {
 		n, stop := startSolitaryNode(t, dir, "XRPUSDT", "BTCUSDT")
 		defer stop()

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// expand returns the calls to record. Before a call whose caller begins with "+", there are invalid forms of
+// expand returns the calls to send. Before a call whose caller begins with "+", there are invalid forms of
 // it. Before n2 joins, each operation of the API gets calls without a role, with each but admin, and with a wrong
 // method.
 func expand(t *testing.T, calls []*call) []*call {

@@ -8,9 +8,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"testing"
 )
 
 // call is a request to a node with its answer. Transcripts are text files with calls:
@@ -82,47 +80,21 @@ func cutHeaders(text string) (headers []string, rest string) {
 	}
 }
 
-const asks = "asks n2: "
-
-// parseTranscript returns the calls in the text of a file.
-func parseTranscript(t testing.TB, text string) []*call {
-	t.Helper()
+// parseRequests returns the calls in a transcript without answers.
+func parseRequests(text string) []*call {
 	var calls []*call
 	heading := ""
-	for block := range strings.SplitSeq(strings.ReplaceAll(text, "\n  ", "\r"), "\n") {
-		if block == "" || block[0] == '#' {
-			heading += strings.TrimPrefix(block+"\n", "\n")
+	for line := range strings.SplitSeq(text, "\n") {
+		if line == "" || line[0] == '#' {
+			heading += strings.TrimPrefix(line+"\n", "\n")
 			continue
 		}
-		lines := strings.Split(block, "\r") // that of the request, and those of the answer
-		words := append(strings.SplitN(lines[0], " ", 4), "", "", "")
+		words := append(strings.SplitN(line, " ", 4), "", "", "")
 		c := &call{heading: heading, caller: words[0], method: words[1], path: words[2]}
 		c.headers, c.body = cutHeaders(words[3])
-		for lines = lines[1:]; len(lines) > 0 && strings.HasPrefix(lines[0], asks); lines = lines[1:] {
-			c.asked = append(c.asked, strings.TrimPrefix(lines[0], asks))
-		}
-		if len(lines) > 0 {
-			var err error
-			if c.answer, err = parseAnswer(lines); err != nil {
-				t.Fatalf("answer to %s: %v", c, err)
-			}
-		}
 		calls, heading = append(calls, c), ""
 	}
 	return calls
-}
-
-// parseAnswer parses the lines of an answer, without their indentation.
-func parseAnswer(lines []string) (a *answer, err error) {
-	a = new(answer)
-	status, rest, _ := strings.Cut(lines[0], " ")
-	a.headers, rest = cutHeaders(rest)
-	for _, line := range lines[1:] {
-		rest += "\n" + strings.TrimPrefix(line, "  ")
-	}
-	a.content = parseContent(strings.TrimPrefix(rest, "\n"))
-	a.status, err = strconv.Atoi(status)
-	return a, err
 }
 
 // parseContent decodes the body of an answer.
@@ -157,7 +129,7 @@ func formatTranscript(calls []*call) string {
 		}
 		fmt.Fprintf(&b, "%s%s\n", c.heading, c)
 		for _, request := range c.asked {
-			b.WriteString("  " + asks + request + "\n")
+			b.WriteString("  asks n2: " + request + "\n")
 		}
 		if c.answer != nil {
 			b.WriteString("  " + strings.TrimSpace(fmt.Sprintf("%d %s", c.answer.status, bracketed(c.answer.headers))) + c.answer.body() + "\n")
