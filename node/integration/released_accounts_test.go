@@ -37,17 +37,22 @@ func recordFormerAccounts(t *testing.T, dir string) {
 		{"baskets/hedge/signals", `{"request_id":"resize","symbol":"ADAUSDT.P","weight":-0.5}`},
 	})
 	recordAccount(t, dir, "2", "ADAUSDT", func(c *node.Config) {
-		at := binance.At(c.Exchange)
-		c.Exchange, c.NewAccount = "binance", true
-		c.RESTURL = at.RESTURL
-		c.StreamURL, c.APIURL = at.StreamURL, at.APIURL
-		c.APIKey, c.APISecret = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret
+		countAsRealMoney(c)
+		c.NewAccount = true
 	}, [][2]string{
 		{"allow-real-money?unverified=true", ""},
 		{"orders", `{"symbol":"ADAUSDT","side":"BUY","quantity":"100"}`},
 		{"positions/close", `{"symbol":"ADAUSDT","book":"manual","number":0}`},
 		{"orders", `{"symbol":"ADAUSDT","side":"BUY","quantity":"200","own_stop":"0.45"}`},
 	})
+}
+
+// countAsRealMoney makes a solitary node take its simulated exchange for Binance.
+func countAsRealMoney(c *node.Config) {
+	at := binance.At(c.Exchange)
+	c.Exchange, c.RESTURL = "binance", at.RESTURL
+	c.StreamURL, c.APIURL = at.StreamURL, at.APIURL
+	c.APIKey, c.APISecret = binanceserver.DefaultAPIKey, binanceserver.DefaultAPISecret
 }
 
 // recordAccount imports candles, posts each body to its path, and describes the account in its directory below formerDir.

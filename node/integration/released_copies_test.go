@@ -1,7 +1,6 @@
 package integration_test
 
 import (
-	"errors"
 	"log/slog"
 	"net"
 	"os"
@@ -50,11 +49,18 @@ func TestReleasedCopiesGoOn(t *testing.T) {
 	}
 }
 
-// restoreBackup replaces the data directory below dir by one that is restored from its backup.
+// restoreBackup is restoreData for a node with saved backtests, which a backup lacks.
 func restoreBackup(t *testing.T, dir string) {
+	if err := os.Remove(filepath.Join(dir, answersFile)); err != nil {
+		t.Fatal(err)
+	}
+	restoreData(t, dir)
+}
+
+// restoreData replaces the data directory below dir by one that is restored from its backup.
+func restoreData(t *testing.T, dir string) {
 	data, lost := filepath.Join(dir, "data"), filepath.Join(dir, "lost")
-	// A backup has no backtests.
-	if err := errors.Join(os.Rename(data, lost), os.Remove(filepath.Join(dir, answersFile))); err != nil {
+	if err := os.Rename(data, lost); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := node.Restore(t.Context(), node.RestoreConfig{Source: filepath.Join(lost, node.BackupDir), DataDir: data, Name: "n1"}); err != nil {
@@ -64,6 +70,13 @@ func restoreBackup(t *testing.T, dir string) {
 
 // leaveSnapshot deletes the database below dir, and has a node build it again. The log alone is not enough for that.
 func leaveSnapshot(t *testing.T, dir string) {
+	removeDatabase(t, dir)
+	_, stop := startSolitaryNode(t, dir, releasedSymbols...)
+	stop()
+}
+
+// removeDatabase deletes the database of the node in dir, which must have a snapshot.
+func removeDatabase(t *testing.T, dir string) {
 	if found, err := filepath.Glob(filepath.Join(dir, "data", "raft", "snapshots", "*", "state.bin")); len(found) == 0 {
 		t.Fatalf("no snapshot: %v", err)
 	}
@@ -73,8 +86,6 @@ func leaveSnapshot(t *testing.T, dir string) {
 			t.Fatal(err)
 		}
 	}
-	_, stop := startSolitaryNode(t, dir, releasedSymbols...)
-	stop()
 }
 
 // describeReplicated describes the replicated state of the node in dir, with all fields of its positions.

@@ -203,6 +203,12 @@ func recordData(t *testing.T, name string) {
 	keepLatestBackup(t, dir)
 	recordDatabase(t, dir)
 	recordFutures(t, filepath.Join(dir, futuresDir))
+	for _, a := range releasedAccounts {
+		a.record(t, filepath.Join(dir, a.dir))
+	}
+	if t.Failed() {
+		t.FailNow()
+	}
 	releasedtest.Pack(t, dir, filepath.Join("..", "..", "storage", "releasedtest"), name)
 }
 

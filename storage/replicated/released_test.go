@@ -24,9 +24,9 @@ func TestNewNodesAgreeWithTheDatabaseOfEachRelease(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := releasedtest.Unpack(t, name)
 			checkNewNodesAgree(t, name, filepath.Join(dir, "data"))
-			futures, _ := filepath.Glob(filepath.Join(dir, "*-futures", "data")) // the pattern is valid
-			for _, data := range futures {
-				t.Run("futures", func(t *testing.T) { checkNewNodesAgree(t, name, data) })
+			others, _ := filepath.Glob(filepath.Join(dir, "*", "data")) // the pattern is valid
+			for _, data := range others {
+				t.Run(filepath.Base(filepath.Dir(data)), func(t *testing.T) { checkNewNodesAgree(t, name, data) })
 			}
 		})
 	}
