@@ -222,7 +222,7 @@ func runStudy(c *cli.Context, s search, markets []optimize.Market, studies *stor
 	if err != nil {
 		return nil, err
 	}
-	if s.name, definition, err = chooseStudy(c.Context, studies, s.name, definition, markets); err != nil {
+	if s.name, err = chooseStudy(c, studies, s.name, definition); err != nil {
 		return nil, err
 	}
 	store, err := openStudy(c, studies, s, definition, exchange.MicrosOf(time.Now()))

@@ -117,7 +117,6 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 		return nil, fmt.Errorf("optimization %s: %w", name, err)
 	}
 	objective := optimize.Objective(study.Objective)
-	definition.RanksCost = objective.IsCost()
 	if c.IsSet("objective") {
 		objective = optimize.Objective(c.String("objective"))
 		if err := objective.Validate(); err != nil {
@@ -128,7 +127,6 @@ func readStudy(c *cli.Context, db *storage.DB, name string) (*outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	definition.Exits = slices.ContainsFunc(trials, func(t optimize.Trial) bool { return new(strategy.Position).HasExits(&t.Settings.Exits) })
 	report := optimize.NewReport(objective, base, definition.Windows, trials, trials)
 	definition.Review(&report)
 	report.Warnings = slices.Insert(report.Warnings, 0, definition.Warnings()...)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -42,30 +43,34 @@ type studyStore struct {
 // writeEvery is the time between two writes if trials finish more often than that. A crash then loses the latest ones.
 const writeEvery = 200 * time.Millisecond
 
-// chooseStudy returns the name and the definition of the study for a search. name is empty if the user gave none. If the
-// search repeats a study of an earlier release, that goes on, with markets that are changed to match it.
-func chooseStudy(ctx context.Context, db *storage.DB, name string, d optimize.Definition, markets []optimize.Market) (string, optimize.Definition, error) {
-	stored, err := db.Studies.All(ctx)
+// chooseStudy returns the name of the study for a search. name is empty if the user gave none. An outdated study is never continued:
+// its name is refused, and a search without a name that repeats it gets a note.
+func chooseStudy(c *cli.Context, db *storage.DB, name string, d optimize.Definition) (string, error) {
+	stored, err := db.Studies.All(c.Context)
 	if err != nil {
-		return "", d, err
+		return "", err
 	}
+	own, err := d.Name()
+	if err != nil {
+		return "", err
+	}
+	isNew := name == "" && !slices.ContainsFunc(stored, func(s studies.Study) bool { return s.Name == own })
 	for _, s := range stored {
 		var old optimize.Definition
-		if json.Unmarshal([]byte(s.Definition), &old) != nil {
-			continue // openStudy refuses it if it has the name
+		if json.Unmarshal([]byte(s.Definition), &old) != nil || !old.Outdated() {
+			continue // openStudy refuses an invalid one if it has the name
 		}
-		old.RanksCost = optimize.Objective(s.Objective).IsCost()
-		if own, err := old.Name(); err == nil && s.Name == cmp.Or(name, own) && d.Continues(old, markets) {
-			return s.Name, old, nil
+		if s.Name == name {
+			return "", fmt.Errorf("optimization %s is from an earlier release, and cannot be continued: "+
+				"start anew with another --name, or none; 'hedgehog optimize show %[1]s' prints its results", name)
 		}
-		if s.Name == name && old.Version < d.Version {
-			return "", d, fmt.Errorf("optimization %s is from an earlier release, and its trials cannot be compared with these: give it another --name, or none", name)
+		d.Version = old.Version
+		if former, err := d.Name(); err == nil && isNew && s.Name == former {
+			_, _ = fmt.Fprintf(c.App.ErrWriter, "note: optimization %s is from an earlier release, so this one starts anew; "+
+				"'hedgehog optimize show %[1]s' prints the old results\n", former)
 		}
 	}
-	if name == "" {
-		name, err = d.Name()
-	}
-	return name, d, err
+	return cmp.Or(name, own), nil
 }
 
 // openStudy stores the definition of the study. It fails if another study has the same name.

@@ -1,13 +1,13 @@
 package backtest_test
 
 import (
-	"database/sql"
 	"encoding/json"
 	"errors"
 	"flag"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -23,8 +23,8 @@ var record = flag.String("record", "", "record a search of this release in testd
 // releasedSearch has the flags of the recorded searches.
 const releasedSearch = "--walk-forward 2 --json --param chunks=1,5 --param profit_target=0.0005,0.001"
 
-// TestReleasedSearchGoesOn opens the study that each release has stored. It has all trials with their figures, and a
-// wider search runs only the new ones.
+// TestReleasedSearchGoesOn opens the study that each release has stored. It has all trials with their figures. A wider
+// search runs only the new ones, unless the study is outdated.
 func TestReleasedSearchGoesOn(t *testing.T) {
 	const search, printed = releasedSearch, "printed.json"
 	if *record != "" {
@@ -47,7 +47,7 @@ func TestReleasedSearchGoesOn(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			var was, shown, continued backtest.Outcome
+			var was, shown backtest.Outcome
 			commandtest.MustDecode(t, string(text), &was)
 			trials := len(was.Windows[0].Trials) + len(was.Windows[1].Trials)
 
@@ -62,43 +62,64 @@ func TestReleasedSearchGoesOn(t *testing.T) {
 				t.Errorf("shown\n%s\nthe release printed\n%s", got, want)
 			}
 
-			commandtest.MustDecode(t, optimized(t, dir, strings.Fields(search+",0.003")...), &continued)
-			if all := len(continued.Windows[0].Trials) + len(continued.Windows[1].Trials); continued.Study != was.Study || continued.Kept != trials || all != trials+4 {
-				t.Errorf("study %s has %d trials, %d from earlier runs; want %s with %d and %d", continued.Study, all, continued.Kept, was.Study, trials+4, trials)
+			wider := "optimize XRPUSDT --data-dir " + dir + " " + search + ",0.003"
+			if slices.Contains(outdatedSearches, name) {
+				checkStartsAnew(t, name, wider, shown)
+			} else {
+				checkContinues(t, wider, shown)
 			}
-
 			checkWalletSearch(t, name, filepath.Join(dir, walletDir))
-
-			var anew backtest.Outcome
-			commandtest.MustDecode(t, optimized(t, dir, strings.Fields(search+" --name anew")...), &anew)
-			warns := func(o backtest.Outcome) bool {
-				return strings.Contains(strings.Join(o.Warnings, "\n"), "an earlier release began")
-			}
-			if want := name == "520b5db"; warns(shown) != want || warns(continued) != want || warns(anew) || anew.Kept != 0 {
-				t.Errorf("warnings %q when shown, %q when continued, and %q under a new name with %d earlier trials", shown.Warnings, continued.Warnings, anew.Warnings, anew.Kept)
-			}
 		})
 	}
 }
 
-// Release 0.13 ranked the highest cost first, and chose its trials accordingly.
-func TestReleasedSearchDoesNotContinueWithACost(t *testing.T) {
-	for _, test := range []struct{ stored, asked string }{{"fees", "profit"}, {"profit", "fees"}} {
-		dir := releasedtest.UnpackFrom(t, os.DirFS("."), "released/c316af0")
-		db, err := sql.Open("sqlite", filepath.Join(dir, "studies.db"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, err = db.ExecContext(t.Context(), "UPDATE studies SET objective = ?", test.stored)
-		if err := errors.Join(err, db.Close()); err != nil {
-			t.Fatal(err)
-		}
-		text, _ := mustRunLine(t, "optimize XRPUSDT --data-dir "+dir+" --objective "+test.asked+" "+releasedSearch)
-		var anew backtest.Outcome
-		commandtest.MustDecode(t, text, &anew)
-		if anew.Kept != 0 {
-			t.Errorf("%+v: %d trials are kept", test, anew.Kept)
-		}
+// outdatedSearches are the recordings of releases 0.4 to 0.13, whose backtests had other rules.
+var outdatedSearches = []string{
+	"520b5db", "ba533b9", "19ef931", "1f97544", "29fa757", "af35d8b", "e8ec4f4", "ef3dd6c", "c3776e9", "c316af0",
+}
+
+func releaseWarnings(o backtest.Outcome) int {
+	return strings.Count(strings.Join(o.Warnings, "\n"), "an earlier release")
+}
+
+// checkContinues runs a command line that adds four trials to a study.
+func checkContinues(t *testing.T, line string, study backtest.Outcome) {
+	t.Helper()
+	var continued backtest.Outcome
+	text, notes := mustRunLine(t, line)
+	commandtest.MustDecode(t, text, &continued)
+	all := len(continued.Windows[0].Trials) + len(continued.Windows[1].Trials)
+	if continued.Study != study.Study || continued.Kept != study.Kept || all != study.Kept+4 {
+		t.Errorf("study %s has %d trials, %d from earlier runs; want %s with %d and %d",
+			continued.Study, all, continued.Kept, study.Study, study.Kept+4, study.Kept)
+	}
+	if releaseWarnings(study)+releaseWarnings(continued) > 0 || strings.Contains(notes, "earlier release") {
+		t.Errorf("warnings %q when shown, and %q with the notes %q when continued", study.Warnings, continued.Warnings, notes)
+	}
+}
+
+// checkStartsAnew runs a command line that repeats an outdated study, with its name and without.
+func checkStartsAnew(t *testing.T, release, line string, study backtest.Outcome) {
+	t.Helper()
+	if releaseWarnings(study) != 1 {
+		t.Errorf("warnings %q, want one about the release", study.Warnings)
+	}
+	advice := "'hedgehog optimize show " + study.Study + "'"
+	r := programtest.Run(t.Context(), strings.Fields(line+" --name "+study.Study)...)
+	if r.Code != program.ExitFailure || !strings.Contains(r.Stderr, "another --name") || !strings.Contains(r.Stderr, advice) {
+		t.Errorf("under its name: %+v, want a refusal with advice", r)
+	}
+	var anew backtest.Outcome
+	text, notes := mustRunLine(t, line)
+	commandtest.MustDecode(t, text, &anew)
+	if anew.Study == study.Study || anew.Kept != 0 || releaseWarnings(anew) > 0 {
+		t.Errorf("study %s has %d earlier trials and the warnings %q, want a new one", anew.Study, anew.Kept, anew.Warnings)
+	}
+	if same := release != "520b5db"; strings.Contains(notes, advice) != same { // 0.4 assumed other rules, so its search is another one
+		t.Errorf("notes %q; want %s in them: %t", notes, advice, same)
+	}
+	if _, notes := mustRunLine(t, line); strings.Contains(notes, advice) {
+		t.Errorf("notes %q when the new study continues", notes)
 	}
 }
 
