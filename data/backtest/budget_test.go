@@ -18,7 +18,7 @@ func TestBudgetOfTheWholeAccountIsSpentAgain(t *testing.T) {
 	c.Settings.StopLoss, c.Settings.Pause = d("0.01"), 0
 	p := mustRunPortfolio(t, "100", backtest.Task{Config: c, Trades: backtest.Memory(minuteTrades(t,
 		"0.5", "0.499", "0.49", "0.49", "0.49", "0.49", "0.489", "0.48", "0.48", "0.48", "0.48", "0.479", "0.47"))})
-	if w := p.Results[0].Warning; w != "" {
+	if w := p.Results[0].WarningText(); w != "" {
 		t.Errorf("warning %q after small losses", w)
 	}
 	if p.Cycles != 3 || p.Results[0].Refused != 0 {
@@ -104,8 +104,8 @@ func TestLostBudgetWasTriedTwiceAMinute(t *testing.T) {
 	c.Decided = func(*strategy.Input, []strategy.Indicator, error) { decisions++ }
 	got := mustRun(t, c, backtest.Memory(trades))
 	if want := "the strategy could not buy for 72 % of the period, from 2024-01-01 13:00 UTC to the end, " +
-		"because losses had left too little money for its orders"; got.Warning != want {
-		t.Errorf("warning %q, want %q", got.Warning, want)
+		"because losses had left too little money for its orders"; got.WarningText() != want {
+		t.Errorf("warning %q, want %q", got.WarningText(), want)
 	}
 	if decisions > 2*hours {
 		t.Errorf("%d decisions in %d hours, want one for each candle and one after its refusal", decisions, hours)
@@ -204,8 +204,8 @@ func TestPurchaseThatNeedsASaleIsMadeOrReported(t *testing.T) {
 		c.Definition.New = func(strategy.Market, strategy.Params) (strategy.Strategy, error) { return switching{}, nil }
 		c.Settings.TakeProfit = d(takeProfit)
 		got := mustRunPortfolio(t, "800", backtest.Task{Config: c, Trades: trades}).Results[0]
-		if got.Fills != want.fills || strings.Contains(got.Warning, "the wallet had too little money") != want.warns {
-			t.Errorf("take-profit %s: %d fills, with the warning %q; want %+v", takeProfit, got.Fills, got.Warning, want)
+		if got.Fills != want.fills || strings.Contains(got.WarningText(), "the wallet had too little money") != want.warns {
+			t.Errorf("take-profit %s: %d fills, with the warning %q; want %+v", takeProfit, got.Fills, got.WarningText(), want)
 		}
 	}
 }

@@ -57,8 +57,8 @@ def decide(m):
 		if err != nil {
 			t.Fatal(err)
 		}
-		if warns := strings.Contains(result.Warning, "lost 1 purchase"); purchases != test.purchases || warns != test.warns {
-			t.Errorf("%s: %d purchases and the warning %q, want %+v", name, purchases, result.Warning, test)
+		if warns := strings.Contains(result.WarningText(), "lost 1 purchase"); purchases != test.purchases || warns != test.warns {
+			t.Errorf("%s: %d purchases and the warning %q, want %+v", name, purchases, result.WarningText(), test)
 		}
 	}
 }

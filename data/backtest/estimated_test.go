@@ -75,8 +75,8 @@ func TestThePathInsideACandleTimesNothing(t *testing.T) {
 
 func TestLatencyMovesNoOrderToACandlesLow(t *testing.T) {
 	got := fiveMinutes(t, alwaysBuy, strategy.Exits{TrailingStop: d("0.03")}, time.Second, append(slices.Repeat([]ohlc{{100, 100, 100, 100}}, 5), ohlc{100, 100, 90, 100})...)
-	if !got.Profit.Equal(d("-30")) || !strings.Contains(got.Warning, "latency") {
-		t.Errorf("profit %s with the warning %q, want -30 and one about the latency", got.Profit, got.Warning)
+	if !got.Profit.Equal(d("-30")) || !strings.Contains(got.WarningText(), "latency") {
+		t.Errorf("profit %s with the warning %q, want -30 and one about the latency", got.Profit, got.WarningText())
 	}
 }
 
@@ -84,7 +84,7 @@ func TestAPurchaseThatOnlyThePathAvoidsCausesAWarning(t *testing.T) {
 	const either = "def decide(m):\n    if m.held:\n        return [sell(price = 101), buy(spend = 500, price = 95, leg = 1)]\n" +
 		"    if m.price == 100:\n        return buy(spend = 100)"
 	for low, want := range map[exchange.Units]bool{94: true, 96: false} {
-		if got := fiveMinutes(t, either, strategy.Exits{}, 0, ohlc{100, 102, low, 97}).Warning; strings.Contains(got, "1 buy order") != want {
+		if got := fiveMinutes(t, either, strategy.Exits{}, 0, ohlc{100, 102, low, 97}).WarningText(); strings.Contains(got, "1 buy order") != want {
 			t.Errorf("low %d: warning %q", low, got)
 		}
 	}
@@ -99,7 +99,7 @@ func TestTightExitsCauseAWarning(t *testing.T) {
 		"the stop price's average distance": {StopPrice: d("97.5")},
 		"":                                  {TrailingStop: d("0.021")},
 	} {
-		if got := fiveMinutes(t, alwaysBuy, exits, 0, candles...).Warning; !strings.Contains(got, want) || want == "" && got != "" {
+		if got := fiveMinutes(t, alwaysBuy, exits, 0, candles...).WarningText(); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("warning %q, want %q", got, want)
 		}
 	}
@@ -113,7 +113,7 @@ func TestAScriptsTightStopOrTargetCausesAWarning(t *testing.T) {
 		"entry_price = close * 0.8\nstop = close * 0.792": "the strategy's average stop of 1 % is tight",
 		"stop = close * 0.9":                              "",
 	} {
-		if got := fiveMinutes(t, alwaysBuy+source, strategy.Exits{}, 0, candles...).Warning; !strings.Contains(got, want) || want == "" && got != "" {
+		if got := fiveMinutes(t, alwaysBuy+source, strategy.Exits{}, 0, candles...).WarningText(); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: warning %q, want %q", source, got, want)
 		}
 	}

@@ -139,8 +139,8 @@ func TestSomePositionsThatLastNoTimeAreAWarning(t *testing.T) {
 	c := configOf(t, once, everyMinute)
 	c.Commission = d("0") // with fees, so many round trips would engage the brake
 	got := mustRun(t, c, backtest.Memory(minuteTrades(t, prices...)))
-	if len(got.Flaws) > 0 || !strings.HasPrefix(got.Warning, "3 of 42 positions were sold as soon as") {
-		t.Errorf("flaws %q and the warning %q, want only the warning", got.Flaws, got.Warning)
+	if len(got.Flaws) > 0 || !strings.HasPrefix(got.WarningText(), "3 of 42 positions were sold as soon as") {
+		t.Errorf("flaws %q and the warning %q, want only the warning", got.Flaws, got.WarningText())
 	}
 }
 
@@ -241,8 +241,8 @@ func TestTimesWithinACandleWentWithoutAWord(t *testing.T) {
 		c := configOf(t, idle)
 		c.CandleMinutes, c.Settings.MaxAge, c.Settings.BuyTimeout = 60, tt.age, tt.timeout
 		got := mustRun(t, c, backtest.Memory(hourly(0, 100e8, 100e8)))
-		if checkFlaw(t, got.Flaws, backtest.LongCandles, tt.flaw); !strings.Contains(got.Warning, tt.warning) || tt.warning == "" && got.Warning != "" {
-			t.Errorf("warning %q, want %q", got.Warning, tt.warning)
+		if checkFlaw(t, got.Flaws, backtest.LongCandles, tt.flaw); !strings.Contains(got.WarningText(), tt.warning) || tt.warning == "" && got.WarningText() != "" {
+			t.Errorf("warning %q, want %q", got.WarningText(), tt.warning)
 		}
 	}
 }
@@ -251,7 +251,7 @@ func TestTakeProfitStepsWithinACandleCauseAWarning(t *testing.T) {
 	for table, want := range map[string]string{"0m=5%,20m=2%,40m=1%": "step at 20m begins within a candle", "0m=5%,2h=1%": ""} {
 		c := configOf(t, idle)
 		c.CandleMinutes, c.Settings.TakeProfitTable = 60, profitTable(t, table)
-		if got := mustRun(t, c, backtest.Memory(hourly(0, 100e8, 100e8))).Warning; !strings.Contains(got, want) || want == "" && got != "" {
+		if got := mustRun(t, c, backtest.Memory(hourly(0, 100e8, 100e8))).WarningText(); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: warning %q, want %q", table, got, want)
 		}
 	}

@@ -241,7 +241,7 @@ func TestSkippedIDsChangeNoResult(t *testing.T) {
 		trades := backtest.AppendCandles(nil, 1, 60, candles)
 		describe := func() string {
 			o := mustRun(t, c, backtest.Memory(trades))
-			return fmt.Sprint(o.Cycles, o.Profit, o.Coverage, o.Warning, lines(o.orders))
+			return fmt.Sprint(o.Cycles, o.Profit, o.Coverage, o.WarningText(), lines(o.orders))
 		}
 		want, skipped := describe(), int64(0)
 		for i := range trades {
@@ -367,7 +367,7 @@ func TestResultWarnsIfTheMaintenanceMarginLeavesNoRoomForTheStop(t *testing.T) {
 	for rate, want := range map[string]string{"0.125": "", "0.2": "lower --leverage to 1", "0.3": "another symbol"} {
 		c, trades := shortOnTrades(t, [2]int{61, 130}, [2]int{62, 130})
 		c.Symbol.Tiers = []exchange.MarginTier{{MaxQuantity: d("19"), Rate: d("0.01")}, {MaxQuantity: d("90"), Rate: d(rate)}}
-		_, got, warns := strings.Cut(mustRun(t, c, trades).Warning, "maintenance margin")
+		_, got, warns := strings.Cut(mustRun(t, c, trades).WarningText(), "maintenance margin")
 		if warns != (want != "") || !strings.Contains(got, want) {
 			t.Errorf("rate %s: warning %q, want %q", rate, got, want)
 		}

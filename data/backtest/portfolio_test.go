@@ -64,8 +64,8 @@ func TestBacktestsShareWallet(t *testing.T) {
 	}
 	p = mustRunPortfolio(t, "150", tasks...)
 	const want = "the backtest's own account left too little money, which cut 1 purchase by more than a tenth"
-	if cut := p.Results[0]; !cut.TakerVolume.Equal(d("50")) || cut.Warning != want || !strings.Contains(backtest.Cut(p.Results), want) {
-		t.Errorf("the later trades buy for %s with the warning %q, want 50 and %q", cut.TakerVolume, cut.Warning, want)
+	if cut := p.Results[0]; !cut.TakerVolume.Equal(d("50")) || cut.WarningText() != want || !strings.Contains(backtest.Cut(p.Results), want) {
+		t.Errorf("the later trades buy for %s with the warning %q, want 50 and %q", cut.TakerVolume, cut.WarningText(), want)
 	}
 	if p.CAGR == nil || p.Sharpe == nil || !p.ProfitShare.Equal(p.Profit.DivRound(d("150"), 8)) {
 		t.Errorf("CAGR %v, Sharpe ratio %v, profit %s of the wallet", p.CAGR, p.Sharpe, p.ProfitShare)

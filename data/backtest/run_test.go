@@ -225,7 +225,7 @@ func TestWorkedExample(t *testing.T) {
 	if !slices.Equal(lines(got.orders), want) {
 		t.Errorf("orders\n got %q\nwant %q", lines(got.orders), want)
 	}
-	if got.Cycles != 1 || len(got.Open) != 0 || got.Orders != 3 || got.Fills != 2 || got.Warning != "" {
+	if got.Cycles != 1 || len(got.Open) != 0 || got.Orders != 3 || got.Fills != 2 || got.WarningText() != "" {
 		t.Errorf("%d cycles, %d open, %d orders, %d fills; want 1, 0, 3 and 2", got.Cycles, len(got.Open), got.Orders, got.Fills)
 	}
 }
@@ -360,8 +360,8 @@ func TestRefusedOrderIsCountedAndExplained(t *testing.T) {
 	if got.Refused != 1 || !strings.Contains(got.LastRefusal, "NOTIONAL") || got.Orders != 0 {
 		t.Errorf("%d refused, %q, %d orders; want 1, NOTIONAL and none", got.Refused, got.LastRefusal, got.Orders)
 	}
-	if !strings.Contains(got.Warning, "budget 10: an order of 2 USDT is too small") {
-		t.Errorf("warning %q, want that the budget is too small", got.Warning)
+	if !strings.Contains(got.WarningText(), "budget 10: an order of 2 USDT is too small") {
+		t.Errorf("warning %q, want that the budget is too small", got.WarningText())
 	}
 }
 

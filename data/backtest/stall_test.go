@@ -86,8 +86,8 @@ func TestResultSaysWhenAndWhyTheStrategyCouldNotBuy(t *testing.T) {
 			if got.Refused == 0 {
 				t.Error("no order was refused")
 			}
-			if !strings.Contains(got.Warning, tt.want) || tt.want == "" && strings.Contains(got.Warning, "could not buy") {
-				t.Errorf("warning %q, want %q", got.Warning, tt.want)
+			if !strings.Contains(got.WarningText(), tt.want) || tt.want == "" && strings.Contains(got.WarningText(), "could not buy") {
+				t.Errorf("warning %q, want %q", got.WarningText(), tt.want)
 			}
 		})
 	}
@@ -98,8 +98,8 @@ func TestResultSaysSinceWhenAReinvestedBudgetIsLost(t *testing.T) {
 	task.Config.Settings.Reinvest, task.Config.Symbol.Filters.MinNotional = true, d("100.5")
 	task.Config.Symbol.Filters.ApplyMinToMarket = false // or it could not sell
 	want := "from 2024-01-02 12:00 UTC to the end, because losses had left too little money"
-	if got := mustRun(t, task.Config, task.Trades); !strings.Contains(got.Warning, want) {
-		t.Errorf("warning %q, want %q", got.Warning, want)
+	if got := mustRun(t, task.Config, task.Trades); !strings.Contains(got.WarningText(), want) {
+		t.Errorf("warning %q, want %q", got.WarningText(), want)
 	}
 }
 
@@ -113,11 +113,11 @@ func TestResultBlamesLossesForReinvestedOrdersBelowTheMinimum(t *testing.T) {
 	c.Symbol.Filters.MinNotional, c.Symbol.Filters.ApplyMinToMarket = d("50"), false // the first orders have 200
 	want := "to the end, because losses had left too little money"
 	got := mustRun(t, task.Config, task.Trades)
-	if !strings.Contains(got.Warning, want) {
-		t.Errorf("warning %q, want %q", got.Warning, want)
+	if !strings.Contains(got.WarningText(), want) {
+		t.Errorf("warning %q, want %q", got.WarningText(), want)
 	}
-	if strings.Contains(got.Warning, "would refuse these settings") {
-		t.Errorf("warning %q, although the budget was large enough at the start", got.Warning)
+	if strings.Contains(got.WarningText(), "would refuse these settings") {
+		t.Errorf("warning %q, although the budget was large enough at the start", got.WarningText())
 	}
 }
 
@@ -134,8 +134,8 @@ func TestStallLastsUntilThePriceComesNear(t *testing.T) {
 	c := withStrategy(config(t, "XRPUSDT", "1000", "lower=0.35", "upper=0.45", "levels=5"), &grid.Definition)
 	c.Limits = new(strategy.DefaultLimits())
 	const want = "for 25 % of the period, from 2024-01-01 00:00 UTC to 2024-01-06 00:00 UTC"
-	if got := mustRun(t, c, backtest.Memory(trades)); !strings.Contains(got.Warning, want) {
-		t.Errorf("warning %q, want %q", got.Warning, want)
+	if got := mustRun(t, c, backtest.Memory(trades)); !strings.Contains(got.WarningText(), want) {
+		t.Errorf("warning %q, want %q", got.WarningText(), want)
 	}
 }
 
@@ -152,8 +152,8 @@ func TestResultSaysWhatHasCutPurchases(t *testing.T) {
 	} {
 		task := dailyLoss(t, tt.sale)
 		task.Config.Limits.Assets = map[string]strategy.AssetLimits{"USDT": {Reserve: d(tt.reserve)}}
-		if got := mustRunPortfolio(t, tt.wallet, task).Results[0]; got.Warning != tt.want || got.Cycles != 19 || got.Refused != 0 {
-			t.Errorf("%s: %d cycles, %d refusals, warning %q; want 19, none and %q", tt.name, got.Cycles, got.Refused, got.Warning, tt.want)
+		if got := mustRunPortfolio(t, tt.wallet, task).Results[0]; got.WarningText() != tt.want || got.Cycles != 19 || got.Refused != 0 {
+			t.Errorf("%s: %d cycles, %d refusals, warning %q; want 19, none and %q", tt.name, got.Cycles, got.Refused, got.WarningText(), tt.want)
 		}
 	}
 }

@@ -46,19 +46,26 @@ const (
 	WarnPrecision   WarningKind = "precision"         // the assumed tick or step can change the result
 	WarnUnopened    WarningKind = "unopened"          // a portfolio's entries were below the minimum order
 	WarnCutSignal   WarningKind = "cut_signal"        // the purchase for a portfolio's signal was cut
+	WarnUnknown     WarningKind = "unknown"           // the backtest was saved before warnings had kinds
 )
 
 // SetWarnings replaces the result's warnings. It leaves out those without a message.
 func (r *Result) SetWarnings(all []Warning) {
 	r.Warnings = nil
-	var messages []string
 	for _, w := range all {
 		if w.Message != "" {
 			r.Warnings = append(r.Warnings, w)
-			messages = append(messages, w.Message)
 		}
 	}
-	r.Warning = strings.Join(messages, "; ")
+}
+
+// WarningText returns the messages of all warnings, separated by semicolons.
+func (r Result) WarningText() string {
+	var messages []string
+	for _, w := range r.Warnings {
+		messages = append(messages, w.Message)
+	}
+	return strings.Join(messages, "; ")
 }
 
 // Warn adds a warning after the others, unless the message is empty.
@@ -152,16 +159,6 @@ func firstOf(results []Result, kind WarningKind, what string) string {
 	default:
 		return fmt.Sprintf("%d of %d symbols %s; in %s, %s", len(warned), len(results), what, warned[0].Symbol, warned[0].WarningOf(kind))
 	}
-}
-
-// JoinedWarnings returns one sentence for each result, with all its warnings. That is the format of piped output.
-func JoinedWarnings(results []Result) (sentences []string) {
-	for i := range results {
-		if r := &results[i]; r.Warning != "" {
-			sentences = append(sentences, fmt.Sprintf("Warning for %s: %s.", r.Symbol, r.Warning))
-		}
-	}
-	return sentences
 }
 
 // GroupedWarnings returns a line for each kind and cause of warning that the results have. It has the message of the worst, and counts

@@ -23,8 +23,8 @@ func TestOneWarningHidTheOthers(t *testing.T) {
 	if want := []backtest.WarningKind{"uneven_step", "uneven_age", "short_latency"}; !slices.Equal(kinds, want) {
 		t.Fatalf("kinds %q, want %q", kinds, want)
 	}
-	if want := got.Warnings[0].Message + "; " + got.Warnings[1].Message + "; " + got.Warnings[2].Message; got.Warning != want {
-		t.Errorf("warning %q, want %q", got.Warning, want)
+	if want := got.Warnings[0].Message + "; " + got.Warnings[1].Message + "; " + got.Warnings[2].Message; got.WarningText() != want {
+		t.Errorf("warning %q, want %q", got.WarningText(), want)
 	}
 }
 

@@ -318,7 +318,7 @@ func TestSmallEntriesOfAPortfolioWarn(t *testing.T) {
 	w.signal(2*exchange.Hour, "SOLUSDT", "0.4")
 	p, _ := w.run(t)
 	for i, want := range []string{"1 of its entries opened nothing, because the exchange's minimum", "", "there was cash for 500 of 799.4"} {
-		if got := p.Results[i].Warning; !strings.Contains(got, want) || want == "" && got != "" {
+		if got := p.Results[i].WarningText(); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s has the warning %q, want %q", p.Results[i].Symbol, got, want)
 		}
 	}

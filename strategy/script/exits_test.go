@@ -42,8 +42,8 @@ func tradeBy(t *testing.T, source, prices string) (orders, printed []string) {
 	if r.Refused > 0 {
 		orders = append(orders, r.LastRefusal)
 	}
-	if r.Warning != "" {
-		orders = append(orders, r.Warning)
+	if r.WarningText() != "" {
+		orders = append(orders, r.WarningText())
 	}
 	return orders, slices.Compact(printed)
 }

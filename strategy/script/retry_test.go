@@ -49,8 +49,8 @@ def decide(m):
 			c := backtestOf(t, h.Definition())
 			c.Settings.Params, c.Settings.Budget = nil, strategytest.D("10")
 			got := run(t, c, trades)
-			if !strings.Contains(got.Warning, "could not buy for 98 % of the period, from 2024-01-01 00:1") {
-				t.Errorf("warning %q, want since when the budget is lost", got.Warning)
+			if !strings.Contains(got.WarningText(), "could not buy for 98 % of the period, from 2024-01-01 00:1") {
+				t.Errorf("warning %q, want since when the budget is lost", got.WarningText())
 			}
 			if w := *work; w.Requests > tt.requests || w.Decisions > tt.decisions || w.Numbers > 50*minutes {
 				t.Errorf("%+v, want at most %d requests, %d decisions and %d numbers", w, tt.requests, tt.decisions, 50*minutes)

@@ -268,10 +268,10 @@ func TestExamplesTrade(t *testing.T) {
 		}
 		got := run(t, c, trades)
 		// The walk has no history to warm up on.
-		troubled := got.Refused > 0 || got.Flaws != nil || got.Warning != got.WarningOf(backtest.WarnLateStart)
+		troubled := got.Refused > 0 || got.Flaws != nil || got.WarningText() != got.WarningOf(backtest.WarnLateStart)
 		idle := got.Cycles < 3 || got.Won == 0
 		if troubled || idle || got.TimeInMarket.GreaterThan(strategytest.D("0.6")) {
-			t.Errorf("%s: %d positions, %d won, held %s of the time; refused %q, flaws %v, warning %q", s.Name, got.Cycles, got.Won, got.TimeInMarket, got.LastRefusal, got.Flaws, got.Warning)
+			t.Errorf("%s: %d positions, %d won, held %s of the time; refused %q, flaws %v, warning %q", s.Name, got.Cycles, got.Won, got.TimeInMarket, got.LastRefusal, got.Flaws, got.WarningText())
 		}
 	}
 }

@@ -189,7 +189,7 @@ func TestReleasedScriptsKeepTheirOwnSellShort(t *testing.T) {
 func TestBacktestWarnsOfSellShortOnSpot(t *testing.T) {
 	c := backtestOf(t, host(t, "x", "timeframe, warmup = 1, 2\nsell_short(close < open, close > open)").Definition())
 	c.Settings.Params = nil
-	if got := run(t, c, walk(50)); got.Orders > 0 || !strings.HasPrefix(got.Warning, "sell_short opens nothing on a spot symbol") {
-		t.Errorf("%d orders and the warning %q, want none and one about sell_short", got.Orders, got.Warning)
+	if got := run(t, c, walk(50)); got.Orders > 0 || !strings.HasPrefix(got.WarningText(), "sell_short opens nothing on a spot symbol") {
+		t.Errorf("%d orders and the warning %q, want none and one about sell_short", got.Orders, got.WarningText())
 	}
 }

@@ -57,7 +57,7 @@ func TestHaltCancelsTheOrdersOfAGrid(t *testing.T) {
 	startNode(t)
 	programtest.MustRun(t, "trade", "start", "XRPUSDT", "--strategy", "grid", "--budget", "500", "--set", "levels=20", "--stop-loss", "20%")
 	warning := ""
-	for deadline := time.Now().Add(20 * time.Second); !strings.Contains(warning, "if all nodes fail, "); {
+	for deadline := time.Now().Add(20 * time.Second); !strings.Contains(warning, "If they fill while the server is down"); {
 		if warning = programtest.MustRun(t, "status"); time.Now().After(deadline) {
 			t.Fatalf("no warning of buy orders without a stop-loss in\n%s", warning)
 		}

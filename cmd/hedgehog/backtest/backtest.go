@@ -59,8 +59,8 @@ func Command() *cli.Command {
 			"the whole budget again, as in live trading on a larger account.\n\n" +
 			"An invalid result comes with the reasons: candles that are too long for the strategy,\n" +
 			"a price jump, script errors, refused sales, or positions that close instantly.\n\n" +
-			"A terminal gets a short report; add | cat for the full one.\n" +
-			"That lists the latest closed positions with their times, prices, reason and profit.\n" +
+			"A terminal gets a short report. A pipe gets the full one, and so does a terminal with --full.\n" +
+			"The full report lists the latest closed positions with their times, prices, reason and profit.\n" +
 			"--json and --positions include all of them.\n" +
 			"--orders writes a line side,price,quantity,status for each order, in order of creation, and\n" +
 			"--fills a line time,side,price,quantity,fee,asset for each fill, without headers.\n" +
@@ -76,7 +76,7 @@ func Command() *cli.Command {
 			&cli.StringFlag{Name: "html", Usage: "write an HTML report with charts to `FILE`"},
 			&cli.StringFlag{Name: "svg", Usage: "write a picture of the price and the first 1000 orders of each symbol and strategy to `FILE`"},
 			&cli.BoolFlag{Name: "csv", Usage: "print the result as CSV: a header and a line for each symbol and strategy", DisableDefaultText: true},
-			compareFlag(),
+			command.FullFlag("print the full report on a terminal too"), compareFlag(),
 			command.TokenFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		}),
 		Action: runBacktest,
@@ -180,12 +180,14 @@ type incomplete struct {
 func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finished) error {
 	data := []string{"Data: " + sourceOf(c) + "."}
 	isText := !c.Bool("json") && !c.Bool("csv")
-	if isText && command.Width(c.App.Writer) > 0 {
+	if isText && command.Width(c.App.Writer) > 0 && !c.Bool("full") {
 		noOrigins := func(*load.Part) []string { return nil }
 		notes := slices.Concat(untypedInputs(r, b), data, notesOf(r, b, noOrigins, result.Results), result.passedOver)
 		return command.Print(c, nil, func(w io.Writer) { writeShort(w, b, &result.Portfolio, notes, command.Zone(c)) })
 	}
-	result.notes = append(result.notes, pipedWarnings(r, b, result.Results)...)
+	if !r.Single() { // a single report lists its warnings with the figures
+		result.notes = append(result.notes, backtest.GroupedWarnings(result.Results)...)
+	}
 	warnOfLimits(c, b)
 	if !isText {
 		writeFlaws(c.App.ErrWriter, result.Flaws)
@@ -207,11 +209,11 @@ func printResult(c *cli.Context, r *load.Request, b *load.Backtest, result finis
 				return w.Kind == backtest.WarnSpotShort
 			}))
 		}
-		for _, warning := range backtest.JoinedWarnings(results) {
+		for _, warning := range backtest.GroupedWarnings(results) {
 			fmt.Fprintln(c.App.ErrWriter, warning)
 		}
 	}
-	notes := slices.Concat(data, result.notes)
+	notes := slices.Concat(untypedInputs(r, b), data, result.notes)
 	switch first := result.Results[0]; {
 	case c.Bool("csv") && r.Single():
 		return report.CSV(c.App.Writer, first)

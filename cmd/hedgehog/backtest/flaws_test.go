@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -92,7 +93,8 @@ func TestMeaninglessTrialsRankLast(t *testing.T) {
 	if len(best.Flaws) > 0 || len(last.Flaws) == 0 || last.Cycles <= best.Cycles || len(report.Flaws) > 0 || !strings.Contains(report.Warnings[0], "1 of 2 trials") {
 		t.Errorf("want the trial with invented candles last despite its score, and a warning: %+v", report)
 	}
-	if r := programtest.Run(t.Context(), append(args, "minutes=1,5")...); !strings.HasPrefix(r.Stdout, meaningless) || strings.Count(r.Stdout, "invalid: long_candles") != 2 {
+	if r := programtest.Run(t.Context(), append(args, "minutes=1,5")...); !strings.HasPrefix(r.Stdout, meaningless) ||
+		len(regexp.MustCompile(`(?m)^[12] .* invalid `).FindAllString(r.Stdout, -1)) != 2 {
 		t.Errorf("if all trials are invalid, want that first and in each row:\n%s%s", r.Stderr, r.Stdout)
 	}
 }

@@ -53,7 +53,7 @@ func TestRiskLimitsDoNotSpoilABacktestUnnoticed(t *testing.T) {
 
 	const period = `"from_us":1704067200000000,"to_us":1704931200000000}`
 	for _, tt := range []struct{ path, body, want string }{
-		{"previews", `{"symbol":"LTCUSDT","candles":true,"settings":{"budget":"1000"},` + period, `"warning": ?"the budget exceeds`},
+		{"previews", `{"symbol":"LTCUSDT","candles":true,"settings":{"budget":"1000"},` + period, `"message": ?"the budget exceeds`},
 		{"previews", `{"symbol":"LTCUSDT","symbols":["LTCUSDT","ETHUSDT"],"hold":2,"candles":true,` +
 			`"settings":{"strategy":"dca","budget":"300"},` + period, `"open_positions": ?2\b`},
 		{"previews/weights", `{"trading":{"budget":"1000"},"weights":{"LTC":"0.6","ETH":"0.4"}}`, "300 USDT fits.*could not be placed"},

@@ -192,35 +192,6 @@ func basketNotes(r *load.Request, b *load.Backtest) []string {
 	return notes
 }
 
-// pipedWarnings returns the warnings that follow the notes in output to a pipe, in the lines that releases have printed.
-func pipedWarnings(r *load.Request, b *load.Backtest, results []backtest.Result) (notes []string) {
-	if r.Single() { // its report lists the warnings with the figures
-		return nil
-	}
-	if !b.Ranks() {
-		for _, warning := range backtest.JoinedWarnings(results) {
-			if !slices.Contains(notes, warning) { // a symbol's strategies can have the same
-				notes = append(notes, warning)
-			}
-		}
-		return notes
-	}
-	if warnings := backtest.JoinedWarnings(results); len(warnings) > 0 {
-		notes = append(notes, warnings[0])
-	}
-	first := slices.IndexFunc(results, func(r backtest.Result) bool { return r.Warning != "" })
-	if late := backtest.LateStart(results); late != "" && results[first].WarningOf(backtest.WarnLateStart) == "" {
-		notes = append(notes, "Warning: "+late+".")
-	}
-	if stalled := backtest.Stalled(results); stalled != "" && results[first].WarningOf(backtest.WarnStalled) == "" {
-		notes = append(notes, "Warning: "+stalled+".")
-	}
-	if cut := backtest.Cut(results); cut != "" && results[first].WarningOf(backtest.WarnCut) == "" {
-		notes = append(notes, "Warning: "+cut+".")
-	}
-	return notes
-}
-
 // warnOfLimits begins a result with the warning that its budget exceeds a risk limit.
 func warnOfLimits(c *cli.Context, b *load.Backtest) {
 	w := c.App.Writer

@@ -59,7 +59,9 @@ func OptimizeCommand() *cli.Command {
 			&cli.IntFlag{Name: "hold", Usage: "let `N` of the symbols be open at a time, each with an equal part of the budget", DefaultText: "each has the budget"},
 			&cli.StringSliceFlag{Name: "symbols", Usage: "instead of arguments, let these `ASSETS` or symbols share the budget, such as BTC,ETH,SOL"},
 			candlesFlag(), walletFlag(),
-		}, tradeFlags(), setupFlags(), []cli.Flag{csvFlag(), command.TokenFlag(), command.TimezoneFlag(), command.JSONFlag()}),
+		}, tradeFlags(), setupFlags(), []cli.Flag{
+			allColumnsFlag(), csvFlag(), command.TokenFlag(), command.TimezoneFlag(), command.JSONFlag(),
+		}),
 		Action: runOptimize,
 		Subcommands: []*cli.Command{
 			listCommand(),
@@ -192,6 +194,8 @@ func readMarkets(c *cli.Context, s search, b *load.Backtest, read *command.Fract
 	return markets, size, err
 }
 
+func allColumnsFlag() cli.Flag { return command.FullFlag("show all columns on a narrow terminal too") }
+
 // csvFlag returns the flag for output as CSV.
 func csvFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "csv", Usage: "print all trials as CSV", DisableDefaultText: true}
@@ -263,7 +267,7 @@ func progressLine(s search, p optimize.Progress, began time.Time) string {
 		for _, parameter := range s.config.Parameters {
 			values = append(values, parameter.Name+" "+choices(s.config.Backtest.Definition.Choices()).format(&p.Best.Settings, parameter.Name, optimize.Format))
 		}
-		text += fmt.Sprintf("; best %s so far %s, with %s", s.config.Objective, scoreText(s.config.Objective, p.Best, true), strings.Join(values, ", "))
+		text += fmt.Sprintf("; best %s so far %s, with %s", s.config.Objective, scoreText(s.config.Objective, p.Best), strings.Join(values, ", "))
 	}
 	return text
 }

@@ -76,7 +76,7 @@ func showCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "objective", Usage: objectiveUsage, DefaultText: "as in the last run"},
 			&cli.IntFlag{Name: "top", Usage: "show the best `N` of each window", Value: 10},
-			local.DataDirFlag(), csvFlag(), command.TimezoneFlag(), command.JSONFlag(),
+			local.DataDirFlag(), allColumnsFlag(), csvFlag(), command.TimezoneFlag(), command.JSONFlag(),
 		},
 		Action: func(c *cli.Context) (err error) {
 			name := c.Args().First()

@@ -115,9 +115,9 @@ func TestListAndShowStudies(t *testing.T) {
 	if text := programtest.MustRun(t, "optimize", "list", "--data-dir", dir); !strings.Contains(text, "mine") {
 		t.Errorf("list\n%s\nwant the study mine", text)
 	}
-	_, windows, _ := strings.Cut(run, "\n\n")
+	_, windows, _ := strings.Cut(run, "\nwindow 1: in")
 	shown := programtest.MustRun(t, "optimize", "show", "mine", "--data-dir", dir, "--top", "2")
-	if _, same, _ := strings.Cut(shown, "\n\n"); same != windows {
+	if _, same, _ := strings.Cut(shown, "\nwindow 1: in"); same != windows || same == "" {
 		t.Errorf("shown\n%s\nthe run printed\n%s", same, windows)
 	}
 	programtest.CheckFailure(t, programtest.Run(t.Context(), "optimize", "show", "yours", "--data-dir", dir), program.ExitFailure,

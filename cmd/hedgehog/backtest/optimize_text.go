@@ -69,7 +69,7 @@ func (o *outcome) print(c *cli.Context, top int) error {
 func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 	return func(w io.Writer) {
 		writeFlaws(w, o.Flaws)
-		if command.Width(w) > 0 && len(o.Flaws) == 0 { // a pipe keeps its released lines
+		if len(o.Flaws) == 0 {
 			_, verdict := o.Verdict()
 			_, _ = fmt.Fprintf(w, "%s\n\n", verdict)
 		}
@@ -78,7 +78,7 @@ func (o *outcome) text(top int, zone *time.Location) func(io.Writer) {
 			trials += len(window.Trials)
 		}
 		history := human.Count(o.Trades, "trade")
-		if o.candles && command.Width(w) > 0 {
+		if o.candles {
 			history = "candles"
 		}
 		command.Sentence(w, "optimization %s: %s on %s of %s, %d of them from earlier runs",
@@ -141,18 +141,17 @@ func settingsText(s *strategy.Settings, named choices) string {
 	return text
 }
 
-// scoreText returns the score of a trial with up to 8 places, or "-" if it has no value. A short one has two places,
-// or three digits if that is more.
-func scoreText(o optimize.Objective, t *optimize.Trial, short bool) string {
+// scoreText returns the score of a trial with two places, or three digits if that is more. It returns "-" if the score has no value.
+func scoreText(o optimize.Objective, t *optimize.Trial) string {
 	score := o.Score(&t.In)
 	if score == nil {
 		return "-"
 	}
-	if short && !score.IsZero() {
-		whole := int32(score.NumDigits()) + score.Exponent() // negative for zeros after the point
-		return score.StringFixed(min(max(3-whole, 2), 8))
+	if score.IsZero() {
+		return "0"
 	}
-	return score.Round(8).String()
+	whole := int32(score.NumDigits()) + score.Exponent() // negative for zeros after the point
+	return score.StringFixed(min(max(3-whole, 2), 8))
 }
 
 func textOr(d *decimal.Decimal, none string) string {

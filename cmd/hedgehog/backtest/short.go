@@ -14,14 +14,14 @@ import (
 	"hedgehog/node/history/backtests/load"
 )
 
-// writeShort writes the report for a terminal. It begins with what was tested, and ends with the verdict, which thus stays on the
+// writeShort writes the report that fits a screen. It begins with what was tested, and ends with the verdict, which thus stays on the
 // screen. Without notes and warnings, it fits 24 lines of 80 columns.
 func writeShort(w io.Writer, b *load.Backtest, p *backtest.Portfolio, notes []string, zone *time.Location) {
 	command.Sentence(w, "%s: %s with %s", report.PortfolioTitle(*p), strategiesOf(b), fundsOf(b))
 	command.Sentence(w, "from %s to %s", command.FormatMinute(p.From, zone), command.FormatMinute(p.To, zone))
 	writeSentences(w, notes)
 	command.Sentence(w, "%s", heldNote(b, p))
-	command.Sentence(w, "For all figures, months, settings and positions, add | cat or --html FILE.")
+	command.Sentence(w, "For all figures, months, settings and positions, add --full or --html FILE.")
 	curve := p.Curve
 	if first := &p.Results[0]; len(p.Results) == 1 && first.Settings.Budget.Equal(p.Wallet) && p.Followed == nil {
 		curve = first.Curve // it also has the prices

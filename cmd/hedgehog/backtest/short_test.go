@@ -48,6 +48,31 @@ func TestTheShortReportFitsATerminal(t *testing.T) {
 	wantMatches(t, onTerminal(t, line+" --strategy trend --from 2019-01-01"), "Warning for XRPUSDT", "Note on coverage")
 }
 
+func TestFullGivesATerminalWhatAPipeGets(t *testing.T) {
+	file := " --file " + commandtest.MustDump(t, "XRPUSDT-trades-2019-10-11.csv", commandtest.PastTrades(600))
+	dir := " --data-dir " + t.TempDir()
+	search := "optimize XRPUSDT --name mine --param chunks=1,5 --param profit_target=0.1%,0.2%" + file + dir
+	mustRunLine(t, search)
+	for _, line := range []string{"backtest XRPUSDT" + file, "backtest XRPUSDT --strategy grid,dca" + file, search, "optimize show mine" + dir} {
+		if text := onTerminal(t, line); !strings.Contains(text, " --full") || strings.Contains(text, "| cat") {
+			t.Errorf("%s: want the advice --full in\n%s", line, text)
+		}
+		piped, _ := mustRunLine(t, line)
+		if full, _ := mustRunLine(t, line+" --full"); full != piped {
+			t.Errorf("%s: --full changes what a pipe gets:\n%s", line, full)
+		}
+		full := onTerminal(t, line+" --full")
+		for _, word := range regexp.MustCompile(`[\w.-]+`).FindAllString(piped, -1) {
+			if !strings.Contains(full, word) {
+				t.Fatalf("%s --full lacks %q:\n%s", line, word, full)
+			}
+		}
+		if strings.Contains(full, "more column") {
+			t.Errorf("%s --full hides columns:\n%s", line, full)
+		}
+	}
+}
+
 // Ten coins are bought at 100, and fall to 60 on the 1st of February.
 func TestMonthsAndEquityShowTheLossOfAnOpenPosition(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "equity.csv")

@@ -14,8 +14,8 @@ func TestATightTrailingStopEarnedOnARandomWalk(t *testing.T) {
 	const walk = " AAAUSDT --strategy always.star --file walk.csv --symbol AAAUSDT --commission 0.1% --pause 0s --trailing-stop 0.3% "
 	var r backtest.Result
 	commandtest.MustDecode(t, inCase(t, "trailing-stop", "backtest"+walk+"--json"), &r)
-	if r.Profit.Sign() >= 0 || !strings.Contains(r.Warning, "the trailing stop of 0.3 % is tight") {
-		t.Errorf("profit %s with the warning %q, want a loss and one about the trailing stop", r.Profit, r.Warning)
+	if r.Profit.Sign() >= 0 || !strings.Contains(r.WarningText(), "the trailing stop of 0.3 % is tight") {
+		t.Errorf("profit %s with the warning %q, want a loss and one about the trailing stop", r.Profit, r.WarningText())
 	}
 	dir := t.TempDir()
 	for _, trials := range []string{"new", "stored"} {

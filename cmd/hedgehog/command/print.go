@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -16,13 +17,26 @@ import (
 )
 
 // Print prints the document as JSON if --json is set. Otherwise it prints what text
-// writes, with the cells of tables aligned; see Row. On a terminal, tables are fitted to its width; see Layout.
+// writes, with the cells of tables aligned; see Row. On a terminal, tables are fitted to its width; see Layout and FullFlag.
 func Print(c *cli.Context, document any, text func(io.Writer)) error {
+	hasFull := c.Command != nil && slices.ContainsFunc(c.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "full" })
+	if hasFull {
+		return write(c.App.Writer, c.Bool("json"), document, text, hiding{off: c.Bool("full"), remedy: "--full"})
+	}
 	return Write(c.App.Writer, c.Bool("json"), document, text)
+}
+
+// FullFlag returns the flag with which Print hides no column on a terminal.
+func FullFlag(usage string) cli.Flag {
+	return &cli.BoolFlag{Name: "full", Usage: usage, DisableDefaultText: true}
 }
 
 // Write is Print with the output and the format as arguments.
 func Write(out io.Writer, asJSON bool, document any, text func(io.Writer)) error {
+	return write(out, asJSON, document, text, hiding{remedy: "| cat"})
+}
+
+func write(out io.Writer, asJSON bool, document any, text func(io.Writer), h hiding) error {
 	if asJSON {
 		encoder := json.NewEncoder(out)
 		encoder.SetIndent("", "  ")
@@ -33,7 +47,7 @@ func Write(out io.Writer, asJSON bool, document any, text func(io.Writer)) error
 	}
 	w := tabwriter.NewWriter(unfilled{out}, 0, 0, columnGap, ' ', 0)
 	if width := Width(out); width > 0 {
-		_, _ = io.WriteString(filled{w}, fitted(text, width)) // Flush fails, too
+		_, _ = io.WriteString(filled{w}, fitted(text, width, h)) // Flush fails, too
 	} else {
 		text(filled{w})
 	}

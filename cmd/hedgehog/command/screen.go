@@ -22,8 +22,8 @@ type Screen struct {
 	code    string         // see EndWithCode
 }
 
-// Width returns the number of columns of the terminal that w writes to. It returns 0 for pipes and files, whose text must not
-// change between releases, and for a terminal of unknown size.
+// Width returns the number of columns of the terminal that w writes to. It returns 0 for pipes and files, and for a terminal of
+// unknown size. It decides only what fits: words and names are the same everywhere.
 func Width(w io.Writer) int {
 	switch w := Raw(w).(type) {
 	case *Screen:
@@ -63,7 +63,7 @@ func EndWithCode(w io.Writer, code string) {
 }
 
 // fitted returns what text writes, with each table fitted to the width. A table is a run of lines with tabs.
-func fitted(text func(io.Writer), width int) string {
+func fitted(text func(io.Writer), width int, h hiding) string {
 	in, out := &Screen{Width: width, layouts: make(map[int]Layout)}, &Screen{Width: width}
 	text(in)
 	var rows [][]string
@@ -74,15 +74,15 @@ func fitted(text func(io.Writer), width int) string {
 			rows = append(rows, strings.Split(strings.TrimSuffix(line, "\n"), "\t"))
 			continue
 		}
-		writeFitted(out, rows, in.layouts[start])
+		writeFitted(out, rows, in.layouts[start], h)
 		out.WriteString(Fold(line, width))
 		rows, start = nil, offset
 	}
-	writeFitted(out, rows, in.layouts[start])
+	writeFitted(out, rows, in.layouts[start], h)
 	return out.String() + in.code
 }
 
-// HidesCluster reports whether everyday commands leave out nodes and elections on a terminal: there is only one member, and
+// HidesCluster reports whether everyday commands leave out nodes and elections: there is only one member, and
 // nothing about the cluster keeps it from trading. c may be nil.
 func HidesCluster(c *api.ClusterStatus) bool {
 	return c != nil && len(c.Nodes) == 1 && c.Quorum && !c.Nodes[0].Draining

@@ -9,9 +9,15 @@ import (
 	"hedgehog/exchange/human"
 )
 
+// hiding says whether a narrow terminal hides columns, and how the user gets them.
+type hiding struct {
+	off    bool
+	remedy string
+}
+
 // writeFitted writes rows within the width of the screen, so that no cell stands in another column. The first row has titles if
 // there is a layout, or if it is in capitals.
-func writeFitted(out *Screen, rows [][]string, l Layout) {
+func writeFitted(out *Screen, rows [][]string, l Layout, h hiding) {
 	if len(rows) == 0 {
 		return
 	}
@@ -20,6 +26,9 @@ func writeFitted(out *Screen, rows [][]string, l Layout) {
 		writeList(out, rows)
 		return
 	}
+	if h.off {
+		l.Minor, l.Major = nil, nil
+	}
 	lines, hidden := l.Fit(rows, out.Width)
 	if fits(lines, out.Width) {
 		out.WriteString(strings.Join(lines, "\n") + "\n")
@@ -27,7 +36,7 @@ func writeFitted(out *Screen, rows [][]string, l Layout) {
 		writeRecords(out, rows, hidden)
 	}
 	if len(hidden) > 0 {
-		Sentence(out, "%s in a wider window, or with | cat", human.Count(len(hidden), "more column"))
+		Sentence(out, "%s in a wider window, or with %s", human.Count(len(hidden), "more column"), h.remedy)
 	}
 }
 

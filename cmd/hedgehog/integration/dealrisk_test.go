@@ -82,7 +82,7 @@ func TestCommandsShowTheRiskOfDCAOnAPerpetual(t *testing.T) {
 			t.Errorf("%s on a terminal ends with %d, want the risk and a question:\n%s", line, code, said)
 		}
 	}
-	if positions := run("positions").Stdout; strings.Contains(positions, "BTCUSDT.P") {
+	if positions := run("positions --all").Stdout; strings.Contains(positions, "BTCUSDT.P") {
 		t.Fatalf("a start that was not confirmed has traded:\n%s", positions)
 	}
 	for _, line := range []string{

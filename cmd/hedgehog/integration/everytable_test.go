@@ -40,7 +40,7 @@ var tableCommands = []string{
 	"cluster status $NODE", "cluster nodes $NODE", "cluster symbols $NODE", "cluster events $CLUSTER",
 	"cluster rebalance --dry-run $CLUSTER",
 	"data list $GAPS", "data list --copies $NODE", "data fill XRPETH --dry-run $GAPS", "data prune --keep 1d --dry-run $GAPS",
-	"data import $DUMP $EMPTY", "backtest XRPETH --budget 10 $PAST",
+	"data import $DUMP $EMPTY", "backtest XRPETH --budget 10 $PAST", "backtest XRPETH --budget 10 --full $PAST",
 	"optimize XRPETH --budget 10 --param profit_target=0.001,0.002 --param chunks=1,5 $PAST", "optimize list $PAST",
 }
 

@@ -107,10 +107,11 @@ func TestTablesFitTheTerminal(t *testing.T) {
 
 func TestWideTerminalAndJSONHideNothing(t *testing.T) {
 	node := crowdedNode(t, 3)
-	for line, width := range map[string]int{"status": 300, "profit": 300, "orders": 300, "cluster symbols": 300, "positions --json": 40} {
+	for line, width := range map[string]int{
+		"status": 300, "positions": 400, "profit": 300, "orders": 300, "cluster symbols": 300, "positions --json": 40,
+	} {
 		args := append(strings.Fields(line), "--node", node.URL)
-		want := strings.Replace(programtest.MustRun(t, args...), "warning    if all nodes fail, 300 USDT could be bought without a stop-loss",
-			"note       Open buy orders: 300 USDT. If they fill while all nodes are down, their stop follows when the cluster returns.", 1)
+		want := programtest.MustRun(t, args...)
 		if got := programtest.MustRunInWindow(t, width, args...); got != want {
 			t.Errorf("%s on a terminal:\n%s\nin a pipe:\n%s", line, got, want)
 		}
@@ -131,13 +132,13 @@ func TestStatusOfASingleNodeSpeaksOfNoOthers(t *testing.T) {
 		if text := programtest.MustRunInWindow(t, 100, "status", "--node", node.URL); !strings.Contains(text, want) {
 			t.Errorf("%d members: want %q in\n%s", members, want, text)
 		}
-		if text := programtest.MustRun(t, "status", "--node", node.URL); !strings.Contains(text, "if all nodes fail") {
-			t.Errorf("%d members: the text for a pipe has changed:\n%s", members, text)
+		if text := programtest.MustRun(t, "status", "--node", node.URL); !strings.Contains(text, want) {
+			t.Errorf("%d members: want %q in a pipe too:\n%s", members, want, text)
 		}
 	}
 }
 
-func TestTerminalShowsHeldPositionsAndCountsBuyOrders(t *testing.T) {
+func TestPositionsShowsHeldOnesAndCountsBuyOrders(t *testing.T) {
 	buy := []strategy.Order{{Order: commandtest.NewOrder(1, exchange.Buy, exchange.New, "1", "10", "0"), State: strategy.Open}}
 	held := decimal.New(5, 0)
 	node := commandtest.NewNode(t)
@@ -147,12 +148,11 @@ func TestTerminalShowsHeldPositionsAndCountsBuyOrders(t *testing.T) {
 		{Position: strategy.Position{Symbol: "ETHUSDT", Book: "grid", Number: 2, Orders: buy}},
 		{Position: strategy.Position{Symbol: "BTCUSDT", Book: "dca", Number: 1, Held: held}},
 	}
-	text := programtest.MustRunInWindow(t, 80, "positions", "--node", node.URL)
-	if !regexp.MustCompile(`(?s)BTCUSDT.*XRPUSDT.*\n2 buy orders`).MatchString(text) || strings.Contains(text, "ETHUSDT") {
-		t.Errorf("on a terminal:\n%s", text)
-	}
-	if text := programtest.MustRun(t, "positions", "--node", node.URL); strings.Count(text, "ETHUSDT") != 2 {
-		t.Errorf("in a pipe:\n%s", text)
+	args := []string{"positions", "--node", node.URL}
+	for _, text := range []string{programtest.MustRunInWindow(t, 80, args...), programtest.MustRun(t, args...)} {
+		if !regexp.MustCompile(`(?s)BTCUSDT.*XRPUSDT.*\n2 buy orders`).MatchString(text) || strings.Contains(text, "ETHUSDT") {
+			t.Errorf("want the held positions by symbol, and the count of buy orders:\n%s", text)
+		}
 	}
 }
 

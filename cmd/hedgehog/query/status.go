@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -76,7 +77,7 @@ func StatusCommand() *cli.Command {
 				Baskets    []api.Basket                     `json:"baskets,omitempty"`
 			}{status, overview.Account, overview.Assets, overview.Issues, overview.Protection, baskets}
 			return command.Print(c, document, func(w io.Writer) {
-				writeOverview(w, overview, command.Width(w) > 0 && isSingle(c.Context, node))
+				writeOverview(w, overview, sync.OnceValue(func() bool { return isSingle(c.Context, node) }))
 				writePerpetuals(w, open)
 				for _, b := range baskets {
 					kind := "basket"
@@ -147,24 +148,21 @@ func isSingle(ctx context.Context, node *api.Client) bool {
 }
 
 // writeOverview writes the kind of money and the issues, one of which is a halt.
-func writeOverview(w io.Writer, o api.Overview, single bool) {
-	outage := "all nodes are down, their stop follows when the cluster returns"
-	if single {
-		outage = "the server is down, their stop follows when it returns"
-	}
+func writeOverview(w io.Writer, o api.Overview, single func() bool) {
 	command.Row(w, "money", o.Account.Money.Label())
 	for _, issue := range o.Issues {
 		command.Row(w, issue.Severity, command.FormatIssue(issue))
 	}
 	for _, a := range o.Assets {
-		amount := strings.TrimSuffix(human.Money(a.BuyingUnprotected), ".00") + " " + a.Asset
-		switch {
-		case a.BuyingUnprotected.Sign() <= 0:
-		case command.Width(w) > 0:
-			command.Row(w, "note", fmt.Sprintf("Open buy orders: %s. If they fill while %s.", amount, outage))
-		default:
-			command.Row(w, api.Warning, "if all nodes fail, "+amount+" could be bought without a stop-loss")
+		if a.BuyingUnprotected.Sign() <= 0 {
+			continue
 		}
+		outage := "all nodes are down, their stop follows when the cluster returns"
+		if single() {
+			outage = "the server is down, their stop follows when it returns"
+		}
+		amount := strings.TrimSuffix(human.Money(a.BuyingUnprotected), ".00") + " " + a.Asset
+		command.Row(w, "note", fmt.Sprintf("Open buy orders: %s. If they fill while %s.", amount, outage))
 	}
 	if text := command.FormatProtectionCount(o.Protection); text != "" {
 		command.Row(w, "positions", text)

@@ -60,7 +60,7 @@ var symbolColumns = []column{
 	}},
 	{title: "PROFIT", width: 8, symbol: func(r Row) string { return moneyOrNone(r.wholeProfit()) }},
 	{title: "24 H", width: 8, live: true, symbol: func(r Row) string { return moneyOrNone(r.ProfitDay) }},
-	{title: "STOP-LOSS", live: true, symbol: func(r Row) string {
+	{title: "STOP-LOSS", symbol: func(r Row) string {
 		switch {
 		case r.Protection == nil:
 			return "-"

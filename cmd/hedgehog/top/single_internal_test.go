@@ -46,8 +46,8 @@ func TestSingleNodeHidesTheCluster(t *testing.T) {
 			t.Errorf("%q is shown in\n%s", word, all)
 		}
 	}
-	if text := printed(t, s, 0); !strings.Contains(text, "1 of 1 voters") || !strings.Contains(text, "leads term 4") {
-		t.Errorf("the text for a pipe has changed:\n%s", text)
+	if text := printed(t, s, 0); text != printed(t, s, 300) {
+		t.Errorf("a pipe gets\n%s\nand a wide terminal\n%s", text, printed(t, s, 300))
 	}
 }
 

@@ -121,8 +121,7 @@ func (s Snapshot) Write(w io.Writer, zone *time.Location) {
 		}
 	}
 	c := s.Cluster
-	terminal, nodes := command.Width(w) > 0, c.Nodes
-	single := terminal && command.HidesCluster(c)
+	nodes, single := c.Nodes, command.HidesCluster(c)
 	if single {
 		nodes = nil
 	} else {
@@ -144,7 +143,7 @@ func (s Snapshot) Write(w io.Writer, zone *time.Location) {
 		if t.count == 0 {
 			continue
 		}
-		columns := slices.DeleteFunc(slices.Clone(t.columns), func(c column) bool { return c.live && (!terminal || c.title != "STOP-LOSS") })
+		columns := slices.DeleteFunc(slices.Clone(t.columns), func(c column) bool { return c.live })
 		fmt.Fprintln(w)
 		command.UseLayout(w, t.layout)
 		writeRow(w, columns, func(c column) string { return c.title })

@@ -62,7 +62,7 @@ func PositionsCommand() *cli.Command {
 // writePage writes positions, and how to get older ones if there may be some.
 func writePage(w io.Writer, positions []*api.Position, all bool, page api.Page, limit int, zone *time.Location) {
 	switch {
-	case len(positions) > 0 && !all && command.Width(w) > 0:
+	case len(positions) > 0 && !all:
 		writeHoldings(w, positions, zone)
 	case len(positions) > 0:
 		writePositions(w, positions, zone)
@@ -115,11 +115,11 @@ func countBuyOrders(p *api.Position) (n int) {
 // watchers says in a trader's words who sells at the stop.
 var watchers = map[strategy.ProtectionState]string{strategy.ProtectedByExchange: "at exchange", strategy.ProtectedByNode: "by the bot"}
 
-// describeProtection is command.FormatProtection, in plainer words for a terminal.
-func describeProtection(p *strategy.Protection, now exchange.Micros, terminal bool) string {
+// describeProtection is command.FormatProtection in plainer words.
+func describeProtection(p *strategy.Protection, now exchange.Micros) string {
 	text := command.FormatProtection(p, now)
 	state, reason, _ := strings.Cut(text, " ")
-	if watcher := watchers[strategy.ProtectionState(state)]; terminal && watcher != "" {
+	if watcher := watchers[strategy.ProtectionState(state)]; watcher != "" {
 		return strings.TrimSpace(watcher + " " + reason)
 	}
 	return text
@@ -130,11 +130,7 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 	now := exchange.MicrosOf(time.Now())
 	leveraged := slices.ContainsFunc(positions, func(p *api.Position) bool { return p.AtRisk() != "" })
 	named := slices.ContainsFunc(positions, func(p *api.Position) bool { return p.EntryName != "" || p.ExitName != "" })
-	terminal := command.Width(w) > 0
 	row := func(cells ...any) {
-		if !terminal {
-			cells = slices.Delete(cells, 8, 9) // a terminal shows the stop's price by itself, since it may hide the orders
-		}
 		if !named {
 			cells = cells[:len(cells)-2]
 		}
@@ -143,17 +139,14 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 		}
 		command.Row(w, cells...)
 	}
-	priceTitle, profitTitle, unrealized := "AVERAGE PRICE", "PROFIT", " unrealized"
+	profitTitle, unrealized := "PROFIT", " unrealized"
 	minor := []string{"EXIT NAME", "ENTRY NAME", "OPENED", "VALUE", "CLOSED"}
-	if terminal {
-		priceTitle = "AVG PRICE"
-	}
 	hasClosed := slices.ContainsFunc(positions, func(p *api.Position) bool { return p.End != 0 })
 	major := []string{"ORDERS", "MARGIN"}
 	if leveraged || hasClosed || command.Width(w) < 80 { // otherwise each position would become a record
-		major = append(major, priceTitle)
+		major = append(major, "AVG PRICE")
 	}
-	if terminal && !hasClosed {
+	if !hasClosed {
 		profitTitle, unrealized = "UNREALIZED", ""
 		minor = slices.Insert(minor, 0, "CLOSED") // it is empty
 	}
@@ -163,7 +156,7 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 		Names: true,
 		Major: major,
 	})
-	row("POSITION", "STATE", "HELD", priceTitle, "VALUE", "MARGIN", "LIQUIDATION", "ORDERS", "STOP", "STOP-LOSS", profitTitle,
+	row("POSITION", "STATE", "HELD", "AVG PRICE", "VALUE", "MARGIN", "LIQUIDATION", "ORDERS", "STOP", "STOP-LOSS", profitTitle,
 		"OPENED", "CLOSED", "ENTRY NAME", "EXIT NAME")
 	for _, p := range positions {
 		profit := "-"
@@ -181,7 +174,7 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 		row(command.PositionID(&p.Position), command.FormatStage(&p.Position), command.FormatHeld(&p.Position), boughtAt,
 			unlessZero(p.PositionValue, human.Money), unlessZero(p.OpenMargin, human.Money), unlessZero(p.LiquidationPrice, decimal.Decimal.String),
 			command.FormatOrders(&p.Position), unlessZero(p.StopPrice, decimal.Decimal.String),
-			describeProtection(p.Protection, now, terminal), profit,
+			describeProtection(p.Protection, now), profit,
 			command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone), cmp.Or(p.EntryName, "-"), cmp.Or(p.ExitName, "-"))
 	}
 	for _, p := range positions {

@@ -191,8 +191,8 @@ func (r *repetition) repeat(ctx context.Context) (err error) {
 	for _, flaw := range r.result.Flaws {
 		r.warn("the backtest is invalid: " + flaw.Message)
 	}
-	if i := slices.IndexFunc(r.result.Results, func(one backtest.Result) bool { return one.Warning != "" }); i >= 0 {
-		r.out.Notes = append(r.out.Notes, fmt.Sprintf("In %s, %s.", r.result.Results[i].Symbol, r.result.Results[i].Warning))
+	if i := slices.IndexFunc(r.result.Results, func(one backtest.Result) bool { return len(one.Warnings) > 0 }); i >= 0 {
+		r.out.Notes = append(r.out.Notes, fmt.Sprintf("In %s, %s.", r.result.Results[i].Symbol, r.result.Results[i].WarningText()))
 	}
 	if n := r.result.AssumedFundings; n > 0 {
 		r.out.Notes = append(r.out.Notes, "The backtest assumes a rate of 0.01 % for "+human.Count(n, "funding payment")+".")

@@ -33,7 +33,11 @@ func (r *Runner) Chart(id string) ([]byte, error) {
 		return nil, err
 	}
 	defer file.Close()
-	return io.ReadAll(file)
+	packed, err := io.ReadAll(file)
+	if err != nil {
+		return nil, err
+	}
+	return chartWithWarningList(packed)
 }
 
 // open opens a file of a finished backtest. missing is the reason to report if the file does not exist.
@@ -107,6 +111,9 @@ func (r *Runner) load() []api.BacktestResult {
 func (r *Runner) read(id string) (b api.BacktestResult, err error) {
 	content, err := os.ReadFile(r.resultPath(id))
 	if err != nil {
+		return b, err
+	}
+	if content, err = withWarningList(content); err != nil {
 		return b, err
 	}
 	if err := json.Unmarshal(content, &b); err != nil {

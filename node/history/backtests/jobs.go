@@ -247,8 +247,8 @@ func (t *Task) addAdvice(err error) error {
 	return err
 }
 
-// compress returns the chart as compressed JSON. The node passes it on as it is, and so spends no time on it.
-func compress(c api.BacktestChart) ([]byte, error) {
+// compress returns a chart as compressed JSON. The node passes it on as it is, and so spends no time on it.
+func compress(c any) ([]byte, error) {
 	var packed bytes.Buffer
 	w, err := gzip.NewWriterLevel(&packed, gzip.BestSpeed)
 	if err != nil {

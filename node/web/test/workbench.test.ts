@@ -26,7 +26,7 @@ test.each([
 
 test("the caveats of a result are short, and name generated prices", () => {
   const generated = "Generated prices: this tests the script, not the idea.";
-  const result = { refused: 0, warning: "no order was placed" } as Result;
+  const result = { refused: 0, warnings: [{ kind: "stalled", message: "no order was placed" }] } as Result;
   expect(
     caveatsOf(result, [generated, "The prices are estimated from candles of 15 minutes: they pass from the open."]),
   ).toEqual({
@@ -41,12 +41,9 @@ test("the caveats of a result are short, and name generated prices", () => {
   });
 });
 
-test("warnings are shown one by one, also those of a backtest that an earlier release has saved", () => {
-  const warning = "it started late; it could not buy";
-  const warnings = warning.split("; ").map((message) => ({ kind: "any", message }));
-  for (const result of [{ warning, warnings }, { warning }])
-    expect(caveatsOf(result as Result, []).warnings).toEqual(["It started late.", "It could not buy."]);
-  expect(caveatsOf({ warning: "2 started late; in A, it did" } as Result, []).warnings).toHaveLength(1);
+test("warnings are shown one by one", () => {
+  const warnings = ["it started late", "it could not buy"].map((message) => ({ kind: "unknown", message }));
+  expect(caveatsOf({ warnings } as Result, []).warnings).toEqual(["It started late.", "It could not buy."]);
 });
 
 test("the candles that a comparison lacks are read from the node's error, or from its chart", () => {

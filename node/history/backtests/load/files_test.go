@@ -89,8 +89,8 @@ func TestAssumedTickChangesNothingAtLowPrices(t *testing.T) {
 	}
 	want := run(0)
 	for _, places := range []int32{6, 10} {
-		if got := run(places); got.Fills == 0 || got.Fills != want.Fills || !got.Profit.Round(4).Equal(want.Profit.Round(4)) || got.Warning != "" {
-			t.Errorf("at a price of %s: %d fills, profit %s, warning %q; want %d and %s", got.FirstPrice, got.Fills, got.Profit, got.Warning, want.Fills, want.Profit)
+		if got := run(places); got.Fills == 0 || got.Fills != want.Fills || !got.Profit.Round(4).Equal(want.Profit.Round(4)) || got.WarningText() != "" {
+			t.Errorf("at a price of %s: %d fills, profit %s, warning %q; want %d and %s", got.FirstPrice, got.Fills, got.Profit, got.WarningText(), want.Fills, want.Profit)
 		}
 	}
 }
@@ -99,17 +99,17 @@ func TestResultWarnsIfThePriceFallsToTheAssumedTick(t *testing.T) {
 	trades := walk(7, 2)
 	trades[0].Price, trades[1].Price = 10_000, 9_999
 	r, _ := mustRun(t, mustStart(t, nil, since(0, chosen("naive", `{"budget":"100"}`), mustWrite(t, trades[:2], 0))))
-	if !strings.Contains(r.Warning, "the assumed tick of 0.00000001 is") {
-		t.Errorf("warning %q", r.Warning)
+	if !strings.Contains(r.WarningText(), "the assumed tick of 0.00000001 is") {
+		t.Errorf("warning %q", r.WarningText())
 	}
 }
 
 func TestResultWarnsIfTheAssumedTickOrStepMatters(t *testing.T) {
 	for cent, want := range map[exchange.Units][]string{1: nil, 1e6: nil, 1e11: {"step"}} {
 		r, _ := mustRun(t, mustStart(t, nil, since(0, chosen("naive", `{"budget":"100"}`), scaled(t, cent))))
-		got := slices.DeleteFunc([]string{"tick", "step"}, func(rule string) bool { return !strings.Contains(r.Warning, "the assumed "+rule) })
+		got := slices.DeleteFunc([]string{"tick", "step"}, func(rule string) bool { return !strings.Contains(r.WarningText(), "the assumed "+rule) })
 		if !slices.Equal(got, want) {
-			t.Errorf("at a price of %s: warning %q, want one of %v", r.FirstPrice, r.Warning, want)
+			t.Errorf("at a price of %s: warning %q, want one of %v", r.FirstPrice, r.WarningText(), want)
 		}
 	}
 }

@@ -40,7 +40,7 @@ const previewUntil = (to) => ({
     cycles: 20,
     won: 7,
     open: [{}, {}],
-    warning: "losses have left too little",
+    warnings: [{ kind: "stalled", message: "losses have left too little" }],
     profit_share: "0.145",
     buy_and_hold_share: "0.25",
     max_drawdown_share: "0.125",

@@ -43,8 +43,7 @@ export function caveatsOf(r: Result, notes: string[]): Caveats {
   const c = r.coverage;
   const gap = c?.longest_gap;
   const warnings = [
-    // Backtests that were saved before release 0.15 have only the joined text. "; in BTCUSDT, " continues a warning.
-    ...(r.warnings?.map((w) => w.message) ?? r.warning?.split(/; (?!in \S+, )/) ?? []),
+    ...(r.warnings ?? []).map((w) => w.message),
     r.refused > 0 && `${count(r.refused, "order")} could not be placed. The latest: ${r.last_refusal}`,
     r.margin_stops && `The margin stop replaced a wider stop in ${count(r.margin_stops, "position")}`,
     gap &&
