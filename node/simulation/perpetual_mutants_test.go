@@ -49,14 +49,16 @@ var futuresOwnerMutants = mutanttest.Mutants{
 
 // ladderMutants are the bugs that the seeds with dca at Binance's futures must find.
 var ladderMutants = mutanttest.Mutants{
-	"ladders: all additions have the first leg": {{"strategy/trader/position.go", `id.Attempt = max(id.Attempt, p.sharedAttempt(side, leg))`,
-		`id.Attempt = max(id.Attempt, p.sharedAttempt(side, leg))
+	"ladders: all additions have the first leg": {{"strategy/trader/position.go",
+		`id.Attempt = max(id.Attempt, additionsOf(p).lowestAttempt(side, leg))`,
+		`id.Attempt = max(id.Attempt, additionsOf(p).lowestAttempt(side, leg))
 		if MUTANT && side == exchange.Buy {
 			id.Leg = 1
 		}`}},
 	"ladders: safety order ignores its price": {{"strategy/trader/book_watched.go", `terms.Better(t.Price, b.price):`,
 		`terms.Better(t.Price, b.price), MUTANT:`}},
-	"ladders: safety order rests":                    {{"strategy/trader/book_watched.go", `case t.Short:`, "case MUTANT:\n\t\tcase t.Short:"}},
+	"ladders: safety order rests": {{"strategy/trader/book_watched.go", `return watched`,
+		"if MUTANT {\n\t\t\treturn asPlanned\n\t\t}\n\t\treturn watched"}},
 	"ladders: addition ignores the user's contracts": never("exchange/link/entries.go", `!positions[0].Size.Equal(held)`),
 	"ladders: entry is twice as large": {{"exchange/binance/futures_place.go", `"quantity": {o.Quantity.String()}},`,
 		`"quantity": {map[bool]decimal.Decimal{false: o.Quantity, true: o.Quantity.Add(o.Quantity)}[MUTANT && !o.ReduceOnly].String()}},`}},

@@ -100,7 +100,7 @@ func (b Bills) Postponed(bills []exchange.Bill) {
 	p := b.planner.ledger.positions.ofLot(0)
 	for _, bill := range bills {
 		en := b.planner.entryOf(p)
-		concernsEntry := en.stage == entryUnknown && bill.Time >= en.lastFlat() || p != nil && p.adding()
+		concernsEntry := en.stage == entryUnknown && bill.Time >= en.lastFlat() || additionsOf(p).inProgress()
 		if concernsEntry && bill.Fill != nil {
 			b.noteFill(p, bill)
 		}
@@ -292,10 +292,7 @@ func (b *Book) settleOvertaking(p *position) {
 func (b *Book) writeOffEntry(p *position, quantity decimal.Decimal, at exchange.Micros) {
 	hasOpened := func(o strategy.Order) bool { return o.Opens() && o.ExecutedQuantity.IsPositive() }
 	entry := &p.Orders[slices.IndexFunc(p.Orders, hasOpened)] // the latest one can be an addition without a fill
-	price := entry.QuoteQuantity.DivRound(entry.ExecutedQuantity, 2*exchange.UnitPlaces)
-	if p.hasAddition() {
-		price = p.AveragePrice()
-	}
+	price := additionsOf(p).entryPrice(entry)
 	b.ledger.addExcess(p, entry, quantity)
 	p.goneAt = 0
 	b.ledger.setExit(p, strategy.ExitExchange, nil)

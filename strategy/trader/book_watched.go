@@ -11,6 +11,16 @@ import (
 // In a perpetual, an order that reduces the position may rest at the exchange, and one that enlarges it never does: after the sale,
 // it would open a new position while no node runs. So the book watches the price of a limit entry.
 
+// orderHandling is what becomes of an order in a perpetual's plan.
+type orderHandling uint8
+
+const (
+	asPlanned orderHandling = iota // a market order, or a sale that rests
+	atMarket                       // its price has been passed, so it becomes a market order
+	watched                        // an entry that leaves the plan, and wakes the strategy at its price
+	usedUp                         // an entry that leaves the plan, because its leg has executed
+)
+
 // watchPrices prepares the limit orders of a perpetual's plan. An order whose price has been passed becomes a market order. Of the
 // others, sales stay, and entries only wake the strategy.
 func (b *Book) watchPrices(plan *strategy.Plan) {
@@ -24,28 +34,47 @@ func (b *Book) watchPrices(plan *strategy.Plan) {
 		if t.Price.IsPositive() { // it is rounded away from the market, but not to 0
 			t.Price = decimal.Max(symbol.LimitPrice(terms.Mirror(t.Side), t.Price), symbol.Filters.TickSize)
 		}
-		isLive := p != nil && p.Last(t.Side, t.Leg).Live()
-		switch {
-		case t.Price.IsZero():
-		case !buys(t) && !isLive && terms.Better(b.price, t.Price): // as a limit order, it could be outside the price band
+		switch b.handlingOf(p, t) {
+		case asPlanned:
+			orders = append(orders, t)
+		case atMarket:
 			t.Price = decimal.Zero
-		case !buys(t):
-		case isLive:
-			t.Price = decimal.Zero
-		case p != nil && p.hasAdded(t.Leg):
-			continue
-		case terms.Better(t.Price, b.price):
-			t.Price = decimal.Zero
-		case t.Short:
-			plan.Wake.Above = terms.Tighter(plan.Wake.Above, t.Price)
-			continue
-		default:
-			plan.Wake.Below = terms.Tighter(plan.Wake.Below, t.Price)
+			orders = append(orders, t)
+		case watched:
+			if t.Short {
+				plan.Wake.Above = terms.Tighter(plan.Wake.Above, t.Price)
+			} else {
+				plan.Wake.Below = terms.Tighter(plan.Wake.Below, t.Price)
+			}
+		case usedUp:
 			continue
 		}
-		orders = append(orders, t)
 	}
 	plan.Orders = orders
+}
+
+// handlingOf returns what becomes of an order whose price is rounded. p is the open position, or nil.
+func (b *Book) handlingOf(p *position, t strategy.TargetOrder) orderHandling {
+	terms := strategy.Terms{Short: t.Short}
+	isMarketOrder := t.Price.IsZero()
+	isSale := !buys(t)
+	isLive := p != nil && p.Last(t.Side, t.Leg).Live()
+	switch {
+	case isMarketOrder:
+		return asPlanned
+	case isSale && !isLive && terms.Better(b.price, t.Price): // as a limit order, it could be outside the price band
+		return atMarket
+	case isSale:
+		return asPlanned
+	case isLive: // the entry is on its way as a market order
+		return atMarket
+	case additionsOf(p).haveUsed(t.Leg):
+		return usedUp
+	case terms.Better(t.Price, b.price):
+		return atMarket
+	default:
+		return watched
+	}
 }
 
 // watchQuote wakes the strategy if a quote has passed the price of an addition, since streaming may be off. Shortly after a fill, the

@@ -85,18 +85,6 @@ func (e *env) entryOf(p *position) entry {
 	return en
 }
 
-// stopAddedWith returns the stop that has an entry's attempt and deadline, or nil; see position.sharedAttempt.
-func (p *position) stopAddedWith(entry *strategy.Order) *strategy.Order {
-	for i := range p.Orders {
-		o := &p.Orders[i]
-		addedTogether := o.Attempt == entry.Attempt && o.SendBy == entry.SendBy
-		if addedTogether && o.Type.HasStopPrice() {
-			return o
-		}
-	}
-	return nil
-}
-
 func (en *entry) stageIn(p *position) entryStage {
 	showsFill := p.Since != 0 || en.firedStop != "" // an unknown addition counts as sent; see executor.mayHaveAdded
 	stopUnconfirmed := en.attached && en.stop.State != strategy.Open && !isSettled(en.stop)

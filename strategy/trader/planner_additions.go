@@ -8,15 +8,14 @@ import (
 	"hedgehog/strategy"
 )
 
-// An addition is an entry that enlarges a perpetual's open position. At an exchange it is sent like the first entry, with a stop for its
-// own contracts. Afterwards, wantedReduceOnly replaces both stops by one.
+// This file places additions, and follows those that fail. entry_additions.go says what they are.
 
 var errLowerLeverage = errors.New("the position has a higher leverage than the strategy's setting, so nothing is added to it")
 
 // mayAddContracts reports whether a perpetual's open position may grow now. Each leg adds once, and only to a position that a single
 // stop order covers, which the price has not reached.
 func (pl *planner) mayAddContracts(p *position, t *strategy.TargetOrder) bool {
-	if p.hasAdded(t.Leg) || !p.isIntact() {
+	if a := additionsOf(p); a.haveUsed(t.Leg) || !a.arePossible() {
 		return false
 	}
 	if p.Leverage > pl.settings.EntryLeverage() {
@@ -30,12 +29,6 @@ func (pl *planner) mayAddContracts(p *position, t *strategy.TargetOrder) bool {
 		return false
 	}
 	return true
-}
-
-// isIntact reports whether the position holds contracts that nothing has begun to close. The user may have closed some and opened
-// as many, which the size at the exchange does not show.
-func (p *position) isIntact() bool {
-	return p.holding() && !p.closing() && p.ownHeld().Equal(p.Held)
 }
 
 // isTriggered reports whether a trade has just passed the price of an addition. In a backtest on candles, that price is no invented one.
@@ -61,60 +54,16 @@ func (x *executor) entryTerms(en entry) *exchange.Entry {
 	return terms
 }
 
-// hasAdded reports whether an entry of a leg has executed anything.
-func (p *position) hasAdded(leg int) bool {
-	quantity, _ := p.executed(exchange.Buy, leg, nil)
-	return quantity.IsPositive()
-}
-
-// isAddition reports whether o is an entry of a perpetual's position that another one has opened.
-func (p *position) isAddition(o *strategy.Order) bool {
-	if !o.Perpetual() || !o.Opens() || o.Leg == strategy.ForcedLeg {
-		return false
-	}
-	return p.has(func(k *strategy.Order) bool { return k.Opens() && k.Leg < o.Leg && k.ExecutedQuantity.IsPositive() })
-}
-
-// hasAddition reports whether the position has an addition in any state.
-func (p *position) hasAddition() bool { return p.has(p.isAddition) }
-
-// adding reports whether the position has a live addition.
-func (p *position) adding() bool {
-	return p.has(func(o *strategy.Order) bool { return o.Live() && p.isAddition(o) })
-}
-
-// sharedAttempt returns the lowest attempt for the next order of a leg. An addition and its stop have the same one, by which
-// position.stopAddedWith finds that stop among the position's others.
-func (p *position) sharedAttempt(side exchange.Side, leg int) int {
-	stop, entry := p.Last(exchange.Sell, strategy.StopLeg), p.LastEntry()
-	switch {
-	case side == exchange.Buy && leg != strategy.ForcedLeg && stop != nil:
-		return stop.Attempt + 1
-	case leg == strategy.StopLeg && entry != nil:
-		return entry.Attempt
-	default:
-		return 0
-	}
-}
-
-// additionKeepsStops reports whether the position's stops stay as they are, because an addition is on its way, or may still arrive.
-func (p *position) additionKeepsStops(symbol *exchange.Symbol) bool {
-	if !p.adding() {
-		return false
-	}
-	return p.LastEntry().State == strategy.Pending || p.Covered(symbol, p.HeldPrice())
-}
-
 // cancelSpareStop is called when an order has ended. If that is an addition without a fill, its stop is cancelled, unless the position's
 // other one has ended or is about to trigger.
 func (pl *planner) cancelSpareStop(p *position, ended *strategy.Order) {
 	en := pl.entryOf(p)
-	if ended != en.order || !p.isAddition(ended) || ended.ExecutedQuantity.IsPositive() || en.stop == nil {
+	if ended != en.order || !additionsOf(p).include(ended) || ended.ExecutedQuantity.IsPositive() || en.stop == nil {
 		return
 	}
 	stays := func(o *strategy.Order) bool { return isUntouched(o) && isStandby(o) && p.Better(pl.price, o.StopPrice) }
 	hasOther := p.has(func(o *strategy.Order) bool { return o != en.stop && stays(o) })
-	if hasOther && en.stop.Attempt == ended.Attempt {
+	if hasOther && arePaired(ended, en.stop) {
 		pl.executor.cancel(en.stop)
 	}
 }

@@ -113,11 +113,7 @@ func (pl *planner) attachmentDue() exchange.Micros {
 // noteRefusedStop is called when a stop order has failed. It marks a position that the exchange's refusal leaves without one.
 func (p *position) noteRefusedStop(err error, symbol *exchange.Symbol) {
 	refused := errors.Is(err, exchange.ErrOrderRejected) || errors.Is(err, exchange.ErrNoPosition)
-	rests := p.has(func(o *strategy.Order) bool { return o.State == strategy.Open && o.Type.HasStopPrice() })
-	if p.hasAddition() { // the stop that rests may be for a part
-		rests = p.Covered(symbol, p.HeldPrice())
-	}
-	if refused && !rests {
+	if refused && !additionsOf(p).haveRestingStop(symbol) {
 		p.entryNotes.stopRefusal = err
 	}
 }

@@ -144,8 +144,7 @@ func (pl *planner) holdsBack(p *position, purpose Purpose) bool {
 			copies++
 		}
 	}
-	isOpenStop := func(o *strategy.Order) bool { return isLiveStop(o) && o.State == strategy.Open }
-	isUrgent := purpose != Protecting && p.hasAddition() && !p.has(isOpenStop) // it can hold the whole budget
+	isUrgent := purpose != Protecting && additionsOf(p).lackOpenStop()
 	var reason error
 	held, added := p.withStreamed()
 	switch a := &p.account; {
