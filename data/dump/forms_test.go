@@ -80,7 +80,7 @@ var candleForms = map[string]string{
 	"German spreadsheet": "Kurse für BTC\r\n" + "Date;Time;Open;High;Low;Close;Volume\r\n" +
 		"13.01.2024;23:00;40.000;40.300;39.900;40.200,50;1.100,5\r\n14.01.2024;00:00;40.200,50;40.350;40.100;40.250;0,3\r\n",
 	"stray bytes beside the values": "\xa92024;Kurse f\xfcr BTC\ntime;open (\x80);high;low;close;volume;B\xf6rse\n" +
-		"1705186800;40000;40300;39900;40200,5;1100,5;Z\xfcrich\n# gepr\xfcft\n1705190400;40200,5;40350;40100;40250;0,3;Bern\n",
+		"1705186800;40000;40300;39900;40200,5;1100,5;Z\xfcrich\n# gepr\xfcft\n1705190400;40200,5;40350;40100;40250;0,3;Be\x00rn\n",
 	"no-break spaces": "time;open;high;low;close;volume\n" +
 		"1705186800;40\u00a0000;40300;39900;40\u00a0200,5 €;1100,5\n1705190400;40200,5;40350;40100;40250;0,3\n",
 	"other order": "Volume,Close,Adj Close,Low,High,Open,Timestamp (UTC),Remark\n" +

@@ -2,6 +2,7 @@ package dump
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
 	"hedgehog/exchange/human"
@@ -29,7 +30,10 @@ func blameStrayBytes(err error, cells ...string) error {
 
 // mentionStrayBytes adds the error of human.CheckText to err, for cells that may have caused it.
 func mentionStrayBytes(err error, cells ...string) error {
-	if stray := human.CheckText(cells...); err != nil && stray != nil {
+	if err == nil || errors.Is(err, human.ErrNotText) || errors.Is(err, human.ErrNotUTF8) {
+		return err
+	}
+	if stray := human.CheckText(cells...); stray != nil {
 		return fmt.Errorf("%w; but first, %w", err, stray)
 	}
 	return err

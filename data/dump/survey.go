@@ -196,7 +196,7 @@ func (s *survey) checkEmpty() error {
 	if s.name = (Name{Symbol: cmp.Or(s.opts.Symbol, s.named.fullSymbol()), Kind: s.kind}); s.name.Symbol == "" {
 		return errors.New("the file has no rows")
 	}
-	return nil
+	return s.checkNames(header) // in UTF-16 without a byte order mark, no row looks like data
 }
 
 func (s *survey) join(cells []string) string {

@@ -15,8 +15,6 @@ import (
 const (
 	// headSize is the number of bytes from which the format of a text is found.
 	headSize = 32 << 10
-	// textProof is the number of bytes at the beginning of a text among which none is zero. Later ones only damage their row.
-	textProof = 256
 	// maxRow is the maximum size of a row in bytes. Real ones have a few hundred.
 	maxRow = 1 << 20
 )
@@ -42,7 +40,7 @@ func (f *File) findTextFormat() error {
 	if err != nil {
 		return err
 	}
-	if bytes.IndexByte(head[:min(len(head), textProof)], 0) >= 0 {
+	if bytes.IndexByte(head[:min(len(head), 16)], 0) >= 0 { // a later zero byte can be in an unused column
 		return errNoTable
 	}
 	text := strings.ReplaceAll(strings.TrimSuffix(string(head), "\r"), "\r\n", "\n")
