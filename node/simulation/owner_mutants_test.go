@@ -47,8 +47,8 @@ var ownerMutants = mutanttest.Mutants{
 		}
 	}`}},
 	"owner: switched-off script only warns":   never("node/app/problems/positions.go", `p.Held.Sign() > 0 && reason != ""`),
-	"owner: unreadable signal has no alert":   {{"node/app/control/secrets.go", `reason error) {`, "reason error) {\n\tif MUTANT {\n\t\treturn\n\t}"}},
-	"owner: sale of all is quiet about coins": never("node/app/control/manual.go", `quantity.Sign() > 0 && p.Exit == ""`),
+	"owner: unreadable signal has no alert":   {{"node/app/signals/secrets.go", `reason error) {`, "reason error) {\n\tif MUTANT {\n\t\treturn\n\t}"}},
+	"owner: sale of all is quiet about coins": never("node/app/orders/manual.go", `quantity.Sign() > 0 && p.Exit == ""`),
 }
 
 // controlMutants are the bugs that -owner -control must find.
