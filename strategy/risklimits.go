@@ -27,7 +27,7 @@ type Limits struct {
 	PriceAge Duration        `json:"price_age" value:"duration"` // maximum age of the last price at a buy order, such as 5m
 	// Number of losing round trips within an hour at which a strategy stops buying, unless its other trades make up for them.
 	//
-	// A request without it leaves it as it is. Missing in answers until all nodes are upgraded to release 0.11.
+	// A request without it leaves it as it is.
 	Brake *int `json:"brake,omitempty" value:"count"`
 	// Maximum leverage of a perpetual's entry.
 	//

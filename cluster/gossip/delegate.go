@@ -31,7 +31,7 @@ func (d *delegate) setMeta(m Meta) {
 func (d *delegate) setLeaving() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.leaving = d.meta.Failure == "" // otherwise the others take the node for failed, also those that do not know the field
+	d.leaving = d.meta.Failure == "" // otherwise the others take the node for failed
 }
 
 // The other methods do nothing: only metadata is published.

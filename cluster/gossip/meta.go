@@ -60,8 +60,6 @@ type Meta struct {
 	// count on a lease that the leader takes for expired. It is empty if the node does not say.
 	Profile string
 
-	// The following fields are zero for release 0.5 and earlier.
-
 	// Directory and Generation are those of peer.Claims.
 	Directory  string
 	Generation int64
@@ -70,7 +68,7 @@ type Meta struct {
 	// Expect is the number of new nodes with which the node would found a cluster; 0 if it would not.
 	Expect int
 
-	// Failure is the error with which the node is ending. It is empty for a planned stop, and for release 0.10 and earlier.
+	// Failure is the error with which the node is ending. It is empty for a planned stop.
 	// Other nodes get as much of it as fits, in printable ASCII.
 	Failure string
 }
@@ -177,7 +175,8 @@ func appendText(dst []byte, text string) []byte {
 	return append(append(dst, byte(len(text))), text...) // the limits are below 256
 }
 
-// parseMeta decodes the output of appendMeta.
+// parseMeta decodes the output of appendMeta. It accepts the shorter metadata of old releases, so that their nodes are refused
+// by name and version.
 func parseMeta(data []byte) (m Meta, leaving bool, err error) {
 	if len(data) < 2 {
 		return Meta{}, false, fmt.Errorf("%w: %d bytes", ErrMeta, len(data))

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// claimsURI is the opaque part of the certificate's URI whose query has the claims. Earlier releases ignore it.
+// claimsURI is the opaque part of the certificate's URI whose query has the claims.
 const claimsURI = "claims"
 
 // Claims are what a member states about itself on every connection, in addition to its name.

@@ -11,7 +11,7 @@ import (
 	"sync"
 )
 
-// dedupSuffix after the ALPN name of a protocol selects the framing of dedupStream. Nodes of release 0.5 do not offer it.
+// dedupSuffix ends the ALPN names of the protocols that have the framing of dedupStream.
 const dedupSuffix = "+dedup"
 
 // These values are part of the protocol. A frame begins with a big-endian header: either the number of bytes that follow, or
@@ -23,17 +23,6 @@ const (
 	recentFrames = 16
 	maxRecent    = 2 << 10 // longer frames are not remembered
 )
-
-// withDedup returns the ALPN names for the protocols, in order of preference.
-func withDedup(protocols ...string) (names []string) {
-	for _, p := range protocols {
-		if p == Raft || p == Call {
-			names = append(names, p+dedupSuffix)
-		}
-		names = append(names, p)
-	}
-	return names
-}
 
 // recent holds the latest short frames of one direction. Both ends have the same ones.
 type recent struct {

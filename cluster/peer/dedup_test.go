@@ -8,27 +8,25 @@ import (
 	"hedgehog/cluster/peer"
 )
 
-func TestRepeatedMessagesAreShortIfTheClientSupportsThat(t *testing.T) {
+func TestRepeatedMessagesAreShort(t *testing.T) {
 	s := newSecret(t)
 	b := start(t, s, "n2")
-	current := newIdentity(t, s, "n1").ClientConfig(peer.Raft, "n2")
-	released := current.Clone()
-	released.NextProtos = []string{"hedgehog-raft/1"}
-	for config, want := range map[*tls.Config]string{current: "\x00\x04ping\x00\x04pong\x80\x01\x80\x00", released: "pingpongpongping"} {
-		there, err := tls.Dial("tcp", b.address, config)
-		if err != nil {
+	config := newIdentity(t, s, "n1").ClientConfig(peer.Raft, "n2")
+	config.NextProtos = []string{"hedgehog-raft/1+dedup", "hedgehog-raft/1"} // as release 0.15 offers them
+	there, err := tls.Dial("tcp", b.address, config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = there.Close() }()
+	here := accept(t, b.in[peer.Raft])
+	for _, message := range []string{"ping", "pong", "pong", "ping"} {
+		if _, err := io.WriteString(here, message); err != nil {
 			t.Fatal(err)
 		}
-		here := accept(t, b.in[peer.Raft])
-		for _, message := range []string{"ping", "pong", "pong", "ping"} {
-			if _, err := io.WriteString(here, message); err != nil {
-				t.Fatal(err)
-			}
-		}
-		_ = here.Close()
-		if got, err := io.ReadAll(there); string(got) != want || err != nil {
-			t.Errorf("a client of %s read %q, %v, want %q", config.NextProtos[0], got, err, want)
-		}
-		_ = there.Close()
+	}
+	_ = here.Close()
+	const want = "\x00\x04ping\x00\x04pong\x80\x01\x80\x00"
+	if got, err := io.ReadAll(there); string(got) != want || err != nil {
+		t.Errorf("read %q, %v, want %q", got, err, want)
 	}
 }

@@ -197,11 +197,6 @@ func secretOf(state tls.ConnectionState) string {
 	return strings.TrimPrefix(chain[len(chain)-1].Subject.CommonName, authorityPrefix)
 }
 
-// protocolOf returns the protocol of a connection, such as Raft.
-func protocolOf(state tls.ConnectionState) string {
-	return strings.TrimSuffix(state.NegotiatedProtocol, dedupSuffix)
-}
-
 // Node returns the node's name.
 func (id Identity) Node() string { return id.node }
 
@@ -219,7 +214,7 @@ func (id Identity) serverConfig(protocols []string) *tls.Config {
 		Certificates:           []tls.Certificate{id.present()},
 		ClientAuth:             tls.RequireAndVerifyClientCert,
 		ClientCAs:              id.ca,
-		NextProtos:             withDedup(protocols...),
+		NextProtos:             protocols,
 		SessionTicketsDisabled: true, // connections are long-lived
 		VerifyConnection: func(state tls.ConnectionState) error {
 			if state.NegotiatedProtocol == "" {
@@ -239,7 +234,7 @@ func (id Identity) clientConfig(protocol, want string) *tls.Config {
 		Certificates: []tls.Certificate{id.present()},
 		RootCAs:      id.ca,
 		ServerName:   serverName,
-		NextProtos:   append(withDedup(protocol), secretPrefix+id.secretID),
+		NextProtos:   []string{protocol, secretPrefix + id.secretID},
 		VerifyConnection: func(state tls.ConnectionState) error {
 			node, err := nodeOf(state.PeerCertificates[0])
 			if err != nil {
@@ -248,7 +243,7 @@ func (id Identity) clientConfig(protocol, want string) *tls.Config {
 			if want != "" && node != want {
 				return fmt.Errorf("%w: it is %s, not %s", ErrOtherNode, node, want)
 			}
-			if protocolOf(state) != protocol {
+			if state.NegotiatedProtocol != protocol {
 				return fmt.Errorf("node %s does not support %s", node, protocol)
 			}
 			return nil

@@ -18,8 +18,8 @@ import (
 
 // The protocols that share the port, by their ALPN names.
 const (
-	Raft   = "hedgehog-raft/1"
-	Call   = "hedgehog-call/1"
+	Raft   = "hedgehog-raft/1" + dedupSuffix
+	Call   = "hedgehog-call/1" + dedupSuffix
 	Events = "hedgehog-events/1"
 	// Join is for guests, who have a join token instead of the cluster's secret.
 	Join = "hedgehog-join/1"

@@ -100,5 +100,5 @@ func (p *Port) handshake(ctx context.Context, raw net.Conn, config *tls.Config) 
 	if state.NegotiatedProtocol != Join && !p.track(c) {
 		return nil, "", ErrOtherSecret
 	}
-	return c, protocolOf(state), nil
+	return c, state.NegotiatedProtocol, nil
 }

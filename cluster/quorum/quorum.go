@@ -26,7 +26,7 @@ type Report struct {
 	Silent []string `json:"silent,omitempty"`
 	// NoOrders is set if the node cannot send orders.
 	NoOrders bool `json:"no_orders,omitempty"`
-	// Applied is the index of the last command that the leader has applied. Other nodes, and leaders up to release 0.10, send 0.
+	// Applied is the index of the last command that the leader has applied. Other nodes send 0.
 	Applied uint64 `json:"applied,omitempty"`
 }
 

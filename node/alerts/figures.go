@@ -46,7 +46,7 @@ func (r *remote) status(ctx context.Context) (string, error) {
 }
 
 func todayText(a api.AssetOverview) string {
-	return fmt.Sprintf("%s: %s since midnight UTC", a.Asset, signed(a.ProfitToday(), a.Asset))
+	return fmt.Sprintf("%s: %s since midnight UTC", a.Asset, signed(a.Today, a.Asset))
 }
 
 // investedText says where an asset's money is, given the results of holdings. The overview's own count includes positions that

@@ -205,15 +205,10 @@ func (c *Client) PositionsPage(ctx context.Context, symbol string, limit int, pa
 // Position returns a position, also if it has ended, or nil if the node does not know it.
 func (c *Client) Position(ctx context.Context, r PositionRequest) (*Position, error) {
 	found, err := get[[]*Position](ctx, c, "/positions", url.Values{"id": {r.String()}})
-	if err != nil {
+	if err != nil || len(found) == 0 {
 		return nil, err
 	}
-	for _, p := range found { // nodes of earlier releases return all open ones
-		if p.Symbol == r.Symbol && p.Book == r.Book && p.Number == r.Number {
-			return p, nil
-		}
-	}
-	return nil, nil
+	return found[0], nil
 }
 
 // Buying returns the positions with a buy order that may still be filled, also if they have ended.

@@ -42,14 +42,6 @@ func (s ClusterStatus) Voters() (alive, all int) {
 	return alive, all
 }
 
-// MayFail returns FailureTolerance. Nodes of release 0.5 and earlier send neither that nor a cluster id.
-func (s ClusterStatus) MayFail() int {
-	if s.ClusterID == "" {
-		return s.SpareVoters()
-	}
-	return s.FailureTolerance
-}
-
 // FaultsMakeNeeded reports whether trading would stop without a node because others have faults. A node that is starting or has
 // no API key does not count as faulty.
 func (s ClusterStatus) FaultsMakeNeeded(name string) bool {

@@ -43,7 +43,7 @@ type FetchProgress struct {
 // ClusterCoverage says which nodes have which history: GET /history/coverage.
 type ClusterCoverage struct {
 	Ranges []Coverage `json:"ranges"`
-	// Members that are down or must be upgraded. Their copies are not listed.
+	// Members that do not answer. Their copies are not listed.
 	Silent []string `json:"silent,omitempty"`
 }
 

@@ -9,11 +9,12 @@ import (
 	"testing"
 )
 
-// words returns the phrases and the kinds of problems as TypeScript.
+// words returns the phrases, the kinds of problems and the purposes of failures as TypeScript.
 func words(t *testing.T) string {
 	t.Helper()
 	return constantsOf(t, "../../exchange/human/phrase/phrase.go", "", "phrases") +
-		constantsOf(t, "../api/issuekinds.go", "Issue", "issueKinds")
+		constantsOf(t, "../api/issuekinds.go", "Issue", "issueKinds") +
+		constantsOf(t, "../api/failure.go", "", "nonBlockingPurposes")
 }
 
 // constantsOf returns a TypeScript object with the constants of a Go file. Their names lose the prefix.

@@ -39,7 +39,7 @@ func TestRealMoneyIsNotSpentBeforeTheLogKnowsTheAccount(t *testing.T) {
 		if open := m.openOrders(t); len(open) > 0 {
 			t.Fatalf("orders %+v, though real money is not allowed", open)
 		}
-		m.tradeUntil(t, n, "0.5", "a refusal", func(s api.SymbolStatus) bool { return strings.Contains(s.TradingError, "real money") })
+		m.tradeUntil(t, n, "0.5", "a refusal", func(s api.SymbolStatus) bool { return strings.Contains(s.TradingError(), "real money") })
 	})
 }
 

@@ -116,8 +116,8 @@ func TestFiguresMatchTheFillsAcrossMidnightAndAResume(t *testing.T) {
 		c.trade(2, 0.5e8)
 		c.order(exchange.Sell, "XRPUSDT", 0)
 		a, today, sinceResume := c.overview().Assets[0], worth("0.5").Sub(atMidnight), worth("0.5").Sub(atResume)
-		if !a.ProfitToday().Equal(today) || !a.Day.Equal(sinceResume) {
-			t.Errorf("today %s, for the loss limit %s; want %s and %s", a.ProfitToday(), a.Day, today, sinceResume)
+		if !a.Today.Equal(today) || !a.Day.Equal(sinceResume) {
+			t.Errorf("today %s, for the loss limit %s; want %s and %s", a.Today, a.Day, today, sinceResume)
 		}
 		if p := position(); p.SoldAt.String() != "0.5" || p.Unrealized != nil || !p.Income.LessThan(p.Sold.Mul(p.SoldAt)) {
 			t.Errorf("sold %s at %s for %s, unrealized %v; want the fill price 0.5, before a fee", p.Sold, p.SoldAt, p.Income, p.Unrealized)

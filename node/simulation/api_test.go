@@ -129,7 +129,7 @@ func (w *world) notTrading(seen map[string]int64) string {
 				state = symbol + " is being turned on; "
 			case row.Node != name || !w.allOn(row.Books) || !allTraded(row.Books, row.Parts) || row.OpenPositions == 0 && !*withSignals || !row.StreamConnected:
 				state = fmt.Sprintf("%s at %s: owner %q, %d positions, connected %v, error %q, books %+v, parts %+v; ",
-					symbol, name, row.Node, row.OpenPositions, row.StreamConnected, row.TradingError, row.Books, row.Parts)
+					symbol, name, row.Node, row.OpenPositions, row.StreamConnected, row.TradingError(), row.Books, row.Parts)
 			case seen[symbol] == 0:
 				seen[symbol] = row.LastTradeID
 				state = symbol + " has had no trade since the first look; "

@@ -49,8 +49,8 @@ func sellingNode(t *testing.T, later ...api.Position) *commandtest.Node {
 
 // After a crash, 15 positions ended because each was too small for an order, and halt --sell reported success.
 func TestHaltReportsRemainders(t *testing.T) {
-	former := books("60")
-	former[0].MinSale = number("0")
+	unknown := books("60")
+	unknown[0].MinSale = number("0")
 	for _, tt := range []struct {
 		name          string
 		position      []api.Position
@@ -64,7 +64,7 @@ func TestHaltReportsRemainders(t *testing.T) {
 			"XRPETH: nothing was sold; 1000 XRP are left in the dust of closed positions\n", "XRPETH: 1000 XRP are not sold: no sale has succeeded in time"},
 		{"enough only together", nil, books("6", "7"), books("6", "7"),
 			"XRPETH: nothing was sold; 13 XRP are left in the dust of closed positions\n", "each strategy has too little for an order"},
-		{"earlier release", nil, former, former,
+		{"unknown minimum", nil, unknown, unknown,
 			"XRPETH: nothing was sold; 60 XRP are left in the dust of closed positions\n", "does not know whether that is enough"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -115,7 +115,7 @@ func explain(ctx context.Context, node *api.Client, all []Sale) {
 			continue
 		}
 		status, active := m[s.Symbol]
-		reason := cmp.Or(status.Halted, strings.TrimSuffix(status.TradingError, "."), "no sale has succeeded in time")
+		reason := cmp.Or(status.Halted, strings.TrimSuffix(status.TradingError(), "."), "no sale has succeeded in time")
 		if active && status.Node == "" {
 			reason = "no node runs the symbol"
 		}
@@ -188,7 +188,7 @@ func await(c *cli.Context, node *api.Client, positions []*followed, timeout time
 // read reads the latest state of the position.
 func (f *followed) read(ctx context.Context, node *api.Client) error {
 	p, err := node.Position(ctx, requestOf(f.before))
-	if p == nil && err == nil { // an earlier release does not return ended positions
+	if p == nil && err == nil { // a position is deleted when it ends, if all its orders have lost their slot
 		ended := *f.latest
 		ended.End = cmp.Or(ended.End, exchange.MicrosOf(time.Now()))
 		p = &ended

@@ -70,7 +70,7 @@ func basketFlags() []cli.Flag {
 // or a single empty one.
 func requestOf(c *cli.Context, symbols, strategies []string) (r load.Request, err error) {
 	r = load.Request{
-		Symbols: symbols, Book: c.String("book"), GuessRules: true, FitBudget: true, Files: c.StringSlice("file"),
+		Symbols: symbols, Book: c.String("book"), GuessRules: true, Files: c.StringSlice("file"),
 		Options: load.Options{Candles: c.Bool("candles"), AllowHoles: c.Bool("allow-holes"), PartialFills: c.Bool("partial-fills"), Latency: c.Duration("latency")},
 	}
 	if r.From, r.To, err = command.Period(c); err != nil {

@@ -33,12 +33,15 @@ func pendingVote(s api.ClusterStatus, name string) string {
 		nodes[n.Name] = n
 		successor = successor || n.Name != name && n.State == api.StateAlive && !n.Draining && !n.Excluded
 	}
-	// Leaders of release 0.5 and earlier hand over no votes, and these releases send no cluster id.
-	supported := s.ClusterID != "" && nodes[s.Leader].Version == nodes[s.Node].Version
-	if successor && supported && isNeeded(s, nodes[name]) {
+	if successor && isNeeded(s, nodes[name]) {
 		return "the quorum still depends on " + name
 	}
 	return ""
+}
+
+// isNeeded reports whether the quorum ends if the node stops.
+func isNeeded(s api.ClusterStatus, n api.ClusterNode) bool {
+	return s.SpareVoters() == 0 && n.State == api.StateAlive && !n.Excluded && (n.Role == api.RoleLeader || n.Role == api.RoleVoter)
 }
 
 func undrainCommand() *cli.Command {

@@ -157,28 +157,17 @@ func withoutQuorum(s api.ClusterStatus) string {
 
 // tolerance describes how many nodes of a cluster with a quorum may fail.
 func tolerance(s api.ClusterStatus) string {
-	if spare := s.MayFail(); spare > 0 {
-		return human.Count(spare, "node")
+	if s.FailureTolerance > 0 {
+		return human.Count(s.FailureTolerance, "node")
 	}
-	needed := s.Needed
-	for _, n := range s.Nodes {
-		if len(s.Needed) == 0 && isNeeded(s, n) { // earlier releases do not name them
-			needed = append(needed, n.Name)
-		}
-	}
-	if len(needed) == 0 {
+	if len(s.Needed) == 0 {
 		return "none"
 	}
-	text := "none: trading stops without " + strings.Join(needed, " or ")
+	text := "none: trading stops without " + strings.Join(s.Needed, " or ")
 	if len(s.Nodes) < 3 {
 		text += "; with three nodes, any one may fail"
 	}
 	return text
-}
-
-// isNeeded reports whether the quorum ends if the node stops.
-func isNeeded(s api.ClusterStatus, n api.ClusterNode) bool {
-	return s.SpareVoters() == 0 && n.State == api.StateAlive && !n.Excluded && (n.Role == api.RoleLeader || n.Role == api.RoleVoter)
 }
 
 // quorum describes how many of the voters are up.

@@ -41,7 +41,7 @@ func clientWithoutToken(c *cli.Context, address string) (*api.Client, error) {
 	if err != nil || !mayBeOwnNode(node.Address(), ownTLSURL(c)) {
 		return node, err
 	}
-	// The configured file is for users who cannot read the data directory, and for nodes of release 0.14, which store no copy.
+	// The configured file is for users who cannot read the data directory.
 	paths := []string{servedCertificate(c), ownCertificate(c)}
 	node.TrustKeys(func() (known []*x509.Certificate) {
 		for _, path := range paths {

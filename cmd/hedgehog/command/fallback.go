@@ -123,14 +123,13 @@ func (f *fallback) remember(ctx context.Context, usual string) {
 	if address, err := netip.ParseAddrPort(usual); err == nil {
 		_ = RememberNode(address, status.ClusterID)
 	}
-	self := slices.IndexFunc(status.Nodes, func(n api.ClusterNode) bool { return n.Name == status.Node })
 	for _, n := range status.Nodes {
 		address, err := netip.ParseAddrPort(n.HTTP)
 		if err != nil || n.State != api.StateAlive || !address.Addr().IsLoopback() {
 			continue
 		}
 		_ = RememberNode(address, status.ClusterID)
-		if self >= 0 && n.Version == status.Nodes[self].Version && proofRequired(usual) { // the same program gives proofs too
+		if proofRequired(usual) { // the other members give proofs too
 			requireProof(address.String())
 		}
 	}

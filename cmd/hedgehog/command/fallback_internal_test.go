@@ -129,7 +129,7 @@ func TestNodeFromTheEnvironmentFailsOverButNotFromTheFlag(t *testing.T) {
 }
 
 func TestNodeOfAnotherClusterGetsNeitherCommandNorToken(t *testing.T) {
-	for name, cluster := range map[string]string{"another cluster": "theirs", "no cluster, or an earlier release": ""} {
+	for name, cluster := range map[string]string{"another cluster": "theirs", "no cluster": ""} {
 		t.Run(name, func(t *testing.T) {
 			newUser(t)
 			a, stranger := newMember(t, "a", "ours"), newMember(t, "b", cluster)

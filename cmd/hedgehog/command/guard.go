@@ -18,8 +18,8 @@ const answerTimeout = time.Minute
 
 // guard opens connections to nodes on this machine, where any program can take the port of a dead node.
 //
-// Nodes of release 0.9 give no proof that they know a token, and a proxy cannot be told from a program that relays
-// requests. A proof is therefore required only at addresses whose node is known to give one.
+// A proxy gives no proof that it knows a token, and cannot be told from a program that relays requests. A proof is
+// therefore required only at addresses whose node is known to give one.
 type guard struct {
 	node    api.Client // has the token, if any
 	notes   io.Writer
@@ -82,7 +82,7 @@ func (g guard) warn(err error) error {
 	if address, ok := errors.AsType[unprovenError](err); ok {
 		g.warning.Do(func() {
 			_, _ = fmt.Fprintf(g.notes, "warning: the token is not sent, since the node at %s does not prove that it knows it; "+
-				"if the token is valid and your proxy or a node of release 0.9 now has that address, remove %s\n", string(address), proofFile(string(address)))
+				"if the token is valid and your proxy now has that address, remove %s\n", string(address), proofFile(string(address)))
 		})
 	}
 	return err

@@ -10,6 +10,7 @@ import (
 	"net/http/httputil"
 	"net/netip"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -72,25 +73,22 @@ func (p *port) proxy() http.Handler {
 	})
 }
 
-// startCluster runs a fake node of each version, and gives commands a token and the first node as the default. Nodes of
-// version 0.9 give no proofs.
-func startCluster(t *testing.T, versions ...string) ([]*port, *access.Authenticator) {
+// startCluster runs fake nodes, and gives commands a token and the first node as the default.
+func startCluster(t *testing.T, size int) ([]*port, *access.Authenticator) {
 	newUser(t)
 	token, auth := access.NewToken(), access.New("cookie", time.Now)
 	auth.SetTokens([]access.Token{{Role: access.Admin, Hash: access.HashOf(token)}}, true)
 	var ports []*port
 	var nodes []api.ClusterNode
-	for i, version := range versions {
+	for i := range size {
 		ports = append(ports, newPort(t))
-		nodes = append(nodes, api.ClusterNode{Name: string(rune('a' + i)), State: api.StateAlive, HTTP: ports[i].address, Version: version})
+		nodes = append(nodes, api.ClusterNode{Name: string(rune('a' + i)), State: api.StateAlive, HTTP: ports[i].address})
 	}
 	for i, n := range nodes {
 		ports[i].run(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			switch session := (api.Session{Node: n.Name, ClusterID: "ours"}); {
 			case r.URL.Path == "/api/v1/session":
-				if n.Version != "0.9" {
-					session.Proof = auth.Prove(r)
-				}
+				session.Proof = auth.Prove(r)
 				_ = json.NewEncoder(w).Encode(session)
 			case auth.Authenticate(r).Kind == access.Unauthenticated:
 				w.WriteHeader(http.StatusUnauthorized)
@@ -140,7 +138,7 @@ func otherPrograms() map[string]func(alive *port) http.Handler {
 		"relay": (*port).proxy,
 		"copy of a node's answer": func(*port) http.Handler {
 			return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-				_ = json.NewEncoder(w).Encode(api.Session{Node: "a", ClusterID: "ours", Version: "0.9"})
+				_ = json.NewEncoder(w).Encode(api.Session{Node: "a", ClusterID: "ours"})
 			})
 		},
 	}
@@ -149,7 +147,7 @@ func otherPrograms() map[string]func(alive *port) http.Handler {
 func TestProgramAtThePortOfADeadNodeGotTheToken(t *testing.T) {
 	for name, program := range otherPrograms() {
 		t.Run(name, func(t *testing.T) {
-			nodes, _ := startCluster(t, "0.10", "0.10", "0.10")
+			nodes, _ := startCluster(t, 3)
 			slices.SortFunc(nodes[1:], func(a, b *port) int { return strings.Compare(a.address, b.address) })
 			a, b, alive := nodes[0], nodes[1], nodes[2]
 			running := newClient(t, io.Discard)
@@ -175,10 +173,13 @@ func TestProgramAtThePortOfADeadNodeGotTheToken(t *testing.T) {
 	}
 }
 
-func TestProgramAtThePortOfAReleasedNodeGotTheToken(t *testing.T) {
+func TestProgramAtThePortOfANodeWithoutAKnownProofGotTheToken(t *testing.T) {
 	for _, name := range []string{"web server", "redirect"} {
 		t.Run(name, func(t *testing.T) {
-			nodes, _ := startCluster(t, "0.9", "0.9")
+			nodes, _ := startCluster(t, 2)
+			if err := os.Remove(proofFile(nodes[0].address)); err != nil {
+				t.Fatal(err)
+			}
 			nodes[0].run(otherPrograms()[name](nodes[1]))
 			if _, err := halt(t); err != nil || !nodes[1].gotHalt() {
 				t.Errorf("%v; want a halt at the node that is alive", err)
@@ -195,7 +196,7 @@ func TestProgramAtThePortOfAReleasedNodeGotTheToken(t *testing.T) {
 }
 
 func TestCommandsFollowedRedirects(t *testing.T) {
-	nodes, _ := startCluster(t, "0.10")
+	nodes, _ := startCluster(t, 1)
 	p := newPort(t)
 	p.run(otherPrograms()["redirect"](nodes[0]))
 	s, err := Identify(cli.NewContext(cli.NewApp(), new(flag.FlagSet), nil), p.URL)
@@ -204,16 +205,8 @@ func TestCommandsFollowedRedirects(t *testing.T) {
 	}
 }
 
-func TestReleasedNodeOfAMixedClusterGetsTheToken(t *testing.T) {
-	nodes, _ := startCluster(t, "0.10", "0.9")
-	nodes[0].Close()
-	if _, err := halt(t); err != nil || !nodes[1].gotHalt() {
-		t.Errorf("%v; want a halt at the released node", err)
-	}
-}
-
 func TestProxyGetsTheToken(t *testing.T) {
-	nodes, _ := startCluster(t, "0.10")
+	nodes, _ := startCluster(t, 1)
 	p := newPort(t)
 	t.Setenv("HEDGEHOG_NODE", p.URL)
 	if err := RememberNode(netip.MustParseAddrPort(p.address), "ours"); err != nil {
@@ -228,7 +221,7 @@ func TestProxyGetsTheToken(t *testing.T) {
 }
 
 func TestNodeThatDoesNotKnowTheTokenAnswersAsWithoutOne(t *testing.T) {
-	nodes, auth := startCluster(t, "0.10", "0.10")
+	nodes, auth := startCluster(t, 2)
 	nodes[0].Close()
 	t.Setenv("HEDGEHOG_TOKEN", access.NewToken().Text())
 	notes, err := halt(t)

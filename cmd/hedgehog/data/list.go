@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"strings"
 	"time"
 
@@ -64,10 +63,7 @@ const copiesTitle = "\ncopies in the cluster:\n"
 // listNode prints the history that a running node has stored, and the copies in its cluster.
 func listNode(c *cli.Context, node *api.Client, symbol string) error {
 	stored, err := node.StoredRanges(c.Context, symbol)
-	if status, ok := errors.AsType[*api.StatusError](err); ok && status.Status == http.StatusNotFound {
-		command.Warn(c, "imports and downloads are not listed: the node must be upgraded to report them")
-		return listCopies(c, node, symbol, "")
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 	coverage, err := askCopies(c, node, symbol)
@@ -130,7 +126,7 @@ func listCopies(c *cli.Context, node *api.Client, symbol, title string) error {
 func askCopies(c *cli.Context, node *api.Client, symbol string) (api.ClusterCoverage, error) {
 	coverage, err := node.Coverage(c.Context, symbol)
 	if len(coverage.Silent) > 0 {
-		command.Warn(c, fmt.Sprintf("the copies on %s are not listed: a node must be running and upgraded to report them", strings.Join(coverage.Silent, ", ")))
+		command.Warn(c, fmt.Sprintf("the copies on %s are not listed: a node must be running to report them", strings.Join(coverage.Silent, ", ")))
 	}
 	return coverage, err
 }

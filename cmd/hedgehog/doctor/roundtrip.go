@@ -19,7 +19,7 @@ type link struct{ a, b string }
 
 func linkOf(p api.PortCheck) link { return link{min(p.From, p.To), max(p.From, p.To)} }
 
-// roundTrips are the round trips between nodes that have a profile. Nodes of release 0.9 measure none.
+// roundTrips are the round trips between nodes that have a profile.
 type roundTrips struct {
 	profile string
 	times   map[link]time.Duration

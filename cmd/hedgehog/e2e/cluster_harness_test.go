@@ -287,7 +287,7 @@ func (c *cluster) awaitTrading(symbols ...string) {
 // limited reports whether the symbol's current trading error is a limit that prevents buying: a risk limit, or that of a
 // strategy's unfilled orders, which includes those that a risk limit has refused.
 func limited(s api.SymbolStatus) bool {
-	_, reason, _ := strings.Cut(s.TradingError, ": ") // the error begins with the book
+	_, reason, _ := strings.Cut(s.TradingError(), ": ") // the error begins with the book
 	kind, _, _ := strings.Cut(reason, ":")
 	return slices.Contains(risk.Kinds(), kind) || strings.Contains(reason, "buy orders of the strategy have ended")
 }

@@ -144,7 +144,7 @@ func TestPortsRevealNothingWithoutTheSecret(t *testing.T) {
 		})
 	}
 	for name, certificates := range map[string][]tls.Certificate{"without a certificate": nil, "with a self-made certificate": {selfSigned(t, "alder")}} {
-		for _, protocol := range []string{"hedgehog-call/1", "hedgehog-raft/1", "hedgehog-events/1", "http/1.1"} {
+		for _, protocol := range []string{"hedgehog-call/1+dedup", "hedgehog-raft/1+dedup", "hedgehog-events/1", "http/1.1"} {
 			t.Run(protocol+" "+name, func(t *testing.T) {
 				config := &tls.Config{InsecureSkipVerify: true, Certificates: certificates, NextProtos: []string{protocol}, ServerName: "member.hedgehog.internal"}
 				if told := exchangeData(t, peer, request, func(c net.Conn) net.Conn { return tls.Client(c, config) }); told != "" {

@@ -233,9 +233,9 @@ func (s *soak) awaitRecovery() time.Duration {
 		if err != nil {
 			return false
 		}
-		i := slices.IndexFunc(status.Symbols, func(s api.SymbolStatus) bool { return s.TradingError != "" && !limited(s) })
+		i := slices.IndexFunc(status.Symbols, func(s api.SymbolStatus) bool { return s.TradingError() != "" && !limited(s) })
 		if i >= 0 {
-			hindrance = status.Symbols[i].TradingError
+			hindrance = status.Symbols[i].TradingError()
 		}
 		return i < 0
 	})

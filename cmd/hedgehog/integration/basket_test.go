@@ -39,15 +39,6 @@ func trendBasket() api.Basket {
 	return b
 }
 
-func TestBasketNamedListIsStillShownInFull(t *testing.T) {
-	node, named := commandtest.NewNode(t), trendBasket()
-	named.Name = "list"
-	node.Answers["/api/v1/baskets"] = []api.Basket{named, trendBasket()}
-	if got := programtest.MustRun(t, "basket", "list", "--node", node.URL); !strings.Contains(got, "LTCUSDT") || strings.Contains(got, "trend trading") {
-		t.Errorf("want only that basket, with every excluded symbol:\n%s", got)
-	}
-}
-
 func TestBasketShowsWhoWaitsAndWhoIsNotIn(t *testing.T) {
 	node := commandtest.NewNode(t)
 	node.Answers["/api/v1/baskets"] = []api.Basket{trendBasket()}

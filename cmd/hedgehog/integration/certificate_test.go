@@ -112,7 +112,7 @@ func TestCommandsReachTheirNodeWhateverNameItsCertificateHas(t *testing.T) {
 				programtest.MustRun(t, strings.Fields(line)...)
 			}
 
-			// Other users cannot read the data directory, and a node of release 0.14 stores no certificate there.
+			// Other users cannot read the data directory.
 			t.Setenv("HEDGEHOG_DATA_DIR", t.TempDir())
 			programtest.MustRun(t, "status", "--alive")
 			missing := settings["http-cert"] + ".missing"

@@ -24,10 +24,13 @@ func TestOutputOfTheCluster(t *testing.T) {
 	starting := commandtest.ThreeNodes()
 	starting.Leader, starting.Quorum, starting.Nodes[1].UptimeSeconds = "", false, 1
 	cut := commandtest.ThreeNodes()
-	cut.ClusterID, cut.Needed, cut.Nodes[2].Faults = "k3f9a", []string{"n1"}, []api.NodeFault{{Kind: "network", Text: "it has no working connection with n2"}}
+	cut.FailureTolerance, cut.Needed = 0, []string{"n1"}
+	cut.Nodes[2].Faults = []api.NodeFault{{Kind: "network", Text: "it has no working connection with n2"}}
 	draining := commandtest.ThreeNodes()
+	draining.FailureTolerance, draining.Needed = 0, []string{"n1", "n2"}
 	draining.Nodes[1].Draining, draining.Nodes[2].Zone, draining.Nodes[2].Role = true, "west", "non-voter"
 	faulty := commandtest.ThreeNodes()
+	faulty.FailureTolerance, faulty.Needed = 0, []string{"n1", "n2"}
 	faulty.Nodes[1].Faults = []api.NodeFault{{Kind: "exchange", Text: "requests to the exchange fail: banned"}}
 	faulty.Nodes[2].Faults, faulty.Nodes[2].Excluded = []api.NodeFault{{Kind: "rejoining", Text: "it has a new data directory"}}, true
 	orphaned := commandtest.TwoSymbols()

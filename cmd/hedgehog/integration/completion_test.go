@@ -21,7 +21,7 @@ func TestCandidates(t *testing.T) {
 	t.Setenv("HEDGEHOG_NODE", node.URL)
 	for _, test := range []struct{ typed, want string }{
 		{"tra", "trade trades"},
-		{"trade s", "start stop shutdown settings"},
+		{"trade s", "start stop settings"},
 		{"trade start ", "BNBBTC XRPETH"},
 		{"trade start x", "XRPETH"},
 		{"trade start BNBBTC --js", "--json"},
@@ -164,7 +164,7 @@ try() { COMP_LINE=$1; COMP_POINT=${#1}; COMPREPLY=(); _hedgehog hedgehog; printf
 `, []going{
 		{"hedgehog trade fi", "finish"},
 		{"hedgehog candles --timeframe 4", "4h"},
-		{"hedgehog trade sh", "shutdown"},
+		{"hedgehog portf", "portfolio"},
 		{"hedgehog trade start ", "BNBBTC XRPETH"},
 		{"hedgehog trade start --js", "--json"},
 		{"hedgehog watch ORDERS:X", "XRPETH"}, // behind the colon

@@ -54,14 +54,9 @@ func TestChangeHasOnlyGivenSettings(t *testing.T) {
 	}
 }
 
-func TestBudgetInPercentGetsAWarning(t *testing.T) {
-	for budget, want := range map[string]string{"50%": "warning: --budget 50% means an amount of only 0.5", "0.5": ""} {
-		var output strings.Builder
-		app := &cli.App{Flags: settings.Flags(), ErrWriter: &output, Action: func(*cli.Context) error { return nil }}
-		err := app.Run([]string{"trade", "--budget", budget})
-		if got, _, _ := strings.Cut(output.String(), ": want"); err != nil || got != want {
-			t.Errorf("--budget %s: output %q, %v; want %q", budget, &output, err, want)
-		}
+func TestBudgetInPercentIsRefused(t *testing.T) {
+	if _, err := change(t, "--budget 50%"); err == nil || !strings.Contains(err.Error(), `--budget "50%": want`) {
+		t.Errorf("error %v, want one that names the flag and its value", err)
 	}
 }
 

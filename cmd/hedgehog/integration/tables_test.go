@@ -62,8 +62,9 @@ func crowdedNode(t *testing.T, members int) *commandtest.Node {
 	cluster.Nodes = cluster.Nodes[:members]
 	last := &cluster.Nodes[members-1]
 	last.Name, last.Version = "hedgehog-frankfurt-2.example.org", "0.13.0-dev.20270102224726-a6fbfc0"
+	cluster.FailureTolerance, cluster.Needed = 0, []string{last.Name}
 	if members > 1 {
-		last.State = "failed"
+		last.State, cluster.Needed = "failed", []string{"n1", "n2"}
 	}
 	node.Answers["/api/v1/cluster"] = cluster
 	node.Answers["/api/v1/cluster/symbols?all=false"] = []api.ClusterSymbol{

@@ -43,9 +43,9 @@ func TestPatternsAndListsSelectEachSymbolOnce(t *testing.T) {
 func TestPatternWithoutAMatchChangesNothing(t *testing.T) {
 	node := nodeWithUSDT(t)
 	for args, want := range map[string]string{
-		"trade start XRPUSDT *EUR":     `no symbol of the exchange matches "*EUR"`,
-		"trade stop *":                 `no symbol with a strategy matches "*"`,
-		"trade shutdown * --book grid": `no symbol with the strategy grid matches "*"`,
+		"trade start XRPUSDT *EUR":   `no symbol of the exchange matches "*EUR"`,
+		"trade stop *":               `no symbol with a strategy matches "*"`,
+		"trade finish * --book grid": `no symbol with the strategy grid matches "*"`,
 	} {
 		programtest.CheckFailure(t, programtest.Run(t.Context(), strings.Fields(args)...), program.ExitFailure, want)
 	}
@@ -57,11 +57,11 @@ func TestPatternWithoutAMatchChangesNothing(t *testing.T) {
 func TestPatternWarnsOfThePerpetualsThatKeepTrading(t *testing.T) {
 	node := nodeWithUSDT(t)
 	mustStart(t, "trade", "start", "XRPUSDT", "XRPUSDT.P", "--strategy", "trend")
-	r := programtest.Run(t.Context(), "trade", "shutdown", "*")
+	r := programtest.Run(t.Context(), "trade", "finish", "*")
 	if !strings.Contains(r.Stderr, "XRPUSDT.P is not included") || node.Settings["XRPUSDT.P"].Books[0].Status != strategy.On {
 		t.Errorf("errors %q after the changes %q", r.Stderr, node.Changes)
 	}
-	r = programtest.Run(t.Context(), "trade", "shutdown", "*", "*.P")
+	r = programtest.Run(t.Context(), "trade", "finish", "*", "*.P")
 	if r.Stderr != "" || node.Settings["XRPUSDT.P"].Books[0].Status != strategy.Shutdown {
 		t.Errorf("errors %q after the changes %q", r.Stderr, node.Changes)
 	}
@@ -71,7 +71,7 @@ func TestPatternEndsOnlySymbolsWithTheBook(t *testing.T) {
 	node := nodeWithUSDT(t)
 	mustStart(t, "trade", "start", "XRP*", "--strategy", "grid")
 	mustStart(t, "trade", "start", "BTCUSDT")
-	programtest.MustRun(t, "trade", "shutdown", "*USDT", "--book", "grid")
+	programtest.MustRun(t, "trade", "finish", "*USDT", "--book", "grid")
 	if last := node.Changes[len(node.Changes)-1]; !strings.HasPrefix(last, "XRPUSDT {") {
 		t.Errorf("change %s, want one of XRPUSDT", last)
 	}

@@ -45,7 +45,7 @@ func OrdersCommand() *cli.Command {
 
 // warnOfUnanswered warns of the orders that the exchange has never shown, which are therefore not stored.
 func warnOfUnanswered(c *cli.Context, node *api.Client, symbol string) {
-	positions, _ := node.Unanswered(c.Context) // earlier releases know of none
+	positions, _ := node.Unanswered(c.Context) // it is only a warning
 	for _, p := range positions {
 		if symbol == "" || p.Symbol == symbol {
 			command.Warn(c, p.Unanswered...)

@@ -103,8 +103,7 @@ func statusClient(c *cli.Context) (*api.Client, error) {
 	return command.Client(c)
 }
 
-// basketsOf returns the baskets that are not off. It asks only if a symbol has a book of one: nodes of earlier releases
-// have no baskets.
+// basketsOf returns the baskets that are not off. It asks only if a symbol has a book of one.
 func basketsOf(ctx context.Context, node *api.Client, status api.Status) ([]api.Basket, error) {
 	for _, s := range status.Symbols {
 		if slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Basket }) {
@@ -284,8 +283,8 @@ func writeErrors(w io.Writer, symbols []api.SymbolStatus, zone *time.Location) {
 	for _, s := range symbols {
 		if s.Halted != "" {
 			command.Sentence(w, "%s: %s", s.Symbol, command.FormatHalt(s, zone))
-		} else if s.TradingError != "" {
-			command.Sentence(w, "%s: %s", s.Symbol, s.TradingError)
+		} else if text := s.TradingError(); text != "" {
+			command.Sentence(w, "%s: %s", s.Symbol, text)
 		}
 		for _, part := range s.Parts {
 			if part.Restarts > 0 {

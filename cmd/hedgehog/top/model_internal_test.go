@@ -138,7 +138,7 @@ func TestScreens(t *testing.T) {
 		{"trouble", 80, 24, func(s *screen) {
 			s.sendAll()
 			status := toptest.Status(1050)
-			status.Symbols[0].TradingError = "naive: Filter failure: NOTIONAL"
+			status.Symbols[0].Failures = []api.Failure{{Book: "naive", Text: "Filter failure: NOTIONAL"}}
 			owners := toptest.Symbols()
 			owners[0].Node = ""
 			s.send(frame(api.LiveStatus, status, 3*time.Second), frame(api.LiveSymbols, owners, 0))
@@ -147,7 +147,7 @@ func TestScreens(t *testing.T) {
 		{"halted", 80, 14, func(s *screen) {
 			s.sendAll()
 			status := toptest.Status(1050)
-			status.Symbols[0].TradingError = "order rejected: trading halted by the exchange"
+			status.Symbols[0].Failures = []api.Failure{{Book: "naive", Text: "order rejected: trading halted by the exchange"}}
 			status.Symbols[0].Halted, status.Symbols[0].HaltedSinceUS = "trading halted by the exchange", toptest.Noon
 			s.send(frame(api.LiveStatus, status, 3*time.Second))
 			s.press("down")
@@ -446,7 +446,8 @@ func TestControlCharactersAreRemoved(t *testing.T) {
 	c := toptest.Cluster()
 	c.Nodes[0].Name, c.Nodes[1].Zone, c.Leader = "n1"+evil, evil, evil
 	status := toptest.Status(1)
-	status.Symbols[0].TradingError, status.Exchange.Error, status.Exchange.Ready = evil, evil, false
+	status.Symbols[0].Failures = []api.Failure{{Book: evil, Text: evil}}
+	status.Exchange.Error, status.Exchange.Ready = evil, false
 	s := newScreen(t, nowhere, 140, 40)
 	s.sendAll()
 	s.send(frame(api.LiveCluster, c, 0), frame(api.LiveStatus, status, 0), frame(api.LiveEvents, []api.ClusterEvent{{Kind: evil, Node: evil, Text: evil}}, 0),
@@ -521,7 +522,7 @@ func TestScreenNeverExceedsTheTerminal(t *testing.T) {
 
 func TestProfitNamesFeesInOtherAssets(t *testing.T) {
 	s := state{overview: &api.Overview{Assets: []api.AssetOverview{
-		{Asset: "USDT", Realized: decimal.New(8, 0), Day: decimal.New(-22, 0), Fees: map[string]decimal.Decimal{"BNB": decimal.New(5, -2)}},
+		{Asset: "USDT", Realized: decimal.New(8, 0), Today: decimal.New(-22, 0), Fees: map[string]decimal.Decimal{"BNB": decimal.New(5, -2)}},
 	}}}
 	if got, want := s.earned(), "8.00 USDT before fees of 0.05 BNB (today -22.00)"; got != want {
 		t.Errorf("profit %q, want %q", got, want)
@@ -530,8 +531,8 @@ func TestProfitNamesFeesInOtherAssets(t *testing.T) {
 
 func TestProfitOfSeveralAssetsIsConvertedAndCountsFromMidnight(t *testing.T) {
 	s := state{overview: &api.Overview{Assets: []api.AssetOverview{
-		{Asset: "USDT", Realized: decimal.New(150, 0), Today: new(decimal.New(50, 0)), Day: decimal.New(4, 0)},
-		{Asset: "ETH", Unrealized: decimal.New(2, -3), Today: new(decimal.New(1, -3))},
+		{Asset: "USDT", Realized: decimal.New(150, 0), Today: decimal.New(50, 0), Day: decimal.New(4, 0)},
+		{Asset: "ETH", Unrealized: decimal.New(2, -3), Today: decimal.New(1, -3)},
 	}}}
 	s.apply(ratesMsg{Currency: "USDT", Prices: map[string]decimal.Decimal{"USDT": decimal.New(1, 0), "ETH": decimal.New(4000, 0)}})
 	if got, want := s.earned(), "158.00 USDT (today 54.00) = 150.00 USDT (today 50.00) + 0.00200 ETH (today 0.00100)"; got != want {

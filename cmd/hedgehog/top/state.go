@@ -364,8 +364,8 @@ func (r Row) findProblem(now exchange.Micros) string {
 		return ""
 	case r.status.Halted != "":
 		return clean(command.FormatHalt(*r.status, r.zone))
-	case r.status.TradingError != "":
-		return clean(r.status.TradingError)
+	case r.status.TradingError() != "":
+		return clean(r.status.TradingError())
 	case !r.status.Streaming && r.status.Traded():
 		return "streaming is off; to start it: hedgehog stream start " + clean(r.Symbol)
 	}
@@ -383,7 +383,7 @@ func (s *state) earned() string {
 	var texts []string
 	profits, todays := make(map[string]decimal.Decimal), make(map[string]decimal.Decimal)
 	for _, a := range s.overview.Assets {
-		profits[a.Asset], todays[a.Asset] = a.Realized.Add(a.Unrealized), a.ProfitToday()
+		profits[a.Asset], todays[a.Asset] = a.Realized.Add(a.Unrealized), a.Today
 		texts = append(texts, fmt.Sprintf("%s %s%s (today %s)", human.Money(profits[a.Asset]), clean(a.Asset), clean(api.LessFees(a.Fees)), human.Money(todays[a.Asset])))
 	}
 	if total, known := s.rates.Total(profits); known && len(texts) > 1 {

@@ -15,7 +15,6 @@ import (
 // change describes a command that changes settings of one or more symbols.
 type change struct {
 	name, usage string
-	aliases     []string
 	example     string
 	flags       []cli.Flag
 	// needsBook limits patterns to the symbols that have the book.
@@ -30,7 +29,6 @@ type change struct {
 func changeCommand(ch change) *cli.Command {
 	return &cli.Command{
 		Name:        ch.name,
-		Aliases:     ch.aliases,
 		Usage:       ch.usage,
 		ArgsUsage:   patternArgs,
 		Description: "Example:\n\n  " + ch.example,

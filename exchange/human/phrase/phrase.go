@@ -19,7 +19,6 @@ const (
 	InvalidSettings  = "invalid settings"
 	NotPossibleNow   = "not possible now"
 	NoSuchAddress    = "no such address"
-	NoRequestIDs     = "request_id works when"
 	RestartByHand    = "use --restart-by-hand"
 	NothingToCompare = "nothing to compare"
 	HasNoTrades      = "has no trades"

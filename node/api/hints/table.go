@@ -75,6 +75,7 @@ var All = []Hint{
 	{Typed: "setup exchange, setup key, setup limits, setup binance, setup okx", Text: "run hedgehog setup, which asks what to change"},
 	{Typed: "tax, taxes, koinly, cointracking",
 		Text: "to write a file for a tax program, use hedgehog data export --format koinly --output koinly.csv fills"},
+	{Typed: "trade shutdown", Text: "hedgehog trade finish"},
 	{Typed: "update, upgrade",
 		Text: "install the new release, and restart the node; with three or more nodes, use hedgehog cluster upgrade"},
 	{Typed: "cluster list, cluster members, node list", Text: "hedgehog cluster nodes"},

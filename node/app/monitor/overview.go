@@ -79,7 +79,7 @@ func (ov *Overview) Get(ctx context.Context) (api.Overview, error) {
 	for name, a := range safety.Assets {
 		asset := assetOverview(name, a)
 		asset.BuyingUnprotected = exposed[name]
-		asset.Today = new(asset.Realized.Add(asset.Unrealized).Sub(midnight[name]))
+		asset.Today = asset.Realized.Add(asset.Unrealized).Sub(midnight[name])
 		o.Assets = append(o.Assets, asset)
 	}
 	slices.SortFunc(o.Assets, func(a, b api.AssetOverview) int {

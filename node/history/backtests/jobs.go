@@ -215,11 +215,6 @@ func record(ctx context.Context, env worker.Env[float64], t Task,
 	if out.Basket != nil {
 		out.Notes = slices.Concat(b.LimitNotes(), out.Notes, backtest.GroupedWarnings(all.Results))
 	}
-	for _, f := range out.Result.Flaws {
-		if f.Kind == backtest.LongCandles { // for the clients of releases without flaws
-			out.Findings = append(out.Findings, output.Finding{Severity: output.Warning, Message: f.Message})
-		}
-	}
 	return out, all, nil
 }
 

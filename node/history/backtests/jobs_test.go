@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"hedgehog/data/backtest"
 	"hedgehog/data/backtest/chart"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
@@ -122,9 +123,13 @@ func TestTheChartExplainsEachTrade(t *testing.T) {
 func TestAPreviewHasTheFindingsOfItsCandles(t *testing.T) {
 	s, _ := withCandles(t)
 	request := s.task(t, fromCandles, withScript(head+"if m.price > 0.52: return 1 // 0"))
-	got := mustUnpack(t)(backtests.Preview(t.Context(), s.pool, request)).Findings
-	if len(got) != 2 || got[0].Line != 4 || !strings.Contains(got[0].Message, "division by zero") || !strings.Contains(got[1].Message, "only candles of 15 minutes") {
-		t.Errorf("findings %+v, want the division and the length of the candles", got)
+	preview := mustUnpack(t)(backtests.Preview(t.Context(), s.pool, request))
+	if got := preview.Findings; len(got) != 1 || got[0].Line != 4 || !strings.Contains(got[0].Message, "division by zero") {
+		t.Errorf("findings %+v, want the division", got)
+	}
+	isTooLong := func(f backtest.Flaw) bool { return strings.Contains(f.Message, "only candles of 15 minutes") }
+	if flaws := preview.Result.Flaws; !slices.ContainsFunc(flaws, isTooLong) {
+		t.Errorf("flaws %+v, want the length of the candles", flaws)
 	}
 }
 

@@ -93,7 +93,7 @@ export function world() {
         exchange: "binance", id: "35356478", money: "paper", real_money_allowed: false, halt: { level: "" },
         limits: { assets: { USDT: { budget: "5000", symbol_budget: "0", daily_loss: "100", drawdown: "0", reserve: "0" } }, brake: 20, positions: 50, orders_per_minute: 0, distance: "0.5", price_age: "5m" },
       },
-      assets: [{ asset: "USDT", realized: "12345.7789", unrealized: "-50.07", day: "-1.2", fees: { BNB: "0.0123" }, invested: "1200.5", buying: "34.5", drawdown: "60", free: "812.25", positions: 7 }],
+      assets: [{ asset: "USDT", realized: "12345.7789", unrealized: "-50.07", today: "-1.2", day: "-1.2", fees: { BNB: "0.0123" }, invested: "1200.5", buying: "34.5", drawdown: "60", free: "812.25", positions: 7 }],
       protection: { none: 1, exchange: 5, node: 0, closing: 0, unprotected: 1 },
       issues: [
         { severity: "warning", kind: "order refused", symbol: "XRPUSDT", text: "XRPUSDT is not traded as planned: budget: 5000 USDT of 5000 are in use.", since_us: us() - hour },
@@ -155,7 +155,7 @@ export function world() {
 
 /** Adds profits in ETH to a world. One of its symbols has no price. */
 export function addAsset(w) {
-  w.overview.assets.push({ asset: "ETH", realized: "0.01", unrealized: "0", day: "0.002", invested: "0.1", buying: "0", drawdown: "0", free: "1.5", positions: 1 });
+  w.overview.assets.push({ asset: "ETH", realized: "0.01", unrealized: "0", today: "0.002", day: "0.002", invested: "0.1", buying: "0", drawdown: "0", free: "1.5", positions: 1 });
   w.profits.push(profit("XRPETH", { realized: "0.01", budget: "0.5", holding: 1, held: "400", invested: "0.1", unrealized: null }));
 }
 

@@ -151,9 +151,8 @@ const forecastTimeout = 8000;
 
 function proposal<T>(method: string, path: string, body?: unknown): Proposal<T> {
   const unknown = (e: Error): DryRun => {
-    const older = e.message.startsWith(phrases.noSuchAddress);
-    const refused = !older && e instanceof Refusal && [400, 401, 403, 404, 409].includes(e.status);
-    const note = `The effects on positions are unknown: ${older ? "the node is of an earlier release" : e.message}`;
+    const refused = e instanceof Refusal && [400, 401, 403, 404, 409].includes(e.status);
+    const note = `The effects on positions are unknown: ${e.message}`;
     return { effects: { risky: false, books: [], unknown: [note] }, ...(refused && { failed: { "": e.message } }) };
   };
   return {
@@ -195,16 +194,8 @@ export const setLimits = (l: Limits) => proposal<Account>("PUT", "/limits", l);
 export const newRequestID = () =>
   Array.from(crypto.getRandomValues(new Uint32Array(4)), (n) => n.toString(36)).join("-");
 
-/** Places an order with an id; during an upgrade, when not all nodes know ids, without it. */
-export async function placeOrder(o: ManualOrder, id: string): Promise<Position> {
-  try {
-    return await post<Position>("POST", "/orders", { ...o, request_id: id }, positionLines);
-  } catch (error) {
-    if (!(error instanceof Refusal && error.message.includes(phrases.noRequestIDs))) throw error;
-    return post<Position>("POST", "/orders", o, positionLines);
-  }
-}
-
+export const placeOrder = (o: ManualOrder, id: string) =>
+  post<Position>("POST", "/orders", { ...o, request_id: id }, positionLines);
 export const cancelOrder = (symbol: string, id: string) =>
   post<Order>("POST", "/orders/cancel", { symbol, client_order_id: id });
 export const closePosition = ({ symbol, book, number }: Position, keep?: string) =>

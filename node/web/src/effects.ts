@@ -38,10 +38,7 @@ export function linesOf({ effects, warnings = [], settings }: Remarks, accepted:
   const { books = [], unknown = [] } = effects ?? {};
   const known = new Set(accepted && [...questionsOf(accepted), ...(accepted.effects.unknown ?? []).map(gist)]);
   const isNew = (text: string) => !known.has(gist(text));
-  // Nodes repeat effects among the warnings, for earlier clients.
-  const others = [...warnings, ...(Array.isArray(settings) ? settings.flatMap((s) => s.warnings ?? []) : [])].filter(
-    (text) => !books.some((b) => b.text === text),
-  );
+  const others = [...warnings, ...(Array.isArray(settings) ? settings.flatMap((s) => s.warnings ?? []) : [])];
   return tidy([
     ...books.map(
       (b): Line => ({ kind: concernsOf(b).every((c) => known.has(c)) ? "effect" : "warning", text: textOf(b) }),

@@ -73,7 +73,7 @@ export function isUnused(strategy: string, params: Params, name: string): boolea
   return name.startsWith("rsi_") && !startsByRSI(strategy, params);
 }
 
-/** Returns the parameters that are in use. Only those are shown in summaries, and sent: nodes before release 0.15 refuse the others. */
+/** Returns the parameters that are in use. Only those are shown in summaries, and sent. */
 export const usedParams = (strategy: string, params: Params): Params =>
   Object.fromEntries(Object.entries(params).filter(([name]) => !isUnused(strategy, params, name)));
 

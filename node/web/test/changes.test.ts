@@ -135,14 +135,14 @@ describe("a forecast", () => {
     effects: { risky: true, books: books.map((b) => ({ symbol: "A", book: "b", ...b }) as Effect) },
   });
 
-  test("is shown once beside the warnings that repeat it", () => {
+  test("is shown beside the warnings, each of which is shown once", () => {
     const effects = {
       ...of({ text: "A: buys" }, { text: "B: sells", concerns: ["sells"] }).effects,
       unknown: ["No price."],
     };
     const lines = linesOf({
       effects,
-      settings: [{ warnings: ["B: sells", "Too much."] }, { warnings: ["Too much."] }],
+      settings: [{ warnings: ["Too much."] }, { warnings: ["Too much."] }],
     });
     expect(lines.map((l) => `${l.kind} ${l.text}`)).toEqual([
       "warning B: sells",

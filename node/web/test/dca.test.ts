@@ -14,15 +14,15 @@ const book = (more: Partial<Book>) => ({ book: "dca", strategy: "dca", budget: "
 const edit = (b: Book, params: Record<string, string>) =>
   changesOf(strategy, b, withParams(draftOf(strategy, b), params));
 
-test("a new book gets only the parameters of release 0.14, unless it uses the others", () => {
-  const released = ["safety_orders", "deviation", "step_scale", "volume_scale", "profit_target"];
+test("a new book gets only the basic parameters, unless it uses the others", () => {
+  const basic = ["safety_orders", "deviation", "step_scale", "volume_scale", "profit_target"];
   const sent = (params: Record<string, string>) => Object.keys(settingsOf(withParams(fresh, params)).params!);
-  expect(sent({})).toEqual(released);
-  expect(sent({ trail: "0%", first_scale: "1.0", rsi_period: "7" })).toEqual(released);
-  expect(sent({ trail: "0.2%" })).toEqual([...released, "trail"]);
-  expect(sent({ rsi_below: "30" })).toEqual([...released, "rsi_below", "rsi_period", "rsi_minutes"]);
+  expect(sent({})).toEqual(basic);
+  expect(sent({ trail: "0%", first_scale: "1.0", rsi_period: "7" })).toEqual(basic);
+  expect(sent({ trail: "0.2%" })).toEqual([...basic, "trail"]);
+  expect(sent({ rsi_below: "30" })).toEqual([...basic, "rsi_below", "rsi_period", "rsi_minutes"]);
   const replaced = changesOf(strategy, book({ strategy: "trend" }), fresh).trading.params as object;
-  expect(Object.keys(replaced)).toEqual(released);
+  expect(Object.keys(replaced)).toEqual(basic);
 });
 
 test("switching an option off removes its parameters from the book", () => {

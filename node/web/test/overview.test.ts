@@ -43,7 +43,7 @@ const book = (more: Partial<Profit>): Profit => ({
 });
 
 const asset = (name: string, more: Partial<AssetOverview> = {}) =>
-  ({ asset: name, realized: "0", unrealized: "0", day: "0", drawdown: "0", ...more }) as AssetOverview;
+  ({ asset: name, realized: "0", unrealized: "0", today: "0", day: "0", drawdown: "0", ...more }) as AssetOverview;
 
 test("books are added up, and symbols without a price are named", () => {
   expect(

@@ -86,7 +86,7 @@ func ThreeNodes() api.ClusterStatus {
 		return api.ClusterNode{Name: "n" + i, State: "alive", Role: role, Version: "1.2.3", Weight: 1, Address: "127.0.0.1:794" + i,
 			Peer: "127.0.0.1:795" + i, HTTP: "127.0.0.1:808" + i, SinceUS: Noon, UptimeSeconds: 3725, ActiveSymbols: symbols}
 	}
-	return api.ClusterStatus{Node: "n2", Leader: "n1", Term: 4, Quorum: true,
+	return api.ClusterStatus{Node: "n2", Leader: "n1", Term: 4, Quorum: true, FailureTolerance: 1,
 		Nodes: []api.ClusterNode{node("1", "leader", 1), node("2", "voter", 1), node("3", "voter", 0)}}
 }
 

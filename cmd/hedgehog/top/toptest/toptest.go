@@ -310,7 +310,7 @@ func Overview() api.Overview {
 	return api.Overview{
 		Account: api.Account{Exchange: "binance", Money: strategy.Paper},
 		Assets: []api.AssetOverview{{Asset: "USDT", Realized: decimal.RequireFromString("12.345678"), Unrealized: decimal.RequireFromString("-50.07"),
-			Day: decimal.RequireFromString("1.25")}},
+			Today: decimal.RequireFromString("1.25"), Day: decimal.RequireFromString("1.25")}},
 		Issues: []api.Issue{{Severity: api.Warning, Kind: "order refused", Symbol: "XRPUSDT", Text: "XRPUSDT is not traded as planned: the budget is used up."}},
 	}
 }

@@ -37,9 +37,6 @@ func (s *Setup) fitBudgets(ctx context.Context, db *storage.DB, r *Request) erro
 	for i := range s.Parts {
 		p := &s.Parts[i]
 		isDefault := !p.FromBook && !r.Strategies[i%len(r.Strategies)].setsBudget()
-		if isDefault && !r.FitBudget {
-			return nil // an API request without a budget gets its released answer
-		}
 		if isDefault && p.Settings.Budget.GreaterThan(fits) {
 			p.Settings.Budget = roundBudget(fits)
 			p.Lowered = true

@@ -29,8 +29,6 @@ type Request struct {
 	Book string
 	// Settings, unless nil, take the place of the book and the defaults.
 	Settings *strategy.Settings
-	// FitBudget lowers a default budget to what the risk limits allow. The API keeps its released default.
-	FitBudget bool
 	// Commission is the fee of each fill. If it is nil, it is the symbol's in the database, or else exchange.FeeFor.
 	Commission *decimal.Decimal
 	// Rules take the place of those in the database, and must have all Symbols. They may be nil.

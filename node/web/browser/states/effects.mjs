@@ -41,12 +41,11 @@ const unforecast = (name, answer, text) => [
         await button(page, "Stop").click();
         await until("both changes", () => w.changed.length === 2);
       },
-      { at, expected: [/status of (404|500)/] },
+      { at, expected: [/status of 500/] },
     ),
 ];
 
 export const steps = [
-  unforecast("the node is older", [404, { error: "no such address: PATCH /api/v1/dry-run" }], "of an earlier release"),
   unforecast("the dry run fails", [500, { error: "no memory" }], "are unknown: no memory"),
   unforecast("the forecast fails", [200, { effects: { books: [], unknown: ["It took too long."] } }], "took too long"),
   [
@@ -69,7 +68,7 @@ export const steps = [
             .getByText("naive on XRPUSDT: sells 100 XRP (43.21 USDT, at a loss of 0.33) now")
             .waitFor();
           check(w.changed.length === 0, JSON.stringify(w.changed));
-          w.changes = () => [200, { ...forecast(sells)[1], warnings: [sells.text] }];
+          w.changes = () => forecast(sells);
           await button(page, "Save and sell").click();
           await shown(page).getByText("sells 100 XRP").waitFor();
           await page.clock.fastForward("00:20");
@@ -179,7 +178,7 @@ export const steps = [
             await button(page, "Save 1 change").click();
             await dialogOf(page).waitFor({ state: "detached" });
           };
-          await save({ ...forecast(looser)[1], warnings: [looser.text, "Too much."] });
+          await save({ ...forecast(looser)[1], warnings: ["Too much."] });
           await save(forecast({ text: "XRPUSDT/naive: buys 5 XRP now" })[1]);
           check((await shown(page).getByRole("listitem").count()) === 3, await shown(page).textContent());
           await page.clock.fastForward("10:00");

@@ -130,7 +130,7 @@ export const steps = [
           const halt = {
             halted: "trading halted by the exchange",
             halted_since_us: Date.now() * 1000,
-            trading_error: "order rejected",
+            failures: [{ book: "naive", purpose: "purchases", text: "order rejected" }],
           };
           w.status = {
             ...w.status,

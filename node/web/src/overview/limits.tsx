@@ -59,7 +59,7 @@ type Texts = Record<string, string>;
 
 function LimitsForm({ limits, traded }: { limits: Limits; traded: string[] }) {
   const [names] = useState(() => [...new Set([mainAsset.value, ...traded, ...Object.keys(limits.assets ?? {})])]);
-  // A cluster with older nodes lacks the newest limits, and refuses them.
+  // Without real money, the limit on leverage is missing until it is set.
   const known = limitFields.filter((f) => f.name in limits);
   const [common, setCommon] = useState(() => texts(limitFields, limits));
   const [amounts, setAmounts] = useState(() =>

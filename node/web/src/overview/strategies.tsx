@@ -5,6 +5,7 @@ import type { BasketMember } from "../api.gen";
 import { basketItems } from "../basketactions";
 import { startBasket } from "../basketsettings";
 import { add, multiply, sign } from "../decimal";
+import { tradingError } from "../failures";
 import { money, price, rough, share } from "../format";
 import { hasWeights, kindOf } from "../portfolio/draft";
 import { startPortfolio } from "../portfolio/form";
@@ -272,8 +273,7 @@ function Day({ row: r }: { row: Row }) {
 function RowState({ row: r }: { row: Line }) {
   const member = memberOf(r);
   const of = "symbol" in r ? statuses.value.get(r.symbol) : undefined;
-  const problem =
-    ("symbol" in r && r.book?.reason) || of?.halted || (of?.book_errors ? of.book_errors[r.name] : of?.trading_error);
+  const problem = ("symbol" in r && r.book?.reason) || of?.halted || tradingError(of, r.name);
   return (
     <span class="row">
       {member && member.state !== "open" && member.state !== "ready" ? (

@@ -29,7 +29,7 @@ export function assetSum(a: AssetOverview, profits: Profit[], baskets: Basket[])
   return {
     ...s,
     asset: a.asset,
-    today: add(a.today ?? a.day, since),
+    today: add(a.today, since),
     day: add(a.day, since),
     drawdown: sign(drawdown) > 0 ? drawdown : "0",
     funding: sum(own.map((p) => p.funding ?? "0")),
@@ -49,7 +49,7 @@ export function assetSums(o: Overview, profits: Profit[], baskets: Basket[], act
         .map((b) => ({ quote: assetsOf(symbol, quotes.get(symbol))[1], budget: b.budget })),
     ),
   ].filter((b) => b.quote !== "");
-  const untouched = { realized: "0", unrealized: "0", day: "0", drawdown: "0" };
+  const untouched = { realized: "0", unrealized: "0", today: "0", day: "0", drawdown: "0" };
   return [...new Set([...o.assets.map((a) => a.asset), ...unused.map((b) => b.quote)])].map((asset) => {
     const a = o.assets.find((a) => a.asset === asset) ?? ({ asset, ...untouched } as AssetOverview);
     const s = assetSum(a, profits, baskets);

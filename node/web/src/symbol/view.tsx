@@ -3,6 +3,7 @@
 import { useEffect, useMemo } from "preact/hooks";
 import * as api from "../api";
 import { places } from "../decimal";
+import { tradingError } from "../failures";
 import { count, sentence, stamp } from "../format";
 import { statuses } from "../prices";
 import { live, notice, now } from "../store";
@@ -52,7 +53,7 @@ function Problems({ feed }: { feed: Feed }) {
   const outlook = s?.market_status === "RESTRICTED" ? "" : ". New orders wait until it resumes trading";
   const problems = [
     feed.error.value,
-    s?.halted ? `${s.symbol}: ${s.halted}${since}${outlook}` : s?.trading_error,
+    s?.halted ? `${s.symbol}: ${s.halted}${since}${outlook}` : tradingError(s),
     s?.streaming && !s.stream_connected && "the connection for live prices is lost",
     ...(s?.parts ?? []).map(
       (p) => p.last_error && `${p.name} restarted ${count(p.restarts, "time")}, last error: ${p.last_error}`,

@@ -1,6 +1,7 @@
 // The rows of the view Symbols.
 
 import type { Profit, Settings, SymbolStatus } from "../api.gen";
+import { tradingError } from "../failures";
 import { type Sum, sumOf } from "../profit";
 
 export interface Row {
@@ -37,7 +38,7 @@ export function rowsOf(known: Settings[], active: SymbolStatus[], profits: Profi
 
 /** Returns why a symbol is not traded as planned, if that is so. */
 export function problemOf({ status }: Row): string | undefined {
-  return status?.halted || status?.trading_error;
+  return status?.halted || tradingError(status);
 }
 
 /** Returns when the first of a symbol's running strategies ends its pause, if all of them pause. */

@@ -92,14 +92,7 @@ export function useTrial({ id, stored, original }: Subject) {
 
   // A decision can also fail on real prices only.
   const latest = broken || preview.busy || preview.error ? null : preview.data;
-  // The result shows its flaws itself.
-  const failed = useMemo(
-    () =>
-      latest?.findings.filter(
-        (f) => f.severity === "error" || !latest.result.flaws?.some((flaw) => flaw.message === f.message),
-      ),
-    [latest],
-  );
+  const failed = latest?.findings;
   const findings = useMemo(
     () => (runs ? [...(check.data?.findings ?? []), ...(failed ?? [])] : []),
     [runs, check.data, failed],

@@ -1,0 +1,48 @@
+package api
+
+import (
+	"slices"
+	"strings"
+)
+
+// The values of Failure.Purpose that do not keep a strategy from trading. 'go test ./node/httpapi -update' copies this file's
+// constants to the web UI.
+const (
+	// OutsideSale is a sale that may have been meant for the strategy's coins.
+	OutsideSale = "outside sale"
+	// EditedOrder is an order that the user has recently changed at the exchange.
+	EditedOrder = "edited order"
+	// UnfitFees is for settings that do not fit the symbol's fee.
+	UnfitFees = "fees"
+	// OutOfRange is for a strategy whose range the price has left.
+	OutOfRange = "range"
+	// CutPurchase is a recent purchase that was much smaller than planned.
+	CutPurchase = "cut purchase"
+	// MissedPurchase is a recent purchase that was not made.
+	MissedPurchase = "missed purchase"
+)
+
+// Failure is why a strategy does not trade as planned.
+type Failure struct {
+	Book string `json:"book,omitempty"` // missing while all strategies wait after a restore
+	// What fails: settings, decisions, purchases, sales or stop orders; or stopped or restore. With fees, range, outside sale,
+	// cut purchase, missed purchase or edited order, the strategy still trades.
+	Purpose string `json:"purpose"`
+	Text    string `json:"text"`
+}
+
+// blocks reports whether the failure keeps a strategy from trading.
+func (f Failure) blocks() bool {
+	return !slices.Contains([]string{OutsideSale, EditedOrder, UnfitFees, OutOfRange, CutPurchase, MissedPurchase}, f.Purpose)
+}
+
+// TradingError returns the failures that keep the symbol's strategies from trading as one text, each after its book, or "".
+func (s *SymbolStatus) TradingError() string {
+	var texts []string
+	for _, f := range s.Failures {
+		if f.blocks() {
+			texts = append(texts, strings.TrimPrefix(f.Book+": "+f.Text, ": "))
+		}
+	}
+	return strings.Join(slices.Compact(texts), "; ")
+}
