@@ -7,7 +7,7 @@ import { sentence } from "../format";
 import { isOn, isShortDCA, usualValues } from "../ownparams";
 import { Input, Select } from "../ui";
 import { type Amounts, amountsOf, positive, withAmounts } from "./amounts";
-import type { GroupProps } from "./fields";
+import type { GroupProps } from "./props";
 
 const rsiParams = ["rsi_below", "rsi_period", "rsi_minutes"];
 

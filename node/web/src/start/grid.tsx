@@ -12,7 +12,7 @@ import { overview } from "../store";
 import { Check, useAnswer } from "../ui";
 import { reword } from "../wording";
 import { useLoaded } from "../workbench/load";
-import type { GroupProps } from "./fields";
+import type { GroupProps } from "./props";
 import { amountIn, daysOf, rangeCandles } from "./suggestion";
 
 /** The parameters that GridFields has the fields for. */

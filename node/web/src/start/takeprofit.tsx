@@ -5,7 +5,7 @@ import { exits, shown, withParams } from "../draft";
 import { isOn, isShortDCA, nameIn, rivalExits, usualValues } from "../ownparams";
 import { Check, Notice } from "../ui";
 import { fieldName } from "../wording";
-import type { GroupProps } from "./fields";
+import type { GroupProps } from "./props";
 
 /** The parameters that TakeProfit has the fields for. */
 export const takeProfitParams = ["profit_target", "trail"];
