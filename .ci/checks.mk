@@ -111,7 +111,7 @@ matrix: ## test every protection under every fault, in both protocols, and some 
 SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures \
   seeds-okx-futures matrix-okx-futures seeds-ladders seeds-okx-ladders matrix-ladders matrix-single seeds-faults
 PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled twins tight-money chart-runs matrix $(SEED_PARTS) faults lasting-faults \
-  released-data upgrade-check old-releases package-check systemd-check image-check vulnerabilities
+  released-data upgrade-check package-check systemd-check image-check vulnerabilities
 nightly-parts: ## list the parts of make nightly
 	@echo $(PARTS)
 
@@ -250,11 +250,11 @@ bench-age: ## measure a node on a data directory of five years; fails beyond 300
 
 # In a network namespace of its own, the loopback device counts only the benchmark's packets.
 COST ?= .
-cost = unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' - \
-	bin/e2e.test -test.run '^$$' -test.bench '^BenchmarkCost($(shell printf '%s\n' $(1) | grep -E '$(COST)' | paste -sd '|'))$$' -test.benchtime 1x -released $(abspath bin/hedgehog-$(2))
-bench-cost: bin/e2e.test bin/hedgehog-ba533b9 bin/hedgehog-29fa757 ## measure disk writes, traffic, signals and orders beside releases 0.5 and 0.9 (Linux); COST=regexp chooses
-	$(call cost,Writes Traffic,ba533b9); idle=$$?; $(call cost,Signal Orders Quiet,29fa757) && exit $$idle
+bench-cost: bin/e2e.test ## measure disk writes, traffic, signals and orders beside the last release (Linux); COST=regexp chooses
+	$(MAKE) bin/hedgehog-$(RELEASED)
+	unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' - \
+		bin/e2e.test -test.run '^$$' -test.bench '^BenchmarkCost.*($(COST))' -test.benchtime 1x -released $(abspath bin/hedgehog-$(RELEASED))
 
 PYTHON ?= bin/peers/bin/python
-bench-peers: build ## measure scripts beside vectorbt and release 0.4, RUNS (3) times each
-	@.ci/bench-peers $(BIN) $(PYTHON) $(or $(RUNS),3)
+bench-peers: build ## measure scripts beside vectorbt and the last release, RUNS (3) times each
+	@.ci/bench-peers $(BIN) $(PYTHON) $(or $(RUNS),3) $(RELEASED)

@@ -25,7 +25,6 @@ drains=${DRAINS:-20}
 programs=("${HEDGEHOG:-bin/hedgehog}" ${RELEASE:+"$RELEASE"})
 ports=("${EXCHANGE_PORT:-19090}" "${HTTP_PORT:-18080}" "${GOSSIP_PORT:-17939}")
 export HEDGEHOG_CONFIG= # without the configuration file of this machine
-export EXCHANGE_PROGRAM=${programs[0]} # older releases have no --distance
 export TZ=UTC # the times in the logs then end with Z, as events expects
 here=$(dirname "$0")
 root=$(mktemp -d)

@@ -19,11 +19,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"golang.org/x/mod/semver"
-
 	"hedgehog/exchange"
 	"hedgehog/node"
-	"hedgehog/node/process/release"
 	"hedgehog/storage"
 	"hedgehog/storage/market"
 	"hedgehog/storage/releasedtest"
@@ -35,13 +32,10 @@ var record = flag.String("record", "", "record the data of this release in stora
 
 var allReleases = flag.Bool("all-releases", false, "trade on with the data of all releases, not only of the oldest and the newest")
 
-// chosenReleases returns the oldest and the newest of the recorded releases, or all with -all-releases. A release that has no
-// number yet is the newest.
+// chosenReleases returns the oldest and the newest of the recorded releases, or all with -all-releases.
 func chosenReleases(t *testing.T, without ...string) []string {
 	t.Helper()
 	names := slices.DeleteFunc(releasedtest.Names(t), func(name string) bool { return slices.Contains(without, name) })
-	version := func(name string) string { return "v" + cmp.Or(release.Number(name), release.Version("")) }
-	slices.SortFunc(names, func(a, b string) int { return semver.Compare(version(a), version(b)) })
 	if *allReleases {
 		return names
 	}

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -21,7 +22,13 @@ const suffix = ".tar.zst"
 //go:embed testdata/*.tar.zst
 var archives embed.FS
 
-// Names returns the names of all versions with a data directory, sorted.
+// releases has the commit of each release since 0.1, oldest first.
+var releases = []string{
+	"b596399", "8bdc121", "95bd857", "520b5db", "ba533b9", "af35d8b", "1f97544", "19ef931", "29fa757", "e8ec4f4",
+	"ef3dd6c", "c3776e9", "c316af0", "b812b6f", "39122b1",
+}
+
+// Names returns the names of all versions with a data directory, oldest first. One that releases lacks is the newest.
 func Names(tb testing.TB) (names []string) {
 	tb.Helper()
 	files, err := archives.ReadDir("testdata")
@@ -31,6 +38,13 @@ func Names(tb testing.TB) (names []string) {
 	for _, f := range files {
 		names = append(names, strings.TrimSuffix(f.Name(), suffix))
 	}
+	position := func(name string) int {
+		if i := slices.Index(releases, name); i >= 0 {
+			return i
+		}
+		return len(releases)
+	}
+	slices.SortStableFunc(names, func(a, b string) int { return position(a) - position(b) })
 	return names
 }
 

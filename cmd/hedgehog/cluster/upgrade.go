@@ -118,27 +118,17 @@ func (u *upgrade) run() error {
 // checkStep returns an error if the first node with the new version would refuse members of the cluster. If such a node
 // leads already, those members take no part any more, and can be upgraded one by one.
 func checkStep(s api.ClusterStatus, version string) error {
-	var old, upgraded *api.ClusterNode
-	for i, n := range s.Nodes {
-		switch {
-		case n.Role == api.RoleLeader && release.Same(n.Version, version):
-			return nil
-		case n.Role == api.RoleNone:
-		case release.Same(n.Version, version):
-			upgraded = &s.Nodes[i]
-		case old == nil && release.Through(n.Version, version) != "":
-			old = &s.Nodes[i]
-		}
-	}
-	if old == nil {
+	leadsAlready := func(n api.ClusterNode) bool { return n.Role == api.RoleLeader && release.Same(n.Version, version) }
+	if slices.ContainsFunc(s.Nodes, leadsAlready) {
 		return nil
 	}
-	ways := fmt.Sprintf("Either upgrade through %s, with 'hedgehog cluster upgrade --to %[1]s', or stop", release.Through(old.Version, version))
-	if upgraded != nil {
-		ways = upgraded.Name + " has been upgraded already, so stop"
+	for _, n := range s.Nodes {
+		if n.Role != api.RoleNone && release.Refuses(version, n.Version) {
+			return fmt.Errorf("%s runs %s, which cannot share a cluster with %s: stop all nodes, install %[3]s on each, "+
+				"and start them again. Only nodes of %s can be upgraded to it one by one", n.Name, n.Version, version, release.Last)
+		}
 	}
-	return fmt.Errorf("%s runs %s, which cannot share a cluster with %s. %s all nodes, install %[3]s on each, and start them again",
-		old.Name, release.Name(old.Version), version, ways)
+	return nil
 }
 
 // nextToUpgrade returns the node that comes next, nil if all have the version. It is the one that is

@@ -20,6 +20,8 @@ const (
 	costPeriod = time.Minute
 	// costSignals is the number of signals that each cluster gets.
 	costSignals = 120
+	// costGrowth is the highest ratio of writes, traffic and processor time to those of the last release.
+	costGrowth = 1.25
 
 	noWrites = "no writes were counted: set TMPDIR to a directory on a disk"
 )
@@ -95,7 +97,7 @@ func BenchmarkCostWrites(b *testing.B) {
 			b.Fatal(noWrites)
 		}
 	}
-	reportRatio(b, "GB/day", daily, 1.0/5)
+	reportRatio(b, "GB/day", daily, costGrowth)
 }
 
 // written returns the bytes that each node has written to its disk, on average.
@@ -127,7 +129,7 @@ func BenchmarkCostTraffic(b *testing.B) {
 		c.startCompared(at)
 		daily[i] = c.measureAndStop(func() float64 { return procCounter(b, "/proc/net/dev", " lo:") })
 	}
-	reportRatio(b, "GB/day", daily, 1.0/3)
+	reportRatio(b, "GB/day", daily, costGrowth)
 }
 
 // BenchmarkCostSignal is BenchmarkSignal for symbols that a follower owns, which learns of a signal later than the leader.
@@ -210,8 +212,8 @@ func BenchmarkCostOrders(b *testing.B) {
 	}, costWarmUp)
 	now, released := used[0], used[1]
 	b.Logf("%.0f orders, and %.0f in the release", now.orders, released.orders)
-	reportRatio(b, "KB/order", [2]float64{now.bytes / 1e3 / now.orders, released.bytes / 1e3 / released.orders}, 1.0/3)
-	reportRatio(b, "ms/order", [2]float64{now.seconds * 1e3 / now.orders, released.seconds * 1e3 / released.orders}, 0.65)
+	reportRatio(b, "KB/order", [2]float64{now.bytes / 1e3 / now.orders, released.bytes / 1e3 / released.orders}, costGrowth)
+	reportRatio(b, "ms/order", [2]float64{now.seconds * 1e3 / now.orders, released.seconds * 1e3 / released.orders}, costGrowth)
 }
 
 // BenchmarkCostQuiet measures what each node writes for 300 symbols that hold positions, and have a trade every five seconds.
@@ -224,5 +226,5 @@ func BenchmarkCostQuiet(b *testing.B) {
 		return c
 	}, commissionsRead)
 	daily := 24 / costPeriod.Hours() / 1e9
-	reportRatio(b, "GB/day", [2]float64{used[0].bytes * daily, used[1].bytes * daily}, 1.0/5)
+	reportRatio(b, "GB/day", [2]float64{used[0].bytes * daily, used[1].bytes * daily}, costGrowth)
 }

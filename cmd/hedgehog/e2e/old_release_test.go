@@ -9,7 +9,6 @@ import (
 
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/node/api"
-	"hedgehog/node/process/release"
 	"hedgehog/strategy"
 )
 
@@ -33,20 +32,7 @@ func TestOldClusterIsUpgradedWithAllNodesStopped(t *testing.T) {
 			t.Errorf("exit code %d, errors %q; want 1 and %q", o.code, o.stderr, texts)
 		}
 	}
-	through := "--to 0.9"
-	switch release.Name(clusterStatus(t, c.any()).Nodes[0].Version) {
-	case "0.7", "0.8", "0.9":
-		through = "--to 0.10"
-	case "0.10":
-		through = "--to 0.11"
-	case "0.11":
-		through = "--to 0.12"
-	case "0.12":
-		through = "--to 0.13"
-	case "0.13":
-		through = "--to 0.14"
-	}
-	wantFailure(run(t, "cluster", "upgrade", "--yes", "--node", c.any().url), "cannot share a cluster", through, "stop all nodes")
+	wantFailure(run(t, "cluster", "upgrade", "--yes", "--node", c.any().url), "cannot share a cluster", "stop all nodes")
 	wantFailure(run(t, "node", "--name", "n4", "--data-dir", t.TempDir(), "--exchange", c.exchange, "--http", "127.0.0.1:0",
 		"--bind", commandtest.NodeAddress(t), "--secret-file", c.secret(), "--profile", c.profile, "--join", c.any().advertise),
 		"cannot share a cluster", "upgrade that cluster first")

@@ -123,28 +123,26 @@ func TestUpgradeKeepsTheQuorum(t *testing.T) {
 }
 
 func TestUpgradeRefusesTooLargeAStep(t *testing.T) {
-	const tooOld, stopAll = " runs 0.6.0, which cannot share a cluster with 0.10.0. ", "stop all nodes, install 0.10.0 on each, and start them again"
-	const bothWays = tooOld + "Either upgrade through 0.9, with 'hedgehog cluster upgrade --to 0.9', or " + stopAll
+	const tooOld = " runs 0.14.0, which cannot share a cluster with 0.16.0: stop all nodes, install 0.16.0 on each, and start them again"
 	for _, test := range []struct {
 		name, to string
 		versions []string // the first node leads
 		refusal  string   // empty if the upgrade must succeed
 	}{
-		{"all are too old", "0.10.0", []string{"0.6.0", "0.6.0", "0.6.0"}, "n1" + bothWays},
-		{"one is too old", "0.10.0", []string{"0.9.0", "0.9.0", "0.6.0"}, "n3" + bothWays},
-		{"one was upgraded too far", "0.10.0", []string{"0.6.0", "0.10.0", "0.6.0"}, "n1" + tooOld + "n2 has been upgraded already, so " + stopAll},
-		{"a single node", "0.10.0", []string{"0.6.0"}, "n1" + bothWays},
-		{"through the previous release", "0.9.0", []string{"0.6.0", "0.6.0", "0.6.0"}, ""},
-		{"from the previous release", "0.10.0", []string{"0.9.0", "0.9.0", "0.9.0"}, ""},
-		{"one release is skipped", "0.11.0", []string{"0.9.0", "0.9.0", "0.9.0"}, "cannot share a cluster with 0.11.0. Either upgrade through 0.10, with"},
-		{"one was left behind", "0.10.0", []string{"0.10.0", "0.10.0", "0.6.0"}, ""},
+		{"all are too old", "0.16.0", []string{"0.14.0", "0.14.0", "0.14.0"}, "n1" + tooOld},
+		{"one is too old", "0.16.0", []string{"0.15.0", "0.15.0", "0.14.0"}, "n3" + tooOld},
+		{"one was upgraded too far", "0.16.0", []string{"0.14.0", "0.16.0", "0.14.0"}, "n1" + tooOld},
+		{"a single node", "0.16.0", []string{"0.14.0"}, "n1" + tooOld},
+		{"through the last release", "0.15.0", []string{"0.14.0", "0.14.0", "0.14.0"}, ""},
+		{"from the last release", "0.16.0", []string{"0.15.0", "0.15.0", "0.15.0"}, ""},
+		{"one was left behind", "0.16.0", []string{"0.16.0", "0.16.0", "0.14.0"}, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			node := commandtest.NewCluster(t)
 			node.Symbols, node.Plan, node.Status.Nodes = nil, api.Plan{}, node.Status.Nodes[:len(test.versions)]
 			for i, version := range test.versions {
 				node.Status.Nodes[i].Version = version
-				node.Status.Nodes[i].Excluded = release.Through(version, test.versions[0]) != ""
+				node.Status.Nodes[i].Excluded = release.Refuses(test.versions[0], version)
 			}
 			for range 100 {
 				node.Later = append(node.Later, install(test.to))
@@ -172,32 +170,32 @@ func TestUpgradeIgnoresANewerNodeThatOnlyTriedToJoin(t *testing.T) {
 	}
 }
 
-func TestUpgradeGoesByTheNumbersOfReleases(t *testing.T) {
+func TestUpgradeGoesByTheNumberOfTheLastRelease(t *testing.T) {
 	node := commandtest.NewCluster(t)
 	node.Symbols, node.Plan = nil, api.Plan{}
 	for i := range node.Status.Nodes {
-		node.Status.Nodes[i].Version = "0.0.0-20261226075557-520b5dbf5489"
+		node.Status.Nodes[i].Version = "0.15.0-dev.20270105120000-39122b1"
 	}
 	r := programtest.Run(t.Context(), "cluster", "status", "--node", node.URL)
-	if !strings.Contains(r.Stdout, " 0.4 ") || strings.Contains(r.Stdout, "520b5db") {
-		t.Errorf("status does not show release 0.4 by its number:\n%s%s", r.Stdout, r.Stderr)
+	if !strings.Contains(r.Stdout, " 0.15 ") || strings.Contains(r.Stdout, "39122b1") {
+		t.Errorf("status does not show release 0.15 by its number:\n%s%s", r.Stdout, r.Stderr)
 	}
-	r = programtest.Run(t.Context(), "cluster", "upgrade", "--to", "0.4", "--yes", "--node", node.URL)
-	if r.Stdout != "All nodes run 0.4.\n" {
+	r = programtest.Run(t.Context(), "cluster", "upgrade", "--to", "0.15", "--yes", "--node", node.URL)
+	if r.Stdout != "All nodes run 0.15.\n" {
 		t.Errorf("upgrade to the nodes' own release: output %q, errors %q", r.Stdout, r.Stderr)
 	}
 
 	node = commandtest.NewCluster(t)
 	node.Symbols, node.Plan = nil, api.Plan{}
 	for i := range node.Status.Nodes {
-		node.Status.Nodes[i].Version = "0.0.0-20261226075557-520b5dbf5489"
+		node.Status.Nodes[i].Version = "0.15.0-dev.20270105120000-39122b1"
 	}
 	for range 100 {
-		node.Later = append(node.Later, install("0.5.0"))
+		node.Later = append(node.Later, install("0.16.0"))
 	}
-	r = programtest.Run(t.Context(), "cluster", "upgrade", "--to", "0.5", "--yes", "--node", node.URL)
-	if !strings.HasSuffix(r.Stdout, "All nodes run 0.5.\n") {
-		t.Errorf("upgrade to 0.5.0 as 0.5: output %q, errors %q", r.Stdout, r.Stderr)
+	r = programtest.Run(t.Context(), "cluster", "upgrade", "--to", "0.16", "--yes", "--node", node.URL)
+	if !strings.HasSuffix(r.Stdout, "All nodes run 0.16.\n") {
+		t.Errorf("upgrade to 0.16.0 as 0.16: output %q, errors %q", r.Stdout, r.Stderr)
 	}
 }
 
@@ -207,7 +205,7 @@ func TestUpgradeRefusesWhatIsNoVersion(t *testing.T) {
 		r := programtest.Run(t.Context(), "cluster", "upgrade", "--to", to, "--node", node.URL)
 		programtest.CheckFailureContains(t, r, program.ExitUsage, "want a version such as")
 	}
-	for _, to := range []string{"29fa757", "0.10.0-dev", "0.10.0-dev.20261227093000-0123456+dirty", "0.0.0-20261226075557-520b5dbf5489", "1.0.0-rc.1"} {
+	for _, to := range []string{"39122b1", "0.10.0-dev", "0.10.0-dev.20261227093000-0123456+dirty", "0.0.0-20261226075557-520b5dbf5489", "1.0.0-rc.1"} {
 		for i := range node.Status.Nodes {
 			node.Status.Nodes[i].Version = to
 		}

@@ -32,7 +32,7 @@ type bench struct {
 func main() {
 	var b bench
 	flag.StringVar(&b.program, "program", "bin/hedgehog", "the `program` to measure")
-	flag.StringVar(&b.released, "released", "", "the `program` of release 0.4, to compare a single backtest with")
+	flag.StringVar(&b.released, "released", "", "the `program` of the last release, to compare a single backtest with")
 	flag.StringVar(&b.beside, "beside", "", "measure beside this other version of the `program`, instead of vectorbt")
 	flag.StringVar(&b.python, "python", "python3", "a Python `interpreter` that has vectorbt")
 	flag.IntVar(&b.runs, "runs", 3, "`number` of runs of each tool")

@@ -72,17 +72,17 @@ func (b *bench) measure(ctx context.Context, t task) error {
 	if err != nil {
 		return err
 	}
-	ours, err := b.prepare(ctx, t, b.program, t.rule, trial.Orders)
+	ours, err := b.prepare(ctx, t, b.program, trial.Orders)
 	if err != nil {
 		return err
 	}
 	var former []string
 	if !t.isSearch() && b.released != "" {
-		if former, err = b.prepare(ctx, t, b.released, t.rule+"_decide", trial.Orders); err != nil {
+		if former, err = b.prepare(ctx, t, b.released, trial.Orders); err != nil {
 			return err
 		}
 	}
-	own, process, warm, released := tool{name: "Hedgehog"}, tool{name: "vectorbt as a process"}, tool{name: "vectorbt warm"}, tool{name: "release 0.4 with decide"}
+	own, process, warm, released := tool{name: "Hedgehog"}, tool{name: "vectorbt as a process"}, tool{name: "vectorbt warm"}, tool{name: "the last release"}
 	for run := range b.runs {
 		out, used, err := execute(ctx, t.command(ours, run)...)
 		if err != nil {
@@ -145,10 +145,10 @@ func (t task) command(backtest []string, run int) []string {
 	return search
 }
 
-// prepare imports the candles of a task with a program, and returns its command for a backtest of the first setting with a
-// script. It checks that the backtest agrees with the orders of vectorbt in sample.
-func (b *bench) prepare(ctx context.Context, t task, program, script string, want []order) ([]string, error) {
-	backtest, err := b.importCandles(ctx, t, program, script)
+// prepare imports the candles of a task with a program, and returns its command for a backtest of the first setting.
+// It checks that the backtest agrees with the orders of vectorbt in sample.
+func (b *bench) prepare(ctx context.Context, t task, program string, want []order) ([]string, error) {
+	backtest, err := b.importCandles(ctx, t, program, t.rule)
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +161,7 @@ func (b *bench) prepare(ctx context.Context, t task, program, script string, wan
 	if err != nil {
 		return nil, err
 	}
-	return backtest, comparePositions(script+".star", got, want, t.common)
+	return backtest, comparePositions(t.rule+".star", got, want, t.common)
 }
 
 // importCandles imports a task's candles into a new data directory, and returns the command that backtests a script on them.

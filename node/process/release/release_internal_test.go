@@ -1,9 +1,8 @@
 package release
 
 import (
-	"maps"
 	"os"
-	"regexp"
+	"strings"
 	"testing"
 
 	"golang.org/x/mod/semver"
@@ -27,14 +26,10 @@ func TestVersion(t *testing.T) {
 
 func TestBuildsSortBetweenReleases(t *testing.T) {
 	ascending := []string{
+		Last,
 		Version("v0.0.0-20261227093000-ffffffffffff"),
 		Version("v0.0.0-20261227093001-000000000000"),
 		next,
-	}
-	for _, number := range numbers {
-		if semver.Compare("v"+number, "v"+ascending[0]) >= 0 {
-			t.Errorf("release %s is not before %s: raise next", number, ascending[0])
-		}
 	}
 	for i, later := range ascending[1:] {
 		if semver.Compare("v"+ascending[i], "v"+later) >= 0 {
@@ -45,11 +40,10 @@ func TestBuildsSortBetweenReleases(t *testing.T) {
 
 func TestName(t *testing.T) {
 	for version, want := range map[string]string{
-		"0.0.0-20261201003700-b5963995944a":       "0.1",
-		"0.0.0-20261226075557-520b5dbf5489":       "0.4",
-		"0.5.0-dev.20261227125233-ba533b9":        "0.5",
-		"8bdc121":                                 "0.2",
-		"0.0.0-20261226075557-520b5dbf5489+dirty": "0.0.0-20261226075557-520b5dbf5489+dirty",
+		"0.0.0-20270105120000-39122b1c0123":       "0.15",
+		"0.15.0-dev.20270105120000-39122b1":       "0.15",
+		"39122b1":                                 "0.15",
+		"0.15.0-dev.20270105120000-39122b1+dirty": "0.15.0-dev.20270105120000-39122b1+dirty",
 		"0.0.0-20261227093000-0123456789ab":       "0.0.0-20261227093000-0123456789ab",
 		"0.5.0":                                   "0.5.0",
 		"dev":                                     "dev",
@@ -68,7 +62,7 @@ func TestSame(t *testing.T) {
 		want bool
 	}{
 		{"0.5", "0.5.0", true},
-		{"0.4", "0.0.0-20261226075557-520b5dbf5489", true},
+		{"0.15", "0.15.0-dev.20270105120000-39122b1", true},
 		{"dev", "dev", true},
 		{"0.5", "0.5.1", false},
 		{"0.5", "0.50", false},
@@ -81,60 +75,37 @@ func TestSame(t *testing.T) {
 	}
 }
 
-func TestThrough(t *testing.T) {
-	for _, tt := range []struct{ from, to, want string }{
-		{"0.9.0", "0.10.0", ""},
-		{"0.7.0-dev.20261228201000-1f97544", "0.10.0", ""},
-		{"0.7.0-dev.20261228101000-0123456", "0.10.0", "0.9"},
-		{"0.6.0", "0.10", "0.9"},
-		{"af35d8b", "0.10.0-dev", "0.9"},
-		{"0.0.0-20261226075557-520b5dbf5489+dirty", "2.0", "0.9"},
-		{"0.6.0", "0.9.0", ""},
-		{"0.6.0", "0.9.1", ""},
-		{"0.5.0", "29fa757", ""},
-		{"dev", "0.10.0", ""},
-		{"", "0.10.0", ""},
-		{"0.6.0", "dev", ""},
-		{"0.10.0", "0.11.0", ""},
-		{"0.10.0-dev.20261231050000-e8ec4f4", "0.11.0-dev", ""},
-		{"29fa757", "0.11.0-dev", "0.10"},
-		{"0.7.0", "0.11.0", "0.10"},
-		{"0.6.0", "0.11.0", "0.9"},
-		{"0.9.0", "e8ec4f4", ""},
-		{"e8ec4f4", "0.12.0-dev", "0.11"},
-		{"ef3dd6c", "0.12.0-dev", ""},
-		{"ef3dd6c", "0.13.0-dev", "0.12"},
-		{"c3776e9", "0.13.0-dev", ""},
-		{"c3776e9", "0.14.0-dev", "0.13"},
-		{"c316af0", "0.14.0-dev", ""},
-		{"c316af0", "0.15.0-dev", "0.14"},
-		{"b812b6f", "0.15.0-dev", ""},
+func TestRefuses(t *testing.T) {
+	for _, tt := range []struct {
+		newer, older string
+		want         bool
+	}{
+		{"0.16.0", "0.15.0", false},
+		{"0.16.0-dev", "0.15.0-dev.20270105120000-39122b1", false},
+		{"0.16.0-dev", "39122b1", false},
+		{"0.16.0", "0.16.0-dev", false},
+		{"0.16.0", "0.15.0-dev.20270104120000-0123456", true},
+		{"0.16.0-dev", "0.14.0-dev.20270103120000-b812b6f", true},
+		{"0.16", "0.14.0", true},
+		{"2.0", "0.0.0-20261226075557-520b5dbf5489+dirty", true},
+		{"0.15.1", "0.14.0", false},
+		{"39122b1", "0.14.0", false},
+		{"0.16.0", "dev", false},
+		{"0.16.0", "", false},
+		{"dev", "0.14.0", false},
 	} {
-		if got := Through(tt.from, tt.to); got != tt.want {
-			t.Errorf("Through(%q, %q) = %q, want %q", tt.from, tt.to, got, tt.want)
+		if got := Refuses(tt.newer, tt.older); got != tt.want {
+			t.Errorf("Refuses(%q, %q) = %t, want %t", tt.newer, tt.older, got, tt.want)
 		}
 	}
 }
 
-func TestCutoffsEndWithTheLatestRelease(t *testing.T) {
-	last := cutoffs[len(cutoffs)-1].last
-	for _, number := range numbers {
-		if semver.Compare("v"+number, "v"+last) > 0 {
-			t.Errorf("release %s is after %s: add a cutoff, and raise strategy.Oldest", number, last)
-		}
-	}
-}
-
-func TestChangelogHasTheSameReleases(t *testing.T) {
+func TestChangelogNamesTheLastRelease(t *testing.T) {
 	text, err := os.ReadFile("../../../CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	listed := map[string]string{}
-	for _, row := range regexp.MustCompile(`(?m)^\| ([0-9.]+) \| ([0-9a-f]{7}) \|$`).FindAllStringSubmatch(string(text), -1) {
-		listed[row[2]] = row[1]
-	}
-	if !maps.Equal(listed, numbers) {
-		t.Errorf("CHANGELOG.md has %v, want %v", listed, numbers)
+	if row := "| " + Last + " | " + lastCommit + " |"; !strings.Contains(string(text), row) {
+		t.Errorf("CHANGELOG.md lacks the row %q", row)
 	}
 }
