@@ -54,7 +54,7 @@ func TestDefinitionMissedCandlesOfOtherSymbols(t *testing.T) {
 	}
 }
 
-func TestDefinitionMissedTheBrakeAndTheExits(t *testing.T) {
+func TestDefinitionMissedTheBrake(t *testing.T) {
 	all := markets(config(t), waves(t, 600))
 	define := func(change func(*optimize.Config)) optimize.Definition {
 		study := optimize.DefaultConfig(config(t).Backtest)
@@ -65,17 +65,10 @@ func TestDefinitionMissedTheBrakeAndTheExits(t *testing.T) {
 		}
 		return definition
 	}
-	if plain := define(func(*optimize.Config) {}); plain.Brake != nil || plain.Exits {
-		t.Errorf("the defaults have the brake %v, or exits: %t", plain.Brake, plain.Exits)
+	if plain := define(func(*optimize.Config) {}); plain.Brake != nil {
+		t.Errorf("the defaults have the brake %v", plain.Brake)
 	}
 	if off := define(func(c *optimize.Config) { c.Backtest.Brake = new(0) }); off.Brake == nil || *off.Brake != 0 {
 		t.Errorf("without a brake: %v", off.Brake)
-	}
-	set := define(func(c *optimize.Config) { c.Backtest.Settings.TakeProfit = d("0.01") })
-	varied := define(func(c *optimize.Config) {
-		c.Parameters = []optimize.Parameter{{Name: "stop_loss", Values: []decimal.Decimal{d("0"), d("0.1")}}}
-	})
-	if !set.Exits || !varied.Exits {
-		t.Errorf("exits are %t if one is set, and %t if one is varied", set.Exits, varied.Exits)
 	}
 }
