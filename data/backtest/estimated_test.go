@@ -84,7 +84,8 @@ func TestAPurchaseThatOnlyThePathAvoidsCausesAWarning(t *testing.T) {
 	const either = "def decide(m):\n    if m.held:\n        return [sell(price = 101), buy(spend = 500, price = 95, leg = 1)]\n" +
 		"    if m.price == 100:\n        return buy(spend = 100)"
 	for low, want := range map[exchange.Units]bool{94: true, 96: false} {
-		if got := fiveMinutes(t, either, strategy.Exits{}, 0, ohlc{100, 102, low, 97}).WarningText(); strings.Contains(got, "1 buy order") != want {
+		got := fiveMinutes(t, either, strategy.Exits{}, 0, ohlc{100, 102, low, 97}).WarningText()
+		if strings.Contains(got, "1 buy order") != want {
 			t.Errorf("low %d: warning %q", low, got)
 		}
 	}
@@ -113,7 +114,8 @@ func TestAScriptsTightStopOrTargetCausesAWarning(t *testing.T) {
 		"entry_price = close * 0.8\nstop = close * 0.792": "the strategy's average stop of 1 % is tight",
 		"stop = close * 0.9":                              "",
 	} {
-		if got := fiveMinutes(t, alwaysBuy+source, strategy.Exits{}, 0, candles...).WarningText(); !strings.Contains(got, want) || want == "" && got != "" {
+		got := fiveMinutes(t, alwaysBuy+source, strategy.Exits{}, 0, candles...).WarningText()
+		if !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: warning %q, want %q", source, got, want)
 		}
 	}

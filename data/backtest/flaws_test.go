@@ -241,7 +241,8 @@ func TestTimesWithinACandleWentWithoutAWord(t *testing.T) {
 		c := configOf(t, idle)
 		c.CandleMinutes, c.Settings.MaxAge, c.Settings.BuyTimeout = 60, tt.age, tt.timeout
 		got := mustRun(t, c, backtest.Memory(hourly(0, 100e8, 100e8)))
-		if checkFlaw(t, got.Flaws, backtest.LongCandles, tt.flaw); !strings.Contains(got.WarningText(), tt.warning) || tt.warning == "" && got.WarningText() != "" {
+		checkFlaw(t, got.Flaws, backtest.LongCandles, tt.flaw)
+		if !strings.Contains(got.WarningText(), tt.warning) || tt.warning == "" && got.WarningText() != "" {
 			t.Errorf("warning %q, want %q", got.WarningText(), tt.warning)
 		}
 	}

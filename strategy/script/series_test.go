@@ -271,7 +271,8 @@ func TestExamplesTrade(t *testing.T) {
 		troubled := got.Refused > 0 || got.Flaws != nil || got.WarningText() != got.WarningOf(backtest.WarnLateStart)
 		idle := got.Cycles < 3 || got.Won == 0
 		if troubled || idle || got.TimeInMarket.GreaterThan(strategytest.D("0.6")) {
-			t.Errorf("%s: %d positions, %d won, held %s of the time; refused %q, flaws %v, warning %q", s.Name, got.Cycles, got.Won, got.TimeInMarket, got.LastRefusal, got.Flaws, got.WarningText())
+			t.Errorf("%s: %d positions, %d won, held %s of the time; refused %q, flaws %v, warning %q",
+				s.Name, got.Cycles, got.Won, got.TimeInMarket, got.LastRefusal, got.Flaws, got.WarningText())
 		}
 	}
 }

@@ -47,7 +47,8 @@ func TestACopyOfTheSymbolGivesTheSameResults(t *testing.T) {
 		command := "backtest AAAUSDT --candles " + tt.flags
 		got, want := resultOf[backtest.Result](w, command, other), resultOf[backtest.Result](w, command, own)
 		if !reflect.DeepEqual(got.Positions, want.Positions) || got.WarningText() != want.WarningText() || want.Cycles == 0 {
-			t.Errorf("%s: %d positions, profit %s, warning %q; want %d and %s", name, got.Cycles, got.Profit, got.WarningText(), want.Cycles, want.Profit)
+			t.Errorf("%s: %d positions, profit %s, warning %q; want %d and %s",
+				name, got.Cycles, got.Profit, got.WarningText(), want.Cycles, want.Profit)
 		}
 		command = "optimize AAAUSDT --candles --param n=9,10 " + tt.flags
 		if got, want := trialsOf(t, resultOf[cmd.Outcome](w, command, other)), trialsOf(t, resultOf[cmd.Outcome](w, command, own)); got != want {

@@ -53,7 +53,9 @@ func TestFullGivesATerminalWhatAPipeGets(t *testing.T) {
 	dir := " --data-dir " + t.TempDir()
 	search := "optimize XRPUSDT --name mine --param chunks=1,5 --param profit_target=0.1%,0.2%" + file + dir
 	mustRunLine(t, search)
-	for _, line := range []string{"backtest XRPUSDT" + file, "backtest XRPUSDT --strategy grid,dca" + file, search, "optimize show mine" + dir} {
+	for _, line := range []string{
+		"backtest XRPUSDT" + file, "backtest XRPUSDT --strategy grid,dca" + file, search, "optimize show mine" + dir,
+	} {
 		if text := onTerminal(t, line); !strings.Contains(text, " --full") || strings.Contains(text, "| cat") {
 			t.Errorf("%s: want the advice --full in\n%s", line, text)
 		}

@@ -89,8 +89,10 @@ func TestAssumedTickChangesNothingAtLowPrices(t *testing.T) {
 	}
 	want := run(0)
 	for _, places := range []int32{6, 10} {
-		if got := run(places); got.Fills == 0 || got.Fills != want.Fills || !got.Profit.Round(4).Equal(want.Profit.Round(4)) || got.WarningText() != "" {
-			t.Errorf("at a price of %s: %d fills, profit %s, warning %q; want %d and %s", got.FirstPrice, got.Fills, got.Profit, got.WarningText(), want.Fills, want.Profit)
+		got := run(places)
+		if got.Fills == 0 || got.Fills != want.Fills || !got.Profit.Round(4).Equal(want.Profit.Round(4)) || got.WarningText() != "" {
+			t.Errorf("at a price of %s: %d fills, profit %s, warning %q; want %d and %s",
+				got.FirstPrice, got.Fills, got.Profit, got.WarningText(), want.Fills, want.Profit)
 		}
 	}
 }
@@ -107,7 +109,9 @@ func TestResultWarnsIfThePriceFallsToTheAssumedTick(t *testing.T) {
 func TestResultWarnsIfTheAssumedTickOrStepMatters(t *testing.T) {
 	for cent, want := range map[exchange.Units][]string{1: nil, 1e6: nil, 1e11: {"step"}} {
 		r, _ := mustRun(t, mustStart(t, nil, since(0, chosen("naive", `{"budget":"100"}`), scaled(t, cent))))
-		got := slices.DeleteFunc([]string{"tick", "step"}, func(rule string) bool { return !strings.Contains(r.WarningText(), "the assumed "+rule) })
+		got := slices.DeleteFunc([]string{"tick", "step"}, func(rule string) bool {
+			return !strings.Contains(r.WarningText(), "the assumed "+rule)
+		})
 		if !slices.Equal(got, want) {
 			t.Errorf("at a price of %s: warning %q, want one of %v", r.FirstPrice, r.WarningText(), want)
 		}
