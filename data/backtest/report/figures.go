@@ -39,8 +39,8 @@ func Figures(r backtest.Result, symbol exchange.Symbol, zone *time.Location) []F
 	if r.Refused > 0 {
 		figures = append(figures, Figure{"refused orders", strconv.Itoa(r.Refused), "", "the last one: " + r.LastRefusal})
 	}
-	if r.WarningText() != "" {
-		figures = append(figures, Figure{"warning", "", "", r.WarningText()})
+	for _, w := range r.Warnings {
+		figures = append(figures, Figure{"warning", "", "", w.Message})
 	}
 	change := r.LastPrice.Sub(r.FirstPrice).DivRound(r.FirstPrice, 8)
 	figures = append(figures,

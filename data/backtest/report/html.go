@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"html/template"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
@@ -74,7 +73,7 @@ func tone(text string) string {
 // HTML writes the page. If ctx is cancelled before it is complete, the error wraps the cause.
 func HTML(ctx context.Context, w io.Writer, p Page) error {
 	r := p.Result
-	figures := oneByOne(Figures(r, p.Symbol, time.UTC), r.Warnings)
+	figures := Figures(r, p.Symbol, time.UTC)
 	warnings, notes := splitWarnings(p.Notes)
 	return execute(ctx, w, map[string]any{
 		"Title":    r.Symbol,
@@ -95,19 +94,6 @@ func HTML(ctx context.Context, w io.Writer, p Page) error {
 		"Names":    []string{"price", "equity", "buy and hold", "drawdown"},
 		"Points":   readout(p),
 	})
-}
-
-// oneByOne replaces the figure that has all warnings by a figure for each.
-func oneByOne(figures []Figure, warnings []backtest.Warning) []Figure {
-	joined := slices.IndexFunc(figures, func(f Figure) bool { return f.Name == "warning" })
-	if joined < 0 {
-		return figures
-	}
-	var each []Figure
-	for _, w := range warnings {
-		each = append(each, Figure{Name: "warning", Note: w.Message})
-	}
-	return slices.Replace(figures, joined, joined+1, each...)
 }
 
 // splitWarnings separates the warnings about the whole backtest, with which a page begins, from the other notes.
