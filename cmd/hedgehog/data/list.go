@@ -126,7 +126,8 @@ func listCopies(c *cli.Context, node *api.Client, symbol, title string) error {
 func askCopies(c *cli.Context, node *api.Client, symbol string) (api.ClusterCoverage, error) {
 	coverage, err := node.Coverage(c.Context, symbol)
 	if len(coverage.Silent) > 0 {
-		command.Warn(c, fmt.Sprintf("the copies on %s are not listed: a node must be running to report them", strings.Join(coverage.Silent, ", ")))
+		silent := strings.Join(coverage.Silent, ", ")
+		command.Warn(c, fmt.Sprintf("the copies on %s are not listed: a node must be running to report them", silent))
 	}
 	return coverage, err
 }

@@ -147,11 +147,11 @@ func TestSignalIsExecutedOnceWhenTheLeaderIsKilled(t *testing.T) {
 	}
 }
 
-// removeBrake lets signals buy and sell in a loop. Releases up to 0.10 have no brake.
+// removeBrake lets signals buy and sell in a loop.
 func (c *cluster) removeBrake() {
 	client := c.any().client
 	account, err := client.Account(c.t.Context())
-	if err == nil && account.Limits.Brake != nil {
+	if err == nil {
 		account.Limits.Brake = new(0)
 		_, err = client.SetLimits(c.t.Context(), account.Limits)
 	}

@@ -205,7 +205,9 @@ func TestUpgradeRefusesWhatIsNoVersion(t *testing.T) {
 		r := programtest.Run(t.Context(), "cluster", "upgrade", "--to", to, "--node", node.URL)
 		programtest.CheckFailureContains(t, r, program.ExitUsage, "want a version such as")
 	}
-	for _, to := range []string{"39122b1", "0.10.0-dev", "0.10.0-dev.20261227093000-0123456+dirty", "0.0.0-20261226075557-520b5dbf5489", "1.0.0-rc.1"} {
+	for _, to := range []string{
+		"39122b1", "0.10.0-dev", "0.10.0-dev.20261227093000-0123456+dirty", "0.0.0-20261226075557-520b5dbf5489", "1.0.0-rc.1",
+	} {
 		for i := range node.Status.Nodes {
 			node.Status.Nodes[i].Version = to
 		}

@@ -211,7 +211,7 @@ func TestDoctorRecommendsTheProfileForTheRoundTrip(t *testing.T) {
 		t.Run(fmt.Sprint(test.profile, test.ms), func(t *testing.T) {
 			measured := port("n2", "n1", "TCP 7946", true)
 			measured.Profile, measured.RoundTripUS = test.profile, 1000*test.ms
-			ports := []api.PortCheck{port("n1", "n2", "TCP 7946", true), port("n1", "n2", "UDP 7946", false), measured} // n1 runs release 0.9
+			ports := []api.PortCheck{port("n1", "n2", "TCP 7946", true), port("n1", "n2", "UDP 7946", false), measured}
 			findings, _ := examine(t, "--node", newNode(t, ports, nil).URL, "--data-dir", t.TempDir())
 			check(t, findings, "profile", test.status, test.words)
 			if slices.ContainsFunc(findings, func(f finding) bool { return strings.Contains(f.Text, "cannot reach UDP") }) != test.blamesUDP {

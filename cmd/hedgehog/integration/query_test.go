@@ -27,7 +27,9 @@ func busyStatus() api.Status {
 		{Settings: api.Settings{Symbol: "XRPETH", Streaming: true, Books: []strategy.Settings{{Book: "grid", Status: strategy.On}, {Book: "naive", Status: strategy.Shutdown}, {Book: "trend", Status: strategy.Off}}},
 			Parts:       []api.PartStatus{{Name: "stream", Restarts: 2, LastError: "connection reset"}, {Name: "trade"}},
 			LastTradeID: 13525735, LastPrice: new(decimal.New(14, -4)), TradesPublished: 5929, TradesBackfilled: 12, OpenPositions: 3,
-			Failures:     []api.Failure{{Book: "grid", Text: "filter MIN_NOTIONAL: price × quantity 0.004 is below the minimum 0.005 ETH"}},
+			Failures: []api.Failure{
+				{Book: "grid", Text: "filter MIN_NOTIONAL: price × quantity 0.004 is below the minimum 0.005 ETH"},
+			},
 			MarketStatus: "TRADING", TickSize: decimal.New(1, -8), StepSize: decimal.New(1, 0)},
 		{Settings: api.Settings{Symbol: "XRPUSDT", Streaming: true, Books: []strategy.Settings{{Book: "grid", Status: strategy.On}, {Book: "naive", Status: strategy.Shutdown}, {Book: "trend", Status: strategy.Off}}},
 			Parts:        []api.PartStatus{{Name: "stream"}, {Name: "trade"}},

@@ -522,7 +522,8 @@ func TestScreenNeverExceedsTheTerminal(t *testing.T) {
 
 func TestProfitNamesFeesInOtherAssets(t *testing.T) {
 	s := state{overview: &api.Overview{Assets: []api.AssetOverview{
-		{Asset: "USDT", Realized: decimal.New(8, 0), Today: decimal.New(-22, 0), Fees: map[string]decimal.Decimal{"BNB": decimal.New(5, -2)}},
+		{Asset: "USDT", Realized: decimal.New(8, 0), Today: decimal.New(-22, 0),
+			Fees: map[string]decimal.Decimal{"BNB": decimal.New(5, -2)}},
 	}}}
 	if got, want := s.earned(), "8.00 USDT before fees of 0.05 BNB (today -22.00)"; got != want {
 		t.Errorf("profit %q, want %q", got, want)

@@ -82,7 +82,8 @@ func (b *bench) measure(ctx context.Context, t task) error {
 			return err
 		}
 	}
-	own, process, warm, released := tool{name: "Hedgehog"}, tool{name: "vectorbt as a process"}, tool{name: "vectorbt warm"}, tool{name: "the last release"}
+	own, released := tool{name: "Hedgehog"}, tool{name: "the last release"}
+	process, warm := tool{name: "vectorbt as a process"}, tool{name: "vectorbt warm"}
 	for run := range b.runs {
 		out, used, err := execute(ctx, t.command(ours, run)...)
 		if err != nil {
