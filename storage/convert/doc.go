@@ -4,18 +4,19 @@
 // Its files are named for what they read, and for the last release that wrote it. Identifiers can have that release's commit:
 // b596399 is 0.1, and 8bdc121 is 0.2.
 //
-//	storage/convert/database_v01.go        the database of 0.1; books_v01.go has its settings and positions
-//	storage/replicated/converted_v01.go    marks such a database until a new cluster begins with it
-//	node/v01                               begins or joins that cluster
-//	strategy/trader/orderids_v01.go        the order ids of 0.1; node/trading/orderids_v01.go knows which have ended
-//	exchange/sim/statelog_v01.go           the simulated exchange's state
-//	storage/convert/candles_v02.go         a row for each candle
-//	storage/replicated/settings_v02.go     stopped books without exits, and commissions without prices
-//	strategy/refusal_v05.go                refusals that are stored as text, in their wording
-//	strategy/trader/trail_v05.go           positions that do not say since when they trail
-//	exchange/okx/ocoids_v09.go             the ids of OCOs at OKX
-//	strategy/postings_v10.go               positions without postings
-//	cluster/consensus/entries_v10.go       entries of the Raft log without a checksum
+//	storage/convert/database_v01.go          the database of 0.1; books_v01.go has its settings and positions
+//	storage/replicated/converted_v01.go      marks such a database until a new cluster begins with it
+//	node/v01                                 begins or joins that cluster
+//	strategy/trader/orderids_v01.go          the order ids of 0.1; node/trading/orderids_v01.go knows which have ended
+//	exchange/sim/statelog_v01.go             the simulated exchange's state
+//	storage/convert/candles_v02.go           a row for each candle
+//	storage/replicated/settings_v02.go       stopped books without exits, and commissions without prices
+//	strategy/refusal_v05.go                  refusals that are stored as text, in their wording
+//	strategy/trader/trail_v05.go             positions that do not say since when they trail
+//	exchange/okx/ocoids_v09.go               the ids of OCOs at OKX
+//	strategy/postings_v10.go                 positions without postings
+//	cluster/consensus/entries_v10.go         entries of the Raft log without a checksum
+//	node/history/backtests/warnings_v14.go   saved backtests with all warnings in one text
 //
 // Old entries of the Raft log must replay with their former effects. strategy/version.go has a gate for each rule that has changed.
 // node/olddata.go writes a backup before the version of old data rises.
