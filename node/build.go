@@ -205,5 +205,7 @@ func (n *Node) appConfig(exchangeURL string, exchangeTime func() exchange.Micros
 
 func (n *Node) backupConfig() backup.Config {
 	c := n.config
-	return backup.Config{Dir: c.BackupDir, Node: c.Name, Release: c.Version, Every: c.BackupEvery, Now: n.env.Now, WriteFile: n.env.WriteBackup}
+	return backup.Config{
+		Dir: c.BackupDir, Node: c.Name, Release: c.Version, Every: c.BackupEvery, Now: n.env.Now, WriteFile: n.env.WriteBackup,
+	}
 }

@@ -226,7 +226,8 @@ func runStudy(c *cli.Context, s search, markets []optimize.Market, studies *stor
 	if err != nil {
 		return nil, err
 	}
-	if s.name, err = chooseStudy(c, studies, s.name, definition); err != nil {
+	s.name, err = chooseStudy(c, studies, s.name, definition)
+	if err != nil {
 		return nil, err
 	}
 	store, err := openStudy(c, studies, s, definition, exchange.MicrosOf(time.Now()))

@@ -71,3 +71,15 @@ func TestParameterWithTheNameOfAColumnHasAPrefix(t *testing.T) {
 		t.Errorf("columns %q", header)
 	}
 }
+
+func TestParameterAtItsDefaultHasItsValue(t *testing.T) {
+	params := []strategy.Param{
+		{Name: "fast", Default: d("14")}, {Name: "slow", Default: d("50")}, {Name: "spacing", Choices: []string{"even"}},
+	}
+	r := backtest.Result{Definition: &strategy.Definition{Params: params}}
+	r.Settings.Params = strategy.Params{"slow": d("60")}
+	var out strings.Builder
+	if err := report.CSV(&out, r); err != nil || !strings.Contains(out.String(), ",14,60,even,") {
+		t.Errorf("CSV %q, %v; want the default, the given value, and the default's name", out.String(), err)
+	}
+}

@@ -69,7 +69,8 @@ func (sg *Signals) NewSecret(ctx context.Context, name string) (api.SignalSecret
 		return api.SignalSecret{}, err
 	}
 	secret := access.NewToken()
-	if _, err := sg.member.Change(ctx, replicated.Command{Secret: &replicated.SecretChange{Basket: name, Hash: access.HashOf(secret)}}); err != nil {
+	change := &replicated.SecretChange{Basket: name, Hash: access.HashOf(secret)}
+	if _, err := sg.member.Change(ctx, replicated.Command{Secret: change}); err != nil {
 		return api.SignalSecret{}, err
 	}
 	sg.log.Info("secret of a basket replaced", "basket", name, "by", access.CallerName(ctx, sg.member.Name()))

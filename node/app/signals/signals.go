@@ -96,7 +96,8 @@ func (sg *Signals) signal(ctx context.Context, name, source string, s api.Signal
 		}
 	}
 	c.Unlinked = source == secretSource && s.LacksPrevious() && len(b.Follow.Perpetuals()) > 0
-	if c.Signal, err = s.Resolve(baskets.Names(ctx, sg.db, sg.symbols, &b, b.Quote), b.Follow.Long()); err != nil {
+	c.Signal, err = s.Resolve(baskets.Names(ctx, sg.db, sg.symbols, &b, b.Quote), b.Follow.Long())
+	if err != nil {
 		return a, service.Invalid("%v", err)
 	}
 	c.Source = source
@@ -110,7 +111,8 @@ func (sg *Signals) store(ctx context.Context, c *replicated.SignalChange) (a api
 		return a, err
 	}
 	a.Duplicate = result.Applied == 0
-	if a.Record, _, err = sg.db.Signal(ctx, c.Basket, c.ID); err != nil {
+	a.Record, _, err = sg.db.Signal(ctx, c.Basket, c.ID)
+	if err != nil {
 		return a, err
 	}
 	if !a.Duplicate {
