@@ -21,14 +21,14 @@ func TestResultsHaveOptionalParametersOnlyIfTheyAreUsed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for trail, cell := range map[string]string{"0": "", "0.002": "0.002"} {
+	for _, trail := range []string{"0", "0.002"} {
 		c := backtest.DefaultConfig(symbol, &dca.Definition)
 		c.Settings.Params = strategy.Params{"trail": d(trail)}
 		result, err := backtest.Run(t.Context(), c, backtest.Memory(walk(100)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if header, values := csvOf(t, result); values[slices.Index(header, "trail")] != cell {
+		if header, values := csvOf(t, result); values[slices.Index(header, "trail")] != trail {
 			t.Errorf("trail %s: the CSV has %q under %q", trail, values, header)
 		}
 		params, _ := json.Marshal(result.Settings.Params)
