@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -68,6 +69,7 @@ func ladderSeedRules() []checkertest.Rule {
 type ladderRun struct {
 	*perpetualRun
 	books map[string]*ladderBook // by symbol
+	still atomic.Value           // the name of a symbol whose price does not walk
 }
 
 // ladderBook is dca in a symbol.
@@ -213,7 +215,7 @@ func (r *ladderRun) walk(ctx context.Context, symbol string) {
 		}
 		gain := trend + (d.Float64()-0.5)*0.006
 		switch {
-		case r.now() > tradingFrom+tradingTime:
+		case r.now() > tradingFrom+tradingTime, r.still.Load() == symbol:
 			gain = 0
 		case r.now() > tradingFrom && d.oneIn(20):
 			gain = pick(d, 0.03, -0.03, -0.03, -0.6*margin, -0.6*margin, -1.1*margin)
@@ -236,9 +238,15 @@ func (r *ladderRun) startDeals() {
 func (r *ladderRun) tradeBesideDeal() {
 	symbol := r.symbols[len(r.symbols)-1]
 	b := r.books[symbol]
-	time.Sleep(raceBound)
+	r.still.Store(symbol) // a walk would use up the safety orders while they can still race with the user
+	defer r.still.Store("")
+	time.Sleep(2 * raceBound)
 	if same(r.venue.futures.of(symbol).own, 0) {
 		return
+	}
+	if r.seed%4 == 2 { // only the check before an addition is sent can then see the user's contracts
+		r.breakStreams(orderStreams, true, r.names...)
+		r.after(time.Second, func() { r.changeVenue(func(v *venue) { clear(v.silenced) }) })
 	}
 	r.tradeByHand(symbol, b.direction.sign())
 	time.Sleep(raceBound)

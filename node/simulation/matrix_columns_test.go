@@ -145,8 +145,8 @@ func (r *matrixRun) stopTrading() {
 	for _, c := range r.cells {
 		var answer api.Settings
 		r.insist(http.MethodPatch, "/symbols/"+c.symbol, fields{"trading": fields{"status": "stopping"}}, &answer)
-		r.logf("user: is warned of %q", answer.Warnings)
-		c.warnings = answer.Warnings
+		c.warnings = shownWarnings(answer.Effects, answer.Warnings)
+		r.logf("user: is warned of %q", c.warnings)
 	}
 }
 

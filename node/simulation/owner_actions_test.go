@@ -213,7 +213,20 @@ func (r *ownerRun) sendSettings(s *ownStrategy, c change, trading fields) (_ []s
 		body["book"] = s.name
 		repeated, err = r.send(http.MethodPatch, "/symbols/"+symbol, body, &answer)
 	}
-	return answer.Warnings, answer.Effects, repeated, err
+	return shownWarnings(&answer.Effects, answer.Warnings), answer.Effects, repeated, err
+}
+
+// shownWarnings returns what clients show as the warnings of an answer. That includes the effects with a concern.
+func shownWarnings(effects *api.Effects, warnings []string) []string {
+	if effects == nil {
+		return warnings
+	}
+	for _, b := range effects.Books {
+		if len(b.Concerns) > 0 {
+			warnings = append(warnings, b.Text)
+		}
+	}
+	return warnings
 }
 
 func (d *dice) weight(s *ownStrategy) float64 {
@@ -315,9 +328,13 @@ func drawStop(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 			delete(body, "book")
 			books = r.judge.booksIn(b.market)
 		}
-		var answer struct{ Warnings []string }
+		var answer struct {
+			Warnings []string
+			Effects  *api.Effects
+		}
 		accepted := r.command(books, mean, http.MethodPatch, path, body, &answer)
-		if r.judge.notStopped(books, answer.Warnings); accepted && how == "stop and sell" {
+		r.judge.notStopped(books, shownWarnings(answer.Effects, answer.Warnings))
+		if accepted && how == "stop and sell" {
 			for _, p := range r.positionsOf(b) {
 				r.close(b, p)
 			}
