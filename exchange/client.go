@@ -24,6 +24,9 @@ type Client interface {
 	// OpenStops is OpenOrders for the orders with a stop price only, and costs less of the rate limit. Without the trait StopsApart,
 	// it returns ErrNotSupported.
 	OpenStops(ctx context.Context, symbol string) ([]Order, error)
+	// OrdersSince returns the orders of symbol that were created at or after a time and that the exchange still lists, oldest first,
+	// with their fills. It reads lists, however many pages they have. They can lag by seconds, so a new order can lack fills.
+	OrdersSince(ctx context.Context, symbol string, since Micros) ([]OrderUpdate, error)
 	// Positions returns Account.Positions with one request. Without the trait SharedPosition, it returns ErrNotSupported.
 	Positions(ctx context.Context) ([]Position, error)
 	// Incomes returns the changes of a futures wallet since a time. Without the trait SharedPosition, it returns ErrNotSupported.

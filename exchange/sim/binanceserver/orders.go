@@ -3,6 +3,7 @@ package binanceserver
 import (
 	"cmp"
 	"crypto/rand"
+	"math"
 	"slices"
 
 	"hedgehog/exchange"
@@ -210,7 +211,11 @@ func (s *Server) allOrders(r *request) (any, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	orders := slices.DeleteFunc(s.engine.AllOrders(r.account, symbol.Name, query), func(o sim.Order) bool { return s.faults.Hidden(o) || s.archived(o) })
+	// Orders that are not listed take no room in a page.
+	limit, newest := query.Limit, query == sim.OrderQuery{Limit: query.Limit}
+	query.Limit = math.MaxInt
+	listed := func(o sim.Order) bool { return !s.faults.Hidden(o) && !s.archived(o) }
+	orders := selectItems(slices.Values(s.engine.AllOrders(r.account, symbol.Name, query)), listed, limit, newest)
 	return orderAnswers(s.faults.LaggingOrders(r.account, orders), r.unit), nil
 }
 
@@ -223,6 +228,9 @@ func (s *Server) myTrades(r *request) (any, error) {
 	}
 	if r.err != nil {
 		return nil, r.err
+	}
+	if r.has("fromId") && query.FromTradeID == 0 {
+		query.FromTradeID = math.MinInt64 // 0 would return the newest fills
 	}
 	return fillAnswers(s.faults.LaggingFills(s.engine.Fills(r.account, symbol.Name, query)), r.unit), nil
 }
