@@ -39,6 +39,6 @@ func (c Config) explainTooOld(err error) error {
 		return fmt.Errorf("%w. This node has no backup from before the upgrade: see %s", err, manual)
 	}
 	return fmt.Errorf("%w. To go back instead, stop all nodes, move hedgehog.db*, raft and cluster-id out of that directory, "+
-		"and run 'hedgehog restore %s --data-dir %s --name %s --halt --yes'. First read what that loses in %s",
+		"and run 'hedgehog restore %s --data-dir %s --name %s --yes'. First read what that loses in %s",
 		err, file, c.DataDir, c.Name, manual)
 }

@@ -37,8 +37,6 @@ type RestoreConfig struct {
 	Source string
 	// DataDir is the data directory of the new cluster's first node, and Name the name of that node.
 	DataDir, Name string
-	// Halt starts the cluster halted, unless the backup has a halt.
-	Halt bool
 	// DryRun checks everything and changes nothing.
 	DryRun bool
 }
@@ -50,13 +48,12 @@ type Restoration struct {
 	// Damaged are the errors of later backups in the same directory, which cannot be restored.
 	Damaged []string
 	Account replicated.Account
-	Halted  bool
 	// Trading is the number of books that are on, and Positions that of open positions.
 	Trading, Positions int
 }
 
 // Restore creates a cluster in an empty data directory, with one node and the state of a backup. Other
-// nodes can join it with empty data directories.
+// nodes can join it with empty data directories. It is halted, since the user may have stopped strategies after the backup.
 //
 // The cluster has a new id, so that nodes of the former cluster cannot join it. The ids of its orders begin as
 // those of the former one, so that it adopts them, but have a later generation.
@@ -90,8 +87,7 @@ func Restore(ctx context.Context, c RestoreConfig) (r Restoration, err error) {
 		return r, err
 	}
 	r, err = readBackup(ctx, c.Source, db)
-	if err == nil && c.Halt {
-		r.Halted = true
+	if err == nil {
 		err = db.Replicated.StartHalted(ctx, exchange.MicrosOf(time.Now()))
 	}
 	if err == nil && !c.DryRun {
@@ -164,7 +160,7 @@ func (r *Restoration) describe(ctx context.Context, db *storage.DB) error {
 	if err != nil {
 		return err
 	}
-	r.Account, r.Halted = state.Account, state.Halt.Level != strategy.NotHalted
+	r.Account = state.Account
 	for _, s := range state.Settings {
 		for _, b := range s.Books {
 			if b.Status == strategy.On {

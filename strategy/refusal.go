@@ -38,7 +38,7 @@ const (
 )
 
 // Resume names the command that ends a halt or a loss limit, for messages.
-const Resume = "'hedgehog resume', which resets the loss limits"
+const Resume = "'hedgehog resume'"
 
 // Refusal is the reason why the risk rules reject a buy order. Each kind sets only the fields that its message needs. Copies of
 // an order share their Refusal, so it must not be modified.

@@ -57,7 +57,7 @@ func TestResumeEndsALossLimitOrTheBrakeWithoutAHalt(t *testing.T) {
 			w.cluster.setIssues(api.Issue{Severity: api.Notice, Kind: api.IssueLimit, Text: "Blocked until " + strategy.Resume})
 			defer w.lead()()
 			for _, text := range []string{w.received(), w.ask("/status")} {
-				if !strings.Contains(text, "until /resume, which") {
+				if !strings.Contains(text, "until /resume") {
 					t.Errorf("message %q, want the advice /resume", text)
 				}
 			}

@@ -107,6 +107,10 @@ func TestFiguresMatchTheFillsAcrossMidnightAndAResume(t *testing.T) {
 		if p, want := position(), worth("0.55").Sub(initial); p.Unrealized == nil || !p.Unrealized.Equal(want) || p.BoughtAt.String() != "0.5" {
 			t.Errorf("unrealized %v, bought at %s; want %s and 0.5", p.Unrealized, p.BoughtAt, want)
 		}
+		limits := strategy.Limits{Assets: map[string]strategy.AssetLimits{"USDT": {DailyLoss: decimal.New(5, 0)}}}
+		orFail(c.node.SetLimits(t.Context(), limits))(t)
+		c.trade(25, 0.51e8) // only a limit that was reached starts anew
+		c.trade(15, 0.55e8)
 		for _, level := range []strategy.HaltLevel{strategy.HaltBuying, strategy.NotHalted} {
 			if _, err := c.node.Halt(t.Context(), api.Halt{Level: level}); err != nil {
 				t.Fatal(err)

@@ -56,6 +56,18 @@ func startSolitaryNodeWith(t *testing.T, dir string, change func(*node.Config, *
 // startSolitaryNodeBehind is startSolitaryNodeWith for a node whose clock is behind the exchange's.
 func startSolitaryNodeBehind(t *testing.T, dir string, behind time.Duration, change func(*node.Config, *node.Environment), symbols ...string) (s *solitaryNode, stop func()) {
 	t.Helper()
+	s, stop = launchSolitaryNode(t, dir, behind, change, symbols...)
+	time.Sleep(solitaryStart)
+	return s, stop
+}
+
+// solitaryStart is the time in which a node elects itself and reads the exchange info.
+const solitaryStart = 10 * time.Second
+
+// launchSolitaryNode is startSolitaryNodeBehind without the wait.
+func launchSolitaryNode(t *testing.T, dir string, behind time.Duration, change func(*node.Config, *node.Environment),
+	symbols ...string) (s *solitaryNode, stop func()) {
+	t.Helper()
 	s = &solitaryNode{
 		behind: behind,
 		hooks:  newPipeListener(8443),
@@ -81,7 +93,6 @@ func startSolitaryNodeBehind(t *testing.T, dir string, behind time.Duration, cha
 		}
 	})
 	<-s.calls.ready
-	time.Sleep(10 * time.Second) // it elects itself and reads the exchange info
 	return s, func() {
 		cancel()
 		s.running.Wait()

@@ -160,6 +160,9 @@ func (a releasedAccount) goOn(t *testing.T, dir, source string) {
 		}
 		n, stop := a.start(t, dir, func(*node.Config, *node.Environment) {})
 		defer stop()
+		if source == "backup" {
+			n.change(t, "", "POST", "/api/v1/halt", `{"level":""}`)
+		}
 		time.Sleep(2 * time.Minute) // a recovered cluster waits before it trades
 		n.play(t, func(b releasedBook) []bookStage { return []bookStage{stageOf(b.recorded, len(b.recorded))} })
 		if version := orFail(n.db.Replicated.ClusterState(t.Context()))(t).Version; version != replicated.CommandVersion {

@@ -60,7 +60,7 @@ func TestOpenOrdersBoughtBeyondALimit(t *testing.T) {
 			return fmt.Sprint(err), strings.Contains(fmt.Sprint(err), "drawdown: ")
 		})
 		wantOpen("after the loss")
-		if _, err := buy(decimal.Zero); err == nil || strings.Contains(err.Error(), "halted") || !strings.Contains(err.Error(), "resets the loss limits") {
+		if _, err := buy(decimal.Zero); err == nil || strings.Contains(err.Error(), "halted") || !strings.Contains(err.Error(), "hedgehog resume") {
 			t.Errorf("order after the loss: %v, want the limit named, and what resume does", err)
 		}
 	})

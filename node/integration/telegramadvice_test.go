@@ -29,7 +29,7 @@ func TestAdvisedResumeEndsALossLimit(t *testing.T) {
 		r.await("CRITICAL: limit USDT", time.Now().Add(time.Minute))
 		r.chat("/balance", `Total: \d+\.\d\d USDT(?s:.*)\nXRP: .*, worth 40\.\d\d USDT`) // 101 XRP at 0.4, less the fee
 		r.chat("/status", `invested in 1 position\n`)
-		r.chat(r.chat("/resume", `/yes_\d+`), `(?s)or until /resume, .*\nTrading is not halted since`)
+		r.chat(r.chat("/resume", `/yes_\d+`), `(?s)or until /resume\..*\nTrading is not halted since`)
 		r.await("Solved: limit USDT", time.Now().Add(time.Minute))
 		userBuys(r)
 	})

@@ -61,8 +61,18 @@ func (r *restorable) backUp() {
 	r.price("100")
 }
 
-// restore replaces the node by one that has run for ten seconds with the backup.
+// restore replaces the node by one that has run for ten seconds with the backup. The user has resumed it at once.
 func (r *restorable) restore() {
+	r.t.Helper()
+	r.loseData()
+	started := time.Now()
+	r.solitaryNode, r.stop = launchSolitaryNode(r.t, r.dir, r.behind, copyOften, "LTCUSDT", "BTCUSDT")
+	r.call("POST /halt", `{"level":""}`, nil)
+	time.Sleep(time.Until(started.Add(solitaryStart)))
+}
+
+// loseData stops the node, and replaces its data by the backup.
+func (r *restorable) loseData() {
 	r.t.Helper()
 	r.stop()
 	r.stop = func() {}
@@ -73,7 +83,6 @@ func (r *restorable) restore() {
 	if _, err := node.Restore(r.t.Context(), node.RestoreConfig{Source: r.backup, DataDir: data, Name: "n1"}); err != nil {
 		r.t.Fatal(err)
 	}
-	r.start()
 }
 
 // settle waits until the search is final, and the books have recovered.

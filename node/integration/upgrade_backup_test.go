@@ -262,7 +262,7 @@ func TestNodeThatIsTooOldForItsDataNamesTheWayBack(t *testing.T) {
 				r.must(err)
 				kept := strings.Replace(files[0].Path, "n1-", "n1+before-upgrade-", 1) // as the newer release writes it
 				r.must(os.Link(files[0].Path, kept))
-				wantTexts(t, r.failedStart("n1"), fmt.Sprintf("'hedgehog restore %s --data-dir %s --name n1 --halt --yes'", kept, r.dirs["n1"]))
+				wantTexts(t, r.failedStart("n1"), fmt.Sprintf("'hedgehog restore %s --data-dir %s --name n1 --yes'", kept, r.dirs["n1"]))
 			})
 		})
 	}

@@ -19,6 +19,7 @@ import (
 	"hedgehog/node/member"
 	"hedgehog/node/member/backup"
 	"hedgehog/storage"
+	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
@@ -330,11 +331,29 @@ func (e *lastingRun) restoreBackup() error {
 // restoredBound is the time for a restored node to start and to take the symbols.
 const restoredBound = 5 * time.Second
 
+// resumeRestored ends the halt of a restore. One that the backup has stays.
+func resumeRestored(ctx context.Context, db *replicated.DB) error {
+	halt, index, err := db.Halt(ctx)
+	if err != nil || halt.By != "the restore" {
+		return err
+	}
+	_, term, err := db.Applied(ctx)
+	data, encodeErr := replicated.Command{Halt: &replicated.Halt{Time: halt.Time + 1}}.Encode()
+	if err := errors.Join(err, encodeErr); err != nil {
+		return err
+	}
+	results, err := db.ApplyEntries(ctx, []replicated.Entry{{Index: index + 1, Term: term, Data: data}})
+	if err != nil {
+		return err
+	}
+	return results[0].Err
+}
+
 // startRestored starts a new cluster with the state of a backup. The model of Raft has no snapshots, so each node gets a copy
-// of the restored database.
+// of the restored database. Unless it is to stay halted, the user resumes before the nodes do anything.
 func (w *world) startRestored(file string, halted bool, nodes ...string) error {
 	ctx, m, dir := context.Background(), w.machines[nodes[0]], filepath.Join(w.dir, "restored")
-	r, err := node.Restore(ctx, node.RestoreConfig{Source: file, DataDir: dir, Name: m.name, Halt: halted})
+	r, err := node.Restore(ctx, node.RestoreConfig{Source: file, DataDir: dir, Name: m.name})
 	if err != nil {
 		return err
 	}
@@ -343,8 +362,12 @@ func (w *world) startRestored(file string, halted bool, nodes ...string) error {
 	if err != nil {
 		return err
 	}
+	var resumeErr error
+	if !halted {
+		resumeErr = resumeRestored(ctx, db.Replicated)
+	}
 	index, term, err := db.Replicated.Applied(ctx)
-	if err := errors.Join(err, db.Close()); err != nil {
+	if err := errors.Join(resumeErr, err, db.Close()); err != nil {
 		return err
 	}
 	var servers []consensus.Server

@@ -835,6 +835,9 @@ func drawRestore(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 		time.Sleep(2 * time.Second)
 		r.judge.loseMembers(began)
 		r.judge.restore(halted)
+		if !halted {
+			r.judge.resume()
+		}
 		for _, name := range r.names {
 			r.kill(name)
 		}

@@ -586,9 +586,16 @@ func (l *lossLimits) set(values map[string]float64) {
 	maps.DeleteFunc(l.reached, func(name string, _ bool) bool { return values[name] == 0 })
 }
 
-// resume lets losses count from now, or from a price of the last seconds.
+// resume lets a reached limit count from now, or from a price of the last seconds. Nodes may also have seen another one reached.
 func (l *lossLimits) resume(profit float64, certain bool) {
 	l.unobservable = l.unobservable || !certain
-	l.start, l.high, l.profits = profit, profit, nil
+	for name, from := range map[string]*float64{"daily_loss": &l.start, "drawdown": &l.high} {
+		if l.reached[name] {
+			*from = profit
+		} else if l.values[name] > 0 {
+			*from = min(*from, profit)
+		}
+	}
+	l.profits = nil
 	clear(l.reached)
 }

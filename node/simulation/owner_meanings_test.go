@@ -171,7 +171,7 @@ func (j *judge) webhookAnswered(s *ownStrategy, err error) {
 	}
 }
 
-// resume restarts the loss limits.
+// resume restarts the loss limits that were reached.
 func (j *judge) resume() {
 	j.observe(func() {
 		settled := !slices.ContainsFunc(j.markets, func(m *ownMarket) bool { return j.now < max(m.moved, j.blindUntil)+stopOrderBound })

@@ -19,7 +19,7 @@ const MaxReason = maxText
 
 // Halt is the state of the emergency stop. In a command it replaces the stored one.
 type Halt struct {
-	// Level is strategy.NotHalted to resume trading. The limits of losses then count from now on.
+	// Level is strategy.NotHalted to resume trading. A loss limit that was reached then counts from now on.
 	Level  strategy.HaltLevel `json:"level"`
 	Reason string             `json:"reason,omitempty"`
 	By     string             `json:"by,omitempty"` // who has halted trading
@@ -29,7 +29,7 @@ type Halt struct {
 // storedHalt is the document of the halt.
 type storedHalt struct {
 	Halt
-	// Restored is set from a restore with a halt until the next resume. Portfolios then do not rebalance by themselves, since
+	// Restored is set from a restore until the next resume. Portfolios then do not rebalance by themselves, since
 	// their weights and budgets may be outdated.
 	Restored bool `json:"restored,omitempty"`
 }
@@ -47,7 +47,7 @@ func (h *Halt) scope() Scope { return Scope{All: true} }
 
 func (h *Halt) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 	if h.Level == strategy.NotHalted {
-		if err := changeAssets(ctx, tx, (*risk.Asset).ResetLosses); err != nil {
+		if err := resumeAssets(ctx, tx); err != nil {
 			return Result{}, err
 		}
 	}
@@ -62,6 +62,18 @@ func (h *Halt) apply(ctx context.Context, tx sqlite.Tx) (Result, error) {
 		return Result{}, err
 	}
 	return Result{Applied: 1}, putDocument(ctx, tx, haltDocument, storedHalt{*h, restored && h.Level != strategy.NotHalted})
+}
+
+func resumeAssets(ctx context.Context, tx sqlite.Tx) error {
+	limits, _, err := document[strategy.Limits](ctx, tx, limitsDocument)
+	if err != nil {
+		return err
+	}
+	version, err := clusterVersion(ctx, tx)
+	if err != nil {
+		return err
+	}
+	return changeAssets(ctx, tx, func(name string, a *risk.Asset) { a.Resume(limits.Assets[name], version) })
 }
 
 // awaitsResume returns storedHalt.Restored, if all nodes know it.

@@ -63,13 +63,13 @@ func assetRisks(ctx context.Context, q sqlite.Querier) (map[string]*risk.Asset, 
 }
 
 // changeAssets changes the sums of each quote asset.
-func changeAssets(ctx context.Context, tx sqlite.Tx, change func(*risk.Asset)) error {
+func changeAssets(ctx context.Context, tx sqlite.Tx, change func(name string, a *risk.Asset)) error {
 	assets, err := assetRisks(ctx, tx)
 	if err != nil {
 		return err
 	}
 	for _, asset := range slices.Sorted(maps.Keys(assets)) {
-		change(assets[asset])
+		change(asset, assets[asset])
 		if err := PutRisk(ctx, tx, "asset", asset, assets[asset]); err != nil {
 			return err
 		}

@@ -33,7 +33,7 @@ func (l *limitsChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 	next.Revision, next.Brake = stored.Revision+1, cmp.Or(next.Brake, stored.Brake)
 	next.Leverage = cmp.Or(next.Leverage, stored.Leverage)
 	if next.BrakeAt() == 0 {
-		if err := changeAssets(ctx, tx, func(a *risk.Asset) { a.Braked = nil }); err != nil {
+		if err := changeAssets(ctx, tx, func(_ string, a *risk.Asset) { a.Braked = nil }); err != nil {
 			return Result{}, err
 		}
 	}

@@ -120,7 +120,7 @@ func TestRefusalAfterALossSaysWhatResumeDoes(t *testing.T) {
 	wantLost()
 	l.step("A", func(s *strategy.Step, _ []*strategy.Position) { s.Totals.Cash = dec("-1") })
 	wantRevoked(t, l.DB, "A daily loss")
-	if got := l.wantBuy("B", risk.DailyLoss).Refused["c-new"].Error(); !strings.HasSuffix(got, "'hedgehog resume', which resets the loss limits") {
+	if got := l.wantBuy("B", risk.DailyLoss).Refused["c-new"].Error(); !strings.HasSuffix(got, "'hedgehog resume'") {
 		t.Errorf("reason %q", got)
 	}
 	wantLost("A", "B")

@@ -23,7 +23,7 @@ func (w *Window) Count(trips *strategy.RoundTrips, now exchange.Micros, limit in
 	return limit > 0 && w.Lost >= limit && w.Profit.IsNegative()
 }
 
-// BrakedBook is a book that buys nothing until Asset.ResetLosses.
+// BrakedBook is a book that buys nothing until Asset.Resume.
 type BrakedBook struct {
 	Symbol string          `json:"symbol"`
 	Book   string          `json:"book"`

@@ -83,7 +83,7 @@ func mustMarshal(t *testing.T, v any) []byte {
 
 func TestStoredValuesGiveTheAnswersOfRelease05(t *testing.T) {
 	old := refusingLedgers(strategy.V05)
-	reworded := strings.NewReplacer("limits of losses", "loss limits", " places and ", " slots and ")
+	reworded := strings.NewReplacer(", which resets the limits of losses", "", " places and ", " slots and ")
 	for i, l := range refusingLedgers(strategy.V06) {
 		stored, read := mustMarshal(t, l.buy("2", "9").Stored()), new(strategy.Refusal)
 		if err := cmp.Or(json.Unmarshal(stored, read), read.Validate()); err != nil || stored[0] != '{' {

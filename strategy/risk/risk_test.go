@@ -182,7 +182,7 @@ func TestNothingIsBoughtAfterALoss(t *testing.T) {
 			if reason := l.buy("1", "9"); risk.Kind(reason) != name {
 				t.Errorf("reason %q, want one about the %s", reason, name)
 			}
-			l.assets["USDT"].ResetLosses()
+			l.assets["USDT"].Resume(limits, strategy.Newest)
 			if reason := l.buy("1", "9"); reason != nil {
 				t.Errorf("after a restart: %s", reason)
 			}

@@ -51,8 +51,8 @@ func ResumeCommand() *cli.Command {
 	return &cli.Command{
 		Name:  "resume",
 		Usage: "allow trading again after hedgehog halt",
-		Description: "Symbols continue with their settings. It also resets the daily loss and drawdown limits and releases the\n" +
-			"brake, so they no longer block buying. Example:\n\n  hedgehog resume",
+		Description: "Symbols continue with their settings. It also releases the brake, and restarts a loss limit that was reached.\n" +
+			"The other loss limits keep counting. Example:\n\n  hedgehog resume",
 		Flags:  command.ClientFlags(command.YesFlag(), command.DryRunFlag()),
 		Action: func(c *cli.Context) error { return changeHalt(c, api.Halt{}) },
 	}
@@ -74,7 +74,7 @@ func changeHalt(c *cli.Context, halt api.Halt) error {
 	node.SetTimeout(haltTimeout)
 	question := map[strategy.HaltLevel]string{
 		strategy.HaltSell:  "This sells all positions at the market price.",
-		strategy.NotHalted: "This allows trading again, and resets the loss limits.",
+		strategy.NotHalted: "This allows trading again, also after a loss limit or the brake.",
 	}[halt.Level]
 	if question != "" && !c.Bool("yes") && !c.Bool("dry-run") {
 		account, err := node.Account(c.Context)

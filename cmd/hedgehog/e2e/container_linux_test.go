@@ -117,7 +117,7 @@ func TestRestoredContainerNamesSetup(t *testing.T) {
 	})
 	ts.nodes["a"].end(syscall.SIGTERM)
 	shell(t, inRoot+"mv backups ../../.. && find . -mindepth 1 -delete")
-	ts.expect("hedgehog restore /backups --halt --yes", 0)
+	ts.expect("hedgehog restore /backups --yes", 0)
 	ts.expect("hedgehog node", 1, "docker compose run --rm hedgehog setup")
 }
 

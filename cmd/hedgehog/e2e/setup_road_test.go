@@ -101,7 +101,7 @@ func TestSetupCompletesARestore(t *testing.T) {
 	// On the new server, the user has followed the installation up to setup.
 	ts, _ := s.server("a")
 	s.setup(ts, paperTurns...).finish(0, "hh_")
-	restore, dir := "hedgehog restore --halt --yes "+backups, filepath.Join(ts.home, ".local/share/hedgehog")
+	restore, dir := "hedgehog restore --yes "+backups, filepath.Join(ts.home, ".local/share/hedgehog")
 	ts.expect(restore, 1, "rename "+dir)
 	if err := os.Rename(dir, dir+".old"); err != nil {
 		t.Fatal(err)

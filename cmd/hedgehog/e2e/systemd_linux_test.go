@@ -146,7 +146,7 @@ func TestServiceUnderSystemd(t *testing.T) {
 	d.await("hedgehog restore /var/lib/hedgehog/backups --data-dir /tmp/test | grep 'open positions *3'")
 	d.shell("systemctl stop hedgehog; cp -r /var/lib/hedgehog/backups /root; dpkg --purge hedgehog")
 	d.install("/opt/new.deb", s)
-	d.expect("hedgehog restore /root/backups --halt --yes", 0, "choose alerts", "sudo hedgehog setup")
+	d.expect("hedgehog restore /root/backups --yes", 0, "choose alerts", "sudo hedgehog setup")
 	turns := slices.Concat([]turn{{"3 alerts", "3"}, {"Access token", token}}, binanceKey, s.alertTurns(), []turn{{"Start it", "yes"}})
 	s.setup(d.terminals, turns...).finish(0, "REAL MONEY.*running")
 	d.shell("systemctl is-enabled hedgehog")

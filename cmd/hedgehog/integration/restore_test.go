@@ -60,7 +60,7 @@ func TestRestoreANodeFromItsBackups(t *testing.T) {
 	programtest.CheckFailureContains(t, above, program.ExitFailure, "name one of its folders: "+backups+"\n")
 	args := []string{"restore", backups, "--data-dir", dir, "--name", "n2"}
 	said := programtest.MustRun(t, args...)
-	for _, want := range []string{"by node n1\n", "strategies on   1\n", "Nothing changed yet.", "Stop all nodes", "--yes", "after the backup are lost", "--halt"} {
+	for _, want := range []string{"by node n1\n", "strategies on   1\n", "Nothing changed yet.", "Stop all nodes", "--yes", "after the backup are lost", "until you resume"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("it says %q, want %q in it", said, want)
 		}
@@ -71,7 +71,7 @@ func TestRestoreANodeFromItsBackups(t *testing.T) {
 		Node, Exchange string
 		Trading        int
 	}
-	commandtest.MustDecode(t, programtest.MustRun(t, append(args, "--yes", "--halt", "--json")...), &done)
+	commandtest.MustDecode(t, programtest.MustRun(t, append(args, "--yes", "--json")...), &done)
 	if !done.Restored || done.WrittenBy != "n1" || done.Node != "n2" || done.Trading != 1 || done.Exchange != "sim" {
 		t.Errorf("restored %+v", done)
 	}
@@ -92,4 +92,6 @@ func TestRestoreWithoutABackup(t *testing.T) {
 	programtest.CheckFailureContains(t, r, program.ExitFailure, "no backup to restore: stat "+filepath.Join(dir, "backups"))
 	r = programtest.Run(t.Context(), "restore", "a", "b")
 	programtest.CheckFailureContains(t, r, program.ExitUsage, "one backup")
+	r = programtest.Run(t.Context(), "restore", "--halt")
+	programtest.CheckFailureContains(t, r, program.ExitUsage, "always halted")
 }

@@ -29,8 +29,8 @@ func Command() *cli.Command {
 			"limits and access tokens of the cluster. This command creates the data directory of a new\n" +
 			"cluster's first node from a backup, or from the latest one in DIR.\n" +
 			"Orders that are newer than the backup are not lost: the new cluster finds them at the exchange.\n" +
-			"Later halts, stops, settings, signals and releases of coins are lost. To repeat them before anything is\n" +
-			"bought or rebalanced, add --halt.\n\n" +
+			"Later stops, settings, signals and releases of coins are lost. So the new cluster starts halted: exits\n" +
+			"work, but nothing is bought or rebalanced until hedgehog resume.\n\n" +
 			"1. Stop all nodes of the old cluster permanently. Otherwise both clusters trade the same positions.\n" +
 			"   If a majority of the nodes still has its data, start these instead: you need no backup.\n" +
 			"2. Run the command without --yes: it checks the backup completely and changes nothing.\n" +
@@ -41,7 +41,6 @@ func Command() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data-dir", Usage: "create the node's data in `DIR`", Value: usual.DataDir, EnvVars: []string{"HEDGEHOG_DATA_DIR"}},
 			&cli.StringFlag{Name: "name", Usage: "the `NAME` of the new cluster's first node", Value: usual.Name, DefaultText: "the host's name", EnvVars: []string{"HEDGEHOG_NAME"}},
-			&cli.BoolFlag{Name: "halt", Usage: "start halted: exits work, but nothing is bought or rebalanced until hedgehog resume", DisableDefaultText: true},
 			&cli.BoolFlag{Name: "yes", Usage: "restore the backup; without it nothing is changed", DisableDefaultText: true},
 			command.TimezoneFlag(), command.JSONFlag(),
 		},
@@ -53,7 +52,7 @@ func run(c *cli.Context) error {
 	if c.NArg() > 1 {
 		return command.UsageErrorf(c, "want one backup, or one directory with backups")
 	}
-	config := node.RestoreConfig{DataDir: c.String("data-dir"), Name: c.String("name"), Halt: c.Bool("halt"), DryRun: !c.Bool("yes")}
+	config := node.RestoreConfig{DataDir: c.String("data-dir"), Name: c.String("name"), DryRun: !c.Bool("yes")}
 	config.Source = cmp.Or(c.Args().First(), filepath.Join(config.DataDir, node.BackupDir))
 	r, err := node.Restore(c.Context, config)
 	if err == nil && !config.DryRun {
@@ -68,7 +67,7 @@ func run(c *cli.Context) error {
 	}
 	document := restoration{
 		Restored: !config.DryRun, File: r.File, Time: exchange.MicrosOf(r.Time), AgeSeconds: int64(time.Since(r.Time).Seconds()), WrittenBy: r.Node,
-		Damaged: append([]string{}, r.Damaged...), Exchange: r.Account.Exchange, Trading: r.Trading, Positions: r.Positions, Halted: r.Halted,
+		Damaged: append([]string{}, r.Damaged...), Exchange: r.Account.Exchange, Trading: r.Trading, Positions: r.Positions, Halted: true,
 		Node: config.Name, DataDir: config.DataDir,
 	}
 	return command.Print(c, document, func(w io.Writer) { document.write(w, c) })
@@ -99,18 +98,8 @@ func (r restoration) write(w io.Writer, c *cli.Context) {
 	command.Row(w, "exchange", cmp.Or(r.Exchange, "none yet"))
 	command.Row(w, "strategies on", r.Trading)
 	command.Row(w, "open positions", r.Positions)
-	if r.Halted {
-		command.Row(w, "halted", "yes: resume trading with 'hedgehog resume'")
-	}
-	_, _ = fmt.Fprintln(w, "\nHalts, stopped strategies and changed stop-losses from after the backup are lost: repeat them when the node runs.\n"+
-		"So are budgets, signals and releases of coins. Exits can sell coins that you had released, about a minute after the start.")
-	switch {
-	case r.Halted:
-	case r.Restored:
-		_, _ = fmt.Fprintln(w, "Strategies buy again about a minute after its start. To prevent that, run 'hedgehog halt' within that minute.")
-	default:
-		_, _ = fmt.Fprintln(w, "To keep strategies from buying until then, add --halt.")
-	}
+	_, _ = fmt.Fprintln(w, "\nStopped strategies and changed stop-losses from after the backup are lost, so nothing is bought until you resume.\n"+
+		"Budgets, signals and releases of coins are lost too. Exits can sell coins that you had released, about a minute after the start.")
 	fmt.Fprintln(w)
 	if !r.Restored {
 		fmt.Fprintf(w, "The backup is complete. Nothing changed yet.\n"+
@@ -124,7 +113,9 @@ func (r restoration) write(w io.Writer, c *cli.Context) {
 	}
 	_, _ = fmt.Fprintf(w, "Node %s has a new cluster with this state. Next:\n\n"+
 		"1. %s\n"+
-		"2. Once it runs, the node finds newer orders at the exchange, and trades after about a minute. Then compare:\n"+
-		"     hedgehog reconcile\n\n"+
+		"2. Once it runs, the node finds newer orders at the exchange, which takes about a minute. Then compare:\n"+
+		"     hedgehog reconcile\n"+
+		"3. Repeat your later changes, and let the strategies buy again:\n"+
+		"     hedgehog resume\n\n"+
 		"Other servers can join after that: see docs/operations/three-servers.md.\n", r.Node, start)
 }

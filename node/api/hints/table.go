@@ -163,6 +163,7 @@ var All = []Hint{
 	{Typed: "--logfile", In: "node", Text: "a node logs to its standard error, which you can redirect to a file"},
 	{Typed: "--all", In: "sell",
 		Text: "without --quantity, it sells all manual holdings; to sell a strategy's coins too, use hedgehog trade stop SYMBOL --sell"},
+	{Typed: "--halt", In: "restore", Text: "a restored cluster is always halted, so leave it out"},
 	{Typed: "--follow, -f", In: "log",
 		Text: "to follow what happens, use hedgehog top; for a node's own messages with systemd, journalctl -fu hedgehog"},
 }

@@ -99,7 +99,7 @@ func (ov *Overview) keyless() bool {
 }
 
 // profitsAtMidnight returns each asset's recorded profit at the start of the UTC day. risk.Asset.Midnight would not do: a
-// resume resets it.
+// resume can reset it.
 func (ov *Overview) profitsAtMidnight(ctx context.Context) (map[string]decimal.Decimal, error) {
 	now := exchange.MicrosOf(ov.now())
 	points, err := ov.db.Equity(ctx, replicated.EquityFilter{Until: now - now%exchange.Day, Limit: 1})

@@ -48,14 +48,8 @@ func OfAccount(s replicated.RiskState) []api.Issue {
 		if s.Halt.Reason != "" {
 			text += " (" + s.Halt.Reason + ")"
 		}
-		resume := "'hedgehog resume'"
-		for _, a := range s.Assets {
-			if a.Lost != "" || len(a.Braked) > 0 {
-				resume = risk.Resume
-			}
-		}
 		issues = append(issues, api.Issue{Severity: api.Critical, Kind: api.IssueHalted,
-			Text: text + ": resume it with " + resume + ".", Since: s.Halt.Time})
+			Text: text + ": resume it with " + risk.Resume + ".", Since: s.Halt.Time})
 	}
 	if s.Account.Money == strategy.RealMoney && !s.Account.RealMoneyAllowed {
 		const text = "Orders with real money are not allowed yet: allow them with 'hedgehog trade allow-real-money'."

@@ -49,7 +49,7 @@ export function sellEverything(): void {
 export function resume(): void {
   confirm({
     title: "Resume trading?",
-    text: "Strategies buy again. The loss limits are reset, and brakes are released.",
+    text: "Strategies buy again, also after a loss limit or the brake.",
     note: <MoneyBadge />,
     action: "Resume",
     run: (send) => send(api.resume()).then(changed),

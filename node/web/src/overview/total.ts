@@ -10,7 +10,7 @@ export interface AssetSum extends Sum {
   asset: string;
   /** The change of the profit since midnight UTC. */
   today: string;
-  /** The profit that the daily loss limit counts, which a resume resets. */
+  /** The profit that the daily loss limit counts, which a resume resets if it was reached. */
   day: string;
   /** How far the profit is below its highest. */
   drawdown: string;
