@@ -115,8 +115,9 @@ PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled tw
 nightly-parts: ## list the parts of make nightly
 	@echo $(PARTS)
 
-released-data: ## trade on with the recorded data of every release; make check has the oldest and the newest
+released-data: ## trade on with the recorded data of every release, and after 10,000 orders since a backup; make check has less
 	$(GO) test -count=1 -vet=off ./node/integration -run '^TestReleased' -all-releases
+	$(GO) test -count=1 -vet=off -timeout 30m ./node/integration -run '^TestRestoredGridCatchesUp' -later-orders 10000
 
 chart-runs: ## send a cluster every run of up to three orders of a chart, in every order of arrival; make check has 20
 	$(GO) test -count=1 -vet=off -timeout 0 ./node/integration -run '^TestLinksReachDifferentNodes' -all-runs

@@ -52,6 +52,7 @@ const (
 	ScriptsKnowPosition = Gate(V11) // scripts have position.price and take_profit_unless
 	AccountSwitches     = Gate(V12) // a change of the account is recorded as a switch
 	FormerAccountsKept  = Gate(V13) // the cluster lists the accounts that it has left
+	StepsHaveParts      = Gate(V16) // the positions of a large step precede it in commands of their own
 )
 
 // Gates of risk limits.

@@ -34,6 +34,8 @@ type Unclaimed struct {
 	// Whether the cluster has just been restored, and may not know all its orders yet.
 	Searching bool              `json:"searching,omitempty"`
 	Symbols   []UnclaimedSymbol `json:"symbols,omitempty"`
+	// The strategies that have not caught up on their orders since the restore, as SYMBOL/BOOK. They can hold coins that no list shows.
+	Behind []string `json:"behind,omitempty"`
 	// The positions in perpetuals that have a stop order of the cluster, but no book. A halt does not close them.
 	Positions []UnclaimedPosition `json:"positions,omitempty"`
 }

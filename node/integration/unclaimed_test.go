@@ -394,7 +394,7 @@ func TestHaltCancelsTheBuyOrdersOfALostBook(t *testing.T) {
 				time.Sleep(10 * time.Millisecond)
 				var left api.Unclaimed
 				r.call("POST /halt/unclaimed", "", &left)
-				if got, want := fmt.Sprint(left), "{false [{LTCUSDT LTC 4.995 2 [] }] []}"; got != want {
+				if got, want := fmt.Sprint(left), "{false [{LTCUSDT LTC 4.995 2 [] }] [] []}"; got != want {
 					t.Errorf("left %s, want %s", got, want)
 				}
 				r.wantOnlyTheSellOrder()

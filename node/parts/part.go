@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/thejerf/suture/v4"
 
 	"hedgehog/exchange"
+	"hedgehog/node/member"
+	"hedgehog/storage/sqlite"
 )
 
 // The names of a symbol's parts, as the status shows them.
@@ -35,6 +38,7 @@ type part struct {
 	token     suture.ServiceToken
 	restarts  atomic.Int64
 	lastError atomic.Pointer[string]
+	streak    atomic.Pointer[streak]
 }
 
 // Serve implements suture.Service.
@@ -47,6 +51,39 @@ func (p *part) String() string { return p.name }
 func (p *part) failed(reason string) {
 	p.restarts.Add(1)
 	p.lastError.Store(&reason)
+}
+
+// streak is a part's latest series of failures, each within streakGap of the one before.
+type streak struct{ first, last time.Time }
+
+const (
+	streakGap = time.Minute
+	// longStreak is longer than an election or a handover, during which a trader can fail.
+	longStreak = 20 * time.Second
+)
+
+// extendStreak notes a failure that no other problem explains.
+func (p *part) extendStreak(now time.Time) {
+	next := streak{now, now}
+	if s := p.streak.Load(); s != nil && now.Sub(s.last) < streakGap {
+		next.first = s.first
+	}
+	p.streak.Store(&next)
+}
+
+// keepsFailing reports whether the part has a long streak that has not ended.
+func (p *part) keepsFailing(now time.Time) bool {
+	s := p.streak.Load()
+	return s != nil && s.last.Sub(s.first) >= longStreak && now.Sub(s.last) < streakGap
+}
+
+// hasOwnProblem reports whether an error comes from the exchange, the key, the cluster or the disk, whose problems users get already.
+func hasOwnProblem(err error) bool {
+	causes := []error{
+		exchange.ErrUnauthorized, exchange.ErrRestrictedLocation, member.ErrNotReady, context.DeadlineExceeded, sqlite.ErrFull,
+		sqlite.ErrWriteLocked,
+	}
+	return exchange.Transient(err) || slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
 }
 
 // A part that fails is restarted immediately. If it fails again soon, it is restarted after a pause.
@@ -73,6 +110,7 @@ func onEvent(e suture.Event, log *slog.Logger) {
 	case suture.EventServicePanic:
 		if p, ok := e.Service.(*part); ok {
 			p.failed("panic: " + e.PanicMsg)
+			p.extendStreak(time.Now())
 		}
 		log.Error("part panicked, starting it again", "part", e.ServiceName, "panic", e.PanicMsg, "stack", e.Stacktrace)
 	case suture.EventServiceTerminate:
@@ -86,6 +124,9 @@ func onEvent(e suture.Event, log *slog.Logger) {
 		}
 		if p, ok := e.Service.(*part); ok {
 			p.failed(reason)
+			if !hasOwnProblem(err) {
+				p.extendStreak(time.Now())
+			}
 		}
 		log.Warn("part failed, starting it again", "part", e.ServiceName, "error", reason, "pause", !e.Restarting)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"hedgehog/cluster/consensus"
 	"hedgehog/cluster/lease"
 	"hedgehog/data/bus"
 	"hedgehog/exchange"
@@ -51,7 +52,7 @@ type stepLog struct {
 func (l stepLog) Commit(ctx context.Context, s strategy.Step, audits []*replicated.Audit) (refused map[string]*strategy.Refusal, err error) {
 	s.Epoch = int64(l.epoch)
 	change := &replicated.StepChange{Node: l.node.Member.Name(), Step: s, Audits: audits}
-	result, err := l.group.commit(ctx, change)
+	result, err := l.commitInParts(ctx, change)
 	if err != nil {
 		return nil, err
 	}
@@ -61,6 +62,20 @@ func (l stepLog) Commit(ctx context.Context, s strategy.Step, audits []*replicat
 		}
 	}
 	return result.Refused, nil
+}
+
+// commitInParts commits a step of any size.
+func (l stepLog) commitInParts(ctx context.Context, change *replicated.StepChange) (replicated.Result, error) {
+	parts, last, err := change.Split(consensus.MaxCommandSize)
+	if err != nil {
+		return replicated.Result{}, err
+	}
+	for _, part := range parts {
+		if _, err := l.group.propose(ctx, replicated.Command{StepPart: part}); err != nil {
+			return replicated.Result{}, err
+		}
+	}
+	return l.group.commit(ctx, last)
 }
 
 // meteredClient is the exchange client with metrics of placed orders.

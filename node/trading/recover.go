@@ -1,7 +1,6 @@
 package trading
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -11,10 +10,6 @@ import (
 	"hedgehog/strategy"
 	"hedgehog/strategy/trader"
 )
-
-// recoverOrders is the number of latest orders and fills that are read after a recovery, the
-// most that the exchange returns at once.
-const recoverOrders = 1000
 
 // awaitRecovery waits until a book can be traded after the cluster was recovered from old state.
 func (bs *Books) awaitRecovery(ctx context.Context, symbol, book string, generation int64, wait time.Duration) error {
@@ -39,29 +34,13 @@ var errFormerClusterTrades = errors.New("the former cluster still trades: stop a
 // exchange has an order of the former cluster that is newer than began, when this node began to wait.
 func (bs *Books) recoverBook(ctx context.Context, b trader.Live, began exchange.Micros) error {
 	symbol := b.Market().Symbol.Name
-	orders, err := bs.node.Client.AllOrders(ctx, symbol, 0, recoverOrders)
+	recent, err := bs.ordersToRecover(ctx, symbol, b.Settings().Book)
 	if err != nil {
 		return err
 	}
-	if exchange.IsPerpetual(symbol) { // its stops have their own sequence of ids
-		slices.SortStableFunc(orders, func(a, b exchange.Order) int { return cmp.Compare(a.Time, b.Time) })
-	}
-	fills, err := bs.node.Client.RecentFills(ctx, symbol, recoverOrders)
-	if err != nil {
-		return err
-	}
-	recent := make([]exchange.OrderUpdate, len(orders))
-	for i, o := range orders {
-		if o.Time > began && b.SentBeforeRecovery(o.ClientID) {
-			bs.Settings.restartRecoveryWait()
-			return errFormerClusterTrades
-		}
-		recent[i].Order = o
-		for _, f := range fills {
-			if f.OrderID == o.ID {
-				recent[i].Fills = append(recent[i].Fills, f)
-			}
-		}
+	if slices.ContainsFunc(recent, func(u exchange.OrderUpdate) bool { return u.Time > began && b.SentBeforeRecovery(u.ClientID) }) {
+		bs.Settings.restartRecoveryWait()
+		return errFormerClusterTrades
 	}
 	ended, err := bs.endedB596399(ctx, b, symbol)
 	if err != nil {

@@ -131,7 +131,12 @@ func (db *DB) Clear(ctx context.Context) error {
 // the log. Call it while the cluster is recovered from this node's file: after the log was applied,
 // and before the snapshot is taken from which the other nodes get the state.
 func (db *DB) StartGeneration(ctx context.Context, least int64) error {
-	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error { return startGeneration(ctx, tx, least, CommandVersion) })
+	err := db.file.Update(ctx, sqlite.SyncFull, func(tx sqlite.Tx) error {
+		if err := noteKnownUntil(ctx, tx); err != nil {
+			return err
+		}
+		return startGeneration(ctx, tx, least, CommandVersion)
+	})
 	if err != nil {
 		return fmt.Errorf("start generation: %w", err)
 	}

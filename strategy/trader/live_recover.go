@@ -105,6 +105,7 @@ func (r *recovery) addOrder(u *exchange.OrderUpdate) *position {
 		p.UserExits = true
 		r.yieldOwnExits(p, &o, u)
 	}
+	p.dropReplaced(id.Side, id.Leg) // a stop can have moved thousands of times
 	p.Orders = append(p.Orders, o)
 	if id.Side == exchange.Sell && p.Exit == "" {
 		p.ExitDecision = nil // it explains an earlier order

@@ -51,6 +51,7 @@ func TestHaltReportsWhatARestoreHasLeft(t *testing.T) {
 	}{
 		{"halt", api.Unclaimed{Symbols: []api.UnclaimedSymbol{coins}}, "buy orders cancelled: 11\n", ""},
 		{"halt", api.Unclaimed{Symbols: []api.UnclaimedSymbol{stuck}}, "lost-order", "may still be filled: no lease; run this command again"},
+		{"halt --sell --yes", api.Unclaimed{Behind: []string{"LTCUSDT/grid"}}, "buy orders cancelled: 0\n", "coins remain: LTCUSDT/grid"},
 		{"halt", api.Unclaimed{Searching: true}, "buy orders cancelled: 0\n", "again in a minute"},
 		{"halt --sell --yes", api.Unclaimed{Symbols: []api.UnclaimedSymbol{coins}}, "LTCUSDT: 5 LTC are left without a strategy\n", "to sell them: hedgehog position adopt LTCUSDT"},
 	} {

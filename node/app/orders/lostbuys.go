@@ -17,6 +17,7 @@ import (
 	"hedgehog/node/member"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
 )
 
 const haltUnclaimedPath = "/api/v1/halt/unclaimed"
@@ -94,6 +95,9 @@ func (cs *Claims) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err er
 	ctx, cancel := context.WithTimeout(member.WithCaller(ctx, ""), lostBuysTimeout) // the owners are asked by this node
 	defer cancel()
 	left = api.Unclaimed{Searching: restored.Searching, Symbols: make([]api.UnclaimedSymbol, len(restored.Coins))}
+	if left.Behind, err = cs.booksBehind(ctx, restored.Current); err != nil {
+		return left, err
+	}
 	if cs.client.Traits().SharedPosition {
 		reading, _, err := cs.check.ReadAll(ctx)
 		if err != nil {
@@ -114,6 +118,28 @@ func (cs *Claims) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err er
 		})
 	}
 	return left, symbols.Wait()
+}
+
+// booksBehind returns the books that can have orders from before a generation, and have not looked for them yet.
+func (cs *Claims) booksBehind(ctx context.Context, generation int64) (names []string, err error) {
+	states, err := cs.db.BookStates(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range states {
+		if !trader.Recovered(s, generation) {
+			continue
+		}
+		settings, err := cs.db.Settings(ctx, s.Symbol)
+		if err != nil {
+			return nil, err
+		}
+		book, exists := settings.Book(s.Book)
+		if exists && (book.Status != strategy.Off || s.Totals.Positions > 0) {
+			names = append(names, s.Symbol+"/"+s.Book)
+		}
+	}
+	return names, nil
 }
 
 // cancelLostBuys cancels the lost buy orders of a symbol. It fills in left as far as it gets.
