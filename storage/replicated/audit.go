@@ -101,7 +101,7 @@ func applyAudited(ctx context.Context, tx sqlite.Tx, change change, a *Audit) (R
 		return Result{}, err
 	}
 	switch change := change.(type) {
-	case *Halt: // acts even if the level stays: it sells again, or resets the loss limits
+	case *Halt: // acts even if the level stays: it sells again, or restarts a loss limit
 	case *SecretChange:
 		changes = []auditlog.Change{{Name: change.Basket}}
 	default:

@@ -21,7 +21,7 @@ func TestRefusalsAreStoredAsTextUntilTheUpgrade(t *testing.T) {
 		stored, shown string
 	}{
 		{strategy.V05, text, text},
-		{strategy.V06, `"refused":{"kind":"halted"}`, strings.Replace(text, "limits of losses", "loss limits", 1)},
+		{strategy.V06, `"refused":{"kind":"halted"}`, strings.Replace(text, ", which resets the limits of losses", "", 1)},
 	}
 	for i, tt := range forms {
 		n := int64(i)
