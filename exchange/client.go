@@ -44,9 +44,9 @@ type Client interface {
 	AdmitEntry() bool
 	// AdmitPoll is AdmitEntry for a routine read of a symbol's open orders and bills.
 	AdmitPoll() bool
-	// DelaysPurchase reports whether a purchase should wait for the order limits now, if a number of other orders go ahead of it. It
-	// reserves nothing, and does not block.
-	DelaysPurchase(symbol string, ahead int) bool
+	// DelaysPurchase reports whether a purchase should wait for the order limits now, if a number of orders go ahead of it in its symbol,
+	// and a number elsewhere. It reserves nothing, and does not block.
+	DelaysPurchase(symbol string, ahead, elsewhere int) bool
 
 	// Ping sends one cheap request that changes nothing. With an API key it is signed, and has the receive window of an
 	// order. If it arrives after that, it returns ErrTooSlow, and the client cancels no stop orders until the next Ping.

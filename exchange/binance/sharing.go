@@ -1,7 +1,5 @@
 package binance
 
-import "time"
-
 // sharing is the number of clients that share the rate limits; see Client.ShareLimits.
 type sharing struct{ account, address int }
 
@@ -17,29 +15,20 @@ type sharing struct{ account, address int }
 // request per interval, even if that is more than its share.
 func (c *core) ShareLimits(account, address int) { c.limits.setSharing(sharing{account, address}) }
 
-// AdmitEntry reports whether this client's share of a divided order limit has room for a purchase. Small shares are used up soon,
-// and every node would have to store each attempt and its refusal.
-func (c *Client) AdmitEntry() bool { return !c.limits.delaysPurchase(0, 0) }
-
-// shortWait is the longest wait for a limit that an order's deadline can cover.
-const shortWait = 3 * time.Second
-
-// DelaysPurchase implements exchange.Client. If an undivided limit is used up for long, the purchase is to fail, so that the user
-// learns the cause.
-func (c *Client) DelaysPurchase(_ string, ahead int) bool {
-	return c.limits.delaysPurchase(ahead, shortWait)
+// DelaysPurchase implements exchange.Client. A pause of all requests, such as a ban, does not count: its error tells the user the cause.
+func (c *core) DelaysPurchase(_ string, ahead, elsewhere int) bool {
+	return c.limits.delaysPurchase(ahead + elsewhere)
 }
 
-// delaysPurchase reports whether a purchase would wait for a divided limit, or at most for longest for another.
-func (l *limiter) delaysPurchase(ahead int, longest time.Duration) bool {
+// delaysPurchase reports whether a purchase would wait for an order limit after a number of other orders.
+func (l *limiter) delaysPurchase(ahead int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.roll()
 	for _, w := range l.windows {
 		after := *w
 		after.pending += ahead * w.costOf(cost{orders: 1})
-		delay := after.delay(cost{orders: 1, buys: true}, now)
-		if delay > 0 && (w.clients > 1 || delay <= longest) {
+		if after.delay(cost{orders: 1, buys: true}, now) > 0 {
 			return true
 		}
 	}

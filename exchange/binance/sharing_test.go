@@ -141,7 +141,7 @@ func TestClientsThatShareLimitsDoNotExceedThem(t *testing.T) {
 	}
 }
 
-func TestPurchaseIsDelayedOnlyIfAnUndividedLimitIsFreeSoon(t *testing.T) {
+func TestPurchaseIsDelayedWhileHalfOfAnUndividedLimitIsUsed(t *testing.T) {
 	orders := exchange.RateLimit{Type: "ORDERS", Interval: "SECOND", IntervalNum: 10, Limit: 100}
 	withSimulated(t, limited(orders), func(ctx context.Context, t *testing.T, s *simulated) {
 		atMinute()
@@ -149,11 +149,11 @@ func TestPurchaseIsDelayedOnlyIfAnUndividedLimitIsFreeSoon(t *testing.T) {
 		if _, err := s.client.PlaceOrder(ctx, sellOrder("sale")); err != nil {
 			t.Fatal(err)
 		}
-		if s.client.DelaysPurchase("", 49) {
-			t.Error("the 51st order is delayed early in the interval, where it should fail with the cause")
+		if s.client.DelaysPurchase("", 8, 40) || !s.client.DelaysPurchase("", 9, 40) {
+			t.Error("early in the interval, want the 51st order delayed, and not the 50th")
 		}
 		time.Sleep(8 * time.Second)
-		if s.client.DelaysPurchase("", 48) || !s.client.DelaysPurchase("", 49) {
+		if s.client.DelaysPurchase("", 48, 0) || !s.client.DelaysPurchase("", 49, 0) {
 			t.Error("in the last second of the interval, want the 51st order delayed, and not the 50th")
 		}
 	})
@@ -166,7 +166,7 @@ func TestPurchasesAreNotAdmittedWhileTheShareIsUsedUp(t *testing.T) {
 		atMinute()
 		time.Sleep(time.Second)
 		for i := range 5 {
-			if got := s.client.AdmitEntry(); got != (i < 3) {
+			if got := !s.client.DelaysPurchase("", 0, 0); got != (i < 3) {
 				t.Errorf("after %d of 6 orders: admitted is %t", i, got)
 			}
 			if _, err := s.client.PlaceOrder(ctx, sellOrder(fmt.Sprint("sale-", i))); err != nil {
@@ -174,7 +174,7 @@ func TestPurchasesAreNotAdmittedWhileTheShareIsUsedUp(t *testing.T) {
 			}
 		}
 		time.Sleep(10 * time.Second)
-		if !s.client.AdmitEntry() {
+		if s.client.DelaysPurchase("", 0, 0) {
 			t.Error("not admitted in the next interval")
 		}
 	})

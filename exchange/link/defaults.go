@@ -58,7 +58,7 @@ func (Defaults) OrderDelay() time.Duration { return 0 }
 func (Defaults) AdmitEntry() bool { return true }
 
 // DelaysPurchase returns false.
-func (Defaults) DelaysPurchase(string, int) bool { return false }
+func (Defaults) DelaysPurchase(string, int, int) bool { return false }
 
 // AdmitPoll returns true.
 func (Defaults) AdmitPoll() bool { return true }

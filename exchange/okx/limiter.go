@@ -129,12 +129,15 @@ func (l *limiter) room(e endpoint, percent int) int {
 	return max(l.shareOf(e)*percent/100, 1) - len(l.window(e, "").sent)
 }
 
-// DelaysPurchase implements exchange.Client. Purchases leave a part of the symbol's order limit to the sales that follow them.
-func (c *Client) DelaysPurchase(symbol string, ahead int) bool {
+// DelaysPurchase implements exchange.Client. Purchases leave a part of the symbol's and the account's order limits to sales.
+func (c *Client) DelaysPurchase(symbol string, ahead, elsewhere int) bool {
 	l := &c.limits
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(l.window(postOrder, symbol).sent)+ahead >= l.shareOf(postOrder)*link.BuyPercent/100
+	isUsedUp := func(e endpoint, coming int) bool {
+		return len(l.window(e, symbol).sent)+coming >= max(l.shareOf(e)*link.BuyPercent/100, 1)
+	}
+	return isUsedUp(postOrder, ahead) || isUsedUp(newOrders, ahead+elsewhere)
 }
 
 // admit reports whether an endpoint has room for work that will soon call it. Admissions count in a window of their own.

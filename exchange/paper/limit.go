@@ -12,6 +12,11 @@ import (
 // maxLimitWait is the longest time that a buy order waits for the order limit. That of a day takes longer.
 const maxLimitWait = time.Minute
 
+// DelaysPurchase implements exchange.Client.
+func (c *Client) DelaysPurchase(_ string, ahead, elsewhere int) bool {
+	return c.engine.OrderDelay(account, int(c.passed.Load())+ahead+elsewhere+1, link.BuyPercent) > 0
+}
+
 // awaitLimit waits until n orders like o leave the part of the order limit that is reserved for sell orders, as the clients of
 // real exchanges do. It fails at once if that would take until the order's deadline. The caller calls done when the engine
 // has counted or refused the orders. For a perpetual, entries count as buy orders and exits as sell orders.

@@ -187,7 +187,7 @@ func gracePeriod(i api.Issue) time.Duration {
 		return gatherTime
 	case i.Kind == api.IssueCertificate && i.Subject == api.RenewalSubject:
 		return renewalTime
-	case isPaced(i):
+	case isPaced(i), i.Kind == api.IssueOverload && i.Subject == api.PurchasesSubject:
 		return pacingTime
 	case i.Kind == api.IssueRealMoney, i.Kind == api.IssueNoLossLimit:
 		return setupTime

@@ -97,7 +97,9 @@ func TestOwnPacingRaisesNoAlert(t *testing.T) {
 		paced := false
 		for range 90 {
 			time.Sleep(time.Second)
-			paced = paced || strings.Contains(string(r.request("GET /overview", "", http.StatusOK)), "rate limited")
+			for _, symbol := range coinSymbols(20) {
+				paced = paced || strings.Contains(string(r.request("GET /why?name="+symbol, "", http.StatusOK)), orderLimitText)
+			}
 		}
 		if !paced {
 			t.Error("the API has shown no delayed order")

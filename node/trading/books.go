@@ -34,6 +34,7 @@ type Books struct {
 	promptReads *rate.Limiter // see promptPerMinute
 	idQueries   *rate.Limiter // see queriesPerMinute
 	firstPrices firstPrices
+	claims      orderClaims
 
 	mu    sync.Mutex       // guards views
 	views map[string]*view // by symbol

@@ -55,11 +55,13 @@ func (t *Trader) send(a trader.Action) {
 		keys = keys[:1]
 	}
 	end := t.options.Unsent.send(keys...)
+	answered := t.claim.send(&o)
 	join, done := t.calls.sent.Next()
 	answer, overdue, requests := make(chan func()), make(chan struct{}), t.options.Requests
 	requests.running.Go(func() {
 		updates, err := trader.Place(join(requests.ctx), t.exchange, &a, nil)
 		done()
+		answered()
 		if err != nil && !trader.LeavesOutcomeOpen(err) {
 			t.options.Unsent.add(t.options.Now(), keys...)
 		}

@@ -60,18 +60,22 @@ func (pl *planner) watchLag() exchange.Micros {
 	return p.lag.since + maxStopLag
 }
 
-// longWait is how long a perpetual's entry may wait for its turn before that is a blocker.
+// longWait is how long a purchase may wait for the order limit, or a perpetual's entry for its turn, before that is a blocker.
 const longWait = 20 * exchange.Second
 
 var errLongWait = errors.New(phrase.AwaitsTurn + ", because the exchange's request limit is nearly used up or the cluster is slow")
 
-// overdue returns the blocker of a perpetual for what has lasted too long without any failure.
+var errOrderLimit = errors.New(phrase.AwaitsTurn + ", because purchases have used their half of the exchange's order limit")
+
+// overdue returns the blocker for what has lasted too long without any failure.
 func (x *executor) overdue() Blockers {
 	waitsLong := x.awaitsTurn(x.now) && x.yielded >= x.yieldsSince+longWait
 	switch p := x.ledger.positions.ofLot(0); {
 	case p != nil && p.lag.since != 0 && x.now >= p.lag.since+maxStopLag:
 		err := fmt.Errorf("the order at %s has been looser than the position's stop for over a minute: check it at the exchange", x.laggingStop(p))
 		return Blockers{{Operation: Operation{0, Protecting}, Err: err, Since: p.lag.since, stopRests: true}}
+	case waitsLong && x.awaitsOrderLimit(x.now):
+		return Blockers{{Operation: Operation{0, Buying}, Err: errOrderLimit, Since: x.yieldsSince}}
 	case waitsLong && (p == nil || p.holding()):
 		return Blockers{{Operation: Operation{0, Buying}, Err: errLongWait, Since: x.yieldsSince}}
 	default:

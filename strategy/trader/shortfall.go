@@ -104,7 +104,8 @@ func (x *executor) noteMissed(err error) {
 	if !needsSignal {
 		return
 	}
-	if _, filtered := errors.AsType[*exchange.FilterError](err); filtered || lacksRoom(err) {
+	_, filtered := errors.AsType[*exchange.FilterError](err)
+	if filtered || lacksRoom(err) || errors.Is(err, errOrderLimit) {
 		x.shortfalls.miss(err, x.now, nil)
 	}
 }
