@@ -38,6 +38,8 @@ type AccountTraits struct {
 	PagedOrders bool
 	// SlowOrders reports whether the API returns only a few hundred past orders a second. Nodes then ask each other first.
 	SlowOrders bool
+	// OrdersKept is for how long Client.OrdersSince surely finds an executed order; 0: forever.
+	OrdersKept time.Duration
 	// LowRequestLimit reports whether routine reads must be rare, and wait for AdmitPoll. Entries wait for AdmitEntry.
 	LowRequestLimit bool
 	// LateChanges is for how long requests of a symbol's former owner could change orders, where the exchange does not promise

@@ -18,6 +18,7 @@ import (
 	"hedgehog/node/app/unclaimed"
 	"hedgehog/node/history/copies"
 	"hedgehog/node/history/imports"
+	"hedgehog/node/history/restored"
 	"hedgehog/node/httpapi"
 	"hedgehog/node/member"
 	"hedgehog/node/member/backup"
@@ -53,9 +54,11 @@ type components struct {
 	runner   *parts.Runner
 	risk     *trading.Risk
 	search   *unclaimed.Search // nil without an account at the exchange
+	restored *restored.Fetcher // likewise
 	checker  *check.Checker
 
 	backups       *backup.Writer
+	orderBackups  *backup.HistoryWriter
 	alerts        *alerts.Alerts
 	disk          *diskWatch
 	monitor       *health.Monitor
@@ -75,6 +78,7 @@ func (n *Node) build(r resources) (p *components, err error) {
 	backups := n.backupConfig()
 	backups.Paused = func() bool { return len(p.member.Differs()) > 0 }
 	p.backups = backup.New(backups, db.Replicated, p.member.Cluster, log)
+	p.orderBackups = backup.NewHistoryWriter(backups, db, p.member.Cluster, log)
 	if p.exchange, err = n.openExchange(db, p.member); err != nil {
 		return nil, err
 	}
@@ -112,7 +116,8 @@ func (n *Node) alertsConfig() alerts.Config {
 
 // outputs returns what is wrong with the node's optional outputs.
 func (n *Node) outputs(p *components) problems.Outputs {
-	o := problems.Outputs{Backup: p.backups.Problem(), FailingAlerts: p.alerts.Failing(), UnknownCheck: p.alerts.HasUnknownCheck()}
+	backups := cmp.Or(p.backups.Problem(), p.orderBackups.Problem())
+	o := problems.Outputs{Backup: backups, FailingAlerts: p.alerts.Failing(), UnknownCheck: p.alerts.HasUnknownCheck()}
 	if c := n.alertsConfig(); c.Money == strategy.RealMoney {
 		needed := []api.Severity{api.Critical}
 		if n.exchange.RealFutures() {
@@ -156,7 +161,16 @@ func (n *Node) buildTrading(p *components) {
 	p.workers = worker.NewPool(c.databasePath())
 	p.workers.BeforeStart = func(ctx context.Context) { _ = db.Market.Flush(ctx, "") } // collectors report the error
 	p.importer = imports.New(n.importsConfig(traits.MarketTraits), db.Market, p.workers, client, p.symbols, log)
-	p.copier = copies.New(n.copiesConfig(p.importer, client), db, p.member, client, log)
+	copiesConfig := n.copiesConfig(p.importer, client)
+	if p.watcher != nil && !n.exchange.Paper {
+		p.restored = restored.New(restored.Config{
+			Symbols: p.symbols.All, RecoverAfter: config.RecoverAfter, ExchangeTime: p.exchangeTime,
+			Reads:    func() bool { return p.risk.AccountReader() == c.Name },
+			Streamed: func(symbol string) bool { return p.runner.StoresOrders(symbol) },
+		}, db, client, p.member, log)
+		copiesConfig.FollowOpen = p.restored.Follow
+	}
+	p.copier = copies.New(copiesConfig, db, p.member, client, log)
 	partsConfig := n.partsConfig(traits, &p.writes, p.exchangeTime)
 	p.runner = parts.New(partsConfig, db, client, p.member, p.symbols, p.books, p.copier, p.events, p.metrics, log)
 	p.risk = trading.NewRisk(p.books, p.runner)

@@ -9,7 +9,7 @@
 //	app                                    carries out requests, and reports results and problems
 //	parts                                  starts and stops what runs for a symbol
 //	trading                                runs the books, and compares them with the exchange
-//	history                                imports and copies market data, and runs backtests
+//	history                                imports and copies market data and orders, and runs backtests
 //	member, alerts                         take part in the cluster, write backups, and send alerts
 //	api, web                               the API's types and client, and the web UI
 //	process                                health, logs, metrics, workers and the release number

@@ -50,6 +50,8 @@ type Restoration struct {
 	Account replicated.Account
 	// Trading is the number of books that are on, and Positions that of open positions.
 	Trading, Positions int
+	// History describes the orders and fills beside the backup.
+	History backup.History
 }
 
 // Restore creates a cluster in an empty data directory, with one node and the state of a backup. Other
@@ -88,6 +90,10 @@ func Restore(ctx context.Context, c RestoreConfig) (r Restoration, err error) {
 	}
 	r, err = readBackup(ctx, c.Source, db)
 	if err == nil {
+		err = r.readHistory(ctx, db)
+	}
+	archives := db.ArchivesDir()
+	if err == nil {
 		err = db.Replicated.StartHalted(ctx, exchange.MicrosOf(time.Now()))
 	}
 	if err == nil && !c.DryRun {
@@ -95,6 +101,9 @@ func Restore(ctx context.Context, c RestoreConfig) (r Restoration, err error) {
 	}
 	if err := errors.Join(err, db.Close()); err != nil || c.DryRun {
 		return r, err
+	}
+	if err := moveArchives(archives, filepath.Join(c.DataDir, filepath.Base(archives))); err != nil {
+		return r, fmt.Errorf("data directory: %w", err)
 	}
 	for _, name := range clusterFiles {
 		if err := os.Rename(filepath.Join(dir, name), filepath.Join(c.DataDir, name)); err != nil {

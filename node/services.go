@@ -44,7 +44,7 @@ func (n *Node) tasks(p *components) []func(context.Context) error {
 		tasks = append(tasks, p.watcher.Run)
 	}
 	if p.search != nil {
-		tasks = append(tasks, p.afterSwitch(p.search.Run))
+		tasks = append(tasks, p.afterSwitch(p.search.Run), p.afterSwitch(p.restored.Run))
 	}
 	if n.config.RevokeTokens {
 		tasks = append(tasks, p.bot.Tokens.RevokeAll)
@@ -56,7 +56,7 @@ func (n *Node) tasks(p *components) []func(context.Context) error {
 		tasks = append(tasks, p.disk.Run)
 	}
 	if n.config.BackupDir != "" {
-		tasks = append(tasks, p.backups.Run)
+		tasks = append(tasks, p.backups.Run, p.afterSwitch(p.orderBackups.Run))
 	}
 	return tasks
 }

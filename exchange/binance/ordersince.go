@@ -8,10 +8,14 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/link"
 )
+
+// ordersKept is historyKept as a duration.
+const ordersKept = time.Duration(historyKept) * time.Microsecond
 
 // maxListed protects the memory from a list of orders or fills that never ends.
 const maxListed = 1_000_000
@@ -83,8 +87,8 @@ func (l idList[T]) since(ctx context.Context, c *core, symbol string, since exch
 		}
 	}
 	for more := items; len(more) == pageSize; items = append(items, more...) {
-		// Two fills can have one trade id, so the next page repeats the last id.
-		next := idOf(more[len(more)-1])
+		// Fills can share a trade id, so the next page repeats the last id, unless that would repeat the whole page.
+		next := max(idOf(more[len(more)-1]), idOf(more[0])+1)
 		items = slices.DeleteFunc(items, func(item T) bool { return idOf(item) == next })
 		if next <= from || len(items) >= maxListed {
 			return nil, fmt.Errorf("%s: the list does not end after %d items", l.path, len(items))

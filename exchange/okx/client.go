@@ -76,6 +76,7 @@ func (c *Client) Traits() exchange.Traits {
 		MarketTraits: exchange.MarketTraits{TradeIDs: exchange.SingleTrades, SlowHistory: true},
 		AccountTraits: exchange.AccountTraits{
 			FillsHaveTradeIDs: true, UnlockedStops: true, PagedOrders: true, SlowOrders: true, LateChanges: LateChanges,
+			OrdersKept: ordersKept,
 		},
 	}
 	if isProduction(c.cfg) {

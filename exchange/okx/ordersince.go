@@ -8,10 +8,14 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"time"
 
 	"hedgehog/exchange"
 	"hedgehog/exchange/okx/wire"
 )
+
+// ordersKept is the length of the shortest three months.
+const ordersKept = 89 * 24 * time.Hour
 
 // OrdersSince implements exchange.Client. The exchange keeps orders for three months, but cancelled ones without fills for two hours.
 // A hundred orders or fills cost one request.

@@ -116,6 +116,13 @@ func (w wantedOrders) Write(ctx context.Context, b collector.Batch) error {
 	return w.store.Write(ctx, collector.Batch{Orders: orders})
 }
 
+// StoresOrders reports whether the node stores the updates of a symbol's orders.
+func (r *Runner) StoresOrders(symbol string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return storesOrders(r.settings[symbol], r.config.MayTrade)
+}
+
 // storesOrders reports whether a node stores the orders of a symbol. It always does if it would trade the symbol.
 func storesOrders(s replicated.Settings, mayTrade bool) bool {
 	return s.Collecting.Orders || len(tradedBooks(s, mayTrade)) > 0

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"database/sql/driver"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -59,6 +60,36 @@ func (db *DB) IncompleteOrders(ctx context.Context, symbol string, from, to exch
 		}
 	}
 	return found, err
+}
+
+// ValidateOrders returns an error for orders that must not be stored.
+func ValidateOrders(symbol string, updates []*exchange.OrderUpdate) error {
+	if !exchange.ValidSymbolName(symbol) {
+		return fmt.Errorf("invalid symbol %.60q", symbol)
+	}
+	for _, u := range updates {
+		if u == nil || u.Symbol != symbol || u.ID <= 0 || u.Time < 0 || len(u.ClientID) > 100 {
+			return fmt.Errorf("not an order of %s", symbol)
+		}
+		_, side := exchange.ParseSide(string(u.Side))
+		_, kind := exchange.ParseOrderType(string(u.Type))
+		_, status := exchange.ParseStatus(string(u.Status))
+		errs := []error{side, kind, status}
+		amounts := []decimal.Decimal{u.Price, u.StopPrice, u.OriginalQuantity, u.ExecutedQuantity, u.QuoteQuantity}
+		for _, f := range u.Fills {
+			amounts = append(amounts, f.Price, f.Quantity, f.Commission)
+			if f.Symbol != symbol || f.OrderID != u.ID {
+				errs = append(errs, fmt.Errorf("fill %d is of another order", f.TradeID))
+			}
+		}
+		for _, amount := range amounts {
+			errs = append(errs, exchange.CheckAmount("amount", amount))
+		}
+		if err := errors.Join(errs...); err != nil {
+			return fmt.Errorf("order %d: %w", u.ID, err)
+		}
+	}
+	return nil
 }
 
 // hashOrders is hashRows for orders. It leaves out their times, which depend on whether they came from a stream or a query.

@@ -19,6 +19,11 @@ func (db *DB) FilledSymbols(ctx context.Context) ([]string, error) {
 	return db.selectedSymbols(ctx, sqlite.Selection{}, "fills")
 }
 
+// OrderedSymbols returns the symbols that have stored orders, sorted.
+func (db *DB) OrderedSymbols(ctx context.Context) ([]string, error) {
+	return db.selectedSymbols(ctx, sqlite.Selection{}, "orders")
+}
+
 // SelectOrderFills returns an iterator over the selected fills, sorted by time. It holds a connection until the loop ends.
 func (db *DB) SelectOrderFills(ctx context.Context, s sqlite.Selection) iter.Seq2[OrderFill, error] {
 	where, args := s.Where("fill_time")

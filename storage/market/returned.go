@@ -27,6 +27,9 @@ func (db *DB) KnowsOrigin(ctx context.Context) (bool, error) {
 	return at == math.MaxInt64, err
 }
 
+// SetKnowsOrigin makes KnowsOrigin true.
+func (db *DB) SetKnowsOrigin(ctx context.Context) error { return db.SetImportsReturned(ctx, math.MaxInt64) }
+
 // PriceSource describes the exchange whose prices an archive has.
 type PriceSource struct {
 	// Real is false for a simulated or demo exchange, and for an unknown one.

@@ -18,6 +18,7 @@ import (
 	"hedgehog/data/export"
 	"hedgehog/node/api"
 	"hedgehog/node/app/exports"
+	"hedgehog/node/app/reports"
 )
 
 func exportCommand() *cli.Command {
@@ -30,7 +31,7 @@ func exportCommand() *cli.Command {
 			"only when it is complete. Parquet files have exact DECIMAL columns and times in microseconds\n" +
 			"UTC.\n\n" +
 			"A running node first fetches what it lacks from the other nodes and the exchange. A warning\n" +
-			"names each range that is still missing.\n\n" +
+			"names each range that is still missing. If a restore has caused that, the command exits with 1.\n\n" +
 			"The formats koinly and cointracking are for these tax programs, and name each fill's strategy. No file\n" +
 			"has been imported into either program yet, so check the balances that they show. Perpetuals appear as\n" +
 			"profits, fees and funding. Set CoinTracking's time zone to UTC before an import. Examples:\n\n" +
@@ -148,10 +149,15 @@ func (o *exportRequest) readDirectory(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if o.Gaps, err = reports.CheckRestored(c.Context, db, o.query); err != nil {
+		return err
+	}
 	if needs, ok := exports.Needs(o.query); ok {
-		if o.Gaps, err = cluster.Fetch(c.Context, needs); err != nil {
+		gaps, err := cluster.Fetch(c.Context, needs)
+		if err != nil {
 			return err
 		}
+		o.Gaps = append(o.Gaps, gaps...)
 	}
 	table, warnings, err := exports.Table(c.Context, db, o.query)
 	if err != nil {
@@ -195,7 +201,7 @@ func (o *exportRequest) download(c *cli.Context) error {
 			return errors.New("interrupted: the output is incomplete, start again")
 		}
 		if len(o.Gaps) == api.MaxHeaderGaps && len(gaps) > len(o.Gaps) {
-			o.Gaps = gaps
+			o.Gaps = append(slices.DeleteFunc(o.Gaps, func(g api.Gap) bool { return !g.AfterRestore }), gaps...)
 		}
 		return err
 	}
@@ -236,7 +242,7 @@ func (o *exportRequest) report(c *cli.Context, err error) error {
 	}
 	if o.File == "-" {
 		local.NoteSource(c, o.Source)
-		return nil
+		return o.checkRestored()
 	}
 	summary := fmt.Sprintf("%d %s exported to %s from %s", o.Rows, rowsName(o.Kind), o.File, o.Source)
 	if o.Format.IsTax() { // a fee can have a row of its own
@@ -245,7 +251,15 @@ func (o *exportRequest) report(c *cli.Context, err error) error {
 	if len(o.Gaps) > 0 {
 		summary += "; the file may be incomplete"
 	}
-	return command.Print(c, o, func(w io.Writer) { _, _ = fmt.Fprintln(w, summary) })
+	return errors.Join(command.Print(c, o, func(w io.Writer) { _, _ = fmt.Fprintln(w, summary) }), o.checkRestored())
+}
+
+// checkRestored returns an error if the written file lacks rows because of a restore.
+func (o *exportRequest) checkRestored() error {
+	if slices.ContainsFunc(o.Gaps, func(g api.Gap) bool { return g.AfterRestore }) {
+		return errors.New("the export is incomplete because of a restore: see the warnings above")
+	}
+	return nil
 }
 
 // rowsName returns the name of the rows of a kind.

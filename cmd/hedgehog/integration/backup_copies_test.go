@@ -47,4 +47,8 @@ func TestCronLineBoundsTheCopiesAndKeepsThemAfterALoss(t *testing.T) {
 	}
 	createCluster() // as the service does on an empty disk
 	check("mkdir backups; touch backups/4.backup.gz", "2", "3", "4")
+	check("mkdir -p backups/history/n1/since; touch backups/history/n1/since/index.gz", "2", "3", "4", "history")
+	if got, _ := filepath.Glob(copies + "/*/history/n1/since/index.gz"); len(got) != 1 {
+		t.Errorf("the copies of the history are %q, want one", got)
+	}
 }

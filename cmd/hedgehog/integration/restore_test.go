@@ -77,7 +77,22 @@ func TestRestoreANodeFromItsBackups(t *testing.T) {
 	}
 	programtest.CheckFailureContains(t, programtest.Run(t.Context(), args...), program.ExitFailure, "has a cluster already")
 
+	if !strings.Contains(said, "the node fetches what the exchange still lists") {
+		t.Errorf("it says %q, want that it has found no orders", said)
+	}
+	checkTax := func(fetching bool, args ...string) {
+		t.Helper()
+		r := programtest.Run(t.Context(), append([]string{"data", "export", "fills", "--format", "koinly", "--output", "-"}, args...)...)
+		named := strings.Contains(r.Stderr, "still fetching them from the exchange")
+		if named != fetching || (r.Code == program.ExitFailure) != fetching || !strings.HasPrefix(r.Stdout, "Date,") {
+			t.Errorf("export with %q: %+v; want a gap and a failure: %t", args, r, fetching)
+		}
+	}
+	checkTax(true, "--data-dir", dir)
+
 	_, url = start(t, "--data-dir", dir) // as n2
+	checkTax(true, "--node", url)
+	checkTax(false, "--node", url, "--to", "2020-01-01")
 	if settings := programtest.MustRun(t, "trade", "list", "--node", url); !strings.Contains(settings, "123") {
 		t.Errorf("the restored settings are %q, want the budget 123", settings)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -28,6 +29,7 @@ func Command() *cli.Command {
 			"trading (hedgehog node --backup-dir). A backup has the settings, strategies, positions, profits,\n" +
 			"limits and access tokens of the cluster. This command creates the data directory of a new\n" +
 			"cluster's first node from a backup, or from the latest one in DIR.\n" +
+			"It also reads the orders and fills in the folder history beside the backup, if that is there.\n" +
 			"Orders that are newer than the backup are not lost: the new cluster finds them at the exchange.\n" +
 			"Later stops, settings, signals and releases of coins are lost. So the new cluster starts halted: exits\n" +
 			"work, but nothing is bought or rebalanced until hedgehog resume.\n\n" +
@@ -68,7 +70,7 @@ func run(c *cli.Context) error {
 	document := restoration{
 		Restored: !config.DryRun, File: r.File, Time: exchange.MicrosOf(r.Time), AgeSeconds: int64(time.Since(r.Time).Seconds()), WrittenBy: r.Node,
 		Damaged: append([]string{}, r.Damaged...), Exchange: r.Account.Exchange, Trading: r.Trading, Positions: r.Positions, Halted: true,
-		Node: config.Name, DataDir: config.DataDir,
+		Node: config.Name, DataDir: config.DataDir, History: historyOf(r.History),
 	}
 	return command.Print(c, document, func(w io.Writer) { document.write(w, c) })
 }
@@ -87,10 +89,11 @@ type restoration struct {
 	Halted     bool            `json:"halted"`
 	Node       string          `json:"node"`
 	DataDir    string          `json:"data_dir"`
+	History    history         `json:"history"`
 }
 
 func (r restoration) write(w io.Writer, c *cli.Context) {
-	for _, d := range r.Damaged {
+	for _, d := range slices.Concat(r.Damaged, r.History.Skipped) {
 		fmt.Fprintf(w, "Skipped: %s\n", d)
 	}
 	command.Row(w, "backup", r.File)
@@ -98,6 +101,7 @@ func (r restoration) write(w io.Writer, c *cli.Context) {
 	command.Row(w, "exchange", cmp.Or(r.Exchange, "none yet"))
 	command.Row(w, "strategies on", r.Trading)
 	command.Row(w, "open positions", r.Positions)
+	r.History.write(w, c)
 	_, _ = fmt.Fprintln(w, "\nStopped strategies and changed stop-losses from after the backup are lost, so nothing is bought until you resume.\n"+
 		"Budgets, signals and releases of coins are lost too. Exits can sell coins that you had released, about a minute after the start.")
 	fmt.Fprintln(w)

@@ -10,6 +10,7 @@ import (
 	"hedgehog/data/export"
 	"hedgehog/node/api"
 	"hedgehog/node/app/exports"
+	"hedgehog/node/app/reports"
 	"hedgehog/node/app/service"
 	"hedgehog/storage/replicated"
 	"hedgehog/storage/sqlite"
@@ -32,11 +33,15 @@ func (mk *Market) Export(ctx context.Context, q api.ExportQuery, open func(Expor
 		return service.Invalid("%v", err)
 	}
 	var file ExportFile
+	if file.Gaps, err = reports.CheckRestored(ctx, mk.db, q); err != nil {
+		return err
+	}
 	if needs, ok := exports.Needs(q); ok {
-		file.Gaps, err = mk.history.FetchQuietly(ctx, needs)
+		gaps, err := mk.history.FetchQuietly(ctx, needs)
 		if err != nil {
 			return err
 		}
+		file.Gaps = append(file.Gaps, gaps...)
 	}
 	if len(file.Gaps) > 0 && !q.AllowGaps {
 		return api.WithGaps(&service.Error{Kind: replicated.ErrConflict, Text: "the export may be incomplete: try again later, or add allow_gaps=true"}, file.Gaps)

@@ -16,8 +16,7 @@ import (
 	"hedgehog/storage/sqlite"
 )
 
-// CheckStored returns a warning if an export of fills or orders lacks executions that the books have, as after a restore:
-// a backup has the positions, but no history.
+// CheckStored returns a warning if an export of fills or orders lacks executions that the books have.
 func CheckStored(ctx context.Context, db *storage.DB, q api.ExportQuery) (warnings []string, err error) {
 	if q.Kind != "fills" && q.Kind != "orders" {
 		return nil, nil
@@ -34,7 +33,7 @@ func CheckStored(ctx context.Context, db *storage.DB, q api.ExportQuery) (warnin
 		if replacesMissing || !selects(q, symbol) {
 			continue
 		}
-		found, err := unstoredOrders(ctx, db, q.Kind, sqlite.Selection{Symbol: symbol, From: q.FromUS, To: q.ToUS})
+		found, err := UnstoredOrders(ctx, db, q.Kind, sqlite.Selection{Symbol: symbol, From: q.FromUS, To: q.ToUS})
 		if err != nil {
 			return nil, err
 		}
@@ -61,9 +60,9 @@ func selects(q api.ExportQuery, symbol string) bool {
 	return q.Symbol == "" || q.Symbol == symbol
 }
 
-// unstoredOrders returns the times of the selected orders of a symbol's books that are executed further than the
+// UnstoredOrders returns the times of the selected orders of a symbol's books that are executed further than the
 // stored rows of the kind show.
-func unstoredOrders(ctx context.Context, db *storage.DB, kind string, s sqlite.Selection) (times []exchange.Micros, err error) {
+func UnstoredOrders(ctx context.Context, db *storage.DB, kind string, s sqlite.Selection) (times []exchange.Micros, err error) {
 	type execution struct {
 		unstored decimal.Decimal // quantity
 		time     exchange.Micros

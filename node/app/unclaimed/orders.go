@@ -40,11 +40,11 @@ func (s *Search) former(o *exchange.Order, oldest int64) (id trader.OrderID, ok 
 	return id, err == nil && strings.HasPrefix(id.Prefix, trader.ClusterPrefix(cluster)) && id.Generation() >= oldest && id.Generation() < generation
 }
 
-// find adds up the lost orders of a symbol, of the generations from oldest on. It looks at the latest orders, and at all
-// from the id first on unless that is 0.
+// find adds up the lost orders of a symbol, of the generations from oldest on. It looks at the latest orders, at all since
+// a restored backup, and at all from the id first on unless that is 0.
 func (s *Search) find(ctx context.Context, rules *exchange.Symbol, oldest, first int64) (lost, error) {
 	l := lost{UnclaimedCoins: replicated.UnclaimedCoins{Symbol: rules.Name, Oldest: oldest}}
-	orders, err := s.pastOrders(ctx, rules.Name, oldest, first)
+	orders, fills, err := s.pastOrders(ctx, rules.Name, oldest, first)
 	if err != nil || len(orders) == 0 {
 		return l, err
 	}
@@ -61,7 +61,7 @@ func (s *Search) find(ctx context.Context, rules *exchange.Symbol, oldest, first
 	if l.Baskets, err = s.basketsOf(ctx, rules.Name, orders); err != nil {
 		return l, err
 	}
-	l.Quantity, l.Cost, err = s.holdings(ctx, rules, orders)
+	l.Quantity, l.Cost, err = s.holdings(ctx, rules, orders, fills)
 	return l, err
 }
 
@@ -86,17 +86,21 @@ func (s *Search) sentBy(symbol, book string) func(exchange.Order) bool {
 	}
 }
 
-// pastOrders returns the orders of earlier generations that have executed something or are open, oldest first.
-func (s *Search) pastOrders(ctx context.Context, symbol string, oldest, first int64) ([]exchange.Order, error) {
+// pastOrders returns the orders of earlier generations that have executed something or are open, oldest first. It also returns
+// their fills if it has read them.
+func (s *Search) pastOrders(ctx context.Context, symbol string, oldest, first int64) (_ []exchange.Order, fills []exchange.Fill, _ error) {
 	orders, err := s.client.AllOrders(ctx, symbol, 0, page)
+	if err == nil && len(orders) == page {
+		orders, fills, err = s.backToBackup(ctx, orders, oldest)
+	}
 	if err != nil {
-		return nil, fmt.Errorf("read past orders of %s: %w", symbol, err)
+		return nil, nil, fmt.Errorf("read past orders of %s: %w", symbol, err)
 	}
 	var older []exchange.Order
-	for first != 0 && len(orders) == page && first < orders[0].ID {
+	for first != 0 && len(orders) >= page && first < orders[0].ID {
 		more, err := s.client.AllOrders(ctx, symbol, first, page)
 		if err != nil {
-			return nil, fmt.Errorf("read past orders of %s: %w", symbol, err)
+			return nil, nil, fmt.Errorf("read past orders of %s: %w", symbol, err)
 		}
 		if len(more) == 0 {
 			break
@@ -110,7 +114,25 @@ func (s *Search) pastOrders(ctx context.Context, symbol string, oldest, first in
 	return slices.DeleteFunc(append(older, orders...), func(o exchange.Order) bool {
 		_, ok := s.former(&o, oldest)
 		return !ok || o.Status.Done() && o.ExecutedQuantity.IsZero()
-	}), nil
+	}), fills, nil
+}
+
+// backToBackup returns all orders since the backup in place of the latest ones, if a restore has ended one of the generations from
+// oldest on and the latest orders do not reach back so far.
+func (s *Search) backToBackup(ctx context.Context, latest []exchange.Order, oldest int64) ([]exchange.Order, []exchange.Fill, error) {
+	restore, err := s.db.Replicated.MissingOrders(ctx)
+	since := restore.Backup - exchange.Minute // for the node's clock
+	isSearched := restore.Restored != 0 && oldest <= restore.Generation
+	if err != nil || !isSearched || latest[0].Time < since {
+		return latest, nil, err
+	}
+	updates, err := s.client.OrdersSince(ctx, latest[0].Symbol, max(since, 0))
+	var orders []exchange.Order
+	var fills []exchange.Fill
+	for _, u := range updates {
+		orders, fills = append(orders, u.Order), append(fills, u.Fills...)
+	}
+	return orders, fills, err
 }
 
 // isCurrent reports whether this generation of the cluster has sent an order.
@@ -168,11 +190,18 @@ func (s *Search) withoutBook(ctx context.Context, symbol string, orders []exchan
 	return orders, stopped, nil
 }
 
-// holdings returns what the orders have bought and not sold, and its cost.
-func (s *Search) holdings(ctx context.Context, rules *exchange.Symbol, orders []exchange.Order) (quantity, cost decimal.Decimal, err error) {
-	recent, err := s.client.RecentFills(ctx, rules.Name, page)
-	if err != nil {
-		return quantity, cost, fmt.Errorf("read past fills of %s: %w", rules.Name, err)
+// holdings returns what the orders have bought and not sold, and its cost. It reads the fills that are not among the known ones.
+func (s *Search) holdings(
+	ctx context.Context, rules *exchange.Symbol, orders []exchange.Order, known []exchange.Fill,
+) (quantity, cost decimal.Decimal, err error) {
+	if known == nil {
+		if known, err = s.client.RecentFills(ctx, rules.Name, page); err != nil {
+			return quantity, cost, fmt.Errorf("read past fills of %s: %w", rules.Name, err)
+		}
+	}
+	byOrder := make(map[int64][]exchange.Fill)
+	for _, f := range known {
+		byOrder[f.OrderID] = append(byOrder[f.OrderID], f)
 	}
 	type key struct {
 		prefix string
@@ -180,7 +209,7 @@ func (s *Search) holdings(ctx context.Context, rules *exchange.Symbol, orders []
 	}
 	positions := make(map[key]*strategy.Position)
 	for _, o := range orders {
-		fills, executed := slices.DeleteFunc(slices.Clone(recent), func(f exchange.Fill) bool { return f.OrderID != o.ID }), decimal.Zero
+		fills, executed := byOrder[o.ID], decimal.Zero
 		for i := range fills {
 			executed = executed.Add(fills[i].Quantity)
 		}

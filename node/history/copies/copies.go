@@ -36,6 +36,8 @@ type Config struct {
 	Room func() int64
 	// Fills asks the exchange for the fills of an order.
 	Fills func(ctx context.Context, symbol string, orderID int64) ([]exchange.Fill, error)
+	// FollowOpen updates a symbol's open orders that no stream reports, as after a restore. It may be nil.
+	FollowOpen func(ctx context.Context, symbol string) error
 	// Importing reports whether a file is being imported. Its trades may not be marked as imported yet.
 	Importing func() bool
 	Now       func() time.Time

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/decimal"
 	"hedgehog/node/api"
 	"hedgehog/storage/market"
 )
@@ -50,6 +49,16 @@ func (c *Copier) RaiseOrdersListed(symbol string, until exchange.Micros) {
 	c.orders.listed[symbol] = max(c.orders.listed[symbol], until)
 }
 
+// symbols adds those that only a lost strategy has traded before a restore.
+func (k orders) symbols(ctx context.Context) ([]string, error) {
+	assigned, err := k.comparer.symbols(ctx)
+	if err != nil {
+		return nil, err
+	}
+	missing, err := k.c.db.Replicated.MissingOrders(ctx)
+	return slices.Compact(slices.Sorted(slices.Values(append(assigned, missing.Symbols...)))), err
+}
+
 // ordersOf returns the period of the wanted orders. It has no start, since an order of any age can have a wanted fill.
 func ordersOf(w Want) period {
 	w.From = 0
@@ -69,7 +78,7 @@ func (k orders) fetch(ctx context.Context, s *survey[heldOrders]) ([]api.Gap, er
 	gaps, err := copyFromPeers(ctx, k.comparer, s, func(ctx context.Context, node string) ([]api.Gap, error) {
 		t, held := &transfer{comparer: k.comparer, node: node}, s.peers[node]
 		t.merge = func(ctx context.Context, _ period, a rowsAnswer) (int64, error) {
-			if err := validateOrders(s.Symbol, a.Orders); err != nil {
+			if err := market.ValidateOrders(s.Symbol, a.Orders); err != nil {
 				return 0, t.invalid(err)
 			}
 			return k.store(ctx, s.Want, a.Orders)
@@ -83,6 +92,7 @@ func (k orders) fetch(ctx context.Context, s *survey[heldOrders]) ([]api.Gap, er
 	if err != nil || s.Background || s.PeersOnly { // the symbol's owner reads the latest orders at the exchange
 		return gaps, err
 	}
+	gaps = append(gaps, k.followOpen(ctx, s)...)
 	more, err := k.fetchFills(ctx, s)
 	return append(gaps, more...), err
 }
@@ -99,6 +109,20 @@ func (k orders) store(ctx context.Context, w Want, updates []*exchange.OrderUpda
 		w.Copied(rows)
 	}
 	return rows, nil
+}
+
+// followOpen calls Config.FollowOpen, and returns a gap if that fails.
+func (k orders) followOpen(ctx context.Context, s *survey[heldOrders]) []api.Gap {
+	if k.c.config.FollowOpen == nil {
+		return nil
+	}
+	asking, cancel := s.copying(ctx)
+	defer cancel()
+	if err := k.c.config.FollowOpen(asking, s.Symbol); err != nil {
+		reason := fmt.Sprintf("the exchange did not say what has become of open orders: %v", err)
+		return []api.Gap{{Kind: Orders, Symbol: s.Symbol, FromUS: s.From, ToUS: s.To, Uncertain: true, AfterRestore: true, Reason: reason}}
+	}
+	return nil
 }
 
 // fetchFills asks the exchange for the fills that no node has stored, and returns a gap for the rest.
@@ -140,30 +164,4 @@ func (k orders) coverage(ctx context.Context, s *survey[heldOrders]) ([]api.Cove
 		digests[node] = held.Digest
 	}
 	return k.cover(market.RowSet{Symbol: s.Symbol}, digests), err
-}
-
-// validateOrders returns an error for orders that must not be stored.
-func validateOrders(symbol string, updates []*exchange.OrderUpdate) error {
-	for _, u := range updates {
-		if u == nil || u.Symbol != symbol || u.ID <= 0 || u.Time < 0 || len(u.ClientID) > 100 {
-			return fmt.Errorf("not an order of %s", symbol)
-		}
-		_, side := exchange.ParseSide(string(u.Side))
-		_, kind := exchange.ParseOrderType(string(u.Type))
-		_, status := exchange.ParseStatus(string(u.Status))
-		errs := []error{side, kind, status}
-		amounts := []decimal.Decimal{u.Price, u.StopPrice, u.OriginalQuantity, u.ExecutedQuantity, u.QuoteQuantity}
-		for _, f := range u.Fills {
-			if amounts = append(amounts, f.Price, f.Quantity, f.Commission); f.Symbol != symbol || f.OrderID != u.ID {
-				errs = append(errs, fmt.Errorf("fill %d is of another order", f.TradeID))
-			}
-		}
-		for _, amount := range amounts {
-			errs = append(errs, exchange.CheckAmount("amount", amount))
-		}
-		if err := errors.Join(errs...); err != nil {
-			return fmt.Errorf("order %d: %w", u.ID, err)
-		}
-	}
-	return nil
 }

@@ -145,7 +145,7 @@ func TestInvalidOrdersOfOtherNodesAreRefused(t *testing.T) {
 		if err := json.Unmarshal([]byte(strings.Replace(string(valid), change[0], change[1], 1)), &answer); err != nil {
 			t.Fatal(err)
 		}
-		if err := validateOrders("A", answer.Orders); (err == nil) != (change[0] == "") {
+		if err := market.ValidateOrders("A", answer.Orders); (err == nil) != (change[0] == "") {
 			t.Errorf("with %s: error %v", change[1], err)
 		}
 	}
