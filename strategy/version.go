@@ -111,4 +111,5 @@ const (
 	Checkpoints       = Gate(V06) // nodes compare their replicas
 	CollectionRecords = Gate(V06) // the cluster records which trades were collected
 	AuditLog          = Gate(V07) // commands are recorded in the audit log
+	MissingOrdersKept = Gate(V16) // the cluster records which orders a restore has not brought back
 )

@@ -1,6 +1,7 @@
 package exchangetest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"reflect"
@@ -26,6 +27,7 @@ var observations = map[string]func(context.Context, *testing.T, Fixture) any{
 	"StopsApart":        observeStopsApart,
 	"PagedOrders":       observePagedOrders,
 	"SlowOrders":        observeSlowOrders,
+	"OrdersKept":        observeOrdersKept,
 	"LowRequestLimit":   observeLowRequestLimit,
 	"LateChanges":       nil, // it is about what the real exchange does not promise, which package verify asks
 	"OnlyPerpetuals":    observeOnlyPerpetuals,
@@ -119,6 +121,26 @@ func observeTradeIDs(ctx context.Context, t *testing.T, f Fixture) any {
 	default:
 		return exchange.AggregateTrades
 	}
+}
+
+// observeOrdersKept confirms the stated time if an order is listed until then, and not five days later.
+func observeOrdersKept(ctx context.Context, t *testing.T, f Fixture) any {
+	const day = 24 * time.Hour
+	f.buy(ctx, t)
+	listedAfter := func(wait time.Duration) bool {
+		time.Sleep(wait)
+		orders, err := f.Client.OrdersSince(t.Context(), f.Symbol.Name, 0) // ctx has ended
+		must(t, err)
+		return len(orders) == 1 && len(orders[0].Fills) > 0
+	}
+	stated := f.Client.Traits().OrdersKept
+	if !listedAfter(cmp.Or(stated, 100*day) - time.Hour) {
+		return "a shorter time"
+	}
+	if listedAfter(5 * day) {
+		return time.Duration(0)
+	}
+	return cmp.Or(stated, 100*day)
 }
 
 func observeFillsHaveTradeIDs(ctx context.Context, t *testing.T, f Fixture) any {
