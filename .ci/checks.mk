@@ -1,7 +1,7 @@
 # The parts of make check and make nightly, and the measurements. The Makefile includes this file.
 
 .PHONY: format lint-new lint-modules vulnerabilities page-modules page-check race race-packages race-0 race-1 race-2 race-3 fuzz \
-  simulate simulate-perpetuals simulate-owner matrix twins tight-money chart-runs released-data seeds seeds-binance seeds-okx seeds-owner seeds-pairs \
+  simulate simulate-perpetuals simulate-owner matrix twins tight-money takeover chart-runs released-data seeds seeds-binance seeds-okx seeds-owner seeds-pairs \
   seeds-perpetuals seeds-futures matrix-futures seeds-okx-futures matrix-okx-futures seeds-ladders seeds-okx-ladders matrix-ladders \
   matrix-single seeds-faults mutants soak lasting lasting-faults faults failover \
   bench bench-age bench-cost bench-peers uncalled nightly-parts FORCE
@@ -110,7 +110,7 @@ matrix: ## test every protection under every fault, in both protocols, and some 
 # The parts of make nightly. The workflow runs each in a job of its own.
 SEED_PARTS := seeds-binance seeds-okx seeds-owner seeds-pairs seeds-perpetuals seeds-futures matrix-futures \
   seeds-okx-futures matrix-okx-futures seeds-ladders seeds-okx-ladders matrix-ladders matrix-single seeds-faults
-PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled twins tight-money chart-runs matrix $(SEED_PARTS) faults lasting-faults \
+PARTS      := race-packages race-0 race-1 race-2 race-3 fuzz mutants uncalled twins tight-money takeover chart-runs matrix $(SEED_PARTS) faults lasting-faults \
   released-data upgrade-check package-check systemd-check image-check vulnerabilities
 nightly-parts: ## list the parts of make nightly
 	@echo $(PARTS)
@@ -205,6 +205,9 @@ twins: ## compare the twins of 1,000 stories; make test has 100
 tight-money: ## run 400 seeds of backtests with tight money, and 60 of whole nodes; make check has 50 and 8
 	$(GO) test -count=1 -vet=off ./data/backtest -run TightMoney -tight-first $$((($(BATCH) - 1) * 400)) -tight-runs 400
 	$(GO) test -count=1 -vet=off -timeout 30m ./node/integration -run TightMoney -tight-first $$((($(BATCH) - 1) * 60)) -tight-runs 60
+
+takeover: ## let prices crash while the owner of 100 deals or 30 grids is gone; make check has 25 deals
+	$(GO) test -count=1 -vet=off -timeout 2h ./node/integration -run '^TestCrashDuringATakeover$$' -full-crash
 
 mutants: ## show that the simulation finds deliberate faults in the code
 	$(GO) test -count=1 -timeout 0 -run '^TestEveryMutantIsFound$$' -v ./strategy/trader ./node/simulation -mutants .

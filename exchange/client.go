@@ -27,6 +27,10 @@ type Client interface {
 	// OrdersSince returns the orders of symbol that were created at or after a time and that the exchange still lists, oldest first,
 	// with their fills. It reads lists, however many pages they have. They can lag by seconds, so a new order can lack fills.
 	OrdersSince(ctx context.Context, symbol string, since Micros) ([]OrderUpdate, error)
+	// EndedOrders reads many orders of one symbol with few requests. It takes their last known states, and returns those that have ended,
+	// each with all its fills, in the order of their ends. It leaves out any of which its lists do not prove that, and the caller queries
+	// them. A client whose lists save no requests returns none.
+	EndedOrders(ctx context.Context, orders []Order) ([]OrderUpdate, error)
 	// Positions returns Account.Positions with one request. Without the trait SharedPosition, it returns ErrNotSupported.
 	Positions(ctx context.Context) ([]Position, error)
 	// Incomes returns the changes of a futures wallet since a time. Without the trait SharedPosition, it returns ErrNotSupported.

@@ -8,10 +8,7 @@ import (
 // JoinFills returns the result of Client.OrdersSince for lists of orders and of fills, which can reach further back. The fills must be
 // sorted by trade id. Those that are newer than the listed state of their order are left out.
 func JoinFills(orders []Order, fills []Fill, since Micros) []OrderUpdate {
-	byOrder := map[int64][]Fill{}
-	for _, f := range fills {
-		byOrder[f.OrderID] = append(byOrder[f.OrderID], f)
-	}
+	byOrder := FillsByOrder(fills)
 	var updates []OrderUpdate
 	for _, o := range orders {
 		if o.Time < since {

@@ -48,6 +48,16 @@ func WithFullPriority(ctx context.Context) context.Context {
 	return context.WithValue(ctx, priorityKey{}, nil)
 }
 
+type shortWaitKey struct{}
+
+// WithShortWait returns a context for requests that fail with ErrRateLimited if they would wait for a limit for more than a few seconds.
+func WithShortWait(ctx context.Context) context.Context {
+	return context.WithValue(ctx, shortWaitKey{}, true)
+}
+
+// ShortWait reports whether ctx is derived from one of WithShortWait.
+func ShortWait(ctx context.Context) bool { return ctx.Value(shortWaitKey{}) != nil }
+
 // Sequence has concurrent calls that place orders take their places in the rate limits in a fixed order. A call waits until
 // the previous one has its place, which can be in a queue; it does not wait for a response. The zero value is ready for use
 // by one goroutine.

@@ -28,8 +28,8 @@ type market struct {
 }
 
 var spotMarket = market{
-	limits: defaultLimits(),
-	time:   endpoint{"/api/v3/time", 1}, info: endpoint{"/api/v3/exchangeInfo", 20},
+	limits: defaultLimits(), history: spotHistoryPace,
+	time: endpoint{"/api/v3/time", 1}, info: endpoint{"/api/v3/exchangeInfo", 20},
 	prices: endpoint{"/api/v3/ticker/price", 4}, order: endpoint{"/api/v3/order", 4},
 	candles:    func(int) endpoint { return endpoint{"/api/v3/klines", 2} },
 	parseInfo:  wire.ParseExchangeInfo,

@@ -7,10 +7,17 @@ import "time"
 
 // pace is the percentage of the request weight up to which a request is sent, at the start and at the end of an interval. It rises
 // evenly in between, which leaves room for the regular checks that are still to come. The zero value is no pace.
-type pace struct{ start, end int }
+type pace struct {
+	start, end int
+	history    bool // it also leaves room for other programs
+}
 
 // Entries go first, and history last.
-var entryPace, pollPace, historyPace = pace{16, 46}, pace{14, 42}, pace{5, 34}
+var entryPace, pollPace, historyPace = pace{start: 16, end: 46}, pace{start: 14, end: 42}, pace{start: 5, end: 34, history: true}
+
+// spotHistoryPace leaves room for the traders of a takeover, which begin to read when the history of their symbols does. The less room
+// there is, the nearer is the next minute.
+var spotHistoryPace = pace{start: 15, end: lowPriorityPercent, history: true}
 
 const (
 	// entryWeight is about what an entry costs, with its stop and the reads that follow.
@@ -58,7 +65,7 @@ func (l *limiter) admit(c cost) bool {
 func (w *window) pacedDelay(c cost, now time.Time) time.Duration {
 	start, end := w.limit.Limit*c.pace.start/100, w.limit.Limit*c.pace.end/100
 	used, coming := w.used, (w.pending+c.weight)*w.clients
-	if (w.clients == 1 || used > w.common(c)) && c.pace != historyPace && used+coming <= w.limit.Limit*regularPercent/100 {
+	if (w.clients == 1 || used > w.common(c)) && !c.pace.history && used+coming <= w.limit.Limit*regularPercent/100 {
 		used = min(used, w.own*w.clients)
 	}
 	switch need := used + coming; {

@@ -102,7 +102,7 @@ func TestEachPriorityLeavesWeightToTheNext(t *testing.T) {
 		for _, tt := range []struct {
 			ctx     context.Context
 			percent int
-		}{{exchange.WithLowPriority(ctx), 60}, {exchange.WithRegular(ctx), 90}, {ctx, 100}} {
+		}{{exchange.WithLowPriority(ctx), 60}, {exchange.WithRegular(ctx), 90}, {ctx, 96}} {
 			_, err := s.client.Prices(tt.ctx)
 			for ; err == nil; _, err = s.client.Prices(tt.ctx) {
 				used += 4
@@ -110,6 +110,17 @@ func TestEachPriorityLeavesWeightToTheNext(t *testing.T) {
 			if !errors.Is(err, exchange.ErrRateLimited) || used != 2*tt.percent {
 				t.Errorf("a weight of %d is used (%v), want %d %% of 200", used, err, tt.percent)
 			}
+		}
+		began := time.Now()
+		if _, err := s.client.Prices(exchange.WithShortWait(context.WithoutCancel(ctx))); !errors.Is(err, exchange.ErrRateLimited) {
+			t.Errorf("a query that must not wait: %v, want ErrRateLimited", err)
+		}
+		if _, err := s.client.ServerTime(ctx); err != nil {
+			t.Errorf("the clock after a backlog of queries: %v", err)
+		}
+		_, err := s.client.CancelOrder(ctx, exchange.OrderRef{Symbol: "BTCUSDT", ID: 1})
+		if errors.Is(err, exchange.ErrRateLimited) || time.Since(began) > time.Second {
+			t.Errorf("a cancellation after a backlog of queries: %v after %s", err, time.Since(began))
 		}
 	})
 }

@@ -84,8 +84,10 @@ func (c *Clock) Replace(ctx context.Context, old exchange.ClockEstimate) (exchan
 // there is no estimate yet.
 func (c *Clock) Now() time.Time { return c.Last().Exchange(c.now()) }
 
-// measure requests the time three times and uses the most accurate response.
+// measure requests the time three times and uses the most accurate response. All signed requests wait for that, whichever has
+// asked first.
 func (c *Clock) measure(ctx context.Context) (exchange.ClockEstimate, error) {
+	ctx = exchange.WithFullPriority(ctx)
 	samples := make([]exchange.ClockSample, 3)
 	for i := range samples {
 		var err error

@@ -21,6 +21,11 @@ func (Defaults) OpenStops(context.Context, string) ([]exchange.Order, error) {
 	return nil, exchange.ErrNotSupported
 }
 
+// EndedOrders returns none.
+func (Defaults) EndedOrders(context.Context, []exchange.Order) ([]exchange.OrderUpdate, error) {
+	return nil, nil
+}
+
 // Bills returns exchange.ErrNotSupported.
 func (Defaults) Bills(context.Context, string, exchange.BillCursor) ([]exchange.Bill, exchange.Micros, error) {
 	return nil, 0, exchange.ErrNotSupported

@@ -13,6 +13,9 @@ import (
 // which can limit a loss.
 const BuyPercent = 50
 
+// OrderLimitUsedUp is the cause in the error of a sale that the limit on orders has kept back.
+const OrderLimitUsedUp = "the exchange's limit on new orders is used up"
+
 // Queue has the requests that wait for rate limits. They pass by rank, and then in the order of their arrival. One that
 // has to wait holds up only those of its kind. It is safe for concurrent use, and the zero value is empty.
 type Queue struct {

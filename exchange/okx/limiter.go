@@ -77,10 +77,14 @@ func (l *limiter) wait(ctx context.Context, r request) error {
 		Kind: d, Rank: rank, Order: order,
 		Take: func() time.Duration { return l.take(d) },
 		Refuse: func(delay time.Duration) error {
-			if deadline, ok := ctx.Deadline(); ok && r.method != http.MethodGet && time.Until(deadline) < delay {
-				return fmt.Errorf("not sent: %w for another %s", exchange.ErrRateLimited, delay.Round(time.Millisecond))
+			if deadline, ok := ctx.Deadline(); !ok || r.method == http.MethodGet || time.Until(deadline) >= delay {
+				return nil
 			}
-			return nil
+			err := fmt.Errorf("not sent: %w for another %s", exchange.ErrRateLimited, delay.Round(time.Millisecond))
+			if d.exits {
+				err = fmt.Errorf("%w: %s", err, link.OrderLimitUsedUp)
+			}
+			return err
 		},
 	})
 }

@@ -40,12 +40,13 @@ type farRun struct {
 
 	mu     sync.Mutex
 	orders map[string]sim.JournalEntry // by client order id: the entry that has accepted it, with the latest status
+	follow func(sim.JournalEntry)      // gets each entry; may be nil
 }
 
 // newFarRun starts the exchange, whose protocol is binance, okx, futures, futures-okx or paper-okx. Each symbol has that many trades
 // a second.
 // Only OKX has its real rate limits. Those of Binance last a minute, and would hide chains of requests.
-// The protocol binance-weight has the real limit of the request weight, and binance-limits has all real limits.
+// The protocol binance-weight has the real limit of the request weight, and binance-limits and futures-limits have all real limits.
 func newFarRun(t *testing.T, protocol string, symbols, perSecond int) *farRun {
 	return newFarRunAt(t, protocol, symbols, perSecond, 100)
 }
@@ -73,7 +74,7 @@ func newFarRunAt(t *testing.T, protocol string, symbols, perSecond int, price in
 	front := binanceserver.DefaultConfig()
 	for _, limits := range [][]exchange.RateLimit{config.Info.RateLimits, front.FuturesLimits} {
 		for i := range limits {
-			isReal := protocol == "binance-limits" || protocol == "binance-weight" && limits[i].Type == "REQUEST_WEIGHT"
+			isReal := strings.HasSuffix(protocol, "-limits") || protocol == "binance-weight" && limits[i].Type == "REQUEST_WEIGHT"
 			if !isReal {
 				limits[i].Limit *= 100
 			}
@@ -85,7 +86,8 @@ func newFarRunAt(t *testing.T, protocol string, symbols, perSecond int, price in
 		url = servePerpetuals(t, r.exchange.engine)
 	}
 	r.config = func(c *node.Config) {
-		c.Exchange = map[string]string{"okx": "okx+", "futures": "binance-futures+", "futures-okx": "okx-futures+"}[protocol] + url
+		schemes := map[string]string{"okx": "okx+", "futures": "binance-futures+", "futures-okx": "okx-futures+"}
+		c.Exchange = schemes[strings.TrimSuffix(protocol, "-limits")] + url
 		c.DataDir, c.Profile = dir, "lan"
 		if protocol == "paper-okx" {
 			onPaperOKX(c)
@@ -123,6 +125,9 @@ func (r *farRun) record(e sim.JournalEntry) {
 	}
 	o.Status = e.Status
 	r.orders[e.ClientOrderID] = o
+	if r.follow != nil {
+		r.follow(e)
+	}
 }
 
 // orderKind selects orders at the exchange.

@@ -54,10 +54,7 @@ func (r *Runner) GeneratedUntil() exchange.Micros { return exchange.Micros(r.gen
 func (r *Runner) historyPart(symbol string) *part {
 	s := r.view(symbol).streamer.Load()
 	return &part{name: partHistory, release: func() {}, run: func(ctx context.Context) error {
-		if r.config.Traits.CostlyHistory { // a long backfill would use the whole request limit for minutes
-			ctx = exchange.WithHistory(ctx)
-		}
-		return s.RunHistory(ctx)
+		return s.RunHistory(exchange.WithHistory(ctx)) // a long backfill, or one of many symbols, would use the limit that traders need
 	}}
 }
 

@@ -22,6 +22,7 @@ type Requests struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 	lost    chan struct{} // holds one element for each running query of a lost order
+	lists   chan struct{} // holds one element for each book that reads its ended orders
 }
 
 // maxLostQueries is how many lost orders a node queries at a time. It looks for each for an hour. After outages, all of them at once
@@ -30,7 +31,7 @@ const maxLostQueries = 4
 
 // NewRequests returns Requests that must be closed.
 func NewRequests() *Requests {
-	r := &Requests{lost: make(chan struct{}, maxLostQueries)}
+	r := &Requests{lost: make(chan struct{}, maxLostQueries), lists: make(chan struct{}, maxListReaders)}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	return r
 }
@@ -127,8 +128,8 @@ type leaseGapError struct{ error }
 
 func (e leaseGapError) Unwrap() []error { return []error{e.error, exchange.ErrUnavailable} }
 
-// query reads an order from the exchange.
-func (t *Trader) query(a trader.Action) {
+// query reads an order from the exchange, and calls done after the book has the outcome.
+func (t *Trader) query(a trader.Action, done func()) {
 	t.call(func(ctx context.Context) func() {
 		if turns := t.options.Requests.lost; a.Lost {
 			select {
@@ -141,7 +142,11 @@ func (t *Trader) query(a trader.Action) {
 		if err != nil && a.SendBy != 0 && t.host.NeverSent(ctx, OrderKey{a.Ref.ClientID, a.SendBy}) {
 			err = trader.ErrNeverSent
 		}
-		return t.orderOutcome(o, err, t.book.QueryFailed, a.Ref.ClientID)
+		outcome := t.orderOutcome(o, err, t.book.QueryFailed, a.Ref.ClientID)
+		return func() {
+			outcome()
+			done()
+		}
 	})
 }
 
