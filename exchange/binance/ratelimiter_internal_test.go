@@ -1,12 +1,18 @@
 package binance
 
 import (
+	"context"
+	"errors"
 	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/link"
 )
 
 // The default limits can be lower than the real ones, which are known only after the
@@ -155,4 +161,35 @@ func TestExitsDoNotWaitForTheShareOfTheRequestWeight(t *testing.T) {
 			}
 		}
 	})
+}
+
+// Market sales fill at once, and the exchange's count stays at 0. Sales that rest use up the limit.
+func TestSalesWereRefusedAlthoughThoseBeforeThemMadeRoom(t *testing.T) {
+	for count, wantSent := range map[string]int{"0": 300, "100": 100} {
+		synctest.Test(t, func(t *testing.T) {
+			l := newLimiter(time.Now, time.Now)
+			time.Sleep(time.Second)
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+			defer cancel()
+			var sent atomic.Int32
+			var selling sync.WaitGroup
+			for range 300 {
+				selling.Go(func() {
+					r, err := l.acquire(ctx, cost{weight: 1, orders: 1, highPriority: true})
+					if err != nil {
+						if !errors.Is(err, exchange.ErrRateLimited) || !strings.Contains(err.Error(), link.OrderLimitUsedUp) {
+							t.Errorf("%v, want the limit on orders as the cause", err)
+						}
+						return
+					}
+					time.Sleep(250*time.Millisecond + time.Duration(sent.Add(1))*time.Microsecond)
+					l.release(r, cost{orders: 1}, http.Header{"X-Mbx-Order-Count-10s": {count}})
+				})
+			}
+			selling.Wait()
+			if int(sent.Load()) != wantSent {
+				t.Errorf("with a count of %s, %d of 300 sales were sent, want %d", count, sent.Load(), wantSent)
+			}
+		})
+	}
 }
