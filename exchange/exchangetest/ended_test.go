@@ -55,7 +55,7 @@ func TestEndedOrdersAgreeWithSingleQueries(t *testing.T) {
 				for _, f := range fills {
 					filled = filled.Add(f.Quantity)
 				}
-				return fmt.Sprint(o.ClientID, o.Status, o.ExecutedQuantity.Round(8), " ", o.QuoteQuantity.Round(8), " ", o.UpdateTime, filled)
+				return fmt.Sprintln(o.ClientID, o.Status, o.ExecutedQuantity.Round(8), o.QuoteQuantity.Round(8), o.UpdateTime, filled)
 			}
 			for _, u := range ended {
 				o, err := client.Order(ctx, refOf(u.Order))

@@ -290,7 +290,8 @@ func TestCrashDuringATakeover(t *testing.T) {
 		spot = []crashLoad{crashDeals(10), crashDeals(100), crashGrids(3), crashGrids(30)}
 		futures = append(futures, crashPerpetuals(100))
 	}
-	for protocol, loads := range map[string][]crashLoad{"binance-limits": spot, "okx": spot, "futures-limits": futures, "futures-okx": futures} {
+	protocols := map[string][]crashLoad{"binance-limits": spot, "okx": spot, "futures-limits": futures, "futures-okx": futures}
+	for protocol, loads := range protocols {
 		for _, load := range loads {
 			for _, names := range [][]string{{"n1"}, {"n1", "n2", "n3"}} {
 				t.Run(fmt.Sprintf("%s/%s/%d nodes", protocol, load.name, len(names)), func(t *testing.T) {
