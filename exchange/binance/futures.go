@@ -54,7 +54,7 @@ func (c *Futures) Traits() exchange.Traits {
 		MarketTraits: exchange.MarketTraits{TradeIDs: exchange.AggregateTrades, Archive: c.archive(), SlowHistory: true, CostlyHistory: true},
 		AccountTraits: exchange.AccountTraits{
 			StopsApart: true, SlowOrders: true, LowRequestLimit: true, LateChanges: LateChanges,
-			OrdersKept: ordersKept,
+			OrdersKept:     ordersKept,
 			OnlyPerpetuals: true, SharedPosition: true, EarlyStops: true, MarginInBalance: true,
 		},
 	}

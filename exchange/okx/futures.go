@@ -45,7 +45,7 @@ func (c *Futures) Traits() exchange.Traits {
 		MarketTraits: exchange.MarketTraits{TradeIDs: exchange.SingleTrades, SlowHistory: true},
 		AccountTraits: exchange.AccountTraits{
 			PagedOrders: true, SlowOrders: true, LowRequestLimit: true, LateChanges: LateChanges,
-			OrdersKept: ordersKept,
+			OrdersKept:     ordersKept,
 			OnlyPerpetuals: true, SharedPosition: true, AttachedStops: true, BillsHaveOwnIDs: true, MarginInBalance: true,
 		},
 	}

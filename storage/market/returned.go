@@ -28,7 +28,9 @@ func (db *DB) KnowsOrigin(ctx context.Context) (bool, error) {
 }
 
 // SetKnowsOrigin makes KnowsOrigin true.
-func (db *DB) SetKnowsOrigin(ctx context.Context) error { return db.SetImportsReturned(ctx, math.MaxInt64) }
+func (db *DB) SetKnowsOrigin(ctx context.Context) error {
+	return db.SetImportsReturned(ctx, math.MaxInt64)
+}
 
 // PriceSource describes the exchange whose prices an archive has.
 type PriceSource struct {
