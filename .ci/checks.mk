@@ -3,7 +3,7 @@
 .PHONY: format lint-new lint-modules vulnerabilities page-modules page-check race race-packages race-0 race-1 race-2 race-3 fuzz \
   simulate simulate-perpetuals simulate-owner matrix twins tight-money takeover chart-runs released-data seeds seeds-binance seeds-okx seeds-owner seeds-pairs \
   seeds-perpetuals seeds-futures matrix-futures seeds-okx-futures matrix-okx-futures seeds-ladders seeds-okx-ladders matrix-ladders \
-  matrix-single seeds-faults mutants soak lasting lasting-faults faults failover \
+  matrix-single seeds-faults mutants soak lasting crash lasting-faults faults failover \
   bench bench-age bench-cost bench-peers uncalled nightly-parts FORCE
 
 # go tool ignores -trimpath, and would compile the standard library again.
@@ -134,7 +134,7 @@ first = $$((($(BATCH) - 1) * $(1) + 1))
 batch = $(SIMULATE) -from $(call first,$(1)) -seeds $$(($(BATCH) * $(1)))
 $(filter-out seeds-faults,$(SEED_PARTS)): bin/simulation.test
 
-seeds-binance: ## seeds in Binance's protocol: ordinary ones, busy ones, with lasting faults, with signals, and with charts
+seeds-binance: ## seeds in Binance's protocol: ordinary ones, busy ones, with lasting faults, with signals, with charts, and with a crash
 seeds-okx: ## the same in OKX's protocol
 seeds-binance seeds-okx: seeds-%:
 	$(call batch,100) -protocol $*
@@ -143,6 +143,7 @@ seeds-binance seeds-okx: seeds-%:
 	$(call batch,5) -protocol $* -lasting -busy
 	$(call batch,40) -protocol $* -signals
 	$(call batch,40) -protocol $* -chart
+	$(call batch,3) -protocol $* -crash 30
 
 seeds-owner: ## histories of the random owner, and of the patient one
 	$(call batch,100) -owner
@@ -224,7 +225,8 @@ SEED    ?= 1
 PROFILE ?= local
 FAULTS   = $(E2E) -test.v -test.run '^TestSoak$$' -okx=$(OKX) -profile $(PROFILE) $(DISTANCE:%=-distance %)
 LAST     = $(E2E) -test.v -test.run '^TestLastingFaults$$'
-soak lasting faults: bin/e2e.test
+CRASH    = $(E2E) -test.v -test.run '^TestCrashDuringFailover$$' -okx=$(OKX) -distance $(or $(DISTANCE),250ms)
+soak lasting crash faults: bin/e2e.test
 soak: DISTANCE = 250ms
 soak: ## run a cluster under faults for MINUTES (30) with NODES (3; also 1 or 5) and SYMBOLS (up to 20), drawn from SEED (1), with PROFILE (local or lan) and DISTANCE (250ms) to the exchange; OKX=true as above
 	$(FAULTS) -test.timeout $$(($(MINUTES) + 15))m -soak $(MINUTES)m -nodes $(NODES) -symbols $(SYMBOLS) -seed $(SEED)
@@ -232,14 +234,20 @@ soak: ## run a cluster under faults for MINUTES (30) with NODES (3; also 1 or 5)
 lasting: ## check progress and truth under faults that stay, for MINUTES with NODES (3 or 5) and SEED as above; FAULT=regexp runs each matching fault once instead
 	$(LAST) -test.timeout $$(($(MINUTES) + 15))m -lasting $(MINUTES)m -nodes $(NODES) -seed $(SEED) -fault '$(FAULT)'
 
+DEALS ?= 100
+GRIDS ?= false
+crash: ## kill the owner of DEALS (100) deals as all prices fall through their stops, with NODES and OKX as above; GRIDS=true has 3 grids for each 10
+	$(CRASH) -test.timeout 40m -crash $(DEALS) -grids=$(GRIDS) -nodes $(NODES)
+
 lasting-faults: ## the part of make nightly with these: four minutes with three nodes, and three with five
 	$(MAKE) lasting MINUTES=4 NODES=3 SEED=$$((2 * $(BATCH) - 1))
 	$(MAKE) lasting MINUTES=3 NODES=5 SEED=$$((2 * $(BATCH)))
 
 faults: PROFILE = lan
-faults: ## a short soak with the profile lan, and one fault that stays: about three minutes
+faults: ## a short soak with the profile lan, one fault that stays, and a crash: about seven minutes
 	$(FAULTS) -soak 45s
 	$(LAST) -lasting 1m -fault 'leader: disk hung'
+	$(CRASH) -crash 25 -nodes 1
 
 failover: build $(BESIDE:%=bin/hedgehog-%) ## measure takeovers: KILLS (20) of followers and of leaders, DRAINS (20), with PROFILE and DISTANCE as above; BESIDE=commit compares with a release
 	@CLUSTER_PROFILE=$(PROFILE) RELEASE=$(BESIDE:%=bin/hedgehog-%) deploy/local/failover.sh

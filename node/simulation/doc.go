@@ -169,6 +169,15 @@
 // A restore uses a real backup, but the new cluster has one node, and the rules of package
 // checkertest end with the former cluster's log.
 //
+// # A crash during a failover
+//
+// With -crash 100, odd seeds have 100 deals with 30 safety orders each, and even ones 30 grids of 100 levels. The exchange has its real
+// rate limits. Once all orders rest, an owner is killed, and all prices fall through all orders and stops. Pairs of seeds take turns:
+// three nodes that share the symbols, a single node that returns after five seconds, and three nodes of which one has all symbols.
+//
+// The rules of package checkertest apply, with sales-begin, sales-end and no-limit-exceeded in its crash.go. So does sold-or-told,
+// 30 seconds after the takeover. Each seed prints how long its orders and its sales have taken.
+//
 // # Signals
 //
 // With -signals, all books belong to a basket with weights, and no market data is stored. Two senders give it signals during

@@ -88,6 +88,8 @@ func (s *totals) failures(rules []checkertest.Rule) (all []string) {
 // expectedRules returns the rules that the chosen kind of run is made for.
 func expectedRules() []checkertest.Rule {
 	switch {
+	case *crashSize > 0:
+		return crashRules
 	case *withCharts:
 		return chartRules
 	case *owner && *patient:

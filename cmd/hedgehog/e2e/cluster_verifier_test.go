@@ -27,6 +27,7 @@ type verifier struct {
 	client   *binance.Client            // uses the same account as the nodes
 	initial  map[string]decimal.Decimal // free balances of the account before the first order
 	symbols  []exchange.Symbol          // of the exchange
+	traded   []exchange.Symbol          // the same, as the nodes know them
 	recorded int                        // number of journal entries passed to the checker
 	reported int                        // number of violations reported to the test
 }
@@ -70,6 +71,7 @@ func (c *cluster) newVerifier(url string) {
 		c.t.Fatal(err)
 	}
 	c.verifier = verifier{Checker: j, client: client, symbols: info.Symbols, initial: make(map[string]decimal.Decimal)}
+	c.verifier.traded = rules.Symbols
 	for _, b := range c.balances() {
 		c.verifier.initial[b.Asset] = b.Free
 	}

@@ -108,7 +108,9 @@ type soak struct {
 	prices     []string      // the exchange's flags for prices; nil for a random walk
 	rate       float64       // trades a second, of all symbols together
 	distance   time.Duration // the round trip to the exchange
+	realLimits bool          // the exchange has the rate limits of the real one
 	began      time.Time
+	opened     time.Time // when the exchange last began to listen
 	collecting time.Time // since when all symbols are collected
 	copy       dataCopy  // for the next rollback
 	report
@@ -190,9 +192,11 @@ func (s *soak) startAll() {
 		rate := s.rate / float64(len(s.c.symbols))
 		s.prices = []string{"--seed", fmt.Sprint(s.seed), "--rate", fmt.Sprint(rate), "--symbols", strings.Join(s.c.symbols, ",")}
 	}
-	// Five strategies send far more orders than the exchange's usual limits for an account allow.
-	s.args = []string{"exchange", "--order-limit", "1000", "--weight-limit", "60000", "--listen", at + ":9090", "--journal", s.c.journal, "--data-dir", filepath.Join(s.c.dir, exchangeMachine),
+	s.args = []string{"exchange", "--listen", at + ":9090", "--journal", s.c.journal, "--data-dir", filepath.Join(s.c.dir, exchangeMachine),
 		"--commission", commission, "--balance", "BNB=1000000", "--distance", s.distance.String()}
+	if !s.realLimits { // five strategies send far more orders than these allow
+		s.args = append(s.args, "--order-limit", "1000", "--weight-limit", "60000")
+	}
 	s.args = append(s.args, s.prices...)
 	faults := []string{"bnb-fees=20s"}
 	if s.c.okx {
@@ -218,6 +222,7 @@ func (s *soak) openExchange() {
 	s.t.Helper()
 	d := launchAt(s.t, s.market, s.args...)
 	s.c.market = exchangeProcess{d, d.await("simulated exchange listening")["url"].(string)}
+	s.opened = time.Now()
 }
 
 // awaitRecovery waits until the cluster has recovered from faults. It returns how long it took until all symbols were traded.
