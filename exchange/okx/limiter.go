@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
+	"sort"
 	"sync"
 	"time"
 
@@ -93,10 +95,7 @@ func (l *limiter) wait(ctx context.Context, r request) error {
 func (l *limiter) take(d demand) (delay time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	limits := []endpoint{d.endpoint}
-	if d.endpoint == postOrder {
-		limits = append(limits, newOrders)
-	}
+	limits := limitsOf(d.endpoint)
 	for _, e := range limits {
 		delay = max(delay, l.delay(e, d.symbol, d.percent))
 	}
@@ -108,6 +107,32 @@ func (l *limiter) take(d demand) (delay time.Duration) {
 		w.sent = append(w.sent, time.Now())
 	}
 	return 0
+}
+
+// limitsOf returns the limits that a request to an endpoint counts for.
+func limitsOf(e endpoint) []endpoint {
+	if e == postOrder {
+		return []endpoint{e, newOrders}
+	}
+	return []endpoint{e}
+}
+
+// postpone lets a request that began at a time count from when it was sent. Opening a connection can take longer than the reserve of
+// limitInterval, and the next requests find it open.
+func (l *limiter) postpone(r request, began, sent time.Time) {
+	if !sent.After(began) {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, e := range limitsOf(r.endpoint) {
+		w := l.window(e, r.instrument())
+		after := sort.Search(len(w.sent), func(i int) bool { return w.sent[i].After(began) })
+		if after > 0 {
+			w.sent[after-1] = sent
+			slices.SortFunc(w.sent[after-1:], time.Time.Compare)
+		}
+	}
 }
 
 // delay returns how long a request that may use a percentage of a limit must wait at least. The caller holds the mutex.

@@ -162,6 +162,7 @@ func (c *Client) sign(out *link.Request, s stamp) {
 
 // do sends a request and reads the response. If the endpoint needs a signature, times is called for it.
 func (c *Client) do(ctx context.Context, r request, times func() (stamp, link.Stamp, error)) (response, error) {
+	counted, began := r, time.Now()
 	r = c.toExchange(r)
 	out := link.Request{Method: r.method, Path: r.path, Effect: r.effect(), Query: r.params.Encode(), Header: http.Header{}}
 	if r.body != nil {
@@ -181,6 +182,7 @@ func (c *Client) do(ctx context.Context, r request, times func() (stamp, link.St
 		}
 	}
 	resp, err := c.link.Do(ctx, out)
+	c.limits.postpone(counted, began, time.Now().Add(resp.Sent.Sub(c.cfg.Now()))) // the limiter has another clock
 	if err != nil {
 		return response{}, err
 	}
