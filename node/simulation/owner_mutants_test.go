@@ -37,9 +37,10 @@ var ownerMutants = mutanttest.Mutants{
 
 	"owner: coins sold elsewhere are bought again": never("strategy/trader/ledger_shortage.go", `if l.settings.Reason == ""`),
 	"owner: purchase precedes the balance":         {{"node/trading/balances.go", `return !r.wanted`, `return MUTANT || !r.wanted`}},
-	"owner: restore does not halt":                 never("node/restore.go", `if err == nil && c.Halt`),
 	"owner: restore raises an alarm":               never("node/app/problems/restore.go", `return r.waitedAt(f.Since)`),
 
+	"owner: restore does not halt": {{"node/restore.go", "nil {\n\t\terr = db.Replicated.StartHalted(",
+		"nil && !MUTANT {\n\t\terr = db.Replicated.StartHalted("}},
 	"owner: alerts have no subject": {{"node/app/problems/problems.go", `func sortIssues(issues []api.Issue) []api.Issue {`, `func sortIssues(issues []api.Issue) []api.Issue {
 	for i := range issues {
 		if MUTANT {
