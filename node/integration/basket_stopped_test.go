@@ -33,11 +33,12 @@ func TestSettingsDoNotStartAStoppedBasket(t *testing.T) {
 func TestStartWithSettingsWarnsThatTheBasketWasStopped(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		n := stoppedBasket(t)
-		const warning = "top: was stopped, and starts again"
+		const warning = "warning: top: was stopped, and starts again"
 		for _, want := range []bool{true, false} { // the second start finds it running
 			b, err := n.StartBasket(t.Context(), "top", api.BasketChange{Trading: []byte(`{"stop_loss":"0.1"}`)})
-			if err != nil || b.Status != api.BasketOn || strings.Contains(strings.Join(b.Warnings, " "), warning) != want {
-				t.Errorf("status %q, warnings %q, error %v; want a running basket, and the warning: %t", b.Status, b.Warnings, err, want)
+			effects := strings.Join(b.Effects.Lines(), " ")
+			if err != nil || b.Status != api.BasketOn || strings.Contains(effects, warning) != want {
+				t.Errorf("status %q, effects %q, error %v; want a running basket, and the warning: %t", b.Status, effects, err, want)
 			}
 		}
 	})

@@ -199,6 +199,7 @@ func (r *farRun) send(route, body string) (warnings []string) {
 	status, text := r.call(route, body)
 	var answer struct {
 		Warnings []string
+		Effects  api.Effects
 		Settings []api.Settings
 		Failed   map[string]string
 	}
@@ -208,6 +209,11 @@ func (r *farRun) send(route, body string) (warnings []string) {
 	}
 	for _, s := range answer.Settings {
 		answer.Warnings = append(answer.Warnings, s.Warnings...)
+	}
+	for _, e := range answer.Effects.Books {
+		if len(e.Concerns) > 0 {
+			answer.Warnings = append(answer.Warnings, e.Text)
+		}
 	}
 	return answer.Warnings
 }

@@ -145,6 +145,7 @@ func TestDownloadNamesMoreGapsThanItsHeader(t *testing.T) {
 func TestListShowsCopies(t *testing.T) {
 	dir := memberDirectory(t)
 	mux, url := fakeMember(t, dir, "n1", http.NotFound)
+	mux.HandleFunc("GET /api/v1/history/ranges", answering([]api.StoredRange{}))
 	mux.HandleFunc("GET /api/v1/history/coverage", answering(api.ClusterCoverage{Silent: []string{"n3"}, Ranges: []api.Coverage{
 		{Kind: "trades", Symbol: "XRPETH", FirstID: 1, LastID: 9, Count: 9, Nodes: []string{"n1", "n2"}},
 		{Kind: "trades", Symbol: "XRPETH", FirstID: 10, LastID: 11, Count: 2},
