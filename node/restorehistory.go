@@ -22,7 +22,11 @@ import (
 
 // readHistory reads the orders and fills beside the restored backup, and records what the cluster must fetch from the exchange.
 func (r *Restoration) readHistory(ctx context.Context, db *storage.DB) (err error) {
-	r.History, err = backup.ReadHistory(ctx, filepath.Dir(r.File), r.Cluster, db)
+	var end exchange.Micros
+	if r.Account.Money == strategy.Paper { // its wallet goes back to the time of the backup
+		end = exchange.MicrosOf(r.Time)
+	}
+	r.History, err = backup.ReadHistory(ctx, filepath.Dir(r.File), r.Cluster, end, db)
 	if hasExchange := r.Account.Exchange != "" && r.Account.Money != strategy.Paper; err != nil || !hasExchange {
 		return err
 	}

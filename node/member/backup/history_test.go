@@ -97,7 +97,7 @@ func (r *historyRun) write() (written []int) {
 
 func (r *historyRun) read() backup.History {
 	db := r.open()
-	h, err := backup.ReadHistory(r.t.Context(), r.dir, historyCluster, db)
+	h, err := backup.ReadHistory(r.t.Context(), r.dir, historyCluster, 0, db)
 	r.must(err)
 	if _, ok, err := db.Market.Rules(r.t.Context(), "XRPUSDT"); !ok {
 		r.t.Errorf("the symbol's rules are not restored: %v", err)
@@ -128,6 +128,14 @@ func TestHistoryWritesOnlyTheDaysThatHaveChanged(t *testing.T) {
 	}
 	if backups, err := backup.List(r.dir); len(backups) > 0 || err != nil {
 		t.Errorf("the history counts as the backups %v, %v", backups, err)
+	}
+}
+
+func TestHistoryLeavesOutWhatIsLaterThanItsEnd(t *testing.T) {
+	r := newHistoryRun(t)
+	h, err := backup.ReadHistory(t.Context(), r.dir, historyCluster, firstDay+exchange.Day+exchange.Hour, r.open())
+	if err != nil || h.Orders != 2 || h.Fills != 2 {
+		t.Errorf("read %+v, %v, want the orders of two days", h, err)
 	}
 }
 

@@ -34,14 +34,17 @@ type History struct {
 	FormerAccounts int
 	// Skipped has an error for each file that could not be read.
 	Skipped []string
+
+	end exchange.Micros // see ReadHistory
 }
 
 // ReadHistory reads the orders and fills that a HistoryWriter has written to a directory of backups. db has the restored state of a
 // backup of the cluster. Former accounts become its archives, if they are complete.
 //
-// It reads the folders of all nodes, also those from before an earlier restore. Files that cannot be read cause no error.
-func ReadHistory(ctx context.Context, dir, cluster string, db *storage.DB) (History, error) {
-	var h History
+// It reads the folders of all nodes, also those from before an earlier restore. Files that cannot be read cause no error. Unless end
+// is 0, it leaves out the orders that have changed after it.
+func ReadHistory(ctx context.Context, dir, cluster string, end exchange.Micros, db *storage.DB) (History, error) {
+	h := History{end: end}
 	state, err := db.Replicated.RiskState(ctx)
 	if err != nil {
 		return h, err
@@ -162,6 +165,9 @@ func (h *History) readDay(ctx context.Context, path string, db *market.DB) (exch
 		}
 		if err := market.ValidateOrders(u.Symbol, []*exchange.OrderUpdate{u}); err != nil {
 			return err
+		}
+		if h.end != 0 && u.UpdateTime > h.end {
+			return nil
 		}
 		batch.Orders = append(batch.Orders, u)
 		if len(batch.Orders) < ordersPerWrite {
