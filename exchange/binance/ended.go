@@ -47,7 +47,8 @@ func filledBy(orders []exchange.Order, fills []exchange.Fill) (filled, others []
 	byOrder := exchange.FillsByOrder(fills)
 	for _, o := range orders {
 		final := o
-		final.Status, final.ExecutedQuantity, final.QuoteQuantity = exchange.Filled, decimal.Zero, decimal.Zero
+		final.Status = exchange.Filled
+		final.ExecutedQuantity, final.QuoteQuantity = decimal.Zero, decimal.Zero
 		for _, f := range byOrder[o.ID] {
 			final.ExecutedQuantity = final.ExecutedQuantity.Add(f.Quantity)
 			final.QuoteQuantity = final.QuoteQuantity.Add(f.Price.Mul(f.Quantity))

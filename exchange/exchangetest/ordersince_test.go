@@ -22,7 +22,8 @@ func (v *venue) roundTrips(prefix string, count int) {
 		v.trade("10", "1000")
 		buy := exchange.OrderRequest{Symbol: v.listed, Type: exchange.Market, Side: exchange.Buy, Quantity: dec("1")}
 		sale := buy
-		buy.ClientID, sale.ClientID, sale.Side = fmt.Sprint(prefix, "b", i), fmt.Sprint(prefix, "s", i), exchange.Sell
+		buy.ClientID, sale.ClientID = fmt.Sprint(prefix, "b", i), fmt.Sprint(prefix, "s", i)
+		sale.Side = exchange.Sell
 		if v.symbol.Perpetual() {
 			buy.Leverage, sale.ReduceOnly = 1, true
 		}

@@ -64,7 +64,8 @@ func (bs *Books) unknownSince(ctx context.Context, state *strategy.BookState, po
 }
 
 // latestOrders returns one page of a symbol's orders with their fills, oldest first. complete reports whether it reaches back to since.
-func (bs *Books) latestOrders(ctx context.Context, symbol string, since exchange.Micros) (_ []exchange.OrderUpdate, complete bool, _ error) {
+func (bs *Books) latestOrders(ctx context.Context, symbol string,
+	since exchange.Micros) (_ []exchange.OrderUpdate, complete bool, _ error) {
 	orders, err := bs.node.Client.AllOrders(ctx, symbol, 0, recoverOrders)
 	if err != nil {
 		return nil, false, err

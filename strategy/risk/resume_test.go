@@ -24,7 +24,9 @@ func TestResumeRestartsOnlyTheLimitsThatWereReached(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			limits := strategy.AssetLimits{DailyLoss: d(test.daily), Drawdown: d(test.drawdown)}
 			l := newLedger(limits)
-			l.buy("10", "10")
+			if refusal := l.buy("10", "10"); refusal != nil {
+				t.Fatal(refusal)
+			}
 			l.fill("10", "100")
 			l.mark("8")
 			a := l.assets["USDT"]

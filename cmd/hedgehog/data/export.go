@@ -149,7 +149,8 @@ func (o *exportRequest) readDirectory(c *cli.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if o.Gaps, err = reports.CheckRestored(c.Context, db, o.query); err != nil {
+	o.Gaps, err = reports.CheckRestored(c.Context, db, o.query)
+	if err != nil {
 		return err
 	}
 	if needs, ok := exports.Needs(o.query); ok {

@@ -33,7 +33,8 @@ func (mk *Market) Export(ctx context.Context, q api.ExportQuery, open func(Expor
 		return service.Invalid("%v", err)
 	}
 	var file ExportFile
-	if file.Gaps, err = reports.CheckRestored(ctx, mk.db, q); err != nil {
+	file.Gaps, err = reports.CheckRestored(ctx, mk.db, q)
+	if err != nil {
 		return err
 	}
 	if needs, ok := exports.Needs(q); ok {

@@ -95,7 +95,8 @@ func (cs *Claims) HaltUnclaimed(ctx context.Context) (left api.Unclaimed, err er
 	ctx, cancel := context.WithTimeout(member.WithCaller(ctx, ""), lostBuysTimeout) // the owners are asked by this node
 	defer cancel()
 	left = api.Unclaimed{Searching: restored.Searching, Symbols: make([]api.UnclaimedSymbol, len(restored.Coins))}
-	if left.Behind, err = cs.booksBehind(ctx, restored.Current); err != nil {
+	left.Behind, err = cs.booksBehind(ctx, restored.Current)
+	if err != nil {
 		return left, err
 	}
 	if cs.client.Traits().SharedPosition {

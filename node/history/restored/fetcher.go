@@ -117,7 +117,7 @@ func (f *Fetcher) round(ctx context.Context, last bool) (time.Duration, error) {
 	}
 	used := slices.Concat(stored, missing.Symbols, slices.Collect(maps.Keys(f.cluster.State().Assignments)))
 	slices.Sort(used)
-	if err := f.fetchUsed(ctx, slices.Compact(used), listed, due, last); err != nil || !last {
+	if err := f.fetchUsed(exchange.WithLowPriority(ctx), slices.Compact(used), listed, due, last); err != nil || !last {
 		return lookPause, err
 	}
 	if err := f.fetchOthers(ctx, listed, missing.Backup-Margin); err != nil {
@@ -127,7 +127,8 @@ func (f *Fetcher) round(ctx context.Context, last bool) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	if missing.Symbols, err = f.db.Market.OrderedSymbols(ctx); err != nil {
+	missing.Symbols, err = f.db.Market.OrderedSymbols(ctx)
+	if err != nil {
 		return 0, err
 	}
 	missing.Gaps = append(slices.DeleteFunc(missing.Gaps, isDue), left...)
@@ -308,11 +309,15 @@ func (f *Fetcher) updateOpen(ctx context.Context, symbol string) error {
 		u := exchange.OrderUpdate{Order: old}
 		if i := slices.IndexFunc(open, func(o exchange.Order) bool { return o.ID == old.ID }); i >= 0 {
 			u.Order = open[i]
-		} else if u.Order, err = f.ended(ctx, old); err != nil {
+		} else {
+			u.Order, err = f.ended(ctx, old)
+		}
+		if err != nil {
 			return err
 		}
 		if u.ExecutedQuantity.GreaterThan(old.ExecutedQuantity) {
-			if u.Fills, err = f.client.Fills(ctx, symbol, u.ID); err != nil {
+			u.Fills, err = f.client.Fills(ctx, symbol, u.ID)
+			if err != nil {
 				return err
 			}
 		}

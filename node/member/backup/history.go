@@ -99,7 +99,7 @@ func readLines(path string, visit func(line []byte) error) error {
 	if err != nil {
 		return err
 	}
-	defer file.Close()
+	defer func() { _ = file.Close() }() // it was only read
 	content, err := gzip.NewReader(file)
 	if err != nil {
 		return err

@@ -146,7 +146,8 @@ func (w *HistoryWriter) writeArchive(ctx context.Context, dir, cluster string, a
 // writeAccount brings the folder of an account up to date.
 func (w *HistoryWriter) writeAccount(ctx context.Context, dir string, db *market.DB, origin market.Origin) (err error) {
 	next := index{historyHeader: newHistoryHeader(w.config.Now()), Origin: origin, Days: make(map[string]indexedDay)}
-	if next.KnowsOrigin, err = db.KnowsOrigin(ctx); err != nil {
+	next.KnowsOrigin, err = db.KnowsOrigin(ctx)
+	if err != nil {
 		return err
 	}
 	days, err := storedDays(ctx, db)
@@ -286,8 +287,9 @@ func onVolume(ctx context.Context, call func() error) error {
 	case <-ctx.Done():
 	}
 	select {
-	case <-done:
+	case err := <-done:
+		return errors.Join(context.Cause(ctx), err)
 	case <-time.After(stopGrace):
+		return context.Cause(ctx)
 	}
-	return context.Cause(ctx)
 }
