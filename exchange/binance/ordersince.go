@@ -169,7 +169,7 @@ func (c *Futures) joinChildren(ctx context.Context, stops []stop, orders []ordin
 		if s.child == 0 && !s.Status.Done() {
 			child, listed = byClientID[s.ClientID]
 		}
-		o := s.Order
+		var o exchange.Order
 		if listed {
 			o = s.with(child)
 		} else {
