@@ -24,3 +24,12 @@ func TestRefusalIsRoundedUnlessItsTextIsStored(t *testing.T) {
 		t.Errorf("stored %s, %v; want the exact amount", stored, err)
 	}
 }
+
+func TestRefusalAfterARecoveryDoesNotStateTheSmallerLoss(t *testing.T) {
+	for _, kind := range []string{strategy.RefusedDailyLoss, strategy.RefusedDrawdown} {
+		r := &strategy.Refusal{Kind: kind, Asset: "USDT", Limit: decimal.New(100, 0), Used: decimal.New(37, 0), Recovered: true}
+		if text := r.Error(); !strings.Contains(text, "the limit was reached earlier") || strings.Contains(text, "37") {
+			t.Errorf("%s: %q", kind, text)
+		}
+	}
+}
