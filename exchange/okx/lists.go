@@ -34,9 +34,17 @@ type span struct {
 
 // list reads the pages of a list, newest first, until it has the span. It can return more. id returns an item's place in the list.
 func list[W, T any](ctx context.Context, c *Client, e endpoint, params url.Values, s span, id func(W) string, convert func(W) (T, error)) ([]T, error) {
-	items, err := readPages(ctx, c, e, params, id, func(read []W, last int64) bool {
+	return listUntil(ctx, c, e, params, id, convert, func(read []W, last int64) bool {
 		return s.limit > 0 && len(read) >= s.limit || last <= s.from
 	})
+}
+
+// listUntil converts the items that readPages returns.
+func listUntil[W, T any](
+	ctx context.Context, c *Client, e endpoint, params url.Values,
+	id func(W) string, convert func(W) (T, error), enough func(read []W, last int64) bool,
+) ([]T, error) {
+	items, err := readPages(ctx, c, e, params, id, enough)
 	if err != nil {
 		return nil, err
 	}

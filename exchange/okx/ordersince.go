@@ -108,17 +108,9 @@ func listSince[W, T any](
 	place func(W) (id, at string), convert func(W) (T, error),
 ) ([]T, error) {
 	idOf := func(w W) string { id, _ := place(w); return id }
-	items, err := readPages(ctx, c, e, params, idOf, func(read []W, _ int64) bool {
+	return listUntil(ctx, c, e, params, idOf, convert, func(read []W, _ int64) bool {
 		_, at := place(read[len(read)-1])
 		millis, err := strconv.ParseInt(at, 10, 64)
 		return err == nil && millis < since.Time().UnixMilli()
 	})
-	if err != nil {
-		return nil, err
-	}
-	converted, err := convertAll(items, convert)
-	if err != nil {
-		return nil, e.badResponse(err)
-	}
-	return converted, nil
 }
