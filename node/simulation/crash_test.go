@@ -168,7 +168,7 @@ func (r *crashRun) journal() []sim.JournalEntry {
 	return slices.Clip(r.recorder.journal)
 }
 
-// awaitSales waits for the sales and judges them. It goes on beyond their bound, to show how late they are.
+// awaitSales waits for the sales and checks them. It keeps waiting after their deadline, to report the delay.
 func (r *crashRun) awaitSales() {
 	time.Sleep(checkertest.SaleTime)
 	r.checkTold()

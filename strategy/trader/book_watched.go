@@ -11,7 +11,7 @@ import (
 // In a perpetual, an order that reduces the position may rest at the exchange, and one that enlarges it never does: after the sale,
 // it would open a new position while no node runs. So the book watches the price of a limit entry.
 
-// orderHandling is what becomes of an order in a perpetual's plan.
+// orderHandling specifies how an order in a perpetual's plan is handled.
 type orderHandling uint8
 
 const (
@@ -53,7 +53,7 @@ func (b *Book) watchPrices(plan *strategy.Plan) {
 	plan.Orders = orders
 }
 
-// handlingOf returns what becomes of an order whose price is rounded. p is the open position, or nil.
+// handlingOf returns how to handle an order with a rounded price. p is the open position, or nil.
 func (b *Book) handlingOf(p *position, t strategy.TargetOrder) orderHandling {
 	terms := strategy.Terms{Short: t.Short}
 	isMarketOrder := t.Price.IsZero()

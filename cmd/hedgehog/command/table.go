@@ -9,7 +9,7 @@ import (
 	"hedgehog/exchange/human"
 )
 
-// hiding says whether a narrow terminal hides columns, and how the user gets them.
+// hiding specifies whether a narrow terminal hides columns, and how to show them.
 type hiding struct {
 	off    bool
 	remedy string

@@ -157,7 +157,7 @@ func (r *crashSoak) failOver() {
 	})
 }
 
-// awaitSales waits for the sales and judges them. It goes on beyond their bound, to show how late they are.
+// awaitSales waits for the sales and checks them. It keeps waiting after their deadline, to report the delay.
 func (r *crashSoak) awaitSales() {
 	r.t.Helper()
 	time.Sleep(time.Until(r.fall) + time.Second)

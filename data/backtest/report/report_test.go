@@ -323,7 +323,7 @@ func TestCSVMatchesJSON(t *testing.T) {
 		}
 	}
 	for _, name := range []string{"monthly_profits", "buy_and_hold_drawdown_share", "buy_and_hold_sharpe"} {
-		delete(fields, name) // only JSON has them
+		delete(fields, name) // these fields appear only in JSON
 	}
 	for name := range fields {
 		if _, there := seen[name]; !there && !slices.Contains([]string{"settings", "params", "book", "status", "exits", "months", "coverage", "positions", "resampled"}, name) {
