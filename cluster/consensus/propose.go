@@ -9,6 +9,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
+// CheckSize returns ErrTooLarge for a command larger than MaxCommandSize.
+func CheckSize(data []byte) error {
+	if len(data) > MaxCommandSize {
+		return fmt.Errorf("propose %d bytes: %w: the most is %d", len(data), ErrTooLarge, MaxCommandSize)
+	}
+	return nil
+}
+
 // Propose replicates a command and returns the result of applying it to this node's
 // state machine. If the result is an error, Propose returns it as its error.
 //
@@ -16,8 +24,8 @@ import (
 // will never be applied; ctx.Err() if ctx was done before the call; and
 // ErrUnknownOutcome.
 func (c *Consensus) Propose(ctx context.Context, data []byte) (any, error) {
-	if len(data) > MaxCommandSize {
-		return nil, fmt.Errorf("propose %d bytes: %w: the most is %d", len(data), ErrTooLarge, MaxCommandSize)
+	if err := CheckSize(data); err != nil {
+		return nil, err
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("propose: %w", err)

@@ -2,6 +2,8 @@ package member
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"log/slog"
 	"testing"
 	"testing/synctest"
@@ -43,4 +45,23 @@ func TestLeaderProposesASlowChangeOnce(t *testing.T) {
 			t.Errorf("%+v, %v after %d proposals, want success after one", result, err, leader.proposals)
 		}
 	})
+}
+
+// follower is the consensus of a node that another one leads.
+type follower struct{ Consensus }
+
+func (follower) Leader() (consensus.Server, bool) { return consensus.Server{Name: "n2"}, true }
+
+// The steps of many books can be too large for one command. They are proposed one by one, once that command has failed.
+func TestFollowerRepeatedACommandThatWasTooLargeForever(t *testing.T) {
+	m := New(Config{Name: "n1", Timings: Profiles()["lan"]}, Environment{Now: time.Now}, nil, slog.New(slog.DiscardHandler))
+	m.consensus = follower{}
+	m.version.Store(int64(replicated.CommandVersion))
+	var symbols []string
+	for i := range consensus.MaxCommandSize / 10 {
+		symbols = append(symbols, fmt.Sprintf("S%06dUSDT", i))
+	}
+	if _, err := m.Propose(t.Context(), replicated.Command{Seed: symbols}); !errors.Is(err, consensus.ErrTooLarge) {
+		t.Errorf("%v, want %v", err, consensus.ErrTooLarge)
+	}
 }
