@@ -41,6 +41,7 @@ func (c *Client) placementOf(o exchange.OrderRequest) placement[exchange.OrderUp
 			signed:   true,
 			guarded:  o.Symbol,
 			deadline: o.Deadline,
+			fills:    o.Type == exchange.Market,
 		},
 		clientID: o.ClientID,
 		decode:   decodePlaced,

@@ -4,11 +4,14 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strconv"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/exchangetest"
 	"hedgehog/exchange/sim/binanceserver"
 )
@@ -163,6 +166,40 @@ func TestOrdersWaitForTheOrderLimit(t *testing.T) {
 		}
 		if took := time.Since(start); took < 9*time.Second || took > 10*time.Second {
 			t.Errorf("the sixth order was placed after %s, want the end of the 10 s", took)
+		}
+	})
+}
+
+// The count in a response from the previous interval is ignored, and the order was then assumed to rest.
+func TestFilledSalesOnTheirWayUsedUpTheNextInterval(t *testing.T) {
+	withSimulated(t, limited(weightLimit, orderLimit), func(ctx context.Context, t *testing.T, s *simulated) {
+		if _, err := s.client.ExchangeInfo(ctx); err != nil {
+			t.Fatal(err)
+		}
+		s.trade(t, "0.6")
+		atMinute()
+		time.Sleep(8 * time.Second)
+		sell := func(id int) {
+			order := sellOrder(strconv.Itoa(id))
+			order.Type, order.Price = exchange.Market, decimal.Zero
+			if _, err := s.client.PlaceOrder(ctx, order); err != nil {
+				t.Error(err)
+			}
+		}
+		var selling sync.WaitGroup
+		for id := range orderLimit.Limit {
+			s.inject(http.MethodPost, "/api/v3/order", func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+				next.ServeHTTP(w, r)
+				time.Sleep(2 * time.Second)
+			})
+			selling.Go(func() { sell(id) })
+			synctest.Wait()
+		}
+		selling.Wait()
+		start := time.Now()
+		sell(orderLimit.Limit)
+		if took := time.Since(start); took > 0 {
+			t.Errorf("the next sale took %s", took)
 		}
 	})
 }

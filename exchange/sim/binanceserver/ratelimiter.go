@@ -133,6 +133,18 @@ func (l *limiter) charge(client string, c cost, now time.Time) error {
 	return nil
 }
 
+// refund subtracts a request weight that was just charged.
+func (l *limiter) refund(client string, weight int, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	u := l.usage(client, now)
+	for i, limit := range l.limits {
+		if limit.Type == limitWeight {
+			u.windows[i].used = max(0, u.windows[i].used-weight)
+		}
+	}
+}
+
 func limitExceeded(l limit, until time.Time) error {
 	message := fmt.Sprintf("Too much request weight used; current limit is %d request weight per %d %s. Please use WebSocket Streams for live updates to avoid polling the API.",
 		l.Limit, l.IntervalNum, l.Interval)

@@ -95,7 +95,7 @@ func TestWebSocketAPIPlacesAndCancelsOrder(t *testing.T) {
 		t.Fatalf("answer %+v", placed)
 	}
 	if got := fmt.Sprint(placed.RateLimits); got != "[map[count:1 interval:SECOND intervalNum:10 limit:100 rateLimitType:ORDERS] "+
-		"map[count:1 interval:DAY intervalNum:1 limit:200000 rateLimitType:ORDERS] map[count:3 interval:MINUTE intervalNum:1 limit:6000 rateLimitType:REQUEST_WEIGHT]]" {
+		"map[count:1 interval:DAY intervalNum:1 limit:200000 rateLimitType:ORDERS] map[count:2 interval:MINUTE intervalNum:1 limit:6000 rateLimitType:REQUEST_WEIGHT]]" {
 		t.Errorf("rate limits %s", got)
 	}
 	canceled := c.ask("order.cancel", f.ownParams(fields{"symbol": "XRPETH", "origClientOrderId": "a:b/c"}))
