@@ -71,6 +71,7 @@ func (c *Futures) Bills(ctx context.Context, symbol string, after exchange.BillC
 // first time. Those up to the cursor can be fills of the cluster's stops.
 func (c *Futures) forcedFills(ctx context.Context, symbol string, after exchange.BillCursor, scan *billScan, now exchange.Micros) (bills []exchange.Bill, _ error) {
 	isOwnChild := c.ownChildren(symbol, now)
+	var read []exchange.Fill
 	for s := range weeks(scan.until, now) {
 		if s.from = max(s.from, scan.until-scanOverlap); scan.until == 0 {
 			scan.begin = s.from
@@ -79,6 +80,8 @@ func (c *Futures) forcedFills(ctx context.Context, symbol string, after exchange
 		if err != nil {
 			return nil, err
 		}
+		read = append(read, fills...)
+		c.known.with(symbol, func(known *symbolMemory) { known.fills = read })
 		orders, err := c.ordersOf(ctx, symbol, fills, s)
 		if err != nil {
 			return nil, err

@@ -81,9 +81,12 @@ func (c *Futures) orderWithFills(ctx context.Context, ref exchange.OrderRef) (ex
 	if o.ExecutedQuantity.IsZero() {
 		return u, nil
 	}
-	// Without times, the exchange searches only the last week.
-	to := filled.UpdateTime + exchange.Second
-	u.Fills, err = c.fillsDuring(ctx, o.Symbol, filled.ID, span{max(filled.Time-exchange.Second, to-week), to})
+	u.Fills = c.known.fillsOf(filled) // after an outage, a request for each stop would use up the limit
+	if u.Fills == nil {
+		// Without times, the exchange searches only the last week.
+		to := filled.UpdateTime + exchange.Second
+		u.Fills, err = c.fillsDuring(ctx, o.Symbol, filled.ID, span{max(filled.Time-exchange.Second, to-week), to})
+	}
 	for i := range u.Fills {
 		u.Fills[i].OrderID = o.ID
 	}

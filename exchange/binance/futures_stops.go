@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
 )
 
 // maxKnown limits the stops and the ordinary orders that are remembered of a symbol. Forgetting one only costs requests.
@@ -35,6 +36,7 @@ type symbolMemory struct {
 	orders   map[int64]ordinary // by id; only their terms are reliable, and a final status
 	plain    map[string]bool    // the client order ids of the cluster's reducing orders that are no children
 	scan     billScan
+	fills    []exchange.Fill // those that Bills has read last
 	brackets []bracket
 	fetched  exchange.Micros // when the brackets were
 }
@@ -79,6 +81,22 @@ func (c *Futures) addStop(s stop) stop {
 // addOrder remembers an ordinary order.
 func (m *memory) addOrder(o ordinary) {
 	m.with(o.Symbol, func(known *symbolMemory) { known.orders[o.ID] = o })
+}
+
+// fillsOf returns the fills of an ordinary order if Bills has read all of them, and otherwise nil.
+func (m *memory) fillsOf(o exchange.Order) (fills []exchange.Fill) {
+	var quantity decimal.Decimal
+	m.with(o.Symbol, func(known *symbolMemory) {
+		for _, f := range known.fills {
+			if f.OrderID == o.ID {
+				fills, quantity = append(fills, f), quantity.Add(f.Quantity)
+			}
+		}
+	})
+	if !quantity.Equal(o.ExecutedQuantity) {
+		return nil
+	}
+	return fills
 }
 
 // stops returns the symbol's stops that match, sorted by id.

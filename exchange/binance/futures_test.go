@@ -338,9 +338,15 @@ func (f *futures) wantHistory(entry, stop int64) {
 	if bills := f.bills(exchange.BillCursor{}); len(bills) != 0 {
 		f.Errorf("bills %+v", bills)
 	}
+	listed := f.requests("GET", "/fapi/v1/userTrades")
+	billed, err := f.client.Fills(f.ctx, perpetual, stop)
+	if err != nil || f.requests("GET", "/fapi/v1/userTrades") != listed {
+		f.Errorf("%v, want the fills that were read with the bills, without a request", err)
+	}
 	f.restart()
 	o, err := f.client.Order(f.ctx, exchange.OrderRef{Symbol: perpetual, ClientID: "stop"})
 	f.must(err)
+	f.wantTriggered("bills", stop, o, billed)
 	fills, err := f.client.Fills(f.ctx, perpetual, stop)
 	f.must(err)
 	f.wantTriggered("query", stop, o, fills)

@@ -56,7 +56,8 @@ func (e Evidence) Mark(asked exchange.Micros, positions []exchange.Position) {
 }
 
 // Prompt asks all traders to answer, and passes them their prices and what is new in a report since the one before. Those
-// whose orders differ compare them with the exchange, so nobody has to know that a stream is down.
+// whose orders differ compare them with the exchange, so nobody has to know that a stream is down. A trader that has done so since
+// the report's reading does not repeat it: after a crash, that would double the reads of all books.
 func (e Evidence) Prompt(report, before *audit.Report) {
 	if report != before {
 		e.Mark(report.Time, report.Positions)
@@ -64,10 +65,11 @@ func (e Evidence) Prompt(report, before *audit.Report) {
 	for _, symbol := range e.Markets.Traded() {
 		for _, t := range e.Books.view(symbol).running() {
 			book := t.Status().Book
-			if report != before && report.Has(audit.Orders, symbol, book) {
+			isNews := report != before && report.Time >= exchange.Micros(t.compared.Load())
+			if isNews && report.Has(audit.Orders, symbol, book) {
 				t.Reconcile()
 			}
-			if report != before && exchange.IsPerpetual(symbol) && (report.Has(audit.Exits, symbol, book) || report.Has(audit.Positions, symbol, book)) {
+			if isNews && exchange.IsPerpetual(symbol) && (report.Has(audit.Exits, symbol, book) || report.Has(audit.Positions, symbol, book)) {
 				t.wantBills()
 			}
 			if before.Has(audit.Coins, symbol, book) && !report.Has(audit.Coins, symbol, book) {
