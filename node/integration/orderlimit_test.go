@@ -2,15 +2,20 @@ package integration_test
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/link"
 	"hedgehog/exchange/sim"
+	"hedgehog/node/api"
 )
 
 const orderLimitText = "the exchange's order limit"
@@ -101,5 +106,51 @@ func TestLongWaitForTheOrderLimitSendsOneNotice(t *testing.T) {
 		}
 		time.Sleep(3 * time.Minute)
 		r.wantOnly("SIMULATED", "NOTICE: overload: Purchases wait for "+orderLimitText, "SIMULATED", "Solved: overload, purchases")
+	})
+}
+
+// useUpOrderLimit has another program of the user place and cancel as many orders as the exchange accepts in this interval.
+func (r *farRun) useUpOrderLimit(symbol string) {
+	program := sim.NewClient(r.exchange.engine, "hedgehog", "test")
+	for i := 0; ; i++ {
+		id := fmt.Sprint("other-", time.Now().UnixMilli(), "-", i)
+		if _, err := program.PlaceOrder(r.t.Context(), exchange.OrderRequest{
+			Symbol: symbol, ClientID: id, Side: exchange.Buy, Type: exchange.Limit, Price: decimal.New(50, 0), Quantity: decimal.New(1, 0),
+		}); err != nil {
+			return
+		}
+		orFail(program.CancelOrder(r.t.Context(), exchange.OrderRef{Symbol: symbol, ClientID: id}))(r.t)
+	}
+}
+
+func TestSalesThatTheOrderLimitDelaysRaiseAnAlert(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := newFarRun(t, "binance-limits", 2, 1).start()
+		r.send("POST /symbols/start", `{"symbols":[FIRST],"trading":{"strategy":"grid","budget":"1000","stop_price":"60",`+
+			`"params":{"lower":"75","upper":"100","levels":"5"}}}`)
+		time.Sleep(10 * time.Second)
+		r.price.Store(55)
+		for range 3000 { // fills and each new interval make room
+			r.useUpOrderLimit(r.listed[1])
+			time.Sleep(10 * time.Millisecond)
+		}
+		var overview api.Overview
+		if _, answer := r.call("GET /overview", ""); json.Unmarshal(answer, &overview) != nil {
+			t.Fatalf("overview: %s", answer)
+		}
+		namesLimit := func(i api.Issue) bool {
+			byExchange := strings.Contains(i.Text, "Too many new orders") // otherwise the client has not sent the latest attempt
+			return i.Severity != api.Notice && (byExchange || strings.Contains(i.Text, link.OrderLimitUsedUp))
+		}
+		if !slices.ContainsFunc(overview.Issues, namesLimit) {
+			t.Errorf("after 30 seconds, no problem names the limit on orders: %+v", overview.Issues)
+		}
+		time.Sleep(10 * time.Second)
+		isSold := func(o sim.JournalEntry) bool {
+			return o.Side == exchange.Sell && o.Type == exchange.Market && !isOpen(o)
+		}
+		if bought, sold := r.count(isBought), r.count(isSold); bought == 0 || sold < bought {
+			t.Errorf("%d of %d lots are sold once the limit has room", sold, bought)
+		}
 	})
 }

@@ -2,13 +2,11 @@ package integration_test
 
 import (
 	"context"
-	"encoding/json"
 	"flag"
 	"fmt"
 	"net"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -17,11 +15,9 @@ import (
 	"hedgehog/cluster/peer"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
-	"hedgehog/exchange/link"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/line"
 	"hedgehog/node"
-	"hedgehog/node/api"
 	"hedgehog/storage/storagetest"
 )
 
@@ -233,30 +229,12 @@ func (r *crashRun) unsold() int {
 	return len(left)
 }
 
-// alarms returns the texts of the problems that are more than notices.
-func (r *crashRun) alarms() (texts []string) {
-	var overview api.Overview
-	_, answer := r.call("GET /overview", "")
-	if err := json.Unmarshal(answer, &overview); err != nil {
-		r.t.Fatal(err)
-	}
-	for _, issue := range overview.Issues {
-		if issue.Severity != api.Notice {
-			texts = append(texts, issue.Text)
-		}
-	}
-	return texts
-}
-
-// judge waits for the sales. The exchange's limit on orders allows no end before fastest.
-func (r *crashRun) judge(orphans []string, takeover time.Time, fastest time.Duration) {
-	t, limit := r.t, max(30*time.Second, fastest+20*time.Second)
-	var alarms []string
+// judge waits for the sales.
+func (r *crashRun) judge(orphans []string, takeover time.Time) {
+	const limit = 30 * time.Second
+	t := r.t
 	for r.unsold() > 0 && time.Since(takeover) < limit+2*time.Minute {
 		time.Sleep(250 * time.Millisecond)
-		if alarms == nil && time.Since(takeover) > 45*time.Second {
-			alarms = append([]string{}, r.alarms()...)
-		}
 	}
 	took, unsold := time.Since(takeover), r.unsold()
 	r.mu.Lock()
@@ -277,10 +255,6 @@ func (r *crashRun) judge(orphans []string, takeover time.Time, fastest time.Dura
 	if r.refused > 0 {
 		t.Errorf("%d requests have exceeded a limit", r.refused)
 	}
-	namesLimit := func(text string) bool { return strings.Contains(text, link.OrderLimitUsedUp) }
-	if alarms != nil && !slices.ContainsFunc(alarms, namesLimit) {
-		t.Errorf("none of %d problems names the limit on orders: %q", len(alarms), alarms[:min(len(alarms), 5)])
-	}
 }
 
 // All prices pass all safety orders, levels and stops while the owner of the symbols is gone.
@@ -299,11 +273,7 @@ func TestCrashDuringATakeover(t *testing.T) {
 						r := newCrashRun(t, protocol, load)
 						r.open(names)
 						orphans, takeover := r.crash(names[len(names)-1])
-						var fastest time.Duration
-						if protocol == "binance-limits" { // 100 orders in ten seconds
-							fastest = time.Duration(load.symbols*load.sales) * 100 * time.Millisecond
-						}
-						r.judge(orphans, takeover, fastest)
+						r.judge(orphans, takeover)
 					})
 				})
 			}
