@@ -35,6 +35,7 @@ type solitaryNode struct {
 	behind time.Duration // how far its clock is behind the exchange's
 
 	instant atomic.Bool // the exchange has no latency
+	journal fillJournal // since this start
 
 	ctx     context.Context // ends with the node
 	running sync.WaitGroup
@@ -114,6 +115,8 @@ func (s *solitaryNode) openEngine(t *testing.T, dir string, symbols []string) {
 	config := sim.DefaultConfig(sim.InfoFor(listed))
 	config.DataDir, config.Now = dir, func() time.Time { return time.Now().Add(s.behind) }
 	config.Netting = slices.ContainsFunc(symbols, exchange.IsPerpetual)
+	config.KeepOrders, config.KeepFills = keptOrders, keptOrders
+	config.OnJournalEntry = s.journal.add
 	var err error
 	if s.engine, err = sim.New(config); err != nil {
 		t.Fatal(err)

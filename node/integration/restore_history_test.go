@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/csv"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,26 +23,55 @@ import (
 	"hedgehog/storage/storagetest"
 )
 
+// keptOrders is more than any test places in a symbol. Like Binance, the exchange then forgets no order and no fill.
+const keptOrders = 1_000_000
+
+// fillJournal has the fills of an exchange's journal.
+type fillJournal struct {
+	mu    sync.Mutex
+	fills []string // time and fee of each
+}
+
+func (j *fillJournal) add(e sim.JournalEntry) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if e.Event == sim.JournalFill {
+		j.fills = append(j.fills, fmt.Sprint(e.Time.Time().UTC().Format(time.DateTime), " ", e.Commission, " ", e.CommissionAsset))
+	}
+}
+
+func (j *fillJournal) sorted() []string {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.Sorted(slices.Values(j.fills))
+}
+
+// exportedFills returns the rows of an export for Koinly in the form of fillJournal.sorted.
+func exportedFills(t *testing.T, file io.Reader) (fills []string) {
+	t.Helper()
+	for _, row := range orFail(csv.NewReader(file).ReadAll())(t)[1:] {
+		fills = append(fills, row[0]+" "+row[5]+" "+row[6])
+	}
+	slices.Sort(fills)
+	return fills
+}
+
 // taxRun is a cluster that loses its data, at an exchange whose journal judges the tax export.
 type taxRun struct {
 	*testCluster
 	backups string
 	dash    string // between the assets in a symbol's name
 	trades  int64
-
-	mu    sync.Mutex
-	fills []string // time and fee of each fill in the journal
+	journal fillJournal
 }
 
 func startTaxRun(t *testing.T, protocol string) *taxRun {
 	r := &taxRun{backups: t.TempDir()}
 	config := sim.DefaultConfig(simulatedInfo(t, "XRPUSDT", "ADAUSDT", "DOGEUSDT", "TRXUSDT"))
-	config.KeepOrders, config.KeepFills = 20_000, 20_000
+	config.KeepOrders, config.KeepFills = keptOrders, keptOrders
 	config.OnJournalEntry = func(e sim.JournalEntry) {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		if e.Event == sim.JournalFill && e.Symbol != "TRXUSDT" { // only the user trades that
-			r.fills = append(r.fills, fmt.Sprint(e.Time.Time().UTC().Format(time.DateTime), " ", e.Commission, " ", e.CommissionAsset))
+		if e.Symbol != "TRXUSDT" { // only the user trades that
+			r.journal.add(e)
 		}
 	}
 	var m *testExchange
@@ -121,20 +151,14 @@ func (r *taxRun) export(name string, from exchange.Micros) (fills []string, gaps
 	var file bytes.Buffer
 	q := api.ExportQuery{Kind: "fills", Format: "koinly", FromUS: from, AllowGaps: true}
 	notes := orFail(r.nodes[name].Export(r.t.Context(), q, &file))(r.t)
-	for _, row := range orFail(csv.NewReader(&file).ReadAll())(r.t)[1:] {
-		fills = append(fills, row[0]+" "+row[5]+" "+row[6])
-	}
-	slices.Sort(fills)
-	return fills, slices.DeleteFunc(notes.Gaps, func(g api.Gap) bool { return !g.AfterRestore })
+	return exportedFills(r.t, &file), slices.DeleteFunc(notes.Gaps, func(g api.Gap) bool { return !g.AfterRestore })
 }
 
 // wantJournal checks that a node's export has no gap, and all fills of the journal.
 func (r *taxRun) wantJournal(name string) {
 	r.t.Helper()
 	got, gaps := r.export(name, 0)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if want := slices.Sorted(slices.Values(r.fills)); !slices.Equal(got, want) || len(gaps) > 0 {
+	if want := r.journal.sorted(); !slices.Equal(got, want) || len(gaps) > 0 {
 		r.t.Fatalf("%s exports %d fills with the gaps %v, want the journal's %d", name, len(got), gaps, len(want))
 	}
 }

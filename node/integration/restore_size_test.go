@@ -4,7 +4,9 @@ import (
 	"flag"
 	"fmt"
 	"math"
+	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -47,6 +49,38 @@ func (r *restorable) wantKnownMoney(cash, price decimal.Decimal) {
 	}
 }
 
+// tradeAndRemoveGrid lets a grid trade BTCUSDT, sells its coins, and removes it.
+func (r *restorable) tradeAndRemoveGrid() {
+	r.t.Helper()
+	const grid = `{"strategy":"grid","status":"on","budget":"500","params":{"lower":"75","upper":"101","levels":"10"}}`
+	r.call("PATCH /symbols/BTCUSDT", `{"streaming":true,"book":"gone","trading":`+grid+`}`, nil)
+	prices := func(prices ...string) {
+		for _, price := range prices {
+			r.tradeAt(r.t, map[string]exchange.Units{"BTCUSDT": exchange.MustParseUnits(price)})
+		}
+	}
+	prices("100", "100", "76", "76", "96", "96")
+	r.call("PATCH /symbols/BTCUSDT", `{"book":"gone","trading":{"status":"shutdown"}}`, nil)
+	prices("110", "110")
+	r.call("PATCH /symbols/BTCUSDT", `{"book":"gone","remove_book":true}`, nil)
+	r.call("PATCH /symbols/BTCUSDT", `{"streaming":false}`, nil)
+	if fills := r.engine.Fills("hedgehog", "BTCUSDT", sim.FillQuery{Limit: 100}); len(fills) < 10 {
+		r.t.Fatalf("the removed grid has %d fills, want at least 10", len(fills))
+	}
+}
+
+// wantTaxExport checks that the tax export has no gap, and the fills of the journal: earlier ones, and those since the latest start.
+func (r *restorable) wantTaxExport(earlier []string) {
+	r.t.Helper()
+	file := r.change(r.t, "", http.MethodGet, "/api/v1/export?kind=fills&format=koinly", "")
+	got := exportedFills(r.t, strings.NewReader(file))
+	want := slices.Concat(earlier, r.journal.sorted())
+	if !slices.Equal(got, want) {
+		r.t.Errorf("the tax export has %d fills, want the journal's %d", len(got), len(want))
+	}
+	r.t.Logf("%d orders of LTCUSDT, and %d fills in the export", len(r.ordersAtExchange()), len(got))
+}
+
 func TestRestoredGridCatchesUpOnThousandsOfOrders(t *testing.T) {
 	t.Parallel()
 	withRestorable(t, func(r *restorable) {
@@ -58,13 +92,21 @@ func TestRestoredGridCatchesUpOnThousandsOfOrders(t *testing.T) {
 		time.Sleep(5 * time.Minute) // so that the open orders are older than what the book has to list
 		r.price("88")
 		r.backUp()
-		for before := len(r.ordersAtExchange()); len(r.ordersAtExchange()) < before+*laterOrders; {
+		without := r.cash()
+		r.tradeAndRemoveGrid() // the backup does not know its symbol
+		cash = cash.Add(r.cash().Sub(without))
+		for want := len(r.ordersAtExchange()) + *laterOrders; len(r.ordersAtExchange()) < want; {
+			before := len(r.ordersAtExchange())
 			for _, price := range []string{"76", "76", "96", "96"} {
 				r.price(price)
+			}
+			if len(r.ordersAtExchange()) == before {
+				r.t.Fatalf("the exchange lists no more than %d orders", before)
 			}
 		}
 		r.price("82")
 		r.loseData()
+		earlier := r.journal.sorted()
 		r.start()
 		placed := len(r.ordersAtExchange())
 		time.Sleep(2 * time.Minute)
@@ -80,6 +122,7 @@ func TestRestoredGridCatchesUpOnThousandsOfOrders(t *testing.T) {
 		if left := r.coinsAtExchange(); left.GreaterThan(decimal.New(1, -1)) {
 			r.t.Errorf("%s LTC are not sold", left)
 		}
+		r.wantTaxExport(earlier)
 	})
 }
 
