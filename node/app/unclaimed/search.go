@@ -137,11 +137,13 @@ func (s *Search) round(ctx context.Context, stored replicated.Unclaimed, final b
 	if change.Coins = nil; final {
 		change.Final = cmp.Or(stored.Final, s.config.ExchangeTime())
 	}
-	account, err := s.readAccount(ctx)
-	if err != nil {
-		return err
-	}
 	symbols = slices.DeleteFunc(slices.Clone(symbols), func(rules exchange.Symbol) bool { return rules.Perpetual() })
+	var account *account
+	if len(symbols) > 0 { // a futures account has no coins, and its low request limit would delay the end of the search
+		if account, err = s.readAccount(ctx); err != nil {
+			return err
+		}
+	}
 	type result struct {
 		reading
 		change replicated.UnclaimedChange

@@ -1,0 +1,74 @@
+package integration_test
+
+import (
+	"encoding/json"
+	"net/http"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"hedgehog/node"
+	"hedgehog/node/api"
+)
+
+func withBackups(r *problemRun, c *node.Config) { c.BackupDir = r.backups }
+
+// backupLacks takes steps, and then restores the cluster from a backup from before them.
+func backupLacks(lost ...step) step {
+	return func(r *problemRun) {
+		time.Sleep(65 * time.Second)
+		saved := r.t.TempDir()
+		r.must(os.CopyFS(saved, os.DirFS(r.backups)))
+		steps(lost).run(r)
+		r.stopAll()
+		r.dirs["n1"] = filepath.Join(r.t.TempDir(), "data")
+		orFail(node.Restore(r.t.Context(), node.RestoreConfig{Source: saved, DataDir: r.dirs["n1"], Name: "n1"}))(r.t)
+		r.start("n1")
+	}
+}
+
+// haltReachesAllWithin checks when a halt stops failing because of the restore.
+func haltReachesAllWithin(d time.Duration) step {
+	return func(r *problemRun) {
+		for began := time.Now(); ; time.Sleep(10 * time.Second) {
+			var left api.Unclaimed
+			r.must(json.Unmarshal(r.request("POST /halt/unclaimed", "{}", http.StatusOK), &left))
+			if !left.Searching && len(left.Behind) == 0 {
+				r.t.Logf("the halt succeeds after %s", time.Since(began))
+				return
+			}
+			if time.Since(began) > d {
+				r.t.Fatalf("after %s, the halt reports %+v", d, left)
+			}
+		}
+	}
+}
+
+// playRestore runs a scenario at the futures of both exchanges, in a cluster that writes backups.
+func (s futuresScenario) playRestore(t *testing.T) {
+	t.Run("binance", func(t *testing.T) { s.play(t, problemCase{configure: withBackups}) })
+	t.Run("okx", func(t *testing.T) { s.play(t, problemCase{configure: withBackups, okx: true}) })
+}
+
+// roundTrip lets the stop close the position of strategyGoesLong, and the strategy open the next one.
+func roundTrip(r *problemRun) {
+	steps{priceMoves("0.45"), exchangeHas("0", 0), priceMoves("0.5")}.run(r)
+	time.Sleep(time.Until(time.Now().Truncate(time.Minute).Add(time.Minute)))
+	steps{exchangeHas("1000", 1), priceMoves("0.501"), timePasses(5 * time.Second)}.run(r)
+}
+
+func TestTaxExportOfPerpetualsEqualsTheJournalAfterARestore(t *testing.T) {
+	futuresScenario{steps: steps{
+		strategyGoesLong, fundingIsPaid("0.001"), roundTrip,
+		backupLacks(fundingIsPaid("0.002"), roundTrip, fundingIsPaid("-0.003"), roundTrip, fundingIsPaid("0.004")),
+		timePasses(3 * time.Minute), exchangeHas("1000", 1), taxExportIsTheJournals,
+		userCloses, exchangeHas("0", 0), timePasses(time.Minute), taxExportIsTheJournals, profitIsTheWallets, noAlert("WARNING: lost stop"),
+	}}.playRestore(t)
+}
+
+func TestHaltOfPerpetualsDoesNotWaitForTheHistoryAfterARestore(t *testing.T) {
+	futuresScenario{others: []string{"CAAUSDT.P", "CABUSDT.P", "CACUSDT.P", "CADUSDT.P"}, steps: steps{
+		strategyGoesLong, backupLacks(roundTrip), haltReachesAllWithin(70 * time.Second),
+	}}.playRestore(t)
+}
