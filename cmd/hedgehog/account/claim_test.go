@@ -63,6 +63,19 @@ func TestHaltReportsWhatARestoreHasLeft(t *testing.T) {
 	}
 }
 
+func TestHaltNamesNoAmountsOfABackup(t *testing.T) {
+	node := sellingNode(t, ended("1000")) // as before the restore, at the exchange
+	node.Answers["POST /api/v1/halt/unclaimed"] = api.Unclaimed{Searching: true, Behind: []string{"XRPETH/manual"}}
+	held := books("1000")
+	held[0].Book = "manual"
+	node.Answers[allBooks] = held
+	r := programtest.Run(t.Context(), "halt", "--sell", "--yes")
+	const want = "XRPETH/manual: its amounts are not known yet; it sells as soon as it has caught up since the restore\n"
+	if !strings.Contains(r.Stdout, want) || strings.Contains(r.Stdout+r.Stderr, "1000") || r.Code != program.ExitFailure {
+		t.Errorf("%+v, want %q, no amount and a failure", r, want)
+	}
+}
+
 func TestReleasedPositionIsReported(t *testing.T) {
 	node, ended := newNode(t), state("1000", "1000")
 	ended.Cost, ended.Income = number("10"), number("12.5")

@@ -19,8 +19,13 @@ import (
 var remainderTimeout = 10 * time.Second
 
 // awaitAllSold waits until the books hold nothing that can be sold, and returns the sales. open are the positions, and
-// before the books when the halt began, if they are known.
-func awaitAllSold(c *cli.Context, node *api.Client, open []*followed, before []api.Profit) ([]Sale, error) {
+// before the books when the halt began, if they are known. It leaves out the books in behind, whose amounts are those of a backup.
+func awaitAllSold(c *cli.Context, node *api.Client, open []*followed, before []api.Profit, behind []string) ([]Sale, error) {
+	isBehind := func(symbol, book string) bool { return slices.Contains(behind, symbol+"/"+book) }
+	isOldBook := func(b api.Profit) bool { return isBehind(b.Symbol, b.Book) }
+	isOldPosition := func(f *followed) bool { return isBehind(f.before.Symbol, f.before.Book) }
+	open = slices.DeleteFunc(open, isOldPosition)
+	before = slices.DeleteFunc(before, isOldBook)
 	if err := awaitSold(c, node, open); err != nil {
 		return nil, err
 	}
@@ -38,7 +43,9 @@ func awaitAllSold(c *cli.Context, node *api.Client, open []*followed, before []a
 		if err != nil {
 			return err
 		}
-		if books, open = latest, add(open, positions); slices.ContainsFunc(books, func(b api.Profit) bool {
+		books = slices.DeleteFunc(latest, isOldBook)
+		open = slices.DeleteFunc(add(open, positions), isOldPosition)
+		if slices.ContainsFunc(books, func(b api.Profit) bool {
 			given := slices.ContainsFunc(awaited, func(s Sale) bool { return s.Symbol == b.Symbol && s.Left.Sign() > 0 })
 			return !given && canSell(&b)
 		}) {
