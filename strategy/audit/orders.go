@@ -68,7 +68,7 @@ func (m *Market) passedStopOfAPurchase(b *Book) bool {
 					Bought: one, Held: one, Cost: o.Price,
 					ExitState: strategy.ExitState{High: o.Price, Stop: p.Stop},
 				}
-				if m.mustSell(b, bought.Terms, bought.HighestStop(&b.Settings.Exits)) {
+				if m.passedStop(b, bought.Terms, bought.HighestStop(&b.Settings.Exits)) {
 					return true
 				}
 			}

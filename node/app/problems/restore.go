@@ -34,7 +34,7 @@ func (r *Restore) waitedAt(t exchange.Micros) bool { return r.Searching || t < r
 // expects reports whether a finding only shows that the books are still as old as the backup, and no stop is at stake.
 // read is the time of its report.
 func (r *Restore) expects(f *audit.Finding, read exchange.Micros) bool {
-	mayRecover := !f.Lost && (f.Kind == audit.Orders || f.Kind == audit.Coins || f.Kind == audit.Positions)
+	mayRecover := !f.Lost && slices.Contains([]audit.Kind{audit.Orders, audit.Coins, audit.Positions, audit.Exits}, f.Kind)
 	return r.waitedAt(f.Since) && !f.AtStop && mayRecover && read-f.Since < restoreWait
 }
 
