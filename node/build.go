@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"time"
 
 	"hedgehog/data/bus"
 	"hedgehog/data/collector"
@@ -150,7 +151,7 @@ func (n *Node) buildTrading(p *components) {
 	config := &trading.Node{
 		MayTrade: n.mayTrade(), Paper: n.exchange.Paper, Traits: traits.AccountTraits,
 		RecvWindow: c.recvWindow(), SendTimeout: cmp.Or(n.env.SendTimeout, c.sendTimeout()),
-		SlowStep: c.slowStep(), RecoverAfter: cmp.Or(n.env.RecoverAfter, c.recoverAfter()), Announced: p.claim.Announced(), Now: n.env.Now,
+		SlowStep: c.slowStep(), RecoverAfter: n.recoverAfter(), Announced: p.claim.Announced(), Now: n.env.Now,
 		DB: db, Client: client, Member: p.member, Symbols: p.symbols, Bus: p.events, Metrics: p.metrics, Log: log,
 		ExchangeTime: p.exchangeTime, StaggerStep: n.env.StaggerStep, AwaitTurn: n.env.AwaitTurn,
 	}
@@ -182,6 +183,14 @@ func (n *Node) buildTrading(p *components) {
 	}
 	evidence := trading.Evidence{Books: p.books, Markets: p.runner}
 	p.checker = check.New(n.checkConfig(p.exchangeTime), db, client, p.member, p.symbols, evidence, log)
+}
+
+// recoverAfter returns how long books wait after a restore or a recovery.
+func (n *Node) recoverAfter() time.Duration {
+	if n.exchange.Paper { // no order of the former cluster can reach this one's wallet
+		return 0
+	}
+	return cmp.Or(n.env.RecoverAfter, n.config.recoverAfter())
 }
 
 func (n *Node) partsConfig(traits exchange.Traits, writes *health.Writes, exchangeTime func() exchange.Micros) parts.Config {

@@ -16,6 +16,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/node"
 	"hedgehog/node/member"
+	"hedgehog/strategy"
 )
 
 // Command returns "hedgehog restore".
@@ -70,7 +71,7 @@ func run(c *cli.Context) error {
 	document := restoration{
 		Restored: !config.DryRun, File: r.File, Time: exchange.MicrosOf(r.Time), AgeSeconds: int64(time.Since(r.Time).Seconds()), WrittenBy: r.Node,
 		Damaged: append([]string{}, r.Damaged...), Exchange: r.Account.Exchange, Trading: r.Trading, Positions: r.Positions, Halted: true,
-		Node: config.Name, DataDir: config.DataDir, History: historyOf(r.History),
+		Node: config.Name, DataDir: config.DataDir, History: historyOf(r.History), paper: r.Account.Money == strategy.Paper,
 	}
 	return command.Print(c, document, func(w io.Writer) { document.write(w, c) })
 }
@@ -90,6 +91,8 @@ type restoration struct {
 	Node       string          `json:"node"`
 	DataDir    string          `json:"data_dir"`
 	History    history         `json:"history"`
+
+	paper bool
 }
 
 func (r restoration) write(w io.Writer, c *cli.Context) {
@@ -102,8 +105,14 @@ func (r restoration) write(w io.Writer, c *cli.Context) {
 	command.Row(w, "strategies on", r.Trading)
 	command.Row(w, "open positions", r.Positions)
 	r.History.write(w, c)
+	exitsBegin := "about a minute after the start"
+	catchUp := "Once it runs, the node finds newer orders at the exchange, which takes about a minute. Then compare:\n     hedgehog reconcile"
+	if r.paper {
+		exitsBegin = "right after the start"
+		catchUp = "With play money, the strategies continue from the backup. Look at their positions:\n     hedgehog trade positions"
+	}
 	_, _ = fmt.Fprintln(w, "\nStopped strategies and changed stop-losses from after the backup are lost, so nothing is bought until you resume.\n"+
-		"Budgets, signals and releases of coins are lost too. Exits can sell coins that you had released, about a minute after the start.")
+		"Budgets, signals and releases of coins are lost too. Exits can sell coins that you had released, "+exitsBegin+".")
 	fmt.Fprintln(w)
 	if !r.Restored {
 		fmt.Fprintf(w, "The backup is complete. Nothing changed yet.\n"+
@@ -117,9 +126,8 @@ func (r restoration) write(w io.Writer, c *cli.Context) {
 	}
 	_, _ = fmt.Fprintf(w, "Node %s has a new cluster with this state. Next:\n\n"+
 		"1. %s\n"+
-		"2. Once it runs, the node finds newer orders at the exchange, which takes about a minute. Then compare:\n"+
-		"     hedgehog reconcile\n"+
+		"2. %s\n"+
 		"3. Repeat your later changes, and let the strategies buy again:\n"+
 		"     hedgehog resume\n\n"+
-		"Other servers can join after that: see docs/operations/three-servers.md.\n", r.Node, start)
+		"Other servers can join after that: see docs/operations/three-servers.md.\n", r.Node, start, catchUp)
 }
