@@ -3,11 +3,13 @@ package monitor
 import (
 	"cmp"
 	"context"
+	"slices"
 	"sync"
 	"time"
 
 	"hedgehog/cluster"
 	"hedgehog/exchange"
+	"hedgehog/node/api"
 	"hedgehog/node/app/problems"
 	"hedgehog/strategy"
 	"hedgehog/strategy/risk"
@@ -83,7 +85,13 @@ func (ov *Overview) members(missing []string) problems.Members {
 // complete reads the parts of a snapshot that the rest of the overview does not need.
 func (ov *Overview) complete(ctx context.Context, s *problems.Snapshot, risks map[string]*risk.Symbol) (err error) {
 	s.Now, s.Time, s.Report = ov.now(), ov.exchangeTime(), *ov.check.Report()
-	s.Unassigned = ov.waiting.update(ov.member.State(), s.Now)
+	state := ov.member.State()
+	s.Unassigned = ov.waiting.update(state, s.Now)
+	for i := range s.Symbols {
+		if symbol := &s.Symbols[i]; !state.Symbols[symbol.Symbol].Enabled && !isTraded(symbol) { // a user has unassigned it
+			delete(s.Unassigned, symbol.Symbol)
+		}
+	}
 	if err = ov.addMishaps(ctx, s, risks); err != nil {
 		return err
 	}
@@ -104,6 +112,11 @@ func (ov *Overview) complete(ctx context.Context, s *problems.Snapshot, risks ma
 		s.Baskets = append(s.Baskets, b)
 	}
 	return err
+}
+
+// isTraded reports whether a symbol has an open position, or a strategy that is not off.
+func isTraded(s *api.SymbolStatus) bool {
+	return s.OpenPositions > 0 || slices.ContainsFunc(s.Books, func(b strategy.Settings) bool { return b.Status != strategy.Off })
 }
 
 // listedRules returns the rules of those symbols that the exchange lists.
