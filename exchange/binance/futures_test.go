@@ -332,6 +332,32 @@ func TestTriggeredStopIsOneOrderHoweverItIsReported(t *testing.T) {
 	}
 }
 
+func TestOrdersSinceHasAStopWhileItRestsAndOnceItIsTriggered(t *testing.T) {
+	withFutures(t, func(f *futures) {
+		f.place(entryOf("2"))
+		time.Sleep(time.Second)
+		stop := f.place(stopOf("2", "95"))
+		listed := func() (_ exchange.OrderUpdate, requests int64) {
+			before := f.client.Stats().Requests
+			all, err := f.client.OrdersSince(f.ctx, perpetual, exchange.MicrosOf(time.Now().Add(-time.Hour)))
+			if err != nil || len(all) != 2 {
+				f.Fatalf("orders %+v, %v; want the entry and the stop", all, err)
+			}
+			return all[1], f.client.Stats().Requests - before
+		}
+		if u, _ := listed(); u.ID != stop.ID || u.Status != exchange.New || !u.OriginalQuantity.Equal(amountOf("2")) {
+			f.Errorf("%+v, want the open stop", u)
+		}
+		f.tradeAt("94", "1000")
+		time.Sleep(time.Second)
+		u, requests := listed()
+		f.wantTriggered("list", stop.ID, u.Order, u.Fills)
+		if requests != 3 {
+			f.Errorf("%d requests, want only the lists of orders, stops and fills", requests)
+		}
+	})
+}
+
 // wantHistory checks what a client that knows nothing reads of an entry and its triggered stop.
 func (f *futures) wantHistory(entry, stop int64) {
 	f.restart()

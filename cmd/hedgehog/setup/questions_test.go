@@ -1,14 +1,22 @@
 package setup
 
 import (
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/creack/pty"
 	"github.com/urfave/cli/v2"
 
 	"hedgehog/cmd/hedgehog/config"
+	"hedgehog/exchange"
+	"hedgehog/node"
 )
 
 func TestStoppedServiceStartsOnlyWithConsent(t *testing.T) {
@@ -38,6 +46,44 @@ func TestStoppedServiceStartsOnlyWithConsent(t *testing.T) {
 				t.Errorf("output %q, error %v; want a question: %t, an error: %t", &output, s.Err, tc.asks, tc.fails)
 			}
 		})
+	}
+}
+
+func TestTypedKeyAndSecretAreKept(t *testing.T) {
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	defer cancel()
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { cancel() })) // ends the check of the key
+	defer server.Close()
+	typeOnTerminal(t, "the-key\nthe-secret\n")
+	var output strings.Builder
+	s := setup{c: &cli.Context{Context: ctx, App: &cli.App{ErrWriter: &output}}}
+	s.Dialogue = config.NewDialogue(s.c)
+	s.node = node.DefaultConfig()
+	s.node.Exchange = "binance"
+	s.node.RESTURL = server.URL
+	s.node.StreamURL = "ws://" + server.Listener.Addr().String()
+	s.node.APIURL = s.node.StreamURL + "/ws-api/v3"
+	s.secrets = make(map[string]exchange.Secret)
+	s.askKey()
+	if s.secrets["api-key"] != "the-key" || s.secrets["api-secret"] != "the-secret" || !errors.Is(s.Err, context.Canceled) {
+		t.Errorf("the answers have not reached the check: %v, after %q", s.Err, &output)
+	}
+}
+
+// typeOnTerminal replaces the standard input by a terminal until the test ends.
+func typeOnTerminal(t *testing.T, text string) {
+	keyboard, terminal, err := pty.Open()
+	if err != nil {
+		t.Fatal(err)
+	}
+	former := os.Stdin
+	os.Stdin = terminal
+	t.Cleanup(func() {
+		os.Stdin = former
+		_ = errors.Join(keyboard.Close(), terminal.Close())
+	})
+	if _, err := keyboard.WriteString(text); err != nil {
+		t.Fatal(err)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -79,6 +80,19 @@ func TestComparisonOfTheMostActiveSymbolsWarnsOfHindsight(t *testing.T) {
 	}
 	if r := a.results(a.books[2], a.client, a.now-12*step, 0, true); !strings.Contains(fmt.Sprint(r.Warnings), "can look too good") {
 		t.Errorf("warnings %q", r.Warnings)
+	}
+}
+
+func TestComparisonPassesOnTheWarningsOfItsBacktest(t *testing.T) {
+	a := newAccount(t, 0, strategy.RealMoney)
+	a.budget = d("10")
+	storagetest.Apply(t, a.db, replicated.Command{Settings: &replicated.SettingsChange{
+		Symbols: []string{"XRPUSDT"}, Book: "one", Trading: []byte(`{"strategy":"naive","budget":"10"}`),
+	}})
+	notes := a.results(a.books[1], a.client, 1, 0, true).Notes
+	isWarning := func(note string) bool { return strings.HasPrefix(note, "In XRPUSDT, ") && strings.Contains(note, "too small") }
+	if !slices.ContainsFunc(notes, isWarning) {
+		t.Errorf("the notes %q do not say that the budget is too small", notes)
 	}
 }
 
