@@ -54,23 +54,33 @@ func taxExportIsTheJournals(r *problemRun) {
 	r.checkTaxExport(0, 0)
 }
 
+// taxColumns are the indexes of columns in a tax export.
+type taxColumns struct{ date, in, out, id int }
+
+var flowColumns = map[string]taxColumns{"koinly": {0, 3, 1, 11}, "cointracking": {10, 1, 3, 9}}
+
+// exportedFlows returns the rows of a tax export in the form of contracts.cashFlows, and their sum in USDT.
+func exportedFlows(rows [][]string, at taxColumns) (flows []string, sum decimal.Decimal) {
+	for _, row := range rows {
+		amount := decimal.RequireFromString(cmp.Or(row[at.in], "-"+row[at.out]))
+		asset, kind := row[at.in+1]+row[at.out+1], row[at.id][strings.LastIndex(row[at.id], "-")+1:]
+		flows = append(flows, fmt.Sprintf("%s %s %s %s", row[at.date], kind, amount, asset))
+		if asset == "USDT" {
+			sum = sum.Add(amount)
+		}
+	}
+	slices.Sort(flows)
+	return flows, sum
+}
+
 // checkTaxExport compares each cash flow of a period with the journal, in both formats. It returns their sum in USDT.
 func (r *problemRun) checkTaxExport(from, to exchange.Micros) (sum decimal.Decimal) {
 	r.t.Helper()
 	want := r.contracts.cashFlows(from, to)
-	for format, at := range map[string]struct{ date, in, out, id int }{"koinly": {0, 3, 1, 11}, "cointracking": {10, 1, 3, 9}} {
+	for format, at := range flowColumns {
 		rows, warnings := exportRows(r.t, r.nodes["n1"], api.ExportQuery{Kind: "fills", Format: format, FromUS: from, ToUS: to})
 		var got []string
-		sum = decimal.Zero
-		for _, row := range rows {
-			amount := decimal.RequireFromString(cmp.Or(row[at.in], "-"+row[at.out]))
-			asset, kind := row[at.in+1]+row[at.out+1], row[at.id][strings.LastIndex(row[at.id], "-")+1:]
-			got = append(got, fmt.Sprintf("%s %s %s %s", row[at.date], kind, amount, asset))
-			if asset == "USDT" {
-				sum = sum.Add(amount)
-			}
-		}
-		slices.Sort(got)
+		got, sum = exportedFlows(rows, at)
 		if !slices.Equal(got, want) {
 			r.t.Errorf("%s has %q with the warnings %q, want %q", format, got, warnings, want)
 		}

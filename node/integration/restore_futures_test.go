@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -70,5 +72,19 @@ func TestTaxExportOfPerpetualsEqualsTheJournalAfterARestore(t *testing.T) {
 func TestHaltOfPerpetualsDoesNotWaitForTheHistoryAfterARestore(t *testing.T) {
 	futuresScenario{others: []string{"CAAUSDT.P", "CABUSDT.P", "CACUSDT.P", "CADUSDT.P"}, steps: steps{
 		strategyGoesLong, backupLacks(roundTrip), haltReachesAllWithin(70 * time.Second),
+	}}.playRestore(t)
+}
+
+func TestTaxExportHasTheTradesAndNamesTheFundingOfAStrategyThatTheBackupLacks(t *testing.T) {
+	futuresScenario{steps: steps{
+		backupLacks(strategyGoesLong, fundingIsPaid("0.002"), roundTrip, priceMoves("0.45"), exchangeHas("0", 0)),
+		timePasses(3 * time.Minute), func(r *problemRun) {
+			rows, warnings := exportRows(r.t, r.nodes["n1"], api.ExportQuery{Kind: "fills", Format: "koinly"})
+			got, _ := exportedFlows(rows, flowColumns["koinly"])
+			want := slices.DeleteFunc(r.contracts.cashFlows(0, 0), func(flow string) bool { return strings.Contains(flow, "funding") })
+			if !slices.Equal(got, want) || !strings.Contains(warnings, r.spelled("lacks the funding of "+future)) {
+				r.t.Errorf("the export has %q with the warnings %q, want %q and one about the funding", got, warnings, want)
+			}
+		},
 	}}.playRestore(t)
 }
