@@ -90,7 +90,9 @@ func TestComparisonPassesOnTheWarningsOfItsBacktest(t *testing.T) {
 		Symbols: []string{"XRPUSDT"}, Book: "one", Trading: []byte(`{"strategy":"naive","budget":"10"}`),
 	}})
 	notes := a.results(a.books[1], a.client, 1, 0, true).Notes
-	isWarning := func(note string) bool { return strings.HasPrefix(note, "In XRPUSDT, ") && strings.Contains(note, "too small") }
+	isWarning := func(note string) bool {
+		return strings.HasPrefix(note, "In XRPUSDT, ") && strings.Contains(note, "too small")
+	}
 	if !slices.ContainsFunc(notes, isWarning) {
 		t.Errorf("the notes %q do not say that the budget is too small", notes)
 	}
