@@ -9,7 +9,7 @@ import (
 
 // Gap is a range of the cluster's history that a node lacks and could not fetch.
 type Gap struct {
-	Kind    string          `json:"kind" enum:"trades,candles,orders"` // orders include their fills
+	Kind    string          `json:"kind" enum:"trades,candles,orders,funding"` // orders include their fills
 	Symbol  string          `json:"symbol,omitempty"`                  // all symbols if absent
 	Minutes int             `json:"minutes,omitempty"`                 // length of the candles
 	FromUS  exchange.Micros `json:"from_us,omitempty"`                 // the gap begins at this time or later

@@ -2,6 +2,7 @@ package integration_test
 
 import (
 	"encoding/json"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -84,6 +85,10 @@ func TestTaxExportHasTheTradesAndNamesTheFundingOfAStrategyThatTheBackupLacks(t 
 			want := slices.DeleteFunc(r.contracts.cashFlows(0, 0), func(flow string) bool { return strings.Contains(flow, "funding") })
 			if !slices.Equal(got, want) || !strings.Contains(warnings, r.spelled("lacks the funding of "+future)) {
 				r.t.Errorf("the export has %q with the warnings %q, want %q and one about the funding", got, warnings, want)
+			}
+			notes := orFail(r.nodes["n1"].Export(r.t.Context(), api.ExportQuery{Kind: "fills", Format: "koinly", AllowGaps: true}, io.Discard))(r.t)
+			if !slices.ContainsFunc(notes.Gaps, func(g api.Gap) bool { return g.Kind == "funding" && g.AfterRestore }) {
+				r.t.Errorf("the gaps are %+v, want one for the funding, which makes the command fail", notes.Gaps)
 			}
 		},
 	}}.playRestore(t)

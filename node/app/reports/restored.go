@@ -1,12 +1,16 @@
 package reports
 
 import (
+	"cmp"
 	"context"
+	"maps"
+	"slices"
 
 	"hedgehog/data/export"
 	"hedgehog/exchange"
 	"hedgehog/node/api"
 	"hedgehog/storage"
+	"hedgehog/storage/sqlite"
 	"hedgehog/strategy"
 )
 
@@ -47,6 +51,11 @@ func CheckRestored(ctx context.Context, db *storage.DB, q api.ExportQuery) (gaps
 	if !withFormer {
 		return gaps, nil
 	}
+	unfunded, err := lostFunding(ctx, db, q, missing.Restored)
+	if err != nil {
+		return nil, err
+	}
+	gaps = append(gaps, unfunded...)
 	former, err := db.FormerAccounts(ctx)
 	for _, a := range former {
 		hasTraded := a.Money == strategy.RealMoney && a.TradingSince != 0
@@ -55,4 +64,26 @@ func CheckRestored(ctx context.Context, db *storage.DB, q api.ExportQuery) (gaps
 		}
 	}
 	return gaps, err
+}
+
+// lostFunding returns a gap for each perpetual of a tax export that a strategy has traded before a restore, if that has not brought
+// the position back. Only positions store their funding.
+func lostFunding(ctx context.Context, db *storage.DB, q api.ExportQuery, restored exchange.Micros) (gaps []api.Gap, _ error) {
+	t, err := newTaxExport(ctx, db, sqlite.Selection{Symbol: q.Symbol, From: q.FromUS, To: q.ToUS})
+	if err != nil {
+		return nil, err
+	}
+	first := make(map[string]exchange.Micros)
+	for _, f := range t.current.flows {
+		if !f.Quantity.IsZero() && f.Time <= restored && f.flow.lacksPosition() && t.exports(f) {
+			first[f.Symbol] = min(cmp.Or(first[f.Symbol], f.Time), f.Time)
+		}
+	}
+	for _, symbol := range slices.Sorted(maps.Keys(first)) {
+		g := api.Gap{Kind: "funding", Symbol: symbol, FromUS: first[symbol], ToUS: restored, Uncertain: true, AfterRestore: true,
+			Reason: "the backup lacked its strategy, so take it from the exchange's own export"}
+		g.Text = g.String()
+		gaps = append(gaps, g)
+	}
+	return gaps, nil
 }

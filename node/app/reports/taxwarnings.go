@@ -52,7 +52,7 @@ var perpetualFlaws = []struct {
 			"compare the rows %s with the exchange's own export",
 	},
 	{
-		func(f *cashFlow) bool { return f.position == nil && !f.own },
+		(*cashFlow).lacksPosition,
 		"the file lacks the funding of %s for the positions that traded %s, since this node does not have them: " +
 			"take it from the exchange's own export",
 	},
@@ -62,6 +62,9 @@ var perpetualFlaws = []struct {
 			"take that of your own contracts from the exchange's own export",
 	},
 }
+
+// lacksPosition reports whether the flow is of a strategy's position that this node does not have.
+func (f *cashFlow) lacksPosition() bool { return f.position == nil && !f.own }
 
 // checkPerpetuals returns warnings about the exported cash flows that may differ from the exchange's.
 func (t *taxExport) checkPerpetuals() (warnings []string) {
