@@ -2,11 +2,13 @@ package integration_test
 
 import (
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -15,9 +17,11 @@ import (
 	"hedgehog/cluster/peer"
 	"hedgehog/exchange"
 	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/link"
 	"hedgehog/exchange/sim"
 	"hedgehog/exchange/sim/line"
 	"hedgehog/node"
+	"hedgehog/node/api"
 	"hedgehog/storage/storagetest"
 )
 
@@ -229,12 +233,30 @@ func (r *crashRun) unsold() int {
 	return len(left)
 }
 
-// judge waits for the sales.
-func (r *crashRun) judge(orphans []string, takeover time.Time) {
-	const limit = 30 * time.Second
+// alarms returns the texts of the problems that are more than notices.
+func (r *crashRun) alarms() (texts []string) {
+	var overview api.Overview
+	_, answer := r.call("GET /overview", "")
+	if err := json.Unmarshal(answer, &overview); err != nil {
+		r.t.Fatal(err)
+	}
+	for _, issue := range overview.Issues {
+		if issue.Severity != api.Notice {
+			texts = append(texts, issue.Text)
+		}
+	}
+	return texts
+}
+
+// judge waits for the sales, which must end within a limit. If they take more than 30 seconds, an alert must name the limit on orders.
+func (r *crashRun) judge(orphans []string, takeover time.Time, limit time.Duration) {
 	t := r.t
-	for r.unsold() > 0 && time.Since(takeover) < limit+2*time.Minute {
+	var alarms []string
+	for tick := 0; r.unsold() > 0 && time.Since(takeover) < limit+2*time.Minute; tick++ {
 		time.Sleep(250 * time.Millisecond)
+		if since := time.Since(takeover); since > 20*time.Second && since <= 30*time.Second && tick%8 == 0 {
+			alarms = append(alarms, r.alarms()...)
+		}
 	}
 	took, unsold := time.Since(takeover), r.unsold()
 	r.mu.Lock()
@@ -255,6 +277,10 @@ func (r *crashRun) judge(orphans []string, takeover time.Time) {
 	if r.refused > 0 {
 		t.Errorf("%d requests have exceeded a limit", r.refused)
 	}
+	namesLimit := func(text string) bool { return strings.Contains(text, link.OrderLimitUsedUp) }
+	if took > 30*time.Second && !slices.ContainsFunc(alarms, namesLimit) {
+		t.Errorf("none of %d problems names the limit on orders: %q", len(alarms), alarms[:min(len(alarms), 5)])
+	}
 }
 
 // All prices pass all safety orders, levels and stops while the owner of the symbols is gone.
@@ -273,7 +299,11 @@ func TestCrashDuringATakeover(t *testing.T) {
 						r := newCrashRun(t, protocol, load)
 						r.open(names)
 						orphans, takeover := r.crash(names[len(names)-1])
-						r.judge(orphans, takeover)
+						limit := 30 * time.Second
+						if protocol == "binance-limits" && load.symbols*load.sales > 1000 && len(names) > 1 {
+							limit = 45 * time.Second // the dead node keeps its third of the limit on orders for a while
+						}
+						r.judge(orphans, takeover, limit)
 					})
 				})
 			}
