@@ -35,6 +35,7 @@ const (
 	cancelPath = "/api/v1/orders/cancel"
 	closePath  = "/api/v1/positions/close"
 	exitsPath  = "/api/v1/positions/exits"
+	dealPath   = "/api/v1/positions/deal"
 )
 
 // Manual places and cancels orders and closes positions for users, on the node that owns the symbol.
