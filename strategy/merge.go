@@ -45,6 +45,8 @@ func (s Settings) MergeIn(version ClusterVersion, change json.RawMessage) (Setti
 		Own    json.RawMessage             `json:"own_exits"`
 		Amount *decimal.Decimal            `json:"budget"`
 		From   json.RawMessage             `json:"reinvest_from"`
+		Keeps  json.RawMessage             `json:"keeps_deal"`
+		Given  json.RawMessage             `json:"pause_given"`
 	}{Settings: s}
 	d := json.NewDecoder(bytes.NewReader(change))
 	d.DisallowUnknownFields()
@@ -72,7 +74,13 @@ func (s Settings) MergeIn(version ClusterVersion, change json.RawMessage) (Setti
 	if merged.From != nil {
 		return Settings{}, errors.New("reinvest_from: only nodes set it")
 	}
+	if merged.Keeps != nil || merged.Given != nil {
+		return Settings{}, errors.New("keeps_deal and pause_given: only nodes set them")
+	}
 	after, named := merged.Settings, namedExits(change)
+	after.Status = s.Status
+	after.SetStatus(version, merged.Status, merged.Reason)
+	after.PauseGiven = s.PauseGiven || version.Has(Deals) && slices.Contains(named, "pause")
 	if merged.Amount != nil { // even the same amount replaces what reinvesting has made of it
 		after.Budget, after.ReinvestFrom = *merged.Amount, nil
 	}

@@ -53,6 +53,7 @@ const (
 	AccountSwitches     = Gate(V12) // a change of the account is recorded as a switch
 	FormerAccountsKept  = Gate(V13) // the cluster lists the accounts that it has left
 	StepsHaveParts      = Gate(V16) // the positions of a large step precede it in commands of their own
+	Deals               = Gate(V16) // a position of dca stores its plan, which finishing keeps, and a given pause follows it
 )
 
 // Gates of risk limits.

@@ -18,7 +18,7 @@ type BasketStatus string
 // The statuses of a basket.
 const (
 	BasketOn       BasketStatus = "on"       // it chooses members, and they buy and sell
-	BasketStopping BasketStatus = "stopping" // it buys nothing more, and its positions end as usual
+	BasketStopping BasketStatus = "stopping" // it opens no position, and those that it has end as usual
 	BasketOff      BasketStatus = "off"      // it has no position and no order
 )
 
@@ -197,6 +197,11 @@ func (c *Client) StartBasket(ctx context.Context, name string, change BasketChan
 // StopBasket stops a basket's purchases.
 func (c *Client) StopBasket(ctx context.Context, name string) (Basket, error) {
 	return post[Basket](ctx, c, "/baskets/"+url.PathEscape(name)+"/stop", nil)
+}
+
+// FinishBasket lets a basket open no position. Open ones keep their safety orders.
+func (c *Client) FinishBasket(ctx context.Context, name string) (Basket, error) {
+	return post[Basket](ctx, c, "/baskets/"+url.PathEscape(name)+"/finish", nil)
 }
 
 // BasketStop stops a basket without letting its strategy finish: POST /baskets/NAME/stop-now.

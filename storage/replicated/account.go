@@ -145,7 +145,7 @@ func resetTrading(ctx context.Context, tx sqlite.Tx) error {
 		if err := decode([]byte(b[1]), &s); err != nil {
 			return err
 		}
-		s.Status = strategy.Off
+		s.Status, s.KeepsDeal = strategy.Off, false
 		text, err := json.Marshal(s)
 		if err != nil {
 			return err

@@ -42,15 +42,19 @@ func (c *SettingsChange) observe(ctx context.Context, tx sqlite.Tx) (auditlog.St
 	return state, err
 }
 
-// userSettings returns a book's settings without its name and the fields that baskets maintain.
+// userSettings returns a book's settings without its name and the fields that nodes maintain.
 func userSettings(s strategy.Settings) strategy.Settings {
 	s.Book, s.Basket, s.Task = "", false, strategy.Task{}
+	s.KeepsDeal, s.PauseGiven = false, false
 	return s
 }
 
 func (c *BasketChange) action() (auditlog.Kind, string) {
 	if c.Remove {
 		return auditlog.Settings, "basket remove"
+	}
+	if c.Finish {
+		return auditlog.Settings, "basket finish"
 	}
 	if c.Stop {
 		return auditlog.Settings, "basket stop"

@@ -72,8 +72,14 @@ func (b *Basket) putBook(ctx context.Context, tx sqlite.Tx, symbol string, statu
 	if err != nil {
 		return err
 	}
+	version, err := clusterVersion(ctx, tx)
+	if err != nil {
+		return err
+	}
 	book := b.Book()
-	book.Status, book.Reason = status, reason
+	former, _ := s.Book(b.Name())
+	book.Status, book.KeepsDeal = former.Status, former.KeepsDeal
+	book.SetStatus(version, status, reason)
 	if b.Follow != nil && b.Follow.Members[symbol] != nil {
 		book.Task = b.Follow.Members[symbol].Task
 	}

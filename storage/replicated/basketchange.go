@@ -28,6 +28,8 @@ type BasketChange struct {
 	Time exchange.Micros `json:"time"` // of the exchange's clock
 	// Stop shuts the basket's books down instead. The fields from KeepStatus on are ignored.
 	Stop bool `json:"stop,omitempty"`
+	// Finish, with Stop, leaves open deals their safety orders.
+	Finish bool `json:"finish,omitempty"`
 	// Now, with Stop, does not let the strategy finish. The positions keep their exits, or with Sell are closed at the market price.
 	Now  bool `json:"now,omitempty"`
 	Sell bool `json:"sell,omitempty"`
@@ -77,7 +79,8 @@ func (c *BasketChange) mergeIn(version strategy.ClusterVersion, b Basket) (_ Bas
 			return Basket{}, err
 		}
 	}
-	b.Settings.Status, b.Settings.Reason, b.Settings.ExitsOff = strategy.On, "", false
+	b.Settings.SetStatus(version, strategy.On, "")
+	b.Settings.ExitsOff = false
 	switch {
 	case !c.KeepStatus:
 		b.Started, b.Chosen, b.Deducted = c.Time, 0, decimal.Zero
@@ -97,6 +100,9 @@ func (c *BasketChange) mergeIn(version strategy.ClusterVersion, b Basket) (_ Bas
 func (c *BasketChange) validate() error {
 	if c.Sell && !c.Now || c.Now && !c.Stop || c.Remove && c.Stop {
 		return invalid("stop", c.Stop, "sell only with now, now only with stop, and remove alone")
+	}
+	if c.Finish && (!c.Stop || c.Now) {
+		return invalid("finish", c.Finish, "it only with stop, and without now")
 	}
 	others := *c
 	others.Weights = nil
@@ -120,6 +126,8 @@ func (c *BasketChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 		return Result{Applied: 1}, b.remove(ctx, tx, c.Time)
 	case c.Now:
 		return Result{Applied: 1}, b.stopNow(ctx, tx, c.Time, c.Sell)
+	case c.Finish:
+		return Result{Applied: 1}, b.finish(ctx, tx, c.Time)
 	case c.Stop:
 		return Result{Applied: 1}, b.stop(ctx, tx, c.Time)
 	case !exists:
@@ -252,8 +260,18 @@ func (b *Basket) revise(ctx context.Context, tx sqlite.Tx) (map[string]strategy.
 	return b.books(ctx, tx)
 }
 
-// stop shuts all books down.
+// stop is finish, and ends the safety orders of open deals.
 func (b *Basket) stop(ctx context.Context, tx sqlite.Tx, now exchange.Micros) error {
+	if err := b.finish(ctx, tx, now); err != nil {
+		return err
+	}
+	_, err := tx.Exec(ctx,
+		"UPDATE books SET settings = json_remove(settings, '$.keeps_deal') WHERE book = ? AND settings ->> '$.keeps_deal'", b.Name())
+	return err
+}
+
+// finish shuts all books down.
+func (b *Basket) finish(ctx context.Context, tx sqlite.Tx, now exchange.Micros) error {
 	b.Settings.Status = strategy.Off
 	b.Revision++
 	if _, err := deleteDocument(ctx, tx, rankingDocument+b.Name()); err != nil {

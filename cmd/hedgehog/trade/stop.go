@@ -172,7 +172,7 @@ func positionsOf(ctx context.Context, node *api.Client, symbols []api.Settings, 
 
 func finishCommand() *cli.Command {
 	return changeCommand(change{
-		name: "finish", usage: "open nothing more, and stop when the last position is closed", needsBook: true,
+		name: "finish", usage: "open no position, and stop when the last one is closed; dca keeps its safety orders", needsBook: true,
 		example: "hedgehog trade finish XRPUSDT",
 		flags:   []cli.Flag{bookFlag(allBooks), command.DryRunFlag()},
 		to: func(c *cli.Context) (api.Change, error) {

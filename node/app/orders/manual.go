@@ -36,6 +36,8 @@ const (
 	closePath  = "/api/v1/positions/close"
 	exitsPath  = "/api/v1/positions/exits"
 	dealPath   = "/api/v1/positions/deal"
+
+	dealPreviewPath = "/api/v1/previews/deal"
 )
 
 // Manual places and cancels orders and closes positions for users, on the node that owns the symbol.

@@ -6,8 +6,6 @@ import (
 	"fmt"
 
 	"hedgehog/exchange"
-	"hedgehog/exchange/decimal"
-	"hedgehog/exchange/human"
 	"hedgehog/exchange/human/phrase"
 	"hedgehog/node/api"
 	"hedgehog/node/app/problems"
@@ -16,7 +14,6 @@ import (
 	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
-	"hedgehog/strategy/builtin/dca"
 	"hedgehog/strategy/builtin/manual"
 	"hedgehog/strategy/caution"
 	"hedgehog/strategy/portfolio"
@@ -108,51 +105,6 @@ func (m *Manual) SetOwnExits(ctx context.Context, r api.OwnExitsRequest) (api.Po
 		described.Position = changed.Position
 		return described, nil
 	})
-}
-
-// ChangeDeal adds funds to a position of dca, or changes its parameters.
-func (m *Manual) ChangeDeal(ctx context.Context, r api.DealRequest) (api.Position, error) {
-	if (r.Spend == nil) == (len(r.Params) == 0) {
-		return api.Position{}, service.Invalid("want either spend or params")
-	}
-	err := cmp.Or(checkAmount("spend", r.Spend), checkAmount("price", &r.Price))
-	for name, value := range r.Params {
-		err = cmp.Or(err, checkAmount(name, &value))
-	}
-	if err != nil {
-		return api.Position{}, err
-	}
-	change := func(market strategy.Market, p *strategy.Position) (*strategy.Deal, error) {
-		if r.Spend == nil {
-			return dca.Change(p, r.Params)
-		}
-		return dca.Add(market, p, strategy.DealOrder{Price: r.Price, Spend: *r.Spend})
-	}
-	return forwardToOwner(ctx, m.member, r.Symbol, dealPath, r, func(ctx context.Context) (api.Position, error) {
-		p := api.PositionRequest{Symbol: r.Symbol, Book: r.Book, Number: r.Number}
-		if r.Spend != nil && r.Spend.IsPositive() {
-			if err := m.checkRooms(ctx, r.Symbol, *r.Spend); err != nil {
-				return api.Position{}, err
-			}
-		}
-		return m.changeHere(ctx, p, "change", func(b trader.Control, now exchange.Micros) error { return b.ChangeDeal(now, r.Number, change) })
-	})
-}
-
-// checkRooms returns an error if the account or a risk limit leaves less than an amount. The trader would cut the order instead.
-func (m *Manual) checkRooms(ctx context.Context, symbol string, amount decimal.Decimal) error {
-	rules, err := m.symbols.Rules(symbol)
-	if err != nil {
-		return err
-	}
-	rooms, err := m.books.Account.Rooms(ctx, &rules, 0)
-	for _, room := range rooms {
-		if room.Amount.LessThan(amount) {
-			return fmt.Errorf("%w: %s leaves only %s %s: add less, or %s", replicated.ErrConflict, room.Source(),
-				human.Money(room.Amount), rules.QuoteAsset, room.Advice(rules.QuoteAsset))
-		}
-	}
-	return err
 }
 
 // changeHere passes a change of a position to its trader on this node, and returns the position once the change is committed.

@@ -206,7 +206,8 @@ func (r *repetition) pausedBy(e *entry, other []ledger) *strategy.Position {
 	if tested < 0 || own < 0 {
 		return nil
 	}
-	pause, ordered := r.result.Results[tested].Settings.Pause.Micros(), e.Start
+	settings := &r.result.Results[tested].Settings
+	pause, ordered := settings.Pause.Micros(), e.Start
 	if pause == 0 {
 		return nil
 	}
@@ -214,7 +215,8 @@ func (r *repetition) pausedBy(e *entry, other []ledger) *strategy.Position {
 		ordered = exchange.CandleStart(ordered, minutes)
 	}
 	for _, p := range slices.Backward(other[own].positions) {
-		if p.Exit != "" && p.End <= e.Start && ordered < p.End+pause {
+		pauses := p.Exit != "" || settings.PauseGiven && p.Deal != nil
+		if pauses && p.End <= e.Start && ordered < p.End+pause {
 			return p
 		}
 	}

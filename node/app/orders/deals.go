@@ -1,0 +1,160 @@
+package orders
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/human"
+	"hedgehog/node/api"
+	"hedgehog/node/app/service"
+	"hedgehog/node/member"
+	"hedgehog/node/trading"
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/dca"
+	"hedgehog/strategy/trader"
+)
+
+// ChangeDeal adds funds to a position of dca, withdraws them, or changes its parameters.
+func (m *Manual) ChangeDeal(ctx context.Context, r api.DealRequest) (api.ChangedDeal, error) {
+	if err := checkDealRequest(&r); err != nil {
+		return api.ChangedDeal{}, err
+	}
+	attempt := func() (api.ChangedDeal, error) {
+		return forwardToOwner(ctx, m.member, r.Symbol, dealPath, r, func(ctx context.Context) (api.ChangedDeal, error) {
+			return m.changeDealHere(ctx, &r, false)
+		})
+	}
+	epoch := m.member.State().Assignments[r.Symbol].Epoch
+	answer, err := attempt()
+	mayRepeat := r.RequestID != "" && member.Caller(ctx) == ""
+	if mayRepeat && service.IsUnavailable(err) && hasMoved(ctx, m.member, r.Symbol, epoch) {
+		answer, err = attempt()
+	}
+	if r.RequestID != "" && (errors.Is(err, service.ErrUnknownOutcome) || errors.Is(err, trading.ErrStopped)) {
+		err = &service.Error{Kind: service.ErrUnknownOutcome, Text: "the outcome is unknown: send the same request again, to any node"}
+	}
+	return answer, err
+}
+
+// PreviewDeal returns the answer of ChangeDeal, but changes nothing.
+func (m *Manual) PreviewDeal(ctx context.Context, r api.DealRequest) (api.ChangedDeal, error) {
+	if err := checkDealRequest(&r); err != nil {
+		return api.ChangedDeal{}, err
+	}
+	return forwardToOwner(ctx, m.member, r.Symbol, dealPreviewPath, r, func(ctx context.Context) (api.ChangedDeal, error) {
+		return m.changeDealHere(ctx, &r, true)
+	})
+}
+
+func checkDealRequest(r *api.DealRequest) error {
+	switch {
+	case (r.Spend == nil) == (len(r.Params) == 0):
+		return service.Invalid("want either spend or params")
+	case !r.Adds() && !r.Price.IsZero():
+		return service.Invalid("price %s: want it only with an amount to spend", r.Price)
+	}
+	if err := strategy.CheckRequestID(r.RequestID); err != nil && r.RequestID != "" {
+		return service.Invalid("%s", err)
+	}
+	err := cmp.Or(checkAmount("spend", r.Spend), checkAmount("price", &r.Price))
+	for name, value := range r.Params {
+		err = cmp.Or(err, checkAmount(name, &value))
+	}
+	return err
+}
+
+// changeDealHere carries out a request on the symbol's owner, or only checks it.
+func (m *Manual) changeDealHere(ctx context.Context, r *api.DealRequest, dryRun bool) (answer api.ChangedDeal, _ error) {
+	id := api.PositionRequest{Symbol: r.Symbol, Book: r.Book, Number: r.Number}
+	stored, found, err := m.db.Position(ctx, r.Symbol, r.Book, r.Number)
+	switch {
+	case err != nil:
+		return answer, err
+	case found && stored.End != 0 && stored.Deal.AddedBy(r.RequestID) >= 0:
+		return api.ChangedDeal{Position: api.Position{Position: *stored, Duplicate: true}}, checkSameFunds(stored.Deal, r)
+	case found && stored.End != 0:
+		return answer, fmt.Errorf("%w: position %s has closed, and nothing was changed: see 'hedgehog positions %s'",
+			replicated.ErrConflict, id, r.Symbol)
+	}
+	var lacking error // a repetition needs no room
+	if r.Adds() {
+		lacking = m.checkRooms(ctx, r.Symbol, *r.Spend)
+	}
+	var planned api.ChangedDeal
+	changed, err := m.changeHere(ctx, id, "change", func(b trader.Control, now exchange.Micros) (err error) {
+		planned, err = planDeal(b, now, r)
+		if err != nil || planned.Duplicate {
+			return err
+		}
+		if lacking == nil && !dryRun {
+			b.SetDeal(now, r.Number, planned.Deal)
+		}
+		return lacking
+	})
+	if err != nil {
+		return answer, err
+	}
+	if !dryRun {
+		planned.Position.Position = changed.Position
+	}
+	return planned, nil
+}
+
+// planDeal returns a position as it is after a request.
+func planDeal(b trader.Control, now exchange.Micros, r *api.DealRequest) (planned api.ChangedDeal, _ error) {
+	settings := b.Settings()
+	if p := b.Position(r.Number); p != nil && p.Deal.AddedBy(r.RequestID) >= 0 {
+		planned.Position = api.Position{Position: *p.Clone(), Duplicate: true}
+		planned.Purchases, _ = dca.PlanOf(b.Market(), &settings, p, now) // the request has succeeded, whatever the settings are now
+		return planned, checkSameFunds(p.Deal, r)
+	}
+	p, market, err := b.DealPosition(now, r.Number, r.Adds())
+	if err != nil {
+		return planned, err
+	}
+	next := p.Clone()
+	switch {
+	case r.Adds():
+		next.Deal, err = dca.Add(market, &settings, p, strategy.DealOrder{Price: r.Price, Spend: *r.Spend, RequestID: r.RequestID}, now)
+	case r.Spend != nil:
+		next.Deal = dca.Withdraw(p)
+	default:
+		next.Deal, err = dca.Change(p, r.Params)
+	}
+	if err != nil {
+		return planned, err
+	}
+	planned.Position.Position = *next
+	planned.Purchases, err = dca.PlanOf(market, &settings, next, now)
+	return planned, err
+}
+
+// checkSameFunds returns an error if the order that a deal has for the id of a request is for another amount.
+func checkSameFunds(d *strategy.Deal, r *api.DealRequest) error {
+	if added := d.Added[d.AddedBy(r.RequestID)]; !r.Adds() || !added.Spend.Equal(*r.Spend) {
+		return &service.Error{Kind: replicated.ErrConflict,
+			Text: fmt.Sprintf("request %s has added %s already: for another change, use a new id", r.RequestID, added.Spend)}
+	}
+	return nil
+}
+
+// checkRooms returns an error if the account or a risk limit leaves less than an amount. The trader would cut the order instead.
+func (m *Manual) checkRooms(ctx context.Context, symbol string, amount decimal.Decimal) error {
+	rules, err := m.symbols.Rules(symbol)
+	if err != nil {
+		return err
+	}
+	rooms, err := m.books.Account.Rooms(ctx, &rules, 0)
+	for _, room := range rooms {
+		if room.Amount.LessThan(amount) {
+			return fmt.Errorf("%s leaves only %s %s: add less, or %s", room.Source(),
+				human.Money(decimal.Max(room.Amount, decimal.Zero)), rules.QuoteAsset, room.Advice(rules.QuoteAsset))
+		}
+	}
+	return err
+}
