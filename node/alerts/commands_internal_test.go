@@ -10,6 +10,8 @@ import (
 
 	"hedgehog/exchange/decimal"
 	"hedgehog/node/api/hints"
+	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/dca"
 )
 
 func TestOtherBotsCommandsGetHintsAndDoNothing(t *testing.T) {
@@ -37,6 +39,20 @@ func TestOtherBotsCommandsGetHintsAndDoNothing(t *testing.T) {
 		}
 		if len(w.cluster.halts)+len(w.cluster.closed) > 0 {
 			t.Error("a hint has changed something")
+		}
+	})
+}
+
+func TestStatusDescribesADeal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		p := opened(1)
+		p.Deal = &strategy.Deal{ProfitTarget: decimal.New(2, -2)}
+		w.cluster.progress = &dca.DealProgress{Filled: 1, SafetyOrders: 3, Buys: true}
+		w.store(p)
+		defer w.lead()()
+		if got := w.ask("/status"); !strings.Contains(got, "; target 2 %, 1 of 3 safety orders filled") {
+			t.Error(got)
 		}
 	})
 }

@@ -40,7 +40,11 @@ func (r *remote) status(ctx context.Context) (string, error) {
 		lines = append(lines, "The positions cannot be read: "+err.Error())
 	}
 	for _, p := range open {
-		lines = append(lines, fmt.Sprintf("%s: %s", requestFor(p), r.holding(ctx, p)))
+		line := fmt.Sprintf("%s: %s", requestFor(p), r.holding(ctx, p))
+		if deal := p.DescribeDeal(); deal != "" {
+			line += "; " + deal
+		}
+		lines = append(lines, line)
 	}
 	return shorten(lines, morePositions), nil
 }

@@ -51,6 +51,6 @@ func (r *DealRisk) Cost() string {
 
 // WatchedOrder is a safety order in a perpetual. It is no open order: a node sends a market order once a trade has passed its price.
 type WatchedOrder struct {
-	Number int             `json:"number"` // of the safety order, from 1
+	Number int             `json:"number"` // of the safety order, from 1; from 51 for added funds
 	Price  decimal.Decimal `json:"price"`
 }

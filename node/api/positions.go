@@ -9,6 +9,7 @@ import (
 	"hedgehog/exchange/decimal"
 	"hedgehog/exchange/human"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/dca"
 )
 
 // Position is a position of a book, from its first buy order to its last sell order: GET /positions.
@@ -53,6 +54,8 @@ type Position struct {
 	TargetWatched string `json:"target_watched,omitempty"`
 	// The safety orders that lie ahead in a perpetual, the nearest first. Missing like protection.
 	WatchedOrders []WatchedOrder `json:"watched_orders,omitempty"`
+	// How far its deal has come. Only dca and dca-short have one. Missing like protection.
+	DealProgress *dca.DealProgress `json:"deal_progress,omitempty"`
 	// One text for each order that the exchange does not have but may still accept, with what to do. Missing in the answers to
 	// requests that change the position.
 	Unanswered []string `json:"unanswered,omitempty"`
@@ -78,6 +81,14 @@ func (p *Position) AtRisk() string {
 		return text + ", no liquidation price"
 	}
 	return text + ", liquidation at " + p.LiquidationPrice.String()
+}
+
+// DescribeDeal returns the plan and the progress of the position's deal in one line. It is empty without a deal, or if nothing is held.
+func (p *Position) DescribeDeal() string {
+	if p.DealProgress == nil || p.Deal == nil || p.Held.IsZero() {
+		return ""
+	}
+	return p.DealProgress.Describe(p.Deal)
 }
 
 // PositionFill is what an order of a position has bought or sold: GET /positions/fills.

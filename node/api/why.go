@@ -46,6 +46,8 @@ type BookWhy struct {
 	Waiting []string `json:"waiting,omitempty"`
 	// The direction, value, margin and liquidation price of its position in a perpetual. Missing without one.
 	AtRisk string `json:"at_risk,omitempty"`
+	// The plan and the progress of its open deal. Only dca and dca-short have one.
+	Deal string `json:"deal,omitempty"`
 	// The last decision. Missing until the symbol's current owner has made one.
 	Decision *strategy.Decision `json:"decision,omitempty"`
 	// When the next candle closes or an order is retried. A candle closes with the first trade from then on. Missing if
@@ -74,7 +76,12 @@ const (
 	WhyBlocked WhyState = "blocked" // see blockers
 	WhyStopped WhyState = "stopped" // it opens no positions until it is started
 	WhyUnknown WhyState = "unknown" // the symbol's owner has not answered
+	// It opens no positions, but its open deal keeps its safety orders.
+	WhyFinishing WhyState = "finishing"
 )
+
+// Runs reports whether a strategy in this state is on.
+func (s WhyState) Runs() bool { return s != WhyStopped && s != WhyFinishing }
 
 // Why explains the strategies of a symbol, a basket or a portfolio.
 func (c *Client) Why(ctx context.Context, name string) (Why, error) {
@@ -84,7 +91,7 @@ func (c *Client) Why(ctx context.Context, name string) (Why, error) {
 // BasketBlocked reports whether the basket is on, and every running member is blocked.
 func (w *Why) BasketBlocked() (blocked bool) {
 	for _, b := range w.Books {
-		if b.State != WhyBlocked && b.State != WhyStopped {
+		if b.State != WhyBlocked && b.State.Runs() {
 			return false
 		}
 		blocked = blocked || b.State == WhyBlocked
@@ -168,7 +175,14 @@ func (t *whyText) book(b *BookWhy) {
 			}
 			blocker.Text += " until " + t.time(blocker.Until)
 		}
-		t.line(1, label+blocker.Text)
+		if b.State == WhyFinishing && blocker.Kind == strategy.BlockedStopped { // it does not block the deal
+			t.line(1, blocker.Text)
+		} else {
+			t.line(1, label+blocker.Text)
+		}
+	}
+	if b.Deal != "" {
+		t.line(1, b.Deal)
 	}
 	if b.AtRisk != "" {
 		t.line(1, b.AtRisk)

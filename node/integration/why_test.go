@@ -56,8 +56,9 @@ func TestWhyNamesEachBlocker(t *testing.T) {
 		"stream":     {`\[price].*n1 is not receiving trades`, steps{dca, routeBecomes(routeNoStreams)}},
 		"no node":    {`\[node].*no node runs XRPUSDT`, steps{dca, userSends("POST /cluster/assign", `{"symbols":["XRPUSDT"],"unassign":true}`)}},
 		"candles":    {`\[candles].*130 candles`, steps{userSets("trend", `"status":"on"`)}},
-		"pause": {`\[pause].*paused after an exit until 01:0.*exit at .*the stop-loss.*stop-loss\t0.4975`,
+		"pause": {`\[pause].*paused between two deals until 01:0.*exit at .*the stop-loss.*stop-loss\t0.4975`,
 			steps{dca, userSets("dca", `"stop_loss":"0.005","pause":"1h"`), priceMoves("0.497")}},
+		"usual pause": {`\[pause].*paused after an exit until 00:1`, steps{dca, userSets("dca", `"stop_loss":"0.005"`), priceMoves("0.497")}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inVirtualTime(t, func(t *testing.T) {

@@ -97,10 +97,18 @@ func FormatWatched(p *api.Position) string {
 	if len(p.WatchedOrders) == 0 {
 		return ""
 	}
-	prices := make([]string, len(p.WatchedOrders))
+	prices, safetyOrders := make([]string, len(p.WatchedOrders)), 0
 	for i, o := range p.WatchedOrders {
 		prices[i] = o.Price.String()
+		if dca.IsSafetyOrder(o.Number) {
+			safetyOrders++
+		}
 	}
-	return fmt.Sprintf("%s: a node watches %s, at %s; none rests at the exchange",
-		PositionID(&p.Position), human.Count(len(prices), "safety order"), strings.Join(prices, ", "))
+	orders := human.Count(safetyOrders, "safety order")
+	if safetyOrders == 0 {
+		orders = "added funds"
+	} else if safetyOrders < len(prices) {
+		orders += " and added funds"
+	}
+	return fmt.Sprintf("%s: a node watches %s, at %s; none rests at the exchange", PositionID(&p.Position), orders, strings.Join(prices, ", "))
 }

@@ -98,6 +98,7 @@ func TestCommandsShowTheRiskOfDCAOnAPerpetual(t *testing.T) {
 	// The orders are so far away that the position outlasts the test.
 	await(start+"--set safety_orders=2 --set deviation=15% --set profit_target=30%", "after safety order 2")
 	await("positions", "a node watches 2 safety orders")
+	await("positions", "target 30 %, 0 of 2 safety orders filled")
 	await("orders --open", "a node watches 2 safety orders")
 	await("status", "safety order 1 at")
 }

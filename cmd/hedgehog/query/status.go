@@ -17,6 +17,7 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/node/process/release"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/dca"
 )
 
 // StatusCommand returns "hedgehog status".
@@ -189,7 +190,7 @@ func writePerpetuals(w io.Writer, open []*api.Position) {
 			text += "; " + risk
 		}
 		if watched := p.WatchedOrders; len(watched) > 0 {
-			text += fmt.Sprintf("; safety order %d at %s", watched[0].Number, watched[0].Price)
+			text += fmt.Sprintf("; %s at %s", dca.LegName(watched[0].Number), watched[0].Price)
 		}
 		command.Row(w, "perpetual", text)
 	}

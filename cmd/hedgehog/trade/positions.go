@@ -178,6 +178,9 @@ func writePositions(w io.Writer, positions []*api.Position, zone *time.Location)
 			command.FormatTime(p.Start, zone), command.FormatTime(p.End, zone), cmp.Or(p.EntryName, "-"), cmp.Or(p.ExitName, "-"))
 	}
 	for _, p := range positions {
+		if deal := p.DescribeDeal(); deal != "" {
+			command.Sentence(w, "%s: %s", command.PositionID(&p.Position), deal)
+		}
 		if watched := command.FormatWatched(p); watched != "" {
 			command.Sentence(w, "%s", watched)
 		}

@@ -12,6 +12,7 @@ import (
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
+	"hedgehog/strategy/builtin/dca"
 	"hedgehog/strategy/risk"
 )
 
@@ -90,6 +91,9 @@ func NotePauses(d *api.Basket, states []strategy.BookState, now exchange.Micros)
 			continue
 		}
 		reason := "paused after an exit"
+		if d.Book.PauseGiven && dca.Find(d.Book.Strategy) != nil {
+			reason = "paused between two deals"
+		}
 		if s.LossPauseUntil >= s.PausedUntil {
 			reason = "paused after several losses"
 		}

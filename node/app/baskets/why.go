@@ -2,11 +2,13 @@ package baskets
 
 import (
 	"fmt"
+	"slices"
 
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/dca"
 )
 
 // Why explains a basket or a portfolio as a whole.
@@ -63,6 +65,21 @@ func Dropped(all []replicated.BasketState, w *api.BookWhy) []strategy.Blocker {
 		}
 	}
 	return nil
+}
+
+// NoteTurn rewords the blocker of a symbol without a slot if the symbols of its basket take turns. Its trader does not know whether the
+// basket is full.
+func NoteTurn(all []replicated.BasketState, w *api.BookWhy) {
+	blocker := slices.IndexFunc(w.Blockers, func(b strategy.Blocker) bool { return b.Kind == strategy.BlockedSlot })
+	at := slices.IndexFunc(all, func(b replicated.BasketState) bool { return b.Name() == w.Book })
+	if blocker < 0 || at < 0 || !dca.StartsAtOnce(&all[at].Settings) {
+		return
+	}
+	if text := &w.Blockers[blocker].Text; Describe(&all[at], nil, nil).Full {
+		*text += "; the pairs take turns"
+	} else {
+		*text = "it waits for its turn: a free position goes to the pair that has waited longest"
+	}
 }
 
 // triggers lists the events that make a portfolio trade.

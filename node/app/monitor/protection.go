@@ -216,6 +216,7 @@ func (m *protectionInputs) position(p *strategy.Position) *api.Position {
 		described.Protection = &protection
 		described.StopPrice, described.TargetPrice = p.Bracket(&book, &m.Rules, m.now)
 		described.TargetWatched = p.WatchedTarget(&book, &m.Rules, m.evidence.Trade.Value.Decimal(), m.now)
+		described.DealProgress = dca.ProgressOf(&book, p)
 		if p.Perpetual() {
 			for _, o := range dca.Watched(&m.Rules, &book, p) {
 				described.WatchedOrders = append(described.WatchedOrders, api.WatchedOrder{Number: o.Number, Price: o.Price})

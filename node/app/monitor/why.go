@@ -19,6 +19,7 @@ import (
 	"hedgehog/node/trading/symbols"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
+	"hedgehog/strategy/builtin/dca"
 	"hedgehog/strategy/builtin/manual"
 )
 
@@ -66,11 +67,13 @@ func (y *Why) Get(ctx context.Context, q api.WhyQuery) (api.Why, error) {
 		if b.State == api.WhyStopped {
 			b.Blockers = append(b.Blockers, baskets.Dropped(stored, b)...)
 		}
+		baskets.NoteTurn(stored, b)
 		if i == 0 || b.Symbol != w.Books[i-1].Symbol {
 			if open, err = y.db.OpenPositions(ctx, b.Symbol); err != nil {
 				return api.Why{}, err
 			}
 		}
+		addDeal(b, selected, open)
 		if err := y.addPositions(ctx, b, open, bySymbol); err != nil {
 			return api.Why{}, err
 		}
@@ -84,7 +87,7 @@ func noteIdleMembers(w *api.Why) {
 	if w.Basket == nil || w.Basket.Status != api.BasketOn || len(w.Books) == 0 {
 		return
 	}
-	runs := func(b api.BookWhy) bool { return b.State != api.WhyStopped }
+	runs := func(b api.BookWhy) bool { return b.State.Runs() }
 	if w.BasketBlocked() {
 		w.Basket.Waiting, w.Basket.NextDecisionUS = []string{"its blockers to clear: every running symbol is blocked"}, 0
 	} else if !slices.ContainsFunc(w.Books, runs) && len(w.Basket.Waiting) > 0 {
@@ -194,6 +197,25 @@ func marketBlockers(s *api.SymbolStatus) []strategy.Blocker {
 		return []strategy.Blocker{{Kind: strategy.BlockedPrice, Text: fmt.Sprintf("node %s is not receiving trades: check its connection to the exchange", s.Node)}}
 	default:
 		return nil
+	}
+}
+
+// addDeal describes the deal that a book has among its symbol's open positions, if any. selected has the book's settings.
+func addDeal(b *api.BookWhy, selected []replicated.Settings, open []*strategy.Position) {
+	hasDeal := func(p *strategy.Position) bool { return p.Book == b.Book && p.Deal != nil && p.Held.IsPositive() }
+	at := slices.IndexFunc(open, hasDeal)
+	if at < 0 {
+		return
+	}
+	symbol := slices.IndexFunc(selected, func(s replicated.Settings) bool { return s.Symbol == b.Symbol })
+	book, _ := selected[symbol].Book(b.Book)
+	progress := dca.ProgressOf(&book, open[at])
+	if progress == nil {
+		return
+	}
+	b.Deal = fmt.Sprintf("position %d: %s", open[at].Number, progress.Describe(open[at].Deal))
+	if book.KeepsDeal {
+		b.State = api.WhyFinishing
 	}
 }
 

@@ -164,6 +164,17 @@ func TestExplanationNamesTheWatchedPrices(t *testing.T) {
 	}
 }
 
+func TestExplanationNamesAddedFundsThatComeFirst(t *testing.T) {
+	s, p := strategytest.New(t, &dca.Definition, perpetual("100")), contracts(false, "2.111 at 100")
+	in := strategy.Input{Price: d("100"), Positions: []*strategy.Position{p}}
+	p.Deal = strategytest.Decide(t, s, in).Deal
+	p.Deal.Added = []strategy.DealOrder{{Price: d("99.5"), Spend: d("100")}}
+	const want = "a price below 99.5 to send the order for added funds"
+	if got := s.(strategy.Explainer).Explain(&in, strategytest.Decide(t, s, in)).Waiting; got != want {
+		t.Errorf("it waits for %s, want %s", got, want)
+	}
+}
+
 func TestExplanationNamesASafetyOrderThatIsDue(t *testing.T) {
 	s := strategytest.New(t, &dca.Definition, perpetual("100"))
 	in := strategy.Input{Price: d("95"), Positions: []*strategy.Position{contracts(false, "2.111 at 100")}}
