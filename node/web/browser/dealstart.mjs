@@ -121,6 +121,39 @@ await run([
       await inspect(page, "deal-position");
     },
   ],
+  [
+    "the deal gets funds at once, and an order that waits is withdrawn",
+    async () => {
+      const press = (name) => dialog.getByRole("button", { name, exact: true }).click();
+      const submit = async (name) => {
+        await press(name);
+        await dialog.waitFor({ state: "detached" });
+      };
+      const reopen = (text) =>
+        until(`the position to say ${text}`, async () => {
+          await page.keyboard.press("Escape");
+          await page.getByRole("table", { name: "Open positions" }).getByRole("button", { name: /^#/ }).click();
+          await dialog.getByText(text).waitFor({ timeout: 2000 });
+          return true;
+        });
+      await press("Add funds…");
+      await field("Margin").fill("100");
+      const offer = await dialog.getByText(/^It adds a margin of .* at once/).textContent();
+      await submit("Add funds");
+      await reopen(/take-profit 20%, 0 of 2 safety orders filled, [\d.]+ USDT added\.$/);
+      await press("Add funds…");
+      await field("Margin").fill("150");
+      const price = Number(/at once, at (.*) or higher/.exec(offer)[1].replace(/\s/g, ""));
+      await field("Price").fill(String(1.15 * price));
+      await dialog.getByText("include 1 order that would fill first").waitFor();
+      await inspect(page, "deal-funds");
+      await submit("Add funds");
+      await reopen("150.00 USDT still to add");
+      await press("Withdraw added orders…");
+      await submit("Withdraw");
+      await reopen(/USDT added\.$/);
+    },
+  ],
   ["the browser reported no problems", async () => check(problems.length === 0, problems.join("\n"))],
 ]);
 await browser.close();

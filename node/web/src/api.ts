@@ -11,6 +11,8 @@ import type {
   BookIndicators,
   Candle,
   Change,
+  ChangedDeal,
+  DealRequest,
   Download,
   DownloadRequest,
   DrillRequest,
@@ -226,6 +228,7 @@ export const startBasket = (name: string, what: BasketChange) =>
   proposal<Basket>("POST", `/baskets/${encodeURIComponent(name)}/start`, what);
 export const changeBasket = (name: string, what: BasketSettings) =>
   proposal<Basket>("PATCH", `/baskets/${encodeURIComponent(name)}`, what);
+export const finishBasket = (name: string) => proposal<Basket>("POST", `/baskets/${encodeURIComponent(name)}/finish`);
 export const stopBasket = (name: string) => proposal<Basket>("POST", `/baskets/${encodeURIComponent(name)}/stop`);
 export const stopBasketNow = (name: string, sell: boolean) =>
   proposal<Basket>("POST", `/baskets/${encodeURIComponent(name)}/stop-now`, { sell });
@@ -246,10 +249,11 @@ export const positions = (symbol: string, all: boolean) =>
   call<Position[]>("GET", `/positions${query({ symbol, all, limit: 200 })}`);
 export const previewPosition = ({ symbol, book, number }: Position) =>
   call<PositionPreview>("GET", `/positions/preview${query({ symbol, book, number })}`).then(data);
-export const previewFunds = ({ symbol, book, number }: Position, add: string, signal: AbortSignal) =>
-  call<PositionPreview>("GET", `/positions/preview${query({ symbol, book, number, add })}`, undefined, signal).then(
-    data,
-  );
+type DealChange = Pick<DealRequest, "spend" | "price" | "request_id">;
+export const changeDeal = ({ symbol, book, number }: Position, change: DealChange) =>
+  post<ChangedDeal>("POST", "/positions/deal", { symbol, book, number, ...change });
+export const previewDeal = ({ symbol, book, number }: Position, change: DealChange, signal: AbortSignal) =>
+  call<ChangedDeal>("POST", "/previews/deal", { symbol, book, number, ...change }, signal).then(data);
 export const openPositions = () => call<Position[]>("GET", "/positions").then(data);
 export const unansweredPositions = () => call<Position[]>("GET", "/positions?unanswered=true").then(data);
 export const closedPositions = (filter: Record<string, string | number>, signal: AbortSignal) =>

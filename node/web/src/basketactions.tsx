@@ -9,7 +9,7 @@ import { MoneyBadge } from "./frame/money";
 import { trails } from "./ownparams";
 import { hasWeights, kindOf } from "./portfolio/draft";
 import { HeldProceeds } from "./proceeds";
-import { backtest, closing } from "./start/actions";
+import { backtest, closing, endingOf } from "./start/actions";
 import { TrailEnds } from "./start/takeprofit";
 import { status } from "./store";
 import { confirm, type MenuItem } from "./ui";
@@ -36,13 +36,13 @@ export function basketStopItems(b: Basket, holding: number): (MenuItem | false)[
   return [
     b.status === "on" && {
       name: "Finish",
-      help: hasWeights(b) ? "Stop entering, keep positions" : "Stop entering, exit as planned",
+      help: hasWeights(b) ? "Stop entering, keep positions" : endingOf(b.book.strategy).finishHelp,
       need: "trade",
       run: () => finish(b),
     },
     running && {
       name: "Stop now",
-      help: hasWeights(b) ? "Also ignore signals that sell" : "Cancel entries, keep positions",
+      help: hasWeights(b) ? "Also ignore signals that sell" : endingOf(b.book.strategy).stopHelp,
       need: "trade",
       run: () => stop(b),
     },
@@ -62,10 +62,10 @@ function finish(b: Basket): void {
     title: `Finish ${kindOf(b)} ${name}?`,
     text: hasWeights(b)
       ? "It stops buying and keeps its positions. Exits, and signals that lower a weight, still sell."
-      : "It stops buying, and runs until its positions have closed as planned.",
+      : endingOf(b.book.strategy).finish,
     action: "Finish",
     run: async (send) => {
-      await send(api.stopBasket(name));
+      await send(hasWeights(b) ? api.stopBasket(name) : api.finishBasket(name));
       return `The ${kindOf(b)} ${name} is finishing`;
     },
   });
@@ -74,7 +74,7 @@ function finish(b: Basket): void {
 function stop(b: Basket): void {
   confirm({
     title: `Stop ${kindOf(b)} ${b.name}?`,
-    text: "Its entry orders are cancelled. Its positions keep their exit orders, stop-loss and other exits. A script's exit and trail end, and signals no longer close them.",
+    text: endingOf(b.book.strategy).stop,
     detail: trails(b.book.strategy, b.book.params) && <TrailEnds />,
     action: "Stop",
     danger: true,

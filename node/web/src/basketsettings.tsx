@@ -63,7 +63,7 @@ function open(start: boolean, name: string | undefined, tested?: Tested): void {
 export function leaveOut(symbol: string, name: string): void {
   confirm({
     title: `Exclude ${symbol} from basket ${name}?`,
-    text: "The basket stops buying it and closes its positions as planned. To undo this, change the symbols in the basket's settings.",
+    text: "The basket opens no new position in it. An open one closes as planned, and a deal keeps its safety orders. To undo this, change the symbols in the basket's settings.",
     action: "Exclude",
     run: async (send) => {
       await send(api.change(symbol, { book: name, trading: { status: "shutdown" } }));

@@ -110,7 +110,13 @@ describe("a draft of a book", () => {
   };
 
   test("has the default settings for a new book", () => {
-    expect(settingsOf(draftOf(grid))).toMatchObject({ strategy: "grid", budget: "1000", pause: "10m", params: { levels: "10", width: "0.1" } });
+    expect(settingsOf(draftOf(grid))).toMatchObject({ strategy: "grid", budget: "1000", params: { levels: "10", width: "0.1" } });
+  });
+
+  test("has a pause only if the user has changed it", () => {
+    const fresh = draftOf(grid);
+    expect(settingsOf(fresh)).not.toHaveProperty("pause");
+    expect(settingsOf({ ...fresh, common: { ...fresh.common, pause: "1h" } }).pause).toBe("1h");
   });
 
   test("has the initial value of a parameter only for a new book", () => {

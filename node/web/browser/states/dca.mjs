@@ -37,6 +37,25 @@ const purchase = (number, price, average, target, stop) => ({
 });
 const purchases = [purchase(0, "0.44", "0.44", "0.4453", "0.418"), purchase(1, "0.43", "0.435", "0.442", "0.4133")];
 
+/** Is running, with a deal that has filled one of two safety orders. */
+const dealing =
+  (progress = {}, settings = {}) =>
+  (w) => {
+    running(settings)(w);
+    const deal_progress = { filled: 1, safety_orders: 2, buys: true, ...progress };
+    for (const p of w.positions) Object.assign(p, { deal: { budget: "1000", profit_target: "0.015" }, deal_progress });
+  };
+
+const waiting = (...values) => ({ ...purchase(...values), amount: "199.96", filled: false });
+
+/** Opens the position, which has these orders. */
+async function openDeal(page, rows) {
+  await page.route("**/positions/preview?*", (route) => route.fulfill({ json: { purchases: rows } }));
+  await button(page, "#2").click();
+}
+
+const dealChanges = (w) => w.changed.filter(([, path]) => path === "/positions/deal").map(([, , body]) => body);
+
 export const steps = [
   [
     "a dca that trails by its exits keeps them, and the form names them",
@@ -112,36 +131,98 @@ export const steps = [
       ),
   ],
   [
-    "a position of dca gets funds, after the dialog has shown its new prices",
+    "a deal gets funds once, after the dialog has shown its new prices",
     () =>
       within(
-        running(),
+        dealing({}, { basket: true }),
         async (page, w) => {
-          await page.route("**/positions/preview?*", (route) => {
-            const add = new URL(route.request().url()).searchParams.get("add");
-            if (add === "1") return route.fulfill({ status: 400, json: { error: "too small" } });
-            const order = { ...purchase(2, "0.42", "0.4227", "0.4278", "0.4016"), amount: "199.96", filled: false };
-            return route.fulfill({ json: { purchases, ...(add && { added: { budget: "1200", order } }) } });
-          });
-          await button(page, "#2").click();
-          await button(page, "Add funds…").scrollIntoViewIfNeeded();
-          await inspect(page, "funds-offer");
+          w.changes = (_, path, { spend, price }) => {
+            const position = { ...w.positions[0], deal: { added: [{ spend }] } };
+            if (path === "/positions/deal")
+              return dealChanges(w).length === 1
+                ? [504, { error: "the outcome is unknown" }]
+                : [200, { ...position, duplicate: dealChanges(w).length === 2 }];
+            if (spend === "1") return [400, { error: "too small" }];
+            const ahead = price
+              ? [waiting(2, "0.425", "0.43", "0.436", "0.41"), waiting(51, price, "0.4227", "0.4278", "0.4016")]
+              : [waiting(51, "0.4322", "0.4327", "0.439", "0.411")];
+            return [200, { ...position, purchases: [...purchases, ...ahead] }];
+          };
+          const shows = (...texts) => Promise.all(texts.map((text) => page.getByText(text).first().waitFor()));
+          const add = async () => {
+            await button(page, "Add funds").click();
+            await page.getByRole("dialog").waitFor({ state: "detached" });
+          };
+          await openDeal(page, purchases);
           await button(page, "Add funds…").click();
           await field(page, "Amount").fill("1");
-          await page.getByText("Too small.").waitFor();
+          await shows("Too small.");
           check(await button(page, "Add funds").isDisabled(), "a refused amount can be sent");
           await field(page, "Amount").fill("200");
-          for (const text of [
-            "buys for 199.96 USDT when the price falls to 0.4200",
-            "0.4350 → 0.4227",
-            "0.4420 → 0.4278",
-            "Later deals keep the larger budget",
-          ])
-            await page.getByText(text).waitFor();
+          await shows("buys for 199.96 USDT at once, at 0.4322 or lower", "0.4350 → 0.4327");
+          await field(page, "Price").fill("0");
+          await shows("Enter a price, or leave it empty.");
+          check(await button(page, "Add funds").isDisabled(), "an invalid price buys at once");
+          await field(page, "Price").fill("0,42");
+          await shows("when the price is at 0.4200 or lower", "include 1 order that would fill first");
+          await shows("0.4350 → 0.4227", "0.4420 → 0.4278", "0.4133 → 0.4016");
           await inspect(page, "funds");
-          await saves(page, w, "Add funds", { budget: "1200", params: { safety_orders: "2" } });
+          await button(page, "Add funds").click();
+          await page.getByRole("dialog").getByText("The outcome is unknown").waitFor();
+          await add();
+          await shows("already has its order for 200.00 USDT");
+
+          await button(page, "#2").click();
+          await button(page, "Add funds…").click();
+          await field(page, "Amount").fill("200");
+          await add();
+          const sent = dealChanges(w);
+          const meant = { symbol: "XRPUSDT", book: "dca", number: 2, spend: "200" };
+          const [first, later] = [sent[0].request_id, sent[2].request_id];
+          const repeated = { ...meant, price: "0.42", request_id: first };
+          const want = JSON.stringify([repeated, repeated, { ...meant, request_id: later }]);
+          check(first && later && first !== later && JSON.stringify(sent) === want, `sent ${JSON.stringify(sent)}`);
         },
-        { at, expected: [/400/] },
+        { at, expected: [/400|504/] },
+      ),
+  ],
+  [
+    "a deal shows its own plan, and its added orders are withdrawn",
+    () =>
+      within(
+        dealing({ added: "21.75", waiting: [{ price: "0.42", spend: "200" }], differs: ["target", "budget"] }),
+        async (page, w) => {
+          const added = [purchase(51, "0.428", "0.433", "0.44", "0.411"), waiting(52, "0.42", "0.42", "0.43", "0.4")];
+          await openDeal(page, [...purchases, ...added]);
+          await page
+            .getByText("take-profit 1.5%, 1 of 2 safety orders filled, 21.75 USDT added, 200.00 USDT still to add.")
+            .waitFor();
+          await page.getByText("The settings now differ: take-profit, budget.").waitFor();
+          await page.getByRole("rowheader", { name: "Added", exact: true }).scrollIntoViewIfNeeded();
+          await inspect(page, "funds-offer");
+          await button(page, "Withdraw added orders…").click();
+          await button(page, "Withdraw").click();
+          await page.getByRole("dialog").waitFor({ state: "detached" });
+          const sent = JSON.stringify(dealChanges(w));
+          check(sent === '[{"symbol":"XRPUSDT","book":"dca","number":2,"spend":"0"}]', `sent ${sent}`);
+          await page.getByRole("button", { name: "Stop dca" }).click();
+          await page.getByRole("menuitem", { name: "Finish" }).click();
+          await page.getByText("Open deals keep their safety orders").waitFor();
+        },
+        { at },
+      ),
+  ],
+  [
+    "a stopped deal gets no funds",
+    () =>
+      within(
+        dealing({ buys: false }, { status: "off" }),
+        async (page) => {
+          await openDeal(page, purchases);
+          await page.getByText("It buys no more.").waitFor();
+          check(await button(page, "Add funds…").isDisabled(), "funds are offered");
+        },
+        { at },
       ),
   ],
 ];

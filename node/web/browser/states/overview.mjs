@@ -462,7 +462,7 @@ export const steps = [
           JSON.stringify(given),
         );
         await choose(page, "Actions for basket trend", "Finish");
-        check((await submit(page, w, "Finish"))[1] === "/baskets/trend/stop", "the basket is not stopped");
+        check((await submit(page, w, "Finish"))[1] === "/baskets/trend/finish", "the basket does not finish");
         await page.getByRole("button", { name: "Top 2" }).click();
         await strategiesOf(page).getByRole("link", { name: "ADAUSDT" }).click();
         await page.getByRole("button", { name: "Settings for trend" }).click();

@@ -6,7 +6,7 @@ import { changeBasket, leaveOut } from "../basketsettings";
 import { count, isPerpetual } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { holds } from "../orders";
-import { trails } from "../ownparams";
+import { isDCA, trails } from "../ownparams";
 import { HeldProceeds } from "../proceeds";
 import { strategyPath } from "../route";
 import { confirm, type MenuItem } from "../ui";
@@ -24,21 +24,38 @@ export function closing(symbol: string, running: boolean): string {
   return running ? `Stop and ${verb.toLowerCase()}` : verb;
 }
 
+/** Returns the texts that tell finishing a strategy from stopping it, alone or in a basket. */
+export const endingOf = (strategy: string) =>
+  isDCA(strategy)
+    ? {
+        finishHelp: "No new deals, keep safety orders",
+        finish:
+          "It starts no new deal. Open deals keep their safety orders, and run until they have closed as planned.",
+        stopHelp: "Cancel safety orders, keep positions",
+        stop: "It buys nothing more: safety orders and added orders are cancelled. Its positions keep their exit orders, stop-loss and other exits.",
+      }
+    : {
+        finishHelp: "Stop entering, exit as planned",
+        finish: "It stops entering, and runs until its positions have closed as planned.",
+        stopHelp: "Cancel entries, keep positions",
+        stop: "Its entry orders are cancelled. Its positions keep their exit orders, stop-loss and other exits. A script's exit and trail end, and signals no longer close them.",
+      };
+
 /** Returns the ways to stop a strategy that holds a number of positions. */
 export function stopItems(symbol: string, { book, status, strategy, params }: Book, holding: number): Items {
   const running = status === "on" || status === "shutdown";
   return [
     status === "on" && {
       name: "Finish",
-      help: "Stop entering, exit as planned",
+      help: endingOf(strategy).finishHelp,
       need: "trade",
-      run: () => finish(symbol, book),
+      run: () => finish(symbol, book, strategy),
     },
     running && {
       name: "Stop now",
-      help: "Cancel entries, keep positions",
+      help: endingOf(strategy).stopHelp,
       need: "trade",
-      run: () => stop(symbol, book, holding > 0 && trails(strategy, params)),
+      run: () => stop(symbol, book, strategy, holding > 0 && trails(strategy, params)),
     },
     holding > 0 && {
       name: `${closing(symbol, running)}…`,
@@ -75,10 +92,10 @@ export function backtest(symbol: string, b: Book, basket?: { symbols: string[]; 
   location.hash = strategyPath(b.strategy);
 }
 
-function finish(symbol: string, book: string): void {
+function finish(symbol: string, book: string, strategy: string): void {
   confirm({
     title: `Finish ${book} on ${symbol}?`,
-    text: "It stops entering, and runs until its positions have closed as planned.",
+    text: endingOf(strategy).finish,
     action: "Finish",
     run: async (send) => {
       await send(api.change(symbol, { book, trading: { status: "shutdown" } }));
@@ -87,10 +104,10 @@ function finish(symbol: string, book: string): void {
   });
 }
 
-function stop(symbol: string, book: string, trailing: boolean): void {
+function stop(symbol: string, book: string, strategy: string, trailing: boolean): void {
   confirm({
     title: `Stop ${book} on ${symbol}?`,
-    text: "Its entry orders are cancelled. Its positions keep their exit orders, stop-loss and other exits. A script's exit and trail end, and signals no longer close them.",
+    text: endingOf(strategy).stop,
     detail: trailing && <TrailEnds />,
     action: "Stop",
     danger: true,

@@ -88,7 +88,7 @@ export function resumption(d: Draft): string {
 }
 
 /** Reports whether a price that moves against a position reaches its stop before it has passed another price. */
-export const stopsBefore = (stop: string | undefined, price: string, short = false): boolean =>
+const stopsBefore = (stop: string | undefined, price: string, short = false): boolean =>
   stop !== undefined && compare(stop, price) * (short ? -1 : 1) >= 0;
 
 /** Returns the index of the last purchase that such a price reaches before a stop sells. */

@@ -12,6 +12,9 @@ import { useLoaded } from "../workbench/load";
 import { lastBeforeStop } from "./plan";
 import "./start.css";
 
+/** The number of the first order that the user adds to a deal. */
+export const firstAdded = 51;
+
 /**
  * Loads the orders that a new position would have, with one of some equal shares of the budget. asks says that the draft is of dca
  * and has no errors, although its budget can be empty. rejected is set if the node refuses the leverage.
@@ -52,11 +55,11 @@ export function PlannedPurchases({ symbol, plan }: { symbol: string; plan: Retur
 
 /** The orders of a position. */
 export function PlacedPurchases({ of: p, rows }: { of: Position; rows: Purchase[] }) {
-  const safety = rows.slice(1);
+  const safety = rows.slice(1).filter((r) => r.number < firstAdded);
   const filled = safety.filter((r) => r.filled).length;
-  const watched = p.leverage && filled < safety.length ? "; the others need a running node" : "";
-  const note = `${filled} of ${safety.length} filled${watched}`;
-  return safety.length > 0 ? <Purchases symbol={p.symbol} short={p.short} rows={rows} note={note} old={false} /> : null;
+  const watched = p.leverage && rows.some((r) => !r.filled) ? "; the others need a running node" : "";
+  const note = `${filled} of ${p.deal_progress?.safety_orders ?? safety.length} filled${watched}`;
+  return rows.length > 1 ? <Purchases symbol={p.symbol} short={p.short} rows={rows} note={note} old={false} /> : null;
 }
 
 interface Props {
@@ -84,7 +87,7 @@ function Purchases({ symbol, short, rows, note, old }: Props) {
     <tr key={r.number} class={unreached.includes(r) ? "dim" : undefined}>
       <th scope="row">
         <span class="sign">
-          {r.number || "First"}
+          {r.number >= firstAdded ? "Added" : r.number || "First"}
           {r.filled && <Icon name="check" class="accent" />}
           {r.filled && <span class="unseen">filled</span>}
         </span>

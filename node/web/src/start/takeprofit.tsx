@@ -46,8 +46,7 @@ export function TakeProfit({ draft, set, input }: GroupProps) {
       )}
       {trailing && (
         <small class="dim">
-          The trail starts and {short ? "falls" : "rises"} only while a node runs. Its stop rests at the exchange. After
-          a win, there is no pause.
+          The trail starts and {short ? "falls" : "rises"} only while a node runs. Its stop rests at the exchange.
         </small>
       )}
       {rivals.length > 0 && (

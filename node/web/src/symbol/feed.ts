@@ -38,6 +38,7 @@ function withExits(p: Position, from: Position | undefined): Position {
     last_price: from.last_price,
     position_value: from.position_value,
     watched_orders: from.watched_orders,
+    deal_progress: from.deal_progress,
     margin: from.margin,
     liquidation_price: from.liquidation_price,
     replaced_stop: from.replaced_stop,

@@ -1,11 +1,11 @@
 // Why a strategy waits, and why a position was bought and sold.
 
 import { useMemo } from "preact/hooks";
-import { AddFundsButton } from "../addfunds";
 import * as api from "../api";
 import type { BookWhy, Decision, Position, Purchase, Term, Why } from "../api.gen";
 import { liquidationOf, marginOf, positionValue } from "../atrisk";
 import { changeBasket } from "../basketsettings";
+import { DealPlan } from "../dealplan";
 import { clock, day, moment, price, sentence } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { holds } from "../orders";
@@ -65,7 +65,7 @@ export function Explanation({ name, book }: { name: string; book: string | undef
   const why = useWhy(name);
   if (why === null) return <Loading />;
   if (typeof why === "string") return <Notice tone="danger">{why}</Notice>;
-  const running = why.books.filter((b) => b.state !== "stopped");
+  const running = why.books.filter((b) => b.state !== "stopped" && b.state !== "finishing");
   const blocked = running.length > 0 && running.every((b) => b.state === "blocked");
   const next = (us: number | undefined, overdue: string) =>
     us && <small>next decision {us > why.time_us ? `at ${time(us)}` : overdue}</small>;
@@ -89,6 +89,7 @@ export function Explanation({ name, book }: { name: string; book: string | undef
               {next(b.next_decision_us, "at the next trade")}
             </h3>
             <Blockers of={b} />
+            {b.deal && <p>{sentence(b.deal)}</p>}
             {b.at_risk && <p>{sentence(b.at_risk)}</p>}
             <Waiting texts={b.waiting} />
             {b.decision && <Decided title="Last decision" symbol={b.symbol} decision={b.decision} />}
@@ -170,7 +171,7 @@ function PositionDialog({ of: p }: { of: Position }) {
           {preview?.purchases && <TrailStart of={p} purchases={preview.purchases} />}
           {controlled && exits.fields}
           {controlled && exits.preceded && <SettingsLink of={p} />}
-          {controlled && preview?.purchases && <AddFundsButton of={p} purchases={preview.purchases} />}
+          <DealPlan of={p} controlled={controlled} />
           {preview?.purchases && <PlacedPurchases of={p} rows={preview.purchases} />}
         </PositionOutcome>
       )}
@@ -187,7 +188,7 @@ function TrailStart({ of: p, purchases }: { of: Position; purchases: Purchase[] 
   const book = statuses.value.get(p.symbol)?.books.find((b) => b.book === p.book);
   const latest = purchases.findLast((r) => r.filled);
   const running = book?.status === "on" || book?.status === "shutdown";
-  if (!latest || !running || !trails(book.strategy, book.params)) return null;
+  if (!latest || !running || !(p.deal ? p.deal.trail : trails(book.strategy, book.params))) return null;
   const started = (Number(p.stop_price) - Number(latest.average)) * (p.short ? -1 : 1) > 0;
   return (
     <p class="soft">

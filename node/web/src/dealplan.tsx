@@ -1,0 +1,167 @@
+// The deal of a position of dca: its plan, and the funds that the user adds to it.
+
+import { useState } from "preact/hooks";
+import * as api from "./api";
+import type { ChangedDeal, Position } from "./api.gen";
+import { sign, sum } from "./decimal";
+import { budget, numberOf, textOf } from "./draft";
+import { count, fixed, money, percent, sentence } from "./format";
+import { MoneyBadge } from "./frame/money";
+import { assets, decimalsOf } from "./prices";
+import { freeToInvest } from "./profit";
+import { availableText } from "./start/fields";
+import { firstAdded } from "./start/purchases";
+import { overview } from "./store";
+import { Button, confirm, DialogForm, Input, Loading, Notice, openDialog, useAnswer } from "./ui";
+import { positionName, reword } from "./wording";
+import { useLoaded } from "./workbench/load";
+
+/** The plan of a position's deal. With controlled, it has the buttons that add and withdraw funds. */
+export function DealPlan({ of: p, controlled }: { of: Position; controlled: boolean }) {
+  const { deal, deal_progress: progress } = p;
+  if (!deal || !progress) return null;
+  const quote = assets(p.symbol)[1];
+  const amount = (value: string) => `${money(value, quote)} ${quote}`;
+  const waiting = progress.waiting && amount(sum(progress.waiting.map((o) => o.spend)));
+  const facts = [
+    `take-profit ${percent(deal.profit_target)}`,
+    deal.trail && `trailing distance ${percent(deal.trail)}`,
+    `${progress.filled} of ${count(progress.safety_orders, "safety order")} filled`,
+    progress.added && `${amount(progress.added)} added`,
+    progress.buys && waiting && `${waiting} still to add`,
+  ];
+  return (
+    <>
+      <p>
+        <b>This deal:</b> {facts.filter(Boolean).join(", ")}.{!progress.buys && " It buys no more."}
+      </p>
+      {progress.differs && (
+        <small class="dim">
+          The settings now differ: {progress.differs.join(", ").replace("target", "take-profit")}. They apply to the
+          next deal.
+        </small>
+      )}
+      {controlled && (
+        <div class="row">
+          <Button disabled={!progress.buys} onClick={() => openDialog(() => <AddFunds of={p} />)}>
+            Add funds…
+          </Button>
+          {waiting && <Button onClick={() => withdraw(p, waiting)}>Withdraw added orders…</Button>}
+        </div>
+      )}
+    </>
+  );
+}
+
+function withdraw(p: Position, amount: string): void {
+  confirm({
+    title: `Withdraw the added orders of ${positionName(p)}?`,
+    text: `Its added orders for ${amount} are cancelled. The safety orders stay, and so does what has filled.`,
+    action: "Withdraw",
+    run: async () => {
+      await api.changeDeal(p, { spend: "0" });
+      return `The added orders of ${positionName(p)} are withdrawn`;
+    },
+  });
+}
+
+/** Returns the number in an input if it is above 0. */
+function positive(text: string): string | undefined {
+  const typed = numberOf(textOf(budget, text));
+  return typed !== null && sign(typed) > 0 ? typed : undefined;
+}
+
+function AddFunds({ of: p }: { of: Position }) {
+  const quote = assets(p.symbol)[1];
+  // With the same id, another click after a lost answer cannot add twice.
+  const [requestID] = useState(api.newRequestID);
+  const [amountText, setAmount] = useState("");
+  const [priceText, setPrice] = useState("");
+  const [spend, price] = [positive(amountText), positive(priceText)];
+  const badPrice = priceText.trim() !== "" && !price;
+  const funds = spend && !badPrice ? { spend, ...(price && { price }) } : null;
+  const balances = useAnswer(api.balances);
+  const { data, error, busy } = useLoaded(
+    funds && JSON.stringify(funds),
+    (signal) => api.previewDeal(p, funds!, signal),
+    { pause: 300 },
+  );
+  const planned = funds && !busy && !error ? data : null;
+  const add = async () => {
+    const { duplicate } = await api.changeDeal(p, { ...funds, request_id: requestID });
+    return `${positionName(p)} ${duplicate ? "already has its" : "gets an"} order for ${money(spend!, quote)} ${quote}`;
+  };
+  return (
+    <DialogForm
+      title={`Add funds to ${positionName(p)}`}
+      action="Add funds"
+      ready={planned !== null}
+      run={add}
+      note={<MoneyBadge />}
+    >
+      <div class="fields">
+        <Input
+          label={p.leverage ? "Margin" : "Amount"}
+          unit={quote}
+          decimal
+          value={amountText}
+          set={setAmount}
+          help={`On top of the budget, for this deal only.${availableText(freeToInvest(quote, overview.value, balances), quote)}`}
+          error={amountText !== "" && !spend ? "Enter an amount." : ""}
+        />
+        <Input
+          label="Price"
+          unit={quote}
+          decimal
+          placeholder="At once"
+          value={priceText}
+          set={setPrice}
+          help="Optional. The order waits for this price."
+          error={badPrice ? "Enter a price, or leave it empty." : ""}
+        />
+      </div>
+      <div class="stack" role="status">
+        {busy && <Loading />}
+        {error && <Notice tone="danger">{sentence(reword(error))}</Notice>}
+        {planned && <Outcome of={planned} atOnce={!price} />}
+      </div>
+    </DialogForm>
+  );
+}
+
+/** What the latest added order of a planned deal buys, and what that changes. */
+function Outcome({ of: p, atOnce }: { of: ChangedDeal; atOnce: boolean }) {
+  const { symbol, purchases = [] } = p;
+  const at = purchases.findIndex((r) => r.number === firstAdded + p.deal!.added!.length - 1);
+  const [present, order] = [purchases.findLast((r) => r.filled), purchases[at]];
+  if (!present || !order) return null;
+  const earlier = purchases.slice(0, at).filter((r) => !r.filled).length;
+  const quote = assets(symbol)[1];
+  const price = (value: string) => fixed(Number(value), decimalsOf(symbol, order.target));
+  const pair = (name: string, was: string | undefined, is: string | undefined) =>
+    is && (
+      <>
+        <dt>{name}</dt>
+        <dd class="num">
+          {was && `${price(was)} → `}
+          <b>{price(is)}</b>
+        </dd>
+      </>
+    );
+  return (
+    <>
+      <p>
+        It {p.leverage ? "adds a margin of" : "buys for"} {money(order.amount, quote)} {quote}{" "}
+        {atOnce ? "at once," : "when the price is"} at {price(order.price)} or {p.short ? "higher" : "lower"}
+        {p.leverage && ", while a node runs"}.
+        {earlier > 0 && ` The prices below include ${count(earlier, "order")} that would fill first.`}
+      </p>
+      <dl class="pairs">
+        {pair("Average price", present.average, order.average)}
+        {pair("Take-profit", present.target, order.target)}
+        {pair("Stop", present.stop, order.stop)}
+        {pair("Liquidation price", present.liquidation, order.liquidation)}
+      </dl>
+    </>
+  );
+}
