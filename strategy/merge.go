@@ -80,7 +80,8 @@ func (s Settings) MergeIn(version ClusterVersion, change json.RawMessage) (Setti
 	after, named := merged.Settings, namedExits(change)
 	after.Status = s.Status
 	after.SetStatus(version, merged.Status, merged.Reason)
-	after.PauseGiven = s.PauseGiven || version.Has(Deals) && slices.Contains(named, "pause")
+	givesPause := version.Has(Deals) && slices.Contains(named, "pause")
+	after.PauseGiven = after.HasDeals() && (s.PauseGiven || givesPause)
 	if merged.Amount != nil { // even the same amount replaces what reinvesting has made of it
 		after.Budget, after.ReinvestFrom = *merged.Amount, nil
 	}

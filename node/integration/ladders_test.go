@@ -151,7 +151,7 @@ func TestAdditionTakesNoMoreRoundTripsThanAFirstEntry(t *testing.T) {
 }
 
 func TestTaxExportOfDealsEqualsTheJournal(t *testing.T) {
-	withLadders(t, `,"pause":"1h"`, func(r *ladderRun) {
+	withLadders(t, "", func(r *ladderRun) {
 		fund := func(rate string) {
 			due := exchange.FundingRate{Time: exchange.MicrosOf(time.Now().Truncate(time.Second)), Rate: decimal.RequireFromString(rate)}
 			price := decimal.RequireFromString(r.price.Load().(string))

@@ -42,7 +42,9 @@ func hasLimitSale(p *api.Position) bool {
 
 func TestPaperDealTakesFundsAndOutlivesItsNode(t *testing.T) {
 	withPaperDeals(t, func(r *problemRun, name string, against func(float64)) {
-		change := func(trading string) { userSends("PATCH /symbols/"+perpetual, `{"trading":{`+trading+`}}`)(r) }
+		change := func(fields string) {
+			userSends("POST /positions/deal", fmt.Sprintf(`{"symbol":%q,"book":%q,"number":0,%s}`, perpetual, name, fields))(r)
+		}
 		userSends("POST /symbols/start", fmt.Sprintf(`{"symbols":[%q],"trading":{"strategy":%q,"budget":"300","leverage":2,`+
 			`"params":{"safety_orders":"1","deviation":"0.02"}}}`, perpetual, name))(r)
 		r.awaitPerpetual("open", hasMargin(150))
@@ -50,11 +52,11 @@ func TestPaperDealTakesFundsAndOutlivesItsNode(t *testing.T) {
 		against(0.022)
 		r.awaitPerpetual("add its safety order", hasMargin(300))
 
-		change(`"budget":"400"`)
+		userSends("PATCH /symbols/"+perpetual, `{"trading":{"budget":"400","params":{"safety_orders":"2"}}}`)(r)
 		against(0.06)
-		r.awaitPerpetual("add no leg twice", hasMargin(300))
-		change(`"params":{"safety_orders":"2"}`) // its share would be 171
-		r.awaitPerpetual("add what the budget has left", hasMargin(400))
+		r.awaitPerpetual("add no leg twice, and none of the new settings", hasMargin(300))
+		change(`"spend":"100"`)
+		r.awaitPerpetual("add the funds", hasMargin(400))
 
 		change(`"params":{"trail":"0.002"}`)
 		r.awaitPerpetual("cancel its sale", func(p *api.Position) bool { return !hasLimitSale(p) && isProtected(p) })

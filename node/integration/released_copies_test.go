@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -20,6 +21,9 @@ import (
 
 // withoutCopies are the releases that were recorded without a backup and a snapshot of their last state.
 var withoutCopies = []string{"b596399", "8bdc121", "95bd857"}
+
+// storedDeal matches the field deal of a position in JSON.
+var storedDeal = regexp.MustCompile(`,"deal":\{[^\]]*\]\}`)
 
 // TestReleasedCopiesGoOn starts a node without its database, from the backup and from the Raft snapshot of each
 // release. It must have the replicated state that the database had, and trade on with it.
@@ -39,7 +43,11 @@ func TestReleasedCopiesGoOn(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					time.Sleep(time.Until(last.Time().Add(time.Hour)))
 					loseDatabase(t, dir)
-					if got := describeReplicated(t, dir); got != want {
+					got := describeReplicated(t, dir)
+					if !storedDeal.MatchString(want) { // a node that has run has given open positions of dca their deals
+						got = storedDeal.ReplaceAllString(got, "")
+					}
+					if got != want {
 						t.Fatalf("the state is\n%s\nwant\n%s", got, want)
 					}
 					goOn(t, dir, source == "backup")

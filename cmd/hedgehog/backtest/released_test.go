@@ -73,9 +73,9 @@ func TestReleasedSearchGoesOn(t *testing.T) {
 	}
 }
 
-// outdatedSearches are the recordings of releases 0.4 to 0.13, whose backtests had other rules.
+// outdatedSearches are the recordings of releases 0.4 to 0.15, whose backtests had other rules.
 var outdatedSearches = []string{
-	"520b5db", "ba533b9", "19ef931", "1f97544", "29fa757", "af35d8b", "e8ec4f4", "ef3dd6c", "c3776e9", "c316af0",
+	"520b5db", "ba533b9", "19ef931", "1f97544", "29fa757", "af35d8b", "e8ec4f4", "ef3dd6c", "c3776e9", "c316af0", "b812b6f", "39122b1",
 }
 
 func releaseWarnings(o backtest.Outcome) int {
@@ -164,7 +164,7 @@ func checkWalletSearch(t *testing.T, release, dir string) {
 	if shown.Wallet.String() != "500" {
 		t.Errorf("wallet %s, want 500", shown.Wallet)
 	}
-	if release != "c3776e9" && release != "c316af0" { // 0.12 and 0.13 had other rules for a wallet that has shrunk
+	if !slices.Contains(outdatedSearches, release) {
 		return
 	}
 	if !strings.Contains(strings.Join(shown.Warnings, "\n"), "backtests have been corrected since") {

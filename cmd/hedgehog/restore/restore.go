@@ -112,7 +112,8 @@ func (r restoration) write(w io.Writer, c *cli.Context) {
 		catchUp = "With play money, the strategies continue from the backup. Look at their positions:\n     hedgehog trade positions"
 	}
 	_, _ = fmt.Fprintln(w, "\nStopped strategies and changed stop-losses from after the backup are lost, so nothing is bought until you resume.\n"+
-		"Budgets, signals and releases of coins are lost too. Exits can sell coins that you had released, "+exitsBegin+".")
+		"Budgets, signals and releases of coins are lost too. Exits can sell coins that you had released, "+exitsBegin+".\n"+
+		"Deals have the plans of the backup: add funds again if their order had not reached the exchange.")
 	fmt.Fprintln(w)
 	if !r.Restored {
 		fmt.Fprintf(w, "The backup is complete. Nothing changed yet.\n"+

@@ -1,0 +1,78 @@
+package e2e_test
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"hedgehog/cmd/hedgehog/command/commandtest"
+	"hedgehog/exchange"
+	"hedgehog/exchange/sim"
+	"hedgehog/node/api"
+)
+
+// restingOrders describes the open limit orders in the exchange's journal, sorted.
+func (c *cluster) restingOrders() []string {
+	open := make(map[string]string)
+	for _, e := range c.entries() {
+		switch {
+		case e.Event == sim.JournalReject || e.Type == exchange.Market:
+		case e.Status.Done():
+			delete(open, e.ClientOrderID)
+		case e.Event == sim.JournalOrder:
+			open[e.ClientOrderID] = fmt.Sprint(e.Symbol, " ", e.Side, " ", e.Quantity, " at ", e.Price)
+		}
+	}
+	return slices.Sorted(maps.Values(open))
+}
+
+// The orders are far from the price, so none of them fills.
+func TestReleasedDealsAndGridsKeepTheirOrdersThroughAnUpgrade(t *testing.T) {
+	if *releasedProgram == "" {
+		t.Skip("make upgrade-check runs it, with the program of a release")
+	}
+	c := openMarket(t, simulatedSymbols[:3])
+	c.placeNode = func(m *member) {
+		m.bind, m.http = commandtest.NodeAddress(t), commandtest.NodeAddress(t)
+		m.at = runs(*releasedProgram)
+	}
+	c.startCluster("n1", "n2", "n3")
+	stopWatching := c.watchReplicas()
+	defer stopWatching()
+	run := func(line string) { c.command(append(strings.Fields(line), c.symbols...)...) }
+	run("trade start --strategy dca --budget 400 --set safety_orders=2 --set deviation=5% --set profit_target=10%")
+	run("trade start --strategy grid --budget 400 --set levels=4 --set width=0.2")
+	eventually(t, "all orders", func() bool { return len(c.restingOrders()) == 5*len(c.symbols) })
+	want := c.restingOrders()
+
+	hasDeal := func(p *api.Position) bool { return p.Deal != nil }
+	wantSame := func(when string) {
+		t.Helper()
+		now := time.Now()
+		c.awaitTrading(c.symbols...)
+		c.awaitNewTrades(now)
+		if got := c.restingOrders(); !slices.Equal(got, want) {
+			t.Fatalf("%s, the orders are %q, want %q", when, got, want)
+		}
+	}
+	for _, name := range []string{"n1", "n2", "n3"} {
+		if slices.ContainsFunc(c.positions(false), hasDeal) {
+			t.Fatalf("a position has a deal before the upgrade of %s, which could not read it", name)
+		}
+		c.stop(name)
+		c.members[name].at = environment{}
+		c.start(name)
+		c.awaitMembers(3)
+		c.ask(c.members[name], append([]string{"cluster", "assign", "--node", name, "--wait"}, c.symbols...)...)
+		wantSame("after the upgrade of " + name)
+	}
+	eventually(t, "the deals", func() bool {
+		return !slices.ContainsFunc(c.positions(false), func(p *api.Position) bool { return p.Book == "dca" && !hasDeal(p) })
+	})
+	run("trade settings --book dca --budget 900 --set deviation=7%")
+	run("trade finish --book dca")
+	wantSame("after new settings")
+}

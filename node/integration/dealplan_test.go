@@ -1,0 +1,328 @@
+package integration_test
+
+import (
+	"fmt"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"hedgehog/exchange"
+	"hedgehog/exchange/decimal"
+	"hedgehog/exchange/sim"
+	"hedgehog/node/api"
+	"hedgehog/strategy"
+)
+
+// plainDeal buys for 100 at the market price, and 2, 4 and 6 % below it.
+const plainDeal = `"budget":"400","params":{"safety_orders":"3","deviation":"2%","step_scale":"1","volume_scale":"1"}`
+
+var plainBids = []string{"1.02 at 98", "1.041 at 96", "1.063 at 94"}
+
+// openOrders describes the open limit orders of one side at the exchange, the highest first.
+func openOrders(engine *sim.Engine, symbol string, side exchange.Side) (texts []string) {
+	orders := engine.OpenOrders("hedgehog", symbol)
+	slices.SortFunc(orders, func(a, b sim.Order) int { return b.Price.Cmp(a.Price) })
+	for _, o := range orders {
+		if o.Side == side && o.Price.IsPositive() {
+			texts = append(texts, fmt.Sprint(o.OriginalQuantity.Truncate(3), " at ", o.Price))
+		}
+	}
+	return texts
+}
+
+// wantBids waits for a moment, and ends the test unless the open buy orders of SOL are these.
+func (r *tightRun) wantBids(when string, want ...string) {
+	r.t.Helper()
+	time.Sleep(15 * time.Second)
+	if got := openOrders(r.exchange.engine, "SOLUSDT", exchange.Buy); !slices.Equal(got, want) {
+		r.t.Fatalf("%s: the buy orders are %q, want %q", when, got, want)
+	}
+}
+
+// startPlainDeal starts a plainDeal in SOL at 100, with further settings that begin with a comma.
+func startPlainDeal(t *testing.T, v setup, settings string) *tightRun {
+	r := startTightRun(t, v, 2000, map[string]string{"SOL": "100"})
+	r.trade("SOL", "dca", plainDeal+settings)
+	r.wantBids("at the start", plainBids...)
+	return r
+}
+
+func withPlainDeal(t *testing.T, settings string, test func(r *tightRun)) {
+	inVirtualTime(t, func(t *testing.T) { test(startPlainDeal(t, setup{nodes: 1}, settings)) })
+}
+
+func (r *tightRun) changeDCA(trading string) {
+	r.t.Helper()
+	r.send("PATCH /symbols/"+r.symbol("SOL"), `{"book":"dca","trading":{%s}}`, trading)
+}
+
+// funds returns a request that adds an amount to the first deal in SOL. price may be "0".
+func (r *tightRun) funds(spend, price string) api.DealRequest {
+	return api.DealRequest{Symbol: r.symbol("SOL"), Book: "dca", Spend: new(decimal.RequireFromString(spend)), Price: decimal.RequireFromString(price)}
+}
+
+func (r *tightRun) wantDealRefused(request api.DealRequest, status int, text string) {
+	r.t.Helper()
+	_, dry := r.first().PreviewDeal(r.t.Context(), request)
+	_, err := r.first().ChangeDeal(r.t.Context(), request)
+	for _, err := range []error{dry, err} {
+		if err == nil || statusOf(r.t, err) != status || !strings.Contains(err.Error(), text) {
+			r.t.Errorf("%v, want the status %d and %q", err, status, text)
+		}
+	}
+}
+
+func TestSettingsConcernTheNextDeal(t *testing.T) {
+	inBothProtocols(t, func(t *testing.T, v setup) {
+		r := startPlainDeal(t, v, "")
+		sale := openOrders(r.exchange.engine, "SOLUSDT", exchange.Sell)
+		r.changeDCA(`"budget":"204","params":{"safety_orders":"1","deviation":"5%","profit_target":"3%"}`)
+		r.wantBids("after the change", plainBids...)
+		r.crash(r.owners()[r.symbol("SOL")])
+		time.Sleep(time.Minute)
+		r.wantBids("after a crash", plainBids...)
+		if got := openOrders(r.exchange.engine, "SOLUSDT", exchange.Sell); len(got) != 1 || !slices.Equal(got, sale) {
+			t.Errorf("the sale is %q, want %q", got, sale)
+		}
+		r.hold("SOL", "102", 5)
+		r.wantBids("in the next deal", "1.052 at 96.9")
+	})
+}
+
+func TestFinishingKeepsTheSafetyOrdersUntilAHaltOrAStop(t *testing.T) {
+	withPlainDeal(t, "", func(r *tightRun) {
+		r.changeDCA(`"status":"shutdown"`)
+		r.wantBids("while finishing", plainBids...)
+		r.send("POST /halt", `{"level":"halt"}`)
+		r.wantBids("during a halt")
+		r.send("POST /halt", `{"level":""}`)
+		r.wantBids("after the halt", plainBids...)
+
+		r.changeDCA(`"status":"stopping"`)
+		r.changeDCA(`"status":"shutdown"`) // before the trader has turned the book off
+		r.wantBids("finishing after a stop")
+		r.changeDCA(`"status":"on","budget":"100"`)
+		r.wantBids("after a start", plainBids...)
+
+		r.changeDCA(`"status":"shutdown"`)
+		r.hold("SOL", "95", 10)
+		r.hold("SOL", "100", 10)
+		r.wantAtExchange("after the recovery", "SOL", []float64{100, 98, 96, -99.16})
+	})
+}
+
+func TestFinishingDealRefusesSettingsThatWouldEndItsStrategy(t *testing.T) {
+	withPlainDeal(t, "", func(r *tightRun) {
+		r.changeDCA(`"status":"shutdown"`)
+		_, err := r.first().Change(r.t.Context(), "SOLUSDT", api.Change{Book: "dca", Trading: []byte(`{"budget":"1"}`)})
+		if err == nil || statusOf(r.t, err) != http.StatusBadRequest {
+			r.t.Errorf("%v, want a refusal of the budget", err)
+		}
+	})
+}
+
+func TestBasketKeepsItsSafetyOrdersWhenItFinishesButNotWhenItStops(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startTightRun(t, setup{nodes: 1}, 2000, map[string]string{"SOL": "100"})
+		r.send("POST /baskets/deals/start", `{"symbols":["SOL"],"hold":1,"trading":{"strategy":"dca",%s}}`, plainDeal)
+		r.wantBids("at the start", plainBids...)
+		r.send("PATCH /baskets/deals", `{"trading":{"budget":"100"}}`)
+		r.wantBids("with a lower budget", plainBids...)
+		r.send("POST /baskets/deals/finish", "")
+		r.send("PATCH /baskets/deals", `{"trading":{"stop_loss":"0.5"}}`)
+		r.wantBids("while finishing", plainBids...)
+		funds := r.funds("180", "90")
+		funds.Book = "deals"
+		orFail(r.first().ChangeDeal(t.Context(), funds))(t)
+		withFunds := append(slices.Clone(plainBids), "2 at 90")
+		r.wantBids("with funds beyond its budget", withFunds...)
+
+		r.send("POST /baskets/deals/stop", "")
+		r.wantBids("after a stop")
+		r.send("POST /baskets/deals/finish", "")
+		r.wantBids("finishing after a stop")
+		r.send("POST /baskets/deals/start", "{}")
+		r.wantBids("after a start", withFunds...)
+	})
+}
+
+func TestOnlyAGivenPauseFollowsEachDeal(t *testing.T) {
+	for settings, wantFills := range map[string]int{"": 3, `,"pause":"10m"`: 2} { // that is also the default
+		t.Run(settings, func(t *testing.T) {
+			withPlainDeal(t, settings, func(r *tightRun) {
+				r.hold("SOL", "102", 9*60)
+				r.expect(len(r.fills("SOL")) == wantFills, "the next deal has begun too early or too late")
+				r.hold("SOL", "102", 70)
+				r.expect(len(r.fills("SOL")) == 3, "no deal has begun after the pause")
+			})
+		})
+	}
+}
+
+func TestAddedFundsDoWhatTheirDryRunSays(t *testing.T) {
+	withPlainDeal(t, `,"stop_loss":"10%"`, func(r *tightRun) {
+		t := r.t
+		planned := orFail(r.first().PreviewDeal(t.Context(), r.funds("485", "97")))(t).Purchases
+		r.wantBids("after the dry run", plainBids...)
+		orFail(r.first().ChangeDeal(t.Context(), r.funds("485", "97")))(t)
+		r.wantBids("after the command", "1.02 at 98", "5 at 97", "1.041 at 96", "1.063 at 94")
+		r.hold("SOL", "96.5", 15)
+
+		const average = (100 + 1.02*98 + 485) / 7.02
+		if len(planned) != 5 || planned[2].Number != strategy.FirstAddedLeg {
+			t.Fatalf("the plan is %+v, want the added order after the first safety order", planned)
+		}
+		wantWithin(t, "the average price", planned[2].Average, average, 1e-6)
+		for _, o := range r.exchange.engine.OpenOrders("hedgehog", "SOLUSDT") {
+			switch {
+			case o.StopPrice.IsPositive():
+				wantWithin(t, "the stop", planned[2].Stop, o.StopPrice.InexactFloat64(), 1e-9)
+			case o.Side == exchange.Sell:
+				wantWithin(t, "the target", planned[2].Target, o.Price.InexactFloat64(), 1e-9)
+			}
+		}
+
+		orFail(r.first().ChangeDeal(t.Context(), r.funds("95", "95")))(t)
+		r.wantBids("with further funds", "1.041 at 96", "1 at 95", "1.063 at 94")
+		orFail(r.first().ChangeDeal(t.Context(), r.funds("0", "0")))(t)
+		r.wantBids("after their withdrawal", "1.041 at 96", "1.063 at 94")
+		r.hold("SOL", "100", 5)
+		r.wantBids("in the next deal", plainBids...)
+		r.wantDealRefused(r.funds("100", "0"), http.StatusConflict, "has closed")
+	})
+}
+
+func TestFundsThatCouldNotBeSpentAreRefused(t *testing.T) {
+	withPlainDeal(t, `,"stop_loss":"10%"`, func(r *tightRun) {
+		r.wantDealRefused(r.funds("1601", "0"), http.StatusConflict, "leaves only")
+		r.wantDealRefused(r.funds("1", "0"), http.StatusConflict, "too little")
+		r.wantDealRefused(r.funds("100", "87"), http.StatusConflict, "its stop at 87.25 would close it") // 10 % below the last average
+		r.wantDealRefused(r.funds("-5", "0"), http.StatusBadRequest, "spend")
+		r.wantDealRefused(r.funds("0", "95"), http.StatusBadRequest, "price")
+		r.send("POST /halt", `{"level":"halt"}`)
+		time.Sleep(5 * time.Second)
+		r.wantDealRefused(r.funds("100", "0"), http.StatusConflict, "may not buy now")
+		r.send("POST /halt", `{"level":""}`)
+		r.wantBids("after the refusals", plainBids...)
+
+		orFail(r.first().ChangeDeal(r.t.Context(), r.funds("88", "88")))(r.t) // the present stop is at 90
+		r.wantBids("below the present stop", append(slices.Clone(plainBids), "1 at 88")...)
+	})
+}
+
+func TestPositionSetChangesOnlyItsDeal(t *testing.T) {
+	withPlainDeal(t, "", func(r *tightRun) {
+		set := func(name, value string) api.DealRequest {
+			return api.DealRequest{Symbol: "SOLUSDT", Book: "dca", Params: strategy.Params{name: decimal.RequireFromString(value)}}
+		}
+		r.wantDealRefused(set("safety_orders", "4"), http.StatusConflict, "position add")
+		r.wantDealRefused(set("deviation", "0.01"), http.StatusConflict, "profit_target, trail and safety_orders")
+		r.wantDealRefused(set("trail", "0.02"), http.StatusConflict, "at a loss")
+		orFail(r.first().ChangeDeal(r.t.Context(), set("safety_orders", "2")))(r.t)
+		orFail(r.first().ChangeDeal(r.t.Context(), set("profit_target", "0.05")))(r.t)
+		r.hold("SOL", "105", 0)
+		r.wantBids("below the new target", plainBids[:2]...)
+		r.hold("SOL", "105.3", 0)
+		r.wantBids("in the next deal", "0.969 at 103.19", "0.989 at 101.08", "1.01 at 98.98")
+	})
+}
+
+// The owner crashes before it has got the request, while it commits or sends the order, or afterwards.
+func TestFundsAreAddedOnceThroughACrash(t *testing.T) {
+	for _, delay := range []time.Duration{0, 260 * time.Millisecond, 400 * time.Millisecond, 2 * time.Second} {
+		t.Run(delay.String(), func(t *testing.T) {
+			inBothProtocols(t, func(t *testing.T, v setup) {
+				r := startPlainDeal(t, v, "")
+				owner := r.owners()[r.symbol("SOL")]
+				other := r.testCluster.nodes[r.names()[slices.IndexFunc(r.names(), func(name string) bool { return name != owner })]]
+				request, began := r.funds("201", "0"), time.Now()
+				request.RequestID = "once"
+				var sending sync.WaitGroup
+				sending.Go(func() { _, _ = other.ChangeDeal(t.Context(), request) })
+				time.Sleep(delay)
+				r.crash(owner)
+				sending.Wait()
+				time.Sleep(20 * time.Second)
+				orFail(other.ChangeDeal(t.Context(), request))(t)
+				time.Sleep(90 * time.Second)
+				if spent := r.traded("SOL", exchange.Buy, began); math.Abs(spent-200) > 1.01 {
+					t.Errorf("it has bought for %v, want 2 SOL once", spent)
+				}
+
+				r.hold("SOL", "102", 15)
+				if !orFail(other.ChangeDeal(t.Context(), request))(t).Duplicate {
+					t.Error("after the deal, the request is no duplicate")
+				}
+				request.Spend = new(decimal.New(50, 0))
+				if _, err := other.ChangeDeal(t.Context(), request); err == nil || !strings.Contains(err.Error(), "use a new id") {
+					t.Errorf("another amount with the same id: %v", err)
+				}
+			})
+		})
+	}
+}
+
+func TestRestoreKeepsFundsThatWereAddedAfterTheBackup(t *testing.T) {
+	t.Parallel()
+	for name, backupHasDeal := range map[string]bool{"to its deal": true, "to a later deal": false} {
+		t.Run(name, func(t *testing.T) {
+			withRestorable(t, func(r *restorable) {
+				r.call("PATCH /symbols/LTCUSDT", `{"book":"dca","trading":{"strategy":"dca","status":"on",`+plainDeal+`}}`, nil)
+				r.price("100")
+				r.backUp()
+				number := 0
+				if !backupHasDeal {
+					r.price("102")
+					r.price("102")
+					number++
+				}
+				for _, funds := range []string{`"spend":"300"`, `"spend":"180","price":"90"`} {
+					r.call("POST /positions/deal", fmt.Sprintf(`{"symbol":"LTCUSDT","book":"dca","number":%d,%s}`, number, funds), nil)
+				}
+				r.price("100")
+				before, coins := openOrders(r.engine, "LTCUSDT", exchange.Buy), r.coinsAtExchange()
+				r.restore()
+				r.settle()
+				r.price("100")
+				after := openOrders(r.engine, "LTCUSDT", exchange.Buy)
+				if !slices.Contains(before, "2 at 90") || !slices.Equal(after, before) || !r.coinsAtExchange().Equal(coins) {
+					t.Errorf("it has %s LTC and the buy orders %q, want %s and %q", r.coinsAtExchange(), after, coins, before)
+				}
+			})
+		})
+	}
+}
+
+func TestFundsForAPerpetualAddWhatTheirDryRunSays(t *testing.T) {
+	for _, d := range []deal{{"dca", 1, 0}, {"dca-short", -1, 0}} {
+		t.Run(d.strategy, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				r, n := startDeals(t)
+				trading := fmt.Appendf(nil, `{"strategy":%q,"budget":"200","leverage":10,"params":{"safety_orders":"1"}}`, d.strategy)
+				orFail(n.Start(t.Context(), api.StartRequest{Symbols: []string{perpetual}, Trading: trading}))(t)
+				watchedPrices(r)
+				userSends("PATCH /symbols/"+perpetual, `{"trading":{"leverage":2}}`)(r)
+				funds := func(away float64) api.DealRequest {
+					price := decimal.NewFromFloat(0.5 * (1 - d.sign*away)).Round(4)
+					return api.DealRequest{Symbol: perpetual, Book: d.strategy, Spend: new(decimal.New(150, 0)), Price: price}
+				}
+				if _, err := n.ChangeDeal(t.Context(), funds(0.06)); err == nil || !strings.Contains(err.Error(), "its stop at") {
+					t.Errorf("an order beyond the margin stop: %v", err)
+				}
+				planned := orFail(n.PreviewDeal(t.Context(), funds(0.03)))(t).Purchases[2]
+				wantWithin(t, "the margin", planned.Amount, 150/1.005, 0.01)
+				orFail(n.ChangeDeal(t.Context(), funds(0.03)))(t)
+				d.passPrice(r, 0.5*(1-d.sign*0.01))
+				d.passPrice(r, 0.5*(1-d.sign*0.03))
+				p := r.awaitPerpetual("be protected", isProtected)
+				wantWithin(t, "the whole margin", p.OpenMargin, 350/1.005, 0.01)
+				wantWithin(t, "the average price", p.BoughtAt, planned.Average.InexactFloat64(), 0.001)
+				wantWithin(t, "the stop", p.StopPrice, planned.Stop.InexactFloat64(), 0.001)
+			})
+		})
+	}
+}
