@@ -38,6 +38,7 @@ func TestWhyAndAlertsFollowADeal(t *testing.T) {
 		userSets("dca", `"status":"shutdown"`)(r)
 		r.awaitWhy("dca", `dca is finishing\n.*keeps its safety orders.*`+deal+`.*waits for 3 buy orders`)
 		userSets("dca", `"status":"stopping"`)(r)
+		time.Sleep(10 * time.Second) // until it is off
 		r.awaitWhy("dca", `dca is stopped\n.*added, buys no more;`)
 		userSets("dca", `"status":"shutdown"`)(r)
 		r.awaitWhy("dca", `dca is stopped\n.*finishing its positions and opens no new ones.*buys no more;`)

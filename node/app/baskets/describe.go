@@ -12,7 +12,6 @@ import (
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/basket"
-	"hedgehog/strategy/builtin/dca"
 	"hedgehog/strategy/risk"
 )
 
@@ -91,7 +90,7 @@ func NotePauses(d *api.Basket, states []strategy.BookState, now exchange.Micros)
 			continue
 		}
 		reason := "paused after an exit"
-		if d.Book.PauseGiven && dca.Find(d.Book.Strategy) != nil {
+		if d.Book.PauseGiven {
 			reason = "paused between two deals"
 		}
 		if s.LossPauseUntil >= s.PausedUntil {

@@ -6,7 +6,6 @@ import (
 	"hedgehog/node/api"
 	"hedgehog/strategy"
 	"hedgehog/strategy/audit"
-	"hedgehog/strategy/builtin/dca"
 )
 
 // Blockers returns what keeps a book from trading: its status, and those of the issues that concern it. quote is the quote asset
@@ -19,7 +18,7 @@ func Blockers(symbol, quote string, book *strategy.Settings, issues []api.Issue)
 	case book.Status == strategy.On:
 	case book.Reason != "":
 		add(strategy.BlockedStopped, "the strategy was stopped: "+book.Reason)
-	case book.KeepsDeal && dca.Find(book.Strategy) != nil:
+	case book.KeepsDeal:
 		add(strategy.BlockedStopped, "the strategy is finishing: it starts no new deal, and the open one keeps its safety orders")
 	case book.Status == strategy.Shutdown:
 		add(strategy.BlockedStopped, "the strategy is finishing its positions and opens no new ones")

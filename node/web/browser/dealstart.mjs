@@ -140,7 +140,7 @@ await run([
       await field("Margin").fill("100");
       const offer = await dialog.getByText(/^It adds a margin of .* at once/).textContent();
       await submit("Add funds");
-      await reopen(/take-profit 20%, 0 of 2 safety orders filled, [\d.]+ USDT added\.$/);
+      await reopen(/take-profit 20%, 0 of 2\ssafety orders filled, [\d.]+ USDT added\.$/);
       await press("Add funds…");
       await field("Margin").fill("150");
       const price = Number(/at once, at (.*) or higher/.exec(offer)[1].replace(/\s/g, ""));
