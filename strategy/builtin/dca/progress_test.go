@@ -54,7 +54,8 @@ func TestProgressDescribesADeal(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, s := strategytest.Market("0.5"), strategy.DefaultSettings("dca")
-			m.Budget, s.Budget, s.Status = d("1000"), d("1000"), strategy.On
+			m.Budget, s.Budget = d("1000"), d("1000")
+			s.Status = strategy.On
 			p := strategytest.Position(0, strategytest.Order(exchange.Buy, 0, strategy.Closed, "0.5", "200", "200"))
 			p.Symbol, p.Since = m.Symbol.Name, 1
 			p.Deal = strategytest.Decide(t, strategytest.New(t, &dca.Definition, m), strategy.Input{Price: m.Price}).Deal
