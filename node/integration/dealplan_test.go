@@ -193,6 +193,12 @@ func TestAddedFundsDoWhatTheirDryRunSays(t *testing.T) {
 		r.hold("SOL", "100", 5)
 		r.wantBids("in the next deal", plainBids...)
 		r.wantDealRefused(r.funds("100", "0"), http.StatusConflict, "has closed")
+
+		time.Sleep(5 * time.Minute)
+		compared := orFail(r.first().CompareResults(t.Context(), api.ResultsQuery{Book: "dca"}))(t)
+		if !strings.Contains(fmt.Sprint(compared.Notes), "the funds that you added to SOLUSDT/dca/0") {
+			t.Errorf("the comparison with a backtest has the notes %q", compared.Notes)
+		}
 	})
 }
 

@@ -94,6 +94,15 @@ func TestBasketStop(t *testing.T) {
 	programtest.CheckFailureContains(t, programtest.Run(t.Context(), "basket", "stop", "--node", node.URL), program.ExitUsage, "want the name of one basket")
 }
 
+func TestBasketFinish(t *testing.T) {
+	node := commandtest.NewNode(t)
+	node.Answers["POST /api/v1/baskets/{name}/finish"] = api.Basket{Name: "deals", Status: api.BasketStopping}
+	said := programtest.MustRun(t, "basket", "finish", "deals", "--node", node.URL)
+	if !slices.Equal(node.Changes, []string{"POST /api/v1/baskets/deals/finish"}) || !strings.HasPrefix(said, "deals opens no position") {
+		t.Errorf("it sends %q and says %q", node.Changes, said)
+	}
+}
+
 func TestStatusShowsBaskets(t *testing.T) {
 	node, b := commandtest.NewNode(t), trendBasket()
 	node.Answers["/api/v1/baskets"] = []api.Basket{b}

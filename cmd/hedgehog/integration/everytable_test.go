@@ -34,7 +34,7 @@ var tableCommands = []string{
 	"candles XRPETH $NODE", "log --limit 5 $NODE", "profit $NODE", "profit --by day --timezone UTC $NODE", "profit trend $NODE",
 	"balance $NODE", "reconcile $NODE", "limits $NODE", "halt $HALTING", "token list $NODE",
 	"trade list $NODE", "stream list XRPETH $NODE", "collect list XRPETH $NODE", "aggregate list XRPETH $NODE",
-	"trade settings XRPETH --leverage 3 --dry-run $NODE",
+	"trade settings XRPETH --leverage 3 --dry-run $NODE", "position set XRPETH/dca/3 --set trail=0 $NODE",
 	"basket list $NODE", "basket trend $NODE", "portfolio core $NODE", "signal core $NODE",
 	"strategy list $NODE", "strategy show dca $NODE",
 	"cluster status $NODE", "cluster nodes $NODE", "cluster symbols $NODE", "cluster events $CLUSTER",
@@ -98,6 +98,7 @@ func nodeWithEveryTable(t *testing.T) *commandtest.Node {
 	book.Status = strategy.On
 	node.Settings["XRPETH"] = api.Settings{Symbol: "XRPETH", Books: []strategy.Settings{book}}
 	entries := []dca.Purchase{{Price: tiny, Quantity: huge, Margin: huge, Average: tiny, Target: tiny, Stop: tiny}}
+	node.Answers["POST /api/v1/positions/deal"] = api.ChangedDeal{Purchases: entries}
 	node.DryRun = &api.DryRun{Risks: []api.DealRisk{{Symbol: symbol, Book: longBook, Orders: entries, NeedsNode: longText}}}
 
 	weights := map[string]decimal.Decimal{"BTCUSDT": d("0.5"), "ETHUSDT": d("0.25"), symbol: d("0.125"), "SOLUSDT": d("0.0625")}

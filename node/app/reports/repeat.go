@@ -59,6 +59,7 @@ func (s *study) compare(ctx context.Context, fetch load.Fetch, live []ledger, ch
 	if err != nil {
 		return err
 	}
+	s.noteAddedFunds(live)
 	s.out.Backtest = s.measure(r.ledgers)
 	s.out.Difference = r.split(live, events)
 	return nil
@@ -171,6 +172,24 @@ func (r *repetition) weights() *backtest.Weights {
 		w.Weights = initial
 	}
 	return w
+}
+
+// noteAddedFunds names the live positions that have bought with added funds, which the backtest lacks.
+func (s *study) noteAddedFunds(live []ledger) {
+	hasAdded := func(o strategy.Order) bool {
+		return o.Opens() && o.Leg >= strategy.FirstAddedLeg && o.ExecutedQuantity.IsPositive()
+	}
+	var names []string
+	for _, l := range live {
+		for _, p := range l.positions {
+			if p.Deal != nil && slices.ContainsFunc(p.Orders, hasAdded) {
+				names = append(names, fmt.Sprintf("%s/%s/%d", p.Symbol, p.Book, p.Number))
+			}
+		}
+	}
+	if len(names) > 0 {
+		s.out.Notes = append(s.out.Notes, "The backtest lacks the funds that you added to "+abridge(names)+".")
+	}
 }
 
 // repeat runs the backtest, and sets its result and its ledgers.

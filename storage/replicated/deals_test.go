@@ -1,0 +1,100 @@
+package replicated_test
+
+import (
+	"strings"
+	"testing"
+
+	"hedgehog/storage/replicated"
+	"hedgehog/strategy"
+	"hedgehog/strategy/risk"
+)
+
+func TestOnlyARunningDCAThatFinishesKeepsItsDeal(t *testing.T) {
+	const on, finish, stop = `{"strategy":"dca","status":"on"}`, `{"status":"shutdown"}`, `{"status":"stopping"}`
+	for _, tt := range []struct {
+		version strategy.ClusterVersion
+		changes []string
+		want    bool
+	}{
+		{strategy.V16, []string{on, finish}, true},
+		{strategy.V16, []string{on, finish, `{"budget":"5"}`, finish}, true},
+		{strategy.V16, []string{on, stop, on, finish}, true},
+		{strategy.V15, []string{on, finish}, false},
+		{strategy.V16, []string{`{"strategy":"grid","status":"on"}`, finish}, false},
+		{strategy.V16, []string{on, stop, finish}, false},
+		{strategy.V16, []string{on, finish, stop, finish}, false},
+		{strategy.V16, []string{on, `{"status":"shutdown","reason":"its coins are gone"}`}, false},
+		{strategy.V16, []string{on, finish, `{"status":"shutdown","reason":"its coins are gone"}`}, false},
+	} {
+		if got := bookAfter(t, tt.version, tt.changes).KeepsDeal; got != tt.want {
+			t.Errorf("in version %d, after %s: %t", tt.version, tt.changes, got)
+		}
+	}
+}
+
+func TestOnlyAPauseThatIsGivenToDCAFromNowOnFollowsItsDeals(t *testing.T) {
+	const dca, pause = `{"strategy":"dca"}`, `{"pause":"10m"}`
+	for _, tt := range []struct {
+		version strategy.ClusterVersion
+		changes []string
+		want    bool
+	}{
+		{strategy.V16, []string{dca, pause, `{"budget":"5"}`}, true},
+		{strategy.V16, []string{`{"strategy":"dca-short","pause":"1h"}`}, true},
+		{strategy.V16, []string{dca, `{"stop_loss":"0.1"}`}, false},
+		{strategy.V16, []string{dca, pause, `{"strategy":"grid"}`}, false},
+		{strategy.V15, []string{dca, pause}, false},
+	} {
+		if got := bookAfter(t, tt.version, tt.changes).PauseGiven; got != tt.want {
+			t.Errorf("in version %d, after %s: %t", tt.version, tt.changes, got)
+		}
+	}
+}
+
+// bookAfter returns the settings of a book after some changes in a cluster of a version.
+func bookAfter(t *testing.T, version strategy.ClusterVersion, changes []string) strategy.Settings {
+	var commands []replicated.Command
+	for _, change := range changes {
+		commands = append(commands, trading("A", change))
+	}
+	return mustSettings(t, auditedDB(t, version, commands...), "A").Books[0]
+}
+
+func TestCommandsWithDealsNeedTheirVersion(t *testing.T) {
+	withDeal, planned := step(1, 1, position(0)), step(1, 1)
+	withDeal.Positions[0].Deal = &strategy.Deal{Budget: dec("100")}
+	planned.Totals.Planned = dec("100")
+	for name, c := range map[string]replicated.Command{
+		"a position": {Step: &withDeal},
+		"a group":    {Steps: []*replicated.StepChange{new(step(1, 1)), &withDeal}},
+		"totals":     {Step: &planned},
+		"a finish":   {Basket: &replicated.BasketChange{Name: "deals", Stop: true, Finish: true}},
+	} {
+		if got := c.Version(); got != strategy.V16 {
+			t.Errorf("%s has the version %d", name, got)
+		}
+	}
+}
+
+func TestInvalidDealsAreRefused(t *testing.T) {
+	for want, deal := range map[string]strategy.Deal{
+		"budget":           {Budget: dec("1e300")},
+		"spend":            {Added: []strategy.DealOrder{{Spend: dec("1e300")}}},
+		"request_id":       {Added: []strategy.DealOrder{{RequestID: strings.Repeat("x", 1<<16)}}},
+		"orders in a deal": {Added: make([]strategy.DealOrder, strategy.MaxLeg+1)},
+	} {
+		s := step(1, 1, position(0))
+		s.Positions[0].Deal = &deal
+		if _, err := (replicated.Command{Step: &s}).Encode(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want an error about %s", err, want)
+		}
+	}
+}
+
+// The basket has a budget of 30 and two slots. A's deal has begun with a higher share, and has spent only 15 of it.
+func TestBasketCountsTheWholeBudgetOfADeal(t *testing.T) {
+	l := newBasketLog(t, "A", "B")
+	l.wantBuy("A", "")
+	l.step("A", func(s *strategy.Step, _ []*strategy.Position) { s.Totals.Planned = dec("25") })
+	l.wantBuy("B", risk.BasketFull)
+}
