@@ -44,8 +44,8 @@ func TestReleasedDealsAndGridsKeepTheirOrdersThroughAnUpgrade(t *testing.T) {
 	defer stopWatching()
 	run := func(line string) { c.command(append(strings.Fields(line), c.symbols...)...) }
 	run("trade start --strategy dca --budget 400 --set safety_orders=2 --set deviation=5% --set profit_target=10%")
-	run("trade start --strategy grid --budget 400 --set levels=4 --set width=0.2")
-	eventually(t, "all orders", func() bool { return len(c.restingOrders()) == 5*len(c.symbols) })
+	run("trade start --strategy grid --budget 400 --set levels=5 --set width=0.25")
+	eventually(t, "all orders", func() bool { return len(c.restingOrders()) == 6*len(c.symbols) })
 	want := c.restingOrders()
 
 	hasDeal := func(p *api.Position) bool { return p.Deal != nil }
@@ -66,13 +66,13 @@ func TestReleasedDealsAndGridsKeepTheirOrdersThroughAnUpgrade(t *testing.T) {
 		c.members[name].at = environment{}
 		c.start(name)
 		c.awaitMembers(3)
-		c.ask(c.members[name], append([]string{"cluster", "assign", "--node", name, "--wait"}, c.symbols...)...)
+		c.ask(c.members[name], append([]string{"cluster", "pin", "--node", name, "--wait"}, c.symbols...)...)
 		wantSame("after the upgrade of " + name)
 	}
 	eventually(t, "the deals", func() bool {
 		return !slices.ContainsFunc(c.positions(false), func(p *api.Position) bool { return p.Book == "dca" && !hasDeal(p) })
 	})
-	run("trade settings --book dca --budget 900 --set deviation=7%")
+	c.command("trade", "settings", c.symbols[0], "--book", "dca", "--budget", "900", "--set", "deviation=7%")
 	run("trade finish --book dca")
 	wantSame("after new settings")
 }
