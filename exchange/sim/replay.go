@@ -142,11 +142,19 @@ func (p *playback) run(ctx context.Context, trades iter.Seq2[exchange.TradeEvent
 	return p.awaitListeners(ctx)
 }
 
+// maxLead is how long a replay with kept times waits for a first trade that is in the future. If it began earlier, trades would have
+// later times than the fills that follow them.
+const maxLead = time.Second
+
 func (p *playback) begin(t exchange.TradeEvent) {
 	p.firstID, p.first, p.started = t.ID, t.TradeTime, p.engine.Now()
 	if p.cfg.Times == RebaseTimes {
 		// Times must not go back: an earlier, faster replay may have got past the clock.
 		p.shift = max(exchange.MicrosOf(p.started), p.last.TradeTime) - t.TradeTime
+		return
+	}
+	if lead := t.TradeTime.Time().Sub(p.started); lead > 0 && lead <= maxLead {
+		p.started = p.started.Add(lead)
 	}
 }
 

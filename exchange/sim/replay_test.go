@@ -217,6 +217,30 @@ func TestReplayWithSpeedKeepsPace(t *testing.T) {
 	})
 }
 
+func TestReplayOfImminentTradesDoesNotRunAheadOfTheClock(t *testing.T) {
+	for lead, want := range map[time.Duration]time.Duration{300 * time.Millisecond: 300 * time.Millisecond, time.Hour: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			engine := ethConfig(t)
+			engine.Now = time.Now
+			cfg := sim.DefaultReplay("XRPETH")
+			cfg.Start, cfg.Speed = sim.StartNow, 1
+			started := time.Now()
+			trades := func(yield func(exchange.TradeEvent, error) bool) {
+				for trade, err := range tradesAt(0) {
+					trade.TradeTime = exchange.MicrosOf(started.Add(lead))
+					yield(trade, err)
+				}
+			}
+			if err := mustReplay(t, mustOpen(t, engine), cfg).Run(t.Context(), trades); err != nil {
+				t.Fatal(err)
+			}
+			if took := time.Since(started); took != want {
+				t.Errorf("a trade that is %s ahead was made after %s, want %s", lead, took, want)
+			}
+		})
+	}
+}
+
 func TestReplayKeepsOrRebasesTimes(t *testing.T) {
 	for _, times := range []sim.Times{sim.KeepTimes, sim.RebaseTimes} {
 		t.Run(string(times), func(t *testing.T) {
