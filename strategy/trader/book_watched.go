@@ -77,6 +77,12 @@ func (b *Book) handlingOf(p *position, t strategy.TargetOrder) orderHandling {
 	}
 }
 
+// precedesPosition reports whether a trade is older than the first fill of the open position. It has passed none of its prices.
+func (b *Book) precedesPosition(traded exchange.Micros) bool {
+	p := b.ledger.positions.ofLot(0)
+	return p != nil && traded < p.Since && p.Since-traded <= exchange.MaxStreamDelay
+}
+
 // watchQuote wakes the strategy if a quote has passed the price of an addition, since streaming may be off. Shortly after a fill, the
 // quote can be the older price.
 func (b *Book) watchQuote(now, at exchange.Micros) {
