@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math"
@@ -12,6 +13,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/checkertest"
+	"hedgehog/strategy/trader"
 )
 
 var grids = flag.Bool("grids", false, "with -owner: trade grids with buy_above, spacing and trail_up, and set prices that end a strategy")
@@ -125,6 +127,26 @@ func (r *ownerRun) passEnd(s *ownStrategy, name string, lasts time.Duration, uns
 	r.endOutage()
 	r.pass(lasts - returns)
 	r.move(b.market.name, before)
+}
+
+// checkGridSale applies soldAsAsked to a new order: a grid's lot keeps the price of its sale, unless a take-profit may be nearer.
+func (j *judge) checkGridSale(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
+	l := b.lots[id.Lot]
+	isSale := id.Side == exchange.Sell && id.Leg == 0 && e.Type.HasPrice()
+	if b.strategy.base != "grid" || !isSale || l == nil {
+		return
+	}
+	_, ownTarget := l.ownTargets()
+	hasTakeProfit := anyIntent(b.inForce(j.now), func(i *intent) bool { return i.exit("take_profit") > 0 })
+	isSmall := e.Price.Mul(e.Quantity).InexactFloat64() < 11 // its price may be that of the minimum order
+	if ownTarget > 0 || hasTakeProfit || isSmall {
+		return
+	}
+	price := e.Price.InexactFloat64()
+	l.gridSale = cmp.Or(l.gridSale, price)
+	if math.Abs(price-l.gridSale) > 0.11 { // a new tick size rounds it
+		j.violate(soldAsAsked, "%s has moved the sale of a lot from %v to %v with order %s", b, l.gridSale, price, e.ClientOrderID)
+	}
 }
 
 // endsAt reports whether a price ends the book.

@@ -390,6 +390,7 @@ func (j *judge) record(e sim.JournalEntry) {
 		j.noteOrder(b, id, &e)
 		switch {
 		case e.Event == sim.JournalOrder:
+			j.checkGridSale(b, id, &e)
 			j.ordered(b, id, e)
 		case e.Event == sim.JournalAmend:
 			j.amended(&e)

@@ -24,6 +24,7 @@ type lot struct {
 	mayOwnStop              float64
 	ownTarget, mayOwnTarget float64
 	offerSold               float64   // by its script's limit order
+	gridSale                float64   // the price of its first sale in a grid
 	bought                  float64   // by all its purchases
 	resized                 float64   // what its portfolio has closed of it for another weight
 	given                   ownPrices // by the owner; they replace the four prices above

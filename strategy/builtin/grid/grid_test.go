@@ -19,6 +19,51 @@ func bought(lot int, price string) *strategy.Position {
 	return strategytest.Position(lot, strategytest.Order(exchange.Buy, 0, strategy.Closed, price, "500", "500"))
 }
 
+// selling returns a position that has bought a quantity, and offers it.
+func selling(lot int, quantity, boughtAt, price string) *strategy.Position {
+	return strategytest.Position(lot, strategytest.Order(exchange.Buy, 0, strategy.Closed, boughtAt, quantity, quantity),
+		strategytest.Order(exchange.Sell, 0, strategy.Open, price, quantity, "0"))
+}
+
+func TestLotKeepsItsSaleAndOccupiesTheLevelBelowIt(t *testing.T) {
+	type lots = []*strategy.Position
+	for name, tt := range map[string]struct { // the grid buys at 0.40, 0.45, 0.50 and 0.55
+		held lots
+		plan string
+	}{
+		"the levels were closer": {held: lots{selling(1, "500", "0.49", "0.5")},
+			plan: "1.0 sell 0.5, 2.0 buy 0.5 for 250, 0.0 buy 0.4 for 250"},
+		"they were further apart": {held: lots{selling(1, "500", "0.42", "0.55")},
+			plan: "1.0 sell 0.55, 5.0 buy 0.45 for 250, 0.0 buy 0.4 for 250"},
+		"its own level has stayed": {held: lots{selling(0, "500", "0.4", "0.42")},
+			plan: "0.0 sell 0.42, 2.0 buy 0.5 for 250, 1.0 buy 0.45 for 250"},
+		"buy_above was on": {held: lots{selling(2, "500", "0.47", "0.55"), selling(3, "500", "0.47", "0.6")},
+			plan: "2.0 sell 0.55, 3.0 sell 0.6, 1.0 buy 0.45 for 250, 0.0 buy 0.4 for 250"},
+		"release 0.15 has repriced it to halfway between two lines": {held: lots{selling(3, "500", "0.375", "0.425")},
+			plan: "3.0 sell 0.425, 2.0 buy 0.5 for 250, 1.0 buy 0.45 for 250, 0.0 buy 0.4 for 250"},
+	} {
+		g := strategytest.New(t, &grid.Definition, strategytest.Market("0.5"), "lower=0.4", "upper=0.6", "levels=4")
+		plan := strategytest.Decide(t, g, strategy.Input{Price: strategytest.D("0.51"), Positions: tt.held})
+		plan.Wake = strategy.Wake{}
+		if got := strategytest.Format(plan); got != tt.plan {
+			t.Errorf("%s: plan\n got %s\nwant %s", name, got, tt.plan)
+		}
+	}
+}
+
+func TestSaleThatWasRaisedToTheMinimumOrderReturnsWithMoreCoins(t *testing.T) {
+	market := strategytest.Market("0.5")
+	market.Symbol.Filters.MinNotional = strategytest.D("10")
+	g := strategytest.New(t, &grid.Definition, market, "lower=0.4", "upper=0.6", "levels=4")
+	for remainder, want := range map[string]string{"0": "0.0 sell 0.5,", "5": "0.0 sell 0.45,"} {
+		in := strategy.Input{Price: strategytest.D("0.41"), Remainder: strategytest.D(remainder)}
+		in.Positions = []*strategy.Position{selling(0, "20", "0.4", "0.5")}
+		if got := strategytest.Format(strategytest.Decide(t, g, in)); !strings.HasPrefix(got, want) {
+			t.Errorf("with a remainder of %s, the plan is %s, want %s", remainder, got, want)
+		}
+	}
+}
+
 func TestDecide(t *testing.T) {
 	positions := func(p ...*strategy.Position) []*strategy.Position { return p }
 	given := []string{"lower=0.4", "upper=0.6", "levels=4"} // buys at 0.40, 0.45, 0.50 and 0.55
