@@ -98,7 +98,7 @@ type movingLot struct {
 	bestClose         float64      // since the purchase
 	raised            []raisedStop // that are certain, but need not rest yet; the tightest is last
 	trailing          raisedStop   // the loosest stop of any kind that the owner may mean, and since when
-	mayOffer          bool         // its strategy has run without dca's trail, which takes the place of a limit sale
+	mayOffer          bool         // its strategy was stopped, or has run without dca's trail, which takes the place of a limit sale
 	reachedTarget     bool         // the price has been beyond dca's profit target
 	mayTrailTo        float64      // the tightest trailing stop that the owner may mean
 }
@@ -135,7 +135,7 @@ func (j *judge) followScript(b *ownBook, l *lot, all []intent, candleCloses bool
 	state.reachedTarget = state.reachedTarget || l.beyond(l.worse(l.average, -dealTarget), m.price, 0)
 	var required []float64
 	for _, i := range all {
-		state.mayOffer = state.mayOffer || i.status != stopped && !trailsDeal(&i)
+		state.mayOffer = state.mayOffer || i.status == stopped || !trailsDeal(&i)
 		best := l.tighter(m.price, state.bestClose) // a script that starts catches up on closes
 		if j.now-m.moved < pollLag && l.opened[0] < m.moved {
 			best = l.tighter(best, m.former)

@@ -12,3 +12,6 @@ func NewOwners(c LiveConfig) *Owners {
 	b := NewLive(c).book
 	return &Owners{b, Live{b}, Control{b}, Backtest{b}}
 }
+
+// SetMemory replaces the strategy's memory.
+func (o *Owners) SetMemory(memory any) { o.Book.in.Memory = memory }

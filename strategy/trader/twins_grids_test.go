@@ -1,6 +1,7 @@
 package trader_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -10,6 +11,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/strategy"
+	"hedgehog/strategy/trader"
 )
 
 // TestTwinsAgreeOnGridsAndEnds gives the usual stories a grid with buy_above, spacing and trail_up, or another strategy, and mostly a
@@ -39,7 +41,23 @@ func drawGridStory(seed uint64) story {
 			step.settings["take_profit_price"] = fmt.Sprint(cents(price * oneOf(r, 0, 0, 1.125, 1.205)))
 		}
 	}
+	if book == "grid" {
+		changeGrid(&s)
+	}
 	return s
+}
+
+// changeGrid adds another number of levels, or a switch of buy_above, to some changes of a story's settings.
+func changeGrid(s *story) {
+	r := rand.New(rand.NewPCG(s.seed, 148))
+	for n := range s.minutes {
+		step := &s.minutes[n].step
+		if step.kind != changeStep || r.IntN(3) == 0 {
+			continue
+		}
+		step.settings = maps.Clone(step.settings)
+		maps.Copy(step.settings, oneOf(r, settingValues{"levels": "5"}, settingValues{"levels": "3"}, settingValues{"buy_above": "0"}))
+	}
 }
 
 func drawGrid(r *rand.Rand) strategy.Params {
@@ -51,6 +69,47 @@ func drawGrid(r *rand.Rand) strategy.Params {
 	params["lower"], params["upper"] = d("85"), d(oneOf(r, "106", "118"))
 	params["trail_up"] = d(oneOf(r, "0", "1"))
 	return params
+}
+
+// noteGridRange is called before a stop, and returns the function to call before the next start. That checks that a grid has
+// forgotten its range exactly if it has no lots. It then gives the range back, so that the twin must still agree with its story.
+func (r *storyRun) noteGridRange() (restore func()) {
+	if r.story.book != "grid" {
+		return func() {}
+	}
+	before := r.owner.Memory()
+	return func() {
+		want := before
+		if len(r.owner.Positions()) == 0 {
+			want = nil
+		}
+		if r.owner.Memory() != want {
+			r.faults = append(r.faults, "a stopped grid remembers the wrong range")
+		}
+		r.owner.SetMemory(before)
+	}
+}
+
+// judgeGridSales checks at the end of a minute that each lot of a grid has the sale that it had before. A take-profit can lower it.
+func (r *storyRun) judgeGridSales() {
+	hasTakeProfit := r.given.number("take_profit") > 0 || r.given["take_profit_table"] != ""
+	if r.story.book != "grid" || hasTakeProfit || hasControl(r.story) {
+		return
+	}
+	for _, o := range r.openOrders() {
+		id, err := trader.ParseOrderID(o.ClientID)
+		r.must(err)
+		isSmall := o.OriginalQuantity.InexactFloat64() < smallQuantity // its price is that of the minimum order
+		if o.Side == exchange.Buy || id.Leg != 0 || isSmall {
+			continue
+		}
+		price := o.Price.InexactFloat64()
+		first := cmp.Or(r.gridSales[id.Number], price)
+		r.gridSales[id.Number] = first
+		if math.Abs(price-first) > priceTolerance*first {
+			r.faults = append(r.faults, "the sale of a lot has moved")
+		}
+	}
 }
 
 // storyEnd follows the end of a book by the user's prices, the market's trades and the exchange's journal.

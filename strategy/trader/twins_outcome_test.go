@@ -98,6 +98,7 @@ func (r *storyRun) outcome() outcome {
 	}
 	r.deal.check(o)
 	r.judgeEnd(o)
+	r.judgeGridSales()
 	o.faults, r.faults = r.faults, nil
 	r.told, r.explained = nil, 0
 	return o

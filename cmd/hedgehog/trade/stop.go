@@ -29,6 +29,7 @@ func stopCommand() *cli.Command {
 		ArgsUsage: patternArgs,
 		Description: "It waits until the buy orders are cancelled, and shows the positions that are left. These keep their sell\n" +
 			"orders, stop-losses and other exits, but a script's exit and trail end, and signals no longer sell them.\n" +
+			"A trailing dca gets a sell order at its target, or keeps the stop of a trail that has started.\n" +
 			"To sell them as the strategy would: hedgehog trade finish.\n\n" +
 			"--sell sells them at the market price and waits; without --book, that includes manually bought coins.\n" +
 			"In a portfolio, the symbol's weight becomes 0. The exit code is 1 if more than dust is left. Examples:\n\n" +

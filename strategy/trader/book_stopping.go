@@ -1,0 +1,42 @@
+package trader
+
+import "hedgehog/strategy"
+
+// A stopped book has no strategy, so its sales stay as they are. A strategy with Definition.PlansStop decides until the stop is
+// complete, and so can leave the right ones.
+
+// plansStop reports whether the strategy decides although its book is stopping. That needs a stop by a user.
+func (b *Book) plansStop() bool {
+	byUser := b.settings.Status == strategy.Stopping && b.settings.Reason == ""
+	return byUser && b.definition.PlansStop && len(b.ledger.positions.open) > 0
+}
+
+// awaitsLastPlan reports whether a stop is incomplete, because the strategy lacks a price. A halted symbol may never have one.
+func (b *Book) awaitsLastPlan() bool {
+	return b.in.Stopping && b.tick == 0 && b.market.Symbol.Halted() == ""
+}
+
+// prepareOff does what must be in the log before a book that is not on is finished.
+func (b *Book) prepareOff() {
+	open := b.ledger.positions.open
+	switch {
+	case len(open) == 0 && b.definition.ForgetsAtStop && b.in.Memory != nil:
+		b.in.Memory = nil
+		b.ledger.saveState()
+	case len(open) > 0 && b.in.Stopping && b.planner.complete():
+		for i := range b.plan.orders {
+			b.planner.oweSale(open[0], &b.plan.orders[i])
+		}
+		b.plan.orders = nil
+	}
+}
+
+// oweSale makes a target an owed order if it is a limit sale of all coins that the planner could not add.
+func (pl *planner) oweSale(p *position, t *strategy.TargetOrder) {
+	last := p.Last(t.Side, t.Leg)
+	if buys(*t) || t.Price.IsZero() || !p.holding() || last.Live() || last.Owed() {
+		return
+	}
+	pl.addOwedSale(p, t, pl.market.Symbol.Closing(p.Held))
+	pl.ledger.save(p)
+}
