@@ -6,11 +6,9 @@ import { stoppedIn } from "./basketdraft";
 import { changeBasket, startBasket } from "./basketsettings";
 import { count, isPerpetual } from "./format";
 import { MoneyBadge } from "./frame/money";
-import { trails } from "./ownparams";
 import { hasWeights, kindOf } from "./portfolio/draft";
 import { HeldProceeds } from "./proceeds";
 import { backtest, closing } from "./start/actions";
-import { TrailEnds } from "./start/takeprofit";
 import { status } from "./store";
 import { confirm, type MenuItem } from "./ui";
 
@@ -75,7 +73,6 @@ function stop(b: Basket): void {
   confirm({
     title: `Stop ${kindOf(b)} ${b.name}?`,
     text: "Its entry orders are cancelled. Its positions keep their exit orders, stop-loss and other exits. A script's exit and trail end, and signals no longer close them.",
-    detail: trails(b.book.strategy, b.book.params) && <TrailEnds />,
     action: "Stop",
     danger: true,
     run: async (send) => {

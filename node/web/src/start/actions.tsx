@@ -6,7 +6,6 @@ import { changeBasket, leaveOut } from "../basketsettings";
 import { count, isPerpetual } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { holds } from "../orders";
-import { trails } from "../ownparams";
 import { HeldProceeds } from "../proceeds";
 import { strategyPath } from "../route";
 import { confirm, type MenuItem } from "../ui";
@@ -14,7 +13,6 @@ import { ownCommonOf, readDraft, readSetup, writeDraft, writeSetup } from "../wo
 import { tab } from "../workbench/tab";
 import { changeStrategy, startStrategy } from "./open";
 import { byHand, inPortfolio } from "./plan";
-import { TrailEnds } from "./takeprofit";
 
 type Items = (MenuItem | false)[];
 
@@ -25,7 +23,7 @@ export function closing(symbol: string, running: boolean): string {
 }
 
 /** Returns the ways to stop a strategy that holds a number of positions. */
-export function stopItems(symbol: string, { book, status, strategy, params }: Book, holding: number): Items {
+export function stopItems(symbol: string, { book, status }: Book, holding: number): Items {
   const running = status === "on" || status === "shutdown";
   return [
     status === "on" && {
@@ -38,7 +36,7 @@ export function stopItems(symbol: string, { book, status, strategy, params }: Bo
       name: "Stop now",
       help: "Cancel entries, keep positions",
       need: "trade",
-      run: () => stop(symbol, book, holding > 0 && trails(strategy, params)),
+      run: () => stop(symbol, book),
     },
     holding > 0 && {
       name: `${closing(symbol, running)}…`,
@@ -87,11 +85,10 @@ function finish(symbol: string, book: string): void {
   });
 }
 
-function stop(symbol: string, book: string, trailing: boolean): void {
+function stop(symbol: string, book: string): void {
   confirm({
     title: `Stop ${book} on ${symbol}?`,
     text: "Its entry orders are cancelled. Its positions keep their exit orders, stop-loss and other exits. A script's exit and trail end, and signals no longer close them.",
-    detail: trailing && <TrailEnds />,
     action: "Stop",
     danger: true,
     run: async (send) => {

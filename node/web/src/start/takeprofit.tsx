@@ -59,12 +59,3 @@ export function TakeProfit({ draft, set, input }: GroupProps) {
     </>
   );
 }
-
-/** What stopping does to a trailing take-profit. */
-export function TrailEnds() {
-  return (
-    <Notice tone="warn" title="The trailing take-profit ends">
-      If a position's trail has not started, no order takes its profit. “Finish” lets it close as planned.
-    </Notice>
-  );
-}
