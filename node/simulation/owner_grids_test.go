@@ -95,6 +95,22 @@ func (d *dice) drawEndEvents(seed uint64) {
 	restart := action{routes: settingsRoutes, wait: 4 * time.Second}
 	restart.meaning, restart.do = drawStart(d, s)
 	insert(pick(d, []action{visit}, []action{visit, restart})...)
+	if s.base == "grid" {
+		insert(d.drawGridChange(s)...)
+	}
+}
+
+// drawGridChange returns a fall in which a grid buys, and then a change of its levels.
+func (d *dice) drawGridChange(s *ownStrategy) []action {
+	fall := action{meaning: "the price of the grid falls by 8 %", wait: 8 * time.Second, do: func(r *ownerRun) {
+		symbol := r.symbols[s.symbols[0]]
+		price, _ := r.judge.price(symbol)
+		r.move(symbol, math.Round(0.92*price))
+	}}
+	params := pick(d, fields{"levels": "3"}, fields{"levels": "3", "buy_above": "false"})
+	changed := action{meaning: fmt.Sprintf("give %s the parameters %v", s.name, params), routes: settingsRoutes, wait: 4 * time.Second}
+	changed.do = func(r *ownerRun) { r.apply(s, change{trading: fields{"params": params}}) }
+	return []action{fall, changed}
 }
 
 // passEnd moves the price beyond one that ends a strategy, and back after a time. With unseen, the nodes are down for ten seconds.

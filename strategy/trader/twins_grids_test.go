@@ -41,23 +41,26 @@ func drawGridStory(seed uint64) story {
 			step.settings["take_profit_price"] = fmt.Sprint(cents(price * oneOf(r, 0, 0, 1.125, 1.205)))
 		}
 	}
-	if book == "grid" {
-		changeGrid(&s)
-	}
 	return s
 }
 
-// changeGrid adds another number of levels, or a switch of buy_above, to some changes of a story's settings.
-func changeGrid(s *story) {
-	r := rand.New(rand.NewPCG(s.seed, 148))
-	for n := range s.minutes {
-		step := &s.minutes[n].step
-		if step.kind != changeStep || r.IntN(3) == 0 {
-			continue
-		}
-		step.settings = maps.Clone(step.settings)
-		maps.Copy(step.settings, oneOf(r, settingValues{"levels": "5"}, settingValues{"levels": "3"}, settingValues{"buy_above": "0"}))
+// TestTwinsAgreeOnChangedGrids changes the levels of a grid that holds lots. judgeGridSales checks each run.
+func TestTwinsAgreeOnChangedGrids(t *testing.T) {
+	compareTwins(t, (*stories+9)/10, drawChangedGridStory)
+}
+
+func drawChangedGridStory(seed uint64) story {
+	r := rand.New(rand.NewPCG(seed, 148))
+	s := story{seed: seed, book: "grid", grid: drawGrid(r)}
+	s.grid["levels"] = d("3") // with odd numbers, no sale is halfway between two new lines, where rounding decides on its level
+	price := cents(startPrice * 0.91)
+	s.minutes = []minute{startWith(settingValues{"stop_loss": oneOf(r, "0", "0.15")}), moveTo(price)}
+	for len(s.minutes)+2 <= storyMinutes {
+		change := oneOf(r, settingValues{"levels": "5"}, settingValues{"levels": "3"}, settingValues{"buy_above": "0"})
+		price = cents(price * oneOf(r, 0.93, 0.97, 1.03, 1.07))
+		s.minutes = append(s.minutes, changeTo(change), moveTo(price))
 	}
+	return s
 }
 
 func drawGrid(r *rand.Rand) strategy.Params {
