@@ -6,7 +6,7 @@ import { changeBasket, leaveOut } from "../basketsettings";
 import { count, isPerpetual } from "../format";
 import { MoneyBadge } from "../frame/money";
 import { holds } from "../orders";
-import { isDCA, trails } from "../ownparams";
+import { isDCA } from "../ownparams";
 import { HeldProceeds } from "../proceeds";
 import { strategyPath } from "../route";
 import { confirm, type MenuItem } from "../ui";
@@ -14,7 +14,6 @@ import { ownCommonOf, readDraft, readSetup, writeDraft, writeSetup } from "../wo
 import { tab } from "../workbench/tab";
 import { changeStrategy, startStrategy } from "./open";
 import { byHand, inPortfolio } from "./plan";
-import { TrailEnds } from "./takeprofit";
 
 type Items = (MenuItem | false)[];
 
@@ -42,7 +41,7 @@ export const endingOf = (strategy: string) =>
       };
 
 /** Returns the ways to stop a strategy that holds a number of positions. */
-export function stopItems(symbol: string, { book, status, strategy, params }: Book, holding: number): Items {
+export function stopItems(symbol: string, { book, status, strategy }: Book, holding: number): Items {
   const running = status === "on" || status === "shutdown";
   return [
     status === "on" && {
@@ -55,7 +54,7 @@ export function stopItems(symbol: string, { book, status, strategy, params }: Bo
       name: "Stop now",
       help: endingOf(strategy).stopHelp,
       need: "trade",
-      run: () => stop(symbol, book, strategy, holding > 0 && trails(strategy, params)),
+      run: () => stop(symbol, book, strategy),
     },
     holding > 0 && {
       name: `${closing(symbol, running)}…`,
@@ -104,11 +103,10 @@ function finish(symbol: string, book: string, strategy: string): void {
   });
 }
 
-function stop(symbol: string, book: string, strategy: string, trailing: boolean): void {
+function stop(symbol: string, book: string, strategy: string): void {
   confirm({
     title: `Stop ${book} on ${symbol}?`,
     text: endingOf(strategy).stop,
-    detail: trailing && <TrailEnds />,
     action: "Stop",
     danger: true,
     run: async (send) => {
