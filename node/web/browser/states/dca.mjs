@@ -85,7 +85,7 @@ export const steps = [
         async (page, w) => {
           await page.getByRole("button", { name: "Stop dca" }).click();
           await page.getByRole("menuitem", { name: "Stop now" }).click();
-          await page.getByText("no order takes its profit").waitFor();
+          await page.getByText("safety orders and added orders are cancelled").waitFor();
           await button(page, "Cancel").last().click();
           await button(page, "Settings for dca").click();
           await page.getByText("only while a node runs").waitFor();
