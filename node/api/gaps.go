@@ -10,13 +10,13 @@ import (
 // Gap is a range of the cluster's history that a node lacks and could not fetch.
 type Gap struct {
 	Kind    string          `json:"kind" enum:"trades,candles,orders,funding"` // orders include their fills
-	Symbol  string          `json:"symbol,omitempty"`                  // all symbols if absent
-	Minutes int             `json:"minutes,omitempty"`                 // length of the candles
-	FromUS  exchange.Micros `json:"from_us,omitempty"`                 // the gap begins at this time or later
-	ToUS    exchange.Micros `json:"to_us,omitempty"`                   // the gap ends at this time or earlier
-	FirstID int64           `json:"first_id,omitempty"`                // first missing trade
-	LastID  int64           `json:"last_id,omitempty"`                 // last missing trade
-	Nodes   []string        `json:"nodes,omitempty"`                   // nodes that have the range, or may have it
+	Symbol  string          `json:"symbol,omitempty"`                          // all symbols if absent
+	Minutes int             `json:"minutes,omitempty"`                         // length of the candles
+	FromUS  exchange.Micros `json:"from_us,omitempty"`                         // the gap begins at this time or later
+	ToUS    exchange.Micros `json:"to_us,omitempty"`                           // the gap ends at this time or earlier
+	FirstID int64           `json:"first_id,omitempty"`                        // first missing trade
+	LastID  int64           `json:"last_id,omitempty"`                         // last missing trade
+	Nodes   []string        `json:"nodes,omitempty"`                           // nodes that have the range, or may have it
 	// It is not known whether the nodes have anything in the range.
 	Uncertain bool   `json:"uncertain,omitempty"`
 	Reason    string `json:"reason"` // why the range could not be fetched; names the nodes

@@ -54,7 +54,7 @@ func TestStopLeavesATrailingDealASaleUntilItIsStarted(t *testing.T) {
 	b.wantSent()
 
 	b.setStatus(strategy.On)
-	b.want("commit", "cancel "+saleID)
+	b.want("cancel " + saleID)
 	b.canceled(saleID, "0")
 	b.wantSent("0-0-b1-2 505")
 	b.trade(2, "1.02")

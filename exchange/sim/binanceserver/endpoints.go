@@ -39,21 +39,42 @@ var endpoints = []endpoint{
 	{rest: "GET /api/v3/ticker/bookTicker", method: "ticker.book", weight: weightWith("symbol", 2, 4), params: "symbol symbols", handle: (*Server).bookTicker},
 	{rest: "GET /api/v3/ticker/price", method: "ticker.price", weight: weightWith("symbol", 2, 4), params: "symbol symbols", handle: (*Server).tickerPrice},
 
-	{rest: "POST /api/v3/order", method: "order.place", signed: true, free: true, placesOrder: true, weight: fixedWeight(1), params: orderParameters, handle: (*Server).placeOrder},
+	{
+		rest: "POST /api/v3/order", method: "order.place", signed: true, free: true, placesOrder: true,
+		weight: fixedWeight(1), params: orderParameters, handle: (*Server).placeOrder,
+	},
 	{rest: "POST /api/v3/order/test", method: "order.test", signed: true, weight: fixedWeight(1), params: orderParameters, handle: (*Server).testOrder},
-	{rest: "POST /api/v3/orderList/oco", method: "orderList.place.oco", signed: true, free: true, placesOrder: true, weight: fixedWeight(1), params: ocoParameters, handle: (*Server).placeOCO},
-	{rest: "POST /api/v3/order/oco", method: "orderList.place", signed: true, free: true, placesOrder: true, weight: fixedWeight(1), params: formerOCOParameters, handle: (*Server).placeFormerOCO},
-	{rest: "DELETE /api/v3/orderList", method: "orderList.cancel", signed: true, free: true, weight: fixedWeight(1), params: "symbol orderListId listClientOrderId newClientOrderId", handle: (*Server).cancelOrderList},
+	{
+		rest: "POST /api/v3/orderList/oco", method: "orderList.place.oco", signed: true, free: true, placesOrder: true,
+		weight: fixedWeight(1), params: ocoParameters, handle: (*Server).placeOCO,
+	},
+	{
+		rest: "POST /api/v3/order/oco", method: "orderList.place", signed: true, free: true, placesOrder: true,
+		weight: fixedWeight(1), params: formerOCOParameters, handle: (*Server).placeFormerOCO,
+	},
+	{
+		rest: "DELETE /api/v3/orderList", method: "orderList.cancel", signed: true, free: true,
+		weight: fixedWeight(1), params: "symbol orderListId listClientOrderId newClientOrderId", handle: (*Server).cancelOrderList,
+	},
 	{rest: "GET /api/v3/orderList", method: "orderList.status", signed: true, weight: fixedWeight(4), params: "orderListId origClientOrderId", handle: (*Server).orderList},
 	{rest: "GET /api/v3/allOrderList", method: "allOrderLists", signed: true, weight: fixedWeight(20), params: "fromId startTime endTime limit", handle: (*Server).allOrderLists},
 	{rest: "GET /api/v3/openOrderList", method: "openOrderLists.status", signed: true, weight: fixedWeight(6), handle: (*Server).openOrderLists},
-	{rest: "DELETE /api/v3/order", method: "order.cancel", signed: true, free: true, weight: fixedWeight(1), params: "symbol orderId origClientOrderId newClientOrderId cancelRestrictions", handle: (*Server).cancelOrder},
-	{rest: "POST /api/v3/order/cancelReplace", method: "order.cancelReplace", signed: true, free: true, placesOrder: true, weight: fixedWeight(1), params: orderParameters + replaceParameters, handle: (*Server).replaceOrder},
+	{
+		rest: "DELETE /api/v3/order", method: "order.cancel", signed: true, free: true,
+		weight: fixedWeight(1), params: "symbol orderId origClientOrderId newClientOrderId cancelRestrictions", handle: (*Server).cancelOrder,
+	},
+	{
+		rest: "POST /api/v3/order/cancelReplace", method: "order.cancelReplace", signed: true, free: true, placesOrder: true,
+		weight: fixedWeight(1), params: orderParameters + replaceParameters, handle: (*Server).replaceOrder,
+	},
 	{
 		rest: "PUT /api/v3/order/amend/keepPriority", method: "order.amend.keepPriority", signed: true, weight: fixedWeight(4),
 		params: "symbol orderId origClientOrderId newClientOrderId newQty", handle: (*Server).amendOrder,
 	},
-	{rest: "DELETE /api/v3/openOrders", method: "openOrders.cancelAll", signed: true, free: true, weight: fixedWeight(1), params: "symbol", handle: (*Server).cancelOpenOrders},
+	{
+		rest: "DELETE /api/v3/openOrders", method: "openOrders.cancelAll", signed: true, free: true,
+		weight: fixedWeight(1), params: "symbol", handle: (*Server).cancelOpenOrders,
+	},
 	{rest: "GET /api/v3/order", method: "order.status", signed: true, weight: fixedWeight(4), params: "symbol orderId origClientOrderId", handle: (*Server).orderStatus},
 	{rest: "GET /api/v3/openOrders", method: "openOrders.status", signed: true, weight: weightWith("symbol", 6, 80), params: "symbol", handle: (*Server).openOrders},
 	{rest: "GET /api/v3/allOrders", method: "allOrders", signed: true, weight: fixedWeight(20), params: "symbol orderId startTime endTime limit", handle: (*Server).allOrders},
