@@ -149,6 +149,9 @@ func (r *ownerRun) apply(s *ownStrategy, c change) {
 		if asked(i); c.script != nil {
 			i.script = *c.script
 		}
+		if params, given := trading["params"].(fields); given && s.base == "dca" {
+			i.params = i.params.with(params)
+		}
 		if fund(i); c.mean != nil {
 			c.mean(i)
 		}
@@ -307,37 +310,43 @@ func drawVersion(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	return fmt.Sprintf("give %s the script %+v, with %v", s.name, *c.script, c.flags), func(r *ownerRun) { r.apply(s, c) }
 }
 
-var stopRoutes = []string{"POST /baskets/{name}/stop", "POST /baskets/{name}/stop-now", "DELETE /baskets/{name}", "POST /positions/close"}
+var stopRoutes = []string{
+	"POST /baskets/{name}/finish", "POST /baskets/{name}/stop", "POST /baskets/{name}/stop-now", "DELETE /baskets/{name}",
+	"POST /positions/close",
+}
 
 func drawStop(d *dice, s *ownStrategy) (string, func(*ownerRun)) {
 	how, all := pick(d, "stop", "stop", "finish", "stop and sell", "remove"), d.oneIn(3)
 	if s.isBasket() && d.oneIn(2) {
 		return how + " the basket " + s.name, func(r *ownerRun) { r.stopBasket(s, how) }
 	}
-	return fmt.Sprintf("%s %s in its first symbol; all books there: %t", how, s.name, all), func(r *ownerRun) {
-		b := r.judge.booksOf(s)[0]
-		books, body, path := []*ownBook{b}, fields{"book": s.name, "trading": fields{"status": "stopping"}}, "/symbols/"+b.market.name
-		mean := func(i *intent) { i.status = stopped }
-		switch {
-		case how == "remove":
-			r.command(books, (*intent).remove, http.MethodPatch, path, fields{"book": s.name, "remove_book": true}, nil)
-			return
-		case how == "finish":
-			body["trading"], mean = fields{"status": "shutdown"}, func(i *intent) { i.status = finishing }
-		case all:
-			delete(body, "book")
-			books = r.judge.booksIn(b.market)
-		}
-		var answer struct {
-			Warnings []string
-			Effects  *api.Effects
-		}
-		accepted := r.command(books, mean, http.MethodPatch, path, body, &answer)
-		r.judge.notStopped(books, shownWarnings(answer.Effects, answer.Warnings))
-		if accepted && how == "stop and sell" {
-			for _, p := range r.positionsOf(b) {
-				r.close(b, p)
-			}
+	return fmt.Sprintf("%s %s in its first symbol; all books there: %t", how, s.name, all), func(r *ownerRun) { r.stopBook(s, how, all) }
+}
+
+// stopBook is drawStop's action for a strategy's first symbol.
+func (r *ownerRun) stopBook(s *ownStrategy, how string, all bool) {
+	b := r.judge.booksOf(s)[0]
+	books, body, path := []*ownBook{b}, fields{"book": s.name, "trading": fields{"status": "stopping"}}, "/symbols/"+b.market.name
+	mean := func(i *intent) { i.status = stopped }
+	switch {
+	case how == "remove":
+		r.command(books, (*intent).remove, http.MethodPatch, path, fields{"book": s.name, "remove_book": true}, nil)
+		return
+	case how == "finish":
+		body["trading"], mean = fields{"status": "shutdown"}, (*intent).finish
+	case all:
+		delete(body, "book")
+		books = r.judge.booksIn(b.market)
+	}
+	var answer struct {
+		Warnings []string
+		Effects  *api.Effects
+	}
+	accepted := r.command(books, mean, http.MethodPatch, path, body, &answer)
+	r.judge.notStopped(books, shownWarnings(answer.Effects, answer.Warnings))
+	if accepted && how == "stop and sell" {
+		for _, p := range r.positionsOf(b) {
+			r.close(b, p)
 		}
 	}
 }
@@ -354,8 +363,15 @@ func (r *ownerRun) stopBasket(s *ownStrategy, how string) {
 	case "stop and sell":
 		mean := func(i *intent) { i.status, i.selling, i.weight = min(i.status, finishing), true, 0 }
 		r.command(books, mean, http.MethodPost, path+"/stop-now", fields{"sell": true}, nil)
+	case "finish":
+		mean := func(i *intent) {
+			if i.status != stopped {
+				i.finish()
+			}
+		}
+		r.command(books, mean, http.MethodPost, path+"/finish", nil, nil)
 	default:
-		r.command(books, func(i *intent) { i.status = min(i.status, finishing) }, http.MethodPost, path+"/stop", nil, nil)
+		r.command(books, func(i *intent) { i.status, i.keepsDeal = min(i.status, finishing), false }, http.MethodPost, path+"/stop", nil, nil)
 	}
 	if how == "remove" && r.command(books, (*intent).remove, http.MethodDelete, path, nil, nil) && s.kind == weighted {
 		r.judge.observe(func() {

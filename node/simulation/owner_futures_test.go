@@ -229,7 +229,7 @@ func (j *judge) checkCeiling(b *ownBook, e *sim.JournalEntry) {
 	if c == nil || l == nil || b.market.untracked || !onFutures() {
 		return
 	}
-	if b.strategy.base == "dca" { // it adds within a lower budget, by boughtAsAsked, and not with a lower leverage, by askedLeverage
+	if b.strategy.base == "dca" { // a deal keeps its budget and its leverage, by planHolds and askedLeverage
 		return
 	}
 	j.w.checks(lessIsLess)

@@ -187,13 +187,16 @@ func drawHistory(seed uint64) history {
 	return d.finish(seed)
 }
 
-// finish adds the actions of -moving, -deals, -grids and -control, the edits, and sometimes a last one that no node sees. It numbers all.
+// finish adds the actions of dca, -moving, -deals, -grids and -control, the edits, and sometimes a last one that no node sees. It numbers all.
 func (d *dice) finish(seed uint64) history {
 	if *moving || *deals {
 		d.drawSwings(seed)
 	}
 	if *deals {
 		d.drawDealEvents(seed)
+	}
+	if !*patient {
+		d.drawDealCommands(seed)
 	}
 	if *grids {
 		d.drawEndEvents(seed)

@@ -19,13 +19,14 @@ type intent struct {
 	script   ownScript
 	budget   float64
 	leverage int     // of a perpetual
-	pauses   bool    // it buys nothing after an exit, for longer than any history
+	pauses   bool    // it buys nothing after an exit or a deal, for longer than any history
 	weight   float64 // of a portfolio's symbol; negative for a short position
 	sold     float64 // the share of that weight that was sold as parts
 	drifts   bool    // the portfolio rebalances by itself
 	halt     string  // the level, as in the API
-	// dealTrail is dca's parameter trail.
-	dealTrail float64
+	// params are those of dca's next deal; nil for other strategies.
+	params    dealParams
+	keepsDeal bool // it is finishing, and an open deal of dca still buys
 	// middle is the middle of a grid's given range, or 0.
 	middle float64
 	// reinvests adds the strategy's realized profit beyond from to the budget.
@@ -41,6 +42,7 @@ type intent struct {
 func (i *intent) take(mean func(*intent)) {
 	before, rest := i.weight, i.weight*(1-i.sold)
 	mean(i)
+	i.keepsDeal = i.keepsDeal && i.status == finishing && !i.selling
 	if i.weight != before {
 		i.sold = 0
 	}

@@ -72,6 +72,7 @@ type ownBook struct {
 
 	withdrawal withdrawal
 	ending     bookEnd
+	deal       *ownDeal // the latest of dca, or nil
 
 	ceiling *ceiling      // nil unless the owner has asked for less than its position has
 	raised  time.Duration // when the owner has last asked for more
@@ -221,6 +222,7 @@ func (j *judge) advance() {
 		}
 		unseen := now-m.moved < tradeLag || now < m.unwatchedUntil && now-m.moved < pollLag
 		j.followWithdrawal(b, all)
+		b.followDeal(all)
 		for _, l := range b.lots {
 			j.followScript(b, l, all, closed)
 			l.follow(all, now, m.price, now-max(m.moved, j.blindUntil, m.unwatchedUntil, l.opened[1], b.changed) >= quietTime)
@@ -379,8 +381,8 @@ func (j *judge) record(e sim.JournalEntry) {
 		}
 		b := j.books[at]
 		isSale := id.Side == exchange.Sell && e.Event == sim.JournalFill
-		if isSale && !b.lots[id.Lot].isTrailsWin(b.inForce(j.now), &e) {
-			j.notePause(b, id)
+		if isSale {
+			j.notePause(b, id, &e)
 		}
 		if id.Leg == strategy.ForcedLeg && m.untracked && quantity != 0 { // it can include contracts that the owner has opened
 			own := reduced(b.held, quantity) - b.held
@@ -453,12 +455,16 @@ func (j *judge) ordered(b *ownBook, id trader.OrderID, e sim.JournalEntry) {
 	if e.Type.HasStopPrice() {
 		j.checkCeiling(b, &e)
 	}
+	j.checkPlan(b, id, &e)
 	if id.Side != exchange.Buy {
 		return
 	}
+	if b.strategy.base == "dca" && id.Leg == 0 {
+		j.beginDeal(b, id)
+	}
 	asked := func(i *intent) bool { return i.leverage == e.Leverage }
-	if l := b.lots[id.Lot]; l != nil && id.Leg > 0 { // an addition has its position's leverage, and a lower setting ends additions
-		asked = func(i *intent) bool { return e.Leverage == int(l.leverage) && i.leverage >= e.Leverage }
+	if l := b.lots[id.Lot]; l != nil && id.Leg > 0 { // an addition has its position's leverage
+		asked = func(*intent) bool { return e.Leverage == int(l.leverage) }
 	}
 	if onFutures() && j.w.applies(askedLeverage, false) && !anyIntent(b.inForce(j.now), asked) {
 		j.violate(askedLeverage, "%s enters with the leverage %d", b, e.Leverage)
@@ -466,7 +472,7 @@ func (j *judge) ordered(b *ownBook, id trader.OrderID, e sim.JournalEntry) {
 	if b.ordered = j.now; b.abandonedFrom != 0 && id.Leg == 0 && id.Attempt == 1 && slices.Contains(b.abandoned, id.Lot) {
 		b.abandonedFrom = j.now - 1 // it opens the lot again, so it has noticed
 	}
-	j.checkPurchase(b, b.lots[id.Lot], &e)
+	j.checkPurchase(b, b.lots[id.Lot], id.Leg, &e)
 }
 
 func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quantity float64) {
@@ -478,7 +484,8 @@ func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quant
 			l.sign = -1
 		}
 	}
-	l.filled = j.now
+	l.filled, l.deal = j.now, b.deal
+	l.deal.fill(id.Leg, e)
 	l.parts.add(j.now, quantity)
 	l.add(all, id.Leg, quantity, e.Price.InexactFloat64())
 	if b.strategy.hasScript() && id.Leg == 1 {
@@ -498,17 +505,18 @@ func (j *judge) bought(b *ownBook, id trader.OrderID, e *sim.JournalEntry, quant
 	}
 	b.previous, b.reopens, b.market.soldFor = nil, false, false
 	j.carryPrices(b, id, isNew)
-	j.checkPurchase(b, l, e)
+	j.checkPurchase(b, l, id.Leg, e)
 	j.checkCeiling(b, e)
 }
 
 func isExitLeg(leg int) bool { return leg > strategy.MaxLeg && leg != strategy.PartLeg }
 
 // notePause records that a sale can begin a pause that the owner has asked for.
-func (j *judge) notePause(b *ownBook, id trader.OrderID) {
+func (j *judge) notePause(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
+	wins := b.lots[id.Lot].isTrailsWin(e)
 	beginsPause := func(i *intent) bool {
 		atTakeProfit := i.exit("take_profit") > 0 // the strategy's own limit sale can rest there
-		asked := (isExitLeg(id.Leg) || atTakeProfit) && i.pauses || i.lossPauses
+		asked := (isExitLeg(id.Leg) || atTakeProfit || b.deal != nil) && i.pauses || i.lossPauses && !wins
 		return asked && !i.sellsAll()
 	}
 	b.mayPause = b.mayPause || anyIntent(b.inForce(j.now), beginsPause)
@@ -541,7 +549,8 @@ func (j *judge) sold(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
 		b.previous, b.reopens = l, true
 	case byExit && b.strategy.kind == weighted: // a signal that has come after the exit began counts
 		b.change(func(i *intent) { i.weight = 0 }, l.mayExit && b.weighted < l.mayExitAt && b.changed != forever, j.known())
-	case l.mayBeTrailsWin(all):
+	case l.deal != nil && everyIntent(all, func(i *intent) bool { return i.pauses && !i.sellsAll() }):
+		b.pausedSince = j.known()
 	case byExit && !l.closed && b.strategy.kind != manualOrders &&
 		everyIntent(all, func(i *intent) bool { return i.pauses && !i.sellsAll() }):
 		b.pausedSince = j.known()

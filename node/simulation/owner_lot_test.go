@@ -29,6 +29,7 @@ type lot struct {
 	given                   ownPrices // by the owner; they replace the four prices above
 	moving                  movingLot
 	parts                   parts
+	deal                    *ownDeal // nil unless it is dca's
 
 	// bases are the average prices from which its exits may count now, and pastBases all that they have counted from.
 	bases, pastBases []float64
@@ -111,7 +112,7 @@ func (l *lot) requiredStops(all []intent, lag float64) (stopLoss, stop float64) 
 		}
 		return a
 	}
-	for _, i := range all {
+	for _, i := range l.withDeal(all) {
 		trailing := l.worse(l.trailingStop(&i, l.trailed, l.mustTrail), lag*i.exit("trailing_stop"))
 		_, distance := i.trail()
 		trailing = l.tighter(trailing, l.worse(l.watchedTrail(), lag*distance))

@@ -132,9 +132,10 @@ func (j *judge) followScript(b *ownBook, l *lot, all []intent, candleCloses bool
 	if candleCloses && b.strategy.hasScript() {
 		state.bestClose = l.tighter(state.bestClose, m.closes[0])
 	}
-	state.reachedTarget = state.reachedTarget || l.beyond(l.worse(l.average, -dealTarget), m.price, 0)
 	var required []float64
+	all = l.withDeal(all)
 	for _, i := range all {
+		state.reachedTarget = state.reachedTarget || l.beyond(l.worse(l.average, -i.params["profit_target"]), m.price, 0)
 		state.mayOffer = state.mayOffer || i.status != stopped && !trailsDeal(&i)
 		best := l.tighter(m.price, state.bestClose) // a script that starts catches up on closes
 		if j.now-m.moved < pollLag && l.opened[0] < m.moved {

@@ -47,13 +47,14 @@ func (j *judge) returned(o ownOrder) {
 	j.missing = slices.DeleteFunc(j.missing, func(m *missingOrder) bool {
 		sameLeg := m.book == o.book && m.id.Lot == o.id.Lot && m.id.Leg == o.id.Leg && m.Side == o.Side && o.isLimit()
 		sameRest := m.Quantity.Sub(o.Quantity).Abs().InexactFloat64()*price < dustValue
-		return sameLeg && sameRest && (o.id.Side == exchange.Sell || near(m.Price.InexactFloat64(), price)) && j.w.applies(ordersStay, false)
+		samePrice := o.book.deal.bidsAt(price, m.Price.InexactFloat64())
+		return sameLeg && sameRest && (o.id.Side == exchange.Sell || samePrice) && j.w.applies(ordersStay, false)
 	})
 }
 
 func near(a, b float64) bool { return math.Abs(a-b) <= slack*b }
 
-// forgetAsked forgets the missing orders whose end the owner may mean. A strategy that runs may change its own.
+// forgetAsked forgets the missing orders whose end the owner may mean. A strategy that runs may change its own, but a deal keeps its purchases.
 func (j *judge) forgetAsked() {
 	j.missing = slices.DeleteFunc(j.missing, func(o *missingOrder) bool {
 		b := o.book
@@ -67,8 +68,10 @@ func (j *judge) forgetAsked() {
 			return l == nil || j.yieldsToPart(o, l) || !manual && anyIntent(all, func(i *intent) bool { return i.status != stopped })
 		case l != nil && l.parts.asked != 0 && o.since <= l.parts.known:
 			return true
+		case !manual:
+			return !l.keepsOrder(all, o.id)
 		default:
-			return !manual || anyIntent(all, func(i *intent) bool { return i.status != running || i.halt != "" || i.limited })
+			return anyIntent(all, func(i *intent) bool { return i.status != running || i.halt != "" || i.limited })
 		}
 	})
 }

@@ -30,7 +30,7 @@ var (
 	forecastRoutes = []string{
 		"PATCH /symbols", "PATCH /symbols/{symbol}", "POST /symbols/start", "POST /baskets/{name}/start", "PATCH /baskets/{name}",
 		"POST /baskets/{name}/stop", "POST /baskets/{name}/stop-now", "POST /baskets/{name}/signals", "PUT /limits", "POST /cluster/assign", "POST /halt",
-		"POST /allow-real-money",
+		"POST /allow-real-money", "POST /baskets/{name}/finish",
 	}
 	// idleRoutes change nothing that a book acts on.
 	idleRoutes = []string{

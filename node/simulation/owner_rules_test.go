@@ -28,7 +28,7 @@ const (
 	figuresTrue checkertest.Rule = "figures-true"
 	// soldAsAsked: every sale has an exit, a command, a rebalancing or the strategy's plan as its reason.
 	soldAsAsked checkertest.Rule = "sold-as-asked"
-	// ordersStay: a limit order of the owner or of a stopped strategy that ends unasked returns, or an alert says that it has not.
+	// ordersStay: a limit order of the owner, a stopped strategy or a deal that ends unasked returns, or an alert says that it has not.
 	ordersStay checkertest.Rule = "orders-stay"
 	// shownRests: a stop or target that is shown rests at the exchange, or the answer says that a node watches it. Nodes that shut down
 	// leave the stop orders there, or say which are missing.
@@ -227,7 +227,7 @@ func (j *judge) checkWarned(warnings []string) {
 }
 
 // checkPurchase applies boughtAsAsked to a buy order or its fill. position is nil if it holds nothing yet.
-func (j *judge) checkPurchase(b *ownBook, position *lot, e *sim.JournalEntry) {
+func (j *judge) checkPurchase(b *ownBook, position *lot, leg int, e *sim.JournalEntry) {
 	j.checkEnd(b, e)
 	filled := e.Event == sim.JournalFill
 	if filled && e.Type != exchange.Market && j.now < j.disturbedUntil+commandLag {
@@ -257,16 +257,25 @@ func (j *judge) checkPurchase(b *ownBook, position *lot, e *sim.JournalEntry) {
 		j.exempt(boughtAsAsked, "contracts were counted before the price moved")
 	}
 	within := func(used, budget float64) bool { return !sized || used <= 1.03*budget+dustValue }
+	withinBudget := anyIntent(all, func(i *intent) bool { return within(own, j.allowed(s, i)) })
+	if b.deal != nil { // a deal keeps the budget with which it has begun
+		withinBudget = within(own, j.dealBudget(s))
+	}
+	if everyIntent(all, func(i *intent) bool { return i.status == finishing }) {
+		j.w.checks(finishingPurchase)
+	}
 	forbidden := ""
 	switch {
-	case !anyIntent(all, func(i *intent) bool { return i.status == running && i.halt == "" }):
+	case !anyIntent(all, func(i *intent) bool { return i.mayOrder(leg) }):
 		forbidden = "it is stopped or halted"
 	case s.kind == weighted && !anyIntent(all, func(i *intent) bool { return i.weight != 0 }):
 		forbidden = "its weight is 0"
 	case position != nil && !b.market.untracked && position.parts.forbidPurchase(j.now):
 		forbidden = "the owner has sold a part of that position"
-	case position != nil && !b.market.untracked && position.isTrailing(all):
+	case position != nil && !b.market.untracked && position.isTrailing():
 		forbidden = "its trail has started"
+	case leg >= strategy.FirstAddedLeg && b.deal != nil && j.now > b.deal.addsUntil:
+		forbidden = "the owner has withdrawn the added funds"
 	case sized && everyIntent(all, func(i *intent) bool { return j.buysPartBack(b, i) }):
 		forbidden = "the owner has sold that share of its weight"
 	case b.pausedSince != 0 && j.now > b.pausedSince:
@@ -279,7 +288,7 @@ func (j *judge) checkPurchase(b *ownBook, position *lot, e *sim.JournalEntry) {
 		forbidden = fmt.Sprintf("all books have then spent %.0f", total)
 	case s.kind == weighted && !onPerpetuals() && !anyIntent(all, func(i *intent) bool { return within(spent, i.budget) }):
 		forbidden = fmt.Sprintf("it has then spent %.0f more than it has got", spent)
-	case s.kind != weighted && s.kind != manualOrders && !anyIntent(all, func(i *intent) bool { return within(own, j.allowed(s, i)) }):
+	case s.kind != weighted && s.kind != manualOrders && !withinBudget:
 		forbidden = fmt.Sprintf("it then holds coins for %.0f", own)
 	}
 	if forbidden != "" {

@@ -365,7 +365,7 @@ func TestForecastHasThePurchaseThatAnotherBooksSaleAllows(t *testing.T) {
 
 // routesWithoutTrading are the routes other than GET that change neither orders nor what protects positions.
 var routesWithoutTrading = []string{
-	"POST /previews/stop",
+	"POST /previews/stop", "POST /previews/deal",
 	"POST /replay", "POST /scripts/check", "POST /previews", "POST /previews/weights", "POST /previews/live", "POST /backtests", "DELETE /backtests/{id}", // research
 	"POST /searches", "DELETE /searches/{id}", "POST /history/fetch", "POST /history/downloads", "DELETE /history/downloads/{symbol}", "POST /history/files",
 	"POST /session", "DELETE /session", "POST /tokens", "DELETE /tokens/{name}", "POST /cluster/invite", "POST /cluster/rotate-secret", // access
@@ -378,7 +378,7 @@ func TestEveryRouteThatChangesTradingIsAnActionOfTheOwner(t *testing.T) {
 		t.Fatal(err)
 	}
 	known := slices.Clone(routesWithoutTrading)
-	for _, k := range slices.Concat(actionKinds(), controlKinds()) {
+	for _, k := range slices.Concat(actionKinds(), controlKinds(), dealKinds()) {
 		known = append(known, k.routes...)
 	}
 	for _, route := range forecastRoutes {

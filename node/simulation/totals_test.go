@@ -97,7 +97,8 @@ func expectedRules() []checkertest.Rule {
 	case *owner && *control:
 		return controlCounts
 	case *owner && withLadders():
-		return append([]checkertest.Rule{stopsHold, dueIsSold, boughtAsAsked, figuresTrue, soldAsAsked, shownRests, "profit"}, ladderRules...)
+		rules := []checkertest.Rule{stopsHold, dueIsSold, boughtAsAsked, figuresTrue, soldAsAsked, shownRests, "profit"}
+		return slices.Concat(rules, ladderRules, planRules)
 	case *owner && onFutures():
 		withoutLimitOrders := slices.DeleteFunc(slices.Clone(ownerRules), func(r checkertest.Rule) bool { return r == ordersStay })
 		rules := append(withoutLimitOrders, lessIsLess, stopFirst, stopEnds, passedExits, entersListed, askedLeverage, "profit")
@@ -107,6 +108,8 @@ func expectedRules() []checkertest.Rule {
 		return rules
 	case *owner && *grids:
 		return []checkertest.Rule{stopsHold, dueIsSold, boughtAsAsked, figuresTrue, soldAsAsked, shownRests, endHolds}
+	case *owner && *deals:
+		return slices.Concat(ownerRules, planRules, []checkertest.Rule{editsEnd})
 	case *owner:
 		return append(slices.Clone(ownerRules), editsEnd)
 	case withLadders():
