@@ -16,6 +16,7 @@ import (
 type holding struct {
 	number int64
 	lot    int
+	budget float64         // of the strategy at the first order
 	orders []*journalOrder // that rest
 
 	bought, sold float64
@@ -91,7 +92,7 @@ func (r *pageRun) record(e sim.JournalEntry) {
 	price, quantity := e.Price.InexactFloat64(), e.Quantity.InexactFloat64()
 	if at < 0 {
 		at = len(r.holdings)
-		r.holdings = append(r.holdings, &holding{number: id.Number, lot: id.Lot, entry: price, spent: make(map[int]float64)})
+		r.holdings = append(r.holdings, &holding{number: id.Number, lot: id.Lot, budget: r.budget, entry: price, spent: make(map[int]float64)})
 	}
 	h := r.holdings[at]
 	isOrder := func(o *journalOrder) bool { return o.id == e.OrderID }
@@ -193,8 +194,11 @@ func (r *pageRun) checkWarnings() {
 
 // dustTakesBudget reports whether dust leaves less than the minimum order for the strategy's last purchases.
 func (r *pageRun) dustTakesBudget(purchases int) bool {
-	dust := r.dust(nil)
-	return dust > r.unit && float64(purchases)*r.budget*r.page.lastShare()-(dust+r.unit)*r.highestPrice() < r.minimum
+	dust, budget := r.dust(nil), r.budget
+	if open := r.open(); len(open) > 0 {
+		budget = open[0].budget
+	}
+	return dust > r.unit && float64(purchases)*budget*r.page.lastShare()-(dust+r.unit)*r.highestPrice() < r.minimum
 }
 
 // highestPrice bounds the cost of dust.
@@ -272,7 +276,7 @@ func (r *pageRun) reasonsToEnd(h *holding) (reasons []strategy.ExitReason) {
 		add("", own < target+r.tick)
 		add(strategy.ExitTakeProfit, target < own+r.tick)
 		if sale.Status != exchange.Filled { // the rest was too small to sell
-			add("", r.page == dcaPage{})
+			add("", r.definition.SafetyOrders)
 			addMarketSales()
 		}
 	case h.bought == 0 && h.sold > 0: // dust that has added up

@@ -3,6 +3,9 @@ package trader_test
 import (
 	"math"
 	"slices"
+
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
 )
 
 const (
@@ -25,7 +28,7 @@ type page interface {
 func newPages() map[string]page {
 	rises := func(closes []float64) bool { return ema(closes, 12) > ema(closes, 26) }
 	return map[string]page{
-		"dca": dcaPage{}, "naive": naivePage{}, "grid": &gridPage{sales: make(map[*holding]float64)},
+		"dca": &dcaPage{added: make(map[*holding][]plannedOrder)}, "naive": naivePage{}, "grid": &gridPage{sales: make(map[*holding]float64)},
 		"trend": &signalPage{buys: rises, sells: func(closes []float64) bool { return !rises(closes) }},
 		"reversion": &signalPage{
 			buys:  func(closes []float64) bool { return rsi(closes, 14) < 30 },
@@ -34,28 +37,89 @@ func newPages() map[string]page {
 	}
 }
 
-type dcaPage struct{}
+type dcaPage struct {
+	added   map[*holding][]plannedOrder
+	last    *holding // the deal that was open when the user let the strategy finish, or nil
+	doubled bool     // the budget
+}
 
 // dcaOrders is the page's table, with amounts as multiples of the first purchase.
 var dcaOrders = []struct{ below, parts float64 }{{0, 1}, {0.01, 1}, {0.025, 1.5}, {0.0475, 2.25}, {0.08125, 3.375}, {0.131875, 5.0625}}
 
 const dcaParts = 14.1875
 
-func (dcaPage) checkPurchase(r *pageRun, h *holding, o *journalOrder) {
-	if want := h.entry * (1 - dcaOrders[o.leg].below); !r.near(o.price, want, 0) {
+// command sometimes changes the budget, adds funds or lets the strategy finish. It starts a strategy that has finished.
+func (p *dcaPage) command(r *pageRun) {
+	open, choice := r.open(), r.draw.IntN(20)
+	switch {
+	case p.last != nil && p.last.ended:
+		p.last = nil
+		r.configure(func(s *strategy.Settings) { s.SetStatus(strategy.Newest, strategy.On, "") })
+	case len(open) != 1 || choice > 2:
+		return
+	case choice == 0:
+		p.last = open[0]
+		r.configure(func(s *strategy.Settings) { s.SetStatus(strategy.Newest, strategy.Shutdown, "") })
+	case choice == 1:
+		factor := map[bool]string{false: "2", true: "0.5"}[p.doubled]
+		p.doubled, r.formerBudget = !p.doubled, decimal.Max(r.formerBudget, r.settings.Budget)
+		r.configure(func(s *strategy.Settings) { s.Budget = s.Budget.Mul(d(factor)) })
+		r.budget = r.settings.Budget.InexactFloat64()
+	default:
+		p.addFunds(r, open[0])
+	}
+	r.settle()
+}
+
+func (p *dcaPage) addFunds(r *pageRun, h *holding) {
+	funds := plannedOrder{r.floor(0.99 * r.level), math.Ceil(r.budget / 4)}
+	err := dealChange{spend: funds.spend, price: funds.price}.apply(r.owner, r.now, h.number, "")
+	if err != nil {
+		if funds.price > r.stopLoss(h)+r.tick && r.settings.TrailingStop.IsZero() {
+			r.fail("position %d gets no funds at %v: %v", h.number, funds.price, err)
+		}
+		return
+	}
+	r.note("user: adds %v", funds)
+	r.reasons++
+	r.formerBudget = decimal.Max(r.formerBudget, r.settings.Budget).Add(decimal.NewFromFloat(funds.spend))
+	p.added[h] = append(p.added[h], funds)
+	r.perform()
+}
+
+// orders returns the purchases of a deal by leg.
+func (p *dcaPage) orders(h *holding) map[int]plannedOrder {
+	all := make(map[int]plannedOrder)
+	for leg, row := range dcaOrders {
+		all[leg] = plannedOrder{h.entry * (1 - row.below), h.budget * row.parts / dcaParts}
+	}
+	for n, funds := range p.added[h] {
+		all[strategy.FirstAddedLeg+n] = funds
+	}
+	return all
+}
+
+func (p *dcaPage) checkPurchase(r *pageRun, h *holding, o *journalOrder) {
+	if p.last != nil && h != p.last {
+		r.fail("position %d begins while the strategy finishes", h.number)
+	}
+	if want := p.orders(h)[o.leg].price; !r.near(o.price, want, 0) {
 		r.fail("safety order %d is a %v, want the price %.8g", o.leg, o, want)
 	}
 }
 
-func (dcaPage) checkPlan(r *pageRun) {
+func (p *dcaPage) checkPlan(r *pageRun) {
 	open := r.open()
+	if len(open) == 0 && p.last != nil {
+		return
+	}
 	if len(open) != 1 {
 		r.fail("%d positions are open, want one", len(open))
 		return
 	}
 	h := open[0]
-	for leg, row := range dcaOrders {
-		got, want, price := h.spent[leg], r.budget*row.parts/dcaParts, h.entry*(1-row.below)
+	for leg, planned := range p.orders(h) {
+		got, want, price := h.spent[leg], planned.spend, planned.price
 		for _, o := range h.resting(limitPurchase) {
 			if o.leg == leg {
 				got += o.price * o.quantity
@@ -67,11 +131,11 @@ func (dcaPage) checkPlan(r *pageRun) {
 	}
 }
 
-func (dcaPage) salePrice(_ *pageRun, h *holding) float64 {
+func (*dcaPage) salePrice(_ *pageRun, h *holding) float64 {
 	return h.average * 1.01 / (1 - fee) / (1 - fee)
 }
 
-func (dcaPage) lastShare() float64 { return dcaOrders[5].parts / dcaParts }
+func (*dcaPage) lastShare() float64 { return dcaOrders[5].parts / dcaParts }
 
 type naivePage struct{}
 

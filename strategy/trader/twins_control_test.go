@@ -142,7 +142,7 @@ func (m runMinute) repeatRequest() {
 }
 
 func hasControl(s story) bool {
-	return slices.ContainsFunc(s.minutes, func(m minute) bool { return m.step.kind == controlStep })
+	return slices.ContainsFunc(s.minutes, func(m minute) bool { return m.step.isControl() })
 }
 
 // unmetRequest compares the user's requests with the exchange's journal and orders. It returns the first fault, or "". A request may wait
