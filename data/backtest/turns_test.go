@@ -79,23 +79,27 @@ func risingTask(t *testing.T, name string, hasTrade func(second int) bool) backt
 
 func TestPairThatCannotBuyBlocksNoSlot(t *testing.T) {
 	always := func(int) bool { return true }
-	refused := risingTask(t, "B", always)
-	refused.Config.Limits = &strategy.Limits{Assets: map[string]strategy.AssetLimits{"USDT": {SymbolBudget: d("1")}}}
-	for name, broken := range map[string]backtest.Task{
-		"a limit refuses it": refused,
-		"it has no trades":       risingTask(t, "B", func(second int) bool { return second == 0 || second == 599 }),
-		"it is listed later":     risingTask(t, "B", func(second int) bool { return second == 599 }),
-		"it is delisted":         risingTask(t, "B", func(second int) bool { return second < 30 }),
+	paused := risingTask(t, "B", always)
+	paused.Config.Settings.Pause, paused.Config.Settings.PauseGiven = strategy.Day, true
+	for name, c := range map[string]struct {
+		broken backtest.Task
+		want   string
+	}{
+		"it pauses":          {paused, "ABCDACDACD"},
+		"it has no trades":   {risingTask(t, "B", func(second int) bool { return second == 0 || second == 599 }), "ACDACDACDA"},
+		"it is listed later": {risingTask(t, "B", func(second int) bool { return second == 599 }), "ACDACDACDA"},
+		"it is delisted":     {risingTask(t, "B", func(second int) bool { return second < 30 }), "ACDACDACDA"},
 	} {
 		var got []string
-		for n, s := range runTurns(t, []backtest.Task{risingTask(t, "D", always), risingTask(t, "C", always), broken, risingTask(t, "A", always)}, 1) {
+		tasks := []backtest.Task{risingTask(t, "D", always), risingTask(t, "C", always), c.broken, risingTask(t, "A", always)}
+		for n, s := range runTurns(t, tasks, 1) {
 			got = append(got, s.symbol[:1])
 			if waited := s.time - firstDay - exchange.Minutes(n); waited > 12*exchange.Second {
 				t.Errorf("%s: deal %d has waited %d seconds for the free slot", name, n, waited/exchange.Second)
 			}
 		}
-		if want := "ACDACDACDA"; strings.Join(got, "") != want {
-			t.Errorf("%s: the deals are those of %v, want %s", name, got, want)
+		if strings.Join(got, "") != c.want {
+			t.Errorf("%s: the deals are those of %v, want %s", name, got, c.want)
 		}
 	}
 }

@@ -115,8 +115,15 @@
 // own prices, and signals with either. It combines with -patient and -moving. The same rules apply, with what each position may and must
 // sell (owner_parts_test.go) and the prices that it may have (owner_prices_test.go). A run counts the histories that have carried them out.
 //
-// With -deals, the first strategy is dca with a trail, a base order, an RSI or many safety orders, and gets more money after a fall
-// (owner_deals_test.go). The judge computes the trail from the owner's parameters and the journal, as it does a script's.
+// With -deals, the first strategy is dca with a trail, a base order, an RSI or many safety orders (owner_deals_test.go). The judge
+// computes the trail from the owner's parameters and the journal, as it does a script's.
+//
+// During any deal of dca, the owner changes parameters and the budget, adds and withdraws funds, and finishes, also before or after a
+// stop or a halt. The patient owner only changes and finishes. The judge keeps each deal's plan (owner_plans_test.go):
+//
+//   - plan-holds: a deal's orders have the prices and amounts of the parameters at its first purchase, or are funds that were added to it.
+//   - orders-stay: its buy orders return as long as it may buy, which includes finishing.
+//   - bought-as-asked: it keeps to its first budget and the added funds, and buys nothing after a stop, even if it then finishes.
 //
 // With -grids, the first strategy is a grid with buy_above, spacing and trail_up, or else dca or naive. It gets a stop price and a
 // take-profit price, and the market passes one, often while no node runs (owner_grids_test.go). The rule end-holds says which orders

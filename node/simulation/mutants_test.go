@@ -45,6 +45,7 @@ var mutantLists = []struct {
 	{ladderMutants, []string{"-deals,-protocol=binance-futures"}},
 	{futuresOwnerMutants, []string{"-owner,-protocol=binance-futures"}},
 	{ownerMutants, []string{"-owner"}},
+	{dealMutants, []string{"-owner,-deals"}},
 	{controlMutants, []string{"-owner,-control"}},
 	{forecastMutants, []string{"-owner,-patient"}},
 }

@@ -52,6 +52,14 @@ var ownerMutants = mutanttest.Mutants{
 	"owner: sale of all is quiet about coins": never("node/app/orders/manual.go", `quantity.Sign() > 0 && p.Exit == ""`),
 }
 
+// dealMutants are the bugs that -owner -deals must find.
+var dealMutants = mutanttest.Mutants{
+	"deals: open deal follows the settings": {{"strategy/builtin/dca/dca.go", `case p.Deal != nil:`, `case p.Deal != nil && !MUTANT:`}},
+	"deals: finishing after a stop buys":    {{"strategy/settings.go", `wasBuying := `, `wasBuying := MUTANT || `}},
+	"deals: finishing ends safety orders":   {{"strategy/settings.go", `finishesDeal := `, `finishesDeal := !MUTANT && `}},
+	"deals: repeated request adds again":    {{"strategy/deal.go", `if d == nil || requestID == ""`, `if MUTANT || d == nil || requestID == ""`}},
+}
+
 // controlMutants are the bugs that -owner -control must find.
 var controlMutants = mutanttest.Mutants{
 	"control: repeated part is sold again": {{"strategy/trader/control.go", `case keep.Equal(p.Part.Keep), !keep.LessThan(p.Held):`,

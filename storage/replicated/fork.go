@@ -15,9 +15,15 @@ type Fork struct {
 	changed Scope
 }
 
+// lastDeals selects the latest finished position of each symbol of a basket, by which the symbols take turns. While
+// a fork is made, source is the original database.
+const lastDeals = `SELECT (SELECT rowid FROM source.positions p INDEXED BY positions_by_symbol
+	WHERE p.symbol = s.symbol AND p.book = s.book AND p.finished = 1 ORDER BY p.end_time DESC LIMIT 1)
+	FROM source.position_sums s WHERE s.finished > 0 AND '` + basketDocument + `' || s.book IN (SELECT name FROM source.documents)`
+
 // forkedRows limits the tables that grow with time, or that trading does not read.
 var forkedRows = map[string]string{
-	"positions": "INDEXED BY positions_unsettled WHERE settled = 0",
+	"positions": "WHERE rowid IN (SELECT rowid FROM source.positions INDEXED BY positions_unsettled WHERE settled = 0 UNION " + lastDeals + ")",
 	"equity":    "WHERE 0", "audit_log": "WHERE 0", "proposals": "WHERE 0", "tokens": "WHERE 0", "watermarks": "WHERE 0",
 }
 
