@@ -135,8 +135,9 @@ func TestDryRunNamesThePairWhoseTurnItIs(t *testing.T) {
 		}
 		m := newActiveExchange(t, symbols...)
 		n := startNode(t, func(c *node.Config) { c.Exchange = m.url })
+		pause := "1h"
 		start := func(c *api.Client, hold int) error {
-			trading := fmt.Appendf(nil, `{"strategy":"dca","budget":"%d","params":{"profit_target":"0.5"}}`, 1000*hold)
+			trading := fmt.Appendf(nil, `{"strategy":"dca","budget":"%d","pause":%q,"params":{"profit_target":"0.5"}}`, 1000*hold, pause)
 			_, err := c.StartBasket(t.Context(), "deals", api.BasketChange{Symbols: symbols, Hold: &hold, Trading: trading})
 			return err
 		}
@@ -162,20 +163,32 @@ func TestDryRunNamesThePairWhoseTurnItIs(t *testing.T) {
 				return open[0], open[0].Held.IsPositive()
 			})
 		}
-		expect(1, symbols[0])
-		if err := start(n.Client, 1); err != nil {
-			t.Fatal(err)
-		}
-		for _, symbol := range symbols[:21] { // more than a forecast runs
-			p := holder(symbol)
-			if _, err := n.ClosePosition(t.Context(), api.PositionRequest{Symbol: symbol, Book: p.Book, Number: p.Number}); err != nil {
+		mustStart := func() {
+			if err := start(n.Client, 1); err != nil {
 				t.Fatal(err)
 			}
 		}
+		endDeals := func(symbols []string) {
+			for _, symbol := range symbols {
+				p := holder(symbol)
+				if _, err := n.ClosePosition(t.Context(), api.PositionRequest{Symbol: symbol, Book: p.Book, Number: p.Number}); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		expect(1, symbols[0])
+		mustStart()
+		endDeals(symbols[:1])
+		holder(symbols[1])
+		pause = "0s"
+		mustStart()
+
+		endDeals(symbols[1:21]) // more than a forecast runs
 		holder(symbols[21])
 		expect(2, symbols[22])
 
-		n.mustChange(t, symbols[22], api.Change{Streaming: new(false)})
-		expect(2, symbols[23])
+		endDeals(symbols[21:24])
+		holder(symbols[24])
+		expect(2, symbols[1]) // the first one still pauses
 	})
 }

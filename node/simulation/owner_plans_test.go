@@ -205,6 +205,9 @@ func (l *lot) isSafetyOrder(p dealParams, leg int, e *sim.JournalEntry) bool {
 		first = span{d.quantity * d.firstPrices.low / l.leverage, d.quantity * d.firstPrices.high / l.leverage}
 	}
 	amount := d.amountWith(leg, e)
+	if !l.perpetual { // OKX may have lowered its price
+		amount = amount.with(d.spent[leg] + e.Quantity.InexactFloat64()*level)
+	}
 	sized := amount.low <= 1.03*multiple*first.high+dustValue && amount.high >= 0.97*multiple*first.low-dustValue
 	return leg <= int(p["safety_orders"]) && atLevel && (sized || d.mayBeCut)
 }
