@@ -1,6 +1,7 @@
 package simulation_test
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"math"
@@ -12,6 +13,7 @@ import (
 	"hedgehog/exchange"
 	"hedgehog/exchange/sim"
 	"hedgehog/node/checkertest"
+	"hedgehog/strategy/trader"
 )
 
 var grids = flag.Bool("grids", false, "with -owner: trade grids with buy_above, spacing and trail_up, and set prices that end a strategy")
@@ -93,6 +95,22 @@ func (d *dice) drawEndEvents(seed uint64) {
 	restart := action{routes: settingsRoutes, wait: 4 * time.Second}
 	restart.meaning, restart.do = drawStart(d, s)
 	insert(pick(d, []action{visit}, []action{visit, restart})...)
+	if s.base == "grid" {
+		insert(d.drawGridChange(s)...)
+	}
+}
+
+// drawGridChange returns a fall in which a grid buys, and then a change of its levels.
+func (d *dice) drawGridChange(s *ownStrategy) []action {
+	fall := action{meaning: "the price of the grid falls by 8 %", wait: 8 * time.Second, do: func(r *ownerRun) {
+		symbol := r.symbols[s.symbols[0]]
+		price, _ := r.judge.price(symbol)
+		r.move(symbol, math.Round(0.92*price))
+	}}
+	params := pick(d, fields{"levels": "3"}, fields{"levels": "3", "buy_above": "false"})
+	changed := action{meaning: fmt.Sprintf("give %s the parameters %v", s.name, params), routes: settingsRoutes, wait: 4 * time.Second}
+	changed.do = func(r *ownerRun) { r.apply(s, change{trading: fields{"params": params}}) }
+	return []action{fall, changed}
 }
 
 // passEnd moves the price beyond one that ends a strategy, and back after a time. With unseen, the nodes are down for ten seconds.
@@ -125,6 +143,26 @@ func (r *ownerRun) passEnd(s *ownStrategy, name string, lasts time.Duration, uns
 	r.endOutage()
 	r.pass(lasts - returns)
 	r.move(b.market.name, before)
+}
+
+// checkGridSale applies soldAsAsked to a new order: a grid's lot keeps the price of its sale, unless a take-profit may be nearer.
+func (j *judge) checkGridSale(b *ownBook, id trader.OrderID, e *sim.JournalEntry) {
+	l := b.lots[id.Lot]
+	isSale := id.Side == exchange.Sell && id.Leg == 0 && e.Type.HasPrice()
+	if b.strategy.base != "grid" || !isSale || l == nil {
+		return
+	}
+	_, ownTarget := l.ownTargets()
+	hasTakeProfit := anyIntent(b.inForce(j.now), func(i *intent) bool { return i.exit("take_profit") > 0 })
+	isSmall := e.Price.Mul(e.Quantity).InexactFloat64() < 11 // its price may be that of the minimum order
+	if ownTarget > 0 || hasTakeProfit || isSmall {
+		return
+	}
+	price := e.Price.InexactFloat64()
+	l.gridSale = cmp.Or(l.gridSale, price)
+	if math.Abs(price-l.gridSale) > 0.11 { // a new tick size rounds it
+		j.violate(soldAsAsked, "%s has moved the sale of a lot from %v to %v with order %s", b, l.gridSale, price, e.ClientOrderID)
+	}
 }
 
 // endsAt reports whether a price ends the book.
