@@ -69,7 +69,8 @@ func risingTask(t *testing.T, name string, hasTrade func(second int) bool) backt
 			price = price * 102 / 100 / 1e6 * 1e6
 		}
 		if hasTrade(n) {
-			trades = append(trades, exchange.Trade{ID: int64(len(trades) + 1), Time: firstDay + exchange.Micros(n)*exchange.Second, Price: price, Quantity: 1e12})
+			at := firstDay + exchange.Micros(n)*exchange.Second
+			trades = append(trades, exchange.Trade{ID: int64(len(trades) + 1), Time: at, Price: price, Quantity: 1e12})
 		}
 	}
 	c := backtest.DefaultConfig(mustSymbol(t, "LTCUSDT"), &dca.Definition)

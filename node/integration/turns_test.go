@@ -84,7 +84,8 @@ func backtestTurns(t *testing.T, rises []string) []string {
 		}
 		tasks, symbols = append(tasks, backtest.Task{Config: c, Trades: backtest.Memory(trades)}), append(symbols, rules.Name)
 	}
-	if _, err := backtest.RunBasket(t.Context(), backtest.GivenBasket(symbols, "USDT", 2, decimal.New(2000, 0)), decimal.Zero, tasks); err != nil {
+	b := backtest.GivenBasket(symbols, "USDT", 2, decimal.New(2000, 0))
+	if _, err := backtest.RunBasket(t.Context(), b, decimal.Zero, tasks); err != nil {
 		t.Fatal(err)
 	}
 	return dealSequence(fills)

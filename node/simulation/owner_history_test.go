@@ -187,7 +187,8 @@ func drawHistory(seed uint64) history {
 	return d.finish(seed)
 }
 
-// finish adds the actions of dca, -moving, -deals, -grids and -control, the edits, and sometimes a last one that no node sees. It numbers all.
+// finish adds the actions of dca, -moving, -deals, -grids and -control, the edits, and sometimes a last one that no node sees.
+// It numbers all.
 func (d *dice) finish(seed uint64) history {
 	if *moving || *deals {
 		d.drawSwings(seed)

@@ -57,7 +57,7 @@ var dealMutants = mutanttest.Mutants{
 	"deals: open deal follows the settings": {{"strategy/builtin/dca/dca.go", `case p.Deal != nil:`, `case p.Deal != nil && !MUTANT:`}},
 	"deals: finishing after a stop buys":    {{"strategy/settings.go", `wasBuying := `, `wasBuying := MUTANT || `}},
 	"deals: finishing ends safety orders":   {{"strategy/settings.go", `finishesDeal := `, `finishesDeal := !MUTANT && `}},
-	"deals: repeated request adds again":    {{"strategy/deal.go", `if d == nil || requestID == ""`, `if MUTANT || d == nil || requestID == ""`}},
+	"deals: repeated request adds again":    {{"strategy/deal.go", `requestID == ""`, `MUTANT || requestID == ""`}},
 }
 
 // controlMutants are the bugs that -owner -control must find.

@@ -54,7 +54,8 @@ func (j *judge) returned(o ownOrder) {
 
 func near(a, b float64) bool { return math.Abs(a-b) <= slack*b }
 
-// forgetAsked forgets the missing orders whose end the owner may mean. A strategy that runs may change its own, but a deal keeps its purchases.
+// forgetAsked forgets the missing orders whose end the owner may mean. A strategy that runs may change its own, but a deal
+// keeps its purchases.
 func (j *judge) forgetAsked() {
 	j.missing = slices.DeleteFunc(j.missing, func(o *missingOrder) bool {
 		b := o.book
