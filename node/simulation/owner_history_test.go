@@ -443,7 +443,8 @@ func (r *ownerRun) recordStep(s *replicated.StepChange) {
 func (r *ownerRun) runMarket(ctx context.Context) {
 	for n := 0; exchange.Sleep(ctx, time.Second+1) == nil; n++ {
 		r.judge.prolongUnwatched()
-		if r.judge.look(); n%2 == 0 {
+		r.judge.look()
+		if n%2 == 0 {
 			r.repeatPrices()
 		}
 	}

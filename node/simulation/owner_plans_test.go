@@ -260,7 +260,8 @@ func (j *judge) addFunds(b *ownBook, amount float64) (answered func(refused bool
 	})
 	return func(refused bool, order *ownOrder) {
 		j.observe(func() {
-			if j.active = j.now; refused {
+			j.active = j.now
+			if refused {
 				d.requests, d.funds = d.requests-1, d.funds-amount
 				d.addsUntil = until
 			}

@@ -120,6 +120,7 @@ func (m *exitModel) take(s step, perpetual bool) {
 		m.stopped = true
 	case haltStep:
 		m.halted = true
+	case dealStep, finishStep: // only stories of dca have these
 	case closeStep:
 		m.entry = 0
 	case orderStep, cancelStep:
