@@ -63,6 +63,7 @@ func keyOf(window int, s strategy.Settings) key {
 		settings.WriteByte(' ')
 	}
 	fmt.Fprint(&settings, s.Exits) // the names lack the take-profit table, and exits that share a name with a parameter
+	fmt.Fprint(&settings, " ", s.PauseGiven)
 	return key{window, settings.String()}
 }
 

@@ -206,7 +206,10 @@ func TestFundsThatCouldNotBeSpentAreRefused(t *testing.T) {
 	withPlainDeal(t, `,"stop_loss":"10%"`, func(r *tightRun) {
 		r.wantDealRefused(r.funds("1601", "0"), http.StatusConflict, "leaves only")
 		r.wantDealRefused(r.funds("1", "0"), http.StatusConflict, "too little")
-		r.wantDealRefused(r.funds("100", "87"), http.StatusConflict, "its stop at 87.25 would close it") // 10 % below the last average
+		r.wantDealRefused(r.funds("100", "87"), http.StatusConflict, "its stop would close it") // that ends at 87.25
+		r.send("PUT /limits", `{"distance":"0.11"}`)
+		r.wantDealRefused(r.funds("88", "88"), http.StatusConflict, "11 %")
+		r.send("PUT /limits", `{"distance":"0.5"}`)
 		r.wantDealRefused(r.funds("-5", "0"), http.StatusBadRequest, "spend")
 		r.wantDealRefused(r.funds("0", "95"), http.StatusBadRequest, "price")
 		r.send("POST /halt", `{"level":"halt"}`)
@@ -217,6 +220,67 @@ func TestFundsThatCouldNotBeSpentAreRefused(t *testing.T) {
 
 		orFail(r.first().ChangeDeal(r.t.Context(), r.funds("88", "88")))(r.t) // the present stop is at 90
 		r.wantBids("below the present stop", append(slices.Clone(plainBids), "1 at 88")...)
+	})
+}
+
+func TestFundsThatLiftTheStopAboveASafetyOrderSaySo(t *testing.T) {
+	withPlainDeal(t, `,"stop_loss":"5%"`, func(r *tightRun) {
+		for spend, want := range map[string]string{"10": "[]", "1000": "before its order at 94 (safety order 3)"} {
+			if got := orFail(r.first().PreviewDeal(r.t.Context(), r.funds(spend, "0")))(r.t).Warnings; !strings.Contains(fmt.Sprint(got), want) {
+				r.t.Errorf("%s have the warnings %q, want %s", spend, got, want)
+			}
+		}
+	})
+}
+
+func TestFundsOfAStoppedDealCanBeWithdrawn(t *testing.T) {
+	withPlainDeal(t, "", func(r *tightRun) {
+		orFail(r.first().ChangeDeal(r.t.Context(), r.funds("97", "97")))(r.t)
+		r.changeDCA(`"status":"stopping"`)
+		r.wantBids("after the stop")
+		r.wantDealRefused(r.funds("97", "97"), http.StatusConflict, "start it first")
+		orFail(r.first().ChangeDeal(r.t.Context(), r.funds("0", "0")))(r.t)
+		r.changeDCA(`"status":"on"`)
+		r.wantBids("after the start", plainBids...)
+	})
+}
+
+func TestEndingATrailBroughtTheSafetyOrdersBackBelowItsStop(t *testing.T) {
+	withPlainDeal(t, "", func(r *tightRun) {
+		set := func(params strategy.Params) {
+			orFail(r.first().ChangeDeal(r.t.Context(), api.DealRequest{Symbol: "SOLUSDT", Book: "dca", Params: params}))(r.t)
+		}
+		set(strategy.Params{"trail": decimal.New(5, -3)})
+		r.hold("SOL", "100", 5)
+		r.hold("SOL", "102", 5)
+		r.wantBids("while it trails")
+		set(strategy.Params{"trail": decimal.Zero, "profit_target": decimal.New(5, -2)})
+		r.wantBids("without the trail")
+	})
+}
+
+func TestLowerPauseLimitsTheRunningOne(t *testing.T) {
+	withPlainDeal(t, `,"pause":"1d"`, func(r *tightRun) {
+		r.hold("SOL", "102", 60)
+		r.changeDCA(`"pause":"1m"`)
+		time.Sleep(55 * time.Second)
+		r.expect(len(r.fills("SOL")) == 2, "the next deal has begun within the pause")
+		time.Sleep(10 * time.Second)
+		r.expect(len(r.fills("SOL")) == 3, "no deal has begun after the new pause")
+	})
+}
+
+// Release 0.15 has stored no deal.
+func TestStoppedPositionOfAnEarlierReleaseKeepsItsPlan(t *testing.T) {
+	withPlainDeal(t, "", func(r *tightRun) {
+		r.changeDCA(`"status":"stopping"`)
+		r.wantBids("after the stop")
+		r.shutDown()
+		r.editDatabase("n1", "UPDATE positions SET position = json_remove(position, '$.deal')")
+		r.restart()
+		time.Sleep(time.Minute)
+		r.changeDCA(`"status":"on","budget":"1500"`)
+		r.wantBids("after a start with another budget", plainBids...)
 	})
 }
 
@@ -316,9 +380,18 @@ func TestFundsForAPerpetualAddWhatTheirDryRunSays(t *testing.T) {
 					price := decimal.NewFromFloat(0.5 * (1 - d.sign*away)).Round(4)
 					return api.DealRequest{Symbol: perpetual, Book: d.strategy, Spend: new(decimal.New(150, 0)), Price: price}
 				}
-				if _, err := n.ChangeDeal(t.Context(), funds(0.06)); err == nil || !strings.Contains(err.Error(), "its stop at") {
+				if _, err := n.ChangeDeal(t.Context(), funds(0.06)); err == nil || !strings.Contains(err.Error(), "its stop would close it") {
 					t.Errorf("an order beyond the margin stop: %v", err)
 				}
+				wantRefusal := func(limits, text string) {
+					userSends("PUT /limits", limits)(r)
+					if _, err := n.ChangeDeal(t.Context(), funds(0.03)); err == nil || !strings.Contains(err.Error(), text) {
+						t.Errorf("with the limits %s: %v", limits, err)
+					}
+				}
+				wantRefusal(`{"assets":{"USDT":{"symbol_budget":"340"}}}`, "beside the position's other orders")
+				wantRefusal(`{"leverage":5}`, "limits set --leverage 10")
+				userSends("PUT /limits", `{"leverage":10}`)(r)
 				planned := orFail(n.PreviewDeal(t.Context(), funds(0.03)))(t).Purchases[2]
 				wantWithin(t, "the margin", planned.Amount, 150/1.005, 0.01)
 				orFail(n.ChangeDeal(t.Context(), funds(0.03)))(t)

@@ -1,6 +1,9 @@
 package trader
 
-import "hedgehog/strategy"
+import (
+	"hedgehog/exchange/decimal"
+	"hedgehog/strategy"
+)
 
 // A stopped book has no strategy, so its sales stay as they are. A strategy with Definition.PlansStop decides until the stop is
 // complete, and so can leave the right ones.
@@ -39,4 +42,24 @@ func (pl *planner) oweSale(p *position, t *strategy.TargetOrder) {
 	}
 	pl.addOwedSale(p, t, pl.market.Symbol.Closing(p.Held))
 	pl.ledger.save(p)
+}
+
+// storeStoppedDeal gives a deal to the position of a book that an earlier release has stopped. Otherwise it would get its deal from the
+// settings of the next start.
+func (b *Book) storeStoppedDeal() {
+	p := b.ledger.openPosition()
+	lacksDeal := p != nil && p.Deal == nil && b.settings.HasDeals()
+	if !lacksDeal || b.runs() {
+		return
+	}
+	market, settings := b.market, b.settings
+	market.Price, settings.Budget = decimal.Zero, b.ledger.presentBudget()
+	instance, err := b.definition.Instance(settings, market)
+	if err != nil {
+		return // a start needs other settings
+	}
+	plan, err := instance.Decide(&strategy.Input{Positions: b.ledger.positions.views, LacksCandles: true})
+	if err == nil && plan.Deal != nil {
+		b.ledger.beginDeal(plan.Deal)
+	}
 }

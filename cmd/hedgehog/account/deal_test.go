@@ -3,7 +3,9 @@ package account_test
 import (
 	"strings"
 	"testing"
+	"time"
 
+	"hedgehog/cmd/hedgehog/account"
 	"hedgehog/cmd/hedgehog/command/commandtest"
 	"hedgehog/cmd/hedgehog/program"
 	"hedgehog/cmd/hedgehog/program/programtest"
@@ -51,6 +53,13 @@ XRPETH/dca/3 adds 2.00 at a price of 0.0013; to withdraw that: hedgehog position
 	if !strings.Contains(says, "XRPETH/dca/3 has added 2.00") {
 		t.Errorf("after the fill, it says %q", says)
 	}
+}
+
+func TestPositionAddFailsIfItDoesNotBuyAtOnce(t *testing.T) {
+	nodeWithFunds(t, "0", strategy.Open)
+	account.SetAddTimeout(t, 100*time.Millisecond)
+	r := programtest.Run(t.Context(), strings.Fields("position add XRPETH/dca/3 --spend 2 --request-id f1")...)
+	programtest.CheckFailureContains(t, r, program.ExitFailure, "still waiting")
 }
 
 func TestDryRunOfPositionAddChangesNothing(t *testing.T) {

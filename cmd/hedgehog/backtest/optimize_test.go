@@ -280,3 +280,17 @@ func TestOptimizeOnCandlesOfSeveralSymbols(t *testing.T) {
 		}
 	}
 }
+
+// Ten minutes are also the default, which follows only exits.
+func TestGivenPauseTookTheTrialsOfTheDefaultOne(t *testing.T) {
+	dir := newPast(t, 600)
+	search := "optimize XRPUSDT --json --strategy dca --param profit_target=0.002,0.003 --data-dir " + dir
+	var usual, given backtest.Outcome
+	text, _ := mustRunLine(t, search)
+	commandtest.MustDecode(t, text, &usual)
+	text, _ = mustRunLine(t, search+" --pause 10m")
+	commandtest.MustDecode(t, text, &given)
+	if trialsOf(t, given) == trialsOf(t, usual) {
+		t.Errorf("both searches have the trials\n%s", trialsOf(t, given))
+	}
+}

@@ -297,10 +297,13 @@ func Settings(r backtest.Result, symbol exchange.Symbol) []Figure {
 	none := len(figures)
 	for _, x := range strategy.ExitSettings {
 		v := x.Get(&s.Exits)
-		if v.IsZero() || x.Name == "pause" && len(figures) == none {
+		if v.IsZero() || x.Name == "pause" && len(figures) == none && !s.PauseGiven {
 			continue
 		}
 		f := Figure{Name: words(x.Name), Value: x.Unit.Text(v.Number), Note: x.Note}
+		if x.Name == "pause" && s.PauseGiven {
+			f.Note = "without buying after each deal"
+		}
 		if perpetual {
 			f.Note = bothDirections.Replace(f.Note)
 		}

@@ -16,6 +16,7 @@ import (
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
 	"hedgehog/strategy/builtin/dca"
+	"hedgehog/strategy/risk"
 	"hedgehog/strategy/trader"
 )
 
@@ -81,20 +82,19 @@ func (m *Manual) changeDealHere(ctx context.Context, r *api.DealRequest, dryRun 
 		return answer, fmt.Errorf("%w: position %s has closed, and nothing was changed: see 'hedgehog positions %s'",
 			replicated.ErrConflict, id, r.Symbol)
 	}
-	var lacking error // a repetition needs no room
+	var limits fundsLimits
 	if r.Adds() {
-		lacking = m.checkRooms(ctx, r.Symbol, *r.Spend)
+		if limits, err = m.readFundsLimits(ctx, r.Symbol); err != nil {
+			return answer, err
+		}
 	}
 	var planned api.ChangedDeal
 	changed, err := m.changeHere(ctx, id, "change", func(b trader.Control, now exchange.Micros) (err error) {
-		planned, err = planDeal(b, now, r)
-		if err != nil || planned.Duplicate {
-			return err
-		}
-		if lacking == nil && !dryRun {
+		planned, err = planDeal(b, now, r, &limits)
+		if err == nil && !planned.Duplicate && !dryRun {
 			b.SetDeal(now, r.Number, planned.Deal)
 		}
-		return lacking
+		return err
 	})
 	if err != nil {
 		return answer, err
@@ -106,14 +106,14 @@ func (m *Manual) changeDealHere(ctx context.Context, r *api.DealRequest, dryRun 
 }
 
 // planDeal returns a position as it is after a request.
-func planDeal(b trader.Control, now exchange.Micros, r *api.DealRequest) (planned api.ChangedDeal, _ error) {
+func planDeal(b trader.Control, now exchange.Micros, r *api.DealRequest, limits *fundsLimits) (planned api.ChangedDeal, _ error) {
 	settings := b.Settings()
 	if p := b.Position(r.Number); p != nil && p.Deal.AddedBy(r.RequestID) >= 0 {
 		planned.Position = api.Position{Position: *p.Clone(), Duplicate: true}
 		planned.Purchases, _ = dca.PlanOf(b.Market(), &settings, p, now) // the request has succeeded, whatever the settings are now
 		return planned, checkSameFunds(p.Deal, r)
 	}
-	p, market, err := b.DealPosition(now, r.Number, r.Adds())
+	p, market, err := b.DealPosition(now, r.Number, changeOf(r))
 	if err != nil {
 		return planned, err
 	}
@@ -131,7 +131,26 @@ func planDeal(b trader.Control, now exchange.Micros, r *api.DealRequest) (planne
 	}
 	planned.Position.Position = *next
 	planned.Purchases, err = dca.PlanOf(market, &settings, next, now)
-	return planned, err
+	if err != nil || !r.Adds() {
+		return planned, err
+	}
+	if o := dca.FirstBeyondStop(next.Terms, planned.Purchases); o != nil {
+		planned.Warnings = []string{fmt.Sprintf("With these funds, the stop closes the position before its order at %s (%s).",
+			exchange.RoundPrice(o.Price), o.Name())}
+	}
+	return planned, limits.check(&market, &planned)
+}
+
+func changeOf(r *api.DealRequest) trader.DealChange {
+	_, dropsOrders := r.Params["safety_orders"]
+	switch {
+	case r.Adds():
+		return trader.AddsPurchase
+	case r.Spend != nil, dropsOrders && len(r.Params) == 1:
+		return trader.DropsPurchases
+	default:
+		return trader.MovesSale
+	}
 }
 
 // checkSameFunds returns an error if the order that a deal has for the id of a request is for another amount.
@@ -143,18 +162,50 @@ func checkSameFunds(d *strategy.Deal, r *api.DealRequest) error {
 	return nil
 }
 
-// checkRooms returns an error if the account or a risk limit leaves less than an amount. The trader would cut the order instead.
-func (m *Manual) checkRooms(ctx context.Context, symbol string, amount decimal.Decimal) error {
+// fundsLimits is what the account and the risk limits allow for added funds.
+type fundsLimits struct {
+	rooms []strategy.Room
+	state replicated.RiskState
+}
+
+func (m *Manual) readFundsLimits(ctx context.Context, symbol string) (l fundsLimits, _ error) {
 	rules, err := m.symbols.Rules(symbol)
 	if err != nil {
-		return err
+		return l, err
 	}
-	rooms, err := m.books.Account.Rooms(ctx, &rules, 0)
-	for _, room := range rooms {
-		if room.Amount.LessThan(amount) {
-			return fmt.Errorf("%s leaves only %s %s: add less, or %s", room.Source(),
-				human.Money(decimal.Max(room.Amount, decimal.Zero)), rules.QuoteAsset, room.Advice(rules.QuoteAsset))
+	l.state, err = m.db.RiskState(ctx)
+	if err != nil {
+		return l, err
+	}
+	l.rooms, err = m.books.Account.Rooms(ctx, &rules, 0)
+	return l, err
+}
+
+// check returns an error if the last added order of a deal would be cut or refused, or would take the money of its other orders.
+func (l *fundsLimits) check(m *strategy.Market, d *api.ChangedDeal) error {
+	added, leg := d.Deal.Added[len(d.Deal.Added)-1], strategy.FirstAddedLeg+len(d.Deal.Added)-1
+	var unplaced decimal.Decimal // such as a perpetual's watched orders, which the rooms do not count
+	for _, o := range d.Purchases {
+		if !o.Filled && o.Number != leg && !d.Last(exchange.Buy, o.Number).Live() {
+			unplaced = unplaced.Add(o.Amount)
 		}
 	}
-	return err
+	for _, room := range l.rooms {
+		if left := room.Amount.Sub(unplaced); left.LessThan(added.Spend) {
+			return fmt.Errorf("%s leaves only %s %s beside the position's other orders: add less, or %s", room.Source(),
+				human.Money(decimal.Max(left, decimal.Zero)), m.Symbol.QuoteAsset, room.Advice(m.Symbol.QuoteAsset))
+		}
+	}
+	if d.Perpetual() {
+		if refusal := l.state.Limits.CheckLeverage(l.state.Account.Money, d.Leverage); refusal != nil {
+			return fmt.Errorf("its leverage of %d is above the limit: use 'hedgehog limits set --leverage %[1]d'", d.Leverage)
+		}
+		return nil
+	}
+	if refusal := risk.CheckDistance(&l.state.Limits, added.Price, m.Price); refusal != nil {
+		return refusal
+	}
+	order := exchange.OrderRequest{Symbol: m.Symbol.Name, Side: exchange.Buy, Type: exchange.Limit, Price: added.Price,
+		Quantity: m.Symbol.FloorQuantity(added.Spend.Div(added.Price))}
+	return m.Symbol.CheckOrder(&order, exchange.MarketState{AveragePrice: m.Price})
 }
