@@ -190,7 +190,8 @@ func (l *lot) maySellAt(p dealParams, all []intent, price float64) bool {
 		target := l.worse(average, -p["profit_target"]-fees)
 		hasTakeProfit := anyIntent(all, func(i *intent) bool { return i.exit("take_profit") > 0 })
 		_, own := l.ownTargets()
-		return near(price, target) || (hasTakeProfit || own > 0) && l.beyond(price, target, 0)
+		raised := protocol == okxSpot && target < price && price < l.deal.prices.high // OKX raises one that is far below the market
+		return near(price, target) || raised || (hasTakeProfit || own > 0) && l.beyond(price, target, 0)
 	})
 }
 
