@@ -24,11 +24,13 @@ type lot struct {
 	mayOwnStop              float64
 	ownTarget, mayOwnTarget float64
 	offerSold               float64   // by its script's limit order
+	gridSale                float64   // the price of its first sale in a grid
 	bought                  float64   // by all its purchases
 	resized                 float64   // what its portfolio has closed of it for another weight
 	given                   ownPrices // by the owner; they replace the four prices above
 	moving                  movingLot
 	parts                   parts
+	deal                    *ownDeal // nil unless it is dca's
 
 	// bases are the average prices from which its exits may count now, and pastBases all that they have counted from.
 	bases, pastBases []float64
@@ -111,7 +113,7 @@ func (l *lot) requiredStops(all []intent, lag float64) (stopLoss, stop float64) 
 		}
 		return a
 	}
-	for _, i := range all {
+	for _, i := range l.withDeal(all) {
 		trailing := l.worse(l.trailingStop(&i, l.trailed, l.mustTrail), lag*i.exit("trailing_stop"))
 		_, distance := i.trail()
 		trailing = l.tighter(trailing, l.worse(l.watchedTrail(), lag*distance))

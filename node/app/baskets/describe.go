@@ -90,6 +90,9 @@ func NotePauses(d *api.Basket, states []strategy.BookState, now exchange.Micros)
 			continue
 		}
 		reason := "paused after an exit"
+		if d.Book.PauseGiven {
+			reason = "paused between two deals"
+		}
 		if s.LossPauseUntil >= s.PausedUntil {
 			reason = "paused after several losses"
 		}

@@ -18,6 +18,8 @@ func Blockers(symbol, quote string, book *strategy.Settings, issues []api.Issue)
 	case book.Status == strategy.On:
 	case book.Reason != "":
 		add(strategy.BlockedStopped, "the strategy was stopped: "+book.Reason)
+	case book.KeepsDeal:
+		add(strategy.BlockedStopped, "the strategy is finishing: it starts no new deal, and the open one keeps its safety orders")
 	case book.Status == strategy.Shutdown:
 		add(strategy.BlockedStopped, "the strategy is finishing its positions and opens no new ones")
 	default:

@@ -46,8 +46,7 @@ export function TakeProfit({ draft, set, input }: GroupProps) {
       )}
       {trailing && (
         <small class="dim">
-          The trail starts and {short ? "falls" : "rises"} only while a node runs. Its stop rests at the exchange. After
-          a win, there is no pause.
+          The trail starts and {short ? "falls" : "rises"} only while a node runs. Its stop rests at the exchange.
         </small>
       )}
       {rivals.length > 0 && (
@@ -57,14 +56,5 @@ export function TakeProfit({ draft, set, input }: GroupProps) {
         </Notice>
       )}
     </>
-  );
-}
-
-/** What stopping does to a trailing take-profit. */
-export function TrailEnds() {
-  return (
-    <Notice tone="warn" title="The trailing take-profit ends">
-      If a position's trail has not started, no order takes its profit. “Finish” lets it close as planned.
-    </Notice>
   );
 }
