@@ -49,6 +49,7 @@ type symbolState struct {
 	orders     map[int64]*order           // by the exchange's order id
 	accepted   map[string]*order          // by client order id
 	intents    map[string]*strategy.Order // first version in the log, by client order id
+	began      map[string]exchange.Micros // the start of each order's position, by client order id
 	books      map[string]*book           // by bookKey
 	logged     map[string]*loggedBook     // by book
 	// foreignSale means that somebody else has sold coins. Books then end positions that the journal shows as open.
@@ -73,6 +74,7 @@ func New(cfg Config) (*Checker, error) {
 			orders:    make(map[int64]*order),
 			accepted:  make(map[string]*order),
 			intents:   make(map[string]*strategy.Order),
+			began:     make(map[string]exchange.Micros),
 			books:     make(map[string]*book),
 			logged:    make(map[string]*loggedBook),
 			ofBaskets: make(map[string]basketOrder),

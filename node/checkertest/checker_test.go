@@ -139,7 +139,8 @@ func (r *runRecord) stop(tb testing.TB, o *sim.JournalEntry, to strategy.Status)
 			continue
 		}
 		at := r.at(tb, func(e event) bool { return e.entry == o })
-		before, after := &status{o.Time - 2_000_000, node, 7, book.Book, to}, &status{o.Time, node, 8, book.Book, strategy.On}
+		before, after := &status{o.Time - 2_000_000, node, 7, book}, &status{o.Time, node, 8, book}
+		before.book.Status = to
 		r.events = slices.Insert(r.events, at+1, event{status: after})
 		r.events = slices.Insert(r.events, at, event{status: before})
 		return before
@@ -245,6 +246,9 @@ func TestViolationsInTheJournalAreFound(t *testing.T) {
 		{"a purchase after a shutdown", checkertest.StoppedMeansStopped, func(t *testing.T, r *runRecord) {
 			r.stop(t, r.first(t, sim.JournalOrder, exchange.Buy, exchange.New), strategy.Shutdown)
 		}},
+		{"a new deal of a book that finishes", checkertest.StoppedMeansStopped, func(t *testing.T, r *runRecord) {
+			r.stop(t, r.first(t, sim.JournalOrder, exchange.Buy, exchange.New), strategy.Shutdown).book.KeepsDeal = true
+		}},
 		{"a fill of a buy order of a book that is off", checkertest.StoppedMeansStopped, func(t *testing.T, r *runRecord) {
 			r.stop(t, r.first(t, sim.JournalFill, exchange.Buy, exchange.PartiallyFilled), strategy.Off)
 		}},
@@ -316,6 +320,17 @@ func TestAllowedLateOrdersAreNoViolation(t *testing.T) {
 			o := r.first(t, sim.JournalOrder, exchange.Buy, exchange.New)
 			r.intent(t, o.ClientOrderID).Time -= 2_000_000
 			r.stop(t, o, strategy.Shutdown)
+		},
+		"a buy order of a deal that began before its book finished": func(r *runRecord) {
+			o := r.first(t, sim.JournalOrder, exchange.Buy, exchange.New)
+			r.stop(t, o, strategy.Shutdown).book.KeepsDeal = true
+			for _, e := range r.events {
+				if e.step != nil {
+					for _, p := range e.step.Positions {
+						p.Start -= 2_000_000
+					}
+				}
+			}
 		},
 		"a buy order of a node that has not applied the shutdown": func(r *runRecord) {
 			r.stop(t, r.first(t, sim.JournalOrder, exchange.Buy, exchange.New), strategy.Shutdown).node = "b"

@@ -39,11 +39,10 @@ type assignment struct {
 
 // status is the status of a book after the log entry at index, which the node has applied.
 type status struct {
-	at     exchange.Micros
-	node   string
-	index  uint64
-	book   string
-	status strategy.Status
+	at    exchange.Micros
+	node  string
+	index uint64
+	book  strategy.Settings
 }
 
 // runRecord is everything that the checker needs to know about a run.
@@ -69,7 +68,7 @@ func (e event) record(c *checkertest.Checker) {
 	case e.late != "":
 		c.ExpectLate(e.late)
 	case e.status != nil:
-		c.RecordStatus(e.status.at, e.status.node, e.status.index, symbol, e.status.book, e.status.status)
+		c.RecordStatus(e.status.at, e.status.node, e.status.index, symbol, &e.status.book)
 	}
 }
 

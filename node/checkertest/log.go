@@ -22,6 +22,8 @@ const statusDelay = exchange.Second
 type bookStatus struct {
 	index uint64 // of the latest log entry that has changed the settings
 	off   bool
+	// keepsDeal means that the book begins no deal, but lets its open one buy.
+	keepsDeal bool
 	// stoppedAt contains the time at which each node applied that the book was stopped. It is nil while the
 	// book is on.
 	stoppedAt map[string]exchange.Micros
@@ -40,7 +42,7 @@ func (c *Checker) RecordStep(step *strategy.Step, refused map[string]*strategy.R
 		for i := range p.Orders {
 			if o := p.Orders[i]; s.intents[o.ClientID] == nil {
 				o.Refused = refused[o.ClientID]
-				s.intents[o.ClientID] = &o
+				s.intents[o.ClientID], s.began[o.ClientID] = &o, p.Start
 			}
 			if o, intent := &p.Orders[i], s.intents[p.Orders[i].ClientID]; slices.Contains(step.Orders, o.ClientID) {
 				intent.SendBy, intent.Refused = o.SendBy, cmp.Or(intent.Refused, refused[o.ClientID]) // committed again with a new deadline
@@ -57,27 +59,27 @@ func (c *Checker) RecordStep(step *strategy.Step, refused map[string]*strategy.R
 }
 
 // RecordStatus records that a node has applied the log entry at index, after which a book has the
-// status.
-func (c *Checker) RecordStatus(at exchange.Micros, node string, index uint64, symbol, name string, status strategy.Status) {
+// settings.
+func (c *Checker) RecordStatus(at exchange.Micros, node string, index uint64, symbol string, settings *strategy.Settings) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.symbols[symbol]
 	if s == nil {
 		return
 	}
-	b := &s.book(bookKey(trader.Prefix("", 0, symbol, name))).status
+	b := &s.book(bookKey(trader.Prefix("", 0, symbol, settings.Book))).status
 	if index < b.index {
 		return // the node is behind
 	}
-	b.index, b.off = index, status == strategy.Off
 	switch _, known := b.stoppedAt[node]; {
-	case status == strategy.On:
+	case settings.Status == strategy.On:
 		b.stoppedAt = nil
-	case b.stoppedAt == nil:
+	case b.stoppedAt == nil, b.keepsDeal && !settings.KeepsDeal:
 		b.stoppedAt = map[string]exchange.Micros{node: at}
 	case !known:
 		b.stoppedAt[node] = at
 	}
+	b.index, b.off, b.keepsDeal = index, settings.Status == strategy.Off, settings.KeepsDeal
 }
 
 // ExpectLate records that the exchange will accept an order, and the other one of its list, after it has answered that
@@ -127,12 +129,17 @@ func (c *Checker) checkIntent(s *symbolState, o *order, node string) {
 	}
 	o.givenUp = o.Time > intent.SendBy+giveUpAfter
 	s.givenUp = s.givenUp || o.givenUp
-	stopped, known := s.book(bookKey(o.id.Prefix)).status.stoppedAt[node]
+	status := &s.book(bookKey(o.id.Prefix)).status
+	stopped, known := status.stoppedAt[node]
 	if known {
 		c.checks(StoppedMeansStopped)
 	}
-	if known && o.Side == exchange.Buy && intent.Time > stopped+statusDelay {
+	decided := intent.Time
+	if status.keepsDeal { // a deal's purchases are planned when it begins
+		decided = s.began[o.ClientOrderID]
+	}
+	if known && o.Side == exchange.Buy && decided > stopped+statusDelay {
 		c.violate(StoppedMeansStopped, o.Symbol, "%s was decided on at %s, but %s knew at %s that the book was stopped",
-			describe(o.JournalEntry), intent.Time.Time().Format("15:04:05.000000"), node, stopped.Time().Format("15:04:05.000000"))
+			describe(o.JournalEntry), decided.Time().Format("15:04:05.000000"), node, stopped.Time().Format("15:04:05.000000"))
 	}
 }

@@ -43,8 +43,8 @@ const IntentFirst Rule = "intent-first"
 const InTime Rule = "in-time"
 
 // StoppedMeansStopped: a node that knows that a book has been shut down or stopped decides on no
-// further buy order, and while the book is off, none is accepted or filled. This rule needs
-// Config.LogRecorded.
+// further buy order, and while the book is off, none is accepted or filled. A finishing dca buys only for a deal that began
+// before. This rule needs Config.LogRecorded.
 const StoppedMeansStopped Rule = "stopped-means-stopped"
 
 // These rules are checked with every step that Checker.RecordStep records. Without Config.LogRecorded,

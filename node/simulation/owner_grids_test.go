@@ -225,16 +225,18 @@ func (j *judge) noteLogged(ids []string) {
 
 // checkEnd applies endHolds to a buy order or its fill.
 func (j *judge) checkEnd(b *ownBook, e *sim.JournalEntry) {
+	// After a restore, the log is not recorded. An order was decided on no later than it arrived.
+	logged := cmp.Or(j.loggedAt[e.ClientOrderID], j.now)
+	j.loggedAt[e.ClientOrderID] = logged
 	if b.ending.at == 0 {
 		return
 	}
 	oneWay := j.w.line.most()
 	heard := b.ending.at + oneWay + tradeLag
 	cancelled := heard + 3*oneWay + tradeLag // a cancellation may have to await the order's answer
-	logged, isLogged := j.loggedAt[e.ClientOrderID]
 	rests := e.Event == sim.JournalFill && e.Type != exchange.Market
 	switch {
-	case !isLogged || logged > heard:
+	case logged > heard:
 		j.violate(endHolds, "%s has ended at %.1f, and has decided on the purchase %s at %.1f",
 			b, b.ending.at.Seconds(), e.ClientOrderID, logged.Seconds())
 	case rests && j.now > max(cancelled, j.disturbedUntil+commandLag):
