@@ -142,8 +142,8 @@ func (p *playback) run(ctx context.Context, trades iter.Seq2[exchange.TradeEvent
 	return p.awaitListeners(ctx)
 }
 
-// maxLead is how long a replay with kept times waits for a first trade that is in the future. If it began earlier, trades would have
-// later times than the fills that follow them.
+// maxLead is how long a replay with kept times pauses after a first trade that is in the future. If it went on earlier, trades would
+// have later times than the fills that follow them. The first is made at once, so that the market has a price.
 const maxLead = time.Second
 
 func (p *playback) begin(t exchange.TradeEvent) {
@@ -164,12 +164,12 @@ func (p *playback) trade(ctx context.Context, t exchange.TradeEvent) error {
 		return context.Cause(ctx)
 	}
 	makeTrade := func() error { return p.engine.Trade(t) }
-	if p.cfg.Speed > 0 {
+	if p.cfg.Speed > 0 && p.trades > 0 {
 		after := time.Duration(float64(t.TradeTime-p.first) / p.cfg.Speed * float64(time.Microsecond))
 		if err := waitUntil(ctx, p.engine.Now, p.started.Add(after)); err != nil {
 			return err
 		}
-	} else if p.cfg.Start == StartOnSubscriber {
+	} else if p.cfg.Speed <= 0 && p.cfg.Start == StartOnSubscriber {
 		makeTrade = func() error { return p.engine.tradeWhenListening(ctx, t) }
 	}
 	t.TradeTime += p.shift

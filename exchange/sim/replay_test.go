@@ -226,7 +226,10 @@ func TestReplayOfImminentTradesDoesNotRunAheadOfTheClock(t *testing.T) {
 			cfg.Start, cfg.Speed = sim.StartNow, 1
 			started := time.Now()
 			trades := func(yield func(exchange.TradeEvent, error) bool) {
-				for trade, err := range tradesAt(0) {
+				for trade, err := range tradesAt(0, 0) {
+					if trade.ID > 1 && time.Since(started) > 0 {
+						t.Errorf("the market has had no price for %s", time.Since(started))
+					}
 					trade.TradeTime = exchange.MicrosOf(started.Add(lead))
 					yield(trade, err)
 				}
@@ -235,7 +238,7 @@ func TestReplayOfImminentTradesDoesNotRunAheadOfTheClock(t *testing.T) {
 				t.Fatal(err)
 			}
 			if took := time.Since(started); took != want {
-				t.Errorf("a trade that is %s ahead was made after %s, want %s", lead, took, want)
+				t.Errorf("the second trade that is %s ahead was made after %s, want %s", lead, took, want)
 			}
 		})
 	}

@@ -110,6 +110,13 @@ func again(o sim.JournalEntry) sim.JournalEntry {
 // intent returns the order in the first step that has it, which the caller may change.
 func (r *runRecord) intent(tb testing.TB, clientID string) *strategy.Order {
 	tb.Helper()
+	p := r.positionOf(tb, clientID)
+	return &p.Orders[slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.ClientID == clientID })]
+}
+
+// positionOf returns the position of an order in the first step that has it. The caller may modify it.
+func (r *runRecord) positionOf(tb testing.TB, clientID string) *strategy.Position {
+	tb.Helper()
 	for i, e := range r.events {
 		if e.step == nil {
 			continue
@@ -117,10 +124,10 @@ func (r *runRecord) intent(tb testing.TB, clientID string) *strategy.Order {
 		step := *e.step
 		step.Positions = slices.Clone(step.Positions)
 		for j, p := range step.Positions {
-			if k := slices.IndexFunc(p.Orders, func(o strategy.Order) bool { return o.ClientID == clientID }); k >= 0 {
+			if slices.ContainsFunc(p.Orders, func(o strategy.Order) bool { return o.ClientID == clientID }) {
 				step.Positions[j] = p.Clone()
 				r.events[i].step = &step
-				return &step.Positions[j].Orders[k]
+				return step.Positions[j]
 			}
 		}
 	}
@@ -324,13 +331,7 @@ func TestAllowedLateOrdersAreNoViolation(t *testing.T) {
 		"a buy order of a deal that began before its book finished": func(r *runRecord) {
 			o := r.first(t, sim.JournalOrder, exchange.Buy, exchange.New)
 			r.stop(t, o, strategy.Shutdown).book.KeepsDeal = true
-			for _, e := range r.events {
-				if e.step != nil {
-					for _, p := range e.step.Positions {
-						p.Start -= 2_000_000
-					}
-				}
-			}
+			r.positionOf(t, o.ClientOrderID).Start -= 2_000_000
 		},
 		"a buy order of a node that has not applied the shutdown": func(r *runRecord) {
 			r.stop(t, r.first(t, sim.JournalOrder, exchange.Buy, exchange.New), strategy.Shutdown).node = "b"
