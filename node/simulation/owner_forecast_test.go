@@ -431,7 +431,7 @@ func (j *judge) mayHaveStop(b *ownBook, is bookState, price float64) bool {
 	return !l.beyond(price, least, slack) && !l.beyond(most, price, slack)
 }
 
-// mayHaveTarget reports whether a book's nearest take-profit is at a price. That of a perpetual has no order.
+// mayHaveTarget reports whether a book's nearest take-profit is at a price. On a perpetual, only the sale of dca has an order.
 func (j *judge) mayHaveTarget(b *ownBook, is bookState, price float64) bool {
 	l := b.lots[0]
 	if l == nil || !l.perpetual {
@@ -439,6 +439,9 @@ func (j *judge) mayHaveTarget(b *ownBook, is bookState, price float64) bool {
 	}
 	return price == 0 && b.market.switchedOff || anyIntent(b.inForce(j.now), func(i *intent) bool {
 		return slices.ContainsFunc(l.given.values(targetField, 0), func(own float64) bool {
+			if is.target > 0 && (own == 0 || l.sign*is.target < l.sign*own) {
+				own = is.target
+			}
 			return slices.ContainsFunc(l.bases, func(base float64) bool { return near(price, l.takeProfit(i, base, own)) })
 		})
 	})
