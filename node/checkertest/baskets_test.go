@@ -17,6 +17,24 @@ type basketRun struct {
 	symbols []exchange.Symbol
 }
 
+func newBasketRun(t *testing.T) basketRun {
+	var r basketRun
+	for _, name := range []string{"XRPUSDT", "ADAUSDT"} {
+		s, err := sim.SymbolFor(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.symbols = append(r.symbols, s)
+	}
+	cfg := checkertest.DefaultConfig(r.symbols)
+	cfg.LogRecorded = true
+	r.Checker, _ = checkertest.New(cfg)
+	for _, s := range r.symbols {
+		r.RecordAssignment(1, s.Name, "n1", 1, 1)
+	}
+	return r
+}
+
 func (r basketRun) order(symbol int) strategy.Order {
 	name := r.symbols[symbol].Name
 	id := trader.OrderID{Prefix: trader.Prefix("abcde", 1, name, "top"), Side: exchange.Buy, Attempt: 1}
@@ -32,7 +50,20 @@ func (r basketRun) log(symbol int) {
 }
 
 func (r basketRun) journal(symbol int, event sim.JournalEvent, status exchange.Status) {
-	o := r.order(symbol)
+	r.journalOrder(r.order(symbol), event, status)
+}
+
+// addSafetyOrder logs and places a second order of a symbol's position.
+func (r basketRun) addSafetyOrder(symbol int) {
+	first, o := r.order(symbol), r.order(symbol)
+	id := trader.OrderID{Prefix: trader.Prefix("abcde", 1, o.Symbol, "top"), Side: exchange.Buy, Leg: 1, Attempt: 1}
+	o.ID, o.ClientID, o.Leg = 2, id.String(), 1
+	r.RecordStep(&strategy.Step{BookState: strategy.BookState{Symbol: o.Symbol, Book: "top", Revision: 2}, Orders: []string{o.ClientID},
+		Positions: []*strategy.Position{{Orders: []strategy.Order{first, o}}}}, nil)
+	r.journalOrder(o, sim.JournalOrder, exchange.New)
+}
+
+func (r basketRun) journalOrder(o strategy.Order, event sim.JournalEvent, status exchange.Status) {
 	r.RecordEntry(sim.JournalEntry{Time: 5, Event: event, Symbol: o.Symbol, OrderID: o.ID, ClientOrderID: o.ClientID, OrderListID: exchange.NoList,
 		Side: o.Side, Type: o.Type, Price: o.Price, Quantity: o.OriginalQuantity, Status: status, UserAgent: "hedgehog/dev (n1)"})
 }
@@ -42,31 +73,24 @@ func TestBasketBeyondItsLimitsIsFound(t *testing.T) {
 		before, after func(basketRun) // the log takes the second order
 		want          []checkertest.Rule
 	}{
-		"within":        {},
-		"places":        {before: func(r basketRun) { r.RecordBasket("top", 1, dec("200")) }, want: []checkertest.Rule{checkertest.BasketPlaces}},
-		"budget":        {before: func(r basketRun) { r.RecordBasket("top", 2, dec("199")) }, want: []checkertest.Rule{checkertest.BasketBudget}},
-		"lowered later": {after: func(r basketRun) { r.RecordBasket("top", 1, dec("100")) }},
+		"within": {},
+		"places": {
+			before: func(r basketRun) { r.RecordBasket("top", 1, dec("200"), false) },
+			want:   []checkertest.Rule{checkertest.BasketPlaces},
+		},
+		"budget": {
+			before: func(r basketRun) { r.RecordBasket("top", 2, dec("199"), false) },
+			want:   []checkertest.Rule{checkertest.BasketBudget},
+		},
+		"lowered later": {after: func(r basketRun) { r.RecordBasket("top", 1, dec("100"), false) }},
 		"place is freed": {before: func(r basketRun) {
-			r.RecordBasket("top", 1, dec("100"))
+			r.RecordBasket("top", 1, dec("100"), false)
 			r.journal(0, sim.JournalCancel, exchange.Canceled)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var r basketRun
-			for _, name := range []string{"XRPUSDT", "ADAUSDT"} {
-				s, err := sim.SymbolFor(name)
-				if err != nil {
-					t.Fatal(err)
-				}
-				r.symbols = append(r.symbols, s)
-			}
-			cfg := checkertest.DefaultConfig(r.symbols)
-			cfg.LogRecorded = true
-			r.Checker, _ = checkertest.New(cfg)
-			for _, s := range r.symbols {
-				r.RecordAssignment(1, s.Name, "n1", 1, 1)
-			}
-			r.RecordBasket("top", 2, dec("200"))
+			r := newBasketRun(t)
+			r.RecordBasket("top", 2, dec("200"), false)
 			r.log(0)
 			r.journal(0, sim.JournalOrder, exchange.New)
 			if tt.before != nil {
@@ -79,6 +103,35 @@ func TestBasketBeyondItsLimitsIsFound(t *testing.T) {
 			r.journal(1, sim.JournalOrder, exchange.New)
 			if v, n := r.Violations(), r.Counts(); !slices.Equal(brokenRules(v), tt.want) || n.BasketOpens != 2 || n.BasketFull != 1 {
 				t.Errorf("violations:\n%s\nand %+v; want %v, two opened symbols, and one full basket", formatViolations(v), n, tt.want)
+			}
+		})
+	}
+}
+
+// Both symbols have bought for 100 when the first one adds a safety order for 100.
+func TestDealsOfABasketMayUseTheBudgetWithWhichTheLatestHasBegun(t *testing.T) {
+	exceeded := []checkertest.Rule{checkertest.BasketBudget}
+	for name, tt := range map[string]struct {
+		deals   bool
+		budgets [3]string // before each of the orders
+		want    []checkertest.Rule
+	}{
+		"lowered after both began": {true, [3]string{"300", "300", "200"}, nil},
+		"another strategy":         {false, [3]string{"300", "300", "200"}, exceeded},
+		"no room for the second":   {true, [3]string{"300", "200", "200"}, exceeded},
+		"never enough":             {true, [3]string{"299", "299", "200"}, exceeded},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newBasketRun(t)
+			for symbol := range r.symbols {
+				r.RecordBasket("top", 2, dec(tt.budgets[symbol]), tt.deals)
+				r.log(symbol)
+				r.journal(symbol, sim.JournalOrder, exchange.New)
+			}
+			r.RecordBasket("top", 2, dec(tt.budgets[2]), tt.deals)
+			r.addSafetyOrder(0)
+			if v := r.Violations(); !slices.Equal(brokenRules(v), tt.want) {
+				t.Errorf("violations:\n%s\nwant %v", formatViolations(v), tt.want)
 			}
 		})
 	}

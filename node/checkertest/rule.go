@@ -64,7 +64,8 @@ const (
 const (
 	// BasketPlaces: a basket has positions or buy orders in no more symbols than it has places.
 	BasketPlaces Rule = "basket-places"
-	// BasketBudget: the positions of a basket and its open buy orders cost no more than its budget.
+	// BasketBudget: the positions of a basket and its open buy orders cost no more than its budget. With dca, that is the budget
+	// at the start of its latest deal.
 	BasketBudget Rule = "basket-budget"
 )
 

@@ -181,5 +181,5 @@ func (r *recorder) basketStarted(c *replicated.BasketChange) {
 	if err := json.Unmarshal(c.Trading, &s); err != nil {
 		panic(err)
 	}
-	r.checker.RecordBasket(c.Name, *c.Hold, s.Budget)
+	r.checker.RecordBasket(c.Name, *c.Hold, s.Budget, s.HasDeals())
 }
