@@ -150,6 +150,24 @@ func TestBasketKeepsItsSafetyOrdersWhenItFinishesButNotWhenItStops(t *testing.T)
 	})
 }
 
+func TestBasketStartBringsBackTheSafetyOrdersOfADroppedPair(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startTightRun(t, setup{nodes: 1}, 2000, map[string]string{"SOL": "100", "ETH": "100"})
+		r.send("POST /baskets/deals/start", `{"symbols":["SOL"],"hold":1,"trading":{"strategy":"dca",%s}}`, plainDeal)
+		r.wantBids("at the start", plainBids...)
+		r.send("POST /baskets/deals/start", `{"symbols":["ETH"]}`)
+		for _, stop := range []string{"stop", "stop-now"} {
+			r.send("POST /baskets/deals/"+stop, "{}")
+			r.wantBids("after " + stop)
+			r.send("POST /baskets/deals/start", "{}")
+			r.wantBids("after "+stop+" and a start", plainBids...)
+		}
+		r.hold("SOL", "102", 15)
+		r.wantBids("after the deal's end")
+		r.expect(len(r.fills("SOL")) == 2, "the dropped pair has not sold, or has begun another deal")
+	})
+}
+
 func TestOnlyAGivenPauseFollowsEachDeal(t *testing.T) {
 	for settings, wantFills := range map[string]int{"": 3, `,"pause":"10m"`: 2} { // that is also the default
 		t.Run(settings, func(t *testing.T) {

@@ -233,6 +233,9 @@ func (c *SettingsChange) tellBaskets(ctx context.Context, tx sqlite.Tx, s Settin
 		case status == strategy.Off:
 			err = b.removeIfEnded(ctx, tx, s.Symbol, book, 0)
 		case reason == "":
+			if status == strategy.Stopping {
+				b.StoppedDeals = slices.DeleteFunc(b.StoppedDeals, func(symbol string) bool { return symbol == s.Symbol })
+			}
 			err = b.leaveOut(ctx, tx, s.Symbol)
 		}
 		if err == nil && b.Follow != nil {

@@ -85,6 +85,7 @@ func (c *BasketChange) mergeIn(version strategy.ClusterVersion, b Basket) (_ Bas
 	case !c.KeepStatus:
 		b.Started, b.Chosen, b.Deducted = c.Time, 0, decimal.Zero
 		b.StoppedNow, b.Settings.Selling = false, false
+		b.StoppedDeals = nil
 	case b.Follow != nil && !b.Settings.Budget.Equal(before.Settings.Budget):
 		return Basket{}, fmt.Errorf("another budget makes a portfolio trade: change it with 'hedgehog basket start %s --budget %s'",
 			b.Name(), b.Settings.Budget)
@@ -200,6 +201,7 @@ func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket, versio
 	}
 	for _, symbol := range slices.Sorted(maps.Keys(books)) {
 		resumes := (books[symbol].Reason != "" || before.StoppedNow) && !slices.Contains(b.Without, symbol)
+		resumesDeal := slices.Contains(before.StoppedDeals, symbol) && books[symbol].Reason == ""
 		switch {
 		case !books[symbol].Basket:
 			return fmt.Errorf("%w: %s has a book %s already: remove it, or give the basket another name and --strategy %s", ErrConflict, symbol, b.Name(), b.Settings.Strategy)
@@ -207,6 +209,8 @@ func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket, versio
 			return fmt.Errorf("%w: basket %s trades in %s: stop it and wait until it is off, or start one with another name", ErrConflict, b.Name(), before.Quote)
 		case slices.Contains(b.Members, symbol):
 			err = b.join(ctx, tx, symbol)
+		case resumesDeal && states[symbol].Totals.Positions > 0:
+			err = b.resumeDeal(ctx, tx, symbol)
 		case resumes && states[symbol].Totals.Positions > 0 && version.Has(strategy.FormerMembersFinish):
 			err = b.putBook(ctx, tx, symbol, strategy.Shutdown, "") // otherwise its strategy would never sell them, and no alert say so
 		default:
@@ -220,6 +224,14 @@ func (b *Basket) start(ctx context.Context, tx sqlite.Tx, before *Basket, versio
 		return err
 	}
 	return b.put(ctx, tx)
+}
+
+// resumeDeal lets the book of a former member finish with its safety orders. Only a running book keeps them when it begins to finish.
+func (b *Basket) resumeDeal(ctx context.Context, tx sqlite.Tx, symbol string) error {
+	if err := b.putBook(ctx, tx, symbol, strategy.On, ""); err != nil {
+		return err
+	}
+	return b.putBook(ctx, tx, symbol, strategy.Shutdown, "")
 }
 
 // startGiven starts the books of given symbols at once, so that the start fails if one of them cannot have a book.
@@ -262,11 +274,30 @@ func (b *Basket) revise(ctx context.Context, tx sqlite.Tx) (map[string]strategy.
 
 // stop is finish, and ends the safety orders of open deals.
 func (b *Basket) stop(ctx context.Context, tx sqlite.Tx, now exchange.Micros) error {
+	if err := b.noteStoppedDeals(ctx, tx); err != nil {
+		return err
+	}
 	if err := b.finish(ctx, tx, now); err != nil {
 		return err
 	}
 	_, err := tx.Exec(ctx,
 		"UPDATE books SET settings = json_remove(settings, '$.keeps_deal') WHERE book = ? AND settings ->> '$.keeps_deal'", b.Name())
+	return err
+}
+
+// noteStoppedDeals adds the books that may have safety orders to StoppedDeals, before a stop ends those.
+func (b *Basket) noteStoppedDeals(ctx context.Context, tx sqlite.Tx) error {
+	version, err := clusterVersion(ctx, tx)
+	if err != nil || !version.Has(strategy.Deals) || !b.Settings.HasDeals() {
+		return err
+	}
+	books, err := b.books(ctx, tx)
+	for _, symbol := range slices.Sorted(maps.Keys(books)) {
+		buys := books[symbol].Status == strategy.On || books[symbol].KeepsDeal
+		if buys && !slices.Contains(b.StoppedDeals, symbol) {
+			b.StoppedDeals = append(b.StoppedDeals, symbol)
+		}
+	}
 	return err
 }
 
@@ -288,6 +319,9 @@ func (b *Basket) finish(ctx context.Context, tx sqlite.Tx, now exchange.Micros) 
 // stopNow stops all books. With sell, those that run are shut down instead, so that each is removed after its sale.
 func (b *Basket) stopNow(ctx context.Context, tx sqlite.Tx, now exchange.Micros, sell bool) error {
 	if err := raiseVersion(ctx, tx, strategy.BasketsStopNow); err != nil {
+		return err
+	}
+	if err := b.noteStoppedDeals(ctx, tx); err != nil {
 		return err
 	}
 	b.StoppedNow, b.Settings.Selling = true, b.Settings.Selling || sell

@@ -98,3 +98,68 @@ func TestBasketCountsTheWholeBudgetOfADeal(t *testing.T) {
 	l.step("A", func(s *strategy.Step, _ []*strategy.Position) { s.Totals.Planned = dec("25") })
 	l.wantBuy("B", risk.BasketFull)
 }
+
+// Half of the budget is left, but B's trader has planned its deal with an earlier, higher share.
+func TestBasketAdmitsNoDealWhosePlanLacksRoom(t *testing.T) {
+	l := newBasketLog(t, "A", "B")
+	l.wantBuy("A", "")
+	l.step("B", func(s *strategy.Step, _ []*strategy.Position) { s.Totals.Planned = dec("25") })
+	l.wantBuy("B", risk.BasketFull)
+}
+
+// newDealsLog returns a basket of dca in a cluster of a version, with positions in A and B.
+func newDealsLog(t *testing.T, version strategy.ClusterVersion) *basketLog {
+	l := newBasketLog(t, "A", "B")
+	l.must(replicated.Command{Upgrade: &replicated.UpgradeChange{Version: version}})
+	l.must(l.start(replicated.BasketChange{Trading: []byte(`{"strategy":"dca"}`)}))
+	l.wantBuy("A", "")
+	l.wantBuy("B", "")
+	return l
+}
+
+func TestBasketStartRestoresTheSafetyOrdersOfAFormerMember(t *testing.T) {
+	const finish, stop = `{"status":"shutdown"}`, `{"status":"stopping"}`
+	stopBasket := func(l *basketLog) { l.must(l.start(replicated.BasketChange{Stop: true})) }
+	exclude := func(l *basketLog) {
+		l.must(l.start(replicated.BasketChange{Without: &[]string{"A"}}))
+		l.must(l.choice("B"))
+	}
+	drop := func(l *basketLog) { l.must(l.choice("B")) }
+	stopNow := func(l *basketLog) { l.must(l.start(replicated.BasketChange{Stop: true, Now: true})) }
+	change := func(settings string) func(*basketLog) {
+		return func(l *basketLog) { l.must(trading("A", settings)) }
+	}
+	type steps []func(*basketLog)
+	for name, tt := range map[string]struct {
+		version strategy.ClusterVersion
+		steps   steps
+		want    bool
+	}{
+		"dropped":               {strategy.V16, steps{drop, stopBasket}, true},
+		"dropped by the start":  {strategy.V16, steps{stopBasket}, true},
+		"stopped twice":         {strategy.V16, steps{drop, stopBasket, stopNow}, true},
+		"excluded":              {strategy.V16, steps{exclude, stopBasket}, true},
+		"excluded, stopped now": {strategy.V16, steps{exclude, stopNow}, true},
+		"finished by a user":    {strategy.V16, steps{change(finish), stopBasket}, true},
+		"symbol stopped before": {strategy.V16, steps{change(stop), change(finish), stopBasket}, false},
+		"symbol stopped later":  {strategy.V16, steps{stopBasket, change(stop), change(finish)}, false},
+		"its coins are gone":    {strategy.V16, steps{stopBasket, change(`{"status":"shutdown","reason":"its coins are gone"}`)}, false},
+		"in an earlier version": {strategy.V15, steps{drop, stopBasket}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newDealsLog(t, tt.version)
+			for _, step := range tt.steps {
+				step(l)
+			}
+			if l.basket().Books["A"].KeepsDeal {
+				t.Fatal("A keeps its deal after the stop")
+			}
+			l.must(l.start(replicated.BasketChange{}))
+			l.must(l.choice("B"))
+			l.wantBooks("A shutdown, B on")
+			if b := l.basket(); b.Books["A"].KeepsDeal != tt.want {
+				t.Errorf("A keeps its deal: %t, want %t", !tt.want, tt.want)
+			}
+		})
+	}
+}
