@@ -168,6 +168,23 @@ func TestBasketStartBringsBackTheSafetyOrdersOfADroppedPair(t *testing.T) {
 	})
 }
 
+func TestBasketThatWasStoppedNowNamesTheCommandThatFinishesItsDeal(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startTightRun(t, setup{nodes: 1}, 2000, map[string]string{"SOL": "100"})
+		r.send("POST /baskets/deals/start", `{"symbols":["SOL"],"hold":1,"trading":{"strategy":"dca",%s}}`, plainDeal)
+		r.wantBids("at the start", plainBids...)
+		r.send("POST /baskets/deals/stop-now", "{}")
+		r.wantBids("after the stop")
+		_, err := r.first().FinishBasket(t.Context(), "deals")
+		if err == nil || !strings.Contains(err.Error(), "'hedgehog trade finish SOLUSDT --book deals'") {
+			t.Fatalf("%v, want a refusal that names trade finish", err)
+		}
+		orFail(r.first().Change(t.Context(), "SOLUSDT", api.Change{Book: "deals", Trading: []byte(`{"status":"shutdown"}`)}))(t)
+		r.wantBids("while finishing")
+		orFail(r.first().FinishBasket(t.Context(), "deals"))(t)
+	})
+}
+
 func TestOnlyAGivenPauseFollowsEachDeal(t *testing.T) {
 	for settings, wantFills := range map[string]int{"": 3, `,"pause":"10m"`: 2} { // that is also the default
 		t.Run(settings, func(t *testing.T) {

@@ -28,7 +28,7 @@ type BasketChange struct {
 	Time exchange.Micros `json:"time"` // of the exchange's clock
 	// Stop shuts the basket's books down instead. The fields from KeepStatus on are ignored.
 	Stop bool `json:"stop,omitempty"`
-	// Finish, with Stop, leaves open deals their safety orders.
+	// Finish, with Stop, leaves open deals their safety orders. It fails with ErrConflict if a stop with Now has left positions.
 	Finish bool `json:"finish,omitempty"`
 	// Now, with Stop, does not let the strategy finish. The positions keep their exits, or with Sell are closed at the market price.
 	Now  bool `json:"now,omitempty"`
@@ -128,6 +128,9 @@ func (c *BasketChange) apply(ctx context.Context, tx sqlite.Tx) (Result, error) 
 	case c.Now:
 		return Result{Applied: 1}, b.stopNow(ctx, tx, c.Time, c.Sell)
 	case c.Finish:
+		if err := b.checkFinish(ctx, tx); err != nil {
+			return Result{}, err
+		}
 		return Result{Applied: 1}, b.finish(ctx, tx, c.Time)
 	case c.Stop:
 		return Result{Applied: 1}, b.stop(ctx, tx, c.Time)
@@ -299,6 +302,29 @@ func (b *Basket) noteStoppedDeals(ctx context.Context, tx sqlite.Tx) error {
 		}
 	}
 	return err
+}
+
+// checkFinish returns ErrConflict if a stop with BasketChange.Now has left positions without their strategy. finish does not resume it.
+func (b *Basket) checkFinish(ctx context.Context, tx sqlite.Tx) error {
+	if !b.StoppedNow || b.Settings.Selling {
+		return nil
+	}
+	books, err := b.books(ctx, tx)
+	if err != nil {
+		return err
+	}
+	states, err := b.states(ctx, tx)
+	var stopped []string
+	for _, symbol := range slices.Sorted(maps.Keys(books)) {
+		if books[symbol].Status != strategy.Shutdown && states[symbol].Totals.Positions > 0 {
+			stopped = append(stopped, symbol)
+		}
+	}
+	if err != nil || len(stopped) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w: it was stopped with --now: to let the strategy end its positions, use 'hedgehog trade finish %s --book %s'",
+		ErrConflict, strings.Join(stopped, " "), b.Name())
 }
 
 // finish shuts all books down.

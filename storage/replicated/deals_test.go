@@ -163,3 +163,14 @@ func TestBasketStartRestoresTheSafetyOrdersOfAFormerMember(t *testing.T) {
 		})
 	}
 }
+
+func TestBasketThatWasStoppedNowRefusesToFinish(t *testing.T) {
+	l := newDealsLog(t, strategy.V16)
+	finish := l.start(replicated.BasketChange{Stop: true, Finish: true})
+	l.must(l.start(replicated.BasketChange{Stop: true, Now: true}))
+	l.refuses(finish, "'hedgehog trade finish A B --book grid'")
+	l.must(trading("A", `{"status":"shutdown"}`))
+	l.refuses(finish, "'hedgehog trade finish B --book grid'")
+	l.must(trading("B", `{"status":"shutdown"}`))
+	l.must(finish)
+}
