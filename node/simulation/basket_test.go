@@ -151,8 +151,8 @@ func (u *basketUser) act() {
 	w.logf("%s: POST %s %s at %s: %s", u.name, path, text, m.name, outcome(err))
 }
 
-// basketApplied handles a command of the basket that a node has applied. A choice and a stop change the statuses of its
-// books. The caller holds r.mu.
+// basketApplied handles a command of the basket that a node has applied. That changes the statuses of its books.
+// The caller holds r.mu.
 func (r *recorder) basketApplied(node string, index uint64, c replicated.Command) {
 	var in []string
 	switch {
@@ -163,13 +163,15 @@ func (r *recorder) basketApplied(node string, index uint64, c replicated.Command
 		return
 	case c.Choice != nil:
 		in = basket.In(c.Choice.Ranking)
-	case !c.Basket.Stop:
-		return
 	}
 	for _, symbol := range r.w.symbols {
 		s := r.w.basketSettings()
-		if !slices.Contains(in, symbol) {
-			s.Status = strategy.Shutdown
+		isStart := c.Basket != nil && !c.Basket.Stop
+		if isStart && r.settings[bookKey{symbol, s.Book}].Status != strategy.Shutdown {
+			continue
+		}
+		if !slices.Contains(in, symbol) { // only a stop ends the safety orders, and a start brings them back
+			s.Status, s.KeepsDeal = strategy.Shutdown, s.HasDeals() && (isStart || c.Choice != nil)
 		}
 		r.bookChanged(exchange.MicrosOf(r.w.venue.now()), node, index, symbol, s)
 	}
