@@ -405,3 +405,25 @@ func TestFundsForAPerpetualAddWhatTheirDryRunSays(t *testing.T) {
 		})
 	}
 }
+
+func TestAddedFundsTookTheMoneyOfAnotherPerpetualsSafetyOrders(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{futures: true, others: []string{"CAAUSDT.P"}})
+		time.Sleep(5 * time.Second) // for a price
+		userSends("POST /symbols/start", `{"symbols":["XRPUSDT.P","CAAUSDT.P"],"trading":{"strategy":"dca",`+plainDeal+`}}`)(r)
+		time.Sleep(30 * time.Second)
+		add := func(limits string, spend, status int) string {
+			t.Helper()
+			userSends("PUT /limits", `{"assets":{"USDT":{`+limits+`}}}`)(r)
+			return string(r.request("POST /previews/deal", fmt.Sprintf(`{"symbol":"XRPUSDT.P","book":"dca","spend":"%d"}`, spend), status))
+		}
+		if got := add(`"budget":"900"`, 110, http.StatusConflict); !strings.Contains(got, "orders of this and other deals") {
+			t.Errorf("the refusal is %s", got)
+		}
+		add(`"budget":"900"`, 95, http.StatusOK)
+		add(`"symbol_budget":"500"`, 95, http.StatusOK) // the other deal does not use that
+
+		userSends("PATCH /symbols/CAAUSDT.P", `{"book":"dca","trading":{"status":"stopping"}}`)(r)
+		add(`"budget":"900"`, 395, http.StatusOK)
+	})
+}

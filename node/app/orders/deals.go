@@ -84,7 +84,7 @@ func (m *Manual) changeDealHere(ctx context.Context, r *api.DealRequest, dryRun 
 	}
 	var limits fundsLimits
 	if r.Adds() {
-		if limits, err = m.readFundsLimits(ctx, r.Symbol); err != nil {
+		if limits, err = m.readFundsLimits(ctx, r); err != nil {
 			return answer, err
 		}
 	}
@@ -166,10 +166,12 @@ func checkSameFunds(d *strategy.Deal, r *api.DealRequest) error {
 type fundsLimits struct {
 	rooms []strategy.Room
 	state replicated.RiskState
+	// watched has, by symbol, the margin of the orders that other deals in the quote asset have yet to send. The rooms do not count it.
+	watched map[string]decimal.Decimal
 }
 
-func (m *Manual) readFundsLimits(ctx context.Context, symbol string) (l fundsLimits, _ error) {
-	rules, err := m.symbols.Rules(symbol)
+func (m *Manual) readFundsLimits(ctx context.Context, r *api.DealRequest) (l fundsLimits, _ error) {
+	rules, err := m.symbols.Rules(r.Symbol)
 	if err != nil {
 		return l, err
 	}
@@ -178,10 +180,55 @@ func (m *Manual) readFundsLimits(ctx context.Context, symbol string) (l fundsLim
 		return l, err
 	}
 	l.rooms, err = m.books.Account.Rooms(ctx, &rules, 0)
+	if err != nil {
+		return l, err
+	}
+	l.watched, err = m.watchedByOthers(ctx, r, rules.QuoteAsset)
 	return l, err
 }
 
-// check returns an error if the last added order of a deal would be cut or refused, or would take the money of its other orders.
+// watchedByOthers returns fundsLimits.watched for the deal of a request.
+func (m *Manual) watchedByOthers(ctx context.Context, r *api.DealRequest, quote string) (map[string]decimal.Decimal, error) {
+	open, err := m.db.OpenPositions(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	watched := make(map[string]decimal.Decimal)
+	for _, p := range open {
+		isOwn := p.Symbol == r.Symbol && p.Book == r.Book
+		if isOwn || !p.Perpetual() {
+			continue
+		}
+		rules, err := m.symbols.Rules(p.Symbol)
+		if err != nil || rules.QuoteAsset != quote { // a delisted symbol gets no orders
+			continue
+		}
+		settings, err := m.db.Settings(ctx, p.Symbol)
+		if err != nil {
+			return nil, err
+		}
+		book, _ := settings.Book(p.Book)
+		for _, o := range dca.Watched(&rules, &book, p) {
+			if !p.Last(exchange.Buy, o.Number).Live() {
+				watched[p.Symbol] = watched[p.Symbol].Add(o.Amount)
+			}
+		}
+	}
+	return watched, nil
+}
+
+// watchedIn returns how much the watched orders of other deals will take from a room of a symbol.
+func (l *fundsLimits) watchedIn(room strategy.Room, symbol string) (sum decimal.Decimal) {
+	if room.Kind == strategy.RefusedSymbolBudget {
+		return l.watched[symbol]
+	}
+	for _, amount := range l.watched {
+		sum = sum.Add(amount)
+	}
+	return sum
+}
+
+// check returns an error if the last added order of a deal would be cut or refused, or would take the money of any deal's orders.
 func (l *fundsLimits) check(m *strategy.Market, d *api.ChangedDeal) error {
 	added, leg := d.Deal.Added[len(d.Deal.Added)-1], strategy.FirstAddedLeg+len(d.Deal.Added)-1
 	var unplaced decimal.Decimal // such as a perpetual's watched orders, which the rooms do not count
@@ -191,9 +238,13 @@ func (l *fundsLimits) check(m *strategy.Market, d *api.ChangedDeal) error {
 		}
 	}
 	for _, room := range l.rooms {
-		if left := room.Amount.Sub(unplaced); left.LessThan(added.Spend) {
-			return fmt.Errorf("%s leaves only %s %s beside the position's other orders: add less, or %s", room.Source(),
-				human.Money(decimal.Max(left, decimal.Zero)), m.Symbol.QuoteAsset, room.Advice(m.Symbol.QuoteAsset))
+		others, beside := l.watchedIn(room, m.Symbol.Name), "the position's other orders"
+		if others.IsPositive() {
+			beside = "the planned orders of this and other deals"
+		}
+		if left := room.Amount.Sub(unplaced).Sub(others); left.LessThan(added.Spend) {
+			return fmt.Errorf("%s leaves only %s %s beside %s: add less, or %s", room.Source(),
+				human.Money(decimal.Max(left, decimal.Zero)), m.Symbol.QuoteAsset, beside, room.Advice(m.Symbol.QuoteAsset))
 		}
 	}
 	if d.Perpetual() {
