@@ -270,6 +270,28 @@ func TestLowerPauseLimitsTheRunningOne(t *testing.T) {
 	})
 }
 
+func TestStartWithALowerPauseWarnedOfTheFormerOne(t *testing.T) {
+	withPlainDeal(t, `,"pause":"1d"`, func(r *tightRun) {
+		r.hold("SOL", "102", 60)
+		start := func(pause string) string {
+			r.changeDCA(`"status":"stopping"`)
+			time.Sleep(10 * time.Second)
+			request := api.StartRequest{Symbols: []string{"SOLUSDT"}, Trading: fmt.Appendf(nil, `{"strategy":"dca","pause":%q}`, pause)}
+			return fmt.Sprint(orFail(r.first().Start(r.t.Context(), request))(r.t))
+		}
+		got := start("1h")
+		end := time.Now().Add(time.Hour).UTC().Format("2006-01-02 15:")
+		if !strings.Contains(got, "buys nothing until "+end) || !strings.Contains(got, "paused between two deals") {
+			r.t.Errorf("the answer is %s, want a pause between two deals until %s", got, end)
+		}
+		if got := start("0s"); strings.Contains(got, "buys nothing") {
+			r.t.Errorf("without a pause, the answer is %s", got)
+		}
+		time.Sleep(10 * time.Second)
+		r.expect(len(r.fills("SOL")) == 3, "no deal has begun")
+	})
+}
+
 // Release 0.15 has stored no deal.
 func TestStoppedPositionOfAnEarlierReleaseKeepsItsPlan(t *testing.T) {
 	withPlainDeal(t, "", func(r *tightRun) {
