@@ -294,3 +294,20 @@ func TestGivenPauseTookTheTrialsOfTheDefaultOne(t *testing.T) {
 		t.Errorf("both searches have the trials\n%s", trialsOf(t, given))
 	}
 }
+
+func TestGivenPauseLookedLikeTheDefaultOne(t *testing.T) {
+	search := "optimize XRPUSDT --strategy dca --stop-loss 9% --data-dir " + newPast(t, 600)
+	const given = "10m after each deal"
+	text, _ := mustRunLine(t, search+" --param pause=10m,1h")
+	for line := range strings.Lines(text) {
+		if strings.Contains(line, "current") && strings.Contains(line, given) {
+			t.Errorf("the default pause follows only exits: %s", line)
+		}
+	}
+	if !strings.Contains(text, given) {
+		t.Errorf("no trial has a pause of %s:\n%s", given, text)
+	}
+	if text, _ = mustRunLine(t, search+" --param profit_target=0.002,0.003 --pause 10m"); !strings.Contains(text, "pause "+given) {
+		t.Errorf("the current settings lack a pause of %s:\n%s", given, text)
+	}
+}
