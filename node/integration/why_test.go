@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -72,6 +73,25 @@ func TestWhyNamesEachBlocker(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestWhyAwaitedASafetyOrderOfAStoppedDeal(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r, n := startDeals(t)
+		userSends("POST /symbols/start", `{"symbols":["`+perpetual+`"],"trading":{"strategy":"dca",`+plainDeal+`}}`)(r)
+		watchedPrices(r)
+		for _, step := range []struct {
+			status string
+			awaits bool
+		}{{"shutdown", true}, {"stopping", false}, {"shutdown", false}, {"on", true}} {
+			userSends("PATCH /symbols/"+perpetual, `{"book":"dca","trading":{"status":"`+step.status+`"}}`)(r)
+			time.Sleep(15 * time.Second)
+			why := orFail(n.Why(t.Context(), perpetual))(t)
+			if text := why.Text(time.UTC); strings.Contains(text, "to send safety order 1") != step.awaits {
+				t.Errorf("with the status %s:\n%s", step.status, text)
+			}
+		}
+	})
 }
 
 func TestWhyExplainsBuiltInStrategies(t *testing.T) {
