@@ -123,6 +123,34 @@ func TestPositionIsClosedIfItsSeparateStopIsRefused(t *testing.T) {
 	d.wantSent("1-0-b0-1 500", "1-0-s2t-1 500")
 }
 
+func TestGivenPauseCutTheOneAfterARefusedStop(t *testing.T) {
+	givePause := func(s *strategy.Settings) { s.Pause, s.PauseGiven = 0, true }
+	d := driveAttached(t)
+	d.failsToAttach()
+	d.wantSent(separateID + " 500")
+	d.SendFailed(d.now, d.id(separateID), exchange.ErrOrderRejected)
+	d.drain()
+	d.readsBills()
+	d.wantSent(exitID + " 500")
+	d.executes(exitID, "1")
+	d.drain()
+	want := d.now + exchange.Hour
+	d.set(givePause)
+	if got := d.PausedUntil(); got != want {
+		t.Errorf("after a change, it pauses until %d, want %d", got, want)
+	}
+
+	for lacked, pause := range map[bool]exchange.Micros{true: exchange.Hour, false: 0} {
+		next := startAveraging(t, false, func(c *trader.LiveConfig) {
+			givePause(&c.Settings)
+			c.State.PausedUntil, c.LastLackedStop = want, lacked
+		})
+		if got := next.PausedUntil() - next.now; got != pause {
+			t.Errorf("after a restart with LastLackedStop %t, it pauses for %d, want %d", lacked, got, pause)
+		}
+	}
+}
+
 func TestPositionStaysIfItHasOrCanGetAStop(t *testing.T) {
 	for err, before := range map[error]func(*driver){
 		exchange.ErrRateLimited: (*driver).failsToAttach,
