@@ -305,6 +305,28 @@ func TestLowerPauseLimitsTheRunningOne(t *testing.T) {
 	})
 }
 
+func TestStartWithALowerPauseWarnedOfTheFormerOne(t *testing.T) {
+	withPlainDeal(t, `,"pause":"1d"`, func(r *tightRun) {
+		r.hold("SOL", "102", 60)
+		start := func(pause string) string {
+			r.changeDCA(`"status":"stopping"`)
+			time.Sleep(10 * time.Second)
+			request := api.StartRequest{Symbols: []string{"SOLUSDT"}, Trading: fmt.Appendf(nil, `{"strategy":"dca","pause":%q}`, pause)}
+			return fmt.Sprint(orFail(r.first().Start(r.t.Context(), request))(r.t))
+		}
+		got := start("1h")
+		end := time.Now().Add(time.Hour).UTC().Format("2006-01-02 15:")
+		if !strings.Contains(got, "buys nothing until "+end) || !strings.Contains(got, "paused between two deals") {
+			r.t.Errorf("the answer is %s, want a pause between two deals until %s", got, end)
+		}
+		if got := start("0s"); strings.Contains(got, "buys nothing") {
+			r.t.Errorf("without a pause, the answer is %s", got)
+		}
+		time.Sleep(10 * time.Second)
+		r.expect(len(r.fills("SOL")) == 3, "no deal has begun")
+	})
+}
+
 // Release 0.15 has stored no deal.
 func TestStoppedPositionOfAnEarlierReleaseKeepsItsPlan(t *testing.T) {
 	withPlainDeal(t, "", func(r *tightRun) {
@@ -439,4 +461,26 @@ func TestFundsForAPerpetualAddWhatTheirDryRunSays(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAddedFundsTookTheMoneyOfAnotherPerpetualsSafetyOrders(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startProblemRun(t, problemCase{futures: true, others: []string{"CAAUSDT.P"}})
+		time.Sleep(5 * time.Second) // for a price
+		userSends("POST /symbols/start", `{"symbols":["XRPUSDT.P","CAAUSDT.P"],"trading":{"strategy":"dca",`+plainDeal+`}}`)(r)
+		time.Sleep(30 * time.Second)
+		add := func(limits string, spend, status int) string {
+			t.Helper()
+			userSends("PUT /limits", `{"assets":{"USDT":{`+limits+`}}}`)(r)
+			return string(r.request("POST /previews/deal", fmt.Sprintf(`{"symbol":"XRPUSDT.P","book":"dca","spend":"%d"}`, spend), status))
+		}
+		if got := add(`"budget":"900"`, 110, http.StatusConflict); !strings.Contains(got, "orders of this and other deals") {
+			t.Errorf("the refusal is %s", got)
+		}
+		add(`"budget":"900"`, 95, http.StatusOK)
+		add(`"symbol_budget":"500"`, 95, http.StatusOK) // the other deal does not use that
+
+		userSends("PATCH /symbols/CAAUSDT.P", `{"book":"dca","trading":{"status":"stopping"}}`)(r)
+		add(`"budget":"900"`, 395, http.StatusOK)
+	})
 }
