@@ -57,7 +57,8 @@ func (r basketRun) journal(symbol int, event sim.JournalEvent, status exchange.S
 func (r basketRun) addSafetyOrder(symbol int) {
 	first, o := r.order(symbol), r.order(symbol)
 	id := trader.OrderID{Prefix: trader.Prefix("abcde", 1, o.Symbol, "top"), Side: exchange.Buy, Leg: 1, Attempt: 1}
-	o.ID, o.ClientID, o.Leg = 2, id.String(), 1
+	o.ID, o.ClientID = 2, id.String()
+	o.Leg = 1
 	r.RecordStep(&strategy.Step{BookState: strategy.BookState{Symbol: o.Symbol, Book: "top", Revision: 2}, Orders: []string{o.ClientID},
 		Positions: []*strategy.Position{{Orders: []strategy.Order{first, o}}}}, nil)
 	r.journalOrder(o, sim.JournalOrder, exchange.New)

@@ -79,7 +79,8 @@ func (c *Checker) RecordStatus(at exchange.Micros, node string, index uint64, sy
 	case !known:
 		b.stoppedAt[node] = at
 	}
-	b.index, b.off, b.keepsDeal = index, settings.Status == strategy.Off, settings.KeepsDeal
+	b.index, b.off = index, settings.Status == strategy.Off
+	b.keepsDeal = settings.KeepsDeal
 }
 
 // ExpectLate records that the exchange will accept an order, and the other one of its list, after it has answered that
