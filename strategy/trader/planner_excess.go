@@ -10,7 +10,7 @@ import (
 )
 
 // With LiveConfig.SharedPosition, the book learns of its own fills and of the user's in any order. It books each one as it comes. If a
-// position then holds less than nothing, its latest closing fills were for the user's contracts, and are taken back.
+// position has then held less than nothing, its latest closing fills were for the user's contracts, and are taken back.
 
 // closing is a fill that reduces a position, less what was taken back.
 type closing struct {
@@ -46,13 +46,35 @@ func (p *position) closings() (all []closing) {
 
 // heldAt returns what the position held after its entry and the fills up to a time and trade id.
 func (p *position) heldAt(at exchange.Micros, tradeID int64) decimal.Decimal {
-	held := p.Held
+	held := p.Held.Sub(p.enlargedAfter(at))
 	for _, c := range p.closings() {
 		if compareFills(c.Fill, exchange.Fill{Time: at, TradeID: tradeID}) > 0 {
 			held = held.Add(c.Quantity)
 		}
 	}
 	return held
+}
+
+// enlargedAfter returns the contracts of the additions that the exchange has accepted after a time.
+func (p *position) enlargedAfter(at exchange.Micros) (quantity decimal.Decimal) {
+	for i := range p.Orders {
+		o := &p.Orders[i]
+		isAddition := o.Opens() && o.Leg > 0 && o.Leg <= strategy.MaxLeg
+		if isAddition && !o.Live() && o.Time > at {
+			quantity = quantity.Add(o.ExecutedQuantity)
+		}
+	}
+	return quantity
+}
+
+// lastOverreach returns the latest closing after which the position held less than nothing, and by how much. A later addition can hide it.
+func (p *position) lastOverreach() (closing, decimal.Decimal) {
+	for _, c := range slices.Backward(p.closings()) {
+		if held := p.heldAt(c.Time, c.TradeID); held.IsNegative() {
+			return c, decimal.Min(c.Quantity, held.Neg())
+		}
+	}
+	return closing{}, decimal.Zero
 }
 
 // divide returns the part of a bill's fill that closes the book's contracts, given how many it holds and how many the user has
@@ -75,18 +97,19 @@ func divide(terms strategy.Terms, bill *exchange.Bill, held, added decimal.Decim
 // settleLateContracts that may have closed another position of the book. If the excess was netted against an opposite position,
 // the two have not met at the exchange, so that one gets its contracts back.
 func (pl *planner) takeBackExcess(p *position) {
-	if !pl.shared || !p.Held.IsNegative() {
+	if !pl.shared {
 		return
 	}
-	all := p.closings()
-	if len(all) == 0 {
+	last, quantity := p.lastOverreach()
+	if quantity.IsZero() {
 		return
 	}
-	last := all[len(all)-1]
 	if other, known := pl.ledger.positions.billed(&exchange.Bill{Time: last.Time, Fill: &last.Fill}, pl.now); !known || other != nil && other.Held.IsPositive() {
 		return
 	}
-	quantity := decimal.Min(last.Quantity, p.Held.Neg())
+	if p.enlargedAfter(last.Time).IsPositive() { // the position goes on, beside what is left of the user's contracts
+		pl.ledger.setAdded(p, p.Added.Sub(quantity))
+	}
 	pl.takeBack(p, last, quantity)
 	if other, netted := pl.ledger.positions.nettedWith(last); other != nil {
 		pl.takeBack(other, netted, quantity)

@@ -157,6 +157,25 @@ func TestAdditionThatTheUserHasClosedIsNoExcess(t *testing.T) {
 	d.wantResult("0", "-50", "0")
 }
 
+func TestLaterAdditionDoesNotHideThatAStopHasClosedTheUsersContracts(t *testing.T) {
+	d := driveAveraging(t, false, sharing)
+	d.trade(2, "0.95")
+	d.drain()
+	d.now += second
+	closed, reopened := d.userFill(2, "-500", "0.96"), d.userFill(3, "500", "0.96")
+	stop := d.execution(d.orders[stopID], "0.9")
+	d.now += second
+	d.executes(additionID, "0.95")
+	d.Update(d.now, &stop)
+	d.readsBills(closed, reopened)
+
+	// The user has closed the first 500 contracts, and has none left.
+	p := d.Position(0)
+	if !p.Held.Equal(amount("505.2")) || !p.Excess().Equal(amount("500")) || !p.Added.IsZero() {
+		t.Errorf("holds %s with an excess of %s beside %s of the user, want 505.2, 500 and 0", p.Held, p.Excess(), p.Added)
+	}
+}
+
 func TestLateExitThatClosesTheUsersContractsIsTakenBack(t *testing.T) {
 	d := driveShared(t)
 	d.exits()
