@@ -45,11 +45,8 @@ func (w *world) basketSettings() strategy.Settings {
 		s.Strategy, s.StopLoss, s.MaxAge = "dca", decimal.New(2, -3), 0
 		params = map[string]string{"safety_orders": "1", "deviation": "0.001", "profit_target": "0.001"}
 	}
-	switch { // its buy orders have to outlast the dips
-	case w.losesPlaces():
+	if w.hasFault(loweredLimit) { // its buy orders have to outlast the dips, and not belong to a deal, which would keep them
 		s.Strategy, params = "naive", map[string]string{"profit_target": "0.01", "buy_down_interval": "0.02", "chunks": "1"}
-	case w.hasFault(loweredLimit):
-		s.Strategy, params = "dca", map[string]string{"safety_orders": "2", "deviation": "0.01", "profit_target": "0.01"}
 	}
 	s.Params = make(strategy.Params)
 	for name, value := range params {
