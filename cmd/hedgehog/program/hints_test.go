@@ -60,7 +60,7 @@ func TestGuessesGetSafeHints(t *testing.T) {
 		"trade start --upper 1":              "--set lower=PRICE --set upper=PRICE",
 		"trade start --paper":                "--exchange paper",
 		"trade edit XRPUSDT":                 "did you mean hedgehog trade settings?",
-		"position add XRPUSDT":               "--set safety_orders=",
+		"position add XRPUSDT":               "want one position, such as XRPUSDT/grid/3",
 		"bot list":                           "hedgehog trade list",
 		"backtest XRPUSDT --strategy DCA":    "did you mean dca?",
 		"trade start XRPUSDT --strategy DCA": "did you mean dca?",

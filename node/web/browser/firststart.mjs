@@ -162,7 +162,7 @@ await run([
       await page.goto(`${url}#/symbols/BTCUSDT`);
       await openPosition();
       await dialog.getByText(/The trailing take-profit starts at .*, while a node runs/).waitFor();
-      await dialog.getByText("Possible once all safety orders have filled").waitFor();
+      await dialog.getByRole("button", { name: "Add funds…", disabled: false }).waitFor();
       await field("Stop price").fill("0,1%");
       await dialog.getByRole("button", { name: "Save prices" }).waitFor();
       await field("Stop price").fill("60%");
@@ -176,12 +176,22 @@ await run([
       await agree(page, "Save 1 change");
       const [book] = (await get("/symbols/BTCUSDT")).books;
       check(!("trail" in book.params), "the book still has a trail");
+      await until("the deal to keep its trail", async () => {
+        await openPosition();
+        await dialog.getByText("The settings now differ: trail.").waitFor({ timeout: 2000 });
+        return true;
+      });
+      await dialog.getByText(/This deal:.* trailing distance 0.5%/).waitFor();
+      const change = { symbol: "BTCUSDT", book: "dca", number: 0, params: { trail: "0" } };
+      const answer = await page.request.post(new URL("api/v1/positions/deal", url).href, { data: change });
+      check(answer.ok(), await answer.text());
       await until("the sale in place of the trail", async () => {
         await openPosition();
         await field("Take-profit price").fill("90%");
         await dialog.getByText("No effect now: the strategy's take-profit").waitFor({ timeout: 2000 });
         return true;
       });
+      await dialog.getByText("A deal keeps its take-profit").waitFor();
       await page.keyboard.press("Escape");
     },
   ],

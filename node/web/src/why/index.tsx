@@ -203,13 +203,15 @@ function TrailStart({ of: p, purchases }: { of: Position; purchases: Purchase[] 
 function SettingsLink({ of: p }: { of: Position }) {
   const book = statuses.value.get(p.symbol)?.books.find((b) => b.book === p.book);
   const open = () => (book?.basket ? changeBasket(p.book) : changeStrategy(p.symbol, p.book));
+  const keepsSales = book?.strategy === "naive" || book?.strategy === "grid";
   return (
     <Notice>
       To sell later,{" "}
       <button type="button" class="link" onClick={open}>
         change the settings of {p.book}
       </button>
-      . They apply to all its positions{book?.strategy === "naive" && ", but do not raise an open sell order"}.
+      . They apply to all its positions{keepsSales && ", but do not raise an open sell order"}.
+      {p.deal && " A deal keeps its take-profit: raise that with hedgehog position set --set profit_target=PERCENT."}
     </Notice>
   );
 }
