@@ -185,7 +185,7 @@ func TestOrdersOfADayAreLimitedByTheExchange(t *testing.T) {
 			t.Errorf("error %v, want ErrRateLimited", err)
 		}
 		time.Sleep(time.Minute)
-		want := "rate limited until " + midnight.UTC().Format(time.RFC3339)
+		want := "rate limited until " + midnight.UTC().Format(time.RFC3339) + ": the exchange's limit on new orders is used up"
 		if _, err := s.client.PlaceOrder(ctx, sellOrder("not-sent")); err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("error %v, want %q", err, want)
 		}

@@ -16,7 +16,7 @@ func TestUsageErrors(t *testing.T) {
 		{"hyperopt", `unknown command "hyperopt": did you mean hedgehog optimize?; see hedgehog --help`},
 		{"download-data --days 30", `unknown command "download-data": did you mean hedgehog data download?; see hedgehog --help`},
 		{"download", `unknown command "download": did you mean hedgehog data download?; see hedgehog --help`},
-		{"finish", `unknown command "finish": did you mean hedgehog trade finish?; see hedgehog --help`},
+		{"finish", `unknown command "finish": did you mean hedgehog trade finish or hedgehog basket finish?; see hedgehog --help`},
 		{"pause", `unknown command "pause": did you mean hedgehog halt?; see hedgehog --help`},
 		{"unhalt", `unknown command "unhalt": did you mean hedgehog resume?; see hedgehog --help`},
 		{"log --kind foo", `--kind "foo": want one of [settings safety orders signals cluster access]; see hedgehog log --help`},
