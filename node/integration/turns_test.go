@@ -190,6 +190,6 @@ func TestDryRunNamesThePairWhoseTurnItIs(t *testing.T) {
 
 		endDeals(symbols[21:24])
 		holder(symbols[24])
-		expect(2, symbols[1]) // the first one still pauses
+		expect(2, symbols[0]) // the lower pause has ended its own
 	})
 }

@@ -46,7 +46,7 @@ func (p *position) closings() (all []closing) {
 
 // heldAt returns what the position held after its entry and the fills up to a time and trade id.
 func (p *position) heldAt(at exchange.Micros, tradeID int64) decimal.Decimal {
-	held := p.Held.Sub(p.enlargedAfter(at))
+	held := p.Held
 	for _, c := range p.closings() {
 		if compareFills(c.Fill, exchange.Fill{Time: at, TradeID: tradeID}) > 0 {
 			held = held.Add(c.Quantity)
@@ -70,7 +70,7 @@ func (p *position) enlargedAfter(at exchange.Micros) (quantity decimal.Decimal) 
 // lastOverreach returns the latest closing after which the position held less than nothing, and by how much. A later addition can hide it.
 func (p *position) lastOverreach() (closing, decimal.Decimal) {
 	for _, c := range slices.Backward(p.closings()) {
-		if held := p.heldAt(c.Time, c.TradeID); held.IsNegative() {
+		if held := p.heldAt(c.Time, c.TradeID).Sub(p.enlargedAfter(c.Time)); held.IsNegative() {
 			return c, decimal.Min(c.Quantity, held.Neg())
 		}
 	}
@@ -104,7 +104,8 @@ func (pl *planner) takeBackExcess(p *position) {
 	if quantity.IsZero() {
 		return
 	}
-	if other, known := pl.ledger.positions.billed(&exchange.Bill{Time: last.Time, Fill: &last.Fill}, pl.now); !known || other != nil && other.Held.IsPositive() {
+	open, known := pl.ledger.positions.billed(&exchange.Bill{Time: last.Time, Fill: &last.Fill}, pl.now)
+	if !known || open != nil && open != p && open.Held.IsPositive() {
 		return
 	}
 	if p.enlargedAfter(last.Time).IsPositive() { // the position goes on, beside what is left of the user's contracts
