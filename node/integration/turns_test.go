@@ -110,6 +110,41 @@ func TestFreeSlotGoesToThePairWhoseDealEndedFirst(t *testing.T) {
 	})
 }
 
+// The default pause follows the stop-loss of the first pair, but not the wins of the others.
+func TestDryRunSkipsAPausedPair(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		r := startTightRun(t, setup{nodes: 1}, 5000, equalPrices())
+		start := func(c *api.Client, hold int) error {
+			trading := fmt.Appendf(nil, `{"strategy":"dca","budget":"%d","stop_loss":"0.2"}`, 1000*hold)
+			symbols := []string{r.symbol("BNB"), r.symbol("ETH"), r.symbol("LTC")}
+			_, err := c.StartBasket(t.Context(), "deals", api.BasketChange{Symbols: symbols, Hold: &hold, Trading: trading})
+			return err
+		}
+		if err := start(r.first().Client, 1); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(15 * time.Second)
+		r.hold("BNB", "60", 20)
+		r.hold("ETH", "102", 20)
+		got := r.dealSequence()
+		r.expect(slices.Equal(got, []string{"BNB", "ETH", "LTC"}), fmt.Sprint("the deals are ", got))
+
+		dry, err := r.first().DryRun(func(c *api.Client) error { return start(c, 2) })
+		if buyers := buyersOf(&dry.Effects); err != nil || !slices.Equal(buyers, []string{r.symbol("ETH")}) {
+			t.Errorf("%v buy, want ETH; error %v", buyers, err)
+		}
+	})
+}
+
+func buyersOf(e *api.Effects) (symbols []string) {
+	for _, b := range e.Books {
+		if b.Buys.IsPositive() {
+			symbols = append(symbols, b.Symbol)
+		}
+	}
+	return symbols
+}
+
 func TestPairsThatCannotBuyLeaveTheSlotToTheNext(t *testing.T) {
 	inVirtualTime(t, func(t *testing.T) {
 		r := startTightRun(t, setup{nodes: 3}, 5000, equalPrices())
@@ -145,12 +180,7 @@ func TestDryRunNamesThePairWhoseTurnItIs(t *testing.T) {
 		expect := func(hold int, want string) {
 			t.Helper()
 			dry, err := n.DryRun(func(c *api.Client) error { return start(c, hold) })
-			var buyers []string
-			for _, b := range dry.Effects.Books {
-				if b.Buys.IsPositive() {
-					buyers = append(buyers, b.Symbol)
-				}
-			}
+			buyers := buyersOf(&dry.Effects)
 			if err != nil || strings.Join(buyers, " ") != want || len(dry.Effects.Unknown) > 0 {
 				t.Fatalf("with %d slots: %v buy, want %s; notes %q, %v", hold, buyers, want, dry.Effects.Unknown, err)
 			}
