@@ -62,8 +62,7 @@ func keyOf(window int, s strategy.Settings) key {
 		settings.WriteString(value(&s, name).String())
 		settings.WriteByte(' ')
 	}
-	fmt.Fprint(&settings, s.Exits) // the names lack the take-profit table, and exits that share a name with a parameter
-	fmt.Fprint(&settings, " ", s.PauseGiven)
+	settings.WriteString(exitsKey(&s))
 	return key{window, settings.String()}
 }
 

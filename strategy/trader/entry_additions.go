@@ -42,6 +42,17 @@ func (a additions) haveUsed(leg int) bool {
 	return quantity.IsPositive()
 }
 
+// executedAfter returns the contracts of the completed additions that the exchange accepted after a time.
+func (a additions) executedAfter(at exchange.Micros) (quantity decimal.Decimal) {
+	for i := range a.p.Orders {
+		o := &a.p.Orders[i]
+		if o.Time > at && !o.Live() && a.include(o) {
+			quantity = quantity.Add(o.ExecutedQuantity)
+		}
+	}
+	return quantity
+}
+
 // arePossible reports whether the position holds contracts that nothing has begun to close. The user may have closed some and opened
 // as many, which the size at the exchange does not show.
 func (a additions) arePossible() bool {

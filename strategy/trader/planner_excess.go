@@ -55,22 +55,10 @@ func (p *position) heldAt(at exchange.Micros, tradeID int64) decimal.Decimal {
 	return held
 }
 
-// enlargedAfter returns the contracts of the additions that the exchange has accepted after a time.
-func (p *position) enlargedAfter(at exchange.Micros) (quantity decimal.Decimal) {
-	for i := range p.Orders {
-		o := &p.Orders[i]
-		isAddition := o.Opens() && o.Leg > 0 && o.Leg <= strategy.MaxLeg
-		if isAddition && !o.Live() && o.Time > at {
-			quantity = quantity.Add(o.ExecutedQuantity)
-		}
-	}
-	return quantity
-}
-
-// lastOverreach returns the latest closing after which the position held less than nothing, and by how much. A later addition can hide it.
-func (p *position) lastOverreach() (closing, decimal.Decimal) {
+// lastExcess returns the latest closing that exceeded what the position held, and by how much. Later additions do not count as held.
+func (p *position) lastExcess() (closing, decimal.Decimal) {
 	for _, c := range slices.Backward(p.closings()) {
-		if held := p.heldAt(c.Time, c.TradeID).Sub(p.enlargedAfter(c.Time)); held.IsNegative() {
+		if held := p.heldAt(c.Time, c.TradeID).Sub(additionsOf(p).executedAfter(c.Time)); held.IsNegative() {
 			return c, decimal.Min(c.Quantity, held.Neg())
 		}
 	}
@@ -100,7 +88,7 @@ func (pl *planner) takeBackExcess(p *position) {
 	if !pl.shared {
 		return
 	}
-	last, quantity := p.lastOverreach()
+	last, quantity := p.lastExcess()
 	if quantity.IsZero() {
 		return
 	}
@@ -108,7 +96,7 @@ func (pl *planner) takeBackExcess(p *position) {
 	if !known || open != nil && open != p && open.Held.IsPositive() {
 		return
 	}
-	if p.enlargedAfter(last.Time).IsPositive() { // the position goes on, beside what is left of the user's contracts
+	if additionsOf(p).executedAfter(last.Time).IsPositive() { // the position stays open, so Added must stay exact
 		pl.ledger.setAdded(p, p.Added.Sub(quantity))
 	}
 	pl.takeBack(p, last, quantity)

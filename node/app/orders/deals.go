@@ -11,7 +11,6 @@ import (
 	"hedgehog/exchange/human"
 	"hedgehog/node/api"
 	"hedgehog/node/app/service"
-	"hedgehog/node/member"
 	"hedgehog/node/trading"
 	"hedgehog/storage/replicated"
 	"hedgehog/strategy"
@@ -25,17 +24,11 @@ func (m *Manual) ChangeDeal(ctx context.Context, r api.DealRequest) (api.Changed
 	if err := checkDealRequest(&r); err != nil {
 		return api.ChangedDeal{}, err
 	}
-	attempt := func() (api.ChangedDeal, error) {
+	answer, err := retryIfMoved(ctx, m.member, r.Symbol, r.RequestID, func() (api.ChangedDeal, error) {
 		return forwardToOwner(ctx, m.member, r.Symbol, dealPath, r, func(ctx context.Context) (api.ChangedDeal, error) {
 			return m.changeDealHere(ctx, &r, false)
 		})
-	}
-	epoch := m.member.State().Assignments[r.Symbol].Epoch
-	answer, err := attempt()
-	mayRepeat := r.RequestID != "" && member.Caller(ctx) == ""
-	if mayRepeat && service.IsUnavailable(err) && hasMoved(ctx, m.member, r.Symbol, epoch) {
-		answer, err = attempt()
-	}
+	})
 	if r.RequestID != "" && (errors.Is(err, service.ErrUnknownOutcome) || errors.Is(err, trading.ErrStopped)) {
 		err = &service.Error{Kind: service.ErrUnknownOutcome, Text: "the outcome is unknown: send the same request again, to any node"}
 	}

@@ -73,11 +73,7 @@ func (m *Manual) PlaceOrder(ctx context.Context, o api.ManualOrder) (api.Positio
 	}
 	ctx, cancel := context.WithTimeout(ctx, manualTimeout)
 	defer cancel()
-	epoch := m.member.State().Assignments[o.Symbol].Epoch
-	p, err := m.placeAtOwner(ctx, o, r)
-	if r.ID != "" && member.Caller(ctx) == "" && service.IsUnavailable(err) && hasMoved(ctx, m.member, o.Symbol, epoch) {
-		p, err = m.placeAtOwner(ctx, o, r) // the id prevents a second order
-	}
+	p, err := retryIfMoved(ctx, m.member, o.Symbol, r.ID, func() (api.Position, error) { return m.placeAtOwner(ctx, o, r) })
 	if !caused.Empty() {
 		p.AddEffects(caused)
 		if err != nil {

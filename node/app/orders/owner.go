@@ -54,6 +54,18 @@ func unknownOutcome(err error) error {
 	return &service.Error{Kind: service.ErrUnknownOutcome, Text: fmt.Sprintf("the outcome is unknown: check 'hedgehog trade positions' and 'hedgehog orders' before you try again (%v)", err)}
 }
 
+// retryIfMoved calls send, and calls it once more if it failed because the symbol changed its owner. Only the node that received the
+// request retries, and only with a request id, which prevents a second order.
+func retryIfMoved[T any](ctx context.Context, m *member.Member, symbol, requestID string, send func() (T, error)) (T, error) {
+	epoch := m.State().Assignments[symbol].Epoch
+	answer, err := send()
+	mayRetry := requestID != "" && member.Caller(ctx) == ""
+	if mayRetry && service.IsUnavailable(err) && hasMoved(ctx, m, symbol, epoch) {
+		return send()
+	}
+	return answer, err
+}
+
 // hasMoved waits for the end of a symbol's handover, if there is one, and reports whether the epoch has ended.
 func hasMoved(ctx context.Context, m *member.Member, symbol string, epoch uint64) bool {
 	_ = awaitState(ctx, m, func(s *cluster.State) bool { return s.Assignments[symbol].Next == "" })
