@@ -142,7 +142,7 @@ func (p *playback) run(ctx context.Context, trades iter.Seq2[exchange.TradeEvent
 	return p.awaitListeners(ctx)
 }
 
-// maxLead is how long a replay with kept times pauses after a first trade that is in the future. If it went on earlier, trades would
+// maxLead is how long a replay with kept times pauses after a first trade that is in the future. Without the pause, trades would
 // have later times than the fills that follow them. The first is made at once, so that the market has a price.
 const maxLead = time.Second
 

@@ -54,12 +54,12 @@ type Position struct {
 	TargetWatched string `json:"target_watched,omitempty"`
 	// The safety orders that lie ahead in a perpetual, the nearest first. Missing like protection.
 	WatchedOrders []WatchedOrder `json:"watched_orders,omitempty"`
-	// How far its deal has come. Only dca and dca-short have one. Missing like protection.
+	// The progress of its deal. Only dca and dca-short have one. Missing like protection.
 	DealProgress *dca.DealProgress `json:"deal_progress,omitempty"`
 	// One text for each order that the exchange does not have but may still accept, with what to do. Missing in the answers to
 	// requests that change the position.
 	Unanswered []string `json:"unanswered,omitempty"`
-	// Whether this answers the repetition of an order by hand that has ended or is open. Nothing was placed.
+	// Whether the request was a duplicate of an earlier one. No new order was placed.
 	Duplicate bool `json:"duplicate,omitempty"`
 	// In the answer to a market sale of everything: what it has left in limit orders. After a part or new prices: what follows
 	// from them, and what would act first.

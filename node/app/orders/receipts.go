@@ -31,7 +31,7 @@ func (m *Manual) storedReceipt(ctx context.Context, symbol string, r *strategy.R
 	return receipt, nil
 }
 
-// storedOutcome answers the repetition of an order by hand, if the log has its outcome. That needs neither the symbol's
+// storedOutcome answers a duplicate of a manual order, if the log has its outcome. That needs neither the symbol's
 // owner nor a trader.
 func (m *Manual) storedOutcome(ctx context.Context, symbol string, r *strategy.Request) (answer api.Position, known bool, err error) {
 	receipt, err := m.storedReceipt(ctx, symbol, r)

@@ -11,7 +11,7 @@ import (
 	"hedgehog/strategy"
 )
 
-// DealProgress says how far an open position has come in its deal, and how the strategy's settings differ from that.
+// DealProgress is the progress of an open deal, and how the strategy's settings differ from its plan.
 type DealProgress struct {
 	Filled       int `json:"filled"`        // the number of safety orders that have filled
 	SafetyOrders int `json:"safety_orders"` // the number of all of them, without added orders
